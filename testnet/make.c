@@ -131,7 +131,8 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
         snprintf(out->host, sizeof out->host, "127.0.0.1");
         out->port = testnet_p2p_port(t, node);
     }
-    return node < t->validators ? make_validator(t, home, err, secp, &out->member) : NODE_EXIT_OK;
+    return node < testnet_keyed(t) ? make_validator(t, home, err, secp, &out->member)
+                                   : NODE_EXIT_OK;
 }
 
 /* ---- genesis and guards */
@@ -217,7 +218,7 @@ static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE
         free(g);
         return code;
     }
-    for (uint32_t i = 0; i < t->validators && code == NODE_EXIT_OK; i++) {
+    for (uint32_t i = 0; i < testnet_keyed(t) && code == NODE_EXIT_OK; i++) {
         testnet_path(path, t, i, "guard.db");
         if (node_home_guard_new(path, &validators[i].member.addr, &g->genesis_hash, &why) != TD_OK)
             code = node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
@@ -236,9 +237,9 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             "# Written by each `tandem testnet up`.\n"
             "[node]\nname = \"n%" PRIu32 "\"\nrole = \"%s\"\n\n[p2p]\nlisten = \"127.0.0.1:%u\"\n"
             "peers = [",
-            node, node < t->validators ? "validator" : "follower",
+            node, node < testnet_keyed(t) ? "validator" : "follower",
             (unsigned)testnet_p2p_port(t, node));
-    for (uint32_t i = 0, shown = 0; i < t->validators; i++) {
+    for (uint32_t i = 0, shown = 0; i < testnet_keyed(t); i++) {
         char host[16] = "127.0.0.1";
         if (i == node)
             continue;
@@ -257,7 +258,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             t->proves && node == 0 ? "cpu" : "off");
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");
-    if (node < t->validators)
+    if (node < testnet_keyed(t))
         fprintf(f, "\n[signer]\npassword_file = \"password\"\n");
     if (t->has_l1) {
         testnet_l1_url(url, t);
@@ -266,7 +267,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
                 "resubmit_after = \"5s\"\n",
                 url);
     }
-    if (t->has_l1 && node < t->validators)
+    if (t->has_l1 && node < testnet_keyed(t))
         fprintf(f, "keystore = \"l1/key.json\"\n");
 }
 
@@ -326,6 +327,8 @@ int testnet_make(const struct testnet *t, const struct node_cli *cli, FILE *err)
         fill_genesis(g, t, nodes, accounts, secp);
         if (t->has_l1)
             settle_genesis(g, t, &contract);
+        if (t->epoch_length != 0)
+            g->epoch_length = t->epoch_length;
         code = write_genesis(t, cli, err, g);
     }
     if (code == NODE_EXIT_OK)

@@ -144,21 +144,24 @@ static bool read_services(struct testnet *t, const json_t *root)
 
 static bool read_state(struct testnet *t, const json_t *root)
 {
-    uint64_t version, validators, followers, base;
+    uint64_t version, validators, followers, spares = 0, base;
     const json_t *nodes = json_object_get(root, "processes");
     const json_t *links = json_object_get(root, "links");
     if (!number(&version, root, "version", 1, 1) ||
         !number(&validators, root, "validators", 1, TESTNET_NODES_MAX) ||
         !number(&followers, root, "followers", 0, TESTNET_NODES_MAX - validators) ||
+        (json_object_get(root, "spares") != NULL &&
+         !number(&spares, root, "spares", 0, TESTNET_NODES_MAX - validators - followers)) ||
         !number(&base, root, "basePort", 1, TESTNET_BASE_PORT_MAX) ||
         !number(&t->interval_ms, root, "intervalMs", 0, INT64_MAX) ||
         !process(&t->supervisor, json_object_get(root, "supervisor")) ||
         (links != NULL && !process(&t->links, links)) ||
-        json_array_size(nodes) != validators + followers)
+        json_array_size(nodes) != validators + spares + followers)
         return false;
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
     t->followers = (uint32_t)followers;
+    t->spares = (uint32_t)spares;
     t->base_port = (uint32_t)base;
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (!process(&t->nodes[i], json_array_get(nodes, i)))
@@ -216,15 +219,16 @@ int testnet_save(const struct testnet *t)
         return -1;
     fprintf(f,
             "{\"version\":1,\"validators\":%" PRIu32 ",\"followers\":%" PRIu32
-            ",\"basePort\":%" PRIu32 ",\"intervalMs\":%" PRIu64
+            ",\"spares\":%" PRIu32 ",\"basePort\":%" PRIu32 ",\"intervalMs\":%" PRIu64
             ",\"faults\":%s,\n \"supervisor\":{\"pid\":%ld,\"start\":%" PRIu64
             "},\"links\":{\"pid\":%ld,\"start\":%" PRIu64 "},\n \"processes\":[",
-            t->validators, t->followers, t->base_port, t->interval_ms, t->faults ? "true" : "false",
-            (long)t->supervisor.pid, t->supervisor.start, (long)t->links.pid, t->links.start);
+            t->validators, t->followers, t->spares, t->base_port, t->interval_ms,
+            t->faults ? "true" : "false", (long)t->supervisor.pid, t->supervisor.start,
+            (long)t->links.pid, t->links.start);
     put_processes(f, t->nodes, testnet_count(t));
     if (t->l1[0] != '\0') { /* an address without quotes: testnet/services.c saw to it */
         fprintf(f, "],\n \"l1\":\"%s\",\"services\":[", t->l1);
-        put_processes(f, t->services, TESTNET_SETTLE + t->validators);
+        put_processes(f, t->services, TESTNET_SETTLE + testnet_keyed(t));
     }
     fputs("]}\n", f);
     bool good = fflush(f) == 0 && !ferror(f);

@@ -44,10 +44,12 @@ struct testnet_process {
 struct testnet {
     char dir[NODE_PATH_BYTES];      /* absolute */
     uint32_t validators, followers; /* nodes 0 .. validators - 1 sign */
+    uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     uint64_t interval_ms;
-    uint64_t gas_limit; /* of a new network's blocks; 0: as genesis has it */
-    bool faults;        /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
+    uint64_t gas_limit;    /* of a new network's blocks; 0: as genesis has it */
+    uint64_t epoch_length; /* likewise, in blocks */
+    bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next three are
      * of this start, and not written down. */
     char l1[TESTNET_URL_BYTES];
@@ -61,7 +63,19 @@ struct testnet {
 
 static inline uint32_t testnet_count(const struct testnet *t)
 {
-    return t->validators + t->followers;
+    return t->validators + t->spares + t->followers;
+}
+
+/* Nodes below this number have a validator's key. */
+static inline uint32_t testnet_keyed(const struct testnet *t)
+{
+    return t->validators + t->spares;
+}
+
+/* As the network was made. */
+static inline const char *testnet_role(const struct testnet *t, uint32_t node)
+{
+    return node < t->validators ? "validator" : node < testnet_keyed(t) ? "spare" : "follower";
 }
 
 uint16_t testnet_http_port(const struct testnet *t, uint32_t node);

@@ -45,7 +45,7 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
 uint32_t testnet_service_find(const struct testnet *t, const char *name)
 {
     char known[TESTNET_SERVICE_NAME_BYTES];
-    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SETTLE + t->validators; i++) {
+    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SETTLE + testnet_keyed(t); i++) {
         testnet_service_name(known, i);
         if (strcmp(known, name) == 0)
             return i;
@@ -237,7 +237,7 @@ int testnet_l1_start(struct testnet *t, bool bound)
 static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
     char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
-    char(*homes)[NODE_PATH_BYTES] = calloc(t->validators, sizeof *homes);
+    char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
     char *argv[12u + TESTNET_NODES_MAX] = {"tandem", "l1", "deploy", "--sender", key,
                                            "--fund", GIFT, "--home", homes[0]};
     size_t n = 9;
@@ -247,7 +247,7 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
         argv[n++] = "--source";
         argv[n++] = root;
     }
-    for (uint32_t i = 0; i < t->validators; i++) {
+    for (uint32_t i = 0; i < testnet_keyed(t); i++) {
         testnet_path(homes[i], t, i, NULL);
         argv[n++] = homes[i];
     }
@@ -275,7 +275,7 @@ int testnet_services_start(struct testnet *t, bool bound)
     if (testnet_own_program(program, "") != 0 || start_deploy(t, program, bound) != 0)
         return -1;
     char *settle[] = {"tandem", "settle", "--home", home, NULL};
-    const uint32_t settlers = knows(program, "settle") ? t->validators : 0;
+    const uint32_t settlers = knows(program, "settle") ? testnet_keyed(t) : 0;
     for (uint32_t i = 0; i < settlers; i++) {
         testnet_path(home, t, i, NULL);
         if (start(t, TESTNET_SETTLE + i, program, settle, bound) != 0)

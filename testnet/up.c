@@ -37,6 +37,7 @@
 /* A block of one transfer's worth would do; the genesis refuses what its prices cannot fill. */
 #define GAS_LIMIT_MIN 10000000u
 #define GAS_LIMIT_MAX 2000000000u
+#define EPOCH_LENGTH_MAX 1000000u
 #define LOG_LINES 5u
 /* The first blocks come within ten seconds on an idle machine; a loaded one gets six times that. */
 #define FIRST_BLOCK_MS 60000u
@@ -51,7 +52,7 @@ struct up {
     struct node_cli cli;
     struct testnet net;
     FILE *out, *err;
-    const char *dir, *nodes, *followers, *base, *interval, *gas, *l1, *prover;
+    const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -76,9 +77,11 @@ static int wanted(struct up *u)
     uint32_t interval;
     struct testnet *t = &u->net;
     if (!option(&t->validators, u->nodes, NODES_DEFAULT, 1, TESTNET_NODES_MAX) ||
-        !option(&t->followers, u->followers, 0, 0, TESTNET_NODES_MAX - t->validators))
+        !option(&t->followers, u->followers, 0, 0, TESTNET_NODES_MAX - t->validators) ||
+        !option(&t->spares, u->spares, 0, 0, TESTNET_NODES_MAX - t->validators - t->followers))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
-                             "-n and --follower: 1 to %u nodes together", TESTNET_NODES_MAX);
+                             "-n, --spare and --follower: 1 to %u nodes together",
+                             TESTNET_NODES_MAX);
     if (!option(&t->base_port, u->base, TESTNET_BASE_PORT, 1, TESTNET_BASE_PORT_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
@@ -90,6 +93,10 @@ static int wanted(struct up *u)
     if (u->gas != NULL && !node_cli_number(&t->gas_limit, u->gas, GAS_LIMIT_MIN, GAS_LIMIT_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--gas-limit: %u to %u",
                              GAS_LIMIT_MIN, GAS_LIMIT_MAX);
+    if (u->epoch != NULL &&
+        !node_cli_number(&t->epoch_length, u->epoch, TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--epoch-length: %u to %u blocks",
+                             TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
     t->faults = u->faults;
     return NODE_EXIT_OK;
 }
@@ -125,13 +132,15 @@ static int settle(struct up *u)
             "%s/testnet.json cannot be read\nStart anew: tandem testnet up --fresh", old.dir);
     if ((u->nodes != NULL && old.validators != u->net.validators) ||
         (u->followers != NULL && old.followers != u->net.followers) ||
+        (u->spares != NULL && old.spares != u->net.spares) ||
         (u->interval != NULL && old.interval_ms != u->net.interval_ms))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
                              "%s holds a network of %" PRIu32 " + %" PRIu32 " nodes, %" PRIu64
                              " ms a block\nStart anew: --fresh; or in another folder: --dir",
-                             old.dir, old.validators, old.followers, old.interval_ms);
+                             old.dir, old.validators, old.spares + old.followers, old.interval_ms);
     u->net.validators = old.validators;
     u->net.followers = old.followers;
+    u->net.spares = old.spares;
     u->net.interval_ms = old.interval_ms;
     memcpy(u->net.l1, old.l1, sizeof old.l1);
     if (u->base == NULL)
@@ -368,7 +377,7 @@ static void print_table(const struct up *u)
     for (uint32_t i = 0; i < testnet_count(t); i++)
         fprintf(u->out, "  n%-4" PRIu32 " http://127.0.0.1:%-6u  %-6u  %-6u  %s\n", i,
                 (unsigned)testnet_http_port(t, i), (unsigned)testnet_p2p_port(t, i),
-                (unsigned)testnet_ops_port(t, i), i < t->validators ? "validator" : "follower");
+                (unsigned)testnet_ops_port(t, i), testnet_role(t, i));
     testnet_l1_url(url, t);
     if (t->has_l1)
         fprintf(u->out, "  L1    %-38s chain id %" PRIu64 "\n", url, t->l1_chain_id);
@@ -515,6 +524,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--base-port", .value = &u->base},
         {.name = "--block-interval", .value = &u->interval},
         {.name = "--follower", .value = &u->followers},
+        {.name = "--spare", .value = &u->spares},
+        {.name = "--epoch-length", .value = &u->epoch},
         {.name = "--gas-limit", .value = &u->gas},
         {.name = "--l1", .value = &u->l1},
         {.name = "--l1-key", .value = &u->net.l1_key},
@@ -532,6 +543,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Ctrl-C.  A network\nthat the folder holds already goes on where it was.\n\n"
             "  -n N                 validators\n"
             "  --follower K         and K nodes that do not sign\n"
+            "  --spare K            and K that can: tandem validator join\n"
+            "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"
             "  --block-interval MS  1000; 0: as fast as possible\n"
             "  --gas-limit GAS      of a block, when the network is made; 30000000\n"
             "  --l1 L1              anvil: one of its own (if npm's packages are there); the "

@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "node/chain/archive.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,12 +14,13 @@
 
 #define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
 #define BLOCK_HEAD_BYTES 28u
+#define PROOF_HEAD_BYTES 24u /* first batch, last batch, length */
 #define BATCH_BYTES (NODE_CLOSED_BYTES + 2u * TD_HASH_BYTES + BFT_HEADER_BYTES)
 #define FILE_BYTES_MAX ((size_t)512 << 20) /* a block's witness has a few MiB */
 #define PATH_BYTES 4096u
 
-static const char *const KINDS[] = {"blocks", "batches", "certs"};
-enum kind { BLOCKS, BATCHES, CERTS };
+static const char *const KINDS[] = {"blocks", "batches", "certs", "proofs"};
+enum kind { BLOCKS, BATCHES, CERTS, PROOFS };
 
 static void name_of(char path[PATH_BYTES], const char *dir, enum kind kind, uint64_t number,
                     const char *end)
@@ -182,13 +184,72 @@ enum td_error node_archive_cert(const char *dir, uint64_t height, uint8_t **room
 void node_archive_drop(const char *dir, const struct node_archive_batch *batch)
 {
     char path[PATH_BYTES];
+    name_of(path, dir, BLOCKS, batch->closed.last_block, "");
+    if (access(path, F_OK) != 0) /* it goes last */
+        return;
     for (uint64_t height = batch->closed.first_block; height <= batch->closed.last_block;
          height++) {
         name_of(path, dir, BLOCKS, height, "");
         unlink(path);
     }
-    name_of(path, dir, CERTS, batch->closed.last_block, "");
-    unlink(path);
-    name_of(path, dir, BATCHES, batch->closed.number, "");
-    unlink(path);
+}
+
+/* ---- proofs */
+
+/* By the folder's list: what others proved leaves gaps. */
+static void forget_proofs(const char *dir, uint64_t newest)
+{
+    char path[PATH_BYTES], *end;
+    snprintf(path, sizeof path, "%s/%s", dir, KINDS[PROOFS]);
+    DIR *list = newest < NODE_ARCHIVE_PROOFS ? NULL : opendir(path);
+    if (list == NULL)
+        return;
+    for (const struct dirent *e; (e = readdir(list)) != NULL;)
+        if (strtoull(e->d_name, &end, 10) <= newest - NODE_ARCHIVE_PROOFS && end != e->d_name)
+            unlinkat(dirfd(list), e->d_name, 0);
+    closedir(list);
+}
+
+enum td_error node_archive_put_proof(const char *dir, uint64_t first_batch, uint64_t last_batch,
+                                     struct td_bytes proof)
+{
+    char file[PATH_BYTES], path[PATH_BYTES];
+    uint8_t head[PROOF_HEAD_BYTES];
+    struct td_writer w;
+    if (first_batch > last_batch || last_batch - first_batch >= NODE_ARCHIVE_BLOCKS)
+        return TD_E_RANGE;
+    td_writer_init(&w, head, sizeof head);
+    td_put_u64(&w, first_batch);
+    td_put_u64(&w, last_batch);
+    td_put_u64(&w, proof.len);
+    const struct td_bytes parts[] = {td_bytes_of(head, w.len), proof};
+    enum td_error err = put(dir, PROOFS, last_batch, parts, 2);
+    name_of(file, dir, PROOFS, last_batch, "");
+    for (uint64_t n = first_batch; n < last_batch && err == TD_OK; n++) {
+        name_of(path, dir, PROOFS, n, "");
+        unlink(path);
+        if (last_batch - n < NODE_ARCHIVE_PROOFS && link(file, path) != 0)
+            err = TD_E_IO;
+    }
+    forget_proofs(dir, last_batch);
+    return err;
+}
+
+enum td_error node_archive_proof(const char *dir, uint64_t batch, uint8_t **room,
+                                 struct node_archive_proof *out)
+{
+    struct td_reader r;
+    size_t len = 0;
+    enum td_error err = get(dir, PROOFS, batch, room, &len);
+    if (err != TD_OK)
+        return err;
+    td_reader_init(&r, *room, len);
+    out->first_batch = td_get_u64(&r);
+    out->last_batch = td_get_u64(&r);
+    out->bytes = td_get_view(&r, td_get_u64(&r));
+    if (td_reader_finish(&r) == TD_OK && out->first_batch <= batch && batch <= out->last_batch)
+        return TD_OK;
+    free(*room);
+    *room = NULL;
+    return TD_E_CORRUPT;
 }

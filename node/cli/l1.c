@@ -119,7 +119,7 @@ static const char OPTIONS[] =
     "  --source DIR      compile them first, in that checkout: a minute, with npm's packages\n"
     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
     "  --stake-unit WEI  that weigh 1 (10^18)\n"
-    "  --fund WEI        for each validator's L1 account, to send batches with\n"
+    "  --fund WEI        for the L1 account of each validator, and of any other HOME named\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "

@@ -138,7 +138,7 @@ static int make_plan(struct deploying *d)
         code = find_contracts(d, contracts);
     if (code == NODE_EXIT_OK) {
         node_l1_created(&registry, &d->account, NODE_L1_REGISTRY_NONCE);
-        code = l1_registrations(d->c, &registry, d->registrations, &d->missing);
+        code = l1_registrations(d->c, &registry, d->registrations, &d->missing, &d->in.candidates);
     }
     if (code == NODE_EXIT_OK)
         code = make_key(d);

@@ -30,9 +30,11 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
 int l1_build_contracts(struct l1_command *c, const char *root);
 
 /* Fill registrations[c->genesis.set.count] from the command's words: homes of validators, or files
- * that `tandem l1 register` wrote.  *missing: how many there are none for. */
+ * that `tandem l1 register` wrote.  *missing: how many there are none for.  With --fund, homes of
+ * keys that the genesis lacks are added to *others. */
 int l1_registrations(struct l1_command *c, const struct td_addr *registry,
-                     struct node_l1_registration *registrations, uint32_t *missing);
+                     struct node_l1_registration *registrations, uint32_t *missing,
+                     struct node_l1_candidates *others);
 
 /* What a function without arguments, or with one number, says of the newest block: cap bytes at
  * most.  TD_E_NOTFOUND: reverted, or there is no contract. */

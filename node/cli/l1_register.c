@@ -129,7 +129,8 @@ static int from_file(struct l1_command *c, const char *path, struct node_l1_regi
 }
 
 int l1_registrations(struct l1_command *c, const struct td_addr *registry,
-                     struct node_l1_registration *registrations, uint32_t *missing)
+                     struct node_l1_registration *registrations, uint32_t *missing,
+                     struct node_l1_candidates *others)
 {
     const struct bft_set *set = &c->genesis.set;
     bool there[BFT_SIGNERS_MAX] = {false};
@@ -150,6 +151,10 @@ int l1_registrations(struct l1_command *c, const struct td_addr *registry,
         uint16_t at = node_l1_registration_signer(&who, secp, &digest, &r)
                           ? bft_set_find(set, &who.addr)
                           : BFT_NO_SIGNER;
+        if (at == BFT_NO_SIGNER && folder && c->gift != NULL && others->count < BFT_SIGNERS_MAX) {
+            others->accounts[others->count++] = r.owner;
+            continue;
+        }
         if (at == BFT_NO_SIGNER) {
             code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CONFIG,
                                  "%s: of no validator of the genesis file, or for another registry",

@@ -350,13 +350,14 @@ static enum td_error add_set(struct making *m)
         l1_abi_address(&m->w, &set->v[i].addr);
     err = end(m, "seal the validators", (struct l1_call){.to = at(m, NODE_L1_REGISTRY_NONCE)}, true,
               (uint64_t)SEALED_GAS * set->count);
-    for (uint32_t i = 0; i < set->count && err == TD_OK && !td_wei_is_zero(&m->in->gift); i++) {
+    const uint32_t gifts = set->count + m->in->candidates.count;
+    for (uint32_t i = 0; i < gifts && err == TD_OK && !td_wei_is_zero(&m->in->gift); i++) {
         char name[32];
+        const struct td_addr to = i < set->count ? m->in->registrations[i].owner
+                                                 : m->in->candidates.accounts[i - set->count];
         snprintf(name, sizeof name, "gas for validator %u", (unsigned)i);
         begin(m);
-        err = end(m, name,
-                  (struct l1_call){.to = m->in->registrations[i].owner, .value = m->in->gift},
-                  false, 0);
+        err = end(m, name, (struct l1_call){.to = to, .value = m->in->gift}, false, 0);
     }
     return err;
 }

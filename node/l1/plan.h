@@ -18,8 +18,8 @@
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
 /* Nine contracts, six pages, four calls, seal and start; a registration and a gift for each
- * validator. */
-#define NODE_L1_STEPS_MAX (24u + 2u * BFT_SIGNERS_MAX)
+ * validator, a gift for each candidate. */
+#define NODE_L1_STEPS_MAX (24u + 3u * BFT_SIGNERS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES 512u
 
 /* Where what the account creates with this nonce will be. */
@@ -48,6 +48,12 @@ bool node_l1_registration_signer(struct td_secp_signer *out, const struct td_sec
                                  const struct td_hash *digest,
                                  const struct node_l1_registration *r);
 
+/* Accounts of those who may become validators later. */
+struct node_l1_candidates {
+    uint32_t count;
+    struct td_addr accounts[BFT_SIGNERS_MAX];
+};
+
 struct node_l1_plan_input {
     struct td_addr account;  /* that pays */
     struct td_addr governor; /* may schedule what the timelock does */
@@ -60,6 +66,7 @@ struct node_l1_plan_input {
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
      * chain is not started. */
     const struct node_l1_registration *registrations;
+    struct node_l1_candidates candidates; /* they get the gift, too */
 };
 
 struct node_l1_step {

@@ -158,8 +158,13 @@ Test(node_chain_archive, a_batch_has_its_members_and_what_its_blocks_published)
     uint8_t *room;
     cr_expect_eq(node_archive_batch(folder, 2, &batch), TD_E_NOTFOUND);
     cr_assert_eq(node_archive_batch(folder, 0, &batch), TD_OK);
+    struct td_bytes cert = td_bytes_of_text("signatures");
+    cr_assert_eq(node_archive_put_cert(folder, 3, cert), TD_OK);
     node_archive_drop(folder, &batch);
-    cr_expect_eq(node_archive_batch(folder, 0, &batch), TD_E_NOTFOUND);
+    node_archive_drop(folder, &batch);
+    cr_expect_eq(node_archive_batch(folder, 0, &batch), TD_OK);
+    cr_expect_eq(node_archive_cert(folder, 3, &room, &cert), TD_OK);
+    free(room);
     cr_expect_eq(node_archive_block(folder, 3, &room, &b), TD_E_NOTFOUND);
     cr_expect_eq(node_archive_block(folder, 4, &room, &b), TD_OK);
     free(room);
@@ -186,5 +191,32 @@ Test(node_chain_archive, damaged_files_are_refused)
         cr_assert_eq(truncate(path, len), 0);
         cr_expect_eq(node_archive_block(folder, 1, &room, &b), TD_E_CORRUPT, "%ld bytes", len);
     }
+    end();
+}
+
+/* Of the proof that covers it; 0: there is none. */
+static size_t proof_bytes(uint64_t batch)
+{
+    struct node_archive_proof p;
+    uint8_t *room;
+    enum td_error err = node_archive_proof(folder, batch, &room, &p);
+    cr_assert(err == TD_OK || err == TD_E_NOTFOUND);
+    free(room);
+    return err == TD_OK ? p.bytes.len : 0;
+}
+
+Test(node_chain_archive, a_proof_is_found_by_each_of_its_batches_until_it_is_old)
+{
+    const uint64_t late = NODE_ARCHIVE_PROOFS + 2;
+    begin();
+    cr_expect_eq(node_archive_put_proof(folder, 2, 1, td_bytes_of_text("a")), TD_E_RANGE);
+    cr_assert_eq(node_archive_put_proof(folder, 1, 2, td_bytes_of_text("a")), TD_OK);
+    cr_assert_eq(node_archive_put_proof(folder, 1, 3, td_bytes_of_text("bc")), TD_OK);
+    for (uint64_t n = 0; n <= 4; n++)
+        cr_expect_eq(proof_bytes(n), n >= 1 && n <= 3 ? 2 : 0);
+    cr_assert_eq(node_archive_put_proof(folder, late, late, td_bytes_of_text("def")), TD_OK);
+    cr_expect_eq(proof_bytes(1) + proof_bytes(2), 0);
+    cr_expect_eq(proof_bytes(3), 2);
+    cr_expect_eq(proof_bytes(late), 3);
     end();
 }
