@@ -88,7 +88,7 @@ node_relay_lib = static_library('node_relay', 'relay/code.c', 'relay/relay.c', '
 node_relay = declare_dependency(link_with: node_relay_lib, include_directories: root,
   dependencies: node_relay_deps)
 
-# The shell around the core: loop, threads, disk and peers; and the node as a program.
+# The shell around the core: loop, threads, disk and peers.
 node_shell_deps = [node_chain, node_fault, node_mempool, node_ops, node_relay, consensus, p2p, storage, dependency('libevent_core'),
   dependency('threads')]
 node_shell_src = files('shell/building.c', 'shell/effects.c', 'shell/execution.c', 'shell/inbound.c', 'shell/l1_inputs.c', 'shell/mend.c',
@@ -99,11 +99,6 @@ node_shell_lib = static_library('node_shell', node_shell_src,
   include_directories: root, dependencies: node_shell_deps)
 node_shell = declare_dependency(link_with: node_shell_lib, include_directories: root,
   dependencies: node_shell_deps)
-node_run_deps = [node_shell, node_config, node_rpc, node_http, node_ops, version_dep]
-node_run_lib = static_library('node_run', 'run/backend.c', 'run/l1.c', 'run/pages.c', 'run/run.c',
-  include_directories: root,
-  dependencies: node_run_deps)
-node_run = declare_dependency(link_with: node_run_lib, dependencies: node_run_deps)
 # The shell again, with hooks that lie: sources of tandem-byz, of which `tandem` contains nothing.
 node_byz_src = [node_shell_src, files('byz/byz.c', 'byz/main.c', 'byz/twin.c')]
 # A wallet's part: signed transfers, for the local network's load.
@@ -118,17 +113,24 @@ node_home_lib = static_library('node_home', 'cli/home.c', 'cli/http_client.c', '
 node_home = declare_dependency(link_with: node_home_lib, dependencies: node_home_deps)
 
 # Proofs of guest programs.
-node_prove_lib = static_library('node_prove', 'prove/claim.c', 'prove/prover.c', 'prove/recursion.c', include_directories: root,
+node_prove_lib = static_library('node_prove', 'prove/claim.c', 'prove/known.c', 'prove/prover.c', 'prove/recursion.c', include_directories: root,
   dependencies: [prover, rv32])
 node_prove = declare_dependency(link_with: node_prove_lib, include_directories: root,
   dependencies: [prover, rv32])
 
 # L1 as the configuration has it.
-node_l1_deps = [l1, node_home, node_ops]
-node_l1_lib = static_library('node_l1', 'l1/client.c', 'l1/page.c', 'l1/plan.c', 'l1/watch.c', include_directories: root,
+node_l1_deps = [l1, node_chain, node_home, node_ops]
+node_l1_lib = static_library('node_l1', 'l1/calls.c', 'l1/client.c', 'l1/page.c', 'l1/plan.c', 'l1/watch.c', include_directories: root,
   dependencies: node_l1_deps)
 node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root,
   dependencies: node_l1_deps)
+
+# The node as a program.
+node_run_deps = [node_shell, node_l1, node_config, node_rpc, node_http, node_ops, version_dep]
+node_run_lib = static_library('node_run', 'run/backend.c', 'run/l1.c', 'run/pages.c', 'run/run.c',
+  include_directories: root,
+  dependencies: node_run_deps)
+node_run = declare_dependency(link_with: node_run_lib, dependencies: node_run_deps)
 
 # The commands.  main.c hands over argc and argv; the root builds the binary, as it links testnet/.
 node_cli_deps = [node_exec, node_home, node_l1, node_prove, node_run, rv32, storage]
@@ -138,7 +140,7 @@ node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_no
   'cli/guard_file.c', 'cli/guest.c', 'cli/image.c', 'cli/init.c', 'cli/keys.c', 'cli/l1.c', 'cli/l1_build.c',
   'cli/l1_deploy.c', 'cli/l1_register.c', 'cli/l1_status.c', 'cli/prover.c',
   'cli/prover_final.c', 'cli/prover_programs.c', 'cli/prover_batch.c', 'cli/prover_post.c', 'cli/prover_jobs.c', 'cli/prover_outlook.c', 'cli/prover_security.c', 'cli/prover_take.c', 'cli/prover_work.c', 'cli/settle.c', 'cli/settle_calls.c', 'cli/settle_prove.c', 'cli/snapshot.c',
-  'cli/start.c', 'cli/status.c', 'cli/tar.c',
+  'cli/settle_status.c', 'cli/start.c', 'cli/status.c', 'cli/tar.c',
   'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', include_directories: root,
   dependencies: [version_dep, node_cli_deps])
 node_cli = declare_dependency(link_with: node_cli_lib, include_directories: root,

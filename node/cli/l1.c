@@ -137,6 +137,9 @@ static const struct {
      "      validator's, each FILE what `register` wrote for it.  Interrupted, it goes on"},
     {"status", l1_status, 0, "[--json]",
      "what L1 says of the chain, and what `tandem settle` is doing for it"},
+    {"resubmit", l1_resubmit, 0, "",
+     "have this home's `tandem settle` send what is due at once, whoever's turn it is, raise\n"
+     "      the fees of what is in no block, and try failed jobs again"},
     {"account", l1_account, 0, "[--sender FILE]",
      "the account that pays, and where its contracts will be"},
     {"register", l1_register, 0, "--registry ADDR --owner ADDR",

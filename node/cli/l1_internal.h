@@ -20,6 +20,7 @@ int l1_build(struct l1_command *c);
 int l1_account(struct l1_command *c);
 int l1_register(struct l1_command *c);
 int l1_status(struct l1_command *c);
+int l1_resubmit(struct l1_command *c);
 
 /* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'. */
 int l1_open(struct l1_command *c);

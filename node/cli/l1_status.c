@@ -1,8 +1,10 @@
 /* `tandem l1 status`: the chain as L1 has it, and as `tandem settle` last saw it here. */
 #define _POSIX_C_SOURCE 200809L
+#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "executor/batch.h"
@@ -10,83 +12,35 @@
 #include "node/cli/l1_internal.h"
 #include "node/cli/settling.h"
 #include "node/exit_codes.h"
-#include "settlement/client/abi.h"
+#include "node/l1/calls.h"
 
-/* Words of VerifierHub.programOf: verifier, disabled, two digests. */
-#define PROGRAM_WORDS 20u
-#define STATUS_WORDS 8u
+/* A round of `tandem settle` takes a second, and longer when L1 is slow. */
+#define RESUBMIT_SECONDS 30u
 
 struct status {
-    struct l1_head head;
-    uint64_t committed, proven, finalized, last_block, last_time, consumed, epochs, frozen;
-    uint64_t set, members;
-    bool has_verifier, disabled, has_account;
-    struct td_addr verifier, account;
+    struct node_l1_at at;
+    struct node_l1_status chain;
+    struct node_l1_program program;
+    struct td_hash state;
+    uint64_t set;
+    bool has_account;
+    struct td_addr account;
     struct td_wei balance;
     bool settles;
     struct node_settling here;
 };
 
-static enum td_error number(struct l1_command *c, const struct td_addr *from, const char *function,
-                            const uint64_t *argument, uint64_t *out)
-{
-    uint8_t word[L1_ABI_WORD];
-    size_t len;
-    enum td_error err = l1_ask(c, from, function, argument, word, sizeof word, &len);
-    return err != TD_OK                                  ? err
-           : l1_abi_read(out, td_bytes_of(word, len), 0) ? TD_OK
-                                                         : TD_E_MALFORMED;
-}
-
-static enum td_error address(struct l1_command *c, const struct td_addr *from, const char *function,
-                             struct td_addr *out)
-{
-    uint8_t word[L1_ABI_WORD];
-    size_t len;
-    enum td_error err = l1_ask(c, from, function, NULL, word, sizeof word, &len);
-    if (err == TD_OK && len != sizeof word)
-        err = TD_E_MALFORMED;
-    if (err == TD_OK)
-        memcpy(out->b, word + L1_ABI_WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return err;
-}
-
 static enum td_error read_chain(struct l1_command *c, struct status *s)
 {
-    uint8_t words[STATUS_WORDS * L1_ABI_WORD];
-    uint64_t *const fields[STATUS_WORDS] = {&s->committed,  &s->proven,    &s->finalized,
-                                            &s->last_block, &s->last_time, &s->consumed,
-                                            &s->epochs,     &s->frozen};
-    size_t len;
-    enum td_error err =
-        l1_ask(c, &c->genesis.contract, "status()", NULL, words, sizeof words, &len);
-    for (size_t i = 0; i < STATUS_WORDS && err == TD_OK; i++)
-        if (!l1_abi_read(fields[i], td_bytes_of(words, len), i))
-            err = TD_E_MALFORMED;
-    return err;
-}
-
-/* Who proves, and who signs. */
-static enum td_error read_roles(struct l1_command *c, struct status *s)
-{
     const struct td_addr *chain = &c->genesis.contract;
-    const uint64_t version = EXEC_BATCH_VERSION, epoch = s->epochs - 1u;
-    uint8_t program[PROGRAM_WORDS * L1_ABI_WORD];
-    struct td_addr hub, registry;
-    size_t len;
-    enum td_error err = address(c, chain, "verifierHub()", &hub);
+    enum td_error err = node_l1_read_status(&s->at, chain, &s->chain);
+    const uint64_t epoch = s->chain.epochs - 1u;
     if (err == TD_OK)
-        err = l1_ask(c, &hub, "programOf(uint64)", &version, program, sizeof program, &len);
-    if (err == TD_OK && len >= 2 * L1_ABI_WORD) {
-        memcpy(s->verifier.b, program + L1_ABI_WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-        s->disabled = program[2 * L1_ABI_WORD - 1] != 0;
-        s->has_verifier = true;
-    }
-    if (err != TD_OK || s->epochs == 0)
-        return err;
-    err = address(c, chain, "registry()", &registry);
+        err = node_l1_read_program(&s->at, chain, &s->program);
     if (err == TD_OK)
-        err = number(c, chain, "setOf(uint64)", &epoch, &s->set);
+        err = node_l1_read(&s->at, chain, "finalState()", NULL, s->state.b, 1);
+    if (err == TD_OK && s->chain.epochs > 0)
+        err = node_l1_read_number(&s->at, chain, "setOf(uint64)", &epoch, &s->set);
     return err;
 }
 
@@ -102,7 +56,7 @@ static enum td_error read_account(struct l1_command *c, struct status *s)
         return TD_OK;
     s->has_account = true;
     s->account = file.addr;
-    return l1_rpc_balance(c->rpc, &s->account, &s->head, &s->balance);
+    return l1_rpc_balance(c->rpc, &s->account, &s->at.head, &s->balance);
 }
 
 /* ---- output */
@@ -130,22 +84,25 @@ static void print(const struct l1_command *c, const struct status *s)
 {
     FILE *out = c->prover.out;
     const struct node_settled *blocks = &s->here.last_block;
-    char text[TD_ADDR_TEXT_BYTES], money[64];
+    char text[TD_ADDR_TEXT_BYTES], money[64], state[TD_HASH_TEXT_BYTES];
     td_addr_print(text, &c->genesis.contract);
     fprintf(out, "L1          chain id %" PRIu64 ", block %" PRIu64 "\ncontract    %s%s\n",
-            c->genesis.l1_chain_id, s->head.number, text,
-            s->frozen        ? ", frozen: two proofs contradicted each other"
-            : s->epochs == 0 ? ", not started"
-                             : "");
-    row(out, "committed", s->committed, s->last_block);
-    row(out, "proven", s->proven, s->here.batches.proven == s->proven ? blocks->proven : 0);
-    row(out, "finalized", s->finalized,
-        s->here.batches.finalized == s->finalized ? blocks->finalized : 0);
-    if (s->epochs > 0)
-        fprintf(out, "validators  set %" PRIu64 ", in epoch %" PRIu64 "\n", s->set, s->epochs - 1u);
-    td_addr_print(text, &s->verifier);
-    if (s->has_verifier)
-        fprintf(out, "verifier    %s%s\n", text, s->disabled ? ", disabled" : "");
+            c->genesis.l1_chain_id, s->at.head.number, text,
+            s->chain.frozen        ? ", frozen: two proofs contradicted each other"
+            : s->chain.epochs == 0 ? ", not started"
+                                   : "");
+    row(out, "committed", s->chain.committed, s->chain.last_block);
+    row(out, "proven", s->chain.proven,
+        s->here.batches.proven == s->chain.proven ? blocks->proven : 0);
+    row(out, "finalized", s->chain.finalized,
+        s->here.batches.finalized == s->chain.finalized ? blocks->finalized : 0);
+    td_hash_print(state, &s->state);
+    fprintf(out, "state       %s\n", state);
+    if (s->chain.epochs > 0)
+        fprintf(out, "validators  set %" PRIu64 ", in epoch %" PRIu64 "\n", s->set,
+                s->chain.epochs - 1u);
+    td_addr_print(text, &s->program.verifier);
+    fprintf(out, "verifier    %s%s\n", text, s->program.disabled ? ", disabled" : "");
     td_addr_print(text, &s->account);
     ether(money, &s->balance);
     if (s->has_account)
@@ -169,19 +126,20 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
     char contract[TD_ADDR_TEXT_BYTES], verifier[TD_ADDR_TEXT_BYTES], account[TD_ADDR_TEXT_BYTES];
     char balance[TD_QUANTITY_TEXT_BYTES];
     td_addr_print(contract, &c->genesis.contract);
-    td_addr_print(verifier, &s->verifier);
+    td_addr_print(verifier, &s->program.verifier);
     td_addr_print(account, &s->account);
     td_quantity_print(balance, &s->balance);
     json_t *here = s->settles ? json_load_file(path, 0, NULL) : NULL;
     json_t *root = json_pack(
         "{s:I,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:b,s:I,s:s?,s:s?,s:s?,s:o}", "chainId",
-        (json_int_t)c->genesis.l1_chain_id, "block", (json_int_t)s->head.number, "contract",
-        contract, "committed", (json_int_t)s->committed, "proven", (json_int_t)s->proven,
-        "finalized", (json_int_t)s->finalized, "lastBlock", (json_int_t)s->last_block, "lastTime",
-        (json_int_t)s->last_time, "epochs", (json_int_t)s->epochs, "frozen", s->frozen != 0, "set",
-        (json_int_t)s->set, "verifier", s->has_verifier && !s->disabled ? verifier : NULL,
-        "account", s->has_account ? account : NULL, "balance", s->has_account ? balance : NULL,
-        "here", here == NULL ? json_null() : here);
+        (json_int_t)c->genesis.l1_chain_id, "block", (json_int_t)s->at.head.number, "contract",
+        contract, "committed", (json_int_t)s->chain.committed, "proven",
+        (json_int_t)s->chain.proven, "finalized", (json_int_t)s->chain.finalized, "lastBlock",
+        (json_int_t)s->chain.last_block, "lastTime", (json_int_t)s->chain.last_time, "epochs",
+        (json_int_t)s->chain.epochs, "frozen", s->chain.frozen != 0, "set", (json_int_t)s->set,
+        "verifier", !s->program.disabled ? verifier : NULL, "account",
+        s->has_account ? account : NULL, "balance", s->has_account ? balance : NULL, "here",
+        here == NULL ? json_null() : here);
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
     json_dumpf(root, c->prover.out, JSON_COMPACT);
@@ -193,17 +151,16 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
 int l1_status(struct l1_command *c)
 {
     char path[NODE_PATH_BYTES], contract[TD_ADDR_TEXT_BYTES];
-    struct status s = {.epochs = 0};
+    struct status s = {.set = 0};
     int code = l1_open(c);
     if (code != NODE_EXIT_OK)
         return code;
     node_cli_home_path(path, &c->prover.cli, "data/l1/status.json");
     s.settles = node_settling_read(&s.here, path) == TD_OK;
-    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &s.head);
+    s.at.rpc = c->rpc;
+    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &s.at.head);
     if (err == TD_OK)
         err = read_chain(c, &s);
-    if (err == TD_OK)
-        err = read_roles(c, &s);
     if (err == TD_OK)
         err = read_account(c, &s);
     td_addr_print(contract, &c->genesis.contract);
@@ -216,5 +173,27 @@ int l1_status(struct l1_command *c)
     if (c->prover.cli.json)
         return print_json(c, &s, path);
     print(c, &s);
+    return NODE_EXIT_OK;
+}
+
+int l1_resubmit(struct l1_command *c)
+{
+    const struct node_cli *cli = &c->prover.cli;
+    char path[NODE_PATH_BYTES];
+    node_cli_home_path(path, cli, "data/l1/" NODE_SETTLING_RESUBMIT);
+    enum td_error err = node_home_write(path, "", 0, 0600);
+    if (err != TD_OK && err != TD_E_EXISTS)
+        return node_cli_fail(cli, c->prover.err, NODE_EXIT_CANT_CREATE,
+                             "%s: %s\nIs this the home of a `tandem settle`?", path,
+                             strerror(errno));
+    for (uint32_t i = 0; i < RESUBMIT_SECONDS && access(path, F_OK) == 0; i++)
+        sleep(1);
+    if (unlink(path) == 0)
+        return node_cli_fail(cli, c->prover.err, NODE_EXIT_UNAVAILABLE,
+                             "`tandem settle` does not run in this home, or cannot send\n"
+                             "`tandem l1 status` says what it waits for");
+    fputs("what is due is sent now, what is in no block with higher fees; failed jobs wait again\n"
+          "`tandem status` lists the transactions\n",
+          c->prover.out);
     return NODE_EXIT_OK;
 }

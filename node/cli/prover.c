@@ -196,6 +196,8 @@ static int prove_input(struct prover_command *c, struct td_bytes input, struct n
 static int run(struct prover_command *c)
 {
     size_t len;
+    if (c->onchain)
+        return prover_final(c);
     uint8_t *input = node_guest_input_read(c->err, "prover run", c->cli.words[0], &len);
     struct node_proof proof = {0};
     if (input == NULL)
@@ -271,18 +273,12 @@ static int verify_bytes(struct prover_command *c, struct td_bytes proof)
     fputs("valid; output ", c->out);
     prover_print_output(c->out, output);
     fputc('\n', c->out);
-    return c->onchain ? prover_post(c, proof) : NODE_EXIT_OK;
+    return c->onchain ? prover_post(c, &c->prover.key.key, proof) : NODE_EXIT_OK;
 }
 
 static int verify(struct prover_command *c)
 {
     size_t len;
-    if (!c->onchain && (c->l1 != NULL || c->verifier != NULL || c->sender != NULL))
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "--l1, --verifier and --sender go with --onchain");
-    if (c->onchain && c->verifier == NULL)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "--onchain needs --verifier ADDRESS");
     uint8_t *proof =
         node_file_read(c->err, "prover verify", c->cli.words[0], 0, PROOF_BYTES_MAX, &len);
     if (proof == NULL)
@@ -330,6 +326,8 @@ static int inspect(struct prover_command *c)
 
 static int keys(struct prover_command *c)
 {
+    if (c->elf_path == NULL && c->set_name == NULL)
+        return prover_whitelist(c);
     int code = prover_load(c);
     if (code == NODE_EXIT_OK)
         prover_print_digest(c->out, &c->prover.key.key.id);
@@ -346,8 +344,9 @@ struct command {
 };
 
 static const struct command COMMANDS[] = {
-    {"run", run, 1, 1, "INPUT [--elf IMAGE] [--out FILE]",
-     "prove what the guest program does with the bytes of INPUT"},
+    {"run", run, 1, 1, "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
+     "prove what the guest program does with the bytes of INPUT.  --onchain: INPUT is a block's\n"
+     "      witness, and this is `final` and `verify --onchain` in one"},
     {"verify", verify, 1, 1,
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
@@ -366,9 +365,8 @@ static const struct command COMMANDS[] = {
     {"get", prover_get, 1, 1, "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
     {"retry", prover_retry, 1, 1, "JOB", "try a job again that failed"},
-    {"keys", keys, 0, 0, "[--elf IMAGE]", "the id of the image's verifying key"},
-    {"whitelist", prover_whitelist, 0, 0, "",
-     "the keys that L1 pins, and those that their programs accept"},
+    {"keys", keys, 0, 0, "[--elf IMAGE]",
+     "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
     {"contract", prover_contract, 0, 0, "--out FILE",
      "the verifying key as the contract on L1 wants it"},
     {"security", prover_security, 0, 0, "",
@@ -429,6 +427,8 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     int code = node_cli_parse(&c->cli, &spec, c->out, c->err, argc, argv);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = node_cli_load(&c->cli, c->err);
+    if (code == NODE_EXIT_OK && !c->cli.help)
+        code = prover_verifier(c, &c->verifier_address);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = command->run(c);
     prover_unload(c);

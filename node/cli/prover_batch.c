@@ -25,8 +25,8 @@ struct batch {
     struct prover_programs *programs;
     struct store_jobs *jobs;
     struct td_hash chain;
-    struct part parts[NODE_CLI_WORDS_MAX];
-    struct node_words runs[NODE_CLI_WORDS_MAX];
+    struct part parts[PROVER_RUNS_MAX];
+    struct node_words runs[PROVER_RUNS_MAX];
     size_t count;
 };
 
@@ -154,7 +154,7 @@ static int add_all(struct batch *b, int code)
         code = add_runs(b);
     if (code == NODE_EXIT_OK)
         code = add_joints(b);
-    for (size_t i = 0; i <= runs && i < NODE_CLI_WORDS_MAX; i++)
+    for (size_t i = 0; i <= runs && i < PROVER_RUNS_MAX; i++)
         free(b->runs[i].at);
     return code;
 }
@@ -264,7 +264,7 @@ enum td_error prover_batch_input(struct node_words *out, struct node_prover **by
     *out = (struct node_words){NULL, 0};
     if (!prover_batch_joint(&joint, r, job, input)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
-                 "this job is for other programs than this worker's (`tandem prover whitelist`)");
+                 "this job is for other programs than this worker's (`tandem prover keys`)");
         return TD_E_RANGE;
     }
     if (td_mem_arena_new(&arena, STORE_JOB_BYTES_MAX) != TD_OK) {

@@ -15,7 +15,9 @@
 
 int prover_batch(struct prover_command *c);
 
-#define PROVER_RUNS_MAX (NODE_CLI_WORDS_MAX - 1u)
+/* A run has a block at least: an hour of full ones. */
+#define PROVER_RUNS_MAX 4096u
+_Static_assert(PROVER_RUNS_MAX >= NODE_CLI_WORDS_MAX, "a run for each word");
 
 /* The same jobs for witnesses in memory, [count] of 1 .. PROVER_RUNS_MAX; *last: that of the proof
  * for L1.  An exit code, and the reason is printed. */

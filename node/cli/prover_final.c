@@ -35,6 +35,9 @@ int prover_final(struct prover_command *c)
     struct node_proof proof;
     char text[NODE_PROVER_TEXT_BYTES];
     size_t len;
+    if (c->elf_path != NULL || c->set_name != NULL)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
+                             "proofs for L1 are of this release's programs: no --elf, no --set");
     uint8_t *input = node_guest_input_read(c->err, "prover final", c->cli.words[0], &len);
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
@@ -48,12 +51,11 @@ int prover_final(struct prover_command *c)
     enum td_error err = node_recursion_prove(&proof, &statement, &programs->recursion,
                                              td_bytes_of(input, len), &watch, text);
     free(input);
-    prover_programs_close(programs);
     if (c->drawn)
         fputs("\r\033[K", c->err);
     if (err != TD_OK)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s", text);
-    if (c->file != NULL)
+        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s", text);
+    else if (c->file != NULL)
         code = prover_write_new(c, c->file, proof.bytes, proof.len);
     if (code == NODE_EXIT_OK) {
         print_hash(c->out, "chain", &statement.chain);
@@ -63,26 +65,31 @@ int prover_final(struct prover_command *c)
         prover_print_output(c->out, proof.output);
         fputc('\n', c->out);
     }
+    if (code == NODE_EXIT_OK && c->onchain)
+        code = prover_post(c, &programs->recursion.layers[NODE_LAYER_FINAL].key.key,
+                           td_bytes_of(proof.bytes, proof.len));
+    prover_programs_close(programs);
     node_proof_free(&proof);
     return code;
 }
 
 int prover_whitelist(struct prover_command *c)
 {
-    static const char *const ROLES[RECURSION_ROLES] = {"exec, B", "join, B", "join, S"};
+    static const char *const ROLES[NODE_LAYERS] = {"exec, B", "join, B", "join, S", "final, F"};
     struct prover_programs *programs;
     int code = prover_programs_open(c, &programs);
     if (code != NODE_EXIT_OK)
         return code;
     const struct node_recursion *r = &programs->recursion;
-    for (uint32_t i = 0; i < RECURSION_ROLES; i++) {
-        fprintf(c->out, "%-10s ", ROLES[i]);
-        prover_print_digest(c->out, &r->list.keys[i]);
+    for (uint32_t i = 0; i < NODE_LAYERS; i++) {
+        const struct prv_key *key = &r->layers[i].key.key;
+        fprintf(c->out, "%-9s program  ", ROLES[i]);
+        prover_print_output(c->out, key->fixed_root.w);
+        fprintf(c->out, "\n%-9s key      ", ROLES[i]);
+        prover_print_digest(c->out, &key->id);
     }
-    fputs("whitelist  ", c->out);
+    fputs("whitelist W        ", c->out);
     prover_print_digest(c->out, &r->whitelist);
-    fputs("final, F   ", c->out);
-    prover_print_digest(c->out, &r->layers[NODE_LAYER_FINAL].key.key.id);
     prover_programs_close(programs);
     return NODE_EXIT_OK;
 }

@@ -18,6 +18,7 @@ struct prover_command {
     const char *image_name; /* beside the program, where no elf_path is given */
     const char *l1, *verifier, *sender;
     bool onchain;
+    struct td_addr verifier_address;
     const char *worker, *lease; /* its name in the job store; seconds */
     uint8_t *elf;
     size_t elf_bytes;
@@ -48,8 +49,14 @@ uint64_t prover_now_ns(void);
 
 int prover_final(struct prover_command *c);
 int prover_whitelist(struct prover_command *c);
-/* Send a valid proof of c->prover to the contract on L1. */
-int prover_post(struct prover_command *c, struct td_bytes proof);
+/* Check --onchain and what goes with it; fills *out if it is given.  An exit code. */
+int prover_verifier(struct prover_command *c, struct td_addr *out);
+/* Verify a proof of set F and cut it into what L1 takes; l1_proof_free after NODE_EXIT_OK. */
+struct l1_proof;
+int prover_cut(struct prover_command *c, struct l1_proof *out, const struct prv_key *key,
+               const struct td_addr *verifier, struct td_bytes proof);
+/* The same, and send it to the contract of --verifier. */
+int prover_post(struct prover_command *c, const struct prv_key *key, struct td_bytes proof);
 int prover_contract(struct prover_command *c);
 int prover_add(struct prover_command *c);
 int prover_retry(struct prover_command *c);

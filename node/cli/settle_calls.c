@@ -1,303 +1,179 @@
-/* What is said to the chain's contract: settlement/contracts/chain/IChain.sol. */
+/* What is said to the chain's contracts.  They know best what is due: a call is built from what the
+ * archive has, tried on L1's newest block, and sent when it would go through and it is our turn. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
 #include "consensus/message.h"
 #include "node/cli/settle_internal.h"
-#include "settlement/client/abi.h"
 
-#define WORD L1_ABI_WORD
-#define BATCH_WORDS 20u
-#define BATCH                                                                                      \
-    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
-    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
-#define IMPORT "(uint64,uint64,bytes32)"
-#define STATUS_WORDS 8u
-/* Execution of commit at 128 validators, of finalize a batch; calldata comes on top. */
+/* Execution of commit at 256 validators, of finalize for all batches; calldata comes on top. */
 #define CALL_GAS UINT64_C(2000000)
 #define GAS_PER_BYTE 50u
 
-/* ---- reading */
-
-enum td_error settle_ask(struct settle *s, const struct l1_head *at, const struct td_addr *to,
-                         struct td_bytes data, uint8_t *out, size_t cap, size_t *len)
-{
-    const struct l1_rpc_call call = {.to = *to, .gas = L1_GAS_MAX, .data = data};
-    *len = 0;
-    return l1_rpc_read(s->rpc, &call, at, out, cap, len);
-}
-
-bool settle_read(struct settle *s, const struct l1_head *at, struct settle_status *out)
-{
-    uint8_t call[4], answer[STATUS_WORDS * WORD];
-    struct td_writer w;
-    size_t len;
-    td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "status()");
-    enum td_error err = settle_ask(s, at, &s->genesis.params.contract,
-                                   td_bytes_of(call, sizeof call), answer, sizeof answer, &len);
-    uint64_t *const to[STATUS_WORDS] = {&out->committed,  &out->proven,    &out->finalized,
-                                        &out->last_block, &out->last_time, &out->consumed,
-                                        &out->epochs,     &out->frozen};
-    if (err != TD_OK && err != TD_E_NOTFOUND && err != TD_E_NOSPACE) {
-        settle_wait(s, "L1: %.200s", l1_rpc_why(s->rpc));
-        return false;
-    }
-    bool good = err == TD_OK && len == sizeof answer;
-    for (size_t i = 0; i < STATUS_WORDS && good; i++)
-        good = l1_abi_read(to[i], td_bytes_of(answer, len), i);
-    if (!good || out->epochs == 0)
-        settle_wait(s, good ? "the chain's contract on L1 was not started yet"
-                            : "there is no contract of this chain on L1 yet");
-    else if (out->frozen != 0)
-        settle_wait(s, "the chain is frozen on L1");
-    return good && out->epochs > 0 && out->frozen == 0;
-}
-
-/* ---- intents: "commit 12, try 1" */
-
-static bool is_about(const char *key, const char *what, uint64_t *number)
-{
-    size_t len = strlen(what);
-    if (strncmp(key, what, len) != 0 || key[len] != ' ')
-        return false;
-    *number = strtoull(key + len + 1, NULL, 10);
-    return true;
-}
-
+/* What L1 would revert is given up: it is built anew if it is due again. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
 {
     struct settle *s = ctx;
-    struct settle_status then;
-    uint64_t n, next;
-    if (!settle_read(s, at, &then))
+    struct l1_progress is;
+    if (strncmp(key, "proof ", 6) == 0)
+        return l1_proof_need(&s->proving.proof, s->l1.rpc, key, at, L1_NEED_NO);
+    if (l1_sender_get(s->sender, key, &is) != TD_OK)
         return L1_NEED_LATER;
-    if (is_about(key, "commit", &n))
-        next = then.committed;
-    else if (is_about(key, "epoch", &n))
-        next = then.epochs;
-    else if (is_about(key, "prove", &n)) /* everything up to n */
-        return then.proven > n ? L1_NEED_NO : L1_NEED_YES;
-    else if (is_about(key, "finalize", &n))
-        next = then.finalized;
-    else
-        return L1_NEED_LATER; /* pieces of a proof: prover_post's */
-    return n < next ? L1_NEED_NO : n == next ? L1_NEED_YES : L1_NEED_LATER;
+    return is.stage == L1_STAGE_REFUSED ? L1_NEED_NO : L1_NEED_YES;
 }
 
-/* Unless it is on its way.  What ended without effect, or was undone, is tried anew. */
-static void add(struct settle *s, const char *what, uint64_t number, const struct td_writer *w)
+bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
+                       enum node_option each)
+{
+    struct bft_header header;
+    struct td_reader r;
+    if ((s->signers.count == 0 || s->signers.epoch != b->closed.epoch) &&
+        !settle_answered(
+            s, node_l1_read_signers(&s->l1, &s->genesis.contract, b->closed.epoch, &s->signers))) {
+        s->signers.count = 0;
+        return false;
+    }
+    td_reader_init(&r, b->header, sizeof b->header);
+    bft_header_decode(&r, &header);
+    uint32_t place = s->hurry ? 0 : node_turn_place(&s->signers, header.proposer, &s->self);
+    return node_turn_is_mine(turn, b->closed.number, place, settle_option_ms(s, each),
+                             settle_now_ms());
+}
+
+/* ---- one call */
+
+/* A call being built, about a batch. */
+struct offer {
+    enum node_l1_call kind;
+    char name[48];
+    struct node_archive_batch batch;
+    struct l1_call call;
+    struct td_writer data;
+};
+
+/* False: the batch has not ended here, or the call is on its way. */
+static bool offer_init(struct offer *o, struct settle *s, enum node_l1_call kind, uint64_t number)
 {
     struct l1_progress is;
-    char key[64];
-    const struct l1_call call = {.to = s->genesis.params.contract,
-                                 .gas_limit = CALL_GAS + GAS_PER_BYTE * (uint64_t)w->len,
-                                 .data = td_bytes_of(w->ptr, w->len)};
-    enum td_error err = w->err;
-    for (uint32_t try = 1; err == TD_OK; try++) {
-        snprintf(key, sizeof key, "%s %" PRIu64 ", try %" PRIu32, what, number, try);
-        err = l1_sender_get(s->sender, key, &is);
-        if (err == TD_OK && is.stage != L1_STAGE_FINISHED)
-            return;
+    *o = (struct offer){.kind = kind, .call.to = s->genesis.contract};
+    snprintf(o->name, sizeof o->name, "%s %" PRIu64, node_l1_call_name(kind), number);
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    enum td_error err = node_archive_batch(s->archive, number, &o->batch);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err), s->archive);
+    return err == TD_OK &&
+           (l1_sender_last_try(s->sender, o->name, &is) != TD_OK || is.stage == L1_STAGE_FINISHED);
+}
+
+/* `usual`: an error that only says "not yet", and is no news. */
+static bool goes_through(struct settle *s, struct offer *o, const char *usual)
+{
+    char text[NODE_L1_ERROR_BYTES];
+    uint8_t reason[4];
+    bool reverted;
+    if (o->data.err != TD_OK) {
+        settle_wait(s, "%s is too large for one transaction on L1", o->name);
+        return false;
     }
-    if (err == TD_E_NOTFOUND)
-        err = l1_sender_add(s->sender, key, NULL, &call);
-    if (err != TD_OK)
-        settle_wait(s, "%s: %.200s", key,
-                    w->err != TD_OK ? td_error_text(err) : l1_sender_why(s->sender));
+    o->call.data = td_bytes_of(o->data.ptr, o->data.len);
+    o->call.gas_limit = CALL_GAS + GAS_PER_BYTE * (uint64_t)o->data.len;
+    const struct l1_rpc_call call = {
+        .to = o->call.to, .gas = o->call.gas_limit, .data = o->call.data};
+    if (!settle_answered(s, l1_rpc_try(s->l1.rpc, &call, &s->l1.head, &reverted, reason)))
+        return false;
+    if (reverted && strcmp(node_l1_error_text(text, reason), usual) != 0)
+        settle_wait(s, "L1 would refuse %s: %s", o->name, text);
+    return !reverted;
+}
+
+/* Who has a proof sends it; for the rest everybody waits for their turn. */
+static void offer_if(struct settle *s, const struct offer *o, bool due)
+{
+    struct node_turn *turn = &s->turns[o->kind];
+    turn->due = turn->due && due;
+    if (!due || (o->kind != NODE_L1_PROVE &&
+                 !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER)))
+        return;
+    if (l1_sender_try(s->sender, o->name, &o->call) == TD_OK)
+        fprintf(s->c.err, "tandem settle: %s is on its way\n", o->name);
     else
-        fprintf(s->c.err, "tandem settle: %s is on its way\n", key);
+        settle_wait(s, "%s: %.180s", o->name, l1_sender_why(s->sender));
 }
 
-/* ---- calls */
-
-static void put_batch(struct td_writer *w, const struct node_archive_batch *b)
-{
-    const struct node_closed *c = &b->closed;
-    const uint64_t numbers[] = {c->number,     EXEC_BATCH_VERSION, c->epoch,     c->first_block,
-                                c->last_block, c->first_time,      c->last_time, c->inbox_from,
-                                c->inbox_to,   c->tx_count};
-    const struct td_hash *const hashes[] = {
-        &c->parent, &c->pre_state, &c->post_state, &c->last_block_hash,
-        &c->inputs, &b->inbox_acc, &c->messages,   &c->imports,
-        &c->on,     &c->off};
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-        l1_abi_number(w, numbers[i]);
-    for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
-        l1_abi_hash(w, hashes[i]);
-}
-
-/* What its blocks published: the version, then each one's part.  malloc'ed; NULL: a block is
- * missing, or no memory. */
-static uint8_t *published(struct settle *s, const struct node_archive_batch *b, size_t *len)
-{
-    size_t cap = 1u << 16;
-    uint8_t *data = malloc(cap);
-    *len = 1;
-    if (data != NULL)
-        data[0] = EXEC_DATA_VERSION;
-    for (uint64_t height = b->closed.first_block; height <= b->closed.last_block && data != NULL;
-         height++) {
-        struct node_archive_block block;
-        uint8_t *room, *more = data;
-        if (node_archive_block(s->archive, height, &room, &block) != TD_OK) {
-            settle_wait(s, "block %" PRIu64 " is not in %.150s", height, s->archive);
-            free(data);
-            return NULL;
-        }
-        while (*len + block.data.len > cap)
-            cap *= 2;
-        more = realloc(data, cap);
-        if (more != NULL && block.data.len > 0)
-            memcpy(more + *len, block.data.ptr, block.data.len);
-        if (more == NULL)
-            free(data);
-        *len += block.data.len;
-        data = more;
-        free(room);
-    }
-    return data;
-}
-
-static void put_commit(struct td_writer *w, const struct node_archive_batch *b,
-                       const struct bft_batch_cert *cert, struct td_bytes data)
-{
-    uint8_t signers[WORD] = {0};
-    const struct td_bytes sigs =
-        td_bytes_of((const uint8_t *)cert->sigs, cert->sig_count * sizeof *cert->sigs);
-    for (uint32_t i = 0; i < BFT_SIGNERS_MAX; i++) {
-        if (bft_bitmap_has(&cert->signers, i))
-            signers[WORD - 1 - i / 8] |= (uint8_t)(1u << i % 8);
-    }
-    l1_abi_function(w, "commit(" BATCH ",uint256,bytes,bytes)");
-    put_batch(w, b);
-    td_put_bytes(w, signers, sizeof signers);
-    l1_abi_number(w, (BATCH_WORDS + 3) * WORD);
-    l1_abi_number(w, (BATCH_WORDS + 3) * WORD + l1_abi_bytes_size(sigs.len));
-    l1_abi_bytes(w, sigs);
-    l1_abi_bytes(w, data);
-}
-
-static void send_commit(struct settle *s, const struct node_archive_batch *b, struct td_bytes cert,
-                        struct td_arena *arena)
-{
-    struct td_writer w;
-    struct bft_msg m;
-    size_t len, cap;
-    if (bft_msg_decode(&m, arena, cert.ptr, cert.len) != TD_OK || m.kind != BFT_MSG_BATCH_CERT ||
-        !td_hash_eq(&m.u.batch_cert.batch_hash, &b->hash)) {
-        settle_wait(s, "the certificate of batch %" PRIu64 " is damaged", b->closed.number);
-        return;
-    }
-    uint8_t *data = published(s, b, &len);
-    if (data == NULL)
-        return;
-    cap = len + cert.len + 2048;
-    uint8_t *room = malloc(cap);
-    if (room != NULL) {
-        td_writer_init(&w, room, cap);
-        put_commit(&w, b, &m.u.batch_cert, td_bytes_of(data, len));
-        add(s, "commit", b->closed.number, &w);
-    }
-    free(room);
-    free(data);
-}
-
-/* Whose turn it is goes round with the batches' numbers; who comes later steps in when nothing
- * happens. */
-static bool is_my_turn(struct settle *s, uint64_t number)
-{
-    uint64_t now = settle_now_ms(),
-             turn_ms = (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_L1_RESUBMIT_AFTER) /
-                       1000000u;
-    uint32_t count = s->genesis.validator_count;
-    uint64_t place = count == 0 ? 0 : (s->place + count - number % count) % count;
-    if (s->since_ms == 0 || s->waited != number) {
-        s->waited = number;
-        s->since_ms = now;
-    }
-    return now - s->since_ms >= place * turn_ms;
-}
+/* ---- the calls */
 
 void settle_commit(struct settle *s)
 {
-    struct node_archive_batch b;
+    uint8_t memory[BFT_DECODE_ARENA_BYTES], *room;
     struct td_arena arena;
     struct td_bytes cert;
-    uint8_t *room;
-    uint64_t number = s->now.committed;
-    enum td_error err = node_archive_batch(s->archive, number, &b);
-    if (err == TD_OK)
-        err = node_archive_cert(s->archive, b.closed.last_block, &room, &cert);
-    if (err == TD_E_NOTFOUND) /* it has not ended, or is not signed yet */
+    struct bft_msg m;
+    struct offer o;
+    if (!offer_init(&o, s, NODE_L1_COMMIT, s->now.committed) ||
+        node_archive_cert(s->archive, o.batch.closed.last_block, &room, &cert) != TD_OK)
         return;
-    if (err != TD_OK) {
-        settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err), s->archive);
-        return;
-    }
-    uint8_t memory[BFT_DECODE_ARENA_BYTES];
     td_arena_init(&arena, memory, sizeof memory);
-    if (is_my_turn(s, number))
-        send_commit(s, &b, cert, &arena);
+    if (bft_msg_decode(&m, &arena, cert.ptr, cert.len) != TD_OK || m.kind != BFT_MSG_BATCH_CERT ||
+        !td_hash_eq(&m.u.batch_cert.batch_hash, &o.batch.hash))
+        settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
+    else if (node_l1_put_commit(&o.data, s->archive, &o.batch, &m.u.batch_cert) != TD_OK)
+        settle_wait(s, "%s: its blocks are not all here; another node has to send it", o.name);
+    else
+        offer_if(s, &o, goes_through(s, &o, "EpochNotOpen"));
     free(room);
 }
 
 void settle_open_epoch(struct settle *s)
 {
-    struct node_archive_batch b;
-    struct td_writer w;
-    uint8_t room[2048];
-    if (s->now.committed == 0 || s->now.last_block != s->now.epochs * s->genesis.epoch_length ||
-        node_archive_batch(s->archive, s->now.committed - 1, &b) != TD_OK)
+    struct offer o;
+    if (s->now.last_block != s->now.epochs * s->genesis.epoch_length ||
+        !offer_init(&o, s, NODE_L1_EPOCH, s->now.committed - 1))
         return;
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "openEpoch(" BATCH ",bytes)");
-    put_batch(&w, &b);
-    l1_abi_number(&w, (BATCH_WORDS + 1) * WORD);
-    l1_abi_bytes(&w, td_bytes_of(b.header, sizeof b.header));
-    add(s, "epoch", s->now.epochs, &w);
+    node_l1_put_epoch(&o.data, &o.batch);
+    offer_if(s, &o, goes_through(s, &o, ""));
 }
 
 void settle_prove_batch(struct settle *s, uint64_t number)
 {
-    struct node_archive_batch b;
-    struct td_writer w;
-    uint8_t room[1024];
-    if (node_archive_batch(s->archive, number, &b) != TD_OK)
+    struct offer o;
+    if (!offer_init(&o, s, NODE_L1_PROVE, number))
         return;
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "prove(" BATCH ")");
-    put_batch(&w, &b);
-    add(s, "prove", number, &w);
+    node_l1_put_prove(&o.data, &o.batch);
+    offer_if(s, &o, goes_through(s, &o, "NotCommitted"));
 }
 
-/* The oldest that are proven.  Until their delay is over L1 would refuse, and the sender waits. */
+static bool can_finalize(struct settle *s, struct offer *o,
+                         const struct node_archive_batch *batches, size_t count)
+{
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    node_l1_put_finalize(&o->data, batches, count);
+    return goes_through(s, o, "DelayNotOver");
+}
+
+/* As many of the oldest as are through their delay. */
 void settle_finalize(struct settle *s)
 {
-    struct node_archive_batch b;
-    struct td_writer w;
-    uint8_t room[1024 + SETTLE_FINALIZE_MAX * (BATCH_WORDS + 2) * WORD];
-    uint64_t first = s->now.finalized, count = s->now.proven - first;
-    if (count > SETTLE_FINALIZE_MAX)
-        count = SETTLE_FINALIZE_MAX;
-    if (count == 0 || !is_my_turn(s, first))
+    struct node_archive_batch batches[NODE_L1_FINALIZE_MAX];
+    const uint64_t first = s->now.finalized;
+    struct offer o;
+    size_t count = 0;
+    if (first >= s->now.proven || !offer_init(&o, s, NODE_L1_FINALIZE, first))
         return;
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "finalize(" BATCH "[]," IMPORT "[][])");
-    l1_abi_number(&w, 2 * WORD);
-    l1_abi_number(&w, (3 + count * BATCH_WORDS) * WORD);
-    l1_abi_number(&w, count);
-    for (uint64_t i = 0; i < count; i++) {
-        if (node_archive_batch(s->archive, first + i, &b) != TD_OK)
-            return;
-        put_batch(&w, &b);
-    }
-    l1_abi_number(&w, count); /* of lists, each empty */
-    for (uint64_t i = 0; i < count; i++)
-        l1_abi_number(&w, (count + i) * WORD);
-    for (uint64_t i = 0; i < count; i++)
-        l1_abi_number(&w, 0);
-    add(s, "finalize", first, &w);
+    bool due = can_finalize(s, &o, &o.batch, 1);
+    while (due && count < NODE_L1_FINALIZE_MAX && first + count < s->now.proven &&
+           node_archive_batch(s->archive, first + count, &batches[count]) == TD_OK)
+        count++;
+    while (count > 0 && !can_finalize(s, &o, batches, count))
+        count--;
+    offer_if(s, &o, count > 0);
+}
+
+void settle_drop(struct settle *s)
+{
+    struct offer o;
+    if (s->now.committed == s->now.proven || !offer_init(&o, s, NODE_L1_DROP, s->now.proven))
+        return;
+    node_l1_put_drop(&o.data);
+    offer_if(s, &o, goes_through(s, &o, "DelayNotOver"));
 }

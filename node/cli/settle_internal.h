@@ -1,73 +1,93 @@
-/* `tandem settle`: what its parts share.  settle.c the loop, settle_calls.c what is said to the
- * chain's contract, settle_prove.c from batches to a proof on L1. */
+/* `tandem settle`: what its parts share.
+ *
+ *     settle.c         the loop, and how far L1 is
+ *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_status.c  status.json (node/cli/settling.h) */
 #pragma once
 
-#include "node/chain/archive.h"
+#include "node/cli/prover_outlook.h"
 #include "node/cli/prover_programs.h"
+#include "node/cli/settling.h"
 #include "node/genesis/genesis.h"
+#include "node/l1/calls.h"
 #include "node/l1/client.h"
+#include "node/l1/turn.h"
 
 #define SETTLE_TEXT_BYTES 240u
-/* Batches finalized at once: their members are calldata. */
-#define SETTLE_FINALIZE_MAX 16u
 
-/* Counts of batches on L1, as status() of the contract says them. */
-struct settle_status {
-    uint64_t committed, proven, finalized, last_block, last_time, consumed, epochs, frozen;
+/* The proof in hand.  The first four outlive the process, in DIR/proving. */
+struct settle_proving {
+    uint64_t first, last; /* batches */
+    uint64_t job;         /* the last of its graph; 0: there is no such proof */
+    uint64_t done_job;    /* of the proof before: it tells the pace, and a reorg may ask for it */
+    uint64_t again_ms;    /* no new graph before: the last try failed */
+    struct node_turn turn, undone;
+    struct prover_outlook outlook;
+    struct l1_proof proof; /* zeroed until the job is done */
 };
 
 struct settle {
     struct prover_command c; /* options and streams; the prover's functions take it */
     struct node_genesis genesis;
-    char archive[NODE_PATH_BYTES], state[NODE_PATH_BYTES], range[NODE_PATH_BYTES];
+    char archive[NODE_PATH_BYTES];
+    struct td_addr self; /* zero: no validator */
+    bool sends;          /* there is an account; without one L1 is only watched */
     uint8_t secret[32];
-    struct l1_rpc *rpc;
-    struct l1_sender *sender; /* NULL while a proof is on its way */
-    struct settle_status now; /* of L1's newest block */
-    bool known;
-    uint32_t place;            /* among the validators, by address */
-    uint64_t closed;           /* batches that ended here, at least */
-    uint64_t waited, since_ms; /* the next batch, and since when it could be committed */
-    uint64_t proven_block, finalized_block, sure_block; /* last blocks */
+    struct l1_sender *sender; /* NULL until L1 has answered once */
+
+    struct node_l1_at l1;      /* its newest block */
+    struct node_l1_status now; /* there */
+    struct bft_set signers;    /* of the epoch last asked about; count 0: none was */
+    struct node_turn turns[NODE_L1_CALLS];
+    bool hurry;         /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten; /* batches whose blocks the archive no longer has */
+    uint8_t calldata[L1_TX_BYTES_MAX];
+
+    struct node_settling told;
     char waits[SETTLE_TEXT_BYTES], said[SETTLE_TEXT_BYTES];
 
-    /* Proofs: from batch `first` to `last`, whose last job is `job`. */
-    bool proves, proving, posted; /* posted: L1 has the proof, and not yet the chain's word */
-    struct prover_programs *programs;
+    struct prover_programs *programs; /* NULL: this node proves nothing */
     struct store_jobs *jobs;
-    uint64_t first, last, job;
-    char verifier[43];
-    char stage[64];
-    double part, seconds_left;
+    struct settle_proving proving;
 };
 
 uint64_t settle_now_ms(void);
+/* A duration of the configuration. */
+uint64_t settle_option_ms(const struct settle *s, enum node_option option);
+/* A file beside the archive's folders. */
+void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *name);
 
-/* Why nothing goes on; said once on the error stream.  "": all is well. */
+/* Why something does not go on; the first reason of a round counts, and is logged once. */
 void settle_wait(struct settle *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Whether a question to L1 was answered; if not, that is such a reason. */
+bool settle_answered(struct settle *s, enum td_error err);
 
 /* ---- settle_calls.c */
 
-/* Ask the contract; false: L1 does not say, or there is no contract yet (s->waits). */
-bool settle_read(struct settle *s, const struct l1_head *at, struct settle_status *out);
-/* A call of the contract: [cap] bytes of answer.  TD_E_NOTFOUND: it reverts. */
-TD_MUST_CHECK enum td_error settle_ask(struct settle *s, const struct l1_head *at,
-                                       const struct td_addr *to, struct td_bytes data, uint8_t *out,
-                                       size_t cap, size_t *len);
-
-/* Whether an intent of ours is still needed: struct l1_sender_config's. */
+/* struct l1_sender_config's. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at);
+/* Work on batch `b` is due: is it ours yet?  node/l1/turn.h. */
+bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
+                       enum node_option each);
 
-/* Put on the way what is next, unless it is there already. */
+/* Each puts its call on the way if L1 would take it and it is this node's turn. */
 void settle_commit(struct settle *s);
 void settle_open_epoch(struct settle *s);
 void settle_prove_batch(struct settle *s, uint64_t number);
 void settle_finalize(struct settle *s);
+void settle_drop(struct settle *s);
 
 /* ---- settle_prove.c */
 
 /* Programs and job store; an exit code. */
 int settle_prover_open(struct settle *s);
 void settle_prover_close(struct settle *s);
-/* Begin a proof when there is something to prove, look how it stands, send it when it is done. */
+/* Look after the jobs; needs no L1. */
+void settle_tend_jobs(struct settle *s);
+/* Begin a proof when there is something to prove, send it when it is done. */
 void settle_prove(struct settle *s);
+
+/* ---- settle_status.c */
+
+void settle_write_status(struct settle *s);

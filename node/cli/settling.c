@@ -3,7 +3,10 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <string.h>
 #include <unistd.h>
+
+#include "base/core/hex.h"
 
 static bool number(uint64_t *out, const json_t *object, const char *name)
 {
@@ -38,20 +41,31 @@ static bool proving(struct node_settling *out, const json_t *from)
     return stage != NULL && json_is_integer(first) && json_is_integer(last);
 }
 
+enum td_error node_settling_decode(struct node_settling *out, const json_t *root)
+{
+    const json_t *blocks = json_object_get(root, "lastBlock");
+    const char *waits = json_string_value(json_object_get(root, "waits"));
+    const char *state = json_string_value(json_object_get(root, "finalState"));
+    *out = (struct node_settling){.proves = false};
+    snprintf(out->waits, sizeof out->waits, "%s", waits == NULL ? "" : waits);
+    (void)number(&out->proof_block, blocks, "proof");
+    (void)number(&out->safe_block, blocks, "safe");
+    (void)number(&out->sure_block, blocks, "sure");
+    (void)number(&out->time_ms, root, "timeMs");
+    bool good =
+        counts(&out->batches, root) && counts(&out->last_block, blocks) &&
+        proving(out, json_object_get(root, "proving")) &&
+        (state == NULL || td_hex_decode_fixed(out->final_state.b, sizeof out->final_state.b,
+                                              TD_HEX_PREFIXED, state, strlen(state)) == TD_OK);
+    return good ? TD_OK : TD_E_MALFORMED;
+}
+
 enum td_error node_settling_read(struct node_settling *out, const char *path)
 {
-    json_error_t where;
-    *out = (struct node_settling){.proves = false};
-    if (access(path, R_OK) != 0)
-        return TD_E_NOTFOUND;
-    json_t *root = json_load_file(path, 0, &where);
-    const char *waits = json_string_value(json_object_get(root, "waits"));
-    bool good = counts(&out->batches, root) &&
-                counts(&out->last_block, json_object_get(root, "lastBlock")) &&
-                proving(out, json_object_get(root, "proving"));
-    snprintf(out->waits, sizeof out->waits, "%s", waits == NULL ? "" : waits);
+    json_t *root = json_load_file(path, 0, NULL);
+    enum td_error err = node_settling_decode(out, root);
     json_decref(root);
-    return good ? TD_OK : TD_E_MALFORMED;
+    return err != TD_OK && access(path, R_OK) != 0 ? TD_E_NOTFOUND : err;
 }
 
 void node_settling_print(const struct node_settling *s, FILE *out)

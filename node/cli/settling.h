@@ -1,16 +1,27 @@
 /* What `tandem settle` says of itself in HOME/data/l1/status.json, replaced about once a second:
  *
  *     {"committed":3,"proven":1,"finalized":1,"closed":5,      counts of batches: on L1; here
- *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160},
- *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85},   or null
+ *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160,
+ *                   "proof":40,"safe":40,"sure":40},
+ *      "finalState":"0x…","timeMs":…,
+ *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85,    or null
+ *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},
+ *      "transactions":[{"name":"commit 2, try 1","state":"sent","hash":"0x…"},…],      not final
+ *      "client":{…},                                                          node/l1/page.h
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
 #include "base/core/error.h"
+#include "base/core/types.h"
+
+#define NODE_SETTLING_FILE "status.json"
+/* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
+#define NODE_SETTLING_RESUBMIT "resubmit"
 
 struct node_settled {
     uint64_t committed, proven, finalized, closed;
@@ -18,16 +29,23 @@ struct node_settled {
 
 struct node_settling {
     struct node_settled batches, last_block;
+    uint64_t proof_block; /* a proof is there up to this one, here or on L1 */
+    /* The tags safe and finalized: proven on L1, and so in its final blocks.  They never fall. */
+    uint64_t safe_block, sure_block;
+    struct td_hash final_state; /* as executed here, after the last batch that L1 has finalized */
+    uint64_t time_ms;           /* of writing, since 1970 */
     bool proves;
     uint64_t first, last; /* batches */
     char stage[48];
-    double part; /* done of all, 0 to 1 */
-    uint64_t seconds_left;
-    char waits[160];
+    double part;           /* done of all, 0 to 1 */
+    uint64_t seconds_left; /* 0: not known */
+    char waits[240];
 };
 
 /* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */
 TD_MUST_CHECK enum td_error node_settling_read(struct node_settling *out, const char *path);
+/* The same of a file that is parsed; NULL is allowed. */
+TD_MUST_CHECK enum td_error node_settling_decode(struct node_settling *out, const json_t *root);
 
 /* "batch 1–2, last join, 42 %, 85 s left", without an end; only if s->proves. */
 void node_settling_print(const struct node_settling *s, FILE *out);

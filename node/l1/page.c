@@ -1,36 +1,79 @@
 #include "node/l1/page.h"
 
-void node_l1_page(struct node_l1_page *out, const struct l1_sender *sender, struct l1_rpc *rpc,
-                  uint64_t wall_ms)
+#include <stdio.h>
+
+static const char *const OUTCOMES[L1_BLOCKED + 1] = {[L1_DONE] = "done",
+                                                     [L1_REVERTED] = "reverted",
+                                                     [L1_NOT_NEEDED] = "not_needed",
+                                                     [L1_BLOCKED] = "blocked"};
+
+static void put(json_t *to, const char *name, uint64_t v)
 {
-    static const char *const OUTCOMES[L1_BLOCKED + 1] = {[L1_DONE] = "done",
-                                                         [L1_REVERTED] = "reverted",
-                                                         [L1_NOT_NEEDED] = "not_needed",
-                                                         [L1_BLOCKED] = "blocked"};
-    struct l1_sender_state s;
-    l1_sender_state(sender, &s);
-    uint32_t count = l1_rpc_endpoints(rpc, out->seen);
-    uint64_t head_ms = s.head.time * 1000u;
-    out->l1 =
-        (struct node_ops_l1){.looked = s.looked,
-                             .head = s.head.number,
-                             .final = s.final.number,
-                             .head_age_ns = wall_ms > head_ms ? (wall_ms - head_ms) * 1000000u : 0,
-                             .fee_wei = s.fee,
-                             .waiting = s.waiting,
-                             .refused = s.refused,
-                             .unfinal = s.nonces,
-                             .reorgs = s.counts.reopened,
-                             .finished = {out->finished, L1_BLOCKED},
-                             .endpoints = out->endpoints,
-                             .endpoint_count = count};
-    for (uint32_t i = 0; i < L1_BLOCKED; i++)
-        out->finished[i] = (struct node_ops_count){OUTCOMES[i + 1], s.finished[i + 1]};
-    for (uint32_t i = 0; i < count; i++) {
-        out->endpoints[i] =
-            (struct node_ops_endpoint){out->seen[i].name, {out->troubles[i], L1_TROUBLES}};
+    json_object_set_new(to, name, json_integer((json_int_t)(v < INT64_MAX ? v : INT64_MAX)));
+}
+
+static uint64_t get(const json_t *from, const char *name)
+{
+    json_int_t v = json_integer_value(json_object_get(from, name));
+    return v > 0 ? (uint64_t)v : 0;
+}
+
+json_t *node_l1_page_encode(const struct l1_sender *sender, struct l1_rpc *rpc)
+{
+    struct l1_endpoint seen[L1_ENDPOINTS_MAX];
+    struct l1_sender_state s = {.looked = false};
+    json_t *out = json_object(), *endpoints = json_array();
+    if (sender != NULL)
+        l1_sender_state(sender, &s);
+    put(out, "head", s.head.number);
+    put(out, "headTime", s.head.time);
+    put(out, "final", s.final.number);
+    put(out, "feeWei", s.fee);
+    put(out, "waiting", s.waiting);
+    put(out, "refused", s.refused);
+    put(out, "nonces", s.nonces);
+    put(out, "reorgs", s.counts.reopened);
+    put(out, "raised", s.counts.raised);
+    for (uint32_t i = L1_DONE; i <= L1_BLOCKED; i++)
+        put(out, OUTCOMES[i], s.finished[i]);
+    for (uint32_t i = 0, count = l1_rpc_endpoints(rpc, seen); i < count; i++) {
+        json_t *one = json_pack("{s:s}", "name", seen[i].name);
         for (uint32_t t = 0; t < L1_TROUBLES; t++)
-            out->troubles[i][t] = (struct node_ops_count){l1_trouble_text((enum l1_trouble)t),
-                                                          out->seen[i].troubles[t]};
+            put(one, l1_trouble_text((enum l1_trouble)t), seen[i].troubles[t]);
+        json_array_append_new(endpoints, one);
+    }
+    json_object_set_new(out, "endpoints", endpoints);
+    return out;
+}
+
+void node_l1_page_decode(struct node_l1_page *out, const json_t *from, uint64_t wall_ms)
+{
+    const json_t *endpoints = json_object_get(from, "endpoints");
+    uint64_t head_ms = get(from, "headTime") * 1000u;
+    out->l1 =
+        (struct node_ops_l1){.looked = head_ms > 0,
+                             .head = get(from, "head"),
+                             .final = get(from, "final"),
+                             .head_age_ns = wall_ms > head_ms ? (wall_ms - head_ms) * 1000000u : 0,
+                             .fee_wei = get(from, "feeWei"),
+                             .waiting = get(from, "waiting"),
+                             .refused = get(from, "refused"),
+                             .unfinal = get(from, "nonces"),
+                             .reorgs = get(from, "reorgs"),
+                             .raised = get(from, "raised"),
+                             .finished = {out->finished, L1_BLOCKED},
+                             .endpoints = out->endpoints};
+    for (uint32_t i = 0; i < L1_BLOCKED; i++)
+        out->finished[i] = (struct node_ops_count){OUTCOMES[i + 1], get(from, OUTCOMES[i + 1])};
+    for (uint32_t i = 0; i < json_array_size(endpoints) && i < L1_ENDPOINTS_MAX; i++) {
+        const json_t *one = json_array_get(endpoints, i);
+        const char *name = json_string_value(json_object_get(one, "name"));
+        snprintf(out->names[i], sizeof out->names[i], "%s", name != NULL ? name : "?");
+        out->endpoints[out->l1.endpoint_count++] =
+            (struct node_ops_endpoint){out->names[i], {out->troubles[i], L1_TROUBLES}};
+        for (uint32_t t = 0; t < L1_TROUBLES; t++) {
+            const char *reason = l1_trouble_text((enum l1_trouble)t);
+            out->troubles[i][t] = (struct node_ops_count){reason, get(one, reason)};
+        }
     }
 }

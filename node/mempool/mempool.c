@@ -40,6 +40,8 @@ const char *node_mempool_text(enum node_mempool_verdict v)
         return "replacement refused: transaction with this nonce is in a block under way";
     case NODE_MEMPOOL_NOMEM:
         return "out of memory";
+    case NODE_MEMPOOL_PAUSED:
+        return "txpool is full: settlement on L1 is too far behind, try again later";
     case NODE_MEMPOOL_COUNT:
         break;
     }
@@ -281,13 +283,18 @@ enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct 
 {
     if (now_ns > m->now_ns)
         m->now_ns = now_ns;
-    enum node_mempool_verdict v = add(m, tx, raw);
+    enum node_mempool_verdict v = m->paused ? NODE_MEMPOOL_PAUSED : add(m, tx, raw);
     if (v > NODE_MEMPOOL_QUEUED)
         m->stats.refused[v]++;
     return v;
 }
 
 /* ---- the rest */
+
+void node_mempool_pause(struct node_mempool *m, bool paused)
+{
+    m->paused = paused;
+}
 
 uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *addr)
 {

@@ -55,6 +55,7 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_ACCOUNT_LIMIT,
     NODE_MEMPOOL_HELD, /* its nonce is in a block under way */
     NODE_MEMPOOL_NOMEM,
+    NODE_MEMPOOL_PAUSED,
     NODE_MEMPOOL_COUNT
 };
 /* geth's texts, which wallets match on; static, never NULL. */
@@ -68,6 +69,9 @@ void node_mempool_free(struct node_mempool *m);
  * what ordering needs).  base_fee_min refuses what could never be taken. */
 enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct exec_tx *tx,
                                            struct td_bytes raw, uint64_t now_ns);
+
+/* Back-pressure: while paused every add is refused; what waits already is taken as ever. */
+void node_mempool_pause(struct node_mempool *m, bool paused);
 
 /* One transaction as the pool has it; views until the next call that changes the pool. */
 struct node_mempool_tx {

@@ -106,6 +106,7 @@ struct mempool_hold {
 
 struct node_mempool {
     struct node_mempool_options options;
+    bool paused;
     struct mempool_index by_hash, by_addr, marks;
     struct mempool_account **accounts;
     struct mempool_head *heads;

@@ -14,6 +14,8 @@
 /* Others' clocks may be this far off before timestamps become a matter of taste. */
 #define SKEW_AFFECTED_NS (500u * UINT64_C(1000000))
 #define SKEW_NOT_READY_NS (10u * SECOND_NS)
+/* `tandem settle` speaks every second, unless it waits for L1's nodes or makes jobs. */
+#define SETTLE_SILENT_MS 60000u
 
 const char *node_health_text(enum node_health h)
 {
@@ -49,6 +51,8 @@ const char *node_component_text(enum node_component c)
         return "clock";
     case NODE_COMPONENT_MEMPOOL:
         return "mempool";
+    case NODE_COMPONENT_SETTLEMENT:
+        return "settlement";
     case NODE_COMPONENT_COUNT:
         break;
     }
@@ -266,6 +270,23 @@ static void mempool(const struct node_ops_view *v, struct node_component_health 
         say(h, NODE_AFFECTED, "full: cheap transactions are turned away");
 }
 
+static void settlement(const struct node_ops_view *v, struct node_component_health *h)
+{
+    const struct node_ops_settling *s = v->settling;
+    if (s == NULL)
+        return;
+    if (s->age_ms >= SETTLE_SILENT_MS)
+        say(h, s->paused ? NODE_NOT_READY : NODE_AFFECTED,
+            "`tandem settle` has said nothing for %" PRIu64 " s: does it run?", s->age_ms / 1000u);
+    else if (s->paused)
+        say(h, NODE_NOT_READY,
+            "no transactions are taken until L1 catches up: of %" PRIu64 " blocks it has %" PRIu64
+            ", and %" PRIu64 " proven",
+            v->latest, s->committed, v->safe);
+    else if (s->waits[0] != '\0')
+        say(h, NODE_AFFECTED, "%.180s", s->waits);
+}
+
 enum node_health node_ops_health(const struct node_ops_view *v,
                                  struct node_component_health out[NODE_COMPONENT_COUNT])
 {
@@ -284,6 +305,7 @@ enum node_health node_ops_health(const struct node_ops_view *v,
         say(&out[NODE_COMPONENT_SIGNER], NODE_NOT_READY, "%.180s", v->signer_error);
     clock_skew(v, &out[NODE_COMPONENT_CLOCK]);
     mempool(v, &out[NODE_COMPONENT_MEMPOOL]);
+    settlement(v, &out[NODE_COMPONENT_SETTLEMENT]);
     for (uint32_t i = 0; i < NODE_COMPONENT_COUNT; i++) {
         if (v->shutting_down)
             say(&out[i], NODE_SHUTTING_DOWN, "shutting down");

@@ -156,6 +156,7 @@ static const char *refusal_label(uint32_t verdict)
         [NODE_MEMPOOL_GAS] = "gas",
         [NODE_MEMPOOL_ACCOUNT_LIMIT] = "account_limit",
         [NODE_MEMPOOL_HELD] = "held",
+        [NODE_MEMPOOL_PAUSED] = "l1_lag",
         [NODE_MEMPOOL_NOMEM] = "no_memory",
     };
     return labels[verdict];
@@ -217,6 +218,7 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
     one(t, "l1_refused", "gauge", "Of that, what L1 would revert as things stand.", v->refused);
     one(t, "l1_inflight", "gauge", "Nonces that are sent and not final.", v->unfinal);
     one(t, "l1_reorgs_total", "counter", "Transactions that lost their block.", v->reorgs);
+    one(t, "l1_fee_bumps_total", "counter", "Transactions replaced with higher fees.", v->raised);
     labelled(t, "l1_submit_total", "counter", "result", "What became of what was to be sent.",
              &v->finished);
     if (v->endpoint_count > 0)
@@ -232,6 +234,22 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
         }
 }
 
+static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    const struct node_ops_settling *s = v->settling;
+    one(t, "committed_height", "gauge", "Newest block that L1 has under a quorum's signatures.",
+        s->committed);
+    one(t, "safe_height", "gauge", "Newest block that L1 has accepted by quorum and proof.",
+        v->safe);
+    one(t, "proof_lag_blocks", "gauge", "Final blocks whose proof L1 has not accepted.",
+        v->latest > v->safe ? v->latest - v->safe : 0);
+    one(t, "prover_queue_blocks", "gauge", "Committed blocks that have no proof yet.",
+        s->committed > s->proven ? s->committed - s->proven : 0);
+    one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);
+    one(t, "mempool_paused", "gauge", "1: L1 is so far behind that no transactions are taken.",
+        s->paused);
+}
+
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
 {
     head(t, "build_info", "gauge", "Always 1; the labels say what runs.");
@@ -245,6 +263,8 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     transactions(t, v);
     machine(t, v);
     rpc(t, v);
+    if (v->settling != NULL)
+        settlement(t, v);
     if (v->l1 != NULL)
         l1(t, v->l1);
 }

@@ -6,7 +6,7 @@
  *
  * 1. Every page is made of the view alone; the same view makes the same bytes.
  * 2. Ready is not "the process answers" but "blocks come": head age, quorum, disk, clock, signer.
- * 3. Nothing is reported that this build does not have: prover and L1 parts come with them.
+ * 3. Nothing is reported of L1 and proofs unless `tandem settle` has said it.
  * 4. Texts from outside (names, hosts, reasons) are escaped for JSON and for the exposition
  *    format; bytes that are not UTF-8 become '?'.
  * 5. One thread; histograms too: other threads hand their durations to the loop. */
@@ -81,14 +81,24 @@ struct node_ops_l1 {
     uint64_t waiting, refused, unfinal; /* intents without a nonce; of them, what L1 would revert;
                                            nonces that are not final */
     uint64_t reorgs;                    /* transactions that lost their block */
+    uint64_t raised;                    /* ... that were replaced by one with higher fees */
     struct node_ops_counts finished;    /* by outcome */
     const struct node_ops_endpoint *endpoints;
     uint32_t endpoint_count;
 };
 
 /* What `tandem settle` said last of the way to L1. */
+#define NODE_OPS_LIST_BYTES 4096u /* a dozen transactions */
 struct node_ops_settling {
-    uint64_t committed; /* last block that L1 has under a quorum's signatures */
+    struct td_addr contract;
+    uint64_t age_ms;            /* since it was said */
+    uint64_t committed;         /* last block that L1 has under a quorum's signatures */
+    uint64_t proven;            /* ... that there is a proof of, here or on L1 */
+    uint64_t final_block;       /* ... that the contract has finalized */
+    struct td_hash final_state; /* after that one */
+    uint64_t batch_lag;         /* batches that have ended and are not committed */
+    bool paused;                /* L1 is so far behind that no transactions are taken */
+    char stages[NODE_OPS_LIST_BYTES], transactions[NODE_OPS_LIST_BYTES]; /* JSON arrays, or empty */
     bool proving;
     char stage[64];       /* of the proof being made */
     double part;          /* of its work that is done, 0 to 1 */
@@ -172,6 +182,7 @@ enum node_component {
     NODE_COMPONENT_SIGNER,
     NODE_COMPONENT_CLOCK,
     NODE_COMPONENT_MEMPOOL,
+    NODE_COMPONENT_SETTLEMENT,
     NODE_COMPONENT_COUNT
 };
 const char *node_component_text(enum node_component c);

@@ -1,4 +1,5 @@
 #include <inttypes.h>
+#include <string.h>
 
 #include "node/ops/ops_internal.h"
 
@@ -114,17 +115,33 @@ static void health(struct node_ops_text *t, const struct node_ops_view *v)
     node_ops_append(t, "]", 1);
 }
 
+static void list(struct node_ops_text *t, const char *key, const char *json)
+{
+    const char *text = json[0] != '\0' ? json : "[]";
+    node_ops_print(t, ",\"%s\":", key);
+    node_ops_append(t, text, strlen(text));
+}
+
 static void settling(struct node_ops_text *t, const struct node_ops_settling *s)
 {
     if (s == NULL) {
         node_ops_print(t, ",\"l1\":null");
         return;
     }
-    node_ops_print(t, ",\"l1\":{\"committed\":%" PRIu64 ",", s->committed);
+    node_ops_print(t, ",\"l1\":{\"contract\":");
+    hex(t, s->contract.b, sizeof s->contract.b);
+    node_ops_print(t,
+                   ",\"committed\":%" PRIu64 ",\"proven\":%" PRIu64 ",\"final_block\":%" PRIu64
+                   ",\"final_state\":",
+                   s->committed, s->proven, s->final_block);
+    hex(t, s->final_state.b, sizeof s->final_state.b);
+    list(t, "transactions", s->transactions);
+    node_ops_append(t, ",", 1);
     string(t, "waits", s->waits[0] != '\0' ? s->waits : NULL);
     if (s->proving) {
         node_ops_print(t, ",\"proving\":{");
         string(t, "stage", s->stage);
+        list(t, "stages", s->stages);
         node_ops_print(t, ",\"percent\":%.0f,\"seconds_left\":%" PRId64 "}}", 100 * s->part,
                        s->seconds_left);
     } else {

@@ -6,6 +6,7 @@
 
 #include "base/host/clock.h"
 #include "base/host/mem.h"
+#include "node/prove/known.h"
 #include "prover/air/build.h"
 
 /* Fixed columns, their coefficients and tree at 2^21 rows: address space, backed as it is used. */
@@ -31,7 +32,29 @@ static enum td_error load_final(struct node_prover *p, const struct prv_set *set
     enum td_error err = prv_final_init(p->final, &p->key.key, PRV_LAST_LOG_ROWS, job);
     if (err != TD_OK)
         return err;
+    p->key_only = node_known_key(&p->key.key, p->final, set);
+    if (p->key_only)
+        return TD_OK;
     return prv_program_init(&p->key, &p->final->machine.machine, set, p->final->fixed, job);
+}
+
+enum td_error node_prover_commit(struct node_prover *p, char text[NODE_PROVER_TEXT_BYTES])
+{
+    const struct prv_job job = {.pool = p->pool, .arena = &p->keep};
+    const struct prv_key *known = &p->key.key;
+    struct prv_program whole;
+    if (!p->key_only)
+        return TD_OK;
+    enum td_error err = prv_program_init(&whole, known->machine, known->set, p->final->fixed, &job);
+    if (err == TD_OK && memcmp(&whole.key.id, &known->id, sizeof known->id) != 0)
+        err = TD_E_CORRUPT;
+    if (err != TD_OK) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "the circuit's key: %s", td_error_text(err));
+        return err;
+    }
+    p->key = whole;
+    p->key_only = false;
+    return TD_OK;
 }
 
 static enum td_error load(struct node_prover *p, struct td_bytes elf, const struct prv_set *set,
@@ -231,7 +254,7 @@ static enum td_error prove_run(struct run *r, struct node_prover *p, struct td_b
 }
 
 /* Check a proof by the circuit and prove that. */
-static enum td_error prove_proof(struct run *r, const struct node_prover *p, struct td_bytes child,
+static enum td_error prove_proof(struct run *r, struct node_prover *p, struct td_bytes child,
                                  const struct prv_job *job, struct td_bytes *proof,
                                  char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -242,8 +265,10 @@ static enum td_error prove_proof(struct run *r, const struct node_prover *p, str
         verify_publics(&p->final->child, header.publics, child) != PRV_VALID)
         return TD_E_MALFORMED;
     measure_final(r->out, p);
-    enum td_error err =
-        prv_final_prove(proof, publics, p->final, &p->key, header.publics, child, job);
+    enum td_error err = node_prover_commit(p, text);
+    if (err != TD_OK)
+        return err;
+    err = prv_final_prove(proof, publics, p->final, &p->key, header.publics, child, job);
     for (uint32_t i = 0; i < RV32_OUTPUT_WORDS && err == TD_OK; i++)
         r->out->output[i] = publics[i].v;
     describe_error(p, err, text);

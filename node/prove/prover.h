@@ -42,6 +42,7 @@ struct node_prover {
     uint64_t memory_bytes;
     const uint8_t *log_rows; /* of all proofs' tables; NULL: as they need */
     struct prv_final *final; /* set F: what is proven is no run but a proof */
+    bool key_only;           /* of `key` only the verifying key is there: node/prove/known.h */
 };
 
 struct node_proof {
@@ -72,6 +73,9 @@ TD_MUST_CHECK enum td_error node_prover_init(struct node_prover *p, struct td_by
                                              uint64_t memory_bytes,
                                              char text[NODE_PROVER_TEXT_BYTES]);
 void node_prover_free(struct node_prover *p);
+/* Make what only proving needs, unless it is there; the first proof does so by itself. */
+TD_MUST_CHECK enum td_error node_prover_commit(struct node_prover *p,
+                                               char text[NODE_PROVER_TEXT_BYTES]);
 
 /* input: as the guest sees it, a multiple of 4 bytes.  TD_E_MALFORMED when the program does not
  * halt, TD_E_LIMIT when it is too long for one proof, TD_E_NOMEM, TD_E_CANCELLED, TD_E_CORRUPT when

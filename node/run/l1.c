@@ -1,52 +1,81 @@
-/* How far L1 is, as `tandem settle` says it beside this process. */
-#include <jansson.h>
+/* How far L1 is, as `tandem settle` says it beside this process, and the back-pressure of that. */
 #include <stdio.h>
+#include <string.h>
 
+#include "node/cli/settling.h"
 #include "node/run/run_internal.h"
 
-static uint64_t number_of(const json_t *from, const char *name)
+/* Tags never move back, nor beyond what this node knows. */
+static void raise_to(_Atomic uint64_t *height, uint64_t to, uint64_t latest)
 {
-    json_int_t v = json_integer_value(json_object_get(from, name));
-    return v > 0 ? (uint64_t)v : 0;
-}
-
-static void raise_to(_Atomic uint64_t *height, uint64_t to)
-{
+    to = to < latest ? to : latest;
     if (to > atomic_load(height))
         atomic_store(height, to);
 }
 
-static void copy_text(char *to, size_t cap, const json_t *from, const char *name)
+static void copy_list(char out[NODE_OPS_LIST_BYTES], const json_t *list)
 {
-    const char *text = json_string_value(json_object_get(from, name));
-    snprintf(to, cap, "%s", text != NULL ? text : "");
+    size_t len = json_is_array(list) ? json_dumpb(list, out, NODE_OPS_LIST_BYTES, JSON_COMPACT) : 0;
+    out[len < NODE_OPS_LIST_BYTES ? len : 0] = '\0';
 }
 
-static void settling(struct node_ops_settling *to, const json_t *status)
+static void show(struct run *r, const struct node_settling *s, const json_t *status)
 {
-    const json_t *proving = json_object_get(status, "proving");
-    to->committed = number_of(json_object_get(status, "lastBlock"), "committed");
-    to->proving = json_is_object(proving);
-    to->part = json_number_value(json_object_get(proving, "part"));
-    to->seconds_left = (int64_t)json_number_value(json_object_get(proving, "secondsLeft"));
-    copy_text(to->stage, sizeof to->stage, proving, "stage");
-    copy_text(to->waits, sizeof to->waits, status, "waits");
+    const uint64_t now = td_clock_wall_ms(&r->clock);
+    struct node_ops_settling *to = &r->settling;
+    *to = (struct node_ops_settling){.contract = r->o.genesis->contract,
+                                     .age_ms = now > s->time_ms ? now - s->time_ms : 0,
+                                     .committed = s->last_block.committed,
+                                     .proven = s->proof_block,
+                                     .final_block = s->last_block.finalized,
+                                     .final_state = s->final_state,
+                                     .batch_lag = s->batches.closed - s->batches.committed,
+                                     .proving = s->proves,
+                                     .part = s->part,
+                                     .seconds_left =
+                                         s->seconds_left > 0 ? (int64_t)s->seconds_left : -1};
+    snprintf(to->stage, sizeof to->stage, "%s", s->stage);
+    snprintf(to->waits, sizeof to->waits, "%s", s->waits);
+    copy_list(to->stages, json_object_get(json_object_get(status, "proving"), "stages"));
+    copy_list(to->transactions, json_object_get(status, "transactions"));
+    node_l1_page_decode(&r->l1_page, json_object_get(status, "client"), now);
+}
+
+static bool lags(const struct run *r, uint64_t height, enum node_option most)
+{
+    uint64_t blocks = (uint64_t)node_config_number(r->o.config, most);
+    return blocks > 0 && node_shell_head(r->shell) > height + blocks;
+}
+
+/* What L1 has not got rests on the quorum alone: that must not grow without end. */
+static void press_back(struct run *r, bool was_paused)
+{
+    r->settling.paused = lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
+                         lags(r, atomic_load(&r->safe), NODE_OPT_PROVER_MAX_LAG_BLOCKS);
+    node_mempool_pause(node_shell_mempool(r->shell), r->settling.paused);
+    if (r->settling.paused != was_paused)
+        TD_LOG(r->o.log, TD_LOG_INFO, "l1",
+               was_paused ? "L1 has caught up: transactions are taken again"
+                          : "L1 is too far behind: no new transactions are taken",
+               TD_LOG_U64("committed", r->settling.committed),
+               TD_LOG_U64("safe", atomic_load(&r->safe)));
 }
 
 void run_look_at_l1(struct run *r)
 {
+    const bool was_paused = r->settling.paused;
+    struct node_settling s;
     char path[4096];
     if (r->o.archive == NULL ||
-        snprintf(path, sizeof path, "%s/status.json", r->o.archive) >= (int)sizeof path)
+        snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, r->o.archive) >= (int)sizeof path)
         return;
     json_t *status = json_load_file(path, 0, NULL); /* NULL: there is none yet */
-    const json_t *blocks = json_object_get(status, "lastBlock");
-    uint64_t latest = node_shell_head(r->shell), safe = number_of(blocks, "proven");
-    uint64_t sure = number_of(blocks, "sure");
-    /* Tags never move back, nor beyond what this node knows. */
-    raise_to(&r->safe, safe < latest ? safe : latest);
-    raise_to(&r->finalized, sure < latest ? sure : latest);
-    r->settles = status != NULL;
-    settling(&r->settling, status);
+    if (node_settling_decode(&s, status) == TD_OK) {
+        r->settles = true;
+        raise_to(&r->safe, s.safe_block, node_shell_head(r->shell));
+        raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
+        show(r, &s, status);
+        press_back(r, was_paused);
+    }
     json_decref(status);
 }

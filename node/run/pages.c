@@ -135,6 +135,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .safe = atomic_load(&r->safe),
         .finalized = atomic_load(&r->finalized),
         .settling = r->settles ? &r->settling : NULL,
+        .l1 = r->settles ? &r->l1_page.l1 : NULL,
         .highest_known = s->highest_known,
         .head_age_ns = wall > newest ? (wall - newest) * 1000000u : 0,
         .diverged = s->diverged,

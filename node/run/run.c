@@ -217,6 +217,7 @@ static int start_rpc(struct run *r, FILE *err)
     for (uint32_t i = 0; i < count; i++)
         names[i] = node_config_item(c, NODE_OPT_RPC_NAMESPACES, i)->text;
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    run_look_at_l1(r); /* before anybody asks: tags do not move back over a restart */
     run_backend(r);
     const struct node_rpc_options o = {.backend = &r->backend,
                                        .base = r->base,

@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 
 #include "node/fault/fault.h"
+#include "node/l1/page.h"
 #include "node/rpc/rpc.h"
 #include "node/run/run.h"
 #include "node/shell/shell.h"
@@ -24,6 +25,7 @@ struct run {
     _Atomic uint64_t safe, finalized; /* heights that L1 has accepted, and for good */
     bool settles;                     /* `settling` was read */
     struct node_ops_settling settling;
+    struct node_l1_page l1_page;
     char stalled[NODE_REASON_BYTES]; /* why; empty: blocks come */
     uint64_t stalled_ns;             /* when that was said last */
 };

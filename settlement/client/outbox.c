@@ -414,6 +414,20 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e)
     s->block = o->look.block;
 }
 
+static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
+{
+    for (uint32_t i = 0; i < o->slot_count && o->looked; i++) {
+        struct l1_slot *s = &o->slots[i];
+        if (s->nonce < o->look.nonce)
+            continue;
+        if (raise_fees(o, s)) {
+            keep(s, out);
+            o->counts.raised++;
+        }
+        send_newest(o, s, out);
+    }
+}
+
 /* ---- the outside */
 
 void l1_outbox_init(struct l1_outbox *o, const struct l1_outbox_config *config)
@@ -460,6 +474,9 @@ void l1_outbox_step(struct l1_outbox *o, const struct l1_outbox_event *e,
         return;
     case L1_EV_SENT:
         on_sent(o, e);
+        return;
+    case L1_EV_RESUBMIT:
+        on_resubmit(o, out);
         return;
     }
 }

@@ -7,15 +7,11 @@
  * An intent is something that shall happen on L1 once.  It gets a nonce when it is its turn; from
  * then on that nonce's slot goes its way:
  *
- *               ASK: yes              on disk               a node has it
- *     waiting ───────────▶ KEEP ────────────────▶ SEND ──────────────────▶ open ──╮ not in a block:
- *        ▲                                         ▲                        │ ▲   │ the same bytes
- *        │                                         ╰────────────────────────┼─┴───╯ again, or KEEP
- *        │                                 nonce used: FIND out by whom     │       with higher
- * fees │                                    ╭─────────────────────────────┤ │  FREE ▼ ▼
- *        ╰─────────────── final ─────────── taken                         mined ── final ──▶ FINISH
- *                                             │   nonce free again: a reorg   │
- *                                             ╰────────────▶ open ◀───────────╯
+ *              ASK: yes         on disk         a node has it
+ *     waiting ─────────▶ KEEP ─────────▶ SEND ───────────────▶ open ─▶ in no block: SEND again,
+ *        ▲                                                      │ ▲    or KEEP with higher fees
+ *        │                        nonce used: FIND out by whom  ▼ │ a reorg
+ *        ╰──────── FREE ◀── final ── taken by a stranger ◀── in a block ── ours, final ─▶ FINISH
  *
  * Invariants
  *  1. An intent has at most one nonce, and a nonce one content: variants differ in their fees only.
@@ -65,11 +61,12 @@ struct l1_outbox_config {
 /* ---- events */
 
 enum l1_outbox_event_kind {
-    L1_EV_ADD,   /* an intent that is on disk */
-    L1_EV_LOOK,  /* L1 as it is now */
-    L1_EV_NEED,  /* answer to ASK */
-    L1_EV_FOUND, /* answer to FIND; nothing when it could not be found out */
-    L1_EV_SENT,  /* answer to SEND */
+    L1_EV_ADD,      /* an intent that is on disk */
+    L1_EV_LOOK,     /* L1 as it is now */
+    L1_EV_NEED,     /* answer to ASK */
+    L1_EV_FOUND,    /* answer to FIND; nothing when it could not be found out */
+    L1_EV_SENT,     /* answer to SEND */
+    L1_EV_RESUBMIT, /* a person has lost patience: raise and send what is in no block, now */
 };
 
 enum l1_need {

@@ -19,7 +19,7 @@
 #define REFUSED_FIRST_MS 4000u
 #define REFUSED_MOST_MS 60000u
 /* With nothing to send L1 is still to be seen on the operator's pages. */
-#define IDLE_LOOK_MS 60000u
+#define IDLE_LOOK_MS 12000u
 #define PAGE 32u
 
 /* An intent that L1 would revert. */
@@ -424,6 +424,46 @@ enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *af
     return put_intent(s, &in, call);
 }
 
+/* Fills the first key of this name that is unused, and *last as l1_sender_last_try does. */
+static enum td_error walk_tries(struct l1_sender *s, const char *name,
+                                char key[STORE_OUTBOX_KEY_BYTES], struct l1_progress *last)
+{
+    enum td_error found = TD_E_NOTFOUND;
+    for (uint32_t try = 1;; try++) {
+        struct l1_progress is;
+        snprintf(key, STORE_OUTBOX_KEY_BYTES, "%.60s, try %" PRIu32, name, try);
+        enum td_error err = l1_sender_get(s, key, &is);
+        if (err != TD_OK)
+            return err == TD_E_NOTFOUND ? found : err;
+        if (is.outcome != L1_NOT_NEEDED) {
+            *last = is;
+            found = TD_OK;
+        }
+    }
+}
+
+enum td_error l1_sender_last_try(struct l1_sender *s, const char *name, struct l1_progress *out)
+{
+    char key[STORE_OUTBOX_KEY_BYTES];
+    return walk_tries(s, name, key, out);
+}
+
+enum td_error l1_sender_try(struct l1_sender *s, const char *name, const struct l1_call *call)
+{
+    char key[STORE_OUTBOX_KEY_BYTES];
+    struct l1_progress last = {.stage = L1_STAGE_FINISHED};
+    enum td_error err = walk_tries(s, name, key, &last);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err;
+    return last.stage == L1_STAGE_FINISHED ? l1_sender_add(s, key, NULL, call) : TD_E_EXISTS;
+}
+
+enum td_error l1_sender_resubmit(struct l1_sender *s)
+{
+    s->refused_count = 0;
+    return run(s, &(struct l1_outbox_event){.kind = L1_EV_RESUBMIT, .now_ms = now_ms(s)});
+}
+
 /* ---- opening */
 
 static enum td_error restore_txs(struct l1_sender *s)
@@ -563,6 +603,12 @@ enum td_error l1_sender_get(struct l1_sender *s, const char *key, struct l1_prog
     if (err == TD_OK && count == 1)
         out->tx = tx.hash;
     return err;
+}
+
+enum td_error l1_sender_list(struct l1_sender *s, struct store_intent *out, size_t cap,
+                             size_t *count)
+{
+    return store_outbox_open_intents(s->store, 0, out, cap, count, &s->error);
 }
 
 void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out)

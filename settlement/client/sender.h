@@ -3,8 +3,7 @@
  *
  *     add("commit 12", call) ─▶ file ─▶ step ─▶ step ─▶ ... ─▶ get("commit 12"): done in block 1234
  *                                        │
- *                                        ╰─▶ need("commit 12")?  yes, later, or: it is there
- * already
+ *                                        ╰─▶ need("commit 12")?  yes, later, or no longer
  *
  * 1. add returns once the intent is on disk; a key that is there is the same intent, whoever adds
  * it again after a restart.
@@ -51,9 +50,9 @@ void l1_sender_close(struct l1_sender *s);
 TD_MUST_CHECK enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *after,
                                           const struct l1_call *call);
 
-/* Look at L1 and do what is due; every few seconds.  Without anything open it looks once a minute.
- * TD_E_BUSY: L1's nodes do not answer or do not agree; nothing is lost.  TD_E_CANCELLED.  Others:
- * invariant 3. */
+/* Look at L1 and do what is due; every few seconds.  Without anything open it looks once a slot of
+ * L1. TD_E_BUSY: L1's nodes do not answer or do not agree; nothing is lost.  TD_E_CANCELLED.
+ * Others: invariant 3. */
 TD_MUST_CHECK enum td_error l1_sender_step(struct l1_sender *s);
 
 /* Why the last call failed; after a step that did not, what was wrong on the way, or "". */
@@ -80,6 +79,22 @@ struct l1_progress {
 /* TD_E_NOTFOUND: no such key, or finished long ago. */
 TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
                                           struct l1_progress *out);
+
+/* What may take several tries has a name, and its keys are "NAME, try 1", "NAME, try 2", ….
+ * The newest try that was needed; TD_E_NOTFOUND when there is none. */
+TD_MUST_CHECK enum td_error l1_sender_last_try(struct l1_sender *s, const char *name,
+                                               struct l1_progress *out);
+/* Add the next try, unless one is open: TD_E_EXISTS.  Other errors as l1_sender_add. */
+TD_MUST_CHECK enum td_error l1_sender_try(struct l1_sender *s, const char *name,
+                                          const struct l1_call *call);
+
+/* Keys and ids of up to `cap` open intents, the oldest first. */
+TD_MUST_CHECK enum td_error l1_sender_list(struct l1_sender *s, struct store_intent *out,
+                                           size_t cap, size_t *count);
+
+/* Without waiting: what is in no block goes out again, with higher fees where the limit allows, and
+ * what L1 refused is tried at the next step.  Errors: invariant 3. */
+TD_MUST_CHECK enum td_error l1_sender_resubmit(struct l1_sender *s);
 
 struct l1_sender_state {
     bool looked;                     /* the two below are known */

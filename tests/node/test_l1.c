@@ -47,7 +47,9 @@ Test(l1_page, of_an_l1_that_is_gone, .init = make_folder, .fini = remove_folder)
     cr_assert_eq(l1_sender_open(&sender, &config, &error), TD_OK, "%s", error.text);
     cr_assert_eq(l1_sender_add(sender, "one", NULL, &call), TD_OK, "%s", l1_sender_why(sender));
     cr_assert_eq(l1_sender_step(sender), TD_E_BUSY);
-    node_l1_page(&page, sender, config.rpc, 1000);
+    json_t *told = node_l1_page_encode(sender, config.rpc);
+    node_l1_page_decode(&page, told, 1000);
+    json_decref(told);
     cr_assert(!page.l1.looked && page.l1.waiting == 1 && page.l1.unfinal == 0);
     cr_assert_eq(page.l1.endpoint_count, 1);
     cr_assert_null(strstr(page.endpoints[0].name, "secret"));

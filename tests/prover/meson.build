@@ -54,6 +54,8 @@ if guest_images.has_key('hello-guest')
   test('prover_recursion',
     executable('test_prover_recursion', 'test_recursion.c', dependencies: [node_prove, criterion]),
     depends: recursion_images, suite: ['unit', 'prover'], env: recursion_env, timeout: 300)
+  test('prover_known', executable('test_prover_known', 'test_known.c', dependencies: node_prove),
+    args: guest_images['join-guest'], suite: ['e2e', 'prover'], env: test_env, timeout: 300)
   test('prover_block', find_program('python3'),
     args: [files('test_block.py'), tandem, guest_images['tandem-guest']],
     suite: ['e2e', 'prover'], env: test_env, timeout: 600)

@@ -1,0 +1,145 @@
+/* status.json, as node/cli/settling.h describes it. */
+#include <jansson.h>
+
+#include "base/core/hex.h"
+#include "node/cli/settle_internal.h"
+#include "node/l1/page.h"
+
+#define SHOWN 12u /* transactions */
+
+static json_t *counts(const struct node_settled *c)
+{
+    return json_pack("{s:I,s:I,s:I,s:I}", "committed", (json_int_t)c->committed, "proven",
+                     (json_int_t)c->proven, "finalized", (json_int_t)c->finalized, "closed",
+                     (json_int_t)c->closed);
+}
+
+/* Texts of others may be cut in the middle of a letter, or be no UTF-8 at all. */
+static json_t *text_of(const char *text)
+{
+    char plain[SETTLE_TEXT_BYTES];
+    json_t *whole = json_string(text);
+    if (whole != NULL)
+        return whole;
+    snprintf(plain, sizeof plain, "%s", text);
+    for (char *at = plain; *at != '\0'; at++)
+        *at = (unsigned char)*at < 0x80 ? *at : '?';
+    return json_string(plain);
+}
+
+static const char *stage_of(const struct store_job *job)
+{
+    uint32_t layer = job->kind - PROVER_JOB_GUEST;
+    return layer < NODE_LAYERS ? node_layer_text((enum node_layer)layer) : "?";
+}
+
+static bool is_ours(const struct settle_proving *p, const struct store_job *job)
+{
+    return job->id <= p->job && (job->id > p->done_job || job->state != STORE_JOB_DONE);
+}
+
+/* For each layer: how many of its jobs there are, are done, are worked on, and have failed. */
+static json_t *stages(const struct settle_proving *p)
+{
+    json_t *list = json_array();
+    for (uint32_t layer = 0; layer < NODE_LAYERS; layer++) {
+        int jobs = 0, done = 0, running = 0, failures = 0;
+        for (size_t i = 0; i < p->outlook.count; i++) {
+            const struct store_job *job = &p->outlook.lines[i].job;
+            if (!is_ours(p, job) || job->kind != PROVER_JOB_GUEST + layer)
+                continue;
+            jobs++;
+            done += job->state == STORE_JOB_DONE;
+            running += job->state == STORE_JOB_LEASED;
+            failures += (int)job->failures;
+        }
+        if (jobs > 0)
+            json_array_append_new(list, json_pack("{s:s,s:i,s:i,s:i,s:i}", "stage",
+                                                  node_layer_text((enum node_layer)layer), "jobs",
+                                                  jobs, "done", done, "running", running,
+                                                  "failures", failures));
+    }
+    return list;
+}
+
+static json_t *proving(const struct settle_proving *p)
+{
+    const char *stage = p->proof.bytes != NULL ? "sending to L1" : "waiting for a worker";
+    const uint64_t now = prover_now_ms();
+    double spent = 0, left = p->outlook.seconds_left;
+    if (p->job == 0 || p->outlook.count == 0)
+        return json_null();
+    for (size_t i = p->outlook.count; i-- > 0;) {
+        const struct store_job *job = &p->outlook.lines[i].job;
+        if (job->state == STORE_JOB_LEASED && job->lease_end_ms >= now)
+            stage = stage_of(job);
+        if (job->id == p->job && now > job->added_ms)
+            spent = (double)(now - job->added_ms) / 1000;
+    }
+    return json_pack("{s:[I,I],s:s,s:f,s:I,s:o}", "batches", (json_int_t)p->first,
+                     (json_int_t)p->last, "stage", stage, "part",
+                     left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), "secondsLeft",
+                     (json_int_t)left, "stages", stages(p));
+}
+
+static json_t *transactions(struct l1_sender *sender)
+{
+    static const char *const STAGES[] = {"waiting", "refused", "sent", "in a block", "finished"};
+    struct store_intent open[SHOWN];
+    json_t *list = json_array();
+    size_t count = 0;
+    if (sender == NULL || l1_sender_list(sender, open, SHOWN, &count) != TD_OK)
+        return list;
+    for (size_t i = 0; i < count; i++) {
+        char hash[TD_HASH_TEXT_BYTES];
+        struct l1_progress is;
+        if (l1_sender_get(sender, open[i].key, &is) != TD_OK)
+            continue;
+        td_hash_print(hash, &is.tx);
+        bool reverted = is.stage == L1_STAGE_MINED && !is.success;
+        json_array_append_new(list, json_pack("{s:s,s:s,s:s?}", "name", open[i].key, "state",
+                                              reverted ? "reverted" : STAGES[is.stage], "hash",
+                                              is.stage >= L1_STAGE_SENT ? hash : NULL));
+    }
+    return list;
+}
+
+/* What is so here, whatever L1 has.  A node that began with a snapshot lacks the first batches. */
+static void look_here(struct settle *s)
+{
+    struct node_settling *t = &s->told;
+    struct node_archive_batch b;
+    if (t->batches.closed < t->batches.committed) {
+        t->batches.closed = t->batches.committed;
+        t->last_block.closed = t->last_block.committed;
+    }
+    for (; node_archive_batch(s->archive, t->batches.closed, &b) == TD_OK; t->batches.closed++)
+        t->last_block.closed = b.closed.last_block;
+    bool in_hand = s->proving.proof.bytes != NULL &&
+                   node_archive_batch(s->archive, s->proving.last, &b) == TD_OK;
+    t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
+}
+
+void settle_write_status(struct settle *s)
+{
+    const struct node_settling *t = &s->told;
+    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], state[TD_HASH_TEXT_BYTES];
+    look_here(s);
+    td_hash_print(state, &t->final_state);
+    json_t *root = counts(&t->batches), *blocks = counts(&t->last_block);
+    json_object_set_new(blocks, "proof", json_integer((json_int_t)t->proof_block));
+    json_object_set_new(blocks, "safe", json_integer((json_int_t)t->safe_block));
+    json_object_set_new(blocks, "sure", json_integer((json_int_t)t->sure_block));
+    json_object_set_new(root, "lastBlock", blocks);
+    json_object_set_new(root, "finalState", json_string(state));
+    json_object_set_new(root, "timeMs", json_integer((json_int_t)prover_now_ms()));
+    json_object_set_new(root, "proving", proving(&s->proving));
+    json_object_set_new(root, "transactions", transactions(s->sender));
+    json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
+    json_object_set_new(root, "waits", text_of(s->waits));
+    settle_path(path, s, NODE_SETTLING_FILE);
+    settle_path(made, s, NODE_SETTLING_FILE ".new");
+    if (root != NULL && json_dump_file(root, made, JSON_COMPACT | JSON_REAL_PRECISION(3)) == 0)
+        rename(made, path);
+    json_decref(root);
+}

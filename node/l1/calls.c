@@ -1,0 +1,287 @@
+#include "node/l1/calls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+
+#define WORD L1_ABI_WORD
+#define BATCH_WORDS NODE_L1_BATCH_WORDS
+#define BATCH                                                                                      \
+    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
+    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
+#define IMPORT "(uint64,uint64,bytes32)"
+#define STATUS_WORDS 8u
+#define PROGRAM_WORDS (2u + 2u * TD_P2_DIGEST)
+#define READ_GAS 1000000u
+
+/* ---- names */
+
+static const struct {
+    const char *name, *signature;
+} CALLS[NODE_L1_CALLS] = {
+    [NODE_L1_COMMIT] = {"commit", "commit(" BATCH ",uint256,bytes,bytes)"},
+    [NODE_L1_EPOCH] = {"epoch", "openEpoch(" BATCH ",bytes)"},
+    [NODE_L1_HEADER] = {"header", L1_PROOF_HEADER},
+    [NODE_L1_PART] = {"part", L1_PROOF_PART},
+    [NODE_L1_FINISH] = {"finish", L1_PROOF_FINISH},
+    [NODE_L1_PROVE] = {"prove", "prove(" BATCH ")"},
+    [NODE_L1_FINALIZE] = {"finalize", "finalize(" BATCH "[]," IMPORT "[][])"},
+    [NODE_L1_SEAL] = {"seal", "seal(address[])"},
+    [NODE_L1_DROP] = {"drop", "dropUnproven()"},
+};
+
+static bool selects(const uint8_t selector[4], const char *signature)
+{
+    struct td_hash hash;
+    td_keccak256(&hash, signature, strlen(signature));
+    return memcmp(hash.b, selector, 4) == 0;
+}
+
+const char *node_l1_call_name(enum node_l1_call call)
+{
+    return CALLS[call].name;
+}
+
+enum node_l1_call node_l1_call_of(const uint8_t selector[4])
+{
+    enum node_l1_call call = 0;
+    while (call < NODE_L1_CALLS && !selects(selector, CALLS[call].signature))
+        call++;
+    return call;
+}
+
+const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4])
+{
+    static const char *const ERRORS[] = {"Frozen()",
+                                         "BadNumber(uint64)",
+                                         "BadParent()",
+                                         "BadVersion()",
+                                         "BlockRange()",
+                                         "EpochNotOpen()",
+                                         "TimeRange()",
+                                         "InboxGap()",
+                                         "InboxAccMismatch()",
+                                         "ForcedOpOverdue(uint64)",
+                                         "DaMismatch()",
+                                         "BitmapRange()",
+                                         "SigCount()",
+                                         "BadSignature(uint256)",
+                                         "QuorumTooSmall(uint256,uint256)",
+                                         "NotEpochEnd()",
+                                         "OtherSet()",
+                                         "NotCommitted()",
+                                         "AlreadyProven()",
+                                         "BadProof()",
+                                         "NotProven()",
+                                         "HeaderMismatch()",
+                                         "DelayNotOver()",
+                                         "UnknownImport()",
+                                         "VersionUnusable(uint64)",
+                                         "TooEarly()",
+                                         "TooFew()",
+                                         "NotTheSet()"};
+    snprintf(out, NODE_L1_ERROR_BYTES, "error 0x%02x%02x%02x%02x", reason[0], reason[1], reason[2],
+             reason[3]);
+    for (size_t i = 0; i < sizeof ERRORS / sizeof ERRORS[0]; i++)
+        if (selects(reason, ERRORS[i]))
+            snprintf(out, NODE_L1_ERROR_BYTES, "%.*s", (int)strcspn(ERRORS[i], "("), ERRORS[i]);
+    return out;
+}
+
+/* ---- reading */
+
+enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
+                           const char *function, const uint64_t *argument, uint8_t *out,
+                           size_t words)
+{
+    uint8_t data[4 + WORD];
+    struct td_writer w;
+    size_t len = 0;
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, function);
+    if (argument != NULL)
+        l1_abi_number(&w, *argument);
+    const struct l1_rpc_call call = {.to = *to, .gas = READ_GAS, .data = td_bytes_of(data, w.len)};
+    enum td_error err = l1_rpc_read(at->rpc, &call, &at->head, out, words * WORD, &len);
+    return err == TD_E_NOSPACE || (err == TD_OK && len != words * WORD) ? TD_E_NOTFOUND : err;
+}
+
+static enum td_error number_at(uint64_t *out, const uint8_t *words, size_t i)
+{
+    return l1_abi_read(out, td_bytes_of(words + i * WORD, WORD), 0) ? TD_OK : TD_E_NOTFOUND;
+}
+
+static void address_at(struct td_addr *out, const uint8_t word[WORD])
+{
+    memcpy(out->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+}
+
+enum td_error node_l1_read_number(const struct node_l1_at *at, const struct td_addr *to,
+                                  const char *function, const uint64_t *argument, uint64_t *out)
+{
+    uint8_t word[WORD];
+    enum td_error err = node_l1_read(at, to, function, argument, word, 1);
+    return err == TD_OK ? number_at(out, word, 0) : err;
+}
+
+enum td_error node_l1_read_address(const struct node_l1_at *at, const struct td_addr *to,
+                                   const char *function, struct td_addr *out)
+{
+    uint8_t word[WORD];
+    enum td_error err = node_l1_read(at, to, function, NULL, word, 1);
+    if (err == TD_OK)
+        address_at(out, word);
+    return err;
+}
+
+enum td_error node_l1_read_status(const struct node_l1_at *at, const struct td_addr *chain,
+                                  struct node_l1_status *out)
+{
+    uint8_t words[STATUS_WORDS * WORD];
+    uint64_t *const to[STATUS_WORDS] = {&out->committed,  &out->proven,    &out->finalized,
+                                        &out->last_block, &out->last_time, &out->consumed,
+                                        &out->epochs,     &out->frozen};
+    enum td_error err = node_l1_read(at, chain, "status()", NULL, words, STATUS_WORDS);
+    for (size_t i = 0; i < STATUS_WORDS && err == TD_OK; i++)
+        err = number_at(to[i], words, i);
+    return err;
+}
+
+enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_addr *chain,
+                                   uint64_t epoch, struct bft_set *out)
+{
+    uint8_t words[2 * WORD], members[BFT_SET_BYTES_MAX];
+    struct td_addr registry, code;
+    uint64_t set;
+    size_t len;
+    enum td_error err = node_l1_read_address(at, chain, "registry()", &registry);
+    if (err == TD_OK)
+        err = node_l1_read_number(at, chain, "setOf(uint64)", &epoch, &set);
+    if (err == TD_OK)
+        err = node_l1_read(at, &registry, "sets(uint256)", &set, words, 2);
+    if (err != TD_OK)
+        return err;
+    address_at(&code, words);
+    err = l1_rpc_code(at->rpc, &code, &at->head, members, sizeof members, &len);
+    return err == TD_OK ? bft_set_decode(out, epoch, members, len, BFT_SIGNERS_MAX) : err;
+}
+
+enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
+                                   struct node_l1_program *out)
+{
+    const uint64_t version = EXEC_BATCH_VERSION;
+    uint8_t words[PROGRAM_WORDS * WORD];
+    struct td_addr hub;
+    enum td_error err = node_l1_read_address(at, chain, "verifierHub()", &hub);
+    if (err == TD_OK)
+        err = node_l1_read(at, &hub, "programOf(uint64)", &version, words, PROGRAM_WORDS);
+    if (err != TD_OK)
+        return err;
+    address_at(&out->verifier, words);
+    out->disabled = words[2 * WORD - 1] != 0;
+    for (size_t i = 0; i < 2u * TD_P2_DIGEST && err == TD_OK; i++) {
+        uint64_t element = 0;
+        err = number_at(&element, words, 2 + i);
+        (i < TD_P2_DIGEST ? &out->whitelist : &out->exec_key)->e[i % TD_P2_DIGEST].v =
+            (uint32_t)element;
+    }
+    return err;
+}
+
+/* ---- calldata */
+
+static void put_batch(struct td_writer *w, const struct node_archive_batch *b)
+{
+    const struct node_closed *c = &b->closed;
+    const uint64_t numbers[] = {c->number,     EXEC_BATCH_VERSION, c->epoch,     c->first_block,
+                                c->last_block, c->first_time,      c->last_time, c->inbox_from,
+                                c->inbox_to,   c->tx_count};
+    const struct td_hash *const hashes[] = {
+        &c->parent, &c->pre_state, &c->post_state, &c->last_block_hash,
+        &c->inputs, &b->inbox_acc, &c->messages,   &c->imports,
+        &c->on,     &c->off};
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+        l1_abi_number(w, numbers[i]);
+    for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
+        l1_abi_hash(w, hashes[i]);
+}
+
+/* As `bytes`: the version, then each block's part. */
+static enum td_error put_published(struct td_writer *w, const char *archive,
+                                   const struct node_closed *batch)
+{
+    struct td_writer length = *w;
+    l1_abi_number(w, 0);
+    size_t from = w->len;
+    td_put_u8(w, EXEC_DATA_VERSION);
+    for (uint64_t height = batch->first_block; height <= batch->last_block; height++) {
+        struct node_archive_block block;
+        uint8_t *room;
+        enum td_error err = node_archive_block(archive, height, &room, &block);
+        if (err != TD_OK)
+            return err;
+        td_put_bytes(w, block.data.ptr, block.data.len);
+        free(room);
+    }
+    l1_abi_number(&length, w->len - from);
+    while (w->err == TD_OK && (w->len - from) % WORD != 0)
+        td_put_u8(w, 0);
+    return TD_OK;
+}
+
+enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
+                                 const struct node_archive_batch *b,
+                                 const struct bft_batch_cert *cert)
+{
+    uint8_t signers[WORD] = {0};
+    const struct td_bytes sigs =
+        td_bytes_of((const uint8_t *)cert->sigs, cert->sig_count * sizeof *cert->sigs);
+    for (uint32_t i = 0; i < BFT_SIGNERS_MAX; i++) {
+        if (bft_bitmap_has(&cert->signers, i))
+            signers[WORD - 1 - i / 8] |= (uint8_t)(1u << i % 8);
+    }
+    l1_abi_function(w, CALLS[NODE_L1_COMMIT].signature);
+    put_batch(w, b);
+    td_put_bytes(w, signers, sizeof signers);
+    l1_abi_number(w, (BATCH_WORDS + 3) * WORD);
+    l1_abi_number(w, (BATCH_WORDS + 3) * WORD + l1_abi_bytes_size(sigs.len));
+    l1_abi_bytes(w, sigs);
+    return put_published(w, archive, &b->closed);
+}
+
+void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last)
+{
+    l1_abi_function(w, CALLS[NODE_L1_EPOCH].signature);
+    put_batch(w, last);
+    l1_abi_number(w, (BATCH_WORDS + 1) * WORD);
+    l1_abi_bytes(w, td_bytes_of(last->header, sizeof last->header));
+}
+
+void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b)
+{
+    l1_abi_function(w, CALLS[NODE_L1_PROVE].signature);
+    put_batch(w, b);
+}
+
+void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
+                          size_t count)
+{
+    l1_abi_function(w, CALLS[NODE_L1_FINALIZE].signature);
+    l1_abi_number(w, 2 * WORD);
+    l1_abi_number(w, (3 + count * BATCH_WORDS) * WORD);
+    l1_abi_number(w, count);
+    for (size_t i = 0; i < count; i++)
+        put_batch(w, &batches[i]);
+    l1_abi_number(w, count); /* of lists of imports, each empty */
+    for (size_t i = 0; i < count; i++)
+        l1_abi_number(w, (count + i) * WORD);
+    for (size_t i = 0; i < count; i++)
+        l1_abi_number(w, 0);
+}
+
+void node_l1_put_drop(struct td_writer *w)
+{
+    l1_abi_function(w, CALLS[NODE_L1_DROP].signature);
+}

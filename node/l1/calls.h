@@ -1,0 +1,89 @@
+/* The chain's contract on L1 as C sees it (settlement/contracts/chain/IChain.sol): what it says,
+ * and the calldata of what is said to it. */
+#pragma once
+
+#include "consensus/validators.h"
+#include "node/chain/archive.h"
+#include "settlement/client/abi.h"
+#include "settlement/client/proof.h"
+
+#define NODE_L1_BATCH_WORDS 20u
+/* Where a Batch has these, in words. */
+#define NODE_L1_BATCH_LAST_BLOCK 4u
+#define NODE_L1_BATCH_POST_STATE 12u
+/* Batches finalized at once: their members are calldata. */
+#define NODE_L1_FINALIZE_MAX 16u
+
+/* The transactions that settle a chain. */
+enum node_l1_call {
+    NODE_L1_COMMIT,
+    NODE_L1_EPOCH,
+    NODE_L1_HEADER,
+    NODE_L1_PART,
+    NODE_L1_FINISH,
+    NODE_L1_PROVE,
+    NODE_L1_FINALIZE,
+    NODE_L1_SEAL,
+    NODE_L1_DROP,
+    NODE_L1_CALLS
+};
+/* "commit", "epoch", … */
+const char *node_l1_call_name(enum node_l1_call call);
+/* By the first four bytes of calldata; NODE_L1_CALLS: none of them. */
+enum node_l1_call node_l1_call_of(const uint8_t selector[4]);
+/* The same of what a contract reverts with: "BadProof". */
+#define NODE_L1_ERROR_BYTES 24u
+const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4]);
+
+/* ---- reading.  TD_E_NOTFOUND: reverted, or no such contract; other errors: l1_rpc_why. */
+
+struct node_l1_at {
+    struct l1_rpc *rpc;
+    struct l1_head head;
+};
+
+/* What a function without arguments, or with one number, returns: exactly `words` words. */
+TD_MUST_CHECK enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
+                                         const char *function, const uint64_t *argument,
+                                         uint8_t *out, size_t words);
+TD_MUST_CHECK enum td_error node_l1_read_number(const struct node_l1_at *at,
+                                                const struct td_addr *to, const char *function,
+                                                const uint64_t *argument, uint64_t *out);
+TD_MUST_CHECK enum td_error node_l1_read_address(const struct node_l1_at *at,
+                                                 const struct td_addr *to, const char *function,
+                                                 struct td_addr *out);
+
+/* status(): counts of batches, the end of the last committed one, epochs that are open. */
+struct node_l1_status {
+    uint64_t committed, proven, finalized, last_block, last_time, consumed, epochs, frozen;
+};
+TD_MUST_CHECK enum td_error node_l1_read_status(const struct node_l1_at *at,
+                                                const struct td_addr *chain,
+                                                struct node_l1_status *out);
+
+/* Who signs in an epoch that is open. */
+TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,
+                                                 const struct td_addr *chain, uint64_t epoch,
+                                                 struct bft_set *out);
+
+/* What verifies this version's batches. */
+struct node_l1_program {
+    struct td_addr verifier;
+    bool disabled;
+    struct td_p2_digest whitelist, exec_key;
+};
+TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
+                                                 const struct td_addr *chain,
+                                                 struct node_l1_program *out);
+
+/* ---- calldata; w->err says whether there was room */
+
+/* With what the batch's blocks in `archive` published; errors of node_archive_block. */
+TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
+                                               const struct node_archive_batch *b,
+                                               const struct bft_batch_cert *cert);
+void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
+void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
+void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
+                          size_t count);
+void node_l1_put_drop(struct td_writer *w);

@@ -1,0 +1,201 @@
+#include "settlement/client/proof.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "settlement/client/abi.h"
+
+#define WORD L1_ABI_WORD
+#define PUBLICS_AT 48u           /* in a proof: docs/prover.md */
+#define CONTEXT_BYTES_MAX 32768u /* ten times set F's */
+#define READ_GAS 100000u
+
+static size_t calldata_bytes(const struct l1_proof *p)
+{
+    return p->ends[p->parts] + CONTEXT_BYTES_MAX + 8 * WORD;
+}
+
+enum td_error l1_proof_init(struct l1_proof *p, const struct td_addr *verifier,
+                            struct td_bytes proof, uint32_t public_count, size_t header_bytes,
+                            const size_t *ends, uint32_t parts)
+{
+    struct td_keccak k;
+    struct td_hash id;
+    *p = (struct l1_proof){.verifier = *verifier, .parts = parts, .ends = {header_bytes}};
+    if (parts > L1_PROOF_PARTS_MAX)
+        return TD_E_LIMIT;
+    memcpy(p->ends + 1, ends, parts * sizeof *ends);
+    TD_ASSERT(p->ends[parts] == proof.len && PUBLICS_AT + 4u * public_count <= header_bytes);
+    p->bytes = malloc(proof.len);
+    p->calldata = malloc(calldata_bytes(p));
+    if (p->bytes == NULL || p->calldata == NULL)
+        return TD_E_NOMEM;
+    memcpy(p->bytes, proof.ptr, proof.len);
+    td_keccak256(&p->statement, proof.ptr + PUBLICS_AT, 4u * public_count);
+    td_keccak_init(&k);
+    td_keccak_update(&k, verifier->b, sizeof verifier->b);
+    td_keccak_update(&k, proof.ptr, proof.len);
+    td_keccak_final(&k, &id);
+    return td_hex_encode(p->id, sizeof p->id, TD_HEX_BARE, id.b, sizeof p->id / 2);
+}
+
+void l1_proof_free(struct l1_proof *p)
+{
+    free(p->bytes);
+    free(p->context);
+    free(p->calldata);
+    *p = (struct l1_proof){.bytes = NULL};
+}
+
+/* ---- pieces */
+
+const char *l1_proof_name(const struct l1_proof *p, char out[L1_PROOF_NAME_BYTES], uint32_t piece)
+{
+    size_t len = (size_t)snprintf(out, L1_PROOF_NAME_BYTES, "proof %s ", p->id);
+    if (piece == 0 || piece > p->parts)
+        snprintf(out + len, L1_PROOF_NAME_BYTES - len, "%s", piece == 0 ? "header" : "finish");
+    else
+        snprintf(out + len, L1_PROOF_NAME_BYTES - len, "part %" PRIu32, piece - 1);
+    return out + len;
+}
+
+/* The context is kept as its event has it: an offset word, then the struct. */
+struct l1_call l1_proof_call(struct l1_proof *p, uint32_t piece)
+{
+    struct td_writer w;
+    TD_ASSERT(piece == 0 || p->context != NULL);
+    td_writer_init(&w, p->calldata, calldata_bytes(p));
+    if (piece == 0) {
+        l1_abi_function(&w, L1_PROOF_HEADER);
+        l1_abi_number(&w, WORD);
+        l1_abi_bytes(&w, td_bytes_of(p->bytes, p->ends[0]));
+    } else if (piece <= p->parts) {
+        size_t from = p->ends[piece - 1];
+        l1_abi_function(&w, L1_PROOF_PART);
+        l1_abi_number(&w, 3 * WORD);
+        l1_abi_number(&w, piece - 1);
+        l1_abi_number(&w, 2 * WORD + p->context_len);
+        td_put_bytes(&w, p->context + WORD, p->context_len - WORD);
+        l1_abi_bytes(&w, td_bytes_of(p->bytes + from, p->ends[piece] - from));
+    } else {
+        l1_abi_function(&w, L1_PROOF_FINISH);
+        td_put_bytes(&w, p->context, p->context_len);
+    }
+    TD_ASSERT(w.err == TD_OK);
+    return (struct l1_call){
+        .to = p->verifier, .gas_limit = L1_GAS_MAX, .data = td_bytes_of(w.ptr, w.len)};
+}
+
+/* ---- what the contract has */
+
+static enum td_error look_up(const struct l1_proof *p, struct l1_rpc *rpc, const struct l1_head *at,
+                             const char *mapping, const struct td_hash *key, uint8_t out[WORD])
+{
+    uint8_t data[4 + WORD];
+    struct td_writer w;
+    size_t len = 0;
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, mapping);
+    l1_abi_hash(&w, key);
+    const struct l1_rpc_call call = {
+        .to = p->verifier, .gas = READ_GAS, .data = td_bytes_of(data, sizeof data)};
+    enum td_error err = l1_rpc_read(rpc, &call, at, out, WORD, &len);
+    if (err != TD_OK && err != TD_E_NOTFOUND && err != TD_E_NOSPACE)
+        return TD_E_BUSY;
+    return err == TD_OK && len == WORD ? TD_OK : TD_E_NOTFOUND;
+}
+
+/* A bit for each piece that need not be sent.  Without its context a header is of no use to us. */
+static enum td_error read_done(const struct l1_proof *p, struct l1_rpc *rpc,
+                               const struct l1_head *at, uint64_t *done)
+{
+    uint8_t word[WORD];
+    struct td_hash id;
+    enum td_error err = look_up(p, rpc, at, "proven(bytes32)", &p->statement, word);
+    *done = err == TD_OK && word[WORD - 1] != 0 ? UINT64_MAX : 0;
+    if (err != TD_OK || *done != 0 || p->context == NULL)
+        return err;
+    td_keccak256(&id, p->context, p->context_len);
+    err = look_up(p, rpc, at, "progress(bytes32)", &id, word);
+    if (err != TD_OK)
+        return err;
+    *done = word[0] >> 7;
+    for (uint32_t i = 0; i < p->parts; i++)
+        *done |= ((uint64_t)word[WORD - 1 - i / 8] >> i % 8 & 1u) << (i + 1);
+    return TD_OK;
+}
+
+static enum l1_need need_of(const struct l1_proof *p, uint64_t done, uint32_t piece)
+{
+    uint64_t before = piece == 0 ? 0 : piece <= p->parts ? 1 : (UINT64_C(1) << piece) - 1;
+    if ((done >> piece & 1u) != 0)
+        return L1_NEED_NO;
+    return (done & before) == before ? L1_NEED_YES : L1_NEED_LATER;
+}
+
+enum l1_need l1_proof_need(const struct l1_proof *p, struct l1_rpc *rpc, const char *key,
+                           const struct l1_head *at, enum l1_need otherwise)
+{
+    char name[L1_PROOF_NAME_BYTES];
+    uint64_t done;
+    for (uint32_t piece = 0; p->bytes != NULL && piece < p->parts + 2; piece++) {
+        l1_proof_name(p, name, piece);
+        size_t len = strlen(name);
+        if (strncmp(key, name, len) == 0 && key[len] == ',')
+            return read_done(p, rpc, at, &done) == TD_OK ? need_of(p, done, piece) : L1_NEED_LATER;
+    }
+    return otherwise;
+}
+
+/* From the event of our header, if a block has it. */
+static enum td_error read_context(struct l1_proof *p, struct l1_rpc *rpc, struct l1_sender *sender)
+{
+    char name[L1_PROOF_NAME_BYTES];
+    struct l1_progress now;
+    struct l1_receipt receipt;
+    struct l1_logs logs = {.bytes = NULL};
+    struct l1_log log;
+    l1_proof_name(p, name, 0);
+    enum td_error err = l1_sender_last_try(sender, name, &now);
+    if (err != TD_OK || (!now.success && now.outcome != L1_DONE))
+        return err == TD_E_NOTFOUND ? TD_OK : err;
+    err = l1_rpc_receipt(rpc, &now.tx, &receipt, &logs);
+    if (err != TD_OK)
+        return err == TD_E_NOTFOUND ? TD_OK : TD_E_BUSY;
+    if (!l1_logs_next(&logs, &log) || log.data.len <= WORD || log.data.len > CONTEXT_BYTES_MAX) {
+        err = TD_E_NOTFOUND;
+    } else if ((p->context = malloc(log.data.len)) == NULL) {
+        err = TD_E_NOMEM;
+    } else {
+        memcpy(p->context, log.data.ptr, log.data.len);
+        p->context_len = log.data.len;
+    }
+    l1_logs_free(&logs);
+    return err;
+}
+
+enum td_error l1_proof_step(struct l1_proof *p, struct l1_rpc *rpc, struct l1_sender *sender,
+                            const struct l1_head *at, bool *proven)
+{
+    char name[L1_PROOF_NAME_BYTES];
+    uint64_t done = 0;
+    enum td_error err = p->context == NULL ? read_context(p, rpc, sender) : TD_OK;
+    if (err == TD_OK)
+        err = read_done(p, rpc, at, &done);
+    *proven = done == UINT64_MAX;
+    for (uint32_t piece = 0; piece < p->parts + 2 && err == TD_OK; piece++) {
+        if (need_of(p, done, piece) != L1_NEED_YES)
+            continue;
+        const struct l1_call call = l1_proof_call(p, piece);
+        l1_proof_name(p, name, piece);
+        err = l1_sender_try(sender, name, &call);
+        if (err == TD_E_EXISTS)
+            err = TD_OK;
+    }
+    return err;
+}
