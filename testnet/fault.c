@@ -11,8 +11,9 @@
 
 _Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");
 
-static const char *const NAMES[TESTNET_FAULT_KINDS] = {"kill", "stop",  "pause", "partition",
-                                                       "link", "clock", "disk",  "byz"};
+static const char *const NAMES[TESTNET_FAULT_KINDS] = {
+    "kill", "stop", "pause",     "partition", "link",  "clock",    "disk",
+    "byz",  "l1",   "submitter", "prover",    "forge", "validator"};
 
 const char *testnet_fault_name(enum testnet_fault_kind kind)
 {
@@ -51,7 +52,7 @@ static bool mask(uint64_t *out, const json_t *object, const char *key)
 
 static bool read_fault(struct testnet_fault *f, const json_t *v)
 {
-    int64_t id, delay, jitter, loss, rate, flap;
+    int64_t id, delay, jitter, loss, rate, flap, amount = 0;
     const char *kind = json_string_value(json_object_get(v, "kind"));
     const char *word = json_string_value(json_object_get(v, "word"));
     uint32_t k = 0;
@@ -63,10 +64,12 @@ static bool read_fault(struct testnet_fault *f, const json_t *v)
         !number(&jitter, v, "jitterMs", 0, TESTNET_DELAY_MS_MAX) ||
         !number(&loss, v, "lossPpm", 0, 1000000) || !number(&rate, v, "rateBps", 0, INT64_MAX) ||
         !number(&flap, v, "flapMs", 0, TESTNET_DELAY_MS_MAX) ||
+        (k >= TESTNET_FAULT_L1 && !number(&amount, v, "amount", 0, TESTNET_AMOUNT_MAX)) ||
         !number(&f->skew_ms, v, "skewMs", -TESTNET_SKEW_MS_MAX, TESTNET_SKEW_MS_MAX))
         return false;
     f->kind = (enum testnet_fault_kind)k;
     f->id = (uint32_t)id;
+    f->amount = (uint32_t)amount;
     f->one_way = json_is_true(json_object_get(v, "oneWay"));
     f->link = (struct testnet_link){.delay_ms = (uint32_t)delay,
                                     .jitter_ms = (uint32_t)jitter,
@@ -140,9 +143,10 @@ int testnet_faults_save(const struct testnet_faults *list, const char *dir)
         fprintf(f,
                 ",\"oneWay\":%s,\"delayMs\":%" PRIu32 ",\"jitterMs\":%" PRIu32
                 ",\"lossPpm\":%" PRIu32 ",\"rateBps\":%" PRIu64 ",\"flapMs\":%" PRIu32
-                ",\"skewMs\":%" PRId64 ",\"word\":\"%s\"}",
+                ",\"skewMs\":%" PRId64 ",\"amount\":%" PRIu32 ",\"word\":\"%s\"}",
                 x->one_way ? "true" : "false", x->link.delay_ms, x->link.jitter_ms,
-                x->link.loss_ppm, x->link.rate_bps, x->link.flap_ms, x->skew_ms, x->word);
+                x->link.loss_ppm, x->link.rate_bps, x->link.flap_ms, x->skew_ms, x->amount,
+                x->word);
     }
     fputs("]}\n", f);
     bool good = fflush(f) == 0 && !ferror(f);
@@ -230,8 +234,20 @@ static void print_link(FILE *out, const struct testnet_link *l)
 void testnet_fault_print(const struct testnet_fault *f, FILE *out)
 {
     fprintf(out, "%s ", NAMES[f->kind]);
-    print_nodes(out, f->a);
+    if (f->kind < TESTNET_FAULT_L1)
+        print_nodes(out, f->a);
     switch (f->kind) {
+    case TESTNET_FAULT_L1:
+    case TESTNET_FAULT_SUBMITTER:
+    case TESTNET_FAULT_PROVER:
+    case TESTNET_FAULT_FORGE:
+    case TESTNET_FAULT_VALIDATOR:
+        fputs(f->word, out);
+        if (f->amount > 0)
+            fprintf(out, " %" PRIu32, f->amount);
+        fputs(f->a != 0 ? " " : "", out);
+        print_nodes(out, f->a);
+        break;
     case TESTNET_FAULT_PARTITION:
         fputs(f->one_way ? " -> " : " / ", out);
         print_nodes(out, f->b);
@@ -357,5 +373,45 @@ bool testnet_byz_word(const char *text)
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;
+    return false;
+}
+
+bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
+{
+    static const struct {
+        enum testnet_fault_kind kind;
+        const char *word, *before_amount; /* NULL: it has none */
+    } KNOWN[] = {
+        {TESTNET_FAULT_L1, "reorg", " "},
+        {TESTNET_FAULT_L1, "gas", " x"},
+        {TESTNET_FAULT_L1, "lag", " "},
+        {TESTNET_FAULT_L1, "outage", NULL},
+        {TESTNET_FAULT_L1, "drop-tx", NULL},
+        {TESTNET_FAULT_L1, "lie", NULL},
+        {TESTNET_FAULT_SUBMITTER, "kill", NULL},
+        {TESTNET_FAULT_PROVER, "crash", NULL},
+        {TESTNET_FAULT_PROVER, "hang", NULL},
+        {TESTNET_FAULT_PROVER, "oom", NULL},
+        {TESTNET_FAULT_PROVER, "bad-proof", NULL},
+        {TESTNET_FAULT_FORGE, "factors", NULL},
+        {TESTNET_FAULT_FORGE, "old-set", NULL},
+        {TESTNET_FAULT_VALIDATOR, "join", NULL},
+        {TESTNET_FAULT_VALIDATOR, "exit", NULL},
+    };
+    const size_t len = strcspn(text, " ");
+    for (size_t i = 0; i < sizeof KNOWN / sizeof KNOWN[0]; i++) {
+        const char *before = KNOWN[i].before_amount;
+        uint64_t amount = 0;
+        if (KNOWN[i].kind != f->kind || strlen(KNOWN[i].word) != len ||
+            strncmp(text, KNOWN[i].word, len) != 0)
+            continue;
+        bool good = before == NULL ? text[len] == '\0'
+                                   : strncmp(text + len, before, strlen(before)) == 0 &&
+                                         node_cli_number(&amount, text + len + strlen(before), 1,
+                                                         TESTNET_AMOUNT_MAX);
+        snprintf(f->word, sizeof f->word, "%s", KNOWN[i].word);
+        f->amount = (uint32_t)amount;
+        return good && (f->kind != TESTNET_FAULT_VALIDATOR || f->a != 0);
+    }
     return false;
 }

@@ -29,8 +29,26 @@ enum testnet_fault_kind {
     TESTNET_FAULT_CLOCK,     /* nodes a: wall clock + skew_ms */
     TESTNET_FAULT_DISK,      /* nodes a: `word` as in storage/fault.h, or flip-guard */
     TESTNET_FAULT_BYZ,       /* nodes a run as `tandem-byz`, which lies as `word` says */
+    /* Of what runs beside the nodes: `word` and `amount` as in TESTNET_SERVICE_FAULTS;
+     * nodes a, or all when that is empty. */
+    TESTNET_FAULT_L1,
+    TESTNET_FAULT_SUBMITTER,
+    TESTNET_FAULT_PROVER,
+    TESTNET_FAULT_FORGE,
+    TESTNET_FAULT_VALIDATOR,
 };
-#define TESTNET_FAULT_KINDS 8u
+#define TESTNET_FAULT_KINDS 13u
+#define TESTNET_AMOUNT_MAX 10000u
+
+#define TESTNET_SERVICE_FAULTS                                                                     \
+    "  l1 reorg 3                      other, empty blocks replace L1's newest three\n"            \
+    "     gas x50                      its base fee is 50 gwei instead of 1 or less\n"             \
+    "     outage|drop-tx [n1]          it does not answer; it loses what is sent\n"                \
+    "     lag 20|lie [n1]              nodes see it 20 blocks late; with another inbox\n"          \
+    "  submitter kill [n1]             SIGKILL for `tandem settle`\n"                              \
+    "  prover crash|hang|oom|bad-proof a hung one gets a second beside it\n"                       \
+    "  forge factors|old-set           attacks on the contract with the validators' keys\n"        \
+    "  validator join|exit n4          no fault, and not undone: `tandem validator` there\n"
 
 struct testnet_link {
     uint32_t delay_ms, jitter_ms; /* delay ± jitter, order kept */
@@ -47,6 +65,7 @@ struct testnet_fault {
     bool one_way;
     struct testnet_link link;
     int64_t skew_ms;
+    uint32_t amount;
     char word[TESTNET_FAULT_WORD]; /* "": none */
 };
 
@@ -54,6 +73,11 @@ struct testnet_faults {
     uint32_t next, count;
     struct testnet_fault list[TESTNET_FAULTS_MAX];
 };
+
+static inline bool testnet_fault_hits(const struct testnet_fault *f, uint32_t node)
+{
+    return f->a == 0 || (f->a >> node & 1u) != 0;
+}
 
 const char *testnet_fault_name(enum testnet_fault_kind kind);
 
@@ -89,8 +113,16 @@ bool testnet_rate_parse(uint64_t *out_bps, const char *text);
 bool testnet_disk_word(const char *text);
 #define TESTNET_BYZ_WORDS "equivocate withhold bad-root bad-qc amnesia twin"
 bool testnet_byz_word(const char *text);
+/* "reorg 3", "crash": word and amount of a fault of f->kind, TESTNET_FAULT_L1 or later. */
+bool testnet_service_fault_parse(struct testnet_fault *f, const char *text);
 
 /* ---- doing it */
+
+/* Parts of begin and end for those kinds; exit codes. */
+int testnet_service_fault_begin(struct testnet *t, const struct testnet_fault *f,
+                                const struct node_cli *cli, FILE *err, bool bound);
+int testnet_service_fault_end(struct testnet *t, const struct testnet_fault *f,
+                              const struct node_cli *cli, FILE *err, bool bound);
 
 /* Add the fault to the file and carry it out; what it starts is a child that ends with this process
  * if `bound`.  Returns an exit code, a complaint on `err`.  Fills fault->id. */

@@ -147,7 +147,13 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "this network runs without faults of links, clocks and disks\nStart "
                              "it with them: tandem testnet up --faults");
-    if (f->kind == TESTNET_FAULT_BYZ && !testnet_has_byz())
+    if (f->kind >= TESTNET_FAULT_L1 && !testnet_alive(&t->services[TESTNET_GATEWAY]))
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                             "this needs a running network with faults and an L1 of its own\nStart "
+                             "one: tandem testnet up --faults --l1 anvil");
+    bool lies = f->kind == TESTNET_FAULT_BYZ || f->kind == TESTNET_FAULT_FORGE ||
+                strcmp(f->word, "bad-proof") == 0;
+    if (lies && !testnet_has_byz())
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
                              "no `tandem-byz` beside this program\nIt is built with it, but not "
                              "installed: run build/tandem");
@@ -183,6 +189,12 @@ static int act(struct testnet *t, const struct testnet_fault *f, const struct no
     case TESTNET_FAULT_PARTITION:
     case TESTNET_FAULT_LINK:
         break; /* the file is all */
+    case TESTNET_FAULT_L1:
+    case TESTNET_FAULT_SUBMITTER:
+    case TESTNET_FAULT_PROVER:
+    case TESTNET_FAULT_FORGE:
+    case TESTNET_FAULT_VALIDATOR:
+        return testnet_service_fault_begin(t, f, cli, err, bound);
     }
     return NODE_EXIT_OK;
 }
@@ -232,6 +244,12 @@ static int undo(struct testnet *t, const struct testnet_fault *f, const struct n
     case TESTNET_FAULT_PARTITION:
     case TESTNET_FAULT_LINK:
         break;
+    case TESTNET_FAULT_L1:
+    case TESTNET_FAULT_SUBMITTER:
+    case TESTNET_FAULT_PROVER:
+    case TESTNET_FAULT_FORGE:
+    case TESTNET_FAULT_VALIDATOR:
+        return testnet_service_fault_end(t, f, cli, err, bound);
     }
     return code;
 }

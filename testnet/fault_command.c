@@ -27,10 +27,10 @@ static const char USAGE[] =
     "rots\n"
     "  byz n3 KIND                     restart it as a validator that lies: equivocate withhold\n"
     "                                  bad-root bad-qc amnesia, or twin: two nodes with one key\n"
-    "  rpc flood|slowloris|oversize n0 --for 10s\n"
+    "  rpc flood|slowloris|oversize n0 --for 10s\n" TESTNET_SERVICE_FAULTS
     "  clear ID|--all                  undo; a node that was taken away starts again\n"
     "  list [--json]\n\n"
-    "Links, clocks, disks and failpoints need a network that was started with `up --faults`.\n"
+    "All but kill, stop, pause, byz and rpc need a network that was started with `up --faults`.\n"
     "Links carry encrypted streams, so bytes are never dropped: a lost segment stalls its "
     "direction "
     "as\nTCP would, and a partition holds what is sent until it ends.";
@@ -138,6 +138,20 @@ static int parse_node_fault(struct fault_command *c, struct testnet_fault *f)
     return NODE_EXIT_OK;
 }
 
+/* WORD [AMOUNT] [NODES] */
+static int parse_service_fault(struct fault_command *c, struct testnet_fault *f)
+{
+    const struct node_cli *cli = &c->cli;
+    size_t count = cli->word_count;
+    char text[64];
+    if (count > 2 && cli->words[count - 1][0] == 'n' && !nodes(c, &f->a, cli->words[--count]))
+        return wrong(c, "expected nodes of this network, n0 or n0,n1");
+    snprintf(text, sizeof text, "%.24s%s%.24s", count > 1 ? cli->words[1] : "",
+             count > 2 ? " " : "", count > 2 ? cli->words[2] : "");
+    return count <= 3 && testnet_service_fault_parse(f, text) ? NODE_EXIT_OK
+                                                              : wrong(c, "no such fault");
+}
+
 static int begin(struct fault_command *c, enum testnet_fault_kind kind)
 {
     struct testnet_fault f = {.kind = kind};
@@ -149,6 +163,8 @@ static int begin(struct fault_command *c, enum testnet_fault_kind kind)
         code = parse_link(c, &f.link);
     else if (kind == TESTNET_FAULT_PARTITION)
         code = parse_partition(c, &f);
+    else if (kind >= TESTNET_FAULT_L1)
+        code = parse_service_fault(c, &f);
     else
         code = parse_node_fault(c, &f);
     if (code == NODE_EXIT_OK)

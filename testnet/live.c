@@ -109,14 +109,15 @@ void testnet_live_print(const struct testnet_live *l, FILE *out)
 
 static void print_settling(const struct node_settling *s, FILE *out)
 {
-    fprintf(out, "on L1 %" PRIu64 " · proven %" PRIu64 " · finalized %" PRIu64,
-            s->last_block.committed, s->last_block.proven, s->last_block.finalized);
+    fprintf(out,
+            "committed %" PRIu64 " · proven %" PRIu64 " · on L1 %" PRIu64 " · finalized %" PRIu64,
+            s->last_block.committed, s->proof_block, s->last_block.proven, s->last_block.finalized);
     if (s->proves) {
         fputs(" | proving ", out);
         node_settling_print(s, out);
-    } else if (s->waits[0] != '\0') {
-        fprintf(out, " | %s", s->waits);
     }
+    if (s->waits[0] != '\0')
+        fprintf(out, " | %s", s->waits);
 }
 
 void testnet_live_l1(const struct testnet *t, FILE *out)

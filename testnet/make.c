@@ -145,9 +145,10 @@ static void settle_genesis(struct node_genesis *g, const struct testnet *t,
 {
     g->l1_chain_id = t->l1_chain_id;
     g->contract = *contract;
+    g->params.native_limit = EXEC_NATIVE_PROVEN_MAX; /* a block without a proof would stop L1 */
     g->epoch_length = 600;
     g->batch_blocks_min = 30;
-    g->batch_blocks_max = 300;
+    g->batch_blocks_max = t->batch_blocks != 0 ? t->batch_blocks : 300;
     g->batch_ms_max = 300000;
 }
 
@@ -255,17 +256,22 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
             "[storage]\nmin_free_bytes = %u\n\n[prover]\nmode = \"%s\"\n",
             (unsigned)testnet_http_port(t, node), (unsigned)testnet_ws_port(t, node),
             (unsigned)testnet_ops_port(t, node), MIN_FREE_BYTES,
-            t->proves && node == 0 ? "cpu" : "off");
+            t->proves && node == 0 ? t->prover_mode : "off");
+    if (t->proves &&
+        node == 0) /* the only prover waits for nobody, and catches up in long strides */
+        fputs("takeover_after = \"0s\"\nbatch_blocks = 600\n", f);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");
     if (node < testnet_keyed(t))
         fprintf(f, "\n[signer]\npassword_file = \"password\"\n");
     if (t->has_l1) {
         testnet_l1_url(url, t);
-        fprintf(f,
-                "\n[l1]\nendpoints = [\"%s\"]\nconfirmations = \"latest\"\n"
-                "resubmit_after = \"5s\"\n",
-                url);
+        if (testnet_has_gateway(t))
+            snprintf(url, sizeof url, "http://127.0.0.1:%u",
+                     (unsigned)testnet_gateway_port(t, node));
+        fprintf(f, "\n[l1]\nendpoints = [\"%s\"]\nresubmit_after = \"5s\"\n", url);
+        if (t->lag_blocks != 0)
+            fprintf(f, "max_lag_blocks = %" PRIu32 "\n", t->lag_blocks);
     }
     if (t->has_l1 && node < testnet_keyed(t))
         fprintf(f, "keystore = \"l1/key.json\"\n");

@@ -34,6 +34,16 @@ uint16_t testnet_p2p_port(const struct testnet *t, uint32_t node)
     return (uint16_t)(testnet_http_port(t, node) + 22000u);
 }
 
+uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node)
+{
+    return (uint16_t)(testnet_http_port(t, node) + 8u);
+}
+
+bool testnet_has_gateway(const struct testnet *t)
+{
+    return t->faults && strcmp(t->l1, "anvil") == 0;
+}
+
 uint16_t testnet_l1_port(const struct testnet *t)
 {
     return (uint16_t)(t->base_port + 9u);
@@ -228,7 +238,7 @@ int testnet_save(const struct testnet *t)
     put_processes(f, t->nodes, testnet_count(t));
     if (t->l1[0] != '\0') { /* an address without quotes: testnet/services.c saw to it */
         fprintf(f, "],\n \"l1\":\"%s\",\"services\":[", t->l1);
-        put_processes(f, t->services, TESTNET_SETTLE + testnet_keyed(t));
+        put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
     }
     fputs("]}\n", f);
     bool good = fflush(f) == 0 && !ferror(f);

@@ -3,12 +3,12 @@
  *     DIR/testnet.json        nodes, ports, processes
  *     DIR/nK/                 a node's home folder: tandem.toml genesis.json keys/ guard.db data/
  *     DIR/nK/log              what it writes to its standard streams
- *     DIR/l1/                 its L1, and the logs of what runs beside the nodes
- * (testnet/services.h) DIR/faults.json         what is done to it (testnet/fault.h) DIR/links.log
- * the link proxy's standard streams
+ *     DIR/l1/                 its L1, and logs of what runs beside the nodes (testnet/services.h)
+ *     DIR/faults.json         what is done to it (testnet/fault.h)
+ *     DIR/links.log           the link proxy's standard streams
  *
  * 1. Node i listens at http base + 10 i, ws one higher, ops 1000 higher, p2p 22000 higher; an L1 of
- *    the network's own at base + 9.
+ *    the network's own at base + 9, and with faults node i's way there at base + 10 i + 8.
  * 2. A process is named by its id and the time it started at, so that an id used again is not taken
  *    for ours. */
 #pragma once
@@ -32,7 +32,9 @@ enum testnet_service {
     TESTNET_L1,     /* anvil */
     TESTNET_DEPLOY, /* puts the contracts there, then ends */
     TESTNET_PROVER,
-    TESTNET_SETTLE, /* node 0's; node i's is i further */
+    TESTNET_GATEWAY, /* between nodes and L1, where there are faults: testnet/gateway.c */
+    TESTNET_HUNG,    /* a prover that was made to hang */
+    TESTNET_SETTLE,  /* node 0's; node i's is i further */
 };
 #define TESTNET_SERVICES_MAX (TESTNET_SETTLE + TESTNET_NODES_MAX)
 
@@ -49,11 +51,14 @@ struct testnet {
     uint64_t interval_ms;
     uint64_t gas_limit;    /* of a new network's blocks; 0: as genesis has it */
     uint64_t epoch_length; /* likewise, in blocks */
+    uint32_t batch_blocks; /* likewise, at most */
+    uint32_t lag_blocks;   /* l1.max_lag_blocks of this start; 0: the default */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
-    /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next three are
+    /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next four are
      * of this start, and not written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
+    const char *prover_mode;
     uint64_t l1_chain_id;
     const char *l1_key; /* file with the deployer's key; NULL: a development account */
     struct testnet_process supervisor, links;
@@ -83,6 +88,9 @@ uint16_t testnet_ws_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_ops_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_p2p_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_l1_port(const struct testnet *t);
+uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node);
+/* Whether nodes reach L1 through it. */
+bool testnet_has_gateway(const struct testnet *t);
 
 /* DIR/nK, or DIR/nK/name unless `name` is NULL. */
 void testnet_path(char out[NODE_PATH_BYTES], const struct testnet *t, uint32_t node,

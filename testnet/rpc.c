@@ -1,14 +1,34 @@
 #include "testnet/rpc.h"
 
+#include <stdarg.h>
 #include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 
+#define L1_TIMEOUT_MS 20000u
+
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms)
 {
     node_http_client_init(c, "127.0.0.1", testnet_http_port(t, node), timeout_ms);
+}
+
+void testnet_rpc_init_l1(struct node_http_client *c, const struct testnet *t)
+{
+    node_http_client_init(c, "127.0.0.1", testnet_l1_port(t), L1_TIMEOUT_MS);
+}
+
+bool testnet_rpc_do(struct node_http_client *c, const char *method, const char *params, ...)
+{
+    char text[768];
+    va_list args;
+    va_start(args, params);
+    vsnprintf(text, sizeof text, params, args);
+    va_end(args);
+    json_t *result = testnet_rpc_call(c, method, text);
+    json_decref(result);
+    return result != NULL;
 }
 
 bool testnet_quantity(uint64_t *out, const json_t *v)

@@ -11,6 +11,11 @@
 
 void testnet_rpc_init(struct node_http_client *c, const struct testnet *t, uint32_t node,
                       uint32_t timeout_ms);
+/* To the network's own L1, past all faults. */
+void testnet_rpc_init_l1(struct node_http_client *c, const struct testnet *t);
+/* One of anvil's methods that return nothing of use; false with c->why. */
+bool testnet_rpc_do(struct node_http_client *c, const char *method, const char *params, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* The result, a new reference; NULL with c->why. `params` is JSON: "[]". */
 json_t *testnet_rpc_call(struct node_http_client *c, const char *method, const char *params);

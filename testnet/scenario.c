@@ -15,6 +15,13 @@ const char *scenario_op_text(enum scenario_op op)
     return OPS[op];
 }
 
+const char *scenario_event_name(uint32_t event)
+{
+    return event < NODE_L1_CALLS       ? node_l1_call_name((enum node_l1_call)event)
+           : event == SCENARIO_PROVING ? "proving"
+                                       : "new-set";
+}
+
 bool scenario_compare(int64_t value, enum scenario_op op, int64_t with)
 {
     switch (op) {
@@ -123,26 +130,55 @@ static void known(struct parse *p, const struct node_toml_table *t, const char *
     }
 }
 
+static bool flag(struct parse *p, const struct node_toml_table *t, const char *key)
+{
+    const struct node_toml_entry *e = entry(p, t, key, NODE_TOML_BOOLEAN);
+    return e != NULL && e->value.boolean;
+}
+
+static uint32_t node_count(const struct scenario *s)
+{
+    return s->nodes + s->spares + s->followers;
+}
+
 /* ---- tables */
+
+static void network_l1(struct parse *p, const struct node_toml_table *t)
+{
+    struct scenario *s = p->s;
+    s->l1 = flag(p, t, "l1");
+    s->prover = flag(p, t, "prover");
+    s->deposits = flag(p, t, "deposits");
+    s->spares = (uint32_t)number(p, t, "spares", 0, 0, SCENARIO_NODES_MAX);
+    s->epoch = (uint32_t)number(p, t, "epoch", 0, TD_EPOCH_BLOCKS_MIN, 100000);
+    s->batch = (uint32_t)number(p, t, "batch", 0, 30, 300);
+    s->max_lag = (uint32_t)number(p, t, "max_lag", 0, 1, 100000);
+    s->end_ms = time_of(p, t, "limit", s->l1 ? 900000 : 0, SCENARIO_MS_MAX);
+    if (!s->l1 && (s->prover || s->deposits || s->spares + s->batch + s->max_lag > 0))
+        bad(p, t, "l1", "true, for what else is asked for");
+}
 
 static void network(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario *s = p->s;
-    known(p, t, "nodes followers interval load settle about ");
+    known(p, t,
+          "nodes followers interval load settle about l1 prover deposits spares epoch batch "
+          "max_lag limit ");
+    network_l1(p, t);
     s->nodes = (uint32_t)number(p, t, "nodes", 4, 1, SCENARIO_NODES_MAX);
     s->followers = (uint32_t)number(p, t, "followers", 0, 0, SCENARIO_NODES_MAX);
     s->load = (uint32_t)number(p, t, "load", 0, 0, 10000);
     s->interval_ms = time_of(p, t, "interval", 500, 60000);
     s->settle_ms = time_of(p, t, "settle", 30000, SCENARIO_MS_MAX);
     (void)text(p, t, "about");
-    if (!p->failed && s->nodes + s->followers > SCENARIO_NODES_MAX)
+    if (!p->failed && node_count(s) > SCENARIO_NODES_MAX)
         bad(p, t, "followers", "sixteen nodes at most, together");
 }
 
 static void set_of(struct parse *p, const struct node_toml_table *t, const char *key, uint64_t *out)
 {
     const char *v = text(p, t, key);
-    if (v == NULL || !testnet_nodes_parse(out, v, p->s->nodes + p->s->followers))
+    if (v == NULL || !testnet_nodes_parse(out, v, node_count(p->s)))
         bad(p, t, key, "nodes like \"n0,n2\"");
 }
 
@@ -165,6 +201,11 @@ static void words_of(struct parse *p, const struct node_toml_table *t, struct te
         bad(p, t, "disk", TESTNET_DISK_WORDS);
     else if (f->kind == TESTNET_FAULT_DISK)
         snprintf(f->word, sizeof f->word, "%s", disk);
+    const char *what = text(p, t, "what");
+    if (f->kind >= TESTNET_FAULT_L1 && !p->s->l1)
+        bad(p, t, "kind", "l1 = true in [network]");
+    else if (f->kind >= TESTNET_FAULT_L1 && (what == NULL || !testnet_service_fault_parse(f, what)))
+        bad(p, t, "what", "one of this kind in `tandem testnet fault --help`");
     const char *byz = text(p, t, "byz");
     if (f->kind == TESTNET_FAULT_BYZ && (byz == NULL || !testnet_byz_word(byz)))
         bad(p, t, "byz", TESTNET_BYZ_WORDS);
@@ -197,7 +238,7 @@ static void nodes_of(struct parse *p, const struct node_toml_table *t, struct sc
     f->leader = nodes != NULL && strcmp(nodes, "leader") == 0;
     f->random = nodes != NULL && strcmp(nodes, "random") == 0;
     f->to_rest = two && to != NULL && strcmp(to, "rest") == 0;
-    if (!f->leader && !f->random)
+    if (!f->leader && !f->random && (nodes != NULL || f->fault.kind < TESTNET_FAULT_L1))
         set_of(p, t, "nodes", &f->fault.a);
     if (two && !f->to_rest)
         set_of(p, t, "to", &f->fault.b);
@@ -226,15 +267,36 @@ static void put_fault(struct parse *p, const struct node_toml_table *t,
     }
 }
 
+/* One for each event of `on`. */
+static void put_faults(struct parse *p, const struct node_toml_table *t, struct scenario_fault *f)
+{
+    const char *at = text(p, t, "on");
+    f->waits = at != NULL;
+    if (at == NULL)
+        put_fault(p, t, f);
+    for (size_t len = 0; at != NULL && !p->failed; at = at[len] == ',' ? at + len + 1 : NULL) {
+        len = strcspn(at, ",");
+        for (f->on = 0; f->on < SCENARIO_EVENTS; f->on++)
+            if (strncmp(at, scenario_event_name(f->on), len) == 0 &&
+                scenario_event_name(f->on)[len] == '\0')
+                break;
+        if (f->on == SCENARIO_EVENTS || !p->s->l1)
+            bad(p, t, "on",
+                "l1 = true, and of commit,epoch,header,part,finish,prove,finalize,seal,drop,"
+                "proving,new-set");
+        else
+            put_fault(p, t, f);
+    }
+}
+
 static void fault(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario_fault f = {.line = t->line};
     const char *kind = text(p, t, "kind"), *rpc = text(p, t, "rpc");
     known(p, t,
           "at for kind nodes to oneway delay jitter loss rate flap skew disk byz point rpc times "
-          "every ");
-    const struct node_toml_entry *way = entry(p, t, "oneway", NODE_TOML_BOOLEAN);
-    f.fault.one_way = way != NULL && way->value.boolean;
+          "every what on ");
+    f.fault.one_way = flag(p, t, "oneway");
     f.at_ms = time_of(p, t, "at", 0, SCENARIO_MS_MAX);
     f.for_ms = time_of(p, t, "for", 0, SCENARIO_MS_MAX);
     if (kind != NULL && strcmp(kind, "rpc") == 0) {
@@ -243,7 +305,9 @@ static void fault(struct parse *p, const struct node_toml_table *t)
         else
             snprintf(f.rpc, sizeof f.rpc, "%s", rpc);
     } else if (kind == NULL || !kind_of(&f.fault.kind, kind)) {
-        bad(p, t, "kind", "kill stop pause partition link clock disk byz or rpc");
+        bad(p, t, "kind",
+            "kill stop pause partition link clock disk byz rpc l1 submitter prover forge or "
+            "validator");
     }
     if (!p->failed)
         nodes_of(p, t, &f);
@@ -252,7 +316,17 @@ static void fault(struct parse *p, const struct node_toml_table *t)
     if (!p->failed)
         words_of(p, t, &f.fault);
     if (!p->failed)
-        put_fault(p, t, &f);
+        put_faults(p, t, &f);
+}
+
+bool scenario_metric_of_l1(const char *metric)
+{
+    static const char *const names[] = {"l1_committed", "l1_proven",   "l1_finalized", "l1_epochs",
+                                        "l1_set",       "l1_consumed", "l1_reverted",  "logged"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(metric, names[i]) == 0)
+            return true;
+    return false;
 }
 
 static bool metric_known(const char *metric)
@@ -271,9 +345,8 @@ static bool metric_known(const char *metric)
 static void label_of(struct parse *p, const struct node_toml_table *t, struct scenario_expect *e)
 {
     const char *label = text(p, t, "label");
-    const struct node_toml_entry *gain = entry(p, t, "gain", NODE_TOML_BOOLEAN);
-    bool named = strncmp(e->metric, "tandem_", 7) == 0;
-    e->gain = gain != NULL && gain->value.boolean;
+    bool named = strncmp(e->metric, "tandem_", 7) == 0 || scenario_metric_of_l1(e->metric);
+    e->gain = flag(p, t, "gain");
     if (e->gain && !named)
         bad(p, t, "gain", "a metric tandem_… beside it");
     else if (label != NULL && (!named || strlen(label) >= sizeof e->label))
@@ -288,7 +361,8 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     struct scenario_expect e = {.line = t->line};
     const char *metric = text(p, t, "metric"), *op = text(p, t, "op");
     known(p, t, "metric label gain of op value at within during ");
-    if (metric == NULL || strlen(metric) >= sizeof e.metric || !metric_known(metric))
+    if (metric == NULL || strlen(metric) >= sizeof e.metric ||
+        !(metric_known(metric) || (s->l1 && scenario_metric_of_l1(metric))))
         bad(p, t, "metric",
             "blocks rounds lag running answers exit_code stall_ms recovery_ms or tandem_…");
     else
@@ -303,10 +377,12 @@ static void expect(struct parse *p, const struct node_toml_table *t)
     if (node_toml_find(p->toml, t->name, t->index, "value") == NULL)
         bad(p, t, "value", "a whole number");
     e.value = number(p, t, "value", 0, INT64_MIN, INT64_MAX);
-    e.at_ms = time_of(p, t, "at", 0, SCENARIO_MS_MAX);
+    const char *at = text(p, t, "at");
+    e.healed = s->l1 && at != NULL && strcmp(at, "healed") == 0;
+    e.at_ms = e.healed ? 0 : time_of(p, t, "at", 0, SCENARIO_MS_MAX);
     e.within_ms = time_of(p, t, "within", -1, SCENARIO_MS_MAX);
     e.during_ms = time_of(p, t, "during", -1, SCENARIO_MS_MAX);
-    e.of = (UINT64_C(1) << (s->nodes + s->followers)) - 1u;
+    e.of = (UINT64_C(1) << node_count(s)) - 1u;
     if (node_toml_find(p->toml, t->name, t->index, "of") != NULL)
         set_of(p, t, "of", &e.of);
     if (e.within_ms >= 0 && e.during_ms >= 0)

@@ -23,11 +23,28 @@
  * - tandem_…: of /metrics, labels added up unless `label` names a value of one, the greatest of
  *   `of`; since the start of the node, or with `gain = true` since `at`
  *
- * 1. Times count from the moment every node has two blocks.
+ * With `l1 = true` the network has an L1 and these keys: prover, deposits (a request on L1 every
+ * few seconds), spares, epoch and batch (blocks), max_lag (l1.max_lag_blocks), limit (of the time
+ * until all faults are over).  Kinds l1, submitter, prover, forge and validator have `what = "reorg
+ * 3"`.
+ *
+ * `on = "commit,prove"` makes a fault for each word, which begins after `at` when a block of L1 has
+ * such a transaction (node/l1/calls.h), a reorg when that lies at its depth.  Also "proving": a
+ * worker has taken a job; "new-set": an epoch with other validators is open.  One event begins one
+ * fault, and none while another such fault lasts.  `at = "healed"`: an expectation's time counts
+ * from when all faults are over.  More metrics, with `gain` too:
+ *
+ * - l1_committed, l1_proven, l1_finalized (batches), l1_epochs, l1_set, l1_consumed (requests): of
+ *   the contract
+ * - l1_reverted: transactions that settle the chain and were reverted
+ * - logged: lines with `label` in them, in the logs of `tandem settle` of `of`
+ *
+ * 1. Times count from the moment every node has two blocks, and L1 has the chain's contracts.
  * 2. Any file ends in a scenario or in a complaint with line and column. */
 #pragma once
 
 #include "node/config/toml.h"
+#include "node/l1/calls.h"
 #include "testnet/fault.h"
 
 #define SCENARIO_FAULTS_MAX 256u
@@ -37,7 +54,13 @@
 
 enum scenario_op { SCENARIO_EQ, SCENARIO_NE, SCENARIO_LT, SCENARIO_LE, SCENARIO_GT, SCENARIO_GE };
 
+/* What a fault may wait for: enum node_l1_call, and these. */
+enum { SCENARIO_PROVING = NODE_L1_CALLS, SCENARIO_NEW_SET, SCENARIO_EVENTS };
+const char *scenario_event_name(uint32_t event);
+
 struct scenario_fault {
+    bool waits; /* for event `on`; then for_ms 0 is over at once */
+    uint32_t on;
     int64_t at_ms, for_ms; /* for_ms 0: to the end */
     struct testnet_fault fault;
     bool leader, random; /* fault.a is chosen when it begins */
@@ -49,7 +72,7 @@ struct scenario_fault {
 struct scenario_expect {
     char metric[NODE_TOML_NAME_MAX + 1u];
     char label[24]; /* "": all */
-    bool gain;
+    bool gain, healed;
     enum scenario_op op;
     int64_t value, at_ms, within_ms, during_ms; /* -1: not given */
     uint64_t of;
@@ -57,7 +80,9 @@ struct scenario_expect {
 };
 
 struct scenario {
-    uint32_t nodes, followers;
+    uint32_t nodes, followers, spares;
+    bool l1, prover, deposits;
+    uint32_t epoch, batch, max_lag; /* blocks; 0: as `tandem testnet up` has it */
     int64_t interval_ms, settle_ms;
     uint32_t load; /* transfers a second; 0: none */
     uint32_t fault_count, expect_count;
@@ -71,3 +96,4 @@ TD_MUST_CHECK enum td_error scenario_parse(struct scenario *out, struct node_tom
                                            struct td_bytes text);
 bool scenario_compare(int64_t value, enum scenario_op op, int64_t with);
 const char *scenario_op_text(enum scenario_op op);
+bool scenario_metric_of_l1(const char *metric);

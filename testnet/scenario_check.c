@@ -161,6 +161,32 @@ static void check_evidence(struct scenario_run *r, struct scenario_check *c)
                who);
 }
 
+static void check_l1(struct scenario_run *r)
+{
+    const struct scenario_l1 *l = &r->l1;
+    struct scenario_check *c = &r->checks[r->check_count];
+    uint32_t waiting = 0;
+    if (l->bad_state[0] != '\0')
+        result(c++, "state on L1", false, "%s", l->bad_state);
+    else
+        result(c++, "state on L1", l->status.proven == 0 || l->compared > 0,
+               "%" PRIu64 " batches committed, %" PRIu64 " proven, %" PRIu64 " finalized; equal to "
+               "a node's %" PRIu64 " times",
+               l->status.committed, l->status.proven, l->status.finalized, l->compared);
+    result(c++, "tags", l->bad_tag[0] == '\0', "%s",
+           l->bad_tag[0] == '\0' ? "never back, never ahead of L1" : l->bad_tag);
+    result(c++, "services", l->bad_service[0] == '\0', "%s",
+           l->bad_service[0] == '\0' ? "none ended by itself" : l->bad_service);
+    while (waiting < r->s.fault_count && r->faults[waiting].state != SCENARIO_WAITS)
+        waiting++;
+    if (waiting < r->s.fault_count)
+        result(c++, "faults", false, "line %" PRIu32 " still waits for %s",
+               r->s.faults[waiting].line, scenario_event_name(r->s.faults[waiting].on));
+    else
+        result(c++, "faults", true, "all %" PRIu32 " happened", waiting);
+    r->check_count = (uint32_t)(c - r->checks);
+}
+
 void scenario_check(struct scenario_run *r)
 {
     struct comparison c = {0};
@@ -196,6 +222,9 @@ void scenario_check(struct scenario_run *r)
            alone, alone == UINT32_MAX ? 0 : r->nodes[alone].exit_code);
     result(&r->checks[5], "blocks lost", lost == 0 && r->recovered, "%" PRIu64 "%s", lost,
            r->recovered ? "" : "; not all nodes came to the head again");
+    r->check_count = 6;
+    if (r->s.l1)
+        check_l1(r);
 }
 
 /* ---- the table */
@@ -205,7 +234,7 @@ bool scenario_report(const struct scenario_run *r)
     uint32_t failed = 0;
     fprintf(r->out, "\n%s · %" PRIu32 " nodes · %" PRId64 " ms a block\n", r->file,
             testnet_count(&r->net), r->s.interval_ms);
-    for (uint32_t i = 0; i < SCENARIO_CHECKS; i++) {
+    for (uint32_t i = 0; i < r->check_count; i++) {
         fprintf(r->out, "  %s %-15s %s\n", r->checks[i].good ? "✓" : "✗", r->checks[i].name,
                 r->checks[i].text);
         failed += r->checks[i].good ? 0 : 1;
@@ -216,8 +245,8 @@ bool scenario_report(const struct scenario_run *r)
             "    longest stall   %.1f s\n    recovery        %.1f s\n    seed            %" PRIu64
             "\n    commit          %s\n",
             (double)r->stall_ns / 1e9, (double)r->recovery_ns / 1e9, r->seed, TD_COMMIT);
-    fprintf(r->out, "%s %" PRIu32 " expectations, %u checks, %" PRIu32 " failed\n",
-            failed == 0 ? "passed:" : "FAILED:", r->s.expect_count, SCENARIO_CHECKS, failed);
+    fprintf(r->out, "%s %" PRIu32 " expectations, %" PRIu32 " checks, %" PRIu32 " failed\n",
+            failed == 0 ? "passed:" : "FAILED:", r->s.expect_count, r->check_count, failed);
     return failed == 0;
 }
 
@@ -254,15 +283,15 @@ int scenario_junit(const struct scenario_run *r, const char *path)
     FILE *f = fopen(path, "we");
     if (f == NULL)
         return -1;
-    for (uint32_t i = 0; i < SCENARIO_CHECKS; i++)
+    for (uint32_t i = 0; i < r->check_count; i++)
         failed += r->checks[i].good ? 0 : 1;
     for (uint32_t i = 0; i < r->s.expect_count; i++)
         failed += r->expects[i].good ? 0 : 1;
     fputs("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"", f);
     escaped(f, r->file);
     fprintf(f, "\" tests=\"%" PRIu32 "\" failures=\"%" PRIu32 "\" errors=\"0\">\n",
-            SCENARIO_CHECKS + r->s.expect_count, failed);
-    for (uint32_t i = 0; i < SCENARIO_CHECKS; i++)
+            r->check_count + r->s.expect_count, failed);
+    for (uint32_t i = 0; i < r->check_count; i++)
         test_case(f, r->checks[i].name, r->checks[i].good, r->checks[i].text);
     for (uint32_t i = 0; i < r->s.expect_count; i++) {
         const struct scenario_expect *e = &r->s.expects[i];

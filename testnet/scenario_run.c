@@ -24,9 +24,11 @@
 #include "testnet/links.h"
 #include "testnet/make.h"
 #include "testnet/process.h"
+#include "testnet/services.h"
 
 #define STEP_MS 100
 #define START_MS 60000
+#define DEPLOY_MS 900000 /* compiling the contracts takes a minute on an idle machine */
 /* HTTP, ops and p2p ports below those that systems choose for outgoing connections (32768 and up):
  * 9000 + 22000 and ten for each of sixteen nodes. */
 #define BASE_FIRST 9000u
@@ -180,7 +182,10 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
     const struct scenario_fault *f = &r->s.faults[i];
     struct scenario_fault_state *st = &r->faults[i];
     struct testnet_fault one = f->fault;
+    if (f->waits && !scenario_l1_due(r, f, &one))
+        return NODE_EXIT_OK;
     choose_nodes(r, f, &one);
+    st->begun_ms = f->waits ? scenario_now_ms(r) : f->at_ms;
     st->set = one.a;
     st->state = SCENARIO_ACTIVE;
     r->active++;
@@ -195,14 +200,21 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
         return st->child > 0 ? NODE_EXIT_OK : NODE_EXIT_IO;
     }
     testnet_fault_print(&one, r->out);
-    fputc('\n', r->out);
+    fprintf(r->out, "%s%s\n", f->waits ? ", on " : "", f->waits ? scenario_event_name(f->on) : "");
     fflush(r->out);
     mark_paused(r, f, st, true);
     if (one.kind == TESTNET_FAULT_BYZ)
         r->liars |= one.a;
+    const uint64_t before_ns = td_clock_mono_ns(&r->clock);
     int code = testnet_fault_begin(&r->net, &one, &r->cli, r->err, true);
     st->id = one.id;
-    return code;
+    if (one.kind >= TESTNET_FAULT_L1) /* nobody looked at the nodes meanwhile: that is no stall */
+        r->highest_ns += td_clock_mono_ns(&r->clock) - before_ns;
+    if (code != NODE_EXIT_OK || scenario_l1_began(r, f, &one))
+        return code;
+    st->state = SCENARIO_WAITS;
+    r->active--;
+    return testnet_fault_end(&r->net, st->id, &r->cli, r->err, true);
 }
 
 static int end_fault(struct scenario_run *r, uint32_t i)
@@ -210,17 +222,27 @@ static int end_fault(struct scenario_run *r, uint32_t i)
     struct scenario_fault_state *st = &r->faults[i];
     int code = NODE_EXIT_OK;
     st->state = SCENARIO_OVER;
+    r->over++;
     reap(r); /* before another process takes the place */
     if (st->child > 0)
         end_helper(&st->child);
     else
         code = testnet_fault_end(&r->net, st->id, &r->cli, r->err, true);
     mark_paused(r, &r->s.faults[i], st, false);
-    fprintf(r->out, "%6.1f s  line %" PRIu32 " is over\n", (double)scenario_now_ms(r) / 1000.0,
-            r->s.faults[i].line);
+    if (!r->s.faults[i].waits || r->s.faults[i].for_ms > 0)
+        fprintf(r->out, "%6.1f s  line %" PRIu32 " is over\n", (double)scenario_now_ms(r) / 1000.0,
+                r->s.faults[i].line);
     if (--r->active == 0)
         scenario_healed(r);
     return code;
+}
+
+static bool one_of_events_lasts(const struct scenario_run *r)
+{
+    for (uint32_t i = 0; i < r->s.fault_count; i++)
+        if (r->s.faults[i].waits && r->faults[i].state == SCENARIO_ACTIVE)
+            return true;
+    return false;
 }
 
 /* What is due; `all`: end whatever is active. */
@@ -231,11 +253,12 @@ static int faults(struct scenario_run *r, bool all)
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK; i++) {
         const struct scenario_fault *f = &r->s.faults[i];
         if (r->faults[i].state == SCENARIO_ACTIVE &&
-            (all || (f->for_ms > 0 && now >= f->at_ms + f->for_ms)))
+            (all || ((f->for_ms > 0 || f->waits) && now >= r->faults[i].begun_ms + f->for_ms)))
             code = end_fault(r, i);
     }
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK && !all; i++)
-        if (r->faults[i].state == SCENARIO_WAITS && now >= r->s.faults[i].at_ms)
+        if (r->faults[i].state == SCENARIO_WAITS && now >= r->s.faults[i].at_ms &&
+            !(r->s.faults[i].waits && one_of_events_lasts(r)))
             code = begin_fault(r, i);
     return code;
 }
@@ -270,9 +293,10 @@ static bool ports_free(const struct testnet *t)
         if (!node_port_free("127.0.0.1", testnet_http_port(t, i)) ||
             !node_port_free("127.0.0.1", testnet_ws_port(t, i)) ||
             !node_port_free("127.0.0.1", testnet_ops_port(t, i)) ||
-            !node_port_free("127.0.0.1", testnet_p2p_port(t, i)))
+            !node_port_free("127.0.0.1", testnet_p2p_port(t, i)) ||
+            (t->has_l1 && !node_port_free("127.0.0.1", testnet_gateway_port(t, i))))
             return false;
-    return true;
+    return !t->has_l1 || node_port_free("127.0.0.1", testnet_l1_port(t));
 }
 
 static int choose_ports(struct scenario_run *r)
@@ -303,7 +327,14 @@ static int make_network(struct scenario_run *r)
     r->net.followers = r->s.followers;
     r->net.interval_ms = (uint64_t)r->s.interval_ms;
     r->net.faults = true;
-    int code = choose_ports(r);
+    r->net.spares = r->s.spares;
+    r->net.epoch_length = r->s.epoch;
+    r->net.batch_blocks = r->s.batch;
+    r->net.lag_blocks = r->s.max_lag;
+    int code = testnet_services_choose(&r->net, &r->cli, r->out, r->err, r->s.l1 ? "anvil" : "off",
+                                       r->s.prover ? NULL : "off", false);
+    if (code == NODE_EXIT_OK)
+        code = choose_ports(r);
     if (code == NODE_EXIT_OK && r->dir != NULL) {
         code = testnet_dir(r->net.dir, &r->cli, r->err, r->dir);
         if (code == NODE_EXIT_OK)
@@ -320,10 +351,34 @@ static int make_network(struct scenario_run *r)
     return code == NODE_EXIT_OK ? testnet_make(&r->net, &r->cli, r->err) : code;
 }
 
+/* The contracts come before the first block, so that a scenario meets the same chain every time. */
+static int start_l1(struct scenario_run *r)
+{
+    int status = -1;
+    if (testnet_save(&r->net) != 0 || testnet_l1_start(&r->net, true) != 0 ||
+        testnet_services_start(&r->net, true) != 0)
+        return node_cli_fail(&r->cli, r->err, NODE_EXIT_IO,
+                             "cannot start L1 and what serves it: %s", strerror(errno));
+    fputs("  the contracts are being put on L1\n", r->out);
+    fflush(r->out);
+    r->begin_ns = td_clock_mono_ns(&r->clock);
+    while (!r->stop && scenario_now_ms(r) < DEPLOY_MS &&
+           waitpid(r->net.services[TESTNET_DEPLOY].pid, &status, WNOHANG) == 0)
+        wait_step(r);
+    if (status != 0)
+        return r->stop ? 128 + SIGINT
+                       : node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,
+                                       "the contracts did not get there\nWhy: %s/l1/deploy.log",
+                                       r->net.dir);
+    return NODE_EXIT_OK;
+}
+
 static int start(struct scenario_run *r)
 {
     int code = testnet_links_start(&r->net, &r->cli, r->err, true, r->seed);
     testnet_process_of(&r->net.supervisor, getpid());
+    if (code == NODE_EXIT_OK && r->s.l1)
+        code = start_l1(r);
     for (uint32_t i = 0; i < testnet_count(&r->net) && code == NODE_EXIT_OK; i++)
         if (testnet_spawn(&r->net, i, true) != 0)
             code = node_cli_fail(&r->cli, r->err, NODE_EXIT_IO, "cannot start n%" PRIu32 ": %s", i,
@@ -358,6 +413,18 @@ static bool wait_height(struct scenario_run *r, uint64_t height, int64_t ms)
 
 /* ---- the timeline */
 
+/* L1 and proofs take their own time: such a scenario ends when nothing is left to wait for. */
+static bool goes_on(const struct scenario_run *r)
+{
+    if (!r->s.l1 || r->over < r->s.fault_count)
+        return scenario_now_ms(r) < r->s.end_ms;
+    for (uint32_t i = 0; i < r->s.expect_count; i++)
+        if (!r->expects[i].done &&
+            (r->s.expects[i].within_ms >= 0 || r->s.expects[i].during_ms >= 0))
+            return true;
+    return false;
+}
+
 static int play(struct scenario_run *r)
 {
     int code = NODE_EXIT_OK;
@@ -372,7 +439,9 @@ static int play(struct scenario_run *r)
     r->stall_ns = 0;
     if (r->s.load > 0)
         r->load = helper(r, 0, NULL, r->s.end_ms);
-    while (!r->stop && code == NODE_EXIT_OK && scenario_now_ms(r) < r->s.end_ms) {
+    while (!r->stop && code == NODE_EXIT_OK && goes_on(r)) {
+        if (r->s.l1)
+            scenario_l1_look(r);
         code = faults(r, false);
         scenario_look(r);
         scenario_expect(r, false);
@@ -403,6 +472,7 @@ static void clean_up(struct scenario_run *r, bool good)
     memset(&r->net.supervisor, 0, sizeof r->net.supervisor);
     memset(&r->net.links, 0, sizeof r->net.links);
     memset(r->net.nodes, 0, sizeof r->net.nodes);
+    memset(r->net.services, 0, sizeof r->net.services);
     if (!good || r->keep || r->dir != NULL) {
         (void)testnet_save(&r->net);
         fprintf(r->out, "its folders and logs: %s\n", r->net.dir);
@@ -422,7 +492,9 @@ static int run(struct scenario_run *r)
     if (code != NODE_EXIT_OK)
         return code;
     scenario_watch_init(r);
-    code = start(r);
+    code = r->s.l1 ? scenario_l1_init(r) : NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK)
+        code = start(r);
     if (code == NODE_EXIT_OK)
         code = play(r);
     if (code == NODE_EXIT_OK) {
@@ -433,6 +505,8 @@ static int run(struct scenario_run *r)
     }
     clean_up(r, good && code == NODE_EXIT_OK);
     scenario_watch_free(r);
+    if (r->s.l1)
+        scenario_l1_free(r);
     return code == NODE_EXIT_OK && !good ? NODE_EXIT_CHECK_FAILED : code;
 }
 

@@ -2,6 +2,7 @@
  *
  *     scenario_run.c    the command, the network, the timeline
  *     scenario_watch.c  what the nodes say meanwhile
+ *     scenario_l1.c     what L1 says, and which faults that begins
  *     scenario_check.c  what must hold in the end, and how it is told */
 #pragma once
 
@@ -11,7 +12,7 @@
 
 /* Heights compared at the end: a day of one-second blocks. */
 #define SCENARIO_HEIGHTS_MAX 100000u
-#define SCENARIO_CHECKS 6u
+#define SCENARIO_CHECKS 10u
 
 struct scenario_node {
     struct node_http_client rpc, ops;
@@ -27,10 +28,12 @@ struct scenario_fault_state {
     uint32_t id;
     pid_t child; /* abuse of RPC */
     uint64_t set;
+    int64_t begun_ms;
 };
 
 struct scenario_expect_state {
     bool begun, done, good, measured;
+    int64_t at_ms;
     int64_t value;                                                  /* last measured */
     int64_t before[SCENARIO_NODES_MAX];                             /* gain: when it began */
     uint64_t height[SCENARIO_NODES_MAX], round[SCENARIO_NODES_MAX]; /* when it began */
@@ -42,7 +45,29 @@ struct scenario_check {
     char text[160];
 };
 
+/* The newest of its kind that has begun no fault. */
+struct scenario_event {
+    bool fresh;
+    uint64_t block;
+    char tx[68];
+};
+
+struct scenario_l1 {
+    struct node_http_client anvil;
+    struct node_l1_at at;
+    struct td_addr contract;
+    struct node_l1_status status;
+    uint64_t scanned, set, reverted;
+    struct scenario_event events[SCENARIO_EVENTS];
+    bool proving;
+    uint64_t proven_block; /* the highest that L1 ever accepted */
+    uint64_t compared;     /* states that it accepted, with the nodes' */
+    uint64_t tags[SCENARIO_NODES_MAX][2];
+    char bad_state[120], bad_tag[120], bad_service[120]; /* the first of each; empty: none */
+};
+
 struct scenario_run {
+    struct scenario_l1 l1;
     struct node_cli cli;
     FILE *out, *err;
     struct scenario s;
@@ -58,7 +83,7 @@ struct scenario_run {
     struct scenario_node nodes[SCENARIO_NODES_MAX];
     struct scenario_fault_state faults[SCENARIO_FAULTS_MAX];
     struct scenario_expect_state expects[SCENARIO_EXPECTS_MAX];
-    uint32_t active;
+    uint32_t active, over; /* faults */
     /* Nodes that were Byzantine at any time.  What they say proves nothing: their chains are not
      * compared, their heights do not count, and proofs against them are as they should be.  All
      * others are always held to every check. */
@@ -72,6 +97,7 @@ struct scenario_run {
     uint64_t healed_ns, target, recovery_ns;
     bool recovered; /* in time, in the end */
     struct scenario_check checks[SCENARIO_CHECKS];
+    uint32_t check_count;
 };
 
 static inline bool scenario_honest(const struct scenario_run *r, uint32_t node)
@@ -97,6 +123,20 @@ uint32_t scenario_leader(struct scenario_run *r);
 void scenario_expect(struct scenario_run *r, bool end);
 /* The network is whole from now on. */
 void scenario_healed(struct scenario_run *r);
+
+/* ---- scenario_l1.c */
+/* An exit code; free after any. */
+int scenario_l1_init(struct scenario_run *r);
+void scenario_l1_free(struct scenario_run *r);
+/* Take in L1's new blocks, and hold the nodes against them. */
+void scenario_l1_look(struct scenario_run *r);
+/* Whether the event that `f` waits for is there; it is used up.  Sets a reorg's depth in *one. */
+bool scenario_l1_due(struct scenario_run *r, const struct scenario_fault *f,
+                     struct testnet_fault *one);
+/* After a fault began.  False: a new block came between, and the reorg missed its transaction. */
+bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
+                       const struct testnet_fault *one);
+int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e);
 
 /* ---- scenario_check.c */
 void scenario_check(struct scenario_run *r);

@@ -288,6 +288,10 @@ static bool process_metric(const struct scenario_run *r, const struct scenario_e
 static bool measure(struct scenario_run *r, const struct scenario_expect *e,
                     const struct scenario_expect_state *st, int64_t *out)
 {
+    if (scenario_metric_of_l1(e->metric)) {
+        *out = scenario_l1_metric(r, e) - st->before[0];
+        return true;
+    }
     if (strcmp(e->metric, "blocks") == 0)
         return blocks_since(r, e, st, out);
     if (strcmp(e->metric, "rounds") == 0)
@@ -305,6 +309,11 @@ static void begin(struct scenario_run *r, const struct scenario_expect *e,
                   struct scenario_expect_state *st)
 {
     st->begun = true;
+    st->at_ms = e->healed ? scenario_now_ms(r) : e->at_ms;
+    if (scenario_metric_of_l1(e->metric)) {
+        st->before[0] = e->gain ? scenario_l1_metric(r, e) : 0;
+        return;
+    }
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         st->height[i] = r->nodes[i].height;
         if (strcmp(e->metric, "rounds") == 0 && !round_of(r, i, &st->round[i]))
@@ -337,8 +346,8 @@ static bool settle(struct scenario_run *r, const struct scenario_expect *e,
     st->measured = measure(r, e, st, &st->value) || st->measured;
     st->good = st->measured && scenario_compare(st->value, e->op, e->value);
     if (e->during_ms >= 0)
-        return !st->good || now >= e->at_ms + e->during_ms || end;
-    return st->good || end || now >= e->at_ms + e->within_ms;
+        return !st->good || now >= st->at_ms + e->during_ms || end;
+    return st->good || end || now >= st->at_ms + e->within_ms;
 }
 
 void scenario_expect(struct scenario_run *r, bool end)
@@ -347,7 +356,8 @@ void scenario_expect(struct scenario_run *r, bool end)
     for (uint32_t i = 0; i < r->s.expect_count; i++) {
         const struct scenario_expect *e = &r->s.expects[i];
         struct scenario_expect_state *st = &r->expects[i];
-        if (st->done || (now < e->at_ms && !end))
+        bool early = e->healed ? r->over < r->s.fault_count : now < e->at_ms;
+        if (st->done || (early && !end))
             continue;
         if (!st->begun)
             begin(r, e, st);

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -30,12 +29,16 @@
 /* Nodes are at 0.  A third of their share is enough to be on L1 soon. */
 #define SERVICE_NICE 5
 #define PROVER_NICE 19
+/* Seconds until a dead prover's job is taken over: nobody who kills one wants to wait a minute. */
+#define LEASE "60"
+#define FAULTS_LEASE "20"
+#define STARVED "--prover.mem_limit=67108864"
 
 /* ---- names */
 
 void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service)
 {
-    static const char *const names[] = {"l1", "deploy", "prover"};
+    static const char *const names[] = {"l1", "deploy", "prover", "gateway", "hung"};
     if (service < TESTNET_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "%s", names[service]);
     else
@@ -45,7 +48,7 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
 uint32_t testnet_service_find(const struct testnet *t, const char *name)
 {
     char known[TESTNET_SERVICE_NAME_BYTES];
-    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SETTLE + testnet_keyed(t); i++) {
+    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SETTLE + testnet_count(t); i++) {
         testnet_service_name(known, i);
         if (strcmp(known, name) == 0)
             return i;
@@ -120,8 +123,9 @@ static const char *obstacle(const struct testnet *t, bool own)
 int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE *out, FILE *err,
                             const char *l1, const char *prover, bool made)
 {
-    if (prover != NULL && strcmp(prover, "cpu") != 0 && strcmp(prover, "off") != 0)
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--prover: cpu or off");
+    if (prover != NULL && strcmp(prover, "cpu") != 0 && strcmp(prover, "cuda") != 0 &&
+        strcmp(prover, "off") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--prover: cuda, cpu or off");
     if (l1 != NULL && (l1[0] == '\0' || strlen(l1) >= sizeof t->l1))
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--l1: anvil, an address, or off");
     if (made && t->l1[0] == '\0' && l1 != NULL && strcmp(l1, "off") != 0)
@@ -135,7 +139,8 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
     if (why != NULL)
         fprintf(out, "– no L1: %s\n", why);
     t->has_l1 = !off && why == NULL;
-    t->proves = t->has_l1 && (prover == NULL || strcmp(prover, "cpu") == 0);
+    t->proves = t->has_l1 && (prover == NULL || strcmp(prover, "off") != 0);
+    t->prover_mode = prover != NULL ? prover : "auto";
     if (!t->has_l1)
         return NODE_EXIT_OK;
     if (wanted != t->l1)
@@ -190,8 +195,9 @@ static int start(struct testnet *t, uint32_t service, const char *path, char *co
                                       .log = log,
                                       .bound = bound,
                                       .nice = service == TESTNET_PROVER ? PROVER_NICE
-                                              : service == TESTNET_L1   ? 0
-                                                                        : SERVICE_NICE};
+                                              : service == TESTNET_L1 || service == TESTNET_GATEWAY
+                                                  ? 0
+                                                  : SERVICE_NICE};
     return testnet_run_program(&t->services[service], &p);
 }
 
@@ -231,6 +237,11 @@ int testnet_l1_start(struct testnet *t, bool bound)
                           "--state-interval",
                           "60",
                           NULL};
+    char program[NODE_PATH_BYTES],
+        *gateway[] = {"tandem", "testnet", "gateway", "--dir", t->dir, NULL};
+    if (testnet_has_gateway(t) && (testnet_own_program(program, "") != 0 ||
+                                   start(t, TESTNET_GATEWAY, program, gateway, bound) != 0))
+        return -1;
     return start(t, TESTNET_L1, anvil, argv, bound);
 }
 
@@ -256,32 +267,45 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     return failed;
 }
 
-/* Whether this program has a command. */
-static bool knows(const char *program, const char *command)
+int testnet_settle_start(struct testnet *t, uint32_t node, bool bound)
 {
-    char *const argv[] = {"tandem", (char *)command, "--help", NULL};
-    const struct testnet_program p = {.path = program, .argv = argv, .log = "/dev/null"};
-    struct testnet_process made;
-    int status = -1;
-    return testnet_run_program(&made, &p) == 0 && waitpid(made.pid, &status, 0) == made.pid &&
-           status == 0;
+    char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES];
+    char *argv[] = {"tandem", "settle", "--home", home, NULL};
+    testnet_path(home, t, node, NULL);
+    return testnet_own_program(program, "") == 0
+               ? start(t, TESTNET_SETTLE + node, program, argv, bound)
+               : -1;
+}
+
+int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound)
+{
+    char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES];
+    char *honest[] = {"tandem",
+                      "prover",
+                      "work",
+                      "--home",
+                      home,
+                      "--lease",
+                      t->faults ? FAULTS_LEASE : LEASE,
+                      how == TESTNET_PROVER_STARVED ? STARVED : NULL,
+                      NULL};
+    char *liar[] = {"tandem-byz", "bad-proof", "--home", home, NULL};
+    const bool lies = how == TESTNET_PROVER_LIES;
+    testnet_path(home, t, 0, NULL);
+    return testnet_own_program(program, lies ? "-byz" : "") == 0
+               ? start(t, TESTNET_PROVER, program, lies ? liar : honest, bound)
+               : -1;
 }
 
 int testnet_services_start(struct testnet *t, bool bound)
 {
-    char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES];
+    char program[NODE_PATH_BYTES];
     if (!t->has_l1)
         return 0;
     if (testnet_own_program(program, "") != 0 || start_deploy(t, program, bound) != 0)
         return -1;
-    char *settle[] = {"tandem", "settle", "--home", home, NULL};
-    const uint32_t settlers = knows(program, "settle") ? testnet_keyed(t) : 0;
-    for (uint32_t i = 0; i < settlers; i++) {
-        testnet_path(home, t, i, NULL);
-        if (start(t, TESTNET_SETTLE + i, program, settle, bound) != 0)
+    for (uint32_t i = 0; i < testnet_count(t); i++)
+        if (testnet_settle_start(t, i, bound) != 0)
             return -1;
-    }
-    testnet_path(home, t, 0, NULL);
-    char *prover[] = {"tandem", "prover", "work", "--home", home, NULL};
-    return t->proves ? start(t, TESTNET_PROVER, program, prover, bound) : 0;
+    return t->proves ? testnet_prover_start(t, TESTNET_PROVER_HONEST, bound) : 0;
 }

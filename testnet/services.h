@@ -27,6 +27,10 @@ int testnet_services_make(const struct testnet *t, const struct node_cli *cli, F
 /* Before the nodes, and beside them.  0, or -1 with errno. */
 int testnet_l1_start(struct testnet *t, bool bound);
 int testnet_services_start(struct testnet *t, bool bound);
+/* One of them again. */
+int testnet_settle_start(struct testnet *t, uint32_t node, bool bound);
+enum testnet_prover { TESTNET_PROVER_HONEST, TESTNET_PROVER_STARVED, TESTNET_PROVER_LIES };
+int testnet_prover_start(struct testnet *t, enum testnet_prover how, bool bound);
 
 /* http://… of a node of L1. */
 void testnet_l1_url(char out[TESTNET_URL_BYTES], const struct testnet *t);

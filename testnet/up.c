@@ -166,9 +166,10 @@ static int check_ports(struct up *u)
     char name[16];
     for (uint32_t i = 0; i < testnet_count(&u->net); i++) {
         const uint16_t ports[] = {testnet_http_port(&u->net, i), testnet_ws_port(&u->net, i),
-                                  testnet_ops_port(&u->net, i), testnet_p2p_port(&u->net, i)};
+                                  testnet_ops_port(&u->net, i), testnet_p2p_port(&u->net, i),
+                                  testnet_gateway_port(&u->net, i)};
         snprintf(name, sizeof name, "n%" PRIu32, i);
-        for (size_t k = 0; k < 4; k++) {
+        for (size_t k = 0; k < (testnet_has_gateway(&u->net) ? 5u : 4u); k++) {
             int code = check_port(u, ports[k], name);
             if (code != NODE_EXIT_OK)
                 return code;
@@ -270,6 +271,10 @@ static void follow_faults(struct up *u)
         u->reaped[i] = false;
         u->net.nodes[i] = now.nodes[i];
     }
+    reap_services(u);
+    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++)
+        if (now.services[i].pid != 0)
+            u->net.services[i] = now.services[i];
 }
 
 /* Wait for a signal, at most so long; takes in what there is. */
@@ -372,7 +377,7 @@ static void print_table(const struct up *u)
         fprintf(u->out, ", %" PRIu32 " followers", t->followers);
     if (t->has_l1)
         fprintf(u->out, "  ✓ L1 (%s)  %s", strcmp(t->l1, "anvil") == 0 ? "anvil" : "elsewhere",
-                t->proves ? "✓ prover (cpu)" : "– prover off");
+                t->proves ? "✓ prover" : "– prover off");
     fprintf(u->out, "\n  node  rpc                     p2p     ops     role\n");
     for (uint32_t i = 0; i < testnet_count(t); i++)
         fprintf(u->out, "  n%-4" PRIu32 " http://127.0.0.1:%-6u  %-6u  %-6u  %s\n", i,
@@ -391,7 +396,7 @@ static void print_table(const struct up *u)
     }
     td_secp_free(secp);
     fprintf(u->out,
-            "Chain id 271828   Status http://127.0.0.1:%u/status   Try: cast block-number -r "
+            "Chain id 271828   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
             "http://127.0.0.1:%u\n",
             (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
     fflush(u->out);
@@ -551,7 +556,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "address\n"
             "                       of another; off\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
-            "  --prover cpu|off     of n0, with the time that nodes leave\n"
+            "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i\n"
             "  --detach             leave it running; `tandem testnet down` stops it\n"

@@ -2,12 +2,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/byz/attacks.h"
 #include "node/byz/byz.h"
 #include "node/cli/start.h"
 #include "node/exit_codes.h"
 
 int main(int argc, char **argv)
 {
+    if (argc == 4 && strcmp(argv[1], "bad-proof") == 0)
+        return byz_bad_proof_run(argc - 1, argv + 1);
+    if (argc == 4 && strcmp(argv[1], "forge") == 0)
+        return byz_forge_run(argv[2], argv[3]);
     enum byz_kind kind = argc == 4 ? byz_kind_parse(argv[1]) : BYZ_NONE;
     if (kind == BYZ_NONE || strcmp(argv[2], "--home") != 0) {
         fprintf(stderr, "usage: tandem-byz equivocate|withhold|bad-root|bad-qc|amnesia|twin --home "

@@ -162,14 +162,31 @@ static void retire(struct settle *s)
     remember(s);
 }
 
+/* Both are in the order of ids. */
+static void log_failures(const struct settle *s, const struct prover_outlook *before,
+                         const struct prover_outlook *now)
+{
+    for (size_t i = 0, k = 0; i < now->count; i++) {
+        const struct store_job *job = &now->lines[i].job;
+        while (k < before->count && before->lines[k].job.id < job->id)
+            k++;
+        if (k < before->count && job->failures > before->lines[k].job.failures)
+            fprintf(s->c.err, "tandem settle: job %" PRIu64 " failed: %s\n", job->id, job->reason);
+    }
+}
+
 /* The chain cannot do without this proof: a job that all workers failed at is offered again. */
 void settle_tend_jobs(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     const uint64_t now = prover_now_ms();
     struct store_error error;
-    prover_outlook_free(&p->outlook);
-    enum td_error err = p->job == 0 ? TD_OK : prover_outlook_get(&p->outlook, s->jobs, now, &error);
+    struct prover_outlook before = p->outlook;
+    if (p->job == 0)
+        return;
+    enum td_error err = prover_outlook_get(&p->outlook, s->jobs, now, &error);
+    log_failures(s, &before, &p->outlook);
+    prover_outlook_free(&before);
     for (size_t i = 0; i < p->outlook.count && err == TD_OK; i++) {
         const struct prover_line *line = &p->outlook.lines[i];
         const struct store_job *job = &line->job;
@@ -177,7 +194,8 @@ void settle_tend_jobs(struct settle *s)
         if (job->id > p->job || job->failures == 0 || line->open_needs > 0 ||
             job->state == STORE_JOB_LEASED || job->state == STORE_JOB_DONE)
             continue;
-        settle_wait(s, "job %" PRIu64 " failed and will be tried again: %s", job->id, job->reason);
+        settle_wait(s, "job %" PRIu64 " will be tried again; `tandem prover list` says why",
+                    job->id);
         if (s->hurry || now >= since + AGAIN_MS)
             err = store_jobs_retry(s->jobs, job->id, now, &error);
     }

@@ -64,7 +64,7 @@ static json_t *stages(const struct settle_proving *p)
 
 static json_t *proving(const struct settle_proving *p)
 {
-    const char *stage = p->proof.bytes != NULL ? "sending to L1" : "waiting for a worker";
+    const char *stage = p->proof.bytes != NULL ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
     const uint64_t now = prover_now_ms();
     double spent = 0, left = p->outlook.seconds_left;
     if (p->job == 0 || p->outlook.count == 0)

@@ -22,6 +22,9 @@
 #define NODE_SETTLING_FILE "status.json"
 /* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
 #define NODE_SETTLING_RESUBMIT "resubmit"
+/* Stages that are no layer's. */
+#define NODE_SETTLING_NO_WORKER "waiting for a worker"
+#define NODE_SETTLING_SENDING "sending to L1"
 
 struct node_settled {
     uint64_t committed, proven, finalized, closed;

@@ -6,8 +6,9 @@
 #include "base/core/keccak.h"
 
 /* The test prover_known computes both, and prints them when they are others. */
-static const char DIGEST[] = "0x";
-static const struct prv_digest ROOT = {{0}};
+static const char DIGEST[] = "0x3fff64bc224cb6131006161cfaf9a37718c4982adc3e19412a36abeede5c732c";
+static const struct prv_digest ROOT = {{0xfd055b7d, 0xe9f55392, 0x853995b7, 0xb96cce59, 0xf8c2925e,
+                                        0x90f8de73, 0x9a2bc342, 0xea3b77c6, 0x00000000}};
 
 void node_known_digest(struct td_hash *out, const struct prv_final *f, const struct prv_set *set)
 {

@@ -143,7 +143,7 @@ class Settlement(unittest.TestCase):
         up = subprocess.Popen([BINARY, *map(str, self.words())], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
         self.stack.callback(up.wait)
         self.stack.callback(up.kill)
-        next(text for text in up.stdout if text.startswith("  on L1 ") and not text.startswith("  on L1 0 "))
+        next(text for text in up.stdout if text.startswith("  committed ") and not text.startswith("  committed 0 "))
         pids = [pid for pid in self.pids() if alive(pid)]
         self.assertGreaterEqual(len(pids), 4 + 1 + 4, "nodes, L1, and who takes batches there")
         up.kill()

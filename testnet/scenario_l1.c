@@ -1,0 +1,310 @@
+/* L1 during a scenario, read past all faults, and what must hold of it at every block:
+ *
+ * 1. finalized <= proven <= committed.
+ * 2. A state that L1 accepts, by prove or as finalState, is the nodes' state at that block.
+ * 3. No node's tag safe or finalized falls, or names a block that L1 never accepted. */
+#define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "node/cli/settling.h"
+#include "node/exit_codes.h"
+#include "node/genesis/genesis.h"
+#include "node/l1/client.h"
+#include "testnet/scenario_run.h"
+#include "testnet/services.h"
+
+#define UNFINAL 8u /* blocks of L1: two epochs of four slots */
+#define DEPOSIT_BLOCKS 5u
+#define DEPOSITOR "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266" /* anvil's first account */
+#define REQUEST "0x7a7b2eaf" /* request(uint8,address,uint64,bytes) */
+#define DIGITS (2u * L1_ABI_WORD)
+
+#define NOTE(text, ...)                                                                            \
+    ((text)[0] == '\0' ? (void)snprintf(text, sizeof(text), __VA_ARGS__) : (void)0)
+
+int scenario_l1_init(struct scenario_run *r)
+{
+    char url[TESTNET_URL_BYTES], path[NODE_PATH_BYTES];
+    struct node_genesis_error why = {"out of memory"};
+    struct node_genesis *g = calloc(1, sizeof *g);
+    testnet_rpc_init_l1(&r->l1.anvil, &r->net);
+    testnet_l1_url(url, &r->net);
+    testnet_path(path, &r->net, 0, "genesis.json");
+    bool loaded = g != NULL && node_genesis_load(g, path, &why) == TD_OK;
+    if (loaded) {
+        r->l1.contract = g->contract;
+        node_genesis_free(g);
+    }
+    free(g);
+    return loaded ? node_l1_connect(&r->cli, r->err, url, &r->l1.at.rpc)
+                  : node_cli_fail(&r->cli, r->err, NODE_EXIT_CONFIG, "%s", why.text);
+}
+
+void scenario_l1_free(struct scenario_run *r)
+{
+    node_http_client_free(&r->l1.anvil);
+    l1_rpc_free(r->l1.at.rpc);
+}
+
+/* ---- what must hold */
+
+static json_t *block_of(struct node_http_client *c, uint64_t number, bool whole)
+{
+    char params[64];
+    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",%s]", number, whole ? "true" : "false");
+    return testnet_rpc_call(c, "eth_getBlockByNumber", params);
+}
+
+/* Word i of calldata in hex, of a call that the contract took. */
+static const char *word_of(const char *input, uint64_t i)
+{
+    return input + 10 + i * DIGITS;
+}
+
+static uint64_t number_of(const char *input, uint64_t i)
+{
+    char digits[17] = "";
+    memcpy(digits, word_of(input, i) + DIGITS - 16, 16);
+    return strtoull(digits, NULL, 16);
+}
+
+static void compare_state(struct scenario_run *r, uint64_t height, const char *digits)
+{
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+        json_t *block = scenario_honest(r, i) && r->nodes[i].answers
+                            ? block_of(&r->nodes[i].rpc, height, false)
+                            : NULL;
+        const char *root = json_string_value(json_object_get(block, "stateRoot"));
+        r->l1.compared += root != NULL;
+        if (root != NULL && strncmp(root + 2, digits, DIGITS) != 0)
+            NOTE(r->l1.bad_state, "L1 accepted another than n%" PRIu32 " has at %" PRIu64, i,
+                 height);
+        json_decref(block);
+    }
+}
+
+static void check_accepted(struct scenario_run *r, enum node_l1_call call, const char *input,
+                           uint64_t block)
+{
+    struct scenario_l1 *l = &r->l1;
+    struct node_l1_at then = {.rpc = l->at.rpc};
+    char text[TD_HASH_TEXT_BYTES];
+    struct node_l1_status status;
+    struct td_hash state;
+    if (call == NODE_L1_PROVE) {
+        uint64_t height = number_of(input, NODE_L1_BATCH_LAST_BLOCK);
+        l->proven_block = height > l->proven_block ? height : l->proven_block;
+        compare_state(r, height, word_of(input, NODE_L1_BATCH_POST_STATE));
+    }
+    if (call != NODE_L1_FINALIZE || l1_rpc_block(then.rpc, block, &then.head) != TD_OK ||
+        node_l1_read_status(&then, &l->contract, &status) != TD_OK ||
+        node_l1_read(&then, &l->contract, "finalState()", NULL, state.b, 1) != TD_OK)
+        return;
+    uint64_t last = 3 + (number_of(input, 2) - 1) * NODE_L1_BATCH_WORDS;
+    td_hash_print(text, &state);
+    if (number_of(input, last) + 1 == status.finalized) /* no later one in this block */
+        compare_state(r, number_of(input, last + NODE_L1_BATCH_LAST_BLOCK), text + 2);
+}
+
+static void read_tags(struct scenario_run *r, uint32_t node)
+{
+    static const char *const PARAMS[] = {"[\"safe\",false]", "[\"finalized\",false]"};
+    for (size_t i = 0; i < 2 && scenario_honest(r, node) && r->nodes[node].answers; i++) {
+        uint64_t height = r->l1.tags[node][i];
+        json_t *block = testnet_rpc_call(&r->nodes[node].rpc, "eth_getBlockByNumber", PARAMS[i]);
+        if (testnet_quantity(&height, json_object_get(block, "number")) &&
+            height < r->l1.tags[node][i])
+            NOTE(r->l1.bad_tag, "one of n%" PRIu32 " fell to %" PRIu64, node, height);
+        r->l1.tags[node][i] = height;
+        json_decref(block);
+    }
+}
+
+/* Those that were read before L1's newest block was. */
+static void check_tags(struct scenario_run *r)
+{
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+        if (r->l1.tags[i][0] > r->l1.proven_block || r->l1.tags[i][1] > r->l1.proven_block)
+            NOTE(r->l1.bad_tag, "n%" PRIu32 " calls safe what L1 has not accepted", i);
+        read_tags(r, i);
+    }
+}
+
+static void check_services(struct scenario_run *r)
+{
+    char name[TESTNET_SERVICE_NAME_BYTES];
+    for (uint32_t i = 0; i < TESTNET_SERVICES_MAX; i++) {
+        if (i == TESTNET_DEPLOY || r->net.services[i].pid == 0 ||
+            testnet_alive(&r->net.services[i]))
+            continue;
+        testnet_service_name(name, i);
+        NOTE(r->l1.bad_service, "%s ended by itself", name);
+    }
+}
+
+/* ---- events */
+
+/* False: no block has it. */
+static bool receipt_of(struct scenario_l1 *l, const char *tx, struct l1_receipt *out)
+{
+    struct td_hash hash;
+    return td_hex_decode_fixed(hash.b, sizeof hash.b, TD_HEX_PREFIXED, tx, strlen(tx)) == TD_OK &&
+           l1_rpc_receipt(l->at.rpc, &hash, out, NULL) == TD_OK;
+}
+
+static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t block)
+{
+    const char *input = json_string_value(json_object_get(tx, "input"));
+    const char *hash = json_string_value(json_object_get(tx, "hash"));
+    struct l1_receipt receipt;
+    uint8_t selector[4];
+    if (input == NULL || hash == NULL || strlen(input) < 10 ||
+        td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) != TD_OK)
+        return;
+    enum node_l1_call call = node_l1_call_of(selector);
+    if (call == NODE_L1_CALLS || !receipt_of(&r->l1, hash, &receipt))
+        return;
+    r->l1.reverted += !receipt.success;
+    if (!receipt.success)
+        return;
+    check_accepted(r, call, input, block);
+    struct scenario_event *e = &r->l1.events[call];
+    if (!e->fresh || e->block + UNFINAL <= block) { /* else a reorg waits for it to lie deeper */
+        *e = (struct scenario_event){.fresh = true, .block = block};
+        snprintf(e->tx, sizeof e->tx, "%s", hash);
+    }
+}
+
+static bool scan(struct scenario_run *r)
+{
+    struct scenario_l1 *l = &r->l1;
+    for (; l->scanned < l->at.head.number; l->scanned++) {
+        json_t *block = block_of(&l->anvil, l->scanned + 1, true);
+        const json_t *txs = json_object_get(block, "transactions");
+        for (size_t i = 0; i < json_array_size(txs); i++)
+            take_transaction(r, json_array_get(txs, i), l->scanned + 1);
+        json_decref(block);
+        if (txs == NULL)
+            return false;
+    }
+    return true;
+}
+
+static void look_at_prover(struct scenario_run *r)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_settling s;
+    testnet_path(path, &r->net, 0, "data/l1/" NODE_SETTLING_FILE);
+    bool proving = node_settling_read(&s, path) == TD_OK && s.proves &&
+                   strcmp(s.stage, NODE_SETTLING_NO_WORKER) != 0 &&
+                   strcmp(s.stage, NODE_SETTLING_SENDING) != 0;
+    if (proving != r->l1.proving)
+        r->l1.events[SCENARIO_PROVING].fresh = proving;
+    r->l1.proving = proving;
+}
+
+static void deposit(struct scenario_l1 *l)
+{
+    char to[TD_ADDR_TEXT_BYTES];
+    td_addr_print(to, &l->contract);
+    (void)testnet_rpc_do(&l->anvil, "eth_sendTransaction",
+                         "[{\"from\":\"" DEPOSITOR "\",\"to\":\"%s\",\"gas\":\"0x40000\","
+                         "\"value\":\"0xde0b6b3a7640000\",\"data\":\"" REQUEST
+                         "%064x%064x%064x%064x%064x\"}]",
+                         to, 0u, 0xd0d0d0u, 50000u, 4 * L1_ABI_WORD, 0u);
+}
+
+void scenario_l1_look(struct scenario_run *r)
+{
+    struct scenario_l1 *l = &r->l1;
+    const uint64_t set = l->set;
+    look_at_prover(r);
+    if (l1_rpc_head(l->at.rpc, L1_LATEST, &l->at.head) != TD_OK ||
+        l->at.head.number <= l->scanned ||
+        node_l1_read_status(&l->at, &l->contract, &l->status) != TD_OK || !scan(r))
+        return;
+    if (l->status.finalized > l->status.proven || l->status.proven > l->status.committed)
+        NOTE(l->bad_state, "more batches are final than proven, or proven than committed");
+    const uint64_t epoch = l->status.epochs - 1;
+    if (node_l1_read_number(&l->at, &l->contract, "setOf(uint64)", &epoch, &l->set) == TD_OK &&
+        l->set > set)
+        l->events[SCENARIO_NEW_SET].fresh = true;
+    check_tags(r);
+    check_services(r);
+    if (r->s.deposits && l->scanned % DEPOSIT_BLOCKS == 0)
+        deposit(l);
+}
+
+static bool is_reorg(const struct testnet_fault *f)
+{
+    return f->kind == TESTNET_FAULT_L1 && strcmp(f->word, "reorg") == 0;
+}
+
+bool scenario_l1_due(struct scenario_run *r, const struct scenario_fault *f,
+                     struct testnet_fault *one)
+{
+    struct scenario_event *e = &r->l1.events[f->on];
+    const uint64_t depth = r->l1.at.head.number + 1 - e->block;
+    if (!e->fresh || (f->on < NODE_L1_CALLS && depth > UNFINAL))
+        return false;
+    if (f->on < NODE_L1_CALLS && is_reorg(one)) {
+        if (depth < one->amount)
+            return false;
+        one->amount = (uint32_t)depth;
+    }
+    e->fresh = false;
+    return true;
+}
+
+bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
+                       const struct testnet_fault *one)
+{
+    struct scenario_l1 *l = &r->l1;
+    struct l1_receipt receipt;
+    if (!is_reorg(one))
+        return true;
+    for (uint32_t i = 0; i < NODE_L1_CALLS; i++)
+        l->events[i].fresh = l->events[i].fresh && receipt_of(l, l->events[i].tx, &receipt);
+    l->scanned -= l->scanned > 0; /* the contract says something else at the same height */
+    if (!f->waits || f->on >= NODE_L1_CALLS)
+        return true;
+    struct scenario_event *e = &l->events[f->on];
+    e->fresh = receipt_of(l, e->tx, &receipt) && receipt.block == e->block;
+    return !e->fresh;
+}
+
+/* ---- metrics */
+
+static uint64_t logged(const struct scenario_run *r, const struct scenario_expect *e)
+{
+    char path[NODE_PATH_BYTES], line[512];
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
+        testnet_service_log(path, &r->net, TESTNET_SETTLE + i);
+        FILE *f = (e->of >> i & 1u) != 0 ? fopen(path, "re") : NULL;
+        while (f != NULL && fgets(line, sizeof line, f) != NULL)
+            count += strstr(line, e->label) != NULL;
+        if (f != NULL)
+            fclose(f);
+    }
+    return count;
+}
+
+int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e)
+{
+    const struct node_l1_status *s = &r->l1.status;
+    const struct {
+        const char *name;
+        uint64_t value;
+    } known[] = {{"l1_committed", s->committed}, {"l1_proven", s->proven},
+                 {"l1_finalized", s->finalized}, {"l1_epochs", s->epochs},
+                 {"l1_consumed", s->consumed},   {"l1_set", r->l1.set},
+                 {"l1_reverted", r->l1.reverted}};
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
+        if (strcmp(e->metric, known[i].name) == 0)
+            return (int64_t)known[i].value;
+    return (int64_t)logged(r, e);
+}
