@@ -125,7 +125,7 @@ node_prove = declare_dependency(link_with: node_prove_lib, include_directories: 
 
 # L1 as the configuration has it.
 node_l1_deps = [l1, node_home, node_ops]
-node_l1_lib = static_library('node_l1', 'l1/client.c', 'l1/page.c', 'l1/plan.c', 'l1/watch.c', include_directories: root,
+node_l1_lib = static_library('node_l1', 'l1/client.c', 'l1/page.c', 'l1/plan.c', 'l1/stake.c', 'l1/watch.c', include_directories: root,
   dependencies: node_l1_deps)
 node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root,
   dependencies: node_l1_deps)
@@ -139,7 +139,7 @@ node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_no
   'cli/l1_deploy.c', 'cli/l1_register.c', 'cli/l1_status.c', 'cli/prover.c',
   'cli/prover_final.c', 'cli/prover_programs.c', 'cli/prover_batch.c', 'cli/prover_post.c', 'cli/prover_jobs.c', 'cli/prover_outlook.c', 'cli/prover_security.c', 'cli/prover_take.c', 'cli/prover_work.c', 'cli/settle.c', 'cli/settle_calls.c', 'cli/settle_prove.c', 'cli/snapshot.c',
   'cli/start.c', 'cli/status.c', 'cli/tar.c',
-  'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', include_directories: root,
+  'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', 'cli/validator_send.c', 'cli/validator_stake.c', include_directories: root,
   dependencies: [version_dep, node_cli_deps])
 node_cli = declare_dependency(link_with: node_cli_lib, include_directories: root,
   dependencies: node_cli_deps)

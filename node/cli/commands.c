@@ -47,7 +47,7 @@ static const struct {
      node_snapshot_run},
     {"status", "[--watch]", "ask a running node how it is", node_status_run},
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
-    {"validator", "info", "the validator key of a home, and what becomes of it",
+    {"validator", "COMMAND", "the validator key of a home: info, join, exit, slash",
      node_validator_run},
     {"debug", "bundle", "an archive for a bug report, without keys and passwords", node_debug_run},
     {"testnet", "up|down|…", "a local network of several nodes, with funded accounts", NULL},

@@ -29,6 +29,10 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
 /* Compile the contracts of the checkout `root`, unless nothing changed; a minute. */
 int l1_build_contracts(struct l1_command *c, const char *root);
 
+/* With the validator key of `home`. */
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
+            struct td_sig *out);
+
 /* Fill registrations[c->genesis.set.count] from the command's words: homes of validators, or files
  * that `tandem l1 register` wrote.  *missing: how many there are none for.  With --fund, homes of
  * keys that the genesis lacks are added to *others. */

@@ -16,8 +16,8 @@
 
 #define FILE_BYTES_MAX 4096u
 
-static int sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
-                struct td_sig *out)
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
+            struct td_sig *out)
 {
     FILE *err = c->prover.err;
     struct node_key_file file;
@@ -68,7 +68,7 @@ int l1_register(struct l1_command *c)
         return code;
     c->has_genesis = true;
     node_l1_registration_digest(&digest, c->genesis.l1_chain_id, &registry, &r.owner);
-    code = sign(c, &c->prover.cli, &digest, &r.sig);
+    code = l1_sign(c, &c->prover.cli, &digest, &r.sig);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, &r, sizeof r) != TD_OK)
@@ -106,7 +106,7 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
                 out->owner = key.addr;
         }
         node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &out->owner);
-        code = sign(c, home, &digest, &out->sig);
+        code = l1_sign(c, home, &digest, &out->sig);
     }
     node_cli_free(home);
     free(home);

@@ -6,13 +6,11 @@
 
 #include "base/core/hex.h"
 #include "node/cli/ask.h"
-#include "node/cli/home.h"
+#include "node/cli/validator_internal.h"
 #include "node/exit_codes.h"
 
 struct info {
-    struct node_cli cli;
-    struct node_key_file key;
-    struct node_genesis genesis;
+    struct validator_command *v;
     struct node_ask ask;
     json_t *result;
 };
@@ -54,19 +52,19 @@ static void fill_running(struct info *n, const json_t *status)
 
 static void fill(struct info *n)
 {
+    const struct node_genesis *g = &n->v->l1.genesis;
     char address[TD_ADDR_TEXT_BYTES];
-    uint32_t at = n->genesis.validator_count;
-    td_addr_print(address, &n->key.addr);
-    for (uint32_t i = 0; i < n->genesis.validator_count; i++)
-        if (td_addr_eq(&n->genesis.validators[i].member.addr, &n->key.addr))
+    uint32_t at = g->validator_count;
+    td_addr_print(address, &n->v->key.addr);
+    for (uint32_t i = 0; i < g->validator_count; i++)
+        if (td_addr_eq(&g->validators[i].member.addr, &n->v->key.addr))
             at = i;
     (void)json_object_set_new(n->result, "address", json_string(address));
-    (void)json_object_set_new(n->result, "key", json_string(n->key.path));
-    (void)json_object_set_new(n->result, "inGenesis",
-                              json_boolean(at < n->genesis.validator_count));
-    if (at < n->genesis.validator_count)
+    (void)json_object_set_new(n->result, "key", json_string(n->v->key.path));
+    (void)json_object_set_new(n->result, "inGenesis", json_boolean(at < g->validator_count));
+    if (at < g->validator_count)
         (void)json_object_set_new(n->result, "stake",
-                                  json_integer((json_int_t)n->genesis.validators[at].member.stake));
+                                  json_integer((json_int_t)g->validators[at].member.stake));
     json_t *status = node_ask_status(&n->ask);
     if (status != NULL)
         fill_running(n, status);
@@ -75,11 +73,51 @@ static void fill(struct info *n)
     json_decref(status);
 }
 
+static void put_text(struct info *n, const char *name, const char *text)
+{
+    (void)json_object_set_new(n->result, name, json_string(text));
+}
+
+static void put_number(struct info *n, const char *name, uint64_t number)
+{
+    (void)json_object_set_new(n->result, name,
+                              number == NODE_STAKE_NEVER ? json_null()
+                                                         : json_integer((json_int_t)number));
+}
+
+static void fill_registry(struct info *n)
+{
+    static const char *const STATES[] = {"unknown", "active", "leaving", "gone", "slashed"};
+    const struct node_stake *own = &n->v->own;
+    char text[VALIDATOR_TEXT_BYTES];
+    enum td_error err = validator_read(n->v);
+    if (err != TD_OK) {
+        put_text(n, "l1Trouble", validator_trouble(n->v, err));
+        return;
+    }
+    put_text(n, "l1State", STATES[own->state]);
+    td_wei_print(text, &n->v->stakes.unit);
+    put_text(n, "l1StakeUnit", text);
+    put_number(n, "l1Epoch", n->v->stakes.epochs - 1u);
+    if (own->state != NODE_STAKE_UNKNOWN) {
+        td_addr_print(text, &own->owner);
+        put_text(n, "l1Owner", text);
+        td_wei_print(text, &own->amount);
+        put_text(n, "l1Stake", text);
+        put_number(n, "l1Weight", own->weight);
+        put_number(n, "l1FirstSet", own->first_set);
+        put_number(n, "l1FirstEpoch", own->first_epoch);
+    }
+    (void)json_object_set_new(n->result, "l1Signs", json_boolean(own->signs));
+    validator_outlook(n->v, text);
+    put_text(n, "outlook", text);
+}
+
 static void print(const struct info *n, FILE *out)
 {
     const char *key;
     json_t *value;
-    if (n->cli.json) {
+    if (n->v->l1.prover.cli.json) {
         json_dumpf(n->result, out, JSON_COMPACT);
         fputc('\n', out);
         return;
@@ -96,53 +134,101 @@ static void print(const struct info *n, FILE *out)
     }
 }
 
-static int run_info(struct info *n, FILE *out, FILE *err)
+static int run_info(struct validator_command *v)
 {
-    int code = node_home_signer(&n->cli, err, NULL, &n->key);
+    struct l1_command *c = &v->l1;
+    struct node_cli *cli = &c->prover.cli;
+    struct info n = {.v = v};
+    int code = node_home_signer(cli, c->prover.err, NULL, &v->key);
+    if (code == NODE_EXIT_OK)
+        code = node_home_genesis(cli, c->prover.err, &c->genesis);
+    c->has_genesis = code == NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK &&
+        (c->url != NULL || node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0))
+        code = node_l1_connect(cli, c->prover.err, c->url, &c->rpc);
+    if (code == NODE_EXIT_OK)
+        code = node_ask_init(&n.ask, cli, c->prover.err);
     if (code != NODE_EXIT_OK)
         return code;
-    code = node_home_genesis(&n->cli, err, &n->genesis);
-    if (code != NODE_EXIT_OK)
-        return code;
-    code = node_ask_init(&n->ask, &n->cli, err);
-    n->result = json_object();
-    if (code == NODE_EXIT_OK) {
-        fill(n);
-        print(n, out);
-        node_ask_reset(&n->ask);
-    }
-    json_decref(n->result);
-    node_genesis_free(&n->genesis);
+    n.result = json_object();
+    fill(&n);
+    if (c->rpc != NULL)
+        fill_registry(&n);
+    print(&n, c->prover.out);
+    node_ask_reset(&n.ask);
+    json_decref(n.result);
+    return NODE_EXIT_OK;
+}
+
+/* ---- dispatch */
+
+static const char USAGE[] =
+    "usage: tandem validator info [--json] | join --stake WEI | exit | slash\n\n"
+    "  info    the validator key of this home: what the running node and L1 say of it\n"
+    "  join    register it on L1, or raise its stake to WEI; it signs from a later epoch on\n"
+    "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
+    "  slash   send the evidence of equivocation that this node holds to L1\n\n"
+    "  --sender FILE   64 hex digits: the key that pays and owns the stake; else [l1] keystore\n"
+    "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
+    "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
+    "Interrupted, each goes on when it is run again.\n"
+    "Exit: 0 done, or only waiting is left; 1 refused; 69 L1 does not answer.";
+
+static const struct {
+    const char *name, *command;
+    int (*run)(struct validator_command *v);
+    size_t flag_count; /* the first ones of dispatch's */
+} COMMANDS[] = {
+    {"info", "validator info", run_info, 1},
+    {"join", "validator join", validator_join, 4},
+    {"exit", "validator exit", validator_exit, 2},
+    {"slash", "validator slash", validator_slash, 2},
+};
+
+static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
+{
+    struct validator_command *v = calloc(1, sizeof *v);
+    if (v == NULL)
+        return NODE_EXIT_INTERNAL;
+    struct node_cli *cli = &v->l1.prover.cli;
+    const struct node_cli_flag flags[] = {
+        {.name = "--l1", .value = &v->l1.url},
+        {.name = "--sender", .value = &v->l1.sender},
+        {.name = "--stake", .value = &v->stake},
+        {.name = "--replace", .value = &v->replace},
+    };
+    const struct node_cli_spec spec = {.command = COMMANDS[which].command,
+                                       .usage = USAGE,
+                                       .flags = flags,
+                                       .flag_count = COMMANDS[which].flag_count};
+    v->l1.prover.out = out;
+    v->l1.prover.err = err;
+    int code = node_cli_parse(cli, &spec, out, err, argc, argv);
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = node_cli_load(cli, err);
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = COMMANDS[which].run(v);
+    l1_sender_close(v->sender);
+    l1_rpc_free(v->l1.rpc);
+    if (v->l1.has_genesis)
+        node_genesis_free(&v->l1.genesis);
+    node_cli_free(cli);
+    free(v);
     return code;
 }
 
 int node_validator_run(FILE *out, FILE *err, int argc, char **argv)
 {
-    static const char USAGE[] = "usage: tandem validator info [--json]\n";
-    static const struct node_cli_spec SPEC = {
-        .command = "validator info",
-        .usage = "usage: tandem validator info [--json]\n\nThe validator key of this home: its "
-                 "address, its place in the chain, and what the\nrunning node says of it."};
     const char *word = argc < 2 ? "" : argv[1];
     if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
-        fputs(USAGE, out);
+        fprintf(out, "%s\n", USAGE);
         return NODE_EXIT_OK;
     }
-    if (strcmp(word, "info") != 0) {
-        if (word[0] != '\0')
-            fprintf(err, "tandem validator: unknown subcommand \"%.32s\"\n", word);
-        fputs(USAGE, err);
-        return NODE_EXIT_USAGE;
-    }
-    struct info *n = calloc(1, sizeof *n);
-    if (n == NULL)
-        return NODE_EXIT_INTERNAL;
-    int code = node_cli_parse(&n->cli, &SPEC, out, err, argc - 1, argv + 1);
-    if (code == NODE_EXIT_OK && !n->cli.help)
-        code = node_cli_load(&n->cli, err);
-    if (code == NODE_EXIT_OK && !n->cli.help)
-        code = run_info(n, out, err);
-    node_cli_free(&n->cli);
-    free(n);
-    return code;
+    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
+        if (strcmp(word, COMMANDS[i].name) == 0)
+            return dispatch(i, out, err, argc - 1, argv + 1);
+    if (word[0] != '\0')
+        fprintf(err, "tandem validator: unknown subcommand \"%.32s\"\n", word);
+    fprintf(err, "%.*s\n", (int)strcspn(USAGE, "\n"), USAGE);
+    return NODE_EXIT_USAGE;
 }

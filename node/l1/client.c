@@ -89,7 +89,7 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
 
 /* The file's name; makes its folder. */
 static int outbox_path(const struct node_cli *cli, FILE *err, const uint8_t secret[32],
-                       const struct td_hash *genesis, char out[NODE_PATH_BYTES])
+                       const struct td_hash *genesis, const char *suffix, char out[NODE_PATH_BYTES])
 {
     char name[100], account[TD_ADDR_TEXT_BYTES], chain[TD_HASH_TEXT_BYTES];
     struct td_secp *secp = td_secp_new();
@@ -108,15 +108,15 @@ static int outbox_path(const struct node_cli *cli, FILE *err, const uint8_t secr
     td_hash_print(chain, genesis);
     node_cli_home_path(out, cli, "l1");
     int code = node_home_folder(cli, err, out, NULL);
-    snprintf(name, sizeof name, "l1/%s-%.8s.db", account, chain + 2);
+    snprintf(name, sizeof name, "l1/%s-%.8s%s.db", account, chain + 2, suffix);
     node_cli_home_path(out, cli, name);
     return code;
 }
 
-int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
-                 const uint8_t secret[32],
-                 enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
-                 void *ctx, struct l1_sender **out)
+int node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc, const char *suffix,
+                    const uint8_t secret[32],
+                    enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
+                    void *ctx, struct l1_sender **out)
 {
     const struct node_config *c = &cli->config;
     /* as the option's words */
@@ -139,7 +139,7 @@ int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
     if (e != TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
                              l1_rpc_why(rpc));
-    int code = outbox_path(cli, err, secret, &genesis.hash, path);
+    int code = outbox_path(cli, err, secret, &genesis.hash, suffix, path);
     if (code != NODE_EXIT_OK)
         return code;
     memcpy(config.secret, secret, sizeof config.secret);
@@ -152,4 +152,12 @@ int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
                          : e == TD_E_CORRUPT ? NODE_EXIT_CORRUPT
                                              : NODE_EXIT_IO,
                          "%s", error.text);
+}
+
+int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
+                 const uint8_t secret[32],
+                 enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
+                 void *ctx, struct l1_sender **out)
+{
+    return node_l1_open_as(cli, err, rpc, "", secret, need, ctx, out);
 }

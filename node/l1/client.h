@@ -25,3 +25,9 @@ int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
                  const uint8_t secret[32],
                  enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
                  void *ctx, struct l1_sender **out);
+/* The same with a file of its own, whose name ends in `suffix`: for a rare call beside a process
+ * that holds the account's. */
+int node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc, const char *suffix,
+                    const uint8_t secret[32],
+                    enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
+                    void *ctx, struct l1_sender **out);

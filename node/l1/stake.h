@@ -1,0 +1,65 @@
+/* What a chain's ValidatorRegistry says of a key, and who is to be sealed next
+ * (settlement/contracts/chain/IRegistry.sol).
+ *
+ *     register ─▶ active ─ seal ─▶ in a set ─ an epoch ends [P-8.1] ─▶ signs
+ *
+ * 1. All answers are of one block of L1, the newest when node_stakes_read was called.
+ * 2. Errors are those of settlement/client/rpc.h; TD_E_MALFORMED: that is no registry's answer.
+ *    After one, outputs mean nothing. */
+#pragma once
+
+#include "consensus/validators.h"
+#include "settlement/client/rpc.h"
+
+#define NODE_STAKE_NEVER UINT64_MAX
+
+struct node_stakes {
+    struct l1_rpc *rpc; /* borrowed */
+    struct l1_head at;
+    struct td_addr chain, registry;
+    struct td_wei unit;                   /* that weigh 1 */
+    uint64_t unbond_s;                    /* from unstake to withdraw */
+    uint64_t epochs, sets;                /* opened on L1; sealed: both at least 1 */
+    uint64_t active_count, active_weight; /* of the set to come */
+    uint64_t sealed_weight;               /* of the newest one */
+};
+
+/* The contract's numbers. */
+enum node_stake_state {
+    NODE_STAKE_UNKNOWN,
+    NODE_STAKE_ACTIVE,
+    NODE_STAKE_LEAVING,
+    NODE_STAKE_GONE,
+    NODE_STAKE_SLASHED,
+};
+
+struct node_stake {
+    enum node_stake_state state;
+    struct td_addr owner;
+    struct td_wei amount;
+    uint64_t weight;
+    uint64_t left_s, left_set; /* after unstake: when that was; the first set without it */
+    /* The first set with it, and the first epoch that L1 has opened with such a set; or
+     * NODE_STAKE_NEVER, also for a slashed key that is in the newest set no more. */
+    uint64_t first_set, first_epoch;
+    bool signs; /* in L1's newest epoch */
+};
+
+struct node_members {
+    uint32_t count;
+    struct td_addr list[BFT_SIGNERS_MAX]; /* ascending */
+};
+
+/* TD_E_NOTFOUND: the chain is not on L1, or not started. */
+TD_MUST_CHECK enum td_error node_stakes_read(struct node_stakes *out, struct l1_rpc *rpc,
+                                             const struct td_addr *chain);
+
+/* Questions: logarithmic in sets and epochs. */
+TD_MUST_CHECK enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *out,
+                                            const struct td_addr *validator);
+
+/* The active validators, as `seal` wants them; *changed: they or their weights are not the newest
+ * set's.  The registry keeps no list: newcomers are found in its events, from the newest block back
+ * until none is missing. */
+TD_MUST_CHECK enum td_error node_stakes_active(const struct node_stakes *s,
+                                               struct node_members *out, bool *changed);
