@@ -60,7 +60,7 @@ node_rpc_lib = static_library('node_rpc', 'rpc/arguments.c', 'rpc/call_trace.c',
   'rpc/methods_fee.c', 'rpc/methods_filter.c', 'rpc/methods_node.c', 'rpc/methods_state.c',
   'rpc/methods_tandem.c', 'rpc/methods_tx.c', 'rpc/methods_txpool.c', 'rpc/params.c',
   'rpc/recover.c', 'rpc/replay.c', 'rpc/revert.c', 'rpc/rpc.c', 'rpc/scan.c', 'rpc/stage.c', 'rpc/state.c', 'rpc/step_trace.c',
-  'rpc/text.c',
+  'rpc/batches.c', 'rpc/messages.c', 'rpc/text.c',
   'rpc/workers.c',
   include_directories: root, dependencies: node_rpc_deps)
 node_rpc = declare_dependency(link_with: node_rpc_lib, dependencies: node_rpc_deps)

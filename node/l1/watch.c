@@ -20,6 +20,7 @@
 #define BETWEEN_MAX 32u
 #define LOOK_MS 500
 #define EARLY_SECONDS (UINT64_C(30) * 24 * 3600)
+#define CONTRACTS_SECONDS 600u /* an upgrade may name others */
 #define CALL_GAS 1000000u
 
 struct entry {
@@ -48,6 +49,7 @@ struct node_l1_watch {
     struct td_hash requested;
     struct sealed *sealed; /* [sealed_count] by the registry's numbers; the thread's */
     size_t sealed_count;
+    uint64_t contracts_due; /* L1's time of the next look at them; the thread's */
 
     struct members given; /* to the loop */
     pthread_t thread;
@@ -56,6 +58,7 @@ struct node_l1_watch {
     bool stop;
     struct bft_origin origins[WATCH_ORIGINS]; /* by number */
     uint64_t newest;
+    struct node_l1_contracts contracts;
     uint64_t asked[ASKED_MAX];
     uint32_t asked_count;
     struct td_hash wanted_set; /* zero: none */
@@ -229,6 +232,29 @@ static void answer_set(struct node_l1_watch *w)
     free(m);
 }
 
+static void read_contracts(struct node_l1_watch *w)
+{
+    static const char *const FUNCTIONS[] = {"registry()", "verifierHub()", "messageHub()",
+                                            "governor()"};
+    struct node_l1_contracts c;
+    struct td_addr *const to[] = {&c.registry, &c.verifier_hub, &c.message_hub, &c.timelock};
+    uint8_t word[WORD];
+    if (w->inputs.head.time < w->contracts_due)
+        return;
+    w->contracts_due = w->inputs.head.time + 1u;
+    for (size_t i = 0; i < sizeof to / sizeof to[0]; i++) {
+        if (read_word(w, &w->config.contract, FUNCTIONS[i], NULL, word) != TD_OK)
+            return;
+        memcpy(to[i]->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+        if (td_addr_is_zero(&c.registry))
+            return;
+    }
+    w->contracts_due += CONTRACTS_SECONDS;
+    pthread_mutex_lock(&w->mutex);
+    w->contracts = c;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 /* ---- the thread: the inbox */
 
 /* Event data: kind, to, value, gasLimit, l1Block, where the bytes are (the seventh word), length,
@@ -360,6 +386,7 @@ static void *run(void *arg)
             follow(w);
             answer(w);
             answer_set(w);
+            read_contracts(w);
         }
     } while (rest(w));
     return NULL;
@@ -445,6 +472,14 @@ static void consumed(void *ctx, uint64_t index)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static void contracts(void *ctx, struct node_l1_contracts *out)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    *out = w->contracts;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 const struct node_shell_l1 *node_l1_watch_shell(const struct node_l1_watch *w)
 {
     return &w->shell;
@@ -460,7 +495,7 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){w, newest, is, entry, set, consumed};
+    w->shell = (struct node_shell_l1){w, newest, is, entry, set, consumed, contracts};
     td_keccak256(&w->requested, (const uint8_t *)EVENT, sizeof EVENT - 1u);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);

@@ -9,6 +9,7 @@
 #include "base/host/clock.h"
 #include "node/chain/chain.h"
 #include "node/mempool/mempool.h"
+#include "node/shell/l1.h"
 
 /* Where a height stands with users: latest = final by quorum and executed here; safe and finalized
  * need L1 (0 until then: genesis). */
@@ -41,7 +42,9 @@ struct node_rpc_backend {
     void *self;
     const struct node_genesis *genesis;
     struct node_chain *chain;
-    const char *database; /* path, for readers */
+    const char *database;           /* path, for readers */
+    const char *archive;            /* node/chain/archive.h; NULL: none */
+    const struct node_shell_l1 *l1; /* [loop] NULL: this node reads no L1 */
     const struct td_secp *secp;
     struct td_clock clock;
     struct node_rpc_heads (*heads)(void *self);

@@ -1,9 +1,12 @@
-/* What Tandem has beside Ethereum: consensus, finality and certificates. */
+/* What Tandem has beside Ethereum: consensus, finality, certificates and settlement. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "consensus/message.h"
+#include "node/rpc/batches.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
+#include "node/rpc/messages.h"
 #include "td_version.h"
 
 static void put_quantity(struct node_text *t, const char *name, uint64_t v)
@@ -169,6 +172,24 @@ static void validators(struct node_rpc_call *c)
 
 /* ---- certificates */
 
+static void put_signatures(struct node_text *t, const struct bft_bitmap *signers,
+                           const struct td_sig *sigs, uint32_t sig_count)
+{
+    node_text_key(t, "signatures");
+    node_text_open(t, '[');
+    for (uint32_t i = 0, n = 0; i < BFT_SIGNERS_MAX && n < sig_count; i++) {
+        if (!bft_bitmap_has(signers, i))
+            continue;
+        node_text_item(t);
+        node_text_open(t, '{');
+        put_quantity(t, "signer", i);
+        node_text_key(t, "signature");
+        node_text_hex(t, sigs[n++].b, TD_SIG_BYTES);
+        node_text_close(t, '}');
+    }
+    node_text_close(t, ']');
+}
+
 static void put_cert(struct node_text *t, const struct bft_attest_cert *cert)
 {
     const struct bft_attest_fields *f = &cert->fields;
@@ -183,19 +204,7 @@ static void put_cert(struct node_text *t, const struct bft_attest_cert *cert)
     put_hash(t, "daCommitment", &f->da_commitment);
     put_hash(t, "priorityHash", &f->priority_hash);
     put_hash(t, "nextSetHash", &f->next_set_hash);
-    node_text_key(t, "signatures");
-    node_text_open(t, '[');
-    for (uint32_t i = 0, n = 0; i < BFT_SIGNERS_MAX && n < cert->sig_count; i++) {
-        if (!bft_bitmap_has(&cert->signers, i))
-            continue;
-        node_text_item(t);
-        node_text_open(t, '{');
-        put_quantity(t, "signer", i);
-        node_text_key(t, "signature");
-        node_text_hex(t, cert->sigs[n++].b, TD_SIG_BYTES);
-        node_text_close(t, '}');
-    }
-    node_text_close(t, ']');
+    put_signatures(t, &cert->signers, cert->sigs, cert->sig_count);
     node_text_close(t, '}');
 }
 
@@ -277,11 +286,184 @@ static void finality(struct node_rpc_call *c)
         node_rpc_fail_error(c, err, "certificates");
 }
 
+/* ---- settlement */
+
+/* Batch of IChain.sol, by its names and in its order. */
+static void put_members(struct node_text *t, const struct node_archive_batch *b)
+{
+    const struct node_closed *m = &b->closed;
+    put_quantity(t, "number", m->number);
+    put_quantity(t, "version", EXEC_BATCH_VERSION);
+    put_quantity(t, "epoch", m->epoch);
+    put_quantity(t, "firstBlock", m->first_block);
+    put_quantity(t, "lastBlock", m->last_block);
+    put_quantity(t, "firstTime", m->first_time);
+    put_quantity(t, "lastTime", m->last_time);
+    put_quantity(t, "inboxFrom", m->inbox_from);
+    put_quantity(t, "inboxTo", m->inbox_to);
+    put_quantity(t, "l2TxCount", m->tx_count);
+    put_hash(t, "parent", &m->parent);
+    put_hash(t, "preState", &m->pre_state);
+    put_hash(t, "postState", &m->post_state);
+    put_hash(t, "lastBlockHash", &m->last_block_hash);
+    put_hash(t, "inputs", &m->inputs);
+    put_hash(t, "inboxAcc", &b->inbox_acc);
+    put_hash(t, "messages", &m->messages);
+    put_hash(t, "imports", &m->imports);
+    put_hash(t, "daOn", &m->on);
+    put_hash(t, "daOff", &m->off);
+}
+
+static void batch(struct node_rpc_call *c)
+{
+    struct node_archive_batch b;
+    struct bft_batch_cert cert;
+    struct node_text *t = &c->out;
+    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_batch(c, 0, &b))
+        return;
+    const char *stage = node_rpc_batch_stage(c, &b); /* first: "certified" has a certificate */
+    enum td_error err = node_rpc_batch_cert(c, &b, &cert);
+    if (err != TD_OK && err != TD_E_NOTFOUND) {
+        node_rpc_fail_error(c, err, "certificate");
+        return;
+    }
+    node_text_open(t, '{');
+    put_members(t, &b);
+    put_hash(t, "hash", &b.hash);
+    put_name(t, "stage", stage);
+    node_text_key(t, "certificate");
+    if (err == TD_OK) {
+        node_text_open(t, '{');
+        put_quantity(t, "epoch", cert.epoch);
+        put_hash(t, "setHash", &cert.set_hash);
+        put_signatures(t, &cert.signers, cert.sigs, cert.sig_count);
+        node_text_close(t, '}');
+    } else {
+        node_text_null(t);
+    }
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
+static void batch_proof(struct node_rpc_call *c)
+{
+    struct node_archive_batch b;
+    struct node_archive_proof proof;
+    struct node_text *t = &c->out;
+    uint8_t *room;
+    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_batch(c, 0, &b))
+        return;
+    enum td_error err = node_archive_proof(c->rpc->backend.archive, b.closed.number, &room, &proof);
+    if (err == TD_E_NOTFOUND)
+        node_rpc_answer_null(c);
+    else
+        node_rpc_fail_error(c, err, "proof");
+    if (err != TD_OK)
+        return;
+    node_text_open(t, '{');
+    put_quantity(t, "firstBatch", proof.first_batch);
+    put_quantity(t, "lastBatch", proof.last_batch);
+    node_text_key(t, "proof");
+    node_text_hex(t, proof.bytes.ptr, proof.bytes.len);
+    node_text_close(t, '}');
+    free(room);
+    node_rpc_answer(c);
+}
+
+/* The arguments of MessageHub.contains come first. */
+static void put_message(struct node_rpc_call *c, const struct node_archive_batch *b,
+                        const struct node_rpc_message *m)
+{
+    struct node_text *t = &c->out;
+    node_text_open(t, '{');
+    put_quantity(t, "chainId", c->rpc->backend.genesis->chain_id);
+    put_quantity(t, "batch", b->closed.number);
+    put_quantity(t, "index", m->index);
+    node_text_key(t, "sender");
+    node_text_hex(t, m->sender.b, TD_ADDR_BYTES);
+    node_text_key(t, "payload");
+    node_text_hex(t, m->payload.ptr, m->payload.len);
+    node_text_key(t, "path");
+    node_text_open(t, '[');
+    for (uint32_t d = 0; d < EXEC_MESSAGES_DEPTH; d++) {
+        node_text_item(t);
+        node_text_hex(t, m->path[d].b, TD_HASH_BYTES);
+    }
+    node_text_close(t, ']');
+    put_hash(t, "root", &b->closed.messages);
+    put_name(t, "stage", node_rpc_batch_stage(c, b));
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
+static void message_proof(struct node_rpc_call *c)
+{
+    const struct node_receipt *receipt;
+    struct node_archive_batch b;
+    struct node_rpc_message m;
+    struct node_block block;
+    struct td_hash tx;
+    uint64_t nth = 0;
+    if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &tx) ||
+        (node_rpc_param(c, 1) != NULL && !node_rpc_param_u64(c, 1, &nth)))
+        return;
+    const struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
+    enum td_error err = node_rpc_find_tx(c, &tx, &block, &receipt);
+    td_arena_rewind(&c->worker->arena, mark);
+    if (err == TD_E_NOTFOUND)
+        node_rpc_answer_null(c);
+    if (err != TD_OK || !node_rpc_batch_of(c, block.header.height, &b))
+        return;
+    err = node_rpc_message_find(c, &m, &b.closed, &tx, nth);
+    if (err == TD_OK)
+        put_message(c, &b, &m);
+    else if (err == TD_E_NOTFOUND)
+        node_rpc_fail(c, NODE_RPC_SERVER, "the transaction sent no such message to L1");
+}
+
+/* null while it is not known */
+static void put_contract(struct node_text *t, const char *name, const struct td_addr *v)
+{
+    node_text_key(t, name);
+    if (td_addr_is_zero(v))
+        node_text_null(t);
+    else
+        node_text_hex(t, v->b, TD_ADDR_BYTES);
+}
+
+static void contracts(struct node_rpc_call *c)
+{
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    struct node_l1_contracts known = {.registry = {{0}}};
+    struct node_text *t = &c->out;
+    if (!node_rpc_params(c, 0, 0))
+        return;
+    if (td_addr_is_zero(&b->genesis->contract)) {
+        node_rpc_answer_null(c);
+        return;
+    }
+    if (b->l1 != NULL)
+        b->l1->contracts(b->l1->ctx, &known);
+    node_text_open(t, '{');
+    put_quantity(t, "l1ChainId", b->genesis->l1_chain_id);
+    put_contract(t, "chain", &b->genesis->contract);
+    put_contract(t, "registry", &known.registry);
+    put_contract(t, "verifierHub", &known.verifier_hub);
+    put_contract(t, "messageHub", &known.message_hub);
+    put_contract(t, "timelock", &known.timelock);
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
 const struct node_rpc_method NODE_RPC_TANDEM[] = {
     {.name = "tandem_status", .loop = status},
     {.name = "tandem_consensus", .loop = consensus},
     {.name = "tandem_validators", .loop = validators},
     {.name = "tandem_getQuorumCertificate", .prepare = certificate},
     {.name = "tandem_getFinality", .prepare = finality},
+    {.name = "tandem_getBatch", .prepare = batch},
+    {.name = "tandem_getBatchProof", .prepare = batch_proof},
+    {.name = "tandem_getMessageProof", .prepare = message_proof},
+    {.name = "tandem_l1Contracts", .loop = contracts},
     {.name = NULL},
 };

@@ -62,6 +62,8 @@ void run_backend(struct run *r)
                                            .genesis = r->o.genesis,
                                            .chain = node_shell_chain(r->shell),
                                            .database = node_shell_database(r->shell),
+                                           .archive = r->o.archive,
+                                           .l1 = r->o.l1,
                                            .secp = r->o.secp,
                                            .clock = r->clock,
                                            .heads = heads,

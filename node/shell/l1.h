@@ -11,6 +11,11 @@ enum node_l1_answer {
     NODE_L1_LATER, /* nobody has said yet */
 };
 
+/* Whom the chain's contract names. */
+struct node_l1_contracts {
+    struct td_addr registry, verifier_hub, message_hub, timelock;
+};
+
 struct node_shell_l1 {
     void *ctx;
     /* The newest final block of L1 that is known here, at or below number `most`. */
@@ -25,4 +30,6 @@ struct node_shell_l1 {
     bool (*set)(void *ctx, const struct td_hash *registry_hash, struct td_bytes *out);
     /* Entries below `index` are of no use any more. */
     void (*consumed)(void *ctx, uint64_t index);
+    /* Zeros until the chain has started on L1. */
+    void (*contracts)(void *ctx, struct node_l1_contracts *out);
 };

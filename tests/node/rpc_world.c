@@ -129,6 +129,7 @@ static void open_node(struct rpc_world *w)
                                            .genesis = g,
                                            .chain = w->bed.chain,
                                            .database = "memory",
+                                           .archive = w->bed.archive,
                                            .secp = w->bed.wallet.secp,
                                            .clock = td_clock_of_virtual(&w->clock),
                                            .heads = get_heads,
@@ -144,6 +145,7 @@ void rpc_world_open(struct rpc_world *w, struct event_base *base)
     char why[160];
     memset(w, 0, sizeof *w);
     enter_folder();
+    w->bed.archive = "l1";
     bed_init(&w->bed, 4096);
     cr_assert_not_null(w->bed.chain, "%s", w->bed.error.text);
     open_node(w);
@@ -172,7 +174,7 @@ void rpc_world_close(struct rpc_world *w)
 void rpc_world_block(struct rpc_world *w)
 {
     struct node_executed e;
-    bed_block(&w->bed, false);
+    bed_block(&w->bed, w->ends_batch);
     enum td_error err = bed_execute(&w->bed, &e);
     cr_assert_eq(err, TD_OK, "%s", node_chain_why(w->bed.chain));
     bed_commit(&w->bed, &e);

@@ -15,6 +15,7 @@ struct rpc_world {
     struct node_rpc_port port;
     struct td_clock_virtual clock;
     bool syncing;
+    bool ends_batch; /* of blocks from now on */
 };
 
 /* On the caller's loop, or one of its own (NULL); port.http is the caller's to fill. */

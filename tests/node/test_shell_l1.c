@@ -122,8 +122,8 @@ static void begin(uint32_t validators, uint32_t readers)
                                 .validators = validators, .interval_ms = 20, .contract = {{0xc0}}});
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
-        views[i] =
-            (struct view){.shell = {&views[i], newest, is, entry, set, consumed}, .head = START};
+        views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, NULL},
+                                 .head = START};
         bed.node[i].l1 = &views[i].shell;
     }
 }

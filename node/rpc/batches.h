@@ -1,0 +1,22 @@
+/* Batches for a call, out of the node's archive (node/chain/archive.h).
+ *
+ * 1. Users see no batch that ends above heads.latest.
+ * 2. False: the call is answered, with null where the batch has not ended yet. */
+#pragma once
+
+#include "node/chain/archive.h"
+#include "node/rpc/load.h"
+
+/* Argument i: a batch's number, "latest", or one of its blocks as an object of EIP-1898. */
+bool node_rpc_param_batch(struct node_rpc_call *c, size_t i, struct node_archive_batch *out);
+/* Cost: a file for each halving of the number of batches. */
+bool node_rpc_batch_of(struct node_rpc_call *c, uint64_t height, struct node_archive_batch *out);
+
+/* Its certificate, in the worker's arena; TD_E_NOTFOUND, and as the database.  Nothing is answered.
+ */
+TD_MUST_CHECK enum td_error node_rpc_batch_cert(struct node_rpc_call *c,
+                                                const struct node_archive_batch *b,
+                                                struct bft_batch_cert *out);
+/* "closed", "certified"; and by what `tandem settle` last saw in L1's newest block
+ * (node/cli/settling.h), "committed", "proven", "finalized". */
+const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_archive_batch *b);
