@@ -10,7 +10,7 @@ abstract contract Inbox is IChain {
     uint8 internal constant CALL = 0;
     uint8 internal constant RAW = 1;
     /// EXEC_INBOX_DATA_BYTES_MAX: the block with this entry alone can always be proven.
-    uint256 internal constant DATA_BYTES_MAX = 96 << 10;
+    uint256 internal constant DATA_BYTES_MAX = 16 << 10;
     uint64 private constant GAS_MIN = 21000;
     /// Added to the address of a contract that asks: whoever deploys at the same address on L2 must
     /// not speak for it.

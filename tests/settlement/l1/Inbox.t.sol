@@ -104,11 +104,11 @@ contract InboxTest is World {
         CHEATS.expectRevert(abi.encodeWithSelector(IChain.FeeTooLow.selector, fee));
         chain.request{value: fee - 1}(0, address(0), 30_000_000, "");
         chain.request{value: fee}(0, address(0), 30_000_000, "");
-        bytes memory data = new bytes((96 << 10) + 1);
+        bytes memory data = new bytes((16 << 10) + 1);
         CHEATS.expectRevert(IChain.DataTooLong.selector);
         chain.request(1, address(0), 0, data);
         assembly ("memory-safe") {
-            mstore(data, shl(10, 96))
+            mstore(data, shl(10, 16))
         }
         chain.request(1, address(0), 0, data);
     }
