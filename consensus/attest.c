@@ -198,6 +198,8 @@ void bft_attest_resend(struct bft_replica *r)
 {
     static const struct td_sig unsigned_yet;
     r->attest_resend_ns = r->now_ns + TD_ATTEST_RESEND_MS * NS_PER_MS;
+    if (r->mode == BFT_MODE_FOLLOWER)
+        bft_batch_resend(r); /* [P-9.6] it may have been a member until now */
     if (!bft_active(r) || BFT_PLANT(BFT_PLANT_NO_ATTEST_RESEND))
         return;
     bft_attest_sign_missing(r);

@@ -18,13 +18,15 @@ static const struct bft_set *batch_set(const struct bft_replica *r, uint64_t epo
 }
 
 /* [P-9.6] One per batch end, also for the last batch of the epoch just left: nothing else may be
- * signed in that epoch any more, but without this its certificate could stay a signer short. */
+ * signed in that epoch any more, but without this its certificate could stay a signer short.  So
+ * also by who has left the set since, and follows. */
 static void batch_sign(struct bft_replica *r, const struct bft_final_block *b)
 {
     const struct bft_set *set = batch_set(r, b->header.epoch);
     uint16_t signer = set != NULL ? bft_set_find(set, &r->cfg.self) : BFT_NO_SIGNER;
-    if (r->mode != BFT_MODE_ACTIVE || signer == BFT_NO_SIGNER || !b->executed ||
-        !b->header.end_batch || b->header.height <= r->batch_floor || !bft_own_room(r) ||
+    bool may = r->mode == BFT_MODE_ACTIVE || r->mode == BFT_MODE_FOLLOWER;
+    if (!may || signer == BFT_NO_SIGNER || !b->executed || !b->header.end_batch ||
+        b->header.height <= r->batch_floor || !bft_own_room(r) ||
         bft_own_pending(r, BFT_SIGNED_BATCH, b->header.height))
         return;
     for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++)

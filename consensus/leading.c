@@ -23,17 +23,18 @@ static bool carries_cert(const struct bft_replica *r, const struct bft_header *p
            r->attested_height > base && r->attested_height <= p->height;
 }
 
-/* [P-2.6] */
-static uint64_t timestamp_after(const struct bft_replica *r, const struct bft_header *parent)
+/* [P-2.6, P-7.6] */
+static uint64_t timestamp_after(const struct bft_replica *r, const struct bft_node *parent)
 {
-    return r->wall_ms > parent->ts_ms ? r->wall_ms : parent->ts_ms + 1u;
+    uint64_t least = parent->header.ts_ms + 1u, most = bft_time_max(r, parent);
+    return r->wall_ms < least ? least : r->wall_ms < most ? r->wall_ms : most;
 }
 
 /* [P-7.4] Must a block made now on `parent` be empty, because L1 has not been followed for 4 h? */
 static bool origin_stale(const struct bft_replica *r, const struct bft_node *parent)
 {
     return r->cfg.has_l1 &&
-           timestamp_after(r, &parent->header) > parent->state.origin_ts + TD_ORIGIN_STALE_MS_MAX;
+           timestamp_after(r, parent) > parent->state.origin_ts + TD_ORIGIN_STALE_MS_MAX;
 }
 
 struct plan {
@@ -82,7 +83,7 @@ static void propose(struct bft_replica *r, const struct plan *plan,
         .parent = plan->parent->hash,
         .parent_round = r->high_qc.qc.round,
         .prev_hash = p->filler ? p->prev_hash : plan->parent->hash,
-        .ts_ms = timestamp_after(r, p),
+        .ts_ms = timestamp_after(r, plan->parent),
         .origin = p->origin,
         .result_digest = plan->filler ? p->result_digest : plan->result_digest,
         .att_height = plan->att_height,

@@ -41,7 +41,8 @@ void bft_batch_bounds(const struct bft_replica *r, const struct bft_chain_state 
     uint32_t count = before->batch_count + 1u;
     uint64_t first_ts = before->batch_count == 0 ? ts_ms : before->batch_ts;
     *must = height == r->last_height || count >= r->cfg.batch_blocks_max ||
-            ts_ms - first_ts >= r->cfg.batch_ms_max;
+            ts_ms - first_ts >= r->cfg.batch_ms_max ||
+            (r->cfg.has_l1 && ts_ms - first_ts >= BFT_BATCH_SPAN_MS);
     if (count > TD_EXEC_LAG && height > TD_EXEC_LAG) {
         const struct bft_final_block *b = bft_final_peek(r, height - TD_EXEC_LAG);
         if (b != NULL && b->executed)
@@ -49,6 +50,14 @@ void bft_batch_bounds(const struct bft_replica *r, const struct bft_chain_state 
                     b->exec.batch_bytes >= r->cfg.batch_bytes_max;
     }
     *may = *must || count >= r->cfg.batch_blocks_min;
+}
+
+uint64_t bft_time_max(const struct bft_replica *r, const struct bft_node *parent)
+{
+    uint64_t end = parent->state.batch_ts + BFT_BATCH_SPAN_MS, next = parent->header.ts_ms + 1u;
+    if (!r->cfg.has_l1 || parent->state.batch_count == 0)
+        return UINT64_MAX;
+    return end > next ? end : next;
 }
 
 /* [P-6.2] */
@@ -125,8 +134,8 @@ static enum check check_header(struct bft_replica *r, struct bft_node *n, bool c
     uint64_t parent_round = p->epoch == h->epoch ? p->round : 0; /* `last` of the epoch before */
     if (h->parent_round != parent_round || !td_hash_eq(&h->prev_hash, prev))
         return CHECK_BAD;
-    if (h->ts_ms <= p->ts_ms) {
-        *why = BFT_BAD_TIME; /* [P-2.6] */
+    if (h->ts_ms <= p->ts_ms || h->ts_ms > bft_time_max(r, parent)) {
+        *why = BFT_BAD_TIME; /* [P-2.6, P-7.6] */
         return CHECK_BAD;
     }
     uint64_t att;

@@ -445,6 +445,9 @@ enum bft_digest_state bft_digest_for(const struct bft_replica *r, uint64_t heigh
 /* Must / may a block at `height`, first of the rest given, end its batch?  [P-9.5] */
 void bft_batch_bounds(const struct bft_replica *r, const struct bft_chain_state *before,
                       uint64_t height, uint64_t ts_ms, bool *must, bool *may);
+/* [P-7.6] The latest timestamp that a child of `parent` may have. */
+#define BFT_BATCH_SPAN_MS (UINT64_C(6) * 3600 * 1000)
+uint64_t bft_time_max(const struct bft_replica *r, const struct bft_node *parent);
 
 /* leading.c */
 void bft_try_propose(struct bft_replica *r);

@@ -28,10 +28,10 @@ void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_
 /* Seconds. */
 struct node_l1_delays {
     uint32_t finality; /* from proof to finalize */
-    uint32_t forced;   /* from a request to the batch that has to take it */
-    uint32_t stall;    /* without a new proof, before unproven batches may be dropped */
-    uint64_t unbond;   /* from unstake to withdraw */
-    uint64_t upgrade;  /* of the timelock */
+    uint32_t forced;  /* from a request to the batch that has to take it; [P-7.6] counts on a day */
+    uint32_t stall;   /* without a new proof, before unproven batches may be dropped */
+    uint64_t unbond;  /* from unstake to withdraw */
+    uint64_t upgrade; /* of the timelock */
 };
 /* Short ones for a development chain. */
 void node_l1_delays(struct node_l1_delays *out, const struct node_genesis *g);

@@ -26,6 +26,7 @@
 struct entry {
     uint8_t *bytes; /* malloc'ed; NULL: none */
     size_t len;
+    uint64_t time; /* of its block, seconds */
 };
 
 /* Members of a registry's set. */
@@ -57,6 +58,7 @@ struct node_l1_watch {
     pthread_cond_t wake;
     bool stop;
     struct bft_origin origins[WATCH_ORIGINS]; /* by number */
+    uint64_t origin_times[WATCH_ORIGINS];
     uint64_t newest;
     struct node_l1_contracts contracts;
     uint64_t asked[ASKED_MAX];
@@ -95,10 +97,11 @@ static enum td_error read_origin(struct node_l1_watch *w, const struct l1_head *
     return TD_OK;
 }
 
-static void keep_origin(struct node_l1_watch *w, const struct bft_origin *o)
+static void keep_origin(struct node_l1_watch *w, const struct bft_origin *o, uint64_t time)
 {
     pthread_mutex_lock(&w->mutex);
     w->origins[o->number % WATCH_ORIGINS] = *o;
+    w->origin_times[o->number % WATCH_ORIGINS] = time;
     if (o->number > w->newest)
         w->newest = o->number;
     pthread_mutex_unlock(&w->mutex);
@@ -111,7 +114,7 @@ static bool look_at(struct node_l1_watch *w, uint64_t number)
     if (l1_rpc_block(w->config.rpc, number, &block) != TD_OK ||
         read_origin(w, &block, &origin) != TD_OK)
         return false;
-    keep_origin(w, &origin);
+    keep_origin(w, &origin, block.time);
     return true;
 }
 
@@ -306,17 +309,36 @@ static bool keep_entry(struct node_l1_watch *w, uint64_t index, struct entry e)
     return kept || useless;
 }
 
+/* *block is that of the entry before, and often this one's, too.  What the chain took long ago is
+ * not worth a question. */
+static bool date_entry(struct node_l1_watch *w, struct entry *e, struct l1_head *block,
+                       uint64_t index, uint64_t number)
+{
+    pthread_mutex_lock(&w->mutex);
+    bool useless = index < w->next;
+    pthread_mutex_unlock(&w->mutex);
+    if (!useless && block->number != number &&
+        l1_rpc_block(w->config.rpc, number, block) != TD_OK) {
+        free(e->bytes);
+        return false;
+    }
+    e->time = block->time;
+    return true;
+}
+
 static bool take(void *ctx, struct l1_logs *events, const struct l1_position *after)
 {
     struct node_l1_watch *w = ctx;
     struct l1_log log;
+    struct l1_head block = {.number = UINT64_MAX};
     struct entry e;
     uint64_t index;
     (void)after;
     while (l1_logs_next(events, &log)) {
         if (log.topic_count == 0 || !td_hash_eq(&log.topics[0], &w->requested))
             continue;
-        if (!entry_of(&e, &index, &log) || !keep_entry(w, index, e))
+        if (!entry_of(&e, &index, &log) || !date_entry(w, &e, &block, index, log.block) ||
+            !keep_entry(w, index, e))
             return false;
     }
     return true;
@@ -472,6 +494,26 @@ static void consumed(void *ctx, uint64_t index)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static uint64_t origin_time(void *ctx, uint64_t number)
+{
+    struct node_l1_watch *w = ctx;
+    const uint64_t at = number % WATCH_ORIGINS;
+    pthread_mutex_lock(&w->mutex);
+    uint64_t time = w->origins[at].number == number ? w->origin_times[at] : 0;
+    pthread_mutex_unlock(&w->mutex);
+    return time;
+}
+
+static uint64_t entry_time(void *ctx, uint64_t index)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    bool known = index >= w->first && index < w->next;
+    uint64_t time = known ? w->entries[index % WATCH_ENTRIES_MAX].time : 0;
+    pthread_mutex_unlock(&w->mutex);
+    return time;
+}
+
 static void contracts(void *ctx, struct node_l1_contracts *out)
 {
     struct node_l1_watch *w = ctx;
@@ -495,7 +537,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){w, newest, is, entry, set, consumed, contracts};
+    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,    set,
+                                      consumed, origin_time, entry_time, contracts};
     td_keccak256(&w->requested, (const uint8_t *)EVENT, sizeof EVENT - 1u);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);

@@ -162,6 +162,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint64_t d
         EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED + prices->tx_native_max;
     struct costing costing = {params, s->native_per_gas_milli};
     take_inbox(s, a, deposit_count, &costing, f);
+    if (!shell_l1_admits(s, deposit_count))
+        return;
     struct node_mempool_want want = {.base_fee = base_fee_bound(s, a),
                                      .gas = rest_of(params->gas_limit, f->gas),
                                      .native = rest_of(params->native_limit, spare + f->native),

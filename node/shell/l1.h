@@ -30,6 +30,10 @@ struct node_shell_l1 {
     bool (*set)(void *ctx, const struct td_hash *registry_hash, struct td_bytes *out);
     /* Entries below `index` are of no use any more. */
     void (*consumed)(void *ctx, uint64_t index);
+    /* Timestamps of L1 in seconds, 0: not known here.  Of the block of an origin that `newest` or
+     * `is` knew; of the block that has an entry. */
+    uint64_t (*origin_time)(void *ctx, uint64_t number);
+    uint64_t (*entry_time)(void *ctx, uint64_t index);
     /* Zeros until the chain has started on L1. */
     void (*contracts)(void *ctx, struct node_l1_contracts *out);
 };

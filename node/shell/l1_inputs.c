@@ -10,6 +10,41 @@
 #include "executor/inbox.h"
 #include "node/shell/shell_internal.h"
 
+/* ---- no request becomes overdue [P-7.6] */
+
+#define ORIGIN_LAG_S (4u * 3600u)
+#define REQUEST_WAIT_S (12u * 3600u)
+/* A leader judges before its block has a timestamp, which may be ahead of its clock [P-4.1]. */
+#define LEADER_MARGIN_S 60u
+
+static uint64_t leader_time(const struct node_shell *s)
+{
+    return td_clock_wall_ms(&s->o.clock) / 1000u + LEADER_MARGIN_S;
+}
+
+static bool is_recent(const struct node_shell_l1 *l1, const struct bft_origin *o, uint64_t time)
+{
+    return l1->origin_time(l1->ctx, o->number) + ORIGIN_LAG_S >= time;
+}
+
+/* By what is executed: an entry in a payload may find no room in its block. */
+static bool admits(struct node_shell *s, uint64_t deposit_count, uint64_t time)
+{
+    const struct node_shell_l1 *l1 = s->o.l1;
+    if (l1 == NULL && deposit_count == 0)
+        return true;
+    node_chain_lock(s->chain);
+    const uint64_t next = node_chain_cursor(s->chain)->inbox_index;
+    node_chain_unlock(s->chain);
+    const uint64_t since = l1 == NULL ? 0 : l1->entry_time(l1->ctx, next);
+    return since == 0 ? next >= deposit_count : since + REQUEST_WAIT_S >= time;
+}
+
+bool shell_l1_admits(struct node_shell *s, uint64_t deposit_count)
+{
+    return admits(s, deposit_count, leader_time(s));
+}
+
 /* ---- payloads: u32 length, entry, ...; entries of the inbox come first */
 
 static bool next_entry(struct td_bytes payload, size_t *at, struct td_bytes *out)
@@ -31,7 +66,8 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
     struct td_bytes is, want;
     struct exec_inbox_op op;
     size_t at = 0;
-    while (next_entry(payload, &at, &is)) {
+    uint32_t count = 0;
+    for (; next_entry(payload, &at, &is); count++) {
         if (exec_inbox_decode(&op, is) != TD_OK || op.index < s->l1_consumed ||
             op.index >= h->origin.deposit_count)
             continue;
@@ -40,7 +76,9 @@ enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_head
         if (is.len != want.len || memcmp(is.ptr, want.ptr, is.len) != 0)
             return NODE_L1_NO;
     }
-    return NODE_L1_YES;
+    return count == h->tx_count || admits(s, h->origin.deposit_count, h->ts_ms / 1000u)
+               ? NODE_L1_YES
+               : NODE_L1_LATER;
 }
 
 uint64_t shell_l1_after(struct td_bytes payload, uint64_t next)
@@ -76,7 +114,7 @@ void shell_l1_origin(struct node_shell *s, const struct bft_effect *fx, struct b
     *out = fx->u.make.parent_origin;
     if (l1 != NULL && fx->u.make.advance_origin &&
         l1->newest(l1->ctx, fx->u.make.origin_max, &newer) && newer.number > out->number &&
-        newer.deposit_count >= out->deposit_count)
+        newer.deposit_count >= out->deposit_count && is_recent(l1, &newer, leader_time(s)))
         *out = newer;
 }
 
@@ -97,7 +135,8 @@ static void judge(struct node_shell *s, struct shell_block *b)
     enum node_l1_answer is = l1 == NULL ? NODE_L1_LATER : l1->is(l1->ctx, &b->header.origin);
     b->asks_l1 = is == NODE_L1_LATER;
     if (is != NODE_L1_LATER)
-        say(s, &b->hash, is == NODE_L1_YES);
+        say(s, &b->hash,
+            is == NODE_L1_YES && is_recent(l1, &b->header.origin, b->header.ts_ms / 1000u));
 }
 
 void shell_l1_check(struct node_shell *s, const struct bft_effect *fx)

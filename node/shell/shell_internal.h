@@ -475,9 +475,11 @@ void shell_l1_want_set(struct node_shell *s, const struct td_hash *registry_hash
 void shell_l1_set_arrived(struct node_shell *s, struct td_bytes members);
 /* The origin for a block of this node's own: MAKE_PAYLOAD. */
 void shell_l1_origin(struct node_shell *s, const struct bft_effect *fx, struct bft_origin *out);
-/* Are the inbox entries that this payload brings those of L1? */
+/* Are the inbox entries that this payload brings those of L1, and may it bring more? */
 enum node_l1_answer shell_l1_payload(struct node_shell *s, const struct bft_header *h,
                                      struct td_bytes payload);
+/* May a block of this node's own, whose origin counts so many entries, have transactions? */
+bool shell_l1_admits(struct node_shell *s, uint64_t deposit_count);
 /* The next entry's index after this payload, if `next` is the one before it. */
 uint64_t shell_l1_after(struct td_bytes payload, uint64_t next);
 /* Entries from .. to (not included) that have `room` with 4 bytes of framing each, as many as a

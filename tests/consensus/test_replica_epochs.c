@@ -279,6 +279,24 @@ Test(replica_epochs, a_member_leaves_and_returns)
     cl_free(&c);
 }
 
+static void without_node_0(struct bft_config *cfg)
+{
+    set_of_nodes(&s.c, 1, SO_OTHERS);
+    cfg->schedule_count = 2;
+}
+
+/* [P-9.6] The old set's last certificate may need the signature of who left. */
+Test(replica_epochs, who_left_repeats_its_last_batch_attestation)
+{
+    so_free(&s);
+    so_init(&s, without_node_0);
+    so_blocks(&s, LAST);
+    cr_assert_eq(so_view(&s).mode, BFT_MODE_FOLLOWER);
+    uint32_t before = s.c.node[0].sent[BFT_MSG_BATCH_ATTEST];
+    so_pass(&s, 2100);
+    cr_expect_gt(s.c.node[0].sent[BFT_MSG_BATCH_ATTEST], before);
+}
+
 /* ---- the set from L1 */
 
 static void with_l1(struct bft_config *cfg)

@@ -329,6 +329,24 @@ Test(replica_leading, a_stale_origin_asks_for_an_empty_payload)
     }
 }
 
+/* [P-7.6] */
+Test(replica_leading, after_a_halt_the_open_batch_ends_in_the_past)
+{
+    so_free(&s);
+    so_init_equal(&s, with_l1);
+    before_own_round(1);
+    struct so_prop p = so_child(&s, so_view(&s).round);
+    cr_assert(!p.h.end_batch);
+    cr_assert_eq(so_propose(&s, &p), BFT_OK);
+    so_certify(&s, &p.h);
+    s.c.skew_ms = 48 * 3600 * 1000;
+    so_pass(&s, 1000);
+    struct bft_header h = proposed();
+    cr_expect(h.end_batch);
+    cr_expect_leq(h.ts_ms, p.h.ts_ms + 6u * 3600u * 1000u);
+    cr_expect_eq(so_view(&s).last_voted, h.round);
+}
+
 static bool kept(const struct td_hash *hash)
 {
     for (uint32_t i = 0; i < s.c.node[0].kept_count; i++) {

@@ -660,6 +660,25 @@ Test(replica_proposals, stale_origin_allows_empty_payloads_only)
     cr_expect_eq(so_view(&s).last_voted, 5, "empty");
 }
 
+/* [P-7.6] After a halt of two days the open batch ends six hours after it began. */
+Test(replica_proposals, a_halt_does_not_stretch_the_open_batch)
+{
+    for (uint32_t way = 0; way < 3; way++) {
+        l1_setup(2);
+        s.c.skew_ms = 48 * 3600 * 1000;
+        struct so_prop p = so_child(&s, 3);
+        p.h.ts_ms = s.c.node[0].stored[1].header.ts_ms + 6u * 3600u * 1000u + (way == 0);
+        p.h.end_batch = way != 1;
+        cr_expect_eq(so_propose(&s, &p), BFT_OK);
+        cr_assert_eq(so_view(&s).last_voted == 3, way == 2, "way %u", way);
+        so_certify(&s, &p.h);
+    }
+    struct so_prop now = so_child(&s, 4);
+    now.h.end_batch = false;
+    cr_expect_eq(so_propose(&s, &now), BFT_OK);
+    cr_expect_eq(so_view(&s).last_voted, 4, "the next batch begins at the real time");
+}
+
 /* [P-7.5] Without an L1 the age does not count; an origin that moves is refused (each_header_rule).
  */
 static void slow_batches(struct bft_config *cfg)

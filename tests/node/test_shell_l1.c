@@ -2,6 +2,7 @@
  * what a leader makes up is not. */
 #include <criterion/criterion.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
@@ -17,6 +18,7 @@ struct view {
     uint64_t head;
     uint64_t wrong; /* wei too much in each entry */
     uint64_t consumed;
+    uint64_t origin_age, entry_age; /* seconds */
     uint8_t bytes[ENTRIES][EXEC_INBOX_HEADER_BYTES];
 };
 
@@ -116,14 +118,28 @@ static void consumed(void *ctx, uint64_t index)
     v->consumed = index;
 }
 
+static uint64_t origin_time(void *ctx, uint64_t number)
+{
+    const struct view *v = ctx;
+    return number <= v->head ? (uint64_t)time(NULL) - v->origin_age : 0;
+}
+
+static uint64_t entry_time(void *ctx, uint64_t index)
+{
+    const struct view *v = ctx;
+    bool known = index < ENTRIES && v->head >= START + 2 * index;
+    return known ? (uint64_t)time(NULL) - v->entry_age : 0;
+}
+
 static void begin(uint32_t validators, uint32_t readers)
 {
     shell_bed_init_as(&bed, &(struct shell_bed_chain){
                                 .validators = validators, .interval_ms = 20, .contract = {{0xc0}}});
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
-        views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, NULL},
-                                 .head = START};
+        views[i] = (struct view){
+            .shell = {&views[i], newest, is, entry, set, consumed, origin_time, entry_time, NULL},
+            .head = START};
         bed.node[i].l1 = &views[i].shell;
     }
 }
@@ -200,4 +216,41 @@ Test(shell_l1, the_next_epochs_validators_come_from_l1, .fini = tear_down)
         SHELL_BED_UNTIL(&bed, 120, node_shell_validators(bed.node[i].shell, v, 8) == 3);
     uint64_t head = shell_bed_head(&bed, 0);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > head + 10);
+}
+
+static bool is_pooled(uint32_t i, const struct td_hash *hash)
+{
+    struct node_mempool_tx tx;
+    return node_mempool_find(node_shell_mempool(bed.node[i].shell), hash, &tx);
+}
+
+/* [P-7.6] A request has waited 13 hours, and L1's final blocks are too old to be origins.  Node 0
+ * takes both for new: it gets no vote for an origin or a transaction. */
+Test(shell_l1, transactions_wait_for_a_request_that_is_nearly_overdue, .fini = tear_down)
+{
+    struct td_hash hash;
+    begin(4, 4);
+    for (uint32_t i = 0; i < 4; i++) {
+        views[i].head = START - 1u;
+        shell_bed_start(&bed, i);
+    }
+    cr_assert_eq(shell_bed_transfer(&bed, 0, 0, 0, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 60, !is_pooled(0, &hash));
+    for (uint32_t i = 0; i < 4; i++) {
+        views[i].head = START;
+        views[i].origin_age = i == 0 ? 0 : 5 * 3600;
+        views[i].entry_age = i == 0 ? 0 : 13 * 3600;
+    }
+    const uint64_t head = shell_bed_head(&bed, 0);
+    cr_assert_eq(shell_bed_transfer(&bed, 0, 0, 1, &hash), NODE_MEMPOOL_OK);
+    const uint64_t led = bed.node[0].shell->stats.proposals_made;
+    SHELL_BED_UNTIL(&bed, 60,
+                    bed.node[0].shell->stats.proposals_made > led + 1 &&
+                        shell_bed_head(&bed, 0) > head + 20);
+    cr_expect_eq(cursor(1).inbox_index, 0);
+    cr_expect(is_pooled(0, &hash));
+    for (uint32_t i = 0; i < 4; i++)
+        views[i].origin_age = 0;
+    SHELL_BED_UNTIL(&bed, 60, !is_pooled(0, &hash));
+    cr_expect_eq(cursor(0).inbox_index, 1);
 }
