@@ -10,6 +10,7 @@ JOBS ?= $(shell nproc)
 WERROR ?= $(if $(CI),true,false)
 VECTORS ?= ../shared/vectors
 SEED ?= 1
+SCENARIOS ?= all
 # Executions per fuzz target.
 FUZZ_RUNS ?= 100000
 # Changed proofs per parameter set.
@@ -19,7 +20,7 @@ TSAN_SECONDS ?= 60
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	planted twins mutate coverage model soak clean
+	planted twins mutate coverage model soak main-job clean
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -40,6 +41,7 @@ build: ## release build into build/ (the default target)
 test: deps ## deps, build, whole test suite; ends with "N passed, N failed, N skipped"
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
+	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 	@python3 tools/run_tests.py --build $(BUILD) --jobs $(JOBS)
 
 testnet: deps build ## a local network: four validators, an L1, a prover, ten funded accounts, until Ctrl-C
@@ -56,8 +58,12 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (3 minutes)
 	@tools/final.sh $(BUILD)
 
-scenarios: build ## every scenario of faults on real processes (ten minutes)
-	@python3 tests/testnet/scenarios.py $(BUILD)/tandem all
+main-job: deps build ## `make testnet` until transfers of cast and ethers are finalized on L1 (4 minutes)
+	@tools/main_job.sh $(BUILD)
+
+scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l1 (30), or names of files
+	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
+	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
 
 bench: build ## figures of this machine (docs/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1

@@ -282,7 +282,7 @@ static void put_faults(struct parse *p, const struct node_toml_table *t, struct 
                 break;
         if (f->on == SCENARIO_EVENTS || !p->s->l1)
             bad(p, t, "on",
-                "l1 = true, and of commit,epoch,header,part,finish,prove,finalize,seal,drop,"
+                "l1 = true and commit,epoch,header,part,finish,prove,finalize,seal,drop,"
                 "proving,new-set");
         else
             put_fault(p, t, f);

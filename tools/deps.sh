@@ -32,11 +32,13 @@ libsqlite3-dev|has_library sqlite3
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
+npm|has_command npm
 spin|has_command spin
 gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
 ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
+chromium|has_command chromium
 gcovr|has_command gcovr
 qemu-user|has_command qemu-riscv32'
 

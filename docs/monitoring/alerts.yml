@@ -137,12 +137,25 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has seen no block of L1 for {{ $value | humanizeDuration }}"
           description: Nothing is lost; what waits is sent when L1 answers. `tandem doctor` names the endpoints.
-      - alert: TandemL1Refuses
-        expr: tandem_l1_refused > 0
-        for: 1h
+      - alert: TandemBatchesWait
+        expr: tandem_l1_batch_lag > 2
+        for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: L1 would revert what is to be sent"
+          summary: "{{ $labels.instance }}: {{ $value }} batches have ended and are not on L1"
+          description: Run `tandem l1 status`; it says what they wait for.
+      - alert: TandemProofsLag
+        expr: tandem_proof_lag_blocks > 7200
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} blocks have no proof on L1"
+          description: Look at `tandem prover list`, and add workers.
+      - alert: TandemMempoolPaused
+        expr: tandem_mempool_paused == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} takes no transactions: L1 is too far behind"
       - alert: TandemL1EndpointLies
         expr: increase(tandem_l1_endpoint_troubles_total{reason="outvoted"}[10m]) > 5
         labels: {severity: warning}

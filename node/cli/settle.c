@@ -31,8 +31,9 @@ static const char USAGE[] =
     "Runs beside `tandem start` until it is told to stop; [l1] names nodes and the account.\n"
     "Without an account it sends nothing, and only tells the node what is safe and finalized.\n";
 
-/* Rounds between two looks at L1's final block. */
+/* Rounds between two looks at L1's final block and its registry; at each validator there. */
 #define FINAL_ROUNDS 4u
+#define MEMBER_ROUNDS 64u
 /* Batches whose blocks are removed at one such look. */
 #define FORGET_MAX 1024u
 
@@ -224,6 +225,8 @@ static int round_of(struct settle *s, uint64_t round)
             return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
     }
     act(s, committed);
+    if (round % FINAL_ROUNDS == 0 || s->hurry)
+        settle_seal(s, round % MEMBER_ROUNDS == 0 || s->hurry);
     return send_due(s);
 }
 

@@ -10,6 +10,7 @@
 /* Execution of commit at 256 validators, of finalize for all batches; calldata comes on top. */
 #define CALL_GAS UINT64_C(2000000)
 #define GAS_PER_BYTE 50u
+#define SEAL_GAS_PER_BYTE 600u /* a member is a word, and 18,000 gas */
 
 /* What L1 would revert is given up: it is built anew if it is due again. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
@@ -77,7 +78,8 @@ static bool goes_through(struct settle *s, struct offer *o, const char *usual)
         return false;
     }
     o->call.data = td_bytes_of(o->data.ptr, o->data.len);
-    o->call.gas_limit = CALL_GAS + GAS_PER_BYTE * (uint64_t)o->data.len;
+    o->call.gas_limit = CALL_GAS + (o->kind == NODE_L1_SEAL ? SEAL_GAS_PER_BYTE : GAS_PER_BYTE) *
+                                       (uint64_t)o->data.len;
     const struct l1_rpc_call call = {
         .to = o->call.to, .gas = o->call.gas_limit, .data = o->call.data};
     if (!settle_answered(s, l1_rpc_try(s->l1.rpc, &call, &s->l1.head, &reverted, reason)))
@@ -176,4 +178,19 @@ void settle_drop(struct settle *s)
         return;
     node_l1_put_drop(&o.data);
     offer_if(s, &o, goes_through(s, &o, "DelayNotOver"));
+}
+
+void settle_seal(struct settle *s, bool thoroughly)
+{
+    struct node_stakes stakes;
+    struct node_members members;
+    struct offer o;
+    if (s->now.committed == 0 || !offer_init(&o, s, NODE_L1_SEAL, s->now.committed - 1) ||
+        node_stakes_read(&stakes, s->l1.rpc, &s->genesis.contract) != TD_OK ||
+        !(thoroughly || s->unsealed || stakes.active_weight != stakes.sealed_weight) ||
+        node_stakes_active(&stakes, &members, &s->unsealed) != TD_OK)
+        return;
+    o.call.to = stakes.registry;
+    node_l1_put_seal(&o.data, members.list, members.count);
+    offer_if(s, &o, s->unsealed && goes_through(s, &o, "TooEarly"));
 }

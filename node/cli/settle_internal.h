@@ -12,6 +12,7 @@
 #include "node/genesis/genesis.h"
 #include "node/l1/calls.h"
 #include "node/l1/client.h"
+#include "node/l1/stake.h"
 #include "node/l1/turn.h"
 
 #define SETTLE_TEXT_BYTES 240u
@@ -40,6 +41,7 @@ struct settle {
     struct node_l1_status now; /* there */
     struct bft_set signers;    /* of the epoch last asked about; count 0: none was */
     struct node_turn turns[NODE_L1_CALLS];
+    bool unsealed;      /* the registry had changes that are in no set */
     bool hurry;         /* this round it is our turn, whatever for: `tandem l1 resubmit` */
     uint64_t forgotten; /* batches whose blocks the archive no longer has */
     uint8_t calldata[L1_TX_BYTES_MAX];
@@ -77,6 +79,8 @@ void settle_open_epoch(struct settle *s);
 void settle_prove_batch(struct settle *s, uint64_t number);
 void settle_finalize(struct settle *s);
 void settle_drop(struct settle *s);
+/* `thoroughly`: ask about each member even if the weight is the same, as after a change of keys. */
+void settle_seal(struct settle *s, bool thoroughly);
 
 /* ---- settle_prove.c */
 

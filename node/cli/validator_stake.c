@@ -8,6 +8,7 @@
 #include "node/chain/chain.h"
 #include "node/cli/validator_internal.h"
 #include "node/exit_codes.h"
+#include "node/l1/calls.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
@@ -142,11 +143,7 @@ static int seal(struct validator_command *v)
     if (err != TD_OK || !changed)
         return check(v, err);
     td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, "seal(address[])");
-    l1_abi_number(&w, WORD);
-    l1_abi_number(&w, members.count);
-    for (uint32_t i = 0; i < members.count; i++)
-        l1_abi_address(&w, &members.list[i]);
+    node_l1_put_seal(&w, members.list, members.count);
     struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
     call.gas_limit += (uint64_t)MEMBER_GAS * members.count;
     int code = validator_send(v, &refusal, "seal", &call);

@@ -285,3 +285,12 @@ void node_l1_put_drop(struct td_writer *w)
 {
     l1_abi_function(w, CALLS[NODE_L1_DROP].signature);
 }
+
+void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count)
+{
+    l1_abi_function(w, CALLS[NODE_L1_SEAL].signature);
+    l1_abi_number(w, WORD);
+    l1_abi_number(w, count);
+    for (uint32_t i = 0; i < count; i++)
+        l1_abi_address(w, &members[i]);
+}

@@ -87,3 +87,5 @@ void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
                           size_t count);
 void node_l1_put_drop(struct td_writer *w);
+/* For the registry. */
+void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count);

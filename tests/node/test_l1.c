@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "node/l1/page.h"
 #include "node/l1/plan.h"
+#include "node/l1/turn.h"
 
 static char folder[] = "/tmp/tandem-l1-XXXXXX", path[64];
 
@@ -59,6 +60,22 @@ Test(l1_page, of_an_l1_that_is_gone, .init = make_folder, .fini = remove_folder)
     cr_assert_str_eq(page.l1.finished.items[0].label, "done");
     l1_sender_close(sender);
     l1_rpc_free(config.rpc);
+}
+
+Test(l1_turn, is_the_leaders_then_everybodys_in_order)
+{
+    static struct bft_set set = {.count = 4};
+    const struct td_addr stranger = {{9}};
+    struct node_turn turn = {.due = false};
+    for (uint8_t i = 0; i < 4; i++)
+        set.v[i].addr.b[0] = i;
+    for (uint32_t i = 0; i < 4; i++)
+        cr_expect_eq(node_turn_place(&set, 3, &set.v[(3 + i) % 4].addr), i);
+    cr_expect_eq(node_turn_place(&set, 3, &stranger), 4);
+    cr_expect(node_turn_is_mine(&turn, 0, 0, 100, 5000), "the leader waits for nobody");
+    cr_expect(!node_turn_is_mine(&turn, 1, 2, 100, 9000), "time counts anew for each batch");
+    cr_expect(!node_turn_is_mine(&turn, 1, 2, 100, 9199));
+    cr_expect(node_turn_is_mine(&turn, 1, 2, 100, 9200));
 }
 
 /* A well-known example: ethereum.stackexchange.com, question 760. */

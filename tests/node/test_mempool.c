@@ -557,6 +557,17 @@ Test(mempool, held_one_in_the_middle_is_stepped_over)
     TAKES(&w, 1, 3);
 }
 
+Test(mempool, paused_takes_nothing_new_and_gives_what_it_has)
+{
+    struct node_mempool_want w = want_all(7);
+    add(1, 0, 100, 10);
+    node_mempool_pause(pool, true);
+    cr_assert_eq(add(2, 0, 900, 90), NODE_MEMPOOL_PAUSED);
+    TAKES(&w, 1);
+    node_mempool_pause(pool, false);
+    cr_assert_eq(add(2, 0, 900, 90), NODE_MEMPOOL_OK);
+}
+
 Test(mempool, held_one_is_neither_replaced_nor_evicted_nor_expired)
 {
     reopen(2, 1u << 20);

@@ -489,6 +489,19 @@ Test(ops, status_says_how_far_l1_is)
     json_decref(root);
 }
 
+Test(ops, is_not_ready_when_l1_is_too_far_behind)
+{
+    static struct node_ops_settling s;
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    fixture.view.settling = &s;
+    cr_expect_eq(node_ops_health(&fixture.view, c), NODE_READY);
+    s.age_ms = 60000;
+    cr_expect_eq(node_ops_health(&fixture.view, c), NODE_AFFECTED);
+    cr_expect_not_null(strstr(c[NODE_COMPONENT_SETTLEMENT].reason, "does it run?"));
+    s = (struct node_ops_settling){.paused = true};
+    cr_expect_eq(node_ops_health(&fixture.view, c), NODE_NOT_READY);
+}
+
 Test(ops, texts_from_outside_break_nothing)
 {
     static const char evil[] =

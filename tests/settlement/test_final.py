@@ -21,6 +21,7 @@ TANDEM, MODULES = sys.argv[1:]
 del sys.argv[1:]
 TANDEM = str(pathlib.Path(TANDEM).resolve())
 ANVIL_KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"  # its first account, known to all
+STATEMENT_AT = 4 * (2 + 9 + 1) + 3  # a byte of the first word that a proof states
 
 
 class Final(unittest.TestCase):
@@ -34,33 +35,47 @@ class Final(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         return done
 
-    def post(self, proof):
-        """Accepted as it is, refused with one bit of its statement changed."""
-        built = run(find_program(MODULES, "forge"), "build", "settlement/contracts")
-        self.assertEqual(built.returncode, 0, built.stderr)
+    def verifier(self):
+        """An L1 with the contract, and the words that send a proof there."""
+        self.assertEqual(run(TANDEM, "l1", "build", ROOT).returncode, 0)
         self.prover("contract", "--out", self.path / "key")
         (self.path / "sender").write_text(ANVIL_KEY)
         (self.path / "sender").chmod(0o600)
-        changed = bytearray(proof.read_bytes())
-        changed[4 * (2 + 9 + 1) + 3] ^= 1  # the first limb of what it states
-        (self.path / "changed").write_bytes(changed)
-        with Chain(MODULES) as chain:
-            verifier = Verifier(chain, chain.checks(), "final", (self.path / "key").read_bytes())
-            post = ["--onchain", "--l1", chain.url, "--verifier", verifier.address, "--sender", self.path / "sender"]
-            self.assertIn("not valid", self.prover("verify", self.path / "changed", *post, code=1).stderr)
-            said = self.prover("verify", proof, *post).stdout
-            count = chain.request("eth_getTransactionCount", [chain.sender, "latest"])
-            self.assertEqual(self.prover("verify", proof, *post).stdout, said, "the same, and nothing is sent")
-            self.assertEqual(chain.request("eth_getTransactionCount", [chain.sender, "latest"]), count)
+        chain = self.enterContext(Chain(MODULES))
+        verifier = Verifier(chain, chain.checks(), "final", (self.path / "key").read_bytes())
+        return verifier, ["--onchain", "--l1", chain.url, "--verifier", verifier.address, "--sender", self.path / "sender"]
+
+    def check_accepted(self, said):
         print(said)
         self.assertIn("accepted", said)
-        for line in said.splitlines()[1:-1]:
-            self.assertLess(int(line.split()[-2]), 1 << 24, "above L1's cap")
+        gas = [int(line.split()[-2]) for line in said.splitlines() if line.endswith(" gas")]
+        self.assertEqual(len(gas), 4)
+        self.assertLess(max(gas), 1 << 24, "above L1's cap")
+
+    def check_changed(self, verifier, post):
+        """One bit of the statement: refused here, and by the contract when it is sent all the same."""
+        chain, changed = verifier.chain, bytearray((self.path / "proof").read_bytes())
+        changed[STATEMENT_AT] ^= 1
+        (self.path / "changed").write_bytes(changed)
+        self.assertIn("not valid", self.prover("verify", self.path / "changed", *post, code=1).stderr)
+        first = chain.request("eth_getLogs", [{"address": verifier.address, "fromBlock": "0x0"}])[0]
+        sent = bytes.fromhex(chain.request("eth_getTransactionByHash", [first["transactionHash"]])["input"][2:])
+        length = int.from_bytes(sent[36:68], "big")
+        self.assertEqual(chain.receipt(verifier.header(sent[68:68 + length]))["status"], "0x1")
+        self.assertEqual(chain.receipt(verifier.header(bytes(changed[:length])))["status"], "0x0")
 
     def test_a_block_reaches_l1(self):
         write_witness(TANDEM, self.path / "witness", 5)
-        print(self.prover("final", self.path / "witness", "--out", self.path / "proof").stdout)
-        self.post(self.path / "proof")
+        verifier, post = self.verifier()
+        said = self.prover("run", self.path / "witness", "--out", self.path / "proof", *post).stdout
+        self.check_accepted(said)
+        self.assertLessEqual((self.path / "proof").stat().st_size, 300 << 10)
+        count = ["eth_getTransactionCount", [verifier.chain.sender, "latest"]]
+        before = verifier.chain.request(*count)
+        again = self.prover("verify", self.path / "proof", *post).stdout
+        self.assertEqual(again.splitlines()[-5:], said.splitlines()[-5:])
+        self.assertEqual(verifier.chain.request(*count), before, "nothing is sent twice")
+        self.check_changed(verifier, post)
 
     def test_two_blocks_become_one_proof(self):
         (self.path / "data").mkdir()
@@ -73,7 +88,7 @@ class Final(unittest.TestCase):
             worker.terminate()
             worker.wait(60)
         self.prover("get", "5", "--out", self.path / "proof")
-        self.post(self.path / "proof")
+        self.check_accepted(self.prover("verify", self.path / "proof", *self.verifier()[1]).stdout)
 
 
 if __name__ == "__main__":

@@ -96,6 +96,21 @@ static void one_sent(void)
     answer(1000, L1_EV_SENT, 7, true);
 }
 
+Test(l1_outbox, resubmit_raises_what_is_in_no_block_up_to_the_limit)
+{
+    const struct l1_outbox_event resubmit = {.kind = L1_EV_RESUBMIT, .now_ms = 1000};
+    one_sent();
+    l1_outbox_step(&box, &resubmit, &did);
+    cr_assert(did.count == 2 && did.list[0].kind == L1_DO_KEEP && did.list[1].kind == L1_DO_SEND);
+    cr_assert(did.list[0].nonce == 7 && did.list[0].fees.cap > 23 * GWEI);
+    for (int i = 0; i < 40; i++)
+        l1_outbox_step(&box, &resubmit, &did);
+    cr_assert(did.count == 1 && box.slots[0].fees.cap == 100 * GWEI);
+    look(1000, 11, 8, 7, 10 * GWEI);
+    l1_outbox_step(&box, &resubmit, &did);
+    cr_assert_eq(did.count, 0, "a block has it");
+}
+
 Test(l1_outbox, pays_more_only_when_it_helps)
 {
     one_sent();

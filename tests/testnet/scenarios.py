@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [NAME…|all]; without names four short ones, and
+"""Scenarios of faults on real processes. Usage: scenarios.py TANDEM [NAME…|all|l1]; without names four short ones, and
 what the commands around them refuse. Names are files of testnet/scenarios."""
 import json
 import pathlib
@@ -21,7 +21,8 @@ BINARY, *NAMES = sys.argv[1:]
 del sys.argv[1:]
 SHORT = ["kill_all", "split_2_2", "disk_full", "byz_equivocate"]
 EVERY = sorted(path.stem for path in SCENARIOS.glob("*.toml"))
-CHOSEN = EVERY if NAMES == ["all"] else NAMES or SHORT
+GROUPS = {"all": EVERY, "l1": [name for name in EVERY if name.startswith("l1_")]}
+CHOSEN = [name for word in NAMES for name in GROUPS.get(word, [word])] or SHORT
 
 
 def tandem(*words, timeout=300):
@@ -38,7 +39,8 @@ def add(name):
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
             began = time.monotonic()
-            done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", "--seed", 7, "--junit", junit)
+            done = tandem("testnet", "run", SCENARIOS / f"{name}.toml", "--seed", 7, "--junit", junit,
+                          timeout=2400 if name in GROUPS["l1"] else 300)
             print(f"{name}: exit {done.returncode} in {time.monotonic() - began:.1f} s;",
                   *(line.strip() for line in done.stdout.splitlines() if "stall  " in line or "recovery  " in line),
                   flush=True)

@@ -44,6 +44,21 @@ Test(scenario, is_read)
     cr_expect(s.expects[0].gain && strcmp(s.expects[0].label, "timeout") == 0);
 }
 
+#define L1_FAULT "[network]\nl1 = true\n[[fault]]\n"
+
+Test(scenario, has_a_fault_for_each_event)
+{
+    cr_assert_eq(
+        parse(L1_FAULT
+              "kind = \"l1\"\nwhat = \"reorg 7\"\non = \"prove,proving\"\n"
+              "[[expect]]\nmetric = \"l1_proven\"\nop = \">\"\nvalue = 1\nat = \"healed\"\n"),
+        TD_OK, "%u: %s", why.line, why.text);
+    cr_assert_eq(s.fault_count, 2);
+    cr_expect(s.faults[0].waits && s.faults[0].on == NODE_L1_PROVE &&
+              s.faults[0].fault.amount == 7);
+    cr_expect(s.faults[1].on == SCENARIO_PROVING && s.expects[0].healed);
+}
+
 Test(scenario, mistakes_have_a_place)
 {
     static const struct {
@@ -52,6 +67,11 @@ Test(scenario, mistakes_have_a_place)
         const char *says;
     } bad[] = {
         {EXPECT, 1, "no [network]"},
+        {"[network]\n[[fault]]\nkind = \"l1\"\nwhat = \"outage\"\n" EXPECT, 3, "l1 = true"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"reorg\"\n" EXPECT, 5, "what"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"crash\"\n" EXPECT, 5, "what"},
+        {L1_FAULT "kind = \"validator\"\nwhat = \"exit\"\n" EXPECT, 5, "what"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\non = \"commit,\"\n" EXPECT, 6, "finalize"},
         {"[network]\n", 1, "no [[expect]]"},
         {"[network]\nnodes = 17\n" EXPECT, 2, "nodes"},
         {"[network]\nnodes = 10\nfollowers = 10\n" EXPECT, 3, "sixteen"},

@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""The main job, as `make testnet` does it: transfers by cast and ethers are made final, committed, proven and finalized, and then
+L1, `tandem status`, JSON-RPC and the dashboard all name one state.  Times are printed, not judged.  Usage: main_job.py TANDEM"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.request
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench")]
+
+from counted import run_counted  # noqa: E402
+from peer import find_program  # noqa: E402
+from waiting import free_base, until  # noqa: E402
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+WALLETS = ROOT / "tests/e2e"
+CAST = find_program(WALLETS / "node_modules", "cast")
+PATIENCE_S = 1500
+TO = "0x" + "d1" * 20
+ETHERS = """import { JsonRpcProvider, Wallet } from "ethers";
+const [url, key, to] = process.argv.slice(1), provider = new JsonRpcProvider(url);
+console.log((await new Wallet(key, provider).sendTransaction({ to, value: 2n })).hash);
+provider.destroy();"""
+
+
+def run(*words):
+    done = subprocess.run([str(w) for w in words], stdin=subprocess.DEVNULL, capture_output=True, text=True, cwd=WALLETS,
+                          timeout=300, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout.strip()
+
+
+def ask(url, method, *params):
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+    with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}), timeout=30) as answer:
+        return json.load(answer)["result"]
+
+
+class MainJob(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        base, began = free_base(), time.monotonic()
+        cls.l2, cls.l1, cls.ops = (f"http://127.0.0.1:{base + offset}" for offset in (0, 9, 1000))
+        with open(cls.dir / "screen", "w") as screen:
+            up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base)],
+                                  stdin=subprocess.DEVNULL, stdout=screen, stderr=screen)
+        cls.addClassCleanup(up.wait)
+        cls.addClassCleanup(up.terminate)
+        keys = until("accounts", lambda: re.findall(r"key (0x\w+)", cls.screen()))
+        print(f"first final block after {time.monotonic() - began:.1f} s")
+        cls.sent = [run(CAST, "send", TO, "--value", 1, "--private-key", keys[0], "-r", cls.l2, "--async"),
+                    run("node", "--input-type=module", "-e", ETHERS, cls.l2, keys[1], TO)]
+        receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
+        cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
+        for stage in ("committed", "proven", "on L1", "finalized"):
+            cls.wait_for(stage)
+            print(f"block {cls.height} {stage} after {time.monotonic() - began:.0f} s", flush=True)
+        until("n0 has heard of it", lambda: min(cls.status()["finalized"], cls.status()["l1"]["final_block"]) >= cls.height)
+        cls.print_rhythm()
+
+    @classmethod
+    def screen(cls):
+        return (cls.dir / "screen").read_text()
+
+    @classmethod
+    def wait_for(cls, stage):
+        def reached():
+            screen = cls.screen()
+            assert " ended: " not in screen, screen[-2000:]
+            return any(int(height) >= cls.height for height in re.findall(stage + r" (\d+)", screen[-1000:]))
+        until(stage, reached, PATIENCE_S)
+
+    @classmethod
+    def status(cls, node=0):
+        return json.loads(run(TANDEM, "status", "--json", "--home", cls.dir / f"n{node}"))
+
+    @classmethod
+    def print_rhythm(cls):
+        blocks = [ask(cls.l2, "eth_getBlockByNumber", hex(n), False) for n in range(2, cls.status()["latest"])]
+        times = [int(block["tandem"]["timestampMs"], 16) for block in blocks]
+        off = sorted(abs(b - a - 1000) for a, b in zip(times, times[1:]))
+        print(f"{len(off)} block intervals: p99 {off[len(off) * 99 // 100]} ms, at most {off[-1]} ms off their second")
+
+    def test_l1_has_the_state_that_every_node_shows(self):
+        for node in range(4):
+            def agreed():
+                l1 = self.status(node)["l1"]
+                return l1["final_state"] == run(CAST, "call", l1["contract"], "finalState()(bytes32)", "-r", self.l1) and l1
+            l1 = until(f"n{node} and L1 agree", agreed)
+            self.assertEqual(ask(self.l2, "eth_getBlockByNumber", hex(l1["final_block"]), False)["stateRoot"], l1["final_state"])
+            self.assertEqual(ask(self.l2, "eth_getBalance", TO, hex(l1["final_block"])), "0x3")
+
+    def test_wallets_are_told(self):
+        for tx in self.sent:
+            self.assertEqual(ask(self.l2, "tandem_getFinality", tx)["stage"], "finalized")
+        self.assertEqual(ask(self.l2, "tandem_getBatch", "0x0")["stage"], "finalized")
+        (self.dir / "proof").write_bytes(bytes.fromhex(ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]))
+        self.assertIn("valid", run(TANDEM, "prover", "verify", self.dir / "proof"))
+
+    def test_the_live_line_showed_stage_and_time_left(self):
+        self.assertRegex(self.screen(), r"proving batch [\d–]+, last join, \d+ %, \d+ (s|min) left")
+
+    def test_resubmit_is_heard(self):
+        self.assertIn("is sent now", run(TANDEM, "l1", "resubmit", "--home", self.dir / "n1"))
+
+    def test_the_dashboard_shows_it(self):
+        if shutil.which("chromium") is None:
+            self.skipTest("no chromium here (make deps-all)")
+        before = self.status()["l1"]["final_state"]
+        page = run("chromium", "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+                   "--disable-component-update", "--disable-sync", f"--user-data-dir={self.dir}/browser",
+                   *(["--no-sandbox"] if os.geteuid() == 0 else []), "--virtual-time-budget=1500", "--dump-dom", self.ops)
+        page = page.split("<script>")[0]
+        strip = dict(re.findall(r'<span class="dim">([\w ]+)</span><b>(\d+)</b>', page))
+        for stage in ("final", "committed", "proven", "on L1", "finalized"):
+            self.assertGreaterEqual(int(strip[stage]), self.height, stage)
+        self.assertTrue(before in page or self.status()["l1"]["final_state"] in page)
+        self.assertIn("4 of 4 online", page)
+        self.assertNotIn("cannot reach the node", page)
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))
