@@ -89,6 +89,7 @@ static void wait_step(struct scenario_run *r)
 {
     struct pollfd p = {.fd = r->signals, .events = POLLIN};
     struct signalfd_siginfo info;
+    fflush(r->out);
     (void)poll(&p, 1, STEP_MS);
     while (read(r->signals, &info, sizeof info) == (ssize_t)sizeof info)
         if (info.ssi_signo != (uint32_t)SIGCHLD)

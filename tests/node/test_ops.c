@@ -582,6 +582,8 @@ static uint32_t named(const char *file)
     static struct exposition x;
     size_t len;
     uint32_t count = 0;
+    static struct node_ops_settling settling;
+    fixture.view.settling = &settling;
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     for (char *s = slurp(file, &len); (s = strstr(s, "tandem_")) != NULL; count++) {
