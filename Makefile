@@ -19,7 +19,7 @@ TSAN_SECONDS ?= 60
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	planted twins mutate coverage model soak clean
+	planted twins mutate coverage model soak validators clean
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -58,6 +58,10 @@ final: deps build ## a block of transfers, executed, proven and accepted by the 
 
 scenarios: build ## every scenario of faults on real processes (ten minutes)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem all
+
+validators: build ## validators join, leave and are slashed on a local network with an L1 (minutes)
+	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
+	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
 
 bench: build ## figures of this machine (docs/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1

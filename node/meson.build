@@ -120,7 +120,7 @@ node_prove = declare_dependency(link_with: node_prove_lib, include_directories: 
 
 # L1 as the configuration has it.
 node_l1_deps = [l1, node_chain, node_home, node_ops]
-node_l1_lib = static_library('node_l1', 'l1/calls.c', 'l1/client.c', 'l1/page.c', 'l1/plan.c', 'l1/stake.c', 'l1/watch.c', include_directories: root,
+node_l1_lib = static_library('node_l1', 'l1/calls.c', 'l1/client.c', 'l1/data.c', 'l1/page.c', 'l1/plan.c', 'l1/stake.c', 'l1/watch.c', include_directories: root,
   dependencies: node_l1_deps)
 node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root,
   dependencies: node_l1_deps)

@@ -11,7 +11,7 @@
  * 3. Bounded: with a block's file the one NODE_ARCHIVE_BLOCKS before it goes, and so for
  *    proofs.  Batches and certificates, a few KiB each, stay for good as the chain's blocks do.
  *
- * Numbers are little-endian.  Reading: malloc'ed, node_archive_free; TD_E_NOTFOUND; TD_E_CORRUPT.
+ * Numbers are big-endian.  Reading: malloc'ed, node_archive_free; TD_E_NOTFOUND; TD_E_CORRUPT.
  */
 #pragma once
 

@@ -6,6 +6,7 @@
 
 #include "consensus/message.h"
 #include "node/cli/settle_internal.h"
+#include "node/l1/data.h"
 
 /* Execution of commit at 256 validators, of finalize for all batches; calldata comes on top. */
 #define CALL_GAS UINT64_C(2000000)
@@ -103,6 +104,43 @@ static void offer_if(struct settle *s, const struct offer *o, bool due)
 
 /* ---- the calls */
 
+/* True: each piece has a nonce, so that no later transaction of the account overtakes it. */
+static bool publish(struct settle *s, const struct node_archive_batch *b)
+{
+    struct node_l1_data data;
+    uint8_t room[L1_TX_BYTES_MAX];
+    uint32_t sent = 0;
+    enum td_error err = node_l1_data_read(&data, s->archive, b);
+    for (uint32_t i = 0; i < data.piece_count && err == TD_OK; i++) {
+        struct l1_progress is;
+        struct l1_call call;
+        char name[48];
+        snprintf(name, sizeof name, "data %" PRIu64 ".%" PRIu32, b->closed.number, i);
+        err = l1_sender_last_try(s->sender, name, &is);
+        if (err == TD_OK && is.stage >= L1_STAGE_SENT)
+            sent++;
+        if (err == TD_E_NOTFOUND) {
+            node_l1_data_piece(&data, &call, room, &s->genesis.contract, i);
+            err = l1_sender_try(s->sender, name, &call);
+        }
+    }
+    free(data.bytes);
+    if (err != TD_OK)
+        settle_wait(s, "data of batch %" PRIu64 ": %s", b->closed.number, td_error_text(err));
+    return err == TD_OK && sent == data.piece_count;
+}
+
+/* Data that one transaction cannot carry goes ahead in pieces. */
+static void commit_large(struct settle *s, struct offer *o, const struct bft_batch_cert *cert)
+{
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    bool due = node_l1_put_commit(&o->data, NULL, &o->batch, cert) == TD_OK &&
+               goes_through(s, o, "EpochNotOpen");
+    if (!due || (settle_is_my_turn(s, &s->turns[o->kind], &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) &&
+                 publish(s, &o->batch)))
+        offer_if(s, o, due);
+}
+
 void settle_commit(struct settle *s)
 {
     uint8_t memory[BFT_DECODE_ARENA_BYTES], *room;
@@ -119,6 +157,8 @@ void settle_commit(struct settle *s)
         settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
     else if (node_l1_put_commit(&o.data, s->archive, &o.batch, &m.u.batch_cert) != TD_OK)
         settle_wait(s, "%s: its blocks are not all here; another node has to send it", o.name);
+    else if (o.data.err != TD_OK || o.data.len > L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES)
+        commit_large(s, &o, &m.u.batch_cert);
     else
         offer_if(s, &o, goes_through(s, &o, "EpochNotOpen"));
     free(room);

@@ -214,6 +214,8 @@ static enum td_error put_published(struct td_writer *w, const char *archive,
 {
     struct td_writer length = *w;
     l1_abi_number(w, 0);
+    if (archive == NULL)
+        return TD_OK;
     size_t from = w->len;
     td_put_u8(w, EXEC_DATA_VERSION);
     for (uint64_t height = batch->first_block; height <= batch->last_block; height++) {

@@ -78,7 +78,8 @@ TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
 
 /* ---- calldata; w->err says whether there was room */
 
-/* With what the batch's blocks in `archive` published; errors of node_archive_block. */
+/* With what the batch's blocks in `archive` published (NULL: without); errors of
+ * node_archive_block. */
 TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
                                                const struct node_archive_batch *b,
                                                const struct bft_batch_cert *cert);

@@ -1,0 +1,68 @@
+#include "node/l1/data.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+
+static enum td_error append(struct node_l1_data *d, struct td_bytes more)
+{
+    uint8_t *all = d->len + more.len > UINT32_MAX ? NULL : realloc(d->bytes, d->len + more.len);
+    if (all == NULL)
+        return TD_E_NOMEM;
+    memcpy(all + d->len, more.ptr, more.len);
+    d->bytes = all;
+    d->len += more.len;
+    return TD_OK;
+}
+
+enum td_error node_l1_data_read(struct node_l1_data *out, const char *archive,
+                                const struct node_archive_batch *b)
+{
+    static const uint8_t VERSION = EXEC_DATA_VERSION;
+    struct td_hash hash;
+    *out = (struct node_l1_data){.batch_hash = b->hash};
+    enum td_error err = append(out, td_bytes_of(&VERSION, 1));
+    for (uint64_t h = b->closed.first_block; h <= b->closed.last_block && err == TD_OK; h++) {
+        struct node_archive_block block;
+        uint8_t *room;
+        err = node_archive_block(archive, h, &room, &block);
+        if (err == TD_OK)
+            err = append(out, block.data);
+        free(room);
+    }
+    if (err != TD_OK)
+        return err;
+    out->piece_count = (uint32_t)((out->len + NODE_L1_PIECE_BYTES - 1u) / NODE_L1_PIECE_BYTES);
+    td_keccak256(&hash, out->bytes, out->len);
+    return td_hash_eq(&hash, &b->closed.on) ? TD_OK : TD_E_CORRUPT;
+}
+
+static void data_address(struct td_addr *out, const struct td_addr *chain)
+{
+    static const char TAG[] = "TandemData1";
+    struct td_keccak k;
+    struct td_hash hash;
+    td_keccak_init(&k);
+    td_keccak_update(&k, TAG, sizeof TAG - 1u);
+    td_keccak_update(&k, chain->b, TD_ADDR_BYTES);
+    td_keccak_final(&k, &hash);
+    memcpy(out->b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+}
+
+void node_l1_data_piece(const struct node_l1_data *d, struct l1_call *out,
+                        uint8_t room[L1_TX_BYTES_MAX], const struct td_addr *chain, uint32_t i)
+{
+    TD_ASSERT(i < d->piece_count);
+    const size_t from = (size_t)i * NODE_L1_PIECE_BYTES, rest = d->len - from;
+    struct td_writer w;
+    td_writer_init(&w, room, L1_TX_BYTES_MAX);
+    td_put_bytes(&w, d->batch_hash.b, TD_HASH_BYTES);
+    td_put_u32(&w, (uint32_t)from);
+    td_put_u32(&w, (uint32_t)d->len);
+    td_put_bytes(&w, d->bytes + from, rest < NODE_L1_PIECE_BYTES ? rest : NODE_L1_PIECE_BYTES);
+    *out = (struct l1_call){.data = td_bytes_of(room, w.len)};
+    data_address(&out->to, chain);
+    out->gas_limit = l1_call_gas(out);
+}
