@@ -20,7 +20,7 @@ TSAN_SECONDS ?= 60
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	planted twins mutate coverage model soak main-job clean
+	planted twins mutate coverage model soak main-job validators clean
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -64,6 +64,10 @@ main-job: deps build ## `make testnet` until transfers of cast and ethers are fi
 scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l1 (30), or names of files
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
+
+validators: build ## validators join, leave and are slashed on a local network with an L1 (4 minutes)
+	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
+	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
 
 bench: build ## figures of this machine (docs/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
