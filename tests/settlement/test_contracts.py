@@ -58,6 +58,8 @@ class Proof:
 
 
 class Contracts(unittest.TestCase):
+    maxDiff = None
+
     @classmethod
     def setUpClass(cls):
         forge = ROOT / "build/forge"  # foundry.toml: what tests may read

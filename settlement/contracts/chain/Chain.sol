@@ -51,10 +51,12 @@ contract Chain is Initializable, Inbox {
     uint256 private constant CLOCK_ALLOWANCE = 60;
     uint256 private constant HEADER_BYTES = 395;
     uint256 private constant HEADER_NEXT_SET = 363;
+    /// Root of the empty tree: nobody can have a use for it, and keeping it costs a third of `finalize`.
+    bytes32 private constant NO_MESSAGES = 0x2733e50f526ec2fa19a22b31e8ed50f23cd1fdf94c9154ed3a7609a2f1ff981f;
 
     VerifierHub public immutable verifierHub;
     MessageHub public immutable messageHub;
-    /// A timelock: may let a frozen chain go on, and nothing else.
+    /// A timelock: may take back what is not final and let a frozen chain go on, nothing else.
     address public immutable governor;
 
     Counts private _counts;
@@ -222,6 +224,32 @@ contract Chain is Initializable, Inbox {
         Counts memory counts = _counts;
         if (counts.committed == counts.proven) revert NotCommitted();
         if (_clock() < _committed.waiting + _rules.stallDelay) revert DelayNotOver();
+        _dropUnproven();
+    }
+
+    /// @inheritdoc IChain
+    function revertTo(uint64 count, Batch calldata last) external {
+        if (msg.sender != governor) revert Unauthorized();
+        if (count < _counts.finalized) revert BelowFinalized();
+        if (count >= _counts.proven) revert NotProven();
+        if (count == 0) {
+            _provenPoint = BatchLib.point(0, 0, _genesisState);
+            delete _proven;
+        } else {
+            bytes32 hash = _hashes[count - 1];
+            if (BatchLib.hash(last, _chainId) != hash) revert HeaderMismatch();
+            _provenPoint = BatchLib.point(count, hash, last.postState);
+            _proven = End(last.lastBlock, last.lastTime, last.inboxTo, _clock());
+        }
+        // What is proven anew waits its whole delay anew.
+        uint64 range = _rangeFirst;
+        while (_range[range].end < count) ++range;
+        (_range[range].end, _ranges, _counts.proven) = (count, range + 1, count);
+        _dropUnproven();
+    }
+
+    function _dropUnproven() private {
+        Counts memory counts = _counts;
         End memory proven = _proven;
         _committed = proven;
         _counts.committed = counts.proven;
@@ -282,7 +310,7 @@ contract Chain is Initializable, Inbox {
             while (_range[range].end <= number) ++range;
             if (_clock() < _range[range].time + _rules.finalityDelay) revert DelayNotOver();
             _checkImports(batch.imports, imports[i]);
-            messageHub.publish(_chainId, number, batch.messages);
+            if (batch.messages != NO_MESSAGES) messageHub.publish(_chainId, number, batch.messages);
             emit Finalized(number, hash, batch.postState, batch.messages);
         }
         Batch calldata last = batches[batches.length - 1];

@@ -146,6 +146,8 @@ interface IChain {
 
     error NotCommitted();
     error AlreadyProven();
+    /// What is final stays.
+    error BelowFinalized();
     error BadProof();
     error NotProven();
     /// Not the batch that this contract holds.
@@ -184,6 +186,11 @@ interface IChain {
 
     /// @notice Drop all unproven batches once there was no new proof for `stallDelay`.
     function dropUnproven() external;
+
+    /// @notice For the governor, after a fault: drop proven batches that are not final, and all behind them.
+    /// @param count batches that stay: no fewer than are final, fewer than are proven
+    /// @param last  the last of those; not looked at when there is none
+    function revertTo(uint64 count, Batch calldata last) external;
 
     /// @notice Freeze the chain with two proofs that contradict each other: same start, same inputs,
     /// different ends.

@@ -17,7 +17,7 @@ contract MessageHub is Ownable {
 
     /// The one contract that speaks for a chain.
     mapping(uint64 chainId => address) public chains;
-    /// 0: not finalized.
+    /// 0: not finalized, or without messages.
     mapping(uint64 chainId => mapping(uint64 batch => bytes32)) public roots;
 
     constructor(address owner) Ownable(owner) {}

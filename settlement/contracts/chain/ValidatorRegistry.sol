@@ -95,6 +95,8 @@ contract ValidatorRegistry is IRegistry {
         if (signer != validator) revert BadPop();
         (v.owner, v.state, v.x, v.odd) = (owner, State.Active, x, uint256(y) & 1 != 0);
         _add(v);
+        // Only a seal makes room for more weight, and it needs MIN: the least stake can always fill a gap.
+        if (_count >= MIN || v.weight > 1) _bound(_came);
         if (_count == validatorsMax) _replace(weaker, v.weight);
         ++_count;
         emit Registered(validator, owner, x, y);
@@ -112,6 +114,7 @@ contract ValidatorRegistry is IRegistry {
         Validator storage v = _validators[validator];
         if (v.state != State.Active) revert Unknown();
         _add(v);
+        _bound(_came);
         emit Staked(validator, msg.value);
     }
 
@@ -156,7 +159,6 @@ contract ValidatorRegistry is IRegistry {
         _came += uint64(more);
         _weight += uint64(more);
         (v.amount, v.weight) = (uint128(amount), v.weight + uint64(more));
-        _bound(_came);
     }
 
     function _leave(address validator, Validator storage v) private {

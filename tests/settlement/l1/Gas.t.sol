@@ -44,6 +44,20 @@ contract GasTest is World {
         _measure(100, 1_000_000);
     }
 
+    function test_gas_without_messages() external {
+        _build(4, 3);
+        Batch memory b = _next();
+        b.messages = 0;
+        for (uint256 d = 0; d < 16; ++d) {
+            b.messages = keccak256(abi.encode(b.messages, b.messages));
+        }
+        _commit(b);
+        _prove(b);
+        _wait(DAY);
+        _finalize(b);
+        _spent("finalize, no msgs", 80_000);
+    }
+
     function test_gas_of_the_rest() external {
         _build(4, 3);
         CHEATS.deal(address(this), 100 ether);

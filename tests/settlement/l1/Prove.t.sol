@@ -215,6 +215,51 @@ contract ProveTest is World {
         chain.prove(b);
     }
 
+    function _revertTo(uint64 count, Batch memory last, bytes4 refusal) private {
+        if (refusal != 0) CHEATS.expectRevert(refusal);
+        CHEATS.prank(GOVERNOR);
+        chain.revertTo(count, last);
+    }
+
+    function test_the_governor_takes_back_what_is_not_final() external {
+        _finishEpoch();
+        (Batch memory first, Batch memory second, Batch memory third) = (batches[0], batches[1], batches[2]);
+        _prove(third);
+        _wait(DAY);
+        _finalize(first);
+        CHEATS.expectRevert(IChain.Unauthorized.selector);
+        chain.revertTo(2, second);
+        _revertTo(0, first, IChain.BelowFinalized.selector);
+        _revertTo(3, third, IChain.NotProven.selector);
+        _revertTo(2, first, IChain.HeaderMismatch.selector);
+        _revertTo(2, second, 0);
+        require(chain.status().committed == 2 && chain.status().proven == 2 && chain.epochs() == 1, "kept");
+        _finalize(second);
+        batches.pop();
+        provenPoint = _point(second);
+        third.postState = keccak256("the true one");
+        _commit(third);
+        _prove(third);
+        CHEATS.expectRevert(IChain.DelayNotOver.selector);
+        _finalize(third);
+        _wait(DAY / 2);
+        _finalize(third);
+        require(chain.finalState() == third.postState, "state");
+    }
+
+    function test_the_governor_takes_back_the_first_batch() external {
+        Batch memory b = _next();
+        _commit(b);
+        _prove(b);
+        _wait(DAY);
+        _revertTo(0, b, 0);
+        batches.pop();
+        _commit(b);
+        chain.prove(b);
+        CHEATS.expectRevert(IChain.DelayNotOver.selector);
+        _finalize(b);
+    }
+
     /// With the last batch of an epoch goes what it said of the next one.
     function test_an_epoch_that_lost_its_beginning_opens_again() external {
         _commit(_next());

@@ -91,7 +91,7 @@ contract RegistryTest is World {
         registry.seal(_members());
     }
 
-    function test_no_third_comes_or_goes_changedonce() external {
+    function test_no_third_comes_or_goes_at_once() external {
         // The set weighs 18.
         Wallet memory w = _wallet(50);
         (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, registry.registration(address(this)));
@@ -109,6 +109,26 @@ contract RegistryTest is World {
         address third = wallets[2].addr;
         CHEATS.expectRevert(IRegistry.Churn.selector);
         registry.unstake(third);
+    }
+
+    /// Three are left, and somebody uses up the weight that may come.
+    function test_a_set_of_three_can_always_be_filled() external {
+        delete wallets;
+        _build(4, 3);
+        registry.unstake(wallets[3].addr);
+        wallets.pop();
+        CHEATS.deal(address(this), 100 ether);
+        registry.stake{value: 4 ether}(wallets[0].addr);
+        _refuseChurn(_wallet(50), 2 ether);
+        _join(_wallet(50), 1);
+        _refuseChurn(_wallet(51), 1 ether);
+        require(registry.seal(_members()) == 1, "not sealed");
+    }
+
+    function _refuseChurn(Wallet memory w, uint256 value) private {
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, registry.registration(address(this)));
+        CHEATS.expectRevert(IRegistry.Churn.selector);
+        registry.register{value: value}(address(this), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, address(0));
     }
 
     function test_four_are_the_least() external {
