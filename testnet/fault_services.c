@@ -44,12 +44,14 @@ static int saved(const struct testnet *t, int failed, const struct node_cli *cli
 
 /* ---- L1 */
 
-/* What the lost blocks had is in no pool either: its senders have to notice. */
+/* What the lost blocks had is in no pool either: its senders have to notice.  anvil's clock goes
+ * back with the blocks; a real one would not. */
 static int reorg(const struct testnet *t, uint32_t depth, const struct node_cli *cli, FILE *err)
 {
     struct node_http_client l1;
     testnet_rpc_init_l1(&l1, t);
     bool good = testnet_rpc_do(&l1, "anvil_reorg", "[%" PRIu32 ",[]]", depth) &&
+                testnet_rpc_do(&l1, "evm_increaseTime", "[%" PRIu32 "]", depth) &&
                 testnet_rpc_do(&l1, "anvil_dropAllTransactions", "[]");
     int code =
         good ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1: %s", l1.why);

@@ -83,7 +83,7 @@ static void look(void)
 {
     need(l1_rpc_head(f.l1.rpc, L1_LATEST, &f.l1.head) == TD_OK &&
              node_l1_read_status(&f.l1, &f.genesis.contract, &f.now) == TD_OK,
-         "L1 does not answer");
+         l1_rpc_why(f.l1.rpc));
 }
 
 static struct td_writer *new_call(void)
@@ -101,7 +101,7 @@ static const char *verdict(void)
     uint8_t reason[4];
     bool reverted = true;
     look();
-    need(l1_rpc_try(f.l1.rpc, &call, &f.l1.head, &reverted, reason) == TD_OK, "L1 does not answer");
+    need(l1_rpc_try(f.l1.rpc, &call, &f.l1.head, &reverted, reason) == TD_OK, l1_rpc_why(f.l1.rpc));
     return reverted ? node_l1_error_text(text, reason) : "";
 }
 

@@ -249,7 +249,7 @@ __attribute__((format(printf, 5, 6))) static void trouble(struct l1_rpc *r, stru
 static void read_answer(struct l1_rpc *r, struct endpoint *e, const struct l1_question *q)
 {
     json_error_t where;
-    json_t *root = json_loadb((const char *)e->body.ptr, e->body.len, 0, &where);
+    json_t *root = json_loadb((const char *)e->body.ptr, e->body.len, JSON_ALLOW_NUL, &where);
     const json_t *error = json_object_get(root, "error"), *result = json_object_get(root, "result");
     const char *message = json_string_value(json_object_get(error, "message"));
     bool ours = json_integer_value(json_object_get(root, "id")) == (json_int_t)r->id;

@@ -14,6 +14,7 @@
 #include "settlement/client/rpc.h"
 
 #define NODES 4u
+#define REVERTS UINT64_MAX /* in place of a chain */
 
 /* A node that says `chain` (0: nothing at all) to the first question. */
 struct node {
@@ -26,7 +27,7 @@ struct node {
 static void *serve(void *ctx)
 {
     const struct node *n = ctx;
-    char request[2048], answer[200], body[80];
+    char request[2048], answer[300], body[160];
     int fd = accept(n->listener, NULL, NULL);
     size_t got = 0;
     for (ssize_t more = 1; fd >= 0 && more > 0 && memchr(request, '}', got) == NULL;) {
@@ -36,6 +37,10 @@ static void *serve(void *ctx)
     if (got == 0)
         return NULL;
     int len = snprintf(body, sizeof body, "{\"id\":1,\"result\":\"0x%x\"}", (unsigned)n->chain);
+    if (n->chain == REVERTS)
+        len = snprintf(body, sizeof body,
+                       "{\"id\":1,\"error\":{\"code\":3,\"message\":\"reverted: "
+                       "\\u0000\\u0001\",\"data\":\"0x010203040001\"}}");
     len = snprintf(answer, sizeof answer, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len,
                    body);
     send(fd, answer, (size_t)len, MSG_NOSIGNAL);
@@ -116,6 +121,22 @@ Test(l1_rpc, the_most_frequent_answer_counts)
         for (uint32_t k = 0; k < CASES[i].count; k++)
             node_stop(&nodes[k]);
     }
+}
+
+/* anvil puts the arguments of a contract's error into its message as they are. */
+Test(l1_rpc, a_revert_may_have_zeros_in_its_message)
+{
+    struct node node;
+    uint8_t reason[4];
+    bool reverted;
+    node_start(&node, REVERTS);
+    struct l1_rpc *rpc = connect_to(&node, 1, 1, 20000);
+    cr_assert_eq(
+        l1_rpc_try(rpc, &(struct l1_rpc_call){.gas = 1}, &(struct l1_head){0}, &reverted, reason),
+        TD_OK, "%s", l1_rpc_why(rpc));
+    cr_expect(reverted && reason[3] == 4);
+    l1_rpc_free(rpc);
+    node_stop(&node);
 }
 
 static void *stop_soon(void *rpc)
