@@ -540,6 +540,40 @@ enum td_error store_jobs_retry(struct store_jobs *jobs, uint64_t id, uint64_t no
                : err;
 }
 
+/* Level by level, the jobs that only removed ones needed; then what belonged to them all. */
+static int drop_orphans(struct store_jobs *jobs)
+{
+    int rc;
+    do
+        rc = store_sql_run(jobs->db,
+                           "DELETE FROM jobs WHERE id IN (SELECT child FROM needs) AND id NOT IN"
+                           " (SELECT n.child FROM needs n JOIN jobs p ON p.id = n.job)");
+    while (rc == SQLITE_OK && sqlite3_changes(jobs->db) > 0);
+    if (rc != SQLITE_OK)
+        return rc;
+    return store_sql_run(jobs->db, "DELETE FROM needs WHERE job NOT IN (SELECT id FROM jobs);"
+                                   "DELETE FROM failures WHERE job NOT IN (SELECT id FROM jobs);"
+                                   "DELETE FROM inputs WHERE id NOT IN (SELECT id FROM jobs);"
+                                   "DELETE FROM proofs WHERE id NOT IN (SELECT id FROM jobs);");
+}
+
+enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store_error *error)
+{
+    struct store_job job;
+    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
+    if (rc == SQLITE_OK)
+        rc = delete_of(
+            jobs, "DELETE FROM jobs WHERE id = ?1 AND id NOT IN (SELECT child FROM needs)", id);
+    bool dropped = rc == SQLITE_OK && sqlite3_changes(jobs->db) > 0;
+    enum td_error err = end(jobs, dropped ? drop_orphans(jobs) : rc, error);
+    if (err != TD_OK || dropped)
+        return err;
+    err = store_jobs_get(jobs, id, &job, error);
+    return err == TD_OK
+               ? store_fail(error, TD_E_EXISTS, jobs->path, "another job needs job %" PRIu64, id)
+               : err;
+}
+
 /* ---- reading */
 
 enum td_error store_jobs_get(struct store_jobs *jobs, uint64_t id, struct store_job *out,

@@ -136,6 +136,12 @@ TD_MUST_CHECK enum td_error store_jobs_reject(struct store_jobs *jobs, uint64_t 
 TD_MUST_CHECK enum td_error store_jobs_retry(struct store_jobs *jobs, uint64_t id, uint64_t now_ms,
                                              struct store_error *error);
 
+/* Remove a job, and all that it needs, directly or not, and no remaining job does: in any state,
+ * with inputs and proofs.  Their leases are lost, and their ids are never used again.
+ * TD_E_NOTFOUND: no such job; TD_E_EXISTS: another job needs it, and nothing is removed. */
+TD_MUST_CHECK enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id,
+                                            struct store_error *error);
+
 TD_MUST_CHECK enum td_error store_jobs_get(struct store_jobs *jobs, uint64_t id,
                                            struct store_job *out, struct store_error *error);
 /* Bytes into the arena; TD_E_NOTFOUND for the proof of a job that is not done. */

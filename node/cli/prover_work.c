@@ -38,7 +38,7 @@ struct worker {
     struct store_job job;
     uint32_t failures_max;
     uint64_t lease_ms;
-    atomic_bool lost;              /* somebody else has the job now */
+    atomic_bool lost;              /* somebody else has the job now, or it was dropped */
     _Atomic uint64_t last_sign_ms; /* that its proof goes on */
 };
 
@@ -219,7 +219,8 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
         err = give_back(w, err, text, error);
     }
     if (atomic_load(&w->lost)) {
-        fprintf(c->err, "job %" PRIu64 ": its lease ran out; left to the next worker\n", w->job.id);
+        fprintf(c->err, "job %" PRIu64 ": its lease ran out, or it is no longer wanted\n",
+                w->job.id);
         err = TD_OK;
     }
     fflush(c->out);

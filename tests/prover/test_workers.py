@@ -99,7 +99,7 @@ class Workers(unittest.TestCase):
         until("the next one takes it", lambda: "by next" in self.job())
         self.assertIn("1 x no sign of life, by sleeper", self.job())
         hangs.send_signal(signal.SIGCONT)
-        self.assertIn("left to the next worker", hangs.stderr.readline())
+        self.assertIn("its lease ran out", hangs.stderr.readline())
         until("it is done", lambda: "all done: 1 job" in self.job(), 240)
         self.assertEqual(self.get().returncode, 0)
 

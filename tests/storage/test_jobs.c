@@ -386,6 +386,35 @@ Test(storage_jobs, a_job_waits_for_what_it_needs, .init = chain_folder_make,
     store_jobs_close(jobs);
 }
 
+Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs, .init = chain_folder_make,
+     .fini = chain_folder_remove)
+{
+    struct store_jobs *jobs = open_jobs();
+    struct store_job left[8];
+    struct td_bytes bytes;
+    size_t count;
+    uint64_t done = add(jobs, "done", 0), leased = add(jobs, "leased", 0);
+    uint64_t shared = add(jobs, "shared", 0), other = add_after(jobs, "other", &shared, 1);
+    uint64_t join = add_after(jobs, "join", (uint64_t[]){done, leased, shared}, 3);
+    uint64_t top = add_after(jobs, "top", (uint64_t[]){join, done}, 2);
+    lease(jobs, "a", 20);
+    lease(jobs, "b", 20);
+    cr_assert_eq(store_jobs_finish(jobs, done, 1, td_bytes_of_text("p"), 21, &e), TD_OK);
+
+    cr_assert_eq(store_jobs_drop(jobs, join, &e), TD_E_EXISTS);
+    cr_assert_eq(store_jobs_drop(jobs, top, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_jobs_drop(jobs, top, &e), TD_E_NOTFOUND);
+    cr_assert_eq(store_jobs_list(jobs, 0, left, 8, &count, &e), TD_OK);
+    cr_assert(count == 2 && left[0].id == shared && left[1].id == other);
+    expect_text(jobs, shared, false, "shared");
+    cr_assert_eq(store_jobs_input(jobs, done, NULL, &bytes, &e), TD_E_NOTFOUND);
+    cr_assert_eq(store_jobs_proof(jobs, done, NULL, &bytes, &e), TD_E_NOTFOUND);
+    cr_assert_eq(store_jobs_renew(jobs, leased, 1, 500, &e), TD_E_NOTFOUND);
+    cr_assert_eq(store_jobs_finish(jobs, leased, 1, td_bytes_of_text("p"), 22, &e), TD_E_NOTFOUND);
+    cr_assert_gt(add(jobs, "done", 30), top);
+    store_jobs_close(jobs);
+}
+
 /* Version 1 had jobs that need no others. */
 Test(storage_jobs, an_older_store_goes_on, .init = chain_folder_make, .fini = chain_folder_remove)
 {
