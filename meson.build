@@ -96,5 +96,5 @@ summary({
   'fuzz targets': get_option('fuzz'),
   'test vectors': fs.is_dir(vectors_dir) ? vectors_dir : 'not found; their tests skip',
   'CUDA (not used yet)': nvcc.found() ? nvcc.full_path() : 'no',
-  'PostgreSQL queue (not used yet)': libpq.found(),
+  'PostgreSQL queue': libpq.found(),
 }, section: 'Parts', bool_yn: true)

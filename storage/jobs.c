@@ -1,41 +1,12 @@
-#define _POSIX_C_SOURCE 200809L /* strdup */
+/* The rules of the job store, for both databases. */
 #include "storage/jobs.h"
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/core/assert.h"
-#include "base/host/checksum.h"
-#include "storage/chain_internal.h"
-
-#define APPLICATION 1415858786 /* "TdJb", shown by file(1) */
-#define TEXT_OF(x) #x
-#define TEXT(x) TEXT_OF(x)
-
-static const struct store_migration MIGRATIONS[STORE_JOBS_VERSION] = {
-    {"PRAGMA application_id = " TEXT(
-        APPLICATION) ";"
-                     "CREATE TABLE jobs(id INTEGER PRIMARY KEY AUTOINCREMENT, key BLOB NOT NULL "
-                     "UNIQUE,"
-                     " kind INTEGER NOT NULL, state INTEGER NOT NULL, attempt INTEGER NOT NULL,"
-                     " added INTEGER NOT NULL, changed INTEGER NOT NULL, lease_end INTEGER NOT "
-                     "NULL,"
-                     " worker TEXT NOT NULL, reason TEXT NOT NULL) STRICT;"
-                     "CREATE INDEX jobs_open ON jobs(state, id);"
-                     /* Apart from the jobs, whose rows change often: these are written once. */
-                     "CREATE TABLE inputs(id INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER "
-                     "NOT NULL) STRICT;"
-                     "CREATE TABLE proofs(id INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER "
-                     "NOT NULL) STRICT;"},
-    {"CREATE TABLE needs(job INTEGER NOT NULL, place INTEGER NOT NULL, child INTEGER NOT NULL,"
-     " PRIMARY KEY(job, place)) STRICT, WITHOUT ROWID;"},
-    {"ALTER TABLE jobs ADD COLUMN ready INTEGER NOT NULL DEFAULT 0;"
-     "ALTER TABLE jobs ADD COLUMN taken INTEGER NOT NULL DEFAULT 0;"
-     "CREATE TABLE failures(job INTEGER NOT NULL, worker TEXT NOT NULL, fault INTEGER NOT NULL,"
-     " count INTEGER NOT NULL, PRIMARY KEY(job, worker, fault)) STRICT, WITHOUT ROWID;"},
-};
+#include "base/core/keccak.h"
+#include "storage/jobs_internal.h"
 
 const char *store_fault_text(enum store_fault fault)
 {
@@ -45,223 +16,189 @@ const char *store_fault_text(enum store_fault fault)
     return fault < STORE_FAULTS ? TEXTS[fault] : "unknown fault";
 }
 
-struct store_jobs {
-    sqlite3 *db;
-    char *path;
-};
-
-#define JOB_COLUMNS                                                                                \
-    "id, key, kind, state, attempt, added, changed, lease_end, worker, reason,"                    \
-    " coalesce((SELECT length(bytes) FROM inputs i WHERE i.id = jobs.id), 0),"                     \
-    " coalesce((SELECT length(bytes) FROM proofs p WHERE p.id = jobs.id), 0),"                     \
-    " coalesce((SELECT sum(count) FROM failures f WHERE f.job = jobs.id), 0), ready, taken"
-
-/* ---- opening */
-
-static int identify(sqlite3 *db, bool create)
+void store_jobs_close(struct store_jobs *jobs)
 {
-    int64_t application = 0, version = 0;
-    int rc = store_sql_run(db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
-    if (rc == SQLITE_OK)
-        rc = store_sql_number(db, "PRAGMA application_id", &application);
-    if (rc == SQLITE_OK)
-        rc = store_sql_number(db, "PRAGMA user_version", &version);
-    if (rc != SQLITE_OK)
-        return rc;
-    bool fresh = version == 0 && application == 0 && create;
-    if (application != APPLICATION && !fresh)
-        return SQLITE_NOTADB;
-    if (version > (int64_t)STORE_JOBS_VERSION)
-        return SQLITE_RANGE;
-    return version == (int64_t)STORE_JOBS_VERSION
-               ? SQLITE_OK
-               : store_schema_migrate(db, MIGRATIONS, STORE_JOBS_VERSION);
+    if (jobs != NULL)
+        jobs->driver->close(jobs);
 }
 
-enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool create,
-                              struct store_error *error)
+void store_jobs_wait(struct store_jobs *jobs, uint32_t timeout_ms)
 {
-    struct store_jobs *jobs = calloc(1, sizeof *jobs);
-    int flags = SQLITE_OPEN_READWRITE | (create ? SQLITE_OPEN_CREATE : 0);
-    *out = NULL;
-    if (jobs == NULL || (jobs->path = strdup(path)) == NULL) {
-        free(jobs);
-        return store_fail(error, TD_E_NOMEM, path, "out of memory");
+    jobs->driver->wait(jobs, timeout_ms);
+}
+
+/* ---- a job's row */
+
+#define SELECT_JOBS                                                                                \
+    "SELECT id, key, kind, state, attempt, added, changed, lease_end, worker, reason,"             \
+    " (SELECT length(bytes) FROM artefacts WHERE hash = jobs.input),"                              \
+    " (SELECT length(bytes) FROM artefacts WHERE hash = jobs.proof),"                              \
+    " (SELECT CAST(sum(count) AS BIGINT) FROM failures WHERE job = jobs.id),"                      \
+    " ready, taken FROM jobs"
+
+static void take_job(struct store_call *call, void *out, size_t index, const struct store_cell *row)
+{
+    struct store_job *job = (struct store_job *)out + index;
+    if (row[1].bytes.len != TD_HASH_BYTES || row[3].number >= STORE_JOB_STATES) {
+        store_call_fail(call, TD_E_CORRUPT, "job %" PRIu64 " is damaged", row[0].number);
+        return;
     }
-    enum td_error err = store_sql_open(&jobs->db, path, flags, error);
-    if (err == TD_OK) {
-        sqlite3_limit(jobs->db, SQLITE_LIMIT_LENGTH, (int)(STORE_JOB_BYTES_MAX + (1u << 20)));
-        int rc = identify(jobs->db, create);
-        if (rc == SQLITE_NOTADB)
-            err = store_fail(error, TD_E_RANGE, path, "not a job store");
-        else if (rc == SQLITE_RANGE)
-            err =
-                store_fail(error, TD_E_UNSUPPORTED, path, "made by a newer version; use that one");
-        else if (rc != SQLITE_OK)
-            err = store_sql_fail(error, path, jobs->db, rc);
-    }
-    if (err != TD_OK) {
-        store_jobs_close(jobs);
-        return err;
-    }
-    *out = jobs;
+    *job = (struct store_job){.id = row[0].number,
+                              .kind = (uint32_t)row[2].number,
+                              .state = (enum store_job_state)row[3].number,
+                              .attempt = (uint32_t)row[4].number,
+                              .added_ms = row[5].number,
+                              .changed_ms = row[6].number,
+                              .lease_end_ms = row[7].number,
+                              .input_bytes = row[10].number,
+                              .proof_bytes = row[11].number,
+                              .failures = (uint32_t)row[12].number,
+                              .ready_ms = row[13].number,
+                              .taken_ms = row[14].number};
+    memcpy(job->key.b, row[1].bytes.ptr, TD_HASH_BYTES);
+    store_job_text(job->worker, row[8].bytes);
+    store_job_text(job->reason, row[9].bytes);
+}
+
+/* With the store's times; all zero after an error. */
+static struct store_job read_job(struct store_call *call, uint64_t id)
+{
+    struct store_job job = {0};
+    if (store_call_rows(call, SELECT_JOBS " WHERE id = $1", SQL_WITH(SQL_NUMBER(id)), take_job,
+                        &job, 1) == 0)
+        store_call_fail(call, TD_E_NOTFOUND, "there is no job %" PRIu64, id);
+    return job;
+}
+
+/* Two statements: only the second sees all that the lock's last holder wrote. */
+static struct store_job lock_job(struct store_call *call, uint64_t id)
+{
+    store_call_run(call, "SELECT id FROM jobs WHERE id = $1 FOR UPDATE", SQL_WITH(SQL_NUMBER(id)));
+    return read_job(call, id);
+}
+
+static void write_job(struct store_call *call, const struct store_job *job)
+{
+    store_call_run(call,
+                   "UPDATE jobs SET state = $2, attempt = $3, changed = $4, lease_end = $5,"
+                   " worker = $6, reason = $7, ready = $8, taken = $9 WHERE id = $1",
+                   SQL_WITH(SQL_NUMBER(job->id), SQL_NUMBER(job->state), SQL_NUMBER(job->attempt),
+                            SQL_NUMBER(job->changed_ms), SQL_NUMBER(job->lease_end_ms),
+                            SQL_TEXT(job->worker), SQL_TEXT(job->reason), SQL_NUMBER(job->ready_ms),
+                            SQL_NUMBER(job->taken_ms)));
+}
+
+static void to_caller_time(const struct store_call *call, struct store_job *job)
+{
+    job->added_ms = store_call_caller_ms(call, job->added_ms);
+    job->changed_ms = store_call_caller_ms(call, job->changed_ms);
+    job->lease_end_ms = store_call_caller_ms(call, job->lease_end_ms);
+    job->taken_ms = store_call_caller_ms(call, job->taken_ms);
+    job->ready_ms = store_call_caller_ms(call, job->ready_ms);
+}
+
+/* ---- artefacts */
+
+/* Before the transaction, which then holds no lock for the seconds that this may take. */
+static enum td_error hash_artefact(struct store_jobs *jobs, struct td_hash *hash,
+                                   struct td_bytes bytes, struct store_error *error)
+{
+    if (bytes.len > STORE_JOB_BYTES_MAX)
+        return store_fail(error, TD_E_LIMIT, jobs->name, "an input or proof of more than %u bytes",
+                          STORE_JOB_BYTES_MAX);
+    td_keccak256(hash, bytes.ptr, bytes.len);
     return TD_OK;
 }
 
-void store_jobs_close(struct store_jobs *jobs)
+/* A damaged copy is replaced, or it would spoil every later job with the same bytes. */
+static void put_artefact(struct store_call *call, const struct td_hash *hash, struct td_bytes bytes)
 {
-    if (jobs == NULL)
+    store_call_run(call,
+                   "INSERT INTO artefacts VALUES ($1, $2) ON CONFLICT (hash) DO UPDATE"
+                   " SET bytes = excluded.bytes WHERE artefacts.bytes <> excluded.bytes",
+                   SQL_WITH(SQL_HASH(hash), SQL_BYTES(bytes)));
+}
+
+static void sweep_artefacts(struct store_call *call)
+{
+    store_call_run(call,
+                   "DELETE FROM artefacts WHERE hash IN (SELECT hash FROM artefacts"
+                   " EXCEPT SELECT input FROM jobs EXCEPT SELECT proof FROM jobs)",
+                   NULL);
+}
+
+struct artefact_copy {
+    struct td_arena *arena;
+    struct td_bytes bytes;
+};
+
+static void take_artefact(struct store_call *call, void *out, size_t index,
+                          const struct store_cell *row)
+{
+    struct artefact_copy *copy = (struct artefact_copy *)out + index;
+    struct td_bytes found = row[1].bytes;
+    struct td_hash hash;
+    td_keccak256(&hash, found.ptr, found.len);
+    if (!td_bytes_eq(row[0].bytes, td_bytes_of(hash.b, TD_HASH_BYTES))) {
+        store_call_fail(call, TD_E_CORRUPT, "stored bytes do not match their hash");
         return;
-    sqlite3_close(jobs->db);
-    free(jobs->path);
-    free(jobs);
-}
-
-/* ---- statements */
-
-/* Prepare; false with *rc set. */
-static bool prepare(struct store_jobs *jobs, sqlite3_stmt **q, const char *sql, int *rc)
-{
-    *rc = sqlite3_prepare_v2(jobs->db, sql, -1, q, NULL);
-    return *rc == SQLITE_OK;
-}
-
-static void bind_number(sqlite3_stmt *q, int parameter, uint64_t v)
-{
-    sqlite3_bind_int64(q, parameter, (sqlite3_int64)v);
-}
-
-static int run_once(sqlite3_stmt *q)
-{
-    int rc = sqlite3_step(q);
-    int end = sqlite3_finalize(q);
-    return rc == SQLITE_DONE ? end : rc == SQLITE_ROW ? SQLITE_MISUSE : rc;
-}
-
-/* Ends the transaction as rc says, and turns rc into an error. */
-static enum td_error end(struct store_jobs *jobs, int rc, struct store_error *error)
-{
-    if (rc == SQLITE_OK)
-        rc = store_sql_run(jobs->db, "COMMIT");
-    if (rc == SQLITE_OK)
-        return TD_OK;
-    enum td_error err = store_sql_fail(error, jobs->path, jobs->db, rc);
-    if (sqlite3_get_autocommit(jobs->db) == 0)
-        (void)store_sql_run(jobs->db, "ROLLBACK");
-    return err;
-}
-
-static int put_bytes(struct store_jobs *jobs, const char *sql, uint64_t id, struct td_bytes bytes)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q, sql, &rc))
-        return rc;
-    bind_number(q, 1, id);
-    if (bytes.len == 0)
-        sqlite3_bind_zeroblob(q, 2, 0);
-    else
-        sqlite3_bind_blob64(q, 2, bytes.ptr, bytes.len, SQLITE_STATIC);
-    bind_number(q, 3, td_checksum(bytes));
-    return run_once(q);
-}
-
-static void read_text(char out[STORE_JOB_TEXT_BYTES], sqlite3_stmt *q, int column)
-{
-    const unsigned char *text = sqlite3_column_text(q, column);
-    snprintf(out, STORE_JOB_TEXT_BYTES, "%s", text == NULL ? "" : (const char *)text);
-}
-
-/* The row `q` stands on, JOB_COLUMNS. */
-static int read_job(sqlite3_stmt *q, struct store_job *out)
-{
-    int64_t state = sqlite3_column_int64(q, 3);
-    *out = (struct store_job){.id = (uint64_t)sqlite3_column_int64(q, 0),
-                              .kind = (uint32_t)sqlite3_column_int64(q, 2),
-                              .attempt = (uint32_t)sqlite3_column_int64(q, 4),
-                              .added_ms = (uint64_t)sqlite3_column_int64(q, 5),
-                              .changed_ms = (uint64_t)sqlite3_column_int64(q, 6),
-                              .lease_end_ms = (uint64_t)sqlite3_column_int64(q, 7),
-                              .input_bytes = (uint64_t)sqlite3_column_int64(q, 10),
-                              .proof_bytes = (uint64_t)sqlite3_column_int64(q, 11),
-                              .failures = (uint32_t)sqlite3_column_int64(q, 12),
-                              .ready_ms = (uint64_t)sqlite3_column_int64(q, 13),
-                              .taken_ms = (uint64_t)sqlite3_column_int64(q, 14)};
-    if (sqlite3_column_bytes(q, 1) != (int)TD_HASH_BYTES || state < 0 || state >= STORE_JOB_STATES)
-        return SQLITE_CORRUPT;
-    memcpy(out->key.b, sqlite3_column_blob(q, 1), TD_HASH_BYTES);
-    out->state = (enum store_job_state)state;
-    read_text(out->worker, q, 8);
-    read_text(out->reason, q, 9);
-    return SQLITE_OK;
-}
-
-/* The job that `sql` finds with up to two numbers; SQLITE_DONE when there is none. */
-static int find_job(struct store_jobs *jobs, const char *sql, uint64_t a, uint64_t b,
-                    struct store_job *out)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q, sql, &rc))
-        return rc;
-    bind_number(q, 1, a);
-    if (sqlite3_bind_parameter_count(q) > 1)
-        bind_number(q, 2, b);
-    rc = sqlite3_step(q);
-    if (rc == SQLITE_ROW)
-        rc = read_job(q, out);
-    sqlite3_finalize(q);
-    return rc;
-}
-
-/* ---- adding and leasing */
-
-static int insert_job(struct store_jobs *jobs, const struct td_hash *key, uint32_t kind,
-                      uint64_t now_ms, uint64_t *id)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(
-            jobs, &q,
-            "INSERT INTO jobs(key, kind, state, attempt, added, changed, lease_end, worker, reason)"
-            " VALUES (?1, ?2, 0, 0, ?3, ?3, 0, '', '')",
-            &rc))
-        return rc;
-    sqlite3_bind_blob(q, 1, key->b, TD_HASH_BYTES, SQLITE_STATIC);
-    bind_number(q, 2, kind);
-    bind_number(q, 3, now_ms);
-    rc = run_once(q);
-    *id = (uint64_t)sqlite3_last_insert_rowid(jobs->db);
-    return rc;
-}
-
-static int find_key(struct store_jobs *jobs, const struct td_hash *key, uint64_t *id)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q, "SELECT id FROM jobs WHERE key = ?1", &rc))
-        return rc;
-    sqlite3_bind_blob(q, 1, key->b, TD_HASH_BYTES, SQLITE_STATIC);
-    rc = sqlite3_step(q);
-    if (rc == SQLITE_ROW)
-        *id = (uint64_t)sqlite3_column_int64(q, 0);
-    sqlite3_finalize(q);
-    return rc;
-}
-
-static int insert_needs(struct store_jobs *jobs, uint64_t id, const uint64_t *needs, size_t count)
-{
-    int rc = SQLITE_OK;
-    for (size_t i = 0; i < count && rc == SQLITE_OK; i++) {
-        sqlite3_stmt *q;
-        if (!prepare(jobs, &q, "INSERT INTO needs VALUES (?1, ?2, ?3)", &rc))
-            return rc;
-        bind_number(q, 1, id);
-        bind_number(q, 2, i);
-        bind_number(q, 3, needs[i]);
-        rc = run_once(q);
     }
-    return rc;
+    uint8_t *room = td_arena_get(copy->arena, found.len, 8);
+    if (room == NULL) {
+        store_call_fail(call, TD_E_NOMEM, "no room for %zu bytes", found.len);
+        return;
+    }
+    if (found.len > 0)
+        memcpy(room, found.ptr, found.len);
+    copy->bytes = td_bytes_of(room, found.len);
+}
+
+static enum td_error get_artefact(struct store_jobs *jobs, const char *sql, uint64_t id,
+                                  struct td_arena *arena, struct td_bytes *out,
+                                  struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    struct artefact_copy copy = {.arena = arena};
+    if (store_call_rows(&call, sql, SQL_WITH(SQL_NUMBER(id)), take_artefact, &copy, 1) == 0)
+        store_call_fail(&call, TD_E_NOTFOUND, "there are no such bytes");
+    *out = copy.bytes;
+    return store_call_end(&call);
+}
+
+/* An input that is missing while its job is there is damage: hence the outer join. */
+enum td_error store_jobs_input(struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
+                               struct td_bytes *out, struct store_error *error)
+{
+    return get_artefact(
+        jobs, "SELECT hash, bytes FROM jobs LEFT JOIN artefacts ON hash = input WHERE id = $1", id,
+        arena, out, error);
+}
+
+enum td_error store_jobs_proof(struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
+                               struct td_bytes *out, struct store_error *error)
+{
+    return get_artefact(jobs,
+                        "SELECT hash, bytes FROM jobs JOIN artefacts ON hash = proof WHERE id = $1",
+                        id, arena, out, error);
+}
+
+/* ---- adding */
+
+static uint64_t find_key(struct store_call *call, const struct td_hash *key)
+{
+    return store_call_number(call, "SELECT id FROM jobs WHERE key = $1", SQL_WITH(SQL_HASH(key)));
+}
+
+static void insert_needs(struct store_call *call, uint64_t id, const uint64_t *needs, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (store_call_number(call,
+                              "INSERT INTO needs SELECT $1, $2, id FROM jobs"
+                              " WHERE id = $3 AND id < $1 RETURNING child",
+                              SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(i), SQL_NUMBER(needs[i]))) == 0)
+            store_call_fail(call, TD_E_NOTFOUND, "there is no job %" PRIu64 " to wait for",
+                            needs[i]);
+    }
 }
 
 enum td_error store_jobs_add(struct store_jobs *jobs, const struct td_hash *key, uint32_t kind,
@@ -276,64 +213,36 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
                                    size_t count, uint64_t now_ms, uint64_t *id,
                                    struct store_error *error)
 {
+    struct td_hash hash;
+    uint64_t found = 0;
     *id = 0;
-    if (input.len > STORE_JOB_BYTES_MAX)
-        return store_fail(error, TD_E_LIMIT, jobs->path, "an input of more than %u bytes",
-                          STORE_JOB_BYTES_MAX);
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = find_key(jobs, key, id);
-    if (rc == SQLITE_ROW) {
-        enum td_error err = end(jobs, SQLITE_OK, error);
-        return err == TD_OK ? TD_E_EXISTS : err;
+    enum td_error err = hash_artefact(jobs, &hash, input, error);
+    if (err != TD_OK)
+        return err;
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_ADD, error);
+    now_ms = store_call_clock(&call, now_ms);
+    /* Looking first leaves no gap in the ids; a conflict is somebody who adds it just now. */
+    if (find_key(&call, key) == 0)
+        found = store_call_number(
+            &call,
+            "INSERT INTO jobs(key, kind, state, attempt, added, changed, lease_end, worker,"
+            " reason, input) VALUES ($1, $2, 0, 0, $3, $3, 0, '', '', $4)"
+            " ON CONFLICT (key) DO NOTHING RETURNING id",
+            SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(&hash)));
+    if (found == 0) {
+        found = find_key(&call, key);
+        store_call_fail(&call, TD_E_EXISTS, "this is job %" PRIu64 " already", found);
     }
-    if (rc == SQLITE_DONE)
-        rc = insert_job(jobs, key, kind, now_ms, id);
-    if (rc == SQLITE_OK)
-        rc = put_bytes(jobs, "INSERT INTO inputs VALUES (?1, ?2, ?3)", *id, input);
-    if (rc == SQLITE_OK)
-        rc = insert_needs(jobs, *id, needs, count);
-    return end(jobs, rc, error);
-}
-
-static int update(struct store_jobs *jobs, const struct store_job *job)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q,
-                 "UPDATE jobs SET state = ?2, attempt = ?3, changed = ?4, lease_end = ?5,"
-                 " worker = ?6, reason = ?7, ready = ?8, taken = ?9 WHERE id = ?1",
-                 &rc))
-        return rc;
-    bind_number(q, 1, job->id);
-    bind_number(q, 2, job->state);
-    bind_number(q, 3, job->attempt);
-    bind_number(q, 4, job->changed_ms);
-    bind_number(q, 5, job->lease_end_ms);
-    sqlite3_bind_text(q, 6, job->worker, -1, SQLITE_STATIC);
-    sqlite3_bind_text(q, 7, job->reason, -1, SQLITE_STATIC);
-    bind_number(q, 8, job->ready_ms);
-    bind_number(q, 9, job->taken_ms);
-    return run_once(q);
+    insert_needs(&call, found, needs, count);
+    put_artefact(&call, &hash, input);
+    store_call_notify(&call);
+    err = store_call_end(&call);
+    if (err == TD_OK || err == TD_E_EXISTS)
+        *id = found;
+    return err;
 }
 
 /* ---- failures */
-
-static int count_failure(struct store_jobs *jobs, const struct store_job *job,
-                         enum store_fault fault)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q,
-                 "INSERT INTO failures VALUES (?1, ?2, ?3, 1) ON CONFLICT DO UPDATE"
-                 " SET count = count + 1",
-                 &rc))
-        return rc;
-    bind_number(q, 1, job->id);
-    sqlite3_bind_text(q, 2, job->worker, -1, SQLITE_STATIC);
-    bind_number(q, 3, fault);
-    return run_once(q);
-}
 
 static uint64_t pause_after(uint32_t failures)
 {
@@ -344,234 +253,180 @@ static uint64_t pause_after(uint32_t failures)
 }
 
 /* The job's latest attempt came to nothing; its row is written. */
-static int fail(struct store_jobs *jobs, struct store_job *job, enum store_fault fault,
-                uint32_t failures_max, uint64_t now_ms)
+static void fail(struct store_call *call, struct store_job *job, enum store_fault fault,
+                 uint32_t failures_max, uint64_t now_ms)
 {
-    int rc = SQLITE_OK;
     job->state = STORE_JOB_WAITING;
     job->changed_ms = now_ms;
     if (fault != STORE_FAULT_NONE) {
-        rc = count_failure(jobs, job, fault);
+        store_call_run(call,
+                       "INSERT INTO failures VALUES ($1, $2, $3, 1)"
+                       " ON CONFLICT (job, worker, fault) DO UPDATE SET count = failures.count + 1",
+                       SQL_WITH(SQL_NUMBER(job->id), SQL_TEXT(job->worker), SQL_NUMBER(fault)));
+        store_fleet_record(call, job, fault);
         job->failures++;
         /* A lease that ran out was pause enough. */
         job->ready_ms = now_ms + (fault == STORE_FAULT_SILENT ? 0 : pause_after(job->failures));
         if (job->failures >= failures_max)
             job->state = STORE_JOB_FAILED;
     }
-    return rc == SQLITE_OK ? update(jobs, job) : rc;
+    write_job(call, job);
+    store_call_notify(call);
 }
 
 /* ---- leases */
 
-/* SQLITE_DONE when no lease has run out any more. */
-static int end_leases(struct store_jobs *jobs, uint32_t failures_max, uint64_t now_ms)
+static void end_leases(struct store_call *call, uint32_t failures_max, uint64_t now_ms)
 {
-    struct store_job job;
-    int rc;
-    while ((rc = find_job(jobs,
-                          "SELECT " JOB_COLUMNS " FROM jobs WHERE state = 1 AND lease_end < ?1"
-                          " ORDER BY id LIMIT 1",
-                          now_ms, 0, &job)) == SQLITE_OK) {
+    uint64_t id;
+    while ((id = store_call_number(call,
+                                   "SELECT id FROM jobs WHERE state = 1 AND lease_end < $1"
+                                   " ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
+                                   SQL_WITH(SQL_NUMBER(now_ms)))) != 0) {
+        struct store_job job = read_job(call, id);
         snprintf(job.reason, sizeof job.reason, "no sign of life from worker %.100s", job.worker);
-        rc = fail(jobs, &job, STORE_FAULT_SILENT, failures_max, now_ms);
-        if (rc != SQLITE_OK)
-            return rc;
+        fail(call, &job, STORE_FAULT_SILENT, failures_max, now_ms);
     }
-    return rc;
-}
-
-static int find_free(struct store_jobs *jobs, const char *worker, uint64_t now_ms,
-                     struct store_job *out)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q,
-                 "SELECT " JOB_COLUMNS " FROM jobs WHERE state = 0 AND ready <= ?1"
-                 " AND NOT EXISTS (SELECT 1 FROM needs n JOIN jobs c ON c.id = n.child"
-                 " WHERE n.job = jobs.id AND c.state <> 2)"
-                 " AND (SELECT coalesce(sum(count), 0) FROM failures f"
-                 " WHERE f.job = jobs.id AND f.worker = ?2) < ?3 ORDER BY id LIMIT 1",
-                 &rc))
-        return rc;
-    bind_number(q, 1, now_ms);
-    sqlite3_bind_text(q, 2, worker, -1, SQLITE_STATIC);
-    bind_number(q, 3, STORE_JOB_WORKER_FAILURES);
-    rc = sqlite3_step(q);
-    if (rc == SQLITE_ROW)
-        rc = read_job(q, out);
-    sqlite3_finalize(q);
-    return rc;
 }
 
 enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint64_t now_ms,
                                uint64_t lease_ms, uint32_t failures_max, struct store_job *out,
                                struct store_error *error)
 {
-    char name[STORE_JOB_TEXT_BYTES]; /* as it will be found again */
-    snprintf(name, sizeof name, "%s", worker);
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = end_leases(jobs, failures_max, now_ms);
-    if (rc == SQLITE_DONE)
-        rc = find_free(jobs, name, now_ms, out);
-    if (rc == SQLITE_OK) {
+    char name[STORE_JOB_TEXT_BYTES] = ""; /* as it will be found again */
+    store_job_text(name, td_bytes_of_text(worker));
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
+    now_ms = store_call_clock(&call, now_ms);
+    store_fleet_heartbeat(&call, name, now_ms + lease_ms, lease_ms / 4);
+    if (call.uptime_ms >= lease_ms) /* nobody could renew while the server was down */
+        end_leases(&call, failures_max, now_ms);
+    uint64_t id = store_call_number(
+        &call,
+        "SELECT id FROM jobs WHERE " SQL_JOB_READY
+        " AND (SELECT coalesce(sum(count), 0) FROM failures f"
+        " WHERE f.job = jobs.id AND f.worker = $2) < $3"
+        " ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
+        SQL_WITH(SQL_NUMBER(now_ms), SQL_TEXT(name), SQL_NUMBER(STORE_JOB_WORKER_FAILURES)));
+    if (id != 0) {
+        *out = read_job(&call, id);
         out->state = STORE_JOB_LEASED;
         out->attempt++;
         out->changed_ms = out->taken_ms = now_ms;
         out->lease_end_ms = now_ms + lease_ms;
         memcpy(out->worker, name, sizeof name);
-        rc = update(jobs, out);
+        write_job(&call, out);
+        to_caller_time(&call, out);
     }
-    bool none = rc == SQLITE_DONE;
-    enum td_error err = end(jobs, none ? SQLITE_OK : rc, error);
-    return err == TD_OK && none ? TD_E_NOTFOUND : err;
+    store_fleet_prune(&call, now_ms);
+    enum td_error err = store_call_end(&call);
+    return err == TD_OK && id == 0 ? TD_E_NOTFOUND : err;
 }
 
 /* ---- while leased */
 
-/* Begin a transaction on a job whose lease is held; SQLITE_DONE when it is not. */
-static int begin_held(struct store_jobs *jobs, uint64_t id, uint32_t attempt, struct store_job *job)
+static struct store_job lock_held(struct store_call *call, uint64_t id, uint32_t attempt)
 {
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = find_job(
-            jobs, "SELECT " JOB_COLUMNS " FROM jobs WHERE id = ?1 AND attempt = ?2 AND state = 1",
-            id, attempt, job);
-    return rc;
-}
-
-static enum td_error end_held(struct store_jobs *jobs, int rc, struct store_error *error)
-{
-    if (rc != SQLITE_DONE)
-        return end(jobs, rc, error);
-    enum td_error err = end(jobs, SQLITE_OK, error);
-    return err == TD_OK ? store_fail(error, TD_E_NOTFOUND, jobs->path, "the lease is lost") : err;
+    struct store_job job = lock_job(call, id);
+    if (job.state != STORE_JOB_LEASED || job.attempt != attempt)
+        store_call_fail(call, TD_E_NOTFOUND, "the lease is lost");
+    return job;
 }
 
 enum td_error store_jobs_renew(struct store_jobs *jobs, uint64_t id, uint32_t attempt,
                                uint64_t lease_end_ms, struct store_error *error)
 {
-    struct store_job job = {0};
-    int rc = begin_held(jobs, id, attempt, &job);
-    job.lease_end_ms = lease_end_ms;
-    return end_held(jobs, rc == SQLITE_OK ? update(jobs, &job) : rc, error);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
+    struct store_job job = lock_held(&call, id, attempt);
+    job.lease_end_ms = store_call_clock(&call, lease_end_ms);
+    write_job(&call, &job);
+    store_fleet_heartbeat(&call, job.worker, job.lease_end_ms, 0);
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_finish(struct store_jobs *jobs, uint64_t id, uint32_t attempt,
                                 struct td_bytes proof, uint64_t now_ms, struct store_error *error)
 {
-    struct store_job job = {0};
-    int rc = begin_held(jobs, id, attempt, &job);
-    if (rc == SQLITE_OK) {
-        job.state = STORE_JOB_DONE;
-        job.changed_ms = now_ms;
-        job.reason[0] = '\0';
-        rc = put_bytes(jobs, "INSERT INTO proofs VALUES (?1, ?2, ?3)", id, proof);
-    }
-    return end_held(jobs, rc == SQLITE_OK ? update(jobs, &job) : rc, error);
+    struct td_hash hash;
+    enum td_error err = hash_artefact(jobs, &hash, proof, error);
+    if (err != TD_OK)
+        return err;
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_ADD, error);
+    struct store_job job = lock_held(&call, id, attempt);
+    job.changed_ms = store_call_clock(&call, now_ms);
+    put_artefact(&call, &hash, proof);
+    store_call_run(&call,
+                   "UPDATE jobs SET state = 2, changed = $2, reason = '', proof = $3 WHERE id = $1",
+                   SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(job.changed_ms), SQL_HASH(&hash)));
+    store_fleet_record(&call, &job, STORE_FAULT_NONE);
+    store_call_notify(&call);
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_return(struct store_jobs *jobs, uint64_t id, uint32_t attempt,
                                 enum store_fault fault, const char *reason, uint32_t failures_max,
                                 uint64_t now_ms, struct store_error *error)
 {
-    struct store_job job = {0};
-    int rc = begin_held(jobs, id, attempt, &job);
-    snprintf(job.reason, sizeof job.reason, "%s", reason);
-    return end_held(jobs, rc == SQLITE_OK ? fail(jobs, &job, fault, failures_max, now_ms) : rc,
-                    error);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
+    struct store_job job = lock_held(&call, id, attempt);
+    store_job_text(job.reason, td_bytes_of_text(reason));
+    fail(&call, &job, fault, failures_max, store_call_clock(&call, now_ms));
+    return store_call_end(&call);
 }
 
 /* ---- after a lease */
-
-static int delete_of(struct store_jobs *jobs, const char *sql, uint64_t id)
-{
-    sqlite3_stmt *q;
-    int rc;
-    if (!prepare(jobs, &q, sql, &rc))
-        return rc;
-    bind_number(q, 1, id);
-    return run_once(q);
-}
 
 enum td_error store_jobs_reject(struct store_jobs *jobs, uint64_t id, uint32_t attempt,
                                 const char *reason, uint32_t failures_max, uint64_t now_ms,
                                 struct store_error *error)
 {
-    struct store_job job = {0};
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = find_job(
-            jobs, "SELECT " JOB_COLUMNS " FROM jobs WHERE id = ?1 AND attempt = ?2 AND state = 2",
-            id, attempt, &job);
-    bool none = rc == SQLITE_DONE;
-    if (rc == SQLITE_OK)
-        rc = delete_of(jobs, "DELETE FROM proofs WHERE id = ?1", id);
-    if (rc == SQLITE_OK) {
-        snprintf(job.reason, sizeof job.reason, "%s", reason);
-        rc = fail(jobs, &job, STORE_FAULT_PROOF, failures_max, now_ms);
-    }
-    enum td_error err = end(jobs, none ? SQLITE_OK : rc, error);
-    return err == TD_OK && none
-               ? store_fail(error, TD_E_NOTFOUND, jobs->path, "this proof is no longer there")
-               : err;
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
+    struct store_job job = lock_job(&call, id);
+    if (job.state != STORE_JOB_DONE || job.attempt != attempt)
+        store_call_fail(&call, TD_E_NOTFOUND, "this proof is no longer there");
+    store_call_run(&call, "UPDATE jobs SET proof = NULL WHERE id = $1", SQL_WITH(SQL_NUMBER(id)));
+    sweep_artefacts(&call);
+    store_job_text(job.reason, td_bytes_of_text(reason));
+    fail(&call, &job, STORE_FAULT_PROOF, failures_max, store_call_clock(&call, now_ms));
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_retry(struct store_jobs *jobs, uint64_t id, uint64_t now_ms,
                                struct store_error *error)
 {
-    struct store_job job = {0};
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = find_job(jobs, "SELECT " JOB_COLUMNS " FROM jobs WHERE id = ?1 AND state IN (0, 3)",
-                      id, 0, &job);
-    bool none = rc == SQLITE_DONE || (rc == SQLITE_OK && job.failures == 0);
-    if (rc == SQLITE_OK && !none) {
-        job.state = STORE_JOB_WAITING;
-        job.changed_ms = now_ms;
-        job.ready_ms = now_ms;
-        rc = delete_of(jobs, "DELETE FROM failures WHERE job = ?1", id);
-    }
-    if (rc == SQLITE_OK && !none)
-        rc = update(jobs, &job);
-    enum td_error err = end(jobs, none ? SQLITE_OK : rc, error);
-    return err == TD_OK && none
-               ? store_fail(error, TD_E_NOTFOUND, jobs->path, "job %" PRIu64 " has not failed", id)
-               : err;
-}
-
-/* Level by level, the jobs that only removed ones needed; then what belonged to them all. */
-static int drop_orphans(struct store_jobs *jobs)
-{
-    int rc;
-    do
-        rc = store_sql_run(jobs->db,
-                           "DELETE FROM jobs WHERE id IN (SELECT child FROM needs) AND id NOT IN"
-                           " (SELECT n.child FROM needs n JOIN jobs p ON p.id = n.job)");
-    while (rc == SQLITE_OK && sqlite3_changes(jobs->db) > 0);
-    if (rc != SQLITE_OK)
-        return rc;
-    return store_sql_run(jobs->db, "DELETE FROM needs WHERE job NOT IN (SELECT id FROM jobs);"
-                                   "DELETE FROM failures WHERE job NOT IN (SELECT id FROM jobs);"
-                                   "DELETE FROM inputs WHERE id NOT IN (SELECT id FROM jobs);"
-                                   "DELETE FROM proofs WHERE id NOT IN (SELECT id FROM jobs);");
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
+    struct store_job job = lock_job(&call, id);
+    if (job.failures == 0 || job.state == STORE_JOB_LEASED || job.state == STORE_JOB_DONE)
+        store_call_fail(&call, TD_E_NOTFOUND, "job %" PRIu64 " has not failed", id);
+    job.state = STORE_JOB_WAITING;
+    job.changed_ms = job.ready_ms = store_call_clock(&call, now_ms);
+    store_call_run(&call, "DELETE FROM failures WHERE job = $1", SQL_WITH(SQL_NUMBER(id)));
+    write_job(&call, &job);
+    store_call_notify(&call);
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store_error *error)
 {
-    struct store_job job;
-    int rc = store_sql_run(jobs->db, "BEGIN IMMEDIATE");
-    if (rc == SQLITE_OK)
-        rc = delete_of(
-            jobs, "DELETE FROM jobs WHERE id = ?1 AND id NOT IN (SELECT child FROM needs)", id);
-    bool dropped = rc == SQLITE_OK && sqlite3_changes(jobs->db) > 0;
-    enum td_error err = end(jobs, dropped ? drop_orphans(jobs) : rc, error);
-    if (err != TD_OK || dropped)
-        return err;
-    err = store_jobs_get(jobs, id, &job, error);
-    return err == TD_OK
-               ? store_fail(error, TD_E_EXISTS, jobs->path, "another job needs job %" PRIu64, id)
-               : err;
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
+    const struct store_value *job = SQL_WITH(SQL_NUMBER(id));
+    uint64_t parent = store_call_number(&call, "SELECT job FROM needs WHERE child = $1", job);
+    if (parent != 0)
+        store_call_fail(&call, TD_E_EXISTS, "job %" PRIu64 " needs job %" PRIu64, parent, id);
+    uint64_t removed = store_call_number(&call, "DELETE FROM jobs WHERE id = $1 RETURNING id", job);
+    if (removed == 0)
+        store_call_fail(&call, TD_E_NOTFOUND, "there is no job %" PRIu64, id);
+    while (removed != 0) /* level by level, what only removed jobs needed */
+        removed = store_call_number(&call,
+                                    "DELETE FROM jobs WHERE id IN (SELECT child FROM needs EXCEPT"
+                                    " SELECT child FROM needs JOIN jobs p ON p.id = job)"
+                                    " RETURNING id",
+                                    NULL);
+    store_call_run(&call, "DELETE FROM needs WHERE NOT EXISTS (SELECT 1 FROM jobs WHERE id = job)",
+                   NULL);
+    store_call_run(
+        &call, "DELETE FROM failures WHERE NOT EXISTS (SELECT 1 FROM jobs WHERE id = job)", NULL);
+    sweep_artefacts(&call);
+    return store_call_end(&call);
 }
 
 /* ---- reading */
@@ -579,115 +434,52 @@ enum td_error store_jobs_drop(struct store_jobs *jobs, uint64_t id, struct store
 enum td_error store_jobs_get(struct store_jobs *jobs, uint64_t id, struct store_job *out,
                              struct store_error *error)
 {
-    int rc = find_job(jobs, "SELECT " JOB_COLUMNS " FROM jobs WHERE id = ?1", id, 0, out);
-    if (rc == SQLITE_DONE)
-        return store_fail(error, TD_E_NOTFOUND, jobs->path, "there is no job %" PRIu64, id);
-    return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, jobs->path, jobs->db, rc);
-}
-
-static enum td_error copy_bytes(struct store_jobs *jobs, sqlite3_stmt *q, struct td_arena *arena,
-                                struct td_bytes *out, struct store_error *error)
-{
-    struct td_bytes found =
-        td_bytes_of(sqlite3_column_blob(q, 0), (size_t)sqlite3_column_bytes(q, 0));
-    if (td_checksum(found) != (uint64_t)sqlite3_column_int64(q, 1))
-        return store_fail(error, TD_E_CORRUPT, jobs->path,
-                          "stored bytes do not match their checksum");
-    uint8_t *copy = td_arena_get(arena, found.len, 8);
-    if (copy == NULL)
-        return store_fail(error, TD_E_NOMEM, jobs->path, "no room for %zu bytes", found.len);
-    if (found.len > 0)
-        memcpy(copy, found.ptr, found.len);
-    *out = td_bytes_of(copy, found.len);
-    return TD_OK;
-}
-
-static enum td_error get_bytes(struct store_jobs *jobs, const char *sql, uint64_t id,
-                               struct td_arena *arena, struct td_bytes *out,
-                               struct store_error *error)
-{
-    sqlite3_stmt *q;
-    int rc;
-    *out = (struct td_bytes){.ptr = NULL, .len = 0};
-    if (!prepare(jobs, &q, sql, &rc))
-        return store_sql_fail(error, jobs->path, jobs->db, rc);
-    bind_number(q, 1, id);
-    rc = sqlite3_step(q);
-    enum td_error err = TD_OK;
-    if (rc == SQLITE_ROW)
-        err = copy_bytes(jobs, q, arena, out, error);
-    else if (rc == SQLITE_DONE)
-        err = store_fail(error, TD_E_NOTFOUND, jobs->path, "there are no such bytes");
-    else
-        err = store_sql_fail(error, jobs->path, jobs->db, rc);
-    sqlite3_finalize(q);
-    return err;
-}
-
-enum td_error store_jobs_input(struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
-                               struct td_bytes *out, struct store_error *error)
-{
-    return get_bytes(jobs, "SELECT bytes, sum FROM inputs WHERE id = ?1", id, arena, out, error);
-}
-
-enum td_error store_jobs_proof(struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
-                               struct td_bytes *out, struct store_error *error)
-{
-    return get_bytes(jobs, "SELECT bytes, sum FROM proofs WHERE id = ?1", id, arena, out, error);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    store_call_clock(&call, 0);
+    *out = read_job(&call, id);
+    to_caller_time(&call, out);
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_needs(struct store_jobs *jobs, uint64_t id, uint64_t *out, size_t cap,
                                size_t *count, struct store_error *error)
 {
-    sqlite3_stmt *q;
-    int rc;
-    *count = 0;
-    if (!prepare(jobs, &q, "SELECT child FROM needs WHERE job = ?1 ORDER BY place LIMIT ?2", &rc))
-        return store_sql_fail(error, jobs->path, jobs->db, rc);
-    bind_number(q, 1, id);
-    bind_number(q, 2, cap);
-    while ((rc = sqlite3_step(q)) == SQLITE_ROW)
-        out[(*count)++] = (uint64_t)sqlite3_column_int64(q, 0);
-    sqlite3_finalize(q);
-    return rc == SQLITE_DONE ? TD_OK : store_sql_fail(error, jobs->path, jobs->db, rc);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    *count =
+        store_call_numbers(&call, "SELECT child FROM needs WHERE job = $1 ORDER BY place LIMIT $2",
+                           SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(cap)), out, cap);
+    return store_call_end(&call);
 }
 
 enum td_error store_jobs_list(struct store_jobs *jobs, uint64_t after, struct store_job *out,
                               size_t cap, size_t *count, struct store_error *error)
 {
-    sqlite3_stmt *q;
-    int rc;
-    *count = 0;
-    if (!prepare(jobs, &q, "SELECT " JOB_COLUMNS " FROM jobs WHERE id > ?1 ORDER BY id LIMIT ?2",
-                 &rc))
-        return store_sql_fail(error, jobs->path, jobs->db, rc);
-    bind_number(q, 1, after);
-    bind_number(q, 2, cap);
-    while ((rc = sqlite3_step(q)) == SQLITE_ROW && (rc = read_job(q, &out[*count])) == SQLITE_OK)
-        ++*count;
-    sqlite3_finalize(q);
-    return rc == SQLITE_DONE ? TD_OK : store_sql_fail(error, jobs->path, jobs->db, rc);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    store_call_clock(&call, 0);
+    *count = store_call_rows(&call, SELECT_JOBS " WHERE id > $1 ORDER BY id LIMIT $2",
+                             SQL_WITH(SQL_NUMBER(after), SQL_NUMBER(cap)), take_job, out, cap);
+    for (size_t i = 0; i < *count; i++)
+        to_caller_time(&call, &out[i]);
+    return store_call_end(&call);
+}
+
+static void take_failure(struct store_call *call, void *out, size_t index,
+                         const struct store_cell *row)
+{
+    struct store_job_failure *failure = (struct store_job_failure *)out + index;
+    (void)call;
+    store_job_text(failure->worker, row[0].bytes);
+    failure->fault = (enum store_fault)row[1].number;
+    failure->count = (uint32_t)row[2].number;
 }
 
 enum td_error store_jobs_failures(struct store_jobs *jobs, uint64_t id,
                                   struct store_job_failure *out, size_t cap, size_t *count,
                                   struct store_error *error)
 {
-    sqlite3_stmt *q;
-    int rc;
-    *count = 0;
-    if (!prepare(jobs, &q,
-                 "SELECT worker, fault, count FROM failures WHERE job = ?1 ORDER BY 1, 2 LIMIT ?2",
-                 &rc))
-        return store_sql_fail(error, jobs->path, jobs->db, rc);
-    bind_number(q, 1, id);
-    bind_number(q, 2, cap);
-    while ((rc = sqlite3_step(q)) == SQLITE_ROW) {
-        struct store_job_failure *f = &out[(*count)++];
-        read_text(f->worker, q, 0);
-        f->fault = (enum store_fault)sqlite3_column_int64(q, 1);
-        f->count = (uint32_t)sqlite3_column_int64(q, 2);
-    }
-    sqlite3_finalize(q);
-    return rc == SQLITE_DONE ? TD_OK : store_sql_fail(error, jobs->path, jobs->db, rc);
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    *count = store_call_rows(
+        &call, "SELECT worker, fault, count FROM failures WHERE job = $1 ORDER BY 1, 2 LIMIT $2",
+        SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(cap)), take_failure, out, cap);
+    return store_call_end(&call);
 }

@@ -1,5 +1,5 @@
-/* The job store: what is to be proven, who works on it, and finished proofs.  An SQLite file that
- * the node and any number of worker processes open at once.
+/* The job store: what is to be proven, who works on it, and finished proofs.  An SQLite file for
+ * one machine or a PostgreSQL database for many, which any number of processes open at once.
  *
  *     add ─▶ waiting ──lease──▶ leased ──finish──▶ done
  *               ▲                  ├──renew: the lease goes on
@@ -12,14 +12,17 @@
  * 2. The same key is one job, however often it is added.
  * 3. Every transition is one transaction; a process may be killed at any point.  After a power loss
  * the newest transitions may be undone, and their work is done again.
- * 4. Inputs and proofs carry checksums; damage is TD_E_CORRUPT.
+ * 4. Inputs and proofs (artefacts) are kept once, by their Keccak-256; damage is TD_E_CORRUPT.
  * 5. A job may need others: it waits until they are done, and their proofs are part of its input.
  * 6. Workers may be anybody's: a finished proof is a claim.  Whoever relies on it verifies it first
  * and, where it is bad, rejects it.
  * 7. Failures are counted by job, worker and fault.  A job waits longer after each, and no worker
  * gets one at which it failed STORE_JOB_WORKER_FAILURES times.
- * 8. Times are milliseconds since 1970 and come from the caller: the store has no clock.  Workers
- * on one machine share one. */
+ * 8. Times are milliseconds since 1970 on the caller's clock, in and out.  Workers on one machine
+ * share one; for many, see store_jobs_connect.
+ * 9. TD_E_BUSY, from any call: the store cannot be had just now.  The handle stays good and
+ * connects again by itself.  The call may or may not have taken effect, and is safe to repeat.
+ * 10. A handle serves one thread at a time. */
 #pragma once
 
 #include <stdbool.h>
@@ -27,9 +30,10 @@
 #include "base/core/arena.h"
 #include "base/core/error.h"
 #include "base/core/types.h"
+#include "base/host/clock.h"
 #include "storage/guard.h" /* struct store_error */
 
-#define STORE_JOBS_VERSION 3u
+#define STORE_JOBS_VERSION 4u
 #define STORE_JOB_TEXT_BYTES 160u        /* of a worker's name, of a reason; NUL included */
 #define STORE_JOB_BYTES_MAX (512u << 20) /* an input: a witness of some hundred blocks */
 #define STORE_JOB_WORKER_FAILURES 2u
@@ -85,6 +89,16 @@ struct store_jobs;
  * (another kind of database), TD_E_NOMEM, TD_E_IO; *out is NULL then and *error says why. */
 TD_MUST_CHECK enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool create,
                                             struct store_error *error);
+/* The same on PostgreSQL, at a postgresql:// address as libpq takes it; no error shows its
+ * credentials.  Also TD_E_BUSY (no connection), TD_E_RANGE (no such address), TD_E_UNSUPPORTED
+ * (built without libpq).
+ *
+ * `clock` (copied) is the one that the caller's times come from.  Every call compares it with the
+ * server's and converts, so that the server's alone decides about leases; and none runs out until
+ * the server has been up for a lease's time.  NULL: times are kept as they come. */
+TD_MUST_CHECK enum td_error store_jobs_connect(struct store_jobs **out, const char *url,
+                                               bool create, const struct td_clock *clock,
+                                               struct store_error *error);
 /* NULL is allowed. */
 void store_jobs_close(struct store_jobs *jobs);
 
@@ -93,7 +107,7 @@ TD_MUST_CHECK enum td_error store_jobs_add(struct store_jobs *jobs, const struct
                                            uint32_t kind, struct td_bytes input, uint64_t now_ms,
                                            uint64_t *id, struct store_error *error);
 
-/* The same for a job that needs others, by their ids, in order. */
+/* The same for a job that needs others, by their ids, in order; TD_E_NOTFOUND: one is not there. */
 TD_MUST_CHECK enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash *key,
                                                  uint32_t kind, struct td_bytes input,
                                                  const uint64_t *needs, size_t count,
@@ -110,6 +124,11 @@ TD_MUST_CHECK enum td_error store_jobs_lease(struct store_jobs *jobs, const char
                                              uint64_t now_ms, uint64_t lease_ms,
                                              uint32_t failures_max, struct store_job *out,
                                              struct store_error *error);
+
+/* Sleep until it is worth asking for a lease again, a signal comes, or timeout_ms are over.  A
+ * server tells of every change since the last wait; a file is polled.  Nobody tells of the end of a
+ * pause or a lease: the timeout is for those. */
+void store_jobs_wait(struct store_jobs *jobs, uint32_t timeout_ms);
 
 /* The three below answer TD_E_NOTFOUND when the lease (id, attempt) is no longer held. */
 

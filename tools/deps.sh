@@ -9,6 +9,7 @@ set -u
 has_command() { command -v "$1" >/dev/null 2>&1; }
 has_library() { has_command pkg-config && pkg-config --exists "$1"; }
 has_libc() { echo '#include <stdio.h>' | cc -E -x c - >/dev/null 2>&1; }
+has_postgres() { has_command initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 has_sanitizers() {
     has_command clang && echo 'int main(void){return 0;}' |
         clang -fsanitize=address,undefined -x c - -o /dev/null >/dev/null 2>&1
@@ -29,6 +30,8 @@ libsodium-dev|has_library libsodium
 libjansson-dev|has_library jansson
 libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3
+libpq-dev|has_library libpq
+postgresql|has_postgres
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal

@@ -21,9 +21,21 @@ test('storage_fault',
   executable('test_storage_fault', 'test_fault.c',
     dependencies: [storage, dependency('sqlite3'), criterion]),
   suite: ['unit', 'storage'], env: test_env, timeout: 60)
+jobs_rules = static_library('test_jobs_rules', 'test_jobs.c', dependencies: [storage, criterion])
 test('storage_jobs',
-  executable('test_storage_jobs', 'test_jobs.c', 'chain_folder.c', dependencies: [storage, criterion]),
+  executable('test_storage_jobs', 'test_jobs_sqlite.c', 'chain_folder.c', link_whole: jobs_rules,
+    dependencies: [storage, criterion]),
   suite: ['unit', 'storage'], env: test_env, timeout: 120)
+if libpq.found()
+  test('storage_jobs_postgres', find_program('python3'),
+    args: [files('postgres.py'), executable('test_storage_jobs_postgres', 'test_jobs_postgres.c',
+      link_whole: jobs_rules, dependencies: [storage, libpq, criterion])],
+    suite: ['unit', 'storage'], env: test_env, timeout: 240)
+else
+  test('storage_jobs_postgres', find_program('sh'),
+    args: ['-c', 'echo "SKIP: built without libpq; the fleet is not tested"; exit 77'],
+    suite: ['unit', 'storage'])
+endif
 test('storage_outbox',
   executable('test_storage_outbox', 'test_outbox.c', 'chain_folder.c', 'fault_vfs.c',
     dependencies: [storage, dependency('sqlite3'), criterion]),

@@ -1,10 +1,9 @@
 /* storage/jobs: every job is done once, whoever dies on the way.
  * Method: the transitions one by one with a clock of our own; then many processes that take jobs
- * from one file, of which some are killed while they work. */
+ * from one store, of which some are killed while they work. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <signal.h>
-#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,27 +13,20 @@
 
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
-#include "storage/jobs.h"
-#include "tests/storage/chain_folder.h"
+#include "tests/storage/jobs_fixture.h"
 
-#define FAILURES 3u
-#define LEASE 100u
+struct store_error e;
 
-static struct store_error e;
+TestSuite(storage_jobs, .init = fixture_make, .fini = fixture_remove);
 
-static const char *path_of(void)
-{
-    return chain_folder_file("jobs.db");
-}
-
-static struct store_jobs *open_jobs(void)
+struct store_jobs *open_jobs(void)
 {
     struct store_jobs *jobs;
-    cr_assert_eq(store_jobs_open(&jobs, path_of(), true, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(fixture_open(&jobs, true, &e), TD_OK, "%s", e.text);
     return jobs;
 }
 
-static uint64_t add(struct store_jobs *jobs, const char *input, uint64_t now)
+uint64_t add(struct store_jobs *jobs, const char *input, uint64_t now)
 {
     struct td_hash key;
     uint64_t id;
@@ -44,7 +36,7 @@ static uint64_t add(struct store_jobs *jobs, const char *input, uint64_t now)
     return id;
 }
 
-static struct store_job lease(struct store_jobs *jobs, const char *worker, uint64_t now)
+struct store_job lease(struct store_jobs *jobs, const char *worker, uint64_t now)
 {
     struct store_job job;
     cr_assert_eq(store_jobs_lease(jobs, worker, now, LEASE, FAILURES, &job, &e), TD_OK, "%s",
@@ -52,8 +44,7 @@ static struct store_job lease(struct store_jobs *jobs, const char *worker, uint6
     return job;
 }
 
-static uint64_t add_after(struct store_jobs *jobs, const char *input, const uint64_t *needs,
-                          size_t count)
+uint64_t add_after(struct store_jobs *jobs, const char *input, const uint64_t *needs, size_t count)
 {
     struct td_hash key;
     uint64_t id;
@@ -64,7 +55,7 @@ static uint64_t add_after(struct store_jobs *jobs, const char *input, const uint
     return id;
 }
 
-static void expect_text(struct store_jobs *jobs, uint64_t id, bool proof, const char *text)
+void expect_text(struct store_jobs *jobs, uint64_t id, bool proof, const char *text)
 {
     struct td_arena arena;
     struct td_bytes bytes;
@@ -76,7 +67,7 @@ static void expect_text(struct store_jobs *jobs, uint64_t id, bool proof, const 
     td_mem_arena_free(&arena);
 }
 
-Test(storage_jobs, a_job_from_start_to_end, .init = chain_folder_make, .fini = chain_folder_remove)
+Test(storage_jobs, a_job_from_start_to_end)
 {
     struct store_jobs *jobs = open_jobs();
     struct store_job job;
@@ -105,8 +96,7 @@ Test(storage_jobs, a_job_from_start_to_end, .init = chain_folder_make, .fini = c
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, a_lost_lease_is_worth_nothing, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, a_lost_lease_is_worth_nothing)
 {
     struct store_jobs *jobs = open_jobs();
     uint64_t id = add(jobs, "one", 0);
@@ -123,14 +113,14 @@ Test(storage_jobs, a_lost_lease_is_worth_nothing, .init = chain_folder_make,
     store_jobs_close(jobs);
 }
 
-static struct store_job get(struct store_jobs *jobs, uint64_t id)
+struct store_job get(struct store_jobs *jobs, uint64_t id)
 {
     struct store_job job;
     cr_assert_eq(store_jobs_get(jobs, id, &job, &e), TD_OK, "%s", e.text);
     return job;
 }
 
-static bool nothing_for(struct store_jobs *jobs, const char *worker, uint64_t now)
+bool nothing_for(struct store_jobs *jobs, const char *worker, uint64_t now)
 {
     struct store_job job;
     return store_jobs_lease(jobs, worker, now, LEASE, FAILURES, &job, &e) == TD_E_NOTFOUND;
@@ -144,8 +134,7 @@ static void give_up(struct store_jobs *jobs, const struct store_job *job, enum s
         "%s", e.text);
 }
 
-Test(storage_jobs, what_fails_again_and_again_is_left, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, what_fails_again_and_again_is_left)
 {
     static const char *const WORKERS[FAILURES] = {"a", "b", "c"};
     struct store_jobs *jobs = open_jobs();
@@ -175,8 +164,7 @@ Test(storage_jobs, what_fails_again_and_again_is_left, .init = chain_folder_make
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, a_failure_is_followed_by_a_pause_that_grows, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, a_failure_is_followed_by_a_pause_that_grows)
 {
     static const char *const WORKERS[] = {"a", "b", "c", "d", "e", "f", "g",
                                           "h", "i", "j", "k", "l", "m", "n"};
@@ -200,8 +188,7 @@ Test(storage_jobs, a_failure_is_followed_by_a_pause_that_grows, .init = chain_fo
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, a_bad_proof_is_thrown_away_and_its_worker_passed_over, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, a_bad_proof_is_thrown_away_and_its_worker_passed_over)
 {
     struct store_jobs *jobs = open_jobs();
     struct store_job_failure failures[4];
@@ -238,36 +225,90 @@ Test(storage_jobs, a_bad_proof_is_thrown_away_and_its_worker_passed_over, .init 
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, files_of_others_and_damage, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+void finish(struct store_jobs *jobs, struct store_job job, const char *proof, uint64_t now)
 {
-    struct store_jobs *jobs;
-    cr_assert_eq(store_jobs_open(&jobs, path_of(), false, &e), TD_E_NOTFOUND);
-    jobs = open_jobs();
-    uint64_t id = add(jobs, "some bytes that are easy to find", 0);
-    store_jobs_close(jobs);
+    cr_assert_eq(store_jobs_finish(jobs, job.id, job.attempt, td_bytes_of_text(proof), now, &e),
+                 TD_OK, "%s", e.text);
+}
 
-    FILE *f = fopen(path_of(), "r+b");
-    static char all[1 << 16];
-    size_t len = fread(all, 1, sizeof all, f), at = 0;
-    while (at < len && memcmp(all + at, "easy to find", 12) != 0)
-        at++;
-    cr_assert_lt(at, len);
-    fseek(f, (long)at, SEEK_SET);
-    fputc('E', f);
-    fclose(f);
-    jobs = open_jobs();
-    struct td_arena arena;
+/* Good until the next call. */
+static const struct store_fleet *fleet_at(struct store_jobs *jobs, uint64_t now)
+{
+    static struct store_fleet fleet;
+    cr_assert_eq(store_fleet_get(jobs, now, &fleet, &e), TD_OK, "%s", e.text);
+    return &fleet;
+}
+
+Test(storage_jobs, the_same_bytes_are_kept_once_and_while_anybody_has_them)
+{
+    struct store_jobs *jobs = open_jobs();
     struct td_bytes bytes;
-    cr_assert_eq(td_mem_arena_new(&arena, 1u << 16), TD_OK);
-    cr_assert_eq(store_jobs_input(jobs, id, &arena, &bytes, &e), TD_E_CORRUPT);
-    td_mem_arena_free(&arena);
+    uint64_t one = add(jobs, "same", 0), two = add(jobs, "", 0);
+    fixture_sql("UPDATE artefacts SET bytes = hash WHERE length(bytes) = 4");
+    cr_assert_eq(store_jobs_input(jobs, one, NULL, &bytes, &e), TD_E_CORRUPT);
+    finish(jobs, lease(jobs, "a", 0), "same", 1); /* mends it */
+    finish(jobs, lease(jobs, "a", 0), "same", 1);
+    cr_assert_eq(fleet_at(jobs, 1)->artefact_bytes, 4);
+    cr_assert_eq(store_jobs_drop(jobs, one, &e), TD_OK, "%s", e.text);
+    expect_text(jobs, two, true, "same");
+    expect_text(jobs, two, false, "");
+    cr_assert_eq(store_jobs_reject(jobs, two, 1, "", FAILURES, 2, &e), TD_OK);
+    cr_assert_eq(fleet_at(jobs, 2)->artefacts, 1);
+    cr_assert_eq(store_jobs_drop(jobs, two, &e), TD_OK);
+    cr_assert_eq(fleet_at(jobs, 2)->artefacts, 0);
     store_jobs_close(jobs);
+}
 
-    f = fopen(path_of(), "wb");
-    fputs("this is no database, but long enough to look like something", f);
-    fclose(f);
-    cr_assert_neq(store_jobs_open(&jobs, path_of(), true, &e), TD_OK);
+Test(storage_jobs, big_inputs_and_odd_names)
+{
+    static uint8_t big[12u << 20]; /* more than a socket takes at once */
+    struct store_jobs *jobs = open_jobs();
+    struct td_bytes input = td_bytes_of(big, sizeof big), back;
+    struct td_arena arena;
+    uint64_t id;
+    for (size_t i = 0; i < sizeof big; i++)
+        big[i] = (uint8_t)(i + (i >> 11));
+    cr_assert_eq(store_jobs_add(jobs, &(struct td_hash){{1}}, 7, input, 0, &id, &e), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&arena, 2 * sizeof big), TD_OK);
+    cr_assert_eq(store_jobs_input(jobs, id, &arena, &back, &e), TD_OK);
+    cr_assert(td_bytes_eq(back, input));
+    td_mem_arena_free(&arena);
+    lease(jobs, "'; -- $1 \033[2J \xC3\xA4 \xC3", 0);
+    struct store_job job = get(jobs, id);
+    cr_assert_str_eq(job.worker, "'; -- $1 ?[2J \xC3\xA4 \xC3");
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs, the_fleet_and_its_last_hour)
+{
+    struct store_jobs *jobs = open_jobs();
+    uint64_t done = add(jobs, "done", 1), lie = add(jobs, "lie", 2), held = add(jobs, "held", 3);
+    add_after(jobs, "later", &held, 1);
+    finish(jobs, lease(jobs, "idle", 10), "proof", 40);
+    finish(jobs, lease(jobs, "liar", 10), "none", 20);
+    lease(jobs, "dead", 10);
+    cr_assert_eq(store_jobs_reject(jobs, lie, 1, "", FAILURES, 50, &e), TD_OK);
+    cr_assert_eq(store_jobs_drop(jobs, done, &e), TD_OK);
+    lease(jobs, "slow", 200);
+    cr_assert_eq(store_jobs_renew(jobs, held, 2, 600, &e), TD_OK);
+    cr_assert(nothing_for(jobs, "idle", 450));
+    add(jobs, "new", 460);
+
+    const struct store_fleet *f = fleet_at(jobs, 500);
+    const struct store_worker *w = f->listed;
+    cr_assert(f->jobs[STORE_JOB_WAITING] == 3 && f->jobs[STORE_JOB_LEASED] == 1);
+    cr_assert(f->ready == 1 && f->oldest_ms == 498 && f->proofs == 1 && f->proving_ms == 30);
+    cr_assert(f->failures[STORE_FAULT_SILENT] == 1 && f->failures[STORE_FAULT_PROOF] == 1);
+    cr_assert(f->listed_count == 4 && f->workers[STORE_WORKER_GONE] == 2);
+    cr_assert(strcmp(w[0].name, "slow") == 0 && w[0].job == held);
+    cr_assert(w[1].state == STORE_WORKER_IDLE && w[1].proofs == 1 && w[1].job == 0);
+    cr_assert(strcmp(w[3].name, "liar") == 0 && w[3].proofs == 0 && w[3].failures == 1);
+
+    cr_assert_eq(fleet_at(jobs, STORE_FLEET_WINDOW_MS + 41)->proofs, 0);
+    lease(jobs, "next", 2 * STORE_FLEET_WINDOW_MS);
+    f = fleet_at(jobs, 500); /* not hidden but deleted */
+    cr_assert(f->listed_count == 1 && f->proofs == 0);
+    store_jobs_close(jobs);
 }
 
 /* ---- many processes */
@@ -275,7 +316,7 @@ Test(storage_jobs, files_of_others_and_damage, .init = chain_folder_make,
 #define JOBS 60u
 #define WORKERS 4u
 
-static uint64_t now_ms(void)
+uint64_t now_ms(void)
 {
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
@@ -294,7 +335,7 @@ static void work(void)
     struct store_jobs *jobs;
     char name[32];
     snprintf(name, sizeof name, "process %ld", (long)getpid());
-    if (store_jobs_open(&jobs, path_of(), false, &error) != TD_OK)
+    if (fixture_open(&jobs, false, &error) != TD_OK)
         _exit(1);
     for (;;) {
         struct store_job job;
@@ -332,8 +373,7 @@ static uint32_t count_done(struct store_jobs *jobs)
     return done;
 }
 
-Test(storage_jobs, workers_are_killed_and_all_is_done, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, workers_are_killed_and_all_is_done)
 {
     struct store_jobs *jobs = open_jobs();
     pid_t workers[WORKERS];
@@ -344,8 +384,10 @@ Test(storage_jobs, workers_are_killed_and_all_is_done, .init = chain_folder_make
     }
     for (uint32_t i = 0; i < WORKERS; i++)
         workers[i] = start_worker();
-    for (uint32_t kill_next = 0; count_done(jobs) < JOBS; kill_next = (kill_next + 1) % WORKERS) {
-        wait_us(7000);
+    /* A kill follows progress, not time, which might never suffice to connect. */
+    for (uint32_t kill_next = 0, done = 0; done < JOBS; kill_next = (kill_next + 1) % WORKERS) {
+        for (uint32_t before = done; (done = count_done(jobs)) == before;)
+            wait_us(5000);
         kill(workers[kill_next], SIGKILL);
         waitpid(workers[kill_next], NULL, 0);
         workers[kill_next] = start_worker();
@@ -354,6 +396,7 @@ Test(storage_jobs, workers_are_killed_and_all_is_done, .init = chain_folder_make
         kill(workers[i], SIGKILL);
         waitpid(workers[i], NULL, 0);
     }
+    cr_assert_eq(fleet_at(jobs, now_ms())->proofs, JOBS);
     for (uint64_t id = 1; id <= JOBS; id++) {
         snprintf(text, sizeof text, "%llu", (unsigned long long)id);
         expect_text(jobs, id, true, text);
@@ -361,8 +404,7 @@ Test(storage_jobs, workers_are_killed_and_all_is_done, .init = chain_folder_make
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, a_job_waits_for_what_it_needs, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, a_job_waits_for_what_it_needs)
 {
     struct store_jobs *jobs = open_jobs();
     struct store_job job;
@@ -386,8 +428,7 @@ Test(storage_jobs, a_job_waits_for_what_it_needs, .init = chain_folder_make,
     store_jobs_close(jobs);
 }
 
-Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs, .init = chain_folder_make,
-     .fini = chain_folder_remove)
+Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs)
 {
     struct store_jobs *jobs = open_jobs();
     struct store_job left[8];
@@ -415,25 +456,52 @@ Test(storage_jobs, a_dropped_job_takes_along_what_only_it_needs, .init = chain_f
     store_jobs_close(jobs);
 }
 
-/* Version 1 had jobs that need no others. */
-Test(storage_jobs, an_older_store_goes_on, .init = chain_folder_make, .fini = chain_folder_remove)
+/* Adds, proves, rejects and drops the same few jobs as the others; false: an error that no order of
+ * whole calls explains. */
+static bool meddle(struct store_jobs *jobs, uint8_t round)
 {
-    sqlite3 *db;
-    struct store_jobs *jobs = open_jobs();
-    uint64_t old = add(jobs, "old", 10);
-    store_jobs_close(jobs);
-    cr_assert_eq(sqlite3_open(path_of(), &db), SQLITE_OK);
-    cr_assert_eq(sqlite3_exec(db,
-                              "DROP TABLE needs; DROP TABLE failures;"
-                              "ALTER TABLE jobs DROP COLUMN ready; ALTER TABLE jobs DROP COLUMN "
-                              "taken; PRAGMA user_version = 1",
-                              NULL, NULL, NULL),
-                 SQLITE_OK);
-    sqlite3_close(db);
+    struct td_bytes bytes = td_bytes_of(&round, 1), back;
+    struct store_job job;
+    struct td_arena arena;
+    uint64_t leaf, top = 0, room[8];
+    td_arena_init(&arena, room, sizeof room);
+    enum td_error err = store_jobs_add(jobs, &(struct td_hash){{1, round}}, 7, bytes, 0, &leaf, &e);
+    if (err == TD_OK || err == TD_E_EXISTS)
+        err = store_jobs_add_after(jobs, &(struct td_hash){{2, round}}, 7, bytes, &leaf, 1, 0, &top,
+                                   &e);
+    if (err == TD_OK || err == TD_E_EXISTS)
+        err = store_jobs_lease(jobs, "one name", 0, LEASE, FAILURES, &job, &e);
+    if (err == TD_OK)
+        err = store_jobs_input(jobs, job.id, &arena, &back, &e);
+    if (err == TD_OK)
+        err = store_jobs_finish(jobs, job.id, job.attempt, bytes, 0, &e);
+    if (err == TD_OK && round == 0)
+        err = store_jobs_reject(jobs, job.id, job.attempt, "", FAILURES, 0, &e);
+    if (err == TD_OK || err == TD_E_NOTFOUND)
+        err = store_jobs_drop(jobs, top, &e);
+    return err == TD_OK || err == TD_E_NOTFOUND;
+}
+
+Test(storage_jobs, all_calls_at_once_leave_nothing_behind)
+{
+    struct store_jobs *jobs;
+    store_jobs_close(open_jobs());
+    for (uint32_t i = 0; i < WORKERS; i++) {
+        if (fork() != 0)
+            continue;
+        bool good = fixture_open(&jobs, false, &e) == TD_OK;
+        for (uint32_t round = 0; good && round < 100; round++)
+            good = meddle(jobs, (uint8_t)(round % 3));
+        if (!good)
+            fprintf(stderr, "%s\n", e.text);
+        _exit(good ? 0 : 1);
+    }
+    for (uint32_t i = 0; i < WORKERS; i++) {
+        int status;
+        cr_expect(wait(&status) > 0 && status == 0);
+    }
     jobs = open_jobs();
-    uint64_t next = add_after(jobs, "next", &old, 1);
-    cr_assert_eq(lease(jobs, "a", 20).id, old);
-    cr_assert_eq(store_jobs_finish(jobs, old, 1, td_bytes_of_text("p"), 21, &e), TD_OK);
-    cr_assert_eq(lease(jobs, "a", 22).id, next);
+    const struct store_fleet *fleet = fleet_at(jobs, 0);
+    cr_assert(fleet->proofs > 0 && fleet->artefacts == 0);
     store_jobs_close(jobs);
 }

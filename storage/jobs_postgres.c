@@ -1,0 +1,384 @@
+/* The job store on a PostgreSQL server, in the schema "tandem" of the address's database. */
+#define _POSIX_C_SOURCE 200809L
+#include <errno.h>
+#include <libpq-fe.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/host/log.h"
+#include "storage/jobs_internal.h"
+
+/* Without a byte either way for so long the server hangs: time to write the largest artefact at
+ * 10 MB/s. */
+#define SILENCE_MS 60000
+#define STORE_LOCK "1415858786" /* an advisory lock's key: "TdJb" */
+#define CHANNEL "tandem_jobs"
+
+/* Fixed in the server's catalog, pg_type. */
+enum { OID_BYTEA = 17, OID_INT8 = 20, OID_INT4 = 23, OID_TEXT = 25 };
+
+/* A client that freezes or vanishes inside a transaction loses its locks; who waits for them holds
+ * out a little longer.  In LATIN1 all bytes are text, a name cut inside a character too. */
+static const char SESSION[] = "SET search_path = tandem; SET client_encoding = LATIN1;"
+                              "SET idle_in_transaction_session_timeout = '15s';"
+                              "SET lock_timeout = '20s'; SET tcp_keepalives_idle = 10;"
+                              "SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3";
+
+_Static_assert(STORE_JOBS_VERSION == 4, "a new version needs a step from this schema");
+static const char SCHEMA[] =
+    "CREATE SCHEMA IF NOT EXISTS tandem;"
+    "CREATE TABLE version(number BIGINT NOT NULL); INSERT INTO version VALUES (4);"
+    "CREATE TABLE jobs(id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY,"
+    " key BYTEA NOT NULL UNIQUE, kind BIGINT NOT NULL, state BIGINT NOT NULL,"
+    " attempt BIGINT NOT NULL, added BIGINT NOT NULL, changed BIGINT NOT NULL,"
+    " lease_end BIGINT NOT NULL, worker TEXT NOT NULL, reason TEXT NOT NULL,"
+    " ready BIGINT NOT NULL DEFAULT 0, taken BIGINT NOT NULL DEFAULT 0, input BYTEA, proof BYTEA);"
+    "CREATE INDEX jobs_open ON jobs(state, id);"
+    "CREATE TABLE needs(job BIGINT, place BIGINT, child BIGINT NOT NULL, PRIMARY KEY(job, place));"
+    "CREATE TABLE failures(job BIGINT, worker TEXT COLLATE \"C\", fault BIGINT,"
+    " count BIGINT NOT NULL, PRIMARY KEY(job, worker, fault));"
+    "CREATE TABLE artefacts(hash BYTEA PRIMARY KEY, bytes BYTEA NOT NULL);"
+    "ALTER TABLE artefacts ALTER bytes SET STORAGE EXTERNAL;" /* proofs do not compress */
+    "CREATE TABLE workers(name TEXT COLLATE \"C\" PRIMARY KEY, alive BIGINT NOT NULL);"
+    "CREATE TABLE history(job BIGINT, attempt BIGINT, worker TEXT NOT NULL, fault BIGINT NOT NULL,"
+    " ended BIGINT NOT NULL, took BIGINT NOT NULL, PRIMARY KEY(job, attempt));"
+    "CREATE INDEX history_ended ON history(ended)";
+
+struct server {
+    struct store_jobs jobs;
+    PGconn *conn;   /* NULL: the next statement connects */
+    bool listening; /* on this connection */
+    bool notified;  /* since the last wait */
+    char *url;
+};
+
+static struct server *server_of(struct store_jobs *jobs)
+{
+    return (struct server *)jobs;
+}
+
+static void disconnect(struct server *s)
+{
+    PQfinish(s->conn);
+    s->conn = NULL;
+    s->listening = false;
+}
+
+/* ---- one exchange with the server */
+
+/* Without parameters and rows it may be several statements.  Else all is binary, numbers
+ * big-endian. */
+static bool send_query(PGconn *conn, const struct store_jobs_query *query)
+{
+    static const Oid OIDS[] = {[STORE_VALUE_NUMBER] = OID_INT8,
+                               [STORE_VALUE_TEXT] = OID_TEXT,
+                               [STORE_VALUE_BYTES] = OID_BYTEA};
+    uint8_t numbers[STORE_VALUES_MAX][8];
+    const char *values[STORE_VALUES_MAX] = {NULL};
+    Oid types[STORE_VALUES_MAX] = {0};
+    int lengths[STORE_VALUES_MAX] = {0}, binary[STORE_VALUES_MAX] = {0}, n = 0;
+    if (query->values == NULL && query->take == NULL)
+        return PQsendQuery(conn, query->sql) == 1;
+    for (const struct store_value *v = query->values; v != NULL && v->kind != STORE_VALUE_END;
+         v++, n++) {
+        TD_ASSERT(n < (int)STORE_VALUES_MAX);
+        for (unsigned i = 0; i < 8; i++)
+            numbers[n][i] = (uint8_t)(v->cell.number >> (56 - 8 * i));
+        struct td_bytes bytes =
+            v->kind == STORE_VALUE_NUMBER ? td_bytes_of(numbers[n], 8) : v->cell.bytes;
+        values[n] = bytes.len == 0 ? "" : (const char *)bytes.ptr;
+        lengths[n] = (int)bytes.len;
+        types[n] = OIDS[v->kind];
+        binary[n] = 1;
+    }
+    return PQsendQueryParams(conn, query->sql, n, types, values, lengths, binary, 1) == 1;
+}
+
+/* Until PQgetResult will not block; false: the connection is of no more use. */
+static bool await_result(PGconn *conn)
+{
+    for (;;) {
+        int unsent = PQflush(conn);
+        if (unsent < 0 || PQstatus(conn) != CONNECTION_OK)
+            return false;
+        if (unsent == 0 && PQisBusy(conn) == 0)
+            return true;
+        struct pollfd p = {.fd = PQsocket(conn), .events = unsent ? POLLIN | POLLOUT : POLLIN};
+        int ready = poll(&p, 1, SILENCE_MS);
+        if (ready == 0 || (ready < 0 && errno != EINTR) || PQconsumeInput(conn) == 0)
+            return false;
+    }
+}
+
+/* libpq keeps notifications without bound until they are taken. */
+static void take_notifications(struct server *s)
+{
+    for (PGnotify *n; (n = PQnotifies(s->conn)) != NULL; PQfreemem(n))
+        s->notified = true;
+}
+
+/* The last result, which is the error if there was one.  NULL: the connection is lost, and closed.
+ */
+static PGresult *exchange(struct server *s, const struct store_jobs_query *query)
+{
+    PGresult *last = NULL;
+    bool sent = send_query(s->conn, query);
+    while (sent && await_result(s->conn)) {
+        PGresult *next = PQgetResult(s->conn);
+        if (next == NULL && last != NULL) {
+            take_notifications(s);
+            return last;
+        }
+        PQclear(last);
+        last = next;
+        if (PQresultStatus(last) != PGRES_COMMAND_OK && PQresultStatus(last) != PGRES_TUPLES_OK &&
+            PQresultErrorField(last, PG_DIAG_SQLSTATE) == NULL)
+            break; /* neither an answer nor the server's refusal */
+    }
+    PQclear(last);
+    disconnect(s);
+    return NULL;
+}
+
+static bool command(struct server *s, const char *sql)
+{
+    PGresult *result = exchange(s, &(struct store_jobs_query){.sql = sql});
+    bool done = PQresultStatus(result) == PGRES_COMMAND_OK;
+    PQclear(result);
+    return done;
+}
+
+/* ---- errors */
+
+/* By SQLSTATE (PostgreSQL manual, appendix A); the first prefix that fits. */
+static enum td_error error_of(const char *state)
+{
+    static const struct {
+        const char *prefix;
+        enum td_error err;
+    } STATES[] = {
+        {"08", TD_E_BUSY},    /* connection */
+        {"25", TD_E_BUSY},    /* read-only: a standby, until it is promoted */
+        {"40", TD_E_BUSY},    /* rolled back */
+        {"53100", TD_E_IO},   /* disk full */
+        {"53", TD_E_BUSY},    /* other resources */
+        {"55P03", TD_E_BUSY}, /* lock timeout */
+        {"57", TD_E_BUSY},    /* cancelled, shutting down */
+        {"42", TD_E_RANGE},   /* no permission, or not our tables */
+        {"XX", TD_E_CORRUPT},
+    };
+    for (size_t i = 0; i < sizeof STATES / sizeof STATES[0]; i++) {
+        if (strncmp(state, STATES[i].prefix, strlen(STATES[i].prefix)) == 0)
+            return STATES[i].err;
+    }
+    return TD_E_IO;
+}
+
+/* libpq and the server put what they repeat of the address in quotes: all of that is left out. */
+static void fail_to_connect(struct store_call *call, const char *message)
+{
+    static const char LEAD[] = " failed: ";
+    char line[STORE_JOB_TEXT_BYTES];
+    const char *cause = strstr(message, LEAD);
+    cause = cause == NULL ? message : cause + strlen(LEAD);
+    store_job_text(line, td_bytes_of(cause, strcspn(cause, "\n")));
+    char *first = strchr(line, '"'), *last = strrchr(line, '"');
+    if (first != NULL)
+        *first = '\0';
+    store_call_fail(call, TD_E_BUSY, "cannot connect (%s%s%s); check server and address", line,
+                    first == NULL ? "" : "***", first == last ? "" : last + 1);
+}
+
+/* ---- the driver */
+
+static void ignore_notice(void *self, const char *message)
+{
+    (void)self, (void)message;
+}
+
+static bool reconnect(struct server *s, struct store_call *call)
+{
+    /* The address comes last, so that what it says counts. */
+    const char *const keys[] = {"fallback_application_name", "connect_timeout", "tcp_user_timeout",
+                                "dbname", NULL};
+    const char *const values[] = {"tandem", "10", "20000", s->url, NULL};
+    s->conn = PQconnectdbParams(keys, values, 1);
+    if (PQstatus(s->conn) == CONNECTION_OK && PQsetnonblocking(s->conn, 1) == 0) {
+        PQsetNoticeProcessor(s->conn, ignore_notice, NULL);
+        if (command(s, SESSION))
+            return true;
+    }
+    if (s->conn != NULL)
+        fail_to_connect(call, PQerrorMessage(s->conn));
+    disconnect(s);
+    return false;
+}
+
+static void read_row(const PGresult *result, int index, struct store_cell row[STORE_VALUES_MAX])
+{
+    for (int i = 0; i < PQnfields(result) && i < (int)STORE_VALUES_MAX; i++) {
+        struct td_bytes bytes =
+            td_bytes_of(PQgetvalue(result, index, i), (size_t)PQgetlength(result, index, i));
+        if (PQftype(result, i) != OID_INT8 && PQftype(result, i) != OID_INT4) {
+            row[i].bytes = bytes;
+            continue;
+        }
+        for (size_t k = 0; k < bytes.len; k++)
+            row[i].number = row[i].number << 8 | bytes.ptr[k];
+    }
+}
+
+static size_t server_query(struct store_call *call, const struct store_jobs_query *query)
+{
+    struct server *s = server_of(call->jobs);
+    size_t count = 0;
+    /* Outside a transaction a statement reads or begins one: it may be sent twice. */
+    bool repeatable = s->conn == NULL || PQtransactionStatus(s->conn) == PQTRANS_IDLE;
+    PGresult *result = s->conn == NULL ? NULL : exchange(s, query);
+    if (result == NULL && repeatable && reconnect(s, call))
+        result = exchange(s, query);
+    if (result == NULL) {
+        store_call_fail(call, TD_E_BUSY, "the connection was lost; try again");
+        return 0;
+    }
+    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    if (state != NULL) {
+        const char *text = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+        store_call_fail(call, error_of(state), "%s (SQLSTATE %s)", text == NULL ? "" : text, state);
+        disconnect(s); /* the address may lead to a better server by now */
+    }
+    for (; count < (size_t)PQntuples(result) && count < query->rows_max; count++) {
+        struct store_cell row[STORE_VALUES_MAX] = {{0}};
+        read_row(result, (int)count, row);
+        query->take(call, query->out, count, row);
+    }
+    PQclear(result);
+    return count;
+}
+
+static void server_begin(struct store_call *call)
+{
+    store_call_run(call, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL);
+    if (call->access == STORE_ACCESS_ADD)
+        store_call_run(call, "SELECT pg_advisory_xact_lock_shared(" STORE_LOCK ")", NULL);
+    if (call->access == STORE_ACCESS_REMOVE)
+        store_call_run(call, "SELECT pg_advisory_xact_lock(" STORE_LOCK ")", NULL);
+}
+
+static void server_rollback(struct store_jobs *jobs)
+{
+    struct server *s = server_of(jobs);
+    if (s->conn != NULL && !command(s, "ROLLBACK"))
+        disconnect(s);
+}
+
+static void server_wait(struct store_jobs *jobs, uint32_t timeout_ms)
+{
+    struct server *s = server_of(jobs);
+    if (s->conn != NULL && !s->listening) {
+        s->listening = command(s, "LISTEN " CHANNEL);
+        s->notified = s->listening; /* what came before was missed */
+    }
+    /* poll passes over the -1 of no connection, and sleeps. */
+    struct pollfd p = {.fd = PQsocket(s->conn), .events = POLLIN};
+    if (!s->notified && poll(&p, 1, timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX) > 0) {
+        if (PQconsumeInput(s->conn) == 1)
+            take_notifications(s);
+        else
+            disconnect(s);
+    }
+    s->notified = false;
+}
+
+static void server_close(struct store_jobs *jobs)
+{
+    disconnect(server_of(jobs));
+    free(server_of(jobs)->url);
+    free(jobs);
+}
+
+static const struct store_driver DRIVER = {
+    .query = server_query,
+    .begin = server_begin,
+    .rollback = server_rollback,
+    .wait = server_wait,
+    .close = server_close,
+    .notify_sql = "NOTIFY " CHANNEL,
+    .clock_sql = "SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::BIGINT,"
+                 " floor(extract(epoch FROM pg_postmaster_start_time()) * 1000)::BIGINT",
+};
+
+/* ---- opening */
+
+/* Of a password with a bare @ or /, libpq would take a part for the host and ask DNS for it. */
+static bool well_formed(const char *url)
+{
+    if (strncmp(url, "postgresql://", 13) != 0 && strncmp(url, "postgres://", 11) != 0)
+        return false;
+    const char *authority = strstr(url, "://") + 3, *at = strrchr(authority, '@');
+    if (at != NULL && at != strpbrk(authority, "@/?"))
+        return false;
+    PQconninfoOption *options = PQconninfoParse(url, NULL);
+    bool parsed = options != NULL;
+    PQconninfoFree(options);
+    return parsed;
+}
+
+static bool has_schema(struct store_call *call)
+{
+    return store_call_number(call,
+                             "SELECT count(*) FROM pg_tables"
+                             " WHERE schemaname = 'tandem' AND tablename = 'version'",
+                             NULL) > 0;
+}
+
+/* Under the store's lock: a fleet's workers may all start at once. */
+static enum td_error create_schema(struct store_jobs *jobs, struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
+    if (!has_schema(&call))
+        store_call_run(&call, SCHEMA, NULL);
+    return store_call_end(&call);
+}
+
+static enum td_error identify(struct store_jobs *jobs, bool create, struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    if (!has_schema(&call) && call.err == TD_OK)
+        call.err = create ? create_schema(jobs, error)
+                          : store_fail(error, TD_E_NOTFOUND, jobs->name, "it has no job store");
+    uint64_t version = store_call_number(&call, "SELECT number FROM version", NULL);
+    if (version > STORE_JOBS_VERSION)
+        store_call_fail(&call, TD_E_UNSUPPORTED, "made by a newer version; use that one");
+    if (version < STORE_JOBS_VERSION)
+        store_call_fail(&call, TD_E_RANGE, "its schema \"tandem\" is not a job store");
+    return store_call_end(&call);
+}
+
+enum td_error store_jobs_connect(struct store_jobs **out, const char *url, bool create,
+                                 const struct td_clock *clock, struct store_error *error)
+{
+    *out = NULL;
+    if (!well_formed(url))
+        return store_fail(error, TD_E_RANGE, "on PostgreSQL",
+                          "the address is not postgresql://USER:PASSWORD@HOST:PORT/NAME; "
+                          "in a password write %%40 for @, %%2F for /, %%3F for ?, %%25 for %%");
+    struct server *s = calloc(1, sizeof *s);
+    if (s == NULL || (s->url = strdup(url)) == NULL) {
+        free(s);
+        return store_fail(error, TD_E_NOMEM, "on PostgreSQL", "out of memory");
+    }
+    s->jobs.driver = &DRIVER;
+    s->jobs.has_clock = clock != NULL;
+    if (clock != NULL)
+        s->jobs.clock = *clock;
+    td_url_redact(s->jobs.name, sizeof s->jobs.name, td_bytes_of_text(url));
+    enum td_error err = identify(&s->jobs, create, error);
+    if (err == TD_OK)
+        *out = &s->jobs;
+    else
+        server_close(&s->jobs);
+    return err;
+}

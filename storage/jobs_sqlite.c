@@ -1,0 +1,229 @@
+/* The job store in an SQLite file. */
+#define _POSIX_C_SOURCE 200809L
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+#include "base/host/checksum.h"
+#include "storage/jobs_internal.h"
+
+#define POLL_MS 500u
+#define SQL_BYTES_MAX 1024u
+#define APPLICATION 1415858786 /* "TdJb", shown by file(1) */
+#define TEXT_OF(x) #x
+#define TEXT(x) TEXT_OF(x)
+
+static const struct store_migration MIGRATIONS[STORE_JOBS_VERSION] = {
+    {"PRAGMA application_id = " TEXT(
+        APPLICATION) ";"
+                     "CREATE TABLE jobs(id INTEGER PRIMARY KEY AUTOINCREMENT, key BLOB NOT NULL "
+                     "UNIQUE,"
+                     " kind INTEGER NOT NULL, state INTEGER NOT NULL, attempt INTEGER NOT NULL,"
+                     " added INTEGER NOT NULL, changed INTEGER NOT NULL, lease_end INTEGER NOT "
+                     "NULL,"
+                     " worker TEXT NOT NULL, reason TEXT NOT NULL) STRICT;"
+                     "CREATE INDEX jobs_open ON jobs(state, id);"
+                     /* Apart from the jobs, whose rows change often: these are written once. */
+                     "CREATE TABLE inputs(id INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER "
+                     "NOT NULL) STRICT;"
+                     "CREATE TABLE proofs(id INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER "
+                     "NOT NULL) STRICT;"},
+    {"CREATE TABLE needs(job INTEGER NOT NULL, place INTEGER NOT NULL, child INTEGER NOT NULL,"
+     " PRIMARY KEY(job, place)) STRICT, WITHOUT ROWID;"},
+    {"ALTER TABLE jobs ADD COLUMN ready INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE jobs ADD COLUMN taken INTEGER NOT NULL DEFAULT 0;"
+     "CREATE TABLE failures(job INTEGER NOT NULL, worker TEXT NOT NULL, fault INTEGER NOT NULL,"
+     " count INTEGER NOT NULL, PRIMARY KEY(job, worker, fault)) STRICT, WITHOUT ROWID;"},
+    {"CREATE TABLE artefacts(hash BLOB NOT NULL PRIMARY KEY, bytes BLOB NOT NULL) STRICT;"
+     "ALTER TABLE jobs ADD COLUMN input BLOB; ALTER TABLE jobs ADD COLUMN proof BLOB;"
+     "UPDATE jobs SET input = (SELECT hash_of(bytes, sum) FROM inputs i WHERE i.id = jobs.id),"
+     " proof = (SELECT hash_of(bytes, sum) FROM proofs p WHERE p.id = jobs.id);"
+     "INSERT OR IGNORE INTO artefacts SELECT input, bytes FROM jobs JOIN inputs USING (id);"
+     "INSERT OR IGNORE INTO artefacts SELECT proof, bytes FROM jobs JOIN proofs USING (id);"
+     "DROP TABLE inputs; DROP TABLE proofs;"
+     "CREATE TABLE workers(name TEXT PRIMARY KEY, alive INTEGER NOT NULL) STRICT, WITHOUT ROWID;"
+     "CREATE TABLE history(job INTEGER NOT NULL, attempt INTEGER NOT NULL, worker TEXT NOT NULL,"
+     " fault INTEGER NOT NULL, ended INTEGER NOT NULL, took INTEGER NOT NULL,"
+     " PRIMARY KEY(job, attempt)) STRICT, WITHOUT ROWID;"
+     "CREATE INDEX history_ended ON history(ended);"},
+};
+
+struct file {
+    struct store_jobs jobs;
+    sqlite3 *db;
+};
+
+static sqlite3 *db_of(struct store_jobs *jobs)
+{
+    return ((struct file *)jobs)->db;
+}
+
+/* ---- statements */
+
+static void blank(char *sql, const char *words)
+{
+    while ((sql = strstr(sql, words)) != NULL)
+        memset(sql, ' ', strlen(words));
+}
+
+/* SQLite knows no locks on rows, and needs none: a writer has the whole file. */
+static int prepare(sqlite3 *db, sqlite3_stmt **q, const char *sql)
+{
+    char plain[SQL_BYTES_MAX];
+    size_t len = strlen(sql);
+    TD_ASSERT(len < sizeof plain);
+    memcpy(plain, sql, len + 1);
+    blank(plain, "FOR UPDATE");
+    blank(plain, "SKIP LOCKED");
+    return sqlite3_prepare_v2(db, plain, -1, q, NULL);
+}
+
+/* To SQLite "$2" is a name, and its place is where it first appears. */
+static int bind_value(sqlite3_stmt *q, unsigned number, const struct store_value *value)
+{
+    char name[16];
+    snprintf(name, sizeof name, "$%u", number);
+    int place = sqlite3_bind_parameter_index(q, name);
+    size_t len = value->cell.bytes.len;
+    const char *bytes = len == 0 ? "" : (const char *)value->cell.bytes.ptr;
+    if (value->kind == STORE_VALUE_NUMBER)
+        return sqlite3_bind_int64(q, place, (sqlite3_int64)value->cell.number);
+    if (value->kind == STORE_VALUE_TEXT)
+        return sqlite3_bind_text64(q, place, bytes, len, SQLITE_STATIC, SQLITE_UTF8);
+    return sqlite3_bind_blob64(q, place, bytes, len, SQLITE_STATIC);
+}
+
+static void read_row(sqlite3_stmt *q, struct store_cell row[STORE_VALUES_MAX])
+{
+    for (int i = 0; i < sqlite3_column_count(q) && i < (int)STORE_VALUES_MAX; i++) {
+        if (sqlite3_column_type(q, i) == SQLITE_INTEGER) {
+            row[i].number = (uint64_t)sqlite3_column_int64(q, i);
+        } else {
+            const void *bytes = sqlite3_column_blob(q, i);
+            row[i].bytes =
+                td_bytes_of(bytes, bytes == NULL ? 0 : (size_t)sqlite3_column_bytes(q, i));
+        }
+    }
+}
+
+static size_t file_query(struct store_call *call, const struct store_jobs_query *query)
+{
+    sqlite3 *db = db_of(call->jobs);
+    const struct store_value *values = query->values;
+    sqlite3_stmt *q = NULL;
+    size_t count = 0;
+    int rc = prepare(db, &q, query->sql);
+    for (unsigned i = 0; rc == SQLITE_OK && values != NULL && values[i].kind != STORE_VALUE_END;
+         i++)
+        rc = bind_value(q, i + 1, &values[i]);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(q);
+    for (; rc == SQLITE_ROW; rc = sqlite3_step(q)) {
+        struct store_cell row[STORE_VALUES_MAX] = {{0}};
+        if (count == query->rows_max)
+            continue;
+        read_row(q, row);
+        query->take(call, query->out, count++, row);
+    }
+    if (rc != SQLITE_DONE)
+        call->err = store_sql_fail(call->error, call->jobs->name, db, rc);
+    sqlite3_finalize(q);
+    return count;
+}
+
+static void file_begin(struct store_call *call)
+{
+    store_call_run(call, "BEGIN IMMEDIATE", NULL);
+}
+
+static void file_rollback(struct store_jobs *jobs)
+{
+    if (sqlite3_get_autocommit(db_of(jobs)) == 0)
+        (void)store_sql_run(db_of(jobs), "ROLLBACK");
+}
+
+static void file_wait(struct store_jobs *jobs, uint32_t timeout_ms)
+{
+    (void)jobs;
+    poll(NULL, 0, (int)(timeout_ms < POLL_MS ? timeout_ms : POLL_MS));
+}
+
+static void file_close(struct store_jobs *jobs)
+{
+    sqlite3_close(db_of(jobs));
+    free(jobs);
+}
+
+static const struct store_driver DRIVER = {.query = file_query,
+                                           .begin = file_begin,
+                                           .rollback = file_rollback,
+                                           .wait = file_wait,
+                                           .close = file_close};
+
+/* ---- opening */
+
+/* hash_of(bytes, checksum), for the step to version 4.  Damaged bytes get no hash that fits. */
+static void hash_of(sqlite3_context *context, int count, sqlite3_value **values)
+{
+    const void *ptr = sqlite3_value_blob(values[0]);
+    struct td_bytes bytes = td_bytes_of(ptr, (size_t)sqlite3_value_bytes(values[0]));
+    struct td_hash hash = {{0}};
+    (void)count;
+    if (td_checksum(bytes) == (uint64_t)sqlite3_value_int64(values[1]))
+        td_keccak256(&hash, bytes.ptr, bytes.len);
+    sqlite3_result_blob(context, hash.b, TD_HASH_BYTES, SQLITE_TRANSIENT);
+}
+
+static int identify(sqlite3 *db, bool create)
+{
+    int64_t application = 0, version = 0;
+    int rc = store_sql_run(db, "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
+    if (rc == SQLITE_OK)
+        rc = store_sql_number(db, "PRAGMA application_id", &application);
+    if (rc == SQLITE_OK)
+        rc = store_sql_number(db, "PRAGMA user_version", &version);
+    if (rc != SQLITE_OK)
+        return rc;
+    bool fresh = version == 0 && application == 0 && create;
+    if (application != APPLICATION && !fresh)
+        return SQLITE_NOTADB;
+    if (version > (int64_t)STORE_JOBS_VERSION)
+        return SQLITE_RANGE;
+    if (version == (int64_t)STORE_JOBS_VERSION)
+        return SQLITE_OK;
+    rc = sqlite3_create_function(db, "hash_of", 2, SQLITE_UTF8, NULL, hash_of, NULL, NULL);
+    return rc == SQLITE_OK ? store_schema_migrate(db, MIGRATIONS, STORE_JOBS_VERSION) : rc;
+}
+
+enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool create,
+                              struct store_error *error)
+{
+    struct file *file = calloc(1, sizeof *file);
+    int flags = SQLITE_OPEN_READWRITE | (create ? SQLITE_OPEN_CREATE : 0);
+    *out = NULL;
+    if (file == NULL)
+        return store_fail(error, TD_E_NOMEM, path, "out of memory");
+    file->jobs.driver = &DRIVER;
+    snprintf(file->jobs.name, sizeof file->jobs.name, "%s", store_path_tail(path));
+    enum td_error err = store_sql_open(&file->db, path, flags, error);
+    if (err == TD_OK) {
+        sqlite3_limit(file->db, SQLITE_LIMIT_LENGTH, (int)(STORE_JOB_BYTES_MAX + (1u << 20)));
+        int rc = identify(file->db, create);
+        if (rc == SQLITE_NOTADB)
+            err = store_fail(error, TD_E_RANGE, path, "not a job store");
+        else if (rc == SQLITE_RANGE)
+            err =
+                store_fail(error, TD_E_UNSUPPORTED, path, "made by a newer version; use that one");
+        else if (rc != SQLITE_OK)
+            err = store_sql_fail(error, path, file->db, rc);
+    }
+    if (err != TD_OK) {
+        file_close(&file->jobs);
+        return err;
+    }
+    *out = &file->jobs;
+    return TD_OK;
+}

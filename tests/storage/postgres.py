@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""A PostgreSQL server of a test's own: on 127.0.0.1, with a password, gone afterwards.
+Usage: postgres.py COMMAND…  runs it with the server's address, less a database, in TD_TEST_POSTGRES."""
+import glob
+import os
+import pathlib
+import pwd
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+
+USER, PASSWORD = "alice", "open-sesame"
+
+
+def free_port():
+    with socket.socket() as s:
+        s.bind(("127.0.0.1", 0))
+        return s.getsockname()[1]
+
+
+def skip(reason):
+    print(f"SKIP: {reason}")
+    sys.exit(77)
+
+
+class Server:
+    """A context manager.  Where no server can be had, the whole test program is skipped."""
+
+    def __init__(self):
+        initdb = shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=None)
+        if initdb is None:
+            skip("no PostgreSQL server is installed (Debian: postgresql)")
+        self.programs = pathlib.Path(initdb).resolve().parent
+        self.owner = {}
+        if os.geteuid() == 0:
+            try:
+                entry = pwd.getpwnam("postgres")
+            except KeyError:
+                skip("PostgreSQL does not run as root, and there is no user postgres")
+            self.owner = {"user": entry.pw_uid, "group": entry.pw_gid, "extra_groups": []}
+        self.port = free_port()
+        self.url = f"postgresql://{USER}:{PASSWORD}@127.0.0.1:{self.port}"
+        # Another user may be unable to reach our own folder for temporary files.
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tandem-pg-", dir="/tmp" if self.owner else None))
+
+    def run(self, program, *words):
+        done = subprocess.run([self.programs / program, *words], cwd=self.folder, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=False, **self.owner)
+        if done.returncode != 0:
+            log = self.folder / "log"
+            raise RuntimeError(f"{program}: {done.stderr}{log.read_text()[-2000:] if log.exists() else ''}")
+        return done.stdout
+
+    def sql(self, statement, database="postgres"):
+        return self.run("psql", "-XAtc", statement, f"{self.url}/{database}").strip()
+
+    def start(self):
+        self.run("pg_ctl", "start", "-D", "data", "-l", "log", "-o",
+                 f"-h 127.0.0.1 -p {self.port} -k '' -c fsync=off -c shared_buffers=16MB")
+
+    def crash(self):
+        """No checkpoint: the next start recovers from the log."""
+        self.run("pg_ctl", "stop", "-D", "data", "-m", "immediate")
+
+    def __enter__(self):
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # a timeout leaves no server behind
+        try:
+            (self.folder / "password").write_text(PASSWORD)
+            if self.owner:
+                for path in (self.folder, self.folder / "password"):
+                    os.chown(path, self.owner["user"], self.owner["group"])
+            self.run("initdb", "-D", "data", "-U", USER, "--pwfile=password", "--auth=scram-sha-256", "--no-sync",
+                     "--no-locale", "--encoding=UTF8")
+            self.start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        if (self.folder / "data" / "postmaster.pid").exists():
+            self.crash()
+        shutil.rmtree(self.folder)
+
+
+if __name__ == "__main__":
+    with Server() as server:
+        status = subprocess.run(sys.argv[1:], env={**os.environ, "TD_TEST_POSTGRES": server.url}, check=False).returncode
+        if "deadlock detected" in (server.folder / "log").read_text(errors="replace"):
+            sys.exit("the server found a deadlock")
+    sys.exit(status)

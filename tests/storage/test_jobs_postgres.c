@@ -1,0 +1,182 @@
+/* storage/jobs on PostgreSQL: locks, notifications, clocks, lost connections, credentials.
+ * Method: a real server, which postgres.py starts; a database for each test. */
+#define _POSIX_C_SOURCE 200809L
+#include <libpq-fe.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "tests/storage/jobs_fixture.h"
+
+#define DAY_MS UINT64_C(86400000)
+#define LONG_MS 20000u
+
+static char url[200];
+static PGconn *admin;
+
+void fixture_sql(const char *sql)
+{
+    PGresult *result = PQexec(admin, sql);
+    cr_assert(PQresultStatus(result) != PGRES_FATAL_ERROR, "%s", PQerrorMessage(admin));
+    PQclear(result);
+}
+
+void fixture_make(void)
+{
+    char sql[64];
+    const char *server = getenv("TD_TEST_POSTGRES");
+    cr_assert_not_null(server, "run this through tests/storage/postgres.py");
+    snprintf(url, sizeof url, "%s/postgres", server);
+    admin = PQconnectdb(url);
+    snprintf(sql, sizeof sql, "CREATE DATABASE test%ld", (long)getpid());
+    fixture_sql(sql);
+    PQfinish(admin);
+    snprintf(url, sizeof url, "%s/test%ld", server, (long)getpid());
+    admin = PQconnectdb(url);
+    fixture_sql("SET search_path = tandem");
+}
+
+void fixture_remove(void)
+{
+    PQfinish(admin);
+}
+
+enum td_error fixture_open(struct store_jobs **out, bool create, struct store_error *error)
+{
+    return store_jobs_connect(out, url, create, NULL, error);
+}
+
+TestSuite(storage_jobs_postgres, .init = fixture_make, .fini = fixture_remove);
+
+Test(storage_jobs_postgres, a_locked_job_holds_up_nobody)
+{
+    struct store_jobs *jobs = open_jobs();
+    add(jobs, "run out", 0);
+    add(jobs, "waiting", 0);
+    uint64_t third = add(jobs, "free", 0);
+    lease(jobs, "dead", 0);
+    fixture_sql("BEGIN; SELECT id FROM jobs WHERE id <= 2 FOR UPDATE");
+    cr_assert_eq(lease(jobs, "a", LEASE + 1).id, third);
+    fixture_sql("COMMIT");
+    cr_assert_eq(lease(jobs, "b", LEASE + 1).id, 1);
+    store_jobs_close(jobs);
+}
+
+static bool woken(struct store_jobs *jobs, uint32_t timeout_ms)
+{
+    uint64_t begun = now_ms();
+    store_jobs_wait(jobs, timeout_ms);
+    return now_ms() - begun < timeout_ms;
+}
+
+static void cut_connections(void)
+{
+    fixture_sql("SELECT pg_terminate_backend(pid, 20000) FROM pg_stat_activity"
+                " WHERE datname = current_database() AND application_name = 'tandem'");
+}
+
+Test(storage_jobs_postgres, who_waits_is_told_also_after_a_lost_connection)
+{
+    struct store_jobs *jobs = open_jobs(), *waiter = open_jobs();
+    for (int round = 0; round < 2; round++) {
+        cr_assert(nothing_for(waiter, "w", 0), "%s", e.text);
+        cr_assert(woken(waiter, LONG_MS), "it did not listen before");
+        cr_assert(nothing_for(jobs, "idle", 0));
+        cr_assert_not(woken(waiter, 50));
+        uint64_t id = add(jobs, round == 0 ? "one" : "two", 0);
+        cr_assert(woken(waiter, LONG_MS));
+        finish(jobs, lease(jobs, "a", 0), "proof", 1);
+        get(waiter, id); /* news that arrive with an answer are kept */
+        cr_assert(woken(waiter, LONG_MS));
+        cr_assert_not(woken(waiter, 50));
+        cut_connections();
+    }
+    store_jobs_close(jobs);
+    store_jobs_close(waiter);
+}
+
+Test(storage_jobs_postgres, a_call_that_is_cut_off_leaves_nothing_and_can_be_repeated)
+{
+    struct store_jobs *jobs = open_jobs();
+    uint64_t id = add(jobs, "one", 0);
+    struct store_job job = lease(jobs, "a", 0);
+    fixture_sql(
+        "ALTER TABLE history ADD CONSTRAINT cut CHECK (pg_terminate_backend(pg_backend_pid()))");
+    cr_assert_eq(store_jobs_finish(jobs, id, 1, td_bytes_of_text("proof"), 1, &e), TD_E_BUSY);
+    cr_assert_eq(get(jobs, id).state, STORE_JOB_LEASED);
+    fixture_sql("ALTER TABLE history DROP CONSTRAINT cut");
+    finish(jobs, job, "proof", 2);
+    expect_text(jobs, id, true, "proof");
+    store_jobs_close(jobs);
+}
+
+static struct store_jobs *open_with(struct td_clock_virtual *time)
+{
+    struct store_jobs *jobs;
+    struct td_clock clock = td_clock_of_virtual(time);
+    cr_assert_eq(store_jobs_connect(&jobs, url, true, &clock, &e), TD_OK, "%s", e.text);
+    return jobs;
+}
+
+Test(storage_jobs_postgres, only_the_servers_clock_ends_a_lease)
+{
+    struct td_clock_virtual slow = {.wall_ms = 100 * DAY_MS}, fast = {.wall_ms = 90000 * DAY_MS};
+    struct store_jobs *a = open_with(&slow), *b = open_with(&fast);
+    struct store_job job;
+    uint64_t id = add(b, "one", fast.wall_ms);
+    cr_assert_eq(store_jobs_lease(a, "a", slow.wall_ms, DAY_MS, FAILURES, &job, &e), TD_OK);
+    cr_assert_eq(job.lease_end_ms, slow.wall_ms + DAY_MS);
+    poll(NULL, 0, LEASE); /* the server is older than b's leases */
+    fast.wall_ms += 2 * DAY_MS;
+    cr_assert(nothing_for(b, "b", fast.wall_ms));
+    uint64_t left_ms = get(b, id).lease_end_ms - fast.wall_ms;
+    cr_assert(left_ms < DAY_MS && left_ms > DAY_MS - LONG_MS);
+
+    cr_assert_eq(store_jobs_renew(a, id, 1, slow.wall_ms + 1, &e), TD_OK);
+    poll(NULL, 0, 10); /* both of our clocks stand still */
+    /* Among leases of a day, this server has only just started. */
+    cr_assert_eq(store_jobs_lease(b, "b", fast.wall_ms, DAY_MS, FAILURES, &job, &e), TD_E_NOTFOUND);
+    cr_assert_eq(lease(b, "b", fast.wall_ms).attempt, 2);
+    store_jobs_close(a);
+    store_jobs_close(b);
+}
+
+Test(storage_jobs_postgres, no_error_shows_credentials)
+{
+    static const struct {
+        const char *before, *after; /* host and database */
+        enum td_error err;
+        const char *says;
+    } CASES[] = {
+        {"postgresql://alice:SECRET@", "", TD_E_BUSY, "authentication failed"},
+        {"postgres://SECRET:SECRET@", "", TD_E_BUSY, "authentication failed"},
+        {"postgresql://", "?user=alice&password=SECRET", TD_E_BUSY, "authentication failed"},
+        {"postgresql://alice:SECRET@", "?port=1", TD_E_BUSY, "refused"},
+        {"postgresql://", "?sslmode=SECRET", TD_E_BUSY, "sslmode"},
+        {"postgresql://", "?password=a&SECRET", TD_E_RANGE, "%40"},
+        {"postgresql://alice:SECRET%zz@", "", TD_E_RANGE, "%40"},
+        {"postgresql://alice:SECRET@SECRET@", "", TD_E_RANGE, "%40"},
+        {"postgresql://alice:SECRET/SECRET@", "", TD_E_RANGE, "%40"},
+        {"password=SECRET host=", "", TD_E_RANGE, "postgresql://"},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        struct store_jobs *jobs;
+        char bad[300];
+        snprintf(bad, sizeof bad, "%s%s%s", CASES[i].before, strchr(url, '@') + 1, CASES[i].after);
+        cr_expect_eq(store_jobs_connect(&jobs, bad, true, NULL, &e), CASES[i].err, "%s", bad);
+        cr_expect(strstr(e.text, "SECRET") == NULL && strstr(e.text, CASES[i].says) != NULL, "%s",
+                  e.text);
+    }
+}
+
+Test(storage_jobs_postgres, no_store_and_a_newer_one)
+{
+    struct store_jobs *jobs;
+    cr_assert_eq(fixture_open(&jobs, false, &e), TD_E_NOTFOUND);
+    store_jobs_close(open_jobs());
+    fixture_sql("UPDATE version SET number = number + 1");
+    cr_assert_eq(fixture_open(&jobs, true, &e), TD_E_UNSUPPORTED);
+    cr_assert_null(jobs);
+}
