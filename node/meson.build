@@ -69,7 +69,7 @@ node_rpc = declare_dependency(link_with: node_rpc_lib, dependencies: node_rpc_de
 node_ops_dashboard = custom_target('dashboard', input: 'ops/dashboard.html', output: 'dashboard.c',
   depend_files: 'ops/embed.py',
   command: [find_program('python3'), files('ops/embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
-node_ops_lib = static_library('node_ops', 'ops/health.c', 'ops/histogram.c', 'ops/metrics.c',
+node_ops_lib = static_library('node_ops', 'ops/fleet.c', 'ops/health.c', 'ops/histogram.c', 'ops/metrics.c',
   'ops/page.c', 'ops/status.c', 'ops/text.c', node_ops_dashboard, include_directories: root,
   dependencies: [consensus, executor])
 node_ops = declare_dependency(link_with: node_ops_lib, include_directories: root,
@@ -139,7 +139,7 @@ node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_no
   'cli/l1_deploy.c', 'cli/l1_register.c', 'cli/l1_status.c', 'cli/prover.c',
   'cli/prover_final.c', 'cli/prover_programs.c', 'cli/prover_batch.c', 'cli/prover_post.c', 'cli/prover_jobs.c', 'cli/prover_outlook.c', 'cli/prover_security.c', 'cli/prover_take.c', 'cli/prover_work.c', 'cli/settle.c', 'cli/settle_calls.c', 'cli/settle_prove.c', 'cli/snapshot.c',
   'cli/start.c', 'cli/status.c', 'cli/tar.c',
-  'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', include_directories: root,
+  'cli/prover_fleet.c', 'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', include_directories: root,
   dependencies: [version_dep, node_cli_deps])
 node_cli = declare_dependency(link_with: node_cli_lib, include_directories: root,
   dependencies: node_cli_deps)

@@ -11,6 +11,7 @@
 #include "base/host/clock.h"
 #include "node/cli/image.h"
 #include "node/cli/prover_batch.h"
+#include "node/cli/prover_fleet.h"
 #include "node/cli/prover_outlook.h"
 #include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
@@ -35,9 +36,9 @@ static const char OPTIONS[] =
     "  --prover.mem_limit BYTES  at most so much for one proof\n"
     "\n"
     "Exit: 0 done; 1 the proof is not valid, or a set proves less than 128 bits; 64 usage; 66 no\n"
-    "such file or proof; 73 FILE is there already; 74 input or output failed; 78 not a guest "
-    "image,\n"
-    "or that of another program; 84 it cannot be proven here.\n";
+    "such file or proof; 69 the job store does not answer; 73 FILE is there already; 74 input or\n"
+    "output failed; 78 not a guest image, or that of another program; 84 it cannot be proven "
+    "here.\n";
 
 /* ---- the image */
 
@@ -361,8 +362,10 @@ static const struct command COMMANDS[] = {
      "      before ended: `tandem exec block --each --witness` writes them"},
     {"add", prover_add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
     {"work", prover_work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
-     "be a worker for the jobs in HOME/data/proofs.db, until told to stop"},
+     "be a worker for the jobs in HOME/data/proofs.db or at prover.queue, until told to stop"},
     {"list", prover_list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
+    {"fleet", prover_fleet, 1, 1, "status [--json] | serve [--ops.listen HOST:PORT]",
+     "workers, jobs and throughput: shown once, or served to Prometheus"},
     {"get", prover_get, 1, 1, "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
     {"retry", prover_retry, 1, 1, "JOB", "try a job again that failed"},

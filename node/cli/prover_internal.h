@@ -55,7 +55,7 @@ int prover_add(struct prover_command *c);
 int prover_retry(struct prover_command *c);
 int prover_work(struct prover_command *c);
 
-/* The home's job store; an exit code, and the reason is printed. */
+/* The job store that prover.queue names; an exit code, and the reason is printed. */
 int prover_store_open(struct prover_command *c, bool create, struct store_jobs **jobs);
 int prover_store_failed(struct prover_command *c, enum td_error err,
                         const struct store_error *error);

@@ -26,6 +26,7 @@ int prover_store_failed(struct prover_command *c, enum td_error err,
                         const struct store_error *error)
 {
     int code = err == TD_E_NOTFOUND                           ? NODE_EXIT_NO_INPUT
+               : err == TD_E_BUSY                             ? NODE_EXIT_UNAVAILABLE
                : err == TD_E_CORRUPT                          ? NODE_EXIT_CORRUPT
                : err == TD_E_RANGE || err == TD_E_UNSUPPORTED ? NODE_EXIT_CONFIG
                                                               : NODE_EXIT_IO;
@@ -34,18 +35,24 @@ int prover_store_failed(struct prover_command *c, enum td_error err,
 
 int prover_store_open(struct prover_command *c, bool create, struct store_jobs **jobs)
 {
+    const char *queue = node_config_text(&c->cli.config, NODE_OPT_PROVER_QUEUE);
     struct store_error error;
-    char path[NODE_PATH_BYTES];
-    int code = NODE_EXIT_OK;
+    char path[NODE_PATH_BYTES] = "prover.queue";
+    enum td_error err;
     *jobs = NULL;
-    if (create) {
+    if (strcmp(queue, "sqlite") == 0) {
         node_cli_home_path(path, &c->cli, "data");
-        code = node_home_folder(&c->cli, c->err, path, NULL);
+        int code = create ? node_home_folder(&c->cli, c->err, path, NULL) : NODE_EXIT_OK;
+        if (code != NODE_EXIT_OK)
+            return code;
+        node_cli_home_path(path, &c->cli, STORE_IN_HOME);
+        err = store_jobs_open(jobs, path, create, &error);
+    } else {
+        struct td_clock clock = td_clock_system();
+        err = store_jobs_connect(jobs, queue, create, &clock, &error);
+        if (err == TD_E_RANGE || err == TD_E_UNSUPPORTED)
+            return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "prover.queue: %s", error.text);
     }
-    if (code != NODE_EXIT_OK)
-        return code;
-    node_cli_home_path(path, &c->cli, STORE_IN_HOME);
-    enum td_error err = store_jobs_open(jobs, path, create, &error);
     if (err == TD_E_NOTFOUND)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_NO_INPUT,
                              "%s: no jobs yet; `tandem prover add` or `batch` makes some", path);

@@ -47,10 +47,11 @@ enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, stru
                  "job %" PRIu64 " is not done; `tandem prover list` shows how far it is", id);
         return TD_E_NOTFOUND;
     }
-    if (err == TD_OK)
+    if (err == TD_OK) {
         err = store_jobs_proof(jobs, id, arena, proof, &error);
-    if (err == TD_E_CORRUPT || err == TD_E_NOTFOUND)
-        return reject(c, jobs, &job, "missing or damaged in the store", text);
+        if (err == TD_E_CORRUPT || err == TD_E_NOTFOUND)
+            return reject(c, jobs, &job, "missing or damaged in the store", text);
+    }
     if (err != TD_OK) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
         return err;

@@ -16,9 +16,10 @@
 #include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
 
-#define LEASE_SECONDS 60u /* so long a killed worker's job waits for the next */
-#define RENEWALS 4u       /* in a lease's time, for a busy machine's sake */
-#define IDLE_NS 500000000L
+#define LEASE_SECONDS 60u   /* so long a killed worker's job waits for the next */
+#define RENEWALS 4u         /* in a lease's time, for a busy machine's sake */
+#define POLL_MS 2000u       /* between looks at a store that tells of nothing */
+#define RETRY_NS 500000000L /* between calls to one that does not answer */
 /* Without news from the proof for so many leases it hangs, and the last one is left to run out.  No
  * part of a step takes a tenth of this. */
 #define STALL_LEASES 10u
@@ -33,27 +34,48 @@ static void on_signal(int number)
 
 struct worker {
     struct prover_command *c;
-    struct store_jobs *jobs;
-    struct prover_programs *programs; /* NULL until a proof of proofs is wanted */
+    struct store_jobs *jobs, *heartbeats; /* a connection for each thread */
+    struct prover_programs *programs;     /* NULL until a proof of proofs is wanted */
     struct store_job job;
     uint32_t failures_max;
     uint64_t lease_ms;
     atomic_bool lost;              /* somebody else has the job now, or it was dropped */
     _Atomic uint64_t last_sign_ms; /* that its proof goes on */
+    bool cut_off;                  /* from the store, and that was said */
 };
+
+/* Heartbeats keep their pace when somebody sets the clock. */
+static uint64_t monotonic_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+/* Whether to repeat the call to the store that ended so; then after a pause. */
+static bool try_again(struct worker *w, enum td_error err, const struct store_error *error)
+{
+    if (err == TD_E_BUSY && !w->cut_off)
+        fprintf(w->c->err, "%s\ntrying again until it answers\n", error->text);
+    if (err != TD_E_BUSY && w->cut_off)
+        fputs("the job store answers again\n", w->c->err);
+    w->cut_off = err == TD_E_BUSY;
+    if (w->cut_off && !told_to_stop)
+        nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+    return w->cut_off && !told_to_stop;
+}
 
 static bool go_on(void *self, enum node_prover_step step, uint32_t part, uint32_t parts)
 {
     struct worker *w = self;
-    atomic_store(&w->last_sign_ms, prover_now_ms());
+    atomic_store(&w->last_sign_ms, monotonic_ms());
     return prover_progress(w->c, step, part, parts) && !atomic_load(&w->lost) && !told_to_stop;
 }
 
-/* ---- the lease, kept by a thread of its own: a step may take longer than it */
+/* ---- the lease, kept by a thread of its own: a step or a download may take longer than it */
 
 struct keeper {
     struct worker *worker;
-    struct store_jobs *jobs; /* its own connection */
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -68,17 +90,17 @@ static void *keep_lease(void *self)
 
     pthread_mutex_lock(&k->lock);
     while (!k->done) {
-        uint64_t lease_ms = k->worker->lease_ms, wake_ms = prover_now_ms() + lease_ms / RENEWALS;
+        uint64_t lease_ms = k->worker->lease_ms, wake_ms = monotonic_ms() + lease_ms / RENEWALS;
         until = (struct timespec){.tv_sec = (time_t)(wake_ms / 1000),
                                   .tv_nsec = (long)(wake_ms % 1000) * 1000000};
         if (pthread_cond_timedwait(&k->wake, &k->lock, &until) != ETIMEDOUT)
             continue;
         const struct store_job *job = &k->worker->job;
-        if (prover_now_ms() - atomic_load(&k->worker->last_sign_ms) > STALL_LEASES * lease_ms)
+        if (monotonic_ms() > atomic_load(&k->worker->last_sign_ms) + STALL_LEASES * lease_ms)
             continue;
         /* Any other failure may pass; if not, the lease runs out, and the next time says so. */
-        if (store_jobs_renew(k->jobs, job->id, job->attempt, prover_now_ms() + lease_ms, &error) ==
-            TD_E_NOTFOUND)
+        if (store_jobs_renew(k->worker->heartbeats, job->id, job->attempt,
+                             prover_now_ms() + lease_ms, &error) == TD_E_NOTFOUND)
             atomic_store(&k->worker->lost, true);
     }
     pthread_mutex_unlock(&k->lock);
@@ -87,13 +109,17 @@ static void *keep_lease(void *self)
 
 static bool keeper_start(struct keeper *k, struct worker *w)
 {
-    *k = (struct keeper){
-        .worker = w, .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER};
-    if (prover_store_open(w->c, false, &k->jobs) != NODE_EXIT_OK)
-        return false;
+    pthread_condattr_t monotonic;
+    *k = (struct keeper){.worker = w, .lock = PTHREAD_MUTEX_INITIALIZER};
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&k->wake, &monotonic);
+    pthread_condattr_destroy(&monotonic);
+    atomic_store(&w->lost, false);
+    atomic_store(&w->last_sign_ms, monotonic_ms());
     if (pthread_create(&k->thread, NULL, keep_lease, k) == 0)
         return true;
-    store_jobs_close(k->jobs);
+    pthread_cond_destroy(&k->wake);
     return false;
 }
 
@@ -104,7 +130,7 @@ static void keeper_stop(struct keeper *k)
     pthread_cond_signal(&k->wake);
     pthread_mutex_unlock(&k->lock);
     pthread_join(k->thread, NULL);
-    store_jobs_close(k->jobs);
+    pthread_cond_destroy(&k->wake);
 }
 
 /* ---- one job */
@@ -113,15 +139,7 @@ static enum td_error prove(struct worker *w, struct node_prover *prover, struct 
                            struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
 {
     struct node_prover_watch watch = {go_on, w};
-    struct keeper keeper;
-    atomic_store(&w->last_sign_ms, prover_now_ms());
-    if (!keeper_start(&keeper, w)) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES,
-                 "no thread, or no second connection to the job store");
-        return TD_E_NOMEM;
-    }
     enum td_error err = node_prover_prove(proof, prover, input, &watch, text);
-    keeper_stop(&keeper);
     if (w->c->drawn)
         fputs("\r\033[K", w->c->err);
     return err;
@@ -159,20 +177,25 @@ static enum td_error prove_joint(struct worker *w, struct td_bytes input, struct
     return err;
 }
 
-/* A stop is no fault of the worker's, nor is a bad proof among those that the job needs. */
+/* A stop is no fault of the worker's, nor is a bad proof among those that the job needs, nor a
+ * store that was away. */
 static enum td_error give_back(struct worker *w, enum td_error err, const char *text,
                                struct store_error *error)
 {
-    enum store_fault fault = told_to_stop || err == TD_E_NOTFOUND ? STORE_FAULT_NONE
-                             : err == TD_E_NOMEM                  ? STORE_FAULT_MEMORY
-                             : err == TD_E_CORRUPT                ? STORE_FAULT_PROOF
-                                                                  : STORE_FAULT_OTHER;
+    enum store_fault fault = told_to_stop || err == TD_E_NOTFOUND || err == TD_E_BUSY
+                                 ? STORE_FAULT_NONE
+                             : err == TD_E_NOMEM   ? STORE_FAULT_MEMORY
+                             : err == TD_E_CORRUPT ? STORE_FAULT_PROOF
+                                                   : STORE_FAULT_OTHER;
     if (told_to_stop)
         text = "its worker was stopped";
     fprintf(w->c->err, "job %" PRIu64 ", attempt %" PRIu32 ": %s\n", w->job.id, w->job.attempt,
             text);
-    return store_jobs_return(w->jobs, w->job.id, w->job.attempt, fault, text, w->failures_max,
-                             prover_now_ms(), error);
+    do
+        err = store_jobs_return(w->jobs, w->job.id, w->job.attempt, fault, text, w->failures_max,
+                                prover_now_ms(), error);
+    while (try_again(w, err, error));
+    return err;
 }
 
 static void say_done(struct worker *w, const struct node_proof *proof)
@@ -191,17 +214,35 @@ static void say_done(struct worker *w, const struct node_proof *proof)
     prover_outlook_free(&o);
 }
 
+static enum td_error hand_in(struct worker *w, const struct node_proof *proof,
+                             struct store_error *error)
+{
+    enum td_error err;
+    do
+        err = store_jobs_finish(w->jobs, w->job.id, w->job.attempt,
+                                td_bytes_of(proof->bytes, proof->len), prover_now_ms(), error);
+    while (try_again(w, err, error));
+    if (err == TD_OK)
+        say_done(w, proof);
+    return err;
+}
+
 static enum td_error work_on(struct worker *w, struct store_error *error)
 {
     struct prover_command *c = w->c;
     struct node_proof proof = {0};
+    struct keeper keeper;
     struct td_arena arena;
     struct td_bytes input;
     char text[NODE_PROVER_TEXT_BYTES] = "no memory for the input";
 
+    if (!keeper_start(&keeper, w))
+        return give_back(w, TD_E_NOMEM, "no thread to keep the lease", error);
     enum td_error err = td_mem_arena_new(&arena, w->job.input_bytes + 64);
     if (err == TD_OK) {
-        err = store_jobs_input(w->jobs, w->job.id, &arena, &input, error);
+        do
+            err = store_jobs_input(w->jobs, w->job.id, &arena, &input, error);
+        while (try_again(w, err, error));
         if (err != TD_OK)
             snprintf(text, sizeof text, "%s", error->text);
         else
@@ -209,20 +250,14 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
                                                   : prove_joint(w, input, &proof, text);
         td_mem_arena_free(&arena);
     }
-    if (err == TD_OK && !atomic_load(&w->lost)) {
-        err = store_jobs_finish(w->jobs, w->job.id, w->job.attempt,
-                                td_bytes_of(proof.bytes, proof.len), prover_now_ms(), error);
-        atomic_store(&w->lost, err == TD_E_NOTFOUND);
-        if (err == TD_OK)
-            say_done(w, &proof);
-    } else if (!atomic_load(&w->lost)) {
-        err = give_back(w, err, text, error);
-    }
-    if (atomic_load(&w->lost)) {
+    if (atomic_load(&w->lost))
+        err = TD_E_NOTFOUND;
+    else
+        err = err == TD_OK ? hand_in(w, &proof, error) : give_back(w, err, text, error);
+    keeper_stop(&keeper);
+    if (err == TD_E_NOTFOUND)
         fprintf(c->err, "job %" PRIu64 ": its lease ran out, or it is no longer wanted\n",
                 w->job.id);
-        err = TD_OK;
-    }
     fflush(c->out);
     node_proof_free(&proof);
     return err;
@@ -252,8 +287,12 @@ int prover_work(struct prover_command *c)
     int code = prover_load(c);
     if (code == NODE_EXIT_OK)
         code = prover_store_open(c, true, &w.jobs);
-    if (code != NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK)
+        code = prover_store_open(c, false, &w.heartbeats);
+    if (code != NODE_EXIT_OK) {
+        store_jobs_close(w.jobs);
         return code;
+    }
     w.failures_max = prover_failures_max(c);
     gethostname(host, sizeof host - 1);
     if (c->worker != NULL)
@@ -262,23 +301,26 @@ int prover_work(struct prover_command *c)
         snprintf(name, sizeof name, "%s, process %ld", host, (long)getpid());
     catch_signals();
     while (!told_to_stop && (err == TD_OK || err == TD_E_NOTFOUND)) {
-        err = store_jobs_lease(w.jobs, name, prover_now_ms(), w.lease_ms, w.failures_max, &w.job,
-                               &error);
+        do
+            err = store_jobs_lease(w.jobs, name, prover_now_ms(), w.lease_ms, w.failures_max,
+                                   &w.job, &error);
+        while (try_again(&w, err, &error));
         if (err == TD_OK) {
             c->begun_ns = prover_now_ns();
             c->job = w.job.id;
             idle = false;
-            atomic_store(&w.lost, false);
             err = work_on(&w, &error);
         } else if (err == TD_E_NOTFOUND) {
             if (!idle)
                 fputs("waiting for a job; Ctrl-C ends\n", c->out);
             fflush(c->out);
             idle = true;
-            nanosleep(&(struct timespec){.tv_nsec = IDLE_NS}, NULL);
+            uint64_t beat_ms = w.lease_ms / RENEWALS;
+            store_jobs_wait(w.jobs, beat_ms < POLL_MS ? (uint32_t)beat_ms : POLL_MS);
         }
     }
     prover_programs_close(w.programs);
+    store_jobs_close(w.heartbeats);
     store_jobs_close(w.jobs);
     return err == TD_OK || err == TD_E_NOTFOUND ? NODE_EXIT_OK
                                                 : prover_store_failed(c, err, &error);

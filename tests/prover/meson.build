@@ -67,6 +67,11 @@ if guest_images.has_key('hello-guest')
     args: [files('test_images.py'), meson.get_compiler('c').get_id(), guest_images['tandem-guest'],
       guest_images['join-guest']],
     suite: ['e2e', 'prover'], env: test_env, timeout: 600)
+  if libpq.found()
+    test('prover_fleet', find_program('python3'),
+      args: [files('test_fleet.py'), tandem, guest_images['hello-guest-soft']],
+      suite: ['e2e', 'prover'], env: test_env, timeout: 600)
+  endif
   foreach name, more : {'cli': [], 'workers': bad_worker}
     test('prover_' + name, find_program('python3'),
       args: [files('test_' + name + '.py'), tandem, guest_images['hello-guest-soft'],
