@@ -18,7 +18,7 @@ MUTANTS ?= 10000
 TSAN_SECONDS ?= 60
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
-.PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
+.PHONY: fleet help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	planted twins mutate coverage model soak clean
 
 help: ## this list
@@ -48,6 +48,9 @@ testnet: deps build ## a local network: four validators, an L1, a prover, ten fu
 
 e2e: deps build ## ethers, viem and cast (from npm) against a local network of their own
 	@tools/e2e.sh $(BUILD)
+
+fleet: deps build ## four provers on a PostgreSQL server of their own, two of them killed at work
+	@python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
 
 contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE=--update takes new gas figures over
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -463,6 +463,25 @@ enum td_error store_jobs_list(struct store_jobs *jobs, uint64_t after, struct st
     return store_call_end(&call);
 }
 
+static void take_need(struct store_call *call, void *out, size_t index,
+                      const struct store_cell *row)
+{
+    (void)call;
+    ((struct store_job_need *)out)[index] = (struct store_job_need){row[0].number, row[1].number};
+}
+
+enum td_error store_jobs_list_needs(struct store_jobs *jobs, uint64_t first, uint64_t last,
+                                    struct store_job_need *out, size_t cap, size_t *count,
+                                    struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    *count = store_call_rows(
+        &call,
+        "SELECT job, child FROM needs WHERE job BETWEEN $1 AND $2 ORDER BY job, place LIMIT $3",
+        SQL_WITH(SQL_NUMBER(first), SQL_NUMBER(last), SQL_NUMBER(cap)), take_need, out, cap);
+    return store_call_end(&call);
+}
+
 static void take_failure(struct store_call *call, void *out, size_t index,
                          const struct store_cell *row)
 {

@@ -176,6 +176,16 @@ TD_MUST_CHECK enum td_error store_jobs_list(struct store_jobs *jobs, uint64_t af
                                             struct store_job *out, size_t cap, size_t *count,
                                             struct store_error *error);
 
+struct store_job_need {
+    uint64_t job, child;
+};
+
+/* store_jobs_needs for all jobs first .. last in one round trip: up to cap entries, in order. */
+TD_MUST_CHECK enum td_error store_jobs_list_needs(struct store_jobs *jobs, uint64_t first,
+                                                  uint64_t last, struct store_job_need *out,
+                                                  size_t cap, size_t *count,
+                                                  struct store_error *error);
+
 /* Up to cap entries: who failed at this job, how, and how often. */
 TD_MUST_CHECK enum td_error store_jobs_failures(struct store_jobs *jobs, uint64_t id,
                                                 struct store_job_failure *out, size_t cap,

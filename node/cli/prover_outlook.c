@@ -37,7 +37,8 @@ static enum td_error read_jobs(struct prover_outlook *o, struct store_jobs *jobs
         }
         o->lines = more;
         for (size_t i = 0; i < count; i++)
-            o->lines[o->count++] = (struct prover_line){.job = page[i]};
+            o->lines[o->count++] =
+                (struct prover_line){.job = page[i], .stuck = page[i].state == STORE_JOB_FAILED};
     }
     return TD_OK;
 }
@@ -48,17 +49,19 @@ static int compare_id(const void *id, const void *line)
     return a < b ? -1 : a > b;
 }
 
+/* Of a page of jobs from `at` on: the store may be a network away. */
 static enum td_error read_needs(struct prover_outlook *o, size_t at, struct store_jobs *jobs,
                                 struct store_error *error)
 {
-    struct prover_line *line = &o->lines[at];
-    uint64_t ids[PROVER_NEEDS_MAX];
-    size_t count;
-    enum td_error err = store_jobs_needs(jobs, line->job.id, ids, PROVER_NEEDS_MAX, &count, error);
-    line->stuck = line->job.state == STORE_JOB_FAILED;
-    for (size_t i = 0; i < count && err == TD_OK; i++) {
-        const struct prover_line *need = bsearch(&ids[i], o->lines, at, sizeof *line, compare_id);
-        if (need == NULL)
+    struct store_job_need needs[PAGE * PROVER_NEEDS_MAX];
+    size_t count, end = o->count - at < PAGE ? o->count : at + PAGE;
+    enum td_error err = store_jobs_list_needs(jobs, o->lines[at].job.id, o->lines[end - 1].job.id,
+                                              needs, sizeof needs / sizeof needs[0], &count, error);
+    for (size_t i = 0; i < count; i++) {
+        struct prover_line *line = bsearch(&needs[i].job, o->lines, end, sizeof *line, compare_id);
+        const struct prover_line *need =
+            bsearch(&needs[i].child, o->lines, end, sizeof *need, compare_id);
+        if (line == NULL || need == NULL || need >= line || line->need_count == PROVER_NEEDS_MAX)
             continue;
         line->needs[line->need_count++] = (uint32_t)(need - o->lines);
         line->open_needs += need->job.state != STORE_JOB_DONE;
@@ -115,7 +118,8 @@ enum td_error prover_outlook_get(struct prover_outlook *out, struct store_jobs *
     enum td_error err = read_jobs(out, jobs, error);
     for (size_t i = 0; i < out->count && err == TD_OK; i++) {
         const struct prover_line *line = &out->lines[i];
-        err = read_needs(out, i, jobs, error);
+        if (i % PAGE == 0)
+            err = read_needs(out, i, jobs, error);
         out->done += line->job.state == STORE_JOB_DONE;
         out->failed += line->job.state == STORE_JOB_FAILED;
         out->workers += line->job.state == STORE_JOB_LEASED && line->job.lease_end_ms >= now_ms;

@@ -325,6 +325,8 @@ static void print_text(FILE *out, const char *text)
     if (strstr(text, "://") != NULL) {
         (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(text));
         text = redacted;
+    } else if (strstr(text, "password=") != NULL) { /* libpq's other form, given by mistake */
+        text = "***";
     }
     fputc('"', out);
     for (const char *c = text; *c != '\0'; c++) {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """`tandem prover` on a PostgreSQL server, each process with a home of its own as if on another machine: workers are killed,
-the server crashes, a job vanishes, and every job is done once.  Usage: test_fleet.py TANDEM HELLO_ELF"""
+the server crashes, a job vanishes, and every job is done once.
+Usage: test_fleet.py [--all] TANDEM HELLO_ELF.  Without --all (`make fleet`), only what takes a single proof."""
 import json
 import pathlib
 import re
@@ -122,5 +123,7 @@ class Fleet(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    if "--all" not in sys.argv:
+        del Fleet.test_two_of_four_workers_are_killed
     with SERVER:
         sys.exit(run_counted(__name__))

@@ -415,6 +415,9 @@ Test(storage_jobs, a_job_waits_for_what_it_needs)
     cr_assert_eq(store_jobs_needs(jobs, both, found, 3, &count, &e), TD_OK);
     cr_assert_eq(count, 2);
     cr_assert(found[0] == needs[0] && found[1] == needs[1]);
+    struct store_job_need all[4];
+    cr_assert_eq(store_jobs_list_needs(jobs, both, last, all, 4, &count, &e), TD_OK);
+    cr_assert(count == 3 && all[1].child == needs[1] && all[2].job == last);
     struct store_job left = lease(jobs, "a", 20), right = lease(jobs, "b", 20);
     cr_assert(left.id == needs[0] && right.id == needs[1]);
     cr_assert_eq(store_jobs_lease(jobs, "c", 21, LEASE, FAILURES, &job, &e), TD_E_NOTFOUND);

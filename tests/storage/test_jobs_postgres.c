@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "tests/storage/jobs_fixture.h"
@@ -64,6 +65,24 @@ Test(storage_jobs_postgres, a_locked_job_holds_up_nobody)
     store_jobs_close(jobs);
 }
 
+Test(storage_jobs_postgres, a_drop_waits_for_a_job_that_is_being_added)
+{
+    struct store_jobs *jobs = open_jobs();
+    uint64_t child = add(jobs, "child", 0), parent;
+    int status;
+    fixture_sql("CREATE SEQUENCE begun; ALTER TABLE needs ADD CHECK"
+                " (pg_sleep(0.5 * nextval('begun'))::TEXT = '')");
+    if (fork() == 0)
+        _exit(fixture_open(&jobs, false, &e) != TD_OK ||
+              store_jobs_add_after(jobs, &(struct td_hash){{1}}, 7, td_bytes_of_text("parent"),
+                                   &child, 1, 0, &parent, &e) != TD_OK);
+    fixture_sql("DO 'BEGIN WHILE NOT (SELECT is_called FROM begun) LOOP"
+                " PERFORM pg_sleep(0.01); END LOOP; END'");
+    cr_expect_eq(store_jobs_drop(jobs, child, &e), TD_E_EXISTS);
+    cr_assert(wait(&status) > 0 && status == 0);
+    store_jobs_close(jobs);
+}
+
 static bool woken(struct store_jobs *jobs, uint32_t timeout_ms)
 {
     uint64_t begun = now_ms();
@@ -102,11 +121,10 @@ Test(storage_jobs_postgres, a_call_that_is_cut_off_leaves_nothing_and_can_be_rep
     struct store_jobs *jobs = open_jobs();
     uint64_t id = add(jobs, "one", 0);
     struct store_job job = lease(jobs, "a", 0);
-    fixture_sql(
-        "ALTER TABLE history ADD CONSTRAINT cut CHECK (pg_terminate_backend(pg_backend_pid()))");
+    fixture_sql("CREATE SEQUENCE once; ALTER TABLE history ADD CHECK"
+                " (CASE WHEN nextval('once') = 1 THEN pg_terminate_backend(pg_backend_pid()) END)");
     cr_assert_eq(store_jobs_finish(jobs, id, 1, td_bytes_of_text("proof"), 1, &e), TD_E_BUSY);
     cr_assert_eq(get(jobs, id).state, STORE_JOB_LEASED);
-    fixture_sql("ALTER TABLE history DROP CONSTRAINT cut");
     finish(jobs, job, "proof", 2);
     expect_text(jobs, id, true, "proof");
     store_jobs_close(jobs);
