@@ -119,7 +119,7 @@ static const char OPTIONS[] =
     "  --source DIR      compile them first, in that checkout: a minute, with npm's packages\n"
     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
     "  --stake-unit WEI  that weigh 1 (10^18)\n"
-    "  --fund WEI        for each validator's L1 account, to send batches with\n"
+    "  --fund WEI        for the L1 account of each validator, and of any other HOME named\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
@@ -137,6 +137,9 @@ static const struct {
      "      validator's, each FILE what `register` wrote for it.  Interrupted, it goes on"},
     {"status", l1_status, 0, "[--json]",
      "what L1 says of the chain, and what `tandem settle` is doing for it"},
+    {"resubmit", l1_resubmit, 0, "",
+     "have this home's `tandem settle` send what is due at once, whoever's turn it is, raise\n"
+     "      the fees of what is in no block, and try failed jobs again"},
     {"account", l1_account, 0, "[--sender FILE]",
      "the account that pays, and where its contracts will be"},
     {"register", l1_register, 0, "--registry ADDR --owner ADDR",

@@ -20,6 +20,7 @@ int l1_build(struct l1_command *c);
 int l1_account(struct l1_command *c);
 int l1_register(struct l1_command *c);
 int l1_status(struct l1_command *c);
+int l1_resubmit(struct l1_command *c);
 
 /* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'. */
 int l1_open(struct l1_command *c);
@@ -29,10 +30,16 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
 /* Compile the contracts of the checkout `root`, unless nothing changed; a minute. */
 int l1_build_contracts(struct l1_command *c, const char *root);
 
+/* With the validator key of `home`. */
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
+            struct td_sig *out);
+
 /* Fill registrations[c->genesis.set.count] from the command's words: homes of validators, or files
- * that `tandem l1 register` wrote.  *missing: how many there are none for. */
+ * that `tandem l1 register` wrote.  *missing: how many there are none for.  With --fund, homes of
+ * keys that the genesis lacks are added to *others. */
 int l1_registrations(struct l1_command *c, const struct td_addr *registry,
-                     struct node_l1_registration *registrations, uint32_t *missing);
+                     struct node_l1_registration *registrations, uint32_t *missing,
+                     struct node_l1_candidates *others);
 
 /* What a function without arguments, or with one number, says of the newest block: cap bytes at
  * most.  TD_E_NOTFOUND: reverted, or there is no contract. */

@@ -16,8 +16,8 @@
 
 #define FILE_BYTES_MAX 4096u
 
-static int sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
-                struct td_sig *out)
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
+            struct td_sig *out)
 {
     FILE *err = c->prover.err;
     struct node_key_file file;
@@ -68,7 +68,7 @@ int l1_register(struct l1_command *c)
         return code;
     c->has_genesis = true;
     node_l1_registration_digest(&digest, c->genesis.l1_chain_id, &registry, &r.owner);
-    code = sign(c, &c->prover.cli, &digest, &r.sig);
+    code = l1_sign(c, &c->prover.cli, &digest, &r.sig);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, &r, sizeof r) != TD_OK)
@@ -106,7 +106,7 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
                 out->owner = key.addr;
         }
         node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &out->owner);
-        code = sign(c, home, &digest, &out->sig);
+        code = l1_sign(c, home, &digest, &out->sig);
     }
     node_cli_free(home);
     free(home);
@@ -129,7 +129,8 @@ static int from_file(struct l1_command *c, const char *path, struct node_l1_regi
 }
 
 int l1_registrations(struct l1_command *c, const struct td_addr *registry,
-                     struct node_l1_registration *registrations, uint32_t *missing)
+                     struct node_l1_registration *registrations, uint32_t *missing,
+                     struct node_l1_candidates *others)
 {
     const struct bft_set *set = &c->genesis.set;
     bool there[BFT_SIGNERS_MAX] = {false};
@@ -150,6 +151,10 @@ int l1_registrations(struct l1_command *c, const struct td_addr *registry,
         uint16_t at = node_l1_registration_signer(&who, secp, &digest, &r)
                           ? bft_set_find(set, &who.addr)
                           : BFT_NO_SIGNER;
+        if (at == BFT_NO_SIGNER && folder && c->gift != NULL && others->count < BFT_SIGNERS_MAX) {
+            others->accounts[others->count++] = r.owner;
+            continue;
+        }
         if (at == BFT_NO_SIGNER) {
             code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CONFIG,
                                  "%s: of no validator of the genesis file, or for another registry",

@@ -20,11 +20,13 @@
 #define BETWEEN_MAX 32u
 #define LOOK_MS 500
 #define EARLY_SECONDS (UINT64_C(30) * 24 * 3600)
+#define CONTRACTS_SECONDS 600u /* an upgrade may name others */
 #define CALL_GAS 1000000u
 
 struct entry {
     uint8_t *bytes; /* malloc'ed; NULL: none */
     size_t len;
+    uint64_t time; /* of its block, seconds */
 };
 
 /* Members of a registry's set. */
@@ -48,6 +50,7 @@ struct node_l1_watch {
     struct td_hash requested;
     struct sealed *sealed; /* [sealed_count] by the registry's numbers; the thread's */
     size_t sealed_count;
+    uint64_t contracts_due; /* L1's time of the next look at them; the thread's */
 
     struct members given; /* to the loop */
     pthread_t thread;
@@ -55,7 +58,9 @@ struct node_l1_watch {
     pthread_cond_t wake;
     bool stop;
     struct bft_origin origins[WATCH_ORIGINS]; /* by number */
+    uint64_t origin_times[WATCH_ORIGINS];
     uint64_t newest;
+    struct node_l1_contracts contracts;
     uint64_t asked[ASKED_MAX];
     uint32_t asked_count;
     struct td_hash wanted_set; /* zero: none */
@@ -92,10 +97,11 @@ static enum td_error read_origin(struct node_l1_watch *w, const struct l1_head *
     return TD_OK;
 }
 
-static void keep_origin(struct node_l1_watch *w, const struct bft_origin *o)
+static void keep_origin(struct node_l1_watch *w, const struct bft_origin *o, uint64_t time)
 {
     pthread_mutex_lock(&w->mutex);
     w->origins[o->number % WATCH_ORIGINS] = *o;
+    w->origin_times[o->number % WATCH_ORIGINS] = time;
     if (o->number > w->newest)
         w->newest = o->number;
     pthread_mutex_unlock(&w->mutex);
@@ -108,7 +114,7 @@ static bool look_at(struct node_l1_watch *w, uint64_t number)
     if (l1_rpc_block(w->config.rpc, number, &block) != TD_OK ||
         read_origin(w, &block, &origin) != TD_OK)
         return false;
-    keep_origin(w, &origin);
+    keep_origin(w, &origin, block.time);
     return true;
 }
 
@@ -229,6 +235,29 @@ static void answer_set(struct node_l1_watch *w)
     free(m);
 }
 
+static void read_contracts(struct node_l1_watch *w)
+{
+    static const char *const FUNCTIONS[] = {"registry()", "verifierHub()", "messageHub()",
+                                            "governor()"};
+    struct node_l1_contracts c;
+    struct td_addr *const to[] = {&c.registry, &c.verifier_hub, &c.message_hub, &c.timelock};
+    uint8_t word[WORD];
+    if (w->inputs.head.time < w->contracts_due)
+        return;
+    w->contracts_due = w->inputs.head.time + 1u;
+    for (size_t i = 0; i < sizeof to / sizeof to[0]; i++) {
+        if (read_word(w, &w->config.contract, FUNCTIONS[i], NULL, word) != TD_OK)
+            return;
+        memcpy(to[i]->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+        if (td_addr_is_zero(&c.registry))
+            return;
+    }
+    w->contracts_due += CONTRACTS_SECONDS;
+    pthread_mutex_lock(&w->mutex);
+    w->contracts = c;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 /* ---- the thread: the inbox */
 
 /* Event data: kind, to, value, gasLimit, l1Block, where the bytes are (the seventh word), length,
@@ -280,17 +309,36 @@ static bool keep_entry(struct node_l1_watch *w, uint64_t index, struct entry e)
     return kept || useless;
 }
 
+/* *block is that of the entry before, and often this one's, too.  What the chain took long ago is
+ * not worth a question. */
+static bool date_entry(struct node_l1_watch *w, struct entry *e, struct l1_head *block,
+                       uint64_t index, uint64_t number)
+{
+    pthread_mutex_lock(&w->mutex);
+    bool useless = index < w->next;
+    pthread_mutex_unlock(&w->mutex);
+    if (!useless && block->number != number &&
+        l1_rpc_block(w->config.rpc, number, block) != TD_OK) {
+        free(e->bytes);
+        return false;
+    }
+    e->time = block->time;
+    return true;
+}
+
 static bool take(void *ctx, struct l1_logs *events, const struct l1_position *after)
 {
     struct node_l1_watch *w = ctx;
     struct l1_log log;
+    struct l1_head block = {.number = UINT64_MAX};
     struct entry e;
     uint64_t index;
     (void)after;
     while (l1_logs_next(events, &log)) {
         if (log.topic_count == 0 || !td_hash_eq(&log.topics[0], &w->requested))
             continue;
-        if (!entry_of(&e, &index, &log) || !keep_entry(w, index, e))
+        if (!entry_of(&e, &index, &log) || !date_entry(w, &e, &block, index, log.block) ||
+            !keep_entry(w, index, e))
             return false;
     }
     return true;
@@ -360,6 +408,7 @@ static void *run(void *arg)
             follow(w);
             answer(w);
             answer_set(w);
+            read_contracts(w);
         }
     } while (rest(w));
     return NULL;
@@ -445,6 +494,34 @@ static void consumed(void *ctx, uint64_t index)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static uint64_t origin_time(void *ctx, uint64_t number)
+{
+    struct node_l1_watch *w = ctx;
+    const uint64_t at = number % WATCH_ORIGINS;
+    pthread_mutex_lock(&w->mutex);
+    uint64_t time = w->origins[at].number == number ? w->origin_times[at] : 0;
+    pthread_mutex_unlock(&w->mutex);
+    return time;
+}
+
+static uint64_t entry_time(void *ctx, uint64_t index)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    bool known = index >= w->first && index < w->next;
+    uint64_t time = known ? w->entries[index % WATCH_ENTRIES_MAX].time : 0;
+    pthread_mutex_unlock(&w->mutex);
+    return time;
+}
+
+static void contracts(void *ctx, struct node_l1_contracts *out)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    *out = w->contracts;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 const struct node_shell_l1 *node_l1_watch_shell(const struct node_l1_watch *w)
 {
     return &w->shell;
@@ -460,7 +537,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){w, newest, is, entry, set, consumed};
+    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,    set,
+                                      consumed, origin_time, entry_time, contracts};
     td_keccak256(&w->requested, (const uint8_t *)EVENT, sizeof EVENT - 1u);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);
