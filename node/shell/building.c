@@ -89,6 +89,7 @@ static struct exec_u256 base_fee_bound(struct node_shell *s, const struct ancest
 struct costing {
     const struct exec_chain *chain;
     uint64_t per_gas_milli; /* thousandths of a unit */
+    uint64_t whole;         /* what a block has beside the reserve for its last transaction */
 };
 
 static uint64_t native_cost(void *self, uint64_t raw_bytes, uint64_t gas_limit)
@@ -100,7 +101,9 @@ static uint64_t native_cost(void *self, uint64_t raw_bytes, uint64_t gas_limit)
     if (most != 0 && guess > most)
         guess = most;
     look = EXEC_NATIVE_TX + raw_bytes * (EXEC_NATIVE_TX_BYTE + EXEC_NATIVE_TX_BYTE_AUTH);
-    return guess + look;
+    /* Alone it runs on that reserve: a guess must not keep it out of every block. */
+    bool fits_alone = EXEC_NATIVE_TX + raw_bytes * EXEC_NATIVE_TX_BYTE <= k->whole;
+    return fits_alone && guess + look > k->whole ? k->whole : guess + look;
 }
 
 /* The inbox entry after all that the chain and the blocks below this one have. */
@@ -160,7 +163,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint64_t d
     /* The last one taken may ask for all that one may use. */
     const uint64_t spare =
         EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED + prices->tx_native_max;
-    struct costing costing = {params, s->native_per_gas_milli};
+    struct costing costing = {params, s->native_per_gas_milli,
+                              rest_of(params->native_limit, spare)};
     take_inbox(s, a, deposit_count, &costing, f);
     if (!shell_l1_admits(s, deposit_count))
         return;

@@ -69,6 +69,8 @@ static void make_genesis(struct shell_bed *b, const struct shell_bed_chain *chai
     if (batch_blocks > 0)
         g->batch_blocks_min = g->batch_blocks_max = batch_blocks;
     g->contract = chain->contract;
+    if (chain->native_limit != 0)
+        g->params.native_limit = chain->native_limit;
     if (chain->writer)
         add_writer(g);
     g->validator_count = validators;

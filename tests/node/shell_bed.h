@@ -44,6 +44,7 @@ struct shell_bed_chain {
     uint64_t interval_ms;
     uint32_t batch_blocks;
     bool writer;
+    uint64_t native_limit;   /* of a block; 0: as usual */
     struct td_addr contract; /* on L1; zero: none */
 };
 void shell_bed_init_as(struct shell_bed *b, const struct shell_bed_chain *chain);

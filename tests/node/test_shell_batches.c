@@ -1,6 +1,7 @@
 /* What L1 needs of a chain is there in the end, whatever was lost on the way. */
 #include <criterion/criterion.h>
 
+#include "executor/genesis.h"
 #include "node/chain/record.h"
 #include "tests/node/shell_bed.h"
 
@@ -54,4 +55,18 @@ Test(shell_batches, the_last_of_an_epoch_is_certified_after_later_ones, .fini = 
     cr_assert_not(certified(at, EPOCH));
     shell_bed_start(&bed, 0);
     SHELL_BED_UNTIL(&bed, 60, certified(at, EPOCH));
+}
+
+/* What it may cost is more than such a block has beside the leader's reserve. */
+Test(shell_batches, a_block_of_one_proof_takes_a_transaction_with_much_gas, .fini = tear_down)
+{
+    struct node_mempool_stats pool;
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1,
+                                                      .interval_ms = 20,
+                                                      .native_limit = EXEC_NATIVE_PROVEN_MAX});
+    shell_bed_start(&bed, 0);
+    cr_assert_eq(shell_bed_write(&bed, 0, 0, 0, 100), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) > 10);
+    node_mempool_stats(node_shell_mempool(bed.node[0].shell), &pool);
+    cr_expect_eq(pool.bytes, 0);
 }

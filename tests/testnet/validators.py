@@ -179,11 +179,11 @@ class Validators(unittest.TestCase):
                          "--gas-price", 10**10, "--priority-gas-price", 1, "-r", f"http://127.0.0.1:{self.base}",
                          MESSENGER, "sendToL1(bytes)", "0x" + f"{i + 1:02x}" * 12_000) for i in range(24)]
         sent = [self.l2("eth_sendRawTransaction", tx) for tx in reversed(raw)]
-        receipt = self.wait("the messages", lambda: self.l2("eth_getTransactionReceipt", sent[-3]))
+        receipt = self.wait("the messages", lambda: self.l2("eth_getTransactionReceipt", sent[12]))
         batch = self.committed(receipt["blockNumber"])
         self.assertGreater(len(self.published(batch)), 128 * 1024)
         self.assertLess(len(self.published(self.l2("tandem_getBatch", "0x0"))), 128 * 1024)
-        self.check_message(batch, self.l2("tandem_getMessageProof", sent[-3]))
+        self.check_message(batch, self.l2("tandem_getMessageProof", sent[12]))
         self.committed()
 
     def check_message(self, batch, proof):
