@@ -68,7 +68,8 @@ subdir('testnet')
 tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim], install: true)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
-tandem_byz = executable('tandem-byz', node_byz_src, c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
+tandem_byz = executable('tandem-byz', node_byz_src, 'tests/testnet/forge.c',
+  c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
 if get_option('tests').allowed()
   subdir('tests')
 endif

@@ -100,7 +100,7 @@ node_shell_lib = static_library('node_shell', node_shell_src,
 node_shell = declare_dependency(link_with: node_shell_lib, include_directories: root,
   dependencies: node_shell_deps)
 # The shell again, with hooks that lie: sources of tandem-byz, of which `tandem` contains nothing.
-node_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/forge.c', 'byz/main.c', 'byz/twin.c')]
+node_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/main.c', 'byz/twin.c')]
 # A wallet's part: signed transfers, for the local network's load.
 node_wallet_lib = static_library('node_wallet', 'wallet/transfer.c', include_directories: root,
   dependencies: [executor, base_host])

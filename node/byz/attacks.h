@@ -5,5 +5,5 @@
 int byz_bad_proof_run(int argc, char **argv);
 
 /* "factors" or "old-set" against the L1 of the local network in `dir`; 0: L1 refused all that it
- * must, each for the right reason. */
+ * must, each for the right reason.  In tests/testnet/forge.c, as it needs every layer. */
 int byz_forge_run(const char *word, const char *dir);

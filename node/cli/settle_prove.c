@@ -26,6 +26,17 @@
 /* ---- over restarts.  Without the file the same work has the same jobs; only others stay behind.
  */
 
+/* Numbers of jobs are those of one store: this tells whether it is still that job.  0: none. */
+static uint64_t mark_of(const struct settle *s, uint64_t id)
+{
+    struct store_error error;
+    struct store_job job;
+    uint64_t mark = 0;
+    if (id != 0 && store_jobs_get(s->jobs, id, &job, &error) == TD_OK)
+        memcpy(&mark, job.key.b, sizeof mark);
+    return mark;
+}
+
 static void remember(const struct settle *s)
 {
     const struct settle_proving *p = &s->proving;
@@ -37,6 +48,7 @@ static void remember(const struct settle *s)
         return;
     fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", p->first, p->last, p->job,
             p->done_job);
+    fprintf(f, "%" PRIu64 "\n", mark_of(s, p->job != 0 ? p->job : p->done_job));
     if (fclose(f) == 0)
         rename(made, path);
 }
@@ -46,22 +58,32 @@ static void recall(struct settle *s)
     struct settle_proving *p = &s->proving;
     char path[NODE_PATH_BYTES];
     settle_path(path, s, "proving");
+    uint64_t mark;
     FILE *f = fopen(path, "re");
     if (f == NULL)
         return;
     if (fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &p->first, &p->last, &p->job,
-               &p->done_job) != 4)
+               &p->done_job) != 4 ||
+        fscanf(f, "%" SCNu64, &mark) != 1 || mark != mark_of(s, p->job != 0 ? p->job : p->done_job))
         p->job = p->done_job = 0;
     fclose(f);
+}
+
+/* A server that is down must not keep batches from being committed: it is tried again later. */
+static int open_store(struct settle *s)
+{
+    int code = prover_store_open(&s->c, true, &s->jobs);
+    if (code == NODE_EXIT_OK)
+        recall(s);
+    else
+        s->proving.again_ms = settle_now_ms() + AGAIN_MS;
+    return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
 }
 
 int settle_prover_open(struct settle *s)
 {
     int code = prover_programs_open(&s->c, &s->programs);
-    if (code == NODE_EXIT_OK)
-        code = prover_store_open(&s->c, true, &s->jobs);
-    recall(s);
-    return code;
+    return code == NODE_EXIT_OK ? open_store(s) : code;
 }
 
 void settle_prover_close(struct settle *s)
@@ -147,13 +169,15 @@ static void retire(struct settle *s)
     struct settle_proving *p = &s->proving;
     struct store_error error;
     struct store_job job;
-    bool done =
-        store_jobs_get(s->jobs, p->job, &job, &error) == TD_OK && job.state == STORE_JOB_DONE;
+    enum td_error err = store_jobs_get(s->jobs, p->job, &job, &error);
+    bool done = err == TD_OK && job.state == STORE_JOB_DONE;
     uint64_t useless = done ? p->done_job : p->job;
-    enum td_error err =
-        useless == 0 || p->job == p->done_job ? TD_OK : store_jobs_drop(s->jobs, useless, &error);
+    if (err == TD_OK && useless != 0 && p->job != p->done_job)
+        err = store_jobs_drop(s->jobs, useless, &error);
     if (err != TD_OK && err != TD_E_NOTFOUND)
         settle_wait(s, "job store: %.200s", error.text);
+    if (err == TD_E_BUSY)
+        return;
     if (done)
         p->done_job = p->job;
     p->job = 0;
@@ -275,6 +299,12 @@ static bool is_obsolete(struct settle *s)
 void settle_prove(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
+    if (s->jobs == NULL && settle_now_ms() >= p->again_ms)
+        (void)open_store(s);
+    if (s->jobs == NULL) {
+        settle_wait(s, "the job store of prover.queue cannot be opened");
+        return;
+    }
     if (p->job != 0 && is_obsolete(s))
         retire(s);
     if (p->job == 0)
