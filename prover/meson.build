@@ -13,7 +13,7 @@ prover_src = files(
   'circuit/verify.c',
   'field/ntt.c', 'field/path.c', 'field/sums.c',
   'stark/commit.c', 'stark/contract.c', 'stark/grind.c', 'stark/keccak.c', 'stark/leaves.c', 'stark/open.c',
-  'stark/prove.c', 'stark/quotient.c', 'stark/security.c',
+  'stark/prove.c', 'stark/quotient.c', 'stark/security.c', 'stark/stages.c',
   'machine/alu.c', 'machine/answers.c', 'machine/bitwise.c', 'machine/calls.c',
   'machine/compare.c', 'machine/cpu.c', 'machine/dot.c', 'machine/ecall.c', 'machine/jump.c', 'machine/keccak.c',
   'machine/mul.c', 'machine/mulmod.c', 'machine/permutation.c', 'machine/poseidon2.c',

@@ -125,10 +125,9 @@ static bool open_class(const struct prv_prover *p, uint32_t log_rows)
 
 bool prv_open(struct prv_prover *p)
 {
-    p->opened = prv_room(p->job, p->shape.opened, sizeof *p->opened);
     struct td_arena_mark mark = td_arena_mark(p->job->arena);
     for (uint32_t i = 0; i < p->shape.class_count; i++) {
-        if (p->opened == NULL || !open_class(p, p->shape.classes[i].log_rows))
+        if (!open_class(p, p->shape.classes[i].log_rows))
             return false;
         td_arena_rewind(p->job->arena, mark);
     }
@@ -137,9 +136,8 @@ bool prv_open(struct prv_prover *p)
 
 /* ---- deep quotients */
 
-/* Which columns of the class are opened at g z: class order is by tree, then chip. */
-static bool is_next(const struct air_chip *chip, const struct prv_set *set, enum prv_tree tree,
-                    uint32_t column)
+bool prv_column_is_next(const struct air_chip *chip, const struct prv_set *set, enum prv_tree tree,
+                        uint32_t column)
 {
     if (tree == PRV_MAIN)
         column += chip->fixed_count;
@@ -169,32 +167,41 @@ static void mix(void *ctx, size_t chunk)
                     chunk_rows(m->log_rows));
 }
 
-/* The class's columns, or those opened at g z, with their weights. */
-static void choose_columns(struct mixture *m, const struct prv_prover *p, bool next)
+uint32_t prv_deep_terms(struct prv_term *out, const struct prv_prover *p, uint32_t class, bool next)
 {
     struct prv_weights weights;
     uint32_t place = 0, last = 0; /* in the tree's row; of the column chosen last */
     prv_weights_init(&weights, p->batch, p->set->group, next);
-    m->width = 0;
+    uint32_t count = 0;
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
         prv_weights_turn(&weights);
         place = last = 0;
         for (uint32_t c = 0; c < p->machine->chip_count; c++) {
             const struct air_chip *chip = &p->machine->chips[c];
-            if (p->shape.log_rows[c] != m->log_rows)
+            if (p->shape.log_rows[c] != p->shape.classes[class].log_rows)
                 continue;
             for (uint32_t i = 0; i < prv_chip_width(chip, tree); i++, place++) {
-                if (next && !is_next(chip, p->set, tree, i))
+                if (next && !prv_column_is_next(chip, p->set, tree, i))
                     continue;
                 if (place != last + 1)
                     prv_weights_turn(&weights);
                 last = place;
-                struct prv_ext weight = prv_weights_next(&weights);
-                for (unsigned k = 0; k < PRV_EXT_DEGREE; k++)
-                    m->weights[m->width * PRV_EXT_DEGREE + k] = td_kb_to_mont(weight.c[k]);
-                m->columns[m->width++] = p->coefficients[tree][c] + ((size_t)i << m->log_rows);
+                out[count++] = (struct prv_term){tree, c, i, prv_weights_next(&weights)};
             }
         }
+    }
+    return count;
+}
+
+static void choose_columns(struct mixture *m, const struct prv_prover *p,
+                           const struct prv_term *terms, uint32_t count)
+{
+    m->width = count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct prv_term *t = &terms[i];
+        for (unsigned k = 0; k < PRV_EXT_DEGREE; k++)
+            m->weights[i * PRV_EXT_DEGREE + k] = td_kb_to_mont(t->weight.c[k]);
+        m->columns[i] = p->coefficients[t->tree][t->chip] + ((size_t)t->column << m->log_rows);
     }
 }
 
@@ -224,13 +231,14 @@ struct prv_ext *prv_deep(const struct prv_prover *p, uint32_t class)
                             prv_room(p->job, (size_t)PRV_EXT_DEGREE * columns, sizeof *m.weights),
                         .log_rows = log_rows,
                         .sum = prv_room(p->job, (size_t)PRV_EXT_DEGREE * rows, sizeof *m.sum)};
-    if (out == NULL || m.columns == NULL || m.weights == NULL || m.sum == NULL)
+    struct prv_term *terms = prv_room(p->job, columns, sizeof *terms);
+    if (out == NULL || terms == NULL || m.columns == NULL || m.weights == NULL || m.sum == NULL)
         return NULL;
 
     memset(out, 0, rows * sizeof *out);
     for (unsigned next = 0; next < 2; next++) {
         struct td_kb turn = {.v = next ? prv_root_of_unity(log_rows).v : 1};
-        choose_columns(&m, p, next);
+        choose_columns(&m, p, terms, prv_deep_terms(terms, p, class, next));
         td_pool_run(p->job->pool, mix, &m, chunks_of(log_rows));
         add_quotient(out, m.sum, log_rows, prv_ext_scale(p->z, turn));
     }

@@ -1,9 +1,6 @@
 #include "prover/stark/prove.h"
 
 #include "base/core/assert.h"
-#include "prover/air/rows.h"
-#include "prover/field/ntt.h"
-#include "prover/stark/grind.h"
 #include "prover/stark/prove_internal.h"
 #include "prover/stark/verify.h"
 #include "prover/stark/wire.h"
@@ -67,15 +64,18 @@ static void say_exts(struct prv_prover *p, const struct prv_ext *v, uint32_t cou
     prv_transcript_put(&p->transcript, v[0].c, count * PRV_EXT_DEGREE);
 }
 
-static void say_work(struct prv_prover *p, uint32_t bits)
+static bool say_work(struct prv_prover *p, uint32_t bits)
 {
+    uint64_t nonce;
     if (bits == 0)
-        return;
-    uint64_t nonce = prv_grind(&p->transcript, bits, p->job->pool);
+        return true;
+    if (!p->stages->grind(p, bits, &nonce))
+        return false;
     bool enough = prv_transcript_work(&p->transcript, nonce, bits);
     TD_ASSERT(enough);
     put_u32(p, (uint32_t)(p->set->keccak ? nonce >> 32 : nonce));
     put_u32(p, (uint32_t)(p->set->keccak ? nonce : nonce >> 32));
+    return true;
 }
 
 static struct prv_ext draw(struct prv_prover *p)
@@ -114,83 +114,13 @@ static void say_header(struct prv_prover *p)
 
 /* ---- stages */
 
-/* Coefficients of `width` columns of values, in the room of these. */
-static uint32_t *interpolated_there(const struct prv_job *job, uint32_t *values, uint32_t width,
-                                    uint32_t log_rows)
+static bool commit(struct prv_prover *p, enum prv_tree tree)
 {
-    struct td_arena_mark mark = td_arena_mark(job->arena);
-    uint32_t *table = prv_room(job, prv_ntt_table_words(log_rows), sizeof *table);
-    if (table == NULL)
-        return NULL;
-    prv_ntt_table(table, log_rows, (struct td_kb){.v = 1}, true);
-    prv_interpolate(values, width, log_rows, job->pool, table);
-    td_arena_rewind(job->arena, mark);
-    return values;
-}
-
-/* The same in new room. */
-static uint32_t *interpolated(const struct prv_job *job, uint32_t *values, uint32_t width,
-                              uint32_t log_rows)
-{
-    size_t words = (size_t)width << log_rows;
-    uint32_t *out = prv_room(job, words, sizeof *out);
-    if (out == NULL)
-        return NULL;
-    memcpy(out, values, words * sizeof *out);
-    return interpolated_there(job, out, width, log_rows);
-}
-
-static bool commit_main(struct prv_prover *p)
-{
-    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
-        if (p->shape.log_rows[c] == PRV_ABSENT)
-            continue;
-        p->coefficients[PRV_MAIN][c] = (p->job->spends_main ? interpolated_there : interpolated)(
-            p->job, p->values[c], p->machine->chips[c].main_count, p->shape.log_rows[c]);
-        if (p->coefficients[PRV_MAIN][c] == NULL)
-            return false;
-    }
-    if (!prv_commit(&p->nodes[PRV_MAIN], p, PRV_MAIN))
+    struct prv_digest root;
+    if (!p->stages->commit(p, tree, &root))
         return false;
-    say_root(p, p->nodes[PRV_MAIN].level[0]);
+    say_root(p, &root);
     return true;
-}
-
-/* The chip's main columns as they were given, in new room if they have been spent. */
-static const uint32_t *main_values(const struct prv_prover *p, uint32_t c)
-{
-    uint32_t log_rows = p->shape.log_rows[c], width = p->machine->chips[c].main_count;
-    if (!p->job->spends_main)
-        return p->values[c];
-    uint32_t *table = prv_room(p->job, prv_ntt_table_words(log_rows), sizeof *table);
-    uint32_t *out = prv_room(p->job, (size_t)width << log_rows, sizeof *out);
-    if (table == NULL || out == NULL)
-        return NULL;
-    prv_ntt_table(table, log_rows, (struct td_kb){.v = 1}, false);
-    prv_evaluate(out, p->coefficients[PRV_MAIN][c], width, log_rows, p->job->pool, table);
-    return out;
-}
-
-static bool fill_bus(struct prv_prover *p, uint32_t c)
-{
-    const struct air_chip *chip = &p->machine->chips[c];
-    uint32_t log_rows = p->shape.log_rows[c];
-    uint32_t *bus = prv_room(p->job, (size_t)air_bus_width(chip) << log_rows, sizeof *bus);
-    struct td_arena_mark mark = td_arena_mark(p->job->arena);
-    struct air_rows rows = {.chip = chip,
-                            .log_rows = log_rows,
-                            .stride = (size_t)1 << log_rows,
-                            .fixed = p->program->values[c],
-                            .main = main_values(p, c),
-                            .publics = p->publics,
-                            .bus_base = p->bus_base,
-                            .gamma = p->gamma};
-    if (bus == NULL || rows.main == NULL)
-        return false;
-    p->sums[c] = air_bus_fill(&rows, bus, p->job->pool);
-    td_arena_rewind(p->job->arena, mark);
-    p->coefficients[PRV_BUS][c] = interpolated_there(p->job, bus, air_bus_width(chip), log_rows);
-    return p->coefficients[PRV_BUS][c] != NULL;
 }
 
 static bool commit_bus(struct prv_prover *p)
@@ -199,19 +129,16 @@ static bool commit_bus(struct prv_prover *p)
     uint32_t count = 0;
     if (!p->shape.has_tree[PRV_BUS])
         return true;
-    say_work(p, p->set->pow_bus);
+    if (!say_work(p, p->set->pow_bus))
+        return false;
     p->gamma = draw(p);
     p->bus_base = draw(p);
-    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
-        if (p->shape.log_rows[c] == PRV_ABSENT || p->machine->chips[c].bus_count == 0)
-            continue;
-        if (!fill_bus(p, c))
-            return false;
-        sums[count++] = p->sums[c];
-    }
-    if (!prv_commit(&p->nodes[PRV_BUS], p, PRV_BUS))
+    if (!commit(p, PRV_BUS))
         return false;
-    say_root(p, p->nodes[PRV_BUS].level[0]);
+    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
+        if (p->shape.log_rows[c] != PRV_ABSENT && p->machine->chips[c].bus_count > 0)
+            sums[count++] = p->sums[c];
+    }
     say_exts(p, sums, count);
     return true;
 }
@@ -219,170 +146,147 @@ static bool commit_bus(struct prv_prover *p)
 static bool commit_quotient(struct prv_prover *p)
 {
     p->alpha = draw(p);
-    if (!prv_quotients(p) || !prv_commit(&p->nodes[PRV_QUOTIENT], p, PRV_QUOTIENT))
-        return false;
-    say_root(p, p->nodes[PRV_QUOTIENT].level[0]);
-    return true;
+    return commit(p, PRV_QUOTIENT);
 }
 
-/* f0(X^a) + X f1(X^a) + ..  becomes  f0 + b f1 + .., in place. */
-static void fold(struct prv_ext *f, uint32_t rows, uint32_t log_arity, struct prv_ext beta)
+static bool fold_all(struct prv_prover *p)
 {
-    uint32_t arity = 1u << log_arity;
-    for (uint32_t i = 0; i < rows >> log_arity; i++) {
-        struct prv_ext sum = f[(size_t)i * arity + arity - 1];
-        for (uint32_t k = arity - 1; k-- > 0;)
-            sum = prv_ext_add(prv_ext_mul(sum, beta), f[(size_t)i * arity + k]);
-        f[i] = sum;
-    }
-}
-
-static bool fold_all(struct prv_prover *p, const struct prv_rounds *rounds, struct prv_word *words)
-{
-    struct prv_ext *f = prv_deep(p, 0);
-    if (f == NULL)
+    struct prv_ext last[1u << PRV_LOG_FINAL];
+    struct prv_digest root;
+    if (!p->stages->deep(p))
         return false;
-    uint32_t log = p->shape.classes[0].log_rows;
-    for (uint32_t r = 0; r < rounds->count; r++) {
-        const struct prv_round *round = &rounds->at[r];
-        if (!report(p, PRV_STAGE_FOLD, r, rounds->count) ||
-            !prv_word_init(&words[r], p, f, log, round->log_arity))
+    for (uint32_t r = 0; r < p->rounds.count; r++) {
+        if (!report(p, PRV_STAGE_FOLD, r, p->rounds.count) || !p->stages->commit_word(p, r, &root))
             return false;
-        say_root(p, words[r].nodes.level[0]);
-        say_work(p, p->set->pow_fold);
-        struct prv_ext beta = draw(p);
-        fold(f, UINT32_C(1) << log, round->log_arity, beta);
-        log -= round->log_arity;
-        if (round->joins < 0)
-            continue;
-        struct prv_ext join = prv_ext_pow(beta, UINT64_C(1) << round->log_arity);
-        const struct prv_ext *other = prv_deep(p, (uint32_t)round->joins);
-        if (other == NULL)
+        say_root(p, &root);
+        if (!say_work(p, p->set->pow_fold) || !p->stages->fold(p, r, draw(p)))
             return false;
-        for (uint32_t i = 0; i < UINT32_C(1) << log; i++)
-            f[i] = prv_ext_add(f[i], prv_ext_mul(join, other[i]));
     }
-    say_exts(p, f, 1u << PRV_LOG_FINAL);
+    if (!p->stages->last(p, last))
+        return false;
+    say_exts(p, last, 1u << PRV_LOG_FINAL);
     return true;
 }
 
 /* ---- answers */
 
-/* Rows of one class at all queried positions: made once, whatever part they go to. */
+/* One tree at all queried positions: found once, whatever part they go to. */
 struct answers {
-    struct prv_spots spots;
-    struct td_kb *rows[PRV_TREE_COUNT]; /* [spots.count][width] */
+    uint32_t count; /* of levels that have rows, the leaves first; 0: there is no such tree */
+    struct answered_rows {
+        struct prv_spots spots;
+        uint32_t width;
+        struct td_kb *at; /* [spots.count][width] */
+    } rows[PRV_HEIGHTS_MAX];
+    struct prv_digest *paths; /* of rows[0].spots */
 };
 
-static bool find_answers(struct prv_prover *p, const struct prv_spots *queried,
-                         struct answers *answers)
+static struct answered_rows *add_rows(const struct prv_prover *p, struct answers *a,
+                                      const struct prv_spots *queried, uint32_t log, uint32_t width)
 {
-    for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-        if (!report(p, PRV_STAGE_QUERY, (uint32_t)tree, PRV_TREE_COUNT))
+    struct answered_rows *rows = &a->rows[a->count++];
+    prv_spots_shift(&rows->spots, queried, queried->log - log);
+    rows->width = width;
+    rows->at = prv_room(p->job, (size_t)rows->spots.count * width, sizeof *rows->at);
+    return rows->at != NULL ? rows : NULL;
+}
+
+static bool find_rows(struct prv_prover *p, struct answers *a, enum prv_tree tree,
+                      const struct prv_spots *queried)
+{
+    if (!report(p, PRV_STAGE_QUERY, (uint32_t)tree, PRV_TREE_COUNT))
+        return false;
+    for (uint32_t i = 0; i < p->shape.class_count; i++) {
+        uint32_t width = p->shape.classes[i].width[tree];
+        if (width == 0)
+            continue;
+        struct answered_rows *rows = add_rows(p, a, queried, prv_log_domain(p, i), width);
+        if (rows == NULL || !p->stages->rows(p, tree, i, &rows->spots, rows->at))
             return false;
-        for (uint32_t i = 0; i < p->shape.class_count; i++) {
-            struct answers *a = &answers[i];
-            uint32_t width = p->shape.classes[i].width[tree];
-            if (width == 0)
-                continue;
-            prv_spots_shift(&a->spots, queried, queried->log - prv_log_domain(p, i));
-            a->rows[tree] = prv_room(p->job, (size_t)a->spots.count * width, sizeof(struct td_kb));
-            if (a->rows[tree] == NULL || !prv_rows_at(p, tree, i, &a->spots, a->rows[tree]))
-                return false;
-        }
     }
     return true;
 }
 
-/* Rows of a tree as its spots are answered. */
-struct row_source {
-    const struct prv_prover *p;
-    enum prv_tree tree;
-    const struct answers *answers; /* by class */
-    const struct prv_word *word;   /* of a fold, in place of the two above */
-    uint32_t sizes;                /* as in struct prv_rows */
-};
-
-static void put_row(struct prv_prover *p, const struct row_source *rows, uint32_t log, uint32_t at)
+static bool find_groups(struct prv_prover *p, struct answers *a, uint32_t r,
+                        const struct prv_spots *queried)
 {
-    uint32_t class = 0;
-    if (rows->word != NULL) {
-        uint32_t words = PRV_EXT_DEGREE << rows->word->log_arity;
-        put_elements(p, rows->word->values[(size_t)at << rows->word->log_arity].c, words);
-        return;
+    uint32_t log_arity = p->rounds.at[r].log_arity;
+    struct answered_rows *rows =
+        add_rows(p, a, queried, p->rounds.at[r].log_size - log_arity, PRV_EXT_DEGREE << log_arity);
+    return rows != NULL && p->stages->groups(p, r, &rows->spots, rows->at);
+}
+
+static bool find_answers(struct prv_prover *p, struct answers *a, uint32_t tree,
+                         const struct prv_spots *queried)
+{
+    const struct prv_spots *leaves = &a->rows[0].spots;
+    a->count = 0;
+    if (tree < PRV_TREE_COUNT ? !find_rows(p, a, tree, queried)
+                              : !find_groups(p, a, tree - PRV_TREE_COUNT, queried))
+        return false;
+    if (a->count == 0)
+        return true;
+    a->paths = prv_room(p->job, (size_t)leaves->count * leaves->log, sizeof *a->paths);
+    return a->paths != NULL && p->stages->paths(p, tree, leaves, a->paths);
+}
+
+/* The row at this node, if its level has rows. */
+static void put_row(struct prv_prover *p, const struct answers *a, uint32_t log, uint32_t at)
+{
+    for (const struct answered_rows *rows = a->rows; rows < a->rows + a->count; rows++) {
+        if (rows->spots.log == log)
+            put_elements(p, rows->at + (size_t)prv_spots_find(&rows->spots, at) * rows->width,
+                         rows->width);
     }
-    while (prv_log_domain(p, class) != log)
-        class ++;
-    const struct answers *answers = &rows->answers[class];
-    uint32_t width = p->shape.classes[class].width[rows->tree];
-    put_elements(p, answers->rows[rows->tree] + (size_t)prv_spots_find(&answers->spots, at) * width,
-                 width);
 }
 
 /* Each spot's way in turn (opening.h): `waiting` are the levels of those that wait for it. */
-static void put_ways(struct prv_prover *p, const struct prv_nodes *nodes,
-                     const struct prv_spots *spots, const struct row_source *rows)
+static void put_ways(struct prv_prover *p, const struct answers *a, const struct prv_spots *queried)
 {
-    uint32_t waiting[PRV_LOG_DOMAIN_MAX + 1], count = 0, log = spots->log;
-    for (uint32_t k = 0; k < spots->count; k++) {
-        uint32_t apart = prv_spots_apart(spots, k);
-        put_row(p, rows, log, spots->at[k]);
+    uint32_t waiting[PRV_LOG_DOMAIN_MAX + 1], count = 0, log = a->rows[0].spots.log;
+    struct prv_spots spots;
+
+    prv_spots_shift(&spots, queried, queried->log - log);
+    for (uint32_t k = 0; k < spots.count; k++) {
+        const struct prv_digest *path =
+            a->paths + (size_t)prv_spots_find(&a->rows[0].spots, spots.at[k]) * log;
+        uint32_t apart = prv_spots_apart(&spots, k);
+        put_row(p, a, log, spots.at[k]);
         for (uint32_t up = 0; up < apart;) {
             if (count > 0 && waiting[count - 1] == up)
                 count--;
             else
-                put_digest(p, &nodes->level[log - up][spots->at[k] >> up ^ 1]);
+                put_digest(p, &path[up]);
             up++;
-            if (up < log && rows->sizes >> (log - up) & 1)
-                put_row(p, rows, log - up, spots->at[k] >> up);
+            put_row(p, a, log - up, spots.at[k] >> up);
         }
         waiting[count++] = apart;
     }
 }
 
-static void put_tree(struct prv_prover *p, enum prv_tree tree, const struct prv_spots *queried,
-                     const struct answers *answers)
-{
-    const struct prv_nodes *nodes = tree == PRV_FIXED ? &p->program->nodes : &p->nodes[tree];
-    struct row_source rows = {.p = p, .tree = tree, .answers = answers};
-    struct prv_spots spots;
-
-    for (uint32_t i = 0; i < p->shape.class_count; i++) {
-        if (p->shape.classes[i].width[tree] > 0)
-            rows.sizes |= UINT32_C(1) << prv_log_domain(p, i);
-    }
-    prv_spots_shift(&spots, queried, queried->log - nodes->log);
-    put_ways(p, nodes, &spots, &rows);
-}
-
-static void put_word(struct prv_prover *p, const struct prv_word *word, struct prv_spots *spots)
-{
-    struct row_source rows = {.p = p, .word = word};
-    prv_spots_shift(spots, spots, word->log_arity);
-    put_ways(p, &word->nodes, spots, &rows);
-}
-
-static bool answer(struct prv_prover *p, const struct prv_rounds *rounds,
-                   const struct prv_word *words)
+static bool answer(struct prv_prover *p)
 {
     uint32_t indices[PRV_QUERIES_MAX], log = prv_log_domain(p, 0);
-    struct answers answers[PRV_HEIGHTS_MAX];
+    uint32_t trees = PRV_TREE_COUNT + p->rounds.count;
+    struct answers *answers = prv_room(p->job, trees, sizeof *answers);
     struct prv_spots spots;
 
+    if (answers == NULL)
+        return false;
     for (uint32_t i = 0; i < p->set->queries; i++)
         indices[i] = prv_transcript_draw_index(&p->transcript, log);
     prv_spots_init(&spots, indices, p->set->queries, log);
-    if (!find_answers(p, &spots, answers))
-        return false;
+    for (uint32_t tree = 0; tree < trees; tree++) {
+        if (!find_answers(p, &answers[tree], tree, &spots))
+            return false;
+    }
     for (uint32_t first = 0, part = 0; first < p->set->queries; part++) {
         uint32_t end = prv_part_end(p->set, part);
         prv_spots_init(&spots, indices + first, end - first, log);
-        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-            if (p->shape.has_tree[tree])
-                put_tree(p, tree, &spots, answers);
+        for (uint32_t tree = 0; tree < trees; tree++) {
+            if (answers[tree].count > 0)
+                put_ways(p, &answers[tree], &spots);
         }
-        for (uint32_t r = 0; r < rounds->count; r++)
-            put_word(p, &words[r], &spots);
         first = end;
     }
     return true;
@@ -402,11 +306,8 @@ static size_t proof_room(const struct prv_prover *p, const struct prv_rounds *ro
 
 static bool prove(struct prv_prover *p, struct td_bytes *proof)
 {
-    struct prv_rounds rounds;
-    struct prv_word words[PRV_LOG_ROWS_MAX];
-
-    prv_rounds_init(&rounds, &p->shape, p->set->log_blowup);
-    size_t room = proof_room(p, &rounds);
+    prv_rounds_init(&p->rounds, &p->shape, p->set->log_blowup);
+    size_t room = proof_room(p, &p->rounds);
     p->out = prv_room(p->job, room, 1);
     if (p->out == NULL)
         return false;
@@ -414,22 +315,20 @@ static bool prove(struct prv_prover *p, struct td_bytes *proof)
     p->out_end = p->out + room;
 
     say_header(p);
-    if (!report(p, PRV_STAGE_MAIN, 0, 1) || !commit_main(p) || !report(p, PRV_STAGE_BUS, 0, 1) ||
-        !commit_bus(p) || !report(p, PRV_STAGE_QUOTIENT, 0, 1) || !commit_quotient(p) ||
-        !report(p, PRV_STAGE_OPEN, 0, 1))
+    if (!report(p, PRV_STAGE_MAIN, 0, 1) || !commit(p, PRV_MAIN) ||
+        !report(p, PRV_STAGE_BUS, 0, 1) || !commit_bus(p) || !report(p, PRV_STAGE_QUOTIENT, 0, 1) ||
+        !commit_quotient(p) || !report(p, PRV_STAGE_OPEN, 0, 1) || !say_work(p, p->set->pow_point))
         return false;
-    say_work(p, p->set->pow_point);
     p->z = draw(p);
-    if (!prv_open(p))
+    p->opened = prv_room(p->job, p->shape.opened, sizeof *p->opened);
+    if (p->opened == NULL || !p->stages->open(p))
         return false;
     say_exts(p, p->opened, p->shape.opened);
-    say_work(p, p->set->pow_batch);
+    if (!say_work(p, p->set->pow_batch))
+        return false;
     for (uint32_t i = 0; i < PRV_BATCHES; i++)
         p->batch[i] = draw(p);
-    if (!fold_all(p, &rounds, words))
-        return false;
-    say_work(p, p->set->pow_query);
-    if (!answer(p, &rounds, words))
+    if (!fold_all(p) || !say_work(p, p->set->pow_query) || !answer(p))
         return false;
     *proof = td_bytes_of(begin, (size_t)(p->out - begin));
     return true;
@@ -439,13 +338,22 @@ enum td_error prv_prove(struct td_bytes *proof, const struct prv_program *progra
                         const struct prv_table *main, const struct td_kb *publics,
                         const struct prv_job *job)
 {
+    return prv_prove_by(&PRV_CPU_STAGES, NULL, proof, program, main, publics, job);
+}
+
+enum td_error prv_prove_by(const struct prv_stages *stages, void *self, struct td_bytes *proof,
+                           const struct prv_program *program, const struct prv_table *main,
+                           const struct td_kb *publics, const struct prv_job *job)
+{
     struct prv_prover *p = prv_room(job, 1, sizeof *p);
     uint8_t log_rows[AIR_CHIPS_MAX];
 
     *proof = (struct td_bytes){.ptr = NULL, .len = 0};
     if (p == NULL)
         return TD_E_NOMEM;
-    *p = (struct prv_prover){.program = program,
+    *p = (struct prv_prover){.stages = stages,
+                             .self = self,
+                             .program = program,
                              .machine = program->key.machine,
                              .set = program->key.set,
                              .job = job,
@@ -460,41 +368,4 @@ enum td_error prv_prove(struct td_bytes *proof, const struct prv_program *progra
     if (prove(p, proof))
         return TD_OK;
     return p->cancelled ? TD_E_CANCELLED : TD_E_NOMEM;
-}
-
-enum td_error prv_program_init(struct prv_program *out, const struct prv_machine *machine,
-                               const struct prv_set *set, const struct prv_table *fixed,
-                               const struct prv_job *job)
-{
-    struct prv_prover prover = {.program = out, .machine = machine, .set = set, .job = job};
-    struct prv_prover *p = &prover;
-    uint8_t log_rows[AIR_CHIPS_MAX];
-
-    *out = (struct prv_program){.key = {.machine = machine, .set = set}};
-    for (uint32_t c = 0; c < machine->chip_count; c++) {
-        bool has = machine->chips[c].fixed_count > 0;
-        out->key.fixed_log_rows[c] = has ? fixed[c].log_rows : PRV_ABSENT;
-        log_rows[c] = out->key.fixed_log_rows[c];
-        if (has && (log_rows[c] < PRV_LOG_ROWS_MIN || log_rows[c] > set->log_rows_max))
-            return TD_E_RANGE;
-    }
-    if (!prv_shape_lay_out(&p->shape, machine, set, log_rows))
-        return TD_E_RANGE;
-    for (uint32_t c = 0; c < machine->chip_count; c++) {
-        if (log_rows[c] == PRV_ABSENT)
-            continue;
-        out->values[c] = fixed[c].columns;
-        out->coefficients[c] =
-            interpolated(job, fixed[c].columns, machine->chips[c].fixed_count, log_rows[c]);
-        p->coefficients[PRV_FIXED][c] = out->coefficients[c];
-        if (out->coefficients[c] == NULL)
-            return TD_E_NOMEM;
-    }
-    if (p->shape.has_tree[PRV_FIXED]) {
-        if (!prv_commit(&out->nodes, p, PRV_FIXED))
-            return TD_E_NOMEM;
-        out->key.fixed_root = out->nodes.level[0][0];
-    }
-    prv_key_seal(&out->key);
-    return TD_OK;
 }
