@@ -10,6 +10,8 @@ JOBS ?= $(shell nproc)
 WERROR ?= $(if $(CI),true,false)
 VECTORS ?= ../shared/vectors
 SEED ?= 1
+# The GPU of `make gpu`.
+DEVICE ?= 0
 # Executions per fuzz target.
 FUZZ_RUNS ?= 100000
 # Changed proofs per parameter set.
@@ -19,7 +21,7 @@ TSAN_SECONDS ?= 60
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	planted twins mutate coverage model soak clean
+	gpu gpu-emulated planted twins mutate coverage model soak clean
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -70,7 +72,7 @@ tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 	@tools/tidy.sh $(BUILD) $(JOBS)
 
 format: ## clang-format over every C file
-	@git ls-files --cached --others --exclude-standard '*.c' '*.h' | xargs -r clang-format -i
+	@git ls-files --cached --others --exclude-standard '*.c' '*.h' '*.cu' '*.cuh' | xargs -r clang-format -i
 
 fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions each
 	@CC=clang tools/configure.sh build-fuzz -Dbuildtype=debugoptimized -Dfuzz=true \
@@ -83,6 +85,16 @@ mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: n
 	@ninja -C $(BUILD) -j $(JOBS) tests/prover/mutants
 	@$(BUILD)/tests/prover/mutants B $(MUTANTS)
 	@$(BUILD)/tests/prover/mutants F $(MUTANTS)
+
+gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equal to the CPU's, compute-sanitizer, figures
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
+	@ninja -C $(BUILD) -j $(JOBS)
+	@python3 tests/prover/cuda/campaign.py $(BUILD) --device $(DEVICE)
+
+gpu-emulated: deps ## without a GPU: the kernels on the host at full heights and proofs of work, and one run (minutes)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
+	@ninja -C $(BUILD) -j $(JOBS)
+	@python3 tests/prover/cuda/campaign.py $(BUILD) --emulated
 
 tsan: deps ## four validators under ThreadSanitizer: loaded, asked, killed; fails on any report
 	@tools/configure.sh build-tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Dtests=disabled

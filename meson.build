@@ -61,6 +61,7 @@ subdir('storage') # storage
 subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
+subdir('prover/cuda') # prover_cuda
 subdir('prover/guest') # verify-guest
 subdir('tests/sim') # sim; before node, which links it for `tandem sim`
 subdir('node')
@@ -95,6 +96,6 @@ summary({
   'unit tests (Criterion)': criterion.found(),
   'fuzz targets': get_option('fuzz'),
   'test vectors': fs.is_dir(vectors_dir) ? vectors_dir : 'not found; their tests skip',
-  'CUDA (not used yet)': nvcc.found() ? nvcc.full_path() : 'no',
+  'CUDA': nvcc.found() ? nvcc.full_path() : 'no',
   'PostgreSQL queue (not used yet)': libpq.found(),
 }, section: 'Parts', bool_yn: true)

@@ -119,9 +119,9 @@ node_home = declare_dependency(link_with: node_home_lib, dependencies: node_home
 
 # Proofs of guest programs.
 node_prove_lib = static_library('node_prove', 'prove/claim.c', 'prove/prover.c', 'prove/recursion.c', include_directories: root,
-  dependencies: [prover, rv32])
+  dependencies: [prover_cuda, prover, rv32])
 node_prove = declare_dependency(link_with: node_prove_lib, include_directories: root,
-  dependencies: [prover, rv32])
+  dependencies: [prover_cuda, prover, rv32])
 
 # L1 as the configuration has it.
 node_l1_deps = [l1, node_home, node_ops]
@@ -133,6 +133,7 @@ node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root,
 # The commands.  main.c hands over argc and argv; the root builds the binary, as it links testnet/.
 node_cli_deps = [node_exec, node_home, node_l1, node_prove, node_run, rv32, storage]
 node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_node.c', 'cli/ask.c', 'cli/bundle.c',
+  'cli/prover_bench.c', 'cli/prover_device.c',
   'cli/commands.c', 'cli/db.c', 'cli/doctor.c', 'cli/exec.c',
   'cli/exec_block.c', 'cli/exec_block_print.c', 'cli/exec_statetest.c', 'cli/guard.c',
   'cli/guard_file.c', 'cli/guest.c', 'cli/image.c', 'cli/init.c', 'cli/keys.c', 'cli/l1.c', 'cli/l1_build.c',

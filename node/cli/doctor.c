@@ -18,6 +18,7 @@
 #include "consensus/guard.h"
 #include "node/cli/home.h"
 #include "node/cli/ports.h"
+#include "node/cli/prover_device.h"
 #include "node/exit_codes.h"
 #include "node/l1/client.h"
 
@@ -389,6 +390,13 @@ static void check_l1(struct doctor *d)
     l1_rpc_free(rpc);
 }
 
+static void check_prover(struct doctor *d)
+{
+    char text[560];
+    bool good = prover_devices_check(&d->cli.config, text, sizeof text);
+    say(d, "prover", good, "%s", text);
+}
+
 int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const struct node_cli_spec spec = {
@@ -418,6 +426,7 @@ int node_doctor_run(FILE *out, FILE *err, int argc, char **argv)
         check_port(d, NODE_OPT_RPC_HTTP, "port http");
         check_port(d, NODE_OPT_RPC_WS, "port ws");
         check_port(d, NODE_OPT_OPS_LISTEN, "port ops");
+        check_prover(d);
         check_l1(d);
         fputs(d->cli.json ? "]\n" : "", out);
         code = d->failed == 0 ? NODE_EXIT_OK : NODE_EXIT_CHECK_FAILED;

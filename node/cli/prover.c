@@ -11,13 +11,12 @@
 #include "base/host/clock.h"
 #include "node/cli/image.h"
 #include "node/cli/prover_batch.h"
+#include "node/cli/prover_device.h"
 #include "node/cli/prover_outlook.h"
 #include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
 
 #define PROOF_BYTES_MAX ((size_t)64 << 20) /* 30 times what set B needs */
-/* An input on which hello-guest-soft runs for about 2.5 million cycles. */
-#define BENCH_INPUT_BYTES 6200u
 
 /* Each step's part of a whole proof, in hundredths: for the time left. */
 static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
@@ -26,6 +25,7 @@ static const char OPTIONS[] =
     "  --elf IMAGE    the guest program (tandem-guest.elf beside this one)\n"
     "  --set NAME     parameters: B (execution), S (recursion), F (for L1)\n"
     "  --threads N    of work (all cores)\n"
+    "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
     "  --lease SECONDS  without a sign of life after which a worker loses its job (60)\n"
@@ -75,7 +75,7 @@ int prover_load(struct prover_command *c)
                              err == TD_E_NOMEM ? NODE_EXIT_PROVER : NODE_EXIT_CONFIG, "%s: %s",
                              c->elf_path == NULL ? "the guest image" : c->elf_path, text);
     c->loaded = true;
-    return NODE_EXIT_OK;
+    return prover_device_attach(c, &c->prover);
 }
 
 void prover_unload(struct prover_command *c)
@@ -135,22 +135,10 @@ void prover_print_run(const struct prover_command *c, const struct node_proof *p
         fprintf(c->out, "%" PRIu64 " cycles, ", proof->cycles);
     fprintf(c->out, "%.1f M cells (%.1f M used), %zu KiB of proof, %.1f s",
             (double)proof->cells / 1e6, (double)proof->cells_used / 1e6, proof->len >> 10, all);
-    fprintf(c->out, ", %.2f GiB\n", (double)proof->peak_bytes / (1 << 30));
-}
-
-static void print_details(const struct prover_command *c, const struct node_proof *proof)
-{
-    fprintf(c->out, "\n%-20s %8s\n", "step", "seconds");
-    for (uint32_t s = 0; s < NODE_PROVER_STEPS; s++)
-        fprintf(c->out, "%-20s %8.2f\n", node_prover_step_text((enum node_prover_step)s),
-                proof->seconds[s]);
-    fprintf(c->out, "\n%-20s %9s %9s %7s\n", "table", "rows", "height", "columns");
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
-        const struct air_chip *chip = &c->prover.riscv.chips[t];
-        if (proof->log_rows[t] != PRV_ABSENT)
-            fprintf(c->out, "%-20s %9" PRIu32 " %9" PRIu32 " %7u\n", chip->name, proof->rows[t],
-                    UINT32_C(1) << proof->log_rows[t], chip->main_count + air_bus_width(chip));
-    }
+    fprintf(c->out, ", %.2f GiB", (double)proof->peak_bytes / (1 << 30));
+    if (proof->gpu_peak_bytes > 0)
+        fprintf(c->out, " and %.2f GiB on the GPU", (double)proof->gpu_peak_bytes / (1 << 30));
+    fputc('\n', c->out);
 }
 
 /* ---- commands */
@@ -180,12 +168,13 @@ int prover_write_new(struct prover_command *c, const char *path, const void *byt
     return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", path, strerror(cause));
 }
 
-static int prove_input(struct prover_command *c, struct td_bytes input, struct node_proof *proof)
+int prover_prove(struct prover_command *c, struct node_prover *prover, struct td_bytes input,
+                 struct node_proof *proof)
 {
     char text[NODE_PROVER_TEXT_BYTES];
     c->begun_ns = prover_now_ns();
     c->watch = (struct node_prover_watch){prover_progress, c};
-    enum td_error err = node_prover_prove(proof, &c->prover, input, &c->watch, text);
+    enum td_error err = node_prover_prove(proof, prover, input, &c->watch, text);
     if (c->drawn)
         fputs("\r\033[K", c->err);
     if (err == TD_OK)
@@ -200,9 +189,10 @@ static int run(struct prover_command *c)
     struct node_proof proof = {0};
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
+    c->proves = true;
     int code = prover_load(c);
     if (code == NODE_EXIT_OK)
-        code = prove_input(c, td_bytes_of(input, len), &proof);
+        code = prover_prove(c, &c->prover, td_bytes_of(input, len), &proof);
     if (code == NODE_EXIT_OK && c->file != NULL)
         code = prover_write_new(c, c->file, proof.bytes, proof.len);
     if (code == NODE_EXIT_OK) {
@@ -210,29 +200,6 @@ static int run(struct prover_command *c)
         prover_print_output(c->out, proof.output);
         fputc('\n', c->out);
         prover_print_run(c, &proof);
-    }
-    node_proof_free(&proof);
-    free(input);
-    return code;
-}
-
-static int bench(struct prover_command *c)
-{
-    size_t len = 4 + BENCH_INPUT_BYTES;
-    uint8_t *input = c->cli.word_count > 0
-                         ? node_guest_input_read(c->err, "prover bench", c->cli.words[0], &len)
-                         : calloc(1, len);
-    struct node_proof proof = {0};
-    if (input == NULL)
-        return NODE_EXIT_NO_INPUT;
-    if (c->cli.word_count == 0)
-        memcpy(input, &(uint32_t){BENCH_INPUT_BYTES}, 4);
-    int code = prover_load(c);
-    if (code == NODE_EXIT_OK)
-        code = prove_input(c, td_bytes_of(input, len), &proof);
-    if (code == NODE_EXIT_OK) {
-        prover_print_run(c, &proof);
-        print_details(c, &proof);
     }
     node_proof_free(&proof);
     free(input);
@@ -352,15 +319,15 @@ static const struct command COMMANDS[] = {
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
     {"inspect", inspect, 1, 1, "PROOF", "what PROOF says of itself, unchecked"},
-    {"bench", bench, 0, 1, "[INPUT] [--elf IMAGE]",
-     "prove one standard segment and show where the time goes"},
+    {"bench", prover_bench, 0, 2, "[INPUT [--elf IMAGE] | WITNESS WITNESS] [--device N] [--json]",
+     "prove one standard segment, or two runs and their join, and show where the time goes"},
     {"final", prover_final, 1, 1, "WITNESS [--out FILE]",
      "prove a block for L1: three proofs, each of the one before"},
     {"batch", prover_batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
     {"add", prover_add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", prover_work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
+    {"work", prover_work_on_devices, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
      "be a worker for the jobs in HOME/data/proofs.db, until told to stop"},
     {"list", prover_list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
     {"get", prover_get, 1, 1, "JOB --out FILE [--elf IMAGE]",
@@ -416,7 +383,8 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         {.name = "--threads", .value = &c->threads}, {.name = "--out", .value = &c->file},
         {.name = "--l1", .value = &c->l1},           {.name = "--verifier", .value = &c->verifier},
         {.name = "--sender", .value = &c->sender},   {.name = "--name", .value = &c->worker},
-        {.name = "--lease", .value = &c->lease},     {.name = "--onchain", .seen = &c->onchain}};
+        {.name = "--lease", .value = &c->lease},     {.name = "--onchain", .seen = &c->onchain},
+        {.name = "--device", .value = &c->device}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);
@@ -432,6 +400,7 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = command->run(c);
     prover_unload(c);
+    gpu_close(&c->gpu);
     node_cli_free(&c->cli);
     free(usage);
     return code;

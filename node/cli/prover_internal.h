@@ -24,6 +24,11 @@ struct prover_command {
     bool loaded;
     struct node_prover prover;
     struct node_prover_watch watch;
+    /* Of prover_device.h. */
+    const char *device;
+    uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
+    bool proves, chosen, has_gpu;
+    struct gpu gpu;
     /* Of the progress line. */
     uint64_t begun_ns, job; /* job: of a worker, or 0 */
     bool drawn, stopped;
@@ -32,6 +37,10 @@ struct prover_command {
 /* The image of --elf with set, threads and memory as asked: c->prover.  An exit code. */
 int prover_load(struct prover_command *c);
 void prover_unload(struct prover_command *c);
+
+/* With the progress line.  An exit code, and the reason is printed. */
+int prover_prove(struct prover_command *c, struct node_prover *prover, struct td_bytes input,
+                 struct node_proof *proof);
 
 /* A node_prover_watch function over a struct prover_command: the progress line. */
 bool prover_progress(void *self, enum node_prover_step step, uint32_t part, uint32_t parts);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "node/cli/image.h"
+#include "node/cli/prover_device.h"
 #include "node/exit_codes.h"
 
 void prover_programs_close(struct prover_programs *p)
@@ -48,6 +49,8 @@ int prover_programs_open(struct prover_command *c, struct prover_programs **out)
     if (code == NODE_EXIT_OK &&
         node_recursion_init(&p->recursion, elf, (size_t)threads - 1, memory, text) != TD_OK)
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "%s", text);
+    for (uint32_t i = 0; i < NODE_LAYERS && code == NODE_EXIT_OK; i++)
+        code = prover_device_attach(c, &p->recursion.layers[i]);
     if (code != NODE_EXIT_OK) {
         prover_programs_close(p);
         return code;

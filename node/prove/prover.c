@@ -124,6 +124,9 @@ struct run {
     struct td_clock clock;
     enum node_prover_step step;
     uint64_t since_ns;
+    struct gpu *gpu;        /* NULL: the CPU proves */
+    uint64_t traffic_bytes; /* the GPU's, at since_ns */
+    bool left_to_cpu;
 };
 
 /* The time until now belongs to the step before. */
@@ -132,6 +135,10 @@ static bool enter(struct run *r, enum node_prover_step step, uint32_t part, uint
     uint64_t now = td_clock_mono_ns(&r->clock);
     r->out->seconds[r->step] += (double)(now - r->since_ns) / 1e9;
     r->since_ns = now;
+    if (r->gpu != NULL) {
+        r->out->gpu_traffic_bytes[r->step] += r->gpu->traffic_bytes - r->traffic_bytes;
+        r->traffic_bytes = r->gpu->traffic_bytes;
+    }
     r->step = step;
     return r->watch == NULL || r->watch->step == NULL ||
            r->watch->step(r->watch->self, step, part, parts);
@@ -211,6 +218,33 @@ static void measure(struct node_proof *out, const struct node_prover *p,
         measure_table(out, &p->riscv.chips[t], t, trace->rows[t], trace->main[t].log_rows);
 }
 
+static void log_trouble(FILE *to, const struct gpu *g, bool proven)
+{
+    fprintf(to,
+            "GPU %" PRIu32 ": %s; %s (%" PRIu64 " proven there, %" PRIu64
+            " attempts failed, %" PRIu64 " left to the CPU)\n",
+            g->ordinal, g->text,
+            proven                         ? "the second attempt succeeded"
+            : g->strikes < GPU_STRIKES_MAX ? "the CPU makes this proof"
+                                           : "the CPU makes all proofs until a restart",
+            g->counts.proofs, g->counts.failures, g->counts.fallbacks);
+}
+
+static enum td_error prove_tables(struct run *r, const struct node_prover *p,
+                                  const struct gpu_trace *trace, const struct prv_job *job,
+                                  struct td_bytes *proof)
+{
+    if (r->gpu == NULL)
+        return prv_prove(proof, &p->key, trace->main, trace->publics, job);
+    uint64_t failures = r->gpu->counts.failures;
+    enum td_error err = gpu_prove(r->gpu, proof, &p->key, trace, job);
+    r->left_to_cpu = err != TD_OK && err != TD_E_CANCELLED;
+    if (p->gpu_log != NULL &&
+        (r->left_to_cpu || (err == TD_OK && r->gpu->counts.failures > failures)))
+        log_trouble(p->gpu_log, r->gpu, err == TD_OK);
+    return err;
+}
+
 /* Run the program and prove it. */
 static enum td_error prove_run(struct run *r, struct node_prover *p, struct td_bytes input,
                                const struct prv_job *job, struct td_bytes *proof,
@@ -218,15 +252,25 @@ static enum td_error prove_run(struct run *r, struct node_prover *p, struct td_b
 {
     struct td_arena *arena = job->arena;
     struct prv_riscv_trace trace;
-    enum td_error err = prv_riscv_run(&trace, &p->riscv, &p->program, p->fixed, input,
-                                      p->key.key.set->log_rows_max, p->log_rows, p->pool, arena);
-    if (err != TD_OK) {
+    struct prv_riscv_log log = {.memory = {0}};
+    uint32_t log_rows_max = p->key.key.set->log_rows_max;
+    enum td_error err;
+
+    if (r->gpu != NULL)
+        err = prv_riscv_record(&trace, &log, &p->riscv, &p->program, p->fixed, input, log_rows_max,
+                               p->log_rows, p->pool, arena);
+    else
+        err = prv_riscv_run(&trace, &p->riscv, &p->program, p->fixed, input, log_rows_max,
+                            p->log_rows, p->pool, arena);
+    if (err == TD_OK) {
+        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows};
+        measure(r->out, p, &trace);
+        err = prove_tables(r, p, &tables, job, proof);
+        describe_error(p, err, text);
+    } else {
         describe_run(&trace, p, err, text);
-        return err;
     }
-    measure(r->out, p, &trace);
-    err = prv_prove(proof, &p->key, trace.main, trace.publics, job);
-    describe_error(p, err, text);
+    td_mem_arena_free(&log.memory);
     return err;
 }
 
@@ -242,8 +286,10 @@ static enum td_error prove_proof(struct run *r, const struct node_prover *p, str
         verify_publics(&p->final->child, header.publics, child) != PRV_VALID)
         return TD_E_MALFORMED;
     measure_final(r->out, p);
-    enum td_error err =
-        prv_final_prove(proof, publics, p->final, &p->key, header.publics, child, job);
+    struct prv_table main[CIRCUIT_TABLES];
+    enum td_error err = prv_final_trace(main, publics, p->final, header.publics, child, job->arena);
+    if (err == TD_OK)
+        err = prove_tables(r, p, &(struct gpu_trace){.main = main, .publics = publics}, job, proof);
     for (uint32_t i = 0; i < RV32_OUTPUT_WORDS && err == TD_OK; i++)
         r->out->output[i] = publics[i].v;
     describe_error(p, err, text);
@@ -265,7 +311,13 @@ static enum td_error prove(struct run *r, struct node_prover *p, struct td_bytes
     if (err != TD_OK)
         return err;
     enter(r, NODE_PROVER_VERIFY, 0, 1);
-    enum prv_verdict verdict = node_prover_verify(p, r->out->output, proof);
+    if (r->gpu != NULL) { /* gpu_prove has verified it, in the last step's time */
+        r->out->seconds[NODE_PROVER_QUERY] -= (double)r->gpu->verify_ns / 1e9;
+        r->out->seconds[NODE_PROVER_VERIFY] += (double)r->gpu->verify_ns / 1e9;
+        r->out->gpu_peak_bytes = r->gpu->peak_bytes;
+    }
+    enum prv_verdict verdict =
+        r->gpu != NULL ? PRV_VALID : node_prover_verify(p, r->out->output, proof);
     if (verdict != PRV_VALID) {
         snprintf(
             text, NODE_PROVER_TEXT_BYTES,
@@ -296,7 +348,15 @@ enum td_error node_prover_prove(struct node_proof *out, struct node_prover *p,
         return TD_E_NOMEM;
     td_mem_arena_dense(&arena);
     r.since_ns = td_clock_mono_ns(&r.clock);
+    r.gpu = p->gpu;
+    r.traffic_bytes = r.gpu != NULL ? r.gpu->traffic_bytes : 0;
     enum td_error err = prove(&r, p, input, &arena, text);
+    if (r.left_to_cpu) {
+        r.gpu = NULL;
+        out->cells = out->cells_used = 0;
+        td_arena_reset(&arena);
+        err = prove(&r, p, input, &arena, text);
+    }
     td_mem_arena_free(&arena);
     return err;
 }

@@ -7,10 +7,14 @@
  * 1. A proof is handed out only after the verifier accepted it.
  * 2. Memory comes in two mappings: what the program keeps (key, tables) and, per proof, at most
  *    memory_bytes more; a machine without it is told so, nothing is killed.
- * 3. One prove at a time on one struct. */
+ * 3. One prove at a time on one struct.
+ * 4. With a GPU, that is tried first; what it does not prove the CPU does, from the start. */
 #pragma once
 
+#include <stdio.h>
+
 #include "prover/circuit/final.h"
+#include "prover/cuda/gpu.h"
 #include "prover/stark/verify.h"
 
 #define NODE_PROVER_TEXT_BYTES 240u
@@ -42,6 +46,9 @@ struct node_prover {
     uint64_t memory_bytes;
     const uint8_t *log_rows; /* of all proofs' tables; NULL: as they need */
     struct prv_final *final; /* set F: what is proven is no run but a proof */
+    /* NULL after init; borrowed. */
+    struct gpu *gpu;
+    FILE *gpu_log; /* gets a line for each proof that the GPU had trouble with */
 };
 
 struct node_proof {
@@ -54,7 +61,9 @@ struct node_proof {
     uint32_t rows[PRV_TABLE_COUNT]; /* used */
     uint8_t log_rows[PRV_TABLE_COUNT];
     double seconds[NODE_PROVER_STEPS];
-    uint64_t peak_bytes; /* of the proof's own mapping */
+    uint64_t peak_bytes;     /* of the proof's own mapping */
+    uint64_t gpu_peak_bytes; /* 0: made on the CPU */
+    uint64_t gpu_traffic_bytes[NODE_PROVER_STEPS];
 };
 
 /* Called as steps begin and go on; false cancels. */

@@ -61,21 +61,30 @@ enum td_error prv_final_init(struct prv_final *out, const struct prv_key *child,
     return err;
 }
 
+enum td_error prv_final_trace(struct prv_table main[CIRCUIT_TABLES],
+                              struct td_kb publics[CIRCUIT_PUBLICS], const struct prv_final *f,
+                              const struct td_kb *child_publics, struct td_bytes child_proof,
+                              struct td_arena *arena)
+{
+    struct td_arena scratch = {0};
+    struct circuit c;
+
+    enum td_error err = run(&c, f, child_publics, child_proof, &scratch);
+    if (err == TD_OK)
+        err = circuit_main(main, &c, arena);
+    for (uint32_t i = 0; i < CIRCUIT_PUBLICS && err == TD_OK; i++)
+        publics[i] = c.values[CIRCUIT_PUBLIC + i / PRV_EXT_DEGREE].c[i % PRV_EXT_DEGREE];
+    td_mem_arena_free(&scratch);
+    return err;
+}
+
 enum td_error prv_final_prove(struct td_bytes *proof, struct td_kb publics[CIRCUIT_PUBLICS],
                               const struct prv_final *f, const struct prv_program *program,
                               const struct td_kb *child_publics, struct td_bytes child_proof,
                               const struct prv_job *job)
 {
     struct prv_table main[CIRCUIT_TABLES];
-    struct td_arena scratch = {0};
-    struct circuit c;
-
     *proof = (struct td_bytes){0};
-    enum td_error err = run(&c, f, child_publics, child_proof, &scratch);
-    if (err == TD_OK)
-        err = circuit_main(main, &c, job->arena);
-    for (uint32_t i = 0; i < CIRCUIT_PUBLICS && err == TD_OK; i++)
-        publics[i] = c.values[CIRCUIT_PUBLIC + i / PRV_EXT_DEGREE].c[i % PRV_EXT_DEGREE];
-    td_mem_arena_free(&scratch);
+    enum td_error err = prv_final_trace(main, publics, f, child_publics, child_proof, job->arena);
     return err != TD_OK ? err : prv_prove(proof, program, main, publics, job);
 }

@@ -40,3 +40,10 @@ TD_MUST_CHECK enum td_error prv_final_prove(struct td_bytes *proof,
                                             const struct prv_program *program,
                                             const struct td_kb *child_publics,
                                             struct td_bytes child_proof, const struct prv_job *job);
+
+/* Its first half: the tables, in `arena`, for whoever proves them. */
+TD_MUST_CHECK enum td_error prv_final_trace(struct prv_table main[CIRCUIT_TABLES],
+                                            struct td_kb publics[CIRCUIT_PUBLICS],
+                                            const struct prv_final *f,
+                                            const struct td_kb *child_publics,
+                                            struct td_bytes child_proof, struct td_arena *arena);

@@ -21,6 +21,7 @@
 
 #include "executor/rv32/machine.h"
 #include "prover/air/build.h"
+#include "prover/machine/step.h"
 
 enum prv_bus {
     BUS_EXEC = 1,
@@ -44,37 +45,6 @@ enum prv_bus {
 };
 
 #define BUS_TUPLE_MAX 11u /* CALL, PRODUCT */
-
-/* Operations as the program table names them.  One table's are sums of what its flags add, so that
- * a row's number is linear in its flags. */
-enum prv_op {
-    OP_ADD = 1,
-    OP_SUB = 2,
-    OP_XOR = 3,
-    OP_OR = 4,
-    OP_AND = 5,
-    OP_SLL = 6,
-    OP_SRL = 7,
-    OP_SRA = 8,
-    OP_SLT = 9,
-    OP_BLT = 10,
-    OP_BEQ = 11,
-    OP_JAL = 12,
-    OP_JALR = 13,
-    OP_LW = 14,
-    OP_SW = 15,
-    OP_LB = 16,
-    OP_LH = 17,
-    OP_SB = 18,
-    OP_SH = 19,
-    OP_MUL = 20,
-    OP_MULH = 21,
-    OP_ECALL = 22,
-    OP_IMMEDIATE = 32, /* the second operand is the immediate */
-    OP_NOT = 64,       /* branches: when the comparison fails */
-    OP_SIGNED = 128,   /* comparisons, loads, the first factor */
-    OP_SIGNED_2 = 256, /* the second factor */
-};
 
 #define REGISTER_SINK 32u /* takes the writes to x0 */
 #define REGISTERS 33u
@@ -117,22 +87,10 @@ void say_access(struct air_x on, enum prv_space space, struct air_x address, str
 
 /* ---- what a row of the emulator becomes */
 
-/* An executed instruction, with the times its values were written before. */
-struct prv_step {
-    uint32_t ts, pc;
-    uint32_t op, rd, rs1, rs2, imm; /* as the program table has them */
-    uint32_t a, b;                  /* register values; b the immediate where that is the operand */
-    uint32_t rd_before, rd_after;
-    uint32_t address; /* of loads and stores, unaligned part included */
-    uint32_t mem_before, mem_after;
-    uint32_t before[4]; /* the times, by sub */
-    uint32_t next_pc;
-};
-
 /* The program table's view of an instruction at pc; op 0 where it cannot be executed. */
 void prv_decode(struct prv_step *out, const struct rv32_insn *insn, uint32_t pc);
 
-/* ---- chips: a description and a row's cells, in one file each */
+/* ---- chips: a description in NAME.c, and a row's cells in NAME_row.h */
 
 struct cpu_chip {
     const char *name;
@@ -155,22 +113,6 @@ void prv_describe_u16(struct air *air);
 void prv_describe_byte(struct air *air);
 /* What the verifier says: where the run starts, and the 18 public limbs of its output. */
 void prv_describe_edge(struct air *air);
-
-/* ---- filling */
-
-static inline void put_word(uint32_t *cells, size_t stride, uint32_t column, uint32_t value)
-{
-    cells[column * stride] = value & UINT16_MAX;
-    cells[(column + 1) * stride] = value >> 16;
-}
-
-/* The two columns of an access at ts with the value written at `before`. */
-static inline void put_access(uint32_t *cells, size_t stride, uint32_t column, uint32_t ts,
-                              uint32_t before)
-{
-    cells[column * stride] = before;
-    cells[(column + 1) * stride] = (ts - before - 1) & UINT16_MAX;
-}
 
 /* Declare a chip's columns in the order of its enum. */
 void air_mains(struct air *air, struct air_x *out, const char *const *names, uint32_t count);

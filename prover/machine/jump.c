@@ -1,27 +1,7 @@
 /* jal and jalr.  The link is pc + 4 in limbs; a target of jalr is a sum without its lowest bit, on
  * a word and below 2^29, where the program table is. */
 #include "prover/machine/cpu.h"
-
-enum {
-    JAL,
-    JALR,
-    TS,
-    PC,
-    RD,
-    RS1,
-    IMM,
-    A = IMM + 2,
-    CARRY = A + 2,
-    ODD = CARRY + 2,
-    WORD,
-    TOP,
-    NEXT,
-    LINK_LO,
-    OLD,
-    AT_RS1 = OLD + 2,
-    AT_RD = AT_RS1 + 2,
-    COLUMNS = AT_RD + 2
-};
+#include "prover/machine/jump_row.h"
 
 static const char *const NAMES[COLUMNS] = {
     "jal",     "jalr",   "ts",       "pc",         "rd",      "rs1",        "imm lo",    "imm hi",
@@ -61,33 +41,6 @@ static void describe(struct air *air)
     say_prog(on, x[PC], op, x[RD], x[RS1], zero, imm);
     say_access(x[JALR], SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], a, a);
     say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, OLD), link);
-}
-
-static void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
-{
-    bool indirect = s->op == OP_JALR;
-
-    cells[JAL * stride] = !indirect;
-    cells[JALR * stride] = indirect;
-    cells[TS * stride] = s->ts;
-    cells[PC * stride] = s->pc;
-    cells[RD * stride] = s->rd;
-    cells[RS1 * stride] = s->rs1;
-    put_word(cells, stride, IMM, s->imm);
-    cells[NEXT * stride] = s->next_pc;
-    cells[LINK_LO * stride] = (s->pc + 4) & UINT16_MAX;
-    put_word(cells, stride, OLD, s->rd_before);
-    put_access(cells, stride, AT_RD, s->ts + 3, s->before[3]);
-    if (!indirect)
-        return;
-    uint32_t low = (s->a & UINT16_MAX) + (s->imm & UINT16_MAX), sum = s->a + s->imm;
-    put_word(cells, stride, A, s->a);
-    cells[CARRY * stride] = low >> 16;
-    cells[(CARRY + 1) * stride] = ((s->a >> 16) + (s->imm >> 16) + (low >> 16)) >> 16;
-    cells[ODD * stride] = sum & 1;
-    cells[WORD * stride] = (sum & UINT16_MAX) >> 2;
-    cells[TOP * stride] = sum >> 16;
-    put_access(cells, stride, AT_RS1, s->ts, s->before[0]);
 }
 
 const struct cpu_chip PRV_JUMP = {"jump", COLUMNS, describe, fill};

@@ -83,6 +83,21 @@ TD_MUST_CHECK enum td_error prv_riscv_run(struct prv_riscv_trace *out,
                                           uint32_t log_rows_max, const uint8_t *log_rows,
                                           struct td_pool *pool, struct td_arena *arena);
 
+/* The execution log: trace->rows[t] steps for each table of instructions, NULL for the others. */
+struct prv_riscv_log {
+    const struct prv_step *steps[PRV_TABLE_COUNT];
+    struct td_arena memory; /* mapped; the caller's to free, after a failure too */
+};
+
+/* As prv_riscv_run, for a GPU, which expands the log and counts lookups itself: tables of
+ * instructions and those that count (program, u16, byte) get their heights, but no columns. */
+TD_MUST_CHECK enum td_error prv_riscv_record(struct prv_riscv_trace *out, struct prv_riscv_log *log,
+                                             const struct prv_riscv *machine,
+                                             const struct rv32_program *program,
+                                             const struct prv_table *fixed, struct td_bytes input,
+                                             uint32_t log_rows_max, const uint8_t *log_rows,
+                                             struct td_pool *pool, struct td_arena *arena);
+
 /* After each instruction, with the rows of each table so far: for whoever wants to know where they
  * come from.  m: its calls, not its clock, are up to date. */
 struct prv_riscv_watch {

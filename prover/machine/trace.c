@@ -396,7 +396,7 @@ static bool fill_memory(const struct building *b, struct td_bytes input)
 
 /* ---- lookups */
 
-/* Entry i of the tuple is at tuple[i * stride]. */
+/* Entry i of the tuple is at tuple[i * stride].  For a GPU, prover/cuda/trace.c lists the same. */
 static inline void count_use(const struct building *b, uint32_t *const *tables, uint32_t bus,
                              const uint32_t *tuple, uint32_t stride)
 {
@@ -583,10 +583,24 @@ static bool recorder_init(struct recorder *r, const struct rv32_machine *m, uint
            times_new(&r->input, RV32_INPUT_BASE, m->input_bytes, arena);
 }
 
-static enum td_error build(struct prv_riscv_trace *out, const struct recorder *r,
-                           const struct prv_riscv *machine, const struct prv_table *fixed,
-                           const uint8_t *log_rows, struct td_bytes input, struct td_pool *pool,
-                           struct td_arena *arena)
+/* In place of fill_cpu and count_lookups. */
+static void leave_to_log(const struct building *b, struct prv_riscv_log *log)
+{
+    for (uint32_t t = PRV_TABLE_PROGRAM; t <= PRV_TABLE_BYTE; t++)
+        b->out->main[t].log_rows = b->heights[t];
+    for (uint32_t t = FIRST_CPU; t < PRV_TABLE_COUNT; t++) {
+        if (b->r->steps[t].count == 0)
+            continue;
+        b->out->main[t].log_rows = b->heights[t];
+        b->out->rows[t] = b->r->steps[t].count;
+        log->steps[t] = b->r->steps[t].at;
+    }
+}
+
+static enum td_error build(struct prv_riscv_trace *out, struct prv_riscv_log *log,
+                           const struct recorder *r, const struct prv_riscv *machine,
+                           const struct prv_table *fixed, const uint8_t *log_rows,
+                           struct td_bytes input, struct td_pool *pool, struct td_arena *arena)
 {
     struct building b = {out, r, machine, fixed, arena, pool, {0}};
     uint32_t rows[PRV_TABLE_COUNT];
@@ -600,8 +614,11 @@ static enum td_error build(struct prv_riscv_trace *out, const struct recorder *r
         out->publics[2 * i].v = r->m->output[i] & UINT16_MAX;
         out->publics[2 * i + 1].v = r->m->output[i] >> 16;
     }
-    bool fits = fill_cpu(&b) && fill_ecalls(&b) && fill_answers(&b) && fill_halt(&b) &&
-                fill_image(&b) && fill_memory(&b, input) && count_lookups(&b);
+    if (log != NULL)
+        leave_to_log(&b, log);
+    bool fits = (log != NULL || fill_cpu(&b)) && fill_ecalls(&b) && fill_answers(&b) &&
+                fill_halt(&b) && fill_image(&b) && fill_memory(&b, input) &&
+                (log != NULL || count_lookups(&b));
     return fits ? TD_OK : TD_E_NOMEM;
 }
 
@@ -658,9 +675,22 @@ enum td_error prv_riscv_run(struct prv_riscv_trace *out, const struct prv_riscv 
     struct run run = {.scratch = {0}};
     enum td_error err = run_recorded(out, &run, program, input, log_rows_max, true, NULL);
     if (err == TD_OK)
-        err = build(out, &run.r, machine, fixed, log_rows, input, pool, arena);
+        err = build(out, NULL, &run.r, machine, fixed, log_rows, input, pool, arena);
     td_mem_arena_free(&run.scratch);
     return err;
+}
+
+enum td_error prv_riscv_record(struct prv_riscv_trace *out, struct prv_riscv_log *log,
+                               const struct prv_riscv *machine, const struct rv32_program *program,
+                               const struct prv_table *fixed, struct td_bytes input,
+                               uint32_t log_rows_max, const uint8_t *log_rows, struct td_pool *pool,
+                               struct td_arena *arena)
+{
+    struct run run = {.scratch = {0}};
+    enum td_error err = run_recorded(out, &run, program, input, log_rows_max, true, NULL);
+    *log = (struct prv_riscv_log){.memory = run.scratch};
+    return err != TD_OK ? err
+                        : build(out, log, &run.r, machine, fixed, log_rows, input, pool, arena);
 }
 
 enum td_error prv_riscv_count(struct prv_riscv_trace *out, const struct rv32_program *program,

@@ -3,25 +3,7 @@
  *
  *     a + imm = 4 word + 2^16 top     word, top < 2^14: aligned and below 2^30 */
 #include "prover/machine/cpu.h"
-
-enum {
-    LOAD,
-    STORE,
-    TS,
-    PC,
-    RD,
-    RS1,
-    IMM,
-    A = IMM + 2,
-    CARRY = A + 2,
-    V = CARRY + 2 /* the word, after */,
-    OLD = V + 2 /* of what changes: the register or memory */,
-    MEM = OLD + 2 /* before */,
-    AT_RS1 = MEM + 2,
-    AT_MEM = AT_RS1 + 2,
-    AT_RD = AT_MEM + 2,
-    COLUMNS = AT_RD + 2
-};
+#include "prover/machine/word_row.h"
 
 static const char *const NAMES[COLUMNS] = {"load",
                                            "store",
@@ -77,29 +59,6 @@ static void describe(struct air *air)
     air_equal("memory was, hi", mem.hi, x_add(x_mul(x[LOAD], v.hi), x_mul(x[STORE], old.hi)));
     say_access(on, SPACE_MEMORY, address, x_plus(x[TS], 2), &x[AT_MEM], mem, v);
     say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], rd, v);
-}
-
-static void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
-{
-    bool load = s->op == OP_LW;
-    uint32_t low = (s->a & UINT16_MAX) + (s->imm & UINT16_MAX);
-
-    cells[LOAD * stride] = load;
-    cells[STORE * stride] = !load;
-    cells[TS * stride] = s->ts;
-    cells[PC * stride] = s->pc;
-    cells[RD * stride] = s->rd;
-    cells[RS1 * stride] = s->rs1;
-    put_word(cells, stride, IMM, s->imm);
-    put_word(cells, stride, A, s->a);
-    cells[CARRY * stride] = low >> 16;
-    cells[(CARRY + 1) * stride] = ((s->a >> 16) + (s->imm >> 16) + (low >> 16)) >> 16;
-    put_word(cells, stride, V, s->mem_after);
-    put_word(cells, stride, OLD, load ? s->rd_before : s->mem_before);
-    put_word(cells, stride, MEM, s->mem_before);
-    put_access(cells, stride, AT_RS1, s->ts, s->before[0]);
-    put_access(cells, stride, AT_MEM, s->ts + 2, s->before[2]);
-    put_access(cells, stride, AT_RD, s->ts + 3, s->before[3]);
 }
 
 const struct cpu_chip PRV_WORD = {"word", COLUMNS, describe, fill};

@@ -26,10 +26,10 @@ def write_witness(tandem, path, transfers):
     return [line for line in said.splitlines() if line.startswith("statement")][0].split()[1:]
 
 
-def write_runs(tandem, path, blocks):
-    """A run for each block, of one transfer: what `tandem prover batch` takes."""
+def write_runs(tandem, path, blocks, transfers=1):
+    """A run for each block, of so many transfers: what `tandem prover batch` takes."""
     block = path.with_suffix(".json")
-    block.write_text(json.dumps(chain(1, blocks)))
+    block.write_text(json.dumps(chain(transfers, blocks)))
     subprocess.run([tandem, "exec", "block", block, "--each", "--witness", path], stdout=subprocess.DEVNULL,
                    check=True)
     return [path.with_name(f"{path.name}.{i + 1}") for i in range(blocks)]

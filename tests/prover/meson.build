@@ -86,3 +86,5 @@ foreach unit : ['cells', 'machine', 'units']
     executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: [prover_cells, criterion]),
     suite: ['unit', 'prover'], env: test_env, timeout: 300)
 endforeach
+
+subdir('cuda')

@@ -1,0 +1,181 @@
+#define _POSIX_C_SOURCE 200809L
+#include "node/cli/prover_device.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "node/exit_codes.h"
+#include "prover/cuda/driver.h"
+
+#define ORDINAL_MAX 255u
+#define WORKERS_MAX 64u                 /* eight devices, each eight times */
+#define PROBE_BYTES (UINT64_C(1) << 20) /* the doctor takes nothing from a worker that runs */
+
+static bool mode_is(const struct node_config *config, const char *mode)
+{
+    return strcmp(node_config_text(config, NODE_OPT_PROVER_MODE), mode) == 0;
+}
+
+static uint32_t listed_count(const struct node_config *config)
+{
+    bool wanted = mode_is(config, "auto") || mode_is(config, "cuda");
+    return wanted ? node_config_count(config, NODE_OPT_PROVER_DEVICES) : 0;
+}
+
+static uint32_t listed(const struct node_config *config, uint32_t index)
+{
+    return (uint32_t)node_config_item(config, NODE_OPT_PROVER_DEVICES, index)->number;
+}
+
+static const char *why_none(const struct node_config *config)
+{
+    return mode_is(config, "cpu")   ? "prover.mode is cpu"
+           : mode_is(config, "off") ? "prover.mode is off"
+                                    : "prover.devices is empty";
+}
+
+/* ---- one process */
+
+static int choose(struct prover_command *c)
+{
+    const struct node_config *config = &c->cli.config;
+    uint64_t ordinal = 0, limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    uint32_t count = c->device != NULL || c->device_entry > 0 ? 1 : listed_count(config);
+
+    if (c->device != NULL && !node_cli_number(&ordinal, c->device, 0, ORDINAL_MAX))
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--device is 0 .. %u, not \"%.20s\"",
+                             ORDINAL_MAX, c->device);
+    for (uint32_t i = 0; i < count && !c->has_gpu; i++) {
+        if (c->device == NULL)
+            ordinal = listed(config, c->device_entry > 0 ? c->device_entry - 1 : i);
+        c->has_gpu = gpu_open(&c->gpu, gpu_driver_open, (uint32_t)ordinal, limit) == TD_OK;
+    }
+    const char *why = count > 0 ? c->gpu.text : why_none(config);
+    if (c->has_gpu)
+        fprintf(c->err, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
+                c->gpu.port.name, c->gpu.port.arena_bytes >> 20);
+    else if (c->device == NULL && !mode_is(config, "cuda"))
+        fprintf(c->err, "proving on the CPU: %s\n", why);
+    else
+        return node_cli_fail(
+            &c->cli, c->err, NODE_EXIT_PROVER,
+            "GPU %" PRIu64
+            " cannot be used: %s\nWith prover.mode auto and no --device, the CPU takes over.",
+            ordinal, why);
+    return NODE_EXIT_OK;
+}
+
+int prover_device_attach(struct prover_command *c, struct node_prover *prover)
+{
+    int code = c->proves && !c->chosen ? choose(c) : NODE_EXIT_OK;
+    c->chosen = true;
+    prover->gpu = c->has_gpu ? &c->gpu : NULL;
+    prover->gpu_log = c->err;
+    return code;
+}
+
+bool prover_devices_check(const struct node_config *config, char *text, size_t cap)
+{
+    uint32_t count = listed_count(config), usable = 0;
+    size_t len = (size_t)snprintf(text, cap, "%s", count == 0 ? why_none(config) : "");
+    for (uint32_t i = 0; i < count; i++) {
+        struct gpu g;
+        bool good = gpu_open(&g, gpu_driver_open, listed(config, i), PROBE_BYTES) == TD_OK;
+        usable += good;
+        if (len < cap)
+            len += (size_t)snprintf(text + len, cap - len, "%sGPU %" PRIu32 ": %s",
+                                    i == 0 ? "" : "; ", g.ordinal, good ? g.port.name : g.text);
+        gpu_close(&g);
+    }
+    bool good = !mode_is(config, "cuda") || (count > 0 && usable == count);
+    if (len < cap && (!good || usable == 0))
+        snprintf(text + len, cap - len, "; %s",
+                 good ? "proofs are made on the CPU"
+                      : "correct prover.devices, or set prover.mode to auto");
+    return good;
+}
+
+/* ---- several */
+
+/* The life of a child; it ends with its parent, however that ends. */
+static int work_as(struct prover_command *c, uint32_t index, pid_t parent)
+{
+    char name[STORE_JOB_TEXT_BYTES];
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        return NODE_EXIT_INTERNAL;
+    c->device_entry = index + 1;
+    if (c->worker != NULL) {
+        snprintf(name, sizeof name, "%.60s/%" PRIu32, c->worker, index);
+        c->worker = name;
+    }
+    int code = prover_work(c);
+    c->worker = NULL;
+    return code;
+}
+
+static int code_of(int status)
+{
+    if (WIFEXITED(status))
+        return WEXITSTATUS(status);
+    return WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT ? NODE_EXIT_OK
+                                                                     : NODE_EXIT_PROVER;
+}
+
+/* When one ends all do, so that whatever restarts the service sees it.  Returns the first failure.
+ */
+static int supervise(const pid_t *children, uint32_t count, const sigset_t *signals, int code)
+{
+    int number, status;
+    if (code == NODE_EXIT_OK)
+        sigwait(signals, &number);
+    for (uint32_t i = 0; i < count; i++)
+        kill(children[i], SIGTERM);
+    for (uint32_t i = 0; i < count; i++) {
+        if (waitpid(children[i], &status, 0) == children[i] && code == NODE_EXIT_OK)
+            code = code_of(status);
+    }
+    return code;
+}
+
+int prover_work_on_devices(struct prover_command *c)
+{
+    uint32_t count = c->device != NULL ? 1 : listed_count(&c->cli.config), started = 0;
+    pid_t children[WORKERS_MAX], parent = getpid();
+    sigset_t signals, before;
+    int code = NODE_EXIT_OK;
+
+    c->proves = true;
+    if (count <= 1)
+        return prover_work(c);
+    if (count > WORKERS_MAX)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG,
+                             "prover.devices has more than %u entries", WORKERS_MAX);
+    sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP}, NULL);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &signals, &before);
+    fflush(NULL);
+    while (started < count && code == NODE_EXIT_OK) {
+        pid_t child = fork();
+        if (child == 0) {
+            sigprocmask(SIG_SETMASK, &before, NULL);
+            return work_as(c, started, parent);
+        }
+        if (child > 0)
+            children[started++] = child;
+        else
+            code = node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "no process for a worker: %s",
+                                 strerror(errno));
+    }
+    code = supervise(children, started, &signals, code);
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return code;
+}

@@ -1,0 +1,22 @@
+/* What proves, by prover.mode, prover.devices and --device:
+ *
+ *     auto        the first listed GPU that can be opened, else the CPU
+ *     cuda        the same, but without one the command fails; --device N asks for that one
+ *     cpu, off    the CPU */
+#pragma once
+
+#include "node/cli/prover_internal.h"
+
+/* Give the prover the command's device, if c->proves.  The first call opens it and says on c->err
+ * what is used.  An exit code. */
+int prover_device_attach(struct prover_command *c, struct node_prover *prover);
+
+/* prover_work, in a process for each entry of prover.devices: a fault of a GPU spoils its whole
+ * process. */
+int prover_work_on_devices(struct prover_command *c);
+
+int prover_bench(struct prover_command *c);
+
+/* For `tandem doctor`: a line about each device; false when prover.mode demands one that does not
+ * work. */
+bool prover_devices_check(const struct node_config *config, char *text, size_t cap);

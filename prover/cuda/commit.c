@@ -1,0 +1,204 @@
+/* Trees, in the order of tree.cuh, and what queries take from them. */
+#include "prover/cuda/prove_internal.h"
+
+/* ---- to the host */
+
+/* a.count items into `out`; a.out and a.list are filled in. */
+static bool gather(const struct gpu_proof *w, void *out, const uint64_t *list, struct gpu_gather a)
+{
+    a.out = w->plan.gathered;
+    a.list = w->plan.list;
+    gpu_upload(w->g, a.list, list, a.count * sizeof *list, NULL);
+    GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
+    return gpu_download(w->g, out, a.out, sizeof(uint32_t) * a.count * a.width);
+}
+
+/* Of a tree with 2^log leaves. */
+static bool gather_nodes(const struct prv_prover *p, struct prv_digest *out, uint32_t tree,
+                         uint32_t log, const uint64_t *list, uint32_t count)
+{
+    const struct gpu_proof *w = p->self;
+    struct gpu_gather a = {.from = w->plan.nodes[tree],
+                           .count = count,
+                           .width = gpu_digest_words(p->set->keccak),
+                           .pitch = 2u << log};
+    if (!gather(w, out, list, a))
+        return false;
+    for (size_t k = count; p->set->keccak && k-- > 0;) { /* a word shorter than their struct */
+        memmove(&out[k], (uint8_t *)out + k * TD_HASH_BYTES, TD_HASH_BYTES);
+        out[k].w[PRV_DIGEST_WORDS - 1] = 0;
+    }
+    return true;
+}
+
+/* Where the row at a position of the proof begins, in [cosets][width][2^log_rows]. */
+static uint64_t place_of(uint32_t position, uint32_t width, uint32_t log_rows)
+{
+    return ((uint64_t)(position >> log_rows) * width << log_rows) + prv_reverse(position, log_rows);
+}
+
+/* Rows of a coset in the level of 2^log nodes. */
+static uint32_t level_log_rows(const struct prv_prover *p, uint32_t log)
+{
+    return log > p->set->log_blowup ? log - p->set->log_blowup : 0;
+}
+
+/* ---- trees */
+
+/* `count` cosets of a class's columns in a tree from `first` on, at `to`. */
+static struct gpu_matrix extend(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                                uint32_t first, uint32_t count, uint64_t to)
+{
+    const struct gpu_proof *w = p->self;
+    const struct prv_class *c = &p->shape.classes[class];
+    const struct gpu_class_plan *plan = &w->plan.classes[class];
+    struct gpu_matrix m = {to, c->width[tree], c->log_rows, count};
+    gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree], m.log_rows),
+                 plan->twiddles + gpu_bytes(first, m.log_rows), m.log_rows);
+    return m;
+}
+
+static void hash_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t class, uint64_t out,
+                      uint32_t pitch)
+{
+    const struct gpu_proof *w = p->self;
+    const struct prv_class *c = &p->shape.classes[class];
+    uint64_t kept = w->plan.classes[class].kept[tree];
+    uint32_t cosets = 1u << p->set->log_blowup, step = cosets;
+
+    while (kept == 0 && step * gpu_bytes(c->width[tree], c->log_rows) > w->plan.scratch_bytes)
+        step /= 2;
+    TD_ASSERT(step > 0);
+    for (uint32_t first = 0; first < cosets; first += step) {
+        struct gpu_matrix m =
+            extend(p, tree, class, first, step, kept != 0 ? kept : w->plan.scratch);
+        gpu_hash_leaves(w->g, p->set->keccak, out + gpu_bytes(first, m.log_rows), pitch, m, 0);
+    }
+}
+
+/* Rows of the class of this size, if there is one: the leaves, or hashed into their level. */
+static void add_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t log,
+                     uint32_t log_leaves)
+{
+    const struct gpu_proof *w = p->self;
+    uint64_t level = w->plan.nodes[tree] + gpu_bytes(1, log);
+    struct gpu_nodes a = {.out = level,
+                          .left = level,
+                          .right = w->plan.joining,
+                          .pitch = 2u << log_leaves,
+                          .right_pitch = 1u << log,
+                          .count = 1u << log,
+                          .log_run = log};
+    for (uint32_t i = 0; i < p->shape.class_count; i++) {
+        if (prv_log_domain(p, i) != log || p->shape.classes[i].width[tree] == 0)
+            continue;
+        if (log == log_leaves) {
+            hash_rows(p, tree, i, level, a.pitch);
+        } else {
+            hash_rows(p, tree, i, a.right, a.right_pitch);
+            gpu_hash_nodes(w->g, p->set->keccak, a);
+        }
+    }
+}
+
+static bool climb(const struct prv_prover *p, uint32_t tree, uint32_t log_leaves,
+                  struct prv_digest *root)
+{
+    const struct gpu_proof *w = p->self;
+    for (uint32_t log = log_leaves; log-- > 0;) {
+        struct gpu_nodes a = {.out = w->plan.nodes[tree] + gpu_bytes(1, log),
+                              .left = w->plan.nodes[tree] + gpu_bytes(2, log),
+                              .pitch = 2u << log_leaves,
+                              .right_pitch = 2u << log_leaves,
+                              .count = 1u << log,
+                              .log_run = level_log_rows(p, log)};
+        a.right = a.left + gpu_bytes(1, a.log_run);
+        gpu_hash_nodes(w->g, p->set->keccak, a);
+        if (tree < PRV_TREE_COUNT)
+            add_rows(p, tree, log, log_leaves);
+    }
+    return gather_nodes(p, root, tree, log_leaves, &(uint64_t){1}, 1);
+}
+
+bool gpu_commit(struct prv_prover *p, enum prv_tree tree, struct prv_digest *root)
+{
+    uint32_t log = (uint32_t)p->shape.tree_log_rows[tree] + p->set->log_blowup;
+    bool made = tree == PRV_MAIN  ? gpu_load_trace(p)
+                : tree == PRV_BUS ? gpu_fill_buses(p)
+                                  : gpu_quotients(p);
+    if (!made)
+        return false;
+    add_rows(p, tree, log, log);
+    return climb(p, tree, log, root);
+}
+
+bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *root)
+{
+    const struct gpu_proof *w = p->self;
+    uint32_t tree = PRV_TREE_COUNT + round, log_arity = p->rounds.at[round].log_arity;
+    uint32_t log = p->rounds.at[round].log_size - log_arity;
+    struct gpu_matrix word = {w->plan.words[round], PRV_EXT_DEGREE, prv_round_log_rows(p, round),
+                              1u << p->set->log_blowup};
+
+    gpu_evaluate(w->g, word, w->plan.folded[round], w->plan.twiddles, p->shape.classes[0].log_rows);
+    gpu_hash_leaves(w->g, p->set->keccak, w->plan.nodes[tree] + gpu_bytes(1, log), 2u << log, word,
+                    log_arity);
+    return climb(p, tree, log, root);
+}
+
+/* ---- answers */
+
+bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                 const struct prv_spots *spots, struct td_kb *out)
+{
+    const struct gpu_proof *w = p->self;
+    uint64_t list[PRV_QUERIES_MAX], kept = w->plan.classes[class].kept[tree];
+    uint32_t log = p->shape.classes[class].log_rows;
+    struct gpu_gather a = {.from = kept,
+                           .width = p->shape.classes[class].width[tree],
+                           .pitch = 1u << log,
+                           .to_plain = true};
+
+    /* Spots ascend, so those of one coset lie together. */
+    for (uint32_t k = 0; k < spots->count; out += (size_t)a.count * a.width) {
+        uint32_t coset = kept != 0 ? 0 : spots->at[k] >> log;
+        if (kept == 0)
+            a.from = extend(p, tree, class, coset, 1, w->plan.scratch).at;
+        for (a.count = 0; k < spots->count && (kept != 0 || spots->at[k] >> log == coset); k++)
+            list[a.count++] = place_of(spots->at[k] - (coset << log), a.width, log);
+        if (!gather(w, out, list, a))
+            return false;
+    }
+    return true;
+}
+
+bool gpu_groups_at(const struct prv_prover *p, uint32_t round, const struct prv_spots *spots,
+                   struct td_kb *out)
+{
+    const struct gpu_proof *w = p->self;
+    uint64_t list[PRV_QUERIES_MAX << PRV_LOG_ARITY_MAX];
+    uint32_t log = prv_round_log_rows(p, round), arity = 1u << p->rounds.at[round].log_arity;
+    struct gpu_gather a = {.from = w->plan.words[round],
+                           .width = PRV_EXT_DEGREE,
+                           .pitch = 1u << log,
+                           .to_plain = true};
+    for (uint32_t k = 0; k < spots->count; k++) {
+        for (uint32_t i = 0; i < arity; i++)
+            list[a.count++] = place_of(spots->at[k] * arity + i, PRV_EXT_DEGREE, log);
+    }
+    return gather(w, out, list, a);
+}
+
+bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_spots *spots,
+                  struct prv_digest *out)
+{
+    uint64_t list[GPU_LIST_MAX];
+    uint32_t count = 0;
+    if (tree == PRV_FIXED)
+        return PRV_CPU_STAGES.paths(p, tree, spots, out);
+    for (uint32_t k = 0; k < spots->count; k++) {
+        for (uint32_t log = spots->log, at = spots->at[k]; log > 0; log--, at >>= 1)
+            list[count++] = (1u << log) + place_of(at ^ 1, 1, level_log_rows(p, log));
+    }
+    return gather_nodes(p, out, tree, spots->log, list, count);
+}

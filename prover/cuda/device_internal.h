@@ -1,0 +1,66 @@
+/* Copies and launches on an open device.  After a failure (g->failed) all of them do nothing, so
+ * that only who waits for a result has to ask. */
+#pragma once
+
+#include "prover/cuda/gpu.h"
+
+/* Columns on one coset or several: [cosets][width][2^log_rows]. */
+struct gpu_matrix {
+    uint64_t at;
+    uint32_t width, log_rows, cosets;
+};
+
+/* Of one coset. */
+static inline uint64_t gpu_bytes(uint64_t width, uint32_t log_rows)
+{
+    return 4 * width << log_rows;
+}
+
+struct gpu_ext gpu_ext_of(struct prv_ext a);
+
+/* Mark the device as failed, unless it is; returns false. */
+bool gpu_fail(struct gpu *g, const char *text);
+void gpu_submit(struct gpu *g, struct gpu_command command);
+
+/* Through two pinned buffers: the pool (or NULL) fills one while the other is on its way.  Later
+ * kernels wait for it, but it does not wait for earlier ones: none that is unfinished may use `to`.
+ */
+void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, struct td_pool *pool);
+/* These two wait for everything before. */
+TD_MUST_CHECK bool gpu_download(struct gpu *g, void *to, uint64_t from, size_t bytes);
+TD_MUST_CHECK bool gpu_finish(struct gpu *g);
+void gpu_fill(struct gpu *g, uint64_t to, uint32_t word, uint64_t bytes);
+
+/* A launch: `threads` in a row, rounded up to blocks, or so many `blocks`; that `y` times (0:
+ * once). */
+struct gpu_size {
+    uint32_t threads, blocks, y, shared_words;
+    uint64_t traffic_bytes;
+};
+
+void gpu_run(struct gpu *g, enum gpu_kernel kernel, const void *arguments, size_t bytes,
+             struct gpu_size size);
+#define GPU_RUN(g, kernel, arguments, ...)                                                         \
+    gpu_run(g, kernel, &(arguments), sizeof(arguments), (struct gpu_size){__VA_ARGS__})
+
+/* Twiddles of all cosets of shift <w>: [2^log_cosets][2^log_rows]. */
+void gpu_make_twiddles(struct gpu *g, uint64_t out, uint32_t log_rows, uint32_t log_cosets,
+                       uint32_t shift, bool inverse);
+
+/* Coefficients at `from` to values; the cosets' tables lie 2^log_pitch words apart.  In place only
+ * for one coset. */
+void gpu_evaluate(struct gpu *g, struct gpu_matrix to, uint64_t from, uint64_t tables,
+                  uint32_t log_pitch);
+/* Back, each coset by itself, in place.  plain: the values; coefficients are Montgomery forms. */
+void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables, bool plain);
+
+/* Digests of the rows, or with log_arity > 0 of a fold's groups. */
+void gpu_hash_leaves(struct gpu *g, bool keccak, uint64_t out, uint32_t out_pitch,
+                     struct gpu_matrix m, uint32_t log_arity);
+/* Tag and constants are filled in. */
+void gpu_hash_nodes(struct gpu *g, bool keccak, struct gpu_nodes nodes);
+
+static inline uint32_t gpu_digest_words(bool keccak)
+{
+    return keccak ? TD_HASH_BYTES / 4 : PRV_DIGEST_WORDS;
+}

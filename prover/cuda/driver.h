@@ -1,0 +1,14 @@
+/* The port on NVIDIA's driver.  libcuda.so.1 is loaded when a device is opened, so that one binary
+ * runs with and without it; the kernels are embedded as a fatbin.  [prover] */
+#pragma once
+
+#include "prover/cuda/port.h"
+
+/* TD_E_UNSUPPORTED: built without nvcc; TD_E_NOTFOUND: no driver; TD_E_IO: it refuses the device.
+ */
+TD_MUST_CHECK gpu_open_fn gpu_driver_open;
+
+/* The same with a library and a fatbin of choice. */
+TD_MUST_CHECK enum td_error gpu_driver_open_with(struct gpu_port *out, const char *library,
+                                                 const void *fatbin, uint32_t ordinal,
+                                                 uint64_t bytes_max, char text[GPU_TEXT_BYTES]);

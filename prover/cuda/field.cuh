@@ -1,0 +1,186 @@
+/* KoalaBear and its quintic extension in Montgomery form, without branches: of x and x - p as
+ * unsigned words the smaller is the reduced one, a single instruction from sm_90 on. */
+#pragma once
+
+#include "base/core/field.h"
+#include "prover/cuda/thread.cuh"
+
+#define KB_ONE 0x01FFFFFEu /* 2^32 mod p */
+
+GPU_FN uint32_t kb_add(uint32_t a, uint32_t b)
+{
+    return gpu_min(a + b, a + b - TD_KB_P);
+}
+
+GPU_FN uint32_t kb_sub(uint32_t a, uint32_t b)
+{
+    return gpu_min(a - b, a - b + TD_KB_P);
+}
+
+/* x / 2^32, for x < 2^32 p. */
+GPU_FN uint32_t kb_reduce(uint64_t x)
+{
+    uint32_t q = (uint32_t)x * (0u - TD_KB_MONT_NEG_INV);
+    return kb_sub((uint32_t)(x >> 32), gpu_mul_high(q, TD_KB_P));
+}
+
+/* One factor may be any word. */
+GPU_FN uint32_t kb_mul(uint32_t a, uint32_t b)
+{
+    return kb_reduce((uint64_t)a * b);
+}
+
+/* sum + a b, kept below 2^32 p: many products share one kb_reduce. */
+GPU_FN uint64_t kb_accumulate(uint64_t sum, uint32_t a, uint32_t b)
+{
+    sum += (uint64_t)a * b;
+    uint32_t high = (uint32_t)(sum >> 32);
+    return (uint64_t)gpu_min(high, high - TD_KB_P) << 32 | (uint32_t)sum;
+}
+
+GPU_FN uint32_t kb_mont(uint32_t plain)
+{
+    return kb_mul(plain, TD_KB_MONT_R2);
+}
+
+GPU_FN uint32_t kb_plain(uint32_t a)
+{
+    return kb_reduce(a);
+}
+
+/* a / 2^bits for bits <= 24, as 1 / 2^bits = -(p - 1) / 2^bits. */
+GPU_FN uint32_t kb_halve(uint32_t a, uint32_t bits)
+{
+    return kb_sub(a >> bits, (a & ((1u << bits) - 1)) * ((TD_KB_P - 1) >> bits));
+}
+
+GPU_FN uint32_t kb_pow(uint32_t a, uint32_t e)
+{
+    uint32_t result = KB_ONE;
+    GPU_ROLLED
+    for (; e != 0; e >>= 1, a = kb_mul(a, a)) {
+        if (e & 1)
+            result = kb_mul(result, a);
+    }
+    return result;
+}
+
+/* That of 0 is 0. */
+GPU_FN uint32_t kb_inverse(uint32_t a)
+{
+    return kb_pow(a, TD_KB_P - 2);
+}
+
+/* ---- the extension */
+
+/* A sum of products that is not reduced yet. */
+struct ext_sum {
+    uint64_t c[5];
+};
+
+GPU_FN struct gpu_ext ext_of(uint32_t a)
+{
+    struct gpu_ext x = {{a, 0, 0, 0, 0}};
+    return x;
+}
+
+GPU_FN struct gpu_ext ext_load(const uint32_t *at, size_t pitch)
+{
+    struct gpu_ext x = {{at[0], at[pitch], at[2 * pitch], at[3 * pitch], at[4 * pitch]}};
+    return x;
+}
+
+GPU_FN void ext_store(uint32_t *at, size_t pitch, struct gpu_ext a)
+{
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        at[i * pitch] = a.c[i];
+}
+
+GPU_FN struct gpu_ext ext_add(struct gpu_ext a, struct gpu_ext b)
+{
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        a.c[i] = kb_add(a.c[i], b.c[i]);
+    return a;
+}
+
+GPU_FN struct gpu_ext ext_sub(struct gpu_ext a, struct gpu_ext b)
+{
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        a.c[i] = kb_sub(a.c[i], b.c[i]);
+    return a;
+}
+
+GPU_FN struct gpu_ext ext_scale(struct gpu_ext a, uint32_t by)
+{
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        a.c[i] = kb_mul(a.c[i], by);
+    return a;
+}
+
+GPU_FN void ext_accumulate(struct ext_sum *sum, struct gpu_ext a, uint32_t by)
+{
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        sum->c[i] = kb_accumulate(sum->c[i], a.c[i], by);
+}
+
+GPU_FN struct gpu_ext ext_reduce(const struct ext_sum *sum)
+{
+    struct gpu_ext x;
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++)
+        x.c[i] = kb_reduce(sum->c[i]);
+    return x;
+}
+
+/* The sum of b_i (a X^i), with X^5 = 1 - X^2: 25 products, five reductions. */
+GPU_FN struct gpu_ext ext_mul(struct gpu_ext a, struct gpu_ext b)
+{
+    struct ext_sum sum = {{0}};
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 5; i++) {
+        struct gpu_ext times_x = {{a.c[4], a.c[0], kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
+        ext_accumulate(&sum, a, b.c[i]);
+        a = times_x;
+    }
+    return ext_reduce(&sum);
+}
+
+/* a^(p + .. + p^4) over the norm, which lies in F_p.  Source: Itoh and Tsujii (1988). */
+GPU_FN struct gpu_ext ext_inverse(struct gpu_ext a, const struct gpu_frobenius *frobenius)
+{
+    struct gpu_ext norm = a, conjugates = a;
+    GPU_ROLLED
+    for (uint32_t step = 0; step < 4; step++) {
+        struct ext_sum sum = {{0}};
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 5; i++)
+            ext_accumulate(&sum, frobenius->of[i], norm.c[i]);
+        conjugates = ext_reduce(&sum);
+        norm = ext_mul(conjugates, a);
+    }
+    return ext_scale(conjugates, kb_inverse(norm.c[0]));
+}
+
+/* Eight chains, so that no product waits for the one before. */
+GPU_FN void products(const struct gpu_products *a, struct gpu_thread t)
+{
+    uint32_t x[8], sum = 0;
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 8; i++)
+        x[i] = t.index + i;
+    GPU_ROLLED
+    for (uint32_t done = 0; done < GPU_PRODUCTS_EACH; done += 32) {
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 32; i++)
+            x[i % 8] = kb_mul(x[i % 8], x[i % 8]);
+    }
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 8; i++)
+        sum += x[i];
+    GPU_AT(uint32_t, a->out)[t.index] = sum;
+}

@@ -1,0 +1,197 @@
+/* Openings, deep quotients, folds and proofs of work. */
+#include "prover/cuda/prove_internal.h"
+
+#define LOG_NONCES_MIN 7u /* of a launch: a block */
+#define LOG_NONCES_MAX 21u
+#define LOG_PATIENCE 6u /* 64 times the expected tries find nothing once in e^64 times */
+
+static struct prv_ext point_of(const struct prv_prover *p, uint32_t log_rows, bool next)
+{
+    return next ? prv_ext_scale(p->z, prv_root_of_unity(log_rows)) : p->z;
+}
+
+/* ---- openings */
+
+static bool open_class(const struct prv_prover *p, uint32_t class, bool next)
+{
+    struct gpu_proof *w = p->self;
+    const struct prv_class *c = &p->shape.classes[class];
+    uint32_t log = c->log_rows, width = next ? c->offset[PRV_QUOTIENT] : c->columns;
+    uint64_t(*sums)[PRV_EXT_DEGREE] = prv_room(p->job, width, sizeof *sums);
+    struct prv_ext *out = prv_room(p->job, width, sizeof *out), x = point_of(p, log, next);
+    struct gpu_powers powers = {.out = w->plan.scratch, .log_rows = log};
+    struct gpu_dot dot = {w->plan.dots, w->plan.classes[class].coefficients, powers.out, width,
+                          log};
+
+    if (sums == NULL || out == NULL)
+        return false;
+    for (uint32_t i = log; i-- > 0; x = prv_ext_mul(x, x))
+        powers.factors[i] = gpu_ext_of(x);
+    GPU_RUN(w->g, GPU_POWERS, powers, .threads = 1u << log,
+            .traffic_bytes = gpu_bytes(PRV_EXT_DEGREE, log));
+    gpu_fill(w->g, dot.sums, 0, width * sizeof *sums);
+    GPU_RUN(w->g, GPU_DOT, dot, .blocks = (width + GPU_DOT_COLUMNS - 1) / GPU_DOT_COLUMNS,
+            .y = ((1u << log) + GPU_DOT_ROWS - 1) / GPU_DOT_ROWS, .shared_words = GPU_DOT_SHARED,
+            .traffic_bytes = gpu_bytes(width + PRV_EXT_DEGREE, log));
+    if (!gpu_download(w->g, sums, dot.sums, width * sizeof *sums))
+        return false;
+    for (uint32_t k = 0; k < width; k++) {
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+            out[k].c[i] = td_kb_from_mont(td_kb_of_u64(sums[k][i]).v);
+    }
+    w->opened[class][next] = out;
+    return true;
+}
+
+/* What a proof says of a chip at one point; returns its end. */
+static struct prv_ext *put_opened(struct prv_ext *out, const struct prv_prover *p,
+                                  const struct gpu_chip *chip, bool next)
+{
+    const struct gpu_proof *w = p->self;
+    for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
+        for (uint32_t i = 0; i < prv_chip_width(chip->air, tree); i++) {
+            if (!next || prv_column_is_next(chip->air, p->set, tree, i))
+                *out++ = w->opened[chip->class][next][chip->first[tree] + i];
+        }
+    }
+    return out;
+}
+
+bool gpu_open_columns(struct prv_prover *p)
+{
+    const struct gpu_proof *w = p->self;
+    struct prv_ext *out = p->opened;
+    for (uint32_t i = 0; i < p->shape.class_count; i++) {
+        if (!open_class(p, i, false) || !open_class(p, i, true))
+            return false;
+    }
+    for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++)
+        out = put_opened(put_opened(out, p, chip, false), p, chip, true);
+    TD_ASSERT(out == p->opened + p->shape.opened);
+    return true;
+}
+
+/* ---- deep quotients */
+
+/* The class's weights to the device; the points, and the weighted openings there, into *deep. */
+static bool weigh(struct gpu_deep *deep, const struct prv_prover *p, uint32_t class)
+{
+    const struct gpu_proof *w = p->self;
+    uint32_t columns = p->shape.classes[class].columns;
+    struct prv_term *terms = prv_room(p->job, columns, sizeof *terms);
+    struct gpu_ext *weights = TD_ARENA_NEW(p->job->arena, struct gpu_ext, 2 * columns);
+
+    if (terms == NULL || weights == NULL)
+        return false;
+    for (uint32_t next = 0; next < 2; next++) {
+        struct prv_ext value = prv_ext_of_u32(0);
+        uint32_t count = prv_deep_terms(terms, p, class, next);
+        for (const struct prv_term *t = terms; t < terms + count; t++) {
+            const struct gpu_chip *chip = w->chips;
+            while (chip->index != t->chip)
+                chip++;
+            uint32_t column = chip->first[t->tree] + t->column;
+            weights[2 * column + next] = gpu_ext_of(t->weight);
+            value = prv_ext_add(value, prv_ext_mul(t->weight, w->opened[class][next][column]));
+        }
+        deep->points[next] = gpu_ext_of(point_of(p, deep->log_rows, next));
+        deep->values[next] = gpu_ext_of(value);
+    }
+    gpu_upload(w->g, w->plan.classes[class].weights, weights, 2 * sizeof *weights * columns, NULL);
+    return true;
+}
+
+/* Coefficients of D(3 X): D's values on 3 <w>, interpolated as if they were on <w>. */
+static bool deep_quotient(const struct prv_prover *p, uint32_t class, uint64_t out)
+{
+    const struct gpu_proof *w = p->self;
+    const struct gpu_class_plan *plan = &w->plan.classes[class];
+    uint32_t log = p->shape.classes[class].log_rows;
+    struct gpu_matrix mixed = {w->plan.scratch, 2 * PRV_EXT_DEGREE, log, 1};
+    struct gpu_mix mix = {mixed.at, plan->coefficients, plan->weights,
+                          p->shape.classes[class].columns, log};
+    struct gpu_deep deep = {.out = out,
+                            .mixed = mixed.at,
+                            .twiddles = plan->twiddles,
+                            .log_rows = log,
+                            .frobenius = w->g->frobenius};
+
+    if (!weigh(&deep, p, class))
+        return false;
+    GPU_RUN(w->g, GPU_MIX, mix, .threads = 1u << log,
+            .traffic_bytes = gpu_bytes(mix.width + mixed.width, log));
+    gpu_evaluate(w->g, mixed, mixed.at, plan->twiddles, 0);
+    GPU_RUN(w->g, GPU_DEEP, deep, .threads = 1u << log,
+            .traffic_bytes = gpu_bytes(mixed.width + PRV_EXT_DEGREE, log));
+    gpu_interpolate(w->g, (struct gpu_matrix){out, PRV_EXT_DEGREE, log, 1}, w->plan.inverse, false);
+    return true;
+}
+
+/* ---- folds */
+
+bool gpu_fri_begin(struct prv_prover *p)
+{
+    const struct gpu_proof *w = p->self;
+    return deep_quotient(p, 0, w->plan.folded[0]);
+}
+
+bool gpu_fri_fold(struct prv_prover *p, uint32_t round, struct prv_ext beta)
+{
+    const struct gpu_proof *w = p->self;
+    const struct prv_round *r = &p->rounds.at[round];
+    struct gpu_fold a = {.out = w->plan.folded[round + 1],
+                         .from = w->plan.folded[round],
+                         .joining = r->joins < 0 ? 0 : w->plan.scratch,
+                         .log_rows = prv_round_log_rows(p, round) - r->log_arity,
+                         .log_arity = r->log_arity,
+                         .beta = gpu_ext_of(beta)};
+    if (r->joins >= 0 && !deep_quotient(p, (uint32_t)r->joins, a.joining))
+        return false;
+    GPU_RUN(w->g, GPU_FOLD, a, .threads = 1u << a.log_rows,
+            .traffic_bytes =
+                gpu_bytes(PRV_EXT_DEGREE + (PRV_EXT_DEGREE << a.log_arity), a.log_rows));
+    return true;
+}
+
+bool gpu_fri_last(const struct prv_prover *p, struct prv_ext *out)
+{
+    const struct gpu_proof *w = p->self;
+    uint32_t columns[PRV_EXT_DEGREE][1u << PRV_LOG_FINAL];
+    if (!gpu_download(w->g, columns, w->plan.folded[p->rounds.count], sizeof columns))
+        return false;
+    for (uint32_t k = 0; k < 1u << PRV_LOG_FINAL; k++) {
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+            out[k].c[i] = td_kb_from_mont(columns[i][prv_reverse(k, PRV_LOG_FINAL)]);
+    }
+    return true;
+}
+
+/* ---- proof of work: launches ascend, and each finds its smallest */
+
+bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce)
+{
+    const struct gpu_proof *w = p->self;
+    struct prv_transcript t = p->transcript;
+    struct gpu_grind a = {
+        .best = w->plan.nonce, .bits = bits, .constants = w->g->constants[t.keccak]};
+    uint32_t best, log = bits < LOG_NONCES_MIN   ? LOG_NONCES_MIN
+                         : bits < LOG_NONCES_MAX ? bits
+                                                 : LOG_NONCES_MAX;
+
+    memcpy(a.state, t.state.b, TD_HASH_BYTES);
+    for (uint32_t i = TD_P2_RATE; i < TD_P2_WIDTH; i++) /* its length grows by the nonce's */
+        a.state[i] =
+            td_kb_to_mont(td_kb_add(t.s[i], (struct td_kb){.v = i == TD_P2_RATE + 1 ? 2 : 0}));
+    gpu_fill(w->g, a.best, UINT32_MAX, sizeof best);
+    for (; a.first_nonce >> (bits + LOG_PATIENCE) == 0; a.first_nonce += 1u << log) {
+        GPU_RUN(w->g, t.keccak ? GPU_KECCAK_GRIND : GPU_P2_GRIND, a, .threads = 1u << log);
+        if (!gpu_download(w->g, &best, a.best, sizeof best))
+            return false;
+        if (best == UINT32_MAX)
+            continue;
+        *nonce = a.first_nonce + best;
+        return prv_transcript_work(&t, *nonce, bits) ||
+               gpu_fail(w->g, "its proof of work is wrong");
+    }
+    return gpu_fail(w->g, "it finds no proof of work");
+}

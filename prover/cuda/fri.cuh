@@ -1,0 +1,101 @@
+/* Openings, deep quotients, folds and answers.  Where prover/stark/open.c divides coefficients by X
+ * - z one after the other, values on a coset are divided here, all at once: the same polynomial. */
+#pragma once
+
+#include "prover/cuda/ntt.cuh"
+
+GPU_FN void powers(const struct gpu_powers *a, struct gpu_thread t)
+{
+    struct gpu_ext x = ext_of(KB_ONE);
+    if (t.index >> a->log_rows != 0)
+        return;
+    GPU_ROLLED
+    for (uint32_t i = 0; i < a->log_rows; i++) {
+        if (t.index >> i & 1)
+            x = ext_mul(x, a->factors[i]);
+    }
+    ext_store(GPU_AT(uint32_t, a->out) + t.index, (size_t)1 << a->log_rows, x);
+}
+
+/* Blocks that run together have the same rows, so that weights come from the cache. */
+GPU_FN void dot(const struct gpu_dot *a, struct gpu_thread t)
+{
+    uint32_t rows = 1u << a->log_rows, first = t.x * GPU_DOT_COLUMNS;
+    uint32_t width = gpu_min(a->width - first, GPU_DOT_COLUMNS);
+    if (t.phase == 0) {
+        const uint32_t *columns = GPU_AT(const uint32_t, a->columns) + (size_t)first * rows;
+        struct ext_sum sums[GPU_DOT_COLUMNS] = {{{0}}};
+        uint32_t end = gpu_min(rows, (t.y + 1) * GPU_DOT_ROWS);
+        GPU_ROLLED
+        for (uint32_t k = t.y * GPU_DOT_ROWS + t.id; k < end; k += 256) {
+            struct gpu_ext weight = ext_load(GPU_AT(const uint32_t, a->weights) + k, rows);
+            GPU_UNROLLED
+            for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
+                ext_accumulate(&sums[c], weight, c < width ? columns[c * rows + k] : 0);
+        }
+        GPU_UNROLLED
+        for (uint32_t c = 0; c < GPU_DOT_COLUMNS; c++)
+            ext_store(t.shared + 5 * 257 * c + t.id, 257, ext_reduce(&sums[c]));
+    } else if (t.id < 5 * width) {
+        uint64_t sum = 0;
+        for (uint32_t i = 0; i < 256; i++)
+            sum += t.shared[257 * t.id + i];
+        gpu_atomic_add(GPU_AT(uint64_t, a->sums) + 5 * first + t.id, sum);
+    }
+}
+
+GPU_FN void mix(const struct gpu_mix *a, struct gpu_thread t)
+{
+    const struct gpu_ext *weights = GPU_AT(const struct gpu_ext, a->weights);
+    size_t rows = (size_t)1 << a->log_rows;
+    struct ext_sum here = {{0}}, next = {{0}};
+    if (t.index >= rows)
+        return;
+    for (uint32_t c = 0; c < a->width; c++, weights += 2) {
+        uint32_t x = GPU_AT(const uint32_t, a->columns)[c * rows + t.index];
+        ext_accumulate(&here, weights[0], x);
+        ext_accumulate(&next, weights[1], x);
+    }
+    ext_store(GPU_AT(uint32_t, a->out) + t.index, rows, ext_reduce(&here));
+    ext_store(GPU_AT(uint32_t, a->out) + 5 * rows + t.index, rows, ext_reduce(&next));
+}
+
+GPU_FN void deep(const struct gpu_deep *a, struct gpu_thread t)
+{
+    size_t rows = (size_t)1 << a->log_rows;
+    if (t.index >= rows)
+        return;
+    const uint32_t *mixed = GPU_AT(const uint32_t, a->mixed) + t.index;
+    struct gpu_ext x = ext_of(coset_point(a->twiddles, a->log_rows, t.index));
+    struct gpu_ext here = ext_sub(x, a->points[0]), next = ext_sub(x, a->points[1]);
+    struct gpu_ext above =
+        ext_add(ext_mul(next, ext_sub(ext_load(mixed, rows), a->values[0])),
+                ext_mul(here, ext_sub(ext_load(mixed + 5 * rows, rows), a->values[1])));
+    ext_store(GPU_AT(uint32_t, a->out) + t.index, rows,
+              ext_mul(above, ext_inverse(ext_mul(here, next), &a->frobenius)));
+}
+
+/* Bit-reversed, the parts f0, f1, .. are whole stretches of the coefficients. */
+GPU_FN void fold(const struct gpu_fold *a, struct gpu_thread t)
+{
+    size_t rows = (size_t)1 << a->log_rows;
+    if (t.index >= rows)
+        return;
+    const uint32_t *from = GPU_AT(const uint32_t, a->from) + t.index;
+    struct gpu_ext sum =
+        a->joining == 0 ? ext_of(0) : ext_load(GPU_AT(const uint32_t, a->joining) + t.index, rows);
+    GPU_ROLLED
+    for (uint32_t k = 1u << a->log_arity; k-- > 0;)
+        sum = ext_add(ext_mul(a->beta, sum),
+                      ext_load(from + gpu_reverse(k, a->log_arity) * rows, rows << a->log_arity));
+    ext_store(GPU_AT(uint32_t, a->out) + t.index, rows, sum);
+}
+
+GPU_FN void gather(const struct gpu_gather *a, struct gpu_thread t)
+{
+    if (t.index >= a->count * a->width)
+        return;
+    uint64_t first = GPU_AT(const uint64_t, a->list)[t.index / a->width];
+    uint32_t x = GPU_AT(const uint32_t, a->from)[first + (uint64_t)(t.index % a->width) * a->pitch];
+    GPU_AT(uint32_t, a->out)[t.index] = a->to_plain ? kb_plain(x) : x;
+}

@@ -1,0 +1,162 @@
+#include "prover/cuda/gpu.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/core/keccak.h"
+#include "base/core/poseidon2_tables.h"
+#include "base/host/clock.h"
+#include "base/host/mem.h"
+#include "prover/cuda/prove_internal.h"
+#include "prover/stark/verify.h"
+
+#define ATTEMPTS 2u
+
+/* ---- the device */
+
+static enum td_error open_port(struct gpu *g)
+{
+    enum td_error err = g->open(&g->port, g->ordinal, gpu_arena_bytes(g->mem_limit_bytes), g->text);
+    g->failed = err != TD_OK;
+    return err;
+}
+
+enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint64_t mem_limit_bytes)
+{
+    const struct prv_ext x = {{{0}, {1}}};
+    *g = (struct gpu){.open = open, .ordinal = ordinal, .mem_limit_bytes = mem_limit_bytes};
+    memcpy(g->constants[0].p2.full, TD_P2_FULL_24, sizeof TD_P2_FULL_24);
+    memcpy(g->constants[0].p2.partial, TD_P2_PART_24, sizeof TD_P2_PART_24);
+    memcpy(g->constants[1].keccak, TD_KECCAK_ROUND_CONSTANTS, sizeof TD_KECCAK_ROUND_CONSTANTS);
+    for (uint64_t i = 0; i < PRV_EXT_DEGREE; i++)
+        g->frobenius.of[i] = gpu_ext_of(prv_ext_pow(x, i * TD_KB_P));
+    return open_port(g);
+}
+
+void gpu_close(struct gpu *g)
+{
+    if (g->port.self != NULL)
+        g->port.close(g->port.self);
+    g->port.self = NULL;
+    g->failed = true;
+}
+
+/* ---- one attempt */
+
+static void list_chips(struct gpu_proof *w, const struct prv_machine *machine,
+                       const struct prv_shape *shape)
+{
+    uint32_t taken[PRV_HEIGHTS_MAX][PRV_TREE_COUNT] = {{0}};
+    for (uint32_t c = 0; c < machine->chip_count; c++) {
+        struct gpu_chip chip = {
+            .air = &machine->chips[c], .index = c, .log_rows = shape->log_rows[c]};
+        if (chip.log_rows == PRV_ABSENT)
+            continue;
+        while (shape->classes[chip.class].log_rows != chip.log_rows)
+            chip.class += 1;
+        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
+            chip.first[tree] = shape->classes[chip.class].offset[tree] + taken[chip.class][tree];
+            taken[chip.class][tree] += prv_chip_width(chip.air, tree);
+        }
+        w->chips[w->chip_count++] = chip;
+    }
+}
+
+static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct prv_shape *shape)
+{
+    struct gpu *g = w->g;
+    uint64_t log_bytes = 0;
+    for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++) {
+        if (gpu_program_shared_words(chip->air) > GPU_SHARED_WORDS_MAX) {
+            snprintf(g->text, sizeof g->text,
+                     "the constraints of table %s need more shared memory than a block has",
+                     chip->air->name);
+            return false;
+        }
+        if (w->trace->log != NULL && w->trace->log->steps[chip->index] != NULL)
+            log_bytes += gpu_bytes(GPU_STEP_WORDS, 0) * w->trace->rows[chip->index];
+    }
+    if (gpu_plan_init(&w->plan, key, shape, log_bytes, g->port.arena, g->port.arena_bytes))
+        return true;
+    snprintf(g->text, sizeof g->text,
+             "this proof needs %" PRIu64 " MiB on the device and has %" PRIu64
+             "; allow more with prover.mem_limit",
+             (w->plan.least_bytes >> 20) + 1, g->port.arena_bytes >> 20);
+    return false;
+}
+
+enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof, const struct prv_program *program,
+                          const struct gpu_trace *trace, const struct prv_job *job)
+{
+    static const struct prv_stages STAGES = {
+        gpu_commit,   gpu_open_columns, gpu_fri_begin, gpu_commit_word, gpu_fri_fold,
+        gpu_fri_last, gpu_find_nonce,   gpu_rows_at,   gpu_groups_at,   gpu_paths_at};
+    struct gpu_proof w = {.g = g, .trace = trace};
+    struct prv_shape shape;
+    uint8_t log_rows[AIR_CHIPS_MAX] = {0};
+
+    *proof = (struct td_bytes){0};
+    if (g->failed)
+        return TD_E_IO;
+    for (uint32_t c = 0; c < program->key.machine->chip_count; c++)
+        log_rows[c] = trace->main[c].log_rows;
+    if (!prv_shape_init(&shape, &program->key, log_rows))
+        return TD_E_RANGE;
+    list_chips(&w, program->key.machine, &shape);
+    if (!fits(&w, &program->key, &shape))
+        return TD_E_LIMIT;
+    g->peak_bytes = w.plan.bytes;
+    enum td_error err = prv_prove_by(&STAGES, &w, proof, program, trace->main, trace->publics, job);
+    /* What a cancelled proof has left running must not meet the next one's uploads. */
+    return gpu_finish(g) ? err : TD_E_IO;
+}
+
+/* ---- a proof that counts */
+
+static enum td_error verify(struct gpu *g, const struct prv_key *key, const struct td_kb *publics,
+                            struct td_bytes proof)
+{
+    struct td_clock clock = td_clock_system();
+    uint64_t begun_ns = td_clock_mono_ns(&clock);
+    struct td_arena scratch;
+
+    if (td_mem_arena_new(&scratch, PRV_VERIFY_BYTES) != TD_OK)
+        return TD_E_NOMEM;
+    enum prv_verdict verdict = prv_verify(key, publics, proof, &scratch);
+    td_mem_arena_free(&scratch);
+    g->verify_ns = td_clock_mono_ns(&clock) - begun_ns;
+    if (verdict == PRV_VALID)
+        return TD_OK;
+    snprintf(g->text, sizeof g->text, "its proof is wrong (%s)", prv_verdict_text(verdict));
+    return TD_E_IO;
+}
+
+enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, const struct prv_program *program,
+                        const struct gpu_trace *trace, const struct prv_job *job)
+{
+    struct td_arena_mark mark = td_arena_mark(job->arena);
+    enum td_error err = TD_E_IO;
+
+    for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO && g->strikes < GPU_STRIKES_MAX; i++) {
+        if (g->port.self != NULL || open_port(g) == TD_OK)
+            err = gpu_attempt(g, proof, program, trace, job);
+        if (err == TD_OK)
+            err = verify(g, &program->key, trace->publics, *proof);
+        if (err == TD_OK) {
+            g->counts.proofs++;
+            g->strikes = 0;
+            return TD_OK;
+        }
+        td_arena_rewind(job->arena, mark);
+        if (err == TD_E_IO) {
+            g->counts.failures++;
+            g->strikes += i + 1 == ATTEMPTS;
+            gpu_close(g);
+        }
+    }
+    *proof = (struct td_bytes){0};
+    if (err != TD_E_IO && err != TD_E_LIMIT)
+        snprintf(g->text, sizeof g->text, "%s", td_error_text(err));
+    g->counts.fallbacks += err != TD_E_CANCELLED;
+    return err;
+}

@@ -1,0 +1,85 @@
+/* Proving on a GPU: the same bytes as prv_prove.  docs/prover.md, "On a GPU".  [prover]
+ *
+ *     trace ─▶ plan ─▶ device ─▶ proof ─▶ verified on the CPU ─▶ TD_OK
+ *               │        ▲  └──── fault ────┴─ refused ─▶ counted
+ *               │        └───── once more, opened anew ◀────┤
+ *               └─ does not fit ─▶ left to the CPU ◀────────┘
+ *
+ * 1. Nothing that comes from the device is trusted, and none of it reaches an assertion.
+ * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.
+ * 3. One proof at a time on one struct. */
+#pragma once
+
+#include "prover/cuda/port.h"
+#include "prover/machine/riscv.h"
+
+#define GPU_STRIKES_MAX 3u
+
+struct gpu_counts {
+    uint64_t proofs;    /* made and verified */
+    uint64_t failures;  /* attempts: faults and wrong proofs */
+    uint64_t fallbacks; /* proofs left to the CPU */
+};
+
+struct gpu {
+    struct gpu_port port;
+    gpu_open_fn *open;
+    uint32_t ordinal;
+    uint64_t mem_limit_bytes;
+    bool failed;               /* commands are dropped until the port is opened anew */
+    char text[GPU_TEXT_BYTES]; /* what went wrong last */
+    uint32_t strikes;
+    struct gpu_counts counts;
+    uint64_t peak_bytes;    /* of the arena, in the last proof */
+    uint64_t traffic_bytes; /* read and written by all kernels so far, each array once a launch */
+    uint64_t verify_ns;     /* of the last proof */
+    uint32_t turn;          /* the buffer of the next upload */
+    union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
+    struct gpu_frobenius frobenius;
+};
+
+/* What is proven, as for prv_prove; borrowed and never changed. */
+struct gpu_trace {
+    const struct prv_table *main;
+    const struct td_kb *publics;
+    /* Both NULL, or what prv_riscv_record gave beside these. */
+    const struct prv_riscv_log *log;
+    const uint32_t *rows;
+};
+
+/* An eighth of the limit is left for the driver's own: 14 GiB of 16. */
+static inline uint64_t gpu_arena_bytes(uint64_t mem_limit_bytes)
+{
+    return mem_limit_bytes / 8 * 7;
+}
+
+/* Errors are those of `open`, explained in g->text.  gpu_close is allowed in either case. */
+TD_MUST_CHECK enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal,
+                                     uint64_t mem_limit_bytes);
+void gpu_close(struct gpu *g);
+
+/* A proof that prv_verify has accepted, in job->arena.  TD_E_CANCELLED on request; after any other
+ * error it is for the CPU to make, g->text says why, and the arena is as before. */
+TD_MUST_CHECK enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof,
+                                      const struct prv_program *program,
+                                      const struct gpu_trace *trace, const struct prv_job *job);
+
+/* One attempt, neither verified nor counted.  Errors of prv_prove; TD_E_LIMIT when the device is
+ * too small, TD_E_IO when it fails. */
+TD_MUST_CHECK enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof,
+                                        const struct prv_program *program,
+                                        const struct gpu_trace *trace, const struct prv_job *job);
+
+/* Per second: kernels alone, and the two ceilings that they are compared with. */
+struct gpu_rates {
+    double copy_bytes;              /* within the device, read + written */
+    double products;                /* Montgomery's, in registers */
+    double ntt_elements, ntt_bytes; /* forward */
+    double p2_permutations, keccak_permutations;
+    uint32_t log_rows; /* of the columns that were used: 21 where the arena has 1 GiB */
+};
+
+#define GPU_P2_PRODUCTS 430u /* of a permutation: two for each S-box */
+
+/* About a second.  TD_E_IO, TD_E_LIMIT (an arena below 32 KiB), and g->text. */
+TD_MUST_CHECK enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out);

@@ -1,0 +1,258 @@
+/* The kernels and their arguments: all that host code (C) and device code (CUDA) share.  [prover]
+ *
+ * 1. A uint64_t without a unit is an address on the device; the host cannot read through it.
+ * 2. Elements are Montgomery forms, unless they are called plain.  Digests are as in a proof.
+ * 3. Matrices lie column by column, so that neighbouring threads read neighbouring words; elements
+ * of the extension are five columns, digests nine (keccak: eight).  Pitches count words.
+ * 4. Values are in natural order and coefficients bit-reversed, as on the CPU.  Cosets of an
+ * extension are numbered in the order of a tree's leaves: coset c has the shift g w^reverse(c).
+ * 5. Arguments lie in the device's constant memory, so constants travel in them. */
+#pragma once
+
+#include <stdint.h>
+
+/* Name, function, struct of its arguments, threads of a block, phases (thread.cuh). */
+#define GPU_KERNEL_LIST(X)                                                                         \
+    X(GPU_TWIDDLES, twiddles, gpu_twiddles, 256, 1)                                                \
+    X(GPU_NTT_LOW, ntt_low, gpu_ntt, 256, 3)                                                       \
+    X(GPU_NTT_HIGH, ntt_high, gpu_ntt, 256, 2)                                                     \
+    X(GPU_INTT_HIGH, intt_high, gpu_ntt, 256, 2)                                                   \
+    X(GPU_INTT_LOW, intt_low, gpu_ntt, 256, 3)                                                     \
+    X(GPU_P2_LEAVES, p2_leaves, gpu_leaves, 128, 1)                                                \
+    X(GPU_P2_NODES, p2_nodes, gpu_nodes, 128, 1)                                                   \
+    X(GPU_P2_GRIND, p2_grind, gpu_grind, 128, 1)                                                   \
+    X(GPU_KECCAK_LEAVES, keccak_leaves, gpu_leaves, 128, 1)                                        \
+    X(GPU_KECCAK_NODES, keccak_nodes, gpu_nodes, 128, 1)                                           \
+    X(GPU_KECCAK_GRIND, keccak_grind, gpu_grind, 128, 1)                                           \
+    X(GPU_EXPAND, expand, gpu_expand, 128, 2)                                                      \
+    X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_AIR_THREADS, 1)                                       \
+    X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_AIR_THREADS, 1)                                 \
+    X(GPU_SCAN, scan, gpu_scan, 256, 5)                                                            \
+    X(GPU_RUNNING_SUM, running_sum, gpu_running_sum, 256, 1)                                       \
+    X(GPU_QUOTIENT, quotient, gpu_quotient, GPU_AIR_THREADS, 1)                                    \
+    X(GPU_SPLIT, split, gpu_split, 256, 1)                                                         \
+    X(GPU_POWERS, powers, gpu_powers, 256, 1)                                                      \
+    X(GPU_DOT, dot, gpu_dot, 256, 2)                                                               \
+    X(GPU_MIX, mix, gpu_mix, 128, 1)                                                               \
+    X(GPU_DEEP, deep, gpu_deep, 128, 1)                                                            \
+    X(GPU_FOLD, fold, gpu_fold, 256, 1)                                                            \
+    X(GPU_GATHER, gather, gpu_gather, 256, 1)                                                      \
+    X(GPU_PRODUCTS, products, gpu_products, 256, 1)
+
+#define GPU_KERNEL_ENUM(name, function, arguments, threads, phases) name,
+enum gpu_kernel { GPU_KERNEL_LIST(GPU_KERNEL_ENUM) GPU_KERNEL_COUNT };
+#undef GPU_KERNEL_ENUM
+
+#define GPU_SHARED_WORDS_MAX 12288u /* 48 KiB: what a block gets on every device */
+
+struct gpu_ext {
+    uint32_t c[5];
+};
+
+/* X^(i p) for i < 5: x -> x^p is linear, and gives inverses by way of the norm. */
+struct gpu_frobenius {
+    struct gpu_ext of[5];
+};
+
+/* ---- ntt.cuh; a grid's y is the coset */
+
+/* Place m + k of a table, for m a power of two and k < m, is the coset's point k to the power rows
+ * / 2m.  So the upper half lists points, and with shift 1 a table serves all smaller sizes too. */
+struct gpu_twiddles {
+    uint64_t out;
+    uint32_t log_rows, log_cosets;
+    uint32_t shift, root; /* g; w of order rows * cosets */
+};
+
+#define GPU_NTT_LOW_LOG 12u  /* levels of the low pass; a block has as many words */
+#define GPU_NTT_HIGH_LOG 21u /* of both passes */
+#define GPU_NTT_STRIPS 256u  /* blocks of the high pass for 2^21 words */
+#define GPU_NTT_LOW_SHARED (2u * 16 * 272)
+#define GPU_NTT_HIGH_SHARED (16u * 528)
+
+struct gpu_ntt {
+    uint64_t to, from, table; /* to == from is allowed */
+    uint64_t words;           /* of all columns; the pitch of cosets in `to` */
+    uint64_t from_pitch, table_pitch;
+    uint32_t log_rows;
+    uint32_t scale; /* of the inverse's result */
+};
+
+/* ---- poseidon2.cuh, keccak.cuh */
+
+union gpu_round_constants {
+    struct {
+        uint32_t full[8 * 24], partial[23];
+    } p2;
+    uint64_t keccak[24];
+};
+
+/* A leaf is a row of a coset; with log_arity > 0, the rows that a fold takes together. */
+struct gpu_leaves {
+    uint64_t out, columns;
+    uint32_t out_pitch, count;
+    uint32_t width, log_rows, log_arity, tag;
+    union gpu_round_constants constants;
+};
+
+/* out[i] = node(left[j], right[j]), where j is i with a zero put in above its low log_run bits. */
+struct gpu_nodes {
+    uint64_t out, left, right;
+    uint32_t pitch, right_pitch, count, log_run, tag;
+    union gpu_round_constants constants;
+};
+
+/* *best = min(*best, i) for each thread i whose nonce, first_nonce + i, is worth the bits. */
+struct gpu_grind {
+    uint64_t best, first_nonce;
+    uint32_t bits;
+    uint32_t state[24]; /* the sponge as it takes the nonce, or keccak's 32 bytes */
+    union gpu_round_constants constants;
+};
+
+/* ---- air.cuh */
+
+#define GPU_AIR_THREADS 128u
+
+/* An operand: GPU_IMMEDIATE + an element; a slot in shared memory, the selectors' first; or a
+ * column. */
+#define GPU_IMMEDIATE 0x80000000u
+#define GPU_COLUMN 0x10000u
+#define GPU_COLUMN_FIXED 0x20000u
+#define GPU_COLUMN_NEXT 0x40000u
+
+enum gpu_code { GPU_OP_ADD, GPU_OP_SUB, GPU_OP_MUL, GPU_OP_YIELD };
+
+/* slot `to` = a op b; or yield a.  Where that is a multiplicity, `to` is the bus and b the tuple's
+ * length. */
+struct __attribute__((aligned(16))) gpu_op {
+    uint32_t code, to, a, b;
+};
+
+struct gpu_table {
+    uint64_t ops, fixed, main;
+    uint32_t log_rows, interactions;
+};
+
+struct gpu_challenges {
+    struct gpu_ext base, powers[12]; /* a; -g, -g^2, .. */
+};
+
+/* Bus columns on the trace; a row's sum of fractions is left where the running sum will be. */
+struct gpu_fractions {
+    struct gpu_table table;
+    uint64_t bus, scratch; /* of one size */
+    struct gpu_challenges challenges;
+    struct gpu_frobenius frobenius;
+};
+
+/* Combined constraints over x^rows - 1, on one coset. */
+struct gpu_quotient {
+    struct gpu_table table;
+    uint64_t out, bus, twiddles, alphas; /* 1, alpha, alpha^2, .. as struct gpu_ext */
+    uint32_t own_constraints, constraints;
+    uint32_t root, last_point; /* w, 1 / w */
+    uint32_t lagrange, factor; /* (x^rows - 1) / rows, 1 / (x^rows - 1) */
+    struct gpu_ext share;
+    struct gpu_challenges challenges;
+};
+
+/* q0 and q1 in place of q0 + t q1 and q0 - t q1, `words` each. */
+struct gpu_split {
+    uint64_t at;
+    uint32_t words, t, factor; /* 1 / 2t */
+};
+
+/* ---- scan.cuh; a grid's y is the column */
+
+#define GPU_SCAN_TILE 4096u
+#define GPU_SCAN_SHARED (17u * (256 + 16 + 1))
+
+/* Exclusive prefix sums within each tile, in place; totals[column][tile]. */
+struct gpu_scan {
+    uint64_t at, totals;
+    uint32_t rows, tiles;
+};
+
+/* at[k] += before[k's tile] - k sum / rows */
+struct gpu_running_sum {
+    uint64_t at, before, sum;
+    uint32_t rows, tiles, one_over_rows;
+};
+
+/* ---- trace.cuh; cells are plain */
+
+#define GPU_STEP_WORDS 19u
+#define GPU_EXPAND_SHARED (128u * GPU_STEP_WORDS)
+
+/* Rows of one table of instructions, counted from the ALU's, in cells that are zero. */
+struct gpu_expand {
+    uint64_t cells, steps;
+    uint32_t table, count, log_rows;
+};
+
+/* A tuple x on this bus counts in row (weights . x - base) >> shift of `column`; 0: nowhere. */
+struct gpu_counter {
+    uint64_t column;
+    uint32_t rows, weights[3], base, shift;
+};
+
+struct gpu_lookups {
+    struct gpu_table table;
+    uint32_t count; /* of rows */
+    struct gpu_counter buses[32];
+};
+
+/* ---- fri.cuh */
+
+/* out[k] = the product of factors[i] for the bits i of k */
+struct gpu_powers {
+    uint64_t out;
+    uint32_t log_rows;
+    struct gpu_ext factors[21];
+};
+
+#define GPU_DOT_COLUMNS 4u  /* of a block: the grid's x */
+#define GPU_DOT_ROWS 16384u /* y */
+#define GPU_DOT_SHARED (5u * GPU_DOT_COLUMNS * 257)
+
+/* sums[column][5], integers of 64 bits, grow by the column's weighted sum. */
+struct gpu_dot {
+    uint64_t sums, columns, weights;
+    uint32_t width, log_rows;
+};
+
+/* Two weighted sums of all columns; weights[column][2], struct gpu_ext. */
+struct gpu_mix {
+    uint64_t out, columns, weights;
+    uint32_t width, log_rows;
+};
+
+/* out = the sum of both (mixed - value) / (x - point) on a coset; out may be mixed. */
+struct gpu_deep {
+    uint64_t out, mixed, twiddles;
+    uint32_t log_rows;
+    struct gpu_ext points[2], values[2];
+    struct gpu_frobenius frobenius;
+};
+
+/* out = f0 + beta f1 + .. + beta^arity joining, on coefficients; joining may be 0. */
+struct gpu_fold {
+    uint64_t out, from, joining;
+    uint32_t log_rows, log_arity; /* rows of out */
+    struct gpu_ext beta;
+};
+
+/* out[k][i] = from[list[k] + i pitch]; the list has 64 bits an entry. */
+struct gpu_gather {
+    uint64_t out, from, list;
+    uint32_t count, width, pitch, to_plain;
+};
+
+/* ---- field.cuh: nothing but Montgomery products, the ceiling that hashing is compared with */
+
+#define GPU_PRODUCTS_EACH 1024u
+
+struct gpu_products {
+    uint64_t out; /* a word for each thread */
+};

@@ -1,0 +1,123 @@
+#include "prover/cuda/plan.h"
+
+#include "prover/cuda/device_internal.h"
+
+#define ALIGN UINT64_C(256)
+#define LOG_LAUNCH 20u /* threads: four times what an H200 holds at once */
+
+static uint64_t most(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t take(uint64_t *next, uint64_t bytes)
+{
+    uint64_t at = *next;
+    *next += (bytes + ALIGN - 1) / ALIGN * ALIGN;
+    return at;
+}
+
+static void place_small(struct gpu_plan *out, uint64_t *next, const struct prv_machine *machine,
+                        const struct prv_shape *shape)
+{
+    const uint64_t ext = sizeof(struct gpu_ext);
+    uint64_t columns = 0;
+    for (uint32_t c = 0; c < machine->chip_count; c++) {
+        const struct air_chip *chip = &machine->chips[c];
+        out->ops[c] = take(next, sizeof(struct gpu_op) * (chip->asserts.count + chip->says.count));
+    }
+    for (uint32_t i = 0; i < shape->class_count; i++) {
+        out->classes[i].weights = take(next, 2 * ext * shape->classes[i].columns);
+        columns = most(columns, shape->classes[i].columns);
+    }
+    out->alphas = take(next, ext * AIR_ASSERTS_MAX);
+    out->sums = take(next, ext * AIR_CHIPS_MAX);
+    out->totals = take(next, (ext << PRV_LOG_ROWS_MAX) / GPU_SCAN_TILE);
+    out->dots = take(next, sizeof(uint64_t) * PRV_EXT_DEGREE * columns);
+    out->nonce = take(next, sizeof(uint32_t));
+    out->list = take(next, sizeof(uint64_t) * GPU_LIST_MAX);
+    out->gathered =
+        take(next, 4 * most(PRV_QUERIES_MAX * columns, GPU_LIST_MAX * PRV_DIGEST_WORDS));
+}
+
+static void place_large(struct gpu_plan *out, uint64_t *next, const struct prv_set *set,
+                        const struct prv_shape *shape)
+{
+    uint32_t blowup = set->log_blowup, digest = gpu_digest_words(set->keccak);
+    struct prv_rounds rounds;
+
+    for (uint32_t i = 0; i < shape->class_count; i++) {
+        uint32_t log = shape->classes[i].log_rows;
+        out->classes[i].coefficients = take(next, gpu_bytes(shape->classes[i].columns, log));
+        out->classes[i].twiddles = take(next, gpu_bytes(1, log + blowup));
+        out->classes[i].inverse = take(next, gpu_bytes(2, log));
+    }
+    out->twiddles = take(next, gpu_bytes(1, shape->classes[0].log_rows + blowup));
+    out->inverse = take(next, gpu_bytes(1, shape->classes[0].log_rows));
+    for (enum prv_tree tree = PRV_MAIN; tree < PRV_TREE_COUNT; tree++) {
+        if (shape->has_tree[tree])
+            out->nodes[tree] =
+                take(next, gpu_bytes(2 * digest, shape->tree_log_rows[tree] + blowup));
+    }
+    if (shape->class_count > 1)
+        out->joining = take(next, gpu_bytes(digest, shape->classes[1].log_rows + blowup));
+    prv_rounds_init(&rounds, shape, blowup);
+    for (uint32_t r = 0; r < rounds.count; r++) {
+        uint32_t log = rounds.at[r].log_size;
+        out->folded[r] = take(next, gpu_bytes(PRV_EXT_DEGREE, log - blowup));
+        out->words[r] = take(next, gpu_bytes(PRV_EXT_DEGREE, log));
+        out->nodes[PRV_TREE_COUNT + r] =
+            take(next, gpu_bytes(2 * digest, log - rounds.at[r].log_arity));
+    }
+    out->folded[rounds.count] = take(next, gpu_bytes(PRV_EXT_DEGREE, PRV_LOG_FINAL));
+}
+
+/* For 2^log_launch rows of any extension, a coset at least; and for a coset of any chip.  Openings
+ * and deep quotients take no more than the quotients' ten columns. */
+static uint64_t scratch_for(const struct prv_key *key, const struct prv_shape *shape,
+                            uint32_t log_launch)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < shape->class_count; i++) {
+        uint32_t log = shape->classes[i].log_rows;
+        for (uint32_t k = 0; k < key->set->log_blowup && log < log_launch; k++)
+            log++;
+        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++)
+            bytes = most(bytes, gpu_bytes(shape->classes[i].width[tree], log));
+    }
+    for (uint32_t c = 0; c < key->machine->chip_count; c++) {
+        const struct air_chip *chip = &key->machine->chips[c];
+        if (shape->log_rows[c] != PRV_ABSENT)
+            bytes =
+                most(bytes, gpu_bytes(air_bus_width(chip) + chip->fixed_count + chip->main_count,
+                                      shape->log_rows[c]));
+    }
+    return bytes;
+}
+
+bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key, const struct prv_shape *shape,
+                   uint64_t log_bytes, uint64_t arena, uint64_t arena_bytes)
+{
+    uint64_t next = arena, end = arena + arena_bytes / ALIGN * ALIGN;
+
+    *out = (struct gpu_plan){0};
+    place_small(out, &next, key->machine, shape);
+    place_large(out, &next, key->set, shape);
+    out->scratch = take(&next, most(log_bytes, scratch_for(key, shape, 0)));
+    out->least_bytes = next - arena;
+    if (next > end)
+        return false;
+    next = most(next, out->scratch + scratch_for(key, shape, LOG_LAUNCH));
+    next = next < end ? next : end;
+    out->scratch_bytes = next - out->scratch;
+    for (enum prv_tree tree = PRV_MAIN; tree < PRV_TREE_COUNT; tree++) {
+        for (uint32_t i = 0; i < shape->class_count; i++) {
+            const struct prv_class *class = &shape->classes[i];
+            uint64_t bytes = gpu_bytes(class->width[tree], class->log_rows) << key->set->log_blowup;
+            if (bytes > 0 && bytes <= end - next)
+                out->classes[i].kept[tree] = take(&next, bytes);
+        }
+    }
+    out->bytes = next - arena;
+    return true;
+}

@@ -1,0 +1,43 @@
+/* Where everything of one proof lies in the device's arena.  It follows from the heights alone,
+ * before any work: a proof that has begun does not run out of memory.  [prover]
+ *
+ *     | small things | per class: coefficients, twiddles | trees | FRI | scratch | kept extensions
+ * |
+ *
+ * 1. Nothing but the scratch is used for two things.
+ * 2. In the least memory the scratch holds one coset of one class in one tree, made again for
+ * quotients and queries, as on the CPU.  More goes first to the scratch, until short tables fill a
+ * launch by several cosets at once, then to extensions that are kept whole. */
+#pragma once
+
+#include "prover/stark/fold.h"
+
+struct gpu_class_plan {
+    uint64_t coefficients;         /* all its columns, in the order of struct prv_class */
+    uint64_t twiddles, inverse;    /* of all cosets; of the quotients' two */
+    uint64_t weights;              /* of its deep quotient */
+    uint64_t kept[PRV_TREE_COUNT]; /* [cosets][width][rows], or 0 */
+};
+
+/* Addresses, but for what is in bytes. */
+struct gpu_plan {
+    uint64_t least_bytes, bytes; /* what it needs; what it takes */
+    uint64_t ops[AIR_CHIPS_MAX];
+    uint64_t alphas, sums, totals, dots, nonce, list, gathered;
+    struct gpu_class_plan classes[PRV_HEIGHTS_MAX];
+    uint64_t twiddles, inverse; /* without shift, of the tallest class: all cosets; the first */
+    /* Numbered as in struct prv_stages; the level of 2^log nodes begins at word 2^log.  The fixed
+     * tree stays with the program, on the host. */
+    uint64_t nodes[PRV_TREE_COUNT + PRV_LOG_ROWS_MAX];
+    uint64_t joining; /* digests of a lower class's rows */
+    uint64_t folded[PRV_LOG_ROWS_MAX + 1], words[PRV_LOG_ROWS_MAX];
+    uint64_t scratch, scratch_bytes;
+};
+
+#define GPU_LIST_MAX (PRV_QUERIES_MAX * PRV_LOG_DOMAIN_MAX) /* gathered at once: a tree's paths */
+
+/* False when arena_bytes < out->least_bytes.  log_bytes: of the execution log, which passes through
+ * the scratch. */
+TD_MUST_CHECK bool gpu_plan_init(struct gpu_plan *out, const struct prv_key *key,
+                                 const struct prv_shape *shape, uint64_t log_bytes, uint64_t arena,
+                                 uint64_t arena_bytes);

@@ -1,0 +1,77 @@
+/* All that the prover asks of a device.  Two implementations: NVIDIA's driver (driver.h), and the
+ * kernels compiled for the host (tests/prover/cuda/emulator.h).  [prover]
+ *
+ * 1. Commands of one stream run in order, at any time before an event behind them is awaited.
+ * Between streams there is no order but by events.
+ * 2. The host's side of a copy lies in the pinned memory, and is the device's until then.
+ * 3. A failure may be reported by any later call.  After it only `close` is of use.
+ * 4. One thread at a time, not always the same. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/core/error.h"
+#include "prover/cuda/kernels.h"
+
+#define GPU_TEXT_BYTES 200u
+#define GPU_EVENTS 3u
+/* Of staging, for each event: some 0.2 ms on PCIe 4, beside which starting a copy costs little. */
+#define GPU_BUFFER_BYTES ((size_t)4 << 20)
+
+enum gpu_stream { GPU_COMPUTE, GPU_TRANSFER, GPU_STREAMS };
+
+enum gpu_verb {
+    GPU_UPLOAD,   /* to, host, bytes */
+    GPU_DOWNLOAD, /* host, from, bytes */
+    GPU_COPY,     /* to, from, bytes */
+    GPU_FILL,     /* to, word, bytes */
+    GPU_LAUNCH,   /* kernel, grid, arguments: read during the call */
+    GPU_RECORD,   /* event: it stands for what the stream holds now */
+    GPU_WAIT,     /* event, as last recorded: the stream waits */
+    GPU_AWAIT,    /* the same: the caller waits */
+};
+
+struct gpu_grid {
+    uint32_t x, y; /* blocks */
+    uint32_t shared_words;
+};
+
+struct gpu_command {
+    enum gpu_verb verb;
+    enum gpu_stream stream;
+    uint64_t to, from, bytes;
+    void *host;
+    uint32_t word, event;
+    enum gpu_kernel kernel;
+    struct gpu_grid grid;
+    const void *arguments;
+};
+
+struct gpu_port {
+    void *self; /* NULL: closed */
+    bool (*submit)(void *self, const struct gpu_command *command, char text[GPU_TEXT_BYTES]);
+    void (*close)(void *self);
+    uint64_t arena, arena_bytes; /* the one allocation on the device, aligned to 256 bytes */
+    uint8_t *pinned;             /* [GPU_EVENTS][GPU_BUFFER_BYTES] */
+    char name[128];              /* for people */
+};
+
+/* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,
+ * *out is closed, and `text` says why. */
+typedef enum td_error gpu_open_fn(struct gpu_port *out, uint32_t ordinal, uint64_t bytes_max,
+                                  char text[GPU_TEXT_BYTES]);
+
+struct gpu_kernel_info {
+    const char *symbol;
+    uint32_t argument_bytes, threads, phases;
+};
+
+static inline const struct gpu_kernel_info *gpu_kernel_info(enum gpu_kernel kernel)
+{
+#define GPU_KERNEL_INFO(name, function, arguments, threads, phases)                                \
+    {"td_" #function, sizeof(struct arguments), threads, phases},
+    static const struct gpu_kernel_info INFOS[] = {GPU_KERNEL_LIST(GPU_KERNEL_INFO)};
+#undef GPU_KERNEL_INFO
+    return &INFOS[kernel];
+}

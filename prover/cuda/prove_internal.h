@@ -1,0 +1,66 @@
+/* One proof on a device: struct prv_stages, whose `self` is a struct gpu_proof.  Files by stage:
+ * program.c and trace.c what goes to the device, columns.c buses and quotients, commit.c trees and
+ * their answers, fri.c openings, folds and nonces. */
+#pragma once
+
+#include "prover/cuda/device_internal.h"
+#include "prover/cuda/plan.h"
+#include "prover/stark/prove_internal.h"
+
+/* A chip that is there. */
+struct gpu_chip {
+    const struct air_chip *air;
+    uint32_t index, class, log_rows;
+    uint32_t first[PRV_TREE_COUNT]; /* of its columns among the class's */
+    uint64_t asserts, says;         /* its programs; the first runs on into the second */
+};
+
+struct gpu_proof {
+    struct gpu *g;
+    const struct gpu_trace *trace;
+    struct gpu_plan plan;
+    struct gpu_chip chips[AIR_CHIPS_MAX];
+    uint32_t chip_count;
+    struct prv_ext *opened[PRV_HEIGHTS_MAX][2]; /* every column of a class at z and at g z */
+};
+
+/* Where a chip's coefficients are, and its values before them. */
+static inline struct gpu_matrix gpu_columns(const struct gpu_proof *w, const struct gpu_chip *chip,
+                                            enum prv_tree tree)
+{
+    uint64_t at =
+        w->plan.classes[chip->class].coefficients + gpu_bytes(chip->first[tree], chip->log_rows);
+    return (struct gpu_matrix){at, prv_chip_width(chip->air, tree), chip->log_rows, 1};
+}
+
+/* ---- program.c */
+
+/* Of a block that runs the chip's programs. */
+uint32_t gpu_program_shared_words(const struct air_chip *chip);
+/* Translate and upload them; false when the job's arena is full. */
+TD_MUST_CHECK bool gpu_program_load(const struct prv_prover *p, struct gpu_chip *chip);
+
+/* ---- trace.c, columns.c: a tree's columns, as coefficients; the fixed ones with the main */
+
+TD_MUST_CHECK bool gpu_load_trace(const struct prv_prover *p);
+TD_MUST_CHECK bool gpu_fill_buses(struct prv_prover *p);
+TD_MUST_CHECK bool gpu_quotients(const struct prv_prover *p);
+
+/* ---- commit.c */
+
+bool gpu_commit(struct prv_prover *p, enum prv_tree tree, struct prv_digest *root);
+bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *root);
+bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                 const struct prv_spots *spots, struct td_kb *out);
+bool gpu_groups_at(const struct prv_prover *p, uint32_t round, const struct prv_spots *spots,
+                   struct td_kb *out);
+bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_spots *spots,
+                  struct prv_digest *out);
+
+/* ---- fri.c */
+
+bool gpu_open_columns(struct prv_prover *p);
+bool gpu_fri_begin(struct prv_prover *p);
+bool gpu_fri_fold(struct prv_prover *p, uint32_t round, struct prv_ext beta);
+bool gpu_fri_last(const struct prv_prover *p, struct prv_ext *out);
+bool gpu_find_nonce(const struct prv_prover *p, uint32_t bits, uint64_t *nonce);

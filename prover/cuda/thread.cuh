@@ -1,0 +1,123 @@
+/* What a kernel may use of CUDA, and the same for a C compiler: kernels are written in what both
+ * languages share, so that machines without a GPU run them too (tests/prover/cuda/emulator.h).
+ *
+ * A kernel is a function of its arguments and a thread.  It is called once for each of its phases,
+ * with a barrier of the block in between, and there are no other barriers:
+ *
+ *     device   each thread:  phase 0, __syncthreads(), phase 1, ..    (inlined: no branch remains)
+ *     host     each phase:   all threads of the block, in any order
+ *
+ * So no thread can miss a barrier, and what outlives a phase lies in shared memory. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "prover/cuda/kernels.h"
+
+struct gpu_thread {
+    uint32_t x, y;  /* of its block in the grid */
+    uint32_t id;    /* in the block */
+    uint32_t index; /* x * threads + id */
+    uint32_t phase;
+    uint32_t *shared;
+};
+
+#define GPU_AT(type, address) ((type *)gpu_pointer(address))
+
+#ifdef __CUDACC__
+#define GPU_FN static __device__ __forceinline__
+#define GPU_UNROLLED _Pragma("unroll")
+#define GPU_ROLLED _Pragma("unroll 1")
+
+/* Not __cvta_global_to_generic: with it nvcc 13.0 does not finish compiling air.cuh. */
+GPU_FN void *gpu_pointer(uint64_t address)
+{
+    __builtin_assume(__isGlobal((void *)address));
+    return (void *)address;
+}
+
+GPU_FN uint32_t gpu_mul_high(uint32_t a, uint32_t b)
+{
+    return __umulhi(a, b);
+}
+
+GPU_FN uint32_t gpu_swap_bytes(uint32_t a)
+{
+    return __byte_perm(a, 0, 0x0123);
+}
+
+GPU_FN uint32_t gpu_reverse(uint32_t a, uint32_t bits)
+{
+    return __brev(a) >> 1 >> (31 - bits);
+}
+
+GPU_FN void gpu_atomic_min(uint32_t *at, uint32_t a)
+{
+    atomicMin(at, a);
+}
+
+GPU_FN void gpu_atomic_add(uint64_t *at, uint64_t a)
+{
+    atomicAdd((unsigned long long *)at, (unsigned long long)a);
+}
+
+/* Most lookups of a warp are of one row: the first lane of those that agree adds for all. */
+GPU_FN void gpu_atomic_increment(uint32_t *at)
+{
+    uint32_t same = __match_any_sync(__activemask(), (unsigned long long)at);
+    if (threadIdx.x % 32 == __ffs(same) - 1)
+        atomicAdd(at, __popc(same));
+}
+#else
+#define GPU_FN static inline
+#if defined(__clang__) || defined(__SANITIZE_ADDRESS__)
+#define GPU_UNROLLED
+#else
+#define GPU_UNROLLED _Pragma("GCC unroll 24")
+#endif
+#define GPU_ROLLED
+
+GPU_FN void *gpu_pointer(uint64_t address)
+{
+    return (void *)(uintptr_t)address;
+}
+
+GPU_FN uint32_t gpu_mul_high(uint32_t a, uint32_t b)
+{
+    return (uint32_t)((uint64_t)a * b >> 32);
+}
+
+GPU_FN uint32_t gpu_swap_bytes(uint32_t a)
+{
+    return __builtin_bswap32(a);
+}
+
+GPU_FN uint32_t gpu_reverse(uint32_t a, uint32_t bits)
+{
+    uint32_t reversed = 0;
+    for (; bits > 0; bits--, a >>= 1)
+        reversed = reversed << 1 | (a & 1);
+    return reversed;
+}
+
+GPU_FN void gpu_atomic_min(uint32_t *at, uint32_t a)
+{
+    *at = a < *at ? a : *at;
+}
+
+GPU_FN void gpu_atomic_add(uint64_t *at, uint64_t a)
+{
+    *at += a;
+}
+
+GPU_FN void gpu_atomic_increment(uint32_t *at)
+{
+    ++*at;
+}
+#endif
+
+GPU_FN uint32_t gpu_min(uint32_t a, uint32_t b)
+{
+    return a < b ? a : b;
+}

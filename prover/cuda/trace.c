@@ -1,0 +1,108 @@
+/* Fixed and main columns, table by table: one is on its way while the one before is expanded,
+ * counted and interpolated. */
+#include "prover/cuda/prove_internal.h"
+#include "prover/machine/tables.h"
+
+_Static_assert(sizeof(struct prv_step) == 4 * GPU_STEP_WORDS, "as trace.cuh reads them");
+_Static_assert(sizeof(struct gpu_lookups){0}.buses == PRV_BUSES_MAX * sizeof(struct gpu_counter),
+               "one for each bus");
+
+/* As count_use of prover/machine/trace.c. */
+static const struct lookup {
+    enum prv_bus bus;
+    enum prv_riscv_table table;
+    uint32_t column;
+    struct gpu_counter counter;
+} LOOKUPS[] = {
+    {BUS_PROG, PRV_TABLE_PROGRAM, 0, {.weights = {1}, .base = RV32_IMAGE_BASE, .shift = 2}},
+    {BUS_U16, PRV_TABLE_U16, U16_USES, {.weights = {1}}},
+    {BUS_U14, PRV_TABLE_U16, U16_USES_14, {.weights = {1}}},
+    {BUS_U13, PRV_TABLE_U16, U16_USES_13, {.weights = {1}}},
+    {BUS_TOP, PRV_TABLE_U16, U16_USES_TOP, {.weights = {1}}},
+    {BUS_AND, PRV_TABLE_BYTE, BYTE_USES_AND, {.weights = {1, 1u << 8}}},
+    {BUS_PAIR, PRV_TABLE_BYTE, BYTE_USES_PAIR, {.weights = {1, 1u << 8}}},
+    {BUS_SHIFT, PRV_TABLE_BYTE, BYTE_USES_SHIFT, {.weights = {1u << 11, 1u << 8, 1}}},
+};
+
+/* The tables that count come first in the machine, and are always there. */
+static bool counts(const struct gpu_proof *w, const struct gpu_chip *chip)
+{
+    return w->trace->log != NULL && chip->index <= PRV_TABLE_BYTE;
+}
+
+static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip)
+{
+    struct gpu_lookups a = {.table = {chip->says, gpu_columns(w, chip, PRV_FIXED).at,
+                                      gpu_columns(w, chip, PRV_MAIN).at, chip->log_rows,
+                                      chip->air->interaction_count},
+                            .count = w->trace->rows[chip->index]};
+    for (const struct lookup *l = LOOKUPS; l < LOOKUPS + sizeof LOOKUPS / sizeof *l; l++) {
+        struct gpu_matrix table = gpu_columns(w, &w->chips[l->table], PRV_MAIN);
+        a.buses[l->bus] = l->counter;
+        a.buses[l->bus].column = table.at + gpu_bytes(l->column, table.log_rows);
+        a.buses[l->bus].rows = 1u << table.log_rows;
+    }
+    GPU_RUN(w->g, GPU_LOOKUPS, a, .threads = a.count,
+            .shared_words = gpu_program_shared_words(chip->air),
+            .traffic_bytes = UINT64_C(4) * chip->air->main_count * a.count);
+}
+
+/* Returns the bytes that the steps take at `room`. */
+static size_t load_main(const struct prv_prover *p, const struct gpu_chip *chip, uint64_t room)
+{
+    const struct gpu_proof *w = p->self;
+    const uint32_t *columns = w->trace->main[chip->index].columns;
+    struct gpu_matrix m = gpu_columns(w, chip, PRV_MAIN);
+
+    if (columns != NULL || w->trace->log == NULL) {
+        gpu_upload(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows), p->job->pool);
+        return 0;
+    }
+    gpu_fill(w->g, m.at, 0, gpu_bytes(m.width, m.log_rows));
+    if (counts(w, chip))
+        return 0;
+    struct gpu_expand a = {m.at, room, chip->index - PRV_TABLE_ALU, w->trace->rows[chip->index],
+                           m.log_rows};
+    size_t bytes = a.count * sizeof(struct prv_step);
+    gpu_upload(w->g, room, w->trace->log->steps[chip->index], bytes, p->job->pool);
+    GPU_RUN(w->g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
+            .traffic_bytes = bytes + UINT64_C(4) * m.width * a.count);
+    return bytes;
+}
+
+static void make_twiddles(const struct prv_prover *p)
+{
+    const struct gpu_proof *w = p->self;
+    uint32_t blowup = p->set->log_blowup;
+    gpu_make_twiddles(w->g, w->plan.twiddles, p->shape.classes[0].log_rows, blowup, 1, false);
+    gpu_make_twiddles(w->g, w->plan.inverse, p->shape.classes[0].log_rows, 0, 1, true);
+    for (uint32_t i = 0; i < p->shape.class_count; i++) {
+        uint32_t log = p->shape.classes[i].log_rows;
+        gpu_make_twiddles(w->g, w->plan.classes[i].twiddles, log, blowup, TD_KB_GENERATOR, false);
+        gpu_make_twiddles(w->g, w->plan.classes[i].inverse, log, 1, TD_KB_GENERATOR, true);
+    }
+}
+
+bool gpu_load_trace(const struct prv_prover *p)
+{
+    struct gpu_proof *w = p->self;
+    uint64_t room = w->plan.scratch;
+
+    make_twiddles(p);
+    for (struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++) {
+        struct gpu_matrix fixed = gpu_columns(w, chip, PRV_FIXED);
+        if (!gpu_program_load(p, chip))
+            return false;
+        gpu_upload(w->g, fixed.at, p->program->values[chip->index],
+                   gpu_bytes(fixed.width, fixed.log_rows), p->job->pool);
+        room += load_main(p, chip, room);
+        if (w->trace->log != NULL && !counts(w, chip))
+            count_lookups(w, chip);
+        gpu_interpolate(w->g, fixed, w->plan.inverse, true);
+        if (!counts(w, chip))
+            gpu_interpolate(w->g, gpu_columns(w, chip, PRV_MAIN), w->plan.inverse, true);
+    }
+    for (const struct gpu_chip *chip = w->chips; counts(w, chip); chip++)
+        gpu_interpolate(w->g, gpu_columns(w, chip, PRV_MAIN), w->plan.inverse, true);
+    return true;
+}

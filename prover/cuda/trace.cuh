@@ -1,0 +1,94 @@
+/* From the execution log to columns, and the counts of lookups: the twin of prover/machine/trace.c.
+ */
+#pragma once
+
+#include "prover/cuda/air.cuh"
+#include "prover/machine/step.h"
+
+/* The tables use the same names.  C has no namespaces, but has compiled these files already. */
+#ifdef __CUDACC__
+/* clang-format off */
+namespace PRV_ALU {
+#include "prover/machine/alu_row.h"
+}
+namespace PRV_BITWISE {
+#include "prover/machine/bitwise_row.h"
+}
+namespace PRV_COMPARE {
+#include "prover/machine/compare_row.h"
+}
+namespace PRV_SHIFT {
+#include "prover/machine/shift_row.h"
+}
+namespace PRV_JUMP {
+#include "prover/machine/jump_row.h"
+}
+namespace PRV_WORD {
+#include "prover/machine/word_row.h"
+}
+namespace PRV_SUBWORD {
+#include "prover/machine/subword_row.h"
+}
+namespace PRV_MUL {
+#include "prover/machine/mul_row.h"
+}
+/* clang-format on */
+#define FILL_OF(chip) chip::fill
+#else
+#include "prover/machine/cpu.h"
+#define FILL_OF(chip) chip.fill
+#endif
+
+/* Steps go through shared memory: they are read side by side, and their length is odd. */
+GPU_FN void expand(const struct gpu_expand *a, struct gpu_thread t)
+{
+    if (t.phase == 0) {
+        uint32_t first = t.x * GPU_EXPAND_SHARED;
+        uint32_t words = gpu_min(a->count * GPU_STEP_WORDS - first, GPU_EXPAND_SHARED);
+        for (uint32_t i = t.id; i < words; i += GPU_EXPAND_SHARED / GPU_STEP_WORDS)
+            t.shared[i] = GPU_AT(const uint32_t, a->steps)[first + i];
+        return;
+    }
+    if (t.index >= a->count)
+        return;
+    const struct prv_step step = ((const struct prv_step *)t.shared)[t.id];
+    uint32_t *cells = GPU_AT(uint32_t, a->cells) + t.index;
+    size_t stride = (size_t)1 << a->log_rows;
+    if (a->table == 0)
+        FILL_OF(PRV_ALU)(cells, stride, &step);
+    else if (a->table == 1)
+        FILL_OF(PRV_BITWISE)(cells, stride, &step);
+    else if (a->table == 2)
+        FILL_OF(PRV_COMPARE)(cells, stride, &step);
+    else if (a->table == 3)
+        FILL_OF(PRV_SHIFT)(cells, stride, &step);
+    else if (a->table == 4)
+        FILL_OF(PRV_JUMP)(cells, stride, &step);
+    else if (a->table == 5)
+        FILL_OF(PRV_WORD)(cells, stride, &step);
+    else if (a->table == 6)
+        FILL_OF(PRV_SUBWORD)(cells, stride, &step);
+    else if (a->table == 7)
+        FILL_OF(PRV_MUL)(cells, stride, &step);
+}
+
+GPU_FN void lookups(const struct gpu_lookups *a, struct gpu_thread t)
+{
+    if (t.index >= a->count)
+        return;
+    struct reader r = reader_of(&a->table, t, true);
+    GPU_ROLLED
+    for (uint32_t i = 0; i < a->table.interactions; i++) {
+        uint32_t multiplicity = next_value(&r), length = r.yielded.b, row = 0;
+        const struct gpu_counter *counter = &a->buses[r.yielded.to];
+        GPU_ROLLED
+        for (uint32_t k = 0; k < length; k++) {
+            uint32_t x = next_value(&r);
+            if (k < 3)
+                row += kb_plain(x) * counter->weights[k];
+        }
+        row = (row - counter->base) >> counter->shift;
+        if (multiplicity != 0 && row < counter->rows)
+            gpu_atomic_increment(GPU_AT(uint32_t, counter->column) + row);
+    }
+}

@@ -1,0 +1,79 @@
+/* An entry of the execution log, and what makes a row of it.  [prover]
+ *
+ * This file and each table's NAME_row.h are C and CUDA at once: a GPU expands the log with the same
+ * text as the CPU (prover/cuda/trace.cuh). */
+#pragma once
+
+#include <stddef.h>
+
+#include "base/core/field.h"
+
+#ifdef __CUDACC__
+#include "prover/cuda/field.cuh"
+#define PRV_ROW_FN GPU_FN
+#define row_sub(a, b) kb_sub(a, b)
+#define row_inverse(a) kb_plain(kb_inverse(kb_mont(a)))
+#else
+#define PRV_ROW_FN static inline
+#define row_sub(a, b) td_kb_raw_sub(a, b)
+#define row_inverse(a) td_kb_inv((struct td_kb){.v = (a)}).v
+#endif
+
+/* Operations as the program table names them.  One table's are sums of what its flags add, so that
+ * a row's number is linear in its flags. */
+enum prv_op {
+    OP_ADD = 1,
+    OP_SUB = 2,
+    OP_XOR = 3,
+    OP_OR = 4,
+    OP_AND = 5,
+    OP_SLL = 6,
+    OP_SRL = 7,
+    OP_SRA = 8,
+    OP_SLT = 9,
+    OP_BLT = 10,
+    OP_BEQ = 11,
+    OP_JAL = 12,
+    OP_JALR = 13,
+    OP_LW = 14,
+    OP_SW = 15,
+    OP_LB = 16,
+    OP_LH = 17,
+    OP_SB = 18,
+    OP_SH = 19,
+    OP_MUL = 20,
+    OP_MULH = 21,
+    OP_ECALL = 22,
+    OP_IMMEDIATE = 32, /* the second operand is the immediate */
+    OP_NOT = 64,       /* branches: when the comparison fails */
+    OP_SIGNED = 128,   /* comparisons, loads, the first factor */
+    OP_SIGNED_2 = 256, /* the second factor */
+};
+
+/* An executed instruction, with the times its values were written before. */
+struct prv_step {
+    uint32_t ts, pc;
+    uint32_t op, rd, rs1, rs2, imm; /* as the program table has them */
+    uint32_t a, b;                  /* register values; b the immediate where that is the operand */
+    uint32_t rd_before, rd_after;
+    uint32_t address; /* of loads and stores, unaligned part included */
+    uint32_t mem_before, mem_after;
+    uint32_t before[4]; /* the times, by sub */
+    uint32_t next_pc;
+};
+
+/* ---- filling */
+
+PRV_ROW_FN void put_word(uint32_t *cells, size_t stride, uint32_t column, uint32_t value)
+{
+    cells[column * stride] = value & UINT16_MAX;
+    cells[(column + 1) * stride] = value >> 16;
+}
+
+/* The two columns of an access at ts with the value written at `before`. */
+PRV_ROW_FN void put_access(uint32_t *cells, size_t stride, uint32_t column, uint32_t ts,
+                           uint32_t before)
+{
+    cells[column * stride] = before;
+    cells[(column + 1) * stride] = (ts - before - 1) & UINT16_MAX;
+}

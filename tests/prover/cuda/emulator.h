@@ -1,0 +1,29 @@
+/* The device port on the host: prover/cuda's own kernel files, compiled as C.  It takes the
+ * liberties that a device may take, so that code which relies on more gives wrong bytes:
+ *
+ * 1. Nothing runs before somebody waits for it; or, with eager_transfers, uploads overtake all
+ * kernels.
+ * 2. Blocks of a launch, and threads of a phase, run in an order that changes each time.
+ * 3. The arena and each block's shared memory begin with garbage, and are exactly as large as
+ * asked, for ASan.
+ * 4. Launches beyond CUDA's limits, and copies outside the arena or the pinned memory, abort.
+ *
+ * It has no warps, and threads do not interleave within a phase: a missing atomic goes unnoticed.
+ */
+#pragma once
+
+#include "prover/cuda/port.h"
+
+struct emulator_settings {
+    bool eager_transfers;
+    /* Downloads so far; those numbered from .. end - 1 arrive with every word xor `damage`. */
+    uint64_t downloads, damaged_from, damaged_end;
+    uint32_t damage;
+};
+
+extern struct emulator_settings emulator;
+
+gpu_open_fn emulator_open;
+
+/* kernels.c: one launch, to its end. */
+void emulator_launch(enum gpu_kernel kernel, struct gpu_grid grid, const void *arguments);

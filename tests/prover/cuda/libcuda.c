@@ -1,0 +1,287 @@
+#include "tests/prover/cuda/libcuda.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "prover/cuda/driver_internal.h"
+#include "tests/prover/cuda/emulator.h"
+
+#define DECLARE(name, version, parameters) unsigned cu##name##version parameters;
+GPU_CU_LIST(DECLARE)
+
+enum { NO_MEMORY = 2, BAD_DEVICE = 101, BAD_IMAGE = 200, NOT_FOUND = 500, FAULT = 719 };
+
+#define HANDLE(type)                                                                               \
+    static struct type {                                                                           \
+        bool alive;                                                                                \
+    }
+HANDLE(CUctx_st) context;
+HANDLE(CUmod_st) module;
+HANDLE(CUfunc_st) functions[GPU_KERNEL_COUNT];
+HANDLE(CUstream_st) streams[GPU_STREAMS];
+HANDLE(CUevent_st) events[GPU_EVENTS];
+
+struct standin standin = {.major = 9, .free_bytes = (size_t)64 << 30};
+static _Thread_local struct CUctx_st *current;
+static bool initialised, spoiled, has_arena, has_pinned;
+static struct gpu_port port;
+
+static bool fails(void)
+{
+    bool now = ++standin.calls == standin.fail_at || spoiled;
+    TD_ASSERT(initialised);
+    spoiled = now && context.alive;
+    return now;
+}
+
+static bool fails_in_context(void)
+{
+    TD_ASSERT(current == &context && context.alive);
+    return fails();
+}
+
+static unsigned born(bool *alive)
+{
+    TD_ASSERT(!*alive);
+    *alive = true;
+    standin.alive++;
+    return 0;
+}
+
+static unsigned ended(bool *alive)
+{
+    TD_ASSERT(*alive && context.alive);
+    *alive = false;
+    standin.alive--;
+    return spoiled ? FAULT : 0;
+}
+
+/* ---- devices */
+
+unsigned cuGetErrorString(unsigned error, const char **text)
+{
+    *text = error == FAULT        ? "injected fault"
+            : error == BAD_DEVICE ? "invalid device ordinal"
+                                  : NULL;
+    return *text == NULL;
+}
+
+unsigned cuInit(unsigned flags)
+{
+    const char *left = getenv("TD_STANDIN_FREE");
+    TD_ASSERT(flags == 0);
+    if (left != NULL)
+        standin.free_bytes = strtoul(left, NULL, 10);
+    initialised = true;
+    return fails() ? FAULT : 0;
+}
+
+unsigned cuDriverGetVersion(int *version)
+{
+    *version = 13010;
+    return fails() ? FAULT : 0;
+}
+
+unsigned cuDeviceGet(int *device, int ordinal)
+{
+    *device = 100 + ordinal;
+    return fails() ? FAULT : ordinal > 1 ? BAD_DEVICE : 0;
+}
+
+unsigned cuDeviceGetName(char *name, int cap, int device)
+{
+    snprintf(name, (size_t)cap, "Stand-in %d", device - 100);
+    return fails() ? FAULT : 0;
+}
+
+unsigned cuDeviceGetAttribute(int *value, unsigned attribute, int device)
+{
+    TD_ASSERT(device >= 100);
+    *value = attribute == GPU_CU_MAJOR ? standin.major : 0;
+    return fails() ? FAULT : 0;
+}
+
+unsigned cuDevicePrimaryCtxRetain(struct CUctx_st **out, int device)
+{
+    TD_ASSERT(device >= 100);
+    return fails() ? FAULT : born(&(*out = &context)->alive);
+}
+
+unsigned cuDevicePrimaryCtxRelease_v2(int device)
+{
+    TD_ASSERT(device >= 100);
+    spoiled = false;
+    return ended(&context.alive);
+}
+
+unsigned cuCtxSetCurrent(struct CUctx_st *to)
+{
+    current = to;
+    return fails() ? FAULT : 0;
+}
+
+/* ---- what a context holds */
+
+unsigned cuModuleLoadData(struct CUmod_st **out, const void *image)
+{
+    if ((uintptr_t)image % 8 != 0 || memcmp(image, &(uint32_t){STANDIN_FATBIN_MAGIC}, 4) != 0)
+        return BAD_IMAGE;
+    return fails_in_context() ? FAULT : born(&(*out = &module)->alive);
+}
+
+unsigned cuModuleGetFunction(struct CUfunc_st **out, struct CUmod_st *of, const char *name)
+{
+    TD_ASSERT(of->alive);
+    for (enum gpu_kernel k = 0; k < GPU_KERNEL_COUNT; k++) {
+        *out = &functions[k];
+        if (strcmp(name, gpu_kernel_info(k)->symbol) == 0)
+            return fails_in_context() ? FAULT : 0;
+    }
+    return NOT_FOUND;
+}
+
+unsigned cuModuleUnload(struct CUmod_st *of)
+{
+    return ended(&of->alive);
+}
+
+unsigned cuMemGetInfo_v2(size_t *left, size_t *all)
+{
+    *left = standin.free_bytes;
+    *all = (size_t)80 << 30;
+    return fails_in_context() ? FAULT : 0;
+}
+
+unsigned cuMemAlloc_v2(unsigned long long *out, size_t bytes)
+{
+    char text[GPU_TEXT_BYTES];
+    if (fails_in_context())
+        return FAULT;
+    if (bytes > standin.free_bytes || emulator_open(&port, 0, bytes, text) != TD_OK)
+        return NO_MEMORY;
+    *out = port.arena;
+    return born(&has_arena);
+}
+
+unsigned cuMemFree_v2(unsigned long long at)
+{
+    TD_ASSERT(at == port.arena);
+    port.close(port.self);
+    return ended(&has_arena);
+}
+
+unsigned cuMemAllocHost_v2(void **out, size_t bytes)
+{
+    TD_ASSERT(has_arena && bytes == GPU_EVENTS * GPU_BUFFER_BYTES);
+    if (fails_in_context())
+        return FAULT;
+    *out = port.pinned;
+    return born(&has_pinned);
+}
+
+unsigned cuMemFreeHost(void *at)
+{
+    TD_ASSERT(at == port.pinned);
+    return ended(&has_pinned);
+}
+
+unsigned cuStreamCreate(struct CUstream_st **out, unsigned flags)
+{
+    TD_ASSERT(flags == GPU_CU_NON_BLOCKING);
+    return fails_in_context() ? FAULT : born(&(*out = &streams[streams[0].alive])->alive);
+}
+
+unsigned cuStreamDestroy_v2(struct CUstream_st *stream)
+{
+    return ended(&stream->alive);
+}
+
+unsigned cuEventCreate(struct CUevent_st **out, unsigned flags)
+{
+    TD_ASSERT(flags == GPU_CU_NO_TIMING);
+    return fails_in_context() ? FAULT
+                              : born(&(*out = &events[events[0].alive + events[1].alive])->alive);
+}
+
+unsigned cuEventDestroy_v2(struct CUevent_st *event)
+{
+    return ended(&event->alive);
+}
+
+/* ---- commands */
+
+static unsigned submit(struct CUstream_st *stream, struct CUevent_st *event, struct gpu_command c)
+{
+    char text[GPU_TEXT_BYTES];
+    TD_ASSERT(stream->alive && event->alive && has_arena);
+    c.stream = (enum gpu_stream)(stream - streams);
+    c.event = (uint32_t)(event - events);
+    return fails_in_context() || !port.submit(port.self, &c, text) ? FAULT : 0;
+}
+
+/* Only asked before the end, where the emulator drops what is left. */
+unsigned cuStreamSynchronize(struct CUstream_st *stream)
+{
+    TD_ASSERT(stream->alive);
+    return fails_in_context() ? FAULT : 0;
+}
+
+unsigned cuStreamWaitEvent(struct CUstream_st *stream, struct CUevent_st *event, unsigned flags)
+{
+    TD_ASSERT(flags == 0);
+    return submit(stream, event, (struct gpu_command){.verb = GPU_WAIT});
+}
+
+unsigned cuEventRecord(struct CUevent_st *event, struct CUstream_st *stream)
+{
+    return submit(stream, event, (struct gpu_command){.verb = GPU_RECORD});
+}
+
+unsigned cuEventSynchronize(struct CUevent_st *event)
+{
+    return submit(streams, event, (struct gpu_command){.verb = GPU_AWAIT});
+}
+
+unsigned cuMemcpyHtoDAsync_v2(unsigned long long to, const void *from, size_t bytes,
+                              struct CUstream_st *stream)
+{
+    struct gpu_command c = {.verb = GPU_UPLOAD, .to = to, .host = (void *)from, .bytes = bytes};
+    return submit(stream, events, c);
+}
+
+unsigned cuMemcpyDtoHAsync_v2(void *to, unsigned long long from, size_t bytes,
+                              struct CUstream_st *stream)
+{
+    struct gpu_command c = {.verb = GPU_DOWNLOAD, .host = to, .from = from, .bytes = bytes};
+    return submit(stream, events, c);
+}
+
+unsigned cuMemcpyDtoDAsync_v2(unsigned long long to, unsigned long long from, size_t bytes,
+                              struct CUstream_st *stream)
+{
+    struct gpu_command c = {.verb = GPU_COPY, .to = to, .from = from, .bytes = bytes};
+    return submit(stream, events, c);
+}
+
+unsigned cuMemsetD32Async(unsigned long long to, unsigned word, size_t words,
+                          struct CUstream_st *stream)
+{
+    struct gpu_command c = {.verb = GPU_FILL, .to = to, .word = word, .bytes = 4 * words};
+    return submit(stream, events, c);
+}
+
+unsigned cuLaunchKernel(struct CUfunc_st *function, unsigned x, unsigned y, unsigned z,
+                        unsigned threads_x, unsigned threads_y, unsigned threads_z,
+                        unsigned shared_bytes, struct CUstream_st *stream, void **arguments,
+                        void **extra)
+{
+    struct gpu_command c = {.verb = GPU_LAUNCH,
+                            .kernel = (enum gpu_kernel)(function - functions),
+                            .grid = {x, y, shared_bytes / 4},
+                            .arguments = arguments[0]};
+    TD_ASSERT(module.alive && threads_x == gpu_kernel_info(c.kernel)->threads);
+    TD_ASSERT(z == 1 && threads_y == 1 && threads_z == 1 && extra == NULL);
+    return submit(stream, events, c);
+}

@@ -1,0 +1,22 @@
+gpu_emulator = static_library('gpu_emulator', 'emulator.c', 'kernels.c', include_directories: root,
+  c_args: ['-O2', '-fno-tree-vectorize'], build_by_default: false)
+# In a folder of its own, where nothing but LD_LIBRARY_PATH finds it.
+gpu_standin = shared_library('cuda', 'libcuda.c', soversion: '1', link_with: gpu_emulator,
+  dependencies: prover_test, override_options: 'b_lundef=false')
+
+gpu_test_args = ['-DTD_STANDIN="' + gpu_standin.full_path() + '"']
+if nvcc.found()
+  gpu_test_args += ['-idirafter', fs.parent(fs.parent(nvcc.full_path())) / 'include']
+endif
+# `make gpu` runs the same program on a device, `make gpu-emulated` with larger sizes.
+test('prover_cuda',
+  executable('test_prover_cuda', 'test_faults.c', 'test_kernels.c', 'test_proofs.c', 'twins.c',
+    c_args: gpu_test_args, link_with: gpu_emulator,
+    dependencies: [prover_cuda, prover_cells, prover_tests]),
+  depends: gpu_standin, suite: ['unit', 'prover'], env: test_env, timeout: 300)
+
+if guest_images.has_key('hello-guest')
+  test('prover_devices', find_program('python3'),
+    args: [files('test_devices.py'), tandem, guest_images['hello-guest-soft'], gpu_standin],
+    suite: ['e2e', 'prover'], env: test_env, timeout: 300)
+endif

@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""prover.mode, prover.devices and --device as a shell sees them, with the stand-in for NVIDIA's driver, which has
+devices 0 and 1. A whole proof through it takes minutes: campaign.py. Usage: test_devices.py TANDEM HELLO_ELF STANDIN"""
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lint"))
+
+from counted import run_counted  # noqa: E402
+
+STANDIN, HELLO_ELF, TANDEM = (pathlib.Path(sys.argv.pop()).resolve() for _ in range(3))
+ENV = dict(os.environ, LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20))
+
+
+class Devices(unittest.TestCase):
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.input = self.home / "input"
+        self.input.write_bytes(b"hello, device")
+
+    def tandem(self, *words):
+        return subprocess.run([TANDEM, *words, "--home", self.home], env=ENV, capture_output=True, text=True,
+                              timeout=200, check=False)
+
+    def doctor(self, *flags):
+        row, = (r for r in json.loads(self.tandem("doctor", "--json", *flags).stdout) if r["check"] == "prover")
+        return row["good"], row["text"]
+
+    def need_kernels(self):
+        if "built without CUDA" in self.doctor()[1]:
+            self.skipTest("this build is without CUDA")
+
+    def test_a_missing_device_is_an_error_only_when_demanded(self):
+        self.assertEqual(self.doctor("--prover.mode=cpu"), (True, "prover.mode is cpu; proofs are made on the CPU"))
+        self.assertTrue(self.doctor("--prover.devices=7")[0])
+        self.assertFalse(self.doctor("--prover.mode=cuda", "--prover.devices=0,7")[0])
+        for flags, code, text in ((["--device", "7"], 84, "GPU 7 cannot be used"),
+                                  (["--prover.mode=cuda", "--prover.devices=7"], 84, "GPU 7 cannot be used"),
+                                  (["--device", "x"], 64, "--device is 0 .. 255")):
+            done = self.tandem("prover", "run", self.input, "--elf", HELLO_ELF, *flags)
+            self.assertEqual((done.returncode, done.stdout), (code, ""))
+            self.assertIn(text, done.stderr)
+
+    def test_the_cpu_makes_what_the_device_cannot(self):
+        self.need_kernels()
+        self.assertEqual(self.doctor("--prover.mode=cuda"), (True, "GPU 0: Stand-in 0, sm_90, CUDA 13.1"))
+        done = self.tandem("prover", "run", self.input, "--elf", HELLO_ELF, "--prover.devices=7,1", "--out",
+                           self.home / "proof")
+        self.assertRegex(done.stderr, r"^proving on GPU 1: Stand-in 1.*\nGPU 1: this proof needs .* 1 left to the CPU")
+        self.assertEqual(self.tandem("prover", "verify", self.home / "proof", "--elf", HELLO_ELF).returncode, 0)
+
+    def test_a_worker_for_each_device_and_none_is_left_behind(self):
+        self.need_kernels()
+        for stop, code in ((signal.SIGTERM, 0), (signal.SIGKILL, -signal.SIGKILL)):
+            work = subprocess.Popen([TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home,
+                                     "--prover.devices=0,1,7", f"--prover.mem_limit={64 << 20}"],
+                                    env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            self.addCleanup(work.kill)
+            waiting = [work.stdout.readline() for _ in range(3)]
+            work.send_signal(stop)
+            said = work.communicate(timeout=60)[1]  # until the last child has closed its pipes
+            self.assertEqual((work.returncode, "".join(waiting).count("waiting for a job")), (code, 3), said)
+            self.assertEqual(sorted(line.split(":")[0] for line in said.splitlines()),
+                             ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
+
+    def test_one_worker_that_fails_ends_all(self):
+        done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")
+        self.assertEqual(done.returncode, 84, done.stderr)
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

@@ -1,0 +1,114 @@
+/* prover/cuda: arithmetic, transforms and hashes against their CPU twins, at the sizes where a
+ * kernel takes another way.  The other kernels are compared by the proofs they give: test_proofs.c.
+ */
+#include <stdlib.h>
+
+#include "prover/cuda/device_internal.h"
+#include "prover/cuda/field.cuh"
+#include "prover/field/ntt.h"
+#include "tests/prover/cuda/twins.h"
+
+static struct prv_ext plain(struct gpu_ext a)
+{
+    struct prv_ext x;
+    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+        x.c[i] = td_kb_from_mont(a.c[i]);
+    return x;
+}
+
+static bool same(struct gpu_ext a, struct prv_ext b)
+{
+    struct gpu_ext expected = gpu_ext_of(b);
+    return memcmp(&a, &expected, sizeof a) == 0;
+}
+
+Test(gpu_kernels, arithmetic)
+{
+    struct gpu g;
+    uint32_t wrong = 0;
+    twins_open(&g, MIB);
+    for (uint32_t i = 0; i < 10000; i++) {
+        struct gpu_ext a, b;
+        twins_random(a.c, PRV_EXT_DEGREE);
+        twins_random(b.c, PRV_EXT_DEGREE);
+        wrong += !same(ext_add(a, b), prv_ext_add(plain(a), plain(b)));
+        wrong += !same(ext_sub(a, b), prv_ext_sub(plain(a), plain(b)));
+        wrong += !same(ext_mul(a, b), prv_ext_mul(plain(a), plain(b)));
+        wrong += !same(ext_inverse(a, &g.frobenius), prv_ext_inv(plain(a)));
+        wrong += kb_halve(a.c[0], 1 + i % 24) != td_kb_mont_mul(a.c[0], 1u << (31 - i % 24));
+    }
+    cr_expect_eq(wrong, 0);
+    gpu_close(&g);
+}
+
+/* Two cosets, and back.  The arena ends with the matrix, whose last tile is not full. */
+static void expect_transforms(uint32_t log, uint32_t width)
+{
+    size_t rows = (size_t)1 << log, words = width * rows;
+    uint32_t *from = malloc(4 * (3 * words + 2 * rows)), *got = from + words;
+    uint32_t *table = got + 2 * words, *expected = table + rows;
+    struct td_kb shift = {.v = TD_KB_GENERATOR};
+    struct gpu g;
+
+    twins_open(&g, 4 * (2 * rows + 3 * words));
+    uint64_t tables = g.port.arena, source = tables + 8 * rows;
+    struct gpu_matrix m = {source + 4 * words, width, log, 2};
+    twins_random(from, words);
+    gpu_upload(&g, source, from, 4 * words, NULL);
+    gpu_make_twiddles(&g, tables, log, 1, TD_KB_GENERATOR, false);
+    gpu_evaluate(&g, m, source, tables, log);
+    cr_assert(gpu_download(&g, got, m.at, 8 * words), "%s", g.text);
+    for (size_t coset = 0; coset < 2; coset++) {
+        prv_ntt_table(table, log, shift, false);
+        for (size_t at = 0; at < words; at += rows) {
+            prv_ntt_forward(expected, from + at, log, table);
+            cr_assert(memcmp(got + coset * words + at, expected, 4 * rows) == 0, "2^%u rows", log);
+        }
+        shift = td_kb_mul(shift, prv_root_of_unity(log + 1));
+    }
+    gpu_make_twiddles(&g, tables, log, 1, TD_KB_GENERATOR, true);
+    gpu_interpolate(&g, m, tables, false);
+    cr_assert(gpu_download(&g, got, m.at, 8 * words), "%s", g.text);
+    cr_assert(memcmp(got, from, 4 * words) == 0 && memcmp(got + words, from, 4 * words) == 0,
+              "back from 2^%u rows", log);
+    gpu_close(&g);
+    free(from);
+}
+
+Test(gpu_kernels, transforms)
+{
+    for (uint32_t log = PRV_LOG_ROWS_MIN; log <= (twins_long() ? PRV_LOG_ROWS_MAX : 18); log++)
+        expect_transforms(log, log == 18 ? 9 : 3); /* nine: all three uses of a buffer, two tiles */
+}
+
+static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
+{
+    uint32_t columns[70 * 64], got[PRV_DIGEST_WORDS][64] = {{0}}, wrong = 0;
+    struct gpu_matrix m = {g->port.arena + sizeof got, width, 6, 1};
+
+    twins_random(columns, 64 * width);
+    gpu_upload(g, m.at, columns, gpu_bytes(width, 6), NULL);
+    gpu_hash_leaves(g, keccak, g->port.arena, 64, m, 0);
+    cr_assert(gpu_download(g, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
+    for (uint32_t k = 0; k < 64; k++) {
+        struct td_kb row[70];
+        struct prv_digest digest;
+        for (uint32_t i = 0; i < width; i++)
+            row[i] = td_kb_from_mont(columns[64 * i + k]);
+        prv_hash_row(&digest, keccak, TD_P2_ROW_LEAF, row, width);
+        for (uint32_t i = 0; i < PRV_DIGEST_WORDS; i++)
+            wrong += got[i][k] != digest.w[i];
+    }
+    cr_expect_eq(wrong, 0, "%u columns, keccak %d", width, keccak);
+}
+
+Test(gpu_kernels, rows_of_every_padding)
+{
+    struct gpu g;
+    twins_open(&g, MIB);
+    for (uint32_t width = 1; width <= 70; width++) {
+        expect_leaves(&g, false, width);
+        expect_leaves(&g, true, width);
+    }
+    gpu_close(&g);
+}
