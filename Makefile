@@ -91,7 +91,7 @@ gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equ
 	@ninja -C $(BUILD) -j $(JOBS)
 	@python3 tests/prover/cuda/campaign.py $(BUILD) --device $(DEVICE)
 
-gpu-emulated: deps ## without a GPU: the kernels on the host at full heights and proofs of work, and one run (minutes)
+gpu-emulated: deps ## without a GPU: the kernels on the host at full heights and proofs of work, and one block (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
 	@python3 tests/prover/cuda/campaign.py $(BUILD) --emulated

@@ -189,7 +189,7 @@ static int run(struct prover_command *c)
     struct node_proof proof = {0};
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
-    c->proves = true;
+    c->device_news = c->err;
     int code = prover_load(c);
     if (code == NODE_EXIT_OK)
         code = prover_prove(c, &c->prover, td_bytes_of(input, len), &proof);

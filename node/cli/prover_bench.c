@@ -205,7 +205,7 @@ static int print_json(const struct prover_command *c, const struct bench *b)
 int prover_bench(struct prover_command *c)
 {
     struct bench b = {0};
-    c->proves = true;
+    c->device_news = c->err;
     int code = c->cli.word_count == 2 ? prove_two(c, &b) : prove_one(c, &b);
     if (code == NODE_EXIT_OK && c->has_gpu &&
         (c->gpu.counts.failures + c->gpu.counts.fallbacks > 0 ||

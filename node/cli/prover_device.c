@@ -58,22 +58,23 @@ static int choose(struct prover_command *c)
     }
     const char *why = count > 0 ? c->gpu.text : why_none(config);
     if (c->has_gpu)
-        fprintf(c->err, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
+        fprintf(c->device_news, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
                 c->gpu.port.name, c->gpu.port.arena_bytes >> 20);
     else if (c->device == NULL && !mode_is(config, "cuda"))
-        fprintf(c->err, "proving on the CPU: %s\n", why);
+        fprintf(c->device_news, "proving on the CPU: %s\n", why);
     else
         return node_cli_fail(
             &c->cli, c->err, NODE_EXIT_PROVER,
             "GPU %" PRIu64
             " cannot be used: %s\nWith prover.mode auto and no --device, the CPU takes over.",
             ordinal, why);
+    fflush(c->device_news);
     return NODE_EXIT_OK;
 }
 
 int prover_device_attach(struct prover_command *c, struct node_prover *prover)
 {
-    int code = c->proves && !c->chosen ? choose(c) : NODE_EXIT_OK;
+    int code = c->device_news != NULL && !c->chosen ? choose(c) : NODE_EXIT_OK;
     c->chosen = true;
     prover->gpu = c->has_gpu ? &c->gpu : NULL;
     prover->gpu_log = c->err;
@@ -150,7 +151,7 @@ int prover_work_on_devices(struct prover_command *c)
     sigset_t signals, before;
     int code = NODE_EXIT_OK;
 
-    c->proves = true;
+    c->device_news = c->out;
     if (count <= 1)
         return prover_work(c);
     if (count > WORKERS_MAX)

@@ -7,8 +7,8 @@
 
 #include "node/cli/prover_internal.h"
 
-/* Give the prover the command's device, if c->proves.  The first call opens it and says on c->err
- * what is used.  An exit code. */
+/* Give the prover the command's device, if c->device_news is set.  The first call opens it and says
+ * there what is used.  An exit code. */
 int prover_device_attach(struct prover_command *c, struct node_prover *prover);
 
 /* prover_work, in a process for each entry of prover.devices: a fault of a GPU spoils its whole

@@ -38,7 +38,7 @@ int prover_final(struct prover_command *c)
     uint8_t *input = node_guest_input_read(c->err, "prover final", c->cli.words[0], &len);
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
-    c->proves = true;
+    c->device_news = c->err;
     int code = prover_programs_open(c, &programs);
     if (code != NODE_EXIT_OK) {
         free(input);

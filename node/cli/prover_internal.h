@@ -27,7 +27,8 @@ struct prover_command {
     /* Of prover_device.h. */
     const char *device;
     uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
-    bool proves, chosen, has_gpu;
+    FILE *device_news;     /* is told what proves; NULL: this command makes no proof */
+    bool chosen, has_gpu;
     struct gpu gpu;
     /* Of the progress line. */
     uint64_t begun_ns, job; /* job: of a worker, or 0 */

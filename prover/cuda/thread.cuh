@@ -71,11 +71,7 @@ GPU_FN void gpu_atomic_increment(uint32_t *at)
 }
 #else
 #define GPU_FN static inline
-#if defined(__clang__) || defined(__SANITIZE_ADDRESS__)
 #define GPU_UNROLLED
-#else
-#define GPU_UNROLLED _Pragma("GCC unroll 24")
-#endif
 #define GPU_ROLLED
 
 GPU_FN void *gpu_pointer(uint64_t address)

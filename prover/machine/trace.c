@@ -626,6 +626,7 @@ struct run {
     struct td_arena scratch; /* mapped, whatever comes of it */
     struct rv32_machine m;
     struct recorder r;
+    bool dense; /* large pages: without filling, first touches of small ones are much of the time */
 };
 
 /* keeps: steps, for build. */
@@ -644,6 +645,8 @@ static enum td_error run_recorded(struct prv_riscv_trace *out, struct run *run,
         out->main[t].log_rows = PRV_ABSENT;
     if (td_mem_arena_new(&run->scratch, room) != TD_OK)
         return TD_E_NOMEM;
+    if (run->dense)
+        td_mem_arena_dense(&run->scratch);
     void *memory = td_arena_get(&run->scratch, footprint, 64);
     uint8_t *own = td_arena_get(&run->scratch, input.len, 64);
     TD_ASSERT(memory != NULL && own != NULL);
@@ -686,7 +689,7 @@ enum td_error prv_riscv_record(struct prv_riscv_trace *out, struct prv_riscv_log
                                uint32_t log_rows_max, const uint8_t *log_rows, struct td_pool *pool,
                                struct td_arena *arena)
 {
-    struct run run = {.scratch = {0}};
+    struct run run = {.dense = true};
     enum td_error err = run_recorded(out, &run, program, input, log_rows_max, true, NULL);
     *log = (struct prv_riscv_log){.memory = run.scratch};
     return err != TD_OK ? err

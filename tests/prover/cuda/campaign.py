@@ -61,9 +61,8 @@ def on_device(build, unit, folder, device):
 def emulated(build, unit, folder):
     """The command line over the stand-in for the driver; its figures are of no device."""
     run(unit, "-j1", TD_GPU_LONG="1")
-    (folder / "input").write_bytes(b"hello, device")
-    said = same_on_both(build / "tandem", "0", "bench", folder / "input", "--json", "--elf",
-                        build / "executor/guest/hello-guest-soft.elf", LD_LIBRARY_PATH=str(unit.parent),
+    blocks.write_witness(build / "tandem", folder / "block", 1)
+    said = same_on_both(build / "tandem", "0", "bench", folder / "block", "--json", LD_LIBRARY_PATH=str(unit.parent),
                         TD_STANDIN_FREE=str(1200 << 20))
     figures = json.loads(said)
     if not 0 < figures["runs"][0]["device_peak_bytes"] <= figures["device"]["arena_bytes"]:

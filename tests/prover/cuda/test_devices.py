@@ -63,12 +63,12 @@ class Devices(unittest.TestCase):
                                      "--prover.devices=0,1,7", f"--prover.mem_limit={64 << 20}"],
                                     env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             self.addCleanup(work.kill)
-            waiting = [work.stdout.readline() for _ in range(3)]
+            said = sorted(work.stdout.readline().split(":")[0] for _ in range(6))
             work.send_signal(stop)
-            said = work.communicate(timeout=60)[1]  # until the last child has closed its pipes
-            self.assertEqual((work.returncode, "".join(waiting).count("waiting for a job")), (code, 3), said)
-            self.assertEqual(sorted(line.split(":")[0] for line in said.splitlines()),
-                             ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
+            errors = work.communicate(timeout=60)[1]  # until the last child has closed its pipes
+            self.assertEqual((work.returncode, errors), (code, ""))
+            self.assertEqual(said[:3], ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
+            self.assertIn("waiting for a job", said[3])
 
     def test_one_worker_that_fails_ends_all(self):
         done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")
