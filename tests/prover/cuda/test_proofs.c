@@ -76,6 +76,19 @@ Test(gpu_proofs, without_buses_or_folds)
     expect_sample(&s, PRV_SET_TEST_FINAL);
 }
 
+Test(gpu_proofs, a_tall_table)
+{
+    struct prv_set set = twins_set(PRV_SET_BASE);
+    struct sample s;
+    struct twins t;
+    set.log_blowup = 1;
+    sample_walk(&s, twins_long() ? PRV_LOG_ROWS_MAX : 13, 5000);
+    twins_init(&t, &s.machine, set, s.fixed, s.main, s.publics);
+    expect_same_in(&t, ample_plan(&t).least_bytes);
+    twins_free(&t);
+    sample_free(&s);
+}
+
 /* ---- the real machines */
 
 static struct prv_table random_table(struct td_arena *arena, uint32_t width, uint8_t log_rows)
