@@ -1,5 +1,5 @@
 /* The root of the circuit's fixed columns, as this release has them.  Committing to them takes ten
- * seconds and 1.5 GiB, and who only verifies needs nothing but the root.
+ * seconds and 0.7 GiB, and who only verifies needs nothing but the root.
  *
  * 1. It is taken only for the very columns and rate that it was computed from; others, as after a
  *    change of the guest or with another cross compiler, are committed to as any program's.

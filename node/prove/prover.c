@@ -87,16 +87,42 @@ static enum td_error load(struct node_prover *p, struct td_bytes elf, const stru
     return err;
 }
 
-enum td_error node_prover_init(struct node_prover *p, struct td_bytes elf,
-                               const struct prv_set *set, size_t threads, uint64_t memory_bytes,
+static enum td_error make_room(struct node_prover *p, size_t threads, uint64_t memory_bytes,
                                char text[NODE_PROVER_TEXT_BYTES])
 {
     *p = (struct node_prover){.memory_bytes = memory_bytes};
     snprintf(text, NODE_PROVER_TEXT_BYTES, "out of memory or threads");
     if (td_mem_arena_new(&p->keep, KEEP_BYTES) != TD_OK)
         return TD_E_NOMEM;
+    td_mem_arena_dense(&p->keep);
     p->pool = td_pool_new(threads);
-    enum td_error err = p->pool == NULL ? TD_E_NOMEM : load(p, elf, set, text);
+    if (p->pool == NULL)
+        td_mem_arena_free(&p->keep);
+    return p->pool == NULL ? TD_E_NOMEM : TD_OK;
+}
+
+enum td_error node_prover_init(struct node_prover *p, struct td_bytes elf,
+                               const struct prv_set *set, size_t threads, uint64_t memory_bytes,
+                               char text[NODE_PROVER_TEXT_BYTES])
+{
+    enum td_error err = make_room(p, threads, memory_bytes, text);
+    if (err != TD_OK)
+        return err;
+    err = load(p, elf, set, text);
+    if (err != TD_OK)
+        node_prover_free(p);
+    return err;
+}
+
+enum td_error node_prover_init_final(struct node_prover *p, const struct node_prover *last,
+                                     size_t threads, char text[NODE_PROVER_TEXT_BYTES])
+{
+    enum td_error err = make_room(p, threads, last->memory_bytes, text);
+    if (err != TD_OK)
+        return err;
+    p->key.key = last->key.key;
+    err = load_final(p, prv_set_get(PRV_SET_FINAL),
+                     &(struct prv_job){.pool = p->pool, .arena = &p->keep});
     if (err != TD_OK)
         node_prover_free(p);
     return err;

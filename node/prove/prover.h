@@ -81,6 +81,11 @@ TD_MUST_CHECK enum td_error node_prover_init(struct node_prover *p, struct td_by
                                              const struct prv_set *set, size_t threads,
                                              uint64_t memory_bytes,
                                              char text[NODE_PROVER_TEXT_BYTES]);
+/* Set F for the proofs of `last`, which is at set S and outlives it: saves committing to that
+ * again. */
+TD_MUST_CHECK enum td_error node_prover_init_final(struct node_prover *p,
+                                                   const struct node_prover *last, size_t threads,
+                                                   char text[NODE_PROVER_TEXT_BYTES]);
 void node_prover_free(struct node_prover *p);
 /* Make what only proving needs, unless it is there; the first proof does so by itself. */
 TD_MUST_CHECK enum td_error node_prover_commit(struct node_prover *p,

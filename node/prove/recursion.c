@@ -31,8 +31,11 @@ enum td_error node_recursion_init(struct node_recursion *r, const struct td_byte
     enum td_error err = TD_OK;
     *r = (struct node_recursion){.ready = 0};
     for (uint32_t i = 0; i < NODE_LAYERS && err == TD_OK; i++) {
-        err = node_prover_init(&r->layers[i], elf[i], prv_set_get(SETS[i]), threads, memory_bytes,
-                               text);
+        err =
+            i == NODE_LAYER_FINAL
+                ? node_prover_init_final(&r->layers[i], &r->layers[NODE_LAYER_LAST], threads, text)
+                : node_prover_init(&r->layers[i], elf[i], prv_set_get(SETS[i]), threads,
+                                   memory_bytes, text);
         r->ready += err == TD_OK;
     }
     if (err != TD_OK) {

@@ -7,6 +7,8 @@
 #include "prover/stark/prove_internal.h"
 
 #define CHUNK_ROWS 2048u /* of one task: their weights fit the first-level cache */
+#define MIX_COLUMNS 8u /* read side by side: a power of two apart, they share the ways of one set  \
+                        */
 
 static uint32_t chunks_of(uint32_t log_rows)
 {
@@ -163,8 +165,10 @@ static void mix(void *ctx, size_t chunk)
     size_t first = chunk * CHUNK_ROWS, rows = (size_t)1 << m->log_rows;
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
         memset(m->sum + i * rows + first, 0, chunk_rows(m->log_rows) * sizeof *m->sum);
-    prv_mix_columns(m->sum + first, rows, m->columns, first, m->weights, m->width,
-                    chunk_rows(m->log_rows));
+    for (uint32_t c = 0; c < m->width; c += MIX_COLUMNS)
+        prv_mix_columns(
+            m->sum + first, rows, m->columns + c, first, m->weights + (size_t)c * PRV_EXT_DEGREE,
+            m->width - c < MIX_COLUMNS ? m->width - c : MIX_COLUMNS, chunk_rows(m->log_rows));
 }
 
 uint32_t prv_deep_terms(struct prv_term *out, const struct prv_prover *p, uint32_t class, bool next)

@@ -23,7 +23,7 @@ struct prv_table {
     uint32_t *columns;
 };
 
-/* Nodes of a committed tree, level by level from the root (log 0) on. */
+/* Nodes of a committed tree, level by level from the root (log 0) on; leaves may be NULL. */
 struct prv_nodes {
     uint32_t log;
     struct prv_digest *level[PRV_LOG_DOMAIN_MAX + 1];

@@ -107,6 +107,11 @@ TD_MUST_CHECK bool prv_commit(struct prv_nodes *out, const struct prv_prover *p,
 TD_MUST_CHECK bool prv_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
                                const struct prv_spots *spots, struct td_kb *rows);
 
+/* Of a tree whose leaves were not kept: each spot's sibling, into out[spot * pitch]. */
+TD_MUST_CHECK bool prv_sibling_leaves(const struct prv_prover *p, enum prv_tree tree,
+                                      const struct prv_spots *spots, struct prv_digest *out,
+                                      size_t pitch);
+
 /* Values of a polynomial, given by 2^log_rows coefficients in natural order, on the subgroup of
  * 2^(log_rows + log_blowup), bit-reversed; and the tree over groups of 2^log_arity. */
 TD_MUST_CHECK bool prv_word_init(struct prv_word *out, const struct prv_prover *p,

@@ -181,11 +181,12 @@ static bool paths(const struct prv_prover *p, uint32_t tree, const struct prv_sp
                                     : tree < PRV_TREE_COUNT
                                         ? &p->nodes[tree]
                                         : &p->words[tree - PRV_TREE_COUNT].nodes;
-    for (uint32_t k = 0; k < spots->count; k++) {
-        for (uint32_t up = 0; up < spots->log; up++)
-            *out++ = nodes->level[spots->log - up][spots->at[k] >> up ^ 1];
+    const bool leafless = nodes->level[spots->log] == NULL;
+    for (size_t k = 0; k < spots->count; k++) {
+        for (uint32_t up = leafless; up < spots->log; up++)
+            out[k * spots->log + up] = nodes->level[spots->log - up][spots->at[k] >> up ^ 1];
     }
-    return true;
+    return !leafless || prv_sibling_leaves(p, (enum prv_tree)tree, spots, out, spots->log);
 }
 
 const struct prv_stages PRV_CPU_STAGES = {commit, prv_open, deep,        commit_word, fold_round,
