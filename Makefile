@@ -65,7 +65,7 @@ scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
 
-validators: build ## validators join, leave and are slashed on a local network with an L1 (4 minutes)
+validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
 	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
 
