@@ -1,7 +1,6 @@
 /* Weighted sums in lanes; compiled once for each instruction set and once without.
  *
- * Products are added in 64 bits and folded after every second one (lanes_ext.h); one reduction ends
- * a sum. */
+ * Products are added in 64 bits (lanes_ext.h); one reduction ends a sum. */
 #include "prover/field/lanes_ext.h"
 #include "prover/field/sums.h"
 
@@ -12,48 +11,63 @@ static void grow(uint32_t *weights, size_t pitch, uint32_t have, const struct pr
         ve_store(weights + have + k, pitch, ve_mul(ve_load(weights + k, pitch), f));
 }
 
-LANE_INLINE struct td_kb sum_of(vec v)
+#if LANES > 1
+/* (high 2^32 + the lower halves) 2^-32; `wrapped` is the whole sum modulo 2^64. */
+LANE_INLINE struct td_kb sum_of(vec high, vec wrapped)
 {
-    uint32_t words[LANES], sum = 0;
-    v_store(words, v);
-    for (uint32_t i = 0; i < LANES; i++)
-        sum = td_kb_raw_add(sum, words[i]);
-    return (struct td_kb){.v = sum};
+    uint64_t highs[LANES / 2], alls[LANES / 2], upper = 0, all = 0;
+    v_store(highs, high);
+    v_store(alls, wrapped);
+    for (uint32_t i = 0; i < LANES / 2; i++) {
+        upper += highs[i];
+        all += alls[i];
+    }
+    return (struct td_kb){
+        .v = td_kb_raw_add((uint32_t)(upper % TD_KB_P), td_kb_mont_reduce(all - (upper << 32)))};
 }
 
-/* `columns` of them at once, so that a weight is loaded for all. */
-LANE_INLINE void dot_some(struct prv_ext *sums, const uint32_t *from, size_t stride,
-                          uint32_t columns, const uint32_t *weights, size_t pitch, uint32_t count)
+/* Four products fit 64 bits.  Their upper halves are added apart, so nothing is folded on the way,
+ * and ten sums fit AVX2's registers. */
+LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *weights,
+                         size_t pitch, uint32_t count)
 {
-    struct wide sum[2][PRV_EXT_DEGREE];
-    for (uint32_t c = 0; c < columns; c++)
-        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-            sum[c][i] = w_mul(v_set(0), v_set(0));
-    for (uint32_t k = 0; k < count; k += 2 * LANES) {
-        for (uint32_t step = k; step < k + 2 * LANES; step += LANES) {
-            for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
-                vec w = v_load(weights + i * pitch + step);
-                for (uint32_t c = 0; c < columns; c++)
-                    sum[c][i] = w_add(sum[c][i], w_mul(v_load(from + c * stride + step), w));
-            }
+    vec high[PRV_EXT_DEGREE], wrapped[PRV_EXT_DEGREE];
+    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+        high[i] = wrapped[i] = v_set(0);
+    for (size_t k = 0; k < count; k += 2 * LANES) {
+        vec a = v_load(from + k), b = v_load(from + k + LANES), a_odd = v_high(a),
+            b_odd = v_high(b);
+#pragma GCC unroll 5
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
+            const uint32_t *w = weights + i * pitch + k;
+            vec t = v_add_64(v_mul_64(a, v_load(w)), v_mul_64(a_odd, v_load(w + 1)));
+            t = v_add_64(t, v_mul_64(b, v_load(w + LANES)));
+            t = v_add_64(t, v_mul_64(b_odd, v_high(v_load(w + LANES))));
+            wrapped[i] = v_add_64(wrapped[i], t);
+            high[i] = v_add_64(high[i], v_high(t));
         }
-        for (uint32_t c = 0; c < columns; c++)
-            for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-                sum[c][i] = w_fold(sum[c][i]);
     }
-    for (uint32_t c = 0; c < columns; c++)
-        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-            sums[c].c[i] = td_kb_add(sums[c].c[i], sum_of(w_reduce(sum[c][i])));
+    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+        sum->c[i] = td_kb_add(sum->c[i], sum_of(high[i], wrapped[i]));
 }
+#else
+LANE_INLINE void dot_one(struct prv_ext *sum, const uint32_t *from, const uint32_t *weights,
+                         size_t pitch, uint32_t count)
+{
+    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
+        struct wide all = w_mul(0, 0);
+        for (size_t k = 0; k < count; k++)
+            all = w_fold(w_add(all, w_mul(from[k], weights[i * pitch + k])));
+        sum->c[i].v = td_kb_raw_add(sum->c[i].v, w_reduce(all));
+    }
+}
+#endif
 
 static void dot(struct prv_ext *sums, const uint32_t *columns, size_t stride, uint32_t width,
                 const uint32_t *weights, size_t pitch, uint32_t count)
 {
-    uint32_t c = 0;
-    for (; c + 2 <= width; c += 2)
-        dot_some(sums + c, columns + c * stride, stride, 2, weights, pitch, count);
-    if (c < width)
-        dot_some(sums + c, columns + c * stride, stride, 1, weights, pitch, count);
+    for (uint32_t c = 0; c < width; c++)
+        dot_one(sums + c, columns + c * stride, weights, pitch, count);
 }
 
 LANE_INLINE void add_column(struct wide sum[PRV_EXT_DEGREE], const uint32_t *column,

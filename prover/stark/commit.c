@@ -6,7 +6,7 @@
 #define CHUNK_ROWS 512u /* hashed by one task */
 /* Of rows at spots: powers of five points for so many coefficients stay in the cache, while so many
  * columns pass. */
-#define DOT_LOG_ROWS 11u
+#define DOT_LOG_ROWS 10u
 #define DOT_COLUMNS 8u
 
 void *prv_room(const struct prv_job *job, size_t count, size_t size)

@@ -7,8 +7,9 @@
 #include "prover/stark/prove_internal.h"
 
 #define CHUNK_ROWS 2048u /* of one task: their weights fit the first-level cache */
-#define MIX_COLUMNS 8u /* read side by side: a power of two apart, they share the ways of one set  \
-                        */
+#define MIX_COLUMNS                                                                                \
+    8u /* read side by side: a power of two apart, they share the ways of one set                  \
+        */
 
 static uint32_t chunks_of(uint32_t log_rows)
 {
