@@ -136,6 +136,7 @@ mutate: deps-all ## attacks on the proof machine's tables: every column changed,
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tests/prover/mutate executor/guest/hello-guest.elf \
 		executor/guest/hello-guest-soft.elf
+	@meson test -C $(BUILD) --print-errorlogs prover_circuit
 	@$(BUILD)/tests/prover/mutate $(BUILD)/executor/guest/hello-guest.elf \
 		$(BUILD)/executor/guest/hello-guest-soft.elf
 

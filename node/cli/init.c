@@ -223,7 +223,7 @@ static bool same_value(const struct node_option_value *a, const struct node_opti
 }
 
 /* Name the options that somebody chose and that change nothing; the file that `init` writes has the
- * defaults in it, and `mode = "off"` says what is so anyway. */
+ * defaults in it. */
 static void print_unused(const struct node_config *c, FILE *out)
 {
     struct node_config defaults;
@@ -231,9 +231,8 @@ static void print_unused(const struct node_config *c, FILE *out)
     node_config_init(&defaults);
     for (enum node_option i = 0; i < NODE_OPTIONS_COUNT; i++) {
         const struct node_option_info *info = node_option_info(i);
-        bool later = strcmp(info->section, "prover") == 0 || i == NODE_OPT_L1_CONTRACT;
-        if (!later || same_value(&c->values[i], &defaults.values[i]) ||
-            (i == NODE_OPT_PROVER_MODE && strcmp(node_config_text(c, i), "off") == 0))
+        bool unused = i == NODE_OPT_PROVER_SELF_VERIFY || i == NODE_OPT_L1_CONTRACT;
+        if (!unused || same_value(&c->values[i], &defaults.values[i]))
             continue;
         fprintf(out, "%s%s.%s", any ? ", " : "no effect in this version: ", info->section,
                 info->key);

@@ -285,9 +285,9 @@ class Home(unittest.TestCase):
         self.init()
         good = self.expect(0, tandem("config", "check", "--prover.mode=off", home=self.home))
         self.assertEqual(len(good.stdout.splitlines()), 1)
-        chosen = ["--prover.retries=5", "--l1.quorum=2", "--l1.contract=0x1"]
+        chosen = ["--prover.retries=5", "--prover.self_verify=false", "--l1.quorum=2", "--l1.contract=0x1"]
         told = self.expect(0, tandem("config", "check", *chosen, home=self.home)).stdout.splitlines()
-        self.assertEqual(told[1:], ["no effect in this version: prover.retries, l1.contract"])
+        self.assertEqual(told[1:], ["no effect in this version: prover.self_verify, l1.contract"])
 
     def test_only_followers_may_sync_less(self):
         self.init()
