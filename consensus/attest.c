@@ -21,7 +21,7 @@ void bft_attest_sign(struct bft_replica *r, uint64_t height)
     uint32_t slot = (uint32_t)(height % TD_ATTEST_SLOTS);
     if (r->has_own_attest[slot] && r->own_attest[slot].fields.height == height)
         return;
-    if (!bft_own_room(r))
+    if (!bft_own_room(r) || bft_batch_holds(r, height))
         return;
     struct bft_signed m = {.kind = BFT_SIGNED_ATTEST};
     struct bft_attest_fields *f = &m.u.attest.fields;
@@ -62,7 +62,7 @@ static struct bft_attest_round *attest_round_get(struct bft_replica *r, uint64_t
 
 /* A peer still asks for a height that is certified here: show it the newest certificate of its
  * epoch, which for the epoch before is the one that opened this one. */
-static void answer_certified(struct bft_replica *r, uint64_t epoch, uint32_t peer)
+void bft_attest_answer(struct bft_replica *r, uint64_t epoch, uint32_t peer)
 {
     bool before = epoch < r->epoch;
     const struct bft_attest_slot *slot = before ? &r->genesis_cert : &r->attested;
@@ -100,14 +100,14 @@ enum bft_verdict bft_on_attest(struct bft_replica *r, const struct bft_attest *a
     const struct bft_attest_fields *f = &a->fields;
     if (f->epoch != r->epoch) {
         if (f->epoch < r->epoch)
-            answer_certified(r, f->epoch, peer);
+            bft_attest_answer(r, f->epoch, peer);
         return f->epoch < r->epoch ? BFT_STALE : BFT_FAR_FUTURE;
     }
     if (a->signer >= r->set_cur->count)
         return BFT_OUTSIDER;
     r->silent[a->signer] = false;
     if (f->height <= r->attested_height) {
-        answer_certified(r, f->epoch, peer);
+        bft_attest_answer(r, f->epoch, peer);
         return BFT_STALE;
     }
     if (f->height > r->attested_height + TD_ATTEST_SLOTS)

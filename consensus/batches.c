@@ -70,6 +70,22 @@ bool bft_batch_awaited(const struct bft_replica *r, uint64_t height)
     return false;
 }
 
+/* [P-9.7] Only the newest ends hold, which every guard can still repeat after a restart. */
+bool bft_batch_holds(const struct bft_replica *r, uint64_t height)
+{
+    for (uint32_t i = 0; i < BFT_BATCH_ROUNDS && r->cfg.has_l1; i++) {
+        const struct bft_batch_round *s = &r->batch_round[i];
+        if (s->done || s->height <= r->attested_height || s->height > height)
+            continue;
+        uint32_t newer = 0;
+        for (uint32_t k = 0; k < BFT_BATCH_ROUNDS; k++)
+            newer += r->batch_round[k].height > s->height;
+        if (newer < BFT_GUARD_BATCHES)
+            return true;
+    }
+    return false;
+}
+
 static void open_round(struct bft_replica *r, const struct bft_final_block *b)
 {
     const struct bft_set *set = batch_set(r, b->header.epoch);
@@ -93,13 +109,20 @@ static void open_round(struct bft_replica *r, const struct bft_final_block *b)
 
 void bft_batch_open(struct bft_replica *r, const struct bft_final_block *b)
 {
+    if (!b->header.end_batch)
+        return;
     open_round(r, b);
-    batch_sign(r, b);
+    bft_batch_sign_missing(r); /* in order: the guard admits none below its newest */
+    for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) /* signed before a restart */
+        if (r->has_own_batch[i] && r->own_batch[i].height == b->header.height)
+            (void)bft_on_batch_attest(r, &r->own_batch[i], BFT_NO_PEER);
 }
 
 void bft_batch_restore(struct bft_replica *r, uint64_t certified)
 {
-    r->batch_floor = certified;
+    /* [P-9.7] Others may wait for an end above the attested height, and need this signature. */
+    r->batch_floor =
+        r->cfg.has_l1 && r->attested_height < certified ? r->attested_height : certified;
     uint64_t low = r->executed_height > BFT_FINAL_RING ? r->executed_height - BFT_FINAL_RING : 0;
     for (uint64_t h = low + 1u; h <= r->executed_height; h++) {
         const struct bft_final_block *b = bft_final_peek(r, h);
@@ -120,7 +143,8 @@ static void make_cert(struct bft_replica *r, const struct bft_batch_round *s, ui
     out->sig_count = bft_tally_collect(&s->tally, group, r->scratch_attest.sigs);
 }
 
-static void certified(struct bft_replica *r, struct bft_batch_round *s)
+/* formed: of single attestations, some of which came too early for slower nodes. */
+static void certified(struct bft_replica *r, struct bft_batch_round *s, bool formed)
 {
     struct bft_batch_cert cert;
     s->done = true;
@@ -128,6 +152,12 @@ static void certified(struct bft_replica *r, struct bft_batch_round *s)
     const struct bft_batch_cert *copy = bft_export_batch(r, &cert);
     if (copy != NULL)
         bft_fx(r, BFT_FX_BATCH_CERT)->u.batch = copy;
+    if (!r->cfg.has_l1)
+        return;
+    struct bft_msg *m = formed && copy != NULL ? bft_out(r, BFT_NO_PEER, BFT_MSG_BATCH_CERT) : NULL;
+    if (m != NULL)
+        m->u.batch_cert = *copy;
+    bft_attest_sign_missing(r); /* [P-9.7] */
 }
 
 /* Somebody still repeats an attestation for a batch that is certified here. */
@@ -162,6 +192,8 @@ enum bft_verdict bft_on_batch_attest(struct bft_replica *r, const struct bft_bat
                                      uint32_t peer)
 {
     struct bft_batch_round *s;
+    if (r->cfg.has_l1 && b->epoch <= r->epoch && b->height <= r->attested_height)
+        bft_attest_answer(r, b->epoch, peer); /* [P-9.7] who waits has no Attest to repeat */
     enum bft_verdict at = place(r, b->epoch, b->height, &b->batch_hash, &s);
     if (at != BFT_OK)
         return at;
@@ -177,7 +209,7 @@ enum bft_verdict bft_on_batch_attest(struct bft_replica *r, const struct bft_bat
         BFT_TALLY_NEW)
         return BFT_DUPLICATE;
     if (s->tally.group[g].weight >= set->quorum)
-        certified(r, s);
+        certified(r, s, true);
     return BFT_OK;
 }
 
@@ -195,7 +227,7 @@ enum bft_verdict bft_on_batch_cert(struct bft_replica *r, const struct bft_batch
         if (bft_bitmap_has(&c->signers, i))
             (void)bft_tally_add(&s->tally, set, i, &c->batch_hash, c->height, &c->sigs[next++], &g);
     if (s->tally.group_count > 0 && s->tally.group[0].weight >= set->quorum)
-        certified(r, s);
+        certified(r, s, false);
     return BFT_OK;
 }
 
@@ -203,6 +235,8 @@ enum bft_verdict bft_on_batch_cert(struct bft_replica *r, const struct bft_batch
 void bft_batch_resend(struct bft_replica *r)
 {
     bft_batch_sign_missing(r);
+    for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) /* an answer may have been lost */
+        memset(r->batch_round[i].answered, 0, sizeof r->batch_round[i].answered);
     for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) {
         struct bft_batch_round *s =
             r->has_own_batch[i] ? batch_find(r, r->own_batch[i].height) : NULL;

@@ -266,7 +266,7 @@ void bft_on_executed(struct bft_replica *r, const struct bft_executed *x)
     b->exec = *x;
     if (x->result.height > r->executed_height)
         r->executed_height = x->result.height;
+    bft_batch_open(r, b); /* first: the Attest may have to wait for it */
     bft_attest_sign(r, x->result.height);
-    bft_batch_open(r, b);
     r->stepping_vote = true;
 }

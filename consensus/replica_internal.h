@@ -486,6 +486,10 @@ void bft_attest_reset(struct bft_replica *r);
 void bft_batch_sign_missing(struct bft_replica *r);
 /* A block was executed: if it ends a batch, sign that and collect the others' signatures. */
 void bft_batch_open(struct bft_replica *r, const struct bft_final_block *b);
+/* Does the Attest of `height` wait for a batch certificate?  [P-9.7] */
+bool bft_batch_holds(const struct bft_replica *r, uint64_t height);
+/* A peer of `epoch` repeats itself for want of an AttestCert that is here. */
+void bft_attest_answer(struct bft_replica *r, uint64_t epoch, uint32_t peer);
 void bft_batch_resend(struct bft_replica *r);
 void bft_batch_restore(struct bft_replica *r, uint64_t certified);
 /* The last end of an epoch, not certified yet, whose set is still known: L1 learns the next set

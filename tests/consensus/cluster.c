@@ -760,6 +760,7 @@ void cl_restart(struct cl *c, uint32_t node, bool with_guard)
     struct bft_guard guard = n->guard;
     struct bft_restore restore = {.guard = with_guard ? &guard : NULL,
                                   .finals = finals,
+                                  .batch_certified = n->batch_certified,
                                   .epoch_seed = n->seed,
                                   .headers = n->kept,
                                   .set = n->has_set ? &n->set : NULL,

@@ -71,6 +71,7 @@ struct cl_node {
     enum bft_entry_kind entry_kind;
     struct bft_header kept[CL_KEPT_HEADERS];
     uint32_t kept_count;
+    uint64_t batch_certified; /* the test's to say */
     struct cl_blob attest_at[CL_HEIGHTS];
     struct bft_set set, prev_set;
     bool has_set, has_prev_set;

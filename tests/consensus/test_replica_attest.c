@@ -531,3 +531,95 @@ Test(replica_attest, a_leader_makes_fillers_while_execution_lags)
     cr_expect_gt(cl_view(&c, 0).final_height, done + TD_EXEC_LAG + 3u);
     cl_free(&c);
 }
+
+/* ---- no batch is left without its certificate [P-9.7] */
+
+static uint32_t cut_off, batch_mute, batch_deaf; /* masks of nodes */
+
+static void settling(struct bft_config *cfg)
+{
+    five_to_seven(cfg);
+    cfg->has_l1 = true;
+}
+
+static void lose_batches(struct cl *c, uint32_t from, uint32_t to, struct bft_msg *m, bool *drop)
+{
+    (void)c;
+    bool batch = m->kind == BFT_MSG_BATCH_ATTEST || m->kind == BFT_MSG_BATCH_CERT;
+    *drop = ((cut_off >> from | cut_off >> to) & 1u) != 0 ||
+            (batch && ((batch_mute >> from | batch_deaf >> to) & 1u) != 0);
+}
+
+static struct cl *settling_cluster(void)
+{
+    static struct cl c;
+    cl_init_with(&c, 4, NULL, settling, false);
+    c.tweak = lose_batches;
+    cl_connect_all(&c);
+    return &c;
+}
+
+/* Node 3 does all but send its BatchAttest; that of node 2 is lost for more than eight batches. */
+Test(replica_attest, the_chain_waits_for_a_batch_certificate)
+{
+    batch_mute = 1u << 2 | 1u << 3;
+    batch_deaf = 1u << 2;
+    struct cl *c = settling_cluster();
+    cr_expect_not(cl_until_height(c, 80, 120000));
+    cr_expect_eq(cl_view(c, 0).attested_height, 6);
+    batch_mute = 1u << 3;
+    batch_deaf = 0;
+    cr_assert(cl_until_height(c, 90, 200000));
+    uint32_t ends = 0;
+    for (uint64_t h = 1; h <= cl_view(c, 0).final_height; h++)
+        ends += c->node[0].stored[h].header.end_batch;
+    cr_expect_eq(c->node[0].fx[BFT_FX_BATCH_CERT], ends);
+    cl_free(c);
+}
+
+/* Node 0 alone has the certificates, its answers are lost, and then node 3 is gone. */
+static bool goes_on_from_one_holder(bool restart)
+{
+    cut_off = 0;
+    batch_deaf = ~1u;
+    struct cl *c = settling_cluster();
+    cl_run(c, 30000);
+    cr_expect_eq(cl_view(c, 0).attested_height, 6);
+    cut_off = 1u << 3;
+    batch_deaf = 0;
+    if (restart) {
+        c->node[0].batch_certified = 14;
+        cl_restart(c, 0, true);
+        cl_connect(c, 0);
+    }
+    bool goes_on = cl_until_height(c, 30, 200000);
+    cl_free(c);
+    return goes_on;
+}
+
+Test(replica_attest, who_has_a_batch_certificate_helps_those_who_wait)
+{
+    cr_expect(goes_on_from_one_holder(false));
+    cr_expect(goes_on_from_one_holder(true));
+}
+
+/* The guard was written, the block's execution was not. */
+Test(replica_attest, a_batch_attestation_from_before_a_restart_counts)
+{
+    cut_off = 1u << 3;
+    batch_deaf = ~0u;
+    struct cl *c = settling_cluster();
+    cr_assert(cl_until_height(c, 7, 60000));
+    for (uint64_t h = 7; h < CL_HEIGHTS; h++)
+        c->node[0].stored[h].executed = false;
+    c->node[0].executed_to = 6;
+    c->node[0].no_exec = true;
+    cl_restart(c, 0, true);
+    cl_connect(c, 0);
+    cl_drain(c);
+    cl_exec_flush(c, 0, 7);
+    batch_deaf = ~1u;
+    cl_run(c, 5000);
+    cr_expect_eq(c->node[0].fx[BFT_FX_BATCH_CERT], 1);
+    cl_free(c);
+}
