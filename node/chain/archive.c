@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/core/codec.h"
+#include "base/host/folder.h"
 
 #define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
 #define BLOCK_HEAD_BYTES 28u
@@ -38,7 +40,7 @@ enum td_error node_archive_open(const char *dir)
         if (mkdir(path, 0700) != 0 && errno != EEXIST)
             return TD_E_IO;
     }
-    return TD_OK;
+    return td_folder_sync(path) == 0 && td_folder_sync(dir) == 0 ? TD_OK : TD_E_IO;
 }
 
 /* ---- whole files */
@@ -53,9 +55,10 @@ static enum td_error put(const char *dir, enum kind kind, uint64_t number,
     bool good = f != NULL;
     for (size_t i = 0; i < count && good; i++)
         good = parts[i].len == 0 || fwrite(parts[i].ptr, parts[i].len, 1, f) == 1;
+    good = good && fflush(f) == 0 && fsync(fileno(f)) == 0;
     if (f != NULL)
         good = fclose(f) == 0 && good;
-    if (good && rename(made, path) == 0)
+    if (good && rename(made, path) == 0 && td_folder_sync(path) == 0)
         return TD_OK;
     unlink(made);
     return TD_E_IO;
@@ -87,6 +90,14 @@ static enum td_error get(const char *dir, enum kind kind, uint64_t number, uint8
 
 /* ---- blocks */
 
+static bool somebody_settles(const char *dir)
+{
+    char path[PATH_BYTES];
+    struct stat s;
+    snprintf(path, sizeof path, "%s/status.json", dir);
+    return stat(path, &s) == 0 && time(NULL) - s.st_mtime < NODE_ARCHIVE_SETTLER_SECONDS;
+}
+
 enum td_error node_archive_put_block(const char *dir, uint64_t height,
                                      const struct node_archive_block *block)
 {
@@ -100,7 +111,7 @@ enum td_error node_archive_put_block(const char *dir, uint64_t height,
     td_put_u32(&w, (uint32_t)block->data.len);
     const struct td_bytes parts[] = {td_bytes_of(head, w.len), block->run, block->data};
     enum td_error err = put(dir, BLOCKS, height, parts, 3);
-    if (err == TD_OK && height > NODE_ARCHIVE_BLOCKS) {
+    if (err == TD_OK && height > NODE_ARCHIVE_BLOCKS && !somebody_settles(dir)) {
         char path[PATH_BYTES];
         name_of(path, dir, BLOCKS, height - NODE_ARCHIVE_BLOCKS, "");
         unlink(path);

@@ -5,11 +5,14 @@
  *     DIR/batches/NUMBER    a batch that has ended: its members, its last block's header
  *     DIR/certs/HEIGHT      a quorum's signatures on the batch that ends there [P-9.6]
  *     DIR/proofs/NUMBER     the proof that covers this batch: one file, a name for each batch
+ *     DIR/status.json       written by `tandem settle` while it runs
  *
  * 1. A file is there whole or not at all.  A node that executes a block again writes the same.
- * 2. Nothing is synced: what a power failure takes, other validators have.
- * 3. Bounded: with a block's file the one NODE_ARCHIVE_BLOCKS before it goes, and so for
- *    proofs.  Batches and certificates, a few KiB each, stay for good as the chain's blocks do.
+ * 2. A put returns when file and name are on the disk: two syncs, so never on the loop.  It comes
+ *    before the database's commit of the same thing, after which nothing would make it again.
+ * 3. Where `tandem settle` has run lately, blocks stay until it drops them.  Elsewhere, with a
+ *    block's file the one NODE_ARCHIVE_BLOCKS before it goes; and so, everywhere, for proofs.
+ *    Batches and certificates, a few KiB each, stay for good as the chain's blocks do.
  *
  * Numbers are big-endian.  Reading: malloc'ed, node_archive_free; TD_E_NOTFOUND; TD_E_CORRUPT.
  */
@@ -20,6 +23,8 @@
 
 #define NODE_ARCHIVE_BLOCKS (UINT64_C(1) << 18) /* three days at one a second */
 #define NODE_ARCHIVE_PROOFS UINT64_C(1024)      /* batches; 200 MiB if each has its own */
+/* "Lately": longer than an upgrade of the contracts takes. */
+#define NODE_ARCHIVE_SETTLER_SECONDS (30 * 24 * 3600)
 
 struct node_archive_block {
     uint64_t native_used;

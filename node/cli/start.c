@@ -136,6 +136,7 @@ static int watch_l1(struct starting *s, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     const struct node_l1_watch_config config = {.rpc = rpc,
+                                                .log = &s->log,
                                                 .final = node_l1_final(&s->cli.config),
                                                 .contract = s->genesis.contract,
                                                 .genesis_time = s->genesis.header.ts_ms / 1000u};

@@ -9,12 +9,13 @@
 #include "base/core/keccak.h"
 #include "consensus/validators.h"
 #include "executor/inbox.h"
+#include "node/codes.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
 #define ASKED_MAX 16u
 #define SEALED_MAX 65536u /* one an epoch */
-#define SETS 8u           /* kept: the epochs around now */
+#define SETS 8u           /* kept for each asker: the epochs around now */
 /* Blocks of L1 between two looks whose origins are read as well, since another node may name them:
  * an epoch of L1 becomes final at once. */
 #define BETWEEN_MAX 32u
@@ -63,9 +64,9 @@ struct node_l1_watch {
     struct node_l1_contracts contracts;
     uint64_t asked[ASKED_MAX];
     uint32_t asked_count;
-    struct td_hash wanted_set; /* zero: none */
-    struct members sets[SETS];
-    uint32_t next_set;
+    struct td_hash wanted_set[NODE_L1_ASKERS]; /* zero: none */
+    struct members sets[NODE_L1_ASKERS * SETS];
+    uint32_t next_set[NODE_L1_ASKERS];
     struct entry entries[WATCH_ENTRIES_MAX]; /* by index */
     uint64_t first, next;                    /* indexes of those kept */
 };
@@ -174,11 +175,12 @@ static enum td_error read_set(struct node_l1_watch *w, const struct sealed *at, 
     return err;
 }
 
-static void keep_set(struct node_l1_watch *w, const struct members *m)
+static void keep_set(struct node_l1_watch *w, enum node_l1_asker asker, const struct members *m)
 {
     pthread_mutex_lock(&w->mutex);
-    w->sets[w->next_set++ % SETS] = *m;
-    w->wanted_set = (struct td_hash){{0}};
+    w->sets[asker * SETS + w->next_set[asker]++ % SETS] = *m;
+    if (td_hash_eq(&w->wanted_set[asker], &m->hash))
+        w->wanted_set[asker] = (struct td_hash){{0}};
     pthread_mutex_unlock(&w->mutex);
 }
 
@@ -203,7 +205,8 @@ static enum td_error learn_set(struct node_l1_watch *w, const struct td_addr *re
     return err;
 }
 
-static void find_set(struct node_l1_watch *w, const struct td_hash *wanted, struct members *m)
+static void find_set(struct node_l1_watch *w, enum node_l1_asker asker,
+                     const struct td_hash *wanted, struct members *m)
 {
     uint8_t word[WORD];
     struct td_addr registry;
@@ -219,19 +222,21 @@ static void find_set(struct node_l1_watch *w, const struct td_hash *wanted, stru
     for (size_t i = w->sealed_count; i-- > 0;)
         if (td_hash_eq(&w->sealed[i].hash, wanted)) {
             if (read_set(w, &w->sealed[i], m) == TD_OK)
-                keep_set(w, m);
+                keep_set(w, asker, m);
             return;
         }
 }
 
-static void answer_set(struct node_l1_watch *w)
+/* One try: who still wants it asks again. */
+static void answer_set(struct node_l1_watch *w, enum node_l1_asker asker)
 {
     pthread_mutex_lock(&w->mutex);
-    const struct td_hash wanted = w->wanted_set;
+    const struct td_hash wanted = w->wanted_set[asker];
+    w->wanted_set[asker] = (struct td_hash){{0}};
     pthread_mutex_unlock(&w->mutex);
     struct members *m = td_hash_is_zero(&wanted) ? NULL : malloc(sizeof *m);
     if (m != NULL)
-        find_set(w, &wanted, m);
+        find_set(w, asker, &wanted, m);
     free(m);
 }
 
@@ -344,6 +349,15 @@ static bool take(void *ctx, struct l1_logs *events, const struct l1_position *af
     return true;
 }
 
+static uint64_t next_index(void *ctx)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    const uint64_t next = w->next;
+    pthread_mutex_unlock(&w->mutex);
+    return next;
+}
+
 /* The first block not older than `time`, by halving. */
 static enum td_error block_since(struct node_l1_watch *w, uint64_t time, uint64_t *out)
 {
@@ -372,6 +386,8 @@ static bool begin(struct node_l1_watch *w)
                                                           .contract = w->config.contract,
                                                           .position = {.next = from},
                                                           .take = take,
+                                                          .numbered = w->requested,
+                                                          .next_number = next_index,
                                                           .ctx = w});
     return true;
 }
@@ -387,11 +403,25 @@ static bool rest(struct node_l1_watch *w)
     until.tv_sec += until.tv_nsec / 1000000000L;
     until.tv_nsec %= 1000000000L;
     pthread_mutex_lock(&w->mutex);
-    if (!w->stop && w->asked_count == 0)
+    if (!w->stop && (w->asked_count == 0 || w->inputs.head.number == 0))
         (void)!pthread_cond_timedwait(&w->wake, &w->mutex, &until);
     bool goes_on = !w->stop;
     pthread_mutex_unlock(&w->mutex);
     return goes_on;
+}
+
+static void say_undone(struct node_l1_watch *w)
+{
+    const struct td_log_field why = TD_LOG_STR("why", l1_rpc_why(w->config.rpc));
+    td_log_put(w->config.log,
+               &(struct td_log_event){
+                   .level = TD_LOG_ERROR,
+                   .mod = "l1",
+                   .msg = "L1 contradicts a final block and is read no more",
+                   .code = NODE_T_L1_UNDONE,
+                   .hint = "compare [l1] endpoints with other validators' before a restart",
+                   .fields = &why,
+                   .field_count = 1});
 }
 
 static void *run(void *arg)
@@ -403,11 +433,15 @@ static void *run(void *arg)
         begun = begun || begin(w);
         if (!begun)
             continue;
-        enum td_error err = l1_inputs_step(&w->inputs, &more);
-        if (err != TD_E_CORRUPT && w->inputs.head.number > 0) {
+        if (l1_inputs_step(&w->inputs, &more) == TD_E_CORRUPT) {
+            say_undone(w);
+            break;
+        }
+        if (w->inputs.head.number > 0) {
             follow(w);
             answer(w);
-            answer_set(w);
+            answer_set(w, NODE_L1_FOR_SELF);
+            answer_set(w, NODE_L1_FOR_PEER);
             read_contracts(w);
         }
     } while (rest(w));
@@ -461,12 +495,13 @@ static bool entry(void *ctx, uint64_t index, struct td_bytes *out)
     return known;
 }
 
-static bool set(void *ctx, const struct td_hash *registry_hash, struct td_bytes *out)
+static bool set(void *ctx, enum node_l1_asker asker, const struct td_hash *registry_hash,
+                struct td_bytes *out)
 {
     struct node_l1_watch *w = ctx;
     bool known = false;
     pthread_mutex_lock(&w->mutex);
-    for (uint32_t i = 0; i < SETS && !known; i++) {
+    for (uint32_t i = 0; i < NODE_L1_ASKERS * SETS && !known; i++) {
         const struct members *m = &w->sets[i];
         known = m->len > 0 && td_hash_eq(&m->hash, registry_hash);
         if (known) {
@@ -475,7 +510,7 @@ static bool set(void *ctx, const struct td_hash *registry_hash, struct td_bytes 
         }
     }
     if (!known)
-        w->wanted_set = *registry_hash;
+        w->wanted_set[asker] = *registry_hash;
     pthread_mutex_unlock(&w->mutex);
     return known;
 }

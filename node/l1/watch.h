@@ -8,9 +8,11 @@
  *    says.  Without an answer from L1 nothing is said to the shell, and blocks go on without news.
  * 2. The inbox is read from 30 days before the chain's genesis on: no contract can have been told
  *    the genesis hash much earlier.  An entry keeps its place in memory until the chain has taken
- *    it; with WATCH_ENTRIES_MAX of them, reading waits. */
+ *    it; with WATCH_ENTRIES_MAX of them, reading waits.
+ * 3. When L1 contradicts a block that was final, that is logged and the thread ends. */
 #pragma once
 
+#include "base/host/log.h"
 #include "node/shell/l1.h"
 #include "settlement/client/inputs.h"
 
@@ -22,7 +24,8 @@ struct node_l1_watch_config {
     struct l1_rpc *rpc; /* the watch's from here on */
     enum l1_tag final;
     struct td_addr contract;
-    uint64_t genesis_time; /* seconds */
+    uint64_t genesis_time;    /* seconds */
+    const struct td_log *log; /* borrowed */
 };
 
 struct node_l1_watch;

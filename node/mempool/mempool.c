@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
+#include "executor/block/costs.h"
 #include "node/mempool/mempool_internal.h"
 
 #define TTL_NS (UINT64_C(3) * 3600u * 1000000000u)
@@ -257,13 +258,32 @@ static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
     return NODE_MEMPOOL_OK;
 }
 
+uint64_t node_mempool_native_before(struct td_bytes raw, uint32_t auth_count)
+{
+    const uint64_t lists = exec_native_lists(raw),
+                   keys = (uint64_t)auth_count * EXEC_NATIVE_RECOVER;
+    return exec_native_entry(raw) + (lists > keys ? lists : keys);
+}
+
+/* Else every block would skip it, unpaid, and have spent on it what the others need. */
+static bool runs_alone(const struct node_mempool_options *o, const struct exec_tx *tx,
+                       struct td_bytes raw)
+{
+    uint64_t most;
+    if (__builtin_mul_overflow(tx->gas_limit, o->native_per_gas, &most) || most > o->tx_native_max)
+        most = o->tx_native_max;
+    return o->block_native == 0 ||
+           node_mempool_native_before(raw, tx->auth_count) + most <= o->block_native;
+}
+
 static enum node_mempool_verdict add(struct node_mempool *m, const struct exec_tx *tx,
                                      struct td_bytes raw)
 {
     struct adding a = {.tx = tx};
     if (node_mempool_index_find(&m->by_hash, tx->hash.b) != NULL)
         return NODE_MEMPOOL_KNOWN;
-    enum node_mempool_verdict v = judge(m, &a);
+    enum node_mempool_verdict v =
+        runs_alone(&m->options, tx, raw) ? judge(m, &a) : NODE_MEMPOOL_GAS;
     if (v != NODE_MEMPOOL_OK)
         return v;
     if (raw.len > TD_TX_BYTES_MAX) /* decoding refuses these; no block would have room */

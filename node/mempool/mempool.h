@@ -34,9 +34,11 @@ struct node_mempool;
 struct node_mempool_options {
     uint32_t max_txs, per_account;
     uint64_t max_bytes;
-    uint64_t chain_id, block_gas, tx_native_max;
-    struct exec_u256 base_fee_min; /* fee caps below it are refused */
-    uint64_t ttl_ns;               /* queued (not executable) ones are dropped after this; 0: 3 h */
+    uint64_t chain_id, block_gas;
+    uint64_t block_native; /* units that a block has for its entries; 0: no bound */
+    uint64_t tx_native_max, native_per_gas; /* as in struct exec_prices; used with block_native */
+    struct exec_u256 base_fee_min;          /* fee caps below it are refused */
+    uint64_t ttl_ns; /* queued (not executable) ones are dropped after this; 0: 3 h */
     void *accounts_self;
     void (*account)(void *self, const struct td_addr *addr, uint64_t *nonce,
                     struct exec_u256 *balance); /* at the newest executed block */
@@ -51,7 +53,7 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_UNDERPRICED, /* pool full, or below the base fee's minimum */
     NODE_MEMPOOL_REPLACE_UNDERPRICED,
     NODE_MEMPOOL_FUNDS, /* gas_limit * fee_cap + value of it and its predecessors > balance */
-    NODE_MEMPOOL_GAS,   /* above the block's limit */
+    NODE_MEMPOOL_GAS,   /* above the block's limit, in gas or in native units */
     NODE_MEMPOOL_ACCOUNT_LIMIT,
     NODE_MEMPOOL_HELD, /* its nonce is in a block under way */
     NODE_MEMPOOL_NOMEM,
@@ -60,6 +62,9 @@ enum node_mempool_verdict {
 };
 /* geth's texts, which wallets match on; static, never NULL. */
 const char *node_mempool_text(enum node_mempool_verdict v);
+
+/* Native units that a block spends on a transaction before it runs, whether it then does or not. */
+uint64_t node_mempool_native_before(struct td_bytes raw, uint32_t auth_count);
 
 /* NULL without memory. */
 struct node_mempool *node_mempool_new(const struct node_mempool_options *options);

@@ -82,6 +82,17 @@ static struct exec_u256 base_fee_bound(struct node_shell *s, const struct ancest
     return fee;
 }
 
+uint64_t shell_block_native(const struct exec_chain *chain)
+{
+    return chain->native_limit - (EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED);
+}
+
+/* What guesses may add up to: the last one taken may ask for all that one may use. */
+static uint64_t native_room(const struct exec_chain *chain)
+{
+    return shell_block_native(chain) - chain->prices.tx_native_max;
+}
+
 /* What a transaction may cost in native units.  A bound (its gas times the rate, or the cap) would
  * leave a block nearly empty: plain transfers may use 2 million units and use 20,000.  So it is a
  * guess, by what gas has lately cost; what finds the block full is skipped and taken by a later one
@@ -100,7 +111,8 @@ static uint64_t native_cost(void *self, uint64_t raw_bytes, uint64_t gas_limit)
     if (most != 0 && guess > most)
         guess = most;
     look = EXEC_NATIVE_TX + raw_bytes * (EXEC_NATIVE_TX_BYTE + EXEC_NATIVE_TX_BYTE_AUTH);
-    return guess + look;
+    /* Whatever the pool has admitted runs in a block of its own. */
+    return guess + look < native_room(k->chain) ? guess + look : native_room(k->chain);
 }
 
 /* The inbox entry after all that the chain and the blocks below this one have. */
@@ -131,17 +143,21 @@ static void take_inbox(struct node_shell *s, const struct ancestry *a, uint64_t 
                        struct costing *costing, struct filling *f)
 {
     const struct exec_chain *params = &s->o.genesis->params;
-    f->inbox = f->count = shell_l1_take(s, next_of_inbox(s, a), deposit_count,
-                                        s->o.genesis->payload_bytes_max, s->built_entries);
-    for (uint32_t i = 0; i < f->inbox; i++) {
+    const uint32_t known = shell_l1_take(s, next_of_inbox(s, a), deposit_count,
+                                         s->o.genesis->payload_bytes_max, s->built_entries);
+    for (uint32_t i = 0; i < known && i < s->o.genesis->txs_max; i++) {
+        const struct td_bytes entry = s->built_entries[i];
         struct exec_inbox_op op;
-        if (exec_inbox_decode(&op, s->built_entries[i]) != TD_OK)
-            continue;
+        if (exec_inbox_decode(&op, entry) != TD_OK ||
+            (i > 0 && f->native + exec_native_entry(entry) > native_room(params)))
+            return;
         /* A transaction's gas is in its bytes: most are small. */
         uint64_t gas = op.kind == EXEC_INBOX_CALL ? op.gas_limit : params->gas_limit / 100u;
-        f->bytes += s->built_entries[i].len + 4u;
+        f->inbox = f->count = i + 1u;
+        f->bytes += entry.len + 4u;
         f->gas += gas;
-        f->native += EXEC_NATIVE_MINT + native_cost(costing, s->built_entries[i].len, gas);
+        f->native += EXEC_NATIVE_MINT + entry.len * EXEC_NATIVE_INBOX_BYTE +
+                     native_cost(costing, entry.len, gas);
     }
 }
 
@@ -156,17 +172,13 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint64_t d
 {
     const struct node_genesis *g = s->o.genesis;
     const struct exec_chain *params = &g->params;
-    const struct exec_prices *prices = &params->prices;
-    /* The last one taken may ask for all that one may use. */
-    const uint64_t spare =
-        EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED + prices->tx_native_max;
     struct costing costing = {params, s->native_per_gas_milli};
     take_inbox(s, a, deposit_count, &costing, f);
     if (!shell_l1_admits(s, deposit_count))
         return;
     struct node_mempool_want want = {.base_fee = base_fee_bound(s, a),
                                      .gas = rest_of(params->gas_limit, f->gas),
-                                     .native = rest_of(params->native_limit, spare + f->native),
+                                     .native = rest_of(native_room(params), f->native),
                                      .bytes = rest_of(g->payload_bytes_max, f->bytes),
                                      .count = g->txs_max - f->inbox,
                                      .cost_self = &costing,
@@ -211,18 +223,42 @@ static void keep(struct node_shell *s, const struct filling *f, struct bft_paylo
     node_blob_drop(blob);
 }
 
-/* The most of them that a block may have; each costs something, so halving finds it. */
+/* Native units with which an entry is sure to be run, beyond looking at it. */
+static uint64_t native_to_run(const struct exec_chain *chain, struct td_bytes entry)
+{
+    uint64_t need = chain->prices.tx_native_max;
+    struct exec_inbox_op op;
+    if (exec_inbox_decode(&op, entry) == TD_OK && op.kind == EXEC_INBOX_RAW) {
+        entry = op.data;
+        need += EXEC_NATIVE_MINT;
+    }
+    if (exec_native_lists(entry) == 0)
+        return need;
+    void *memory = malloc(EXEC_TX_ARENA_BYTES(entry.len));
+    struct td_arena arena;
+    struct exec_tx tx;
+    if (memory == NULL)
+        return chain->native_limit; /* it goes alone */
+    td_arena_init(&arena, memory, EXEC_TX_ARENA_BYTES(entry.len));
+    uint32_t auths =
+        exec_tx_decode(&tx, &arena, entry, chain->chain_id) == EXEC_TX_OK ? tx.auth_count : 0;
+    free(memory);
+    return need + node_mempool_native_before(entry, auths) - exec_native_entry(entry);
+}
+
+/* The most of them that leave the first one room to run, or that one alone.  Looking at all is paid
+ * first: with more, nothing might be executed, and the next leader would make the same block. */
 static uint32_t that_fit(const struct exec_chain *chain, const struct td_bytes *entries, uint32_t n)
 {
-    uint32_t least = 0, most = n;
-    while (least < most) {
-        uint32_t middle = most - (most - least) / 2u;
-        if (exec_payload_fits(chain, entries, middle))
-            least = middle;
-        else
-            most = middle - 1u;
+    if (n == 0 || !exec_payload_fits(chain, entries, 1))
+        return 0;
+    uint64_t need = exec_native_entry(entries[0]) + native_to_run(chain, entries[0]);
+    for (uint32_t i = 1; i < n; i++) {
+        need += exec_native_entry(entries[i]);
+        if (need > shell_block_native(chain))
+            return i;
     }
-    return least;
+    return n;
 }
 
 static void take(struct node_shell *s, const struct ancestry *a, struct bft_payload_built *built)

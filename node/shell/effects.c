@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/chain/archive.h"
 #include "node/fault/fault.h"
 #ifdef TD_BYZ
 #include "node/byz/byz.h"
@@ -254,22 +253,7 @@ static void do_attested(struct node_shell *s, const struct bft_effect *fx)
 static void do_batch(struct node_shell *s, const struct bft_effect *fx)
 {
     struct bft_msg m = {.kind = BFT_MSG_BATCH_CERT, .u.batch_cert = *fx->u.batch};
-    struct node_blob *bytes = shell_encode_msg(&m);
-    const struct td_log_field folder =
-        TD_LOG_STR("folder", s->o.archive != NULL ? s->o.archive : "");
-    /* For `tandem settle`, which waits for it; every validator has one. */
-    if (s->o.archive != NULL && bytes != NULL &&
-        node_archive_put_cert(s->o.archive, fx->u.batch->height,
-                              td_bytes_of(bytes->bytes, bytes->len)) != TD_OK)
-        td_log_put(s->o.log,
-                   &(struct td_log_event){.level = TD_LOG_WARN,
-                                          .mod = "l1",
-                                          .msg = "a batch's certificate was not kept for L1",
-                                          .code = NODE_T_L1_CERT,
-                                          .hint = "look at the disk; other validators have it",
-                                          .fields = &folder,
-                                          .field_count = 1});
-    shell_write_cert(s, NODE_CERT_BATCH, fx->u.batch->height, bytes);
+    shell_write_cert(s, NODE_CERT_BATCH, fx->u.batch->height, shell_encode_msg(&m));
 }
 
 static void do_proof(struct node_shell *s, const struct bft_effect *fx)

@@ -11,6 +11,9 @@ enum node_l1_answer {
     NODE_L1_LATER, /* nobody has said yet */
 };
 
+/* Lookups are kept apart by this: peers may ask for anything. */
+enum node_l1_asker { NODE_L1_FOR_SELF, NODE_L1_FOR_PEER, NODE_L1_ASKERS };
+
 /* Whom the chain's contract names. */
 struct node_l1_contracts {
     struct td_addr registry, verifier_hub, message_hub, timelock;
@@ -27,7 +30,8 @@ struct node_shell_l1 {
     bool (*entry)(void *ctx, uint64_t index, struct td_bytes *out);
     /* The registry's members of this hash, encoded as in consensus/validators.h; a view until the
      * next call.  False: not known here; who asks makes it find out. */
-    bool (*set)(void *ctx, const struct td_hash *registry_hash, struct td_bytes *out);
+    bool (*set)(void *ctx, enum node_l1_asker asker, const struct td_hash *registry_hash,
+                struct td_bytes *out);
     /* Entries below `index` are of no use any more. */
     void (*consumed)(void *ctx, uint64_t index);
     /* Timestamps of L1 in seconds, 0: not known here.  Of the block of an origin that `newest` or

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
+#include "node/chain/archive.h"
 #include "node/chain/record.h"
 #include "node/fault/fault.h"
 #include "node/shell/shell_internal.h"
@@ -162,6 +163,22 @@ static enum td_error commit(struct node_shell *s, const struct node_job **jobs,
     return err;
 }
 
+/* For `tandem settle`, before the database has them: a start makes up only what that lacks. */
+static enum td_error archive_certs(const struct node_shell *s, const struct node_job *jobs,
+                                   struct store_error *error)
+{
+    for (const struct node_job *j = jobs; j != NULL && s->o.archive != NULL; j = j->next) {
+        const struct shell_write *w = (const struct shell_write *)j;
+        if (w->kind == SHELL_WRITE_CERT && w->number == NODE_CERT_BATCH &&
+            node_archive_put_cert(s->o.archive, w->id, node_blob_view(w->a)) != TD_OK) {
+            snprintf(error->text, sizeof error->text,
+                     "%.150s: a batch's certificate cannot be written", s->o.archive);
+            return TD_E_IO;
+        }
+    }
+    return TD_OK;
+}
+
 /* *full: only space is missing, and what is left may be tried again. */
 static enum td_error put_all(struct node_shell *s, const struct node_job **left,
                              struct store_error *error, bool *full)
@@ -170,6 +187,10 @@ static enum td_error put_all(struct node_shell *s, const struct node_job **left,
     *full = !shell_disk_has_room(s);
     if (*full)
         return TD_E_IO;
+    if (archive_certs(s, *left, error) != TD_OK) {
+        *full = !shell_disk_has_room(s);
+        return TD_E_IO;
+    }
     node_fault_reached(NODE_FAULT_BEFORE_COMMIT);
     while (*left != NULL && err == TD_OK)
         err = commit(s, left, error);

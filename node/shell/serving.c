@@ -284,9 +284,12 @@ static void serve_txs(struct node_shell *s, uint32_t peer, const struct bft_get_
 static void serve_set(struct node_shell *s, uint32_t peer, const struct td_hash *registry_hash)
 {
     struct td_bytes members;
-    if (s->o.l1 == NULL || !may_have(s, &s->peers[peer]) ||
-        !s->o.l1->set(s->o.l1->ctx, registry_hash, &members))
+    if (s->o.l1 == NULL || !may_have(s, &s->peers[peer]))
         return;
+    if (!s->o.l1->set(s->o.l1->ctx, NODE_L1_FOR_PEER, registry_hash, &members)) {
+        count_answer(&s->peers[peer], 0);
+        return;
+    }
     struct bft_msg m = {.kind = BFT_MSG_BY_HASH};
     m.u.by_hash =
         (struct bft_by_hash){.kind = BFT_OBJECT_SET, .object_count = 1, .objects = &members};

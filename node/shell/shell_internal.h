@@ -493,6 +493,8 @@ void shell_make_payload(struct node_shell *s, const struct bft_effect *fx);
 void shell_make_tick(evutil_socket_t fd, short what, void *arg);
 /* Something to put into it has come. */
 void shell_make_wake(struct node_shell *s);
+/* Native units that any block has for its entries. */
+uint64_t shell_block_native(const struct exec_chain *chain);
 
 /* ---- serving.c */
 /* What a peer has used up since *at_ns, less `rate` a second. */

@@ -37,14 +37,29 @@ static enum td_error look(struct l1_inputs *in)
     return err;
 }
 
+static uint32_t count_of(struct l1_logs events)
+{
+    struct l1_log log;
+    uint32_t count = 0;
+    while (l1_logs_next(&events, &log))
+        count++;
+    return count;
+}
+
 static enum td_error read_page(struct l1_inputs *in, uint64_t to)
 {
     const struct l1_position *from = &in->config.position;
     struct l1_position after = {.next = to + 1, .last = in->head.hash};
     struct l1_logs events;
     struct l1_head last;
-    enum td_error err = l1_rpc_logs(in->config.rpc, &in->config.contract, from->next, to, &events);
-    if (err == TD_OK && to != in->head.number) {
+    const struct l1_inputs_config *c = &in->config;
+    enum td_error err = in->in_parts ? l1_rpc_logs_numbered(c->rpc, &c->contract, to, &c->numbered,
+                                                            c->next_number(c->ctx), &events)
+                                     : l1_rpc_logs(c->rpc, &c->contract, from->next, to, &events);
+    const bool partial = in->in_parts && count_of(events) >= L1_NUMBERED_LOGS;
+    if (partial) {
+        after = *from;
+    } else if (err == TD_OK && to != in->head.number) {
         err = l1_rpc_block(in->config.rpc, to, &last);
         after.last = last.hash;
     }
@@ -54,8 +69,10 @@ static enum td_error read_page(struct l1_inputs *in, uint64_t to)
         err = TD_E_BUSY;
     }
     l1_logs_free(&events);
-    if (err == TD_OK)
+    if (err == TD_OK) {
         in->config.position = after;
+        in->in_parts = partial;
+    }
     return err;
 }
 
@@ -73,11 +90,16 @@ enum td_error l1_inputs_step(struct l1_inputs *in, bool *more)
     if (err != TD_OK)
         return err;
     uint64_t left = in->head.number - at->next + 1;
-    err = read_page(in, at->next + (left < in->page ? left : in->page) - 1);
-    if (err == TD_E_LIMIT && in->page > 1) {
-        in->page /= 2;
+    const uint32_t blocks = left < in->page ? (uint32_t)left : in->page;
+    err = read_page(in, at->next + blocks - 1);
+    if (err == TD_E_LIMIT && blocks > 1) {
+        in->page = blocks / 2;
         err = TD_OK;
-    } else if (err == TD_OK && in->page < L1_PAGE_BLOCKS) {
+    } else if (err == TD_E_LIMIT && in->config.next_number != NULL) {
+        /* Nodes say no for other reasons too: neither way of asking is insisted on. */
+        in->page = 1;
+        in->in_parts = !in->in_parts;
+    } else if (err == TD_OK && !in->in_parts && in->page < L1_PAGE_BLOCKS) {
         in->page += in->page / 8 + 1; /* it may have been a bad moment */
     }
     *more = err == TD_OK && at->next <= in->head.number;

@@ -10,7 +10,9 @@
  * 2. The position is the owner's to keep, together with what came of the events: whoever stores
  * both in one transaction misses none and has none twice.
  * 3. Where L1's nodes agree on another block in place of the last one read, nothing more is read:
- * TD_E_CORRUPT, for a person to look at.  Either L1 undid what was final or the quorum lies. */
+ * TD_E_CORRUPT, for a person to look at.  Either L1 undid what was final or the quorum lies.
+ * 4. Anybody can fill a block with more events than an answer holds.  Of such a block only the
+ * `numbered` ones are read, in parts; the position moves with the last part. */
 #pragma once
 
 #include "settlement/client/rpc.h"
@@ -32,6 +34,10 @@ struct l1_inputs_config {
     /* Events of the blocks up to `after`, and the position to keep with them.  False when some are
      * missing, which a contract's own numbering tells: they are asked for again. */
     bool (*take)(void *ctx, struct l1_logs *events, const struct l1_position *after);
+    /* First topic of the events whose second one counts up, and the number that the owner needs
+     * next.  NULL: a block that is too much for one answer is never passed. */
+    struct td_hash numbered;
+    uint64_t (*next_number)(void *ctx);
     void *ctx;
 };
 
@@ -41,6 +47,7 @@ struct l1_inputs {
     struct l1_head head; /* the newest final block; number 0 before the first step */
     uint64_t incomplete; /* pages that were not taken */
     bool contradicted;   /* invariant 3 */
+    bool in_parts;       /* invariant 4, of the next block */
 };
 
 void l1_inputs_init(struct l1_inputs *in, const struct l1_inputs_config *config);

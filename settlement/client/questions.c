@@ -542,15 +542,19 @@ static bool in_order(const struct l1_logs *list, const struct td_addr *contract,
     return true;
 }
 
-enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract, uint64_t from,
-                          uint64_t to, struct l1_logs *out)
+#define FILTER_BYTES ((L1_NUMBERED_LOGS + 2u) * (TD_HASH_TEXT_BYTES + 3u))
+
+/* filter: more members of the question, each behind a comma. */
+static enum td_error ask_logs(struct l1_rpc *r, const struct td_addr *contract, uint64_t from,
+                              uint64_t to, const char *filter, struct l1_logs *out)
 {
-    char params[200], address[TD_ADDR_TEXT_BYTES];
+    char params[200 + FILTER_BYTES], address[TD_ADDR_TEXT_BYTES];
     struct l1_buffer answer;
     td_addr_print(address, contract);
     snprintf(params, sizeof params,
-             "[{\"address\":\"%s\",\"fromBlock\":\"0x%" PRIx64 "\",\"toBlock\":\"0x%" PRIx64 "\"}]",
-             address, from, to);
+             "[{\"address\":\"%s\",\"fromBlock\":\"0x%" PRIx64 "\",\"toBlock\":\"0x%" PRIx64
+             "\"%s}]",
+             address, from, to, filter);
     *out = (struct l1_logs){.bytes = NULL};
     enum td_error err =
         l1_rpc_ask(r, &(struct l1_question){"eth_getLogs", params, read_events}, &answer);
@@ -566,6 +570,24 @@ enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract, uint
     free(answer.ptr);
     *out = (struct l1_logs){.bytes = NULL};
     return err;
+}
+
+enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract, uint64_t from,
+                          uint64_t to, struct l1_logs *out)
+{
+    return ask_logs(r, contract, from, to, "", out);
+}
+
+enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contract, uint64_t block,
+                                   const struct td_hash *event, uint64_t first, struct l1_logs *out)
+{
+    char filter[FILTER_BYTES], topic[TD_HASH_TEXT_BYTES];
+    td_hash_print(topic, event);
+    size_t len = (size_t)snprintf(filter, sizeof filter, ",\"topics\":[\"%s\",[", topic);
+    for (uint32_t i = 0; i < L1_NUMBERED_LOGS; i++)
+        len += (size_t)snprintf(filter + len, sizeof filter - len, "\"0x%064" PRIx64 "\"%s",
+                                first + i, i + 1u < L1_NUMBERED_LOGS ? "," : "]]");
+    return ask_logs(r, contract, block, block, filter, out);
 }
 
 const l1_reader l1_readers[L1_READERS] = {

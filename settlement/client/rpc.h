@@ -168,3 +168,9 @@ TD_MUST_CHECK enum td_error l1_rpc_receipt(struct l1_rpc *r, const struct td_has
  * for fewer blocks. */
 TD_MUST_CHECK enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract,
                                         uint64_t from, uint64_t to, struct l1_logs *out);
+/* Of those in one block, the ones with the topics `event` and a number among the L1_NUMBERED_LOGS
+ * from `first` on.  With 16 KiB of data each they are a quarter of the longest answer. */
+#define L1_NUMBERED_LOGS 32u
+TD_MUST_CHECK enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contract,
+                                                 uint64_t block, const struct td_hash *event,
+                                                 uint64_t first, struct l1_logs *out);

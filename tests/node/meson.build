@@ -86,6 +86,9 @@ test('node-ops',
 
 test('node-l1', executable('test_node_l1', 'test_l1.c', dependencies: [node_l1, criterion]),
   suite: ['unit', 'node'], env: test_env)
+test('node-l1-watch',
+  executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [node_l1, dependency('threads'), criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
 
 # The binary itself: what a shell sees.
 test('node-binary', find_program('python3'), args: [files('test_binary.py'), tandem],

@@ -69,6 +69,8 @@ static void make_genesis(struct shell_bed *b, const struct shell_bed_chain *chai
     if (batch_blocks > 0)
         g->batch_blocks_min = g->batch_blocks_max = batch_blocks;
     g->contract = chain->contract;
+    if (chain->native_limit > 0)
+        g->params.native_limit = chain->native_limit;
     if (chain->writer)
         add_writer(g);
     g->validator_count = validators;
@@ -231,6 +233,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .create = true,
         .mempool = {.max_txs = 10000, .per_account = 5000, .max_bytes = 64u << 20},
         .leaves = b->leaves,
+        .archive = b->node[i].archive,
         .l1 = n->l1,
         .snapshot_blocks = b->snapshot_blocks,
         .name = "bed",

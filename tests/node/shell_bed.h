@@ -14,6 +14,7 @@ struct shell_bed_node {
     bool no_guard; /* started without making one */
     struct td_secp_key key;
     char database[PATH_MAX], guard[PATH_MAX];
+    const char *archive; /* NULL: none */
     uint16_t port;
     const struct node_shell_l1 *l1; /* of nodes started from now on; NULL: it reads none */
     uint64_t blocks, pending;       /* calls of on_block; newest height told */
@@ -44,6 +45,7 @@ struct shell_bed_chain {
     uint64_t interval_ms;
     uint32_t batch_blocks;
     bool writer;
+    uint64_t native_limit;   /* 0: as usual */
     struct td_addr contract; /* on L1; zero: none */
 };
 void shell_bed_init_as(struct shell_bed *b, const struct shell_bed_chain *chain);

@@ -6,7 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
+#include <utime.h>
 
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
@@ -219,4 +222,51 @@ Test(node_chain_archive, a_proof_is_found_by_each_of_its_batches_until_it_is_old
     cr_expect_eq(proof_bytes(3), 2);
     cr_expect_eq(proof_bytes(late), 3);
     end();
+}
+
+static bool outlives_the_bound(uint64_t height)
+{
+    struct node_archive_block b = {0};
+    uint8_t *room;
+    cr_assert_eq(node_archive_put_block(folder, height, &b), TD_OK);
+    cr_assert_eq(node_archive_put_block(folder, height + NODE_ARCHIVE_BLOCKS, &b), TD_OK);
+    enum td_error err = node_archive_block(folder, height, &room, &b);
+    free(room);
+    return err == TD_OK;
+}
+
+Test(archive_files, unsettled_blocks_stay_where_somebody_settles, .init = begin, .fini = end)
+{
+    char status[96];
+    snprintf(status, sizeof status, "%s/status.json", folder);
+    cr_expect_not(outlives_the_bound(1));
+    FILE *f = fopen(status, "w");
+    cr_assert_not_null(f);
+    fclose(f);
+    cr_expect(outlives_the_bound(2));
+    cr_assert_eq(utime(status, &(struct utimbuf){.modtime = time(NULL) - 29 * 86400}), 0);
+    cr_expect(outlives_the_bound(3));
+    cr_assert_eq(utime(status, &(struct utimbuf){.modtime = time(NULL) - 31 * 86400}), 0);
+    cr_expect_not(outlives_the_bound(4));
+}
+
+static uint32_t files_synced, folders_synced;
+
+/* In place of the system's. */
+int fsync(int fd)
+{
+    struct stat s;
+    if (fstat(fd, &s) != 0)
+        return -1;
+    files_synced += S_ISREG(s.st_mode) && s.st_size > 0;
+    folders_synced += S_ISDIR(s.st_mode);
+    return 0;
+}
+
+Test(archive_files, what_is_executed_is_on_the_disk, .init = begin, .fini = end)
+{
+    files_synced = folders_synced = 0;
+    execute_all();
+    cr_expect_eq(files_synced, BLOCKS + 2u);
+    cr_expect_eq(folders_synced, BLOCKS + 2u);
 }

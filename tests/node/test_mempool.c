@@ -755,3 +755,20 @@ Test(mempool, walk_goes_by_nonce_and_stops_when_told)
     node_mempool_each(pool, step, &short_walk);
     cr_assert_eq(short_walk.count, 2);
 }
+
+/* It would be skipped by every block, for free, and use up what the others need. */
+Test(mempool, refuses_what_no_block_has_native_units_for)
+{
+    struct node_mempool_options o = defaults();
+    o.block_native = 4800000;
+    o.tx_native_max = 2700000;
+    o.native_per_gas = 100;
+    node_mempool_free(pool);
+    open_pool(&o);
+    struct exec_tx tx = pool_tx(++number, 0, 0, 10, 1);
+    tx.gas_limit = 1000000;
+    tx.auth_count = 34;
+    cr_expect_eq(give(&tx, 1), NODE_MEMPOOL_GAS);
+    tx.auth_count = 33;
+    cr_expect_eq(give(&tx, 1), NODE_MEMPOOL_OK);
+}

@@ -1,7 +1,12 @@
 /* What L1 needs of a chain is there in the end, whatever was lost on the way. */
 #include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 
+#include "node/chain/archive.h"
 #include "node/chain/record.h"
+#include "node/shell/shell_internal.h"
 #include "tests/node/shell_bed.h"
 
 static struct shell_bed bed;
@@ -54,4 +59,29 @@ Test(shell_batches, the_last_of_an_epoch_is_certified_after_later_ones, .fini = 
     cr_assert_not(certified(at, EPOCH));
     shell_bed_start(&bed, 0);
     SHELL_BED_UNTIL(&bed, 60, certified(at, EPOCH));
+}
+
+/* What the database has is never made again, so its file must be there first. */
+Test(shell_batches, a_certificate_that_could_not_be_archived_is_made_up, .fini = tear_down)
+{
+    static char archive[96];
+    char obstacle[160];
+    uint8_t *room;
+    struct td_bytes cert;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 20, .batch_blocks = BATCH});
+    snprintf(archive, sizeof archive, "%s/l1", bed.dir);
+    snprintf(obstacle, sizeof obstacle, "%s/certs/%020u", archive, BATCH);
+    bed.node[0].archive = archive;
+    cr_assert_eq(node_archive_open(archive), TD_OK);
+    cr_assert_eq(mkdir(obstacle, 0700), 0);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 60,
+                    bed.node[0].shell->exit_code != 0 || shell_bed_head(&bed, 0) > 2 * BATCH);
+    shell_bed_stop(&bed, 0);
+    cr_assert_eq(remove(obstacle), 0);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 60, certified(bed.node[0].database, BATCH));
+    cr_expect_eq(node_archive_cert(archive, BATCH, &room, &cert), TD_OK);
+    free(room);
 }

@@ -5,12 +5,17 @@
 #include <time.h>
 
 #include "base/core/keccak.h"
+#include "executor/genesis.h"
 #include "executor/inbox.h"
 #include "node/shell/shell_internal.h"
 #include "tests/node/shell_bed.h"
 
-#define ENTRIES 6u  /* each is a chance for the one who lies */
+#define ENTRIES_MAX 40u
 #define START 1000u /* L1's newest block at first; entry i is in block START + 2 i */
+#define ENTRY_BYTES_MAX (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_DATA_BYTES_MAX)
+
+static uint32_t entries = 6;                         /* each is a chance for the one who lies */
+static size_t entry_bytes = EXEC_INBOX_HEADER_BYTES; /* their data is zeros */
 
 /* An L1 as one node sees it. */
 struct view {
@@ -19,7 +24,7 @@ struct view {
     uint64_t wrong; /* wei too much in each entry */
     uint64_t consumed;
     uint64_t origin_age, entry_age; /* seconds */
-    uint8_t bytes[ENTRIES][EXEC_INBOX_HEADER_BYTES];
+    uint8_t bytes[ENTRIES_MAX][ENTRY_BYTES_MAX];
 };
 
 static struct shell_bed bed;
@@ -55,12 +60,12 @@ static void write_entry(uint8_t out[EXEC_INBOX_HEADER_BYTES], uint64_t index, ui
 /* Running hash of the first `count` entries, as honest nodes see them. */
 static struct td_hash accumulator(uint64_t count)
 {
-    uint8_t bytes[EXEC_INBOX_HEADER_BYTES];
+    uint8_t bytes[ENTRY_BYTES_MAX] = {0};
     struct td_hash acc = {{0}}, op;
     struct exec_inbox_op decoded;
     for (uint64_t i = 0; i < count; i++) {
         write_entry(bytes, i, 100 + i);
-        cr_assert_eq(exec_inbox_decode(&decoded, td_bytes_of(bytes, sizeof bytes)), TD_OK);
+        cr_assert_eq(exec_inbox_decode(&decoded, td_bytes_of(bytes, entry_bytes)), TD_OK);
         exec_inbox_hash(&op, &decoded, bed.genesis->params.chain_id);
         exec_inbox_add(&acc, &op);
     }
@@ -72,7 +77,7 @@ static void origin_of(uint64_t number, struct bft_origin *out)
     uint64_t count = number < START ? 0 : (number - START) / 2 + 1;
     *out = (struct bft_origin){.number = number,
                                .hash = {{1, (uint8_t)number}},
-                               .deposit_count = count < ENTRIES ? count : ENTRIES};
+                               .deposit_count = count < entries ? count : entries};
     out->priority_hash = accumulator(out->deposit_count);
     out->registry_set_hash = members_hash;
 }
@@ -97,16 +102,18 @@ static enum node_l1_answer is(void *ctx, const struct bft_origin *origin)
 static bool entry(void *ctx, uint64_t index, struct td_bytes *out)
 {
     struct view *v = ctx;
-    if (index >= ENTRIES || v->head < START + 2 * index || index < v->consumed)
+    if (index >= entries || v->head < START + 2 * index || index < v->consumed)
         return false;
     write_entry(v->bytes[index], index, 100 + index + v->wrong);
-    *out = td_bytes_of(v->bytes[index], sizeof v->bytes[index]);
+    *out = td_bytes_of(v->bytes[index], entry_bytes);
     return true;
 }
 
-static bool set(void *ctx, const struct td_hash *registry_hash, struct td_bytes *out)
+static bool set(void *ctx, enum node_l1_asker asker, const struct td_hash *registry_hash,
+                struct td_bytes *out)
 {
     const struct view *v = ctx;
+    (void)asker;
     *out = td_bytes_of(members, members_len);
     return v->head > 0 && members_len > 0 && td_hash_eq(registry_hash, &members_hash);
 }
@@ -127,14 +134,16 @@ static uint64_t origin_time(void *ctx, uint64_t number)
 static uint64_t entry_time(void *ctx, uint64_t index)
 {
     const struct view *v = ctx;
-    bool known = index < ENTRIES && v->head >= START + 2 * index;
+    bool known = index < entries && v->head >= START + 2 * index;
     return known ? (uint64_t)time(NULL) - v->entry_age : 0;
 }
 
 static void begin(uint32_t validators, uint32_t readers)
 {
-    shell_bed_init_as(&bed, &(struct shell_bed_chain){
-                                .validators = validators, .interval_ms = 20, .contract = {{0xc0}}});
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = validators,
+                                                      .interval_ms = 20,
+                                                      .native_limit = EXEC_NATIVE_PROVEN_MAX,
+                                                      .contract = {{0xc0}}});
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
         views[i] = (struct view){
@@ -155,9 +164,9 @@ static struct exec_cursor cursor(uint32_t i)
 
 static void expect_entries(uint32_t nodes)
 {
-    struct td_hash all = accumulator(ENTRIES);
+    struct td_hash all = accumulator(entries);
     for (uint32_t i = 0; i < nodes; i++) {
-        SHELL_BED_UNTIL(&bed, 60, cursor(i).inbox_index == ENTRIES);
+        SHELL_BED_UNTIL(&bed, 60, cursor(i).inbox_index == entries);
         struct td_hash acc = cursor(i).inbox_acc;
         cr_expect(td_hash_eq(&acc, &all), "node %u took other entries", i);
     }
@@ -168,14 +177,14 @@ Test(shell_l1, entries_are_taken_in_order, .fini = tear_down)
     begin(1, 1);
     shell_bed_start(&bed, 0);
     shell_bed_start(&bed, 1); /* a follower that reads no L1 */
-    for (uint64_t head = START; head < START + 2 * ENTRIES; head += 3) {
+    for (uint64_t head = START; head < START + 2 * entries; head += 3) {
         uint64_t blocks = shell_bed_head(&bed, 0);
         views[0].head = head;
         SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) >= blocks + 5);
     }
-    views[0].head = START + 2 * ENTRIES;
+    views[0].head = START + 2 * entries;
     expect_entries(2);
-    SHELL_BED_UNTIL(&bed, 10, views[0].consumed == ENTRIES);
+    SHELL_BED_UNTIL(&bed, 10, views[0].consumed == entries);
     shell_bed_stop(&bed, 0);
     views[0].consumed = 0;
     shell_bed_start(&bed, 0);
@@ -193,7 +202,7 @@ Test(shell_l1, entries_that_l1_does_not_have_are_refused, .fini = tear_down)
     views[0].wrong = 7;
     for (uint32_t i = 0; i < 4; i++)
         shell_bed_start(&bed, i);
-    for (uint32_t taken = 1; taken <= ENTRIES; taken++) {
+    for (uint32_t taken = 1; taken <= entries; taken++) {
         for (uint32_t i = 0; i < 4; i++)
             views[i].head = START + 2 * (taken - 1u);
         SHELL_BED_UNTIL(&bed, 30, cursor(1).inbox_index == taken);
@@ -253,4 +262,37 @@ Test(shell_l1, transactions_wait_for_a_request_that_is_nearly_overdue, .fini = t
         views[i].origin_age = 0;
     SHELL_BED_UNTIL(&bed, 60, !is_pooled(0, &hash));
     cr_expect_eq(cursor(0).inbox_index, 1);
+}
+
+static void run_burst(uint32_t count, size_t bytes)
+{
+    entries = count;
+    entry_bytes = bytes;
+    begin(1, 1);
+    views[0].head = START + 2 * entries;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 60, cursor(0).inbox_index == entries || cursor(0).number > 100);
+}
+
+/* Looking at all of them would leave the first one no room to run. */
+Test(shell_l1, many_requests_at_once_are_taken, .fini = tear_down)
+{
+    run_burst(ENTRIES_MAX, EXEC_INBOX_HEADER_BYTES);
+    cr_expect_eq(cursor(0).inbox_index, entries);
+}
+
+Test(shell_l1, the_largest_requests_are_taken, .fini = tear_down)
+{
+    run_burst(3, ENTRY_BYTES_MAX);
+    cr_expect_eq(cursor(0).inbox_index, entries);
+}
+
+Test(shell_l1, a_transaction_that_may_fill_a_provable_block_is_taken, .fini = tear_down)
+{
+    begin(1, 1);
+    views[0].head = START - 1u;
+    shell_bed_start(&bed, 0);
+    cr_assert_eq(shell_bed_write(&bed, 0, 0, 0, 100), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 60, bed.node[0].shell->stats.txs_executed > 0 || cursor(0).number > 100);
+    cr_expect_eq(bed.node[0].shell->stats.txs_executed, 1);
 }

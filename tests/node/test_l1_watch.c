@@ -1,0 +1,200 @@
+/* node/l1/watch.h against an L1 that is a thread of this test: one block has all requests. */
+#define _POSIX_C_SOURCE 200809L
+#include <arpa/inet.h>
+#include <criterion/criterion.h>
+#include <jansson.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/core/keccak.h"
+#include "executor/inbox.h"
+#include "node/l1/watch.h"
+
+#define HEAD 2u /* has one more request; the others are in the block before */
+
+static unsigned requests, request_bytes;
+static atomic_uint fork_number, alarms;
+static int listener;
+static pthread_t server;
+static struct td_log logger;
+static struct node_l1_watch *watch;
+static const struct node_shell_l1 *l1;
+
+static unsigned number_of(const json_t *text)
+{
+    return (unsigned)strtoul(json_string_value(text), NULL, 16);
+}
+
+static bool matches(const json_t *filter, unsigned block, unsigned index)
+{
+    const json_t *indexes = json_array_get(json_object_get(filter, "topics"), 1);
+    bool named = indexes == NULL;
+    for (size_t i = 0; i < json_array_size(indexes); i++)
+        named |= number_of(json_array_get(indexes, i)) == index;
+    return named && number_of(json_object_get(filter, "fromBlock")) <= block &&
+           block <= number_of(json_object_get(filter, "toBlock"));
+}
+
+static void put_logs(FILE *out, const json_t *filter)
+{
+    static const char EVENT[] =
+        "Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)";
+    char topic[2 * TD_HASH_BYTES + 1];
+    struct td_hash hash;
+    td_keccak256(&hash, EVENT, sizeof EVENT - 1u);
+    for (size_t i = 0; i < TD_HASH_BYTES; i++)
+        snprintf(topic + 2 * i, 3, "%02x", hash.b[i]);
+    fputc('[', out);
+    for (unsigned i = 0, count = 0; i <= requests; i++) {
+        const unsigned block = i < requests ? HEAD - 1u : HEAD;
+        if (matches(filter, block, i))
+            fprintf(out,
+                    "%s{\"blockNumber\":\"0x%x\",\"logIndex\":\"0x%x\",\"address\":\"0x%040x\","
+                    "\"transactionHash\":\"0x%064x\",\"topics\":[\"0x%s\",\"0x%064x\",\"0x%064x\"],"
+                    "\"data\":\"0x%0384x%064x%0*x\"}",
+                    count++ > 0 ? "," : "", block, i, 0u, i, topic, i, 0u, 6u * 32u, request_bytes,
+                    2 * (int)request_bytes, i % 256u);
+    }
+    fputc(']', out);
+}
+
+/* Every call returns 1: so the registry has one set, and that is the code "set". */
+static void put_result(FILE *out, const char *method, const json_t *param)
+{
+    if (strcmp(method, "eth_getLogs") == 0) {
+        put_logs(out, param);
+    } else if (strcmp(method, "eth_getBlockByNumber") == 0) {
+        const unsigned n = json_string_value(param)[0] == '0' ? number_of(param) : HEAD;
+        fprintf(out,
+                "{\"number\":\"0x%x\",\"timestamp\":\"0x1\",\"baseFeePerGas\":\"0x1\","
+                "\"hash\":\"0x%032x%032x\",\"parentHash\":\"0x%064x\"}",
+                n, atomic_load(&fork_number), n + 1u, n);
+    } else if (strcmp(method, "eth_getCode") == 0) {
+        fputs("\"0x736574\"", out);
+    } else {
+        fprintf(out, "\"0x%064x%0128x\"", 1u, 0u);
+    }
+}
+
+static void *serve(void *arg)
+{
+    for (int fd; (fd = accept(listener, NULL, NULL)) >= 0;) {
+        FILE *in = fdopen(fd, "r"), *out = fdopen(dup(fd), "w");
+        char line[256];
+        while (fgets(line, sizeof line, in) != NULL && line[0] != '\r')
+            ;
+        json_t *q = json_loadf(in, JSON_DISABLE_EOF_CHECK, NULL);
+        if (q != NULL) {
+            fprintf(out, "HTTP/1.0 200 OK\r\n\r\n{\"id\":%lld,\"result\":",
+                    json_integer_value(json_object_get(q, "id")));
+            put_result(out, json_string_value(json_object_get(q, "method")),
+                       json_array_get(json_object_get(q, "params"), 0));
+            fputc('}', out);
+        }
+        json_decref(q);
+        fclose(out);
+        fclose(in);
+    }
+    return arg;
+}
+
+static void on_line(void *ctx, const char *line, size_t len)
+{
+    char text[512];
+    (void)ctx;
+    snprintf(text, sizeof text, "%.*s", (int)len, line);
+    if (strstr(text, "T1403") != NULL)
+        atomic_fetch_add(&alarms, 1u);
+}
+
+static void begin(unsigned count, unsigned bytes)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof at;
+    char url[64], why[160];
+    requests = count;
+    request_bytes = bytes;
+    signal(SIGPIPE, SIG_IGN);
+    listener = socket(AF_INET, SOCK_STREAM, 0);
+    cr_assert_eq(bind(listener, (struct sockaddr *)&at, len), 0);
+    cr_assert_eq(listen(listener, 4), 0);
+    cr_assert_eq(getsockname(listener, (struct sockaddr *)&at, &len), 0);
+    cr_assert_eq(pthread_create(&server, NULL, serve, NULL), 0);
+    snprintf(url, sizeof url, "http://127.0.0.1:%d", ntohs(at.sin_port));
+    const char *const urls[] = {url};
+    const struct l1_rpc_config rpc = {.urls = urls, .count = 1, .timeout_ms = 10000};
+    struct node_l1_watch_config config = {.final = L1_FINALIZED, .log = &logger};
+    td_log_init(&logger, TD_LOG_INFO, TD_LOG_TEXT, NULL, td_clock_system(),
+                (struct td_log_sink){on_line, NULL});
+    cr_assert_eq(l1_rpc_new(&config.rpc, &rpc, why), TD_OK);
+    cr_assert_eq(node_l1_watch_new(&watch, &config), TD_OK);
+    l1 = node_l1_watch_shell(watch);
+}
+
+static void end(void)
+{
+    node_l1_watch_free(watch);
+    shutdown(listener, SHUT_RDWR);
+    pthread_join(server, NULL);
+    close(listener);
+}
+
+TestSuite(l1_watch, .fini = end);
+
+#define UNTIL(cond)                                                                                \
+    for (unsigned turns_ = 0; !(cond); turns_++) {                                                 \
+        cr_assert_lt(turns_, 1500, "never: %s", #cond);                                            \
+        nanosleep(&(struct timespec){.tv_nsec = 20000000}, NULL);                                  \
+    }
+
+/* How many are what L1 has.  Room is made only when the watch is full. */
+static unsigned take_all(void)
+{
+    unsigned right = 0;
+    for (unsigned i = 0; i <= requests; i++) {
+        struct td_bytes e;
+        l1->consumed(l1->ctx, i - i % WATCH_ENTRIES_MAX);
+        UNTIL(l1->entry(l1->ctx, i, &e));
+        right += e.len == EXEC_INBOX_HEADER_BYTES + request_bytes && e.ptr[e.len - 1u] == i % 256u;
+    }
+    return right;
+}
+
+Test(l1_watch, a_block_with_more_events_than_an_answer_holds)
+{
+    begin(130, EXEC_INBOX_DATA_BYTES_MAX);
+    cr_expect_eq(take_all(), requests + 1u);
+}
+
+Test(l1_watch, a_block_with_more_requests_than_are_kept)
+{
+    begin(WATCH_ENTRIES_MAX + 100u, 32);
+    cr_expect_eq(take_all(), requests + 1u);
+}
+
+Test(l1_watch, peers_do_not_displace_the_lookup_of_the_next_set)
+{
+    struct td_hash wanted, junk = {{1}};
+    struct td_bytes members;
+    td_keccak256(&wanted, "set", 3);
+    begin(0, 32);
+    UNTIL(l1->set(l1->ctx, NODE_L1_FOR_SELF, &wanted, &members) ||
+          l1->set(l1->ctx, NODE_L1_FOR_PEER, &junk, &members));
+    cr_expect_eq(members.len, 3);
+    cr_expect(l1->set(l1->ctx, NODE_L1_FOR_PEER, &wanted, &members));
+}
+
+Test(l1_watch, a_final_block_that_changes_is_reported)
+{
+    begin(0, 32);
+    cr_assert_eq(take_all(), 1);
+    cr_expect_eq(atomic_load(&alarms), 0);
+    atomic_store(&fork_number, 1u);
+    UNTIL(atomic_load(&alarms) == 1);
+}
