@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "executor/genesis.h"
 #include "node/chain/archive.h"
 #include "node/chain/record.h"
 #include "node/shell/shell_internal.h"
@@ -84,4 +85,18 @@ Test(shell_batches, a_certificate_that_could_not_be_archived_is_made_up, .fini =
     SHELL_BED_UNTIL(&bed, 60, certified(bed.node[0].database, BATCH));
     cr_expect_eq(node_archive_cert(archive, BATCH, &room, &cert), TD_OK);
     free(room);
+}
+
+/* What it may cost is more than such a block has beside the leader's reserve. */
+Test(shell_batches, a_block_of_one_proof_takes_a_transaction_with_much_gas, .fini = tear_down)
+{
+    struct node_mempool_stats pool;
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1,
+                                                      .interval_ms = 20,
+                                                      .native_limit = EXEC_NATIVE_PROVEN_MAX});
+    shell_bed_start(&bed, 0);
+    cr_assert_eq(shell_bed_write(&bed, 0, 0, 0, 100), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) > 10);
+    node_mempool_stats(node_shell_mempool(bed.node[0].shell), &pool);
+    cr_expect_eq(pool.bytes, 0);
 }

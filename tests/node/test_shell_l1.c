@@ -286,13 +286,3 @@ Test(shell_l1, the_largest_requests_are_taken, .fini = tear_down)
     run_burst(3, ENTRY_BYTES_MAX);
     cr_expect_eq(cursor(0).inbox_index, entries);
 }
-
-Test(shell_l1, a_transaction_that_may_fill_a_provable_block_is_taken, .fini = tear_down)
-{
-    begin(1, 1);
-    views[0].head = START - 1u;
-    shell_bed_start(&bed, 0);
-    cr_assert_eq(shell_bed_write(&bed, 0, 0, 0, 100), NODE_MEMPOOL_OK);
-    SHELL_BED_UNTIL(&bed, 60, bed.node[0].shell->stats.txs_executed > 0 || cursor(0).number > 100);
-    cr_expect_eq(bed.node[0].shell->stats.txs_executed, 1);
-}
