@@ -61,6 +61,7 @@ subdir('storage') # storage
 subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
+subdir('prover/cuda') # prover_cuda
 subdir('prover/guest') # verify-guest
 subdir('tests/sim') # sim; before node, which links it for `tandem sim`
 subdir('node')
@@ -68,7 +69,8 @@ subdir('testnet')
 tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim], install: true)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
-tandem_byz = executable('tandem-byz', node_byz_src, c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
+tandem_byz = executable('tandem-byz', node_byz_src, 'tests/testnet/forge.c',
+  c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
 if get_option('tests').allowed()
   subdir('tests')
 endif
@@ -95,6 +97,6 @@ summary({
   'unit tests (Criterion)': criterion.found(),
   'fuzz targets': get_option('fuzz'),
   'test vectors': fs.is_dir(vectors_dir) ? vectors_dir : 'not found; their tests skip',
-  'CUDA (not used yet)': nvcc.found() ? nvcc.full_path() : 'no',
+  'CUDA': nvcc.found() ? nvcc.full_path() : 'no',
   'PostgreSQL queue': libpq.found(),
 }, section: 'Parts', bool_yn: true)
