@@ -233,6 +233,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .create = true,
         .mempool = {.max_txs = 10000, .per_account = 5000, .max_bytes = 64u << 20},
         .leaves = b->leaves,
+        .archive = b->node[i].archive,
         .l1 = n->l1,
         .snapshot_blocks = b->snapshot_blocks,
         .name = "bed",
