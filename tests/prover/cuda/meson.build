@@ -1,5 +1,5 @@
 gpu_emulator = static_library('gpu_emulator', 'emulator.c', 'kernels.c', include_directories: root,
-  c_args: '-O3', build_by_default: false)
+  build_by_default: false)
 # In a folder of its own, where nothing but LD_LIBRARY_PATH finds it.
 gpu_standin = shared_library('cuda', 'libcuda.c', soversion: '1', link_with: gpu_emulator,
   dependencies: prover_test, override_options: 'b_lundef=false')

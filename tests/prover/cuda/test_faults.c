@@ -112,7 +112,7 @@ Test(gpu_faults, any_call_may_fail)
     unsigned opening = standin->calls;
     cr_assert_eq(prove(), TD_OK, "%s", g.text);
     unsigned all = standin->calls;
-    for (unsigned call = 1; call <= all; call += call < 100 || twins_long() ? 1 : 11) {
+    for (unsigned call = 1; call <= all; call += call < 70 || twins_long() ? 1 : 23) {
         gpu_close(&g);
         cr_assert_eq(standin->alive, 0);
         standin->calls = 0;

@@ -147,6 +147,10 @@ Test(gpu_proofs, a_run_from_its_log)
     struct run run;
     uint8_t heights[PRV_TABLE_COUNT];
 
+#ifdef __SANITIZE_ADDRESS__
+    if (!twins_long())
+        cr_skip_test("half a minute under ASan; TD_GPU_LONG=1 runs it");
+#endif
     random_build(&p, 7, 600, RV32_RAM_BASE);
     run_emit_halt(&p, RV32_RAM_BASE);
     cr_assert_eq(run_words(&run, p.words, p.count, 64, none), TD_OK);
