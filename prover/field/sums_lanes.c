@@ -15,12 +15,12 @@ static void grow(uint32_t *weights, size_t pitch, uint32_t have, const struct pr
 /* (high 2^32 + the lower halves) 2^-32; `wrapped` is the whole sum modulo 2^64. */
 LANE_INLINE struct td_kb sum_of(vec high, vec wrapped)
 {
-    uint64_t highs[LANES / 2], alls[LANES / 2], upper = 0, all = 0;
+    uint64_t highs[LANES / 2], sums[LANES / 2], upper = 0, all = 0;
     v_store(highs, high);
-    v_store(alls, wrapped);
+    v_store(sums, wrapped);
     for (uint32_t i = 0; i < LANES / 2; i++) {
         upper += highs[i];
-        all += alls[i];
+        all += sums[i];
     }
     return (struct td_kb){
         .v = td_kb_raw_add((uint32_t)(upper % TD_KB_P), td_kb_mont_reduce(all - (upper << 32)))};
