@@ -193,6 +193,9 @@ static bool scan(struct scenario_run *r)
     return true;
 }
 
+static uint64_t logged(const struct scenario_run *r, const struct scenario_expect *e);
+
+/* Between a failed attempt and the next there may be no pause that anybody sees. */
 static void look_at_prover(struct scenario_run *r)
 {
     char path[NODE_PATH_BYTES];
@@ -201,9 +204,11 @@ static void look_at_prover(struct scenario_run *r)
     bool proving = node_settling_read(&s, path) == TD_OK && s.proves &&
                    strcmp(s.stage, NODE_SETTLING_NO_WORKER) != 0 &&
                    strcmp(s.stage, NODE_SETTLING_SENDING) != 0;
-    if (proving != r->l1.proving)
+    const uint64_t failures = logged(r, &(struct scenario_expect){.of = 1, .label = " failed: "});
+    if (proving != r->l1.proving || failures != r->l1.failures)
         r->l1.events[SCENARIO_PROVING].fresh = proving;
     r->l1.proving = proving;
+    r->l1.failures = failures;
 }
 
 static void deposit(struct scenario_l1 *l)

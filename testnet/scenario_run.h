@@ -60,6 +60,7 @@ struct scenario_l1 {
     uint64_t scanned, set, reverted;
     struct scenario_event events[SCENARIO_EVENTS];
     bool proving;
+    uint64_t failures;     /* of jobs, as n0 logged them */
     uint64_t proven_block; /* the highest that L1 ever accepted */
     uint64_t compared;     /* states that it accepted, with the nodes' */
     uint64_t tags[SCENARIO_NODES_MAX][2];

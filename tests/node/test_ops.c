@@ -126,6 +126,7 @@ Test(ops, metrics_that_are_promised_are_there)
         {"l1_inflight", "gauge"},
         {"l1_reorgs_total", "counter"},
         {"l1_submit_total", "counter"},
+        {"l1_fee_bumps_total", "counter"},
         {"l1_endpoint_troubles_total", "counter"},
     };
     static struct exposition x;

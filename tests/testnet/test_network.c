@@ -120,7 +120,8 @@ Test(state, knows_what_serves_l1)
     cr_expect_str_eq(got.l1, "anvil");
     cr_expect(got.services[TESTNET_L1].pid == 7 && got.services[TESTNET_SETTLE + 2].pid == 9);
     cr_expect_eq(testnet_service_find(&got, "settle2"), TESTNET_SETTLE + 2);
-    cr_expect_eq(testnet_service_find(&got, "settle3"), TESTNET_SERVICES_MAX, "n3 does not sign");
+    cr_expect_eq(testnet_service_find(&got, "settle3"), TESTNET_SETTLE + 3, "a follower watches");
+    cr_expect_eq(testnet_service_find(&got, "settle4"), TESTNET_SERVICES_MAX);
 }
 
 Test(state, damage_is_said_not_believed)
