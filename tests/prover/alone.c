@@ -112,7 +112,10 @@ void alone_init(struct alone *out, const struct victim *v, uint32_t table)
     out->machine = (struct prv_machine){.name = "alone", .chips = out->chips, .chip_count = 2};
     prv_machine_digest(&out->machine.digest, &out->machine);
 
-    out->log_rows = has_fixed ? PRV_LOG_ROWS_MIN : main->log_rows;
+    out->log_rows = PRV_LOG_ROWS_MIN;
+    while (!has_fixed && out->log_rows < main->log_rows &&
+           victim_used(v, table) >> out->log_rows != 0)
+        out->log_rows++;
     struct prv_table fixeds[2] = {{.log_rows = PRV_ABSENT}, {.log_rows = PRV_ABSENT}};
     if (has_fixed)
         fixeds[0] = cut(fixed, mirrored->fixed_count, out->log_rows, &out->arena);

@@ -21,7 +21,8 @@ struct alone {
     uint32_t log_rows;
 };
 
-/* Copies the victim's table; a tall one of fixed columns is cut at 2^6 rows. */
+/* Copies the victim's table, without the padding that only makes it as tall as others; one of
+ * fixed columns is cut at 2^6 rows. */
 void alone_init(struct alone *out, const struct victim *v, uint32_t table);
 void alone_free(struct alone *a);
 
