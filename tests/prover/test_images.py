@@ -20,7 +20,7 @@ COMPILER, *IMAGES = sys.argv[1:]
 del sys.argv[1:]
 # What `meson setup` reads without the tests.
 PARTS = ["base", "consensus", "executor", "node", "p2p", "prover", "settlement", "storage", "testnet", "tests/sim", "tests/model", "tests/fuzz",
-         "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
+         "tests/testnet", "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
 
 
 class Images(unittest.TestCase):
