@@ -22,8 +22,9 @@ bool node_npm_program(char out[NODE_PATH_BYTES], const char *root, const char *n
 bool node_npm_root(char out[NODE_PATH_BYTES])
 {
     char program[NODE_PATH_BYTES];
-    ssize_t len = readlink("/proc/self/exe", out, NODE_PATH_BYTES - 1u);
-    out[len < 0 ? 0 : len] = '\0';
+    ssize_t len = readlink("/proc/self/exe", program, sizeof program - 1u);
+    program[len < 0 ? 0 : len] = '\0';
+    strcpy(out, program);
     for (int up = 0; up < 2; up++) { /* the binary's name, its build folder */
         char *slash = strrchr(out, '/');
         if (slash != NULL)
