@@ -60,7 +60,7 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/contracts.sh $(BUILD) $(UPDATE)
 
-final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (3 minutes)
+final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
 	@tools/final.sh $(BUILD)
 
 main-job: deps build ## `make testnet` until transfers of cast and ethers are finalized on L1 (4 minutes)
