@@ -3,7 +3,7 @@
 base_core_src = files(
   'core/arena.c', 'core/assert.c', 'core/eip712.c', 'core/error.c', 'core/field.c', 'core/hex.c',
   'core/keccak.c', 'core/keccak_x86.c', 'core/payload.c', 'core/poseidon2.c',
-  'core/poseidon2_words.c', 'core/rlp.c', 'core/trie.c', 'core/types.c')
+  'core/poseidon2_words.c', 'core/poseidon2_x86.c', 'core/rlp.c', 'core/trie.c', 'core/types.c')
 base_core_lib = static_library('base_core', base_core_src, include_directories: root,
   c_args: fuzz_quiet_args)
 base_core = declare_dependency(link_with: base_core_lib, include_directories: root)

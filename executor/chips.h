@@ -87,3 +87,8 @@ void td_chip_ext_dot(struct td_kb out[5], const struct td_kb *a, const struct td
 void td_chip_fri_fold(struct td_kb out[5], const struct td_kb *values, const struct td_kb u[5],
                       uint32_t log_arity);
 #endif
+
+#ifndef TD_CHIPS
+/* No call of the machine: 1 / a modulo secp256k1's prime, a below it, for the slopes in a trace. */
+void td_secp_field_invert(uint32_t out[8], const uint32_t a[8]);
+#endif

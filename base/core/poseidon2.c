@@ -4,6 +4,7 @@
 #include "base/core/memory.h"
 #include "base/core/poseidon2_tables.h"
 #include "base/core/poseidon2_words.h"
+#include "base/core/poseidon2_x86.h"
 
 #define FULL_HALF 4u /* full rounds before, and again after, the partial rounds */
 
@@ -71,7 +72,6 @@ permute(struct td_kb *state, unsigned width, const uint32_t *full, const uint32_
     uint32_t s[TD_P2_WIDTH];
     for (unsigned i = 0; i < width; i++)
         s[i] = td_kb_to_mont(state[i]);
-
     external_layer(s, width);
     full_rounds(s, width, full);
     for (unsigned round = 0; round < partial_count; round++) {
@@ -90,7 +90,7 @@ void td_poseidon2_16(struct td_kb s[16])
 }
 
 #ifndef TD_CHIPS /* a guest with chips has it as one call: executor/crypto/chips.c */
-void td_poseidon2_24(struct td_kb s[24])
+void td_poseidon2_24_portable(struct td_kb s[24])
 {
 #if UINTPTR_MAX > UINT32_MAX
     permute(s, 24, TD_P2_FULL_24, TD_P2_PART_24, TD_P2_PARTIAL_24, TD_P2_DIAG_24);

@@ -119,7 +119,7 @@ static inline bool td_pubkey_eq(const struct td_pubkey *a, const struct td_pubke
 /* View `len` bytes at `ptr`; borrows them. */
 static inline struct td_bytes td_bytes_of(const void *ptr, size_t len)
 {
-    return (struct td_bytes){.ptr = ptr, .len = len};
+    return (struct td_bytes){.ptr = (const uint8_t *)ptr, .len = len};
 }
 
 /* View a NUL-terminated string without its terminator; borrows it. */

@@ -178,4 +178,12 @@ void td_chip_secp_double(uint32_t p[16])
     line(p, &x, &num, &den);
 }
 
+void td_secp_field_invert(uint32_t out[8], const uint32_t a[8])
+{
+    struct exec_fe x, inverse;
+    exec_fe_from_words(&x, a);
+    exec_fe_inv(&inverse, &x);
+    exec_fe_to_words(out, &inverse);
+}
+
 #endif

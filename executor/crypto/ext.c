@@ -36,8 +36,10 @@ static struct ext sub(struct ext a, struct ext b)
 
 static struct ext scale(struct ext a, struct td_kb s)
 {
+    uint32_t factor = td_kb_to_mont(s);
+#pragma GCC unroll 5
     for (uint32_t i = 0; i < DEGREE; i++)
-        a.c[i] = td_kb_mul(a.c[i], s);
+        a.c[i].v = td_kb_mont_mul(a.c[i].v, factor);
     return a;
 }
 
@@ -50,6 +52,7 @@ static struct ext times_x(struct ext a)
 static struct ext mul(struct ext a, struct ext b)
 {
     struct ext sum = scale(a, b.c[0]);
+#pragma GCC unroll 4
     for (uint32_t i = 1; i < DEGREE; i++) {
         a = times_x(a);
         sum = add(sum, scale(a, b.c[i]));

@@ -73,8 +73,7 @@ static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct pr
                      chip->air->name);
             return false;
         }
-        if (w->trace->log != NULL && w->trace->log->steps[chip->index] != NULL)
-            log_bytes += gpu_bytes(GPU_STEP_WORDS, 0) * w->trace->rows[chip->index];
+        log_bytes += gpu_log_bytes(w->trace, chip->index);
     }
     if (gpu_plan_init(&w->plan, key, shape, log_bytes, g->port.arena, g->port.arena_bytes))
         return true;

@@ -8,6 +8,9 @@
 #include "prover/cuda/scan.cuh"
 #include "prover/cuda/trace.cuh"
 
+/* Last: it brings the names of its tables along. */
+#include "prover/cuda/calls.cuh"
+
 #ifdef __CUDACC__
 /* Of a multiprocessor, at least: left to itself, ptxas spills registers to make room for more. */
 #define RESIDENT_THREADS 640

@@ -25,6 +25,7 @@
     X(GPU_KECCAK_NODES, keccak_nodes, gpu_nodes, 128, 1)                                           \
     X(GPU_KECCAK_GRIND, keccak_grind, gpu_grind, 128, 1)                                           \
     X(GPU_EXPAND, expand, gpu_expand, 128, 2)                                                      \
+    X(GPU_EXPAND_CALLS, expand_calls, gpu_expand_calls, 128, 1)                                    \
     X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_AIR_THREADS, 1)                                       \
     X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_AIR_THREADS, 1)                                 \
     X(GPU_SCAN, scan, gpu_scan, 256, 5)                                                            \
@@ -189,6 +190,14 @@ struct gpu_running_sum {
 struct gpu_expand {
     uint64_t cells, steps;
     uint32_t table, count, log_rows;
+};
+
+/* The same for a table of calls, counted from mulmod's: a thread for each record, but for each
+ * row of keccak's. */
+struct gpu_expand_calls {
+    uint64_t cells, records;
+    uint32_t table, threads, log_rows;
+    union gpu_round_constants constants; /* Poseidon2's */
 };
 
 /* A tuple x on this bus counts in row (weights . x - base) >> shift of `column`; 0: nowhere. */

@@ -42,6 +42,18 @@ TD_MUST_CHECK bool gpu_program_load(const struct prv_prover *p, struct gpu_chip 
 
 /* ---- trace.c, columns.c: a tree's columns, as coefficients; the fixed ones with the main */
 
+/* What a table's records take on the device, so that the next are aligned too. */
+static inline uint64_t gpu_log_bytes(const struct gpu_trace *trace, uint32_t table)
+{
+    if (trace->log == NULL)
+        return 0;
+    const struct prv_records *records = &trace->log->tables[table];
+    return ((uint64_t)records->count * records->each_bytes + 255) / 256 * 256;
+}
+
+/* Its plain cells; the records go to `room`. */
+void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trace *trace,
+                      enum prv_riscv_table table, uint64_t room, struct td_pool *pool);
 TD_MUST_CHECK bool gpu_load_trace(const struct prv_prover *p);
 TD_MUST_CHECK bool gpu_fill_buses(struct prv_prover *p);
 TD_MUST_CHECK bool gpu_quotients(const struct prv_prover *p);

@@ -47,27 +47,41 @@ static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip
             .traffic_bytes = UINT64_C(4) * chip->air->main_count * a.count);
 }
 
-/* Returns the bytes that the steps take at `room`. */
-static size_t load_main(const struct prv_prover *p, const struct gpu_chip *chip, uint64_t room)
+void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trace *trace,
+                      enum prv_riscv_table table, uint64_t room, struct td_pool *pool)
+{
+    const struct prv_records *records = &trace->log->tables[table];
+    uint64_t bytes = (uint64_t)records->count * records->each_bytes;
+    uint64_t traffic = bytes + gpu_bytes(to.width, 0) * trace->rows[table];
+
+    gpu_fill(g, to.at, 0, gpu_bytes(to.width, to.log_rows));
+    gpu_upload(g, room, records->at, bytes, pool);
+    if (table >= PRV_TABLE_ALU) {
+        struct gpu_expand a = {to.at, room, table - PRV_TABLE_ALU, records->count, to.log_rows};
+        GPU_RUN(g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
+                .traffic_bytes = traffic);
+    } else if (table >= PRV_TABLE_MULMOD) {
+        struct gpu_expand_calls a = {to.at,
+                                     room,
+                                     table - PRV_TABLE_MULMOD,
+                                     table == PRV_TABLE_KECCAK ? trace->rows[table]
+                                                               : records->count,
+                                     to.log_rows,
+                                     g->constants[0]};
+        GPU_RUN(g, GPU_EXPAND_CALLS, a, .threads = a.threads, .traffic_bytes = traffic);
+    }
+}
+
+static void load_main(const struct prv_prover *p, const struct gpu_chip *chip, uint64_t room)
 {
     const struct gpu_proof *w = p->self;
     const uint32_t *columns = w->trace->main[chip->index].columns;
     struct gpu_matrix m = gpu_columns(w, chip, PRV_MAIN);
 
-    if (columns != NULL || w->trace->log == NULL) {
+    if (columns != NULL || w->trace->log == NULL)
         gpu_upload(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows), p->job->pool);
-        return 0;
-    }
-    gpu_fill(w->g, m.at, 0, gpu_bytes(m.width, m.log_rows));
-    if (counts(w, chip))
-        return 0;
-    struct gpu_expand a = {m.at, room, chip->index - PRV_TABLE_ALU, w->trace->rows[chip->index],
-                           m.log_rows};
-    size_t bytes = a.count * sizeof(struct prv_step);
-    gpu_upload(w->g, room, w->trace->log->steps[chip->index], bytes, p->job->pool);
-    GPU_RUN(w->g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
-            .traffic_bytes = bytes + UINT64_C(4) * m.width * a.count);
-    return bytes;
+    else
+        gpu_expand_table(w->g, m, w->trace, chip->index, room, p->job->pool);
 }
 
 static void make_twiddles(const struct prv_prover *p)
@@ -95,7 +109,8 @@ bool gpu_load_trace(const struct prv_prover *p)
             return false;
         gpu_upload(w->g, fixed.at, p->program->values[chip->index],
                    gpu_bytes(fixed.width, fixed.log_rows), p->job->pool);
-        room += load_main(p, chip, room);
+        load_main(p, chip, room);
+        room += gpu_log_bytes(w->trace, chip->index);
         if (w->trace->log != NULL && !counts(w, chip))
             count_lookups(w, chip);
         gpu_interpolate(w->g, fixed, w->plan.inverse, true);

@@ -8,32 +8,32 @@
 /* The tables use the same names.  C has no namespaces, but has compiled these files already. */
 #ifdef __CUDACC__
 /* clang-format off */
-namespace PRV_ALU {
+namespace PRV_ALU_ROW {
 #include "prover/machine/alu_row.h"
 }
-namespace PRV_BITWISE {
+namespace PRV_BITWISE_ROW {
 #include "prover/machine/bitwise_row.h"
 }
-namespace PRV_COMPARE {
+namespace PRV_COMPARE_ROW {
 #include "prover/machine/compare_row.h"
 }
-namespace PRV_SHIFT {
+namespace PRV_SHIFT_ROW {
 #include "prover/machine/shift_row.h"
 }
-namespace PRV_JUMP {
+namespace PRV_JUMP_ROW {
 #include "prover/machine/jump_row.h"
 }
-namespace PRV_WORD {
+namespace PRV_WORD_ROW {
 #include "prover/machine/word_row.h"
 }
-namespace PRV_SUBWORD {
+namespace PRV_SUBWORD_ROW {
 #include "prover/machine/subword_row.h"
 }
-namespace PRV_MUL {
+namespace PRV_MUL_ROW {
 #include "prover/machine/mul_row.h"
 }
 /* clang-format on */
-#define FILL_OF(chip) chip::fill
+#define FILL_OF(chip) chip##_ROW::fill
 #else
 #include "prover/machine/cpu.h"
 #define FILL_OF(chip) chip.fill

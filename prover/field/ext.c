@@ -1,37 +1,40 @@
 #include "prover/field/ext.h"
 
-#ifndef TD_CHIPS
-
-/* Products of canonical words stay below 2^62, so four may be summed before a reduction.  The two
- * Montgomery factors cancel: reduce(x) * R2 reduces to x. */
-static struct td_kb reduce(uint64_t x)
+/* Column j of the matrix of x -> a x is a X^j. */
+static struct prv_ext times_x(struct prv_ext a)
 {
-    /* x < 2^64: fold the top so that the precondition x < p * 2^32 holds. */
-    uint64_t folded = (x & UINT32_MAX) + (x >> 32) * ((UINT64_C(1) << 32) % TD_KB_P);
-    return (struct td_kb){.v = td_kb_mont_mul(td_kb_mont_reduce(folded), TD_KB_MONT_R2)};
+    return (struct prv_ext){{a.c[4], a.c[0], td_kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
 }
 
+#ifndef TD_CHIPS
+
+/* The same modulo p, below 2^58. */
+static uint64_t fold(uint64_t x)
+{
+    return (x & UINT32_MAX) + (x >> 32) * ((UINT64_C(1) << 32) % TD_KB_P);
+}
+
+/* The two Montgomery factors cancel. */
+static struct td_kb reduce(uint64_t x)
+{
+    return (struct td_kb){.v = td_kb_mont_mul(td_kb_mont_reduce(fold(x)), TD_KB_MONT_R2)};
+}
+
+/* Four products are below 2^64; those folded, and a fifth, below p 2^32. */
 struct prv_ext prv_ext_mul(struct prv_ext a, struct prv_ext b)
 {
-    struct td_kb r[2 * PRV_EXT_DEGREE - 1];
-
-    for (unsigned k = 0; k < 2 * PRV_EXT_DEGREE - 1; k++) {
-        unsigned from = k < PRV_EXT_DEGREE ? 0 : k - PRV_EXT_DEGREE + 1;
-        unsigned to = k < PRV_EXT_DEGREE ? k : PRV_EXT_DEGREE - 1;
-        uint64_t sum = 0;
-        for (unsigned i = from; i <= to && i < from + 4; i++)
-            sum += (uint64_t)a.c[i].v * b.c[k - i].v;
-        r[k] = reduce(sum);
-        if (k == PRV_EXT_DEGREE - 1) /* the only one with five products */
-            r[k] = td_kb_add(r[k], reduce((uint64_t)a.c[4].v * b.c[0].v));
+    uint64_t sums[PRV_EXT_DEGREE] = {0};
+#pragma GCC unroll 5
+    for (unsigned j = 0; j < PRV_EXT_DEGREE; j++, b = times_x(b)) {
+        uint64_t factor = td_kb_to_mont(a.c[j]);
+#pragma GCC unroll 5
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+            sums[i] = (j == 4 ? fold(sums[i]) : sums[i]) + factor * b.c[i].v;
     }
-    return (struct prv_ext){{
-        td_kb_sub(td_kb_add(r[0], r[5]), r[8]),
-        td_kb_add(r[1], r[6]),
-        td_kb_add(td_kb_sub(r[2], r[5]), td_kb_add(r[7], r[8])),
-        td_kb_add(td_kb_sub(r[3], r[6]), r[8]),
-        td_kb_sub(r[4], r[7]),
-    }};
+#pragma GCC unroll 5
+    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
+        a.c[i].v = td_kb_mont_reduce(sums[i]);
+    return a;
 }
 
 struct prv_ext prv_ext_scale(struct prv_ext a, struct td_kb s)
@@ -53,12 +56,6 @@ struct prv_ext prv_ext_pow(struct prv_ext a, uint64_t e)
         a = prv_ext_mul(a, a);
     }
     return result;
-}
-
-/* Column j of the matrix of x -> a x is a X^j. */
-static struct prv_ext times_x(struct prv_ext a)
-{
-    return (struct prv_ext){{a.c[4], a.c[0], td_kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
 }
 
 /* Gaussian elimination on [a | 1]; the matrix is regular because a field has no zero divisors. */

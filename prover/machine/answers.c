@@ -72,3 +72,10 @@ void prv_answers_fill(const struct prv_answers *a, enum prv_riscv_table table, u
     TD_ASSERT(by->chip != NULL);
     by->chip->fill(a->traces[by->first], table - by->first, cells, stride, pool);
 }
+
+struct prv_records prv_answers_records(const struct prv_answers *a, enum prv_riscv_table table)
+{
+    const struct answer *by = &BY_TABLE[table];
+    TD_ASSERT(by->chip != NULL);
+    return by->chip->records(a->traces[by->first], table - by->first);
+}

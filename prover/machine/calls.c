@@ -70,18 +70,3 @@ bool prv_operand(uint32_t *out, const struct rv32_machine *m, uint32_t address, 
     memcpy(out, p, 4 * (size_t)words);
     return true;
 }
-
-void put_less(uint32_t *cells, size_t stride, uint32_t column, const uint32_t w[NUMBER_WORDS],
-              const uint32_t m[NUMBER_WORDS])
-{
-    uint32_t top = NUMBER_WORDS - 1;
-    while (top > 0 && m[top] == w[top])
-        top--;
-    bool hi = m[top] >> 16 != w[top] >> 16;
-    uint32_t shift = hi ? 16 : 0;
-    int64_t distance = (int64_t)(m[top] >> shift & UINT16_MAX) - (w[top] >> shift & UINT16_MAX) - 1;
-    put_cell(cells + top, stride, column + 1 + hi, 1);
-    put_cell(cells + top, stride, column + 3, put_signed(distance));
-    for (uint32_t i = top + 1; i < NUMBER_WORDS; i++)
-        put_cell(cells + i, stride, column, 1);
-}

@@ -65,22 +65,40 @@ struct call_chip {
     bool (*record)(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
                    const struct prv_touch *touch);
     uint32_t (*rows)(const void *trace, uint32_t table);
+    /* What the rows follow from; it lives as long as the trace. */
+    struct prv_records (*records)(const void *trace, uint32_t table);
     /* Cells are zero before. */
     void (*fill)(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
                  struct td_pool *pool);
 };
 
-static inline void put_cell(uint32_t *cells, size_t stride, uint32_t column, uint32_t value)
+PRV_ROW_FN void put_cell(uint32_t *cells, size_t stride, uint32_t column, uint32_t value)
 {
     cells[column * stride] = value;
 }
 
-/* The columns of say_less, from the row of the lowest word on; w < m. */
-void put_less(uint32_t *cells, size_t stride, uint32_t column, const uint32_t w[NUMBER_WORDS],
-              const uint32_t m[NUMBER_WORDS]);
-
 /* -p < v < p */
-static inline uint32_t put_signed(int64_t v)
+PRV_ROW_FN uint32_t put_signed(int64_t v)
 {
     return (uint32_t)(v < 0 ? v + TD_KB_P : v);
 }
+
+/* The columns of say_less, from the row of the lowest word on; w < m. */
+PRV_ROW_FN void put_less(uint32_t *cells, size_t stride, uint32_t column,
+                         const uint32_t w[NUMBER_WORDS], const uint32_t m[NUMBER_WORDS])
+{
+    uint32_t top = NUMBER_WORDS - 1;
+    while (top > 0 && m[top] == w[top])
+        top--;
+    bool hi = m[top] >> 16 != w[top] >> 16;
+    uint32_t shift = hi ? 16 : 0;
+    int64_t distance = (int64_t)(m[top] >> shift & UINT16_MAX) - (w[top] >> shift & UINT16_MAX) - 1;
+    put_cell(cells + top, stride, column + 1 + hi, 1);
+    put_cell(cells + top, stride, column + 3, put_signed(distance));
+    for (uint32_t i = top + 1; i < NUMBER_WORDS; i++)
+        put_cell(cells + i, stride, column, 1);
+}
+
+/* w^i for w = 3^((p - 1) / 8), of order 8. */
+PRV_ROW_TABLE uint32_t EIGHTH_ROOTS[8] = {0x00000001, 0x6832FE4A, 0x7E010002, 0x174E3650,
+                                          0x7F000000, 0x16CD01B7, 0x00FEFFFF, 0x67B1C9B1};

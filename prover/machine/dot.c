@@ -25,6 +25,7 @@
 #include "base/core/assert.h"
 #include "base/core/memory.h"
 #include "prover/air/element.h"
+#include "prover/machine/dot_row.h"
 
 static struct element element_of_words(const struct air_x *x, uint32_t slot)
 {
@@ -36,25 +37,12 @@ static struct element element_of_words(const struct air_x *x, uint32_t slot)
 
 /* ---- a fold's pairs */
 
-/* Pair `number` of a fold of 2^log values lies at x r, r of order 8. */
-static const struct pair {
-    uint8_t log, number, power; /* r = w^power, the number's bits reversed */
-} PAIRS[DOT_OUT - DOT_PAIR] = {{1, 0, 0}, {2, 0, 0}, {2, 1, 2}, {3, 0, 0},
-                               {3, 1, 2}, {3, 2, 1}, {3, 3, 3}};
-
-/* 1 / r^exponent */
-static struct td_kb turn_of(const struct pair *p, uint32_t exponent)
-{
-    struct td_kb w = td_kb_pow((struct td_kb){.v = TD_KB_GENERATOR}, (TD_KB_P - 1) / 8);
-    return td_kb_pow(w, (8 - p->power * exponent % 8) % 8);
-}
-
 /* What a pair's fold is multiplied with: of c / 2^log the part with u^exponent, 0, 2, 4 or 6. */
 static uint32_t share_of(const struct pair *p, uint32_t exponent)
 {
     if (exponent >= 1u << p->log)
         return 0;
-    return td_kb_mul(turn_of(p, exponent), td_kb_inv((struct td_kb){.v = 1u << p->log})).v;
+    return row_mul(turn_of(p, exponent), TD_KB_P - ((TD_KB_P - 1) >> p->log));
 }
 
 /* Sum over the pairs' flags; 0 in all other rows. */
@@ -259,7 +247,7 @@ static struct element describe_pair(const struct air_x *x, const struct kinds *k
     struct air_x turn = air_constant(x[0].air, 0);
 
     for (uint32_t i = 0; i < DOT_OUT - DOT_PAIR; i++)
-        turn = x_add(turn, x_times(x[DOT_PAIR + i], turn_of(&PAIRS[i], 1).v));
+        turn = x_add(turn, x_times(x[DOT_PAIR + i], turn_of(&PAIRS[i], 1)));
     element_equal(
         "folded pair", folded,
         element_add(element_scale(element_add(v, w), k->pairs), element_scale(odd, turn)));
@@ -352,31 +340,6 @@ void prv_describe_dot(struct air *air)
 }
 
 /* ---- the same on numbers */
-
-static struct prv_ext ext_of_words(const uint32_t *words)
-{
-    struct prv_ext e;
-    for (uint32_t i = 0; i < PRV_EXT_DEGREE; i++)
-        e.c[i] = td_kb_of_u64(words[i]);
-    return e;
-}
-
-static struct prv_ext after_eight(const struct prv_dot_row *row)
-{
-    struct prv_ext sum = row->sum;
-    for (uint32_t i = DOT_STEP; i-- > 0;)
-        sum = prv_ext_add(prv_ext_mul(sum, row->point), prv_ext_of(td_kb_of_u64(row->words[i])));
-    return sum;
-}
-
-/* v + w + u (v - w) / r */
-static struct prv_ext folded_pair(const struct prv_dot_row *row)
-{
-    struct prv_ext v = ext_of_words(row->words), w = ext_of_words(row->words + PRV_EXT_DEGREE);
-    struct td_kb turn = turn_of(&PAIRS[row->what - DOT_PAIR], 1);
-    struct prv_ext odd = prv_ext_mul(row->point, prv_ext_sub(v, w));
-    return prv_ext_add(prv_ext_add(v, w), prv_ext_scale(odd, turn));
-}
 
 static struct prv_ext after_pair(const struct prv_dot_row *row)
 {
@@ -591,66 +554,27 @@ static void *start(uint32_t rows_max, struct td_arena *arena)
 
 /* ---- filling */
 
-static void put_ext(uint32_t *cells, size_t stride, uint32_t column, struct prv_ext e)
-{
-    for (uint32_t i = 0; i < PRV_EXT_DEGREE; i++)
-        put_cell(cells, stride, column + i, e.c[i].v);
-}
+#define CHUNK_ROWS 256u /* filled at once by a thread */
 
-static void fill_words(uint32_t *cells, size_t stride, const struct prv_dot_row *row)
-{
-    bool out = row->what == DOT_OUT, doubles = row->what >= DOT_MUL && row->what <= DOT_SUB;
-    for (uint32_t i = 0; i < DOT_SLOTS; i++) {
-        bool of_b = i >= PRV_EXT_DEGREE;
-        put_word(cells, stride, DOT_WORD + 2 * i, row->words[i]);
-        if ((row->taken >> i & 1) != 0)
-            put_access(cells, stride, DOT_AT + 2 * i,
-                       row->ts + (out    ? 3
-                                  : of_b ? 2
-                                         : 1),
-                       row->before[i]);
-    }
-    for (uint32_t i = 0; i < PRV_EXT_DEGREE && out; i++)
-        put_cell(cells, stride, DOT_TOP + i, row->words[i] == TD_KB_P - 1);
-    if (row->first) {
-        put_word(cells, stride, DOT_TOP, doubles ? row->held : row->address[0]);
-        put_word(cells, stride, DOT_TOP + 2, doubles ? row->address[0] : row->held);
-        put_cell(cells, stride, DOT_TOP + 4, row->address[1] & UINT16_MAX);
-    }
-}
+struct filling {
+    const struct prv_dot_trace *t;
+    uint32_t *cells;
+    size_t stride;
+};
 
-void prv_dot_fill(uint32_t *cells, size_t stride, const struct prv_dot_row *row)
+static void fill_chunk(void *ctx, size_t chunk)
 {
-    struct prv_ext square = prv_ext_mul(row->point, row->point);
-    struct prv_ext fourth = prv_ext_mul(square, square);
-
-    put_cell(cells, stride, row->what, 1);
-    put_cell(cells, stride, DOT_FIRST, row->first);
-    put_cell(cells, stride, DOT_TS, row->ts);
-    put_cell(cells, stride, DOT_ROWS, row->rows);
-    put_cell(cells, stride, DOT_COUNT, row->count);
-    put_cell(cells, stride, DOT_HELD, row->held);
-    put_cell(cells, stride, DOT_ADDRESS, row->address[0]);
-    put_cell(cells, stride, DOT_ADDRESS + 1, row->address[1]);
-    fill_words(cells, stride, row);
-    put_ext(cells, stride, DOT_SUM, row->sum);
-    put_ext(cells, stride, DOT_POINT, row->point);
-    put_ext(cells, stride, DOT_SQUARE, square);
-    put_ext(cells, stride, DOT_FOURTH, fourth);
-    put_ext(cells, stride, DOT_SIXTH, prv_ext_mul(square, fourth));
-    put_ext(cells, stride, DOT_NEXT, after_eight(row));
-    if (row->what >= DOT_PAIR && row->what < DOT_OUT)
-        put_ext(cells, stride, DOT_FOLDED, folded_pair(row));
+    const struct filling *f = ctx;
+    for (size_t i = chunk * CHUNK_ROWS; i < (chunk + 1) * CHUNK_ROWS && i < f->t->row_count; i++)
+        prv_dot_fill(f->cells + i, f->stride, &f->t->rows[i]);
 }
 
 static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
                  struct td_pool *pool)
 {
-    const struct prv_dot_trace *t = trace;
+    struct filling f = {trace, cells, stride};
     (void)table;
-    (void)pool;
-    for (uint32_t i = 0; i < t->row_count; i++)
-        prv_dot_fill(cells + i, stride, &t->rows[i]);
+    td_pool_run(pool, fill_chunk, &f, (f.t->row_count + CHUNK_ROWS - 1) / CHUNK_ROWS);
 }
 
 static uint32_t rows_of(const void *trace, uint32_t table)
@@ -660,8 +584,16 @@ static uint32_t rows_of(const void *trace, uint32_t table)
     return t->row_count;
 }
 
+static struct prv_records records_of(const void *trace, uint32_t table)
+{
+    const struct prv_dot_trace *t = trace;
+    (void)table;
+    return (struct prv_records){t->rows, t->row_count, sizeof *t->rows};
+}
+
 const struct call_chip PRV_CALL_DOT = {.row_bytes = sizeof(struct prv_dot_row),
                                        .start = start,
                                        .record = record,
                                        .rows = rows_of,
+                                       .records = records_of,
                                        .fill = fill};

@@ -62,7 +62,4 @@ struct prv_dot_trace {
 /* The sum that the next row begins with. */
 struct prv_ext prv_dot_next(const struct prv_dot_row *row);
 
-/* Fill one row; cells are zero before. */
-void prv_dot_fill(uint32_t *cells, size_t stride, const struct prv_dot_row *row);
-
 extern const struct call_chip PRV_CALL_DOT; /* its trace: a prv_dot_trace */

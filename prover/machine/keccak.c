@@ -43,36 +43,13 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/core/memory.h"
-
-#define LANES KECCAK_LANES
-#define BITS KECCAK_BITS
-#define BYTES 8u  /* of a lane */
-#define PLANE 5u  /* exponents: from y to y + 1, */
-#define APART 30u /* and from x to x + 1 in B and the parities: more than all y are */
-
-#define ROUND_TIME 4u
+#include "prover/machine/keccak_row.h"
 
 /* Of bytes; A without iota is raw. */
 enum { KIND_A, KIND_RAW, KIND_B, KIND_PARITY, KIND_EFFECT };
 
-/* By x and y.  Source: FIPS 202, 3.2.2. */
-static const uint8_t RHO[LANES][LANES] = {{0, 36, 3, 41, 18},
-                                          {1, 44, 10, 45, 2},
-                                          {62, 6, 43, 15, 61},
-                                          {28, 55, 25, 21, 56},
-                                          {27, 20, 39, 8, 14}};
-
 /* Iota's bits, 2^k - 1 of the lane: which of the four bytes that have one, and which bit of it. */
-static const uint8_t IOTA_BYTES[4] = {0, 1, 3, 7};
 static const uint8_t IOTA_BITS[7][2] = {{0, 0}, {0, 1}, {0, 3}, {0, 7}, {1, 7}, {2, 7}, {3, 7}};
-#define CONSTANT_COLUMNS 8u
-
-static uint32_t place(uint32_t lane, uint32_t byte)
-{
-    return td_kb_pow((struct td_kb){.v = TD_KB_GENERATOR},
-                     lane + (uint64_t)(byte % BYTES) * ((TD_KB_P - 1) / BYTES))
-        .v;
-}
 
 /* The bits of one round, of the round eight later, and eight more. */
 static uint32_t constants_from(uint32_t round)
@@ -129,7 +106,7 @@ static struct air_x sheet_places(const struct air_x *x, uint32_t step)
 {
     struct air_x sum = x[KECCAK_SHEET];
     for (uint32_t i = 1; i < LANES; i++)
-        sum = x_add(sum, x_times(x[KECCAK_SHEET + i], place(step * i, 0)));
+        sum = x_add(sum, x_times(x[KECCAK_SHEET + i], byte_place(step * i, 0)));
     return sum;
 }
 
@@ -194,7 +171,7 @@ static void describe_run(const struct row *r)
 {
     const struct air_x *x = r->x;
     struct air_x on = x[KECCAK_GOES_ON], next_run, next_place, first, last;
-    uint32_t turn = place(0, 1), back = place(0, BYTES - 1);
+    uint32_t turn = byte_place(0, 1), back = byte_place(0, BYTES - 1);
 
     next_run = x_add(air_next(x[KECCAK_THETA]), air_next(x[KECCAK_EFFECT]));
     next_place = air_next(x[KECCAK_PLACE]);
@@ -272,8 +249,8 @@ static void describe_raw(const struct air_x *x)
     const struct air_x *distance = &x[KECCAK_DISTANCE];
     struct air_x chi = x[KECCAK_CHI], raw = x[KECCAK_RAW], here = x[KECCAK_PLACE];
     for (uint32_t i = 0; i < 2; i++) {
-        struct air_x one = x_minus(here, place(0, IOTA_BYTES[2 * i]));
-        struct air_x two = x_minus(here, place(0, IOTA_BYTES[2 * i + 1]));
+        struct air_x one = x_minus(here, byte_place(0, IOTA_BYTES[2 * i]));
+        struct air_x two = x_minus(here, byte_place(0, IOTA_BYTES[2 * i + 1]));
         air_zero("distance", x_mul(chi, x_sub(distance[i], x_mul(one, two))));
     }
     air_zero("distances", x_mul(chi, x_sub(distance[2], x_mul(distance[0], distance[1]))));
@@ -325,7 +302,7 @@ static void describe_words(const struct row *r)
     air_zero("next place",
              x_mul(on, x_add(air_next(here),
                              x_mul(here, x_plus(x_times(upper, TD_KB_GENERATOR - 1), 1)))));
-    air_zero("all words", x_mul(call, x_minus(here, place(KECCAK_WORDS / 2, 0))));
+    air_zero("all words", x_mul(call, x_minus(here, byte_place(KECCAK_WORDS / 2, 0))));
     air_zero("whole lanes", x_mul(call, upper));
 
     struct word old = {x_add(r->out[0], x_times(r->out[1], 1u << 8)),
@@ -370,8 +347,8 @@ static struct air_x rotated(const struct air_x *sheet, uint32_t y)
 {
     struct air_x sum = none(sheet);
     for (uint32_t i = 0; i < LANES; i++)
-        sum = x_add(sum, x_times(sheet[i], place(APART * y + PLANE * ((2 * i + 3 * y) % LANES),
-                                                 RHO[i][y] / BITS + 1)));
+        sum = x_add(sum, x_times(sheet[i], byte_place(APART * y + PLANE * ((2 * i + 3 * y) % LANES),
+                                                      RHO[i][y] / BITS + 1)));
     return sum;
 }
 
@@ -389,12 +366,12 @@ static void say_bytes(const struct row *r)
     for (uint32_t j = 0; j < LANES; j++) {
         struct air_x on = j < 4 ? bytes : lanes, others = zero;
         if (j < 4)
-            others = x_add(x_times(x[KECCAK_WORD_PLACE], place(0, j)),
-                           x_times(iota, place(0, IOTA_BYTES[j])));
-        struct air_x from = x_add(x_times(sheet, place(PLANE * j, 0)),
-                                  x_times(x[KECCAK_PLACE], place(APART * j, 0)));
+            others = x_add(x_times(x[KECCAK_WORD_PLACE], byte_place(0, j)),
+                           x_times(iota, byte_place(0, IOTA_BYTES[j])));
+        struct air_x from = x_add(x_times(sheet, byte_place(PLANE * j, 0)),
+                                  x_times(x[KECCAK_PLACE], byte_place(APART * j, 0)));
         struct air_x to =
-            x_add(rotated(&x[KECCAK_SHEET], j), x_times(x[KECCAK_PLACE], place(j, 0)));
+            x_add(rotated(&x[KECCAK_SHEET], j), x_times(x[KECCAK_PLACE], byte_place(j, 0)));
         say_byte(x_sub(zero, on), ends, j < 4 ? x_add(taken, iota) : taken, x_add(from, others),
                  r->in[j]);
         say_byte(on, next, j == 0 ? x_add(put, x[KECCAK_RAW]) : put, x_add(to, others), r->out[j]);
@@ -462,6 +439,33 @@ static void *start(uint32_t rows_max, struct td_arena *arena)
     return t->calls == NULL ? NULL : t;
 }
 
+static uint64_t turned(uint64_t lane, uint32_t by)
+{
+    return by == 0 ? lane : lane << by | lane >> (64 - by);
+}
+
+static void record_round(struct prv_keccak_call *c, uint32_t n)
+{
+    struct prv_keccak_round *r = &c->rounds[n];
+    const uint64_t *a = c->states[n];
+    uint64_t *next = c->states[n + 1];
+
+    for (uint32_t x = 0; x < LANES; x++)
+        r->parity[x] = a[x] ^ a[x + 5] ^ a[x + 10] ^ a[x + 15] ^ a[x + 20];
+    for (uint32_t x = 0; x < LANES; x++) {
+        r->effect[x] = r->parity[(x + 4) % LANES] ^ turned(r->parity[(x + 1) % LANES], 1);
+        for (uint32_t y = 0; y < LANES; y++)
+            r->b[keccak_pi(x, y)] = turned(a[x + 5 * y] ^ r->effect[x], RHO[x][y]);
+    }
+    for (uint32_t i = 0; i < 25; i++) {
+        uint32_t y = i / 5 * 5, x = i % 5;
+        next[i] = r->b[i] ^ (~r->b[y + (x + 1) % LANES] & r->b[y + (x + 2) % LANES]);
+    }
+    r->raw = next[0];
+    next[0] ^= TD_KECCAK_ROUND_CONSTANTS[n];
+    c->constants[n] = constants_from(n);
+}
+
 static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
                    const struct prv_touch *touch)
 {
@@ -475,10 +479,12 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     if (t->call_count == t->cap)
         return false;
     for (uint32_t i = 0; i < 25; i++)
-        c.state[i] = (uint64_t)words[2 * i + 1] << 32 | words[2 * i];
+        c.states[0][i] = (uint64_t)words[2 * i + 1] << 32 | words[2 * i];
     for (uint32_t i = 0; i < 4; i++)
         c.arguments[i] = m->x[10 + i];
     prv_touch_words(touch, c.before, c.arguments[0], KECCAK_WORDS, ts + 4 * (1 + rows) - 1);
+    for (uint32_t n = 0; n < KECCAK_ROUNDS; n++)
+        record_round(&c, n);
     t->calls[t->call_count++] = c;
     return true;
 }
@@ -491,203 +497,6 @@ static uint32_t rows_of(const void *trace, uint32_t table)
 
 /* ---- filling */
 
-struct cells {
-    uint32_t *at; /* the row */
-    size_t stride;
-    uint32_t ts;
-};
-
-static uint64_t turned(uint64_t lane, uint32_t by)
-{
-    return by == 0 ? lane : lane << by | lane >> (64 - by);
-}
-
-static uint8_t byte_at(uint64_t lane, uint32_t i)
-{
-    return (uint8_t)(lane >> 8 * (i % BYTES));
-}
-
-static void put_bits(const struct cells *c, uint32_t column, uint8_t byte)
-{
-    for (uint32_t i = 0; i < BITS; i++)
-        put_cell(c->at, c->stride, column + i, (uint32_t)byte >> i & 1u);
-}
-
-/* What every row has: bytes taken, `added`, and bytes put. */
-static void put_row(const struct cells *c, uint32_t flag, const uint8_t in[LANES], uint8_t added,
-                    const uint8_t out[LANES])
-{
-    uint8_t parity = 0;
-    put_cell(c->at, c->stride, flag, 1);
-    put_cell(c->at, c->stride, KECCAK_TS, c->ts);
-    for (uint32_t j = 0; j < LANES; j++) {
-        uint8_t mixed = in[j] ^ (uint8_t)(~in[(j + 1) % LANES] & in[(j + 2) % LANES]);
-        parity ^= in[j];
-        put_bits(c, KECCAK_BIT + BITS * j, in[j]);
-        put_cell(c->at, c->stride, KECCAK_MIXED + j, mixed);
-        put_cell(c->at, c->stride, KECCAK_REST + j, td_kb_raw_sub(out[j], mixed));
-    }
-    put_bits(c, KECCAK_PARITY, parity);
-    put_bits(c, KECCAK_ADDED, added);
-}
-
-static void fill_words(struct cells *c, const struct prv_keccak_call *call,
-                       const uint64_t after[25])
-{
-    uint32_t at = c->ts + ROUND_TIME * (1 + KECCAK_ROUNDS) - 1;
-    for (uint32_t w = 0; w < KECCAK_WORDS; w++, c->at++) {
-        uint8_t in[LANES] = {0}, out[LANES] = {0};
-        uint32_t gap = at - call->before[w] - 1;
-        for (uint32_t j = 0; j < 4; j++) {
-            in[j] = byte_at(after[w / 2], 4 * (w % 2) + j);
-            out[j] = byte_at(call->state[w / 2], 4 * (w % 2) + j);
-        }
-        in[4] = (uint8_t)gap;
-        put_row(c, KECCAK_WORD, in, (uint8_t)(gap >> 8), out);
-        put_cell(c->at, c->stride, KECCAK_ADDRESS, call->arguments[0] + 4 * w);
-        put_cell(c->at, c->stride, KECCAK_UPPER, w % 2);
-        put_cell(c->at, c->stride, KECCAK_BEFORE, call->before[w]);
-        put_cell(c->at, c->stride, KECCAK_WORD_PLACE, place(w / 2, 4 * (w % 2)));
-    }
-}
-
-static void fill_arguments(struct cells *c, const struct prv_keccak_call *call)
-{
-    const uint32_t *a = call->arguments;
-    uint8_t in[LANES] = {(uint8_t)(a[0] >> 16), (uint8_t)(a[0] >> 24)}, out[LANES] = {0};
-    put_row(c, KECCAK_CALL, in, 0, out);
-    put_cell(c->at, c->stride, KECCAK_ADDRESS, a[0] + 4 * KECCAK_WORDS);
-    put_cell(c->at, c->stride, KECCAK_WORD_PLACE, place(KECCAK_WORDS / 2, 0));
-    put_cell(c->at, c->stride, KECCAK_ARGUMENTS, a[0] & UINT16_MAX);
-    for (uint32_t i = 1; i < 4; i++)
-        put_word(c->at, c->stride, KECCAK_ARGUMENTS + 2 * i - 1, a[i]);
-    c->at++;
-}
-
-/* Iota's row of a round; `lane` as chi leaves it. */
-static void fill_iota(const struct cells *c, uint32_t round, uint64_t lane)
-{
-    uint8_t in[LANES] = {0}, out[LANES] = {0};
-    for (uint32_t j = 0; j < 4; j++) {
-        in[j] = byte_at(lane, IOTA_BYTES[j]);
-        out[j] = byte_at(lane ^ TD_KECCAK_ROUND_CONSTANTS[round], IOTA_BYTES[j]);
-    }
-    put_row(c, KECCAK_IOTA, in, (uint8_t)constants_from(round), out);
-    for (uint32_t i = 0; i < CONSTANT_COLUMNS; i++)
-        put_cell(c->at, c->stride, KECCAK_CONSTANTS + i, constants_from(round + i));
-}
-
-/* Theta and rho of sheet x; b gets its lanes. */
-static void fill_sheet(struct cells *c, uint32_t x, const uint64_t a[25], uint64_t effect,
-                       uint64_t b[25])
-{
-    for (uint32_t y = 0; y < LANES; y++)
-        b[y + 5 * ((2 * x + 3 * y) % LANES)] = turned(a[x + 5 * y] ^ effect, RHO[x][y]);
-    for (uint32_t q = 0; q < BYTES; q++, c->at++) {
-        uint8_t in[LANES], out[LANES];
-        for (uint32_t y = 0; y < LANES; y++) {
-            uint64_t lane = a[x + 5 * y] ^ effect;
-            uint32_t v = RHO[x][y] % BITS;
-            in[y] = byte_at(a[x + 5 * y], q);
-            out[y] = byte_at(b[y + 5 * ((2 * x + 3 * y) % LANES)], q + RHO[x][y] / BITS + 1);
-            put_cell(c->at, c->stride, KECCAK_PART + y, (uint8_t)(byte_at(lane, q) << v));
-            put_cell(c->at, c->stride, KECCAK_FIRST + y, (uint8_t)(byte_at(lane, 0) << v));
-        }
-        put_row(c, KECCAK_THETA, in, byte_at(effect, q), out);
-        put_cell(c->at, c->stride, KECCAK_GOES_ON, q + 1 < BYTES);
-        put_cell(c->at, c->stride, KECCAK_SHEET + x, place(0, q));
-    }
-}
-
-static void fill_effect(struct cells *c, const uint64_t parity[LANES], const uint64_t effect[LANES])
-{
-    for (uint32_t i = 0; i < BYTES; i++, c->at++) {
-        uint32_t q = BYTES - i; /* 0, 7, 6, .. 1 */
-        uint8_t in[LANES], out[LANES], before = 0;
-        for (uint32_t j = 0; j < LANES; j++) {
-            in[j] = byte_at(parity[j], q);
-            out[j] = byte_at(effect[j], q);
-            before |= (uint8_t)(byte_at(parity[j], q - 1) >> 7 << j);
-            put_cell(c->at, c->stride, KECCAK_PART + j, in[j] >> 7);
-            put_cell(c->at, c->stride, KECCAK_FIRST + j, byte_at(parity[j], 0) >> 7);
-        }
-        put_row(c, KECCAK_EFFECT, in, before, out);
-        put_cell(c->at, c->stride, KECCAK_GOES_ON, i + 1 < BYTES);
-        put_cell(c->at, c->stride, KECCAK_PLACE, place(0, q));
-    }
-}
-
-static void fill_distance(const struct cells *c, uint32_t here)
-{
-    struct td_kb distance[3];
-    for (uint32_t i = 0; i < 2; i++) {
-        struct td_kb one = {td_kb_raw_sub(here, place(0, IOTA_BYTES[2 * i]))};
-        struct td_kb two = {td_kb_raw_sub(here, place(0, IOTA_BYTES[2 * i + 1]))};
-        distance[i] = td_kb_mul(one, two);
-    }
-    distance[2] = td_kb_mul(distance[0], distance[1]);
-    for (uint32_t i = 0; i < 3; i++)
-        put_cell(c->at, c->stride, KECCAK_DISTANCE + i, distance[i].v);
-    put_cell(c->at, c->stride, KECCAK_RAW, distance[2].v == 0);
-    if (distance[2].v != 0)
-        put_cell(c->at, c->stride, KECCAK_DISTANCE + 3, td_kb_inv(distance[2]).v);
-}
-
-static void fill_planes(struct cells *c, const uint64_t b[25], const uint64_t a[25])
-{
-    for (uint32_t i = 0; i < LANES * BYTES; i++, c->at++) {
-        uint32_t y = i / BYTES, q = i % BYTES;
-        uint8_t in[LANES], out[LANES];
-        for (uint32_t j = 0; j < LANES; j++) {
-            in[j] = byte_at(b[j + 5 * y], q);
-            out[j] = byte_at(a[j + 5 * y], q);
-        }
-        put_row(c, KECCAK_CHI, in, 0, out);
-        fill_distance(c, place(PLANE * y, q));
-        put_cell(c->at, c->stride, KECCAK_PLACE, place(PLANE * y, q));
-    }
-}
-
-/* A round from `a` into `a`, iota left out. */
-static void fill_round(struct cells *c, uint64_t a[25])
-{
-    uint64_t parity[LANES], effect[LANES], b[25];
-    for (uint32_t x = 0; x < LANES; x++)
-        parity[x] = a[x] ^ a[x + 5] ^ a[x + 10] ^ a[x + 15] ^ a[x + 20];
-    for (uint32_t x = 0; x < LANES; x++)
-        effect[x] = parity[(x + 4) % LANES] ^ turned(parity[(x + 1) % LANES], 1);
-    for (uint32_t x = 0; x < LANES; x++)
-        fill_sheet(c, x, a, effect[x], b);
-    fill_effect(c, parity, effect);
-    for (uint32_t i = 0; i < 25; i++) {
-        uint32_t y = i / 5 * 5, x = i % 5;
-        a[i] = b[i] ^ (~b[y + (x + 1) % LANES] & b[y + (x + 2) % LANES]);
-    }
-    fill_planes(c, b, a);
-}
-
-void prv_keccak_fill(uint32_t *cells, size_t stride, const struct prv_keccak_call *call)
-{
-    struct cells c = {cells, stride, call->ts};
-    uint64_t a[25];
-
-    memcpy(a, call->state, sizeof a);
-    td_keccak_f(a);
-    fill_words(&c, call, a);
-    fill_arguments(&c, call);
-    struct cells iota = c;
-    c.at += KECCAK_ROUNDS;
-    memcpy(a, call->state, sizeof a);
-    for (uint32_t round = 0; round < KECCAK_ROUNDS; round++) {
-        fill_round(&c, a);
-        c.ts += ROUND_TIME;
-        iota.ts = c.ts;
-        fill_iota(&iota, round, a[0]);
-        iota.at++;
-        a[0] ^= TD_KECCAK_ROUND_CONSTANTS[round];
-    }
-}
-
 struct filling {
     const struct prv_keccak_trace *t;
     uint32_t *cells;
@@ -697,7 +506,8 @@ struct filling {
 static void fill_call(void *ctx, size_t i)
 {
     const struct filling *f = ctx;
-    prv_keccak_fill(f->cells + i * KECCAK_ROWS, f->stride, &f->t->calls[i]);
+    for (uint32_t row = 0; row < KECCAK_ROWS; row++)
+        prv_keccak_fill(f->cells + i * KECCAK_ROWS + row, f->stride, &f->t->calls[i], row);
 }
 
 static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
@@ -708,9 +518,17 @@ static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stri
     td_pool_run(pool, fill_call, &f, f.t->call_count);
 }
 
+static struct prv_records records_of(const void *trace, uint32_t table)
+{
+    const struct prv_keccak_trace *t = trace;
+    (void)table;
+    return (struct prv_records){t->calls, t->call_count, sizeof *t->calls};
+}
+
 const struct call_chip PRV_CALL_KECCAK = {.row_bytes =
                                               sizeof(struct prv_keccak_call) / KECCAK_ROWS + 1,
                                           .start = start,
                                           .record = record,
                                           .rows = rows_of,
+                                          .records = records_of,
                                           .fill = fill};

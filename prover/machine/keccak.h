@@ -51,8 +51,17 @@ void prv_describe_keccak(struct air *air);
 /* Rows of a call: words, the call, constants, and per round a byte of 5 sheets, parities, planes */
 #define KECCAK_ROWS (KECCAK_WORDS + 1u + KECCAK_ROUNDS * (1u + 11u * KECCAK_BITS))
 
+struct prv_keccak_round {
+    uint64_t parity[KECCAK_LANES], effect[KECCAK_LANES];
+    uint64_t b[25]; /* after rho and pi */
+    uint64_t raw;   /* the first lane before iota */
+};
+
+/* With all that its rounds go through, so that each row can be filled by itself. */
 struct prv_keccak_call {
-    uint64_t state[25];
+    uint64_t states[KECCAK_ROUNDS + 1][25]; /* before each round, and after the last */
+    struct prv_keccak_round rounds[KECCAK_ROUNDS];
+    uint32_t constants[KECCAK_ROUNDS]; /* iota's, as its columns have them */
     uint32_t before[KECCAK_WORDS];
     uint32_t ts;
     uint32_t arguments[4];
@@ -62,8 +71,5 @@ struct prv_keccak_trace {
     struct prv_keccak_call *calls;
     uint32_t call_count, cap; /* calls */
 };
-
-/* Fill the rows of a call; `cells` is its first row, zero before. */
-void prv_keccak_fill(uint32_t *cells, size_t stride, const struct prv_keccak_call *call);
 
 extern const struct call_chip PRV_CALL_KECCAK; /* its trace: a prv_keccak_trace */

@@ -35,8 +35,8 @@
 
 #include "base/core/assert.h"
 #include "base/core/memory.h"
+#include "prover/machine/mulmod_row.h"
 
-#define SUM_LIMBS (2 * MULMOD_WORDS)
 #define CARRY_OFFSET (1u << 13)
 
 /* Register of each operand, a0 = 0. */
@@ -279,39 +279,44 @@ static void multiply(uint32_t out[2 * MULMOD_WORDS], const uint32_t *a, const ui
     }
 }
 
-/* r -= m when r, with a bit `over` above its words, is not smaller. */
-static bool subtract(uint32_t *r, const uint32_t *m, bool over)
+/* from -= times m, modulo 2^(32 count) */
+static void subtract(uint32_t *from, uint32_t count, const uint32_t m[MULMOD_WORDS], uint32_t times)
 {
-    uint32_t rest[MULMOD_WORDS];
-    uint64_t borrow = 0;
-    for (uint32_t i = 0; i < MULMOD_WORDS; i++) {
-        uint64_t v = (uint64_t)r[i] - m[i] - borrow;
-        rest[i] = (uint32_t)v;
-        borrow = v >> 63;
+    uint64_t owed = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        owed += i < MULMOD_WORDS ? (uint64_t)times * m[i] : 0;
+        uint32_t low = (uint32_t)owed;
+        owed = (owed >> 32) + (from[i] < low);
+        from[i] -= low;
     }
-    if (borrow != 0 && !over)
-        return false;
-    memcpy(r, rest, sizeof rest);
-    return true;
 }
 
-/* Quotient and remainder, bit by bit: a few microseconds. */
+static void halve(uint32_t *words, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        words[i] = words[i] >> 1 | (i + 1 < count ? words[i + 1] << 31 : 0);
+}
+
+/* Less its remainder, the product is a multiple of m != 0, and is divided from the lowest word up.
+ * Source: Jebelean, "An algorithm for exact division" (1993). */
 static void divide(struct prv_mulmod_call *c)
 {
-    uint32_t product[2 * MULMOD_WORDS], *r = c->remainder;
-    multiply(product, c->words[MULMOD_OF_A], c->words[MULMOD_OF_B]);
-    memset(r, 0, sizeof c->remainder);
-    memset(c->quotient, 0, sizeof c->quotient);
-    for (uint32_t bit = 64 * MULMOD_WORDS; bit-- > 0;) {
-        uint32_t in = product[bit / 32] >> bit % 32 & 1;
-        bool over = r[MULMOD_WORDS - 1] >> 31 != 0;
-        for (uint32_t i = 0; i < MULMOD_WORDS; i++) {
-            uint32_t out = r[i] >> 31;
-            r[i] = r[i] << 1 | in;
-            in = out;
-        }
-        if (subtract(r, c->words[MULMOD_OF_M], over))
-            c->quotient[bit / 32] |= UINT32_C(1) << bit % 32;
+    const uint32_t *a = c->words[MULMOD_OF_A], *b = c->words[MULMOD_OF_B];
+    uint32_t product[2 * MULMOD_WORDS], m[MULMOD_WORDS], inverse = 1;
+
+    memcpy(m, c->words[MULMOD_OF_M], sizeof m);
+    td_chip_u256_mulmod(c->remainder, a, b, m);
+    multiply(product, a, b);
+    subtract(product, 2 * MULMOD_WORDS, c->remainder, 1);
+    while (m[0] % 2 == 0) {
+        halve(m, MULMOD_WORDS);
+        halve(product, 2 * MULMOD_WORDS);
+    }
+    for (uint32_t bits = 1; bits < 32; bits *= 2) /* Newton's, for 1 / m modulo 2^32 */
+        inverse *= 2 - m[0] * inverse;
+    for (uint32_t i = 0; i < 2 * MULMOD_WORDS; i++) {
+        c->quotient[i] = product[i] * inverse;
+        subtract(product + i, 2 * MULMOD_WORDS - i, m, c->quotient[i]);
     }
 }
 
@@ -377,95 +382,6 @@ bool prv_mulmod_product(struct prv_mulmod_trace *t, uint32_t r[MULMOD_WORDS], ui
 
 /* ---- filling */
 
-static uint32_t byte_of(const uint32_t *words, uint32_t i)
-{
-    return words[i / 4] >> i % 4 * 8 & UINT8_MAX;
-}
-
-static void put_bytes(uint32_t *cells, size_t stride, uint32_t column, const uint32_t *words,
-                      uint32_t count)
-{
-    for (uint32_t i = 0; i < 4 * count; i++)
-        put_cell(cells, stride, column + i, byte_of(words, i));
-}
-
-/* What all rows have. */
-static void fill_constants(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c)
-{
-    put_cell(cells, stride, MULMOD_TS, c->ts);
-    for (uint32_t i = 0; i < 4; i++)
-        put_word(cells, stride, MULMOD_POINTER + 2 * i, c->arguments[i]);
-    put_bytes(cells, stride, MULMOD_B, c->words[MULMOD_OF_B], MULMOD_WORDS);
-    put_bytes(cells, stride, MULMOD_M, c->words[MULMOD_OF_M], MULMOD_WORDS);
-}
-
-/* Word i of everything in memory. */
-static void fill_word(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c, uint32_t i)
-{
-    uint32_t pointer = c->arguments[i / 2];
-    put_cell(cells, stride, MULMOD_WORD + i, 1);
-    put_cell(cells, stride, MULMOD_INNER, c->is_inner);
-    put_cell(cells, stride, MULMOD_FIRST_INNER, c->is_inner && i == 0);
-    put_cell(cells, stride, MULMOD_CHECKED,
-             i % 2 == 0 ? (pointer & UINT16_MAX) / 4 : pointer >> 16);
-    put_bytes(cells, stride, MULMOD_A, &c->words[MULMOD_OF_A][i], 1);
-    put_bytes(cells, stride, MULMOD_B_WORD, &c->words[MULMOD_OF_B][i], 1);
-    put_bytes(cells, stride, MULMOD_M_WORD, &c->words[MULMOD_OF_M][i], 1);
-    put_word(cells, stride, MULMOD_OLD, c->words[MULMOD_OF_OUT][i]);
-    put_word(cells, stride, MULMOD_R, c->remainder[i]);
-    for (uint32_t k = 0; k < 4 && !c->is_inner; k++)
-        put_access(cells, stride, MULMOD_AT + 2 * k, c->ts + 4 + k, c->before[k][i]);
-}
-
-/* Add the row's products to the sum, and shift it. */
-static void fill_sum(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c, uint32_t i,
-                     int64_t sum[SUM_LIMBS + 2])
-{
-    uint32_t a = i < MULMOD_WORDS ? c->words[MULMOD_OF_A][i] : 0, q = c->quotient[i];
-    uint32_t r = i < MULMOD_WORDS ? c->remainder[i] : 0;
-
-    for (uint32_t k = 0; k < SUM_LIMBS; k++)
-        put_cell(cells, stride, MULMOD_SUM + k, put_signed(sum[k]));
-    for (uint32_t j = 0; j < 4; j++) {
-        for (uint32_t k = 0; k < 4 * MULMOD_WORDS; k++) {
-            int64_t ab = (int64_t)byte_of(&a, j) * byte_of(c->words[MULMOD_OF_B], k);
-            int64_t qm = (int64_t)byte_of(&q, j) * byte_of(c->words[MULMOD_OF_M], k);
-            sum[(j + k) / 2] += (ab - qm) * ((j + k) % 2 == 0 ? 1 : 1 << 8);
-        }
-    }
-    int64_t c0 = (sum[0] - (r & UINT16_MAX)) / (1 << 16);
-    int64_t c1 = (sum[1] + c0 - (r >> 16)) / (1 << 16);
-    put_bytes(cells, stride, MULMOD_Q, &q, 1);
-    put_cell(cells, stride, MULMOD_CARRY, put_signed(c0));
-    put_cell(cells, stride, MULMOD_CARRY + 1, put_signed(c1));
-    memmove(sum, sum + 2, SUM_LIMBS * sizeof *sum);
-    sum[0] += c1;
-    sum[SUM_LIMBS] = sum[SUM_LIMBS + 1] = 0;
-}
-
-void prv_mulmod_fill(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c)
-{
-    int64_t sum[SUM_LIMBS + 2] = {0}, carry = 0;
-
-    cells += c->row;
-    for (uint32_t i = 0; i < c->rows; i++) {
-        fill_constants(cells + i, stride, c);
-        if (i < MULMOD_WORDS)
-            fill_word(cells + i, stride, c, i);
-        else
-            put_cell(cells + i, stride, MULMOD_MORE, 1);
-        fill_sum(cells + i, stride, c, i, sum);
-    }
-    put_less(cells, stride, MULMOD_EQUAL, c->remainder, c->words[MULMOD_OF_M]);
-    /* Carry k stands at place k of the last row, two places further in each row before. */
-    for (uint32_t k = 0; k < MULMOD_UPPER; k++) {
-        carry = (sum[k] + carry) / (1 << 16);
-        for (uint32_t back = 0; back < c->rows; back++)
-            put_cell(cells + c->rows - 1 - back, stride,
-                     MULMOD_LATER + (k + 2 * back) % MULMOD_UPPER, put_signed(carry));
-    }
-}
-
 struct filling {
     const struct prv_mulmod_trace *t;
     uint32_t *cells;
@@ -492,9 +408,17 @@ static uint32_t rows_of(const void *trace, uint32_t table)
     return ((const struct prv_mulmod_trace *)trace)->row_count;
 }
 
+static struct prv_records records_of(const void *trace, uint32_t table)
+{
+    const struct prv_mulmod_trace *t = trace;
+    (void)table;
+    return (struct prv_records){t->calls, t->call_count, sizeof *t->calls};
+}
+
 const struct call_chip PRV_CALL_MULMOD = {.row_bytes =
                                               sizeof(struct prv_mulmod_call) / MULMOD_WORDS,
                                           .start = start,
                                           .record = record,
                                           .rows = rows_of,
+                                          .records = records_of,
                                           .fill = fill};

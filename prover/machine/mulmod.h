@@ -66,7 +66,4 @@ TD_MUST_CHECK bool prv_mulmod_product(struct prv_mulmod_trace *t, uint32_t r[MUL
                                       const uint32_t b[MULMOD_WORDS],
                                       const uint32_t m[MULMOD_WORDS]);
 
-/* Fill the rows of a call; `cells` is the table's first row, zero before. */
-void prv_mulmod_fill(uint32_t *cells, size_t stride, const struct prv_mulmod_call *call);
-
 extern const struct call_chip PRV_CALL_MULMOD; /* its trace: a prv_mulmod_trace */

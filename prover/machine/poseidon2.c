@@ -20,6 +20,8 @@
  * being below 2^29, is what halving an index needs. */
 #include "prover/machine/poseidon2.h"
 
+#include "prover/machine/poseidon2_row.h"
+
 static struct air_x word_of(const struct air_x *x, uint32_t k)
 {
     return word_value(word_at(x, P2_WORD + 2 * k));
@@ -185,60 +187,10 @@ void prv_describe_p2(struct air *air)
 
 /* ---- filling */
 
-static void fill_words(uint32_t *cells, size_t stride, const struct prv_p2_row *row)
-{
-    for (uint32_t k = 0; k < row->count; k++) {
-        put_word(cells, stride, P2_WORD + 2 * k, row->words[k]);
-        put_cell(cells, stride, P2_TOP + k, row->words[k] == TD_KB_P - 1);
-        put_access(cells, stride, P2_AT + 2 * k, row->ts + 1, row->before[k]);
-        if (k > 0 && !row->path)
-            put_cell(cells, stride, P2_HAS + k - 1, 1);
-    }
-}
-
-void prv_p2_input(uint32_t s[TD_P2_WIDTH], const struct prv_p2_row *row)
-{
-    const uint32_t *carried = row->carried;
-    bool right = (row->index & 1) != 0;
-    memset(s, 0, TD_P2_WIDTH * sizeof *s);
-    if (row->path) {
-        memcpy(s, right ? row->words : carried, TD_P2_DIGEST * sizeof *s);
-        memcpy(s + TD_P2_DIGEST, right ? carried : row->words, TD_P2_DIGEST * sizeof *s);
-        s[2 * TD_P2_DIGEST] = row->proof ? TD_P2_NODE : TD_P2_STATE_NODE;
-        return;
-    }
-    memcpy(s, row->words, row->count * sizeof *s);
-    for (uint32_t i = 0; i < P2_CAPACITY; i++)
-        s[TD_P2_RATE + i] = carried[(i + P2_FIXED_INPUTS) % P2_CAPACITY];
-}
-
 void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *row)
 {
     uint32_t s[TD_P2_WIDTH];
     prv_p2_input(s, row);
-
-    put_cell(cells, stride, row->path ? P2_PATH : P2_ABSORB, 1);
-    put_cell(cells, stride, P2_PROOF, row->proof);
-    put_cell(cells, stride, P2_FIRST, row->first);
-    put_cell(cells, stride, row->path ? P2_WALKED : P2_ABSORBED, row->last);
-    put_cell(cells, stride, P2_TS, row->ts);
-    put_cell(cells, stride, P2_ADDRESS, row->address);
-    put_cell(cells, stride, P2_ROWS, row->rows);
-    put_cell(cells, stride, P2_INDEX, row->index);
-    put_cell(cells, stride, P2_RIGHT, row->path ? row->index & 1 : 1);
-    fill_words(cells, stride, row);
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
-        put_cell(cells, stride, P2_CARRIED + i, row->carried[i]);
-        put_cell(cells, stride, P2_LEFT + i, s[i]);
-    }
-    for (uint32_t i = TD_P2_DIGEST; i < TD_P2_RATE && row->path; i++)
-        put_cell(cells, stride, P2_WORD + 2 * i, s[i]);
-    for (uint32_t i = 0; i < P2_FIXED_INPUTS && !row->path; i++)
-        put_cell(cells, stride, P2_TAIL + i, row->carried[i]);
-    if (row->path) {
-        uint32_t half = row->index >> 1;
-        put_cell(cells, stride, P2_AT + 2 * P2_FLAGS, td_kb_raw_sub(row->ts, half));
-        put_cell(cells, stride, P2_AT + 2 * P2_FLAGS + 1, half & UINT16_MAX);
-    }
+    prv_p2_fill_inputs(cells, stride, row, s);
     prv_p2_cubes(cells + P2_CUBE * stride, stride, s);
 }

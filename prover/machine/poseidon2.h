@@ -82,9 +82,6 @@ struct prv_p2_trace {
     uint32_t row_count, call_count, cap;
 };
 
-/* What the row's permutation is given. */
-void prv_p2_input(uint32_t s[TD_P2_WIDTH], const struct prv_p2_row *row);
-
 /* Fill one row; cells are zero before. */
 void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *row);
 

@@ -9,6 +9,7 @@
 #include "prover/machine/poseidon2.h"
 
 #include "base/core/assert.h"
+#include "prover/machine/poseidon2_row.h"
 
 #define CHUNK_ROWS 256u    /* filled at once by a thread */
 #define PROOF_LIMB 0x8000u /* a3's high limb where the top bit is set */
@@ -205,32 +206,6 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
 
 /* ---- filling */
 
-static void fill_call(uint32_t *cells, size_t stride, const struct prv_p2_call_row *row)
-{
-    static const uint8_t FLAGS[] = {P2C_PATH, P2C_DIGEST, P2C_MIDDLE, P2C_CAPACITY};
-    uint32_t count = row->part == 2 ? TD_P2_RATE - TD_P2_DIGEST : TD_P2_DIGEST;
-    uint32_t end = row->ts + 4 * row->rows + 3;
-    bool reads = row->part == 0 || row->part == 3;
-
-    put_cell(cells, stride, FLAGS[row->part], 1);
-    put_cell(cells, stride, P2C_TS, row->ts);
-    put_cell(cells, stride, P2C_ROWS, row->rows);
-    put_cell(cells, stride, P2C_ADDRESS, row->address);
-    if (row->part < 2) {
-        put_cell(cells, stride, P2C_PROOF, row->part == 0 && row->arguments[3] >> 31 != 0);
-        put_cell(cells, stride, P2C_LOW, row->arguments[0] & UINT16_MAX);
-        for (uint32_t i = 0; i < 3; i++)
-            put_word(cells, stride, P2C_ARGUMENTS + 2 * i, row->arguments[1 + i]);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        put_word(cells, stride, P2C_WAS + 2 * i, row->was[i]);
-        put_word(cells, stride, P2C_NOW + 2 * i, row->now[i]);
-        put_cell(cells, stride, P2C_WAS_TOP + i, reads && row->was[i] == TD_KB_P - 1);
-        put_cell(cells, stride, P2C_NOW_TOP + i, row->now[i] == TD_KB_P - 1);
-        put_access(cells, stride, P2C_AT + 2 * i, end, row->before[i]);
-    }
-}
-
 struct filling {
     const struct prv_p2_trace *trace;
     uint32_t *rows;
@@ -253,7 +228,7 @@ static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stri
     const struct prv_p2_trace *t = trace;
     struct filling f = {t, cells, stride};
     for (uint32_t i = 0; table == 0 && i < t->call_count; i++)
-        fill_call(cells + i, stride, &t->calls[i]);
+        prv_p2_call_fill(cells + i, stride, &t->calls[i]);
     if (table == 1)
         td_pool_run(pool, fill_chunk, &f, (t->row_count + CHUNK_ROWS - 1) / CHUNK_ROWS);
 }
@@ -264,9 +239,17 @@ static uint32_t rows_of(const void *trace, uint32_t table)
     return table == 0 ? t->call_count : t->row_count;
 }
 
+static struct prv_records records_of(const void *trace, uint32_t table)
+{
+    const struct prv_p2_trace *t = trace;
+    return table == 0 ? (struct prv_records){t->calls, t->call_count, sizeof *t->calls}
+                      : (struct prv_records){t->rows, t->row_count, sizeof *t->rows};
+}
+
 const struct call_chip PRV_CALL_P2 = {.row_bytes = sizeof(struct prv_p2_row) +
                                                    sizeof(struct prv_p2_call_row),
                                       .start = start,
                                       .record = record,
                                       .rows = rows_of,
+                                      .records = records_of,
                                       .fill = fill};

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "executor/rv32/machine.h"
+#include "prover/machine/step.h"
 #include "prover/stark/prove.h"
 
 #define PRV_RISCV_PUBLIC (2 * RV32_OUTPUT_WORDS)
@@ -83,14 +84,14 @@ TD_MUST_CHECK enum td_error prv_riscv_run(struct prv_riscv_trace *out,
                                           uint32_t log_rows_max, const uint8_t *log_rows,
                                           struct td_pool *pool, struct td_arena *arena);
 
-/* The execution log: trace->rows[t] steps for each table of instructions, NULL for the others. */
+/* The execution log: of the tables of calls and of instructions that have rows; else empty. */
 struct prv_riscv_log {
-    const struct prv_step *steps[PRV_TABLE_COUNT];
+    struct prv_records tables[PRV_TABLE_COUNT];
     struct td_arena memory; /* mapped; the caller's to free, after a failure too */
 };
 
-/* As prv_riscv_run, for a GPU, which expands the log and counts lookups itself: tables of
- * instructions and those that count (program, u16, byte) get their heights, but no columns. */
+/* As prv_riscv_run, for a GPU, which expands the log and counts lookups itself: tables in
+ * the log and those that count (program, u16, byte) get their heights, but no columns. */
 TD_MUST_CHECK enum td_error prv_riscv_record(struct prv_riscv_trace *out, struct prv_riscv_log *log,
                                              const struct prv_riscv *machine,
                                              const struct rv32_program *program,

@@ -24,24 +24,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/memory.h"
-
-#define COORDINATES 6u
-
-/* 2^256 - 2^32 - 977, least significant word first (SEC 2, secp256k1). */
-static const uint32_t P[NUMBER_WORDS] = {0xFFFFFC2F, 0xFFFFFFFE, 0xFFFFFFFF, 0xFFFFFFFF,
-                                         0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF};
-
-/* What is 0 modulo p, and not below 0: how often each number counts, when adding and doubling. */
-static const int8_t SUMS[SECP_SUMS][2][SECP_NUMBERS] = {
-    {{[SECP_RISE] = 1, [SECP_Y1] = 1, [SECP_Y2] = -1}, {[SECP_Y2] = 3, [SECP_RISE] = -1}},
-    {{[SECP_X1] = 1, [SECP_X2] = 1, [SECP_X3] = 1, [SECP_SQUARE] = -1},
-     {[SECP_X1] = 1, [SECP_X2] = 1, [SECP_X3] = 1, [SECP_SQUARE] = -1}},
-    {{[SECP_RUN] = 1, [SECP_X1] = 1, [SECP_X2] = -1}, {[SECP_Y1] = 2, [SECP_RUN] = -1}},
-    {{[SECP_BACK] = 1, [SECP_X3] = 1, [SECP_X1] = -1},
-     {[SECP_BACK] = 1, [SECP_X3] = 1, [SECP_X1] = -1}},
-    {{[SECP_Y1] = 1, [SECP_Y3] = 1, [SECP_DROP] = -1},
-     {[SECP_Y1] = 1, [SECP_Y3] = 1, [SECP_DROP] = -1}},
-};
+#include "prover/machine/secp_row.h"
 
 /* a b = r modulo p; the last one when doubling only. */
 static const uint8_t PRODUCTS[4][3] = {{SECP_SLOPE, SECP_RUN, SECP_RISE},
@@ -129,7 +112,8 @@ static void describe_memory(const struct air_x *x, const struct number_row *row)
 static struct word prime_at(const struct air_x *x, const struct number_row *row)
 {
     struct air_x all = x_times(row->on, UINT16_MAX);
-    struct air_x less = x_add(x_times(x[SECP_WORD], ~P[0]), x_times(x[SECP_WORD + 1], ~P[1]));
+    struct air_x less =
+        x_add(x_times(x[SECP_WORD], ~SECP_PRIME[0]), x_times(x[SECP_WORD + 1], ~SECP_PRIME[1]));
     return (struct word){x_sub(all, less), all};
 }
 
@@ -157,7 +141,7 @@ static struct air_x sum_of(const struct air_x *x, uint32_t which, uint32_t limb)
 {
     struct air_x adding = air_constant(x[0].air, 0), change = adding;
     for (uint32_t i = 0; i < SECP_NUMBERS; i++) {
-        int add = SUMS[which][0][i], twice = SUMS[which][1][i];
+        int add = SECP_TIMES[which][0][i], twice = SECP_TIMES[which][1][i];
         adding = count(adding, x[SECP_NUMBER + 2 * i + limb], add);
         change = count(change, x[SECP_NUMBER + 2 * i + limb], twice - add);
     }
@@ -245,7 +229,7 @@ void prv_describe_secp(struct air *air)
     describe_products(x, &row, p);
     for (uint32_t i = 0; i < SECP_SUMS; i++)
         describe_sum(x, &row, p, i);
-    for (uint32_t i = 0; i < COORDINATES; i++)
+    for (uint32_t i = 0; i < SECP_COORDINATES; i++)
         say_less(&row, &x[SECP_LESS + LESS_COLUMNS * i], number_at(x, i), p);
     describe_apart(x, &row);
 }
@@ -255,8 +239,8 @@ void prv_describe_secp(struct air *air)
 static bool is_below_prime(const uint32_t *a)
 {
     for (uint32_t i = NUMBER_WORDS; i-- > 0;) {
-        if (a[i] != P[i])
-            return a[i] < P[i];
+        if (a[i] != SECP_PRIME[i])
+            return a[i] < SECP_PRIME[i];
     }
     return false;
 }
@@ -276,7 +260,7 @@ static int64_t add_times(uint32_t *to, const uint32_t *x, int times)
 /* The one unknown number of a sum, which counts once there. */
 static void solve(struct prv_secp_call *c, uint32_t which, enum prv_secp_number unknown)
 {
-    const int8_t *times = SUMS[which][c->doubles];
+    const int8_t *times = SECP_TIMES[which][c->doubles];
     uint32_t *out = c->numbers[unknown];
     int64_t over = 0;
 
@@ -286,31 +270,16 @@ static void solve(struct prv_secp_call *c, uint32_t which, enum prv_secp_number 
             over += add_times(out, c->numbers[i], -times[unknown] * times[i]);
     }
     while (over < 0)
-        over += add_times(out, P, 1);
+        over += add_times(out, SECP_PRIME, 1);
     while (over > 0 || !is_below_prime(out))
-        over += add_times(out, P, -1);
-}
-
-/* 1 / a = a^(p - 2) modulo p, some 500 products. */
-static void invert(uint32_t *out, const uint32_t *a)
-{
-    uint32_t power[NUMBER_WORDS];
-    memcpy(power, a, sizeof power);
-    memset(out, 0, sizeof power);
-    out[0] = 1;
-    for (uint32_t bit = 0; bit < 32 * NUMBER_WORDS; bit++) {
-        uint32_t word = bit < 32 ? P[0] - 2 : P[bit / 32];
-        if ((word >> bit % 32 & 1) != 0)
-            td_chip_u256_mulmod(out, out, power, P);
-        td_chip_u256_mulmod(power, power, power, P);
-    }
+        over += add_times(out, SECP_PRIME, -1);
 }
 
 static bool multiply(struct prv_secp_trace *t, struct prv_secp_call *c, uint32_t k)
 {
     uint32_t(*n)[NUMBER_WORDS] = c->numbers;
     return prv_mulmod_product(t->products, n[PRODUCTS[k][2]], c->ts, 4 * k, n[PRODUCTS[k][0]],
-                              n[PRODUCTS[k][1]], P);
+                              n[PRODUCTS[k][1]], SECP_PRIME);
 }
 
 /* Everything that follows from the operands; false when mulmod's table is full. */
@@ -321,8 +290,8 @@ static bool work_out(struct prv_secp_trace *t, struct prv_secp_call *c)
         return false;
     solve(c, 0, SECP_RISE);
     solve(c, 2, SECP_RUN);
-    invert(inverse, c->numbers[SECP_RUN]);
-    td_chip_u256_mulmod(c->numbers[SECP_SLOPE], inverse, c->numbers[SECP_RISE], P);
+    td_secp_field_invert(inverse, c->numbers[SECP_RUN]);
+    td_chip_u256_mulmod(c->numbers[SECP_SLOPE], inverse, c->numbers[SECP_RISE], SECP_PRIME);
     if (!multiply(t, c, 0) || !multiply(t, c, 1))
         return false;
     solve(c, 1, SECP_X3);
@@ -384,83 +353,6 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
 
 /* ---- filling */
 
-static int64_t limb_of(const uint32_t *words, uint32_t i)
-{
-    return words[i / 2] >> i % 2 * 16 & UINT16_MAX;
-}
-
-static void put_carry(uint32_t *cells, size_t stride, uint32_t first, uint32_t which, int64_t carry)
-{
-    int64_t more = carry / 2; /* of 2 and -2 half */
-    put_cell(cells, stride, first + which, put_signed(carry - more));
-    if (which < SECP_WIDE)
-        put_cell(cells, stride, first + SECP_SUMS + which, put_signed(more));
-}
-
-/* The carries of a sum that is `turns` times p; false when it is not. */
-static bool fill_carries(uint32_t *cells, size_t stride, const struct prv_secp_call *c,
-                         uint32_t which, uint32_t turns)
-{
-    int64_t carry = 0, rest = 0;
-    for (uint32_t i = 0; i < 2 * NUMBER_WORDS; i++) {
-        put_carry(cells + i / 2, stride, i % 2 == 0 ? SECP_CARRY : SECP_MIDDLE, which, carry);
-        put_cell(cells + i / 2, stride, SECP_TURNS + which, turns);
-        carry -= turns * limb_of(P, i);
-        for (uint32_t k = 0; k < SECP_NUMBERS; k++)
-            carry += SUMS[which][c->doubles][k] * limb_of(c->numbers[k], i);
-        rest |= carry & UINT16_MAX;
-        carry >>= 16;
-    }
-    return carry == 0 && rest == 0;
-}
-
-/* The first limb that differs. */
-static void fill_apart(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
-{
-    static const uint32_t ZERO[NUMBER_WORDS];
-    const uint32_t *a = c->numbers[c->doubles ? SECP_Y1 : SECP_X2];
-    const uint32_t *b = c->doubles ? ZERO : c->numbers[SECP_X1];
-    uint32_t i = 0;
-    while (i < 2 * NUMBER_WORDS - 1 && limb_of(a, i) == limb_of(b, i))
-        i++;
-    struct td_kb gap = {.v = put_signed(limb_of(a, i) - limb_of(b, i))};
-    put_cell(cells + i / 2, stride, SECP_INVERSE + i % 2, gap.v == 0 ? 0 : td_kb_inv(gap).v);
-    for (i = i / 2 + 1; i < NUMBER_WORDS; i++)
-        put_cell(cells + i, stride, SECP_APART, 1);
-}
-
-static void fill_row(uint32_t *cells, size_t stride, const struct prv_secp_call *c, uint32_t i)
-{
-    uint32_t pointer = c->arguments[i / 2 % 2];
-    put_cell(cells, stride, SECP_WORD + i, 1);
-    put_cell(cells, stride, SECP_DOUBLE, c->doubles);
-    put_cell(cells, stride, SECP_TS, c->ts);
-    for (uint32_t k = 0; k < 4; k++)
-        put_word(cells, stride, SECP_POINTER + 2 * k, c->arguments[k]);
-    if (i < (c->doubles ? 2 : 4))
-        put_cell(cells, stride, SECP_CHECKED,
-                 i % 2 == 0 ? (pointer & UINT16_MAX) / 4 : pointer >> 16);
-    for (uint32_t k = 0; k < (c->doubles ? 2 : 4); k++)
-        put_access(cells, stride, SECP_AT + 2 * k, c->ts + 4 + (k < 2 ? 3 : 1), c->before[k][i]);
-    for (uint32_t k = 0; k < SECP_NUMBERS; k++)
-        put_word(cells, stride, SECP_NUMBER + 2 * k, c->numbers[k][i]);
-}
-
-void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
-{
-    for (uint32_t i = 0; i < NUMBER_WORDS; i++)
-        fill_row(cells + i, stride, c, i);
-    for (uint32_t i = 0; i < COORDINATES; i++)
-        put_less(cells, stride, SECP_LESS + LESS_COLUMNS * i, c->numbers[i], P);
-    for (uint32_t i = 0; i < SECP_SUMS; i++) {
-        for (uint32_t turns = 0; turns < 3; turns++) {
-            if (fill_carries(cells, stride, c, i, turns))
-                break;
-        }
-    }
-    fill_apart(cells, stride, c);
-}
-
 struct filling {
     const struct prv_secp_trace *t;
     uint32_t *cells;
@@ -489,9 +381,17 @@ static uint32_t rows_of(const void *trace, uint32_t table)
     return table == 0 ? PRV_CALL_MULMOD.rows(t->products, 0) : NUMBER_WORDS * t->call_count;
 }
 
+static struct prv_records records_of(const void *trace, uint32_t table)
+{
+    const struct prv_secp_trace *t = trace;
+    return table == 0 ? PRV_CALL_MULMOD.records(t->products, 0)
+                      : (struct prv_records){t->calls, t->call_count, sizeof *t->calls};
+}
+
 const struct call_chip PRV_CALL_SECP = {
     .row_bytes = (sizeof(struct prv_mulmod_call) + sizeof(struct prv_secp_call)) / NUMBER_WORDS,
     .start = start,
     .record = record,
     .rows = rows_of,
+    .records = records_of,
     .fill = fill};

@@ -60,7 +60,4 @@ struct prv_secp_trace {
     uint32_t call_count, cap; /* cap: calls */
 };
 
-/* Fill the eight rows of a call; cells are zero before. */
-void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_secp_call *call);
-
 extern const struct call_chip PRV_CALL_SECP; /* tables mulmod, secp; its trace: a prv_secp_trace */

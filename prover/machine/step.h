@@ -8,16 +8,29 @@
 
 #include "base/core/field.h"
 
+/* Arithmetic on canonical words.  A GPU keeps an array in registers only where all loops over it
+ * are unrolled. */
 #ifdef __CUDACC__
 #include "prover/cuda/field.cuh"
 #define PRV_ROW_FN GPU_FN
+#define PRV_ROW_TABLE static __device__ const
+#define PRV_ROW_UNROLLED GPU_UNROLLED
+#define PRV_ROW_ROLLED GPU_ROLLED
+#define row_add(a, b) kb_add(a, b)
 #define row_sub(a, b) kb_sub(a, b)
-#define row_inverse(a) kb_plain(kb_inverse(kb_mont(a)))
+#define row_mul(a, b) kb_mul(kb_mont(a), b)
+#define row_pow(a, e) kb_plain(kb_pow(kb_mont(a), e))
 #else
 #define PRV_ROW_FN static inline
+#define PRV_ROW_TABLE static const
+#define PRV_ROW_UNROLLED
+#define PRV_ROW_ROLLED
+#define row_add(a, b) td_kb_raw_add(a, b)
 #define row_sub(a, b) td_kb_raw_sub(a, b)
-#define row_inverse(a) td_kb_inv((struct td_kb){.v = (a)}).v
+#define row_mul(a, b) td_kb_mul((struct td_kb){.v = (a)}, (struct td_kb){.v = (b)}).v
+#define row_pow(a, e) td_kb_pow((struct td_kb){.v = (a)}, e).v
 #endif
+#define row_inverse(a) row_pow(a, TD_KB_P - 2) /* that of 0 is 0 */
 
 /* Operations as the program table names them.  One table's are sums of what its flags add, so that
  * a row's number is linear in its flags. */
@@ -60,6 +73,13 @@ struct prv_step {
     uint32_t mem_before, mem_after;
     uint32_t before[4]; /* the times, by sub */
     uint32_t next_pc;
+};
+
+/* A table's part of the execution log: an array of steps, or of what its header says it remembers.
+ */
+struct prv_records {
+    const void *at;
+    uint32_t count, each_bytes;
 };
 
 /* ---- filling */

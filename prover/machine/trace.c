@@ -1,13 +1,10 @@
 /* From a run of the emulator to columns.
  *
- *     emulator ─row by row─▶ steps, by table ─fill─▶ main columns ─what they say─▶ counts of
- * lookups
+ *     emulator ─▶ execution log ─fill─▶ main columns ─what they say─▶ counts of lookups
  *
  * Each value's time of writing is remembered beside the machine's memory; words are listed when
  * first touched.  How often a table's row is looked up is read off what the others say, so that no
  * chip has to count anything itself. */
-#include <stdlib.h>
-
 #include "base/core/assert.h"
 #include "base/host/mem.h"
 #include "prover/air/rows.h"
@@ -16,6 +13,7 @@
 #include "prover/machine/riscv.h"
 #include "prover/machine/tables.h"
 
+#define FIRST_CALL PRV_TABLE_MULMOD
 #define FIRST_CPU PRV_TABLE_ALU
 #define CHUNK_ROWS 4096u
 #define SAID_ROWS 256u /* read at once, for lookups */
@@ -47,10 +45,11 @@ struct ecall {
 struct recorder {
     const struct rv32_machine *m;
     struct steps steps[PRV_TABLE_COUNT];
+    struct prv_step *decoded; /* by word of the text, once it has run */
     struct times image, ram, input;
     uint32_t registers[REGISTERS]; /* times */
     uint32_t sink;                 /* value of register 32 */
-    uint32_t *touched;             /* addresses outside the image, in order of first use */
+    uint32_t *touched; /* addresses outside the image, in order of first use; twice the room */
     uint32_t touched_count, touched_cap;
     struct ecall *ecalls;
     uint32_t ecall_count, ecall_cap;
@@ -143,12 +142,18 @@ static void record_step(struct recorder *r, struct prv_step *s, const struct rv3
         s->before[3] = touch_register(r, s->rd, s->ts + 3);
 }
 
+static const struct prv_step *decoded_at(struct recorder *r, const struct rv32_row *row)
+{
+    struct prv_step *step = &r->decoded[(row->pc - r->m->text_address) / 4];
+    if (step->op == 0)
+        prv_decode(step, &row->insn, row->pc);
+    return step;
+}
+
 static void keep_row(struct recorder *r, const struct rv32_row *row)
 {
-    struct prv_step step;
-
-    prv_decode(&step, &row->insn, row->pc);
-    enum prv_riscv_table table = table_of(step.op);
+    const struct prv_step *decoded = decoded_at(r, row);
+    enum prv_riscv_table table = table_of(decoded->op);
     if (r->error != TD_OK || table == PRV_TABLE_ECALL)
         return;
     struct steps *steps = &r->steps[table];
@@ -157,9 +162,9 @@ static void keep_row(struct recorder *r, const struct rv32_row *row)
         r->full = table;
         return;
     }
-    record_step(r, &step, row);
-    if (steps->at != NULL)
-        steps->at[steps->count] = step;
+    struct prv_step dropped, *step = steps->at != NULL ? &steps->at[steps->count] : &dropped;
+    *step = *decoded;
+    record_step(r, step, row);
     steps->count++;
 }
 
@@ -352,10 +357,19 @@ static bool fill_image(const struct building *b)
     return cells != NULL;
 }
 
-static int compare_addresses(const void *a, const void *b)
+#define DIGIT_BITS 14u /* two of them number all words below 2^30 */
+
+/* One pass of a radix sort. */
+static void sort_by_digit(uint32_t *to, const uint32_t *from, uint32_t count, uint32_t shift)
 {
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
+    const uint32_t mask = (1u << DIGIT_BITS) - 1;
+    uint32_t next[(1u << DIGIT_BITS) + 1] = {0};
+    for (uint32_t i = 0; i < count; i++)
+        next[(from[i] >> shift & mask) + 1]++;
+    for (uint32_t digit = 0; digit < mask; digit++)
+        next[digit + 1] += next[digit];
+    for (uint32_t i = 0; i < count; i++)
+        to[next[from[i] >> shift & mask]++] = from[i];
 }
 
 static uint32_t last_of(const struct recorder *r, uint32_t address)
@@ -372,7 +386,8 @@ static bool fill_memory(const struct building *b, struct td_bytes input)
     uint32_t *cells = columns_new(b, PRV_TABLE_MEMORY, r->touched_count);
     size_t stride = (size_t)1 << b->out->main[PRV_TABLE_MEMORY].log_rows;
 
-    qsort(r->touched, r->touched_count, sizeof *r->touched, compare_addresses);
+    sort_by_digit(r->touched + r->touched_count, r->touched, r->touched_count, 2);
+    sort_by_digit(r->touched, r->touched + r->touched_count, r->touched_count, 2 + DIGIT_BITS);
     for (uint32_t i = 0; i < r->touched_count && cells != NULL; i++, cells++) {
         uint32_t address = r->touched[i], first = 0, final;
         bool is_input = address >= RV32_INPUT_BASE, linked = i + 1 < r->touched_count;
@@ -575,25 +590,28 @@ static bool recorder_init(struct recorder *r, const struct rv32_machine *m, uint
             (r->steps[t].at = td_arena_get(arena, cap * sizeof *r->steps[t].at, 64)) == NULL)
             return false;
     }
-    r->touched = td_arena_get(arena, cap * sizeof *r->touched, 64);
+    r->decoded = td_arena_get(arena, m->text_words * sizeof *r->decoded, 64);
+    r->touched = td_arena_get(arena, 2 * sizeof *r->touched * cap, 64);
     r->ecalls = td_arena_get(arena, cap * sizeof *r->ecalls, 64);
-    return r->touched != NULL && r->ecalls != NULL && prv_answers_start(&r->answers, cap, arena) &&
+    return r->decoded != NULL && r->touched != NULL && r->ecalls != NULL &&
+           prv_answers_start(&r->answers, cap, arena) &&
            times_new(&r->image, RV32_IMAGE_BASE, m->image_bytes, arena) &&
            times_new(&r->ram, RV32_RAM_BASE, m->ram_bytes, arena) &&
            times_new(&r->input, RV32_INPUT_BASE, m->input_bytes, arena);
 }
 
-/* In place of fill_cpu and count_lookups. */
-static void leave_to_log(const struct building *b, struct prv_riscv_log *log)
+/* In place of fill_cpu, fill_answers and count_lookups. */
+static void leave_to_log(const struct building *b, const uint32_t *rows, struct prv_riscv_log *log)
 {
     for (uint32_t t = PRV_TABLE_PROGRAM; t <= PRV_TABLE_BYTE; t++)
         b->out->main[t].log_rows = b->heights[t];
-    for (uint32_t t = FIRST_CPU; t < PRV_TABLE_COUNT; t++) {
-        if (b->r->steps[t].count == 0)
+    for (uint32_t t = FIRST_CALL; t < PRV_TABLE_COUNT; t++) {
+        struct prv_records steps = {b->r->steps[t].at, rows[t], sizeof(struct prv_step)};
+        if (rows[t] == 0)
             continue;
         b->out->main[t].log_rows = b->heights[t];
-        b->out->rows[t] = b->r->steps[t].count;
-        log->steps[t] = b->r->steps[t].at;
+        b->out->rows[t] = rows[t];
+        log->tables[t] = t < FIRST_CPU ? prv_answers_records(&b->r->answers, t) : steps;
     }
 }
 
@@ -615,8 +633,8 @@ static enum td_error build(struct prv_riscv_trace *out, struct prv_riscv_log *lo
         out->publics[2 * i + 1].v = r->m->output[i] >> 16;
     }
     if (log != NULL)
-        leave_to_log(&b, log);
-    bool fits = (log != NULL || fill_cpu(&b)) && fill_ecalls(&b) && fill_answers(&b) &&
+        leave_to_log(&b, rows, log);
+    bool fits = (log != NULL || (fill_cpu(&b) && fill_answers(&b))) && fill_ecalls(&b) &&
                 fill_halt(&b) && fill_image(&b) && fill_memory(&b, input) &&
                 (log != NULL || count_lookups(&b));
     return fits ? TD_OK : TD_E_NOMEM;
@@ -636,9 +654,10 @@ static enum td_error run_recorded(struct prv_riscv_trace *out, struct run *run,
                                   const struct prv_riscv_watch *observer)
 {
     size_t steps = sizeof(struct prv_step) * (PRV_TABLE_COUNT - FIRST_CPU) + sizeof(struct ecall) +
-                   4 + prv_answers_row_bytes();
+                   8 + prv_answers_row_bytes();
     size_t footprint = rv32_footprint(program, RV32_RAM_BYTES_MAX);
-    size_t room = 2 * footprint + 2 * input.len + (steps << log_rows_max) + (1u << 20);
+    size_t room = 2 * footprint + 2 * input.len + (steps << log_rows_max) +
+                  program->text_words * sizeof(struct prv_step) + (1u << 20);
 
     *out = (struct prv_riscv_trace){.stop = RV32_STOP_COUNT};
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)

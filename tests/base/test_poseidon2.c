@@ -6,6 +6,7 @@
 #include <criterion/criterion.h>
 
 #include "base/core/poseidon2_words.h"
+#include "base/core/poseidon2_x86.h"
 #include "base/core/rng.h"
 
 static void fill(struct td_kb *out, size_t count, uint64_t seed)
@@ -26,15 +27,16 @@ Test(base_poseidon2, zero_state)
     cr_expect(b[0].v == 1918697942 && b[23].v == 471585472);
 }
 
-/* What the guest computes without chips, against the 64-bit form: random states, and states of
- * elements at the ends of the range and at powers of two, where sums wrap and shifts lose bits. */
+/* What the guest computes without chips, and this processor, against the 64-bit form: random
+ * states, and states of elements at the ends of the range and at powers of two, where sums wrap and
+ * shifts lose bits. */
 Test(base_poseidon2, words_equal_the_wide_form)
 {
     static const uint32_t edges[] = {0, 1, 2, TD_KB_P - 1u, TD_KB_P - 2u, TD_KB_P / 2u};
     struct td_rng r;
     td_rng_init(&r, 24);
     for (unsigned n = 0; n < 30000; n++) {
-        struct td_kb want[24], got[24];
+        struct td_kb want[24], got[24], fast[24];
         fill(want, 24, n);
         for (unsigned i = 0; n % 3 != 0 && i < 24; i++) {
             uint32_t choice = (uint32_t)td_rng_below(&r, n % 3 == 1 ? 6u : 48u);
@@ -44,7 +46,10 @@ Test(base_poseidon2, words_equal_the_wide_form)
                 want[i].v = (UINT32_C(1) << (choice - 6u)) % TD_KB_P;
         }
         memcpy(got, want, sizeof got);
-        td_poseidon2_24(want);
+        memcpy(fast, want, sizeof fast);
+        td_poseidon2_24_portable(want);
+        td_poseidon2_24(fast);
+        cr_assert_arr_eq(fast, want, sizeof fast, "state %u", n);
         td_poseidon2_24_words(got);
         cr_assert_arr_eq(got, want, sizeof got, "state %u", n);
     }

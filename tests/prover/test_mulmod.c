@@ -4,7 +4,7 @@
  * it on edges and random values must have a trace that balances. */
 #include <criterion/criterion.h>
 
-#include "prover/machine/mulmod.h"
+#include "prover/machine/mulmod_row.h"
 #include "tests/prover/one_call.h"
 #include "tests/prover/one_table.h"
 

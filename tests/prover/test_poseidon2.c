@@ -5,7 +5,7 @@
  * have a trace that balances. */
 #include <criterion/criterion.h>
 
-#include "prover/machine/poseidon2.h"
+#include "prover/machine/poseidon2_row.h"
 #include "tests/prover/one_call.h"
 #include "tests/prover/one_table.h"
 

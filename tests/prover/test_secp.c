@@ -3,7 +3,7 @@
  * emulator neither, so that edges can be any numbers; lies are lines through small ones. */
 #include <criterion/criterion.h>
 
-#include "prover/machine/secp.h"
+#include "prover/machine/secp_row.h"
 #include "tests/prover/one_call.h"
 #include "tests/prover/one_table.h"
 

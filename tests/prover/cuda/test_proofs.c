@@ -2,12 +2,14 @@
  * Method: small machines under each set; every chip of the real machines on random cells, where no
  * constraint is zero and so none can be left out unseen; a real run from its execution log.  Each
  * in exactly the least memory, and with all extensions kept. */
+#include <stdlib.h>
+
 #include "base/host/mem.h"
 #include "prover/circuit/final.h"
-#include "prover/cuda/plan.h"
+#include "prover/cuda/prove_internal.h"
 #include "tests/prover/cuda/emulator.h"
 #include "tests/prover/cuda/twins.h"
-#include "tests/prover/run.h"
+#include "tests/prover/victim.h"
 
 static void expect_same_in(struct twins *t, uint64_t arena_bytes)
 {
@@ -136,10 +138,49 @@ Test(gpu_proofs, every_chip_on_random_cells)
     expect_random(circuit_machine(), twins_long() ? PRV_SET_FINAL : PRV_SET_TEST_FINAL);
 }
 
-Test(gpu_proofs, a_run_from_its_log)
+/* A program with every instruction and call; returns its input. */
+static struct td_bytes run_everything(struct run *run, uint32_t units, uint32_t calls)
 {
     static struct random_program p;
-    const struct td_bytes none = {0};
+    static uint32_t words[VICTIM_INPUT_WORDS];
+    struct td_bytes input = td_bytes_of(words, sizeof words);
+    victim_program(&p, words, 7, units, calls);
+    cr_assert_eq(run_words(run, p.words, p.count, 64, input), TD_OK);
+    return input;
+}
+
+Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
+{
+    struct prv_riscv_trace trace;
+    struct prv_riscv_log log;
+    struct run run;
+    struct gpu g;
+
+    struct td_bytes input = run_everything(&run, 600, 21);
+    cr_assert_eq(prv_riscv_record(&trace, &log, run_machine(), &run.program, run.fixed, input, 17,
+                                  NULL, NULL, &run.arena),
+                 TD_OK);
+    twins_open(&g, 128 * MIB);
+    for (uint32_t c = PRV_TABLE_MULMOD; c < PRV_TABLE_COUNT; c++) {
+        const struct air_chip *chip = &run_machine()->chips[c];
+        struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows};
+        struct gpu_matrix m = {g.port.arena + gpu_log_bytes(&tables, c), chip->main_count,
+                               trace.main[c].log_rows, 1};
+        cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "%s", chip->name);
+        size_t bytes = gpu_bytes(m.width, m.log_rows);
+        uint32_t *got = malloc(bytes);
+        gpu_expand_table(&g, m, &tables, c, g.port.arena, NULL);
+        cr_assert(gpu_download(&g, got, m.at, bytes), "%s", g.text);
+        cr_expect(memcmp(got, run.trace.main[c].columns, bytes) == 0, "%s", chip->name);
+        free(got);
+    }
+    gpu_close(&g);
+    td_mem_arena_free(&log.memory);
+    run_free(&run);
+}
+
+Test(gpu_proofs, a_run_from_its_log)
+{
     struct prv_set set = twins_set(PRV_SET_BASE);
     struct prv_riscv_trace trace;
     struct prv_riscv_log log;
@@ -151,19 +192,19 @@ Test(gpu_proofs, a_run_from_its_log)
     if (!twins_long())
         cr_skip_test("half a minute under ASan; TD_GPU_LONG=1 runs it");
 #endif
-    random_build(&p, 7, 600, RV32_RAM_BASE);
-    run_emit_halt(&p, RV32_RAM_BASE);
-    cr_assert_eq(run_words(&run, p.words, p.count, 64, none), TD_OK);
+    struct td_bytes input = run_everything(&run, 0, 2);
     /* As few cells as can be; a prover would rather have one height. */
     for (uint32_t c = 0; c < PRV_TABLE_COUNT; c++)
-        heights[c] = run.fixed[c].log_rows != PRV_ABSENT ? run.fixed[c].log_rows : 11;
-    cr_assert_eq(prv_riscv_run(&run.trace, run_machine(), &run.program, run.fixed, none, 17,
+        heights[c] = run.fixed[c].log_rows != PRV_ABSENT ? run.fixed[c].log_rows
+                     : c == PRV_TABLE_KECCAK             ? 12
+                                                         : 10;
+    cr_assert_eq(prv_riscv_run(&run.trace, run_machine(), &run.program, run.fixed, input, 17,
                                heights, NULL, &run.arena),
                  TD_OK);
-    cr_assert_eq(prv_riscv_record(&trace, &log, run_machine(), &run.program, run.fixed, none, 17,
+    cr_assert_eq(prv_riscv_record(&trace, &log, run_machine(), &run.program, run.fixed, input, 17,
                                   heights, NULL, &run.arena),
                  TD_OK);
-    for (uint32_t c = PRV_TABLE_ALU; c < PRV_TABLE_COUNT; c++)
+    for (uint32_t c = PRV_TABLE_MULMOD; c < PRV_TABLE_COUNT; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
     if (!twins_long())
         set.log_blowup = 1;
