@@ -33,7 +33,7 @@
 #include "base/host/clock.h"
 #include "storage/guard.h" /* struct store_error */
 
-#define STORE_JOBS_VERSION 4u
+#define STORE_JOBS_VERSION 5u
 #define STORE_JOB_TEXT_BYTES 160u        /* of a worker's name, of a reason; NUL included */
 #define STORE_JOB_BYTES_MAX (512u << 20) /* an input: a witness of some hundred blocks */
 #define STORE_JOB_WORKER_FAILURES 2u

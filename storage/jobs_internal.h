@@ -6,7 +6,8 @@
  * SQLite has one writer at a time.  PostgreSQL has many, at READ COMMITTED, so:
  * 1. A job's row is locked before it is read for a change, and covers its failures and history.
  * 2. Locks are waited for in this order: the store's (enum store_access), a job's, an artefact's, a
- *    worker's.  Whatever comes out of order is taken with SKIP LOCKED.  Hence no deadlock. */
+ *    worker's, gpu_totals.  Whatever comes out of order is taken with SKIP LOCKED.  Hence no
+ * deadlock. */
 #pragma once
 
 #include "storage/chain_internal.h"

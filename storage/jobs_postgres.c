@@ -26,7 +26,7 @@ static const char SESSION[] = "SET search_path = tandem; SET client_encoding = L
                               "SET lock_timeout = '20s'; SET tcp_keepalives_idle = 10;"
                               "SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3";
 
-_Static_assert(STORE_JOBS_VERSION == 4, "a new version needs a step from this schema");
+#define FIRST_VERSION 4u /* earlier ones were files only */
 static const char SCHEMA[] =
     "CREATE SCHEMA IF NOT EXISTS tandem;"
     "CREATE TABLE version(number BIGINT NOT NULL); INSERT INTO version VALUES (4);"
@@ -45,6 +45,20 @@ static const char SCHEMA[] =
     "CREATE TABLE history(job BIGINT, attempt BIGINT, worker TEXT NOT NULL, fault BIGINT NOT NULL,"
     " ended BIGINT NOT NULL, took BIGINT NOT NULL, PRIMARY KEY(job, attempt));"
     "CREATE INDEX history_ended ON history(ended)";
+
+/* Each leads to the next version.  Processes of the one before may be at work meanwhile. */
+static const struct store_migration MIGRATIONS[] = {
+    {"ALTER TABLE workers ADD gpu TEXT NOT NULL DEFAULT '';"
+     "ALTER TABLE workers ADD gpu_usable BIGINT NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_memory BIGINT NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_proofs BIGINT NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_failures BIGINT NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_fallbacks BIGINT NOT NULL DEFAULT 0;"
+     "CREATE TABLE gpu_totals(proofs BIGINT NOT NULL, failures BIGINT NOT NULL,"
+     " fallbacks BIGINT NOT NULL); INSERT INTO gpu_totals VALUES (0, 0, 0);"},
+};
+_Static_assert(FIRST_VERSION + sizeof MIGRATIONS / sizeof MIGRATIONS[0] == STORE_JOBS_VERSION,
+               "a step for each version");
 
 struct server {
     struct store_jobs jobs;
@@ -334,27 +348,42 @@ static bool has_schema(struct store_call *call)
                              NULL) > 0;
 }
 
+/* 0: there is no store, or an error. */
+static uint64_t read_version(struct store_call *call)
+{
+    if (!has_schema(call))
+        return 0;
+    uint64_t version = store_call_number(call, "SELECT number FROM version", NULL);
+    if (version > STORE_JOBS_VERSION)
+        store_call_fail(call, TD_E_UNSUPPORTED, "made by a newer version; use that one");
+    if (version < FIRST_VERSION)
+        store_call_fail(call, TD_E_RANGE, "its schema \"tandem\" is not a job store");
+    return call->err == TD_OK ? version : 0;
+}
+
 /* Under the store's lock: a fleet's workers may all start at once. */
-static enum td_error create_schema(struct store_jobs *jobs, struct store_error *error)
+static enum td_error migrate(struct store_jobs *jobs, struct store_error *error)
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
-    if (!has_schema(&call))
+    uint64_t version = read_version(&call);
+    if (version == 0) {
         store_call_run(&call, SCHEMA, NULL);
+        version = FIRST_VERSION;
+    }
+    for (; version < STORE_JOBS_VERSION; version++)
+        store_call_run(&call, MIGRATIONS[version - FIRST_VERSION].sql, NULL);
+    store_call_run(&call, "UPDATE version SET number = $1", SQL_WITH(SQL_NUMBER(version)));
     return store_call_end(&call);
 }
 
 static enum td_error identify(struct store_jobs *jobs, bool create, struct store_error *error)
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
-    if (!has_schema(&call) && call.err == TD_OK)
-        call.err = create ? create_schema(jobs, error)
-                          : store_fail(error, TD_E_NOTFOUND, jobs->name, "it has no job store");
-    uint64_t version = store_call_number(&call, "SELECT number FROM version", NULL);
-    if (version > STORE_JOBS_VERSION)
-        store_call_fail(&call, TD_E_UNSUPPORTED, "made by a newer version; use that one");
-    if (version < STORE_JOBS_VERSION)
-        store_call_fail(&call, TD_E_RANGE, "its schema \"tandem\" is not a job store");
-    return store_call_end(&call);
+    uint64_t version = read_version(&call);
+    if (version == 0 && !create)
+        store_call_fail(&call, TD_E_NOTFOUND, "it has no job store");
+    enum td_error err = store_call_end(&call);
+    return err == TD_OK && version < STORE_JOBS_VERSION ? migrate(jobs, error) : err;
 }
 
 enum td_error store_jobs_connect(struct store_jobs **out, const char *url, bool create,

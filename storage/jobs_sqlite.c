@@ -49,6 +49,14 @@ static const struct store_migration MIGRATIONS[STORE_JOBS_VERSION] = {
      " fault INTEGER NOT NULL, ended INTEGER NOT NULL, took INTEGER NOT NULL,"
      " PRIMARY KEY(job, attempt)) STRICT, WITHOUT ROWID;"
      "CREATE INDEX history_ended ON history(ended);"},
+    {"ALTER TABLE workers ADD gpu TEXT NOT NULL DEFAULT '';"
+     "ALTER TABLE workers ADD gpu_usable INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_memory INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_proofs INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_failures INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE workers ADD gpu_fallbacks INTEGER NOT NULL DEFAULT 0;"
+     "CREATE TABLE gpu_totals(proofs INTEGER NOT NULL, failures INTEGER NOT NULL,"
+     " fallbacks INTEGER NOT NULL) STRICT; INSERT INTO gpu_totals VALUES (0, 0, 0);"},
 };
 
 struct file {

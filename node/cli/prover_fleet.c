@@ -56,6 +56,32 @@ static void print_totals(FILE *to, const struct store_fleet *f)
             (double)f->artefact_bytes / (1 << 20));
 }
 
+static void print_gpu_counts(FILE *to, uint64_t proofs, uint64_t failures, uint64_t fallbacks)
+{
+    fprintf(to, "; %" PRIu64 " proven, %" PRIu64 " failed, %" PRIu64 " left to the CPU\n", proofs,
+            failures, fallbacks);
+}
+
+static void print_gpus(FILE *to, const struct store_gpus *g)
+{
+    if (g->usable + g->unusable + g->proofs + g->failures + g->fallbacks == 0)
+        return;
+    fprintf(to, "GPU        usable for %" PRIu64 " of %" PRIu64 " workers, %" PRIu64 " MiB",
+            g->usable, g->usable + g->unusable, g->memory_bytes >> 20);
+    print_gpu_counts(to, g->proofs, g->failures, g->fallbacks);
+}
+
+/* Below its worker's name. */
+static void print_device(FILE *to, const struct store_device *d)
+{
+    if (d->name[0] == '\0')
+        return;
+    fprintf(to, "%39s%s%s", "", d->name, d->usable ? "" : ", UNUSABLE");
+    if (d->memory_bytes > 0)
+        fprintf(to, ", %" PRIu64 " MiB", d->memory_bytes >> 20);
+    print_gpu_counts(to, d->proofs, d->failures, d->fallbacks);
+}
+
 static void print_workers(FILE *to, const struct store_fleet *f)
 {
     fputs(f->listed_count == 0 ? "\nno workers: `tandem prover work` is one\n"
@@ -68,6 +94,7 @@ static void print_workers(FILE *to, const struct store_fleet *f)
             snprintf(job, sizeof job, "%" PRIu64, w->job);
         fprintf(to, "%-7s  %8s  %6" PRIu64 "  %8" PRIu64 "  %s\n", node_ops_worker_state(w->state),
                 job, w->proofs, w->failures, w->name);
+        print_device(to, &w->device);
     }
 }
 
@@ -80,6 +107,7 @@ static int status(struct view *v)
         return prover_store_failed(c, v->err, &v->error);
     if (!c->cli.json) {
         print_totals(c->out, &v->fleet);
+        print_gpus(c->out, &v->fleet.gpus);
         print_workers(c->out, &v->fleet);
         return NODE_EXIT_OK;
     }

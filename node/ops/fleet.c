@@ -6,6 +6,8 @@
 
 static const char *const JOB_STATES[STORE_JOB_STATES] = {"waiting", "proving", "done", "failed"};
 static const char *const WORKER_STATES[STORE_WORKER_STATES] = {"proving", "idle", "gone"};
+static const char *const GPU_STATES[] = {"usable", "unusable"};
+static const char *const GPU_FIGURES[] = {"memory_bytes", "proofs", "failures", "fallbacks"};
 static const char *const FAULTS[] = {"silent", "proof", "memory", "other"};
 _Static_assert(sizeof FAULTS / sizeof FAULTS[0] == STORE_FAULTS - 1, "all but STORE_FAULT_NONE");
 
@@ -23,6 +25,28 @@ static void members(struct node_ops_text *t, const char *const *names, const uin
         node_ops_print(t, "%s\"%s\":%" PRIu64, i == 0 ? "" : ",", names[i], counts[i]);
 }
 
+static void gpu_of_worker(struct node_ops_text *t, const struct store_device *d)
+{
+    if (d->name[0] == '\0') {
+        node_ops_print(t, "null");
+        return;
+    }
+    node_ops_print(t, "{\"name\":");
+    node_ops_json_string(t, d->name);
+    node_ops_print(t, ",\"usable\":%s,", d->usable ? "true" : "false");
+    members(t, GPU_FIGURES, (uint64_t[]){d->memory_bytes, d->proofs, d->failures, d->fallbacks}, 4);
+    node_ops_print(t, "}");
+}
+
+static void gpus_of_fleet(struct node_ops_text *t, const struct store_gpus *g)
+{
+    node_ops_print(t, "{\"workers\":{");
+    members(t, GPU_STATES, (uint64_t[]){g->usable, g->unusable}, 2);
+    node_ops_print(t, "},");
+    members(t, GPU_FIGURES, (uint64_t[]){g->memory_bytes, g->proofs, g->failures, g->fallbacks}, 4);
+    node_ops_print(t, "}");
+}
+
 void node_ops_fleet_status(struct node_ops_text *t, const struct store_fleet *fleet)
 {
     node_ops_print(t, "{\"jobs\":{");
@@ -35,7 +59,9 @@ void node_ops_fleet_status(struct node_ops_text *t, const struct store_fleet *fl
         t, ",\"last_hour\":{\"proofs\":%" PRIu64 ",\"proving_ms\":%" PRIu64 ",\"failures\":{",
         fleet->proofs, fleet->proving_ms);
     members(t, FAULTS, fleet->failures + 1, STORE_FAULTS - 1);
-    node_ops_print(t, "}},\"workers\":{");
+    node_ops_print(t, "}},\"gpu\":");
+    gpus_of_fleet(t, &fleet->gpus);
+    node_ops_print(t, ",\"workers\":{");
     members(t, WORKER_STATES, fleet->workers, STORE_WORKER_STATES);
     node_ops_print(t, ",\"list\":[");
     for (size_t i = 0; i < fleet->listed_count; i++) {
@@ -47,13 +73,15 @@ void node_ops_fleet_status(struct node_ops_text *t, const struct store_fleet *fl
             node_ops_print(t, "null");
         else
             node_ops_print(t, "%" PRIu64, w->job);
-        node_ops_print(t, ",\"proofs\":%" PRIu64 ",\"failures\":%" PRIu64 "}", w->proofs,
+        node_ops_print(t, ",\"proofs\":%" PRIu64 ",\"failures\":%" PRIu64 ",\"gpu\":", w->proofs,
                        w->failures);
+        gpu_of_worker(t, &w->device);
+        node_ops_print(t, "}");
     }
     node_ops_print(t, "]}}\n");
 }
 
-/* ---- metrics: all gauges, and none by worker, whose names change with every start */
+/* ---- metrics: none by worker, whose names change with every start */
 
 static void head(struct node_ops_text *t, const char *name, const char *help)
 {
@@ -64,6 +92,13 @@ static void head(struct node_ops_text *t, const char *name, const char *help)
 static void gauge(struct node_ops_text *t, const char *name, const char *help, uint64_t value)
 {
     head(t, name, help);
+    node_ops_print(t, "tandem_fleet_%s %" PRIu64 "\n", name, value);
+}
+
+static void counter(struct node_ops_text *t, const char *name, const char *help, uint64_t value)
+{
+    node_ops_print(t, "# HELP tandem_fleet_%s %s\n# TYPE tandem_fleet_%s counter\n", name, help,
+                   name);
     node_ops_print(t, "tandem_fleet_%s %" PRIu64 "\n", name, value);
 }
 
@@ -99,4 +134,11 @@ void node_ops_fleet_metrics(struct node_ops_text *t, const struct store_fleet *f
             fleet->proving_ms);
     gauges(t, "last_hour_failures", "Attempts that failed in the last hour.", "fault", FAULTS,
            fleet->failures + 1, STORE_FAULTS - 1);
+    const struct store_gpus *g = &fleet->gpus;
+    gauges(t, "gpu_workers", "Live workers with a GPU, by its state.", "state", GPU_STATES,
+           (uint64_t[]){g->usable, g->unusable}, 2);
+    gauge(t, "gpu_memory_bytes", "GPU memory that live workers hold.", g->memory_bytes);
+    counter(t, "gpu_proofs_total", "Proofs made on a GPU.", g->proofs);
+    counter(t, "gpu_failures_total", "Attempts on a GPU that failed.", g->failures);
+    counter(t, "gpu_fallbacks_total", "Proofs that a GPU left to the CPU.", g->fallbacks);
 }

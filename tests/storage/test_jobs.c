@@ -311,6 +311,36 @@ Test(storage_jobs, the_fleet_and_its_last_hour)
     store_jobs_close(jobs);
 }
 
+static void report(struct store_jobs *jobs, const char *worker, struct store_device device,
+                   uint64_t now)
+{
+    cr_assert_eq(store_jobs_report(jobs, worker, &device, now, &e), TD_OK, "%s", e.text);
+}
+
+Test(storage_jobs, what_gpus_did_is_counted_once_and_outlives_workers)
+{
+    struct store_jobs *jobs = open_jobs();
+    report(jobs, "a", (struct store_device){"card", true, UINT64_C(1) << 34, 2, 0, 0}, 1);
+    cr_assert(nothing_for(jobs, "a", 2) && nothing_for(jobs, "b", 2) && nothing_for(jobs, "c", 2));
+    report(jobs, "b", (struct store_device){"card", true, 0, 1, 1, 0}, 3);
+    for (int i = 0; i < 2; i++)
+        report(jobs, "b", (struct store_device){"card\033", false, 0, 5, 4, 3}, 4);
+    report(jobs, "c", (struct store_device){"", true, 9, 9, 9, 9}, 4);
+    const struct store_fleet *f = fleet_at(jobs, 50);
+    const struct store_device *b = &f->listed[1].device;
+    struct store_gpus want = {1, 1, UINT64_C(1) << 34, 7, 4, 3};
+    cr_assert_arr_eq(&f->gpus, &want, sizeof want);
+    cr_assert_str_eq(b->name, "card?");
+    cr_assert(!b->usable && b->proofs == 5 && b->failures == 4 && b->fallbacks == 3);
+
+    report(jobs, "b", (struct store_device){"card", true, 0, 6, 0, 0}, 60); /* started anew */
+    want = (struct store_gpus){0, 0, 0, 13, 4, 3};
+    cr_assert_arr_eq(&fleet_at(jobs, 2 * LEASE)->gpus, &want, sizeof want);
+    cr_assert(nothing_for(jobs, "next", 2 * STORE_FLEET_WINDOW_MS));
+    cr_assert_arr_eq(&fleet_at(jobs, 50)->gpus, &want, sizeof want);
+    store_jobs_close(jobs);
+}
+
 /* ---- many processes */
 
 #define JOBS 60u

@@ -198,3 +198,20 @@ Test(storage_jobs_postgres, no_store_and_a_newer_one)
     cr_assert_eq(fixture_open(&jobs, true, &e), TD_E_UNSUPPORTED);
     cr_assert_null(jobs);
 }
+
+Test(storage_jobs_postgres, an_older_store_goes_on)
+{
+    struct store_jobs *jobs = open_jobs(), *newer;
+    struct store_device device = {.name = "card", .proofs = 1};
+    add(jobs, "one", 0);
+    struct store_job job = lease(jobs, "a", 0);
+    fixture_sql("UPDATE version SET number = 4; DROP TABLE gpu_totals; ALTER TABLE workers"
+                " DROP gpu, DROP gpu_usable, DROP gpu_memory, DROP gpu_proofs, DROP gpu_failures,"
+                " DROP gpu_fallbacks");
+    cr_assert_eq(store_jobs_report(jobs, "a", &device, 1, &e), TD_E_RANGE);
+    cr_assert_eq(fixture_open(&newer, false, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_jobs_report(newer, "a", &device, 1, &e), TD_OK, "%s", e.text);
+    finish(jobs, job, "proof", 2);
+    store_jobs_close(newer);
+    store_jobs_close(jobs);
+}
