@@ -49,8 +49,16 @@ test_env = environment()
 test_env.set('ASAN_OPTIONS', 'abort_on_error=1:detect_leaks=1')
 test_env.set('UBSAN_OPTIONS', 'halt_on_error=1:print_stacktrace=1')
 
-# Optional parts: detected and reported here, used once the prover arrives.
+# Optional parts.  An nvcc before 11.8 knows no sm_90, and counts as none.
 nvcc = find_program('nvcc', '/usr/local/cuda/bin/nvcc', required: get_option('cuda'))
+if nvcc.found()
+  nvcc_release = run_command(nvcc, '--version', check: false).stdout().split('release ')[-1].split(',')[0]
+  if not nvcc_release.version_compare('>=11.8')
+    nvcc_why = '@0@ is of release "@1@"; 11.8 or later is needed'.format(nvcc.full_path(), nvcc_release)
+    message(nvcc_why)
+    nvcc = find_program('nvcc', required: get_option('cuda').require(false, error_message: nvcc_why))
+  endif
+endif
 libpq = dependency('libpq', required: get_option('queue'))
 
 # Layer order: a folder may use only what stands above it (tools/lint/layers.py checks the includes).

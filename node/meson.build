@@ -7,7 +7,7 @@ node_ledger = declare_dependency(link_with: node_ledger_lib, include_directories
 # What `tandem exec` does: Ethereum's test files against the executor.
 jansson = dependency('jansson')
 node_exec_lib = static_library('node_exec', 'exec/blockcheck.c', 'exec/blockfile.c', 'exec/json.c',
-  'exec/statetest.c', 'exec/trace.c', 'exec/world.c', include_directories: root,
+  'exec/sample.c', 'exec/statetest.c', 'exec/trace.c', 'exec/world.c', include_directories: root,
   dependencies: [node_ledger, jansson], c_args: fuzz_quiet_args)
 node_exec = declare_dependency(link_with: node_exec_lib, include_directories: root,
   dependencies: [node_ledger, jansson])
@@ -135,7 +135,7 @@ node_run = declare_dependency(link_with: node_run_lib, dependencies: node_run_de
 # The commands.  main.c hands over argc and argv; the root builds the binary, as it links testnet/.
 node_cli_deps = [node_exec, node_home, node_l1, node_prove, node_run, rv32, storage]
 node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_node.c', 'cli/ask.c', 'cli/bundle.c',
-  'cli/prover_bench.c', 'cli/prover_device.c',
+  'cli/prover_bench.c', 'cli/prover_bench_print.c', 'cli/prover_device.c',
   'cli/commands.c', 'cli/db.c', 'cli/doctor.c', 'cli/exec.c',
   'cli/exec_block.c', 'cli/exec_block_print.c', 'cli/exec_statetest.c', 'cli/guard.c',
   'cli/guard_file.c', 'cli/guest.c', 'cli/image.c', 'cli/init.c', 'cli/keys.c', 'cli/l1.c', 'cli/l1_build.c',

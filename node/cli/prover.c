@@ -11,6 +11,7 @@
 #include "base/host/clock.h"
 #include "node/cli/image.h"
 #include "node/cli/prover_batch.h"
+#include "node/cli/prover_bench.h"
 #include "node/cli/prover_device.h"
 #include "node/cli/prover_fleet.h"
 #include "node/cli/prover_outlook.h"
@@ -27,6 +28,7 @@ static const char OPTIONS[] =
     "  --set NAME     parameters: B (execution), S (recursion), F (for L1)\n"
     "  --threads N    of work (all cores)\n"
     "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
+    "  --repeat N     bench: each proof N times more, prover.in_flight at once (GPU: 32, CPU: 0)\n"
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
     "  --lease SECONDS  without a sign of life after which a worker loses its job (60)\n"
@@ -137,8 +139,8 @@ void prover_print_run(const struct prover_command *c, const struct node_proof *p
     fprintf(c->out, "%.1f M cells (%.1f M used), %zu KiB of proof, %.1f s",
             (double)proof->cells / 1e6, (double)proof->cells_used / 1e6, proof->len >> 10, all);
     fprintf(c->out, ", %.2f GiB", (double)proof->peak_bytes / (1 << 30));
-    if (proof->gpu_peak_bytes > 0)
-        fprintf(c->out, " and %.2f GiB on the GPU", (double)proof->gpu_peak_bytes / (1 << 30));
+    if (proof->gpu.counts.proofs > 0)
+        fprintf(c->out, " and %.2f GiB on the GPU", (double)proof->gpu.peak_bytes / (1 << 30));
     fputc('\n', c->out);
 }
 
@@ -319,8 +321,10 @@ static const struct command COMMANDS[] = {
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
     {"inspect", inspect, 1, 1, "PROOF", "what PROOF says of itself, unchecked"},
-    {"bench", prover_bench, 0, 2, "[INPUT [--elf IMAGE] | WITNESS WITNESS] [--device N] [--json]",
-     "prove one standard segment, or two runs and their join, and show where the time goes"},
+    {"bench", prover_bench, 0, 2,
+     "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--json]",
+     "prove two runs (by default blocks of 40 transfers) and their join, or one run of any\n"
+     "      program, and show where the time goes"},
     {"final", prover_final, 1, 1, "WITNESS [--out FILE]",
      "prove a block for L1: three proofs, each of the one before"},
     {"batch", prover_batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
@@ -385,7 +389,7 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         {.name = "--l1", .value = &c->l1},           {.name = "--verifier", .value = &c->verifier},
         {.name = "--sender", .value = &c->sender},   {.name = "--name", .value = &c->worker},
         {.name = "--lease", .value = &c->lease},     {.name = "--onchain", .seen = &c->onchain},
-        {.name = "--device", .value = &c->device}};
+        {.name = "--device", .value = &c->device},   {.name = "--repeat", .value = &c->repeat}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);

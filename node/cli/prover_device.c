@@ -14,7 +14,9 @@
 #include "prover/cuda/driver.h"
 
 #define ORDINAL_MAX 255u
-#define WORKERS_MAX 64u                 /* eight devices, each eight times */
+#define WORKERS_MAX 64u /* eight devices, each eight times */
+#define RESTARTS_MAX 3u /* in a row; then the CPU proves until an hour is over */
+#define HOUR_NS UINT64_C(3600000000000)
 #define PROBE_BYTES (UINT64_C(1) << 20) /* the doctor takes nothing from a worker that runs */
 
 static bool mode_is(const struct node_config *config, const char *mode)
@@ -48,6 +50,7 @@ static int choose(struct prover_command *c)
     uint64_t ordinal = 0, limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
     uint32_t count = c->device != NULL || c->device_entry > 0 ? 1 : listed_count(config);
 
+    c->chosen = true;
     if (c->device != NULL && !node_cli_number(&ordinal, c->device, 0, ORDINAL_MAX))
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--device is 0 .. %u, not \"%.20s\"",
                              ORDINAL_MAX, c->device);
@@ -75,10 +78,14 @@ static int choose(struct prover_command *c)
 int prover_device_attach(struct prover_command *c, struct node_prover *prover)
 {
     int code = c->device_news != NULL && !c->chosen ? choose(c) : NODE_EXIT_OK;
-    c->chosen = true;
     prover->gpu = c->has_gpu ? &c->gpu : NULL;
     prover->gpu_log = c->err;
     return code;
+}
+
+uint32_t prover_in_flight(const struct prover_command *c)
+{
+    return c->has_gpu ? (uint32_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_IN_FLIGHT) : 1;
 }
 
 bool prover_devices_check(const struct node_config *config, char *text, size_t cap)
@@ -102,43 +109,96 @@ bool prover_devices_check(const struct node_config *config, char *text, size_t c
     return good;
 }
 
-/* ---- several */
+/* ---- a process for each device */
+
+struct child {
+    pid_t pid; /* 0: none */
+    uint32_t restarts;
+    uint64_t born_ns;
+};
+
+struct family {
+    struct prover_command *c;
+    struct child children[WORKERS_MAX];
+    uint32_t count;
+    sigset_t signals, before;
+};
 
 /* The life of a child; it ends with its parent, however that ends. */
-static int work_as(struct prover_command *c, uint32_t index, pid_t parent)
+static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
 {
+    struct prover_command *c = f->c;
     char name[STORE_JOB_TEXT_BYTES];
+    sigprocmask(SIG_SETMASK, &f->before, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
-        return NODE_EXIT_INTERNAL;
+        _exit(NODE_EXIT_INTERNAL);
     c->device_entry = index + 1;
-    if (c->worker != NULL) {
+    c->replaceable_ns =
+        prover_now_ns() + (f->children[index].restarts < RESTARTS_MAX ? 0 : HOUR_NS);
+    if (c->worker != NULL && f->count > 1) {
         snprintf(name, sizeof name, "%.60s/%" PRIu32, c->worker, index);
         c->worker = name;
     }
     int code = prover_work(c);
-    c->worker = NULL;
-    return code;
+    fflush(NULL);
+    _exit(code); /* the driver's handlers at exit would wait for a device that hangs */
+}
+
+static int spawn(struct family *f, uint32_t index)
+{
+    pid_t parent = getpid();
+    fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0)
+        work_as(f, index, parent);
+    if (pid < 0)
+        return node_cli_fail(&f->c->cli, f->c->err, NODE_EXIT_PROVER, "no process for a worker: %s",
+                             strerror(errno));
+    f->children[index].pid = pid;
+    f->children[index].born_ns = prover_now_ns();
+    return NODE_EXIT_OK;
 }
 
 static int code_of(int status)
 {
     if (WIFEXITED(status))
-        return WEXITSTATUS(status);
+        return WEXITSTATUS(status) == PROVER_WORK_AGAIN ? NODE_EXIT_OK : WEXITSTATUS(status);
     return WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT ? NODE_EXIT_OK
                                                                      : NODE_EXIT_PROVER;
 }
 
-/* When one ends all do, so that whatever restarts the service sees it.  Returns the first failure.
- */
-static int supervise(const pid_t *children, uint32_t count, const sigset_t *signals, int code)
+/* Until a signal, or the end of a child that does not ask to be replaced. */
+static int supervise(struct family *f)
 {
-    int number, status;
-    if (code == NODE_EXIT_OK)
-        sigwait(signals, &number);
-    for (uint32_t i = 0; i < count; i++)
-        kill(children[i], SIGTERM);
-    for (uint32_t i = 0; i < count; i++) {
-        if (waitpid(children[i], &status, 0) == children[i] && code == NODE_EXIT_OK)
+    int number, status, code = NODE_EXIT_OK;
+    while (code == NODE_EXIT_OK && sigwait(&f->signals, &number) == 0 && number == SIGCHLD) {
+        for (uint32_t i = 0; i < f->count && code == NODE_EXIT_OK; i++) {
+            struct child *child = &f->children[i];
+            if (waitpid(child->pid, &status, WNOHANG) != child->pid)
+                continue;
+            child->pid = 0;
+            if (!WIFEXITED(status) || WEXITSTATUS(status) != PROVER_WORK_AGAIN)
+                return code_of(status);
+            child->restarts = prover_now_ns() - child->born_ns > HOUR_NS ? 0 : child->restarts + 1;
+            fputs("a new process takes the place of the one that lost its GPU\n", f->c->err);
+            code = spawn(f, i);
+        }
+    }
+    return code;
+}
+
+/* When one ends all do, so that whatever restarts the service sees it.  The first failure counts.
+ */
+static int end_all(const struct family *f, int code)
+{
+    int status;
+    for (uint32_t i = 0; i < f->count; i++) {
+        if (f->children[i].pid > 0)
+            kill(f->children[i].pid, SIGTERM);
+    }
+    for (uint32_t i = 0; i < f->count; i++) {
+        pid_t pid = f->children[i].pid;
+        if (pid > 0 && waitpid(pid, &status, 0) == pid && code == NODE_EXIT_OK)
             code = code_of(status);
     }
     return code;
@@ -146,37 +206,24 @@ static int supervise(const pid_t *children, uint32_t count, const sigset_t *sign
 
 int prover_work_on_devices(struct prover_command *c)
 {
-    uint32_t count = c->device != NULL ? 1 : listed_count(&c->cli.config), started = 0;
-    pid_t children[WORKERS_MAX], parent = getpid();
-    sigset_t signals, before;
+    struct family f = {.c = c, .count = c->device != NULL ? 1 : listed_count(&c->cli.config)};
     int code = NODE_EXIT_OK;
 
     c->device_news = c->out;
-    if (count <= 1)
+    if (f.count == 0 || !gpu_driver_is_there())
         return prover_work(c);
-    if (count > WORKERS_MAX)
+    if (f.count > WORKERS_MAX)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG,
                              "prover.devices has more than %u entries", WORKERS_MAX);
     sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP}, NULL);
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigaddset(&signals, SIGCHLD);
-    sigprocmask(SIG_BLOCK, &signals, &before);
-    fflush(NULL);
-    while (started < count && code == NODE_EXIT_OK) {
-        pid_t child = fork();
-        if (child == 0) {
-            sigprocmask(SIG_SETMASK, &before, NULL);
-            return work_as(c, started, parent);
-        }
-        if (child > 0)
-            children[started++] = child;
-        else
-            code = node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "no process for a worker: %s",
-                                 strerror(errno));
-    }
-    code = supervise(children, started, &signals, code);
-    sigprocmask(SIG_SETMASK, &before, NULL);
+    sigemptyset(&f.signals);
+    sigaddset(&f.signals, SIGINT);
+    sigaddset(&f.signals, SIGTERM);
+    sigaddset(&f.signals, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &f.signals, &f.before);
+    for (uint32_t i = 0; i < f.count && code == NODE_EXIT_OK; i++)
+        code = spawn(&f, i);
+    code = end_all(&f, code == NODE_EXIT_OK ? supervise(&f) : code);
+    sigprocmask(SIG_SETMASK, &f.before, NULL);
     return code;
 }

@@ -12,10 +12,11 @@
 int prover_device_attach(struct prover_command *c, struct node_prover *prover);
 
 /* prover_work, in a process for each entry of prover.devices: a fault of a GPU spoils its whole
- * process. */
+ * process, which is then replaced. */
 int prover_work_on_devices(struct prover_command *c);
 
-int prover_bench(struct prover_command *c);
+/* How many proofs to have under way, once attached: 1 on the CPU. */
+uint32_t prover_in_flight(const struct prover_command *c);
 
 /* For `tandem doctor`: a line about each device; false when prover.mode demands one that does not
  * work. */

@@ -14,7 +14,7 @@
 struct prover_command {
     struct node_cli cli;
     FILE *out, *err;
-    const char *elf_path, *set_name, *file, *threads;
+    const char *elf_path, *set_name, *file, *threads, *repeat;
     const char *image_name; /* beside the program, where no elf_path is given */
     const char *l1, *verifier, *sender;
     bool onchain;
@@ -30,6 +30,8 @@ struct prover_command {
     uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
     FILE *device_news;     /* is told what proves; NULL: this command makes no proof */
     bool chosen, has_gpu;
+    uint64_t
+        replaceable_ns; /* from then on a new process follows one that lost its GPU; 0: never */
     struct gpu gpu;
     /* Of the progress line. */
     uint64_t begun_ns, job; /* job: of a worker, or 0 */
@@ -70,6 +72,9 @@ int prover_post(struct prover_command *c, const struct prv_key *key, struct td_b
 int prover_contract(struct prover_command *c);
 int prover_add(struct prover_command *c);
 int prover_retry(struct prover_command *c);
+/* An exit code; or, from c->replaceable_ns on, this: the GPU is lost and no job is left half done.
+ */
+#define PROVER_WORK_AGAIN 75
 int prover_work(struct prover_command *c);
 
 /* The job store that prover.queue names; an exit code, and the reason is printed. */

@@ -1,4 +1,10 @@
-/* A worker: takes jobs from the store, proves them, and gives back what it cannot finish. */
+/* A worker: takes jobs from the store, proves them, and gives back what it cannot finish.
+ *
+ * A GPU has several, each a thread with a lease of its own, so that it need not wait for the CPU:
+ *
+ *     worker 0   run the guest | DEVICE | verify, hand in | run the guest | DEVICE |
+ *     worker 1            run the guest | DEVICE | verify, hand in | run the guest | DEVICE
+ */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <inttypes.h>
@@ -12,9 +18,11 @@
 
 #include "base/host/mem.h"
 #include "node/cli/prover_batch.h"
+#include "node/cli/prover_device.h"
 #include "node/cli/prover_outlook.h"
 #include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
+#include "storage/jobs_fleet.h"
 
 #define LEASE_SECONDS 60u   /* so long a killed worker's job waits for the next */
 #define RENEWALS 4u         /* in a lease's time, for a busy machine's sake */
@@ -24,18 +32,31 @@
  * part of a step takes a tenth of this. */
 #define STALL_LEASES 10u
 
-static volatile sig_atomic_t told_to_stop;
+static atomic_bool told_to_stop;
 
 static void on_signal(int number)
 {
     (void)number;
-    told_to_stop = 1;
+    told_to_stop = true;
 }
 
+/* The workers of a process. */
+struct crew {
+    uint32_t count;
+    pthread_mutex_t lock;             /* of the next */
+    struct prover_programs *programs; /* NULL until a proof of proofs is wanted */
+    atomic_uint idle;
+};
+
 struct worker {
+    struct crew *crew;
+    uint32_t index;
+    pthread_t thread;
+    int code;
+    char name[STORE_JOB_TEXT_BYTES];
+    struct store_device device;
     struct prover_command *c;
     struct store_jobs *jobs, *heartbeats; /* a connection for each thread */
-    struct prover_programs *programs;     /* NULL until a proof of proofs is wanted */
     struct store_job job;
     uint32_t failures_max;
     uint64_t lease_ms;
@@ -69,7 +90,8 @@ static bool go_on(void *self, enum node_prover_step step, uint32_t part, uint32_
 {
     struct worker *w = self;
     atomic_store(&w->last_sign_ms, monotonic_ms());
-    return prover_progress(w->c, step, part, parts) && !atomic_load(&w->lost) && !told_to_stop;
+    return (w->crew->count > 1 || prover_progress(w->c, step, part, parts)) &&
+           !atomic_load(&w->lost) && !told_to_stop;
 }
 
 /* ---- the lease, kept by a thread of its own: a step or a download may take longer than it */
@@ -165,12 +187,17 @@ static enum td_error prove_joint(struct worker *w, struct td_bytes input, struct
 {
     struct node_prover *prover;
     struct node_words words;
-    if (w->programs == NULL && prover_programs_open(w->c, &w->programs) != NODE_EXIT_OK) {
+    struct crew *crew = w->crew;
+    pthread_mutex_lock(&crew->lock);
+    bool open =
+        crew->programs != NULL || prover_programs_open(w->c, &crew->programs) == NODE_EXIT_OK;
+    pthread_mutex_unlock(&crew->lock);
+    if (!open) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "this worker lacks the programs that join proofs");
         return TD_E_RANGE;
     }
     enum td_error err =
-        prover_batch_input(&words, &prover, w->c, w->programs, w->jobs, &w->job, input, text);
+        prover_batch_input(&words, &prover, w->c, crew->programs, w->jobs, &w->job, input, text);
     if (err == TD_OK)
         err = prove(w, prover, td_bytes_of(words.at, 4 * words.count), proof, text);
     free(words.at);
@@ -202,15 +229,18 @@ static void say_done(struct worker *w, const struct node_proof *proof)
 {
     struct prover_outlook o;
     struct store_error error;
+    enum td_error err = prover_outlook_get(&o, w->jobs, prover_now_ms(), &error);
+    flockfile(w->c->out);
     fprintf(w->c->out, "job %" PRIu64 " done: %" PRIu64 " cycles, %zu KiB; ", w->job.id,
             proof->cycles, proof->len >> 10);
-    if (prover_outlook_get(&o, w->jobs, prover_now_ms(), &error) == TD_OK) {
+    if (err == TD_OK) {
         o.workers++; /* this one goes on */
         prover_outlook_print(w->c->out, &o);
     } else {
         fputs(error.text, w->c->out);
     }
     fputc('\n', w->c->out);
+    funlockfile(w->c->out);
     prover_outlook_free(&o);
 }
 
@@ -225,6 +255,18 @@ static enum td_error hand_in(struct worker *w, const struct node_proof *proof,
     if (err == TD_OK)
         say_done(w, proof);
     return err;
+}
+
+/* Totals: what one report fails to bring, the next one does. */
+static void report(struct worker *w, struct gpu_counts more)
+{
+    struct store_error error;
+    w->device.usable = w->c->has_gpu && gpu_is_usable(&w->c->gpu);
+    w->device.proofs += more.proofs;
+    w->device.failures += more.failures;
+    w->device.fallbacks += more.fallbacks;
+    if (store_jobs_report(w->jobs, w->name, &w->device, prover_now_ms(), &error) != TD_OK)
+        fprintf(w->c->err, "%s\n", error.text);
 }
 
 static enum td_error work_on(struct worker *w, struct store_error *error)
@@ -255,6 +297,8 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
     else
         err = err == TD_OK ? hand_in(w, &proof, error) : give_back(w, err, text, error);
     keeper_stop(&keeper);
+    if (c->has_gpu)
+        report(w, proof.gpu.counts);
     if (err == TD_E_NOTFOUND)
         fprintf(c->err, "job %" PRIu64 ": its lease ran out, or it is no longer wanted\n",
                 w->job.id);
@@ -271,57 +315,132 @@ static void catch_signals(void)
     sigaction(SIGTERM, &action, NULL);
 }
 
-int prover_work(struct prover_command *c)
+static bool wants_successor(const struct prover_command *c)
 {
-    struct worker w = {.c = c};
+    return c->gpu.lost && c->replaceable_ns != 0 && prover_now_ns() >= c->replaceable_ns;
+}
+
+/* The CPU has work for one. */
+static bool is_needed(const struct worker *w)
+{
+    return !told_to_stop && (w->index == 0 ? !wants_successor(w->c) : gpu_is_usable(&w->c->gpu));
+}
+
+static void *work(void *self)
+{
+    struct worker *w = self;
+    struct prover_command *c = w->c;
     struct store_error error;
-    char name[STORE_JOB_TEXT_BYTES] = "", host[64] = "?";
     enum td_error err = TD_OK;
     bool idle = false;
 
+    report(w, (struct gpu_counts){0});
+    while (is_needed(w) && (err == TD_OK || err == TD_E_NOTFOUND)) {
+        if (w->device.usable && !gpu_is_usable(&c->gpu))
+            report(w, (struct gpu_counts){0});
+        do
+            err = store_jobs_lease(w->jobs, w->name, prover_now_ms(), w->lease_ms, w->failures_max,
+                                   &w->job, &error);
+        while (try_again(w, err, &error));
+        if (err == TD_OK) {
+            if (w->crew->count == 1) {
+                c->begun_ns = prover_now_ns();
+                c->job = w->job.id;
+            }
+            w->crew->idle -= idle;
+            idle = false;
+            err = work_on(w, &error);
+        } else if (err == TD_E_NOTFOUND) {
+            if (!idle && ++w->crew->idle == w->crew->count)
+                fputs("waiting for a job; Ctrl-C ends\n", c->out);
+            fflush(c->out);
+            idle = true;
+            uint64_t beat_ms = w->lease_ms / RENEWALS;
+            store_jobs_wait(w->jobs, beat_ms < POLL_MS ? (uint32_t)beat_ms : POLL_MS);
+        }
+    }
+    w->crew->idle += !idle;
+    if (err != TD_OK && err != TD_E_NOTFOUND) {
+        w->code = prover_store_failed(c, err, &error);
+        told_to_stop = true;
+    }
+    return NULL;
+}
+
+/* Name, device and connections; an exit code. */
+static int equip(struct worker *w)
+{
+    struct prover_command *c = w->c;
+    char host[64] = "?", number[16] = "";
+
+    gethostname(host, sizeof host - 1);
+    if (w->crew->count > 1)
+        snprintf(number, sizeof number, ".%" PRIu32, w->index);
+    if (c->worker != NULL)
+        snprintf(w->name, sizeof w->name, "%.120s%s", c->worker, number);
+    else
+        snprintf(w->name, sizeof w->name, "%s, process %ld%s", host, (long)getpid(), number);
+    if (c->has_gpu) {
+        snprintf(w->device.name, sizeof w->device.name, "%s", c->gpu.port.name);
+        w->device.memory_bytes = w->index == 0 ? c->gpu.port.arena_bytes : 0;
+    }
+    int code = prover_store_open(c, true, &w->jobs);
+    return code == NODE_EXIT_OK ? prover_store_open(c, false, &w->heartbeats) : code;
+}
+
+/* The first on this thread. */
+static int work_together(struct worker *workers, uint32_t count)
+{
+    struct prover_command *c = workers[0].c;
+    uint32_t started = 1;
+    int code = NODE_EXIT_OK;
+
+    catch_signals();
+    while (started < count &&
+           pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0)
+        started++;
+    if (started < count) {
+        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER,
+                             "no thread for a worker; lower prover.in_flight");
+        told_to_stop = true;
+    }
+    work(&workers[0]);
+    for (uint32_t i = 0; i < started; i++) {
+        if (i > 0)
+            pthread_join(workers[i].thread, NULL);
+        code = code == NODE_EXIT_OK ? workers[i].code : code;
+    }
+    return told_to_stop ? code : PROVER_WORK_AGAIN;
+}
+
+int prover_work(struct prover_command *c)
+{
     uint64_t lease_s = LEASE_SECONDS;
     if (c->lease != NULL && !node_cli_number(&lease_s, c->lease, 1, 86400))
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
                              "--lease is 1 .. 86400 seconds, not \"%.20s\"", c->lease);
-    w.lease_ms = 1000 * lease_s;
     int code = prover_load(c);
-    if (code == NODE_EXIT_OK)
-        code = prover_store_open(c, true, &w.jobs);
-    if (code == NODE_EXIT_OK)
-        code = prover_store_open(c, false, &w.heartbeats);
-    if (code != NODE_EXIT_OK) {
-        store_jobs_close(w.jobs);
+    if (code != NODE_EXIT_OK)
         return code;
+    struct crew crew = {.count = prover_in_flight(c), .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct worker *workers = calloc(crew.count, sizeof *workers);
+    if (workers == NULL)
+        return NODE_EXIT_INTERNAL;
+    for (uint32_t i = 0; i < crew.count && code == NODE_EXIT_OK; i++) {
+        workers[i] = (struct worker){.crew = &crew,
+                                     .index = i,
+                                     .c = c,
+                                     .failures_max = prover_failures_max(c),
+                                     .lease_ms = 1000 * lease_s};
+        code = equip(&workers[i]);
     }
-    w.failures_max = prover_failures_max(c);
-    gethostname(host, sizeof host - 1);
-    if (c->worker != NULL)
-        snprintf(name, sizeof name, "%s", c->worker);
-    else
-        snprintf(name, sizeof name, "%s, process %ld", host, (long)getpid());
-    catch_signals();
-    while (!told_to_stop && (err == TD_OK || err == TD_E_NOTFOUND)) {
-        do
-            err = store_jobs_lease(w.jobs, name, prover_now_ms(), w.lease_ms, w.failures_max,
-                                   &w.job, &error);
-        while (try_again(&w, err, &error));
-        if (err == TD_OK) {
-            c->begun_ns = prover_now_ns();
-            c->job = w.job.id;
-            idle = false;
-            err = work_on(&w, &error);
-        } else if (err == TD_E_NOTFOUND) {
-            if (!idle)
-                fputs("waiting for a job; Ctrl-C ends\n", c->out);
-            fflush(c->out);
-            idle = true;
-            uint64_t beat_ms = w.lease_ms / RENEWALS;
-            store_jobs_wait(w.jobs, beat_ms < POLL_MS ? (uint32_t)beat_ms : POLL_MS);
-        }
+    if (code == NODE_EXIT_OK)
+        code = work_together(workers, crew.count);
+    for (uint32_t i = 0; i < crew.count; i++) {
+        store_jobs_close(workers[i].heartbeats);
+        store_jobs_close(workers[i].jobs);
     }
-    prover_programs_close(w.programs);
-    store_jobs_close(w.heartbeats);
-    store_jobs_close(w.jobs);
-    return err == TD_OK || err == TD_E_NOTFOUND ? NODE_EXIT_OK
-                                                : prover_store_failed(c, err, &error);
+    prover_programs_close(crew.programs);
+    free(workers);
+    return code;
 }

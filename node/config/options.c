@@ -69,6 +69,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
 
     CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off", "what proves"),
     OPTION(PROVER_DEVICES, "prover", "devices", INTEGER, true, "0", NULL, 0, 255, "GPUs used"),
+    INTEGER(PROVER_IN_FLIGHT, "prover", "in_flight", "4", 1, 32, "proofs under way for each GPU"),
     INTEGER(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
             "bytes one worker may hold"),
     INTEGER(PROVER_BATCH_BLOCKS, "prover", "batch_blocks", "300", 1, 100000,

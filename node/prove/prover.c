@@ -1,8 +1,10 @@
+#define _POSIX_C_SOURCE 200809L
 #include "node/prove/prover.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/host/clock.h"
 #include "base/host/mem.h"
@@ -11,6 +13,9 @@
 
 /* Fixed columns, their coefficients and tree at 2^21 rows: address space, backed as it is used. */
 #define KEEP_BYTES ((size_t)8 << 30)
+
+static pthread_mutex_t cpu_lock = PTHREAD_MUTEX_INITIALIZER; /* held through a proof there */
+static pthread_mutex_t commit_lock = PTHREAD_MUTEX_INITIALIZER;
 
 const char *node_prover_step_text(enum node_prover_step step)
 {
@@ -38,7 +43,7 @@ static enum td_error load_final(struct node_prover *p, const struct prv_set *set
     return prv_program_init(&p->key, &p->final->machine.machine, set, p->final->fixed, job);
 }
 
-enum td_error node_prover_commit(struct node_prover *p, char text[NODE_PROVER_TEXT_BYTES])
+static enum td_error commit(struct node_prover *p, char text[NODE_PROVER_TEXT_BYTES])
 {
     const struct prv_job job = {.pool = p->pool, .arena = &p->keep};
     const struct prv_key *known = &p->key.key;
@@ -55,6 +60,14 @@ enum td_error node_prover_commit(struct node_prover *p, char text[NODE_PROVER_TE
     p->key = whole;
     p->key_only = false;
     return TD_OK;
+}
+
+enum td_error node_prover_commit(struct node_prover *p, char text[NODE_PROVER_TEXT_BYTES])
+{
+    pthread_mutex_lock(&commit_lock);
+    enum td_error err = commit(p, text);
+    pthread_mutex_unlock(&commit_lock);
+    return err;
 }
 
 static enum td_error load(struct node_prover *p, struct td_bytes elf, const struct prv_set *set,
@@ -173,9 +186,7 @@ struct run {
     struct td_clock clock;
     enum node_prover_step step;
     uint64_t since_ns;
-    struct gpu *gpu;        /* NULL: the CPU proves */
-    uint64_t traffic_bytes; /* the GPU's, at since_ns */
-    bool left_to_cpu;
+    struct gpu *gpu; /* NULL: the CPU proves */
 };
 
 /* The time until now belongs to the step before. */
@@ -184,10 +195,6 @@ static bool enter(struct run *r, enum node_prover_step step, uint32_t part, uint
     uint64_t now = td_clock_mono_ns(&r->clock);
     r->out->seconds[r->step] += (double)(now - r->since_ns) / 1e9;
     r->since_ns = now;
-    if (r->gpu != NULL) {
-        r->out->gpu_traffic_bytes[r->step] += r->gpu->traffic_bytes - r->traffic_bytes;
-        r->traffic_bytes = r->gpu->traffic_bytes;
-    }
     r->step = step;
     return r->watch == NULL || r->watch->step == NULL ||
            r->watch->step(r->watch->self, step, part, parts);
@@ -267,30 +274,19 @@ static void measure(struct node_proof *out, const struct node_prover *p,
         measure_table(out, &p->riscv.chips[t], t, trace->rows[t], trace->main[t].log_rows);
 }
 
-static void log_trouble(FILE *to, const struct gpu *g, bool proven)
-{
-    fprintf(to,
-            "GPU %" PRIu32 ": %s; %s (%" PRIu64 " proven there, %" PRIu64
-            " attempts failed, %" PRIu64 " left to the CPU)\n",
-            g->ordinal, g->text,
-            proven                         ? "the second attempt succeeded"
-            : g->strikes < GPU_STRIKES_MAX ? "the CPU makes this proof"
-                                           : "the CPU makes all proofs until a restart",
-            g->counts.proofs, g->counts.failures, g->counts.fallbacks);
-}
-
 static enum td_error prove_tables(struct run *r, const struct node_prover *p,
                                   const struct gpu_trace *trace, const struct prv_job *job,
                                   struct td_bytes *proof)
 {
     if (r->gpu == NULL)
         return prv_prove(proof, &p->key, trace->main, trace->publics, job);
-    uint64_t failures = r->gpu->counts.failures;
-    enum td_error err = gpu_prove(r->gpu, proof, &p->key, trace, job);
-    r->left_to_cpu = err != TD_OK && err != TD_E_CANCELLED;
-    if (p->gpu_log != NULL &&
-        (r->left_to_cpu || (err == TD_OK && r->gpu->counts.failures > failures)))
-        log_trouble(p->gpu_log, r->gpu, err == TD_OK);
+    struct gpu_outcome *o = &r->out->gpu;
+    enum td_error err = gpu_prove(r->gpu, proof, o, &p->key, trace, job);
+    if (p->gpu_log != NULL && err != TD_E_CANCELLED && o->counts.failures + o->counts.fallbacks > 0)
+        fprintf(p->gpu_log, "GPU %" PRIu32 ": %s; %s\n", r->gpu->ordinal, o->text,
+                err == TD_OK            ? "the second attempt succeeded"
+                : gpu_is_usable(r->gpu) ? "the CPU makes this proof"
+                                        : "the CPU makes all proofs of this process");
     return err;
 }
 
@@ -364,9 +360,8 @@ static enum td_error prove(struct run *r, struct node_prover *p, struct td_bytes
         return err;
     enter(r, NODE_PROVER_VERIFY, 0, 1);
     if (r->gpu != NULL) { /* gpu_prove has verified it, in the last step's time */
-        r->out->seconds[NODE_PROVER_QUERY] -= (double)r->gpu->verify_ns / 1e9;
-        r->out->seconds[NODE_PROVER_VERIFY] += (double)r->gpu->verify_ns / 1e9;
-        r->out->gpu_peak_bytes = r->gpu->peak_bytes;
+        r->out->seconds[NODE_PROVER_QUERY] -= (double)r->out->gpu.verify_ns / 1e9;
+        r->out->seconds[NODE_PROVER_VERIFY] += (double)r->out->gpu.verify_ns / 1e9;
     }
     enum prv_verdict verdict =
         r->gpu != NULL ? PRV_VALID : node_prover_verify(p, r->out->output, proof);
@@ -386,6 +381,31 @@ static enum td_error prove(struct run *r, struct node_prover *p, struct td_bytes
     return TD_OK;
 }
 
+/* Who waits still gives signs of life, and can be cancelled: then false. */
+static bool wait_for_cpu(struct run *r)
+{
+    while (enter(r, NODE_PROVER_EXECUTE, 0, 1)) {
+        if (pthread_mutex_trylock(&cpu_lock) == 0)
+            return true;
+        nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
+    }
+    return false;
+}
+
+static enum td_error prove_on_cpu(struct run *r, struct node_prover *p, struct td_bytes input,
+                                  struct td_arena *arena, char text[NODE_PROVER_TEXT_BYTES])
+{
+    r->gpu = NULL;
+    r->out->cells = r->out->cells_used = 0;
+    td_arena_reset(arena);
+    if (!wait_for_cpu(r))
+        return TD_E_CANCELLED;
+    enum td_error err = prove(r, p, input, arena, text);
+    td_mem_arena_free(arena);
+    pthread_mutex_unlock(&cpu_lock);
+    return err;
+}
+
 enum td_error node_prover_prove(struct node_proof *out, struct node_prover *p,
                                 struct td_bytes input, const struct node_prover_watch *watch,
                                 char text[NODE_PROVER_TEXT_BYTES])
@@ -401,14 +421,11 @@ enum td_error node_prover_prove(struct node_proof *out, struct node_prover *p,
     td_mem_arena_dense(&arena);
     r.since_ns = td_clock_mono_ns(&r.clock);
     r.gpu = p->gpu;
-    r.traffic_bytes = r.gpu != NULL ? r.gpu->traffic_bytes : 0;
-    enum td_error err = prove(&r, p, input, &arena, text);
-    if (r.left_to_cpu) {
-        r.gpu = NULL;
-        out->cells = out->cells_used = 0;
-        td_arena_reset(&arena);
-        err = prove(&r, p, input, &arena, text);
-    }
+    enum td_error err = r.gpu != NULL ? prove(&r, p, input, &arena, text) : TD_OK;
+    if (r.gpu == NULL || out->gpu.counts.fallbacks > 0)
+        err = prove_on_cpu(&r, p, input, &arena, text);
+    if (err == TD_E_CANCELLED)
+        describe_error(p, err, text);
     td_mem_arena_free(&arena);
     return err;
 }

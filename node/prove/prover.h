@@ -7,7 +7,8 @@
  * 1. A proof is handed out only after the verifier accepted it.
  * 2. Memory comes in two mappings: what the program keeps (key, tables) and, per proof, at most
  *    memory_bytes more; a machine without it is told so, nothing is killed.
- * 3. One prove at a time on one struct.
+ * 3. Threads may prove at once, with one struct or several.  On a GPU they overlap; on the CPU,
+ *    where one proof takes all cores and its whole memory, a process makes one at a time.
  * 4. With a GPU, that is tried first; what it does not prove the CPU does, from the start. */
 #pragma once
 
@@ -62,9 +63,8 @@ struct node_proof {
     uint32_t rows[PRV_TABLE_COUNT]; /* used */
     uint8_t log_rows[PRV_TABLE_COUNT];
     double seconds[NODE_PROVER_STEPS];
-    uint64_t peak_bytes;     /* of the proof's own mapping */
-    uint64_t gpu_peak_bytes; /* 0: made on the CPU */
-    uint64_t gpu_traffic_bytes[NODE_PROVER_STEPS];
+    uint64_t peak_bytes;    /* of the proof's own mapping */
+    struct gpu_outcome gpu; /* all zero without one; filled after a failure too */
 };
 
 /* Called as steps begin and go on; false cancels. */

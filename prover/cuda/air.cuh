@@ -32,8 +32,8 @@ GPU_FN uint32_t operand(const struct reader *r, uint32_t x)
         return x - GPU_IMMEDIATE;
     if (x < GPU_COLUMN)
         return r->slots[x * GPU_AIR_THREADS];
-    const uint32_t *cells =
-        GPU_AT(const uint32_t, x &GPU_COLUMN_FIXED ? r->table->fixed : r->table->main);
+    const uint32_t *cells = (x & GPU_COLUMN_FIXED) != 0 ? GPU_AT(const uint32_t, r->table->fixed)
+                                                        : GPU_AT(const uint32_t, r->table->main);
     uint32_t cell = cells[((size_t)(x % GPU_COLUMN) << r->table->log_rows) +
                           (x & GPU_COLUMN_NEXT ? r->next : r->row)];
     return r->plain ? kb_mont(cell) : cell;

@@ -3,10 +3,11 @@
 
 /* ---- to the host */
 
-/* a.count items into `out`; a.out and a.list are filled in. */
+/* a.count items into `out`; a.out, its pitch and a.list are filled in. */
 static bool gather(const struct gpu_proof *w, void *out, const uint64_t *list, struct gpu_gather a)
 {
     a.out = w->plan.gathered;
+    a.out_pitch = a.width;
     a.list = w->plan.list;
     gpu_upload(w->g, a.list, list, a.count * sizeof *list, NULL);
     GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
@@ -45,17 +46,24 @@ static uint32_t level_log_rows(const struct prv_prover *p, uint32_t log)
 
 /* ---- trees */
 
-/* `count` cosets of a class's columns in a tree from `first` on, at `to`. */
-static struct gpu_matrix extend(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
-                                uint32_t first, uint32_t count, uint64_t to)
+/* `count` cosets of a class's columns in a tree from `first` on, where they are kept or else in the
+ * scratch: from column `before` on, as many as fit. */
+static struct gpu_slice extend(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
+                               uint32_t first, uint32_t count, uint32_t before)
 {
     const struct gpu_proof *w = p->self;
     const struct prv_class *c = &p->shape.classes[class];
     const struct gpu_class_plan *plan = &w->plan.classes[class];
-    struct gpu_matrix m = {to, c->width[tree], c->log_rows, count};
-    gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree], m.log_rows),
+    struct gpu_matrix m = {plan->kept[tree], c->width[tree] - before, c->log_rows, count};
+    if (m.at == 0) {
+        uint64_t room = w->plan.scratch_bytes / gpu_bytes(count, m.log_rows);
+        m.at = w->plan.scratch;
+        m.width = m.width <= room ? m.width : (uint32_t)room / TD_P2_RATE * TD_P2_RATE;
+    }
+    TD_ASSERT(m.width > 0);
+    gpu_evaluate(w->g, m, plan->coefficients + gpu_bytes(c->offset[tree] + before, m.log_rows),
                  plan->twiddles + gpu_bytes(first, m.log_rows), m.log_rows);
-    return m;
+    return (struct gpu_slice){m, before, c->width[tree] - before - m.width};
 }
 
 static void hash_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t class, uint64_t out,
@@ -66,13 +74,16 @@ static void hash_rows(const struct prv_prover *p, enum prv_tree tree, uint32_t c
     uint64_t kept = w->plan.classes[class].kept[tree];
     uint32_t cosets = 1u << p->set->log_blowup, step = cosets;
 
-    while (kept == 0 && step * gpu_bytes(c->width[tree], c->log_rows) > w->plan.scratch_bytes)
+    while (kept == 0 && step > 1 &&
+           step * gpu_bytes(c->width[tree], c->log_rows) > w->plan.scratch_bytes)
         step /= 2;
-    TD_ASSERT(step > 0);
     for (uint32_t first = 0; first < cosets; first += step) {
-        struct gpu_matrix m =
-            extend(p, tree, class, first, step, kept != 0 ? kept : w->plan.scratch);
-        gpu_hash_leaves(w->g, p->set->keccak, out + gpu_bytes(first, m.log_rows), pitch, m, 0);
+        for (uint32_t done = 0; done < c->width[tree];) {
+            struct gpu_slice slice = extend(p, tree, class, first, step, done);
+            gpu_hash_leaves(w->g, p->set->keccak, out + gpu_bytes(first, c->log_rows), pitch, slice,
+                            0);
+            done += slice.m.width;
+        }
     }
 }
 
@@ -141,8 +152,8 @@ bool gpu_commit_word(struct prv_prover *p, uint32_t round, struct prv_digest *ro
                               1u << p->set->log_blowup};
 
     gpu_evaluate(w->g, word, w->plan.folded[round], w->plan.twiddles, p->shape.classes[0].log_rows);
-    gpu_hash_leaves(w->g, p->set->keccak, w->plan.nodes[tree] + gpu_bytes(1, log), 2u << log, word,
-                    log_arity);
+    gpu_hash_leaves(w->g, p->set->keccak, w->plan.nodes[tree] + gpu_bytes(1, log), 2u << log,
+                    (struct gpu_slice){.m = word}, log_arity);
     return climb(p, tree, log, root);
 }
 
@@ -153,23 +164,33 @@ bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
 {
     const struct gpu_proof *w = p->self;
     uint64_t list[PRV_QUERIES_MAX], kept = w->plan.classes[class].kept[tree];
-    uint32_t log = p->shape.classes[class].log_rows;
+    uint32_t log = p->shape.classes[class].log_rows, width = p->shape.classes[class].width[tree];
     struct gpu_gather a = {.from = kept,
-                           .width = p->shape.classes[class].width[tree],
+                           .count = spots->count,
+                           .width = width,
                            .pitch = 1u << log,
+                           .out_pitch = width,
                            .to_plain = true};
 
+    for (uint32_t k = 0; k < spots->count; k++)
+        list[k] = kept != 0 ? place_of(spots->at[k], width, log) : prv_reverse(spots->at[k], log);
+    if (kept != 0)
+        return gather(w, out, list, a);
+    gpu_upload(w->g, w->plan.list, list, spots->count * sizeof *list, NULL);
+    a.from = w->plan.scratch;
     /* Spots ascend, so those of one coset lie together. */
-    for (uint32_t k = 0; k < spots->count; out += (size_t)a.count * a.width) {
-        uint32_t coset = kept != 0 ? 0 : spots->at[k] >> log;
-        if (kept == 0)
-            a.from = extend(p, tree, class, coset, 1, w->plan.scratch).at;
-        for (a.count = 0; k < spots->count && (kept != 0 || spots->at[k] >> log == coset); k++)
-            list[a.count++] = place_of(spots->at[k] - (coset << log), a.width, log);
-        if (!gather(w, out, list, a))
-            return false;
+    for (uint32_t k = 0; k < spots->count; k += a.count) {
+        uint32_t coset = spots->at[k] >> log;
+        for (a.count = 1; k + a.count < spots->count && spots->at[k + a.count] >> log == coset;)
+            a.count++;
+        a.list = w->plan.list + k * sizeof *list;
+        for (uint32_t done = 0; done < width; done += a.width) {
+            a.width = extend(p, tree, class, coset, 1, done).m.width;
+            a.out = w->plan.gathered + gpu_bytes(k * width + done, 0);
+            GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
+        }
     }
-    return true;
+    return gpu_download(w->g, out, w->plan.gathered, gpu_bytes(spots->count * width, 0));
 }
 
 bool gpu_groups_at(const struct prv_prover *p, uint32_t round, const struct prv_spots *spots,

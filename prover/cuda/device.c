@@ -51,7 +51,8 @@ static void stage(void *ctx, size_t task)
 void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, struct td_pool *pool)
 {
     for (size_t done = 0; done < bytes; done += GPU_BUFFER_BYTES, g->turn ^= 1) {
-        gpu_submit(g, (struct gpu_command){.verb = GPU_AWAIT, .event = g->turn});
+        gpu_submit(
+            g, (struct gpu_command){.verb = GPU_AWAIT, .word = g->patience_ms, .event = g->turn});
         if (g->failed)
             return;
         struct staging s = {g->port.pinned + g->turn * GPU_BUFFER_BYTES,
@@ -72,7 +73,8 @@ void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, stru
 bool gpu_finish(struct gpu *g)
 {
     gpu_submit(g, (struct gpu_command){.verb = GPU_RECORD, .event = DOWNLOADS});
-    gpu_submit(g, (struct gpu_command){.verb = GPU_AWAIT, .event = DOWNLOADS});
+    gpu_submit(g,
+               (struct gpu_command){.verb = GPU_AWAIT, .word = g->patience_ms, .event = DOWNLOADS});
     return !g->failed;
 }
 
@@ -165,8 +167,9 @@ void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables
 }
 
 void gpu_hash_leaves(struct gpu *g, bool keccak, uint64_t out, uint32_t out_pitch,
-                     struct gpu_matrix m, uint32_t log_arity)
+                     struct gpu_slice slice, uint32_t log_arity)
 {
+    const struct gpu_matrix m = slice.m;
     struct gpu_leaves a = {.out = out,
                            .columns = m.at,
                            .out_pitch = out_pitch,
@@ -175,7 +178,10 @@ void gpu_hash_leaves(struct gpu *g, bool keccak, uint64_t out, uint32_t out_pitc
                            .log_rows = m.log_rows,
                            .log_arity = log_arity,
                            .tag = log_arity == 0 ? TD_P2_ROW_LEAF : TD_P2_FRI_LEAF,
+                           .before = slice.before,
+                           .after = slice.after,
                            .constants = g->constants[keccak]};
+    TD_ASSERT(keccak ? a.before + a.after == 0 : a.before % TD_P2_RATE == 0);
     uint64_t words = (m.width << log_arity) + gpu_digest_words(keccak);
     GPU_RUN(g, keccak ? GPU_KECCAK_LEAVES : GPU_P2_LEAVES, a, .threads = a.count,
             .traffic_bytes = 4 * words * a.count);

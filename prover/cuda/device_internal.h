@@ -10,6 +10,12 @@ struct gpu_matrix {
     uint32_t width, log_rows, cosets;
 };
 
+/* Some columns of longer rows. */
+struct gpu_slice {
+    struct gpu_matrix m;
+    uint32_t before, after;
+};
+
 /* Of one coset. */
 static inline uint64_t gpu_bytes(uint64_t width, uint32_t log_rows)
 {
@@ -56,7 +62,7 @@ void gpu_interpolate(struct gpu *g, struct gpu_matrix m, uint64_t inverse_tables
 
 /* Digests of the rows, or with log_arity > 0 of a fold's groups. */
 void gpu_hash_leaves(struct gpu *g, bool keccak, uint64_t out, uint32_t out_pitch,
-                     struct gpu_matrix m, uint32_t log_arity);
+                     struct gpu_slice slice, uint32_t log_arity);
 /* Tag and constants are filled in. */
 void gpu_hash_nodes(struct gpu *g, bool keccak, struct gpu_nodes nodes);
 

@@ -1,20 +1,36 @@
+#define _POSIX_C_SOURCE 200809L
 #include "prover/cuda/driver.h"
 
 #include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "base/host/clock.h"
 #include "prover/cuda/driver_internal.h"
 
+#define LIBRARY "libcuda.so.1"
 #define SPARE_BYTES                                                                                \
-    ((size_t)256 << 20) /* left to the driver, which loads kernels when first used */
+    ((size_t)256 << 20)          /* left to the driver, which loads kernels when first used */
+#define SPIN_NS UINT64_C(200000) /* most waits are for a root or a few rows, and end sooner */
+#define NAP_NS 50000L
+#define CLOSING_MS 10000u /* for what a failed proof has left in a stream */
+#define ALLOCATIONS 3u    /* tries: another process may take what was free a moment ago */
+
+#ifdef GPU_FATBIN
+extern const unsigned long long GPU_FATBIN[];
+#else
+#define GPU_FATBIN NULL
+#define GPU_TOOLKIT "its toolkit"
+#endif
 
 struct driver {
 #define MEMBER(name, version, parameters) unsigned(*name) parameters;
     GPU_CU_LIST(MEMBER)
 #undef MEMBER
-    int device;
+    int device, version;
+    bool hangs;
     struct CUctx_st *context;
     struct CUmod_st *module;
     struct CUfunc_st *functions[GPU_KERNEL_COUNT];
@@ -47,9 +63,38 @@ static bool launch(const struct driver *d, const struct gpu_command *c, char *te
     return check(d, result, info->symbol, text);
 }
 
+/* For an event, or else a stream.  The driver's own waits have no deadline, and spin on a core that
+ * the next proof's guest needs. */
+static unsigned await(struct driver *d, struct CUevent_st *event, struct CUstream_st *stream,
+                      uint32_t patience_ms)
+{
+    struct td_clock clock = td_clock_system();
+    uint64_t begun_ns = td_clock_mono_ns(&clock);
+    while (!d->hangs) {
+        uint64_t waited_ns = td_clock_mono_ns(&clock) - begun_ns;
+        unsigned result = event != NULL ? d->EventQuery(event) : d->StreamQuery(stream);
+        if (result != GPU_CU_NOT_READY)
+            return result;
+        d->hangs = waited_ns / 1000000 >= patience_ms;
+        if (waited_ns > SPIN_NS)
+            nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+    }
+    return GPU_CU_NOT_READY;
+}
+
+static bool await_event(struct driver *d, const struct gpu_command *c, char *text)
+{
+    bool good = check(d, await(d, d->events[c->event], NULL, c->word), "cuEventQuery", text);
+    if (d->hangs)
+        snprintf(text, GPU_TEXT_BYTES,
+                 "it hangs, no answer in %u s (see the kernel's log for Xid errors)",
+                 (unsigned)c->word / 1000);
+    return good;
+}
+
 static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_BYTES])
 {
-    const struct driver *d = self;
+    struct driver *d = self;
     struct CUstream_st *stream = d->streams[c->stream];
     if (!CU(CtxSetCurrent, d->context))
         return false;
@@ -69,19 +114,22 @@ static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_B
     case GPU_WAIT:
         return CU(StreamWaitEvent, stream, d->events[c->event], 0);
     case GPU_AWAIT:
-        return CU(EventSynchronize, d->events[c->event]);
+        return await_event(d, c, text);
     }
     return false;
 }
 
 /* Errors are not looked at: after a fault every call repeats it. */
-static void release(void *self)
+static bool release(void *self)
 {
     struct driver *d = self;
     if (d->context != NULL)
         d->CtxSetCurrent(d->context);
     for (uint32_t i = 0; i < GPU_STREAMS && d->streams[i] != NULL; i++) {
-        d->StreamSynchronize(d->streams[i]);
+        if (await(d, NULL, d->streams[i], CLOSING_MS) == GPU_CU_NOT_READY) {
+            free(d); /* giving anything back would wait for the device */
+            return false;
+        }
         d->StreamDestroy(d->streams[i]);
     }
     for (uint32_t i = 0; i < GPU_EVENTS && d->events[i] != NULL; i++)
@@ -97,6 +145,7 @@ static void release(void *self)
         d->DevicePrimaryCtxRelease(d->device);
     }
     free(d);
+    return true;
 }
 
 /* ---- opening */
@@ -130,24 +179,35 @@ static bool bind(struct driver *d, const char *name, char *text)
 static bool identify(struct driver *d, struct gpu_port *port, uint32_t ordinal, char *text)
 {
     char name[64] = "";
-    int version, major, minor;
-    if (!CU(Init, 0) || !CU(DriverGetVersion, &version) ||
+    int major, minor;
+    if (!CU(Init, 0) || !CU(DriverGetVersion, &d->version) ||
         !CU(DeviceGet, &d->device, (int)ordinal) ||
         !CU(DeviceGetName, name, (int)sizeof name - 1, d->device) ||
         !CU(DeviceGetAttribute, &major, GPU_CU_MAJOR, d->device) ||
         !CU(DeviceGetAttribute, &minor, GPU_CU_MINOR, d->device))
         return false;
     snprintf(port->name, sizeof port->name, "%s, sm_%d%d, CUDA %d.%d", name, major, minor,
-             version / 1000, version % 1000 / 10);
+             d->version / 1000, d->version % 1000 / 10);
     if (major < 8)
         snprintf(text, GPU_TEXT_BYTES, "%s is too old: sm_80 or later is needed", port->name);
     return major >= 8;
 }
 
+static bool load_module(struct driver *d, const void *fatbin, char *text)
+{
+    if (CU(ModuleLoadData, &d->module, fatbin))
+        return true;
+    size_t len = strlen(text);
+    snprintf(text + len, GPU_TEXT_BYTES - len,
+             "; the driver has CUDA %d.%d and must be as new as %s", d->version / 1000,
+             d->version % 1000 / 10, GPU_TOOLKIT);
+    return false;
+}
+
 static bool load(struct driver *d, const void *fatbin, char *text)
 {
     bool good = CU(DevicePrimaryCtxRetain, &d->context, d->device) &&
-                CU(CtxSetCurrent, d->context) && CU(ModuleLoadData, &d->module, fatbin);
+                CU(CtxSetCurrent, d->context) && load_module(d, fatbin, text);
     for (enum gpu_kernel k = 0; k < GPU_KERNEL_COUNT && good; k++)
         good = CU(ModuleGetFunction, &d->functions[k], d->module, gpu_kernel_info(k)->symbol);
     for (uint32_t i = 0; i < GPU_STREAMS && good; i++)
@@ -160,16 +220,21 @@ static bool load(struct driver *d, const void *fatbin, char *text)
 static bool allocate(struct driver *d, struct gpu_port *port, uint64_t bytes_max, char *text)
 {
     size_t left, all;
-    if (!CU(MemGetInfo, &left, &all))
-        return false;
-    if (left < 2 * SPARE_BYTES) {
-        snprintf(text, GPU_TEXT_BYTES,
-                 "only %zu of %zu MiB are free; nvidia-smi shows who has the rest", left >> 20,
-                 all >> 20);
-        return false;
+    unsigned result = GPU_CU_NO_MEMORY;
+    for (uint32_t i = 0; i < ALLOCATIONS && result == GPU_CU_NO_MEMORY; i++) {
+        if (!CU(MemGetInfo, &left, &all))
+            return false;
+        if (left < 2 * SPARE_BYTES) {
+            snprintf(text, GPU_TEXT_BYTES,
+                     "only %zu of %zu MiB are free; nvidia-smi shows who has the rest", left >> 20,
+                     all >> 20);
+            return false;
+        }
+        port->arena_bytes = left - SPARE_BYTES < bytes_max ? left - SPARE_BYTES : bytes_max;
+        port->used_bytes = all - left + port->arena_bytes;
+        result = d->MemAlloc(&d->arena, port->arena_bytes);
     }
-    port->arena_bytes = left - SPARE_BYTES < bytes_max ? left - SPARE_BYTES : bytes_max;
-    if (!CU(MemAlloc, &d->arena, port->arena_bytes) ||
+    if (!check(d, result, "cuMemAlloc", text) ||
         !CU(MemAllocHost, &d->pinned, GPU_EVENTS * GPU_BUFFER_BYTES))
         return false;
     port->arena = d->arena;
@@ -200,14 +265,14 @@ enum td_error gpu_driver_open_with(struct gpu_port *out, const char *library, co
     return TD_OK;
 }
 
-#ifdef GPU_FATBIN
-extern const unsigned long long GPU_FATBIN[];
-#else
-#define GPU_FATBIN NULL
-#endif
-
 enum td_error gpu_driver_open(struct gpu_port *out, uint32_t ordinal, uint64_t bytes_max,
                               char text[GPU_TEXT_BYTES])
 {
-    return gpu_driver_open_with(out, "libcuda.so.1", GPU_FATBIN, ordinal, bytes_max, text);
+    return gpu_driver_open_with(out, LIBRARY, GPU_FATBIN, ordinal, bytes_max, text);
+}
+
+bool gpu_driver_is_there(void)
+{
+    const void *fatbin = GPU_FATBIN;
+    return fatbin != NULL && dlopen(LIBRARY, RTLD_NOW | RTLD_LOCAL) != NULL;
 }

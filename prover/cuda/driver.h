@@ -12,3 +12,6 @@ TD_MUST_CHECK gpu_open_fn gpu_driver_open;
 TD_MUST_CHECK enum td_error gpu_driver_open_with(struct gpu_port *out, const char *library,
                                                  const void *fatbin, uint32_t ordinal,
                                                  uint64_t bytes_max, char text[GPU_TEXT_BYTES]);
+
+/* Are there kernels and a driver?  It is not started, so the process may still fork. */
+bool gpu_driver_is_there(void);

@@ -15,6 +15,8 @@ struct CUstream_st;
 #define GPU_CU_MINOR 76u
 #define GPU_CU_NON_BLOCKING 1u /* of a stream */
 #define GPU_CU_NO_TIMING 2u    /* of an event */
+#define GPU_CU_NO_MEMORY 2u    /* results */
+#define GPU_CU_NOT_READY 600u
 
 /* Name behind "cu", version of the symbol, parameters. */
 #define GPU_CU_LIST(X)                                                                             \
@@ -36,13 +38,13 @@ struct CUstream_st;
     X(MemAllocHost, _v2, (void **, size_t))                                                        \
     X(MemFreeHost, , (void *))                                                                     \
     X(StreamCreate, , (struct CUstream_st **, unsigned))                                           \
-    X(StreamSynchronize, , (struct CUstream_st *))                                                 \
+    X(StreamQuery, , (struct CUstream_st *))                                                       \
     X(StreamDestroy, _v2, (struct CUstream_st *))                                                  \
     X(StreamWaitEvent, , (struct CUstream_st *, struct CUevent_st *, unsigned))                    \
     X(EventCreate, , (struct CUevent_st **, unsigned))                                             \
     X(EventDestroy, _v2, (struct CUevent_st *))                                                    \
     X(EventRecord, , (struct CUevent_st *, struct CUstream_st *))                                  \
-    X(EventSynchronize, , (struct CUevent_st *))                                                   \
+    X(EventQuery, , (struct CUevent_st *))                                                         \
     X(MemcpyHtoDAsync, _v2, (unsigned long long, const void *, size_t, struct CUstream_st *))      \
     X(MemcpyDtoHAsync, _v2, (void *, unsigned long long, size_t, struct CUstream_st *))            \
     X(MemcpyDtoDAsync, _v2,                                                                        \

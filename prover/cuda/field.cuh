@@ -166,8 +166,8 @@ GPU_FN struct gpu_ext ext_inverse(struct gpu_ext a, const struct gpu_frobenius *
     return ext_scale(conjugates, kb_inverse(norm.c[0]));
 }
 
-/* Eight chains, so that no product waits for the one before. */
-GPU_FN void products(const struct gpu_products *a, struct gpu_thread t)
+/* Eight chains, so that no operation waits for the one before. */
+GPU_FN void chains(const struct gpu_products *a, struct gpu_thread t, bool adds)
 {
     uint32_t x[8], sum = 0;
     GPU_UNROLLED
@@ -177,10 +177,20 @@ GPU_FN void products(const struct gpu_products *a, struct gpu_thread t)
     for (uint32_t done = 0; done < GPU_PRODUCTS_EACH; done += 32) {
         GPU_UNROLLED
         for (uint32_t i = 0; i < 32; i++)
-            x[i % 8] = kb_mul(x[i % 8], x[i % 8]);
+            x[i % 8] = adds ? kb_add(x[i % 8], x[(i + 1) % 8]) : kb_mul(x[i % 8], x[i % 8]);
     }
     GPU_UNROLLED
     for (uint32_t i = 0; i < 8; i++)
         sum += x[i];
     GPU_AT(uint32_t, a->out)[t.index] = sum;
+}
+
+GPU_FN void products(const struct gpu_products *a, struct gpu_thread t)
+{
+    chains(a, t, false);
+}
+
+GPU_FN void additions(const struct gpu_products *a, struct gpu_thread t)
+{
+    chains(a, t, true);
 }

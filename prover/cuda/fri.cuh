@@ -97,5 +97,6 @@ GPU_FN void gather(const struct gpu_gather *a, struct gpu_thread t)
         return;
     uint64_t first = GPU_AT(const uint64_t, a->list)[t.index / a->width];
     uint32_t x = GPU_AT(const uint32_t, a->from)[first + (uint64_t)(t.index % a->width) * a->pitch];
-    GPU_AT(uint32_t, a->out)[t.index] = a->to_plain ? kb_plain(x) : x;
+    uint32_t *row = GPU_AT(uint32_t, a->out) + t.index / a->width * a->out_pitch;
+    row[t.index % a->width] = a->to_plain ? kb_plain(x) : x;
 }

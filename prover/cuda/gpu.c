@@ -24,7 +24,11 @@ static enum td_error open_port(struct gpu *g)
 enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint64_t mem_limit_bytes)
 {
     const struct prv_ext x = {{{0}, {1}}};
-    *g = (struct gpu){.open = open, .ordinal = ordinal, .mem_limit_bytes = mem_limit_bytes};
+    *g = (struct gpu){.open = open,
+                      .ordinal = ordinal,
+                      .mem_limit_bytes = mem_limit_bytes,
+                      .patience_ms = GPU_PATIENCE_MS,
+                      .lock = PTHREAD_MUTEX_INITIALIZER};
     memcpy(g->constants[0].p2.full, TD_P2_FULL_24, sizeof TD_P2_FULL_24);
     memcpy(g->constants[0].p2.partial, TD_P2_PART_24, sizeof TD_P2_PART_24);
     memcpy(g->constants[1].keccak, TD_KECCAK_ROUND_CONSTANTS, sizeof TD_KECCAK_ROUND_CONSTANTS);
@@ -35,8 +39,8 @@ enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t ordinal, uint6
 
 void gpu_close(struct gpu *g)
 {
-    if (g->port.self != NULL)
-        g->port.close(g->port.self);
+    if (g->port.self != NULL && !g->port.close(g->port.self))
+        g->lost = true;
     g->port.self = NULL;
     g->failed = true;
 }
@@ -112,8 +116,73 @@ enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof, const struct pr
 
 /* ---- a proof that counts */
 
-static enum td_error verify(struct gpu *g, const struct prv_key *key, const struct td_kb *publics,
-                            struct td_bytes proof)
+struct turn {
+    struct gpu *g;
+    const struct prv_job *job;
+    struct gpu_outcome *outcome;
+    enum prv_stage stage;
+};
+
+static void book_traffic(const struct turn *t)
+{
+    t->outcome->traffic_bytes[t->stage] += t->g->traffic_bytes;
+    t->g->traffic_bytes = 0;
+}
+
+static bool on_stage(void *self, enum prv_stage stage, uint32_t part, uint32_t parts)
+{
+    struct turn *t = self;
+    book_traffic(t);
+    t->stage = stage;
+    return t->job->progress == NULL || t->job->progress(t->job->self, stage, part, parts);
+}
+
+/* With the lock held, and the reason in g->text. */
+static void count_failure(struct gpu *g, struct gpu_outcome *outcome)
+{
+    if (++outcome->counts.failures == ATTEMPTS)
+        g->strikes++;
+    gpu_close(g);
+}
+
+/* The first fault says more than the refusal that follows from it, so its text stays. */
+static void open_again(struct gpu *g)
+{
+    char why[GPU_TEXT_BYTES];
+    memcpy(why, g->text, sizeof why);
+    g->lost = open_port(g) != TD_OK;
+    memcpy(g->text, why, sizeof why);
+}
+
+static enum td_error take_turn(struct turn t, struct td_bytes *proof,
+                               const struct prv_program *program, const struct gpu_trace *trace)
+{
+    struct gpu *g = t.g;
+    struct prv_job job = *t.job;
+    enum td_error err = TD_E_IO;
+
+    job.progress = on_stage;
+    job.self = &t;
+    memset(t.outcome->traffic_bytes, 0, sizeof t.outcome->traffic_bytes);
+    pthread_mutex_lock(&g->lock);
+    if (gpu_is_usable(g) && g->port.self == NULL)
+        open_again(g);
+    if (gpu_is_usable(g)) {
+        g->traffic_bytes = 0;
+        err = gpu_attempt(g, proof, program, trace, &job);
+        book_traffic(&t);
+        t.outcome->peak_bytes = g->peak_bytes;
+        if (err == TD_E_IO)
+            count_failure(g, t.outcome);
+    }
+    if (err != TD_OK)
+        memcpy(t.outcome->text, g->text, sizeof g->text);
+    pthread_mutex_unlock(&g->lock);
+    return err;
+}
+
+static enum td_error verify(struct gpu *g, struct gpu_outcome *outcome, const struct prv_key *key,
+                            const struct td_kb *publics, struct td_bytes proof)
 {
     struct td_clock clock = td_clock_system();
     uint64_t begun_ns = td_clock_mono_ns(&clock);
@@ -123,39 +192,48 @@ static enum td_error verify(struct gpu *g, const struct prv_key *key, const stru
         return TD_E_NOMEM;
     enum prv_verdict verdict = prv_verify(key, publics, proof, &scratch);
     td_mem_arena_free(&scratch);
-    g->verify_ns = td_clock_mono_ns(&clock) - begun_ns;
+    outcome->verify_ns = td_clock_mono_ns(&clock) - begun_ns;
     if (verdict == PRV_VALID)
         return TD_OK;
-    snprintf(g->text, sizeof g->text, "its proof is wrong (%s)", prv_verdict_text(verdict));
+    snprintf(outcome->text, sizeof outcome->text, "its proof is wrong (%s)",
+             prv_verdict_text(verdict));
+    pthread_mutex_lock(&g->lock);
+    memcpy(g->text, outcome->text, sizeof g->text);
+    count_failure(g, outcome);
+    pthread_mutex_unlock(&g->lock);
     return TD_E_IO;
 }
 
-enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, const struct prv_program *program,
-                        const struct gpu_trace *trace, const struct prv_job *job)
+/* The last strike stands, even if a proof from before it is verified only now. */
+static void forgive(struct gpu *g)
+{
+    uint32_t strikes = g->strikes;
+    if (strikes < GPU_STRIKES_MAX)
+        atomic_compare_exchange_strong(&g->strikes, &strikes, 0);
+}
+
+enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof, struct gpu_outcome *outcome,
+                        const struct prv_program *program, const struct gpu_trace *trace,
+                        const struct prv_job *job)
 {
     struct td_arena_mark mark = td_arena_mark(job->arena);
     enum td_error err = TD_E_IO;
 
-    for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO && g->strikes < GPU_STRIKES_MAX; i++) {
-        if (g->port.self != NULL || open_port(g) == TD_OK)
-            err = gpu_attempt(g, proof, program, trace, job);
+    *outcome = (struct gpu_outcome){0};
+    for (uint32_t i = 0; i < ATTEMPTS && err == TD_E_IO; i++) {
+        err = take_turn((struct turn){g, job, outcome, PRV_STAGE_MAIN}, proof, program, trace);
         if (err == TD_OK)
-            err = verify(g, &program->key, trace->publics, *proof);
+            err = verify(g, outcome, &program->key, trace->publics, *proof);
         if (err == TD_OK) {
-            g->counts.proofs++;
-            g->strikes = 0;
+            outcome->counts.proofs = 1;
+            forgive(g);
             return TD_OK;
         }
         td_arena_rewind(job->arena, mark);
-        if (err == TD_E_IO) {
-            g->counts.failures++;
-            g->strikes += i + 1 == ATTEMPTS;
-            gpu_close(g);
-        }
     }
     *proof = (struct td_bytes){0};
     if (err != TD_E_IO && err != TD_E_LIMIT)
-        snprintf(g->text, sizeof g->text, "%s", td_error_text(err));
-    g->counts.fallbacks += err != TD_E_CANCELLED;
+        snprintf(outcome->text, sizeof outcome->text, "%s", td_error_text(err));
+    outcome->counts.fallbacks = err != TD_E_CANCELLED;
     return err;
 }

@@ -7,13 +7,18 @@
  *
  * 1. Nothing that comes from the device is trusted, and none of it reaches an assertion.
  * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.
- * 3. One proof at a time on one struct. */
+ * 3. Any number of threads may be in gpu_prove.  They take turns on the device and its one arena;
+ *    each verifies while the next has its turn.  All else is for one thread. */
 #pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
 
 #include "prover/cuda/port.h"
 #include "prover/machine/riscv.h"
 
 #define GPU_STRIKES_MAX 3u
+#define GPU_PATIENCE_MS 60000u /* for one answer; the longest stage should take under a second */
 
 struct gpu_counts {
     uint64_t proofs;    /* made and verified */
@@ -28,11 +33,13 @@ struct gpu {
     uint64_t mem_limit_bytes;
     bool failed;               /* commands are dropped until the port is opened anew */
     char text[GPU_TEXT_BYTES]; /* what went wrong last */
-    uint32_t strikes;
-    struct gpu_counts counts;
+    uint32_t patience_ms;
+    pthread_mutex_t lock; /* of all but the next two */
+    _Atomic uint32_t strikes;
+    atomic_bool
+        lost; /* it hangs, or does not open again: after most faults CUDA refuses the process */
     uint64_t peak_bytes;    /* of the arena, in the last proof */
-    uint64_t traffic_bytes; /* read and written by all kernels so far, each array once a launch */
-    uint64_t verify_ns;     /* of the last proof */
+    uint64_t traffic_bytes; /* read and written by kernels, each array once a launch */
     uint32_t turn;          /* the buffer of the next upload */
     union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
     struct gpu_frobenius frobenius;
@@ -47,10 +54,24 @@ struct gpu_trace {
     const uint32_t *rows;
 };
 
-/* An eighth of the limit is left for the driver's own: 14 GiB of 16. */
+/* What became of one proof. */
+struct gpu_outcome {
+    struct gpu_counts counts;
+    char text[GPU_TEXT_BYTES]; /* why, where there are failures or fallbacks */
+    /* Of the last attempt. */
+    uint64_t verify_ns, peak_bytes, traffic_bytes[PRV_STAGE_COUNT];
+};
+
+/* 13 GiB of 16: below 14 with the driver's own, which is about half a GiB. */
 static inline uint64_t gpu_arena_bytes(uint64_t mem_limit_bytes)
 {
-    return mem_limit_bytes / 8 * 7;
+    return mem_limit_bytes / 16 * 13;
+}
+
+/* Will gpu_prove try the device?  From any thread. */
+static inline bool gpu_is_usable(const struct gpu *g)
+{
+    return !g->lost && g->strikes < GPU_STRIKES_MAX;
 }
 
 /* Errors are those of `open`, explained in g->text.  gpu_close is allowed in either case. */
@@ -59,8 +80,9 @@ TD_MUST_CHECK enum td_error gpu_open(struct gpu *g, gpu_open_fn *open, uint32_t 
 void gpu_close(struct gpu *g);
 
 /* A proof that prv_verify has accepted, in job->arena.  TD_E_CANCELLED on request; after any other
- * error it is for the CPU to make, g->text says why, and the arena is as before. */
+ * error it is for the CPU to make, and the arena is as before.  Fills *outcome in any case. */
 TD_MUST_CHECK enum td_error gpu_prove(struct gpu *g, struct td_bytes *proof,
+                                      struct gpu_outcome *outcome,
                                       const struct prv_program *program,
                                       const struct gpu_trace *trace, const struct prv_job *job);
 
@@ -70,16 +92,19 @@ TD_MUST_CHECK enum td_error gpu_attempt(struct gpu *g, struct td_bytes *proof,
                                         const struct prv_program *program,
                                         const struct gpu_trace *trace, const struct prv_job *job);
 
-/* Per second: kernels alone, and the two ceilings that they are compared with. */
+/* Per second: kernels alone, and the ceilings that they are compared with. */
 struct gpu_rates {
     double copy_bytes;              /* within the device, read + written */
-    double products;                /* Montgomery's, in registers */
+    double products, sums;          /* modulo p, in registers */
     double ntt_elements, ntt_bytes; /* forward */
     double p2_permutations, keccak_permutations;
     uint32_t log_rows; /* of the columns that were used: 21 where the arena has 1 GiB */
 };
 
-#define GPU_P2_PRODUCTS 430u /* of a permutation: two for each S-box */
+/* Rooflines: what a second would give if arithmetic alone counted, or memory alone, whichever is
+ * less.  Source: Williams, Waterman and Patterson (2009). */
+double gpu_ntt_roofline(const struct gpu_rates *r); /* elements */
+double gpu_p2_roofline(const struct gpu_rates *r);  /* permutations */
 
 /* About a second.  TD_E_IO, TD_E_LIMIT (an arena below 32 KiB), and g->text. */
 TD_MUST_CHECK enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out);

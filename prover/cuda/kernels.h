@@ -38,6 +38,7 @@
     X(GPU_DEEP, deep, gpu_deep, 128, 1)                                                            \
     X(GPU_FOLD, fold, gpu_fold, 256, 1)                                                            \
     X(GPU_GATHER, gather, gpu_gather, 256, 1)                                                      \
+    X(GPU_SUMS, additions, gpu_products, 256, 1)                                                   \
     X(GPU_PRODUCTS, products, gpu_products, 256, 1)
 
 #define GPU_KERNEL_ENUM(name, function, arguments, threads, phases) name,
@@ -88,11 +89,13 @@ union gpu_round_constants {
     uint64_t keccak[24];
 };
 
-/* A leaf is a row of a coset; with log_arity > 0, the rows that a fold takes together. */
+/* A leaf is a row of a coset; with log_arity > 0, the rows that a fold takes together.
+ * Poseidon2 also takes rows in slices of whole blocks, and keeps its capacity in `out` between. */
 struct gpu_leaves {
     uint64_t out, columns;
     uint32_t out_pitch, count;
     uint32_t width, log_rows, log_arity, tag;
+    uint32_t before, after; /* columns in other slices */
     union gpu_round_constants constants;
 };
 
@@ -252,13 +255,13 @@ struct gpu_fold {
     struct gpu_ext beta;
 };
 
-/* out[k][i] = from[list[k] + i pitch]; the list has 64 bits an entry. */
+/* out[k out_pitch + i] = from[list[k] + i pitch]; the list has 64 bits an entry. */
 struct gpu_gather {
     uint64_t out, from, list;
-    uint32_t count, width, pitch, to_plain;
+    uint32_t count, width, pitch, out_pitch, to_plain;
 };
 
-/* ---- field.cuh: nothing but Montgomery products, the ceiling that hashing is compared with */
+/* ---- field.cuh: nothing but Montgomery products, or sums: the ceilings of arithmetic */
 
 #define GPU_PRODUCTS_EACH 1024u
 

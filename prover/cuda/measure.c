@@ -8,7 +8,7 @@
 #define TIMED_NS UINT64_C(50000000)
 #define REPEATS_MAX 65536u
 
-enum work { COPY, PRODUCTS, NTT, POSEIDON2, KECCAK };
+enum work { COPY, PRODUCTS, SUMS, NTT, POSEIDON2, KECCAK };
 
 /* The arena holds the matrix, room for another, and twiddles. */
 static void start(struct gpu *g, enum work work, uint32_t log_rows)
@@ -22,14 +22,16 @@ static void start(struct gpu *g, enum work work, uint32_t log_rows)
                           .verb = GPU_COPY, .to = to.at, .from = from.at, .bytes = bytes});
         break;
     case PRODUCTS:
-        GPU_RUN(g, GPU_PRODUCTS, (struct gpu_products){to.at}, .threads = 1u << log_rows);
+    case SUMS:
+        GPU_RUN(g, work == SUMS ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){to.at},
+                .threads = 1u << log_rows);
         break;
     case NTT:
         gpu_evaluate(g, to, from.at, to.at + bytes, 0);
         break;
     case POSEIDON2:
     case KECCAK:
-        gpu_hash_leaves(g, work == KECCAK, to.at, 1u << log_rows, from, 0);
+        gpu_hash_leaves(g, work == KECCAK, to.at, 1u << log_rows, (struct gpu_slice){.m = from}, 0);
         break;
     }
 }
@@ -67,9 +69,30 @@ enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out)
     out->log_rows = log;
     out->copy_bytes = 8 * WIDTH * rows_per_second(g, COPY, log);
     out->products = GPU_PRODUCTS_EACH * rows_per_second(g, PRODUCTS, log);
+    out->sums = GPU_PRODUCTS_EACH * rows_per_second(g, SUMS, log);
     out->ntt_elements = WIDTH * rows_per_second(g, NTT, log);
     out->ntt_bytes = (log > GPU_NTT_LOW_LOG ? 16 : 8) * out->ntt_elements;
     out->p2_permutations = 4 * rows_per_second(g, POSEIDON2, log);
     out->keccak_permutations = 2 * rows_per_second(g, KECCAK, log);
     return g->failed ? TD_E_IO : TD_OK;
+}
+
+static double roofline(const struct gpu_rates *r, double products, double sums, double bytes)
+{
+    double arithmetic = 1 / (products / r->products + sums / r->sums),
+           memory = r->copy_bytes / bytes;
+    return arithmetic < memory ? arithmetic : memory;
+}
+
+/* A butterfly, one product and two sums, serves two elements at each level. */
+double gpu_ntt_roofline(const struct gpu_rates *r)
+{
+    return roofline(r, r->log_rows / 2.0, r->log_rows, r->ntt_bytes / r->ntt_elements);
+}
+
+/* 215 S-boxes with a constant each; 9 external layers; 23 internal ones, whose small factors count
+ * as a sum each. */
+double gpu_p2_roofline(const struct gpu_rates *r)
+{
+    return roofline(r, 2 * 215, 215 + 9 * 110 + 23 * 70, 4 * TD_P2_RATE);
 }

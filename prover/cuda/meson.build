@@ -12,7 +12,7 @@ if nvcc.found()
       '-I', meson.project_source_root(), '-MMD', '-MF', '@DEPFILE@', '-o', '@OUTPUT@', '@INPUT@'])
   prover_cuda_src += custom_target('fatbin.c', input: prover_fatbin, output: 'fatbin.c',
     command: [find_program('python3'), files('embed.py'), '@INPUT@', '@OUTPUT@'])
-  prover_cuda_args = ['-DGPU_FATBIN=gpu_fatbin']
+  prover_cuda_args = ['-DGPU_FATBIN=gpu_fatbin', '-DGPU_TOOLKIT="this build\'s nvcc @0@"'.format(nvcc_release)]
 endif
 
 # Goes with `prover` or `prover_test`.

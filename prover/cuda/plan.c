@@ -72,8 +72,9 @@ static void place_large(struct gpu_plan *out, uint64_t *next, const struct prv_s
     out->folded[rounds.count] = take(next, gpu_bytes(PRV_EXT_DEGREE, PRV_LOG_FINAL));
 }
 
-/* For 2^log_launch rows of any extension, a coset at least; and for a coset of any chip.  Openings
- * and deep quotients take no more than the quotients' ten columns. */
+/* For 2^log_launch rows of any extension, a coset at least, which Poseidon2 takes in slices; and
+ * for a coset of any chip.  Openings and deep quotients take no more than the quotients' ten
+ * columns. */
 static uint64_t scratch_for(const struct prv_key *key, const struct prv_shape *shape,
                             uint32_t log_launch)
 {
@@ -82,8 +83,11 @@ static uint64_t scratch_for(const struct prv_key *key, const struct prv_shape *s
         uint32_t log = shape->classes[i].log_rows;
         for (uint32_t k = 0; k < key->set->log_blowup && log < log_launch; k++)
             log++;
-        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++)
-            bytes = most(bytes, gpu_bytes(shape->classes[i].width[tree], log));
+        for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
+            bool sliced = !key->set->keccak && log == shape->classes[i].log_rows;
+            bytes =
+                most(bytes, gpu_bytes(sliced ? TD_P2_RATE : shape->classes[i].width[tree], log));
+        }
     }
     for (uint32_t c = 0; c < key->machine->chip_count; c++) {
         const struct air_chip *chip = &key->machine->chips[c];

@@ -1,13 +1,12 @@
 /* Where everything of one proof lies in the device's arena.  It follows from the heights alone,
  * before any work: a proof that has begun does not run out of memory.  [prover]
  *
- *     | small things | per class: coefficients, twiddles | trees | FRI | scratch | kept extensions
- * |
+ *     small things | by class: coefficients, twiddles | trees | FRI | scratch | kept extensions
  *
  * 1. Nothing but the scratch is used for two things.
- * 2. In the least memory the scratch holds one coset of one class in one tree, made again for
- * quotients and queries, as on the CPU.  More goes first to the scratch, until short tables fill a
- * launch by several cosets at once, then to extensions that are kept whole. */
+ * 2. In the least memory the scratch holds one coset of one chip; extensions pass through it in
+ *    slices, and are made again for quotients and queries.  More goes first to the scratch, until
+ *    short tables fill a launch by several cosets at once, then to extensions that are kept. */
 #pragma once
 
 #include "prover/stark/fold.h"

@@ -29,7 +29,7 @@ enum gpu_verb {
     GPU_LAUNCH,   /* kernel, grid, arguments: read during the call */
     GPU_RECORD,   /* event: it stands for what the stream holds now */
     GPU_WAIT,     /* event, as last recorded: the stream waits */
-    GPU_AWAIT,    /* the same: the caller waits */
+    GPU_AWAIT,    /* the same: the caller waits, and fails after `word` milliseconds */
 };
 
 struct gpu_grid {
@@ -51,10 +51,12 @@ struct gpu_command {
 struct gpu_port {
     void *self; /* NULL: closed */
     bool (*submit)(void *self, const struct gpu_command *command, char text[GPU_TEXT_BYTES]);
-    void (*close)(void *self);
+    bool (*close)(void *self);   /* false: it hangs, and is held until the process ends */
     uint64_t arena, arena_bytes; /* the one allocation on the device, aligned to 256 bytes */
-    uint8_t *pinned;             /* [GPU_EVENTS][GPU_BUFFER_BYTES] */
-    char name[128];              /* for people */
+    uint64_t
+        used_bytes; /* of the device once it is open: with the driver's own, and other processes' */
+    uint8_t *pinned; /* [GPU_EVENTS][GPU_BUFFER_BYTES] */
+    char name[128];  /* for people */
 };
 
 /* Open a device with an arena of bytes_max, or of what is free.  After a failure nothing is held,

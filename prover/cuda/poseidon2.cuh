@@ -98,8 +98,14 @@ GPU_FN void p2_leaves(const struct gpu_leaves *a, struct gpu_thread t)
     if (t.index >= a->count)
         return;
     const uint32_t *leaf = leaf_at(a, t.index);
+    uint32_t *out = GPU_AT(uint32_t, a->out) + t.index;
     s[15] = kb_mont(a->tag);
-    s[16] = kb_mont(length);
+    s[16] = kb_mont(length + a->after);
+    if (a->before > 0) {
+        GPU_UNROLLED
+        for (uint32_t i = 0; i < 9; i++)
+            s[15 + i] = kb_mont(out[i * a->out_pitch]);
+    }
     GPU_ROLLED
     for (uint32_t done = 0; done < length; done += 15) {
         GPU_UNROLLED
@@ -107,7 +113,10 @@ GPU_FN void p2_leaves(const struct gpu_leaves *a, struct gpu_thread t)
             s[i] = done + i < length ? leaf_word(a, leaf, done + i) : 0;
         p2_permute(s, &a->constants);
     }
-    p2_store(GPU_AT(uint32_t, a->out) + t.index, a->out_pitch, s);
+    GPU_UNROLLED
+    for (uint32_t i = 0; i < 9; i++)
+        s[i] = a->after > 0 ? s[15 + i] : s[i];
+    p2_store(out, a->out_pitch, s);
 }
 
 GPU_FN void p2_nodes(const struct gpu_nodes *a, struct gpu_thread t)

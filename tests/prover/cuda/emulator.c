@@ -118,12 +118,13 @@ static bool submit(void *self, const struct gpu_command *c, char text[GPU_TEXT_B
     return true;
 }
 
-static void release(void *self)
+static bool release(void *self)
 {
     struct device *d = self;
     free((void *)(uintptr_t)d->port.arena);
     free(d->port.pinned);
     free(d);
+    return true;
 }
 
 enum td_error emulator_open(struct gpu_port *out, uint32_t ordinal, uint64_t bytes_max,
@@ -137,7 +138,7 @@ enum td_error emulator_open(struct gpu_port *out, uint32_t ordinal, uint64_t byt
     TD_ASSERT(d != NULL && buffers != NULL && posix_memalign(&arena, 256, bytes_max) == 0);
     memset(d, 0, offsetof(struct device, queues));
     memset(arena, 0xA5, bytes_max);
-    *out = d->port =
-        (struct gpu_port){d, submit, release, (uintptr_t)arena, bytes_max, buffers, "emulator"};
+    *out = d->port = (struct gpu_port){d,         submit,    release, (uintptr_t)arena,
+                                       bytes_max, bytes_max, buffers, "emulator"};
     return TD_OK;
 }

@@ -32,7 +32,7 @@ static bool fails(void)
 {
     bool now = ++standin.calls == standin.fail_at || spoiled;
     TD_ASSERT(initialised);
-    spoiled = now && context.alive;
+    spoiled = now && (context.alive || standin.sticky);
     return now;
 }
 
@@ -52,7 +52,7 @@ static unsigned born(bool *alive)
 
 static unsigned ended(bool *alive)
 {
-    TD_ASSERT(*alive && context.alive);
+    TD_ASSERT(*alive && context.alive && !standin.hangs);
     *alive = false;
     standin.alive--;
     return spoiled ? FAULT : 0;
@@ -70,10 +70,14 @@ unsigned cuGetErrorString(unsigned error, const char **text)
 
 unsigned cuInit(unsigned flags)
 {
-    const char *left = getenv("TD_STANDIN_FREE");
+    const char *left = getenv("TD_STANDIN_FREE"), *fault = getenv("TD_STANDIN_FAULT");
     TD_ASSERT(flags == 0);
     if (left != NULL)
         standin.free_bytes = strtoul(left, NULL, 10);
+    if (fault != NULL) {
+        standin.fail_at = (unsigned)strtoul(fault, NULL, 10);
+        standin.sticky = true;
+    }
     initialised = true;
     return fails() ? FAULT : 0;
 }
@@ -112,7 +116,7 @@ unsigned cuDevicePrimaryCtxRetain(struct CUctx_st **out, int device)
 unsigned cuDevicePrimaryCtxRelease_v2(int device)
 {
     TD_ASSERT(device >= 100);
-    spoiled = false;
+    spoiled = spoiled && standin.sticky;
     return ended(&context.alive);
 }
 
@@ -159,6 +163,8 @@ unsigned cuMemAlloc_v2(unsigned long long *out, size_t bytes)
     char text[GPU_TEXT_BYTES];
     if (fails_in_context())
         return FAULT;
+    standin.free_bytes -= standin.snatched_bytes;
+    standin.snatched_bytes = 0;
     if (bytes > standin.free_bytes || emulator_open(&port, 0, bytes, text) != TD_OK)
         return NO_MEMORY;
     *out = port.arena;
@@ -222,10 +228,10 @@ static unsigned submit(struct CUstream_st *stream, struct CUevent_st *event, str
 }
 
 /* Only asked before the end, where the emulator drops what is left. */
-unsigned cuStreamSynchronize(struct CUstream_st *stream)
+unsigned cuStreamQuery(struct CUstream_st *stream)
 {
     TD_ASSERT(stream->alive);
-    return fails_in_context() ? FAULT : 0;
+    return fails_in_context() ? FAULT : standin.hangs ? GPU_CU_NOT_READY : 0;
 }
 
 unsigned cuStreamWaitEvent(struct CUstream_st *stream, struct CUevent_st *event, unsigned flags)
@@ -239,8 +245,13 @@ unsigned cuEventRecord(struct CUevent_st *event, struct CUstream_st *stream)
     return submit(stream, event, (struct gpu_command){.verb = GPU_RECORD});
 }
 
-unsigned cuEventSynchronize(struct CUevent_st *event)
+/* Never ready when first asked. */
+unsigned cuEventQuery(struct CUevent_st *event)
 {
+    static bool asked;
+    asked = !asked;
+    if (asked || standin.hangs)
+        return GPU_CU_NOT_READY;
     return submit(streams, event, (struct gpu_command){.verb = GPU_AWAIT});
 }
 

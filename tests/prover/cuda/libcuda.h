@@ -1,6 +1,7 @@
 /* A stand-in for libcuda.so.1 over the emulator: two devices, one open at a time.  It aborts on a
  * handle that is not alive and on a call without a current context.  Tests find `standin` with
- * dlsym; for other processes cuInit reads free_bytes from TD_STANDIN_FREE. */
+ * dlsym; for other processes cuInit reads free_bytes from TD_STANDIN_FREE, and a sticky fail_at
+ * from TD_STANDIN_FAULT. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,6 +11,10 @@ struct standin {
     unsigned calls;   /* so far, of those that may fail */
     unsigned fail_at; /* this one fails, from 1, and all others until the context is released */
     unsigned alive;   /* handles and allocations */
+    bool sticky; /* releasing the context does not help, as with the real driver after a kernel's
+                    fault */
+    bool hangs;  /* nothing is ever ready */
+    size_t snatched_bytes; /* by another process, just before the next allocation */
     int major;
     size_t free_bytes;
 };

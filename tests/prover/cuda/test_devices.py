@@ -53,7 +53,7 @@ class Devices(unittest.TestCase):
         self.assertEqual(self.doctor("--prover.mode=cuda"), (True, "GPU 0: Stand-in 0, sm_90, CUDA 13.1"))
         done = self.tandem("prover", "run", self.input, "--elf", HELLO_ELF, "--prover.devices=7,1", "--out",
                            self.home / "proof")
-        self.assertRegex(done.stderr, r"^proving on GPU 1: Stand-in 1.*\nGPU 1: this proof needs .* 1 left to the CPU")
+        self.assertRegex(done.stderr, r"^proving on GPU 1: Stand-in 1.*\nGPU 1: this proof needs .* the CPU makes this proof")
         self.assertEqual(self.tandem("prover", "verify", self.home / "proof", "--elf", HELLO_ELF).returncode, 0)
 
     def test_a_worker_for_each_device_and_none_is_left_behind(self):
@@ -69,6 +69,21 @@ class Devices(unittest.TestCase):
             self.assertEqual((work.returncode, errors), (code, ""))
             self.assertEqual(said[:3], ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
             self.assertIn("waiting for a job", said[3])
+
+    def test_after_a_fault_the_job_is_done_and_counted_and_the_device_comes_back(self):
+        self.need_kernels()
+        self.tandem("prover", "add", self.input, "--elf", HELLO_ELF)
+        work = self.enterContext(subprocess.Popen(
+            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w"],
+            env=dict(ENV, TD_STANDIN_FREE=str(1 << 30), TD_STANDIN_FAULT="60"), stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(work.terminate)
+        for expected in ("proving on GPU 0", "injected fault; the CPU makes", "job 1 done", "a new process",
+                         "proving on GPU 0", "waiting for a job"):
+            self.assertIn(expected, work.stdout.readline())
+        status = json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)
+        self.assertEqual(status["gpus"], {"usable": 4, "unusable": 0, "memory_bytes": 768 << 20, "proofs": 0,
+                                          "failures": 1, "fallbacks": 1})
 
     def test_one_worker_that_fails_ends_all(self):
         done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")

@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <stdlib.h>
 
+#include "base/host/mem.h"
 #include "prover/cuda/driver.h"
 #include "prover/cuda/driver_internal.h"
 #include "tests/prover/cuda/emulator.h"
@@ -26,6 +27,8 @@ Test(gpu_driver, prototypes_are_those_of_cuda_h)
     cr_expect_eq(GPU_CU_MINOR, CU_DEVICE_ATTRIBUTE_COMPUTE_CAPABILITY_MINOR);
     cr_expect_eq(GPU_CU_NON_BLOCKING, CU_STREAM_NON_BLOCKING);
     cr_expect_eq(GPU_CU_NO_TIMING, CU_EVENT_DISABLE_TIMING);
+    cr_expect_eq(GPU_CU_NO_MEMORY, CUDA_ERROR_OUT_OF_MEMORY);
+    cr_expect_eq(GPU_CU_NOT_READY, CUDA_ERROR_NOT_READY);
 #else
     cr_skip_test("no cuda.h: this build is without the CUDA toolkit");
 #endif
@@ -36,6 +39,7 @@ static struct standin *standin;
 static struct sample sample;
 static struct twins t;
 static struct gpu g;
+static struct gpu_outcome outcome; /* of the last proof */
 
 static enum td_error standin_open(struct gpu_port *out, uint32_t ordinal, uint64_t bytes_max,
                                   char text[GPU_TEXT_BYTES])
@@ -67,7 +71,7 @@ static enum td_error prove(void)
 {
     struct td_arena_mark mark = td_arena_mark(&t.arena);
     struct td_bytes proof;
-    enum td_error err = gpu_prove(&g, &proof, &t.program, &t.trace, &t.job);
+    enum td_error err = gpu_prove(&g, &proof, &outcome, &t.program, &t.trace, &t.job);
     cr_assert(err == TD_OK ? twins_differ(&t, proof) == -1
                            : proof.len == 0 && t.arena.used == mark.used);
     td_arena_rewind(&t.arena, mark);
@@ -90,7 +94,7 @@ Test(gpu_faults, what_is_missing_is_named)
     expect_refused(gpu_driver_open_with(&g.port, "libm.so.6", FATBIN, 0, MIB, g.text),
                    TD_E_NOTFOUND, "lacks cu");
     expect_refused(gpu_driver_open_with(&g.port, TD_STANDIN, "no image", 0, MIB, g.text), TD_E_IO,
-                   "cuModuleLoadData: CUDA error 200");
+                   "cuModuleLoadData: CUDA error 200, unknown; the driver has CUDA 13.1");
     expect_refused(gpu_open(&g, standin_open, 2, MIB), TD_E_IO, "invalid device ordinal");
     standin->free_bytes = 100 * MIB;
     expect_refused(gpu_open(&g, standin_open, 0, MIB), TD_E_IO, "only 100 of 81920 MiB");
@@ -101,7 +105,8 @@ Test(gpu_faults, what_is_missing_is_named)
 
 Test(gpu_faults, the_arena_is_what_is_free)
 {
-    standin->free_bytes = 512 * MIB;
+    standin->free_bytes = 2048 * MIB;
+    standin->snatched_bytes = 1536 * MIB;
     cr_assert_eq(gpu_open(&g, standin_open, 0, 8192 * MIB), TD_OK);
     cr_expect_eq(g.port.arena_bytes, 256 * MIB);
 }
@@ -123,8 +128,9 @@ Test(gpu_faults, any_call_may_fail)
             continue;
         }
         cr_assert_eq(prove(), TD_OK, "call %u: %s", call, g.text);
-        cr_assert(g.counts.proofs == 1 && g.counts.failures == 1 && g.counts.fallbacks == 0);
-        cr_assert_not_null(strstr(g.text, "injected fault"));
+        cr_assert(outcome.counts.proofs == 1 && outcome.counts.failures == 1 &&
+                  outcome.counts.fallbacks == 0);
+        cr_assert_not_null(strstr(outcome.text, "injected fault"));
     }
 }
 
@@ -132,17 +138,18 @@ Test(gpu_faults, any_download_may_be_wrong)
 {
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
     cr_assert_eq(prove(), TD_OK);
-    uint64_t downloads = emulator.downloads, nonces = 5;
+    uint64_t downloads = emulator.downloads, nonces = 5, failures = 0;
     for (uint64_t i = 0; i < 2 * downloads; i++) {
         struct td_bytes proof;
-        uint64_t failures = g.counts.failures;
         emulator = (struct emulator_settings){
             .damaged_from = i / 2, .damaged_end = i / 2 + 1, .damage = i % 2 ? 1 : 0x80000000u};
-        cr_assert_eq(gpu_prove(&g, &proof, &t.program, &t.trace, &t.job), TD_OK, "%s", g.text);
-        cr_assert(g.counts.failures == failures || twins_differ(&t, proof) == -1);
+        cr_assert_eq(gpu_prove(&g, &proof, &outcome, &t.program, &t.trace, &t.job), TD_OK, "%s",
+                     g.text);
+        failures += outcome.counts.failures;
+        cr_assert(outcome.counts.failures == 0 || twins_differ(&t, proof) == -1);
     }
     /* At one bit of work, a wrong nonce may be as good as the right one. */
-    cr_expect_geq(g.counts.failures, 2 * (downloads - nonces));
+    cr_expect_geq(failures, 2 * (downloads - nonces));
 }
 
 Test(gpu_faults, a_device_that_keeps_lying_is_left_alone)
@@ -150,14 +157,16 @@ Test(gpu_faults, a_device_that_keeps_lying_is_left_alone)
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
     emulator = (struct emulator_settings){.damaged_end = UINT64_MAX, .damage = 1};
     cr_expect_eq(prove(), TD_E_IO);
-    cr_expect(g.counts.failures == 2 && g.counts.fallbacks == 1);
+    cr_expect(outcome.counts.failures == 2 && outcome.counts.fallbacks == 1);
     emulator.damage = 0;
     cr_expect_eq(prove(), TD_OK);
     emulator.damage = 1;
-    for (uint32_t i = 0; i < GPU_STRIKES_MAX + 2; i++)
+    for (uint32_t i = 0; i < GPU_STRIKES_MAX + 2; i++) {
         cr_expect_eq(prove(), TD_E_IO);
-    cr_expect_eq(g.counts.failures, 2 + 2 * GPU_STRIKES_MAX);
-    cr_expect_eq(g.counts.fallbacks, 3 + GPU_STRIKES_MAX);
+        cr_expect_eq(outcome.counts.failures, i < GPU_STRIKES_MAX ? 2 : 0);
+        cr_expect_eq(outcome.counts.fallbacks, 1);
+    }
+    cr_expect(!gpu_is_usable(&g) && !g.lost);
     cr_expect_null(g.port.self);
 }
 
@@ -165,8 +174,9 @@ Test(gpu_faults, too_little_memory_is_no_failure)
 {
     cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB / 8), TD_OK);
     cr_expect_eq(prove(), TD_E_LIMIT);
-    cr_expect_not_null(strstr(g.text, "prover.mem_limit"));
-    cr_expect(g.counts.failures == 0 && g.counts.fallbacks == 1 && emulator.downloads == 0);
+    cr_expect_not_null(strstr(outcome.text, "prover.mem_limit"));
+    cr_expect(outcome.counts.failures == 0 && outcome.counts.fallbacks == 1 &&
+              emulator.downloads == 0);
 }
 
 static bool until(void *self, enum prv_stage stage, uint32_t part, uint32_t parts)
@@ -183,8 +193,67 @@ Test(gpu_faults, a_cancelled_proof_leaves_the_device_usable)
     emulator.eager_transfers = true;
     t.job.progress = until;
     t.job.self = &stop;
-    for (stop = 0; stop < PRV_STAGE_COUNT; stop++)
+    for (stop = 0; stop < PRV_STAGE_COUNT; stop++) {
         cr_expect_eq(prove(), TD_E_CANCELLED);
+        cr_expect_eq(outcome.counts.failures + outcome.counts.fallbacks, 0);
+    }
     cr_expect_eq(prove(), TD_OK);
-    cr_expect(g.counts.failures == 0 && g.counts.fallbacks == 0);
+    cr_expect(outcome.counts.failures == 0 && outcome.counts.fallbacks == 0);
+}
+
+static void expect_lost(const char *why)
+{
+    cr_expect_eq(prove(), TD_E_IO);
+    cr_expect(g.lost && outcome.counts.failures == 1 && outcome.counts.fallbacks == 1);
+    cr_expect_not_null(strstr(outcome.text, why), "%s", outcome.text);
+    unsigned calls = standin->calls;
+    cr_expect_eq(prove(), TD_E_IO);
+    cr_expect_eq(standin->calls, calls);
+}
+
+Test(gpu_faults, a_device_that_hangs_is_lost, .timeout = 100)
+{
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    g.patience_ms = 5;
+    standin->hangs = true;
+    expect_lost("it hangs");
+}
+
+Test(gpu_faults, a_device_that_refuses_the_process_is_lost)
+{
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    standin->sticky = true;
+    standin->fail_at = standin->calls + 2;
+    expect_lost("td_twiddles: CUDA error 719");
+}
+
+struct tally {
+    atomic_uint same, failures;
+};
+
+static void prove_beside(void *ctx, size_t index)
+{
+    struct tally *tally = ctx;
+    struct gpu_outcome own;
+    struct td_arena arena;
+    struct td_bytes proof;
+    (void)index;
+    if (td_mem_arena_new(&arena, 64 * MIB) == TD_OK &&
+        gpu_prove(&g, &proof, &own, &t.program, &t.trace, &(struct prv_job){.arena = &arena}) ==
+            TD_OK) {
+        tally->same += twins_differ(&t, proof) == -1;
+        tally->failures += (unsigned)own.counts.failures;
+    }
+    td_mem_arena_free(&arena);
+}
+
+Test(gpu_faults, threads_share_a_device_and_a_fault_costs_one_attempt)
+{
+    struct td_pool *pool = td_pool_new(3);
+    struct tally tally = {0};
+    cr_assert_eq(gpu_open(&g, standin_open, 0, MIB), TD_OK);
+    standin->fail_at = 5000;
+    td_pool_run(pool, prove_beside, &tally, 32);
+    td_pool_free(pool);
+    cr_expect(tally.same == 32 && tally.failures == 1);
 }

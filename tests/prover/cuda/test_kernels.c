@@ -88,7 +88,7 @@ static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
 
     twins_random(columns, 64 * width);
     gpu_upload(g, m.at, columns, gpu_bytes(width, 6), NULL);
-    gpu_hash_leaves(g, keccak, g->port.arena, 64, m, 0);
+    gpu_hash_leaves(g, keccak, g->port.arena, 64, (struct gpu_slice){.m = m}, 0);
     cr_assert(gpu_download(g, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
     for (uint32_t k = 0; k < 64; k++) {
         struct td_kb row[70];
@@ -111,4 +111,18 @@ Test(gpu_kernels, rows_of_every_padding)
         expect_leaves(&g, true, width);
     }
     gpu_close(&g);
+}
+
+Test(gpu_rates, a_roofline_is_the_lower_ceiling)
+{
+    struct gpu_rates r = {.copy_bytes = 1600,
+                          .products = 430,
+                          .sums = 2815,
+                          .ntt_elements = 1,
+                          .ntt_bytes = 16,
+                          .log_rows = 20};
+    cr_expect_float_eq(gpu_p2_roofline(&r), 0.5, 1e-9);
+    cr_expect_float_eq(gpu_ntt_roofline(&r), 32.94, 0.01);
+    r.copy_bytes = 160;
+    cr_expect_float_eq(gpu_ntt_roofline(&r), 10, 1e-9);
 }

@@ -236,13 +236,20 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
     const struct prv_machine *riscv = &run_machine()->machine;
     uint8_t segment[PRV_TABLE_COUNT];
 
-    cr_expect_eq(gpu_arena_bytes(16384 * MIB), 14336 * MIB);
-    expect_plans(riscv, PRV_SET_RECURSION, PRV_LAST_LOG_ROWS, (uint64_t[]){47, 69, 139, 208});
+    cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
+    expect_plans(riscv, PRV_SET_RECURSION, PRV_LAST_LOG_ROWS, (uint64_t[]){45, 65, 128, 192});
     expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){16, 16, 15},
-                 (uint64_t[]){46, 68, 130, 208});
+                 (uint64_t[]){46, 64, 127, 192});
+    const uint8_t no = PRV_ABSENT; /* as `tandem prover bench` prints them */
+    const uint8_t join[] = {17, 17, 17, 17, 17, 21, 17, no, no, 17, 17,
+                            19, no, 20, 17, 19, 17, 17, 20, 17, 17};
+    const uint8_t block[] = {17, 17, 17, 17, 17, 17, 13, 18, 17, 13, 13,
+                             no, 19, 18, 17, 18, 17, 17, 19, 17, 13};
+    expect_plans(riscv, PRV_SET_BASE, block, (uint64_t[]){23, 64, 80, 80});
+    expect_plans(riscv, PRV_SET_BASE, join, (uint64_t[]){58, 65, 129, 171});
     memset(segment, 18, sizeof segment);
     segment[PRV_TABLE_ALU] = segment[PRV_TABLE_WORD] = 21;
-    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){73, 0, 139, 207});
+    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){66, 0, 126, 184});
     memset(segment + PRV_TABLE_ALU, 21, PRV_TABLE_COUNT - PRV_TABLE_ALU);
-    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){138, 0, 139, 205});
+    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){112, 0, 130, 180});
 }

@@ -9,7 +9,7 @@
 
 bool twins_long(void)
 {
-    return getenv("TD_GPU") != NULL || getenv("TD_GPU_LONG") != NULL;
+    return getenv("TD_GPU_LONG") != NULL;
 }
 
 struct prv_set twins_set(enum prv_set_id id)
@@ -24,7 +24,7 @@ struct prv_set twins_set(enum prv_set_id id)
 void twins_open(struct gpu *g, uint64_t arena_bytes)
 {
     const char *ordinal = getenv("TD_GPU");
-    uint64_t limit = (arena_bytes + 6) / 7 * 8;
+    uint64_t limit = (arena_bytes + 12) / 13 * 16;
     enum td_error err =
         ordinal == NULL ? gpu_open(g, emulator_open, 0, limit)
                         : gpu_open(g, gpu_driver_open, (uint32_t)strtoul(ordinal, NULL, 10), limit);

@@ -18,7 +18,7 @@ struct twins {
     struct td_bytes expected; /* the CPU's proof */
 };
 
-/* With TD_GPU or TD_GPU_LONG: sizes and proofs of work that take the emulator minutes. */
+/* With TD_GPU_LONG: sizes and proofs of work that take the emulator minutes. */
 bool twins_long(void);
 /* That set; but unless twins_long, with at most 9 bits of work. */
 struct prv_set twins_set(enum prv_set_id id);

@@ -1,0 +1,11 @@
+/* Something to measure a prover with: neighbouring blocks of ether transfers from one account to
+ * new ones, each a run of its own.  The same bytes on every machine. */
+#pragma once
+
+#include "base/core/arena.h"
+#include "base/core/types.h"
+
+/* out[blocks]: their witnesses as a guest sees them, the length first, in `arena`, which needs
+ * about 2 KiB a transfer.  TD_E_NOMEM; others when so many do not fit a block. */
+TD_MUST_CHECK enum td_error node_sample_runs(struct td_bytes *out, uint32_t blocks,
+                                             uint32_t transfers, struct td_arena *arena);
