@@ -104,9 +104,9 @@ gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equ
 	@ninja -C $(BUILD) -j $(JOBS)
 	@python3 tests/prover/cuda/campaign.py $(BUILD) --device $(DEVICE)
 
-gpu-emulated: deps ## without a GPU: the kernels on the host at full heights and proofs of work, and one block (minutes)
+gpu-emulated: deps ## without a GPU: nvcc's PTX with every access checked, the kernels on the host at full heights and proofs of work, and one block (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
+	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/ptx/test_prover_ptx
 	@python3 tests/prover/cuda/campaign.py $(BUILD) --emulated
 
 tsan: deps ## four validators under ThreadSanitizer: loaded, asked, killed; fails on any report

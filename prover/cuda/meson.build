@@ -9,7 +9,9 @@ if nvcc.found()
     command: [nvcc, '-fatbin', '-gencode', 'arch=compute_80,code=[sm_80,sm_90,compute_80]',
       '-Xptxas', '--warn-on-spills,--warn-on-local-memory-usage',
       get_option('werror') ? ['-Werror', 'all-warnings'] : [],
+      '--keep', '--keep-dir', '@OUTDIR@',
       '-I', meson.project_source_root(), '-MMD', '-MF', '@DEPFILE@', '-o', '@OUTPUT@', '@INPUT@'])
+  prover_ptx = meson.current_build_dir() / 'kernels.ptx' # kept for tests/prover/cuda/ptx
   prover_cuda_src += custom_target('fatbin.c', input: prover_fatbin, output: 'fatbin.c',
     command: [find_program('python3'), files('embed.py'), '@INPUT@', '@OUTPUT@'])
   prover_cuda_args = ['-DGPU_FATBIN=gpu_fatbin']

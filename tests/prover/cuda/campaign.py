@@ -58,8 +58,18 @@ def on_device(build, unit, folder, device):
         run(sanitizer, "--tool", tool, "--target-processes", "all", "--error-exitcode", "1", *comparisons, TD_GPU=device)
 
 
+def on_ptx(program):
+    """nvcc's output. Of the long sizes only the transforms': they alone take other ways there."""
+    if not program.exists():
+        print(f"SKIP the kernels as PTX: no {program}; `make gpu-emulated` builds it, with nvcc")
+        return
+    run(program, "-j1")
+    run(program, "-j1", "--filter", "gpu_kernels/transforms", TD_GPU_LONG="1")
+
+
 def emulated(build, unit, folder):
     """The command line over the stand-in for the driver; its figures are of no device."""
+    on_ptx(unit.parent / "ptx/test_prover_ptx")
     run(unit, "-j1", TD_GPU_LONG="1")
     blocks.write_witness(build / "tandem", folder / "block", 1)
     said = same_on_both(build / "tandem", "0", "bench", folder / "block", "--json", LD_LIBRARY_PATH=str(unit.parent),

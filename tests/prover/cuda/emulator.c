@@ -81,7 +81,7 @@ static void run_to(struct device *d, struct mark mark)
             fill(on_device(d, c->to, c->bytes), c->word, c->bytes / 4);
             break;
         case GPU_LAUNCH:
-            emulator_launch(c->kernel, c->grid, p->arguments);
+            emulator_launch(&d->port, c->kernel, c->grid, p->arguments);
             break;
         case GPU_WAIT:
             run_to(d, p->awaited);

@@ -9,6 +9,7 @@
  * 4. Launches beyond CUDA's limits, and copies outside the arena or the pinned memory, abort.
  *
  * It has no warps, and threads do not interleave within a phase: a missing atomic goes unnoticed.
+ * Linked with ptx/ instead of kernels.c, it runs nvcc's output and finds that too (ptx/machine.h).
  */
 #pragma once
 
@@ -25,5 +26,6 @@ extern struct emulator_settings emulator;
 
 gpu_open_fn emulator_open;
 
-/* kernels.c: one launch, to its end. */
-void emulator_launch(enum gpu_kernel kernel, struct gpu_grid grid, const void *arguments);
+/* One launch, to its end: kernels.c, or ptx/launch.c. */
+void emulator_launch(const struct gpu_port *port, enum gpu_kernel kernel, struct gpu_grid grid,
+                     const void *arguments);

@@ -13,7 +13,8 @@ static uint32_t next_random(void)
     return (uint32_t)(state >> 32);
 }
 
-void emulator_launch(enum gpu_kernel kernel, struct gpu_grid grid, const void *arguments)
+void emulator_launch(const struct gpu_port *port, enum gpu_kernel kernel, struct gpu_grid grid,
+                     const void *arguments)
 {
 #define FUNCTION(name, function, arguments, threads, phases) td_##function,
     static void (*const FUNCTIONS[])(const void *,
@@ -24,6 +25,7 @@ void emulator_launch(enum gpu_kernel kernel, struct gpu_grid grid, const void *a
     uint32_t blocks = grid.x * grid.y, first = next_random() % blocks;
     bool backwards = next_random() & 1;
 
+    (void)port;
     TD_ASSERT((bytes == 0 || t.shared != NULL) && (info->threads & (info->threads - 1)) == 0);
     for (uint32_t k = 0; k < blocks; k++) {
         uint32_t block = (first + (backwards ? blocks - k : k)) % blocks;

@@ -20,3 +20,5 @@ if guest_images.has_key('hello-guest')
     args: [files('test_devices.py'), tandem, guest_images['hello-guest-soft'], gpu_standin],
     suite: ['e2e', 'prover'], env: test_env, timeout: 300)
 endif
+
+subdir('ptx')

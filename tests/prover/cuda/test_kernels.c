@@ -112,3 +112,17 @@ Test(gpu_kernels, rows_of_every_padding)
     }
     gpu_close(&g);
 }
+
+/* The one kernel that no proof launches, against its own text on the host. */
+Test(gpu_kernels, products)
+{
+    uint32_t got[256], expected[256];
+    struct gpu g;
+    twins_open(&g, sizeof got);
+    GPU_RUN(&g, GPU_PRODUCTS, (struct gpu_products){g.port.arena}, .threads = 256);
+    cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+    for (uint32_t i = 0; i < 256; i++)
+        products(&(struct gpu_products){(uintptr_t)expected}, (struct gpu_thread){.index = i});
+    cr_expect_arr_eq(got, expected, sizeof got);
+    gpu_close(&g);
+}
