@@ -59,7 +59,7 @@ def on_device(build, unit, folder, device):
 
 
 def on_ptx(program):
-    """nvcc's output. Of the long sizes only the transforms': they alone take other ways there."""
+    """nvcc's output. Of the long sizes only the transforms', whose upper levels are code of their own."""
     if not program.exists():
         print(f"SKIP the kernels as PTX: no {program}; `make gpu-emulated` builds it, with nvcc")
         return

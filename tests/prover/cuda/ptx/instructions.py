@@ -125,6 +125,18 @@ def with_carry(s, name, carry_in, half, carry_out, kind):
     return code + s.write(to, kind, "sum")
 
 
+@handles(r"dp(4a|2a\.lo|2a\.hi)\.([su])32\.([su])32")
+def dot_product(s, form, sign_a, sign_b):
+    """The bytes or halves of a, with bytes of b."""
+    to, *sources = s.operands(4)
+    a, b, total = (s.read(source, "u32") for source in sources)
+    bits, first = {"4a": (8, 0), "2a.lo": (16, 0), "2a.hi": (16, 2)}[form]
+    for i in range(32 // bits):
+        total += f" + ({c_type(f'{sign_a}{bits}')})({a} >> {bits * i})"
+        total += f" * ({c_type(f'{sign_b}8')})({b} >> {8 * (first + i)})"
+    return s.write(to, "u32", total)
+
+
 @handles("mov" + ANY)
 def move(s, kind):
     """Either side may be a vector of parts, the lowest first."""

@@ -96,7 +96,7 @@ struct region {
     struct shadow *shadow; /* NULL: read-only */
 };
 
-static struct region region_of(enum ptx_space space)
+static struct region region_of(enum ptx_space space, uint64_t address)
 {
     const struct ptx_launch *l = &m.launch;
     if (space == PTX_PARAM)
@@ -104,6 +104,10 @@ static struct region region_of(enum ptx_space space)
     if (space == PTX_SHARED)
         return (struct region){PTX_SHARED_BASE, l->shared_bytes, (uint8_t *)m.shared,
                                m.shared_shadow};
+    for (const struct ptx_table *t = PTX_TABLES; address >= PTX_TABLES_BASE && t->bytes > 0; t++) {
+        if (address >> 32 == t->address >> 32)
+            return (struct region){t->address, t->bytes, (uint8_t *)t->words, NULL};
+    }
     return (struct region){(uintptr_t)l->arena, l->arena_bytes, l->arena, m.arena_shadow};
 }
 
@@ -115,15 +119,15 @@ void *ptx_at(enum ptx_space space, enum ptx_access access, uint64_t address, uin
         space = window < PTX_GENERIC ? (enum ptx_space)window : PTX_GLOBAL;
         address -= PTX_WINDOW(space);
     }
-    struct region r = region_of(space);
+    struct region r = region_of(space, address);
     uint64_t at = address - r.base;
     const char *wrong = NULL;
 
     if (at > r.bytes || bytes > r.bytes - at)
         wrong = "is out of bounds";
-    else if ((address & (bytes - 1)) != 0)
+    else if (((address | at) & (bytes - 1)) != 0)
         wrong = "is misaligned";
-    else if (r.shadow == NULL && access != PTX_READ)
+    else if (r.shadow == NULL && (access == PTX_WRITE || access == PTX_ATOMIC))
         wrong = "changes a constant";
     for (uint32_t i = 0; r.shadow != NULL && i < bytes && wrong == NULL; i += 4)
         wrong = note(&r.shadow[(at + i) / 4], space, access);

@@ -2,8 +2,8 @@
  * run one after the other, and a thread until it has to wait for others.  A launch is refused for:
  *
  * 1. Arguments or a block of another size than the kernel was compiled for.
- * 2. An access that is misaligned, or outside the arena, the block's shared memory or the
- * arguments.
+ * 2. An access that is misaligned, or outside the arena, the block's shared memory, the
+ * arguments or a table of the module; a write to one of the last two.
  * 3. A read of shared memory that the block has not written.
  * 4. A race: two threads at one word, not both reading nor both atomic, without a barrier of their
  * common block in between.  It is found whichever of them runs first.
@@ -26,6 +26,7 @@ enum ptx_space { PTX_GLOBAL, PTX_SHARED, PTX_PARAM, PTX_GENERIC };
 #define PTX_WINDOW(space) ((uint64_t)(space) << 60)
 #define PTX_SHARED_BASE 0x400u
 #define PTX_PARAM_BASE 0x100000u
+#define PTX_TABLES_BASE (UINT64_C(1) << 59) /* global, above all of the host's */
 
 enum ptx_access { PTX_READ, PTX_WRITE, PTX_ATOMIC, PTX_READ_NC };
 enum ptx_state { PTX_READY, PTX_AT_BARRIER, PTX_AT_ACTIVEMASK, PTX_AT_MATCH, PTX_EXITED };
@@ -54,7 +55,14 @@ struct ptx_kernel {
     uint32_t argument_bytes, threads;
 };
 
-/* Generated; the last has no symbol. */
+/* An initialised array of the module. */
+struct ptx_table {
+    uint64_t address, bytes;
+    const uint64_t *words;
+};
+
+/* Generated; the last of each is zero. */
+extern const struct ptx_table PTX_TABLES[];
 extern const struct ptx_kernel PTX_KERNELS[];
 
 /* One launch, to its end: NULL.  Or to its first violation: a text with kernel, line of the PTX and

@@ -19,7 +19,13 @@ from translate import translate  # noqa: E402
 
 NVCC, *CC = sys.argv[1:]
 THREADS, ARENA_BYTES, SHARED_BYTES = 64, 1024, 256
-HEAD = ".version 7.8\n.target sm_80\n.address_size 64\n.extern .shared .align 16 .b8 words[];\n"
+HEAD = """.version 7.8
+.target sm_80
+.address_size 64
+.extern .shared .align 16 .b8 words[];
+.global .align 4 .b8 table[12] = {1, 2, 3, 4, 5};
+.global .align 4 .b8 other[4] = {6, 7};
+"""
 # g, s: the arena and shared memory; own_g, own_s: word `id` of them. first, last: of a block; early: block 0.
 ENTRY = """.visible .entry NAME(.param .align 8 .b8 arguments[8]) .maxntid 64, 1, 1 {
 .reg .pred p, first, last, early; .reg .b16 h; .reg .b32 r, x, id, s, own_s; .reg .b64 d, g, own_g;
@@ -36,6 +42,8 @@ RESULTS = {
     "mul.hi.u32 r, -1, 3": 2, "mul.hi.s32 r, -1, 3": -1, "mul.hi.u64 d, -1, -1": -2, "mul.hi.s64 d, -1, 3": -1,
     "mul.wide.u32 d, -1, 2": 0x1fffffffe, "mul.wide.s32 d, -1, 2": -2, "mul.wide.u16 r, 65535, 65535": 0xfffe0001,
     "mad.lo.s32 r, -2, 3, 7": 1, "mad.hi.u32 r, -1, 3, -1": 1, "mad.wide.s32 d, -2, 3, 0x100000000": 0xfffffffa,
+    "dp4a.s32.u32 r, 0xff030201, 0x80010203, 1": -117, "dp2a.lo.u32.s32 r, 0x80000002, 0x0505ff03, 1": 7 - 0x8000,
+    "dp2a.hi.s32.u32 r, 0xffff0002, 0xff030505, 1": -248,
     "div.u32 r, -7, 2": 0x7ffffffc, "div.s32 r, -7, 2": -3, "rem.u64 d, -1, 10": 5,
     "neg.s32 r, 5": -5, "abs.s32 r, -5": 5, "abs.s32 r, 0x80000000": 1 << 31,
     "min.u32 r, -1, 1": 1, "min.s32 r, -1, 1": -1, "max.u64 d, -1, 1": -1, "max.s64 d, -1, 1": 1,
@@ -64,6 +72,7 @@ RESULTS = {
     "mov.u32 r, 1; { .reg .b32 r; mov.u32 r, 2; } mov.u32 x, %ntid.x; add.u32 r, r, x": 65,
     "st.global.u32 [g], 0x8000; ld.global.s8 r, [g+1]": -128, "st.u32 [g], -1; ld.u32 d, [g]": 0xffffffff,
     "mov.u32 x, 7; st.shared.v2.u32 [s], {id, x}; cvta.shared.u64 d, words; ld.u64 d, [d]": 7 << 32,
+    "ld.global.nc.u32 r, [table+4]": 5, "ld.global.u32 r, [table+8]": 0, "ld.global.u32 r, [other]": 0x706,
     "st.shared.u32 [s], 9; sub.u32 x, s, 0x10000; ld.shared.u32 r, [x+0x10000]": 9,
     "st.u32 [g], 5; red.min.s32 [g], -3; red.max.u32 [g], 1; red.add.u32 [g], 1; atom.exch.b32 r, [g], 0": -2,
 }
@@ -89,6 +98,9 @@ PLANTED = {
     "mov.b64 d, arguments; ld.param.u32 r, [d+8]": "param read is out of bounds",
     "cvt.u64.u32 d, s; ld.u32 r, [d]": "global read is out of bounds",
     "mov.b64 d, arguments; cvta.param.u64 d, d; st.u32 [d], 0": "param write changes a constant",
+    "ld.global.u32 r, [table+12]": "out of bounds (4 bytes at 12 of 12)",
+    "st.global.u32 [table], 0": "global write changes a constant",
+    "ld.global.u64 d, [table]": "misaligned",
     "ld.global.u32 r, [g+2]": "misaligned",
     "ld.global.v4.u32 {r, x, id, s}, [g+16]": None,
     "ld.global.v4.u32 {r, x, id, s}, [g+8]": "misaligned",
@@ -220,9 +232,9 @@ class Ptx(unittest.TestCase):
 
     def test_what_is_unknown_is_named(self):
         for code, named in UNKNOWN.items():
-            with self.subTest(code=code), self.assertRaisesRegex(Unsupported, "^10: .*" + re.escape(named)):
+            with self.subTest(code=code), self.assertRaisesRegex(Unsupported, "^12: .*" + re.escape(named)):
                 translate(HEAD + entry("k", code))
-        with self.assertRaisesRegex(Unsupported, r"^5: .*\.const"):
+        with self.assertRaisesRegex(Unsupported, r"^7: .*\.const"):
             translate(HEAD + ".const .b8 table[4];")
 
     def test_the_tiny_kernels_are_valid_ptx(self):
