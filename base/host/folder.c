@@ -25,3 +25,13 @@ int td_folder_sync(const char *path)
     errno = kept;
     return rc;
 }
+
+bool td_program_path(char *out, size_t cap, const char *name)
+{
+    ssize_t len = readlink("/proc/self/exe", out, cap);
+    bool good = len > 0 && out[0] == '/' && (size_t)len + (name != NULL ? strlen(name) : 0) < cap;
+    out[good ? len : 0] = '\0';
+    if (good && name != NULL)
+        memcpy(strrchr(out, '/') + 1, name, strlen(name) + 1);
+    return good;
+}

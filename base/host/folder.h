@@ -1,5 +1,12 @@
 /* Folders: a new name is on disk only when its folder is. */
 #pragma once
 
+#include <stdbool.h>
+#include <stddef.h>
+
 /* Sync the folder that holds `path`.  0, or -1 with errno. */
 int td_folder_sync(const char *path);
+
+/* The running program's path; with a name, that of the file so named in its folder.  False, and
+ * "", when it has none or `cap` (>= 1) is too small. */
+bool td_program_path(char *out, size_t cap, const char *name);

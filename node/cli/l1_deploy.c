@@ -17,6 +17,7 @@
 
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
+#include "base/host/folder.h"
 #include "base/host/mem.h"
 #include "base/host/secret.h"
 #include "node/cli/l1_internal.h"
@@ -93,11 +94,8 @@ static int find_contracts(struct deploying *d, char out[NODE_PATH_BYTES])
         snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
     } else if (c->source != NULL) {
         snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", from);
-    } else {
-        ssize_t len = readlink("/proc/self/exe", out, NODE_PATH_BYTES - 16u);
-        out[len < 0 ? 0 : len] = '\0';
-        char *slash = strrchr(out, '/');
-        strcpy(slash == NULL ? out : slash + 1, "forge/out");
+    } else if (!td_program_path(out, NODE_PATH_BYTES, "forge/out")) {
+        strcpy(out, "forge/out");
     }
     if (code == NODE_EXIT_OK && access(out, R_OK) != 0)
         code = fail(d, NODE_EXIT_NO_INPUT,

@@ -82,8 +82,8 @@ class Devices(unittest.TestCase):
                          "proving on GPU 0", "waiting for a job"):
             self.assertIn(expected, work.stdout.readline())
         status = json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)
-        self.assertEqual(status["gpus"], {"usable": 4, "unusable": 0, "memory_bytes": 768 << 20, "proofs": 0,
-                                          "failures": 1, "fallbacks": 1})
+        self.assertEqual(status["gpu"], {"workers": {"usable": 4, "unusable": 0}, "memory_bytes": 768 << 20,
+                                         "proofs": 0, "failures": 1, "fallbacks": 1})
 
     def test_one_worker_that_fails_ends_all(self):
         done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")

@@ -126,3 +126,21 @@ Test(gpu_rates, a_roofline_is_the_lower_ceiling)
     r.copy_bytes = 160;
     cr_expect_float_eq(gpu_ntt_roofline(&r), 10, 1e-9);
 }
+
+/* Those that no proof launches, against their own text on the host. */
+Test(gpu_kernels, ceilings)
+{
+    uint32_t got[256], expected[256];
+    struct gpu g;
+    twins_open(&g, sizeof got);
+    for (int adds = 0; adds < 2; adds++) {
+        GPU_RUN(&g, adds ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){g.port.arena},
+                .threads = 256);
+        cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+        for (uint32_t i = 0; i < 256; i++)
+            chains(&(struct gpu_products){(uintptr_t)expected}, (struct gpu_thread){.index = i},
+                   adds);
+        cr_expect_arr_eq(got, expected, sizeof got);
+    }
+    gpu_close(&g);
+}
