@@ -33,6 +33,11 @@ if guest_images.has_key('tandem-guest')
   benchmark('guest-cells', executable('bench_guest_cells', 'guest_cells.c', 'guest_runs.c',
     'executor_ledger.c', 'executor_token.c', 'timing.c', '../executor/evm/world.c',
     dependencies: [node_ledger, prover, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
+  benchmark('prover-host', executable('bench_prover_host', 'prover_host.c',
+    objects: bench_executor.extract_objects('guest_runs.c', 'executor_ledger.c', 'executor_token.c', 'timing.c',
+      '../executor/evm/world.c'),
+    dependencies: [node_prove, node_exec]), timeout: 600,
+    args: [guest_images['tandem-guest'], guest_images['join-guest'], guest_images['hello-guest-soft']])
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',

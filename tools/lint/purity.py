@@ -13,6 +13,8 @@ ASSERT = re.compile(r"^base/(core/)?assert\.[ch]$")
 
 HEADERS = {"stdint.h", "stddef.h", "stdbool.h", "stdarg.h", "stdalign.h", "stdnoreturn.h", "limits.h",
            "iso646.h", "string.h", "inttypes.h"}
+# By file, since this header also has a clock, randomness and floats.
+GRANTED = {("base/core/poseidon2_x86.c", "immintrin.h")}
 # Words nobody uses for anything else, and words that are only suspect when called.
 WORDS = re.compile(
     r"\b(malloc|calloc|realloc|reallocarray|aligned_alloc|posix_memalign|alloca|mmap|strdup|strndup"
@@ -47,6 +49,7 @@ def check(tree):
         found += [(m.start(), f"floating-point constant `{m[0]}` in a pure module")
                   for m in FLOATS.finditer(code)]
         found += [(m.start(), f"<{m[1]}> in a pure module")
-                  for m in SYSTEM_INCLUDE.finditer(without_comments(text)) if m[1] not in HEADERS]
+                  for m in SYSTEM_INCLUDE.finditer(without_comments(text))
+                  if m[1] not in HEADERS and (path, m[1]) not in GRANTED]
         faults += [f"{path}:{line_of(code, at)}: {what}" for at, what in sorted(found)]
     return faults

@@ -145,6 +145,7 @@ static struct td_bytes run_everything(struct run *run, uint32_t units, uint32_t 
     static uint32_t words[VICTIM_INPUT_WORDS];
     struct td_bytes input = td_bytes_of(words, sizeof words);
     victim_program(&p, words, 7, units, calls);
+    words[VICTIM_INPUT_WORDS - 1] = UINT32_MAX; /* a coordinate that begins as the prime does */
     cr_assert_eq(run_words(run, p.words, p.count, 64, input), TD_OK);
     return input;
 }
