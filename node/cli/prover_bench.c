@@ -57,6 +57,14 @@ static int no_figures(struct prover_command *c, const char *why)
     return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "no figures: %s", why);
 }
 
+static int prove_alone(struct prover_command *c, struct node_prover *prover, struct td_bytes input,
+                       struct node_proof *proof)
+{
+    int code = prover_prove(c, prover, input, proof);
+    return code == NODE_EXIT_OK && trouble_of(proof) != NULL ? no_figures(c, trouble_of(proof))
+                                                             : code;
+}
+
 static int measure(struct prover_command *c, struct prover_figures *f, struct prover_sample *out,
                    struct node_prover *prover, struct td_bytes input)
 {
@@ -66,10 +74,8 @@ static int measure(struct prover_command *c, struct prover_figures *f, struct pr
     f->machine = prover->key.key.machine;
     if (c->repeat == NULL && c->has_gpu)
         f->repeats = GPU_REPEATS;
-    int code = prover_prove(c, prover, input, &out->proof);
+    int code = prove_alone(c, prover, input, &out->proof);
     out->seconds = (double)(prover_now_ns() - begun_ns) / 1e9;
-    if (code == NODE_EXIT_OK && trouble_of(&out->proof) != NULL)
-        return no_figures(c, trouble_of(&out->proof));
     if (code != NODE_EXIT_OK || f->repeats == 0)
         return code;
     struct td_pool *pool = td_pool_new(prover_in_flight(c) - 1);
@@ -80,7 +86,10 @@ static int measure(struct prover_command *c, struct prover_figures *f, struct pr
     td_pool_run(pool, repeat, &r, f->repeats);
     out->seconds = (double)(prover_now_ns() - begun_ns) / 1e9 / (double)f->repeats;
     td_pool_free(pool);
-    return r.spoiled ? no_figures(c, r.text) : NODE_EXIT_OK;
+    if (r.spoiled)
+        return no_figures(c, r.text);
+    node_proof_free(&out->proof); /* its stages met a cold device */
+    return prove_alone(c, prover, input, &out->proof);
 }
 
 static int measure_one(struct prover_command *c, struct prover_figures *f, struct td_bytes input)

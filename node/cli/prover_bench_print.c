@@ -67,7 +67,7 @@ static void print_device(FILE *to, const struct gpu *g, const struct gpu_rates *
     fprintf(to, "Poseidon2 %9.1f M/s, %.0f %% of its roofline\n", r->p2_permutations / 1e6,
             100 * per(r->p2_permutations, gpu_p2_roofline(r)));
     fprintf(to, "keccak-f  %9.1f M/s\n\n", r->keccak_permutations / 1e6);
-    fprintf(to, "%.2f GiB of the device in use, %.2f of them the arena\n",
+    fprintf(to, "%.2f GiB of the device in use by all processes, %.2f of them the arena\n",
             (double)g->port.used_bytes / (1 << 30), (double)g->port.arena_bytes / (1 << 30));
 }
 
@@ -85,7 +85,8 @@ static void print_text(const struct prover_command *c, const struct prover_figur
     if (f->join.proof.bytes != NULL)
         fprintf(c->out, ", %.3f M with recursion", cycles_per_second(f, true) / 1e6);
     if (f->transfers > 0)
-        fprintf(c->out, " (%.1f transfers/s)", per(f->transfers, seconds_of(f, true)));
+        fprintf(c->out, " (%.1f transfers/s, without a batch's last two proofs)",
+                per(f->transfers, seconds_of(f, true)));
     fputc('\n', c->out);
 }
 

@@ -16,7 +16,8 @@
 #define ORDINAL_MAX 255u
 #define WORKERS_MAX 64u /* eight devices, each eight times */
 #define RESTARTS_MAX 3u /* in a row; then the CPU proves until an hour is over */
-#define HOUR_NS UINT64_C(3600000000000)
+#define MINUTE_NS UINT64_C(60000000000)
+#define HOUR_NS (60 * MINUTE_NS)
 #define PROBE_BYTES (UINT64_C(1) << 20) /* the doctor takes nothing from a worker that runs */
 
 static bool mode_is(const struct node_config *config, const char *mode)
@@ -44,6 +45,17 @@ static const char *why_none(const struct node_config *config)
 
 /* ---- one process */
 
+/* It may be in the middle of a reset: it counts as unusable, and a later process tries again. */
+static void still_lost(struct prover_command *c)
+{
+    fprintf(c->device_news, "proving on the CPU until GPU %" PRIu32 " is back: %s\n",
+            c->gpu.ordinal, c->gpu.text);
+    c->gpu.port = (struct gpu_port){0};
+    snprintf(c->gpu.port.name, sizeof c->gpu.port.name, "GPU %" PRIu32, c->gpu.ordinal);
+    c->gpu.lost = c->has_gpu = true;
+    c->replaceable_ns += MINUTE_NS;
+}
+
 static int choose(struct prover_command *c)
 {
     const struct node_config *config = &c->cli.config;
@@ -63,6 +75,8 @@ static int choose(struct prover_command *c)
     if (c->has_gpu)
         fprintf(c->device_news, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
                 c->gpu.port.name, c->gpu.port.arena_bytes >> 20);
+    else if (c->successor)
+        still_lost(c);
     else if (c->device == NULL && !mode_is(config, "cuda"))
         fprintf(c->device_news, "proving on the CPU: %s\n", why);
     else
@@ -133,6 +147,7 @@ static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
         _exit(NODE_EXIT_INTERNAL);
     c->device_entry = index + 1;
+    c->successor = f->children[index].born_ns != 0;
     c->replaceable_ns =
         prover_now_ns() + (f->children[index].restarts < RESTARTS_MAX ? 0 : HOUR_NS);
     if (c->worker != NULL && f->count > 1) {
@@ -179,7 +194,8 @@ static int supervise(struct family *f)
             child->pid = 0;
             if (!WIFEXITED(status) || WEXITSTATUS(status) != PROVER_WORK_AGAIN)
                 return code_of(status);
-            child->restarts = prover_now_ns() - child->born_ns > HOUR_NS ? 0 : child->restarts + 1;
+            child->restarts =
+                prover_now_ns() - child->born_ns > 2 * HOUR_NS ? 0 : child->restarts + 1;
             fputs("a new process takes the place of the one that lost its GPU\n", f->c->err);
             code = spawn(f, i);
         }

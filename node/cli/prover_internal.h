@@ -30,6 +30,7 @@ struct prover_command {
     uint32_t device_entry; /* this worker's in prover.devices, from 1; 0: any */
     FILE *device_news;     /* is told what proves; NULL: this command makes no proof */
     bool chosen, has_gpu;
+    bool successor; /* of a process that lost its GPU */
     uint64_t
         replaceable_ns; /* from then on a new process follows one that lost its GPU; 0: never */
     struct gpu gpu;

@@ -326,6 +326,14 @@ static bool is_needed(const struct worker *w)
     return !told_to_stop && (w->index == 0 ? !wants_successor(w->c) : gpu_is_usable(&w->c->gpu));
 }
 
+/* One more has no job, or has left. */
+static void count_idle(struct worker *w)
+{
+    if (++w->crew->idle == w->crew->count && !told_to_stop && !wants_successor(w->c))
+        fputs("waiting for a job; Ctrl-C ends\n", w->c->out);
+    fflush(w->c->out);
+}
+
 static void *work(void *self)
 {
     struct worker *w = self;
@@ -351,19 +359,19 @@ static void *work(void *self)
             idle = false;
             err = work_on(w, &error);
         } else if (err == TD_E_NOTFOUND) {
-            if (!idle && ++w->crew->idle == w->crew->count)
-                fputs("waiting for a job; Ctrl-C ends\n", c->out);
-            fflush(c->out);
+            if (!idle)
+                count_idle(w);
             idle = true;
             uint64_t beat_ms = w->lease_ms / RENEWALS;
             store_jobs_wait(w->jobs, beat_ms < POLL_MS ? (uint32_t)beat_ms : POLL_MS);
         }
     }
-    w->crew->idle += !idle;
     if (err != TD_OK && err != TD_E_NOTFOUND) {
         w->code = prover_store_failed(c, err, &error);
         told_to_stop = true;
     }
+    if (!idle)
+        count_idle(w);
     return NULL;
 }
 

@@ -155,7 +155,7 @@ bool gpu_quotients(const struct prv_prover *p)
         for (; count < w->chips[i].air->constraint_count; power = prv_ext_mul(power, p->alpha))
             alphas[count++] = gpu_ext_of(power);
     }
-    gpu_upload(w->g, w->plan.alphas, alphas, count * sizeof *alphas, NULL);
+    gpu_upload(w->g, w->plan.alphas, alphas, count * sizeof *alphas);
     for (uint32_t i = 0; i < w->chip_count; i++)
         quotient(p, &w->chips[i]);
     return true;

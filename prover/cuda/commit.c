@@ -9,7 +9,7 @@ static bool gather(const struct gpu_proof *w, void *out, const uint64_t *list, s
     a.out = w->plan.gathered;
     a.out_pitch = a.width;
     a.list = w->plan.list;
-    gpu_upload(w->g, a.list, list, a.count * sizeof *list, NULL);
+    gpu_upload(w->g, a.list, list, a.count * sizeof *list);
     GPU_RUN(w->g, GPU_GATHER, a, .threads = a.count * a.width);
     return gpu_download(w->g, out, a.out, sizeof(uint32_t) * a.count * a.width);
 }
@@ -176,7 +176,7 @@ bool gpu_rows_at(const struct prv_prover *p, enum prv_tree tree, uint32_t class,
         list[k] = kept != 0 ? place_of(spots->at[k], width, log) : prv_reverse(spots->at[k], log);
     if (kept != 0)
         return gather(w, out, list, a);
-    gpu_upload(w->g, w->plan.list, list, spots->count * sizeof *list, NULL);
+    gpu_upload(w->g, w->plan.list, list, spots->count * sizeof *list);
     a.from = w->plan.scratch;
     /* Spots ascend, so those of one coset lie together. */
     for (uint32_t k = 0; k < spots->count; k += a.count) {

@@ -48,7 +48,7 @@ static void stage(void *ctx, size_t task)
     memcpy(s->to + first, s->from + first, least(s->bytes - first, TASK_BYTES));
 }
 
-void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, struct td_pool *pool)
+void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes)
 {
     for (size_t done = 0; done < bytes; done += GPU_BUFFER_BYTES, g->turn ^= 1) {
         gpu_submit(
@@ -57,7 +57,7 @@ void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, stru
             return;
         struct staging s = {g->port.pinned + g->turn * GPU_BUFFER_BYTES,
                             (const uint8_t *)from + done, least(bytes - done, GPU_BUFFER_BYTES)};
-        td_pool_run(s.bytes > TASK_BYTES ? pool : NULL, stage, &s,
+        td_pool_run(s.bytes > TASK_BYTES ? g->copiers : NULL, stage, &s,
                     (s.bytes + TASK_BYTES - 1) / TASK_BYTES);
         gpu_submit(g, (struct gpu_command){.verb = GPU_UPLOAD,
                                            .stream = GPU_TRANSFER,

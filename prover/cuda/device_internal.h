@@ -28,10 +28,10 @@ struct gpu_ext gpu_ext_of(struct prv_ext a);
 bool gpu_fail(struct gpu *g, const char *text);
 void gpu_submit(struct gpu *g, struct gpu_command command);
 
-/* Through two pinned buffers: the pool (or NULL) fills one while the other is on its way.  Later
+/* Through two pinned buffers: one is filled while the other is on its way.  Later
  * kernels wait for it, but it does not wait for earlier ones: none that is unfinished may use `to`.
  */
-void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes, struct td_pool *pool);
+void gpu_upload(struct gpu *g, uint64_t to, const void *from, size_t bytes);
 /* These two wait for everything before. */
 TD_MUST_CHECK bool gpu_download(struct gpu *g, void *to, uint64_t from, size_t bytes);
 TD_MUST_CHECK bool gpu_finish(struct gpu *g);

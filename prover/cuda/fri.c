@@ -97,7 +97,7 @@ static bool weigh(struct gpu_deep *deep, const struct prv_prover *p, uint32_t cl
         deep->points[next] = gpu_ext_of(point_of(p, deep->log_rows, next));
         deep->values[next] = gpu_ext_of(value);
     }
-    gpu_upload(w->g, w->plan.classes[class].weights, weights, 2 * sizeof *weights * columns, NULL);
+    gpu_upload(w->g, w->plan.classes[class].weights, weights, 2 * sizeof *weights * columns);
     return true;
 }
 

@@ -11,6 +11,7 @@
 #include "prover/stark/verify.h"
 
 #define ATTEMPTS 2u
+#define COPIERS 3u /* beside the caller: four cores copy about as fast as PCIe 5 */
 
 /* ---- the device */
 
@@ -18,6 +19,7 @@ static enum td_error open_port(struct gpu *g)
 {
     enum td_error err = g->open(&g->port, g->ordinal, gpu_arena_bytes(g->mem_limit_bytes), g->text);
     g->failed = err != TD_OK;
+    g->copiers = g->failed ? NULL : td_pool_new(COPIERS);
     return err;
 }
 
@@ -41,6 +43,8 @@ void gpu_close(struct gpu *g)
 {
     if (g->port.self != NULL && !g->port.close(g->port.self))
         g->lost = true;
+    td_pool_free(g->copiers);
+    g->copiers = NULL;
     g->port.self = NULL;
     g->failed = true;
 }

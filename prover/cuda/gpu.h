@@ -40,7 +40,9 @@ struct gpu {
         lost; /* it hangs, or does not open again: after most faults CUDA refuses the process */
     uint64_t peak_bytes;    /* of the arena, in the last proof */
     uint64_t traffic_bytes; /* read and written by kernels, each array once a launch */
-    uint32_t turn;          /* the buffer of the next upload */
+    struct td_pool
+        *copiers;  /* while open, or NULL; a job's pool may be busy with a proof on the CPU */
+    uint32_t turn; /* the buffer of the next upload */
     union gpu_round_constants constants[2]; /* Poseidon2's, keccak's */
     struct gpu_frobenius frobenius;
 };
@@ -101,8 +103,8 @@ struct gpu_rates {
     uint32_t log_rows; /* of the columns that were used: 21 where the arena has 1 GiB */
 };
 
-/* Rooflines: what a second would give if arithmetic alone counted, or memory alone, whichever is
- * less.  Source: Williams, Waterman and Patterson (2009). */
+/* Rooflines: what a second would give if only products counted, or sums, or memory, whichever is
+ * least.  Source: Williams, Waterman and Patterson (2009). */
 double gpu_ntt_roofline(const struct gpu_rates *r); /* elements */
 double gpu_p2_roofline(const struct gpu_rates *r);  /* permutations */
 

@@ -79,8 +79,8 @@ enum td_error gpu_measure(struct gpu *g, struct gpu_rates *out)
 
 static double roofline(const struct gpu_rates *r, double products, double sums, double bytes)
 {
-    double arithmetic = 1 / (products / r->products + sums / r->sums),
-           memory = r->copy_bytes / bytes;
+    double multiplying = r->products / products, adding = r->sums / sums;
+    double arithmetic = multiplying < adding ? multiplying : adding, memory = r->copy_bytes / bytes;
     return arithmetic < memory ? arithmetic : memory;
 }
 

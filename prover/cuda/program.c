@@ -71,6 +71,6 @@ bool gpu_program_load(const struct prv_prover *p, struct gpu_chip *chip)
         for (uint32_t k = 0; k <= air->interactions[i].length; k++)
             translate(&t, air->interactions[i].bus, air->interactions[i].length);
     }
-    gpu_upload(w->g, chip->asserts, ops, (size_t)(t.to - ops) * sizeof *ops, NULL);
+    gpu_upload(w->g, chip->asserts, ops, (size_t)(t.to - ops) * sizeof *ops);
     return true;
 }

@@ -53,7 +53,7 @@ static inline uint64_t gpu_log_bytes(const struct gpu_trace *trace, uint32_t tab
 
 /* Its plain cells; the records go to `room`. */
 void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trace *trace,
-                      enum prv_riscv_table table, uint64_t room, struct td_pool *pool);
+                      enum prv_riscv_table table, uint64_t room);
 TD_MUST_CHECK bool gpu_load_trace(const struct prv_prover *p);
 TD_MUST_CHECK bool gpu_fill_buses(struct prv_prover *p);
 TD_MUST_CHECK bool gpu_quotients(const struct prv_prover *p);

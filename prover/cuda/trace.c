@@ -48,14 +48,14 @@ static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip
 }
 
 void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trace *trace,
-                      enum prv_riscv_table table, uint64_t room, struct td_pool *pool)
+                      enum prv_riscv_table table, uint64_t room)
 {
     const struct prv_records *records = &trace->log->tables[table];
     uint64_t bytes = (uint64_t)records->count * records->each_bytes;
     uint64_t traffic = bytes + gpu_bytes(to.width, 0) * trace->rows[table];
 
     gpu_fill(g, to.at, 0, gpu_bytes(to.width, to.log_rows));
-    gpu_upload(g, room, records->at, bytes, pool);
+    gpu_upload(g, room, records->at, bytes);
     if (table >= PRV_TABLE_ALU) {
         struct gpu_expand a = {to.at, room, table - PRV_TABLE_ALU, records->count, to.log_rows};
         GPU_RUN(g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
@@ -79,9 +79,9 @@ static void load_main(const struct prv_prover *p, const struct gpu_chip *chip, u
     struct gpu_matrix m = gpu_columns(w, chip, PRV_MAIN);
 
     if (columns != NULL || w->trace->log == NULL)
-        gpu_upload(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows), p->job->pool);
+        gpu_upload(w->g, m.at, columns, gpu_bytes(m.width, m.log_rows));
     else
-        gpu_expand_table(w->g, m, w->trace, chip->index, room, p->job->pool);
+        gpu_expand_table(w->g, m, w->trace, chip->index, room);
 }
 
 static void make_twiddles(const struct prv_prover *p)
@@ -108,7 +108,7 @@ bool gpu_load_trace(const struct prv_prover *p)
         if (!gpu_program_load(p, chip))
             return false;
         gpu_upload(w->g, fixed.at, p->program->values[chip->index],
-                   gpu_bytes(fixed.width, fixed.log_rows), p->job->pool);
+                   gpu_bytes(fixed.width, fixed.log_rows));
         load_main(p, chip, room);
         room += gpu_log_bytes(w->trace, chip->index);
         if (w->trace->log != NULL && !counts(w, chip))

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "prover/cuda/driver_internal.h"
@@ -71,6 +72,7 @@ unsigned cuGetErrorString(unsigned error, const char **text)
 unsigned cuInit(unsigned flags)
 {
     const char *left = getenv("TD_STANDIN_FREE"), *fault = getenv("TD_STANDIN_FAULT");
+    const char *gone = getenv("TD_STANDIN_GONE");
     TD_ASSERT(flags == 0);
     if (left != NULL)
         standin.free_bytes = strtoul(left, NULL, 10);
@@ -79,7 +81,7 @@ unsigned cuInit(unsigned flags)
         standin.sticky = true;
     }
     initialised = true;
-    return fails() ? FAULT : 0;
+    return fails() || (gone != NULL && access(gone, F_OK) == 0) ? FAULT : 0;
 }
 
 unsigned cuDriverGetVersion(int *version)

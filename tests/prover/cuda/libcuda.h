@@ -1,7 +1,7 @@
 /* A stand-in for libcuda.so.1 over the emulator: two devices, one open at a time.  It aborts on a
  * handle that is not alive and on a call without a current context.  Tests find `standin` with
  * dlsym; for other processes cuInit reads free_bytes from TD_STANDIN_FREE, and a sticky fail_at
- * from TD_STANDIN_FAULT. */
+ * from TD_STANDIN_FAULT, and fails while the file TD_STANDIN_GONE exists. */
 #pragma once
 
 #include <stdbool.h>

@@ -70,20 +70,30 @@ class Devices(unittest.TestCase):
             self.assertEqual(said[:3], ["proving on GPU 0", "proving on GPU 1", "proving on the CPU"])
             self.assertIn("waiting for a job", said[3])
 
-    def test_after_a_fault_the_job_is_done_and_counted_and_the_device_comes_back(self):
+    def after_a_fault(self, gone, news):
+        """The CPU ends the job, and the fault is counted; returns how many workers can use a GPU then."""
         self.need_kernels()
         self.tandem("prover", "add", self.input, "--elf", HELLO_ELF)
+        env = dict(ENV, TD_STANDIN_FREE=str(1 << 30), TD_STANDIN_FAULT="60", TD_STANDIN_GONE=self.home / "gone")
         work = self.enterContext(subprocess.Popen(
-            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w"],
-            env=dict(ENV, TD_STANDIN_FREE=str(1 << 30), TD_STANDIN_FAULT="60"), stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, text=True))
+            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
+             "--prover.mode=cuda"], env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
         self.addCleanup(work.terminate)
-        for expected in ("proving on GPU 0", "injected fault; the CPU makes", "job 1 done", "a new process",
-                         "proving on GPU 0", "waiting for a job"):
+        self.assertIn("proving on GPU 0", work.stdout.readline())
+        if gone:
+            (self.home / "gone").touch()
+        for expected in ("injected fault; the CPU makes", "job 1 done", "a new process", news, "waiting for a job"):
             self.assertIn(expected, work.stdout.readline())
-        status = json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)
-        self.assertEqual(status["gpu"], {"workers": {"usable": 4, "unusable": 0}, "memory_bytes": 768 << 20,
-                                         "proofs": 0, "failures": 1, "fallbacks": 1})
+        gpu = json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)["gpu"]
+        self.assertEqual([gpu["proofs"], gpu["failures"], gpu["fallbacks"]], [0, 1, 1])
+        self.assertEqual((gpu["memory_bytes"], gpu["workers"]["unusable"] > 0), (0 if gone else 768 << 20, gone))
+        return gpu["workers"]["usable"]
+
+    def test_a_new_process_gets_the_device_back(self):
+        self.assertEqual(self.after_a_fault(False, "proving on GPU 0"), 4)
+
+    def test_a_device_that_stays_away_is_reported_and_ends_nothing(self):
+        self.assertEqual(self.after_a_fault(True, "proving on the CPU until GPU 0 is back"), 0)
 
     def test_one_worker_that_fails_ends_all(self):
         done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")

@@ -54,7 +54,7 @@ static void expect_transforms(uint32_t log, uint32_t width)
     uint64_t tables = g.port.arena, source = tables + 8 * rows;
     struct gpu_matrix m = {source + 4 * words, width, log, 2};
     twins_random(from, words);
-    gpu_upload(&g, source, from, 4 * words, NULL);
+    gpu_upload(&g, source, from, 4 * words);
     gpu_make_twiddles(&g, tables, log, 1, TD_KB_GENERATOR, false);
     gpu_evaluate(&g, m, source, tables, log);
     cr_assert(gpu_download(&g, got, m.at, 8 * words), "%s", g.text);
@@ -87,7 +87,7 @@ static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
     struct gpu_matrix m = {g->port.arena + sizeof got, width, 6, 1};
 
     twins_random(columns, 64 * width);
-    gpu_upload(g, m.at, columns, gpu_bytes(width, 6), NULL);
+    gpu_upload(g, m.at, columns, gpu_bytes(width, 6));
     gpu_hash_leaves(g, keccak, g->port.arena, 64, (struct gpu_slice){.m = m}, 0);
     cr_assert(gpu_download(g, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
     for (uint32_t k = 0; k < 64; k++) {
@@ -113,16 +113,16 @@ Test(gpu_kernels, rows_of_every_padding)
     gpu_close(&g);
 }
 
-Test(gpu_rates, a_roofline_is_the_lower_ceiling)
+Test(gpu_rates, a_roofline_is_the_lowest_ceiling)
 {
     struct gpu_rates r = {.copy_bytes = 1600,
-                          .products = 430,
+                          .products = 860,
                           .sums = 2815,
                           .ntt_elements = 1,
                           .ntt_bytes = 16,
                           .log_rows = 20};
-    cr_expect_float_eq(gpu_p2_roofline(&r), 0.5, 1e-9);
-    cr_expect_float_eq(gpu_ntt_roofline(&r), 32.94, 0.01);
+    cr_expect_float_eq(gpu_p2_roofline(&r), 1, 1e-9);
+    cr_expect_float_eq(gpu_ntt_roofline(&r), 86, 1e-9);
     r.copy_bytes = 160;
     cr_expect_float_eq(gpu_ntt_roofline(&r), 10, 1e-9);
 }

@@ -170,7 +170,7 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "%s", chip->name);
         size_t bytes = gpu_bytes(m.width, m.log_rows);
         uint32_t *got = malloc(bytes);
-        gpu_expand_table(&g, m, &tables, c, g.port.arena, NULL);
+        gpu_expand_table(&g, m, &tables, c, g.port.arena);
         cr_assert(gpu_download(&g, got, m.at, bytes), "%s", g.text);
         cr_expect(memcmp(got, run.trace.main[c].columns, bytes) == 0, "%s", chip->name);
         free(got);
