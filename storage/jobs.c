@@ -36,28 +36,29 @@ void store_jobs_wait(struct store_jobs *jobs, uint32_t timeout_ms)
     " (SELECT CAST(sum(count) AS BIGINT) FROM failures WHERE job = jobs.id),"                      \
     " ready, taken FROM jobs"
 
+/* A damaged row is no error: it would end every worker that asks for a job, and every list. */
 static void take_job(struct store_call *call, void *out, size_t index, const struct store_cell *row)
 {
     struct store_job *job = (struct store_job *)out + index;
-    if (row[1].bytes.len != TD_HASH_BYTES || row[3].number >= STORE_JOB_STATES) {
-        store_call_fail(call, TD_E_CORRUPT, "job %" PRIu64 " is damaged", row[0].number);
-        return;
-    }
-    *job = (struct store_job){.id = row[0].number,
-                              .kind = (uint32_t)row[2].number,
-                              .state = (enum store_job_state)row[3].number,
-                              .attempt = (uint32_t)row[4].number,
-                              .added_ms = row[5].number,
-                              .changed_ms = row[6].number,
-                              .lease_end_ms = row[7].number,
-                              .input_bytes = row[10].number,
-                              .proof_bytes = row[11].number,
-                              .failures = (uint32_t)row[12].number,
-                              .ready_ms = row[13].number,
-                              .taken_ms = row[14].number};
-    memcpy(job->key.b, row[1].bytes.ptr, TD_HASH_BYTES);
+    bool known = row[3].number < STORE_JOB_STATES;
+    (void)call;
+    *job =
+        (struct store_job){.id = row[0].number,
+                           .kind = (uint32_t)row[2].number,
+                           .state = known ? (enum store_job_state)row[3].number : STORE_JOB_FAILED,
+                           .attempt = (uint32_t)row[4].number,
+                           .added_ms = row[5].number,
+                           .changed_ms = row[6].number,
+                           .lease_end_ms = row[7].number,
+                           .input_bytes = row[10].number,
+                           .proof_bytes = row[11].number,
+                           .failures = (uint32_t)row[12].number,
+                           .ready_ms = row[13].number,
+                           .taken_ms = row[14].number};
+    if (row[1].bytes.len == TD_HASH_BYTES)
+        memcpy(job->key.b, row[1].bytes.ptr, TD_HASH_BYTES);
     store_job_text(job->worker, row[8].bytes);
-    store_job_text(job->reason, row[9].bytes);
+    store_job_text(job->reason, known ? row[9].bytes : td_bytes_of_text("its row is damaged"));
 }
 
 /* With the store's times; all zero after an error. */
@@ -110,13 +111,12 @@ static enum td_error hash_artefact(struct store_jobs *jobs, struct td_hash *hash
     return TD_OK;
 }
 
-/* A damaged copy is replaced, or it would spoil every later job with the same bytes. */
-static void put_artefact(struct store_call *call, const struct td_hash *hash, struct td_bytes bytes)
+static struct store_call begin_with_artefact(struct store_jobs *jobs, const struct td_hash *hash,
+                                             struct td_bytes bytes, struct store_error *error)
 {
-    store_call_run(call,
-                   "INSERT INTO artefacts VALUES ($1, $2) ON CONFLICT (hash) DO UPDATE"
-                   " SET bytes = excluded.bytes WHERE artefacts.bytes <> excluded.bytes",
-                   SQL_WITH(SQL_HASH(hash), SQL_BYTES(bytes)));
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_ADD, error);
+    store_call_run(&call, jobs->driver->put_sql, SQL_WITH(SQL_HASH(hash), SQL_BYTES(bytes)));
+    return call;
 }
 
 static void sweep_artefacts(struct store_call *call)
@@ -201,6 +201,16 @@ static void insert_needs(struct store_call *call, uint64_t id, const uint64_t *n
     }
 }
 
+/* The artefact is committed if it is that job's input, which it may have repaired. */
+static enum td_error end_as_known(struct store_call *call, uint64_t id, const struct td_hash *input)
+{
+    if (store_call_number(call, "SELECT id FROM jobs WHERE id = $1 AND input = $2",
+                          SQL_WITH(SQL_NUMBER(id), SQL_HASH(input))) != 0)
+        store_call_run(call, "COMMIT", NULL);
+    store_call_fail(call, TD_E_EXISTS, "this is job %" PRIu64 " already", id);
+    return store_call_end(call);
+}
+
 enum td_error store_jobs_add(struct store_jobs *jobs, const struct td_hash *key, uint32_t kind,
                              struct td_bytes input, uint64_t now_ms, uint64_t *id,
                              struct store_error *error)
@@ -219,7 +229,7 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
     enum td_error err = hash_artefact(jobs, &hash, input, error);
     if (err != TD_OK)
         return err;
-    struct store_call call = store_call_begin(jobs, STORE_ACCESS_ADD, error);
+    struct store_call call = begin_with_artefact(jobs, &hash, input, error);
     now_ms = store_call_clock(&call, now_ms);
     /* Looking first leaves no gap in the ids; a conflict is somebody who adds it just now. */
     if (find_key(&call, key) == 0)
@@ -229,14 +239,14 @@ enum td_error store_jobs_add_after(struct store_jobs *jobs, const struct td_hash
             " reason, input) VALUES ($1, $2, 0, 0, $3, $3, 0, '', '', $4)"
             " ON CONFLICT (key) DO NOTHING RETURNING id",
             SQL_WITH(SQL_HASH(key), SQL_NUMBER(kind), SQL_NUMBER(now_ms), SQL_HASH(&hash)));
-    if (found == 0) {
+    if (found != 0) {
+        insert_needs(&call, found, needs, count);
+        store_call_notify(&call);
+        err = store_call_end(&call);
+    } else {
         found = find_key(&call, key);
-        store_call_fail(&call, TD_E_EXISTS, "this is job %" PRIu64 " already", found);
+        err = end_as_known(&call, found, &hash);
     }
-    insert_needs(&call, found, needs, count);
-    put_artefact(&call, &hash, input);
-    store_call_notify(&call);
-    err = store_call_end(&call);
     if (err == TD_OK || err == TD_E_EXISTS)
         *id = found;
     return err;
@@ -284,7 +294,9 @@ static void end_leases(struct store_call *call, uint32_t failures_max, uint64_t 
                                    " ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED",
                                    SQL_WITH(SQL_NUMBER(now_ms)))) != 0) {
         struct store_job job = read_job(call, id);
-        snprintf(job.reason, sizeof job.reason, "no sign of life from worker %.100s", job.worker);
+        char reason[STORE_JOB_TEXT_BYTES];
+        snprintf(reason, sizeof reason, "no sign of life from worker %.100s", job.worker);
+        store_job_text(job.reason, td_bytes_of_text(reason));
         fail(call, &job, STORE_FAULT_SILENT, failures_max, now_ms);
     }
 }
@@ -298,7 +310,7 @@ enum td_error store_jobs_lease(struct store_jobs *jobs, const char *worker, uint
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
     now_ms = store_call_clock(&call, now_ms);
     store_fleet_heartbeat(&call, name, now_ms + lease_ms, lease_ms / 4);
-    if (call.uptime_ms >= lease_ms) /* nobody could renew while the server was down */
+    if (call.uptime_ms >= lease_ms) /* nobody could renew while the server was away */
         end_leases(&call, failures_max, now_ms);
     uint64_t id = store_call_number(
         &call,
@@ -350,10 +362,9 @@ enum td_error store_jobs_finish(struct store_jobs *jobs, uint64_t id, uint32_t a
     enum td_error err = hash_artefact(jobs, &hash, proof, error);
     if (err != TD_OK)
         return err;
-    struct store_call call = store_call_begin(jobs, STORE_ACCESS_ADD, error);
+    struct store_call call = begin_with_artefact(jobs, &hash, proof, error);
     struct store_job job = lock_held(&call, id, attempt);
     job.changed_ms = store_call_clock(&call, now_ms);
-    put_artefact(&call, &hash, proof);
     store_call_run(&call,
                    "UPDATE jobs SET state = 2, changed = $2, reason = '', proof = $3 WHERE id = $1",
                    SQL_WITH(SQL_NUMBER(id), SQL_NUMBER(job.changed_ms), SQL_HASH(&hash)));
@@ -395,7 +406,7 @@ enum td_error store_jobs_retry(struct store_jobs *jobs, uint64_t id, uint64_t no
 {
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
     struct store_job job = lock_job(&call, id);
-    if (job.failures == 0 || job.state == STORE_JOB_LEASED || job.state == STORE_JOB_DONE)
+    if (job.state != STORE_JOB_FAILED && (job.state != STORE_JOB_WAITING || job.failures == 0))
         store_call_fail(&call, TD_E_NOTFOUND, "job %" PRIu64 " has not failed", id);
     job.state = STORE_JOB_WAITING;
     job.changed_ms = job.ready_ms = store_call_clock(&call, now_ms);

@@ -95,14 +95,16 @@ TD_MUST_CHECK enum td_error store_jobs_open(struct store_jobs **out, const char 
  *
  * `clock` (copied) is the one that the caller's times come from.  Every call compares it with the
  * server's and converts, so that the server's alone decides about leases; and none runs out until
- * the server has been up for a lease's time.  NULL: times are kept as they come. */
+ * the server has been up, and within this handle's reach, for a lease's time.  NULL: times are kept
+ * as they come. */
 TD_MUST_CHECK enum td_error store_jobs_connect(struct store_jobs **out, const char *url,
                                                bool create, const struct td_clock *clock,
                                                struct store_error *error);
 /* NULL is allowed. */
 void store_jobs_close(struct store_jobs *jobs);
 
-/* Add a job, or find the one with this key: *id either way, TD_E_EXISTS when it was there. */
+/* Add a job, or find the one with this key: *id either way, TD_E_EXISTS when it was there.
+ * Its input is then repaired if it was damaged. */
 TD_MUST_CHECK enum td_error store_jobs_add(struct store_jobs *jobs, const struct td_hash *key,
                                            uint32_t kind, struct td_bytes input, uint64_t now_ms,
                                            uint64_t *id, struct store_error *error);

@@ -1,7 +1,9 @@
 /* Statements and transactions of the job store, over either driver. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "base/core/utf8.h"
 #include "storage/jobs_internal.h"
 
 struct store_call store_call_begin(struct store_jobs *jobs, enum store_access access,
@@ -82,7 +84,11 @@ static void take_clock(struct store_call *call, void *out, size_t index,
 {
     (void)out, (void)index;
     call->offset_ms = row[0].number - td_clock_wall_ms(&call->jobs->clock);
-    call->uptime_ms = row[0].number - row[1].number;
+    if (call->jobs->away)
+        call->jobs->back_ms = row[0].number;
+    call->jobs->away = false;
+    call->uptime_ms =
+        row[0].number - (row[1].number > call->jobs->back_ms ? row[1].number : call->jobs->back_ms);
 }
 
 uint64_t store_call_clock(struct store_call *call, uint64_t caller_ms)
@@ -100,7 +106,15 @@ uint64_t store_call_caller_ms(const struct store_call *call, uint64_t store_ms)
 void store_job_text(char out[STORE_JOB_TEXT_BYTES], struct td_bytes text)
 {
     size_t len = text.len < STORE_JOB_TEXT_BYTES ? text.len : STORE_JOB_TEXT_BYTES - 1;
-    for (size_t i = 0; i < len; i++)
-        out[i] = (char)(text.ptr[i] < ' ' || text.ptr[i] == 0x7F ? '?' : text.ptr[i]);
+    for (size_t i = 0; i < len;) {
+        const uint8_t *at = text.ptr + i;
+        size_t n = td_utf8_bytes(at, text.ptr + len);
+        if (n == 0 || at[0] < ' ' || at[0] == 0x7F || (at[0] == 0xC2 && at[1] < 0xA0)) {
+            out[i++] = '?';
+        } else {
+            memcpy(out + i, at, n);
+            i += n;
+        }
+    }
     out[len] = '\0';
 }

@@ -75,9 +75,10 @@ enum td_error store_jobs_report(struct store_jobs *jobs, const char *worker,
 {
     const struct store_device none = {.usable = false};
     struct store_device was = none, is = device->name[0] == '\0' ? none : *device;
-    char name[STORE_JOB_TEXT_BYTES] = "";
+    char name[STORE_JOB_TEXT_BYTES] = "", gpu[STORE_JOB_TEXT_BYTES] = "";
     store_job_text(name, td_bytes_of_text(worker));
     is.name[sizeof is.name - 1] = '\0';
+    store_job_text(gpu, td_bytes_of_text(is.name));
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_CHANGE, error);
     now_ms = store_call_clock(&call, now_ms);
     /* Locks the row, and keeps one that is about to be forgotten. */
@@ -88,11 +89,10 @@ enum td_error store_jobs_report(struct store_jobs *jobs, const char *worker,
                     SQL_WITH(SQL_TEXT(name), SQL_NUMBER(now_ms)), take_device, &was, 1);
     if (is.proofs < was.proofs || is.failures < was.failures || is.fallbacks < was.fallbacks)
         was = none;
-    store_call_run(&call,
-                   "UPDATE workers SET (" DEVICE ") = ($2, $3, $4, $5, $6, $7) WHERE name = $1",
-                   SQL_WITH(SQL_TEXT(name), SQL_TEXT(is.name), SQL_NUMBER(is.usable),
-                            SQL_NUMBER(is.memory_bytes), SQL_NUMBER(is.proofs),
-                            SQL_NUMBER(is.failures), SQL_NUMBER(is.fallbacks)));
+    store_call_run(
+        &call, "UPDATE workers SET (" DEVICE ") = ($2, $3, $4, $5, $6, $7) WHERE name = $1",
+        SQL_WITH(SQL_TEXT(name), SQL_TEXT(gpu), SQL_NUMBER(is.usable), SQL_NUMBER(is.memory_bytes),
+                 SQL_NUMBER(is.proofs), SQL_NUMBER(is.failures), SQL_NUMBER(is.fallbacks)));
     store_call_run(&call,
                    "UPDATE gpu_totals SET proofs = proofs + $1, failures = failures + $2,"
                    " fallbacks = fallbacks + $3 WHERE $1 + $2 + $3 > 0",

@@ -5,9 +5,11 @@
  *
  * SQLite has one writer at a time.  PostgreSQL has many, at READ COMMITTED, so:
  * 1. A job's row is locked before it is read for a change, and covers its failures and history.
- * 2. Locks are waited for in this order: the store's (enum store_access), a job's, an artefact's, a
- *    worker's, gpu_totals.  Whatever comes out of order is taken with SKIP LOCKED.  Hence no
- * deadlock. */
+ * 2. Locks are waited for in this order: the store's (enum store_access), an artefact's, a job's, a
+ *    worker's, gpu_totals.  Whatever comes out of order is taken with SKIP LOCKED, or is an
+ * artefact under REMOVE, which has them all to itself.  Hence no deadlock.
+ * 3. No lock is held while an artefact travels: the server's timeouts do not end a client that
+ *    freezes in the middle of a message. */
 #pragma once
 
 #include "storage/chain_internal.h"
@@ -47,7 +49,7 @@ struct store_jobs_query {
 enum store_access {
     STORE_ACCESS_READ,   /* no transaction */
     STORE_ACCESS_CHANGE, /* of jobs that are there */
-    STORE_ACCESS_ADD,    /* makes a reference to a job or an artefact */
+    STORE_ACCESS_ADD,    /* makes references to jobs or artefacts; begins with put_sql */
     STORE_ACCESS_REMOVE, /* what nothing refers to; never beside ADD or another REMOVE */
 };
 
@@ -57,8 +59,9 @@ struct store_driver {
     void (*rollback)(struct store_jobs *jobs); /* if a transaction is open */
     void (*wait)(struct store_jobs *jobs, uint32_t timeout_ms);
     void (*close)(struct store_jobs *jobs); /* frees it, too */
-    const char *notify_sql;                 /* wakes who waits, at commit; or NULL */
-    const char *clock_sql;                  /* the server's time, and when it started; or NULL */
+    const char *put_sql;    /* SQL_PUT_ARTEFACT, taking the lock of STORE_ACCESS_ADD */
+    const char *notify_sql; /* wakes who waits, at commit; or NULL */
+    const char *clock_sql;  /* the server's time, and when it started; or NULL */
 };
 
 /* The first member of a driver's own struct. */
@@ -67,6 +70,8 @@ struct store_jobs {
     char name[128]; /* for messages: no credentials */
     bool has_clock;
     struct td_clock clock;
+    bool away;        /* the driver could not connect, and the clock was not read since */
+    uint64_t back_ms; /* the store's time when that ended last */
 };
 
 /* One call of the public interface.  After its first error every statement does nothing and finds
@@ -77,7 +82,7 @@ struct store_call {
     enum td_error err;
     struct store_error *error;
     uint64_t offset_ms; /* the store's clock less the caller's, modulo 2^64 */
-    uint64_t uptime_ms; /* of the server; UINT64_MAX where it does not matter */
+    uint64_t uptime_ms; /* since its start or back_ms; UINT64_MAX where it does not matter */
 };
 
 struct store_call store_call_begin(struct store_jobs *jobs, enum store_access access,
@@ -105,8 +110,14 @@ uint64_t store_call_number(struct store_call *call, const char *sql,
                            const struct store_value *values);
 void store_call_notify(struct store_call *call);
 
-/* Cut to fit, control characters as '?': other people's text ends up on terminals. */
+/* Cut to fit; control characters (C0, C1) and what is not UTF-8 become '?'.  For all text that is
+ * written or read: a server refuses bad UTF-8, and other people's text ends up on terminals. */
 void store_job_text(char out[STORE_JOB_TEXT_BYTES], struct td_bytes text);
+
+/* Hash $1, bytes $2.  A damaged copy is replaced, or it would spoil every later job that has it. */
+#define SQL_PUT_ARTEFACT(from)                                                                     \
+    "INSERT INTO artefacts SELECT $1, $2 " from " WHERE true ON CONFLICT (hash) DO UPDATE"         \
+    " SET bytes = excluded.bytes WHERE artefacts.bytes <> excluded.bytes"
 
 /* Condition on a row of `jobs`: some worker could have it at time $1. */
 #define SQL_JOB_READY                                                                              \

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <libpq-fe.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +14,9 @@
 /* Without a byte either way for so long the server hangs: time to write the largest artefact at
  * 10 MB/s. */
 #define SILENCE_MS 60000
+/* The same for statements that wait for nothing.  Most calls begin with one, and so learn of a dead
+ * connection well within a lease's time. */
+#define PROMPT_SILENCE_MS 5000
 #define STORE_LOCK "1415858786" /* an advisory lock's key: "TdJb" */
 #define CHANNEL "tandem_jobs"
 
@@ -20,11 +24,15 @@
 enum { OID_BYTEA = 17, OID_INT8 = 20, OID_INT4 = 23, OID_TEXT = 25 };
 
 /* A client that freezes or vanishes inside a transaction loses its locks; who waits for them holds
- * out a little longer.  In LATIN1 all bytes are text, a name cut inside a character too. */
-static const char SESSION[] = "SET search_path = tandem; SET client_encoding = LATIN1;"
+ * out a little longer.  SQL_ASCII: text is not converted, which could fail. */
+static const char SESSION[] = "SET search_path = tandem; SET client_encoding = SQL_ASCII;"
                               "SET idle_in_transaction_session_timeout = '15s';"
                               "SET lock_timeout = '20s'; SET tcp_keepalives_idle = 10;"
                               "SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3";
+
+static const char BEGIN[] = "BEGIN ISOLATION LEVEL READ COMMITTED";
+static const char CLOCK[] = "SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::BIGINT,"
+                            " floor(extract(epoch FROM pg_postmaster_start_time()) * 1000)::BIGINT";
 
 #define FIRST_VERSION 4u /* earlier ones were files only */
 static const char SCHEMA[] =
@@ -111,7 +119,7 @@ static bool send_query(PGconn *conn, const struct store_jobs_query *query)
 }
 
 /* Until PQgetResult will not block; false: the connection is of no more use. */
-static bool await_result(PGconn *conn)
+static bool await_result(PGconn *conn, int silence_ms)
 {
     for (;;) {
         int unsent = PQflush(conn);
@@ -120,7 +128,7 @@ static bool await_result(PGconn *conn)
         if (unsent == 0 && PQisBusy(conn) == 0)
             return true;
         struct pollfd p = {.fd = PQsocket(conn), .events = unsent ? POLLIN | POLLOUT : POLLIN};
-        int ready = poll(&p, 1, SILENCE_MS);
+        int ready = poll(&p, 1, silence_ms);
         if (ready == 0 || (ready < 0 && errno != EINTR) || PQconsumeInput(conn) == 0)
             return false;
     }
@@ -139,7 +147,8 @@ static PGresult *exchange(struct server *s, const struct store_jobs_query *query
 {
     PGresult *last = NULL;
     bool sent = send_query(s->conn, query);
-    while (sent && await_result(s->conn)) {
+    bool prompt = query->sql == SESSION || query->sql == BEGIN || query->sql == CLOCK;
+    while (sent && await_result(s->conn, prompt ? PROMPT_SILENCE_MS : SILENCE_MS)) {
         PGresult *next = PQgetResult(s->conn);
         if (next == NULL && last != NULL) {
             take_notifications(s);
@@ -190,19 +199,36 @@ static enum td_error error_of(const char *state)
     return TD_E_IO;
 }
 
-/* libpq and the server put what they repeat of the address in quotes: all of that is left out. */
+/* libpq and the server put what they repeat of the address in quotes: all of that is left out.  If
+ * the address has a quote itself, nobody knows which of them pair up. */
+static void hide_quoted(char out[STORE_JOB_TEXT_BYTES], const char *message, const char *url)
+{
+    const bool paired = strchr(url, '"') == NULL && strstr(url, "%22") == NULL;
+    char line[STORE_JOB_TEXT_BYTES] = "";
+    size_t len = 0;
+    for (const char *at = message; *at != '\0' && *at != '\n' && len + 3 < sizeof line; at++) {
+        if (*at != '"') {
+            line[len++] = *at;
+            continue;
+        }
+        memset(line + len, '*', 3);
+        len += 3;
+        if (!paired || (at = strchr(at + 1, '"')) == NULL)
+            break;
+    }
+    store_job_text(out, td_bytes_of(line, len));
+}
+
 static void fail_to_connect(struct store_call *call, const char *message)
 {
     static const char LEAD[] = " failed: ";
     char line[STORE_JOB_TEXT_BYTES];
     const char *cause = strstr(message, LEAD);
-    cause = cause == NULL ? message : cause + strlen(LEAD);
-    store_job_text(line, td_bytes_of(cause, strcspn(cause, "\n")));
-    char *first = strchr(line, '"'), *last = strrchr(line, '"');
-    if (first != NULL)
-        *first = '\0';
-    store_call_fail(call, TD_E_BUSY, "cannot connect (%s%s%s); check server and address", line,
-                    first == NULL ? "" : "***", first == last ? "" : last + 1);
+    hide_quoted(line, cause == NULL ? message : cause + strlen(LEAD), server_of(call->jobs)->url);
+    store_call_fail(call, TD_E_BUSY, "cannot connect (%s); check %s", line,
+                    strstr(line, "certificate") != NULL ? "host and sslrootcert"
+                    : strstr(line, "password") != NULL  ? "user and ~/.pgpass"
+                                                        : "server and address");
 }
 
 /* ---- the driver */
@@ -217,7 +243,7 @@ static bool reconnect(struct server *s, struct store_call *call)
     /* The address comes last, so that what it says counts. */
     const char *const keys[] = {"fallback_application_name", "connect_timeout", "tcp_user_timeout",
                                 "dbname", NULL};
-    const char *const values[] = {"tandem", "10", "20000", s->url, NULL};
+    const char *const values[] = {"tandem", "5", "20000", s->url, NULL};
     s->conn = PQconnectdbParams(keys, values, 1);
     if (PQstatus(s->conn) == CONNECTION_OK && PQsetnonblocking(s->conn, 1) == 0) {
         PQsetNoticeProcessor(s->conn, ignore_notice, NULL);
@@ -227,6 +253,7 @@ static bool reconnect(struct server *s, struct store_call *call)
     if (s->conn != NULL)
         fail_to_connect(call, PQerrorMessage(s->conn));
     disconnect(s);
+    s->jobs.away = true;
     return false;
 }
 
@@ -260,7 +287,10 @@ static size_t server_query(struct store_call *call, const struct store_jobs_quer
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     if (state != NULL) {
         const char *text = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-        store_call_fail(call, error_of(state), "%s (SQLSTATE %s)", text == NULL ? "" : text, state);
+        char line[2 * STORE_JOB_TEXT_BYTES], plain[STORE_JOB_TEXT_BYTES];
+        snprintf(line, sizeof line, "%.140s (SQLSTATE %.5s)", text == NULL ? "" : text, state);
+        store_job_text(plain, td_bytes_of_text(line));
+        store_call_fail(call, error_of(state), "%s", plain);
         disconnect(s); /* the address may lead to a better server by now */
     }
     for (; count < (size_t)PQntuples(result) && count < query->rows_max; count++) {
@@ -274,9 +304,7 @@ static size_t server_query(struct store_call *call, const struct store_jobs_quer
 
 static void server_begin(struct store_call *call)
 {
-    store_call_run(call, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL);
-    if (call->access == STORE_ACCESS_ADD)
-        store_call_run(call, "SELECT pg_advisory_xact_lock_shared(" STORE_LOCK ")", NULL);
+    store_call_run(call, BEGIN, NULL);
     if (call->access == STORE_ACCESS_REMOVE)
         store_call_run(call, "SELECT pg_advisory_xact_lock(" STORE_LOCK ")", NULL);
 }
@@ -284,7 +312,7 @@ static void server_begin(struct store_call *call)
 static void server_rollback(struct store_jobs *jobs)
 {
     struct server *s = server_of(jobs);
-    if (s->conn != NULL && !command(s, "ROLLBACK"))
+    if (s->conn != NULL && PQtransactionStatus(s->conn) != PQTRANS_IDLE && !command(s, "ROLLBACK"))
         disconnect(s);
 }
 
@@ -320,8 +348,8 @@ static const struct store_driver DRIVER = {
     .wait = server_wait,
     .close = server_close,
     .notify_sql = "NOTIFY " CHANNEL,
-    .clock_sql = "SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)::BIGINT,"
-                 " floor(extract(epoch FROM pg_postmaster_start_time()) * 1000)::BIGINT",
+    .put_sql = SQL_PUT_ARTEFACT("FROM pg_advisory_xact_lock_shared(" STORE_LOCK ")"),
+    .clock_sql = CLOCK,
 };
 
 /* ---- opening */

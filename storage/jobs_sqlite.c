@@ -169,7 +169,8 @@ static const struct store_driver DRIVER = {.query = file_query,
                                            .begin = file_begin,
                                            .rollback = file_rollback,
                                            .wait = file_wait,
-                                           .close = file_close};
+                                           .close = file_close,
+                                           .put_sql = SQL_PUT_ARTEFACT("")};
 
 /* ---- opening */
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [lint|test|all]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [lint|test|all|fleet]   (default: test)
 #   lint  what `make lint` runs        test  lint plus what building and `make test` need
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
+#   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
 
@@ -32,6 +33,7 @@ libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3
 libpq-dev|has_library libpq
 postgresql|has_postgres
+openssl|has_command openssl
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
@@ -48,8 +50,9 @@ qemu-user|has_command qemu-riscv32'
 case "${1:-test}" in
     lint) wanted=$LINT ;;
     test) wanted=$LINT$'\n'$TEST ;;
+    fleet) wanted=$LINT$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     all) wanted=$LINT$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [lint|test|all]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [lint|test|all|fleet]" >&2; exit 64 ;;
 esac
 
 missing() {

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/core/utf8.h"
+
 struct parser {
     const uint8_t *at, *end;
     const uint8_t *line_start;
@@ -96,38 +98,13 @@ static void skip_blanks(struct parser *p)
         p->at++;
 }
 
-/* Bytes of the UTF-8 character at `at`, or 0: RFC 3629, so no surrogates and no overlong forms. */
-static size_t utf8_bytes(const uint8_t *at, const uint8_t *end)
-{
-    static const struct {
-        uint8_t first_min, first_max, second_min, second_max, len;
-    } forms[] = {
-        {0x00, 0x7F, 0, 0, 1},       {0xC2, 0xDF, 0x80, 0xBF, 2}, {0xE0, 0xE0, 0xA0, 0xBF, 3},
-        {0xE1, 0xEC, 0x80, 0xBF, 3}, {0xED, 0xED, 0x80, 0x9F, 3}, {0xEE, 0xEF, 0x80, 0xBF, 3},
-        {0xF0, 0xF0, 0x90, 0xBF, 4}, {0xF1, 0xF3, 0x80, 0xBF, 4}, {0xF4, 0xF4, 0x80, 0x8F, 4}};
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
-        size_t len = forms[i].len;
-        if (at[0] < forms[i].first_min || at[0] > forms[i].first_max)
-            continue;
-        if ((size_t)(end - at) < len)
-            return 0;
-        if (len > 1 && (at[1] < forms[i].second_min || at[1] > forms[i].second_max))
-            return 0;
-        for (size_t k = 2; k < len; k++)
-            if ((at[k] & 0xC0u) != 0x80u)
-                return 0;
-        return len;
-    }
-    return 0;
-}
-
 /* Move over one character of a comment or string. */
 static bool character(struct parser *p)
 {
     uint8_t c = *p->at;
     if ((c < 0x20 && c != '\t') || c == 0x7F)
         return fail(p, TD_E_MALFORMED, p->at, "control character 0x%02x", c);
-    size_t len = utf8_bytes(p->at, p->end);
+    size_t len = td_utf8_bytes(p->at, p->end);
     if (len == 0)
         return bad(p, "not UTF-8");
     p->at += len;

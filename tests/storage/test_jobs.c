@@ -273,9 +273,57 @@ Test(storage_jobs, big_inputs_and_odd_names)
     cr_assert_eq(store_jobs_input(jobs, id, &arena, &back, &e), TD_OK);
     cr_assert(td_bytes_eq(back, input));
     td_mem_arena_free(&arena);
-    lease(jobs, "'; -- $1 \033[2J \xC3\xA4 \xC3", 0);
+    lease(jobs, "'; -- $1 \033[2J \xC2\x9BH \x9BH \xC3\xA4 \xC3", 0);
     struct store_job job = get(jobs, id);
-    cr_assert_str_eq(job.worker, "'; -- $1 ?[2J \xC3\xA4 \xC3");
+    cr_assert_str_eq(job.worker, "'; -- $1 ?[2J ??H ?H \xC3\xA4 ?");
+    fixture_sql("UPDATE jobs SET reason = 'by hand: \xE2\x82\xAC'");
+    job = get(jobs, id);
+    cr_assert_str_eq(job.reason, "by hand: \xE2\x82\xAC");
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs, a_name_may_be_cut_inside_a_character)
+{
+    struct store_jobs *jobs = open_jobs();
+    struct store_device device = {.name = "\xE2\x82"};
+    char name[301] = "";
+    for (size_t i = 0; i < 300; i += 3)
+        memcpy(name + i, "\xE2\x82\xAC", 3);
+    add(jobs, "one", 0);
+    lease(jobs, name, 0);
+    cr_assert_eq(lease(jobs, name + 1, LEASE + 1).attempt, 2);
+    cr_assert_eq(store_jobs_report(jobs, name, &device, 0, &e), TD_OK, "%s", e.text);
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs, a_damaged_row_holds_up_no_other_job)
+{
+    struct store_jobs *jobs = open_jobs();
+    struct store_job all[3];
+    size_t count;
+    add(jobs, "key", 0);
+    add(jobs, "state", 0);
+    add(jobs, "whole", 0);
+    fixture_sql("UPDATE jobs SET key = substr(key, 1, 5) WHERE id = 1;"
+                "UPDATE jobs SET state = -7 WHERE id = 2");
+    cr_assert(lease(jobs, "a", 0).id == 1 && lease(jobs, "b", 0).id == 3);
+    cr_assert_eq(store_jobs_list(jobs, 0, all, 3, &count, &e), TD_OK);
+    cr_assert(count == 3 && all[1].state == STORE_JOB_FAILED);
+    cr_assert_eq(store_jobs_retry(jobs, 2, 0, &e), TD_OK);
+    cr_assert_eq(lease(jobs, "c", 0).id, 2);
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs, adding_a_job_again_repairs_its_input)
+{
+    struct store_jobs *jobs = open_jobs();
+    uint64_t id = add(jobs, "one", 0);
+    struct td_hash key = get(jobs, id).key;
+    fixture_sql("UPDATE artefacts SET bytes = hash");
+    cr_assert_eq(store_jobs_add(jobs, &key, 7, td_bytes_of_text("one"), 1, &id, &e), TD_E_EXISTS);
+    cr_assert_eq(store_jobs_add(jobs, &key, 7, td_bytes_of_text("two"), 1, &id, &e), TD_E_EXISTS);
+    expect_text(jobs, id, false, "one");
+    cr_assert_eq(fleet_at(jobs, 1)->artefacts, 1);
     store_jobs_close(jobs);
 }
 

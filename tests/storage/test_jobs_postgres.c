@@ -3,6 +3,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include <libpq-fe.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,6 +81,31 @@ Test(storage_jobs_postgres, a_drop_waits_for_a_job_that_is_being_added)
                 " PERFORM pg_sleep(0.01); END LOOP; END'");
     cr_expect_eq(store_jobs_drop(jobs, child, &e), TD_E_EXISTS);
     cr_assert(wait(&status) > 0 && status == 0);
+    store_jobs_close(jobs);
+}
+
+/* The server's timeouts do not end a session in the middle of a message. */
+Test(storage_jobs_postgres, a_worker_that_freezes_in_an_upload_holds_no_lock)
+{
+    static uint8_t big[16u << 20]; /* more than sockets hold */
+    struct store_jobs *jobs = open_jobs();
+    struct store_job job;
+    uint64_t id = add(jobs, "one", 0);
+    lease(jobs, "frozen", 0);
+    fixture_sql("BEGIN; LOCK artefacts IN SHARE MODE"); /* the server stops reading */
+    pid_t child = fork();
+    if (child == 0)
+        _exit(fixture_open(&jobs, false, &e) != TD_OK ||
+              store_jobs_finish(jobs, id, 1, td_bytes_of(big, sizeof big), 1, &e) != TD_OK);
+    fixture_sql("DO $$BEGIN WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND"
+                " relation = 'artefacts'::regclass) LOOP PERFORM pg_sleep(0.01); END LOOP; END$$");
+    kill(child, SIGSTOP);
+    waitpid(child, NULL, WUNTRACED);
+    fixture_sql("COMMIT");
+    cr_expect_eq(store_jobs_lease(jobs, "next", LEASE + 1, LEASE, FAILURES, &job, &e), TD_OK);
+    cr_expect_eq(store_jobs_drop(jobs, id, &e), TD_OK, "%s", e.text);
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
     store_jobs_close(jobs);
 }
 
@@ -161,6 +187,45 @@ Test(storage_jobs_postgres, only_the_servers_clock_ends_a_lease)
     store_jobs_close(b);
 }
 
+static void allow_connections(const char *allow)
+{
+    char text[200];
+    snprintf(text, sizeof text, "%s/postgres", getenv("TD_TEST_POSTGRES"));
+    PGconn *outside = PQconnectdb(text);
+    snprintf(text, sizeof text, "ALTER DATABASE %s ALLOW_CONNECTIONS %s", PQdb(admin), allow);
+    PQclear(PQexec(outside, text));
+    PQfinish(outside);
+}
+
+/* As after a failover, the crash of a backend, a cut network: the server's start is long ago. */
+Test(storage_jobs_postgres, who_is_back_first_after_an_outage_takes_nobodys_job)
+{
+    struct td_clock_virtual time = {.wall_ms = DAY_MS};
+    struct store_jobs *jobs = open_with(&time);
+    struct store_job job;
+    add(jobs, "one", DAY_MS);
+    lease(jobs, "busy", DAY_MS);
+    allow_connections("false");
+    cut_connections();
+    cr_assert_eq(store_jobs_lease(jobs, "idle", DAY_MS, LEASE, FAILURES, &job, &e), TD_E_BUSY);
+    poll(NULL, 0, 2 * LEASE);
+    allow_connections("true");
+    cr_assert(nothing_for(jobs, "idle", DAY_MS));
+    poll(NULL, 0, 2 * LEASE);
+    cr_assert_eq(lease(jobs, "idle", DAY_MS).attempt, 2);
+    store_jobs_close(jobs);
+}
+
+Test(storage_jobs_postgres, the_servers_words_do_not_steer_a_terminal)
+{
+    struct store_jobs *jobs = open_jobs();
+    struct store_job job;
+    fixture_sql("ALTER TABLE workers ADD CHECK (('\033[2J' || name)::INT > 0)");
+    cr_assert_eq(store_jobs_lease(jobs, "a", 0, LEASE, FAILURES, &job, &e), TD_E_IO);
+    cr_assert_not_null(strstr(e.text, "?[2J"));
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs_postgres, no_error_shows_credentials)
 {
     static const struct {
@@ -173,6 +238,7 @@ Test(storage_jobs_postgres, no_error_shows_credentials)
         {"postgresql://", "?user=alice&password=SECRET", TD_E_BUSY, "authentication failed"},
         {"postgresql://alice:SECRET@", "?port=1", TD_E_BUSY, "refused"},
         {"postgresql://", "?sslmode=SECRET", TD_E_BUSY, "sslmode"},
+        {"postgresql://", "?sslmode=a%22SECRET%22", TD_E_BUSY, "sslmode"},
         {"postgresql://", "?password=a&SECRET", TD_E_RANGE, "%40"},
         {"postgresql://alice:SECRET%zz@", "", TD_E_RANGE, "%40"},
         {"postgresql://alice:SECRET@SECRET@", "", TD_E_RANGE, "%40"},
