@@ -260,6 +260,8 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     if (t->proves &&
         node == 0) /* the only prover waits for nobody, and catches up in long strides */
         fputs("takeover_after = \"0s\"\nbatch_blocks = 600\n", f);
+    if (t->queue != NULL && node == 0)
+        fprintf(f, "queue = \"%s\"\n", t->queue);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");
     if (node < testnet_keyed(t))

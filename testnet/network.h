@@ -54,11 +54,12 @@ struct testnet {
     uint32_t batch_blocks; /* likewise, at most */
     uint32_t lag_blocks;   /* l1.max_lag_blocks of this start; 0: the default */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
-    /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next four are
+    /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next six are
      * of this start, and not written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
     const char *prover_mode;
+    const char *queue; /* prover.queue; NULL: the default */
     uint64_t l1_chain_id;
     const char *l1_key; /* file with the deployer's key; NULL: a development account */
     struct testnet_process supervisor, links;

@@ -126,6 +126,10 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
     if (prover != NULL && strcmp(prover, "cpu") != 0 && strcmp(prover, "cuda") != 0 &&
         strcmp(prover, "off") != 0)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--prover: cuda, cpu or off");
+    if (t->queue != NULL &&
+        (strncmp(t->queue, "postgres", 8) != 0 || strpbrk(t->queue, "\"\\\n") != NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--queue: a postgresql:// address, percent-encoded");
     if (l1 != NULL && (l1[0] == '\0' || strlen(l1) >= sizeof t->l1))
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--l1: anvil, an address, or off");
     if (made && t->l1[0] == '\0' && l1 != NULL && strcmp(l1, "off") != 0)

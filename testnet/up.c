@@ -535,6 +535,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--l1", .value = &u->l1},
         {.name = "--l1-key", .value = &u->net.l1_key},
         {.name = "--prover", .value = &u->prover},
+        {.name = "--queue", .value = &u->net.queue},
         {.name = "--detach", .seen = &u->detach},
         {.name = "--fresh", .seen = &u->fresh},
         {.name = "--faults", .seen = &u->faults},
@@ -557,6 +558,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       of another; off\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
+            "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i\n"
             "  --detach             leave it running; `tandem testnet down` stops it\n"

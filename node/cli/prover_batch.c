@@ -24,7 +24,7 @@ struct batch {
     struct prover_command *c;
     struct prover_programs *programs;
     struct store_jobs *jobs;
-    struct td_hash chain;
+    struct td_hash chain, claim;
     struct part parts[PROVER_RUNS_MAX];
     struct node_words runs[PROVER_RUNS_MAX];
     size_t count;
@@ -45,6 +45,8 @@ static int add_job(struct batch *b, enum node_layer layer, struct td_bytes id, s
     memcpy(bytes, id.ptr, id.len);
     memcpy(bytes + id.len, body.ptr, body.len);
     size_t len = id.len + body.len;
+    if (layer == NODE_LAYER_FINAL)
+        td_keccak256(&b->claim, bytes, len);
     memcpy(bytes + len, ids, sizeof ids);
     td_keccak256(&key, bytes, layer == NODE_LAYER_EXEC ? len : len + sizeof ids);
     enum td_error err =
@@ -146,6 +148,13 @@ static int add_joints(struct batch *b)
     return code;
 }
 
+uint32_t prover_batch_need_count(const struct store_job *job)
+{
+    return job->kind == PROVER_JOB_GUEST                    ? 0
+           : job->kind == PROVER_JOB_LAYER(NODE_LAYER_JOIN) ? 2
+                                                            : 1;
+}
+
 /* All jobs, once the runs are there; they are released. */
 static int add_all(struct batch *b, int code)
 {
@@ -161,7 +170,7 @@ static int add_all(struct batch *b, int code)
 
 int prover_batch_add(struct prover_command *c, struct prover_programs *programs,
                      struct store_jobs *jobs, const struct td_bytes *witnesses, size_t count,
-                     uint64_t *last)
+                     uint64_t *last, struct td_hash *claim)
 {
     struct batch *b = calloc(1, sizeof *b);
     int code = b == NULL ? NODE_EXIT_INTERNAL : NODE_EXIT_OK;
@@ -175,6 +184,7 @@ int prover_batch_add(struct prover_command *c, struct prover_programs *programs,
         code = take_run(b, "the batch's run", witnesses[i]);
     code = add_all(b, code);
     *last = b->parts[0].job;
+    *claim = b->claim;
     free(b);
     return code;
 }

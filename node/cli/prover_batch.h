@@ -20,10 +20,14 @@ int prover_batch(struct prover_command *c);
 _Static_assert(PROVER_RUNS_MAX >= NODE_CLI_WORDS_MAX, "a run for each word");
 
 /* The same jobs for witnesses in memory, [count] of 1 .. PROVER_RUNS_MAX; *last: that of the proof
- * for L1.  An exit code, and the reason is printed. */
+ * for L1; *claim: the Keccak-256 of its input, which says what it proves.  An exit code, and the
+ * reason is printed. */
 int prover_batch_add(struct prover_command *c, struct prover_programs *programs,
                      struct store_jobs *jobs, const struct td_bytes *witnesses, size_t count,
-                     uint64_t *last);
+                     uint64_t *last, struct td_hash *claim);
+
+/* How many others a job of a batch needs. */
+uint32_t prover_batch_need_count(const struct store_job *job);
 
 /* The input of a join's job; false when it is none of these programs'. */
 bool prover_batch_joint(struct node_joint *joint, const struct node_recursion *r,

@@ -136,6 +136,16 @@ void prover_outlook_free(struct prover_outlook *o)
     *o = (struct prover_outlook){.lines = NULL};
 }
 
+void prover_outlook_mark(struct prover_outlook *o, uint64_t id)
+{
+    for (size_t i = o->count; i-- > 0;) {
+        struct prover_line *line = &o->lines[i];
+        line->marked = line->marked || line->job.id == id;
+        for (uint32_t k = 0; line->marked && k < line->need_count; k++)
+            o->lines[line->needs[k]].marked = true;
+    }
+}
+
 /* ---- printing */
 
 static void print_time(FILE *to, double seconds)

@@ -11,6 +11,7 @@ struct prover_line {
     uint32_t needs[PROVER_NEEDS_MAX], need_count;
     uint32_t open_needs; /* of these, not done */
     bool stuck;          /* it failed, or something that it needs is stuck */
+    bool marked;         /* by prover_outlook_mark */
 };
 
 struct prover_outlook {
@@ -25,6 +26,9 @@ struct prover_outlook {
 TD_MUST_CHECK enum td_error prover_outlook_get(struct prover_outlook *out, struct store_jobs *jobs,
                                                uint64_t now_ms, struct store_error *error);
 void prover_outlook_free(struct prover_outlook *o);
+
+/* Marks this job and all that it needs, directly or not: a store may have other nodes' jobs too. */
+void prover_outlook_mark(struct prover_outlook *o, uint64_t id);
 
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */
 void prover_outlook_print(FILE *to, const struct prover_outlook *o);

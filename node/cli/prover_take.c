@@ -34,6 +34,13 @@ static enum td_error reject(struct prover_command *c, struct store_jobs *jobs,
     return err;
 }
 
+static enum td_error not_done(uint64_t id, char text[NODE_PROVER_TEXT_BYTES])
+{
+    snprintf(text, NODE_PROVER_TEXT_BYTES,
+             "job %" PRIu64 " is not done; `tandem prover list` shows how far it is", id);
+    return TD_E_NOTFOUND;
+}
+
 enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, struct store_jobs *jobs,
                           uint64_t id, const struct node_prover *by,
                           const uint32_t output[RV32_OUTPUT_WORDS], struct td_arena *arena,
@@ -42,11 +49,10 @@ enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, stru
     struct store_error error;
     struct store_job job;
     enum td_error err = store_jobs_get(jobs, id, &job, &error);
-    if (err == TD_OK && job.state != STORE_JOB_DONE) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES,
-                 "job %" PRIu64 " is not done; `tandem prover list` shows how far it is", id);
-        return TD_E_NOTFOUND;
-    }
+    if (err == TD_OK && job.state != STORE_JOB_DONE)
+        return not_done(id, text);
+    if (err == TD_OK && job.proof_bytes > PROVER_TAKE_BYTES_MAX)
+        return reject(c, jobs, &job, "too large", text);
     if (err == TD_OK) {
         err = store_jobs_proof(jobs, id, arena, proof, &error);
         if (err == TD_E_CORRUPT || err == TD_E_NOTFOUND)
@@ -54,7 +60,7 @@ enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, stru
     }
     if (err != TD_OK) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
-        return err;
+        return err == TD_E_NOTFOUND ? TD_E_MALFORMED : err;
     }
     enum prv_verdict verdict = node_prover_verify(by, output, *proof);
     if (verdict == PRV_VALID)
@@ -128,11 +134,12 @@ static int get(struct getting *g, struct td_arena *arena)
     if (err != TD_OK)
         return prover_store_failed(c, err, &error);
     int code = NODE_EXIT_OK;
-    if (g->job.state == STORE_JOB_DONE) /* otherwise prover_take says so, and sooner */
+    if (g->job.state == STORE_JOB_DONE)
         code = g->job.kind == PROVER_JOB_GUEST ? expect_run(g, input) : expect_joint(g, input);
     if (code != NODE_EXIT_OK)
         return code;
-    err = prover_take(&proof, c, g->jobs, g->job.id, g->by, g->output, arena, text);
+    err = g->by == NULL ? not_done(g->job.id, text)
+                        : prover_take(&proof, c, g->jobs, g->job.id, g->by, g->output, arena, text);
     if (err == TD_OK)
         return prover_write_new(c, c->file, proof.ptr, proof.len);
     return node_cli_fail(&c->cli, c->err, err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,

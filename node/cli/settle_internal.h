@@ -17,12 +17,14 @@
 
 #define SETTLE_TEXT_BYTES 240u
 
-/* The proof in hand.  The first four outlive the process, in DIR/proving. */
+/* The proof in hand.  The first six outlive the process, in DIR/proving. */
 struct settle_proving {
     uint64_t first, last; /* batches */
     uint64_t job;         /* the last of its graph; 0: there is no such proof */
     uint64_t done_job;    /* of the proof before: it tells the pace, and a reorg may ask for it */
-    uint64_t again_ms;    /* no new graph before: the last try failed */
+    struct td_hash claim, done_claim; /* of these two, as prover_batch_add gave them */
+    uint64_t again_ms;                /* no new graph and no new connection before */
+    char trouble[SETTLE_TEXT_BYTES];  /* and why */
     struct node_turn turn, undone;
     struct prover_outlook outlook;
     struct l1_proof proof; /* zeroed until the job is done */
@@ -50,7 +52,7 @@ struct settle {
     char waits[SETTLE_TEXT_BYTES], said[SETTLE_TEXT_BYTES];
 
     struct prover_programs *programs; /* NULL: this node proves nothing */
-    struct store_jobs *jobs;
+    struct store_jobs *jobs;          /* NULL while it is away */
     struct settle_proving proving;
 };
 

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "base/host/mem.h"
 #include "node/chain/runs.h"
 #include "node/cli/prover_batch.h"
@@ -17,7 +19,8 @@
 
 /* Runs that several batches in one proof may have: all of them are in memory at once. */
 #define RANGE_RUNS_MAX 64u
-/* After a graph could not be made, and after a job's own pause, before the next try. */
+/* After a graph could not be made or the store failed, and after a job's own pause, before the next
+ * try. */
 #define AGAIN_MS 30000u
 /* A proof that a reorg took from L1 is normally sent again: so many l1.resubmit_after are left for
  * that before ours, which follows it, is given up. */
@@ -26,21 +29,10 @@
 /* ---- over restarts.  Without the file the same work has the same jobs; only others stay behind.
  */
 
-/* Numbers of jobs are those of one store: this tells whether it is still that job.  0: none. */
-static uint64_t mark_of(const struct settle *s, uint64_t id)
-{
-    struct store_error error;
-    struct store_job job;
-    uint64_t mark = 0;
-    if (id != 0 && store_jobs_get(s->jobs, id, &job, &error) == TD_OK)
-        memcpy(&mark, job.key.b, sizeof mark);
-    return mark;
-}
-
 static void remember(const struct settle *s)
 {
     const struct settle_proving *p = &s->proving;
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], claims[2][TD_HASH_TEXT_BYTES];
     settle_path(path, s, "proving");
     settle_path(made, s, "proving.new");
     FILE *f = fopen(made, "we");
@@ -48,9 +40,18 @@ static void remember(const struct settle *s)
         return;
     fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", p->first, p->last, p->job,
             p->done_job);
-    fprintf(f, "%" PRIu64 "\n", mark_of(s, p->job != 0 ? p->job : p->done_job));
+    td_hash_print(claims[0], &p->claim);
+    td_hash_print(claims[1], &p->done_claim);
+    fprintf(f, "%s %s\n", claims[0], claims[1]);
     if (fclose(f) == 0)
         rename(made, path);
+}
+
+static bool read_hash(FILE *f, struct td_hash *out)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    return fscanf(f, "%66s", text) == 1 &&
+           td_hex_decode_fixed(out->b, TD_HASH_BYTES, TD_HEX_PREFIXED, text, strlen(text)) == TD_OK;
 }
 
 static void recall(struct settle *s)
@@ -58,31 +59,81 @@ static void recall(struct settle *s)
     struct settle_proving *p = &s->proving;
     char path[NODE_PATH_BYTES];
     settle_path(path, s, "proving");
-    uint64_t mark;
     FILE *f = fopen(path, "re");
     if (f == NULL)
         return;
     if (fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &p->first, &p->last, &p->job,
                &p->done_job) != 4 ||
-        fscanf(f, "%" SCNu64, &mark) != 1 || mark != mark_of(s, p->job != 0 ? p->job : p->done_job))
+        !read_hash(f, &p->claim) || !read_hash(f, &p->done_claim))
         p->job = p->done_job = 0;
     fclose(f);
 }
 
-/* A server that is down must not keep batches from being committed: it is tried again later. */
+/* ---- the store */
+
+static void pause_for(struct settle *s, const char *what, const char *why)
+{
+    snprintf(s->proving.trouble, sizeof s->proving.trouble, "%.30s: %.200s", what, why);
+    s->proving.again_ms = settle_now_ms() + AGAIN_MS;
+    settle_wait(s, "%s", s->proving.trouble);
+}
+
+static bool pauses(struct settle *s)
+{
+    bool early = settle_now_ms() < s->proving.again_ms && !s->hurry;
+    if (early)
+        settle_wait(s, "%s", s->proving.trouble);
+    return early;
+}
+
+/* A server that is down or hangs must not keep batches from being committed: it is left alone for a
+ * while.  Opening it anew also makes a store that was lost. */
+static void leave_store(struct settle *s, const char *why)
+{
+    store_jobs_close(s->jobs);
+    s->jobs = NULL;
+    prover_outlook_free(&s->proving.outlook);
+    pause_for(s, "job store", why);
+}
+
 static int open_store(struct settle *s)
 {
     int code = prover_store_open(&s->c, true, &s->jobs);
-    if (code == NODE_EXIT_OK)
-        recall(s);
-    else
-        s->proving.again_ms = settle_now_ms() + AGAIN_MS;
+    s->proving.again_ms = 0;
+    if (code != NODE_EXIT_OK)
+        leave_store(s, "it cannot be opened; `tandem prover list` says why");
     return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
+}
+
+struct last_job {
+    struct store_job job;
+    struct td_bytes input; /* in `room` */
+    uint64_t room[(PROVER_JOB_ID_BYTES + sizeof(struct node_joint)) / 8 + 16];
+};
+
+/* TD_E_NOTFOUND also where it is a proof of something else: a store that was replaced or restored
+ * gives numbers out again. */
+static enum td_error find_last(struct settle *s, struct last_job *out, uint64_t id,
+                               const struct td_hash *claim, struct store_error *error)
+{
+    struct td_arena arena;
+    struct td_hash hash;
+    td_arena_init(&arena, out->room, sizeof out->room);
+    enum td_error err = store_jobs_get(s->jobs, id, &out->job, error);
+    if (err == TD_OK && out->job.input_bytes > PROVER_JOB_ID_BYTES + sizeof(struct node_joint))
+        return TD_E_NOTFOUND;
+    if (err == TD_OK)
+        err = store_jobs_input(s->jobs, id, &arena, &out->input, error);
+    if (err != TD_OK)
+        return err;
+    td_keccak256(&hash, out->input.ptr, out->input.len);
+    return td_hash_eq(&hash, claim) ? TD_OK : TD_E_NOTFOUND;
 }
 
 int settle_prover_open(struct settle *s)
 {
     int code = prover_programs_open(&s->c, &s->programs);
+    recall(s);
     return code == NODE_EXIT_OK ? open_store(s) : code;
 }
 
@@ -144,23 +195,25 @@ static void begin(struct settle *s)
     if (s->now.committed == s->now.proven ||
         node_archive_batch(s->archive, s->now.proven, &b) != TD_OK ||
         !settle_is_my_turn(s, &p->turn, &b, NODE_OPT_PROVER_TAKEOVER_AFTER) ||
-        !find_verifier(s, &verifier))
+        !find_verifier(s, &verifier) || pauses(s))
         return;
-    if (settle_now_ms() >= p->again_ms || s->hurry) {
-        if (collect(s, &b.closed, &runs) != TD_OK ||
-            prover_batch_add(&s->c, s->programs, s->jobs, runs.list, runs.count, &p->job) !=
-                NODE_EXIT_OK) {
-            p->job = 0;
-            p->again_ms = settle_now_ms() + AGAIN_MS;
-        }
-        node_runs_free(&runs);
-        remember(s);
+    int code = NODE_EXIT_CHECK_FAILED;
+    if (collect(s, &b.closed, &runs) == TD_OK)
+        code = prover_batch_add(&s->c, s->programs, s->jobs, runs.list, runs.count, &p->job,
+                                &p->claim);
+    node_runs_free(&runs);
+    if (code != NODE_EXIT_OK)
+        p->job = 0;
+    remember(s);
+    if (code == NODE_EXIT_CHECK_FAILED) {
+        char batch[32];
+        snprintf(batch, sizeof batch, "batch %" PRIu64, b.closed.number);
+        pause_for(s, batch,
+                  "no jobs could be made; were its blocks executed with prover.mode on?  Another "
+                  "node has to prove it");
+    } else if (code != NODE_EXIT_OK) {
+        leave_store(s, "jobs could not be added; the log of `tandem settle` says why");
     }
-    if (p->job == 0)
-        settle_wait(s,
-                    "no jobs could be made for batch %" PRIu64 ": were its blocks executed with "
-                    "prover.mode on?  Another node has to prove it",
-                    b.closed.number);
 }
 
 /* The proof in hand has served, or never will. */
@@ -168,18 +221,22 @@ static void retire(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     struct store_error error;
-    struct store_job job;
-    enum td_error err = store_jobs_get(s->jobs, p->job, &job, &error);
-    bool done = err == TD_OK && job.state == STORE_JOB_DONE;
-    uint64_t useless = done ? p->done_job : p->job;
-    if (err == TD_OK && useless != 0 && p->job != p->done_job)
-        err = store_jobs_drop(s->jobs, useless, &error);
+    struct last_job last;
+    enum td_error err = find_last(s, &last, p->job, &p->claim, &error);
+    bool done = err == TD_OK && last.job.state == STORE_JOB_DONE;
+    if (done)
+        err = p->job == p->done_job ? TD_E_NOTFOUND
+                                    : find_last(s, &last, p->done_job, &p->done_claim, &error);
+    if (err == TD_OK || err == TD_E_CORRUPT)
+        err = store_jobs_drop(s->jobs, done ? p->done_job : p->job, &error);
     if (err != TD_OK && err != TD_E_NOTFOUND)
-        settle_wait(s, "job store: %.200s", error.text);
+        leave_store(s, error.text);
     if (err == TD_E_BUSY)
         return;
-    if (done)
+    if (done) {
         p->done_job = p->job;
+        p->done_claim = p->claim;
+    }
     p->job = 0;
     l1_proof_free(&p->proof);
     prover_outlook_free(&p->outlook);
@@ -194,59 +251,97 @@ static void log_failures(const struct settle *s, const struct prover_outlook *be
         const struct store_job *job = &now->lines[i].job;
         while (k < before->count && before->lines[k].job.id < job->id)
             k++;
-        if (k < before->count && job->failures > before->lines[k].job.failures)
+        if (now->lines[i].marked && k < before->count &&
+            job->failures > before->lines[k].job.failures)
             fprintf(s->c.err, "tandem settle: job %" PRIu64 " failed: %s\n", job->id, job->reason);
     }
 }
 
-/* The chain cannot do without this proof: a job that all workers failed at is offered again. */
-void settle_tend_jobs(struct settle *s)
+static enum td_error check_input(struct settle *s, const struct store_job *job,
+                                 struct store_error *error)
+{
+    struct td_arena arena;
+    struct td_bytes input;
+    if (td_mem_arena_new(&arena, job->input_bytes + 64) != TD_OK)
+        return TD_OK; /* at its next failure, then */
+    enum td_error err = store_jobs_input(s->jobs, job->id, &arena, &input, error);
+    td_mem_arena_free(&arena);
+    return err;
+}
+
+/* The chain cannot do without this proof: a job that all workers failed at is offered again.
+ * TD_E_CORRUPT, TD_E_NOTFOUND: no worker will ever finish it. */
+static enum td_error tend_job(struct settle *s, const struct prover_line *line, uint64_t now,
+                              struct store_error *error)
+{
+    const struct store_job *job = &line->job;
+    uint64_t since = job->ready_ms > job->changed_ms ? job->ready_ms : job->changed_ms;
+    if (!line->marked || job->state == STORE_JOB_LEASED || job->state == STORE_JOB_DONE)
+        return TD_OK;
+    if (line->need_count < prover_batch_need_count(job))
+        return TD_E_NOTFOUND;
+    if (job->state == STORE_JOB_WAITING && (job->failures == 0 || line->open_needs > 0))
+        return TD_OK;
+    settle_wait(s, "job %" PRIu64 " will be tried again; `tandem prover list` says why", job->id);
+    if (!s->hurry && now < since + AGAIN_MS)
+        return TD_OK;
+    enum td_error err = check_input(s, job, error);
+    if (err == TD_OK)
+        err = store_jobs_retry(s->jobs, job->id, now, error);
+    return err == TD_E_NOTFOUND ? TD_OK : err; /* a worker was quicker */
+}
+
+static enum td_error tend_graph(struct settle *s, struct store_error *error)
 {
     struct settle_proving *p = &s->proving;
     const uint64_t now = prover_now_ms();
-    struct store_error error;
     struct prover_outlook before = p->outlook;
-    if (p->job == 0)
-        return;
-    enum td_error err = prover_outlook_get(&p->outlook, s->jobs, now, &error);
+    enum td_error err = prover_outlook_get(&p->outlook, s->jobs, now, error);
+    prover_outlook_mark(&p->outlook, p->job);
     log_failures(s, &before, &p->outlook);
     prover_outlook_free(&before);
-    for (size_t i = 0; i < p->outlook.count && err == TD_OK; i++) {
-        const struct prover_line *line = &p->outlook.lines[i];
-        const struct store_job *job = &line->job;
-        uint64_t since = job->ready_ms > job->changed_ms ? job->ready_ms : job->changed_ms;
-        if (job->id > p->job || job->failures == 0 || line->open_needs > 0 ||
-            job->state == STORE_JOB_LEASED || job->state == STORE_JOB_DONE)
-            continue;
-        settle_wait(s, "job %" PRIu64 " will be tried again; `tandem prover list` says why",
-                    job->id);
-        if (s->hurry || now >= since + AGAIN_MS)
-            err = store_jobs_retry(s->jobs, job->id, now, &error);
+    for (size_t i = 0; i < p->outlook.count && err == TD_OK; i++)
+        err = tend_job(s, &p->outlook.lines[i], now, error);
+    return err;
+}
+
+void settle_tend_jobs(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    struct store_error error;
+    struct last_job last;
+    if (s->jobs == NULL && !pauses(s))
+        (void)open_store(s);
+    if (s->jobs == NULL || p->job == 0)
+        return;
+    enum td_error err = find_last(s, &last, p->job, &p->claim, &error);
+    if (err == TD_OK)
+        err = tend_graph(s, &error);
+    bool lost = err == TD_E_NOTFOUND || err == TD_E_CORRUPT;
+    if (err != TD_OK && !lost)
+        leave_store(s, error.text);
+    if (lost && p->proof.bytes == NULL) {
+        pause_for(s, "job store", "jobs are gone or damaged, and will be made anew");
+        retire(s);
     }
-    if (err != TD_OK && err != TD_E_NOTFOUND)
-        settle_wait(s, "job store: %.200s", error.text);
 }
 
 /* ---- to L1 */
 
 /* The last job's proof, verified, into s->proving and the archive. */
-static void take(struct settle *s, const struct store_job *job, struct td_arena *arena)
+static void take(struct settle *s, const struct store_job *job, struct td_bytes input,
+                 struct td_arena *arena)
 {
     struct settle_proving *p = &s->proving;
     const struct node_recursion *r = &s->programs->recursion;
     const struct node_prover *by = &r->layers[NODE_LAYER_FINAL];
     uint32_t output[RV32_OUTPUT_WORDS];
     char text[NODE_PROVER_TEXT_BYTES];
-    struct store_error error;
     struct node_joint joint;
-    struct td_bytes input, proof;
+    struct td_bytes proof;
     struct td_addr verifier;
     if (!find_verifier(s, &verifier))
         return;
-    if (store_jobs_input(s->jobs, job->id, arena, &input, &error) != TD_OK) {
-        settle_wait(s, "job store: %.200s", error.text);
-        return;
-    }
     if (!prover_batch_joint(&joint, r, job, input)) { /* of an earlier release */
         retire(s);
         return;
@@ -263,14 +358,12 @@ static void take_if_done(struct settle *s)
 {
     struct store_error error;
     struct td_arena arena;
-    struct store_job job;
-    enum td_error err = store_jobs_get(s->jobs, s->proving.job, &job, &error);
-    if (err == TD_E_NOTFOUND)
-        retire(s);
-    if (err != TD_OK || job.state != STORE_JOB_DONE ||
-        td_mem_arena_new(&arena, 2 * (size_t)STORE_JOB_BYTES_MAX + 64u) != TD_OK)
+    struct last_job last;
+    if (find_last(s, &last, s->proving.job, &s->proving.claim, &error) != TD_OK ||
+        last.job.state != STORE_JOB_DONE ||
+        td_mem_arena_new(&arena, PROVER_TAKE_BYTES_MAX + 64u) != TD_OK)
         return;
-    take(s, &job, &arena);
+    take(s, &last.job, last.input, &arena);
     td_mem_arena_free(&arena);
 }
 
@@ -299,17 +392,12 @@ static bool is_obsolete(struct settle *s)
 void settle_prove(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
-    if (s->jobs == NULL && settle_now_ms() >= p->again_ms)
-        (void)open_store(s);
-    if (s->jobs == NULL) {
-        settle_wait(s, "the job store of prover.queue cannot be opened");
-        return;
-    }
-    if (p->job != 0 && is_obsolete(s))
+    /* Each step may lose the store; a proof in hand is sent without it. */
+    if (s->jobs != NULL && p->job != 0 && is_obsolete(s))
         retire(s);
-    if (p->job == 0)
+    if (s->jobs != NULL && p->job == 0)
         begin(s);
-    if (p->job != 0 && p->proof.bytes == NULL)
+    if (s->jobs != NULL && p->job != 0 && p->proof.bytes == NULL)
         take_if_done(s);
     if (p->proof.bytes != NULL && s->now.proven == p->first)
         post(s);

@@ -33,11 +33,6 @@ static const char *stage_of(const struct store_job *job)
     return layer < NODE_LAYERS ? node_layer_text((enum node_layer)layer) : "?";
 }
 
-static bool is_ours(const struct settle_proving *p, const struct store_job *job)
-{
-    return job->id <= p->job && (job->id > p->done_job || job->state != STORE_JOB_DONE);
-}
-
 /* For each layer: how many of its jobs there are, are done, are worked on, and have failed. */
 static json_t *stages(const struct settle_proving *p)
 {
@@ -46,7 +41,7 @@ static json_t *stages(const struct settle_proving *p)
         int jobs = 0, done = 0, running = 0, failures = 0;
         for (size_t i = 0; i < p->outlook.count; i++) {
             const struct store_job *job = &p->outlook.lines[i].job;
-            if (!is_ours(p, job) || job->kind != PROVER_JOB_GUEST + layer)
+            if (!p->outlook.lines[i].marked || job->kind != PROVER_JOB_GUEST + layer)
                 continue;
             jobs++;
             done += job->state == STORE_JOB_DONE;
@@ -71,7 +66,8 @@ static json_t *proving(const struct settle_proving *p)
         return json_null();
     for (size_t i = p->outlook.count; i-- > 0;) {
         const struct store_job *job = &p->outlook.lines[i].job;
-        if (job->state == STORE_JOB_LEASED && job->lease_end_ms >= now)
+        if (p->outlook.lines[i].marked && job->state == STORE_JOB_LEASED &&
+            job->lease_end_ms >= now)
             stage = stage_of(job);
         if (job->id == p->job && now > job->added_ms)
             spent = (double)(now - job->added_ms) / 1000;

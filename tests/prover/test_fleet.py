@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""`tandem prover` on a PostgreSQL server, each process with a home of its own as if on another machine: workers are killed,
+"""`tandem prover` on a PostgreSQL server over TLS, each process with a home of its own as if on another machine: workers are killed,
 the server crashes, a job vanishes, and every job is done once.
 Usage: test_fleet.py [--all] TANDEM HELLO_ELF.  Without --all (`make fleet`), only what takes a single proof."""
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.parse
 import urllib.request
 
 sys.dont_write_bytecode = True
@@ -21,7 +23,13 @@ from waiting import until  # noqa: E402
 
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
-SERVER = Server()
+SERVER = Server(tls=True)
+MONITORING = TESTS.parent / "docs" / "monitoring"
+
+
+def fetch(url):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=60) as page:
+        return page.read().decode()
 
 
 class Fleet(unittest.TestCase):
@@ -29,11 +37,12 @@ class Fleet(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.path = pathlib.Path(folder.name)
+        self.queue = SERVER.queue
         SERVER.sql("DROP SCHEMA IF EXISTS tandem CASCADE")
 
     def command(self, name, *words):
         return [str(w) for w in (TANDEM, "prover", *words, "--home", self.path / name, "--elf", HELLO_ELF,
-                                 "--prover.queue", f"{SERVER.url}/postgres")]
+                                 "--prover.queue", self.queue)]
 
     def prover(self, *words, code=0):
         done = subprocess.run(self.command("operator", *words), capture_output=True, text=True, timeout=120, check=False)
@@ -42,8 +51,11 @@ class Fleet(unittest.TestCase):
         return done.stdout + done.stderr
 
     def start(self, name, *words):
+        return self.spawn(name, self.command(name, *words))
+
+    def spawn(self, name, command):
         with open(self.path / f"{name}.log", "w", encoding="utf-8") as log:
-            process = subprocess.Popen(self.command(name, *words), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
@@ -70,6 +82,88 @@ class Fleet(unittest.TestCase):
     def holders(self):
         return {w["name"]: w["job"] for w in self.status()["workers"]["list"] if w["state"] == "proving"}
 
+    def exporter(self):
+        address = f"127.0.0.1:{free_port()}"
+        self.start("exporter", "fleet", "serve", "--ops.listen", address)
+        until("metrics are served", lambda: "/metrics" in self.log("exporter"))
+        return address
+
+    def test_a_refused_connection_says_why(self):
+        good = SERVER.queue
+        for self.queue, says in (
+                (f"{good}&sslrootcert={SERVER.certificate('other', 'stranger')}", "certificate verify failed.*sslrootcert"),
+                (f"{good}&sslrootcert={self.path / ('long' * 40)}", "root certificate file .* does not exist.*sslrootcert"),
+                (f"{good}&host=db.example.org&hostaddr=127.0.0.1", "does not match host name"),
+                (f"{good}&sslmode=disable", "no encryption"),
+                (f"{good}&passfile={self.path}/none", "no password supplied.*pgpass"),
+                (good.replace("@", f":{PASSWORD}-not@"), "password authentication failed.*pgpass")):
+            with self.subTest(says):
+                self.assertRegex(self.prover("fleet", "status", code=69), says)
+
+    def test_gpus_are_shown(self):
+        self.add(1)
+        SERVER.sql("INSERT INTO tandem.workers VALUES ('a', 1e15, 'card', 0, 1 << 30, 3, 2, 1), ('b', 1e15, '', 0, 0, 0, 0, 0);"
+                   "UPDATE tandem.gpu_totals SET proofs = 30, failures = 20, fallbacks = 10")
+        shown, status = self.prover("fleet", "status"), self.status()
+        self.assertIn("usable for 0 of 1 workers, 1024 MiB; 30 proven, 20 failed, 10 left to the CPU\n", shown)
+        self.assertRegex(shown, r" a\n +card, UNUSABLE, 1024 MiB; 3 proven, 2 failed, 1 left to the CPU\n.* b\n$")
+        self.assertEqual(status["gpu"], {"workers": {"usable": 0, "unusable": 1}, "memory_bytes": 1 << 30,
+                                         "proofs": 30, "failures": 20, "fallbacks": 10})
+        self.assertEqual([w["gpu"] for w in status["workers"]["list"]],
+                         [{"name": "card", "usable": False, "memory_bytes": 1 << 30, "proofs": 3, "failures": 2, "fallbacks": 1}, None])
+
+    def test_a_job_is_finished_while_its_proof_is_asked_for(self):
+        self.add(1)
+        SERVER.sql("SET search_path = tandem; CREATE SEQUENCE looks; ALTER TABLE jobs RENAME TO plain;"
+                   "ALTER TABLE plain DROP state; UPDATE plain SET proof = input;"
+                   "CREATE VIEW jobs AS SELECT *, CASE nextval('looks') WHEN 1 THEN 1 ELSE 2 END AS state FROM plain")
+        self.assertIn("is not done", self.prover("get", 1, "--out", self.path / "proof", code=66))
+
+    def test_a_huge_proof_is_thrown_away_unread(self):
+        self.add(1)
+        SERVER.sql("SET search_path = tandem; ALTER TABLE artefacts ALTER bytes SET STORAGE EXTENDED;"
+                   "INSERT INTO artefacts VALUES ('huge', repeat(repeat('x', 1024), 65 << 10)::BYTEA);"
+                   "UPDATE jobs SET state = 2, proof = 'huge'")
+        self.assertIn("too large", self.prover("get", 1, "--out", self.path / "proof", code=66))
+        self.assertEqual(self.status()["jobs"]["waiting"], 1)
+
+    def test_prometheus(self):
+        if shutil.which("prometheus") is None or shutil.which("promtool") is None:
+            self.skipTest("no Prometheus here (tools/deps.sh fleet)")
+        self.add(1)
+        SERVER.sql("INSERT INTO tandem.workers(name, alive) VALUES ('a', 1e15);"
+                   "INSERT INTO tandem.history VALUES (9, 1, 'a', 0, 1e15, 7000)")
+        target, address, rules = self.exporter(), f"127.0.0.1:{free_port()}", MONITORING / "alerts-fleet.yml"
+        subprocess.run(["promtool", "check", "metrics"], input=fetch(f"http://{target}/metrics"), text=True, check=True)
+        subprocess.run(["promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml")], check=True)
+        (self.path / "config").write_text(json.dumps({
+            "global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
+            "scrape_configs": [{"job_name": "fleet", "static_configs": [{"targets": [target]}]}]}))
+        self.spawn("prometheus", ["prometheus", f"--config.file={self.path}/config", f"--storage.tsdb.path={self.path}/tsdb",
+                                  f"--web.listen-address={address}"])
+        until("Prometheus is ready", lambda: "ready to receive" in self.log("prometheus"))
+
+        def query(text):
+            return json.loads(fetch(f"http://{address}/api/v1/query?query={urllib.parse.quote(text)}"))["data"]["result"]
+
+        def alerts():  # pending or firing
+            return {series["metric"]["alertname"].removeprefix("TandemFleet") for series in query("ALERTS")}
+
+        until("an alert before the first scrape", lambda: query('count_over_time(ALERTS{alertname=~".*NotScraped"}[1h])'))
+        for panel in json.loads((MONITORING / "grafana-fleet.json").read_text())["panels"]:
+            for asked in panel["targets"]:
+                until(f"data for {asked['expr']}", lambda: query(asked["expr"].replace("$fleet", target)))
+        until("a sound fleet has no alerts", lambda: not alerts())
+        SERVER.sql("SET search_path = tandem; UPDATE jobs SET state = 3, added = 1; UPDATE workers SET gpu = 'card';"
+                   "UPDATE gpu_totals SET failures = 1, fallbacks = 1;"
+                   "INSERT INTO history SELECT 1, n, 'a', 1 + n % 2, 1e15, 0 FROM generate_series(1, 12) n")
+        others = set(re.findall(r"alert: TandemFleet(\w+)", rules.read_text())) - {"NotScraped", "NoWorkers", "StoreDown"}
+        until(f"alerts {others}", lambda: alerts() == others)
+        SERVER.sql("UPDATE tandem.workers SET alive = 1")
+        until("workers are missed", lambda: "NoWorkers" in alerts())
+        SERVER.sql("DROP SCHEMA tandem CASCADE")
+        until("the store is missed", lambda: "StoreDown" in alerts())
+
     def test_two_of_four_workers_are_killed(self):
         self.add(4)
         workers = {name: self.worker(name) for name in "abcd"}
@@ -91,14 +185,10 @@ class Fleet(unittest.TestCase):
     def test_a_job_vanishes_and_the_server_crashes(self):
         self.assertIn("no jobs yet", self.prover("fleet", "status", code=66))
         self.add(2)
-        address = f"127.0.0.1:{free_port()}"
-        self.start("exporter", "fleet", "serve", "--ops.listen", address)
-        until("metrics are served", lambda: "/metrics" in self.log("exporter"))
+        address = self.exporter()
 
         def metrics():
-            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            with direct.open(f"http://{address}/metrics", timeout=60) as page:
-                return dict(line.split() for line in page.read().decode().splitlines() if line[0] != "#")
+            return dict(line.split() for line in fetch(f"http://{address}/metrics").splitlines() if line[0] != "#")
 
         self.worker("a")
         until("the first job is taken", lambda: self.holders() == {"a": 1})
@@ -118,12 +208,12 @@ class Fleet(unittest.TestCase):
         self.verify(2)
         self.assertIn("cannot connect", self.log("exporter"))
 
-        dashboard = json.loads((TESTS.parent / "docs" / "monitoring" / "grafana-fleet.json").read_text())
+        dashboard = json.loads((MONITORING / "grafana-fleet.json").read_text())
         self.assertEqual(set(re.findall(r"tandem_\w+", str(dashboard))), {name.split("{")[0] for name in metrics()})
 
 
 if __name__ == "__main__":
     if "--all" not in sys.argv:
-        del Fleet.test_two_of_four_workers_are_killed
+        del Fleet.test_two_of_four_workers_are_killed, Fleet.test_prometheus
     with SERVER:
         sys.exit(run_counted(__name__))
