@@ -53,8 +53,10 @@ testnet: deps build ## a local network: four validators, an L1, a prover, ten fu
 e2e: deps build ## ethers, viem and cast (from npm) against a local network of their own
 	@tools/e2e.sh $(BUILD)
 
-fleet: deps build ## four provers on a PostgreSQL server of their own, two of them killed at work
+fleet: deps build ## provers on PostgreSQL: killed at work, watched by Prometheus, faults of the store, the main job
 	@python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
+	@tools/main_job.sh $(BUILD) --postgres
+	@python3 tests/testnet/job_store.py $(BUILD)/tandem
 
 contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE=--update takes new gas figures over
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What `make testnet` runs, with wallets and a browser as its users:  tools/main_job.sh BUILD
+# What `make testnet` runs, with wallets and a browser as its users:  tools/main_job.sh BUILD [--postgres]
 # Closes with "N passed, N failed, N skipped".
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
@@ -7,4 +7,4 @@ status=0
 tools/npm.sh "main job" . && tools/npm.sh "main job" tests/e2e || status=$?
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
-python3 tests/testnet/main_job.py "$1/tandem"
+python3 tests/testnet/main_job.py "${@:2}" "$1/tandem"

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """The main job, as `make testnet` does it: transfers by cast and ethers are made final, committed, proven and finalized, and then
-L1, `tandem status`, JSON-RPC and the dashboard all name one state.  Times are printed, not judged.  Usage: main_job.py TANDEM"""
+L1, `tandem status`, JSON-RPC and the dashboard all name one state.  Times are printed, not judged.
+Usage: main_job.py [--postgres] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's own."""
+import contextlib
+import hashlib
 import json
 import os
 import pathlib
@@ -15,13 +18,15 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench")]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "storage")]
 
 from counted import run_counted  # noqa: E402
 from peer import find_program  # noqa: E402
+from postgres import Server  # noqa: E402
 from waiting import free_base, until  # noqa: E402
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+SERVER = Server(tls=True) if "--postgres" in sys.argv else None
 WALLETS = ROOT / "tests/e2e"
 CAST = find_program(WALLETS / "node_modules", "cast")
 PATIENCE_S = 1500
@@ -52,7 +57,8 @@ class MainJob(unittest.TestCase):
         base, began = free_base(), time.monotonic()
         cls.l2, cls.l1, cls.ops = (f"http://127.0.0.1:{base + offset}" for offset in (0, 9, 1000))
         with open(cls.dir / "screen", "w") as screen:
-            up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base)],
+            up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base),
+                                   *(["--queue", SERVER.queue] if SERVER else [])],
                                   stdin=subprocess.DEVNULL, stdout=screen, stderr=screen)
         cls.addClassCleanup(up.wait)
         cls.addClassCleanup(up.terminate)
@@ -62,6 +68,8 @@ class MainJob(unittest.TestCase):
                     run("node", "--input-type=module", "-e", ETHERS, cls.l2, keys[1], TO)]
         receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
         cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
+        if SERVER:  # more than one run has room for, so that there is a join of two
+            run(TANDEM, "testnet", "load", "--dir", cls.dir, "--tps", 35, "--seconds", 2, "--accounts", 4)
         for stage in ("committed", "proven", "on L1", "finalized"):
             cls.wait_for(stage)
             print(f"block {cls.height} {stage} after {time.monotonic() - began:.0f} s", flush=True)
@@ -100,6 +108,14 @@ class MainJob(unittest.TestCase):
             self.assertEqual(ask(self.l2, "eth_getBlockByNumber", hex(l1["final_block"]), False)["stateRoot"], l1["final_state"])
             self.assertEqual(ask(self.l2, "eth_getBalance", TO, hex(l1["final_block"])), "0x3")
 
+    def test_the_jobs_went_through_the_queue_that_was_named(self):
+        self.assertEqual((self.dir / "n0/data/proofs.db").exists(), SERVER is None)
+        if SERVER:
+            proof = ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]
+            self.assertIn(hashlib.sha256(bytes.fromhex(proof)).hexdigest(), SERVER.sql(
+                "SELECT sha256(bytes) FROM tandem.jobs JOIN tandem.artefacts ON hash = proof"))
+            self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of \d+ \d+ +done")
+
     def test_wallets_are_told(self):
         for tx in self.sent:
             self.assertEqual(ask(self.l2, "tandem_getFinality", tx)["stage"], "finalized")
@@ -130,4 +146,5 @@ class MainJob(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    sys.exit(run_counted(__name__))
+    with SERVER or contextlib.nullcontext():
+        sys.exit(run_counted(__name__))
