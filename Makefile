@@ -13,6 +13,8 @@ SEED ?= 1
 SCENARIOS ?= all
 # The GPU of `make gpu`.
 DEVICE ?= 0
+# Of `make gpu` and `make gpu-emulated`: kernels, block, blocks, final, figures, sanitizer.
+PARTS ?=
 # Executions per fuzz target.
 FUZZ_RUNS ?= 100000
 # Changed proofs per parameter set.
@@ -104,12 +106,12 @@ mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: n
 gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equal to the CPU's, compute-sanitizer, figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
-	@python3 tests/prover/cuda/campaign.py $(BUILD) --device $(DEVICE)
+	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels blocks final figures sanitizer) --device $(DEVICE)
 
-gpu-emulated: deps ## without a GPU: the kernels on the host at full heights and proofs of work, and one block (minutes)
+gpu-emulated: deps ## without a GPU: nvcc's PTX on the host, the kernels at full heights, one block (minutes); more with PARTS
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
-	@python3 tests/prover/cuda/campaign.py $(BUILD) --emulated
+	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/ptx/test_prover_ptx
+	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels block) --emulated
 
 tsan: deps ## four validators under ThreadSanitizer: loaded, asked, killed; fails on any report
 	@tools/configure.sh build-tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Dtests=disabled

@@ -16,6 +16,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
+#include "base/host/folder.h"
 
 /* Where the system has no descriptors for processes (Linux before 5.3), they are looked at this
  * often while they end. */
@@ -87,10 +88,9 @@ static int spawn(struct testnet *t, uint32_t node, const char *program, const ch
 
 int testnet_own_program(char out[NODE_PATH_BYTES], const char *suffix)
 {
-    ssize_t len = readlink("/proc/self/exe", out, NODE_PATH_BYTES - 16u);
-    if (len <= 0)
+    if (!td_program_path(out, NODE_PATH_BYTES - strlen(suffix), NULL))
         return -1;
-    memcpy(out + len, suffix, strlen(suffix) + 1u);
+    memcpy(out + strlen(out), suffix, strlen(suffix) + 1u);
     return access(out, X_OK);
 }
 

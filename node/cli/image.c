@@ -1,4 +1,4 @@
-#define _POSIX_C_SOURCE 200809L /* readlink */
+#define _POSIX_C_SOURCE 200809L
 #include "node/cli/image.h"
 
 #include <errno.h>
@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/host/folder.h"
 #include "executor/rv32/program.h"
 
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
@@ -52,27 +53,13 @@ fail:
     return NULL;
 }
 
-/* `name` beside the running program; false when that has no name. */
-static bool beside_program(char path[PATH_MAX], const char *name)
-{
-    ssize_t len = readlink("/proc/self/exe", path, PATH_MAX - 1);
-    if (len <= 0)
-        return false;
-    path[len] = '\0';
-    char *slash = strrchr(path, '/');
-    if (slash == NULL || (size_t)(slash + 1 - path) + strlen(name) >= PATH_MAX)
-        return false;
-    memcpy(slash + 1, name, strlen(name) + 1);
-    return true;
-}
-
 uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
                          size_t *len)
 {
     char beside[PATH_MAX];
     *len = 0;
     if (path == NULL) {
-        path = beside_program(beside, name) ? beside : name;
+        path = td_program_path(beside, sizeof beside, name) ? beside : name;
         if (access(path, R_OK) != 0) {
             fprintf(err,
                     "tandem %s: no guest image at %s: %s\n"

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/host/folder.h"
+
 #if defined(__x86_64__)
 #define MACHINE "amd64"
 #elif defined(__aarch64__)
@@ -22,9 +24,7 @@ bool node_npm_program(char out[NODE_PATH_BYTES], const char *root, const char *n
 bool node_npm_root(char out[NODE_PATH_BYTES])
 {
     char program[NODE_PATH_BYTES];
-    ssize_t len = readlink("/proc/self/exe", program, sizeof program - 1u);
-    program[len < 0 ? 0 : len] = '\0';
-    strcpy(out, program);
+    td_program_path(out, NODE_PATH_BYTES, NULL);
     for (int up = 0; up < 2; up++) { /* the binary's name, its build folder */
         char *slash = strrchr(out, '/');
         if (slash != NULL)

@@ -25,6 +25,7 @@
     X(GPU_KECCAK_NODES, keccak_nodes, gpu_nodes, 128, 1)                                           \
     X(GPU_KECCAK_GRIND, keccak_grind, gpu_grind, 128, 1)                                           \
     X(GPU_EXPAND, expand, gpu_expand, 128, 2)                                                      \
+    X(GPU_EXPAND_CALLS, expand_calls, gpu_expand_calls, 128, 1)                                    \
     X(GPU_LOOKUPS, lookups, gpu_lookups, GPU_AIR_THREADS, 1)                                       \
     X(GPU_FRACTIONS, fractions, gpu_fractions, GPU_AIR_THREADS, 1)                                 \
     X(GPU_SCAN, scan, gpu_scan, 256, 5)                                                            \
@@ -37,6 +38,7 @@
     X(GPU_DEEP, deep, gpu_deep, 128, 1)                                                            \
     X(GPU_FOLD, fold, gpu_fold, 256, 1)                                                            \
     X(GPU_GATHER, gather, gpu_gather, 256, 1)                                                      \
+    X(GPU_SUMS, additions, gpu_products, 256, 1)                                                   \
     X(GPU_PRODUCTS, products, gpu_products, 256, 1)
 
 #define GPU_KERNEL_ENUM(name, function, arguments, threads, phases) name,
@@ -87,11 +89,13 @@ union gpu_round_constants {
     uint64_t keccak[24];
 };
 
-/* A leaf is a row of a coset; with log_arity > 0, the rows that a fold takes together. */
+/* A leaf is a row of a coset; with log_arity > 0, the rows that a fold takes together.
+ * Poseidon2 also takes rows in slices of whole blocks, and keeps its capacity in `out` between. */
 struct gpu_leaves {
     uint64_t out, columns;
     uint32_t out_pitch, count;
     uint32_t width, log_rows, log_arity, tag;
+    uint32_t before, after; /* columns in other slices */
     union gpu_round_constants constants;
 };
 
@@ -191,6 +195,14 @@ struct gpu_expand {
     uint32_t table, count, log_rows;
 };
 
+/* The same for a table of calls, counted from mulmod's: a thread for each record, but for each
+ * row of keccak's. */
+struct gpu_expand_calls {
+    uint64_t cells, records;
+    uint32_t table, threads, log_rows;
+    union gpu_round_constants constants; /* Poseidon2's */
+};
+
 /* A tuple x on this bus counts in row (weights . x - base) >> shift of `column`; 0: nowhere. */
 struct gpu_counter {
     uint64_t column;
@@ -243,13 +255,13 @@ struct gpu_fold {
     struct gpu_ext beta;
 };
 
-/* out[k][i] = from[list[k] + i pitch]; the list has 64 bits an entry. */
+/* out[k out_pitch + i] = from[list[k] + i pitch]; the list has 64 bits an entry. */
 struct gpu_gather {
     uint64_t out, from, list;
-    uint32_t count, width, pitch, to_plain;
+    uint32_t count, width, pitch, out_pitch, to_plain;
 };
 
-/* ---- field.cuh: nothing but Montgomery products, the ceiling that hashing is compared with */
+/* ---- field.cuh: nothing but Montgomery products, or sums: the ceilings of arithmetic */
 
 #define GPU_PRODUCTS_EACH 1024u
 

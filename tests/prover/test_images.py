@@ -36,8 +36,8 @@ class Images(unittest.TestCase):
                 (copy / part).parent.mkdir(parents=True, exist_ok=True)
                 (shutil.copytree if (SOURCES / part).is_dir() else shutil.copy)(SOURCES / part, copy / part)
             other = next((c for c in ("clang", "gcc") if c != COMPILER and shutil.which(c)), COMPILER)
-            self.run_quietly("meson", "setup", "out", "-Dtests=disabled", "-Dbuildtype=debug", cwd=copy,
-                             env={**os.environ, "CC": other})
+            self.run_quietly("meson", "setup", "out", "-Dtests=disabled", "-Dcuda=disabled", "-Dbuildtype=debug",
+                             cwd=copy, env={**os.environ, "CC": other})
             names = [pathlib.Path(image).name for image in IMAGES]
             self.run_quietly("ninja", "-C", "out", "-j", str(os.cpu_count()), *names, cwd=copy)
             for image, name in zip(IMAGES, names):

@@ -23,6 +23,7 @@ BAD_WORKER = sys.argv.pop()
 OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
+os.environ["TANDEM_PROVER_MODE"] = "cpu"  # one process, slow enough to be caught at work
 
 
 class Workers(unittest.TestCase):

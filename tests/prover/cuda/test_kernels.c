@@ -88,7 +88,7 @@ static void expect_leaves(struct gpu *g, bool keccak, uint32_t width)
 
     twins_random(columns, 64 * width);
     gpu_upload(g, m.at, columns, gpu_bytes(width, 6), NULL);
-    gpu_hash_leaves(g, keccak, g->port.arena, 64, m, 0);
+    gpu_hash_leaves(g, keccak, g->port.arena, 64, (struct gpu_slice){.m = m}, 0);
     cr_assert(gpu_download(g, got, g->port.arena, gpu_bytes(gpu_digest_words(keccak), 6)));
     for (uint32_t k = 0; k < 64; k++) {
         struct td_kb row[70];
@@ -109,6 +109,38 @@ Test(gpu_kernels, rows_of_every_padding)
     for (uint32_t width = 1; width <= 70; width++) {
         expect_leaves(&g, false, width);
         expect_leaves(&g, true, width);
+    }
+    gpu_close(&g);
+}
+
+Test(gpu_rates, a_roofline_is_the_lower_ceiling)
+{
+    struct gpu_rates r = {.copy_bytes = 1600,
+                          .products = 430,
+                          .sums = 2815,
+                          .ntt_elements = 1,
+                          .ntt_bytes = 16,
+                          .log_rows = 20};
+    cr_expect_float_eq(gpu_p2_roofline(&r), 0.5, 1e-9);
+    cr_expect_float_eq(gpu_ntt_roofline(&r), 32.94, 0.01);
+    r.copy_bytes = 160;
+    cr_expect_float_eq(gpu_ntt_roofline(&r), 10, 1e-9);
+}
+
+/* Those that no proof launches, against their own text on the host. */
+Test(gpu_kernels, ceilings)
+{
+    uint32_t got[256], expected[256];
+    struct gpu g;
+    twins_open(&g, sizeof got);
+    for (int adds = 0; adds < 2; adds++) {
+        GPU_RUN(&g, adds ? GPU_SUMS : GPU_PRODUCTS, (struct gpu_products){g.port.arena},
+                .threads = 256);
+        cr_assert(gpu_download(&g, got, g.port.arena, sizeof got), "%s", g.text);
+        for (uint32_t i = 0; i < 256; i++)
+            chains(&(struct gpu_products){(uintptr_t)expected}, (struct gpu_thread){.index = i},
+                   adds);
+        cr_expect_arr_eq(got, expected, sizeof got);
     }
     gpu_close(&g);
 }
