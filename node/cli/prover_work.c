@@ -55,6 +55,7 @@ struct worker {
     int code;
     char name[STORE_JOB_TEXT_BYTES];
     struct store_device device;
+    bool reported; /* the store has it */
     struct prover_command *c;
     struct store_jobs *jobs, *heartbeats; /* a connection for each thread */
     struct store_job job;
@@ -265,8 +266,7 @@ static void report(struct worker *w, struct gpu_counts more)
     w->device.proofs += more.proofs;
     w->device.failures += more.failures;
     w->device.fallbacks += more.fallbacks;
-    if (store_jobs_report(w->jobs, w->name, &w->device, prover_now_ms(), &error) != TD_OK)
-        fprintf(w->c->err, "%s\n", error.text);
+    w->reported = store_jobs_report(w->jobs, w->name, &w->device, prover_now_ms(), &error) == TD_OK;
 }
 
 static enum td_error work_on(struct worker *w, struct store_error *error)
@@ -344,7 +344,7 @@ static void *work(void *self)
 
     report(w, (struct gpu_counts){0});
     while (is_needed(w) && (err == TD_OK || err == TD_E_NOTFOUND)) {
-        if (w->device.usable && !gpu_is_usable(&c->gpu))
+        if (!w->reported || (w->device.usable && !gpu_is_usable(&c->gpu)))
             report(w, (struct gpu_counts){0});
         do
             err = store_jobs_lease(w->jobs, w->name, prover_now_ms(), w->lease_ms, w->failures_max,

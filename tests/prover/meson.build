@@ -91,7 +91,7 @@ executable('mutate', 'cells_main.c', rv32_differential_src, c_args: rv32_qemu_ar
 foreach unit : ['cells', 'machine', 'units']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: [prover_cells, criterion]),
-    suite: ['unit', 'prover'], env: test_env, timeout: 300)
+    suite: ['unit', 'prover'] + (unit == 'cells' ? ['once'] : []), env: test_env, timeout: 300)
 endforeach
 
 subdir('cuda')

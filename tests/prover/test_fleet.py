@@ -61,7 +61,7 @@ class Fleet(unittest.TestCase):
         return process
 
     def worker(self, name):
-        return self.start(name, "work", "--name", name, "--lease", 4, "--threads", 1)
+        return self.start(name, "work", "--name", name, "--lease", 4, "--threads", 1, "--prover.mode=cpu")
 
     def log(self, name):
         text = (self.path / f"{name}.log").read_text()

@@ -8,7 +8,7 @@ if guest_images.has_key('tandem-guest')
     dependencies: costs)
   test('executor_native_costs', native_costs,
     args: [guest_images['tandem-guest'], '--doc', native_costs_doc],
-    suite: ['unit', 'executor'], env: test_env, timeout: 300)
+    suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
   test('executor_native_limit',
     executable('test_native_limit', 'test_native_limit.c', dependencies: costs),
     args: [guest_images['tandem-guest']], suite: ['unit', 'executor'], env: test_env, timeout: 300)
