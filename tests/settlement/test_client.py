@@ -281,7 +281,9 @@ class Client(Case):
             first = chain.pending()[0]
             self.assertEqual((first["type"], len(first["blobVersionedHashes"])), ("0x3", 1))
             until("a raise", lambda: chain.dear() or drive.step() or drive.json("state")["raised"])
-            second = until("the second", chain.pending)[0]
+            # What a busy anvil did not take in time is sent again at the next step.
+            second = until("the second", lambda: drive.step() == 0 and
+                           [t for t in chain.pending() if t["hash"] != first["hash"]])[0]
             for fee in ("maxFeePerGas", "maxPriorityFeePerGas", "maxFeePerBlobGas"):
                 self.assertGreaterEqual(int(second[fee], 16), 2 * int(first[fee], 16))
             self.assertTrue(self.finish(chain, drive, "one", "two"))
