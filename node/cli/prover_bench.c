@@ -13,7 +13,7 @@
 
 #define INPUT_BYTES                                                                                \
     6200u /* on which hello-guest-soft runs for 2.7 million cycles: the standard segment */
-#define TRANSFERS 40u /* of a block: as many as 2^19 rows of keccak hold */
+#define TRANSFERS 40u /* of a block */
 #define SAMPLE_BYTES ((size_t)64 << 20)
 #define GPU_REPEATS 32u
 #define REPEATS_MAX 100000u

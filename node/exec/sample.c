@@ -8,6 +8,8 @@
 
 static json_t *document_of(uint32_t blocks, uint32_t transfers)
 {
+    /* A block is charged for all its entries first, and then needs room for the dearest one. */
+    unsigned native = 4000000 + 100000 * transfers;
     json_t *all = json_array();
     for (unsigned block = 0; block < blocks; block++) {
         json_t *list = json_array();
@@ -20,10 +22,10 @@ static json_t *document_of(uint32_t blocks, uint32_t transfers)
                                                   "0x5", "secretKey", json_sprintf("0x%064x", 1u)));
         json_array_append_new(all, json_pack("{so}", "transactions", list));
     }
-    return json_pack("{s{ss ss} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
-                     "gasLimit", "0x1c9c380", "start", "timestampMs", "0x18bcfe56800", "baseFee",
-                     "0x3e8", "pre", SENDER, "nonce", "0x0", "balance", "0xde0b6b3a7640000", "code",
-                     "0x", "storage", "blocks", all);
+    return json_pack("{s{ss ss so} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
+                     "gasLimit", "0x1c9c380", "nativeLimit", json_sprintf("0x%x", native), "start",
+                     "timestampMs", "0x18bcfe56800", "baseFee", "0x3e8", "pre", SENDER, "nonce",
+                     "0x0", "balance", "0xde0b6b3a7640000", "code", "0x", "storage", "blocks", all);
 }
 
 static enum td_error run_block(struct td_bytes *out, const struct node_blockfile *file,
@@ -40,6 +42,8 @@ static enum td_error run_block(struct td_bytes *out, const struct node_blockfile
         (err = node_ledger_run_add(l)) != TD_OK ||
         (err = node_ledger_run_finish(l, &count)) != TD_OK)
         return err;
+    if (l->result.skipped > 0)
+        return TD_E_LIMIT;
     uint32_t *words = TD_ARENA_NEW(j->arena, uint32_t, count + 1);
     if (words == NULL)
         return TD_E_NOMEM;

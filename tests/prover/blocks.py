@@ -7,7 +7,7 @@ SENDER = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf"  # of secret key 1
 
 def chain(transfers, blocks=1):
     """So many transfers in each block."""
-    return {"chain": {"chainId": "0x1092", "gasLimit": "0x1c9c380"},
+    return {"chain": {"chainId": "0x1092", "gasLimit": "0x1c9c380", "nativeLimit": hex(max(5000000, 200000 * transfers))},
             "start": {"timestampMs": "0x18bcfe56800", "baseFee": "0x3e8"},
             "pre": {SENDER: {"nonce": "0x0", "balance": "0xde0b6b3a7640000", "code": "0x", "storage": {}}},
             "blocks": [{"transactions": [
@@ -30,6 +30,7 @@ def write_runs(tandem, path, blocks, transfers=1):
     """A run for each block, of so many transfers: what `tandem prover batch` takes."""
     block = path.with_suffix(".json")
     block.write_text(json.dumps(chain(transfers, blocks)))
-    subprocess.run([tandem, "exec", "block", block, "--each", "--witness", path], stdout=subprocess.DEVNULL,
-                   check=True)
+    said = subprocess.run([tandem, "exec", "block", block, "--each", "--witness", path], capture_output=True, text=True,
+                          check=True).stdout
+    assert said.count("success") == blocks * transfers, said
     return [path.with_name(f"{path.name}.{i + 1}") for i in range(blocks)]
