@@ -244,9 +244,9 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
     const uint8_t no = PRV_ABSENT; /* as `tandem prover bench` prints them */
     const uint8_t join[] = {17, 17, 17, 17, 17, 21, 17, no, no, 17, 17,
                             19, no, 20, 17, 19, 17, 17, 20, 17, 17};
-    const uint8_t block[] = {17, 17, 17, 17, 17, 17, 13, 18, 17, 13, 13,
-                             no, 19, 18, 17, 18, 17, 17, 19, 17, 13};
-    expect_plans(riscv, PRV_SET_BASE, block, (uint64_t[]){23, 64, 80, 80});
+    const uint8_t block[] = {17, 17, 17, 17, 17, 17, 14, 18, 17, 14, 14,
+                             no, 20, 20, 17, 18, 17, 17, 20, 17, 14};
+    expect_plans(riscv, PRV_SET_BASE, block, (uint64_t[]){38, 65, 121, 121});
     expect_plans(riscv, PRV_SET_BASE, join, (uint64_t[]){58, 65, 129, 171});
     memset(segment, 18, sizeof segment);
     segment[PRV_TABLE_ALU] = segment[PRV_TABLE_WORD] = 21;
