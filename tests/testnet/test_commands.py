@@ -14,6 +14,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
 
 from counted import run_counted  # noqa: E402
+from waiting import free_base  # noqa: E402
 
 BINARY = sys.argv.pop()
 
@@ -53,24 +54,15 @@ class Commands(unittest.TestCase):
             self.tandem(78, *words, text="--fresh")
 
     def test_port_in_use_names_the_holder(self):
-        with socket.socket() as s:
-            s.bind(("127.0.0.1", 0))
-            s.listen()
-            port = s.getsockname()[1]
-            if port > 42000:
-                base, offset = port - 22000, 22000
-            else:
-                base, offset = port, 0
-            self.tandem(69, "up", "-n", "1", "--base-port", base,
-                        text=f"port {base + offset} of n0: held by process {os.getpid()} (")
+        base = free_base()
+        for port in (base, base + 22000):
+            with socket.create_server(("127.0.0.1", port)):
+                self.tandem(69, "up", "-n", "1", "--base-port", base, text=f"port {port} of n0: held by process {os.getpid()} (")
         self.assertFalse(self.dir.exists())
 
     def test_where_no_folder_can_be(self):
         self.dir.write_text("")
-        with socket.socket() as s:  # ports are looked at first
-            s.bind(("127.0.0.1", 0))
-            port = s.getsockname()[1]
-        self.tandem(73, "up", "-n", 1, "--base-port", port if port < 42000 else port - 22000)
+        self.tandem(73, "up", "-n", 1, "--base-port", free_base())  # ports are looked at first
 
 
 if __name__ == "__main__":
