@@ -185,8 +185,7 @@ static enum td_error error_of(const char *state)
         {"08", TD_E_BUSY},    /* connection */
         {"25", TD_E_BUSY},    /* read-only: a standby, until it is promoted */
         {"40", TD_E_BUSY},    /* rolled back */
-        {"53100", TD_E_IO},   /* disk full */
-        {"53", TD_E_BUSY},    /* other resources */
+        {"53", TD_E_BUSY},    /* disk, memory or connections are used up */
         {"55P03", TD_E_BUSY}, /* lock timeout */
         {"57", TD_E_BUSY},    /* cancelled, shutting down */
         {"42", TD_E_RANGE},   /* no permission, or not our tables */

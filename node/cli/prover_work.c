@@ -285,11 +285,13 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
         do
             err = store_jobs_input(w->jobs, w->job.id, &arena, &input, error);
         while (try_again(w, err, error));
-        if (err != TD_OK)
+        if (err != TD_OK) {
             snprintf(text, sizeof text, "%s", error->text);
-        else
+            err = err == TD_E_CORRUPT ? TD_E_MALFORMED : err; /* the store's, and no bad proof */
+        } else {
             err = w->job.kind == PROVER_JOB_GUEST ? prove_run(w, input, &proof, text)
                                                   : prove_joint(w, input, &proof, text);
+        }
         td_mem_arena_free(&arena);
     }
     if (atomic_load(&w->lost))

@@ -127,6 +127,26 @@ class Fleet(unittest.TestCase):
         self.assertIn("too large", self.prover("get", 1, "--out", self.path / "proof", code=66))
         self.assertEqual(self.status()["jobs"]["waiting"], 1)
 
+    def test_a_damaged_input_is_no_bad_proof(self):
+        self.add(1)
+        SERVER.sql("UPDATE tandem.artefacts SET bytes = 'rot'")
+        self.worker("a")
+        until("an attempt has failed", lambda: SERVER.sql("SELECT fault FROM tandem.failures"))
+        self.assertIn("x could not prove it", self.prover("fleet", "status"))
+
+    def test_a_proof_outlasts_a_full_disk(self):
+        self.add(1)
+        SERVER.sql("SET search_path = tandem;"
+                   "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';"
+                   "CREATE TRIGGER no_room BEFORE INSERT ON artefacts EXECUTE FUNCTION refuse()")
+        worker = self.worker("a")
+        until("the proof is refused", lambda: "53100" in self.log("a"), 200)
+        SERVER.sql("DROP TRIGGER no_room ON tandem.artefacts")
+        until("the worker hands it in or ends", lambda: "job 1 done" in self.log("a") or worker.poll() is not None)
+        self.assertIsNone(worker.poll(), self.log("a"))
+        self.assertEqual(SERVER.sql("SELECT attempt FROM tandem.jobs"), "1")
+        self.verify(1)
+
     def test_prometheus(self):
         if shutil.which("prometheus") is None or shutil.which("promtool") is None:
             self.skipTest("no Prometheus here (tools/deps.sh fleet)")
@@ -214,6 +234,6 @@ class Fleet(unittest.TestCase):
 
 if __name__ == "__main__":
     if "--all" not in sys.argv:
-        del Fleet.test_two_of_four_workers_are_killed, Fleet.test_prometheus
+        del Fleet.test_two_of_four_workers_are_killed, Fleet.test_prometheus, Fleet.test_a_proof_outlasts_a_full_disk
     with SERVER:
         sys.exit(run_counted(__name__))
