@@ -45,7 +45,7 @@ static const char *why_none(const struct node_config *config)
 
 /* ---- one process */
 
-/* It may be in the middle of a reset: it counts as unusable, and a later process tries again. */
+/* It may be busy, or in a reset: it counts as unusable, and a later process tries again. */
 static void still_lost(struct prover_command *c)
 {
     fprintf(c->device_news, "proving on the CPU until GPU %" PRIu32 " is back: %s\n",
@@ -61,6 +61,8 @@ static int choose(struct prover_command *c)
     const struct node_config *config = &c->cli.config;
     uint64_t ordinal = 0, limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
     uint32_t count = c->device != NULL || c->device_entry > 0 ? 1 : listed_count(config);
+    bool demanded = c->device != NULL || mode_is(config, "cuda");
+    enum td_error err = TD_E_NOTFOUND;
 
     c->chosen = true;
     if (c->device != NULL && !node_cli_number(&ordinal, c->device, 0, ORDINAL_MAX))
@@ -69,15 +71,16 @@ static int choose(struct prover_command *c)
     for (uint32_t i = 0; i < count && !c->has_gpu; i++) {
         if (c->device == NULL)
             ordinal = listed(config, c->device_entry > 0 ? c->device_entry - 1 : i);
-        c->has_gpu = gpu_open(&c->gpu, gpu_driver_open, (uint32_t)ordinal, limit) == TD_OK;
+        err = gpu_open(&c->gpu, gpu_driver_open, (uint32_t)ordinal, limit);
+        c->has_gpu = err == TD_OK;
     }
     const char *why = count > 0 ? c->gpu.text : why_none(config);
     if (c->has_gpu)
         fprintf(c->device_news, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
                 c->gpu.port.name, c->gpu.port.arena_bytes >> 20);
-    else if (c->successor)
+    else if (c->successor || (c->device_entry > 0 && err == TD_E_IO && !demanded))
         still_lost(c);
-    else if (c->device == NULL && !mode_is(config, "cuda"))
+    else if (!demanded)
         fprintf(c->device_news, "proving on the CPU: %s\n", why);
     else
         return node_cli_fail(

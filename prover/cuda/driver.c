@@ -176,21 +176,34 @@ static bool bind(struct driver *d, const char *name, char *text)
     return true;
 }
 
-static bool identify(struct driver *d, struct gpu_port *port, uint32_t ordinal, char *text)
+static enum td_error find(struct driver *d, uint32_t ordinal, char *text)
+{
+    unsigned result = d->Init(0);
+    if (check(d, result, "cuInit", text)) {
+        result = d->DeviceGet(&d->device, (int)ordinal);
+        if (check(d, result, "cuDeviceGet", text))
+            return TD_OK;
+    }
+    bool absent =
+        result == GPU_CU_STUB || result == GPU_CU_NO_DEVICE || result == GPU_CU_BAD_DEVICE;
+    return absent ? TD_E_NOTFOUND : TD_E_IO;
+}
+
+static enum td_error identify(struct driver *d, struct gpu_port *port, char *text)
 {
     char name[64] = "";
     int major, minor;
-    if (!CU(Init, 0) || !CU(DriverGetVersion, &d->version) ||
-        !CU(DeviceGet, &d->device, (int)ordinal) ||
+    if (!CU(DriverGetVersion, &d->version) ||
         !CU(DeviceGetName, name, (int)sizeof name - 1, d->device) ||
         !CU(DeviceGetAttribute, &major, GPU_CU_MAJOR, d->device) ||
         !CU(DeviceGetAttribute, &minor, GPU_CU_MINOR, d->device))
-        return false;
+        return TD_E_IO;
     snprintf(port->name, sizeof port->name, "%s, sm_%d%d, CUDA %d.%d", name, major, minor,
              d->version / 1000, d->version % 1000 / 10);
-    if (major < 8)
-        snprintf(text, GPU_TEXT_BYTES, "%s is too old: sm_80 or later is needed", port->name);
-    return major >= 8;
+    if (major >= 8)
+        return TD_OK;
+    snprintf(text, GPU_TEXT_BYTES, "%s is too old: sm_80 or later is needed", port->name);
+    return TD_E_UNSUPPORTED;
 }
 
 static bool load_module(struct driver *d, const void *fatbin, char *text)
@@ -255,11 +268,14 @@ enum td_error gpu_driver_open_with(struct gpu_port *out, const char *library, co
         snprintf(text, GPU_TEXT_BYTES, "%s", td_error_text(TD_E_NOMEM));
         return TD_E_NOMEM;
     }
-    bool bound = bind(d, library, text);
-    if (!bound || !identify(d, out, ordinal, text) || !load(d, fatbin, text) ||
-        !allocate(d, out, bytes_max, text)) {
+    enum td_error err = bind(d, library, text) ? find(d, ordinal, text) : TD_E_NOTFOUND;
+    if (err == TD_OK)
+        err = identify(d, out, text);
+    if (err == TD_OK && !(load(d, fatbin, text) && allocate(d, out, bytes_max, text)))
+        err = TD_E_IO;
+    if (err != TD_OK) {
         release(d);
-        return bound ? TD_E_IO : TD_E_NOTFOUND;
+        return err;
     }
     out->self = d;
     return TD_OK;

@@ -4,8 +4,8 @@
 
 #include "prover/cuda/port.h"
 
-/* TD_E_UNSUPPORTED: built without nvcc; TD_E_NOTFOUND: no driver; TD_E_IO: it refuses the device.
- */
+/* TD_E_UNSUPPORTED: built without nvcc, or the device is too old; TD_E_NOTFOUND: no driver, or no
+ * such device; TD_E_IO: it is busy or faulty, and may open later. */
 TD_MUST_CHECK gpu_open_fn gpu_driver_open;
 
 /* The same with a library and a fatbin of choice. */

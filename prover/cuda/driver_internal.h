@@ -1,5 +1,5 @@
 /* The part of the CUDA driver API that is used, so that building needs no toolkit.  Where there is
- * one, test_driver.c compares all of this with cuda.h.  Every function returns 0 or an error, as
+ * one, test_faults.c compares all of this with cuda.h.  Every function returns 0 or an error, as
  * unsigned. */
 #pragma once
 
@@ -16,6 +16,9 @@ struct CUstream_st;
 #define GPU_CU_NON_BLOCKING 1u /* of a stream */
 #define GPU_CU_NO_TIMING 2u    /* of an event */
 #define GPU_CU_NO_MEMORY 2u    /* results */
+#define GPU_CU_STUB 34u
+#define GPU_CU_NO_DEVICE 100u
+#define GPU_CU_BAD_DEVICE 101u
 #define GPU_CU_NOT_READY 600u
 
 /* Name behind "cu", version of the symbol, parameters. */

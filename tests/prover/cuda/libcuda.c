@@ -12,7 +12,14 @@
 #define DECLARE(name, version, parameters) unsigned cu##name##version parameters;
 GPU_CU_LIST(DECLARE)
 
-enum { NO_MEMORY = 2, BAD_DEVICE = 101, BAD_IMAGE = 200, NOT_FOUND = 500, FAULT = 719 };
+enum {
+    NO_MEMORY = 2,
+    NO_DEVICE = 100,
+    BAD_DEVICE = 101,
+    BAD_IMAGE = 200,
+    NOT_FOUND = 500,
+    FAULT = 719
+};
 
 #define HANDLE(type)                                                                               \
     static struct type {                                                                           \
@@ -81,6 +88,8 @@ unsigned cuInit(unsigned flags)
         standin.sticky = true;
     }
     initialised = true;
+    if (standin.no_device)
+        return NO_DEVICE;
     return fails() || (gone != NULL && access(gone, F_OK) == 0) ? FAULT : 0;
 }
 

@@ -14,6 +14,7 @@ struct standin {
     bool sticky; /* releasing the context does not help, as with the real driver after a kernel's
                     fault */
     bool hangs;  /* nothing is ever ready */
+    bool no_device;
     size_t snatched_bytes; /* by another process, just before the next allocation */
     int major;
     size_t free_bytes;

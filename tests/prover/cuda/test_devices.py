@@ -95,6 +95,24 @@ class Devices(unittest.TestCase):
     def test_a_device_that_stays_away_is_reported_and_ends_nothing(self):
         self.assertEqual(self.after_a_fault(True, "proving on the CPU until GPU 0 is back"), 0)
 
+    def test_a_device_that_fails_from_the_start_is_reported_and_tried_again(self):
+        self.need_kernels()
+        gone = self.home / "gone"
+        gone.touch()
+        work = self.enterContext(subprocess.Popen(
+            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w"],
+            env=dict(ENV, TD_STANDIN_GONE=gone), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        self.addCleanup(work.terminate)
+
+        def workers_after(*news):
+            for expected in (*news, "waiting for a job"):
+                self.assertIn(expected, work.stdout.readline())
+            return json.loads(self.tandem("prover", "fleet", "status", "--json").stdout)["gpu"]["workers"]
+
+        self.assertGreater(workers_after("proving on the CPU until GPU 0 is back")["unusable"], 0)
+        gone.unlink()
+        self.assertEqual(workers_after("a new process", "proving on GPU 0"), {"usable": 4, "unusable": 0})
+
     def test_one_worker_that_fails_ends_all(self):
         done = self.tandem("prover", "work", "--elf", HELLO_ELF, "--prover.mode=cuda", "--prover.devices=0,7")
         self.assertEqual(done.returncode, 84, done.stderr)

@@ -28,6 +28,9 @@ Test(gpu_driver, prototypes_are_those_of_cuda_h)
     cr_expect_eq(GPU_CU_NON_BLOCKING, CU_STREAM_NON_BLOCKING);
     cr_expect_eq(GPU_CU_NO_TIMING, CU_EVENT_DISABLE_TIMING);
     cr_expect_eq(GPU_CU_NO_MEMORY, CUDA_ERROR_OUT_OF_MEMORY);
+    cr_expect_eq(GPU_CU_STUB, CUDA_ERROR_STUB_LIBRARY);
+    cr_expect_eq(GPU_CU_NO_DEVICE, CUDA_ERROR_NO_DEVICE);
+    cr_expect_eq(GPU_CU_BAD_DEVICE, CUDA_ERROR_INVALID_DEVICE);
     cr_expect_eq(GPU_CU_NOT_READY, CUDA_ERROR_NOT_READY);
 #else
     cr_skip_test("no cuda.h: this build is without the CUDA toolkit");
@@ -95,11 +98,14 @@ Test(gpu_faults, what_is_missing_is_named)
                    TD_E_NOTFOUND, "lacks cu");
     expect_refused(gpu_driver_open_with(&g.port, TD_STANDIN, "no image", 0, MIB, g.text), TD_E_IO,
                    "cuModuleLoadData: CUDA error 200, unknown; the driver has CUDA 13.1");
-    expect_refused(gpu_open(&g, standin_open, 2, MIB), TD_E_IO, "invalid device ordinal");
+    expect_refused(gpu_open(&g, standin_open, 2, MIB), TD_E_NOTFOUND, "invalid device ordinal");
+    standin->no_device = true;
+    expect_refused(gpu_open(&g, standin_open, 0, MIB), TD_E_NOTFOUND, "cuInit: CUDA error 100");
+    standin->no_device = false;
     standin->free_bytes = 100 * MIB;
     expect_refused(gpu_open(&g, standin_open, 0, MIB), TD_E_IO, "only 100 of 81920 MiB");
     standin->major = 7;
-    expect_refused(gpu_open(&g, standin_open, 1, MIB), TD_E_IO,
+    expect_refused(gpu_open(&g, standin_open, 1, MIB), TD_E_UNSUPPORTED,
                    "Stand-in 1, sm_70, CUDA 13.1 is too old");
 }
 
