@@ -1,7 +1,9 @@
+#define _POSIX_C_SOURCE 200809L
 #include "prover/cuda/gpu.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 
 #include "base/core/keccak.h"
 #include "base/core/poseidon2_tables.h"
@@ -138,6 +140,7 @@ static bool on_stage(void *self, enum prv_stage stage, uint32_t part, uint32_t p
     struct turn *t = self;
     book_traffic(t);
     t->stage = stage;
+    t->g->steps++;
     return t->job->progress == NULL || t->job->progress(t->job->self, stage, part, parts);
 }
 
@@ -158,6 +161,23 @@ static void open_again(struct gpu *g)
     memcpy(g->text, why, sizeof why);
 }
 
+/* Takes the lock; false: cancelled.  Silent behind a device that is stuck, so that leases end. */
+static bool await_turn(struct gpu *g, const struct prv_job *job)
+{
+    for (uint32_t seen = g->steps;;) {
+        struct timespec until;
+        clock_gettime(CLOCK_REALTIME, &until);
+        until.tv_sec += 1;
+        if (pthread_mutex_timedlock(&g->lock, &until) == 0)
+            return true;
+        uint32_t steps = g->steps;
+        if (steps != seen && job->progress != NULL &&
+            !job->progress(job->self, PRV_STAGE_MAIN, 0, 1))
+            return false;
+        seen = steps;
+    }
+}
+
 static enum td_error take_turn(struct turn t, struct td_bytes *proof,
                                const struct prv_program *program, const struct gpu_trace *trace)
 {
@@ -168,7 +188,8 @@ static enum td_error take_turn(struct turn t, struct td_bytes *proof,
     job.progress = on_stage;
     job.self = &t;
     memset(t.outcome->traffic_bytes, 0, sizeof t.outcome->traffic_bytes);
-    pthread_mutex_lock(&g->lock);
+    if (!await_turn(g, t.job))
+        return TD_E_CANCELLED;
     if (gpu_is_usable(g) && g->port.self == NULL)
         open_again(g);
     if (gpu_is_usable(g)) {

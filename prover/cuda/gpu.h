@@ -8,7 +8,9 @@
  * 1. Nothing that comes from the device is trusted, and none of it reaches an assertion.
  * 2. After GPU_STRIKES_MAX proofs in a row that failed twice, the device is left alone.
  * 3. Any number of threads may be in gpu_prove.  They take turns on the device and its one arena;
- *    each verifies while the next has its turn.  All else is for one thread. */
+ *    each verifies while the next has its turn.  All else is for one thread.
+ * 4. Who waits for a turn reports progress, and can be cancelled, as long as the device makes some.
+ */
 #pragma once
 
 #include <pthread.h>
@@ -34,7 +36,8 @@ struct gpu {
     bool failed;               /* commands are dropped until the port is opened anew */
     char text[GPU_TEXT_BYTES]; /* what went wrong last */
     uint32_t patience_ms;
-    pthread_mutex_t lock; /* of all but the next two */
+    pthread_mutex_t lock;   /* of all but the next three */
+    _Atomic uint32_t steps; /* of all proofs; wraps */
     _Atomic uint32_t strikes;
     atomic_bool
         lost; /* it hangs, or does not open again: after most faults CUDA refuses the process */

@@ -2,6 +2,7 @@
  * Method: a stand-in for libcuda that fails at each call in turn; an emulator that damages each
  * download. */
 #include <dlfcn.h>
+#include <poll.h>
 #include <stdlib.h>
 
 #include "base/host/mem.h"
@@ -262,4 +263,32 @@ Test(gpu_faults, threads_share_a_device_and_a_fault_costs_one_attempt)
     td_pool_run(pool, prove_beside, &tally, 32);
     td_pool_free(pool);
     cr_expect(tally.same == 32 && tally.failures == 1);
+}
+
+static void *prove_until_cancelled(void *result)
+{
+    static enum prv_stage at_once;
+    struct td_bytes proof;
+    struct prv_job job = {.arena = &t.arena, .progress = until, .self = &at_once};
+    *(atomic_int *)result = (int)gpu_prove(&g, &proof, &outcome, &t.program, &t.trace, &job);
+    return NULL;
+}
+
+Test(gpu_faults, who_waits_shows_life_as_long_as_the_device_does)
+{
+    atomic_int result = -1;
+    pthread_t waiter;
+    cr_assert_eq(gpu_open(&g, emulator_open, 0, MIB), TD_OK);
+    cr_assert_eq(prove(), TD_OK);
+    cr_expect_geq(g.steps, PRV_STAGE_COUNT);
+    pthread_mutex_lock(&g.lock);
+    cr_assert_eq(pthread_create(&waiter, NULL, prove_until_cancelled, &result), 0);
+    poll(NULL, 0, 1500);
+    cr_expect_eq(result, -1, "a sign of life behind a device that is stuck");
+    for (uint32_t i = 0; i < 3000 && result == -1; i++, g.steps++)
+        poll(NULL, 0, 10);
+    cr_expect_eq(result, TD_E_CANCELLED);
+    pthread_mutex_unlock(&g.lock);
+    pthread_join(waiter, NULL);
+    cr_expect_eq(outcome.counts.failures + outcome.counts.fallbacks, 0);
 }
