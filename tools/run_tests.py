@@ -24,6 +24,8 @@ SYNTHESIS = re.compile(
     r"\[====\] Synthesis: Tested: (\d+) \| Passing: (\d+) \| Failing: (\d+) \| Crashing: (\d+)")
 CRITERION_SUITE = re.compile(r"\[====\] Running (\d+) tests? from ")
 CRITERION_SKIP = re.compile(r"\[SKIP\] (\S+?::\S+?): ?(.*)$", re.M)
+CRITERION_FAIL = re.compile(r"\[FAIL\] (\S+?::\S+?):")
+CRITERION_ROUTINE = re.compile(r"\[(RUN |PASS|SKIP|====)\] |\[----\] Criterion v")
 SKIP_LINE = re.compile(r"^SKIP\b[: ]*(.*)$", re.M)
 # Criterion's own words for `.disabled = true`, which give a person no reason.
 NO_REASON = {"", "Test is disabled", "Suite is disabled", "test was skipped"}
@@ -69,7 +71,8 @@ def tally_criterion(name, result, log):
     tested, passing, failing, _ = (sum(map(int, column)) for column in zip(*runs))
     tally.passed, tally.failed = passing, failing
     if failing:
-        tally.problems.append(f"{name}: {failing} of {tested} cases failed")
+        cases = ", ".join(CRITERION_FAIL.findall(log))
+        tally.problems.append(f"{name}: {failing} of {tested} cases failed: {cases}")
     skips = CRITERION_SKIP.findall(log)
     for case, reason in skips:
         tally.skip(f"{name} {case}", reason)
@@ -128,10 +131,27 @@ def links_criterion(command, build):
     return any(loads(word) for word in command)
 
 
+def show_skips(reasons, listing):
+    """A line for each reason, with the first case that gave it; every case goes into `listing`."""
+    alike = {}
+    for line in reasons:
+        alike.setdefault(line.rpartition(": ")[2], []).append(line)
+    for first, *others in alike.values():
+        print(f"skipped: {first}" + (f" (and {len(others)} more cases)" if others else ""))
+    if listing.parent.is_dir():
+        listing.write_text("".join(f"{line}\n" for line in reasons))
+    if len(alike) < len(reasons):
+        print(f"every skipped case is in {listing}")
+
+
 def show_output(entry):
+    """What a failed program wrote. Criterion's lines about sound cases are left out, unless it did not
+    get to its end: then they tell which case was running."""
     print(f"\n--- {entry['name']}: {entry['result']} ---")
     for stream in ("stdout", "stderr"):
         lines = [line for line in entry.get(stream, "").splitlines() if line.strip()]
+        if SYNTHESIS.search(entry.get(stream, "")):
+            lines = [line for line in lines if not CRITERION_ROUTINE.match(line)]
         if len(lines) > OUTPUT_LINES_SHOWN:
             print(f"    ({len(lines) - OUTPUT_LINES_SHOWN} earlier lines of {stream} left out)")
         for line in lines[-OUTPUT_LINES_SHOWN:]:
@@ -144,6 +164,7 @@ def read_log(path):
 
 
 def run(build, suites, skip_suites, jobs, multiplier):
+    """The tally, and the log's entries of the programs that failed."""
     log = build / "meson-logs" / "testlog.json"
     log.unlink(missing_ok=True)
     command = ["meson", "test", "-C", str(build), "--num-processes", str(jobs),
@@ -156,7 +177,7 @@ def run(build, suites, skip_suites, jobs, multiplier):
     env = dict(os.environ, CRITERION_VERBOSITY_LEVEL="1")
     status = subprocess.run(command, env=env, check=False).returncode
 
-    total = Tally()
+    total, failing = Tally(), []
     try:
         entries = read_log(log) if log.exists() else []
     except ValueError as error:
@@ -165,11 +186,11 @@ def run(build, suites, skip_suites, jobs, multiplier):
     for entry in entries:
         tally = tally_test(entry, links_criterion(entry["command"], build))
         if tally.failed:
-            show_output(entry)
+            failing.append(entry)
         total.add(tally)
     if status != 0 and total.failed == 0:
         total.fail(f"meson test exited {status} with no failed test in its log")
-    return total
+    return total, failing
 
 
 def main(argv):
@@ -181,13 +202,14 @@ def main(argv):
     parser.add_argument("--timeout-multiplier", default=1, type=float, help="for slow builds")
     options = parser.parse_args(argv)
 
-    total = run(options.build, options.suite, options.no_suite, options.jobs,
-                options.timeout_multiplier)
+    total, failing = run(options.build, options.suite, options.no_suite, options.jobs,
+                         options.timeout_multiplier)
     if total.passed + total.failed == 0:
         total.fail("no test was executed")
     print()
-    for reason in total.reasons:
-        print(f"skipped: {reason}")
+    show_skips(total.reasons, options.build / "meson-logs" / "skipped.txt")
+    for entry in failing:  # last: often the end of a log is all that is kept
+        show_output(entry)
     for problem in total.problems:
         print(f"failed: {problem}")
     print(total.closing(), flush=True)

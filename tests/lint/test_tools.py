@@ -90,6 +90,11 @@ CASES = {
             'Test(m, c) { cr_skip_test("no data in %s", "here"); }\n',
     "bad": "Test(m, a) { cr_assert(1); }\nTest(m, b) { cr_assert(0); }\n"
            "Test(m, c) { abort(); }\nTest(m, d, .timeout = 1) { for (;;) { } }\n",
+    "noisy": 'Test(a, wrong) { cr_assert(0, "seven is not eight"); }\n'
+             '#include <stdio.h>\nTest(a, crashes) { fputs("last words\\n", stderr); abort(); }\n'
+             'Test(x, other) { cr_skip_test("no tape"); }\n' + "".join(
+                 f'Test(y, s{i}) {{ cr_skip_test("no disk"); }}\nTest(z, p{i}) {{ cr_assert(1); }}\n'
+                 for i in range(100)),
     "dead": "__attribute__((constructor)) static void die(void) { abort(); }\nTest(m, a) { cr_assert(1); }\n",
 }
 PROJECT = "project('mini', 'c')\ncriterion = dependency('criterion')\n"
@@ -132,6 +137,22 @@ class EndToEnd(unittest.TestCase):
         self.assertEqual(out.splitlines()[-1], "3 passed, 4 failed, 1 skipped")
         self.assertEqual(status, 1)
 
+    def test_the_end_of_the_output_says_which_case_failed_and_why(self):
+        _, out = self.run_project(self.criterion_project("noisy"))
+        end = "\n".join(out.splitlines()[-12:])
+        self.assertRegex(end, r"failed: noisy: 2 of 102 cases failed: a::\w+, a::\w+")
+        for words in ("a::wrong", "noisy.c:3", "seven is not eight", "a::crashes", "last words"):
+            self.assertIn(words, end)
+
+    def test_cases_skipped_for_one_reason_take_one_line(self):
+        _, out = self.run_project(self.criterion_project("noisy"))
+        lines = [line for line in out.splitlines() if line.startswith("skipped: ")]
+        self.assertEqual(len(lines), 2)
+        self.assertRegex(out, r"skipped: noisy y::s\d+: no disk \(and 99 more cases\)")
+        self.assertIn("skipped: noisy x::other: no tape", lines)
+        self.assertEqual(out.splitlines()[-1], "100 passed, 2 failed, 101 skipped")
+        self.assertEqual(len((self.root / "build/meson-logs/skipped.txt").read_text().splitlines()), 101)
+
     def test_program_behind_a_wrapper_is_counted(self):
         project = self.criterion_project("good", "dead").replace(
             "test('good', ", "test('good', find_program('env'), args: ").replace(
@@ -169,6 +190,34 @@ class EndToEnd(unittest.TestCase):
         status, out = self.run_project("project('mini', 'c')\ntest('x', executable('x', 'x.c'))\n")
         self.assertEqual(out.splitlines()[-1], "0 passed, 1 failed, 0 skipped")
         self.assertEqual(status, 1)
+
+
+class WholeCheck(unittest.TestCase):
+    """.ci/run with stand-ins for the programs that it calls."""
+
+    def run_with(self, failing):
+        root = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, root)
+        shutil.copytree(REPOSITORY / ".ci", root / ".ci")
+        for name in ("make", "meson", "ninja", "python3"):
+            (root / name).write_text(f"""#!/bin/sh
+                seq 500
+                [ "$1" = {failing} ] && printf 'the cause\\n1 passed, 1 failed, 0 skipped\\n' && exit 1
+                echo 2 passed, 0 failed, 0 skipped""")
+            (root / name).chmod(0o755)
+        done = subprocess.run([str(root / ".ci/run")], env={"PATH": f"{root}:/usr/bin:/bin"},
+                              capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout.splitlines()
+
+    def test_an_early_failure_is_told_again_at_the_end(self):
+        status, lines = self.run_with(failing="test")
+        self.assertEqual((status, lines[-1]), (1, "13 passed, 1 failed, 0 skipped"))
+        self.assertIn("test| the cause", lines[-15:])
+
+    def test_every_stage_has_its_time_at_the_end(self):
+        status, lines = self.run_with(failing="none")
+        self.assertEqual((status, lines[-1]), (0, "14 passed, 0 failed, 0 skipped"))
+        self.assertRegex(lines[-2], r"^lint \d+ s, test \d+ s, .*main-job \d+ s$")
 
 
 class Deps(unittest.TestCase):
