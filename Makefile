@@ -21,10 +21,13 @@ FUZZ_RUNS ?= 100000
 MUTANTS ?= 10000
 # How long `make tsan` goes on killing nodes, once they are up.
 TSAN_SECONDS ?= 60
+# What `make jitter` runs, and how often.
+SUITES ?= shell
+ROUNDS ?= 5
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet clean
+	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -117,6 +120,13 @@ tsan: deps ## four validators under ThreadSanitizer: loaded, asked, killed; fail
 	@tools/configure.sh build-tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Dtests=disabled
 	@ninja -C build-tsan -j $(JOBS) tandem
 	@python3 tests/testnet/races.py build-tsan/tandem --seconds $(TSAN_SECONDS)
+
+jitter: deps ## SUITES of tests, ROUNDS times, with syncs and threads held up at random: finds what fails only now and then
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS)
+	@for round in $$(seq $(ROUNDS)); do echo "round $$round of $(ROUNDS)"; \
+		LD_PRELOAD=$(abspath $(BUILD))/tests/jitter/libjitter.so python3 tools/run_tests.py --build $(BUILD) \
+		--jobs $(JOBS) --timeout-multiplier 4 $(addprefix --suite ,$(SUITES)); done
 
 sim: build ## one simulated network: seven validators, ten minutes
 	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10

@@ -11,6 +11,7 @@ if criterion.found()
   subdir('storage')
   subdir('testnet')
 endif
+subdir('jitter')
 subdir('model')
 subdir('fuzz')
 subdir('bench')

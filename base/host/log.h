@@ -98,7 +98,7 @@ struct td_log_event {
     size_t field_count;
 };
 
-/* Receives one complete line, newline included; called on the logging thread. */
+/* Receives one complete line, newline included, not terminated; called on the thread that logs. */
 struct td_log_sink {
     void (*put)(void *ctx, const char *line, size_t line_bytes);
     void *ctx; /* borrowed */

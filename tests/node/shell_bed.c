@@ -1,7 +1,8 @@
-#define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
+#define _GNU_SOURCE 1 /* memmem, mkdtemp, nftw */
 #include "tests/node/shell_bed.h"
 
 #include <ftw.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,8 @@ static void must_ok(enum td_error err)
 static void put_line(void *ctx, const char *line, size_t len)
 {
     struct shell_bed *b = ctx;
-    b->errors += len > 0 && strstr(line, " ERROR ") != NULL ? 1u : 0u;
+    if (memmem(line, len, " ERROR ", strlen(" ERROR ")) != NULL)
+        b->errors++;
     if (getenv("SHELL_TEST_LOG") != NULL)
         fwrite(line, 1, len, stderr);
 }
@@ -113,6 +115,7 @@ void shell_bed_init_as(struct shell_bed *b, const struct shell_bed_chain *chain)
     make_genesis(b, chain);
     for (uint32_t i = 0; i < SHELL_BED_NODES; i++) {
         struct shell_bed_node *n = &b->node[i];
+        n->keeper = -1;
         n->follower = i >= chain->validators;
         genesis_key(b->secp, &n->key, i);
         snprintf(n->database, sizeof n->database, "%s/%u.db", b->dir, i);
@@ -130,8 +133,11 @@ static int remove_one(const char *path, const struct stat *st, int kind, struct 
 
 void shell_bed_free(struct shell_bed *b)
 {
-    for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
+    for (uint32_t i = 0; i < SHELL_BED_NODES; i++) {
         shell_bed_stop(b, i);
+        if (b->node[i].keeper >= 0)
+            close(b->node[i].keeper);
+    }
     event_free(b->alarm);
     event_base_free(b->base);
     node_genesis_free(b->genesis);
@@ -261,10 +267,27 @@ void shell_bed_start(struct shell_bed *b, uint32_t i)
     TD_ASSERT(ok);
 }
 
+/* Other tests run meanwhile, with the same keys.  A port that is bound is given to nobody who asks
+ * for any, and without listen() it refuses peers and leaves the node free to come back. */
+static void keep_port(struct shell_bed_node *n)
+{
+    const struct sockaddr_in at = {
+        .sin_family = AF_INET, .sin_port = htons(n->port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    if (n->keeper >= 0)
+        close(n->keeper);
+    n->keeper = socket(AF_INET, SOCK_STREAM, 0);
+    TD_ASSERT(n->keeper >= 0);
+    (void)evutil_make_listen_socket_reuseable(n->keeper);
+    (void)bind(n->keeper, (const struct sockaddr *)&at, sizeof at); /* if taken, a start says so */
+}
+
 void shell_bed_stop(struct shell_bed *b, uint32_t i)
 {
+    if (b->node[i].shell == NULL)
+        return;
     node_shell_free(b->node[i].shell);
     b->node[i].shell = NULL;
+    keep_port(&b->node[i]);
 }
 
 void shell_bed_turn(struct shell_bed *b, int ms)

@@ -16,6 +16,7 @@ struct shell_bed_node {
     char database[PATH_MAX], guard[PATH_MAX];
     const char *archive; /* NULL: none */
     uint16_t port;
+    int keeper; /* a socket that holds the port once the node has stopped; -1: none */
     const struct node_shell_l1 *l1; /* of nodes started from now on; NULL: it reads none */
     uint64_t blocks, pending;       /* calls of on_block; newest height told */
 };
@@ -29,7 +30,7 @@ struct shell_bed {
     struct td_log log;
     uint64_t snapshot_blocks; /* of nodes started from now on */
     uint32_t leaves;          /* the same: room in their trees */
-    uint32_t errors;          /* lines of the log at level error */
+    _Atomic uint32_t errors;  /* lines of the log at level error, of any thread */
     size_t relay_saved_min;   /* of nodes started from now on */
     struct shell_bed_node node[SHELL_BED_NODES];
 };

@@ -51,6 +51,8 @@ Test(shell, one_validator_makes_and_executes_blocks_across_epochs, .fini = tear_
     for (uint64_t n = 0; n < 10; n++)
         cr_assert_eq(shell_bed_transfer(&bed, 0, 2, n, &tx), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) >= 150);
+    /* While an epoch's last block is the newest, the next epoch may have begun or not. */
+    SHELL_BED_UNTIL(&bed, 30, bed.node[0].shell->view.final_height % 64 != 0);
     struct node_shell_status s;
     node_shell_status(bed.node[0].shell, &s);
     cr_expect_eq(s.txs_executed, 10);
@@ -644,6 +646,17 @@ static const char *storage_error(uint32_t i)
     return s.storage_error;
 }
 
+/* The signer may be the first to notice, while the writer still syncs what found room. */
+static void fill_disk(void)
+{
+    const struct node_shell *s = bed.node[0].shell;
+    store_fault_disk_set(STORE_FAULT_FULL);
+    SHELL_BED_UNTIL(&bed, 20, storage_error(0) != NULL);
+    SHELL_BED_UNTIL(&bed, 20,
+                    s->written == s->chain_serial || (s->disk_full & SHELL_WAITS_WRITER) != 0);
+    shell_bed_turn(&bed, 5); /* the loop hears of the last commit */
+}
+
 /* No vote, no block, no end; then it goes on as if nothing had been. */
 Test(shell, a_full_disk_stops_a_node_until_there_is_space, .fini = tear_down)
 {
@@ -653,19 +666,18 @@ Test(shell, a_full_disk_stops_a_node_until_there_is_space, .fini = tear_down)
     shell_bed_start(&bed, 0);
     SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= 5);
     for (uint32_t i = 0; i < 3; i++) {
-        store_fault_disk_set(STORE_FAULT_FULL);
-        SHELL_BED_UNTIL(&bed, 20, storage_error(0) != NULL);
+        fill_disk();
         uint64_t head = shell_bed_head(&bed, 0), end = shell_bed_now_ns() + 500000000u;
         while (shell_bed_now_ns() < end)
             shell_bed_turn(&bed, 5);
         cr_expect_eq(shell_bed_head(&bed, 0), head);
         cr_expect_eq(bed.errors, i + 1u, "one line each time");
         store_fault_disk_set(STORE_FAULT_NONE);
-        SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= head + 5u);
-        cr_expect_null(storage_error(0));
+        /* Each thread looks for space by itself, and the writer may have had five blocks waiting.
+         */
+        SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= head + 5u && storage_error(0) == NULL);
     }
-    store_fault_disk_set(STORE_FAULT_FULL);
-    SHELL_BED_UNTIL(&bed, 20, storage_error(0) != NULL);
+    fill_disk();
     uint64_t head = shell_bed_head(&bed, 0), began = shell_bed_now_ns();
     shell_bed_stop(&bed, 0); /* nor does it wait for ever */
     cr_expect_lt(shell_bed_now_ns() - began, 5000000000u);

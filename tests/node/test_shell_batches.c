@@ -52,10 +52,10 @@ Test(shell_batches, the_last_of_an_epoch_is_certified_after_later_ones, .fini = 
     const char *at = bed.node[0].database;
     shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1, .batch_blocks = BATCH});
     shell_bed_start(&bed, 0);
+    /* A certificate waits for the sign guard, and later blocks do not wait for it. */
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > EPOCH + BATCH);
+    SHELL_BED_UNTIL(&bed, 60, certified(at, EPOCH) && certified(at, EPOCH + BATCH));
     shell_bed_stop(&bed, 0);
-    cr_assert(certified(at, EPOCH));
-    cr_assert(certified(at, EPOCH + BATCH));
     lose(at, EPOCH);
     cr_assert_not(certified(at, EPOCH));
     shell_bed_start(&bed, 0);
