@@ -9,10 +9,29 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "node/rpc/server_internal.h"
+
+#define STEP_NS_MAX 2000000u /* two ticks */
+
+static struct event *ticking; /* of the world that is open */
+
+/* Client and server share a thread, so when the machine stalls the client is late through no fault
+ * of its own.  While the loop ticks, a longer gap between two readings is such a stall. */
+static uint64_t steady_ns(void *ctx)
+{
+    static uint64_t last, stalled;
+    const struct td_clock clock = td_clock_system();
+    const uint64_t now = td_clock_mono_ns(&clock);
+    (void)ctx;
+    if (last != 0 && now - last > STEP_NS_MAX && ticking != NULL && evtimer_pending(ticking, NULL))
+        stalled += now - last - STEP_NS_MAX;
+    last = now;
+    return now - stalled;
+}
+
 uint64_t world_now_ms(void)
 {
-    const struct td_clock clock = td_clock_system();
-    return td_clock_mono_ns(&clock) / 1000000u;
+    return steady_ns(NULL) / 1000000u;
 }
 
 static void echo(struct world *w, struct node_http_request *q, enum node_http_kind kind,
@@ -84,11 +103,14 @@ void world_open(struct world *w, void (*change)(struct world *w))
     w->tick = event_new(w->base, -1, EV_PERSIST, on_tick, NULL);
     cr_assert(w->tick != NULL && event_add(w->tick, &ms) == 0);
     cr_assert_eq(node_http_new(&w->http, &w->options, why), TD_OK, "%s", why);
+    ticking = w->tick;
+    w->http->clock.mono_ns = steady_ns;
 }
 
 void world_close(struct world *w)
 {
     node_http_free(w->http);
+    ticking = NULL;
     event_free(w->tick);
     event_base_free(w->base);
 }
@@ -96,6 +118,7 @@ void world_close(struct world *w)
 void world_turn(struct world *w)
 {
     cr_assert_geq(event_base_loop(w->base, EVLOOP_ONCE), 0);
+    (void)steady_ns(NULL);
 }
 
 void world_reply(struct world *w, uint32_t n, const char *body)

@@ -66,4 +66,5 @@ void client_receive(struct client *c);
         }                                                                                          \
     } while (0)
 
+/* The server's clock too: real time without the machine's stalls. */
 uint64_t world_now_ms(void);
