@@ -11,6 +11,7 @@ struct event_base *loop;
 struct td_secp *secp;
 struct node nodes[NODES_MAX];
 uint64_t shift_ns;
+static uint64_t stopped_ns; /* 0: the nodes' clock runs */
 const struct p2p_chain CHAIN = {77, {{9, 8, 7}}};
 
 static struct td_log quiet;
@@ -32,7 +33,12 @@ uint64_t nets_now_ns(void)
 static uint64_t shifted(void *ctx)
 {
     (void)ctx;
-    return nets_now_ns() + shift_ns;
+    return (stopped_ns != 0 ? stopped_ns : nets_now_ns()) + shift_ns;
+}
+
+void nets_stop_clock(void)
+{
+    stopped_ns = nets_now_ns();
 }
 
 struct td_clock nets_clock(void)
@@ -66,7 +72,7 @@ void nets_run(int ms)
 
 void nets_set_up(void)
 {
-    shift_ns = 0;
+    shift_ns = stopped_ns = 0;
     memset(nodes, 0, sizeof nodes);
     td_log_init(&quiet, TD_LOG_DEBUG, TD_LOG_TEXT, NULL, td_clock_system(),
                 (struct td_log_sink){put_nothing, NULL});
@@ -201,7 +207,8 @@ void node_knows(uint32_t i, uint32_t other, bool by_key, uint16_t port)
     p->port = port != 0 ? port : p2p_net_port(nodes[other].net);
 }
 
-/* A port nobody listens on, for a node that is told it before it exists. */
+/* A port nobody listens on, for a node that is told it before it exists.  The socket stays open as
+ * long as the case's process lives, so that the port is given to no other test. */
 static uint16_t free_port(void)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -210,7 +217,6 @@ static uint16_t free_port(void)
     cr_assert_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
     cr_assert_eq(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
     cr_assert_eq(getsockname(fd, (struct sockaddr *)&at, &len), 0);
-    close(fd);
     return ntohs(at.sin_port);
 }
 

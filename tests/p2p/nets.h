@@ -40,6 +40,8 @@ extern const struct p2p_chain CHAIN;
 void nets_set_up(void);
 void nets_tear_down(void);
 struct td_clock nets_clock(void);
+/* From now on shift_ns alone moves it: for what must not have happened yet. */
+void nets_stop_clock(void);
 
 /* Options of node i: key, record, no static peers. */
 void node_prepare(uint32_t i);

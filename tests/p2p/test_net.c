@@ -258,6 +258,7 @@ Test(net, a_silent_peer_is_given_up)
     node_prepare(0);
     node_start(0);
     rogue_up(&r, 0, 5);
+    nets_stop_clock();
     shift_ns += 19u * P2P_SECOND_NS;
     nets_run(250);
     cr_assert_eq(nodes[0].downs, 0);

@@ -36,9 +36,10 @@ static void refused(uint32_t i, const struct p2p_hello *h)
     cr_assert_eq(nodes[0].ups, 0);
 }
 
+/* Waits for it to be the only one: a node dials the peers that it has lost. */
 static struct p2p_conn *only_conn(void)
 {
-    cr_assert(nodes[0].net->conns != NULL && nodes[0].net->conns->next == NULL);
+    UNTIL(nodes[0].net->conns != NULL && nodes[0].net->conns->next == NULL);
     return nodes[0].net->conns;
 }
 
@@ -150,16 +151,17 @@ Test(rogue, silence_at_every_step_ends_at_the_deadline)
 {
     struct rogue r[3];
     uint8_t first[32] = {9};
+    nets_stop_clock();
     rogue_connect(&r[0], 0);
     rogue_connect(&r[1], 0);
     rogue_send(&r[1], first, 31);
     rogue_connect(&r[2], 0);
     cr_assert(rogue_shake(&r[2], 5, &CHAIN));
     nets_run(150);
-    shift_ns += 4700u * (P2P_SECOND_NS / 1000u);
+    shift_ns += 4999u * (P2P_SECOND_NS / 1000u);
     nets_run(120);
-    cr_assert(nodes[0].net->conns != NULL);
-    shift_ns += P2P_SECOND_NS;
+    cr_assert_eq(nodes[0].net->stranger_count, 3);
+    shift_ns += 2u * (P2P_SECOND_NS / 1000u);
     for (int i = 0; i < 3; i++)
         rogue_closed(&r[i]);
     UNTIL(nodes[0].net->conns == NULL && nodes[0].net->stranger_count == 0);
@@ -168,6 +170,7 @@ Test(rogue, silence_at_every_step_ends_at_the_deadline)
 Test(rogue, an_address_has_so_many_handshakes_in_flight_and_a_second)
 {
     struct rogue r[4], more;
+    nets_stop_clock();
     node_stop(0);
     nodes[0].options.per_ip = 3;
     node_start(0);
