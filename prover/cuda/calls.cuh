@@ -12,28 +12,14 @@
 GPU_FN void p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *row,
                     const union gpu_round_constants *constants)
 {
+    struct p2_log cubes = {cells + P2_CUBE * stride, stride};
     uint32_t s[24];
     prv_p2_input(s, row);
     prv_p2_fill_inputs(cells, stride, row, s);
-    cells += P2_CUBE * stride;
     GPU_UNROLLED
     for (uint32_t i = 0; i < 24; i++)
         s[i] = kb_mont(s[i]);
-    GPU_ROLLED
-    for (uint32_t round = 0; round < 8; round++) {
-        p2_external(s);
-        GPU_ROLLED
-        for (uint32_t i = 0; round == 4 && i < 23; i++, cells += stride) {
-            s[0] = p2_cube(kb_add(s[0], constants->p2.partial[i]));
-            *cells = kb_plain(s[0]);
-            p2_internal(s);
-        }
-        GPU_UNROLLED
-        for (uint32_t i = 0; i < 24; i++, cells += stride) {
-            s[i] = p2_cube(kb_add(s[i], constants->p2.full[24 * round + i]));
-            *cells = kb_plain(s[i]);
-        }
-    }
+    p2_rounds(s, constants, cubes);
 }
 
 #define RECORD(type, index) (GPU_AT(const struct type, a->records) + (index))

@@ -5,23 +5,51 @@
 #include "base/core/field.h"
 #include "prover/cuda/thread.cuh"
 
-#define KB_ONE 0x01FFFFFEu /* 2^32 mod p */
+#define KB_MONT(constant) ((uint32_t)(((uint64_t)(constant) << 32) % TD_KB_P))
+#define KB_ONE KB_MONT(1)
+
+/* x < 2p */
+GPU_FN uint32_t kb_drop(uint32_t x)
+{
+    return gpu_min(x, x - TD_KB_P);
+}
+
+/* x in [-p, 2^31): what is not negative stays as it is. */
+GPU_FN uint32_t kb_lift(uint32_t x)
+{
+    return gpu_min(x, x + TD_KB_P);
+}
 
 GPU_FN uint32_t kb_add(uint32_t a, uint32_t b)
 {
-    return gpu_min(a + b, a + b - TD_KB_P);
+    return kb_drop(a + b);
+}
+
+GPU_OPAQUE uint32_t KB_MINUS_P = 0u - TD_KB_P;
+
+/* The same.  ptxas gives half of a kb_add to the multiplier, even where that is the busier unit;
+ * a sum of three stays with the adder.  tests/prover/cuda/pipes.py shows the balance. */
+GPU_FN uint32_t kb_add_on_adder(uint32_t a, uint32_t b)
+{
+    return kb_lift(a + b + KB_MINUS_P);
 }
 
 GPU_FN uint32_t kb_sub(uint32_t a, uint32_t b)
 {
-    return gpu_min(a - b, a - b + TD_KB_P);
+    return kb_lift(a - b);
 }
 
 /* x / 2^32, for x < 2^32 p. */
 GPU_FN uint32_t kb_reduce(uint64_t x)
 {
-    uint32_t q = (uint32_t)x * (0u - TD_KB_MONT_NEG_INV);
-    return kb_sub((uint32_t)(x >> 32), gpu_mul_high(q, TD_KB_P));
+    return kb_drop(gpu_mad_high((uint32_t)x * TD_KB_MONT_NEG_INV, TD_KB_P, x));
+}
+
+/* Factors in [-p, p]; the product is left in (-p, p), as p^2 + 2^31 p < 2^32 p. */
+GPU_FN int32_t kb_mul_signed(int32_t a, int32_t b)
+{
+    int64_t x = gpu_mul_wide_signed(a, b);
+    return gpu_mad_high_signed((int32_t)((uint32_t)x * TD_KB_MONT_NEG_INV), (int32_t)TD_KB_P, x);
 }
 
 /* One factor may be any word. */
@@ -34,8 +62,7 @@ GPU_FN uint32_t kb_mul(uint32_t a, uint32_t b)
 GPU_FN uint64_t kb_accumulate(uint64_t sum, uint32_t a, uint32_t b)
 {
     sum += (uint64_t)a * b;
-    uint32_t high = (uint32_t)(sum >> 32);
-    return (uint64_t)gpu_min(high, high - TD_KB_P) << 32 | (uint32_t)sum;
+    return (uint64_t)kb_drop((uint32_t)(sum >> 32)) << 32 | (uint32_t)sum;
 }
 
 GPU_FN uint32_t kb_mont(uint32_t plain)
@@ -48,10 +75,15 @@ GPU_FN uint32_t kb_plain(uint32_t a)
     return kb_reduce(a);
 }
 
-/* a / 2^bits for bits <= 24, as 1 / 2^bits = -(p - 1) / 2^bits. */
+/* a / 2^bits for bits <= 24, as 1 / 2^bits = -(p - 1) / 2^bits; left in (-p, a >> bits]. */
+GPU_FN uint32_t kb_shrink(uint32_t a, uint32_t bits)
+{
+    return (a >> bits) - (a & ((1u << bits) - 1)) * ((TD_KB_P - 1) >> bits);
+}
+
 GPU_FN uint32_t kb_halve(uint32_t a, uint32_t bits)
 {
-    return kb_sub(a >> bits, (a & ((1u << bits) - 1)) * ((TD_KB_P - 1) >> bits));
+    return kb_lift(kb_shrink(a, bits));
 }
 
 GPU_FN uint32_t kb_pow(uint32_t a, uint32_t e)

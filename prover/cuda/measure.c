@@ -90,9 +90,9 @@ double gpu_ntt_roofline(const struct gpu_rates *r)
     return roofline(r, r->log_rows / 2.0, r->log_rows, r->ntt_bytes / r->ntt_elements);
 }
 
-/* 215 S-boxes with a constant each; 9 external layers; 23 internal ones, whose small factors count
- * as a sum each. */
+/* 215 S-boxes with a constant each; 9 external layers; 23 internal ones on 15 elements and pairs
+ * (poseidon2.cuh): their total, each one's sum with it, and a sum for each small factor. */
 double gpu_p2_roofline(const struct gpu_rates *r)
 {
-    return roofline(r, 2 * 215, 215 + 9 * 110 + 23 * 70, 4 * TD_P2_RATE);
+    return roofline(r, 2 * 215, 215 + 9 * 110 + 23 * (14 + 15 + 14), 4 * TD_P2_RATE);
 }

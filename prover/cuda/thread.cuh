@@ -29,6 +29,7 @@ struct gpu_thread {
 #define GPU_FN static __device__ __forceinline__
 #define GPU_UNROLLED _Pragma("unroll")
 #define GPU_ROLLED _Pragma("unroll 1")
+#define GPU_OPAQUE __constant__ /* a constant whose value the compiler must not use */
 
 /* Not __cvta_global_to_generic: with it nvcc 13.0 does not finish compiling air.cuh. */
 GPU_FN void *gpu_pointer(uint64_t address)
@@ -37,9 +38,32 @@ GPU_FN void *gpu_pointer(uint64_t address)
     return (void *)address;
 }
 
-GPU_FN uint32_t gpu_mul_high(uint32_t a, uint32_t b)
+/* The upper word of a b + c.  ptxas makes one instruction of this pair, but two to four of
+ * mad.wide or of the same in C. */
+GPU_FN uint32_t gpu_mad_high(uint32_t a, uint32_t b, uint64_t c)
 {
-    return __umulhi(a, b);
+    uint32_t low = (uint32_t)c, high = (uint32_t)(c >> 32);
+    asm("mad.lo.cc.u32 %0, %2, %3, %0;\n\tmadc.hi.u32 %1, %2, %3, %1;"
+        : "+&r"(low), "+r"(high)
+        : "r"(a), "r"(b));
+    return high;
+}
+
+GPU_FN int32_t gpu_mad_high_signed(int32_t a, int32_t b, int64_t c)
+{
+    int32_t low = (int32_t)c, high = (int32_t)(c >> 32);
+    asm("mad.lo.cc.s32 %0, %2, %3, %0;\n\tmadc.hi.s32 %1, %2, %3, %1;"
+        : "+&r"(low), "+r"(high)
+        : "r"(a), "r"(b));
+    return high;
+}
+
+/* In C, nvcc multiplies without signs and corrects the result. */
+GPU_FN int64_t gpu_mul_wide_signed(int32_t a, int32_t b)
+{
+    int64_t product;
+    asm("mul.wide.s32 %0, %1, %2;" : "=l"(product) : "r"(a), "r"(b));
+    return product;
 }
 
 GPU_FN uint32_t gpu_swap_bytes(uint32_t a)
@@ -73,15 +97,26 @@ GPU_FN void gpu_atomic_increment(uint32_t *at)
 #define GPU_FN static inline
 #define GPU_UNROLLED
 #define GPU_ROLLED
+#define GPU_OPAQUE static const
 
 GPU_FN void *gpu_pointer(uint64_t address)
 {
     return (void *)(uintptr_t)address;
 }
 
-GPU_FN uint32_t gpu_mul_high(uint32_t a, uint32_t b)
+GPU_FN uint32_t gpu_mad_high(uint32_t a, uint32_t b, uint64_t c)
 {
-    return (uint32_t)((uint64_t)a * b >> 32);
+    return (uint32_t)(((uint64_t)a * b + c) >> 32);
+}
+
+GPU_FN int32_t gpu_mad_high_signed(int32_t a, int32_t b, int64_t c)
+{
+    return (int32_t)(((int64_t)a * b + c) >> 32);
+}
+
+GPU_FN int64_t gpu_mul_wide_signed(int32_t a, int32_t b)
+{
+    return (int64_t)a * b;
 }
 
 GPU_FN uint32_t gpu_swap_bytes(uint32_t a)

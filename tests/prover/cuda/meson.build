@@ -21,4 +21,9 @@ if guest_images.has_key('hello-guest')
     suite: ['e2e', 'prover'], env: test_env, timeout: 400)
 endif
 
+if nvcc.found()
+  benchmark('gpu-pipes', find_program('python3'),
+    args: [files('pipes.py'), prover_fatbin, fs.parent(nvcc.full_path())], timeout: 120)
+endif
+
 subdir('ptx')

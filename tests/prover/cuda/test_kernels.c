@@ -3,8 +3,10 @@
  */
 #include <stdlib.h>
 
+#include "base/core/poseidon2_tables.h"
+#include "base/core/rng.h"
 #include "prover/cuda/device_internal.h"
-#include "prover/cuda/field.cuh"
+#include "prover/cuda/poseidon2.cuh"
 #include "prover/field/ntt.h"
 #include "tests/prover/cuda/twins.h"
 
@@ -39,6 +41,54 @@ Test(gpu_kernels, arithmetic)
     }
     cr_expect_eq(wrong, 0);
     gpu_close(&g);
+}
+
+static bool congruent(uint64_t a, uint64_t b)
+{
+    return a % TD_KB_P == b % TD_KB_P;
+}
+
+/* Below `end`: mostly beside a multiple of 2^27, where quotients are guessed, or the very last. */
+static uint32_t edgy(struct td_rng *r, uint32_t end)
+{
+    uint32_t kind = (uint32_t)td_rng_below(r, 4), x = (uint32_t)td_rng_below(r, end);
+    uint32_t low = (uint32_t)td_rng_below(r, 2);
+    return kind == 0 ? x : kind == 1 ? end - 1 - low : ((x >> 27 << 27) + end - low) % end;
+}
+
+/* Hashes seldom come near the bounds within which corrections are left out. */
+Test(gpu_kernels, a_partial_round_at_its_bounds)
+{
+    static const uint32_t SINGLE[] = {0, 1, 2, 10, 21, 22}, LAZY = 1 << 3 | 7 << 5;
+    struct td_rng r;
+    uint32_t wrong = 0;
+    td_rng_init(&r, 1);
+    for (uint32_t n = 0; n < 200000; n++) {
+        uint32_t s[24], was[24], u[P2_PAIRS], before[P2_PAIRS], next[P2_PAIRS], end[P2_PAIRS];
+        uint32_t constant = edgy(&r, TD_KB_P);
+        uint64_t sum = 0;
+        for (uint32_t i = 0; i < 24; i++)
+            was[i] = s[i] = edgy(&r, TD_KB_P);
+        uint32_t x = td_kb_raw_add(s[0], constant);
+        was[0] = td_kb_mont_mul(td_kb_mont_mul(x, x), x);
+        for (uint32_t i = 0; i < 6; i++)
+            sum += was[SINGLE[i]];
+        for (uint32_t i = 0; i < P2_PAIRS; i++) {
+            end[i] = TD_KB_P + ((LAZY >> i & 1) << 23);
+            next[i] = before[i] = edgy(&r, end[i]);
+            u[i] = edgy(&r, end[i]);
+            sum += u[i];
+        }
+        p2_partial_round(s, next, u, constant, &(struct p2_log){0});
+        for (const uint32_t *i = SINGLE; i < SINGLE + 6; i++)
+            wrong += s[*i] != (sum + td_kb_mont_mul(was[*i], TD_P2_DIAG_24[*i])) % TD_KB_P;
+        for (uint32_t i = 0; i < P2_PAIRS; i++) {
+            uint32_t v = TD_P2_DIAG_24[p2_pair_of(i).a];
+            wrong += next[i] >= end[i] ||
+                     !congruent(next[i], 2 * sum + td_kb_mont_mul(before[i], td_kb_mont_mul(v, v)));
+        }
+    }
+    cr_expect_eq(wrong, 0);
 }
 
 /* Two cosets, and back.  The arena ends with the matrix, whose last tile is not full. */
@@ -117,7 +167,7 @@ Test(gpu_rates, a_roofline_is_the_lowest_ceiling)
 {
     struct gpu_rates r = {.copy_bytes = 1600,
                           .products = 860,
-                          .sums = 2815,
+                          .sums = 2194,
                           .ntt_elements = 1,
                           .ntt_bytes = 16,
                           .log_rows = 20};

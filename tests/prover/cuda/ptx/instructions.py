@@ -174,6 +174,12 @@ def load(s, space, non_coherent, kind):
             + "".join(s.write(to, kind, f"at[{i}]") for i, to in enumerate(targets)))
 
 
+@handles(r"ld\.const" + STORED)
+def load_constant(s, kind):
+    """Constants lie among the tables."""
+    return load(s, "global", None, kind)
+
+
 @handles(r"st(?:\.(global|shared))?(?:\.c[gs])?(?:\.v[24])?" + STORED)
 def store(s, space, kind):
     (address,), sources = map(elements, s.operands(2))

@@ -25,6 +25,7 @@ HEAD = """.version 7.8
 .extern .shared .align 16 .b8 words[];
 .global .align 4 .b8 table[12] = {1, 2, 3, 4, 5};
 .global .align 4 .b8 other[4] = {6, 7};
+.const .align 4 .u32 word = -2;
 """
 # g, s: the arena and shared memory; own_g, own_s: word `id` of them. first, last: of a block; early: block 0.
 ENTRY = """.visible .entry NAME(.param .align 8 .b8 arguments[8]) .maxntid 64, 1, 1 {
@@ -73,6 +74,7 @@ RESULTS = {
     "st.global.u32 [g], 0x8000; ld.global.s8 r, [g+1]": -128, "st.u32 [g], -1; ld.u32 d, [g]": 0xffffffff,
     "mov.u32 x, 7; st.shared.v2.u32 [s], {id, x}; cvta.shared.u64 d, words; ld.u64 d, [d]": 7 << 32,
     "ld.global.nc.u32 r, [table+4]": 5, "ld.global.u32 r, [table+8]": 0, "ld.global.u32 r, [other]": 0x706,
+    "ld.const.u32 r, [word]": -2,
     "st.shared.u32 [s], 9; sub.u32 x, s, 0x10000; ld.shared.u32 r, [x+0x10000]": 9,
     "st.u32 [g], 5; red.min.s32 [g], -3; red.max.u32 [g], 1; red.add.u32 [g], 1; atom.exch.b32 r, [g], 0": -2,
 }
@@ -232,9 +234,9 @@ class Ptx(unittest.TestCase):
 
     def test_what_is_unknown_is_named(self):
         for code, named in UNKNOWN.items():
-            with self.subTest(code=code), self.assertRaisesRegex(Unsupported, "^12: .*" + re.escape(named)):
+            with self.subTest(code=code), self.assertRaisesRegex(Unsupported, "^13: .*" + re.escape(named)):
                 translate(HEAD + entry("k", code))
-        with self.assertRaisesRegex(Unsupported, r"^7: .*\.const"):
+        with self.assertRaisesRegex(Unsupported, r"^8: .*\.const"):
             translate(HEAD + ".const .b8 table[4];")
 
     def test_the_tiny_kernels_are_valid_ptx(self):

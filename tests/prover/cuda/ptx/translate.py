@@ -17,6 +17,7 @@ IGNORED = re.compile(r"//.*|\.(?:loc|file)\s.*|\.section\s+\.debug_str\s*\{[^}]*
 MODULE_ITEM = re.compile(r"""\.version\ [\d.]+ | \.target\ sm_\d+ | \.address_size\ 64
     | \.extern\ \.shared\ \.align\ \d+\ \.b8\ (?P<shared>\w+)\[\];
     | \.global\ \.align\ (?P<align>\d+)\ \.b8\ (?P<table>[$\w]+)\[(?P<size>\d+)\]\ =\ \{(?P<values>[\d,\ ]+)\};
+    | \.const\ \.align\ 4\ \.u32\ (?P<word>\w+)\ =\ (?P<value>-?\d+);
     | \.visible\ \.entry\ (?P<entry>\w+)\(\s*\.param\ \.align\ \d+\ \.b8\ (?P<param>\w+)\[(?P<bytes>\d+)\]\s*\)
       \s*\.maxntid\ (?P<threads>\d+)(,\ 1,\ 1)? \s*(\.minnctapersm\ \d+\s*)? \{""", re.X)
 BODY_ITEM = re.compile(r"""[{}] | \.pragma\ "[^"]*"; | (?P<label>[$\w]+):
@@ -182,7 +183,8 @@ def waiting(s, number):
 
 def table_of(item, address):
     """Zeros at the end are left out of an initialiser."""
-    data = bytes(map(int, item["values"].split(","))).ljust(int(item["size"]), b"\0")
+    data = ((int(item["value"]) % 2**32).to_bytes(4, "little") if item["word"] else
+            bytes(map(int, item["values"].split(","))).ljust(int(item["size"]), b"\0"))
     words = ", ".join(hex(int.from_bytes(data[i:i + 8], "little")) for i in range(0, len(data), 8))
     return f"{{{address}, {len(data)}, (const uint64_t[]){{{words}}}}},"
 
@@ -194,9 +196,9 @@ def translate(text):
             item = source.take(MODULE_ITEM)
             if item["shared"]:
                 symbols[item["shared"]] = "PTX_SHARED_BASE"
-            elif item["table"]:  # far apart, and no better aligned than promised
-                symbols[item["table"]] = f"(PTX_TABLES_BASE + {len(tables) << 32} + {item['align']})"
-                tables.append(table_of(item, symbols[item["table"]]))
+            elif name := item["table"] or item["word"]:  # far apart, and no better aligned than promised
+                symbols[name] = f"(PTX_TABLES_BASE + {len(tables) << 32} + {item['align'] or 4})"
+                tables.append(table_of(item, symbols[name]))
             elif item["entry"]:
                 kernels.append(Kernel(item, symbols, source))
     except Unsupported as error:
