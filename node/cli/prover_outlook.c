@@ -88,13 +88,13 @@ static double pace_of(const struct prover_outlook *o)
 
 /* The longest chain of jobs that wait for one another, or all work over all workers: whichever is
  * more. */
-static double time_left(const struct prover_outlook *o, uint64_t now_ms)
+static double time_left(const struct prover_outlook *o, bool only_marked, uint64_t now_ms)
 {
     double pace = pace_of(o), all = 0, longest = 0;
     double *ends = calloc(o->count + 1, sizeof *ends);
     for (size_t i = 0; i < o->count && ends != NULL; i++) {
         const struct prover_line *line = &o->lines[i];
-        if (line->job.state == STORE_JOB_DONE || line->stuck)
+        if (line->job.state == STORE_JOB_DONE || line->stuck || (only_marked && !line->marked))
             continue;
         double own = pace * work_of(&line->job);
         if (line->job.state == STORE_JOB_LEASED && now_ms > line->job.taken_ms)
@@ -126,7 +126,7 @@ enum td_error prover_outlook_get(struct prover_outlook *out, struct store_jobs *
         out->stuck += line->stuck;
     }
     if (err == TD_OK)
-        out->seconds_left = time_left(out, now_ms);
+        out->seconds_left = time_left(out, false, now_ms);
     return err;
 }
 
@@ -136,7 +136,7 @@ void prover_outlook_free(struct prover_outlook *o)
     *o = (struct prover_outlook){.lines = NULL};
 }
 
-void prover_outlook_mark(struct prover_outlook *o, uint64_t id)
+void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms)
 {
     for (size_t i = o->count; i-- > 0;) {
         struct prover_line *line = &o->lines[i];
@@ -144,6 +144,7 @@ void prover_outlook_mark(struct prover_outlook *o, uint64_t id)
         for (uint32_t k = 0; line->marked && k < line->need_count; k++)
             o->lines[line->needs[k]].marked = true;
     }
+    o->seconds_left = time_left(o, true, now_ms);
 }
 
 /* ---- printing */

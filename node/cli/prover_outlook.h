@@ -27,8 +27,9 @@ TD_MUST_CHECK enum td_error prover_outlook_get(struct prover_outlook *out, struc
                                                uint64_t now_ms, struct store_error *error);
 void prover_outlook_free(struct prover_outlook *o);
 
-/* Marks this job and all that it needs, directly or not: a store may have other nodes' jobs too. */
-void prover_outlook_mark(struct prover_outlook *o, uint64_t id);
+/* Marks this job and all that it needs, directly or not: a store may have other proofs' jobs too.
+ * seconds_left becomes that of these alone. */
+void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms);
 
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */
 void prover_outlook_print(FILE *to, const struct prover_outlook *o);

@@ -17,14 +17,22 @@
 
 #define SETTLE_TEXT_BYTES 240u
 
-/* The proof in hand.  The first six outlive the process, in DIR/proving. */
-struct settle_proving {
+/* The jobs of one proof. */
+struct settle_graph {
     uint64_t first, last; /* batches */
-    uint64_t job;         /* the last of its graph; 0: there is no such proof */
-    uint64_t done_job;    /* of the proof before: it tells the pace, and a reorg may ask for it */
-    struct td_hash claim, done_claim; /* of these two, as prover_batch_add gave them */
-    uint64_t again_ms;                /* no new graph and no new connection before */
-    char trouble[SETTLE_TEXT_BYTES];  /* and why */
+    uint64_t job;         /* the last; 0: there is no such proof */
+    struct td_hash claim; /* as prover_batch_add gave it */
+};
+
+/* The three graphs outlive the process, in DIR/proving. */
+struct settle_proving {
+    struct settle_graph current; /* from where L1 stands; outlook and proof are of this one */
+    struct settle_graph next;    /* from where that ends, begun early behind a backlog */
+    struct settle_graph done;    /* the one before: it tells the pace, and a reorg may ask for it */
+    bool next_tried;             /* once for each current one */
+    uint64_t range_runs;         /* most in a proof of several batches, by the provers' pace */
+    uint64_t again_ms;           /* no new graph and no new connection before */
+    char trouble[SETTLE_TEXT_BYTES]; /* and why */
     struct node_turn turn, undone;
     struct prover_outlook outlook;
     struct l1_proof proof; /* zeroed until the job is done */

@@ -2,7 +2,10 @@
  *
  *     our turn ─▶ jobs ─▶ the last one done and verified ─▶ header, parts, finish ─▶ prove
  *         ▲                                                                            │
- *         ╰── L1 is no longer where the proof begins: by this proof or anybody else's ─╯ */
+ *         ╰── L1 is no longer where the proof begins: by this proof or anybody else's ─╯
+ *
+ * Behind a backlog the jobs of the next proof are added early: else workers would be idle during a
+ * proof's last joins, which come one after the other, and during the four blocks that L1 takes. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +20,11 @@
 #include "node/exit_codes.h"
 #include "node/prove/claim.h"
 
-/* Runs that several batches in one proof may have: all of them are in memory at once. */
-#define RANGE_RUNS_MAX 64u
+/* Several batches in one proof may have as many runs as the provers do in this time, a third of the
+ * shortest delay after which L1 lets anybody drop unproven batches; at least, and at first, so
+ * many. */
+#define RANGE_MS (20u * 60 * 1000)
+#define RANGE_RUNS_MIN 64u
 /* After a graph could not be made or the store failed, and after a job's own pause, before the next
  * try. */
 #define AGAIN_MS 30000u
@@ -32,17 +38,19 @@
 static void remember(const struct settle *s)
 {
     const struct settle_proving *p = &s->proving;
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], claims[2][TD_HASH_TEXT_BYTES];
+    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], claims[3][TD_HASH_TEXT_BYTES];
     settle_path(path, s, "proving");
     settle_path(made, s, "proving.new");
     FILE *f = fopen(made, "we");
     if (f == NULL)
         return;
-    fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", p->first, p->last, p->job,
-            p->done_job);
-    td_hash_print(claims[0], &p->claim);
-    td_hash_print(claims[1], &p->done_claim);
-    fprintf(f, "%s %s\n", claims[0], claims[1]);
+    td_hash_print(claims[0], &p->current.claim);
+    td_hash_print(claims[1], &p->done.claim);
+    td_hash_print(claims[2], &p->next.claim);
+    fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n%s %s\n", p->current.first,
+            p->current.last, p->current.job, p->done.job, claims[0], claims[1]);
+    fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n", p->next.first, p->next.last, p->next.job,
+            claims[2]);
     if (fclose(f) == 0)
         rename(made, path);
 }
@@ -54,6 +62,11 @@ static bool read_hash(FILE *f, struct td_hash *out)
            td_hex_decode_fixed(out->b, TD_HASH_BYTES, TD_HEX_PREFIXED, text, strlen(text)) == TD_OK;
 }
 
+static bool read_numbers(FILE *f, struct settle_graph *out)
+{
+    return fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64, &out->first, &out->last, &out->job) == 3;
+}
+
 static void recall(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
@@ -62,10 +75,11 @@ static void recall(struct settle *s)
     FILE *f = fopen(path, "re");
     if (f == NULL)
         return;
-    if (fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64, &p->first, &p->last, &p->job,
-               &p->done_job) != 4 ||
-        !read_hash(f, &p->claim) || !read_hash(f, &p->done_claim))
-        p->job = p->done_job = 0;
+    if (!read_numbers(f, &p->current) || fscanf(f, "%" SCNu64, &p->done.job) != 1 ||
+        !read_hash(f, &p->current.claim) || !read_hash(f, &p->done.claim))
+        p->current.job = p->done.job = 0;
+    else if (!read_numbers(f, &p->next) || !read_hash(f, &p->next.claim))
+        p->next.job = 0;
     fclose(f);
 }
 
@@ -113,26 +127,27 @@ struct last_job {
 
 /* TD_E_NOTFOUND also where it is a proof of something else: a store that was replaced or restored
  * gives numbers out again. */
-static enum td_error find_last(struct settle *s, struct last_job *out, uint64_t id,
-                               const struct td_hash *claim, struct store_error *error)
+static enum td_error find_last(struct settle *s, struct last_job *out,
+                               const struct settle_graph *graph, struct store_error *error)
 {
     struct td_arena arena;
     struct td_hash hash;
     td_arena_init(&arena, out->room, sizeof out->room);
-    enum td_error err = store_jobs_get(s->jobs, id, &out->job, error);
+    enum td_error err = store_jobs_get(s->jobs, graph->job, &out->job, error);
     if (err == TD_OK && out->job.input_bytes > PROVER_JOB_ID_BYTES + sizeof(struct node_joint))
         return TD_E_NOTFOUND;
     if (err == TD_OK)
-        err = store_jobs_input(s->jobs, id, &arena, &out->input, error);
+        err = store_jobs_input(s->jobs, graph->job, &arena, &out->input, error);
     if (err != TD_OK)
         return err;
     td_keccak256(&hash, out->input.ptr, out->input.len);
-    return td_hash_eq(&hash, claim) ? TD_OK : TD_E_NOTFOUND;
+    return td_hash_eq(&hash, &graph->claim) ? TD_OK : TD_E_NOTFOUND;
 }
 
 int settle_prover_open(struct settle *s)
 {
     int code = prover_programs_open(&s->c, &s->programs);
+    s->proving.range_runs = RANGE_RUNS_MIN;
     recall(s);
     return code == NODE_EXIT_OK ? open_store(s) : code;
 }
@@ -162,49 +177,63 @@ static bool find_verifier(struct settle *s, struct td_addr *out)
     return false;
 }
 
-/* The runs of `from` and of as many committed batches behind it as one proof should have. */
-static enum td_error collect(struct settle *s, const struct node_closed *from,
-                             struct node_runs *out)
+static uint64_t blocks_of_a_proof(const struct settle *s)
 {
-    const uint64_t blocks =
-        (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_PROVER_BATCH_BLOCKS);
-    struct settle_proving *p = &s->proving;
+    return (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_PROVER_BATCH_BLOCKS);
+}
+
+/* The runs of `from` and of as many committed batches behind it as one proof should have. */
+static enum td_error collect(const struct settle *s, struct node_runs *out,
+                             struct settle_graph *graph, const struct node_closed *from)
+{
     struct node_archive_batch to;
-    p->first = p->last = from->number;
-    while (p->last + 1 < s->now.committed &&
-           node_archive_batch(s->archive, p->last + 1, &to) == TD_OK &&
-           to.closed.last_block - from->first_block < blocks)
-        p->last++;
-    for (;; p->last = (p->first + p->last) / 2) {
-        enum td_error err = node_archive_batch(s->archive, p->last, &to);
+    graph->first = graph->last = from->number;
+    while (graph->last + 1 < s->now.committed &&
+           node_archive_batch(s->archive, graph->last + 1, &to) == TD_OK &&
+           to.closed.last_block - from->first_block < blocks_of_a_proof(s))
+        graph->last++;
+    for (;; graph->last = (graph->first + graph->last) / 2) {
+        enum td_error err = node_archive_batch(s->archive, graph->last, &to);
         if (err == TD_OK)
             err = node_runs_collect(out, s->archive, from->first_block, to.closed.last_block,
-                                    p->last == p->first ? PROVER_RUNS_MAX : RANGE_RUNS_MAX);
-        if (err == TD_OK || p->last == p->first)
+                                    graph->last == graph->first ? PROVER_RUNS_MAX
+                                                                : s->proving.range_runs);
+        if (err == TD_OK || graph->last == graph->first)
             return err;
         node_runs_free(out);
     }
 }
 
-static void begin(struct settle *s)
+static bool may_prove(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b)
 {
-    struct settle_proving *p = &s->proving;
-    struct node_runs runs = {.count = 0};
-    struct node_archive_batch b;
     struct td_addr verifier;
-    if (s->now.committed == s->now.proven ||
-        node_archive_batch(s->archive, s->now.proven, &b) != TD_OK ||
-        !settle_is_my_turn(s, &p->turn, &b, NODE_OPT_PROVER_TAKEOVER_AFTER) ||
-        !find_verifier(s, &verifier) || pauses(s))
-        return;
+    return settle_is_my_turn(s, turn, b, NODE_OPT_PROVER_TAKEOVER_AFTER) &&
+           find_verifier(s, &verifier);
+}
+
+/* An exit code; NODE_EXIT_CHECK_FAILED: the archive has no such runs. */
+static int add_graph(struct settle *s, struct settle_graph *out, const struct node_closed *from)
+{
+    struct node_runs runs = {.count = 0};
     int code = NODE_EXIT_CHECK_FAILED;
-    if (collect(s, &b.closed, &runs) == TD_OK)
-        code = prover_batch_add(&s->c, s->programs, s->jobs, runs.list, runs.count, &p->job,
-                                &p->claim);
+    if (collect(s, &runs, out, from) == TD_OK)
+        code = prover_batch_add(&s->c, s->programs, s->jobs, runs.list, runs.count, &out->job,
+                                &out->claim);
     node_runs_free(&runs);
     if (code != NODE_EXIT_OK)
-        p->job = 0;
+        out->job = 0;
     remember(s);
+    return code;
+}
+
+static void begin(struct settle *s)
+{
+    struct node_archive_batch b;
+    if (s->now.committed == s->now.proven ||
+        node_archive_batch(s->archive, s->now.proven, &b) != TD_OK ||
+        !may_prove(s, &s->proving.turn, &b) || pauses(s))
+        return;
+    int code = add_graph(s, &s->proving.current, &b.closed);
     if (code == NODE_EXIT_CHECK_FAILED) {
         char batch[32];
         snprintf(batch, sizeof batch, "batch %" PRIu64, b.closed.number);
@@ -216,28 +245,76 @@ static void begin(struct settle *s)
     }
 }
 
-/* The proof in hand has served, or never will. */
+/* Only a proof that waiting would not make longer, and only where this node would be first for it:
+ * nobody is late yet.  What fails is left to `begin`, and must not disturb the current proof. */
+static void begin_next(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    struct node_turn at_once = {.due = false};
+    struct node_archive_batch b;
+    if (p->next_tried || s->hurry || s->now.committed <= p->current.last + 1 ||
+        node_archive_batch(s->archive, p->current.last + 1, &b) != TD_OK ||
+        s->now.last_block + 1 < b.closed.first_block + blocks_of_a_proof(s) ||
+        !may_prove(s, &at_once, &b))
+        return;
+    p->next_tried = true;
+    (void)add_graph(s, &p->next, &b.closed);
+}
+
+/* From the current proof, whose last job this is.  Time that it waited counts too. */
+static void learn_pace(struct settle_proving *p, const struct store_job *last)
+{
+    uint64_t runs = 0,
+             ms = last->changed_ms > last->added_ms ? last->changed_ms - last->added_ms : 1;
+    for (size_t i = 0; i < p->outlook.count; i++)
+        runs += p->outlook.lines[i].marked && p->outlook.lines[i].job.kind == PROVER_JOB_GUEST;
+    runs = runs * RANGE_MS / ms;
+    p->range_runs = runs < RANGE_RUNS_MIN    ? RANGE_RUNS_MIN
+                    : runs < PROVER_RUNS_MAX ? runs
+                                             : PROVER_RUNS_MAX;
+}
+
+/* False: the store is away, and it has to be done again. */
+static bool drop(struct settle *s, struct settle_graph *graph)
+{
+    struct store_error error;
+    struct last_job last;
+    enum td_error err = graph->job == 0 ? TD_E_NOTFOUND : find_last(s, &last, graph, &error);
+    if (err == TD_OK || err == TD_E_CORRUPT)
+        err = store_jobs_drop(s->jobs, graph->job, &error);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        leave_store(s, error.text);
+    if (err != TD_E_BUSY)
+        graph->job = 0;
+    return err != TD_E_BUSY;
+}
+
+/* The proof in hand has served, or never will.  The next one takes its place if L1 stands where
+ * that begins; kept otherwise, its jobs would be worked on before those that come first. */
 static void retire(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     struct store_error error;
     struct last_job last;
-    enum td_error err = find_last(s, &last, p->job, &p->claim, &error);
-    bool done = err == TD_OK && last.job.state == STORE_JOB_DONE;
-    if (done)
-        err = p->job == p->done_job ? TD_E_NOTFOUND
-                                    : find_last(s, &last, p->done_job, &p->done_claim, &error);
-    if (err == TD_OK || err == TD_E_CORRUPT)
-        err = store_jobs_drop(s->jobs, done ? p->done_job : p->job, &error);
-    if (err != TD_OK && err != TD_E_NOTFOUND)
-        leave_store(s, error.text);
-    if (err == TD_E_BUSY)
+    if (p->next.first != s->now.proven && (!drop(s, &p->next) || s->jobs == NULL))
         return;
-    if (done) {
-        p->done_job = p->job;
-        p->done_claim = p->claim;
+    enum td_error err = find_last(s, &last, &p->current, &error);
+    if (err == TD_E_BUSY) {
+        leave_store(s, error.text);
+        return;
     }
-    p->job = 0;
+    if (err == TD_OK && last.job.state == STORE_JOB_DONE) {
+        learn_pace(p, &last.job);
+        /* After a reorg the one before may be wanted again. */
+        if (p->done.job != p->current.job && p->done.job != p->next.job && !drop(s, &p->done))
+            return;
+        p->done = p->current;
+    } else if (!drop(s, &p->current)) {
+        return;
+    }
+    p->current = p->next;
+    p->next.job = 0;
+    p->next_tried = false;
     l1_proof_free(&p->proof);
     prover_outlook_free(&p->outlook);
     remember(s);
@@ -297,7 +374,7 @@ static enum td_error tend_graph(struct settle *s, struct store_error *error)
     const uint64_t now = prover_now_ms();
     struct prover_outlook before = p->outlook;
     enum td_error err = prover_outlook_get(&p->outlook, s->jobs, now, error);
-    prover_outlook_mark(&p->outlook, p->job);
+    prover_outlook_mark(&p->outlook, p->current.job, now);
     log_failures(s, &before, &p->outlook);
     prover_outlook_free(&before);
     for (size_t i = 0; i < p->outlook.count && err == TD_OK; i++)
@@ -310,18 +387,22 @@ void settle_tend_jobs(struct settle *s)
     struct settle_proving *p = &s->proving;
     struct store_error error;
     struct last_job last;
+    struct node_joint joint;
     if (s->jobs == NULL && !pauses(s))
         (void)open_store(s);
-    if (s->jobs == NULL || p->job == 0)
+    if (s->jobs == NULL || p->current.job == 0)
         return;
-    enum td_error err = find_last(s, &last, p->job, &p->claim, &error);
-    if (err == TD_OK)
-        err = tend_graph(s, &error);
+    enum td_error err = find_last(s, &last, &p->current, &error);
+    if (err == TD_OK) /* no worker takes jobs of an earlier release */
+        err = prover_batch_joint(&joint, &s->programs->recursion, &last.job, last.input)
+                  ? tend_graph(s, &error)
+                  : TD_E_NOTFOUND;
     bool lost = err == TD_E_NOTFOUND || err == TD_E_CORRUPT;
     if (err != TD_OK && !lost)
         leave_store(s, error.text);
     if (lost && p->proof.bytes == NULL) {
-        pause_for(s, "job store", "jobs are gone or damaged, and will be made anew");
+        pause_for(s, "job store",
+                  "jobs are gone, damaged or of another release, and will be made anew");
         retire(s);
     }
 }
@@ -350,7 +431,7 @@ static void take(struct settle *s, const struct store_job *job, struct td_bytes 
     if (prover_take(&proof, &s->c, s->jobs, job->id, by, output, arena, text) != TD_OK)
         settle_wait(s, "%.200s", text);
     else if (prover_cut(&s->c, &p->proof, &by->key.key, &verifier, proof) == NODE_EXIT_OK &&
-             node_archive_put_proof(s->archive, p->first, p->last, proof) != TD_OK)
+             node_archive_put_proof(s->archive, p->current.first, p->current.last, proof) != TD_OK)
         settle_wait(s, "the proof cannot be kept in %.150s", s->archive);
 }
 
@@ -359,7 +440,7 @@ static void take_if_done(struct settle *s)
     struct store_error error;
     struct td_arena arena;
     struct last_job last;
-    if (find_last(s, &last, s->proving.job, &s->proving.claim, &error) != TD_OK ||
+    if (find_last(s, &last, &s->proving.current, &error) != TD_OK ||
         last.job.state != STORE_JOB_DONE ||
         td_mem_arena_new(&arena, PROVER_TAKE_BYTES_MAX + 64u) != TD_OK)
         return;
@@ -375,30 +456,33 @@ static void post(struct settle *s)
     if (err != TD_OK && err != TD_E_BUSY && err != TD_E_NOTFOUND)
         settle_wait(s, "%.200s", l1_sender_why(s->sender));
     else if (settle_answered(s, err) && proven)
-        settle_prove_batch(s, s->proving.last);
+        settle_prove_batch(s, s->proving.current.last);
 }
 
 /* A proof leads on from where L1 stands, and from nowhere else. */
 static bool is_obsolete(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
-    if (s->now.proven < p->first)
-        return node_turn_is_mine(&p->undone, p->first, UNDONE_TURNS,
+    if (s->now.proven < p->current.first)
+        return node_turn_is_mine(&p->undone, p->current.first, UNDONE_TURNS,
                                  settle_option_ms(s, NODE_OPT_L1_RESUBMIT_AFTER), settle_now_ms());
     p->undone.due = false;
-    return s->now.proven > p->first;
+    return s->now.proven > p->current.first;
 }
 
 void settle_prove(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     /* Each step may lose the store; a proof in hand is sent without it. */
-    if (s->jobs != NULL && p->job != 0 && is_obsolete(s))
+    if (s->jobs != NULL && p->current.job != 0 && is_obsolete(s))
         retire(s);
-    if (s->jobs != NULL && p->job == 0)
+    if (s->jobs != NULL && p->current.job == 0)
         begin(s);
-    if (s->jobs != NULL && p->job != 0 && p->proof.bytes == NULL)
+    if (s->jobs != NULL && p->current.job != 0 && p->proof.bytes == NULL)
         take_if_done(s);
-    if (p->proof.bytes != NULL && s->now.proven == p->first)
+    if (p->proof.bytes != NULL && s->now.proven == p->current.first)
         post(s);
+    if (s->jobs != NULL && p->current.job != 0 && p->next.job == 0 &&
+        s->now.proven == p->current.first)
+        begin_next(s);
 }

@@ -62,18 +62,18 @@ static json_t *proving(const struct settle_proving *p)
     const char *stage = p->proof.bytes != NULL ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
     const uint64_t now = prover_now_ms();
     double spent = 0, left = p->outlook.seconds_left;
-    if (p->job == 0 || p->outlook.count == 0)
+    if (p->current.job == 0 || p->outlook.count == 0)
         return json_null();
     for (size_t i = p->outlook.count; i-- > 0;) {
         const struct store_job *job = &p->outlook.lines[i].job;
         if (p->outlook.lines[i].marked && job->state == STORE_JOB_LEASED &&
             job->lease_end_ms >= now)
             stage = stage_of(job);
-        if (job->id == p->job && now > job->added_ms)
+        if (job->id == p->current.job && now > job->added_ms)
             spent = (double)(now - job->added_ms) / 1000;
     }
-    return json_pack("{s:[I,I],s:s,s:f,s:I,s:o}", "batches", (json_int_t)p->first,
-                     (json_int_t)p->last, "stage", stage, "part",
+    return json_pack("{s:[I,I],s:s,s:f,s:I,s:o}", "batches", (json_int_t)p->current.first,
+                     (json_int_t)p->current.last, "stage", stage, "part",
                      left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), "secondsLeft",
                      (json_int_t)left, "stages", stages(p));
 }
@@ -112,7 +112,7 @@ static void look_here(struct settle *s)
     for (; node_archive_batch(s->archive, t->batches.closed, &b) == TD_OK; t->batches.closed++)
         t->last_block.closed = b.closed.last_block;
     bool in_hand = s->proving.proof.bytes != NULL &&
-                   node_archive_batch(s->archive, s->proving.last, &b) == TD_OK;
+                   node_archive_batch(s->archive, s->proving.current.last, &b) == TD_OK;
     t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""`tandem settle` on a job store that hangs, is lost, damaged or shared.  A local network commits batches; each test has an empty
-PostgreSQL database and a new `tandem settle` of n0.  Nothing is proven.  Usage: job_store.py TANDEM"""
+"""`tandem settle` on a job store that hangs, is lost, damaged or shared, and behind a backlog.  A local network commits
+batches; each test has an empty PostgreSQL database and a new `tandem settle` of n0.  Nothing is proven.
+Usage: job_store.py TANDEM"""
 import json
 import os
 import pathlib
@@ -9,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -44,24 +46,29 @@ def last_jobs():
 
 
 @unittest.skipIf(find_program(ROOT / "node_modules", "anvil") is None, "no anvil among npm's packages (make npm)")
-class JobStore(unittest.TestCase):
+class Network(unittest.TestCase):
+    OPTIONS = []
+
     @classmethod
     def setUpClass(cls):
         cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.home = cls.dir / "n0"
-        tandem("testnet", "up", "--dir", cls.dir, "--base-port", free_base(), "--queue", SERVER.queue, "--detach")
+        cls.base = free_base()
+        tandem("testnet", "up", "--dir", cls.dir, "--base-port", cls.base, "--queue", SERVER.queue, "--detach", *cls.OPTIONS)
         cls.addClassCleanup(tandem, "testnet", "down", "--dir", cls.dir)
         services = json.loads((cls.dir / "testnet.json").read_text())["services"]
         os.kill(services[PROVER]["pid"], signal.SIGKILL)
         (cls.memory,) = until("a batch is to be proven", lambda: list(cls.home.glob("data/*/proving")), 400)
+        cls.prepare()
         os.kill(services[SETTLE]["pid"], signal.SIGKILL)
+
+    @classmethod
+    def prepare(cls):
+        """While n0 still commits."""
 
     def setUp(self):
         sql("DROP SCHEMA IF EXISTS tandem CASCADE")
         self.memory.unlink(missing_ok=True)
-        self.settle = self.start("settle")
-        until("there are jobs", self.memory.exists)
-        (self.last,) = last_jobs()
 
     def start(self, *words):
         with open(self.dir / f"{words[0]}.log", "w", encoding="utf-8") as log:
@@ -70,8 +77,9 @@ class JobStore(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def status(self):
-        return json.loads(self.memory.with_name("status.json").read_text())
+    @classmethod
+    def status(cls):
+        return json.loads(cls.memory.with_name("status.json").read_text())
 
     def rounds(self, count, seconds=30):
         seen = set()
@@ -84,6 +92,14 @@ class JobStore(unittest.TestCase):
             self.rounds(1)
             return condition()
         until(what, hurried, 20)
+
+
+class JobStore(Network):
+    def setUp(self):
+        super().setUp()
+        self.settle = self.start("settle")
+        until("there are jobs", self.memory.exists)
+        (self.last,) = last_jobs()
 
     def test_a_server_that_hangs_does_not_stop_the_rounds(self):
         with SERVER.frozen():
@@ -140,6 +156,133 @@ class JobStore(unittest.TestCase):
         sql("UPDATE jobs SET state = 0")
         self.settle.send_signal(signal.SIGCONT)
         self.soon("it is there again", lambda: sql(f"SELECT id FROM jobs WHERE kind = {EXECUTION}"))
+
+
+class Backlog(Network):
+    OPTIONS = ["--block-interval", 100]
+
+    @classmethod
+    def prepare(cls):
+        tandem("testnet", "load", "--dir", cls.dir, "--tps", 110, "--accounts", 300, "--seconds", 45)
+        until("four batches are committed", lambda: cls.status()["committed"] >= 4, 400)
+
+    def anvil(self, method, *params):
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+        request = urllib.request.Request(f"http://127.0.0.1:{self.base + 9}", body, {"Content-Type": "application/json"})
+        with urllib.request.urlopen(request, timeout=30) as answer:
+            return json.load(answer)["result"]
+
+    def l1_has_proven(self, count):
+        """As if anybody's proofs had been accepted: the second of Chain.sol's Counts, the first of which is known."""
+        contract = json.loads(tandem("status", "--json", "--home", self.home))["l1"]["contract"]
+        words = [int(self.anvil("eth_getStorageAt", contract, hex(slot), "latest"), 16) for slot in range(32)]
+        (slot,) = [i for i, word in enumerate(words) if 4 <= word % 2**64 < 100 and 0 < word >> 192 < 100]
+        word = words[slot] & ~(2**128 - 2**64) | count << 64
+        self.anvil("anvil_setStorageAt", contract, hex(slot), f"0x{word:064x}")
+
+    def begin(self, blocks, proofs):
+        self.settle = self.start("settle", f"--prover.batch_blocks={blocks}")
+        until(f"jobs of {proofs} proofs", lambda: len(last_jobs()) >= proofs)
+        self.rounds(4)
+        self.assertEqual(len(last_jobs()), proofs)
+        return last_jobs()
+
+    def batches(self):
+        return (self.status()["proving"] or {}).get("batches")
+
+    def setUp(self):
+        super().setUp()
+        self.l1_has_proven(0)
+
+    def runs(self):
+        return int(sql(f"SELECT count(*) FROM jobs WHERE kind = {EXECUTION}"))
+
+    def stop(self):
+        self.settle.kill()
+        self.settle.wait()
+
+    def after_a_first_proof_of(self, milliseconds):
+        """The second proof's runs, with no limit on its blocks."""
+        first, _ = self.begin(1, 2)
+        self.stop()
+        runs = int(sql(f"SELECT count(*) FROM jobs WHERE kind = {EXECUTION} AND id < {first}"))
+        sql(f"DELETE FROM jobs WHERE id > {first}; DELETE FROM needs WHERE job > {first};"
+            f"UPDATE jobs SET state = 2, proof = input, added = changed - {runs * milliseconds}")
+        self.memory.write_text("\n".join(self.memory.read_text().splitlines()[:2]))
+        self.l1_has_proven(1)
+        self.start("settle", "--prover.batch_blocks=100000")
+        until("the second is begun", lambda: (self.batches() or [0])[0] == 1)
+        return self.runs() - runs
+
+    def test_fast_provers_get_long_proofs(self):
+        self.assertGreater(self.after_a_first_proof_of(500), 64)
+        self.assertGreaterEqual(self.batches()[1], 3)
+
+    def test_slow_provers_get_short_proofs(self):
+        self.after_a_first_proof_of(60000)
+        self.assertLess(self.batches()[1], 3)
+
+    def test_the_next_proof_is_begun_early_and_takes_over(self):
+        first, second = self.begin(1, 2)
+        self.assertEqual(self.batches(), [0, 0])
+        self.assertEqual(sum(stage["jobs"] for stage in self.status()["proving"]["stages"]),
+                         int(sql(f"SELECT count(*) FROM jobs WHERE id <= {first}")))
+        self.l1_has_proven(1)
+        until("it is the second one's turn, and a third is begun", lambda: self.batches() == [1, 1] and len(last_jobs()) == 2)
+        self.assertEqual(last_jobs()[0], second)
+        self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE id <= {first}"), "0")
+
+    def test_both_are_dropped_when_overtaken_while_it_was_away(self):
+        _, second = self.begin(1, 2)
+        self.stop()
+        self.l1_has_proven(2)
+        self.start("settle", "--prover.batch_blocks=1")
+        until("it goes on from there", lambda: self.batches() == [2, 2])
+        self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE id <= {second}"), "0")
+
+    def test_jobs_that_are_made_anew_come_before_the_next_proofs(self):
+        first, second = self.begin(1, 2)
+        sql(f"DELETE FROM jobs WHERE id = {first}")
+        until("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True], 200)
+
+    def test_a_next_proof_that_was_finished_before_a_reorg_is_kept(self):
+        first, second = self.begin(1, 2)
+        self.stop()
+        first_batch, last_batch, job, _, claim, _, *following = self.memory.read_text().split()
+        self.memory.write_text(" ".join([first_batch, last_batch, job, second, claim, following[-1], *following]))
+        sql(f"UPDATE jobs SET state = 2, proof = input WHERE id <= {first}")
+        self.l1_has_proven(1)
+        self.start("settle", "--prover.batch_blocks=1")
+        until("it is the second one's turn", lambda: self.batches() == [1, 1])
+        self.assertIn(second, last_jobs())
+
+    def test_a_next_proof_without_room_does_not_hold_up_the_first(self):
+        self.begin(100000, 1)
+        self.stop()
+        sql("CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';"
+            "CREATE TRIGGER no_room BEFORE INSERT ON jobs EXECUTE FUNCTION refuse()")
+        self.start("settle", "--prover.batch_blocks=1")
+        until("it is refused", lambda: "53100" in (self.dir / "settle.log").read_text())
+        self.rounds(4)
+        self.assertTrue(self.batches())
+        self.assertEqual((self.dir / "settle.log").read_text().count("53100"), 1)
+
+    def test_unfinished_jobs_of_an_earlier_release_are_made_anew(self):
+        first, second = self.begin(1, 2)
+        self.stop()
+        old = sql(f"SELECT encode(input, 'hex') FROM jobs WHERE id = {first}")
+        other = "00000000" + sql(f"SELECT encode(bytes, 'hex') FROM artefacts WHERE hash = '\\x{old}'")[8:]
+        new = self.anvil("web3_sha3", "0x" + other)[2:]
+        sql(f"INSERT INTO artefacts VALUES ('\\x{new}', '\\x{other}'); UPDATE jobs SET input = '\\x{new}' WHERE id = {first}")
+        self.memory.write_text(self.memory.read_text().replace(old, new))
+        self.start("settle", "--prover.batch_blocks=1")
+        until("both are new", lambda: [int(job) > int(second) for job in last_jobs()] == [True, True], 200)
+
+    def test_time_left_is_that_of_the_first_proof(self):
+        first, _ = self.begin(1, 2)
+        sql(f"UPDATE jobs SET state = 2, proof = input, taken = 1000, changed = 8000 WHERE id < {first}")
+        self.rounds(2)
+        self.assertIn(self.status()["proving"]["secondsLeft"], range(1, 43))  # at no more than a second for each unit of work
 
 
 if __name__ == "__main__":
