@@ -127,6 +127,7 @@ void bft_status_send(struct bft_replica *r, uint32_t peer)
     s->own_count = own_list(r, r->peer[peer].signer, s->own);
     s->high_qc = high;
     s->entry = entry;
+    r->peer[peer].told_epoch = r->epoch;
     r->peer[peer].status_at_ns = r->now_ns + TD_STATUS_INTERVAL_MS * NS_PER_MS;
 }
 
@@ -279,8 +280,19 @@ void bft_start_again(struct bft_replica *r)
     for (uint32_t i = 0; i < r->peer_high; i++) {
         r->peer[i].has_status = false;
         if (r->peer[i].up)
-            r->peer[i].status_at_ns = r->now_ns; /* an own Status invites theirs */
+            r->peer[i].status_at_ns = r->now_ns; /* see repeat_status */
     }
+}
+
+/* [P-11.2] The peer was behind the epoch of the Status it was sent, so that one did not count
+ * towards its start, and now claims to have got there.  Once an epoch, whatever it claims. */
+static void repeat_status(struct bft_replica *r, struct bft_peer *p, uint64_t claimed)
+{
+    bool caught_up = p->epoch < p->told_epoch && claimed >= p->told_epoch;
+    if (!caught_up || p->signer == BFT_NO_SIGNER || p->retold_epoch == p->told_epoch)
+        return;
+    p->retold_epoch = p->told_epoch;
+    p->status_at_ns = r->now_ns;
 }
 
 /* [P-11.2] */
@@ -290,6 +302,8 @@ enum bft_verdict bft_on_status(struct bft_replica *r, const struct bft_status *s
         return BFT_UNSOLICITED;
     struct bft_peer *p = &r->peer[peer];
     bool first = p->epoch == 0 && !p->has_status;
+    if (!first)
+        repeat_status(r, p, s->epoch);
     p->has_status = s->epoch <= r->epoch;
     p->epoch = s->epoch;
     p->final_height = s->final_height;

@@ -155,6 +155,8 @@ struct bft_peer {
     uint64_t final_height; /* claimed; lowered when a claim turns out empty */
     uint64_t l1_number;
     int64_t status_at_ns;
+    uint64_t told_epoch;    /* of the newest Status it was sent */
+    uint64_t retold_epoch;  /* newest one for which Status was repeated out of turn */
     struct bft_slot helped; /* newest slot for which a certificate was sent in answer */
     uint64_t helped_height;
     struct bft_slot proof_sent; /* root whose proof this peer was sent last */

@@ -248,6 +248,70 @@ Test(replica_start, passive_does_not_end_in_an_epoch_it_signed_in)
     cl_free(&c);
 }
 
+/* What peers said on connecting was of a later epoch and did not count.  The node does not wait
+ * five seconds for their next word, losing the rounds it leads.  [P-11.2] */
+Test(replica_start, from_an_earlier_epoch_it_signs_once_it_has_caught_up)
+{
+    static struct cl c;
+    for (uint64_t behind = 1; behind <= 3; behind++) {
+        cl_init_with(&c, 4, NULL, fast, true);
+        cr_assert(cl_until_height(&c, 64u * behind + 10u, 60000));
+        const struct bft_guard guard = c.node[3].guard;
+        cl_restart_empty(&c, 3, &guard);
+        cl_connect(&c, 3);
+        cl_run(&c, TD_STATUS_INTERVAL_MS / 2u);
+        cr_expect_eq(cl_view(&c, 3).epoch, behind);
+        cr_expect_eq(cl_view(&c, 3).mode, BFT_MODE_ACTIVE, "%lu epochs behind", behind);
+        cr_expect_gt(c.node[3].guard.vote.round, guard.vote.round, "%lu epochs behind", behind);
+        for (uint32_t i = 0; i < 4; i++)
+            cr_expect(c.node[i].halt == BFT_HALT_NONE && c.node[i].evidence_count == 0);
+        cl_free(&c);
+    }
+}
+
+/* How often node 0 sends Status upon hearing that `peer` is in `epoch`. */
+static uint32_t answers(uint32_t peer, uint64_t epoch)
+{
+    const uint32_t before = s.c.node[0].sent[BFT_MSG_STATUS];
+    struct bft_msg m;
+    status_with(&m, NULL)->epoch = epoch;
+    cr_assert_eq(cl_give_verified(&s.c, 0, peer, &m), BFT_OK);
+    cl_tick(&s.c, 0);
+    return s.c.node[0].sent[BFT_MSG_STATUS] - before;
+}
+
+static void enter_epoch_1(void)
+{
+    so_status(&s, SO_OTHERS, 0);
+    so_blocks(&s, 63);
+    peers_up(); /* anew: no regular Status is due during the test */
+    so_status(&s, SO_OTHERS, 63);
+    so_block(&s);
+    cr_assert_eq(so_view(&s).epoch, 1);
+}
+
+/* A Status may have 87 kB, and asking for one takes a hundred bytes. */
+Test(replica_start, status_is_repeated_once_an_epoch_and_to_members_only)
+{
+    enter_epoch_1();
+    peers_up();
+    cl_event(&s.c, 0, &(struct bft_event){.kind = BFT_EV_PEER_UP, .peer = 10});
+    cr_expect_eq(answers(1, 0), 0, "behind");
+    cr_expect_eq(answers(1, 0), 0, "still behind");
+    cr_expect_eq(answers(1, 1), 1, "caught up");
+    cr_expect_eq(answers(1, 0) + answers(1, 1), 0, "back and forth");
+    cr_expect_eq(answers(2, 1) + answers(2, 1), 0, "in this epoch from the start");
+    cr_expect_eq(answers(10, 0) + answers(10, 1), 0, "a follower");
+}
+
+/* A passive node says at once that it has entered an epoch.  An answer at that moment would list
+ * nothing of the new one yet, whoever else runs with its key. */
+Test(replica_start, who_enters_an_epoch_with_the_others_gets_no_early_status)
+{
+    enter_epoch_1();
+    cr_expect_eq(answers(1, 1), 0);
+}
+
 /* ---- doppelganger */
 
 Test(replica_start, an_own_key_message_from_elsewhere_stops_the_node)

@@ -955,14 +955,11 @@ static void forget_database(uint32_t i)
     }
 }
 
-/* Passive until an epoch that no peer had reported: how many that takes depends on how fast it
- * syncs.  What it voted on first may still wait for the disk; what it did some rounds later follows
- * on that. */
-static bool votes_after(uint32_t i, uint64_t epoch)
+/* A vote of a later epoch is with the signer's thread or beyond, which a stop waits for. */
+static bool voted_after(uint32_t i, uint64_t epoch)
 {
-    struct node_shell_status s;
-    node_shell_status(bed.node[i].shell, &s);
-    return s.view.mode == BFT_MODE_ACTIVE && s.view.epoch > epoch && s.view.last_voted > 8;
+    const struct node_shell *s = bed.node[i].shell;
+    return s->given.vote.epoch > epoch && s->sign_first == NULL;
 }
 
 /* The guard is ahead of the chain then: nothing signed before may be contradicted. */
@@ -981,7 +978,7 @@ Test(shell, a_validator_that_lost_its_database_syncs_and_votes_again, .fini = te
     cr_assert_eq(shell_bed_head(&bed, 2), 0);
     uint64_t height = shell_bed_head(&bed, 0);
     SHELL_BED_UNTIL(&bed, 60, all_at(4, height + 70)); /* the next epoch */
-    SHELL_BED_UNTIL(&bed, 60, votes_after(2, before.vote.epoch));
+    SHELL_BED_UNTIL(&bed, 60, voted_after(2, before.vote.epoch));
     shell_bed_stop(&bed, 2);
     shell_bed_guard(&bed, 2, &after);
     cr_expect(!same_slot_other_content(&before, &after));
