@@ -372,6 +372,7 @@ static void status_decode(struct td_reader *r, struct td_arena *arena, struct bf
     s->own_count = bounded(r, td_get_u8(r), 0, BFT_OWN_MESSAGES_MAX);
     for (uint32_t i = 0; i < s->own_count; i++)
         bft_signed_decode(r, &s->own[i]);
+    s->own_unjudged = false;
     s->high_qc = td_get_bool(r) ? bft_qc_place(r, arena) : NULL;
     bft_entry_decode(r, arena, &s->entry);
 }

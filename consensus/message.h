@@ -66,6 +66,7 @@ struct bft_status {
     struct td_hash l1_hash;
     uint32_t own_count; /* newest messages this node holds that the receiver's key signed */
     struct bft_signed own[BFT_OWN_MESSAGES_MAX];
+    bool own_unjudged; /* the verifier removed one of an epoch yet to come; not on the wire */
     const struct bft_qc *high_qc; /* NULL = absent */
     struct bft_entry entry;       /* what the sender entered its round by */
 };

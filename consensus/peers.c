@@ -285,10 +285,10 @@ void bft_start_again(struct bft_replica *r)
 }
 
 /* [P-11.2] The peer was behind the epoch of the Status it was sent, so that one did not count
- * towards its start, and now claims to have got there.  Once an epoch, whatever it claims. */
+ * towards its start, and now claims to have got there.  Once for that epoch, at most. */
 static void repeat_status(struct bft_replica *r, struct bft_peer *p, uint64_t claimed)
 {
-    bool caught_up = p->epoch < p->told_epoch && claimed >= p->told_epoch;
+    bool caught_up = p->epoch < p->told_epoch && claimed == p->told_epoch;
     if (!caught_up || p->signer == BFT_NO_SIGNER || p->retold_epoch == p->told_epoch)
         return;
     p->retold_epoch = p->told_epoch;
@@ -301,10 +301,11 @@ enum bft_verdict bft_on_status(struct bft_replica *r, const struct bft_status *s
     if (peer >= BFT_PEERS_MAX || !r->peer[peer].up)
         return BFT_UNSOLICITED;
     struct bft_peer *p = &r->peer[peer];
-    bool first = p->epoch == 0 && !p->has_status;
+    bool first = !p->heard;
     if (!first)
         repeat_status(r, p, s->epoch);
-    p->has_status = s->epoch <= r->epoch;
+    p->heard = true;
+    p->has_status = s->epoch <= r->epoch && !s->own_unjudged;
     p->epoch = s->epoch;
     p->final_height = s->final_height;
     r->claims_changed = true;

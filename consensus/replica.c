@@ -26,6 +26,7 @@ struct bft_msg *bft_out(struct bft_replica *r, uint32_t peer, enum bft_msg_kind 
     switch (kind) { /* kinds whose fields the callers set one by one start empty */
     case BFT_MSG_STATUS:
         m->u.status.own_count = 0;
+        m->u.status.own_unjudged = false;
         break;
     case BFT_MSG_HELLO:
     case BFT_MSG_PROPOSAL:

@@ -148,7 +148,8 @@ struct bft_own {
 
 struct bft_peer {
     bool up;
-    bool has_status; /* ... from an epoch not above ours */
+    bool heard;      /* any Status on this connection */
+    bool has_status; /* ... from an epoch not above ours, with its list whole */
     uint64_t epoch;  /* claimed in Status */
     uint16_t signer; /* in the current set, or BFT_NO_SIGNER */
     struct td_addr addr;

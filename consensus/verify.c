@@ -580,11 +580,14 @@ static bool kept(struct collect *c, struct mark before, enum bft_verdict v)
 
 static void status(struct collect *c, struct bft_status *s)
 {
+    const struct bft_set *cur = c->ctx->sets.cur;
     uint32_t own_count = 0;
     for (uint32_t i = 0; i < s->own_count; i++) {
         struct mark before = {c->count, c->seen_count};
-        if (!kept(c, before, signed_any(c, &s->own[i], false)))
+        if (!kept(c, before, signed_any(c, &s->own[i], false))) {
+            s->own_unjudged |= cur == NULL || bft_signed_slot(&s->own[i]).epoch > cur->epoch;
             continue;
+        }
         if (own_count != i)
             s->own[own_count] = s->own[i];
         own_count++;

@@ -367,7 +367,7 @@ void so_refused(struct solo *s, struct bft_msg *m, enum bft_verdict want, const 
 void so_pass(struct solo *s, int64_t ms)
 {
     int64_t end = s->c.now_ns + ms * 1000000;
-    while (s->c.node[0].timer_ns <= end) {
+    while (s->c.node[0].timer_ns <= end && s->c.node[0].halt == BFT_HALT_NONE) {
         if (s->c.node[0].timer_ns > s->c.now_ns)
             s->c.now_ns = s->c.node[0].timer_ns;
         cl_tick(&s->c, 0);

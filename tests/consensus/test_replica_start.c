@@ -304,12 +304,80 @@ Test(replica_start, status_is_repeated_once_an_epoch_and_to_members_only)
     cr_expect_eq(answers(10, 0) + answers(10, 1), 0, "a follower");
 }
 
-/* A passive node says at once that it has entered an epoch.  An answer at that moment would list
- * nothing of the new one yet, whoever else runs with its key. */
+/* Two that restart in epoch 0 have heard of each other there; the quicker one owes a repeat. */
+Test(replica_start, status_is_repeated_by_a_node_that_is_starting_itself)
+{
+    so_status(&s, SO_OTHERS, 0);
+    so_blocks(&s, 63);
+    cl_restart(&s.c, 0, true);
+    peers_up();
+    cr_expect_eq(answers(1, 0), 0);
+    so_block(&s);
+    cl_tick(&s.c, 0);
+    cr_assert(so_view(&s).epoch == 1 && so_view(&s).mode == BFT_MODE_STARTING);
+    cr_expect_eq(answers(1, 1), 1);
+}
+
+/* A node whose passive time ends says at once that it has entered the epoch.  An answer at that
+ * moment would list nothing of the new one yet, whoever else runs with its key. */
 Test(replica_start, who_enters_an_epoch_with_the_others_gets_no_early_status)
 {
     enter_epoch_1();
     cr_expect_eq(answers(1, 1), 0);
+    peers_up();
+    cr_expect_eq(answers(2, 0) + answers(2, 2), 0, "not heard of during the epoch it was told");
+}
+
+/* A Status waits behind the blocks that end the epoch.  On its arrival the next set was unknown, so
+ * the votes it listed were removed; its empty list must not pass for "this key signed nothing". */
+Test(replica_start, a_status_that_could_not_be_verified_does_not_count_later)
+{
+    static struct bft_sig_check checks[BFT_SIG_CHECKS_MAX];
+    static struct bft_msg early[4];
+    const struct bft_signed forgotten = own_vote(1, 3, 7);
+    uint32_t count;
+    so_status(&s, SO_OTHERS, 0);
+    so_blocks(&s, 63);
+    cl_restart(&s.c, 0, true);
+    peers_up();
+    struct bft_verify_ctx ctx = {.domain = &s.c.cfg.domain,
+                                 .genesis_hash = s.c.cfg.genesis_hash,
+                                 .validators_max = s.c.cfg.validators_max};
+    bft_sets_get(s.c.node[0].replica, &ctx.sets);
+    ctx.sets.next = NULL;
+    for (uint32_t i = 1; i < 4; i++) {
+        status_with(&early[i], &forgotten)->epoch = 1;
+        cr_assert_eq(bft_verify_collect(&ctx, &early[i], checks, &count), BFT_OK);
+    }
+    so_block(&s);
+    cr_assert_eq(so_view(&s).epoch, 1);
+    for (uint32_t i = 1; i < 4; i++)
+        cr_expect_eq(cl_give(&s.c, 0, i, &early[i]), BFT_OK);
+    cr_expect_eq(so_view(&s).mode, BFT_MODE_STARTING);
+    for (uint32_t i = 1; i < 4; i++) {
+        status_with(&early[i], &forgotten)->epoch = 1;
+        cr_expect_eq(cl_give_verified(&s.c, 0, i, &early[i]), BFT_OK);
+    }
+    so_pass(&s, TD_STATUS_INTERVAL_MS);
+    cr_expect_neq(so_view(&s).mode, BFT_MODE_ACTIVE);
+    cr_expect_eq(s.c.node[0].alarms[BFT_ALARM_PASSIVE], 1);
+}
+
+/* What a key signed two epochs ago cannot be verified either, and is no reason to wait. */
+Test(replica_start, own_messages_of_forgotten_epochs_do_not_hold_up_a_start)
+{
+    const struct bft_signed old = own_vote(0, 3, 7);
+    struct bft_msg m;
+    so_status(&s, SO_OTHERS, 0);
+    so_blocks(&s, 128);
+    cl_restart(&s.c, 0, true);
+    peers_up();
+    for (uint32_t i = 1; i < 4; i++) {
+        status_with(&m, &old)->epoch = 2;
+        cr_expect_eq(cl_give_verified(&s.c, 0, i, &m), BFT_OK);
+        cr_expect_eq(m.u.status.own_count, 0);
+    }
+    cr_expect_eq(so_view(&s).mode, BFT_MODE_ACTIVE);
 }
 
 /* ---- doppelganger */
