@@ -43,7 +43,7 @@ static enum td_error run(struct circuit *c, const struct prv_final *f, const str
 enum td_error prv_final_init(struct prv_final *out, const struct prv_key *child,
                              const uint8_t *log_rows, const struct prv_job *job)
 {
-    const struct td_bytes none = {0};
+    const struct td_bytes none = td_bytes_of("", 0); /* C allows no offset from NULL, not even 0 */
     struct td_arena scratch = {0};
     struct circuit c;
 
