@@ -164,4 +164,4 @@ model: build ## the Promela model: spin proves the rules and refutes the broken 
 	@python3 tools/run_tests.py --build $(BUILD) --suite model
 
 clean: ## remove every build folder the Makefile makes
-	rm -rf build build-fuzz build-tsan build-cov build-ci-clang build-ci-asan
+	rm -rf build build-fuzz build-tsan build-cov build-ci-asan

@@ -27,6 +27,10 @@ if get_option('fuzz')
   # For code whose comparisons hide no magic number: gas, digits, counters.  Reporting each of them
   # to libFuzzer was half of a run; branches are still reported.
   fuzz_quiet_args = ['-fno-sanitize-coverage=trace-cmp']
+elif get_option('b_sanitize') == 'address,undefined' and meson.get_compiler('c').get_id() == 'clang'
+  # A check that does not return compiles faster, and fails a test whatever its environment.
+  add_project_arguments('-fno-sanitize-recover=all',
+    '-fsanitize-ignorelist=' + meson.project_source_root() / 'tests/unsanitized.txt', language: 'c')
 endif
 
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
@@ -45,9 +49,10 @@ endif
 
 # For the `env:` of every test: Criterion 2.4.1 prints a leak that ASan found and still exits 0 unless
 # the sanitizer aborts.
-test_env = environment()
-test_env.set('ASAN_OPTIONS', 'abort_on_error=1:detect_leaks=1')
-test_env.set('UBSAN_OPTIONS', 'halt_on_error=1:print_stacktrace=1')
+test_env = {
+  'ASAN_OPTIONS': 'abort_on_error=1:detect_leaks=1',
+  'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1',
+}
 
 # Optional parts.  An nvcc before 11.8 knows no sm_90, and counts as none.
 nvcc = find_program('nvcc', '/usr/local/cuda/bin/nvcc', required: get_option('cuda'))

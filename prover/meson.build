@@ -39,12 +39,20 @@ endif
 # Logarithms, for what `tandem prover security` says.
 prover_math = meson.get_compiler('c').find_library('m', required: false)
 
-prover_lib = static_library('prover', prover_verify_src + prover_src,
+# Only stark/params.c differs between the two libraries.
+prover_common_src = []
+foreach source : prover_verify_src + prover_src
+  if fs.name(source) != 'params.c'
+    prover_common_src += source
+  endif
+endforeach
+prover_lib = static_library('prover', prover_common_src, 'stark/params.c',
   include_directories: root, dependencies: [base_host, rv32], link_with: prover_kernels)
 prover = declare_dependency(link_with: prover_lib, dependencies: [base_host, rv32, prover_math])
 
 # The same with the worthless parameter set of tests; never linked into a program.
-prover_test_lib = static_library('prover_test', prover_verify_src + prover_src,
+prover_test_lib = static_library('prover_test', 'stark/params.c',
+  objects: prover_lib.extract_objects(prover_common_src),
   include_directories: root, dependencies: [base_host, rv32], c_args: '-DPRV_TEST_SETS=1',
   link_with: prover_kernels, build_by_default: false)
 prover_test = declare_dependency(link_with: prover_test_lib, dependencies: [base_host, rv32, prover_math],

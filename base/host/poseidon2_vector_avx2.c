@@ -22,6 +22,6 @@ typedef __m256i vec;
 #define v_down(x) _mm256_shuffle_epi32((x), 0xF5)
 #define v_join(a, b) _mm256_blend_epi32(v_down(a), (b), 0xAA)
 
-#include "base/host/poseidon2_vector_kernel.h"
+#include "base/host/poseidon2_vector_hash.h"
 
 const struct td_p2_path_calls td_p2_avx2 = P2_PATH_CALLS;

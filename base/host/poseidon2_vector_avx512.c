@@ -22,6 +22,6 @@ typedef __m512i vec;
 #define v_down(x) _mm512_shuffle_epi32((x), _MM_PERM_DDBB)
 #define v_join(a, b) _mm512_mask_shuffle_epi32((b), 0x5555, (a), _MM_PERM_DDBB)
 
-#include "base/host/poseidon2_vector_kernel.h"
+#include "base/host/poseidon2_vector_hash.h"
 
 const struct td_p2_path_calls td_p2_avx512 = P2_PATH_CALLS;

@@ -195,7 +195,7 @@ class EndToEnd(unittest.TestCase):
 class WholeCheck(unittest.TestCase):
     """.ci/run with stand-ins for the programs that it calls."""
 
-    def run_with(self, failing):
+    def run_with(self, failing, dying="none"):
         root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, root)
         shutil.copytree(REPOSITORY / ".ci", root / ".ci")
@@ -203,7 +203,8 @@ class WholeCheck(unittest.TestCase):
             (root / name).write_text(f"""#!/bin/sh
                 seq 500
                 [ "$1" = {failing} ] && printf 'the cause\\n1 passed, 1 failed, 0 skipped\\n' && exit 1
-                echo 2 passed, 0 failed, 0 skipped""")
+                echo 2 passed, 0 failed, 0 skipped
+                [ "$1" != {dying} ]""")
             (root / name).chmod(0o755)
         done = subprocess.run([str(root / ".ci/run")], env={"PATH": f"{root}:/usr/bin:/bin"},
                               capture_output=True, text=True, check=False)
@@ -211,13 +212,23 @@ class WholeCheck(unittest.TestCase):
 
     def test_an_early_failure_is_told_again_at_the_end(self):
         status, lines = self.run_with(failing="test")
-        self.assertEqual((status, lines[-1]), (1, "13 passed, 1 failed, 0 skipped"))
+        self.assertEqual((status, lines[-1]), (1, "9 passed, 1 failed, 0 skipped"))
         self.assertIn("test| the cause", lines[-15:])
+
+    def test_a_failure_beside_the_stages_counts(self):
+        status, lines = self.run_with(failing="contracts")
+        self.assertEqual((status, lines[-1]), (1, "9 passed, 1 failed, 0 skipped"))
+        self.assertIn("contracts| the cause", lines[-15:])
+
+    def test_a_bad_status_after_a_clean_report_counts(self):
+        for stage in ("e2e", "contracts"):
+            status, lines = self.run_with(failing="none", dying=stage)
+            self.assertEqual((status, lines[-1]), (1, "10 passed, 1 failed, 0 skipped"), stage)
 
     def test_every_stage_has_its_time_at_the_end(self):
         status, lines = self.run_with(failing="none")
-        self.assertEqual((status, lines[-1]), (0, "14 passed, 0 failed, 0 skipped"))
-        self.assertRegex(lines[-2], r"^lint \d+ s, test \d+ s, .*main-job \d+ s$")
+        self.assertEqual((status, lines[-1]), (0, "10 passed, 0 failed, 0 skipped"))
+        self.assertRegex(lines[-2], r"^test \d+ s, .*main-job \d+ s; \d+ s in all$")
 
 
 class Deps(unittest.TestCase):

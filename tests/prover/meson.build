@@ -27,11 +27,8 @@ if guest_images.has_key('hello-guest')
       executable('verify_input', 'verify_input.c', dependencies: node_prove, build_by_default: false)],
     suite: ['e2e', 'prover'], env: test_env, timeout: 600)
   # Criterion keeps a test's arguments to itself, so images come by environment.
-  guest_env = environment()
-  guest_env.set('ASAN_OPTIONS', 'abort_on_error=1:detect_leaks=1')
-  guest_env.set('UBSAN_OPTIONS', 'halt_on_error=1:print_stacktrace=1')
-  guest_env.set('TD_GUEST_HELLO', guest_images['hello-guest-soft'].full_path())
-  guest_env.set('TD_GUEST_CHIPS', guest_images['hello-guest'].full_path())
+  guest_env = test_env + {'TD_GUEST_HELLO': guest_images['hello-guest-soft'].full_path(),
+    'TD_GUEST_CHIPS': guest_images['hello-guest'].full_path()}
   foreach unit, libraries : {'riscv': prover_tests, 'program': [node_prove, criterion]}
     test('prover_' + unit,
       executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: libraries),
@@ -41,14 +38,13 @@ if guest_images.has_key('hello-guest')
     executable('test_prover_circuit', 'test_circuit.c', 'child.c', 'run.c', rv32_random_src,
       dependencies: prover_tests),
     depends: guest_images['hello-guest-soft'], suite: ['unit', 'prover'], env: guest_env, timeout: 600)
-  recursion_env = environment()
-  recursion_env.set('TD_GUEST_JOIN', guest_images['join-guest'].full_path())
+  recursion_env = test_env + {'TD_GUEST_JOIN': guest_images['join-guest'].full_path()}
   recursion_images = [guest_images['join-guest']]
   foreach name, defines : {'say': [], 'say-other': ['-DOTHER=1']}
     say = custom_target(name + '-guest.elf', input: 'say.S', output: name + '-guest.elf',
       depend_files: guest_link_script,
       command: [guest_gcc, guest_link_flags, defines, '-o', '@OUTPUT@', '@INPUT@'])
-    recursion_env.set('TD_GUEST_' + name.underscorify().to_upper(), say.full_path())
+    recursion_env += {'TD_GUEST_' + name.underscorify().to_upper(): say.full_path()}
     recursion_images += say
   endforeach
   test('prover_recursion',

@@ -26,5 +26,5 @@ if guest_images.has_key('tandem-guest')
       '../../bench/executor_ledger.c', '../../bench/executor_token.c', '../../bench/guest_runs.c',
       '../../bench/timing.c', dependencies: [node_ledger, rv32, version_dep]),
     args: [guest_images['tandem-guest-soft'], guest_images['tandem-guest']],
-    suite: ['unit', 'executor'], env: test_env, timeout: 120)
+    suite: ['unit', 'executor', 'once'], env: test_env, timeout: 120)
 endif

@@ -6,7 +6,10 @@ gpu_standin = shared_library('cuda', 'libcuda.c', soversion: '1', link_with: gpu
 
 gpu_test_args = ['-DTD_STANDIN="' + gpu_standin.full_path() + '"']
 if nvcc.found()
-  gpu_test_args += ['-idirafter', fs.parent(fs.parent(nvcc.full_path())) / 'include']
+  # What is on the path may be a link or a wrapper; nvcc itself knows where its toolkit is.
+  nvcc_steps = run_command(nvcc, '--dryrun', '-E', '-x', 'cu', '/dev/null', check: false).stderr()
+  nvcc_top = nvcc_steps.split('#$ TOP=').get(1, fs.parent(fs.parent(nvcc.full_path()))).split('\n')[0]
+  gpu_test_args += ['-idirafter', nvcc_top / 'include']
 endif
 # `make gpu` runs the same program on a device, `make gpu-emulated` with larger sizes.
 test('prover_cuda',
@@ -23,7 +26,7 @@ endif
 
 if nvcc.found()
   benchmark('gpu-pipes', find_program('python3'),
-    args: [files('pipes.py'), prover_fatbin, fs.parent(nvcc.full_path())], timeout: 120)
+    args: [files('pipes.py'), prover_fatbin, nvcc_top / 'bin'], timeout: 120)
 endif
 
 subdir('ptx')
