@@ -43,8 +43,9 @@ vectors_dir = meson.project_source_root() / get_option('vectors')
 criterion = dependency('criterion', required: get_option('tests'))
 if criterion.found()
   # Every unit test finds the public vectors the same way; a test without its data skips and says so.
+  # At -O3 the tests' own code takes longer to compile than to run; the libraries they test keep it.
   criterion = declare_dependency(dependencies: criterion,
-    compile_args: ['-DTD_VECTORS_DIR="' + vectors_dir + '"'])
+    compile_args: ['-DTD_VECTORS_DIR="' + vectors_dir + '"'] + (get_option('optimization') == '3' ? ['-O1'] : []))
 endif
 
 # For the `env:` of every test: Criterion 2.4.1 prints a leak that ASan found and still exits 0 unless

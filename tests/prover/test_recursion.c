@@ -157,14 +157,15 @@ static void write_offer(struct words *w, const struct offer *o)
 /* ---- runs */
 
 struct guest {
+    struct td_bytes image;
     struct rv32_program program;
     struct words input;
 };
 
 static struct guest guest_of(const char *variable)
 {
-    struct guest g = {.input.at = malloc(ROOM)};
-    cr_assert_eq(rv32_program_decode(&g.program, image(variable)), RV32_LOADED);
+    struct guest g = {.image = image(variable), .input.at = malloc(ROOM)};
+    cr_assert_eq(rv32_program_decode(&g.program, g.image), RV32_LOADED);
     return g;
 }
 
@@ -354,6 +355,8 @@ static void check_join(void)
     cr_assert(accepts(&g, &good, output));
     cr_expect_arr_eq(output, &expected, sizeof output);
     refuse_each(&g, &good, CHANGES, sizeof CHANGES / sizeof CHANGES[0]);
+    free(g.input.at);
+    free((void *)g.image.ptr);
 }
 
 /* One test, because each has a process of its own and would make the proofs again. */

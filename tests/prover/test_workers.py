@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Workers of `tandem prover` that are killed, stopped, hang, lie, are starved of memory and disk, or given what they cannot
 prove: a clear reason, and the job is there for the next one.  Usage: test_workers.py TANDEM HELLO_ELF OTHER_ELF BAD_WORKER"""
+import functools
 import os
 import pathlib
 import pty
@@ -24,6 +25,18 @@ OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
 os.environ["TANDEM_PROVER_MODE"] = "cpu"  # one process, slow enough to be caught at work
+INPUT = b"hello, workers"
+
+
+@functools.cache
+def proof_of(given):
+    """Made once for all cases: the smallest proof is a quarter of a minute of one core."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = pathlib.Path(folder)
+        (path / "input").write_bytes(given)
+        subprocess.run([TANDEM, "prover", "run", path / "input", "--elf", HELLO_ELF, "--out", path / "proof", "--home", path],
+                       stdin=subprocess.DEVNULL, capture_output=True, timeout=300, check=True)
+        return (path / "proof").read_bytes()
 
 
 class Workers(unittest.TestCase):
@@ -33,7 +46,7 @@ class Workers(unittest.TestCase):
         self.path = pathlib.Path(folder.name)
         self.home = self.path / "home"
         (self.home / "data").mkdir(parents=True)
-        (self.path / "input").write_bytes(b"hello, workers")
+        (self.path / "input").write_bytes(INPUT)
 
     def command(self, *words):
         return [str(w) for w in (TANDEM, "prover", *words, "--home", self.home)]
@@ -65,9 +78,18 @@ class Workers(unittest.TestCase):
     def get(self, name="proof"):
         return self.prover("get", 1, "--elf", HELLO_ELF, "--out", self.path / name)
 
-    def finished(self, *options):
-        self.worker(*options)
+    def finished(self):
+        self.worker()
         until("a worker finishes the job", lambda: "done" in self.job(), 240)
+        self.has_its_proof()
+
+    def handed_in(self):
+        """The next worker gets the job and its proof is taken; it has one ready."""
+        (self.path / "good").write_bytes(proof_of(INPUT))
+        self.assertEqual(self.hand_in("ready", self.path / "good"), 0)
+        self.has_its_proof()
+
+    def has_its_proof(self):
         out = self.path / "proof"
         got = self.get()
         self.assertEqual(got.returncode, 0, got.stderr)
@@ -116,7 +138,8 @@ class Workers(unittest.TestCase):
         self.addCleanup(worker.wait)
         self.addCleanup(worker.kill)
         until("a worker takes the job", lambda: "proving" in self.job())
-        self.finished("--name", "next")
+        self.worker("--name", "next")
+        until("the next one takes it", lambda: "by next" in self.job(), 240)
         self.assertIn("1 x no sign of life, by sleeper", self.job())
 
     def hand_in(self, name, proof):
@@ -130,16 +153,13 @@ class Workers(unittest.TestCase):
         db.close()
 
     def test_bad_proofs(self):
-        good, other = self.path / "good", self.path / "other"
-        (self.path / "input 2").write_bytes(b"hello, others")
-        for proof, given in ((good, "input"), (other, "input 2")):
-            self.assertEqual(self.prover("run", self.path / given, "--elf", HELLO_ELF, "--out", proof).returncode, 0)
-        whole = good.read_bytes()
+        good, whole = self.path / "good", proof_of(INPUT)
+        good.write_bytes(whole)
         bent = bytearray(whole)
         bent[len(bent) // 2] ^= 1
         self.add()
         for number, (name, proof) in enumerate({"truncated": whole[:len(whole) // 2], "empty": b"", "bent": bytes(bent),
-                                                "of another input": other.read_bytes()}.items()):
+                                                "of another input": proof_of(b"hello, others")}.items()):
             with self.subTest(name):
                 (self.path / "bad").write_bytes(proof)
                 liar = f"liar {number // 2}"
@@ -164,7 +184,7 @@ class Workers(unittest.TestCase):
             self.pause_ends()
         self.assertIn("2 x bad proof, by liar, who gets it no more", self.job())
         self.assertEqual(self.hand_in("liar", self.path / "input"), 3)
-        self.finished()
+        self.handed_in()
 
     def test_too_little_memory(self):
         self.add()
@@ -193,7 +213,7 @@ class Workers(unittest.TestCase):
         self.assertIn("full", worker.stderr.read())
         subprocess.run(["mount", "-o", "remount,size=20m", self.home / "data"], check=True)
         self.lease_runs_out()
-        self.finished()
+        self.handed_in()
 
 
 if __name__ == "__main__":

@@ -23,7 +23,10 @@ test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'),
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)
-# The contracts take a minute to compile, once.
+# The contracts take a minute of one core to compile, once: early and beside other tests.
+test('testnet-l1-build', find_program('python3'),
+  args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
+  suite: ['e2e', 'testnet'], timeout: 600, priority: 1, env: test_env)
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)

@@ -2,7 +2,7 @@
 
 # Hashes, modexp and bn254 against reference.py.  What has two limb paths is built twice: as the
 # library has it, and with the guest's 32-bit limbs; bn254 a third time as a guest with chips has it,
-# with the chip's plain C.
+# with the chip's plain C.  Sources compiled into a test take -O2, as the guest's largest do.
 crypto_reference_py = files('reference.py')
 crypto_python = find_program('python3')
 crypto_modexp = files('../../../executor/crypto/modexp.c')
@@ -16,11 +16,11 @@ foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
     dependencies: [executor, criterion])]
   if unit in crypto_portable
     programs += executable('test_executor_' + unit + '_portable', 'test_' + unit + '.c',
-      crypto_portable[unit], c_args: '-DTD_PORTABLE_ONLY', dependencies: [executor, criterion])
+      crypto_portable[unit], c_args: ['-O2', '-DTD_PORTABLE_ONLY'], dependencies: [executor, criterion])
   endif
   if unit in crypto_chips
     programs += executable('test_executor_' + unit + '_chips', 'test_' + unit + '.c',
-      crypto_chips[unit], c_args: ['-DTD_PORTABLE_ONLY', '-DTD_CHIPS'],
+      crypto_chips[unit], c_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'],
       dependencies: [executor, criterion])
   endif
   test('executor_' + unit, crypto_python,
@@ -43,7 +43,7 @@ foreach variant, defines : secp_variants
   foreach unit : ['secp', 'secp_field']
     test('executor_' + unit + variant,
       executable('test_executor_' + unit + variant, 'test_' + unit + '.c', secp_sources,
-        include_directories: root, c_args: defines, dependencies: [base_host, criterion]),
+        include_directories: root, c_args: ['-O2', defines], dependencies: [base_host, criterion]),
       suite: ['unit', 'executor'], env: test_env, timeout: 600)
   endforeach
 endforeach
