@@ -102,9 +102,9 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 
 mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: none is accepted
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tests/prover/mutants
-	@$(BUILD)/tests/prover/mutants B $(MUTANTS)
-	@$(BUILD)/tests/prover/mutants F $(MUTANTS)
+	@ninja -C $(BUILD) -j $(JOBS) tests/prover/stark/mutants
+	@$(BUILD)/tests/prover/stark/mutants B $(MUTANTS)
+	@$(BUILD)/tests/prover/stark/mutants F $(MUTANTS)
 
 gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equal to the CPU's, compute-sanitizer, figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
@@ -148,10 +148,10 @@ twins: build ## twin validators: a sample of the enumeration
 
 mutate: deps-all ## attacks on the proof machine's tables: every column changed, repaired, proven (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tests/prover/mutate executor/guest/hello-guest.elf \
+	@ninja -C $(BUILD) -j $(JOBS) tests/prover/machine/mutate executor/guest/hello-guest.elf \
 		executor/guest/hello-guest-soft.elf
 	@meson test -C $(BUILD) --print-errorlogs prover_circuit
-	@$(BUILD)/tests/prover/mutate $(BUILD)/executor/guest/hello-guest.elf \
+	@$(BUILD)/tests/prover/machine/mutate $(BUILD)/executor/guest/hello-guest.elf \
 		$(BUILD)/executor/guest/hello-guest-soft.elf
 
 coverage: deps-all ## branch coverage of consensus/ by the tests; fails under 95 %

@@ -76,7 +76,6 @@ subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
 subdir('prover/cuda') # prover_cuda
-subdir('prover/guest') # verify-guest
 subdir('tests/sim') # sim; before node, which links it for `tandem sim`
 subdir('node')
 subdir('testnet')
@@ -93,7 +92,7 @@ endif
 shown = {'tandem-sim-planted': tandem_sim_planted}
 if guest_images.has_key('tandem-guest')
   # What `tandem guest` and `tandem prover` take by default.
-  foreach name : ['tandem-guest', 'join-guest']
+  foreach name : ['tandem-guest']
     shown += {name + '.elf': guest_images[name]}
   endforeach
 endif

@@ -2,23 +2,19 @@
 prover_verify_src = files(
   'air/point.c',
   'field/ext.c',
-  'guest/recursion.c',
   'stark/batch.c', 'stark/fold.c', 'stark/hash.c', 'stark/machine.c', 'stark/opening.c', 'stark/params.c',
   'stark/query.c', 'stark/transcript.c', 'stark/verify.c')
 
 # The rest, for a host; the emulator that runs the machine is the executor's.
 prover_src = files(
   'air/build.c', 'air/check.c', 'air/element.c', 'air/row.c', 'air/rows.c',
-  'circuit/circuit.c', 'circuit/final.c', 'circuit/hash.c', 'circuit/queries.c', 'circuit/tables.c', 'circuit/transcript.c',
-  'circuit/verify.c',
   'field/ntt.c', 'field/path.c', 'field/sums.c',
   'stark/commit.c', 'stark/contract.c', 'stark/grind.c', 'stark/keccak.c', 'stark/leaves.c', 'stark/open.c',
-  'stark/prove.c', 'stark/quotient.c', 'stark/security.c', 'stark/stages.c',
-  'machine/alu.c', 'machine/answers.c', 'machine/bitwise.c', 'machine/calls.c',
-  'machine/compare.c', 'machine/cpu.c', 'machine/dot.c', 'machine/ecall.c', 'machine/jump.c', 'machine/keccak.c',
-  'machine/mul.c', 'machine/mulmod.c', 'machine/permutation.c', 'machine/poseidon2.c',
-  'machine/poseidon2_call.c', 'machine/riscv.c', 'machine/secp.c', 'machine/shift.c', 'machine/subword.c',
-  'machine/tables.c', 'machine/trace.c', 'machine/word.c')
+  'stark/prove.c', 'stark/quotient.c', 'stark/security.c', 'stark/stages.c')
+subdir('machine')
+subdir('segment')
+subdir('circuit')
+prover_src += prover_machine_src + prover_segment_src + prover_circuit_src
 
 # Kernels, compiled for each instruction set; the processor is asked before one is called
 # (field/path.h).  Those in lanes also serve the plain path, whatever -march says.

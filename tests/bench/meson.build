@@ -37,7 +37,7 @@ if guest_images.has_key('tandem-guest')
     objects: bench_executor.extract_objects('guest_runs.c', 'executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
     dependencies: [node_prove, node_exec]), timeout: 600,
-    args: [guest_images['tandem-guest'], guest_images['join-guest'], guest_images['hello-guest-soft']])
+    args: [guest_images['tandem-guest'], guest_images['hello-guest-soft']])
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',

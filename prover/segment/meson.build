@@ -1,0 +1,1 @@
+prover_segment_src = []

@@ -1,0 +1,7 @@
+if guest_images.has_key('hello-guest')
+  foreach unit, libraries : {'riscv': prover_tests, 'program': [node_prove, criterion]}
+    test('prover_' + unit,
+      executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: libraries),
+      depends: [guest_images['hello-guest-soft'], guest_images['hello-guest']], suite: ['unit', 'prover'], env: guest_env, timeout: 300)
+  endforeach
+endif
