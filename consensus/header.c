@@ -4,7 +4,7 @@
 #include "base/core/keccak.h"
 #include "consensus/message_internal.h"
 
-enum { FLAG_FILLER = 1, FLAG_END_BATCH = 2 };
+enum { FLAG_FILLER = 1, FLAG_END_BATCH = 2, FLAG_ESCAPE = 4, FLAG_RESERVED = 8, VERSION_SHIFT = 4 };
 
 static const char HEADER_TAG[] = "TandemHeader1"; /* hashed without its terminator */
 #define HEADER_TAG_BYTES (sizeof HEADER_TAG - 1u)
@@ -20,7 +20,8 @@ void bft_header_encode(struct td_writer *w, const struct bft_header *h)
     td_put_u64(w, h->epoch);
     td_put_u64(w, h->round);
     td_put_u64(w, h->height);
-    td_put_u8(w, (uint8_t)((h->filler ? FLAG_FILLER : 0) | (h->end_batch ? FLAG_END_BATCH : 0)));
+    td_put_u8(w, (uint8_t)((h->filler ? FLAG_FILLER : 0) | (h->end_batch ? FLAG_END_BATCH : 0) |
+                           h->upgrades << VERSION_SHIFT));
     td_put_hash(w, &h->parent);
     td_put_u64(w, h->parent_round);
     td_put_hash(w, &h->prev_hash);
@@ -44,7 +45,7 @@ void bft_header_encode(struct td_writer *w, const struct bft_header *h)
 /* What the fields allow whatever the chain says.  [P-2.1, P-6.2] */
 static enum td_error header_bounds(const struct bft_header *h, uint8_t flags)
 {
-    if (flags > (FLAG_FILLER | FLAG_END_BATCH))
+    if ((flags & (FLAG_ESCAPE | FLAG_RESERVED)) != 0)
         return TD_E_MALFORMED;
     if (h->payload_bytes > TD_PAYLOAD_BYTES_MAX || h->tx_count > TD_TXS_PER_BLOCK_MAX)
         return TD_E_RANGE;
@@ -64,6 +65,7 @@ void bft_header_decode(struct td_reader *r, struct bft_header *h)
     uint8_t flags = td_get_u8(r);
     h->filler = (flags & FLAG_FILLER) != 0;
     h->end_batch = (flags & FLAG_END_BATCH) != 0;
+    h->upgrades = flags >> VERSION_SHIFT;
     td_get_hash(r, &h->parent);
     h->parent_round = td_get_u64(r);
     td_get_hash(r, &h->prev_hash);

@@ -4,8 +4,8 @@
  *        0    8 epoch                  147    8 l1Number
  *        8    8 round                  155   32 l1Hash
  *       16    8 height                 187    8 depositCount
- *       24    1 flags: 1 filler,       195   32 priorityHash
- *               2 endBatch             227   32 registrySetHash
+ *       24    1 flags: 1 filler, 2     195   32 priorityHash
+ *               endBatch; version      227   32 registrySetHash
  *       25   32 parent                 259   32 resultDigest
  *       57    8 parentRound            291    8 attHeight
  *       65   32 prevHash               299   32 attDigest
@@ -15,8 +15,10 @@
  *      139    4 payloadBytes
  *      143    4 txCount
  *
- * Integers are big-endian.  Any other flag bit makes the header malformed, as does a filler that
- * carries a payload or ends a batch. */
+ * Integers are big-endian.  The high four bits of the flags are the protocol version minus one; any
+ * version decodes, known to this release or not.  Flag 4 (an escape block, which no validator
+ * orders) and flag 8 make the header malformed, as does a filler that carries a payload or ends a
+ * batch. */
 #pragma once
 
 #include "base/core/codec.h"

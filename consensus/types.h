@@ -85,6 +85,7 @@ struct bft_header {
     uint64_t height; /* a filler repeats its parent's */
     bool filler;
     bool end_batch;
+    uint8_t upgrades;  /* protocol version - 1, 0 to 15: see bft_header_version */
     uint16_t proposer; /* signer index in the epoch's set */
     struct td_hash parent;
     uint64_t parent_round;
@@ -100,6 +101,22 @@ struct bft_header {
     struct td_hash tc_hash; /* keccak of the entry TC's encoding; zero without one */
     struct td_hash next_set_hash;
 };
+
+/* Protocol versions: the newest whose rules this release has, and the last that a header can name.
+ * [P-16.1] */
+#define BFT_VERSION_KNOWN 2u
+#define BFT_VERSION_MAX 16u
+
+static inline uint32_t bft_header_version(const struct bft_header *h)
+{
+    return h->upgrades + 1u;
+}
+
+/* 1 <= version <= BFT_VERSION_MAX.  A chain begins at the version of its genesis header. */
+static inline void bft_header_set_version(struct bft_header *h, uint32_t version)
+{
+    h->upgrades = (uint8_t)(version - 1u);
+}
 
 /* What every validator signs about an executed final block.  [P-9.1]  272 bytes encoded. */
 struct bft_attest_fields {

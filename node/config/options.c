@@ -81,6 +81,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
              "left to each validator before this one to prove a batch"),
     INTEGER(PROVER_MAX_LAG_BLOCKS, "prover", "max_lag_blocks", "86400", 0, 100000000,
             "unproven blocks at which no transactions are taken; 0: no limit"),
+    /* A day of five million units a second. */
+    INTEGER(PROVER_MAX_LAG_UNITS, "prover", "max_lag_units", "432000000000", 0, INT64_C(1) << 53,
+            "unproven native units at which no transactions are taken; 0: no limit"),
 
     TEXTS(L1_ENDPOINTS, "l1", "endpoints", "", "JSON-RPC addresses of L1"),
     INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),
@@ -96,6 +99,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXT(L1_KEYSTORE, "l1", "keystore", "", "key file of the account that pays for L1"),
     TEXT(L1_PASSWORD_FILE, "l1", "password_file", "",
          "file whose first line opens it; empty: the signer's"),
+
+    INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
+            "height from which this validator votes for protocol version 2; 0: never"),
 
     TEXT(SIGNER_KEYSTORE, "signer", "keystore", "", "key file; empty: the only one in HOME/keys"),
     TEXT(SIGNER_PASSWORD_FILE, "signer", "password_file", "", "file whose first line opens it"),

@@ -19,6 +19,15 @@ struct node_l1_contracts {
     struct td_addr registry, verifier_hub, message_hub, timelock;
 };
 
+/* What the hub in L1's newest final block has for a protocol version.  [P-16.3] */
+enum node_l1_verifier {
+    NODE_L1_VERIFIER_UNKNOWN,  /* L1 has not answered yet */
+    NODE_L1_VERIFIER_MISSING,  /* no entry */
+    NODE_L1_VERIFIER_DISABLED, /* an entry that takes no proofs */
+    NODE_L1_VERIFIER_FOREIGN,  /* an entry with other keys than this node's */
+    NODE_L1_VERIFIER_USABLE,   /* an entry that takes this node's proofs */
+};
+
 struct node_shell_l1 {
     void *ctx;
     /* The newest final block of L1 that is known here, at or below number `most`. */
@@ -40,4 +49,6 @@ struct node_shell_l1 {
     uint64_t (*entry_time)(void *ctx, uint64_t index);
     /* Zeros until the chain has started on L1. */
     void (*contracts)(void *ctx, struct node_l1_contracts *out);
+    /* The hub's entry for `version`, as last read.  NULL counts as NODE_L1_VERIFIER_UNKNOWN. */
+    enum node_l1_verifier (*verifier)(void *ctx, uint32_t version);
 };
