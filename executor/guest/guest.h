@@ -2,7 +2,7 @@
  *
  *     start.S ──▶ td_guest_main(output) ──returns──▶ halt publishes output
  *
- *     0x0800_0000  bss | arena ……………………………………………… | stack, TD_GUEST_STACK_BYTES | 0x1000_0000
+ *     0x0100_0000  bss | arena ……………………………………………… | stack, TD_GUEST_STACK_BYTES | 0x2000_0000
  *     0x2000_0000  u32 length | length bytes | zero padding to a word
  *
  * 1. A guest stops in two ways: td_guest_main returns, or it cannot be proven (trap).

@@ -1,5 +1,5 @@
 /* The guest's memory map, normative in the prover's design: the image from 0x10000, the zero region
- * below 0x10000000.  Text has a segment of its own: only it may be executed, and it is never written.
+ * below 0x20000000.  Text has a segment of its own: only it may be executed, and it is never written.
  * Constants are apart from the text, so that the program table holds instructions only.
  * --defsym=__segment_align=4096 makes the image loadable by systems with pages (tests). */
 OUTPUT_ARCH(riscv)
@@ -26,11 +26,11 @@ SECTIONS
     . = ALIGN(DEFINED(__segment_align) ? __segment_align : 16);
     .data : { *(.data .data.* .sdata .sdata.*) . = ALIGN(4); } :data
 
-    . = 0x08000000;
+    . = 0x01000000;
     .bss (NOLOAD) : { *(.sbss .sbss.* .bss .bss.* COMMON) . = ALIGN(16); } :zero
     __bss_end = .;
-    __stack_top = 0x10000000;
-    ASSERT(__bss_end <= 0x0C000000, "bss leaves too little room for arenas and stack")
+    __stack_top = 0x20000000;
+    ASSERT(__bss_end <= 0x02000000, "bss leaves too little room for arenas and stack")
 
     /DISCARD/ : { *(.comment) *(.note .note.*) *(.eh_frame) }
 }

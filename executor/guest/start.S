@@ -1,6 +1,6 @@
 # Where the machine starts: all registers zero, memory as the image says, clk 1.
 #
-#     0x1000_0000  top of the stack: 12 words, of which nine are the output
+#     0x2000_0000  top of the stack: 12 words, of which nine are the output
 #                  td_guest_main's frames, downwards
 #
 # Nothing needs clearing (the zero region is zero by definition), and no global pointer is set up:

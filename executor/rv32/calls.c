@@ -3,7 +3,6 @@
 enum { A0 = 10, A1 = 11, A2 = 12, A3 = 13, A7 = 17 };
 
 #define ABSORB_CHUNK (16u * TD_P2_RATE) /* a multiple of the rate: chunks meet at block ends */
-#define EXT_WORDS 5u
 #define COORDINATE_WORDS 8u
 #define POINT_WORDS (2u * COORDINATE_WORDS)
 
@@ -28,6 +27,8 @@ static uint8_t *operand(struct rv32_machine *m, uint32_t address, uint64_t words
     uint8_t *p = rv32_memory_at(m, address, 4 * words, write);
     if (p == NULL)
         stop(m, write ? RV32_STOP_CALL_STORE : RV32_STOP_CALL_LOAD, address);
+    else if (m->meter != NULL)
+        rv32_meter_words(m, address, (uint32_t)words, write);
     return p;
 }
 
@@ -87,74 +88,6 @@ static bool run_p2_path(struct rv32_machine *m)
         return false;
     td_chip_p2_path(digest, siblings, m->x[A2], m->x[A3]);
     memcpy(at, digest, sizeof digest);
-    return true;
-}
-
-/* Words of the extension may be any: they count modulo p. */
-static void reduce_words(struct td_kb *out, const uint8_t *p, uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t v;
-        memcpy(&v, p + 4 * (size_t)i, sizeof v);
-        out[i] = td_kb_of_u64(v);
-    }
-}
-
-/* In pieces, each of which goes on with the sum: VALUE from the highest terms down. */
-static void dot(struct td_kb sum[EXT_WORDS], const uint8_t *a, const uint8_t *b, uint32_t work)
-{
-    uint32_t count = work & TD_EXT_TERMS_MAX, kind = work - count;
-    bool is_value = kind == TD_EXT_VALUE || kind == TD_EXT_GO_ON;
-    uint32_t width = is_value ? 1 : EXT_WORDS;
-    struct td_kb x[EXT_WORDS], y[EXT_WORDS], term[EXT_WORDS];
-
-    reduce_words(y, b, EXT_WORDS);
-    if (kind != TD_EXT_GO_ON)
-        memset(sum, 0, EXT_WORDS * sizeof *sum);
-    for (uint32_t i = 0; i < count; i++) {
-        size_t at = 4 * (size_t)width * (is_value ? count - 1 - i : i);
-        reduce_words(x, a + at, width);
-        if (is_value) {
-            td_chip_ext_dot(sum, x, y, TD_EXT_GO_ON + 1);
-            continue;
-        }
-        reduce_words(y, b + at, width);
-        td_chip_ext_dot(term, x, y, kind + 1);
-        td_chip_ext_dot(sum, sum, term, TD_EXT_ADD + 1);
-    }
-}
-
-static bool run_ext_dot(struct rv32_machine *m)
-{
-    uint32_t count = m->x[A3] & TD_EXT_TERMS_MAX;
-    bool is_value = m->x[A3] - count == TD_EXT_VALUE || m->x[A3] - count == TD_EXT_GO_ON;
-    struct td_kb sum[EXT_WORDS];
-    uint8_t *out = operand(m, m->x[A0], EXT_WORDS, true);
-    const uint8_t *a = operand(m, m->x[A1], is_value ? count : EXT_WORDS * count, false);
-    const uint8_t *b = operand(m, m->x[A2], is_value ? EXT_WORDS : EXT_WORDS * count, false);
-
-    if (out == NULL || a == NULL || b == NULL)
-        return false;
-    reduce_words(sum, out, EXT_WORDS);
-    dot(sum, a, b, m->x[A3]);
-    memcpy(out, sum, sizeof sum);
-    return true;
-}
-
-static bool run_fri_fold(struct rv32_machine *m)
-{
-    struct td_kb values[EXT_WORDS << RV32_FOLD_LOG_MAX], u[EXT_WORDS];
-    uint32_t words = EXT_WORDS << m->x[A3];
-    uint8_t *out = operand(m, m->x[A0], EXT_WORDS, true);
-    const uint8_t *from = operand(m, m->x[A1], words, false);
-    const uint8_t *at = operand(m, m->x[A2], EXT_WORDS, false);
-
-    if (out == NULL || from == NULL || at == NULL)
-        return false;
-    reduce_words(values, from, words);
-    reduce_words(u, at, EXT_WORDS);
-    td_chip_fri_fold(u, values, u, m->x[A3]);
-    memcpy(out, u, sizeof u);
     return true;
 }
 
@@ -251,8 +184,6 @@ static const struct {
     [TD_CHIP_HALT] = {run_halt, 1},
     [TD_CHIP_P2_ABSORB] = {run_p2_absorb, 0},
     [TD_CHIP_P2_PATH] = {run_p2_path, 0},
-    [TD_CHIP_EXT_DOT] = {run_ext_dot, 0},
-    [TD_CHIP_FRI_FOLD] = {run_fri_fold, 0},
     [TD_CHIP_U256_MULMOD] = {run_mulmod, 1},
     [TD_CHIP_KECCAKF] = {run_keccakf, 24},
     [TD_CHIP_SECP_ADD] = {run_secp_add, 1},
@@ -268,7 +199,9 @@ static uint32_t refuse_count(struct rv32_machine *m, uint32_t count)
 static uint32_t absorb_rows(struct rv32_machine *m)
 {
     uint32_t count = m->x[A2];
-    return count == 0 ? refuse_count(m, count) : (count - 1) / TD_P2_RATE + 1;
+    if (count == 0 || count > RV32_CALL_ROWS_MAX * TD_P2_RATE)
+        return refuse_count(m, count);
+    return (count - 1) / TD_P2_RATE + 1;
 }
 
 static uint32_t path_rows(struct rv32_machine *m)
@@ -279,38 +212,11 @@ static uint32_t path_rows(struct rv32_machine *m)
     return index >= RV32_PATH_INDEX_END ? refuse_count(m, index) : levels;
 }
 
-/* Values: eight terms to a row, then one; and a row before. */
-static uint32_t dot_rows(struct rv32_machine *m)
-{
-    uint32_t count = m->x[A3] & TD_EXT_TERMS_MAX;
-    if (count == 0)
-        return refuse_count(m, m->x[A3]);
-    switch (m->x[A3] - count) {
-    case TD_EXT_VALUE:
-    case TD_EXT_GO_ON:
-        return 2 + count / 8 + count % 8;
-    case TD_EXT_MUL:
-    case TD_EXT_ADD:
-    case TD_EXT_SUB:
-        return 1 + count;
-    default:
-        return refuse_count(m, m->x[A3]);
-    }
-}
-
-static uint32_t fold_rows(struct rv32_machine *m)
-{
-    uint32_t log = m->x[A3];
-    return log == 0 || log > RV32_FOLD_LOG_MAX ? refuse_count(m, log) : 2 + (1u << (log - 1));
-}
-
 uint32_t rv32_call_rows(struct rv32_machine *m)
 {
     static uint32_t (*const COUNTED[RV32_CALL_COUNT])(struct rv32_machine * m) = {
         [TD_CHIP_P2_ABSORB] = absorb_rows,
         [TD_CHIP_P2_PATH] = path_rows,
-        [TD_CHIP_EXT_DOT] = dot_rows,
-        [TD_CHIP_FRI_FOLD] = fold_rows,
     };
     uint32_t number = m->x[A7];
     if (number >= RV32_CALL_COUNT || CALLS[number].run == NULL) {

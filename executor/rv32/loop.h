@@ -1,5 +1,6 @@
-/* The interpreter loop, included twice by machine.c: RV32_WATCHED 0 is the fast one, 1 reports rows
- * and counts.  Not a header for anybody else, hence no include guard.
+/* The interpreter loop, included three times by machine.c: plain, which is the fast one; with
+ * RV32_METERED 1, which counts operations and lines; with RV32_WATCHED 1, which reports rows.  Not
+ * a header for anybody else, hence no include guard.
  *
  * Threaded: every handler ends in its own indirect jump, which branch predictors tell apart.
  *
@@ -15,9 +16,20 @@
         if (row.word != 0) /* the word 0 is illegal, so no executed row has it */                  \
             watch_end(m, ip, w, &row);                                                             \
     } while (0)
+#elif RV32_METERED
+#define ROW_BEGIN() meter->ops[ip->op]++
+#define ROW_END() (void)0
 #else
 #define ROW_BEGIN() (void)0
 #define ROW_END() (void)0
+#endif
+
+#if RV32_METERED
+#define BEFORE_LOAD() meter_use(meter, address, RV32_READ)
+#define BEFORE_STORE() meter_store(meter, address, to)
+#else
+#define BEFORE_LOAD() (void)0
+#define BEFORE_STORE() (void)0
 #endif
 
 #define GO()                                                                                       \
@@ -60,6 +72,7 @@
             from = ram + offset;                                                                   \
         else if ((from = slow_load(m, address, sizeof v)) == NULL)                                 \
             goto trap;                                                                             \
+        BEFORE_LOAD();                                                                             \
         memcpy(&v, from, sizeof v);                                                                \
         RD = (uint32_t)(convert)v;                                                                 \
         NEXT();                                                                                    \
@@ -74,12 +87,16 @@
             to = ram + offset;                                                                     \
         else if ((to = slow_store(m, address, sizeof v)) == NULL)                                  \
             goto trap;                                                                             \
+        BEFORE_STORE();                                                                            \
         memcpy(to, &v, sizeof v);                                                                  \
         NEXT();                                                                                    \
     }
 
 #if RV32_WATCHED
 enum rv32_stop rv32_run_watched(struct rv32_machine *m, uint64_t clk_end, struct rv32_watch *w)
+#elif RV32_METERED
+static enum rv32_stop run_metered(struct rv32_machine *m, uint64_t clk_end,
+                                  struct rv32_meter *meter)
 #else
 enum rv32_stop rv32_run(struct rv32_machine *m, uint64_t clk_end)
 #endif
@@ -225,6 +242,9 @@ ecall : {
     left -= rows;
     m->calls[x[17]]++;
     m->call_rows += rows;
+#if RV32_METERED
+    meter->call_rows[x[17]] += rows;
+#endif
 #if RV32_WATCHED
     watch_call(m, w, rows, true);
 #endif
@@ -274,6 +294,8 @@ leave:
 
 #undef ROW_BEGIN
 #undef ROW_END
+#undef BEFORE_LOAD
+#undef BEFORE_STORE
 #undef GO
 #undef NEXT
 #undef RD

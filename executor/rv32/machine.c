@@ -13,6 +13,8 @@ enum {
     LOOP_OP_COUNT,
 };
 
+_Static_assert(LOOP_OP_COUNT == sizeof((struct rv32_meter *)0)->ops / sizeof(uint64_t), "counters");
+
 #define SINK 32u /* register that takes the writes to x0 */
 
 static uint32_t round_up(uint32_t v)
@@ -175,6 +177,42 @@ static __attribute__((noinline)) uint8_t *slow_store(struct rv32_machine *m, uin
     return p;
 }
 
+/* ---- metering */
+
+static inline void meter_use(struct rv32_meter *meter, uint32_t address, enum rv32_use use)
+{
+    if (__builtin_expect(meter->uses[address / RV32_LINE_BYTES] < use, 0))
+        meter->raise(meter->self, address / RV32_LINE_BYTES, use);
+}
+
+/* `at` is where the host keeps the byte at `address`. */
+static inline void meter_store(struct rv32_meter *meter, uint32_t address, const uint8_t *at)
+{
+    struct rv32_undo undo = {.address = address & ~UINT32_C(3)};
+    meter_use(meter, address, RV32_WRITTEN);
+    memcpy(&undo.word, at - address % 4, sizeof undo.word);
+    *meter->undo++ = undo;
+}
+
+void rv32_meter_words(struct rv32_machine *m, uint32_t address, uint32_t words, bool write)
+{
+    const uint8_t *at = rv32_memory_at(m, address, 4 * (uint64_t)words, false);
+    for (uint32_t i = 0; i < words; i++) {
+        if (write)
+            meter_store(m->meter, address + 4 * i, at + 4 * (size_t)i);
+        else
+            meter_use(m->meter, address + 4 * i, RV32_READ);
+    }
+}
+
+void rv32_meter_undo(struct rv32_machine *m, struct rv32_meter *meter, struct rv32_undo *mark)
+{
+    while (meter->undo > mark) {
+        const struct rv32_undo *u = --meter->undo;
+        memcpy(rv32_memory_at(m, u->address, sizeof u->word, true), &u->word, sizeof u->word);
+    }
+}
+
 /* ---- odds and ends of the loop */
 
 static void stop_jump(struct rv32_machine *m, uint32_t target)
@@ -275,9 +313,26 @@ static void watch_call(const struct rv32_machine *m, struct rv32_watch *w, uint3
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wpedantic"
 #define RV32_WATCHED 0
+#define RV32_METERED 0
 #include "executor/rv32/loop.h"
+#undef RV32_METERED
+#define RV32_METERED 1
+#include "executor/rv32/loop.h"
+#undef RV32_METERED
 #undef RV32_WATCHED
+#define RV32_METERED 0
 #define RV32_WATCHED 1
 #include "executor/rv32/loop.h"
+#undef RV32_METERED
 #undef RV32_WATCHED
 #pragma GCC diagnostic pop
+
+enum rv32_stop rv32_run_metered(struct rv32_machine *m, uint64_t clk_end, struct rv32_meter *meter)
+{
+    m->meter = meter;
+    enum rv32_stop stop = run_metered(m, clk_end, meter);
+    m->meter = NULL;
+    meter->ops[RV32_BEQ] += meter->ops[LOOP_BRANCH_OUT];
+    meter->ops[LOOP_BRANCH_OUT] = 0;
+    return stop;
+}

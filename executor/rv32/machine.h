@@ -6,8 +6,7 @@
  *
  *     0x0000_0000  unmapped                          caller's memory
  *     0x0001_0000  image (text is read-only) ──────▶ decoded text | image | zero region
- *     0x0800_0000  zero region: bss, arenas, stack ──────────────────────┘
- *     0x1000_0000  unmapped
+ *     0x0100_0000  zero region: bss, arenas, stack ──────────────────────┘
  *     0x2000_0000  input ──────────────────────────▶ caller's input, may be written by the guest
  *     0x4000_0000  unmapped: not an address of the machine
  *
@@ -16,7 +15,8 @@
  *    pc is then the instruction at fault, which had no effect on registers or memory.
  * 3. x[0] is 0 before and after every instruction.
  * 4. Time: the first instruction has clk 1; an instruction takes one clk, a call of r rows 1 + r.
- *    Nothing executes at or beyond the clk limit.  The proof's own limit is RV32_CLK_END.
+ *    Nothing executes at or beyond the clk limit.  A run may have any length: the prover cuts it
+ *    into segments, each with its own time below RV32_CLK_END.
  * 5. Stricter than the proof, which costs no soundness: stores to the text and accesses beyond the
  *    given memory or input trap here, and could be proven by somebody who alters this program. */
 #pragma once
@@ -27,13 +27,14 @@
 #include "executor/rv32/program.h"
 
 #define RV32_CLK_FIRST 1u
-#define RV32_CLK_END (UINT64_C(1) << 27) /* timestamps 4 * clk + sub stay below 2^29 */
+#define RV32_CLK_END (UINT64_C(1) << 27) /* of a segment: times 4 * clk + sub stay below 2^29 */
+#define RV32_CLK_NEVER UINT64_MAX        /* as a limit: run until the guest stops */
 
 #define RV32_CALL_COUNT 9u                      /* numbers 0..8: enum td_chip */
 #define RV32_OUTPUT_WORDS 9u                    /* halt publishes them */
 #define RV32_PATH_LEVELS_MAX 32u                /* of the state's tree */
 #define RV32_PATH_INDEX_END (UINT32_C(1) << 30) /* surely below p, as one element of the field */
-#define RV32_FOLD_LOG_MAX 3u
+#define RV32_CALL_ROWS_MAX 63u                  /* with its ecall, a call takes at most 64 clks */
 
 #define RV32_STOP_LIST(X)                                                                          \
     X(RV32_STOP_HALT, "halted")                                                                    \
@@ -60,6 +61,8 @@
 enum rv32_stop { RV32_STOP_LIST(RV32_STOP_ENUM) RV32_STOP_COUNT };
 #undef RV32_STOP_ENUM
 
+struct rv32_meter;
+
 struct rv32_machine {
     uint32_t x[33]; /* x[32] takes the writes to x0; meaningless */
     uint32_t pc;
@@ -80,6 +83,8 @@ struct rv32_machine {
     uint32_t ram_bytes;
     uint8_t *input;
     uint32_t input_bytes;
+
+    struct rv32_meter *meter; /* during rv32_run_metered; otherwise NULL */
 };
 
 /* ---- life */
@@ -106,7 +111,42 @@ uint64_t rv32_instructions(const struct rv32_machine *m);
 
 const char *rv32_stop_text(enum rv32_stop stop);
 
-/* ---- observation: a second instantiation of the loop, several times slower */
+/* ---- metering: a second instantiation of the loop, for whoever cuts a run into segments */
+
+#define RV32_LINE_BYTES 16u
+#define RV32_LINE_COUNT (UINT32_C(1) << 26) /* of all addresses, which are below 2^30 */
+#define RV32_UNDO_PER_CLK 12u               /* words stored: an absorption has 24 in two clks */
+
+enum rv32_use { RV32_UNUSED, RV32_READ, RV32_WRITTEN };
+
+/* A word of memory as it was before a store. */
+struct rv32_undo {
+    uint32_t address, word;
+};
+
+struct rv32_meter {
+    /* Instructions begun, by enum rv32_op; auipc counts as lui, a branch that could leave the text
+     * as beq.  An ecall that the clk limit put off counts again: rv32_machine.calls is exact. */
+    uint64_t ops[RV32_OP_COUNT + 3];
+    uint64_t call_rows[RV32_CALL_COUNT]; /* of finished calls, by number */
+    /* [RV32_LINE_COUNT], enum rv32_use of the line at address / 16.  Before an access that exceeds
+     * it, `raise` is called and must enter the new use. */
+    const uint8_t *uses;
+    void (*raise)(void *self, uint32_t line, enum rv32_use use);
+    void *self;
+    struct rv32_undo *undo; /* the next free entry; room for RV32_UNDO_PER_CLK for each clk run */
+};
+
+/* As rv32_run, at about two thirds of its speed. */
+enum rv32_stop rv32_run_metered(struct rv32_machine *m, uint64_t clk_end, struct rv32_meter *meter);
+
+/* Enter an access of mapped, aligned words in m->meter, before it happens. */
+void rv32_meter_words(struct rv32_machine *m, uint32_t address, uint32_t words, bool write);
+
+/* Take back the stores from `mark`, an earlier value of meter->undo, on. */
+void rv32_meter_undo(struct rv32_machine *m, struct rv32_meter *meter, struct rv32_undo *mark);
+
+/* ---- observation: a third instantiation of the loop, several times slower */
 
 /* One executed instruction. */
 struct rv32_row {

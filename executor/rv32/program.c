@@ -4,7 +4,7 @@
 
 #define PROGRAM_HEADERS_MAX 64u
 
-_Static_assert(RV32_RAM_BASE + RV32_RAM_BYTES_MAX == UINT32_C(0x10000000), "memory map");
+_Static_assert(RV32_RAM_BASE + RV32_RAM_BYTES_MAX == RV32_INPUT_BASE, "memory map");
 _Static_assert(RV32_INPUT_BASE + RV32_INPUT_BYTES_MAX == UINT32_C(1) << 30, "memory map");
 
 static enum rv32_load check_identity(const struct td_bytes elf, uint32_t *at)

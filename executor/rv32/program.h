@@ -3,14 +3,14 @@
  *
  *     0x0001_0000  image: every loaded byte; the gaps between segments are zero words of the image
  *                  └─ text: the one executable segment
- *     0x0800_0000  zero-initialised segments (bss): nothing to load
+ *     0x0100_0000  zero-initialised segments (bss): nothing to load
  *
  * 1. Only program headers decide; sections are read for symbols alone (symbols.h), and damage to
  *    them costs names in reports, never the run.
  * 2. A program that was accepted needs no further check: its segments lie in their regions and do
  *    not overlap, text and entry are word aligned, the entry is in the text.
  * 3. The image is the contiguous range from RV32_IMAGE_BASE to the end of the last segment there,
- *    rounded up to a word: this is what the preprocessed memory table commits to. */
+ *    rounded up to a word: this is what the image root commits to. */
 #pragma once
 
 #include <stdint.h>
@@ -18,8 +18,8 @@
 #include "base/core/types.h"
 
 #define RV32_IMAGE_BASE UINT32_C(0x00010000)
-#define RV32_RAM_BASE UINT32_C(0x08000000)
-#define RV32_RAM_BYTES_MAX UINT32_C(0x08000000)
+#define RV32_RAM_BASE UINT32_C(0x01000000)
+#define RV32_RAM_BYTES_MAX UINT32_C(0x1F000000)
 #define RV32_INPUT_BASE UINT32_C(0x20000000)
 #define RV32_INPUT_BYTES_MAX UINT32_C(0x20000000)
 

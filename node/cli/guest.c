@@ -23,8 +23,8 @@ static const char *const CALL_NAMES[RV32_CALL_COUNT] = {
     [TD_CHIP_HALT] = "halt",
     [TD_CHIP_P2_ABSORB] = "p2_absorb",
     [TD_CHIP_P2_PATH] = "p2_path",
-    [TD_CHIP_EXT_DOT] = "ext_dot",
-    [TD_CHIP_FRI_FOLD] = "fri_fold",
+    [3] = "ext_dot", /* these two numbers are no calls; the JSON keeps their fields */
+    [4] = "fri_fold",
     [TD_CHIP_U256_MULMOD] = "u256_mulmod",
     [TD_CHIP_KECCAKF] = "keccakf",
     [TD_CHIP_SECP_ADD] = "secp_add",
@@ -286,9 +286,8 @@ static void print_text(FILE *out, const struct guest *g, const struct rv32_funct
     }
     fprintf(out,
             "instructions  %" PRIu64 "\nnative units  %" PRIu64 "\nclk           %" PRIu64
-            "%s\nchip calls    ",
-            rv32_instructions(m), rv32_units(m), m->clk,
-            m->clk > RV32_CLK_END ? " (more than one segment of a proof holds)" : "");
+            "\nchip calls    ",
+            rv32_instructions(m), rv32_units(m), m->clk);
     print_calls(out, m->calls);
     fprintf(out, "CPU time      %.3f s, %.0f M instructions/s%s\n", g->seconds, rate,
             f == NULL ? "" : " (profiled)");

@@ -10,6 +10,8 @@
 #include "base/host/folder.h"
 #include "executor/rv32/program.h"
 
+#define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
+
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
                         size_t *len)
 {
@@ -69,7 +71,7 @@ uint8_t *node_image_read(FILE *err, const char *command, const char *path, const
             return NULL;
         }
     }
-    return node_file_read(err, command, path, 0, RV32_RAM_BASE, len);
+    return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
 }
 
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)
