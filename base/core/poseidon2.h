@@ -39,6 +39,12 @@ enum td_p2_tag {
     TD_P2_TRANSCRIPT = 8,
     TD_P2_VK = 9,
     TD_P2_STATEMENT = 10,
+    TD_P2_MEMORY_NODE = 11,   /* of the tree that carries memory between segments */
+    TD_P2_SPAN = 12,          /* what a leaf or a join proves */
+    TD_P2_CHAIN_POINT = 13,   /* a span's end between runs */
+    TD_P2_MACHINE_POINT = 14, /* a span's end between segments */
+    TD_P2_PROGRAM = 15,       /* a key's id and an image root */
+    TD_P2_KEY_NODE = 16,      /* of the tree of circuit keys */
 };
 
 struct td_p2_digest {
@@ -66,7 +72,7 @@ void td_p2_sponge_final(struct td_p2_sponge *h, struct td_p2_digest *out);
 void td_p2_hash(struct td_p2_digest *out, enum td_p2_tag tag, const struct td_kb *data,
                 size_t count);
 
-/* Compress two digests; tag is TD_P2_NODE or TD_P2_STATE_NODE.  `out` may be l or r. */
+/* Compress two digests; tag is one of the TD_P2_*NODE.  `out` may be l or r. */
 void td_p2_node(struct td_p2_digest *out, enum td_p2_tag tag, const struct td_p2_digest *l,
                 const struct td_p2_digest *r);
 
