@@ -7,10 +7,11 @@
 
 #define MACHINE_BYTES ((size_t)8 << 20)
 
-static void print_set(FILE *out, const struct prv_set *set, const struct prv_security *s)
+static void print_set(FILE *out, const struct prv_set *set, const char *what,
+                      const struct prv_security *s)
 {
-    fprintf(out, "set %s, %u queries at rate 1/%u; ", set->name, set->queries,
-            1u << set->log_blowup);
+    fprintf(out, "set %s, %u queries at rate 1/%u, for %s; ", set->name, set->queries,
+            1u << set->log_blowup, what);
     if (s->gap == 0)
         fputs("unique decoding\n", out);
     else
@@ -37,13 +38,21 @@ int prover_security(struct prover_command *c)
     }
     prv_riscv_init(&riscv, &scratch, &arena);
     circuit_machine_init(&circuit, &scratch, &arena);
-    for (uint32_t id = PRV_SET_BASE; id <= PRV_SET_FINAL; id++) {
-        const struct prv_set *set = prv_set_get(id);
+    const struct {
+        enum prv_set_id set;
+        const struct prv_machine *machine;
+        const char *what;
+    } layers[] = {{PRV_SET_BASE, &riscv.machine, "segments"},
+                  {PRV_SET_BASE, &circuit.machine, "leaves and joins"},
+                  {PRV_SET_RECURSION, &circuit.machine, "the last proof"},
+                  {PRV_SET_FINAL, &circuit.machine, "the final proof"}};
+    for (size_t i = 0; i < sizeof layers / sizeof layers[0]; i++) {
+        const struct prv_set *set = prv_set_get(layers[i].set);
         struct prv_claims claims;
         struct prv_security security;
-        prv_claims_of(&claims, id == PRV_SET_FINAL ? &circuit.machine : &riscv.machine, set);
+        prv_claims_of(&claims, layers[i].machine, set);
         prv_security_of(&security, &claims, set);
-        print_set(c->out, set, &security);
+        print_set(c->out, set, layers[i].what, &security);
         good = good && security.bits >= PRV_SECURITY_BITS;
     }
     td_mem_arena_free(&scratch);

@@ -36,7 +36,7 @@
 #define AIR_NAME_BYTES 24u   /* of a column or constraint, NUL included */
 #define AIR_FRAME_MAX 16384u /* values of one chip: the widest has 900 columns */
 #define AIR_PUBLIC_MAX 64u   /* words that all chips may read */
-#define AIR_CHIPS_MAX 24u
+#define AIR_CHIPS_MAX 40u
 #define AIR_SAYS_MAX 256u     /* interactions of one chip */
 #define AIR_ASSERTS_MAX 4096u /* constraints of one chip, those of the buses included */
 
@@ -59,15 +59,6 @@ struct air_program {
     const struct air_op *ops;
     uint32_t count;
 };
-
-#ifdef TD_CHIPS
-/* A verifier that is proven itself has its constraints as calls of ext_dot, prepared by
- * prover/guest/print_machine.c: byte offsets into the frame, behind which lie the combined sum and
- * its challenge. */
-struct air_call {
-    uint32_t to, a, b, work;
-};
-#endif
 
 /* First index of each kind of value in the frame. */
 struct air_frame {
@@ -108,10 +99,6 @@ struct air_chip {
     struct air_frame frame;
     struct air_program asserts;
     struct air_program says;
-#ifdef TD_CHIPS
-    const struct air_call *calls;
-    uint32_t call_count;
-#endif
     /* For people; [fixed_count + main_count] and [own_constraints]. */
     char (*column_names)[AIR_NAME_BYTES];
     char (*constraint_names)[AIR_NAME_BYTES];

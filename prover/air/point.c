@@ -12,30 +12,11 @@ static inline void compute(const struct air_op *op, struct prv_ext *frame)
 {
     const struct prv_ext *a = &frame[op->a], *b = &frame[op->b];
     TD_ASSERT(op->code <= AIR_MUL);
-#ifdef TD_CHIPS
-    static const uint32_t WORK[] = {
-        [AIR_ADD] = TD_EXT_ADD + 1, [AIR_SUB] = TD_EXT_SUB + 1, [AIR_MUL] = TD_EXT_MUL + 1};
-    td_chip_ext_dot(frame[op->to].c, a->c, b->c, WORK[op->code]);
-#else
     frame[op->to] = op->code == AIR_ADD   ? prv_ext_add(*a, *b)
                     : op->code == AIR_SUB ? prv_ext_sub(*a, *b)
                                           : prv_ext_mul(*a, *b);
-#endif
 }
 
-#ifdef TD_CHIPS
-struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame,
-                              struct prv_ext alpha)
-{
-    const uintptr_t base = (uintptr_t)frame;
-    set_constants(chip, frame);
-    frame[chip->frame.size] = prv_ext_of_u32(0);
-    frame[chip->frame.size + 1] = alpha;
-    for (const struct air_call *c = chip->calls, *end = c + chip->call_count; c < end; c++)
-        td_chip_call(TD_CHIP_EXT_DOT, base + c->to, base + c->a, base + c->b, c->work);
-    return frame[chip->frame.size];
-}
-#else
 struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame,
                               struct prv_ext alpha)
 {
@@ -51,7 +32,6 @@ struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame
     }
     return combined;
 }
-#endif
 
 bool air_edge_balance(const struct air_chip *edge, struct prv_ext *frame, struct prv_ext *balance)
 {

@@ -4,11 +4,9 @@
 #include "prover/air/air.h"
 #include "prover/field/ext.h"
 
-#define AIR_FRAME_OWN 2u /* values behind a frame that evaluation uses */
-
 /* Evaluate all constraints and combine them with powers of alpha, the last one times 1.
  *
- * frame   [chip->frame.size + AIR_FRAME_OWN]; everything from `fixed` up to `work` set by the
+ * frame   [chip->frame.size]; everything from `fixed` up to `work` set by the
  * caller, constants and the work area by this function */
 struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame,
                               struct prv_ext alpha);

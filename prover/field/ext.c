@@ -6,8 +6,6 @@ static struct prv_ext times_x(struct prv_ext a)
     return (struct prv_ext){{a.c[4], a.c[0], td_kb_sub(a.c[1], a.c[4]), a.c[2], a.c[3]}};
 }
 
-#ifndef TD_CHIPS
-
 /* The same modulo p, below 2^58. */
 static uint64_t fold(uint64_t x)
 {
@@ -44,8 +42,6 @@ struct prv_ext prv_ext_scale(struct prv_ext a, struct td_kb s)
         a.c[i].v = td_kb_mont_mul(a.c[i].v, mont);
     return a;
 }
-
-#endif
 
 struct prv_ext prv_ext_pow(struct prv_ext a, uint64_t e)
 {
@@ -97,26 +93,23 @@ struct prv_ext prv_ext_inv(struct prv_ext a)
 /* Montgomery's trick: scratch[i] is the product of all non-zero values up to i. */
 void prv_ext_inv_many(struct prv_ext *values, size_t count, struct prv_ext *scratch)
 {
-    const struct prv_ext one = prv_ext_of_u32(1), *before = &one;
-    struct prv_ext rest[2]; /* in turn: 1 / scratch[i] */
-    unsigned turn = 0;
-    for (size_t i = 0; i < count; before = &scratch[i++]) {
-        if (prv_ext_is_zero(values[i]))
-            scratch[i] = *before;
-        else
-            prv_ext_mul_to(&scratch[i], before, &values[i]);
+    const struct prv_ext one = prv_ext_of_u32(1);
+    struct prv_ext product = one;
+    for (size_t i = 0; i < count; i++) {
+        if (!prv_ext_is_zero(values[i]))
+            product = prv_ext_mul(product, values[i]);
+        scratch[i] = product;
     }
-    rest[0] = prv_ext_inv(*before);
+    struct prv_ext rest = prv_ext_inv(product); /* 1 / scratch[i] */
     for (size_t i = count; i-- > 0;) {
-        if (prv_ext_is_zero(values[i]))
+        struct prv_ext value = values[i];
+        if (prv_ext_is_zero(value))
             continue;
-        prv_ext_mul_to(&rest[turn ^ 1], &rest[turn], &values[i]);
-        prv_ext_mul_to(&values[i], &rest[turn], i > 0 ? &scratch[i - 1] : &one);
-        turn ^= 1;
+        values[i] = prv_ext_mul(rest, i > 0 ? scratch[i - 1] : one);
+        rest = prv_ext_mul(rest, value);
     }
 }
 
-#ifndef TD_CHIPS
 void prv_ext_inner(struct prv_ext *out, const struct prv_ext *a, const struct prv_ext *b,
                    uint32_t count)
 {
@@ -141,4 +134,3 @@ void prv_ext_value(struct prv_ext *out, const struct td_kb *a, const struct prv_
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
         out->c[i] = reduce(acc[i]);
 }
-#endif

@@ -3,19 +3,14 @@
  *
  *     X^5 = 1 - X^2     X^6 = X - X^3     X^7 = X^2 - X^4     X^8 = X^3 + X^2 - 1
  *
- * 1. Coefficients are canonical, least power first; so are they in proofs and in guest memory.
- * 2. Freestanding, no division instruction: the verifier is proven on the machine itself, whose
- *    ext_dot (TD_CHIPS) then does what takes several hundred instructions here.  Speed on many
- *    values at once is prover/field/lanes_ext.h's. */
+ * 1. Coefficients are canonical, least power first; so are they in proofs.
+ * 2. Freestanding.  Speed on many values at once is prover/field/lanes_ext.h's. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
 #include "base/core/field.h"
-#ifdef TD_CHIPS
-#include "executor/chips.h"
-#endif
 
 #define PRV_EXT_DEGREE 5u
 
@@ -33,50 +28,6 @@ static inline struct prv_ext prv_ext_of_u32(uint32_t a)
     return (struct prv_ext){{{.v = a}}};
 }
 
-/* Operations come in two forms: by value, and ..._to, where *out may be an operand.  On the machine
- * the latter is one call, while a value takes ten instructions to move. */
-#ifdef TD_CHIPS
-static inline void prv_ext_add_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    td_chip_ext_dot(out->c, a->c, b->c, TD_EXT_ADD + 1);
-}
-
-static inline void prv_ext_sub_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    td_chip_ext_dot(out->c, a->c, b->c, TD_EXT_SUB + 1);
-}
-
-static inline void prv_ext_mul_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    td_chip_ext_dot(out->c, a->c, b->c, TD_EXT_MUL + 1);
-}
-
-static inline struct prv_ext prv_ext_add(struct prv_ext a, struct prv_ext b)
-{
-    prv_ext_add_to(&a, &a, &b);
-    return a;
-}
-
-static inline struct prv_ext prv_ext_sub(struct prv_ext a, struct prv_ext b)
-{
-    prv_ext_sub_to(&a, &a, &b);
-    return a;
-}
-
-static inline struct prv_ext prv_ext_mul(struct prv_ext a, struct prv_ext b)
-{
-    prv_ext_mul_to(&a, &a, &b);
-    return a;
-}
-
-static inline struct prv_ext prv_ext_scale(struct prv_ext a, struct td_kb s)
-{
-    return prv_ext_mul(a, prv_ext_of(s));
-}
-#else
 static inline struct prv_ext prv_ext_add(struct prv_ext a, struct prv_ext b)
 {
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
@@ -95,25 +46,6 @@ struct prv_ext prv_ext_mul(struct prv_ext a, struct prv_ext b);
 
 /* a * s for s in F_p: five multiplications instead of 25. */
 struct prv_ext prv_ext_scale(struct prv_ext a, struct td_kb s);
-
-static inline void prv_ext_add_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    *out = prv_ext_add(*a, *b);
-}
-
-static inline void prv_ext_sub_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    *out = prv_ext_sub(*a, *b);
-}
-
-static inline void prv_ext_mul_to(struct prv_ext *out, const struct prv_ext *a,
-                                  const struct prv_ext *b)
-{
-    *out = prv_ext_mul(*a, *b);
-}
-#endif
 
 static inline struct prv_ext prv_ext_neg(struct prv_ext a)
 {
@@ -149,23 +81,8 @@ struct prv_ext prv_ext_inv(struct prv_ext a);
 void prv_ext_inv_many(struct prv_ext *values, size_t count, struct prv_ext *scratch);
 
 /* prv_ext_inner: *out = sum of a[i] b[i], i < count.
- * prv_ext_value: *out = sum of a[i] b^i, i < count, for powers = 1, b, b^2, .., two of them at
- * least. */
-#ifdef TD_CHIPS
-static inline void prv_ext_inner(struct prv_ext *out, const struct prv_ext *a,
-                                 const struct prv_ext *b, uint32_t count)
-{
-    td_chip_ext_dot(out->c, a->c, b->c, TD_EXT_MUL + count);
-}
-
-static inline void prv_ext_value(struct prv_ext *out, const struct td_kb *a,
-                                 const struct prv_ext *powers, uint32_t count)
-{
-    td_chip_ext_dot(out->c, a, powers[1].c, TD_EXT_VALUE + count);
-}
-#else
+ * prv_ext_value: *out = sum of a[i] b^i, i < count, for powers = 1, b, b^2, .. */
 void prv_ext_inner(struct prv_ext *out, const struct prv_ext *a, const struct prv_ext *b,
                    uint32_t count);
 void prv_ext_value(struct prv_ext *out, const struct td_kb *a, const struct prv_ext *powers,
                    uint32_t count);
-#endif

@@ -3,8 +3,6 @@
 #include "prover/air/point.h"
 #include "prover/stark/verify_internal.h"
 
-#define GROUPS_MAX (1u << (PRV_BATCHES - 2))
-
 static uint32_t widest_frame(const struct prv_machine *machine)
 {
     uint32_t frame = machine->edge != NULL ? machine->edge->frame.size : 0;
@@ -22,18 +20,19 @@ static struct prv_ext *room_for(struct prv_verifier *v, size_t count)
 static bool batch_alloc(struct prv_verifier *v, uint32_t class)
 {
     struct prv_batch *batch = &v->batches[class];
-    size_t groups = 0, group = v->key->set->group;
+    size_t groups = 0, group = v->key->set->group, spots = v->key->set->part_queries;
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++)
         groups += (v->shape.classes[class].width[tree] + group - 1) / group;
-    batch->runs = TD_ARENA_NEW(v->scratch, struct prv_run, GROUPS_MAX);
-    batch->here = room_for(v, groups * PRV_QUERIES_MAX);
-    batch->next = room_for(v, (size_t)GROUPS_MAX * PRV_QUERIES_MAX);
-    batch->word = room_for(v, PRV_QUERIES_MAX);
+    batch->runs = TD_ARENA_NEW(v->scratch, struct prv_run, PRV_GROUPS_MAX);
+    batch->here = room_for(v, groups * spots);
+    batch->next = room_for(v, v->key->set->whole ? 0 : PRV_GROUPS_MAX * spots);
+    batch->word = room_for(v, spots);
     return batch->runs != NULL && batch->here != NULL && batch->next != NULL && batch->word != NULL;
 }
 
 bool prv_verifier_alloc(struct prv_verifier *v)
 {
+    const size_t spots = v->key->set->part_queries;
     uint32_t widest = 0;
     for (uint32_t i = 0; i < v->shape.class_count; i++) {
         uint32_t columns = v->shape.classes[i].columns;
@@ -41,13 +40,13 @@ bool prv_verifier_alloc(struct prv_verifier *v)
             return false;
         widest = columns > widest ? columns : widest;
     }
-    v->below = room_for(v, (size_t)v->shape.class_count * PRV_QUERIES_MAX);
-    v->below_scratch = room_for(v, (size_t)v->shape.class_count * PRV_QUERIES_MAX);
-    v->frame = room_for(v, widest_frame(v->key->machine) + AIR_FRAME_OWN);
-    v->opened_room = room_for(v, v->shape.opened);
+    v->below = room_for(v, (size_t)v->shape.class_count * spots);
+    v->below_scratch = room_for(v, (size_t)v->shape.class_count * spots);
+    v->frame = room_for(v, widest_frame(v->key->machine));
+    v->opened = room_for(v, v->shape.opened);
     v->row = td_arena_get(v->scratch, widest * sizeof *v->row, _Alignof(struct td_kb));
-    return v->below != NULL && v->below_scratch != NULL && v->frame != NULL &&
-           v->opened_room != NULL && v->row != NULL;
+    return v->below != NULL && v->below_scratch != NULL && v->frame != NULL && v->opened != NULL &&
+           v->row != NULL;
 }
 
 /* ---- openings, in the order of the class's rows */
@@ -112,7 +111,7 @@ static void set_factors(struct prv_verifier *v)
     v->powers[0] = v->factors[0] = prv_ext_of_u32(1);
     for (uint32_t i = 1; i < v->key->set->group; i++)
         v->powers[i] = prv_ext_mul(v->powers[i - 1], v->batch[0]);
-    for (uint32_t bit = 0; bit + 2 < PRV_BATCHES; bit++) {
+    for (uint32_t bit = 0; bit + 2 < v->key->set->batches; bit++) {
         for (uint32_t i = 0; i < 1u << bit; i++)
             v->factors[i + (1u << bit)] = prv_ext_mul(v->factors[i], v->batch[1 + bit]);
     }
@@ -123,14 +122,14 @@ static struct prv_ext weigh_rows(const struct prv_verifier *v, struct prv_batch 
                                  const struct prv_class *class, const struct prv_ext *openings,
                                  enum prv_tree end, uint32_t *groups)
 {
-    struct prv_ext sums[GROUPS_MAX], sum = {{{0}}};
+    struct prv_ext sums[PRV_GROUPS_MAX], sum = {{{0}}};
     uint32_t group = 0;
     for (enum prv_tree tree = 0; tree < end; tree++) {
         const struct prv_ext *at = openings + class->offset[tree];
         batch->here_group[tree] = (uint16_t)group;
         for (uint32_t left = class->width[tree]; left > 0; group++) {
             uint32_t count = left < v->key->set->group ? left : v->key->set->group;
-            TD_ASSERT(group < GROUPS_MAX);
+            TD_ASSERT(group < PRV_GROUPS_MAX);
             prv_ext_inner(&sums[group], at, v->powers, count);
             at += count;
             left -= count;
@@ -146,7 +145,7 @@ static struct prv_ext weigh_rows(const struct prv_verifier *v, struct prv_batch 
 static struct prv_ext weigh_next(const struct prv_verifier *v, struct prv_batch *batch,
                                  const struct prv_class *class, const struct opened_class *opened)
 {
-    struct prv_ext sums[GROUPS_MAX], sum = {{{0}}};
+    struct prv_ext sums[PRV_GROUPS_MAX], sum = {{{0}}};
     uint32_t group = 0;
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
         const bool *is_next = opened->is_next + class->offset[tree];
@@ -159,7 +158,7 @@ static struct prv_ext weigh_next(const struct prv_verifier *v, struct prv_batch 
                 count = 1;
                 continue;
             }
-            TD_ASSERT(group < GROUPS_MAX);
+            TD_ASSERT(group < PRV_GROUPS_MAX);
             prv_ext_inner(&sums[group], opened->next + class->offset[tree] + i, v->powers, count);
             batch->runs[group++] = (struct prv_run){(uint16_t)i, (uint16_t)count};
         }

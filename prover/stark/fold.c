@@ -2,12 +2,13 @@
 
 #include "base/core/assert.h"
 
-void prv_weights_init(struct prv_weights *out, const struct prv_ext *challenges, uint32_t size,
-                      bool next)
+void prv_weights_init(struct prv_weights *out, const struct prv_ext *challenges,
+                      const struct prv_set *set, bool next)
 {
-    *out = (struct prv_weights){.challenges = challenges, .size = size};
-    out->weight = next ? challenges[PRV_BATCHES - 1] : prv_ext_of_u32(1);
-    for (uint32_t i = 0; i + 1 < PRV_BATCHES; i++)
+    *out =
+        (struct prv_weights){.challenges = challenges, .batches = set->batches, .size = set->group};
+    out->weight = next ? challenges[set->batches - 1] : prv_ext_of_u32(1);
+    for (uint32_t i = 0; i + 1 < set->batches; i++)
         out->above[i] = out->weight;
 }
 
@@ -18,7 +19,7 @@ void prv_weights_turn(struct prv_weights *w)
         return;
     for (w->group++; (w->group >> place & 1) == 0; place++)
         ;
-    TD_ASSERT(place + 2 < PRV_BATCHES);
+    TD_ASSERT(place + 2 < w->batches);
     w->weight = prv_ext_mul(w->above[place + 1], w->challenges[1 + place]);
     for (uint32_t i = 0; i <= place; i++)
         w->above[i] = w->weight;
@@ -73,7 +74,6 @@ void prv_points_init(struct prv_points *out, bool inverse)
     }
 }
 
-#ifndef TD_CHIPS
 struct prv_ext prv_fold(const struct prv_ext *values, uint32_t log_arity, struct td_kb one_over_x,
                         struct prv_ext beta)
 {
@@ -95,4 +95,3 @@ struct prv_ext prv_fold(const struct prv_ext *values, uint32_t log_arity, struct
     }
     return v[0];
 }
-#endif

@@ -15,25 +15,25 @@
 
 #include "prover/stark/machine.h"
 
-/* Weights of a class's columns, one after the other, in groups of at most `size` that lie side by
- * side in a tree's row: each tree begins a new one, and, among those opened at g z, each gap.
+/* Weights of a class's columns, one after the other, in groups of at most set->group that lie side
+ * by side in a tree's row: each tree begins a new one, and, among those opened at g z, each gap.
  * Column i of group k has b^i times the product of the challenges at k's set bits, so 1, c0, c1, c0
  * c1, c2,
  * ..; those opened at g z have the same again, times the last challenge.
  *
- * Within a group a row's value is a polynomial's, which the machine evaluates eight terms at a time
- * (ext_dot).  With powers throughout, the chance to deceive would grow with the number of columns;
- * so it does with 64 and the groups' logarithm (docs/prover.md, "Security"). */
+ * Within a group a row's value is a polynomial's, which a circuit evaluates five terms at a time.
+ * With powers throughout, the chance to deceive would grow with the number of columns;
+ * so it does with a group's size and the groups' logarithm (docs/prover.md, "Security"). */
 struct prv_weights {
-    const struct prv_ext *challenges; /* [PRV_BATCHES]: b, c0, .., the last */
-    uint32_t size, in_group, group;
+    const struct prv_ext *challenges; /* [set->batches]: b, c0, .., the last */
+    uint32_t batches, size, in_group, group;
     struct prv_ext weight;
     /* The group's own factor first; then that of its number's bits from each place on. */
-    struct prv_ext above[PRV_BATCHES - 1];
+    struct prv_ext above[PRV_BATCHES_MAX - 1];
 };
 
-void prv_weights_init(struct prv_weights *out, const struct prv_ext *challenges, uint32_t size,
-                      bool next);
+void prv_weights_init(struct prv_weights *out, const struct prv_ext *challenges,
+                      const struct prv_set *set, bool next);
 /* Begin a new group, unless one has just begun. */
 void prv_weights_turn(struct prv_weights *w);
 struct prv_ext prv_weights_next(struct prv_weights *w);
@@ -72,23 +72,5 @@ static inline struct td_kb prv_point(const struct prv_points *p, uint32_t positi
 }
 
 /* Fold a leaf, values[2^log_arity], whose first value lies at x. */
-#ifdef TD_CHIPS
-static inline void prv_fold_to(struct prv_ext *out, const struct prv_ext *values,
-                               uint32_t log_arity, struct td_kb one_over_x,
-                               const struct prv_ext *beta)
-{
-    struct prv_ext u = prv_ext_of(one_over_x);
-    prv_ext_mul_to(&u, &u, beta);
-    td_chip_fri_fold(out->c, values->c, u.c, log_arity);
-}
-#else
 struct prv_ext prv_fold(const struct prv_ext *values, uint32_t log_arity, struct td_kb one_over_x,
                         struct prv_ext beta);
-
-static inline void prv_fold_to(struct prv_ext *out, const struct prv_ext *values,
-                               uint32_t log_arity, struct td_kb one_over_x,
-                               const struct prv_ext *beta)
-{
-    *out = prv_fold(values, log_arity, one_over_x, *beta);
-}
-#endif

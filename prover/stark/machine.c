@@ -37,14 +37,15 @@ uint32_t prv_chip_opened_next(const struct air_chip *chip, const struct prv_set 
 /* ---- shapes */
 
 /* The class of this height, made where it belongs; NULL when there are too many. */
-static struct prv_class *class_of(struct prv_shape *shape, uint8_t log_rows)
+static struct prv_class *class_of(struct prv_shape *shape, const struct prv_set *set,
+                                  uint8_t log_rows)
 {
     uint32_t at = 0;
     while (at < shape->class_count && shape->classes[at].log_rows > log_rows)
         at++;
     if (at < shape->class_count && shape->classes[at].log_rows == log_rows)
         return &shape->classes[at];
-    if (shape->class_count == PRV_HEIGHTS_MAX)
+    if (shape->class_count == set->heights)
         return NULL;
     for (uint32_t i = shape->class_count++; i > at; i--)
         shape->classes[i] = shape->classes[i - 1];
@@ -85,19 +86,47 @@ static bool buses_hold(const struct prv_shape *shape, const struct prv_machine *
     return true;
 }
 
+/* Groups of its columns opened at g z, at most: gaps between their places, and long runs. */
+static uint32_t next_groups(const struct air_chip *chip, const struct prv_set *set)
+{
+    uint32_t groups = 0, plain = (uint32_t)chip->fixed_count + chip->main_count;
+    for (uint32_t i = 0; i < chip->next_count; i++) {
+        uint32_t column = chip->next[i];
+        groups += i == 0 || column != chip->next[i - 1] + 1u || column == plain ||
+                  column == chip->fixed_count;
+    }
+    return groups + chip->next_count * PRV_EXT_DEGREE / set->group;
+}
+
+/* Rule 5. */
+static bool groups_suffice(const struct prv_shape *shape, const struct prv_machine *machine,
+                           const struct prv_set *set)
+{
+    const uint32_t groups = 1u << (set->batches - 2);
+    uint32_t next = 0;
+    for (uint32_t i = 0; i < shape->class_count; i++) {
+        /* Every tree may leave a group unfilled. */
+        if (shape->classes[i].columns / set->group + PRV_TREE_COUNT >= groups)
+            return false;
+    }
+    for (uint32_t c = 0; c < machine->chip_count && !set->whole; c++)
+        next += next_groups(&machine->chips[c], set);
+    return next < groups;
+}
+
 bool prv_shape_lay_out(struct prv_shape *out, const struct prv_machine *machine,
                        const struct prv_set *set, const uint8_t *log_rows)
 {
     *out = (struct prv_shape){0};
     for (uint32_t c = 0; c < machine->chip_count; c++) {
         out->log_rows[c] = log_rows[c];
-        if (log_rows[c] != PRV_ABSENT && class_of(out, log_rows[c]) == NULL)
+        if (log_rows[c] != PRV_ABSENT && class_of(out, set, log_rows[c]) == NULL)
             return false;
     }
     for (uint32_t c = 0; c < machine->chip_count; c++) {
         if (log_rows[c] == PRV_ABSENT)
             continue;
-        struct prv_class *class = class_of(out, log_rows[c]);
+        struct prv_class *class = class_of(out, set, log_rows[c]);
         for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
             uint32_t width = prv_chip_width(&machine->chips[c], tree);
             class->width[tree] += width;
@@ -127,7 +156,8 @@ bool prv_shape_init(struct prv_shape *out, const struct prv_key *key, const uint
     }
     /* Without a bus there are no challenges, under which the edge's own words may add up to 0. */
     return prv_shape_lay_out(out, machine, key->set, log_rows) && out->class_count > 0 &&
-           (out->has_tree[PRV_BUS] || machine->edge == NULL) && buses_hold(out, machine);
+           (out->has_tree[PRV_BUS] || machine->edge == NULL) && buses_hold(out, machine) &&
+           groups_suffice(out, machine, key->set);
 }
 
 /* ---- identities */
@@ -202,18 +232,6 @@ static void check_buses(const struct prv_machine *machine, const struct air_chip
     }
 }
 
-/* Groups of its columns opened at g z, at most: gaps between their places, and long runs. */
-static uint32_t next_groups(const struct air_chip *chip)
-{
-    uint32_t groups = 0, plain = (uint32_t)chip->fixed_count + chip->main_count;
-    for (uint32_t i = 0; i < chip->next_count; i++) {
-        uint32_t column = chip->next[i];
-        groups += i == 0 || column != chip->next[i - 1] + 1u || column == plain ||
-                  column == chip->fixed_count;
-    }
-    return groups + chip->next_count * PRV_EXT_DEGREE / (1u << PRV_LOG_GROUP);
-}
-
 static void check_machine(const struct prv_machine *machine)
 {
     uint16_t lengths[PRV_BUSES_MAX] = {0}; /* plus 1; 0 before anything is said */
@@ -223,14 +241,10 @@ static void check_machine(const struct prv_machine *machine)
         check_buses(machine, &machine->chips[i], lengths);
     if (machine->edge != NULL)
         check_buses(machine, machine->edge, lengths);
-    uint32_t columns = 0, next = 0;
-    for (uint32_t i = 0; i < machine->chip_count; i++) {
+    uint32_t columns = 0;
+    for (uint32_t i = 0; i < machine->chip_count; i++)
         columns += prv_chip_opened(&machine->chips[i]);
-        next += next_groups(&machine->chips[i]);
-    }
-    /* Every tree may leave a group unfilled. */
-    TD_ASSERT(next < 1u << (PRV_LOG_OPENED - PRV_LOG_GROUP));
-    TD_ASSERT(columns / PRV_GROUP_MIN + PRV_TREE_COUNT < 1u << (PRV_LOG_OPENED - PRV_LOG_GROUP));
+    TD_ASSERT(columns < 1u << PRV_LOG_OPENED);
 }
 
 void prv_machine_digest(struct td_p2_digest *out, const struct prv_machine *machine)
@@ -271,7 +285,7 @@ void prv_key_seal(struct prv_key *key)
 
 struct td_kb prv_root_of_unity(uint32_t log)
 {
-    /* The generator to the power (p - 1) / 2^log: a guest asks often. */
+    /* The generator to the power (p - 1) / 2^log. */
     static const uint32_t ROOTS[TD_KB_TWO_ADICITY + 1] = {
         1,          0x7F000000, 0x7E010002, 0x6832FE4A, 0x08DBD69C, 0x0A28F031, 0x5C4A5B99,
         0x29B75A80, 0x17668B8A, 0x27AD539B, 0x334D48C7, 0x7744959C, 0x768FC6FA, 0x303964B2,

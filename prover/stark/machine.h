@@ -16,7 +16,8 @@
  * public values, and, where the verifier speaks on the buses, some table that does.
  * 3. On each bus fewer than p values are said, so that counts cannot wrap.
  * 4. All tuples of a bus have one length: behind a shorter one a verifier would see zeros.
- * 5. Columns are fewer than 2^PRV_LOG_OPENED: batching has challenges for as many.
+ * 5. A shape has no more heights than the set allows, and a class no more groups of columns than
+ *    the set's batching challenges tell apart.
  * 6. Freestanding. */
 #pragma once
 

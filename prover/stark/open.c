@@ -176,7 +176,7 @@ uint32_t prv_deep_terms(struct prv_term *out, const struct prv_prover *p, uint32
 {
     struct prv_weights weights;
     uint32_t place = 0, last = 0; /* in the tree's row; of the column chosen last */
-    prv_weights_init(&weights, p->batch, p->set->group, next);
+    prv_weights_init(&weights, p->batch, p->set, next);
     uint32_t count = 0;
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
         prv_weights_turn(&weights);

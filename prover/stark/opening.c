@@ -1,6 +1,6 @@
 #include "prover/stark/opening.h"
 
-/* Shell's sort: insertion alone would cost a verifier that is proven itself 80,000 instructions. */
+/* Shell's sort. */
 static void sort(uint32_t *at, uint32_t count)
 {
     static const uint8_t GAPS[] = {57, 23, 10, 4, 1}; /* Ciura, 2001 */
@@ -84,7 +84,7 @@ uint32_t prv_spots_apart(const struct prv_spots *spots, uint32_t k)
 
 /* A node that waits for the one to its right, `up` levels above the leaves. */
 struct climber {
-    struct prv_row_digest node;
+    struct prv_digest node;
     uint32_t up;
 };
 
@@ -112,20 +112,6 @@ static void way_init(struct way *w)
 static inline void climb(struct prv_wire *wire, bool keccak, struct prv_digest *node, uint32_t at,
                          uint32_t levels)
 {
-#ifdef TD_CHIPS
-    if (!keccak) {
-        const uint8_t *siblings = wire->at;
-        size_t bytes = levels * sizeof *node;
-        if ((size_t)(wire->end - siblings) < bytes) {
-            wire->failed = true;
-            return;
-        }
-        wire->at = siblings + bytes;
-        td_chip_call(TD_CHIP_P2_PATH, (uintptr_t)node, (uintptr_t)siblings, at,
-                     levels + TD_CHIP_PROOF_TREE);
-        return;
-    }
-#endif
     for (; levels > 0; levels--, at >>= 1) {
         struct prv_digest sibling;
         prv_wire_digest(wire, keccak, &sibling);
@@ -136,10 +122,10 @@ static inline void climb(struct prv_wire *wire, bool keccak, struct prv_digest *
 /* Hash the next row of the node's size in. */
 static inline void join(const struct way *w, struct climber *c, uint32_t up)
 {
-    struct prv_row_digest row;
+    struct prv_digest row;
     w->rows->read(w->rows->self, w->log - up, &row);
     if (!w->wire->failed)
-        prv_hash_up(&c->node.digest, w->keccak, 0, &row.digest);
+        prv_hash_up(&c->node, w->keccak, 0, &row);
 }
 
 /* Spot k's way, over the nodes that wait for it; returns where it ends. */
@@ -155,7 +141,7 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
         uint32_t to = apart < meets ? apart : meets;
         to = *joins < to ? *joins : to;
         if (to > up)
-            climb(w->wire, w->keccak, &c->node.digest, at, to - up);
+            climb(w->wire, w->keccak, &c->node, at, to - up);
         at >>= to - up;
         up = to;
         if (up == *joins) {
@@ -166,7 +152,7 @@ static struct climber *go_up(const struct way *w, const struct prv_spots *spots,
             continue;
         /* The one that waits is the left child. */
         c--;
-        prv_hash_up(&c->node.digest, w->keccak, 0, &c[1].node.digest);
+        prv_hash_up(&c->node, w->keccak, 0, &c[1].node);
         at >>= 1;
         up++;
         meets = c > first ? c[-1].up : NEVER;
@@ -189,5 +175,5 @@ bool prv_tree_check(struct prv_wire *wire, bool keccak, const struct prv_spots *
     way_init(&w);
     for (uint32_t k = 0; k < spots->count && !wire->failed; k++)
         next = go_up(&w, spots, k, next, waiting) + 1;
-    return !wire->failed && prv_digest_eq(&waiting[0].node.digest, root);
+    return !wire->failed && prv_digest_eq(&waiting[0].node, root);
 }

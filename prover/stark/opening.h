@@ -30,7 +30,7 @@ uint32_t prv_spots_find(const struct prv_spots *spots, uint32_t position);
 /* Reads the next row of a size that has rows, and hashes it: each spot's in turn. */
 struct prv_rows {
     void *self;
-    void (*read)(void *self, uint32_t log, struct prv_row_digest *out);
+    void (*read)(void *self, uint32_t log, struct prv_digest *out);
     uint32_t sizes; /* bit log: there are rows for 2^log nodes; the leaves' among them */
 };
 

@@ -2,17 +2,24 @@
 
 #include <stddef.h>
 
-/* Log blow-up, largest table, queries in all and per part, group, whether whole rows are opened,
- * then proof of work for the buses, the point, batching, each fold, the queries. */
+#include "base/core/assert.h"
+
+/* Log blow-up, largest table, heights, queries in all and per part, group, batching challenges,
+ * whether whole rows are opened, then proof of work for the buses, the point, batching, each fold,
+ * the queries. */
 static const struct prv_set SETS[] = {
-    {PRV_SET_BASE, "B", false, 2, 21, 160, 160, 64, true, 14, 0, 8, 0, 20},
-    {PRV_SET_RECURSION, "S", false, 3, 20, 85, 1, 60, true, 12, 0, 22, 14, 20},
+    {PRV_SET_BASE, "B", false, 1, 21, 8, 261, 1, 60, 10, true, 14, 0, 8, 0, 20},
+    {PRV_SET_RECURSION, "S", false, 4, 17, 8, 62, 1, 60, 10, true, 12, 0, 21, 14, 20},
     /* For prover/circuit's machine: that of guests has more to say on its buses. */
-    {PRV_SET_FINAL, "F", true, 8, 16, 30, 15, 64, false, 6, 0, 25, 18, 21},
+    {PRV_SET_FINAL, "F", true, 8, 16, 4, 30, 15, 64, 8, false, 6, 0, 25, 18, 21},
+    {PRV_SET_LEGACY_BASE, "B of release 0.1", false, 2, 21, 4, 160, 160, 64, 8, true, 14, 0, 8, 0,
+     20},
+    {PRV_SET_LEGACY_RECURSION, "S of release 0.1", false, 3, 20, 4, 85, 1, 60, 8, true, 12, 0, 22,
+     14, 20},
 #ifdef PRV_TEST_SETS
-    {PRV_SET_TEST, "test", false, 2, 20, 4, 4, 64, true, 1, 1, 1, 1, 1},
-    {PRV_SET_TEST_RECURSION, "test S", false, 2, 20, 3, 1, 60, true, 1, 1, 1, 1, 1},
-    {PRV_SET_TEST_FINAL, "test F", true, 2, 18, 7, 3, 64, false, 1, 1, 1, 1, 1},
+    {PRV_SET_TEST, "test", false, 1, 21, 8, 4, 1, 60, 10, true, 1, 1, 1, 1, 1},
+    {PRV_SET_TEST_RECURSION, "test S", false, 2, 20, 8, 3, 1, 60, 10, true, 1, 1, 1, 1, 1},
+    {PRV_SET_TEST_FINAL, "test F", true, 2, 18, 4, 7, 3, 64, 8, false, 1, 1, 1, 1, 1},
 #endif
 };
 
@@ -20,6 +27,21 @@ const struct prv_set *prv_set_get(uint32_t id)
 {
     for (size_t i = 0; i < sizeof SETS / sizeof SETS[0]; i++) {
         if (SETS[i].id == id)
+            return &SETS[i];
+    }
+    return NULL;
+}
+
+const struct prv_set *prv_set_at(uint32_t index)
+{
+    TD_ASSERT(index < PRV_SET_COUNT);
+    return &SETS[index];
+}
+
+const struct prv_set *prv_set_named(const char *name)
+{
+    for (uint32_t i = 0; i < PRV_SET_COUNT; i++) {
+        if (name[0] == SETS[i].name[0] && name[1] == '\0')
             return &SETS[i];
     }
     return NULL;

@@ -8,28 +8,31 @@
 #include <stdint.h>
 
 enum prv_set_id {
-    PRV_SET_BASE = 1,      /* B: execution */
-    PRV_SET_RECURSION = 2, /* S: joins of proofs */
+    PRV_SET_BASE = 4,      /* B: segments, leaves and joins */
+    PRV_SET_RECURSION = 5, /* S: the last proof of the aggregation */
     PRV_SET_FINAL = 3,     /* F: what L1 verifies; keccak */
+    /* B and S of release 0.1, for verifying its proofs (prover/legacy). */
+    PRV_SET_LEGACY_BASE = 1,
+    PRV_SET_LEGACY_RECURSION = 2,
     /* Quick and worthless: only where PRV_TEST_SETS is compiled in.  Twins of B, F and S. */
     PRV_SET_TEST = 0xFFFF,
     PRV_SET_TEST_FINAL = 0xFFFE,
     PRV_SET_TEST_RECURSION = 0xFFFD,
 };
 
-#define PRV_SET_COUNT 3u
-#define PRV_QUERIES_MAX 160u
+#define PRV_SET_COUNT 3u /* that proofs are made with */
+#define PRV_QUERIES_MAX 261u
 #define PRV_PARTS_MAX PRV_QUERIES_MAX /* of a proof; L1 takes each in a transaction of its own */
 #define PRV_LOG_ROWS_MIN 6u           /* of every table */
 #define PRV_LOG_ROWS_MAX 21u
 #define PRV_LOG_FINAL 6u     /* the last polynomial of FRI has 64 coefficients */
 #define PRV_LOG_ARITY_MAX 3u /* of a fold */
-#define PRV_HEIGHTS_MAX 4u   /* distinct heights in one proof */
-#define PRV_LOG_OPENED 12u   /* a machine has fewer than 2^12 columns */
-#define PRV_LOG_GROUP 6u     /* columns batched by powers of one challenge: at most 2^6, */
-#define PRV_GROUP_MIN 60u    /* and in no set fewer */
-/* Challenges of batching: that one, one for each bit of a group's number, one for those at g z. */
-#define PRV_BATCHES (PRV_LOG_OPENED - PRV_LOG_GROUP + 2)
+#define PRV_HEIGHTS_MAX 8u   /* distinct heights in one proof, in any set */
+#define PRV_LOG_OPENED 14u   /* a machine has fewer than 2^14 columns */
+#define PRV_LOG_GROUP 6u     /* columns batched by powers of one challenge: at most 2^6 */
+#define PRV_BATCHES_MAX (PRV_LOG_OPENED - PRV_LOG_GROUP + 2) /* challenges of batching */
+#define PRV_BATCHES PRV_BATCHES_MAX
+#define PRV_GROUPS_MAX (1u << (PRV_BATCHES_MAX - 2))
 #define PRV_ABSENT 0xFFu       /* "log height" of a table that is not there */
 #define PRV_LOG_DOMAIN_MAX 24u /* rows over rate: the field's two-adicity */
 
@@ -39,11 +42,15 @@ struct prv_set {
     bool keccak;          /* trees and transcript; otherwise Poseidon2 */
     uint8_t log_blowup;   /* -log2 of the rate */
     uint8_t log_rows_max; /* of a table */
-    uint8_t queries;
-    uint8_t part_queries; /* answered in one part of the proof; the last part may have fewer */
+    uint8_t heights;      /* distinct ones in a proof, at most */
+    uint16_t queries;
+    uint16_t part_queries; /* answered in one part of the proof; the last part may have fewer */
     /* Columns batched by powers of one challenge.  60 where a circuit verifies the proof: it reads
      * rows five elements at a time (prover/circuit). */
     uint8_t group;
+    /* Challenges of batching: that one, one for each bit of a group's number, one for the openings
+     * at g z. */
+    uint8_t batches;
     /* All columns but the quotients' are opened at g z too, not only those whose next row a
      * constraint reads: a proof is larger, and who verifies it weighs a row once for both points.
      */
@@ -62,3 +69,9 @@ static inline uint32_t prv_part_end(const struct prv_set *set, uint32_t part)
 
 /* NULL when there is no such set in this build. */
 const struct prv_set *prv_set_get(uint32_t id);
+
+/* The sets that proofs are made with: B, S, F for index 0 .. PRV_SET_COUNT - 1. */
+const struct prv_set *prv_set_at(uint32_t index);
+
+/* The one of these named "B", "S" or "F"; NULL for any other name. */
+const struct prv_set *prv_set_named(const char *name);

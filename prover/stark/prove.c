@@ -326,7 +326,7 @@ static bool prove(struct prv_prover *p, struct td_bytes *proof)
     say_exts(p, p->opened, p->shape.opened);
     if (!say_work(p, p->set->pow_batch))
         return false;
-    for (uint32_t i = 0; i < PRV_BATCHES; i++)
+    for (uint32_t i = 0; i < p->set->batches; i++)
         p->batch[i] = draw(p);
     if (!fold_all(p) || !say_work(p, p->set->pow_query) || !answer(p))
         return false;

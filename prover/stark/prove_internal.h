@@ -26,7 +26,7 @@ struct prv_prover {
     struct prv_shape shape;
     struct prv_rounds rounds;
     struct prv_transcript transcript;
-    struct prv_ext gamma, bus_base, alpha, z, batch[PRV_BATCHES];
+    struct prv_ext gamma, bus_base, alpha, z, batch[PRV_BATCHES_MAX];
     struct prv_ext sums[AIR_CHIPS_MAX];
     struct prv_ext *opened;
     uint8_t *out, *out_end; /* next byte of the proof, end of its room */

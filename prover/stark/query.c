@@ -47,16 +47,16 @@ static inline void take_down(const struct prv_verifier *v, struct sink *sink,
 }
 
 /* Read one row, hash it, and take down what it gives at its spot. */
-static void read_row(void *self, uint32_t log, struct prv_row_digest *out)
+static void read_row(void *self, uint32_t log, struct prv_digest *out)
 {
     struct tree_rows *rows = self;
     struct prv_verifier *v = rows->v;
     struct sink *sink = &rows->sinks[log];
-    const struct td_kb *row = prv_wire_take(&v->wire, v->row, sink->width);
+    prv_wire_kbs(&v->wire, v->row, sink->width);
     if (v->wire.failed)
         return;
-    prv_hash_row_here(out, v->key->set->keccak, TD_P2_ROW_LEAF, row, sink->width);
-    take_down(v, sink, row);
+    prv_hash_row(out, v->key->set->keccak, TD_P2_ROW_LEAF, v->row, sink->width);
+    take_down(v, sink, v->row);
 }
 
 static enum prv_verdict check_tree(struct prv_verifier *v, enum prv_tree tree)
@@ -100,7 +100,7 @@ static inline void difference(const struct prv_verifier *v, struct prv_ext *out,
                               const struct prv_ext *opened)
 {
     prv_ext_inner(out, groups, v->factors, count);
-    prv_ext_sub_to(out, out, opened);
+    *out = prv_ext_sub(*out, *opened);
 }
 
 /* The class's words: both quotients over one denominator, which is left in below[]. */
@@ -119,12 +119,12 @@ static void add_quotients(struct prv_verifier *v, uint32_t class, struct prv_ext
         struct td_kb x = {td_kb_mont_mul(prv_point(&v->points, batch->spots.at[k]).v, shift)};
         to[0].c[0] = td_kb_add(z[0], x); /* x - z, x - g z */
         to[1].c[0] = td_kb_add(z[1], x);
-        prv_ext_mul_to(&below[k], &to[0], &to[1]);
+        below[k] = prv_ext_mul(to[0], to[1]);
         difference(v, &parts[1], here, batch->here_groups, &batch->here_sum);
         if (batch->next_groups > 0) { /* of whole rows those of the first trees */
             difference(v, &parts[0], whole ? here : next, batch->next_groups, &batch->next_sum);
-            prv_ext_mul_to(&parts[0], &parts[0], &v->batch[PRV_BATCHES - 1]);
-            next += batch->next_groups;
+            parts[0] = prv_ext_mul(parts[0], v->batch[v->key->set->batches - 1]);
+            next += whole ? 0 : batch->next_groups;
         }
         here += batch->here_groups;
         prv_ext_inner(&batch->word[k], parts, to, 2);
@@ -144,27 +144,26 @@ static void close_batches(struct prv_verifier *v)
     for (uint32_t i = 0; i < v->shape.class_count; i++) {
         struct prv_ext *word = v->batches[i].word, *end = word + v->batches[i].spots.count;
         for (; word < end; word++)
-            prv_ext_mul_to(word, word, below++);
+            *word = prv_ext_mul(*word, *below++);
     }
 }
 
 struct leaves {
     struct prv_verifier *v;
     uint32_t arity;
-    struct prv_ext (*room)[1u << PRV_LOG_ARITY_MAX]; /* [spots] */
-    const struct prv_ext **values;
+    struct prv_ext (*values)[1u << PRV_LOG_ARITY_MAX]; /* [spots] */
     uint32_t taken;
 };
 
-static void read_leaf(void *self, uint32_t log, struct prv_row_digest *out)
+static void read_leaf(void *self, uint32_t log, struct prv_digest *out)
 {
     struct leaves *leaves = self;
     uint32_t words = leaves->arity * PRV_EXT_DEGREE, k = leaves->taken++;
-    const struct td_kb *leaf = prv_wire_take(&leaves->v->wire, leaves->room[k]->c, words);
+    struct td_kb *leaf = leaves->values[k]->c;
     (void)log;
-    leaves->values[k] = (const void *)leaf;
+    prv_wire_kbs(&leaves->v->wire, leaf, words);
     if (!leaves->v->wire.failed)
-        prv_hash_row_here(out, leaves->v->key->set->keccak, TD_P2_FRI_LEAF, leaf, words);
+        prv_hash_row(out, leaves->v->key->set->keccak, TD_P2_FRI_LEAF, leaf, words);
 }
 
 /* One round: word[k] at spots becomes the folded word at their leaves. */
@@ -172,9 +171,8 @@ static enum prv_verdict check_fold(struct prv_verifier *v, uint32_t r, struct pr
                                    struct prv_ext *word)
 {
     const struct prv_round *round = &v->rounds.at[r];
-    struct prv_ext room[PRV_QUERIES_MAX][1u << PRV_LOG_ARITY_MAX];
-    const struct prv_ext *values[PRV_QUERIES_MAX];
-    struct leaves leaves = {v, 1u << round->log_arity, room, values, 0};
+    struct prv_ext values[PRV_QUERIES_MAX][1u << PRV_LOG_ARITY_MAX];
+    struct leaves leaves = {v, 1u << round->log_arity, values, 0};
     struct prv_rows reader = {&leaves, read_leaf, 0};
     struct prv_spots up;
 
@@ -189,12 +187,9 @@ static enum prv_verdict check_fold(struct prv_verifier *v, uint32_t r, struct pr
     struct prv_ext join = prv_ext_pow(v->betas[r], leaves.arity);
     for (uint32_t k = 0; k < up.count; k++) {
         struct td_kb over_x = prv_point(&v->inverses, up.at[k] << round->log_arity);
-        prv_fold_to(&word[k], values[k], round->log_arity, over_x, &v->betas[r]);
-        if (round->joins >= 0) {
-            struct prv_ext joining;
-            prv_ext_mul_to(&joining, &join, &v->batches[round->joins].word[k]);
-            prv_ext_add_to(&word[k], &word[k], &joining);
-        }
+        word[k] = prv_fold(values[k], round->log_arity, over_x, v->betas[r]);
+        if (round->joins >= 0)
+            word[k] = prv_ext_add(word[k], prv_ext_mul(join, v->batches[round->joins].word[k]));
     }
     *spots = up;
     return PRV_VALID;
@@ -206,15 +201,9 @@ static struct prv_ext last_at(const struct prv_verifier *v, struct td_kb x)
     struct prv_ext sum;
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
         const struct td_kb *part = v->last[i];
-#ifdef TD_CHIPS
-        struct prv_ext value, point = prv_ext_of(x);
-        td_chip_ext_dot(value.c, part, point.c, 1u << PRV_LOG_FINAL);
-        sum.c[i] = value.c[0];
-#else
         sum.c[i] = (struct td_kb){0};
         for (uint32_t k = 1u << PRV_LOG_FINAL; k-- > 0;)
             sum.c[i] = td_kb_add(td_kb_mul(sum.c[i], x), part[k]);
-#endif
     }
     return sum;
 }

@@ -66,8 +66,8 @@ void prv_security_at(struct prv_security *out, const struct prv_claims *claims,
     out->error[PRV_ROUND_POINT] = field - log2(r.list * (DEGREE * (rows + 1) + rows - 1));
     /* For each height, a curve through a group's columns and a line for each other challenge;
      * heights halve at least. */
-    double challenges = set->group - 1 + PRV_BATCHES - 1;
-    double lines = challenges * (r.line * domain * 2 + r.constant * PRV_HEIGHTS_MAX);
+    double challenges = set->group - 1 + set->batches - 1;
+    double lines = challenges * (r.line * domain * 2 + r.constant * set->heights);
     out->error[PRV_ROUND_BATCH] = field - log2(lines);
     /* A fold by a makes a curve of degree a, a class that joins counted, on a domain of 1/a. */
     double arity = ldexp(1, PRV_LOG_ARITY_MAX);

@@ -2,9 +2,6 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#ifdef TD_CHIPS
-#include "executor/chips.h"
-#endif
 #include "prover/stark/wire.h"
 
 #define KECCAK_WORDS 8u
@@ -44,11 +41,6 @@ void prv_transcript_put(struct prv_transcript *t, const struct td_kb *elements, 
         return;
     }
     t->s[16] = td_kb_add(t->s[16], td_kb_of_u64(count));
-#ifdef TD_CHIPS
-    td_chip_p2_absorb(t->s, elements, count);
-    t->next = 0;
-    return;
-#endif
     for (uint32_t done = 0; done < count; done += TD_P2_RATE) {
         uint32_t now = count - done < TD_P2_RATE ? count - done : TD_P2_RATE;
         memset(t->s, 0, TD_P2_RATE * sizeof *t->s);

@@ -103,12 +103,11 @@ static void read_root(struct prv_verifier *v, struct prv_digest *root)
     prv_transcript_put_root(&v->transcript, root);
 }
 
-/* `count` extension elements as one item, where they lie or in `room`. */
-static const struct prv_ext *read_exts(struct prv_verifier *v, struct prv_ext *room, uint32_t count)
+/* `count` extension elements as one item. */
+static void read_exts(struct prv_verifier *v, struct prv_ext *out, uint32_t count)
 {
-    const struct td_kb *words = prv_wire_take(&v->wire, room->c, (size_t)count * PRV_EXT_DEGREE);
-    prv_transcript_put(&v->transcript, words, count * PRV_EXT_DEGREE);
-    return (const void *)words;
+    prv_wire_kbs(&v->wire, out->c, (size_t)count * PRV_EXT_DEGREE);
+    prv_transcript_put(&v->transcript, out->c, count * PRV_EXT_DEGREE);
 }
 
 static bool read_work(struct prv_verifier *v, uint32_t bits)
@@ -124,7 +123,7 @@ static enum prv_verdict read_bus(struct prv_verifier *v)
 {
     const struct prv_machine *machine = v->key->machine;
     uint32_t count = 0;
-    struct prv_ext room[AIR_CHIPS_MAX];
+    struct prv_ext sums[AIR_CHIPS_MAX];
 
     if (!v->shape.has_tree[PRV_BUS])
         return PRV_VALID;
@@ -136,7 +135,7 @@ static enum prv_verdict read_bus(struct prv_verifier *v)
     read_root(v, &v->roots[PRV_BUS]);
     for (uint32_t c = 0; c < machine->chip_count; c++)
         count += v->shape.log_rows[c] != PRV_ABSENT && machine->chips[c].bus_count > 0;
-    const struct prv_ext *sums = read_exts(v, room, count);
+    read_exts(v, sums, count);
     count = 0;
     for (uint32_t c = 0; c < machine->chip_count; c++) {
         if (v->shape.log_rows[c] != PRV_ABSENT && machine->chips[c].bus_count > 0)
@@ -154,12 +153,12 @@ static enum prv_verdict read_openings(struct prv_verifier *v)
         return PRV_BAD_WORK;
     if (!prv_transcript_draw_ext(&v->transcript, &v->z))
         return PRV_BAD_CHALLENGE;
-    v->opened = read_exts(v, v->opened_room, v->shape.opened);
+    read_exts(v, v->opened, v->shape.opened);
     if (v->wire.failed)
         return PRV_BAD_WORD;
     if (!read_work(v, v->key->set->pow_batch))
         return PRV_BAD_WORK;
-    for (uint32_t i = 0; i < PRV_BATCHES; i++) {
+    for (uint32_t i = 0; i < v->key->set->batches; i++) {
         if (!prv_transcript_draw_ext(&v->transcript, &v->batch[i]))
             return PRV_BAD_CHALLENGE;
     }
@@ -180,8 +179,8 @@ static enum prv_verdict read_folds(struct prv_verifier *v)
         if (!prv_transcript_draw_ext(&v->transcript, &v->betas[r]))
             return PRV_BAD_CHALLENGE;
     }
-    struct prv_ext room[1u << PRV_LOG_FINAL];
-    const struct prv_ext *last = read_exts(v, room, 1u << PRV_LOG_FINAL);
+    struct prv_ext last[1u << PRV_LOG_FINAL];
+    read_exts(v, last, 1u << PRV_LOG_FINAL);
     for (uint32_t i = 0; i < PRV_EXT_DEGREE << PRV_LOG_FINAL; i++)
         v->last[i >> PRV_LOG_FINAL][i % (1u << PRV_LOG_FINAL)] =
             last[i % (1u << PRV_LOG_FINAL)].c[i >> PRV_LOG_FINAL];

@@ -40,18 +40,17 @@ struct prv_verifier {
     struct prv_transcript transcript;
     struct prv_shape shape;
     struct prv_digest roots[PRV_TREE_COUNT];
-    struct prv_ext gamma, bus_base, alpha, z, batch[PRV_BATCHES];
+    struct prv_ext gamma, bus_base, alpha, z, batch[PRV_BATCHES_MAX];
     struct prv_ext sums[AIR_CHIPS_MAX]; /* S of each chip */
-    const struct prv_ext *opened;       /* [shape.opened], table by table */
-    struct prv_ext *opened_room;
-    struct prv_ext *frame; /* of the widest chip */
+    struct prv_ext *opened;             /* [shape.opened], table by table */
+    struct prv_ext *frame;              /* of the widest chip */
     struct prv_rounds rounds;
     struct prv_digest round_roots[PRV_LOG_ROWS_MAX];
     struct prv_ext betas[PRV_LOG_ROWS_MAX];
     struct td_kb last[PRV_EXT_DEGREE][1u << PRV_LOG_FINAL];
     struct prv_points points, inverses;
     /* Weights: those in a group, and the groups'. */
-    struct prv_ext powers[1u << PRV_LOG_GROUP], factors[1u << (PRV_BATCHES - 2)];
+    struct prv_ext powers[1u << PRV_LOG_GROUP], factors[PRV_GROUPS_MAX];
     uint32_t indices[PRV_QUERIES_MAX]; /* queried positions of the tallest class */
     struct prv_spots spots;            /* those of the part in hand */
     struct prv_batch batches[PRV_HEIGHTS_MAX];

@@ -1,5 +1,5 @@
-/* Words of proofs: little-endian for sets B and S, whose verifier runs in a little-endian guest,
- * big-endian for set F, which L1 reads.  Freestanding. */
+/* Words of proofs: little-endian for sets B and S, big-endian for set F, which L1 reads.
+ * Freestanding. */
 #pragma once
 
 #include <stdbool.h>
@@ -62,24 +62,6 @@ static inline struct td_kb prv_wire_kb(struct prv_wire *w)
         v = 0;
     }
     return (struct td_kb){.v = v};
-}
-
-/* The next `count` elements: copied to `room`; in the machine where they lie, unchecked, because
- * its Poseidon2 refuses others and whoever reads a proof hashes it. */
-static inline const struct td_kb *prv_wire_take(struct prv_wire *w, struct td_kb *room,
-                                                size_t count)
-{
-#ifdef TD_CHIPS
-    const void *at = w->at;
-    if (!w->failed && (size_t)(w->end - w->at) >= 4 * count) {
-        w->at += 4 * count;
-        return at;
-    }
-    w->failed = true;
-#endif
-    for (size_t i = 0; i < count; i++)
-        room[i] = prv_wire_kb(w);
-    return room;
 }
 
 static inline void prv_wire_kbs(struct prv_wire *w, struct td_kb *out, size_t count)
