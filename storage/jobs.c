@@ -184,6 +184,22 @@ enum td_error store_jobs_proof(struct store_jobs *jobs, uint64_t id, struct td_a
 
 /* ---- adding */
 
+enum td_error store_jobs_last_id(struct store_jobs *jobs, uint64_t *id, struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_READ, error);
+    *id = store_call_number(&call, "SELECT max(id) FROM jobs", NULL);
+    return store_call_end(&call);
+}
+
+enum td_error store_jobs_begin_after(struct store_jobs *jobs, uint64_t id,
+                                     struct store_error *error)
+{
+    struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
+    if (id > 0)
+        store_call_run(&call, jobs->driver->begin_after_sql, SQL_WITH(SQL_NUMBER(id)));
+    return store_call_end(&call);
+}
+
 static uint64_t find_key(struct store_call *call, const struct td_hash *key)
 {
     return store_call_number(call, "SELECT id FROM jobs WHERE key = $1", SQL_WITH(SQL_HASH(key)));

@@ -91,17 +91,27 @@ TD_MUST_CHECK enum td_error store_jobs_open(struct store_jobs **out, const char 
                                             struct store_error *error);
 /* The same on PostgreSQL, at a postgresql:// address as libpq takes it; no error shows its
  * credentials.  Also TD_E_BUSY (no connection), TD_E_RANGE (no such address), TD_E_UNSUPPORTED
- * (built without libpq).
+ * (built without libpq).  The store's tables are in `schema`: the program's own name for it, in
+ * lower case and of less than 32 letters.
  *
  * `clock` (copied) is the one that the caller's times come from.  Every call compares it with the
  * server's and converts, so that the server's alone decides about leases; and none runs out until
  * the server has been up, and within this handle's reach, for a lease's time.  NULL: times are kept
  * as they come. */
 TD_MUST_CHECK enum td_error store_jobs_connect(struct store_jobs **out, const char *url,
-                                               bool create, const struct td_clock *clock,
+                                               const char *schema, bool create,
+                                               const struct td_clock *clock,
                                                struct store_error *error);
 /* NULL is allowed. */
 void store_jobs_close(struct store_jobs *jobs);
+
+/* The highest id among the jobs; 0 without any. */
+TD_MUST_CHECK enum td_error store_jobs_last_id(struct store_jobs *jobs, uint64_t *id,
+                                               struct store_error *error);
+/* A store that never had a job gives out ids above `id`, so that one number names one job in this
+ * store and another together.  Any other store stays as it is. */
+TD_MUST_CHECK enum td_error store_jobs_begin_after(struct store_jobs *jobs, uint64_t id,
+                                                   struct store_error *error);
 
 /* Add a job, or find the one with this key: *id either way, TD_E_EXISTS when it was there.
  * Its input is then repaired if it was damaged. */

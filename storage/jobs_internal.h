@@ -59,9 +59,10 @@ struct store_driver {
     void (*rollback)(struct store_jobs *jobs); /* if a transaction is open */
     void (*wait)(struct store_jobs *jobs, uint32_t timeout_ms);
     void (*close)(struct store_jobs *jobs); /* frees it, too */
-    const char *put_sql;    /* SQL_PUT_ARTEFACT, taking the lock of STORE_ACCESS_ADD */
-    const char *notify_sql; /* wakes who waits, at commit; or NULL */
-    const char *clock_sql;  /* the server's time, and when it started; or NULL */
+    const char *put_sql;         /* SQL_PUT_ARTEFACT, taking the lock of STORE_ACCESS_ADD */
+    const char *begin_after_sql; /* store_jobs_begin_after's, for id $1 */
+    const char *notify_sql;      /* wakes who waits, at commit; or NULL */
+    const char *clock_sql;       /* the server's time, and when it started; or NULL */
 };
 
 /* The first member of a driver's own struct. */

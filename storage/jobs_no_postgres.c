@@ -1,10 +1,11 @@
 /* In the place of jobs_postgres.c where libpq is not to be had. */
 #include "storage/jobs_internal.h"
 
-enum td_error store_jobs_connect(struct store_jobs **out, const char *url, bool create,
-                                 const struct td_clock *clock, struct store_error *error)
+enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const char *schema,
+                                 bool create, const struct td_clock *clock,
+                                 struct store_error *error)
 {
-    (void)url, (void)create, (void)clock;
+    (void)url, (void)schema, (void)create, (void)clock;
     *out = NULL;
     return store_fail(error, TD_E_UNSUPPORTED, "on PostgreSQL",
                       "this program was built without libpq; build it with -Dqueue=enabled");

@@ -1,4 +1,4 @@
-/* The job store on a PostgreSQL server, in the schema "tandem" of the address's database. */
+/* The job store on a PostgreSQL server, in a schema of the address's database. */
 #define _POSIX_C_SOURCE 200809L
 #include <errno.h>
 #include <libpq-fe.h>
@@ -25,7 +25,7 @@ enum { OID_BYTEA = 17, OID_INT8 = 20, OID_INT4 = 23, OID_TEXT = 25 };
 
 /* A client that freezes or vanishes inside a transaction loses its locks; who waits for them holds
  * out a little longer.  SQL_ASCII: text is not converted, which could fail. */
-static const char SESSION[] = "SET search_path = tandem; SET client_encoding = SQL_ASCII;"
+static const char SESSION[] = "SET client_encoding = SQL_ASCII;"
                               "SET idle_in_transaction_session_timeout = '15s';"
                               "SET lock_timeout = '20s'; SET tcp_keepalives_idle = 10;"
                               "SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3";
@@ -36,7 +36,6 @@ static const char CLOCK[] = "SELECT floor(extract(epoch FROM clock_timestamp()) 
 
 #define FIRST_VERSION 4u /* earlier ones were files only */
 static const char SCHEMA[] =
-    "CREATE SCHEMA IF NOT EXISTS tandem;"
     "CREATE TABLE version(number BIGINT NOT NULL); INSERT INTO version VALUES (4);"
     "CREATE TABLE jobs(id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY,"
     " key BYTEA NOT NULL UNIQUE, kind BIGINT NOT NULL, state BIGINT NOT NULL,"
@@ -74,6 +73,8 @@ struct server {
     bool listening; /* on this connection */
     bool notified;  /* since the last wait */
     char *url;
+    char schema[32];
+    char session[sizeof SESSION + 64]; /* with the schema */
 };
 
 static struct server *server_of(struct store_jobs *jobs)
@@ -147,7 +148,7 @@ static PGresult *exchange(struct server *s, const struct store_jobs_query *query
 {
     PGresult *last = NULL;
     bool sent = send_query(s->conn, query);
-    bool prompt = query->sql == SESSION || query->sql == BEGIN || query->sql == CLOCK;
+    bool prompt = query->sql == s->session || query->sql == BEGIN || query->sql == CLOCK;
     while (sent && await_result(s->conn, prompt ? PROMPT_SILENCE_MS : SILENCE_MS)) {
         PGresult *next = PQgetResult(s->conn);
         if (next == NULL && last != NULL) {
@@ -246,7 +247,7 @@ static bool reconnect(struct server *s, struct store_call *call)
     s->conn = PQconnectdbParams(keys, values, 1);
     if (PQstatus(s->conn) == CONNECTION_OK && PQsetnonblocking(s->conn, 1) == 0) {
         PQsetNoticeProcessor(s->conn, ignore_notice, NULL);
-        if (command(s, SESSION))
+        if (command(s, s->session))
             return true;
     }
     if (s->conn != NULL)
@@ -348,6 +349,7 @@ static const struct store_driver DRIVER = {
     .close = server_close,
     .notify_sql = "NOTIFY " CHANNEL,
     .put_sql = SQL_PUT_ARTEFACT("FROM pg_advisory_xact_lock_shared(" STORE_LOCK ")"),
+    .begin_after_sql = "SELECT setval('jobs_id_seq', $1) FROM jobs_id_seq WHERE NOT is_called",
     .clock_sql = CLOCK,
 };
 
@@ -371,8 +373,8 @@ static bool has_schema(struct store_call *call)
 {
     return store_call_number(call,
                              "SELECT count(*) FROM pg_tables"
-                             " WHERE schemaname = 'tandem' AND tablename = 'version'",
-                             NULL) > 0;
+                             " WHERE schemaname = $1 AND tablename = 'version'",
+                             SQL_WITH(SQL_TEXT(server_of(call->jobs)->schema))) > 0;
 }
 
 /* 0: there is no store, or an error. */
@@ -384,7 +386,8 @@ static uint64_t read_version(struct store_call *call)
     if (version > STORE_JOBS_VERSION)
         store_call_fail(call, TD_E_UNSUPPORTED, "made by a newer version; use that one");
     if (version < FIRST_VERSION)
-        store_call_fail(call, TD_E_RANGE, "its schema \"tandem\" is not a job store");
+        store_call_fail(call, TD_E_RANGE, "its schema \"%s\" is not a job store",
+                        server_of(call->jobs)->schema);
     return call->err == TD_OK ? version : 0;
 }
 
@@ -394,6 +397,9 @@ static enum td_error migrate(struct store_jobs *jobs, struct store_error *error)
     struct store_call call = store_call_begin(jobs, STORE_ACCESS_REMOVE, error);
     uint64_t version = read_version(&call);
     if (version == 0) {
+        char create[64];
+        snprintf(create, sizeof create, "CREATE SCHEMA IF NOT EXISTS %s", server_of(jobs)->schema);
+        store_call_run(&call, create, NULL);
         store_call_run(&call, SCHEMA, NULL);
         version = FIRST_VERSION;
     }
@@ -413,8 +419,9 @@ static enum td_error identify(struct store_jobs *jobs, bool create, struct store
     return err == TD_OK && version < STORE_JOBS_VERSION ? migrate(jobs, error) : err;
 }
 
-enum td_error store_jobs_connect(struct store_jobs **out, const char *url, bool create,
-                                 const struct td_clock *clock, struct store_error *error)
+enum td_error store_jobs_connect(struct store_jobs **out, const char *url, const char *schema,
+                                 bool create, const struct td_clock *clock,
+                                 struct store_error *error)
 {
     *out = NULL;
     if (!well_formed(url))
@@ -426,6 +433,8 @@ enum td_error store_jobs_connect(struct store_jobs **out, const char *url, bool 
         free(s);
         return store_fail(error, TD_E_NOMEM, "on PostgreSQL", "out of memory");
     }
+    snprintf(s->schema, sizeof s->schema, "%s", schema);
+    snprintf(s->session, sizeof s->session, "SET search_path = %s; %s", s->schema, SESSION);
     s->jobs.driver = &DRIVER;
     s->jobs.has_clock = clock != NULL;
     if (clock != NULL)

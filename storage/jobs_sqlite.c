@@ -165,12 +165,15 @@ static void file_close(struct store_jobs *jobs)
     free(jobs);
 }
 
-static const struct store_driver DRIVER = {.query = file_query,
-                                           .begin = file_begin,
-                                           .rollback = file_rollback,
-                                           .wait = file_wait,
-                                           .close = file_close,
-                                           .put_sql = SQL_PUT_ARTEFACT("")};
+static const struct store_driver DRIVER = {
+    .query = file_query,
+    .begin = file_begin,
+    .rollback = file_rollback,
+    .wait = file_wait,
+    .close = file_close,
+    .put_sql = SQL_PUT_ARTEFACT(""),
+    .begin_after_sql = "INSERT INTO sqlite_sequence SELECT 'jobs', $1 WHERE NOT EXISTS"
+                       " (SELECT 1 FROM sqlite_sequence WHERE name = 'jobs')"};
 
 /* ---- opening */
 

@@ -20,6 +20,7 @@ struct prover_command {
     bool onchain;
     struct td_addr verifier_address;
     const char *worker, *lease; /* its name in the job store; seconds */
+    bool old_job;               /* the one that the command line names is release 0.1's */
     uint8_t *elf;
     size_t elf_bytes;
     bool loaded;
@@ -80,9 +81,12 @@ int prover_work(struct prover_command *c);
 
 /* The job store that prover.queue names; an exit code, and the reason is printed. */
 int prover_store_open(struct prover_command *c, bool create, struct store_jobs **jobs);
+/* The one that release 0.1 kept there, for reading; NULL without one.  Its workers lease jobs of
+ * any kind, so this release's jobs are elsewhere, under higher ids. */
+struct store_jobs *prover_store_open_old(struct prover_command *c);
 int prover_store_failed(struct prover_command *c, enum td_error err,
                         const struct store_error *error);
-/* The same, and the first word as a job's number. */
+/* The first word as a job's number, and the store that has it. */
 int prover_open_job(struct prover_command *c, uint64_t *id, struct store_jobs **jobs);
 uint64_t prover_now_ms(void);
 

@@ -35,6 +35,8 @@ static bool proving(struct node_settling *out, const json_t *from)
         return json_is_null(from);
     out->first = (uint64_t)json_integer_value(first);
     out->last = (uint64_t)json_integer_value(last);
+    (void)number(&out->segments_done, json_object_get(from, "segments"), "done");
+    (void)number(&out->segments, json_object_get(from, "segments"), "total");
     out->part = json_number_value(json_object_get(from, "part"));
     out->seconds_left = left > 0 && left < 1e9 ? (uint64_t)left : 0;
     snprintf(out->stage, sizeof out->stage, "%s", stage == NULL ? "" : stage);
@@ -73,8 +75,14 @@ void node_settling_print(const struct node_settling *s, FILE *out)
     fprintf(out, "batch %" PRIu64, s->first);
     if (s->last != s->first)
         fprintf(out, "–%" PRIu64, s->last);
-    fprintf(out, ", %s, %.0f %%", s->stage, 100 * s->part);
-    if (s->seconds_left >= 120)
+    fprintf(out, ", %s", s->stage);
+    if (s->segments > 0)
+        fprintf(out, ", %" PRIu64 " of %" PRIu64 " segment%s", s->segments_done, s->segments,
+                s->segments == 1 ? "" : "s");
+    fprintf(out, ", %.0f %%", 100 * s->part);
+    if (s->seconds_left >= 7200)
+        fprintf(out, ", %.1f h left", (double)s->seconds_left / 3600);
+    else if (s->seconds_left >= 120)
         fprintf(out, ", %" PRIu64 " min left", (s->seconds_left + 59u) / 60u);
     else if (s->seconds_left > 0)
         fprintf(out, ", %" PRIu64 " s left", s->seconds_left);

@@ -5,6 +5,7 @@
  *                   "proof":40,"safe":40,"sure":40},
  *      "finalState":"0x…","timeMs":…,
  *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85,    or null
+ *                 "segments":{"done":2,"total":2},
  *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},
  *      "transactions":[{"name":"commit 2, try 1","state":"sent","hash":"0x…"},…],      not final
  *      "client":{…},                                                          node/l1/page.h
@@ -23,6 +24,7 @@
 /* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
 #define NODE_SETTLING_RESUBMIT "resubmit"
 /* Stages that are no layer's. */
+#define NODE_SETTLING_PLANNING "planning"
 #define NODE_SETTLING_NO_WORKER "waiting for a worker"
 #define NODE_SETTLING_SENDING "sending to L1"
 
@@ -40,8 +42,9 @@ struct node_settling {
     bool proves;
     uint64_t first, last; /* batches */
     char stage[48];
-    double part;           /* done of all, 0 to 1 */
-    uint64_t seconds_left; /* 0: not known */
+    uint64_t segments_done, segments; /* of this proof; while it is planned, those found so far */
+    double part;                      /* done of all, 0 to 1 */
+    uint64_t seconds_left;            /* 0: not known */
     char waits[240];
 };
 
@@ -50,5 +53,5 @@ TD_MUST_CHECK enum td_error node_settling_read(struct node_settling *out, const 
 /* The same of a file that is parsed; NULL is allowed. */
 TD_MUST_CHECK enum td_error node_settling_decode(struct node_settling *out, const json_t *root);
 
-/* "batch 1–2, last join, 42 %, 85 s left", without an end; only if s->proves. */
+/* "batch 1–2, execution, 3 of 8 segments, 42 %, 85 s left", without an end; only if s->proves. */
 void node_settling_print(const struct node_settling *s, FILE *out);

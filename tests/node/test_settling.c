@@ -32,6 +32,8 @@ Test(settling, is_said_in_a_line)
         {"1", "85", "batch 1, last join, 42 %, 85 s left"},
         {"2", "119.6", "batch 1–2, last join, 42 %, 119 s left"},
         {"2", "121", "batch 1–2, last join, 42 %, 3 min left"},
+        {"2", "9000,\"segments\":{\"done\":3,\"total\":8}",
+         "batch 1–2, last join, 3 of 8 segments, 42 %, 2.5 h left"},
         {"2", "-1", "batch 1–2, last join, 42 %"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

@@ -33,7 +33,7 @@ class Batch(unittest.TestCase):
         return done.stdout if code == 0 else done.stderr
 
     def needs(self):
-        with sqlite3.connect(self.path / "data" / "proofs.db") as db:
+        with sqlite3.connect(self.path / "data" / "jobs.db") as db:
             found = db.execute("SELECT * FROM needs ORDER BY 1, 2").fetchall()
         db.close()
         return found
@@ -58,7 +58,7 @@ class Batch(unittest.TestCase):
     def test_a_join_takes_no_bad_proof(self):
         """Job 1 is done, with what is no proof: the worker that needs it sends it back."""
         self.prover("batch", *write_runs(TANDEM, self.path / "run", 1))
-        subprocess.run([BAD_WORKER, self.path / "data" / "proofs.db", "liar", self.path / "run.1"], check=True,
+        subprocess.run([BAD_WORKER, self.path / "data" / "jobs.db", "liar", self.path / "run.1"], check=True,
                        stdout=subprocess.DEVNULL)
         worker = subprocess.Popen([TANDEM, "prover", "work", "--home", self.path], stderr=subprocess.PIPE, text=True)
         said = worker.stderr.readline()

@@ -38,7 +38,7 @@ class Fleet(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.path = pathlib.Path(folder.name)
         self.queue = SERVER.queue
-        SERVER.sql("DROP SCHEMA IF EXISTS tandem CASCADE")
+        SERVER.sql("DROP SCHEMA IF EXISTS tandem_jobs CASCADE")
 
     def command(self, name, *words):
         return [str(w) for w in (TANDEM, "prover", *words, "--home", self.path / name, "--elf", HELLO_ELF,
@@ -102,8 +102,8 @@ class Fleet(unittest.TestCase):
 
     def test_gpus_are_shown(self):
         self.add(1)
-        SERVER.sql("INSERT INTO tandem.workers VALUES ('a', 1e15, 'card', 0, 1 << 30, 3, 2, 1), ('b', 1e15, '', 0, 0, 0, 0, 0);"
-                   "UPDATE tandem.gpu_totals SET proofs = 30, failures = 20, fallbacks = 10")
+        SERVER.sql("INSERT INTO tandem_jobs.workers VALUES ('a', 1e15, 'card', 0, 1 << 30, 3, 2, 1), ('b', 1e15, '', 0, 0, 0, 0, 0);"
+                   "UPDATE tandem_jobs.gpu_totals SET proofs = 30, failures = 20, fallbacks = 10")
         shown, status = self.prover("fleet", "status"), self.status()
         self.assertIn("usable for 0 of 1 workers, 1024 MiB; 30 proven, 20 failed, 10 left to the CPU\n", shown)
         self.assertRegex(shown, r" a\n +card, UNUSABLE, 1024 MiB; 3 proven, 2 failed, 1 left to the CPU\n.* b\n$")
@@ -114,14 +114,14 @@ class Fleet(unittest.TestCase):
 
     def test_a_job_is_finished_while_its_proof_is_asked_for(self):
         self.add(1)
-        SERVER.sql("SET search_path = tandem; CREATE SEQUENCE looks; ALTER TABLE jobs RENAME TO plain;"
+        SERVER.sql("SET search_path = tandem_jobs; CREATE SEQUENCE looks; ALTER TABLE jobs RENAME TO plain;"
                    "ALTER TABLE plain DROP state; UPDATE plain SET proof = input;"
                    "CREATE VIEW jobs AS SELECT *, CASE nextval('looks') WHEN 1 THEN 1 ELSE 2 END AS state FROM plain")
         self.assertIn("is not done", self.prover("get", 1, "--out", self.path / "proof", code=66))
 
     def test_a_huge_proof_is_thrown_away_unread(self):
         self.add(1)
-        SERVER.sql("SET search_path = tandem; ALTER TABLE artefacts ALTER bytes SET STORAGE EXTENDED;"
+        SERVER.sql("SET search_path = tandem_jobs; ALTER TABLE artefacts ALTER bytes SET STORAGE EXTENDED;"
                    "INSERT INTO artefacts VALUES ('huge', repeat(repeat('x', 1024), 65 << 10)::BYTEA);"
                    "UPDATE jobs SET state = 2, proof = 'huge'")
         self.assertIn("too large", self.prover("get", 1, "--out", self.path / "proof", code=66))
@@ -129,30 +129,30 @@ class Fleet(unittest.TestCase):
 
     def test_a_damaged_input_is_no_bad_proof(self):
         self.add(1)
-        SERVER.sql("UPDATE tandem.artefacts SET bytes = 'rot'")
+        SERVER.sql("UPDATE tandem_jobs.artefacts SET bytes = 'rot'")
         self.worker("a")
-        until("an attempt has failed", lambda: SERVER.sql("SELECT fault FROM tandem.failures"))
+        until("an attempt has failed", lambda: SERVER.sql("SELECT fault FROM tandem_jobs.failures"))
         self.assertIn("x could not prove it", self.prover("fleet", "status"))
 
     def test_a_proof_outlasts_a_full_disk(self):
         self.add(1)
-        SERVER.sql("SET search_path = tandem;"
+        SERVER.sql("SET search_path = tandem_jobs;"
                    "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';"
                    "CREATE TRIGGER no_room BEFORE INSERT ON artefacts EXECUTE FUNCTION refuse()")
         worker = self.worker("a")
         until("the proof is refused", lambda: "53100" in self.log("a"), 200)
-        SERVER.sql("DROP TRIGGER no_room ON tandem.artefacts")
+        SERVER.sql("DROP TRIGGER no_room ON tandem_jobs.artefacts")
         until("the worker hands it in or ends", lambda: "job 1 done" in self.log("a") or worker.poll() is not None)
         self.assertIsNone(worker.poll(), self.log("a"))
-        self.assertEqual(SERVER.sql("SELECT attempt FROM tandem.jobs"), "1")
+        self.assertEqual(SERVER.sql("SELECT attempt FROM tandem_jobs.jobs"), "1")
         self.verify(1)
 
     def test_prometheus(self):
         if shutil.which("prometheus") is None or shutil.which("promtool") is None:
             self.skipTest("no Prometheus here (tools/deps.sh fleet)")
         self.add(1)
-        SERVER.sql("INSERT INTO tandem.workers(name, alive) VALUES ('a', 1e15);"
-                   "INSERT INTO tandem.history VALUES (9, 1, 'a', 0, 1e15, 7000)")
+        SERVER.sql("INSERT INTO tandem_jobs.workers(name, alive) VALUES ('a', 1e15);"
+                   "INSERT INTO tandem_jobs.history VALUES (9, 1, 'a', 0, 1e15, 7000)")
         target, address, rules = self.exporter(), f"127.0.0.1:{free_port()}", MONITORING / "alerts-fleet.yml"
         subprocess.run(["promtool", "check", "metrics"], input=fetch(f"http://{target}/metrics"), text=True, check=True)
         subprocess.run(["promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml")], check=True)
@@ -174,14 +174,14 @@ class Fleet(unittest.TestCase):
             for asked in panel["targets"]:
                 until(f"data for {asked['expr']}", lambda: query(asked["expr"].replace("$fleet", target)))
         until("a sound fleet has no alerts", lambda: not alerts())
-        SERVER.sql("SET search_path = tandem; UPDATE jobs SET state = 3, added = 1; UPDATE workers SET gpu = 'card';"
+        SERVER.sql("SET search_path = tandem_jobs; UPDATE jobs SET state = 3, added = 1; UPDATE workers SET gpu = 'card';"
                    "UPDATE gpu_totals SET failures = 1, fallbacks = 1;"
                    "INSERT INTO history SELECT 1, n, 'a', 1 + n % 2, 1e15, 0 FROM generate_series(1, 12) n")
         others = set(re.findall(r"alert: TandemFleet(\w+)", rules.read_text())) - {"NotScraped", "NoWorkers", "StoreDown"}
         until(f"alerts {others}", lambda: alerts() == others)
-        SERVER.sql("UPDATE tandem.workers SET alive = 1")
+        SERVER.sql("UPDATE tandem_jobs.workers SET alive = 1")
         until("workers are missed", lambda: "NoWorkers" in alerts())
-        SERVER.sql("DROP SCHEMA tandem CASCADE")
+        SERVER.sql("DROP SCHEMA tandem_jobs CASCADE")
         until("the store is missed", lambda: "StoreDown" in alerts())
 
     def test_two_of_four_workers_are_killed(self):
@@ -197,7 +197,7 @@ class Fleet(unittest.TestCase):
         self.assertEqual(sorted(re.findall(r"job (\d) done", "".join(map(self.log, "abcd")))), list("1234"))
         for job in range(1, 5):
             self.verify(job)
-        self.assertEqual(SERVER.sql("SELECT sum(attempt) FROM tandem.jobs"), "6")
+        self.assertEqual(SERVER.sql("SELECT sum(attempt) FROM tandem_jobs.jobs"), "6")
         shown = self.prover("fleet", "status")
         self.assertRegex(shown, r"last hour  4 proofs, [\d.]+ s on average; 2 x no sign of life\n")
         self.assertRegex(shown, r"gone +- +0 +1  a\ngone +- +0 +1  b\n")
@@ -212,7 +212,7 @@ class Fleet(unittest.TestCase):
 
         self.worker("a")
         until("the first job is taken", lambda: self.holders() == {"a": 1})
-        SERVER.sql("DELETE FROM tandem.jobs WHERE id = 1")
+        SERVER.sql("DELETE FROM tandem_jobs.jobs WHERE id = 1")
         until("the worker goes on to the next", lambda: self.holders() == {"a": 2})
         self.assertIn("no longer wanted", self.log("a"))
 
@@ -224,7 +224,7 @@ class Fleet(unittest.TestCase):
         finally:
             SERVER.start()
         until("the proof is handed in", lambda: metrics().get("tandem_fleet_last_hour_proofs") == "1", 200)
-        self.assertEqual(SERVER.sql("SELECT attempt FROM tandem.jobs"), "1")
+        self.assertEqual(SERVER.sql("SELECT attempt FROM tandem_jobs.jobs"), "1")
         self.verify(2)
         self.assertIn("cannot connect", self.log("exporter"))
 

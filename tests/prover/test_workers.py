@@ -71,7 +71,7 @@ class Workers(unittest.TestCase):
 
     def lease_runs_out(self):
         """A minute later, as far as the store can tell."""
-        with sqlite3.connect(self.home / "data" / "proofs.db") as db:
+        with sqlite3.connect(self.home / "data" / "jobs.db") as db:
             db.execute("UPDATE jobs SET lease_end = 1 WHERE state = 1")
         db.close()
 
@@ -144,11 +144,11 @@ class Workers(unittest.TestCase):
 
     def hand_in(self, name, proof):
         """Leave this file as the next job's proof."""
-        return subprocess.run([BAD_WORKER, self.home / "data" / "proofs.db", name, proof], check=False,
+        return subprocess.run([BAD_WORKER, self.home / "data" / "jobs.db", name, proof], check=False,
                               stdout=subprocess.DEVNULL).returncode
 
     def pause_ends(self):
-        with sqlite3.connect(self.home / "data" / "proofs.db") as db:
+        with sqlite3.connect(self.home / "data" / "jobs.db") as db:
             db.execute("UPDATE jobs SET ready = 0")
         db.close()
 

@@ -67,6 +67,22 @@ void expect_text(struct store_jobs *jobs, uint64_t id, bool proof, const char *t
     td_mem_arena_free(&arena);
 }
 
+Test(storage_jobs, only_a_new_store_begins_after_another)
+{
+    struct store_jobs *jobs = open_jobs();
+    uint64_t last = 9;
+    cr_assert_eq(store_jobs_last_id(jobs, &last, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(last, 0);
+    cr_assert_eq(store_jobs_begin_after(jobs, 0, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_jobs_begin_after(jobs, 41, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(add(jobs, "one", 10), 42);
+    cr_assert_eq(store_jobs_begin_after(jobs, 100, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(add(jobs, "two", 10), 43);
+    cr_assert_eq(store_jobs_last_id(jobs, &last, &e), TD_OK, "%s", e.text);
+    cr_expect_eq(last, 43);
+    store_jobs_close(jobs);
+}
+
 Test(storage_jobs, a_job_from_start_to_end)
 {
     struct store_jobs *jobs = open_jobs();

@@ -47,7 +47,7 @@ void fixture_remove(void)
 
 enum td_error fixture_open(struct store_jobs **out, bool create, struct store_error *error)
 {
-    return store_jobs_connect(out, url, create, NULL, error);
+    return store_jobs_connect(out, url, "tandem", create, NULL, error);
 }
 
 TestSuite(storage_jobs_postgres, .init = fixture_make, .fini = fixture_remove);
@@ -160,7 +160,7 @@ static struct store_jobs *open_with(struct td_clock_virtual *time)
 {
     struct store_jobs *jobs;
     struct td_clock clock = td_clock_of_virtual(time);
-    cr_assert_eq(store_jobs_connect(&jobs, url, true, &clock, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_jobs_connect(&jobs, url, "tandem", true, &clock, &e), TD_OK, "%s", e.text);
     return jobs;
 }
 
@@ -249,7 +249,8 @@ Test(storage_jobs_postgres, no_error_shows_credentials)
         struct store_jobs *jobs;
         char bad[300];
         snprintf(bad, sizeof bad, "%s%s%s", CASES[i].before, strchr(url, '@') + 1, CASES[i].after);
-        cr_expect_eq(store_jobs_connect(&jobs, bad, true, NULL, &e), CASES[i].err, "%s", bad);
+        cr_expect_eq(store_jobs_connect(&jobs, bad, "tandem", true, NULL, &e), CASES[i].err, "%s",
+                     bad);
         cr_expect(strstr(e.text, "SECRET") == NULL && strstr(e.text, CASES[i].says) != NULL, "%s",
                   e.text);
     }

@@ -34,7 +34,7 @@ def tandem(*words):
 
 
 def sql(statement):
-    return SERVER.sql(f"SET search_path = tandem; {statement}").removeprefix("SET").strip()
+    return SERVER.sql(f"SET search_path = tandem_jobs; {statement}").removeprefix("SET").strip()
 
 
 def fail(condition):
@@ -67,7 +67,7 @@ class Network(unittest.TestCase):
         """While n0 still commits."""
 
     def setUp(self):
-        sql("DROP SCHEMA IF EXISTS tandem CASCADE")
+        sql("DROP SCHEMA IF EXISTS tandem_jobs CASCADE")
         self.memory.unlink(missing_ok=True)
 
     def start(self, *words):
@@ -121,7 +121,7 @@ class JobStore(Network):
         self.assertNotIn("for L1", (self.dir / "settle.log").read_text())
 
     def test_a_lost_store_is_made_anew(self):
-        sql("DROP SCHEMA tandem CASCADE")
+        sql("DROP SCHEMA tandem_jobs CASCADE")
         self.soon("there are jobs again", last_jobs)
 
     def test_its_number_is_now_another_nodes_job(self):
