@@ -21,6 +21,7 @@ void bft_final_push(struct bft_replica *r, const struct bft_header *h, const str
     *b = (struct bft_final_block){.header = *h, .hash = *hash, .state = *state};
     r->final_height = h->height;
     r->final_hash = *hash;
+    bft_version_note_final(r, h);
     if (h->proposer < r->n)
         r->produced[h->proposer]++;
     struct td_hash want;
@@ -111,6 +112,8 @@ void bft_finalize(struct bft_replica *r, uint32_t node, const struct bft_proof *
     uint32_t path[BFT_NODES_MAX];
     struct bft_tree *t = &r->tree;
     TD_ASSERT(t->node[node].used && t->node[node].anchored);
+    if (bft_version_halts(r, &t->node[node].header))
+        return;
     uint32_t n = path_to(t, node, path);
     if (proof->kind != BFT_PROOF_NONE || n > 0)
         bft_proof_store(r, proof);

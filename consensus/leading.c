@@ -1,9 +1,10 @@
-/* What the leader of a round does.  [P-3.2, P-6.1, P-7.3] */
+/* What the leader of a round does.  [P-3.2, P-6.1, P-7.3, P-16.4] */
 #include "consensus/replica_internal.h"
 
 #include "base/core/memory.h"
 
-/* What the next proposal stands on, or NULL while its parent's header is missing. */
+/* What the next proposal stands on, or NULL while its parent's header is missing or of an
+ * unknown version [P-16.5]. */
 static const struct bft_node *parent_node(struct bft_replica *r)
 {
     const struct bft_qc *qc = &r->high_qc.qc;
@@ -11,7 +12,7 @@ static const struct bft_node *parent_node(struct bft_replica *r)
         return &r->tree.node[r->tree.root];
     uint32_t i = bft_tree_find(&r->tree, &qc->hash);
     if (i != BFT_NODE_NONE && r->tree.node[i].anchored)
-        return &r->tree.node[i];
+        return bft_version_known(&r->tree.node[i].header) ? &r->tree.node[i] : NULL;
     bft_want_chain(r, &qc->hash, &qc->signers, qc->round);
     return NULL;
 }
@@ -42,6 +43,7 @@ struct plan {
     bool filler;
     bool with_tc;
     bool with_cert;
+    bool raise;
     uint64_t att_height;
     struct td_hash att_digest;
     struct td_hash result_digest;
@@ -67,6 +69,7 @@ static void plan_make(struct bft_replica *r, const struct bft_node *parent, stru
     if (BFT_PLANT(BFT_PLANT_WINDOW_UNCHECKED) && h <= r->last_height &&
         bft_digest_for(r, h, &out->result_digest) == BFT_DIGEST_OK)
         out->filler = !bft_next_set_hash(r, h, &out->next_set_hash);
+    out->raise = !out->filler && bft_version_raises(r, parent);
 }
 
 static void propose(struct bft_replica *r, const struct plan *plan,
@@ -79,6 +82,7 @@ static void propose(struct bft_replica *r, const struct plan *plan,
         .round = r->round,
         .height = p->height + (plan->filler ? 0u : 1u),
         .filler = plan->filler,
+        .upgrades = (uint8_t)(p->upgrades + (plan->raise ? 1u : 0u)),
         .proposer = r->self,
         .parent = plan->parent->hash,
         .parent_round = r->high_qc.qc.round,
@@ -97,7 +101,8 @@ static void propose(struct bft_replica *r, const struct plan *plan,
     if (built != NULL) {
         bool must, may;
         bft_batch_bounds(r, &plan->parent->state, h->height, h->ts_ms, &must, &may);
-        h->end_batch = must || (may && built->end_batch);
+        bool early = built->end_batch || bft_version_ends_batch(r, plan->parent);
+        h->end_batch = must || (may && early);
         h->payload_root = built->payload_root;
         h->payload_bytes = built->payload_bytes;
         h->tx_count = built->tx_count;
@@ -105,6 +110,10 @@ static void propose(struct bft_replica *r, const struct plan *plan,
                        built->origin.number > p->origin.number;
         if (advance)
             h->origin = built->origin;
+    }
+    if (plan->raise) {
+        r->has_raised = true;
+        r->raised_ns = r->now_ns;
     }
     bft_header_hash(&r->own_hash, h);
     bft_qc_put(r, &r->own_qc, &r->high_qc.qc);
@@ -131,11 +140,13 @@ static void ask_payload(struct bft_replica *r, const struct plan *plan)
     fx->u.make.round = r->round;
     fx->u.make.height = h;
     fx->u.make.parent = plan->parent->hash;
-    fx->u.make.empty = origin_stale(r, plan->parent);
+    fx->u.make.version = bft_header_version(p) + (plan->raise ? 1u : 0u);
+    fx->u.make.empty = plan->raise || origin_stale(r, plan->parent);
     fx->u.make.advance_origin = r->cfg.has_l1 && !plan->with_tc && h % TD_ORIGIN_INTERVAL == 0;
     fx->u.make.origin_max = bft_origin_quorum(r);
     fx->u.make.parent_origin = p->origin;
     r->asked_payload = true;
+    r->asked_raise = plan->raise;
     r->asked_parent = plan->parent->hash;
 }
 
@@ -177,6 +188,7 @@ void bft_on_built(struct bft_replica *r, const struct bft_payload_built *b)
     }
     struct plan plan;
     plan_make(r, parent, &plan);
+    plan.raise = plan.raise && r->asked_raise; /* else the payload is of the parent's version */
     propose(r, &plan, plan.filler ? NULL : b);
 }
 

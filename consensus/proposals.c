@@ -123,6 +123,20 @@ static enum check check_block(struct bft_replica *r, const struct bft_node *n,
     return td_hash_eq(&want, &h->next_set_hash) ? CHECK_OK : CHECK_BAD;
 }
 
+/* [P-16.2, P-16.3, P-16.5] */
+static enum check check_version(struct bft_replica *r, const struct bft_header *h,
+                                const struct bft_node *parent)
+{
+    if (!bft_version_follows(parent, h))
+        return CHECK_BAD;
+    if (!bft_version_known(h)) {
+        bft_alarm_raise(r, BFT_ALARM_VERSION);
+        return CHECK_WAIT;
+    }
+    const bool keeps = h->upgrades == parent->header.upgrades;
+    return keeps || bft_version_ready(r, bft_header_version(h), h->height) ? CHECK_OK : CHECK_WAIT;
+}
+
 /* Every header rule that needs the parent.  BAD is final; WAIT may turn into either. */
 static enum check check_header(struct bft_replica *r, struct bft_node *n, bool carried,
                                enum bft_verdict *why)
@@ -145,13 +159,18 @@ static enum check check_header(struct bft_replica *r, struct bft_node *n, bool c
         return CHECK_BAD; /* [P-6.4] it moves exactly by the certificate carried */
     if (h->att_height == att && !td_hash_eq(&h->att_digest, &digest))
         return CHECK_BAD;
+    enum check version = check_version(r, h, parent);
+    if (version == CHECK_BAD)
+        return CHECK_BAD;
     enum check origin = check_origin(r, n, p);
     if (origin == CHECK_BAD) {
         *why = BFT_BAD_ORIGIN;
         return CHECK_BAD;
     }
     enum check rest = h->filler ? check_filler(r, h, p) : check_block(r, n, parent);
-    return rest == CHECK_OK ? origin : rest;
+    if (rest != CHECK_OK)
+        return rest;
+    return origin == CHECK_OK ? version : origin;
 }
 
 /* [P-4.1] A later clock cannot make the block valid too early: wait, do not refuse. */

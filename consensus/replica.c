@@ -228,6 +228,7 @@ static enum td_error init_chain(struct bft_replica *r, const struct bft_restore 
             return TD_E_CORRUPT;
         r->final_ring[h % BFT_FINAL_RING] = *b;
         r->final_height = h;
+        bft_version_note_final(r, &b->header);
         if (b->executed)
             r->executed_height = h;
         root = &b->header;
@@ -235,6 +236,8 @@ static enum td_error init_chain(struct bft_replica *r, const struct bft_restore 
         state = b->state;
     }
     r->final_hash = *hash;
+    if (!bft_version_known(root))
+        return TD_E_UNSUPPORTED; /* [P-16.5] */
     /* The chain may not have reached this epoch's first height less one, nor have left it. */
     if (r->final_height + r->cfg.epoch_length < r->last_height || r->final_height > r->last_height)
         return TD_E_CORRUPT;
@@ -545,6 +548,10 @@ static enum bft_verdict dispatch(struct bft_replica *r, const struct bft_event *
         r->l1_number = ev->u.l1.number;
         r->l1_hash = ev->u.l1.hash;
         break;
+    case BFT_EV_READY:
+        r->ready = ev->u.ready;
+        r->stepping_vote = true;
+        break;
     }
     return BFT_OK;
 }
@@ -673,6 +680,7 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
         .final_height = r->final_height,
         .final_hash = r->final_hash,
         .final_slot = {root->epoch, root->round},
+        .version = bft_header_version(root),
         .executed_height = r->executed_height,
         .attested_height = r->attested_height,
         .high_qc_round = r->high_qc.qc.round,

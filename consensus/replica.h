@@ -129,6 +129,14 @@ enum bft_event_kind {
     BFT_EV_SIGNED,    /* answer to SIGN */
     BFT_EV_PERSISTED, /* everything up to this id is durable */
     BFT_EV_L1_HEAD,   /* this node's finalized L1 head moved */
+    BFT_EV_READY,     /* this node's readiness for a protocol version changed */
+};
+
+/* [P-16.3] Raises to versions up to `version` get this node's vote, in blocks from `from_height`
+ * on.  Zeroed, as at the start: none do. */
+struct bft_readiness {
+    uint32_t version;
+    uint64_t from_height;
 };
 
 struct bft_payload_built {
@@ -165,6 +173,7 @@ struct bft_event {
             uint64_t number;
             struct td_hash hash;
         } l1;
+        struct bft_readiness ready;
     } u;
 };
 
@@ -191,7 +200,7 @@ enum bft_effect_kind {
                         where the bit is right  [P-1.3, P-12.1] */
     BFT_FX_SYNC,     /* block sync began (`on`) or ended */
     BFT_FX_ALARM,    /* tell the operator; operation goes on */
-    BFT_FX_HALT,     /* stop for good; exit 80 */
+    BFT_FX_HALT,     /* stop for good; exit 80, or 78 for BFT_HALT_VERSION */
 };
 
 enum bft_halt_reason {
@@ -200,6 +209,7 @@ enum bft_halt_reason {
     BFT_HALT_TWO_FINALS,   /* a proof contradicts a block final here */
     BFT_HALT_DOPPELGANGER, /* somebody else signs with this key */
     BFT_HALT_GUARD,        /* the guard refused what the core asked for */
+    BFT_HALT_VERSION, /* a final block has a protocol version above BFT_VERSION_KNOWN  [P-16.5] */
 };
 
 enum bft_alarm {
@@ -207,7 +217,9 @@ enum bft_alarm {
     BFT_ALARM_DIVERGED,     /* resultDigest of a certified block differs from ours */
     BFT_ALARM_ATTEST_SPLIT, /* a peer attests other results at our height */
     BFT_ALARM_CLOCK,        /* certified timestamps run ahead of the local clock */
+    BFT_ALARM_VERSION,      /* a leader proposes a protocol version above BFT_VERSION_KNOWN */
 };
+#define BFT_ALARMS 5u
 
 struct bft_effect {
     enum bft_effect_kind kind;
@@ -235,7 +247,9 @@ struct bft_effect {
         struct {
             uint64_t epoch, round, height;
             struct td_hash parent;
-            bool empty;          /* L1 origin too old: no transactions  [P-7.4] */
+            uint32_t version; /* of the block: its payload is judged by these rules */
+            bool empty; /* no entries: the L1 origin is too old, or the block is a raise  [P-7.4,
+                           P-16.4] */
             bool advance_origin; /* the origin may advance in this block */
             uint64_t origin_max; /* ... up to this L1 number  [P-7.3] */
             struct bft_origin parent_origin;
@@ -288,7 +302,8 @@ size_t bft_footprint(const struct bft_config *config);
 /* Set up a replica inside `region` (bft_footprint bytes, 64-byte aligned, borrowed for life).
  *
  * Copies config and everything restore points to, except config->schedule (borrowed).  Returns
- * TD_E_CORRUPT if the restored parts contradict each other or the config. */
+ * TD_E_CORRUPT if the restored parts contradict each other or the config; TD_E_UNSUPPORTED if the
+ * newest final block has a protocol version above BFT_VERSION_KNOWN. */
 enum td_error bft_init(struct bft_replica **out, void *region, const struct bft_config *config,
                        const struct bft_restore *restore) TD_MUST_CHECK;
 
@@ -306,6 +321,7 @@ struct bft_view {
     uint64_t final_height; /* newest final non-filler */
     struct td_hash final_hash;
     struct bft_slot final_slot; /* newest final block, filler or not */
+    uint32_t version;           /* protocol version of the newest final block */
     uint64_t executed_height;
     uint64_t attested_height; /* newest certified attestation known */
     uint64_t high_qc_round;

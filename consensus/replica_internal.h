@@ -5,7 +5,7 @@
  *   rounds.c     round entry, timer, QC and TC handling  timeouts.c  timeouts and TCs
  *   proposals.c  header rules and the vote               leading.c   building a proposal
  *   finality.c   finality, final ring, execution         attest.c    attestations
- *   batches.c    batch attestations
+ *   batches.c    batch attestations                      versions.c  protocol versions
  *   epochs.c     sets, leaders, hand-off                 own.c       sign, persist, send
  *   peers.c      Status, start rule                      sync.c      block sync, fetch by hash
  *   evidence.c   conflicting messages                                                          */
@@ -238,6 +238,7 @@ struct bft_replica {
     int64_t parent_seen_ns; /* first reception of the newest certified proposal */
     bool asked_payload;
     struct td_hash asked_parent;
+    bool asked_raise;   /* the payload asked for is that of a raise */
     bool timed_out;     /* own timeout for `round` decided */
     bool timeout_ready; /* ... and durable: may be repeated */
     struct bft_timeout own_timeout;
@@ -267,6 +268,13 @@ struct bft_replica {
     struct bft_header proof_tip, proof_child;
     bool pending_final; /* a commit certificate waits for headers */
     struct bft_qc_slot pending_commit;
+
+    /* Protocol version */
+    struct bft_readiness ready;
+    uint64_t final_raise; /* height of the newest final raise; 0: none, or at the start it was older
+                             than the restored blocks */
+    bool has_raised;      /* this node has proposed a raise since it started, */
+    int64_t raised_ns;    /* ... last at this time */
 
     /* Attestation */
     struct bft_attest_slot attested; /* newest certificate */
@@ -345,11 +353,11 @@ struct bft_replica {
     int64_t now_ns;
     uint64_t wall_ms;
     struct bft_effects *fx;
-    bool stepping_vote;       /* something changed that may allow a vote or a proposal */
-    bool stepping_final;      /* ... that may complete finality */
-    bool stepping_want;       /* ... a new wish was noted */
-    bool stepping_far;        /* ... the window moved: far messages may fit */
-    uint64_t alarm_height[4]; /* by alarm: final height + 1 when last raised */
+    bool stepping_vote;                /* something changed that may allow a vote or a proposal */
+    bool stepping_final;               /* ... that may complete finality */
+    bool stepping_want;                /* ... a new wish was noted */
+    bool stepping_far;                 /* ... the window moved: far messages may fit */
+    uint64_t alarm_height[BFT_ALARMS]; /* by alarm: final height + 1 when last raised */
     uint64_t verdicts[BFT_VERDICT_COUNT];
     uint64_t rounds_entered_qc, rounds_entered_tc;
 };
@@ -456,6 +464,23 @@ uint64_t bft_time_max(const struct bft_replica *r, const struct bft_node *parent
 void bft_try_propose(struct bft_replica *r);
 void bft_on_built(struct bft_replica *r, const struct bft_payload_built *b);
 void bft_own_proposal_out(struct bft_replica *r, const struct bft_propose *p);
+
+/* versions.c.  `parent` is anchored. */
+static inline bool bft_version_known(const struct bft_header *h)
+{
+    return bft_header_version(h) <= BFT_VERSION_KNOWN;
+}
+/* [P-16.2] May `h` have its version on this parent? */
+bool bft_version_follows(const struct bft_node *parent, const struct bft_header *h);
+/* [P-16.3] Does a raise to `version` at `height` get this node's vote? */
+bool bft_version_ready(const struct bft_replica *r, uint32_t version, uint64_t height);
+/* [P-16.4] Is this node's block on `parent` to be a raise?  Is it to end its batch if it may? */
+bool bft_version_raises(const struct bft_replica *r, const struct bft_node *parent);
+bool bft_version_ends_batch(const struct bft_replica *r, const struct bft_node *parent);
+/* `h` is the newest block of the final ring. */
+void bft_version_note_final(struct bft_replica *r, const struct bft_header *h);
+/* [P-16.5] `final` is proven final.  True: its version is unknown and the replica has halted. */
+bool bft_version_halts(struct bft_replica *r, const struct bft_header *final);
 
 /* finality.c */
 struct bft_final_block *bft_final_at(struct bft_replica *r, uint64_t height);

@@ -346,6 +346,8 @@ enum bft_verdict bft_on_blocks(struct bft_replica *r, const struct bft_blocks *b
         bft_halt(r, BFT_HALT_TWO_FINALS);
         return BFT_OK;
     }
+    if (bft_version_halts(r, &b->headers[b->header_count - 1u]))
+        return BFT_OK;
     r->sync_from = 0; /* useless answers above leave the question open until it times out */
     struct td_hash end;
     bft_header_hash(&end, &b->headers[b->header_count - 1u]);

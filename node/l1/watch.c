@@ -572,8 +572,8 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,    set,
-                                      consumed, origin_time, entry_time, contracts};
+    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,     set,
+                                      consumed, origin_time, entry_time, contracts, NULL};
     td_keccak256(&w->requested, (const uint8_t *)EVENT, sizeof EVENT - 1u);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);

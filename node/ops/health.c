@@ -89,8 +89,33 @@ static const char *halt_text(enum bft_halt_reason why)
         return "another node signs with this validator's key";
     case BFT_HALT_GUARD:
         return "the sign guard refused a signature";
+    case BFT_HALT_VERSION:
+        return "the chain's protocol version needs a newer release";
     }
     return "no reason given";
+}
+
+const char *node_upgrade_text(enum node_upgrade u)
+{
+    switch (u) {
+    case NODE_UPGRADE_NONE:
+        break;
+    case NODE_UPGRADE_UNSET:
+        return "upgrade.version_2_height is not set";
+    case NODE_UPGRADE_L1_UNKNOWN:
+        return "L1 has not said whether it has a verifier for version 2";
+    case NODE_UPGRADE_L1_MISSING:
+        return "finalized L1 has no verifier for version 2: see `tandem l1 upgrade`";
+    case NODE_UPGRADE_L1_DISABLED:
+        return "L1's verifier for version 2 is disabled";
+    case NODE_UPGRADE_L1_FOREIGN:
+        return "L1's verifier for version 2 has other keys than this build of tandem";
+    case NODE_UPGRADE_HEIGHT:
+        return "the chain has not reached upgrade.version_2_height";
+    case NODE_UPGRADE_READY:
+        return "a new batch and a quorum of ready validators";
+    }
+    return NULL;
 }
 
 void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out)
@@ -223,6 +248,9 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
         say(h, NODE_AFFECTED, "signs nothing until the next epoch");
     else if (v->core.mode == BFT_MODE_STARTING)
         say(h, NODE_AFFECTED, "asks the others where they are before it signs");
+    else if (v->upgrade == NODE_UPGRADE_L1_DISABLED || v->upgrade == NODE_UPGRADE_L1_FOREIGN)
+        say(h, NODE_AFFECTED, "cannot become ready for protocol version 2: %s",
+            node_upgrade_text(v->upgrade));
 }
 
 static void network(const struct node_ops_view *v, struct node_component_health *h)
@@ -281,8 +309,8 @@ static void settlement(const struct node_ops_view *v, struct node_component_heal
     else if (s->paused)
         say(h, NODE_NOT_READY,
             "no transactions are taken until L1 catches up: of %" PRIu64 " blocks it has %" PRIu64
-            ", and %" PRIu64 " proven",
-            v->latest, s->committed, v->safe);
+            ", and %" PRIu64 " proven; %" PRIu64 " native units are unproven",
+            v->latest, s->committed, v->safe, s->unproven_units);
     else if (s->waits[0] != '\0')
         say(h, NODE_AFFECTED, "%.180s", s->waits);
 }

@@ -101,6 +101,10 @@ static void chain(struct node_ops_text *t, const struct node_ops_view *v)
         v->finalized);
     seconds(t, "head_age_seconds", "Time since the newest block.",
             (int64_t)(v->head_age_ns < INT64_MAX ? v->head_age_ns : INT64_MAX));
+    one(t, "protocol_version", "gauge", "Protocol version of the newest final block.",
+        v->core.version);
+    one(t, "upgrade_ready", "gauge", "1: this node is ready for the next protocol version.",
+        v->upgrade == NODE_UPGRADE_READY);
     one(t, "round", "gauge", "Round of consensus within the epoch.", v->core.round);
     labelled(t, "round_changes_total", "counter", "reason", "Rounds entered, and by what.",
              &(struct node_ops_counts){rounds, 2});
@@ -243,6 +247,7 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
         v->safe);
     one(t, "proof_lag_blocks", "gauge", "Final blocks whose proof L1 has not accepted.",
         v->latest > v->safe ? v->latest - v->safe : 0);
+    one(t, "proof_lag_units", "gauge", "Native units of those blocks.", s->unproven_units);
     one(t, "prover_queue_blocks", "gauge", "Committed blocks that have no proof yet.",
         s->committed > s->proven ? s->committed - s->proven : 0);
     one(t, "l1_batch_lag", "gauge", "Batches that have ended and are not committed.", s->batch_lag);

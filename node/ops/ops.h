@@ -97,14 +97,30 @@ struct node_ops_settling {
     uint64_t final_block;       /* ... that the contract has finalized */
     struct td_hash final_state; /* after that one */
     uint64_t batch_lag;         /* batches that have ended and are not committed */
+    uint64_t unproven_units;    /* native units of the blocks whose proof L1 has not accepted */
     bool paused;                /* L1 is so far behind that no transactions are taken */
     char stages[NODE_OPS_LIST_BYTES], transactions[NODE_OPS_LIST_BYTES]; /* JSON arrays, or empty */
     bool proving;
-    char stage[64];       /* of the proof being made */
-    double part;          /* of its work that is done, 0 to 1 */
-    int64_t seconds_left; /* -1: not known yet */
-    char waits[240];      /* why nothing goes on; empty: it does */
+    char stage[64];                   /* of the proof being made */
+    double part;                      /* of its work that is done, 0 to 1 */
+    uint64_t segments_done, segments; /* of that proof */
+    int64_t seconds_left;             /* -1: not known yet */
+    char waits[240];                  /* why nothing goes on; empty: it does */
 };
+
+/* What the next protocol version waits for at this node.  [P-16.3] */
+enum node_upgrade {
+    NODE_UPGRADE_NONE,       /* the chain has the newest version of this release */
+    NODE_UPGRADE_UNSET,      /* no height is configured */
+    NODE_UPGRADE_L1_UNKNOWN, /* these four: enum node_l1_verifier of node/shell/l1.h */
+    NODE_UPGRADE_L1_MISSING,
+    NODE_UPGRADE_L1_DISABLED,
+    NODE_UPGRADE_L1_FOREIGN,
+    NODE_UPGRADE_HEIGHT, /* the configured height is ahead */
+    NODE_UPGRADE_READY,  /* this node is ready, and a quorum has not raised the version yet */
+};
+/* The same for people; static, NULL for NODE_UPGRADE_NONE. */
+const char *node_upgrade_text(enum node_upgrade u);
 
 struct node_ops_view {
     const char *name, *role, *version, *commit;      /* role: "validator" or "follower" */
@@ -118,6 +134,7 @@ struct node_ops_view {
     uint64_t head_age_ns;             /* since the newest block, or the start */
     uint64_t quorum_stake;            /* least stake that certifies */
     bool diverged;                    /* a certified result differs from this node's */
+    enum node_upgrade upgrade;
 
     const struct node_ops_validator *validators;
     uint32_t validator_count;

@@ -115,6 +115,14 @@ static void health(struct node_ops_text *t, const struct node_ops_view *v)
     node_ops_append(t, "]", 1);
 }
 
+static void protocol(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    node_ops_print(t, ",\"protocol\":{\"version\":%" PRIu32 ",\"ready\":%s,", v->core.version,
+                   v->upgrade == NODE_UPGRADE_READY ? "true" : "false");
+    string(t, "waits", node_upgrade_text(v->upgrade));
+    node_ops_append(t, "}", 1);
+}
+
 static void list(struct node_ops_text *t, const char *key, const char *json)
 {
     const char *text = json[0] != '\0' ? json : "[]";
@@ -135,6 +143,7 @@ static void settling(struct node_ops_text *t, const struct node_ops_settling *s)
                    ",\"final_state\":",
                    s->committed, s->proven, s->final_block);
     hex(t, s->final_state.b, sizeof s->final_state.b);
+    node_ops_print(t, ",\"unproven_units\":%" PRIu64, s->unproven_units);
     list(t, "transactions", s->transactions);
     node_ops_append(t, ",", 1);
     string(t, "waits", s->waits[0] != '\0' ? s->waits : NULL);
@@ -142,6 +151,8 @@ static void settling(struct node_ops_text *t, const struct node_ops_settling *s)
         node_ops_print(t, ",\"proving\":{");
         string(t, "stage", s->stage);
         list(t, "stages", s->stages);
+        node_ops_print(t, ",\"segments\":{\"done\":%" PRIu64 ",\"total\":%" PRIu64 "}",
+                       s->segments_done, s->segments);
         node_ops_print(t, ",\"percent\":%.0f,\"seconds_left\":%" PRId64 "}}", 100 * s->part,
                        s->seconds_left);
     } else {
@@ -180,6 +191,7 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
         v->core.rounds_entered_qc, v->core.rounds_entered_tc, v->mempool.txs, v->mempool.executable,
         v->mempool.queued, v->mempool.held, v->mempool.bytes, v->mempool_max_txs);
     string(t, "cause", stopped ? cause : NULL);
+    protocol(t, v);
     health(t, v);
     validators(t, v);
     peers(t, v);

@@ -73,6 +73,8 @@ static const char *halt_text(enum bft_halt_reason reason)
         return "somebody else signs with this key";
     case BFT_HALT_GUARD:
         return "the sign guard refused";
+    case BFT_HALT_VERSION:
+        return "unknown protocol version";
     }
     return "unknown";
 }

@@ -32,6 +32,8 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
                                      .batch_lag = s->batches.closed - s->batches.committed,
                                      .proving = s->proves,
                                      .part = s->part,
+                                     .segments_done = s->segments_done,
+                                     .segments = s->segments,
                                      .seconds_left =
                                          s->seconds_left > 0 ? (int64_t)s->seconds_left : -1};
     snprintf(to->stage, sizeof to->stage, "%s", s->stage);
@@ -50,7 +52,11 @@ static bool lags(const struct run *r, uint64_t height, enum node_option most)
 /* What L1 has not got rests on the quorum alone: that must not grow without end. */
 static void press_back(struct run *r, bool was_paused)
 {
-    r->settling.paused = lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
+    const uint64_t units = node_shell_unproven_units(r->shell, atomic_load(&r->safe)),
+                   most = (uint64_t)node_config_number(r->o.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
+    r->settling.unproven_units = units;
+    r->settling.paused = (most > 0 && units > most) ||
+                         lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
                          lags(r, atomic_load(&r->safe), NODE_OPT_PROVER_MAX_LAG_BLOCKS);
     node_mempool_pause(node_shell_mempool(r->shell), r->settling.paused);
     if (r->settling.paused != was_paused)
@@ -58,7 +64,7 @@ static void press_back(struct run *r, bool was_paused)
                was_paused ? "L1 has caught up: transactions are taken again"
                           : "L1 is too far behind: no new transactions are taken",
                TD_LOG_U64("committed", r->settling.committed),
-               TD_LOG_U64("safe", atomic_load(&r->safe)));
+               TD_LOG_U64("safe", atomic_load(&r->safe)), TD_LOG_U64("unproven_units", units));
 }
 
 void run_look_at_l1(struct run *r)

@@ -139,6 +139,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .highest_known = s->highest_known,
         .head_age_ns = wall > newest ? (wall - newest) * 1000000u : 0,
         .diverged = s->diverged,
+        .upgrade = s->upgrade,
         .mempool_max_txs = (uint32_t)node_config_number(r->o.config, NODE_OPT_MEMPOOL_MAX_TXS),
         .mempool_max_bytes = (uint64_t)node_config_number(r->o.config, NODE_OPT_MEMPOOL_MAX_BYTES),
         .storage_error = s->storage_error,

@@ -151,6 +151,7 @@ static int start_shell(struct run *r, FILE *err)
         .idle_wait_ns = node_config_number(c, NODE_OPT_MEMPOOL_IDLE_WAIT),
         .snapshot_blocks = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS),
         .l1 = r->o.l1,
+        .version_2_height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT),
         .archive = r->o.archive,
         .archive_runs = r->o.archive_runs,
         .name = r->o.name,

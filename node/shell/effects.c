@@ -208,6 +208,12 @@ static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
     };
     TD_ASSERT(reason != BFT_HALT_NONE);
     s->halted = true;
+    if (reason == BFT_HALT_VERSION) { /* [P-16.5] nobody misbehaved */
+        shell_stop(s, NODE_EXIT_CONFIG, NODE_T_VERSION,
+                   "the chain has moved to a protocol version that this release does not know",
+                   "install a newer release and start it on the same folder; no data is lost");
+        return;
+    }
     shell_stop(s, NODE_EXIT_SAFETY_HALT, WHY[reason].code, WHY[reason].text,
                "do not restart: see docs/operations.md, \"Safety halt\"");
 }
@@ -338,6 +344,10 @@ static void do_alarm(struct node_shell *s, enum bft_alarm alarm)
                                     "compare `tandem status` of both nodes"},
         [BFT_ALARM_CLOCK] = {NODE_T_CLOCK, "certified timestamps run ahead of this clock",
                              "synchronise the clock (chrony, ntpd)"},
+        [BFT_ALARM_VERSION] =
+            {NODE_T_VERSION_PROPOSED,
+             "a leader proposes a protocol version that this release does not know",
+             "install a newer release: this node stops once a quorum accepts it"},
     };
     s->stats.diverged |= alarm == BFT_ALARM_DIVERGED;
     td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,

@@ -198,6 +198,7 @@ void shell_l1_tick(evutil_socket_t fd, short what, void *arg)
     node_chain_unlock(s->chain);
     s->o.l1->consumed(s->o.l1->ctx, s->l1_consumed);
     tell_head(s);
+    shell_upgrade_look(s);
     if (!td_hash_is_zero(&s->l1_set) &&
         s->o.l1->set(s->o.l1->ctx, NODE_L1_FOR_SELF, &s->l1_set, &members))
         shell_l1_set_arrived(s, members);

@@ -270,7 +270,15 @@ static bool init_core(struct restoring *r)
     s->region = aligned_alloc(64, (bytes + 63u) / 64u * 64u);
     if (s->region == NULL)
         return corrupt(r, "nothing (no memory)");
-    if (bft_init(&s->replica, s->region, &s->config, &r->out) != TD_OK)
+    enum td_error err = bft_init(&s->replica, s->region, &s->config, &r->out);
+    if (err == TD_E_UNSUPPORTED) {
+        snprintf(r->error->text, sizeof r->error->text,
+                 "the chain has a protocol version that this release does not know\n"
+                 "install a newer release and start it on the same folder");
+        r->error->exit_code = NODE_EXIT_CONFIG;
+        return false;
+    }
+    if (err != TD_OK)
         return corrupt(r, "the state of consensus (its parts contradict each other)");
     return true;
 }

@@ -389,7 +389,10 @@ static void begin(struct node_shell *s)
 {
     struct bft_event ev = {.kind = BFT_EV_START, .peer = BFT_NO_PEER};
     shell_epoch_keys(s);
+    bft_view_get(s->replica, &s->view);
+    s->final_version = s->view.version;
     shell_step(s, &ev);
+    shell_upgrade_look(s);
     shell_exec_next(s);
     if (s->l1_timer != NULL)
         event_add(s->l1_timer, &(struct timeval){.tv_usec = SHELL_L1_TICK_MS * 1000});

@@ -78,8 +78,9 @@ struct node_shell_options {
      * as many behind fetches one.  0: neither. */
     uint64_t snapshot_blocks;
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
-    const char *archive;            /* folder for L1 and provers (node/chain/archive.h), or NULL */
-    bool archive_runs;              /* provers, too */
+    uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
+    const char *archive;       /* folder for L1 and provers (node/chain/archive.h), or NULL */
+    bool archive_runs;         /* provers, too */
     const char *name;
     const struct td_log *log;
     struct td_clock clock;
@@ -122,6 +123,11 @@ uint64_t node_shell_head(const struct node_shell *s);
 enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct exec_tx *tx,
                                             struct td_bytes raw);
 
+/* [loop] Native units of the blocks above height `proven`, which never falls.  Reads a bounded
+ * number of blocks a call: after a start, a long backlog takes several calls to be counted whole.
+ */
+uint64_t node_shell_unproven_units(struct node_shell *s, uint64_t proven);
+
 /* An executed block, for the pages that show the newest. */
 #define NODE_SHELL_RECENT 32u
 struct node_shell_block {
@@ -151,6 +157,7 @@ struct node_shell_status {
     uint32_t payloads_held;
     struct node_shell_relay relay;
     bool diverged;
+    enum node_upgrade upgrade;
     const char *storage_error;
     uint64_t missed_leader_slots; /* own, by rounds that timed out */
     struct node_histogram commit_latency, exec_seconds, fsync_seconds;

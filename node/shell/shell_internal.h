@@ -214,6 +214,11 @@ struct shell_mend {
     bool looking;
 };
 
+/* Native units of the blocks above `from`, up to `to`. */
+struct shell_backlog {
+    uint64_t from, to, units;
+};
+
 struct node_shell {
     struct node_shell_options o;
     struct td_addr self;
@@ -294,6 +299,11 @@ struct node_shell {
     uint64_t l1_head, l1_consumed; /* newest block told to the core; entries the chain has taken */
     struct node_mempool *mempool;
     struct node_chain *chain;
+
+    struct bft_readiness ready;     /* as told to the core */
+    uint32_t final_version;         /* protocol version of the newest final block */
+    enum node_l1_verifier verifier; /* L1's entry for version 2, as last looked at */
+    struct shell_backlog backlog;
 
     struct shell_mend mend;
     struct shell_snapshots *snapshots; /* node/shell/snapshot.h; NULL: none are made or fetched */
@@ -486,6 +496,12 @@ uint64_t shell_l1_after(struct td_bytes payload, uint64_t next);
  * block takes; views. */
 uint32_t shell_l1_take(struct node_shell *s, uint64_t from, uint64_t to, size_t room,
                        struct td_bytes *out);
+
+/* ---- upgrade.c */
+/* Look at what readiness rests on, and tell core and operator what changed.  Not within a step. */
+void shell_upgrade_look(struct node_shell *s);
+/* A block became final. */
+void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
 
 /* ---- building.c */
 void shell_make_payload(struct node_shell *s, const struct bft_effect *fx);

@@ -121,6 +121,7 @@ static void record(struct net *n, const struct bft_event *ev, const struct blob 
     case BFT_EV_SET_KNOWN:
     case BFT_EV_PERSISTED:
     case BFT_EV_L1_HEAD:
+    case BFT_EV_READY:
         break;
     }
 }

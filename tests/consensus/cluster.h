@@ -53,7 +53,7 @@ struct cl_node {
     uint32_t evidence_count;
     struct bft_evidence evidence[8];
     struct bft_header evidence_header[8];
-    uint32_t alarms[4];
+    uint32_t alarms[BFT_ALARMS];
     uint32_t fx[BFT_FX_HALT + 1]; /* effects seen, by kind */
     uint32_t fx_top;              /* most effects in one step */
     struct bft_effect fetch, make,

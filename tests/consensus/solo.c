@@ -94,6 +94,7 @@ struct so_prop so_child_of(struct solo *s, const struct bft_header *parent, cons
     bft_sets_get(s->c.node[0].replica, &sets);
     h->epoch = qc->epoch;
     h->round = round;
+    h->upgrades = parent->upgrades;
     h->height = parent->height + 1u;
     h->proposer = cl_signer(&s->c, cl_leader(&s->c, round));
     h->parent = so_hash(parent);

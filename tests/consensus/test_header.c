@@ -82,6 +82,20 @@ Test(header, round_trip_and_truncation_at_every_byte)
     }
 }
 
+/* [P-16.1] */
+Test(header, the_high_bits_of_the_flags_are_the_version_minus_one)
+{
+    for (uint32_t version = 1; version <= BFT_VERSION_MAX; version++) {
+        struct bft_header h = *fx_header(&f, 8, 72), back; /* ends a batch */
+        uint8_t b[BFT_HEADER_BYTES];
+        bft_header_set_version(&h, version);
+        cr_assert_eq(encode(b, sizeof b, &h), BFT_HEADER_BYTES);
+        cr_expect_eq(b[24], 16u * (version - 1u) + 2u);
+        cr_assert_eq(decode(&back, b, sizeof b), TD_OK);
+        cr_expect(bft_header_version(&back) == version && back.end_batch && !back.filler);
+    }
+}
+
 Test(header, refuses_what_no_block_may_say)
 {
     const struct {
@@ -94,8 +108,11 @@ Test(header, refuses_what_no_block_may_say)
         {"plain", 24, 0, false, TD_OK},
         {"end_batch", 24, 2, false, TD_OK},
         {"filler", 24, 1, true, TD_OK},
-        {"third_flag", 24, 4, false, TD_E_MALFORMED},
-        {"high_flag", 24, 0x80, false, TD_E_MALFORMED},
+        {"escape", 24, 4, false, TD_E_MALFORMED},
+        {"escape_of_version_2", 24, 0x14, false, TD_E_MALFORMED},
+        {"reserved_flag", 24, 8, false, TD_E_MALFORMED},
+        {"version_2", 24, 0x10, false, TD_OK},
+        {"version_16", 24, 0xf0, false, TD_OK},
         {"filler_ends_batch", 24, 3, true, TD_E_MALFORMED},
         {"filler_with_payload", 24, 1, false, TD_E_MALFORMED},
         {"filler_with_root", 107, 1, true, TD_E_MALFORMED},

@@ -23,6 +23,7 @@ struct view {
     uint64_t head;
     uint64_t wrong; /* wei too much in each entry */
     uint64_t consumed;
+    enum node_l1_verifier verifier; /* for version 2 */
     uint64_t origin_age, entry_age; /* seconds */
     uint8_t bytes[ENTRIES_MAX][ENTRY_BYTES_MAX];
 };
@@ -138,6 +139,11 @@ static uint64_t entry_time(void *ctx, uint64_t index)
     return known ? (uint64_t)time(NULL) - v->entry_age : 0;
 }
 
+static enum node_l1_verifier verifier(void *ctx, uint32_t version)
+{
+    return version == 2 ? ((const struct view *)ctx)->verifier : NODE_L1_VERIFIER_MISSING;
+}
+
 static void begin(uint32_t validators, uint32_t readers)
 {
     shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = validators,
@@ -146,9 +152,9 @@ static void begin(uint32_t validators, uint32_t readers)
                                                       .contract = {{0xc0}}});
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
-        views[i] = (struct view){
-            .shell = {&views[i], newest, is, entry, set, consumed, origin_time, entry_time, NULL},
-            .head = START};
+        views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, origin_time,
+                                           entry_time, NULL, verifier},
+                                 .head = START};
         bed.node[i].l1 = &views[i].shell;
     }
 }

@@ -226,6 +226,14 @@ void sim_check_final(struct sim_world *w, struct sim_node *n, const struct bft_h
                     n->id, ULL(h->height - 1));
         return;
     }
+    const struct bft_header *prev =
+        h->height > 1 ? &w->chain.final[h->height - 1].block->header : &w->base.genesis;
+    const uint32_t was = bft_header_version(prev), is = bft_header_version(h);
+    if (is != was && (is != was + 1u || !(prev->end_batch || h->height == 1))) { /* [P-16.2] */
+        sim_violate(w, n->id, "version", "final block %llu at n%u has version %u after version %u",
+                    ULL(h->height), n->id, is, was);
+        return;
+    }
     struct sim_block *b = sim_block_add(&w->chain, h, hash);
     sim_final_add(&w->chain, b, state, w->now_ns);
 }
@@ -286,9 +294,9 @@ void sim_check_restart(struct sim_world *w, struct sim_node *n, uint64_t final_h
 
 void sim_check_halt(struct sim_world *w, struct sim_node *n, enum bft_halt_reason why)
 {
-    static const char *const REASON[] = {"no reason", "two certificates in one round",
+    static const char *const REASON[] = {"no reason",        "two certificates in one round",
                                          "two final blocks", "another holder of its key",
-                                         "its sign guard"};
+                                         "its sign guard",   "an unknown protocol version"};
     sim_violate(w, n->id, "halt", "honest n%u stops for good: %s", n->id,
                 (size_t)why < sizeof REASON / sizeof REASON[0] ? REASON[why] : "?");
 }

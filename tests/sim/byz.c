@@ -237,6 +237,17 @@ static bool invent_origin(struct sim_world *w, struct sim_node *n, const struct 
     return true;
 }
 
+/* A block as good as any, but for its version: lowered, raised anywhere, or skipped. */
+static bool change_version(struct sim_world *w, struct sim_node *n, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    bft_header_set_version(&other.u.proposal.header, 1u + (uint32_t)below(w, 3));
+    reseal(w, n, &other.u.proposal);
+    sim_fault_count(w, SIM_FAULT_GARBAGE);
+    sim_net_send(w, n, BFT_NO_PEER, &other);
+    return true;
+}
+
 /* ---- the two hooks */
 
 bool sim_byz_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const struct bft_msg *m)
@@ -262,6 +273,8 @@ bool sim_byz_send(struct sim_world *w, struct sim_node *n, uint32_t peer, const 
         return false;
     case SIM_FAULT_GREEDY:
         return leads && be_greedy(w, n, m);
+    case SIM_FAULT_GARBAGE:
+        return leads && w->cfg.ready > 0 && change_version(w, n, m);
     case SIM_FAULT_BADORIGIN:
         return leads && invent_origin(w, n, m);
     default:

@@ -284,6 +284,19 @@ static const char *block_broken(struct sim_world *w, struct sim_node *n, const s
     return NULL;
 }
 
+/* [P-16.2, P-16.3] */
+static const char *version_broken(struct sim_world *w, const struct sim_node *n,
+                                  const struct bft_header *h, const struct bft_header *p)
+{
+    if (bft_header_version(h) == bft_header_version(p))
+        return NULL;
+    if (bft_header_version(p) != 1 || bft_header_version(h) != 2 || h->filler)
+        return "a header that changes the version as none may";
+    if (h->height > 1 && !sim_block_find(&w->chain, &h->prev_hash)->header.end_batch)
+        return "a raise in the middle of a batch";
+    return h->height < sim_ready_height(w, n) ? "a raise that it is not ready for" : NULL;
+}
+
 /* Independent reading of the vote rule.  [P-4.1] */
 static const char *vote_broken(struct sim_world *w, struct sim_node *n, const struct bft_vote *v)
 {
@@ -310,6 +323,9 @@ static const char *vote_broken(struct sim_world *w, struct sim_node *n, const st
     if (h->ts_ms > p->ts_ms + 1 &&
         h->ts_ms > sim_wall_ms(w, n) + TD_CLOCK_AHEAD_MS_MAX + LATE_SLACK_MS)
         return "a block from the future";
+    const char *version = version_broken(w, n, h, p);
+    if (version != NULL)
+        return version;
     return h->filler ? filler_broken(h, p) : block_broken(w, n, b, p);
 }
 
@@ -391,6 +407,21 @@ void sim_check_silence(struct sim_world *w, struct sim_node *n, const struct bft
                     n->id, sim_signed_name(m->kind), (unsigned long long)epoch_of(m));
 }
 
+/* [P-16.4] An honest leader's proposal, as it leaves. */
+static void check_raise(struct sim_world *w, struct sim_node *n, const struct sim_block *b)
+{
+    const struct sim_block *parent =
+        b != NULL ? sim_block_find(&w->chain, &b->header.parent) : NULL;
+    if (parent == NULL || b->header.upgrades == parent->header.upgrades)
+        return;
+    w->stats.raises++;
+    if (b->header.tx_count > 0 || b->has_tc ||
+        version_broken(w, n, &b->header, &parent->header) != NULL)
+        sim_violate(w, n->id, "version",
+                    "honest n%u proposes a raise at height %llu, where it may not", n->id,
+                    (unsigned long long)b->header.height);
+}
+
 void sim_check_sent(struct sim_world *w, struct sim_node *n, const struct bft_signed *m)
 {
     uint16_t signer = bft_signed_signer(m);
@@ -402,6 +433,8 @@ void sim_check_sent(struct sim_world *w, struct sim_node *n, const struct bft_si
     if (!agrees && sim_honest(w, n->id))
         sim_violate(w, n->id, "signatures", "honest n%u sends two different %ss for %llu/%llu",
                     n->id, sim_signed_name(m->kind), SLOT(slot));
+    if (m->kind == BFT_SIGNED_PROPOSE && sim_honest(w, n->id))
+        check_raise(w, n, sim_block_find(&w->chain, &m->u.propose.hash));
     uint64_t parent_round = 0;
     if (m->kind == BFT_SIGNED_VOTE) {
         const struct sim_block *b = sim_block_find(&w->chain, &m->u.vote.hash);

@@ -9,6 +9,7 @@
  *   evidence     never against an honest signer
  *   refusal      an honest node's message is never judged bad
  *   bounds       region untouched outside, headers <= bound, effects <= bound
+ *   version      final blocks keep it, or raise it by one after a batch end
  *   halt         no honest node stops for good
  *   liveness     after healing a block within 10 s, and everyone at the head
  *

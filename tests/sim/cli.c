@@ -21,6 +21,7 @@ static void usage(FILE *out, const char *program)
         "  --minutes M          virtual minutes (default 10)\n"
         "  --faults LIST        none, all (default), or names from the list below, by comma\n"
         "  --block-interval MS  milliseconds between blocks (default 1000; 0 = at once)\n"
+        "  --ready K            K validators become ready for protocol version 2 (default 0)\n"
         "  --real-signatures    secp256k1 instead of unforgeable tokens\n"
         "  --trace              print every event\n"
         "  --json               results as JSON\n\n"
@@ -104,6 +105,9 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
     } else if (strcmp(name, "--block-interval") == 0) {
         *bad = !number(value, 60000, 10, &v);
         o->cfg.interval_ns = (int64_t)v * SIM_MS;
+    } else if (strcmp(name, "--ready") == 0) {
+        *bad = !number(value, SIM_NODES_MAX, 10, &v);
+        o->cfg.ready = (uint32_t)v;
     } else if (strcmp(name, "--swarm") == 0) {
         *bad = !number(value, 100000000, 10, &o->count) || o->count == 0;
         o->mode = SIM_MODE_SWARM;

@@ -143,6 +143,11 @@ void sim_node_boot(struct sim_world *w, struct sim_node *n)
         sim_check_restart(w, n, n->view.final_height);
     struct bft_event ev = {.kind = BFT_EV_START, .peer = BFT_NO_PEER};
     sim_node_step(w, n, &ev);
+    if (sim_ready_height(w, n) != UINT64_MAX) {
+        ev.kind = BFT_EV_READY;
+        ev.u.ready = (struct bft_readiness){.version = 2, .from_height = sim_ready_height(w, n)};
+        sim_node_step(w, n, &ev);
+    }
     uint64_t spread_ms = w->cfg.quiet ? 1 : 20;
     for (uint32_t i = 0; i < w->node_count; i++)
         if (i != n->id)

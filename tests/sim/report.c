@@ -26,6 +26,8 @@ void sim_run(const struct sim_config *cfg, struct sim_outcome *out)
     out->stats = w->stats;
     out->trace = w->trace;
     out->blocks = w->chain.final_height;
+    out->version = bft_header_version(
+        out->blocks == 0 ? &w->base.genesis : &w->chain.final[out->blocks].block->header);
     for (uint64_t e = 0; e < SIM_EPOCHS_MAX && w->chain.epoch[e].known; e++)
         out->epochs = e;
     out->state_hash = sim_world_hash(w);
@@ -82,7 +84,7 @@ void sim_report_text(const struct sim_outcome *o, FILE *out)
             o->stats.events, o->stats.delivered, o->stats.lost);
     fprintf(out, "  rounds      %" PRIu64 " in the longest epoch, %" PRIu64 " epochs\n",
             o->stats.rounds, o->epochs + 1);
-    fprintf(out, "  blocks      %" PRIu64 " final\n", o->blocks);
+    fprintf(out, "  blocks      %" PRIu64 " final, protocol version %u\n", o->blocks, o->version);
     fprintf(out, "  byzantine   ");
     print_byzantine(o, out);
     fprintf(out, "\n  faults      ");
@@ -135,6 +137,8 @@ void sim_report_violation(const struct sim_outcome *o, const char *program, FILE
     fprintf(out, "  %s\n", v->text);
     fprintf(out, "Last %u events:\n", SIM_TRACE_SHOWN);
     sim_trace_print(&o->trace, out, SIM_TRACE_SHOWN);
-    fprintf(out, "Again: %s --seed %" PRIu64 " --nodes %u --minutes %" PRId64 " --trace\n", program,
-            o->cfg.seed, o->cfg.nodes, (int64_t)(o->cfg.duration_ns / (60 * SIM_SEC)));
+    fprintf(out,
+            "Again: %s --seed %" PRIu64 " --nodes %u --minutes %" PRId64 " --ready %u --trace\n",
+            program, o->cfg.seed, o->cfg.nodes, (int64_t)(o->cfg.duration_ns / (60 * SIM_SEC)),
+            o->cfg.ready);
 }

@@ -8,8 +8,9 @@ struct sim_outcome {
     struct sim_violation violation;
     struct sim_stats stats;
     struct sim_trace trace;
-    uint64_t blocks; /* final height */
-    uint64_t epochs; /* highest epoch entered */
+    uint64_t blocks;  /* final height */
+    uint32_t version; /* protocol version of the newest final block */
+    uint64_t epochs;  /* highest epoch entered */
     uint64_t state_hash;
     uint64_t event_hash;
     uint64_t byzantine_stake, total_stake;

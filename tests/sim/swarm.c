@@ -213,9 +213,9 @@ static void report_text(const struct sim_options *o, const struct tally *t, doub
     for (uint64_t i = 0; i < t->failed && i < FAILURES_SHOWN; i++) {
         const struct record *r = &t->failure[i];
         printf("seed %" PRIu64 ": %s at %.3f s: %s\n  %s --seed %" PRIu64
-               " --nodes %u --minutes %.0f\n",
+               " --nodes %u --minutes %.0f --ready %u\n",
                r->seed, r->property, (double)r->at_ns / 1e9, r->text, o->program, r->seed,
-               o->cfg.nodes, (double)o->cfg.duration_ns / 60e9);
+               o->cfg.nodes, (double)o->cfg.duration_ns / 60e9, o->cfg.ready);
     }
 }
 

@@ -78,6 +78,39 @@ static void test_seeds(void)
     verdict("... and every one of them finalizes blocks", moved == QUICK_SEEDS);
 }
 
+/* [P-16] */
+static void test_versions(void)
+{
+    static const struct {
+        const char *name;
+        uint64_t faults;
+        uint32_t ready, version;
+    } CASES[] = {
+        {"2 of 7 ready, all faults: raises are proposed and lost, blocks go on", SIM_FAULT_ALL, 2,
+         1},
+        {"6 of 7 ready, crashes: version 2, and the seventh follows",
+         SIM_FAULT_BIT(SIM_FAULT_CRASH) | SIM_FAULT_BIT(SIM_FAULT_KILLALL), 6, 2},
+        {"all ready, all faults: version 2", SIM_FAULT_ALL, SIM_NODES_MAX, 2},
+        {"all ready, leaders that change the version at will: version 2",
+         SIM_FAULT_BIT(SIM_FAULT_GARBAGE) | SIM_FAULT_BIT(SIM_FAULT_EPOCHS), SIM_NODES_MAX, 2},
+    };
+    static struct sim_outcome o;
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        uint64_t raises = 0;
+        bool ok = true;
+        for (uint64_t seed = 1; seed <= 3; seed++) {
+            struct sim_config cfg = quick(seed, 4, CASES[i].faults);
+            cfg.ready = CASES[i].ready;
+            sim_run(&cfg, &o);
+            if (o.violation.set)
+                sim_report_violation(&o, "tandem sim", stdout);
+            ok = ok && !o.violation.set && o.version == CASES[i].version && o.blocks > 40;
+            raises += o.stats.raises;
+        }
+        verdict(CASES[i].name, ok && raises > 0);
+    }
+}
+
 static void test_replay(void)
 {
     static struct sim_outcome a, b, c;
@@ -195,6 +228,16 @@ static void plant_order(struct sim_world *w)
     sim_check_final(w, n, &f->block->header, &f->block->hash, &f->state);
 }
 
+/* A next final block that skips a version. */
+static void plant_version(struct sim_world *w)
+{
+    const struct sim_final *f = &w->chain.final[w->chain.final_height];
+    struct bft_header h = {.height = w->chain.final_height + 1u, .prev_hash = f->block->hash};
+    bft_header_set_version(&h, 3);
+    w->node[2].disk.live.final_height = w->chain.final_height;
+    sim_check_final(w, &w->node[2], &h, &(struct td_hash){{9}}, &f->state);
+}
+
 static void plant_double_vote(struct sim_world *w)
 {
     struct sim_node *n = &w->node[1];
@@ -294,6 +337,14 @@ static void plant_vote(struct sim_world *w, uint32_t what)
         p->header.height = 12;
     }
     sim_check_made(w, n, &m, b->header.parent_round);
+}
+
+static void plant_unready_vote(struct sim_world *w)
+{
+    struct sim_block *b = NULL;
+    struct bft_signed m = vote_for_changed(w, &w->node[1], w->chain.final[1].block, &b);
+    bft_header_set_version(&b->header, 2);
+    sim_check_made(w, &w->node[1], &m, 0);
 }
 
 static void plant_early_commit(struct sim_world *w)
@@ -427,6 +478,8 @@ static void test_checker(void)
         {"two final blocks at a height", "agreement", "two final blocks", plant_agreement, 0},
         {"another chain state at a height", "agreement", "another chain state", plant_state, 0},
         {"a height skipped", "finality order", "right after height", plant_order, 0},
+        {"a final block that skips a version", "version", "has version 3", plant_version, 0},
+        {"a vote for a raise without readiness", "vote rule", "not ready", plant_unready_vote, 0},
         {"two votes in a round", "signatures", "votes a second time", plant_double_vote, 0},
         {"two votes sent for a round", "signatures", "two different votes", plant_two_sent, 0},
         {"a timeout below the lock", "signatures", "times out below", plant_low_timeout, 0},
@@ -475,6 +528,7 @@ int main(void)
 {
     test_checker();
     test_cli();
+    test_versions();
     test_replay();
     test_real_signatures();
     test_wan();

@@ -12,9 +12,10 @@ static const char *const MSG_NAME[] = {
 static const char *const SIGNED_NAME[] = {
     "?", "proposal", "vote", "commit vote", "timeout", "attestation", "batch attestation",
 };
-static const char *const ALARM_NAME[] = {"passive", "diverged", "attest-split", "clock"};
-static const char *const HALT_NAME[] = {"none", "two certificates in a round", "two final blocks",
-                                        "doppelganger", "sign guard refused"};
+static const char *const ALARM_NAME[] = {"passive", "diverged", "attest-split", "clock", "version"};
+static const char *const HALT_NAME[] = {
+    "none",         "two certificates in a round", "two final blocks",
+    "doppelganger", "sign guard refused",          "unknown version"};
 
 #define NAME(table, i) ((i) < sizeof(table) / sizeof(table)[0] ? (table)[i] : "?")
 

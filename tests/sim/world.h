@@ -51,6 +51,7 @@ struct sim_config {
     bool trace;
     bool quiet;     /* nobody faulty, no schedule: driven by the caller (twins, WAN) */
     uint32_t twins; /* so many validators have two replicas, whatever `faults` says */
+    uint32_t ready; /* the first so many validators become ready for protocol version 2 */
     uint64_t nonce; /* varies the genesis, and with it the leaders */
 };
 
@@ -174,6 +175,7 @@ struct sim_stats {
     uint64_t sent, delivered, lost;
     uint64_t bytes;
     uint64_t fillers;
+    uint64_t raises; /* of the protocol version, proposed by honest nodes */
     uint64_t rounds;
     uint64_t restarts;
     uint64_t fault[SIM_FAULTS];
@@ -278,6 +280,11 @@ static inline struct sim_link *sim_link_at(struct sim_world *w, uint32_t from, u
 static inline uint64_t sim_wall_ms(const struct sim_world *w, const struct sim_node *n)
 {
     return SIM_WALL_START_MS + (uint64_t)(w->now_ns / SIM_MS + n->wall_offset_ms);
+}
+/* Height from which a node is ready for protocol version 2, each at another; UINT64_MAX: never. */
+static inline uint64_t sim_ready_height(const struct sim_world *w, const struct sim_node *n)
+{
+    return n->key < w->cfg.ready ? 10u + 3u * n->key : UINT64_MAX;
 }
 void sim_fault_count(struct sim_world *w, enum sim_fault f);
 /* Signer index to simulator key in an epoch; SIM_KEY_NONE when unknown. */

@@ -1,0 +1,87 @@
+/* This node's readiness for protocol version 2, as the core and the operator learn it.  [P-16.3] */
+#include "node/shell/shell_internal.h"
+
+#define NEXT_VERSION 2u
+_Static_assert(NEXT_VERSION == BFT_VERSION_KNOWN, "a new version needs an option for its height");
+
+static enum node_l1_verifier verifier_of(const struct node_shell *s)
+{
+    const struct node_shell_l1 *l1 = s->o.l1;
+    if (!s->config.has_l1)
+        return NODE_L1_VERIFIER_USABLE;
+    return l1 == NULL || l1->verifier == NULL ? NODE_L1_VERIFIER_UNKNOWN
+                                              : l1->verifier(l1->ctx, NEXT_VERSION);
+}
+
+static enum node_upgrade state_of(const struct node_shell *s)
+{
+    if (s->final_version >= NEXT_VERSION)
+        return NODE_UPGRADE_NONE;
+    if (s->o.version_2_height == 0)
+        return NODE_UPGRADE_UNSET;
+    switch (s->verifier) {
+    case NODE_L1_VERIFIER_UNKNOWN:
+        return NODE_UPGRADE_L1_UNKNOWN;
+    case NODE_L1_VERIFIER_MISSING:
+        return NODE_UPGRADE_L1_MISSING;
+    case NODE_L1_VERIFIER_DISABLED:
+        return NODE_UPGRADE_L1_DISABLED;
+    case NODE_L1_VERIFIER_FOREIGN:
+        return NODE_UPGRADE_L1_FOREIGN;
+    case NODE_L1_VERIFIER_USABLE:
+        break;
+    }
+    return s->final + 1u < s->o.version_2_height ? NODE_UPGRADE_HEIGHT : NODE_UPGRADE_READY;
+}
+
+/* Each state is logged once, when it begins. */
+static void report(struct node_shell *s)
+{
+    const enum node_upgrade was = s->stats.upgrade, is = state_of(s);
+    s->stats.upgrade = is;
+    if (is == was || is == NODE_UPGRADE_NONE)
+        return;
+    const struct td_log_field fields[] = {TD_LOG_STR("waits", node_upgrade_text(is)),
+                                          TD_LOG_U64("from", s->o.version_2_height)};
+    struct td_log_event e = {.level = TD_LOG_INFO,
+                             .mod = "consensus",
+                             .msg = is == NODE_UPGRADE_READY ? "ready for protocol version 2"
+                                                             : "not ready for protocol version 2",
+                             .fields = fields,
+                             .field_count = 2};
+    if (is == NODE_UPGRADE_L1_DISABLED || is == NODE_UPGRADE_L1_FOREIGN) /* time will not help */
+        e = (struct td_log_event){.level = TD_LOG_WARN,
+                                  .mod = "consensus",
+                                  .msg = "cannot become ready for protocol version 2",
+                                  .code = NODE_T_UPGRADE_BLOCKED,
+                                  .hint = "see `tandem l1 upgrade`",
+                                  .fields = fields,
+                                  .field_count = 2};
+    td_log_put(s->o.log, &e);
+}
+
+void shell_upgrade_look(struct node_shell *s)
+{
+    if (s->final_version >= NEXT_VERSION)
+        return;
+    if (s->o.version_2_height > 0) /* the first question makes the watcher derive its keys */
+        s->verifier = verifier_of(s);
+    report(s);
+    struct bft_readiness ready = {0};
+    if (s->verifier == NODE_L1_VERIFIER_USABLE)
+        ready = (struct bft_readiness){NEXT_VERSION, s->o.version_2_height};
+    if (ready.version == s->ready.version)
+        return;
+    s->ready = ready;
+    struct bft_event ev = {.kind = BFT_EV_READY, .peer = BFT_NO_PEER, .u.ready = ready};
+    shell_step(s, &ev);
+}
+
+void shell_upgrade_final(struct node_shell *s, const struct bft_header *h)
+{
+    if (bft_header_version(h) != s->final_version)
+        TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "protocol version raised",
+               TD_LOG_U64("version", bft_header_version(h)), TD_LOG_U64("h", h->height));
+    s->final_version = bft_header_version(h);
+    report(s);
+}
