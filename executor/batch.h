@@ -16,7 +16,7 @@
 #include "executor/chain.h"
 #include "executor/messages.h"
 
-#define EXEC_BATCH_VERSION 1u
+#define EXEC_BATCH_VERSION 1u /* a batch's version is the protocol version of its blocks */
 #define EXEC_DATA_VERSION 1u
 
 struct exec_batch {
@@ -28,7 +28,16 @@ struct exec_batch {
     struct exec_messages messages;
     struct td_keccak on, off;
     uint64_t native_used, data_bytes; /* totals, for the batch bounds [P-9.5] */
+    /* Version - 1 of an open batch.  It is the cursor's, and exec_block sets it from there: no
+     * encoding and no digest has it. */
+    uint32_t upgrades;
 };
+
+/* Leaders end such a batch early, before the threshold of messages holds entries back. */
+static inline bool exec_batch_half_full(const struct exec_batch *b)
+{
+    return b->messages.count >= EXEC_MESSAGES_MAX / 2u;
+}
 
 /* Before genesis' first block: number 0, parent zero, and the state the chain begins with. */
 void exec_batch_init(struct exec_batch *b, const struct exec_cursor *genesis);

@@ -52,8 +52,17 @@ struct exec_ports {
 #endif
 };
 
-/* Room in the arena for the frames of one transaction. */
+/* Room in the arena for the frames of one transaction, in version 1. */
 size_t exec_block_vm_bytes(const struct exec_chain *chain);
+/* In version 2: exec_evm_arena_bytes of EXEC_TX_GAS_MAX and a transaction's decoded lists.
+ * Natively prepared code is twice as long. */
+#define EXEC_BLOCK_FRAME_BYTES ((size_t)(__STDC_HOSTED__ ? 284u : 234u) << 20)
+/* What the memory meter reaches at most: threshold, cap, and one entry's steps before and beyond.
+ */
+#define EXEC_BLOCK_METER_MAX (EXEC_MEMORY_THRESHOLD + EXEC_ENTRY_MEMORY_MAX + (2u << 20))
+/* An arena in which no block of version 2 runs out of room, exec_witness_build included, which
+ * takes up to four times what the meter counts.  Address space: a block touches what it uses. */
+#define EXEC_BLOCK_ARENA_BYTES (UINT64_C(3) << 29)
 
 struct exec_block {
     struct td_bytes header; /* EXEC_HEADER_BYTES */
@@ -68,6 +77,7 @@ struct exec_tx_result {
     enum exec_tx_verdict verdict; /* not OK: skipped, receipt is empty */
     struct exec_receipt receipt;
     struct td_addr sender;
+    uint64_t gas_limit; /* of one with a receipt; a deposit's as clipped */
 };
 
 struct exec_result {
@@ -77,7 +87,11 @@ struct exec_result {
     uint32_t skipped;
     uint32_t l2_tx_count; /* entries that are no inbox entries, skipped ones included */
     uint64_t gas_used;
-    uint64_t native_used;
+    uint64_t gas_limits;     /* sum over those with a receipt */
+    uint64_t native_used;    /* the prover's work: skipped entries too */
+    uint64_t native_charged; /* what the base fee sees: in version 2 without those */
+    uint64_t
+        pubdata_bytes; /* as receipts count them; in version 2 with mints and the block's own */
     bool ends_batch;
     struct td_hash block_hash;
     struct td_hash batch_hash; /* when it ends one */
@@ -92,9 +106,14 @@ struct exec_result {
     struct td_hash da_commitment; /* keccak(keccak(data_on) | keccak(data_off)) */
 };
 
-/* May a block have this payload?  What every entry costs to hash, decode and judge, valid or not,
- * has to fit the native limit.  Voters refuse a payload that does not; exec_block takes it for an
- * error. */
+/* May a block of this version have this payload?  Version 1: exec_payload_fits.  Version 2: any of
+ * at most TD_PAYLOAD_BYTES_MAX, since what does not fit is skipped. */
+bool exec_payload_valid(const struct exec_chain *chain, uint32_t version,
+                        const struct td_bytes *payload, uint32_t count);
+
+/* May a block of version 1 have this payload?  What every entry costs to hash, decode and judge,
+ * valid or not, has to fit the native limit.  Voters refuse a payload that does not; exec_block
+ * takes it for an error. */
 bool exec_payload_fits(const struct exec_chain *chain, const struct td_bytes *payload,
                        uint32_t count);
 
@@ -105,7 +124,7 @@ TD_MUST_CHECK enum td_error exec_receipts_root(struct td_hash *out, const struct
 /* Run a block.  cursor and batch are advanced in place; after an error they and the result are
  * unspecified.  Errors: TD_E_CORRUPT (header, payload or witness do not fit together: say so with
  * result->... none), TD_E_NOSPACE (arena), or what the reader said.
- * Cost: bounded by native_limit, payload bytes and the inbox bound. */
+ * Cost: bounded by the native limit or threshold, payload bytes and the inbox bound. */
 TD_MUST_CHECK enum td_error
 exec_block(const struct exec_chain *chain, const struct exec_block *block,
            const struct exec_reader *reader, const struct exec_ports *ports, struct td_arena *arena,

@@ -10,8 +10,8 @@
  * 1. Rules are those of exec_tx_apply less the signature, the nonce and the sender's code; fees
  * only count where a price is named.  Method of estimate and access list: go-ethereum's, which
  * wallets are written against.
- * 2. Both meters and published bytes are in the gas that is reported, so an estimate covers all of
- *    what a transaction pays (docs/executor.md, "Two meters").
+ * 2. A call is bounded by gas alone.  Estimates and access lists run as the transaction would, with
+ *    the longest encoding it can have once signed: their gas covers all that it pays.
  * 3. Nothing is written; each run starts from the same state.
  * 4. Memory: `arena` holds the state of one run (executor/state.h says how much that takes), and
  *    vm_arena its frames (exec_evm_arena_bytes; less where native units run out first).  Views in
@@ -72,7 +72,7 @@ struct exec_reader exec_overlay_reader(struct exec_overlay *o);
 void exec_call_env_at(struct exec_block_env *out, const struct exec_chain *chain,
                       const struct exec_header *header, const struct exec_u256 *base_fee);
 /* As the next block's would ("pending"), were it made at ts_ms; parent_hash below is then
- * &cursor->block_hash. */
+ * &cursor->block_hash.  Its version is the cursor's. */
 void exec_call_env_next(struct exec_block_env *out, const struct exec_chain *chain,
                         const struct exec_cursor *cursor, uint64_t ts_ms);
 
@@ -85,6 +85,10 @@ struct exec_call_at {
     uint32_t override_count;
     struct td_arena *arena, *vm_arena; /* two */
     const struct exec_tracer *tracer;  /* or NULL; an estimate and an access list run many times */
+    /* Or NULL.  Asked before each message of each run; true ends it with TD_E_CANCELLED.  Between
+     * two questions lie the instructions of one frame, or one precompile. */
+    bool (*cancelled)(void *self);
+    void *cancelled_self;
 };
 
 /* ---- one call */
@@ -92,8 +96,9 @@ struct exec_call_at {
 struct exec_call_result {
     enum exec_tx_verdict verdict; /* not OK: nothing ran, the receipt is empty */
     struct exec_receipt receipt; /* status, output or revert data, gas, native units, bytes, logs */
-    uint64_t native_gas;         /* gas that the native units are worth; gas_used is not below it */
-    uint64_t pubdata_gas;        /* part of gas_used */
+    uint64_t native_gas;         /* gas that the native units are worth */
+    uint64_t pubdata_gas;        /* and the bytes */
+    enum exec_missing missing;   /* what it asked for and this EVM lacks */
     struct exec_state *state;    /* as the call left it */
 };
 
@@ -105,9 +110,17 @@ struct exec_call_result {
  * not below it; with one it must be enough for the base fee, and the sender must have gas_limit *
  * fee_cap + value, which is bought and given back as for a transaction.
  *
- * Errors: the reader's; TD_E_NOSPACE: an arena; of overrides as exec_overlay_init. */
+ * Native units and bytes are counted but bound nothing, and gas_used is the EVM's.
+ *
+ * Errors: the reader's; TD_E_NOSPACE: an arena; TD_E_CANCELLED; of overrides as exec_overlay_init.
+ */
 TD_MUST_CHECK enum td_error exec_call(const struct exec_call_at *at, const struct exec_tx *tx,
                                       struct exec_call_result *out);
+
+/* The same with the meters, caps and prices of a transaction: gas_used is what it would pay. */
+TD_MUST_CHECK enum td_error exec_call_metered(const struct exec_call_at *at,
+                                              const struct exec_tx *tx,
+                                              struct exec_call_result *out);
 
 /* ---- the least gas limit */
 
@@ -122,8 +135,10 @@ struct exec_estimate {
     enum exec_estimate_verdict verdict;
     uint64_t gas; /* OK: succeeds with this limit; with one less it was seen to fail, or used more
                    * than that.  0 otherwise */
-    uint64_t highest; /* tried first: tx->gas_limit or the block's, or what the balance can buy */
+    uint64_t
+        highest; /* tried first: tx->gas_limit, the most allowed, or what the balance can buy */
     uint32_t runs;
+    enum exec_cap cap; /* FAILED, ALLOWANCE: the cap that it exceeds, if one does (exec_cap_text) */
     struct exec_call_result call; /* OK: figures of the run with `gas`, no views, no state;
                                    * otherwise the run with `highest` */
 };

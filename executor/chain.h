@@ -11,6 +11,10 @@
 
 #define EXEC_HEADER_BYTES 395u
 
+/* Protocol versions are 1 .. EXEC_VERSION_MAX.  Structures keep the version minus one, `upgrades`,
+ * as the header's flags do: a zeroed one is of version 1. */
+#define EXEC_VERSION_MAX 2u
+
 /* Constants of the chain: genesis fixes them and configHash binds them. */
 struct exec_chain {
     uint64_t chain_id;
@@ -18,10 +22,10 @@ struct exec_chain {
     struct td_addr contract;    /* the L1 chain contract */
     struct td_hash config_hash; /* keccak of the genesis file's canonical form */
     uint64_t gas_limit;         /* per block */
-    uint64_t native_limit;      /* per block, native units */
+    uint64_t native_limit;      /* per block, native units; version 1 */
     struct exec_u256 base_fee_min;
-    struct exec_prices prices;
-    struct td_addr fee_vault; /* COINBASE: receives tips */
+    struct exec_prices prices; /* as genesis has them; in force: exec_chain_prices (rules.h) */
+    struct td_addr fee_vault;  /* COINBASE: receives tips */
 };
 
 /* What a block needs of the chain before it; bound by the state commitment. */
@@ -36,9 +40,35 @@ struct exec_cursor {
     uint64_t message_count;    /* L2-to-L1 messages ever */
     uint64_t inbox_index;      /* inbox entries consumed */
     struct td_hash inbox_acc;
+    /* The extension: all zero in version 1. */
+    uint32_t upgrades;                   /* version of the last block - 1 */
+    uint64_t native_target, data_target; /* per block: native units, bytes */
+    uint64_t native_excess, data_excess; /* used beyond the targets and not worked off yet */
 };
 
-/* stateCommitment: keccak over all of it, 32 bytes that L1 and validators compare. */
+static inline uint32_t exec_cursor_version(const struct exec_cursor *c)
+{
+    return c->upgrades + 1u;
+}
+
+/* The extension as databases, snapshots and run inputs keep it; big-endian.
+ *
+ *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8
+ *
+ * Decoding sets these members only.  TD_E_UNSUPPORTED: no version of this program; TD_E_RANGE:
+ * targets outside the bounds of rules.h, or in version 1 anything but zeros.  Then *c is as it was.
+ */
+#define EXEC_CURSOR_EXTENSION_BYTES 36u
+void exec_cursor_extension_encode(uint8_t out[EXEC_CURSOR_EXTENSION_BYTES],
+                                  const struct exec_cursor *c);
+TD_MUST_CHECK enum td_error
+exec_cursor_extension_decode(struct exec_cursor *c, const uint8_t in[EXEC_CURSOR_EXTENSION_BYTES]);
+
+/* stateCommitment: 32 bytes that L1 and validators compare; `word` is a 32-byte big-endian word.
+ *
+ *     keccak("TandemState1" | tree root, 9 x 4 bytes | a word for each member up to inbox_acc)
+ *     keccak("TandemState2" | the same | words: version, targets, excesses)         from version 2
+ */
 void exec_cursor_commit(struct td_hash *out, const struct exec_cursor *c);
 
 /* EIP-1559 with elasticity 2 and denominator 8, never below `min`. */
@@ -48,6 +78,7 @@ void exec_base_fee_next(struct exec_u256 *out, const struct exec_u256 *base_fee,
 /* The header fields execution uses. */
 struct exec_header {
     uint64_t epoch, number, ts_ms;
+    uint32_t version; /* 1 .. EXEC_VERSION_MAX */
     bool filler, end_batch;
     struct td_hash prev_hash, payload_root, next_set_hash;
     uint32_t payload_bytes, tx_count;
@@ -62,5 +93,6 @@ static inline const uint64_t *exec_header_squeezed(const struct exec_header *h)
     return h->sponge.s + TD_HASH_BYTES / 8u;
 }
 
-/* TD_E_MALFORMED: not a header's length or flags. */
+/* TD_E_MALFORMED: not a header's length, or flags that this program does not execute: escape (4),
+ * reserved (8), a version above EXEC_VERSION_MAX. */
 TD_MUST_CHECK enum td_error exec_header_read(struct exec_header *out, struct td_bytes bytes);

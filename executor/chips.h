@@ -40,7 +40,8 @@ static inline void td_chip_call(enum td_chip chip, uintptr_t a, uintptr_t b, uin
 void td_chip_keccakf(uint64_t s[25]);
 /* Absorb `count` words (blocks of 15 overwrite s[0..14], the last zero-padded, a permutation
  * after each block); s as in td_p2_sponge.  count > 0.  What s[0..14] held does not matter: a
- * single block may lie there. */
+ * single block may lie there.  The machine takes 63 blocks a call: longer data are split. */
+#define TD_CHIP_ABSORB_WORDS_MAX (63u * TD_P2_RATE)
 void td_chip_p2_absorb(struct td_kb s[24], const struct td_kb *data, uint32_t count);
 /* Walk `levels` siblings (nine words each) up from digest, bit i of index = 1: it is the right
  * child.  index < 2^30.  Nodes are tagged TD_P2_STATE_NODE; with TD_CHIP_PROOF_TREE added to

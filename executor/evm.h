@@ -36,6 +36,7 @@ enum exec_status {
     EXEC_NONCE_OVERFLOW, /* EIP-2681 */
     EXEC_PRECOMPILE,     /* bad input to a precompile, or one not covered (0x0a-0x11) */
     EXEC_ERROR,          /* reader error or arena exhausted: exec_state_error or .err says which */
+    EXEC_STATE_FULL,     /* of a whole transaction: it would add a leaf to a full state tree */
 };
 
 const char *exec_status_text(enum exec_status s);
@@ -89,6 +90,14 @@ struct exec_tracer {
     void (*leave)(void *self, const struct exec_message *msg, const struct exec_outcome *out);
 };
 
+/* What Ethereum has and this EVM lacks. */
+enum exec_missing {
+    EXEC_MISSING_NONE,
+    EXEC_MISSING_PRECOMPILE, /* 0x0a to 0x11: the call fails */
+    EXEC_MISSING_P256VERIFY, /* 0x100: an ordinary address */
+    EXEC_MISSING_CLZ,        /* an invalid opcode */
+};
+
 /* One transaction's run-time surroundings. */
 struct exec_vm {
     struct exec_state *state;
@@ -104,6 +113,12 @@ struct exec_vm {
     struct exec_code_cache *codes;
     const struct exec_tracer *tracer; /* or NULL */
     enum td_error err;
+#if __STDC_HOSTED__
+    /* Or NULL.  Asked before each message; true ends the run with TD_E_CANCELLED. */
+    bool (*cancelled)(void *self);
+    void *cancelled_self;
+    enum exec_missing missing; /* the last that a run asked for */
+#endif
 };
 
 /* Peak arena bytes of one run under `gas_limit`: frames, stacks, and memory, which gas bounds

@@ -17,6 +17,7 @@
 #include "executor/block/costs.h"
 #include "executor/chain.h"
 #include "executor/inbox.h"
+#include "executor/rules.h"
 #include "executor/state.h"
 
 #define EXEC_GENESIS_LIST(X)                                                                       \
@@ -36,7 +37,11 @@
     X(EXEC_GENESIS_HISTORY, "block hash contract of EIP-2935 is not as it must be")                \
     X(EXEC_GENESIS_OWNERLESS, "account has storage but neither nonce nor code")                    \
     X(EXEC_GENESIS_CODE, "account's code begins with 0xef (EIP-3541) or is above 24,576 bytes")    \
-    X(EXEC_GENESIS_READER, "state cannot be read")
+    X(EXEC_GENESIS_READER, "state cannot be read")                                                 \
+    X(EXEC_GENESIS_NATIVE_PER_GAS, "native units per gas are below 20")                            \
+    X(EXEC_GENESIS_GAS_PER_BYTE, "a published byte costs more than 100 gas")                       \
+    X(EXEC_GENESIS_NATIVE_TARGET, "native target is not in 2^17 .. 2^40")                          \
+    X(EXEC_GENESIS_DATA_TARGET, "data target is not in 1,024 .. 2^40")
 
 #define EXEC_GENESIS_ENUM(name, text) name,
 enum exec_genesis { EXEC_GENESIS_LIST(EXEC_GENESIS_ENUM) EXEC_GENESIS_COUNT };
@@ -78,7 +83,8 @@ enum exec_genesis exec_genesis_account(const struct exec_account *account, struc
                                        bool slots);
 
 /* Parameters, the cursor before the first block, and the table's accounts as `reader` has them:
- * the first thing that is wrong. */
+ * the first thing that is wrong.  The cursor's version decides: version 2 (exec_cursor_start_v2)
+ * has the bounds of executor/limits.h, and does not look at native_limit and tx_native_max. */
 enum exec_genesis exec_genesis_check(const struct exec_chain *chain,
                                      const struct exec_cursor *cursor,
                                      const struct exec_reader *reader);

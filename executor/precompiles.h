@@ -6,6 +6,8 @@
 #include "base/core/arena.h"
 #include "base/core/types.h"
 
+#define EXEC_PRECOMPILE_LAST 9u /* of those that run */
+
 enum exec_pre_result {
     EXEC_PRE_OK,
     EXEC_PRE_FAIL, /* bad input, or not covered: the call fails and takes its gas */

@@ -3,10 +3,13 @@
  * Little-endian 32-bit words; 64-bit numbers low word first; hashes and addresses as they come.
  *
  *     word 0  EXEC_RUN_MAGIC      statement  W 9, program 9
- *          1  EXEC_RUN_VERSION    chain      struct exec_chain, EXEC_RUN_CHAIN_WORDS
- *          2  words in all        cursor     struct exec_cursor
+ *          1  format: 2 or 3      chain      struct exec_chain
+ *          2  words in all        cursor     struct exec_cursor; in format 3 with its extension
  *          3  blocks              batch      open?, number, parent, end state; if open the rest
  *          4  ...                 then per block: words of its witness, the witness [witness.h]
+ *
+ * A run that starts from a cursor of protocol version 1 has format 2, also where its blocks raise
+ * the version; any other has format 3.  Format 2 is what release 0.1 wrote.
  *
  * The witness's input section holds the block:
  *
@@ -30,6 +33,7 @@
 
 #define EXEC_RUN_MAGIC UINT32_C(0x4E524454) /* "TDRN" */
 #define EXEC_RUN_VERSION 2u
+#define EXEC_RUN_VERSION_EXTENDED 3u
 #define EXEC_RUN_BLOCKS_MAX 4096u
 
 struct exec_run_start {
@@ -38,6 +42,11 @@ struct exec_run_start {
     struct exec_cursor cursor;
     struct exec_batch batch;
 };
+
+/* Read where a run begins.  *start_words: how many words stand before its first block.
+ * TD_E_CORRUPT: no start of a run, or word 2 is not word_count. */
+TD_MUST_CHECK enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words,
+                                               const uint32_t *words, size_t word_count);
 
 /* Verify and execute; fill the statement.  Borrows words (word aligned).  memory is reset before
  * each block.  TD_E_CORRUPT, TD_E_NOSPACE, or as exec_block. */

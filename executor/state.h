@@ -161,11 +161,47 @@ const struct exec_l1_message *exec_state_messages(const struct exec_state *s, ui
 #define EXEC_PUBDATA_MESSAGE_BYTES 24u     /* sender and length */
 uint64_t exec_state_tx_pubdata(const struct exec_state *s);
 
+/* The same in version 2, at fixed sizes: 48 for a changed account, 40 for a changed slot, 36 more
+ * where it was empty or zero before the transaction; code and messages as above.  Neither values
+ * nor the transaction's place in its block count. */
+#define EXEC_PUBDATA_V2_ACCOUNT_BYTES 48u
+#define EXEC_PUBDATA_V2_SLOT_BYTES 40u
+#define EXEC_PUBDATA_V2_KEY_BYTES 36u
+uint64_t exec_state_tx_pubdata_v2(const struct exec_state *s);
+
+/* Would the current transaction leave an empty account, other than `but` (may be NULL), or a zero
+ * slot non-empty?  Only that adds leaves to the state tree. */
+bool exec_state_tx_grows(const struct exec_state *s, const struct td_addr *but);
+
 /* What a block publishes beside that: its frame and an empty diff, 8 + 3; its hash in the ring,
  * epoch and set hash, three new slots of 73; the fee vault, new, with all its bytes, 76. */
 #define EXEC_PUBDATA_BLOCK_BYTES (11u + 3u * 73u + 76u)
 /* And for each raw inbox entry that mints, whose sender may be new. */
 #define EXEC_PUBDATA_MINT_BYTES 76u
+
+/* ---- the memory meter: what the block takes of the guest's RAM and input, at most
+ *
+ * Fixed sizes, the same on every machine, are added as things come to be and never taken back.
+ * They cover tables at their emptiest with all the tables they outgrew, the witness with a path of
+ * its own for every leaf, the tree's update at the end of the block, and the published data.
+ * state/meter.c holds them against the structures. */
+#define EXEC_MEMORY_ACCOUNT 3072u     /* first named in the block */
+#define EXEC_MEMORY_SLOT 2560u        /* likewise */
+#define EXEC_MEMORY_TRANSIENT 320u    /* first written in a transaction */
+#define EXEC_MEMORY_UNDO_WORD 32u     /* 8 bytes of an undo record, which has 8 to 48 */
+#define EXEC_MEMORY_LOG 704u          /* and its data */
+#define EXEC_MEMORY_MESSAGE 256u      /* and twice its payload */
+#define EXEC_MEMORY_CODE 1024u        /* first read in the block, or deployed; and for each byte: */
+#define EXEC_MEMORY_CODE_READ_BYTE 3u /* witness, prepared copy, jump destinations */
+#define EXEC_MEMORY_CODE_MADE_BYTE 5u /* kept, prepared, jump destinations, diff, published */
+
+uint64_t exec_state_memory(const struct exec_state *s);
+/* For what the block keeps beside the state. */
+void exec_state_memory_add(struct exec_state *s, uint64_t bytes);
+/* From now on the meter may grow by `bytes`; until this is called, without bound.  The state
+ * refuses nothing: who makes it grow asks exec_state_memory_exceeded. */
+void exec_state_memory_allow(struct exec_state *s, uint64_t bytes);
+bool exec_state_memory_exceeded(const struct exec_state *s);
 
 /* ---- the block's footprint, in order of first touch */
 

@@ -10,6 +10,7 @@
 
 #include "base/core/codec.h"
 #include "executor/evm.h"
+#include "executor/rules.h"
 
 #define EXEC_TX_DEPOSIT 0x7eu
 
@@ -35,8 +36,26 @@ enum exec_tx_verdict {
     EXEC_TX_NONCE_TOO_HIGH,
     EXEC_TX_INSUFFICIENT_FUNDS,
     EXEC_TX_SENDER_NOT_EOA, /* EIP-3607, EIP-7702 delegations allowed */
+    /* version 2 */
+    EXEC_TX_GAS_CAP,        /* gas limit above EXEC_TX_GAS_MAX (EIP-7825) */
+    EXEC_TX_DATA_SIZE,      /* calldata above TD_TX_DATA_BYTES_MAX */
+    EXEC_TX_BLOCK_MEMORY,   /* the block is at that threshold, as BLOCK_NATIVE is at its own */
+    EXEC_TX_BLOCK_MESSAGES, /* likewise */
+    EXEC_TX_STATE_FULL,     /* the state tree is full, and the sender is not in it */
+    EXEC_TX_SIZE,           /* more bytes than exec_tx_bytes_max */
+    /* exec_tx_admit only */
+    EXEC_TX_ABOVE_BLOCK_GAS,
+    EXEC_TX_ABOVE_BLOCK_NATIVE, /* version 1: no block can pay for looking at it */
     EXEC_TX_COUNT
 };
+
+/* Skipped for what this block was, or for a transaction before it: it may run in a later one. */
+static inline bool exec_tx_may_run_later(enum exec_tx_verdict v)
+{
+    return v == EXEC_TX_BLOCK_GAS || v == EXEC_TX_BLOCK_NATIVE || v == EXEC_TX_BLOCK_MEMORY ||
+           v == EXEC_TX_BLOCK_MESSAGES || v == EXEC_TX_FEE_CAP_TOO_LOW ||
+           v == EXEC_TX_NONCE_TOO_HIGH;
+}
 
 /* The names wallets know ("nonce too low", ...). */
 const char *exec_tx_verdict_text(enum exec_tx_verdict v);
@@ -78,7 +97,14 @@ struct exec_tx {
     struct td_hash signing_hash; /* what the sender signed */
     struct td_addr sender;       /* deposit: from the inbox; else after exec_tx_recover */
     struct exec_u256 mint;       /* deposit: wei that appear at the sender first */
+    uint64_t encoded_bytes;      /* set by decoding; version 2 charges native units for them */
 };
+
+/* The longest encoding that a transaction with this data and these lists can have once it is
+ * signed, whatever its type and numbers. */
+uint64_t exec_tx_longest_bytes(const struct exec_tx *tx);
+/* The bound on encoded_bytes. */
+uint32_t exec_tx_bytes_max(uint32_t version);
 
 /* Arena that decoding `len` bytes takes at most: an access list entry is 40 bytes for 23 on the
  * wire, a slot 32 for 33, an authorization under 208 for 27. */
@@ -132,6 +158,18 @@ uint64_t exec_tx_floor_gas(const struct exec_tx *tx); /* EIP-7623 */
 /* Rules that need no state. */
 enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_block_env *block);
 
+/* For whoever takes transactions in: could any block of this version execute the decoded `tx`?
+ * exec_tx_check, and the bounds on its size and gas limit; the verdict's text names the bound. What
+ * only execution shows, the caps on native units and memory, exec_estimate tells. */
+enum exec_tx_verdict exec_tx_admit(const struct exec_chain *chain, uint32_t version,
+                                   const struct exec_tx *tx);
+
+/* A bound on one transaction that no gas limit lifts. */
+enum exec_cap { EXEC_CAP_NONE, EXEC_CAP_GAS, EXEC_CAP_NATIVE, EXEC_CAP_MEMORY };
+
+/* "exceeds the cap of ..."; static storage. */
+const char *exec_cap_text(enum exec_cap cap, uint32_t version);
+
 struct exec_receipt {
     uint8_t type;
     bool success;
@@ -147,6 +185,7 @@ struct exec_receipt {
     const struct exec_log *logs;
     uint32_t message_count;
     const struct exec_l1_message *messages;
+    enum exec_cap cap; /* version 2, with EXEC_OUT_OF_NATIVE: NATIVE, MEMORY, or NONE: by its gas */
 };
 
 /* Validate against state and, if OK, run: buys gas, raises the nonce, warms (EIP-2929, 2930, 3651),
@@ -156,8 +195,8 @@ struct exec_receipt {
  * arena, which must not be the state's; the rest is set here.  exec_tx_check comes first, except
  * for a deposit, which has no verdict but OK.
  *
- * A transaction may use min(tx_native_max, gas_limit * native_per_gas) native units; if the block
- * has fewer left it is not for this block (BLOCK_NATIVE).  What it pays is
+ * Version 1.  A transaction may use min(tx_native_max, gas_limit * native_per_gas) native units; if
+ * the block has fewer left it is not for this block (BLOCK_NATIVE).  What it pays is
  *
  *     gas_used = max(EVM gas, ceil(native_used / native_per_gas))
  *                + pubdata_bytes * gas_per_pubdata_byte
@@ -166,6 +205,18 @@ struct exec_receipt {
  * nonce, the delegations or the mint), all gas is consumed, status is OUT_OF_NATIVE or
  * OUT_OF_GAS.  Where native units do not even cover what the transaction names, nothing it names
  * is looked at, its delegations included.
+ *
+ * Version 2 does not look at block_native_left.  With 84 bytes reserved for the sender and 143 for
+ * each authorization, a transaction may use min(2^28, (gas_limit - reserved * gas_per_pubdata_byte)
+ * * native_per_gas) units, its decoding and signatures included, and EXEC_ENTRY_MEMORY_MAX of the
+ * memory meter.  It pays
+ *
+ *     gas_used = max(EVM gas, ceil(native_used / native_per_gas) + pubdata_bytes *
+ * gas_per_pubdata_byte)
+ *
+ * so that a revert or an exceptional halt always fits its limit and keeps its status.  Out of units
+ * or memory, bytes that the limit does not cover, or a new leaf in a full tree: reverted whole as
+ * above.
  *
  * Deposits: `mint` appears first and stays whatever happens; the nonce is raised; no gas is bought,
  * returned or tipped. */
@@ -176,7 +227,9 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
 #if __STDC_HOSTED__
 /* As exec_tx_apply but for calls (executor/call.h): no signature, nonce or sender's code is looked
  * at, nor what the block has left.  With fee_cap 0 the base fee must be 0, too, and the sender
- * needs the value only; otherwise OK, FEE_CAP_TOO_LOW or INSUFFICIENT_FUNDS.  Not in the guest. */
-enum exec_tx_verdict exec_tx_call(struct exec_vm *vm, const struct exec_tx *tx,
+ * needs the value only; otherwise OK, FEE_CAP_TOO_LOW or INSUFFICIENT_FUNDS.  Unless `metered`, gas
+ * alone bounds the run and gas_used is the EVM's; units and bytes are only counted.  Not in the
+ * guest. */
+enum exec_tx_verdict exec_tx_call(struct exec_vm *vm, const struct exec_tx *tx, bool metered,
                                   struct exec_receipt *out);
 #endif

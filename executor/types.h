@@ -61,7 +61,14 @@ struct exec_block_env {
     bool history;
     /* L2-to-L1 messages of the batch so far; a call that would overfill its tree reverts. */
     uint32_t message_count;
+    uint32_t upgrades; /* protocol version - 1 */
+    bool tree_full;    /* version 2: transactions may not add leaves to the state tree */
 };
+
+static inline uint32_t exec_env_version(const struct exec_block_env *env)
+{
+    return env->upgrades + 1u;
+}
 
 struct exec_log {
     struct td_addr addr;

@@ -46,6 +46,9 @@
 
 /* What Ethereum's transaction pools accept, so that no wallet meets a smaller bound here. */
 #define TD_TX_BYTES_MAX (128u << 10)
+/* From protocol version 2 on: 128 KiB of calldata, and 4 KiB for the other fields. */
+#define TD_TX_DATA_BYTES_MAX (128u << 10)
+#define TD_TX_BYTES_MAX_V2 (TD_TX_DATA_BYTES_MAX + (4u << 10))
 
 /* 2 MiB a second, at one block a second, leaves a 100 Mbit link five sixths free. */
 #define TD_PAYLOAD_BYTES_MAX (2u << 20)

@@ -54,8 +54,8 @@ static void running(struct td_hash *out, const struct td_keccak *k)
 void exec_batch_hash(struct td_hash *out, const struct exec_batch *b,
                      const struct exec_chain *chain)
 {
-    const uint64_t numbers[] = {b->number,     EXEC_BATCH_VERSION, b->epoch,     b->first_block,
-                                b->last_block, b->first_time,      b->last_time, b->inbox_from,
+    const uint64_t numbers[] = {b->number,     b->upgrades + 1u, b->epoch,     b->first_block,
+                                b->last_block, b->first_time,    b->last_time, b->inbox_from,
                                 b->inbox_to,   b->l2_tx_count};
     struct td_hash tag, messages, on, off;
     struct td_keccak k;

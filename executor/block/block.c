@@ -4,57 +4,27 @@
 #include "base/core/limits.h"
 #include "base/core/payload.h"
 #include "executor/block/abi.h"
-#include "executor/block/costs.h"
-#include "executor/evm/code.h"
-#include "executor/evm/frame.h"
-#include "executor/evm/native_costs.h"
-#include "executor/inbox.h"
+#include "executor/block/block_internal.h"
 #include "executor/system.h"
-
-struct run {
-    const struct exec_chain *chain;
-    const struct exec_block *block;
-    const struct exec_ports *ports;
-    struct td_arena *arena;
-    struct exec_cursor *cursor;
-    struct exec_batch *batch;
-    struct exec_result *out;
-    struct exec_header header;
-    struct exec_vm vm;
-    struct exec_code_cache codes;
-    struct td_arena vm_arena;                /* frames and output of one transaction */
-    uint64_t gas_left, native_left, seconds; /* the block's time */
-    uint32_t inbox_taken;
-    bool inbox_over; /* a transaction came: inbox entries stand first or nowhere */
-};
 
 /* ---- before the transactions */
 
-static bool is_inbox(struct td_bytes entry)
+bool exec_payload_valid(const struct exec_chain *chain, uint32_t version,
+                        const struct td_bytes *payload, uint32_t count)
 {
-    return entry.len > 0 && entry.ptr[0] == EXEC_TX_DEPOSIT;
-}
-
-/* Native units of the block itself, at most, and of looking at its payload. */
-static uint64_t native_before(const struct td_bytes *payload, uint32_t count)
-{
-    uint64_t need = EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + (count > 0 ? EXEC_NATIVE_SHARED : 0);
+    if (version < 2)
+        return exec_payload_fits(chain, payload, count);
+    uint64_t bytes = 0;
     for (uint32_t i = 0; i < count; i++)
-        need += exec_native_entry(payload[i]);
-    return need;
-}
-
-bool exec_payload_fits(const struct exec_chain *chain, const struct td_bytes *payload,
-                       uint32_t count)
-{
-    return native_before(payload, count) <= chain->native_limit;
+        bytes += payload[i].len;
+    return bytes <= TD_PAYLOAD_BYTES_MAX;
 }
 
 static enum td_error check_payload(struct run *r)
 {
     uint32_t n = r->block->payload_count;
     if (n != r->header.tx_count || n > TD_TXS_PER_BLOCK_MAX ||
-        !exec_payload_fits(r->chain, r->block->payload, n))
+        !exec_payload_valid(r->chain, r->header.version, r->block->payload, n))
         return TD_E_CORRUPT;
     if (n == 0) /* whose root is zero */
         return td_hash_is_zero(&r->header.payload_root) ? TD_OK : TD_E_CORRUPT;
@@ -104,7 +74,8 @@ static enum td_error check_header(struct run *r)
         return TD_E_CORRUPT;
     const struct exec_header *h = &r->header;
     if (h->filler || h->number != c->number + 1u || !td_hash_eq(&h->prev_hash, &c->block_hash) ||
-        h->ts_ms <= c->ts_ms || h->inbox_count < c->inbox_index)
+        h->ts_ms <= c->ts_ms || h->inbox_count < c->inbox_index ||
+        !exec_version_follows(exec_cursor_version(c), h->version, !r->batch->open))
         return TD_E_CORRUPT;
     return check_epoch(r) ? TD_OK : TD_E_CORRUPT;
 }
@@ -144,8 +115,10 @@ static void environment(struct run *r)
                                  .base_fee = r->cursor->base_fee,
                                  .blob_base_fee = exec_u256_of(1),
                                  .coinbase = r->chain->fee_vault,
-                                 .prices = r->chain->prices,
-                                 .history = true};
+                                 .prices = exec_chain_prices(r->chain, r->header.version),
+                                 .history = true,
+                                 .upgrades = r->header.version - 1u};
+    e->tree_full = e->upgrades > 0 && r->cursor->leaf_count >= EXEC_LEAVES_FULL;
     exec_u256_from_be(&e->prev_randao, randao.b, TD_HASH_BYTES);
 }
 
@@ -159,8 +132,9 @@ static void finish_tx(struct run *r, struct exec_tx_result *x)
     }
     struct exec_receipt *rc = &x->receipt;
     r->gas_left -= rc->gas_used;
-    r->native_left -= r->native_left < rc->native_used ? r->native_left : rc->native_used;
     r->out->gas_used += rc->gas_used;
+    r->out->gas_limits += x->gas_limit;
+    r->out->pubdata_bytes += rc->pubdata_bytes;
     rc->cumulative_gas = r->out->gas_used;
     r->out->tx_count++;
 }
@@ -179,125 +153,38 @@ static enum td_error take_messages(struct run *r, const struct exec_receipt *rc)
     return TD_OK;
 }
 
-/* Work that must be paid before it is known whether anybody will: it comes out of the block's
- * budget, and where that does not suffice the work is not done. */
-static bool native_take(struct run *r, uint64_t units)
+bool exec_block_inbox_next(struct run *r, uint32_t index, struct exec_inbox_op *op)
 {
-    if (r->native_left < units)
+    if (exec_inbox_decode(op, r->block->payload[index]) != TD_OK || r->inbox_over ||
+        op->index != r->cursor->inbox_index || op->index >= r->header.inbox_count ||
+        r->inbox_taken >= EXEC_INBOX_PER_BLOCK_MAX)
         return false;
-    r->native_left -= units;
+    exec_inbox_hash(&r->out->txs[index].hash, op, r->chain->chain_id);
     return true;
 }
 
-/* In place of what was reserved for decoding the list, if there is as much. */
-static enum exec_tx_verdict take_recovering(struct run *r, uint32_t auth_count, uint64_t reserved)
+void exec_block_inbox_take(struct run *r, const struct td_hash *hash)
 {
-    uint64_t units = (uint64_t)auth_count * EXEC_NATIVE_RECOVER;
-    if (r->native_left + reserved < units)
-        return EXEC_TX_BLOCK_NATIVE;
-    r->native_left = r->native_left + reserved - units;
-    return EXEC_TX_OK;
+    r->cursor->inbox_index++;
+    exec_inbox_add(&r->cursor->inbox_acc, hash);
+    r->inbox_taken++;
 }
 
-static enum exec_tx_verdict run_raw(struct run *r, struct td_bytes bytes, struct exec_tx_result *x)
+bool exec_block_mint(struct run *r, const struct exec_inbox_op *op)
 {
-    struct exec_tx tx;
-    if (td_arena_left(r->arena) < EXEC_TX_ARENA_BYTES(bytes.len)) {
-        r->vm.err = TD_E_NOSPACE; /* no verdict may depend on memory */
-        return EXEC_TX_MALFORMED;
-    }
-    uint64_t lists = exec_native_lists(bytes);
-    if (!native_take(r, lists))
-        return EXEC_TX_BLOCK_NATIVE;
-    enum exec_tx_verdict v = exec_tx_decode_hashed(&tx, r->arena, bytes, r->chain->chain_id);
-    if (v == EXEC_TX_OK && tx.type == EXEC_TX_DEPOSIT)
-        v = EXEC_TX_TYPE;
-    if (v == EXEC_TX_OK)
-        v = exec_tx_check(&tx, &r->out->env);
-    if (v == EXEC_TX_OK)
-        v = take_recovering(r, tx.auth_count, lists);
-    if (v == EXEC_TX_OK)
-        v = exec_tx_recover_by(&tx, r->ports->recoverer);
-    if (v != EXEC_TX_OK)
-        return v;
-    x->sender = tx.sender;
-    return exec_tx_apply(&r->vm, &tx, r->gas_left, r->native_left, &x->receipt);
-}
-
-/* What an entry comes to, before it is decided whether it is consumed. */
-static enum exec_tx_verdict try_inbox(struct run *r, const struct exec_inbox_op *op,
-                                      struct exec_tx_result *x)
-{
-    struct exec_tx tx;
-    if (op->kind == EXEC_INBOX_RAW)
-        return run_raw(r, op->data, x);
-    exec_inbox_tx(&tx, op, &x->hash);
-    if (tx.gas_limit > r->chain->gas_limit)
-        tx.gas_limit = r->chain->gas_limit; /* more than any block has: it gets what there is */
-    if (tx.gas_limit > r->gas_left)
-        return EXEC_TX_BLOCK_GAS;
-    x->sender = op->sender;
-    return exec_tx_apply(&r->vm, &tx, r->gas_left, r->native_left, &x->receipt);
-}
-
-/* What a raw transaction's entry carries, at its L1 sender: it stays whatever becomes of the
- * transaction, for which it may pay.  False, nothing changed: there is nothing to mint. */
-static bool mint(struct run *r, const struct exec_inbox_op *op)
-{
-    if (op->kind != EXEC_INBOX_RAW || exec_u256_is_zero(&op->value))
+    if (!exec_block_mints(op))
         return false;
-    r->native_left -= r->native_left < EXEC_NATIVE_MINT ? r->native_left : EXEC_NATIVE_MINT;
     exec_state_tx_begin(r->out->state);
     bool fits = exec_state_add_balance(r->out->state, &op->sender, &op->value);
     exec_state_tx_end(r->out->state);
     return fits; /* more wei than 2^256 exist on no L1 */
 }
 
-static void unmint(struct run *r, const struct exec_inbox_op *op)
+void exec_block_unmint(struct run *r, const struct exec_inbox_op *op)
 {
     exec_state_tx_begin(r->out->state);
     (void)exec_state_sub_balance(r->out->state, &op->sender, &op->value);
     exec_state_tx_end(r->out->state);
-}
-
-/* Does this block have what an entry may need at most?  What later entries cost to look at is gone
- * from native_left already, so whoever fills a payload could starve its first one. */
-static bool has_room(const struct run *r, const struct exec_inbox_op *op)
-{
-    uint64_t most = r->chain->prices.tx_native_max;
-    if (op->kind == EXEC_INBOX_RAW && !exec_u256_is_zero(&op->value))
-        most += EXEC_NATIVE_MINT;
-    return r->native_left >= most;
-}
-
-/* An entry that is not the next one, or for which this block has no room left, is not consumed and
- * stays the next.  One that finds too little gas as a block's first entry, or too few native units
- * as its only one, never will find more: it is consumed, and has no effect but its mint.
- * [executor.md: never skipped; their worst case is reserved first] */
-static enum exec_tx_verdict run_inbox(struct run *r, uint32_t index, struct exec_tx_result *x)
-{
-    struct exec_inbox_op op;
-    struct exec_cursor *c = r->cursor;
-    if (exec_inbox_decode(&op, r->block->payload[index]) != TD_OK)
-        return EXEC_TX_MALFORMED;
-    if (r->inbox_over || op.index != c->inbox_index || op.index >= r->header.inbox_count ||
-        r->inbox_taken >= EXEC_INBOX_PER_BLOCK_MAX)
-        return EXEC_TX_MALFORMED;
-    exec_inbox_hash(&x->hash, &op, r->chain->chain_id);
-    bool alone = r->block->payload_count == 1u;
-    if (!alone && !has_room(r, &op))
-        return EXEC_TX_BLOCK_NATIVE;
-    bool minted = mint(r, &op);
-    enum exec_tx_verdict v = try_inbox(r, &op, x);
-    if ((v == EXEC_TX_BLOCK_GAS && index > 0) || (v == EXEC_TX_BLOCK_NATIVE && !alone)) {
-        if (minted)
-            unmint(r, &op);
-        return v;
-    }
-    c->inbox_index++;
-    exec_inbox_add(&c->inbox_acc, &x->hash);
-    r->inbox_taken++;
-    return v;
 }
 
 static enum td_error run_all(struct run *r)
@@ -310,13 +197,11 @@ static enum td_error run_all(struct run *r)
         if (r->ports->tracer != NULL)
             r->vm.tracer = r->ports->tracer(r->ports->self, i);
 #endif
-        if (is_inbox(r->block->payload[i])) {
-            x->verdict = run_inbox(r, i, x);
-        } else {
+        if (!is_inbox(r->block->payload[i])) {
             r->inbox_over = true;
             r->out->l2_tx_count++;
-            x->verdict = run_raw(r, r->block->payload[i], x);
         }
+        x->verdict = r->header.version < 2 ? exec_block_v1_entry(r, i) : exec_block_v2_entry(r, i);
         /* A run that memory ended asks a witness for other things than it has: say what came first.
          */
         enum td_error err = r->vm.err;
@@ -431,8 +316,9 @@ static void advance(struct run *r)
     c->ts_ms = h->ts_ms;
     c->epoch = h->epoch;
     c->block_hash = h->hash;
-    exec_base_fee_next(&c->base_fee, &c->base_fee, r->out->gas_used, r->chain->gas_limit,
-                       &r->chain->base_fee_min);
+    const struct exec_usage used = {r->out->gas_used, r->out->native_charged,
+                                    r->out->pubdata_bytes};
+    exec_fee_advance(c, r->chain, &used);
     if (r->ports->results)
         exec_cursor_commit(&r->out->state_commitment, c);
 }
@@ -464,35 +350,10 @@ static void batch_block(struct run *r)
     exec_batch_end(&o->batch_hash, b, r->chain);
 }
 
-/* Room for one transaction's frames: what gas allows, or less where native units run out first.
- * Of those a frame takes EXEC_NATIVE_CALL and up to 36 KiB (stack, bookkeeping), 32 bytes of memory
- * take EXEC_NATIVE_MEMORY_WORD and, doubled and copied to the caller, 160 bytes at most, and code
- * that is prepared outside the cache costs more than memory does.  A unit is spent once, and on
- * frames it buys more bytes: most is taken by as many frames as there can be and, with what is left
- * then, memory. */
-#define FRAME_BYTES (UINT64_C(36) << 10)
-#define WORD_BYTES UINT64_C(160)
-_Static_assert(FRAME_BYTES *EXEC_NATIVE_MEMORY_WORD > WORD_BYTES * EXEC_NATIVE_CALL,
-               "frames are the cheaper bytes");
-
-size_t exec_block_vm_bytes(const struct exec_chain *chain)
-{
-    size_t by_gas = exec_evm_arena_bytes(chain->gas_limit);
-    uint64_t native = chain->prices.tx_native_max;
-    if (native == 0)
-        return by_gas;
-    uint64_t calls = native / EXEC_NATIVE_CALL;
-    if (calls > EXEC_CALL_DEPTH_MAX)
-        calls = EXEC_CALL_DEPTH_MAX;
-    uint64_t words = (native - calls * EXEC_NATIVE_CALL) / EXEC_NATIVE_MEMORY_WORD;
-    uint64_t bytes = (calls + 2u) * FRAME_BYTES + words * WORD_BYTES + (2u << 20);
-    return bytes < by_gas ? (size_t)bytes : by_gas;
-}
-
 /* What only transactions need. */
 static enum td_error begin_vm(struct run *r)
 {
-    size_t bytes = r->ports->vm_bytes;
+    size_t bytes = r->header.version < 2 ? r->ports->vm_bytes : EXEC_BLOCK_FRAME_BYTES;
     if (bytes == 0)
         bytes = exec_block_vm_bytes(r->chain);
     void *memory = td_arena_get(r->arena, bytes, 64);
@@ -524,14 +385,18 @@ static enum td_error begin(struct run *r, const struct exec_reader *reader)
     if (!r->batch->open &&
         !exec_batch_begin(r->batch, r->cursor, r->header.epoch, r->header.number, r->seconds))
         return TD_E_CORRUPT;
+    if (r->header.version > exec_cursor_version(r->cursor)) /* the batch began in the old state */
+        exec_cursor_upgrade(r->cursor, r->chain);
+    r->batch->upgrades = r->cursor->upgrades;
     if (r->block->payload_count > 0)
         err = begin_vm(r);
     if (err != TD_OK)
         return err;
     r->gas_left = r->chain->gas_limit;
-    r->native_left = r->chain->native_limit - /* exec_payload_fits: there is as much */
-                     native_before(r->block->payload, r->block->payload_count) +
-                     (within ? EXEC_NATIVE_BATCH : 0);
+    if (r->header.version < 2)
+        exec_block_v1_begin(r, within);
+    else
+        exec_block_v2_begin(r, within);
     exec_system_begin(r->out->state, &r->cursor->block_hash, r->cursor->number,
                       r->header.epoch != r->cursor->epoch, r->header.epoch,
                       &r->header.next_set_hash);
@@ -562,7 +427,10 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
         err = run_all(&r);
     if (err != TD_OK)
         return err;
-    result->native_used = chain->native_limit - r.native_left;
+    if (r.header.version < 2)
+        exec_block_v1_end(&r);
+    else
+        exec_block_v2_end(&r);
     result->block_hash = r.header.hash;
     struct exec_published diff = {0};
     err = ports->close(ports->self, result->state, cursor, &diff);

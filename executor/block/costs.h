@@ -1,6 +1,7 @@
 /* What the block layer itself charges.  Native units as in executor/evm/native_costs.h. */
 #pragma once
 
+#include "executor/evm/native_costs_v2.h"
 #include "executor/tx.h"
 
 /* Decoding, hashing, recovering the sender and validating one transaction, executed or skipped.
@@ -36,6 +37,28 @@ static inline uint64_t exec_native_entry(struct td_bytes entry)
 static inline uint64_t exec_native_lists(struct td_bytes tx)
 {
     return tx.len > 0 && tx.ptr[0] == 4 ? (uint64_t)tx.len * EXEC_NATIVE_TX_BYTE_AUTH : 0;
+}
+
+/* Version 2, the steps before an entry of `bytes` runs.  A transaction is hashed, decoded and has
+ * its signatures recovered; an inbox entry is hashed twice, and a raw one then is a transaction. */
+static inline uint64_t exec_native_hashing(uint64_t bytes)
+{
+    return EXEC_NATIVE_V2_ENTRY + bytes * EXEC_NATIVE_V2_ENTRY_BYTE;
+}
+
+static inline uint64_t exec_native_decoding(uint64_t bytes)
+{
+    return EXEC_NATIVE_V2_DECODE + bytes * EXEC_NATIVE_V2_DECODE_BYTE;
+}
+
+static inline uint64_t exec_native_signatures(const struct exec_tx *tx)
+{
+    return EXEC_NATIVE_V2_SENDER + (uint64_t)tx->auth_count * EXEC_NATIVE_V2_RECOVER;
+}
+
+static inline uint64_t exec_native_inbox(uint64_t bytes)
+{
+    return EXEC_NATIVE_V2_INBOX + bytes * EXEC_NATIVE_V2_INBOX_BYTE;
 }
 
 /* The mint of a raw inbox entry: an account read and written (EXEC_NATIVE_COLD_ACCOUNT), two

@@ -56,7 +56,18 @@ uint64_t exec_genesis_native_min(const struct exec_prices *prices)
     return run > UINT64_MAX - look ? UINT64_MAX : run + look;
 }
 
-static enum exec_genesis check_limits(const struct exec_chain *c)
+static enum exec_genesis check_v2(const struct exec_prices *p, const struct exec_cursor *c)
+{
+    if (p->native_per_gas < EXEC_NATIVE_PER_GAS_MIN)
+        return EXEC_GENESIS_NATIVE_PER_GAS;
+    if (p->gas_per_pubdata_byte > EXEC_GAS_PER_BYTE_MAX)
+        return EXEC_GENESIS_GAS_PER_BYTE;
+    if (!exec_native_target_valid(c->native_target))
+        return EXEC_GENESIS_NATIVE_TARGET;
+    return exec_data_target_valid(c->data_target) ? EXEC_GENESIS_OK : EXEC_GENESIS_DATA_TARGET;
+}
+
+static enum exec_genesis check_limits(const struct exec_chain *c, const struct exec_cursor *cursor)
 {
     const struct exec_prices *p = &c->prices;
     if (c->chain_id == 0 || c->chain_id > CHAIN_ID_MAX)
@@ -65,6 +76,8 @@ static enum exec_genesis check_limits(const struct exec_chain *c)
         return EXEC_GENESIS_GAS_LOW;
     if (c->gas_limit > EXEC_GAS_LIMIT_MAX)
         return EXEC_GENESIS_GAS_HIGH;
+    if (cursor->upgrades > 0)
+        return check_v2(p, cursor);
     if (p->native_per_gas == 0)
         return EXEC_GENESIS_NATIVE_PRICE;
     if (p->tx_native_max == 0)
@@ -91,7 +104,8 @@ static enum exec_genesis check_cursor(const struct exec_chain *chain, const stru
         exec_system_is(&chain->fee_vault) || td_addr_eq(&chain->fee_vault, &EXEC_HISTORY_ADDRESS))
         return EXEC_GENESIS_FEE_VAULT;
     if (c->number != 0 || c->epoch != 0 || c->inbox_index != 0 || c->message_count != 0 ||
-        !td_hash_is_zero(&c->inbox_acc) || c->leaf_count == 0)
+        !td_hash_is_zero(&c->inbox_acc) || c->leaf_count == 0 || c->native_excess != 0 ||
+        c->data_excess != 0)
         return EXEC_GENESIS_CURSOR;
     return EXEC_GENESIS_OK;
 }
@@ -132,7 +146,7 @@ enum exec_genesis exec_genesis_check(const struct exec_chain *chain,
 {
     struct td_addr addr;
     struct td_bytes code;
-    enum exec_genesis v = check_limits(chain);
+    enum exec_genesis v = check_limits(chain, cursor);
     if (v == EXEC_GENESIS_OK)
         v = check_cursor(chain, cursor);
     for (uint32_t i = 0; v == EXEC_GENESIS_OK && contract(i, &addr, &code); i++)

@@ -3,7 +3,13 @@
 #include "base/core/memory.h"
 #include "executor/chain.h"
 
-enum { FLAG_FILLER = 1, FLAG_END_BATCH = 2 };
+enum {
+    FLAG_FILLER = 1,
+    FLAG_END_BATCH = 2,
+    FLAG_ESCAPE = 4,
+    FLAG_RESERVED = 8,
+    FLAG_VERSION_SHIFT = 4, /* the high four bits are the version minus one */
+};
 
 /* Where they stand; what lies between is bound by the hash alone. */
 enum offset {
@@ -55,12 +61,14 @@ enum td_error exec_header_read(struct exec_header *out, struct td_bytes bytes)
 {
     const uint8_t *p = bytes.ptr;
     struct td_keccak *k = &out->sponge;
-    if (bytes.len != EXEC_HEADER_BYTES || p[FLAGS] > (FLAG_FILLER | FLAG_END_BATCH)) {
+    if (bytes.len != EXEC_HEADER_BYTES || (p[FLAGS] & (FLAG_ESCAPE | FLAG_RESERVED)) != 0 ||
+        (uint32_t)(p[FLAGS] >> FLAG_VERSION_SHIFT) >= EXEC_VERSION_MAX) {
         memset(out, 0, sizeof *out);
         return TD_E_MALFORMED;
     }
     out->epoch = u64_at(p + EPOCH);
     out->number = u64_at(p + NUMBER);
+    out->version = (uint32_t)(p[FLAGS] >> FLAG_VERSION_SHIFT) + 1u;
     out->filler = (p[FLAGS] & FLAG_FILLER) != 0;
     out->end_batch = (p[FLAGS] & FLAG_END_BATCH) != 0;
     hash_at(&out->prev_hash, p + PREV_HASH);

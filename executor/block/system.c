@@ -2,6 +2,7 @@
 
 #include "base/core/keccak.h"
 #include "executor/block/costs.h"
+#include "executor/evm/native_costs_v2.h"
 #include "executor/evm/u256_inline.h"
 #include "executor/messages.h"
 
@@ -114,7 +115,7 @@ static void bridge(struct call *c)
 {
     static const char event[] = "Withdrawal(address,address,uint256)";
     const struct exec_message *m = c->msg;
-    if (!charge(c, EXEC_GAS_WITHDRAW, EXEC_NATIVE_MESSAGE))
+    if (!charge(c, EXEC_GAS_WITHDRAW, EXEC_NATIVE_IN(c->vm->block, MESSAGE)))
         return;
     if (!SELECTOR_IS(c, "withdraw(address)") || m->input.len != 36) {
         revert(c);
@@ -180,7 +181,8 @@ static void messenger(struct call *c)
     struct td_bytes payload;
     int64_t words = (int64_t)(m->input.len / 32u);
     if (!charge(c, EXEC_GAS_MESSAGE + words * EXEC_GAS_MESSAGE_WORD,
-                EXEC_NATIVE_MESSAGE + words * EXEC_NATIVE_MESSAGE_WORD))
+                EXEC_NATIVE_IN(c->vm->block, MESSAGE) +
+                    words * EXEC_NATIVE_IN(c->vm->block, MESSAGE_WORD)))
         return;
     if (!SELECTOR_IS(c, "sendToL1(bytes)") || !exec_u256_is_zero(&m->value) ||
         !bytes_argument(m->input, &payload)) {

@@ -104,7 +104,7 @@ enum td_error exec_access_list(const struct exec_call_at *at, const struct exec_
     *out = (struct exec_access_result){.settled = false};
     for (uint32_t round = 0; round < EXEC_ACCESS_ROUNDS_MAX && !out->settled; round++) {
         td_arena_rewind(at->arena, mark);
-        enum td_error err = exec_call(at, &with, &out->call);
+        enum td_error err = exec_call_metered(at, &with, &out->call);
         if (err != TD_OK || out->call.verdict != EXEC_TX_OK)
             return err;
         find_delegate(&k, out->call.state);

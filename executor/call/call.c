@@ -6,7 +6,7 @@
 /* ---- where */
 
 static void environment(struct exec_block_env *out, const struct exec_chain *chain,
-                        const struct td_hash *prev_hash)
+                        uint32_t version, const struct td_hash *prev_hash)
 {
     struct td_hash randao;
     td_keccak256(&randao, prev_hash->b, TD_HASH_BYTES);
@@ -14,15 +14,16 @@ static void environment(struct exec_block_env *out, const struct exec_chain *cha
                                    .gas_limit = chain->gas_limit,
                                    .blob_base_fee = exec_u256_of(1),
                                    .coinbase = chain->fee_vault,
-                                   .prices = chain->prices,
-                                   .history = true};
+                                   .prices = exec_chain_prices(chain, version),
+                                   .history = true,
+                                   .upgrades = version - 1u};
     exec_u256_from_be(&out->prev_randao, randao.b, TD_HASH_BYTES);
 }
 
 void exec_call_env_at(struct exec_block_env *out, const struct exec_chain *chain,
                       const struct exec_header *header, const struct exec_u256 *base_fee)
 {
-    environment(out, chain, &header->prev_hash);
+    environment(out, chain, header->version, &header->prev_hash);
     out->number = header->number;
     out->timestamp = header->ts_ms / 1000u;
     out->base_fee = *base_fee;
@@ -31,7 +32,8 @@ void exec_call_env_at(struct exec_block_env *out, const struct exec_chain *chain
 void exec_call_env_next(struct exec_block_env *out, const struct exec_chain *chain,
                         const struct exec_cursor *cursor, uint64_t ts_ms)
 {
-    environment(out, chain, &cursor->block_hash);
+    environment(out, chain, exec_cursor_version(cursor), &cursor->block_hash);
+    out->tree_full = cursor->upgrades > 0 && cursor->leaf_count >= EXEC_LEAVES_FULL;
     out->number = cursor->number + 1u;
     out->timestamp = ts_ms / 1000u;
     out->base_fee = cursor->base_fee;
@@ -40,11 +42,12 @@ void exec_call_env_next(struct exec_block_env *out, const struct exec_chain *cha
 /* ---- the call */
 
 /* What a call says by leaving fields out. */
-static struct exec_tx complete(const struct exec_tx *tx, const struct exec_block_env *env)
+static struct exec_tx complete(const struct exec_tx *tx, uint64_t gas_max)
 {
     struct exec_tx t = *tx;
-    if (t.gas_limit == 0 || t.gas_limit > env->gas_limit)
-        t.gas_limit = env->gas_limit;
+    if (t.gas_limit == 0 || t.gas_limit > gas_max)
+        t.gas_limit = gas_max;
+    t.encoded_bytes = exec_tx_longest_bytes(tx);
     t.nonce = 0; /* whatever it is, it is right */
     return t;
 }
@@ -71,8 +74,16 @@ static struct exec_state *make_state(const struct exec_call_at *at,
     return s;
 }
 
-enum td_error exec_call(const struct exec_call_at *at, const struct exec_tx *tx,
-                        struct exec_call_result *out)
+/* What is no transaction has none of version 2's caps. */
+static enum exec_tx_verdict check(const struct exec_tx *tx, const struct exec_block_env *env,
+                                  bool metered)
+{
+    const struct exec_block_env uncapped = {.chain_id = env->chain_id};
+    return exec_tx_check(tx, metered ? env : &uncapped);
+}
+
+static enum td_error call(const struct exec_call_at *at, const struct exec_tx *tx, bool metered,
+                          struct exec_call_result *out)
 {
     struct exec_block_env env = *at->block;
     struct exec_overlay *overlay = TD_ARENA_NEW(at->arena, struct exec_overlay, 1);
@@ -90,17 +101,32 @@ enum td_error exec_call(const struct exec_call_at *at, const struct exec_tx *tx,
     if (exec_u256_is_zero(&tx->fee_cap))
         env.base_fee = exec_u256_of(0);
 
-    struct exec_tx t = complete(tx, &env);
+    struct exec_tx t = complete(tx, metered ? exec_env_gas_max(&env) : env.gas_limit);
     struct exec_code_cache codes;
     struct exec_vm vm = {.state = out->state,
                          .block = &env,
                          .arena = at->vm_arena,
                          .codes = &codes,
-                         .tracer = at->tracer};
+                         .tracer = at->tracer,
+                         .cancelled = at->cancelled,
+                         .cancelled_self = at->cancelled_self};
     exec_code_cache_init(&codes, at->arena);
-    out->verdict = exec_tx_check(&t, &env);
+    out->verdict = check(&t, &env, metered);
     if (out->verdict == EXEC_TX_OK)
-        out->verdict = exec_tx_call(&vm, &t, &out->receipt);
+        out->verdict = exec_tx_call(&vm, &t, metered, &out->receipt);
+    out->missing = vm.missing;
     price(out, &env.prices);
     return out->receipt.err != TD_OK ? out->receipt.err : exec_state_error(out->state);
+}
+
+enum td_error exec_call(const struct exec_call_at *at, const struct exec_tx *tx,
+                        struct exec_call_result *out)
+{
+    return call(at, tx, false, out);
+}
+
+enum td_error exec_call_metered(const struct exec_call_at *at, const struct exec_tx *tx,
+                                struct exec_call_result *out)
+{
+    return call(at, tx, true, out);
 }

@@ -21,7 +21,7 @@ static bool succeeds(struct search *s, uint64_t gas, struct exec_call_result *re
     td_arena_rewind(s->at->arena, s->state_mark);
     td_arena_rewind(s->at->vm_arena, s->vm_mark);
     s->out->runs++;
-    s->err = exec_call(s->at, &tx, result);
+    s->err = exec_call_metered(s->at, &tx, result);
     return s->err == TD_OK && result->verdict == EXEC_TX_OK && result->receipt.success;
 }
 
@@ -53,7 +53,7 @@ static void try_limit(struct search *s, uint64_t gas)
 static uint64_t highest(const struct exec_call_at *at, const struct exec_tx *tx,
                         const struct exec_account *sender)
 {
-    uint64_t high = at->block->gas_limit;
+    uint64_t high = exec_env_gas_max(at->block);
     struct exec_u256 left, buys;
     if (tx->gas_limit >= GAS_TRANSFER && tx->gas_limit < high)
         high = tx->gas_limit;
@@ -63,23 +63,54 @@ static uint64_t highest(const struct exec_call_at *at, const struct exec_tx *tx,
     return exec_u256_is_u64(&buys) && buys.w[0] < high ? buys.w[0] : high;
 }
 
-/* Why the run with the highest limit failed. */
-static enum exec_estimate_verdict judge(const struct exec_call_at *at, uint64_t high,
-                                        const struct exec_call_result *result)
+/* Did it run out of units at a cap, which more gas would not lift? */
+static enum exec_cap cap_reached(const struct exec_block_env *b, uint64_t gas,
+                                 const struct exec_receipt *r)
 {
-    const struct exec_prices *p = &at->block->prices;
+    const struct exec_prices *p = &b->prices;
     uint64_t native;
-    if (result->verdict == EXEC_TX_INTRINSIC_GAS)
-        return EXEC_ESTIMATE_ALLOWANCE;
-    if (result->verdict != EXEC_TX_OK)
-        return EXEC_ESTIMATE_REFUSED;
-    if (result->receipt.status == EXEC_OUT_OF_GAS)
-        return EXEC_ESTIMATE_ALLOWANCE;
+    if (b->upgrades > 0 || r->status != EXEC_OUT_OF_NATIVE)
+        return r->cap;
     bool by_gas = p->native_per_gas != 0 &&
-                  !__builtin_mul_overflow(high, p->native_per_gas, &native) &&
+                  !__builtin_mul_overflow(gas, p->native_per_gas, &native) &&
                   (p->tx_native_max == 0 || native < p->tx_native_max);
-    return result->receipt.status == EXEC_OUT_OF_NATIVE && by_gas ? EXEC_ESTIMATE_ALLOWANCE
-                                                                  : EXEC_ESTIMATE_FAILED;
+    return by_gas ? EXEC_CAP_NONE : EXEC_CAP_NATIVE;
+}
+
+/* Version 1 adds the price of bytes to the gas that an exceptional halt has used up, and so calls
+ * every such halt "out of gas": a run without the meters has the reason. */
+static void find_halt(struct search *s, uint64_t gas)
+{
+    struct exec_call_result plain;
+    struct exec_tx tx = s->tx;
+    tx.gas_limit = gas;
+    s->out->runs++;
+    td_arena_rewind(s->at->arena, s->state_mark);
+    td_arena_rewind(s->at->vm_arena, s->vm_mark);
+    s->err = exec_call(s->at, &tx, &plain);
+    s->out->call.state = plain.state;
+    if (s->err == TD_OK && !plain.receipt.success && plain.receipt.status != EXEC_REVERT)
+        s->out->call.receipt.status = plain.receipt.status;
+}
+
+/* Why the run with the highest limit, out->call, failed. */
+static void judge(struct search *s, uint64_t high)
+{
+    const struct exec_block_env *b = s->at->block;
+    struct exec_estimate *out = s->out;
+    const struct exec_receipt *r = &out->call.receipt;
+    if (out->call.verdict != EXEC_TX_OK && out->call.verdict != EXEC_TX_INTRINSIC_GAS) {
+        out->verdict = EXEC_ESTIMATE_REFUSED;
+        return;
+    }
+    if (b->upgrades == 0 && r->status == EXEC_OUT_OF_GAS)
+        find_halt(s, high);
+    out->cap = cap_reached(b, high, r);
+    bool wants_gas = out->call.verdict == EXEC_TX_INTRINSIC_GAS || r->status == EXEC_OUT_OF_GAS ||
+                     (r->status == EXEC_OUT_OF_NATIVE && out->cap == EXEC_CAP_NONE);
+    out->verdict = wants_gas ? EXEC_ESTIMATE_ALLOWANCE : EXEC_ESTIMATE_FAILED;
+    if (wants_gas && b->upgrades > 0 && high == EXEC_TX_GAS_MAX)
+        out->cap = EXEC_CAP_GAS;
 }
 
 /* What the run would have used without the refund, the stipend a value transfer lends, and the part
@@ -138,10 +169,14 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     }
     if (s.err != TD_OK)
         return s.err;
-    if (high == 0 || !succeeds(&s, high, &first)) {
-        out->verdict = high == 0 ? EXEC_ESTIMATE_ALLOWANCE : judge(at, high, &first);
-        if (high != 0)
-            out->call = first;
+    if (high == 0) {
+        out->verdict = EXEC_ESTIMATE_ALLOWANCE;
+        return TD_OK;
+    }
+    if (!succeeds(&s, high, &first)) {
+        out->call = first;
+        if (s.err == TD_OK)
+            judge(&s, high);
         return s.err;
     }
     keep(out, high, &first);
@@ -149,7 +184,9 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     TD_ASSERT(first.receipt.gas_used > 0); /* intrinsic gas */
     s.low = first.receipt.gas_used - 1u;
     uint64_t guess = likely(&first);
-    if (guess < high)
+    if (at->block->upgrades > 0 && s.low + 1u < high) /* without calls and refunds it is that */
+        try_limit(&s, s.low + 1u);
+    if (guess < s.high && s.err == TD_OK)
         try_limit(&s, guess);
     bisect(&s);
     return s.err;

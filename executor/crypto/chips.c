@@ -7,6 +7,10 @@
 
 void td_chip_p2_absorb(struct td_kb s[24], const struct td_kb *data, uint32_t count)
 {
+    for (; count > TD_CHIP_ABSORB_WORDS_MAX; count -= TD_CHIP_ABSORB_WORDS_MAX) {
+        td_chip_call(TD_CHIP_P2_ABSORB, (uintptr_t)s, (uintptr_t)data, TD_CHIP_ABSORB_WORDS_MAX, 0);
+        data += TD_CHIP_ABSORB_WORDS_MAX;
+    }
     td_chip_call(TD_CHIP_P2_ABSORB, (uintptr_t)s, (uintptr_t)data, count, 0);
 }
 

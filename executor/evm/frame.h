@@ -12,6 +12,7 @@
 
 #include "executor/evm.h"
 #include "executor/evm/code.h"
+#include "executor/evm/native_costs_v2.h"
 #include "executor/evm/opcodes.h"
 
 #define EXEC_STACK_ITEMS 1024u
@@ -92,6 +93,12 @@ static inline bool exec_charge(struct exec_frame *f, int64_t gas, int64_t native
 static inline enum exec_status exec_charge_status(const struct exec_frame *f)
 {
     return f->gas < 0 ? EXEC_OUT_OF_GAS : EXEC_OUT_OF_NATIVE;
+}
+
+/* After what may have added to the memory meter: beyond its cap the units have run out. */
+static inline enum exec_status exec_memory_status(const struct exec_vm *vm)
+{
+    return exec_state_memory_exceeded(vm->state) ? EXEC_OUT_OF_NATIVE : EXEC_SUCCESS;
 }
 
 static inline uint64_t exec_words(uint64_t bytes)

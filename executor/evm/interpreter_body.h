@@ -472,6 +472,8 @@ op_SLOAD:
         /* Enough for a cold slot: one probe reads and says whether it was. */
         gas -= EXEC_COLD_SLOT_EXTRA;
         native -= EXEC_NATIVE_COLD_SLOT;
+        if (UNLIKELY(exec_state_memory_exceeded(f->vm->state)))
+            goto exhausted;
     }
     NEXT(1);
     OUTSIDE(SSTORE, exec_op_sstore(f, sp));

@@ -46,7 +46,8 @@ enum exec_status exec_op_keccak256(struct exec_frame *f, struct exec_u256 *sp)
     struct td_hash hash;
     NEED(f, &sp[0], &sp[-1], &at, &len);
     CHARGE(f, EXEC_KECCAK_WORD * exec_words(len),
-           EXEC_NATIVE_KECCAK_BLOCK * (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
+           (uint64_t)EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) *
+               (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
     td_keccak256(&hash, len > 0 ? f->memory + at : NULL, len);
     exec_u256_inline_from_be32(&sp[-1], hash.b);
     return EXEC_SUCCESS;
@@ -160,7 +161,7 @@ enum exec_status exec_op_log(struct exec_frame *f, struct exec_u256 *sp, uint32_
         log.topic[i] = (struct td_hash){{0}};
     log.data = td_bytes_of(len > 0 ? f->memory + at : NULL, len);
     exec_state_log(f->vm->state, &log);
-    return EXEC_SUCCESS;
+    return exec_memory_status(f->vm);
 }
 
 enum exec_status exec_op_output(struct exec_frame *f, struct exec_u256 *sp)

@@ -23,7 +23,7 @@ static enum exec_status touch(struct exec_frame *f, const struct td_addr *a, int
         return EXEC_SUCCESS;
     CHARGE(f, cold_gas, EXEC_NATIVE_COLD_ACCOUNT);
     exec_state_warm(f->vm->state, a);
-    return EXEC_SUCCESS;
+    return exec_memory_status(f->vm);
 }
 
 /* ---- accounts */
@@ -76,6 +76,7 @@ enum exec_status exec_op_extcodecopy(struct exec_frame *f, struct exec_u256 *sp)
         uint32_t bytes = exec_state_get(f->vm->state, &a)->code_bytes;
         CHARGE(f, 0, EXEC_NATIVE_CODE + (int64_t)exec_words(bytes) * EXEC_NATIVE_CODE_WORD);
         code = exec_state_code(f->vm->state, &a);
+        TRY(exec_memory_status(f->vm));
     }
     return exec_op_copy(f, sp - 1, code);
 }
@@ -112,7 +113,7 @@ enum exec_status exec_op_sload_short(struct exec_frame *f, struct exec_u256 *sp)
     struct exec_slot_view view;
     TRY(read_slot(f, &sp[0], EXEC_COLD_SLOT_EXTRA, &view));
     sp[0] = view.now;
-    return EXEC_SUCCESS;
+    return exec_memory_status(f->vm);
 }
 
 /* What writing `value` adds to the refund (EIP-3529). */
@@ -156,7 +157,7 @@ enum exec_status exec_op_sstore(struct exec_frame *f, struct exec_u256 *sp)
         exec_state_refund_add(state, refund);
     if (!exec_u256_eq(&view.now, value))
         exec_state_sstore(state, a, &sp[0], value);
-    return EXEC_SUCCESS;
+    return exec_memory_status(f->vm);
 }
 
 enum exec_status exec_op_tstore(struct exec_frame *f, struct exec_u256 *sp)
@@ -164,7 +165,7 @@ enum exec_status exec_op_tstore(struct exec_frame *f, struct exec_u256 *sp)
     if (f->msg.is_static)
         return EXEC_STATIC_WRITE;
     exec_state_tstore(f->vm->state, &f->msg.to, &sp[0], &sp[-1]);
-    return EXEC_SUCCESS;
+    return exec_memory_status(f->vm);
 }
 
 enum exec_status exec_op_selfdestruct(struct exec_frame *f, struct exec_u256 *sp)
@@ -290,9 +291,9 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
         return EXEC_INITCODE_SIZE; /* EIP-3860 */
     int64_t words = (int64_t)exec_words(len);
     int64_t per_word = EXEC_INITCODE_WORD + (kind == EXEC_CREATE2 ? EXEC_KECCAK_WORD : 0);
-    int64_t native_word =
-        EXEC_NATIVE_ANALYSE_WORD + (kind == EXEC_CREATE2 ? EXEC_NATIVE_HASH_WORD : 0);
-    int64_t native = kind == EXEC_CREATE2 ? EXEC_NATIVE_KECCAK_BLOCK : 0;
+    int64_t native_word = EXEC_NATIVE_ANALYSE_WORD +
+                          (kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f->vm->block, HASH_WORD) : 0);
+    int64_t native = kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) : 0;
     CHARGE(f, per_word * words, native + native_word * words);
 
     const struct exec_account *self = exec_state_get(state, &f->msg.to);

@@ -5,6 +5,8 @@
 #include "executor/precompiles.h"
 #include "executor/system.h"
 
+#define OPCODE_CLZ 0x1eu /* EIP-7939 */
+
 static const char *const STATUS_TEXT[] = {
     [EXEC_SUCCESS] = "success",
     [EXEC_REVERT] = "execution reverted",
@@ -25,6 +27,7 @@ static const char *const STATUS_TEXT[] = {
     [EXEC_NONCE_OVERFLOW] = "nonce has max value",
     [EXEC_PRECOMPILE] = "precompiled contract failed",
     [EXEC_ERROR] = "state could not be read or memory is exhausted",
+    [EXEC_STATE_FULL] = "state tree is full: no new account or storage slot",
 };
 
 const char *exec_status_text(enum exec_status s)
@@ -140,6 +143,25 @@ static void trace_leave(const struct exec_vm *vm, const struct exec_message *msg
     (void)msg;
     (void)out;
 #endif
+}
+
+/* Before each message: may the run go on?  A frame alone is bounded by its gas. */
+static enum exec_status may_start(struct exec_vm *vm, const struct exec_message *msg)
+{
+#if __STDC_HOSTED__
+    static const struct td_addr P256VERIFY = {{[18] = 0x01}};
+    if (vm->cancelled != NULL && vm->cancelled(vm->cancelled_self)) {
+        vm->err = TD_E_CANCELLED;
+        return EXEC_ERROR;
+    }
+    if (!is_creation(msg) && exec_precompile_index(&msg->code_addr) > EXEC_PRECOMPILE_LAST)
+        vm->missing = EXEC_MISSING_PRECOMPILE;
+    else if (!is_creation(msg) && td_addr_eq(&msg->code_addr, &P256VERIFY))
+        vm->missing = EXEC_MISSING_P256VERIFY;
+#else
+    (void)msg;
+#endif
+    return exec_memory_status(vm);
 }
 
 static void interpret(struct exec_frame *f)
@@ -353,9 +375,9 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
     struct exec_code code = {.len = 0};
     struct exec_frame *f = NULL;
     bool found = true;
-    enum exec_status status = EXEC_SUCCESS;
+    enum exec_status status = may_start(vm, msg);
 
-    if (is_creation(msg))
+    if (status == EXEC_SUCCESS && is_creation(msg))
         status = prepare_creation(vm, msg);
     trace_enter(vm, msg);
     struct exec_mark mark = exec_state_mark(state);
@@ -404,7 +426,8 @@ static enum exec_status deposit(struct exec_frame *f)
         return EXEC_CODE_PREFIX;
     int64_t native = 0;
     if (code.len > 0)
-        native = EXEC_NATIVE_CODE + EXEC_NATIVE_KECCAK_BLOCK + words * EXEC_NATIVE_DEPOSIT_WORD;
+        native = EXEC_NATIVE_CODE + EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) +
+                 words * EXEC_NATIVE_IN(f->vm->block, DEPOSIT_WORD);
     if (!exec_charge(f, (int64_t)code.len * EXEC_DEPOSIT_BYTE, native))
         return exec_charge_status(f);
     if (code.len > 0)
@@ -420,8 +443,14 @@ static void finish(struct exec_frame *f, struct exec_outcome *out)
         f->status = deposit(f);
         f->output = (struct td_bytes){.ptr = NULL, .len = 0};
     }
+    if (exec_memory_status(f->vm) != EXEC_SUCCESS && f->status != EXEC_ERROR)
+        f->status = EXEC_OUT_OF_NATIVE;
     if (exec_state_error(state) != TD_OK)
         f->status = EXEC_ERROR;
+#if __STDC_HOSTED__
+    if (f->status == EXEC_BAD_OPCODE && f->code[f->pc] == OPCODE_CLZ)
+        f->vm->missing = EXEC_MISSING_CLZ;
+#endif
     *out = (struct exec_outcome){.status = f->status};
     if (f->status == EXEC_SUCCESS || f->status == EXEC_REVERT) {
         out->gas_left = f->gas;

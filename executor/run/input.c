@@ -47,6 +47,11 @@ static void put_cursor(struct exec_run_writer *w, const struct exec_cursor *c)
     put_u64(w, c->message_count);
     put_u64(w, c->inbox_index);
     put_bytes(w, c->inbox_acc.b, sizeof c->inbox_acc.b);
+    if (c->upgrades > 0) {
+        uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES];
+        exec_cursor_extension_encode(extension, c);
+        put_bytes(w, extension, sizeof extension);
+    }
 }
 
 static void put_keccak(struct exec_run_writer *w, const struct td_keccak *k)
@@ -84,7 +89,7 @@ static void put_batch(struct exec_run_writer *w, const struct exec_batch *b)
 void exec_run_put_start(struct exec_run_writer *w, const struct exec_run_start *start)
 {
     put_u32(w, EXEC_RUN_MAGIC);
-    put_u32(w, EXEC_RUN_VERSION);
+    put_u32(w, start->cursor.upgrades == 0 ? EXEC_RUN_VERSION : EXEC_RUN_VERSION_EXTENDED);
     put_u32(w, 0);
     put_u32(w, 0);
     put_digest(w, &start->whitelist);

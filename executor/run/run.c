@@ -37,8 +37,10 @@ static void read_chain(struct words *w, struct exec_chain *c)
     words_copy(w, c->fee_vault.b, sizeof c->fee_vault.b);
 }
 
-static void read_cursor(struct words *w, struct exec_cursor *c)
+static void read_cursor(struct words *w, struct exec_cursor *c, bool extended)
 {
+    uint8_t extension[EXEC_CURSOR_EXTENSION_BYTES];
+    memset(c, 0, sizeof *c);
     read_digest(w, &c->tree_root);
     c->leaf_count = words_u32(w);
     c->number = words_u64(w);
@@ -49,6 +51,10 @@ static void read_cursor(struct words *w, struct exec_cursor *c)
     c->message_count = words_u64(w);
     c->inbox_index = words_u64(w);
     words_copy(w, c->inbox_acc.b, sizeof c->inbox_acc.b);
+    if (!extended)
+        return;
+    words_copy(w, extension, sizeof extension);
+    w->bad |= exec_cursor_extension_decode(c, extension) != TD_OK || c->upgrades == 0;
 }
 
 static void read_keccak(struct words *w, struct td_keccak *k)
@@ -88,6 +94,28 @@ static void read_batch(struct words *w, struct exec_batch *b)
             words_copy(w, b->messages.edge[i].b, sizeof b->messages.edge[i].b);
     read_keccak(w, &b->on);
     read_keccak(w, &b->off);
+}
+
+enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words,
+                                 const uint32_t *words, size_t word_count)
+{
+    struct words w = {.at = words, .end = words + word_count};
+    uint32_t magic = words_u32(&w), format = words_u32(&w);
+    *start_words = 0;
+    if (magic != EXEC_RUN_MAGIC || words_u32(&w) != word_count ||
+        (format != EXEC_RUN_VERSION && format != EXEC_RUN_VERSION_EXTENDED))
+        return TD_E_CORRUPT;
+    (void)words_u32(&w); /* blocks */
+    read_digest(&w, &out->whitelist);
+    read_digest(&w, &out->program);
+    read_chain(&w, &out->chain);
+    read_cursor(&w, &out->cursor, format == EXEC_RUN_VERSION_EXTENDED);
+    read_batch(&w, &out->batch);
+    if (w.bad)
+        return TD_E_CORRUPT;
+    out->batch.upgrades = out->batch.open ? out->cursor.upgrades : 0;
+    *start_words = (size_t)(w.at - words);
+    return TD_OK;
 }
 
 /* ---- one block */
@@ -204,25 +232,20 @@ static enum td_error run_block(struct exec_run_start *start, struct words *w, si
 enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t word_count,
                        struct td_arena *memory)
 {
-    struct words w = {.at = words, .end = words + word_count};
     struct exec_run_start start;
+    size_t start_words;
     memset(out, 0, sizeof *out);
-    if (words_u32(&w) != EXEC_RUN_MAGIC || words_u32(&w) != EXEC_RUN_VERSION ||
-        words_u32(&w) != word_count)
+    if (exec_run_get_start(&start, &start_words, words, word_count) != TD_OK)
         return TD_E_CORRUPT;
-    uint32_t blocks = words_u32(&w);
-    read_digest(&w, &start.whitelist);
-    read_digest(&w, &start.program);
-    read_chain(&w, &start.chain);
-    read_cursor(&w, &start.cursor);
-    read_batch(&w, &start.batch);
-    if (w.bad || blocks == 0 || blocks > EXEC_RUN_BLOCKS_MAX)
+    struct words w = {.at = words + start_words, .end = words + word_count};
+    uint32_t blocks = words[3];
+    if (blocks == 0 || blocks > EXEC_RUN_BLOCKS_MAX)
         return TD_E_CORRUPT;
     out->whitelist = start.whitelist;
     out->program = start.program;
     exec_chain_digest(&out->chain, &start.chain);
     exec_point_digest(&out->before, &start.cursor, &start.batch);
-    size_t vm_bytes = exec_block_vm_bytes(&start.chain);
+    size_t vm_bytes = start.cursor.upgrades == 0 ? exec_block_vm_bytes(&start.chain) : 0;
     for (uint32_t i = 0; i < blocks; i++) {
         enum td_error err = run_block(&start, &w, vm_bytes, memory);
         if (err != TD_OK)

@@ -52,6 +52,7 @@ struct account_entry *exec_account_need_hashed(struct exec_state *s, const struc
     *number = i;
     if (i != EXEC_INDEX_NONE)
         return account_at(s, i);
+    s->memory += EXEC_MEMORY_ACCOUNT;
     struct account_entry *e =
         exec_pool_add(s, &s->accounts, sizeof *e, _Alignof(struct account_entry));
     if (e != NULL) {
@@ -287,6 +288,7 @@ struct td_bytes exec_state_code(struct exec_state *s, const struct td_addr *a)
                 exec_state_fail(s, err);
                 code = (struct td_bytes){0};
             }
+            s->memory += EXEC_MEMORY_CODE + EXEC_MEMORY_CODE_READ_BYTE * (uint64_t)code.len;
             c = add_code(s, h, hash);
             c->c.bytes = code;
             c->c.read = true;
@@ -308,6 +310,7 @@ void exec_state_set_code(struct exec_state *s, const struct td_addr *a, struct t
         return;
     }
     if (code.len > 0) {
+        s->memory += EXEC_MEMORY_CODE + EXEC_MEMORY_CODE_MADE_BYTE * (uint64_t)code.len;
         td_keccak256(&h, code.ptr, code.len);
         if (find_code(s, &h, &hash) == NULL) {
             uint8_t *copy = td_arena_get(s->arena, code.len, 1);

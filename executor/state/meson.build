@@ -1,1 +1,1 @@
-executor_src += files('account.c', 'index.c', 'slot.c', 'state.c')
+executor_src += files('account.c', 'index.c', 'meter.c', 'slot.c', 'state.c')

@@ -49,6 +49,7 @@ static struct slot_entry *add(struct exec_state *s, const struct td_addr *a,
 {
     const struct exec_u256 *slot = key->slot;
     uint32_t account;
+    s->memory += EXEC_MEMORY_SLOT;
     exec_account_need_hashed(s, a, &key->addr, sum, &account);
     struct slot_entry *e = NULL;
     if (account != EXEC_INDEX_NONE)
@@ -313,6 +314,7 @@ void exec_state_tload(struct exec_state *s, const struct td_addr *a, const struc
 static struct transient_entry *add_transient(struct exec_state *s, const struct td_addr *a,
                                              const struct exec_u256 *slot, uint32_t hash)
 {
+    s->memory += EXEC_MEMORY_TRANSIENT;
     struct transient_entry *e =
         exec_pool_add(s, &s->transients, sizeof *e, _Alignof(struct transient_entry));
     if (e == NULL)

@@ -37,6 +37,7 @@ struct exec_state *exec_state_init_keyed(void *region, struct td_arena *arena,
     s->arena = arena;
     s->tx = 1;
     s->serial = 1;
+    s->memory_max = UINT64_MAX;
     exec_index_init(&s->account_index, s, exec_account_key, s->first_cells[0]);
     exec_index_init(&s->slot_index, s, exec_slot_key, s->first_cells[1]);
     exec_index_init(&s->transient_index, s, exec_transient_key, NULL);
@@ -169,6 +170,7 @@ void exec_undo_push(struct exec_state *s, enum undo_kind kind, uint32_t entry,
                     const uint64_t *words)
 {
     uint32_t need = UNDO_WORDS[kind] + 1u;
+    s->memory += (uint32_t)(need * EXEC_MEMORY_UNDO_WORD);
     if (s->journal_cap - s->journal_count < need) {
         uint64_t *more = exec_array_grow(s, s->journal, s->journal_count, &s->journal_cap, 256u,
                                          sizeof *more, _Alignof(uint64_t));
@@ -245,6 +247,7 @@ static struct td_bytes keep(struct exec_state *s, struct td_bytes b)
 
 void exec_state_log(struct exec_state *s, const struct exec_log *log)
 {
+    s->memory += EXEC_MEMORY_LOG + (uint64_t)log->data.len;
     if (s->log_count == s->log_cap) {
         struct exec_log *more = exec_array_grow(s, s->logs, s->log_count, &s->log_cap, 16u,
                                                 sizeof *more, _Alignof(struct exec_log));
@@ -265,6 +268,7 @@ const struct exec_log *exec_state_logs(const struct exec_state *s, uint32_t *cou
 
 void exec_state_message(struct exec_state *s, const struct exec_l1_message *m)
 {
+    s->memory += EXEC_MEMORY_MESSAGE + 2u * (uint64_t)m->payload.len;
     if (s->message_count == s->message_cap) {
         struct exec_l1_message *more =
             exec_array_grow(s, s->messages, s->message_count, &s->message_cap, 4u, sizeof *more,

@@ -91,6 +91,7 @@ struct exec_state {
     uint64_t serial;
     uint64_t refund_serial;
     int64_t refund;
+    uint64_t memory, memory_max;    /* the memory meter */
     struct slot_entry *recent_slot; /* the one found last, or NULL: entries do not move */
     uint32_t recent_slot_number;
     uint64_t *journal;

@@ -1,10 +1,36 @@
 #include "base/core/assert.h"
+#include "executor/block/costs.h"
 #include "executor/evm/code.h"
 #include "executor/evm/native_costs.h"
+#include "executor/inbox.h"
 #include "executor/tx/tx_internal.h"
 
 #define REFUND_QUOTIENT 5u         /* EIP-3529 */
 #define AUTHORIZATION_REFUND 12500 /* EIP-7702: PER_EMPTY_ACCOUNT_COST - PER_AUTH_BASE_COST */
+
+/* What a failed transaction of version 2 still publishes, at most. */
+#define SENDER_BYTES (EXEC_PUBDATA_V2_ACCOUNT_BYTES + EXEC_PUBDATA_V2_KEY_BYTES)
+#define AUTHORITY_BYTES (SENDER_BYTES + EXEC_PUBDATA_CODE_BYTES + EXEC_DELEGATION_BYTES)
+
+/* Intrinsic gas covers the reservation and all that is done before the run, at the worst prices.
+ * 21,000 gas cover a transfer from a new account to a new one, signed or deposited. */
+#define UNITS_FOR(gas, bytes) (((gas) - (bytes)*EXEC_GAS_PER_BYTE_MAX) * EXEC_NATIVE_PER_GAS_MIN)
+#define BYTE_UNITS (EXEC_NATIVE_V2_ENTRY_BYTE + EXEC_NATIVE_V2_DECODE_BYTE)
+_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SENDER +
+                       EXEC_NATIVE_V2_APPLY + EXEC_TX_PLAIN_BYTES_MAX * BYTE_UNITS <=
+                   UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
+               "a transfer");
+_Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_INBOX + EXEC_NATIVE_V2_APPLY +
+                       EXEC_INBOX_HEADER_BYTES * BYTE_UNITS <=
+                   UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
+               "a deposit");
+_Static_assert(EXEC_NATIVE_V2_RECOVER + EXEC_NATIVE_AUTHORIZATION + 170u * BYTE_UNITS <=
+                   UNITS_FOR(GAS_AUTHORIZATION, AUTHORITY_BYTES),
+               "an authorization, at most 170 bytes");
+_Static_assert(EXEC_NATIVE_ACCESS + 33u * BYTE_UNITS <= UNITS_FOR(GAS_ACCESS_SLOT, 0u),
+               "an address or slot of an access list");
+_Static_assert(BYTE_UNITS + (EXEC_NATIVE_ANALYSE_WORD + 31u) / 32u <= UNITS_FOR(GAS_ZERO_BYTE, 0u),
+               "a byte of data or init code");
 
 /* ---- amounts */
 
@@ -43,14 +69,37 @@ static uint64_t native_cap(const struct exec_prices *p, uint64_t gas_limit)
     return cap < paid ? cap : paid;
 }
 
+/* The gas that pays for native units: in version 2, not what is reserved for a failure's bytes. */
+static uint64_t gas_for_units(const struct exec_block_env *b, const struct exec_tx *tx)
+{
+    if (b->upgrades == 0)
+        return tx->gas_limit;
+    uint64_t reserved = (SENDER_BYTES + (uint64_t)tx->auth_count * AUTHORITY_BYTES) *
+                        b->prices.gas_per_pubdata_byte;
+    return tx->gas_limit > reserved ? tx->gas_limit - reserved : 0;
+}
+
+/* Native units of applying it; version 2 adds hashing, decoding and signatures. */
+static uint64_t native_base(const struct exec_block_env *b, const struct exec_tx *tx)
+{
+    if (b->upgrades == 0)
+        return EXEC_NATIVE_APPLY;
+    if (tx->type == EXEC_TX_DEPOSIT) {
+        uint64_t bytes = EXEC_INBOX_HEADER_BYTES + (uint64_t)tx->data.len;
+        return EXEC_NATIVE_V2_APPLY + exec_native_hashing(bytes) + exec_native_inbox(bytes);
+    }
+    return EXEC_NATIVE_V2_APPLY + exec_native_hashing(tx->encoded_bytes) +
+           exec_native_decoding(tx->encoded_bytes) + exec_native_signatures(tx);
+}
+
 /* Native units of the transaction's own parts. */
-static uint64_t native_own(const struct exec_tx *tx)
+static uint64_t native_own(const struct exec_block_env *b, const struct exec_tx *tx)
 {
     uint64_t names = tx->access_count;
     for (uint32_t i = 0; i < tx->access_count; i++)
         names += tx->access[i].slot_count;
     uint64_t word = tx->is_create ? EXEC_NATIVE_ANALYSE_WORD : 0u; /* other data: paid as bytes */
-    return EXEC_NATIVE_APPLY + (uint64_t)tx->auth_count * EXEC_NATIVE_AUTHORIZATION +
+    return native_base(b, tx) + (uint64_t)tx->auth_count * EXEC_NATIVE_AUTHORIZATION +
            names * EXEC_NATIVE_ACCESS + ((uint64_t)tx->data.len + 31u) / 32u * word;
 }
 
@@ -75,6 +124,12 @@ static bool can_pay(const struct exec_tx *tx, const struct exec_u256 *balance)
     return exec_u256_cmp(&need, balance) <= 0;
 }
 
+/* Raising its nonce would add a leaf to a full tree. */
+static bool is_barred(struct exec_vm *vm, const struct td_addr *signer)
+{
+    return vm->block->tree_full && exec_state_is_empty(vm->state, signer);
+}
+
 static enum exec_tx_verdict validate(struct exec_vm *vm, const struct exec_tx *tx,
                                      uint64_t block_gas_left, uint64_t block_native_left)
 {
@@ -94,6 +149,8 @@ static enum exec_tx_verdict validate(struct exec_vm *vm, const struct exec_tx *t
         return EXEC_TX_INSUFFICIENT_FUNDS;
     if (tx->gas_limit > block_gas_left)
         return EXEC_TX_BLOCK_GAS;
+    if (vm->block->upgrades > 0)
+        return is_barred(vm, &tx->sender) ? EXEC_TX_STATE_FULL : EXEC_TX_OK;
     if (cap != UINT64_MAX && cap > block_native_left)
         return EXEC_TX_BLOCK_NATIVE;
     return EXEC_TX_OK;
@@ -117,16 +174,18 @@ static void warm_named(struct exec_vm *vm, const struct exec_tx *tx)
 }
 
 /* One authorization of EIP-7702; one that does not apply is skipped. */
-static void delegate(struct exec_state *s, const struct exec_authorization *a, uint64_t chain_id)
+static void delegate(struct exec_vm *vm, const struct exec_authorization *a)
 {
+    struct exec_state *s = vm->state;
     uint8_t code[EXEC_DELEGATION_BYTES] = {0xef, 0x01, 0x00};
-    struct exec_u256 here = exec_u256_of(chain_id);
+    struct exec_u256 here = exec_u256_of(vm->block->chain_id);
     if ((!exec_u256_is_zero(&a->chain_id) && !exec_u256_eq(&a->chain_id, &here)) ||
         a->nonce == UINT64_MAX || !a->has_authority)
         return;
     exec_state_warm(s, &a->authority);
     const struct exec_account *account = exec_state_get(s, &a->authority);
-    if (!may_send(s, &a->authority, account) || account->nonce != a->nonce)
+    if (!may_send(s, &a->authority, account) || account->nonce != a->nonce ||
+        is_barred(vm, &a->authority))
         return;
     if (!exec_state_is_empty(s, &a->authority))
         exec_state_refund_add(s, AUTHORIZATION_REFUND);
@@ -152,24 +211,34 @@ static struct exec_outcome run(struct exec_vm *vm, const struct exec_tx *tx, int
     return done;
 }
 
-/* EVM gas after refund and floor, raised to what native use costs. */
-static uint64_t price_of(const struct exec_state *s, const struct exec_prices *p, uint64_t used,
-                         uint64_t floor, uint64_t native_used)
+/* EVM gas after refund and floor. */
+static uint64_t evm_gas(const struct exec_state *s, uint64_t used, uint64_t floor)
 {
     int64_t counter = exec_state_refund(s);
     uint64_t refund = counter > 0 ? (uint64_t)counter : 0;
     if (refund > used / REFUND_QUOTIENT)
         refund = used / REFUND_QUOTIENT;
     used -= refund;
-    if (used < floor)
-        used = floor;
+    return used < floor ? floor : used;
+}
+
+/* What the transaction pays, where the EVM alone would charge `gas`. */
+static uint64_t price_of(const struct exec_block_env *b, uint64_t gas, const struct exec_receipt *r)
+{
+    const struct exec_prices *p = &b->prices;
+    uint64_t bytes_gas = mul_or_max(r->pubdata_bytes, p->gas_per_pubdata_byte), native_gas = 0;
+    /* The guest divides in software: first see whether the EVM's gas covers it all. */
+    if (b->upgrades > 0 && gas >= bytes_gas &&
+        mul_or_max(gas - bytes_gas, p->native_per_gas) >= r->native_used)
+        return gas;
     if (p->native_per_gas != 0) {
-        uint64_t native_gas = native_used / p->native_per_gas;
-        native_gas += native_gas * p->native_per_gas != native_used;
-        if (used < native_gas)
-            used = native_gas;
+        native_gas = r->native_used / p->native_per_gas;
+        native_gas += native_gas * p->native_per_gas != r->native_used;
     }
-    return used;
+    if (b->upgrades == 0)
+        return add_or_max(gas > native_gas ? gas : native_gas, bytes_gas);
+    uint64_t proving = add_or_max(native_gas, bytes_gas);
+    return gas > proving ? gas : proving;
 }
 
 /* A sender who bought gas for `paid`; no account: nothing was bought, nothing comes back. */
@@ -205,27 +274,80 @@ static void collect(const struct exec_vm *vm, struct exec_receipt *out)
     out->err = vm->err != TD_OK ? vm->err : exec_state_error(vm->state);
 }
 
+static uint64_t pubdata(const struct exec_vm *vm, const struct buyer *buyer)
+{
+    if (vm->block->upgrades > 0)
+        return exec_state_tx_pubdata_v2(vm->state);
+    return exec_state_tx_pubdata(vm->state) + refund_bytes(buyer);
+}
+
+/* What bounds a run beside gas. */
+struct meters {
+    bool on;         /* false: units, memory and bytes are only counted */
+    uint64_t native; /* units; UINT64_MAX: no bound */
+};
+
+static struct meters meters_of(const struct exec_block_env *b, const struct exec_tx *tx,
+                               uint64_t block_native_left)
+{
+    uint64_t native = native_cap(&b->prices, gas_for_units(b, tx));
+    if (b->upgrades == 0 && native > block_native_left)
+        native = block_native_left;
+    return (struct meters){.on = true, .native = native};
+}
+
+/* Price a run that ended by itself.  False, with the status set: it is to be undone. */
+static bool settle(const struct exec_vm *vm, const struct exec_tx *tx, const struct meters *m,
+                   uint64_t floor, struct exec_receipt *out)
+{
+    const struct exec_block_env *b = vm->block;
+    if (exec_state_memory_exceeded(vm->state)) {
+        out->status = EXEC_OUT_OF_NATIVE;
+        out->cap = EXEC_CAP_MEMORY;
+        return false;
+    }
+    if (out->status == EXEC_OUT_OF_NATIVE) {
+        if (b->upgrades > 0 && m->native == EXEC_ENTRY_NATIVE_MAX)
+            out->cap = EXEC_CAP_NATIVE;
+        return false;
+    }
+    out->gas_used = evm_gas(vm->state, out->gas_used, floor);
+    if (!m->on)
+        return true;
+    if (b->tree_full && exec_state_tx_grows(vm->state, &tx->sender)) {
+        out->status = EXEC_STATE_FULL;
+        return false;
+    }
+    out->gas_used = price_of(b, out->gas_used, out);
+    if (out->gas_used <= tx->gas_limit)
+        return true;
+    out->status = EXEC_OUT_OF_GAS;
+    return false;
+}
+
 /* The run and what it costs: everything but who pays.  Within transaction of the state; the nonce
  * is raised and gas bought already. */
 static void execute(struct exec_vm *vm, const struct exec_tx *tx, const struct buyer *buyer,
-                    uint64_t native_limit, struct exec_receipt *out)
+                    const struct meters *m, struct exec_receipt *out)
 {
     struct exec_state *s = vm->state;
-    const struct exec_prices *p = &vm->block->prices;
     uint64_t intrinsic, floor;
     exec_tx_gas(tx, &intrinsic, &floor);
-    int64_t limit = native_limit > INT64_MAX ? INT64_MAX : (int64_t)native_limit;
-    uint64_t own = native_own(tx);
+    bool covered = tx->gas_limit >= intrinsic && tx->gas_limit >= floor;
+    int64_t limit = m->native > INT64_MAX ? INT64_MAX : (int64_t)m->native;
+    uint64_t own = native_own(vm->block, tx);
+    if (m->on && vm->block->upgrades > 0)
+        exec_state_memory_allow(s, EXEC_ENTRY_MEMORY_MAX);
     if (own <= (uint64_t)limit) { /* work that nobody pays for is not done */
         warm_named(vm, tx);
         for (uint32_t i = 0; i < tx->auth_count; i++)
-            delegate(s, &tx->auth[i], vm->block->chain_id);
+            delegate(vm, &tx->auth[i]);
     }
 
     struct exec_mark mark = exec_state_mark(s);
     struct exec_outcome done = {.status = EXEC_SUCCESS};
     vm->native_left = own > (uint64_t)limit ? 0 : limit - (int64_t)own;
-    if (tx->gas_limit < intrinsic || tx->gas_limit < floor) {
+    if (!covered) {
         done.status = EXEC_OUT_OF_GAS; /* a deposit or a call: nobody checked */
     } else if (own > (uint64_t)limit) {
         done.status = EXEC_OUT_OF_NATIVE;
@@ -239,24 +361,16 @@ static void execute(struct exec_vm *vm, const struct exec_tx *tx, const struct b
     out->output = done.output;
     out->created = done.created;
     out->native_used = (uint64_t)(limit - vm->native_left);
-    out->pubdata_bytes = exec_state_tx_pubdata(s) + refund_bytes(buyer);
+    if (vm->block->upgrades > 0 && out->native_used < own)
+        out->native_used = own; /* a deposit with too little gas was hashed all the same */
+    out->pubdata_bytes = pubdata(vm, buyer);
 
-    bool whole =
-        done.status == EXEC_OUT_OF_NATIVE || tx->gas_limit < intrinsic || tx->gas_limit < floor;
-    if (!whole) {
-        out->gas_used = add_or_max(price_of(s, p, out->gas_used, floor, out->native_used),
-                                   mul_or_max(out->pubdata_bytes, p->gas_per_pubdata_byte));
-        if (out->gas_used > tx->gas_limit) {
-            whole = true;
-            out->status = EXEC_OUT_OF_GAS;
-        }
-    }
-    if (whole) {
+    if (!covered || !settle(vm, tx, m, floor, out)) {
         exec_state_revert(s, mark);
         out->gas_used = tx->gas_limit;
         out->output = (struct td_bytes){0};
         out->created = (struct td_addr){{0}};
-        out->pubdata_bytes = exec_state_tx_pubdata(s) + refund_bytes(buyer);
+        out->pubdata_bytes = pubdata(vm, buyer);
     }
     collect(vm, out);
 }
@@ -284,19 +398,18 @@ static void raise_nonce(struct exec_state *s, const struct td_addr *sender,
 /* ---- the three ways in */
 
 /* Gas is bought, used, and given back; for one that can pay. */
-static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, uint64_t block_native_left,
+static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, const struct meters *m,
                         struct exec_receipt *out)
 {
     struct exec_state *s = vm->state;
     struct exec_u256 price = effective_price(tx, vm->block);
     struct exec_u256 all = times(&price, tx->gas_limit);
-    uint64_t limit = native_cap(&vm->block->prices, tx->gas_limit);
     begin(vm, tx, &price, out);
     bool paid = exec_state_sub_balance(s, &tx->sender, &all);
     TD_ASSERT(paid); /* price <= fee_cap, for which can_pay held */
     const struct buyer buyer = {exec_state_get(s, &tx->sender), &all};
     raise_nonce(s, &tx->sender, buyer.account);
-    execute(vm, tx, &buyer, limit < block_native_left ? limit : block_native_left, out);
+    execute(vm, tx, &buyer, m, out);
 
     struct exec_u256 back = times(&price, tx->gas_limit - out->gas_used);
     exec_state_add_balance(s, &tx->sender, &back);
@@ -311,17 +424,16 @@ static void pay_and_run(struct exec_vm *vm, const struct exec_tx *tx, uint64_t b
 }
 
 /* What L1 ordered: cannot be refused, owes no fee. */
-static void apply_deposit(struct exec_vm *vm, const struct exec_tx *tx, uint64_t block_native_left,
+static void apply_deposit(struct exec_vm *vm, const struct exec_tx *tx, const struct meters *m,
                           struct exec_receipt *out)
 {
     static const struct exec_u256 FREE;
     static const struct buyer NOBODY = {.account = NULL};
-    uint64_t limit = native_cap(&vm->block->prices, tx->gas_limit);
     begin(vm, tx, &FREE, out);
     /* More wei than 2^256 exist on no L1; should a test say so, the call is what fails. */
     (void)exec_state_add_balance(vm->state, &tx->sender, &tx->mint);
     raise_nonce(vm->state, &tx->sender, exec_state_get(vm->state, &tx->sender));
-    execute(vm, tx, &NOBODY, limit < block_native_left ? limit : block_native_left, out);
+    execute(vm, tx, &NOBODY, m, out);
     exec_state_tx_end(vm->state);
 }
 
@@ -329,8 +441,9 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
                                    uint64_t block_gas_left, uint64_t block_native_left,
                                    struct exec_receipt *out)
 {
+    const struct meters m = meters_of(vm->block, tx, block_native_left);
     if (tx->type == EXEC_TX_DEPOSIT) {
-        apply_deposit(vm, tx, block_native_left, out);
+        apply_deposit(vm, tx, &m, out);
         return EXEC_TX_OK;
     }
     *out = (struct exec_receipt){.type = tx->type};
@@ -338,21 +451,23 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
     if (v != EXEC_TX_OK)
         return v;
 
-    pay_and_run(vm, tx, block_native_left, out);
+    pay_and_run(vm, tx, &m, out);
     return EXEC_TX_OK;
 }
 
 #if __STDC_HOSTED__
 /* Without a price nothing is bought, and `value` is all the sender needs. */
-enum exec_tx_verdict exec_tx_call(struct exec_vm *vm, const struct exec_tx *tx,
+enum exec_tx_verdict exec_tx_call(struct exec_vm *vm, const struct exec_tx *tx, bool metered,
                                   struct exec_receipt *out)
 {
+    const struct meters m =
+        metered ? meters_of(vm->block, tx, UINT64_MAX) : (struct meters){.native = UINT64_MAX};
     *out = (struct exec_receipt){.type = tx->type};
     if (!exec_u256_is_zero(&tx->fee_cap) && exec_u256_cmp(&tx->fee_cap, &vm->block->base_fee) < 0)
         return EXEC_TX_FEE_CAP_TOO_LOW;
     if (!can_pay(tx, &exec_state_get(vm->state, &tx->sender)->balance))
         return EXEC_TX_INSUFFICIENT_FUNDS;
-    pay_and_run(vm, tx, UINT64_MAX, out);
+    pay_and_run(vm, tx, &m, out);
     return EXEC_TX_OK;
 }
 #endif

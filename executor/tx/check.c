@@ -1,17 +1,6 @@
+#include "base/core/limits.h"
+#include "executor/block/costs.h"
 #include "executor/tx/tx_internal.h"
-
-/* Gas prices of a transaction itself, in gas. */
-enum {
-    GAS_TX = 21000,
-    GAS_CREATE = 32000, /* EIP-2 */
-    GAS_ZERO_BYTE = 4,
-    GAS_BYTE = 16,             /* EIP-2028 */
-    GAS_INITCODE_WORD = 2,     /* EIP-3860 */
-    GAS_ACCESS_ADDR = 2400,    /* EIP-2930 */
-    GAS_ACCESS_SLOT = 1900,    /* EIP-2930 */
-    GAS_AUTHORIZATION = 25000, /* EIP-7702: PER_EMPTY_ACCOUNT_COST */
-    GAS_FLOOR_TOKEN = 10,      /* EIP-7623; a zero byte is one token, any other four */
-};
 
 #define INITCODE_BYTES_MAX 49152u /* EIP-3860 */
 
@@ -34,11 +23,50 @@ static const char *const TEXT[EXEC_TX_COUNT] = {
     [EXEC_TX_NONCE_TOO_HIGH] = "nonce too high",
     [EXEC_TX_INSUFFICIENT_FUNDS] = "insufficient funds for gas * price + value",
     [EXEC_TX_SENDER_NOT_EOA] = "sender not an eoa",
+    [EXEC_TX_GAS_CAP] = "transaction gas limit too high (cap: 16777216)",
+    [EXEC_TX_DATA_SIZE] = "oversized data: calldata exceeds the cap of 131072 bytes",
+    [EXEC_TX_BLOCK_MEMORY] = "memory threshold of the block reached",
+    [EXEC_TX_BLOCK_MESSAGES] = "message threshold of the batch reached",
+    [EXEC_TX_STATE_FULL] = "state tree is full: the sender has no account",
+    [EXEC_TX_SIZE] = "oversized data: transaction exceeds the cap on its size",
+    [EXEC_TX_ABOVE_BLOCK_GAS] = "exceeds block gas limit",
+    [EXEC_TX_ABOVE_BLOCK_NATIVE] = "oversized data: transaction exceeds the block's native limit",
 };
 
 const char *exec_tx_verdict_text(enum exec_tx_verdict v)
 {
     return (uint32_t)v < EXEC_TX_COUNT ? TEXT[v] : "unknown verdict";
+}
+
+const char *exec_cap_text(enum exec_cap cap, uint32_t version)
+{
+    switch (cap) {
+    case EXEC_CAP_NONE:
+        break;
+    case EXEC_CAP_GAS:
+        return "exceeds the cap of 16777216 gas per transaction";
+    case EXEC_CAP_NATIVE:
+        return version < 2 ? "exceeds the chain's cap of native units per transaction (txNativeMax)"
+                           : "exceeds the cap of 268435456 native units per transaction";
+    case EXEC_CAP_MEMORY:
+        return "exceeds the cap of 64 MiB of prover memory per transaction";
+    }
+    return "exceeds no cap";
+}
+
+uint32_t exec_tx_bytes_max(uint32_t version)
+{
+    return version < 2 ? TD_TX_BYTES_MAX : TD_TX_BYTES_MAX_V2;
+}
+
+uint64_t exec_tx_longest_bytes(const struct exec_tx *tx)
+{
+    const uint64_t header = 4; /* of a list or string below 2^24 bytes */
+    const uint64_t authorization = 2u + 33u + 21u + 9u + 1u + 2u * 33u;
+    uint64_t bytes = EXEC_TX_PLAIN_BYTES_MAX + tx->data.len + tx->auth_count * authorization;
+    for (uint32_t i = 0; i < tx->access_count; i++)
+        bytes += 2u * header + 21u + 33u * (uint64_t)tx->access[i].slot_count;
+    return bytes;
 }
 
 static uint64_t zero_bytes(struct td_bytes data)
@@ -92,8 +120,28 @@ enum exec_tx_verdict exec_tx_check(const struct exec_tx *tx, const struct exec_b
         return EXEC_TX_TIP_ABOVE_FEE_CAP;
     if (tx->is_create && tx->data.len > INITCODE_BYTES_MAX)
         return EXEC_TX_INITCODE_SIZE;
+    if (block->upgrades > 0 && tx->data.len > TD_TX_DATA_BYTES_MAX)
+        return EXEC_TX_DATA_SIZE;
+    if (block->upgrades > 0 && tx->gas_limit > EXEC_TX_GAS_MAX)
+        return EXEC_TX_GAS_CAP;
     exec_tx_gas(tx, &intrinsic, &floor);
     if (tx->gas_limit < intrinsic || tx->gas_limit < floor)
         return EXEC_TX_INTRINSIC_GAS;
     return EXEC_TX_OK;
+}
+
+enum exec_tx_verdict exec_tx_admit(const struct exec_chain *chain, uint32_t version,
+                                   const struct exec_tx *tx)
+{
+    const struct exec_block_env env = {.chain_id = chain->chain_id, .upgrades = version - 1u};
+    enum exec_tx_verdict v = exec_tx_check(tx, &env);
+    if (v != EXEC_TX_OK)
+        return v;
+    if (tx->encoded_bytes > exec_tx_bytes_max(version))
+        return EXEC_TX_SIZE;
+    if (tx->gas_limit > chain->gas_limit)
+        return EXEC_TX_ABOVE_BLOCK_GAS;
+    uint64_t alone = EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED + EXEC_NATIVE_TX +
+                     tx->encoded_bytes * EXEC_NATIVE_TX_BYTE;
+    return version < 2 && alone > chain->native_limit ? EXEC_TX_ABOVE_BLOCK_NATIVE : EXEC_TX_OK;
 }

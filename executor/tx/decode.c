@@ -271,6 +271,7 @@ enum exec_tx_verdict exec_tx_decode_hashed(struct exec_tx *out, struct td_arena 
                                            struct td_bytes bytes, uint64_t chain_id)
 {
     memset(out, 0, sizeof *out);
+    out->encoded_bytes = bytes.len;
     if (bytes.len == 0)
         return EXEC_TX_MALFORMED;
     uint8_t first = bytes.ptr[0];

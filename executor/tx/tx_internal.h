@@ -6,6 +6,23 @@
 /* 1 <= r < n, 1 <= s <= n/2 (EIP-2). */
 bool exec_tx_signature_in_range(const struct exec_u256 *r, const struct exec_u256 *s);
 
+/* Gas prices of a transaction itself, in gas. */
+enum {
+    GAS_TX = 21000,
+    GAS_CREATE = 32000, /* EIP-2 */
+    GAS_ZERO_BYTE = 4,
+    GAS_BYTE = 16,             /* EIP-2028 */
+    GAS_INITCODE_WORD = 2,     /* EIP-3860 */
+    GAS_ACCESS_ADDR = 2400,    /* EIP-2930 */
+    GAS_ACCESS_SLOT = 1900,    /* EIP-2930 */
+    GAS_AUTHORIZATION = 25000, /* EIP-7702: PER_EMPTY_ACCOUNT_COST */
+    GAS_FLOOR_TOKEN = 10,      /* EIP-7623; a zero byte is one token, any other four */
+};
+
+/* The longest encoding without data and lists: type; headers of the list, the data and two inner
+ * lists; chain id, nonce and gas limit; two fees, value, r and s; recipient; parity. */
+#define EXEC_TX_PLAIN_BYTES_MAX (1u + 4u * 4u + 3u * 9u + 5u * 33u + 21u + 1u)
+
 /* Native units beside EXEC_NATIVE_TX, which is for any transaction (executor/block/costs.h). */
 enum exec_tx_native_cost {
     EXEC_NATIVE_APPLY = 3000,         /* gas bought and returned; sender and callee written */

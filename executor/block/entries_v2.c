@@ -1,0 +1,185 @@
+/* How entries fill a block of protocol version 2: one starts only while the block is below every
+ * threshold, and then has its whole caps (executor/limits.h).
+ *
+ * Units are counted twice.  native_used is the prover's work, on skipped entries too: it meets the
+ * threshold.  native_charged leaves those out: it moves the base fee. */
+#include "base/core/limits.h"
+#include "executor/block/block_internal.h"
+#include "executor/block/costs.h"
+#include "executor/crypto/secp.h"
+
+/* Of the memory meter.  An entry, beside its bytes: result, view, hash, length in the input. */
+#define MEMORY_ENTRY 384u
+/* A signature: key and hint in the input. */
+#define MEMORY_SIGNATURE 256u
+_Static_assert(sizeof(struct exec_tx_result) + sizeof(struct td_bytes) + TD_HASH_BYTES + 8u <=
+                   MEMORY_ENTRY,
+               "an entry");
+_Static_assert(4u + 64u + sizeof(struct exec_secp_hint) <= MEMORY_SIGNATURE, "a signature");
+_Static_assert(TD_TXS_PER_BLOCK_MAX *MEMORY_ENTRY + TD_PAYLOAD_BYTES_MAX < EXEC_MEMORY_THRESHOLD,
+               "no payload keeps its first entry from starting");
+_Static_assert(EXEC_TX_GAS_MAX / EXEC_GAS_WITHDRAW < EXEC_ENTRY_MESSAGES_MAX &&
+                   EXEC_TX_GAS_MAX / EXEC_GAS_MESSAGE < EXEC_ENTRY_MESSAGES_MAX &&
+                   EXEC_MESSAGES_THRESHOLD + EXEC_ENTRY_MESSAGES_MAX <= EXEC_MESSAGES_MAX,
+               "an entry that starts finds room for its messages");
+_Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH < EXEC_NATIVE_TARGET_MIN &&
+                   EXEC_PUBDATA_BLOCK_BYTES < EXEC_DATA_TARGET_MIN,
+               "empty blocks work off any excess");
+
+static enum exec_tx_verdict threshold_reached(const struct run *r)
+{
+    if (r->out->native_used >= exec_native_threshold(r->cursor))
+        return EXEC_TX_BLOCK_NATIVE;
+    if (exec_state_memory(r->out->state) >= EXEC_MEMORY_THRESHOLD)
+        return EXEC_TX_BLOCK_MEMORY;
+    if (r->batch->messages.count >= EXEC_MESSAGES_THRESHOLD)
+        return EXEC_TX_BLOCK_MESSAGES;
+    return EXEC_TX_OK;
+}
+
+/* Apply a transaction for whose preparation `counted` units are in native_used already: its receipt
+ * has them again. */
+static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint64_t counted,
+                                  struct exec_tx_result *x)
+{
+    x->sender = tx->sender;
+    x->gas_limit = tx->gas_limit;
+    enum exec_tx_verdict v = exec_tx_apply(&r->vm, tx, r->gas_left, UINT64_MAX, &x->receipt);
+    if (v == EXEC_TX_OK) {
+        r->out->native_used += x->receipt.native_used - counted;
+        r->out->native_charged += x->receipt.native_used;
+    }
+    return v;
+}
+
+/* The gas limit is tested before the signature, so that skipping is cheap. */
+static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
+                                       struct exec_tx_result *x)
+{
+    struct exec_result *o = r->out;
+    struct exec_tx tx;
+    if (bytes.len > TD_TX_BYTES_MAX_V2)
+        return EXEC_TX_SIZE;
+    /* Its lists lie below its frames, and go with them. */
+    enum exec_tx_verdict v = exec_tx_decode_hashed(&tx, &r->vm_arena, bytes, r->chain->chain_id);
+    o->native_used += exec_native_decoding(bytes.len);
+    if (v == EXEC_TX_OK)
+        v = exec_tx_check(&tx, &o->env);
+    if (v == EXEC_TX_OK && tx.gas_limit > r->gas_left)
+        v = EXEC_TX_BLOCK_GAS;
+    if (v != EXEC_TX_OK) {
+        o->native_used += exec_native_lists(bytes);
+        return v;
+    }
+    o->native_used += exec_native_signatures(&tx);
+    exec_state_memory_add(o->state, (1u + (uint64_t)tx.auth_count) * MEMORY_SIGNATURE);
+    v = exec_tx_recover_by(&tx, r->ports->recoverer);
+    if (v != EXEC_TX_OK)
+        return v;
+    return apply(r, &tx,
+                 exec_native_hashing(bytes.len) + exec_native_decoding(bytes.len) +
+                     exec_native_signatures(&tx),
+                 x);
+}
+
+/* The last leaves are the blocks' own. */
+static bool may_mint(const struct run *r, const struct exec_inbox_op *op)
+{
+    return r->cursor->leaf_count < EXEC_LEAVES_LAST ||
+           !exec_state_is_empty(r->out->state, &op->sender);
+}
+
+static enum exec_tx_verdict run_deposit(struct run *r, const struct exec_inbox_op *op,
+                                        uint64_t counted, struct exec_tx_result *x)
+{
+    struct exec_tx tx;
+    exec_inbox_tx(&tx, op, &x->hash);
+    if (tx.gas_limit > exec_tx_gas_max(r->chain, 2))
+        tx.gas_limit = exec_tx_gas_max(r->chain, 2);
+    if (tx.gas_limit > r->gas_left)
+        return EXEC_TX_BLOCK_GAS;
+    if (may_mint(r, op))
+        return apply(r, &tx, counted, x);
+    x->sender = tx.sender;
+    x->gas_limit = tx.gas_limit;
+    x->receipt = (struct exec_receipt){.type = EXEC_TX_DEPOSIT,
+                                       .status = EXEC_STATE_FULL,
+                                       .gas_used = tx.gas_limit,
+                                       .native_used = counted + EXEC_NATIVE_MINT};
+    r->out->native_used += EXEC_NATIVE_MINT; /* the sender was read */
+    r->out->native_charged += x->receipt.native_used;
+    return EXEC_TX_OK;
+}
+
+/* A transaction that L1 forces.  `may_wait`: a later block may have more gas for it. */
+static enum exec_tx_verdict run_forced(struct run *r, const struct exec_inbox_op *op, bool may_wait,
+                                       struct exec_tx_result *x)
+{
+    struct exec_result *o = r->out;
+    if (exec_block_mints(op)) {
+        o->native_used += EXEC_NATIVE_MINT;
+        if (!may_mint(r, op))
+            return EXEC_TX_STATE_FULL;
+    }
+    bool minted = exec_block_mint(r, op);
+    enum exec_tx_verdict v = run_signed(r, op->data, x);
+    if (minted && v == EXEC_TX_BLOCK_GAS && may_wait) {
+        exec_block_unmint(r, op);
+    } else if (minted) {
+        o->native_charged += EXEC_NATIVE_MINT;
+        o->pubdata_bytes += EXEC_PUBDATA_V2_ACCOUNT_BYTES + EXEC_PUBDATA_V2_KEY_BYTES;
+    }
+    return v;
+}
+
+/* An entry that finds too little gas stays the next, unless it is the block's first: then no block
+ * has more, and it is consumed without any effect but its mint. */
+static enum exec_tx_verdict run_inbox(struct run *r, uint32_t index, struct exec_tx_result *x)
+{
+    struct exec_inbox_op op;
+    size_t bytes = r->block->payload[index].len;
+    enum exec_tx_verdict v;
+    if (!exec_block_inbox_next(r, index, &op))
+        return EXEC_TX_MALFORMED;
+    r->out->native_used += exec_native_inbox(bytes);
+    if (op.kind == EXEC_INBOX_RAW) {
+        v = run_forced(r, &op, index > 0, x);
+        if (v == EXEC_TX_OK) /* its receipt has the hashing of the bytes inside */
+            r->out->native_charged += exec_native_inbox(bytes) + exec_native_hashing(bytes) -
+                                      exec_native_hashing(op.data.len);
+    } else {
+        v = run_deposit(r, &op, exec_native_hashing(bytes) + exec_native_inbox(bytes), x);
+    }
+    if (v != EXEC_TX_BLOCK_GAS || index == 0)
+        exec_block_inbox_take(r, &x->hash);
+    return v;
+}
+
+void exec_block_v2_begin(struct run *r, bool within)
+{
+    struct exec_result *o = r->out;
+    uint32_t count = r->block->payload_count;
+    o->native_charged = EXEC_NATIVE_V2_BLOCK + (within ? 0u : (uint32_t)EXEC_NATIVE_V2_BATCH);
+    o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
+    o->pubdata_bytes = EXEC_PUBDATA_BLOCK_BYTES;
+    for (uint32_t i = 0; i < count; i++)
+        exec_state_memory_add(o->state, MEMORY_ENTRY + r->block->payload[i].len);
+}
+
+enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index)
+{
+    struct exec_tx_result *x = &r->out->txs[index];
+    struct td_bytes entry = r->block->payload[index];
+    enum exec_tx_verdict v = threshold_reached(r);
+    /* Counted at its turn, though done before: what stands behind an entry cannot hold it back. */
+    r->out->native_used += exec_native_hashing(entry.len);
+    if (v != EXEC_TX_OK)
+        return v;
+    return is_inbox(entry) ? run_inbox(r, index, x) : run_signed(r, entry, x);
+}
+
+void exec_block_v2_end(struct run *r)
+{
+    if (r->out->tx_count > 0)
+        r->out->native_charged += EXEC_NATIVE_SHARED;
+}

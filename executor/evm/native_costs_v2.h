@@ -1,0 +1,32 @@
+/* Native units of protocol version 2, where they are not version 1's.  A unit is 100 cells of the
+ * proof's tables and nothing else, so a keccak-f is 3,000 of them; all that hashes is cheaper.
+ * The prices of native_costs.h and block/costs.h that are not named here hold in both versions.
+ *
+ * A transaction pays for its own hashing, decoding and signatures, in the order in which they are
+ * done; a skipped one counts as far as it got. */
+#pragma once
+
+enum exec_native_cost_v2 {
+    EXEC_NATIVE_V2_KECCAK_BLOCK = 3600, /* 136 bytes absorbed: 34 words and one keccak-f */
+    EXEC_NATIVE_V2_HASH_WORD = 850,     /* CREATE2: 32 bytes of init code through keccak */
+    EXEC_NATIVE_V2_DEPOSIT_WORD = 2100, /* 32 bytes of new code: two hashes, copied, published */
+    EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
+    EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
+
+    EXEC_NATIVE_V2_ENTRY = 8000,     /* any entry: its hash, its node of the payload's tree */
+    EXEC_NATIVE_V2_ENTRY_BYTE = 26,  /* through that hash */
+    EXEC_NATIVE_V2_DECODE = 6000,    /* a transaction decoded, its signing hash */
+    EXEC_NATIVE_V2_DECODE_BYTE = 38, /* through that hash; zeros counted, or an access list read */
+    EXEC_NATIVE_V2_SENDER = 48000,   /* the dearest signature; the sender's account read */
+    EXEC_NATIVE_V2_RECOVER = 56000,  /* one authority of an EIP-7702 list, decoded */
+    EXEC_NATIVE_V2_INBOX = 22000,    /* an inbox entry: L1's hash of it, the running hash */
+    EXEC_NATIVE_V2_INBOX_BYTE = 32,  /* through L1's hash; zeros counted */
+    EXEC_NATIVE_V2_APPLY = 6000,     /* gas bought and returned; sender and callee written */
+
+    EXEC_NATIVE_V2_BLOCK = 30000, /* header, history slot and its path, cursor, base fee */
+    EXEC_NATIVE_V2_BATCH = 70000, /* beside it where a batch or an epoch begins or ends */
+};
+
+/* The price `name` in a block whose environment is *env. */
+#define EXEC_NATIVE_IN(env, name)                                                                  \
+    ((env)->upgrades > 0 ? (int)EXEC_NATIVE_V2_##name : (int)EXEC_NATIVE_##name)

@@ -1,0 +1,51 @@
+/* The numbers of protocol version 2.  executor/rules.h applies them; docs/executor.md explains.
+ *
+ *     meter                  a block starts no entry at or above    one entry may use
+ *     native units           exec_native_threshold                  EXEC_ENTRY_NATIVE_MAX
+ *     guest memory           EXEC_MEMORY_THRESHOLD                  EXEC_ENTRY_MEMORY_MAX
+ *     messages of the batch  EXEC_MESSAGES_THRESHOLD                under 2^11, by gas
+ *
+ * All are part of the protocol: other numbers are another version. */
+#pragma once
+
+#include <stdint.h>
+
+/* ---- a transaction */
+
+#define EXEC_TX_GAS_MAX (UINT64_C(1) << 24) /* EIP-7825; a deposit's gas is clipped to it */
+
+/* Bounds on the two prices.  Within them 21,000 gas pay for a plain transfer (executor/tx/apply.c
+ * asserts it); a chain that began in version 1 has its prices clamped. */
+#define EXEC_NATIVE_PER_GAS_MIN 20u
+#define EXEC_GAS_PER_BYTE_MAX 100u
+#define EXEC_NATIVE_PER_GAS_DEFAULT 32u
+#define EXEC_GAS_PER_BYTE_DEFAULT 16u
+
+/* ---- the three meters */
+
+#define EXEC_ENTRY_NATIVE_MAX (UINT64_C(1) << 28)
+#define EXEC_NATIVE_THRESHOLD_MIN (UINT64_C(1) << 26)
+
+#define EXEC_ENTRY_MEMORY_MAX (UINT64_C(64) << 20)
+#define EXEC_MEMORY_THRESHOLD (UINT64_C(128) << 20)
+
+#define EXEC_ENTRY_MESSAGES_MAX (1u << 11)
+#define EXEC_MESSAGES_THRESHOLD ((1u << 16) - EXEC_ENTRY_MESSAGES_MAX)
+
+/* ---- targets of the base fee, per block */
+
+#define EXEC_NATIVE_TARGET_MIN (UINT64_C(1) << 17) /* above what an empty block uses */
+#define EXEC_DATA_TARGET_MIN (UINT64_C(1) << 10)   /* likewise */
+#define EXEC_TARGET_MAX (UINT64_C(1) << 40)        /* no sum or product of the rules wraps */
+#define EXEC_DATA_TARGET_UPGRADED (UINT64_C(32) << 10)
+/* A new chain's: 1,000 plain transfers to new accounts (75,000 units, 132 bytes) stay below both,
+ * and so do 40 Uniswap swaps; 30 M gas of transfers stay below the threshold. */
+#define EXEC_NATIVE_TARGET_DEFAULT UINT64_C(80000000)
+#define EXEC_DATA_TARGET_DEFAULT (UINT64_C(192) << 10)
+
+/* ---- the state tree, which holds 2^32 - 1 leaves: by its leaves at the start of a block */
+
+/* Transactions add no leaf.  The memory meter lets one block add fewer than 2^17. */
+#define EXEC_LEAVES_FULL (UINT32_MAX - (UINT32_C(1) << 28) + 1u)
+/* Nor do mints.  The rest is for the blocks' own writes, which name 8,194 leaves in all. */
+#define EXEC_LEAVES_LAST (UINT32_MAX - (UINT32_C(1) << 20) + 1u)
