@@ -30,8 +30,9 @@
 #include "storage/guard.h" /* struct store_error */
 
 #define STORE_CHAIN_VERSION 1u
-/* The largest row: a payload of 2 MiB with its framing, or the receipts of a full block. */
-#define STORE_CHAIN_BYTES_MAX (64u << 20)
+/* The largest row: the receipts of a block, whose logs count towards the 192 MiB of its memory
+ * meter whatever the gas limit, and 107 bytes for each of 16,384 transactions. */
+#define STORE_CHAIN_BYTES_MAX (256u << 20)
 
 struct store_chain;
 struct store_chain_reader;

@@ -17,8 +17,9 @@
 #define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
 #define BLOCK_HEAD_BYTES 28u
 #define PROOF_HEAD_BYTES 24u /* first batch, last batch, length */
+/* A batch of protocol version 1: members, hash, inbox hash, header.  Later ones: units too. */
 #define BATCH_BYTES (NODE_CLOSED_BYTES + 2u * TD_HASH_BYTES + BFT_HEADER_BYTES)
-#define FILE_BYTES_MAX ((size_t)512 << 20) /* a block's witness has a few MiB */
+#define FILE_BYTES_MAX ((size_t)1 << 30) /* a witness fits the guest's input region, 512 MiB */
 #define PATH_BYTES 4096u
 
 static const char *const KINDS[] = {"blocks", "batches", "certs", "proofs"};
@@ -119,24 +120,31 @@ enum td_error node_archive_put_block(const char *dir, uint64_t height,
     return err;
 }
 
-enum td_error node_archive_block(const char *dir, uint64_t height, uint8_t **room,
-                                 struct node_archive_block *out)
+/* The head of a file of `len` bytes. */
+static bool read_head(struct node_archive_block *out, const uint8_t *head, size_t len)
 {
     struct td_reader r;
-    size_t len = 0;
-    enum td_error err = get(dir, BLOCKS, height, room, &len);
-    if (err != TD_OK)
-        return err;
-    td_reader_init(&r, *room, len);
+    td_reader_init(&r, head, len < BLOCK_HEAD_BYTES ? len : BLOCK_HEAD_BYTES);
     bool good = td_get_u32(&r) == MAGIC_BLOCK;
     out->native_used = td_get_u64(&r);
     out->start_words = td_get_u32(&r);
     uint64_t run = td_get_u64(&r), data = td_get_u32(&r);
-    good = good && r.err == TD_OK && run % 4 == 0 && out->start_words <= run / 4 &&
+    out->run = (struct td_bytes){.len = run};
+    out->data = (struct td_bytes){.len = data};
+    return good && r.err == TD_OK && run % 4 == 0 && out->start_words <= run / 4 &&
            run <= len - BLOCK_HEAD_BYTES && data == len - BLOCK_HEAD_BYTES - run;
-    if (good) {
-        out->run = td_bytes_of(*room + BLOCK_HEAD_BYTES, run);
-        out->data = td_bytes_of(*room + BLOCK_HEAD_BYTES + run, data);
+}
+
+enum td_error node_archive_block(const char *dir, uint64_t height, uint8_t **room,
+                                 struct node_archive_block *out)
+{
+    size_t len = 0;
+    enum td_error err = get(dir, BLOCKS, height, room, &len);
+    if (err != TD_OK)
+        return err;
+    if (read_head(out, *room, len)) {
+        out->run.ptr = *room + BLOCK_HEAD_BYTES;
+        out->data.ptr = out->run.ptr + out->run.len;
         return TD_OK;
     }
     free(*room);
@@ -144,36 +152,57 @@ enum td_error node_archive_block(const char *dir, uint64_t height, uint8_t **roo
     return TD_E_CORRUPT;
 }
 
+enum td_error node_archive_block_head(const char *dir, uint64_t height,
+                                      struct node_archive_block *out)
+{
+    char path[PATH_BYTES];
+    uint8_t head[BLOCK_HEAD_BYTES];
+    struct stat s;
+    name_of(path, dir, BLOCKS, height, "");
+    FILE *f = fopen(path, "rb");
+    if (f == NULL)
+        return errno == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
+    bool good = fstat(fileno(f), &s) == 0 && fread(head, sizeof head, 1, f) == 1 &&
+                read_head(out, head, (size_t)s.st_size);
+    fclose(f);
+    return good ? TD_OK : TD_E_CORRUPT;
+}
+
 /* ---- batches */
 
 enum td_error node_archive_put_batch(const char *dir, const struct node_archive_batch *batch)
 {
-    uint8_t closed[NODE_CLOSED_BYTES];
-    node_closed_encode(closed, &batch->closed);
-    const struct td_bytes parts[] = {td_bytes_of(closed, sizeof closed),
-                                     td_bytes_of(batch->hash.b, TD_HASH_BYTES),
-                                     td_bytes_of(batch->inbox_acc.b, TD_HASH_BYTES),
-                                     td_bytes_of(batch->header, BFT_HEADER_BYTES)};
-    return put(dir, BATCHES, batch->closed.number, parts, 4);
+    uint8_t bytes[BATCH_BYTES + 1u + 8u];
+    struct td_writer w;
+    td_writer_init(&w, bytes, sizeof bytes);
+    node_closed_encode(td_put_space(&w, node_closed_bytes(batch->closed.version)), &batch->closed);
+    td_put_hash(&w, &batch->hash);
+    td_put_hash(&w, &batch->inbox_acc);
+    td_put_bytes(&w, batch->header, BFT_HEADER_BYTES);
+    if (batch->closed.version != 1u)
+        td_put_u64(&w, batch->native_used);
+    const struct td_bytes whole = td_bytes_of(bytes, w.len);
+    return put(dir, BATCHES, batch->closed.number, &whole, 1);
 }
 
 enum td_error node_archive_batch(const char *dir, uint64_t number, struct node_archive_batch *out)
 {
+    struct td_reader r;
     uint8_t *room;
     size_t len = 0;
     enum td_error err = get(dir, BATCHES, number, &room, &len);
     if (err != TD_OK)
         return err;
-    err = len == BATCH_BYTES
-              ? node_closed_decode(&out->closed, td_bytes_of(room, NODE_CLOSED_BYTES))
-              : TD_E_CORRUPT;
-    if (err == TD_OK) {
-        const uint8_t *at = room + NODE_CLOSED_BYTES;
-        memcpy(out->hash.b, at, TD_HASH_BYTES);
-        memcpy(out->inbox_acc.b, at + TD_HASH_BYTES, TD_HASH_BYTES);
-        memcpy(out->header, at + 2u * TD_HASH_BYTES, BFT_HEADER_BYTES);
-        err = out->closed.number == number ? TD_OK : TD_E_CORRUPT;
-    }
+    const bool first_version = len == BATCH_BYTES;
+    td_reader_init(&r, room, len);
+    err = node_closed_decode(
+        &out->closed, td_get_view(&r, first_version ? NODE_CLOSED_BYTES : NODE_CLOSED_BYTES_MAX));
+    td_get_hash(&r, &out->hash);
+    td_get_hash(&r, &out->inbox_acc);
+    td_get_bytes(&r, out->header, BFT_HEADER_BYTES);
+    out->native_used = first_version ? 0 : td_get_u64(&r);
+    if (td_reader_finish(&r) != TD_OK || out->closed.number != number)
+        err = TD_E_CORRUPT;
     free(room);
     return err;
 }

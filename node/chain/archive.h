@@ -2,7 +2,7 @@
  * settle` reads them and takes the blocks away once L1 is done with them.
  *
  *     DIR/blocks/HEIGHT     the block as a run of its own (executor/run.h), what it publishes
- *     DIR/batches/NUMBER    a batch that has ended: its members, its last block's header
+ *     DIR/batches/NUMBER    a batch that has ended: its members, its last block's header, its units
  *     DIR/certs/HEIGHT      a quorum's signatures on the batch that ends there [P-9.6]
  *     DIR/proofs/NUMBER     the proof that covers this batch: one file, a name for each batch
  *     DIR/status.json       written by `tandem settle` while it runs
@@ -37,6 +37,7 @@ struct node_archive_batch {
     struct node_closed closed;
     struct td_hash hash, inbox_acc;
     uint8_t header[BFT_HEADER_BYTES]; /* of its last block */
+    uint64_t native_used;             /* of all its blocks; version 1's file has none: 0 */
 };
 
 struct node_archive_proof {
@@ -63,6 +64,9 @@ TD_MUST_CHECK enum td_error node_archive_put_proof(const char *dir, uint64_t fir
 /* *room is freed by the caller; the block's bytes point into it. */
 TD_MUST_CHECK enum td_error node_archive_block(const char *dir, uint64_t height, uint8_t **room,
                                                struct node_archive_block *out);
+/* The same without reading run and data: their views are NULL, with their lengths. */
+TD_MUST_CHECK enum td_error node_archive_block_head(const char *dir, uint64_t height,
+                                                    struct node_archive_block *out);
 TD_MUST_CHECK enum td_error node_archive_batch(const char *dir, uint64_t number,
                                                struct node_archive_batch *out);
 TD_MUST_CHECK enum td_error node_archive_cert(const char *dir, uint64_t height, uint8_t **room,

@@ -11,12 +11,13 @@
 #include "node/chain/chain_internal.h"
 
 /* Address space.  A leaf takes 205 bytes in the tree; codes lie beside it:
- * EIP-170's 24,576 bytes for each of 40,000 contracts. */
+ * EIP-170's 24,576 bytes for each of 700,000 contracts. */
 #define LEAF_BYTES ((size_t)256)
-#define CODE_BYTES ((size_t)1 << 30)
+#define CODE_BYTES ((size_t)16 << 30)
 /* One block: whatever gas and native units can buy (executor/state.h: 144 bytes for an undo record
  * that costs 100 gas, with 2^27 native units in all) and the frames of one transaction. */
 #define WORK_BYTES ((size_t)4 << 30)
+_Static_assert(WORK_BYTES >= EXEC_BLOCK_ARENA_BYTES, "no block of version 2 runs out of room");
 /* The cursor, and a row of each table while it is read. */
 #define ITEM_BYTES ((size_t)1 << 16)
 

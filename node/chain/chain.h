@@ -82,6 +82,8 @@ struct node_executed {
     struct bft_executed core; /* for BFT_EV_EXECUTED */
     uint32_t tx_count, skipped;
     uint64_t gas_used, native_used;
+    uint64_t gas_limits;    /* sum over the entries with receipt */
+    uint64_t pubdata_bytes; /* as they are charged */
     uint64_t took_ns;
     uint64_t batch_first; /* first block of the batch that this one ends; 0: it ends none */
     struct exec_u256 base_fee_next;
@@ -111,8 +113,8 @@ const char *node_chain_why(const struct node_chain *c);
 void node_changes_put(const struct node_changes *changes, struct store_chain *writer);
 
 /* Would a voter accept this payload under this header: sizes, counts, payload root, entries that
- * are well formed enough, exec_payload_fits.  Any thread; no state is looked at.  Entry hashes are
- * filled into hashes[TD_TXS_PER_BLOCK_MAX] when not NULL. */
+ * are well formed enough, exec_payload_valid for the header's version.  Any thread; no state is
+ * looked at.  Entry hashes are filled into hashes[TD_TXS_PER_BLOCK_MAX] when not NULL. */
 bool node_chain_payload_valid(const struct node_genesis *g, const struct bft_header *header,
                               struct td_bytes payload, struct td_hash *hashes);
 

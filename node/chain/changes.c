@@ -105,8 +105,9 @@ static void add_leaf(struct node_changes *c, uint32_t index, const struct exec_t
 static void add_cursor(struct node_changes *c, const struct exec_cursor *cursor,
                        const struct exec_batch *batch)
 {
-    const struct row row = {
-        .kind = CHANGE_ITEM, .len = NODE_CURSOR_BYTES, .index = NODE_ITEM_CURSOR};
+    const struct row row = {.kind = CHANGE_ITEM,
+                            .len = (uint32_t)node_cursor_bytes(exec_cursor_version(cursor)),
+                            .index = NODE_ITEM_CURSOR};
     uint8_t *at = add(c, &row);
     if (at != NULL)
         node_cursor_encode(at, cursor, batch);
@@ -234,7 +235,7 @@ static void add_executed(struct node_changes *c, const struct exec_result *r,
     size_t bytes = node_receipts_bytes(r, record->payload_count);
     const struct row head = {.kind = CHANGE_EXECUTED, .len = NODE_RECORD_BYTES};
     const struct row body = {.kind = CHANGE_RECEIPTS, .len = (uint32_t)bytes};
-    if (bytes > STORE_CHAIN_BYTES_MAX) { /* beyond what native units pay for */
+    if (bytes > STORE_CHAIN_BYTES_MAX) { /* beyond what a block's meters allow */
         c->failed = true;
         return;
     }
@@ -248,8 +249,9 @@ static void add_executed(struct node_changes *c, const struct exec_result *r,
 
 static void add_closed(struct node_changes *c, const struct node_closed *closed)
 {
-    const struct row row = {
-        .kind = CHANGE_ITEM, .len = NODE_CLOSED_BYTES, .index = NODE_ITEM_CLOSED};
+    const struct row row = {.kind = CHANGE_ITEM,
+                            .len = (uint32_t)node_closed_bytes(closed->version),
+                            .index = NODE_ITEM_CLOSED};
     uint8_t *at = add(c, &row);
     if (at != NULL)
         node_closed_encode(at, closed);

@@ -7,7 +7,7 @@
 
 static const char TAG[] = "TandemBatch1"; /* executor/batch.h */
 
-void node_closed_encode(uint8_t out[NODE_CLOSED_BYTES], const struct node_closed *c)
+void node_closed_encode(uint8_t *out, const struct node_closed *c)
 {
     const uint64_t numbers[] = {c->number,     c->epoch,      c->first_block,
                                 c->last_block, c->first_time, c->last_time,
@@ -16,12 +16,14 @@ void node_closed_encode(uint8_t out[NODE_CLOSED_BYTES], const struct node_closed
                                             &c->last_block_hash, &c->inputs,    &c->messages,
                                             &c->imports,         &c->on,        &c->off};
     struct td_writer w;
-    td_writer_init(&w, out, NODE_CLOSED_BYTES);
+    td_writer_init(&w, out, node_closed_bytes(c->version));
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         td_put_u64(&w, numbers[i]);
     for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
         td_put_hash(&w, hashes[i]);
-    TD_ASSERT(w.err == TD_OK && w.len == NODE_CLOSED_BYTES);
+    if (c->version != 1u)
+        td_put_u8(&w, (uint8_t)c->version);
+    TD_ASSERT(w.err == TD_OK && w.len == w.cap);
 }
 
 enum td_error node_closed_decode(struct node_closed *out, struct td_bytes bytes)
@@ -38,14 +40,17 @@ enum td_error node_closed_decode(struct node_closed *out, struct td_bytes bytes)
         *numbers[i] = td_get_u64(&r);
     for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
         td_get_hash(&r, hashes[i]);
+    out->version = 1u;
+    if (bytes.len > NODE_CLOSED_BYTES && (out->version = td_get_u8(&r)) != 2u)
+        return TD_E_CORRUPT;
     return td_reader_finish(&r) == TD_OK ? TD_OK : TD_E_CORRUPT;
 }
 
 void node_closed_hash(struct td_hash *out, const struct node_closed *c,
                       const struct exec_chain *chain, const struct td_hash *inbox_acc)
 {
-    const uint64_t numbers[] = {c->number,     EXEC_BATCH_VERSION, c->epoch,     c->first_block,
-                                c->last_block, c->first_time,      c->last_time, c->inbox_from,
+    const uint64_t numbers[] = {c->number,     c->version,    c->epoch,     c->first_block,
+                                c->last_block, c->first_time, c->last_time, c->inbox_from,
                                 c->inbox_to,   c->tx_count};
     const struct td_hash *const hashes[] = {
         &c->parent, &c->pre_state, &c->post_state, &c->last_block_hash,
@@ -104,7 +109,8 @@ bool node_closed_of(struct node_closed *out, const struct node_ledger *l,
     struct td_hash hash;
     if (!b.open && !exec_batch_begin(&b, &l->cursor, h->epoch, h->height, h->ts_ms / 1000u))
         return false;
-    *out = (struct node_closed){.number = b.number,
+    *out = (struct node_closed){.version = exec_cursor_version(now),
+                                .number = b.number,
                                 .epoch = b.epoch,
                                 .first_block = b.first_block,
                                 .last_block = h->height,

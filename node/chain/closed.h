@@ -10,22 +10,31 @@
  *         48   16 inbox from, to         200   32 inputs
  *         64    8 L2 transactions
  *
+ * From protocol version 2 on one more byte follows: the version.
  * The running hash of the inbox is left out: it is the cursor's. */
 #pragma once
 
 #include "executor/batch.h"
 #include "node/exec/ledger.h"
 
-#define NODE_CLOSED_BYTES 360u
+#define NODE_CLOSED_BYTES 360u /* of version 1 */
+#define NODE_CLOSED_BYTES_MAX (NODE_CLOSED_BYTES + 1u)
 
 struct node_closed {
+    uint32_t version; /* of the protocol, as all its blocks have it: 1 or 2 */
     uint64_t number, epoch, first_block, last_block, first_time, last_time, inbox_from, inbox_to,
         tx_count;
     struct td_hash parent, pre_state, post_state, last_block_hash, inputs, messages, imports, on,
         off;
 };
 
-void node_closed_encode(uint8_t out[NODE_CLOSED_BYTES], const struct node_closed *c);
+static inline size_t node_closed_bytes(uint32_t version)
+{
+    return version == 1u ? NODE_CLOSED_BYTES : NODE_CLOSED_BYTES_MAX;
+}
+
+/* Fills out[node_closed_bytes]. */
+void node_closed_encode(uint8_t *out, const struct node_closed *c);
 /* Exactly one encoding; TD_E_CORRUPT. */
 TD_MUST_CHECK enum td_error node_closed_decode(struct node_closed *out, struct td_bytes bytes);
 

@@ -67,14 +67,6 @@ static void fill_record(const struct node_ledger *l, const struct bft_header *h,
         out->core.batch_hash = r->batch_hash;
 }
 
-/* Skipped, and yet it may be taken later: another block has room, the fee falls, the nonce comes.
- */
-static bool may_come_back(enum exec_tx_verdict v)
-{
-    return v == EXEC_TX_BLOCK_GAS || v == EXEC_TX_BLOCK_NATIVE || v == EXEC_TX_FEE_CAP_TOO_LOW ||
-           v == EXEC_TX_NONCE_TOO_HIGH;
-}
-
 static enum td_error fill_lists(const struct node_ledger *l, struct node_executed *out)
 {
     const struct exec_block *b = &l->block;
@@ -87,7 +79,7 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
         return TD_E_NOMEM;
     for (uint32_t i = 0; i < b->payload_count; i++) {
         struct td_hash *hash = &hashes[out->hash_count];
-        if (may_come_back(r->txs[i].verdict))
+        if (exec_tx_may_run_later(r->txs[i].verdict))
             continue;
         if (b->payload[i].len > 0 &&
             b->payload[i].ptr[0] == EXEC_TX_DEPOSIT) /* whose result names L1's hash */
@@ -114,6 +106,8 @@ static enum td_error fill(const struct node_ledger *l, const struct bft_header *
     out->skipped = l->result.skipped;
     out->gas_used = l->result.gas_used;
     out->native_used = l->result.native_used;
+    out->gas_limits = l->result.gas_limits;
+    out->pubdata_bytes = l->result.pubdata_bytes;
     out->base_fee_next = l->next_cursor.base_fee;
     out->batch_first = ends ? closed.first_block : 0;
     enum td_error err = fill_lists(l, out);
@@ -152,7 +146,8 @@ static enum td_error archive(const struct node_chain *c, const struct bft_header
 {
     const struct node_ledger *l = &c->ledger;
     struct node_archive_batch batch = {.hash = l->result.batch_hash,
-                                       .inbox_acc = l->next_cursor.inbox_acc};
+                                       .inbox_acc = l->next_cursor.inbox_acc,
+                                       .native_used = l->batch.native_used + l->result.native_used};
     const struct node_archive_block block = {
         .native_used = l->result.native_used,
         .start_words = start_words,

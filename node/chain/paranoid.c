@@ -8,9 +8,8 @@
 #include "executor/rv32/machine.h"
 #include "node/chain/chain_internal.h"
 
-/* Half a minute of emulation: a block has at most 2^27 native units, so one that comes here loops.
- */
-#define CLK_LIMIT (UINT64_C(1) << 33)
+/* A unit pays for about an instruction: a run that takes so many times its units loops. */
+#define CLK_LIMIT(units) (64u * (units) + (UINT64_C(1) << 30))
 /* Sixteen times today's. */
 #define IMAGE_BYTES_MAX ((size_t)16 << 20)
 
@@ -66,7 +65,7 @@ void node_paranoid_free(struct node_paranoid *p)
 /* ---- a block */
 
 static enum td_error emulate(const struct node_paranoid *p, struct rv32_machine *m,
-                             const uint32_t *words, size_t count)
+                             const uint32_t *words, size_t count, uint64_t units)
 {
     struct td_arena memory;
     uint32_t *input = malloc(4u * (count + 1u));
@@ -81,7 +80,7 @@ static enum td_error emulate(const struct node_paranoid *p, struct rv32_machine 
     enum td_error err = rv32_init(m, &p->program, memory.base, RV32_RAM_BYTES_MAX, (uint8_t *)input,
                                   4u * (count + 1u));
     if (err == TD_OK)
-        (void)rv32_run(m, CLK_LIMIT);
+        (void)rv32_run(m, CLK_LIMIT(units));
     td_mem_arena_free(&memory);
     free(input);
     return err;
@@ -116,6 +115,7 @@ static enum td_error compare(struct node_chain *c, const struct rv32_machine *m)
 enum td_error node_paranoid_check(struct node_chain *c, size_t count)
 {
     struct rv32_machine m;
-    enum td_error err = emulate(c->paranoid, &m, c->ledger.writer.words, count);
+    enum td_error err =
+        emulate(c->paranoid, &m, c->ledger.writer.words, count, c->ledger.result.native_used);
     return err == TD_OK ? compare(c, &m) : err;
 }

@@ -66,7 +66,7 @@ static void put_head(struct saving *s, const struct node_chain *c)
 
 static void put_blocks(struct saving *s, const struct node_chain *c)
 {
-    uint8_t buf[8u + NODE_CURSOR_BYTES];
+    uint8_t buf[8u + NODE_CURSOR_BYTES_MAX];
     for (uint32_t i = c->past.count; i > 0; i--) {
         const struct node_past_block *b =
             c->past.ring[(c->ledger.cursor.number + 1u - i) % NODE_PAST_BLOCKS];
@@ -74,7 +74,9 @@ static void put_blocks(struct saving *s, const struct node_chain *c)
         td_writer_init(&w, buf, sizeof buf);
         td_put_u32(&w, b->account_count);
         td_put_u32(&w, b->slot_count);
-        node_cursor_encode(td_put_space(&w, NODE_CURSOR_BYTES), &b->point.cursor, &b->point.batch);
+        node_cursor_encode(
+            td_put_space(&w, node_cursor_bytes(exec_cursor_version(&b->point.cursor))),
+            &b->point.cursor, &b->point.batch);
         put(s, &w);
     }
 }
@@ -243,7 +245,7 @@ static void get_blocks(struct loading *l)
     uint64_t now = l->c->ledger.cursor.number;
     for (uint64_t n = l->first; n <= l->newest && l->r.err == TD_OK; n++) {
         uint32_t accounts = td_get_u32(&l->r), slots = td_get_u32(&l->r);
-        struct td_bytes bytes = td_get_view(&l->r, NODE_CURSOR_BYTES);
+        struct td_bytes bytes = node_cursor_view(&l->r);
         struct node_chain_point point;
         if (l->r.err == TD_OK && (node_cursor_decode(&point.cursor, &point.batch, bytes) != TD_OK ||
                                   point.cursor.number != n - 1u ||

@@ -49,8 +49,9 @@ void node_payload_encode(uint8_t *out, const struct td_bytes *entries, uint32_t 
 static bool entries_fit(const struct node_genesis *g, const struct bft_header *header,
                         const struct td_bytes *entries, uint32_t count)
 {
+    const uint32_t most = exec_tx_bytes_max(bft_header_version(header));
     for (uint32_t i = 0; i < count; i++) {
-        if (entries[i].len == 0 || entries[i].len > TD_TX_BYTES_MAX)
+        if (entries[i].len == 0 || entries[i].len > most)
             return false;
         /* Without deposits, as on a chain without L1, nothing of the inbox can be the next. */
         if (entries[i].ptr[0] == EXEC_TX_DEPOSIT && header->origin.deposit_count == 0)
@@ -64,9 +65,11 @@ static bool fits(const struct node_genesis *g, const struct bft_header *header,
                  struct td_bytes payload, struct td_bytes *entries)
 {
     uint32_t count;
-    return payload.len == header->payload_bytes && payload.len <= g->payload_bytes_max &&
+    return bft_header_version(header) <= EXEC_VERSION_MAX && payload.len == header->payload_bytes &&
+           payload.len <= g->payload_bytes_max &&
            node_payload_decode(payload, entries, &count) == TD_OK && count == header->tx_count &&
-           entries_fit(g, header, entries, count) && exec_payload_fits(&g->params, entries, count);
+           entries_fit(g, header, entries, count) &&
+           exec_payload_valid(&g->params, bft_header_version(header), entries, count);
 }
 
 bool node_chain_payload_fits(const struct node_genesis *g, const struct bft_header *header,

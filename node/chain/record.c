@@ -256,12 +256,17 @@ static void get_batch(struct td_reader *r, struct exec_batch *b)
     b->data_bytes = td_get_u64(r);
 }
 
-void node_cursor_encode(uint8_t out[NODE_CURSOR_BYTES], const struct exec_cursor *c,
-                        const struct exec_batch *b)
+struct td_bytes node_cursor_view(struct td_reader *r)
+{
+    struct td_reader ahead = *r;
+    return td_get_view(r, node_cursor_bytes(td_get_u8(&ahead)));
+}
+
+void node_cursor_encode(uint8_t *out, const struct exec_cursor *c, const struct exec_batch *b)
 {
     struct td_writer w;
-    td_writer_init(&w, out, NODE_CURSOR_BYTES);
-    td_put_u8(&w, NODE_RECORD_VERSION);
+    td_writer_init(&w, out, node_cursor_bytes(exec_cursor_version(c)));
+    td_put_u8(&w, (uint8_t)exec_cursor_version(c));
     put_digest(&w, &c->tree_root);
     td_put_u32(&w, c->leaf_count);
     td_put_u64(&w, c->number);
@@ -273,6 +278,8 @@ void node_cursor_encode(uint8_t out[NODE_CURSOR_BYTES], const struct exec_cursor
     td_put_u64(&w, c->inbox_index);
     td_put_hash(&w, &c->inbox_acc);
     put_batch(&w, b);
+    if (exec_cursor_version(c) != 1u)
+        exec_cursor_extension_encode(td_put_space(&w, EXEC_CURSOR_EXTENSION_BYTES), c);
     filled(&w);
 }
 
@@ -280,7 +287,8 @@ enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b, st
 {
     struct td_reader r;
     td_reader_init(&r, bytes.ptr, bytes.len);
-    get_version(&r);
+    const uint32_t version = td_get_u8(&r);
+    *c = (struct exec_cursor){.upgrades = 0};
     get_digest(&r, &c->tree_root);
     c->leaf_count = td_get_u32(&r);
     c->number = td_get_u64(&r);
@@ -292,6 +300,13 @@ enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b, st
     c->inbox_index = td_get_u64(&r);
     td_get_hash(&r, &c->inbox_acc);
     get_batch(&r, b);
+    if (version != 1u) {
+        struct td_bytes more = td_get_view(&r, EXEC_CURSOR_EXTENSION_BYTES);
+        if (r.err != TD_OK || exec_cursor_extension_decode(c, more.ptr) != TD_OK ||
+            exec_cursor_version(c) != version)
+            return TD_E_CORRUPT;
+    }
+    b->upgrades = c->upgrades;
     return finish(&r);
 }
 

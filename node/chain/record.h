@@ -10,13 +10,16 @@
  * bytes 8 | native used 8 | base fee 32 | entries 4 | with receipt 4 receipts  version 1 | count 4
  * | per receipt: payload index 4 | hash 32 | type 1 | success 1 | status 1 | gas, native, bytes 3 *
  * 8 | sender 20 | created 20 | logs 4 | per log: address 20 | topics 1 | each 32 | data bytes 4 |
- * data cursor    version 1 | every member of struct exec_cursor, then of struct exec_batch, in
- * order
+ * data
+ *     cursor    protocol version, 1 or 2 | struct exec_cursor up to inbox_acc, then struct
+ *               exec_batch, member by member | in version 2 the cursor's extension
+ *               (executor/chain.h)
  *
  * Skipped transactions have no receipt; so what eth_ calls transactionIndex and logIndex counts
  * those that have one. */
 #pragma once
 
+#include "base/core/codec.h"
 #include "node/chain/chain.h"
 
 #define NODE_RECORD_VERSION 1u
@@ -25,7 +28,8 @@
 #define NODE_LEAF_BYTES 108u
 #define NODE_STATE_BYTES 21u
 #define NODE_RECORD_BYTES 305u
-#define NODE_CURSOR_BYTES 1446u
+#define NODE_CURSOR_BYTES 1446u /* of version 1 */
+#define NODE_CURSOR_BYTES_MAX (NODE_CURSOR_BYTES + EXEC_CURSOR_EXTENSION_BYTES)
 #define NODE_RECEIPT_BYTES_MIN 107u /* without logs */
 #define NODE_LOG_BYTES_MIN 25u      /* without topics and data */
 
@@ -53,8 +57,14 @@ TD_MUST_CHECK enum td_error node_chain_state_decode(struct bft_chain_state *out,
 void node_record_encode(uint8_t out[NODE_RECORD_BYTES], const struct node_record *r);
 TD_MUST_CHECK enum td_error node_record_decode(struct node_record *out, struct td_bytes bytes);
 
-void node_cursor_encode(uint8_t out[NODE_CURSOR_BYTES], const struct exec_cursor *c,
-                        const struct exec_batch *b);
+static inline size_t node_cursor_bytes(uint32_t version)
+{
+    return version == 1u ? NODE_CURSOR_BYTES : NODE_CURSOR_BYTES_MAX;
+}
+/* The encoding that stands next in a longer text, as long as its first byte says. */
+struct td_bytes node_cursor_view(struct td_reader *r);
+/* Fills out[node_cursor_bytes]. */
+void node_cursor_encode(uint8_t *out, const struct exec_cursor *c, const struct exec_batch *b);
 TD_MUST_CHECK enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b,
                                                struct td_bytes bytes);
 

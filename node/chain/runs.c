@@ -3,88 +3,114 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "executor/genesis.h"
-
 /* Words of a run's start: words in all, blocks. */
 #define RUN_TOTAL 2u
 #define RUN_BLOCKS 3u
 
-/* The run that blocks are added to; behind its length. */
-struct open_run {
-    uint32_t *at;
-    size_t words, cap;
-    uint64_t units;
-    uint32_t blocks;
-};
-
-static enum td_error close_run(struct node_runs *out, struct open_run *r, size_t most)
+/* Each block is kept as a run of its own: the start, then its part. */
+static size_t part_bytes(const struct node_archive_block *b)
 {
-    if (r->blocks == 0)
-        return TD_OK;
-    if (out->count == most)
-        return TD_E_LIMIT;
-    r->at[0] = (uint32_t)(4 * (r->words - 1));
-    r->at[1 + RUN_TOTAL] = (uint32_t)(r->words - 1);
-    r->at[1 + RUN_BLOCKS] = r->blocks;
-    out->list[out->count++] = td_bytes_of((const uint8_t *)r->at, 4 * r->words);
-    *r = (struct open_run){.at = NULL};
-    return TD_OK;
+    return b->run.len - 4u * (size_t)b->start_words;
 }
 
-static enum td_error append(struct open_run *r, const uint8_t *from, size_t words)
+static enum td_error head_of(struct node_archive_block *out, const char *archive, uint64_t height)
 {
-    if (r->words + words > r->cap) {
-        size_t cap = 2 * (r->words + words);
-        uint32_t *more = realloc(r->at, 4 * cap);
-        if (more == NULL)
-            return TD_E_NOMEM;
-        r->at = more;
-        r->cap = cap;
-    }
-    memcpy(r->at + r->words, from, 4 * words);
-    r->words += words;
-    return TD_OK;
-}
-
-static enum td_error add_block(struct node_runs *out, struct open_run *r,
-                               const struct node_archive_block *b, size_t most)
-{
-    static const uint8_t LENGTH[4];
-    const uint8_t *own = b->run.ptr + 4 * (size_t)b->start_words;
-    enum td_error err = TD_OK;
-    if (b->run.len == 0)
+    enum td_error err = node_archive_block_head(archive, height, out);
+    if (err == TD_OK && out->run.len == 0)
         return TD_E_NOTFOUND;
-    if (r->units + b->native_used > EXEC_NATIVE_PROVEN_MAX)
-        err = close_run(out, r, most);
-    if (err == TD_OK && r->blocks == 0) {
-        err = append(r, LENGTH, 1);
-        if (err == TD_OK)
-            err = append(r, b->run.ptr, b->start_words);
+    return err == TD_OK && out->start_words <= RUN_BLOCKS ? TD_E_CORRUPT : err;
+}
+
+enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t first, uint64_t last)
+{
+    *units = 0;
+    for (uint64_t height = first; height <= last; height++) {
+        struct node_archive_block b;
+        enum td_error err = head_of(&b, archive, height);
+        if (err != TD_OK)
+            return err;
+        *units += b.native_used;
     }
-    r->units += b->native_used;
-    r->blocks++;
-    return err == TD_OK ? append(r, own, b->run.len / 4 - b->start_words) : err;
+    return TD_OK;
+}
+
+/* How many blocks the run from `first` on has, and how many bytes behind its length. */
+static enum td_error measure(uint32_t *blocks, size_t *bytes, const char *archive, uint64_t first,
+                             uint64_t last)
+{
+    struct node_archive_block b;
+    enum td_error err = head_of(&b, archive, first);
+    if (err != TD_OK)
+        return err;
+    uint64_t units = b.native_used;
+    *bytes = b.run.len;
+    for (*blocks = 1; *blocks <= last - first && *blocks < EXEC_RUN_BLOCKS_MAX; ++*blocks) {
+        err = head_of(&b, archive, first + *blocks);
+        if (err != TD_OK || units + b.native_used > NODE_RUN_UNITS ||
+            *bytes + part_bytes(&b) > NODE_RUN_BYTES)
+            break;
+        units += b.native_used;
+        *bytes += part_bytes(&b);
+    }
+    return err;
+}
+
+/* The first block's start and every block's part fill out[bytes] exactly. */
+static enum td_error join(uint8_t *out, size_t bytes, const char *archive, uint64_t first,
+                          uint32_t blocks)
+{
+    for (uint32_t i = 0; i < blocks; i++) {
+        struct node_archive_block b;
+        uint8_t *room;
+        enum td_error err = node_archive_block(archive, first + i, &room, &b);
+        if (err != TD_OK)
+            return err;
+        const size_t len = i == 0 ? b.run.len : part_bytes(&b);
+        if (len <= bytes)
+            memcpy(out, b.run.ptr + b.run.len - len, len);
+        free(room);
+        if (len > bytes)
+            return TD_E_CORRUPT;
+        out += len;
+        bytes -= len;
+    }
+    return bytes == 0 ? TD_OK : TD_E_CORRUPT;
+}
+
+enum td_error node_runs_next(struct td_bytes *run, const char *archive, uint64_t *height,
+                             uint64_t last)
+{
+    uint32_t blocks;
+    size_t bytes;
+    *run = td_bytes_of(NULL, 0);
+    enum td_error err = measure(&blocks, &bytes, archive, *height, last);
+    if (err != TD_OK)
+        return err;
+    uint32_t *words = malloc(4u + bytes);
+    err =
+        words == NULL ? TD_E_NOMEM : join((uint8_t *)(words + 1), bytes, archive, *height, blocks);
+    if (err != TD_OK) {
+        free(words);
+        return err;
+    }
+    words[0] = (uint32_t)bytes;
+    words[1 + RUN_TOTAL] = (uint32_t)(bytes / 4u);
+    words[1 + RUN_BLOCKS] = blocks;
+    *run = td_bytes_of((const uint8_t *)words, 4u + bytes);
+    *height += blocks;
+    return TD_OK;
 }
 
 enum td_error node_runs_collect(struct node_runs *out, const char *archive, uint64_t first,
                                 uint64_t last, size_t most)
 {
-    struct open_run r = {.at = NULL};
-    enum td_error err = TD_OK;
     *out = (struct node_runs){.list = calloc(most, sizeof *out->list)};
-    if (out->list == NULL)
-        return TD_E_NOMEM;
-    for (uint64_t height = first; height <= last && err == TD_OK; height++) {
-        struct node_archive_block b;
-        uint8_t *room;
-        err = node_archive_block(archive, height, &room, &b);
-        if (err == TD_OK)
-            err = add_block(out, &r, &b, most);
-        free(room);
+    enum td_error err = out->list == NULL ? TD_E_NOMEM : TD_OK;
+    while (err == TD_OK && first <= last) {
+        err = out->count == most ? TD_E_LIMIT
+                                 : node_runs_next(&out->list[out->count], archive, &first, last);
+        out->count += err == TD_OK ? 1u : 0u;
     }
-    if (err == TD_OK)
-        err = close_run(out, &r, most);
-    free(r.at);
     return err;
 }
 

@@ -17,8 +17,8 @@
 #define TIMESTAMP_MS_MAX (UINT64_C(1) << 48)
 /* What jansson's numbers have room for. */
 #define NUMBER_MAX ((uint64_t)INT64_MAX)
-/* Any transaction the pool takes fits a block. */
-#define BLOCK_BYTES_MIN TD_TX_BYTES_MAX
+/* Any transaction the pool takes fits a block; from version 2 on with its 4 bytes of framing. */
+#define BLOCK_BYTES_MIN(version) ((version) == 1u ? TD_TX_BYTES_MAX : TD_TX_BYTES_MAX_V2 + 4u)
 /* Parsed, a text grows at most so much: a slot of 64 bytes has 10 characters and more. */
 #define PARSED_BYTES(len) (8u * (len) + (1u << 20))
 
@@ -125,6 +125,42 @@ static void get_batch(struct parse *p, const json_t *root)
     node_json_at(&p->json, "%s", "");
 }
 
+/* A key of the other version is named as such, with what stands in its place. */
+static void check_version_keys(struct parse *p, const json_t *root)
+{
+    static const char *const KEYS[2][2] = {{"nativeLimit", "txNativeMax"},
+                                           {"nativeTarget", "dataTarget"}};
+    const bool first = p->g->version == 1u;
+    for (size_t i = 0; i < 2u; i++) {
+        if (json_object_get(root, KEYS[first][i]) == NULL)
+            continue;
+        refuse(p, TD_E_MALFORMED, KEYS[first][i],
+               first ? "belongs to version 2.  A new chain says \"version\":2; the file of a "
+                       "running chain never changes, not even for an upgrade"
+                     : "belongs to version 1.  Version 2 states nativeTarget and dataTarget; the "
+                       "file of a running chain never changes, not even for an upgrade");
+    }
+}
+
+/* Bounds are exec_genesis_check's; those of version 2 are named here, with their keys. */
+static void get_meters(struct parse *p, const json_t *root)
+{
+    struct node_genesis *g = p->g;
+    struct exec_chain *c = &g->params;
+    c->gas_limit = number(p, root, "gasLimit", 0, NUMBER_MAX);
+    if (g->version == 1u) {
+        c->native_limit = number(p, root, "nativeLimit", 0, NUMBER_MAX);
+        c->prices.tx_native_max = number(p, root, "txNativeMax", 0, NUMBER_MAX);
+        c->prices.native_per_gas = number(p, root, "nativePerGas", 0, NUMBER_MAX);
+        c->prices.gas_per_pubdata_byte = number(p, root, "gasPerPubdataByte", 0, NUMBER_MAX);
+        return;
+    }
+    g->native_target = number(p, root, "nativeTarget", EXEC_NATIVE_TARGET_MIN, EXEC_TARGET_MAX);
+    g->data_target = number(p, root, "dataTarget", EXEC_DATA_TARGET_MIN, EXEC_TARGET_MAX);
+    c->prices.native_per_gas = number(p, root, "nativePerGas", EXEC_NATIVE_PER_GAS_MIN, NUMBER_MAX);
+    c->prices.gas_per_pubdata_byte = number(p, root, "gasPerPubdataByte", 0, EXEC_GAS_PER_BYTE_MAX);
+}
+
 static void get_limits(struct parse *p, const json_t *root)
 {
     struct node_genesis *g = p->g;
@@ -134,14 +170,9 @@ static void get_limits(struct parse *p, const json_t *root)
     g->epoch_length = number(p, root, "epochLength", TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
     g->validators_max = (uint32_t)number(p, root, "validatorsMax", 1, TD_VALIDATORS_MAX);
     g->txs_max = (uint32_t)number(p, root, "maxBlockTxs", 1, TD_TXS_PER_BLOCK_MAX);
-    g->payload_bytes_max =
-        (uint32_t)number(p, root, "maxBlockBytes", BLOCK_BYTES_MIN, TD_PAYLOAD_BYTES_MAX);
-    /* Their bounds are exec_genesis_check's. */
-    c->gas_limit = number(p, root, "gasLimit", 0, NUMBER_MAX);
-    c->native_limit = number(p, root, "nativeLimit", 0, NUMBER_MAX);
-    c->prices.tx_native_max = number(p, root, "txNativeMax", 0, NUMBER_MAX);
-    c->prices.native_per_gas = number(p, root, "nativePerGas", 0, NUMBER_MAX);
-    c->prices.gas_per_pubdata_byte = number(p, root, "gasPerPubdataByte", 0, NUMBER_MAX);
+    g->payload_bytes_max = (uint32_t)number(p, root, "maxBlockBytes", BLOCK_BYTES_MIN(g->version),
+                                            TD_PAYLOAD_BYTES_MAX);
+    get_meters(p, root);
     node_json_u256(&p->json, root, "baseFeeMin", &c->base_fee_min);
     node_json_u256(&p->json, root, "baseFee", &g->base_fee);
     node_json_addr(&p->json, root, "feeVault", &c->fee_vault);
@@ -330,6 +361,11 @@ static void get_alloc(struct parse *p, const json_t *root)
 
 /* ---- the whole */
 
+#define KEYS_OF(meters)                                                                            \
+    "version name l1 chainId timestampMs blockIntervalMs deltaMs epochLength validatorsMax "       \
+    "maxBlockTxs maxBlockBytes gasLimit " meters " nativePerGas gasPerPubdataByte baseFeeMin "     \
+    "baseFee feeVault batch validators development alloc"
+
 static void get_all(struct parse *p, const json_t *root)
 {
     struct node_genesis *g = p->g;
@@ -337,12 +373,11 @@ static void get_all(struct parse *p, const json_t *root)
         node_json_fail(&p->json, NULL, "not an object");
         return;
     }
-    (void)number(p, root, "version", NODE_GENESIS_VERSION, NODE_GENESIS_VERSION);
+    g->version = (uint32_t)number(p, root, "version", 1, NODE_GENESIS_VERSION);
+    check_version_keys(p, root);
     node_json_known(&p->json, root,
-                    "version name l1 chainId timestampMs blockIntervalMs deltaMs epochLength "
-                    "validatorsMax maxBlockTxs maxBlockBytes gasLimit nativeLimit txNativeMax "
-                    "nativePerGas gasPerPubdataByte baseFeeMin baseFee feeVault batch validators "
-                    "development alloc");
+                    g->version == 1u ? KEYS_OF("nativeLimit txNativeMax")
+                                     : KEYS_OF("nativeTarget dataTarget"));
     text(p, root, "name", g->name, sizeof g->name);
     get_l1(p, root);
     g->chain_id = number(p, root, "chainId", 1, NUMBER_MAX);
@@ -455,9 +490,10 @@ void node_genesis_free(struct node_genesis *g)
 
 /* ---- defaults */
 
-void node_genesis_defaults(struct node_genesis *g)
+void node_genesis_defaults_v1(struct node_genesis *g)
 {
     *g = (struct node_genesis){
+        .version = 1,
         .name = "devnet",
         .l1_chain_id = 31337,
         .chain_id = 271828,
@@ -485,4 +521,15 @@ void node_genesis_defaults(struct node_genesis *g)
         .prices = {.native_per_gas = 100, .gas_per_pubdata_byte = 16, .tx_native_max = 2700000},
         .fee_vault = {{0xfe, 0xee}},
     };
+}
+
+void node_genesis_defaults(struct node_genesis *g)
+{
+    node_genesis_defaults_v1(g);
+    g->version = 2;
+    g->params.native_limit = 0;
+    g->params.prices = (struct exec_prices){.native_per_gas = EXEC_NATIVE_PER_GAS_DEFAULT,
+                                            .gas_per_pubdata_byte = EXEC_GAS_PER_BYTE_DEFAULT};
+    g->native_target = EXEC_NATIVE_TARGET_DEFAULT;
+    g->data_target = EXEC_DATA_TARGET_DEFAULT;
 }

@@ -3,9 +3,9 @@
  * JSON, strict: an unknown or repeated key, a missing one, a number out of range are errors with
  * line and column where the parser knows them and with the path of the key ("validators[2].stake").
  *
- *     {"version":1,"name":"devnet","l1":{"chainId":31337,"contract":"0x.."},"chainId":271828,
+ *     {"version":2,"name":"devnet","l1":{"chainId":31337,"contract":"0x.."},"chainId":271828,
  *      "timestampMs":N, "blockIntervalMs":1000,"deltaMs":250,"epochLength":N,"validatorsMax":128,
- *      "maxBlockTxs":..,"maxBlockBytes":..,"gasLimit":..,"nativeLimit":..,"txNativeMax":..,
+ *      "maxBlockTxs":..,"maxBlockBytes":..,"gasLimit":..,"nativeTarget":..,"dataTarget":..,
  *      "nativePerGas":..,"gasPerPubdataByte":..,"baseFeeMin":"0x..","baseFee":"0x..",
  *      "feeVault":"0x..","batch":{"blocksMin":..,"blocksMax":..,"msMax":..,"nativeMax":..,
  *      "bytesMax":..},
@@ -14,15 +14,18 @@
  *      "development":true,
  *      "alloc":{"0x..":{"balance":"0x..","nonce":N,"code":"0x..","storage":{"0x..":"0x.."}}}}
  *
+ * `version` is the protocol version of block 0.  A file of version 1 has "nativeLimit" and
+ * "txNativeMax" in the place of the two targets; it stays as it is when its chain is upgraded.
+ *
  * 1. configHash = keccak of the canonical form: the keys in the order above, no white space, hex in
  *    lower case without leading zeros where it is a number, alloc sorted by address, storage by
  * slot, validators by address.  transport/host/port of validators are hints for dialling and are
  * left out of it, as is name.  So two files that differ in layout only are one chain.
  * 2. The genesis block's header [P-2.7]: epoch = round = height = 0, tsMs = timestampMs,
- * payloadRoot = configHash, everything else zero; genesis_hash is its block hash and so binds every
- * parameter, every validator and every account.  The cursor before block 1 has block_hash =
- * genesis_hash; state_commitment is exec_cursor_commit of it, and genesis_result the result digest
- * of height 0 with it [P-2.4], other roots zero.
+ * payloadRoot = configHash, the version, everything else zero; genesis_hash is its block hash and
+ * so binds every parameter, every validator and every account.  The cursor before block 1 has
+ * block_hash = genesis_hash; state_commitment is exec_cursor_commit of it, and genesis_result the
+ * result digest of height 0 with it [P-2.4], other roots zero.
  * 3. The checks are executor/genesis.h's (exec_genesis_check), consensus/validators.h's, and the
  *    bounds of base/core/limits.h. */
 #pragma once
@@ -56,6 +59,7 @@ struct node_genesis_account {
 };
 
 struct node_genesis {
+    uint32_t version; /* of the protocol at block 0: 1 or 2 */
     char name[64];
     bool development; /* fault injection and published keys are allowed */
     uint64_t l1_chain_id, chain_id;
@@ -66,6 +70,8 @@ struct node_genesis {
     uint32_t batch_blocks_min, batch_blocks_max;
     uint64_t batch_ms_max, batch_native_max, batch_bytes_max;
     struct exec_chain params; /* config_hash filled */
+    uint64_t native_target;   /* version 2: units a block above which the base fee rises */
+    uint64_t data_target;     /* version 2: the same in published bytes */
     struct exec_u256 base_fee;
     uint32_t validator_count;
     struct node_genesis_validator validators[BFT_SIGNERS_MAX];
@@ -99,8 +105,10 @@ void node_genesis_free(struct node_genesis *g);
 int node_genesis_write(const struct node_genesis *g, FILE *out);
 
 /* Everything not specific to a chain set to the defaults of a development chain: limits from
- * base/core/limits.h, gas 30 M, executor defaults that pass exec_genesis_check.  No validators. */
+ * base/core/limits.h, gas 30 M, executor defaults that pass exec_genesis_check.  No validators.
+ * Version 2; and version 1, for tests of upgrades. */
 void node_genesis_defaults(struct node_genesis *g);
+void node_genesis_defaults_v1(struct node_genesis *g);
 
 /* Put the genesis accounts into a fresh ledger (l->params and cursor set from g) and close it.
  * Errors of the ledger. */

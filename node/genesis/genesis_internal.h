@@ -3,7 +3,7 @@
 
 #include "node/genesis/genesis.h"
 
-#define NODE_GENESIS_VERSION 1u
+#define NODE_GENESIS_VERSION 2u /* the newest */
 
 /* Where text goes. */
 struct node_genesis_sink {

@@ -32,6 +32,7 @@ void node_genesis_hash(struct node_genesis *g)
     g->params.contract = g->contract;
     g->params.config_hash = g->config_hash;
     g->header = (struct bft_header){.ts_ms = g->timestamp_ms, .payload_root = g->config_hash};
+    bft_header_set_version(&g->header, g->version);
     bft_header_hash(&g->genesis_hash, &g->header);
 }
 
@@ -54,6 +55,8 @@ enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledge
     l->cursor.ts_ms = g->timestamp_ms;
     l->cursor.block_hash = g->genesis_hash;
     l->cursor.base_fee = g->base_fee;
+    if (g->version != 1u)
+        exec_cursor_start_v2(&l->cursor, g->native_target, g->data_target);
     enum td_error err = node_ledger_genesis_begin(l);
     for (uint32_t i = 0; i < g->account_count && err == TD_OK; i++)
         err = put_account(l->genesis, &g->accounts[i]);

@@ -130,8 +130,13 @@ static void limits(struct emit *e, const struct node_genesis *g)
     top_number(e, "maxBlockTxs", g->txs_max);
     top_number(e, "maxBlockBytes", g->payload_bytes_max);
     top_number(e, "gasLimit", p->gas_limit);
-    top_number(e, "nativeLimit", p->native_limit);
-    top_number(e, "txNativeMax", p->prices.tx_native_max);
+    if (g->version == 1u) {
+        top_number(e, "nativeLimit", p->native_limit);
+        top_number(e, "txNativeMax", p->prices.tx_native_max);
+    } else {
+        top_number(e, "nativeTarget", g->native_target);
+        top_number(e, "dataTarget", g->data_target);
+    }
     top_number(e, "nativePerGas", p->prices.native_per_gas);
     top_number(e, "gasPerPubdataByte", p->prices.gas_per_pubdata_byte);
     top(e, "baseFeeMin");
@@ -199,7 +204,7 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
 {
     struct emit e = {.to = sink, .canonical = canonical};
     open(&e, "{");
-    top_number(&e, "version", NODE_GENESIS_VERSION);
+    top_number(&e, "version", g->version);
     if (!canonical) {
         top(&e, "name");
         string(&e, g->name);

@@ -55,7 +55,7 @@ void node_rpc_fail_error(struct node_rpc_call *c, enum td_error err, const char 
 {
     if (err == TD_OK)
         return;
-    if (err == TD_E_LIMIT || err == TD_E_NOSPACE)
+    if (err == TD_E_LIMIT || err == TD_E_NOSPACE || err == TD_E_CANCELLED)
         node_rpc_fail(c, NODE_RPC_LIMIT, "%s: more memory or time than one call may take", what);
     else
         node_rpc_fail(c, NODE_RPC_INTERNAL, "%s: %s", what, td_error_text(err));

@@ -45,6 +45,17 @@ static void put_null(struct node_text *t, const char *name)
     node_text_null(t);
 }
 
+void node_rpc_put_version(struct node_text *t, const struct exec_cursor *cursor)
+{
+    put_quantity(t, "protocolVersion", exec_cursor_version(cursor));
+    if (exec_cursor_version(cursor) == 1u)
+        return;
+    put_quantity(t, "nativeTarget", cursor->native_target);
+    put_quantity(t, "dataTarget", cursor->data_target);
+    put_quantity(t, "nativeExcess", cursor->native_excess);
+    put_quantity(t, "dataExcess", cursor->data_excess);
+}
+
 /* ---- transactions */
 
 void node_rpc_gas_price(struct exec_u256 *out, const struct exec_tx *tx,
@@ -289,6 +300,7 @@ static void put_extras(struct node_text *t, const struct node_block *b)
     const struct bft_result *r = &b->exec.result;
     node_text_key(t, "tandem");
     node_text_open(t, '{');
+    put_quantity(t, "protocolVersion", bft_header_version(&b->header));
     put_quantity(t, "epoch", b->header.epoch);
     put_quantity(t, "round", b->header.round);
     put_quantity(t, "proposer", b->header.proposer);

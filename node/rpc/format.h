@@ -41,6 +41,8 @@ TD_MUST_CHECK enum td_error node_rpc_block_tx(struct exec_tx *out, const struct 
                                               const struct node_block *block,
                                               const struct node_receipt *receipt,
                                               struct td_arena *arena);
+/* Members of an open object: the cursor's version and, from version 2 on, targets and excesses. */
+void node_rpc_put_version(struct node_text *t, const struct exec_cursor *cursor);
 /* What one unit of gas cost. */
 void node_rpc_gas_price(struct exec_u256 *out, const struct exec_tx *tx,
                         const struct exec_u256 *base_fee);

@@ -10,7 +10,7 @@ node_rpc_deps = [node_ledger, node_mempool, node_genesis, jansson, version_dep,
   dependency('threads'), dependency('libevent_core')]
 node_rpc_lib = static_library('node_rpc', 'arguments.c', 'call_trace.c', 'calls.c', 'filters.c',
   'format.c', 'load.c', 'logs.c', 'methods_call.c', 'methods_chain.c', 'methods_debug.c',
-  'methods_fee.c', 'methods_filter.c', 'methods_node.c', 'methods_state.c',
+  'methods_fee.c', 'methods_filter.c', 'methods_node.c', 'methods_protocol.c', 'methods_state.c',
   'methods_tandem.c', 'methods_tx.c', 'methods_txpool.c', 'params.c',
   'recover.c', 'replay.c', 'revert.c', 'rpc.c', 'scan.c', 'stage.c', 'state.c', 'step_trace.c',
   'batches.c', 'messages.c', 'text.c',

@@ -51,7 +51,7 @@ static void call(struct node_rpc_call *c)
     if (!run_call(c, &run, CALL) || !judge(c, run.call.verdict))
         return;
     if (!run.call.receipt.success) {
-        node_rpc_fail_run(c, &run.call.receipt);
+        node_rpc_fail_run(c, &run.call);
         return;
     }
     /* Of a creation, wallets expect the code that would be there. */
@@ -63,8 +63,11 @@ static void call(struct node_rpc_call *c)
 }
 
 /* False: answered with why not. */
-static bool estimated(struct node_rpc_call *c, const struct exec_estimate *e)
+static bool estimated(struct node_rpc_call *c, const struct run *run)
 {
+    const struct exec_estimate *e = &run->estimate;
+    const char *cap =
+        e->cap == EXEC_CAP_NONE ? "" : exec_cap_text(e->cap, exec_env_version(&run->stage.env));
     switch (e->verdict) {
     case EXEC_ESTIMATE_OK:
         return true;
@@ -72,11 +75,16 @@ static bool estimated(struct node_rpc_call *c, const struct exec_estimate *e)
         (void)judge(c, e->call.verdict);
         break;
     case EXEC_ESTIMATE_FAILED:
-        node_rpc_fail_run(c, &e->call.receipt);
+        if (e->cap == EXEC_CAP_NONE)
+            node_rpc_fail_run(c, &e->call);
+        else
+            node_rpc_fail(c, NODE_RPC_SERVER, "%s: %s", exec_status_text(e->call.receipt.status),
+                          cap);
         break;
     case EXEC_ESTIMATE_ALLOWANCE:
-        node_rpc_fail(c, NODE_RPC_SERVER, "gas required exceeds allowance (%llu)",
-                      (unsigned long long)e->highest);
+        node_rpc_fail(c, NODE_RPC_SERVER, "gas required exceeds allowance (%llu)%s%s%s",
+                      (unsigned long long)e->highest, cap[0] == '\0' ? "" : ": ", cap,
+                      node_rpc_missing_text(e->call.missing));
         break;
     }
     return false;
@@ -85,14 +93,14 @@ static bool estimated(struct node_rpc_call *c, const struct exec_estimate *e)
 static void estimate_gas(struct node_rpc_call *c)
 {
     struct run run;
-    if (run_call(c, &run, ESTIMATE) && estimated(c, &run.estimate))
+    if (run_call(c, &run, ESTIMATE) && estimated(c, &run))
         node_rpc_answer_quantity(c, run.estimate.gas);
 }
 
 static void create_access_list(struct node_rpc_call *c)
 {
     struct run run;
-    char text[NODE_RPC_REASON_BYTES + 32u];
+    char text[NODE_RPC_RUN_TEXT_BYTES];
     if (!run_call(c, &run, ACCESS_LIST) || !judge(c, run.call.verdict))
         return;
     node_text_open(&c->out, '{');
@@ -115,7 +123,7 @@ static void create_access_list(struct node_rpc_call *c)
     }
     node_text_close(&c->out, ']');
     if (!run.call.receipt.success) {
-        node_rpc_run_text(text, sizeof text, &run.call.receipt);
+        node_rpc_run_text(text, &run.call);
         node_text_key(&c->out, "error");
         node_text_cstring(&c->out, text);
     }
@@ -136,7 +144,7 @@ static void put_quantity(struct node_text *t, const char *name, uint64_t v)
 static void estimate_fee(struct node_rpc_call *c)
 {
     struct run run;
-    if (!run_call(c, &run, ESTIMATE) || !estimated(c, &run.estimate))
+    if (!run_call(c, &run, ESTIMATE) || !estimated(c, &run))
         return;
     const struct exec_call_result *r = &run.estimate.call;
     struct exec_u256 fee, gas = exec_u256_of(run.estimate.gas);

@@ -235,10 +235,27 @@ static void put_ratio(struct node_text *t, uint64_t used, uint64_t limit)
     node_text_put(t, text, (size_t)len);
 }
 
+/* Of the block after `height`, which need not be there yet.  In version 2 it depends on more than
+ * one block, so it is read, not worked out. */
+static void put_fee_after(struct node_rpc_call *c, struct node_text *t, uint64_t height)
+{
+    struct node_chain *chain = c->rpc->backend.chain;
+    struct node_chain_point point;
+    struct node_block next;
+    node_chain_lock(chain);
+    enum td_error err = node_chain_point_at(chain, height, &point);
+    node_chain_unlock(chain);
+    if (err != TD_OK && node_rpc_load(c, height + 1u, false, false, &next) != TD_OK) {
+        node_rpc_fail(c, NODE_RPC_SERVER, "header not found");
+        return;
+    }
+    node_text_item(t);
+    node_text_u256(t, err == TD_OK ? &point.cursor.base_fee : &next.base_fee);
+}
+
 static void put_blocks(struct node_rpc_call *c, struct history *h)
 {
     const struct node_genesis *g = c->rpc->backend.genesis;
-    struct exec_u256 next = next_base_fee(c);
     bool rewards = h->percent_count > 0;
     for (uint64_t n = h->oldest; n < h->oldest + h->count && !c->done; n++) {
         struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
@@ -252,14 +269,9 @@ static void put_blocks(struct node_rpc_call *c, struct history *h)
         put_ratio(&h->ratios, block.gas_used, g->params.gas_limit);
         if (rewards)
             put_rewards(c, h, &block);
-        /* The newest block's successor is not there yet, but its base fee is. */
-        if (n == h->newest)
-            exec_base_fee_next(&next, &block.base_fee, block.gas_used, g->params.gas_limit,
-                               &g->params.base_fee_min);
         td_arena_rewind(&c->worker->arena, mark);
     }
-    node_text_item(&h->fees);
-    node_text_u256(&h->fees, &next);
+    put_fee_after(c, &h->fees, h->newest);
 }
 
 static void put_list(struct node_text *t, const char *name, const struct node_text *items)

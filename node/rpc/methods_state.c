@@ -208,6 +208,7 @@ static void put_cursor(struct node_text *t, const struct exec_cursor *x)
     node_text_quantity(t, x->inbox_index);
     node_text_key(t, "inboxHash");
     node_text_hex(t, x->inbox_acc.b, TD_HASH_BYTES);
+    node_rpc_put_version(t, x);
     node_text_close(t, '}');
 }
 

@@ -295,7 +295,7 @@ static void put_members(struct node_text *t, const struct node_archive_batch *b)
 {
     const struct node_closed *m = &b->closed;
     put_quantity(t, "number", m->number);
-    put_quantity(t, "version", EXEC_BATCH_VERSION);
+    put_quantity(t, "version", m->version);
     put_quantity(t, "epoch", m->epoch);
     put_quantity(t, "firstBlock", m->first_block);
     put_quantity(t, "lastBlock", m->last_block);

@@ -34,11 +34,6 @@ static bool judge(struct node_rpc_call *c, enum exec_tx_verdict v)
 
 static struct send *keep_raw(struct node_rpc_call *c, struct td_bytes raw)
 {
-    if (raw.len > TD_TX_BYTES_MAX) {
-        node_rpc_fail(c, NODE_RPC_SERVER, "oversized data: transaction size %zu, limit %u", raw.len,
-                      TD_TX_BYTES_MAX);
-        return NULL;
-    }
     size_t lists = EXEC_TX_ARENA_BYTES(raw.len);
     struct send *s = node_rpc_keep(c, sizeof *s + raw.len + lists);
     if (s == NULL)
@@ -57,15 +52,18 @@ static void send_prepare(struct node_rpc_call *c)
     if (!node_rpc_params(c, 1, 1) ||
         !node_rpc_read_bytes(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &raw))
         return;
+    node_chain_lock(b->chain);
+    const uint32_t version = exec_cursor_version(node_chain_cursor(b->chain));
+    node_chain_unlock(b->chain);
+    if (raw.len > exec_tx_bytes_max(version)) {
+        node_rpc_fail(c, NODE_RPC_SERVER, "oversized data: transaction size %zu, limit %u", raw.len,
+                      exec_tx_bytes_max(version));
+        return;
+    }
     struct send *s = keep_raw(c, raw);
     if (s == NULL || !judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, b->genesis->chain_id)))
         return;
-    const struct exec_block_env env = {.chain_id = b->genesis->chain_id,
-                                       .gas_limit = b->genesis->params.gas_limit,
-                                       .prices = b->genesis->params.prices};
-    if (s->tx.gas_limit > env.gas_limit)
-        node_rpc_fail(c, NODE_RPC_SERVER, "exceeds block gas limit");
-    else if (judge(c, exec_tx_check(&s->tx, &env))) {
+    if (judge(c, exec_tx_admit(&b->genesis->params, version, &s->tx))) {
         const struct exec_recoverer by = node_chain_recoverer(b->chain);
         (void)judge(c, exec_tx_recover_by(&s->tx, &by));
     }

@@ -5,7 +5,7 @@
 #include "base/host/mem.h"
 #include "executor/block.h"
 
-/* State of a block: as many bytes as a worker has for that of a call. */
+/* State of a block of version 1: as many bytes as a worker has for that of a call. */
 #define STATE_BYTES ((size_t)256 << 20)
 
 struct replay {
@@ -47,7 +47,9 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
                                      .close = close_block,
                                      .vm_bytes = exec_block_vm_bytes(&b->genesis->params),
                                      .tracer = next};
-    if (td_mem_arena_new(&arena, STATE_BYTES + ports.vm_bytes) != TD_OK)
+    const size_t room = bft_header_version(&block->header) == 1u ? STATE_BYTES + ports.vm_bytes
+                                                                 : EXEC_BLOCK_ARENA_BYTES;
+    if (td_mem_arena_new(&arena, room) != TD_OK)
         return TD_E_NOMEM;
     node_rpc_state_init(&state, b, &c->worker->state_arena, block->header.height - 1u);
     const struct exec_reader reader = node_rpc_state_reader(&state);

@@ -61,21 +61,36 @@ void node_rpc_revert_reason(char out[NODE_RPC_REASON_BYTES], struct td_bytes dat
         error_text(out, NODE_RPC_REASON_BYTES, td_bytes_of(data.ptr + 4, data.len - 4u));
 }
 
-void node_rpc_run_text(char *out, size_t cap, const struct exec_receipt *receipt)
+const char *node_rpc_missing_text(enum exec_missing missing)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "";
-    if (receipt->status == EXEC_REVERT)
-        node_rpc_revert_reason(reason, receipt->output);
-    snprintf(out, cap, "%s%s%s", exec_status_text(receipt->status), reason[0] == '\0' ? "" : ": ",
-             reason);
+    switch (missing) {
+    case EXEC_MISSING_NONE:
+        break;
+    case EXEC_MISSING_PRECOMPILE:
+        return " (this chain lacks the precompiles 0x0a to 0x11: KZG and BLS12-381)";
+    case EXEC_MISSING_P256VERIFY:
+        return " (this chain lacks the precompile 0x100, P256VERIFY)";
+    case EXEC_MISSING_CLZ:
+        return " (this chain lacks the opcode CLZ)";
+    }
+    return "";
 }
 
-void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_receipt *receipt)
+void node_rpc_run_text(char out[NODE_RPC_RUN_TEXT_BYTES], const struct exec_call_result *run)
 {
-    char text[NODE_RPC_REASON_BYTES + 32u];
-    node_rpc_run_text(text, sizeof text, receipt);
-    if (receipt->status == EXEC_REVERT)
-        node_rpc_fail_data(c, NODE_RPC_REVERTED, text, receipt->output);
+    char reason[NODE_RPC_REASON_BYTES] = "";
+    if (run->receipt.status == EXEC_REVERT)
+        node_rpc_revert_reason(reason, run->receipt.output);
+    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s", exec_status_text(run->receipt.status),
+             reason[0] == '\0' ? "" : ": ", reason, node_rpc_missing_text(run->missing));
+}
+
+void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *run)
+{
+    char text[NODE_RPC_RUN_TEXT_BYTES];
+    node_rpc_run_text(text, run);
+    if (run->receipt.status == EXEC_REVERT)
+        node_rpc_fail_data(c, NODE_RPC_REVERTED, text, run->receipt.output);
     else
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", text);
 }

@@ -14,8 +14,10 @@ static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exe
     td_arena_rewind(&c->worker->arena, mark);
     if (err != TD_OK)
         return err;
-    const struct exec_header h = {
-        .number = number, .ts_ms = block.header.ts_ms, .prev_hash = block.header.prev_hash};
+    const struct exec_header h = {.version = bft_header_version(&block.header),
+                                  .number = number,
+                                  .ts_ms = block.header.ts_ms,
+                                  .prev_hash = block.header.prev_hash};
     struct node_chain_point point;
     if (block.bare) { /* of the one a node began with only the next one's base fee is known */
         node_chain_lock(c->rpc->backend.chain);
@@ -70,7 +72,9 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                                     .overrides = out->overrides.list,
                                     .override_count = out->overrides.count,
                                     .arena = &w->state_arena,
-                                    .vm_arena = &w->vm_arena};
+                                    .vm_arena = &w->vm_arena,
+                                    .cancelled = node_rpc_state_late,
+                                    .cancelled_self = &out->state};
     return true;
 }
 

@@ -12,15 +12,16 @@ void node_rpc_state_init(struct node_rpc_state *s, const struct node_rpc_backend
                                  .number = number};
 }
 
-static bool is_late(const struct node_rpc_state *s)
+bool node_rpc_state_late(void *self)
 {
+    const struct node_rpc_state *s = self;
     return td_clock_mono_ns(&s->clock) >= s->deadline_ns;
 }
 
 static enum td_error get_account(void *self, const struct td_addr *addr, struct exec_account *out)
 {
     struct node_rpc_state *s = self;
-    if (is_late(s))
+    if (node_rpc_state_late(s))
         return TD_E_LIMIT;
     node_chain_lock(s->chain);
     enum td_error err = node_chain_account_at(s->chain, s->number, addr, out);
@@ -32,7 +33,7 @@ static enum td_error get_slot(void *self, const struct td_addr *addr, const stru
                               struct exec_u256 *out)
 {
     struct node_rpc_state *s = self;
-    if (is_late(s))
+    if (node_rpc_state_late(s))
         return TD_E_LIMIT;
     node_chain_lock(s->chain);
     enum td_error err = node_chain_slot_at(s->chain, s->number, addr, slot, out);
@@ -44,7 +45,7 @@ static enum td_error get_code(void *self, const struct td_hash *code_hash, struc
 {
     struct node_rpc_state *s = self;
     struct td_bytes code = {.ptr = NULL, .len = 0};
-    if (is_late(s))
+    if (node_rpc_state_late(s))
         return TD_E_LIMIT;
     node_chain_lock(s->chain);
     struct exec_reader r = node_chain_state(s->chain);

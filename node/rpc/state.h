@@ -18,3 +18,5 @@ void node_rpc_state_init(struct node_rpc_state *s, const struct node_rpc_backend
                          struct td_arena *arena, uint64_t number);
 /* Borrows *s.  TD_E_NOTFOUND: the state was forgotten while the run went on. */
 struct exec_reader node_rpc_state_reader(struct node_rpc_state *s);
+/* Is the call's time over?  self: a struct node_rpc_state. */
+bool node_rpc_state_late(void *self);

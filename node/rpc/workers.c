@@ -7,9 +7,9 @@
 #include "node/rpc/rpc_internal.h"
 
 /* Address space; pages come when touched.  A block's payload and receipts, its entries and their
- * decoded form are below 128 MiB together (STORE_CHAIN_BYTES_MAX for the receipts' row, as much
+ * decoded form are below this together (STORE_CHAIN_BYTES_MAX for the receipts' row, as much
  * again for their views). */
-#define ARENA_BYTES (256u << 20)
+#define ARENA_BYTES (2u * STORE_CHAIN_BYTES_MAX + (64u << 20))
 /* The state of a run: a block's gas pays for 2,100 a slot, and 640 bytes each are 10 MiB for 30 M;
  * memory copied by creations is larger.  What does not fit ends a call, not the node. */
 #define STATE_BYTES (256u << 20)

@@ -190,7 +190,7 @@ static const char *check_batch(const struct node_snapshot_check *c,
     struct bft_msg m;
     struct td_hash batch_hash;
     struct exec_batch next;
-    uint8_t bytes[NODE_CURSOR_BYTES];
+    uint8_t bytes[NODE_CURSOR_BYTES_MAX];
     const struct bft_header *block = &h->headers[NODE_SNAPSHOT_RESULTS - 1u];
     node_closed_hash(&batch_hash, &h->closed, &c->genesis->params, &h->cursor.inbox_acc);
     if (!block->end_batch || h->closed.last_block != h->height ||
@@ -202,8 +202,9 @@ static const char *check_batch(const struct node_snapshot_check *c,
         return "the batch is not certified";
     node_closed_next(&next, &h->closed, &batch_hash);
     node_cursor_encode(bytes, &h->cursor, &next);
-    return memcmp(bytes, h->cursor_bytes.ptr, sizeof bytes) == 0 ? NULL
-                                                                 : "its open batch is not empty";
+    return memcmp(bytes, h->cursor_bytes.ptr, h->cursor_bytes.len) == 0
+               ? NULL
+               : "its open batch is not empty";
 }
 
 static const char *check_proof(const struct node_snapshot_check *c,

@@ -83,24 +83,25 @@ static void put_view(struct td_writer *w, struct td_bytes b)
 
 #define RESULT_BYTES (5u * TD_HASH_BYTES + 8u)
 #define HEAD_BYTES                                                                                 \
-    (9u + NODE_CURSOR_BYTES + NODE_CLOSED_BYTES + NODE_SNAPSHOT_RESULTS * RESULT_BYTES +           \
-     8u * BFT_BITMAP_WORDS + 1u + 3u * 4u)
+    (9u + NODE_SNAPSHOT_RESULTS * RESULT_BYTES + 8u * BFT_BITMAP_WORDS + 1u + 3u * 4u)
 
 size_t node_snapshot_head_bytes(const struct node_snapshot_head *h)
 {
-    return HEAD_BYTES + (size_t)h->header_count * BFT_HEADER_BYTES + h->proof.len +
-           h->batch_cert.len + h->epoch_cert.len + (size_t)h->root_count * 4u * TD_P2_DIGEST;
+    return HEAD_BYTES + node_cursor_bytes(exec_cursor_version(&h->cursor)) +
+           node_closed_bytes(h->closed.version) + (size_t)h->header_count * BFT_HEADER_BYTES +
+           h->proof.len + h->batch_cert.len + h->epoch_cert.len +
+           (size_t)h->root_count * 4u * TD_P2_DIGEST;
 }
 
 void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
 {
     struct td_writer w;
     td_writer_init(&w, out, node_snapshot_head_bytes(h));
-    td_put_u8(&w, NODE_SNAPSHOT_VERSION);
+    td_put_u8(&w, (uint8_t)exec_cursor_version(&h->cursor));
     td_put_u64(&w, h->height);
-    uint8_t *room = td_put_space(&w, NODE_CURSOR_BYTES);
+    uint8_t *room = td_put_space(&w, node_cursor_bytes(exec_cursor_version(&h->cursor)));
     node_cursor_encode(room, &h->cursor, &h->batch);
-    room = td_put_space(&w, NODE_CLOSED_BYTES);
+    room = td_put_space(&w, node_closed_bytes(h->closed.version));
     node_closed_encode(room, &h->closed);
     for (uint32_t i = 0; i < NODE_SNAPSHOT_RESULTS; i++) {
         const struct bft_result *x = &h->results[i];
@@ -174,13 +175,14 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     struct td_reader r;
     memset(h, 0, sizeof *h);
     td_reader_init(&r, bytes.ptr, bytes.len);
-    if (td_get_u8(&r) != NODE_SNAPSHOT_VERSION)
+    const uint32_t version = td_get_u8(&r);
+    if (version == 0 || version > NODE_SNAPSHOT_VERSION)
         td_reader_fail(&r, TD_E_UNSUPPORTED);
     h->height = td_get_u64(&r);
     if (h->height < NODE_SNAPSHOT_LEADERS || h->height > UINT64_MAX / 2u)
         td_reader_fail(&r, TD_E_MALFORMED);
-    h->cursor_bytes = td_get_view(&r, NODE_CURSOR_BYTES);
-    struct td_bytes closed = td_get_view(&r, NODE_CLOSED_BYTES);
+    h->cursor_bytes = td_get_view(&r, node_cursor_bytes(version));
+    struct td_bytes closed = td_get_view(&r, node_closed_bytes(version));
     if (r.err != TD_OK)
         return r.err;
     if (node_cursor_decode(&h->cursor, &h->batch, h->cursor_bytes) != TD_OK ||

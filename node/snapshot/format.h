@@ -56,13 +56,14 @@ uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length);
 
 /* ---- head
  *
- *     version 1 | height 8 | cursor NODE_CURSOR_BYTES | closed batch NODE_CLOSED_BYTES |
+ *     version 1 | height 8 | cursor (node/chain/record.h) | closed batch (node/chain/closed.h) |
  *     results of height - 2 .. height, each: state, receipts, messages, da, priority 5 * 32, gas 8
  * | excluded 32 | count 1, headers from height - 2 on, 395 each | AttestCert of the last of them |
  *     BatchCert of height | AttestCert that began the epoch, or nothing | roots of chunks, 36 each
  *
- * Certificates: u32 length, then the whole message (consensus/message.h). */
-#define NODE_SNAPSHOT_VERSION 1u
+ * The version is the protocol's at that height, so that a release which cannot go on from a
+ * snapshot says so.  Certificates: u32 length, then the whole message (consensus/message.h). */
+#define NODE_SNAPSHOT_VERSION 2u /* the newest */
 
 struct node_snapshot_head {
     uint64_t height;

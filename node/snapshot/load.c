@@ -131,13 +131,14 @@ static bool put_epoch(struct loading *l, const struct node_snapshot_head *h)
 static bool put_rest(struct loading *l)
 {
     const struct node_snapshot_head *h = node_snapshot_head_of(l->check);
-    uint8_t closed[NODE_CLOSED_BYTES];
+    uint8_t closed[NODE_CLOSED_BYTES_MAX];
     struct td_hash batch_hash;
     node_closed_hash(&batch_hash, &h->closed, &l->genesis->params, &h->cursor.inbox_acc);
     put_results(l, h, &batch_hash);
     node_closed_encode(closed, &h->closed);
     store_chain_put_item(l->db, NODE_ITEM_CURSOR, h->cursor_bytes);
-    store_chain_put_item(l->db, NODE_ITEM_CLOSED, td_bytes_of(closed, sizeof closed));
+    store_chain_put_item(l->db, NODE_ITEM_CLOSED,
+                         td_bytes_of(closed, node_closed_bytes(h->closed.version)));
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     store_chain_put_cert(l->db, NODE_CERT_ATTEST, top->height, h->proof);
     store_chain_put_cert(l->db, NODE_CERT_BATCH, h->height, h->batch_cert);

@@ -76,7 +76,7 @@ void bed_entry(struct bed *b, struct td_bytes entry)
     b->entries[b->count++] = entry;
 }
 
-static struct td_hash add(struct bed *b, uint32_t from, struct exec_tx *tx)
+struct td_hash bed_send(struct bed *b, uint32_t from, struct exec_tx *tx)
 {
     struct td_secp_key key;
     struct td_bytes bytes;
@@ -98,28 +98,28 @@ struct td_hash bed_transfer(struct bed *b, uint32_t from, const struct td_addr *
 {
     struct exec_tx tx = {
         .nonce = b->nonces[from]++, .gas_limit = 100000, .to = *to, .value = exec_u256_of(wei)};
-    return add(b, from, &tx);
+    return bed_send(b, from, &tx);
 }
 
 struct td_hash bed_transfer_at(struct bed *b, uint32_t from, const struct td_addr *to,
                                uint64_t nonce)
 {
     struct exec_tx tx = {.nonce = nonce, .gas_limit = 100000, .to = *to};
-    return add(b, from, &tx);
+    return bed_send(b, from, &tx);
 }
 
 struct td_hash bed_create(struct bed *b, uint32_t from, struct td_bytes init)
 {
     struct exec_tx tx = {
         .nonce = b->nonces[from]++, .gas_limit = 1000000, .is_create = true, .data = init};
-    return add(b, from, &tx);
+    return bed_send(b, from, &tx);
 }
 
 struct td_hash bed_call(struct bed *b, uint32_t from, const struct td_addr *to,
                         struct td_bytes data)
 {
     struct exec_tx tx = {.nonce = b->nonces[from]++, .gas_limit = 1000000, .to = *to, .data = data};
-    return add(b, from, &tx);
+    return bed_send(b, from, &tx);
 }
 
 /* ---- blocks */
@@ -137,6 +137,8 @@ void bed_block(struct bed *b, bool end_batch)
                              .prev_hash = c->block_hash,
                              .ts_ms = c->ts_ms + 1000u,
                              .tx_count = b->count};
+    bft_header_set_version(h, exec_cursor_version(c) + (b->raise ? 1u : 0u));
+    b->raise = false;
     for (uint32_t i = 0; i < b->count; i++)
         td_keccak256(&hashes[i], b->entries[i].ptr, b->entries[i].len);
     h->payload_bytes = (uint32_t)node_payload_bytes(b->entries, b->count);

@@ -24,6 +24,7 @@ struct bed {
     /* The next block's payload. */
     struct td_bytes entries[BED_ENTRIES_MAX];
     uint32_t count;
+    bool raise;       /* the next block raises the protocol version */
     uint8_t *payload; /* of the newest block, malloc'ed */
     size_t payload_len;
     struct bft_header header; /* of the newest block */
@@ -44,6 +45,8 @@ struct td_hash bed_call(struct bed *b, uint32_t from, const struct td_addr *to,
                         struct td_bytes data);
 struct td_hash bed_transfer_at(struct bed *b, uint32_t from, const struct td_addr *to,
                                uint64_t nonce);
+/* Any of type 2: chain id, fees and signature are filled here. */
+struct td_hash bed_send(struct bed *b, uint32_t from, struct exec_tx *tx);
 void bed_entry(struct bed *b, struct td_bytes entry);
 
 /* Header and payload of the entries so far, following the cursor; end_batch as told. */

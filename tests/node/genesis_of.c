@@ -6,6 +6,8 @@
 
 #include "base/core/assert.h"
 
+uint32_t genesis_version = 1;
+
 void genesis_key(struct td_secp *secp, struct td_secp_key *key, uint32_t i)
 {
     uint8_t secret[32] = {[30] = (uint8_t)((i + 1u) >> 8), [31] = (uint8_t)(i + 1u)};
@@ -21,7 +23,10 @@ void genesis_of(struct node_genesis *g)
     struct td_secp_key key;
     struct td_secp_pub pub;
     TD_ASSERT(secp != NULL);
-    node_genesis_defaults(g);
+    if (genesis_version == 1u)
+        node_genesis_defaults_v1(g);
+    else
+        node_genesis_defaults(g);
     g->development = true;
     g->timestamp_ms = 1700000000000;
     g->contract = (struct td_addr){{0xc0}};

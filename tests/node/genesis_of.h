@@ -6,6 +6,9 @@
 #define GENESIS_VALIDATORS 3u
 #define GENESIS_ACCOUNTS 5u
 
+/* Protocol version of the chains made from now on: 1 until a test sets it. */
+extern uint32_t genesis_version;
+
 /* Secret of validator or account i: i + 1 as a 256-bit number. */
 void genesis_key(struct td_secp *secp, struct td_secp_key *key, uint32_t i);
 /* Defaults and these members; accounts and slots are static memory, so one at a time. */

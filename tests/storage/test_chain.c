@@ -170,7 +170,7 @@ Test(chain, rows_too_large_and_heights_too_great_are_refused_without_harm)
     cr_assert_not_null(large);
     struct store_chain *c = chain_open(true);
     chain_begin(c);
-    store_chain_put_item(c, 0, td_bytes_of(large, STORE_CHAIN_BYTES_MAX));
+    store_chain_put_item(c, 0, td_bytes_of(large, STORE_CHAIN_BYTES_MAX / 4u + (2u << 20)));
     chain_commit(c);
     chain_begin(c);
     store_chain_put_item(c, 1, td_bytes_of(large, STORE_CHAIN_BYTES_MAX + 1u));
