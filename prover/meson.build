@@ -14,7 +14,8 @@ prover_src = files(
 subdir('machine')
 subdir('segment')
 subdir('circuit')
-prover_src += prover_machine_src + prover_segment_src + prover_circuit_src
+subdir('legacy')
+prover_src += prover_machine_src + prover_segment_src + prover_circuit_src + prover_legacy_src
 
 # Kernels, compiled for each instruction set; the processor is asked before one is called
 # (field/path.h).  Those in lanes also serve the plain path, whatever -march says.
@@ -36,7 +37,7 @@ endif
 prover_math = meson.get_compiler('c').find_library('m', required: false)
 
 # Only stark/params.c differs between the two libraries.
-prover_common_src = []
+prover_common_src = [prover_legacy_data]
 foreach source : prover_verify_src + prover_src
   if fs.name(source) != 'params.c'
     prover_common_src += source

@@ -33,6 +33,21 @@ struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame
     return combined;
 }
 
+bool air_edge_holds(const struct air_chip *edge, struct prv_ext *frame)
+{
+    const struct air_op *op = edge->asserts.ops;
+    set_constants(edge, frame);
+    for (uint32_t done = 0; done < edge->own_constraints; op++) {
+        if (op->code != AIR_ZERO)
+            compute(op, frame);
+        else if (prv_ext_is_zero(frame[op->a]))
+            done++;
+        else
+            return false;
+    }
+    return true;
+}
+
 bool air_edge_balance(const struct air_chip *edge, struct prv_ext *frame, struct prv_ext *balance)
 {
     const struct air_op *op = edge->says.ops;

@@ -13,6 +13,9 @@ struct prv_ext air_asserts_at(const struct air_chip *chip, struct prv_ext *frame
 
 #define AIR_EDGE_MAX 64u /* things that a chip without columns says */
 
+/* Do the own constraints of a chip without columns hold?  Of the frame the public values count. */
+TD_MUST_CHECK bool air_edge_holds(const struct air_chip *edge, struct prv_ext *frame);
+
 /* Add up multiplicity / denominator over what a chip without columns says; frame as above, of which
  * the public values and both bus challenges count.  False when a denominator is zero. */
 TD_MUST_CHECK bool air_edge_balance(const struct air_chip *edge, struct prv_ext *frame,

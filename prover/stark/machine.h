@@ -35,8 +35,8 @@ struct prv_machine {
     const char *name;
     const struct air_chip *chips; /* [chip_count], <= AIR_CHIPS_MAX */
     uint32_t chip_count;
-    /* What the verifier itself says on the buses: a chip without columns, over the public values.
-     * NULL: nothing. */
+    /* What the verifier itself says on the buses: a chip without columns, over the public values,
+     * for which its constraints must hold too.  NULL: nothing. */
     const struct air_chip *edge;
     uint32_t public_count;
     struct td_p2_digest digest; /* of all descriptions */

@@ -286,6 +286,8 @@ static enum prv_verdict check_constraints(struct prv_verifier *v)
         set_height(&heights[i], v->z, v->shape.classes[i].log_rows);
     if (machine->edge != NULL) {
         set_shared(v, machine->edge, v->frame);
+        if (!air_edge_holds(machine->edge, v->frame))
+            return PRV_BAD_CONSTRAINTS;
         if (!air_edge_balance(machine->edge, v->frame, &balance))
             return PRV_BAD_CHALLENGE;
     }

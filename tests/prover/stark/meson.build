@@ -4,6 +4,10 @@ foreach unit : ['air', 'attacks', 'field', 'grind', 'leaves', 'security', 'shape
     suite: ['unit', 'prover'], env: test_env, timeout: 300)
 endforeach
 
+test('prover_legacy', executable('test_prover_legacy', 'test_legacy.c', dependencies: prover_tests),
+  suite: ['unit', 'prover'], timeout: 300,
+  env: test_env + {'TD_LEGACY_PROOFS': meson.project_source_root() / 'tests/fixtures/release-0.1/proofs'})
+
 # `make mutants` asks for ten thousand of each set.
 mutants = executable('mutants', '../mutants.c', '../mutate.c', dependencies: prover_test,
   link_with: prover_samples)
