@@ -2,6 +2,7 @@
 subdir('lint')
 if criterion.found()
   subdir('base')
+  subdir('compat')
   subdir('consensus')
   subdir('executor')
   subdir('node')

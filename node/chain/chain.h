@@ -82,8 +82,9 @@ struct node_executed {
     struct bft_executed core; /* for BFT_EV_EXECUTED */
     uint32_t tx_count, skipped;
     uint64_t gas_used, native_used;
-    uint64_t gas_limits;    /* sum over the entries with receipt */
-    uint64_t pubdata_bytes; /* as they are charged */
+    uint64_t gas_limits;     /* sum over the entries with receipt */
+    uint64_t native_charged; /* native_used without skipped entries: what the base fee sees */
+    uint64_t pubdata_bytes;  /* as they are charged */
     uint64_t took_ns;
     uint64_t batch_first; /* first block of the batch that this one ends; 0: it ends none */
     struct exec_u256 base_fee_next;

@@ -107,6 +107,7 @@ static enum td_error fill(const struct node_ledger *l, const struct bft_header *
     out->gas_used = l->result.gas_used;
     out->native_used = l->result.native_used;
     out->gas_limits = l->result.gas_limits;
+    out->native_charged = l->result.native_charged;
     out->pubdata_bytes = l->result.pubdata_bytes;
     out->base_fee_next = l->next_cursor.base_fee;
     out->batch_first = ends ? closed.first_block : 0;

@@ -57,6 +57,10 @@ test('node-chain',
   executable('test_node_chain', 'test_chain.c', 'chain_bed.c', 'genesis_of.c', 'store_memory.c',
     dependencies: [node_chain, criterion], c_args: chain_args),
   suite: ['unit', 'node'], timeout: 120, env: test_env, depends: chain_images)
+test('node-chain-version',
+  executable('test_node_chain_version', 'test_chain_version.c', 'chain_bed.c', 'genesis_of.c', 'store_memory.c',
+    dependencies: [node_chain, criterion], c_args: chain_args),
+  suite: ['unit', 'node'], timeout: 240, env: test_env, depends: chain_images)
 test('node-chain-past',
   executable('test_node_chain_past', 'test_chain_past.c', 'chain_bed.c', 'genesis_of.c',
     'store_memory.c', dependencies: [node_chain, criterion]),
@@ -128,7 +132,7 @@ endif
 test('node-exec-block-guest', find_program('python3'), args: exec_block_args,
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 
-foreach unit : ['batch', 'calls', 'chain', 'debug', 'pool', 'proof', 'run']
+foreach unit : ['batch', 'calls', 'chain', 'debug', 'pool', 'proof', 'run', 'version']
   test('node-rpc-' + unit,
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', 'rpc_fake.c', 'rpc_world.c',
       'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),

@@ -61,7 +61,7 @@ static struct exec_statement state(struct td_bytes run)
 {
     struct exec_statement s;
     struct td_arena memory;
-    cr_assert_eq(td_mem_arena_new(&memory, (size_t)1 << 30), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&memory, EXEC_BLOCK_ARENA_BYTES), TD_OK);
     const uint32_t *words = (const void *)run.ptr;
     cr_assert_eq(words[0], run.len - 4);
     cr_assert_eq(exec_run(&s, words + 1, words[0] / 4, &memory), TD_OK);
@@ -78,56 +78,66 @@ static struct td_hash point_after(uint64_t height)
     return out;
 }
 
+/* Of blocks `first` to `last` the run must have those up to `until`. */
+static void expect_run(uint64_t first, uint64_t last, uint64_t until)
+{
+    struct td_bytes run;
+    const struct td_hash before = point_after(first - 1), after = point_after(until);
+    cr_assert_eq(node_runs_next(&run, folder, &first, last), TD_OK);
+    cr_expect_eq(first, until + 1);
+    struct exec_statement s = state(run);
+    cr_expect(td_hash_eq(&s.before, &before));
+    cr_expect(td_hash_eq(&s.after, &after));
+    free((void *)(uintptr_t)run.ptr);
+}
+
 Test(node_chain_archive, blocks_become_one_run_that_ends_where_the_chain_does)
 {
-    struct node_runs runs;
     begin();
     execute_all();
-    cr_assert_eq(node_runs_collect(&runs, folder, 1, BLOCKS, 8), TD_OK);
-    cr_assert_eq(runs.count, 1);
-    struct exec_statement s = state(runs.list[0]);
-    struct td_hash first = point_after(0), last = point_after(BLOCKS);
-    cr_expect(td_hash_eq(&s.before, &first));
-    cr_expect(td_hash_eq(&s.after, &last));
-    node_runs_free(&runs);
-
-    /* From the middle of a batch. */
-    cr_assert_eq(node_runs_collect(&runs, folder, 2, 4, 8), TD_OK);
-    s = state(runs.list[0]);
-    first = point_after(1);
-    last = point_after(4);
-    cr_expect(td_hash_eq(&s.before, &first));
-    cr_expect(td_hash_eq(&s.after, &last));
-    node_runs_free(&runs);
+    expect_run(1, BLOCKS, BLOCKS);
+    expect_run(2, 4, 4); /* from the middle of a batch */
     end();
 }
 
-/* Two blocks that fill a proof each. */
-Test(node_chain_archive, a_run_has_no_more_blocks_than_a_proof_has_room_for)
+/* The block's file again, with other units, and with `run` if that is not NULL. */
+static void rewrite(uint64_t height, uint64_t units, const struct td_bytes *run)
 {
     struct node_archive_block b;
-    struct node_runs runs;
     uint8_t *room;
+    cr_assert_eq(node_archive_block(folder, height, &room, &b), TD_OK);
+    b.native_used = units;
+    if (run != NULL)
+        b.run = *run;
+    if (b.run.len == 0)
+        b.start_words = 0;
+    cr_assert_eq(node_archive_put_block(folder, height, &b), TD_OK);
+    free(room);
+}
+
+Test(node_chain_archive, a_run_has_one_block_at_least_and_ends_at_its_units_or_bytes)
+{
+    const uint64_t units[BLOCKS] = {1, 5 * NODE_RUN_UNITS, NODE_RUN_UNITS - 1, 1, 1};
+    struct td_bytes run, other = td_bytes_of(calloc(1, NODE_RUN_BYTES), NODE_RUN_BYTES);
+    uint64_t height = 5, sum;
     begin();
     execute_all();
-    for (uint64_t height = 2; height <= 3; height++) {
-        cr_assert_eq(node_archive_block(folder, height, &room, &b), TD_OK);
-        b.native_used = EXEC_NATIVE_PROVEN_MAX;
-        cr_assert_eq(node_archive_put_block(folder, height, &b), TD_OK);
-        free(room);
-    }
-    cr_assert_eq(node_runs_collect(&runs, folder, 1, BLOCKS, 8), TD_OK);
-    cr_assert_eq(runs.count, 4); /* 1, 2, 3, and 4 with 5 */
-    for (size_t i = 0; i < runs.count; i++) {
-        struct exec_statement s = state(runs.list[i]);
-        struct td_hash last = point_after(i < 3 ? i + 1 : BLOCKS);
-        cr_expect(td_hash_eq(&s.after, &last), "run %zu", i);
-    }
-    node_runs_free(&runs);
-    cr_expect_eq(node_runs_collect(&runs, folder, 1, BLOCKS, 3), TD_E_LIMIT);
-    node_runs_free(&runs);
-    cr_expect_eq(node_runs_collect(&runs, folder, 1, BLOCKS + 1, 8), TD_E_NOTFOUND);
-    node_runs_free(&runs);
+    for (uint64_t i = 0; i < BLOCKS; i++)
+        rewrite(i + 1, units[i], NULL);
+    expect_run(1, BLOCKS, 1);
+    expect_run(2, BLOCKS, 2);
+    expect_run(3, BLOCKS, 4);
+    expect_run(4, BLOCKS, 5);
+    cr_expect_eq(node_runs_next(&run, folder, &height, BLOCKS + 1), TD_E_NOTFOUND);
+    cr_expect(height == 5 && run.ptr == NULL);
+    rewrite(5, 1, &other);
+    expect_run(4, BLOCKS, 4);
+    free((void *)(uintptr_t)other.ptr);
+    cr_expect_eq(node_runs_units(&sum, folder, 1, BLOCKS), TD_OK);
+    cr_expect_eq(sum, 6 * NODE_RUN_UNITS + 2);
+    other = td_bytes_of(NULL, 0); /* as a node without provers keeps it */
+    rewrite(5, 1, &other);
+    cr_expect_eq(node_runs_units(&sum, folder, 1, BLOCKS), TD_E_NOTFOUND);
     end();
 }
 

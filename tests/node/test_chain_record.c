@@ -40,23 +40,31 @@ Test(record, account_and_leaf)
 }
 
 /* What is written of every possible bytes of the struct is what is read: encode, decode, encode. */
-Test(record, cursor_and_batch)
+static void cursor_and_batch(uint32_t version)
 {
+    const size_t bytes = node_cursor_bytes(version);
     struct exec_cursor c, d;
     struct exec_batch b, e;
-    uint8_t one[NODE_CURSOR_BYTES + 1], two[NODE_CURSOR_BYTES];
+    uint8_t one[NODE_CURSOR_BYTES_MAX + 1] = {0}, two[NODE_CURSOR_BYTES_MAX];
     memset(&d, 0, sizeof d);
     memset(&e, 0, sizeof e);
     fill(&c, sizeof c, 1);
     fill(&b, sizeof b, 2);
+    c.upgrades = b.upgrades = version - 1u;
+    c.native_target = c.data_target = c.native_excess = c.data_excess = 0;
+    if (version == 2u) {
+        exec_cursor_start_v2(&c, 1u << 20, 1u << 12);
+        c.native_excess = 5;
+        c.data_excess = 6;
+    }
     b.open = true;
     b.messages.count = 99;
     b.on.fill_bytes = 135;
     b.off.fill_bytes = 0;
     node_cursor_encode(one, &c, &b);
-    cr_assert_eq(node_cursor_decode(&d, &e, td_bytes_of(one, NODE_CURSOR_BYTES)), TD_OK);
+    cr_assert_eq(node_cursor_decode(&d, &e, td_bytes_of(one, bytes)), TD_OK);
     node_cursor_encode(two, &d, &e);
-    cr_expect_arr_eq(one, two, sizeof two);
+    cr_expect_arr_eq(one, two, bytes);
     struct td_hash x, y;
     exec_cursor_commit(&x, &c);
     exec_cursor_commit(&y, &d);
@@ -64,14 +72,20 @@ Test(record, cursor_and_batch)
     exec_batch_digest(&x, &b);
     exec_batch_digest(&y, &e);
     cr_expect(td_hash_eq(&x, &y), "every member of the batch");
-    for (uint32_t i = 0; i < NODE_CURSOR_BYTES; i++)
+    for (uint32_t i = 0; i < bytes; i++)
         cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, i)), TD_E_CORRUPT, "%u", i);
-    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, sizeof one)), TD_E_CORRUPT);
-    one[0] = 2;
-    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, NODE_CURSOR_BYTES)), TD_E_CORRUPT);
+    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, bytes + 1u)), TD_E_CORRUPT);
+    one[0]++;
+    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, bytes)), TD_E_CORRUPT);
     b.on.fill_bytes = 136;
     node_cursor_encode(one, &c, &b);
-    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, NODE_CURSOR_BYTES)), TD_E_CORRUPT);
+    cr_expect_eq(node_cursor_decode(&d, &e, td_bytes_of(one, bytes)), TD_E_CORRUPT);
+}
+
+Test(record, cursor_and_batch)
+{
+    cursor_and_batch(1);
+    cursor_and_batch(2);
 }
 
 Test(record, block_and_state)

@@ -146,7 +146,10 @@ struct bad {
 
 static const struct bad BAD[] = {
     {"{", "[", "2:11: ", TD_E_MALFORMED},
-    {"\"version\":1", "\"version\":2", "version: 2 is not in 1 .. 1", TD_E_RANGE},
+    {"\"version\":1", "\"version\":3", "version: 3 is not in 1 .. 2", TD_E_RANGE},
+    {"\"version\":1", "\"version\":2", "nativeLimit: belongs to version 1", TD_E_MALFORMED},
+    {"\"deltaMs\"", "\"dataTarget\":1024,\"deltaMs\"", "dataTarget: belongs to version 2",
+     TD_E_MALFORMED},
     {"\"version\":1", "\"version\":\"1\"", "version: not a whole number", TD_E_MALFORMED},
     {"\"version\":1,", "\"version\":1,\"version\":1,", "duplicate", TD_E_MALFORMED},
     {"\"deltaMs\"", "\"deltams\"", "deltams: unknown field", TD_E_MALFORMED},
@@ -205,20 +208,68 @@ static const struct bad BAD[] = {
      "name: too long", TD_E_RANGE},
 };
 
-Test(genesis, each_check_refuses_with_the_place)
+static void expect_refused(const struct bad *list, size_t count)
 {
     static struct node_genesis g;
     char *text = base_text();
-    for (size_t i = 0; i < sizeof BAD / sizeof BAD[0]; i++) {
+    for (size_t i = 0; i < count; i++) {
         struct node_genesis_error e;
-        char *bad = with(text, BAD[i].from, BAD[i].to);
+        char *bad = with(text, list[i].from, list[i].to);
         enum td_error err = parse(&g, bad, &e);
-        cr_expect_eq(err, BAD[i].err, "%s: %d, %s", BAD[i].to, err, e.text);
-        cr_expect_not_null(strstr(e.text, BAD[i].said), "%s: %s", BAD[i].to, e.text);
+        cr_expect_eq(err, list[i].err, "%s: %d, %s", list[i].to, err, e.text);
+        cr_expect_not_null(strstr(e.text, list[i].said), "%s: %s", list[i].to, e.text);
         cr_expect_null(g.arena.base, "nothing is held");
         free(bad);
     }
     free(text);
+}
+
+Test(genesis, each_check_refuses_with_the_place)
+{
+    expect_refused(BAD, sizeof BAD / sizeof BAD[0]);
+}
+
+Test(genesis, version_2_has_bounds_of_its_own)
+{
+    static const struct bad LIST[] = {
+        {"\"nativeTarget\":80000000,", "", "nativeTarget: missing", TD_E_MALFORMED},
+        {"\"dataTarget\":196608,", "", "dataTarget: missing", TD_E_MALFORMED},
+        {":80000000", ":131071", "nativeTarget: 131071 is not in 131072 ..", TD_E_RANGE},
+        {":196608", ":1023", "dataTarget: 1023 is not in 1024 ..", TD_E_RANGE},
+        {"Gas\":32", "Gas\":19", "nativePerGas: 19 is not in 20 ..", TD_E_RANGE},
+        {"Byte\":16", "Byte\":101", "gasPerPubdataByte: 101 is not in 0 .. 100", TD_E_RANGE},
+        {":2097152", ":131072", "maxBlockBytes: 131072 is not in 135172", TD_E_RANGE},
+        {"\"dataTarget\"", "\"datatarget\"", "datatarget: unknown field", TD_E_MALFORMED},
+        {"\"deltaMs\"", "\"txNativeMax\":1,\"deltaMs\"", "txNativeMax: belongs to version 1",
+         TD_E_MALFORMED},
+    };
+    genesis_version = 2;
+    expect_refused(LIST, sizeof LIST / sizeof LIST[0]);
+}
+
+Test(genesis, version_2_binds_its_targets_in_hash_and_state)
+{
+    static const char *const changes[][2] = {{":80000000", ":131072"}, {":196608", ":1024"}};
+    static struct node_genesis a, b;
+    struct node_genesis_error e;
+    genesis_version = 2;
+    char *development = base_text();
+    char *text = with(development, "\"development\":true", "\"development\":false");
+    cr_assert_eq(parse(&a, text, &e), TD_OK, "%s", e.text);
+    cr_expect(a.version == 2 && bft_header_version(&a.header) == 2);
+    cr_expect(a.native_target == 80000000 && a.data_target == 196608);
+    cr_expect_eq(a.params.gas_limit, 30000000);
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        char *other = with(text, changes[i][0], changes[i][1]);
+        cr_assert_eq(parse(&b, other, &e), TD_OK, "%s", e.text);
+        cr_expect(!td_hash_eq(&a.config_hash, &b.config_hash));
+        cr_expect(!td_hash_eq(&a.state_commitment, &b.state_commitment));
+        node_genesis_free(&b);
+        free(other);
+    }
+    node_genesis_free(&a);
+    free(text);
+    free(development);
 }
 
 Test(genesis, a_chain_that_is_proven_has_blocks_that_fit_a_proof)

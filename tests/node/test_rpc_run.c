@@ -77,13 +77,13 @@ Test(rpc_run, failures)
            "{\"code\":3,\"message\":\"execution reverted: arithmetic underflow or overflow\","
            "\"data\":\"0x4e487b71"
            "0000000000000000000000000000000000000000000000000000000000000011\"}");
-    /* takes all gas, so that nothing is left for the bytes that the failure publishes */
     expect(run("eth_call", "\"data\":\"0x04\"", "", "null"),
+           "{\"code\":-32000,\"message\":\"invalid opcode\"}");
+    expect(run("eth_estimateGas", "\"data\":\"0x04\"", "", "null"),
+           "{\"code\":-32000,\"message\":\"invalid opcode\"}");
+    expect(run("eth_call", "\"data\":\"0x06\"", "", "null"),
            "{\"code\":-32000,\"message\":\"out of gas\"}");
-    const char *endless = run("eth_call", "\"data\":\"0x06\"", "", "null");
-    cr_expect(strstr(endless, "out of native resources") != NULL ||
-                  strstr(endless, "out of gas") != NULL,
-              "%s", endless);
+    expect_part(run("eth_estimateGas", "\"data\":\"0x06\"", "", "null"), "(txNativeMax)");
     expect(rpc_call(&w, 0, "eth_call", "{\"from\":\"" AT "\",\"to\":\"" AT "\",\"value\":\"0x1\"}"),
            "{\"code\":-32000,\"message\":\"insufficient funds for gas * price + value\"}");
     expect(rpc_call(&w, 0, "eth_call",

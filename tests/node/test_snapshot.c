@@ -92,6 +92,12 @@ Test(snapshot, a_node_starts_from_one_and_follows, .fini = tear_down)
     starts_and_follows(32, 10);
 }
 
+Test(snapshot, a_node_starts_from_one_of_version_2, .fini = tear_down)
+{
+    genesis_version = 2;
+    starts_and_follows(32, 10);
+}
+
 Test(snapshot, a_node_starts_from_one_of_a_later_epoch, .fini = tear_down)
 {
     starts_and_follows(165, 10);

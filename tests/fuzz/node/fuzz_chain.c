@@ -35,7 +35,7 @@ static void validity(struct td_bytes in)
     static struct node_genesis g;
     struct bft_header h = {.tx_count = 0};
     uint32_t count;
-    node_genesis_defaults(&g);
+    node_genesis_defaults_v1(&g);
     if (node_payload_decode(in, entries, &count) != TD_OK) {
         TD_ASSERT(!node_chain_payload_valid(&g, &h, in, NULL));
         return;
@@ -75,7 +75,7 @@ static void receipts(struct td_bytes in)
 
 static void rows(struct td_bytes in)
 {
-    uint8_t out[NODE_CURSOR_BYTES];
+    uint8_t out[NODE_CURSOR_BYTES_MAX];
     struct exec_account account;
     struct exec_tree_leaf leaf;
     struct bft_chain_state state;
@@ -97,7 +97,7 @@ static void rows(struct td_bytes in)
         same = NODE_RECORD_BYTES;
     } else if (node_cursor_decode(&cursor, &batch, in) == TD_OK) {
         node_cursor_encode(out, &cursor, &batch);
-        same = NODE_CURSOR_BYTES;
+        same = node_cursor_bytes(exec_cursor_version(&cursor));
     }
     TD_ASSERT(same == 0 || (same == in.len && memcmp(out, in.ptr, same) == 0));
 }

@@ -1,0 +1,191 @@
+/* node/chain in protocol version 2, and across the raise to it.
+ * Method: execute blocks, open the store again, read files back; runs out of the archive must end
+ * where the chain does.  Where there is a guest image every block also runs in it (paranoid). */
+#define _POSIX_C_SOURCE 200809L
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/host/mem.h"
+#include "node/chain/runs.h"
+#include "tests/node/chain_bed.h"
+#include "tests/node/store_memory.h"
+
+#define LEAVES 8192u
+
+static struct bed bed;
+static char folder[64];
+static const struct td_addr TARGET = {{0x77, [19] = 1}};
+
+static void begin(uint32_t version)
+{
+    snprintf(folder, sizeof folder, "/tmp/version-XXXXXX");
+    cr_assert_not_null(mkdtemp(folder));
+    memory_store_reset();
+    genesis_version = version;
+    bed.archive = folder;
+#ifdef TD_GUEST
+    bed.guest = TD_GUEST;
+#endif
+    bed_init(&bed, LEAVES);
+}
+
+static void end(void)
+{
+    char command[96];
+    bed_free(&bed);
+    snprintf(command, sizeof command, "rm -r %s", folder);
+    cr_assert_eq(system(command), 0);
+}
+
+TestSuite(node_chain_version, .fini = end);
+
+/* The bed's entries as a block, and what the store then has of it. */
+static struct node_block block(bool end_batch)
+{
+    struct node_executed e;
+    struct node_block b;
+    bed_block(&bed, end_batch);
+    cr_assert(node_chain_payload_valid(bed.genesis, &bed.header,
+                                       td_bytes_of(bed.payload, bed.payload_len), NULL));
+    cr_assert_eq(bed_execute(&bed, &e), TD_OK, "%s", node_chain_why(bed.chain));
+    bed_commit(&bed, &e);
+    cr_assert_eq(node_block_load(bed.genesis, bed.reader, e.height, true, true, &bed.arena, &b),
+                 TD_OK);
+    node_executed_free(&e);
+    return b;
+}
+
+static void pay(uint32_t from, uint64_t gas, struct td_bytes data)
+{
+    struct exec_tx tx = {.nonce = bed.nonces[from]++,
+                         .gas_limit = gas,
+                         .to = TARGET,
+                         .value = exec_u256_of(1),
+                         .data = data};
+    (void)bed_send(&bed, from, &tx);
+}
+
+static struct td_hash point_after(uint64_t height)
+{
+    struct node_chain_point p;
+    struct td_hash out;
+    cr_assert_eq(node_chain_point_at(bed.chain, height, &p), TD_OK);
+    exec_point_digest(&out, &p.cursor, &p.batch);
+    return out;
+}
+
+static void expect_one_run(uint64_t first, uint64_t last)
+{
+    struct exec_statement s;
+    struct td_arena memory;
+    struct td_bytes run;
+    const struct td_hash before = point_after(first - 1u), after = point_after(last);
+    cr_assert_eq(node_runs_next(&run, folder, &first, last), TD_OK);
+    cr_expect_eq(first, last + 1u);
+    cr_assert_eq(td_mem_arena_new(&memory, EXEC_BLOCK_ARENA_BYTES), TD_OK);
+    const uint32_t *words = (const void *)run.ptr;
+    cr_assert_eq(exec_run(&s, words + 1, words[0] / 4, &memory), TD_OK);
+    cr_expect(td_hash_eq(&s.before, &before) && td_hash_eq(&s.after, &after));
+    td_mem_arena_free(&memory);
+    free((void *)(uintptr_t)run.ptr);
+}
+
+Test(node_chain_version, a_new_chain_has_its_targets_and_21000_gas_pay_a_transfer)
+{
+    begin(2);
+    cr_expect_eq(bft_header_version(&bed.genesis->header), 2);
+    pay(0, 21000, td_bytes_of(NULL, 0));
+    const struct node_block b = block(false);
+    cr_assert_eq(b.receipt_count, 1);
+    cr_expect(b.receipts[0].success);
+    cr_expect_eq(b.gas_used, 21000);
+    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
+    const struct exec_cursor *c = node_chain_cursor(bed.chain);
+    cr_expect_eq(exec_cursor_version(c), 2);
+    cr_expect_eq(c->native_target, bed.genesis->native_target);
+    cr_expect_eq(c->data_target, bed.genesis->data_target);
+    (void)block(true); /* the open batch goes on from the store */
+    struct node_archive_batch batch;
+    cr_assert_eq(node_archive_batch(folder, 0, &batch), TD_OK);
+    cr_expect_eq(batch.closed.version, 2);
+}
+
+Test(node_chain_version, a_raise_is_kept_in_store_past_and_archive)
+{
+    struct node_archive_batch batch;
+    struct node_executed e;
+    struct td_hash hash;
+    char past[96];
+    uint64_t units;
+    begin(1);
+    pay(0, 21000, td_bytes_of(NULL, 0));
+    cr_expect(!block(false).receipts[0].success, "version 1 stays as it is");
+    bed.raise = true;
+    bed_block(&bed, false);
+    cr_expect_eq(bed_execute(&bed, &e), TD_E_CORRUPT, "in the middle of a batch");
+    (void)block(true);
+    bed.raise = true;
+    const struct node_block raising = block(false);
+    pay(0, 21000, td_bytes_of(NULL, 0));
+    const struct node_block after = block(true);
+    cr_expect(after.receipts[0].success);
+    (void)block(false);
+
+    snprintf(past, sizeof past, "%s/past", folder);
+    cr_assert_eq(node_chain_save_past(bed.chain, past), TD_OK);
+    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(node_chain_load_past(bed.chain, past), TD_OK);
+    cr_expect_eq(node_chain_cursor(bed.chain)->native_target, bed.genesis->params.native_limit);
+    for (uint32_t i = 0; i < 2; i++) {
+        cr_assert_eq(node_archive_batch(folder, i, &batch), TD_OK);
+        cr_expect_eq(batch.closed.version, i + 1u);
+        node_closed_hash(&hash, &batch.closed, &bed.genesis->params, &batch.inbox_acc);
+        cr_expect(td_hash_eq(&hash, &batch.hash));
+    }
+    cr_expect_eq(batch.native_used, raising.native_used + after.native_used);
+    cr_assert_eq(node_runs_units(&units, folder, 3, 4), TD_OK);
+    cr_expect_eq(units, batch.native_used);
+    expect_one_run(1, 5);
+    expect_one_run(3, 4);
+    expect_one_run(4, 5);
+}
+
+Test(node_chain_version, only_version_2_has_room_for_128_kib_of_calldata)
+{
+    static const uint8_t zeros[TD_TX_DATA_BYTES_MAX];
+    begin(1);
+    pay(0, 2000000, td_bytes_of(zeros, sizeof zeros));
+    const struct td_bytes entry = bed.entries[0];
+    bed_block(&bed, false);
+    cr_expect(!node_chain_payload_valid(bed.genesis, &bed.header,
+                                        td_bytes_of(bed.payload, bed.payload_len), NULL));
+    bed_entry(&bed, entry);
+    bed.raise = true;
+    const struct node_block b = block(false);
+    cr_assert_eq(b.receipt_count, 1);
+    cr_expect(b.receipts[0].success);
+    cr_expect_eq(b.gas_used, 21000u + 10u * sizeof zeros); /* EIP-7623's floor */
+}
+
+/* Logs are what makes receipts large: 8 gas a byte. */
+Test(node_chain_version, a_block_of_30_m_gas_in_logs_is_executed_stored_and_a_run)
+{
+    /* As init code: while more than 600,000 gas are left, LOG0 of 64 KiB. */
+    static const uint8_t LOGS[] = {0x5b, 0x62, 0x01, 0x00, 0x00, 0x5f, 0xa0, 0x62,
+                                   0x09, 0x27, 0xc0, 0x5a, 0x11, 0x5f, 0x57, 0x00};
+    const uint64_t limits[] = {EXEC_TX_GAS_MAX, 30000000u - EXEC_TX_GAS_MAX};
+    begin(2);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct exec_tx tx = {
+            .gas_limit = limits[i], .is_create = true, .data = td_bytes_of(LOGS, sizeof LOGS)};
+        (void)bed_send(&bed, i, &tx);
+    }
+    const struct node_block b = block(true);
+    cr_assert_eq(b.receipt_count, 2);
+    cr_expect(b.receipts[0].success && b.receipts[1].success);
+    cr_expect_gt(b.gas_used, 28800000);
+    cr_expect_gt(b.receipts[0].log_count + b.receipts[1].log_count, 50);
+    expect_one_run(1, 1);
+}
