@@ -154,7 +154,7 @@ struct bft_msg {
         struct bft_get_by_hash get_by_hash;
         struct bft_by_hash by_hash;
         struct bft_evidence evidence;
-        struct td_bytes tx; /* raw, <= TD_TX_BYTES_MAX */
+        struct td_bytes tx; /* raw, <= TD_TX_BYTES_MAX_V2 */
     } u;
 };
 

@@ -52,8 +52,7 @@ static int wanted(struct bench *b, const char *nodes, const char *rate, const ch
     return NODE_EXIT_OK;
 }
 
-/* Keys, free ports, and a genesis whose blocks follow each other at once and are as large as one
- * proof allows. */
+/* Keys, free ports, and a genesis whose blocks follow each other at once. */
 static bool make_plan(struct bench *b)
 {
     struct bench_plan *p = &b->plan;
@@ -71,7 +70,6 @@ static bool make_plan(struct bench *b)
     draft->development = true;
     draft->timestamp_ms = td_clock_wall_ms(&clock);
     draft->block_interval_ms = 0;
-    draft->params.native_limit = EXEC_NATIVE_LIMIT_MAX;
     draft->validator_count = p->nodes;
     for (uint32_t i = 0; i < p->nodes; i++) {
         struct node_genesis_validator *v = &draft->validators[i];

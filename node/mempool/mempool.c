@@ -43,6 +43,11 @@ const char *node_mempool_text(enum node_mempool_verdict v)
         return "out of memory";
     case NODE_MEMPOOL_PAUSED:
         return "txpool is full: settlement on L1 is too far behind, try again later";
+    case NODE_MEMPOOL_GAS_CAP:
+        return exec_tx_verdict_text(EXEC_TX_GAS_CAP);
+    case NODE_MEMPOOL_SIZE:
+        return "oversized data: the cap is 131072 bytes a transaction in protocol version 1; in "
+               "version 2, 135168 bytes with 131072 of calldata";
     case NODE_MEMPOOL_COUNT:
         break;
     }
@@ -55,6 +60,8 @@ struct node_mempool *node_mempool_new(const struct node_mempool_options *options
     if (m == NULL)
         return NULL;
     m->options = *options;
+    if (m->options.version == 0)
+        m->options.version = 1;
     if (m->options.ttl_ns == 0)
         m->options.ttl_ns = TTL_NS;
     /* One more account than transactions: a newcomer's exists before the newcomer. */
@@ -202,10 +209,12 @@ static struct mempool_entry *entry_new(struct node_mempool *m, const struct addi
     struct mempool_entry *e = malloc(sizeof *e + raw.len);
     if (e == NULL)
         return NULL;
+    const uint64_t intrinsic = exec_tx_intrinsic_gas(a->tx), floor = exec_tx_floor_gas(a->tx);
     *e = (struct mempool_entry){.hash = a->tx->hash,
                                 .sender = a->tx->sender,
                                 .nonce = a->tx->nonce,
                                 .gas_limit = a->tx->gas_limit,
+                                .intrinsic_gas = intrinsic > floor ? intrinsic : floor,
                                 .fee_cap = a->tx->fee_cap,
                                 .tip_cap = a->tx->tip_cap,
                                 .value = a->tx->value,
@@ -276,18 +285,28 @@ static bool runs_alone(const struct node_mempool_options *o, const struct exec_t
            node_mempool_native_before(raw, tx->auth_count) + most <= o->block_native;
 }
 
+/* [P-17.1] */
+static enum node_mempool_verdict within_caps(const struct node_mempool_options *o,
+                                             const struct exec_tx *tx, struct td_bytes raw)
+{
+    if (raw.len > exec_tx_bytes_max(o->version) || tx->data.len > TD_TX_DATA_BYTES_MAX)
+        return NODE_MEMPOOL_SIZE;
+    if (o->version == 1)
+        return runs_alone(o, tx, raw) ? NODE_MEMPOOL_OK : NODE_MEMPOOL_GAS;
+    return tx->gas_limit <= EXEC_TX_GAS_MAX ? NODE_MEMPOOL_OK : NODE_MEMPOOL_GAS_CAP;
+}
+
 static enum node_mempool_verdict add(struct node_mempool *m, const struct exec_tx *tx,
                                      struct td_bytes raw)
 {
     struct adding a = {.tx = tx};
     if (node_mempool_index_find(&m->by_hash, tx->hash.b) != NULL)
         return NODE_MEMPOOL_KNOWN;
-    enum node_mempool_verdict v =
-        runs_alone(&m->options, tx, raw) ? judge(m, &a) : NODE_MEMPOOL_GAS;
+    enum node_mempool_verdict v = within_caps(&m->options, tx, raw);
+    if (v == NODE_MEMPOOL_OK)
+        v = judge(m, &a);
     if (v != NODE_MEMPOOL_OK)
         return v;
-    if (raw.len > TD_TX_BYTES_MAX) /* decoding refuses these; no block would have room */
-        return NODE_MEMPOOL_UNDERPRICED;
     struct mempool_entry *e = entry_new(m, &a, raw);
     if (e == NULL)
         return NODE_MEMPOOL_NOMEM;
@@ -310,6 +329,27 @@ enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct 
 }
 
 /* ---- the rest */
+
+/* What version 1 admits is within version 2's sizes: only the cap on gas is new. */
+uint32_t node_mempool_upgrade(struct node_mempool *m, uint32_t version)
+{
+    const uint32_t before = m->stats.txs;
+    if (version <= m->options.version)
+        return 0;
+    m->options.version = version;
+    for (uint32_t slot = 0; slot < m->account_count; slot++) {
+        struct mempool_account *a = m->accounts[slot];
+        for (uint32_t i = a->count; i-- > 0;) {
+            struct mempool_entry *e = a->tx[a->start + i];
+            if (e->holds == 0 && e->gas_limit > EXEC_TX_GAS_MAX)
+                node_mempool_drop(m, e);
+        }
+    }
+    const uint32_t dropped = before - m->stats.txs;
+    m->stats.refused[NODE_MEMPOOL_GAS_CAP] += dropped;
+    node_mempool_flush(m, false, false);
+    return dropped;
+}
 
 void node_mempool_pause(struct node_mempool *m, bool paused)
 {

@@ -12,7 +12,9 @@
  * 2. A nonce is replaced by a transaction whose fee cap and tip cap are both at least 10 % higher
  *    (rounded up), as go-ethereum's pool has it.
  * 3. take orders by effective tip at the given base fee, first come first served among equal tips,
- *    nonces of one sender in order; transactions whose fee cap is below the base fee wait.
+ *    nonces of one sender in order; transactions whose fee cap is below the base fee wait.  Where
+ *    one came back from a block and its successor is still held, the sender's later ones wait too:
+ *    that successor will be skipped, and so would they.
  * 4. What is in a block proposed and not yet executed is held: neither taken nor evicted nor
  *    replaced, and `pending` nonces count it.  Ordering runs up to 3 heights ahead of execution.
  * 5. One thread.  Accounts are asked of the caller's port, never cached beyond settle.
@@ -35,7 +37,8 @@ struct node_mempool_options {
     uint32_t max_txs, per_account;
     uint64_t max_bytes;
     uint64_t chain_id, block_gas;
-    uint64_t block_native; /* units that a block has for its entries; 0: no bound */
+    uint32_t version;      /* protocol version whose caps apply; 0: 1 */
+    uint64_t block_native; /* version 1: units that a block has for its entries; 0: no bound */
     uint64_t tx_native_max, native_per_gas; /* as in struct exec_prices; used with block_native */
     struct exec_u256 base_fee_min;          /* fee caps below it are refused */
     uint64_t ttl_ns; /* queued (not executable) ones are dropped after this; 0: 3 h */
@@ -58,6 +61,8 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_HELD, /* its nonce is in a block under way */
     NODE_MEMPOOL_NOMEM,
     NODE_MEMPOOL_PAUSED,
+    NODE_MEMPOOL_GAS_CAP, /* version 2: gas limit above EXEC_TX_GAS_MAX */
+    NODE_MEMPOOL_SIZE,    /* encoding or calldata above the version's cap */
     NODE_MEMPOOL_COUNT
 };
 /* geth's texts, which wallets match on; static, never NULL. */
@@ -75,6 +80,11 @@ void node_mempool_free(struct node_mempool *m);
 enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct exec_tx *tx,
                                            struct td_bytes raw, uint64_t now_ns);
 
+/* The chain has raised its protocol version: its caps apply from now on, also to what waits.
+ * Returns how many transactions were dropped for them; held ones are left to their block.
+ * [P-17.1] */
+uint32_t node_mempool_upgrade(struct node_mempool *m, uint32_t version);
+
 /* Back-pressure: while paused every add is refused; what waits already is taken as ever. */
 void node_mempool_pause(struct node_mempool *m, bool paused);
 
@@ -83,6 +93,7 @@ struct node_mempool_tx {
     struct td_hash hash;
     struct td_addr sender;
     uint64_t nonce, gas_limit, arrival; /* arrival: a counter */
+    uint64_t intrinsic_gas; /* the least it can use: with the calldata floor of EIP-7623 */
     struct exec_u256 fee_cap, tip_cap, value;
     struct td_bytes raw;
     bool executable, held;
@@ -95,8 +106,35 @@ bool node_mempool_find(const struct node_mempool *m, const struct td_hash *hash,
  * the block knows what fills it): eth_getTransactionCount "pending". */
 uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *addr);
 
+/* How a block of version 2 is booked [P-17.2].  Ratios are fixed-point numbers. */
+#define NODE_MEMPOOL_RATIO_ONE (UINT64_C(1) << 20)
+#define NODE_MEMPOOL_RATIO_MAX (NODE_MEMPOOL_RATIO_ONE << 12)
+struct node_mempool_booking {
+    uint64_t used_per_limit; /* gas used by gas limit; at most NODE_MEMPOOL_RATIO_ONE */
+    uint64_t units_per_gas;  /* at most NODE_MEMPOOL_RATIO_MAX */
+};
+
+/* amount * ratio, rounded down; amount < 2^50, ratio <= NODE_MEMPOOL_RATIO_MAX. */
+static inline uint64_t node_mempool_scale(uint64_t amount, uint64_t ratio)
+{
+    return amount / NODE_MEMPOOL_RATIO_ONE * ratio +
+           amount % NODE_MEMPOOL_RATIO_ONE * ratio / NODE_MEMPOOL_RATIO_ONE;
+}
+
+/* The gas booked for a transaction: from intrinsic_gas to gas_limit. */
+static inline uint64_t node_mempool_booked_gas(const struct node_mempool_booking *b,
+                                               uint64_t gas_limit, uint64_t intrinsic_gas)
+{
+    const uint64_t expected = node_mempool_scale(gas_limit, b->used_per_limit);
+    const uint64_t least = intrinsic_gas < gas_limit ? intrinsic_gas : gas_limit;
+    return expected > least ? expected : least;
+}
+
 struct node_mempool_want {
     struct exec_u256 base_fee;
+    /* Not NULL: a transaction is taken if its whole gas limit fits behind the gas booked, and the
+     * units booked are below `native`; `cost` is not used. */
+    const struct node_mempool_booking *booking;
     uint64_t gas;    /* sum of gas limits */
     uint64_t native; /* sum of min(tx_native_max, gas_limit * native_per_gas) + per-byte cost; the
                         caller computes through `cost`; NULL: not bounded */

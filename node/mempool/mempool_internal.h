@@ -53,7 +53,7 @@ struct mempool_entry {
     struct td_addr sender;
     uint32_t raw_len, holds; /* holds: blocks under way that have it */
     bool executable, listed; /* listed: in the list of queued ones */
-    uint64_t nonce, gas_limit, arrival;
+    uint64_t nonce, gas_limit, intrinsic_gas, arrival;
     struct exec_u256 fee_cap, tip_cap, value;
     /* The rest. */
     struct exec_u256 cost, pays;

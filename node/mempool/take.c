@@ -102,23 +102,37 @@ static void advance(struct taking *t, struct mempool_pick p)
 {
     const struct mempool_head *first = &t->m->heads[p.slot];
     const struct mempool_account *a = first->alone ? NULL : t->m->accounts[p.slot];
-    while (a != NULL && ++p.index < a->count) {
-        const struct mempool_entry *e = a->tx[a->start + p.index];
-        if (!e->executable)
-            break;
-        if (e->holds > 0)
-            continue;
-        struct mempool_head head = {.entry = e,
-                                    .tip_cap = node_mempool_saturate(&e->tip_cap),
-                                    .fee_cap = node_mempool_saturate(&e->fee_cap)};
-        if (!tip_of(t, &head, &p.tip))
-            break;
-        p.arrival = e->arrival;
-        p.entry = e;
-        down(t, 0, p);
+    const struct mempool_entry *e =
+        a != NULL && ++p.index < a->count ? a->tx[a->start + p.index] : NULL;
+    if (e == NULL || !e->executable || e->holds > 0) { /* held: rule 3 of mempool.h */
+        pop(t);
         return;
     }
-    pop(t);
+    const struct mempool_head head = {.entry = e,
+                                      .tip_cap = node_mempool_saturate(&e->tip_cap),
+                                      .fee_cap = node_mempool_saturate(&e->fee_cap)};
+    if (!tip_of(t, &head, &p.tip)) {
+        pop(t);
+        return;
+    }
+    p.arrival = e->arrival;
+    p.entry = e;
+    down(t, 0, p);
+}
+
+/* [P-17.2] An entry that starts below the threshold of units has its whole cap. */
+static bool book(struct taking *t, const struct mempool_entry *e)
+{
+    const struct node_mempool_booking *b = t->want->booking;
+    const uint64_t bytes = (uint64_t)e->raw_len + 4u;
+    if (e->gas_limit > t->gas || bytes > t->bytes || t->native == 0)
+        return false;
+    const uint64_t gas = node_mempool_booked_gas(b, e->gas_limit, e->intrinsic_gas);
+    const uint64_t units = node_mempool_scale(gas, b->units_per_gas);
+    t->gas -= gas;
+    t->bytes -= bytes;
+    t->native -= units < t->native ? units : t->native;
+    return true;
 }
 
 static bool fit(struct taking *t, const struct mempool_entry *e)
@@ -140,6 +154,7 @@ static void view(const struct mempool_entry *e, struct node_mempool_tx *out)
                                     .sender = e->sender,
                                     .nonce = e->nonce,
                                     .gas_limit = e->gas_limit,
+                                    .intrinsic_gas = e->intrinsic_gas,
                                     .arrival = e->arrival,
                                     .fee_cap = e->fee_cap,
                                     .tip_cap = e->tip_cap,
@@ -165,7 +180,7 @@ uint32_t node_mempool_take(const struct node_mempool *m, const struct node_mempo
     while (t.count > 0 && taken < want->count && t.gas >= TX_GAS_MIN && misfits < MISFITS_MAX) {
         struct mempool_pick top = m->picks[0];
         const struct mempool_entry *e = top.entry;
-        if (fit(&t, e)) {
+        if (want->booking != NULL ? book(&t, e) : fit(&t, e)) {
             view(e, &out[taken++]);
             advance(&t, top);
         } else {

@@ -158,6 +158,8 @@ static const char *refusal_label(uint32_t verdict)
         [NODE_MEMPOOL_REPLACE_UNDERPRICED] = "replace_underpriced",
         [NODE_MEMPOOL_FUNDS] = "funds",
         [NODE_MEMPOOL_GAS] = "gas",
+        [NODE_MEMPOOL_GAS_CAP] = "gas_cap",
+        [NODE_MEMPOOL_SIZE] = "size",
         [NODE_MEMPOOL_ACCOUNT_LIMIT] = "account_limit",
         [NODE_MEMPOOL_HELD] = "held",
         [NODE_MEMPOOL_PAUSED] = "l1_lag",

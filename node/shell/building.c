@@ -7,6 +7,8 @@
 #include "executor/inbox.h"
 #include "node/shell/shell_internal.h"
 
+#define ENTRY_GAS_MIN 21000u
+
 /* Parents of a proposal that are not executed yet, newest first: the core allows 3 heights and the
  * fillers between them, which bring nothing. */
 struct ancestry {
@@ -63,23 +65,31 @@ static void settle_holds(struct node_shell *s, struct ancestry *a)
     }
 }
 
-/* The base fee this block can have at most: what waits for execution may raise it. */
-static struct exec_u256 base_fee_bound(struct node_shell *s, const struct ancestry *a)
+/* The cursor as a block of `version` may find it: with that version's targets, and the base fee
+ * that what waits for execution is expected to raise it to. */
+static struct exec_cursor cursor_expected(struct node_shell *s, const struct ancestry *a,
+                                          uint32_t version, const struct shell_rates *rates)
 {
     const struct exec_chain *params = &s->o.genesis->params;
     node_chain_lock(s->chain);
-    struct exec_u256 fee = node_chain_cursor(s->chain)->base_fee;
+    struct exec_cursor c = *node_chain_cursor(s->chain);
     node_chain_unlock(s->chain);
+    if (exec_cursor_version(&c) < version)
+        exec_cursor_upgrade(&c, params);
     for (uint32_t i = a->count; i-- > 0;) {
         const struct shell_payload *p =
             node_table_find(&s->payloads, &a->block[i]->header.payload_root);
-        uint64_t gas = p == NULL ? params->gas_limit : p->gas;
-        struct exec_u256 next;
-        exec_base_fee_next(&next, &fee, gas, params->gas_limit, &params->base_fee_min);
-        if (exec_u256_cmp(&next, &fee) > 0)
-            fee = next; /* a bound: what lowers it may turn out to have used more */
+        const uint64_t gas = p == NULL || p->gas > params->gas_limit ? params->gas_limit : p->gas;
+        const struct exec_u256 before = c.base_fee;
+        exec_fee_advance(
+            &c, params,
+            &(struct exec_usage){.gas = gas,
+                                 .native = node_mempool_scale(gas, rates->booking.units_per_gas),
+                                 .bytes = node_mempool_scale(gas, rates->bytes_per_gas)});
+        if (exec_u256_cmp(&c.base_fee, &before) < 0)
+            c.base_fee = before; /* what lowers it may turn out to have used more */
     }
-    return fee;
+    return c;
 }
 
 uint64_t shell_block_native(const struct exec_chain *chain)
@@ -87,16 +97,16 @@ uint64_t shell_block_native(const struct exec_chain *chain)
     return chain->native_limit - (EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED);
 }
 
-/* What guesses may add up to: the last one taken may ask for all that one may use. */
+/* Version 1: what guesses may add up to: the last one taken may ask for all that one may use. */
 static uint64_t native_room(const struct exec_chain *chain)
 {
     return shell_block_native(chain) - chain->prices.tx_native_max;
 }
 
-/* What a transaction may cost in native units.  A bound (its gas times the rate, or the cap) would
- * leave a block nearly empty: plain transfers may use 2 million units and use 20,000.  So it is a
- * guess, by what gas has lately cost; what finds the block full is skipped and taken by a later one
- * (node_executed.hashes). */
+/* Version 1: what a transaction may cost in native units.  A bound (its gas times the rate, or the
+ * cap) would leave a block nearly empty: plain transfers may use 2 million units and use 20,000. So
+ * it is a guess, by what gas has lately cost; what finds the block full is skipped and taken by a
+ * later one (node_executed.hashes). */
 struct costing {
     const struct exec_chain *chain;
     uint64_t per_gas_milli; /* thousandths of a unit */
@@ -135,53 +145,86 @@ static uint64_t next_of_inbox(struct node_shell *s, const struct ancestry *a)
 struct filling {
     uint32_t inbox, count; /* entries: of the inbox, in all */
     size_t bytes;          /* with their framing */
-    uint64_t gas, native;  /* limits; a guess of what they take */
+    uint64_t gas, native;  /* booked: what they are expected to use */
 };
+
+/* How one block is filled. */
+struct plan {
+    uint32_t version;
+    struct shell_rates rates; /* version 2 */
+    struct costing costing;   /* version 1 */
+    uint64_t native_room;     /* the threshold; in version 1 what guesses may add up to */
+};
+
+/* Count an entry of the inbox; false: it is left to a later block.  The first one always has room.
+ */
+static bool book_inbox(const struct exec_chain *params, struct plan *plan, struct td_bytes entry,
+                       const struct exec_inbox_op *op, struct filling *f)
+{
+    /* A transaction's gas is in its bytes: most are small. */
+    uint64_t gas = op->kind == EXEC_INBOX_CALL ? op->gas_limit : params->gas_limit / 100u;
+    if (plan->version == 1) {
+        if (f->count > 0 && f->native + exec_native_entry(entry) > plan->native_room)
+            return false;
+        f->gas += gas;
+        f->native += EXEC_NATIVE_MINT + entry.len * EXEC_NATIVE_INBOX_BYTE +
+                     native_cost(&plan->costing, entry.len, gas);
+        return true;
+    }
+    if (gas > exec_tx_gas_max(params, plan->version))
+        gas = exec_tx_gas_max(params, plan->version);
+    if (f->count > 0 && (f->gas + gas > params->gas_limit || f->native >= plan->native_room))
+        return false;
+    gas = node_mempool_booked_gas(&plan->rates.booking, gas, ENTRY_GAS_MIN);
+    f->gas += gas;
+    f->native +=
+        exec_native_inbox(entry.len) + node_mempool_scale(gas, plan->rates.booking.units_per_gas);
+    return true;
+}
 
 /* L1 has paid for them, and batches with other transactions wait until these are in. */
 static void take_inbox(struct node_shell *s, const struct ancestry *a, uint64_t deposit_count,
-                       struct costing *costing, struct filling *f)
+                       struct plan *plan, struct filling *f)
 {
-    const struct exec_chain *params = &s->o.genesis->params;
     const uint32_t known = shell_l1_take(s, next_of_inbox(s, a), deposit_count,
                                          s->o.genesis->payload_bytes_max, s->built_entries);
     for (uint32_t i = 0; i < known && i < s->o.genesis->txs_max; i++) {
         const struct td_bytes entry = s->built_entries[i];
         struct exec_inbox_op op;
         if (exec_inbox_decode(&op, entry) != TD_OK ||
-            (i > 0 && f->native + exec_native_entry(entry) > native_room(params)))
+            !book_inbox(&s->o.genesis->params, plan, entry, &op, f))
             return;
-        /* A transaction's gas is in its bytes: most are small. */
-        uint64_t gas = op.kind == EXEC_INBOX_CALL ? op.gas_limit : params->gas_limit / 100u;
         f->inbox = f->count = i + 1u;
         f->bytes += entry.len + 4u;
-        f->gas += gas;
-        f->native += EXEC_NATIVE_MINT + entry.len * EXEC_NATIVE_INBOX_BYTE +
-                     native_cost(costing, entry.len, gas);
     }
 }
 
 static uint64_t rest_of(uint64_t most, uint64_t used)
 {
-    return most > used ? most - used : 1u;
+    return most > used ? most - used : 0;
 }
 
 /* From the pool: fills s->taken and built_entries behind the inbox. */
-static void take_pool(struct node_shell *s, const struct ancestry *a, uint64_t deposit_count,
-                      struct filling *f)
+static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t version,
+                      uint64_t deposit_count, struct filling *f)
 {
     const struct node_genesis *g = s->o.genesis;
     const struct exec_chain *params = &g->params;
-    struct costing costing = {params, s->native_per_gas_milli};
-    take_inbox(s, a, deposit_count, &costing, f);
+    struct plan plan = {.version = version,
+                        .rates = shell_booking_rates(&s->booking),
+                        .costing = {params, s->native_per_gas_milli}};
+    const struct exec_cursor cursor = cursor_expected(s, a, version, &plan.rates);
+    plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
+    take_inbox(s, a, deposit_count, &plan, f);
     if (!shell_l1_admits(s, deposit_count))
         return;
-    struct node_mempool_want want = {.base_fee = base_fee_bound(s, a),
+    struct node_mempool_want want = {.base_fee = cursor.base_fee,
+                                     .booking = version == 1 ? NULL : &plan.rates.booking,
                                      .gas = rest_of(params->gas_limit, f->gas),
-                                     .native = rest_of(native_room(params), f->native),
+                                     .native = rest_of(plan.native_room, f->native),
                                      .bytes = rest_of(g->payload_bytes_max, f->bytes),
                                      .count = g->txs_max - f->inbox,
-                                     .cost_self = &costing,
+                                     .cost_self = &plan.costing,
                                      .cost = native_cost};
     uint32_t count = node_mempool_take(s->mempool, &want, s->taken);
     for (uint32_t i = 0; i < count; i++) {
@@ -189,7 +232,7 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint64_t d
         if (f->bytes + more > g->payload_bytes_max)
             break;
         f->bytes += more;
-        f->gas += s->taken[i].gas_limit;
+        f->gas += shell_gas_expected(&plan.rates, version, &s->taken[i]);
         s->built_entries[f->count++] = s->taken[i].raw;
     }
 }
@@ -246,8 +289,9 @@ static uint64_t native_to_run(const struct exec_chain *chain, struct td_bytes en
     return need + node_mempool_native_before(entry, auths) - exec_native_entry(entry);
 }
 
-/* The most of them that leave the first one room to run, or that one alone.  Looking at all is paid
- * first: with more, nothing might be executed, and the next leader would make the same block. */
+/* Version 1: the most of them that leave the first one room to run, or that one alone.  Looking at
+ * all is paid first: with more, nothing might be executed, and the next leader would make the same
+ * block. */
 static uint32_t that_fit(const struct exec_chain *chain, const struct td_bytes *entries, uint32_t n)
 {
     if (n == 0 || !exec_payload_fits(chain, entries, 1))
@@ -261,16 +305,18 @@ static uint32_t that_fit(const struct exec_chain *chain, const struct td_bytes *
     return n;
 }
 
-static void take(struct node_shell *s, const struct ancestry *a, struct bft_payload_built *built)
+static void take(struct node_shell *s, const struct ancestry *a, uint32_t version,
+                 struct bft_payload_built *built)
 {
     const struct node_genesis *g = s->o.genesis;
     const struct node_shell_source *from = s->o.source;
     struct filling f = {0};
     if (from == NULL)
-        take_pool(s, a, built->origin.deposit_count, &f);
+        take_pool(s, a, version, built->origin.deposit_count, &f);
     else
         f.count = from->take(from->ctx, g->txs_max, g->payload_bytes_max, s->built_entries);
-    f.count = that_fit(&g->params, s->built_entries, f.count);
+    if (version == 1)
+        f.count = that_fit(&g->params, s->built_entries, f.count);
     if (f.inbox > f.count)
         f.inbox = f.count;
     if (f.count == 0)
@@ -281,15 +327,16 @@ static void take(struct node_shell *s, const struct ancestry *a, struct bft_payl
 }
 
 /* A chain's first batch ends as soon as it may, so that L1 hears of it soon; others when they must:
- * a proof costs less the more blocks share it.  [P-9.5] */
+ * a proof costs less the more blocks share it.  But a message tree that is half full would soon
+ * hold transactions back.  [P-9.5, P-17.3] */
 static bool wants_batch_end(struct node_shell *s)
 {
     struct node_chain_point at;
     node_chain_lock(s->chain);
-    bool first = node_chain_point_at(s->chain, node_chain_executed(s->chain), &at) == TD_OK &&
-                 at.batch.number == 0;
+    bool early = node_chain_point_at(s->chain, node_chain_executed(s->chain), &at) == TD_OK &&
+                 (at.batch.number == 0 || exec_batch_half_full(&at.batch));
     node_chain_unlock(s->chain);
-    return first;
+    return early;
 }
 
 static void make(struct node_shell *s, const struct bft_effect *fx, bool wait)
@@ -306,7 +353,7 @@ static void make(struct node_shell *s, const struct bft_effect *fx, bool wait)
     ancestors(s, &fx->u.make.parent, &a);
     settle_holds(s, &a);
     if (!fx->u.make.empty && a.known)
-        take(s, &a, &l->u.built);
+        take(s, &a, fx->u.make.version, &l->u.built);
     if (wait && l->u.built.tx_count == 0) {
         free(l);
         s->late = *fx;

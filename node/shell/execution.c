@@ -81,10 +81,18 @@ static void executed(struct node_shell *s, const struct exec_job *e)
     s->stats.gas_used += x->gas_used;
     s->stats.txs_executed += x->tx_count;
     s->stats.txs_skipped += x->skipped;
-    learn_cost(s, x);
+    if (bft_header_version(&e->header) == 1)
+        learn_cost(s, x);
+    else
+        shell_booking_note(&s->booking, x);
     remember(s, e);
     node_mempool_settle(s->mempool, &e->hash, x->hashes, x->hash_count, x->senders, x->sender_count,
                         (uint64_t)shell_mono(s));
+    const uint32_t dropped = node_mempool_upgrade(s->mempool, bft_header_version(&e->header));
+    if (dropped > 0)
+        TD_LOG(s->o.log, TD_LOG_INFO, "mempool", "transactions dropped at the upgrade",
+               TD_LOG_U64("txs", dropped),
+               TD_LOG_STR("why", node_mempool_text(NODE_MEMPOOL_GAS_CAP)));
     shell_tx_again(s);
     struct shell_block *b = node_table_find(&s->blocks, &e->hash);
     if (b != NULL)

@@ -304,8 +304,10 @@ static void along_next(struct along *a, uint32_t at)
 }
 
 /* Parts that are here; stops when they are more than a payload can hold. */
-static void take_parts(struct node_shell *s, struct shell_payload *p, const struct node_blob *txs)
+static void take_parts(struct node_shell *s, struct shell_payload *p, uint32_t version,
+                       const struct node_blob *txs)
 {
+    const struct shell_rates rates = shell_booking_rates(&s->booking);
     const uint64_t limit = s->o.genesis->params.gas_limit;
     struct along a = {.entry = s->built_entries};
     if (node_payload_decode(node_blob_view(txs), s->built_entries, &a.count) != TD_OK)
@@ -313,14 +315,15 @@ static void take_parts(struct node_shell *s, struct shell_payload *p, const stru
     along_next(&a, 0);
     p->gas = 0;
     for (uint32_t i = 0; i < p->count; i++) {
-        struct node_mempool_tx tx = {.gas_limit = limit};
+        struct node_mempool_tx tx = {0};
         bool known = node_mempool_find(s->mempool, &p->hashes[i], &tx);
+        const uint64_t gas = known ? shell_gas_expected(&rates, version, &tx) : limit;
         if (a.at < a.count && td_hash_eq(&a.hash, &p->hashes[i])) {
             tx.raw = a.entry[a.at];
             known = true;
             along_next(&a, a.at + 1u);
         }
-        p->gas += tx.gas_limit < limit - p->gas ? tx.gas_limit : limit - p->gas;
+        p->gas += gas < limit - p->gas ? gas : limit - p->gas;
         if (known && !part_put(s, p, i, tx.raw)) {
             p->gas = limit;
             return;
@@ -349,7 +352,7 @@ static bool take_hashes(struct node_shell *s, struct shell_payload *p, const str
     }
     memcpy(p->hashes, m->tx_hashes, count * sizeof *p->hashes);
     p->count = p->missing = count;
-    take_parts(s, p, txs);
+    take_parts(s, p, bft_header_version(&m->header), txs);
     return true;
 }
 

@@ -320,7 +320,8 @@ static bool make_pool(struct node_shell *s, struct node_shell_error *e)
     m.base_fee_min = s->o.genesis->params.base_fee_min;
     m.tx_native_max = s->o.genesis->params.prices.tx_native_max;
     m.native_per_gas = s->o.genesis->params.prices.native_per_gas;
-    m.block_native = shell_block_native(&s->o.genesis->params);
+    m.version = exec_cursor_version(node_chain_cursor(s->chain)); /* no other thread runs yet */
+    m.block_native = m.version == 1 ? shell_block_native(&s->o.genesis->params) : 0;
     m.accounts_self = s;
     m.account = account;
     s->mempool = node_mempool_new(&m);

@@ -114,8 +114,8 @@ struct shell_payload {
     struct node_blob **parts; /* [count] while being put together */
     uint32_t missing;
     size_t parts_bytes;
-    uint64_t gas;           /* sum of gas limits where known, else the block's limit */
-    bool whole;             /* ask for it by root: entries cannot be told apart or are too many */
+    uint64_t gas; /* expected of it (shell_gas_expected) where known, else the block's limit */
+    bool whole;   /* ask for it by root: entries cannot be told apart or are too many */
     uint32_t tries, source; /* peer that surely has it, or BFT_NO_PEER */
     int64_t asked_ns;
 };
@@ -219,6 +219,19 @@ struct shell_backlog {
     uint64_t from, to, units;
 };
 
+/* What the transactions of the last executed blocks of version 2 used.  [P-17.2] */
+#define SHELL_BOOKING_BLOCKS 16u
+struct shell_usage {
+    uint64_t gas_used, gas_limits, units, bytes;
+};
+struct shell_booking {
+    struct shell_usage recent[SHELL_BOOKING_BLOCKS]; /* by height */
+};
+struct shell_rates {
+    struct node_mempool_booking booking;
+    uint64_t bytes_per_gas; /* published; fixed-point like the others */
+};
+
 struct node_shell {
     struct node_shell_options o;
     struct td_addr self;
@@ -290,8 +303,9 @@ struct node_shell {
     struct td_hash *built_hashes; /* [TD_TXS_PER_BLOCK_MAX] scratch */
     struct td_bytes *built_entries;
     struct node_mempool_tx *taken;
-    uint64_t native_per_gas_milli; /* lately; execution.c */
-    struct bft_effect late;        /* MAKE_PAYLOAD that waits for a transaction */
+    uint64_t native_per_gas_milli; /* lately, in version 1; execution.c */
+    struct shell_booking booking;
+    struct bft_effect late; /* MAKE_PAYLOAD that waits for a transaction */
     bool is_late;
     struct event *make_timer;
     struct event *l1_timer; /* NULL: nobody reads L1 */
@@ -503,13 +517,25 @@ void shell_upgrade_look(struct node_shell *s);
 /* A block became final. */
 void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
 
+/* ---- booking.c */
+void shell_booking_note(struct shell_booking *k, const struct node_executed *x);
+struct shell_rates shell_booking_rates(const struct shell_booking *k);
+/* Gas that a transaction is expected to use in a block of this version: its limit in version 1. */
+static inline uint64_t shell_gas_expected(const struct shell_rates *rates, uint32_t version,
+                                          const struct node_mempool_tx *tx)
+{
+    return version == 1
+               ? tx->gas_limit
+               : node_mempool_booked_gas(&rates->booking, tx->gas_limit, tx->intrinsic_gas);
+}
+
 /* ---- building.c */
 void shell_make_payload(struct node_shell *s, const struct bft_effect *fx);
 /* The payload that was put off, now. */
 void shell_make_tick(evutil_socket_t fd, short what, void *arg);
 /* Something to put into it has come. */
 void shell_make_wake(struct node_shell *s);
-/* Native units that any block has for its entries. */
+/* Native units that any block of version 1 has for its entries. */
 uint64_t shell_block_native(const struct exec_chain *chain);
 
 /* ---- serving.c */

@@ -52,6 +52,7 @@ static void judge(struct node_shell *s, struct tx_job *t)
     if (exec_tx_decode(&t->tx, &arena, raw, params->chain_id) != EXEC_TX_OK ||
         t->tx.gas_limit > params->gas_limit)
         return;
+    /* By what all versions share.  A version's caps are the pool's: the peer may be at another. */
     struct exec_block_env env = {.chain_id = params->chain_id, .gas_limit = params->gas_limit};
     if (exec_tx_check(&t->tx, &env) != EXEC_TX_OK)
         return;
@@ -218,7 +219,7 @@ void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t 
     struct td_hash hash;
     struct node_mempool_tx known;
     struct shell_peer *p = &s->peers[peer];
-    if (len < 2u || len > 1u + TD_TX_BYTES_MAX || s->tx_waiting >= NODE_TX_MAX ||
+    if (len < 2u || len > 1u + TD_TX_BYTES_MAX_V2 || s->tx_waiting >= NODE_TX_MAX ||
         s->tx_bytes + len > NODE_TX_BYTES || p->tx_count >= NODE_TX_PEER_MAX ||
         p->tx_bytes + len > NODE_TX_PEER_BYTES) {
         free(frame);

@@ -115,14 +115,14 @@ Test(message, is_refused_when_cut_at_any_byte)
 
 Test(message, a_transaction_is_any_bytes_up_to_its_limit)
 {
-    static uint8_t big[2 + TD_TX_BYTES_MAX];
+    static uint8_t big[2 + TD_TX_BYTES_MAX_V2];
     struct bft_msg m;
     big[0] = BFT_MSG_TX;
     cr_expect_eq(decode(&m, big, 1), TD_E_TRUNCATED);
     cr_expect_eq(decode(&m, big, 2), TD_OK);
-    cr_expect_eq(decode(&m, big, 1 + TD_TX_BYTES_MAX), TD_OK);
-    cr_expect_eq(m.u.tx.len, TD_TX_BYTES_MAX);
-    cr_expect_eq(decode(&m, big, 2 + TD_TX_BYTES_MAX), TD_E_RANGE);
+    cr_expect_eq(decode(&m, big, 1 + TD_TX_BYTES_MAX_V2), TD_OK);
+    cr_expect_eq(m.u.tx.len, TD_TX_BYTES_MAX_V2);
+    cr_expect_eq(decode(&m, big, 2 + TD_TX_BYTES_MAX_V2), TD_E_RANGE);
 }
 
 /* One encoding per value: a flipped bit is refused or is another message with exactly those bytes.

@@ -360,16 +360,17 @@ static void op_take(struct model *m, const uint8_t b[8])
                                      .cost = b[6] % 2u ? native_cost : NULL};
     uint32_t got = node_mempool_take(m->pool, &want, out), n = 0;
     uint64_t next[SENDERS];
-    for (uint32_t s = 0; s < SENDERS; s++)
+    for (uint32_t s = 0; s < SENDERS; s++) {
         next[s] = m->nonce[s];
+        while (at(m, s, next[s]) != NULL && is_held(m, at(m, s, next[s])->number))
+            next[s]++;
+    }
     while (n < want.count && want.gas >= 21000) {
         const struct item *best = NULL;
         uint64_t best_tip = 0;
         for (uint32_t s = 0; s < SENDERS; s++) {
             const struct item *t = at(m, s, next[s]);
-            while (t != NULL && is_held(m, t->number))
-                t = at(m, s, ++next[s]);
-            if (t == NULL || !t->executable || t->fee < want.base_fee.w[0])
+            if (t == NULL || is_held(m, t->number) || !t->executable || t->fee < want.base_fee.w[0])
                 continue;
             uint64_t left = t->fee - want.base_fee.w[0], tip = t->tip < left ? t->tip : left;
             if (best == NULL || tip > best_tip || (tip == best_tip && t->arrival < best->arrival)) {

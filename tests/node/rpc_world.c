@@ -40,6 +40,10 @@ static struct node_mempool *get_pool(void *self)
 static enum node_mempool_verdict submit(void *self, const struct exec_tx *tx, struct td_bytes raw)
 {
     struct rpc_world *w = self;
+    node_chain_lock(w->backend.chain);
+    const uint32_t version = exec_cursor_version(node_chain_cursor(w->backend.chain));
+    node_chain_unlock(w->backend.chain);
+    (void)node_mempool_upgrade(w->pool, version);
     enum node_mempool_verdict v = node_mempool_add(w->pool, tx, raw, w->clock.mono_ns);
     if (v == NODE_MEMPOOL_OK)
         node_rpc_pending(w->rpc, &tx->hash);

@@ -43,12 +43,22 @@ static const uint8_t WRITER[] = {0x60, 0x00, 0x54, 0x80, 0x34, 0x01, 0x90, 0x5b,
                                  0x10, 0x60, 0x07, 0x57, 0x60, 0x00, 0x55, 0x00};
 #define SLOT_GAS 24500u /* 22,100, the loop, and what is published of it */
 
-static void add_writer(struct node_genesis *g)
+struct td_bytes shell_bed_writer(void)
+{
+    return td_bytes_of(WRITER, sizeof WRITER);
+}
+
+static void add_code(struct node_genesis *g, struct td_bytes code)
 {
     struct node_genesis_account *a = &g->accounts[4];
     TD_ASSERT(td_addr_eq(&a->addr, &SHELL_BED_WRITER));
-    a->code = td_bytes_of(WRITER, sizeof WRITER);
+    a->code = code;
     a->slot_count = 0;
+}
+
+static void add_writer(struct node_genesis *g)
+{
+    add_code(g, shell_bed_writer());
     g->params.gas_limit = UINT64_C(1) << 36;
     g->params.native_limit = EXEC_NATIVE_LIMIT_MAX;
     g->params.prices.tx_native_max =
@@ -64,6 +74,8 @@ static void make_genesis(struct shell_bed *b, const struct shell_bed_chain *chai
     struct node_genesis_error e;
     size_t len;
     TD_ASSERT(g != NULL);
+    if (chain->version != 0)
+        genesis_version = chain->version;
     genesis_of(g);
     g->block_interval_ms = chain->interval_ms;
     g->delta_ms = 100;
@@ -75,6 +87,13 @@ static void make_genesis(struct shell_bed *b, const struct shell_bed_chain *chai
         g->params.native_limit = chain->native_limit;
     if (chain->writer)
         add_writer(g);
+    if (chain->code.len > 0)
+        add_code(g, chain->code);
+    if (chain->long_batches) {
+        g->epoch_length = g->batch_blocks_max = 1024;
+        g->batch_blocks_min = 8;
+        g->batch_ms_max = g->batch_native_max = g->batch_bytes_max = UINT64_MAX >> 12;
+    }
     g->validator_count = validators;
     for (uint32_t i = 0; i < validators; i++) {
         struct td_secp_key key;
@@ -241,6 +260,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .leaves = b->leaves,
         .archive = b->node[i].archive,
         .l1 = n->l1,
+        .version_2_height = n->version_2_height,
         .snapshot_blocks = b->snapshot_blocks,
         .name = "bed",
         .log = &b->log,
@@ -385,6 +405,50 @@ enum node_mempool_verdict shell_bed_write(struct shell_bed *b, uint32_t i, uint3
     transfer_sign(b, &signed_tx, from, &t);
     return node_shell_submit(b->node[i].shell, &signed_tx.tx,
                              td_bytes_of(signed_tx.raw, signed_tx.len));
+}
+
+/* Into raw[TD_TX_BYTES_MAX_V2]; *seen is what a node reads there. */
+static struct td_bytes encode(uint8_t *raw, const struct exec_tx *tx, struct exec_tx *seen)
+{
+    uint8_t memory[64]; /* it has no lists */
+    struct td_arena arena;
+    struct td_writer w;
+    td_writer_init(&w, raw, TD_TX_BYTES_MAX_V2);
+    exec_tx_encode(&w, tx);
+    td_arena_init(&arena, memory, sizeof memory);
+    TD_ASSERT(w.err == TD_OK);
+    TD_ASSERT(exec_tx_decode(seen, &arena, td_bytes_of(raw, w.len), tx->chain_id) == EXEC_TX_OK);
+    return td_bytes_of(raw, w.len);
+}
+
+enum node_mempool_verdict shell_bed_send(struct shell_bed *b, uint32_t i,
+                                         const struct shell_bed_tx *t)
+{
+    static uint8_t raw[TD_TX_BYTES_MAX_V2];
+    struct exec_tx seen, tx = {.type = 2,
+                               .has_chain_id = true,
+                               .chain_id = b->genesis->params.chain_id,
+                               .nonce = t->nonce,
+                               .gas_limit = t->gas_limit,
+                               .fee_cap = exec_u256_of(100000000000),
+                               .tip_cap = exec_u256_of(1),
+                               .to = t->to,
+                               .value = exec_u256_of(t->value),
+                               .data = t->data,
+                               .r = exec_u256_of(1),
+                               .s = exec_u256_of(1)};
+    struct td_secp_key key;
+    struct td_sig sig;
+    (void)encode(raw, &tx, &seen); /* for the signing hash */
+    genesis_key(b->secp, &key, t->from);
+    must_ok(td_secp_sign(b->secp, &key, &seen.signing_hash, &sig));
+    tx.y_parity = sig.b[32] >> 7;
+    sig.b[32] &= 0x7F;
+    exec_u256_from_be(&tx.r, sig.b, 32);
+    exec_u256_from_be(&tx.s, sig.b + 32, 32);
+    const struct td_bytes bytes = encode(raw, &tx, &seen);
+    TD_ASSERT(exec_tx_recover(&seen) == EXEC_TX_OK);
+    return node_shell_submit(b->node[i].shell, &seen, bytes);
 }
 
 /* ---- files of a node that does not run */

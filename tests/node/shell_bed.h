@@ -18,6 +18,7 @@ struct shell_bed_node {
     uint16_t port;
     int keeper; /* a socket that holds the port once the node has stopped; -1: none */
     const struct node_shell_l1 *l1; /* of nodes started from now on; NULL: it reads none */
+    uint64_t version_2_height;      /* the same; 0: never ready */
     uint64_t blocks, pending;       /* calls of on_block; newest height told */
 };
 
@@ -48,7 +49,12 @@ struct shell_bed_chain {
     bool writer;
     uint64_t native_limit;   /* of a block; 0: as usual */
     struct td_addr contract; /* on L1; zero: none */
+    uint32_t version;        /* protocol version of genesis; 0: 1 */
+    struct td_bytes code;    /* at SHELL_BED_WRITER, in blocks of the usual size; empty: none */
+    bool long_batches;       /* of 8 blocks at least, and no bound but the epoch's 1,024 */
 };
+/* The writer's code. */
+struct td_bytes shell_bed_writer(void);
 void shell_bed_init_as(struct shell_bed *b, const struct shell_bed_chain *chain);
 /* Stops whatever runs; the folder goes. */
 void shell_bed_free(struct shell_bed *b);
@@ -74,6 +80,15 @@ enum node_mempool_verdict shell_bed_keep(struct shell_bed *b, uint32_t i, uint32
 /* The same, as if it had come long ago. */
 enum node_mempool_verdict shell_bed_hide(struct shell_bed *b, uint32_t i, uint32_t from,
                                          uint64_t nonce);
+/* Any call, signed by account `from` and handed to node i. */
+struct shell_bed_tx {
+    uint32_t from;
+    uint64_t nonce, gas_limit, value;
+    struct td_addr to;
+    struct td_bytes data;
+};
+enum node_mempool_verdict shell_bed_send(struct shell_bed *b, uint32_t i,
+                                         const struct shell_bed_tx *t);
 /* The block a closed node's files hold at a height: false where none. */
 bool shell_bed_block(const struct shell_bed *b, uint32_t i, uint64_t height, struct td_hash *hash);
 /* The sign guard's record of a node that does not run. */

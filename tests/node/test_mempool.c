@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
+#include "base/core/limits.h"
 #include "tests/node/mempool_fixture.h"
 
 #define HOUR UINT64_C(3600000000000)
@@ -547,16 +548,6 @@ Test(mempool, held_ones_are_not_taken_but_counted)
     TAKES(&w, 1, 2, 3);
 }
 
-Test(mempool, held_one_in_the_middle_is_stepped_over)
-{
-    add(1, 0, 100, 10);
-    add(1, 1, 100, 10);
-    add(1, 2, 100, 10);
-    hold(1001, 2);
-    struct node_mempool_want w = want_all(7);
-    TAKES(&w, 1, 3);
-}
-
 Test(mempool, paused_takes_nothing_new_and_gives_what_it_has)
 {
     struct node_mempool_want w = want_all(7);
@@ -771,4 +762,93 @@ Test(mempool, refuses_what_no_block_has_native_units_for)
     cr_expect_eq(give(&tx, 1), NODE_MEMPOOL_GAS);
     tx.auth_count = 33;
     cr_expect_eq(give(&tx, 1), NODE_MEMPOOL_OK);
+}
+
+/* ---- protocol version 2 */
+
+static enum node_mempool_verdict add_with_limit(uint32_t sender, uint64_t nonce, uint64_t gas_limit)
+{
+    struct exec_tx tx = pool_tx(++number, sender, nonce, 10, 1);
+    tx.gas_limit = gas_limit;
+    return give(&tx, 1);
+}
+
+static enum node_mempool_verdict add_with_size(uint32_t sender, size_t bytes, size_t data_bytes)
+{
+    static const uint8_t raw[TD_TX_BYTES_MAX_V2 + 1u];
+    struct exec_tx tx = pool_tx(++number, sender, 0, 10, 1);
+    tx.data = td_bytes_of(raw, data_bytes);
+    return node_mempool_add(pool, &tx, td_bytes_of(raw, bytes), 1);
+}
+
+/* [P-17.1] */
+Test(mempool, caps_follow_the_version_and_refusals_name_them)
+{
+    cr_expect_eq(add_with_size(0, TD_TX_BYTES_MAX + 1u, 0), NODE_MEMPOOL_SIZE);
+    cr_expect_eq(add_with_size(0, TD_TX_BYTES_MAX, 0), NODE_MEMPOOL_OK);
+    cr_expect_eq(node_mempool_upgrade(pool, 2), 0);
+    cr_expect_eq(add_with_size(1, TD_TX_BYTES_MAX_V2 + 1u, 0), NODE_MEMPOOL_SIZE);
+    cr_expect_eq(add_with_size(1, TD_TX_BYTES_MAX_V2, TD_TX_DATA_BYTES_MAX + 1u),
+                 NODE_MEMPOOL_SIZE);
+    cr_expect_eq(add_with_size(1, TD_TX_BYTES_MAX_V2, TD_TX_DATA_BYTES_MAX), NODE_MEMPOOL_OK);
+    cr_expect_eq(add_with_limit(2, 0, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_GAS_CAP);
+    cr_expect_eq(add_with_limit(2, 0, EXEC_TX_GAS_MAX), NODE_MEMPOOL_OK);
+    cr_expect_not_null(strstr(node_mempool_text(NODE_MEMPOOL_GAS_CAP), "16777216"));
+    cr_expect_not_null(strstr(node_mempool_text(NODE_MEMPOOL_SIZE), "135168"));
+}
+
+Test(mempool, an_upgrade_drops_what_is_above_the_new_cap)
+{
+    cr_assert_eq(add_with_limit(1, 0, EXEC_TX_GAS_MAX), NODE_MEMPOOL_OK);
+    cr_assert_eq(add_with_limit(1, 1, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_OK);
+    cr_assert_eq(add_with_limit(1, 2, 21000), NODE_MEMPOOL_OK);
+    cr_assert_eq(add_with_limit(2, 0, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_OK);
+    cr_assert_eq(add_with_limit(3, 0, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_OK);
+    hold(100, 5);
+    cr_expect_eq(node_mempool_upgrade(pool, 1), 0);
+    cr_expect_eq(node_mempool_upgrade(pool, 2), 2);
+    cr_expect(has(1) && !has(2) && !has(4) && has(5));
+    cr_expect(!found(3).executable, "its predecessor is gone");
+    cr_expect_eq(stats().senders, 2);
+}
+
+/* [P-17.2] */
+Test(mempool, booking_takes_a_transaction_whose_whole_limit_fits_behind_what_is_booked)
+{
+    struct node_mempool_booking booking = {NODE_MEMPOOL_RATIO_ONE / 4u, 0};
+    struct node_mempool_want w = want_all(7);
+    w.booking = &booking;
+    add_with_limit(1, 0, 1000000); /* booked at 250,000 */
+    add_with_limit(2, 0, 40000);   /* at its intrinsic gas */
+    add_with_limit(3, 0, 2000000);
+    w.gas = 250000 + 21000 + 2000000;
+    TAKES(&w, 1, 2, 3);
+    w.gas--;
+    TAKES(&w, 1, 2);
+}
+
+Test(mempool, booking_keeps_no_units_free)
+{
+    struct node_mempool_booking booking = {NODE_MEMPOOL_RATIO_ONE, 4u * NODE_MEMPOOL_RATIO_ONE};
+    struct node_mempool_want w = want_all(7);
+    w.booking = &booking;
+    add_with_limit(1, 0, 21000);
+    add_with_limit(2, 0, EXEC_TX_GAS_MAX);
+    add_with_limit(3, 0, 21000);
+    w.native = 84001;
+    TAKES(&w, 1, 2);
+    w.native = 84000;
+    TAKES(&w, 1);
+}
+
+Test(mempool, a_sender_waits_behind_a_held_successor_of_one_that_came_back)
+{
+    for (uint64_t nonce = 0; nonce < 3; nonce++)
+        add(1, nonce, 10, 1);
+    hold(100, 1);
+    hold(101, 2);
+    struct node_mempool_want w = want_all(7);
+    TAKES(&w, 3);
+    release(100);
+    TAKES(&w, 1);
 }

@@ -88,6 +88,8 @@ Test(ops, metrics_that_are_promised_are_there)
         {"final_height", "gauge"},
         {"finalized_height", "gauge"},
         {"head_age_seconds", "gauge"},
+        {"protocol_version", "gauge"},
+        {"upgrade_ready", "gauge"},
         {"round", "gauge"},
         {"round_changes_total", "counter"},
         {"commit_latency_seconds", "histogram"},
@@ -192,7 +194,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 19);
+    cr_assert_eq(x.count, 21);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }
@@ -464,6 +466,34 @@ Test(ops, status_has_what_the_dashboard_shows)
     cr_assert_str_eq(string(root, "cause"), "2 of 4 online, need 3");
     cr_assert_eq(json_array_size(json_object_get(root, "affected")), 2);
     json_decref(root);
+}
+
+Test(ops, status_metrics_and_health_say_what_an_upgrade_waits_for)
+{
+    struct node_component_health c[NODE_COMPONENT_COUNT];
+    fixture.view.core.version = 1;
+    fixture.view.upgrade = NODE_UPGRADE_L1_FOREIGN;
+    json_t *root = json("/status", 200), *protocol = json_object_get(root, "protocol");
+    cr_expect_eq(json_integer_value(json_object_get(protocol, "version")), 1);
+    cr_expect(json_is_false(json_object_get(protocol, "ready")));
+    cr_expect_not_null(strstr(string(protocol, "waits"), "other keys"));
+    json_decref(root);
+    cr_expect_eq(node_ops_health(&fixture.view, c), NODE_AFFECTED);
+
+    fixture.view.upgrade = NODE_UPGRADE_READY;
+    cr_expect_eq(node_ops_health(&fixture.view, c), NODE_READY);
+    page("/metrics");
+    expect_metric("tandem_protocol_version", "1");
+    expect_metric("tandem_upgrade_ready", "1");
+
+    fixture.view.core.version = 2;
+    fixture.view.upgrade = NODE_UPGRADE_NONE;
+    root = json("/status", 200);
+    cr_expect(json_is_null(json_object_get(json_object_get(root, "protocol"), "waits")));
+    json_decref(root);
+    page("/metrics");
+    expect_metric("tandem_protocol_version", "2");
+    expect_metric("tandem_upgrade_ready", "0");
 }
 
 Test(ops, status_says_how_far_l1_is)

@@ -292,3 +292,31 @@ Test(shell_l1, the_largest_requests_are_taken, .fini = tear_down)
     run_burst(3, ENTRY_BYTES_MAX);
     cr_expect_eq(cursor(0).inbox_index, entries);
 }
+
+static enum node_upgrade upgrade(void)
+{
+    return bed.node[0].shell->stats.upgrade;
+}
+
+/* [P-16.3] */
+Test(shell_l1, version_2_waits_for_a_usable_verifier_on_l1, .fini = tear_down)
+{
+    begin(1, 1);
+    bed.node[0].version_2_height = 1;
+    shell_bed_start(&bed, 0);
+    cr_expect_eq(upgrade(), NODE_UPGRADE_L1_UNKNOWN);
+    views[0].verifier = NODE_L1_VERIFIER_MISSING;
+    SHELL_BED_UNTIL(&bed, 30, upgrade() == NODE_UPGRADE_L1_MISSING);
+    views[0].verifier = NODE_L1_VERIFIER_DISABLED;
+    SHELL_BED_UNTIL(&bed, 30, upgrade() == NODE_UPGRADE_L1_DISABLED);
+    views[0].verifier = NODE_L1_VERIFIER_FOREIGN;
+    SHELL_BED_UNTIL(&bed, 30, upgrade() == NODE_UPGRADE_L1_FOREIGN);
+    const uint64_t epoch = cursor(0).epoch; /* a new epoch opens a batch */
+    SHELL_BED_UNTIL(&bed, 60, cursor(0).epoch > epoch);
+    cr_expect_eq(cursor(0).upgrades, 0);
+    views[0].verifier = NODE_L1_VERIFIER_USABLE;
+    SHELL_BED_UNTIL(&bed, 60, cursor(0).upgrades == 1);
+    views[0].head = START + 2 * entries;
+    expect_entries(1); /* by the rules of version 2 */
+    cr_expect_eq(bed.errors, 0);
+}
