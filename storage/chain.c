@@ -168,6 +168,7 @@ static enum td_error open_database(struct store_chain *c, const struct store_cha
     struct td_hash found;
     enum td_error err = store_sql_open(&c->db, c->path, SQLITE_OPEN_READWRITE, error);
     if (err == TD_E_NOTFOUND && options->create) {
+        error->text[0] = '\0';
         err = create(c->path, &options->genesis, error);
         if (err == TD_OK)
             err = store_sql_open(&c->db, c->path, SQLITE_OPEN_READWRITE, error);

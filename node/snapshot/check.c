@@ -280,7 +280,10 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
     struct td_hash hashes[NODE_SNAPSHOT_HEAD_HEADERS];
     struct td_arena arena;
     size_t room = bytes.len + 4u * BFT_DECODE_ARENA_BYTES;
-    if (c->config.has_l1 || c->config.epoch_length > NODE_SNAPSHOT_EPOCH_MAX)
+    if (c->config.has_l1)
+        return say(c, NODE_SNAPSHOT_FAILED,
+                   "a chain with an L1 takes no snapshot: start the node, it replays the blocks");
+    if (c->config.epoch_length > NODE_SNAPSHOT_EPOCH_MAX)
         return say(c, NODE_SNAPSHOT_FAILED, "not on a chain like this");
     free(c->head_bytes);
     free(c->head_memory);

@@ -54,19 +54,30 @@ static void close_chain(struct opened *o)
     store_chain_close(o->writer);
 }
 
-static void unpack(void)
+static void unpack(const char *command)
 {
     struct node_genesis_error why;
     snprintf(folder, sizeof folder, "/tmp/compat-XXXXXX");
     cr_assert_not_null(mkdtemp(folder));
     cr_assert_eq(chdir(folder), 0);
-    cr_assert_eq(system("tar -xJf '" TD_FIXTURE "/network.tar.xz'"), 0);
-    expected = json_load_file(TD_FIXTURE "/expected.json", 0, NULL);
-    cr_assert_not_null(expected);
+    cr_assert_eq(system(command), 0);
     cr_assert_eq(node_genesis_load(&genesis, "testnet/n0/genesis.json", &why), TD_OK, "%s",
                  why.text);
     cr_assert_eq(td_mem_arena_new(&arena, (size_t)1 << 30), TD_OK);
     open_chain(&old, DATABASE, false, NULL);
+}
+
+static void unpack_network(void)
+{
+    unpack("tar -xJf '" TD_FIXTURES "/network/network.tar.xz'");
+    expected = json_load_file(TD_FIXTURES "/network/expected.json", 0, NULL);
+    cr_assert_not_null(expected);
+}
+
+/* Without expected.json: its database says what blocks come to. */
+static void unpack_snapshot(void)
+{
+    unpack("tar -xJf '" TD_FIXTURES "/snapshot/network.tar.xz'");
 }
 
 static void clean(void)
@@ -80,7 +91,8 @@ static void clean(void)
     cr_assert_eq(system(command), 0);
 }
 
-TestSuite(release_0_1, .init = unpack, .fini = clean);
+TestSuite(release_0_1, .init = unpack_network, .fini = clean);
+TestSuite(snapshot_0_1, .init = unpack_snapshot, .fini = clean);
 
 static uint64_t head(void)
 {
@@ -126,7 +138,7 @@ static void replay_block(struct opened *o, uint64_t height)
                           stored.state);
     node_changes_put(e.changes, o->writer);
     cr_assert_eq(store_chain_commit(o->writer, &why), TD_OK, "%s", why.text);
-    if (height <= head())
+    if (expected != NULL && height <= head())
         cr_assert(is_expected("blocks", height, "hash", &e.core.result.block_hash) &&
                       is_expected("blocks", height, "stateRoot", &e.core.result.state_commitment),
                   "block %llu", (unsigned long long)height);
@@ -194,7 +206,18 @@ Test(release_0_1, replay_from_genesis_gives_the_same_rows_and_batch_files)
     }
 }
 
-Test(release_0_1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
+Test(release_0_1, a_snapshot_of_a_chain_with_l1_is_refused_with_the_reason)
+{
+    struct store_error why;
+    uint64_t height;
+    struct td_secp *secp = td_secp_new();
+    cr_expect_neq(node_snapshot_load("state.snap", "fresh.db", &genesis, secp, NULL, &height, &why),
+                  TD_OK);
+    cr_expect_not_null(strstr(why.text, "a chain with an L1 takes no snapshot"), "%s", why.text);
+    td_secp_free(secp);
+}
+
+Test(snapshot_0_1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
 {
     struct opened fresh;
     struct store_error why;
