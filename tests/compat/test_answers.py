@@ -46,6 +46,7 @@ class Answers(unittest.TestCase):
         ports = {option: free_port() for option in ("p2p.listen", "rpc.http", "rpc.ws", "ops.listen")}
         cls.url = f"http://127.0.0.1:{ports['rpc.http']}"
         node = subprocess.Popen([BINARY, "start", "--home", home, "--storage.min_free_bytes=0", "--p2p.peers=",
+                                 "--log.level=warn",
                                  f"--l1.endpoints=http://127.0.0.1:{port}", "--rpc.namespaces=eth,tandem,debug",
                                  *(f"--{option}=127.0.0.1:{number}" for option, number in ports.items())],
                                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
@@ -83,7 +84,7 @@ class Answers(unittest.TestCase):
             trace = self.ask("debug_traceTransaction", tx, {"tracer": "callTracer"})
             self.assertEqual((trace["gasUsed"], "error" in trace), (want["gasUsed"], want["status"] == "0x0"))
             outcomes.add(want["tandem"]["outcome"])
-        self.assertIn("out of native resources", outcomes)
+        self.assertEqual(outcomes, {"success", "execution reverted", "out of gas"})
 
     def test_state(self):
         for who, want in EXPECTED["accounts"].items():

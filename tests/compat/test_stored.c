@@ -75,9 +75,9 @@ static void unpack_network(void)
 }
 
 /* Without expected.json: its database says what blocks come to. */
-static void unpack_snapshot(void)
+static void unpack_without_l1(void)
 {
-    unpack("tar -xJf '" TD_FIXTURES "/snapshot/network.tar.xz'");
+    unpack("tar -xJf '" TD_FIXTURES "/without-l1/network.tar.xz'");
 }
 
 static void clean(void)
@@ -92,7 +92,7 @@ static void clean(void)
 }
 
 TestSuite(release_0_1, .init = unpack_network, .fini = clean);
-TestSuite(snapshot_0_1, .init = unpack_snapshot, .fini = clean);
+TestSuite(without_l1, .init = unpack_without_l1, .fini = clean);
 
 static uint64_t head(void)
 {
@@ -217,7 +217,16 @@ Test(release_0_1, a_snapshot_of_a_chain_with_l1_is_refused_with_the_reason)
     td_secp_free(secp);
 }
 
-Test(snapshot_0_1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
+Test(without_l1, replay_from_genesis_gives_the_same_rows)
+{
+    struct opened fresh;
+    open_chain(&fresh, "fresh.db", true, NULL);
+    replay(&fresh);
+    cr_expect_gt(node_chain_executed(fresh.chain), 32);
+    close_chain(&fresh);
+}
+
+Test(without_l1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
 {
     struct opened fresh;
     struct store_error why;
@@ -276,32 +285,40 @@ static void expect_run(const struct rv32_program *guest, struct td_bytes run, ui
     td_mem_arena_free(&memory);
 }
 
-/* The blocks of the first unproven batch and all behind it; one of them ran out of native units. */
-Test(release_0_1, witnesses_that_wait_for_a_proof_run_in_the_guest_to_the_same_points)
+/* Blocks from `first` on, as the archive has them. */
+static void expect_runs(uint64_t first)
 {
     struct rv32_program guest;
-    struct node_archive_batch waiting;
-    struct node_block block;
-    uint32_t out_of_native = 0;
-    const json_t *proven = json_object_get(json_object_get(expected, "l1"), "proven");
     const uint64_t last = node_chain_executed(old.chain);
     load_guest(&guest);
     cr_assert_eq(node_chain_load_past(old.chain, DATABASE ".past"), TD_OK);
-    cr_assert_eq(node_archive_batch(ARCHIVE, (uint64_t)json_integer_value(proven), &waiting),
-                 TD_OK);
-    for (uint64_t height = waiting.closed.first_block; height <= last;) {
+    cr_assert_leq(first, last);
+    for (uint64_t height = first; height <= last;) {
         struct td_bytes run;
         const uint64_t from = height - 1u;
         cr_assert_eq(node_runs_next(&run, ARCHIVE, &height, last), TD_OK);
         expect_run(&guest, run, from, height - 1u);
         free((void *)(uintptr_t)run.ptr);
     }
-    for (uint64_t height = waiting.closed.first_block; height <= last; height++) {
-        cr_assert_eq(node_block_load(&genesis, old.reader, height, false, true, &arena, &block),
+}
+
+Test(release_0_1, witnesses_that_wait_for_a_proof_run_in_the_guest_to_the_same_points)
+{
+    struct node_archive_batch waiting;
+    const json_t *proven = json_object_get(json_object_get(expected, "l1"), "proven");
+    cr_assert_eq(node_archive_batch(ARCHIVE, (uint64_t)json_integer_value(proven), &waiting),
+                 TD_OK);
+    expect_runs(waiting.closed.first_block);
+}
+
+Test(without_l1, the_witness_of_a_transaction_out_of_native_units_runs_in_the_guest)
+{
+    struct node_block block;
+    uint64_t height = 0;
+    do {
+        cr_assert_eq(node_block_load(&genesis, old.reader, ++height, false, true, &arena, &block),
                      TD_OK);
-        for (uint32_t i = 0; i < block.receipt_count; i++)
-            out_of_native += block.receipts[i].status == EXEC_OUT_OF_NATIVE;
-    }
-    cr_expect_gt(out_of_native, 0);
+    } while (block.receipt_count == 0 || block.receipts[0].status != EXEC_OUT_OF_NATIVE);
+    expect_runs(height);
 }
 #endif
