@@ -19,7 +19,7 @@ prover_src += prover_machine_src + prover_segment_src + prover_circuit_src + pro
 
 # Kernels, compiled for each instruction set; the processor is asked before one is called
 # (field/path.h).  Those in lanes also serve the plain path, whatever -march says.
-prover_lanes_src = files('air/rows_lanes.c', 'field/sums_lanes.c')
+prover_lanes_src = files('air/rows_lanes.c', 'field/sums_lanes.c') + prover_machine_lanes_src
 prover_vector_src = files('field/ntt_vector.c', 'stark/keccak_vector.c')
 prover_kernels = []
 if host_machine.cpu_family() == 'x86_64'

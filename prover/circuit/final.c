@@ -5,17 +5,14 @@
 #include "prover/circuit/verify.h"
 
 const uint8_t PRV_LAST_LOG_ROWS[PRV_TABLE_COUNT] = {[PRV_TABLE_PROGRAM] = 18,
-                                                    [PRV_TABLE_IMAGE] = 18,
                                                     [PRV_TABLE_U16] = 18,
                                                     [PRV_TABLE_BYTE] = 18,
                                                     [PRV_TABLE_HALT] = 18,
-                                                    [PRV_TABLE_MEMORY] = 20,
                                                     [PRV_TABLE_ECALL] = 16,
                                                     [PRV_TABLE_MULMOD] = PRV_ABSENT,
                                                     [PRV_TABLE_SECP] = PRV_ABSENT,
                                                     [PRV_TABLE_P2_CALL] = 16,
                                                     [PRV_TABLE_P2] = 16,
-                                                    [PRV_TABLE_DOT] = 18,
                                                     [PRV_TABLE_KECCAK] = PRV_ABSENT,
                                                     [PRV_TABLE_ALU] = 20,
                                                     [PRV_TABLE_BITWISE] = 16,

@@ -1,28 +1,11 @@
 /* Fixed and main columns, table by table: one is on its way while the one before is expanded,
  * counted and interpolated. */
 #include "prover/cuda/prove_internal.h"
-#include "prover/machine/tables.h"
+#include "prover/machine/lookups.h"
 
 _Static_assert(sizeof(struct prv_step) == 4 * GPU_STEP_WORDS, "as trace.cuh reads them");
 _Static_assert(sizeof(struct gpu_lookups){0}.buses == PRV_BUSES_MAX * sizeof(struct gpu_counter),
                "one for each bus");
-
-/* As count_use of prover/machine/trace.c. */
-static const struct lookup {
-    enum prv_bus bus;
-    enum prv_riscv_table table;
-    uint32_t column;
-    struct gpu_counter counter;
-} LOOKUPS[] = {
-    {BUS_PROG, PRV_TABLE_PROGRAM, 0, {.weights = {1}, .base = RV32_IMAGE_BASE, .shift = 2}},
-    {BUS_U16, PRV_TABLE_U16, U16_USES, {.weights = {1}}},
-    {BUS_U14, PRV_TABLE_U16, U16_USES_14, {.weights = {1}}},
-    {BUS_U13, PRV_TABLE_U16, U16_USES_13, {.weights = {1}}},
-    {BUS_TOP, PRV_TABLE_U16, U16_USES_TOP, {.weights = {1}}},
-    {BUS_AND, PRV_TABLE_BYTE, BYTE_USES_AND, {.weights = {1, 1u << 8}}},
-    {BUS_PAIR, PRV_TABLE_BYTE, BYTE_USES_PAIR, {.weights = {1, 1u << 8}}},
-    {BUS_SHIFT, PRV_TABLE_BYTE, BYTE_USES_SHIFT, {.weights = {1u << 11, 1u << 8, 1}}},
-};
 
 /* The tables that count come first in the machine, and are always there. */
 static bool counts(const struct gpu_proof *w, const struct gpu_chip *chip)
@@ -36,11 +19,16 @@ static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip
                                       gpu_columns(w, chip, PRV_MAIN).at, chip->log_rows,
                                       chip->air->interaction_count},
                             .count = w->trace->rows[chip->index]};
-    for (const struct lookup *l = LOOKUPS; l < LOOKUPS + sizeof LOOKUPS / sizeof *l; l++) {
+    for (uint32_t bus = 0; bus < PRV_BUSES_MAX; bus++) {
+        const struct prv_lookup *l = &PRV_LOOKUPS[bus];
+        if (l->weights[0] == 0)
+            continue;
         struct gpu_matrix table = gpu_columns(w, &w->chips[l->table], PRV_MAIN);
-        a.buses[l->bus] = l->counter;
-        a.buses[l->bus].column = table.at + gpu_bytes(l->column, table.log_rows);
-        a.buses[l->bus].rows = 1u << table.log_rows;
+        a.buses[bus] = (struct gpu_counter){table.at + gpu_bytes(l->column, table.log_rows),
+                                            1u << table.log_rows,
+                                            {l->weights[0], l->weights[1], l->weights[2]},
+                                            l->base,
+                                            l->shift};
     }
     GPU_RUN(w->g, GPU_LOOKUPS, a, .threads = a.count,
             .shared_words = gpu_program_shared_words(chip->air),
@@ -55,15 +43,18 @@ void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trac
     uint64_t traffic = bytes + gpu_bytes(to.width, 0) * trace->rows[table];
 
     gpu_fill(g, to.at, 0, gpu_bytes(to.width, to.log_rows));
+    if (records->count == 0)
+        return;
     gpu_upload(g, room, records->at, bytes);
     if (table >= PRV_TABLE_ALU) {
-        struct gpu_expand a = {to.at, room, table - PRV_TABLE_ALU, records->count, to.log_rows};
+        struct gpu_expand a = {to.at, room, prv_table_kind(table) - PRV_TABLE_ALU, records->count,
+                               to.log_rows};
         GPU_RUN(g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
                 .traffic_bytes = traffic);
-    } else if (table >= PRV_TABLE_MULMOD) {
+    } else {
         struct gpu_expand_calls a = {to.at,
                                      room,
-                                     table - PRV_TABLE_MULMOD,
+                                     table - PRV_TABLE_LINE,
                                      table == PRV_TABLE_KECCAK ? trace->rows[table]
                                                                : records->count,
                                      to.log_rows,
@@ -111,7 +102,7 @@ bool gpu_load_trace(const struct prv_prover *p)
                    gpu_bytes(fixed.width, fixed.log_rows));
         load_main(p, chip, room);
         room += gpu_log_bytes(w->trace, chip->index);
-        if (w->trace->log != NULL && !counts(w, chip))
+        if (w->trace->log != NULL && w->trace->rows[chip->index] > 0)
             count_lookups(w, chip);
         gpu_interpolate(w->g, fixed, w->plan.inverse, true);
         if (!counts(w, chip))

@@ -1,7 +1,6 @@
 #include "prover/machine/answers.h"
 
 #include "base/core/assert.h"
-#include "prover/machine/dot.h"
 #include "prover/machine/keccak.h"
 #include "prover/machine/poseidon2.h"
 #include "prover/machine/secp.h"
@@ -11,7 +10,6 @@ static const struct answer {
     const struct call_chip *chip;
     enum prv_riscv_table first;
 } BY_TABLE[PRV_TABLE_COUNT] = {
-    [PRV_TABLE_DOT] = {&PRV_CALL_DOT, PRV_TABLE_DOT},
     [PRV_TABLE_KECCAK] = {&PRV_CALL_KECCAK, PRV_TABLE_KECCAK},
     [PRV_TABLE_MULMOD] = {&PRV_CALL_SECP, PRV_TABLE_MULMOD},
     [PRV_TABLE_SECP] = {&PRV_CALL_SECP, PRV_TABLE_MULMOD},
@@ -21,7 +19,6 @@ static const struct answer {
 
 static const uint8_t BY_NUMBER[] = {
     [TD_CHIP_P2_ABSORB] = PRV_TABLE_P2_CALL,  [TD_CHIP_P2_PATH] = PRV_TABLE_P2_CALL,
-    [TD_CHIP_EXT_DOT] = PRV_TABLE_DOT,        [TD_CHIP_FRI_FOLD] = PRV_TABLE_DOT,
     [TD_CHIP_U256_MULMOD] = PRV_TABLE_MULMOD, [TD_CHIP_SECP_ADD] = PRV_TABLE_MULMOD,
     [TD_CHIP_SECP_DOUBLE] = PRV_TABLE_MULMOD, [TD_CHIP_KECCAKF] = PRV_TABLE_KECCAK,
 };
@@ -50,12 +47,11 @@ bool prv_answers_start(struct prv_answers *a, uint32_t rows_max, struct td_arena
 }
 
 bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m, uint32_t ts,
-                        uint32_t rows, const struct prv_touch *touch, enum prv_riscv_table *full)
+                        uint32_t rows, const struct prv_touch *touch)
 {
     uint32_t number = m->x[17];
     enum prv_riscv_table first = number < sizeof BY_NUMBER ? BY_NUMBER[number] : 0;
     TD_ASSERT(BY_TABLE[first].chip != NULL);
-    *full = first;
     return BY_TABLE[first].chip->record(a->traces[first], m, ts, rows, touch);
 }
 

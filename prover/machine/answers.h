@@ -1,5 +1,6 @@
 /* The tables that answer calls, by the call's number and by table: what the recorder needs to know
- * of them all.  A new chip is a line in each of answers.c's two lists.  [prover] */
+ * of them all.  A new chip is a line in each of answers.c's two lists, and a case in rows.c.
+ * [prover] */
 #pragma once
 
 #include "prover/machine/calls.h"
@@ -15,10 +16,9 @@ TD_MUST_CHECK bool prv_answers_start(struct prv_answers *a, uint32_t rows_max,
                                      struct td_arena *arena);
 
 /* Remember a call that the emulator is about to run: it knows none that has no table.  False when a
- * table is full, in *full. */
+ * table is full. */
 TD_MUST_CHECK bool prv_answers_record(struct prv_answers *a, const struct rv32_machine *m,
-                                      uint32_t ts, uint32_t rows, const struct prv_touch *touch,
-                                      enum prv_riscv_table *full);
+                                      uint32_t ts, uint32_t rows, const struct prv_touch *touch);
 
 /* 0 for tables that answer no call. */
 uint32_t prv_answers_rows(const struct prv_answers *a, enum prv_riscv_table table);

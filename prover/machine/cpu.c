@@ -52,6 +52,8 @@ void say_move(struct air_x on, enum prv_space space, struct air_x address, struc
               struct air_x then, struct word before, struct word after)
 {
     struct air_x where = air_constant(on.air, space);
+    if (space == SPACE_REGISTERS)
+        address = x_times(address, 4);
     air_say(on.air, BUS_MEM, negative(on),
             (struct air_x[]){where, address, then, before.lo, before.hi}, 5);
     air_say(on.air, BUS_MEM, on, (struct air_x[]){where, address, ts, after.lo, after.hi}, 5);

@@ -8,6 +8,7 @@
  *     PRODUCT (ts, place, i, a lo, hi, b, r, m)    word i of a b = r modulo m, for another table
  *     HALT    (ts, a0 lo, hi)                      the ecall that ends the run
  *     OUT     (index, lo, hi)                      the nine words that it publishes
+ *     TREE    (side, index, value[9])              a node of the memory tree, old or new
  *     U16, U14, U13 (x)     AND (x, y, x & y)     PAIR (x, y), bytes     SHIFT (left, t, x, u, v)
  *     TOP (x, x = 0x7F00), x <= 0x7F00: the high limb of a field element
  *
@@ -16,12 +17,14 @@
  * 2. Words are two limbs of 16 bits, always in range: whoever puts a new word on MEM has checked
  * it.
  * 3. Register 0 is never written: the program table names register 32 where the code names x0.
+ *    Register r has the address 4r.
  * 4. Unused rows are all zero, and every constraint holds there. */
 #pragma once
 
 #include "executor/rv32/machine.h"
 #include "prover/air/build.h"
 #include "prover/machine/step.h"
+#include "prover/machine/tree.h"
 
 enum prv_bus {
     BUS_EXEC = 1,
@@ -42,14 +45,13 @@ enum prv_bus {
     BUS_P2_END,
     BUS_PRODUCT,
     BUS_KECCAK,
+    BUS_TREE,
 };
 
-#define BUS_TUPLE_MAX 11u /* CALL, PRODUCT */
+#define BUS_TUPLE_MAX 11u /* CALL, PRODUCT, TREE */
 
 #define REGISTER_SINK 32u /* takes the writes to x0 */
 #define REGISTERS 33u
-
-enum prv_space { SPACE_REGISTERS, SPACE_MEMORY };
 
 /* A word in two limbs. */
 struct word {
@@ -76,7 +78,8 @@ void say_exec(struct air_x on, struct air_x pc, struct air_x ts, struct air_x ne
 void say_prog(struct air_x on, struct air_x pc, struct air_x op, struct air_x rd, struct air_x rs1,
               struct air_x rs2, struct word imm);
 
-/* The two parts of an access: the value taken and put; and the time, which must go on. */
+/* The two parts of an access: the value taken and put; and the time, which must go on.  In
+ * SPACE_REGISTERS, `address` is the register's number. */
 void say_move(struct air_x on, enum prv_space space, struct air_x address, struct air_x ts,
               struct air_x then, struct word before, struct word after);
 void say_gap(struct air_x on, struct air_x ts, const struct air_x *columns);
@@ -107,11 +110,9 @@ extern const struct cpu_chip PRV_ALU, PRV_BITWISE, PRV_COMPARE, PRV_SHIFT, PRV_J
 void prv_describe_ecall(struct air *air);
 void prv_describe_halt(struct air *air);
 void prv_describe_program(struct air *air);
-void prv_describe_image(struct air *air);
-void prv_describe_memory(struct air *air);
 void prv_describe_u16(struct air *air);
 void prv_describe_byte(struct air *air);
-/* What the verifier says: where the run starts, and the 18 public limbs of its output. */
+/* What the verifier says: where the segment starts and ends, its roots and its output. */
 void prv_describe_edge(struct air *air);
 
 /* Declare a chip's columns in the order of its enum. */

@@ -44,6 +44,7 @@
 #include "base/core/keccak.h"
 #include "base/core/memory.h"
 #include "prover/machine/keccak_row.h"
+#include "prover/machine/tiles.h"
 
 /* Of bytes; A without iota is raw. */
 enum { KIND_A, KIND_RAW, KIND_B, KIND_PARITY, KIND_EFFECT };
@@ -497,25 +498,18 @@ static uint32_t rows_of(const void *trace, uint32_t table)
 
 /* ---- filling */
 
-struct filling {
-    const struct prv_keccak_trace *t;
-    uint32_t *cells;
-    size_t stride;
-};
-
-static void fill_call(void *ctx, size_t i)
+static void fill_rows(const void *trace, uint32_t *tile, size_t stride, uint32_t first,
+                      uint32_t count)
 {
-    const struct filling *f = ctx;
-    for (uint32_t row = 0; row < KECCAK_ROWS; row++)
-        prv_keccak_fill(f->cells + i * KECCAK_ROWS + row, f->stride, &f->t->calls[i], row);
+    const struct prv_keccak_trace *t = trace;
+    for (uint32_t row = first; row < first + count; row++)
+        prv_keccak_fill(tile++, stride, &t->calls[row / KECCAK_ROWS], row % KECCAK_ROWS);
 }
 
 static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
                  struct td_pool *pool)
 {
-    struct filling f = {trace, cells, stride};
-    (void)table;
-    td_pool_run(pool, fill_call, &f, f.t->call_count);
+    prv_fill_tiles(cells, stride, KECCAK_COLUMNS, rows_of(trace, table), fill_rows, trace, pool);
 }
 
 static struct prv_records records_of(const void *trace, uint32_t table)

@@ -318,6 +318,36 @@ static void divide(struct prv_mulmod_call *c)
         c->quotient[i] = product[i] * inverse;
         subtract(product + i, 2 * MULMOD_WORDS - i, m, c->quotient[i]);
     }
+    c->rows = MULMOD_WORDS;
+    for (uint32_t i = MULMOD_WORDS; i < 2 * MULMOD_WORDS; i++)
+        c->rows = c->quotient[i] != 0 ? i + 1 : c->rows;
+}
+
+/* The operands of the call that m is about to run; false when the emulator will refuse them. */
+static bool read_operands(struct prv_mulmod_call *c, const struct rv32_machine *m)
+{
+    static const uint32_t ZERO[MULMOD_WORDS];
+    for (uint32_t i = 0; i < 4; i++)
+        c->arguments[i] = m->x[10 + i];
+    for (uint32_t k = 0; k < 4; k++) {
+        if (!prv_operand(c->words[k], m, c->arguments[ARGUMENT[k]], MULMOD_WORDS))
+            return false;
+    }
+    return memcmp(c->words[MULMOD_OF_M], ZERO, sizeof ZERO) != 0;
+}
+
+uint32_t prv_mulmod_rows(const struct rv32_machine *m)
+{
+    struct prv_mulmod_call c;
+    if (!read_operands(&c, m))
+        return 0;
+    /* With a factor below the modulus, the quotient is below the other one. */
+    uint32_t top = c.words[MULMOD_OF_M][MULMOD_WORDS - 1];
+    if (c.words[MULMOD_OF_A][MULMOD_WORDS - 1] < top ||
+        c.words[MULMOD_OF_B][MULMOD_WORDS - 1] < top)
+        return MULMOD_WORDS;
+    divide(&c);
+    return c.rows;
 }
 
 static void *start(uint32_t rows_max, struct td_arena *arena)
@@ -335,9 +365,6 @@ static bool add(struct prv_mulmod_trace *t, struct prv_mulmod_call *c)
 {
     divide(c);
     c->row = t->row_count;
-    c->rows = MULMOD_WORDS;
-    for (uint32_t i = MULMOD_WORDS; i < 2 * MULMOD_WORDS; i++)
-        c->rows = c->quotient[i] != 0 ? i + 1 : c->rows;
     if (t->cap - t->row_count < c->rows)
         return false;
     t->calls[t->call_count++] = *c;
@@ -350,16 +377,9 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
 {
     struct prv_mulmod_trace *t = trace;
     (void)rows;
-    static const uint32_t ZERO[MULMOD_WORDS];
     struct prv_mulmod_call c = {.ts = ts};
 
-    for (uint32_t i = 0; i < 4; i++)
-        c.arguments[i] = m->x[10 + i];
-    for (uint32_t k = 0; k < 4; k++) {
-        if (!prv_operand(c.words[k], m, c.arguments[ARGUMENT[k]], MULMOD_WORDS))
-            return true;
-    }
-    if (memcmp(c.words[MULMOD_OF_M], ZERO, sizeof ZERO) == 0)
+    if (!read_operands(&c, m))
         return true;
     for (uint32_t k = 0; k < 4; k++)
         prv_touch_words(touch, c.before[k], c.arguments[ARGUMENT[k]], MULMOD_WORDS, ts + 4 + k);

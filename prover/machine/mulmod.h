@@ -60,6 +60,9 @@ struct prv_mulmod_trace {
     uint32_t call_count, row_count, cap; /* cap: rows */
 };
 
+/* Rows of the u256_mulmod that m is about to run: 8 to 16, or 0 when it will trap. */
+uint32_t prv_mulmod_rows(const struct rv32_machine *m);
+
 /* Remember a product for another table, m != 0; r is filled.  False when the table is full. */
 TD_MUST_CHECK bool prv_mulmod_product(struct prv_mulmod_trace *t, uint32_t r[MULMOD_WORDS],
                                       uint32_t ts, uint32_t place, const uint32_t a[MULMOD_WORDS],

@@ -2,8 +2,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/poseidon2_tables.h"
-
-#define FULL_HALF 4u
+#include "prover/machine/permutation_internal.h"
 
 struct rounds {
     struct air_x on;
@@ -77,55 +76,26 @@ void prv_p2_permute(struct air_x on, const struct air_x *cubes, struct air_x s[T
 
 /* ---- filling */
 
-static uint32_t fill_cube(uint32_t **to, size_t stride, uint32_t x, uint32_t constant)
-{
-    x = td_kb_raw_add(x, constant);
-    uint32_t y = td_kb_mont_mul(td_kb_mont_mul(x, x), x);
-    **to = plain(y);
-    *to += stride;
-    return y;
-}
-
-static uint32_t sum_of(const uint32_t *s, uint32_t count, uint32_t step)
-{
-    uint32_t sum = 0;
-    for (uint32_t i = 0; i < count; i++)
-        sum = td_kb_raw_add(sum, s[i * step]);
-    return sum;
-}
-
-static void fill_mix(uint32_t s[TD_P2_WIDTH])
-{
-    for (uint32_t c = 0; c < TD_P2_WIDTH; c += 4) {
-        uint32_t sum = sum_of(s + c, 4, 1), first = s[c];
-        for (uint32_t i = 0; i < 4; i++) {
-            uint32_t next = i < 3 ? s[c + i + 1] : first;
-            s[c + i] = td_kb_raw_add(td_kb_raw_add(sum, s[c + i]), td_kb_raw_add(next, next));
-        }
-    }
-    uint32_t column[4];
-    for (uint32_t i = 0; i < 4; i++)
-        column[i] = sum_of(s + i, TD_P2_WIDTH / 4, 4);
-    for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = td_kb_raw_add(s[i], column[i % 4]);
-}
-
 void prv_p2_cubes(uint32_t *to, size_t stride, const uint32_t input[TD_P2_WIDTH])
 {
-    const uint32_t *constants = TD_P2_FULL_24;
-    uint32_t s[TD_P2_WIDTH];
-    for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = td_kb_to_mont((struct td_kb){.v = input[i]});
-    fill_mix(s);
-    for (uint32_t round = 0; round < 2 * FULL_HALF; round++) {
-        for (uint32_t k = 0; k < TD_P2_PARTIAL_24 && round == FULL_HALF; k++) {
-            s[0] = fill_cube(&to, stride, s[0], TD_P2_PART_24[k]);
-            uint32_t sum = sum_of(s, TD_P2_WIDTH, 1);
-            for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
-                s[i] = td_kb_raw_add(sum, td_kb_mont_mul(s[i], TD_P2_DIAG_24[i]));
-        }
-        for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
-            s[i] = fill_cube(&to, stride, s[i], *constants++);
-        fill_mix(s);
-    }
+    prv_p2_cubes_plain(to, stride, input, 1);
+}
+
+void prv_p2_cubes_by(enum prv_path path, uint32_t *to, size_t stride, const uint32_t *inputs,
+                     uint32_t count)
+{
+    uint32_t done = 0;
+    TD_ASSERT(prv_path_usable(path));
+#if defined(__x86_64__)
+    if (path == PRV_AVX512)
+        done = prv_p2_cubes_avx512(to, stride, inputs, count);
+    else if (path == PRV_AVX2)
+        done = prv_p2_cubes_avx2(to, stride, inputs, count);
+#endif
+    prv_p2_cubes_plain(to + done, stride, inputs + (size_t)done * TD_P2_WIDTH, count - done);
+}
+
+void prv_p2_cubes_many(uint32_t *to, size_t stride, const uint32_t *inputs, uint32_t count)
+{
+    prv_p2_cubes_by(prv_path_best(), to, stride, inputs, count);
 }

@@ -10,7 +10,7 @@
  *     215   cubes
  *     263   fifteen words in the row itself: two limbs, top, the time before, its gap, five
  *           interactions.  Rows of their own would cost 27 a word, and half as much to hand over
- *      66   carried digest, choice of side, flags, and what the row hears from and tells p2 call
+ *      65   carried digest, choice of side, flags, and what the row hears from and tells p2 call
  *
  * Reading and writing the 24 words of a state once per call is p2 call's: in this table each row
  * would have columns for it, 600 cells.  Both calls share the table although a path reads nine
@@ -21,6 +21,7 @@
 #include "prover/machine/poseidon2.h"
 
 #include "prover/machine/poseidon2_row.h"
+#include "prover/machine/tiles.h"
 
 static struct air_x word_of(const struct air_x *x, uint32_t k)
 {
@@ -52,9 +53,7 @@ static void describe_input(const struct air_x *x, struct air_x s[TD_P2_WIDTH])
         air_equal("tail", tail[i], x_mul(x[P2_ABSORB], carried[i]));
         s[2 * TD_P2_DIGEST + i] = tail[i];
     }
-    struct air_x tag = x_sub(x_times(x[P2_PATH], TD_P2_STATE_NODE),
-                             x_times(x[P2_PROOF], TD_P2_STATE_NODE - TD_P2_NODE));
-    s[2 * TD_P2_DIGEST] = x_add(tail[0], tag);
+    s[2 * TD_P2_DIGEST] = x_add(tail[0], x_times(x[P2_PATH], TD_P2_STATE_NODE));
 }
 
 /* Words are read where the row has them, and 0 elsewhere. */
@@ -91,14 +90,12 @@ static void describe_flags(const struct air_x *x, struct air_x absorbs, struct a
         air_boolean("flag", x[i]);
     air_boolean("right", x[P2_RIGHT]);
     air_boolean("one call", on);
-    air_zero("proof is a path", x_mul(x[P2_PROOF], x_not(x[P2_PATH])));
     air_zero("absorbed", x_mul(x[P2_ABSORBED], x_not(x[P2_ABSORB])));
     air_zero("walked", x_mul(x[P2_WALKED], x_not(x[P2_PATH])));
     air_zero("words are left", x_mul(x[P2_ABSORB], x_not(x[P2_RIGHT])));
     air_equal("first or goes on", next_on, x_add(air_next(x[P2_FIRST]), x_add(absorbs, walks)));
     air_zero("still absorbs", x_mul(absorbs, x_not(air_next(x[P2_ABSORB]))));
     air_zero("still walks", x_mul(walks, x_not(air_next(x[P2_PATH]))));
-    air_zero("same tree", x_mul(walks, x_sub(air_next(x[P2_PROOF]), x[P2_PROOF])));
     air_zero("whole block", x_mul(absorbs, x_not(x[P2_HAS + P2_FLAGS - 1])));
 }
 
@@ -130,7 +127,7 @@ static void describe_output(const struct air_x *x, const struct air_x s[TD_P2_WI
     struct air *air = x[0].air;
     struct air_x none = air_constant(air, 0), first = x_sub(none, x[P2_FIRST]);
     struct air_x ended = x_add(x[P2_ABSORBED], x[P2_WALKED]);
-    struct air_x kind = x_add(x_add(x[P2_ABSORB], x_times(x[P2_PATH], 2)), x[P2_PROOF]);
+    struct air_x kind = x_add(x[P2_ABSORB], x_times(x[P2_PATH], 2));
 
     for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
         uint32_t from = i < P2_FIXED_INPUTS ? 2 * TD_P2_DIGEST + i : TD_P2_DIGEST + i;
@@ -155,9 +152,8 @@ static void describe_output(const struct air_x *x, const struct air_x s[TD_P2_WI
 
 static void name_columns(struct air *air, struct air_x *x)
 {
-    static const char *const NAMES[P2_CARRIED] = {"absorb",   "path",   "proof", "first",
-                                                  "absorbed", "walked", "ts",    "address",
-                                                  "rows",     "index",  "right"};
+    static const char *const NAMES[P2_CARRIED] = {
+        "absorb", "path", "first", "absorbed", "walked", "ts", "address", "rows", "index", "right"};
     static const struct {
         uint32_t first, end;
         const char *name;
@@ -187,10 +183,13 @@ void prv_describe_p2(struct air *air)
 
 /* ---- filling */
 
-void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *row)
+void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *rows, uint32_t count)
 {
-    uint32_t s[TD_P2_WIDTH];
-    prv_p2_input(s, row);
-    prv_p2_fill_inputs(cells, stride, row, s);
-    prv_p2_cubes(cells + P2_CUBE * stride, stride, s);
+    uint32_t s[PRV_TILE_ROWS][TD_P2_WIDTH];
+    TD_ASSERT(count <= PRV_TILE_ROWS);
+    for (uint32_t i = 0; i < count; i++) {
+        prv_p2_input(s[i], &rows[i]);
+        prv_p2_fill_inputs(cells + i, stride, &rows[i], s[i]);
+    }
+    prv_p2_cubes_many(cells + P2_CUBE * stride, stride, s[0], count);
 }

@@ -15,7 +15,6 @@
 enum prv_p2_column {
     P2_ABSORB /* kind of call */,
     P2_PATH,
-    P2_PROOF /* the path's nodes are a proof's, not the state's */,
     P2_FIRST /* of its call */,
     P2_ABSORBED /* last row of an absorb */,
     P2_WALKED /* last row of a path */,
@@ -40,7 +39,6 @@ enum prv_p2_call_column {
     P2C_DIGEST /* s[0..8] of an absorb, */,
     P2C_MIDDLE /* s[9..14], */,
     P2C_CAPACITY /* s[15..23]; in this order */,
-    P2C_PROOF,
     P2C_TS,
     P2C_ROWS,
     P2C_ADDRESS,
@@ -65,7 +63,7 @@ struct prv_p2_row {
     uint32_t carried[TD_P2_DIGEST];
     uint32_t words[TD_P2_RATE], before[TD_P2_RATE];
     uint8_t count; /* of words */
-    bool path, proof, first, last;
+    bool path, first, last;
 };
 
 /* Nine words of a0's operand. */
@@ -82,7 +80,7 @@ struct prv_p2_trace {
     uint32_t row_count, call_count, cap;
 };
 
-/* Fill one row; cells are zero before. */
-void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *row);
+/* Fill up to PRV_TILE_ROWS rows; cells are zero before. */
+void prv_p2_fill(uint32_t *cells, size_t stride, const struct prv_p2_row *rows, uint32_t count);
 
 extern const struct call_chip PRV_CALL_P2; /* its trace: a prv_p2_trace */

@@ -10,16 +10,13 @@
 
 #include "base/core/assert.h"
 #include "prover/machine/poseidon2_row.h"
-
-#define CHUNK_ROWS 256u    /* filled at once by a thread */
-#define PROOF_LIMB 0x8000u /* a3's high limb where the top bit is set */
+#include "prover/machine/tiles.h"
 
 static void describe_order(const struct air_x *x, struct air_x on)
 {
-    for (uint32_t i = P2C_PATH; i <= P2C_PROOF; i++)
+    for (uint32_t i = P2C_PATH; i <= P2C_CAPACITY; i++)
         air_boolean("flag", x[i]);
     air_boolean("one part", on);
-    air_zero("proof is a path", x_mul(x[P2C_PROOF], x_not(x[P2C_PATH])));
     air_equal("middle follows", air_next(x[P2C_MIDDLE]), x[P2C_DIGEST]);
     air_equal("capacity follows", air_next(x[P2C_CAPACITY]), x[P2C_MIDDLE]);
     struct air_x followed = x_add(x[P2C_DIGEST], x[P2C_MIDDLE]);
@@ -50,12 +47,14 @@ static void describe_call(const struct air_x *x)
     /* An index or count of 30 bits is itself in the field. */
     say_range(first, BUS_U14, a2.hi);
     air_zero("levels", x_mul(path, x_sub(a3.lo, x[P2C_ROWS])));
-    air_zero("which tree", x_mul(path, x_sub(a3.hi, x_times(x[P2C_PROOF], PROOF_LIMB))));
-    say_range(path, BUS_U13, x_sub(air_constant(air, RV32_PATH_LEVELS_MAX), x[P2C_ROWS]));
-    air_say(air, BUS_P2_CALL, first,
-            (struct air_x[]){x_plus(x[P2C_TS], 4), x_add(number, x[P2C_PROOF]), word_value(a1),
-                             x[P2C_ROWS], word_value(a2)},
-            5);
+    air_zero("levels, hi", x_mul(path, a3.hi));
+    struct air_x rows_max =
+        x_add(x_times(path, RV32_PATH_LEVELS_MAX), x_times(x[P2C_DIGEST], RV32_CALL_ROWS_MAX));
+    say_range(first, BUS_U13, x_sub(rows_max, x[P2C_ROWS]));
+    air_say(
+        air, BUS_P2_CALL, first,
+        (struct air_x[]){x_plus(x[P2C_TS], 4), number, word_value(a1), x[P2C_ROWS], word_value(a2)},
+        5);
 }
 
 static void describe_values(const struct air_x *x, struct air_x on)
@@ -87,9 +86,9 @@ static void describe_values(const struct air_x *x, struct air_x on)
 
 void prv_describe_p2_call(struct air *air)
 {
-    static const char *const NAMES[P2C_WAS] = {"path",  "digest", "middle",  "capacity",   "proof",
-                                               "ts",    "rows",   "address", "address lo", "a1 lo",
-                                               "a1 hi", "a2 lo",  "a2 hi",   "a3 lo",      "a3 hi"};
+    static const char *const NAMES[P2C_WAS] = {
+        "path",       "digest", "middle", "capacity", "ts",    "rows",  "address",
+        "address lo", "a1 lo",  "a1 hi",  "a2 lo",    "a2 hi", "a3 lo", "a3 hi"};
     struct air_x x[P2C_COLUMNS];
     air_mains(air, x, NAMES, P2C_WAS);
     air_numbered(air, x + P2C_WAS, "was", P2C_WAS_TOP - P2C_WAS);
@@ -132,7 +131,6 @@ static bool record_rows(struct prv_p2_trace *t, const struct prv_p2_call_row *ca
                                    .index = left,
                                    .count = (uint8_t)count,
                                    .path = path,
-                                   .proof = path && call->arguments[3] >> 31 != 0,
                                    .first = i == 0,
                                    .last = i + 1 == call->rows};
         for (uint32_t k = 0; k < TD_P2_DIGEST; k++)
@@ -191,7 +189,7 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     struct prv_p2_call_row call = {
         .ts = ts, .rows = rows, .address = a[0], .arguments = {a[0], a[1], a[2], a[3]}};
 
-    if (rows > t->cap - t->row_count || t->cap - t->call_count < 3)
+    if (rows > t->cap - t->row_count || t->cap - t->call_count < (path ? 1u : 3u))
         return false;
     if (data == NULL || a[1] % 4 != 0 ||
         !prv_operand(was, m, a[0], path ? TD_P2_DIGEST : TD_P2_WIDTH))
@@ -206,31 +204,28 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
 
 /* ---- filling */
 
-struct filling {
-    const struct prv_p2_trace *trace;
-    uint32_t *rows;
-    size_t stride;
-};
-
-static void fill_chunk(void *ctx, size_t chunk)
+static void fill_calls(const void *trace, uint32_t *tile, size_t stride, uint32_t first,
+                       uint32_t count)
 {
-    const struct filling *f = ctx;
-    uint32_t first = (uint32_t)chunk * CHUNK_ROWS, end = first + CHUNK_ROWS;
-    if (end > f->trace->row_count)
-        end = f->trace->row_count;
-    for (uint32_t i = first; i < end; i++)
-        prv_p2_fill(f->rows + i, f->stride, &f->trace->rows[i]);
+    const struct prv_p2_trace *t = trace;
+    for (uint32_t i = 0; i < count; i++)
+        prv_p2_call_fill(tile + i, stride, &t->calls[first + i]);
+}
+
+static void fill_rows(const void *trace, uint32_t *tile, size_t stride, uint32_t first,
+                      uint32_t count)
+{
+    prv_p2_fill(tile, stride, ((const struct prv_p2_trace *)trace)->rows + first, count);
 }
 
 static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
                  struct td_pool *pool)
 {
     const struct prv_p2_trace *t = trace;
-    struct filling f = {t, cells, stride};
-    for (uint32_t i = 0; table == 0 && i < t->call_count; i++)
-        prv_p2_call_fill(cells + i, stride, &t->calls[i]);
-    if (table == 1)
-        td_pool_run(pool, fill_chunk, &f, (t->row_count + CHUNK_ROWS - 1) / CHUNK_ROWS);
+    if (table == 0)
+        prv_fill_tiles(cells, stride, P2C_COLUMNS, t->call_count, fill_calls, t, pool);
+    else
+        prv_fill_tiles(cells, stride, P2_COLUMNS, t->row_count, fill_rows, t, pool);
 }
 
 static uint32_t rows_of(const void *trace, uint32_t table)

@@ -30,7 +30,7 @@ PRV_ROW_FN void prv_p2_input(uint32_t s[TD_P2_WIDTH], const struct prv_p2_row *r
             s[i] = row->carried[(i - TD_P2_RATE + P2_FIXED_INPUTS) % P2_CAPACITY];
     }
     if (row->path)
-        s[2 * TD_P2_DIGEST] = row->proof ? TD_P2_NODE : TD_P2_STATE_NODE;
+        s[2 * TD_P2_DIGEST] = TD_P2_STATE_NODE;
 }
 
 /* All but the S-boxes; s from prv_p2_input. */
@@ -38,7 +38,6 @@ PRV_ROW_FN void prv_p2_fill_inputs(uint32_t *cells, size_t stride, const struct 
                                    const uint32_t s[TD_P2_WIDTH])
 {
     put_cell(cells, stride, row->path ? P2_PATH : P2_ABSORB, 1);
-    put_cell(cells, stride, P2_PROOF, row->proof);
     put_cell(cells, stride, P2_FIRST, row->first);
     put_cell(cells, stride, row->path ? P2_WALKED : P2_ABSORBED, row->last);
     put_cell(cells, stride, P2_TS, row->ts);
@@ -77,7 +76,6 @@ PRV_ROW_FN void prv_p2_call_fill(uint32_t *cells, size_t stride, const struct pr
     put_cell(cells, stride, P2C_ROWS, row->rows);
     put_cell(cells, stride, P2C_ADDRESS, row->address);
     if (row->part < 2) {
-        put_cell(cells, stride, P2C_PROOF, row->part == 0 && row->arguments[3] >> 31 != 0);
         put_cell(cells, stride, P2C_LOW, row->arguments[0] & UINT16_MAX);
         for (uint32_t i = 0; i < 3; i++)
             put_word(cells, stride, P2C_ARGUMENTS + 2 * i, row->arguments[1 + i]);

@@ -1,12 +1,13 @@
 #include "prover/machine/riscv.h"
 
 #include "base/core/assert.h"
-#include "prover/machine/dot.h"
 #include "prover/machine/ecall.h"
 #include "prover/machine/keccak.h"
+#include "prover/machine/memory.h"
 #include "prover/machine/mulmod.h"
 #include "prover/machine/poseidon2.h"
 #include "prover/machine/secp.h"
+#include "prover/machine/segment.h"
 #include "prover/machine/tables.h"
 
 struct entry {
@@ -16,19 +17,19 @@ struct entry {
 
 void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_arena *arena)
 {
-    const struct entry ENTRIES[PRV_TABLE_COUNT] = {
+    const struct entry ENTRIES[PRV_TABLE_KINDS] = {
         [PRV_TABLE_PROGRAM] = {"program", prv_describe_program},
-        [PRV_TABLE_IMAGE] = {"image", prv_describe_image},
         [PRV_TABLE_U16] = {"u16", prv_describe_u16},
         [PRV_TABLE_BYTE] = {"byte", prv_describe_byte},
         [PRV_TABLE_HALT] = {"halt", prv_describe_halt},
-        [PRV_TABLE_MEMORY] = {"memory", prv_describe_memory},
         [PRV_TABLE_ECALL] = {"ecall", prv_describe_ecall},
+        [PRV_TABLE_LINE] = {"line", prv_describe_line},
+        [PRV_TABLE_KEPT] = {"kept", prv_describe_kept},
+        [PRV_TABLE_NODE] = {"node", prv_describe_node},
         [PRV_TABLE_MULMOD] = {"mulmod", prv_describe_mulmod},
         [PRV_TABLE_SECP] = {"secp", prv_describe_secp},
         [PRV_TABLE_P2_CALL] = {"p2 call", prv_describe_p2_call},
         [PRV_TABLE_P2] = {"poseidon2", prv_describe_p2},
-        [PRV_TABLE_DOT] = {"dot", prv_describe_dot},
         [PRV_TABLE_KECCAK] = {"keccak", prv_describe_keccak},
         [PRV_TABLE_ALU] = {PRV_ALU.name, PRV_ALU.describe},
         [PRV_TABLE_BITWISE] = {PRV_BITWISE.name, PRV_BITWISE.describe},
@@ -39,28 +40,25 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
         [PRV_TABLE_SUBWORD] = {PRV_SUBWORD.name, PRV_SUBWORD.describe},
         [PRV_TABLE_MUL] = {PRV_MUL.name, PRV_MUL.describe},
     };
-    for (uint32_t i = 0; i < PRV_TABLE_COUNT; i++)
+    static const char *const SECOND_NAMES[PRV_TABLE_COUNT - PRV_TABLE_KINDS] = {
+        "alu 2", "bitwise 2", "compare 2", "shift 2", "jump 2", "word 2", "subword 2"};
+    for (uint32_t i = 0; i < PRV_TABLE_KINDS; i++)
         air_build(&out->chips[i], ENTRIES[i].name, ENTRIES[i].describe, BUS_TUPLE_MAX, scratch,
                   arena);
+    for (uint32_t i = PRV_TABLE_KINDS; i < PRV_TABLE_COUNT; i++) {
+        out->chips[i] = out->chips[prv_table_kind(i)];
+        out->chips[i].name = SECOND_NAMES[i - PRV_TABLE_KINDS];
+    }
     air_build(&out->edge, "edge", prv_describe_edge, BUS_TUPLE_MAX, scratch, arena);
     out->machine = (struct prv_machine){.name = "rv32",
                                         .chips = out->chips,
                                         .chip_count = PRV_TABLE_COUNT,
                                         .edge = &out->edge,
-                                        .public_count = PRV_RISCV_PUBLIC};
+                                        .public_count = PRV_PUBLIC_COUNT};
     prv_machine_digest(&out->machine.digest, &out->machine);
 }
 
 /* ---- fixed columns */
-
-/* All fixed tables are as tall as the tallest: a height more costs who verifies more than cells. */
-static uint8_t log_of(const struct rv32_program *program)
-{
-    uint8_t log = TABLE_LOG_ROWS_MIN;
-    while (UINT32_C(1) << log < program->image_bytes / 4 + REGISTERS)
-        log++;
-    return log;
-}
 
 /* Zeroed columns; NULL when the arena is full. */
 static uint32_t *columns_new(struct prv_table *table, uint32_t width, uint8_t log_rows,
@@ -72,17 +70,28 @@ static uint32_t *columns_new(struct prv_table *table, uint32_t width, uint8_t lo
     return columns;
 }
 
-static bool load_program(struct prv_table *table, const struct rv32_program *program,
-                         const uint32_t *image, uint8_t log_rows, struct td_arena *arena)
+/* A program that was accepted has one executable segment, all of it in the file. */
+static const uint8_t *text_of(const struct rv32_program *program)
 {
+    const struct rv32_segment *s = program->segments;
+    while (!s->executable)
+        s++;
+    return program->elf.ptr + s->file_offset;
+}
+
+static bool load_program(struct prv_table *table, const struct rv32_program *program,
+                         uint8_t log_rows, struct td_arena *arena)
+{
+    const uint8_t *text = text_of(program);
     size_t stride = (size_t)1 << log_rows;
     uint32_t *cells = columns_new(table, PROG_FIXED, log_rows, arena);
 
     for (uint32_t i = 0; i < program->text_words && cells != NULL; i++, cells++) {
         struct rv32_insn insn;
         struct prv_step step;
-        uint32_t pc = program->text_address + 4 * i;
-        rv32_decode(&insn, image[(pc - RV32_IMAGE_BASE) / 4]);
+        uint32_t pc = program->text_address + 4 * i, word;
+        memcpy(&word, text + 4 * (size_t)i, sizeof word);
+        rv32_decode(&insn, word);
         prv_decode(&step, &insn, pc);
         cells[PROG_PC * stride] = pc;
         cells[PROG_OP * stride] = step.op;
@@ -90,22 +99,6 @@ static bool load_program(struct prv_table *table, const struct rv32_program *pro
         cells[PROG_RS1 * stride] = step.rs1;
         cells[PROG_RS2 * stride] = step.rs2;
         put_word(cells, stride, PROG_IMM, step.imm);
-    }
-    return cells != NULL;
-}
-
-static bool load_image(struct prv_table *table, const uint32_t *image, uint32_t words,
-                       uint8_t log_rows, struct td_arena *arena)
-{
-    size_t stride = (size_t)1 << log_rows;
-    uint32_t *cells = columns_new(table, IMAGE_FIXED, log_rows, arena);
-
-    for (uint32_t i = 0; i < words + REGISTERS && cells != NULL; i++, cells++) {
-        bool memory = i >= REGISTERS;
-        cells[IMAGE_ON * stride] = 1;
-        cells[IMAGE_SPACE * stride] = memory ? SPACE_MEMORY : SPACE_REGISTERS;
-        cells[IMAGE_ADDRESS * stride] = memory ? RV32_IMAGE_BASE + 4 * (i - REGISTERS) : i;
-        put_word(cells, stride, IMAGE_V, memory ? image[i - REGISTERS] : 0);
     }
     return cells != NULL;
 }
@@ -123,8 +116,7 @@ static bool load_u16(struct prv_table *table, uint8_t log_rows, struct td_arena 
     return cells != NULL;
 }
 
-/* Row 256 y + x; those behind, as in u16, are zeros and repeat what the first one says.  Rows with
- * y > 15 repeat what y = 0 says of shifts. */
+/* Row 256 y + x.  Rows with y > 15 repeat what y = 0 says of shifts. */
 static bool load_byte(struct prv_table *table, uint8_t log_rows, struct td_arena *arena)
 {
     size_t stride = (size_t)1 << log_rows;
@@ -156,34 +148,27 @@ static bool load_halt(struct prv_table *table, uint8_t log_rows, struct td_arena
     return cells != NULL;
 }
 
-/* The image as the machine sees it at the start. */
-static uint32_t *image_of(const struct rv32_program *program, struct td_arena *arena)
+const char *prv_riscv_refusal(const struct rv32_program *program)
 {
-    uint32_t *image = td_arena_get_zeroed(arena, program->image_bytes, 4);
-    for (uint32_t i = 0; i < program->segment_count && image != NULL; i++) {
-        const struct rv32_segment *s = &program->segments[i];
-        if (s->file_bytes != 0)
-            memcpy((uint8_t *)image + (s->address - RV32_IMAGE_BASE),
-                   program->elf.ptr + s->file_offset, s->file_bytes);
-    }
-    return image;
+    _Static_assert(PRV_PROGRAM_LOG_ROWS == 17 && RV32_IMAGE_BASE == 0x10000, "as the texts say");
+    if (program->entry != RV32_IMAGE_BASE)
+        return "the entry point is not 0x00010000; link the program with executor/guest/link.ld";
+    if (program->text_words > UINT32_C(1) << PRV_PROGRAM_LOG_ROWS)
+        return "the text has more than 131,072 instructions (512 KiB), the size of the program "
+               "table; build it smaller, or move data out of the executable segment";
+    return NULL;
 }
 
 enum td_error prv_riscv_load(struct prv_table *fixed, const struct rv32_program *program,
-                             uint8_t log_rows_min, struct td_arena *arena)
+                             struct td_arena *arena)
 {
     for (uint32_t i = 0; i < PRV_TABLE_COUNT; i++)
         fixed[i] = (struct prv_table){.log_rows = PRV_ABSENT};
-    if (program->entry != RV32_IMAGE_BASE ||
-        program->image_bytes / 4 + REGISTERS > UINT32_C(1) << PRV_LOG_ROWS_MAX)
+    if (prv_riscv_refusal(program) != NULL)
         return TD_E_RANGE;
-    const uint32_t *image = image_of(program, arena);
-    uint8_t log = log_of(program) > log_rows_min ? log_of(program) : log_rows_min;
-    bool fits = image != NULL &&
-                load_program(&fixed[PRV_TABLE_PROGRAM], program, image, log, arena) &&
-                load_image(&fixed[PRV_TABLE_IMAGE], image, program->image_bytes / 4, log, arena) &&
-                load_u16(&fixed[PRV_TABLE_U16], log, arena) &&
-                load_byte(&fixed[PRV_TABLE_BYTE], log, arena) &&
-                load_halt(&fixed[PRV_TABLE_HALT], log, arena);
+    bool fits = load_program(&fixed[PRV_TABLE_PROGRAM], program, PRV_PROGRAM_LOG_ROWS, arena) &&
+                load_u16(&fixed[PRV_TABLE_U16], PRV_LOOKUP_LOG_ROWS, arena) &&
+                load_byte(&fixed[PRV_TABLE_BYTE], PRV_LOOKUP_LOG_ROWS, arena) &&
+                load_halt(&fixed[PRV_TABLE_HALT], PRV_HALT_LOG_ROWS, arena);
     return fits ? TD_OK : TD_E_NOMEM;
 }

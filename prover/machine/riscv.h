@@ -1,36 +1,36 @@
-/* The proof machine: its tables, a program's key, and the trace of a run.  [prover]
+/* The proof machine: its tables and a program's key.  docs/machine.md describes it; segment.h makes
+ * a trace, rows.h counts one.  [prover]
  *
- *     ELF ─rv32_program_decode─▶ rv32_program ─prv_riscv_load─▶ program (key)
- *                                     │                            │
- *                      input ─────────┴─prv_riscv_run─▶ tables ────┴─prv_prove─▶ proof of its
- * output
+ *     ELF ─rv32_program_decode─▶ rv32_program ─prv_riscv_load─▶ fixed columns ─▶ key
  *
- * 1. Public values: the nine output words as 18 limbs, low limb first.
- * 2. The program starts at RV32_IMAGE_BASE, with all registers zero.
- * 3. A run that the emulator stops for another reason than halt has no trace. */
+ * The key holds the program's text.  Its data and its first registers are in the image root
+ * (tree.h), which is a public value. */
 #pragma once
 
 #include "executor/rv32/machine.h"
 #include "prover/machine/step.h"
 #include "prover/stark/prove.h"
 
-#define PRV_RISCV_PUBLIC (2 * RV32_OUTPUT_WORDS)
-
 /* The order of the chips is part of the machine's digest. */
 enum prv_riscv_table {
+    /* with fixed columns: always there, as tall as prv_fixed_log_rows says */
     PRV_TABLE_PROGRAM,
-    PRV_TABLE_IMAGE,
     PRV_TABLE_U16,
     PRV_TABLE_BYTE,
     PRV_TABLE_HALT,
-    PRV_TABLE_MEMORY,
+
     PRV_TABLE_ECALL,
+    /* the memory tree */
+    PRV_TABLE_LINE,
+    PRV_TABLE_KEPT,
+    PRV_TABLE_NODE,
+    /* calls */
     PRV_TABLE_MULMOD,
     PRV_TABLE_SECP,
     PRV_TABLE_P2_CALL,
     PRV_TABLE_P2,
-    PRV_TABLE_DOT,
     PRV_TABLE_KECCAK,
+    /* instructions */
     PRV_TABLE_ALU,
     PRV_TABLE_BITWISE,
     PRV_TABLE_COMPARE,
@@ -39,8 +39,43 @@ enum prv_riscv_table {
     PRV_TABLE_WORD,
     PRV_TABLE_SUBWORD,
     PRV_TABLE_MUL,
+    /* second copies: they take the rows for which the first has no room */
+    PRV_TABLE_ALU_2,
+    PRV_TABLE_BITWISE_2,
+    PRV_TABLE_COMPARE_2,
+    PRV_TABLE_SHIFT_2,
+    PRV_TABLE_JUMP_2,
+    PRV_TABLE_WORD_2,
+    PRV_TABLE_SUBWORD_2,
     PRV_TABLE_COUNT,
 };
+
+#define PRV_TABLE_KINDS PRV_TABLE_ALU_2                    /* tables but the second copies */
+#define PRV_TABLE_SECOND (PRV_TABLE_ALU_2 - PRV_TABLE_ALU) /* from a table to its second copy */
+
+#define PRV_PROGRAM_LOG_ROWS 17u /* a row for each word of the text */
+#define PRV_LOOKUP_LOG_ROWS 16u  /* of u16 and byte */
+#define PRV_HALT_LOG_ROWS 12u    /* nine are used; a height that small tables can share */
+
+/* The first copy of a table. */
+static inline enum prv_riscv_table prv_table_kind(enum prv_riscv_table table)
+{
+    return table < PRV_TABLE_KINDS ? table : (enum prv_riscv_table)(table - PRV_TABLE_SECOND);
+}
+
+static inline bool prv_table_has_second(enum prv_riscv_table table)
+{
+    return table >= PRV_TABLE_ALU && table < PRV_TABLE_MUL;
+}
+
+/* The same for every program; PRV_ABSENT for a table without fixed columns. */
+static inline uint8_t prv_fixed_log_rows(enum prv_riscv_table table)
+{
+    return table == PRV_TABLE_PROGRAM ? PRV_PROGRAM_LOG_ROWS
+           : table < PRV_TABLE_HALT   ? PRV_LOOKUP_LOG_ROWS
+           : table == PRV_TABLE_HALT  ? PRV_HALT_LOG_ROWS
+                                      : PRV_ABSENT;
+}
 
 struct prv_riscv {
     struct prv_machine machine;
@@ -51,65 +86,10 @@ struct prv_riscv {
 /* Describe the machine; everything lies in `arena` (about 1 MiB).  scratch: AIR_BUILD_BYTES. */
 void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_arena *arena);
 
-/* The program's fixed columns into `fixed` [PRV_TABLE_COUNT], in `arena`: then prv_program_init
- * makes the key.  They have 2^log_rows_min rows or more.  TD_E_RANGE when the program does not
- * start at RV32_IMAGE_BASE or is too large, TD_E_NOMEM. */
-TD_MUST_CHECK enum td_error prv_riscv_load(struct prv_table *fixed,
-                                           const struct rv32_program *program, uint8_t log_rows_min,
-                                           struct td_arena *arena);
+/* Why no key can be made of this program, for people; NULL when one can.  Static storage. */
+const char *prv_riscv_refusal(const struct rv32_program *program);
 
-struct prv_riscv_trace {
-    struct prv_table main[PRV_TABLE_COUNT];
-    struct td_kb publics[PRV_RISCV_PUBLIC];
-    uint32_t output[RV32_OUTPUT_WORDS];
-    enum rv32_stop stop; /* RV32_STOP_HALT, or why there is no trace */
-    uint32_t stop_pc, stop_fault;
-    uint64_t cycles;                /* clk at the end */
-    uint32_t rows[PRV_TABLE_COUNT]; /* used, of each table */
-    enum prv_riscv_table full;      /* after TD_E_LIMIT: the table that ran over */
-};
-
-/* Run and record.
- *
- * fixed   from prv_riscv_load
- * input   borrowed during the call; a multiple of 4 bytes
- * log_rows  [PRV_TABLE_COUNT], the tables' heights; NULL: those with the fewest cells
- * arena   keeps the columns; about 500 bytes for each instruction, most of it given back
- * Returns TD_E_MALFORMED when the run does not halt (see out->stop), TD_E_LIMIT when it needs a
- * table of more than 2^log_rows_max rows, or than log_rows says. */
-TD_MUST_CHECK enum td_error prv_riscv_run(struct prv_riscv_trace *out,
-                                          const struct prv_riscv *machine,
-                                          const struct rv32_program *program,
-                                          const struct prv_table *fixed, struct td_bytes input,
-                                          uint32_t log_rows_max, const uint8_t *log_rows,
-                                          struct td_pool *pool, struct td_arena *arena);
-
-/* The execution log: of the tables of calls and of instructions that have rows; else empty. */
-struct prv_riscv_log {
-    struct prv_records tables[PRV_TABLE_COUNT];
-    struct td_arena memory; /* mapped; the caller's to free, after a failure too */
-};
-
-/* As prv_riscv_run, for a GPU, which expands the log and counts lookups itself: tables in
- * the log and those that count (program, u16, byte) get their heights, but no columns. */
-TD_MUST_CHECK enum td_error prv_riscv_record(struct prv_riscv_trace *out, struct prv_riscv_log *log,
-                                             const struct prv_riscv *machine,
-                                             const struct rv32_program *program,
-                                             const struct prv_table *fixed, struct td_bytes input,
-                                             uint32_t log_rows_max, const uint8_t *log_rows,
-                                             struct td_pool *pool, struct td_arena *arena);
-
-/* After each instruction, with the rows of each table so far: for whoever wants to know where they
- * come from.  m: its calls, not its clock, are up to date. */
-struct prv_riscv_watch {
-    void *self;
-    void (*row)(void *self, const struct rv32_machine *m, const struct rv32_row *row,
-                const uint32_t rows[PRV_TABLE_COUNT]);
-};
-
-/* Run and count: of a trace only the stop, cycles, output and rows.  log_rows_max may be beyond
- * what a proof can have, up to 24; watch may be NULL.  Errors as above. */
-TD_MUST_CHECK enum td_error prv_riscv_count(struct prv_riscv_trace *out,
-                                            const struct rv32_program *program,
-                                            struct td_bytes input, uint32_t log_rows_max,
-                                            const struct prv_riscv_watch *watch);
+/* The program's fixed columns into `fixed` [PRV_TABLE_COUNT], in `arena` (6 MiB): then
+ * prv_program_init makes the key.  TD_E_RANGE when prv_riscv_refusal has a reason, TD_E_NOMEM. */
+TD_MUST_CHECK enum td_error
+prv_riscv_load(struct prv_table *fixed, const struct rv32_program *program, struct td_arena *arena);

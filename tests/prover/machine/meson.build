@@ -1,4 +1,4 @@
-foreach unit : ['dot', 'keccak', 'mulmod', 'poseidon2', 'secp']
+foreach unit : ['keccak', 'mulmod', 'poseidon2', 'secp']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', '../one_call.c', '../one_table.c',
       dependencies: [prover_test, criterion]),

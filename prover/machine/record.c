@@ -1,0 +1,338 @@
+/* Each word's time of writing is remembered in its line's row, which a hash table finds. */
+#include "prover/machine/record.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/host/mem.h"
+#include "prover/machine/rows.h"
+
+#define A0 10u
+#define A7 17u
+#define GOLDEN UINT32_C(0x9E3779B1) /* 2^32 over the golden ratio: spreads neighbours */
+
+enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const char *format, ...)
+{
+    if (r->error == TD_OK) {
+        va_list arguments;
+        va_start(arguments, format);
+        vsnprintf(r->text, PRV_TRACE_TEXT_BYTES, format, arguments);
+        va_end(arguments);
+        r->error = error;
+    }
+    return r->error;
+}
+
+bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind, uint32_t count)
+{
+    if (count > r->capacity[kind] - r->rows[kind]) {
+        prv_record_fail(r, TD_E_LIMIT,
+                        "the segment needs more than the %" PRIu32
+                        " rows that its shape has for table %s",
+                        r->capacity[kind], r->machine->chips[kind].name);
+        return false;
+    }
+    r->rows[kind] += count;
+    return true;
+}
+
+/* ---- times */
+
+/* The slot of this line; or the empty one where it belongs. */
+static uint32_t *slot_of(const struct prv_recorder *r, uint32_t number)
+{
+    uint32_t at = number * GOLDEN >> (32 - r->log_slots), mask = (UINT32_C(1) << r->log_slots) - 1;
+    while (r->slots[at] != 0 && r->lines[r->slots[at] - 1].number != number)
+        at = (at + 1) & mask;
+    return &r->slots[at];
+}
+
+static uint32_t renew(struct prv_line_row *line, uint32_t word, uint32_t ts)
+{
+    uint32_t before = line->last[word];
+    line->last[word] = ts;
+    return before;
+}
+
+/* The time the word was written, replaced by ts. */
+static uint32_t touch(void *self, uint32_t address, uint32_t ts)
+{
+    struct prv_recorder *r = self;
+    uint32_t slot = *slot_of(r, address / PRV_LINE_BYTES);
+    if (slot != 0)
+        return renew(&r->lines[slot - 1], address % PRV_LINE_BYTES / 4, ts);
+    prv_record_fail(r, TD_E_MALFORMED, "the segment touches 0x%08" PRIx32 " but lacks its line",
+                    address);
+    return 0;
+}
+
+static uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts)
+{
+    return renew(&r->lines[index / PRV_LINE_WORDS], index % PRV_LINE_WORDS, ts);
+}
+
+/* ---- instructions and calls */
+
+static void record_step(struct prv_recorder *r, struct prv_step *s, enum prv_riscv_table table,
+                        const struct rv32_row *row)
+{
+    bool immediate = (s->op & OP_IMMEDIATE) != 0, store = false, writes = true;
+    uint32_t kind = s->op % OP_IMMEDIATE;
+
+    s->ts = (uint32_t)row->clk * 4;
+    s->next_pc = row->next_pc;
+    s->a = row->rs1;
+    s->b = immediate ? s->imm : row->rs2;
+    s->rd_before = row->rd_before;
+    s->rd_after = row->rd_after;
+    if (s->rd == REGISTER_SINK) {
+        s->rd_before = r->sink;
+        s->rd_after = r->sink = r->m.x[REGISTER_SINK];
+    }
+    if (kind != OP_JAL)
+        s->before[0] = touch_register(r, s->rs1, s->ts);
+    if (table == PRV_TABLE_WORD || table == PRV_TABLE_SUBWORD) {
+        store = kind == OP_SW || kind == OP_SB || kind == OP_SH;
+        s->address = s->a + s->imm;
+        s->mem_before = row->mem_before;
+        s->mem_after = row->mem_after;
+        s->before[2] = touch(r, row->address, s->ts + 2);
+    } else if (!immediate && table != PRV_TABLE_JUMP) {
+        s->before[1] = touch_register(r, s->rs2, s->ts + 1);
+    }
+    if (table == PRV_TABLE_COMPARE)
+        writes = kind == OP_SLT;
+    if (store)
+        s->rd_before = s->rd_after = row->rs2;
+    if (writes)
+        s->before[3] = touch_register(r, s->rd, s->ts + 3);
+}
+
+static void on_row(void *self, const struct rv32_row *row)
+{
+    struct prv_recorder *r = self;
+    enum prv_riscv_table table = prv_table_of_op(row->insn.op);
+    if (r->error != TD_OK || table == PRV_TABLE_ECALL || !prv_record_rows(r, table, 1))
+        return;
+    struct prv_step *step = &r->steps[table][r->rows[table] - 1];
+    prv_decode(step, &row->insn, row->pc);
+    record_step(r, step, table, row);
+}
+
+/* What the call's own table needs.  Operands that the emulator is about to refuse are left alone:
+ * there will be no trace. */
+static void record_call(struct prv_recorder *r, const struct prv_ecall *e)
+{
+    const struct prv_touch touched = {r, touch};
+    uint32_t output[RV32_OUTPUT_WORDS];
+
+    if (e->number != TD_CHIP_HALT) {
+        bool kept = prv_answers_record(&r->answers, &r->m, e->ts, e->rows, &touched);
+        TD_ASSERT(kept); /* its rows were counted before */
+    } else if (prv_operand(output, &r->m, e->arguments[0], RV32_OUTPUT_WORDS)) {
+        prv_touch_words(&touched, r->output_before, e->arguments[0], RV32_OUTPUT_WORDS, e->ts + 4);
+    }
+}
+
+static void on_call(void *self, const struct rv32_machine *m, uint32_t number, uint32_t rows,
+                    bool done)
+{
+    struct prv_recorder *r = self;
+    struct prv_call_use use;
+
+    if (done || r->error != TD_OK || !prv_record_rows(r, PRV_TABLE_ECALL, 1))
+        return;
+    prv_call_use(&use, m, rows);
+    for (uint32_t t = 0; t < PRV_TABLE_ALU; t++) {
+        if (!prv_record_rows(r, t, use.rows[t]))
+            return;
+    }
+    struct prv_ecall *e = &r->ecalls[r->rows[PRV_TABLE_ECALL] - 1];
+    *e =
+        (struct prv_ecall){.ts = (uint32_t)m->clk * 4, .pc = m->pc, .number = number, .rows = rows};
+    e->before[0] = touch_register(r, A7, e->ts);
+    for (uint32_t i = 0; i < 4; i++) {
+        e->arguments[i] = m->x[A0 + i];
+        e->before[i + 1] = touch_register(r, A0 + i, e->ts);
+    }
+    record_call(r, e);
+}
+
+/* ---- what a segment must be before anything is sized by it */
+
+static enum td_error check_shape(struct prv_recorder *r, const struct prv_segment *s)
+{
+    uint64_t rows = 0;
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+        uint8_t log = s->log_rows[t], fixed = prv_fixed_log_rows(t);
+        bool in_range = log == PRV_ABSENT || (log >= PRV_LOG_ROWS_MIN && log <= PRV_LOG_ROWS_MAX);
+        if (!in_range || (fixed != PRV_ABSENT && log != fixed))
+            return prv_record_fail(r, TD_E_MALFORMED, "table %s cannot have 2^%u rows",
+                                   r->machine->chips[t].name, log);
+    }
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+        r->capacity[t] = prv_table_capacity(s->log_rows, t);
+        rows += r->capacity[t];
+    }
+    _Static_assert((uint64_t)PRV_TABLE_COUNT << PRV_LOG_ROWS_MAX < RV32_CLK_END - RV32_CLK_FIRST,
+                   "every clock has a row, so time cannot wrap");
+    if (s->clocks > rows)
+        return prv_record_fail(r, TD_E_LIMIT,
+                               "the segment has %" PRIu32 " clocks, more than its shape has rows",
+                               s->clocks);
+    return TD_OK;
+}
+
+static enum td_error check_start(struct prv_recorder *r, const struct rv32_program *program,
+                                 const struct prv_segment *s)
+{
+    if (s->pc_in % 4 != 0 || (s->pc_in - program->text_address) / 4 >= program->text_words)
+        return prv_record_fail(r, TD_E_MALFORMED,
+                               "the segment starts at 0x%08" PRIx32 ", which is no instruction",
+                               s->pc_in);
+    if (s->input_bytes % 4 != 0 || s->input_bytes > RV32_INPUT_BYTES_MAX)
+        return prv_record_fail(r, TD_E_MALFORMED, "no run has an input of %" PRIu32 " bytes",
+                               s->input_bytes);
+    for (uint32_t i = 0; i < s->line_count; i++) {
+        uint32_t number = s->lines[i].number;
+        if (number >= PRV_TREE_LINES || (i > 0 && number <= s->lines[i - 1].number))
+            return prv_record_fail(r, TD_E_MALFORMED,
+                                   "the segment's line %" PRIu32 " is out of order or of range", i);
+    }
+    if (s->line_count < PRV_REGISTER_LINES ||
+        s->lines[PRV_REGISTER_LINES - 1].number != PRV_REGISTER_LINES - 1 ||
+        s->lines[0].words[0] != 0)
+        return prv_record_fail(r, TD_E_MALFORMED,
+                               "the segment lacks a line of the registers, or x0 is not zero");
+    return prv_record_rows(r, PRV_TABLE_LINE, s->line_count) ? TD_OK : r->error;
+}
+
+/* ---- memory */
+
+static uint32_t call_rows_max(const struct prv_recorder *r)
+{
+    uint32_t most = 0;
+    for (uint32_t t = PRV_TABLE_MULMOD; t < PRV_TABLE_ALU; t++)
+        most = r->capacity[t] > most ? r->capacity[t] : most;
+    return most;
+}
+
+/* Address space: the system backs what is written, and fresh pages are zeros already. */
+static bool log_new(struct prv_recorder *r, bool dense)
+{
+    size_t lines = r->rows[PRV_TABLE_LINE], ecalls = r->capacity[PRV_TABLE_ECALL];
+    while (UINT32_C(1) << r->log_slots < 2 * lines)
+        r->log_slots++;
+    size_t bytes = lines * sizeof *r->lines + (sizeof *r->slots << r->log_slots) +
+                   ecalls * sizeof *r->ecalls + call_rows_max(r) * prv_answers_row_bytes() +
+                   prv_opening_bytes(r->rows[PRV_TABLE_LINE], r->capacity[PRV_TABLE_NODE]) +
+                   (1u << 20);
+    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_KINDS; t++)
+        bytes += r->capacity[t] * sizeof(struct prv_step);
+    if (td_mem_arena_new(&r->log, bytes) != TD_OK)
+        return false;
+    if (dense)
+        td_mem_arena_dense(&r->log);
+    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_KINDS; t++)
+        r->steps[t] = td_arena_get(&r->log, r->capacity[t] * sizeof(struct prv_step), 64);
+    r->lines = td_arena_get(&r->log, lines * sizeof *r->lines, 64);
+    r->slots = td_arena_get(&r->log, sizeof *r->slots << r->log_slots, 64);
+    r->ecalls = td_arena_get(&r->log, ecalls * sizeof *r->ecalls, 64);
+    return prv_answers_start(&r->answers, call_rows_max(r), &r->log);
+}
+
+static bool machine_new(struct prv_recorder *r, struct td_arena *guest,
+                        const struct rv32_program *program, uint32_t input_bytes)
+{
+    size_t footprint = rv32_footprint(program, RV32_RAM_BYTES_MAX);
+    if (td_mem_arena_new(guest, footprint + input_bytes + 64) != TD_OK)
+        return false;
+    void *memory = td_arena_get(guest, footprint, 64);
+    uint8_t *input = td_arena_get(guest, input_bytes, 64);
+    return rv32_init(&r->m, program, memory, RV32_RAM_BYTES_MAX, input, input_bytes) == TD_OK;
+}
+
+/* Where the emulator has a line's word.  NULL: nowhere, as behind register 32 and behind the end of
+ * the image or the input. */
+static void *word_of(struct prv_recorder *r, uint32_t number, uint32_t word, bool write)
+{
+    uint32_t index = number * PRV_LINE_WORDS + word;
+    if (prv_line_space(number) == SPACE_REGISTERS)
+        return index < REGISTERS ? &r->m.x[index] : NULL;
+    return rv32_memory_at(&r->m, 4 * index, 4, write);
+}
+
+static enum td_error load_line(struct prv_recorder *r, uint32_t row, const struct prv_line *line)
+{
+    uint32_t address = line->number * PRV_LINE_BYTES;
+    if (word_of(r, line->number, 0, false) == NULL)
+        return prv_record_fail(r, TD_E_MALFORMED,
+                               "the segment has a line at 0x%08" PRIx32 ", which is unmapped",
+                               address);
+    for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
+        void *to = word_of(r, line->number, k, true);
+        const void *text = to == NULL ? word_of(r, line->number, k, false) : NULL;
+        if (to != NULL)
+            memcpy(to, &line->words[k], 4);
+        if (text != NULL && memcmp(text, &line->words[k], 4) != 0)
+            return prv_record_fail(r, TD_E_MALFORMED,
+                                   "the segment is of another program: the text differs at "
+                                   "0x%08" PRIx32,
+                                   address + 4 * k);
+        r->lines[row].first[k] = r->lines[row].final[k] = line->words[k];
+    }
+    r->lines[row].number = line->number;
+    *slot_of(r, line->number) = row + 1;
+    return TD_OK;
+}
+
+static void read_final_words(struct prv_recorder *r)
+{
+    for (struct prv_line_row *line = r->lines; line < r->lines + r->rows[PRV_TABLE_LINE]; line++) {
+        for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
+            const void *from = word_of(r, line->number, k, false);
+            if (from != NULL)
+                memcpy(&line->final[k], from, 4);
+        }
+    }
+}
+
+/* ---- the run */
+
+static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
+{
+    struct rv32_watch watch = {.self = r, .row = on_row, .call = on_call};
+    uint64_t clk_end = (uint64_t)RV32_CLK_FIRST + s->clocks;
+
+    for (uint32_t i = 0; i < s->line_count; i++) {
+        if (load_line(r, i, &s->lines[i]) != TD_OK)
+            return r->error;
+    }
+    r->m.pc = s->pc_in;
+    r->sink = r->m.x[REGISTER_SINK];
+    enum rv32_stop stop = rv32_run_watched(&r->m, clk_end, &watch);
+    if (stop != RV32_STOP_HALT && stop != RV32_STOP_LIMIT)
+        return prv_record_fail(r, TD_E_MALFORMED,
+                               "the segment traps: %s, 0x%08" PRIx32 " at pc 0x%08" PRIx32,
+                               rv32_stop_text(stop), r->m.fault, r->m.pc);
+    if (r->m.clk != clk_end)
+        return prv_record_fail(
+            r, TD_E_MALFORMED, "the segment's last clock lies %s at pc 0x%08" PRIx32,
+            stop == RV32_STOP_HALT ? "behind the halt" : "inside the call", r->m.pc);
+    read_final_words(r);
+    return r->error;
+}
+
+enum td_error prv_record(struct prv_recorder *r, const struct rv32_program *program,
+                         const struct prv_segment *segment, bool dense)
+{
+    struct td_arena guest = {0};
+    if (check_shape(r, segment) != TD_OK || check_start(r, program, segment) != TD_OK)
+        return r->error;
+    enum td_error err = log_new(r, dense) && machine_new(r, &guest, program, segment->input_bytes)
+                            ? run(r, segment)
+                            : prv_record_fail(r, TD_E_NOMEM, "no memory to run the segment in");
+    td_mem_arena_free(&guest);
+    return err;
+}

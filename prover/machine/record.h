@@ -1,0 +1,45 @@
+/* Running a segment and keeping its execution log, for trace.c.  [prover] */
+#pragma once
+
+#include "prover/machine/answers.h"
+#include "prover/machine/memory.h"
+#include "prover/machine/segment.h"
+
+struct prv_ecall {
+    uint32_t ts, pc, number, rows, arguments[4];
+    uint32_t before[5]; /* a7, a0 .. a3 */
+};
+
+/* Starts as zeros, but for `machine` and `text`. */
+struct prv_recorder {
+    const struct prv_riscv *machine;
+    char *text;          /* [PRV_TRACE_TEXT_BYTES]: of the first error */
+    enum td_error error; /* the first */
+
+    struct rv32_machine m; /* its memory is gone once the run has ended */
+    uint32_t sink;         /* register 32 before the instruction at hand */
+    uint32_t rows[PRV_TABLE_KINDS], capacity[PRV_TABLE_KINDS];
+
+    struct td_arena log; /* mapped, whatever comes of it; holds all below, and a prv_opening */
+    struct prv_step *steps[PRV_TABLE_KINDS];
+    struct prv_ecall *ecalls;
+    struct prv_answers answers;
+    uint32_t output_before[RV32_OUTPUT_WORDS];
+    struct prv_line_row *lines; /* as the segment has them */
+    uint32_t *slots; /* by a hash of its number: 1 + a line's place; half at least are 0 */
+    uint32_t log_slots;
+};
+
+/* Check the segment but for its kept nodes, and run it.  dense: the log in large pages; where no
+ * table is filled, first touches of small ones are much of the time.  Errors as prv_segment_trace.
+ */
+TD_MUST_CHECK enum td_error prv_record(struct prv_recorder *r, const struct rv32_program *program,
+                                       const struct prv_segment *segment, bool dense);
+
+/* Count rows; false, and TD_E_LIMIT, when the shape has no room for them. */
+TD_MUST_CHECK bool prv_record_rows(struct prv_recorder *r, enum prv_riscv_table kind,
+                                   uint32_t count);
+
+/* Keep an error and its text, unless there is one already; returns the first. */
+enum td_error prv_record_fail(struct prv_recorder *r, enum td_error error, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));

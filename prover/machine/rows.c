@@ -1,0 +1,194 @@
+#include "prover/machine/rows.h"
+
+#include "base/host/mem.h"
+#include "prover/machine/keccak.h"
+#include "prover/machine/mulmod.h"
+
+#define POINT_WORDS (2 * NUMBER_WORDS)
+
+enum prv_riscv_table prv_table_of_op(unsigned op)
+{
+    /* The program table, 0, stands for none. */
+    static const uint8_t TABLES[RV32_OP_COUNT] = {
+        [RV32_LUI] = PRV_TABLE_ALU,       [RV32_AUIPC] = PRV_TABLE_ALU,
+        [RV32_ADDI] = PRV_TABLE_ALU,      [RV32_ADD] = PRV_TABLE_ALU,
+        [RV32_SUB] = PRV_TABLE_ALU,       [RV32_XORI] = PRV_TABLE_BITWISE,
+        [RV32_ORI] = PRV_TABLE_BITWISE,   [RV32_ANDI] = PRV_TABLE_BITWISE,
+        [RV32_XOR] = PRV_TABLE_BITWISE,   [RV32_OR] = PRV_TABLE_BITWISE,
+        [RV32_AND] = PRV_TABLE_BITWISE,   [RV32_SLLI] = PRV_TABLE_SHIFT,
+        [RV32_SRLI] = PRV_TABLE_SHIFT,    [RV32_SRAI] = PRV_TABLE_SHIFT,
+        [RV32_SLL] = PRV_TABLE_SHIFT,     [RV32_SRL] = PRV_TABLE_SHIFT,
+        [RV32_SRA] = PRV_TABLE_SHIFT,     [RV32_SLTI] = PRV_TABLE_COMPARE,
+        [RV32_SLTIU] = PRV_TABLE_COMPARE, [RV32_SLT] = PRV_TABLE_COMPARE,
+        [RV32_SLTU] = PRV_TABLE_COMPARE,  [RV32_BEQ] = PRV_TABLE_COMPARE,
+        [RV32_BNE] = PRV_TABLE_COMPARE,   [RV32_BLT] = PRV_TABLE_COMPARE,
+        [RV32_BGE] = PRV_TABLE_COMPARE,   [RV32_BLTU] = PRV_TABLE_COMPARE,
+        [RV32_BGEU] = PRV_TABLE_COMPARE,  [RV32_JAL] = PRV_TABLE_JUMP,
+        [RV32_JALR] = PRV_TABLE_JUMP,     [RV32_LW] = PRV_TABLE_WORD,
+        [RV32_SW] = PRV_TABLE_WORD,       [RV32_LB] = PRV_TABLE_SUBWORD,
+        [RV32_LBU] = PRV_TABLE_SUBWORD,   [RV32_LH] = PRV_TABLE_SUBWORD,
+        [RV32_LHU] = PRV_TABLE_SUBWORD,   [RV32_SB] = PRV_TABLE_SUBWORD,
+        [RV32_SH] = PRV_TABLE_SUBWORD,    [RV32_MUL] = PRV_TABLE_MUL,
+        [RV32_MULH] = PRV_TABLE_MUL,      [RV32_MULHSU] = PRV_TABLE_MUL,
+        [RV32_MULHU] = PRV_TABLE_MUL,     [RV32_ECALL] = PRV_TABLE_ECALL};
+    return op < RV32_OP_COUNT && TABLES[op] != 0 ? TABLES[op] : PRV_TABLE_COUNT;
+}
+
+/* The next argument is the address of an operand. */
+static void add_operand(struct prv_call_use *use, const struct rv32_machine *m, uint32_t words,
+                        bool written)
+{
+    use->operands[use->operand_count] =
+        (struct prv_call_operand){m->x[10 + use->operand_count], words, written};
+    use->operand_count++;
+}
+
+void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32_t clocks)
+{
+    uint32_t number = m->x[17];
+    bool path = number == TD_CHIP_P2_PATH, adds = number == TD_CHIP_SECP_ADD;
+
+    *out = (struct prv_call_use){.operand_count = 0};
+    if (number == TD_CHIP_HALT) {
+        out->rows[PRV_TABLE_HALT] = RV32_OUTPUT_WORDS;
+        add_operand(out, m, RV32_OUTPUT_WORDS, false);
+    } else if (number == TD_CHIP_P2_ABSORB || path) {
+        out->rows[PRV_TABLE_P2_CALL] = path ? 1 : 3;
+        out->rows[PRV_TABLE_P2] = clocks;
+        add_operand(out, m, path ? TD_P2_DIGEST : TD_P2_WIDTH, true);
+        add_operand(out, m, path ? clocks * TD_P2_DIGEST : m->x[12], false);
+    } else if (number == TD_CHIP_U256_MULMOD) {
+        out->rows[PRV_TABLE_MULMOD] = prv_mulmod_rows(m);
+        for (uint32_t i = 0; i < 4; i++)
+            add_operand(out, m, NUMBER_WORDS, i == 0);
+    } else if (number == TD_CHIP_KECCAKF) {
+        out->rows[PRV_TABLE_KECCAK] = KECCAK_ROWS;
+        add_operand(out, m, KECCAK_WORDS, true);
+    } else if (number == TD_CHIP_SECP_DOUBLE || adds) {
+        out->rows[PRV_TABLE_SECP] = NUMBER_WORDS;
+        out->rows[PRV_TABLE_MULMOD] = (adds ? 3 : 4) * NUMBER_WORDS;
+        add_operand(out, m, POINT_WORDS, true);
+        if (adds)
+            add_operand(out, m, POINT_WORDS, false);
+    }
+}
+
+static uint32_t rows_at(uint8_t log_rows)
+{
+    return log_rows == PRV_ABSENT ? 0 : UINT32_C(1) << log_rows;
+}
+
+uint32_t prv_table_capacity(const uint8_t log_rows[PRV_TABLE_COUNT], enum prv_riscv_table kind)
+{
+    return rows_at(log_rows[kind]) +
+           (prv_table_has_second(kind) ? rows_at(log_rows[kind + PRV_TABLE_SECOND]) : 0);
+}
+
+uint32_t prv_table_cells(const struct prv_riscv *machine, enum prv_riscv_table table)
+{
+    return machine->chips[table].main_count + air_bus_width(&machine->chips[table]);
+}
+
+/* ---- a whole run */
+
+#define TREE_BITMAP_BYTES (2 * PRV_TREE_LINES / 8)
+
+struct counter {
+    uint64_t *rows;
+    struct rv32_machine m;
+    const struct prv_riscv_watch *watch;
+    uint8_t *opened, *written; /* a bit for each index of the tree */
+};
+
+/* Set the bits of a line and its ancestors; returns how many were not set. */
+static uint32_t mark(uint8_t *bits, uint32_t line)
+{
+    uint32_t count = 0;
+    for (uint32_t i = PRV_TREE_LINES + line; i > 1 && (bits[i / 8] >> i % 8 & 1) == 0; i /= 2) {
+        bits[i / 8] |= (uint8_t)(1u << i % 8);
+        count++;
+    }
+    return count;
+}
+
+static void count_line(struct counter *c, uint32_t line, bool written)
+{
+    uint32_t opened = mark(c->opened, line), changed = written ? mark(c->written, line) : 0;
+    if (opened > 0) {
+        c->rows[PRV_TABLE_LINE]++;
+        c->rows[PRV_TABLE_NODE] += opened - 1;
+        c->rows[PRV_TABLE_KEPT] = c->rows[PRV_TABLE_KEPT] + opened - 2;
+    }
+    if (changed > 0)
+        c->rows[PRV_TABLE_NODE] += changed - 1;
+}
+
+static void on_row(void *self, const struct rv32_row *row)
+{
+    struct counter *c = self;
+    c->rows[prv_table_of_op(row->insn.op)]++;
+    if (row->address != 0)
+        count_line(c, row->address / PRV_LINE_BYTES, row->insn.op >= RV32_SB);
+    if (c->watch != NULL)
+        c->watch->row(c->watch->self, &c->m, row, c->rows);
+}
+
+static void on_call(void *self, const struct rv32_machine *m, uint32_t number, uint32_t rows,
+                    bool done)
+{
+    struct counter *c = self;
+    struct prv_call_use use;
+
+    (void)number;
+    if (done)
+        return;
+    prv_call_use(&use, m, rows);
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        c->rows[t] += use.rows[t];
+    for (const struct prv_call_operand *o = use.operands; o < use.operands + use.operand_count;
+         o++) {
+        if (rv32_memory_at(m, o->address, 4 * (uint64_t)o->words, false) == NULL)
+            return; /* it traps */
+        for (uint32_t i = 0; i < o->words; i++)
+            count_line(c, (o->address + 4 * i) / PRV_LINE_BYTES, o->written);
+    }
+}
+
+static enum td_error count_run(struct prv_riscv_count *out, struct counter *c, uint64_t clk_end)
+{
+    struct rv32_watch watch = {.self = c, .row = on_row, .call = on_call};
+
+    c->rows[PRV_TABLE_KEPT] = prv_tree_kept_count(0, 0);
+    for (uint32_t line = 0; line < PRV_REGISTER_LINES; line++)
+        count_line(c, line, true);
+    out->stop = rv32_run_watched(&c->m, clk_end, &watch);
+    out->stop_pc = c->m.pc;
+    out->stop_fault = c->m.fault;
+    out->cycles = c->m.clk;
+    memcpy(out->output, c->m.output, sizeof out->output);
+    return out->stop == RV32_STOP_HALT ? TD_OK : TD_E_MALFORMED;
+}
+
+enum td_error prv_riscv_count(struct prv_riscv_count *out, const struct rv32_program *program,
+                              struct td_bytes input, uint64_t clk_end,
+                              const struct prv_riscv_watch *watch)
+{
+    struct counter c = {.rows = out->rows, .watch = watch};
+    size_t footprint = rv32_footprint(program, RV32_RAM_BYTES_MAX);
+    struct td_arena scratch;
+
+    *out = (struct prv_riscv_count){.stop = RV32_STOP_COUNT};
+    if (td_mem_arena_new(&scratch, 2 * TREE_BITMAP_BYTES + footprint + input.len + 64) != TD_OK)
+        return TD_E_NOMEM;
+    c.opened = td_arena_get(&scratch, TREE_BITMAP_BYTES, 64);
+    c.written = td_arena_get(&scratch, TREE_BITMAP_BYTES, 64);
+    void *memory = td_arena_get(&scratch, footprint, 64);
+    uint8_t *own = td_arena_get(&scratch, input.len, 64);
+    if (input.len > 0)
+        memcpy(own, input.ptr, input.len);
+    enum td_error err = rv32_init(&c.m, program, memory, RV32_RAM_BYTES_MAX, own, input.len);
+    if (err == TD_OK)
+        err = count_run(out, &c, clk_end);
+    td_mem_arena_free(&scratch);
+    return err;
+}

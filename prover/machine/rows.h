@@ -1,0 +1,59 @@
+/* The rows that a run adds to each table, counted without a trace.  [prover]
+ *
+ * Counts are by kind, [PRV_TABLE_KINDS]: a table and its second copy have one.  tree.h has the rows
+ * of line, kept and node; the tables with fixed columns always have room. */
+#pragma once
+
+#include "prover/machine/riscv.h"
+
+/* The table in which an instruction (enum rv32_op) has its one row; PRV_TABLE_COUNT when it cannot
+ * be executed. */
+enum prv_riscv_table prv_table_of_op(unsigned op);
+
+/* An operand of a call: every word of it is touched. */
+struct prv_call_operand {
+    uint32_t address, words;
+    bool written;
+};
+
+struct prv_call_use {
+    uint32_t rows[PRV_TABLE_KINDS]; /* the ecall's own row not included */
+    struct prv_call_operand operands[4];
+    uint32_t operand_count;
+};
+
+/* What the call that m is about to run uses, exactly: for rv32_watch's `call` with done = false,
+ * whose `rows` is `clocks` here.  Of a call that then traps, nothing is to be relied on. */
+void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32_t clocks);
+
+/* Rows that a shape has for a kind: both copies together. */
+uint32_t prv_table_capacity(const uint8_t log_rows[PRV_TABLE_COUNT], enum prv_riscv_table kind);
+
+/* Cells of a row, as docs/benchmarks.md counts them: main columns and five for each bus column. */
+uint32_t prv_table_cells(const struct prv_riscv *machine, enum prv_riscv_table table);
+
+/* ---- a whole run as if it were one segment, of any length */
+
+struct prv_riscv_count {
+    enum rv32_stop stop;
+    uint32_t stop_pc, stop_fault;
+    uint64_t cycles; /* clk at the end */
+    uint32_t output[RV32_OUTPUT_WORDS];
+    uint64_t rows[PRV_TABLE_KINDS]; /* a line that is written counts as one that changes */
+};
+
+/* After each instruction, with the rows so far: for whoever wants to know where they come from.
+ * m: its calls, not its clock, are up to date. */
+struct prv_riscv_watch {
+    void *self;
+    void (*row)(void *self, const struct rv32_machine *m, const struct rv32_row *row,
+                const uint64_t rows[PRV_TABLE_KINDS]);
+};
+
+/* input: a multiple of 4 bytes; watch may be NULL.  Returns TD_E_MALFORMED when the run does not
+ * halt before clk_end (see out->stop), TD_E_RANGE for such an input as rv32_init refuses,
+ * TD_E_NOMEM. */
+TD_MUST_CHECK enum td_error prv_riscv_count(struct prv_riscv_count *out,
+                                            const struct rv32_program *program,
+                                            struct td_bytes input, uint64_t clk_end,
+                                            const struct prv_riscv_watch *watch);
