@@ -80,7 +80,7 @@ static bool run_p2_path(struct rv32_machine *m)
 {
     struct td_kb digest[TD_P2_DIGEST];
     struct td_kb siblings[TD_P2_DIGEST * RV32_PATH_LEVELS_MAX];
-    uint32_t levels = m->x[A3] & ~TD_CHIP_PROOF_TREE;
+    uint32_t levels = m->x[A3];
     uint8_t *at = operand(m, m->x[A0], TD_P2_DIGEST, true);
     const uint8_t *from = operand(m, m->x[A1], (uint64_t)TD_P2_DIGEST * levels, false);
     if (at == NULL || from == NULL || !field_words(m, digest, at, m->x[A0], TD_P2_DIGEST) ||
@@ -206,7 +206,7 @@ static uint32_t absorb_rows(struct rv32_machine *m)
 
 static uint32_t path_rows(struct rv32_machine *m)
 {
-    uint32_t index = m->x[A2], levels = m->x[A3] & ~TD_CHIP_PROOF_TREE;
+    uint32_t index = m->x[A2], levels = m->x[A3];
     if (levels == 0 || levels > RV32_PATH_LEVELS_MAX)
         return refuse_count(m, m->x[A3]);
     return index >= RV32_PATH_INDEX_END ? refuse_count(m, index) : levels;

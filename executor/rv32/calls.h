@@ -4,13 +4,11 @@
  * | -- | ----------- | ---------------- | ------------ | ----------- | ----------- | ------------ |
  * | 0  | halt        | in: 9 words      |              |             |             | 1            |
  * | 1  | p2_absorb   | in-out: 24 words | in: a2 words | count       |             | a2 / 15, up  |
- * | 2  | p2_path     | in-out: 9 words  | in: 9 r      | index       | levels (A)  | levels       |
+ * | 2  | p2_path     | in-out: 9 words  | in: 9 r      | index       | levels      | levels       |
  * | 5  | u256_mulmod | out: 8 words     | in: 8 words  | in: 8 words | in: 8 words | 1            |
  * | 6  | keccakf     | in-out: 50 words |              |             |             | 24           |
  * | 7  | secp_add    | in-out: 16 words | in: 16 words |             |             | 1            |
  * | 8  | secp_double | in-out: 16 words |              |             |             | 1            |
- *
- * (A) TD_CHIP_PROOF_TREE may be added.
  *
  * A call traps unless
  *     p2_absorb    0 < count <= 945; data and state[15 ..] < p: the words before are only written

@@ -235,6 +235,8 @@ ecall : {
         return m->stop = RV32_STOP_LIMIT;
 #if RV32_WATCHED
     watch_call(m, w, rows, false);
+#elif RV32_METERED
+    meter->call(meter->self, m, rows);
 #endif
     bool on = rv32_call_run(m);
     if (!on && m->stop != RV32_STOP_HALT)
@@ -242,9 +244,6 @@ ecall : {
     left -= rows;
     m->calls[x[17]]++;
     m->call_rows += rows;
-#if RV32_METERED
-    meter->call_rows[x[17]] += rows;
-#endif
 #if RV32_WATCHED
     watch_call(m, w, rows, true);
 #endif

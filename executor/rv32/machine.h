@@ -126,13 +126,14 @@ struct rv32_undo {
 
 struct rv32_meter {
     /* Instructions begun, by enum rv32_op; auipc counts as lui, a branch that could leave the text
-     * as beq.  An ecall that the clk limit put off counts again: rv32_machine.calls is exact. */
+     * as beq.  An ecall that the clk limit put off counts again; `call` is exact. */
     uint64_t ops[RV32_OP_COUNT + 3];
-    uint64_t call_rows[RV32_CALL_COUNT]; /* of finished calls, by number */
     /* [RV32_LINE_COUNT], enum rv32_use of the line at address / 16.  Before an access that exceeds
      * it, `raise` is called and must enter the new use. */
     const uint8_t *uses;
     void (*raise)(void *self, uint32_t line, enum rv32_use use);
+    /* Before each call that the clk limit allows: arguments in m->x. */
+    void (*call)(void *self, const struct rv32_machine *m, uint32_t rows);
     void *self;
     struct rv32_undo *undo; /* the next free entry; room for RV32_UNDO_PER_CLK for each clk run */
 };

@@ -4,8 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/host/clock.h"
@@ -17,25 +20,27 @@
 #include "node/cli/prover_outlook.h"
 #include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
+#include "prover/legacy/legacy.h"
 
-#define PROOF_BYTES_MAX ((size_t)64 << 20) /* 30 times what set B needs */
+#define PIPED_BYTES_MAX ((size_t)4 << 30) /* of a proof that is no file: some 400 segments */
 
 /* Each step's part of a whole proof, in hundredths: for the time left. */
 static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
 
 static const char OPTIONS[] =
     "  --elf IMAGE    the guest program (tandem-guest.elf beside this one)\n"
-    "  --set NAME     parameters: B (execution), S (recursion), F (for L1)\n"
+    "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1)\n"
     "  --threads N    of work (all cores)\n"
     "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
     "  --repeat N     bench: each proof N times more, prover.in_flight at once (GPU: 32, CPU: 0)\n"
+    "  --gas-rate N   bench: say what N gas a second need (1000000)\n"
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
     "  --lease SECONDS  without a sign of life after which a worker loses its job (60)\n"
     "  --onchain      the contract on L1 at --verifier ADDRESS verifies, too; --l1 URL is a node\n"
     "                 of L1, --sender FILE holds the key of the account that pays, or [l1] has "
     "them\n"
-    "  --prover.mem_limit BYTES  at most so much for one proof\n"
+    "  --prover.mem_limit BYTES  at most so much memory; a run is cut into segments that fit\n"
     "\n"
     "Exit: 0 done; 1 the proof is not valid, or a set proves less than 128 bits; 64 usage; 66 no\n"
     "such file or proof; 69 the job store does not answer; 73 FILE is there already; 74 input or\n"
@@ -44,32 +49,26 @@ static const char OPTIONS[] =
 
 /* ---- the image */
 
-static const struct prv_set *set_named(const char *name)
+/* Check --threads, and read the image.  An exit code. */
+static int read_image(struct prover_command *c, uint64_t *threads)
 {
-    for (uint32_t id = PRV_SET_BASE; id <= PRV_SET_FINAL; id++) {
-        if (name == NULL || strcmp(prv_set_get(id)->name, name) == 0)
-            return prv_set_get(id);
-    }
-    return NULL;
+    *threads = (uint64_t)sysconf(_SC_NPROCESSORS_ONLN);
+    if (c->threads != NULL && !node_cli_number(threads, c->threads, 1, 256))
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
+                             "--threads is 1 .. 256, not \"%.20s\"", c->threads);
+    c->elf = node_image_read(c->err, "prover", c->elf_path, "tandem-guest.elf", &c->elf_bytes);
+    return c->elf != NULL ? NODE_EXIT_OK : NODE_EXIT_NO_INPUT;
 }
 
 int prover_load(struct prover_command *c)
 {
     char text[NODE_PROVER_TEXT_BYTES];
-    const struct prv_set *set = set_named(c->set_name);
-    uint64_t threads = (uint64_t)sysconf(_SC_NPROCESSORS_ONLN);
+    const struct prv_set *set = prv_set_get(PRV_SET_BASE);
+    uint64_t threads;
 
-    if (set == NULL)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--set is B, S or F, not \"%.20s\"",
-                             c->set_name);
-    if (c->threads != NULL && !node_cli_number(&threads, c->threads, 1, 256))
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "--threads is 1 .. 256, not \"%.20s\"", c->threads);
-    c->elf = node_image_read(
-        c->err, "prover", c->elf_path,
-        c->image_name != NULL ? c->image_name : node_layer_image(NODE_LAYER_EXEC), &c->elf_bytes);
-    if (c->elf == NULL)
-        return NODE_EXIT_NO_INPUT;
+    int code = read_image(c, &threads);
+    if (code != NODE_EXIT_OK)
+        return code;
     uint64_t memory = (uint64_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_MEM_LIMIT);
     enum td_error err = node_prover_init(&c->prover, td_bytes_of(c->elf, c->elf_bytes), set,
                                          (size_t)threads - 1, memory, text);
@@ -98,28 +97,35 @@ uint64_t prover_now_ns(void)
     return td_clock_mono_ns(&clock);
 }
 
-/* One line, drawn over; nothing where nobody looks. */
-bool prover_progress(void *self, enum node_prover_step step, uint32_t part, uint32_t parts)
+/* One line, drawn over; nothing where nobody looks.  The proof is number `index` of `count`. */
+static bool draw(struct prover_command *c, enum node_prover_step step, double part, uint32_t index,
+                 uint32_t count)
 {
-    struct prover_command *c = self;
-    double done = 0, seconds = (double)(prover_now_ns() - c->begun_ns) / 1e9;
+    double done = 100.0 * index, seconds = (double)(prover_now_ns() - c->begun_ns) / 1e9;
     if (isatty(fileno(c->err)) == 0)
         return !c->stopped;
     for (uint32_t s = 0; s < (uint32_t)step; s++)
         done += SHARES[s];
-    done += SHARES[step] * (double)part / parts;
+    done += SHARES[step] * part;
     fputs("\r\033[K", c->err);
     if (c->job != 0)
         fprintf(c->err, "job %" PRIu64 " ", c->job);
+    if (count > 1)
+        fprintf(c->err, "segment %" PRIu32 "/%" PRIu32 " ", index + 1, count);
     fprintf(c->err, "[%u/%u] %s, %.0f %%, %.0f s", (unsigned)step + 1, (unsigned)NODE_PROVER_STEPS,
-            node_prover_step_text(step), done, seconds);
+            node_prover_step_text(step), done / count, seconds);
     if (done > SHARES[0])
-        fprintf(c->err, ", about %.0f s left", seconds * (100 - done) / done);
-    if (step == NODE_PROVER_VERIFY && part == parts)
+        fprintf(c->err, ", about %.0f s left", seconds * (100.0 * count - done) / done);
+    if (step == NODE_PROVER_VERIFY && part >= 1)
         fputs("\r\033[K", c->err);
     fflush(c->err);
     c->drawn = true;
     return !c->stopped;
+}
+
+bool prover_progress(void *self, enum node_prover_step step, uint32_t part, uint32_t parts)
+{
+    return draw(self, step, (double)part / parts, 0, 1);
 }
 
 void prover_print_output(FILE *to, const uint32_t output[RV32_OUTPUT_WORDS])
@@ -141,6 +147,8 @@ void prover_print_run(const struct prover_command *c, const struct node_proof *p
     fprintf(c->out, ", %.2f GiB", (double)proof->peak_bytes / (1 << 30));
     if (proof->gpu.counts.proofs > 0)
         fprintf(c->out, " and %.2f GiB on the GPU", (double)proof->gpu.peak_bytes / (1 << 30));
+    if (proof->segments > 0)
+        fprintf(c->out, ", %" PRIu32 " segment%s", proof->segments, proof->segments > 1 ? "s" : "");
     fputc('\n', c->out);
 }
 
@@ -171,91 +179,260 @@ int prover_write_new(struct prover_command *c, const char *path, const void *byt
     return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", path, strerror(cause));
 }
 
-int prover_prove(struct prover_command *c, struct node_prover *prover, struct td_bytes input,
-                 struct node_proof *proof)
+/* ---- run */
+
+/* The proofs wait in a file without a name, so that an interrupted run leaves nothing behind. */
+struct running {
+    struct prover_command *c;
+    FILE *spool; /* NULL without --out */
+    uint32_t index, count;
+};
+
+static bool on_step(void *self, enum node_prover_step step, uint32_t part, uint32_t parts)
 {
-    char text[NODE_PROVER_TEXT_BYTES];
-    c->begun_ns = prover_now_ns();
-    c->watch = (struct node_prover_watch){prover_progress, c};
-    enum td_error err = node_prover_prove(proof, prover, input, &c->watch, text);
-    if (c->drawn)
-        fputs("\r\033[K", c->err);
-    if (err == TD_OK)
-        return NODE_EXIT_OK;
-    return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s", text);
+    const struct running *r = self;
+    return draw(r->c, step, (double)part / parts, r->index, r->count);
 }
 
-static int run(struct prover_command *c)
+static void on_segment(void *self, uint32_t index, uint32_t count)
 {
-    size_t len;
-    if (c->onchain)
-        return prover_final(c);
-    uint8_t *input = node_guest_input_read(c->err, "prover run", c->cli.words[0], &len);
-    struct node_proof proof = {0};
-    if (input == NULL)
-        return NODE_EXIT_NO_INPUT;
-    c->device_news = c->err;
-    int code = prover_load(c);
-    if (code == NODE_EXIT_OK)
-        code = prover_prove(c, &c->prover, td_bytes_of(input, len), &proof);
-    if (code == NODE_EXIT_OK && c->file != NULL)
-        code = prover_write_new(c, c->file, proof.bytes, proof.len);
+    struct running *r = self;
+    r->index = index;
+    r->count = count;
+}
+
+static enum td_error on_bytes(void *self, struct td_bytes bytes, char text[NODE_PROVER_TEXT_BYTES])
+{
+    const struct running *r = self;
+    if (r->spool == NULL ||
+        (fwrite(bytes.ptr, 1, bytes.len, r->spool) == bytes.len && fflush(r->spool) == 0))
+        return TD_OK;
+    snprintf(text, NODE_PROVER_TEXT_BYTES, "%.160s: %s", r->c->file, strerror(errno));
+    return TD_E_IO;
+}
+
+/* Before hours of work: is there a place for --out? */
+static int spool_open(struct running *r)
+{
+    struct prover_command *c = r->c;
+    char path[PATH_MAX];
+    struct stat status;
+    int fd = -1;
+
+    if (lstat(c->file, &status) == 0)
+        errno = EEXIST;
+    else if (snprintf(path, sizeof path, "%s.XXXXXX", c->file) >= (int)sizeof path)
+        errno = ENAMETOOLONG;
+    else if ((fd = mkstemp(path)) >= 0 && unlink(path) == 0)
+        r->spool = fdopen(fd, "w+");
+    if (r->spool != NULL)
+        return NODE_EXIT_OK;
+    int cause = errno;
+    if (fd >= 0)
+        close(fd);
+    return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE, "%s: %s", c->file,
+                         strerror(cause));
+}
+
+static int spool_save(const struct running *r, size_t len)
+{
+    struct prover_command *c = r->c;
+    void *bytes = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fileno(r->spool), 0);
+    if (bytes == MAP_FAILED)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", c->file, strerror(errno));
+    int code = prover_write_new(c, c->file, bytes, len);
+    munmap(bytes, len);
+    return code;
+}
+
+static int run_input(struct running *r, struct td_bytes input)
+{
+    struct prover_command *c = r->c;
+    char text[NODE_PROVER_TEXT_BYTES];
+    struct node_proof proof;
+
+    c->begun_ns = prover_now_ns();
+    enum td_error err = node_prover_prove_to(&proof, &c->prover, input,
+                                             &(struct node_sink){on_bytes, on_segment, r},
+                                             &(struct node_prover_watch){on_step, r}, text);
+    if (c->drawn)
+        fputs("\r\033[K", c->err);
+    if (err != TD_OK)
+        return node_cli_fail(&c->cli, c->err, err == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_PROVER,
+                             "%s", text);
+    int code = r->spool != NULL ? spool_save(r, proof.len) : NODE_EXIT_OK;
     if (code == NODE_EXIT_OK) {
         fputs("output ", c->out);
         prover_print_output(c->out, proof.output);
         fputc('\n', c->out);
         prover_print_run(c, &proof);
     }
-    node_proof_free(&proof);
+    return code;
+}
+
+static bool wants_set_b(const struct prover_command *c)
+{
+    return c->set_name == NULL || prv_set_named(c->set_name)->id == PRV_SET_BASE;
+}
+
+static int run(struct prover_command *c)
+{
+    struct running r = {.c = c, .count = 1};
+    size_t len;
+    if (c->onchain || !wants_set_b(c))
+        return prover_final(c);
+    uint8_t *input = node_guest_input_read(c->err, "prover run", c->cli.words[0], &len);
+    if (input == NULL)
+        return NODE_EXIT_NO_INPUT;
+    c->device_news = c->err;
+    int code = c->file != NULL ? spool_open(&r) : NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK)
+        code = prover_load(c);
+    if (code == NODE_EXIT_OK)
+        code = run_input(&r, td_bytes_of(input, len));
+    if (r.spool != NULL)
+        fclose(r.spool);
     free(input);
     return code;
 }
 
-/* What a proof of these parameters is usually of, where the command line does not say. */
-static void choose_program(struct prover_command *c, struct td_bytes proof)
+/* ---- verify, inspect */
+
+/* Call `use` with the file that the first word names; a run's may be larger than the memory. */
+static int with_proof(struct prover_command *c, const char *command,
+                      int (*use)(struct prover_command *c, struct td_bytes proof))
 {
-    static const enum node_layer LAYERS[] = {[PRV_SET_BASE] = NODE_LAYER_EXEC,
-                                             [PRV_SET_RECURSION] = NODE_LAYER_LAST,
-                                             [PRV_SET_FINAL] = NODE_LAYER_FINAL};
-    struct prv_header header;
-    if (!prv_header_decode(&header, proof) || header.set < PRV_SET_BASE ||
-        header.set > PRV_SET_FINAL)
-        return;
-    if (c->set_name == NULL)
-        c->set_name = prv_set_get(header.set)->name;
-    if (c->elf_path == NULL)
-        c->image_name = node_layer_image(LAYERS[header.set]);
+    struct stat status;
+    void *bytes = MAP_FAILED;
+    size_t len = 0;
+    int code, fd = -1;
+
+    if (stat(c->cli.words[0], &status) == 0 && S_ISREG(status.st_mode))
+        fd = open(c->cli.words[0], O_RDONLY | O_CLOEXEC);
+    if (fd >= 0) {
+        len = (size_t)status.st_size;
+        bytes = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
+        close(fd);
+    }
+    if (bytes != MAP_FAILED) {
+        code = use(c, td_bytes_of(bytes, len));
+        munmap(bytes, len);
+        return code;
+    }
+    bytes = node_file_read(c->err, command, c->cli.words[0], 0, PIPED_BYTES_MAX, &len);
+    code = bytes != NULL ? use(c, td_bytes_of(bytes, len)) : NODE_EXIT_NO_INPUT;
+    free(bytes);
+    return code;
+}
+
+static int not_valid(struct prover_command *c, const char *why)
+{
+    return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "not valid: %s", why);
+}
+
+static int valid(struct prover_command *c, const uint32_t output[RV32_OUTPUT_WORDS],
+                 const struct prv_key *key, struct td_bytes proof)
+{
+    fputs("valid; output ", c->out);
+    prover_print_output(c->out, output);
+    fputc('\n', c->out);
+    return c->onchain ? prover_post(c, key, proof) : NODE_EXIT_OK;
+}
+
+static int verify_run(struct prover_command *c, struct td_bytes file)
+{
+    struct prv_chain_result result;
+    int code = prover_load(c);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (!wants_set_b(c))
+        return not_valid(c, prv_verdict_text(PRV_OTHER_SET));
+    if (node_prover_verify_run(&result, &c->prover, file))
+        return valid(c, result.output, &c->prover.key.key, file);
+    if (result.segments <= 1)
+        return not_valid(c, prv_chain_text(&result));
+    return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
+                         "not valid: %s (segment %" PRIu32 " of %" PRIu32 ")",
+                         prv_chain_text(&result), result.at + 1, result.segments);
+}
+
+/* The key that release 0.1 gave the image of --elf.  An exit code. */
+static int legacy_key_of_image(struct prover_command *c, struct prv_key *key,
+                               const struct prv_legacy *legacy, struct td_bytes proof)
+{
+    struct rv32_program image;
+    uint64_t threads;
+    int code = read_image(c, &threads);
+    if (code != NODE_EXIT_OK)
+        return code;
+    enum rv32_load verdict = rv32_program_decode(&image, td_bytes_of(c->elf, c->elf_bytes));
+    if (verdict != RV32_LOADED)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "%s: %s (file offset %" PRIu32 ")",
+                             c->elf_path, rv32_load_text(verdict), image.fault_offset);
+    struct td_pool *pool = td_pool_new((size_t)threads - 1);
+    enum td_error err = prv_legacy_key_of_image(key, legacy, &image, proof, pool);
+    td_pool_free(pool);
+    if (err == TD_E_UNSUPPORTED)
+        return not_valid(c, "a final proof of release 0.1 verifies here only with that release's "
+                            "join image; for another, use that release or L1");
+    if (err == TD_E_RANGE)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG,
+                             "%s: the image does not start at 0x%08" PRIx32
+                             " or is too large for a proof of release 0.1",
+                             c->elf_path, RV32_IMAGE_BASE);
+    return err == TD_OK ? NODE_EXIT_OK
+                        : node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s: %s", c->elf_path,
+                                        td_error_text(err));
+}
+
+static int verify_legacy_by(struct prover_command *c, const struct prv_legacy *legacy,
+                            struct td_bytes proof)
+{
+    const struct prv_key *key = prv_legacy_key_of(legacy, proof);
+    uint32_t output[PRV_LEGACY_OUTPUT_WORDS];
+    struct prv_key own;
+
+    if (c->elf_path != NULL) {
+        int code = legacy_key_of_image(c, &own, legacy, proof);
+        if (code != NODE_EXIT_OK)
+            return code;
+        key = &own;
+    }
+    if (key == NULL)
+        return not_valid(c, "proves another program than those of release 0.1; name its image "
+                            "with --elf");
+    enum prv_verdict verdict =
+        prv_legacy_output(output, proof) ? prv_legacy_verify(key, proof) : PRV_NOT_A_PROOF;
+    return verdict == PRV_VALID ? valid(c, output, key, proof)
+                                : not_valid(c, prv_verdict_text(verdict));
+}
+
+static int verify_legacy(struct prover_command *c, struct td_bytes proof)
+{
+    struct prv_legacy legacy;
+    enum td_error err = prv_legacy_open(&legacy);
+    if (err != TD_OK)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "the machines of release 0.1: %s",
+                             td_error_text(err));
+    int code = verify_legacy_by(c, &legacy, proof);
+    prv_legacy_close(&legacy);
+    return code;
 }
 
 static int verify_bytes(struct prover_command *c, struct td_bytes proof)
 {
-    uint32_t output[RV32_OUTPUT_WORDS];
-    enum prv_verdict verdict = PRV_NOT_A_PROOF;
-    choose_program(c, proof);
-    int code = prover_load(c);
-    if (code != NODE_EXIT_OK)
-        return code;
-    if (node_proof_output(output, proof))
-        verdict = node_prover_verify(&c->prover, output, proof);
-    if (verdict != PRV_VALID)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "not valid: %s",
-                             prv_verdict_text(verdict));
-    fputs("valid; output ", c->out);
-    prover_print_output(c->out, output);
-    fputc('\n', c->out);
-    return c->onchain ? prover_post(c, &c->prover.key.key, proof) : NODE_EXIT_OK;
+    struct prv_header header;
+    if (!prv_header_decode(&header, proof))
+        return verify_run(c, proof);
+    const struct prv_set *set = prv_set_get(header.set);
+    if (c->set_name != NULL && (set == NULL || set->name[0] != c->set_name[0]))
+        return not_valid(c, prv_verdict_text(PRV_OTHER_SET));
+    return prv_legacy_is_proof(proof) ? verify_legacy(c, proof) : prover_verify_aggregate(c, proof);
 }
 
 static int verify(struct prover_command *c)
 {
-    size_t len;
-    uint8_t *proof =
-        node_file_read(c->err, "prover verify", c->cli.words[0], 0, PROOF_BYTES_MAX, &len);
-    if (proof == NULL)
-        return NODE_EXIT_NO_INPUT;
-    int code = verify_bytes(c, td_bytes_of(proof, len));
-    free(proof);
-    return code;
+    return with_proof(c, "prover verify", verify_bytes);
 }
 
 void prover_print_digest(FILE *to, const struct td_p2_digest *digest)
@@ -266,37 +443,36 @@ void prover_print_digest(FILE *to, const struct td_p2_digest *digest)
     fputc('\n', to);
 }
 
-static int inspect(struct prover_command *c)
+static int inspect_bytes(struct prover_command *c, struct td_bytes proof)
 {
     struct prv_header header;
-    uint32_t output[RV32_OUTPUT_WORDS];
-    size_t len;
-    uint8_t *proof =
-        node_file_read(c->err, "prover inspect", c->cli.words[0], 0, PROOF_BYTES_MAX, &len);
-    if (proof == NULL)
-        return NODE_EXIT_NO_INPUT;
-    bool good = prv_header_decode(&header, td_bytes_of(proof, len));
-    if (good) {
-        const struct prv_set *set = prv_set_get(header.set);
-        fprintf(c->out, "set      %s\nbytes    %zu\nkey      ", set == NULL ? "unknown" : set->name,
-                len);
-        prover_print_digest(c->out, &header.key_id);
-        if (node_proof_output(output, td_bytes_of(proof, len))) {
-            fputs("output   ", c->out);
-            prover_print_output(c->out, output);
-            fputs("\n", c->out);
-        }
-        fputs("unchecked: `tandem prover verify` says whether it is valid\n", c->out);
+    uint32_t output[RV32_OUTPUT_WORDS], segments = 0;
+    if (!prv_run_inspect(&header, &segments, proof) && !prv_header_decode(&header, proof))
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "%s is no proof%s",
+                             c->cli.words[0], segments > 0 ? ", or only the beginning of one" : "");
+    const struct prv_set *set = prv_set_get(header.set);
+    fprintf(c->out, "set      %s\nbytes    %zu\nkey      ", set == NULL ? "unknown" : set->name,
+            proof.len);
+    prover_print_digest(c->out, &header.key_id);
+    if (node_proof_output(output, proof)) {
+        fputs("output   ", c->out);
+        prover_print_output(c->out, output);
+        fputs("\n", c->out);
     }
-    free(proof);
-    return good ? NODE_EXIT_OK
-                : node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "%s is no proof",
-                                c->cli.words[0]);
+    if (segments > 0)
+        fprintf(c->out, "segments %" PRIu32 "\n", segments);
+    fputs("unchecked: `tandem prover verify` says whether it is valid\n", c->out);
+    return NODE_EXIT_OK;
+}
+
+static int inspect(struct prover_command *c)
+{
+    return with_proof(c, "prover inspect", inspect_bytes);
 }
 
 static int keys(struct prover_command *c)
 {
-    if (c->elf_path == NULL && c->set_name == NULL)
+    if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))
         return prover_whitelist(c);
     int code = prover_load(c);
     if (code == NODE_EXIT_OK)
@@ -315,18 +491,18 @@ struct command {
 
 static const struct command COMMANDS[] = {
     {"run", run, 1, 1, "INPUT [--elf IMAGE] [--out FILE] [--onchain --verifier ADDRESS …]",
-     "prove what the guest program does with the bytes of INPUT.  --onchain: INPUT is a block's\n"
-     "      witness, and this is `final` and `verify --onchain` in one"},
+     "prove what the guest program does with the bytes of INPUT, segment by segment.  --onchain:\n"
+     "      INPUT is a block's witness, and this is `final` and `verify --onchain` in one"},
     {"verify", verify, 1, 1,
      "PROOF [--elf IMAGE] [--onchain --verifier ADDRESS [--l1 URL] [--sender FILE]]",
      "check PROOF and print the output that it shows"},
     {"inspect", inspect, 1, 1, "PROOF", "what PROOF says of itself, unchecked"},
     {"bench", prover_bench, 0, 2,
-     "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--json]",
-     "prove two runs (by default blocks of 40 transfers) and their join, or one run of any\n"
-     "      program, and show where the time goes"},
+     "[WITNESS WITNESS | [INPUT] [--elf IMAGE]] [--device N] [--repeat N] [--gas-rate N] [--json]",
+     "prove two runs (by default blocks of 40 transfers), their leaves and a join, or one run of\n"
+     "      any program; show where the time goes, and how many cores a gas rate needs"},
     {"final", prover_final, 1, 1, "WITNESS [--out FILE]",
-     "prove a block for L1: three proofs, each of the one before"},
+     "prove a witness for L1: its segments, their aggregation and the final proof"},
     {"batch", prover_batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
@@ -383,13 +559,19 @@ static void print_usage(FILE *to)
 static int dispatch(struct prover_command *c, const struct command *command, int argc, char **argv)
 {
     char name[32], *usage = usage_of(command);
-    const struct node_cli_flag flags[] = {
-        {.name = "--elf", .value = &c->elf_path},    {.name = "--set", .value = &c->set_name},
-        {.name = "--threads", .value = &c->threads}, {.name = "--out", .value = &c->file},
-        {.name = "--l1", .value = &c->l1},           {.name = "--verifier", .value = &c->verifier},
-        {.name = "--sender", .value = &c->sender},   {.name = "--name", .value = &c->worker},
-        {.name = "--lease", .value = &c->lease},     {.name = "--onchain", .seen = &c->onchain},
-        {.name = "--device", .value = &c->device},   {.name = "--repeat", .value = &c->repeat}};
+    const struct node_cli_flag flags[] = {{.name = "--elf", .value = &c->elf_path},
+                                          {.name = "--set", .value = &c->set_name},
+                                          {.name = "--threads", .value = &c->threads},
+                                          {.name = "--out", .value = &c->file},
+                                          {.name = "--l1", .value = &c->l1},
+                                          {.name = "--verifier", .value = &c->verifier},
+                                          {.name = "--sender", .value = &c->sender},
+                                          {.name = "--name", .value = &c->worker},
+                                          {.name = "--lease", .value = &c->lease},
+                                          {.name = "--onchain", .seen = &c->onchain},
+                                          {.name = "--device", .value = &c->device},
+                                          {.name = "--repeat", .value = &c->repeat},
+                                          {.name = "--gas-rate", .value = &c->gas_rate}};
     if (usage == NULL)
         return NODE_EXIT_INTERNAL;
     snprintf(name, sizeof name, "prover %s", command->name);
@@ -402,6 +584,10 @@ static int dispatch(struct prover_command *c, const struct command *command, int
     int code = node_cli_parse(&c->cli, &spec, c->out, c->err, argc, argv);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = node_cli_load(&c->cli, c->err);
+    if (code == NODE_EXIT_OK && !c->cli.help && c->set_name != NULL &&
+        prv_set_named(c->set_name) == NULL)
+        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--set is B, S or F, not \"%.20s\"",
+                             c->set_name);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = prover_verifier(c, &c->verifier_address);
     if (code == NODE_EXIT_OK && !c->cli.help)

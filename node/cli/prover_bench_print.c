@@ -10,10 +10,48 @@ static double per(double amount, double of)
     return of > 0 ? amount / of : 0;
 }
 
-/* A long batch has a join for each run, so two runs pay for two. */
+#define JOINS_PER_SEGMENT (1.0 / 3) /* in a long batch, four to one */
+
 static double seconds_of(const struct prover_figures *f, bool joined)
 {
-    return f->runs[0].seconds + f->runs[1].seconds + (joined ? 2 * f->join.seconds : 0);
+    double aggregation = f->leaves.seconds + f->leaves.count * JOINS_PER_SEGMENT * f->join.seconds;
+    return f->runs[0].seconds + f->runs[1].seconds + (joined ? aggregation : 0);
+}
+
+/* Seconds of what proves: of a core, or of the GPU. */
+static double effort(const struct prover_command *c, const struct prover_sample *sample)
+{
+    return c->has_gpu ? sample->seconds : sample->core_seconds;
+}
+
+static double effort_per_cell(const struct prover_command *c, const struct prover_figures *f)
+{
+    return per(effort(c, &f->runs[0]) + effort(c, &f->runs[1]),
+               (double)(f->runs[0].proof.cells + f->runs[1].proof.cells));
+}
+
+/* For each segment; where no circuit was proven, from the cells that the planner reckons with. */
+static double aggregation_effort(const struct prover_command *c, const struct prover_figures *f)
+{
+    if (f->join.count == 0)
+        return effort_per_cell(c, f) * (double)PRV_AGGREGATION_CELLS;
+    return per(effort(c, &f->leaves), f->leaves.count) + JOINS_PER_SEGMENT * effort(c, &f->join);
+}
+
+static double block_effort(const struct prover_command *c, const struct prover_figures *f)
+{
+    return (double)f->block.cells * effort_per_cell(c, f) +
+           f->block.segments * aggregation_effort(c, f);
+}
+
+static double block_gas(const struct prover_figures *f)
+{
+    return (double)f->block.transfers * PROVER_BENCH_TRANSFER_GAS;
+}
+
+static double provers_needed(const struct prover_command *c, const struct prover_figures *f)
+{
+    return per((double)f->gas_rate * block_effort(c, f), block_gas(f));
 }
 
 static double cycles_per_second(const struct prover_figures *f, bool joined)
@@ -32,9 +70,11 @@ static double bandwidth(const struct node_proof *proof, uint32_t step)
 }
 
 static void print_proof(const struct prover_command *c, const struct prover_figures *f,
-                        const char *title, const struct node_proof *proof)
+                        const char *title, const struct prover_sample *sample)
 {
-    if (proof->bytes == NULL)
+    const struct node_proof *proof = &sample->proof;
+    const struct prv_machine *machine = proof->segments > 0 ? f->machine : f->circuits;
+    if (sample->count == 0)
         return;
     fprintf(c->out, "%s: ", title);
     prover_print_run(c, proof);
@@ -46,9 +86,11 @@ static void print_proof(const struct prover_command *c, const struct prover_figu
                     100 * per(bandwidth(proof, s), f->rates.copy_bytes));
         fputc('\n', c->out);
     }
-    fprintf(c->out, "\n%-20s %9s %9s %7s\n", "table", "rows", "height", "columns");
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
-        const struct air_chip *chip = &f->machine->chips[t];
+    fprintf(c->out, "\n%-20s %9s %9s %7s\n",
+            sample->count > 1 || proof->segments > 1 ? "table, first proof" : "table", "rows",
+            "height", "columns");
+    for (uint32_t t = 0; t < machine->chip_count; t++) {
+        const struct air_chip *chip = &machine->chips[t];
         if (proof->log_rows[t] != PRV_ABSENT)
             fprintf(c->out, "%-20s %9" PRIu32 " %9" PRIu32 " %7u\n", chip->name, proof->rows[t],
                     UINT32_C(1) << proof->log_rows[t], chip->main_count + air_bus_width(chip));
@@ -71,29 +113,53 @@ static void print_device(FILE *to, const struct gpu *g, const struct gpu_rates *
             (double)g->port.used_bytes / (1 << 30), (double)g->port.arena_bytes / (1 << 30));
 }
 
+static void print_needs(const struct prover_command *c, const struct prover_figures *f)
+{
+    const char *unit = c->has_gpu ? "GPU" : "core";
+    fprintf(c->out, "%.1f ns of a %s per padded cell; aggregation %s %.1f %s-seconds a segment\n",
+            1e9 * effort_per_cell(c, f), unit, f->join.count > 0 ? "takes" : "should take",
+            aggregation_effort(c, f), unit);
+    if (f->block.transfers == 0) {
+        fprintf(c->out, "a million cycles/s of this program need %.1f %ss, without aggregation\n",
+                per(1e6 * effort(c, &f->runs[0]), (double)f->runs[0].proof.cycles), unit);
+        return;
+    }
+    fprintf(c->out,
+            "a block of %" PRIu32 " transfers (%.0f M gas) has %" PRIu32
+            " segments within prover.mem_limit, %.0f %% padding: %.0f %s-seconds\n",
+            f->block.transfers, block_gas(f) / 1e6, f->block.segments,
+            100 - 100 * per((double)f->block.cells_used, (double)f->block.cells),
+            block_effort(c, f), unit);
+    fprintf(c->out,
+            "%" PRIu64 " gas/s of transfers need %.1f %ss (--gas-rate N for another rate)\n",
+            f->gas_rate, provers_needed(c, f), unit);
+}
+
 static void print_text(const struct prover_command *c, const struct prover_figures *f)
 {
-    print_proof(c, f, "run", &f->runs[0].proof);
-    print_proof(c, f, "next run", &f->runs[1].proof);
-    print_proof(c, f, "join", &f->join.proof);
+    print_proof(c, f, "run", &f->runs[0]);
+    print_proof(c, f, "next run", &f->runs[1]);
+    print_proof(c, f, "leaves", &f->leaves);
+    print_proof(c, f, "join", &f->join);
     if (c->has_gpu)
         print_device(c->out, &c->gpu, &f->rates);
     if (f->repeats > 0)
         fprintf(c->out, "over %" PRIu64 " repeats, %" PRIu32 " in flight: ", f->repeats,
                 prover_in_flight(c));
     fprintf(c->out, "%.3f M cycles/s", cycles_per_second(f, false) / 1e6);
-    if (f->join.proof.bytes != NULL)
+    if (f->join.count > 0)
         fprintf(c->out, ", %.3f M with recursion", cycles_per_second(f, true) / 1e6);
     if (f->transfers > 0)
         fprintf(c->out, " (%.1f transfers/s, without a batch's last two proofs)",
                 per(f->transfers, seconds_of(f, true)));
     fputc('\n', c->out);
+    print_needs(c, f);
 }
 
 static json_t *proof_json(const struct prover_figures *f, const struct prover_sample *sample)
 {
     const struct node_proof *proof = &sample->proof;
-    if (proof->bytes == NULL)
+    if (sample->count == 0)
         return NULL;
     json_t *steps = json_array();
     for (uint32_t s = 0; s < NODE_PROVER_STEPS; s++)
@@ -101,10 +167,13 @@ static json_t *proof_json(const struct prover_figures *f, const struct prover_sa
                                                "seconds", proof->seconds[s], "bytes_per_second",
                                                bandwidth(proof, s), "share_of_copy",
                                                per(bandwidth(proof, s), f->rates.copy_bytes)));
-    return json_pack("{sf sI sI sI sI sI so}", "seconds", sample->seconds, "cycles",
-                     (json_int_t)proof->cycles, "cells", (json_int_t)proof->cells, "proof_bytes",
-                     (json_int_t)proof->len, "host_peak_bytes", (json_int_t)proof->peak_bytes,
-                     "device_peak_bytes", (json_int_t)proof->gpu.peak_bytes, "steps", steps);
+    return json_pack("{sf sf si sI sI sI sI sI sI so}", "seconds", sample->seconds, "core_seconds",
+                     sample->core_seconds, "proofs",
+                     (int)(proof->segments > 0 ? proof->segments : sample->count), "cells_used",
+                     (json_int_t)proof->cells_used, "cycles", (json_int_t)proof->cycles, "cells",
+                     (json_int_t)proof->cells, "proof_bytes", (json_int_t)proof->len,
+                     "host_peak_bytes", (json_int_t)proof->peak_bytes, "device_peak_bytes",
+                     (json_int_t)proof->gpu.peak_bytes, "steps", steps);
 }
 
 static json_t *device_json(const struct gpu *g, const struct gpu_rates *r)
@@ -120,17 +189,30 @@ static json_t *device_json(const struct gpu *g, const struct gpu_rates *r)
                      "keccak_per_second", r->keccak_permutations);
 }
 
+static json_t *block_json(const struct prover_command *c, const struct prover_figures *f)
+{
+    if (f->block.transfers == 0)
+        return NULL;
+    return json_pack("{si si sI sI sf sI sf}", "transfers", (int)f->block.transfers, "segments",
+                     (int)f->block.segments, "cells", (json_int_t)f->block.cells, "cells_used",
+                     (json_int_t)f->block.cells_used,
+                     c->has_gpu ? "device_seconds" : "core_seconds", block_effort(c, f),
+                     "gas_per_second", (json_int_t)f->gas_rate, c->has_gpu ? "devices" : "cores",
+                     provers_needed(c, f));
+}
+
 static int print_json(const struct prover_command *c, const struct prover_figures *f)
 {
-    json_t *joined = f->join.proof.bytes != NULL ? json_real(cycles_per_second(f, true)) : NULL;
+    json_t *joined = f->join.count > 0 ? json_real(cycles_per_second(f, true)) : NULL;
     json_t *transfers = f->transfers > 0 ? json_real(per(f->transfers, seconds_of(f, true))) : NULL;
-    json_t *all =
-        json_pack("{so? sf so? so? sI si s[o o*] so?}", "device",
-                  c->has_gpu ? device_json(&c->gpu, &f->rates) : NULL, "cycles_per_second",
-                  cycles_per_second(f, false), "cycles_per_second_with_recursion", joined,
-                  "transfers_per_second", transfers, "repeats", (json_int_t)f->repeats, "in_flight",
-                  (int)prover_in_flight(c), "runs", proof_json(f, &f->runs[0]),
-                  proof_json(f, &f->runs[1]), "join", proof_json(f, &f->join));
+    json_t *all = json_pack(
+        "{so? sf so? so? sI si s[o o*] so? so? sf so?}", "device",
+        c->has_gpu ? device_json(&c->gpu, &f->rates) : NULL, "cycles_per_second",
+        cycles_per_second(f, false), "cycles_per_second_with_recursion", joined,
+        "transfers_per_second", transfers, "repeats", (json_int_t)f->repeats, "in_flight",
+        (int)prover_in_flight(c), "runs", proof_json(f, &f->runs[0]), proof_json(f, &f->runs[1]),
+        "join", proof_json(f, &f->join), "leaves", proof_json(f, &f->leaves), "ns_per_padded_cell",
+        1e9 * effort_per_cell(c, f), "block", block_json(c, f));
     bool good = json_dumpf(all, c->out, JSON_REAL_PRECISION(6)) == 0;
     fputc('\n', c->out);
     json_decref(all);

@@ -1,1 +1,2 @@
-prover_segment_src = []
+prover_segment_src = files('catalogue.c', 'chain.c', 'counter.c', 'encoding.c', 'planner.c',
+  'run_tree.c', 'shapes.c')

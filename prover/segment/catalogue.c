@@ -1,0 +1,53 @@
+#include "prover/segment/catalogue.h"
+
+#include "prover/machine/rows.h"
+#include "prover/stark/memory.h"
+
+#define LOG_BYTES_PER_ROW 80u /* of the instruction tables: prv_segment_trace */
+/* The program and its libraries, the segment's bytes, the verifier's scratch, copies of proofs. */
+#define PROCESS_BYTES (UINT64_C(128) << 20)
+
+bool prv_catalogue_allows(const uint8_t log_rows[PRV_TABLE_COUNT])
+{
+    uint32_t heights = 0;
+    for (enum prv_riscv_table t = 0; t < PRV_TABLE_COUNT; t++) {
+        uint8_t fixed = prv_fixed_log_rows(t);
+        if (fixed != PRV_ABSENT && log_rows[t] != fixed)
+            return false;
+        if (log_rows[t] == PRV_ABSENT) {
+            if (t == PRV_TABLE_LINE || t == PRV_TABLE_KEPT || t == PRV_TABLE_NODE)
+                return false;
+            continue;
+        }
+        if (log_rows[t] < PRV_LOG_ROWS_MIN || log_rows[t] > PRV_LOG_ROWS_MAX ||
+            log_rows[prv_table_kind(t)] == PRV_ABSENT)
+            return false;
+        heights |= UINT32_C(1) << log_rows[t];
+    }
+    return __builtin_popcount(heights) <= (int)PRV_HEIGHTS_MAX;
+}
+
+uint64_t prv_catalogue_cells(const struct prv_machine *machine,
+                             const uint8_t log_rows[PRV_TABLE_COUNT])
+{
+    uint64_t cells = 0;
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+        const struct air_chip *chip = &machine->chips[t];
+        if (log_rows[t] != PRV_ABSENT)
+            cells += ((uint64_t)chip->main_count + air_bus_width(chip)) << log_rows[t];
+    }
+    return cells;
+}
+
+/* The log is gone before the proof begins, but the arena keeps its pages from the proof before. */
+uint64_t prv_catalogue_bytes(const struct prv_machine *machine,
+                             const uint8_t log_rows[PRV_TABLE_COUNT])
+{
+    size_t proof = prv_peak_bytes(machine, prv_set_get(PRV_SET_BASE), log_rows);
+    uint64_t steps = 0;
+    if (proof == SIZE_MAX)
+        return UINT64_MAX;
+    for (enum prv_riscv_table t = PRV_TABLE_ALU; t < PRV_TABLE_KINDS; t++)
+        steps += prv_table_capacity(log_rows, t);
+    return proof + steps * LOG_BYTES_PER_ROW + PROCESS_BYTES;
+}

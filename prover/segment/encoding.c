@@ -1,0 +1,107 @@
+#include "prover/segment/encoding.h"
+
+#include "prover/machine/rows.h"
+#include "prover/segment/catalogue.h"
+
+/* The host is little-endian, as the emulator demands. */
+struct header {
+    char magic[4];
+    uint16_t version, shape;
+    uint8_t log_rows[PRV_TABLE_COUNT];
+    uint32_t pc_in, clocks, input_bytes, line_count, kept_count;
+};
+
+_Static_assert(sizeof(struct header) == 56 && PRV_TABLE_COUNT == 28, "a new version of the format");
+_Static_assert(sizeof(struct prv_line) == 20 && sizeof(struct td_p2_digest) == 36, "no padding");
+
+static const char MAGIC[4] = {'T', 'D', 'S', 'G'};
+
+size_t prv_segment_encoded_bytes(uint32_t line_count, uint32_t kept_count)
+{
+    return sizeof(struct header) + line_count * sizeof(struct prv_line) +
+           kept_count * sizeof(struct td_p2_digest);
+}
+
+void prv_segment_encode(uint8_t *out, const struct prv_segment *segment, uint32_t shape)
+{
+    struct header h = {.version = PRV_SEGMENT_VERSION,
+                       .shape = (uint16_t)shape,
+                       .pc_in = segment->pc_in,
+                       .clocks = segment->clocks,
+                       .input_bytes = segment->input_bytes,
+                       .line_count = segment->line_count,
+                       .kept_count = segment->kept_count};
+    size_t line_bytes = h.line_count * sizeof *segment->lines;
+
+    memcpy(h.magic, MAGIC, sizeof h.magic);
+    memcpy(h.log_rows, segment->log_rows, sizeof h.log_rows);
+    memcpy(out, &h, sizeof h);
+    memcpy(out + sizeof h, segment->lines, line_bytes);
+    memcpy(out + sizeof h + line_bytes, segment->kept, h.kept_count * sizeof *segment->kept);
+}
+
+/* These return NULL, or what is wrong. */
+
+static const char *check_header(const struct header *h, size_t len)
+{
+    if (memcmp(h->magic, MAGIC, sizeof MAGIC) != 0 || h->version != PRV_SEGMENT_VERSION)
+        return "not a segment of this version";
+    if (h->shape >= PRV_CATALOGUE_COUNT || !prv_catalogue_allows(h->log_rows))
+        return "its shape is impossible";
+    if (h->pc_in % 4 != 0 || h->pc_in < RV32_IMAGE_BASE || h->pc_in >= RV32_RAM_BASE)
+        return "it starts outside the image";
+    if (h->clocks == 0 || h->clocks >= RV32_CLK_END - RV32_CLK_FIRST)
+        return "its number of clocks is impossible";
+    if (h->input_bytes % 4 != 0 || h->input_bytes > RV32_INPUT_BYTES_MAX)
+        return "the length of its input is impossible";
+    if (h->line_count < PRV_REGISTER_LINES ||
+        h->line_count > prv_table_capacity(h->log_rows, PRV_TABLE_LINE) ||
+        h->kept_count > prv_table_capacity(h->log_rows, PRV_TABLE_KEPT))
+        return "its lines or kept nodes do not fit its shape";
+    return len == prv_segment_encoded_bytes(h->line_count, h->kept_count)
+               ? NULL
+               : "it is truncated, or has bytes after its end";
+}
+
+static const char *check_tree(const struct prv_segment *s)
+{
+    for (uint32_t i = 0; i < s->line_count; i++) {
+        uint32_t number = s->lines[i].number;
+        if (i < PRV_REGISTER_LINES ? number != i
+                                   : number <= s->lines[i - 1].number || number >= PRV_TREE_LINES)
+            return "its lines do not ascend from the registers";
+    }
+    if (s->kept_count !=
+        prv_tree_kept_count(prv_tree_ancestors(s->lines, s->line_count), s->line_count))
+        return "its kept nodes are not those of its lines";
+    for (size_t i = 0; i < (size_t)s->kept_count * TD_P2_DIGEST; i++) {
+        if (s->kept[i / TD_P2_DIGEST].e[i % TD_P2_DIGEST].v >= TD_KB_P)
+            return "a kept node has a word that is not a field element";
+    }
+    return NULL;
+}
+
+enum td_error prv_segment_decode(struct prv_segment *out, uint32_t *shape, const char **why,
+                                 struct td_bytes bytes, struct td_arena *arena)
+{
+    struct header h = {.version = 0};
+    if (bytes.len >= sizeof h)
+        memcpy(&h, bytes.ptr, sizeof h);
+    if ((*why = check_header(&h, bytes.len)) != NULL)
+        return TD_E_MALFORMED;
+
+    struct prv_line *lines = td_arena_get(arena, bytes.len - sizeof h, _Alignof(struct prv_line));
+    if (lines == NULL)
+        return TD_E_NOMEM;
+    memcpy(lines, bytes.ptr + sizeof h, bytes.len - sizeof h);
+    *out = (struct prv_segment){.pc_in = h.pc_in,
+                                .clocks = h.clocks,
+                                .input_bytes = h.input_bytes,
+                                .lines = lines,
+                                .kept = (const struct td_p2_digest *)(lines + h.line_count),
+                                .line_count = h.line_count,
+                                .kept_count = h.kept_count};
+    memcpy(out->log_rows, h.log_rows, sizeof out->log_rows);
+    *shape = h.shape;
+    return (*why = check_tree(out)) == NULL ? TD_OK : TD_E_MALFORMED;
+}

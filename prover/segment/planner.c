@@ -1,0 +1,318 @@
+#include "prover/segment/planner.h"
+
+#include <stdlib.h>
+
+#include "base/host/mem.h"
+#include "prover/segment/counter.h"
+#include "prover/segment/encoding.h"
+#include "prover/segment/run_tree.h"
+
+#define STEP_CLKS 256u /* between possible cuts: under a thousandth of a small segment */
+#define ROWS_MAX (UINT32_C(1) << PRV_LOG_ROWS_MAX)
+
+struct shape {
+    uint32_t number;
+    uint64_t cells;
+    uint32_t capacity[PRV_TABLE_KINDS];
+};
+
+struct prv_planner {
+    struct prv_plan_options options;
+    struct shape shapes[PRV_CATALOGUE_COUNT]; /* those within the budget */
+    uint32_t shape_count;
+    uint32_t row_cells[PRV_TABLE_KINDS];
+    struct prv_counter counter;
+    struct prv_run_tree tree;
+    struct td_arena scratch; /* mapped: of one segment */
+    uint32_t index;
+    bool ended;
+};
+
+/* ---- where to cut */
+
+struct cut {
+    const struct shape *shape; /* NULL: none yet */
+    uint64_t cells_used;
+    struct prv_point point;
+};
+
+/* The shapes that still hold the segment. */
+struct candidates {
+    const struct shape *shapes[PRV_CATALOGUE_COUNT];
+    uint32_t count;
+    uint32_t capacity[PRV_TABLE_KINDS]; /* the least of theirs */
+};
+
+static bool fits(const uint32_t rows[PRV_TABLE_KINDS], const uint32_t capacity[PRV_TABLE_KINDS])
+{
+    uint32_t over = 0;
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        over |= rows[t] > capacity[t];
+    return over == 0;
+}
+
+static uint64_t cells_used(const struct prv_planner *p, const uint32_t rows[PRV_TABLE_KINDS])
+{
+    uint64_t cells = 0;
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        cells += (uint64_t)rows[t] * p->row_cells[t];
+    return cells;
+}
+
+/* Of two equally good cuts, the one offered first stays. */
+static void offer(const struct prv_planner *p, struct cut *best, const struct shape *shape,
+                  const struct prv_point *point)
+{
+    uint64_t used = cells_used(p, point->rows);
+    if (best->shape == NULL || used * (best->shape->cells + PRV_AGGREGATION_CELLS) >
+                                   best->cells_used * (shape->cells + PRV_AGGREGATION_CELLS))
+        *best = (struct cut){shape, used, *point};
+}
+
+/* Drop the shapes that do not hold `rows`, or all if that is NULL; each is offered with the point
+ * before, unless that is NULL. */
+static void drop(const struct prv_planner *p, struct candidates *c, struct cut *best,
+                 const uint32_t *rows, const struct prv_point *before)
+{
+    uint32_t count = 0;
+    memset(c->capacity, 0xFF, sizeof c->capacity);
+    for (uint32_t i = 0; i < c->count; i++) {
+        const struct shape *shape = c->shapes[i];
+        if (rows == NULL || !fits(rows, shape->capacity)) {
+            if (before != NULL)
+                offer(p, best, shape, before);
+            continue;
+        }
+        c->shapes[count++] = shape;
+        for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+            if (shape->capacity[t] < c->capacity[t])
+                c->capacity[t] = shape->capacity[t];
+        }
+    }
+    c->count = count;
+}
+
+static const struct shape *smallest(const struct candidates *c)
+{
+    const struct shape *least = c->shapes[0];
+    for (uint32_t i = 1; i < c->count; i++)
+        least = c->shapes[i]->cells < least->cells ? c->shapes[i] : least;
+    return least;
+}
+
+/* Run ahead from the segment's beginning.  TD_E_LIMIT when no shape holds the first step. */
+static enum td_error find_cut(struct prv_planner *p, struct cut *best, uint32_t step)
+{
+    struct prv_counter *counter = &p->counter;
+    struct candidates c = {.count = p->shape_count};
+    struct prv_point point;
+    const struct prv_point *before = NULL;
+    const uint32_t most = p->options.segment_clks;
+    const uint64_t end = most != 0 ? counter->m.clk + most : UINT64_MAX;
+
+    for (uint32_t i = 0; i < c.count; i++)
+        c.shapes[i] = &p->shapes[i];
+    for (best->shape = NULL; c.count > 0; before = &point) {
+        uint64_t left = end - counter->m.clk;
+        enum rv32_stop stop = prv_counter_step(counter, left < step ? (uint32_t)left : step);
+        bool halted = stop == RV32_STOP_HALT;
+        if (!halted && (stop != RV32_STOP_LIMIT || counter->m.clk >= p->options.clk_end))
+            return TD_E_MALFORMED;
+        if (!fits(counter->rows, c.capacity))
+            drop(p, &c, best, counter->rows, before);
+        prv_counter_mark(counter, &point);
+        if (c.count > 0 && (halted || counter->m.clk >= end)) {
+            *best = (struct cut){.shape = smallest(&c), .point = point};
+            break;
+        }
+        if (!prv_counter_has_room(counter))
+            drop(p, &c, best, NULL, &point);
+    }
+    return best->shape != NULL ? TD_OK : TD_E_LIMIT;
+}
+
+/* ---- the segment up to a cut */
+
+static int by_number(const void *a, const void *b)
+{
+    const struct prv_line *x = a, *y = b;
+    return (x->number > y->number) - (x->number < y->number);
+}
+
+/* The counter's figure is an upper bound: it cannot know which lines end as they began. */
+static uint32_t node_rows(struct prv_planner *p, const struct prv_segment *s)
+{
+    struct td_arena_mark mark = td_arena_mark(&p->scratch);
+    struct prv_line *changed = td_arena_get(&p->scratch, s->line_count * sizeof *changed, 4);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < s->line_count; i++) {
+        changed[count].number = s->lines[i].number;
+        prv_line_read(changed[count].words, &p->counter.m, s->lines[i].number);
+        count += memcmp(changed[count].words, s->lines[i].words, PRV_LINE_BYTES) != 0;
+    }
+    uint32_t rows =
+        prv_tree_ancestors(s->lines, s->line_count) + prv_tree_ancestors(changed, count);
+    td_arena_rewind(&p->scratch, mark);
+    return rows;
+}
+
+static void put_roots(const struct prv_planner *p, struct td_kb *low, struct td_kb *input)
+{
+    struct td_p2_digest root = prv_run_tree_root(&p->tree, PRV_TREE_LOW_ROOT);
+    memcpy(low, root.e, sizeof root.e);
+    root = prv_run_tree_root(&p->tree, PRV_TREE_INPUT_ROOT);
+    memcpy(input, root.e, sizeof root.e);
+}
+
+static void put_end(struct prv_planned *out, const struct rv32_machine *m, uint32_t clocks)
+{
+    out->halted = m->stop == RV32_STOP_HALT;
+    out->publics[PRV_PUBLIC_HALTED].v = out->halted;
+    if (!out->halted) {
+        out->publics[PRV_PUBLIC_PC_OUT].v = m->pc;
+        out->publics[PRV_PUBLIC_TS_OUT].v = 4 * (RV32_CLK_FIRST + clocks);
+        return;
+    }
+    for (uint32_t i = 0; i < RV32_OUTPUT_WORDS; i++) {
+        out->output[i] = m->output[i];
+        out->publics[PRV_PUBLIC_OUTPUT + 2 * i].v = m->output[i] & UINT16_MAX;
+        out->publics[PRV_PUBLIC_OUTPUT + 2 * i + 1].v = m->output[i] >> 16;
+    }
+}
+
+static void put_rows(struct prv_planner *p, struct prv_planned *out, const struct prv_segment *s)
+{
+    memcpy(out->rows, p->counter.rows, sizeof p->counter.rows);
+    out->rows[PRV_TABLE_NODE] = node_rows(p, s);
+    out->cells_used = cells_used(p, out->rows);
+    for (enum prv_riscv_table t = PRV_TABLE_KINDS; t < PRV_TABLE_COUNT; t++) {
+        enum prv_riscv_table first = prv_table_kind(t);
+        if (s->log_rows[t] != PRV_ABSENT && out->rows[first] > UINT32_C(1) << s->log_rows[first])
+            out->rows[t] = out->rows[first] - (UINT32_C(1) << s->log_rows[first]);
+        out->rows[first] -= out->rows[t];
+    }
+}
+
+/* The machine is at the cut. */
+static void make_segment(struct prv_planner *p, struct prv_planned *out, const struct shape *shape,
+                         const struct rv32_machine *start)
+{
+    const struct prv_counter *c = &p->counter;
+    struct prv_segment s = {.pc_in = start->pc,
+                            .clocks = (uint32_t)(c->m.clk - start->clk),
+                            .input_bytes = c->m.input_bytes,
+                            .lines = c->lines,
+                            .line_count = c->rows[PRV_TABLE_LINE],
+                            .kept_count = c->rows[PRV_TABLE_KEPT]};
+    size_t len = prv_segment_encoded_bytes(s.line_count, s.kept_count);
+
+    *out = (struct prv_planned){
+        .index = p->index++, .shape = shape->number, .cycles = s.clocks, .cells = shape->cells};
+    memcpy(s.log_rows, p->options.shapes[shape->number], sizeof s.log_rows);
+    qsort(c->lines, s.line_count, sizeof *c->lines, by_number);
+    td_arena_reset(&p->scratch);
+    put_rows(p, out, &s);
+
+    uint32_t *indices = td_arena_get(&p->scratch, s.kept_count * sizeof *indices, 4);
+    struct td_p2_digest *kept = td_arena_get(&p->scratch, s.kept_count * sizeof *kept, 4);
+    uint8_t *bytes = td_arena_get(&p->scratch, len, 4);
+    prv_tree_kept(indices, s.lines, s.line_count);
+    out->publics[PRV_PUBLIC_PC_IN].v = s.pc_in;
+    put_roots(p, out->publics + PRV_PUBLIC_LOW_IN, out->publics + PRV_PUBLIC_INPUT_IN);
+    prv_run_tree_update(&p->tree, kept, indices, s.kept_count, s.lines, s.line_count);
+    put_roots(p, out->publics + PRV_PUBLIC_LOW_OUT, out->publics + PRV_PUBLIC_INPUT_OUT);
+    put_end(out, &c->m, s.clocks);
+    s.kept = kept;
+    prv_segment_encode(bytes, &s, shape->number);
+    out->bytes = td_bytes_of(bytes, len);
+}
+
+enum td_error prv_planner_next(struct prv_planner *p, struct prv_planned *out)
+{
+    struct prv_point start;
+    struct cut cut;
+
+    TD_ASSERT(!p->ended);
+    prv_counter_begin(&p->counter);
+    prv_counter_mark(&p->counter, &start);
+    enum td_error err = find_cut(p, &cut, STEP_CLKS);
+    if (err == TD_E_LIMIT) {
+        prv_counter_rewind(&p->counter, &start);
+        prv_counter_begin(&p->counter);
+        err = find_cut(p, &cut, 1);
+    }
+    if (err == TD_OK) {
+        prv_counter_rewind(&p->counter, &cut.point);
+        make_segment(p, out, cut.shape, &start.m);
+    }
+    p->ended = err != TD_OK || out->halted;
+    return err;
+}
+
+/* ---- life */
+
+static void take_shapes(struct prv_planner *p, const struct prv_machine *machine)
+{
+    TD_ASSERT(p->options.shape_count <= PRV_CATALOGUE_COUNT);
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        p->row_cells[t] = machine->chips[t].main_count + air_bus_width(&machine->chips[t]);
+    for (uint32_t i = 0; i < p->options.shape_count; i++) {
+        const uint8_t *log_rows = p->options.shapes[i];
+        if (prv_catalogue_bytes(machine, log_rows) > p->options.budget_bytes)
+            continue;
+        struct shape *shape = &p->shapes[p->shape_count++];
+        shape->number = i;
+        shape->cells = prv_catalogue_cells(machine, log_rows);
+        for (enum prv_riscv_table t = 0; t < PRV_TABLE_KINDS; t++)
+            shape->capacity[t] = prv_table_capacity(log_rows, t);
+    }
+}
+
+enum td_error prv_planner_new(struct prv_planner **out, const struct prv_machine *machine,
+                              const struct rv32_program *program, struct td_bytes input,
+                              const struct prv_plan_options *options)
+{
+    /* The encoding, and the kept nodes once more with their indices. */
+    const size_t scratch_bytes = 2 * prv_segment_encoded_bytes(ROWS_MAX, ROWS_MAX);
+    struct prv_planner *p = calloc(1, sizeof *p);
+
+    *out = NULL;
+    if (p == NULL)
+        return TD_E_NOMEM;
+    p->options = *options;
+    if (options->shapes == NULL) {
+        p->options.shapes = PRV_CATALOGUE;
+        p->options.shape_count = PRV_CATALOGUE_COUNT;
+    }
+    if (options->clk_end == 0)
+        p->options.clk_end = RV32_CLK_NEVER;
+    take_shapes(p, machine);
+    enum td_error err = p->shape_count > 0 ? TD_OK : TD_E_LIMIT;
+    if (err == TD_OK)
+        err = prv_counter_new(&p->counter, program, input);
+    if (err == TD_OK)
+        err = prv_run_tree_new(&p->tree, &p->counter.m);
+    if (err == TD_OK)
+        err = td_mem_arena_new(&p->scratch, scratch_bytes);
+    if (err == TD_OK)
+        *out = p;
+    else
+        prv_planner_free(p);
+    return err;
+}
+
+void prv_planner_free(struct prv_planner *p)
+{
+    if (p == NULL)
+        return;
+    td_mem_arena_free(&p->scratch);
+    prv_run_tree_free(&p->tree);
+    prv_counter_free(&p->counter);
+    free(p);
+}
+
+const struct rv32_machine *prv_planner_machine(const struct prv_planner *p)
+{
+    return &p->counter.m;
+}

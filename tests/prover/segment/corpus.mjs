@@ -1,0 +1,158 @@
+#!/usr/bin/env node
+// The corpus that the catalogue of shapes is chosen from (docs/segments.md, "Shapes"): witnesses of
+// real contracts and of the dearest precompiles.
+//
+//   node corpus.mjs TANDEM FOLDER [NODE_MODULES]
+//
+// Writes FOLDER/NAME.json and FOLDER/NAME.witness, and prints the arguments of choose_shapes.  The
+// packages are those that tests/e2e pins.  Contracts are deployed by a first file; its post state is
+// the pre state of the others.
+import { execFileSync } from "node:child_process";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const E2E = fileURLToPath(new URL("../../e2e/node_modules", import.meta.url));
+const [tandem, folder, modules = E2E] = process.argv.slice(2);
+if (!folder) {
+  console.error("usage: node corpus.mjs TANDEM FOLDER [NODE_MODULES]");
+  process.exit(64);
+}
+const require = createRequire(resolve(modules, "index.js"));
+const v = require("viem");
+const { privateKeyToAddress } = require("viem/accounts");
+const { bn254 } = require("@noble/curves/bn254");
+
+const ETH = 10n ** 18n;
+const NEVER = 2n ** 40n; // a deadline
+const USERS = 64;
+const times = (n, make) => Array.from({ length: n }, (_, i) => make(i));
+const word = (n, size = 32) => v.toHex(n, { size });
+const noise = (seed, bytes) => v.slice(v.concat(times(Math.ceil(bytes / 32), (i) => v.keccak256(v.toHex(`${seed} ${i}`)))), 0, bytes);
+const keys = times(USERS, (i) => word(i + 1));
+const users = keys.map(privateKeyToAddress);
+const [me] = users;
+const account = (code = "0x", balance = 0n) => ({ nonce: "0x0", balance: v.toHex(balance), code, storage: {} });
+
+let pre = Object.fromEntries(users.map((user) => [user, account("0x", 1000n * ETH)]));
+for (const i of times(3000, Number)) pre[noise(`holder ${i}`, 20)] = account("0x", ETH); // paths of a real depth
+let nonces = times(USERS, () => 0);
+
+function tx({ to, data = "0x", value = 0n, gas = 1_000_000, from = 0 }) {
+  const fees = { maxFeePerGas: "0x3b9aca00", maxPriorityFeePerGas: "0x1" };
+  const nonce = v.toHex(nonces[from]++);
+  return { nonce, gasLimit: v.toHex(gas), ...fees, to, data, value: v.toHex(value), secretKey: keys[from] };
+}
+
+// Returns the post state.  Every transaction must succeed.
+function execute(name, blocks) {
+  const [file, witness] = ["json", "witness"].map((ending) => resolve(folder, `${name}.${ending}`));
+  const chain = { chainId: "0x1092", gasLimit: v.toHex(100_000_000), nativeLimit: v.toHex(2 ** 27), nativePerGas: "0x40" };
+  const start = { timestampMs: "0x18bcfe56800", baseFee: "0x3e8" };
+  writeFileSync(file, JSON.stringify({ chain, start, pre, blocks: blocks.map((transactions) => ({ transactions })) }));
+  rmSync(witness, { force: true });
+  const said = execFileSync(tandem, ["exec", "block", file, "--json", "--witness", witness], { maxBuffer: 2 ** 28 }).toString();
+  const lines = said.trim().split("\n").map(JSON.parse);
+  const successes = lines.flatMap((line) => line.receipts ?? []).filter((r) => r.status === "success").length;
+  if (successes !== blocks.flat().length) throw new Error(`${file}: ${successes} of ${blocks.flat().length} succeed`);
+  return JSON.parse(said.trim().split("\n").at(-1)).post;
+}
+
+// ---- contracts
+
+const setup = [];
+
+function deploy(path, ...args) {
+  const { abi, bytecode } = JSON.parse(readFileSync(resolve(modules, `${path}.json`), "utf8"));
+  const address = v.getContractAddress({ from: me, nonce: BigInt(nonces[0]) });
+  const data = v.encodeDeployData({ abi, bytecode: bytecode.startsWith("0x") ? bytecode : `0x${bytecode}`, args });
+  setup.push(tx({ data, gas: 16_000_000 }));
+  const call = (functionName, ...rest) => ({ to: address, data: v.encodeFunctionData({ abi, functionName, args: rest }) });
+  return { address, call };
+}
+
+const prepare = (call, from = 0) => setup.push(tx({ ...call, from, gas: 16_000_000 }));
+const [a, b] = ["A", "B"]
+  .map((name) => deploy("@openzeppelin/contracts/build/contracts/ERC20PresetFixedSupply", name, name, 10n ** 30n, me))
+  .sort((x, y) => (BigInt(x.address) < BigInt(y.address) ? -1 : 1));
+const weth = deploy("@uniswap/v2-periphery/build/WETH9");
+const factory2 = deploy("@uniswap/v2-core/build/UniswapV2Factory", me);
+const router2 = deploy("@uniswap/v2-periphery/build/UniswapV2Router02", factory2.address, weth.address);
+const factory3 = deploy("@uniswap/v3-core/artifacts/contracts/UniswapV3Factory.sol/UniswapV3Factory");
+const [router3, manager] = [["SwapRouter"], ["NonfungiblePositionManager", v.zeroAddress]].map(([name, ...more]) =>
+  deploy(`@uniswap/v3-periphery/artifacts/contracts/${name}.sol/${name}`, factory3.address, weth.address, ...more),
+);
+const pool = { token0: a.address, token1: b.address, fee: 3000 };
+for (const token of [a, b]) for (const to of [router2, router3, manager]) prepare(token.call("approve", to.address, v.maxUint256));
+prepare(router2.call("addLiquidity", a.address, b.address, 1000n * ETH, 1000n * ETH, 0n, 0n, me, NEVER));
+prepare(manager.call("createAndInitializePoolIfNecessary", a.address, b.address, pool.fee, 2n ** 96n));
+for (const ticks of [6000, 60, 120]) {
+  const amounts = { amount0Desired: 100n * ETH, amount1Desired: 100n * ETH, amount0Min: 0n, amount1Min: 0n };
+  prepare(manager.call("mint", { ...pool, tickLower: -ticks, tickUpper: ticks, ...amounts, recipient: me, deadline: NEVER }));
+}
+for (const user of users) prepare(a.call("transfer", user, ETH));
+
+// PUSH3 n; JUMPDEST; body; PUSH1 1 SWAP1 SUB DUP1 PUSH1 4 JUMPI; STOP
+function loop(rounds, body) {
+  const to = noise(body, 20);
+  pre[to] = account(v.concat(["0x62", word(rounds, 3), "0x5b", body, "0x600190038060045700"]));
+  return { to, gas: 16_000_000 };
+}
+const counting = loop(150_000, "0x");
+const hashing = loop(4_000, "0x60405f205f52"); // mem[0] = keccak(mem[0 .. 64))
+
+mkdirSync(folder, { recursive: true });
+pre = execute("deploy", setup.map((one) => [one]));
+const noncesAfterSetup = [...nonces];
+console.log(`2:${resolve(folder, "deploy.witness")}`);
+
+// ---- workloads
+
+const fresh = (i) => noise(`recipient ${i}`, 20);
+const ether = (i) => tx({ to: fresh(i), value: 5n, gas: 100_000, from: i % USERS });
+const erc20 = (i) => tx({ ...a.call("transfer", fresh(i), 5n), gas: 200_000, from: i % USERS });
+const swap2 = (i) => tx(router2.call("swapExactTokensForTokens", ETH, 0n, [a.address, b.address], fresh(i), NEVER));
+
+function swap3(i) {
+  const [tokenIn, tokenOut] = i % 2 ? [a.address, b.address] : [b.address, a.address];
+  const route = { tokenIn, tokenOut, fee: pool.fee, sqrtPriceLimitX96: 0n, amountIn: ETH * BigInt(1 + (i % 7) ** 3) };
+  return tx(router3.call("exactInputSingle", { ...route, amountOutMinimum: 1n, recipient: me, deadline: NEVER }));
+}
+
+function pairing() {
+  const [p, q] = [bn254.G1.ProjectivePoint.BASE.multiply(5n).toAffine(), bn254.G2.ProjectivePoint.BASE.multiply(7n).toAffine()];
+  return tx({ to: word(8, 20), data: v.concat([p.x, p.y, q.x.c1, q.x.c0, q.y.c1, q.y.c0].map((n) => word(n))), gas: 16_000_000 });
+}
+
+const rsa = (i) => v.concat([word(256), word(3), word(256), noise(i, 256), "0x010001", "0xff", noise("modulus", 254), "0x01"]);
+const blocksOf = (count, each, make) => times(count, (k) => times(each, (i) => make(k * each + i)));
+const empty = (count) => times(count, () => []);
+
+// A weight is the workload's share of the proving; "t" marks a short run, which should fit one shape.
+const WORKLOADS = {
+  ether: ["20", () => blocksOf(3, 400, ether)],
+  erc20: ["16", () => blocksOf(3, 250, erc20)],
+  swap2: ["16", () => blocksOf(3, 50, swap2)],
+  swap3: ["10", () => blocksOf(3, 25, swap3)],
+  mixed: ["16", () => blocksOf(4, 100, (i) => [ether, ether, ether, ether, erc20, erc20, erc20, swap2, swap2, swap3][i % 10](i))],
+  trickle: ["4", () => blocksOf(600, 1, ether)],
+  counting: ["4", () => [[tx(counting)]]],
+  hashing: ["2", () => [[tx(hashing)], [tx(hashing)]]],
+  calldata: ["2", () => blocksOf(8, 2, (i) => tx({ to: fresh(i), data: noise(i, 32 * 1024), gas: 4_000_000 }))],
+  pairing: ["3", () => [[pairing()]]],
+  modexp: ["2", () => blocksOf(4, 2, (i) => tx({ to: word(5, 20), data: rsa(i), gas: 16_000_000 }))],
+  idle: ["2", () => empty(1000)],
+  idle4: ["t1", () => empty(4)],
+  idle60: ["t1", () => empty(60)],
+  ether1: ["t1", () => [...empty(4), [ether(0)], ...empty(4)]],
+  ether5: ["t3", () => [...empty(8), times(5, ether), ...empty(8)]],
+  ether20: ["t1", () => blocksOf(4, 5, ether)],
+  erc20x2: ["t1", () => [...empty(4), times(2, erc20), ...empty(4)]],
+  swap2x1: ["t1", () => [...empty(4), [swap2(0)], ...empty(4)]],
+};
+for (const [name, [weight, make]] of Object.entries(WORKLOADS)) {
+  nonces = [...noncesAfterSetup];
+  execute(name, make());
+  console.log(`${weight}:${resolve(folder, `${name}.witness`)}`);
+}
