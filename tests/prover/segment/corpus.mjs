@@ -48,15 +48,15 @@ function tx({ to, data = "0x", value = 0n, gas = 1_000_000, from = 0 }) {
 // Returns the post state.  Every transaction must succeed.
 function execute(name, blocks) {
   const [file, witness] = ["json", "witness"].map((ending) => resolve(folder, `${name}.${ending}`));
-  const chain = { chainId: "0x1092", gasLimit: v.toHex(100_000_000), nativeLimit: v.toHex(2 ** 27), nativePerGas: "0x40" };
+  const chain = { chainId: "0x1092", gasLimit: v.toHex(100_000_000), version: "0x2" };
   const start = { timestampMs: "0x18bcfe56800", baseFee: "0x3e8" };
   writeFileSync(file, JSON.stringify({ chain, start, pre, blocks: blocks.map((transactions) => ({ transactions })) }));
   rmSync(witness, { force: true });
-  const said = execFileSync(tandem, ["exec", "block", file, "--json", "--witness", witness], { maxBuffer: 2 ** 28 }).toString();
+  const said = execFileSync(tandem, ["exec", "block", file, "--json", "--post", "--witness", witness], { maxBuffer: 2 ** 28 }).toString();
   const lines = said.trim().split("\n").map(JSON.parse);
-  const successes = lines.flatMap((line) => line.receipts ?? []).filter((r) => r.status === "success").length;
+  const successes = lines.flatMap((line) => line.transactions ?? []).filter((r) => r.status === "success").length;
   if (successes !== blocks.flat().length) throw new Error(`${file}: ${successes} of ${blocks.flat().length} succeed`);
-  return JSON.parse(said.trim().split("\n").at(-1)).post;
+  return lines.at(-1).post;
 }
 
 // ---- contracts

@@ -1,0 +1,75 @@
+/* Plans runs with the catalogue and prints their segments, cells and padding at each budget, and the
+ * planner's speed.  It takes the arguments of choose_shapes; weights are ignored. */
+#define _POSIX_C_SOURCE 200809L
+#include <time.h>
+
+#include "base/host/mem.h"
+#include "prover/air/build.h"
+#include "prover/segment/planner.h"
+#include "tests/prover/segment/files.h"
+
+static const uint32_t BUDGETS_GIB[] = {3, 4, 6, 10};
+#define BUDGET_COUNT (sizeof BUDGETS_GIB / sizeof BUDGETS_GIB[0])
+
+struct plan {
+    uint32_t segments;
+    double cycles, cells, cells_used, bytes, seconds;
+};
+
+static struct plan plan_of(const struct prv_riscv *riscv, const struct rv32_program *program,
+                           struct td_bytes input, uint32_t gib)
+{
+    const struct prv_plan_options options = {.budget_bytes = (uint64_t)gib << 30};
+    const clock_t begun = clock();
+    struct prv_planned planned = {.halted = false};
+    struct prv_planner *planner;
+    struct plan plan = {0};
+
+    enum td_error err = prv_planner_new(&planner, &riscv->machine, program, input, &options);
+    while (err == TD_OK && !planned.halted && (err = prv_planner_next(planner, &planned)) == TD_OK) {
+        plan.segments++;
+        plan.cycles += (double)planned.cycles;
+        plan.cells += (double)planned.cells;
+        plan.cells_used += (double)planned.cells_used;
+        plan.bytes += (double)planned.bytes.len;
+    }
+    if (err != TD_OK)
+        files_fail("no plan", td_error_text(err));
+    prv_planner_free(planner);
+    plan.seconds = (double)(clock() - begun) / CLOCKS_PER_SEC;
+    return plan;
+}
+
+int main(int argc, char **argv)
+{
+    static struct prv_riscv riscv;
+    struct rv32_program program;
+    struct td_arena scratch, keep;
+
+    if (argc < 3)
+        files_fail("usage", "show_plans GUEST_ELF [WEIGHT:]WITNESS...");
+    if (td_mem_arena_new(&scratch, AIR_BUILD_BYTES) != TD_OK ||
+        td_mem_arena_new(&keep, AIR_BUILD_BYTES) != TD_OK)
+        files_fail("the machine", "no memory");
+    prv_riscv_init(&riscv, &scratch, &keep);
+    files_read_program(&program, argv[1]);
+    puts("run; at 3, 4, 6 and 10 GiB: segments, M cells, padding; at 10 GiB: M cycles, KiB a segment, "
+         "M cycles/s");
+    for (int i = 2; i < argc; i++) {
+        const char *colon = strchr(argv[i], ':'), *path = colon != NULL ? colon + 1 : argv[i];
+        const char *slash = strrchr(path, '/');
+        struct td_bytes input = files_read_input(path);
+        struct plan plan;
+        printf("%-18s", slash != NULL ? slash + 1 : path);
+        for (uint32_t b = 0; b < BUDGET_COUNT; b++) {
+            plan = plan_of(&riscv, &program, input, BUDGETS_GIB[b]);
+            printf(" | %3u %5.0f %2.0f %%", plan.segments, plan.cells / 1e6,
+                   100 - 100 * plan.cells_used / plan.cells);
+        }
+        printf(" | %5.1f %5.0f %4.0f\n", plan.cycles / 1e6, plan.bytes / plan.segments / 1024,
+               plan.cycles / plan.seconds / 1e6);
+        free((void *)input.ptr);
+    }
+    free((void *)program.elf.ptr);
+    return 0;
+}
