@@ -73,7 +73,7 @@ node_cli_lib = static_library('node_cli', 'bench/ordering.c', 'bench/ordering_no
   'cli/exec_block.c', 'cli/exec_block_print.c', 'cli/exec_statetest.c', 'cli/guard.c',
   'cli/guard_file.c', 'cli/guest.c', 'cli/image.c', 'cli/init.c', 'cli/keys.c', node_l1_commands_src,
   'cli/prover.c',
-  'cli/prover_final.c', 'cli/prover_fleet.c', 'cli/prover_programs.c', 'cli/prover_batch.c', 'cli/prover_post.c', 'cli/prover_jobs.c', 'cli/prover_outlook.c', 'cli/prover_security.c', 'cli/prover_take.c', 'cli/prover_work.c', 'cli/settle.c', 'cli/settle_calls.c', 'cli/settle_prove.c', 'cli/snapshot.c',
+  'cli/prover_final.c', 'cli/prover_fleet.c', 'cli/prover_programs.c', 'cli/prover_batch.c', 'cli/prover_post.c', 'cli/prover_jobs.c', 'cli/prover_old.c', 'cli/prover_outlook.c', 'cli/prover_security.c', 'cli/prover_take.c', 'cli/prover_work.c', 'cli/settle.c', 'cli/settle_calls.c', 'cli/settle_plan.c', 'cli/settle_prove.c', 'cli/snapshot.c',
   'cli/settle_status.c', 'cli/start.c', 'cli/status.c', 'cli/tar.c',
   'cli/top.c', 'cli/top_frame.c', 'cli/validator.c', 'cli/validator_send.c', 'cli/validator_stake.c', include_directories: root,
   dependencies: [version_dep, node_cli_deps])

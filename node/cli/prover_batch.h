@@ -1,44 +1,35 @@
-/* A batch's proof as jobs: one for each run of blocks, joins of two until one is left, the last
- * join, and the proof for L1.  What can be proven at the same time waits for no other.
- *
- *     witness ─▶ execution ─╮
- *     witness ─▶ execution ─┴─▶ join ─╮
- *     witness ─▶ execution ───────────┴─▶ join ─▶ last join ─▶ for L1
- *
- * A job's kind is 1 + its layer: an execution is a guest's run as any other (PROVER_JOB_GUEST). The
- * others' input is W and a struct node_joint; their children's proofs are in the store. */
+/* The jobs of a proof for L1 (node/prove/graph.h) in the job store: adding them, and proving one.
+ */
 #pragma once
 
 #include "node/cli/prover_programs.h"
-
-#define PROVER_JOB_LAYER(layer) (PROVER_JOB_GUEST + (uint32_t)(layer))
+#include "node/prove/graph.h"
 
 int prover_batch(struct prover_command *c);
 
-/* A run has a block at least: an hour of full ones. */
-#define PROVER_RUNS_MAX 4096u
-_Static_assert(PROVER_RUNS_MAX >= NODE_CLI_WORDS_MAX, "a run for each word");
+/* A graph whose jobs go into the store and are named on c->out.  It must not be moved. */
+struct prover_adding {
+    struct prover_command *c;
+    struct store_jobs *jobs;
+    struct node_graph graph;
+    struct td_hash claim;     /* Keccak-256 of the latest job's input: the final one's in the end */
+    enum td_error store_err;  /* what ended the graph, if the store did */
+    const _Atomic bool *stop; /* ends it with TD_E_CANCELLED; NULL after init */
+};
 
-/* The same jobs for witnesses in memory, [count] of 1 .. PROVER_RUNS_MAX; *last: that of the proof
- * for L1; *claim: the Keccak-256 of its input, which says what it proves.  An exit code, and the
- * reason is printed. */
-int prover_batch_add(struct prover_command *c, struct prover_programs *programs,
-                     struct store_jobs *jobs, const struct td_bytes *witnesses, size_t count,
-                     uint64_t *last, struct td_hash *claim);
+/* Segments are planned for c's prover.mem_limit. */
+void prover_adding_init(struct prover_adding *out, struct prover_command *c,
+                        const struct prover_programs *programs, struct store_jobs *jobs);
 
-/* How many others a job of a batch needs. */
+/* How many others a job of a batch needs at least. */
 uint32_t prover_batch_need_count(const struct store_job *job);
 
-/* The input of a join's job; false when it is none of these programs'. */
-bool prover_batch_joint(struct node_joint *joint, const struct node_recursion *r,
-                        const struct store_job *job, struct td_bytes input);
-
-/* What the program of a join's job reads, and who proves it; free out->at.  TD_E_RANGE: the job is
- * of other programs, or none of ours; TD_E_NOTFOUND: a proof that it needs is not there, or was bad
- * and is thrown away.  Then, and otherwise, `text` says why. */
-TD_MUST_CHECK enum td_error prover_batch_input(struct node_words *out, struct node_prover **by,
-                                               struct prover_command *c,
+/* Prove a leased job of a batch.  TD_E_RANGE: it is of other programs, or none of ours;
+ * TD_E_NOTFOUND: a proof that it needs is not there, or was bad and is thrown away; otherwise as
+ * node_job_prove.  `text` says why. */
+TD_MUST_CHECK enum td_error prover_batch_prove(struct node_proof *out, struct prover_command *c,
                                                struct prover_programs *programs,
                                                struct store_jobs *jobs, const struct store_job *job,
                                                struct td_bytes input,
+                                               const struct node_prover_watch *watch,
                                                char text[NODE_PROVER_TEXT_BYTES]);

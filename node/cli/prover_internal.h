@@ -6,9 +6,8 @@
 #include "node/prove/prover.h"
 #include "storage/jobs.h"
 
-/* A job's kind and input: the key's id, nine little-endian words; then what the guest finds in its
- * input region. */
-#define PROVER_JOB_GUEST 1u
+/* The input of a NODE_JOB_RUN: the program's digest, nine little-endian words; then what the guest
+ * finds in its input region. */
 #define PROVER_JOB_ID_BYTES (4u * TD_P2_DIGEST)
 
 struct prover_command {
@@ -63,6 +62,8 @@ uint64_t prover_now_ns(void);
 
 int prover_final(struct prover_command *c);
 int prover_whitelist(struct prover_command *c);
+/* `tandem prover verify` for the proof of a circuit, and --onchain.  An exit code. */
+int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof);
 /* Check --onchain and what goes with it; fills *out if it is given.  An exit code. */
 int prover_verifier(struct prover_command *c, struct td_addr *out);
 /* Verify a proof of set F and cut it into what L1 takes; l1_proof_free after NODE_EXIT_OK. */
@@ -73,6 +74,9 @@ int prover_cut(struct prover_command *c, struct l1_proof *out, const struct prv_
 int prover_post(struct prover_command *c, const struct prv_key *key, struct td_bytes proof);
 int prover_contract(struct prover_command *c);
 int prover_add(struct prover_command *c);
+/* The guest's part of a NODE_JOB_RUN's input; false when it is not for c->prover. */
+TD_MUST_CHECK bool prover_run_body(struct td_bytes *out, const struct prover_command *c,
+                                   struct td_bytes input);
 int prover_retry(struct prover_command *c);
 /* An exit code; or, from c->replaceable_ns on, this: the GPU is lost and no job is left half done.
  */

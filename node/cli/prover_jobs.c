@@ -11,7 +11,7 @@
 #include "node/cli/image.h"
 #include "node/cli/prover_internal.h"
 #include "node/exit_codes.h"
-#include "node/prove/recursion.h"
+#include "node/prove/job.h"
 #include "storage/jobs.h"
 
 /* Of a job store: in the home folder, or on a PostgreSQL server. */
@@ -112,6 +112,21 @@ int prover_store_open(struct prover_command *c, bool create, struct store_jobs *
 
 /* ---- add, retry */
 
+/* The key covers an image's text, the image root its data. */
+static struct td_p2_digest program_of(const struct prover_command *c)
+{
+    struct td_p2_digest program;
+    prv_program_digest(&program, &c->prover.key.key.id, &c->prover.image_root);
+    return program;
+}
+
+bool prover_run_body(struct td_bytes *out, const struct prover_command *c, struct td_bytes input)
+{
+    return td_bytes_sub(out, input, PROVER_JOB_ID_BYTES, input.len - PROVER_JOB_ID_BYTES) ==
+               TD_OK &&
+           memcmp(input.ptr, program_of(c).e, PROVER_JOB_ID_BYTES) == 0;
+}
+
 int prover_add(struct prover_command *c)
 {
     struct store_jobs *jobs;
@@ -129,11 +144,11 @@ int prover_add(struct prover_command *c)
         free(input);
         return code;
     }
-    memcpy(bytes, c->prover.key.key.id.e, PROVER_JOB_ID_BYTES);
+    memcpy(bytes, program_of(c).e, PROVER_JOB_ID_BYTES);
     memcpy(bytes + PROVER_JOB_ID_BYTES, input, len);
     td_keccak256(&key, bytes, PROVER_JOB_ID_BYTES + len);
     enum td_error err =
-        store_jobs_add(jobs, &key, PROVER_JOB_GUEST, td_bytes_of(bytes, PROVER_JOB_ID_BYTES + len),
+        store_jobs_add(jobs, &key, NODE_JOB_RUN, td_bytes_of(bytes, PROVER_JOB_ID_BYTES + len),
                        prover_now_ms(), &id, &error);
     free(bytes);
     free(input);

@@ -5,17 +5,18 @@
 #include <string.h>
 
 #include "node/exit_codes.h"
-#include "node/prove/recursion.h"
+#include "node/prove/job.h"
 
 #define PAGE 64u
 #define FAILURES_SHOWN 16u
 
-/* Seconds on two cores (docs/prover.md).  Only their proportions count: the pace is measured. */
+/* In millions of cells at set B.  Only their proportions count: the pace is measured. */
 static double work_of(const struct store_job *job)
 {
-    static const double WORK[NODE_LAYERS] = {7, 50, 36, 42};
-    uint32_t layer = job->kind - PROVER_JOB_GUEST;
-    return WORK[layer < NODE_LAYERS ? layer : 0];
+    const double circuit = 130;
+    return node_job_kind_of(job->kind) == NODE_JOB_SEGMENT
+               ? circuit + (job->kind >> NODE_JOB_KIND_BITS)
+               : circuit;
 }
 
 /* ---- gathering */
@@ -208,10 +209,8 @@ static void print_job(FILE *to, const struct prover_outlook *o, const struct pro
 {
     static const char *const STATES[STORE_JOB_STATES] = {"waiting", "proving", "done", "failed"};
     const struct store_job *job = &line->job;
-    uint32_t layer = job->kind - PROVER_JOB_GUEST;
     char what[64];
-    int len = snprintf(what, sizeof what, "%s%s",
-                       layer < NODE_LAYERS ? node_layer_text((enum node_layer)layer) : "?",
+    int len = snprintf(what, sizeof what, "%s%s", node_job_stage(node_job_kind_of(job->kind)),
                        line->need_count == 0 ? "" : " of");
     for (uint32_t i = 0; i < line->need_count && (size_t)len < sizeof what; i++)
         len += snprintf(what + len, sizeof what - (size_t)len, " %" PRIu64,
@@ -256,27 +255,45 @@ static enum td_error print_failures(FILE *to, struct store_jobs *jobs, const str
     return err;
 }
 
+/* *count: of its jobs. */
+static enum td_error list(size_t *count, FILE *to, struct store_jobs *jobs, const char *heading,
+                          struct store_error *error)
+{
+    struct prover_outlook o;
+    uint64_t now_ms = prover_now_ms();
+    enum td_error err = prover_outlook_get(&o, jobs, now_ms, error);
+    if (err == TD_OK && o.count > 0)
+        fputs(heading, to);
+    for (size_t i = 0; i < o.count && err == TD_OK; i++) {
+        print_job(to, &o, &o.lines[i], now_ms);
+        err = print_failures(to, jobs, &o.lines[i].job, error);
+    }
+    if (err == TD_OK && o.count > 0) {
+        prover_outlook_print(to, &o);
+        fputc('\n', to);
+    }
+    *count = o.count;
+    prover_outlook_free(&o);
+    return err;
+}
+
 int prover_list(struct prover_command *c)
 {
     struct store_jobs *jobs;
     struct store_error error;
-    struct prover_outlook o;
-    uint64_t now_ms = prover_now_ms();
+    size_t count, old_count = 0;
     int code = prover_store_open(c, false, &jobs);
     if (code != NODE_EXIT_OK)
         return code;
-    enum td_error err = prover_outlook_get(&o, jobs, now_ms, &error);
-    if (err == TD_OK && o.count == 0)
+    struct store_jobs *old = prover_store_open_old(c);
+    if (old != NULL &&
+        list(&old_count, c->out, old, "of release 0.1, for its workers alone:\n", &error) != TD_OK)
+        fprintf(c->err, "%s\n", error.text);
+    store_jobs_close(old);
+    enum td_error err =
+        list(&count, c->out, jobs, old_count > 0 ? "of this release:\n" : "", &error);
+    if (err == TD_OK && count + old_count == 0)
         fputs("no jobs: `tandem prover add` and `tandem prover batch` make some\n", c->out);
-    for (size_t i = 0; i < o.count && err == TD_OK; i++) {
-        print_job(c->out, &o, &o.lines[i], now_ms);
-        err = print_failures(c->out, jobs, &o.lines[i].job, &error);
-    }
-    if (err == TD_OK && o.count > 0) {
-        prover_outlook_print(c->out, &o);
-        fputc('\n', c->out);
-    }
-    prover_outlook_free(&o);
     store_jobs_close(jobs);
     return err == TD_OK ? NODE_EXIT_OK : prover_store_failed(c, err, &error);
 }

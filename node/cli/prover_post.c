@@ -10,10 +10,9 @@
 #include "base/host/mem.h"
 #include "base/host/secret.h"
 #include "node/cli/image.h"
-#include "node/cli/prover_internal.h"
+#include "node/cli/prover_programs.h"
 #include "node/exit_codes.h"
 #include "node/l1/client.h"
-#include "node/prove/recursion.h"
 #include "prover/stark/contract.h"
 #include "settlement/client/proof.h"
 
@@ -199,32 +198,25 @@ static void close_account(struct posting *p, int code)
     l1_rpc_free(p->rpc);
 }
 
-/* What is on L1 is made for the last program, unless another is named. */
-static void choose_final(struct prover_command *c)
-{
-    if (c->elf_path == NULL)
-        c->image_name = node_layer_image(NODE_LAYER_FINAL);
-    if (c->set_name == NULL)
-        c->set_name = "F";
-}
-
 int prover_contract(struct prover_command *c)
 {
+    struct prover_programs *programs;
     struct td_arena arena;
     struct td_bytes key;
     if (c->file == NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out FILE is missing");
-    choose_final(c);
-    int code = prover_load(c);
+    int code = prover_programs_open(c, &programs);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_mem_arena_new(&arena, (size_t)64 << 20) != TD_OK)
-        return NODE_EXIT_INTERNAL;
-    if (prv_contract_encode(&key, &c->prover.key.key, &arena) == TD_OK)
+        code = NODE_EXIT_INTERNAL;
+    else if (prv_contract_encode(&key, &programs->aggregator.circuits.keys[PRV_CIRCUIT_FINAL],
+                                 &arena) == TD_OK)
         code = prover_write_new(c, c->file, key.ptr, key.len);
     else
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "no contract takes such a key");
     td_mem_arena_free(&arena);
+    prover_programs_close(programs);
     return code;
 }
 

@@ -1,15 +1,17 @@
-/* The programs of a batch's proof, for the commands that need them all. */
+/* The guest of this release and the circuits that aggregate its segments, for the commands that
+ * make or check proofs for L1. */
 #pragma once
 
 #include "node/cli/prover_internal.h"
-#include "node/prove/recursion.h"
+#include "node/prove/aggregator.h"
 
 struct prover_programs {
-    uint8_t *elf[NODE_LAYERS];
-    struct node_recursion recursion;
+    uint8_t *elf; /* NULL: the guest is the command's own, c->prover, which must outlive this */
+    struct node_prover guest;
+    struct node_aggregator aggregator;
 };
 
-/* An exit code, and the reason is printed; *out is NULL unless it is 0.  Some seconds. */
+/* An exit code, and the reason is printed; *out is NULL unless it is 0.  About a second. */
 int prover_programs_open(struct prover_command *c, struct prover_programs **out);
 /* NULL is allowed. */
 void prover_programs_close(struct prover_programs *p);

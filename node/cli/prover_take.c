@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "node/cli/prover_batch.h"
+#include "node/cli/prover_old.h"
 #include "node/exit_codes.h"
 #include "node/prove/claim.h"
 
@@ -14,7 +14,7 @@ uint32_t prover_failures_max(const struct prover_command *c)
     return (uint32_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_RETRIES) + 1;
 }
 
-static enum td_error reject(struct prover_command *c, struct store_jobs *jobs,
+enum td_error prover_reject(struct prover_command *c, struct store_jobs *jobs,
                             const struct store_job *job, const char *why,
                             char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -41,34 +41,48 @@ static enum td_error not_done(uint64_t id, char text[NODE_PROVER_TEXT_BYTES])
     return TD_E_NOTFOUND;
 }
 
-enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, struct store_jobs *jobs,
-                          uint64_t id, const struct node_prover *by,
-                          const uint32_t output[RV32_OUTPUT_WORDS], struct td_arena *arena,
-                          char text[NODE_PROVER_TEXT_BYTES])
+enum td_error prover_fetch(struct td_bytes *proof, struct store_job *job, struct prover_command *c,
+                           struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
+                           char text[NODE_PROVER_TEXT_BYTES])
 {
     struct store_error error;
-    struct store_job job;
-    enum td_error err = store_jobs_get(jobs, id, &job, &error);
-    if (err == TD_OK && job.state != STORE_JOB_DONE)
+    enum td_error err = store_jobs_get(jobs, id, job, &error);
+    if (err == TD_OK && job->state != STORE_JOB_DONE)
         return not_done(id, text);
-    if (err == TD_OK && job.proof_bytes > PROVER_TAKE_BYTES_MAX)
-        return reject(c, jobs, &job, "too large", text);
+    if (err == TD_OK && job->kind != NODE_JOB_RUN &&
+        job->proof_bytes > PROVER_CIRCUIT_PROOF_BYTES_MAX)
+        return prover_reject(c, jobs, job, "too large", text);
     if (err == TD_OK) {
         err = store_jobs_proof(jobs, id, arena, proof, &error);
         if (err == TD_E_CORRUPT || err == TD_E_NOTFOUND)
-            return reject(c, jobs, &job, "missing or damaged in the store", text);
+            return prover_reject(c, jobs, job, "missing or damaged in the store", text);
     }
-    if (err != TD_OK) {
+    if (err != TD_OK)
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
-        return err == TD_E_NOTFOUND ? TD_E_MALFORMED : err;
-    }
-    enum prv_verdict verdict = node_prover_verify(by, output, *proof);
+    return err == TD_E_NOTFOUND ? TD_E_MALFORMED : err;
+}
+
+static enum td_error judge(struct prover_command *c, struct store_jobs *jobs,
+                           const struct store_job *job, enum prv_verdict verdict,
+                           char text[NODE_PROVER_TEXT_BYTES])
+{
     if (verdict == PRV_VALID)
         return TD_OK;
     if (verdict != PRV_NO_MEMORY)
-        return reject(c, jobs, &job, prv_verdict_text(verdict), text);
-    snprintf(text, NODE_PROVER_TEXT_BYTES, "no memory to verify the proof of job %" PRIu64, id);
+        return prover_reject(c, jobs, job, prv_verdict_text(verdict), text);
+    snprintf(text, NODE_PROVER_TEXT_BYTES, "no memory to verify the proof of job %" PRIu64,
+             job->id);
     return TD_E_NOMEM;
+}
+
+enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, struct store_jobs *jobs,
+                          uint64_t id, const struct node_aggregator *a,
+                          const struct node_job *claim, struct td_arena *arena,
+                          char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct store_job job;
+    enum td_error err = prover_fetch(proof, &job, c, jobs, id, arena, text);
+    return err == TD_OK ? judge(c, jobs, &job, node_job_verify(a, claim, *proof), text) : err;
 }
 
 /* ---- `tandem prover get` */
@@ -76,11 +90,13 @@ enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, stru
 struct getting {
     struct prover_command *c;
     struct store_jobs *jobs;
-    struct prover_programs *programs; /* of a proof of proofs; or NULL */
-    const struct node_prover *by;
+    struct prover_programs *programs; /* of a batch's job; or NULL */
     struct store_job job;
-    uint32_t output[RV32_OUTPUT_WORDS];
+    struct td_bytes input, proof;
+    enum prv_verdict verdict;
 };
+
+/* Each verify_ function fills g->verdict, or returns an exit code other than 0. */
 
 static int other_program(struct getting *g)
 {
@@ -89,36 +105,34 @@ static int other_program(struct getting *g)
                          g->job.id);
 }
 
-static int expect_run(struct getting *g, struct td_bytes input)
+static int verify_run(struct getting *g)
 {
     struct prover_command *c = g->c;
+    uint32_t output[RV32_OUTPUT_WORDS];
     char text[NODE_PROVER_TEXT_BYTES];
+    struct td_bytes body;
     int code = prover_load(c);
     if (code != NODE_EXIT_OK)
         return code;
-    if (input.len < PROVER_JOB_ID_BYTES ||
-        memcmp(input.ptr, c->prover.key.key.id.e, PROVER_JOB_ID_BYTES) != 0)
+    if (!prover_run_body(&body, c, g->input))
         return other_program(g);
-    g->by = &c->prover;
-    struct td_bytes body =
-        td_bytes_of(input.ptr + PROVER_JOB_ID_BYTES, input.len - PROVER_JOB_ID_BYTES);
-    return node_claim_guest(g->output, g->by, body, text) == TD_OK
-               ? NODE_EXIT_OK
-               : node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "job %" PRIu64 ": %s", g->job.id,
-                               text);
+    if (node_claim_guest(output, &c->prover.program, body, text) != TD_OK)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "job %" PRIu64 ": %s", g->job.id,
+                             text);
+    g->verdict = node_prover_verify(&c->prover, output, g->proof);
+    return NODE_EXIT_OK;
 }
 
-static int expect_joint(struct getting *g, struct td_bytes input)
+static int verify_batch_job(struct getting *g)
 {
-    struct node_joint joint;
-    enum node_layer layer = (enum node_layer)(g->job.kind - PROVER_JOB_GUEST);
+    struct node_job claim;
+    struct td_bytes segment;
     int code = prover_programs_open(g->c, &g->programs);
     if (code != NODE_EXIT_OK)
         return code;
-    if (!prover_batch_joint(&joint, &g->programs->recursion, &g->job, input))
+    if (!node_job_decode(&claim, &segment, &g->programs->aggregator, g->job.kind, g->input))
         return other_program(g);
-    g->by = &g->programs->recursion.layers[layer];
-    node_claim_joint(g->output, &g->programs->recursion, &joint, 0, joint.children);
+    g->verdict = node_job_verify(&g->programs->aggregator, &claim, g->proof);
     return NODE_EXIT_OK;
 }
 
@@ -126,22 +140,25 @@ static int get(struct getting *g, struct td_arena *arena)
 {
     struct prover_command *c = g->c;
     struct store_error error;
-    struct td_bytes input, proof;
     char text[NODE_PROVER_TEXT_BYTES];
     enum td_error err = store_jobs_get(g->jobs, g->job.id, &g->job, &error);
     if (err == TD_OK)
-        err = store_jobs_input(g->jobs, g->job.id, arena, &input, &error);
+        err = store_jobs_input(g->jobs, g->job.id, arena, &g->input, &error);
     if (err != TD_OK)
         return prover_store_failed(c, err, &error);
-    int code = NODE_EXIT_OK;
-    if (g->job.state == STORE_JOB_DONE)
-        code = g->job.kind == PROVER_JOB_GUEST ? expect_run(g, input) : expect_joint(g, input);
-    if (code != NODE_EXIT_OK)
-        return code;
-    err = g->by == NULL ? not_done(g->job.id, text)
-                        : prover_take(&proof, c, g->jobs, g->job.id, g->by, g->output, arena, text);
+    err = g->job.state == STORE_JOB_DONE
+              ? prover_fetch(&g->proof, &g->job, c, g->jobs, g->job.id, arena, text)
+              : not_done(g->job.id, text);
+    if (err == TD_OK) {
+        int code = c->old_job ? prover_verify_old_job(&g->verdict, c, &g->job, g->input, g->proof)
+                   : g->job.kind == NODE_JOB_RUN ? verify_run(g)
+                                                 : verify_batch_job(g);
+        if (code != NODE_EXIT_OK)
+            return code;
+        err = judge(c, g->jobs, &g->job, g->verdict, text);
+    }
     if (err == TD_OK)
-        return prover_write_new(c, c->file, proof.ptr, proof.len);
+        return prover_write_new(c, c->file, g->proof.ptr, g->proof.len);
     return node_cli_fail(&c->cli, c->err, err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
                          "%s", text);
 }

@@ -44,7 +44,7 @@ static void on_signal(int number)
 struct crew {
     uint32_t count;
     pthread_mutex_t lock;             /* of the next */
-    struct prover_programs *programs; /* NULL until a proof of proofs is wanted */
+    struct prover_programs *programs; /* NULL until a batch's job comes */
     atomic_uint idle;
 };
 
@@ -158,51 +158,46 @@ static void keeper_stop(struct keeper *k)
 
 /* ---- one job */
 
-static enum td_error prove(struct worker *w, struct node_prover *prover, struct td_bytes input,
-                           struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
-{
-    struct node_prover_watch watch = {go_on, w};
-    enum td_error err = node_prover_prove(proof, prover, input, &watch, text);
-    if (w->c->drawn)
-        fputs("\r\033[K", w->c->err);
-    return err;
-}
-
-/* A guest's run, if it is of this worker's program. */
+/* A guest's whole run, if it is of this worker's program. */
 static enum td_error prove_run(struct worker *w, struct td_bytes input, struct node_proof *proof,
                                char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct node_prover *prover = &w->c->prover;
     struct td_bytes body;
-    if (td_bytes_sub(&body, input, PROVER_JOB_ID_BYTES, input.len - PROVER_JOB_ID_BYTES) != TD_OK ||
-        memcmp(input.ptr, prover->key.key.id.e, PROVER_JOB_ID_BYTES) != 0) {
+    if (!prover_run_body(&body, w->c, input)) {
         snprintf(text, NODE_PROVER_TEXT_BYTES,
                  "this job is for another program than this worker's (`tandem prover keys`)");
         return TD_E_RANGE;
     }
-    return prove(w, prover, body, proof, text);
+    pthread_mutex_lock(&w->crew->lock);
+    if (w->crew->programs != NULL)
+        node_aggregator_make_room(&w->crew->programs->aggregator, w->c->prover.memory_bytes);
+    pthread_mutex_unlock(&w->crew->lock);
+    enum td_error err =
+        node_prover_prove(proof, &w->c->prover, body, &(struct node_prover_watch){go_on, w}, text);
+    if (err == TD_OK && proof->len > STORE_JOB_BYTES_MAX) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES,
+                 "its %" PRIu32 " segments' proofs are too large for the job store; use `tandem "
+                 "prover run`",
+                 proof->segments);
+        return TD_E_LIMIT;
+    }
+    return err;
 }
 
-static enum td_error prove_joint(struct worker *w, struct td_bytes input, struct node_proof *proof,
-                                 char text[NODE_PROVER_TEXT_BYTES])
+static enum td_error prove_batch_job(struct worker *w, struct td_bytes input,
+                                     struct node_proof *proof, char text[NODE_PROVER_TEXT_BYTES])
 {
-    struct node_prover *prover;
-    struct node_words words;
     struct crew *crew = w->crew;
     pthread_mutex_lock(&crew->lock);
     bool open =
         crew->programs != NULL || prover_programs_open(w->c, &crew->programs) == NODE_EXIT_OK;
     pthread_mutex_unlock(&crew->lock);
     if (!open) {
-        snprintf(text, NODE_PROVER_TEXT_BYTES, "this worker lacks the programs that join proofs");
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "this worker lacks the guest that executes blocks");
         return TD_E_RANGE;
     }
-    enum td_error err =
-        prover_batch_input(&words, &prover, w->c, crew->programs, w->jobs, &w->job, input, text);
-    if (err == TD_OK)
-        err = prove(w, prover, td_bytes_of(words.at, 4 * words.count), proof, text);
-    free(words.at);
-    return err;
+    return prover_batch_prove(proof, w->c, crew->programs, w->jobs, &w->job, input,
+                              &(struct node_prover_watch){go_on, w}, text);
 }
 
 /* A stop is no fault of the worker's, nor is a bad proof among those that the job needs, nor a
@@ -289,11 +284,13 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
             snprintf(text, sizeof text, "%s", error->text);
             err = err == TD_E_CORRUPT ? TD_E_MALFORMED : err; /* the store's, and no bad proof */
         } else {
-            err = w->job.kind == PROVER_JOB_GUEST ? prove_run(w, input, &proof, text)
-                                                  : prove_joint(w, input, &proof, text);
+            err = w->job.kind == NODE_JOB_RUN ? prove_run(w, input, &proof, text)
+                                              : prove_batch_job(w, input, &proof, text);
         }
         td_mem_arena_free(&arena);
     }
+    if (c->drawn)
+        fputs("\r\033[K", c->err);
     if (atomic_load(&w->lost))
         err = TD_E_NOTFOUND;
     else
@@ -361,6 +358,8 @@ static void *work(void *self)
             idle = false;
             err = work_on(w, &error);
         } else if (err == TD_E_NOTFOUND) {
+            if (idle && w->crew->idle == w->crew->count)
+                node_prover_rest();
             if (!idle)
                 count_idle(w);
             idle = true;

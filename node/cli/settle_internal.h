@@ -2,9 +2,13 @@
  *
  *     settle.c         the loop, and how far L1 is
  *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
  *     settle_status.c  status.json (node/cli/settling.h) */
 #pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
 
 #include "node/cli/prover_outlook.h"
 #include "node/cli/prover_programs.h"
@@ -21,7 +25,19 @@
 struct settle_graph {
     uint64_t first, last; /* batches */
     uint64_t job;         /* the last; 0: there is no such proof */
-    struct td_hash claim; /* as prover_batch_add gave it */
+    struct td_hash claim; /* as struct prover_adding has it */
+};
+
+/* The making of one graph.  Planning emulates every block, which would hold up commits. */
+struct settle_planning {
+    bool wanted;  /* graph.first and .last are chosen; outlives the process */
+    bool running; /* the thread has the members below, up to `ended` */
+    struct settle_graph graph;
+    bool store_failed;
+    char text[NODE_PROVER_TEXT_BYTES]; /* why graph.job is 0 */
+    pthread_t thread;
+    atomic_bool ended, stop;
+    _Atomic uint64_t segments; /* so far */
 };
 
 /* The three graphs outlive the process, in DIR/proving. */
@@ -30,8 +46,9 @@ struct settle_proving {
     struct settle_graph next;    /* from where that ends, begun early behind a backlog */
     struct settle_graph done;    /* the one before: it tells the pace, and a reorg may ask for it */
     bool next_tried;             /* once for each current one */
-    uint64_t range_runs;         /* most in a proof of several batches, by the provers' pace */
-    uint64_t again_ms;           /* no new graph and no new connection before */
+    struct settle_planning planning; /* of what becomes `next` */
+    uint64_t range_units;            /* most in a proof of several batches, by the provers' pace */
+    uint64_t again_ms;               /* no new graph and no new connection before */
     char trouble[SETTLE_TEXT_BYTES]; /* and why */
     struct node_turn turn, undone;
     struct prover_outlook outlook;
@@ -91,6 +108,18 @@ void settle_finalize(struct settle *s);
 void settle_drop(struct settle *s);
 /* `thoroughly`: ask about each member even if the weight is the same, as after a change of keys. */
 void settle_seal(struct settle *s, bool thoroughly);
+
+/* ---- settle_plan.c */
+
+/* Choose the batches of a proof that begins with `from`: s->proving.planning is wanted then. False,
+ * after settle_wait, while none of the committed ones is of protocol version 2. */
+bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from);
+/* Native units of these batches; those of version 1 count for none. */
+uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);
+/* Start the wanted planning, or see whether it has ended: then true, once. */
+bool settle_plan_step(struct settle *s);
+/* End the thread; what is wanted stays so. */
+void settle_plan_stop(struct settle *s);
 
 /* ---- settle_prove.c */
 

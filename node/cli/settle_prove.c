@@ -13,18 +13,16 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
-#include "node/chain/runs.h"
 #include "node/cli/prover_batch.h"
 #include "node/cli/prover_take.h"
 #include "node/cli/settle_internal.h"
 #include "node/exit_codes.h"
-#include "node/prove/claim.h"
 
-/* Several batches in one proof may have as many runs as the provers do in this time, a third of the
- * shortest delay after which L1 lets anybody drop unproven batches; at least, and at first, so
- * many. */
+/* Several batches in one proof may have as many native units as the provers do in this time, a
+ * third of the shortest delay after which L1 lets anybody drop unproven batches; at least, and at
+ * first, so many. */
 #define RANGE_MS (20u * 60 * 1000)
-#define RANGE_RUNS_MIN 64u
+#define RANGE_UNITS_MIN UINT64_C(320000000)
 /* After a graph could not be made or the store failed, and after a job's own pause, before the next
  * try. */
 #define AGAIN_MS 30000u
@@ -51,6 +49,9 @@ static void remember(const struct settle *s)
             p->current.last, p->current.job, p->done.job, claims[0], claims[1]);
     fprintf(f, "%" PRIu64 " %" PRIu64 " %" PRIu64 " %s\n", p->next.first, p->next.last, p->next.job,
             claims[2]);
+    /* The same range has the same jobs, so a planning that was cut short leaves none behind. */
+    if (p->planning.wanted)
+        fprintf(f, "%" PRIu64 " %" PRIu64 " 0\n", p->planning.graph.first, p->planning.graph.last);
     if (fclose(f) == 0)
         rename(made, path);
 }
@@ -80,6 +81,8 @@ static void recall(struct settle *s)
         p->current.job = p->done.job = 0;
     else if (!read_numbers(f, &p->next) || !read_hash(f, &p->next.claim))
         p->next.job = 0;
+    else
+        p->planning.wanted = read_numbers(f, &p->planning.graph);
     fclose(f);
 }
 
@@ -122,7 +125,7 @@ static int open_store(struct settle *s)
 struct last_job {
     struct store_job job;
     struct td_bytes input; /* in `room` */
-    uint64_t room[(PROVER_JOB_ID_BYTES + sizeof(struct node_joint)) / 8 + 16];
+    uint64_t room[sizeof(struct node_job) / 8 + 16];
 };
 
 /* TD_E_NOTFOUND also where it is a proof of something else: a store that was replaced or restored
@@ -134,7 +137,7 @@ static enum td_error find_last(struct settle *s, struct last_job *out,
     struct td_hash hash;
     td_arena_init(&arena, out->room, sizeof out->room);
     enum td_error err = store_jobs_get(s->jobs, graph->job, &out->job, error);
-    if (err == TD_OK && out->job.input_bytes > PROVER_JOB_ID_BYTES + sizeof(struct node_joint))
+    if (err == TD_OK && out->job.input_bytes > sizeof(struct node_job))
         return TD_E_NOTFOUND;
     if (err == TD_OK)
         err = store_jobs_input(s->jobs, graph->job, &arena, &out->input, error);
@@ -147,13 +150,14 @@ static enum td_error find_last(struct settle *s, struct last_job *out,
 int settle_prover_open(struct settle *s)
 {
     int code = prover_programs_open(&s->c, &s->programs);
-    s->proving.range_runs = RANGE_RUNS_MIN;
+    s->proving.range_units = RANGE_UNITS_MIN;
     recall(s);
     return code == NODE_EXIT_OK ? open_store(s) : code;
 }
 
 void settle_prover_close(struct settle *s)
 {
+    settle_plan_stop(s);
     l1_proof_free(&s->proving.proof);
     prover_outlook_free(&s->proving.outlook);
     store_jobs_close(s->jobs);
@@ -165,13 +169,13 @@ void settle_prover_close(struct settle *s)
 /* The verifier that L1 asks, if it takes proofs of our programs. */
 static bool find_verifier(struct settle *s, struct td_addr *out)
 {
-    const struct node_recursion *r = &s->programs->recursion;
+    const struct node_aggregator *a = &s->programs->aggregator;
     struct node_l1_program is;
     if (!settle_answered(s, node_l1_read_program(&s->l1, &s->genesis.contract, &is)))
         return false;
     *out = is.verifier;
-    if (!is.disabled && memcmp(&is.whitelist, &r->whitelist, sizeof is.whitelist) == 0 &&
-        memcmp(&is.exec_key, &r->list.keys[RECURSION_EXEC], sizeof is.exec_key) == 0)
+    if (!is.disabled && memcmp(&is.whitelist, &a->circuits.whitelist, sizeof is.whitelist) == 0 &&
+        memcmp(&is.exec_key, &a->program, sizeof is.exec_key) == 0)
         return true;
     settle_wait(s, "L1 takes no proofs of this release's programs (`tandem prover keys`)");
     return false;
@@ -182,67 +186,20 @@ static uint64_t blocks_of_a_proof(const struct settle *s)
     return (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_PROVER_BATCH_BLOCKS);
 }
 
-/* The runs of `from` and of as many committed batches behind it as one proof should have. */
-static enum td_error collect(const struct settle *s, struct node_runs *out,
-                             struct settle_graph *graph, const struct node_closed *from)
-{
-    struct node_archive_batch to;
-    graph->first = graph->last = from->number;
-    while (graph->last + 1 < s->now.committed &&
-           node_archive_batch(s->archive, graph->last + 1, &to) == TD_OK &&
-           to.closed.last_block - from->first_block < blocks_of_a_proof(s))
-        graph->last++;
-    for (;; graph->last = (graph->first + graph->last) / 2) {
-        enum td_error err = node_archive_batch(s->archive, graph->last, &to);
-        if (err == TD_OK)
-            err = node_runs_collect(out, s->archive, from->first_block, to.closed.last_block,
-                                    graph->last == graph->first ? PROVER_RUNS_MAX
-                                                                : s->proving.range_runs);
-        if (err == TD_OK || graph->last == graph->first)
-            return err;
-        node_runs_free(out);
-    }
-}
-
 static bool may_prove(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b)
 {
     struct td_addr verifier;
     return settle_is_my_turn(s, turn, b, NODE_OPT_PROVER_TAKEOVER_AFTER) &&
-           find_verifier(s, &verifier);
-}
-
-/* An exit code; NODE_EXIT_CHECK_FAILED: the archive has no such runs. */
-static int add_graph(struct settle *s, struct settle_graph *out, const struct node_closed *from)
-{
-    struct node_runs runs = {.count = 0};
-    int code = NODE_EXIT_CHECK_FAILED;
-    if (collect(s, &runs, out, from) == TD_OK)
-        code = prover_batch_add(&s->c, s->programs, s->jobs, runs.list, runs.count, &out->job,
-                                &out->claim);
-    node_runs_free(&runs);
-    if (code != NODE_EXIT_OK)
-        out->job = 0;
-    remember(s);
-    return code;
+           settle_plan_choose(s, b) && (s->proving.planning.wanted = find_verifier(s, &verifier));
 }
 
 static void begin(struct settle *s)
 {
     struct node_archive_batch b;
-    if (s->now.committed == s->now.proven ||
-        node_archive_batch(s->archive, s->now.proven, &b) != TD_OK ||
-        !may_prove(s, &s->proving.turn, &b) || pauses(s))
-        return;
-    int code = add_graph(s, &s->proving.current, &b.closed);
-    if (code == NODE_EXIT_CHECK_FAILED) {
-        char batch[32];
-        snprintf(batch, sizeof batch, "batch %" PRIu64, b.closed.number);
-        pause_for(s, batch,
-                  "no jobs could be made; were its blocks executed with prover.mode on?  Another "
-                  "node has to prove it");
-    } else if (code != NODE_EXIT_OK) {
-        leave_store(s, "jobs could not be added; the log of `tandem settle` says why");
-    }
+    if (s->now.committed > s->now.proven && !pauses(s) &&
+        node_archive_batch(s->archive, s->now.proven, &b) == TD_OK &&
+        may_prove(s, &s->proving.turn, &b))
+        remember(s);
 }
 
 /* Only a proof that waiting would not make longer, and only where this node would be first for it:
@@ -258,20 +215,16 @@ static void begin_next(struct settle *s)
         !may_prove(s, &at_once, &b))
         return;
     p->next_tried = true;
-    (void)add_graph(s, &p->next, &b.closed);
+    remember(s);
 }
 
 /* From the current proof, whose last job this is.  Time that it waited counts too. */
-static void learn_pace(struct settle_proving *p, const struct store_job *last)
+static void learn_pace(struct settle *s, const struct store_job *last)
 {
-    uint64_t runs = 0,
-             ms = last->changed_ms > last->added_ms ? last->changed_ms - last->added_ms : 1;
-    for (size_t i = 0; i < p->outlook.count; i++)
-        runs += p->outlook.lines[i].marked && p->outlook.lines[i].job.kind == PROVER_JOB_GUEST;
-    runs = runs * RANGE_MS / ms;
-    p->range_runs = runs < RANGE_RUNS_MIN    ? RANGE_RUNS_MIN
-                    : runs < PROVER_RUNS_MAX ? runs
-                                             : PROVER_RUNS_MAX;
+    struct settle_proving *p = &s->proving;
+    uint64_t ms = last->changed_ms > last->added_ms ? last->changed_ms - last->added_ms : 1;
+    uint64_t units = settle_plan_units(s, p->current.first, p->current.last) / ms * RANGE_MS;
+    p->range_units = units < RANGE_UNITS_MIN ? RANGE_UNITS_MIN : units;
 }
 
 /* False: the store is away, and it has to be done again. */
@@ -304,7 +257,7 @@ static void retire(struct settle *s)
         return;
     }
     if (err == TD_OK && last.job.state == STORE_JOB_DONE) {
-        learn_pace(p, &last.job);
+        learn_pace(s, &last.job);
         /* After a reorg the one before may be wanted again. */
         if (p->done.job != p->current.job && p->done.job != p->next.job && !drop(s, &p->done))
             return;
@@ -382,21 +335,26 @@ static enum td_error tend_graph(struct settle *s, struct store_error *error)
     return err;
 }
 
+static bool is_ours(const struct settle *s, struct node_job *claim, const struct last_job *last)
+{
+    struct td_bytes rest;
+    return last->job.kind == NODE_JOB_FINAL &&
+           node_job_decode(claim, &rest, &s->programs->aggregator, last->job.kind, last->input);
+}
+
 void settle_tend_jobs(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     struct store_error error;
     struct last_job last;
-    struct node_joint joint;
+    struct node_job claim;
     if (s->jobs == NULL && !pauses(s))
         (void)open_store(s);
     if (s->jobs == NULL || p->current.job == 0)
         return;
     enum td_error err = find_last(s, &last, &p->current, &error);
     if (err == TD_OK) /* no worker takes jobs of an earlier release */
-        err = prover_batch_joint(&joint, &s->programs->recursion, &last.job, last.input)
-                  ? tend_graph(s, &error)
-                  : TD_E_NOTFOUND;
+        err = is_ours(s, &claim, &last) ? tend_graph(s, &error) : TD_E_NOTFOUND;
     bool lost = err == TD_E_NOTFOUND || err == TD_E_CORRUPT;
     if (err != TD_OK && !lost)
         leave_store(s, error.text);
@@ -410,27 +368,24 @@ void settle_tend_jobs(struct settle *s)
 /* ---- to L1 */
 
 /* The last job's proof, verified, into s->proving and the archive. */
-static void take(struct settle *s, const struct store_job *job, struct td_bytes input,
-                 struct td_arena *arena)
+static void take(struct settle *s, const struct last_job *last, struct td_arena *arena)
 {
     struct settle_proving *p = &s->proving;
-    const struct node_recursion *r = &s->programs->recursion;
-    const struct node_prover *by = &r->layers[NODE_LAYER_FINAL];
-    uint32_t output[RV32_OUTPUT_WORDS];
+    const struct node_aggregator *a = &s->programs->aggregator;
     char text[NODE_PROVER_TEXT_BYTES];
-    struct node_joint joint;
+    struct node_job claim;
     struct td_bytes proof;
     struct td_addr verifier;
     if (!find_verifier(s, &verifier))
         return;
-    if (!prover_batch_joint(&joint, r, job, input)) { /* of an earlier release */
+    if (!is_ours(s, &claim, last)) { /* of an earlier release */
         retire(s);
         return;
     }
-    node_claim_joint(output, r, &joint, 0, joint.children);
-    if (prover_take(&proof, &s->c, s->jobs, job->id, by, output, arena, text) != TD_OK)
+    if (prover_take(&proof, &s->c, s->jobs, last->job.id, a, &claim, arena, text) != TD_OK)
         settle_wait(s, "%.200s", text);
-    else if (prover_cut(&s->c, &p->proof, &by->key.key, &verifier, proof) == NODE_EXIT_OK &&
+    else if (prover_cut(&s->c, &p->proof, &a->circuits.keys[PRV_CIRCUIT_FINAL], &verifier, proof) ==
+                 NODE_EXIT_OK &&
              node_archive_put_proof(s->archive, p->current.first, p->current.last, proof) != TD_OK)
         settle_wait(s, "the proof cannot be kept in %.150s", s->archive);
 }
@@ -442,9 +397,9 @@ static void take_if_done(struct settle *s)
     struct last_job last;
     if (find_last(s, &last, &s->proving.current, &error) != TD_OK ||
         last.job.state != STORE_JOB_DONE ||
-        td_mem_arena_new(&arena, PROVER_TAKE_BYTES_MAX + 64u) != TD_OK)
+        td_mem_arena_new(&arena, PROVER_CIRCUIT_PROOF_BYTES_MAX + 64u) != TD_OK)
         return;
-    take(s, &last.job, last.input, &arena);
+    take(s, &last, &arena);
     td_mem_arena_free(&arena);
 }
 
@@ -470,19 +425,54 @@ static bool is_obsolete(struct settle *s)
     return s->now.proven > p->current.first;
 }
 
+/* A planned graph is the next one.  One that fails behind a current proof is left to `begin`; one
+ * that the store refused is planned again, since some of its jobs may be there. */
+static void plan(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    struct settle_planning *planning = &p->planning;
+    char batch[32];
+    if ((!planning->running && pauses(s)) || !settle_plan_step(s))
+        return;
+    planning->wanted = planning->graph.job == 0 && planning->store_failed;
+    p->next = planning->graph;
+    snprintf(batch, sizeof batch, "batch %" PRIu64, planning->graph.first);
+    if (planning->graph.job == 0)
+        pause_for(s, planning->store_failed ? "job store" : batch, planning->text);
+    remember(s);
+}
+
+/* Without a current proof the next one becomes it, if L1 stands where it begins. */
+static void promote(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    if (p->next.first != s->now.proven) {
+        (void)drop(s, &p->next);
+    } else {
+        p->current = p->next;
+        p->next.job = 0;
+        p->next_tried = false;
+    }
+    remember(s);
+}
+
 void settle_prove(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     /* Each step may lose the store; a proof in hand is sent without it. */
     if (s->jobs != NULL && p->current.job != 0 && is_obsolete(s))
         retire(s);
-    if (s->jobs != NULL && p->current.job == 0)
+    if (s->jobs != NULL && p->current.job == 0 && p->next.job == 0 && !p->planning.wanted)
         begin(s);
+    if (s->jobs != NULL && p->planning.wanted)
+        plan(s);
+    if (s->jobs != NULL && p->current.job == 0 && p->next.job != 0)
+        promote(s);
     if (s->jobs != NULL && p->current.job != 0 && p->proof.bytes == NULL)
         take_if_done(s);
     if (p->proof.bytes != NULL && s->now.proven == p->current.first)
         post(s);
-    if (s->jobs != NULL && p->current.job != 0 && p->next.job == 0 &&
+    if (s->jobs != NULL && p->current.job != 0 && p->next.job == 0 && !p->planning.wanted &&
         s->now.proven == p->current.first)
         begin_next(s);
 }

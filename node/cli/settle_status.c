@@ -4,6 +4,7 @@
 #include "base/core/hex.h"
 #include "node/cli/settle_internal.h"
 #include "node/l1/page.h"
+#include "node/prove/job.h"
 
 #define SHOWN 12u /* transactions */
 
@@ -27,34 +28,49 @@ static json_t *text_of(const char *text)
     return json_string(plain);
 }
 
-static const char *stage_of(const struct store_job *job)
+struct tally {
+    int jobs, done, running, failures;
+};
+
+static struct tally count_kind(const struct settle_proving *p, enum node_job_kind kind)
 {
-    uint32_t layer = job->kind - PROVER_JOB_GUEST;
-    return layer < NODE_LAYERS ? node_layer_text((enum node_layer)layer) : "?";
+    struct tally t = {0};
+    for (size_t i = 0; i < p->outlook.count; i++) {
+        const struct store_job *job = &p->outlook.lines[i].job;
+        if (!p->outlook.lines[i].marked || node_job_kind_of(job->kind) != kind)
+            continue;
+        t.jobs++;
+        t.done += job->state == STORE_JOB_DONE;
+        t.running += job->state == STORE_JOB_LEASED;
+        t.failures += (int)job->failures;
+    }
+    return t;
 }
 
-/* For each layer: how many of its jobs there are, are done, are worked on, and have failed. */
+/* For each kind: how many of its jobs there are, are done, are worked on, and have failed. */
 static json_t *stages(const struct settle_proving *p)
 {
+    static const enum node_job_kind KINDS[] = {NODE_JOB_SEGMENT, NODE_JOB_JOIN, NODE_JOB_LAST,
+                                               NODE_JOB_FINAL};
     json_t *list = json_array();
-    for (uint32_t layer = 0; layer < NODE_LAYERS; layer++) {
-        int jobs = 0, done = 0, running = 0, failures = 0;
-        for (size_t i = 0; i < p->outlook.count; i++) {
-            const struct store_job *job = &p->outlook.lines[i].job;
-            if (!p->outlook.lines[i].marked || job->kind != PROVER_JOB_GUEST + layer)
-                continue;
-            jobs++;
-            done += job->state == STORE_JOB_DONE;
-            running += job->state == STORE_JOB_LEASED;
-            failures += (int)job->failures;
-        }
-        if (jobs > 0)
-            json_array_append_new(list, json_pack("{s:s,s:i,s:i,s:i,s:i}", "stage",
-                                                  node_layer_text((enum node_layer)layer), "jobs",
-                                                  jobs, "done", done, "running", running,
-                                                  "failures", failures));
+    for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++) {
+        const struct tally t = count_kind(p, KINDS[i]);
+        if (t.jobs > 0)
+            json_array_append_new(list,
+                                  json_pack("{s:s,s:i,s:i,s:i,s:i}", "stage",
+                                            node_job_stage(KINDS[i]), "jobs", t.jobs, "done",
+                                            t.done, "running", t.running, "failures", t.failures));
     }
     return list;
+}
+
+static json_t *progress(const struct settle_proving *p, const struct settle_graph *graph,
+                        const char *stage, struct tally segments, double part, double left)
+{
+    return json_pack("{s:[I,I],s:s,s:f,s:I,s:{s:i,s:i},s:o}", "batches", (json_int_t)graph->first,
+                     (json_int_t)graph->last, "stage", stage, "part", part, "secondsLeft",
+                     (json_int_t)left, "segments", "done", segments.done, "total", segments.jobs,
+                     "stages", stages(p));
 }
 
 static json_t *proving(const struct settle_proving *p)
@@ -62,20 +78,21 @@ static json_t *proving(const struct settle_proving *p)
     const char *stage = p->proof.bytes != NULL ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
     const uint64_t now = prover_now_ms();
     double spent = 0, left = p->outlook.seconds_left;
+    if (p->current.job == 0 && p->planning.running)
+        return progress(p, &p->planning.graph, NODE_SETTLING_PLANNING,
+                        (struct tally){.jobs = (int)p->planning.segments}, 0, -1);
     if (p->current.job == 0 || p->outlook.count == 0)
         return json_null();
     for (size_t i = p->outlook.count; i-- > 0;) {
         const struct store_job *job = &p->outlook.lines[i].job;
         if (p->outlook.lines[i].marked && job->state == STORE_JOB_LEASED &&
             job->lease_end_ms >= now)
-            stage = stage_of(job);
+            stage = node_job_stage(node_job_kind_of(job->kind));
         if (job->id == p->current.job && now > job->added_ms)
             spent = (double)(now - job->added_ms) / 1000;
     }
-    return json_pack("{s:[I,I],s:s,s:f,s:I,s:o}", "batches", (json_int_t)p->current.first,
-                     (json_int_t)p->current.last, "stage", stage, "part",
-                     left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), "secondsLeft",
-                     (json_int_t)left, "stages", stages(p));
+    return progress(p, &p->current, stage, count_kind(p, NODE_JOB_SEGMENT),
+                    left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), left);
 }
 
 static json_t *transactions(struct l1_sender *sender)

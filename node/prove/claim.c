@@ -6,6 +6,11 @@
 
 #include "base/core/assert.h"
 #include "base/host/mem.h"
+#include "executor/run.h"
+
+/* The job store takes 512 MiB: fewer than 128 segments, of at most RV32_CLK_END clocks each. */
+#define CLAIM_CLK_END (128 * RV32_CLK_END)
+#define EXEC_MEMORY ((size_t)2 << 30) /* address space for executing once natively */
 
 static enum td_error run(uint32_t output[RV32_OUTPUT_WORDS], const struct rv32_program *program,
                          struct td_bytes input, struct td_arena *scratch,
@@ -23,7 +28,7 @@ static enum td_error run(uint32_t output[RV32_OUTPUT_WORDS], const struct rv32_p
         snprintf(text, NODE_PROVER_TEXT_BYTES, "no input for this program");
         return err;
     }
-    enum rv32_stop stop = rv32_run(&m, RV32_CLK_END);
+    enum rv32_stop stop = rv32_run(&m, CLAIM_CLK_END);
     if (stop != RV32_STOP_HALT) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "the program does not halt: %s, at pc 0x%08" PRIx32,
                  rv32_stop_text(stop), m.pc);
@@ -33,29 +38,29 @@ static enum td_error run(uint32_t output[RV32_OUTPUT_WORDS], const struct rv32_p
     return TD_OK;
 }
 
-enum td_error node_claim_guest(uint32_t output[RV32_OUTPUT_WORDS], const struct node_prover *p,
-                               struct td_bytes input, char text[NODE_PROVER_TEXT_BYTES])
+enum td_error node_claim_guest(uint32_t output[RV32_OUTPUT_WORDS],
+                               const struct rv32_program *program, struct td_bytes input,
+                               char text[NODE_PROVER_TEXT_BYTES])
 {
     struct td_arena scratch;
-    size_t room = rv32_footprint(&p->program, RV32_RAM_BYTES_MAX) + input.len + 4096;
+    size_t room = rv32_footprint(program, RV32_RAM_BYTES_MAX) + input.len + 4096;
     snprintf(text, NODE_PROVER_TEXT_BYTES, "no memory to run the program");
     if (td_mem_arena_new(&scratch, room) != TD_OK)
         return TD_E_NOMEM;
-    enum td_error err = run(output, &p->program, input, &scratch, text);
+    enum td_error err = run(output, program, input, &scratch, text);
     td_mem_arena_free(&scratch);
     return err;
 }
 
-void node_claim_joint(uint32_t output[RV32_OUTPUT_WORDS], const struct node_recursion *r,
-                      const struct node_joint *joint, uint32_t first, uint32_t last)
+enum td_error node_claim_run(struct exec_statement *out, struct td_bytes witness)
 {
-    const struct exec_statement s = {.whitelist = r->whitelist,
-                                     .program = r->list.keys[RECURSION_EXEC],
-                                     .chain = joint->chain,
-                                     .before = joint->points[first],
-                                     .after = joint->points[last]};
-    struct td_p2_digest digest;
-    exec_statement_digest(&digest, &s);
-    for (unsigned i = 0; i < RV32_OUTPUT_WORDS; i++)
-        output[i] = digest.e[i].v;
+    const uint32_t *words = (const void *)witness.ptr;
+    struct td_arena memory;
+    if (witness.len < 4 || witness.len % 4 != 0 || words[0] % 4 != 0 || words[0] >= witness.len)
+        return TD_E_MALFORMED;
+    if (td_mem_arena_new(&memory, EXEC_MEMORY) != TD_OK)
+        return TD_E_NOMEM;
+    enum td_error err = exec_run(out, words + 1, words[0] / 4, &memory);
+    td_mem_arena_free(&memory);
+    return err == TD_OK ? TD_OK : TD_E_MALFORMED;
 }
