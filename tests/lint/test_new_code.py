@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""tools/lint/new_code.py on a repository of its own: each tool bites, and only in new files."""
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+
+from counted import run_counted  # noqa: E402
+
+UNTYPED = "def twice(x):\n    return 2 * x\n"
+UNUSED = "import os\n"
+
+
+@unittest.skipUnless(all(map(shutil.which, ("flake8", "mypy", "clang-tidy"))), "no linters here (make deps-all)")
+class NewCode(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        (self.root / "tests").mkdir()
+        (self.root / "old.py").write_text(UNUSED + UNTYPED)
+        self.git("init")
+        self.git("add", ".")
+        self.git("-c", "user.name=test", "-c", "user.email=test@example.org", "commit", "-m", "release")
+
+    def git(self, *words):
+        subprocess.run(["git", *words], cwd=self.root, capture_output=True, check=True)
+
+    def failures(self, files):
+        for name, text in files.items():
+            (self.root / name).write_text(text)
+        done = subprocess.run([sys.executable, REPOSITORY / "tools/lint/new_code.py", "--root", self.root,
+                               "--build", ".", "--since", "HEAD"], capture_output=True, text=True, check=False)
+        failed = [line.split()[1] for line in done.stdout.splitlines() if line.startswith("FAIL ")]
+        self.assertEqual(done.returncode, int(bool(failed)), done.stdout + done.stderr)
+        return failed
+
+    def test_a_moved_file_is_exempt_and_tests_need_no_types(self):
+        self.git("mv", "old.py", "moved.py")
+        self.assertEqual(self.failures({"tests/new.py": UNTYPED}), [])
+
+    def test_tests_are_linted(self):
+        self.assertEqual(self.failures({"tests/new.py": UNUSED}), ["flake8"])
+
+    def test_source_needs_types(self):
+        self.assertEqual(self.failures({"new.py": UNTYPED}), ["mypy"])
+
+    def test_c_is_linted(self):
+        shutil.copy(REPOSITORY / ".clang-tidy", self.root)
+        entry = {"directory": str(self.root), "file": "new.c", "command": "cc -c new.c"}
+        self.assertEqual(self.failures({"compile_commands.json": json.dumps([entry]), "new.c": "int one;\n"}), [])
+        self.assertEqual(self.failures({"new.c": "#define TWICE(x) 2 * x\n"}), ["clang-tidy"])
+
+    @unittest.skipUnless((REPOSITORY / "tools/lint/node_modules").is_dir(), "no ESLint here (make lint-new)")
+    def test_scripts_are_linted(self):
+        self.assertEqual(self.failures({"new.mjs": "console.log(1);\n"}), [])
+        self.assertEqual(self.failures({"new.mjs": "console.log(nowhere);\n"}), ["eslint"])
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

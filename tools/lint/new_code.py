@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Linters and the type checker over the files that release 0.1 did not have: clang-tidy for C, flake8 and mypy for
+Python, ESLint for JavaScript.  Tests are linted but need no type annotations.
+
+Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
+import argparse
+import concurrent.futures
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+RELEASE = "ebb0fcd"
+HERE = pathlib.Path(__file__).resolve().parent
+# A moved file stays exempt while git still knows it for the same one.
+SIMILARITY = "30%"
+
+
+def git(root: pathlib.Path, *words: str) -> list[str]:
+    done = subprocess.run(["git", "-C", str(root), "-c", f"safe.directory={root}", *words],
+                          capture_output=True, text=True, check=True)
+    return [name for name in done.stdout.split("\0") if name]
+
+
+def new_files(root: pathlib.Path, since: str) -> list[str]:
+    added = git(root, "diff", "-z", "--name-only", f"--find-renames={SIMILARITY}", "-l0", "--diff-filter=A", since)
+    return sorted(added + git(root, "ls-files", "-z", "--others", "--exclude-standard"))
+
+
+def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
+    """What the host's compiler builds: guest programs and kernels are not for clang-tidy."""
+    entries = json.loads((root / build / "compile_commands.json").read_text())
+    return {(pathlib.Path(entry["directory"]) / entry["file"]).resolve() for entry in entries}
+
+
+def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[str, list[list[str]]]:
+    """By tool, the command lines that must all succeed."""
+    python = [name for name in files if name.endswith(".py")]
+    typed = [name for name in python if not name.startswith("tests/")]
+    scripts = [name for name in files if name.endswith((".js", ".mjs"))]
+    c_files = [name for name in files if name.endswith(".c")]
+    built = compiled(root, build) if c_files else set()
+    eslint = [str(HERE / "node_modules/.bin/eslint"), "--config", str(HERE / "eslint.config.mjs")]
+    return {
+        # The path-sensitive analyzer takes ten times as long, and is left to `make tidy`.
+        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*",
+                        "--header-filter=^$", name] for name in c_files if root / name in built],
+        "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
+        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", name] for name in typed],
+        "eslint": [[*eslint, *scripts]] if scripts else [],
+    }
+
+
+def faults_of(root: pathlib.Path, command: list[str]) -> str:
+    if shutil.which(command[0]) is None:
+        return f"{command[0]} is missing: `make lint-new` installs it\n"
+    done = subprocess.run(command, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    return "" if done.returncode == 0 else done.stdout or f"{command[0]} exited {done.returncode}\n"
+
+
+def main(argv: list[str]) -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--root", type=pathlib.Path, default=HERE.parents[1])
+    parser.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build"))
+    parser.add_argument("--since", default=RELEASE)
+    parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    options = parser.parse_args(argv)
+    root: pathlib.Path = options.root.resolve()
+    try:
+        files = new_files(root, options.since)
+    except subprocess.CalledProcessError:
+        print(f"SKIP new code: commit {options.since} is not in this clone (`git fetch --unshallow`)")
+        print("0 passed, 0 failed, 1 skipped")
+        return 0
+    passed = failed = 0
+    with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+        for tool, lines in commands(root, options.build, files).items():
+            if not lines:
+                continue
+            faults = "".join(pool.map(lambda line: faults_of(root, line), lines))
+            print(f"FAIL {tool}\n{faults}" if faults else f"ok   {tool}", flush=True)
+            failed += bool(faults)
+            passed += not faults
+    print(f"{passed} passed, {failed} failed, 0 skipped")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
