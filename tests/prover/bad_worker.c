@@ -9,7 +9,7 @@
 #define LEASE_MS 60000u
 #define FAILURES_MAX 100u
 
-static uint8_t bytes[8u << 20];
+static uint8_t bytes[64u << 20];
 
 int main(int argc, char **argv)
 {

@@ -5,6 +5,7 @@ import pathlib
 import sqlite3
 import subprocess
 import sys
+import tarfile
 import tempfile
 import unittest
 
@@ -32,20 +33,50 @@ class Batch(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stdout if code == 0 else done.stderr
 
-    def needs(self):
-        with sqlite3.connect(self.path / "data" / "jobs.db") as db:
-            found = db.execute("SELECT * FROM needs ORDER BY 1, 2").fetchall()
+    def sql(self, statements, file="jobs.db"):
+        with sqlite3.connect(self.path / "data" / file) as db:
+            db.executescript(statements)
         db.close()
-        return found
 
-    def test_joins_of_two_until_one_is_left(self):
-        runs = write_runs(TANDEM, self.path / "run", 5)
-        said = self.prover("batch", *runs).splitlines()
-        self.assertEqual(said[:-1], [*(f"job {i}  execution" for i in range(1, 6)), "job 6  join of 1 2", "job 7  join of 3 4",
-                                     "job 8  join of 6 7", "job 9  join of 8 5", "job 10  last join of 9", "job 11  for L1 of 10"])
+    def test_joins_of_four_until_one_is_left(self):
+        runs = write_runs(TANDEM, self.path / "run", 22)
+        said = self.prover("batch", *runs).splitlines()[:-1]
+        self.assertEqual(sum(line.endswith("execution") for line in said), 22)
+        self.assertEqual([line for line in said if not line.endswith("execution")], [
+            "job 5  join of 1 2 3 4", "job 10  join of 6 7 8 9", "job 15  join of 11 12 13 14", "job 20  join of 16 17 18 19",
+            "job 21  join of 5 10 15 20", "job 26  join of 22 23 24 25", "job 29  join of 21 26 27 28",
+            "job 30  last join of 29", "job 31  for L1 of 30"])
         again = self.prover("batch", *runs).splitlines()
-        self.assertEqual(again[:-1], [line + " (it was there already)" for line in said[:-1]])
-        self.assertEqual(len(self.prover("list").splitlines()), 12)
+        self.assertEqual(again[:-1], [line + " (it was there already)" for line in said])
+        self.assertEqual(len(self.prover("list").splitlines()), 32)
+
+    def test_a_long_run_is_cut_for_the_workers_memory(self):
+        (run,) = write_runs(TANDEM, self.path / "run", 1, 120)
+        small, large = (self.prover("batch", run, f"--prover.mem_limit={gib << 30}").count("execution") for gib in (3, 10))
+        self.assertGreater(small, large)
+        self.assertIn("prover.mem_limit", self.prover("batch", run, f"--prover.mem_limit={64 << 20}", code=84))
+
+    def test_the_store_of_release_0_1_is_read_and_left_alone(self):
+        with tarfile.open(TESTS / "fixtures/release-0.1/network/network.tar.xz") as fixture:
+            for member in fixture:
+                if member.name.startswith("testnet/n0/data/proofs.db"):
+                    (self.path / "data" / pathlib.Path(member.name).name).write_bytes(fixture.extractfile(member).read())
+        old = self.prover("list")
+        self.assertIn("of release 0.1", old)
+        self.assertIn("3 of 6 jobs proven", old)
+        for job in (1, 2, 3):
+            self.prover("get", job, "--out", self.path / f"proof{job}")
+            self.assertIn("valid", self.prover("verify", self.path / f"proof{job}"))
+        self.assertIn("job 7  execution", self.prover("batch", *write_runs(TANDEM, self.path / "run", 1)))
+        self.assertTrue(self.prover("list").startswith(old))
+        # The proof of another job is valid, but not what this one asked for.
+        self.sql("UPDATE jobs SET state = 2, proof = (SELECT proof FROM jobs WHERE id = 3) WHERE id = 6", "proofs.db")
+        self.assertIn("other public values", self.prover("get", 6, "--out", self.path / "other", code=66))
+
+    def test_a_huge_proof_is_thrown_away_unread(self):
+        self.prover("batch", *write_runs(TANDEM, self.path / "run", 1))
+        self.sql("INSERT INTO artefacts VALUES (x'00', zeroblob(17 << 20)); UPDATE jobs SET state = 2, proof = x'00'")
+        self.assertIn("too large", self.prover("get", 1, "--out", self.path / "proof", code=66))
 
     def test_runs_that_do_not_follow_one_another(self):
         one, two, three = write_runs(TANDEM, self.path / "run", 3)

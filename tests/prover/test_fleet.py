@@ -119,14 +119,6 @@ class Fleet(unittest.TestCase):
                    "CREATE VIEW jobs AS SELECT *, CASE nextval('looks') WHEN 1 THEN 1 ELSE 2 END AS state FROM plain")
         self.assertIn("is not done", self.prover("get", 1, "--out", self.path / "proof", code=66))
 
-    def test_a_huge_proof_is_thrown_away_unread(self):
-        self.add(1)
-        SERVER.sql("SET search_path = tandem_jobs; ALTER TABLE artefacts ALTER bytes SET STORAGE EXTENDED;"
-                   "INSERT INTO artefacts VALUES ('huge', repeat(repeat('x', 1024), 65 << 10)::BYTEA);"
-                   "UPDATE jobs SET state = 2, proof = 'huge'")
-        self.assertIn("too large", self.prover("get", 1, "--out", self.path / "proof", code=66))
-        self.assertEqual(self.status()["jobs"]["waiting"], 1)
-
     def test_a_damaged_input_is_no_bad_proof(self):
         self.add(1)
         SERVER.sql("UPDATE tandem_jobs.artefacts SET bytes = 'rot'")

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Whoever builds these sources gets the programs that L1 knows by their keys: a copy in another folder, built by another
-compiler where there is one, gives the same images.  In the images of the verifier stands the machine's digest, so this
-covers what a key is made of.  Usage: test_images.py C_COMPILER IMAGE…"""
+compiler where there is one, gives the same images.  Usage: test_images.py C_COMPILER IMAGE…"""
 import os
 import pathlib
 import shutil

@@ -211,7 +211,7 @@ class Workers(unittest.TestCase):
         worker = self.worker()
         self.assertEqual(worker.wait(240), 74)
         self.assertIn("full", worker.stderr.read())
-        subprocess.run(["mount", "-o", "remount,size=20m", self.home / "data"], check=True)
+        subprocess.run(["mount", "-o", "remount,size=64m", self.home / "data"], check=True)
         self.lease_runs_out()
         self.handed_in()
 
