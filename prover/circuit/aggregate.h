@@ -22,6 +22,7 @@
  * 3. Proofs and claims are untrusted input: one that is wrong is an error, never an assertion. */
 #pragma once
 
+#include "prover/air/build.h"
 #include "prover/circuit/span.h"
 #include "prover/circuit/tables.h"
 #include "prover/stark/prove.h"
@@ -123,8 +124,9 @@ TD_MUST_CHECK enum td_error prv_circuit_commit(struct prv_program *out,
 struct prv_circuit_trace {
     struct prv_table main[CIRCUIT_TABLES];
     struct td_p2_digest publics;
-    const char *why;    /* after an error: static text for people */
-    uint32_t bad_child; /* after TD_E_SIGNATURE: from 0 */
+    uint32_t rows[CIRCUIT_TABLES]; /* used */
+    const char *why;               /* after an error: static text for people */
+    uint32_t bad_child;            /* after TD_E_SIGNATURE: from 0 */
 };
 
 /* A leaf's or a join's proof, and what it is said to prove.  Its header names its circuit. */

@@ -3,22 +3,46 @@
 #include "base/core/assert.h"
 #include "base/core/memory.h"
 
-#define ROWS_MAX (UINT32_C(1) << CIRCUIT_LOG_ROWS)
-#define WIRES_MAX (4 * ROWS_MAX)
-#define CONSTANTS_MAX 8192u
+#define LOG_CONSTANTS 15u
+#define CONSTANTS_MAX (UINT32_C(1) << (LOG_CONSTANTS - 1)) /* half the slots; a leaf has 1,500 */
+#define ALIGN 64u
 
-bool circuit_init(struct circuit *c, struct td_arena *arena)
+/* A relation or a weighing row makes at most two wires; a permutation absorbs three, gives three
+ * and may have a digest. */
+static uint32_t wire_max(const uint8_t log_rows[CIRCUIT_TABLES])
 {
-    *c = (struct circuit){.wire_count = CIRCUIT_FIRST_FREE};
-    c->values = TD_ARENA_NEW(arena, struct prv_ext, WIRES_MAX);
-    c->places = TD_ARENA_NEW(arena, uint32_t, WIRES_MAX);
-    c->relations = TD_ARENA_NEW(arena, struct circuit_relation, ROWS_MAX);
-    c->weighings = TD_ARENA_NEW(arena, struct circuit_weighing, ROWS_MAX);
-    c->hashes = TD_ARENA_NEW(arena, struct circuit_hash, ROWS_MAX);
-    c->constants = TD_ARENA_NEW(arena, struct circuit_constant, CONSTANTS_MAX);
+    return (UINT32_C(2) << log_rows[CIRCUIT_RELATION]) +
+           (UINT32_C(2) << log_rows[CIRCUIT_WEIGHING]) + (UINT32_C(7) << log_rows[CIRCUIT_HASH]);
+}
+
+size_t circuit_bytes(const uint8_t log_rows[CIRCUIT_TABLES])
+{
+    return ((size_t)wire_max(log_rows) + CIRCUIT_SEATS) *
+               (sizeof(struct prv_ext) + sizeof(uint32_t) + 1) +
+           (sizeof(struct circuit_relation) << log_rows[CIRCUIT_RELATION]) +
+           (sizeof(struct circuit_weighing) << log_rows[CIRCUIT_WEIGHING]) +
+           (sizeof(struct circuit_hash) << log_rows[CIRCUIT_HASH]) +
+           (sizeof(struct circuit_constant) << LOG_CONSTANTS) + (size_t)8 * ALIGN;
+}
+
+bool circuit_init(struct circuit *c, const uint8_t log_rows[CIRCUIT_TABLES], struct td_arena *arena)
+{
+    *c = (struct circuit){.wire_max = wire_max(log_rows)};
+    memcpy(c->log_rows, log_rows, sizeof c->log_rows);
+    /* Not zeroed: most of it is never touched.  Out of wires, circuit_drawn names two more. */
+    const size_t wires = (size_t)c->wire_max + CIRCUIT_SEATS;
+    c->values = td_arena_get(arena, wires * sizeof *c->values, ALIGN);
+    c->places = td_arena_get(arena, wires * sizeof *c->places, ALIGN);
+    c->relations = td_arena_get(arena, sizeof *c->relations << log_rows[CIRCUIT_RELATION], ALIGN);
+    c->weighings = td_arena_get(arena, sizeof *c->weighings << log_rows[CIRCUIT_WEIGHING], ALIGN);
+    c->hashes = td_arena_get(arena, sizeof *c->hashes << log_rows[CIRCUIT_HASH], ALIGN);
+    c->constants = TD_ARENA_NEW(arena, struct circuit_constant, (size_t)1 << LOG_CONSTANTS);
     if (c->values == NULL || c->places == NULL || c->relations == NULL || c->weighings == NULL ||
         c->hashes == NULL || c->constants == NULL)
         return false;
+    memset(c->values + c->wire_max, 0, CIRCUIT_SEATS * sizeof *c->values);
+    while (c->wire_count < CIRCUIT_FIRST_FREE)
+        circuit_wire(c, prv_ext_of_u32(0));
     /* z z + z = z makes 0. */
     c->zero = circuit_wire(c, prv_ext_of_u32(0));
     circuit_relate(c, c->zero, c->zero, c->zero, c->zero, (struct td_kb){0});
@@ -26,7 +50,23 @@ bool circuit_init(struct circuit *c, struct td_arena *arena)
     c->base[0] = c->one;
     c->values[CIRCUIT_X].c[1].v = 1;
     c->base[1] = circuit_mul(c, CIRCUIT_X, c->one);
-    c->places[CIRCUIT_POINT] = 1; /* the weighing table's first row */
+    return true;
+}
+
+void circuit_fail(struct circuit *c, enum td_error error)
+{
+    if (c->error == TD_OK)
+        c->error = error;
+}
+
+/* The tables keep two rows free: what the last used one hands on then meets no first one. */
+bool circuit_take_row(struct circuit *c, enum circuit_table table)
+{
+    if (c->counts[table] + 2 == UINT32_C(1) << c->log_rows[table]) {
+        circuit_fail(c, TD_E_LIMIT);
+        return false;
+    }
+    c->counts[table]++;
     return true;
 }
 
@@ -34,11 +74,12 @@ bool circuit_init(struct circuit *c, struct td_arena *arena)
 
 uint32_t circuit_wire(struct circuit *c, struct prv_ext value)
 {
-    if (c->wire_count == WIRES_MAX) {
-        c->full = true;
+    if (c->wire_count == c->wire_max) {
+        circuit_fail(c, TD_E_LIMIT);
         return c->wire_count - 1;
     }
     c->values[c->wire_count] = value;
+    c->places[c->wire_count] = 0;
     return c->wire_count++;
 }
 
@@ -49,13 +90,11 @@ struct prv_ext circuit_value(const struct circuit *c, uint32_t wire)
 
 static void relate(struct circuit *c, const struct circuit_relation *row)
 {
-    if (c->counts[CIRCUIT_RELATION] == ROWS_MAX) {
-        c->full = true;
+    if (!circuit_take_row(c, CIRCUIT_RELATION))
         return;
-    }
     for (uint32_t i = 0; i < 4; i++)
         c->places[row->wires[i]]++;
-    c->relations[c->counts[CIRCUIT_RELATION]++] = *row;
+    c->relations[c->counts[CIRCUIT_RELATION] - 1] = *row;
 }
 
 void circuit_relate(struct circuit *c, uint32_t a, uint32_t b, uint32_t plus, uint32_t d,
@@ -66,14 +105,18 @@ void circuit_relate(struct circuit *c, uint32_t a, uint32_t b, uint32_t plus, ui
 
 uint32_t circuit_constant(struct circuit *c, struct td_kb value)
 {
-    uint32_t slot = (value.v * UINT32_C(0x9E3779B1)) >> 19, tries = 0;
+    uint32_t slot = (value.v * UINT32_C(0x9E3779B1)) >> (32 - LOG_CONSTANTS);
     if (value.v == 0)
         return c->zero;
-    for (; c->constants[slot].wire != 0; slot = (slot + 1) % CONSTANTS_MAX) {
+    for (; c->constants[slot].wire != 0; slot = (slot + 1) % (UINT32_C(1) << LOG_CONSTANTS)) {
         if (c->constants[slot].value == value.v)
             return c->constants[slot].wire;
-        TD_ASSERT(++tries < CONSTANTS_MAX);
     }
+    if (c->constant_count == CONSTANTS_MAX) {
+        circuit_fail(c, TD_E_LIMIT);
+        return c->zero;
+    }
+    c->constant_count++;
     uint32_t wire = circuit_wire(c, prv_ext_of(value));
     c->constants[slot] = (struct circuit_constant){value.v, wire};
     circuit_relate(c, c->zero, c->zero, c->zero, wire, value);
@@ -87,9 +130,19 @@ uint32_t circuit_add(struct circuit *c, uint32_t a, uint32_t b)
 
 uint32_t circuit_sub(struct circuit *c, uint32_t a, uint32_t b)
 {
-    uint32_t d = circuit_wire(c, prv_ext_sub(c->values[a], c->values[b]));
-    circuit_relate(c, d, c->one, b, a, (struct td_kb){0});
-    return d;
+    return circuit_sub_mul(c, a, b, c->one);
+}
+
+static struct prv_ext product_of(const struct circuit *c, uint32_t a, uint32_t b)
+{
+    return c->blank || b == c->one ? c->values[a] : prv_ext_mul(c->values[a], c->values[b]);
+}
+
+uint32_t circuit_sub_mul(struct circuit *c, uint32_t from, uint32_t a, uint32_t b)
+{
+    uint32_t rest = circuit_wire(c, prv_ext_sub(c->values[from], product_of(c, a, b)));
+    circuit_relate(c, a, b, rest, from, (struct td_kb){0});
+    return rest;
 }
 
 uint32_t circuit_mul(struct circuit *c, uint32_t a, uint32_t b)
@@ -99,17 +152,27 @@ uint32_t circuit_mul(struct circuit *c, uint32_t a, uint32_t b)
 
 uint32_t circuit_mul_add(struct circuit *c, uint32_t a, uint32_t b, uint32_t plus)
 {
-    struct prv_ext product = prv_ext_mul(c->values[a], c->values[b]);
-    uint32_t d = circuit_wire(c, prv_ext_add(product, c->values[plus]));
+    uint32_t d = circuit_wire(c, prv_ext_add(product_of(c, a, b), c->values[plus]));
     circuit_relate(c, a, b, plus, d, (struct td_kb){0});
     return d;
 }
 
 uint32_t circuit_div(struct circuit *c, uint32_t a, uint32_t b)
 {
-    uint32_t q = circuit_wire(c, prv_ext_mul(c->values[a], prv_ext_inv(c->values[b])));
+    struct prv_ext inverse = c->blank ? c->values[b] : prv_ext_inv(c->values[b]);
+    uint32_t q = circuit_wire(c, prv_ext_mul(c->values[a], inverse));
     circuit_relate(c, q, b, c->zero, a, (struct td_kb){0});
     return q;
+}
+
+uint32_t circuit_invert(struct circuit *c, uint32_t a)
+{
+    return circuit_div(c, c->one, a);
+}
+
+uint32_t circuit_add_fraction(struct circuit *c, uint32_t sum, uint32_t above, uint32_t below)
+{
+    return circuit_mul_add(c, above, circuit_invert(c, below), sum);
 }
 
 void circuit_equal(struct circuit *c, uint32_t a, uint32_t b)
@@ -117,7 +180,19 @@ void circuit_equal(struct circuit *c, uint32_t a, uint32_t b)
     circuit_relate(c, a, c->one, c->zero, b, (struct td_kb){0});
 }
 
+void circuit_equal_if(struct circuit *c, uint32_t flag, uint32_t a, uint32_t b)
+{
+    circuit_relate(c, flag, circuit_sub(c, a, b), c->zero, c->zero, (struct td_kb){0});
+}
+
 /* ---- elements of F_p */
+
+uint32_t circuit_flag(struct circuit *c, struct td_kb value)
+{
+    uint32_t flag = circuit_wire(c, prv_ext_of(value));
+    circuit_relate(c, flag, flag, c->zero, flag, (struct td_kb){0});
+    return flag;
+}
 
 /* X^i */
 static uint32_t power_of_x(struct circuit *c, uint32_t i)
@@ -157,16 +232,11 @@ uint32_t circuit_join(struct circuit *c, const uint32_t *parts, uint32_t count)
     return sum;
 }
 
-/* sum of bits[first .. end) as a number; `is`: a wire that it must be, or 0 */
-static uint32_t number_of(struct circuit *c, const uint32_t *bits, uint32_t count, uint32_t is)
+static uint32_t number_of(struct circuit *c, const uint32_t *bits, uint32_t count)
 {
     uint32_t two = circuit_constant(c, (struct td_kb){2}), sum = bits[count - 1];
-    for (uint32_t i = count - 1; i-- > 0;) {
-        if (i == 0 && is != 0)
-            circuit_relate(c, sum, two, bits[i], is, (struct td_kb){0});
-        else
-            sum = circuit_mul_add(c, sum, two, bits[i]);
-    }
+    for (uint32_t i = count - 1; i-- > 0;)
+        sum = circuit_mul_add(c, sum, two, bits[i]);
     return sum;
 }
 
@@ -176,12 +246,10 @@ void circuit_bits(struct circuit *c, uint32_t element, uint32_t bits[CIRCUIT_BIT
 {
     const uint32_t low_bits = 24;
     uint32_t value = c->values[element].c[0].v;
-    for (uint32_t i = 0; i < CIRCUIT_BITS; i++) {
-        bits[i] = circuit_wire(c, prv_ext_of_u32(value >> i & 1));
-        circuit_relate(c, bits[i], bits[i], c->zero, bits[i], (struct td_kb){0});
-    }
-    uint32_t low = number_of(c, bits, low_bits, 0), all = bits[low_bits];
-    uint32_t high = number_of(c, bits + low_bits, CIRCUIT_BITS - low_bits, 0);
+    for (uint32_t i = 0; i < CIRCUIT_BITS; i++)
+        bits[i] = circuit_flag(c, (struct td_kb){value >> i & 1});
+    uint32_t low = number_of(c, bits, low_bits), all = bits[low_bits];
+    uint32_t high = number_of(c, bits + low_bits, CIRCUIT_BITS - low_bits);
     circuit_relate(c, high, circuit_constant(c, (struct td_kb){UINT32_C(1) << low_bits}), low,
                    element, (struct td_kb){0});
     for (uint32_t i = low_bits + 1; i < CIRCUIT_BITS; i++)
@@ -189,241 +257,80 @@ void circuit_bits(struct circuit *c, uint32_t element, uint32_t bits[CIRCUIT_BIT
     circuit_relate(c, all, low, c->zero, c->zero, (struct td_kb){0});
 }
 
+void circuit_limbs(struct circuit *c, uint32_t element, uint32_t limbs[2])
+{
+    uint32_t bits[CIRCUIT_BITS];
+    circuit_bits(c, element, bits);
+    limbs[0] = number_of(c, bits, 16);
+    limbs[1] = number_of(c, bits + 16, CIRCUIT_BITS - 16);
+}
+
 uint32_t circuit_choose(struct circuit *c, uint32_t bit, uint32_t one, uint32_t zero)
 {
     return circuit_mul_add(c, bit, circuit_sub(c, one, zero), zero);
 }
 
+void circuit_publish(struct circuit *c, const uint32_t elements[CIRCUIT_PUBLICS])
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        uint32_t count = i == 0 ? PRV_EXT_DEGREE : CIRCUIT_PUBLICS - PRV_EXT_DEGREE;
+        uint32_t wire = circuit_join(c, elements + (size_t)PRV_EXT_DEGREE * i, count);
+        c->values[CIRCUIT_PUBLIC + i] = c->values[wire];
+        circuit_equal(c, wire, CIRCUIT_PUBLIC + i);
+    }
+}
+
+void circuit_publics(struct td_kb out[CIRCUIT_PUBLICS], const struct circuit *c)
+{
+    for (uint32_t i = 0; i < CIRCUIT_PUBLICS; i++)
+        out[i] = c->values[CIRCUIT_PUBLIC + i / PRV_EXT_DEGREE].c[i % PRV_EXT_DEGREE];
+}
+
 /* ---- weighing */
+
+static void push_weighing(struct circuit *c, uint32_t row, bool first, bool load)
+{
+    const struct prv_ext words = c->values[row];
+    if (!circuit_take_row(c, CIRCUIT_WEIGHING))
+        return;
+    c->places[row]++;
+    c->weighings[c->counts[CIRCUIT_WEIGHING] - 1] =
+        (struct circuit_weighing){row, c->result, first, load, c->point, c->sum};
+    c->result = 0;
+    if (c->blank)
+        return;
+    c->sum = first ? prv_ext_of_u32(0) : prv_ext_mul(c->sum, c->powers[PRV_EXT_DEGREE]);
+    c->sum.c[0] = td_kb_add(c->sum.c[0], words.c[0]);
+    for (uint32_t k = 1; k < PRV_EXT_DEGREE; k++)
+        c->sum = prv_ext_add(c->sum, prv_ext_scale(c->powers[k], words.c[k]));
+}
 
 void circuit_set_point(struct circuit *c, uint32_t wire)
 {
-    TD_ASSERT(c->point == 0);
-    c->point = CIRCUIT_POINT;
-    c->values[CIRCUIT_POINT] = c->values[wire];
-    circuit_equal(c, wire, CIRCUIT_POINT);
-}
-
-static void push_weighing(struct circuit *c, uint32_t row, bool first)
-{
-    if (c->counts[CIRCUIT_WEIGHING] == ROWS_MAX) {
-        c->full = true;
-        return;
-    }
-    c->places[row]++;
-    c->weighings[c->counts[CIRCUIT_WEIGHING]++] = (struct circuit_weighing){row, c->result, first};
-    c->result = 0;
+    c->point = wire;
+    c->powers[0] = prv_ext_of_u32(1);
+    for (uint32_t k = 1; k <= PRV_EXT_DEGREE; k++)
+        c->powers[k] = prv_ext_mul(c->powers[k - 1], c->values[wire]);
+    push_weighing(c, wire, true, true);
 }
 
 uint32_t circuit_weigh(struct circuit *c, const uint32_t *rows, uint32_t count)
 {
-    struct prv_ext sum = prv_ext_of_u32(0), point = c->values[CIRCUIT_POINT];
     TD_ASSERT(count > 0 && c->point != 0);
-    for (uint32_t i = count; i-- > 0;) {
-        for (uint32_t k = PRV_EXT_DEGREE; k-- > 0;) {
-            sum = prv_ext_mul(sum, point);
-            sum.c[0] = td_kb_add(sum.c[0], c->values[rows[i]].c[k]);
-        }
-        push_weighing(c, rows[i], i + 1 == count);
-    }
-    c->result = circuit_wire(c, sum);
+    for (uint32_t i = count; i-- > 0;)
+        push_weighing(c, rows[i], i + 1 == count, false);
+    c->result = circuit_wire(c, c->sum);
     c->places[c->result]++;
     return c->result;
 }
 
-/* ---- tables */
-
 /* What stands behind the last row: results and digests that only a next one could say. */
-void circuit_close(struct circuit *c)
+enum td_error circuit_close(struct circuit *c)
 {
     const uint32_t none[CIRCUIT_SEATS] = {c->zero, c->zero, c->zero};
     if (c->result != 0)
-        push_weighing(c, c->zero, true);
+        push_weighing(c, c->zero, true, false);
     if (c->carried != 0)
         circuit_absorb(c, none, false, 0, 0, 0);
-}
-
-/* The tables keep a free row: what the last one hands on then meets no first one. */
-enum td_error circuit_heights(uint8_t log_rows[CIRCUIT_TABLES], const struct circuit *c)
-{
-    for (uint32_t t = 0; t < CIRCUIT_TABLES; t++) {
-        log_rows[t] = PRV_LOG_ROWS_MIN;
-        while (c->counts[t] + 2 > UINT32_C(1) << log_rows[t])
-            log_rows[t]++;
-        if (c->full || log_rows[t] > CIRCUIT_LOG_ROWS)
-            return TD_E_NOMEM;
-    }
-    return TD_OK;
-}
-
-struct filling {
-    const struct circuit *c;
-    uint8_t *seen; /* by wire */
-    uint32_t *cells;
-    size_t stride;
-};
-
-static void put(const struct filling *f, uint32_t column, uint32_t value)
-{
-    f->cells[column * f->stride] = value;
-}
-
-/* A place's number and count: the first one puts the wire as often as others take it. */
-static void put_place(const struct filling *f, uint32_t number, uint32_t count, uint32_t wire)
-{
-    if (wire == 0)
-        return;
-    put(f, number, wire);
-    put(f, count, f->seen[wire] ? TD_KB_P - 1 : f->c->places[wire] - 1);
-    f->seen[wire] = 1;
-}
-
-static void fix_relation(const struct filling *f, const struct circuit_relation *row)
-{
-    for (uint32_t i = 0; i < 4; i++)
-        put_place(f, RELATION_WIRE + i, RELATION_COUNT + i, row->wires[i]);
-    put(f, RELATION_CONSTANT, row->constant);
-    put(f, RELATION_BASE, row->base);
-}
-
-static void fix_weighing(const struct filling *f, const struct circuit_weighing *row)
-{
-    put_place(f, WEIGHING_ROW, WEIGHING_ROW_COUNT, row->row);
-    put_place(f, WEIGHING_RESULT, WEIGHING_RESULT_COUNT, row->result);
-    put(f, WEIGHING_FIRST, row->first);
-}
-
-static void fix_hash(const struct filling *f, const struct circuit_hash *row)
-{
-    for (uint32_t i = 0; i < CIRCUIT_SEATS; i++)
-        put_place(f, HASH_IN + i, HASH_IN_COUNT + i, row->in[i]);
-    for (uint32_t i = CIRCUIT_SEATS; i-- > 0 && row->out != 0;) /* leaves the first one's number */
-        put_place(f, HASH_OUT, HASH_OUT_COUNT + i, row->out + i);
-    TD_ASSERT(!row->node || f->seen[row->side]); /* which is only taken here */
-    put(f, HASH_SIDE, row->side);
-    put_place(f, HASH_CARRIED, HASH_CARRIED_COUNT, row->carried);
-    put_place(f, HASH_LEFT, HASH_LEFT_COUNT, row->left);
-    put(f, HASH_NODE, row->node);
-    put(f, HASH_GOES_ON, row->goes_on);
-    put(f, HASH_TAG, row->tag);
-    put(f, HASH_LENGTH, row->length);
-}
-
-static bool table_new(struct prv_table *table, uint32_t columns, uint8_t log_rows,
-                      struct filling *f, struct td_arena *arena)
-{
-    f->stride = (size_t)1 << log_rows;
-    f->cells = td_arena_get_zeroed(arena, columns * f->stride * sizeof *f->cells, 64);
-    *table = (struct prv_table){log_rows, f->cells};
-    return f->cells != NULL;
-}
-
-enum td_error circuit_fixed(struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
-                            struct td_arena *arena)
-{
-    struct filling f = {.c = c, .seen = td_arena_get_zeroed(arena, c->wire_count, 1)};
-    uint8_t log_rows[CIRCUIT_TABLES];
-    enum td_error err = circuit_heights(log_rows, c);
-    if (err != TD_OK || f.seen == NULL)
-        return TD_E_NOMEM;
-    for (uint32_t wire = CIRCUIT_PUBLIC; wire <= CIRCUIT_X; wire++) {
-        f.seen[wire] = 1; /* put by the verifier, once */
-        TD_ASSERT(c->places[wire] == 1);
-    }
-    if (!table_new(&out[CIRCUIT_RELATION], RELATION_FIXED, log_rows[CIRCUIT_RELATION], &f, arena))
-        return TD_E_NOMEM;
-    for (uint32_t i = 0; i < c->counts[CIRCUIT_RELATION]; i++, f.cells++)
-        fix_relation(&f, &c->relations[i]);
-    if (!table_new(&out[CIRCUIT_WEIGHING], WEIGHING_FIXED, log_rows[CIRCUIT_WEIGHING], &f, arena))
-        return TD_E_NOMEM;
-    for (uint32_t i = 0; i < c->counts[CIRCUIT_WEIGHING]; i++, f.cells++)
-        fix_weighing(&f, &c->weighings[i]);
-    for (size_t i = c->counts[CIRCUIT_WEIGHING]; i < f.stride; i++, f.cells++)
-        put(&f, WEIGHING_FIRST, 1);
-    if (!table_new(&out[CIRCUIT_HASH], HASH_FIXED, log_rows[CIRCUIT_HASH], &f, arena))
-        return TD_E_NOMEM;
-    for (uint32_t i = 0; i < c->counts[CIRCUIT_HASH]; i++, f.cells++)
-        fix_hash(&f, &c->hashes[i]);
-    return TD_OK;
-}
-
-static void put_element(const struct filling *f, uint32_t column, struct prv_ext e)
-{
-    for (uint32_t i = 0; i < PRV_EXT_DEGREE; i++)
-        put(f, column + i, e.c[i].v);
-}
-
-static void fill_relations(struct filling *f)
-{
-    for (uint32_t i = 0; i < f->c->counts[CIRCUIT_RELATION]; i++, f->cells++) {
-        for (uint32_t k = 0; k < 4; k++)
-            put_element(f, PRV_EXT_DEGREE * k, f->c->values[f->c->relations[i].wires[k]]);
-    }
-}
-
-static void fill_weighings(struct filling *f)
-{
-    struct prv_ext point = f->c->values[CIRCUIT_POINT], square = prv_ext_mul(point, point);
-    struct prv_ext fourth = prv_ext_mul(square, square), sum = prv_ext_of_u32(0);
-    for (size_t i = 0; i < f->stride; i++, f->cells++) {
-        const struct circuit_weighing *row = &f->c->weighings[i];
-        bool used = i < f->c->counts[CIRCUIT_WEIGHING], first = !used || row->first;
-        struct prv_ext words = used ? f->c->values[row->row] : prv_ext_of_u32(0);
-        put_element(f, WEIGHING_WORDS, words);
-        put_element(f, WEIGHING_SUM, sum);
-        sum = first ? prv_ext_of_u32(0) : sum;
-        put_element(f, WEIGHING_KEPT, sum);
-        put_element(f, WEIGHING_POINT, point);
-        put_element(f, WEIGHING_SQUARE, square);
-        put_element(f, WEIGHING_FOURTH, fourth);
-        for (uint32_t k = PRV_EXT_DEGREE; k-- > 0;) {
-            sum = prv_ext_mul(sum, point);
-            sum.c[0] = td_kb_add(sum.c[0], words.c[k]);
-        }
-    }
-}
-
-static void fill_hashes(struct filling *f)
-{
-    const struct circuit *c = f->c;
-    const uint32_t zeros[TD_P2_WIDTH] = {0};
-    struct td_kb after[TD_P2_WIDTH] = {{0}}; /* unused rows permute zeros */
-    uint32_t *first = f->cells, *blank = f->cells + c->counts[CIRCUIT_HASH];
-
-    td_poseidon2_24(after);
-    for (uint32_t i = 0; i < c->counts[CIRCUIT_HASH]; i++, f->cells++) {
-        const struct circuit_hash *row = &c->hashes[i];
-        for (uint32_t k = 0; k < TD_P2_WIDTH; k++)
-            put(f, HASH_STATE + k, row->state[k]);
-        for (uint32_t k = 0; k < TD_P2_DIGEST; k++)
-            put(f, HASH_BEFORE + k, i == 0 ? after[k].v : row->before[k]);
-        put(f, HASH_RIGHT, row->node ? c->values[row->side].c[0].v : 0);
-        prv_p2_cubes(f->cells + HASH_CUBE * f->stride, f->stride, row->state);
-    }
-    prv_p2_cubes(blank + HASH_CUBE * f->stride, f->stride, zeros);
-    for (; f->cells < first + f->stride; f->cells++) {
-        for (uint32_t k = 0; k < TD_P2_DIGEST; k++)
-            put(f, HASH_BEFORE + k,
-                f->cells == blank && blank != first ? c->last[k].v : after[k].v);
-        for (uint32_t k = 0; k < P2_CUBES; k++)
-            put(f, HASH_CUBE + k, blank[(HASH_CUBE + k) * f->stride]);
-    }
-}
-
-enum td_error circuit_main(struct prv_table out[CIRCUIT_TABLES], const struct circuit *c,
-                           struct td_arena *arena)
-{
-    static const uint32_t COLUMNS[CIRCUIT_TABLES] = {RELATION_COLUMNS, WEIGHING_COLUMNS,
-                                                     HASH_COLUMNS};
-    static void (*const FILL[CIRCUIT_TABLES])(struct filling *) = {fill_relations, fill_weighings,
-                                                                   fill_hashes};
-    struct filling f = {.c = c};
-    uint8_t log_rows[CIRCUIT_TABLES];
-    enum td_error err = circuit_heights(log_rows, c);
-    for (uint32_t t = 0; t < CIRCUIT_TABLES && err == TD_OK; t++) {
-        if (!table_new(&out[t], COLUMNS[t], log_rows[t], &f, arena))
-            return TD_E_NOMEM;
-        FILL[t](&f);
-    }
-    return err;
+    return c->error;
 }

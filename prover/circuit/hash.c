@@ -25,14 +25,12 @@ static void push(struct circuit *c, struct circuit_hash *row)
         row->before[i] = before[i].v;
     for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
         c->last[i].v = row->state[i];
-    td_poseidon2_24(c->last);
+    if (!c->blank)
+        td_poseidon2_24(c->last);
     row->carried = c->carried;
     c->carried = 0;
-    if (c->counts[CIRCUIT_HASH] == UINT32_C(1) << CIRCUIT_LOG_ROWS) {
-        c->full = true;
-        return;
-    }
-    c->hashes[c->counts[CIRCUIT_HASH]++] = *row;
+    if (circuit_take_row(c, CIRCUIT_HASH))
+        c->hashes[c->counts[CIRCUIT_HASH] - 1] = *row;
 }
 
 void circuit_absorb(struct circuit *c, const uint32_t in[CIRCUIT_SEATS], bool goes_on, uint32_t tag,
@@ -62,6 +60,26 @@ void circuit_hash_row(struct circuit *c, uint32_t tag, const uint32_t *wires, ui
             in[i] = done + i < count ? wires[done + i] : c->zero;
         circuit_absorb(c, in, done > 0, done > 0 ? 0 : tag, done > 0 ? 0 : length, 0);
     }
+}
+
+void circuit_sponge(struct circuit *c, uint32_t tag, const uint32_t *elements, uint32_t count)
+{
+    uint32_t wires[CIRCUIT_SPONGE_MAX / PRV_EXT_DEGREE] = {0};
+    TD_ASSERT(count > 0 && count <= CIRCUIT_SPONGE_MAX);
+    for (uint32_t i = 0; i < count; i += PRV_EXT_DEGREE) {
+        uint32_t left = count - i;
+        wires[i / PRV_EXT_DEGREE] =
+            circuit_join(c, elements + i, left < PRV_EXT_DEGREE ? left : PRV_EXT_DEGREE);
+    }
+    circuit_hash_row(c, tag, wires, count);
+}
+
+void circuit_squeeze(struct circuit *c, uint32_t out[TD_P2_DIGEST])
+{
+    uint32_t words[2 * PRV_EXT_DEGREE], drawn = circuit_drawn(c);
+    circuit_split(c, drawn, words);
+    circuit_split(c, drawn + 1, words + PRV_EXT_DEGREE);
+    memcpy(out, words, TD_P2_DIGEST * sizeof *out);
 }
 
 uint32_t circuit_drawn(struct circuit *c)

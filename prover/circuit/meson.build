@@ -1,2 +1,2 @@
-prover_circuit_src = files('circuit.c', 'final.c', 'hash.c', 'queries.c', 'tables.c',
-  'transcript.c', 'verify.c')
+prover_circuit_src = files('aggregate.c', 'circuit.c', 'columns.c', 'hash.c', 'keys.c', 'layers.c',
+  'queries.c', 'release.c', 'span.c', 'tables.c', 'transcript.c', 'verify.c')

@@ -1,7 +1,7 @@
 /* Trees and folds at one position after the other. */
 #include "base/core/assert.h"
 #include "base/core/memory.h"
-#include "prover/circuit/verify.h"
+#include "prover/circuit/verify_internal.h"
 
 struct query {
     struct checker *v;
@@ -15,20 +15,26 @@ struct query {
 
 /* ---- weights (prover/stark/fold.h) */
 
-static void set_factors(struct checker *v)
+/* The product of the challenges at the set bits of the group's number. */
+static uint32_t factor_of(struct checker *v, uint32_t group)
 {
-    v->factors[0] = v->c->one;
-    for (uint32_t bit = 0; bit + 2 < PRV_BATCHES; bit++) {
-        for (uint32_t i = 0; i < 1u << bit; i++)
-            v->factors[i + (1u << bit)] = circuit_mul(v->c, v->factors[i], v->batch[1 + bit]);
-    }
+    uint32_t bit = 0;
+    if (group == 0)
+        return v->c->one;
+    if (v->factors[group] != 0)
+        return v->factors[group];
+    while (group >> (bit + 1) != 0)
+        bit++;
+    TD_ASSERT(bit + 2 < v->set->batches);
+    v->factors[group] = circuit_mul(v->c, factor_of(v, group - (1u << bit)), v->batch[1 + bit]);
+    return v->factors[group];
 }
 
 /* The class's openings of one tree, in the order of its rows; `next`: those at g z. */
 static uint32_t openings_of(const struct checker *v, uint32_t class, enum prv_tree tree, bool next,
                             uint32_t *out)
 {
-    const struct prv_machine *machine = v->key->machine;
+    const struct prv_machine *machine = v->machine;
     const uint32_t *opened = v->opened;
     uint32_t count = 0;
     for (uint32_t i = 0; i < machine->chip_count; i++) {
@@ -42,21 +48,22 @@ static uint32_t openings_of(const struct checker *v, uint32_t class, enum prv_tr
             memcpy(out + count, opened + first, prv_chip_width(chip, tree) * sizeof *out);
             count += prv_chip_width(chip, tree);
         }
-        opened += prv_chip_opened(chip) + prv_chip_opened_next(chip, v->key->set);
+        opened += prv_chip_opened(chip) + prv_chip_opened_next(chip, v->set);
     }
     return count;
 }
 
-static uint32_t weigh_openings(struct checker *v, uint32_t class, bool next, uint32_t *room)
+static uint32_t weigh_openings(struct checker *v, uint32_t class, bool next)
 {
+    uint32_t *room = v->row;
     uint32_t sum = v->c->zero, group = 0, end = next ? PRV_QUOTIENT : PRV_TREE_COUNT;
     for (enum prv_tree tree = 0; tree < end; tree++) {
-        uint32_t count = openings_of(v, class, tree, next, room), size = v->key->set->group;
+        uint32_t count = openings_of(v, class, tree, next, room), size = v->set->group;
         for (uint32_t first = 0; first < count; first += size, group++) {
             uint32_t last = first + size < count ? first + size : count, value = room[last - 1];
             for (uint32_t i = last - 1; i-- > first;)
                 value = circuit_mul_add(v->c, value, v->batch[0], room[i]);
-            sum = circuit_mul_add(v->c, value, v->factors[group], sum);
+            sum = circuit_mul_add(v->c, value, factor_of(v, group), sum);
         }
     }
     return sum;
@@ -64,19 +71,12 @@ static uint32_t weigh_openings(struct checker *v, uint32_t class, bool next, uin
 
 static void set_classes(struct checker *v)
 {
-    struct td_arena_mark mark = td_arena_mark(v->arena);
-    uint32_t *room = TD_ARENA_NEW(v->arena, uint32_t, UINT32_C(1) << PRV_LOG_OPENED);
-    if (room == NULL) {
-        v->c->full = true;
-        return;
-    }
     for (uint32_t i = 0; i < v->shape.class_count; i++) {
         uint32_t turn = circuit_constant(v->c, prv_root_of_unity(v->shape.classes[i].log_rows));
         v->classes[i].z = circuit_mul(v->c, v->z, turn);
-        v->classes[i].here_sum = weigh_openings(v, i, false, room);
-        v->classes[i].next_sum = weigh_openings(v, i, true, room);
+        v->classes[i].here_sum = weigh_openings(v, i, false);
+        v->classes[i].next_sum = weigh_openings(v, i, true);
     }
-    td_arena_rewind(v->arena, mark);
 }
 
 /* ---- trees */
@@ -93,9 +93,8 @@ static void climb(struct query *q, uint32_t side)
 static void take_row(struct query *q, uint32_t class, enum prv_tree tree)
 {
     struct checker *v = q->v;
-    uint32_t wires[(UINT32_C(1) << PRV_LOG_OPENED) / PRV_EXT_DEGREE + 1] = {0}, count = 0;
-    uint32_t width = v->shape.classes[class].width[tree],
-             group = v->key->set->group / PRV_EXT_DEGREE;
+    uint32_t *wires = v->row, count = 0;
+    uint32_t width = v->shape.classes[class].width[tree], group = v->set->group / PRV_EXT_DEGREE;
 
     for (uint32_t done = 0; done < width; done += PRV_EXT_DEGREE) {
         uint32_t left = width - done;
@@ -106,7 +105,7 @@ static void take_row(struct query *q, uint32_t class, enum prv_tree tree)
         uint32_t left = count - first;
         uint32_t value = circuit_weigh(v->c, wires + first, left < group ? left : group);
         q->sums[class] =
-            circuit_mul_add(v->c, value, v->factors[q->groups[class]++], q->sums[class]);
+            circuit_mul_add(v->c, value, factor_of(v, q->groups[class]++), q->sums[class]);
     }
 }
 
@@ -115,7 +114,7 @@ static uint32_t class_at(const struct checker *v, enum prv_tree tree, uint32_t l
 {
     uint32_t i = 0;
     while (i < v->shape.class_count &&
-           (v->shape.classes[i].log_rows + (uint32_t)v->key->set->log_blowup != log ||
+           (v->shape.classes[i].log_rows + (uint32_t)v->set->log_blowup != log ||
             v->shape.classes[i].width[tree] == 0))
         i++;
     return i;
@@ -124,7 +123,7 @@ static uint32_t class_at(const struct checker *v, enum prv_tree tree, uint32_t l
 static void check_tree(struct query *q, enum prv_tree tree)
 {
     struct checker *v = q->v;
-    uint32_t log = v->shape.tree_log_rows[tree] + (uint32_t)v->key->set->log_blowup;
+    uint32_t log = v->shape.tree_log_rows[tree] + (uint32_t)v->set->log_blowup;
     uint32_t lower = v->shape.classes[0].log_rows - (uint32_t)v->shape.tree_log_rows[tree];
 
     take_row(q, class_at(v, tree, log), tree);
@@ -158,7 +157,7 @@ static void set_word(struct query *q, uint32_t class)
     above = circuit_sub(c, q->plain_sums[class], of->next_sum);
     below = circuit_sub(c, x, of->z);
     uint32_t next = circuit_div(c, above, below);
-    q->words[class] = circuit_mul_add(c, next, v->batch[PRV_BATCHES - 1], here);
+    q->words[class] = circuit_mul_add(c, next, v->batch[v->set->batches - 1], here);
 }
 
 /* ---- folds */
@@ -177,32 +176,34 @@ static uint32_t beta_over_x(struct query *q, uint32_t round, uint32_t halvings)
     return circuit_div(v->c, beta, q->points[halvings]);
 }
 
-/* The leaf's values at x, -x, ..: as prv_fold, but halved at the end only.  On the way the value at
- * the position is found: what is left of it must be `word`. */
+/* The leaf's values at x, -x, .. as prv_fold folds them: a pair (a, b) at u = beta / x gives
+ * a + (b - a) (1 - u) / 2.  On the way the value at the position is found: it must be `word`. */
 static uint32_t fold(struct query *q, uint32_t *values, uint32_t log_arity, uint32_t over_x,
                      const uint32_t *bits, uint32_t word)
 {
     struct circuit *c = q->v->c;
-    struct td_kb turn = td_kb_inv(prv_root_of_unity(log_arity)), half = {(TD_KB_P + 1) / 2};
-    uint32_t chosen[1u << PRV_LOG_ARITY_MAX];
+    const struct td_kb half = {(TD_KB_P + 1) / 2}, minus_half = {(TD_KB_P - 1) / 2};
+    const uint32_t half_wire = circuit_constant(c, half);
+    struct td_kb turn = td_kb_pow(prv_root_of_unity(log_arity), (1u << log_arity) - 1);
+    uint32_t chosen[1u << PRV_LOG_ARITY_MAX] = {0};
 
-    memcpy(chosen, values, sizeof *chosen << log_arity);
-    for (uint32_t step = log_arity; step > 0; step--) {
-        for (uint32_t pair = 0; pair < UINT32_C(1) << (step - 1); pair++) {
-            uint32_t a = values[2 * pair], b = values[2 * pair + 1];
-            uint32_t difference = circuit_sub(c, a, b), sum = circuit_add(c, a, b);
-            uint32_t scale = circuit_constant(c, td_kb_pow(turn, prv_reverse(pair, step - 1)));
-            uint32_t factor = scale == c->one ? over_x : circuit_mul(c, over_x, scale);
-            values[pair] = circuit_mul_add(c, difference, factor, sum);
-            chosen[pair] = circuit_choose(c, *bits, chosen[2 * pair + 1], chosen[2 * pair]);
+    for (uint32_t step = log_arity; step > 0; step--, bits++) {
+        for (size_t pair = 0; pair < (size_t)1 << (step - 1); pair++) {
+            struct td_kb turned = td_kb_pow(turn, prv_reverse((uint32_t)pair, step - 1));
+            uint32_t a = values[2 * pair], difference = circuit_sub(c, values[2 * pair + 1], a);
+            uint32_t scale = circuit_constant(c, td_kb_mul(turned, minus_half));
+            uint32_t weight = circuit_mul_add(c, over_x, scale, half_wire);
+            values[pair] = circuit_mul_add(c, difference, weight, a);
+            chosen[pair] = step == log_arity
+                               ? circuit_mul_add(c, *bits, difference, a)
+                               : circuit_choose(c, *bits, chosen[2 * pair + 1], chosen[2 * pair]);
         }
-        bits++;
         turn = td_kb_mul(turn, turn);
         if (step > 1)
             over_x = circuit_mul(c, over_x, over_x);
     }
     circuit_equal(c, chosen[0], word);
-    return circuit_mul(c, values[0], circuit_constant(c, td_kb_pow(half, log_arity)));
+    return values[0];
 }
 
 static uint32_t check_fold(struct query *q, uint32_t r, uint32_t halvings, uint32_t word)
@@ -233,7 +234,7 @@ static uint32_t last_at(const struct checker *v, uint32_t x)
 static void set_points(struct query *q)
 {
     struct checker *v = q->v;
-    uint32_t log = v->shape.classes[0].log_rows + (uint32_t)v->key->set->log_blowup;
+    uint32_t log = v->shape.classes[0].log_rows + (uint32_t)v->set->log_blowup;
     uint32_t x = v->c->one;
     for (uint32_t i = 0; i < log; i++) {
         struct td_kb root = prv_root_of_unity(i + 1);
@@ -280,8 +281,7 @@ void checker_queries(struct checker *v)
             joins[r] = circuit_mul(v->c, joins[r], joins[r]);
     }
     circuit_set_point(v->c, v->batch[0]);
-    set_factors(v);
     set_classes(v);
-    for (uint32_t i = 0; i < v->key->set->queries; i++)
+    for (uint32_t i = 0; i < v->set->queries; i++)
         check(v, v->indices[i], joins);
 }

@@ -32,6 +32,9 @@ struct prv_leaf {
     const struct td_kb *publics;  /* borrowed: the segment's 58 (prover/machine/segment.h) */
 };
 
+/* pack30 of a hash. */
+void prv_span_limbs(struct td_p2_digest *out, const struct td_hash *hash);
+
 /* The nine public values of a leaf's or join's proof. */
 void prv_span_digest(struct td_p2_digest *out, const struct prv_span *span);
 

@@ -54,32 +54,36 @@ static void describe_relation(struct air *air)
         say_wire(f[RELATION_WIRE + i], f[RELATION_COUNT + i], x + PRV_EXT_DEGREE * i);
 }
 
-/* next sum = b^5 kept + w0 + w1 b + w2 b^2 + w3 b^3 + w4 b^4 */
+/* next sum = b^5 sum + w0 + w1 b + w2 b^2 + w3 b^3 + w4 b^4, without the sum in a first row */
 static void describe_weighing(struct air *air)
 {
-    static const char *const NAMES[WEIGHING_FIXED] = {"row", "count of row", "result",
-                                                      "count of result", "first"};
+    static const char *const NAMES[WEIGHING_FIXED] = {
+        "row", "count of row", "result", "count of result", "first", "load"};
     static const struct {
         uint32_t at;
         const char *name;
-    } GROUPS[] = {{WEIGHING_WORDS, "word"},    {WEIGHING_SUM, "sum"},
-                  {WEIGHING_KEPT, "kept"},     {WEIGHING_POINT, "point"},
-                  {WEIGHING_SQUARE, "square"}, {WEIGHING_FOURTH, "fourth"}};
+    } GROUPS[] = {{WEIGHING_WORDS, "word"},
+                  {WEIGHING_SUM, "sum"},
+                  {WEIGHING_POINT, "point"},
+                  {WEIGHING_SQUARE, "square"},
+                  {WEIGHING_FIFTH, "fifth"}};
     struct air_x f[WEIGHING_FIXED], x[WEIGHING_COLUMNS];
     fixed_columns(air, f, NAMES, WEIGHING_FIXED);
     for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++)
         main_columns(air, x + GROUPS[i].at, GROUPS[i].name, PRV_EXT_DEGREE);
 
     struct element b = element_at(x, WEIGHING_POINT), b2 = element_at(x, WEIGHING_SQUARE);
-    struct element b4 = element_at(x, WEIGHING_FOURTH), sum = element_at(x, WEIGHING_SUM);
-    struct element kept = element_at(x, WEIGHING_KEPT);
-    element_equal("one point", element_next(b), b);
+    struct element b5 = element_at(x, WEIGHING_FIFTH), sum = element_at(x, WEIGHING_SUM);
+    struct element b3 = element_mul(b, b2), b4 = element_mul(b2, b2);
+    element_zero("point is loaded",
+                 element_scale(element_sub(b, element_at(x, WEIGHING_WORDS)), f[WEIGHING_LOAD]));
+    element_zero("point stays",
+                 element_scale(element_sub(element_next(b), b), x_not(air_next(f[WEIGHING_LOAD]))));
     element_equal("square", b2, element_mul(b, b));
-    element_equal("fourth power", b4, element_mul(b2, b2));
-    element_equal("kept", kept, element_scale(sum, x_not(f[WEIGHING_FIRST])));
+    element_equal("fifth power", b5, element_mul(b2, b3));
 
-    const struct element powers[PRV_EXT_DEGREE] = {{{{0}}}, b, b2, element_mul(b, b2), b4};
-    struct element value = element_mul(element_mul(b, b4), kept);
+    const struct element powers[PRV_EXT_DEGREE] = {{{{0}}}, b, b2, b3, b4};
+    struct element value = element_scale(element_mul(b5, sum), x_not(f[WEIGHING_FIRST]));
     value.c[0] = x_add(value.c[0], x[WEIGHING_WORDS]);
     for (uint32_t i = 1; i < PRV_EXT_DEGREE; i++)
         value = element_add(value, element_scale(powers[i], x[WEIGHING_WORDS + i]));
@@ -87,8 +91,6 @@ static void describe_weighing(struct air *air)
 
     say_wire(f[WEIGHING_ROW], f[WEIGHING_ROW_COUNT], x + WEIGHING_WORDS);
     say_wire(f[WEIGHING_RESULT], f[WEIGHING_RESULT_COUNT], x + WEIGHING_SUM);
-    say_wire(air_constant(air, CIRCUIT_POINT), x_sub(air_constant(air, 0), air_first(air)),
-             x + WEIGHING_POINT);
 }
 
 /* A sponge overwrites the first 15 words and keeps the others; a node has the carried digest on

@@ -3,7 +3,7 @@
  *
  *     relation    a b + c + constant = d, in the extension: any of the four may be what is sought,
  *                 so that sums, differences, products and quotients are one row each
- *     weighing    a polynomial's value at one point for the whole table, five coefficients a row
+ *     weighing    a polynomial's value, five coefficients a row, at the point that was loaded last
  *     hash        a Poseidon2 permutation: of a sponge, or of a tree's node
  *
  *     WIRE   (number, five elements)      a value and all places that have it
@@ -31,7 +31,6 @@ enum circuit_bus { BUS_WIRE = 1, BUS_DIGEST };
 enum circuit_known {
     CIRCUIT_PUBLIC = 1 /* words 0 to 4; 5 to 8 follow, with a zero */,
     CIRCUIT_X = 3 /* the extension's generator: its conjugates would do in every relation */,
-    CIRCUIT_POINT /* where all weighing takes place */,
     CIRCUIT_FIRST_FREE
 };
 
@@ -54,17 +53,17 @@ enum weighing_fixed {
     WEIGHING_RESULT /* the sum that this row begins with, the last one's result */,
     WEIGHING_RESULT_COUNT,
     WEIGHING_FIRST /* of its polynomial */,
+    WEIGHING_LOAD /* its words are the point, from this row up to the next that loads one */,
     WEIGHING_FIXED
 };
 
 enum weighing_column {
     WEIGHING_WORDS,
     WEIGHING_SUM = WEIGHING_WORDS + PRV_EXT_DEGREE,
-    WEIGHING_KEPT = WEIGHING_SUM + PRV_EXT_DEGREE /* the sum, or 0 in a first row */,
-    WEIGHING_POINT = WEIGHING_KEPT + PRV_EXT_DEGREE,
+    WEIGHING_POINT = WEIGHING_SUM + PRV_EXT_DEGREE,
     WEIGHING_SQUARE = WEIGHING_POINT + PRV_EXT_DEGREE,
-    WEIGHING_FOURTH = WEIGHING_SQUARE + PRV_EXT_DEGREE,
-    WEIGHING_COLUMNS = WEIGHING_FOURTH + PRV_EXT_DEGREE
+    WEIGHING_FIFTH = WEIGHING_SQUARE + PRV_EXT_DEGREE,
+    WEIGHING_COLUMNS = WEIGHING_FIFTH + PRV_EXT_DEGREE
 };
 
 enum hash_fixed {

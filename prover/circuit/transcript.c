@@ -1,6 +1,6 @@
 /* What a proof says, in order, and the challenges drawn from it. */
 #include "base/core/assert.h"
-#include "prover/circuit/verify.h"
+#include "prover/circuit/verify_internal.h"
 
 #define HEADER_WORDS 2u /* magic, version and set */
 
@@ -57,7 +57,7 @@ static uint32_t draw_ext(struct checker *v)
     uint32_t first = parts[0];
     parts[0] = zero;
     uint32_t above = circuit_join(v->c, parts, PRV_EXT_DEGREE);
-    circuit_div(v->c, v->c->one, above);
+    circuit_invert(v->c, above);
     return circuit_add(v->c, above, first);
 }
 
@@ -90,42 +90,39 @@ static void say_elements(struct checker *v, const uint32_t *elements, uint32_t l
     say(v, wires, length, 0);
 }
 
-/* The circuit's nine public words are what the child put out: two limbs of each are its public
- * values, and below 2^16, or no proof would show them.  As numbers the words are below p: they are
- * a digest's. */
-static void read_publics(struct checker *v)
+/* Up to the heights, which end it. */
+static uint32_t header_words(const struct prv_machine *machine)
 {
-    uint32_t words[2 * PRV_EXT_DEGREE];
-    struct circuit *c = v->c;
-    uint32_t limb = circuit_constant(c, (struct td_kb){UINT32_C(1) << 16});
-    for (uint32_t i = 0; i < 2; i++)
-        circuit_split(c, CIRCUIT_PUBLIC + i, words + (size_t)PRV_EXT_DEGREE * i);
-    TD_ASSERT(v->key->machine->public_count == 2 * CIRCUIT_PUBLICS);
-    for (uint32_t i = 0; i < CIRCUIT_PUBLICS; i++) {
-        uint32_t *limbs = &v->publics[(size_t)2 * i]; /* set to the limbs' values by the caller */
-        limbs[0] = circuit_base(c, (struct td_kb){limbs[0]});
-        limbs[1] = circuit_base(c, (struct td_kb){limbs[1]});
-        circuit_relate(c, limbs[1], limb, limbs[0], words[i], (struct td_kb){0});
+    return HEADER_WORDS + TD_P2_DIGEST + 1 + machine->public_count;
+}
+
+bool circuit_proof_has_shape(struct td_bytes proof, const struct prv_machine *machine,
+                             const uint8_t *log_rows)
+{
+    const size_t first = header_words(machine);
+    if (proof.len / 4 < first + machine->chip_count)
+        return false;
+    for (uint32_t i = 0; i < machine->chip_count; i++) {
+        if (prv_load_le32(proof.ptr + 4 * (first + i)) != log_rows[i])
+            return false;
     }
+    return true;
 }
 
 static void read_header(struct checker *v)
 {
-    const struct prv_machine *machine = v->key->machine;
+    const struct prv_machine *machine = v->machine;
     uint32_t item[1 + TD_P2_DIGEST + AIR_PUBLIC_MAX + AIR_CHIPS_MAX], count = 0;
-    uint32_t skipped =
-        HEADER_WORDS + TD_P2_DIGEST + 1 + machine->public_count + machine->chip_count;
 
-    read_publics(v);
-    item[count++] = circuit_constant(v->c, (struct td_kb){v->key->set->id});
+    item[count++] = circuit_constant(v->c, (struct td_kb){v->set->id});
     for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        item[count++] = circuit_constant(v->c, v->key->id.e[i]);
+        item[count++] = v->child->key_id[i];
     for (uint32_t i = 0; i < machine->public_count; i++)
-        item[count++] = v->publics[i];
+        item[count++] = v->child->publics[i];
     for (uint32_t i = 0; i < machine->chip_count; i++)
         item[count++] = circuit_constant(v->c, (struct td_kb){v->shape.log_rows[i]});
     say_elements(v, item, count);
-    for (uint32_t i = 0; i < skipped; i++)
+    for (uint32_t i = 0; i < header_words(machine) + machine->chip_count; i++)
         (void)prv_wire_u32(&v->wire);
 }
 
@@ -147,12 +144,10 @@ static void read_exts(struct checker *v, uint32_t *out, uint32_t count)
     say(v, out, count * PRV_EXT_DEGREE, 0);
 }
 
-/* The key's root is a constant: a row of its own, whose permutation nobody asks for, has it. */
+/* The key's root as a digest: a row of its own, whose permutation nobody asks for, has it. */
 static uint32_t fixed_root(struct checker *v)
 {
-    uint32_t words[2 * PRV_EXT_DEGREE], digest = circuit_digest(v->c);
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        words[i] = circuit_constant(v->c, (struct td_kb){v->key->fixed_root.w[i]});
+    const uint32_t *words = v->child->fixed_root, digest = circuit_digest(v->c);
     uint32_t in[CIRCUIT_SEATS] = {0, 0, v->c->zero};
     in[0] = circuit_join(v->c, words, PRV_EXT_DEGREE);
     in[1] = circuit_join(v->c, words + PRV_EXT_DEGREE, TD_P2_DIGEST - PRV_EXT_DEGREE);
@@ -160,13 +155,19 @@ static uint32_t fixed_root(struct checker *v)
     return digest;
 }
 
-static void read_sums(struct checker *v)
+static void read_bus(struct checker *v)
 {
-    const struct prv_machine *machine = v->key->machine;
-    uint32_t sums[AIR_CHIPS_MAX], count = 0;
+    const struct prv_machine *machine = v->machine;
+    uint32_t sums[AIR_CHIPS_MAX] = {0}, count = 0;
     for (uint32_t i = 0; i < machine->chip_count; i++)
         count += v->shape.log_rows[i] != PRV_ABSENT && machine->chips[i].bus_count > 0;
-    read_exts(v, sums, count);
+    if (count > 0) {
+        work(v, v->set->pow_bus);
+        v->gamma = draw_ext(v);
+        v->bus_base = draw_ext(v);
+        v->roots[PRV_BUS] = read_root(v);
+        read_exts(v, sums, count);
+    }
     count = 0;
     for (uint32_t i = 0; i < machine->chip_count; i++) {
         bool speaks = v->shape.log_rows[i] != PRV_ABSENT && machine->chips[i].bus_count > 0;
@@ -176,22 +177,18 @@ static void read_sums(struct checker *v)
 
 void checker_transcript(struct checker *v)
 {
-    const struct prv_set *set = v->key->set;
+    const struct prv_set *set = v->set;
     v->roots[PRV_FIXED] = fixed_root(v);
     read_header(v);
     v->roots[PRV_MAIN] = read_root(v);
-    work(v, set->pow_bus);
-    v->gamma = draw_ext(v);
-    v->bus_base = draw_ext(v);
-    v->roots[PRV_BUS] = read_root(v);
-    read_sums(v);
+    read_bus(v);
     v->alpha = draw_ext(v);
     v->roots[PRV_QUOTIENT] = read_root(v);
     work(v, set->pow_point);
     v->z = draw_ext(v);
     read_exts(v, v->opened, v->shape.opened);
     work(v, set->pow_batch);
-    for (uint32_t i = 0; i < PRV_BATCHES; i++)
+    for (uint32_t i = 0; i < set->batches; i++)
         v->batch[i] = draw_ext(v);
     for (uint32_t r = 0; r < v->rounds.count; r++) {
         v->round_roots[r] = read_root(v);

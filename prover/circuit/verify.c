@@ -1,6 +1,5 @@
-#include "prover/circuit/verify.h"
-
 #include "base/core/assert.h"
+#include "prover/circuit/verify_internal.h"
 
 /* What tables of one height have in common. */
 struct height {
@@ -28,171 +27,235 @@ static struct height height_of(struct checker *v, uint32_t log_rows)
 
 /* ---- programs of chips, wires in place of values */
 
-static void set_shared(struct checker *v, const struct air_chip *chip, uint32_t *frame)
+static void set(struct checker *v, uint32_t slot, uint32_t wire)
 {
-    uint32_t power = v->gamma;
+    v->frame[slot] = (struct checker_term){wire, 0};
+}
+
+static uint32_t get(struct checker *v, uint32_t slot)
+{
+    const struct checker_term term = v->frame[slot];
+    TD_ASSERT(term.wire != 0);
+    if (term.times != 0)
+        set(v, slot, circuit_mul(v->c, term.wire, term.times));
+    return v->frame[slot].wire;
+}
+
+static void set_shared(struct checker *v, const struct air_chip *chip)
+{
+    memset(v->frame, 0, chip->frame.size * sizeof *v->frame);
     for (uint32_t i = 0; i < chip->constant_count; i++)
-        frame[chip->frame.constant + i] = circuit_constant(v->c, chip->constants[i]);
+        set(v, chip->frame.constant + i, circuit_constant(v->c, chip->constants[i]));
     for (uint32_t i = 0; i < chip->public_count; i++)
-        frame[chip->frame.publics + i] = v->publics[i];
-    frame[chip->frame.bus_base] = v->bus_base;
+        set(v, chip->frame.publics + i, v->child->publics[i]);
+    set(v, chip->frame.bus_base, v->bus_base);
     for (uint32_t i = 0; i < chip->tuple_max; i++) {
-        frame[chip->frame.power + i] = power;
-        if (i + 1u < chip->tuple_max)
-            power = circuit_mul(v->c, power, v->gamma);
+        if (v->powers[i] == 0)
+            v->powers[i] = i == 0 ? v->gamma : circuit_mul(v->c, v->powers[i - 1], v->gamma);
+        set(v, chip->frame.power + i, v->powers[i]);
     }
 }
 
-static void compute(struct checker *v, const struct air_op *op, uint32_t *frame)
+static void compute(struct checker *v, const struct air_op *op)
 {
-    uint32_t a = frame[op->a], b = frame[op->b];
+    struct circuit *c = v->c;
+    const bool swap = op->code == AIR_ADD && v->frame[op->b].times == 0;
+    const uint32_t a = get(v, swap ? op->b : op->a), other = swap ? op->a : op->b;
     TD_ASSERT(op->code <= AIR_MUL);
-    frame[op->to] = op->code == AIR_ADD   ? circuit_add(v->c, a, b)
-                    : op->code == AIR_SUB ? circuit_sub(v->c, a, b)
-                                          : circuit_mul(v->c, a, b);
+    if (op->code == AIR_MUL) {
+        const uint32_t b = get(v, other);
+        v->frame[op->to] = (struct checker_term){a, b};
+        return;
+    }
+    const struct checker_term b = v->frame[other];
+    const uint32_t times = b.times != 0 ? b.times : c->one;
+    TD_ASSERT(b.wire != 0);
+    set(v, op->to,
+        op->code == AIR_ADD ? circuit_mul_add(c, b.wire, times, a)
+                            : circuit_sub_mul(c, a, b.wire, times));
 }
 
-static uint32_t asserts_at(struct checker *v, const struct air_chip *chip, uint32_t *frame)
+static uint32_t asserts_at(struct checker *v, const struct air_chip *chip)
 {
     uint32_t combined = v->c->zero;
     for (uint32_t i = 0; i < chip->asserts.count; i++) {
         const struct air_op *op = &chip->asserts.ops[i];
         if (op->code == AIR_ZERO)
-            combined = circuit_mul_add(v->c, combined, v->alpha, frame[op->a]);
+            combined = circuit_mul_add(v->c, combined, v->alpha, get(v, op->a));
         else
-            compute(v, op, frame);
+            compute(v, op);
     }
     return combined;
 }
 
+/* ---- the edge */
+
+/* What the verifier requires of the public values alone. */
+static void check_edge(struct checker *v, const struct air_chip *edge)
+{
+    const struct air_op *op = edge->asserts.ops;
+    set_shared(v, edge);
+    for (uint32_t done = 0; done < edge->own_constraints; op++) {
+        if (op->code != AIR_ZERO) {
+            compute(v, op);
+            continue;
+        }
+        circuit_equal(v->c, get(v, op->a), v->c->zero);
+        done++;
+    }
+}
+
 /* All that the verifier itself says. */
-static uint32_t edge_balance(struct checker *v, const struct air_chip *edge, uint32_t *frame)
+static uint32_t edge_balance(struct checker *v, const struct air_chip *edge)
 {
     const struct air_op *op = edge->says.ops;
     uint32_t balance = v->c->zero;
-    set_shared(v, edge, frame);
+    set_shared(v, edge);
     for (uint32_t i = 0; i < edge->interaction_count; i++) {
         uint32_t count = 0;
         uint32_t sum = circuit_constant(v->c, (struct td_kb){edge->interactions[i].bus});
         for (uint32_t out = 0; out <= edge->interactions[i].length; op++) {
             if (op->code != AIR_OUT) {
-                compute(v, op, frame);
+                compute(v, op);
                 continue;
             }
-            if (out == 0) {
-                count = frame[op->a];
-                /* Else a denominator of 0 would leave the quotient open. */
-                TD_ASSERT(op->a < edge->constant_count && edge->constants[op->a].v != 0);
-            } else {
-                sum = circuit_mul_add(v->c, frame[edge->frame.power + out - 1], frame[op->a], sum);
-            }
+            if (out == 0)
+                count = get(v, op->a);
+            else
+                sum = circuit_mul_add(v->c, v->powers[out - 1], get(v, op->a), sum);
             out++;
         }
-        uint32_t below = circuit_sub(v->c, frame[edge->frame.bus_base], sum);
-        balance = circuit_add(v->c, balance, circuit_div(v->c, count, below));
+        balance = circuit_add_fraction(v->c, balance, count, circuit_sub(v->c, v->bus_base, sum));
     }
     return balance;
 }
 
 /* ---- tables */
 
-static void set_columns(struct checker *v, const struct air_chip *chip, uint32_t *frame,
-                        const uint32_t *opened)
+static void set_columns(struct checker *v, const struct air_chip *chip, const uint32_t *opened)
 {
     uint32_t plain = (uint32_t)chip->fixed_count + chip->main_count;
     for (uint32_t i = 0; i < plain; i++)
-        frame[chip->frame.fixed + i] = opened[i];
+        set(v, chip->frame.fixed + i, opened[i]);
     for (uint32_t i = 0; i < chip->bus_count; i++)
-        frame[chip->frame.bus + i] =
-            circuit_join(v->c, opened + plain + (size_t)PRV_EXT_DEGREE * i, PRV_EXT_DEGREE);
+        set(v, chip->frame.bus + i,
+            circuit_join(v->c, opened + plain + (size_t)PRV_EXT_DEGREE * i, PRV_EXT_DEGREE));
     opened += prv_chip_opened(chip);
     for (uint32_t i = 0; i < chip->next_count; i++) {
         uint32_t column = chip->next[i];
-        frame[chip->frame.next + i] =
+        set(v, chip->frame.next + i,
             column < plain ? opened[column]
                            : circuit_join(v->c, opened + plain + PRV_EXT_DEGREE * (column - plain),
-                                          PRV_EXT_DEGREE);
+                                          PRV_EXT_DEGREE));
     }
 }
 
 static void check_table(struct checker *v, uint32_t chip_index, const struct height *h,
-                        const uint32_t *opened, uint32_t *frame)
+                        const uint32_t *opened)
 {
-    const struct air_chip *chip = &v->key->machine->chips[chip_index];
-    set_shared(v, chip, frame);
-    set_columns(v, chip, frame, opened);
-    memcpy(frame + chip->frame.selector, h->selectors, sizeof h->selectors);
-    frame[chip->frame.share] = circuit_mul(v->c, v->sums[chip_index], h->share);
+    const struct air_chip *chip = &v->machine->chips[chip_index];
+    set_shared(v, chip);
+    set_columns(v, chip, opened);
+    for (uint32_t i = 0; i < AIR_SELECTOR_COUNT; i++)
+        set(v, chip->frame.selector + i, h->selectors[i]);
+    set(v, chip->frame.share, circuit_mul(v->c, v->sums[chip_index], h->share));
 
     const uint32_t *quotient = opened + prv_chip_opened(chip) - PRV_QUOTIENT_WIDTH;
     uint32_t q0 = circuit_join(v->c, quotient, PRV_EXT_DEGREE);
     uint32_t q1 = circuit_join(v->c, quotient + PRV_EXT_DEGREE, PRV_EXT_DEGREE);
     uint32_t q = circuit_mul_add(v->c, h->power, q1, q0);
-    circuit_relate(v->c, h->vanishing, q, v->c->zero, asserts_at(v, chip, frame),
-                   (struct td_kb){0});
+    circuit_relate(v->c, h->vanishing, q, v->c->zero, asserts_at(v, chip), (struct td_kb){0});
 }
 
-void checker_constraints(struct checker *v)
+/* Constraints at z, and the buses' balance. */
+static void check_constraints(struct checker *v)
 {
-    const struct prv_machine *machine = v->key->machine;
+    const struct prv_machine *machine = v->machine;
     const uint32_t *opened = v->opened;
-    struct height heights[PRV_HEIGHTS_MAX];
-    struct td_arena_mark mark = td_arena_mark(v->arena);
-    uint32_t *frame = TD_ARENA_NEW(v->arena, uint32_t, AIR_FRAME_MAX);
-    if (frame == NULL) {
-        v->c->full = true;
-        return;
-    }
+    struct height heights[PRV_HEIGHTS_MAX] = {{0}};
+    uint32_t balance = v->c->zero;
     for (uint32_t i = 0; i < v->shape.class_count; i++)
         heights[i] = height_of(v, v->shape.classes[i].log_rows);
-    uint32_t balance = machine->edge != NULL ? edge_balance(v, machine->edge, frame) : v->c->zero;
+    if (machine->edge != NULL) {
+        check_edge(v, machine->edge);
+        balance = edge_balance(v, machine->edge);
+    }
     for (uint32_t i = 0; i < machine->chip_count; i++) {
         uint32_t class = 0;
         if (v->shape.log_rows[i] == PRV_ABSENT)
             continue;
         while (v->shape.classes[class].log_rows != v->shape.log_rows[i])
             class ++;
-        check_table(v, i, &heights[class], opened, frame);
-        opened += prv_chip_opened(&machine->chips[i]) +
-                  prv_chip_opened_next(&machine->chips[i], v->key->set);
+        check_table(v, i, &heights[class], opened);
+        opened +=
+            prv_chip_opened(&machine->chips[i]) + prv_chip_opened_next(&machine->chips[i], v->set);
         balance = circuit_add(v->c, balance, v->sums[i]);
     }
     circuit_equal(v->c, balance, v->c->zero);
-    td_arena_rewind(v->arena, mark);
 }
 
 /* ---- all of it */
 
-bool checker_run(struct circuit *c, const struct prv_key *key, const uint8_t *log_rows,
-                 const struct td_kb *publics, struct td_bytes proof, struct td_arena *arena)
+static uint8_t fixed_log_rows(const struct circuit_child *child, uint32_t chip)
 {
-    struct checker *v = TD_ARENA_NEW(arena, struct checker, 1);
-    TD_ASSERT(key->set->whole && key->set->part_queries == 1 && !key->set->keccak);
-    TD_ASSERT(key->set->group % PRV_EXT_DEGREE == 0);
-    if (v == NULL)
-        return false;
-    *v = (struct checker){.c = c, .arena = arena, .key = key};
-    v->wire = (struct prv_wire){.at = proof.ptr, .end = proof.ptr + proof.len};
-    if (!prv_shape_init(&v->shape, key, log_rows))
-        return false;
-    prv_rounds_init(&v->rounds, &v->shape, key->set->log_blowup);
-    v->opened = TD_ARENA_NEW(arena, uint32_t, v->shape.opened);
-    v->indices = TD_ARENA_NEW(arena, uint32_t, key->set->queries);
-    if (v->opened == NULL || v->indices == NULL)
-        return false;
-    struct prv_ext words[2] = {{{{0}}}};
-    for (uint32_t i = 0; i < key->machine->public_count && publics != NULL; i++) {
-        uint32_t word = i / 2;
-        struct td_kb *to = &words[word / PRV_EXT_DEGREE].c[word % PRV_EXT_DEGREE];
-        struct td_kb limb = {i % 2 == 0 ? 1 : UINT32_C(1) << 16};
-        v->publics[i] = publics[i].v;
-        *to = td_kb_add(*to, td_kb_mul(publics[i], limb));
+    return child->machine->chips[chip].fixed_count > 0 ? child->log_rows[chip] : PRV_ABSENT;
+}
+
+_Static_assert(1 + 3 * TD_P2_DIGEST + AIR_CHIPS_MAX <= CIRCUIT_SPONGE_MAX, "a key fits a sponge");
+
+void circuit_key_id(struct circuit *c, struct circuit_child *child)
+{
+    uint32_t elements[CIRCUIT_SPONGE_MAX], count = 0;
+    elements[count++] = circuit_constant(c, (struct td_kb){child->set->id});
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        elements[count++] = circuit_constant(c, child->machine->digest.e[i]);
+    for (uint32_t i = 0; i < child->machine->chip_count; i++)
+        elements[count++] = circuit_constant(c, (struct td_kb){fixed_log_rows(child, i)});
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++, count += 2)
+        circuit_limbs(c, child->fixed_root[i], elements + count);
+    circuit_sponge(c, TD_P2_VK, elements, count);
+    circuit_squeeze(c, child->key_id);
+}
+
+static bool set_shape(struct checker *v)
+{
+    struct prv_key key = {.machine = v->machine, .set = v->set};
+    for (uint32_t i = 0; i < v->machine->chip_count; i++) {
+        key.fixed_log_rows[i] = fixed_log_rows(v->child, i);
+        if (v->machine->chips[i].fixed_count > 0 && key.fixed_log_rows[i] == PRV_ABSENT)
+            return false;
     }
-    c->values[CIRCUIT_PUBLIC] = words[0];
-    c->values[CIRCUIT_PUBLIC + 1] = words[1];
-    checker_transcript(v);
-    checker_constraints(v);
-    checker_queries(v);
-    circuit_close(c);
-    return true;
+    return prv_shape_init(&v->shape, &key, v->child->log_rows);
+}
+
+_Static_assert(sizeof(struct checker) + 64 <= CIRCUIT_VERIFY_BYTES, "the scratch suffices");
+
+void circuit_verify(struct circuit *c, const struct circuit_child *child, struct td_arena *scratch)
+{
+    const struct prv_set *set = child->set;
+    struct td_arena_mark mark = td_arena_mark(scratch);
+    struct checker *v = TD_ARENA_NEW(scratch, struct checker, 1);
+    TD_ASSERT(set->whole && set->part_queries == 1 && !set->keccak);
+    TD_ASSERT(set->group % PRV_EXT_DEGREE == 0);
+    if (v == NULL) {
+        circuit_fail(c, TD_E_NOMEM);
+        return;
+    }
+    v->c = c;
+    v->child = child;
+    v->machine = child->machine;
+    v->set = set;
+    v->gamma = v->bus_base = c->zero; /* a machine without buses draws neither */
+    /* C allows no arithmetic on NULL. */
+    v->wire.at = child->proof.len > 0 ? child->proof.ptr : (const uint8_t *)"";
+    v->wire.end = v->wire.at + child->proof.len;
+    if (set_shape(v)) {
+        prv_rounds_init(&v->rounds, &v->shape, set->log_blowup);
+        checker_transcript(v);
+        check_constraints(v);
+        checker_queries(v);
+    } else {
+        circuit_fail(c, TD_E_RANGE);
+    }
+    td_arena_rewind(scratch, mark);
 }

@@ -1,125 +1,47 @@
-/* prover/circuit: a proof's verifier as tables.
- * Method: a small run's proof is checked by a circuit; its tables must satisfy the trace checker
- * when the proof is valid and not when any word of it is changed.  Then a circuit of a few dozen
- * rows that has every kind of row: no cell of it may be changed, but for those that nothing reads.
- */
+/* prover/circuit: the machine's tables and the gadgets that circuits are made of.
+ * Method: circuits of a few dozen rows go to the trace checker.  In one that has every kind of row
+ * no cell may be changed, but for those that nothing reads; forged witnesses are consistent but for
+ * the one rule that must catch them. */
 #include <criterion/criterion.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "prover/air/check.h"
-#include "prover/circuit/verify.h"
-#include "prover/stark/verify.h"
-#include "tests/prover/child.h"
+#include "tests/prover/circuit/toy.h"
 
-#define ROOM ((size_t)4 << 30) /* address space */
-#define CHANGES 48u
+static const uint8_t LOG_ROWS[CIRCUIT_TABLES] = {8, 6, 6};
 
 struct fixture {
     struct circuit_machine machine;
-    struct td_arena arena, scratch;
+    struct td_arena arena;
+    struct circuit c;
+    struct air_fault fault;
+    uint32_t words[CIRCUIT_PUBLICS]; /* wires of the public values */
 };
 
 static void fixture_init(struct fixture *f)
 {
-    cr_assert_eq(td_mem_arena_new(&f->arena, ROOM), TD_OK);
-    cr_assert_eq(td_mem_arena_new(&f->scratch, ROOM), TD_OK);
-    circuit_machine_init(&f->machine, &f->scratch, &f->arena);
-}
-
-static void fixture_free(struct fixture *f)
-{
-    td_mem_arena_free(&f->arena);
-    td_mem_arena_free(&f->scratch);
-}
-
-static void publics_of(const struct circuit *c, struct td_kb publics[CIRCUIT_PUBLICS])
-{
-    for (uint32_t i = 0; i < CIRCUIT_PUBLICS; i++)
-        publics[i] = circuit_value(c, CIRCUIT_PUBLIC + i / PRV_EXT_DEGREE).c[i % PRV_EXT_DEGREE];
-}
-
-/* ---- a whole verifier */
-
-/* Do the tables of this proof's circuit hold?  Its fixed columns are the circuit's own. */
-static bool holds(struct fixture *f, const struct child *child, const struct prv_final *final,
-                  struct td_bytes proof, struct air_fault *fault)
-{
-    struct td_arena_mark mark = td_arena_mark(&f->arena);
-    struct td_kb publics[CIRCUIT_PUBLICS];
-    struct prv_table main[CIRCUIT_TABLES];
-    struct circuit c;
-    cr_assert(circuit_init(&c, &f->arena));
-    cr_assert(checker_run(&c, &child->program.key, child->log_rows, child->run.trace.publics, proof,
-                          &f->arena));
-    cr_assert_eq(circuit_main(main, &c, &f->arena), TD_OK);
-    publics_of(&c, publics);
-    bool good =
-        air_trace_check(&f->machine.machine, final->fixed, main, publics, &f->scratch, fault);
-    td_arena_rewind(&f->arena, mark);
-    return good;
-}
-
-static void expect_final_proof(const struct child *child, const struct prv_final *final)
-{
-    struct td_kb publics[CIRCUIT_PUBLICS];
-    struct prv_program program;
-    struct td_arena arena, scratch;
-    struct td_bytes proof;
-    cr_assert_eq(td_mem_arena_new(&arena, ROOM), TD_OK);
-    cr_assert_eq(td_mem_arena_new(&scratch, PRV_VERIFY_BYTES), TD_OK);
-    struct prv_job job = {.arena = &arena};
-    cr_assert_eq(prv_program_init(&program, &final->machine.machine,
-                                  prv_set_get(PRV_SET_TEST_FINAL), final->fixed, &job),
-                 TD_OK);
-    cr_assert_eq(prv_final_prove(&proof, publics, final, &program, child->run.trace.publics,
-                                 child->proof, &job),
-                 TD_OK);
-    for (uint32_t i = 0; i < CIRCUIT_PUBLICS; i++)
-        cr_expect_eq(publics[i].v, child->run.trace.output[i] % TD_KB_P, "word %u", i);
-    cr_expect_eq(prv_verify(&program.key, publics, proof, &scratch), PRV_VALID);
-    publics[8] = td_kb_add(publics[8], (struct td_kb){1});
-    cr_expect_eq(prv_verify(&program.key, publics, proof, &scratch), PRV_OTHER_PUBLIC);
-    td_mem_arena_free(&arena);
+    struct td_arena scratch;
+    cr_assert_eq(td_mem_arena_new(&f->arena, (size_t)256 << 20), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+    circuit_machine_init(&f->machine, &scratch, &f->arena);
     td_mem_arena_free(&scratch);
 }
 
-/* One bit of a word, from behind the header to the end. */
-static void expect_changes_to_break(struct fixture *f, const struct child *child,
-                                    const struct prv_final *final)
+/* A new circuit whose public values are `first`, 2, 3, .. */
+static struct circuit *begin(struct fixture *f, uint32_t first)
 {
-    const size_t words = child->proof.len / 4, header = 2 + 9 + 1 + 18 + PRV_TABLE_COUNT;
-    uint8_t *changed = malloc(child->proof.len);
-    struct air_fault fault;
-    for (uint32_t i = 0; i < CHANGES; i++) {
-        /* Half of them among what is said before the queries, which is a tenth. */
-        size_t span = i % 2 == 0 ? words - header : (words - header) / 10;
-        size_t at = 4 * (header + (size_t)i * span / CHANGES + i % 5);
-        memcpy(changed, child->proof.ptr, child->proof.len);
-        changed[at] ^= 1;
-        cr_expect_not(holds(f, child, final, td_bytes_of(changed, child->proof.len), &fault),
-                      "word %zu", at / 4);
-    }
-    free(changed);
+    cr_assert(circuit_init(&f->c, LOG_ROWS, &f->arena));
+    for (uint32_t i = 0; i < CIRCUIT_PUBLICS; i++)
+        f->words[i] = circuit_base(&f->c, (struct td_kb){i == 0 ? first : i + 1});
+    circuit_publish(&f->c, f->words);
+    return &f->c;
 }
 
-Test(prover_circuit, checks_a_proof_and_every_word_of_it)
+static bool holds(struct fixture *f)
 {
-    struct fixture f;
-    struct child child;
-    struct prv_final final;
-    struct air_fault fault = {""};
-    fixture_init(&f);
-    child_init(&child, getenv("TD_GUEST_HELLO"));
-    struct prv_job job = {.arena = &f.arena};
-    cr_assert_eq(prv_final_init(&final, &child.program.key, child.log_rows, &job), TD_OK);
-    cr_assert(holds(&f, &child, &final, child.proof, &fault), "%s", fault.text);
-    expect_changes_to_break(&f, &child, &final);
-    expect_final_proof(&child, &final);
-    child_free(&child);
-    fixture_free(&f);
+    cr_assert_eq(circuit_close(&f->c), TD_OK);
+    f->fault.text[0] = '\0';
+    return toy_holds(&f->machine, &f->c, NULL, &f->arena, &f->fault);
 }
 
 /* ---- every cell */
@@ -145,26 +67,24 @@ static void make_hashes(struct circuit *c, const uint32_t wires[CIRCUIT_SEATS])
     circuit_hash_row(c, TD_P2_ROW_LEAF, wires, 15);
     circuit_join_right(c, inner, node);
     circuit_is_digest(c, end);
-    (void)root;
 }
 
-static void make_small(struct circuit *c)
+static void make_small(struct circuit *c, const uint32_t *words)
 {
-    uint32_t words[2 * PRV_EXT_DEGREE], bits[CIRCUIT_BITS];
-    c->values[CIRCUIT_PUBLIC] = (struct prv_ext){{{1}, {2}, {3}, {4}, {TD_KB_P - 1}}};
-    c->values[CIRCUIT_PUBLIC + 1] = (struct prv_ext){{{6}, {7}, {8}, {9}}};
-    circuit_split(c, CIRCUIT_PUBLIC, words);
-    circuit_split(c, CIRCUIT_PUBLIC + 1, words + PRV_EXT_DEGREE);
-    circuit_bits(c, words[4], bits);
+    uint32_t bits[CIRCUIT_BITS];
+    circuit_bits(c, words[0], bits);
     uint32_t a = circuit_join(c, words, 4), b = circuit_join(c, words + 3, 5);
     uint32_t q = circuit_div(c, a, b), chosen = circuit_choose(c, bits[0], a, q);
     circuit_equal(c, circuit_mul(c, q, b), a);
-    circuit_set_point(c, circuit_sub(c, b, chosen));
-    const uint32_t rows[] = {a, b, q, a};
-    circuit_equal(c, circuit_weigh(c, rows, 4), circuit_weigh(c, rows, 4));
-    circuit_equal(c, circuit_weigh(c, rows, 1), circuit_weigh(c, rows + 3, 1));
+    const uint32_t rows[] = {a, b, q, a}, points[] = {circuit_sub(c, b, chosen), q};
+    for (uint32_t i = 0; i < 2; i++) {
+        circuit_set_point(c, points[i]);
+        uint32_t all = circuit_weigh(c, rows, 4);
+        circuit_equal(c, all, circuit_weigh(c, rows, 4));
+        uint32_t one = circuit_weigh(c, rows, 1);
+        circuit_equal(c, one, circuit_weigh(c, rows + 3, 1));
+    }
     make_hashes(c, rows);
-    circuit_close(c);
 }
 
 /* Of a sponge's row it does not matter on which side a node would have been. */
@@ -177,81 +97,161 @@ static bool is_free(const struct circuit *c, uint32_t table, uint32_t column, ui
 Test(prover_circuit, no_cell_may_be_changed)
 {
     static const uint32_t BY[] = {1, 1u << 16, TD_KB_P / 2};
-    static const uint32_t COLUMNS[] = {RELATION_COLUMNS, WEIGHING_COLUMNS, HASH_COLUMNS};
     struct prv_table fixed[CIRCUIT_TABLES], main[CIRCUIT_TABLES];
     struct td_kb publics[CIRCUIT_PUBLICS];
-    struct air_fault fault = {""};
     struct fixture f;
-    struct circuit c;
     uint32_t changed = 0;
     fixture_init(&f);
-    cr_assert(circuit_init(&c, &f.arena));
-    make_small(&c);
-    cr_assert_eq(circuit_fixed(fixed, &c, &f.arena), TD_OK);
-    cr_assert_eq(circuit_main(main, &c, &f.arena), TD_OK);
-    publics_of(&c, publics);
+    struct circuit *c = begin(&f, TD_KB_P - 1);
+    make_small(c, f.words);
+    cr_assert(holds(&f), "%s", f.fault.text);
+    cr_assert(circuit_tables_new(fixed, LOG_ROWS, PRV_FIXED, &f.arena));
+    cr_assert(circuit_tables_new(main, LOG_ROWS, PRV_MAIN, &f.arena));
+    cr_assert(circuit_fixed(fixed, c, &f.arena));
+    circuit_main(main, c, NULL);
+    circuit_publics(publics, c);
     const struct prv_machine *machine = &f.machine.machine;
-    cr_assert(air_trace_check(machine, fixed, main, publics, &f.scratch, &fault), "%s", fault.text);
     for (uint32_t t = 0; t < CIRCUIT_TABLES; t++) {
-        for (uint32_t column = 0; column < COLUMNS[t]; column++) {
+        for (uint32_t column = 0; column < machine->chips[t].main_count; column++) {
             /* The cubes of one permutation are those of all. */
             uint32_t step = t == CIRCUIT_HASH && column >= HASH_CUBE ? 5 : 1;
-            for (uint32_t row = 0; row < c.counts[t]; row += step) {
+            for (uint32_t row = 0; row < c->counts[t]; row += step) {
                 uint32_t *cell = main[t].columns + ((size_t)column << main[t].log_rows) + row;
                 uint32_t old = *cell;
                 *cell = td_kb_raw_add(old, BY[changed++ % 3]);
-                bool good = air_trace_check(machine, fixed, main, publics, &f.scratch, &fault);
-                cr_expect_eq(good, is_free(&c, t, column, row), "table %u, column %u, row %u", t,
+                bool good = air_trace_check(machine, fixed, main, publics, &f.arena, &f.fault);
+                cr_expect_eq(good, is_free(c, t, column, row), "table %u, column %u, row %u", t,
                              column, row);
                 *cell = old;
             }
         }
     }
     cr_expect_gt(changed, 3000, "%u cells", changed);
-    fixture_free(&f);
+    td_mem_arena_free(&f.arena);
 }
 
-/* ---- parts */
+/* ---- the point of weighing */
+
+/* All sums and results anew, each row at the point that it names. */
+static void weigh_again(struct circuit *c)
+{
+    struct prv_ext sum = prv_ext_of_u32(0);
+    for (uint32_t i = 0; i < c->counts[CIRCUIT_WEIGHING]; i++) {
+        struct circuit_weighing *row = &c->weighings[i];
+        row->sum = sum;
+        if (row->result != 0)
+            c->values[row->result] = sum;
+        sum = row->first ? prv_ext_of_u32(0) : sum;
+        for (uint32_t k = PRV_EXT_DEGREE; k-- > 0;) {
+            sum = prv_ext_mul(sum, c->values[row->point]);
+            sum.c[0] = td_kb_add(sum.c[0], c->values[row->row].c[k]);
+        }
+    }
+    c->sum = sum;
+}
+
+/* Rows 0 to 3 are one child's, from 4 on another's; 0 and 4 load their points. */
+Test(prover_circuit, a_child_is_weighed_at_its_own_point)
+{
+    static const struct {
+        uint32_t first, end; /* rows that take the first child's point */
+        const char *caught;
+    } CASES[] = {
+        {0, 0, NULL}, {4, 64, "point is loaded"}, {5, 64, "point stays"}, {6, 7, "point stays"}};
+    struct fixture f;
+    fixture_init(&f);
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        struct circuit *c = begin(&f, 1);
+        uint32_t points[2];
+        for (uint32_t child = 0; child < 2; child++) {
+            points[child] = circuit_join(c, f.words + child, PRV_EXT_DEGREE);
+            circuit_set_point(c, points[child]);
+            circuit_weigh(c, f.words, 3);
+        }
+        cr_assert_eq(circuit_close(c), TD_OK);
+        for (uint32_t row = CASES[i].first; row < CASES[i].end && row < c->counts[CIRCUIT_WEIGHING];
+             row++)
+            c->weighings[row].point = points[0];
+        c->point = c->weighings[c->counts[CIRCUIT_WEIGHING] - 1].point;
+        weigh_again(c);
+        cr_expect_eq(holds(&f), CASES[i].caught == NULL, "case %zu: %s", i, f.fault.text);
+        if (CASES[i].caught != NULL)
+            cr_expect_not_null(strstr(f.fault.text, CASES[i].caught), "%s", f.fault.text);
+    }
+    td_mem_arena_free(&f.arena);
+}
+
+/* ---- gadgets */
 
 /* A number above p has the bits of another one: only those below it are taken. */
-Test(prover_circuit, an_element_has_one_set_of_bits)
+Test(prover_circuit, an_element_has_one_pair_of_limbs)
+{
+    static const uint32_t VALUES[] = {0,           1,          (1u << 24) - 2, (1u << 24) - 1,
+                                      TD_KB_P - 2, TD_KB_P - 1};
+    struct fixture f;
+    fixture_init(&f);
+    for (size_t i = 0; i < sizeof VALUES / sizeof VALUES[0]; i++) {
+        uint32_t limbs[2];
+        struct circuit *c = begin(&f, VALUES[i]);
+        circuit_limbs(c, f.words[0], limbs);
+        cr_expect_eq(circuit_value(c, limbs[0]).c[0].v, VALUES[i] & UINT16_MAX);
+        cr_expect_eq(circuit_value(c, limbs[1]).c[0].v, VALUES[i] >> 16);
+        cr_expect(holds(&f), "%s", f.fault.text);
+        /* The same with the bits of VALUES[i] + p, where those are 31. */
+        c = begin(&f, VALUES[i]);
+        c->values[f.words[0]] = prv_ext_of_u32(VALUES[i] + TD_KB_P);
+        circuit_limbs(c, f.words[0], limbs);
+        c->values[f.words[0]] = prv_ext_of_u32(VALUES[i]);
+        cr_expect_not(holds(&f), "%u + p", VALUES[i]);
+    }
+    td_mem_arena_free(&f.arena);
+}
+
+/* A denominator of the edge is zero once in 2^155 proofs, so the gadget stands for the edge. */
+Test(prover_circuit, zero_over_zero_has_no_witness)
 {
     struct fixture f;
     fixture_init(&f);
-    static const uint32_t VALUES[] = {0,           1,          (1u << 24) - 2, (1u << 24) - 1,
-                                      TD_KB_P - 2, TD_KB_P - 1};
-    for (size_t i = 0; i < sizeof VALUES / sizeof VALUES[0]; i++) {
-        struct prv_table fixed[CIRCUIT_TABLES], main[CIRCUIT_TABLES];
-        struct td_kb publics[CIRCUIT_PUBLICS] = {{VALUES[i]}};
-        struct air_fault fault = {""};
-        struct circuit c;
-        uint32_t words[2 * PRV_EXT_DEGREE], bits[CIRCUIT_BITS], sum = 0;
-        cr_assert(circuit_init(&c, &f.arena));
-        c.values[CIRCUIT_PUBLIC] = prv_ext_of_u32(VALUES[i]);
-        circuit_split(&c, CIRCUIT_PUBLIC, words);
-        circuit_split(&c, CIRCUIT_PUBLIC + 1, words + PRV_EXT_DEGREE);
-        circuit_bits(&c, words[0], bits);
-        circuit_set_point(&c, c.one);
-        for (uint32_t k = 0; k < CIRCUIT_BITS; k++)
-            sum |= circuit_value(&c, bits[k]).c[0].v << k;
-        cr_expect_eq(sum, VALUES[i]);
-        cr_assert_eq(circuit_fixed(fixed, &c, &f.arena), TD_OK);
-        cr_assert_eq(circuit_main(main, &c, &f.arena), TD_OK);
-        cr_expect(air_trace_check(&f.machine.machine, fixed, main, publics, &f.scratch, &fault),
-                  "%s", fault.text);
-        /* The same with the bits of VALUES[i] + p, where those are 31. */
-        struct circuit other;
-        cr_assert(circuit_init(&other, &f.arena));
-        other.values[CIRCUIT_PUBLIC] = prv_ext_of_u32(VALUES[i]);
-        circuit_split(&other, CIRCUIT_PUBLIC, words);
-        circuit_split(&other, CIRCUIT_PUBLIC + 1, words + PRV_EXT_DEGREE);
-        other.values[words[0]] = prv_ext_of_u32(VALUES[i] + TD_KB_P);
-        circuit_bits(&other, words[0], bits);
-        other.values[words[0]] = prv_ext_of_u32(VALUES[i]);
-        circuit_set_point(&other, other.one);
-        cr_assert_eq(circuit_main(main, &other, &f.arena), TD_OK);
-        cr_expect_not(air_trace_check(&f.machine.machine, fixed, main, publics, &f.scratch, &fault),
-                      "%u + p", VALUES[i]);
+    struct circuit *c = begin(&f, 1);
+    uint32_t sum = circuit_add_fraction(c, f.words[1], c->zero, f.words[2]);
+    cr_expect(prv_ext_eq(circuit_value(c, sum), prv_ext_of_u32(2)));
+    cr_expect(holds(&f), "%s", f.fault.text);
+
+    /* A plain quotient would be the prover's to choose. */
+    c = begin(&f, 1);
+    c->values[circuit_div(c, c->zero, c->zero)] = prv_ext_of_u32(77);
+    cr_expect(holds(&f), "%s", f.fault.text);
+
+    for (uint32_t chosen = 0; chosen < 2; chosen++) {
+        c = begin(&f, 1);
+        const uint32_t first = c->wire_count;
+        circuit_add_fraction(c, c->zero, c->zero, c->zero);
+        c->values[first] = prv_ext_of_u32(77 * chosen);
+        cr_expect_not(holds(&f));
     }
-    fixture_free(&f);
+    td_mem_arena_free(&f.arena);
+}
+
+Test(prover_circuit, too_many_rows_are_an_error)
+{
+    struct fixture f;
+    fixture_init(&f);
+    for (uint32_t t = 0; t < CIRCUIT_TABLES; t++) {
+        struct circuit *c = begin(&f, 1);
+        circuit_set_point(c, c->one);
+        /* So many that the wires run out too. */
+        for (uint32_t i = 0; i < 2 * c->wire_max; i++) {
+            if (t == CIRCUIT_RELATION) {
+                circuit_add(c, c->one, c->one);
+            } else if (t == CIRCUIT_WEIGHING) {
+                circuit_weigh(c, f.words, 1);
+            } else {
+                circuit_hash_row(c, TD_P2_ROW_LEAF, f.words, 5);
+                circuit_drawn(c);
+            }
+        }
+        cr_expect_eq(circuit_close(c), TD_E_LIMIT);
+        cr_expect_eq(c->counts[t], (1u << LOG_ROWS[t]) - 2);
+    }
+    td_mem_arena_free(&f.arena);
 }

@@ -1,0 +1,36 @@
+#include "base/core/memory.h"
+#include "prover/circuit/keys.h"
+#include "prover/segment/catalogue.h"
+
+_Static_assert(PRV_CATALOGUE_COUNT <= PRV_LEAVES_MAX, "W has a place for every shape");
+
+void prv_aggregation_params_init(struct prv_aggregation_params *out,
+                                 const struct prv_machine *segment_machine)
+{
+    /* Relation, weighing, hash: the least that hold each circuit.  Only final's weighing is taller,
+     * because a third height would cost L1 one more fold. */
+    *out = (struct prv_aggregation_params){.segment_machine = segment_machine,
+                                           .shape_count = PRV_CATALOGUE_COUNT,
+                                           .sets = {prv_set_get(PRV_SET_BASE),
+                                                    prv_set_get(PRV_SET_RECURSION),
+                                                    prv_set_get(PRV_SET_FINAL)},
+                                           .log_rows = {[PRV_LAYER_SPAN] = {19, 18, 18},
+                                                        [PRV_LAYER_LAST] = {17, 15, 16},
+                                                        [PRV_LAYER_FINAL] = {15, 14, 14}}};
+    for (uint32_t i = 0; i < PRV_CATALOGUE_COUNT; i++)
+        memcpy(out->shapes[i], PRV_CATALOGUE[i], PRV_TABLE_COUNT);
+}
+
+enum td_error prv_aggregation_init(struct prv_aggregation *out,
+                                   const struct prv_machine *segment_machine,
+                                   struct td_arena *arena)
+{
+    struct prv_aggregation_params params;
+    prv_aggregation_params_init(&params, segment_machine);
+    enum td_error err = prv_aggregation_init_with(out, &params, arena);
+    for (uint32_t i = 0; i < PRV_CIRCUIT_COUNT && err == TD_OK; i++) {
+        if (i < params.shape_count || i >= PRV_CIRCUIT_JOIN)
+            prv_aggregation_set_root(out, i, &PRV_STORED_KEYS.circuits[i].root);
+    }
+    return err;
+}

@@ -1,0 +1,53 @@
+/* State of one verifier in a circuit.  Files by concern: transcript.c what was said and drawn,
+ * verify.c the constraints at z, queries.c trees and folds.  Each follows its twin of prover/stark.
+ */
+#pragma once
+
+#include "prover/circuit/verify.h"
+#include "prover/stark/fold.h"
+#include "prover/stark/wire.h"
+
+/* A value of a chip's frame: a wire, or the product of two that no row has computed yet, so that a
+ * sum which reads it can do both in one row. */
+struct checker_term {
+    uint32_t wire, times; /* times 0: no product */
+};
+
+struct checker {
+    struct circuit *c;
+    const struct circuit_child *child;
+    const struct prv_machine *machine;
+    const struct prv_set *set;
+    struct prv_shape shape;
+    struct prv_rounds rounds;
+    struct prv_wire wire; /* the proof; at its end all is 0 */
+
+    /* Transcript: what the last permutation ended in, and how much of it was drawn. */
+    bool said;
+    uint32_t drawn, next, words[TD_P2_RATE];
+
+    /* Wires from here on; digests for roots. */
+    uint32_t gamma, bus_base, alpha, z, batch[PRV_BATCHES_MAX], betas[PRV_LOG_ROWS_MAX];
+    uint32_t powers[AIR_TUPLE_MAX]; /* gamma, gamma^2, .. */
+    uint32_t roots[PRV_TREE_COUNT], round_roots[PRV_LOG_ROWS_MAX];
+    uint32_t sums[AIR_CHIPS_MAX], last[1u << PRV_LOG_FINAL];
+    uint32_t opened[2u << PRV_LOG_OPENED]; /* table by table */
+    uint32_t indices[PRV_QUERIES_MAX];     /* elements whose low bits are positions */
+    uint32_t factors[PRV_GROUPS_MAX];      /* weights of groups; 0 until one is needed */
+    struct checker_class {
+        uint32_t z;                  /* or g z */
+        uint32_t here_sum, next_sum; /* of what is opened, weighed */
+    } classes[PRV_HEIGHTS_MAX];
+    uint32_t row[1u << PRV_LOG_OPENED]; /* of the class in hand */
+    struct checker_term frame[AIR_FRAME_MAX];
+};
+
+/* The next element of the proof. */
+struct td_kb checker_read(struct checker *v);
+/* A new wire of the next `count` <= 5 elements; nothing is said of the places behind them. */
+uint32_t checker_read_wire(struct checker *v, uint32_t count);
+
+/* Header to queries: fills all of *v up to `indices`, but `powers`. */
+void checker_transcript(struct checker *v);
+/* Trees and folds at every queried position. */
+void checker_queries(struct checker *v);

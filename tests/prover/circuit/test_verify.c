@@ -1,0 +1,198 @@
+/* prover/circuit/verify.h: the circuit and the C verifier accept the same proofs.
+ * Method: proofs of the toy machine, honest, changed word by word, and made by provers that cheat
+ * in one step and are consistent in all others, so that exactly one check can catch each. */
+#include <criterion/criterion.h>
+#include <string.h>
+
+#include "base/host/mem.h"
+#include "prover/circuit/verify.h"
+#include "prover/stark/verify.h"
+#include "tests/prover/circuit/toy.h"
+#include "tests/prover/mutate.h"
+
+static const uint8_t LOG_ROWS[CIRCUIT_TABLES] = {13, 9, 11};
+
+struct fixture {
+    struct toy toy;
+    struct circuit_machine machine;
+    struct prv_program program;
+    struct prv_key key; /* that the verifiers have */
+    struct td_kb publics[PRV_PUBLIC_COUNT];
+    struct prv_table fixed[TOY_SHAPE_COUNT][CIRCUIT_TABLES];
+    struct air_fault fault;
+};
+
+static void build(struct circuit *c, struct fixture *f, uint32_t shape, struct td_bytes proof)
+{
+    const bool blank = proof.ptr == NULL;
+    struct circuit_child child = {.machine = &f->toy.machine,
+                                  .set = f->key.set,
+                                  .log_rows = TOY_SHAPES[shape],
+                                  .proof = proof};
+    cr_assert(circuit_init(c, LOG_ROWS, &f->toy.arena));
+    c->blank = blank;
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        child.fixed_root[i] = circuit_base(c, (struct td_kb){blank ? 0 : f->key.fixed_root.w[i]});
+    for (uint32_t i = 0; i < PRV_PUBLIC_COUNT; i++)
+        child.publics[i] = circuit_base(c, (struct td_kb){blank ? 0 : f->publics[i].v});
+    circuit_key_id(c, &child);
+    circuit_verify(c, &child, &f->toy.arena);
+    circuit_publish(c, child.key_id);
+    cr_assert_eq(circuit_close(c), TD_OK);
+}
+
+/* Fixed columns come from circuits without values. */
+static void set_verifiers(struct fixture *f, const struct prv_set *set)
+{
+    f->key = f->program.key;
+    f->key.set = set;
+    for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++) {
+        struct circuit c;
+        build(&c, f, shape, (struct td_bytes){0});
+        cr_assert(circuit_tables_new(f->fixed[shape], LOG_ROWS, PRV_FIXED, &f->toy.arena));
+        cr_assert(circuit_fixed(f->fixed[shape], &c, &f->toy.arena));
+    }
+}
+
+static void fixture_init(struct fixture *f)
+{
+    struct td_arena scratch;
+    toy_init(&f->toy);
+    cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+    circuit_machine_init(&f->machine, &scratch, &f->toy.arena);
+    td_mem_arena_free(&scratch);
+    for (uint32_t i = 0; i < PRV_PUBLIC_COUNT; i++)
+        f->publics[i].v = i == PRV_PUBLIC_HALTED ? 0 : 100 + i;
+    toy_program(&f->program, &f->toy, prv_set_get(PRV_SET_TEST), 1);
+    set_verifiers(f, f->program.key.set);
+}
+
+static bool holds(struct fixture *f, uint32_t shape, struct td_bytes proof)
+{
+    const struct td_arena_mark mark = td_arena_mark(&f->toy.arena);
+    struct circuit c;
+    build(&c, f, shape, proof);
+    f->fault.text[0] = '\0';
+    const bool good = toy_holds(&f->machine, &c, f->fixed[shape], &f->toy.arena, &f->fault);
+    td_arena_rewind(&f->toy.arena, mark);
+    return good;
+}
+
+static enum prv_verdict verdict_of(struct fixture *f, struct td_bytes proof)
+{
+    return prv_verify(&f->key, f->publics, proof, &f->toy.arena);
+}
+
+static void expect_verdict(struct fixture *f, uint32_t shape, struct td_bytes proof,
+                           enum prv_verdict verdict)
+{
+    const enum prv_verdict got = verdict_of(f, proof);
+    cr_expect_eq(got, verdict, "%s, not %s", prv_verdict_text(got), prv_verdict_text(verdict));
+    cr_expect_eq(holds(f, shape, proof), verdict == PRV_VALID, "%s: %s", prv_verdict_text(verdict),
+                 f->fault.text);
+}
+
+static struct td_bytes prove(struct fixture *f, uint32_t shape, enum toy_fault fault)
+{
+    return toy_prove(&f->toy, &f->program, shape, f->publics, fault);
+}
+
+Test(prover_circuit_verify, accepts_each_shape_under_its_key_and_public_values)
+{
+    struct fixture f;
+    struct prv_program other;
+    fixture_init(&f);
+    toy_program(&other, &f.toy, f.key.set, 2);
+    for (uint32_t shape = 0; shape < TOY_SHAPE_COUNT; shape++) {
+        struct td_bytes proof = prove(&f, shape, TOY_HONEST);
+        expect_verdict(&f, shape, proof, PRV_VALID);
+        cr_expect(circuit_proof_has_shape(proof, &f.toy.machine, TOY_SHAPES[shape]));
+        cr_expect_not(circuit_proof_has_shape(proof, &f.toy.machine, TOY_SHAPES[1 - shape]));
+        cr_expect_not(holds(&f, 1 - shape, proof));
+
+        f.publics[PRV_PUBLIC_COUNT - 1].v++;
+        expect_verdict(&f, shape, proof, PRV_OTHER_PUBLIC);
+        f.publics[PRV_PUBLIC_COUNT - 1].v--;
+        f.key = other.key;
+        expect_verdict(&f, shape, proof, PRV_OTHER_KEY);
+        /* Another program's tables under this one's id. */
+        f.key = f.program.key;
+        struct prv_program disguised = other;
+        disguised.key.id = f.key.id;
+        expect_verdict(&f, shape, toy_prove(&f.toy, &disguised, shape, f.publics, TOY_HONEST),
+                       PRV_BAD_TREE);
+    }
+    toy_free(&f.toy);
+}
+
+Test(prover_circuit_verify, each_check_catches_its_cheat)
+{
+    static const struct {
+        enum toy_fault fault;
+        enum prv_verdict verdict;
+    } CHEATS[] = {{TOY_BREAKS_CONSTRAINT, PRV_BAD_CONSTRAINTS},
+                  {TOY_BREAKS_BALANCE, PRV_BAD_BALANCE},
+                  {TOY_BREAKS_FOLD, PRV_BAD_FOLD},
+                  {TOY_BREAKS_END, PRV_BAD_END}};
+    struct fixture f;
+    fixture_init(&f);
+    for (size_t i = 0; i < sizeof CHEATS / sizeof CHEATS[0]; i++)
+        expect_verdict(&f, 1, prove(&f, 1, CHEATS[i].fault), CHEATS[i].verdict);
+
+    /* The edge: either multiplicity may be zero, and its own constraint holds. */
+    f.publics[PRV_PUBLIC_HALTED].v = 1;
+    struct td_bytes proof = prove(&f, 0, TOY_HONEST);
+    cr_expect_not(holds(&f, 0, proof));
+    f.publics[PRV_PUBLIC_TS_OUT].v = 0;
+    proof = prove(&f, 0, TOY_HONEST);
+    expect_verdict(&f, 0, proof, PRV_VALID);
+
+    /* The prover did one bit of work in each place. */
+    for (uint32_t place = 0; place < 5; place++) {
+        struct prv_set set = *f.program.key.set;
+        uint8_t *const bits[] = {&set.pow_bus, &set.pow_point, &set.pow_batch, &set.pow_fold,
+                                 &set.pow_query};
+        *bits[place] = 20;
+        set_verifiers(&f, &set);
+        expect_verdict(&f, 0, proof, PRV_BAD_WORK);
+    }
+    toy_free(&f.toy);
+}
+
+/* The circuit has key, public values and heights from elsewhere, and reads no byte behind the end.
+ */
+Test(prover_circuit_verify, agrees_on_changed_proofs)
+{
+    enum { WORDS_CHANGED = 160, MUTANTS = 80 };
+    const size_t header = (size_t)4 * (2 + TD_P2_DIGEST + 1 + PRV_PUBLIC_COUNT + TOY_TABLES);
+    uint32_t random = 1, refused = 0;
+    struct fixture f;
+    fixture_init(&f);
+    const struct td_bytes proof = prove(&f, 1, TOY_HONEST),
+                          other = prove(&f, 1, TOY_BREAKS_BALANCE);
+    const size_t room = 2 * proof.len + 1024, words = (proof.len - header) / 4;
+    uint8_t *changed = td_arena_get(&f.toy.arena, room, 4);
+
+    for (uint32_t i = 0; i < WORDS_CHANGED + MUTANTS; i++) {
+        size_t len = proof.len;
+        uint16_t draws[4];
+        for (uint32_t k = 0; k < 4; k++)
+            draws[k] = (uint16_t)((random = random * 1664525u + 1013904223u) >> 16);
+        memcpy(changed, proof.ptr, len);
+        if (i < WORDS_CHANGED) {
+            changed[header + 4 * (words * i / WORDS_CHANGED + i % 5)] ^= 1;
+        } else {
+            const struct edit edit = {(uint8_t)i, (uint8_t)(draws[0] % 12), draws[1], draws[2],
+                                      draws[3]};
+            len = mutate(changed, room, proof, other, &edit, 1);
+            memcpy(changed, proof.ptr, header);
+        }
+        const struct td_bytes mutant = td_bytes_of(changed, len < proof.len ? len : proof.len);
+        const enum prv_verdict verdict = verdict_of(&f, mutant);
+        cr_expect_eq(holds(&f, 1, mutant), verdict == PRV_VALID, "mutant %u: %s", i,
+                     prv_verdict_text(verdict));
+        refused += verdict != PRV_VALID;
+    }
+    cr_expect_gt(refused, WORDS_CHANGED + MUTANTS / 2);
+    toy_free(&f.toy);
+}

@@ -1,0 +1,169 @@
+#include "tests/prover/circuit/toy.h"
+
+#include "base/core/assert.h"
+#include "base/host/mem.h"
+#include "prover/air/build.h"
+#include "prover/stark/prove_internal.h"
+
+#define BUS 1u
+#define WIDE_COLUMNS 67u
+#define NO PRV_ABSENT
+
+const uint8_t TOY_SHAPES[TOY_SHAPE_COUNT][TOY_TABLES] = {{7, 6, NO, NO, 6, NO, NO, NO, NO},
+                                                         {7, 8, 6, 13, 12, 11, 10, 9, 7}};
+
+static void describe_program(struct air *air)
+{
+    struct air_x number = air_fixed(air, "number");
+    air_equal("copy", air_main(air, "copy"), number);
+}
+
+static void describe_echo(struct air *air)
+{
+    struct air_x count = air_main(air, "count"), value = air_main(air, "value");
+    air_say(air, BUS, count, &value, 1);
+    air_zero("first value", x_mul(air_first(air), x_sub(value, air_public(air, PRV_PUBLIC_PC_IN))));
+}
+
+/* Cell (row, column) is row + column. */
+static void describe_wide(struct air *air)
+{
+    struct air_x row = air_main(air, "row");
+    for (uint32_t i = 1; i < WIDE_COLUMNS; i++)
+        air_equal("cell", air_main(air, "cell"), x_plus(row, i));
+    air_zero("next row", x_mul(air_transition(air), x_sub(air_next(row), x_plus(row, 1))));
+    air_zero("last row", x_mul(air_last(air), x_minus(row, 63)));
+}
+
+static void describe_squares(struct air *air)
+{
+    struct air_x root = air_main(air, "root"), square = air_main(air, "square");
+    air_equal("square", square, x_mul(root, root));
+}
+
+static void describe_edge(struct air *air)
+{
+    struct air_x halted = air_public(air, PRV_PUBLIC_HALTED);
+    struct air_x pc_in = air_public(air, PRV_PUBLIC_PC_IN),
+                 pc_out = air_public(air, PRV_PUBLIC_PC_OUT);
+    air_zero("no time after a halt", x_mul(halted, air_public(air, PRV_PUBLIC_TS_OUT)));
+    air_say(air, BUS, halted, &pc_in, 1);
+    air_say(air, BUS, x_not(halted), &pc_out, 1);
+}
+
+void toy_init(struct toy *out)
+{
+    static void (*const DESCRIBE[])(struct air *) = {describe_program, describe_echo, describe_wide,
+                                                     describe_squares};
+    struct td_arena scratch;
+    TD_ASSERT(td_mem_arena_new(&out->arena, (size_t)4 << 30) == TD_OK);
+    TD_ASSERT(td_mem_arena_new(&scratch, AIR_BUILD_BYTES) == TD_OK);
+    for (uint32_t t = 0; t < TOY_TABLES; t++)
+        air_build(&out->chips[t], "toy", DESCRIBE[t < TOY_SQUARES ? t : TOY_SQUARES], 1, &scratch,
+                  &out->arena);
+    air_build(&out->edge, "edge", describe_edge, 1, &scratch, &out->arena);
+    td_mem_arena_free(&scratch);
+    out->machine = (struct prv_machine){.name = "toy",
+                                        .chips = out->chips,
+                                        .chip_count = TOY_TABLES,
+                                        .edge = &out->edge,
+                                        .public_count = PRV_PUBLIC_COUNT};
+    prv_machine_digest(&out->machine.digest, &out->machine);
+}
+
+void toy_free(struct toy *toy)
+{
+    td_mem_arena_free(&toy->arena);
+}
+
+static uint32_t *table_new(struct prv_table *table, uint32_t columns, uint8_t log_rows,
+                           struct td_arena *arena)
+{
+    *table = (struct prv_table){log_rows, NULL};
+    if (log_rows == PRV_ABSENT)
+        return NULL;
+    table->columns = td_arena_get_zeroed(arena, sizeof(uint32_t) * columns << log_rows, 64);
+    TD_ASSERT(table->columns != NULL);
+    return table->columns;
+}
+
+void toy_program(struct prv_program *out, struct toy *toy, const struct prv_set *set,
+                 uint32_t number)
+{
+    const struct prv_job job = {.arena = &toy->arena};
+    struct prv_table fixed[TOY_TABLES];
+    for (uint32_t t = 0; t < TOY_TABLES; t++)
+        table_new(&fixed[t], 1, t == TOY_PROGRAM ? TOY_SHAPES[0][t] : PRV_ABSENT, &toy->arena);
+    fixed[TOY_PROGRAM].columns[0] = number;
+    TD_ASSERT(prv_program_init(out, &toy->machine, set, fixed, &job) == TD_OK);
+}
+
+static void fill_echo(const struct prv_table *table, const struct td_kb *publics)
+{
+    uint32_t *count = table->columns, *value = count + ((size_t)1 << table->log_rows);
+    count[0] = td_kb_sub((struct td_kb){0}, publics[PRV_PUBLIC_HALTED]).v;
+    value[0] = publics[PRV_PUBLIC_PC_IN].v;
+    count[1] = td_kb_sub(publics[PRV_PUBLIC_HALTED], (struct td_kb){1}).v;
+    value[1] = publics[PRV_PUBLIC_PC_OUT].v;
+}
+
+/* Every later word is honestly folded from the wrong one. */
+static bool fold_wrongly(struct prv_prover *p, uint32_t round, struct prv_ext beta)
+{
+    return PRV_CPU_STAGES.fold(p, round, prv_ext_add(beta, prv_ext_of_u32(round == 1)));
+}
+
+static bool end_wrongly(const struct prv_prover *p, struct prv_ext *out)
+{
+    const bool done = PRV_CPU_STAGES.last(p, out);
+    out[63] = prv_ext_add(out[63], prv_ext_of_u32(1));
+    return done;
+}
+
+struct td_bytes toy_prove(struct toy *toy, const struct prv_program *program, uint32_t shape,
+                          const struct td_kb publics[PRV_PUBLIC_COUNT], enum toy_fault fault)
+{
+    const struct prv_job job = {.arena = &toy->arena};
+    struct prv_table main[TOY_TABLES];
+    struct prv_stages stages = PRV_CPU_STAGES;
+    struct td_bytes proof;
+
+    for (uint32_t t = 0; t < TOY_TABLES; t++) {
+        const uint8_t log_rows = TOY_SHAPES[shape][t];
+        uint32_t *cells = table_new(&main[t], toy->chips[t].main_count, log_rows, &toy->arena);
+        for (uint32_t row = 0; cells != NULL && t >= TOY_WIDE && row < 1u << log_rows; row++) {
+            for (uint32_t column = 0; column < toy->chips[t].main_count; column++)
+                cells[(column << log_rows) + row] =
+                    t == TOY_WIDE || column == 0 ? row + column : row * row;
+        }
+    }
+    main[TOY_PROGRAM].columns[0] = program->values[TOY_PROGRAM][0];
+    fill_echo(&main[TOY_ECHO], publics);
+    main[TOY_SQUARES + 1].columns[5] += fault == TOY_BREAKS_CONSTRAINT;
+    main[TOY_ECHO].columns[5] += fault == TOY_BREAKS_BALANCE;
+    stages.fold = fault == TOY_BREAKS_FOLD ? fold_wrongly : stages.fold;
+    stages.last = fault == TOY_BREAKS_END ? end_wrongly : stages.last;
+    TD_ASSERT(prv_prove_by(&stages, NULL, &proof, program, main, publics, &job) == TD_OK);
+    return proof;
+}
+
+bool toy_holds(const struct circuit_machine *machine, const struct circuit *c,
+               const struct prv_table *fixed, struct td_arena *arena, struct air_fault *fault)
+{
+    const struct td_arena_mark mark = td_arena_mark(arena);
+    struct prv_table own[CIRCUIT_TABLES], main[CIRCUIT_TABLES];
+    struct td_kb publics[CIRCUIT_PUBLICS];
+
+    TD_ASSERT(c->error == TD_OK);
+    if (fixed == NULL) {
+        TD_ASSERT(circuit_tables_new(own, c->log_rows, PRV_FIXED, arena) &&
+                  circuit_fixed(own, c, arena));
+        fixed = own;
+    }
+    TD_ASSERT(circuit_tables_new(main, c->log_rows, PRV_MAIN, arena));
+    circuit_main(main, c, NULL);
+    circuit_publics(publics, c);
+    const bool holds = air_trace_check(&machine->machine, fixed, main, publics, arena, fault);
+    td_arena_rewind(arena, mark);
+    return holds;
+}
