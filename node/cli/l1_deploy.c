@@ -72,12 +72,12 @@ static int make_key(struct deploying *d)
     int code = prover_programs_open(&d->c->prover, &programs);
     if (code != NODE_EXIT_OK)
         return code;
-    const struct node_recursion *r = &programs->recursion;
-    d->in.list = r->whitelist;
-    d->in.blocks = r->list.keys[RECURSION_EXEC];
+    const struct node_aggregator *a = &programs->aggregator;
+    d->in.list = a->circuits.whitelist;
+    d->in.blocks = a->program;
     if (td_mem_arena_new(&d->key, KEY_BYTES) != TD_OK)
         code = NODE_EXIT_INTERNAL;
-    else if (prv_contract_encode(&d->in.key, &r->layers[NODE_LAYER_FINAL].key.key, &d->key) !=
+    else if (prv_contract_encode(&d->in.key, &a->circuits.keys[PRV_CIRCUIT_FINAL], &d->key) !=
              TD_OK)
         code = fail(d, NODE_EXIT_CONFIG, "no contract takes the verifying key");
     prover_programs_close(programs);
