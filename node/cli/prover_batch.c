@@ -108,7 +108,7 @@ static int add_runs(struct prover_adding *a)
         err = node_graph_finish(&a->graph, &final, text);
     if (a->store_err != TD_OK) {
         struct store_error error;
-        snprintf(error.text, sizeof error.text, "%s", text);
+        snprintf(error.text, sizeof error.text, "%.199s", text);
         return prover_store_failed(c, err, &error);
     }
     if (err != TD_OK)

@@ -13,7 +13,7 @@
 struct prover_command {
     struct node_cli cli;
     FILE *out, *err;
-    const char *elf_path, *set_name, *file, *threads, *repeat;
+    const char *elf_path, *set_name, *file, *threads, *repeat, *gas_rate;
     const char *image_name; /* beside the program, where no elf_path is given */
     const char *l1, *verifier, *sender;
     bool onchain;

@@ -198,8 +198,11 @@ enum td_error node_aggregator_prove(struct node_proof *out, uint32_t *bad_child,
     enum td_error err = acquire(a, in->circuit, text);
     if (err != TD_OK)
         return err;
-    err = node_prover_prove_task(out, a->prover, &(struct node_task){&c->program, trace, &t}, watch,
-                                 text);
+    const struct node_task task = {.program = &c->program,
+                                   .trace = trace,
+                                   .self = &t,
+                                   .beside_bytes = a->prover->keep.peak + c->memory.used};
+    err = node_prover_prove_task(out, a->prover, &task, watch, text);
     *bad_child = t.made.bad_child;
     for (uint32_t i = 0; i < RV32_OUTPUT_WORDS; i++)
         out->output[i] = t.made.publics.e[i].v;

@@ -17,7 +17,7 @@
 #include <stdatomic.h>
 
 #include "prover/cuda/port.h"
-#include "prover/machine/riscv.h"
+#include "prover/machine/segment.h"
 
 #define GPU_STRIKES_MAX 3u
 #define GPU_PATIENCE_MS 60000u /* for one answer; the longest stage should take under a second */
