@@ -9,8 +9,8 @@ prover_verify_src = files(
 prover_src = files(
   'air/build.c', 'air/check.c', 'air/element.c', 'air/row.c', 'air/rows.c',
   'field/ntt.c', 'field/path.c', 'field/sums.c',
-  'stark/commit.c', 'stark/contract.c', 'stark/grind.c', 'stark/keccak.c', 'stark/leaves.c', 'stark/memory.c',
-  'stark/open.c', 'stark/prove.c', 'stark/quotient.c', 'stark/security.c', 'stark/stages.c')
+  'stark/answers.c', 'stark/commit.c', 'stark/contract.c', 'stark/grind.c', 'stark/keccak.c', 'stark/leaves.c',
+  'stark/memory.c', 'stark/open.c', 'stark/prove.c', 'stark/quotient.c', 'stark/security.c', 'stark/stages.c')
 subdir('machine')
 subdir('segment')
 subdir('circuit')

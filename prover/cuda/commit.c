@@ -1,5 +1,6 @@
 /* Trees, in the order of tree.cuh, and what queries take from them. */
 #include "prover/cuda/prove_internal.h"
+#include "prover/stark/answers.h"
 
 /* ---- to the host */
 
@@ -216,7 +217,7 @@ bool gpu_paths_at(const struct prv_prover *p, uint32_t tree, const struct prv_sp
     uint64_t list[GPU_LIST_MAX];
     uint32_t count = 0;
     if (tree == PRV_FIXED)
-        return PRV_CPU_STAGES.paths(p, tree, spots, out);
+        return prv_paths(out, &p->program->fixed, spots, p->job);
     for (uint32_t k = 0; k < spots->count; k++) {
         for (uint32_t log = spots->log, at = spots->at[k]; log > 0; log--, at >>= 1)
             list[count++] = (1u << log) + place_of(at ^ 1, 1, level_log_rows(p, log));

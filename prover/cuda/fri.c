@@ -87,12 +87,9 @@ static bool weigh(struct gpu_deep *deep, const struct prv_prover *p, uint32_t cl
         struct prv_ext value = prv_ext_of_u32(0);
         uint32_t count = prv_deep_terms(terms, p, class, next);
         for (const struct prv_term *t = terms; t < terms + count; t++) {
-            const struct gpu_chip *chip = w->chips;
-            while (chip->index != t->chip)
-                chip++;
-            uint32_t column = chip->first[t->tree] + t->column;
+            uint32_t column = p->shape.classes[class].offset[t->tree] + t->place;
             weights[2 * column + next] = gpu_ext_of(t->weight);
-            value = prv_ext_add(value, prv_ext_mul(t->weight, w->opened[class][next][column]));
+            value = prv_ext_add(value, prv_ext_mul(t->weight, p->opened[t->opening]));
         }
         deep->points[next] = gpu_ext_of(point_of(p, deep->log_rows, next));
         deep->values[next] = gpu_ext_of(value);

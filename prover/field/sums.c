@@ -22,15 +22,15 @@ static struct prv_ext to_mont(struct prv_ext a)
 }
 
 /* Place i + m holds the power of place i times point^(rows / 2m). */
-void prv_powers(uint32_t *weights, uint32_t log, struct prv_ext point)
+void prv_powers(uint32_t *weights, uint32_t log, struct prv_ext factor, struct prv_ext point)
 {
     size_t pitch = (size_t)1 << log;
-    struct prv_ext first[SCALAR_POWERS] = {prv_ext_of_u32(1)};
+    struct prv_ext first[SCALAR_POWERS] = {factor};
 
     for (uint32_t m = 1; m < SCALAR_POWERS; m *= 2) {
-        struct prv_ext factor = prv_ext_pow(point, pitch / (2 * m));
+        struct prv_ext step = prv_ext_pow(point, pitch / (2 * m));
         for (uint32_t i = 0; i < m; i++)
-            first[i + m] = prv_ext_mul(first[i], factor);
+            first[i + m] = prv_ext_mul(first[i], step);
     }
     for (uint32_t k = 0; k < SCALAR_POWERS; k++) {
         struct prv_ext w = to_mont(first[k]);
@@ -38,8 +38,8 @@ void prv_powers(uint32_t *weights, uint32_t log, struct prv_ext point)
             weights[i * pitch + k] = w.c[i].v;
     }
     for (uint32_t m = SCALAR_POWERS; m < pitch; m *= 2) {
-        struct prv_ext factor = to_mont(prv_ext_pow(point, pitch / (2 * m)));
-        prv_sums_by(prv_path_best())->grow(weights, pitch, m, &factor);
+        struct prv_ext step = to_mont(prv_ext_pow(point, pitch / (2 * m)));
+        prv_sums_by(prv_path_best())->grow(weights, pitch, m, &step);
     }
 }
 
@@ -53,4 +53,10 @@ void prv_mix_columns(uint32_t *sum, size_t pitch, const uint32_t *const *columns
                      const uint32_t *weights, uint32_t width, uint32_t count)
 {
     prv_sums_by(prv_path_best())->mix(sum, pitch, columns, first, weights, width, count);
+}
+
+void prv_add_products(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
+                      const uint32_t *weights, size_t pitch, uint32_t count)
+{
+    prv_sums_by(prv_path_best())->add_products(sum, values, less, weights, pitch, count);
 }

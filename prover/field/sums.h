@@ -11,8 +11,9 @@
 #include "prover/field/ext.h"
 #include "prover/field/path.h"
 
-/* point^reverse(k) for k < 2^log, log >= 6, as weights: [PRV_EXT_DEGREE << log], pitch 2^log. */
-void prv_powers(uint32_t *weights, uint32_t log, struct prv_ext point);
+/* factor point^reverse(k) for k < 2^log, log >= 6, as weights: [PRV_EXT_DEGREE << log], pitch
+ * 2^log. */
+void prv_powers(uint32_t *weights, uint32_t log, struct prv_ext factor, struct prv_ext point);
 
 /* sums[c] += sum over k < count of columns[c * stride + k] weights[k], for c < width. */
 void prv_dot_columns(struct prv_ext *sums, const uint32_t *columns, size_t stride, uint32_t width,
@@ -23,6 +24,10 @@ void prv_dot_columns(struct prv_ext *sums, const uint32_t *columns, size_t strid
 void prv_mix_columns(uint32_t *sum, size_t pitch, const uint32_t *const *columns, size_t first,
                      const uint32_t *weights, uint32_t width, uint32_t count);
 
+/* sum[k] += (values[k] - *less) weights[k], for k < count; all three arrays have this pitch. */
+void prv_add_products(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
+                      const uint32_t *weights, size_t pitch, uint32_t count);
+
 /* The same on a path of choice, for tests and benchmarks. */
 struct prv_sums_path {
     void (*grow)(uint32_t *weights, size_t pitch, uint32_t have, const struct prv_ext *factor);
@@ -30,6 +35,8 @@ struct prv_sums_path {
                 const uint32_t *weights, size_t pitch, uint32_t count);
     void (*mix)(uint32_t *sum, size_t pitch, const uint32_t *const *columns, size_t first,
                 const uint32_t *weights, uint32_t width, uint32_t count);
+    void (*add_products)(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
+                         const uint32_t *weights, size_t pitch, uint32_t count);
 };
 extern const struct prv_sums_path prv_sums_plain, prv_sums_avx2, prv_sums_avx512;
 const struct prv_sums_path *prv_sums_by(enum prv_path path);

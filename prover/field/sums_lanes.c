@@ -99,4 +99,15 @@ static void mix(uint32_t *out, size_t pitch, const uint32_t *const *columns, siz
     }
 }
 
-const struct prv_sums_path LANE_NAME(prv_sums) = {grow, dot, mix};
+static void add_products(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
+                         const uint32_t *weights, size_t pitch, uint32_t count)
+{
+    const struct vec_ext l = ve_set(less);
+    for (uint32_t k = 0; k < count; k += LANES) {
+        struct vec_ext x =
+            ve_mul(ve_sub(ve_load(values + k, pitch), l), ve_load(weights + k, pitch));
+        ve_store(sum + k, pitch, ve_add(ve_load(sum + k, pitch), x));
+    }
+}
+
+const struct prv_sums_path LANE_NAME(prv_sums) = {grow, dot, mix, add_products};

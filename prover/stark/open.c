@@ -1,15 +1,19 @@
 /* Openings at z and g z, and the deep quotients that prove them.
  *
  * With the weights of fold.h for the columns opened at z, and for those opened at g z:
- *     D = (A - A(z)) / (X - z) + (B - B(g z)) / (X - g z)       A, B = weighted sums of columns */
-#include "base/core/assert.h"
+ *     D = (A - A(z)) / (X - z) + (B - B(g z)) / (X - g z)       A, B = weighted sums of columns
+ *
+ * A column is read as its matrix has it: coefficients, or its values on the first coset 3<g>. There
+ * X^n = t = 3^n, for n rows, so that no element needs inverting by itself:
+ *     z^n - t = (z - x) z^(n-1) (1 + x/z + .. + (x/z)^(n-1))
+ * is one transform of the powers of 1/z. */
 #include "prover/field/sums.h"
-#include "prover/stark/prove_internal.h"
+#include "prover/stark/cpu.h"
 
-#define CHUNK_ROWS 2048u /* of one task: their weights fit the first-level cache */
-#define MIX_COLUMNS                                                                                \
-    8u /* read side by side: a power of two apart, they share the ways of one set                  \
-        */
+#define CHUNK_ROWS 2048u /* taken at a time: their weights stay in the cache */
+#define MIX_COLUMNS 8u   /* read side by side: a power of two apart, they share one cache set */
+
+static const struct td_kb SHIFT = {.v = TD_KB_GENERATOR};
 
 static uint32_t chunks_of(uint32_t log_rows)
 {
@@ -22,122 +26,17 @@ static uint32_t chunk_rows(uint32_t log_rows)
     return rows < CHUNK_ROWS ? rows : CHUNK_ROWS;
 }
 
-/* ---- openings */
-
-struct evaluation {
-    const uint32_t *columns, *weights;
-    uint32_t width, log_rows;
-    struct prv_ext *parts; /* [chunk][width] */
-};
-
-static void evaluate(void *ctx, size_t chunk)
+static struct prv_ext point_of(const struct prv_prover *p, uint32_t log_rows, bool next)
 {
-    const struct evaluation *e = ctx;
-    size_t first = chunk * CHUNK_ROWS, rows = (size_t)1 << e->log_rows;
-    struct prv_ext *parts = e->parts + chunk * e->width;
-    memset(parts, 0, e->width * sizeof *parts);
-    prv_dot_columns(parts, e->columns + first, rows, e->width, e->weights + first, rows,
-                    chunk_rows(e->log_rows));
+    return next ? prv_ext_scale(p->z, prv_root_of_unity(log_rows)) : p->z;
 }
 
-/* `width` columns at the point that the weights are powers of. */
-static bool evaluate_all(const struct prv_prover *p, const uint32_t *columns, uint32_t width,
-                         uint32_t log_rows, const uint32_t *weights, struct prv_ext *out)
+static uint32_t *new_columns(const struct prv_prover *p, uint32_t log_rows)
 {
-    if (width == 0)
-        return true;
-    uint32_t chunks = chunks_of(log_rows);
-    struct td_arena_mark mark = td_arena_mark(p->job->arena);
-    struct evaluation e = {columns, weights, width, log_rows,
-                           prv_room(p->job, (size_t)chunks * width, sizeof(struct prv_ext))};
-    if (e.parts == NULL)
-        return false;
-    td_pool_run(p->job->pool, evaluate, &e, chunks);
-    for (uint32_t c = 0; c < width; c++) {
-        out[c] = e.parts[c];
-        for (uint32_t i = 1; i < chunks; i++)
-            out[c] = prv_ext_add(out[c], e.parts[(size_t)i * width + c]);
-    }
-    td_arena_rewind(p->job->arena, mark);
-    return true;
+    return prv_room(p->job, (size_t)PRV_EXT_DEGREE << log_rows, sizeof(uint32_t));
 }
 
-/* The words of one column, five of them where it is one of the bus's. */
-static const uint32_t *column_of(const struct prv_prover *p, uint32_t c, uint32_t column,
-                                 uint32_t *words)
-{
-    const struct air_chip *chip = &p->machine->chips[c];
-    uint32_t log_rows = p->shape.log_rows[c],
-             plain = (uint32_t)chip->fixed_count + chip->main_count;
-    *words = column < plain ? 1 : PRV_EXT_DEGREE;
-    if (column < chip->fixed_count)
-        return p->coefficients[PRV_FIXED][c] + ((size_t)column << log_rows);
-    if (column < plain)
-        return p->coefficients[PRV_MAIN][c] + ((size_t)(column - chip->fixed_count) << log_rows);
-    return p->coefficients[PRV_BUS][c] + ((size_t)*words * (column - plain) << log_rows);
-}
-
-/* All that is opened of a chip, at z and then at g z; weights: powers of both. */
-static bool open_chip(const struct prv_prover *p, uint32_t c, uint32_t *const weights[2],
-                      struct prv_ext *out)
-{
-    const struct air_chip *chip = &p->machine->chips[c];
-    uint32_t log_rows = p->shape.log_rows[c], words;
-
-    for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-        uint32_t width = prv_chip_width(chip, tree);
-        if (!evaluate_all(p, p->coefficients[tree][c], width, log_rows, weights[0], out))
-            return false;
-        out += width;
-    }
-    for (enum prv_tree tree = 0; tree < PRV_QUOTIENT && p->set->whole; tree++) {
-        uint32_t width = prv_chip_width(chip, tree);
-        if (!evaluate_all(p, p->coefficients[tree][c], width, log_rows, weights[1], out))
-            return false;
-        out += width;
-    }
-    for (uint32_t i = 0; i < chip->next_count && !p->set->whole; i++, out += words) {
-        const uint32_t *columns = column_of(p, c, chip->next[i], &words);
-        if (!evaluate_all(p, columns, words, log_rows, weights[1], out))
-            return false;
-    }
-    return true;
-}
-
-/* The chips of one height share their weights. */
-static bool open_class(const struct prv_prover *p, uint32_t log_rows)
-{
-    struct td_kb g = prv_root_of_unity(log_rows);
-    uint32_t *weights[2], at = 0;
-    for (unsigned i = 0; i < 2; i++) {
-        weights[i] = prv_room(p->job, (size_t)PRV_EXT_DEGREE << log_rows, sizeof *weights[i]);
-        if (weights[i] == NULL)
-            return false;
-        prv_powers(weights[i], log_rows, i == 0 ? p->z : prv_ext_scale(p->z, g));
-    }
-    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
-        if (p->shape.log_rows[c] == log_rows && !open_chip(p, c, weights, p->opened + at))
-            return false;
-        if (p->shape.log_rows[c] != PRV_ABSENT)
-            at += prv_chip_opened(&p->machine->chips[c]) +
-                  prv_chip_opened_next(&p->machine->chips[c], p->set);
-    }
-    TD_ASSERT(at == p->shape.opened);
-    return true;
-}
-
-bool prv_open(struct prv_prover *p)
-{
-    struct td_arena_mark mark = td_arena_mark(p->job->arena);
-    for (uint32_t i = 0; i < p->shape.class_count; i++) {
-        if (!open_class(p, p->shape.classes[i].log_rows))
-            return false;
-        td_arena_rewind(p->job->arena, mark);
-    }
-    return true;
-}
-
-/* ---- deep quotients */
+/* ---- terms */
 
 bool prv_column_is_next(const struct air_chip *chip, const struct prv_set *set, enum prv_tree tree,
                         uint32_t column)
@@ -153,103 +52,289 @@ bool prv_column_is_next(const struct air_chip *chip, const struct prv_set *set, 
     return set->whole && tree != PRV_QUOTIENT;
 }
 
-struct mixture {
-    const uint32_t **columns;
-    uint32_t *weights; /* five words each, Montgomery forms */
-    uint32_t width, log_rows;
-    uint32_t *sum; /* planar */
-};
-
-static void mix(void *ctx, size_t chunk)
+/* Where each table's openings at one of the points begin in p->opened. */
+static void find_openings(uint32_t *first, const struct prv_prover *p, bool next)
 {
-    const struct mixture *m = ctx;
-    size_t first = chunk * CHUNK_ROWS, rows = (size_t)1 << m->log_rows;
-    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-        memset(m->sum + i * rows + first, 0, chunk_rows(m->log_rows) * sizeof *m->sum);
-    for (uint32_t c = 0; c < m->width; c += MIX_COLUMNS)
-        prv_mix_columns(
-            m->sum + first, rows, m->columns + c, first, m->weights + (size_t)c * PRV_EXT_DEGREE,
-            m->width - c < MIX_COLUMNS ? m->width - c : MIX_COLUMNS, chunk_rows(m->log_rows));
+    for (uint32_t c = 0, at = 0; c < p->machine->chip_count; c++) {
+        const struct air_chip *chip = &p->machine->chips[c];
+        first[c] = at + (next ? prv_chip_opened(chip) : 0);
+        if (p->shape.log_rows[c] != PRV_ABSENT)
+            at += prv_chip_opened(chip) + prv_chip_opened_next(chip, p->set);
+    }
 }
 
-uint32_t prv_deep_terms(struct prv_term *out, const struct prv_prover *p, uint32_t class, bool next)
+/* The class's terms without their weights. */
+static uint32_t list_terms(struct prv_term *out, const struct prv_prover *p, uint32_t class,
+                           bool next)
 {
-    struct prv_weights weights;
-    uint32_t place = 0, last = 0; /* in the tree's row; of the column chosen last */
-    prv_weights_init(&weights, p->batch, p->set, next);
-    uint32_t count = 0;
+    uint32_t opening[AIR_CHIPS_MAX], count = 0;
+    find_openings(opening, p, next);
     for (enum prv_tree tree = 0; tree < PRV_TREE_COUNT; tree++) {
-        prv_weights_turn(&weights);
-        place = last = 0;
+        uint32_t place = 0;
         for (uint32_t c = 0; c < p->machine->chip_count; c++) {
             const struct air_chip *chip = &p->machine->chips[c];
             if (p->shape.log_rows[c] != p->shape.classes[class].log_rows)
                 continue;
             for (uint32_t i = 0; i < prv_chip_width(chip, tree); i++, place++) {
-                if (next && !prv_column_is_next(chip, p->set, tree, i))
-                    continue;
-                if (place != last + 1)
-                    prv_weights_turn(&weights);
-                last = place;
-                out[count++] = (struct prv_term){tree, c, i, prv_weights_next(&weights)};
+                if (!next || prv_column_is_next(chip, p->set, tree, i))
+                    out[count++] =
+                        (struct prv_term){.tree = tree, .place = place, .opening = opening[c]++};
             }
         }
     }
     return count;
 }
 
-static void choose_columns(struct mixture *m, const struct prv_prover *p,
-                           const struct prv_term *terms, uint32_t count)
+uint32_t prv_deep_terms(struct prv_term *out, const struct prv_prover *p, uint32_t class, bool next)
 {
-    m->width = count;
-    for (uint32_t i = 0; i < count; i++) {
-        const struct prv_term *t = &terms[i];
-        for (unsigned k = 0; k < PRV_EXT_DEGREE; k++)
-            m->weights[i * PRV_EXT_DEGREE + k] = td_kb_to_mont(t->weight.c[k]);
-        m->columns[i] = p->coefficients[t->tree][t->chip] + ((size_t)t->column << m->log_rows);
+    const uint32_t count = list_terms(out, p, class, next);
+    struct prv_weights weights;
+    prv_weights_init(&weights, p->batch, p->set, next);
+    for (struct prv_term *t = out; t < out + count; t++) {
+        if (t > out && (t->tree != t[-1].tree || t->place != t[-1].place + 1))
+            prv_weights_turn(&weights);
+        t->weight = prv_weights_next(&weights);
+    }
+    return count;
+}
+
+/* Some of a class's terms, with their columns. */
+struct selection {
+    uint32_t log_rows, count;
+    const struct prv_term **terms;
+    const uint32_t **columns;
+};
+
+static bool selection_init(struct selection *out, const struct prv_prover *p, uint32_t class)
+{
+    const struct prv_class *c = &p->shape.classes[class];
+    *out = (struct selection){.log_rows = c->log_rows,
+                              .terms = prv_room(p->job, c->columns, sizeof(struct prv_term *)),
+                              .columns = prv_room(p->job, c->columns, sizeof *out->columns)};
+    return out->terms != NULL && out->columns != NULL;
+}
+
+/* Those whose matrices have values, or those whose matrices have coefficients. */
+static void select_terms(struct selection *s, const struct prv_prover *p,
+                         const struct prv_term *terms, uint32_t count, bool values)
+{
+    s->count = 0;
+    for (const struct prv_term *t = terms; t < terms + count; t++) {
+        const struct prv_matrix *m = prv_cpu_matrix(p, t->tree, s->log_rows);
+        if ((m->extension != NULL) != values)
+            continue;
+        s->terms[s->count] = t;
+        s->columns[s->count++] = values ? prv_matrix_at(m, 0, t->place) : m->coefficients[t->place];
     }
 }
 
-/* out += (f - f(point)) / (X - point), f planar and bit-reversed. */
-static void add_quotient(struct prv_ext *out, const uint32_t *f, uint32_t log_rows,
-                         struct prv_ext point)
+/* ---- openings */
+
+/* What values on the first coset are weighed with to give their polynomial at z: Lagrange's
+ *     (z^n - t) x / (n t (z - x)) = (1 + (z^n / t) (x/z + .. + (x/z)^(n-1))) / n */
+static bool lagrange(uint32_t *out, uint32_t log_rows, struct prv_ext z, const struct prv_job *job)
 {
-    size_t rows = (size_t)1 << log_rows;
-    struct prv_ext carry = {{{0}}};
-    for (uint32_t i = (uint32_t)rows - 1; i > 0; i--) {
-        uint32_t at = prv_reverse(i, log_rows);
-        carry = prv_ext_mul(carry, point);
-        for (unsigned k = 0; k < PRV_EXT_DEGREE; k++)
-            carry.c[k].v = td_kb_raw_add(carry.c[k].v, f[k * rows + at]);
-        out[i - 1] = prv_ext_add(out[i - 1], carry);
+    const struct td_kb rows = {.v = 1u << log_rows};
+    const struct td_kb factor = td_kb_inv(td_kb_mul(rows, td_kb_pow(SHIFT, rows.v)));
+    prv_powers(out, log_rows, prv_ext_scale(prv_ext_pow(z, rows.v), factor), prv_ext_inv(z));
+    for (size_t i = 0; i < PRV_EXT_DEGREE; i++)
+        out[i << log_rows] = i == 0 ? td_kb_to_mont(td_kb_inv(rows)) : 0;
+    return prv_transform(out, out, PRV_EXT_DEGREE, log_rows, SHIFT, false, job);
+}
+
+struct evaluation {
+    struct selection s;
+    uint32_t *weights;
+    uint32_t tasks;
+    struct prv_ext *parts; /* [task][s.count] */
+};
+
+static void evaluate(void *ctx, size_t task)
+{
+    const struct evaluation *e = ctx;
+    const uint32_t log_rows = e->s.log_rows;
+    const size_t rows = (size_t)1 << log_rows, share = rows / e->tasks;
+    struct prv_ext *parts = e->parts + task * e->s.count;
+    memset(parts, 0, e->s.count * sizeof *parts);
+    for (size_t first = task * share; first < (task + 1) * share; first += CHUNK_ROWS) {
+        for (uint32_t c = 0; c < e->s.count; c++)
+            prv_dot_columns(&parts[c], e->s.columns[c] + first, 0, 1, e->weights + first, rows,
+                            chunk_rows(log_rows));
     }
 }
 
-struct prv_ext *prv_deep(const struct prv_prover *p, uint32_t class)
+static void evaluate_all(const struct prv_prover *p, struct evaluation *e)
 {
-    uint32_t log_rows = p->shape.classes[class].log_rows, rows = UINT32_C(1) << log_rows;
-    struct prv_ext *out = prv_room(p->job, rows, sizeof *out);
+    td_pool_run(p->job->pool, evaluate, e, e->tasks);
+    for (size_t c = 0; c < e->s.count; c++) {
+        struct prv_ext sum = e->parts[c];
+        for (size_t i = 1; i < e->tasks; i++)
+            sum = prv_ext_add(sum, e->parts[i * e->s.count + c]);
+        p->opened[e->s.terms[c]->opening] = sum;
+    }
+}
+
+static bool open_class(const struct prv_prover *p, uint32_t class, bool next)
+{
+    const uint32_t log_rows = p->shape.classes[class].log_rows, chunks = chunks_of(log_rows);
+    const size_t columns = p->shape.classes[class].columns;
+    const struct prv_ext point = point_of(p, log_rows, next);
     struct td_arena_mark mark = td_arena_mark(p->job->arena);
-    uint32_t columns = p->shape.classes[class].columns;
-    struct mixture m = {.columns = prv_room(p->job, columns, sizeof *m.columns),
-                        .weights =
-                            prv_room(p->job, (size_t)PRV_EXT_DEGREE * columns, sizeof *m.weights),
-                        .log_rows = log_rows,
-                        .sum = prv_room(p->job, (size_t)PRV_EXT_DEGREE * rows, sizeof *m.sum)};
     struct prv_term *terms = prv_room(p->job, columns, sizeof *terms);
-    if (out == NULL || terms == NULL || m.columns == NULL || m.weights == NULL || m.sum == NULL)
-        return NULL;
+    struct evaluation e = {.weights = new_columns(p, log_rows),
+                           .tasks = chunks < PRV_OPEN_TASKS ? chunks : PRV_OPEN_TASKS};
 
-    memset(out, 0, rows * sizeof *out);
-    for (unsigned next = 0; next < 2; next++) {
-        struct td_kb turn = {.v = next ? prv_root_of_unity(log_rows).v : 1};
-        choose_columns(&m, p, terms, prv_deep_terms(terms, p, class, next));
-        td_pool_run(p->job->pool, mix, &m, chunks_of(log_rows));
-        add_quotient(out, m.sum, log_rows, prv_ext_scale(p->z, turn));
+    e.parts = prv_room(p->job, e.tasks * columns, sizeof *e.parts);
+    if (terms == NULL || e.weights == NULL || e.parts == NULL || !selection_init(&e.s, p, class))
+        return false;
+    const uint32_t count = list_terms(terms, p, class, next);
+    for (uint32_t values = 0; values < 2; values++) {
+        select_terms(&e.s, p, terms, count, values);
+        if (e.s.count == 0)
+            continue;
+        if (!values)
+            prv_powers(e.weights, log_rows, prv_ext_of_u32(1), point);
+        else if (!lagrange(e.weights, log_rows, point, p->job))
+            return false;
+        evaluate_all(p, &e);
     }
-    struct td_kb scale = {.v = 1};
-    for (uint32_t i = 0; i < rows; i++, scale = td_kb_mul(scale, (struct td_kb){TD_KB_GENERATOR}))
-        out[i] = prv_ext_scale(out[i], scale);
     td_arena_rewind(p->job->arena, mark);
-    return out;
+    return true;
+}
+
+bool prv_open(struct prv_prover *p)
+{
+    for (uint32_t i = 0; i < p->shape.class_count; i++) {
+        if (!open_class(p, i, false) || !open_class(p, i, true))
+            return false;
+    }
+    return true;
+}
+
+/* ---- deep quotients */
+
+struct deep {
+    struct selection s;
+    uint32_t *weights;        /* of the selection: five words each, Montgomery forms */
+    uint32_t *sum, *inverses; /* five columns each */
+    uint32_t *out;
+    struct prv_ext value; /* of the sum at its point */
+};
+
+static void mix(void *ctx, size_t chunk)
+{
+    const struct deep *d = ctx;
+    const size_t first = chunk * CHUNK_ROWS, rows = (size_t)1 << d->s.log_rows;
+    for (uint32_t c = 0; c < d->s.count; c += MIX_COLUMNS)
+        prv_mix_columns(
+            d->sum + first, rows, d->s.columns + c, first, d->weights + (size_t)c * PRV_EXT_DEGREE,
+            d->s.count - c < MIX_COLUMNS ? d->s.count - c : MIX_COLUMNS, chunk_rows(d->s.log_rows));
+}
+
+/* Add these terms to d->sum and d->value.  The sum holds values on the first coset; it is turned
+ * into coefficients for the terms that have such. */
+static bool add_terms(struct deep *d, const struct prv_prover *p, const struct prv_term *terms,
+                      uint32_t count)
+{
+    const uint32_t log_rows = d->s.log_rows;
+    for (uint32_t values = 0; values < 2; values++) {
+        select_terms(&d->s, p, terms, count, values);
+        if (d->s.count == 0)
+            continue;
+        for (size_t c = 0; c < d->s.count; c++) {
+            const struct prv_term *t = d->s.terms[c];
+            for (unsigned k = 0; k < PRV_EXT_DEGREE; k++)
+                d->weights[c * PRV_EXT_DEGREE + k] = td_kb_to_mont(t->weight.c[k]);
+            d->value = prv_ext_add(d->value, prv_ext_mul(t->weight, p->opened[t->opening]));
+        }
+        if (!values &&
+            !prv_transform(d->sum, d->sum, PRV_EXT_DEGREE, log_rows, SHIFT, true, p->job))
+            return false;
+        td_pool_run(p->job->pool, mix, d, chunks_of(log_rows));
+        if (!values &&
+            !prv_transform(d->sum, d->sum, PRV_EXT_DEGREE, log_rows, SHIFT, false, p->job))
+            return false;
+    }
+    return true;
+}
+
+static void divide(void *ctx, size_t chunk)
+{
+    const struct deep *d = ctx;
+    const size_t first = chunk * CHUNK_ROWS;
+    prv_add_products(d->out + first, d->sum + first, &d->value, d->inverses + first,
+                     (size_t)1 << d->s.log_rows, chunk_rows(d->s.log_rows));
+}
+
+/* d->out += factor (d->sum - d->value) / (x - z) */
+static bool add_quotient(struct deep *d, struct prv_ext z, struct prv_ext factor,
+                         const struct prv_job *job)
+{
+    const uint32_t log_rows = d->s.log_rows, rows = 1u << log_rows;
+    const struct prv_ext power = prv_ext_pow(z, rows - 1);
+    const struct prv_ext below =
+        prv_ext_sub(prv_ext_of(td_kb_pow(SHIFT, rows)), prv_ext_mul(power, z));
+    factor = prv_ext_mul(factor, prv_ext_mul(power, prv_ext_inv(below)));
+    prv_powers(d->inverses, log_rows, factor, prv_ext_inv(z));
+    if (!prv_transform(d->inverses, d->inverses, PRV_EXT_DEGREE, log_rows, SHIFT, false, job))
+        return false;
+    td_pool_run(job->pool, divide, d, chunks_of(log_rows));
+    return true;
+}
+
+static void clear_sum(struct deep *d)
+{
+    memset(d->sum, 0, PRV_EXT_DEGREE * sizeof *d->sum << d->s.log_rows);
+    d->value = prv_ext_of_u32(0);
+}
+
+/* Where whole rows are opened, B is the last challenge times A without the quotients' columns, so
+ * that each column is read once. */
+static bool add_quotients(struct deep *d, const struct prv_prover *p, uint32_t class,
+                          struct prv_term *terms)
+{
+    const struct prv_ext one = prv_ext_of_u32(1), next = point_of(p, d->s.log_rows, true);
+    const struct prv_ext last = p->batch[p->set->batches - 1];
+    uint32_t count = prv_deep_terms(terms, p, class, true);
+
+    clear_sum(d);
+    if (!add_terms(d, p, terms, count) || !add_quotient(d, next, one, p->job))
+        return false;
+    const uint32_t shared = p->set->whole ? count : 0;
+    if (shared == 0)
+        clear_sum(d);
+    count = prv_deep_terms(terms, p, class, false);
+    d->value = prv_ext_of_u32(0);
+    for (uint32_t i = 0; i < count && shared > 0; i++) {
+        terms[i].weight = prv_ext_mul(terms[i].weight, last);
+        if (i < shared)
+            d->value =
+                prv_ext_add(d->value, prv_ext_mul(terms[i].weight, p->opened[terms[i].opening]));
+    }
+    return add_terms(d, p, terms + shared, count - shared) &&
+           add_quotient(d, p->z, shared > 0 ? prv_ext_inv(last) : one, p->job);
+}
+
+/* D's values on 3<g>, interpolated as if they were on <g>. */
+uint32_t *prv_deep(const struct prv_prover *p, uint32_t class)
+{
+    const uint32_t log_rows = p->shape.classes[class].log_rows;
+    const size_t columns = p->shape.classes[class].columns;
+    struct deep d = {.out = new_columns(p, log_rows)};
+    struct td_arena_mark mark = td_arena_mark(p->job->arena);
+    struct prv_term *terms = prv_room(p->job, columns, sizeof *terms);
+
+    d.weights = prv_room(p->job, PRV_EXT_DEGREE * columns, sizeof *d.weights);
+    d.sum = new_columns(p, log_rows);
+    d.inverses = new_columns(p, log_rows);
+    if (d.out == NULL || terms == NULL || d.weights == NULL || d.sum == NULL ||
+        d.inverses == NULL || !selection_init(&d.s, p, class))
+        return NULL;
+    memset(d.out, 0, PRV_EXT_DEGREE * sizeof *d.out << log_rows);
+    if (!add_quotients(&d, p, class, terms) ||
+        !prv_transform(d.out, d.out, PRV_EXT_DEGREE, log_rows, (struct td_kb){.v = 1}, true,
+                       p->job))
+        return NULL;
+    td_arena_rewind(p->job->arena, mark);
+    return d.out;
 }

@@ -292,22 +292,22 @@ static bool answer(struct prv_prover *p)
     return true;
 }
 
-/* An upper bound: every query alone on its way. */
-static size_t proof_room(const struct prv_prover *p, const struct prv_rounds *rounds)
+size_t prv_proof_bytes_max(const struct prv_shape *shape, const struct prv_set *set,
+                           const struct prv_rounds *rounds)
 {
-    size_t words = 1024 + PRV_EXT_DEGREE * ((size_t)p->shape.opened + (1u << PRV_LOG_FINAL));
-    size_t path = PRV_DIGEST_WORDS * ((size_t)prv_log_domain(p, 0) + 1), row = 0;
-    for (uint32_t i = 0; i < p->shape.class_count; i++)
-        row += p->shape.classes[i].columns;
-    row += path * PRV_TREE_COUNT;
+    size_t words = 1024 + PRV_EXT_DEGREE * ((size_t)shape->opened + (1u << PRV_LOG_FINAL));
+    size_t path = PRV_DIGEST_WORDS * ((size_t)shape->classes[0].log_rows + set->log_blowup + 1);
+    size_t row = path * PRV_TREE_COUNT;
+    for (uint32_t i = 0; i < shape->class_count; i++)
+        row += shape->classes[i].columns;
     row += rounds->count * (path + ((size_t)PRV_EXT_DEGREE << PRV_LOG_ARITY_MAX));
-    return 4 * (words + rounds->count * 16 + row * p->set->queries);
+    return 4 * (words + rounds->count * 16 + row * set->queries);
 }
 
 static bool prove(struct prv_prover *p, struct td_bytes *proof)
 {
     prv_rounds_init(&p->rounds, &p->shape, p->set->log_blowup);
-    size_t room = proof_room(p, &p->rounds);
+    size_t room = prv_proof_bytes_max(&p->shape, p->set, &p->rounds);
     p->out = prv_room(p->job, room, 1);
     if (p->out == NULL)
         return false;
@@ -334,13 +334,6 @@ static bool prove(struct prv_prover *p, struct td_bytes *proof)
     return true;
 }
 
-enum td_error prv_prove(struct td_bytes *proof, const struct prv_program *program,
-                        const struct prv_table *main, const struct td_kb *publics,
-                        const struct prv_job *job)
-{
-    return prv_prove_by(&PRV_CPU_STAGES, NULL, proof, program, main, publics, job);
-}
-
 enum td_error prv_prove_by(const struct prv_stages *stages, void *self, struct td_bytes *proof,
                            const struct prv_program *program, const struct prv_table *main,
                            const struct td_kb *publics, const struct prv_job *job)
@@ -358,11 +351,8 @@ enum td_error prv_prove_by(const struct prv_stages *stages, void *self, struct t
                              .set = program->key.set,
                              .job = job,
                              .publics = publics};
-    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
+    for (uint32_t c = 0; c < p->machine->chip_count; c++)
         log_rows[c] = main[c].log_rows;
-        p->values[c] = main[c].columns;
-        p->coefficients[PRV_FIXED][c] = program->coefficients[c];
-    }
     if (!prv_shape_init(&p->shape, &program->key, log_rows))
         return TD_E_RANGE;
     if (prove(p, proof))

@@ -5,9 +5,9 @@
  *
  *     commit main ─▶ fill buses, commit ─▶ quotients, commit ─▶ open at z ─▶ fold ─▶ answer queries
  *
- * 1. The low-degree extension is never whole in memory: it is made coset by coset, hashed and
- * dropped, and made again where rows are opened.
- * 2. The same input gives the same bytes, whatever the threads and vector units.
+ * 1. At rate 1/2 the low-degree extension is kept, if the arena has room for it (memory.h).
+ *    Otherwise it is made coset by coset, hashed and dropped, and made again where it is needed.
+ * 2. The same input gives the same bytes, whatever the threads, vector units and memory.
  * 3. No trace is checked here: a wrong one gives a proof that the verifier refuses
  * (prover/air/check.h says what is wrong with it).  Whoever stores a proof verifies it first. */
 #pragma once
@@ -15,7 +15,7 @@
 #include "base/core/arena.h"
 #include "base/core/types.h"
 #include "base/host/pool.h"
-#include "prover/stark/machine.h"
+#include "prover/stark/commit.h"
 
 /* Columns of one table, one after the other, rows in natural order. */
 struct prv_table {
@@ -23,17 +23,10 @@ struct prv_table {
     uint32_t *columns;
 };
 
-/* Nodes of a committed tree, level by level from the root (log 0) on; leaves may be NULL. */
-struct prv_nodes {
-    uint32_t log;
-    struct prv_digest *level[PRV_LOG_DOMAIN_MAX + 1];
-};
-
 struct prv_program {
     struct prv_key key;
-    uint32_t *coefficients[AIR_CHIPS_MAX]; /* of fixed columns */
-    const uint32_t *values[AIR_CHIPS_MAX]; /* borrowed from the caller */
-    struct prv_nodes nodes;
+    const uint32_t *values[AIR_CHIPS_MAX]; /* of fixed columns; borrowed from the caller */
+    struct prv_commitment fixed;
 };
 
 #define PRV_STAGE_LIST(X)                                                                          \
@@ -58,8 +51,8 @@ struct prv_job {
      * cancels: TD_E_CANCELLED. */
     bool (*progress)(void *self, enum prv_stage stage, uint32_t part, uint32_t parts);
     void *self;
-    /* The main columns are spent: their room holds coefficients then, which saves a quarter of the
-     * memory.  Otherwise they stay as they were. */
+    /* The main columns may be spent: where the extension is not kept, their room holds their
+     * coefficients.  Otherwise they stay as they were. */
     bool spends_main;
 };
 

@@ -1,174 +1,178 @@
 /* (sum of constraints) / (X^rows - 1), from its values on two cosets of the table's own size.
  *
- * On s<w> the vanishing polynomial is the constant t - 1 with t = s^rows, and q0 + X^rows q1 is the
- * short polynomial r = q0 + t q1: two of them give q0 and q1 back. */
+ * On these X^rows is the constant t, or -t, so the quotient q0 + X^rows q1 is there the short
+ * polynomial r0 = q0 + t q1, or r1 = q0 - t q1: the two give q0 and q1 back.  Both cosets belong to
+ * the extension, so that one which is kept needs no transform here. */
 #include "prover/air/rows.h"
-#include "prover/field/ntt.h"
-#include "prover/stark/prove_internal.h"
+#include "prover/stark/cpu.h"
 
 #define CHUNK_ROWS 4096u
 
-struct table {
-    struct air_rows rows;
-    uint32_t *fixed, *main, *bus; /* on the coset */
-    uint32_t *first, *step;       /* selectors; rows + 1 and rows */
-    uint32_t *twiddles;
-    uint32_t *combined; /* five columns */
-    uint32_t factor;    /* 1 / (X^rows - 1), as a Montgomery form */
-    struct prv_ext alpha;
+/* The tables of one height on one of the two cosets. */
+struct coset {
+    const struct prv_matrix *quotients;
+    uint32_t half, index; /* 0 or 1; its number in the extension */
+    struct td_kb shift;
+    uint32_t *selectors[AIR_SELECTOR_COUNT];
 };
-
-/* ---- one coset */
-
-struct transform {
-    uint32_t *to;
-    const uint32_t *from, *twiddles;
-    uint32_t log_rows;
-};
-
-static void transform(void *ctx, size_t column)
-{
-    const struct transform *t = ctx;
-    size_t at = column << t->log_rows;
-    prv_ntt_forward(t->to + at, t->from + at, t->log_rows, t->twiddles);
-}
 
 /* As polynomials: the first row's selector is the sum of all X^i / rows, and the last row's is the
  * same one row later. */
-static void set_selectors(const struct table *t)
+static bool set_selectors(struct coset *on, const struct prv_job *job)
 {
-    uint32_t log_rows = t->rows.log_rows, rows = UINT32_C(1) << log_rows;
-    uint32_t share = td_kb_inv((struct td_kb){.v = rows}).v;
+    const uint32_t log_rows = on->quotients->log_rows, rows = UINT32_C(1) << log_rows;
+    const uint32_t share = td_kb_inv((struct td_kb){.v = rows}).v;
+    uint32_t *step = prv_room(job, 2 * (size_t)rows + 1, sizeof *step);
+    if (step == NULL)
+        return false;
 
+    uint32_t *first = step + rows;
     for (uint32_t i = 0; i < rows; i++)
-        t->first[i] = share;
-    prv_ntt_forward(t->first, t->first, log_rows, t->twiddles);
-    t->first[rows] = t->first[0];
+        first[i] = share;
     /* X - 1/w; coefficients are bit-reversed. */
-    memset(t->step, 0, rows * sizeof *t->step);
-    t->step[0] = td_kb_raw_sub(0, td_kb_inv(prv_root_of_unity(log_rows)).v);
-    t->step[rows / 2] = 1;
-    prv_ntt_forward(t->step, t->step, log_rows, t->twiddles);
+    memset(step, 0, rows * sizeof *step);
+    step[0] = td_kb_raw_sub(0, td_kb_inv(prv_root_of_unity(log_rows)).v);
+    step[rows / 2] = 1;
+    if (!prv_transform(step, step, 2, log_rows, on->shift, false, job))
+        return false;
+    first[rows] = first[0];
+    on->selectors[AIR_FIRST] = first;
+    on->selectors[AIR_LAST] = first + 1;
+    on->selectors[AIR_STEP] = step;
+    return true;
 }
+
+/* ---- the constraints of one table */
+
+struct table {
+    struct air_rows rows;
+    struct prv_ext alpha;
+    uint32_t *out; /* five columns */
+};
 
 static void combine(void *ctx, size_t chunk)
 {
     const struct table *t = ctx;
     uint32_t rows = UINT32_C(1) << t->rows.log_rows, first = (uint32_t)chunk * CHUNK_ROWS;
-    uint32_t count = rows - first < CHUNK_ROWS ? rows - first : CHUNK_ROWS;
     uint32_t *out[PRV_EXT_DEGREE];
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
-        out[i] = t->combined + (size_t)i * rows + first;
-    air_rows_combine(&t->rows, t->alpha, first, count, out);
-    for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
-        for (uint32_t k = 0; k < count; k++)
-            out[i][k] = td_kb_mont_mul(out[i][k], t->factor);
-    }
+        out[i] = t->out + (size_t)i * rows + first;
+    air_rows_combine(&t->rows, t->alpha, first, rows < CHUNK_ROWS ? rows : CHUNK_ROWS, out);
 }
 
-/* r as coefficients, in t->combined. */
-static void on_coset(const struct prv_prover *p, uint32_t c, struct table *t, struct td_kb shift)
+static bool combine_all(const struct prv_prover *p, uint32_t c, const struct coset *on,
+                        uint32_t *out)
 {
-    uint32_t log_rows = p->shape.log_rows[c], rows = UINT32_C(1) << log_rows;
+    const struct prv_cpu *cpu = p->self;
     const struct air_chip *chip = &p->machine->chips[c];
-    uint32_t *const to[] = {t->fixed, t->main, t->bus};
-
-    t->factor = td_kb_to_mont(td_kb_inv(td_kb_sub(td_kb_pow(shift, rows), (struct td_kb){.v = 1})));
-    prv_ntt_table(t->twiddles, log_rows, shift, false);
-    for (enum prv_tree tree = PRV_FIXED; tree <= PRV_BUS; tree++) {
-        struct transform columns = {to[tree], p->coefficients[tree][c], t->twiddles, log_rows};
-        td_pool_run(p->job->pool, transform, &columns, prv_chip_width(chip, tree));
-    }
-    set_selectors(t);
-    td_pool_run(p->job->pool, combine, t, (rows + CHUNK_ROWS - 1) / CHUNK_ROWS);
-    prv_ntt_table(t->twiddles, log_rows, shift, true);
-    prv_interpolate(t->combined, PRV_EXT_DEGREE, log_rows, p->job->pool, t->twiddles);
-}
-
-/* ---- both */
-
-static bool table_init(struct table *t, const struct prv_prover *p, uint32_t c)
-{
-    const struct air_chip *chip = &p->machine->chips[c];
-    uint32_t log_rows = p->shape.log_rows[c];
-    size_t rows = (size_t)1 << log_rows;
-    struct td_kb share = td_kb_inv((struct td_kb){.v = (uint32_t)rows});
-
-    t->fixed = prv_room(p->job, chip->fixed_count * rows, sizeof *t->fixed);
-    t->main = prv_room(p->job, chip->main_count * rows, sizeof *t->main);
-    t->bus = prv_room(p->job, air_bus_width(chip) * rows, sizeof *t->bus);
-    t->twiddles = prv_room(p->job, prv_ntt_table_words(log_rows), sizeof *t->twiddles);
-    t->combined = prv_room(p->job, PRV_EXT_DEGREE * rows, sizeof *t->combined);
-    t->first = prv_room(p->job, rows + 1, sizeof *t->first);
-    t->step = prv_room(p->job, rows, sizeof *t->step);
-    if (t->fixed == NULL || t->main == NULL || t->bus == NULL || t->twiddles == NULL ||
-        t->combined == NULL || t->first == NULL || t->step == NULL)
-        return false;
-    t->rows = (struct air_rows){.chip = chip,
-                                .log_rows = log_rows,
-                                .stride = rows,
-                                .fixed = t->fixed,
-                                .main = t->main,
-                                .bus = t->bus,
-                                .selectors = {t->first, t->first + 1, t->step},
-                                .publics = p->publics,
-                                .bus_base = p->bus_base,
-                                .gamma = p->gamma,
-                                .share = prv_ext_scale(p->sums[c], share)};
-    t->alpha = p->alpha;
-    return true;
-}
-
-/* q0 and q1 from r on two cosets. */
-struct halves {
-    uint32_t *out;          /* r on the first coset; then q0, and q1 behind it */
-    const uint32_t *second; /* r on the other one, whose t is the first one's negative */
-    uint32_t rows;
-    uint32_t t, factor; /* t and 1 / 2t, as Montgomery forms */
-};
-
-static void split(void *ctx, size_t column)
-{
-    const struct halves *h = ctx;
-    uint32_t *q0 = h->out + column * h->rows, *q1 = q0 + (size_t)PRV_EXT_DEGREE * h->rows;
-    const uint32_t *second = h->second + column * h->rows;
-    for (uint32_t i = 0; i < h->rows; i++) {
-        q1[i] = td_kb_mont_mul(td_kb_raw_sub(q0[i], second[i]), h->factor);
-        q0[i] = td_kb_raw_sub(q0[i], td_kb_mont_mul(q1[i], h->t));
-    }
-}
-
-static bool quotient(struct prv_prover *p, uint32_t c)
-{
-    uint32_t log_rows = p->shape.log_rows[c];
-    size_t words = (size_t)PRV_EXT_DEGREE << log_rows;
-    uint32_t *out = prv_room(p->job, 2 * words, sizeof *out);
+    const uint32_t log_rows = p->shape.log_rows[c], rows = UINT32_C(1) << log_rows;
     struct td_arena_mark mark = td_arena_mark(p->job->arena);
-    struct table t;
+    const uint32_t *columns[PRV_QUOTIENT] = {NULL};
 
-    if (out == NULL || !table_init(&t, p, c))
-        return false;
-    struct td_kb shift = {.v = TD_KB_GENERATOR};
-    on_coset(p, c, &t, shift);
-    memcpy(out, t.combined, words * sizeof *out);
-    on_coset(p, c, &t, td_kb_mul(shift, prv_root_of_unity(log_rows + 1)));
-
-    struct td_kb power = td_kb_pow(shift, UINT64_C(1) << log_rows);
-    struct halves halves = {.out = out,
-                            .second = t.combined,
-                            .rows = UINT32_C(1) << log_rows,
-                            .t = td_kb_to_mont(power),
-                            .factor = td_kb_to_mont(td_kb_inv(td_kb_add(power, power)))};
-    td_pool_run(p->job->pool, split, &halves, PRV_EXT_DEGREE);
-    p->coefficients[PRV_QUOTIENT][c] = out;
+    for (enum prv_tree tree = 0; tree < PRV_QUOTIENT; tree++) {
+        if (prv_chip_width(chip, tree) == 0)
+            continue;
+        columns[tree] = prv_matrix_on(prv_cpu_matrix(p, tree, log_rows), cpu->first[tree][c],
+                                      prv_chip_width(chip, tree), on->index, p->job);
+        if (columns[tree] == NULL)
+            return false;
+    }
+    struct table t = {
+        .rows = {.chip = chip,
+                 .log_rows = log_rows,
+                 .stride = rows,
+                 .fixed = columns[PRV_FIXED],
+                 .main = columns[PRV_MAIN],
+                 .bus = columns[PRV_BUS],
+                 .selectors = {on->selectors[0], on->selectors[1], on->selectors[2]},
+                 .publics = p->publics,
+                 .bus_base = p->bus_base,
+                 .gamma = p->gamma,
+                 .share = prv_ext_scale(p->sums[c], td_kb_inv((struct td_kb){.v = rows}))},
+        .alpha = p->alpha,
+        .out = out};
+    td_pool_run(p->job->pool, combine, &t, (rows + CHUNK_ROWS - 1) / CHUNK_ROWS);
     td_arena_rewind(p->job->arena, mark);
     return true;
 }
 
-bool prv_quotients(struct prv_prover *p)
+/* A column of the quotients: on one coset, or its coefficients. */
+static uint32_t *column_of(const struct prv_matrix *m, uint32_t coset, uint32_t column)
 {
-    for (uint32_t c = 0; c < p->machine->chip_count; c++) {
-        if (p->shape.log_rows[c] != PRV_ABSENT && !quotient(p, c))
+    return m->extension != NULL ? prv_matrix_at(m, coset, column) : m->coefficients[column];
+}
+
+/* A multiple of r0 into the columns of q0, or of r1 into those of q1. */
+static bool table_on(const struct prv_prover *p, uint32_t c, const struct coset *on)
+{
+    const struct prv_cpu *cpu = p->self;
+    const struct prv_matrix *m = on->quotients;
+    const uint32_t column = cpu->first[PRV_QUOTIENT][c] + PRV_EXT_DEGREE * on->half;
+    uint32_t *here = column_of(m, on->half, column), *other = column_of(m, !on->half, column);
+    return combine_all(p, c, on, here) &&
+           prv_transform(other, here, PRV_EXT_DEGREE, m->log_rows, on->shift, true, p->job) &&
+           (m->extension == NULL ||
+            prv_transform(other, other, PRV_EXT_DEGREE, m->log_rows,
+                          prv_coset_shift(m->log_rows + 1, !on->half), false, p->job));
+}
+
+/* ---- q0 and q1; the step is linear, so it is the same on values and on coefficients */
+
+struct halves {
+    const struct prv_matrix *m;
+    uint32_t factors[2], over_t; /* 1 / 2(t - 1), 1 / 2(-t - 1), 1 / t: Montgomery forms */
+};
+
+static void split(void *ctx, size_t task)
+{
+    const struct halves *h = ctx;
+    const uint32_t pairs = h->m->width / 2, pair = (uint32_t)task % pairs;
+    const uint32_t column = pair / PRV_EXT_DEGREE * PRV_QUOTIENT_WIDTH + pair % PRV_EXT_DEGREE;
+    const uint32_t f0 = h->factors[0], f1 = h->factors[1], over_t = h->over_t;
+    uint32_t *q0 = column_of(h->m, (uint32_t)task / pairs, column);
+    uint32_t *q1 = column_of(h->m, (uint32_t)task / pairs, column + PRV_EXT_DEGREE);
+    for (size_t i = 0, rows = (size_t)1 << h->m->log_rows; i < rows; i++) {
+        uint32_t a = td_kb_mont_mul(q0[i], f0), b = td_kb_mont_mul(q1[i], f1);
+        q0[i] = td_kb_raw_add(a, b);
+        q1[i] = td_kb_mont_mul(td_kb_raw_sub(a, b), over_t);
+    }
+}
+
+static bool class_quotients(const struct prv_prover *p, const struct prv_matrix *m)
+{
+    const struct td_kb t = td_kb_pow((struct td_kb){.v = TD_KB_GENERATOR}, 1u << m->log_rows);
+    struct halves halves = {.m = m, .over_t = td_kb_to_mont(td_kb_inv(t))};
+
+    for (uint32_t half = 0; half < 2; half++) {
+        struct td_arena_mark mark = td_arena_mark(p->job->arena);
+        struct coset on = {.quotients = m,
+                           .half = half,
+                           .index = half << (m->log_blowup - 1),
+                           .shift = prv_coset_shift(m->log_rows + 1, half)};
+        if (!set_selectors(&on, p->job))
+            return false;
+        for (uint32_t c = 0; c < p->machine->chip_count; c++) {
+            if (p->shape.log_rows[c] == m->log_rows && !table_on(p, c, &on))
+                return false;
+        }
+        td_arena_rewind(p->job->arena, mark);
+        struct td_kb vanishing = td_kb_sub(half == 0 ? t : td_kb_neg(t), (struct td_kb){.v = 1});
+        halves.factors[half] = td_kb_to_mont(td_kb_inv(td_kb_add(vanishing, vanishing)));
+    }
+    td_pool_run(p->job->pool, split, &halves, m->extension != NULL ? m->width : m->width / 2);
+    return true;
+}
+
+bool prv_quotients(const struct prv_prover *p, const struct prv_commitment *quotients)
+{
+    for (uint32_t i = 0; i < quotients->count; i++) {
+        const struct prv_matrix *m = &quotients->matrices[i];
+        uint32_t *room = prv_matrix_room(m, 0, m->width, p->job);
+        if (room == NULL)
+            return false;
+        for (size_t column = 0; column < m->width && m->extension == NULL; column++)
+            m->coefficients[column] = room + (column << m->log_rows);
+        if (!class_quotients(p, m))
             return false;
     }
     return true;

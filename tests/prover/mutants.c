@@ -17,15 +17,6 @@ static uint64_t random_next(uint64_t *state)
     return x ^ x >> 31;
 }
 
-static const struct prv_set *set_named(const char *name)
-{
-    for (uint32_t id = PRV_SET_BASE; id <= PRV_SET_FINAL; id++) {
-        if (strcmp(prv_set_get(id)->name, name) == 0)
-            return prv_set_get(id);
-    }
-    return NULL;
-}
-
 /* Edits of one mutant; `late` ones change the last nine tenths, where the opened rows are. */
 static size_t edits_of(struct edit *edits, uint64_t *state, size_t words, bool late)
 {
@@ -43,7 +34,7 @@ static size_t edits_of(struct edit *edits, uint64_t *state, size_t words, bool l
 int main(int argc, char **argv)
 {
     static struct subject subject, other;
-    const struct prv_set *set = argc < 3 ? NULL : set_named(argv[1]);
+    const struct prv_set *set = argc < 3 ? NULL : prv_set_named(argv[1]);
     if (set == NULL) {
         fprintf(stderr, "usage: mutants B|S|F COUNT [SEED]\n");
         return 64;

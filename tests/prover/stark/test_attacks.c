@@ -138,7 +138,7 @@ Test(prover_attacks, changed_files_are_refused)
         {"a fixed table is absent", allowed, PRV_ABSENT, 0, 0, PRV_BAD_HEIGHTS},
         {"a fixed table is higher", allowed, 7, 0, 0, PRV_BAD_HEIGHTS},
         {"a table is too low", walk, PRV_LOG_ROWS_MIN - 1, 0, 0, PRV_BAD_HEIGHTS},
-        {"a table is too high", walk, 21, 0, 0, PRV_BAD_HEIGHTS},
+        {"a table is too high", walk, PRV_LOG_ROWS_MAX + 1, 0, 0, PRV_BAD_HEIGHTS},
         {"a height that is none", walk, 254, 0, 0, PRV_BAD_HEIGHTS},
         {"a height of more than a byte", walk, 0x107, 0, 0, PRV_BAD_HEIGHTS},
         {"another height", walk, 8, 0, 0, REFUSED},
@@ -241,10 +241,10 @@ Test(prover_attacks, every_item_decides_the_next_challenge)
         {"openings", at.openings, at.batch_work, CHALLENGE(batch)},
         {"nonce before batching", at.batch_work, at.folds, CHALLENGE(batch)},
         {"first fold", at.folds, at.folds + fold, CHALLENGE(betas)},
-        {"last polynomial", at.last, at.query_work, offsetof(struct prv_verifier, spots),
-         sizeof honest->spots},
-        {"nonce before the queries", at.query_work, at.rows, offsetof(struct prv_verifier, spots),
-         sizeof honest->spots}};
+        {"last polynomial", at.last, at.query_work, offsetof(struct prv_verifier, indices),
+         sizeof honest->indices},
+        {"nonce before the queries", at.query_work, at.rows, offsetof(struct prv_verifier, indices),
+         sizeof honest->indices}};
     for (size_t i = 0; i < sizeof ITEMS / sizeof ITEMS[0]; i++) {
         for (size_t word = ITEMS[i].from; word < ITEMS[i].to; word++) {
             *word_at(&p, word) ^= 1;
@@ -299,12 +299,13 @@ static void expect_too_weak(const struct prv_set *set, const struct prv_set *wea
 Test(prover_attacks, weaker_parameters_are_refused)
 {
     const struct prv_set *set = prv_set_get(PRV_SET_BASE);
-    struct prv_set queries = *set, rate = *set, bus = *set, batch = *set, query = *set;
-    queries.queries = 150;
+    struct prv_set queries = *set, bus = *set, batch = *set, query = *set;
+    struct prv_set rate = *prv_set_get(PRV_SET_TEST_RECURSION);
+    queries.queries = 260;
     rate.log_blowup = 1;
     bus.pow_bus = batch.pow_batch = query.pow_query = 1;
-    expect_too_weak(set, &queries, "queries", REFUSED);
-    expect_too_weak(set, &rate, "rate", REFUSED);
+    expect_too_weak(set, &queries, "260 queries", PRV_BAD_WORD);
+    expect_too_weak(prv_set_get(PRV_SET_TEST_RECURSION), &rate, "rate", REFUSED);
     expect_too_weak(set, &bus, "work for the buses", PRV_BAD_WORK);
     expect_too_weak(set, &batch, "for batching", PRV_BAD_WORK);
     expect_too_weak(set, &query, "for the queries", PRV_BAD_WORK);
@@ -321,19 +322,22 @@ Test(prover_attacks, weaker_work_is_refused_everywhere)
     expect_too_weak(&set, &fold, "for a fold", PRV_BAD_WORK);
 }
 
-Test(prover_attacks, at_most_four_heights)
+Test(prover_attacks, no_more_heights_than_the_set_allows)
 {
     struct sample s;
     sample_idle(&s, true);
-    struct air_chip chips[5];
-    const struct prv_machine machine = {.chips = chips, .chip_count = 5};
-    struct prv_key key = {.machine = &machine, .set = prv_set_get(PRV_SET_TEST)};
+    struct air_chip chips[9];
+    const struct prv_machine machine = {.chips = chips, .chip_count = 9};
+    struct prv_key key = {.machine = &machine, .set = prv_set_get(PRV_SET_BASE)};
     struct prv_shape shape;
-    for (size_t i = 0; i < 5; i++)
+    for (size_t i = 0; i < 9; i++)
         chips[i] = s.chips[0];
     memset(key.fixed_log_rows, PRV_ABSENT, sizeof key.fixed_log_rows);
-    cr_expect(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 9}));
-    cr_expect_not(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 10}));
+    cr_expect(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 10, 11, 12, 13, 13}));
+    cr_expect_not(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 10, 11, 12, 13, 14}));
+    key.set = prv_set_get(PRV_SET_FINAL);
+    cr_expect(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 9, 9, 9, 9, 9}));
+    cr_expect_not(prv_shape_init(&shape, &key, (const uint8_t[]){6, 7, 8, 9, 10, 9, 9, 9, 9}));
     sample_free(&s);
 }
 
@@ -455,6 +459,35 @@ Test(prover_attacks, another_program_is_not_this_one)
     td_mem_arena_free(&honest.arena);
     sample_free(&other);
     sample_free(&s);
+}
+
+/* The walk's own edge, which also wants the number of steps to be 0 or 1. */
+static void describe_strict_edge(struct air *air)
+{
+    struct air_x one = air_constant(air, 1), none = air_constant(air, 0),
+                 steps = air_public(air, 1);
+    air_boolean("steps", steps);
+    air_say(air, 1, one, (struct air_x[]){none, air_public(air, 0)}, 2);
+    air_say(air, 1, x_sub(none, one), (struct air_x[]){steps, air_public(air, 2)}, 2);
+}
+
+Test(prover_attacks, constraints_of_the_edge_bind_public_values)
+{
+    for (uint32_t steps = 1; steps <= 2; steps++) {
+        struct sample s;
+        struct proven p;
+        sample_walk(&s, 6, steps);
+        struct td_arena scratch;
+        cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+        air_build(&s.edge, "edge", describe_strict_edge, 2, &scratch, &s.arena);
+        td_mem_arena_free(&scratch);
+        prv_machine_digest(&s.machine.digest, &s.machine);
+        prove(&p, &s, &s.machine, PRV_SET_TEST);
+        cr_expect_eq(verdict_of(&p.program.key, s.publics, p.proof),
+                     steps == 1 ? PRV_VALID : PRV_BAD_CONSTRAINTS);
+        td_mem_arena_free(&p.arena);
+        sample_free(&s);
+    }
 }
 
 /* Without the table that would say so, no public value is shown to be right.  The forger's machine

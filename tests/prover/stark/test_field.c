@@ -232,12 +232,35 @@ Test(prover_field, rows_are_weighted_by_columns)
     }
 }
 
+Test(prover_field, products_are_added_on_every_path)
+{
+    enum { COUNT = 64 };
+    uint32_t arrays[3][PRV_EXT_DEGREE][COUNT], sum[PRV_EXT_DEGREE][COUNT];
+    struct prv_ext less = element(), want[COUNT];
+    for (uint32_t k = 0; k < COUNT; k++) {
+        struct prv_ext before = element(), value = element(), weight = element();
+        want[k] = prv_ext_add(before, prv_ext_mul(prv_ext_sub(value, less), weight));
+        for (unsigned i = 0; i < PRV_EXT_DEGREE; i++) {
+            arrays[0][i][k] = before.c[i].v;
+            arrays[1][i][k] = value.c[i].v;
+            arrays[2][i][k] = td_kb_to_mont(weight.c[i]);
+        }
+    }
+    for (enum prv_path path = 0; path < PRV_PATH_COUNT && prv_path_usable(path); path++) {
+        memcpy(sum, arrays[0], sizeof sum);
+        prv_sums_by(path)->add_products(sum[0], arrays[1][0], &less, arrays[2][0], COUNT, COUNT);
+        for (uint32_t k = 0; k < COUNT * PRV_EXT_DEGREE; k++)
+            cr_assert_eq(sum[k / COUNT][k % COUNT], want[k % COUNT].c[k / COUNT].v, "%s",
+                         prv_path_name(path));
+    }
+}
+
 Test(prover_field, powers_lie_bit_reversed)
 {
     enum { LOG = 11 };
     static uint32_t weights[PRV_EXT_DEGREE << LOG];
-    struct prv_ext z = element(), power = prv_ext_of_u32(1);
-    prv_powers(weights, LOG, z);
+    struct prv_ext z = element(), power = element();
+    prv_powers(weights, LOG, power, z);
     for (uint32_t k = 0; k < 1u << LOG; k++, power = prv_ext_mul(power, z)) {
         for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
             cr_assert_eq(weights[(i << LOG) + reverse(k, LOG)], td_kb_to_mont(power.c[i]));

@@ -16,7 +16,6 @@
 #define ROWS (1u << LOG_ROWS)
 #define WIDTH_MAX 70u
 #define NODES 100u
-#define TALL 15u
 
 static uint32_t words[WIDTH_MAX * ROWS];
 static struct prv_digest got[ROWS], want[ROWS];
@@ -42,10 +41,9 @@ static void check_columns(struct td_rng *r, bool keccak, uint32_t width)
     for (uint32_t k = 0; k < ROWS; k++) {
         for (uint32_t c = 0; c < width; c++)
             row[c].v = words[c * ROWS + k];
-        prv_hash_row(&want[prv_reverse(k, LOG_ROWS)], keccak, TD_P2_ROW_LEAF, row, width);
+        prv_hash_row(&want[k], keccak, TD_P2_ROW_LEAF, row, width);
     }
-    for (uint32_t part = prv_leaves_parts(LOG_ROWS); part-- > 0;)
-        prv_leaves_of_columns(got, keccak, words, ROWS, width, LOG_ROWS, part);
+    prv_hash_rows(got, keccak, TD_P2_ROW_LEAF, &(struct td_rows){words, ROWS, 1, width}, ROWS);
     expect_same("columns", keccak, width, ROWS);
 }
 
@@ -57,7 +55,7 @@ static void check_groups(struct td_rng *r, bool keccak, uint32_t width, uint32_t
     memcpy(group, words, sizeof group);
     for (uint32_t k = 0; k < count; k++)
         prv_hash_row(&want[k], keccak, TD_P2_FRI_LEAF, group + k * width, width);
-    prv_leaves_of_groups(got, keccak, group, width, count);
+    prv_hash_rows(got, keccak, TD_P2_FRI_LEAF, &(struct td_rows){words, 1, width, width}, count);
     expect_same("groups", keccak, width, count);
 }
 
@@ -73,28 +71,6 @@ Test(prover_leaves, rows_hash_as_one_by_one)
     }
 }
 
-/* Tall tables go another way. */
-Test(prover_leaves, rows_of_every_height)
-{
-    static uint32_t columns[2u << TALL];
-    static struct prv_digest digests[1u << TALL];
-    struct td_rng r;
-    td_rng_init(&r, 5);
-    for (size_t i = 0; i < 2u << TALL; i++)
-        columns[i] = (uint32_t)td_rng_below(&r, TD_KB_P);
-    for (uint32_t log = PRV_LOG_ROWS_MIN; log <= TALL; log++) {
-        memset(digests, 0, sizeof digests);
-        for (uint32_t part = 0; part < prv_leaves_parts(log); part++)
-            prv_leaves_of_columns(digests, false, columns, 1u << TALL, 2, log, part);
-        for (uint32_t k = 0; k < 1u << log; k++) {
-            struct td_kb row[2] = {{columns[k]}, {columns[(1u << TALL) + k]}};
-            struct prv_digest one;
-            prv_hash_row(&one, false, TD_P2_ROW_LEAF, row, 2);
-            cr_assert(prv_digest_eq(&digests[prv_reverse(k, log)], &one), "2^%u, %u", log, k);
-        }
-    }
-}
-
 Test(prover_leaves, nodes_hash_as_one_by_one)
 {
     struct td_rng r;
@@ -106,12 +82,12 @@ Test(prover_leaves, nodes_hash_as_one_by_one)
             memcpy(from, words, sizeof from);
             for (uint32_t i = 0; i < count; i++)
                 prv_hash_node(&want[i], keccak != 0, &from[2 * i], &from[2 * i + 1]);
-            prv_nodes_of_children(got, keccak != 0, from, count);
+            prv_hash_nodes(got, keccak != 0, from, from + 1, 2, count);
             expect_same("children", keccak != 0, 0, count);
 
             for (uint32_t i = 0; i < count; i++)
                 prv_hash_node(&want[i], keccak != 0, &want[i], &from[i]);
-            prv_nodes_join_rows(got, keccak != 0, from, count);
+            prv_hash_nodes(got, keccak != 0, got, from, 1, count);
             expect_same("rows joining nodes", keccak != 0, 0, count);
         }
     }
@@ -222,8 +198,8 @@ Test(prover_leaves, root_of_tables_of_three_heights)
         for (uint32_t k = 0; k < WIDTHS[t]; k++)
             interpolate(c.coefficients[t][k], c.columns[t] + (k << HEIGHTS[t]), HEIGHTS[t]);
     }
-    for (uint32_t set = PRV_SET_BASE; set <= PRV_SET_FINAL; set++) {
-        c.set = prv_set_get(set);
+    for (uint32_t set = 0; set < PRV_SET_COUNT; set++) {
+        c.set = prv_set_at(set);
         struct prv_digest root = node(&c, 0, 0);
         cr_assert_eq(td_mem_arena_new(&arena, (size_t)1 << 30), TD_OK);
         cr_assert_eq(prv_program_init(&program, &machine, c.set, tables, &job), TD_OK);

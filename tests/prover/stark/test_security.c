@@ -27,7 +27,8 @@ static void expect(const struct prv_security *s, const struct expected *cases, s
 
 Test(prover_security, unique_decoding_by_hand)
 {
-    const struct prv_set set = {.log_blowup = 2, .queries = 160, .group = 64, .pow_query = 20};
+    const struct prv_set set = {
+        .log_blowup = 2, .queries = 160, .group = 64, .batches = 8, .heights = 4, .pow_query = 20};
     const struct prv_claims claims = {
         .rows = 1 << 20, .constraints = 512, .said = 1 << 30, .tuple = 15};
     const struct expected CASES[] = {/* 2 codewords * 2^30 values * (15 + 1) = 2^35 */
@@ -55,7 +56,8 @@ Test(prover_security, unique_decoding_by_hand)
 
 Test(prover_security, list_decoding_by_hand)
 {
-    const struct prv_set set = {.log_blowup = 4, .queries = 47, .group = 64, .keccak = true};
+    const struct prv_set set = {
+        .log_blowup = 4, .queries = 47, .group = 64, .batches = 8, .heights = 4, .keccak = true};
     const struct prv_claims claims = {
         .rows = 1 << 18, .constraints = 512, .said = 1 << 28, .tuple = 7};
     const struct expected CASES[] = {
@@ -115,9 +117,11 @@ Test(prover_security, every_set_proves_128_bits_and_no_weaker_one_does)
     cr_assert_eq(td_mem_arena_new(&arena, (size_t)8 << 20), TD_OK);
     prv_riscv_init(&riscv, &scratch, &arena);
     circuit_machine_init(&circuit, &scratch, &arena);
-    for (uint32_t id = PRV_SET_BASE; id <= PRV_SET_FINAL; id++) {
-        const struct prv_set *set = prv_set_get(id);
-        const struct prv_machine *machine = id == PRV_SET_FINAL ? &circuit.machine : &riscv.machine;
+    cr_expect_geq(bits_of(&circuit.machine, prv_set_get(PRV_SET_BASE)), PRV_SECURITY_BITS);
+    for (uint32_t i = 0; i < PRV_SET_COUNT; i++) {
+        const struct prv_set *set = prv_set_at(i);
+        const struct prv_machine *machine =
+            set->id == PRV_SET_BASE ? &riscv.machine : &circuit.machine;
         double bits = bits_of(machine, set);
         cr_expect(bits >= PRV_SECURITY_BITS, "%s: %.2f bits", set->name, bits);
         struct prv_set few = *set, idle = *set, bus = *set;

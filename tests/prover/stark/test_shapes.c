@@ -4,7 +4,9 @@
  * side; then every opened word is changed in turn. */
 #include <criterion/criterion.h>
 
+#include "base/core/keccak.h"
 #include "base/host/mem.h"
+#include "prover/stark/memory.h"
 #include "prover/stark/verify.h"
 #include "tests/prover/samples.h"
 
@@ -57,7 +59,7 @@ static void timed_free(struct timed *t)
     sample_free(&t->walk);
 }
 
-static struct prv_set set_of(uint32_t id, uint8_t queries, uint8_t part_queries)
+static struct prv_set set_of(uint32_t id, uint16_t queries, uint16_t part_queries)
 {
     struct prv_set set = *prv_set_get(id);
     set.queries = queries;
@@ -93,12 +95,121 @@ static void expect_valid(const uint8_t log_rows[HEIGHTS], const struct prv_set *
 Test(prover_shapes, every_arrangement_of_heights_is_proven)
 {
     static const uint8_t LOGS[] = {PRV_LOG_ROWS_MIN, 7, 8, 11};
-    const struct prv_set sets[] = {set_of(PRV_SET_TEST, 1, 1), set_of(PRV_SET_TEST, 160, 160),
+    const struct prv_set sets[] = {set_of(PRV_SET_TEST, 1, 1),
+                                   set_of(PRV_SET_TEST, PRV_QUERIES_MAX, PRV_QUERIES_MAX),
                                    set_of(PRV_SET_TEST_FINAL, 160, 23)};
     for (uint32_t i = 0; i < 64; i++) {
         const uint8_t log_rows[HEIGHTS] = {LOGS[i & 3], LOGS[i >> 2 & 3], LOGS[i >> 4]};
         expect_valid(log_rows, &sets[i % 3]);
     }
+}
+
+/* ---- memory */
+
+/* In an arena of just this size; *peak is what it took. */
+static enum td_error prove_in(struct td_hash *digest, size_t *peak, const uint8_t log_rows[HEIGHTS],
+                              const struct prv_set *set, size_t bytes)
+{
+    struct timed t;
+    struct td_arena keep, arena;
+    struct prv_program program;
+    struct td_bytes proof;
+    timed_init(&t, log_rows);
+    cr_assert_eq(td_mem_arena_new(&keep, PROOF_BYTES), TD_OK);
+    struct prv_job job = {.arena = &keep, .spends_main = true};
+    cr_assert_eq(prv_program_init(&program, &t.machine, set, t.fixed, &job), TD_OK);
+    td_arena_init(&arena, td_arena_get(&keep, bytes, 64), bytes);
+    job.arena = &arena;
+    enum td_error err = prv_prove(&proof, &program, t.main, t.walk.publics, &job);
+    if (err == TD_OK) {
+        cr_expect_eq(prv_verify(&program.key, t.walk.publics, proof, &keep), PRV_VALID);
+        td_keccak256(digest, proof.ptr, proof.len);
+    }
+    *peak = arena.peak;
+    td_mem_arena_free(&keep);
+    timed_free(&t);
+    return err;
+}
+
+static void expect_memory(const uint8_t log_rows[HEIGHTS], const struct prv_set *set)
+{
+    const size_t slack = (size_t)1 << 20;
+    struct prv_memory m;
+    struct td_hash fast, lean;
+    struct timed t;
+    size_t peak;
+    timed_init(&t, log_rows);
+    cr_assert(prv_memory_of(
+        &m, &t.machine, set,
+        (uint8_t[]){log_rows[0], log_rows[1], t.main[ALLOWED_NUMBERS].log_rows, log_rows[2]}));
+    timed_free(&t);
+    cr_expect(set->log_blowup == 1 ? m.lean < m.fast : m.lean == m.fast);
+    cr_assert_eq(prove_in(&fast, &peak, log_rows, set, m.fast), TD_OK);
+    cr_expect_gt(peak + slack, m.fast, "%zu of %zu", peak, m.fast);
+    cr_assert_eq(prove_in(&lean, &peak, log_rows, set, m.lean), TD_OK);
+    cr_expect_gt(peak + slack, m.lean, "%zu of %zu", peak, m.lean);
+    cr_expect_arr_eq(&fast, &lean, sizeof fast);
+    for (size_t eighths = 1; eighths < 8; eighths += 2)
+        cr_expect_eq(prove_in(&lean, &peak, log_rows, set, peak / 8 * eighths + peak / 16),
+                     TD_E_NOMEM);
+}
+
+Test(prover_shapes, the_same_proof_in_the_memory_that_is_computed)
+{
+    struct prv_set high = set_of(PRV_SET_TEST_RECURSION, 20, 1);
+    high.log_blowup = 3;
+    expect_memory((const uint8_t[]){14, 15, 11}, prv_set_get(PRV_SET_TEST));
+    expect_memory((const uint8_t[]){13, 14, 6}, prv_set_get(PRV_SET_TEST_FINAL));
+    expect_memory((const uint8_t[]){14, 12, 13}, &high);
+}
+
+/* ---- as many tables, heights and columns as a set allows */
+
+#define WIDE 230u /* and ten of the quotient */
+
+static void describe_wide(struct air *air)
+{
+    air_boolean("flag", air_main(air, "flag"));
+    for (uint32_t i = 1; i < WIDE; i++)
+        air_main(air, "any");
+}
+
+Test(prover_shapes, forty_tables_of_eight_heights_and_9600_columns)
+{
+    static struct air_chip chips[AIR_CHIPS_MAX];
+    struct prv_table fixed[AIR_CHIPS_MAX] = {{0}}, main[AIR_CHIPS_MAX];
+    struct prv_machine machine = {.chips = chips, .chip_count = AIR_CHIPS_MAX};
+    struct prv_program program;
+    struct td_arena arena, scratch;
+    struct td_bytes proof;
+
+    cr_assert_eq(td_mem_arena_new(&arena, PROOF_BYTES), TD_OK);
+    cr_assert_eq(td_mem_arena_new(&scratch, AIR_BUILD_BYTES), TD_OK);
+    air_build(&chips[0], "wide", describe_wide, 1, &scratch, &arena);
+    for (uint32_t c = 0; c < AIR_CHIPS_MAX; c++) {
+        const uint8_t log = (uint8_t)(PRV_LOG_ROWS_MIN + (c < PRV_HEIGHTS_MAX ? c : 0));
+        chips[c] = chips[0];
+        main[c] = (struct prv_table){log, TD_ARENA_NEW(&arena, uint32_t, (size_t)WIDE << log)};
+        for (uint32_t i = 0; i < WIDE << log; i++)
+            main[c].columns[i] = i >> log == 0 ? i % 2 : (i + c) * UINT32_C(0x9E3779B1) % TD_KB_P;
+    }
+    prv_machine_digest(&machine.digest, &machine);
+    struct prv_job job = {.arena = &arena};
+    const struct td_kb none = {0};
+    cr_assert_eq(prv_program_init(&program, &machine, prv_set_get(PRV_SET_TEST), fixed, &job),
+                 TD_OK);
+    cr_assert_eq(prv_prove(&proof, &program, main, &none, &job), TD_OK);
+    td_mem_arena_free(&scratch);
+    cr_assert_eq(td_mem_arena_new(&scratch, PRV_VERIFY_BYTES), TD_OK);
+    cr_expect_eq(prv_verify(&program.key, &none, proof, &scratch), PRV_VALID);
+
+    /* Set F's challenges tell fewer groups of columns apart. */
+    struct prv_set few = *program.key.set;
+    few.batches = prv_set_get(PRV_SET_FINAL)->batches;
+    program.key.set = &few;
+    cr_expect_eq(prv_verify(&program.key, &none, proof, &scratch), PRV_BAD_HEIGHTS);
+    td_mem_arena_free(&scratch);
+    td_mem_arena_free(&arena);
 }
 
 /* Rows and siblings are the end of a proof; what is before them, test_attacks changes. */

@@ -17,18 +17,13 @@ struct proven {
     struct td_bytes proof;
 };
 
-static void prove_as(struct proven *out, const struct sample *s, uint32_t set, bool spends_main)
+static void prove(struct proven *out, const struct sample *s, uint32_t set)
 {
-    struct prv_job job = {.arena = &out->arena, .spends_main = spends_main};
+    struct prv_job job = {.arena = &out->arena};
     cr_assert_eq(td_mem_arena_new(&out->arena, PROOF_BYTES), TD_OK);
     cr_assert_eq(prv_program_init(&out->program, &s->machine, prv_set_get(set), s->fixed, &job),
                  TD_OK);
     cr_assert_eq(prv_prove(&out->proof, &out->program, s->main, s->publics, &job), TD_OK);
-}
-
-static void prove(struct proven *out, const struct sample *s, uint32_t set)
-{
-    prove_as(out, s, set, false);
 }
 
 static enum prv_verdict verdict_of(const struct proven *p, const struct sample *s)
@@ -71,23 +66,23 @@ static struct prv_ext sample_ext(uint32_t seed)
     return x;
 }
 
-Test(prover_stark, weights_are_products_of_challenges)
+static void expect_weights(const struct prv_set *set)
 {
-    const uint32_t groups = 1u << (PRV_BATCHES - 2), sizes[] = {1u << PRV_LOG_GROUP, 1, 5};
-    struct prv_ext challenges[PRV_BATCHES];
+    const uint32_t groups = 1u << (set->batches - 2), sizes[] = {set->group, 1, 5};
+    struct prv_ext challenges[PRV_BATCHES_MAX];
     struct prv_weights here, next;
-    for (uint32_t i = 0; i < PRV_BATCHES; i++)
+    for (uint32_t i = 0; i < set->batches; i++)
         challenges[i] = sample_ext(i);
-    prv_weights_init(&here, challenges, sizes[0], false);
-    prv_weights_init(&next, challenges, sizes[0], true);
+    prv_weights_init(&here, challenges, set, false);
+    prv_weights_init(&next, challenges, set, true);
     for (uint32_t group = 0; group < groups; group++) {
         struct prv_ext weight = prv_ext_of_u32(1);
-        for (uint32_t i = 0; i + 2 < PRV_BATCHES; i++) {
+        for (uint32_t i = 0; i + 2 < set->batches; i++) {
             if (group >> i & 1)
                 weight = prv_ext_mul(weight, challenges[1 + i]);
         }
         for (uint32_t k = 0; k < sizes[group % 3]; k++) {
-            struct prv_ext other = prv_ext_mul(weight, challenges[PRV_BATCHES - 1]);
+            struct prv_ext other = prv_ext_mul(weight, challenges[set->batches - 1]);
             cr_assert(prv_ext_eq(weight, prv_weights_next(&here)), "group %u, %u", group, k);
             cr_assert(prv_ext_eq(other, prv_weights_next(&next)), "group %u, %u", group, k);
             weight = prv_ext_mul(weight, challenges[0]);
@@ -98,6 +93,12 @@ Test(prover_stark, weights_are_products_of_challenges)
             prv_weights_turn(&next);
         }
     }
+}
+
+Test(prover_stark, weights_are_products_of_challenges)
+{
+    for (uint32_t i = 0; i < PRV_SET_COUNT; i++)
+        expect_weights(prv_set_at(i));
 }
 
 Test(prover_stark, positions_lie_where_roots_of_their_size_do)
@@ -169,7 +170,7 @@ Test(prover_stark, tables_of_two_heights_and_a_bus_are_proven)
 
 Test(prover_stark, real_parameters)
 {
-    static const uint32_t SETS[] = {PRV_SET_BASE};
+    static const uint32_t SETS[] = {PRV_SET_BASE, PRV_SET_RECURSION};
     for (size_t i = 0; i < sizeof SETS / sizeof SETS[0]; i++) {
         struct sample s;
         sample_walk(&s, 8, 200);
@@ -215,19 +216,4 @@ Test(prover_stark, every_changed_byte_is_noticed)
 {
     expect_every_byte_to_matter(PRV_SET_TEST);
     expect_every_byte_to_matter(PRV_SET_TEST_FINAL);
-}
-
-Test(prover_stark, the_same_proof_in_less_room)
-{
-    struct proven kept, spent;
-    struct sample s;
-    sample_walk(&s, 9, 500);
-    prove(&kept, &s, PRV_SET_BASE);
-    prove_as(&spent, &s, PRV_SET_BASE, true);
-    cr_assert_eq(kept.proof.len, spent.proof.len);
-    cr_assert_eq(memcmp(kept.proof.ptr, spent.proof.ptr, kept.proof.len), 0);
-    cr_assert_lt(spent.arena.peak, kept.arena.peak);
-    td_mem_arena_free(&kept.arena);
-    td_mem_arena_free(&spent.arena);
-    sample_free(&s);
 }
