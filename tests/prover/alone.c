@@ -46,7 +46,8 @@ static void listen(const struct alone *a, uint32_t row, struct td_kb *said)
                             .log_rows = a->log_rows,
                             .stride = (size_t)1 << a->log_rows,
                             .fixed = a->program.values[0],
-                            .main = a->main[0].columns};
+                            .main = a->main[0].columns,
+                            .publics = a->v->run.trace.publics};
     struct air_row at;
     air_row_init(&at, &rows, frame);
     air_row_load(&at, row);
@@ -109,7 +110,8 @@ void alone_init(struct alone *out, const struct victim *v, uint32_t table)
     out->chips[0] = *mirrored;
     air_build(&out->chips[1], "mirror", describe_mirror, BUS_TUPLE_MAX, &scratch, &out->arena);
     td_mem_arena_free(&scratch);
-    out->machine = (struct prv_machine){.name = "alone", .chips = out->chips, .chip_count = 2};
+    out->machine = (struct prv_machine){
+        .name = "alone", .chips = out->chips, .chip_count = 2, .public_count = PRV_PUBLIC_COUNT};
     prv_machine_digest(&out->machine.digest, &out->machine);
 
     out->log_rows = PRV_LOG_ROWS_MIN;
@@ -137,10 +139,11 @@ void alone_free(struct alone *a)
 static enum prv_verdict prove(struct alone *a)
 {
     struct td_arena_mark mark = td_arena_mark(&a->work);
+    const struct td_kb *publics = a->v->run.trace.publics;
     struct prv_job job = {.arena = &a->work};
     struct td_bytes proof;
-    TD_ASSERT(prv_prove(&proof, &a->program, a->main, NULL, &job) == TD_OK);
-    enum prv_verdict verdict = prv_verify(&a->program.key, NULL, proof, &a->work);
+    TD_ASSERT(prv_prove(&proof, &a->program, a->main, publics, &job) == TD_OK);
+    enum prv_verdict verdict = prv_verify(&a->program.key, publics, proof, &a->work);
     td_arena_rewind(&a->work, mark);
     return verdict;
 }

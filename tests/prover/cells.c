@@ -34,7 +34,6 @@ static const struct unread UNREAD[] = {
     {PRV_TABLE_SUBWORD, "stored byte", "load ", "a load stores nothing"},
     {PRV_TABLE_ECALL, "rows", "halt", "nothing follows"},
     {PRV_TABLE_HALT, "address lo", NULL, "only the first row tells its address"},
-    {PRV_TABLE_MEMORY, "gap", NULL, "none follows the last word"},
     {PRV_TABLE_MULMOD, "before, gap ", "more", "a row for the quotient has no memory"},
     {PRV_TABLE_MULMOD, "old limb ", "more", "a row for the quotient has no memory"},
     {PRV_TABLE_MULMOD, "before, gap ", "inner", "another table's product has no memory"},
@@ -47,11 +46,6 @@ static const struct unread UNREAD[] = {
     {PRV_TABLE_P2_CALL, "now top ", "middle", "six words, not nine"},
     {PRV_TABLE_P2_CALL, "was top ", "middle", "overwritten, so any word will do"},
     {PRV_TABLE_P2_CALL, "was top ", "digest", "overwritten, so any word will do"},
-    {PRV_TABLE_DOT, "count", "pair", "a fold counts no terms"},
-    {PRV_TABLE_DOT, "limb 1", "eight", "eight words, not ten"},
-    {PRV_TABLE_DOT, "limb 1", "one", "one word, not ten"},
-    {PRV_TABLE_DOT, "top ", NULL, "the row has no argument and writes nothing"},
-    {PRV_TABLE_DOT, "before, gap ", NULL, "a word that the row does not have"},
     {PRV_TABLE_KECCAK, "part 3", "raw", "0 has no inverse"},
     {PRV_TABLE_KECCAK, "part 4", "chi", "a plane has no parts"},
     {PRV_TABLE_KECCAK, "first part ", "chi", "a plane has no parts"},
@@ -189,12 +183,23 @@ static void settle(const struct attack *a, enum cells_change change)
                chip->column_names[chip->fixed_count + a->column], CELLS_CHANGES[change]);
 }
 
+/* Then a swap only changes their order. */
+static bool rows_differ_here_alone(const struct attack *a)
+{
+    for (uint32_t i = 0; i < run_machine()->chips[a->table].main_count; i++) {
+        if (i != a->column &&
+            *victim_cell(a->v, a->table, i, a->row) != *victim_cell(a->v, a->table, i, a->other))
+            return false;
+    }
+    return true;
+}
+
 static void attack_by_swap(struct attack *a)
 {
     static struct place both;
     uint32_t *one = victim_cell(a->v, a->table, a->column, a->row), one_was = *one;
     uint32_t *two = victim_cell(a->v, a->table, a->column, a->other), two_was = *two;
-    if (one_was == two_was)
+    if (one_was == two_was || (a->table == PRV_TABLE_KEPT && rows_differ_here_alone(a)))
         return;
     stand(&both, a, a->other);
     *one = two_was;
@@ -281,6 +286,13 @@ void cells_attack(struct cells *c, struct victim *v, uint32_t table)
         c->exhausted |= UINT32_C(1) << table;
     if (used > 0 && used >> v->run.trace.main[table].log_rows == 0)
         attack_padding(&a, used);
+}
+
+void cells_find_bound(struct cells *c, struct victim *v, uint32_t table)
+{
+    /* Of a table with fixed columns it has the first rows only. */
+    c->rows = v->run.fixed[table].log_rows != PRV_ABSENT ? UINT32_MAX : 1;
+    cells_attack(c, v, table);
 }
 
 bool cells_is_covered(const struct cells *c, uint32_t table, uint32_t column)

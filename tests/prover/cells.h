@@ -38,6 +38,9 @@ struct cells {
 /* Attack one table of a trace, until each column is bound on enough rows. */
 void cells_attack(struct cells *c, struct victim *v, uint32_t table);
 
+/* The same, only to fill c->where with rows that `alone` has. */
+void cells_find_bound(struct cells *c, struct victim *v, uint32_t table);
+
 /* Bound on enough rows; or on one at least, when there are no more. */
 bool cells_is_covered(const struct cells *c, uint32_t table, uint32_t column);
 

@@ -5,9 +5,11 @@
  *                the same on 20 rows of each guest's tables
  *     forgery    several cells at a time
  *     holes      the same attacks on tables that lack a constraint: do they find anything?
+ *     segments   each lie of forgeries.c, by prover and verifier
  *     whole      a run with one cell changed, by the trace checker, and by prover and verifier
  *     proofs     each change of each column by prover and verifier, a table at a time
  *
+ * A second copy of a table has the constraints of the first, and is not attacked again.
  * Closes with "N passed, N failed, N skipped": each table is a case of each part. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +22,7 @@
 #include "tests/prover/alone.h"
 #include "tests/prover/cells.h"
 #include "tests/prover/forge.h"
+#include "tests/prover/forgery.h"
 
 #define UNITS 1500u
 #define CALLS 40u
@@ -74,7 +77,7 @@ static void attack_cells(struct victim *v, uint32_t rows, bool must_cover)
     uint64_t mutants = 0, columns = 0;
     printf("%-10s %8s %8s %9s %9s %9s %7s\n", "table", "columns", "rows", "mutants", "unread",
            "accepted", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         double start = seconds();
         uint32_t width = run_machine()->chips[t].main_count;
         c = (struct cells){.rows = rows, .print = true};
@@ -96,7 +99,7 @@ static void attack_cells(struct victim *v, uint32_t rows, bool must_cover)
 static void attack_rows(struct victim *v)
 {
     printf("\n%-10s %9s %9s %7s\n", "table", "tries", "forged", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         double start = seconds();
         uint64_t tries = FORGE_TRIES;
         uint64_t chain = CHAIN_TRIES;
@@ -125,7 +128,9 @@ static bool is_seen(struct victim *v, uint32_t table, bool is_say, uint32_t inde
 static void attack_holes(struct victim *v)
 {
     printf("\n%-10s %9s %9s %7s\n", "table", "planted", "seen", "s");
-    for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = PRV_TABLE_LINE; t < PRV_TABLE_KINDS; t++) {
+        if (t < PRV_TABLE_ALU && t != PRV_TABLE_LINE && t != PRV_TABLE_KEPT)
+            continue;
         const struct air_chip *chip = &run_machine()->chips[t];
         double start = seconds();
         uint32_t planted = 0, seen = 0;
@@ -165,13 +170,13 @@ static uint32_t prove_column(struct alone *a, uint32_t column, uint32_t row, uin
 
 static void prove_alone(struct victim *v)
 {
-    static struct cells c = {.rows = UINT32_MAX};
+    static struct cells c;
     printf("\n%-10s %9s %9s %7s\n", "table", "proofs", "valid", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         double start = seconds();
         uint32_t proofs = 0, valid = 0;
         struct alone a;
-        cells_attack(&c, v, t);
+        cells_find_bound(&c, v, t);
         alone_init(&a, v, t);
         bool honest = alone_prove(&a, 0, 0, alone_cell(&a, 0, 0)) == PRV_VALID;
         for (uint32_t i = 0; i < run_machine()->chips[t].main_count; i++)
@@ -218,7 +223,7 @@ static void prove_runs(struct victim *v)
                                v->run.fixed, &job) == TD_OK);
     printf("\nhonest: ");
     settle(is_accepted(v, &program, &work));
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         uint32_t column = run_machine()->chips[t].main_count / 2;
         uint32_t *cell = victim_cell(v, t, column, 0), was = *cell;
         printf("%s: ", name_of(t));
@@ -231,6 +236,26 @@ static void prove_runs(struct victim *v)
         victim_count(v, t, 0, 1);
     }
     td_mem_arena_free(&work);
+}
+
+/* ---- segments */
+
+static void prove_forgeries(bool halts)
+{
+    static struct forgery f;
+    printf("\na segment that %s\n", halts ? "halts" : "goes on");
+    forgery_cases_init(&f, halts);
+    for (const struct forgery_case *c = FORGERY_CASES; c < FORGERY_CASES + FORGERY_CASE_COUNT;
+         c++) {
+        if (c->halts != halts)
+            continue;
+        forgery_reset(&f);
+        c->forge(&f, 0);
+        enum prv_verdict verdict = forgery_prove(&f);
+        printf("%-26s %s", c->name, prv_verdict_text(verdict));
+        settle((verdict == PRV_VALID) == (c->faults[0] == '\0'));
+    }
+    forgery_free(&f);
 }
 
 /* ---- the emulator, whose runs the tables prove */
@@ -278,6 +303,8 @@ int main(int argc, char **argv)
     victim_free(&large);
     for (int i = 1; i < argc; i++)
         attack_guest(argv[i]);
+    prove_forgeries(false);
+    prove_forgeries(true);
     victim_init(&small, 2, 0, 5);
     prove_runs(&small);
     prove_alone(&small);

@@ -134,7 +134,7 @@ static bool is_other_answer(struct search *s)
 
 static bool is_forgery(struct search *s)
 {
-    if (s->table >= PRV_TABLE_ALU || s->table == PRV_TABLE_MEMORY)
+    if (s->table >= PRV_TABLE_ALU || victim_is_of_tree(s->table))
         return victim_is_fooled(s->v, s->table, s->rows[0]);
     return is_other_answer(s);
 }

@@ -7,9 +7,9 @@
  * Solutions lie anywhere in the field, so that this finds what a wrong sum could be hidden in:
  * flags that are not 0 or 1, limbs without a range.
  *
- * What holds again is a forgery when a processor's row is no true step, when memory's rows break
- * its order, and, in any other table, when rows take the same values from the buses and put others:
- * an answer must follow from the question. */
+ * What holds again is a forgery when a processor's row is no true step, when a row of the memory
+ * tree is no true line, kept node or node, and, in any other table, when rows take the same values
+ * from the buses and put others: an answer must follow from the question. */
 #pragma once
 
 #include "tests/prover/victim.h"

@@ -268,7 +268,7 @@ static bool may_be_there(const uint32_t *t)
     if (!is_word(t + 3) || t[2] >= TIME_END)
         return false;
     if (t[0] == SPACE_REGISTERS)
-        return t[1] < REGISTERS && (t[1] != 0 || word_of(t + 3) == 0);
+        return t[1] % 4 == 0 && t[1] / 4 < REGISTERS && (t[1] != 0 || word_of(t + 3) == 0);
     return t[0] == SPACE_MEMORY && t[1] % 4 == 0 && t[1] >= RV32_IMAGE_BASE &&
            t[1] < UINT32_C(1) << 30;
 }
@@ -379,16 +379,16 @@ bool judge_is_true(const struct judge *j, const struct sayings *said, const stru
         return false;
     if (!effect.legal && memory)
         return false;
-    if (first && !is_access(&c.at[n++], SPACE_REGISTERS, insn->rs1, c.ts, in.a))
+    if (first && !is_access(&c.at[n++], SPACE_REGISTERS, 4u * insn->rs1, c.ts, in.a))
         return false;
-    if (second && !is_access(&c.at[n++], SPACE_REGISTERS, insn->rs2, c.ts + 1, in.b))
+    if (second && !is_access(&c.at[n++], SPACE_REGISTERS, 4u * insn->rs2, c.ts + 1, in.b))
         return false;
     if (memory && !is_access(&c.at[n++], SPACE_MEMORY, effect.address, c.ts + 2, effect.word))
         return false;
     uint32_t rd = isa_stores(op) ? insn->rs2 : insn->rd == 0 ? REGISTER_SINK : insn->rd;
     uint32_t value = isa_stores(op) ? in.b : effect.value;
     return c.next_ts == c.ts + 4 &&
-           (!last || is_access(&c.at[n], SPACE_REGISTERS, rd, c.ts + 3, value));
+           (!last || is_access(&c.at[n], SPACE_REGISTERS, 4 * rd, c.ts + 3, value));
 }
 
 uint32_t judge_pc(const struct sayings *said)

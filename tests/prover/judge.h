@@ -20,6 +20,7 @@
 
 #include "executor/rv32/program.h"
 #include "prover/air/row.h"
+#include "prover/machine/segment.h"
 #include "tests/prover/lookups.h"
 
 #define JUDGE_SAYS_MAX 512u

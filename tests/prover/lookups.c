@@ -95,7 +95,7 @@ void lookups_init(struct lookups *out, const struct prv_riscv *riscv, const stru
     TD_ASSERT(out->at != NULL);
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
         const struct air_chip *chip = &riscv->chips[t];
-        if (fixed[t].log_rows == PRV_ABSENT)
+        if (fixed[t].log_rows == PRV_ABSENT || chip->public_count > 0)
             continue;
         struct air_rows rows = {.chip = chip,
                                 .log_rows = fixed[t].log_rows,

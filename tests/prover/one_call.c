@@ -5,6 +5,7 @@
 #include "base/host/mem.h"
 #include "executor/rv32/calls.h"
 #include "prover/air/check.h"
+#include "tests/prover/run.h"
 
 enum { A0 = 10, A7 = 17 };
 
@@ -63,28 +64,20 @@ void call_program_add(struct call_program *p, enum td_chip number, const uint32_
 void call_program_expect_balance(struct call_program *p, uint32_t output, struct td_bytes input,
                                  uint32_t rows[PRV_TABLE_COUNT])
 {
-    static uint8_t elf[BOX_ELF_BYTES];
-    static struct prv_riscv riscv;
-    struct td_arena arena, scratch;
-    struct rv32_program program;
-    struct prv_table fixed[PRV_TABLE_COUNT];
-    struct prv_riscv_trace trace;
+    struct td_arena scratch;
+    struct run run;
     struct air_fault fault = {""};
 
     call_program_add(p, TD_CHIP_HALT, (uint32_t[]){output, 0, 0, 0});
-    cr_assert_eq(td_mem_arena_new(&arena, (size_t)4 << 30), TD_OK);
     cr_assert_eq(td_mem_arena_new(&scratch, (size_t)4 << 30), TD_OK);
-    prv_riscv_init(&riscv, &scratch, &arena);
-    size_t len = box_elf(elf, p->words, p->count, 0, 0);
-    cr_assert_eq(rv32_program_decode(&program, td_bytes_of(elf, len)), RV32_LOADED);
-    cr_assert_eq(prv_riscv_load(fixed, &program, 0, &arena), TD_OK);
-    enum td_error err =
-        prv_riscv_run(&trace, &riscv, &program, fixed, input, 16, NULL, NULL, &arena);
-    cr_assert_eq(err, TD_OK, "%s: %s", td_error_text(err), rv32_stop_text(trace.stop));
-    cr_expect(air_trace_check(&riscv.machine, fixed, trace.main, trace.publics, &scratch, &fault),
+    enum td_error err = run_words(&run, p->words, p->count, 0, input);
+    cr_assert_eq(err, TD_OK, "%s: %s", td_error_text(err),
+                 rv32_stop_text(prv_planner_machine(run.planner)->stop));
+    cr_expect(air_trace_check(&run_machine()->machine, run.fixed, run.trace.main, run.trace.publics,
+                              &scratch, &fault),
               "%s", fault.text);
-    memcpy(rows, trace.rows, sizeof trace.rows);
-    td_mem_arena_free(&arena);
+    memcpy(rows, run.trace.rows, sizeof run.trace.rows);
+    run_free(&run);
     td_mem_arena_free(&scratch);
 }
 

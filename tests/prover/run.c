@@ -5,6 +5,7 @@
 #include "base/core/assert.h"
 #include "base/host/mem.h"
 #include "prover/air/build.h"
+#include "prover/segment/encoding.h"
 
 #define ARENA_BYTES ((size_t)1 << 30) /* address space: a small run touches a few MiB */
 #define LOG_ROWS_MAX 17u
@@ -24,27 +25,85 @@ const struct prv_riscv *run_machine(void)
     return &riscv;
 }
 
-static enum td_error run(struct run *out, struct td_bytes elf, struct td_bytes input)
+static void start(struct run *out, struct td_bytes elf, struct td_bytes input, uint32_t clocks)
 {
+    static uint8_t shape[1][PRV_TABLE_COUNT];
+    const struct prv_plan_options options = {.budget_bytes = UINT64_MAX,
+                                             .segment_clks = clocks,
+                                             .shapes = (const uint8_t(*)[PRV_TABLE_COUNT])shape,
+                                             .shape_count = 1};
+    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
+        shape[0][t] = t <= PRV_TABLE_HALT   ? prv_fixed_log_rows(t)
+                      : t < PRV_TABLE_KINDS ? LOG_ROWS_MAX
+                                            : PRV_ABSENT;
     TD_ASSERT(td_mem_arena_new(&out->arena, ARENA_BYTES) == TD_OK);
     TD_ASSERT(rv32_program_decode(&out->program, elf) == RV32_LOADED);
-    TD_ASSERT(prv_riscv_load(out->fixed, &out->program, 0, &out->arena) == TD_OK);
-    return prv_riscv_run(&out->trace, run_machine(), &out->program, out->fixed, input, LOG_ROWS_MAX,
-                         NULL, NULL, &out->arena);
+    TD_ASSERT(prv_riscv_load(out->fixed, &out->program, &out->arena) == TD_OK);
+    TD_ASSERT(prv_planner_new(&out->planner, &run_machine()->machine, &out->program, input,
+                              &options) == TD_OK);
+}
+
+/* Of few heights, so that a proof may have them all; with a row to spare. */
+static uint8_t height_for(uint32_t rows)
+{
+    static const uint8_t HEIGHTS[] = {6, 8, 10, 12, 14, 16};
+    for (size_t i = 0; i < sizeof HEIGHTS && rows > 0; i++) {
+        if (rows >> HEIGHTS[i] == 0)
+            return HEIGHTS[i];
+    }
+    return rows > 0 ? LOG_ROWS_MAX : PRV_ABSENT;
+}
+
+enum td_error run_trace(struct run *r, struct prv_riscv_trace *out, struct prv_riscv_log *log)
+{
+    return prv_segment_trace(out, log, run_machine(), &r->program, r->fixed, &r->segment, NULL,
+                             &r->arena);
+}
+
+enum td_error run_next(struct run *r)
+{
+    const char *why;
+    uint32_t shape;
+    enum td_error err = prv_planner_next(r->planner, &r->planned);
+    if (err != TD_OK)
+        return err;
+    TD_ASSERT(prv_segment_decode(&r->segment, &shape, &why, r->planned.bytes, &r->arena) == TD_OK);
+    for (uint32_t t = PRV_TABLE_ECALL; t < PRV_TABLE_COUNT; t++)
+        r->segment.log_rows[t] = height_for(r->planned.rows[t]);
+    err = run_trace(r, &r->trace, NULL);
+    if (err != TD_OK)
+        fprintf(stderr, "%s\n", r->trace.text);
+    TD_ASSERT(err == TD_OK);
+    return TD_OK;
+}
+
+static enum td_error run_whole(struct run *r)
+{
+    enum td_error err = run_next(r);
+    return err == TD_OK && !r->planned.halted ? TD_E_LIMIT : err;
+}
+
+void run_open(struct run *out, const uint32_t *words, size_t count, uint32_t data_bytes,
+              struct td_bytes input, uint32_t clocks)
+{
+    *out = (struct run){.elf = malloc(BOX_ELF_BYTES)};
+    TD_ASSERT(out->elf != NULL);
+    start(out, td_bytes_of(out->elf, box_elf(out->elf, words, count, data_bytes, 0)), input,
+          clocks);
 }
 
 enum td_error run_words(struct run *out, const uint32_t *words, size_t count, uint32_t data_bytes,
                         struct td_bytes input)
 {
-    *out = (struct run){.elf = malloc(BOX_ELF_BYTES)};
-    TD_ASSERT(out->elf != NULL);
-    return run(out, td_bytes_of(out->elf, box_elf(out->elf, words, count, data_bytes, 0)), input);
+    run_open(out, words, count, data_bytes, input, 0);
+    return run_whole(out);
 }
 
 enum td_error run_elf(struct run *out, struct td_bytes elf, struct td_bytes input)
 {
     *out = (struct run){0};
-    return run(out, elf, input);
+    start(out, elf, input, 0);
+    return run_whole(out);
 }
 
 struct td_bytes run_read(const char *path)
@@ -70,6 +129,7 @@ const uint8_t *run_text(const struct run *r)
 
 void run_free(struct run *r)
 {
+    prv_planner_free(r->planner);
     td_mem_arena_free(&r->arena);
     free(r->elf);
 }

@@ -1,7 +1,7 @@
 #include "tests/prover/victim.h"
 
 #include "base/core/assert.h"
-#include "prover/machine/tables.h"
+#include "prover/machine/memory.h"
 
 #define READS 40u
 
@@ -31,17 +31,17 @@ static void fill_input(uint32_t *input, uint64_t seed)
         input[WORDS + FIELDS + i] = GENERATOR[i % (POINTS / 2)] ^ (i >= POINTS / 2);
 }
 
+const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT] = {TD_CHIP_SECP_DOUBLE, TD_CHIP_SECP_ADD,
+                                                      TD_CHIP_KECCAKF,     TD_CHIP_U256_MULMOD,
+                                                      TD_CHIP_P2_PATH,     TD_CHIP_P2_ABSORB};
+
 /* One call, the i-th of its number. */
 static void emit_call(struct random_program *p, uint32_t number, uint32_t i)
 {
-    static const uint32_t WORK[] = {TD_EXT_VALUE, TD_EXT_GO_ON, TD_EXT_MUL, TD_EXT_ADD, TD_EXT_SUB};
     const uint32_t fields = AT_FIELDS + 4 * (7 * i % 300), words = RV32_INPUT_BASE + 32 * (i % 29);
     const uint32_t arguments[RV32_CALL_COUNT][4] = {
         [TD_CHIP_P2_ABSORB] = {STATES, fields, 1 + 7 * i % 50, i},
-        [TD_CHIP_P2_PATH] = {STATES + 0x100, fields, i * 0x1234567u % (1u << 30),
-                             (i % 2 == 0 ? TD_CHIP_PROOF_TREE : 0) + 1 + i % 32},
-        [TD_CHIP_EXT_DOT] = {STATES + 0x200, fields, fields + 400, WORK[i % 5] + 1 + i % 20},
-        [TD_CHIP_FRI_FOLD] = {STATES + 0x300, fields, fields + 400, 1 + i % 3},
+        [TD_CHIP_P2_PATH] = {STATES + 0x100, fields, i * 0x1234567u % (1u << 30), 1 + i % 32},
         /* Every third product's modulus is short: a long quotient. */
         [TD_CHIP_U256_MULMOD] = {STATES + 0x400, words, words + 32,
                                  i % 3 == 0 ? STATES + 0x500 + 4 * (i % 7) : words + 64},
@@ -63,9 +63,9 @@ static void emit_calls(struct random_program *p, uint32_t count, bool small)
     random_emit_li(p, 6, 0x89ABCDEF);
     random_emit(p, enc_s(2, 5, 6, 0));
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t number = RV32_CALL_COUNT - 1; number > 0; number--) {
-            if (number != TD_CHIP_KECCAKF || !small || i == 0)
-                emit_call(p, number, i);
+        for (uint32_t k = 0; k < VICTIM_CALL_COUNT; k++) {
+            if (VICTIM_CALLS[k] != TD_CHIP_KECCAKF || !small || i == 0)
+                emit_call(p, VICTIM_CALLS[k], i);
         }
     }
 }
@@ -190,37 +190,107 @@ void victim_count(struct victim *v, uint32_t table, uint32_t row, int times)
     }
 }
 
-static bool memory_is_fooled(struct victim *v, uint32_t row)
+/* ---- what a true row of the memory tree says of state, lookups left out */
+
+static void add_saying(struct sayings *out, enum prv_bus bus, bool sends, const uint32_t *tuple,
+                       uint32_t length)
 {
-    uint32_t mask = (1u << v->run.trace.main[PRV_TABLE_MEMORY].log_rows) - 1, last = 0;
-    struct sayings said;
-    /* Each word of memory begins once: addresses rise from row to row, as far as rows are on. */
-    for (uint32_t i = 0; i < 3; i++) {
-        uint32_t at = (row + i - 1) & mask;
-        judge_listen(&v->judge, PRV_TABLE_MEMORY, at, &said);
-        for (uint32_t k = 0; k < said.count; k++) {
-            const uint32_t *t = said.at[k].tuple;
-            if (said.at[k].bus != BUS_MEM || said.at[k].multiplicity != 1)
-                continue;
-            bool input = t[1] >= RV32_INPUT_BASE;
-            if (t[2] != 0 || t[1] % 4 != 0 || t[1] < RV32_RAM_BASE || t[1] >= 1u << 30 ||
-                t[3] >= 1u << 16 || t[4] >= 1u << 16 ||
-                (!input && (t[3] != 0 || t[4] != 0 || t[1] >= 2 * RV32_RAM_BASE)))
-                return true;
-            if (at != 0 && t[1] <= last)
-                return true;
-            last = t[1];
+    struct saying *s = &out->at[out->count++];
+    *s = (struct saying){.bus = bus, .length = length, .multiplicity = sends ? 1 : TD_KB_P - 1};
+    memcpy(s->tuple, tuple, length * sizeof *tuple);
+}
+
+static void add_node(struct sayings *out, bool sends, uint32_t side, uint32_t index,
+                     const struct td_p2_digest *value)
+{
+    uint32_t tuple[2 + TD_P2_DIGEST] = {side, index};
+    memcpy(tuple + 2, value, sizeof *value);
+    add_saying(out, BUS_TREE, sends, tuple, 2 + TD_P2_DIGEST);
+}
+
+static struct td_p2_digest digest_at(const uint32_t *cells)
+{
+    struct td_p2_digest value;
+    memcpy(&value, cells, sizeof value);
+    return value;
+}
+
+static uint32_t tree_number(const uint32_t *limbs)
+{
+    return (uint32_t)((limbs[0] + ((uint64_t)limbs[1] << TREE_LIMB_BITS)) % TD_KB_P);
+}
+
+/* Each with the row's cells in x; nothing where no true row has these. */
+static void true_line(struct sayings *out, const uint32_t *x)
+{
+    uint32_t number = tree_number(x + LINE_NUMBER), space = x[LINE_SPACE];
+    for (uint32_t i = 0; i < 2 * PRV_LINE_WORDS; i++) {
+        if (x[LINE_FIRST + i] > UINT16_MAX || number >= PRV_TREE_LINES || space > SPACE_MEMORY)
+            return;
+    }
+    for (uint32_t side = SIDE_OLD; side < SIDE_COUNT; side++) {
+        const uint32_t *limbs = x + (side == SIDE_OLD ? LINE_FIRST : LINE_FINAL);
+        struct td_p2_digest value = digest_at(limbs);
+        value.e[2 * PRV_LINE_WORDS].v = space;
+        add_node(out, false, side, PRV_TREE_LINES + number, &value);
+        for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
+            uint32_t ts = side == SIDE_OLD ? 0 : x[LINE_LAST + k];
+            if (x[LINE_LAST + k] == 0 &&
+                memcmp(x + LINE_FIRST + 2 * k, x + LINE_FINAL + 2 * k, 8) == 0)
+                continue; /* put and taken: they cancel */
+            add_saying(out, BUS_MEM, side == SIDE_OLD,
+                       (uint32_t[]){space, 16 * number + 4 * k, ts, limbs[2 * k], limbs[2 * k + 1]},
+                       5);
         }
     }
-    return false;
+}
+
+static void true_kept(struct sayings *out, const uint32_t *x)
+{
+    struct td_p2_digest value = digest_at(x + KEPT_VALUE);
+    add_node(out, false, SIDE_OLD, x[KEPT_INDEX], &value);
+    add_node(out, false, SIDE_NEW, x[KEPT_INDEX], &value);
+}
+
+static void true_node(struct sayings *out, const uint32_t *x)
+{
+    uint32_t index = tree_number(x + NODE_INDEX);
+    struct td_p2_digest left = digest_at(x + NODE_CHILD), parent;
+    struct td_p2_digest right = digest_at(x + NODE_CHILD + TD_P2_DIGEST);
+
+    prv_tree_hash(&parent, &left, &right);
+    for (uint32_t side = SIDE_OLD; side < SIDE_COUNT && index >= 2 && index < PRV_TREE_LINES;
+         side++) {
+        if (x[NODE_SIDE + side] == 0)
+            continue;
+        add_node(out, false, side, index, &parent);
+        add_node(out, true, side, 2 * index, &left);
+        add_node(out, true, side, 2 * index + 1, &right);
+    }
+}
+
+static bool tree_is_fooled(struct victim *v, uint32_t table, uint32_t row)
+{
+    static struct sayings said, truth;
+    uint32_t x[NODE_COLUMNS];
+
+    if (judge_rows(&v->judge, table, &row, 1, &said) != JUDGE_SAME || said.count == 0)
+        return false;
+    for (uint32_t i = 0; i < run_machine()->chips[table].main_count; i++)
+        x[i] = *victim_cell(v, table, i, row);
+    truth.count = 0;
+    (table == PRV_TABLE_LINE   ? true_line
+     : table == PRV_TABLE_KEPT ? true_kept
+                               : true_node)(&truth, x);
+    return !sayings_equal(&said, &truth);
 }
 
 bool victim_is_fooled(struct victim *v, uint32_t table, uint32_t row)
 {
     struct sayings said;
     struct rv32_insn insn;
-    if (table == PRV_TABLE_MEMORY)
-        return memory_is_fooled(v, row);
+    if (victim_is_of_tree(table))
+        return tree_is_fooled(v, table, row);
     if (table < PRV_TABLE_ALU || table > PRV_TABLE_MUL)
         return false;
     judge_listen(&v->judge, table, row, &said);

@@ -12,6 +12,10 @@ struct victim {
 
 #define VICTIM_INPUT_WORDS 2080u
 
+/* Every call but halt, in the order that the program makes them. */
+#define VICTIM_CALL_COUNT 6u
+extern const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT];
+
 /* The program, and the input that it reads.
  *
  * units  of random code, about 2.3 instructions each; 0: a few of each kind of row, for proofs
@@ -35,8 +39,13 @@ uint32_t *victim_cell(const struct victim *v, uint32_t table, uint32_t column, u
 /* Rows of the table that are in use; 0 where the trace does not have it. */
 uint32_t victim_used(const struct victim *v, uint32_t table);
 
-/* Is the row, as it stands, a step that the machine takes and the manual does not?  Constraints and
- * lookups are known to hold. */
+static inline bool victim_is_of_tree(uint32_t table)
+{
+    return table >= PRV_TABLE_LINE && table <= PRV_TABLE_NODE;
+}
+
+/* Is the row, as it stands, a step that the machine takes and the manual does not; or a part of the
+ * memory tree that no tree has?  Constraints and lookups are known to hold. */
 bool victim_is_fooled(struct victim *v, uint32_t table, uint32_t row);
 
 /* Count a row's lookups as `times` more, modulo p: -1 before a change, 1 after it. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/host/mem.h"
-#include "prover/circuit/final.h"
+#include "prover/circuit/tables.h"
 #include "prover/cuda/prove_internal.h"
 #include "tests/prover/cuda/emulator.h"
 #include "tests/prover/cuda/twins.h"
@@ -138,8 +138,9 @@ Test(gpu_proofs, every_chip_on_random_cells)
     expect_random(circuit_machine(), twins_long() ? PRV_SET_FINAL : PRV_SET_TEST_FINAL);
 }
 
-/* A program with every instruction and call; returns its input. */
-static struct td_bytes run_everything(struct run *run, uint32_t units, uint32_t calls)
+/* A program with every instruction and call.  Where a table has a second copy, all rows but 64 lie
+ * there. */
+static void run_everything(struct run *run, uint32_t units, uint32_t calls)
 {
     static struct random_program p;
     static uint32_t words[VICTIM_INPUT_WORDS];
@@ -147,7 +148,11 @@ static struct td_bytes run_everything(struct run *run, uint32_t units, uint32_t 
     victim_program(&p, words, 7, units, calls);
     words[VICTIM_INPUT_WORDS - 1] = UINT32_MAX; /* a coordinate that begins as the prime does */
     cr_assert_eq(run_words(run, p.words, p.count, 64, input), TD_OK);
-    return input;
+    for (uint32_t c = PRV_TABLE_ALU; prv_table_has_second(c); c++) {
+        run->segment.log_rows[c + PRV_TABLE_SECOND] = run->segment.log_rows[c];
+        run->segment.log_rows[c] = PRV_LOG_ROWS_MIN;
+    }
+    cr_assert_eq(run_trace(run, &run->trace, NULL), TD_OK);
 }
 
 Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
@@ -157,12 +162,10 @@ Test(gpu_kernels, the_log_expands_to_the_cells_of_the_cpu)
     struct run run;
     struct gpu g;
 
-    struct td_bytes input = run_everything(&run, 600, 21);
-    cr_assert_eq(prv_riscv_record(&trace, &log, run_machine(), &run.program, run.fixed, input, 17,
-                                  NULL, NULL, &run.arena),
-                 TD_OK);
+    run_everything(&run, 2000, 21);
+    cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
     twins_open(&g, 128 * MIB);
-    for (uint32_t c = PRV_TABLE_MULMOD; c < PRV_TABLE_COUNT; c++) {
+    for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_COUNT; c++) {
         const struct air_chip *chip = &run_machine()->chips[c];
         struct gpu_trace tables = {trace.main, trace.publics, &log, trace.rows};
         struct gpu_matrix m = {g.port.arena + gpu_log_bytes(&tables, c), chip->main_count,
@@ -187,28 +190,16 @@ Test(gpu_proofs, a_run_from_its_log)
     struct prv_riscv_log log;
     struct twins t;
     struct run run;
-    uint8_t heights[PRV_TABLE_COUNT];
 
 #ifdef __SANITIZE_ADDRESS__
     if (!twins_long())
         cr_skip_test("half a minute under ASan; TD_GPU_LONG=1 runs it");
 #endif
-    struct td_bytes input = run_everything(&run, 0, 2);
-    /* As few cells as can be; a prover would rather have one height. */
-    for (uint32_t c = 0; c < PRV_TABLE_COUNT; c++)
-        heights[c] = run.fixed[c].log_rows != PRV_ABSENT ? run.fixed[c].log_rows
-                     : c == PRV_TABLE_KECCAK             ? 12
-                                                         : 10;
-    cr_assert_eq(prv_riscv_run(&run.trace, run_machine(), &run.program, run.fixed, input, 17,
-                               heights, NULL, &run.arena),
-                 TD_OK);
-    cr_assert_eq(prv_riscv_record(&trace, &log, run_machine(), &run.program, run.fixed, input, 17,
-                                  heights, NULL, &run.arena),
-                 TD_OK);
-    for (uint32_t c = PRV_TABLE_MULMOD; c < PRV_TABLE_COUNT; c++)
+    run_everything(&run, 0, 2);
+    cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
+    cr_assert(trace.rows[PRV_TABLE_ALU_2] > 0 && trace.rows[PRV_TABLE_JUMP_2] == 0);
+    for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_KINDS; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
-    if (!twins_long())
-        set.log_blowup = 1;
     twins_init(&t, &run_machine()->machine, set, run.fixed, run.trace.main, run.trace.publics);
     t.trace = (struct gpu_trace){trace.main, trace.publics, &log, trace.rows};
     emulator.eager_transfers = true;
@@ -238,7 +229,6 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
     uint8_t segment[PRV_TABLE_COUNT];
 
     cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
-    expect_plans(riscv, PRV_SET_RECURSION, PRV_LAST_LOG_ROWS, (uint64_t[]){45, 65, 128, 192});
     expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){16, 16, 15},
                  (uint64_t[]){46, 64, 127, 192});
     const uint8_t no = PRV_ABSENT; /* as `tandem prover bench` prints them */

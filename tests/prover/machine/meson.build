@@ -1,17 +1,19 @@
+# Changed rows of the rv32 machine's tables: `make mutate`.
+prover_cells = declare_dependency(dependencies: prover_test, link_with: static_library('prover_cells',
+  '../alone.c', '../cells.c', '../forge.c', '../forgeries.c', '../forgery.c', '../isa.c', '../judge.c',
+  '../lookups.c', '../run.c', '../victim.c', rv32_random_src,
+  dependencies: prover_test, build_by_default: false))
+
 foreach unit : ['keccak', 'mulmod', 'poseidon2', 'secp']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', '../one_call.c', '../one_table.c',
-      dependencies: [prover_test, criterion]),
+      dependencies: [prover_cells, criterion]),
     suite: ['unit', 'prover'], env: test_env, timeout: 300)
 endforeach
 
-# Changed rows of the rv32 machine's tables: `make mutate`.
-prover_cells = declare_dependency(dependencies: prover_test, link_with: static_library('prover_cells',
-  '../alone.c', '../cells.c', '../forge.c', '../isa.c', '../judge.c', '../lookups.c', '../run.c', '../victim.c', rv32_random_src,
-  dependencies: prover_test, build_by_default: false))
 executable('mutate', '../cells_main.c', rv32_differential_src, c_args: rv32_qemu_args,
   dependencies: prover_cells, build_by_default: false)
-foreach unit : ['cells', 'machine', 'units']
+foreach unit : ['cells', 'forged', 'machine', 'segments', 'units']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: [prover_cells, criterion]),
     suite: ['unit', 'prover'] + (unit == 'cells' ? ['once'] : []), env: test_env, timeout: 300)

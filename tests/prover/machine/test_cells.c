@@ -12,7 +12,7 @@ Test(prover_cells, every_column_is_bound)
     static struct victim v;
     static struct cells c = {.rows = 20, .print = true};
     victim_init(&v, 3, 1500, 40);
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         const struct air_chip *chip = &run_machine()->chips[t];
         cells_attack(&c, &v, t);
         cr_expect_eq(c.accepted, 0, "%s", chip->name);
@@ -28,7 +28,7 @@ Test(prover_cells, repairs_do_not_help)
 {
     static struct victim v;
     victim_init(&v, 4, 1500, 10);
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         uint64_t tries = 50000;
         cr_expect_eq(forge(&v, t, 10, 4, &tries, true), 0, "%s", run_machine()->chips[t].name);
     }
@@ -52,7 +52,11 @@ static const struct planted PLANTED[] = {
     {PRV_TABLE_WORD, "memory was, lo"},
     {PRV_TABLE_SUBWORD, "extended"},
     {PRV_TABLE_MUL, "t3"},
-    {PRV_TABLE_MEMORY, "zero at first, lo"},
+    {PRV_TABLE_LINE, "mapped"},
+    {PRV_TABLE_LINE, "on"},
+    {PRV_TABLE_KEPT, "on"},
+    {PRV_TABLE_NODE, "old"},
+    {PRV_TABLE_NODE, "new"},
 };
 
 static uint32_t constraint_named(const struct air_chip *chip, const char *name)
@@ -84,14 +88,17 @@ Test(prover_cells, a_missing_constraint_is_found)
 Test(prover_cells, a_chain_of_solutions_finds_a_missing_cube)
 {
     static struct victim v;
-    uint64_t tries = 50000;
     victim_init(&v, 5, 0, 3);
-    uint32_t index = constraint_named(&run_machine()->chips[PRV_TABLE_P2], "cube");
-    v.judge.hole = (struct hole){PRV_TABLE_P2, false, index + 200};
-    cr_expect_eq(forge_chains(&v, PRV_TABLE_P2, 0, &tries, false), 1);
-    v.judge.hole.table = PRV_TABLE_COUNT;
-    tries = 2000;
-    cr_expect_eq(forge_chains(&v, PRV_TABLE_P2, 0, &tries, true), 0);
+    for (uint32_t i = 0; i < 2; i++) {
+        enum prv_riscv_table table = i == 0 ? PRV_TABLE_P2 : PRV_TABLE_NODE;
+        uint32_t index = constraint_named(&run_machine()->chips[table], "cube");
+        uint64_t tries = 50000;
+        v.judge.hole = (struct hole){table, false, index + (i == 0 ? 200 : 10)};
+        cr_expect_eq(forge_chains(&v, table, 0, &tries, false), 1);
+        v.judge.hole.table = PRV_TABLE_COUNT;
+        tries = 2000;
+        cr_expect_eq(forge_chains(&v, table, 0, &tries, true), 0);
+    }
     victim_free(&v);
 }
 
@@ -100,12 +107,12 @@ Test(prover_cells, a_chain_of_solutions_finds_a_missing_cube)
 Test(prover_cells, the_verifier_refuses_each_column_s_change)
 {
     static struct victim v;
-    static struct cells c = {.rows = UINT32_MAX};
+    static struct cells c;
     victim_init(&v, 6, 0, 5);
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         const struct air_chip *chip = &run_machine()->chips[t];
         struct alone a;
-        cells_attack(&c, &v, t);
+        cells_find_bound(&c, &v, t);
         alone_init(&a, &v, t);
         cr_expect_eq(alone_prove(&a, 0, 0, alone_cell(&a, 0, 0)), PRV_VALID, "%s", chip->name);
         for (uint32_t i = t % 8; i < chip->main_count; i += 8) {

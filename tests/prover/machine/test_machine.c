@@ -62,7 +62,7 @@ static void expect_good(const struct random_program *p, struct comparison *c)
     *c = (struct comparison){.m = &m};
     cr_assert_eq(td_mem_arena_new(&work, WORK_BYTES), TD_OK);
     enum td_error err = run_words(&run, p->words, p->count, 64, td_bytes_of(input, sizeof input));
-    cr_assert_eq(err, TD_OK, "%s at %08x", rv32_stop_text(run.trace.stop), run.trace.stop_pc);
+    cr_assert_eq(err, TD_OK, "at %08x", prv_planner_machine(run.planner)->pc);
     cr_expect(air_trace_check(&run_machine()->machine, run.fixed, run.trace.main, run.trace.publics,
                               &work, &fault),
               "%s", fault.text);
@@ -222,6 +222,7 @@ static const struct stopped STOPPED[] = {
     {"jalr to a half", {0x00228067}, RV32_STOP_PC_ALIGN},
     {"jalr out of the text", {0x00028067}, RV32_STOP_PC},
     {"jal out of the text", {0x7FDFF06F}, RV32_STOP_PC},
+    {"call 3", {0x00300893, ENC_ECALL}, RV32_STOP_CALL},
     {"call 9", {0x00900893, ENC_ECALL}, RV32_STOP_CALL},
 };
 
@@ -240,20 +241,10 @@ Test(prover_machine, runs_that_stop_have_no_trace)
         run_emit_halt(&p, RV32_RAM_BASE);
         enum td_error err = run_words(&run, p.words, p.count, 64, td_bytes_of(input, sizeof input));
         cr_expect_eq(err, TD_E_MALFORMED, "%s: %s", s->name, td_error_text(err));
-        cr_expect_eq(run.trace.stop, s->stop, "%s: %s", s->name, rv32_stop_text(run.trace.stop));
+        enum rv32_stop stop = prv_planner_machine(run.planner)->stop;
+        cr_expect_eq(stop, s->stop, "%s: %s", s->name, rv32_stop_text(stop));
         run_free(&run);
     }
-}
-
-Test(prover_machine, a_run_without_end_fills_a_table)
-{
-    static struct random_program p;
-    struct run run;
-    random_emit(&p, enc_b(0, 0, 0, 0)); /* beq to itself */
-    run_emit_halt(&p, RV32_RAM_BASE);
-    cr_expect_eq(run_words(&run, p.words, p.count, 64, td_bytes_of(NULL, 0)), TD_E_LIMIT);
-    cr_expect_eq(run.trace.full, PRV_TABLE_COMPARE);
-    run_free(&run);
 }
 
 /* ---- rows of an altered emulator */

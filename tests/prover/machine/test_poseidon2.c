@@ -99,18 +99,6 @@ static void expect_refused(struct one_table *table, const char *why)
     cr_expect(strstr(table->fault, why) != NULL, "%s, but: %s", why, table->fault);
 }
 
-/* What follows from a lie in one row, in the next ones. */
-static void go_on(void)
-{
-    for (uint32_t i = 0; i + 1 < trace.row_count; i++) {
-        uint32_t s[TD_P2_WIDTH];
-        prv_p2_input(s, &rows[i]);
-        td_poseidon2_24((struct td_kb *)(void *)s);
-        memcpy(rows[i + 1].carried, s, sizeof rows[i].carried);
-    }
-    fill();
-}
-
 /* ---- honest */
 
 Test(prover_poseidon2, absorbs_of_every_length_hold)
@@ -126,8 +114,6 @@ Test(prover_poseidon2, paths_of_every_length_hold)
     for (uint32_t levels = 1; levels <= RV32_PATH_LEVELS_MAX; levels++) {
         walk(random_word() % RV32_PATH_INDEX_END, levels);
         expect_honest("path", levels);
-        walk(random_word() % RV32_PATH_INDEX_END, levels | TD_CHIP_PROOF_TREE);
-        expect_honest("path in a proof", levels);
     }
 }
 
@@ -147,7 +133,7 @@ Test(prover_poseidon2, calls_follow_each_other)
     for (uint32_t i = 0; i < 5; i++) {
         absorb(1 + 14 * i);
         walk(i, 1 + i);
-        walk(i, (1 + i) | TD_CHIP_PROOF_TREE);
+        walk(i, 5 - i);
     }
     expect_honest("calls", 15);
 }
@@ -196,23 +182,6 @@ Test(prover_poseidon2, input_23_is_fixed)
     expect_fixed(5);
 }
 
-/* Nodes of the other tree: the row must say so, and the call knows better. */
-Test(prover_poseidon2, nodes_of_the_other_tree)
-{
-    walk(1, 2);
-    fill();
-    uint64_t story = one_table_story(&perms, 0);
-    rows[1].proof = true;
-    go_on();
-    expect_refused(&perms, "same tree");
-    rows[0].proof = true;
-    go_on();
-    cr_expect(one_table_holds(&perms), "%s", perms.fault);
-    cr_expect_neq(one_table_story(&perms, 0), story);
-    *call_cell(0, P2C_PROOF) = 1;
-    expect_refused(&calls, "which tree");
-}
-
 /* ---- the index */
 
 /* Row 0 goes to the other side; its half of the index, as given. */
@@ -224,7 +193,7 @@ static void turn(uint32_t half)
     lie.index ^= 1;
     for (uint32_t i = 0; i < P2_COLUMNS; i++)
         *perm_cell(0, i) = 0;
-    prv_p2_fill(perms.cells, perms.stride, &lie);
+    prv_p2_fill(perms.cells, perms.stride, &lie, 1);
     *perm_cell(0, P2_INDEX) = index;
     *perm_cell(0, P2_AT + 2 * P2_FLAGS) = td_kb_raw_sub(lie.ts, half);
     *perm_cell(0, P2_AT + 2 * P2_FLAGS + 1) = half & UINT16_MAX;
@@ -427,8 +396,8 @@ Test(prover_poseidon2, arguments)
                {1, DATA + TD_KB_P, "in u14"},
                {2, 0x40000000, "in u14"},
                {2, TD_KB_P + 1, "in u14"},
-               {3, 0x80000001, "which tree"},
-               {3, 0x00010001, "which tree"},
+               {3, 0x80000001, "levels, hi"},
+               {3, 0x00010001, "levels, hi"},
                {3, 2, "levels"}};
     walk(1, 1);
     struct prv_p2_call_row honest = call_rows[0];
@@ -438,13 +407,44 @@ Test(prover_poseidon2, arguments)
         if (BAD[i].argument == 0)
             call_rows[0].address = BAD[i].value % TD_KB_P;
         fill();
-        *call_cell(0, P2C_PROOF) = 0;
         expect_refused(&calls, BAD[i].why);
     }
     call_rows[0] = honest;
     call_rows[0].arguments[3] = call_rows[0].rows = RV32_PATH_LEVELS_MAX + 1;
     fill();
     expect_refused(&calls, "in u13");
+}
+
+Test(prover_poseidon2, a_call_takes_64_clocks_at_most)
+{
+    absorb(1);
+    for (uint32_t more = 0; more < 2; more++) {
+        for (uint32_t i = 0; i < trace.call_count; i++)
+            call_rows[i].rows = RV32_CALL_ROWS_MAX + more;
+        fill();
+        if (more == 0)
+            cr_expect(one_table_holds(&calls), "%s", calls.fault);
+    }
+    expect_refused(&calls, "in u13");
+}
+
+/* Rows that fill no whole vector take the plain path. */
+Test(prover_poseidon2, every_path_fills_the_same_cubes)
+{
+    enum { COUNT = 43 };
+    static uint32_t inputs[COUNT][TD_P2_WIDTH], one_by_one[P2_CUBES][COUNT], cubes[P2_CUBES][COUNT];
+    for (uint32_t i = 0; i < COUNT; i++) {
+        for (uint32_t k = 0; k < TD_P2_WIDTH; k++)
+            inputs[i][k] = random_element();
+        prv_p2_cubes(&one_by_one[0][0] + i, COUNT, inputs[i]);
+    }
+    for (enum prv_path path = PRV_PLAIN; path < PRV_PATH_COUNT; path++) {
+        if (!prv_path_usable(path))
+            continue;
+        memset(cubes, 0, sizeof cubes);
+        prv_p2_cubes_by(path, &cubes[0][0], COUNT, &inputs[0][0], COUNT);
+        cr_expect_arr_eq(cubes, one_by_one, sizeof cubes, "%s", prv_path_name(path));
+    }
 }
 
 /* What is left: a cell or two of a table, and the statement that must speak first.  Rows 0 and 1
@@ -456,13 +456,11 @@ static const struct {
 } SPOILT[] = {
     {&perms, {{0, P2_ABSORB, 2}}, "flag"},
     {&perms, {{0, P2_PATH, 2}}, "flag"},
-    {&perms, {{2, P2_PROOF, 2}}, "flag"},
     {&perms, {{0, P2_FIRST, 2}}, "flag"},
     {&perms, {{1, P2_ABSORBED, 2}}, "flag"},
     {&perms, {{3, P2_WALKED, 2}}, "flag"},
     {&perms, {{2, P2_RIGHT, 3}, {2, P2_INDEX, 7}}, "right"},
     {&perms, {{0, P2_PATH, 1}}, "one call"},
-    {&perms, {{0, P2_PROOF, 1}}, "proof is a path"},
     {&perms, {{2, P2_ABSORBED, 1}}, "absorbed"},
     {&perms, {{0, P2_WALKED, 1}}, "walked"},
     {&perms, {{0, P2_RIGHT, 0}}, "words are left"},
@@ -477,7 +475,6 @@ static const struct {
     {&calls, {{0, P2C_DIGEST, 2}}, "flag"},
     {&calls, {{0, P2C_MIDDLE, 2}}, "flag"},
     {&calls, {{0, P2C_CAPACITY, 2}}, "flag"},
-    {&calls, {{3, P2C_PROOF, 2}}, "flag"},
     {&calls, {{0, P2C_PATH, 1}}, "one part"},
     {&calls, {{1, P2C_ROWS, 1}}, "one length"},
 };
@@ -553,7 +550,7 @@ Test(prover_poseidon2, no_cell_may_change)
 {
     absorb(20);
     walk(5, 2);
-    walk(2, 2 | TD_CHIP_PROOF_TREE);
+    walk(2, 2);
     fill();
     cr_assert(one_table_holds(&perms) && one_table_holds(&calls));
     for (uint32_t i = 0; i < trace.row_count * P2_COLUMNS; i++) {
@@ -588,8 +585,7 @@ Test(prover_poseidon2, a_run_with_calls_balances)
                              (uint32_t[]){to, from, 1 + random_word() % 70, random_word()});
         else
             call_program_add(&p, TD_CHIP_P2_PATH,
-                             (uint32_t[]){to, from, random_word() % RV32_PATH_INDEX_END,
-                                          levels | (i % 3 == 0 ? TD_CHIP_PROOF_TREE : 0)});
+                             (uint32_t[]){to, from, random_word() % RV32_PATH_INDEX_END, levels});
     }
     call_program_expect_balance(&p, RV32_RAM_BASE + 200, td_bytes_of(input, sizeof input), used);
     cr_expect_gt(used[PRV_TABLE_P2], 500);
