@@ -37,6 +37,8 @@ int l1_open(struct l1_command *c)
 {
     struct node_cli *cli = &c->prover.cli;
     uint64_t chain_id = 0;
+    if (c->rpc != NULL)
+        return NODE_EXIT_OK;
     int code = node_home_genesis(cli, c->prover.err, &c->genesis);
     c->has_genesis = code == NODE_EXIT_OK;
     if (code == NODE_EXIT_OK)
@@ -121,7 +123,9 @@ static const char OPTIONS[] =
     "  --stake-unit WEI  that weigh 1 (10^18)\n"
     "  --fund WEI        for the L1 account of each validator, and of any other HOME named\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
-    "  --owner ADDR      whose the stake is\n\n"
+    "  --owner ADDR      whose the stake is\n"
+    "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo the entry\n"
+    "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
     "answer;\n78 genesis, account or options do not fit.\n";
 
@@ -135,6 +139,9 @@ static const struct {
      "[HOME|FILE…] [--source DIR] [--sender FILE] [--l1 URL]",
      "put the contracts of the home's genesis on L1 and start the chain there.  Each HOME is a\n"
      "      validator's, each FILE what `register` wrote for it.  Interrupted, it goes on"},
+    {"upgrade", l1_upgrade, 0, "[--wait] [--source DIR] [--sender FILE] [--l1 URL] [--json]",
+     "take the contracts of a version 1 chain to protocol version 2: read L1, do what is next\n"
+     "      and say what remains.  It may be run again at any time"},
     {"status", l1_status, 0, "[--json]",
      "what L1 says of the chain, and what `tandem settle` is doing for it"},
     {"resubmit", l1_resubmit, 0, "",
@@ -171,6 +178,8 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--fund", .value = &c->gift},
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
+        {.name = "--wait", .seen = &c->wait},
+        {.name = "--upgrade", .seen = &c->upgrade},
     };
     snprintf(name, sizeof name, "l1 %s", COMMANDS[which].name);
     snprintf(usage, sizeof usage, "usage: tandem l1 %s %s\n      %s\n\n%s", COMMANDS[which].name,

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/host/folder.h"
 #include "node/cli/l1_internal.h"
 #include "node/cli/npm.h"
 #include "node/exit_codes.h"
@@ -60,7 +61,7 @@ static int await(pid_t pid)
     return status;
 }
 
-int l1_build_contracts(struct l1_command *c, const char *root)
+static int build_contracts(struct l1_command *c, const char *root)
 {
     struct node_cli *cli = &c->prover.cli;
     char forge[NODE_PATH_BYTES];
@@ -68,8 +69,9 @@ int l1_build_contracts(struct l1_command *c, const char *root)
         return node_cli_fail(cli, c->prover.err, NODE_EXIT_NO_INPUT,
                              "no forge in %s/node_modules\nInstall npm's packages there: make npm",
                              root);
-    fprintf(c->prover.out, "compiling the contracts (a minute, unless nothing changed)\n");
-    fflush(c->prover.out);
+    FILE *progress = cli->json ? c->prover.err : c->prover.out;
+    fprintf(progress, "compiling the contracts (a minute, unless nothing changed)\n");
+    fflush(progress);
     pid_t pid = fork();
     if (pid == 0)
         become(forge, root);
@@ -79,13 +81,32 @@ int l1_build_contracts(struct l1_command *c, const char *root)
                                        "forge could not compile the contracts of %s", root);
 }
 
+int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES])
+{
+    int code = c->source != NULL ? build_contracts(c, c->source) : NODE_EXIT_OK;
+    if (c->contracts != NULL) {
+        snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
+    } else if (c->source != NULL) {
+        snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", c->source);
+    } else if (!td_program_path(out, NODE_PATH_BYTES, "forge/out")) {
+        strcpy(out, "forge/out");
+    }
+    if (code == NODE_EXIT_OK && access(out, R_OK) != 0)
+        code = node_cli_fail(
+            &c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,
+            "no compiled contracts in %.200s\nCompile them: tandem l1 build; or name their "
+            "folder with --contracts",
+            out);
+    return code;
+}
+
 int l1_build(struct l1_command *c)
 {
     char root[NODE_PATH_BYTES];
     if (c->prover.cli.word_count > 0)
-        return l1_build_contracts(c, c->prover.cli.words[0]);
+        return build_contracts(c, c->prover.cli.words[0]);
     return node_npm_root(root)
-               ? l1_build_contracts(c, root)
+               ? build_contracts(c, root)
                : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,
                                "neither here nor beside this program is a checkout with npm's "
                                "packages\nInstall them: make npm");

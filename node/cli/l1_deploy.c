@@ -13,20 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
-#include "base/host/folder.h"
-#include "base/host/mem.h"
 #include "base/host/secret.h"
 #include "node/cli/l1_internal.h"
-#include "node/cli/prover_programs.h"
 #include "node/exit_codes.h"
-#include "prover/stark/contract.h"
 #include "settlement/client/abi.h"
 
-#define KEY_BYTES ((size_t)64 << 20)
 #define LOOK_NS 100000000L
 #define SAY_NS (30 * UINT64_C(1000000000))
 /* A node may lag: only what is refused for so long is. */
@@ -38,7 +32,7 @@ struct deploying {
     struct td_addr account;
     struct node_l1_plan_input in;
     struct node_l1_plan plan;
-    struct td_arena key;
+    struct l1_keys keys;
     uint32_t missing; /* validators without a registration */
     uint32_t added, mined, final;
     uint64_t refused_ns, said_ns;
@@ -63,47 +57,6 @@ static void say(struct deploying *d, const char *text)
 }
 
 /* ---- what is deployed */
-
-/* The verifying key as the contract wants it, W, and the key of what runs blocks. */
-static int make_key(struct deploying *d)
-{
-    struct prover_programs *programs;
-    say(d, "computing the verifying key");
-    int code = prover_programs_open(&d->c->prover, &programs);
-    if (code != NODE_EXIT_OK)
-        return code;
-    const struct node_aggregator *a = &programs->aggregator;
-    d->in.list = a->circuits.whitelist;
-    d->in.blocks = a->program;
-    if (td_mem_arena_new(&d->key, KEY_BYTES) != TD_OK)
-        code = NODE_EXIT_INTERNAL;
-    else if (prv_contract_encode(&d->in.key, &a->circuits.keys[PRV_CIRCUIT_FINAL], &d->key) !=
-             TD_OK)
-        code = fail(d, NODE_EXIT_CONFIG, "no contract takes the verifying key");
-    prover_programs_close(programs);
-    return code;
-}
-
-/* The folder of forge's output. */
-static int find_contracts(struct deploying *d, char out[NODE_PATH_BYTES])
-{
-    struct l1_command *c = d->c;
-    const char *from = c->source != NULL ? c->source : "";
-    int code = c->source != NULL ? l1_build_contracts(c, c->source) : NODE_EXIT_OK;
-    if (c->contracts != NULL) {
-        snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
-    } else if (c->source != NULL) {
-        snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", from);
-    } else if (!td_program_path(out, NODE_PATH_BYTES, "forge/out")) {
-        strcpy(out, "forge/out");
-    }
-    if (code == NODE_EXIT_OK && access(out, R_OK) != 0)
-        code = fail(d, NODE_EXIT_NO_INPUT,
-                    "no compiled contracts in %.200s\nCompile them: tandem l1 build; or name their "
-                    "folder with --contracts",
-                    out);
-    return code;
-}
 
 static int read_options(struct deploying *d)
 {
@@ -133,15 +86,20 @@ static int make_plan(struct deploying *d)
     struct td_addr registry;
     int code = read_options(d);
     if (code == NODE_EXIT_OK)
-        code = find_contracts(d, contracts);
+        code = l1_find_contracts(d->c, contracts);
     if (code == NODE_EXIT_OK) {
         node_l1_created(&registry, &d->account, NODE_L1_REGISTRY_NONCE);
         code = l1_registrations(d->c, &registry, d->registrations, &d->missing, &d->in.candidates);
     }
-    if (code == NODE_EXIT_OK)
-        code = make_key(d);
+    if (code == NODE_EXIT_OK) {
+        say(d, "computing the verifying key");
+        code = l1_keys_init(&d->keys, &d->c->prover.cli, d->c->prover.err);
+    }
     if (code != NODE_EXIT_OK)
         return code;
+    d->in.key = d->keys.encoded;
+    d->in.list = d->keys.pinned.whitelist;
+    d->in.blocks = d->keys.pinned.program;
     d->in.genesis = &d->c->genesis;
     d->in.contracts = contracts;
     d->in.registrations = d->missing == 0 ? d->registrations : NULL;
@@ -392,8 +350,8 @@ int l1_deploy(struct l1_command *c)
     l1_sender_close(d->sender);
     if (d->plan.count > 0)
         node_l1_plan_free(&d->plan);
-    if (d->in.key.ptr != NULL)
-        td_mem_arena_free(&d->key);
+    l1_keys_free(&d->keys);
     free(d);
-    return code;
+    c->wait = true;
+    return code == NODE_EXIT_OK && c->upgrade ? l1_upgrade(c) : code;
 }

@@ -1,6 +1,7 @@
 /* Shared by the commands of `tandem l1`. */
 #pragma once
 
+#include "node/cli/l1_keys.h"
 #include "node/cli/prover_internal.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/client.h"
@@ -9,6 +10,7 @@
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
+    bool upgrade, wait;
     struct node_genesis genesis;
     bool has_genesis;
     struct l1_rpc *rpc;
@@ -16,19 +18,22 @@ struct l1_command {
 
 /* Each returns an exit code. */
 int l1_deploy(struct l1_command *c);
+int l1_upgrade(struct l1_command *c);
 int l1_build(struct l1_command *c);
 int l1_account(struct l1_command *c);
 int l1_register(struct l1_command *c);
 int l1_status(struct l1_command *c);
 int l1_resubmit(struct l1_command *c);
 
-/* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'. */
+/* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'.  After
+ * it has succeeded, it does nothing. */
 int l1_open(struct l1_command *c);
 /* The address of a secret key. */
 int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr *out);
 
-/* Compile the contracts of the checkout `root`, unless nothing changed; a minute. */
-int l1_build_contracts(struct l1_command *c, const char *root);
+/* The folder of forge's output.  With --source they are compiled first, unless nothing changed: a
+ * minute. */
+int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
 
 /* With the validator key of `home`. */
 int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "executor/batch.h"
 #include "node/cli/home.h"
 #include "node/cli/l1_internal.h"
 #include "node/cli/settling.h"
@@ -20,7 +19,8 @@
 struct status {
     struct node_l1_at at;
     struct node_l1_status chain;
-    struct node_l1_program program;
+    struct node_l1_program program;           /* the hub's newest entry */
+    bool usable[NODE_L1_PROVEN_VERSION + 1u]; /* by version */
     struct td_hash state;
     uint64_t set;
     bool has_account;
@@ -30,13 +30,28 @@ struct status {
     struct node_settling here;
 };
 
+static enum td_error read_hub(const struct td_addr *chain, struct status *s)
+{
+    for (uint32_t version = 1; version <= NODE_L1_PROVEN_VERSION; version++) {
+        struct node_l1_program entry;
+        enum td_error err = node_l1_read_entry(&s->at, chain, version, &entry);
+        if (err != TD_OK)
+            return err;
+        if (td_addr_is_zero(&entry.verifier))
+            continue;
+        s->program = entry;
+        s->usable[version] = !entry.disabled;
+    }
+    return TD_OK;
+}
+
 static enum td_error read_chain(struct l1_command *c, struct status *s)
 {
     const struct td_addr *chain = &c->genesis.contract;
     enum td_error err = node_l1_read_status(&s->at, chain, &s->chain);
     const uint64_t epoch = s->chain.epochs - 1u;
     if (err == TD_OK)
-        err = node_l1_read_program(&s->at, chain, &s->program);
+        err = read_hub(chain, s);
     if (err == TD_OK)
         err = node_l1_read(&s->at, chain, "finalState()", NULL, s->state.b, 1);
     if (err == TD_OK && s->chain.epochs > 0)
@@ -103,6 +118,10 @@ static void print(const struct l1_command *c, const struct status *s)
                 s->chain.epochs - 1u);
     td_addr_print(text, &s->program.verifier);
     fprintf(out, "verifier    %s%s\n", text, s->program.disabled ? ", disabled" : "");
+    fprintf(out, "versions    %s\n",
+            s->usable[2]   ? s->usable[1] ? "1 and 2" : "2"
+            : s->usable[1] ? "1; this release proves version 2: `tandem l1 upgrade`"
+                           : "none");
     td_addr_print(text, &s->account);
     ether(money, &s->balance);
     if (s->has_account)
@@ -130,8 +149,12 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
     td_addr_print(account, &s->account);
     td_quantity_print(balance, &s->balance);
     json_t *here = s->settles ? json_load_file(path, 0, NULL) : NULL;
+    json_t *versions = json_array();
+    for (uint32_t version = 1; version <= NODE_L1_PROVEN_VERSION; version++)
+        if (s->usable[version])
+            json_array_append_new(versions, json_integer(version));
     json_t *root = json_pack(
-        "{s:I,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:b,s:I,s:s?,s:s?,s:s?,s:o}", "chainId",
+        "{s:I,s:I,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:b,s:I,s:s?,s:s?,s:s?,s:o,s:o}", "chainId",
         (json_int_t)c->genesis.l1_chain_id, "block", (json_int_t)s->at.head.number, "contract",
         contract, "committed", (json_int_t)s->chain.committed, "proven",
         (json_int_t)s->chain.proven, "finalized", (json_int_t)s->chain.finalized, "lastBlock",
@@ -139,7 +162,7 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
         (json_int_t)s->chain.epochs, "frozen", s->chain.frozen != 0, "set", (json_int_t)s->set,
         "verifier", !s->program.disabled ? verifier : NULL, "account",
         s->has_account ? account : NULL, "balance", s->has_account ? balance : NULL, "here",
-        here == NULL ? json_null() : here);
+        here == NULL ? json_null() : here, "versions", versions);
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
     json_dumpf(root, c->prover.out, JSON_COMPACT);

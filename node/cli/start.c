@@ -10,6 +10,7 @@
 #include "base/host/log_file.h"
 #include "base/host/secret.h"
 #include "node/cli/home.h"
+#include "node/cli/l1_keys.h"
 #include "node/cli/options.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
@@ -139,6 +140,8 @@ static int watch_l1(struct starting *s, FILE *err)
                                                 .log = &s->log,
                                                 .final = node_l1_final(&s->cli.config),
                                                 .contract = s->genesis.contract,
+                                                .keys = l1_keys_of_node,
+                                                .keys_ctx = &s->cli,
                                                 .genesis_time = s->genesis.header.ts_ms / 1000u};
     if (node_l1_watch_new(&s->watch, &config) != TD_OK)
         return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "no memory to watch L1 with");

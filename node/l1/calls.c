@@ -8,9 +8,7 @@
 
 #define WORD L1_ABI_WORD
 #define BATCH_WORDS NODE_L1_BATCH_WORDS
-#define BATCH                                                                                      \
-    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
-    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
+#define BATCH NODE_L1_BATCH_TYPE
 #define IMPORT "(uint64,uint64,bytes32)"
 #define STATUS_WORDS 8u
 #define PROGRAM_WORDS (2u + 2u * TD_P2_DIGEST)
@@ -92,20 +90,26 @@ const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reas
 
 /* ---- reading */
 
+enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
+                          struct td_bytes calldata, uint8_t *out, size_t words)
+{
+    const struct l1_rpc_call call = {.to = *to, .gas = READ_GAS, .data = calldata};
+    size_t len = 0;
+    enum td_error err = l1_rpc_read(at->rpc, &call, &at->head, out, words * WORD, &len);
+    return err == TD_E_NOSPACE || (err == TD_OK && len != words * WORD) ? TD_E_NOTFOUND : err;
+}
+
 enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
                            const char *function, const uint64_t *argument, uint8_t *out,
                            size_t words)
 {
     uint8_t data[4 + WORD];
     struct td_writer w;
-    size_t len = 0;
     td_writer_init(&w, data, sizeof data);
     l1_abi_function(&w, function);
     if (argument != NULL)
         l1_abi_number(&w, *argument);
-    const struct l1_rpc_call call = {.to = *to, .gas = READ_GAS, .data = td_bytes_of(data, w.len)};
-    enum td_error err = l1_rpc_read(at->rpc, &call, &at->head, out, words * WORD, &len);
-    return err == TD_E_NOSPACE || (err == TD_OK && len != words * WORD) ? TD_E_NOTFOUND : err;
+    return node_l1_ask(at, to, td_bytes_of(data, w.len), out, words);
 }
 
 static enum td_error number_at(uint64_t *out, const uint8_t *words, size_t i)
@@ -168,10 +172,9 @@ enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_
     return err == TD_OK ? bft_set_decode(out, epoch, members, len, BFT_SIGNERS_MAX) : err;
 }
 
-enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
-                                   struct node_l1_program *out)
+enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_addr *chain,
+                                 uint64_t version, struct node_l1_program *out)
 {
-    const uint64_t version = EXEC_BATCH_VERSION;
     uint8_t words[PROGRAM_WORDS * WORD];
     struct td_addr hub;
     enum td_error err = node_l1_read_address(at, chain, "verifierHub()", &hub);
@@ -190,13 +193,19 @@ enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_
     return err;
 }
 
+enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
+                                   struct node_l1_program *out)
+{
+    return node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, out);
+}
+
 /* ---- calldata */
 
 static void put_batch(struct td_writer *w, const struct node_archive_batch *b)
 {
     const struct node_closed *c = &b->closed;
-    const uint64_t numbers[] = {c->number,     EXEC_BATCH_VERSION, c->epoch,     c->first_block,
-                                c->last_block, c->first_time,      c->last_time, c->inbox_from,
+    const uint64_t numbers[] = {c->number,     c->version,    c->epoch,     c->first_block,
+                                c->last_block, c->first_time, c->last_time, c->inbox_from,
                                 c->inbox_to,   c->tx_count};
     const struct td_hash *const hashes[] = {
         &c->parent, &c->pre_state, &c->post_state, &c->last_block_hash,

@@ -8,6 +8,12 @@
 #include "settlement/client/proof.h"
 
 #define NODE_L1_BATCH_WORDS 20u
+/* Its type in signatures. */
+#define NODE_L1_BATCH_TYPE                                                                         \
+    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
+    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
+/* The hub's entry that this release's proofs are for: they end in a batch of this version. */
+#define NODE_L1_PROVEN_VERSION 2u
 /* Where a Batch has these, in words. */
 #define NODE_L1_BATCH_LAST_BLOCK 4u
 #define NODE_L1_BATCH_POST_STATE 12u
@@ -42,7 +48,10 @@ struct node_l1_at {
     struct l1_head head;
 };
 
-/* What a function without arguments, or with one number, returns: exactly `words` words. */
+/* What a call returns: exactly `words` words. */
+TD_MUST_CHECK enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
+                                        struct td_bytes calldata, uint8_t *out, size_t words);
+/* The same for a function without arguments, or with one number. */
 TD_MUST_CHECK enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
                                          const char *function, const uint64_t *argument,
                                          uint8_t *out, size_t words);
@@ -66,12 +75,16 @@ TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,
                                                  const struct td_addr *chain, uint64_t epoch,
                                                  struct bft_set *out);
 
-/* What verifies this version's batches. */
+/* An entry of the chain's hub: what verifies one version's batches.  All zero: there is none. */
 struct node_l1_program {
     struct td_addr verifier;
     bool disabled;
     struct td_p2_digest whitelist, exec_key;
 };
+TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
+                                               const struct td_addr *chain, uint64_t version,
+                                               struct node_l1_program *out);
+/* That of NODE_L1_PROVEN_VERSION. */
 TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
                                                  const struct td_addr *chain,
                                                  struct node_l1_program *out);

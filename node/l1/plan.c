@@ -11,7 +11,7 @@
 #include "base/core/poseidon2.h"
 #include "base/core/rlp.h"
 #include "base/host/mem.h"
-#include "executor/batch.h"
+#include "node/l1/hub.h"
 #include "settlement/client/abi.h"
 
 #define PLAN_BYTES ((size_t)4 << 20)
@@ -39,6 +39,26 @@ void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_
     td_rlp_put_u64(&w, nonce);
     TD_ASSERT(w.err == TD_OK);
     td_keccak256(&hash, bytes, w.len);
+    memcpy(out->b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+}
+
+const struct td_addr NODE_L1_CREATE2_DEPLOYER = {{0x4e, 0x59, 0xb4, 0x48, 0x47, 0xb3, 0x79,
+                                                  0x57, 0x85, 0x88, 0x92, 0x0c, 0xa7, 0x8f,
+                                                  0xbf, 0x26, 0xc0, 0xb4, 0x95, 0x6c}};
+
+/* Where the deployer puts what it is sent: a salt, then init code (EIP-1014). */
+static void created_by_deployer(struct td_addr *out, struct td_bytes sent)
+{
+    static const uint8_t TAG = 0xff;
+    struct td_keccak k;
+    struct td_hash hash;
+    td_keccak256(&hash, sent.ptr + L1_ABI_WORD, sent.len - L1_ABI_WORD);
+    td_keccak_init(&k);
+    td_keccak_update(&k, &TAG, 1);
+    td_keccak_update(&k, NODE_L1_CREATE2_DEPLOYER.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, sent.ptr, L1_ABI_WORD);
+    td_keccak_update(&k, hash.b, TD_HASH_BYTES);
+    td_keccak_final(&k, &hash);
     memcpy(out->b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
 }
 
@@ -85,6 +105,7 @@ struct making {
     struct node_l1_plan *p;
     const struct node_l1_plan_input *in;
     char *text;
+    bool by_deployer;          /* every step creates, through NODE_L1_CREATE2_DEPLOYER */
     struct td_arena_mark mark; /* before it, */
     struct td_writer w;        /* the call being written */
 };
@@ -96,6 +117,8 @@ static void begin(struct making *m)
     m->mark = td_arena_mark(&m->p->arena);
     uint8_t *at = td_arena_get(&m->p->arena, room, 8);
     td_writer_init(&m->w, at, at == NULL ? 0 : room);
+    if (m->by_deployer)
+        l1_abi_number(&m->w, 0); /* the salt */
 }
 
 static enum td_error end(struct making *m, const char *name, struct l1_call call, bool waits,
@@ -112,8 +135,13 @@ static enum td_error end(struct making *m, const char *name, struct l1_call call
     call.data = td_bytes_of(m->w.ptr, m->w.len);
     *s = (struct node_l1_step){.call = call, .waits = waits, .creates = call.create};
     snprintf(s->name, sizeof s->name, "%s", name);
-    if (call.create)
+    if (m->by_deployer) {
+        s->call.create = false;
+        s->call.to = NODE_L1_CREATE2_DEPLOYER;
+        created_by_deployer(&s->created, call.data);
+    } else if (call.create) {
         node_l1_created(&s->created, &m->in->account, m->p->count);
+    }
     m->p->count++;
     return TD_OK;
 }
@@ -138,7 +166,8 @@ static enum td_error code(struct making *m, const char *source, const char *name
         json_string_value(json_object_get(json_object_get(root, "bytecode"), "object"));
     enum td_error err = root == NULL ? TD_E_NOTFOUND : TD_E_MALFORMED;
     if (hex != NULL && m->w.cap > 0)
-        err = td_hex_decode(m->w.ptr, m->w.cap, &len, TD_HEX_PREFIXED, hex, strlen(hex));
+        err = td_hex_decode(m->w.ptr + m->w.len, m->w.cap - m->w.len, &len, TD_HEX_PREFIXED, hex,
+                            strlen(hex));
     if (err == TD_OK && len > 0)
         (void)td_put_space(&m->w, len);
     else
@@ -233,10 +262,10 @@ static enum td_error add_page(struct making *m, uint32_t page)
     return end(m, name, CREATE, false, 0);
 }
 
-static enum td_error add_verifier(struct making *m, struct td_addr *verifier)
+static enum td_error add_verifier(struct making *m)
 {
     uint32_t pages = (uint32_t)((m->in->key.len + PAGE_BYTES - 1u) / PAGE_BYTES);
-    const struct td_addr header = at(m, 6), query = at(m, 7);
+    const struct node_l1_step *made = &m->p->steps[m->p->count]; /* both checks, the pages */
     struct td_hash digest;
     if (pages == 0 || pages > PAGES_MAX) {
         snprintf(m->text, NODE_L1_PLAN_TEXT_BYTES, "the verifying key has %zu bytes",
@@ -248,31 +277,32 @@ static enum td_error add_verifier(struct making *m, struct td_addr *verifier)
         err = end(m, "header check", CREATE, false, 0);
     if (err == TD_OK && (err = code(m, "Query", "QueryCheck")) == TD_OK)
         err = end(m, "query check", CREATE, false, 0);
-    uint32_t first = m->p->count;
     for (uint32_t i = 0; i < pages && err == TD_OK; i++)
         err = add_page(m, i);
     if (err != TD_OK || (err = code(m, "ProofVerifier", "FinalVerifier")) != TD_OK)
         return err;
     td_keccak256(&digest, m->in->key.ptr, m->in->key.len);
-    l1_abi_address(&m->w, &header);
-    l1_abi_address(&m->w, &query);
+    l1_abi_address(&m->w, &made[0].created);
+    l1_abi_address(&m->w, &made[1].created);
     l1_abi_number(&m->w, 4 * L1_ABI_WORD);
     l1_abi_hash(&m->w, &digest);
     l1_abi_number(&m->w, pages);
-    for (uint32_t i = 0; i < pages; i++) {
-        const struct td_addr page = at(m, first + i);
-        l1_abi_address(&m->w, &page);
-    }
-    *verifier = at(m, m->p->count);
+    for (uint32_t i = 0; i < pages; i++)
+        l1_abi_address(&m->w, &made[2u + i].created);
     return end(m, "proof verifier", CREATE, true, 0);
 }
 
 /* ---- what they know */
 
-static void put_digest(struct td_writer *w, const struct td_p2_digest *d)
+static enum td_error add_entry(struct making *m, const char *name, uint64_t version,
+                               const struct td_addr *verifier)
 {
-    for (unsigned i = 0; i < TD_P2_DIGEST; i++)
-        l1_abi_number(w, d->e[i].v);
+    const struct td_addr hub = at(m, 1);
+    struct node_l1_operation op;
+    node_l1_operation_add(&op, &hub, version, verifier, &m->in->list, &m->in->blocks);
+    begin(m);
+    td_put_bytes(&m->w, op.data, op.len);
+    return end(m, name, (struct l1_call){.to = hub}, true, 0);
 }
 
 static enum td_error give_away(struct making *m, const char *name, uint64_t nonce)
@@ -284,24 +314,21 @@ static enum td_error give_away(struct making *m, const char *name, uint64_t nonc
     return end(m, name, (struct l1_call){.to = at(m, nonce)}, false, 0);
 }
 
-/* Both hubs, before and after they are the timelock's. */
-static enum td_error add_knowledge(struct making *m, const struct td_addr *verifier)
+/* Both hubs, before and after they are the timelock's.  The step before made the verifier. */
+static enum td_error add_knowledge(struct making *m)
 {
+    const struct td_addr *verifier = &m->p->steps[m->p->count - 1u].created;
     const struct td_addr chain = at(m, NODE_L1_CHAIN_NONCE);
     begin(m);
     l1_abi_function(&m->w, "enroll(uint64,address)");
     l1_abi_number(&m->w, m->in->genesis->chain_id);
     l1_abi_address(&m->w, &chain);
     enum td_error err = end(m, "enroll the chain", (struct l1_call){.to = at(m, 2)}, false, 0);
-    if (err != TD_OK)
-        return err;
-    begin(m);
-    l1_abi_function(&m->w, "add(uint64,address,uint32[9],uint32[9])");
-    l1_abi_number(&m->w, EXEC_BATCH_VERSION);
-    l1_abi_address(&m->w, verifier);
-    put_digest(&m->w, &m->in->list);
-    put_digest(&m->w, &m->in->blocks);
-    err = end(m, "add the verifier", (struct l1_call){.to = at(m, 1)}, true, 0);
+    if (err == TD_OK)
+        err = add_entry(m, "add the verifier", NODE_L1_PROVEN_VERSION, verifier);
+    /* `commit` wants an entry for each batch's version, and the guest executes both. */
+    if (err == TD_OK && m->in->genesis->version == 1)
+        err = add_entry(m, "admit version 1", 1, verifier);
     if (err == TD_OK)
         err = give_away(m, "verifier hub's owner", 1);
     return err == TD_OK ? give_away(m, "message hub's owner", 2) : err;
@@ -412,7 +439,6 @@ enum td_error node_l1_plan_init(struct node_l1_plan *out, const struct node_l1_p
                                 char text[NODE_L1_PLAN_TEXT_BYTES])
 {
     struct making m = {.p = out, .in = in, .text = text};
-    struct td_addr verifier;
     struct node_l1_delays delays;
     node_l1_delays(&delays, in->genesis);
     snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "no memory for the contracts");
@@ -427,9 +453,9 @@ enum td_error node_l1_plan_init(struct node_l1_plan *out, const struct node_l1_p
     if (err == TD_OK)
         err = add_chain(&m, &delays);
     if (err == TD_OK)
-        err = add_verifier(&m, &verifier);
+        err = add_verifier(&m);
     if (err == TD_OK)
-        err = add_knowledge(&m, &verifier);
+        err = add_knowledge(&m);
     if (err == TD_OK && in->registrations != NULL)
         err = add_validators(&m, secp);
     if (err == TD_OK && in->registrations != NULL)
@@ -439,6 +465,19 @@ enum td_error node_l1_plan_init(struct node_l1_plan *out, const struct node_l1_p
     if (err != TD_OK)
         node_l1_plan_free(out);
     td_secp_free(secp);
+    return err;
+}
+
+enum td_error node_l1_plan_verifier(struct node_l1_plan *out, const char *contracts,
+                                    struct td_bytes key, char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    const struct node_l1_plan_input in = {.contracts = contracts, .key = key};
+    struct making m = {.p = out, .in = &in, .text = text, .by_deployer = true};
+    snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "no memory for the contracts");
+    out->count = 0;
+    enum td_error err = td_mem_arena_new(&out->arena, PLAN_BYTES);
+    if (err == TD_OK && (err = add_verifier(&m)) != TD_OK)
+        node_l1_plan_free(out);
     return err;
 }
 

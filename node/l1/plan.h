@@ -17,7 +17,7 @@
 
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
-/* Nine contracts, six pages, four calls, seal and start; a registration and a gift for each
+/* Nine contracts, six pages, five calls, seal and start; a registration and a gift for each
  * validator, a gift for each candidate. */
 #define NODE_L1_STEPS_MAX (24u + 3u * BFT_SIGNERS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES 512u
@@ -62,7 +62,7 @@ struct node_l1_plan_input {
     struct td_wei gift;               /* for each registration's owner, to pay for L1 with */
     const char *contracts;            /* folder that forge filled: NAME.sol/NAME.json */
     struct td_bytes key;              /* as prv_contract_encode has it */
-    struct td_p2_digest list, blocks; /* W, and the key of what runs blocks */
+    struct td_p2_digest list, blocks; /* W and the program, as the hub pins them */
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
      * chain is not started. */
     const struct node_l1_registration *registrations;
@@ -88,4 +88,17 @@ struct node_l1_plan {
 TD_MUST_CHECK enum td_error node_l1_plan_init(struct node_l1_plan *out,
                                               const struct node_l1_plan_input *in,
                                               char text[NODE_L1_PLAN_TEXT_BYTES]);
+
+/* The deterministic deployment proxy, which Ethereum's networks and anvil have at this address: it
+ * takes a salt and init code, and does CREATE2. */
+extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
+
+/* The verifier of proofs alone, for an upgrade: both checks, the pages of `key`, and last the
+ * verifier, each a call of NODE_L1_CREATE2_DEPLOYER with salt 0.  Their addresses follow from their
+ * code, whoever sends them, so L1 itself says which are done.  `contracts` and `key` as in struct
+ * node_l1_plan_input; errors as above. */
+TD_MUST_CHECK enum td_error node_l1_plan_verifier(struct node_l1_plan *out, const char *contracts,
+                                                  struct td_bytes key,
+                                                  char text[NODE_L1_PLAN_TEXT_BYTES]);
+
 void node_l1_plan_free(struct node_l1_plan *p);

@@ -51,7 +51,10 @@ struct node_l1_watch {
     struct td_hash requested;
     struct sealed *sealed; /* [sealed_count] by the registry's numbers; the thread's */
     size_t sealed_count;
-    uint64_t contracts_due; /* L1's time of the next look at them; the thread's */
+    uint64_t contracts_due;    /* L1's time of the next look at them; the thread's */
+    uint64_t judged_at;        /* block of the last look at the hub; the thread's */
+    bool keys_asked, has_keys; /* the thread's, as the keys */
+    struct node_l1_keys keys;
 
     struct members given; /* to the loop */
     pthread_t thread;
@@ -62,6 +65,8 @@ struct node_l1_watch {
     uint64_t origin_times[WATCH_ORIGINS];
     uint64_t newest;
     struct node_l1_contracts contracts;
+    bool verifier_wanted;
+    enum node_l1_verifier verifier; /* of NODE_L1_PROVEN_VERSION */
     uint64_t asked[ASKED_MAX];
     uint32_t asked_count;
     struct td_hash wanted_set[NODE_L1_ASKERS]; /* zero: none */
@@ -263,6 +268,38 @@ static void read_contracts(struct node_l1_watch *w)
     pthread_mutex_unlock(&w->mutex);
 }
 
+/* ---- the thread: the hub */
+
+static enum td_error judge_entry(struct node_l1_watch *w, enum node_l1_verifier *out)
+{
+    const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
+    struct node_l1_program entry;
+    enum td_error err = node_l1_read_program(&at, &w->config.contract, &entry);
+    *out = NODE_L1_VERIFIER_MISSING;
+    if (err != TD_OK || td_addr_is_zero(&entry.verifier))
+        return err == TD_E_NOTFOUND ? TD_OK : err;
+    if (!w->keys_asked)
+        w->has_keys = w->config.keys(w->config.keys_ctx, &w->keys);
+    w->keys_asked = true;
+    *out = NODE_L1_VERIFIER_FOREIGN;
+    return w->has_keys ? node_l1_judge_entry(&at, &entry, &w->keys, out) : TD_OK;
+}
+
+static void read_verifier(struct node_l1_watch *w)
+{
+    enum node_l1_verifier is;
+    pthread_mutex_lock(&w->mutex);
+    const bool wanted = w->verifier_wanted;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted || w->judged_at == w->inputs.head.number || judge_entry(w, &is) != TD_OK)
+        return;
+    w->judged_at = w->inputs.head.number;
+    pthread_mutex_lock(&w->mutex);
+    w->verifier = is;
+    w->verifier_wanted = false;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 /* ---- the thread: the inbox */
 
 /* Event data: kind, to, value, gasLimit, l1Block, where the bytes are (the seventh word), length,
@@ -443,6 +480,7 @@ static void *run(void *arg)
             answer_set(w, NODE_L1_FOR_SELF);
             answer_set(w, NODE_L1_FOR_PEER);
             read_contracts(w);
+            read_verifier(w);
         }
     } while (rest(w));
     return NULL;
@@ -557,6 +595,18 @@ static void contracts(void *ctx, struct node_l1_contracts *out)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static enum node_l1_verifier verifier(void *ctx, uint32_t version)
+{
+    struct node_l1_watch *w = ctx;
+    if (version != NODE_L1_PROVEN_VERSION)
+        return NODE_L1_VERIFIER_FOREIGN; /* this release has keys for no other */
+    pthread_mutex_lock(&w->mutex);
+    const enum node_l1_verifier is = w->verifier;
+    w->verifier_wanted = true;
+    pthread_mutex_unlock(&w->mutex);
+    return is;
+}
+
 const struct node_shell_l1 *node_l1_watch_shell(const struct node_l1_watch *w)
 {
     return &w->shell;
@@ -573,7 +623,7 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
         return TD_E_NOMEM;
     w->config = *config;
     w->shell = (struct node_shell_l1){w,        newest,      is,         entry,     set,
-                                      consumed, origin_time, entry_time, contracts, NULL};
+                                      consumed, origin_time, entry_time, contracts, verifier};
     td_keccak256(&w->requested, (const uint8_t *)EVENT, sizeof EVENT - 1u);
     pthread_mutex_init(&w->mutex, NULL);
     pthread_cond_init(&w->wake, NULL);

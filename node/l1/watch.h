@@ -9,11 +9,12 @@
  * 2. The inbox is read from 30 days before the chain's genesis on: no contract can have been told
  *    the genesis hash much earlier.  An entry keeps its place in memory until the chain has taken
  *    it; with WATCH_ENTRIES_MAX of them, reading waits.
- * 3. When L1 contradicts a block that was final, that is logged and the thread ends. */
+ * 3. When L1 contradicts a block that was final, that is logged and the thread ends.
+ * 4. The hub is read only while the shell asks about it, once for each final block. */
 #pragma once
 
 #include "base/host/log.h"
-#include "node/shell/l1.h"
+#include "node/l1/hub.h"
 #include "settlement/client/inputs.h"
 
 /* 16 KiB each at most.  A block takes up to 64. */
@@ -26,6 +27,10 @@ struct node_l1_watch_config {
     struct td_addr contract;
     uint64_t genesis_time;    /* seconds */
     const struct td_log *log; /* borrowed */
+    /* This node's keys; false: it has none.  May take seconds: called on the watch's thread, once,
+     * when the shell has asked about a verifier and the hub has an entry to compare. */
+    bool (*keys)(void *ctx, struct node_l1_keys *out);
+    void *keys_ctx;
 };
 
 struct node_l1_watch;
