@@ -10,6 +10,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -32,6 +33,11 @@
 #define WATCH_MS 20     /* resolution of what is measured */
 #define DRAIN_MS 20000u /* for what is sent but in no block yet */
 #define RPC_TIMEOUT_MS 10000u
+#define GWEI UINT64_C(1000000000)
+/* Above the gas target, 714 transfers of 30 M gas, the base fee rises with every block.  This
+ * factor over it lasts 17 full blocks. */
+#define FEE_CAP_FACTOR 8u
+#define FEE_CAP_MIN (100u * GWEI)
 /* "0x", two digits a byte, and the call around it. */
 #define CALL_BYTES (2u * NODE_TRANSFER_BYTES_MAX + 128u)
 
@@ -72,6 +78,7 @@ struct load {
     uint64_t tps, seconds, account_count;
     uint64_t gas_limit, begin_ns, end_ns;
     uint64_t chain_id;
+    _Atomic uint64_t base_fee; /* of the newest block seen; wei */
     struct account *accounts;
     struct sender *senders;
     uint32_t sender_count;
@@ -94,9 +101,9 @@ static struct node_transfer transfer_of(const struct load *l, uint64_t nonce,
 {
     struct node_transfer t = {.chain_id = l->chain_id, .nonce = nonce, .gas_limit = l->gas_limit};
     t.to = *to;
-    t.fee_cap.limb[0] =
-        UINT64_C(100000000000); /* far above what a full chain asks; not all taken */
-    t.tip_cap.limb[0] = UINT64_C(1000000000);
+    const uint64_t cap = FEE_CAP_FACTOR * atomic_load(&l->base_fee);
+    t.fee_cap.limb[0] = cap > FEE_CAP_MIN ? cap : FEE_CAP_MIN;
+    t.tip_cap.limb[0] = GWEI;
     t.value = (struct td_wei){{1000000000, 0, 0, 0}};
     TD_ASSERT(td_wei_mul_u64(&t.value, &t.value, gwei, 0) == TD_OK);
     return t;
@@ -221,6 +228,14 @@ static void *send_loop(void *arg)
 
 /* ---- blocks */
 
+static void note_base_fee(struct load *l, const json_t *block)
+{
+    const char *text = json_string_value(json_object_get(block, "baseFeePerGas"));
+    const uint64_t fee = text == NULL ? 0 : strtoull(text, NULL, 16);
+    const uint64_t most = UINT64_MAX / FEE_CAP_FACTOR;
+    atomic_store(&l->base_fee, fee < most ? fee : most);
+}
+
 static void note_block(struct load *l, const json_t *block, uint64_t at_ns)
 {
     size_t i;
@@ -250,6 +265,7 @@ static void watch(struct load *l, struct node_http_client *c)
         bool good = json_is_object(block);
         if (good) {
             note_block(l, block, now);
+            note_base_fee(l, block);
             l->height++;
         }
         json_decref(block);
@@ -427,7 +443,10 @@ static int ask_chain(struct load *l, struct node_http_client *c)
         return node_cli_fail(&l->cli, l->err, NODE_EXIT_UNAVAILABLE,
                              "n0 does not answer: %s\nStart the network: tandem testnet up",
                              c->why);
-    l->gas_limit += l->gas_limit / 10u; /* published bytes may cost more a little later */
+    l->gas_limit += l->gas_limit / 10u; /* in version 1, published bytes may cost more later */
+    json_t *block = testnet_rpc_call(c, "eth_getBlockByNumber", "[\"latest\",false]");
+    note_base_fee(l, block);
+    json_decref(block);
     return NODE_EXIT_OK;
 }
 

@@ -145,7 +145,6 @@ static void settle_genesis(struct node_genesis *g, const struct testnet *t,
 {
     g->l1_chain_id = t->l1_chain_id;
     g->contract = *contract;
-    g->params.native_limit = EXEC_NATIVE_PROVEN_MAX; /* a block without a proof would stop L1 */
     g->epoch_length = 600;
     g->batch_blocks_min = 30;
     g->batch_blocks_max = t->batch_blocks != 0 ? t->batch_blocks : 300;
@@ -166,10 +165,9 @@ static void fill_genesis(struct node_genesis *g, const struct testnet *t,
     g->timestamp_ms = td_clock_wall_ms(&clock);
     g->block_interval_ms = t->interval_ms;
     if (t->gas_limit != 0) {
-        /* What a proof costs bounds a block too: it grows along. */
-        uint64_t native = g->params.native_limit / 1000000u * (t->gas_limit / 1000u) /
-                          (g->params.gas_limit / 1000000u) * 1000u;
-        g->params.native_limit = native < EXEC_NATIVE_LIMIT_MAX ? native : EXEC_NATIVE_LIMIT_MAX;
+        /* The base fee's other targets keep their proportion to it. */
+        g->native_target = g->native_target * t->gas_limit / g->params.gas_limit;
+        g->data_target = g->data_target * t->gas_limit / g->params.gas_limit;
         g->params.gas_limit = t->gas_limit;
     }
     g->validator_count = t->validators;
@@ -204,21 +202,29 @@ static int write_genesis(const struct testnet *t, const struct node_cli *cli, FI
     return code;
 }
 
-/* The hash comes from the file as nodes will read it. */
+/* As nodes will read it.  After NODE_EXIT_OK the caller frees *out and what it holds. */
+static int read_genesis(const struct testnet *t, const struct node_cli *cli, FILE *err,
+                        struct node_genesis **out)
+{
+    struct node_cli *home = home_of(t, cli, 0);
+    *out = calloc(1, sizeof **out);
+    TD_ASSERT(*out != NULL);
+    int code = node_home_genesis(home, err, *out);
+    home_free(home);
+    if (code != NODE_EXIT_OK)
+        free(*out);
+    return code;
+}
+
 static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE *err,
                        const struct node_genesis_validator *validators)
 {
-    struct node_genesis *g = calloc(1, sizeof *g);
-    struct node_cli *home = home_of(t, cli, 0);
+    struct node_genesis *g;
     struct store_error why;
     char path[NODE_PATH_BYTES];
-    TD_ASSERT(g != NULL);
-    int code = node_home_genesis(home, err, g);
-    home_free(home);
-    if (code != NODE_EXIT_OK) {
-        free(g);
+    int code = read_genesis(t, cli, err, &g);
+    if (code != NODE_EXIT_OK)
         return code;
-    }
     for (uint32_t i = 0; i < testnet_keyed(t) && code == NODE_EXIT_OK; i++) {
         testnet_path(path, t, i, "guard.db");
         if (node_home_guard_new(path, &validators[i].member.addr, &g->genesis_hash, &why) != TD_OK)
@@ -260,8 +266,12 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
     if (t->proves &&
         node == 0) /* the only prover waits for nobody, and catches up in long strides */
         fputs("takeover_after = \"0s\"\nbatch_blocks = 600\n", f);
+    if (t->mem_limit != 0)
+        fprintf(f, "mem_limit = %" PRIu64 "\n", t->mem_limit);
     if (t->queue != NULL && node == 0)
         fprintf(f, "queue = \"%s\"\n", t->queue);
+    if (t->upgrades)
+        fputs("\n[upgrade]\nversion_2_height = 1\n", f);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");
     if (node < testnet_keyed(t))
@@ -296,11 +306,17 @@ static int write_config(const struct testnet *t, const struct node_cli *cli, FIL
                 : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(errno));
 }
 
-int testnet_configure(const struct testnet *t, const struct node_cli *cli, FILE *err)
+int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     char ids[TESTNET_NODES_MAX][65];
     uint8_t secret[32], public[32];
-    int code = NODE_EXIT_OK;
+    struct node_genesis *g;
+    int code = read_genesis(t, cli, err, &g);
+    if (code != NODE_EXIT_OK)
+        return code;
+    t->upgrades = g->version == 1;
+    node_genesis_free(g);
+    free(g);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
         struct node_cli *home = home_of(t, cli, i);
         code = node_home_transport(home, err, secret);
@@ -315,7 +331,7 @@ int testnet_configure(const struct testnet *t, const struct node_cli *cli, FILE 
     return code;
 }
 
-int testnet_make(const struct testnet *t, const struct node_cli *cli, FILE *err)
+int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     struct node_genesis_validator *nodes = calloc(testnet_count(t), sizeof *nodes);
     struct node_genesis *g = calloc(1, sizeof *g);

@@ -53,6 +53,8 @@ struct testnet {
     uint64_t epoch_length; /* likewise, in blocks */
     uint32_t batch_blocks; /* likewise, at most */
     uint32_t lag_blocks;   /* l1.max_lag_blocks of this start; 0: the default */
+    uint64_t mem_limit;    /* prover.mem_limit, likewise */
+    bool upgrades;         /* its genesis is of version 1: set by testnet_configure */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next six are
      * of this start, and not written down. */

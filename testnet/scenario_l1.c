@@ -202,6 +202,7 @@ static void look_at_prover(struct scenario_run *r)
     struct node_settling s;
     testnet_path(path, &r->net, 0, "data/l1/" NODE_SETTLING_FILE);
     bool proving = node_settling_read(&s, path) == TD_OK && s.proves &&
+                   strcmp(s.stage, NODE_SETTLING_PLANNING) != 0 &&
                    strcmp(s.stage, NODE_SETTLING_NO_WORKER) != 0 &&
                    strcmp(s.stage, NODE_SETTLING_SENDING) != 0;
     const uint64_t failures = logged(r, &(struct scenario_expect){.of = 1, .label = " failed: "});

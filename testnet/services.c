@@ -253,7 +253,7 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
     char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
     char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
-    char *argv[12u + TESTNET_NODES_MAX] = {"tandem", "l1", "deploy", "--sender", key,
+    char *argv[13u + TESTNET_NODES_MAX] = {"tandem", "l1", "deploy", "--sender", key,
                                            "--fund", GIFT, "--home", homes[0]};
     size_t n = 9;
     TD_ASSERT(homes != NULL);
@@ -262,6 +262,8 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
         argv[n++] = "--source";
         argv[n++] = root;
     }
+    if (t->upgrades) /* the deployer is the governor */
+        argv[n++] = "--upgrade";
     for (uint32_t i = 0; i < testnet_keyed(t); i++) {
         testnet_path(homes[i], t, i, NULL);
         argv[n++] = homes[i];

@@ -38,6 +38,9 @@
 #define GAS_LIMIT_MIN 10000000u
 #define GAS_LIMIT_MAX 2000000000u
 #define EPOCH_LENGTH_MAX 1000000u
+/* The least under which every run has a plan. */
+#define MEMORY_GIB_MIN 3u
+#define MEMORY_GIB_MAX 1024u
 #define LOG_LINES 5u
 /* The first blocks come within ten seconds on an idle machine; a loaded one gets six times that. */
 #define FIRST_BLOCK_MS 60000u
@@ -52,7 +55,8 @@ struct up {
     struct node_cli cli;
     struct testnet net;
     FILE *out, *err;
-    const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover;
+    const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
+        *memory;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -98,6 +102,11 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--epoch-length: %u to %u blocks",
                              TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
     t->faults = u->faults;
+    if (u->memory != NULL &&
+        !node_cli_number(&t->mem_limit, u->memory, MEMORY_GIB_MIN, MEMORY_GIB_MAX))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--prover-memory: %u to %u GiB",
+                             MEMORY_GIB_MIN, MEMORY_GIB_MAX);
+    t->mem_limit <<= 30;
     return NODE_EXIT_OK;
 }
 
@@ -386,6 +395,10 @@ static void print_table(const struct up *u)
     testnet_l1_url(url, t);
     if (t->has_l1)
         fprintf(u->out, "  L1    %-38s chain id %" PRIu64 "\n", url, t->l1_chain_id);
+    if (t->upgrades)
+        fprintf(u->out,
+                "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
+                t->l1[0] != '\0' ? " once L1 takes it" : "");
     fprintf(u->out, "Accounts (%u × 10000 ETH, development only — never fund):\n",
             TESTNET_DEV_ACCOUNTS);
     TD_ASSERT(secp != NULL);
@@ -535,6 +548,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--l1", .value = &u->l1},
         {.name = "--l1-key", .value = &u->net.l1_key},
         {.name = "--prover", .value = &u->prover},
+        {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
         {.name = "--detach", .seen = &u->detach},
         {.name = "--fresh", .seen = &u->fresh},
@@ -546,7 +560,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "usage: tandem testnet up [-n 4] [--dir DIR] [--base-port 8645] [--detach] "
             "[--fresh]\n\n"
             "Makes keys and genesis, starts the nodes, waits for blocks, and runs until "
-            "Ctrl-C.  A network\nthat the folder holds already goes on where it was.\n\n"
+            "Ctrl-C.  A network\nthat the folder holds already goes on where it was; one of "
+            "release 0.1 is upgraded.\n\n"
             "  -n N                 validators\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
@@ -558,6 +573,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       of another; off\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
+            "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i\n"

@@ -87,7 +87,6 @@ class Refusals(unittest.TestCase):
         told = json.loads(genesis.read_text())
         self.assertTrue(told["development"])
         told["development"] = False
-        told["nativeLimit"] = 5000000  # more than one proof holds is for development
         genesis.write_text(json.dumps(told))
         self.refused(78, "fault.enabled", "start", "--home", net / "n0")
         liar = subprocess.run([f"{BINARY}-byz", "equivocate", "--home", net / "n0"], capture_output=True, text=True,
