@@ -24,10 +24,15 @@ TSAN_SECONDS ?= 60
 # What `make jitter` runs, and how often.
 SUITES ?= shell
 ROUNDS ?= 5
+# A built tandem of release 0.1 for `make upgrade`; without one it is built from this repository's history.
+OLD ?=
+# Options of the script behind `make upgrade`, `make large` and `make throughput`, such as --no-proof.
+ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean
+	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
+	npm-dapps lint-new keys keys-recompute workloads real-job large upgrade throughput
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -70,8 +75,28 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
 	@tools/final.sh $(BUILD)
 
-main-job: deps build ## `make testnet` until transfers of cast and ethers are finalized on L1 (4 minutes)
+main-job: deps build ## `make testnet` until a transfer and a contract call of several segments are finalized on L1
 	@tools/main_job.sh $(BUILD)
+
+npm-dapps:
+	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
+
+workloads: deps build npm-dapps ## third-party contracts on the local network, their gas compared with anvil's (3 minutes)
+	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
+
+real-job: deps build npm-dapps ## the same, proven and finalized on L1 (hours); run again, it goes on in build/real-job
+	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
+
+large: deps build ## a transaction of 2^24 gas and a block of 30 M gas, finalized on L1; goes on in build/large
+	@tools/npm.sh large . && tools/npm.sh large tests/e2e
+	@python3 tests/testnet/large.py $(ARGS) $(BUILD)/tandem $(BUILD)/large
+
+upgrade: deps build ## a running network of release 0.1 (OLD=PATH, or built from git), upgraded node by node, then proven
+	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
+	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
+
+throughput: deps build npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
+	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
 
 scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l1 (30), or names of files
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
@@ -87,6 +112,19 @@ bench: build ## figures of this machine (docs/benchmarks.md records them)
 lint: ## every lint gate, one line each
 	@tools/deps.sh lint
 	@python3 tools/lint/run.py
+
+lint-new: deps-all ## clang-tidy, flake8, mypy and ESLint over the files that release 0.1 did not have
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@tools/npm.sh ESLint tools/lint
+	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
+
+keys: deps ## write the circuits' fixed roots anew, after a change of machine, catalogue or circuits
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@meson compile -C $(BUILD) keys
+
+keys-recompute: deps ## compute every circuit's fixed root and compare it with the checked-in one (minutes)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@meson compile -C $(BUILD) keys-recompute
 
 tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 	@tools/tidy.sh $(BUILD) $(JOBS)

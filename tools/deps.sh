@@ -44,7 +44,9 @@ ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
 chromium|has_command chromium
+flake8|has_command flake8
 gcovr|has_command gcovr
+mypy|has_command mypy
 qemu-user|has_command qemu-riscv32'
 
 case "${1:-test}" in

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """`tandem l1 build` compiles what a deployment needs. Usage: l1_build.py TANDEM NODE_MODULES"""
+import fcntl
 import json
 import pathlib
 import subprocess
@@ -21,8 +22,10 @@ class Build(unittest.TestCase):
     def test_contracts_and_their_proxy_have_code(self):
         if find_program(MODULES, "forge") is None:
             self.skipTest("no forge for this machine among npm's packages (make npm)")
-        done = subprocess.run([BINARY, "l1", "build", ROOT], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              check=False)
+        with open(ROOT / "foundry.toml") as lock:  # old_folder.py may be at it
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            done = subprocess.run([BINARY, "l1", "build", ROOT], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                                  check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         for name in ("Chain", "ValidatorRegistry", "TransparentUpgradeableProxy"):
             artifact = json.loads((ROOT / f"build/forge/out/{name}.sol/{name}.json").read_text())

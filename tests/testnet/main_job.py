@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""The main job, as `make testnet` does it: transfers by cast and ethers are made final, committed, proven and finalized, and then
-L1, `tandem status`, JSON-RPC and the dashboard all name one state.  Times are printed, not judged.
+"""The main job, as `make testnet` does it: a transfer by cast and a call of Multicall3 by ethers, too large for one segment, are made
+final, committed, proven and finalized, and then L1, `tandem status`, JSON-RPC and the dashboard all name one state.
+Times are printed, not judged.
 Usage: main_job.py [--postgres] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's own."""
 import contextlib
 import hashlib
@@ -31,10 +32,9 @@ WALLETS = ROOT / "tests/e2e"
 CAST = find_program(WALLETS / "node_modules", "cast")
 PATIENCE_S = 1500
 TO = "0x" + "d1" * 20
-ETHERS = """import { JsonRpcProvider, Wallet } from "ethers";
-const [url, key, to] = process.argv.slice(1), provider = new JsonRpcProvider(url);
-console.log((await new Wallet(key, provider).sendTransaction({ to, value: 2n })).hash);
-provider.destroy();"""
+# The least budget has the smallest segments.  A cell takes ten bytes or more, and a native unit is 100 cells.
+MEMORY_GIB = 3
+SEGMENT_UNITS_MAX = (MEMORY_GIB << 30) // 10 // 100
 
 
 def run(*words):
@@ -58,18 +58,17 @@ class MainJob(unittest.TestCase):
         cls.l2, cls.l1, cls.ops = (f"http://127.0.0.1:{base + offset}" for offset in (0, 9, 1000))
         with open(cls.dir / "screen", "w") as screen:
             up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base),
+                                   "--prover-memory", str(MEMORY_GIB),
                                    *(["--queue", SERVER.queue] if SERVER else [])],
                                   stdin=subprocess.DEVNULL, stdout=screen, stderr=screen)
         cls.addClassCleanup(up.wait)
         cls.addClassCleanup(up.terminate)
         keys = until("accounts", lambda: re.findall(r"key (0x\w+)", cls.screen()))
         print(f"first final block after {time.monotonic() - began:.1f} s")
-        cls.sent = [run(CAST, "send", TO, "--value", 1, "--private-key", keys[0], "-r", cls.l2, "--async"),
-                    run("node", "--input-type=module", "-e", ETHERS, cls.l2, keys[1], TO)]
-        receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
+        cls.sent = [run(CAST, "send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
+                    json.loads(run("node", "multicall.mjs", cls.l2, keys[1], SEGMENT_UNITS_MAX))["hash"]]
+        cls.receipts = receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
         cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
-        if SERVER:  # more than one run has room for, so that there is a join of two
-            run(TANDEM, "testnet", "load", "--dir", cls.dir, "--tps", 35, "--seconds", 2, "--accounts", 4)
         for stage in ("committed", "proven", "on L1", "finalized"):
             cls.wait_for(stage)
             print(f"block {cls.height} {stage} after {time.monotonic() - began:.0f} s", flush=True)
@@ -109,11 +108,11 @@ class MainJob(unittest.TestCase):
             self.assertEqual(ask(self.l2, "eth_getBalance", TO, hex(l1["final_block"])), "0x3")
 
     def test_the_jobs_went_through_the_queue_that_was_named(self):
-        self.assertEqual((self.dir / "n0/data/proofs.db").exists(), SERVER is None)
+        self.assertEqual((self.dir / "n0/data/jobs.db").exists(), SERVER is None)
         if SERVER:
             proof = ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]
             self.assertIn(hashlib.sha256(bytes.fromhex(proof)).hexdigest(), SERVER.sql(
-                "SELECT sha256(bytes) FROM tandem.jobs JOIN tandem.artefacts ON hash = proof"))
+                "SELECT sha256(bytes) FROM tandem_jobs.jobs JOIN tandem_jobs.artefacts ON hash = proof"))
             self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of \d+ \d+ +done")
 
     def test_wallets_are_told(self):
@@ -123,8 +122,14 @@ class MainJob(unittest.TestCase):
         (self.dir / "proof").write_bytes(bytes.fromhex(ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]))
         self.assertIn("valid", run(TANDEM, "prover", "verify", self.dir / "proof"))
 
-    def test_the_live_line_showed_stage_and_time_left(self):
-        self.assertRegex(self.screen(), r"proving batch [\d–]+, last join, \d+ %, \d+ (s|min) left")
+    def test_the_call_took_more_than_one_segment(self):
+        call = self.receipts[-1]
+        self.assertEqual(call["status"], "0x1")
+        self.assertGreaterEqual(int(call["tandem"]["nativeUsed"], 16), SEGMENT_UNITS_MAX * 9 // 10)
+        self.assertGreater(max(map(int, re.findall(r"(\d+) of \1 segments", self.screen())), default=0), 1)
+
+    def test_the_live_line_showed_segments_and_time_left(self):
+        self.assertRegex(self.screen(), r"proving batch [\d–]+, [\w ]+, \d+ of \d+ segments, \d+ %, \d+ (s|min) left")
 
     def test_resubmit_is_heard(self):
         self.assertIn("is sent now", run(TANDEM, "l1", "resubmit", "--home", self.dir / "n1"))

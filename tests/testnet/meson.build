@@ -27,6 +27,10 @@ test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 600, priority: 1, env: test_env)
+# It mostly waits for blocks, so it runs beside other tests.
+test('testnet-old-folder', find_program('python3'),
+  args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
+  suite: ['e2e', 'testnet'], timeout: 900, priority: 1, env: test_env)
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)

@@ -1,0 +1,47 @@
+// Sends a transaction that succeeds with exactly 2^24 gas, then transfers that fill one block to its last gas.
+// Usage: node large.mjs RPC_URL.  Prints {"transaction": its hash, "block": the number of the full one}.
+import { concat, toHex } from "viem";
+import { privateKeyToAccount } from "viem/accounts";
+import { CHAIN_ID, KEYS, rpc, until } from "./common.mjs";
+
+const [url] = process.argv.slice(2);
+const account = privateKeyToAccount(KEYS[0]);
+const [TX_GAS, TRANSFER_GAS, TRIES, PATIENCE_MS] = [2 ** 24, 21_000, 3, 120_000];
+let nonce = Number(await rpc(url, "eth_getTransactionCount", [account.address, "pending"]));
+
+const sign = (tx) =>
+  account.signTransaction({ chainId: CHAIN_ID, nonce: nonce++, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 1n, ...tx });
+
+// Last nonce first: none can run before all are there.
+async function land(raws) {
+  const hashes = [];
+  for (const raw of [...raws].reverse()) hashes.push(await rpc(url, "eth_sendRawTransaction", [raw]));
+  return until("a receipt", () => rpc(url, "eth_getTransactionReceipt", [hashes[0]]), PATIENCE_MS);
+}
+
+// A contract whose call uses `gas`: PUSH3 n; n rounds of JUMPDEST PUSH1 1 SWAP1 SUB DUP1 PUSH1 4 JUMPI, 26 gas each;
+// a JUMPDEST for each gas that remains.
+async function burner(gas) {
+  const rest = gas - TRANSFER_GAS - 3;
+  const code = concat(["0x62", toHex(Math.floor(rest / 26), { size: 3 }), `0x5b6001900380600457${"5b".repeat(rest % 26)}`]);
+  const data = concat(["0x60", toHex(code.length / 2 - 1, { size: 1 }), "0x8060095f395ff3", code]);
+  return (await land([await sign({ data, gas: 200_000n })])).contractAddress;
+}
+
+async function fullBlock() {
+  const limit = Number((await rpc(url, "eth_getBlockByNumber", ["latest", false])).gasLimit);
+  const transfers = Math.floor(limit / TRANSFER_GAS) - 1;
+  const rest = limit - transfers * TRANSFER_GAS;
+  const last = { to: await burner(rest), gas: BigInt(rest) };
+  for (let i = 0; i < TRIES; i++) {
+    const raws = [];
+    for (let k = 0; k < transfers; k++)
+      raws.push(await sign({ to: toHex(0x10000 + nonce, { size: 20 }), value: 1n, gas: BigInt(TRANSFER_GAS) }));
+    const { blockNumber } = await land([...raws, await sign(last)]);
+    if (Number((await rpc(url, "eth_getBlockByNumber", [blockNumber, false])).gasUsed) === limit) return Number(blockNumber);
+  }
+  throw new Error(`no leader took them all at once, in ${TRIES} tries`);
+}
+
+const { transactionHash } = await land([await sign({ to: await burner(TX_GAS), gas: BigInt(TX_GAS) })]);
+console.log(JSON.stringify({ transaction: transactionHash, block: await fullBlock() }));

@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as docs/upgrade.md
+tells operators to.  No block is lost, a new node replays the chain from genesis to the same hashes, and one proof
+takes all batches of version 1 and the first of version 2 to L1.  --no-proof: without that proof."""
+import argparse
+import contextlib
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+from typing import Any
+
+sys.dont_write_bytecode = True
+
+from campaign import PATIENCE_S, PROVER, ROOT, SETTLE, Network, ask, cast, run, stop  # noqa: E402
+from waiting import NODES, until  # noqa: E402
+
+KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"  # the first development account
+PAYEE = "0x" + "d1" * 20
+EPOCH = 64  # and so the longest batch
+
+
+def check(condition: object, what: str) -> None:
+    if not condition:
+        sys.exit(f"not so: {what}")
+    print(f"ok {what}", flush=True)
+
+
+class Upgrade:
+    def __init__(self, network: Network, new: pathlib.Path, stack: contextlib.ExitStack) -> None:
+        self.network, self.new, self.stack = network, new, stack
+        self.nodes = network.pids("processes")
+        self.seen: dict[int, tuple[str, str]] = {}  # hash and state of each block, as first shown by any node
+        self.sent: list[str] = []
+
+    def spawn(self, log: str, *words: object) -> int:
+        with open(self.network.dir / f"{log}.log", "a") as out:
+            process = subprocess.Popen([str(word) for word in (self.new, *words)], stdin=subprocess.DEVNULL,
+                                       stdout=out, stderr=out)
+        self.stack.callback(process.wait)
+        self.stack.callback(process.terminate)
+        return process.pid
+
+    def height(self, node: int) -> int:
+        with contextlib.suppress(OSError):
+            return self.network.height(node)
+        return -1
+
+    def compare(self, node: int) -> None:
+        for height in range(self.network.height(node) + 1):
+            block = self.network.block(height, node)
+            shown = block["hash"], block["stateRoot"]
+            if self.seen.setdefault(height, shown) != shown:
+                sys.exit(f"block {height} of n{node} is {shown}, and was {self.seen[height]}")
+
+    def transfer(self, node: int) -> Any:
+        """Through that node, until all have it."""
+        tx = cast("send", PAYEE, "--value", 1, "--private-key", KEY, "-r", self.network.url(node), "--async")
+        self.sent.append(tx)
+        return [until("a receipt", lambda: ask(self.network.url(i), "eth_getTransactionReceipt", tx))
+                for i in range(NODES)][0]
+
+    def restart(self, node: int, *options: object) -> None:
+        self.compare(node)
+        stop(self.nodes[node])
+        self.nodes[node] = self.spawn(f"n{node}", "start", "--home", self.network.home(node), *options)
+        head = self.network.height((node + 1) % NODES)
+        until(f"n{node} is back", lambda: self.height(node) > head + 2)
+        self.transfer(node)
+
+    def protocol(self, node: int) -> Any:
+        return json.loads(run(self.new, "status", "--json", "--home", self.network.home(node)))["protocol"]
+
+    def l1(self, *words: object) -> Any:
+        return json.loads(run(self.new, "l1", *words, "--json", "--home", self.network.home()))
+
+    def l1_upgrade(self) -> Any:
+        return self.l1("upgrade", "--wait", "--source", ROOT, "--sender", self.network.dir / "l1/deployer")
+
+    def install(self) -> None:
+        self.transfer(0)
+        until("a batch on L1", lambda: self.network.reached("committed"), PATIENCE_S)
+        for node in reversed(range(NODES)):
+            stop(self.network.pids("services")[SETTLE + node])
+            self.restart(node)
+            self.spawn(f"settle{node}", "settle", "--home", self.network.home(node))
+            check(self.protocol(node)["version"] == 1, f"n{node} runs the new release on version 1, and takes transfers")
+
+    def activate(self) -> int:
+        """Returns the height of a block of version 2."""
+        said = self.l1_upgrade()
+        check(said["next"] == "activate", f"L1 takes version 2, with the verifier {said['verifier']}")
+        status = self.l1("status")
+        check(status["committed"] >= 2 and status["proven"] == 0, f"{status['committed']} batches wait for a proof")
+        for node in range(NODES):
+            self.restart(node, "--upgrade.version_2_height", said["height"])
+            if node == 1:
+                until("n1 is ready", lambda: self.protocol(1)["ready"])
+                check(self.protocol(0)["version"] == 1, "two ready validators of four leave the version as it is")
+        for node in range(NODES):
+            until(f"version 2 on n{node}", lambda: self.protocol(node)["version"] == 2, PATIENCE_S)
+        receipt = self.transfer(0)
+        check(int(receipt["gasUsed"], 16) == 21000, "version 2 is active: a transfer uses 21,000 gas")
+        height = int(receipt["blockNumber"], 16)
+        until("its batch on L1", lambda: self.network.reached("committed") >= height, PATIENCE_S)
+        check(self.l1_upgrade()["next"] == "activate", "version 1 stays usable while no batch of version 2 is finalized")
+        return height
+
+    def replay(self) -> None:
+        home, port = self.network.dir / "replay", self.network.base + 10 * NODES
+        run(self.new, "init", "--home", home, "--genesis", self.network.home() / "genesis.json")
+        listening = {"rpc.http": port, "rpc.ws": port + 1, "ops.listen": port + 1000, "p2p.listen": port + 22000}
+        pid = self.spawn("replay", "start", "--home", home, "--node.role=follower", "--storage.snapshot_blocks=0",
+                         "--storage.min_free_bytes=0", *(f"--{key}=127.0.0.1:{at}" for key, at in listening.items()))
+        head = self.network.height()
+        until("the new node has caught up", lambda: self.height(NODES) >= head, PATIENCE_S)
+        for node in range(NODES + 1):
+            self.compare(node)
+        paid = int(ask(self.network.url(NODES), "eth_getBalance", PAYEE, "latest"), 16)
+        check(paid == len(self.sent), f"replay from genesis gives the same {head} blocks, with all {paid} transfers")
+        stop(pid)
+
+    def prove(self, height: int) -> None:
+        self.spawn("prover", "prover", "work", "--home", self.network.home())
+        state = self.network.wait_finalized(height)
+        check(self.l1("status")["finalized"] >= 3, f"L1 has finalized both versions, up to the state {state}")
+        until("version 1 is disabled", lambda: self.l1_upgrade()["next"] == "nothing", PATIENCE_S)
+        check(self.l1("status")["versions"] == [2], "the hub takes version 2 alone")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("old", type=pathlib.Path, help="tandem of release 0.1")
+    parser.add_argument("new", type=pathlib.Path)
+    parser.add_argument("--no-proof", action="store_true")
+    options = parser.parse_args()
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="tandem-upgrade-"))
+    print(f"the network and its logs are in {folder}, which stays after a failure", flush=True)
+    network = Network(options.old, folder)
+    with contextlib.ExitStack() as stack:
+        network.detach(stack, "--epoch-length", EPOCH)
+        stop(network.pids("services")[PROVER])
+        upgrade = Upgrade(network, options.new.resolve(), stack)
+        upgrade.install()
+        height = upgrade.activate()
+        upgrade.replay()
+        if not options.no_proof:
+            upgrade.prove(height)
+    shutil.rmtree(folder)
+    print(f"upgraded without a lost block{'' if options.no_proof else ', and proven'}")
+
+
+if __name__ == "__main__":
+    main()
