@@ -100,24 +100,3 @@ enum td_error node_runs_next(struct td_bytes *run, const char *archive, uint64_t
     *height += blocks;
     return TD_OK;
 }
-
-enum td_error node_runs_collect(struct node_runs *out, const char *archive, uint64_t first,
-                                uint64_t last, size_t most)
-{
-    *out = (struct node_runs){.list = calloc(most, sizeof *out->list)};
-    enum td_error err = out->list == NULL ? TD_E_NOMEM : TD_OK;
-    while (err == TD_OK && first <= last) {
-        err = out->count == most ? TD_E_LIMIT
-                                 : node_runs_next(&out->list[out->count], archive, &first, last);
-        out->count += err == TD_OK ? 1u : 0u;
-    }
-    return err;
-}
-
-void node_runs_free(struct node_runs *r)
-{
-    for (size_t i = 0; i < r->count; i++)
-        free((void *)(uintptr_t)r->list[i].ptr);
-    free(r->list);
-    *r = (struct node_runs){.count = 0};
-}

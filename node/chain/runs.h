@@ -20,14 +20,3 @@ TD_MUST_CHECK enum td_error node_runs_next(struct td_bytes *run, const char *arc
 /* Native units of blocks `first` to `last`, reading 28 bytes of each.  Errors as above. */
 TD_MUST_CHECK enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t first,
                                             uint64_t last);
-
-struct node_runs {
-    struct td_bytes *list; /* [count] */
-    size_t count;
-};
-
-/* All runs of blocks `first` to `last`.  TD_E_LIMIT: more than `most`.  node_runs_free after any
- * result. */
-TD_MUST_CHECK enum td_error node_runs_collect(struct node_runs *out, const char *archive,
-                                              uint64_t first, uint64_t last, size_t most);
-void node_runs_free(struct node_runs *r);

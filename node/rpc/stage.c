@@ -1,5 +1,9 @@
 #include "node/rpc/stage.h"
 
+/* Time is not checked within a frame or a precompile, so where blocks have more gas than this, it
+ * bounds a call: the slowest instructions take some seconds for it. */
+#define CALL_GAS_MAX (UINT64_C(1) << 28)
+
 /* As the transactions of block `number` saw it. */
 static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exec_block_env *out)
 {
@@ -65,6 +69,9 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
                                        &renumbered))
         return false;
+    if (out->env.gas_limit > CALL_GAS_MAX &&
+        (out->tx.gas_limit == 0 || out->tx.gas_limit > CALL_GAS_MAX))
+        out->tx.gas_limit = CALL_GAS_MAX;
     out->reader = node_rpc_state_reader(&out->state);
     out->at = (struct exec_call_at){.block = &out->env,
                                     .parent_hash = ref.pending && !renumbered ? &out->parent : NULL,

@@ -1,7 +1,7 @@
 // viem as an application uses it.
 import assert from "node:assert/strict";
 import { createPublicClient, createWalletClient, defineChain, http as overHttp, parseEther, webSocket } from "viem";
-import { privateKeyToAccount } from "viem/accounts";
+import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 import { CHAIN_ID, KEYS, compile, steps } from "./common.mjs";
 
 export async function withViem(http, ws) {
@@ -48,12 +48,12 @@ export async function withViem(http, ws) {
       assert.equal((await reader.getFilterLogs({ filter })).length, 1);
       assert.ok(await reader.uninstallFilter({ filter }));
     }],
-    ["estimates gas that suffices and not more than a twentieth too much", async () => {
+    ["estimates exactly the gas that is used", async () => {
       const gas = await reader.estimateContractGas({ account, address, abi, functionName: "raise", args: [1n, "x"] });
       const sent = await wallet.writeContract({ address, abi, functionName: "raise", args: [1n, "x"], gas });
       const receipt = await reader.waitForTransactionReceipt({ hash: sent });
       assert.equal(receipt.status, "success");
-      assert.ok(gas * 100n <= receipt.gasUsed * 125n, `${gas} for ${receipt.gasUsed}`);
+      assert.equal(gas, receipt.gasUsed);
     }],
     ["batches calls over JSON-RPC", async () => {
       const batched = createPublicClient({ chain, transport: overHttp(http, { batch: true }) });
@@ -80,6 +80,26 @@ export async function withViem(http, ws) {
       const sent = await wallet.sendTransaction({ to, value: parseEther("0.5") });
       await reader.waitForTransactionReceipt({ hash: sent });
       assert.equal((await reader.getBalance({ address: to })) - before, parseEther("0.5"));
+    }],
+    ["21,000 gas pay a transfer to a new account, also of a whole balance", async () => {
+      const [poor, payee] = [0, 1].map(() => privateKeyToAccount(generatePrivateKey()));
+      const [gas, gasPrice, all] = [21_000n, 2n * await reader.getGasPrice(), parseEther("0.1")];
+      for (const [from, to, value] of [[account, poor, all], [poor, payee, all - gas * gasPrice]]) {
+        const sent = await wallet.sendTransaction({ account: from, to: to.address, value, gas, gasPrice });
+        const { status, gasUsed } = await reader.waitForTransactionReceipt({ hash: sent });
+        assert.deepEqual([status, gasUsed], ["success", gas]);
+        assert.equal(await reader.getBalance(to), value);
+      }
+      assert.equal(await reader.getBalance(poor), 0n);
+    }],
+    ["128 KiB of calldata pass, by HTTP and WebSocket; what is over a cap is refused with its name", async () => {
+      const large = { to: account.address, data: `0x${"ff".repeat(128 * 1024)}` };
+      const gas = await socket.estimateGas({ account, ...large });
+      assert.equal(gas, 21_000n + 40n * 128n * 1024n);
+      const receipt = await reader.waitForTransactionReceipt({ hash: await wallet.sendTransaction({ ...large, gas }) });
+      assert.deepEqual([receipt.status, receipt.gasUsed], ["success", gas]);
+      await assert.rejects(wallet.sendTransaction({ ...large, data: `${large.data}00`, gas: 2n * gas }), /cap of 131072 bytes/);
+      await assert.rejects(wallet.sendTransaction({ to: account.address, gas: 2n ** 24n + 1n }), /cap: 16777216/);
     }],
     ["proof, code and storage", async () => {
       const proof = await reader.getProof({ address, storageKeys: [`0x${"00".repeat(32)}`] });

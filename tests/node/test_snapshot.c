@@ -12,6 +12,8 @@
 static struct shell_bed bed;
 static char file[128];
 
+static uint32_t version; /* of the chain that `begin` makes; 0: 1 */
+
 static void tear_down(void)
 {
     shell_bed_free(&bed);
@@ -23,8 +25,8 @@ static void tear_down(void)
 static uint64_t begin(uint64_t height, uint32_t batch_blocks)
 {
     struct td_hash tx;
-    shell_bed_init_as(&bed,
-                      &(struct shell_bed_chain){.validators = 1, .batch_blocks = batch_blocks});
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){
+                                .validators = 1, .batch_blocks = batch_blocks, .version = version});
     snprintf(file, sizeof file, "%s/snapshot", bed.dir);
     shell_bed_start(&bed, 0);
     for (uint64_t n = 0; n < 20; n++)
@@ -94,7 +96,7 @@ Test(snapshot, a_node_starts_from_one_and_follows, .fini = tear_down)
 
 Test(snapshot, a_node_starts_from_one_of_version_2, .fini = tear_down)
 {
-    genesis_version = 2;
+    version = 2;
     starts_and_follows(32, 10);
 }
 
