@@ -7,6 +7,5 @@ status=0
 tools/npm.sh contracts . || status=$?
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
-guest=executor/guest/hello-guest-soft.elf
-ninja -C "$1" tests/settlement/l1_vectors tests/settlement/l1_formats $guest
-TD_GUEST_HELLO=$1/$guest python3 tests/settlement/test_contracts.py "${@:2}" "$1/tests/settlement/l1_vectors" node_modules
+ninja -C "$1" tests/settlement/l1_vectors tests/settlement/l1_formats
+python3 tests/settlement/test_contracts.py "${@:2}" "$1/tests/settlement/l1_vectors" node_modules

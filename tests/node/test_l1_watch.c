@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
 #include "node/l1/watch.h"
@@ -19,7 +20,9 @@
 #define HEAD 2u /* has one more request; the others are in the block before */
 
 static unsigned requests, request_bytes;
-static atomic_uint fork_number, alarms;
+static atomic_uint fork_number, alarms, later_blocks, key_computations;
+/* The hub's entry: a verifier's address, a flag, and one element of each key; the node's are 7. */
+static atomic_uint entry_verifier, entry_disabled, entry_whitelist, entry_program, entry_key;
 static int listener;
 static pthread_t server;
 static struct td_log logger;
@@ -64,19 +67,47 @@ static void put_logs(FILE *out, const json_t *filter)
     fputc(']', out);
 }
 
-/* Every call returns 1: so the registry has one set, and that is the code "set". */
+static bool calls(const json_t *call, const char *function)
+{
+    char selector[11];
+    struct td_hash hash;
+    const char *data = json_string_value(json_object_get(call, "data"));
+    td_keccak256(&hash, function, strlen(function));
+    return data != NULL &&
+           td_hex_encode(selector, sizeof selector, TD_HEX_PREFIXED, hash.b, 4) == TD_OK &&
+           strncmp(data, selector, 10) == 0;
+}
+
+static bool own_keys(void *ctx, struct node_l1_keys *out)
+{
+    (void)ctx;
+    *out = (struct node_l1_keys){.whitelist.e[8].v = 7, .program.e[8].v = 7, .key_hash.b[31] = 7};
+    atomic_fetch_add(&key_computations, 1u);
+    return true;
+}
+
+/* Every other call returns 1: so the registry has one set, and that is the code "set". */
 static void put_result(FILE *out, const char *method, const json_t *param)
 {
     if (strcmp(method, "eth_getLogs") == 0) {
         put_logs(out, param);
     } else if (strcmp(method, "eth_getBlockByNumber") == 0) {
-        const unsigned n = json_string_value(param)[0] == '0' ? number_of(param) : HEAD;
+        const unsigned n = json_string_value(param)[0] == '0' ? number_of(param)
+                                                              : HEAD + atomic_load(&later_blocks);
         fprintf(out,
                 "{\"number\":\"0x%x\",\"timestamp\":\"0x1\",\"baseFeePerGas\":\"0x1\","
                 "\"hash\":\"0x%032x%032x\",\"parentHash\":\"0x%064x\"}",
                 n, atomic_load(&fork_number), n + 1u, n);
     } else if (strcmp(method, "eth_getCode") == 0) {
         fputs("\"0x736574\"", out);
+    } else if (calls(param, "verifierHub()")) {
+        fprintf(out, "\"0x%064x\"", 1u);
+    } else if (calls(param, "programOf(uint64)")) {
+        fprintf(out, "\"0x%064x%064x%0576x%0576x\"", atomic_load(&entry_verifier),
+                atomic_load(&entry_disabled), atomic_load(&entry_whitelist),
+                atomic_load(&entry_program));
+    } else if (calls(param, "programHash()")) {
+        fprintf(out, "\"0x%064x\"", atomic_load(&entry_key));
     } else {
         fprintf(out, "\"0x%064x%0128x\"", 1u, 0u);
     }
@@ -129,7 +160,7 @@ static void begin(unsigned count, unsigned bytes)
     snprintf(url, sizeof url, "http://127.0.0.1:%d", ntohs(at.sin_port));
     const char *const urls[] = {url};
     const struct l1_rpc_config rpc = {.urls = urls, .count = 1, .timeout_ms = 10000};
-    struct node_l1_watch_config config = {.final = L1_FINALIZED, .log = &logger};
+    struct node_l1_watch_config config = {.final = L1_FINALIZED, .log = &logger, .keys = own_keys};
     td_log_init(&logger, TD_LOG_INFO, TD_LOG_TEXT, NULL, td_clock_system(),
                 (struct td_log_sink){on_line, NULL});
     cr_assert_eq(l1_rpc_new(&config.rpc, &rpc, why), TD_OK);
@@ -188,6 +219,32 @@ Test(l1_watch, peers_do_not_displace_the_lookup_of_the_next_set)
           l1->set(l1->ctx, NODE_L1_FOR_PEER, &junk, &members));
     cr_expect_eq(members.len, 3);
     cr_expect(l1->set(l1->ctx, NODE_L1_FOR_PEER, &wanted, &members));
+}
+
+/* Sets one part of the entry in a new final block, and waits until the shell hears `wanted`. */
+static void change_entry(atomic_uint *part, unsigned value, enum node_l1_verifier wanted)
+{
+    cr_assert_neq(l1->verifier(l1->ctx, 2), wanted);
+    atomic_store(part, value);
+    atomic_fetch_add(&later_blocks, 1u);
+    UNTIL(l1->verifier(l1->ctx, 2) == wanted);
+}
+
+Test(l1_watch, an_entry_is_usable_only_with_all_of_the_nodes_keys)
+{
+    atomic_uint *const keys[] = {&entry_whitelist, &entry_program, &entry_key};
+    for (size_t i = 0; i < 3; i++)
+        atomic_store(keys[i], 7u);
+    begin(0, 32);
+    UNTIL(l1->verifier(l1->ctx, 2) == NODE_L1_VERIFIER_MISSING);
+    cr_expect_eq(atomic_load(&key_computations), 0);
+    change_entry(&entry_verifier, 1, NODE_L1_VERIFIER_USABLE);
+    for (size_t i = 0; i < 3; i++) {
+        change_entry(keys[i], 8, NODE_L1_VERIFIER_FOREIGN);
+        change_entry(keys[i], 7, NODE_L1_VERIFIER_USABLE);
+    }
+    change_entry(&entry_disabled, 1, NODE_L1_VERIFIER_DISABLED);
+    cr_expect_eq(atomic_load(&key_computations), 1);
 }
 
 Test(l1_watch, a_final_block_that_changes_is_reported)

@@ -241,8 +241,8 @@ static void closed(const struct bft_header *h)
     struct node_closed c;
     struct words w = {.count = 0};
     check(node_closed_of(&c, &chain->l, h), "not the batch's hash");
-    const uint64_t numbers[] = {c.number,     EXEC_BATCH_VERSION, c.epoch,     c.first_block,
-                                c.last_block, c.first_time,       c.last_time, c.inbox_from,
+    const uint64_t numbers[] = {c.number,     c.version,    c.epoch,     c.first_block,
+                                c.last_block, c.first_time, c.last_time, c.inbox_from,
                                 c.inbox_to,   c.tx_count};
     const struct td_hash *const hashes[] = {&c.parent,     &c.pre_state,
                                             &c.post_state, &c.last_block_hash,

@@ -1,7 +1,7 @@
 /* Proofs for the tests of the L1 contracts:  l1_vectors FOLDER NAME..
  *
  *     fibonacci, walk     at set F, for what a transaction costs
- *     circuit             a small run's proof, proven by a circuit at set F
+ *     circuit             the final circuit at set F, with this release's heights
  *     quick-fibonacci,    at the tests' twin of set F, each with thousands of changed proofs and
  *     quick-walk,           what the C verifier says of them
  *     quick-circuit
@@ -305,22 +305,16 @@ static void write_circuit(const char *folder, const char *name, bool quick)
 {
     struct subject s;
     struct child child;
-    struct prv_final final;
-    struct td_kb publics[CIRCUIT_PUBLICS];
-    const char *path = getenv("TD_GUEST_HELLO");
-    check(path != NULL, "TD_GUEST_HELLO names no program");
     begin(&s, folder, name);
-    child_init(&child, path);
-    struct prv_job job = {.arena = &s.arena, .pool = pool};
-    check(prv_final_init(&final, &child.program.key, child.log_rows, &job) == TD_OK, "no circuit");
-    s.machine = &final.machine.machine;
-    s.fixed = final.fixed;
+    child_init(&child, quick);
+    s.machine = &child.aggregation.machine.machine;
+    s.fixed = child.fixed;
+    s.main = child.trace.main;
+    s.publics = child.trace.publics.e;
     load(&s, quick ? PRV_SET_TEST_FINAL : PRV_SET_FINAL);
     write_key(&s, s.machine);
-    check(prv_final_prove(&s.proof, publics, &final, &s.program, child.run.trace.publics,
-                          child.proof, &job) == TD_OK,
-          "no proof");
-    s.publics = publics;
+    struct prv_job job = {.arena = &s.arena, .pool = pool};
+    check(prv_prove(&s.proof, &s.program, s.main, s.publics, &job) == TD_OK, "no proof");
     write_made(&s);
     if (quick)
         write_changes(&s, NULL);

@@ -88,6 +88,7 @@ class OldFolder(unittest.TestCase):
         options = ["--hardfork", "osaka", "--slots-in-an-epoch", "4", "--gas-limit", "60000000",
                    "--load-state", str(self.network.dir / "l1/state.json")]
         self.url = self.stack.enter_context(Anvil(find_program(MODULES), options)).url
+        self.pass_time(0)  # of the loaded blocks anvil has only the last one's state
         (self.network.dir / "l1/stranger").write_text(STRANGER_KEY)
         (self.network.dir / "l1/stranger").chmod(0o600)
         self.assertEqual(self.command("status")["versions"], [1])
