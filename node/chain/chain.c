@@ -97,7 +97,7 @@ static enum td_error begin_chain(struct node_chain *c, struct store_chain *write
     if (err == TD_E_LIMIT)
         return fail(error, err,
                     "genesis has more accounts and slots than the state tree has leaves (%u).\n"
-                    "Raise state_leaves.",
+                    "Raise storage.state_leaves.",
                     c->ledger.tree.capacity);
     if (err != TD_OK)
         return fail(error, err, "genesis state: %s", td_error_text(err));
@@ -240,7 +240,7 @@ static enum td_error load(struct node_chain *c, struct td_bytes cursor_bytes,
     if (err == TD_E_LIMIT)
         return fail(error, err,
                     "the state has %u leaves, and the state tree is set up for %u.\n"
-                    "Raise state_leaves.",
+                    "Raise storage.state_leaves.",
                     cursor.leaf_count, c->ledger.tree.capacity);
     if (err != TD_OK)
         return fail(error, err, "chain database, state, %s: %s", l.table, td_error_text(err));
@@ -275,9 +275,10 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
     *out = NULL;
     struct node_chain *c = make(options);
     if (c == NULL)
-        return fail(error, TD_E_NOMEM,
-                    "no memory for a state of %u leaves.\nLower state_leaves, or free some.",
-                    options->leaves);
+        return fail(
+            error, TD_E_NOMEM,
+            "no memory for a state of %u leaves.\nLower storage.state_leaves, or free some.",
+            options->leaves);
     enum td_error err = TD_OK;
     if (options->paranoid)
         err = node_paranoid_new(&c->paranoid, options->guest, error);

@@ -17,7 +17,7 @@ static enum td_error say(struct node_chain *c, enum td_error err, uint64_t heigh
 static const char *text_of(enum td_error err)
 {
     if (err == TD_E_LIMIT)
-        return "the state tree is full: raise the node's state_leaves and start again";
+        return "the state tree is full: raise storage.state_leaves and start again";
     if (err == TD_E_CORRUPT)
         return "header, payload and state do not fit together: the database is damaged, restore it";
     if (err == TD_E_IO)

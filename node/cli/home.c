@@ -125,8 +125,7 @@ int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis
                              "no genesis at %s\nGet the chain's file, then: tandem init --home %s "
                              "--genesis FILE",
                              path, cli->home);
-    return node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s: %s", path,
-                         why.text);
+    return node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s", why.text);
 }
 
 /* ---- keys */

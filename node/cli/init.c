@@ -110,8 +110,8 @@ static int same_chain(const struct node_cli *cli, FILE *err, const char *from, c
     if (e == TD_E_NOTFOUND)
         code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT, "no genesis at %s", from);
     else if (e != TD_OK)
-        code = node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s: %s",
-                             from, why.text);
+        code =
+            node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s", why.text);
     if (e != TD_OK)
         goto out;
     e = node_genesis_load(here, to, &why);
@@ -121,7 +121,7 @@ static int same_chain(const struct node_cli *cli, FILE *err, const char *from, c
                              "Choose another folder: tandem init --home DIR",
                              to);
     else if (e != TD_OK && e != TD_E_NOTFOUND)
-        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s: %s", to, why.text);
+        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);
     if (e == TD_OK)
         node_genesis_free(here);
     node_genesis_free(given);

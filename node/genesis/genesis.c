@@ -422,6 +422,8 @@ enum td_error node_genesis_parse(struct node_genesis *g, struct td_bytes json,
         snprintf(error->text, sizeof error->text, "genesis: no memory to parse it");
         return TD_E_NOMEM;
     }
+    if (json.len >= 3u && memcmp(json.ptr, "\xef\xbb\xbf", 3) == 0) /* as Windows editors save */
+        json = td_bytes_of(json.ptr + 3, json.len - 3u);
     node_json_init(&p.json, &g->arena);
     json_t *root = node_json_parse(&p.json, json.len == 0 ? "" : (const char *)json.ptr, json.len);
     if (root != NULL)

@@ -80,7 +80,8 @@ Test(genesis, layout_order_and_hints_are_not_the_chain)
     json_array_remove(json_object_get(root, "validators"), 0);
     steps[5] = json_dumps(root, JSON_COMPACT);
     json_decref(root);
-    for (int i = 1; i <= 5; i++) {
+    steps[6] = with(text, "{", "\xef\xbb\xbf{"); /* a byte order mark */
+    for (int i = 1; i <= 6; i++) {
         cr_assert_eq(parse(&b, steps[i], &e), TD_OK, "%d: %s", i, e.text);
         cr_expect(td_hash_eq(&a.config_hash, &b.config_hash), "%d", i);
         cr_expect(td_hash_eq(&a.genesis_hash, &b.genesis_hash), "%d", i);
