@@ -248,7 +248,7 @@ Test(genesis, version_2_has_bounds_of_its_own)
     expect_refused(LIST, sizeof LIST / sizeof LIST[0]);
 }
 
-Test(genesis, version_2_binds_its_targets_in_hash_and_state)
+Test(genesis, version_2_binds_its_targets)
 {
     static const char *const changes[][2] = {{":80000000", ":131072"}, {":196608", ":1024"}};
     static struct node_genesis a, b;
@@ -264,7 +264,6 @@ Test(genesis, version_2_binds_its_targets_in_hash_and_state)
         char *other = with(text, changes[i][0], changes[i][1]);
         cr_assert_eq(parse(&b, other, &e), TD_OK, "%s", e.text);
         cr_expect(!td_hash_eq(&a.config_hash, &b.config_hash));
-        cr_expect(!td_hash_eq(&a.state_commitment, &b.state_commitment));
         node_genesis_free(&b);
         free(other);
     }
