@@ -53,6 +53,8 @@ static void print_tx(FILE *out, const struct node_ledger *l, uint32_t i)
     }
     fprintf(out, "%s\n       gas %" PRIu64 ", native %" PRIu64 ", published bytes %" PRIu64,
             exec_status_text(r->status), r->gas_used, r->native_used, r->pubdata_bytes);
+    if (r->cap != EXEC_CAP_NONE)
+        fprintf(out, ", %s", exec_cap_text(r->cap, exec_cursor_version(&l->cursor)));
     if (r->log_count > 0)
         fprintf(out, ", logs %" PRIu32, r->log_count);
     if (r->message_count > 0)
@@ -74,14 +76,16 @@ void node_block_print(FILE *out, const struct node_ledger *l)
     for (uint32_t i = 0; i < l->block.payload_count; i++)
         print_tx(out, l, i);
     number_text(fee, &r->env.base_fee);
+    bool has_threshold = exec_cursor_version(&l->cursor) >= 2;
     fprintf(out,
             "  %-16s %" PRIu32 " executed, %" PRIu32 " skipped\n"
             "  %-16s %" PRIu64 " of %" PRIu64 " (base fee %s)\n"
             "  %-16s %" PRIu64 " of %" PRIu64 "\n"
             "  %-16s %zu bytes to L1, %zu to the committee\n",
             "transactions", r->tx_count, r->skipped, "gas", r->gas_used, l->params.gas_limit, fee,
-            "native", r->native_used, l->params.native_limit, "published", r->data_on.len,
-            r->data_off.len);
+            "native", r->native_used,
+            has_threshold ? exec_native_threshold(&l->cursor) : l->params.native_limit, "published",
+            r->data_on.len, r->data_off.len);
     line_hash(out, "stateCommitment", &r->state_commitment);
     line_hash(out, "receiptsRoot", &r->receipts_root);
     line_hash(out, "messagesRoot", &r->messages_root);
@@ -201,6 +205,13 @@ bool node_block_print_json(FILE *out, const char *file, const struct node_ledger
     json_object_set_new(to, "baseFee", json_u256(&r->env.base_fee));
     json_object_set_new(to, "gasUsed", json_u64(r->gas_used));
     json_object_set_new(to, "nativeUsed", json_u64(r->native_used));
+    if (exec_cursor_version(&l->cursor) >= 2) {
+        json_object_set_new(to, "version", json_u64(exec_cursor_version(&l->cursor)));
+        json_object_set_new(to, "nativeCharged", json_u64(r->native_charged));
+        json_object_set_new(to, "pubdataBytes", json_u64(r->pubdata_bytes));
+        json_object_set_new(to, "nativeExcess", json_u64(l->cursor.native_excess));
+        json_object_set_new(to, "dataExcess", json_u64(l->cursor.data_excess));
+    }
     json_object_set_new(to, "executed", json_u64(r->tx_count));
     json_object_set_new(to, "skipped", json_u64(r->skipped));
     json_object_set_new(to, "stateCommitment", json_hash(&r->state_commitment));

@@ -23,21 +23,49 @@ static const struct exec_chain CHAIN = {
 #define L1_BLOCK 0u
 
 /* State, frames and witness of one block, and all that is kept: address space only. */
-#define WORK_BYTES ((size_t)1 << 30)
+#define WORK_BYTES ((size_t)EXEC_BLOCK_ARENA_BYTES)
 #define KEPT_BYTES ((size_t)512 << 20)
 /* What a block adds at most by default: a new leaf costs native units. */
 #define LEAVES_PER_BLOCK 16384u
 
 /* ---- the chain and where it begins */
 
-static void get_chain(struct exec_chain *c, struct node_json *j, const json_t *in)
+/* What is a parameter of one version only is refused in a chain of the other. */
+static void get_version(struct node_blockfile *f, struct node_json *j, const json_t *in)
 {
+    static const char *const ONLY[2][2] = {{"nativeLimit", "txNativeMax"},
+                                           {"nativeTarget", "dataTarget"}};
+    uint64_t version = node_json_opt_u64(j, in, "version", 1);
+    if (version != 1 && version != 2)
+        node_json_fail(j, "version", "neither 0x1 nor 0x2");
+    for (uint32_t i = 0; i < 2; i++) {
+        const char *foreign = ONLY[version == 1][i];
+        if (json_object_get(in, foreign) != NULL)
+            node_json_fail(j, foreign,
+                           version == 1 ? "only with \"version\": \"0x2\"" : "only in version 1");
+    }
+    if (version != 2)
+        return;
+    exec_cursor_start_v2(&f->start,
+                         node_json_opt_u64(j, in, "nativeTarget", EXEC_NATIVE_TARGET_DEFAULT),
+                         node_json_opt_u64(j, in, "dataTarget", EXEC_DATA_TARGET_DEFAULT));
+    f->chain.native_limit = 0;
+    f->chain.prices = (struct exec_prices){.native_per_gas = EXEC_NATIVE_PER_GAS_DEFAULT,
+                                           .gas_per_pubdata_byte = EXEC_GAS_PER_BYTE_DEFAULT};
+}
+
+/* After get_start. */
+static void get_chain(struct node_blockfile *f, struct node_json *j, const json_t *in)
+{
+    struct exec_chain *c = &f->chain;
     *c = CHAIN;
     if (in == NULL)
         return;
     node_json_known(j, in,
                     "chainId l1ChainId contract configHash gasLimit nativeLimit baseFeeMin "
-                    "nativePerGas gasPerPubdataByte txNativeMax feeVault");
+                    "nativePerGas gasPerPubdataByte txNativeMax feeVault version nativeTarget "
+                    "dataTarget");
+    get_version(f, j, in);
     c->chain_id = node_json_opt_u64(j, in, "chainId", c->chain_id);
     c->l1_chain_id = node_json_opt_u64(j, in, "l1ChainId", c->l1_chain_id);
     node_json_opt_addr(j, in, "contract", &c->contract);
@@ -113,10 +141,10 @@ void node_blockfile_open(struct node_blockfile *out, struct node_json *j, const 
         node_json_fail(j, "blocks", "empty; a block is an object, {} the simplest");
     if (out->block_count > NODE_BLOCKFILE_BLOCKS_MAX)
         node_json_fail(j, "blocks", "more than 1,024");
-    node_json_at(j, "chain");
-    get_chain(&out->chain, j, chain);
     node_json_at(j, "start");
     get_start(&out->start, j, start);
+    node_json_at(j, "chain");
+    get_chain(out, j, chain);
     if (pre != NULL && node_json_ok(j))
         get_pre(out, j, pre);
 }
@@ -168,6 +196,8 @@ enum td_error node_blockfile_genesis(const struct node_blockfile *f, struct node
     l->cursor.block_hash = f->start.block_hash;
     l->cursor.base_fee = f->start.base_fee;
     l->cursor.epoch = f->start.epoch;
+    if (exec_cursor_version(&f->start) == 2)
+        exec_cursor_start_v2(&l->cursor, f->start.native_target, f->start.data_target);
     enum td_error err = node_ledger_genesis_begin(l);
     for (size_t i = 0; i < f->pre.account_count && err == TD_OK; i++) {
         if (!put_account(l, j, &f->pre.accounts[i]))
@@ -437,9 +467,17 @@ static void get_header(struct bft_header *h, struct node_json *j, const json_t *
     *h = (struct bft_header){.epoch = c->epoch,
                              .ts_ms = c->ts_ms + BLOCK_MS,
                              .origin.deposit_count = c->inbox_index + inbox_count};
+    bft_header_set_version(h, exec_cursor_version(c));
     if (in == NULL)
         return;
-    node_json_known(j, in, "timestampMs epoch endBatch inboxCount nextSetHash");
+    node_json_known(j, in, "timestampMs epoch endBatch inboxCount nextSetHash version");
+    uint64_t version = node_json_opt_u64(j, in, "version", exec_cursor_version(c));
+    if (version <= EXEC_VERSION_MAX &&
+        exec_version_follows(exec_cursor_version(c), (uint32_t)version, !l->batch.open))
+        bft_header_set_version(h, (uint32_t)version);
+    else
+        node_json_fail(j, "version",
+                       "neither that of the block before, nor 0x2 in the first block of a batch");
     h->ts_ms = node_json_opt_u64(j, in, "timestampMs", h->ts_ms);
     h->epoch = node_json_opt_u64(j, in, "epoch", h->epoch);
     h->end_batch = node_json_opt_bool(j, in, "endBatch", false);
@@ -482,7 +520,10 @@ bool node_blockfile_payload(const struct node_blockfile *f, struct node_json *j,
         add_tx(&p, json_array_get(txs, k));
     }
     node_json_at(j, "blocks[%zu]", i);
-    if (node_json_ok(j) && !exec_payload_fits(&l->params, l->payload, l->payload_count))
-        node_json_fail(j, NULL, "judging these entries alone costs more than the native limit");
+    uint32_t version = bft_header_version(h);
+    if (node_json_ok(j) && !exec_payload_valid(&l->params, version, l->payload, l->payload_count))
+        node_json_fail(j, NULL,
+                       version == 1 ? "judging these entries alone costs more than the native limit"
+                                    : "these entries are more than 2 MiB");
     return node_json_ok(j);
 }

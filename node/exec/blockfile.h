@@ -25,7 +25,8 @@
 
 struct node_blockfile {
     struct exec_chain chain;
-    struct exec_cursor start; /* time, block hash, base fee, epoch: the rest is genesis' */
+    struct exec_cursor
+        start; /* time, block hash, base fee, epoch, extension; the rest is genesis' */
     struct node_world pre;
     const json_t *blocks; /* borrowed from the document, an array */
     size_t block_count;

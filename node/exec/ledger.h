@@ -77,7 +77,7 @@ struct node_ledger_times {
 };
 
 struct node_ledger {
-    /* The caller's before genesis; cursor: time, block_hash, base_fee, epoch. */
+    /* The caller's before genesis; cursor: time, block_hash, base_fee, epoch, extension. */
     struct exec_chain params;
     struct exec_cursor cursor;
     struct exec_batch batch;
@@ -193,9 +193,9 @@ TD_MUST_CHECK enum td_error node_ledger_encode(struct node_ledger *l, struct td_
 /* ---- blocks */
 
 /* Execute the payload under *h, of which round, height, parent, prev_hash and the payload's fields
- * are filled here; the rest (epoch, ts_ms, end_batch, origin, next_set_hash) is the caller's.
- * Fills block, result, witness, keys, next_cursor, next_batch.  Errors as exec_block; then the
- * ledger stays as it was. */
+ * are filled here; the rest (version, epoch, ts_ms, end_batch, origin, next_set_hash) is the
+ * caller's. Fills block, result, witness, keys, next_cursor, next_batch.  Errors as exec_block;
+ * then the ledger stays as it was. */
 TD_MUST_CHECK enum td_error node_ledger_execute(struct node_ledger *l, struct bft_header *h);
 /* The same under a header that is complete: nothing in it is filled, `entries` are borrowed until
  * the next block, and TD_E_CORRUPT says that it does not follow the cursor or is not of this

@@ -8,24 +8,22 @@
 
 static json_t *document_of(uint32_t blocks, uint32_t transfers)
 {
-    /* A block is charged for all its entries first, and then needs room for the dearest one. */
-    unsigned native = 4000000 + 100000 * transfers;
     json_t *all = json_array();
     for (unsigned block = 0; block < blocks; block++) {
         json_t *list = json_array();
         for (unsigned i = block * transfers; i < (block + 1) * transfers; i++)
             json_array_append_new(list, json_pack("{so ss ss ss so ss so}", "nonce",
-                                                  json_sprintf("0x%x", i), "gasLimit", "0xc350",
+                                                  json_sprintf("0x%x", i), "gasLimit", "0x5208",
                                                   "maxFeePerGas", "0x3b9aca00",
                                                   "maxPriorityFeePerGas", "0x1", "to",
                                                   json_sprintf("0x%040x", 0x3300 + i), "value",
                                                   "0x5", "secretKey", json_sprintf("0x%064x", 1u)));
         json_array_append_new(all, json_pack("{so}", "transactions", list));
     }
-    return json_pack("{s{ss ss so} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
-                     "gasLimit", "0x1c9c380", "nativeLimit", json_sprintf("0x%x", native), "start",
-                     "timestampMs", "0x18bcfe56800", "baseFee", "0x3e8", "pre", SENDER, "nonce",
-                     "0x0", "balance", "0xde0b6b3a7640000", "code", "0x", "storage", "blocks", all);
+    return json_pack("{s{ss ss ss} s{ss ss} s{s{ss ss ss s{}}} so}", "chain", "chainId", "0x1092",
+                     "gasLimit", "0x1c9c380", "version", "0x2", "start", "timestampMs",
+                     "0x18bcfe56800", "baseFee", "0x3e8", "pre", SENDER, "nonce", "0x0", "balance",
+                     "0xde0b6b3a7640000", "code", "0x", "storage", "blocks", all);
 }
 
 static enum td_error run_block(struct td_bytes *out, const struct node_blockfile *file,

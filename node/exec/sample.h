@@ -1,5 +1,5 @@
 /* Something to measure a prover with: neighbouring blocks of ether transfers from one account to
- * new ones, each a run of its own.  The same bytes on every machine. */
+ * new ones, each a run of its own, in protocol version 2.  The same bytes on every machine. */
 #pragma once
 
 #include "base/core/arena.h"

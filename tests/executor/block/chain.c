@@ -7,8 +7,8 @@
 #include "base/core/assert.h"
 #include "executor/genesis.h"
 
-#define KEPT_BYTES ((size_t)192 << 20)
-#define WORK_BYTES ((size_t)192 << 20)
+#define KEPT_BYTES ((size_t)384 << 20)
+#define WORK_BYTES ((size_t)EXEC_BLOCK_ARENA_BYTES)
 #define TREE_LEAVES 65536u
 
 static void must(enum td_error err)
@@ -62,6 +62,16 @@ struct chain *chain_new(void)
     c->l.cursor.ts_ms = 1700000000000u;
     c->l.cursor.block_hash = (struct td_hash){{0x6e}};
     c->l.cursor.base_fee = exec_u256_of(1000);
+    return c;
+}
+
+struct chain *chain_new_v2(void)
+{
+    struct chain *c = chain_new();
+    c->l.params.native_limit = 0;
+    c->l.params.prices = (struct exec_prices){.native_per_gas = EXEC_NATIVE_PER_GAS_DEFAULT,
+                                              .gas_per_pubdata_byte = EXEC_GAS_PER_BYTE_DEFAULT};
+    exec_cursor_start_v2(&c->l.cursor, EXEC_NATIVE_TARGET_DEFAULT, EXEC_DATA_TARGET_DEFAULT);
     return c;
 }
 
@@ -170,6 +180,7 @@ enum td_error chain_try(struct chain *c, bool end_batch)
                            .end_batch = end_batch || height % 64u == 0,
                            .ts_ms = at->ts_ms + 1000u,
                            .origin.deposit_count = c->inbox_ready};
+    bft_header_set_version(&h, c->version != 0 ? c->version : exec_cursor_version(at));
     if (height % 64u > 60u)
         h.next_set_hash.b[0] = (uint8_t)(height / 64u + 1u);
     if (c->every_epoch)

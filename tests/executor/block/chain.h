@@ -14,12 +14,15 @@ struct chain {
     struct td_addr addr[CHAIN_KEYS];
     uint64_t inbox_ready;  /* depositCount of the next header */
     const uint64_t *epoch; /* of the next header, instead of its height / 64 */
+    uint32_t version;      /* of the next header; 0: the cursor's */
     bool every_epoch;      /* each header begins an epoch and announces the next set */
     bool every_set;        /* each header states another next set, in whatever epoch */
     bool running;          /* blocks are collected into a run */
 };
 
 struct chain *chain_new(void);
+/* Of protocol version 2, with a new chain's prices and targets. */
+struct chain *chain_new_v2(void);
 void chain_free(struct chain *c);
 
 /* Before the first block. */
@@ -28,6 +31,11 @@ void chain_put_slot(struct chain *c, const struct td_addr *addr, uint64_t slot, 
 void chain_genesis(struct chain *c);
 /* The same, however unfit for a chain that wants to live. */
 void chain_genesis_any(struct chain *c);
+
+/* After genesis: spread its leaves over a tree of `leaf_count`, in which each lies alone.  What
+ * blocks do to that tree is forgotten: the chain is good for one block, or for blocks that write no
+ * leaf that a later one reads.  One chain at a time. */
+void chain_scatter(struct chain *c, uint32_t leaf_count);
 
 /* ---- payload of the next block; bytes live as long as the chain */
 

@@ -5,17 +5,37 @@ foreach unit : ['batch', 'genesis', 'header', 'inbox', 'messages']
     suite: ['unit', 'executor'], env: test_env, timeout: 60)
 endforeach
 chain_fixture = declare_dependency(
-  link_with: static_library('chain_fixture', 'chain.c', include_directories: root,
+  link_with: static_library('chain_fixture', 'chain.c', 'scatter.c', 'random.c', include_directories: root,
     dependencies: node_ledger),
   dependencies: node_ledger)
 test('executor_block',
   executable('test_executor_block', 'test_block.c', dependencies: [chain_fixture, criterion]),
   suite: ['unit', 'executor'], env: test_env, timeout: 120)
 
-# 1,000 blocks natively and in the emulator, in runs of ten.
+test('executor_version_2',
+  executable('test_executor_version_2', 'test_upgrade.c', 'test_gas_v2.c', 'test_filling.c', 'test_fee.c',
+    'bed_v2.c', link_with: evm_world, dependencies: [chain_fixture, criterion]),
+  suite: ['unit', 'executor'], env: test_env, timeout: 120)
+
 if guest_images.has_key('tandem-guest')
-  guest_blocks = executable('test_guest_blocks', 'test_guest_blocks.c', 'random.c',
-    dependencies: [chain_fixture, rv32])
+  guest_fixture = declare_dependency(dependencies: [chain_fixture, rv32],
+    link_with: static_library('guest_fixture', 'guest.c', dependencies: [chain_fixture, rv32]))
+
+  # Each meter's worst case, in blocks of 2 M gas; `ninja worst-cases` has 100 M.
+  guest_meters = executable('test_guest_meters', 'test_guest_meters.c', link_with: evm_world,
+    dependencies: guest_fixture)
+  test('executor_guest_meters', guest_meters, args: [guest_images['tandem-guest'], '2000000'],
+    suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
+  run_target('worst-cases', command: [guest_meters, guest_images['tandem-guest'], '100000000'])
+
+  # The fuzz target of whole runs on its corpus and on changes of it, natively and in the guest.
+  test('executor_run_changed',
+    executable('test_run_changed', 'test_run_changed.c', 'changed_run.c', dependencies: guest_fixture),
+    args: [guest_images['tandem-guest'], meson.project_source_root() / 'tests/fuzz/corpus/fuzz_executor_run', '600'],
+    suite: ['unit', 'executor'], env: test_env, timeout: 300)
+
+  # 1,000 blocks natively and in the emulator, in runs of ten.
+  guest_blocks = executable('test_guest_blocks', 'test_guest_blocks.c', dependencies: guest_fixture)
   test('executor_guest_blocks', guest_blocks,
     args: [guest_images['tandem-guest'], '1000', '10', '1'], suite: ['unit', 'executor'],
     env: test_env, timeout: 300)

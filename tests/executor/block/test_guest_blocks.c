@@ -1,59 +1,17 @@
 /* The node and the proven program agree: random blocks executed natively, then as a guest in the
- * emulator; the nine words must be the statement's digest.
+ * emulator; the nine words must be the statement's digest.  The chain begins in protocol version 1
+ * and is raised to 2 half way, in the middle of a run.
  *
  *     test_guest_blocks GUEST.elf BLOCKS PER_RUN SEED
  *
  * A plain main: Criterion's process per test would pay the set-up each time. */
-#define _GNU_SOURCE 1 /* MAP_ANONYMOUS */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "base/core/assert.h"
-#include "executor/rv32/machine.h"
+#include "tests/executor/block/guest.h"
 #include "tests/executor/block/random.h"
-
-struct guest {
-    struct rv32_program program;
-    uint8_t *elf;
-};
-
-static void guest_load(struct guest *g, const char *path)
-{
-    size_t cap = (size_t)16 << 20;
-    FILE *f = fopen(path, "rb");
-    g->elf = malloc(cap);
-    TD_ASSERT(f != NULL && g->elf != NULL);
-    size_t len = fread(g->elf, 1, cap, f);
-    (void)fclose(f);
-    enum rv32_load verdict = rv32_program_decode(&g->program, td_bytes_of(g->elf, len));
-    TD_ASSERT(verdict == RV32_LOADED);
-}
-
-/* Runs the input; true and the words when it halted. */
-static bool guest_run(const struct guest *g, const uint32_t *words, size_t count,
-                      uint32_t output[RV32_OUTPUT_WORDS], uint64_t *instructions)
-{
-    size_t bytes = rv32_footprint(&g->program, RV32_RAM_BYTES_MAX);
-    void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-    TD_ASSERT(memory != MAP_FAILED);
-    uint32_t *input = malloc(4u * (count + 1u));
-    input[0] = (uint32_t)(4u * count);
-    memcpy(input + 1, words, 4u * count);
-    struct rv32_machine m;
-    enum td_error err =
-        rv32_init(&m, &g->program, memory, RV32_RAM_BYTES_MAX, (uint8_t *)input, 4u * (count + 1u));
-    TD_ASSERT(err == TD_OK);
-    enum rv32_stop stop = rv32_run(&m, UINT64_C(1) << 34);
-    *instructions += rv32_instructions(&m);
-    memcpy(output, m.output, sizeof m.output);
-    if (stop != RV32_STOP_HALT)
-        printf("guest stopped at 0x%08x: %s\n", m.pc, rv32_stop_text(stop));
-    (void)munmap(memory, bytes);
-    free(input);
-    return stop == RV32_STOP_HALT;
-}
 
 /* What transactions paid for covers what the block publishes on L1. */
 static void check_published(const struct chain *c)
@@ -68,6 +26,7 @@ static void check_published(const struct chain *c)
             paid += EXEC_PUBDATA_MINT_BYTES;
     }
     TD_ASSERT(c->l.result.data_on.len <= paid);
+    TD_ASSERT(c->l.cursor.upgrades == 0 || c->l.result.data_on.len <= c->l.result.pubdata_bytes);
 }
 
 /* A word that is the same element under another number, in a sibling and in a leaf: with chips the
@@ -75,19 +34,17 @@ static void check_published(const struct chain *c)
 static bool foreign_words_stop(const struct guest *g, struct random_blocks *r)
 {
     static const uint32_t sections[] = {EXEC_WITNESS_SIBLINGS, EXEC_WITNESS_PLACES};
-    uint32_t output[RV32_OUTPUT_WORDS];
-    uint64_t instructions = 0;
     size_t count, at = 0;
     chain_run_begin(r->c);
     chain_block(r->c, false);
     uint32_t *words = (uint32_t *)(uintptr_t)chain_run_words(r->c, &count);
     while (words[at] != EXEC_WITNESS_MAGIC || words[at + 1u] != EXEC_WITNESS_VERSION)
         at++;
-    bool fine = guest_run(g, words, count, output, &instructions);
+    bool fine = guest_run(g, words, count, false).stop == RV32_STOP_HALT;
     for (uint32_t i = 0; i < 2; i++) {
         uint32_t *word = words + at + words[at + 5u + 2u * sections[i]] + 1u;
         *word += TD_KB_P;
-        fine = fine && !guest_run(g, words, count, output, &instructions);
+        fine = fine && guest_run(g, words, count, false).stop != RV32_STOP_HALT;
         *word -= TD_KB_P;
     }
     return fine;
@@ -107,6 +64,8 @@ int main(int argc, char **argv)
     for (uint32_t done = 0; done < blocks; done += per_run) {
         chain_run_begin(r.c);
         for (uint32_t i = 0; i < per_run; i++) {
+            if (done + i >= blocks / 2u && i > 0 && !r.c->l.batch.open)
+                r.c->version = 2;
             random_block(&r);
             check_published(r.c);
             txs += r.c->l.result.tx_count;
@@ -118,11 +77,10 @@ int main(int argc, char **argv)
         size_t count;
         const uint32_t *words = chain_run_words(r.c, &count);
         struct exec_statement want = chain_run_statement(r.c);
-        struct td_p2_digest digest;
-        uint32_t output[RV32_OUTPUT_WORDS];
-        exec_statement_digest(&digest, &want);
-        if (!guest_run(&guest, words, count, output, &instructions) ||
-            memcmp(output, digest.e, sizeof output) != 0) {
+        struct guest_outcome o = guest_run(&guest, words, count, false);
+        instructions += o.instructions;
+        if (!guest_states(&o, &want)) {
+            printf("guest stopped at 0x%08x: %s\n", o.pc, rv32_stop_text(o.stop));
             printf("run of blocks %u to %u, seed %s: the guest says something else\n", done + 1u,
                    done + per_run, argv[4]);
             printf("0 passed, 1 failed, 0 skipped\n");
@@ -132,9 +90,10 @@ int main(int argc, char **argv)
     printf("%u blocks, %lu transactions (%lu failed), %lu skipped, %u leaves, %lu instructions\n",
            blocks, (unsigned long)txs, (unsigned long)failed, (unsigned long)skipped,
            r.c->l.cursor.leaf_count, (unsigned long)instructions);
+    TD_ASSERT(exec_cursor_version(&r.c->l.cursor) == 2);
     bool stopped = foreign_words_stop(&guest, &r);
     random_blocks_free(&r);
-    free(guest.elf);
+    guest_free(&guest);
     printf("%d passed, %d failed, 0 skipped\n", 1 + stopped, !stopped);
     return stopped ? 0 : 1;
 }

@@ -18,6 +18,7 @@ static struct bft_header random_header(struct td_rng *g)
     struct bft_header h;
     fill(g, &h, sizeof h);
     h.filler = false;
+    bft_header_set_version(&h, 1u + (uint32_t)td_rng_below(g, EXEC_VERSION_MAX));
     h.end_batch = (td_rng_u64(g) & 1u) != 0;
     h.payload_bytes %= TD_PAYLOAD_BYTES_MAX;
     h.tx_count %= TD_TXS_PER_BLOCK_MAX;
@@ -44,6 +45,7 @@ Test(exec_header, fields_and_hash_are_those_of_consensus)
         cr_expect_eq(x.ts_ms, h.ts_ms);
         cr_expect_eq(x.end_batch, h.end_batch);
         cr_expect_eq(x.filler, false);
+        cr_expect_eq(x.version, bft_header_version(&h));
         cr_expect_eq(x.payload_bytes, h.payload_bytes);
         cr_expect_eq(x.tx_count, h.tx_count);
         cr_expect_eq(x.inbox_count, h.origin.deposit_count);
@@ -61,8 +63,12 @@ Test(exec_header, other_lengths_and_flags_are_malformed)
         enum td_error want = n == BFT_HEADER_BYTES ? TD_OK : TD_E_MALFORMED;
         cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, n)), want, "%zu bytes", n);
     }
-    bytes[24] = 4;
-    cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, BFT_HEADER_BYTES)), TD_E_MALFORMED);
+    for (uint32_t flags = 0; flags < 256; flags++) { /* escape is 4; 0x10 is version 2 */
+        bool known = flags <= 3 || (flags >= 0x10 && flags <= 0x13);
+        bytes[24] = (uint8_t)flags;
+        cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, BFT_HEADER_BYTES)),
+                     known ? TD_OK : TD_E_MALFORMED, "flags 0x%02x", flags);
+    }
     bytes[24] = 1;
     cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, BFT_HEADER_BYTES)), TD_OK);
     cr_expect(x.filler);

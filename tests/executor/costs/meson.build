@@ -2,9 +2,9 @@
 native_costs_doc = files('../../../docs/native_costs.md')
 if guest_images.has_key('tandem-guest')
   costs = declare_dependency(dependencies: [chain_fixture, prover], link_with: [evm_world,
-    static_library('costs', 'cost.c', 'scatter.c', 'rows_ops.c', 'rows_calls.c', 'rows_precompiles.c',
+    static_library('costs', 'cost.c', 'rows_ops.c', 'rows_calls.c', 'rows_precompiles.c',
       'rows_txs.c', 'rows_blocks.c', dependencies: [chain_fixture, prover])])
-  native_costs = executable('test_native_costs', 'test_native_costs.c', '../block/random.c',
+  native_costs = executable('test_native_costs', 'test_native_costs.c',
     dependencies: costs)
   test('executor_native_costs', native_costs,
     args: [guest_images['tandem-guest'], '--doc', native_costs_doc],

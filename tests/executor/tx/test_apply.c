@@ -660,10 +660,10 @@ Test(executor_tx_apply, calls_need_no_nonce_and_no_gas_money)
     w->env.base_fee = exec_u256_of(0);
     tx.value = exec_u256_of(17);
     begin(w);
-    cr_expect_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_INSUFFICIENT_FUNDS);
+    cr_expect_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_INSUFFICIENT_FUNDS);
     put(w, &BOB, 17, NULL, 0);
     begin(w);
-    cr_expect_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_OK);
+    cr_expect_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_OK);
     cr_expect(r.success);
     cr_assert_eq(r.output.len, 32);
     cr_expect_eq(r.output.ptr[31], 17);
@@ -672,7 +672,7 @@ Test(executor_tx_apply, calls_need_no_nonce_and_no_gas_money)
     cr_expect_eq(r.gas_used, 21000 + 2 + 2 + 3 + 3 + 3 + 2);
     tx.gas_limit = 20000;
     begin(w);
-    cr_expect_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_OK);
+    cr_expect_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_OK);
     cr_expect_eq(r.status, EXEC_OUT_OF_GAS);
     cr_expect_eq(r.gas_used, 20000);
 }
@@ -685,7 +685,7 @@ Test(executor_tx_apply, calls_with_a_price_buy_gas)
     struct exec_u256 seen;
     struct exec_tx tx = call(100000);
     begin(w);
-    cr_assert_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_OK);
+    cr_assert_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_OK);
     cr_assert_eq(r.output.len, 32);
     exec_u256_from_be(&seen, r.output.ptr, 32);
     cr_expect_eq(seen.w[0], ETHER - 100000 * 9);
@@ -693,10 +693,10 @@ Test(executor_tx_apply, calls_with_a_price_buy_gas)
     cr_expect_eq(balance(w, &BASE), r.gas_used * 2);
     tx.fee_cap = exec_u256_of(6);
     begin(w);
-    cr_expect_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_FEE_CAP_TOO_LOW);
+    cr_expect_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_FEE_CAP_TOO_LOW);
     tx.fee_cap = exec_u256_of(ETHER / 100000 + 1);
     begin(w);
-    cr_expect_eq(exec_tx_call(&w->vm, &tx, &r), EXEC_TX_INSUFFICIENT_FUNDS);
+    cr_expect_eq(exec_tx_call(&w->vm, &tx, true, &r), EXEC_TX_INSUFFICIENT_FUNDS);
 }
 
 /* ---- logs */

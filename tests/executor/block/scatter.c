@@ -1,13 +1,11 @@
-/* A tree of 0xB504F333 leaves of which only those are known that a chain's own tree has.  They are
+/* A large tree of which only those are known that a chain's own tree has.  They are
  * moved to places all over it; every subtree without one of them has made-up digests.  To whoever
  * verifies a witness it is a tree like any other. */
 #include <stdlib.h>
 
 #include "base/core/assert.h"
 #include "executor/tree/tree_internal.h"
-#include "tests/executor/costs/cost.h"
-
-#define DEEP_LEAVES UINT32_C(0xB504F333)
+#include "tests/executor/block/chain.h"
 
 struct level {
     uint32_t *index;
@@ -20,6 +18,8 @@ static struct {
     struct exec_tree_memory *memory;
     struct exec_tree_store plain;
     uint32_t *place; /* of the memory's leaf i */
+    uint32_t *order; /* the memory's leaves by place, as level 0 has them */
+    uint32_t leaf_count;
     struct level level[EXEC_TREE_DEPTH + 1];
 } deep;
 
@@ -55,7 +55,7 @@ static void node_get(struct td_p2_digest *out, uint32_t level, uint32_t index)
     const struct td_p2_digest *known = find(&deep.level[level], index);
     if (known != NULL)
         *out = *known;
-    else if (is_empty_subtree(level, index, DEEP_LEAVES))
+    else if (is_empty_subtree(level, index, deep.leaf_count))
         *out = *exec_tree_empty(level);
     else
         made_up(out, level, index);
@@ -73,10 +73,10 @@ static enum td_error port_find(void *self, const struct td_p2_digest *key, uint3
 static enum td_error port_leaf(void *self, uint32_t index, struct exec_tree_leaf *out)
 {
     (void)self;
-    for (uint32_t i = 0; i < deep.memory->leaf_count; i++)
-        if (deep.place[i] == index)
-            return deep.plain.leaf(deep.memory, i, out);
-    return TD_E_NOTFOUND;
+    const struct td_p2_digest *known = find(&deep.level[0], index);
+    if (known == NULL || index == deep.leaf_count)
+        return TD_E_NOTFOUND;
+    return deep.plain.leaf(deep.memory, deep.order[known - deep.level[0].digest], out);
 }
 
 static enum td_error port_nodes(void *self, uint32_t level, const uint32_t *indexes, uint32_t count,
@@ -125,18 +125,21 @@ static void climb(uint32_t at)
 /* What a block does to the tree is forgotten. */
 static const struct exec_tree_store STORE = {NULL, port_find, port_leaf, port_nodes};
 
-void cost_scatter(struct chain *c)
+void chain_scatter(struct chain *c, uint32_t leaf_count)
 {
     uint32_t count = c->l.tree.leaf_count;
     uint32_t *order = malloc(count * sizeof *order);
     free(deep.place);
+    free(deep.order);
+    deep.order = order;
+    deep.leaf_count = leaf_count;
     deep.memory = &c->l.tree;
     deep.plain = exec_tree_memory_store(&c->l.tree);
     deep.place = malloc(count * sizeof *deep.place);
     TD_ASSERT(order != NULL && deep.place != NULL);
     for (uint32_t i = 0; i < count; i++) {
         /* Different high bits for different leaves; the sentinel stays. */
-        uint32_t step = DEEP_LEAVES / count;
+        uint32_t step = deep.leaf_count / count;
         deep.place[i] = i == 0 ? 0 : i * step + (uint32_t)(mix(i) % step);
         order[i] = i;
     }
@@ -153,14 +156,13 @@ void cost_scatter(struct chain *c)
         l->index[i] = deep.place[order[i]];
         exec_tree_leaf_hash(&l->digest[i], &c->l.tree.leaves[order[i]]);
     }
-    l->index[count] = DEEP_LEAVES;
+    l->index[count] = deep.leaf_count;
     l->digest[count] = *exec_tree_empty(0);
     l->count = count + 1u;
     for (uint32_t at = 0; at < EXEC_TREE_DEPTH; at++)
         climb(at);
-    free(order);
     c->l.cursor.tree_root = deep.level[EXEC_TREE_DEPTH].digest[0];
-    c->l.cursor.leaf_count = DEEP_LEAVES;
+    c->l.cursor.leaf_count = deep.leaf_count;
     exec_batch_init(&c->l.batch, &c->l.cursor);
     c->l.store = &STORE;
 }

@@ -1,0 +1,43 @@
+/* What the tests of protocol version 2 share: one chain, contracts from assembly text
+ * (tests/executor/evm/world.h), and blocks that the proven program runs again natively. */
+#pragma once
+
+#include <criterion/criterion.h>
+
+#include "tests/executor/block/chain.h"
+#include "tests/executor/evm/world.h"
+
+extern struct chain *bed;
+
+/* Before genesis; every key but the last has 1,000 ether. */
+void bed_open(struct chain *c);
+void bed_open_v2(void);
+void bed_close(void);
+struct td_addr bed_contract(uint64_t at, const char *text);
+
+/* The next transaction of `key`, counting those in the payload. */
+struct exec_tx bed_tx(uint32_t key, uint64_t to, uint64_t gas);
+void bed_add(struct exec_tx *tx, uint32_t key);
+void bed_send(uint32_t key, uint64_t to, uint64_t gas);
+/* The next inbox entry. */
+void bed_inbox(struct exec_inbox_op op);
+
+/* Execute and keep the payload.  The run since genesis or the last call must state the same. */
+void bed_block(bool end_batch);
+enum td_error bed_replay(void);
+
+static inline const struct exec_tx_result *bed_result(uint32_t i)
+{
+    return &bed->l.result.txs[i];
+}
+
+/* Of an entry that must have run. */
+static inline const struct exec_receipt *bed_receipt(uint32_t i)
+{
+    cr_assert_eq(bed_result(i)->verdict, EXEC_TX_OK, "entry %u: %s", i,
+                 exec_tx_verdict_text(bed_result(i)->verdict));
+    return &bed_result(i)->receipt;
+}
+
+/* Its low 64 bits; 0 without an account. */
+uint64_t bed_balance(uint64_t at);

@@ -1,0 +1,69 @@
+#include "tests/executor/block/guest.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/host/mem.h"
+#include "executor/guest/guest.h"
+#include "executor/rv32/units.h"
+
+#define ELF_BYTES_MAX ((size_t)16 << 20)
+#define CLK_END (UINT64_C(1) << 34)
+
+void guest_load(struct guest *g, const char *path)
+{
+    FILE *f = fopen(path, "rb");
+    g->elf = malloc(ELF_BYTES_MAX);
+    TD_ASSERT(f != NULL && g->elf != NULL);
+    size_t len = fread(g->elf, 1, ELF_BYTES_MAX, f);
+    (void)fclose(f);
+    enum rv32_load verdict = rv32_program_decode(&g->program, td_bytes_of(g->elf, len));
+    TD_ASSERT(verdict == RV32_LOADED);
+}
+
+void guest_free(struct guest *g)
+{
+    free(g->elf);
+}
+
+static size_t top_of(const struct rv32_machine *m)
+{
+    static const uint8_t ZEROS[4096];
+    size_t top = m->ram_bytes - TD_GUEST_STACK_BYTES;
+    while (top >= sizeof ZEROS && memcmp(m->ram + top - sizeof ZEROS, ZEROS, sizeof ZEROS) == 0)
+        top -= sizeof ZEROS;
+    return top;
+}
+
+struct guest_outcome guest_run(const struct guest *g, const uint32_t *words, size_t count,
+                               bool scan)
+{
+    struct td_arena memory;
+    struct rv32_machine m;
+    uint32_t *input = malloc(4u * (count + 1u));
+    enum td_error err = td_mem_arena_new(&memory, rv32_footprint(&g->program, RV32_RAM_BYTES_MAX));
+    TD_ASSERT(err == TD_OK && input != NULL);
+    input[0] = (uint32_t)(4u * count);
+    memcpy(input + 1, words, 4u * count);
+    err = rv32_init(&m, &g->program, memory.base, RV32_RAM_BYTES_MAX, (uint8_t *)input,
+                    4u * (count + 1u));
+    TD_ASSERT(err == TD_OK);
+    struct guest_outcome o = {.stop = rv32_run(&m, CLK_END)};
+    o.pc = m.pc;
+    o.instructions = rv32_instructions(&m);
+    o.units = rv32_units(&m);
+    o.ram_top = scan ? top_of(&m) : 0;
+    memcpy(o.output, m.output, sizeof o.output);
+    td_mem_arena_free(&memory);
+    free(input);
+    return o;
+}
+
+bool guest_states(const struct guest_outcome *o, const struct exec_statement *want)
+{
+    struct td_p2_digest digest;
+    exec_statement_digest(&digest, want);
+    return o->stop == RV32_STOP_HALT && memcmp(o->output, digest.e, sizeof o->output) == 0;
+}

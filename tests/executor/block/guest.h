@@ -1,0 +1,26 @@
+/* The proven program in the emulator, for tests that compare it with the native run. */
+#pragma once
+
+#include "executor/rv32/machine.h"
+#include "tests/executor/block/chain.h"
+
+struct guest {
+    struct rv32_program program;
+    uint8_t *elf;
+};
+
+struct guest_outcome {
+    enum rv32_stop stop;
+    uint32_t pc;
+    uint32_t output[RV32_OUTPUT_WORDS]; /* after RV32_STOP_HALT */
+    uint64_t instructions;
+    uint64_t units; /* rv32_units */
+    size_t ram_top; /* with `scan`: bytes of RAM up to the last one below the stack that is not 0 */
+};
+
+void guest_load(struct guest *g, const char *path);
+void guest_free(struct guest *g);
+struct guest_outcome guest_run(const struct guest *g, const uint32_t *words, size_t count,
+                               bool scan);
+/* Did it halt, with the digest of this statement? */
+bool guest_states(const struct guest_outcome *o, const struct exec_statement *want);

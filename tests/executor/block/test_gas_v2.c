@@ -1,0 +1,343 @@
+/* What a transaction of protocol version 2 pays, its caps, and calls and estimates beside it. */
+#include <string.h>
+
+#include "base/core/limits.h"
+#include "base/host/mem.h"
+#include "executor/call.h"
+#include "tests/executor/block/bed_v2.h"
+
+#define LAST_KEY (CHAIN_KEYS - 1u)
+#define CAP EXEC_TX_GAS_MAX
+#define FOREVER(body) "l: " body " @l JUMP"
+/* 3,150 units for 22 gas; 3,330 for 51. */
+#define DEAR "7 5 3 MULMOD POP"
+#define DEAR_LOOP(n) n " l: " DEAR " 1 SWAP1 SUB DUP1 @l JUMPI"
+/* 480 bytes of the memory meter for 104 gas. */
+#define TRANSIENTS "GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE"
+
+TestSuite(gas_v2, .init = bed_open_v2, .fini = bed_close);
+
+static void prices(uint64_t native_per_gas, uint64_t gas_per_byte)
+{
+    bed->l.params.prices.native_per_gas = native_per_gas;
+    bed->l.params.prices.gas_per_pubdata_byte = gas_per_byte;
+}
+
+static void transfers_take_21000(void)
+{
+    const struct exec_u256 huge = {{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_C(1) << 40}};
+    struct exec_u256 balance = exec_u256_of(21000);
+    exec_u256_mul(&balance, &balance, &huge);
+    (void)exec_u256_add(&balance, &balance, &huge);
+    exec_state_set_balance(bed->l.genesis, &bed->addr[1], &balance);
+    bed->l.params.base_fee_min = bed->l.cursor.base_fee = exec_u256_of(0);
+    chain_genesis(bed);
+
+    struct exec_tx tx = bed_tx(1, 0x51, 21000); /* all it has, in the longest numbers */
+    tx.value = tx.fee_cap = tx.tip_cap = huge;
+    bed_inbox((struct exec_inbox_op){
+        .sender = world_addr(0x60), .to = world_addr(0x61), .value = huge, .gas_limit = 21000});
+    bed_add(&tx, 1);
+    tx = bed_tx(LAST_KEY, 0x52, 21000); /* from an account that is new itself */
+    tx.fee_cap = tx.tip_cap = exec_u256_of(0);
+    bed_add(&tx, LAST_KEY);
+    bed_block(false);
+    for (uint32_t i = 0; i < 3; i++) {
+        cr_expect(bed_receipt(i)->success, "entry %u", i);
+        cr_expect_eq(bed_receipt(i)->gas_used, 21000);
+        cr_expect_leq(bed_receipt(i)->native_used, 84000);
+    }
+    cr_expect_eq(bed_receipt(1)->pubdata_bytes, 48 + 84);
+    cr_expect_eq(bed_receipt(2)->pubdata_bytes, 84);
+    cr_expect(exec_u256_is_zero(&chain_account(bed, &bed->addr[1])->balance));
+    cr_expect_eq(bed_balance(0x51), UINT64_MAX);
+    cr_expect_eq(bed_balance(0x61), UINT64_MAX);
+}
+
+Test(gas_v2, a_transfer_takes_21000_at_the_default_prices)
+{
+    transfers_take_21000();
+}
+
+Test(gas_v2, a_transfer_takes_21000_at_both_price_bounds)
+{
+    prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
+    transfers_take_21000();
+}
+
+Test(gas_v2, gas_is_ethereums_unless_units_and_bytes_cost_more)
+{
+    bed_contract(0x100, "1 7 SSTORE");
+    bed_contract(0x101, DEAR_LOOP("1000"));
+    chain_genesis(bed);
+    bed_send(0, 0x100, 100000);
+    bed_send(0, 0x101, 1000000);
+    bed_block(false);
+    cr_expect_eq(bed_receipt(0)->gas_used, 21000 + 6 + 22100);
+    cr_expect_eq(bed_receipt(0)->pubdata_bytes, 48 + 40 + 36);
+    const struct exec_receipt *r = bed_receipt(1);
+    cr_expect(r->success);
+    cr_expect_eq(r->pubdata_bytes, 48);
+    cr_expect_gt(r->gas_used, 21000 + 1000 * 51);
+    cr_expect_eq(r->gas_used, (r->native_used + 31) / 32 + 48 * 16);
+    cr_expect_eq(bed->l.result.gas_limits, 1100000);
+}
+
+Test(gas_v2, reverts_and_halts_keep_their_reason_at_the_worst_prices)
+{
+    static const struct {
+        const char *code;
+        enum exec_status status;
+    } CASES[] = {{"1 7 SSTORE INVALID", EXEC_BAD_OPCODE},
+                 {"1 7 SSTORE 3 JUMP", EXEC_BAD_JUMP},
+                 {"1 7 SSTORE POP", EXEC_STACK_UNDERFLOW},
+                 {"1 7 SSTORE 0 0 REVERT", EXEC_REVERT}};
+    prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
+    for (uint32_t i = 0; i < 4; i++)
+        bed_contract(0x100 + i, CASES[i].code);
+    chain_genesis(bed);
+    for (uint32_t i = 0; i < 4; i++)
+        bed_send(0, 0x100 + i, 43200);
+    bed_block(false);
+    for (uint32_t i = 0; i < 4; i++) {
+        cr_expect_eq(bed_receipt(i)->status, CASES[i].status, "%s", CASES[i].code);
+        cr_expect_eq(bed_receipt(i)->gas_used, i < 3 ? 43200 : 21000 + 6 + 22100 + 4);
+        cr_expect_eq(bed_receipt(i)->pubdata_bytes, 48);
+    }
+}
+
+Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
+{
+    prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
+    struct td_addr a = bed_contract(0x100, "1 7 SSTORE " FOREVER(DEAR));
+    struct td_addr b = bed_contract(0x101, "1 7 SSTORE " DEAR_LOOP("500"));
+    chain_genesis(bed);
+    bed_send(0, 0x100, 100000);
+    bed_send(0, 0x101, 100000);
+    bed_block(false);
+    cr_expect_eq(bed_receipt(0)->status, EXEC_OUT_OF_NATIVE);
+    cr_expect_eq(bed_receipt(0)->cap, EXEC_CAP_NONE);
+    cr_expect_eq(bed_receipt(0)->native_used, (100000 - 84 * 100) * 20);
+    cr_expect_eq(bed_receipt(1)->status, EXEC_OUT_OF_GAS);
+    cr_expect_lt(bed_receipt(1)->native_used, (100000 - 84 * 100) * 20);
+    for (uint32_t i = 0; i < 2; i++) {
+        cr_expect_eq(bed_receipt(i)->gas_used, 100000);
+        cr_expect_eq(bed_receipt(i)->pubdata_bytes, 48);
+    }
+    cr_expect_eq(chain_slot(bed, &a, 7).w[0] | chain_slot(bed, &b, 7).w[0], 0);
+}
+
+Test(gas_v2, units_and_memory_have_caps_that_no_gas_limit_lifts)
+{
+    bed->l.params.gas_limit = 2u * CAP;
+    bed_contract(0x100, FOREVER(TRANSIENTS));
+    bed_contract(0x101, FOREVER(DEAR));
+    exec_cursor_start_v2(&bed->l.cursor, UINT64_C(1) << 30, 1u << 20);
+    chain_genesis(bed);
+    bed_send(0, 0x100, CAP);
+    bed_send(0, 0x101, CAP);
+    bed_block(false);
+    for (uint32_t i = 0; i < 2; i++) {
+        cr_expect_eq(bed_receipt(i)->status, EXEC_OUT_OF_NATIVE);
+        cr_expect_eq(bed_receipt(i)->gas_used, CAP);
+    }
+    cr_expect_eq(bed_receipt(0)->cap, EXEC_CAP_MEMORY);
+    cr_expect_eq(bed_receipt(1)->cap, EXEC_CAP_NATIVE);
+    cr_expect_eq(bed_receipt(1)->native_used, UINT64_C(1) << 28);
+    cr_expect_lt(exec_state_memory(bed->l.result.state), (64u << 20) + (32u << 10));
+}
+
+static enum exec_tx_verdict admit(struct exec_tx *tx, uint32_t version)
+{
+    struct exec_tx decoded;
+    bed_add(tx, 0);
+    struct td_bytes bytes = bed->l.payload[bed->l.payload_count - 1u];
+    cr_assert_eq(exec_tx_decode(&decoded, &bed->l.kept, bytes, 0), EXEC_TX_OK);
+    cr_expect_geq(exec_tx_longest_bytes(tx), bytes.len);
+    return exec_tx_admit(&bed->l.params, version, &decoded);
+}
+
+Test(gas_v2, admission_names_the_cap_and_blocks_agree)
+{
+    static const uint8_t data[TD_TX_DATA_BYTES_MAX + 1u];
+    static const struct exec_u256 slots[200];
+    const struct exec_access list = {.slot_count = 200, .slots = slots};
+    chain_genesis(bed);
+    struct exec_tx tx = bed_tx(0, 0x51, CAP + 1u);
+    cr_expect_eq(admit(&tx, 2), EXEC_TX_GAS_CAP);
+    tx.gas_limit = CAP;
+    tx.data = td_bytes_of(data, sizeof data);
+    cr_expect_eq(admit(&tx, 2), EXEC_TX_DATA_SIZE);
+    tx.data.len--;
+    tx.access = &list;
+    tx.access_count = 1;
+    cr_expect_eq(admit(&tx, 2), EXEC_TX_SIZE);
+    tx.access_count = 0;
+    cr_expect_eq(admit(&tx, 2), EXEC_TX_OK);
+    bed_block(false);
+    cr_expect_eq(bed_result(0)->verdict, EXEC_TX_GAS_CAP);
+    cr_expect_eq(bed_result(1)->verdict, EXEC_TX_DATA_SIZE);
+    cr_expect_eq(bed_result(2)->verdict, EXEC_TX_SIZE);
+    cr_expect(bed_receipt(3)->success);
+    cr_expect_eq(bed_receipt(3)->gas_used, 21000 + 10 * 131072); /* EIP-7623 */
+    cr_expect_not_null(strstr(exec_tx_verdict_text(EXEC_TX_GAS_CAP), "16777216"));
+
+    bed->l.params.native_limit = 5000000;
+    cr_expect_eq(admit(&tx, 1), EXEC_TX_SIZE);
+    tx.data.len = 100000;
+    cr_expect_eq(admit(&tx, 1), EXEC_TX_ABOVE_BLOCK_NATIVE);
+    tx.data.len = 0;
+    tx.gas_limit = bed->l.params.gas_limit;
+    cr_expect_eq(admit(&tx, 1), EXEC_TX_OK);
+    tx.gas_limit++;
+    cr_expect_eq(admit(&tx, 1), EXEC_TX_ABOVE_BLOCK_GAS);
+}
+
+Test(gas_v2, a_deposits_gas_is_clipped_and_its_mint_stays)
+{
+    bed_contract(0x100, "INVALID");
+    chain_genesis(bed);
+    struct exec_inbox_op op = {.sender = world_addr(0x60),
+                               .to = world_addr(0x100),
+                               .value = exec_u256_of(5),
+                               .gas_limit = UINT64_MAX};
+    bed_inbox(op);
+    op.gas_limit = 0;
+    bed_inbox(op);
+    bed_block(false);
+    cr_expect_eq(bed_receipt(0)->status, EXEC_BAD_OPCODE);
+    cr_expect_eq(bed_receipt(0)->gas_used, CAP);
+    cr_expect_eq(bed_receipt(1)->status, EXEC_OUT_OF_GAS);
+    cr_expect_gt(bed_receipt(1)->native_used, 0);
+    cr_expect_eq(bed_balance(0x60), 10);
+}
+
+/* ---- calls and estimates, where the next block would run */
+
+static struct {
+    struct exec_block_env env;
+    struct exec_reader reader;
+    struct td_arena frames;
+    struct exec_call_at at;
+} here;
+
+static const struct exec_call_at *at_next(void)
+{
+    if (here.frames.base == NULL)
+        cr_assert_eq(td_mem_arena_new(&here.frames, exec_evm_arena_bytes(30000000)), TD_OK);
+    exec_call_env_next(&here.env, &bed->l.params, &bed->l.cursor, bed->l.cursor.ts_ms + 1000u);
+    here.reader = node_ledger_reader(&bed->l);
+    td_arena_reset(&bed->l.work);
+    td_arena_reset(&here.frames);
+    here.at = (struct exec_call_at){.block = &here.env,
+                                    .reader = &here.reader,
+                                    .arena = &bed->l.work,
+                                    .vm_arena = &here.frames};
+    return &here.at;
+}
+
+static struct exec_tx call_of(uint64_t to)
+{
+    return (struct exec_tx){.type = 2, .sender = bed->addr[0], .to = world_addr(to)};
+}
+
+static struct exec_call_result call(uint64_t to)
+{
+    struct exec_call_result r;
+    const struct exec_tx tx = call_of(to);
+    cr_assert_eq(exec_call(at_next(), &tx, &r), TD_OK);
+    return r;
+}
+
+static struct exec_estimate estimate(uint64_t to)
+{
+    struct exec_estimate e;
+    const struct exec_tx tx = call_of(to);
+    cr_assert_eq(exec_estimate(at_next(), &tx, &e), TD_OK);
+    return e;
+}
+
+static void as_version_1(void)
+{
+    bed->l.cursor.upgrades = 0;
+    bed->l.params.prices.tx_native_max = 2700000;
+}
+
+Test(gas_v2, a_call_is_bounded_by_gas_alone_and_an_estimate_names_the_cap)
+{
+    bed_contract(0x100, DEAR_LOOP("90000"));
+    bed_contract(0x101, "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
+    bed_contract(0x102, "8000 l: DUP1 SLOAD POP 1 SWAP1 SUB DUP1 @l JUMPI");
+    chain_genesis(bed);
+    for (uint64_t to = 0x100; to <= 0x102; to++)
+        cr_expect(call(to).receipt.success, "0x%lx", (unsigned long)to);
+    cr_expect_eq(estimate(0x100).cap, EXEC_CAP_NATIVE);
+    cr_expect_eq(estimate(0x101).cap, EXEC_CAP_MEMORY);
+    cr_expect_eq(estimate(0x101).verdict, EXEC_ESTIMATE_FAILED);
+    cr_expect_eq(estimate(0x102).cap, EXEC_CAP_GAS);
+    cr_expect_eq(estimate(0x102).verdict, EXEC_ESTIMATE_ALLOWANCE);
+    as_version_1();
+    cr_expect(call(0x100).receipt.success);
+    cr_expect_eq(estimate(0x100).cap, EXEC_CAP_NATIVE);
+}
+
+Test(gas_v2, an_estimate_holds_for_the_signed_transaction)
+{
+    bed_contract(0x100, DEAR_LOOP("1000"));
+    bed_contract(0x101, "1 7 SSTORE");
+    chain_genesis(bed);
+    cr_expect_eq(estimate(0x51).gas, 21000);
+    cr_expect_eq(estimate(0x101).gas, 21000 + 6 + 22100);
+    cr_expect_eq(estimate(0x101).runs, 2);
+    uint64_t gas = estimate(0x100).gas;
+    struct exec_tx tx = bed_tx(0, 0x100, gas);
+    tx.fee_cap = exec_u256_of(UINT64_C(1) << 50);
+    bed_add(&tx, 0);
+    bed_send(0, 0x100, gas - 1000u); /* more than the longest encoding is worth */
+    bed_block(false);
+    cr_expect(bed_receipt(0)->success);
+    cr_expect_not(bed_receipt(1)->success);
+}
+
+Test(gas_v2, calls_and_estimates_keep_a_halts_reason_in_both_versions)
+{
+    bed_contract(0x100, "INVALID");
+    bed_contract(0x101, "3 JUMP");
+    chain_genesis(bed);
+    for (uint32_t round = 0; round < 2; round++, as_version_1()) {
+        cr_expect_eq(call(0x100).receipt.status, EXEC_BAD_OPCODE);
+        cr_expect_eq(estimate(0x100).verdict, EXEC_ESTIMATE_FAILED);
+        cr_expect_eq(estimate(0x100).call.receipt.status, EXEC_BAD_OPCODE);
+        cr_expect_eq(estimate(0x101).call.receipt.status, EXEC_BAD_JUMP);
+    }
+}
+
+Test(gas_v2, a_call_tells_what_it_missed_of_osaka)
+{
+    bed_contract(0x200, "1 .1e");
+    bed_contract(0x201, "0 0 0 0 0x0b 5000 STATICCALL");
+    chain_genesis(bed);
+    cr_expect_eq(call(0x200).missing, EXEC_MISSING_CLZ);
+    cr_expect_eq(call(0x201).missing, EXEC_MISSING_PRECOMPILE);
+    cr_expect_eq(call(0x100).missing, EXEC_MISSING_P256VERIFY);
+    cr_expect_eq(call(0x04).missing, EXEC_MISSING_NONE);
+}
+
+static bool at_the_tenth(void *self)
+{
+    return ++*(uint32_t *)self >= 10;
+}
+
+Test(gas_v2, a_call_can_be_cancelled)
+{
+    struct exec_call_result r;
+    uint32_t asked = 0;
+    const struct exec_tx tx = call_of(0x100);
+    bed_contract(0x100, FOREVER("0 0 0 0 4 GAS STATICCALL POP"));
+    chain_genesis(bed);
+    struct exec_call_at at = *at_next();
+    at.cancelled = at_the_tenth;
+    at.cancelled_self = &asked;
+    cr_expect_eq(exec_call(&at, &tx, &r), TD_E_CANCELLED);
+    cr_expect_eq(asked, 10);
+}
