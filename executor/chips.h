@@ -14,8 +14,7 @@ enum td_chip {
     TD_CHIP_HALT = 0,
     TD_CHIP_P2_ABSORB = 1,
     TD_CHIP_P2_PATH = 2,
-    TD_CHIP_EXT_DOT = 3,
-    TD_CHIP_FRI_FOLD = 4,
+    /* 3 and 4 are no calls */
     TD_CHIP_U256_MULMOD = 5,
     TD_CHIP_KECCAKF = 6,
     TD_CHIP_SECP_ADD = 7,
@@ -44,9 +43,7 @@ void td_chip_keccakf(uint64_t s[25]);
 #define TD_CHIP_ABSORB_WORDS_MAX (63u * TD_P2_RATE)
 void td_chip_p2_absorb(struct td_kb s[24], const struct td_kb *data, uint32_t count);
 /* Walk `levels` siblings (nine words each) up from digest, bit i of index = 1: it is the right
- * child.  index < 2^30.  Nodes are tagged TD_P2_STATE_NODE; with TD_CHIP_PROOF_TREE added to
- * levels, TD_P2_NODE. */
-#define TD_CHIP_PROOF_TREE UINT32_C(0x80000000)
+ * child.  index < 2^30.  Nodes are tagged TD_P2_STATE_NODE. */
 void td_chip_p2_path(struct td_kb digest[9], const struct td_kb *siblings, uint32_t index,
                      uint32_t levels);
 /* a * b mod m, little-endian 32-bit words, m != 0, out < m. */
@@ -55,39 +52,6 @@ void td_chip_u256_mulmod(uint32_t out[8], const uint32_t a[8], const uint32_t b[
 /* Affine secp256k1 points x, y as 8 + 8 little-endian words; p += q, p = 2p. */
 void td_chip_secp_add(uint32_t p[16], const uint32_t q[16]);
 void td_chip_secp_double(uint32_t p[16]);
-
-/* ---- elements of F_p[X] / (X^5 + X^2 - 1): five words each, least power first */
-
-/* `out` may lie over an operand.
- *
- * What ext_dot does with its terms, added to their number (1 .. TD_EXT_TERMS_MAX). */
-#define TD_EXT_VALUE UINT32_C(0)          /* sum a_i b^i: a_i one word each, b one element */
-#define TD_EXT_GO_ON UINT32_C(0x00010000) /* the same + out b^n, as if out held the rest of a */
-#define TD_EXT_MUL UINT32_C(0x80000000)   /* sum a_i b_i */
-#define TD_EXT_ADD UINT32_C(0x80010000)   /* sum a_i + b_i */
-#define TD_EXT_SUB UINT32_C(0x80020000)   /* sum a_i - b_i */
-#define TD_EXT_TERMS_MAX UINT32_C(0xFFFF)
-
-/* Fold 2^log_arity values of a word, 1 <= log_arity <= 3: f(x), f(-x), f(ix), f(-ix), .. give the
- * folded word at x^(2^log_arity), for u = challenge / x (prover/stark/fold.h). */
-#if defined(TD_CHIPS) && defined(__riscv)
-/* Without a function around it: so short is a product. */
-static inline void td_chip_ext_dot(struct td_kb out[5], const struct td_kb *a,
-                                   const struct td_kb *b, uint32_t work)
-{
-    td_chip_call(TD_CHIP_EXT_DOT, (uintptr_t)out, (uintptr_t)a, (uintptr_t)b, work);
-}
-static inline void td_chip_fri_fold(struct td_kb out[5], const struct td_kb *values,
-                                    const struct td_kb u[5], uint32_t log_arity)
-{
-    td_chip_call(TD_CHIP_FRI_FOLD, (uintptr_t)out, (uintptr_t)values, (uintptr_t)u, log_arity);
-}
-#else
-void td_chip_ext_dot(struct td_kb out[5], const struct td_kb *a, const struct td_kb *b,
-                     uint32_t work);
-void td_chip_fri_fold(struct td_kb out[5], const struct td_kb *values, const struct td_kb u[5],
-                      uint32_t log_arity);
-#endif
 
 #ifndef TD_CHIPS
 /* No call of the machine: 1 / a modulo secp256k1's prime, a below it, for the slopes in a trace. */

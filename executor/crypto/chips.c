@@ -2,6 +2,7 @@
 
 #ifdef TD_CHIPS
 
+#include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/core/memory.h"
 
@@ -57,14 +58,14 @@ void td_poseidon2_24(struct td_kb s[24])
 void td_p2_node(struct td_p2_digest *out, enum td_p2_tag tag, const struct td_p2_digest *l,
                 const struct td_p2_digest *r)
 {
-    uint32_t levels = tag == TD_P2_NODE ? 1 + TD_CHIP_PROOF_TREE : 1;
+    TD_ASSERT(tag == TD_P2_STATE_NODE); /* the call has no other */
     if (out == r) {
-        td_chip_p2_path(out->e, l->e, 1, levels);
+        td_chip_p2_path(out->e, l->e, 1, 1);
         return;
     }
     if (out != l)
         *out = *l;
-    td_chip_p2_path(out->e, r->e, 0, levels);
+    td_chip_p2_path(out->e, r->e, 0, 1);
 }
 
 void td_p2_hash(struct td_p2_digest *out, enum td_p2_tag tag, const struct td_kb *data,
@@ -108,13 +109,11 @@ void td_chip_p2_path(struct td_kb digest[9], const struct td_kb *siblings, uint3
                      uint32_t levels)
 {
     struct td_p2_digest at, sibling;
-    enum td_p2_tag tag = levels & TD_CHIP_PROOF_TREE ? TD_P2_NODE : TD_P2_STATE_NODE;
     memcpy(at.e, digest, sizeof at.e);
-    levels &= ~TD_CHIP_PROOF_TREE;
     for (uint32_t i = 0; i < levels; i++) {
         bool right = i < 32 && (index >> i & 1u) != 0;
         memcpy(sibling.e, siblings + (size_t)i * TD_P2_DIGEST, sizeof sibling.e);
-        td_p2_node(&at, tag, right ? &sibling : &at, right ? &at : &sibling);
+        td_p2_node(&at, TD_P2_STATE_NODE, right ? &sibling : &at, right ? &at : &sibling);
     }
     memcpy(digest, at.e, sizeof at.e);
 }

@@ -13,13 +13,13 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
     EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
 
-    EXEC_NATIVE_V2_ENTRY = 8000,     /* any entry: its hash, its node of the payload's tree */
+    EXEC_NATIVE_V2_ENTRY = 9000,     /* any entry: its hash, its node of the payload's tree */
     EXEC_NATIVE_V2_ENTRY_BYTE = 26,  /* through that hash */
     EXEC_NATIVE_V2_DECODE = 6000,    /* a transaction decoded, its signing hash */
     EXEC_NATIVE_V2_DECODE_BYTE = 38, /* through that hash; zeros counted, or an access list read */
     EXEC_NATIVE_V2_SENDER = 48000,   /* the dearest signature; the sender's account read */
     EXEC_NATIVE_V2_RECOVER = 56000,  /* one authority of an EIP-7702 list, decoded */
-    EXEC_NATIVE_V2_INBOX = 22000,    /* an inbox entry: L1's hash of it, the running hash */
+    EXEC_NATIVE_V2_INBOX = 28000,    /* an inbox entry: L1's hash of it, the running hash */
     EXEC_NATIVE_V2_INBOX_BYTE = 32,  /* through L1's hash; zeros counted */
     EXEC_NATIVE_V2_APPLY = 6000,     /* gas bought and returned; sender and callee written */
 

@@ -40,7 +40,6 @@ static void calls_note(const struct guest_cost *small, const struct guest_cost *
 {
     static const char *const names[RV32_CALL_COUNT] = {
         [TD_CHIP_P2_ABSORB] = "p2_absorb",     [TD_CHIP_P2_PATH] = "p2_path",
-        [TD_CHIP_EXT_DOT] = "ext_dot",         [TD_CHIP_FRI_FOLD] = "fri_fold",
         [TD_CHIP_U256_MULMOD] = "u256_mulmod", [TD_CHIP_KECCAKF] = "keccakf",
         [TD_CHIP_SECP_ADD] = "secp_add",       [TD_CHIP_SECP_DOUBLE] = "secp_double"};
     char text[400];

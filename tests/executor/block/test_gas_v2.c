@@ -110,7 +110,7 @@ Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
 {
     prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
     struct td_addr a = bed_contract(0x100, "1 7 SSTORE " FOREVER(DEAR));
-    struct td_addr b = bed_contract(0x101, "1 7 SSTORE " DEAR_LOOP("500"));
+    struct td_addr b = bed_contract(0x101, "1 7 SSTORE " DEAR_LOOP("480"));
     chain_genesis(bed);
     bed_send(0, 0x100, 100000);
     bed_send(0, 0x101, 100000);

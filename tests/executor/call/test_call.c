@@ -129,7 +129,7 @@ Test(executor_call, a_creation_gives_its_address_and_leaves_no_trace)
     cr_expect_eq(call(&tx).verdict, EXEC_TX_INITCODE_SIZE);
 }
 
-/* gas_used = max(EVM gas, native gas) + bytes * 16: each part is reported. */
+/* A transaction pays max(EVM gas, native gas) + bytes * 16: each part is reported. */
 Test(executor_call, both_meters_and_bytes_are_told)
 {
     world_put_code(w, 0x100, "7 1 SSTORE");
@@ -142,6 +142,9 @@ Test(executor_call, both_meters_and_bytes_are_told)
     cr_expect_eq(r.pubdata_gas, 78 * 16);
     cr_expect_geq(r.receipt.native_used, EXEC_NATIVE_COLD_SLOT);
     cr_expect_eq(r.native_gas, (r.receipt.native_used + 99) / 100);
+    cr_expect_eq(r.receipt.gas_used, 21000 + 3 + 3 + 22100);
+    struct exec_call_at at = at_of(w);
+    cr_assert_eq(exec_call_metered(&at, &tx, &r), TD_OK);
     cr_expect_eq(r.receipt.gas_used, 21000 + 3 + 3 + 22100 + 78 * 16);
 }
 

@@ -15,13 +15,8 @@
 #define FILLERS 160u
 #define CACHE 512u
 #define CODE_BYTES_BIG 24576u
-#define COST_LOG_ROWS_MAX 24u
-#define SMALL_NATIVE_MAX 30000u /* for a transfer */
-#define GENESIS_NATIVE_MAX 2700000u
-/* What a block with one small transaction takes before that runs. */
-#define BESIDE_ONE                                                                                 \
-    (EXEC_NATIVE_BLOCK + EXEC_NATIVE_BATCH + EXEC_NATIVE_SHARED + EXEC_NATIVE_TX +                 \
-     256u * EXEC_NATIVE_TX_BYTE)
+#define DEEP_LEAVES UINT32_C(0xB504F333)
+#define CLK_END (UINT64_C(1) << 32)
 
 static struct {
     struct rv32_program program;
@@ -174,57 +169,54 @@ static void put_world(struct chain *c, const struct cost_row *row, struct td_byt
 
 static struct chain *begin(const struct cost_row *row, struct td_bytes program)
 {
-    struct chain *c = chain_new();
+    struct chain *c = chain_new_v2();
     c->l.slopes = false;
-    c->l.params.native_limit = UINT64_C(1) << 40;
-    c->l.params.prices = (struct exec_prices){.tx_native_max = 16000000};
-    if ((row->with & COST_FEW) != 0) {
-        c->l.params.prices.tx_native_max = UINT64_C(1) << 32;
-        c->l.params.gas_limit = 240000;
+    /* Neither gas nor a threshold ends a row. */
+    c->l.params.prices = (struct exec_prices){.native_per_gas = 1u << 20};
+    exec_cursor_start_v2(&c->l.cursor, EXEC_TARGET_MAX, EXEC_TARGET_MAX);
+    if ((row->with & COST_EXCESS) != 0) {
+        c->l.cursor.native_excess = c->l.cursor.data_excess = UINT64_MAX;
+        c->l.cursor.base_fee = exec_u256_of(UINT64_MAX);
+        c->l.cursor.base_fee.w[1] = UINT64_MAX;
     }
     put_world(c, row, program);
     chain_genesis_any(c);
     if ((row->with & COST_DEEP) != 0)
-        cost_scatter(c);
+        chain_scatter(c, DEEP_LEAVES);
     return c;
 }
 
 /* ---- runs */
 
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c)
+void cost_guest_rows(double rows[PRV_TABLE_KINDS], struct chain *c)
 {
     size_t count;
     const uint32_t *words = chain_run_words(c, &count);
     uint32_t *input = malloc(4u * (count + 1u));
     struct exec_statement want = chain_run_statement(c);
     struct td_p2_digest digest;
-    struct prv_riscv_trace trace;
+    struct prv_riscv_count trace;
     TD_ASSERT(input != NULL);
     input[0] = (uint32_t)(4u * count);
     memcpy(input + 1, words, 4u * count);
     enum td_error err = prv_riscv_count(&trace, &the.program, td_bytes_of(input, 4u * (count + 1u)),
-                                        COST_LOG_ROWS_MAX, NULL);
+                                        CLK_END, NULL);
     if (err != TD_OK)
         printf("guest stopped at 0x%08x: %s\n", trace.stop_pc, rv32_stop_text(trace.stop));
     TD_ASSERT(err == TD_OK);
     exec_statement_digest(&digest, &want);
     TD_ASSERT(memcmp(trace.output, digest.e, sizeof trace.output) == 0);
     free(input);
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
-        rows[t] = trace.rows[t];
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        rows[t] = (double)trace.rows[t];
 }
 
-double cost_units(const double rows[PRV_TABLE_COUNT])
+double cost_units(const double rows[PRV_TABLE_KINDS])
 {
-    double cells = 0, most = 0;
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
-        const struct air_chip *chip = &the.riscv.chips[t];
-        cells += rows[t] * (chip->main_count + air_bus_width(chip));
-        most = rows[t] > most ? rows[t] : most;
-    }
-    double by_rows = most * (double)RV32_PROOF_UNITS / (1u << RV32_PROOF_LOG_ROWS);
-    double by_cells = cells / RV32_UNIT_CELLS;
-    return by_cells > by_rows ? by_cells : by_rows;
+    double cells = 0;
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
+        cells += rows[t] * prv_table_cells(&the.riscv, (enum prv_riscv_table)t);
+    return cells / RV32_UNIT_CELLS;
 }
 
 static void check_receipts(const struct chain *c, const struct cost_row *row, const char *text)
@@ -245,7 +237,7 @@ static void fill_program(struct chain *c, uint32_t n)
     uint8_t data[32] = {[30] = (uint8_t)(n >> 8), [31] = (uint8_t)n};
     struct exec_tx tx = chain_tx(c, 0, 0);
     tx.to = world_addr(COST_AT_PROGRAM);
-    tx.gas_limit = c->l.params.gas_limit;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.data = td_bytes_of(data, sizeof data);
     cost_send(c, &tx, 0);
 }
@@ -274,7 +266,7 @@ static struct cost run_once(const struct cost_row *row, uint32_t n, const char *
 static struct cost sum(const struct cost *a, double times, const struct cost *b)
 {
     struct cost out = {.native = a->native + times * b->native};
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
         out.rows[t] = a->rows[t] + times * b->rows[t];
     return out;
 }
@@ -313,32 +305,6 @@ static struct cost looped(const struct cost_row *row, const char *body, uint32_t
     struct cost_row copy = *row;
     copy.with = with;
     return marginal(&copy, loop_of(row, body));
-}
-
-uint64_t cost_full_block(double rows[PRV_TABLE_COUNT], const struct cost_row *row, uint32_t n)
-{
-    const char *text = row->body != NULL ? loop_of(row, row->body) : "STOP";
-    struct cost_row copy = *row;
-    if (row->with != 0)
-        copy.n = n; /* genesis has two of each */
-    struct chain *c = begin(&copy, cost_code(text));
-    c->l.params.native_limit = EXEC_NATIVE_PROVEN_MAX;
-    /* A transaction is skipped where less is left than it may use. */
-    c->l.params.prices.tx_native_max = row->fill == NULL ? EXEC_NATIVE_PROVEN_MAX - BESIDE_ONE
-                                       : n > 1           ? SMALL_NATIVE_MAX
-                                                         : GENESIS_NATIVE_MAX;
-    chain_run_begin(c);
-    if (row->fill != NULL)
-        row->fill(c, n);
-    else
-        fill_program(c, n);
-    chain_block(c, false);
-    if (row->fill != NULL) /* a program may end for lack of units */
-        check_receipts(c, row, NULL);
-    uint64_t used = c->l.result.native_used;
-    cost_guest_rows(rows, c);
-    chain_free(c);
-    return used;
 }
 
 /* The loop keeps its counter in memory here, so that the stack can run down. */

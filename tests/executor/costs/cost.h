@@ -1,5 +1,5 @@
 /* Is the meter honest?  Every row is something a block can do many times.  It is done n and 2 n
- * times, natively and in the guest; what part of a proof n more take, in native units
+ * times, natively and in the guest; the cells that n more take, in native units
  * (executor/rv32/units.h), must not exceed what n more cost by the meter.
  *
  *     row ──setup──▶ genesis ──scatter──▶ ──fill(n)──▶ block ──▶ receipt: native units  = price
@@ -7,11 +7,11 @@
  *
  * 1. Everything is deterministic: no clock, one seed.
  * 2. Deep rows run over a tree of three thousand million leaves in which every leaf that the block
- *    touches lies alone (scatter.c): no state, whoever arranges it, has longer paths.
+ *    touches lies alone (chain_scatter): no state, whoever arranges it, has longer paths.
  * 3. Rows are worst cases by intent; a row is added for each way found to be underpriced. */
 #pragma once
 
-#include "prover/machine/riscv.h"
+#include "prover/machine/rows.h"
 #include "tests/executor/block/chain.h"
 #include "tests/executor/evm/world.h"
 
@@ -25,7 +25,7 @@ enum cost_with {
     COST_FILL = 32,         /* 160 accounts more: absent keys have predecessors of their own */
     COST_DEEP = 64,         /* scattered over a deep tree */
     COST_ANY_RECEIPT = 128, /* the transaction may fail, or be skipped */
-    COST_FEW = 256,         /* for one dear operation: few frames, so many native units */
+    COST_EXCESS = 256,      /* both excesses move a base fee of 128 bits */
 };
 #define COST_AT_PROGRAM UINT64_C(0xc0de)
 #define COST_AT_EOA UINT64_C(0xa00000)
@@ -57,7 +57,7 @@ struct cost_row {
 };
 
 struct cost {
-    double rows[PRV_TABLE_COUNT]; /* of the proof's tables */
+    double rows[PRV_TABLE_KINDS]; /* of the proof's tables */
     double native;
 };
 
@@ -70,15 +70,11 @@ void cost_open(const char *elf);
 void cost_close(void);
 /* Run what the chain has collected in the guest, whose statement must be the chain's: the rows it
  * takes of each table. */
-void cost_guest_rows(double rows[PRV_TABLE_COUNT], struct chain *c);
-/* What they are worth: the largest part of a proof that they take, be it cells or a table's rows.
- */
-double cost_units(const double rows[PRV_TABLE_COUNT]);
+void cost_guest_rows(double rows[PRV_TABLE_KINDS], struct chain *c);
+/* What their cells are worth. */
+double cost_units(const double rows[PRV_TABLE_KINDS]);
 /* Per repetition. */
 struct cost_figure cost_measure(const struct cost_row *row);
-/* One block of n repetitions, or as many as a proven block has native units for, which one
- * transaction may use up: the rows of its run.  Returns the units that it used. */
-uint64_t cost_full_block(double rows[PRV_TABLE_COUNT], const struct cost_row *row, uint32_t n);
 
 /* Bytes of assembly text; live as long as the process. */
 struct td_bytes cost_code(const char *text);
@@ -86,9 +82,6 @@ struct td_bytes cost_code(const char *text);
 /* Sign with key `i` of these and append; sets the sender. */
 void cost_send(struct chain *c, struct exec_tx *tx, uint32_t i);
 struct td_addr cost_sender(uint32_t i);
-
-/* Spread the leaves of the tree: places become far from each other, the root another. */
-void cost_scatter(struct chain *c);
 
 /* The tables. */
 struct cost_table {

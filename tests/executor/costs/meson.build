@@ -9,9 +9,6 @@ if guest_images.has_key('tandem-guest')
   test('executor_native_costs', native_costs,
     args: [guest_images['tandem-guest'], '--doc', native_costs_doc],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
-  test('executor_native_limit',
-    executable('test_native_limit', 'test_native_limit.c', dependencies: costs),
-    args: [guest_images['tandem-guest']], suite: ['unit', 'executor'], env: test_env, timeout: 300)
 endif
 test('executor_native_costs_doc', find_program('python3'),
   args: [files('doc.py'), 'check', native_costs_doc,

@@ -33,7 +33,7 @@ static void data(struct chain *c, uint32_t n, uint8_t kind)
     memset(full, 0xd7, sizeof full);
     struct exec_inbox_op op = {.index = 0,
                                .kind = kind,
-                               .gas_limit = 20000000,
+                               .gas_limit = EXEC_TX_GAS_MAX,
                                .sender = world_addr(0x5e4de4),
                                .to = world_addr(COST_AT_EOA + 1u),
                                .data = td_bytes_of(full, 1000u * n)};
@@ -55,7 +55,7 @@ static void data_signed(struct chain *c, uint32_t n)
     struct exec_tx tx = chain_tx(c, 0, 0);
     memset(full, 0xd7, sizeof full);
     tx.to = world_addr(COST_AT_EOA + 1u);
-    tx.gas_limit = 20000000;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.data = td_bytes_of(full, 1000u * n);
     cost_send(c, &tx, 0); /* signed as if it were payload, then taken out again */
     c->l.payload_count = 0;
@@ -175,6 +175,7 @@ static const struct cost_row ROWS[] = {
      .fill = raw_mints},
     {.name = "inbox, not the next", .n = 8, .with = COST_ANY_RECEIPT, .fill = early},
     {.name = "block, empty", .n = 4, .with = COST_FILL, .fill = nothing, .blocks = 1},
+    {.name = "block, empty, with excesses", .n = 4, .with = COST_FILL | COST_EXCESS, .fill = nothing, .blocks = 1},
     {.name = "block, states the next set",
      .n = 4,
      .with = COST_FILL,

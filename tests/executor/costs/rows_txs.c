@@ -193,7 +193,7 @@ static void access_wasted(struct chain *c, uint32_t n)
     TD_ASSERT(list != NULL);
     struct exec_tx tx = tx_of(c, 0, 1);
     tx.nonce = 77;
-    tx.gas_limit = 29000000;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.access = list;
     tx.access_count = 100u * n;
     cost_send(c, &tx, 0);
@@ -220,7 +220,7 @@ static void data_wasted(struct chain *c, uint32_t n)
 {
     struct exec_tx tx = tx_of(c, 0, 1);
     tx.nonce = 77;
-    tx.gas_limit = 29000000;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.data = td_bytes_of(data_bytes(false), 1000u * n);
     cost_send(c, &tx, 0);
 }
@@ -230,7 +230,7 @@ static void data_wasted(struct chain *c, uint32_t n)
 static void data_tx(struct chain *c, size_t len, bool zero, bool create)
 {
     struct exec_tx tx = tx_of(c, 0, COST_AT_EOA + 1u);
-    tx.gas_limit = 29000000;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.is_create = create;
     tx.data = td_bytes_of(data_bytes(zero), len);
     cost_send(c, &tx, 0);
@@ -252,7 +252,7 @@ static void data_create(struct chain *c, uint32_t n)
     memset(code, 0x5b, sizeof code);
     code[0] = 0;
     struct exec_tx tx = tx_of(c, 0, 0);
-    tx.gas_limit = 29000000;
+    tx.gas_limit = EXEC_TX_GAS_MAX;
     tx.is_create = true;
     tx.data = td_bytes_of(code, 32u * n);
     cost_send(c, &tx, 0);
@@ -414,9 +414,8 @@ static const struct cost_row ROWS[] = {
      .with = FILLED,
      .fill = access_read,
      .genesis = genesis_reader},
-    {.name = "access list, beyond what the transaction may use",
+    {.name = "access list, an address of 3,400",
      .n = 1700,
-     .with = COST_ANY_RECEIPT,
      .fill = access_addresses},
     {.name = "authorization, applied", .n = 8, .with = FILLED, .fill = auths_apply},
     {.name = "authorization, wrong nonce", .n = 8, .with = FILLED, .fill = auths_nonce},

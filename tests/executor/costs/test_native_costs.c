@@ -33,11 +33,12 @@ static bool random_blocks_hold(uint32_t count)
     double least = 1e9, sum = 0;
     random_blocks_init(&r, 7);
     r.c->l.slopes = false; /* the image has chips */
+    r.c->version = 2;
     for (uint32_t i = 0; i < count; i++) {
         chain_run_begin(r.c);
         random_block(&r);
         double charged = (double)r.c->l.result.native_used + EXEC_NATIVE_RUN;
-        double rows[PRV_TABLE_COUNT];
+        double rows[PRV_TABLE_KINDS];
         cost_guest_rows(rows, r.c);
         double factor = charged / cost_units(rows);
         all = all && factor >= 1;

@@ -16,18 +16,16 @@ struct seen {
     double loosest[RV32_CALL_COUNT]; /* weight over what it has to cover, the least of all calls */
 };
 
-/* Cells and rows of the tables that answer calls, in units: the larger. */
+/* Cells of the tables that answer calls, in units. */
 static double worth(const struct seen *s, const uint64_t rows[PRV_TABLE_KINDS])
 {
-    double cells = 0, most = 0;
+    double cells = 0;
     for (uint32_t t = PRV_TABLE_MULMOD; t <= PRV_TABLE_KECCAK; t++) {
         const struct air_chip *chip = &run_machine()->chips[t];
         double more = (double)(rows[t] - s->rows[t]);
-        double room = (double)RV32_PROOF_UNITS / (1u << RV32_PROOF_LOG_ROWS);
         cells += more * (chip->main_count + air_bus_width(chip));
-        most = more * room > most ? more * room : most;
     }
-    return cells / RV32_UNIT_CELLS > most ? cells / RV32_UNIT_CELLS : most;
+    return cells / RV32_UNIT_CELLS;
 }
 
 static void on_row(void *self, const struct rv32_machine *m, const struct rv32_row *row,
@@ -97,9 +95,4 @@ Test(prover_units, counted_rows_are_those_of_the_trace)
         cr_expect(counted.rows[t] - run.trace.rows[t] <= slack, "%s", run_machine()->chips[t].name);
     }
     run_free(&run);
-}
-
-Test(prover_units, a_proof_has_the_rows_that_the_units_say)
-{
-    cr_expect_eq(RV32_PROOF_LOG_ROWS, prv_set_get(PRV_SET_BASE)->log_rows_max);
 }
