@@ -4,7 +4,6 @@
 typedef __m256i vec;
 #define LANES 8u
 #define v_set(x) _mm256_set1_epi32((int)(x))
-#define v_set64(x) _mm256_set1_epi64x((long long)(x))
 #define v_load(p) _mm256_loadu_si256((const __m256i *)(const void *)(p))
 #define v_store(p, x) _mm256_storeu_si256((__m256i *)(void *)(p), (x))
 #define v_add _mm256_add_epi32

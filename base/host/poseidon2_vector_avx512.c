@@ -4,7 +4,6 @@
 typedef __m512i vec;
 #define LANES 16u
 #define v_set(x) _mm512_set1_epi32((int)(x))
-#define v_set64(x) _mm512_set1_epi64((long long)(x))
 #define v_load(p) _mm512_loadu_si512((const void *)(p))
 #define v_store(p, x) _mm512_storeu_si512((void *)(p), (x))
 #define v_add _mm512_add_epi32

@@ -57,21 +57,19 @@ static void permute_lanes(struct td_kb (*states)[TD_P2_WIDTH], size_t count)
     }
 }
 
-/* The words that are absorbed after these come from far apart, where nothing foresees them. */
-P2_INLINE void fetch_next(const struct td_rows *rows, const uint32_t *at, uint32_t done)
+P2_INLINE void sponge_init(vec s[TD_P2_WIDTH], enum td_p2_tag tag, uint32_t length)
 {
-    for (uint32_t i = done; i < rows->width && i < done + TD_P2_RATE; i++)
-        __builtin_prefetch(at + i * rows->word_step);
+    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
+        s[i] = v_set(0);
+    s[TD_P2_RATE] = to_mont(v_set(tag));
+    s[TD_P2_RATE + 1] = to_mont(v_set(length));
 }
 
 static void hash_lanes(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows,
                        const uint32_t *at, size_t count)
 {
     vec s[TD_P2_WIDTH];
-    for (unsigned i = 0; i < TD_P2_WIDTH; i++)
-        s[i] = v_set(0);
-    s[TD_P2_RATE] = to_mont(v_set(tag));
-    s[TD_P2_RATE + 1] = to_mont(v_set(rows->width));
+    sponge_init(s, tag, rows->width);
     uint32_t done = 0;
     do {
         for (uint32_t i = 0; i < TD_P2_RATE; i++)
@@ -79,11 +77,55 @@ static void hash_lanes(uint32_t *out, enum td_p2_tag tag, const struct td_rows *
                        ? load_words(at + (done + i) * rows->word_step, rows->row_step, count)
                        : v_set(0);
         done += TD_P2_RATE;
-        fetch_next(rows, at, done);
         permute(s);
     } while (done < rows->width);
     put_digests(out, s, count);
 }
+
+/* ---- rows that lie in columns, a tile of them side by side.  Columns a power of two apart drive
+ * each other out of the caches, so a few of the next block's are fetched during each permutation
+ * and set aside right after it. */
+
+#define TILE_ROWS 64u
+#define TILE_STATES (TILE_ROWS / LANES)
+#define TILE_COLUMNS ((TD_P2_RATE + TILE_STATES - 1) / TILE_STATES) /* fetched at a time */
+#define LINE_WORDS 16u
+
+P2_INLINE void load_column(vec out[TILE_STATES], const struct td_rows *rows, const uint32_t *at,
+                           uint32_t column)
+{
+    for (size_t k = 0; k < TILE_STATES; k++)
+        out[k] = column < rows->width ? to_mont(v_load(at + column * rows->word_step + k * LANES))
+                                      : v_set(0);
+}
+
+static void hash_tile(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows,
+                      const uint32_t *at)
+{
+    vec s[TILE_STATES][TD_P2_WIDTH], block[TILE_STATES * TILE_COLUMNS][TILE_STATES];
+    for (uint32_t k = 0; k < TILE_STATES; k++)
+        sponge_init(s[k], tag, rows->width);
+    for (uint32_t i = 0; i < TD_P2_RATE; i++)
+        load_column(block[i], rows, at, i);
+    for (uint32_t next = TD_P2_RATE; next - TD_P2_RATE < rows->width; next += TD_P2_RATE) {
+        for (uint32_t i = 0; i < TD_P2_RATE * TILE_STATES; i++)
+            s[i % TILE_STATES][i / TILE_STATES] = block[i / TILE_STATES][i % TILE_STATES];
+        for (uint32_t k = 0; k < TILE_STATES; k++) {
+            const uint32_t first = k * TILE_COLUMNS, end = first + TILE_COLUMNS;
+            for (uint32_t i = first; i < end && next + i < rows->width; i++) {
+                for (uint32_t row = 0; row < TILE_ROWS; row += LINE_WORDS)
+                    __builtin_prefetch(at + (next + i) * rows->word_step + row);
+            }
+            permute(s[k]);
+            for (uint32_t i = first; i < end; i++)
+                load_column(block[i], rows, at, next + i);
+        }
+    }
+    for (size_t k = 0; k < TILE_STATES; k++)
+        put_digests(out + k * LANES * TD_P2_DIGEST, s[k], LANES);
+}
+
+/* ---- all the rest */
 
 static void node_lanes(uint32_t *out, enum td_p2_tag tag, const uint32_t *left,
                        const uint32_t *right, size_t step, size_t count)
@@ -113,7 +155,10 @@ static void permute_many(struct td_kb (*states)[TD_P2_WIDTH], size_t count)
 
 static void hash_rows(uint32_t *out, enum td_p2_tag tag, const struct td_rows *rows, size_t count)
 {
-    for (size_t k = 0; k < count; k += LANES)
+    size_t k = 0;
+    for (; rows->row_step == 1 && rows->width > 0 && count - k >= TILE_ROWS; k += TILE_ROWS)
+        hash_tile(out + k * TD_P2_DIGEST, tag, rows, rows->at + k);
+    for (; k < count; k += LANES)
         hash_lanes(out + k * TD_P2_DIGEST, tag, rows, rows->at + k * rows->row_step,
                    lanes_of(count - k));
 }

@@ -7,7 +7,7 @@
  *                                   word by word, modulo 2^32; min and max of unsigned words, sar
  *                                   of signed ones
  *     v_pick(x, t)                  word x mod LANES of t
- *     v_mul64, v_sub64, v_set64     on 64-bit lanes; factors are their lower words, signed
+ *     v_mul64, v_sub64              on 64-bit lanes; factors are their lower words, signed
  *     v_down(x)                     upper words in the lower places; the upper ones do not matter
  *     v_join(a, b)                  upper words of a in the lower places, of b in the upper ones
  *
@@ -20,6 +20,7 @@
 #include "base/host/poseidon2_vector_internal.h"
 
 #define P2_FULL_HALF 4u
+#define P2_CUBES (LANES / 4u) /* side by side: as many as the registers hold */
 #define P2_INLINE static inline __attribute__((always_inline))
 
 /* ---- sums */
@@ -52,7 +53,7 @@ P2_INLINE vec sub_mod(vec a, vec b)
 
 P2_INLINE vec quotient_times_p(vec x)
 {
-    return v_mul64(v_mul64(x, v_set64(0u - TD_KB_MONT_NEG_INV)), v_set64(TD_KB_P));
+    return v_mul64(v_mul64(x, v_set(0u - TD_KB_MONT_NEG_INV)), v_set(TD_KB_P));
 }
 
 P2_INLINE vec mul_mod(vec a, vec b)
@@ -100,8 +101,9 @@ P2_INLINE void mix_four(vec s[4])
 /* circ(2 M4, M4, ..) without its last step: s[i] += column[i % 4], which what follows does. */
 P2_INLINE void mix(vec s[TD_P2_WIDTH], vec column[4])
 {
-    vec sum[4] = {v_set(0), v_set(0), v_set(0), v_set(0)};
-    for (unsigned c = 0; c < TD_P2_WIDTH; c += 4) {
+    mix_four(s);
+    vec sum[4] = {s[0], s[1], s[2], s[3]};
+    for (unsigned c = 4; c < TD_P2_WIDTH; c += 4) {
         mix_four(s + c);
         for (unsigned i = 0; i < 4; i++)
             sum[i] = add_mod(sum[i], s[c + i]);
@@ -123,14 +125,14 @@ P2_INLINE void full_rounds(vec s[TD_P2_WIDTH], vec column[4], const uint32_t *co
     for (unsigned round = 0; round < P2_FULL_HALF; round++, constants += TD_P2_WIDTH) {
         for (unsigned i = 0; i < 4; i++)
             column[i] = v_sub(column[i], p);
-        for (unsigned c = 0; c < TD_P2_WIDTH; c += 4) {
-            vec x[4];
-            for (unsigned i = 0; i < 4; i++) {
-                vec t = v_add(s[c + i], column[i]);
+        for (unsigned c = 0; c < TD_P2_WIDTH; c += P2_CUBES) {
+            vec x[P2_CUBES];
+            for (unsigned i = 0; i < P2_CUBES; i++) {
+                vec t = v_add(s[c + i], column[(c + i) % 4]);
                 x[i] = v_add(v_max(t, v_sub(t, p)), v_set(constants[c + i]));
             }
-            cubes(x, 4);
-            for (unsigned i = 0; i < 4; i++)
+            cubes(x, P2_CUBES);
+            for (unsigned i = 0; i < P2_CUBES; i++)
                 s[c + i] = lift(x[i]);
         }
         mix(s, column);

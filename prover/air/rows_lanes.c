@@ -14,6 +14,7 @@
 #include "prover/field/lanes_ext.h"
 
 #define BLOCK_ROWS 128u
+#define LINE_WORDS 16u
 #define KEPT 32u /* values set aside */
 /* Room for 16 rows of the widest chip. */
 #define WORDS ((AIR_FRAME_MAX + KEPT + PRV_EXT_DEGREE + AIR_SELECTOR_COUNT) * 16u)
@@ -343,6 +344,15 @@ static void combine_pair(const struct block *b, const uint32_t *h, const struct 
     }
 }
 
+/* Of a bus column, while its denominators are computed. */
+static void fetch(const struct block *b, const uint32_t *column)
+{
+    for (unsigned c = 0; c < PRV_EXT_DEGREE; c++) {
+        for (uint32_t k = 0; k < b->count; k += LINE_WORDS)
+            __builtin_prefetch(column + c * b->rows->stride + k);
+    }
+}
+
 /* phi(next) - phi + S / rows, of which the sum of h remains to be taken. */
 static void start_step(const struct block *b, const uint32_t *phi, uint32_t *step)
 {
@@ -370,6 +380,7 @@ static void combine_buses(const struct block *b, const struct speech *speech,
     start_step(b, rows->bus + PRV_EXT_DEGREE * pairs * rows->stride, step);
     for (uint32_t j = 0; j < pairs; j++) {
         const uint32_t *h = rows->bus + PRV_EXT_DEGREE * j * rows->stride + b->first;
+        fetch(b, h);
         const uint32_t *m[2] = {speak(b, speech, &at, d1), NULL};
         if (at.index < says)
             m[1] = speak(b, speech, &at, d2);
@@ -444,6 +455,7 @@ static struct vec_ext fill_block(const struct block *b, const struct speech *spe
     _Alignas(64) uint32_t d1[PRV_EXT_DEGREE * BLOCK_ROWS], d2[PRV_EXT_DEGREE * BLOCK_ROWS];
 
     for (uint32_t *h = bus + b->first; at.index < says; h += PRV_EXT_DEGREE * rows->stride) {
+        fetch(b, h);
         const uint32_t *m1 = speak(b, speech, &at, d1), *m2 = NULL;
         if (at.index < says)
             m2 = speak(b, speech, &at, d2);

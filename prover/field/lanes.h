@@ -54,12 +54,6 @@ typedef __m256i vec;
 #define v_set_64(x) _mm256_set1_epi64x((long long)(x))
 #define v_high(x) _mm256_srli_epi64((x), 32)
 #define v_join(even, odd) _mm256_blend_epi32((even), (odd), 0xAA)
-#define v_zip_low(a, b)                                                                            \
-    _mm256_permute2x128_si256(_mm256_unpacklo_epi32((a), (b)), _mm256_unpackhi_epi32((a), (b)),    \
-                              0x20)
-#define v_zip_high(a, b)                                                                           \
-    _mm256_permute2x128_si256(_mm256_unpacklo_epi32((a), (b)), _mm256_unpackhi_epi32((a), (b)),    \
-                              0x31)
 #else
 #define LANES 1u
 #define LANE_NAME(name) name##_plain

@@ -14,6 +14,12 @@
 
 #define STRIP PRV_NTT_STRIP
 
+/* a - b in (0, 2p): a factor need not be canonical. */
+LANE_INLINE vec difference(vec a, vec b)
+{
+    return v_sub_raw(v_add_raw(a, v_set(TD_KB_P)), b);
+}
+
 /* ---- layers between vectors: row i of a matrix is the vector at x + i pitch, and so are twiddles
  */
 
@@ -39,7 +45,7 @@ static inline void two_forward(uint32_t *x, size_t rows, size_t pitch, size_t m,
             vec a = v_load(at), b = v_mul(v_load(at + far), w1);
             vec c = v_load(at + 2 * far), d = v_mul(v_load(at + 3 * far), w1);
             vec low = v_add(a, b), high = v_sub(a, b);
-            vec low_2 = v_mul(v_add(c, d), w2), high_2 = v_mul(v_sub(c, d), w3);
+            vec low_2 = v_mul(v_add_raw(c, d), w2), high_2 = v_mul(difference(c, d), w3);
             v_store(at, v_add(low, low_2));
             v_store(at + far, v_add(high, high_2));
             v_store(at + 2 * far, v_sub(low, low_2));
@@ -65,7 +71,7 @@ static inline void one_inverse(uint32_t *x, size_t rows, size_t pitch, const uin
     for (uint32_t *at = x; at < x + rows * pitch; at += 2 * pitch) {
         vec a = v_load(at), b = v_load(at + pitch);
         v_store(at, v_add(a, b));
-        v_store(at + pitch, v_mul(v_sub(a, b), w));
+        v_store(at + pitch, v_mul(difference(a, b), w));
     }
 }
 
@@ -80,11 +86,11 @@ static inline void two_inverse(uint32_t *x, size_t rows, size_t pitch, size_t m,
             vec a = v_load(at), b = v_load(at + far);
             vec c = v_load(at + 2 * far), d = v_load(at + 3 * far);
             vec low = v_add(a, c), high = v_add(b, d);
-            vec low_2 = v_mul(v_sub(a, c), w2), high_2 = v_mul(v_sub(b, d), w3);
+            vec low_2 = v_mul(difference(a, c), w2), high_2 = v_mul(difference(b, d), w3);
             v_store(at, v_add(low, high));
-            v_store(at + far, v_mul(v_sub(low, high), w1));
+            v_store(at + far, v_mul(difference(low, high), w1));
             v_store(at + 2 * far, v_add(low_2, high_2));
-            v_store(at + 3 * far, v_mul(v_sub(low_2, high_2), w1));
+            v_store(at + 3 * far, v_mul(difference(low_2, high_2), w1));
         }
     }
 }
@@ -102,6 +108,22 @@ LANE_INLINE void between_inverse(uint32_t *x, size_t rows, size_t pitch, const u
 
 LANE_INLINE void transpose(vec x[LANES])
 {
+#if LANES == 8 /* moves between the halves of a vector are slow, so they come once */
+    vec y[LANES], z[LANES];
+    for (unsigned i = 0; i < LANES; i += 2) {
+        y[i] = _mm256_unpacklo_epi32(x[i], x[i + 1]);
+        y[i + 1] = _mm256_unpackhi_epi32(x[i], x[i + 1]);
+    }
+    for (unsigned i = 0; i < LANES; i += 2) {
+        const unsigned from = (i & 4) + i / 2 % 2;
+        z[i] = _mm256_unpacklo_epi64(y[from], y[from + 2]);
+        z[i + 1] = _mm256_unpackhi_epi64(y[from], y[from + 2]);
+    }
+    for (unsigned i = 0; i < LANES / 2; i++) {
+        x[i] = _mm256_permute2x128_si256(z[i], z[i + 4], 0x20);
+        x[i + 4] = _mm256_permute2x128_si256(z[i], z[i + 4], 0x31);
+    }
+#else
 #pragma GCC unroll 4
     for (unsigned round = 1; round < LANES; round *= 2) {
         vec y[LANES];
@@ -114,6 +136,7 @@ LANE_INLINE void transpose(vec x[LANES])
         for (unsigned i = 0; i < LANES; i++)
             x[i] = y[i];
     }
+#endif
 }
 
 static void inside_forward(uint32_t *to, const uint32_t *from, const uint32_t *table)
@@ -153,7 +176,7 @@ static void inside_inverse(uint32_t *x_io, const uint32_t *table, vec share)
             unsigned k = i % m, at = 2 * (i - k) + k;
             vec a = x[at], b = x[at + m];
             x[at] = v_add(a, b);
-            x[at + m] = v_scale(v_sub(a, b), v_set(table[m + k]));
+            x[at + m] = v_scale(difference(a, b), v_set(table[m + k]));
         }
     }
     transpose(x);
