@@ -128,7 +128,8 @@ void exec_state_warm_slot(struct exec_state *s, const struct td_addr *a,
                           const struct exec_u256 *slot);
 void exec_state_tload(struct exec_state *s, const struct td_addr *a, const struct exec_u256 *slot,
                       struct exec_u256 *out);
-void exec_state_tstore(struct exec_state *s, const struct td_addr *a, const struct exec_u256 *slot,
+/* True: the key is new in this transaction, and now takes room. */
+bool exec_state_tstore(struct exec_state *s, const struct td_addr *a, const struct exec_u256 *slot,
                        const struct exec_u256 *value);
 
 /* ---- refund, logs, messages of the current transaction */

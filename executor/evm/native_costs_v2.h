@@ -10,6 +10,7 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_KECCAK_BLOCK = 3600, /* 136 bytes absorbed: 34 words and one keccak-f */
     EXEC_NATIVE_V2_HASH_WORD = 850,     /* CREATE2: 32 bytes of init code through keccak */
     EXEC_NATIVE_V2_DEPOSIT_WORD = 2100, /* 32 bytes of new code: two hashes, copied, published */
+    EXEC_NATIVE_V2_TRANSIENT = 400,     /* a new transient key: its table grows, and is cleared */
     EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
     EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
 

@@ -164,7 +164,8 @@ enum exec_status exec_op_tstore(struct exec_frame *f, struct exec_u256 *sp)
 {
     if (f->msg.is_static)
         return EXEC_STATIC_WRITE;
-    exec_state_tstore(f->vm->state, &f->msg.to, &sp[0], &sp[-1]);
+    if (exec_state_tstore(f->vm->state, &f->msg.to, &sp[0], &sp[-1]) && f->vm->block->upgrades > 0)
+        CHARGE(f, 0, EXEC_NATIVE_V2_TRANSIENT);
     return exec_memory_status(f->vm);
 }
 

@@ -327,7 +327,7 @@ static struct transient_entry *add_transient(struct exec_state *s, const struct 
     return NULL;
 }
 
-void exec_state_tstore(struct exec_state *s, const struct td_addr *a, const struct exec_u256 *slot,
+bool exec_state_tstore(struct exec_state *s, const struct td_addr *a, const struct exec_u256 *slot,
                        const struct exec_u256 *value)
 {
     struct slot_key k;
@@ -336,23 +336,25 @@ void exec_state_tstore(struct exec_state *s, const struct td_addr *a, const stru
                                  (struct exec_key){.addr = a->b, .word = (const uint8_t *)slot->w},
                                  transient_same);
     struct transient_entry *e = NULL;
-    if (i != EXEC_INDEX_NONE) {
+    bool is_new = i == EXEC_INDEX_NONE;
+    if (!is_new) {
         e = transient_at(s, i);
     } else {
         if (exec_u256_is_zero(value))
-            return;
+            return false;
         e = add_transient(s, a, slot, hash);
         if (e == NULL)
-            return;
+            return false;
         i = s->transients.count - 1u;
     }
     if (exec_u256_eq(&e->now, value))
-        return;
+        return false;
     if (e->serial != s->serial) {
         exec_undo_push(s, UNDO_TRANSIENT, i, e->now.w);
         e->serial = s->serial;
     }
     e->now = *value;
+    return is_new;
 }
 
 void exec_transients_clear(struct exec_state *s)

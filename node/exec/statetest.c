@@ -413,6 +413,12 @@ static void run_case(struct node_statetest_runner *r, const struct node_statetes
     }
     prepare(r, c, &p);
     execute(r, c, &p, tracer, &x);
+    if (x.verdict == EXEC_TX_GAS_CAP || x.verdict == EXEC_TX_DATA_SIZE ||
+        x.receipt.cap != EXEC_CAP_NONE) {
+        o->result = NODE_STATETEST_SKIPPED;
+        snprintf(r->text, NODE_STATETEST_TEXT_BYTES, "beyond a cap of protocol version 2");
+        return;
+    }
     judge(r, c, &x, to, &o->root);
     bool held = end_complaints(r);
     o->gas_used = x.receipt.gas_used;
@@ -449,6 +455,7 @@ static bool visit_entry(struct node_statetest_runner *r, const struct place *at,
         return visit->done(visit->self, &c, &o);
     }
     get_case(&c, &j, at->body, at->entry);
+    c.env.upgrades = r->upgrades;
     if (!node_json_ok(&j))
         snprintf(r->text, NODE_STATETEST_TEXT_BYTES, "%s\n", j.error);
     else if (c.tx.len > 0 && c.tx.ptr[0] == TX_TYPE_BLOB)

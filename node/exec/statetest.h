@@ -12,6 +12,8 @@
  * 3. A case is skipped, with the reason, for another fork than Prague, for a blob transaction (type
  *    3, which is refused here; that it is refused is checked), or when it fails and was seen
  * calling a precompile that is not part of this chain (0x0a-0x11).
+ * 4. Native units and bytes have no price.  Under protocol version 2 a case is skipped too when its
+ *    transaction is beyond a cap that Prague does not have.
  *
  * Format: the Ethereum execution-spec-tests' "state test" fixtures. */
 #pragma once
@@ -58,6 +60,7 @@ struct node_statetest_runner {
     FILE *to;   /* writes into text; NULL before the first case */
     /* Who recovers the keys of signatures, or NULL: exec_secp_recover.  The caller may set it. */
     const struct exec_recoverer *recoverer;
+    uint32_t upgrades; /* protocol version - 1 of the rules; the caller may set it */
 };
 
 #define NODE_STATETEST_TEXT_BYTES 8192u

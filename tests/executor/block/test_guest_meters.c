@@ -14,7 +14,7 @@
 #include "base/core/assert.h"
 #include "base/core/limits.h"
 #include "executor/block/costs.h"
-#include "executor/guest/guest.h"
+#include "executor/evm/frame.h"
 #include "tests/executor/block/guest.h"
 #include "tests/executor/evm/world.h"
 
@@ -199,8 +199,10 @@ int main(int argc, char **argv)
     uint32_t passed = 0, failed = 0;
     if (argc < 3)
         return 64;
-    TD_ASSERT(exec_evm_arena_bytes(EXEC_TX_GAS_MAX) + EXEC_TX_ARENA_BYTES(TD_TX_BYTES_MAX_V2) <=
-              EXEC_BLOCK_FRAME_BYTES);
+    /* The guest's frames are a node's, less the fused copy of each one's code. */
+    size_t frames = exec_evm_arena_bytes(EXEC_TX_GAS_MAX) + EXEC_TX_ARENA_BYTES(TD_TX_BYTES_MAX_V2);
+    TD_ASSERT(frames <= EXEC_BLOCK_FRAME_BYTES);
+    TD_ASSERT(frames - (EXEC_CALL_DEPTH_MAX + 1u) * EXEC_INITCODE_BYTES_MAX <= GUEST_FRAME_BYTES);
     guest_load(&guest, argv[1]);
     assembler = world_new();
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

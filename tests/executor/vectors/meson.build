@@ -14,6 +14,10 @@ if fs.is_file(eest_archive)
       '@0@/@1@'.format(i, statetest_shards)],
       depends: eest, suite: ['vectors', 'executor'], env: test_env, timeout: 180)
   endforeach
+  # The versions share the EVM: one part shows that version 2 charges the same gas.
+  test('executor_statetest_version_2', python, args: [files('statetests.py'), tandem,
+    eest_folder / 'eest_prague', files('absent_precompiles.txt'), '1/@0@'.format(statetest_shards), '2'],
+    depends: eest, suite: ['vectors', 'executor', 'once'], env: test_env, timeout: 180)
 else
   test('executor_statetest', python, args: ['-c',
     'print("SKIP: eest_prague.tar.xz not found in the vectors folder"); raise SystemExit(77)'],
