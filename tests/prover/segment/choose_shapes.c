@@ -7,7 +7,7 @@
  *    long run gives several; one marked "t" is short and gives one.  Each is also taken with its
  *    tables scaled at random, so that the shapes suit programs that are merely similar.
  * 2. A catalogue costs what the best shape within a budget costs for each window, summed over the
- *    windows and budgets by their weights.
+ *    windows and budgets by their weights.  Costs are squared, so that no kind of run is left behind.
  * 3. Shapes are added greedily: the best of those that fit some window tightly, improved by random
  *    steps.  Then each is taken out and chosen again.  One seed, so equal corpora give equal
  *    catalogues. */
@@ -30,9 +30,9 @@
 #define STEP_CLKS 512u
 #define SEEDS_MAX 16384u
 #define SEED_RATIO 1.1 /* between the cells of a window's seeds */
-#define STEPS 30000u
+#define STEPS 12000u
 #define PASSES 3u
-#define MARGIN 0.98 /* of a budget: the prover's footprint may change a little */
+#define MARGIN 0.99 /* of a budget: the prover's footprint may change a little */
 
 #define FIRST PRV_TABLE_ECALL  /* of the tables that a shape chooses heights for */
 #define LOW PRV_HALT_LOG_ROWS  /* the least height: any instruction fits */
@@ -245,7 +245,7 @@ struct costs {
     float of[BUDGET_COUNT][WINDOWS_MAX];
 };
 
-/* For each window, cells for a used one.  Returns the first budget that the shape is within. */
+/* For each window, the square of the cells paid for a used one.  Returns the first budget that the shape is within. */
 static uint32_t cost_shape(float costs[WINDOWS_MAX], const struct shape *s)
 {
     const float paid = (float)cells_of(s) + AGGREGATION;
@@ -266,6 +266,7 @@ static uint32_t cost_shape(float costs[WINDOWS_MAX], const struct shape *s)
         costs[w] = total > CELLS_MAX ? paid / used
                    : used >= total   ? paid / (total + AGGREGATION)
                                      : (paid / used * total + AGGREGATION) / (total + AGGREGATION);
+        costs[w] *= costs[w];
     }
     return budget;
 }
@@ -275,7 +276,7 @@ static void cost_catalogue(struct costs *out, const struct shape *shapes, uint32
     float costs[WINDOWS_MAX];
     for (uint32_t b = 0; b < BUDGET_COUNT; b++) {
         for (uint32_t w = 0; w < window_count; w++)
-            out->of[b][w] = 1000;
+            out->of[b][w] = 400;
     }
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t b = cost_shape(costs, &shapes[i]); b < BUDGET_COUNT; b++) {
@@ -410,11 +411,11 @@ int main(int argc, char **argv)
     fprintf(stderr, "%u windows, %u seeds\n", window_count, seed_count);
 
     for (uint32_t count = 1; count < PRV_CATALOGUE_COUNT; count++)
-        shapes[count] = choose(shapes, count, NULL);
+        shapes[count] = choose(shapes + 1, count - 1, NULL);
     for (uint32_t i = 0; i < PASSES * last; i++) {
         struct shape oldest = shapes[1];
         memmove(shapes + 1, shapes + 2, (last - 1) * sizeof *shapes);
-        shapes[last] = choose(shapes, last, &oldest);
+        shapes[last] = choose(shapes + 1, last - 1, &oldest);
     }
     qsort(shapes, PRV_CATALOGUE_COUNT, sizeof *shapes, by_cells);
     print(shapes);

@@ -105,18 +105,18 @@ const hashing = loop(4_000, "0x60405f205f52"); // mem[0] = keccak(mem[0 .. 64))
 mkdirSync(folder, { recursive: true });
 pre = execute("deploy", setup.map((one) => [one]));
 const noncesAfterSetup = [...nonces];
-console.log(`2:${resolve(folder, "deploy.witness")}`);
+console.log(`5:${resolve(folder, "deploy.witness")}`);
 
 // ---- workloads
 
 const fresh = (i) => noise(`recipient ${i}`, 20);
-const ether = (i) => tx({ to: fresh(i), value: 5n, gas: 100_000, from: i % USERS });
+const ether = (i) => tx({ to: fresh(i), value: 5n, gas: 21_000, from: i % USERS });
 const erc20 = (i) => tx({ ...a.call("transfer", fresh(i), 5n), gas: 200_000, from: i % USERS });
 const swap2 = (i) => tx(router2.call("swapExactTokensForTokens", ETH, 0n, [a.address, b.address], fresh(i), NEVER));
 
 function swap3(i) {
-  const [tokenIn, tokenOut] = i % 2 ? [a.address, b.address] : [b.address, a.address];
-  const route = { tokenIn, tokenOut, fee: pool.fee, sqrtPriceLimitX96: 0n, amountIn: ETH * BigInt(1 + (i % 7) ** 3) };
+  const [tokenIn, tokenOut] = (i + Math.floor(i / 10)) % 2 ? [a.address, b.address] : [b.address, a.address];
+  const route = { tokenIn, tokenOut, fee: pool.fee, sqrtPriceLimitX96: 0n, amountIn: ETH * BigInt(1 + (i % 3) ** 2) };
   return tx(router3.call("exactInputSingle", { ...route, amountOutMinimum: 1n, recipient: me, deadline: NEVER }));
 }
 
@@ -135,14 +135,14 @@ const WORKLOADS = {
   erc20: ["16", () => blocksOf(3, 250, erc20)],
   swap2: ["16", () => blocksOf(3, 50, swap2)],
   swap3: ["10", () => blocksOf(3, 25, swap3)],
-  mixed: ["16", () => blocksOf(4, 100, (i) => [ether, ether, ether, ether, erc20, erc20, erc20, swap2, swap2, swap3][i % 10](i))],
+  mixed: ["16", () => blocksOf(8, 50, (i) => [ether, ether, ether, ether, erc20, erc20, erc20, swap2, swap2, swap3][i % 10](i))],
   trickle: ["4", () => blocksOf(600, 1, ether)],
   counting: ["4", () => [[tx(counting)]]],
   hashing: ["2", () => [[tx(hashing)], [tx(hashing)]]],
-  calldata: ["2", () => blocksOf(8, 2, (i) => tx({ to: fresh(i), data: noise(i, 32 * 1024), gas: 4_000_000 }))],
+  calldata: ["4", () => blocksOf(8, 2, (i) => tx({ to: fresh(i), data: noise(i, 32 * 1024), gas: 4_000_000 }))],
   pairing: ["3", () => [[pairing()]]],
   modexp: ["2", () => blocksOf(4, 2, (i) => tx({ to: word(5, 20), data: rsa(i), gas: 16_000_000 }))],
-  idle: ["2", () => empty(1000)],
+  idle: ["3", () => empty(1000)],
   idle4: ["t1", () => empty(4)],
   idle60: ["t1", () => empty(60)],
   ether1: ["t1", () => [...empty(4), [ether(0)], ...empty(4)]],
