@@ -34,13 +34,14 @@ class Block(unittest.TestCase):
             self.assertEqual(run("prover", "verify", path / "proof", "--elf", GUEST).stdout, f"valid; output {statement}\n")
 
             proof = bytearray((path / "proof").read_bytes())
-            first = 4 * (2 + 9 + 1)  # of the output's 18 limbs
-            for word in range(18):
+            self.assertIn(", 1 segment\n", made.stdout)
+            first = 16 + 4 * (2 + 9 + 1)  # of the public values: pc, halted, the four roots, both ends of the output
+            for word in (0, 3, 4, 13, 22, 31, 40, 57):
                 other = bytearray(proof)
                 other[first + 4 * word] ^= 1
                 (path / "other").write_bytes(other)
                 refused = run("prover", "verify", path / "other", "--elf", GUEST)
-                self.assertEqual((refused.returncode, refused.stdout), (1, ""), f"limb {word}")
+                self.assertEqual((refused.returncode, refused.stdout), (1, ""), f"public value {word}")
 
 
 if __name__ == "__main__":

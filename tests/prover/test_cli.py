@@ -14,6 +14,7 @@ sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
 
 from counted import run_counted  # noqa: E402
 
+OLD = TESTS / "fixtures/release-0.1/proofs"
 OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
@@ -61,11 +62,44 @@ class Prover(unittest.TestCase):
         self.refused(1, "another program", "verify", self.proof, "--elf", OTHER_ELF)
         self.refused(1, "other parameters", "verify", self.proof, "--elf", HELLO_ELF, "--set", "S")
         bent = bytearray(self.proof.read_bytes())
-        bent[60] ^= 1  # in the output
+        bent[16 + 4 * (12 + 40)] ^= 1  # in the output
         (self.path / "bent").write_bytes(bent)
         self.refused(1, "not valid", "verify", self.path / "bent", "--elf", HELLO_ELF)
         self.refused(1, "not a proof", "verify", self.path / "input", "--elf", HELLO_ELF)
         self.refused(1, "is no proof", "inspect", self.path / "input")
+
+    def test_a_file_that_is_cut_short_is_refused(self):
+        (self.path / "short").write_bytes(self.proof.read_bytes()[:-4])
+        self.refused(1, "truncated", "verify", self.path / "short", "--elf", HELLO_ELF)
+        self.refused(1, "only the beginning", "inspect", self.path / "short")
+
+    def test_an_image_of_release_0_1_is_proven(self):
+        image, proof = OLD / "hello-guest.elf", self.path / "old image"
+        made = self.prover("run", self.path / "input", "--elf", image, "--out", proof)
+        self.assertEqual(made.stdout.splitlines()[:1], self.made.stdout.splitlines()[:1], made.stderr)
+        self.assertEqual(self.prover("verify", proof, "--elf", image).returncode, 0)
+
+    def test_proofs_of_release_0_1_verify(self):
+        for name, image in (("execution", []), ("last", []), ("final", []), ("hello", ["--elf", OLD / "hello-guest.elf"])):
+            proof = OLD / f"{name}.proof"
+            output = self.prover("inspect", proof).stdout.split("output   ")[1].split()[0]
+            done = self.prover("verify", proof, *image)
+            self.assertEqual((done.returncode, done.stdout), (0, f"valid; output {output}\n"), done.stderr)
+        bent = bytearray((OLD / "execution.proof").read_bytes())
+        bent[60] ^= 1  # in the output
+        (self.path / "old bent").write_bytes(bent)
+        self.refused(1, "not valid", "verify", self.path / "old bent")
+        self.refused(1, "name its image with --elf", "verify", OLD / "hello.proof")
+        self.refused(1, "other parameters", "verify", OLD / "execution.proof", "--set", "S")
+
+    def test_the_bench_tells_what_a_cell_costs(self):
+        done = self.prover("bench", self.path / "input", "--elf", OTHER_ELF, "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        told = json.loads(done.stdout)
+        [run] = told["runs"]
+        self.assertAlmostEqual(told["ns_per_padded_cell"] * run["cells"] / 1e9 / run["core_seconds"], 1, places=3)
+        self.assertEqual((told["join"], told["block"], run["proofs"]), (None, None, 1))
+        self.refused(64, "--gas-rate is 1 ..", "bench", "--gas-rate", "fast")
 
     def test_what_the_contract_cannot_take_costs_nothing(self):
         on = ["--l1", "http://127.0.0.1:1", "--verifier", "0x" + "11" * 20, "--sender", self.path / "key", "--elf", HELLO_ELF]
@@ -92,6 +126,7 @@ class Prover(unittest.TestCase):
         self.refused(64, "usage: tandem prover batch WITNESS", "batch")
         again = self.prover("run", self.path / "input", "--elf", HELLO_ELF, "--out", self.proof)
         self.assertEqual(again.returncode, 73, again.stderr)
+        self.refused(73, "No such file", "run", self.path / "input", "--elf", HELLO_ELF, "--out", self.path / "no/proof")
 
 
 if __name__ == "__main__":

@@ -25,22 +25,6 @@ static inline void calls_nodes(struct td_p2_digest *sum, const struct td_p2_dige
     }
 }
 
-static inline void calls_exts(struct td_p2_digest *sum, const struct td_kb *in)
-{
-    static const uint32_t WORKS[] = {TD_EXT_VALUE, TD_EXT_GO_ON, TD_EXT_MUL, TD_EXT_ADD,
-                                     TD_EXT_SUB};
-    struct td_kb out[5];
-    memcpy(out, in, sizeof out);
-    for (uint32_t i = 0; i < 5; i++) {
-        td_chip_ext_dot(out, in + 5, in + 60, WORKS[i] + 11);
-        calls_mix(sum, out, 5);
-    }
-    for (uint32_t log = 1; log <= 3; log++) {
-        td_chip_fri_fold(out, in + 5, out, log);
-        calls_mix(sum, out, 5);
-    }
-}
-
 static inline void calls_work(struct td_p2_digest *sum, const struct td_kb in[CALLS_WORDS])
 {
     struct td_kb s[TD_P2_WIDTH];
@@ -52,7 +36,5 @@ static inline void calls_work(struct td_p2_digest *sum, const struct td_kb in[CA
     td_chip_p2_absorb(s, in, 33);
     calls_mix(sum, s, TD_P2_WIDTH);
     td_chip_p2_path(sum->e, in, 5, 7);
-    td_chip_p2_path(sum->e, in, 2, 4 + TD_CHIP_PROOF_TREE);
     calls_nodes(sum, (const struct td_p2_digest *)(const void *)in);
-    calls_exts(sum, in);
 }

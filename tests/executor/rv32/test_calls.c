@@ -84,7 +84,7 @@ Test(rv32_calls, halt_publishes_nine_words)
 
 Test(rv32_calls, numbers_that_are_no_call)
 {
-    static const uint32_t NUMBERS[] = {9, 64, 0x80000000, 0xFFFFFFFF};
+    static const uint32_t NUMBERS[] = {3, 4, 9, 64, 0x80000000, 0xFFFFFFFF};
     for (size_t i = 0; i < sizeof NUMBERS / sizeof NUMBERS[0]; i++) {
         struct box b;
         open_call(&b, NUMBERS[i], RAM, RAM, 1, 1);
@@ -149,62 +149,6 @@ Test(rv32_calls, p2_path_walks_left_and_right)
         }
         expect_rows(&b, TD_CHIP_P2_PATH, levels);
         cr_assert_arr_eq(b.m.ram, d.e, sizeof d.e, "%u levels", levels);
-        box_close(&b);
-    }
-}
-
-/* Of X^4 and X, in words above p; polynomials at 2. */
-Test(rv32_calls, ext_dot)
-{
-    static const struct {
-        uint32_t work, rows, words[5];
-    } ROWS[] = {
-        {TD_EXT_MUL + 1, 2, {1, 0, TD_KB_P - 1}},  /* X^5 = 1 - X^2 */
-        {TD_EXT_MUL + 2, 3, {17, 0, TD_KB_P - 1}}, /* + 2 times 8 */
-        {TD_EXT_ADD + 1, 2, {0, 1, 0, 0, 1}},
-        {TD_EXT_SUB + 2, 3, {TD_KB_P - 6, TD_KB_P - 1, 0, 0, 1}},
-        {TD_EXT_VALUE + 6, 8, {16 + 2 * 32}},
-        {TD_EXT_VALUE + 9, 4, {16 + 2 * 32}},
-        {TD_EXT_GO_ON + 6, 8, {16 + 2 * 32 + 64 * 3, 64}},
-    };
-    for (size_t i = 0; i < sizeof ROWS / sizeof ROWS[0]; i++) {
-        struct box b;
-        bool value = ROWS[i].work < TD_EXT_MUL;
-        open_call(&b, TD_CHIP_EXT_DOT, RAM, RAM + 64, RAM + 256, ROWS[i].work);
-        ram_words(&b, RAM)[0] = 3;
-        ram_words(&b, RAM)[1] = TD_KB_P + 1;
-        ram_words(&b, RAM + 64)[4] = TD_KB_P + 1;
-        ram_words(&b, RAM + 64)[5] = 2;
-        ram_words(&b, RAM + 256)[value ? 0 : 1] = value ? 2 : 2 * TD_KB_P + 1;
-        ram_words(&b, RAM + 256)[5] = 8;
-        expect_rows(&b, TD_CHIP_EXT_DOT, ROWS[i].rows);
-        cr_expect_arr_eq(b.m.ram, ROWS[i].words, 20, "row %zu", i);
-        box_close(&b);
-    }
-}
-
-/* The word of X^3 is folded to u^3 for 8 and 4 values, the word of 5 to 5. */
-Test(rv32_calls, fri_fold)
-{
-    static const uint8_t REVERSED[8] = {0, 4, 2, 6, 1, 5, 3, 7};
-    for (uint32_t log = 1; log <= 3; log++) {
-        struct box b;
-        struct td_kb root = td_kb_pow((struct td_kb){.v = 3}, (TD_KB_P - 1) / 8);
-        open_call(&b, TD_CHIP_FRI_FOLD, RAM, RAM + 64, RAM + 256, log);
-        for (uint32_t i = 0; i < 1u << log; i++)
-            ram_words(&b, RAM + 64)[5 * i] = td_kb_pow(root, 3u * REVERSED[i]).v;
-        ram_words(&b, RAM + 256)[1] = 1; /* u = X */
-        expect_rows(&b, TD_CHIP_FRI_FOLD, 2 + (1u << log) / 2);
-        for (uint32_t i = 0; i < 5; i++) /* a pair of X^3 is a pair of X */
-            cr_expect_eq(ram_words(&b, RAM)[i], i == (log == 1 ? 1 : 3), "%u, %u", log, i);
-        box_close(&b);
-        open_call(&b, TD_CHIP_FRI_FOLD, RAM, RAM + 64, RAM + 256, log);
-        for (uint32_t i = 0; i < 1u << log; i++)
-            ram_words(&b, RAM + 64)[5 * i] = 5;
-        fill(ram_words(&b, RAM + 256), 5, 1);
-        expect_rows(&b, TD_CHIP_FRI_FOLD, 2 + (1u << log) / 2);
-        cr_expect_eq(ram_words(&b, RAM)[0], 5);
-        cr_expect_eq(ram_words(&b, RAM)[1], 0);
         box_close(&b);
     }
 }
@@ -346,8 +290,8 @@ Test(rv32_calls, counts_out_of_range)
     expect_trap(&b, RV32_STOP_CALL_COUNT, 0);
     open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, 0, 33);
     expect_trap(&b, RV32_STOP_CALL_COUNT, 33);
-    open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, 0, TD_CHIP_PROOF_TREE);
-    expect_trap(&b, RV32_STOP_CALL_COUNT, TD_CHIP_PROOF_TREE);
+    open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, 0, 0x80000001);
+    expect_trap(&b, RV32_STOP_CALL_COUNT, 0x80000001);
     open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, 0, 0x40000001);
     expect_trap(&b, RV32_STOP_CALL_COUNT, 0x40000001);
     open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, 1u << 30, 1);
@@ -355,21 +299,14 @@ Test(rv32_calls, counts_out_of_range)
     open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 96, (1u << 30) - 1, 1);
     expect_rows(&b, TD_CHIP_P2_PATH, 1);
     box_close(&b);
-    static const uint32_t DOTS[] = {0,          TD_EXT_GO_ON, TD_EXT_MUL,
-                                    0x00020001, 0x80030001,   0xFFFFFFFF};
-    for (size_t i = 0; i < sizeof DOTS / sizeof DOTS[0]; i++) {
-        open_call(&b, TD_CHIP_EXT_DOT, RAM, RAM + 96, RAM, DOTS[i]);
-        expect_trap(&b, RV32_STOP_CALL_COUNT, DOTS[i]);
-    }
-    static const uint32_t LOGS[] = {0, 4, 32, 0x00010001};
-    for (size_t i = 0; i < sizeof LOGS / sizeof LOGS[0]; i++) {
-        open_call(&b, TD_CHIP_FRI_FOLD, RAM, RAM + 96, RAM, LOGS[i]);
-        expect_trap(&b, RV32_STOP_CALL_COUNT, LOGS[i]);
-    }
-    /* A huge count is out of memory at once when the limit would allow its rows. */
-    open_call(&b, TD_CHIP_P2_ABSORB, RAM, RAM + 96, 0xFFFFFFFF, 0);
-    cr_expect_eq(rv32_run(&b.m, UINT64_MAX), RV32_STOP_CALL_LOAD);
+    /* With its ecall, a call takes at most 64 clks. */
+    open_call(&b, TD_CHIP_P2_ABSORB, RAM, RAM + 96, 945, 0);
+    expect_rows(&b, TD_CHIP_P2_ABSORB, 63);
     box_close(&b);
+    open_call(&b, TD_CHIP_P2_ABSORB, RAM, RAM + 96, 946, 0);
+    expect_trap(&b, RV32_STOP_CALL_COUNT, 946);
+    open_call(&b, TD_CHIP_P2_ABSORB, RAM, RAM + 96, 0xFFFFFFFF, 0);
+    expect_trap(&b, RV32_STOP_CALL_COUNT, 0xFFFFFFFF);
 }
 
 Test(rv32_calls, pointers_of_every_operand)
@@ -379,11 +316,10 @@ Test(rv32_calls, pointers_of_every_operand)
         uint32_t words[4]; /* of the operands in a0..a3; 0: not a pointer */
         bool writes[4];
     } ROWS[] = {
-        {TD_CHIP_HALT, {9}, {false}},           {TD_CHIP_P2_ABSORB, {24, 30}, {true}},
-        {TD_CHIP_P2_PATH, {9, 18}, {true}},     {TD_CHIP_U256_MULMOD, {8, 8, 8, 8}, {true}},
-        {TD_CHIP_KECCAKF, {50}, {true}},        {TD_CHIP_SECP_ADD, {16, 16}, {true}},
-        {TD_CHIP_SECP_DOUBLE, {16}, {true}},    {TD_CHIP_EXT_DOT, {5, 10, 10}, {true}},
-        {TD_CHIP_FRI_FOLD, {5, 20, 5}, {true}},
+        {TD_CHIP_HALT, {9}, {false}},        {TD_CHIP_P2_ABSORB, {24, 30}, {true}},
+        {TD_CHIP_P2_PATH, {9, 18}, {true}},  {TD_CHIP_U256_MULMOD, {8, 8, 8, 8}, {true}},
+        {TD_CHIP_KECCAKF, {50}, {true}},     {TD_CHIP_SECP_ADD, {16, 16}, {true}},
+        {TD_CHIP_SECP_DOUBLE, {16}, {true}},
     };
     for (size_t i = 0; i < sizeof ROWS / sizeof ROWS[0]; i++) {
         for (uint32_t k = 0; k < 4 && ROWS[i].words[k] != 0; k++) {
@@ -406,10 +342,8 @@ Test(rv32_calls, pointers_of_every_operand)
                     memset(b.m.ram, 0, 1024);
                 if (ROWS[i].number == TD_CHIP_P2_ABSORB)
                     b.m.x[A2] = 30;
-                if (ROWS[i].number == TD_CHIP_P2_PATH || ROWS[i].number == TD_CHIP_FRI_FOLD)
+                if (ROWS[i].number == TD_CHIP_P2_PATH)
                     b.m.x[A3] = 2;
-                if (ROWS[i].number == TD_CHIP_EXT_DOT)
-                    b.m.x[A3] = TD_EXT_MUL + 2;
                 b.m.x[A0 + k] = bad[j];
                 enum rv32_stop stop = bad[j] % 4 != 0     ? RV32_STOP_CALL_ALIGN
                                       : ROWS[i].writes[k] ? RV32_STOP_CALL_STORE

@@ -76,7 +76,7 @@ Test(rv32_guest, calls_give_what_functions_give)
         enum rv32_stop stop = rv32_run(&i.m, RV32_CLK_END);
         cr_assert_eq(stop, RV32_STOP_HALT, "%s", rv32_stop_text(stop));
         cr_expect_arr_eq(i.m.output, want.e, sizeof want.e, "round %u", round);
-        cr_expect_eq(i.m.calls[TD_CHIP_FRI_FOLD], 3);
+        cr_expect_gt(i.m.calls[TD_CHIP_P2_PATH], 0);
         image_close(&i);
     }
 }

@@ -71,7 +71,7 @@ Test(rv32_program, fields_that_must_be_right)
         {SEGMENT(0) + 8, 4, 0, RV32_LOAD_ADDRESS},
         {SEGMENT(0) + 8, 4, RV32_RAM_BASE, RV32_LOAD_DATA},
         {SEGMENT(0) + 8, 4, RV32_RAM_BASE - 8, RV32_LOAD_ADDRESS}, /* reaches over the border */
-        {SEGMENT(0) + 8, 4, 0x10000000, RV32_LOAD_ADDRESS},
+        {SEGMENT(0) + 8, 4, RV32_INPUT_BASE - 8, RV32_LOAD_ADDRESS},
         {SEGMENT(0) + 8, 4, RV32_INPUT_BASE, RV32_LOAD_ADDRESS},
         {SEGMENT(0) + 8, 4, 0xFFFFFFF8, RV32_LOAD_ADDRESS},
         {SEGMENT(0) + 8, 4, BOX_DATA, RV32_LOAD_OVERLAP},

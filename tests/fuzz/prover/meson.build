@@ -5,4 +5,6 @@ if get_option('fuzz')
       '../../prover/mutate.c', dependencies: prover_test, include_directories: root,
       link_args: fuzz_link_args)
   endforeach
+  executable('fuzz_prover_segment', 'fuzz_segment.c', dependencies: prover_test,
+    include_directories: root, link_args: fuzz_link_args)
 endif

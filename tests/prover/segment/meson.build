@@ -1,9 +1,15 @@
+segment_bed = declare_dependency(dependencies: prover_test,
+  link_with: static_library('segment_bed', 'bed.c', rv32_random_src, dependencies: prover_test,
+    build_by_default: false))
+foreach unit : ['chain', 'encoding', 'planner']
+  test('prover_' + unit,
+    executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: [segment_bed, criterion]),
+    suite: ['unit', 'prover'], env: test_env, timeout: 300)
+endforeach
 if guest_images.has_key('hello-guest')
-  foreach unit, libraries : {'riscv': prover_tests, 'program': [node_prove, criterion]}
-    test('prover_' + unit,
-      executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: libraries),
-      depends: [guest_images['hello-guest-soft'], guest_images['hello-guest']], suite: ['unit', 'prover'], env: guest_env, timeout: 300)
-  endforeach
+  test('prover_program',
+    executable('test_prover_program', 'test_program.c', dependencies: [node_prove, criterion]),
+    depends: guest_images['hello-guest-soft'], suite: ['unit', 'prover'], env: guest_env, timeout: 300)
 endif
 
 # `make shapes`: the catalogue from a corpus, and what it gives.

@@ -1,5 +1,5 @@
-/* Plans runs with the catalogue and prints their segments, cells and padding at each budget, and the
- * planner's speed.  It takes the arguments of choose_shapes; weights are ignored. */
+/* Plans runs with the catalogue and prints their segments, cells and padding at each budget, and
+ * the planner's speed.  It takes the arguments of choose_shapes; weights are ignored. */
 #define _POSIX_C_SOURCE 200809L
 #include <time.h>
 
@@ -8,7 +8,7 @@
 #include "prover/segment/planner.h"
 #include "tests/prover/segment/files.h"
 
-static const uint32_t BUDGETS_GIB[] = {3, 4, 6, 10};
+static const uint32_t BUDGETS_GIB[] = {3, 4, 6, 8, 10};
 #define BUDGET_COUNT (sizeof BUDGETS_GIB / sizeof BUDGETS_GIB[0])
 
 struct plan {
@@ -26,7 +26,8 @@ static struct plan plan_of(const struct prv_riscv *riscv, const struct rv32_prog
     struct plan plan = {0};
 
     enum td_error err = prv_planner_new(&planner, &riscv->machine, program, input, &options);
-    while (err == TD_OK && !planned.halted && (err = prv_planner_next(planner, &planned)) == TD_OK) {
+    while (err == TD_OK && !planned.halted &&
+           (err = prv_planner_next(planner, &planned)) == TD_OK) {
         plan.segments++;
         plan.cycles += (double)planned.cycles;
         plan.cells += (double)planned.cells;
@@ -53,7 +54,8 @@ int main(int argc, char **argv)
         files_fail("the machine", "no memory");
     prv_riscv_init(&riscv, &scratch, &keep);
     files_read_program(&program, argv[1]);
-    puts("run; at 3, 4, 6 and 10 GiB: segments, M cells, padding; at 10 GiB: M cycles, KiB a segment, "
+    puts("run; at 3, 4, 6, 8 and 10 GiB: segments, M cells, padding; at 10 GiB: M cycles, KiB a "
+         "segment, "
          "M cycles/s");
     for (int i = 2; i < argc; i++) {
         const char *colon = strchr(argv[i], ':'), *path = colon != NULL ? colon + 1 : argv[i];

@@ -55,6 +55,44 @@ Test(prover_program, a_program_that_traps_is_not_proven, .init = load_image, .fi
     node_prover_free(&p);
 }
 
+Test(prover_program, a_damaged_segment_is_not_proven, .init = load_image, .fini = drop_image)
+{
+    struct node_prover p;
+    struct node_proof proof;
+    struct prv_planner *planner;
+    struct prv_planned planned;
+    char text[NODE_PROVER_TEXT_BYTES];
+    uint32_t input[2] = {4, 7};
+    cr_assert_eq(node_prover_init(&p, td_bytes_of(elf, elf_bytes), prv_set_get(PRV_SET_BASE), 0,
+                                  PRV_BUDGET_BYTES_MIN, text),
+                 TD_OK, "%s", text);
+    cr_assert_eq(
+        node_prover_plan(&planner, &p, td_bytes_of(input, sizeof input), p.memory_bytes, text),
+        TD_OK);
+    cr_assert_eq(node_prover_plan_next(planner, &planned, text), TD_OK);
+    uint8_t *bytes = malloc(planned.bytes.len);
+    memcpy(bytes, planned.bytes.ptr, planned.bytes.len);
+
+    cr_expect_eq(node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len - 1),
+                                           NULL, text),
+                 TD_E_MALFORMED);
+    cr_expect_not_null(strstr(text, "truncated"), "%s", text);
+    bytes[42]++; /* 2^16 clocks more than there are before the halt */
+    cr_expect_eq(
+        node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL, text),
+        TD_E_MALFORMED);
+    cr_expect_not_null(strstr(text, "not a segment of this program"), "%s", text);
+    bytes[42]--;
+    p.memory_bytes = (uint64_t)200 << 20; /* a worker with less than the planner reckoned with */
+    cr_expect_eq(
+        node_prover_prove_segment(&proof, &p, td_bytes_of(bytes, planned.bytes.len), NULL, text),
+        TD_E_NOMEM);
+    cr_expect_not_null(strstr(text, "prover.mem_limit"), "%s", text);
+    free(bytes);
+    prv_planner_free(planner);
+    node_prover_free(&p);
+}
+
 Test(prover_program, what_is_no_image_is_refused)
 {
     struct node_prover p;
