@@ -5,9 +5,11 @@
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
@@ -33,6 +35,19 @@ static json_t *expected;
 static struct td_arena arena;
 static struct opened old; /* n0's */
 
+extern char **environ;
+
+/* Does `program flags a [b]` exit with 0? */
+static bool succeeds(const char *program, const char *flags, const char *a, const char *b)
+{
+    const char *const words[] = {program, flags, a, b, NULL};
+    pid_t child;
+    int status;
+    return posix_spawnp(&child, program, NULL, NULL, (char *const *)(uintptr_t)words, environ) ==
+               0 &&
+           waitpid(child, &status, 0) == child && status == 0;
+}
+
 static void open_chain(struct opened *o, const char *path, bool create, const char *archive)
 {
     struct store_error why;
@@ -54,13 +69,13 @@ static void close_chain(struct opened *o)
     store_chain_close(o->writer);
 }
 
-static void unpack(const char *command)
+static void unpack(const char *file)
 {
     struct node_genesis_error why;
     snprintf(folder, sizeof folder, "/tmp/compat-XXXXXX");
     cr_assert_not_null(mkdtemp(folder));
     cr_assert_eq(chdir(folder), 0);
-    cr_assert_eq(system(command), 0);
+    cr_assert(succeeds("tar", "-xJf", file, NULL));
     cr_assert_eq(node_genesis_load(&genesis, "testnet/n0/genesis.json", &why), TD_OK, "%s",
                  why.text);
     cr_assert_eq(td_mem_arena_new(&arena, (size_t)1 << 30), TD_OK);
@@ -69,7 +84,7 @@ static void unpack(const char *command)
 
 static void unpack_network(void)
 {
-    unpack("tar -xJf '" TD_FIXTURES "/network/network.tar.xz'");
+    unpack(TD_FIXTURES "/network/network.tar.xz");
     expected = json_load_file(TD_FIXTURES "/network/expected.json", 0, NULL);
     cr_assert_not_null(expected);
 }
@@ -77,18 +92,16 @@ static void unpack_network(void)
 /* Without expected.json: its database says what blocks come to. */
 static void unpack_without_l1(void)
 {
-    unpack("tar -xJf '" TD_FIXTURES "/without-l1/network.tar.xz'");
+    unpack(TD_FIXTURES "/without-l1/network.tar.xz");
 }
 
 static void clean(void)
 {
-    char command[96];
     close_chain(&old);
     td_mem_arena_free(&arena);
     node_genesis_free(&genesis);
     json_decref(expected);
-    snprintf(command, sizeof command, "rm -r %s", folder);
-    cr_assert_eq(system(command), 0);
+    cr_assert(succeeds("rm", "-r", folder, NULL));
 }
 
 TestSuite(release_0_1, .init = unpack_network, .fini = clean);
@@ -176,7 +189,7 @@ Test(release_0_1, every_database_opens_whole_with_the_states_it_kept)
         if (i > 0)
             open_chain(o, path, false, NULL);
         cr_expect_eq(store_chain_check(o->reader, NULL, NULL, &why), TD_OK, "%s", why.text);
-        strcat(path, ".past");
+        snprintf(path, sizeof path, "testnet/n%u/data/chain.db.past", i);
         cr_assert_eq(node_chain_load_past(o->chain, path), TD_OK, "%s", path);
         cr_assert_eq(node_chain_point_at(o->chain, head() - 10u, &point), TD_OK);
         exec_cursor_commit(&commitment, &point.cursor);
@@ -194,7 +207,7 @@ Test(release_0_1, replay_from_genesis_gives_the_same_rows_and_batch_files)
     cr_assert_geq(node_chain_executed(old.chain), head());
     replay(&fresh);
     close_chain(&fresh);
-    cr_expect_eq(system("diff -r l1/batches " ARCHIVE "/batches"), 0);
+    cr_expect(succeeds("diff", "-r", "l1/batches", ARCHIVE "/batches"));
     const size_t count = json_array_size(json_object_get(expected, "batches"));
     cr_assert_geq(count, 3);
     for (size_t i = 0; i < count; i++) {

@@ -1,8 +1,9 @@
 /* node/chain in protocol version 2, and across the raise to it.
  * Method: execute blocks, open the store again, read files back; runs out of the archive must end
  * where the chain does.  Where there is a guest image every block also runs in it (paranoid). */
-#define _POSIX_C_SOURCE 200809L
+#define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
 #include <criterion/criterion.h>
+#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,12 +32,16 @@ static void begin(uint32_t version)
     bed_init(&bed, LEAVES);
 }
 
+static int remove_one(const char *path, const struct stat *about, int flag, struct FTW *ftw)
+{
+    (void)about, (void)flag, (void)ftw;
+    return remove(path);
+}
+
 static void end(void)
 {
-    char command[96];
     bed_free(&bed);
-    snprintf(command, sizeof command, "rm -r %s", folder);
-    cr_assert_eq(system(command), 0);
+    cr_assert_eq(nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
 TestSuite(node_chain_version, .fini = end);
