@@ -25,6 +25,7 @@ struct fetch_job {
     uint64_t height;
     uint32_t parts, header_parts, taken;
     uint8_t *have; /* RESUME: [parts] */
+    bool newer;    /* a head in the format of a later protocol version */
     char why[200];
 };
 
@@ -86,7 +87,11 @@ static void take_head(struct fetch_job *q)
     struct td_reader named, r;
     td_reader_init(&named, q->frame + 1, sizeof(uint64_t));
     td_reader_init(&r, q->bytes.ptr, q->bytes.len);
-    (void)td_get_u8(&r);
+    q->newer = td_get_u8(&r) > NODE_SNAPSHOT_VERSION;
+    if (q->newer) {
+        q->verdict = NODE_SNAPSHOT_BAD;
+        return;
+    }
     uint64_t height = td_get_u64(&r);
     if (height != td_get_u64(&named)) {
         q->verdict = NODE_SNAPSHOT_BAD;
@@ -624,6 +629,10 @@ static void fetch_done(struct node_job *job)
         }
     } else if (q->verdict == NODE_SNAPSHOT_OK) {
         begin_parts(n, q);
+    } else if (q->newer) { /* [P-16.5] no lie, and no proof either: block sync will tell */
+        f->lacks[q->peer] = q->serial;
+        TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot",
+               "a peer offers a snapshot that needs a newer release", TD_LOG_U64("peer", q->peer));
     } else if (q->what == WORK_HEAD && q->verdict == NODE_SNAPSHOT_BAD) {
         blame(n, q->peer, q->serial, q->why); /* and the next best is looked at */
     } else if (q->what == WORK_HEAD) {

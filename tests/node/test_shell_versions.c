@@ -1,10 +1,10 @@
 /* Whole nodes across the activation of protocol version 2, and how their leaders fill its blocks.
  * [P-16, P-17] */
 #include <criterion/criterion.h>
-#include <stdlib.h>
+#include <stdio.h>
 
 #include "executor/block/costs.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/snapshot.h"
 #include "tests/node/shell_bed.h"
 
 #define BATCH 8u
@@ -88,9 +88,11 @@ Test(shell_versions, validators_become_ready_one_by_one_and_all_follow_the_raise
     cr_expect_eq(status(0).upgrade, NODE_UPGRADE_READY);
     cr_expect_eq(status(3).upgrade, NODE_UPGRADE_UNSET);
 
-    shell_bed_stop(&bed, 2);
     bed.node[2].version_2_height = 1;
-    shell_bed_start(&bed, 2);
+    for (uint32_t i = 3; i-- > 0;) { /* a restart also ends the wait after a lost raise */
+        shell_bed_stop(&bed, i);
+        shell_bed_start(&bed, i);
+    }
     SHELL_BED_UNTIL(&bed, 120, version_at(3, shell_bed_head(&bed, 3)) == 2);
     cr_expect_eq(status(3).upgrade, NODE_UPGRADE_NONE);
 
@@ -132,6 +134,47 @@ Test(shell_versions, the_pool_changes_its_caps_at_the_raise_and_keeps_them, .fin
     cr_expect_eq(shell_bed_send(&bed, 0, &big), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, 60, status(0).txs_executed == 1);
     cr_expect_eq(bed.errors, 0);
+}
+
+/* The file is entries of part 4, length 4 and the bytes; part 0 begins with its version. */
+static void raise_snapshot_version(const char *path)
+{
+    uint8_t entry[8];
+    FILE *f = fopen(path, "r+b");
+    cr_assert_not_null(f);
+    for (long at = 8; fseek(f, at, SEEK_SET) == 0 && fread(entry, 8, 1, f) == 1;) {
+        struct td_reader r;
+        td_reader_init(&r, entry, sizeof entry);
+        if (td_get_u32(&r) == 0) {
+            cr_assert_eq(fseek(f, at + 8, SEEK_SET), 0);
+            fputc(NODE_SNAPSHOT_VERSION + 1, f);
+        }
+        at += 8 + (long)td_get_u32(&r);
+    }
+    cr_assert_eq(fclose(f), 0);
+}
+
+/* [P-16.5] */
+Test(shell_versions, a_snapshot_of_an_unknown_version_costs_its_sender_nothing, .fini = tear_down)
+{
+    char path[PATH_MAX];
+    struct p2p_peer_info peer;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 10, .batch_blocks = BATCH});
+    bed.snapshot_blocks = 32;
+    shell_bed_start(&bed, 0);
+    struct shell_snapshots *served = bed.node[0].shell->snapshots;
+    SHELL_BED_UNTIL(&bed, 60, served->file_height[0] >= 96 && !served->busy);
+    served->blocks = UINT64_MAX; /* no other is made */
+    shell_snapshot_path(bed.node[0].shell, path, "", served->file_height[0]);
+    raise_snapshot_version(path);
+
+    shell_bed_start(&bed, 1);
+    struct node_shell *s = bed.node[1].shell;
+    SHELL_BED_UNTIL(&bed, 60, s->snapshots->fetch.lacks[0] != 0);
+    cr_assert(p2p_peer_info(s->net, 0, &peer));
+    cr_expect_eq(peer.score, 100);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 96);
 }
 
 /* ---- filling blocks */

@@ -281,6 +281,9 @@ static void proposal(struct script *s)
     case 8:
         h->proposer = (uint16_t)(c & 7u) == f.view.signer ? 9u : (uint16_t)(c & 7u);
         break;
+    case 9:
+        bft_header_set_version(h, 1u + c % 4u);
+        break;
     case 7:
         if (net_final(&f.net, h->att_height + 1u + c % 4u)) {
             cert = net_attest_cert(&f.net, h->att_height + 1u + c % 4u, c);
@@ -627,6 +630,8 @@ static void small_event(struct script *s, uint8_t op)
         ev.kind = BFT_EV_L1_HEAD;
         ev.u.l1.number = a;
         step(&ev);
+        if (a >= 128u)
+            step(&(struct bft_event){.kind = BFT_EV_READY, .u.ready = {a % 4u, a % 64u}});
         break;
     default:
         f.skew_ms = (uint64_t)a << (a & 15u);
