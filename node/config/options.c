@@ -66,6 +66,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "free disk under which the node is not ready"),
     INTEGER(STORAGE_SNAPSHOT_BLOCKS, "storage", "snapshot_blocks", "1024", 0, 1000000000,
             "blocks between snapshots for new nodes; 0: none"),
+    /* Address space, 64 GiB by default: memory is touched only where leaves are. */
+    INTEGER(STORAGE_STATE_LEAVES, "storage", "state_leaves", "268435456", 1024, INT64_C(1) << 30,
+            "accounts and slots the state can hold; about 400 bytes of memory each in use"),
 
     CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off", "what proves"),
     OPTION(PROVER_DEVICES, "prover", "devices", INTEGER, true, "0", NULL, 0, 255, "GPUs used"),

@@ -14,8 +14,6 @@
 
 #define RPC_THREADS_MAX 4u
 #define STATIC_PEERS_MAX 1024u
-/* Address space of the state tree: about 190 bytes a leaf, touched only where leaves are. */
-#define STATE_LEAVES (1u << 24)
 
 bool run_socket(const char *text, char host[P2P_HOST_BYTES_MAX + 1u], uint16_t *port)
 {
@@ -147,7 +145,7 @@ static int start_shell(struct run *r, FILE *err)
         .create = true,
         .min_free_bytes = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_MIN_FREE_BYTES),
         .sync_normal = node_config_number(c, NODE_OPT_STORAGE_SYNCHRONOUS) != 0,
-        .leaves = STATE_LEAVES,
+        .leaves = (uint32_t)node_config_number(c, NODE_OPT_STORAGE_STATE_LEAVES),
         .idle_wait_ns = node_config_number(c, NODE_OPT_MEMPOOL_IDLE_WAIT),
         .snapshot_blocks = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS),
         .l1 = r->o.l1,

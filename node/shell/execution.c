@@ -110,7 +110,7 @@ static void cannot_execute(struct node_shell *s, enum td_error err)
         shell_no_memory(s);
     else if (err == TD_E_LIMIT)
         shell_stop(s, NODE_EXIT_CONFIG, NODE_T_STATE_FULL, "the state exceeds what this node holds",
-                   "a version with more room for it is needed");
+                   "raise storage.state_leaves, then start again");
     else
         shell_stop(s, NODE_EXIT_DIVERGENCE, NODE_T_EXECUTE, "a final block cannot be executed here",
                    "keep the data folder and report it (`tandem db check` first)");
