@@ -116,6 +116,7 @@ PLANTED = {
     "form_in_code": ("citations", "consensus/bad.c", "/* [P-x.y] */\n"),
     "unknown_in_prose": ("citations", "docs/bad.md", "# Bad\n\nBy [P-1.1].\n"),
     "duplicate_section": ("citations", "docs/protocol.md", "# P\n\n[P-4.2] One.\n\n- **[P-4.2]** Two.\n"),
+    "section_in_both_files": ("citations", "docs/protocol-messages.md", "# M\n\n[P-4.2] Again.\n"),
     # length
     "long_file": ("length", "consensus/bad.c", "int x;\n" * 1001),
     "long_with_false_generator": ("length", "consensus/bad.c",

@@ -1,11 +1,11 @@
-"""Every citation of the protocol names a section that exists, once. docs/protocol.md defines section
+"""Every citation of the protocol names a section that exists, once. The files of SPECS define section
 [P-x.y] where that mark opens a line (after heading, list or table marks); elsewhere it cites. A
 citation may name a section, a whole chapter (P-x), several (`, ` between) or a range (` .. `)."""
 import re
 
 TITLE = "cited protocol sections exist, each defined once"
 
-SPEC = "docs/protocol.md"
+SPECS = ("docs/protocol.md", "docs/protocol-messages.md")
 CITATION = re.compile(r"\[(P-[^\]\n]*)\]")
 PLACE = re.compile(r"P-(\d+(?:\.\d+)?)$")
 DEFINITION = re.compile(r"^(?:#+[ ]|[-*][ ]|\|[ ]?)?[ ]*\**\[P-(\d+\.\d+)\]", re.M)
@@ -15,15 +15,17 @@ NOT_CITING = ("tools/lint/", "tests/lint/")
 FORM = "P-x.y"
 
 
-def _definitions(text, faults):
-    lines = {}
-    for match in DEFINITION.finditer(text):
-        line = text.count("\n", 0, match.start()) + 1
-        if match[1] in lines:
-            faults.append(f"{SPEC}:{line}: [P-{match[1]}] is already defined in line {lines[match[1]]}")
-        else:
-            lines[match[1]] = line
-    return set(lines)
+def _definitions(tree, faults):
+    places = {}
+    for spec in SPECS:
+        text = tree.text(spec) if spec in tree.paths else ""
+        for match in DEFINITION.finditer(text):
+            line = text.count("\n", 0, match.start()) + 1
+            if match[1] in places:
+                faults.append(f"{spec}:{line}: [P-{match[1]}] is already defined at {places[match[1]]}")
+            else:
+                places[match[1]] = f"{spec}:{line}"
+    return set(places)
 
 
 def _fault(cited, known):
@@ -32,13 +34,13 @@ def _fault(cited, known):
         if not number:
             return f"[{cited}] is not of the form [{FORM}]"
         if number[1] not in known:
-            return f"{place} is not in {SPEC}"
+            return f"{place} is not in {' or '.join(SPECS)}"
     return None
 
 
 def check(tree):
     faults = []
-    sections = _definitions(tree.text(SPEC), faults) if SPEC in tree.paths else set()
+    sections = _definitions(tree, faults)
     known = sections | {section.split(".")[0] for section in sections}
     for path in tree.text_files():
         if path.startswith(NOT_CITING):
