@@ -32,7 +32,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
-	npm-dapps lint-new keys keys-recompute workloads real-job large upgrade throughput
+	npm-dapps lint-new keys keys-recompute worst-cases workloads real-job large upgrade throughput
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -137,6 +137,10 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 		-Db_sanitize=address,undefined -Db_lundef=false -Dvectors=$(VECTORS)
 	@ninja -C build-fuzz -j $(JOBS)
 	@tools/fuzz.sh build-fuzz $(FUZZ_RUNS)
+
+worst-cases: deps ## each meter of version 2 at its worst, in the guest
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) worst-cases
 
 mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: none is accepted
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

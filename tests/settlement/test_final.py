@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""The main job of the prover, as one does it by hand: a block of five transfers, executed, proven three times over, and
+"""The main job of the prover, as one does it by hand: a block of five transfers, executed, proven down to the final proof, and
 accepted by the contract on a local L1.  Usage: test_final.py TANDEM NODE_MODULES"""
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -51,6 +52,7 @@ class Final(unittest.TestCase):
         gas = [int(line.split()[-2]) for line in said.splitlines() if line.endswith(" gas")]
         self.assertEqual(len(gas), 4)
         self.assertLess(max(gas), 1 << 24, "above L1's cap")
+        self.assertLessEqual(sum(gas), 10_600_000)
 
     def check_changed(self, verifier, post):
         """One bit of the statement: refused here, and by the contract when it is sent all the same."""
@@ -80,14 +82,14 @@ class Final(unittest.TestCase):
     def test_two_blocks_become_one_proof(self):
         (self.path / "data").mkdir()
         runs = write_runs(TANDEM, self.path / "run", 2)
-        self.prover("batch", *runs)
+        last = re.search(r"prover get (\d+)", self.prover("batch", *runs).stdout)[1]
         worker = subprocess.Popen([TANDEM, "prover", "work", "--home", self.path])
         try:
             until("the last job is done", lambda: "done" in self.prover("list").stdout.splitlines()[-1], 1200)
         finally:
             worker.terminate()
             worker.wait(60)
-        self.prover("get", "5", "--out", self.path / "proof")
+        self.prover("get", last, "--out", self.path / "proof")
         self.check_accepted(self.prover("verify", self.path / "proof", *self.verifier()[1]).stdout)
 
 

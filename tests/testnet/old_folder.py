@@ -36,10 +36,9 @@ def calldata(signature, *words):
 
 
 def answering(signature, answer, otherwise):
-    """Code that returns eight words: the first is `answer` for that function and `otherwise` for any other."""
+    """Code that returns `answer` to that function; to any other `otherwise`, or eight words of zeros for None."""
     def returning(word):
         return f"7f{word:064x}5f526020"
-    # selector == signature's ? one word : `otherwise` as one word, or eight words of zeros for None
     other = returning(otherwise) if otherwise is not None else "610100"
     jump = 14 + len(other) // 2 + 2
     return f"0x5f3560e01c63{calldata(signature)[2:]}1460{jump:02x}57{other}5ff35b{returning(answer)}5ff3"
@@ -141,7 +140,8 @@ class OldFolder(unittest.TestCase):
         """With a verifier in entry 2 that calls everything proven."""
         said = self.upgrade()
         self.assertEqual(said["next"], "activate", "version 2 is committed, not finalized")
-        self.l1("anvil_setCode", said["verifier"], answering("programHash()", self.read(said["verifier"], "programHash()"), 1))
+        key = self.read(said["verifier"], "programHash()")
+        self.l1("anvil_setCode", said["verifier"], answering("programHash()", key, 1))
         self.send(GOVERNOR, CHAIN, calldata(f"prove({BATCH})") + first["data"][2:])
         self.l1("evm_increaseTime", 10)
         until("it is finalized", lambda: self.command("status")["finalized"] > int(first["topics"][1], 16), PATIENCE_S)

@@ -86,7 +86,7 @@ class Upgrade:
             stop(self.network.pids("services")[SETTLE + node])
             self.restart(node)
             self.spawn(f"settle{node}", "settle", "--home", self.network.home(node))
-            check(self.protocol(node)["version"] == 1, f"n{node} runs the new release on version 1, and takes transfers")
+            check(self.protocol(node)["version"] == 1, f"n{node} runs the new release on version 1")
 
     def activate(self) -> int:
         """Returns the height of a block of version 2."""
@@ -105,7 +105,7 @@ class Upgrade:
         check(int(receipt["gasUsed"], 16) == 21000, "version 2 is active: a transfer uses 21,000 gas")
         height = int(receipt["blockNumber"], 16)
         until("its batch on L1", lambda: self.network.reached("committed") >= height, PATIENCE_S)
-        check(self.l1_upgrade()["next"] == "activate", "version 1 stays usable while no batch of version 2 is finalized")
+        check(self.l1_upgrade()["next"] == "activate", "version 1 stays usable until version 2 is finalized")
         return height
 
     def replay(self) -> None:
