@@ -1,12 +1,13 @@
 // Sends a transaction that succeeds with exactly 2^24 gas, then transfers that fill one block to its last gas.
-// Usage: node large.mjs RPC_URL.  Prints {"transaction": its hash, "block": the number of the full one}.
+// Usage: node large.mjs RPC_URL [--light].  Prints {"transaction": its hash, "block": the number of the full one}.
 import { concat, toHex } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
 import { CHAIN_ID, KEYS, rpc, until } from "./common.mjs";
 
-const [url] = process.argv.slice(2);
+const [url, light] = process.argv.slice(2);
 const account = privateKeyToAccount(KEYS[0]);
 const [TX_GAS, TRANSFER_GAS, TRIES, PATIENCE_MS] = [2 ** 24, 21_000, 3, 120_000];
+const LIGHT_WORDS = 89_000; // 15.7 M gas of memory
 let nonce = Number(await rpc(url, "eth_getTransactionCount", [account.address, "pending"]));
 
 const sign = (tx) =>
@@ -19,11 +20,12 @@ async function land(raws) {
   return until("a receipt", () => rpc(url, "eth_getTransactionReceipt", [hashes[0]]), PATIENCE_MS);
 }
 
-// A contract whose call uses `gas`: PUSH3 n; n rounds of JUMPDEST PUSH1 1 SWAP1 SUB DUP1 PUSH1 4 JUMPI, 26 gas each;
-// a JUMPDEST for each gas that remains.
-async function burner(gas) {
-  const rest = gas - TRANSFER_GAS - 3;
-  const code = concat(["0x62", toHex(Math.floor(rest / 26), { size: 3 }), `0x5b6001900380600457${"5b".repeat(rest % 26)}`]);
+// A contract whose call uses `gas`.  PUSH0 PUSH3 MSTORE pay for `words` of memory.  PUSH3 n, and n rounds of
+// JUMPDEST PUSH1 1 SWAP1 SUB DUP1 PUSH1 10 JUMPI take 26 gas each; then comes a JUMPDEST for each gas that remains.
+async function burner(gas, words = 1) {
+  const rest = gas - TRANSFER_GAS - 11 - 3 * words - Math.floor(words ** 2 / 512);
+  const [offset, rounds] = [32 * (words - 1), Math.floor(rest / 26)].map((n) => toHex(n, { size: 3 }));
+  const code = concat(["0x5f62", offset, "0x5262", rounds, `0x5b6001900380600a57${"5b".repeat(rest % 26)}`]);
   const data = concat(["0x60", toHex(code.length / 2 - 1, { size: 1 }), "0x8060095f395ff3", code]);
   return (await land([await sign({ data, gas: 200_000n })])).contractAddress;
 }
@@ -43,5 +45,5 @@ async function fullBlock() {
   throw new Error(`no leader took them all at once, in ${TRIES} tries`);
 }
 
-const { transactionHash } = await land([await sign({ to: await burner(TX_GAS), gas: BigInt(TX_GAS) })]);
+const { transactionHash } = await land([await sign({ to: await burner(TX_GAS, light ? LIGHT_WORDS : 1), gas: BigInt(TX_GAS) })]);
 console.log(JSON.stringify({ transaction: transactionHash, block: await fullBlock() }));

@@ -17,12 +17,14 @@ def main() -> None:
     parser.add_argument("tandem", type=pathlib.Path)
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("--no-proof", action="store_true")
+    parser.add_argument("--light", action="store_true",
+                        help="the transaction spends most of its gas on memory, not in a loop: far less to prove")
     options = parser.parse_args()
     network = Network(options.tandem, options.folder)
-    journal = Journal(network)
+    journal, light = Journal(network), ["--light"] if options.light else []
     with network.up(*(["--prover", "off"] if options.no_proof else [])):
         if "block" not in journal.facts:
-            journal.note(**json.loads(run("node", WALLETS / "large.mjs", network.url())))
+            journal.note(**json.loads(run("node", WALLETS / "large.mjs", network.url(), *light)))
         receipt = ask(network.url(), "eth_getTransactionReceipt", journal.facts["transaction"])
         block = network.block(journal.facts["block"])
         gas = int(receipt["gasUsed"], 16), int(block["gasUsed"], 16)

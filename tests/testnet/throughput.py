@@ -17,9 +17,12 @@ from waiting import until  # noqa: E402
 
 
 def transfers(network: Network, rate: int, seconds: int) -> tuple[float, int]:
-    words = [network.tandem, "testnet", "load", "--dir", network.dir, "--tps", rate, "--seconds", seconds + 10]
+    """Among as many accounts as there are transfers in a second, so that each one publishes data."""
+    words: list[object] = [network.tandem, "testnet", "load", "--dir", network.dir, "--accounts", rate]
+    run(*words, "--tps", 10, "--seconds", 1)  # funds them
+    words += ["--tps", rate, "--seconds", seconds + 10]
     with subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL) as load:
-        time.sleep(2)  # for the first ones to reach a block
+        time.sleep(5)  # for it to read nonces, and for the first transfers to reach a block
         first, began = network.height(), time.monotonic()
         time.sleep(seconds)
         last, elapsed = network.height(), time.monotonic() - began
