@@ -31,7 +31,6 @@ enum prv_set_id {
 #define PRV_LOG_OPENED 14u   /* a machine has fewer than 2^14 columns */
 #define PRV_LOG_GROUP 6u     /* columns batched by powers of one challenge: at most 2^6 */
 #define PRV_BATCHES_MAX (PRV_LOG_OPENED - PRV_LOG_GROUP + 2) /* challenges of batching */
-#define PRV_BATCHES PRV_BATCHES_MAX
 #define PRV_GROUPS_MAX (1u << (PRV_BATCHES_MAX - 2))
 #define PRV_ABSENT 0xFFu       /* "log height" of a table that is not there */
 #define PRV_LOG_DOMAIN_MAX 24u /* rows over rate: the field's two-adicity */

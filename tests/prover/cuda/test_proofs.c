@@ -5,8 +5,9 @@
 #include <stdlib.h>
 
 #include "base/host/mem.h"
-#include "prover/circuit/tables.h"
+#include "prover/circuit/keys.h"
 #include "prover/cuda/prove_internal.h"
+#include "prover/segment/catalogue.h"
 #include "tests/prover/cuda/emulator.h"
 #include "tests/prover/cuda/twins.h"
 #include "tests/prover/victim.h"
@@ -63,7 +64,8 @@ static void expect_sample(struct sample *s, enum prv_set_id id)
 Test(gpu_proofs, small_machines_under_each_set)
 {
     struct sample s;
-    for (enum prv_set_id id = PRV_SET_BASE; id <= PRV_SET_FINAL; id++) {
+    for (uint32_t i = 0; i < PRV_SET_COUNT; i++) {
+        enum prv_set_id id = prv_set_at(i)->id;
         sample_walk(&s, id == PRV_SET_FINAL ? 7 : 11, 100);
         expect_sample(&s, id);
     }
@@ -83,7 +85,6 @@ Test(gpu_proofs, a_tall_table)
     struct prv_set set = twins_set(PRV_SET_BASE);
     struct sample s;
     struct twins t;
-    set.log_blowup = 1;
     sample_walk(&s, twins_long() ? PRV_LOG_ROWS_MAX : 13, 5000);
     twins_init(&t, &s.machine, set, s.fixed, s.main, s.publics);
     expect_same_in(&t, ample_plan(&t).least_bytes);
@@ -100,9 +101,10 @@ static struct prv_table random_table(struct td_arena *arena, uint32_t width, uin
     return (struct prv_table){log_rows, cells};
 }
 
-static void expect_random(const struct prv_machine *machine, enum prv_set_id id)
+/* heights: of the first tables, up to a 0; the others are as low as can be. */
+static void expect_random(const struct prv_machine *machine, enum prv_set_id id,
+                          const uint8_t *heights)
 {
-    static const uint8_t HEIGHTS[] = {7, 6, 8, 6, 6, 10};
     struct prv_table fixed[AIR_CHIPS_MAX], main[AIR_CHIPS_MAX];
     struct td_kb publics[AIR_PUBLIC_MAX];
     struct td_arena arena;
@@ -110,7 +112,7 @@ static void expect_random(const struct prv_machine *machine, enum prv_set_id id)
 
     cr_assert_eq(td_mem_arena_new(&arena, 64 * MIB), TD_OK);
     for (uint32_t c = 0; c < machine->chip_count; c++) {
-        uint8_t log_rows = c < sizeof HEIGHTS ? HEIGHTS[c] : PRV_LOG_ROWS_MIN;
+        uint8_t log_rows = *heights != 0 ? *heights++ : PRV_LOG_ROWS_MIN;
         fixed[c] = random_table(&arena, machine->chips[c].fixed_count, log_rows);
         main[c] = random_table(&arena, machine->chips[c].main_count, log_rows);
     }
@@ -131,11 +133,26 @@ static const struct prv_machine *circuit_machine(void)
     return &circuit.machine;
 }
 
+/* The segment machine's tables, and its last ones again. */
+static const struct prv_machine *forty_tables(void)
+{
+    static struct air_chip chips[AIR_CHIPS_MAX];
+    static struct prv_machine machine;
+    machine = run_machine()->machine;
+    for (uint32_t c = 0; c < AIR_CHIPS_MAX; c++)
+        chips[c] = machine.chips[c < machine.chip_count ? c : 2 * machine.chip_count - 1 - c];
+    machine.chips = chips;
+    machine.chip_count = AIR_CHIPS_MAX;
+    prv_machine_digest(&machine.digest, &machine);
+    return &machine;
+}
+
 Test(gpu_proofs, every_chip_on_random_cells)
 {
-    expect_random(&run_machine()->machine, PRV_SET_BASE);
-    expect_random(&run_machine()->machine, PRV_SET_TEST_RECURSION);
-    expect_random(circuit_machine(), twins_long() ? PRV_SET_FINAL : PRV_SET_TEST_FINAL);
+    static const uint8_t EIGHT[] = {13, 12, 11, 10, 8, 9, 7, 0}, THREE[] = {7, 6, 8, 0};
+    expect_random(forty_tables(), PRV_SET_BASE, EIGHT);
+    expect_random(circuit_machine(), PRV_SET_RECURSION, THREE);
+    expect_random(circuit_machine(), twins_long() ? PRV_SET_FINAL : PRV_SET_TEST_FINAL, THREE);
 }
 
 /* A program with every instruction and call.  Where a table has a second copy, all rows but 64 lie
@@ -209,7 +226,7 @@ Test(gpu_proofs, a_run_from_its_log)
     run_free(&run);
 }
 
-/* ---- memory: the table of docs/prover.md, in tenths of a GiB; 0: does not fit */
+/* ---- memory: the table of docs/gpu.md, in tenths of a GiB */
 
 static void expect_plans(const struct prv_machine *machine, enum prv_set_id id,
                          const uint8_t *log_rows, const uint64_t tenths[4])
@@ -225,22 +242,43 @@ static void expect_plans(const struct prv_machine *machine, enum prv_set_id id,
 
 Test(gpu_plan, profiles_of_8_16_and_24_gib)
 {
-    const struct prv_machine *riscv = &run_machine()->machine;
     uint8_t segment[PRV_TABLE_COUNT];
-
     cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
-    expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){16, 16, 15},
-                 (uint64_t[]){46, 64, 127, 192});
-    const uint8_t no = PRV_ABSENT; /* as `tandem prover bench` prints them */
-    const uint8_t join[] = {17, 17, 17, 17, 17, 21, 17, no, no, 17, 17,
-                            19, no, 20, 17, 19, 17, 17, 20, 17, 17};
-    const uint8_t block[] = {17, 17, 17, 17, 17, 17, 14, 18, 17, 14, 14,
-                             no, 20, 20, 17, 18, 17, 17, 20, 17, 14};
-    expect_plans(riscv, PRV_SET_BASE, block, (uint64_t[]){38, 65, 121, 121});
-    expect_plans(riscv, PRV_SET_BASE, join, (uint64_t[]){58, 65, 129, 171});
-    memset(segment, 18, sizeof segment);
+    expect_plans(circuit_machine(), PRV_SET_BASE, (uint8_t[]){19, 18, 18},
+                 (uint64_t[]){11, 22, 22, 22});
+    expect_plans(circuit_machine(), PRV_SET_RECURSION, (uint8_t[]){17, 15, 16},
+                 (uint64_t[]){8, 33, 33, 33});
+    expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){15, 14, 14},
+                 (uint64_t[]){23, 57, 100, 100});
+    for (enum prv_riscv_table t = 0; t < PRV_TABLE_COUNT; t++)
+        segment[t] = prv_fixed_log_rows(t) != PRV_ABSENT ? prv_fixed_log_rows(t)
+                     : t < PRV_TABLE_KINDS               ? 18
+                                                         : PRV_ABSENT;
     segment[PRV_TABLE_ALU] = segment[PRV_TABLE_WORD] = 21;
-    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){66, 0, 126, 184});
-    memset(segment + PRV_TABLE_ALU, 21, PRV_TABLE_COUNT - PRV_TABLE_ALU);
-    expect_plans(riscv, PRV_SET_BASE, segment, (uint64_t[]){112, 0, 130, 180});
+    expect_plans(&run_machine()->machine, PRV_SET_BASE, segment, (uint64_t[]){56, 65, 129, 151});
+}
+
+static void expect_to_fit(const struct prv_machine *machine, const struct prv_set *set,
+                          const uint8_t *log_rows, uint64_t limit_bytes)
+{
+    struct prv_key key = {.machine = machine, .set = set};
+    struct gpu_plan plan = plan_of(&key, log_rows, gpu_arena_bytes(limit_bytes));
+    cr_expect_gt(plan.bytes, 0, "set %s: %u MiB at a limit of %u", set->name,
+                 (unsigned)(plan.least_bytes >> 20), (unsigned)(limit_bytes >> 20));
+}
+
+/* So that no proof is left to the CPU for the limit that its run was planned with. */
+Test(gpu_plan, every_shape_fits_the_limit_that_admits_it)
+{
+    const struct prv_machine *riscv = &run_machine()->machine;
+    for (uint32_t i = 0; i < PRV_CATALOGUE_COUNT; i++) {
+        uint64_t bytes = prv_catalogue_bytes(riscv, PRV_CATALOGUE[i]);
+        expect_to_fit(riscv, prv_set_get(PRV_SET_BASE), PRV_CATALOGUE[i],
+                      bytes > PRV_BUDGET_BYTES_MIN ? bytes : PRV_BUDGET_BYTES_MIN);
+    }
+    struct prv_aggregation_params circuits;
+    prv_aggregation_params_init(&circuits, riscv);
+    for (uint32_t i = 0; i < PRV_LAYERS; i++)
+        expect_to_fit(circuit_machine(), circuits.sets[i], circuits.log_rows[i],
+                      PRV_BUDGET_BYTES_MIN);
 }
