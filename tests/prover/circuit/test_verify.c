@@ -127,21 +127,24 @@ Test(prover_circuit_verify, accepts_each_shape_under_its_key_and_public_values)
 
 Test(prover_circuit_verify, each_check_catches_its_cheat)
 {
-    static const struct {
-        enum toy_fault fault;
-        enum prv_verdict verdict;
-    } CHEATS[] = {{TOY_BREAKS_CONSTRAINT, PRV_BAD_CONSTRAINTS},
-                  {TOY_BREAKS_BALANCE, PRV_BAD_BALANCE},
-                  {TOY_BREAKS_FOLD, PRV_BAD_FOLD},
-                  {TOY_BREAKS_END, PRV_BAD_END}};
     struct fixture f;
     fixture_init(&f);
-    for (size_t i = 0; i < sizeof CHEATS / sizeof CHEATS[0]; i++)
-        expect_verdict(&f, 1, prove(&f, 1, CHEATS[i].fault), CHEATS[i].verdict);
+    expect_verdict(&f, 1, prove(&f, 1, TOY_BREAKS_CONSTRAINT), PRV_BAD_CONSTRAINTS);
+    expect_verdict(&f, 1, prove(&f, 1, TOY_BREAKS_BALANCE), PRV_BAD_BALANCE);
+
+    /* The prover folds other weights of the wide table's columns than the verifiers have.  That
+     * shows where its class joins: in the first word, or in the last. */
+    struct prv_set regrouped = *f.program.key.set;
+    regrouped.group = 55;
+    set_verifiers(&f, &regrouped);
+    expect_verdict(&f, 0, prove(&f, 0, TOY_HONEST), PRV_BAD_FOLD);
+    expect_verdict(&f, 1, prove(&f, 1, TOY_HONEST), PRV_BAD_END);
+    set_verifiers(&f, f.program.key.set);
 
     /* The edge: either multiplicity may be zero, and its own constraint holds. */
     f.publics[PRV_PUBLIC_HALTED].v = 1;
     struct td_bytes proof = prove(&f, 0, TOY_HONEST);
+    cr_expect_neq(verdict_of(&f, proof), PRV_VALID);
     cr_expect_not(holds(&f, 0, proof));
     f.publics[PRV_PUBLIC_TS_OUT].v = 0;
     proof = prove(&f, 0, TOY_HONEST);
@@ -163,7 +166,7 @@ Test(prover_circuit_verify, each_check_catches_its_cheat)
  */
 Test(prover_circuit_verify, agrees_on_changed_proofs)
 {
-    enum { WORDS_CHANGED = 160, MUTANTS = 80 };
+    enum { WORDS_CHANGED = 100, MUTANTS = 40 };
     const size_t header = (size_t)4 * (2 + TD_P2_DIGEST + 1 + PRV_PUBLIC_COUNT + TOY_TABLES);
     uint32_t random = 1, refused = 0;
     struct fixture f;

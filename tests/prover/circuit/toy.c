@@ -3,13 +3,12 @@
 #include "base/core/assert.h"
 #include "base/host/mem.h"
 #include "prover/air/build.h"
-#include "prover/stark/prove_internal.h"
 
 #define BUS 1u
 #define WIDE_COLUMNS 67u
 #define NO PRV_ABSENT
 
-const uint8_t TOY_SHAPES[TOY_SHAPE_COUNT][TOY_TABLES] = {{7, 6, NO, NO, 6, NO, NO, NO, NO},
+const uint8_t TOY_SHAPES[TOY_SHAPE_COUNT][TOY_TABLES] = {{7, 6, 7, NO, 6, NO, NO, NO, NO},
                                                          {7, 8, 6, 13, 12, 11, 10, 9, 7}};
 
 static void describe_program(struct air *air)
@@ -32,7 +31,7 @@ static void describe_wide(struct air *air)
     for (uint32_t i = 1; i < WIDE_COLUMNS; i++)
         air_equal("cell", air_main(air, "cell"), x_plus(row, i));
     air_zero("next row", x_mul(air_transition(air), x_sub(air_next(row), x_plus(row, 1))));
-    air_zero("last row", x_mul(air_last(air), x_minus(row, 63)));
+    air_zero("last row", x_mul(air_last(air), air_next(row)));
 }
 
 static void describe_squares(struct air *air)
@@ -107,25 +106,11 @@ static void fill_echo(const struct prv_table *table, const struct td_kb *publics
     value[1] = publics[PRV_PUBLIC_PC_OUT].v;
 }
 
-/* Every later word is honestly folded from the wrong one. */
-static bool fold_wrongly(struct prv_prover *p, uint32_t round, struct prv_ext beta)
-{
-    return PRV_CPU_STAGES.fold(p, round, prv_ext_add(beta, prv_ext_of_u32(round == 1)));
-}
-
-static bool end_wrongly(const struct prv_prover *p, struct prv_ext *out)
-{
-    const bool done = PRV_CPU_STAGES.last(p, out);
-    out[63] = prv_ext_add(out[63], prv_ext_of_u32(1));
-    return done;
-}
-
 struct td_bytes toy_prove(struct toy *toy, const struct prv_program *program, uint32_t shape,
                           const struct td_kb publics[PRV_PUBLIC_COUNT], enum toy_fault fault)
 {
     const struct prv_job job = {.arena = &toy->arena};
     struct prv_table main[TOY_TABLES];
-    struct prv_stages stages = PRV_CPU_STAGES;
     struct td_bytes proof;
 
     for (uint32_t t = 0; t < TOY_TABLES; t++) {
@@ -141,9 +126,7 @@ struct td_bytes toy_prove(struct toy *toy, const struct prv_program *program, ui
     fill_echo(&main[TOY_ECHO], publics);
     main[TOY_SQUARES + 1].columns[5] += fault == TOY_BREAKS_CONSTRAINT;
     main[TOY_ECHO].columns[5] += fault == TOY_BREAKS_BALANCE;
-    stages.fold = fault == TOY_BREAKS_FOLD ? fold_wrongly : stages.fold;
-    stages.last = fault == TOY_BREAKS_END ? end_wrongly : stages.last;
-    TD_ASSERT(prv_prove_by(&stages, NULL, &proof, program, main, publics, &job) == TD_OK);
+    TD_ASSERT(prv_prove(&proof, program, main, publics, &job) == TD_OK);
     return proof;
 }
 

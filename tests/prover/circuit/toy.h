@@ -12,17 +12,12 @@
 enum toy_table { TOY_PROGRAM, TOY_ECHO, TOY_WIDE, TOY_SQUARES, TOY_TABLES = TOY_SQUARES + 6 };
 
 #define TOY_SHAPE_COUNT 2u
-/* Three tables of two heights; all tables, of eight heights. */
+/* Four tables of two heights, the wide one among the tallest; all tables, of eight heights, the
+ * wide one lowest. */
 extern const uint8_t TOY_SHAPES[TOY_SHAPE_COUNT][TOY_TABLES];
 
 /* What the prover gets wrong. */
-enum toy_fault {
-    TOY_HONEST,
-    TOY_BREAKS_CONSTRAINT,
-    TOY_BREAKS_BALANCE,
-    TOY_BREAKS_FOLD,
-    TOY_BREAKS_END
-};
+enum toy_fault { TOY_HONEST, TOY_BREAKS_CONSTRAINT, TOY_BREAKS_BALANCE };
 
 struct toy {
     struct prv_machine machine;
