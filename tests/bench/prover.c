@@ -91,7 +91,7 @@ int main(int argc, char **argv)
 {
     static struct prv_riscv machine;
     static const enum prv_riscv_table TABLES[] = {PRV_TABLE_ALU, PRV_TABLE_MUL, PRV_TABLE_P2};
-    struct td_kb publics[PRV_PUBLIC_COUNT] = {{1}};
+    struct td_kb publics[AIR_PUBLIC_MAX] = {{1}};
     struct td_arena arena, scratch;
     struct table t = {.alpha = {{{2}, {3}, {4}, {5}, {6}}}};
 
