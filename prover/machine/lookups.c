@@ -51,7 +51,7 @@ static void count_table(const struct prv_table *main, const struct air_rows *row
             if (PRV_LOOKUPS[say->bus].weights[0] != 0)
                 count_uses(main, &PRV_LOOKUPS[say->bus], at, step,
                            used - first < step ? used - first : step);
-            at += (1u + say->length) * step;
+            at += ((size_t)1 + say->length) * step;
         }
     }
 }
@@ -69,7 +69,8 @@ bool prv_lookups_count(struct prv_riscv_trace *trace, const struct prv_riscv *ma
                                       .main = trace->main[t].columns,
                                       .publics = trace->publics};
         struct td_arena_mark mark = td_arena_mark(scratch);
-        uint32_t *said = TD_ARENA_NEW(scratch, uint32_t, air_said_count(rows.chip) * SAID_ROWS);
+        uint32_t *said =
+            TD_ARENA_NEW(scratch, uint32_t, (size_t)air_said_count(rows.chip) * SAID_ROWS);
         if (said == NULL)
             return false;
         count_table(trace->main, &rows, trace->rows[t], said);

@@ -49,9 +49,9 @@ void prv_describe_line(struct air *air)
     air_boolean("mapped", space);
     struct air_x number = say_limbs(on, x + LINE_NUMBER);
     for (enum prv_side side = SIDE_OLD; side < SIDE_COUNT; side++) {
-        for (uint32_t i = 0; i < 2 * PRV_LINE_WORDS; i++)
+        for (uint32_t i = 0; i < PRV_LINE_LIMBS; i++)
             value[i] = x[(side == SIDE_OLD ? LINE_FIRST : LINE_FINAL) + i];
-        value[2 * PRV_LINE_WORDS] = space;
+        value[PRV_LINE_LIMBS] = space;
         say_tree(negative(on), side, x_plus(number, PRV_TREE_LINES), value);
     }
     for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
@@ -99,7 +99,7 @@ void prv_describe_node(struct air *air)
 
     for (uint32_t i = 0; i < TD_P2_WIDTH; i++)
         s[i] = i < 2 * TD_P2_DIGEST ? x[NODE_CHILD + i] : air_constant(air, 0);
-    s[2 * TD_P2_DIGEST] = x_times(on, TD_P2_MEMORY_NODE);
+    s[(size_t)2 * TD_P2_DIGEST] = x_times(on, TD_P2_MEMORY_NODE);
     prv_p2_permute(on, x + NODE_CUBE, s);
     for (enum prv_side side = SIDE_OLD; side < SIDE_COUNT; side++) {
         struct air_x flag = x[NODE_SIDE + side], left = x_times(index, 2);

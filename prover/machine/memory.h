@@ -17,8 +17,8 @@ enum prv_line_column {
     LINE_SPACE,
     LINE_NUMBER /* two limbs */,
     LINE_FIRST = LINE_NUMBER + 2,
-    LINE_FINAL = LINE_FIRST + 2 * PRV_LINE_WORDS,
-    LINE_LAST = LINE_FINAL + 2 * PRV_LINE_WORDS /* time of each word's last access */,
+    LINE_FINAL = LINE_FIRST + PRV_LINE_LIMBS,
+    LINE_LAST = LINE_FINAL + PRV_LINE_LIMBS /* time of each word's last access */,
     LINE_COLUMNS = LINE_LAST + PRV_LINE_WORDS
 };
 

@@ -3,6 +3,8 @@
 #include "base/host/poseidon2_vector.h"
 #include "prover/machine/memory.h"
 
+#define ALIGNMENT_BYTES 256u /* of four arrays */
+
 /* An opened node of the level at hand. */
 struct open {
     uint32_t index;
@@ -21,7 +23,7 @@ size_t prv_opening_bytes(uint32_t line_count, uint32_t ancestors)
 {
     return line_count * (sizeof(struct open) + SIDE_COUNT * sizeof(struct td_p2_digest)) +
            ((size_t)ancestors + 2) * sizeof(struct prv_kept_row) +
-           ancestors * (SIDE_COUNT * sizeof(struct prv_node_row)) + 4 * 64;
+           ancestors * (SIDE_COUNT * sizeof(struct prv_node_row)) + ALIGNMENT_BYTES;
 }
 
 static void open_lines(struct climb *c, const struct prv_line_row *lines)
@@ -30,7 +32,8 @@ static void open_lines(struct climb *c, const struct prv_line_row *lines)
         const struct prv_line_row *line = &lines[i];
         bool changes = memcmp(line->first, line->final, sizeof line->first) != 0;
         c->open[i] = (struct open){PRV_TREE_LINES + line->number, {2 * i, 2 * i + changes}};
-        prv_line_value(&c->values[2 * i], line->first, prv_line_space(line->number));
+        prv_line_value(&c->values[c->open[i].value[SIDE_OLD]], line->first,
+                       prv_line_space(line->number));
         prv_line_value(&c->values[2 * i + 1], line->final, prv_line_space(line->number));
     }
 }

@@ -14,7 +14,7 @@ LANE_INLINE vec cube(uint32_t **to, size_t stride, vec x, uint32_t constant)
     return y;
 }
 
-static vec sum_of(const vec *s, uint32_t count, uint32_t step)
+static vec sum_of(const vec *s, uint32_t count, size_t step)
 {
     vec sum = s[0];
     for (uint32_t i = 1; i < count; i++)

@@ -91,7 +91,7 @@ uint32_t prv_table_cells(const struct prv_riscv *machine, enum prv_riscv_table t
 
 /* ---- a whole run */
 
-#define TREE_BITMAP_BYTES (2 * PRV_TREE_LINES / 8)
+#define TREE_BITMAP_BYTES ((size_t)2 * PRV_TREE_LINES / 8)
 
 struct counter {
     uint64_t *rows;

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#define TILE_STRIDE (PRV_TILE_ROWS + 16u) /* an odd number of cache lines */
-#define TASK_ROWS (16u * PRV_TILE_ROWS)   /* filled at once by a thread */
+#define TILE_STRIDE ((size_t)PRV_TILE_ROWS + 16u) /* an odd number of cache lines */
+#define TASK_ROWS (16u * PRV_TILE_ROWS)           /* filled at once by a thread */
 
 struct filling {
     uint32_t *cells;

@@ -5,11 +5,11 @@
 void prv_line_value(struct td_p2_digest *out, const uint32_t words[PRV_LINE_WORDS],
                     enum prv_space space)
 {
-    for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
+    for (size_t k = 0; k < PRV_LINE_WORDS; k++) {
         out->e[2 * k].v = words[k] & UINT16_MAX;
         out->e[2 * k + 1].v = words[k] >> 16;
     }
-    out->e[2 * PRV_LINE_WORDS].v = space;
+    out->e[PRV_LINE_LIMBS].v = space;
 }
 
 void prv_tree_hash(struct td_p2_digest *out, const struct td_p2_digest *left,
@@ -23,7 +23,7 @@ void prv_tree_hash_many(struct td_p2_digest *out, const struct td_p2_digest *chi
     const uint32_t *words = (const uint32_t *)(const void *)children;
     if (count > 0)
         td_p2_hash_nodes(td_p2_path_best(count), (uint32_t *)(void *)out, TD_P2_MEMORY_NODE, words,
-                         words + TD_P2_DIGEST, 2 * TD_P2_DIGEST, count);
+                         words + TD_P2_DIGEST, (size_t)2 * TD_P2_DIGEST, count);
 }
 
 uint32_t prv_tree_ancestors(const struct prv_line *lines, uint32_t count)

@@ -17,6 +17,7 @@
 #include "base/core/poseidon2.h"
 
 #define PRV_LINE_WORDS 4u
+#define PRV_LINE_LIMBS 8u
 #define PRV_LINE_BYTES 16u
 #define PRV_REGISTER_LINES 9u
 #define PRV_TREE_LEVELS 25u                /* of inner nodes above a line, its root included */

@@ -41,7 +41,7 @@ void forgery_cases_init(struct forgery *f, bool halts)
     random_emit(&p, ENC_LOAD(2, 28, 8, 0));
     random_emit(&p, ENC_LOAD(2, 29, 9, 0));
     random_emit(&p, ENC_ECALL);
-    while (p.count + 1 < 2 * CLOCKS)
+    while (p.count + 1 < (size_t)2 * CLOCKS)
         random_emit(&p, ENC_ADDI(31, 31, 1));
     run_emit_halt(&p, DATA);
     forgery_init(f, &p, td_bytes_of(INPUT, sizeof INPUT), CLOCKS, halts ? 2 : 1);
@@ -90,7 +90,7 @@ static uint32_t *last_of(const struct forgery *f, uint32_t address)
 /* As if nothing had touched the row's words. */
 static void leave_untouched(const struct forgery *f, uint32_t row)
 {
-    for (uint32_t i = 0; i < 2 * PRV_LINE_WORDS; i++) {
+    for (uint32_t i = 0; i < PRV_LINE_LIMBS; i++) {
         *line_cell(f, LINE_FINAL + i, row) = *line_cell(f, LINE_FIRST + i, row);
         *line_cell(f, LINE_LAST + i / 2, row) = 0;
     }
@@ -238,7 +238,7 @@ static void line_twice_from_kept(struct forgery *f, uint32_t variant)
     line_twice(f, variant);
     uint32_t row = add_kept(f, index_of(CELL));
     *forgery_cell(f, PRV_TABLE_KEPT, KEPT_ON, row) = MINUS_ONE;
-    *forgery_cell(f, PRV_TABLE_KEPT, KEPT_VALUE + 2 * PRV_LINE_WORDS, row) = SPACE_MEMORY;
+    *forgery_cell(f, PRV_TABLE_KEPT, KEPT_VALUE + PRV_LINE_LIMBS, row) = SPACE_MEMORY;
 }
 
 /* The second row hangs under the input root, so deep that its index is the first's modulo p. */
@@ -259,7 +259,7 @@ static void wrapped_index(struct forgery *f, uint32_t variant)
     forgery_clear_row(f, PRV_TABLE_KEPT, forgery_kept_at(f, (uint32_t)above->index));
     *above = (struct forgery_leaf){.index = deep};
     for (uint32_t side = SIDE_OLD; side < SIDE_COUNT; side++)
-        above->value[side].e[2 * PRV_LINE_WORDS].v = SPACE_MEMORY;
+        above->value[side].e[PRV_LINE_LIMBS].v = SPACE_MEMORY;
     forgery_hash(f);
     TD_ASSERT(memcmp(f->publics + PRV_PUBLIC_LOW_IN, f->honest.publics + PRV_PUBLIC_LOW_IN,
                      sizeof(struct td_p2_digest)) == 0);
@@ -492,7 +492,7 @@ const struct forgery_case FORGERY_CASES[] = {
     CASE(line_twice_from_kept, 1, "kept: on", false),
     CASE(wrapped_index, 1, "node: U13", false),
     CASE(line_at_an_inner_index, 2, "line: U13", false),
-    CASE(limb_of_17_bits, 2 * PRV_LINE_WORDS, "line: U16", false),
+    CASE(limb_of_17_bits, PRV_LINE_LIMBS, "line: U16", false),
     CASE(free_input_of_the_hash, TD_P2_WIDTH - 2 * TD_P2_DIGEST, "node: cube", false),
     CASE(node_above_the_roots, 2, "node: index from 2 on; TREE", false),
     CASE(unmapped_line_opened, 1, "line: mapped; MEM", false),

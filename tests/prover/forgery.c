@@ -114,7 +114,7 @@ void forgery_read_leaves(struct forgery *f)
             struct forgery_leaf *leaf =
                 add_leaf(f, td_kb_raw_add(PRV_TREE_LINES, line_number(f, row)));
             for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
-                bool limb = i < 2 * PRV_LINE_WORDS;
+                bool limb = i < PRV_LINE_LIMBS;
                 leaf->value[SIDE_OLD].e[i].v =
                     *forgery_cell(f, PRV_TABLE_LINE, limb ? LINE_FIRST + i : LINE_SPACE, row);
                 leaf->value[SIDE_NEW].e[i].v =

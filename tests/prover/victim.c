@@ -224,14 +224,14 @@ static uint32_t tree_number(const uint32_t *limbs)
 static void true_line(struct sayings *out, const uint32_t *x)
 {
     uint32_t number = tree_number(x + LINE_NUMBER), space = x[LINE_SPACE];
-    for (uint32_t i = 0; i < 2 * PRV_LINE_WORDS; i++) {
+    for (uint32_t i = 0; i < PRV_LINE_LIMBS; i++) {
         if (x[LINE_FIRST + i] > UINT16_MAX || number >= PRV_TREE_LINES || space > SPACE_MEMORY)
             return;
     }
     for (uint32_t side = SIDE_OLD; side < SIDE_COUNT; side++) {
         const uint32_t *limbs = x + (side == SIDE_OLD ? LINE_FIRST : LINE_FINAL);
         struct td_p2_digest value = digest_at(limbs);
-        value.e[2 * PRV_LINE_WORDS].v = space;
+        value.e[PRV_LINE_LIMBS].v = space;
         add_node(out, false, side, PRV_TREE_LINES + number, &value);
         for (uint32_t k = 0; k < PRV_LINE_WORDS; k++) {
             uint32_t ts = side == SIDE_OLD ? 0 : x[LINE_LAST + k];
