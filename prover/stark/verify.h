@@ -11,7 +11,7 @@
  *     44      count of public values    1 word, then they
  *             log height per chip       1 word each, 255 = absent
  *             the transcript's items; then, part by part, the opened rows and siblings that answer
- *             the part's queries (docs/prover.md, "Format")
+ *             the part's queries (docs/prover.md, "Proof file")
  *
  * Words are little-endian, in set F big-endian; elements are below p.
  *
@@ -55,7 +55,7 @@ const char *prv_verdict_text(enum prv_verdict verdict);
  *
  * publics  [key->machine->public_count], what the caller wants proven; canonical
  * scratch  PRV_VERIFY_BYTES; given back
- * Cost     about 100 ms for a proof of set B with 1,000 columns */
+ * Cost     a permutation for every 15 columns and for every level of a tree, at each query */
 TD_MUST_CHECK enum prv_verdict prv_verify(const struct prv_key *key, const struct td_kb *publics,
                                           struct td_bytes proof, struct td_arena *scratch);
 
