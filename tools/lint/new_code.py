@@ -42,11 +42,12 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
     scripts = [name for name in files if name.endswith((".js", ".mjs"))]
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
+    own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
     eslint = [str(HERE / "node_modules/.bin/eslint"), "--config", str(HERE / "eslint.config.mjs")]
     return {
         # The path-sensitive analyzer takes ten times as long, and is left to `make tidy`.
-        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*",
-                        "--header-filter=^$", name] for name in c_files if root / name in built],
+        "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*", "--header-filter=.",
+                        f"--line-filter={own_lines}", name] for name in c_files if root / name in built],
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
         "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", name] for name in typed],
         "eslint": [[*eslint, *scripts]] if scripts else [],
