@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/host/mem.h"
 #include "executor/rv32/symbols.h"
 #include "executor/rv32/units.h"
 #include "node/cli/image.h"
@@ -45,7 +46,7 @@ struct guest {
     size_t elf_bytes;
     uint8_t *input; /* as the guest sees it */
     size_t input_bytes;
-    void *memory;
+    struct td_arena memory;
     struct rv32_symbol *symbols;
     size_t symbol_count;
     struct rv32_program program;
@@ -134,8 +135,8 @@ static bool prepare(struct guest *g, bool profile)
 {
     size_t names = rv32_symbols_count_max(&g->program);
     g->symbols = calloc(names + 1, sizeof *g->symbols);
-    g->memory = calloc(1, rv32_footprint(&g->program, RV32_RAM_BYTES_MAX));
-    if (g->symbols == NULL || g->memory == NULL)
+    if (g->symbols == NULL ||
+        td_mem_arena_new(&g->memory, rv32_footprint(&g->program, RV32_RAM_BYTES_MAX)) != TD_OK)
         return false;
     g->symbol_count = rv32_symbols_decode(g->symbols, names, &g->program);
     if (profile) {
@@ -145,7 +146,7 @@ static bool prepare(struct guest *g, bool profile)
         if (g->watch.counts == NULL || g->watch.sites == NULL)
             return false;
     }
-    return rv32_init(&g->machine, &g->program, g->memory, RV32_RAM_BYTES_MAX, g->input,
+    return rv32_init(&g->machine, &g->program, g->memory.base, RV32_RAM_BYTES_MAX, g->input,
                      g->input_bytes) == TD_OK;
 }
 
@@ -154,7 +155,7 @@ static void release(struct guest *g)
     free(g->watch.sites);
     free(g->watch.counts);
     free(g->symbols);
-    free(g->memory);
+    td_mem_arena_free(&g->memory);
     free(g->input);
     free(g->elf);
 }

@@ -7,13 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/mem.h"
 #include "executor/rv32/symbols.h"
 
 struct image {
     uint8_t *elf;
     size_t elf_bytes;
     uint8_t *input;
-    void *memory;
+    struct td_arena memory;
     struct rv32_program program;
     struct rv32_machine m;
 };
@@ -47,17 +48,18 @@ static inline bool image_open(struct image *i, const char *path, const void *inp
     uint32_t word = (uint32_t)len;
     size_t input_bytes = (4 + len + 3) & ~(size_t)3;
     i->input = calloc(1, input_bytes);
-    i->memory = calloc(1, rv32_footprint(&i->program, RV32_RAM_BYTES_MAX));
+    if (td_mem_arena_new(&i->memory, rv32_footprint(&i->program, RV32_RAM_BYTES_MAX)) != TD_OK)
+        return false;
     memcpy(i->input, &word, 4);
     if (len > 0)
         memcpy(i->input + 4, input, len);
-    return rv32_init(&i->m, &i->program, i->memory, RV32_RAM_BYTES_MAX, i->input, input_bytes) ==
-           TD_OK;
+    return rv32_init(&i->m, &i->program, i->memory.base, RV32_RAM_BYTES_MAX, i->input,
+                     input_bytes) == TD_OK;
 }
 
 static inline void image_close(struct image *i)
 {
-    free(i->memory);
+    td_mem_arena_free(&i->memory);
     free(i->input);
     free(i->elf);
 }

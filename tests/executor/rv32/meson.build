@@ -48,7 +48,7 @@ if guest_images.keys().length() > 0
 
   test('executor_rv32_guest',
     executable('test_executor_rv32_guest', 'test_guest.c', c_args: rv32_test_args,
-      dependencies: [rv32, criterion]),
+      dependencies: [rv32, base_host, criterion]),
     depends: rv32_every_image + rv32_test_images,
     suite: ['unit', 'executor'], env: test_env, timeout: 120)
   test('executor_rv32_cli', find_program('python3'),
@@ -62,7 +62,7 @@ if guest_images.keys().length() > 0
   endif
   benchmark('rv32',
     executable('bench_rv32', 'bench_rv32.c', '../../bench/timing.c',
-      dependencies: [rv32, version_dep]),
+      dependencies: [rv32, base_host, version_dep]),
     args: [guest_images['hello-guest-soft'], guest_images['hello-guest']], timeout: 300)
 endif
 
@@ -70,7 +70,7 @@ if rv32_qemu.found()
   test('executor_rv32_differential',
     executable('test_executor_rv32_differential', 'test_differential.c', rv32_differential_src,
       rv32_random_src, c_args: rv32_test_args + rv32_qemu_args,
-      dependencies: [rv32, criterion]),
+      dependencies: [rv32, base_host, criterion]),
     depends: rv32_test_images,
     suite: ['unit', 'executor'], env: test_env, timeout: 300)
 else

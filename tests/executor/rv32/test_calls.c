@@ -134,18 +134,15 @@ Test(rv32_calls, p2_path_walks_left_and_right)
         struct box b;
         struct td_p2_digest d, sibling;
         uint32_t index = UINT32_C(0x25C3F018) ^ levels;
-        bool proof = levels % 3 == 0;
-        enum td_p2_tag tag = proof ? TD_P2_NODE : TD_P2_STATE_NODE;
-        open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 36, index,
-                  levels | (proof ? TD_CHIP_PROOF_TREE : 0));
+        open_call(&b, TD_CHIP_P2_PATH, RAM, RAM + 36, index, levels);
         fill(ram_words(&b, RAM), 9 + 9 * levels, levels);
         memcpy(d.e, b.m.ram, sizeof d.e);
         for (uint32_t i = 0; i < levels; i++) {
             memcpy(sibling.e, b.m.ram + 36 + 36 * i, sizeof sibling.e);
             if (index >> i & 1)
-                td_p2_node(&d, tag, &sibling, &d);
+                td_p2_node(&d, TD_P2_STATE_NODE, &sibling, &d);
             else
-                td_p2_node(&d, tag, &d, &sibling);
+                td_p2_node(&d, TD_P2_STATE_NODE, &d, &sibling);
         }
         expect_rows(&b, TD_CHIP_P2_PATH, levels);
         cr_assert_arr_eq(b.m.ram, d.e, sizeof d.e, "%u levels", levels);

@@ -5,7 +5,7 @@
 //   node corpus.mjs TANDEM FOLDER [NODE_MODULES]
 //
 // Writes FOLDER/NAME.json and FOLDER/NAME.witness, and prints the arguments of choose_shapes.  The
-// packages are those that tests/e2e pins.  Contracts are deployed by a first file; its post state is
+// packages are those that tests/e2e/dapps pins.  Contracts are deployed by a first file; its post state is
 // the pre state of the others.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,8 +13,8 @@ import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const E2E = fileURLToPath(new URL("../../e2e/node_modules", import.meta.url));
-const [tandem, folder, modules = E2E] = process.argv.slice(2);
+const PINNED = fileURLToPath(new URL("../../e2e/dapps/node_modules", import.meta.url));
+const [tandem, folder, modules = PINNED] = process.argv.slice(2);
 if (!folder) {
   console.error("usage: node corpus.mjs TANDEM FOLDER [NODE_MODULES]");
   process.exit(64);
