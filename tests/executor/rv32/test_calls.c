@@ -410,7 +410,7 @@ Test(rv32_calls, operands_in_input_and_image)
     static const uint32_t COUNTS[] = {0x40000000, 0x40000001, 0x80000001, 0xC000000F};
     for (size_t i = 0; i < sizeof COUNTS / sizeof COUNTS[0]; i++) {
         open_call(&b, TD_CHIP_P2_ABSORB, RAM, RAM + 96, COUNTS[i], 0);
-        cr_expect_eq(rv32_run(&b.m, UINT64_MAX), RV32_STOP_CALL_LOAD, "count %08x", COUNTS[i]);
+        cr_expect_eq(rv32_run(&b.m, UINT64_MAX), RV32_STOP_CALL_COUNT, "count %08x", COUNTS[i]);
         box_close(&b);
     }
 }
