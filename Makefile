@@ -32,7 +32,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
-	npm-dapps lint-new keys keys-recompute worst-cases workloads real-job large upgrade throughput
+	npm-dapps lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -117,6 +117,9 @@ lint-new: deps-all ## clang-tidy, flake8, mypy and ESLint over the files that re
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/npm.sh ESLint tools/lint
 	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
+
+shapes: deps build npm-dapps ## choose the catalogue of segment shapes anew from a corpus (minutes); then `make keys`
+	@tests/prover/segment/shapes.sh $(BUILD)
 
 keys: deps ## write the circuits' fixed roots anew, after a change of machine, catalogue or circuits
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
