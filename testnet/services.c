@@ -9,6 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "node/cli/home.h"
 #include "node/cli/npm.h"
@@ -117,6 +118,9 @@ static const char *obstacle(const struct testnet *t, bool own)
         return "npm's packages are missing: make npm";
     if (!has_contracts())
         return "its contracts are not compiled: make npm, then tandem l1 build";
+    if (!td_program_path(root, sizeof root, "tandem-guest.elf") || access(root, R_OK) != 0)
+        return "tandem-guest.elf, whose key its contracts pin, is not beside this program: make "
+               "deps build";
     return NULL;
 }
 

@@ -39,6 +39,7 @@ libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
 npm|has_command npm
 spin|has_command spin
+xz-utils|has_command xz
 gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
 ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers

@@ -132,6 +132,9 @@ static void follow(struct node_l1_watch *w)
         w->seen = head - BETWEEN_MAX;
     while (w->seen < head && look_at(w, w->seen + 1))
         w->seen++;
+    /* Endpoints may lack the state of older blocks, as anvil does after a restart. */
+    if (w->seen + 1u < head && look_at(w, head))
+        w->seen = head;
 }
 
 /* Blocks that others have named. */
