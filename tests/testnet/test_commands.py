@@ -37,6 +37,7 @@ class Commands(unittest.TestCase):
     def test_mistakes_are_64(self):
         for words in ([], ["pu"], ["up", "-n", "0"], ["up", "-n", "65"], ["up", "-n", "4", "--follower", "61"],
                       ["up", "--base-port", "43000"], ["up", "--block-interval", "-1"], ["up", "x"], ["up", "-n"],
+                      ["up", "--prover-memory", "2"],
                       ["load"], ["load", "--tps", "0"], ["load", "--tps", "100000", "--seconds", "101"], ["logs"]):
             self.tandem(64, *words)
         self.assertFalse(self.dir.exists())
