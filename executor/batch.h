@@ -8,7 +8,8 @@
  * 1. Every member is decided by the blocks and by what came before; nothing is free.
  * 2. `inputs` covers inputs only: inputs' = keccak(inputs | blockHash | payloadRoot | inboxTo), so
  * two batches with equal parent, inputs and imports but different hashes prove a bug.
- * 3. daOn = keccak of all bytes published for the batch in order (BATCH_DATA_VERSION, then each
+ * 3. `version` is the protocol version of its blocks.
+ * 4. daOn = keccak of all bytes published for the batch in order (BATCH_DATA_VERSION, then each
  *    block's part), daOff the same for what goes to the committee; both hold a running keccak. */
 #pragma once
 
@@ -16,7 +17,6 @@
 #include "executor/chain.h"
 #include "executor/messages.h"
 
-#define EXEC_BATCH_VERSION 1u /* a batch's version is the protocol version of its blocks */
 #define EXEC_DATA_VERSION 1u
 
 struct exec_batch {

@@ -52,8 +52,8 @@ extern const uint8_t EXEC_SYSTEM_CODE[1];
 
 /* Fits EIP-1559's and every other product below 2^256 with balances that exist. */
 #define EXEC_GAS_LIMIT_MAX (UINT64_C(1) << 40)
-/* Native units that one proof holds, whatever they were spent on (executor/rv32/units.h).  A chain
- * whose blocks are to be proven has EXEC_NATIVE_PROVEN_MAX at most: a run is its blocks and
+/* Version 1: native units that one proof of release 0.1 holds, whatever they were spent on.  A
+ * chain whose blocks are to be proven has EXEC_NATIVE_PROVEN_MAX at most: a run is its blocks and
  * EXEC_NATIVE_RUN. */
 #define EXEC_NATIVE_PROOF (UINT64_C(5) << 20)
 #define EXEC_NATIVE_PROVEN_MAX (EXEC_NATIVE_PROOF - EXEC_NATIVE_RUN)

@@ -149,15 +149,12 @@ static void trace_leave(const struct exec_vm *vm, const struct exec_message *msg
 static enum exec_status may_start(struct exec_vm *vm, const struct exec_message *msg)
 {
 #if __STDC_HOSTED__
-    static const struct td_addr P256VERIFY = {{[18] = 0x01}};
     if (vm->cancelled != NULL && vm->cancelled(vm->cancelled_self)) {
         vm->err = TD_E_CANCELLED;
         return EXEC_ERROR;
     }
     if (!is_creation(msg) && exec_precompile_index(&msg->code_addr) > EXEC_PRECOMPILE_LAST)
         vm->missing = EXEC_MISSING_PRECOMPILE;
-    else if (!is_creation(msg) && td_addr_eq(&msg->code_addr, &P256VERIFY))
-        vm->missing = EXEC_MISSING_P256VERIFY;
 #else
     (void)msg;
 #endif
@@ -401,6 +398,11 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
         status = load_code(run, msg, &code, &found);
     }
     if (status == EXEC_SUCCESS && !found) {
+#if __STDC_HOSTED__
+        static const struct td_addr P256VERIFY = {{[18] = 0x01}};
+        if (td_addr_eq(&msg->code_addr, &P256VERIFY))
+            vm->missing = EXEC_MISSING_P256VERIFY;
+#endif
         *out = (struct exec_outcome){.status = EXEC_SUCCESS, .gas_left = msg->gas};
         return NULL;
     }

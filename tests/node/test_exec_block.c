@@ -195,6 +195,36 @@ Test(node_exec_block, every_hash_of_a_block_is_compared)
     "\":{\"nonce\":\"0x0\",\"balance\":\"0xde0b6b3a7640000\",\"code\":\"0x\","                     \
     "\"storage\":{}}},\"blocks\":[{\"transactions\":[" tx "]}]}"
 
+#define TRANSFER "{\"nonce\":\"0x0\",\"gasLimit\":\"0x5208\"," FEE "," TO "," KEY "}"
+
+Test(node_exec_block, a_chain_and_a_header_may_state_the_protocol_version)
+{
+    static const struct {
+        const char *from, *to;
+        int code;
+        const char *text;
+    } CASES[] = {
+        {"{", "{", NODE_EXIT_OK, "out of gas"},
+        {"{", "{\"chain\":{\"version\":\"0x2\"},", NODE_EXIT_OK, "success\n       gas 21000,"},
+        {"{", "{\"chain\":{\"version\":\"0x2\",\"nativeTarget\":\"0x4000000\"},", NODE_EXIT_OK,
+         " of 134217728\n"},
+        {"[{", "[{\"header\":{\"version\":\"0x2\"},", NODE_EXIT_OK, "success\n       gas 21000,"},
+        {"[{", "[{},{\"header\":{\"version\":\"0x2\"},", NODE_EXIT_CHECK_FAILED,
+         "the first block of a batch"},
+        {"{", "{\"chain\":{\"version\":\"0x3\"},", NODE_EXIT_CHECK_FAILED, "neither 0x1 nor 0x2"},
+        {"{", "{\"chain\":{\"dataTarget\":\"0x400\"},", NODE_EXIT_CHECK_FAILED, "only with"},
+        {"{", "{\"chain\":{\"version\":\"0x2\",\"nativeLimit\":\"0x1\"},", NODE_EXIT_CHECK_FAILED,
+         "only in version 1"},
+        {"{", "{\"chain\":{\"version\":\"0x2\",\"dataTarget\":\"0x3ff\"},", NODE_EXIT_CHECK_FAILED,
+         "data target is not in"},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        write_replaced(DOCUMENT(TRANSFER), CASES[i].from, CASES[i].to);
+        cr_expect_eq(run_case(), CASES[i].code, "row %zu", i);
+        expect_in(CASES[i].code == NODE_EXIT_OK ? out_text : err_text, CASES[i].text);
+    }
+}
+
 static const struct {
     const char *tx, *out;
 } KINDS[] = {

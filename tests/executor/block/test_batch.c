@@ -52,7 +52,7 @@ Test(batch, hash_is_keccak_of_24_words_in_order)
     td_keccak_update(&b.on, "data", 4);
 
     uint8_t w[24 * 32] = {0};
-    const uint64_t numbers[] = {2, EXEC_BATCH_VERSION, 1, 10, 12, 20, 25, 4, 6, 77};
+    const uint64_t numbers[] = {2, 1, 1, 10, 12, 20, 25, 4, 6, 77};
     struct td_hash h, want, got;
     struct exec_cursor c = cursor();
     td_keccak256(&h, "TandemBatch1", 12);

@@ -57,6 +57,12 @@ Test(upgrade, the_first_block_of_a_batch_raises_the_version_and_one_run_spans_bo
     cr_expect_eq(bed->l.cursor.native_target, bed->l.params.native_limit);
     cr_expect_eq(bed->l.cursor.data_target, 32768);
     cr_expect(td_hash_eq(&bed->l.batch.pre_state, &last_v1));
+    struct exec_batch as_v1 = bed->l.batch;
+    struct td_hash one, two;
+    as_v1.upgrades = 0;
+    exec_batch_hash(&one, &as_v1, &bed->l.params);
+    exec_batch_hash(&two, &bed->l.batch, &bed->l.params);
+    cr_expect_not(td_hash_eq(&one, &two), "the batch's hash has its version");
     bed_block(true); /* a run that starts within a batch of version 2 */
 }
 

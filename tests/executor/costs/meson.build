@@ -13,5 +13,5 @@ endif
 test('executor_native_costs_doc', find_program('python3'),
   args: [files('doc.py'), 'check', native_costs_doc,
     files('../../../executor/rv32/units.h', '../../../executor/evm/native_costs.h',
-      '../../../executor/tx/tx_internal.h', '../../../executor/block/costs.h')],
+      '../../../executor/evm/native_costs_v2.h', '../../../executor/tx/tx_internal.h', '../../../executor/block/costs.h')],
   suite: ['unit', 'executor'], timeout: 60)
