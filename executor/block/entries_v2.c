@@ -7,6 +7,7 @@
 #include "executor/block/block_internal.h"
 #include "executor/block/costs.h"
 #include "executor/crypto/secp.h"
+#include "executor/tx/tx_internal.h"
 
 /* Of the memory meter.  An entry, beside its bytes: result, view, hash, length in the input. */
 #define MEMORY_ENTRY 384u
@@ -52,7 +53,8 @@ static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint6
     return v;
 }
 
-/* The gas limit is tested before the signature, so that skipping is cheap. */
+/* The gas limit is tested before the signature, and nonce and balance before the authorities are
+ * recovered, so that skipping is cheap. */
 static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
                                        struct exec_tx_result *x)
 {
@@ -67,15 +69,20 @@ static enum exec_tx_verdict run_signed(struct run *r, struct td_bytes bytes,
         v = exec_tx_check(&tx, &o->env);
     if (v == EXEC_TX_OK && tx.gas_limit > r->gas_left)
         v = EXEC_TX_BLOCK_GAS;
+    if (v == EXEC_TX_OK) {
+        o->native_used += EXEC_NATIVE_V2_SENDER;
+        exec_state_memory_add(o->state, MEMORY_SIGNATURE);
+        v = exec_tx_recover_sender(&tx, r->ports->recoverer);
+    }
+    if (v == EXEC_TX_OK && tx.auth_count > 0)
+        v = exec_tx_validate(&r->vm, &tx, r->gas_left, UINT64_MAX);
     if (v != EXEC_TX_OK) {
         o->native_used += exec_native_lists(bytes);
         return v;
     }
-    o->native_used += exec_native_signatures(&tx);
-    exec_state_memory_add(o->state, (1u + (uint64_t)tx.auth_count) * MEMORY_SIGNATURE);
-    v = exec_tx_recover_by(&tx, r->ports->recoverer);
-    if (v != EXEC_TX_OK)
-        return v;
+    o->native_used += (uint64_t)tx.auth_count * EXEC_NATIVE_V2_RECOVER;
+    exec_state_memory_add(o->state, (uint64_t)tx.auth_count * MEMORY_SIGNATURE);
+    exec_tx_recover_authorities(&tx, r->ports->recoverer);
     return apply(r, &tx,
                  exec_native_hashing(bytes.len) + exec_native_decoding(bytes.len) +
                      exec_native_signatures(&tx),

@@ -130,8 +130,8 @@ static bool is_barred(struct exec_vm *vm, const struct td_addr *signer)
     return vm->block->tree_full && exec_state_is_empty(vm->state, signer);
 }
 
-static enum exec_tx_verdict validate(struct exec_vm *vm, const struct exec_tx *tx,
-                                     uint64_t block_gas_left, uint64_t block_native_left)
+enum exec_tx_verdict exec_tx_validate(struct exec_vm *vm, const struct exec_tx *tx,
+                                      uint64_t block_gas_left, uint64_t block_native_left)
 {
     const struct exec_account *sender = exec_state_get(vm->state, &tx->sender);
     uint64_t cap = native_cap(&vm->block->prices, tx->gas_limit);
@@ -447,7 +447,7 @@ enum exec_tx_verdict exec_tx_apply(struct exec_vm *vm, const struct exec_tx *tx,
         return EXEC_TX_OK;
     }
     *out = (struct exec_receipt){.type = tx->type};
-    enum exec_tx_verdict v = validate(vm, tx, block_gas_left, block_native_left);
+    enum exec_tx_verdict v = exec_tx_validate(vm, tx, block_gas_left, block_native_left);
     if (v != EXEC_TX_OK)
         return v;
 

@@ -38,29 +38,40 @@ static bool authority_signature(struct exec_signature *out, const struct exec_au
 static bool recover(const struct exec_recoverer *by, struct td_addr *out,
                     const struct exec_signature *x)
 {
+    static const struct exec_recoverer SOFTWARE = {.self = NULL, .recover = software};
     uint8_t xy[64];
+    if (by == NULL)
+        by = &SOFTWARE;
     if (!by->recover(by->self, xy, &x->digest, x->r, x->s, x->parity))
         return false;
     exec_secp_address(out, xy);
     return true;
 }
 
-enum exec_tx_verdict exec_tx_recover_by(struct exec_tx *tx, const struct exec_recoverer *by)
+enum exec_tx_verdict exec_tx_recover_sender(struct exec_tx *tx, const struct exec_recoverer *by)
 {
-    static const struct exec_recoverer SOFTWARE = {.self = NULL, .recover = software};
-    if (tx->type == EXEC_TX_DEPOSIT)
-        return EXEC_TX_OK;
-    if (by == NULL)
-        by = &SOFTWARE;
     struct exec_signature x;
     sender_signature(&x, tx);
-    if (!recover(by, &tx->sender, &x))
-        return EXEC_TX_BAD_SIGNATURE;
+    return recover(by, &tx->sender, &x) ? EXEC_TX_OK : EXEC_TX_BAD_SIGNATURE;
+}
+
+void exec_tx_recover_authorities(struct exec_tx *tx, const struct exec_recoverer *by)
+{
+    struct exec_signature x;
     for (uint32_t i = 0; i < tx->auth_count; i++) {
         struct exec_authorization *a = &tx->auth[i];
         a->has_authority = authority_signature(&x, a) && recover(by, &a->authority, &x);
     }
-    return EXEC_TX_OK;
+}
+
+enum exec_tx_verdict exec_tx_recover_by(struct exec_tx *tx, const struct exec_recoverer *by)
+{
+    if (tx->type == EXEC_TX_DEPOSIT)
+        return EXEC_TX_OK;
+    enum exec_tx_verdict v = exec_tx_recover_sender(tx, by);
+    if (v == EXEC_TX_OK)
+        exec_tx_recover_authorities(tx, by);
+    return v;
 }
 
 uint32_t exec_tx_signatures(struct exec_signature *out, uint32_t cap, const struct exec_tx *tx)

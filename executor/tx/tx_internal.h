@@ -30,5 +30,13 @@ enum exec_tx_native_cost {
     EXEC_NATIVE_ACCESS = 3900,        /* an address or slot: decoded, and warm when it is read */
 };
 
+/* The two halves of exec_tx_recover_by, for a signed transaction. */
+enum exec_tx_verdict exec_tx_recover_sender(struct exec_tx *tx, const struct exec_recoverer *by);
+void exec_tx_recover_authorities(struct exec_tx *tx, const struct exec_recoverer *by);
+
+/* The verdict that exec_tx_apply will give a signed transaction; it needs the sender only. */
+enum exec_tx_verdict exec_tx_validate(struct exec_vm *vm, const struct exec_tx *tx,
+                                      uint64_t block_gas_left, uint64_t block_native_left);
+
 /* Intrinsic gas and the floor of EIP-7623 in one pass over the data. */
 void exec_tx_gas(const struct exec_tx *tx, uint64_t *intrinsic, uint64_t *floor);

@@ -195,6 +195,22 @@ static void authorize(struct exec_authorization *a, uint32_t key)
     exec_u256_from_be(&a->s, sig.b + 32, 32);
 }
 
+Test(filling, authorities_are_recovered_only_for_a_sender_who_pays)
+{
+    struct exec_authorization auth[2];
+    chain_genesis(bed);
+    authorize(&auth[0], 4);
+    authorize(&auth[1], 5);
+    struct exec_tx tx = bed_tx(LAST_KEY, 0x52, 200000);
+    tx.type = 4;
+    tx.auth = auth;
+    tx.auth_count = 2;
+    bed_add(&tx, LAST_KEY);
+    bed_block(false);
+    cr_expect_eq(bed_result(0)->verdict, EXEC_TX_INSUFFICIENT_FUNDS);
+    cr_expect_eq(bed->l.key_count, 1);
+}
+
 /* The same eleven entries in a tree of `leaves`. */
 static void block_in_tree(uint32_t leaves)
 {

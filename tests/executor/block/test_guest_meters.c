@@ -78,27 +78,28 @@ static void junk(struct chain *c, uint64_t gas)
         chain_add_bytes(c, td_bytes_of(entry, sizeof entry));
 }
 
-/* Authorizations of 27 bytes, whose keys exist and have hints, in transactions that are skipped. */
+/* Authorizations of 27 bytes, whose keys exist and have hints. */
 static void signatures(struct chain *c, uint64_t gas)
 {
     static struct exec_authorization auth[660];
-    struct exec_tx tx = chain_tx(c, 0, 9);
+    struct exec_tx tx = chain_tx(c, 0, 0);
     for (uint32_t i = 0; i < 660; i++)
         auth[i] = (struct exec_authorization){.r = exec_u256_of(1), .s = exec_u256_of(1 + i % 99)};
     tx.type = 4;
     tx.auth = auth;
     tx.auth_count = gas >= FULL_GAS ? 660 : 20;
     tx.gas_limit = 21000u + 25000u * tx.auth_count;
-    chain_sign(c, &tx, 0);
-    for (uint32_t i = 0; i < 8; i++)
+    for (; tx.nonce < 8; tx.nonce++) {
+        chain_sign(c, &tx, 0);
         chain_add(c, &tx);
+    }
 }
 
 static const struct worst CASES[] = {
     {"units: hashes", "l: " EIGHT("4000 1 KECCAK256 POP ") "@l JUMP", EXEC_TX_BLOCK_NATIVE,
      EXEC_CAP_NATIVE, NULL, NULL},
     {"units: a payload of junk", "STOP", EXEC_TX_BLOCK_NATIVE, EXEC_CAP_NONE, NULL, junk},
-    {"units: unpaid signatures", "STOP", EXEC_TX_BLOCK_NATIVE, EXEC_CAP_NONE, NULL, signatures},
+    {"units: signatures", "STOP", EXEC_TX_BLOCK_NATIVE, EXEC_CAP_NONE, NULL, signatures},
     {"memory: transient slots", "l: " EIGHT("GAS GAS TSTORE ") "@l JUMP", EXEC_TX_BLOCK_MEMORY,
      EXEC_CAP_MEMORY, NULL, NULL},
     {"memory: logs", EACH(EIGHT("0 0 LOG0 ")), EXEC_TX_BLOCK_MEMORY, EXEC_CAP_NONE, NULL, NULL},

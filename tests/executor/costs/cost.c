@@ -199,8 +199,8 @@ void cost_guest_rows(double rows[PRV_TABLE_KINDS], struct chain *c)
     TD_ASSERT(input != NULL);
     input[0] = (uint32_t)(4u * count);
     memcpy(input + 1, words, 4u * count);
-    enum td_error err = prv_riscv_count(&trace, &the.program, td_bytes_of(input, 4u * (count + 1u)),
-                                        CLK_END, NULL);
+    enum td_error err =
+        prv_riscv_count(&trace, &the.program, td_bytes_of(input, 4u * (count + 1u)), CLK_END, NULL);
     if (err != TD_OK)
         printf("guest stopped at 0x%08x: %s\n", trace.stop_pc, rv32_stop_text(trace.stop));
     TD_ASSERT(err == TD_OK);
