@@ -1,7 +1,7 @@
 /* Chooses the catalogue of shapes from a corpus and prints prover/segment/shapes.c
  * (docs/segments.md, "Shapes"; `make shapes`).
  *
- *     choose_shapes GUEST_ELF [t]WEIGHT:WITNESS...
+ *     choose_shapes (IMAGE.elf [t]WEIGHT:INPUT...)...
  *
  * 1. A window is a possible segment: the rows of each table as a run goes on from some point.  A
  *    long run gives several; one marked "t" is short and gives one.  Each is also taken with its
@@ -224,7 +224,7 @@ static void add_run(const struct rv32_program *program, const char *argument)
     float weight = strtof(argument + tail, &path), sum = 0;
 
     if (*path++ != ':' || !(weight > 0))
-        files_fail(argument, "not [t]WEIGHT:WITNESS");
+        files_fail(argument, "not [t]WEIGHT:INPUT");
     struct td_bytes input = files_read_input(path);
     if (prv_counter_new(&counter, program, input) != TD_OK)
         files_fail(path, "the machine does not take this input");
@@ -399,20 +399,21 @@ int main(int argc, char **argv)
 {
     struct shape shapes[PRV_CATALOGUE_COUNT] = {smallest()};
     const uint32_t last = PRV_CATALOGUE_COUNT - 1;
-    struct rv32_program program;
+    struct rv32_program program = {0};
     struct td_arena scratch, keep;
 
     if (argc < 3)
-        files_fail("usage", "choose_shapes GUEST_ELF [t]WEIGHT:WITNESS...");
+        files_fail("usage", "choose_shapes (IMAGE.elf [t]WEIGHT:INPUT...)...");
     if (td_mem_arena_new(&scratch, AIR_BUILD_BYTES) != TD_OK ||
         td_mem_arena_new(&keep, AIR_BUILD_BYTES) != TD_OK)
         files_fail("the machine", "no memory");
     prv_riscv_init(&riscv, &scratch, &keep);
     for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
         row_cells[t] = (float)prv_table_cells(&riscv, t);
-    files_read_program(&program, argv[1]);
-    for (int i = 2; i < argc; i++)
-        add_run(&program, argv[i]);
+    for (int i = 1; i < argc; i++) {
+        if (!files_take_image(&program, argv[i]))
+            add_run(&program, argv[i]);
+    }
     fprintf(stderr, "%u windows, %u seeds\n", window_count, seed_count);
 
     for (uint32_t count = 1; count < PRV_CATALOGUE_COUNT; count++)

@@ -38,6 +38,20 @@ static inline void files_read_program(struct rv32_program *out, const char *path
         files_fail(path, rv32_load_text(verdict));
 }
 
+/* An argument that names an image takes the place of *program, which is zero at first. */
+static inline bool files_take_image(struct rv32_program *program, const char *argument)
+{
+    size_t len = strlen(argument);
+    if (len < 4 || strcmp(argument + len - 4, ".elf") != 0) {
+        if (program->elf.ptr == NULL)
+            files_fail(argument, "an image, NAME.elf, must come before it");
+        return false;
+    }
+    free((void *)program->elf.ptr);
+    files_read_program(program, argument);
+    return true;
+}
+
 /* As a guest finds it: the length first.  The caller frees it. */
 static inline struct td_bytes files_read_input(const char *path)
 {

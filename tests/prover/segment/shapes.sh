@@ -4,12 +4,22 @@
 set -eu
 build=$1
 tools=tests/prover/segment
-guest=$build/executor/guest/tandem-guest.elf
+guest=executor/guest/tandem-guest.elf
+hello=executor/guest/hello-guest-soft.elf
 
-ninja -C "$build" tandem executor/guest/tandem-guest.elf "$tools/choose_shapes"
-node "$tools/corpus.mjs" "$build/tandem" "$build/corpus" >"$build/corpus.txt"
-xargs -d '\n' "$build/$tools/choose_shapes" "$guest" <"$build/corpus.txt" >"$build/shapes.c"
+ninja -C "$build" tandem "$guest" "$hello" "$tools/choose_shapes"
+{
+    echo "$build/$guest"
+    node "$tools/corpus.mjs" "$build/tandem" "$build/corpus"
+    # A program without calls, as `tandem prover run --elf` may get: weights, and bytes of input.
+    echo "$build/$hello"
+    for run in 3:40000 t1:2400 t1:300; do
+        head -c "${run#*:}" /dev/zero >"$build/corpus/hello${run#*:}"
+        echo "${run%:*}:$build/corpus/hello${run#*:}"
+    done
+} >"$build/corpus.txt"
+xargs -d '\n' "$build/$tools/choose_shapes" <"$build/corpus.txt" >"$build/shapes.c"
 mv "$build/shapes.c" prover/segment/shapes.c
 ninja -C "$build" "$tools/show_plans"
-xargs -d '\n' "$build/$tools/show_plans" "$guest" <"$build/corpus.txt"
+xargs -d '\n' "$build/$tools/show_plans" <"$build/corpus.txt"
 echo "The circuits' keys follow the catalogue: run \`make keys\`."

@@ -44,20 +44,21 @@ static struct plan plan_of(const struct prv_riscv *riscv, const struct rv32_prog
 int main(int argc, char **argv)
 {
     static struct prv_riscv riscv;
-    struct rv32_program program;
+    struct rv32_program program = {0};
     struct td_arena scratch, keep;
 
     if (argc < 3)
-        files_fail("usage", "show_plans GUEST_ELF [WEIGHT:]WITNESS...");
+        files_fail("usage", "show_plans (IMAGE.elf [WEIGHT:]INPUT...)...");
     if (td_mem_arena_new(&scratch, AIR_BUILD_BYTES) != TD_OK ||
         td_mem_arena_new(&keep, AIR_BUILD_BYTES) != TD_OK)
         files_fail("the machine", "no memory");
     prv_riscv_init(&riscv, &scratch, &keep);
-    files_read_program(&program, argv[1]);
     puts("run; at 3, 4, 6, 8 and 10 GiB: segments, M cells, padding; at 10 GiB: M cycles, KiB a "
          "segment, "
          "M cycles/s");
-    for (int i = 2; i < argc; i++) {
+    for (int i = 1; i < argc; i++) {
+        if (files_take_image(&program, argv[i]))
+            continue;
         const char *colon = strchr(argv[i], ':'), *path = colon != NULL ? colon + 1 : argv[i];
         const char *slash = strrchr(path, '/');
         struct td_bytes input = files_read_input(path);
