@@ -132,7 +132,7 @@ const empty = (count) => times(count, () => []);
 // A weight is the workload's share of the proving; "t" marks a short run, which should fit one shape.
 const WORKLOADS = {
   ether: ["20", () => blocksOf(3, 400, ether)],
-  erc20: ["16", () => blocksOf(3, 250, erc20)],
+  erc20: ["20", () => blocksOf(3, 250, erc20)],
   swap2: ["16", () => blocksOf(3, 50, swap2)],
   swap3: ["10", () => blocksOf(3, 25, swap3)],
   mixed: ["16", () => blocksOf(8, 50, (i) => [ether, ether, ether, ether, erc20, erc20, erc20, swap2, swap2, swap3][i % 10](i))],
@@ -143,9 +143,9 @@ const WORKLOADS = {
   pairing: ["3", () => [[pairing()]]],
   modexp: ["2", () => blocksOf(4, 2, (i) => tx({ to: word(5, 20), data: rsa(i), gas: 16_000_000 }))],
   idle: ["3", () => empty(1000)],
-  idle4: ["t1", () => empty(4)],
+  idle4: ["t2", () => empty(4)],
   idle60: ["t1", () => empty(60)],
-  ether1: ["t1", () => [...empty(4), [ether(0)], ...empty(4)]],
+  ether1: ["t2", () => [...empty(4), [ether(0)], ...empty(4)]],
   ether5: ["t3", () => [...empty(8), times(5, ether), ...empty(8)]],
   ether20: ["t1", () => blocksOf(4, 5, ether)],
   erc20x2: ["t1", () => [...empty(4), times(2, erc20), ...empty(4)]],

@@ -13,7 +13,7 @@ ninja -C "$build" tandem "$guest" "$hello" "$tools/choose_shapes"
     node "$tools/corpus.mjs" "$build/tandem" "$build/corpus"
     # A program without calls, as `tandem prover run --elf` may get: weights, and bytes of input.
     echo "$build/$hello"
-    for run in 3:40000 t1:2400 t1:300; do
+    for run in 2:40000 t1:300; do
         head -c "${run#*:}" /dev/zero >"$build/corpus/hello${run#*:}"
         echo "${run%:*}:$build/corpus/hello${run#*:}"
     done
