@@ -267,8 +267,8 @@ static void expect_to_fit(const struct prv_machine *machine, const struct prv_se
                  (unsigned)(plan.least_bytes >> 20), (unsigned)(limit_bytes >> 20));
 }
 
-/* No proof is left to the CPU at these limits.  Near 4 GiB one shape is: its trees, which a device
- * keeps whole, are large beside its few tall columns. */
+/* No proof is left to the CPU at these limits.  At others one may be: a device keeps whole trees,
+ * which are large beside a few tall columns. */
 Test(gpu_plan, shapes_fit_the_limits_that_admit_them)
 {
     static const uint64_t LIMITS_GIB[] = {3, 5, 6, 7, 8, 10};
