@@ -125,6 +125,8 @@ static const char OPTIONS[] =
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo the entry\n"
+    "  --provisional     upgrade: also a chain that is not for development, to a version 2 that\n"
+    "                    may still change\n"
     "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
     "answer;\n78 genesis, account or options do not fit.\n";
@@ -166,7 +168,7 @@ static void print_usage(FILE *to)
 
 static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
 {
-    char name[32], usage[2048];
+    char name[32], usage[3072];
     struct node_cli *cli = &c->prover.cli;
     const struct node_cli_flag flags[] = {
         {.name = "--l1", .value = &c->url},
@@ -179,6 +181,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
         {.name = "--wait", .seen = &c->wait},
+        {.name = "--provisional", .seen = &c->provisional},
         {.name = "--upgrade", .seen = &c->upgrade},
     };
     snprintf(name, sizeof name, "l1 %s", COMMANDS[which].name);

@@ -304,6 +304,9 @@ static void say_delays(struct deploying *d)
                 "a development chain: proven batches are final after %" PRIu32
                 " s, upgrades take %" PRIu64 " s\n",
                 s.finality, s.upgrade);
+    else
+        say(d, "protocol version 2 may change until the next release, and the hub's entry never "
+               "does: later builds may not prove this chain");
 }
 
 static int deploy(struct deploying *d)

@@ -10,7 +10,7 @@
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
-    bool upgrade, wait;
+    bool upgrade, wait, provisional;
     struct node_genesis genesis;
     bool has_genesis;
     struct l1_rpc *rpc;

@@ -209,6 +209,11 @@ static enum td_error next_without_entry(struct upgrading *u)
 {
     struct node_l1_operation op;
     uint64_t due_s;
+    if (!u->c->genesis.development && !u->c->provisional)
+        return next_is(u, STEP_FAIL,
+                       "protocol version 2 may change until the next release, and the hub's entry "
+                       "never does: later builds could not prove this chain\n"
+                       "Wait for that release; for a chain that need not last, add --provisional");
     int code = u->plan.count == 0 ? make_plan(u) : NODE_EXIT_OK;
     if (code != NODE_EXIT_OK)
         return next_is_exit(u, code);

@@ -92,6 +92,7 @@ class OldFolder(unittest.TestCase):
         (self.network.dir / "l1/stranger").chmod(0o600)
         self.assertEqual(self.command("status")["versions"], [1])
 
+        self.check_a_lasting_chain_is_refused()
         asked = self.upgrade("stranger")
         self.assertEqual(asked["next"], "governor")
         sent = self.l1("eth_blockNumber")
@@ -108,6 +109,14 @@ class OldFolder(unittest.TestCase):
 
         self.l1("anvil_setCode", said["verifier"], answering("programHash()", 1, 1))
         self.assertIn("other keys than this program", self.upgrade(code=1))
+
+    def check_a_lasting_chain_is_refused(self):
+        path, before = self.network.home() / "genesis.json", self.l1("eth_blockNumber")
+        genesis = path.read_text()
+        path.write_text(json.dumps({**json.loads(genesis), "development": False, "alloc": {}}))
+        self.assertIn("--provisional", self.upgrade(code=1))
+        self.assertEqual(self.l1("eth_blockNumber"), before, "and nothing is sent")
+        path.write_text(genesis)
 
     def test_testnet_up_upgrades_it(self):
         network = self.network
