@@ -23,10 +23,12 @@ def transfers(network: Network, rate: int, seconds: int) -> tuple[float, int]:
     words += ["--tps", rate, "--seconds", seconds + 10]
     with subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL) as load:
         time.sleep(5)  # for it to read nonces, and for the first transfers to reach a block
-        first, began = network.height(), time.monotonic()
+        first = network.height()
         time.sleep(seconds)
-        last, elapsed = network.height(), time.monotonic() - began
+        last = network.height()
         load.terminate()
+    began_ms, ended_ms = (int(network.block(n)["tandem"]["timestampMs"], 16) for n in (first, last))
+    elapsed = (ended_ms - began_ms) / 1000
     receipts = (ask(network.url(), "eth_getBlockReceipts", hex(n)) for n in range(first + 1, last + 1))
     return sum(receipt["status"] == "0x1" for block in receipts for receipt in block) / elapsed, last
 
