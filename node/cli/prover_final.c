@@ -188,12 +188,18 @@ static int verify_by_circuit(struct prover_command *c, const struct prv_aggregat
     fputs(circuit >= PRV_CIRCUIT_LAST ? "valid; output " : "valid; span ", c->out);
     prover_print_output(c->out, output);
     fputc('\n', c->out);
+    fputs("that is a digest of W, the program, the chain and both ends: the proof says nothing until "
+          "it is compared with the one that is expected, as L1 does\n",
+          c->err);
     return c->onchain ? prover_post(c, &circuits->keys[circuit], proof) : NODE_EXIT_OK;
 }
 
 int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof)
 {
     struct prover_programs *programs;
+    if (c->elf_path != NULL)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
+                             "not valid for --elf: this is a circuit's proof, not that of a run");
     int code = prover_programs_open(c, &programs);
     if (code == NODE_EXIT_OK)
         code = verify_by_circuit(c, &programs->aggregator.circuits, proof);

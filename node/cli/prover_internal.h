@@ -14,7 +14,6 @@ struct prover_command {
     struct node_cli cli;
     FILE *out, *err;
     const char *elf_path, *set_name, *file, *threads, *repeat, *gas_rate;
-    const char *image_name; /* beside the program, where no elf_path is given */
     const char *l1, *verifier, *sender;
     bool onchain;
     struct td_addr verifier_address;
@@ -42,10 +41,6 @@ struct prover_command {
 /* The image of --elf with set, threads and memory as asked: c->prover.  An exit code. */
 int prover_load(struct prover_command *c);
 void prover_unload(struct prover_command *c);
-
-/* With the progress line.  An exit code, and the reason is printed. */
-int prover_prove(struct prover_command *c, struct node_prover *prover, struct td_bytes input,
-                 struct node_proof *proof);
 
 /* A node_prover_watch function over a struct prover_command: the progress line. */
 bool prover_progress(void *self, enum node_prover_step step, uint32_t part, uint32_t parts);

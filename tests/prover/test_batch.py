@@ -73,6 +73,15 @@ class Batch(unittest.TestCase):
         self.sql("UPDATE jobs SET state = 2, proof = (SELECT proof FROM jobs WHERE id = 3) WHERE id = 6", "proofs.db")
         self.assertIn("other public values", self.prover("get", 6, "--out", self.path / "other", code=66))
 
+    def test_a_proof_of_a_circuit_is_no_run_of_an_image(self):
+        proofs = TESTS / "fixtures/release-0.1/proofs"
+        proof = bytearray((proofs / "final.proof").read_bytes())
+        proof[11] ^= 1  # of the key's id: no longer that release's
+        (self.path / "proof").write_bytes(proof)
+        self.assertIn("another program", self.prover("verify", self.path / "proof", code=1))
+        self.assertIn("not that of a run",
+                      self.prover("verify", self.path / "proof", "--elf", proofs / "hello-guest.elf", code=1))
+
     def test_a_huge_proof_is_thrown_away_unread(self):
         self.prover("batch", *write_runs(TANDEM, self.path / "run", 1))
         self.sql("INSERT INTO artefacts VALUES (x'00', zeroblob(17 << 20)); UPDATE jobs SET state = 2, proof = x'00'")

@@ -24,7 +24,7 @@ from waiting import free_base, until  # noqa: E402
 TANDEM = sys.argv.pop()
 SERVER = Server(tls=True)
 PROVER, SETTLE = 2, 5  # places among testnet.json's services
-EXECUTION, FOR_L1 = 1, 4  # kinds of jobs
+EXECUTION, FOR_L1 = 5, 4  # kinds of jobs, in the low byte
 
 
 def tandem(*words):
@@ -98,7 +98,7 @@ class JobStore(Network):
     def setUp(self):
         super().setUp()
         self.settle = self.start("settle")
-        until("there are jobs", self.memory.exists)
+        until("there are jobs", lambda: self.memory.exists() and self.memory.read_text().split()[2] != "0")
         (self.last,) = last_jobs()
 
     def test_a_server_that_hangs_does_not_stop_the_rounds(self):
@@ -141,13 +141,13 @@ class JobStore(Network):
 
     def test_a_damaged_input_is_made_anew(self):
         for kind in (EXECUTION, FOR_L1):
-            sql(f"UPDATE artefacts SET bytes = 'rot' FROM jobs WHERE hash = input AND kind = {kind}")
-            fail(f"kind = {kind}")
+            sql(f"UPDATE artefacts SET bytes = 'rot' FROM jobs WHERE hash = input AND kind & 255 = {kind}")
+            fail(f"kind & 255 = {kind}")
             self.soon("all is whole", lambda: sql("SELECT count(*) FROM artefacts WHERE bytes = 'rot'") == "0" and last_jobs())
 
     def test_a_job_that_another_needs_was_deleted(self):
         self.settle.send_signal(signal.SIGSTOP)
-        sql(f"DELETE FROM jobs WHERE kind = {EXECUTION}")
+        sql(f"DELETE FROM jobs WHERE kind & 255 = {EXECUTION}")
         worker = self.start("prover", "work")
         until("a second attempt", lambda: int(sql("SELECT max(attempt) FROM jobs")) > 1)
         worker.kill()
@@ -155,7 +155,7 @@ class JobStore(Network):
             self.assertNotEqual(sql("SELECT count(*) FROM failures"), "0")
         sql("UPDATE jobs SET state = 0")
         self.settle.send_signal(signal.SIGCONT)
-        self.soon("it is there again", lambda: sql(f"SELECT id FROM jobs WHERE kind = {EXECUTION}"))
+        self.soon("it is there again", lambda: sql(f"SELECT id FROM jobs WHERE kind & 255 = {EXECUTION}"))
 
 
 class Backlog(Network):
@@ -194,33 +194,39 @@ class Backlog(Network):
         super().setUp()
         self.l1_has_proven(0)
 
-    def runs(self):
-        return int(sql(f"SELECT count(*) FROM jobs WHERE kind = {EXECUTION}"))
-
     def stop(self):
         self.settle.kill()
         self.settle.wait()
 
     def after_a_first_proof_of(self, milliseconds):
-        """The second proof's runs, with no limit on its blocks."""
+        """The second proof's last batch, with no limit on its blocks."""
         first, _ = self.begin(1, 2)
         self.stop()
-        runs = int(sql(f"SELECT count(*) FROM jobs WHERE kind = {EXECUTION} AND id < {first}"))
         sql(f"DELETE FROM jobs WHERE id > {first}; DELETE FROM needs WHERE job > {first};"
-            f"UPDATE jobs SET state = 2, proof = input, added = changed - {runs * milliseconds}")
+            f"UPDATE jobs SET state = 2, proof = input, added = changed - {milliseconds}")
         self.memory.write_text("\n".join(self.memory.read_text().splitlines()[:2]))
         self.l1_has_proven(1)
         self.start("settle", "--prover.batch_blocks=100000")
         until("the second is begun", lambda: (self.batches() or [0])[0] == 1)
-        return self.runs() - runs
+        return self.batches()[1]
 
     def test_fast_provers_get_long_proofs(self):
-        self.assertGreater(self.after_a_first_proof_of(500), 64)
-        self.assertGreaterEqual(self.batches()[1], 3)
+        self.assertGreaterEqual(self.after_a_first_proof_of(1), 3)
 
     def test_slow_provers_get_short_proofs(self):
-        self.after_a_first_proof_of(60000)
-        self.assertLess(self.batches()[1], 3)
+        self.assertLess(self.after_a_first_proof_of(60000), 3)
+
+    def test_planning_that_was_cut_short_goes_on_with_the_same_batches(self):
+        self.l1_has_proven(1)
+        self.settle = self.start("settle", "--prover.batch_blocks=1")
+        until("some of its jobs are there", lambda: sql("SELECT to_regclass('jobs')") and sql("SELECT id FROM jobs"))
+        self.stop()
+        self.assertFalse(last_jobs())
+        self.start("settle", "--prover.batch_blocks=100000")
+        until("all are there", last_jobs)
+        self.rounds(3)
+        self.assertEqual(self.batches(), [1, 1])
+        self.assertEqual(sql(f"SELECT count(*) FROM jobs WHERE kind <> {FOR_L1} AND id NOT IN (SELECT child FROM needs)"), "0")
 
     def test_the_next_proof_is_begun_early_and_takes_over(self):
         first, second = self.begin(1, 2)
@@ -282,7 +288,7 @@ class Backlog(Network):
         first, _ = self.begin(1, 2)
         sql(f"UPDATE jobs SET state = 2, proof = input, taken = 1000, changed = 8000 WHERE id < {first}")
         self.rounds(2)
-        self.assertIn(self.status()["proving"]["secondsLeft"], range(1, 43))  # at no more than a second for each unit of work
+        self.assertIn(self.status()["proving"]["secondsLeft"], range(1, 8))  # no job took longer than 7 s
 
 
 if __name__ == "__main__":
