@@ -47,7 +47,8 @@ const char *node_mempool_text(enum node_mempool_verdict v)
         return exec_tx_verdict_text(EXEC_TX_GAS_CAP);
     case NODE_MEMPOOL_SIZE:
         return "oversized data: the cap is 131072 bytes a transaction in protocol version 1; in "
-               "version 2, 135168 bytes with 131072 of calldata";
+               "version 2, 135168 bytes with 131072 of calldata; and it must fit the genesis's "
+               "payload";
     case NODE_MEMPOOL_COUNT:
         break;
     }
@@ -289,7 +290,8 @@ static bool runs_alone(const struct node_mempool_options *o, const struct exec_t
 static enum node_mempool_verdict within_caps(const struct node_mempool_options *o,
                                              const struct exec_tx *tx, struct td_bytes raw)
 {
-    if (raw.len > exec_tx_bytes_max(o->version) || tx->data.len > TD_TX_DATA_BYTES_MAX)
+    if (raw.len > exec_tx_bytes_max(o->version) || tx->data.len > TD_TX_DATA_BYTES_MAX ||
+        (o->payload_bytes != 0 && raw.len + 4 > o->payload_bytes))
         return NODE_MEMPOOL_SIZE;
     if (o->version == 1)
         return runs_alone(o, tx, raw) ? NODE_MEMPOOL_OK : NODE_MEMPOOL_GAS;

@@ -37,8 +37,9 @@ struct node_mempool_options {
     uint32_t max_txs, per_account;
     uint64_t max_bytes;
     uint64_t chain_id, block_gas;
-    uint32_t version;      /* protocol version whose caps apply; 0: 1 */
-    uint64_t block_native; /* version 1: units that a block has for its entries; 0: no bound */
+    uint32_t payload_bytes; /* of a block, with 4 before each transaction; 0: no bound */
+    uint32_t version;       /* protocol version whose caps apply; 0: 1 */
+    uint64_t block_native;  /* version 1: units that a block has for its entries; 0: no bound */
     uint64_t tx_native_max, native_per_gas; /* as in struct exec_prices; used with block_native */
     struct exec_u256 base_fee_min;          /* fee caps below it are refused */
     uint64_t ttl_ns; /* queued (not executable) ones are dropped after this; 0: 3 h */
@@ -62,7 +63,7 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_NOMEM,
     NODE_MEMPOOL_PAUSED,
     NODE_MEMPOOL_GAS_CAP, /* version 2: gas limit above EXEC_TX_GAS_MAX */
-    NODE_MEMPOOL_SIZE,    /* encoding or calldata above the version's cap */
+    NODE_MEMPOOL_SIZE,    /* encoding or calldata above the version's cap, or the payload's */
     NODE_MEMPOOL_COUNT
 };
 /* geth's texts, which wallets match on; static, never NULL. */

@@ -797,6 +797,17 @@ Test(mempool, caps_follow_the_version_and_refusals_name_them)
     cr_expect_not_null(strstr(node_mempool_text(NODE_MEMPOOL_SIZE), "135168"));
 }
 
+Test(mempool, what_no_payload_holds_is_refused)
+{
+    struct node_mempool_options o = defaults();
+    o.version = 2;
+    o.payload_bytes = TD_TX_BYTES_MAX;
+    teardown();
+    open_pool(&o);
+    cr_expect_eq(add_with_size(0, TD_TX_BYTES_MAX - 3u, 0), NODE_MEMPOOL_SIZE);
+    cr_expect_eq(add_with_size(0, TD_TX_BYTES_MAX - 4u, 0), NODE_MEMPOOL_OK);
+}
+
 Test(mempool, an_upgrade_drops_what_is_above_the_new_cap)
 {
     cr_assert_eq(add_with_limit(1, 0, EXEC_TX_GAS_MAX), NODE_MEMPOOL_OK);
