@@ -33,6 +33,7 @@ struct settle_planning {
     bool wanted;  /* graph.first and .last are chosen; outlives the process */
     bool running; /* the thread has the members below, up to `ended` */
     struct settle_graph graph;
+    uint64_t last_batch; /* before graph.last where witnesses are missing */
     bool store_failed;
     char text[NODE_PROVER_TEXT_BYTES]; /* why graph.job is 0 */
     pthread_t thread;

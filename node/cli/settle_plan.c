@@ -51,27 +51,45 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 
 /* ---- the thread */
 
+/* The range's blocks, up to the last batch that has witnesses for all of its own: found before any
+ * job is added.  p->last_batch is that batch. */
+static enum td_error find_blocks(struct settle *s, uint64_t *first, uint64_t *last)
+{
+    struct settle_planning *p = &s->proving.planning;
+    struct node_archive_batch b;
+    enum td_error err = TD_OK;
+    uint64_t number = p->graph.first, units;
+    bool provable = false;
+    for (; number <= p->graph.last; number++) {
+        err = node_archive_batch(s->archive, number, &b);
+        if (err == TD_OK)
+            err = node_runs_units(&units, s->archive, b.closed.first_block, b.closed.last_block);
+        if (err != TD_OK)
+            break;
+        *first = number == p->graph.first ? b.closed.first_block : *first;
+        *last = b.closed.last_block;
+        p->last_batch = number;
+        provable = b.closed.version > 1;
+    }
+    snprintf(p->text, sizeof p->text,
+             "no witnesses of batch %" PRIu64
+             " (%s); were its blocks executed with prover.mode on?  "
+             "Another node has to prove it",
+             number, td_error_text(err));
+    return provable ? TD_OK : TD_E_NOTFOUND;
+}
+
 static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
 {
     struct settle_planning *p = &s->proving.planning;
-    struct node_archive_batch first, last;
-    enum td_error err = node_archive_batch(s->archive, p->graph.first, &first);
-    if (err == TD_OK)
-        err = node_archive_batch(s->archive, p->graph.last, &last);
-    if (err != TD_OK) {
-        snprintf(p->text, sizeof p->text, "its batches are not in the archive: %s",
-                 td_error_text(err));
-        return err;
-    }
-    for (uint64_t height = first.closed.first_block;
-         err == TD_OK && height <= last.closed.last_block;) {
+    uint64_t height = 0, last = 0;
+    enum td_error err = find_blocks(s, &height, &last);
+    while (err == TD_OK && height <= last) {
         struct td_bytes run;
-        err = node_runs_next(&run, s->archive, &height, last.closed.last_block);
+        err = node_runs_next(&run, s->archive, &height, last);
         if (err != TD_OK) {
-            snprintf(p->text, sizeof p->text,
-                     "no witness from block %" PRIu64 " on (%s); was it executed with prover.mode "
-                     "on?  Another node has to prove it",
-                     height, td_error_text(err));
+            snprintf(p->text, sizeof p->text, "the witnesses from block %" PRIu64 " on: %s", height,
+                     td_error_text(err));
             return err;
         }
         err = node_graph_add_run(&adding->graph, run, p->text);
@@ -79,6 +97,16 @@ static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
         p->segments = adding->graph.segments;
     }
     return err;
+}
+
+/* Nothing will need these jobs.  Those that another graph shares stay. */
+static void drop_unfinished(const struct prover_adding *adding)
+{
+    struct store_error error;
+    for (uint32_t i = 0; i < adding->graph.open_count; i++) {
+        if (store_jobs_drop(adding->jobs, adding->graph.open[i].id, &error) == TD_E_BUSY)
+            break;
+    }
 }
 
 static void *plan(void *self)
@@ -97,6 +125,8 @@ static void *plan(void *self)
             node_graph_finish(&adding.graph, &final, p->text) == TD_OK) {
             p->graph.job = final;
             p->graph.claim = adding.claim;
+        } else if (adding.store_err == TD_OK && !p->stop) {
+            drop_unfinished(&adding);
         }
         p->store_failed = adding.store_err != TD_OK;
         store_jobs_close(jobs);
@@ -111,6 +141,8 @@ bool settle_plan_step(struct settle *s)
     if (p->running && p->ended) {
         pthread_join(p->thread, NULL);
         p->running = false;
+        if (p->graph.job != 0)
+            p->graph.last = p->last_batch;
         return true;
     }
     if (p->running)

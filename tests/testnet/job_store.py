@@ -216,6 +216,20 @@ class Backlog(Network):
     def test_slow_provers_get_short_proofs(self):
         self.assertLess(self.after_a_first_proof_of(60000), 3)
 
+    def test_batches_without_witnesses_are_left_out_and_leave_no_jobs(self):
+        block = self.memory.with_name("blocks") / f"{self.status()['lastBlock']['committed']:020}"
+        kept = block.rename(self.dir / "kept")
+        self.addCleanup(kept.rename, block)
+        committed = self.status()["committed"]
+        self.l1_has_proven(committed - 1)
+        self.start("settle")
+        until("it says what is missing", lambda: f"no witnesses of batch {committed - 1}" in self.status()["waits"])
+        self.assertEqual(sql("SELECT count(*) FROM jobs"), "0")
+        self.l1_has_proven(committed - 2)
+        self.soon("the batch before it is begun", last_jobs)
+        self.rounds(2)
+        self.assertEqual(self.batches(), [committed - 2, committed - 2])
+
     def test_planning_that_was_cut_short_goes_on_with_the_same_batches(self):
         self.l1_has_proven(1)
         self.settle = self.start("settle", "--prover.batch_blocks=1")
