@@ -47,7 +47,7 @@ static void calls_note(const struct guest_cost *small, const struct guest_cost *
                       (double)(large->clk - small->clk) / by);
     for (uint32_t i = 1; i < RV32_CALL_COUNT; i++) {
         double calls = (double)(large->calls[i] - small->calls[i]) / by;
-        if (calls > 0)
+        if (calls > 0 && names[i] != NULL)
             at += snprintf(text + at, sizeof text - (size_t)at, " %s %.1f", names[i], calls);
     }
     bench_note("%s", text);

@@ -13,12 +13,11 @@
 #include "base/host/mem.h"
 #include "executor/rv32/symbols.h"
 #include "prover/air/build.h"
-#include "prover/machine/riscv.h"
+#include "prover/machine/rows.h"
 #include "tests/bench/guest_runs.h"
 
 #define SYMBOLS_MAX 4096u
 #define DEPTH_MAX 1024u
-#define LOG_ROWS_MAX 22u
 
 #define PART_LIST(X)                                                                               \
     X(SIGNATURE, "signature")                                                                      \
@@ -93,7 +92,7 @@ struct tally {
     const struct prv_riscv *riscv;
     const struct rv32_symbol *symbols;
     size_t symbol_count;
-    uint32_t rows[PRV_TABLE_COUNT];
+    uint64_t rows[PRV_TABLE_KINDS];
     uint8_t callers[DEPTH_MAX]; /* the part that each open call was made from */
     uint32_t depth;
     struct figures *out;
@@ -121,7 +120,7 @@ static void follow(struct tally *t, uint32_t word, enum part part)
 }
 
 static void on_row(void *self, const struct rv32_machine *m, const struct rv32_row *row,
-                   const uint32_t rows[PRV_TABLE_COUNT])
+                   const uint64_t rows[PRV_TABLE_KINDS])
 {
     struct tally *t = self;
     const struct rv32_symbol *at = rv32_symbol_find(t->symbols, t->symbol_count, row->pc);
@@ -130,7 +129,7 @@ static void on_row(void *self, const struct rv32_machine *m, const struct rv32_r
     (void)m;
     if (part == PART_CALLERS)
         part = t->depth > 0 ? (enum part)t->callers[t->depth - 1] : PART_REST;
-    for (uint32_t i = 0; i < PRV_TABLE_COUNT; i++) {
+    for (uint32_t i = 0; i < PRV_TABLE_KINDS; i++) {
         const struct air_chip *chip = &t->riscv->chips[i];
         cells += (double)(rows[i] - t->rows[i]) * (chip->main_count + air_bus_width(chip));
     }
@@ -146,7 +145,7 @@ static void run(struct figures *out, struct tally *t, const struct guest *g, enu
 {
     struct ledger *l = ledger_get();
     const struct prv_riscv_watch watch = {t, on_row};
-    struct prv_riscv_trace trace;
+    struct prv_riscv_count counted;
     size_t words;
     l->hints = true;
     l->slopes = false;
@@ -163,8 +162,8 @@ static void run(struct figures *out, struct tally *t, const struct guest *g, enu
     memset(t->rows, 0, sizeof t->rows);
     t->depth = 0;
     t->out = out;
-    enum td_error err = prv_riscv_count(&trace, &g->program, td_bytes_of(input, 4u * (words + 1u)),
-                                        LOG_ROWS_MAX, &watch);
+    enum td_error err = prv_riscv_count(
+        &counted, &g->program, td_bytes_of(input, 4u * (words + 1u)), RV32_CLK_NEVER, &watch);
     TD_ASSERT(err == TD_OK);
     out->native = (double)l->n.result.native_used;
     free(input);
