@@ -188,9 +188,10 @@ static int verify_by_circuit(struct prover_command *c, const struct prv_aggregat
     fputs(circuit >= PRV_CIRCUIT_LAST ? "valid; output " : "valid; span ", c->out);
     prover_print_output(c->out, output);
     fputc('\n', c->out);
-    fputs("that is a digest of W, the program, the chain and both ends: the proof says nothing until "
-          "it is compared with the one that is expected, as L1 does\n",
-          c->err);
+    fputs(
+        "that is a digest of W, the program, the chain and both ends: the proof says nothing until "
+        "it is compared with the one that is expected, as L1 does\n",
+        c->err);
     return c->onchain ? prover_post(c, &circuits->keys[circuit], proof) : NODE_EXIT_OK;
 }
 
