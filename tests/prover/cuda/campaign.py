@@ -80,7 +80,8 @@ class Campaign:
 
     def batch(self, runs):
         """Through the job store and a new worker into the file "gpu"; returns the seconds, its start included."""
-        last = re.search(r"prover get (\d+)", self.prover("batch", *runs))[1]
+        added = self.prover("batch", *runs)
+        last = re.search(r"prover get (\d+)", added)[1]
         begun = time.monotonic()
         with subprocess.Popen([self.tandem, "prover", "work", "--device", self.device, "--home", self.folder],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as work:
@@ -94,7 +95,8 @@ class Campaign:
             finally:
                 work.terminate()
         status = json.loads(self.prover("fleet", "status", "--json"))
-        demand(status["gpu"]["proofs"] == status["jobs"]["done"], f"not all by the device: {status}")
+        leaves = added.count("execution")  # a segment's job makes two proofs
+        demand(status["gpu"]["proofs"] == status["jobs"]["done"] + leaves, f"not all by the device: {status}")
         self.prover("get", last, "--out", self.folder / "gpu")
         return seconds
 
