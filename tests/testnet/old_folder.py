@@ -20,7 +20,7 @@ from peer import Anvil, find_program  # noqa: E402
 from transfer import keccak  # noqa: E402
 from waiting import NODES, until  # noqa: E402
 
-BINARY, MODULES = sys.argv[1:]
+BINARY, MODULES = (pathlib.Path(word).resolve() for word in sys.argv[1:])
 del sys.argv[1:]
 FIXTURE = ROOT / "tests/fixtures/release-0.1/network"
 EXPECTED = json.loads((FIXTURE / "expected.json").read_text())
