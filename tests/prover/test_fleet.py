@@ -113,10 +113,11 @@ class Fleet(unittest.TestCase):
                          [{"name": "card", "usable": False, "memory_bytes": 1 << 30, "proofs": 3, "failures": 2, "fallbacks": 1}, None])
 
     def test_a_job_is_finished_while_its_proof_is_asked_for(self):
+        """The first look finds the store that has it, the second reads it."""
         self.add(1)
         SERVER.sql("SET search_path = tandem_jobs; CREATE SEQUENCE looks; ALTER TABLE jobs RENAME TO plain;"
                    "ALTER TABLE plain DROP state; UPDATE plain SET proof = input;"
-                   "CREATE VIEW jobs AS SELECT *, CASE nextval('looks') WHEN 1 THEN 1 ELSE 2 END AS state FROM plain")
+                   "CREATE VIEW jobs AS SELECT *, CASE WHEN nextval('looks') <= 2 THEN 1 ELSE 2 END AS state FROM plain")
         self.assertIn("is not done", self.prover("get", 1, "--out", self.path / "proof", code=66))
 
     def test_a_damaged_input_is_no_bad_proof(self):
