@@ -147,8 +147,10 @@ bool settle_plan_step(struct settle *s)
     }
     if (p->running)
         return false;
-    p->graph.job = p->segments = 0;
-    p->ended = p->store_failed = false;
+    p->graph.job = 0;
+    p->segments = 0;
+    p->store_failed = false;
+    p->ended = false;
     snprintf(p->text, sizeof p->text, "no thread to plan it");
     p->running = pthread_create(&p->thread, NULL, plan, s) == 0;
     return !p->running;

@@ -128,7 +128,7 @@ class Network:
         parts = [f"finalized {self.reached('finalized')}", proving.get("stage"), said.get("waits")]
         if proving.get("segments", {}).get("total"):
             parts.append("{done} of {total} segments".format(**proving["segments"]))
-        if proving.get("secondsLeft"):
+        if proving.get("secondsLeft", 0) > 0:
             parts.append(f"{proving['secondsLeft'] / 60:.0f} min left")
         return ", ".join(part for part in parts if part)
 
