@@ -19,7 +19,7 @@
 /* Its place, its number among the inserts, and a sibling on every level. */
 #define PROVEN (sizeof(struct exec_tree_place) + 4u + EXEC_TREE_DEPTH * sizeof(struct td_p2_digest))
 /* In the diff and in the block's data. */
-#define PUBLISHED(bytes) (2u * ((bytes) + EXEC_PUBDATA_V2_KEY_BYTES))
+#define PUBLISHED(bytes) ((size_t)2 * ((bytes) + EXEC_PUBDATA_V2_KEY_BYTES))
 
 _Static_assert(sizeof(struct account_entry) + INDEXED + CLOSED + PROVEN +
                        sizeof(struct exec_witness_account) +
@@ -38,7 +38,7 @@ _Static_assert(DOUBLED(sizeof(struct exec_l1_message)) + EXEC_PUBDATA_MESSAGE_BY
                    EXEC_MEMORY_MESSAGE,
                "a message");
 _Static_assert(sizeof(struct code_entry) + DOUBLED(sizeof(struct exec_code)) + 2u * INDEXED +
-                       sizeof(struct exec_witness_code) + 2u * EXEC_CODE_PADDING +
+                       sizeof(struct exec_witness_code) + (size_t)2 * EXEC_CODE_PADDING +
                        PUBLISHED(EXEC_PUBDATA_CODE_BYTES) <=
                    EXEC_MEMORY_CODE,
                "a code");

@@ -8,7 +8,7 @@
 
 /* The input of a NODE_JOB_RUN: the program's digest, nine little-endian words; then what the guest
  * finds in its input region. */
-#define PROVER_JOB_ID_BYTES (4u * TD_P2_DIGEST)
+#define PROVER_JOB_ID_BYTES sizeof(struct td_p2_digest)
 
 struct prover_command {
     struct node_cli cli;

@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-_Static_assert(sizeof(struct node_job) == 4 * (7 * TD_P2_DIGEST + 3 * 8 + 4), "words, no padding");
+_Static_assert(sizeof(struct node_job) == sizeof(uint32_t) * (7 * TD_P2_DIGEST + 3 * 8 + 4),
+               "words, no padding");
 
 const char *node_job_stage(enum node_job_kind kind)
 {

@@ -63,9 +63,9 @@ bool prv_run_inspect(struct prv_header *last, uint32_t *segments, struct td_byte
 bool prv_output_of_limbs(uint32_t output[RV32_OUTPUT_WORDS], const struct td_kb *limbs)
 {
     for (uint32_t i = 0; i < RV32_OUTPUT_WORDS; i++) {
-        if (limbs[2 * i].v > UINT16_MAX || limbs[2 * i + 1].v > UINT16_MAX)
+        if (limbs[(size_t)2 * i].v > UINT16_MAX || limbs[2 * i + 1].v > UINT16_MAX)
             return false;
-        output[i] = limbs[2 * i].v | limbs[2 * i + 1].v << 16;
+        output[i] = limbs[(size_t)2 * i].v | limbs[2 * i + 1].v << 16;
     }
     return true;
 }

@@ -57,7 +57,7 @@ enum td_error prv_counter_new(struct prv_counter *c, const struct rv32_program *
     if (input.len > RV32_INPUT_BYTES_MAX)
         return TD_E_RANGE;
     if (td_mem_arena_new(&c->memory, footprint + input.len + use_bytes + line_bytes + undo_bytes +
-                                         5 * 64) != TD_OK)
+                                         (size_t)5 * 64) != TD_OK)
         return TD_E_NOMEM;
     void *memory = td_arena_get(&c->memory, footprint, 64);
     uint8_t *own = td_arena_get(&c->memory, input.len, 64);

@@ -7,7 +7,7 @@
 #define BLOCK_BYTES (BLOCK_LINES * PRV_LINE_BYTES)
 #define BLOCKS (PRV_TREE_LINES / BLOCK_LINES) /* also the index of block 0 */
 #define BATCH_BLOCKS 32u                      /* hashed at once: every level fills the lanes */
-#define BATCH_LINES (BATCH_BLOCKS * BLOCK_LINES)
+#define BATCH_LINES ((size_t)BATCH_BLOCKS * BLOCK_LINES)
 
 _Static_assert(RV32_RAM_BASE % BLOCK_BYTES == 0 && RV32_IMAGE_BASE % BLOCK_BYTES == 0, "blocks");
 _Static_assert(PRV_REGISTER_LINES <= BLOCK_LINES, "the registers are in block 0");
@@ -164,7 +164,7 @@ enum td_error prv_run_tree_new(struct prv_run_tree *t, const struct rv32_machine
     if (td_mem_arena_new(&t->memory, node_bytes + BLOCKS * sizeof *t->indices) != TD_OK)
         return TD_E_NOMEM;
     t->nodes = td_arena_get(&t->memory, node_bytes, 4);
-    t->block = t->nodes + 2 * BLOCKS;
+    t->block = t->nodes + (size_t)2 * BLOCKS;
     t->indices = td_arena_get(&t->memory, BLOCKS * sizeof *t->indices, 4);
 
     prv_line_value(&t->unmapped[0], ZEROS, SPACE_UNMAPPED);

@@ -83,7 +83,7 @@ Test(shell_versions, validators_become_ready_one_by_one_and_all_follow_the_raise
     bed.node[0].version_2_height = bed.node[1].version_2_height = 1;
     for (uint32_t i = 0; i < 4; i++)
         shell_bed_start(&bed, i);
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) > 3u * BATCH);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) > UINT64_C(3) * BATCH);
     cr_expect_eq(status(0).view.version, 1, "two of four are no quorum");
     cr_expect_eq(status(0).upgrade, NODE_UPGRADE_READY);
     cr_expect_eq(status(3).upgrade, NODE_UPGRADE_UNSET);
@@ -122,8 +122,9 @@ Test(shell_versions, the_pool_changes_its_caps_at_the_raise_and_keeps_them, .fin
     cr_expect_eq(shell_bed_send(&bed, 0, &big), NODE_MEMPOOL_SIZE);
     cr_assert_eq(pay(0, 0, 1, EXEC_TX_GAS_MAX + 1u), NODE_MEMPOOL_QUEUED);
     cr_assert_eq(pay(0, 1, 1, EXEC_TX_GAS_MAX), NODE_MEMPOOL_QUEUED);
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > 2u * BATCH);
-    cr_expect(version_at(0, 2u * BATCH) == 1 && version_at(0, 2u * BATCH + 1u) == 2);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > UINT64_C(2) * BATCH);
+    cr_expect(version_at(0, UINT64_C(2) * BATCH) == 1 &&
+              version_at(0, UINT64_C(2) * BATCH + 1u) == 2);
     cr_expect_eq(pooled(0), 1);
 
     shell_bed_stop(&bed, 0);
@@ -241,7 +242,8 @@ Test(shell_versions, a_batch_ends_when_its_message_tree_is_half_full, .fini = te
     memcpy(call, selector.b, 4);
     begin_at_version_2(&(struct shell_bed_chain){
         .validators = 1, .code = {SENDER, sizeof SENDER}, .long_batches = true});
-    wait_for_blocks(0, 2u * BATCH); /* past the chain's first batch, which ends early too */
+    wait_for_blocks(0,
+                    UINT64_C(2) * BATCH); /* past the chain's first batch, which ends early too */
     for (uint64_t nonce = 0; nonce < 33; nonce++)
         cr_assert_eq(shell_bed_send(&bed, 0,
                                     &(struct shell_bed_tx){.nonce = nonce,
@@ -253,7 +255,7 @@ Test(shell_versions, a_batch_ends_when_its_message_tree_is_half_full, .fini = te
     SHELL_BED_UNTIL(&bed, 120, status(0).txs_executed == 33);
     const uint64_t full = bed.node[0].shell->executed; /* 33,000 messages */
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > full + TD_EXEC_LAG + 1u);
-    uint64_t end = 2u * BATCH + 1u;
+    uint64_t end = UINT64_C(2) * BATCH + 1u;
     while (end <= full + TD_EXEC_LAG + 1u && !block_at(0, end).header.end_batch)
         end++;
     cr_expect(end > full && end <= full + TD_EXEC_LAG + 1u, "full at %lu, end at %lu", full, end);

@@ -163,7 +163,8 @@ bool changed_run_may_state(struct td_bytes script, const uint32_t *words,
         !td_hash_eq(&s->before, &h->statement.before))
         return true;
     for (uint32_t b = 0; b < BLOCKS; b++) {
-        if (memcmp(words + h->headers[b], h->words + h->headers[b], 4u * HEADER_WORDS) != 0)
+        if (memcmp(words + h->headers[b], h->words + h->headers[b], sizeof *words * HEADER_WORDS) !=
+            0)
             return true;
     }
     return td_hash_eq(&s->after, &h->statement.after);

@@ -47,7 +47,7 @@ Test(filling, inflated_limits_take_only_the_gas_they_use)
         bed_send(0, 0x51, CAP);
     bed_block(false);
     cr_expect_eq(bed->l.result.tx_count, 20);
-    cr_expect_eq(bed->l.result.gas_used, 20 * 21000);
+    cr_expect_eq(bed->l.result.gas_used, UINT64_C(20) * 21000);
     cr_expect_eq(bed->l.result.gas_limits, 20 * CAP);
 }
 

@@ -79,7 +79,7 @@ Test(gas_v2, gas_is_ethereums_unless_units_and_bytes_cost_more)
     cr_expect(r->success);
     cr_expect_eq(r->pubdata_bytes, 48);
     cr_expect_gt(r->gas_used, 21000 + 1000 * 51);
-    cr_expect_eq(r->gas_used, (r->native_used + 31) / 32 + 48 * 16);
+    cr_expect_eq(r->gas_used, (r->native_used + 31) / 32 + UINT64_C(48) * 16);
     cr_expect_eq(bed->l.result.gas_limits, 1100000);
 }
 
@@ -117,9 +117,9 @@ Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
     bed_block(false);
     cr_expect_eq(bed_receipt(0)->status, EXEC_OUT_OF_NATIVE);
     cr_expect_eq(bed_receipt(0)->cap, EXEC_CAP_NONE);
-    cr_expect_eq(bed_receipt(0)->native_used, (100000 - 84 * 100) * 20);
+    cr_expect_eq(bed_receipt(0)->native_used, (100000 - 84 * 100) * UINT64_C(20));
     cr_expect_eq(bed_receipt(1)->status, EXEC_OUT_OF_GAS);
-    cr_expect_lt(bed_receipt(1)->native_used, (100000 - 84 * 100) * 20);
+    cr_expect_lt(bed_receipt(1)->native_used, (100000 - 84 * 100) * UINT64_C(20));
     for (uint32_t i = 0; i < 2; i++) {
         cr_expect_eq(bed_receipt(i)->gas_used, 100000);
         cr_expect_eq(bed_receipt(i)->pubdata_bytes, 48);

@@ -203,7 +203,8 @@ int main(int argc, char **argv)
     /* The guest's frames are a node's, less the fused copy of each one's code. */
     size_t frames = exec_evm_arena_bytes(EXEC_TX_GAS_MAX) + EXEC_TX_ARENA_BYTES(TD_TX_BYTES_MAX_V2);
     TD_ASSERT(frames <= EXEC_BLOCK_FRAME_BYTES);
-    TD_ASSERT(frames - (EXEC_CALL_DEPTH_MAX + 1u) * EXEC_INITCODE_BYTES_MAX <= GUEST_FRAME_BYTES);
+    TD_ASSERT(frames - (EXEC_CALL_DEPTH_MAX + 1u) * (size_t)EXEC_INITCODE_BYTES_MAX <=
+              GUEST_FRAME_BYTES);
     guest_load(&guest, argv[1]);
     assembler = world_new();
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

@@ -25,8 +25,8 @@ class Devices(unittest.TestCase):
         self.input = self.home / "input"
         self.input.write_bytes(b"hello, device")
 
-    def tandem(self, *words, env=ENV):
-        return subprocess.run([TANDEM, *words, "--home", self.home], env=env, capture_output=True, text=True,
+    def tandem(self, *words):
+        return subprocess.run([TANDEM, *words, "--home", self.home], env=ENV, capture_output=True, text=True,
                               timeout=200, check=False)
 
     def doctor(self, *flags):
@@ -51,8 +51,9 @@ class Devices(unittest.TestCase):
     def test_the_cpu_makes_what_the_device_cannot(self):
         self.need_kernels()
         self.assertEqual(self.doctor("--prover.mode=cuda"), (True, "GPU 0: Stand-in 0, sm_90, CUDA 13.1"))
+        self.input.write_bytes(bytes(600))  # the smallest shapes fit even the smallest device
         done = self.tandem("prover", "run", self.input, "--elf", HELLO_ELF, "--prover.devices=7,1", "--out",
-                           self.home / "proof", env=dict(ENV, TD_STANDIN_FREE=str(320 << 20)))
+                           self.home / "proof")
         self.assertRegex(done.stderr, r"^proving on GPU 1: Stand-in 1.*\nGPU 1: this proof needs .* the CPU makes this proof")
         self.assertEqual(self.tandem("prover", "verify", self.home / "proof", "--elf", HELLO_ELF).returncode, 0)
 

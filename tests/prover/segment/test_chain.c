@@ -117,7 +117,8 @@ static void expect_orders(struct chaining *c)
 static void expect_damage(struct chaining *c, struct td_bytes file)
 {
     uint8_t *bytes = (uint8_t *)file.ptr;
-    const size_t output = file.len - c->proofs[THIRD].len + 4 * (12 + PRV_PUBLIC_OUTPUT);
+    const size_t output =
+        file.len - c->proofs[THIRD].len + sizeof(uint32_t) * (12 + PRV_PUBLIC_OUTPUT);
 
     expect(c, "truncated", td_bytes_of(bytes, file.len - 1), PRV_CHAIN_LENGTH, 2);
     expect(c, "trailing", td_bytes_of(bytes, file.len + 4), PRV_CHAIN_LENGTH, 2);

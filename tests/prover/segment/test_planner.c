@@ -50,7 +50,7 @@ static struct td_p2_digest line_of(const struct rv32_machine *m, uint32_t addres
         uint32_t word = address / 4 + i < 33 ? m->x[address / 4 + i] : 0;
         if (at != NULL)
             memcpy(&word, at, sizeof word);
-        value.e[2 * i].v = word & UINT16_MAX;
+        value.e[(size_t)2 * i].v = word & UINT16_MAX;
         value.e[2 * i + 1].v = word >> 16;
     }
     value.e[8].v = space;
