@@ -152,7 +152,7 @@ Test(prover_planner, rows_and_public_values_are_those_of_the_traces)
     struct prv_table fixed[PRV_TABLE_COUNT];
     uint32_t seen = 0;
     small_shapes(shapes);
-    bed_emit_everything(b, 1500, 8);
+    bed_emit_everything(b, 2200, 8);
     bed_load(b);
     cr_assert_eq(prv_riscv_load(fixed, &b->program, &b->arena), TD_OK);
     struct bed_plan plan = bed_plan(b, (struct prv_plan_options){SHAPES(shapes)});
