@@ -131,7 +131,8 @@ static void on_row(void *self, const struct rv32_machine *m, const struct rv32_r
         part = t->depth > 0 ? (enum part)t->callers[t->depth - 1] : PART_REST;
     for (uint32_t i = 0; i < PRV_TABLE_KINDS; i++) {
         const struct air_chip *chip = &t->riscv->chips[i];
-        cells += (double)(rows[i] - t->rows[i]) * (chip->main_count + air_bus_width(chip));
+        /* Opening a line can leave fewer kept nodes. */
+        cells += ((double)rows[i] - (double)t->rows[i]) * (chip->main_count + air_bus_width(chip));
     }
     memcpy(t->rows, rows, sizeof t->rows);
     t->out->cells[part] += cells;
