@@ -113,7 +113,7 @@ class MainJob(unittest.TestCase):
             proof = ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]
             self.assertIn(hashlib.sha256(bytes.fromhex(proof)).hexdigest(), SERVER.sql(
                 "SELECT sha256(bytes) FROM tandem_jobs.jobs JOIN tandem_jobs.artefacts ON hash = proof"))
-            self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of \d+ \d+ +done")
+            self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of( \d+){2,4} +done")
 
     def test_wallets_are_told(self):
         for tx in self.sent:
