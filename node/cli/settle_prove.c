@@ -437,6 +437,9 @@ static void plan(struct settle *s)
     planning->wanted = planning->graph.job == 0 && planning->store_failed;
     p->next = planning->graph;
     snprintf(batch, sizeof batch, "batch %" PRIu64, planning->graph.first);
+    /* Another reason to wait may hide this one in the status. */
+    if (planning->graph.job == 0 && !planning->store_failed && s->waits[0] != '\0')
+        fprintf(s->c.err, "tandem settle: %s: %s\n", batch, planning->text);
     if (planning->graph.job == 0)
         pause_for(s, planning->store_failed ? "job store" : batch, planning->text);
     remember(s);

@@ -223,7 +223,7 @@ class Backlog(Network):
         committed = self.status()["committed"]
         self.l1_has_proven(committed - 1)
         self.start("settle")
-        until("it says what is missing", lambda: f"no witnesses of batch {committed - 1}" in self.status()["waits"])
+        until("it says what is missing", lambda: f"no witnesses of batch {committed - 1}" in (self.dir / "settle.log").read_text())
         self.assertEqual(sql("SELECT count(*) FROM jobs"), "0")
         self.l1_has_proven(committed - 2)
         self.soon("the batch before it is begun", last_jobs)
