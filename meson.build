@@ -76,13 +76,13 @@ subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
 subdir('prover/cuda') # prover_cuda
-subdir('tests/sim') # sim; before node, which links it for `tandem sim`
+subdir('sim') # sim; before node, which links it for `tandem sim`
 subdir('node')
 subdir('testnet')
 tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim], install: true)
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
-tandem_byz = executable('tandem-byz', node_byz_src, 'tests/testnet/forge.c',
+tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
 if get_option('tests').allowed()
   subdir('tests')

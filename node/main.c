@@ -1,6 +1,6 @@
 #include "node/cli/commands.h"
+#include "sim/sim.h"
 #include "testnet/testnet.h"
-#include "tests/sim/sim.h"
 
 int main(int argc, char **argv)
 {

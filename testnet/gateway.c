@@ -12,7 +12,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "node/exit_codes.h"
-#include "node/rpc/server.h"
+#include "node/http/server.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"
 #include "testnet/rpc.h"

@@ -19,10 +19,10 @@
 #include "base/core/hex.h"
 #include "base/host/clock.h"
 #include "node/exit_codes.h"
-#include "node/wallet/transfer.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/rpc.h"
+#include "testnet/wallet/transfer.h"
 
 #define TPS_MAX 100000u
 #define SECONDS_MAX 86400u

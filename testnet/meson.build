@@ -1,3 +1,11 @@
+# A wallet's part: signed transfers, for the local network's load.
+node_wallet_lib = static_library('node_wallet', 'wallet/transfer.c', include_directories: root,
+  dependencies: [executor, base_host])
+node_wallet = declare_dependency(link_with: node_wallet_lib, dependencies: [executor, base_host])
+
+# The shell again, with hooks that lie: sources of tandem-byz, of which `tandem` contains nothing.
+testnet_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/forge.c', 'byz/main.c', 'byz/twin.c')]
+
 # A local network of real processes: `tandem testnet`.
 testnet_deps = [node_fault, node_home, node_http, node_l1, node_wallet, jansson, version_dep,
   dependency('libevent_core'), dependency('threads')]

@@ -18,7 +18,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "node/cli/options.h"
+#include "node/home/options.h"
 
 /* Ten ports each, below the first node's ops ports. */
 #define TESTNET_NODES_MAX 64u

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "node/cli/settling.h"
+#include "node/batch/settling.h"
 #include "node/exit_codes.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/client.h"

@@ -16,9 +16,9 @@
 
 #include "base/core/assert.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
-#include "node/cli/ports.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
+#include "node/home/ports.h"
 #include "testnet/abuse.h"
 #include "testnet/commands.h"
 #include "testnet/links.h"

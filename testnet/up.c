@@ -20,9 +20,9 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "node/cli/home.h"
-#include "node/cli/ports.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
+#include "node/home/ports.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"

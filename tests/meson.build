@@ -13,6 +13,7 @@ if criterion.found()
   subdir('testnet')
 endif
 subdir('jitter')
+subdir('sim')
 subdir('model')
 subdir('fuzz')
 subdir('bench')

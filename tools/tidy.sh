@@ -3,6 +3,6 @@
 set -eu -o pipefail
 build=$1
 jobs=$2
-git ls-files --cached --others --exclude-standard 'base/*.c' 'consensus/*.c' 'node/*.c' 'tests/sim/*.c' |
+git ls-files --cached --others --exclude-standard 'base/*.c' 'consensus/*.c' 'node/*.c' 'sim/*.c' |
     xargs -r -n 4 -P "$jobs" clang-tidy -p "$build" --quiet
 echo "clang-tidy: nothing to complain about"

@@ -7,7 +7,7 @@
 
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "node/chain/chain_internal.h"
 
 /* Address space.  A leaf takes 205 bytes in the tree; codes lie beside it:

@@ -9,14 +9,14 @@
  * 1. Blocks are executed in order of height, once each; what `execute` returned is in memory at
  *    once and durable when its changes are put and committed.  After a crash the database says how
  *    far it got and the node executes again from there: same blocks, same results.
- * 2. Memory is the ledger's (node/exec/ledger.h) under a writer-preferring lock: taken for writing
+ * 2. Memory is the ledger's (node/state/ledger.h) under a writer-preferring lock: taken for writing
  *    only while a block's changes are taken over, never while it runs.
  * 3. `head` for users is the newest block whose changes are committed (published by the shell), so
  *    that whatever a user was told is on disk. */
 #pragma once
 
-#include "node/exec/ledger.h"
 #include "node/genesis/genesis.h"
+#include "node/state/ledger.h"
 #include "storage/chain.h"
 
 /* Items (store_chain_put_item) and kinds (store_chain_put_cert) of the chain database.  Numbers are
@@ -27,7 +27,7 @@ enum node_item {
     NODE_ITEM_EPOCH = 2,       /* set, seed, exclusions, genesis certificate of the epoch */
     NODE_ITEM_PREV_SET = 3,
     NODE_ITEM_RECORD_SEQUENCE = 4,
-    NODE_ITEM_CLOSED = 5, /* the batch that ended last (node/chain/closed.h) */
+    NODE_ITEM_CLOSED = 5, /* the batch that ended last (node/batch/closed.h) */
 };
 /* Values are whole messages of consensus/message.h, the kind's byte first. */
 enum node_cert {
@@ -45,7 +45,7 @@ struct node_chain_options {
     struct td_pool *pool;               /* for key recovery; NULL: this thread */
     bool paranoid;                      /* execute twice, the second time in the guest emulator */
     const char *guest;                  /* path of its image; needed with paranoid only */
-    const char *archive; /* folder for L1 and provers (node/chain/archive.h), or NULL; borrowed */
+    const char *archive; /* folder for L1 and provers (node/batch/archive.h), or NULL; borrowed */
     bool archive_runs;   /* provers, too */
 };
 

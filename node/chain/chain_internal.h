@@ -5,8 +5,8 @@
 #include <stdatomic.h>
 
 #include "base/host/pool.h"
+#include "node/batch/closed.h"
 #include "node/chain/chain.h"
-#include "node/chain/closed.h"
 #include "node/chain/record.h"
 
 /* A question that was asked, and its answer. */

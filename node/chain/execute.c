@@ -5,7 +5,7 @@
 
 #include "base/core/keccak.h"
 #include "base/host/clock.h"
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "node/chain/chain_internal.h"
 
 static enum td_error say(struct node_chain *c, enum td_error err, uint64_t height, const char *what)

@@ -1,7 +1,7 @@
 #include "node/cli/ask.h"
 
-#include "node/cli/ports.h"
 #include "node/exit_codes.h"
+#include "node/home/ports.h"
 
 #define TIMEOUT_MS 3000u
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "node/cli/http_client.h"
-#include "node/cli/options.h"
+#include "node/home/options.h"
 
 struct node_ask {
     struct node_http_client client;

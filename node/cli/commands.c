@@ -3,13 +3,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "node/bench/ordering.h"
 #include "node/cli/bundle.h"
 #include "node/cli/db.h"
 #include "node/cli/doctor.h"
-#include "node/cli/exec.h"
 #include "node/cli/guard.h"
-#include "node/cli/guest.h"
 #include "node/cli/init.h"
 #include "node/cli/keys.h"
 #include "node/cli/l1.h"
@@ -21,6 +18,9 @@
 #include "node/cli/top.h"
 #include "node/cli/validator.h"
 #include "node/config/suggest.h"
+#include "node/devtools/exec.h"
+#include "node/devtools/guest.h"
+#include "node/devtools/ordering.h"
 #include "node/exit_codes.h"
 #include "td_version.h"
 

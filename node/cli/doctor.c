@@ -16,11 +16,11 @@
 #include "base/host/clock.h"
 #include "base/host/log.h"
 #include "consensus/guard.h"
-#include "node/cli/home.h"
-#include "node/cli/ports.h"
-#include "node/cli/prover_device.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
+#include "node/home/ports.h"
 #include "node/l1/client.h"
+#include "node/worker/prover_device.h"
 
 /* Files that are neither connections nor peers: databases, logs, listeners, epoll. */
 #define FILES_OF_OUR_OWN 64u

@@ -9,8 +9,8 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "node/cli/guard_file.h"
-#include "node/cli/home.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 
 /* ---- what forbids what */
 

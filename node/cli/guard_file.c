@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "node/cli/options.h"
+#include "node/home/options.h"
 
 static bool hex_is(const json_t *root, const char *name, const void *want, size_t len)
 {

@@ -7,8 +7,8 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "node/cli/home.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 
 /* ---- init */
 

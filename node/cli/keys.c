@@ -10,8 +10,8 @@
 #include "base/core/hex.h"
 #include "base/host/secp.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 
 #define DEFAULT_NAME "validator"
 

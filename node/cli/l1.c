@@ -8,9 +8,9 @@
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 #include "settlement/client/abi.h"
 
 /* An L1 that is started at the same moment answers soon. */

@@ -12,8 +12,8 @@
 
 #include "base/host/folder.h"
 #include "node/cli/l1_internal.h"
-#include "node/cli/npm.h"
 #include "node/exit_codes.h"
+#include "node/home/npm.h"
 
 /* What is deployed; the proxy is a library's, which nothing else names. */
 #define SOURCES "settlement/contracts"

@@ -4,8 +4,8 @@
 
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
-#include "node/cli/image.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
 #include "node/prove/aggregator.h"
 #include "prover/stark/contract.h"
 

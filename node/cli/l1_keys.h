@@ -2,7 +2,7 @@
  * node compares the hub's entry with. */
 #pragma once
 
-#include "node/cli/options.h"
+#include "node/home/options.h"
 #include "node/l1/hub.h"
 
 struct l1_keys {

@@ -9,10 +9,10 @@
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
-#include "node/cli/image.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
+#include "node/home/image.h"
 
 #define FILE_BYTES_MAX 4096u
 

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "node/cli/home.h"
+#include "node/batch/settling.h"
 #include "node/cli/l1_internal.h"
-#include "node/cli/settling.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 #include "node/l1/calls.h"
 
 /* A round of `tandem settle` takes a second, and longer when L1 is slow. */

@@ -12,14 +12,14 @@
 #include <unistd.h>
 
 #include "base/host/clock.h"
-#include "node/cli/image.h"
-#include "node/cli/prover_batch.h"
 #include "node/cli/prover_bench.h"
-#include "node/cli/prover_device.h"
-#include "node/cli/prover_fleet.h"
-#include "node/cli/prover_outlook.h"
-#include "node/cli/prover_take.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
+#include "node/worker/prover_batch.h"
+#include "node/worker/prover_device.h"
+#include "node/worker/prover_fleet.h"
+#include "node/worker/prover_outlook.h"
+#include "node/worker/prover_take.h"
 #include "prover/legacy/legacy.h"
 
 #define PIPED_BYTES_MAX ((size_t)4 << 30) /* of a proof that is no file: some 400 segments */

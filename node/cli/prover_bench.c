@@ -7,12 +7,12 @@
 #include <time.h>
 
 #include "base/host/mem.h"
-#include "node/cli/image.h"
-#include "node/cli/prover_device.h"
-#include "node/cli/prover_programs.h"
-#include "node/exec/sample.h"
+#include "node/devtools/sample.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
 #include "node/prove/graph.h"
+#include "node/worker/prover_device.h"
+#include "node/worker/prover_programs.h"
 
 #define INPUT_BYTES                                                                                \
     6200u /* on which hello-guest-soft runs for 2.7 million cycles: the standard segment */

@@ -2,8 +2,8 @@
 #include <jansson.h>
 
 #include "node/cli/prover_bench.h"
-#include "node/cli/prover_device.h"
 #include "node/exit_codes.h"
+#include "node/worker/prover_device.h"
 
 static double per(double amount, double of)
 {

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/cli/image.h"
-#include "node/cli/prover_programs.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
 #include "node/prove/graph.h"
+#include "node/worker/prover_programs.h"
 
 /* A job needs the newest proofs, and its own takes their place. */
 struct proving {

@@ -2,7 +2,7 @@
  * prover_work.c (its workers). */
 #pragma once
 
-#include "node/cli/options.h"
+#include "node/home/options.h"
 #include "node/prove/prover.h"
 #include "storage/jobs.h"
 

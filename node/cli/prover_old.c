@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "executor/run.h"
-#include "node/cli/image.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
 #include "node/prove/claim.h"
 #include "prover/legacy/legacy.h"
 

@@ -9,10 +9,10 @@
 #include "base/core/hex.h"
 #include "base/host/mem.h"
 #include "base/host/secret.h"
-#include "node/cli/image.h"
-#include "node/cli/prover_programs.h"
 #include "node/exit_codes.h"
+#include "node/home/image.h"
 #include "node/l1/client.h"
+#include "node/worker/prover_programs.h"
 #include "prover/stark/contract.h"
 #include "settlement/client/proof.h"
 

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/host/clock.h"
-#include "node/cli/home.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 #include "node/snapshot/load.h"
 #include "node/snapshot/make.h"
 

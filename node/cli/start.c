@@ -9,11 +9,11 @@
 
 #include "base/host/log_file.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
 #include "node/cli/l1_keys.h"
-#include "node/cli/options.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
+#include "node/home/options.h"
 #include "node/l1/client.h"
 #include "node/l1/watch.h"
 #include "node/run/run.h"

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "node/cli/ask.h"
-#include "node/cli/options.h"
 #include "node/cli/top_frame.h"
 #include "node/exit_codes.h"
+#include "node/home/options.h"
 
 #define EVERY_MS 1000
 

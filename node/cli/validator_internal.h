@@ -9,8 +9,8 @@
  * Functions return exit codes, and have complained. */
 #pragma once
 
-#include "node/cli/home.h"
 #include "node/cli/l1_internal.h"
+#include "node/home/home.h"
 #include "node/l1/stake.h"
 
 struct validator_command {

@@ -7,8 +7,8 @@
 
 #include "base/host/mem.h"
 #include "executor/system.h"
-#include "node/exec/json.h"
 #include "node/genesis/genesis_internal.h"
+#include "node/json/json.h"
 
 /* Above any use, and below what wraps when it becomes nanoseconds or is multiplied by a count. */
 #define TIME_MS_MAX UINT64_C(3600000)

@@ -34,7 +34,7 @@
 
 #include "consensus/replica.h"
 #include "executor/genesis.h"
-#include "node/exec/ledger.h"
+#include "node/state/ledger.h"
 
 #define NODE_GENESIS_BYTES_MAX (64u << 20)
 

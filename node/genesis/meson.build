@@ -1,5 +1,6 @@
 # The genesis file.
-node_genesis_lib = static_library('node_genesis', 'genesis.c', 'genesis_state.c',
-  'genesis_write.c', include_directories: root, dependencies: [node_exec, consensus])
-node_genesis = declare_dependency(link_with: node_genesis_lib, include_directories: root,
-  dependencies: [node_exec, consensus])
+node_genesis_deps = [node_json, node_ledger, consensus]
+node_genesis_lib = static_library('node_genesis',
+  'genesis.c', 'genesis_state.c', 'genesis_write.c',
+  include_directories: root, dependencies: node_genesis_deps)
+node_genesis = declare_dependency(link_with: node_genesis_lib, include_directories: root, dependencies: node_genesis_deps)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "consensus/validators.h"
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "settlement/client/abi.h"
 #include "settlement/client/proof.h"
 

@@ -4,8 +4,8 @@
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
-#include "node/cli/home.h"
 #include "node/exit_codes.h"
+#include "node/home/home.h"
 
 #define TIMEOUT_MS 10000u
 #define GWEI UINT64_C(1000000000)

@@ -6,7 +6,7 @@
  * development chain that was started anew is another one */
 #pragma once
 
-#include "node/cli/options.h"
+#include "node/home/options.h"
 #include "settlement/client/sender.h"
 
 /* Endpoints of [l1], or `url` alone unless NULL.  An exit code; its reason is on err. */

@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "settlement/client/tx.h"
 
 /* Below L1_TX_BYTES_MAX with head and signature; 4.9 million gas at most (EIP-7623). */

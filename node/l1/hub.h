@@ -6,7 +6,7 @@
 #pragma once
 
 #include "node/l1/calls.h"
-#include "node/shell/l1.h"
+#include "node/ports/l1.h"
 
 /* What an entry pins. */
 struct node_l1_keys {

@@ -1,10 +1,6 @@
 # L1 as the configuration has it.
 node_l1_deps = [l1, node_chain, node_home, node_ops]
-node_l1_lib = static_library('node_l1', 'calls.c', 'client.c', 'data.c', 'hub.c', 'page.c', 'plan.c', 'stake.c', 'watch.c', include_directories: root,
-  dependencies: node_l1_deps)
-node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root,
-  dependencies: node_l1_deps)
-
-# `tandem l1`, part of the library of commands.
-node_l1_commands_src = files('../cli/l1.c', '../cli/l1_build.c', '../cli/l1_deploy.c',
-  '../cli/l1_keys.c', '../cli/l1_register.c', '../cli/l1_status.c', '../cli/l1_upgrade.c')
+node_l1_lib = static_library('node_l1',
+  'calls.c', 'client.c', 'data.c', 'hub.c', 'page.c', 'plan.c', 'stake.c', 'watch.c',
+  include_directories: root, dependencies: node_l1_deps)
+node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root, dependencies: node_l1_deps)

@@ -112,7 +112,7 @@ struct node_ops_settling {
 enum node_upgrade {
     NODE_UPGRADE_NONE,       /* the chain has the newest version of this release */
     NODE_UPGRADE_UNSET,      /* no height is configured */
-    NODE_UPGRADE_L1_UNKNOWN, /* these four: enum node_l1_verifier of node/shell/l1.h */
+    NODE_UPGRADE_L1_UNKNOWN, /* these four: enum node_l1_verifier of node/ports/l1.h */
     NODE_UPGRADE_L1_MISSING,
     NODE_UPGRADE_L1_DISABLED,
     NODE_UPGRADE_L1_FOREIGN,

@@ -9,7 +9,7 @@
 #include "base/host/clock.h"
 #include "node/chain/chain.h"
 #include "node/mempool/mempool.h"
-#include "node/shell/l1.h"
+#include "node/ports/l1.h"
 
 /* Where a height stands with users: latest = final by quorum and executed here; safe and finalized
  * need L1 (0 until then: genesis). */
@@ -43,7 +43,7 @@ struct node_rpc_backend {
     const struct node_genesis *genesis;
     struct node_chain *chain;
     const char *database;           /* path, for readers */
-    const char *archive;            /* node/chain/archive.h; NULL: none */
+    const char *archive;            /* node/batch/archive.h; NULL: none */
     const struct node_shell_l1 *l1; /* [loop] NULL: this node reads no L1 */
     const struct td_secp *secp;
     struct td_clock clock;

@@ -2,7 +2,7 @@
  * message has one log of the system contract that sent it. */
 #pragma once
 
-#include "node/chain/closed.h"
+#include "node/batch/closed.h"
 #include "node/rpc/load.h"
 
 struct node_rpc_message {

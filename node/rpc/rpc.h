@@ -1,4 +1,4 @@
-/* JSON-RPC 2.0 over node/rpc/server.h: parsing, batches, dispatch, subscriptions, filters.
+/* JSON-RPC 2.0 over node/http/server.h: parsing, batches, dispatch, subscriptions, filters.
  *
  *     body ─▶ bounded queue ─▶ a worker: parse (depth, size), run ─▶ the loop: what needs it, reply
  *     new block ─▶ node_rpc_block ─▶ a worker reads and formats it ─▶ eth_subscribe pushes
@@ -11,8 +11,8 @@
  * 3. Namespaces that are not enabled answer -32601, as unknown methods do. */
 #pragma once
 
+#include "node/http/server.h"
 #include "node/rpc/backend.h"
-#include "node/rpc/server.h"
 
 struct node_rpc;
 

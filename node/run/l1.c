@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/cli/settling.h"
+#include "node/batch/settling.h"
 #include "node/run/run_internal.h"
 
 /* Tags never move back, nor beyond what this node knows. */

@@ -10,7 +10,7 @@
 #include "base/host/log.h"
 #include "node/config/options.h"
 #include "node/genesis/genesis.h"
-#include "node/shell/l1.h"
+#include "node/ports/l1.h"
 
 struct node_run_options {
     const struct node_config *config;

@@ -7,7 +7,7 @@
 #include "base/core/assert.h"
 #include "node/fault/fault.h"
 #ifdef TD_BYZ
-#include "node/byz/byz.h"
+#include "node/shell/byz.h"
 #endif
 
 /* ---- sending */

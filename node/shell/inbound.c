@@ -7,7 +7,7 @@
 
 #include "base/core/assert.h"
 #ifdef TD_BYZ
-#include "node/byz/byz.h"
+#include "node/shell/byz.h"
 #endif
 
 /* Whoever sends what no honest node sends.  100 points end a connection; 1 comes back a second. */

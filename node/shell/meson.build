@@ -1,11 +1,10 @@
 # The shell around the core: loop, threads, disk and peers.
-node_shell_deps = [node_chain, node_fault, node_mempool, node_ops, node_relay, consensus, p2p, storage, dependency('libevent_core'),
-  dependency('threads')]
-node_shell_src = files('building.c', 'effects.c', 'execution.c', 'inbound.c', 'l1_inputs.c', 'mend.c',
-  'payloads.c', 'persist.c', 'relaying.c', 'restore.c', 'serving.c', 'shell.c',
-  'signing.c', 'snapshot.c', 'snapshot_fetch.c', 'space.c', 'table.c', 'thread.c', 'transactions.c', 'upgrade.c', 'backlog.c', 'booking.c', '../snapshot/check.c', '../snapshot/file.c', '../snapshot/format.c', '../snapshot/led.c', '../snapshot/load.c',
-  '../snapshot/make.c')
-node_shell_lib = static_library('node_shell', node_shell_src,
-  include_directories: root, dependencies: node_shell_deps)
-node_shell = declare_dependency(link_with: node_shell_lib, include_directories: root,
-  dependencies: node_shell_deps)
+node_shell_deps = [node_chain, node_fault, node_mempool, node_ops, node_relay, node_snapshot, consensus, p2p, storage,
+  dependency('libevent_core'), dependency('threads')]
+node_shell_src = files(
+  'backlog.c', 'booking.c', 'building.c', 'effects.c', 'execution.c', 'inbound.c', 'l1_inputs.c', 'mend.c',
+  'payloads.c', 'persist.c', 'relaying.c', 'restore.c', 'serving.c', 'shell.c', 'signing.c', 'snapshot.c',
+  'snapshot_fetch.c', 'space.c', 'table.c', 'thread.c', 'transactions.c', 'upgrade.c',
+)
+node_shell_lib = static_library('node_shell', node_shell_src, include_directories: root, dependencies: node_shell_deps)
+node_shell = declare_dependency(link_with: node_shell_lib, include_directories: root, dependencies: node_shell_deps)

@@ -4,7 +4,7 @@
 
 #include "node/shell/shell_internal.h"
 #ifdef TD_BYZ
-#include "node/byz/byz.h"
+#include "node/shell/byz.h"
 #endif
 
 /* Decoded certificates live here until bft_init has copied them. */

@@ -38,8 +38,8 @@
 #include "node/chain/chain.h"
 #include "node/mempool/mempool.h"
 #include "node/ops/ops.h"
+#include "node/ports/l1.h"
 #include "node/relay/relay.h"
-#include "node/shell/l1.h"
 #include "p2p/net.h"
 
 struct node_shell;
@@ -79,7 +79,7 @@ struct node_shell_options {
     uint64_t snapshot_blocks;
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
-    const char *archive;       /* folder for L1 and provers (node/chain/archive.h), or NULL */
+    const char *archive;       /* folder for L1 and provers (node/batch/archive.h), or NULL */
     bool archive_runs;         /* provers, too */
     const char *name;
     const struct td_log *log;

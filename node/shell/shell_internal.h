@@ -4,9 +4,9 @@
 #include <stdatomic.h>
 
 #include "consensus/sigcache.h"
+#include "node/chain/encode.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
-#include "node/shell/blob.h"
 #include "node/shell/shell.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"
@@ -428,8 +428,6 @@ void shell_write_mend(struct node_shell *s, const struct shell_mend *m, const st
                       struct node_blob *header, struct node_blob *state, struct node_blob *cert);
 /* Encodings kept on disk. */
 struct node_blob *shell_encode_header(const struct bft_header *h);
-struct node_blob *shell_encode_msg(const struct bft_msg *m);
-struct node_blob *shell_encode_epoch(const struct bft_effect *fx);
 
 /* ---- mend.c */
 /* Look at the next old blocks, unless that is under way. */

@@ -20,8 +20,8 @@
 
 #include "consensus/replica.h"
 #include "executor/tree/chunk.h"
+#include "node/batch/closed.h"
 #include "node/chain/chain.h"
-#include "node/chain/closed.h"
 #include "node/chain/record.h"
 
 /* Room for a frame's kind, height and part number, and then some. */
@@ -56,7 +56,7 @@ uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length);
 
 /* ---- head
  *
- *     version 1 | height 8 | cursor (node/chain/record.h) | closed batch (node/chain/closed.h) |
+ *     version 1 | height 8 | cursor (node/chain/record.h) | closed batch (node/batch/closed.h) |
  *     results of height - 2 .. height, each: state, receipts, messages, da, priority 5 * 32, gas 8
  * | excluded 32 | count 1, headers from height - 2 on, 395 each | AttestCert of the last of them |
  *     BatchCert of height | AttestCert that began the epoch, or nothing | roots of chunks, 36 each

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/host/folder.h"
-#include "node/shell/shell_internal.h"
+#include "node/chain/encode.h"
 #include "node/snapshot/file.h"
 
 /* A commit holds this many leaves: a few MiB of the database's log. */

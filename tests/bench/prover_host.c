@@ -3,7 +3,7 @@
  *     bench_prover_host TANDEM-GUEST.elf HELLO-GUEST-SOFT.elf */
 #include "base/core/assert.h"
 #include "base/host/mem.h"
-#include "node/exec/sample.h"
+#include "node/devtools/sample.h"
 #include "node/prove/prover.h"
 #include "prover/segment/encoding.h"
 #include "tests/bench/guest_runs.h"

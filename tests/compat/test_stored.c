@@ -15,8 +15,8 @@
 #include "base/core/hex.h"
 #include "base/host/mem.h"
 #include "executor/rv32/machine.h"
+#include "node/batch/runs.h"
 #include "node/chain/record.h"
-#include "node/chain/runs.h"
 #include "node/snapshot/load.h"
 
 #define LEAVES 4096u

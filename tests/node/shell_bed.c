@@ -10,8 +10,8 @@
 
 #include "base/core/assert.h"
 #include "node/chain/record.h"
-#include "node/wallet/transfer.h"
 #include "storage/guard.h"
+#include "testnet/wallet/transfer.h"
 #include "tests/node/genesis_of.h"
 
 #define LEAVES (1u << 16)

@@ -1,4 +1,4 @@
-/* node/chain/archive.h, runs.h: what a node keeps for L1 and provers.
+/* node/batch/archive.h, runs.h: what a node keeps for L1 and provers.
  * Method: execute blocks and read their files back; the runs made of them must execute to what the
  * chain itself came to, and the published bytes to the hash that the batch names. */
 #define _POSIX_C_SOURCE 200809L
@@ -14,8 +14,8 @@
 #include "base/core/keccak.h"
 #include "base/host/mem.h"
 #include "executor/run.h"
+#include "node/batch/runs.h"
 #include "node/chain/chain_internal.h"
-#include "node/chain/runs.h"
 #include "tests/node/chain_bed.h"
 #include "tests/node/store_memory.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "node/chain/runs.h"
+#include "node/batch/runs.h"
 #include "tests/node/chain_bed.h"
 #include "tests/node/store_memory.h"
 

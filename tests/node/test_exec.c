@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/cli/exec.h"
+#include "node/devtools/exec.h"
 #include "node/exit_codes.h"
 
 #define FILE_BYTES_MAX 16384u

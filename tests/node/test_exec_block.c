@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/cli/exec.h"
+#include "node/devtools/exec.h"
 #include "node/exit_codes.h"
 
 #define TEXT_BYTES_MAX 16384u

@@ -9,7 +9,7 @@
 
 #include "base/core/hex.h"
 #include "consensus/message.h"
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "tests/node/rpc_fake.h"
 
 #define SENT 5u /* messages of batch 1 */

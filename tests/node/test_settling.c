@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/cli/settling.h"
+#include "node/batch/settling.h"
 
 #define COUNTS "\"committed\":3,\"proven\":1,\"finalized\":0,\"closed\":5"
 #define BLOCKS "\"lastBlock\":{\"committed\":120,\"proven\":40,\"finalized\":0,\"closed\":160}"

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "executor/genesis.h"
-#include "node/chain/archive.h"
+#include "node/batch/archive.h"
 #include "node/chain/record.h"
 #include "node/shell/shell_internal.h"
 #include "tests/node/shell_bed.h"

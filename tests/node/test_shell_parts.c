@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/core/rng.h"
-#include "node/shell/blob.h"
+#include "node/chain/blob.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/core/keccak.h"
 #include "executor/tx.h"
-#include "node/wallet/transfer.h"
+#include "testnet/wallet/transfer.h"
 
 static const struct node_transfer CASES[] = {
     {.chain_id = 271828,

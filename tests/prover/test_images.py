@@ -18,7 +18,7 @@ from counted import run_counted  # noqa: E402
 COMPILER, *IMAGES = sys.argv[1:]
 del sys.argv[1:]
 # What `meson setup` reads without the tests.
-PARTS = ["base", "consensus", "executor", "node", "p2p", "prover", "settlement", "storage", "testnet", "tests/sim", "tests/model", "tests/fuzz",
+PARTS = ["base", "consensus", "executor", "node", "p2p", "prover", "settlement", "storage", "testnet", "sim", "tests/model", "tests/fuzz",
          "tests/testnet", "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
 
 

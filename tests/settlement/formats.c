@@ -16,7 +16,7 @@
 #include "consensus/header.h"
 #include "consensus/verify.h"
 #include "executor/inbox.h"
-#include "node/chain/closed.h"
+#include "node/batch/closed.h"
 #include "tests/executor/block/chain.h"
 
 #define EPOCH_BLOCKS 4u

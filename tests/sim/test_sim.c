@@ -9,8 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tests/sim/run.h"
-#include "tests/sim/sim.h"
+#include "sim/run.h"
+#include "sim/sim.h"
 
 #define QUICK_SEEDS 20u
 

@@ -17,10 +17,12 @@ MAY = {
     "settlement": {"base/core", "base/host", "storage", "settlement"},
     "prover": {"base/core", "base/host", "prover", "executor/shared"},
     "node": {"base/core", "base/host", "consensus", "executor", "executor/shared", "storage", "p2p",
-             "settlement", "prover", "node", "testnet", "tests/sim"},
-    "testnet": {"base/core", "base/host", "node", "testnet"},
+             "settlement", "prover", "node", "testnet", "sim"},
+    "testnet": {"base/core", "base/host", "executor", "node", "testnet"},
+    "sim": {"base/core", "base/host", "consensus", "node", "sim"},
 }
-ANYTHING = {"tests", "tests/sim"}
+# A validator that lies forges what every layer makes.
+ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
 
 # Pattern of the header, who may include it. Tests may include any.
@@ -49,14 +51,18 @@ def unit_of(path):
     if parts[0] == "executor" and EXECUTOR_SHARED.match(path):
         return "executor/shared"
     if parts[0] == "tests":
-        return "tests/sim" if parts[1] == "sim" else "tests"
+        return "tests"
+    if parts[:2] == ["testnet", "byz"]:
+        return "testnet/byz"
     return parts[0] if parts[0] in MAY else None
 
 
 def module_of(path):
     """The folder an `_internal.h` may not leave; tests/<module> and tests/fuzz/<module> count as
-    part of <module>."""
+    part of <module>, and testnet/byz, which is compiled into the shell, as part of node."""
     parts = path.split("/")
+    if parts[:2] == ["testnet", "byz"]:
+        return "node"
     if parts[:2] == ["tests", "fuzz"] and len(parts) > 3:
         return parts[2]
     return parts[1] if parts[0] == "tests" and len(parts) > 2 else parts[0]
@@ -88,8 +94,10 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
         return f'"{header}" is internal to {module_of(header)}'
     if unit in ANYTHING:
         return None
-    if target == "tests/sim" and unit == "node" and header != "tests/sim/sim.h":
-        return f'"{header}": node links the simulator by tests/sim/sim.h alone'
+    if target == "sim" and unit == "node" and header != "sim/sim.h":
+        return f'"{header}": node links the simulator by sim/sim.h alone'
+    if target == "node" and unit == "sim" and header != "node/exit_codes.h":
+        return f'"{header}": the simulator takes nothing from node but node/exit_codes.h'
     if target == "testnet" and unit == "node" and header != "testnet/testnet.h":
         return f'"{header}": node links the local network by testnet/testnet.h alone'
     return None if target in MAY["executor" if unit == "executor/shared" else unit] \

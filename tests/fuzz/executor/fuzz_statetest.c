@@ -15,7 +15,7 @@
 #include "base/core/rlp.h"
 #include "executor/crypto/secp.h"
 #include "executor/tx.h"
-#include "node/exec/statetest.h"
+#include "node/devtools/statetest.h"
 
 #define INPUT_MAX 2048u
 #define GAS_MAX 240000u

@@ -1,0 +1,86 @@
+#define _POSIX_C_SOURCE 200809L
+#include "node/home/image.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/host/folder.h"
+#include "executor/rv32/program.h"
+
+#define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
+
+uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
+                        size_t *len)
+{
+    FILE *f = fopen(path, "rb");
+    uint8_t *bytes = NULL;
+    size_t cap = 1u << 16;
+    *len = 0;
+    if (f == NULL) {
+        fprintf(err, "tandem %s: cannot open %s: %s\n", command, path, strerror(errno));
+        return NULL;
+    }
+    for (;;) {
+        uint8_t *more = realloc(bytes, head + cap + 4);
+        if (more == NULL) {
+            fprintf(err, "tandem %s: no memory for %s (%zu bytes and more)\n", command, path, *len);
+            goto fail;
+        }
+        bytes = more;
+        errno = 0;
+        *len += fread(bytes + head + *len, 1, cap - *len, f);
+        if (ferror(f)) {
+            fprintf(err, "tandem %s: cannot read %s: %s\n", command, path, strerror(errno));
+            goto fail;
+        }
+        if (*len > max) {
+            fprintf(err, "tandem %s: %s is too large: at most %zu bytes\n", command, path, max);
+            goto fail;
+        }
+        if (*len < cap)
+            break;
+        cap *= 2;
+    }
+    memset(bytes, 0, head);
+    memset(bytes + head + *len, 0, 4);
+    fclose(f);
+    return bytes;
+
+fail:
+    free(bytes);
+    fclose(f);
+    return NULL;
+}
+
+uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
+                         size_t *len)
+{
+    char beside[PATH_MAX];
+    *len = 0;
+    if (path == NULL) {
+        path = td_program_path(beside, sizeof beside, name) ? beside : name;
+        if (access(path, R_OK) != 0) {
+            fprintf(err,
+                    "tandem %s: no guest image at %s: %s\n"
+                    "Build it (needs riscv64-unknown-elf-gcc, see tools/deps.sh) or name one with "
+                    "--elf FILE.\n",
+                    command, path, strerror(errno));
+            return NULL;
+        }
+    }
+    return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
+}
+
+uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)
+{
+    uint8_t *input = node_file_read(err, command, path, 4, RV32_INPUT_BYTES_MAX - 4, len);
+    uint32_t word = (uint32_t)*len;
+    if (input == NULL)
+        return NULL;
+    memcpy(input, &word, sizeof word);
+    *len = (4 + *len + 3) & ~(size_t)3;
+    return input;
+}

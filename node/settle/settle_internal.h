@@ -1,0 +1,137 @@
+/* `tandem settle`: what its parts share.
+ *
+ *     settle.c         the loop, and how far L1 is
+ *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
+ *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_status.c  status.json (node/batch/settling.h) */
+#pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "node/batch/settling.h"
+#include "node/genesis/genesis.h"
+#include "node/l1/calls.h"
+#include "node/l1/client.h"
+#include "node/l1/stake.h"
+#include "node/l1/turn.h"
+#include "node/worker/prover_outlook.h"
+#include "node/worker/prover_programs.h"
+
+#define SETTLE_TEXT_BYTES 240u
+
+/* The jobs of one proof. */
+struct settle_graph {
+    uint64_t first, last; /* batches */
+    uint64_t job;         /* the last; 0: there is no such proof */
+    struct td_hash claim; /* as struct prover_adding has it */
+};
+
+/* The making of one graph.  Planning emulates every block, which would hold up commits. */
+struct settle_planning {
+    bool wanted;  /* graph.first and .last are chosen; outlives the process */
+    bool running; /* the thread has the members below, up to `ended` */
+    struct settle_graph graph;
+    uint64_t last_batch; /* before graph.last where witnesses are missing */
+    bool store_failed;
+    char text[NODE_PROVER_TEXT_BYTES]; /* why graph.job is 0 */
+    pthread_t thread;
+    atomic_bool ended, stop;
+    _Atomic uint64_t segments; /* so far */
+};
+
+/* The three graphs outlive the process, in DIR/proving. */
+struct settle_proving {
+    struct settle_graph current; /* from where L1 stands; outlook and proof are of this one */
+    struct settle_graph next;    /* from where that ends, begun early behind a backlog */
+    struct settle_graph done;    /* the one before: it tells the pace, and a reorg may ask for it */
+    bool next_tried;             /* once for each current one */
+    struct settle_planning planning; /* of what becomes `next` */
+    uint64_t range_units;            /* most in a proof of several batches, by the provers' pace */
+    uint64_t again_ms;               /* no new graph and no new connection before */
+    char trouble[SETTLE_TEXT_BYTES]; /* and why */
+    struct node_turn turn, undone;
+    struct prover_outlook outlook;
+    struct l1_proof proof; /* zeroed until the job is done */
+};
+
+struct settle {
+    struct prover_command c; /* options and streams; the prover's functions take it */
+    struct node_genesis genesis;
+    char archive[NODE_PATH_BYTES];
+    struct td_addr self; /* zero: no validator */
+    bool sends;          /* there is an account; without one L1 is only watched */
+    uint8_t secret[32];
+    struct l1_sender *sender; /* NULL until L1 has answered once */
+
+    struct node_l1_at l1;      /* its newest block */
+    struct node_l1_status now; /* there */
+    struct bft_set signers;    /* of the epoch last asked about; count 0: none was */
+    struct node_turn turns[NODE_L1_CALLS];
+    bool unsealed;      /* the registry had changes that are in no set */
+    bool hurry;         /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten; /* batches whose blocks the archive no longer has */
+    uint8_t calldata[L1_TX_BYTES_MAX];
+
+    struct node_settling told;
+    char waits[SETTLE_TEXT_BYTES], said[SETTLE_TEXT_BYTES];
+
+    struct prover_programs *programs; /* NULL: this node proves nothing */
+    struct store_jobs *jobs;          /* NULL while it is away */
+    struct settle_proving proving;
+};
+
+uint64_t settle_now_ms(void);
+/* A duration of the configuration. */
+uint64_t settle_option_ms(const struct settle *s, enum node_option option);
+/* A file beside the archive's folders. */
+void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *name);
+
+/* Why something does not go on; the first reason of a round counts, and is logged once. */
+void settle_wait(struct settle *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Whether a question to L1 was answered; if not, that is such a reason. */
+bool settle_answered(struct settle *s, enum td_error err);
+
+/* ---- settle_calls.c */
+
+/* struct l1_sender_config's. */
+enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at);
+/* Work on batch `b` is due: is it ours yet?  node/l1/turn.h. */
+bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
+                       enum node_option each);
+
+/* Each puts its call on the way if L1 would take it and it is this node's turn. */
+void settle_commit(struct settle *s);
+void settle_open_epoch(struct settle *s);
+void settle_prove_batch(struct settle *s, uint64_t number);
+void settle_finalize(struct settle *s);
+void settle_drop(struct settle *s);
+/* `thoroughly`: ask about each member even if the weight is the same, as after a change of keys. */
+void settle_seal(struct settle *s, bool thoroughly);
+
+/* ---- settle_plan.c */
+
+/* Choose the batches of a proof that begins with `from`: s->proving.planning is wanted then. False,
+ * after settle_wait, while none of the committed ones is of protocol version 2. */
+bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from);
+/* Native units of these batches; those of version 1 count for none. */
+uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);
+/* Start the wanted planning, or see whether it has ended: then true, once. */
+bool settle_plan_step(struct settle *s);
+/* End the thread; what is wanted stays so. */
+void settle_plan_stop(struct settle *s);
+
+/* ---- settle_prove.c */
+
+/* Programs and job store; an exit code. */
+int settle_prover_open(struct settle *s);
+void settle_prover_close(struct settle *s);
+/* Look after the jobs; needs no L1. */
+void settle_tend_jobs(struct settle *s);
+/* Begin a proof when there is something to prove, send it when it is done. */
+void settle_prove(struct settle *s);
+
+/* ---- settle_status.c */
+
+void settle_write_status(struct settle *s);

@@ -1,0 +1,246 @@
+#include "node/shell/byz.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/shell/shell_internal.h"
+
+static struct {
+    enum byz_kind kind;
+    bool speaking; /* what is sent meanwhile is meant as it is */
+} state;
+
+static const char *const NAMES[] = {[BYZ_NONE] = "",
+                                    [BYZ_EQUIVOCATE] = "equivocate",
+                                    [BYZ_WITHHOLD] = "withhold",
+                                    [BYZ_BAD_ROOT] = "bad-root",
+                                    [BYZ_BAD_QC] = "bad-qc",
+                                    [BYZ_AMNESIA] = "amnesia",
+                                    [BYZ_TWIN] = "twin"};
+
+enum byz_kind byz_kind_parse(const char *name)
+{
+    for (size_t i = 1; i < sizeof NAMES / sizeof NAMES[0]; i++)
+        if (strcmp(name, NAMES[i]) == 0)
+            return (enum byz_kind)i;
+    return BYZ_NONE;
+}
+
+void byz_become(enum byz_kind kind)
+{
+    state.kind = kind;
+}
+
+bool byz_forgets(void)
+{
+    return state.kind == BYZ_AMNESIA;
+}
+
+/* ---- speaking */
+
+static void seal(const struct node_shell *s, const struct bft_signed *m, struct td_sig *out)
+{
+    struct td_hash digest;
+    bft_digest_signed(&digest, &s->config.domain, m);
+    if (td_secp_sign(s->o.secp, s->o.key, &digest, out) != TD_OK)
+        memset(out, 0, sizeof *out);
+}
+
+/* At once: a later frame of the same kind would take the place of one that still waits. */
+static void say(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    state.speaking = true;
+    shell_send(s, peer, m);
+    state.speaking = false;
+    p2p_flush(s->net);
+}
+
+static void reseal(const struct node_shell *s, struct bft_proposal *p)
+{
+    struct bft_signed m = {.kind = BFT_SIGNED_PROPOSE};
+    bft_header_hash(&p->hash, &p->header);
+    m.u.propose = (struct bft_propose){.epoch = p->header.epoch,
+                                       .round = p->header.round,
+                                       .hash = p->hash,
+                                       .signer = p->header.proposer};
+    seal(s, &m, &p->sig);
+}
+
+static void vote_for(struct node_shell *s, const struct bft_proposal *p)
+{
+    struct bft_signed m = {.kind = BFT_SIGNED_VOTE};
+    struct bft_msg out = {.kind = BFT_MSG_VOTE};
+    m.u.vote = (struct bft_vote){.epoch = p->header.epoch,
+                                 .round = p->header.round,
+                                 .height = p->header.height,
+                                 .hash = p->hash,
+                                 .signer = p->header.proposer};
+    seal(s, &m, &m.u.vote.sig);
+    out.u.vote = m.u.vote;
+    say(s, BFT_NO_PEER, &out);
+}
+
+/* ---- lies of a leader */
+
+static void equivocate(struct node_shell *s, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    other.u.proposal.header.ts_ms++;
+    reseal(s, &other.u.proposal);
+    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
+        if (!s->peers[i].up)
+            continue;
+        say(s, i, i % 2u == 0 ? m : &other);
+        say(s, i, i % 2u == 0 ? &other : m);
+    }
+    vote_for(s, &other.u.proposal);
+}
+
+/* One peer is too few for a certificate among four; two, every fourth time, are enough, and the
+ * rest must fetch. */
+static void withhold(struct node_shell *s, const struct bft_msg *m)
+{
+    uint32_t left = m->u.proposal.header.round % 4u == 0 ? 2u : 1u;
+    for (uint32_t i = 0; i < BFT_PEERS_MAX && left > 0; i++) {
+        if (!s->peers[i].up || td_addr_is_zero(&s->peers[i].addr))
+            continue;
+        say(s, i, m);
+        left--;
+    }
+}
+
+static void propose_bad_root(struct node_shell *s, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    other.u.proposal.header.result_digest.b[0] ^= 1u;
+    reseal(s, &other.u.proposal);
+    say(s, BFT_NO_PEER, &other);
+}
+
+/* False: there is nothing to forge, as the certificate is genesis'. */
+static bool propose_bad_qc(struct node_shell *s, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    struct bft_qc *qc = &other.u.proposal.qc;
+    if (qc->sig_count == 0)
+        return false;
+    struct td_sig *sigs = malloc(qc->sig_count * sizeof *sigs);
+    if (sigs == NULL)
+        return false;
+    memcpy(sigs, qc->sigs, qc->sig_count * sizeof *sigs);
+    qc->sigs = sigs;
+    if (m->u.proposal.header.round % 2u == 0) {
+        sigs[0].b[5] ^= 1u;
+    } else { /* one signer less: a quorum has none to spare */
+        uint32_t first = 0;
+        while (!bft_bitmap_has(&qc->signers, first))
+            first++;
+        qc->signers.word[first / 64u] &= ~(UINT64_C(1) << (first % 64u));
+        qc->sigs = sigs + 1;
+        qc->sig_count--;
+    }
+    say(s, BFT_NO_PEER, &other);
+    free(sigs);
+    return true;
+}
+
+static bool lead(struct node_shell *s, const struct bft_msg *m)
+{
+    switch (state.kind) {
+    case BYZ_EQUIVOCATE:
+        equivocate(s, m);
+        return true;
+    case BYZ_WITHHOLD:
+        withhold(s, m);
+        return true;
+    case BYZ_BAD_ROOT:
+        propose_bad_root(s, m);
+        return true;
+    case BYZ_BAD_QC:
+        return propose_bad_qc(s, m);
+    case BYZ_NONE:
+    case BYZ_AMNESIA:
+    case BYZ_TWIN:
+        break;
+    }
+    return false;
+}
+
+/* ---- others */
+
+static bool attest_bad_root(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    struct bft_signed b = {.kind = BFT_SIGNED_ATTEST, .u.attest = m->u.attest};
+    b.u.attest.fields.state_commitment.b[0] ^= 1u;
+    seal(s, &b, &b.u.attest.sig);
+    other.u.attest = b.u.attest;
+    say(s, peer, &other);
+    return true;
+}
+
+/* "I have seen nothing certified": against every commit vote it gave. */
+static bool forget_lock(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    struct bft_msg other = *m;
+    struct bft_signed b = {.kind = BFT_SIGNED_TIMEOUT, .u.timeout = m->u.timeout.t};
+    b.u.timeout.lock_round = 0;
+    seal(s, &b, &b.u.timeout.sig);
+    other.u.timeout.t = b.u.timeout;
+    say(s, peer, &other);
+    return true;
+}
+
+bool byz_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
+{
+    if (state.speaking || state.kind == BYZ_NONE || s->o.key == NULL)
+        return false;
+    if (m->kind == BFT_MSG_PROPOSAL && peer == BFT_NO_PEER)
+        return lead(s, m);
+    if (m->kind == BFT_MSG_BY_HASH && state.kind == BYZ_WITHHOLD)
+        return true;
+    if (m->kind == BFT_MSG_ATTEST && state.kind == BYZ_BAD_ROOT)
+        return attest_bad_root(s, peer, m);
+    if (m->kind == BFT_MSG_TIMEOUT && state.kind == BYZ_AMNESIA)
+        return forget_lock(s, peer, m);
+    return false;
+}
+
+/* ---- hearing */
+
+/* The production core stops at once when it learns what its key signed without it. */
+bool byz_receive(struct node_shell *s, struct bft_msg *m)
+{
+    uint16_t self = s->view.signer;
+    if (state.kind == BYZ_NONE)
+        return false;
+    switch (m->kind) {
+    case BFT_MSG_STATUS:
+        m->u.status.own_count = 0;
+        return false;
+    case BFT_MSG_PROPOSAL:
+        return m->u.proposal.header.proposer == self;
+    case BFT_MSG_VOTE:
+        return m->u.vote.signer == self;
+    case BFT_MSG_COMMIT:
+        return m->u.commit.signer == self;
+    case BFT_MSG_TIMEOUT:
+        return m->u.timeout.t.signer == self;
+    case BFT_MSG_ATTEST:
+        return m->u.attest.signer == self;
+    case BFT_MSG_BATCH_ATTEST:
+        return m->u.batch_attest.signer == self;
+    case BFT_MSG_HELLO:
+    case BFT_MSG_CERTIFICATE:
+    case BFT_MSG_ATTEST_CERT:
+    case BFT_MSG_BATCH_CERT:
+    case BFT_MSG_GET_BLOCKS:
+    case BFT_MSG_BLOCKS:
+    case BFT_MSG_GET_BY_HASH:
+    case BFT_MSG_BY_HASH:
+    case BFT_MSG_EVIDENCE:
+    case BFT_MSG_TX:
+        break;
+    }
+    return false;
+}

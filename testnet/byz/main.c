@@ -1,0 +1,28 @@
+/* `tandem-byz KIND --home HOME`: `tandem start`, but it lies.  For `tandem testnet fault byz`. */
+#include <stdio.h>
+#include <string.h>
+
+#include "node/cli/start.h"
+#include "node/exit_codes.h"
+#include "node/shell/byz.h"
+#include "testnet/byz/attacks.h"
+
+int main(int argc, char **argv)
+{
+    if (argc == 4 && strcmp(argv[1], "bad-proof") == 0)
+        return byz_bad_proof_run(argc - 1, argv + 1);
+    if (argc == 4 && strcmp(argv[1], "forge") == 0)
+        return byz_forge_run(argv[2], argv[3]);
+    enum byz_kind kind = argc == 4 ? byz_kind_parse(argv[1]) : BYZ_NONE;
+    if (kind == BYZ_NONE || strcmp(argv[2], "--home") != 0) {
+        fprintf(stderr, "usage: tandem-byz equivocate|withhold|bad-root|bad-qc|amnesia|twin --home "
+                        "HOME\nA validator that lies; `tandem testnet fault byz` starts it\n");
+        return NODE_EXIT_USAGE;
+    }
+    /* Refused unless the genesis is one for development. */
+    char *start[] = {(char *)"start", argv[2], argv[3], (char *)"--fault.enabled=true", NULL};
+    if (kind == BYZ_TWIN)
+        return byz_twin_run(4, start);
+    byz_become(kind);
+    return node_start_run(stdout, stderr, 4, start);
+}
