@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "base/host/folder.h"
 #include "storage/chain_internal.h"
 
@@ -70,8 +71,7 @@ enum td_error store_chain_replace(const char *path, const char *with, struct sto
     err = has_more(path, with)
               ? store_fail(error, TD_E_EXISTS, path, "it has more than what would replace it")
               : remove_parts(path, error);
-    if (err == TD_OK &&
-        (td_folder_sync(path) != 0 || rename(with, path) != 0 || td_folder_sync(path) != 0))
+    if (err == TD_OK && (td_folder_sync(path) != 0 || td_file_rename(with, path) != 0))
         err = store_fail(error, TD_E_IO, path, "cannot put it in place: %s", strerror(errno));
     close(lock);
     return err;

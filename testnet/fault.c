@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 
 _Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");
 
@@ -22,9 +23,9 @@ const char *testnet_fault_name(enum testnet_fault_kind kind)
 
 /* ---- the file */
 
-static void file_path(char out[NODE_PATH_BYTES], const char *dir, const char *suffix)
+static void file_path(char out[NODE_PATH_BYTES], const char *dir)
 {
-    int len = snprintf(out, NODE_PATH_BYTES, "%s/faults.json%s", dir, suffix);
+    int len = snprintf(out, NODE_PATH_BYTES, "%s/faults.json", dir);
     TD_ASSERT(len > 0 && (size_t)len < NODE_PATH_BYTES); /* testnet_dir left room */
 }
 
@@ -101,7 +102,7 @@ enum td_error testnet_faults_load(struct testnet_faults *out, const char *dir)
     json_error_t where;
     memset(out, 0, sizeof *out);
     out->next = 1;
-    file_path(path, dir, "");
+    file_path(path, dir);
     if (access(path, R_OK) != 0)
         return errno == ENOENT ? TD_OK : TD_E_IO;
     json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, &where);
@@ -127,12 +128,12 @@ static void print_mask(FILE *f, const char *key, uint64_t set)
 
 int testnet_faults_save(const struct testnet_faults *list, const char *dir)
 {
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES];
-    file_path(path, dir, "");
-    file_path(made, dir, ".new");
-    FILE *f = fopen(made, "we");
-    if (f == NULL)
+    char path[NODE_PATH_BYTES];
+    struct td_file_draft draft;
+    file_path(path, dir);
+    if (td_file_begin(&draft, path, 0666) != 0)
         return -1;
+    FILE *f = draft.stream;
     fprintf(f, "{\"next\":%" PRIu32 ",\"faults\":[", list->next);
     for (uint32_t i = 0; i < list->count; i++) {
         const struct testnet_fault *x = &list->list[i];
@@ -149,14 +150,7 @@ int testnet_faults_save(const struct testnet_faults *list, const char *dir)
                 x->word);
     }
     fputs("]}\n", f);
-    bool good = fflush(f) == 0 && !ferror(f);
-    if (fclose(f) != 0 || !good || rename(made, path) != 0) {
-        int kept = errno;
-        unlink(made);
-        errno = kept;
-        return -1;
-    }
-    return 0;
+    return td_file_commit(&draft, TD_FILE_SYNCED);
 }
 
 bool testnet_faults_add(struct testnet_faults *f, struct testnet_fault *fault)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/fault/fault.h"
 #include "testnet/fault.h"
@@ -42,7 +43,7 @@ static int save(const struct testnet_faults *f, const struct testnet *t, const s
 /* Replace DIR/nK/fault/name, whole or not at all; NULL removes it.  0, or -1 with errno. */
 static int tell(const struct testnet *t, uint32_t node, const char *name, const char *text)
 {
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES + 4u];
+    char path[NODE_PATH_BYTES];
     testnet_path(path, t, node, "fault");
     if (text != NULL && mkdir(path, 0700) != 0 && errno != EEXIST)
         return -1;
@@ -51,12 +52,8 @@ static int tell(const struct testnet *t, uint32_t node, const char *name, const 
     testnet_path(path, t, node, under);
     if (text == NULL)
         return unlink(path) == 0 || errno == ENOENT ? 0 : -1;
-    snprintf(made, sizeof made, "%s.new", path);
-    FILE *f = fopen(made, "we");
-    bool good = f != NULL && fprintf(f, "%s\n", text) > 0;
-    if (f != NULL && fclose(f) != 0)
-        good = false;
-    return good && rename(made, path) == 0 ? 0 : -1;
+    struct td_bytes line[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
+    return td_file_replace(path, 0666, line, 2);
 }
 
 static int tell_all(const struct testnet *t, uint64_t set, const char *name, const char *text,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 #include "node/exit_codes.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
@@ -111,9 +112,9 @@ void testnet_process_of(struct testnet_process *p, pid_t pid)
 
 /* ---- the file */
 
-static void state_path(char out[NODE_PATH_BYTES], const struct testnet *t, const char *suffix)
+static void state_path(char out[NODE_PATH_BYTES], const struct testnet *t)
 {
-    int len = snprintf(out, NODE_PATH_BYTES, "%s/testnet.json%s", t->dir, suffix);
+    int len = snprintf(out, NODE_PATH_BYTES, "%s/testnet.json", t->dir);
     TD_ASSERT(len > 0 && (size_t)len < NODE_PATH_BYTES); /* testnet_dir left room */
 }
 
@@ -183,7 +184,7 @@ enum td_error testnet_load(struct testnet *t)
 {
     char path[NODE_PATH_BYTES];
     json_error_t where;
-    state_path(path, t, "");
+    state_path(path, t);
     if (access(path, R_OK) != 0)
         return errno == ENOENT || errno == ENOTDIR ? TD_E_NOTFOUND : TD_E_IO;
     json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, &where);
@@ -221,12 +222,12 @@ static void put_processes(FILE *f, const struct testnet_process *list, uint32_t 
 
 int testnet_save(const struct testnet *t)
 {
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES];
-    state_path(path, t, "");
-    state_path(made, t, ".new");
-    FILE *f = fopen(made, "we");
-    if (f == NULL)
+    char path[NODE_PATH_BYTES];
+    struct td_file_draft draft;
+    state_path(path, t);
+    if (td_file_begin(&draft, path, 0666) != 0)
         return -1;
+    FILE *f = draft.stream;
     fprintf(f,
             "{\"version\":1,\"validators\":%" PRIu32 ",\"followers\":%" PRIu32
             ",\"spares\":%" PRIu32 ",\"basePort\":%" PRIu32 ",\"intervalMs\":%" PRIu64
@@ -241,12 +242,5 @@ int testnet_save(const struct testnet *t)
         put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
     }
     fputs("]}\n", f);
-    bool good = fflush(f) == 0 && !ferror(f);
-    if (fclose(f) != 0 || !good || rename(made, path) != 0) {
-        int kept = errno;
-        unlink(made);
-        errno = kept;
-        return -1;
-    }
-    return 0;
+    return td_file_commit(&draft, TD_FILE_SYNCED);
 }

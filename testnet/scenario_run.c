@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
@@ -269,12 +270,13 @@ static int faults(struct scenario_run *r, bool all)
 static int read_file(struct scenario_run *r)
 {
     struct node_toml_error why;
-    char *text = malloc(NODE_TOML_BYTES_MAX);
-    TD_ASSERT(text != NULL);
-    FILE *f = fopen(r->file, "re");
-    size_t len = f == NULL ? 0 : fread(text, 1, NODE_TOML_BYTES_MAX, f);
+    size_t len;
+    uint8_t *text = td_file_read(r->file, NODE_TOML_BYTES_MAX, &len);
     int code = NODE_EXIT_OK;
-    if (f == NULL || ferror(f))
+    if (text == NULL && errno == EFBIG)
+        code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CONFIG, "%s: larger than %zu KiB", r->file,
+                             (size_t)NODE_TOML_BYTES_MAX >> 10);
+    else if (text == NULL)
         code =
             node_cli_fail(&r->cli, r->err, NODE_EXIT_NO_INPUT, "%s: %s", r->file, strerror(errno));
     else if (scenario_parse(&r->s, &why, td_bytes_of(text, len)) != TD_OK)
@@ -282,8 +284,6 @@ static int read_file(struct scenario_run *r)
                              "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: the manual, "
                              "or the files under testnet/scenarios",
                              r->file, why.line, why.column, why.text);
-    if (f != NULL)
-        fclose(f);
     free(text);
     return code;
 }

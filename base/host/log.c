@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/escape.h"
 
 static const char *const LEVEL_NAMES[] = {"DEBUG", "INFO", "WARN", "ERROR"};
 static const char *const LEVEL_INPUTS[] = {"debug", "info", "warn", "error"};
@@ -61,10 +62,20 @@ static void put_hex(struct line *l, struct td_bytes v)
     }
 }
 
+static void put_piece(void *line, const char *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        put_char(line, bytes[i]);
+}
+
 /* Any bytes, made harmless for the format: no control byte, no line break, no quote to escape
  * from, nothing a terminal would act upon. */
 static void put_escaped(struct line *l, struct td_bytes v)
 {
+    if (l->format == TD_LOG_JSON) {
+        td_json_escape(put_piece, l, v, TD_ESCAPE_SHORT);
+        return;
+    }
     for (size_t i = 0; i < v.len; i++) {
         uint8_t c = v.ptr[i];
         if (c == '"' || c == '\\') {
@@ -73,7 +84,7 @@ static void put_escaped(struct line *l, struct td_bytes v)
         } else if (c >= 0x20 && c < 0x7F) {
             put_char(l, (char)c);
         } else {
-            put_text(l, l->format == TD_LOG_JSON ? "\\u00" : "\\x");
+            put_text(l, "\\x");
             put_char(l, HEX_DIGITS[c >> 4]);
             put_char(l, HEX_DIGITS[c & 15u]);
         }

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/core/codec.h"
+#include "base/host/file.h"
 #include "base/host/folder.h"
 
 #define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
@@ -49,44 +50,22 @@ enum td_error node_archive_open(const char *dir)
 static enum td_error put(const char *dir, enum kind kind, uint64_t number,
                          const struct td_bytes *parts, size_t count)
 {
-    char path[PATH_BYTES], made[PATH_BYTES];
+    char path[PATH_BYTES];
     name_of(path, dir, kind, number, "");
-    name_of(made, dir, kind, number, ".new");
-    FILE *f = fopen(made, "wb");
-    bool good = f != NULL;
-    for (size_t i = 0; i < count && good; i++)
-        good = parts[i].len == 0 || fwrite(parts[i].ptr, parts[i].len, 1, f) == 1;
-    good = good && fflush(f) == 0 && fsync(fileno(f)) == 0;
-    if (f != NULL)
-        good = fclose(f) == 0 && good;
-    if (good && rename(made, path) == 0 && td_folder_sync(path) == 0)
-        return TD_OK;
-    unlink(made);
-    return TD_E_IO;
+    return td_file_replace(path, 0666, parts, count) == 0 ? TD_OK : TD_E_IO;
 }
 
 static enum td_error get(const char *dir, enum kind kind, uint64_t number, uint8_t **room,
                          size_t *len)
 {
     char path[PATH_BYTES];
-    struct stat s;
-    *room = NULL;
     name_of(path, dir, kind, number, "");
-    FILE *f = fopen(path, "rb");
-    if (f == NULL)
-        return errno == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
-    bool good = fstat(fileno(f), &s) == 0 && (uint64_t)s.st_size <= FILE_BYTES_MAX;
-    if (good) {
-        *len = (size_t)s.st_size;
-        *room = malloc(*len + 8u); /* words of a run are read as such */
-        good = *room != NULL && (*len == 0 || fread(*room, *len, 1, f) == 1);
-    }
-    fclose(f);
-    if (good)
+    *room = td_file_read(path, FILE_BYTES_MAX, len); /* padded: words of a run are read as such */
+    if (*room != NULL)
         return TD_OK;
-    free(*room);
-    *room = NULL;
-    return TD_E_CORRUPT;
+    return errno == ENOENT                     ? TD_E_NOTFOUND
+           : errno == EFBIG || errno == EISDIR ? TD_E_CORRUPT
+                                               : TD_E_IO;
 }
 
 /* ---- blocks */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/file.h"
 #include "base/host/mem.h"
 #include "executor/rv32/machine.h"
 #include "node/chain/chain_internal.h"
@@ -16,41 +17,33 @@
 struct node_paranoid {
     struct rv32_program program;
     size_t elf_bytes;
-    uint8_t elf[]; /* borrowed by program */
+    uint8_t *elf; /* borrowed by program */
 };
-
-static struct node_paranoid *read_image(FILE *f)
-{
-    struct node_paranoid *p = malloc(sizeof *p + IMAGE_BYTES_MAX);
-    if (p == NULL)
-        return NULL;
-    p->elf_bytes = fread(p->elf, 1, IMAGE_BYTES_MAX, f);
-    struct node_paranoid *less = realloc(p, sizeof *p + p->elf_bytes);
-    return less == NULL ? p : less;
-}
 
 enum td_error node_paranoid_new(struct node_paranoid **out, const char *path,
                                 struct store_error *error)
 {
-    FILE *f = path == NULL ? NULL : fopen(path, "rb");
+    size_t len = 0;
+    uint8_t *elf = path == NULL ? NULL : td_file_read(path, IMAGE_BYTES_MAX, &len);
     *out = NULL;
-    if (f == NULL) {
+    if (elf == NULL) {
         snprintf(error->text, sizeof error->text,
                  "cannot open the guest image %.90s: %s\nparanoid execution needs it.",
                  path == NULL ? "(none named)" : path, path == NULL ? "no path" : strerror(errno));
         return TD_E_NOTFOUND;
     }
-    struct node_paranoid *p = read_image(f);
-    fclose(f);
+    struct node_paranoid *p = malloc(sizeof *p);
     if (p == NULL) {
+        free(elf);
         snprintf(error->text, sizeof error->text, "no memory for the guest image");
         return TD_E_NOMEM;
     }
+    *p = (struct node_paranoid){.elf = elf, .elf_bytes = len};
     enum rv32_load v = rv32_program_decode(&p->program, td_bytes_of(p->elf, p->elf_bytes));
     if (v != RV32_LOADED) {
         snprintf(error->text, sizeof error->text, "%.90s is no guest image: %s", path,
                  rv32_load_text(v));
-        free(p);
+        node_paranoid_free(p);
         return TD_E_MALFORMED;
     }
     *out = p;
@@ -59,6 +52,8 @@ enum td_error node_paranoid_new(struct node_paranoid **out, const char *path,
 
 void node_paranoid_free(struct node_paranoid *p)
 {
+    if (p != NULL)
+        free(p->elf);
     free(p);
 }
 

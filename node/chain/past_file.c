@@ -18,6 +18,7 @@
 
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
+#include "base/host/file.h"
 #include "node/chain/chain_internal.h"
 
 static const uint8_t MAGIC[8] = {'t', 'd', 'p', 'a', 's', 't', 0, 1};
@@ -146,22 +147,15 @@ static void put_all(struct saving *s, const struct node_chain *c)
 
 enum td_error node_chain_save_past(const struct node_chain *c, const char *path)
 {
-    char part[4096 + 8];
-    struct saving s = {.to = NULL};
+    struct td_file_draft draft;
     if (c->past.count == 0)
         return TD_OK;
-    if ((size_t)snprintf(part, sizeof part, "%s.part", path) >= sizeof part)
+    if (td_file_begin(&draft, path, 0600) != 0)
         return TD_E_IO;
-    int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    s.to = fd < 0 ? NULL : fdopen(fd, "w");
-    if (s.to == NULL)
-        return TD_E_IO;
+    struct saving s = {.to = draft.stream};
     put_all(&s, c);
     /* No sync: what a power loss leaves does not have its sum, and is not needed. */
-    if (fclose(s.to) == 0 && !s.failed && rename(part, path) == 0)
-        return TD_OK;
-    (void)remove(part);
-    return TD_E_IO;
+    return td_file_commit(&draft, TD_FILE_UNSYNCED) == 0 && !s.failed ? TD_OK : TD_E_IO;
 }
 
 /* ---- loading */

@@ -4,8 +4,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#include "node/cli/http_client.h"
 #include "node/home/options.h"
+#include "node/http/client.h"
 
 struct node_ask {
     struct node_http_client client;

@@ -8,6 +8,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "node/cli/guard_file.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
@@ -283,20 +284,19 @@ static bool read_import(struct context *c, FILE *err, const char *path, struct n
                         int *code)
 {
     char why[160];
-    uint8_t *text = malloc(NODE_GUARD_JSON_BYTES_MAX + 1u);
-    FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "rbe");
-    TD_ASSERT(text != NULL);
+    size_t len;
+    uint8_t *text = strcmp(path, "-") == 0 ? td_file_read_fd(0, NODE_GUARD_JSON_BYTES_MAX, &len)
+                                           : td_file_read(path, NODE_GUARD_JSON_BYTES_MAX, &len);
     *code = NODE_EXIT_OK;
-    size_t len = f == NULL ? 0 : fread(text, 1, NODE_GUARD_JSON_BYTES_MAX + 1u, f);
-    if (f == NULL)
+    if (text == NULL && errno == EFBIG)
+        *code = node_cli_fail(&c->cli, err, NODE_EXIT_CONFIG,
+                              "%s: more than %zu bytes: this is no export of a sign guard", path,
+                              (size_t)NODE_GUARD_JSON_BYTES_MAX);
+    else if (text == NULL)
         *code = node_cli_fail(&c->cli, err, errno == ENOENT ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
                               "%s: %s", path, strerror(errno));
-    else if (ferror(f))
-        *code = node_cli_fail(&c->cli, err, NODE_EXIT_IO, "%s: cannot be read", path);
     else if (!node_guard_file_read(in, why, td_bytes_of(text, len), &c->identity))
         *code = node_cli_fail(&c->cli, err, NODE_EXIT_CONFIG, "%s%s", path, why);
-    if (f != NULL && f != stdin)
-        fclose(f);
     free(text);
     return *code == NODE_EXIT_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
 
@@ -83,15 +84,10 @@ static int make_transport(const struct node_cli *cli, FILE *out, FILE *err, char
 static int copy_file(const struct node_cli *cli, FILE *err, const char *from, const char *to,
                      bool *made)
 {
-    FILE *f = fopen(from, "rbe");
-    char *text = f == NULL ? NULL : malloc(NODE_GENESIS_BYTES_MAX + 1u);
-    size_t len = text == NULL ? 0 : fread(text, 1, NODE_GENESIS_BYTES_MAX + 1u, f);
-    enum td_error e = TD_E_IO;
-    if (text != NULL && !ferror(f) && len <= NODE_GENESIS_BYTES_MAX)
-        e = node_home_write(to, text, len, 0644);
+    size_t len;
+    char *text = (char *)td_file_read(from, NODE_GENESIS_BYTES_MAX, &len);
+    enum td_error e = text == NULL ? TD_E_IO : node_home_write(to, text, len, 0644);
     int kept = errno;
-    if (f != NULL)
-        fclose(f);
     free(text);
     *made = e == TD_OK;
     return e == TD_OK || e == TD_E_EXISTS

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/host/clock.h"
+#include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
 #include "node/snapshot/load.h"
@@ -142,7 +143,7 @@ static int make(struct context *c, FILE *out)
     uint64_t height = m == NULL ? 0 : node_snapshot_making_height(m);
     node_snapshot_making_free(m);
     store_chain_reader_close(r);
-    if (err == TD_OK && rename(draft, c->file) != 0)
+    if (err == TD_OK && td_file_rename(draft, c->file) != 0)
         err = TD_E_IO;
     if (err == TD_OK) {
         fprintf(out, "%s: the state after block %" PRIu64 "\n", c->file, height);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/escape.h"
 #include "base/host/log.h"
 #include "node/config/options_internal.h"
 #include "node/config/suggest.h"
@@ -319,6 +320,11 @@ const struct node_option_item *node_config_item(const struct node_config *c,
 /* ---- printing */
 
 /* URLs as the log has them: without credentials and access keys. */
+static void print_piece(void *out, const char *bytes, size_t len)
+{
+    fwrite(bytes, 1, len, out);
+}
+
 static void print_text(FILE *out, const char *text)
 {
     char redacted[NODE_OPTION_TEXT_MAX + 16u];
@@ -329,14 +335,7 @@ static void print_text(FILE *out, const char *text)
         text = "***";
     }
     fputc('"', out);
-    for (const char *c = text; *c != '\0'; c++) {
-        if (*c == '"' || *c == '\\')
-            fputc('\\', out);
-        if ((unsigned char)*c < 0x20 || *c == 0x7F)
-            fprintf(out, "\\u%04x", (unsigned)(unsigned char)*c);
-        else
-            fputc(*c, out);
-    }
+    td_json_escape(print_piece, out, td_bytes_of_text(text), TD_ESCAPE_SHORT);
     fputc('"', out);
 }
 

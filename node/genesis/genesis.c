@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/host/file.h"
 #include "base/host/mem.h"
 #include "executor/system.h"
 #include "node/genesis/genesis_internal.h"
@@ -442,44 +443,24 @@ enum td_error node_genesis_parse(struct node_genesis *g, struct td_bytes json,
 
 /* ---- files */
 
-static enum td_error read_all(FILE *f, char **out, size_t *len)
-{
-    struct stat about;
-    *out = NULL;
-    if (fstat(fileno(f), &about) != 0 || !S_ISREG(about.st_mode))
-        return TD_E_IO;
-    if ((uint64_t)about.st_size > NODE_GENESIS_BYTES_MAX)
-        return TD_E_LIMIT;
-    *out = malloc((size_t)about.st_size + 1u);
-    if (*out == NULL)
-        return TD_E_NOMEM;
-    *len = fread(*out, 1, (size_t)about.st_size, f);
-    return *len == (size_t)about.st_size ? TD_OK : TD_E_IO;
-}
-
 enum td_error node_genesis_load(struct node_genesis *g, const char *path,
                                 struct node_genesis_error *error)
 {
     struct node_genesis_error inner;
-    char *json;
-    size_t len = 0;
+    size_t len;
     *g = (struct node_genesis){.name = ""};
-    FILE *f = fopen(path, "rb");
-    if (f == NULL) {
-        snprintf(error->text, sizeof error->text, "cannot open %.200s: %s", path, strerror(errno));
-        return errno == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
+    uint8_t *json = td_file_read(path, NODE_GENESIS_BYTES_MAX, &len);
+    if (json == NULL) {
+        int cause = errno;
+        snprintf(error->text, sizeof error->text, "cannot %s %.200s: %s",
+                 cause == EFBIG || cause == EISDIR ? "read" : "open", path,
+                 cause == EFBIG ? "larger than 64 MiB" : strerror(cause));
+        return cause == ENOENT ? TD_E_NOTFOUND : cause == EFBIG ? TD_E_LIMIT : TD_E_IO;
     }
-    enum td_error err = read_all(f, &json, &len);
-    fclose(f);
-    if (err == TD_OK) {
-        err = node_genesis_parse(g, td_bytes_of(json, len), &inner);
-        if (err != TD_OK)
-            snprintf(error->text, sizeof error->text, "%.100s: %.210s", path,
-                     inner.text + strlen("genesis: "));
-    } else {
-        snprintf(error->text, sizeof error->text, "cannot read %.200s: %s", path,
-                 err == TD_E_LIMIT ? "larger than 64 MiB" : td_error_text(err));
-    }
+    enum td_error err = node_genesis_parse(g, td_bytes_of(json, len), &inner);
+    if (err != TD_OK)
+        snprintf(error->text, sizeof error->text, "%.100s: %.210s", path,
+                 inner.text + strlen("genesis: "));
     free(json);
     return err;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/host/escape.h"
 #include "node/genesis/genesis_internal.h"
 
 /* Bytes of code printed in one go. */
@@ -104,17 +105,10 @@ static void quantity(struct emit *e, const struct exec_u256 *v)
     put(e, "\"");
 }
 
-/* As JSON has it (RFC 8259); what is not printable ASCII is escaped by byte: names have none. */
 static void string(struct emit *e, const char *text)
 {
     put(e, "\"");
-    for (; *text != '\0'; text++) {
-        unsigned char c = (unsigned char)*text;
-        char escaped[8] = {(char)c, '\0'};
-        if (c == '"' || c == '\\' || c < 0x20)
-            snprintf(escaped, sizeof escaped, "\\u%04x", c);
-        put(e, escaped);
-    }
+    td_json_escape(e->to->put, e->to->self, td_bytes_of_text(text), TD_ESCAPE_NUMERIC);
     put(e, "\"");
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "base/host/folder.h"
 #include "executor/rv32/program.h"
 
@@ -15,44 +16,23 @@
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
                         size_t *len)
 {
-    FILE *f = fopen(path, "rb");
-    uint8_t *bytes = NULL;
-    size_t cap = 1u << 16;
-    *len = 0;
-    if (f == NULL) {
-        fprintf(err, "tandem %s: cannot open %s: %s\n", command, path, strerror(errno));
+    uint8_t *bytes = td_file_read(path, max, len);
+    if (bytes == NULL && errno == EFBIG)
+        fprintf(err, "tandem %s: %s is too large: at most %zu bytes\n", command, path, max);
+    else if (bytes == NULL)
+        fprintf(err, "tandem %s: cannot %s %s: %s\n", command,
+                errno == EISDIR || errno == EIO ? "read" : "open", path, strerror(errno));
+    if (bytes == NULL || head == 0)
+        return bytes;
+    uint8_t *more = realloc(bytes, head + *len + TD_FILE_PADDING_BYTES);
+    if (more == NULL) {
+        fprintf(err, "tandem %s: no memory for %s (%zu bytes)\n", command, path, *len);
+        free(bytes);
         return NULL;
     }
-    for (;;) {
-        uint8_t *more = realloc(bytes, head + cap + 4);
-        if (more == NULL) {
-            fprintf(err, "tandem %s: no memory for %s (%zu bytes and more)\n", command, path, *len);
-            goto fail;
-        }
-        bytes = more;
-        errno = 0;
-        *len += fread(bytes + head + *len, 1, cap - *len, f);
-        if (ferror(f)) {
-            fprintf(err, "tandem %s: cannot read %s: %s\n", command, path, strerror(errno));
-            goto fail;
-        }
-        if (*len > max) {
-            fprintf(err, "tandem %s: %s is too large: at most %zu bytes\n", command, path, max);
-            goto fail;
-        }
-        if (*len < cap)
-            break;
-        cap *= 2;
-    }
-    memset(bytes, 0, head);
-    memset(bytes + head + *len, 0, 4);
-    fclose(f);
-    return bytes;
-
-fail:
-    free(bytes);
-    fclose(f);
-    return NULL;
+    memmove(more + head, more, *len + TD_FILE_PADDING_BYTES);
+    memset(more, 0, head);
+    return more;
 }
 
 uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/host/file.h"
 #include "node/config/suggest.h"
 #include "node/exit_codes.h"
 
@@ -275,31 +276,14 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
 
 /* ---- the configuration */
 
-/* The whole file; NULL with errno when it cannot be had. */
-static char *read_file(const char *path, size_t *len)
-{
-    size_t cap = NODE_TOML_BYTES_MAX + 1u; /* one more, so that the reader sees it is too long */
-    char *text = malloc(cap);
-    FILE *f = fopen(path, "rbe");
-    TD_ASSERT(text != NULL);
-    errno = f == NULL ? errno : 0;
-    *len = f == NULL ? 0 : fread(text, 1, cap, f);
-    int kept = f != NULL && ferror(f) ? (errno != 0 ? errno : EIO) : errno;
-    bool good = f != NULL && !ferror(f);
-    if (f != NULL)
-        fclose(f);
-    if (good)
-        return text;
-    free(text);
-    errno = kept;
-    return NULL;
-}
-
 static int load_file(struct node_cli *cli, FILE *err)
 {
     struct node_config_error why;
     size_t len = 0;
-    char *text = read_file(cli->file, &len);
+    uint8_t *text = td_file_read(cli->file, NODE_TOML_BYTES_MAX, &len);
+    if (text == NULL && errno == EFBIG)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s: larger than %zu KiB", cli->file,
+                             (size_t)NODE_TOML_BYTES_MAX >> 10);
     if (text == NULL && errno == ENOENT && !cli->file_named)
         return NODE_EXIT_OK;
     if (text == NULL)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/core/hex.h"
+#include "base/host/file.h"
 
 #define DIGITS_MAX 64u /* of a 256-bit number, without leading zeros */
 
@@ -47,36 +48,16 @@ json_t *node_json_parse(struct node_json *j, const char *text, size_t len)
 }
 
 /* The whole file; NULL and a complaint when it cannot be read. */
-static char *read_file(struct node_json *j, const char *file, size_t *len)
-{
-    FILE *f = fopen(file, "rb");
-    char *text = NULL;
-    long size = -1;
-    struct stat about;
-    *len = 0;
-    if (f == NULL) {
-        node_json_fail(j, NULL, strerror(errno));
-        return NULL;
-    }
-    if (fstat(fileno(f), &about) == 0 && S_ISREG(about.st_mode) && fseek(f, 0, SEEK_END) == 0)
-        size = ftell(f);
-    if (size < 0 || fseek(f, 0, SEEK_SET) != 0)
-        node_json_fail(j, NULL, "not a regular file");
-    else if ((unsigned long)size > NODE_JSON_BYTES_MAX)
-        node_json_fail(j, NULL, "larger than 32 MiB");
-    else if ((text = malloc((size_t)size + 1)) == NULL)
-        node_json_fail(j, NULL, strerror(ENOMEM));
-    else if ((*len = fread(text, 1, (size_t)size, f)) != (size_t)size)
-        node_json_fail(j, NULL, "cannot be read to its end");
-    fclose(f);
-    return text;
-}
-
 json_t *node_json_read(struct node_json *j, const char *file)
 {
     size_t len;
     json_t *root = NULL;
-    char *text = read_file(j, file, &len);
+    char *text = (char *)td_file_read(file, NODE_JSON_BYTES_MAX, &len);
+    if (text == NULL)
+        node_json_fail(j, NULL,
+                       errno == EFBIG    ? "larger than 32 MiB"
+                       : errno == EISDIR ? "not a regular file"
+                                         : strerror(errno));
     if (text != NULL && node_json_ok(j))
         root = node_json_parse(j, text, len);
     free(text);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/escape.h"
 #include "node/ops/ops_internal.h"
 
 static bool reserve(struct node_ops_text *t, size_t more)
@@ -50,32 +51,33 @@ void node_ops_print(struct node_ops_text *t, const char *format, ...)
         node_ops_append(t, line, (size_t)len);
 }
 
-/* Length of the UTF-8 sequence at s (Unicode 15, table 3-7), 0: none. */
-static size_t utf8_len(const unsigned char *s)
+static void put_piece(void *text, const char *bytes, size_t len)
 {
-    size_t n = s[0] < 0x80 ? 1u : s[0] < 0xc2 ? 0u : s[0] < 0xe0 ? 2u : s[0] < 0xf0 ? 3u : 4u;
-    if (s[0] > 0xf4)
-        return 0;
-    for (size_t i = 1; i < n; i++) /* a terminator is no continuation: nothing is read past it */
-        if ((s[i] & 0xc0u) != 0x80u)
-            return 0;
-    bool bad = (s[0] == 0xe0 && s[1] < 0xa0) || (s[0] == 0xed && s[1] > 0x9f) ||
-               (s[0] == 0xf0 && s[1] < 0x90) || (s[0] == 0xf4 && s[1] > 0x8f);
-    return n > 1 && bad ? 0 : n;
+    node_ops_append(text, bytes, len);
 }
 
-static void quoted(struct node_ops_text *t, const char *text, bool json)
+void node_ops_json_string(struct node_ops_text *t, const char *s)
 {
-    const unsigned char *s = (const unsigned char *)text;
+    if (s == NULL) {
+        node_ops_append(t, "null", 4);
+        return;
+    }
     node_ops_append(t, "\"", 1);
-    while (*s != '\0') {
-        size_t n = utf8_len(s);
+    td_json_escape(put_piece, t, td_bytes_of_text(s), TD_ESCAPE_SHORT);
+    node_ops_append(t, "\"", 1);
+}
+
+/* Prometheus' text format has three escapes and no others. */
+void node_ops_label(struct node_ops_text *t, const char *s)
+{
+    const char *end = s + strlen(s);
+    node_ops_append(t, "\"", 1);
+    while (s < end) {
+        size_t n = td_utf8_length(td_bytes_of(s, (size_t)(end - s)));
         if (*s == '"' || *s == '\\')
             node_ops_print(t, "\\%c", *s);
         else if (*s == '\n')
             node_ops_append(t, "\\n", 2);
-        else if (json && *s < 0x20)
-            node_ops_print(t, "\\u%04x", *s);
         else if (n == 0)
             node_ops_append(t, "?", 1);
         else
@@ -83,19 +85,6 @@ static void quoted(struct node_ops_text *t, const char *text, bool json)
         s += n == 0 ? 1 : n;
     }
     node_ops_append(t, "\"", 1);
-}
-
-void node_ops_json_string(struct node_ops_text *t, const char *s)
-{
-    if (s == NULL)
-        node_ops_append(t, "null", 4);
-    else
-        quoted(t, s, true);
-}
-
-void node_ops_label(struct node_ops_text *t, const char *s)
-{
-    quoted(t, s, false);
 }
 
 void node_ops_seconds(struct node_ops_text *t, int64_t ns)

@@ -6,12 +6,14 @@
  *
  * Behind a backlog the jobs of the next proof are added early: else workers would be idle during a
  * proof's last joins, which come one after the other, and during the four blocks that L1 takes. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "base/host/file.h"
 #include "base/host/mem.h"
 #include "node/exit_codes.h"
 #include "node/settle/settle_internal.h"
@@ -33,15 +35,17 @@
 /* ---- over restarts.  Without the file the same work has the same jobs; only others stay behind.
  */
 
-static void remember(const struct settle *s)
+static void remember(struct settle *s)
 {
     const struct settle_proving *p = &s->proving;
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], claims[3][TD_HASH_TEXT_BYTES];
+    char path[NODE_PATH_BYTES], claims[3][TD_HASH_TEXT_BYTES];
     settle_path(path, s, "proving");
-    settle_path(made, s, "proving.new");
-    FILE *f = fopen(made, "we");
-    if (f == NULL)
+    struct td_file_draft draft;
+    if (td_file_begin(&draft, path, 0666) != 0) {
+        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
         return;
+    }
+    FILE *f = draft.stream;
     td_hash_print(claims[0], &p->current.claim);
     td_hash_print(claims[1], &p->done.claim);
     td_hash_print(claims[2], &p->next.claim);
@@ -52,8 +56,8 @@ static void remember(const struct settle *s)
     /* The same range has the same jobs, so a planning that was cut short leaves none behind. */
     if (p->planning.wanted)
         fprintf(f, "%" PRIu64 " %" PRIu64 " 0\n", p->planning.graph.first, p->planning.graph.last);
-    if (fclose(f) == 0)
-        rename(made, path);
+    if (td_file_commit(&draft, TD_FILE_SYNCED) != 0)
+        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
 }
 
 static bool read_hash(FILE *f, struct td_hash *out)

@@ -1,7 +1,11 @@
 /* status.json, as node/batch/settling.h describes it. */
+#include <errno.h>
 #include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "node/l1/page.h"
 #include "node/prove/job.h"
 #include "node/settle/settle_internal.h"
@@ -136,7 +140,7 @@ static void look_here(struct settle *s)
 void settle_write_status(struct settle *s)
 {
     const struct node_settling *t = &s->told;
-    char path[NODE_PATH_BYTES], made[NODE_PATH_BYTES], state[TD_HASH_TEXT_BYTES];
+    char path[NODE_PATH_BYTES], state[TD_HASH_TEXT_BYTES];
     look_here(s);
     td_hash_print(state, &t->final_state);
     json_t *root = counts(&t->batches), *blocks = counts(&t->last_block);
@@ -151,8 +155,10 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
     json_object_set_new(root, "waits", text_of(s->waits));
     settle_path(path, s, NODE_SETTLING_FILE);
-    settle_path(made, s, NODE_SETTLING_FILE ".new");
-    if (root != NULL && json_dump_file(root, made, JSON_COMPACT | JSON_REAL_PRECISION(3)) == 0)
-        rename(made, path);
+    char *text = json_dumps(root, JSON_COMPACT | JSON_REAL_PRECISION(3));
+    struct td_bytes whole = td_bytes_of_text(text != NULL ? text : "");
+    if (text == NULL || td_file_replace(path, 0666, &whole, 1) != 0)
+        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
+    free(text);
     json_decref(root);
 }

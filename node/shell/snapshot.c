@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
+
 #define TICK_US 250000
 #define WORK_NICE 10
 
@@ -189,7 +191,7 @@ static enum td_error finish(struct shell_snapshots *n)
         return err;
     shell_snapshot_path(n->s, from, "making", 0);
     shell_snapshot_path(n->s, to, "", node_snapshot_making_height(n->making));
-    return rename(from, to) == 0 ? TD_OK : TD_E_IO;
+    return td_file_rename(from, to) == 0 ? TD_OK : TD_E_IO;
 }
 
 static void make_run(struct make_job *q)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "base/host/folder.h"
 #include "node/chain/encode.h"
 #include "node/snapshot/file.h"
@@ -206,7 +207,7 @@ static enum td_error rename_whole(const char *from, const char *to, struct store
     snprintf(log, sizeof log, "%s-wal", from);
     if (access(log, F_OK) == 0)
         return fail(error, TD_E_IO, from, "could not be closed");
-    if (rename(from, to) != 0 || td_folder_sync(to) != 0)
+    if (td_file_rename(from, to) != 0)
         return fail(error, TD_E_IO, to, strerror(errno));
     return TD_OK;
 }

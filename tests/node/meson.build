@@ -34,7 +34,7 @@ foreach unit : ['snapshot', 'snapshot_parts']
       'genesis_of.c', dependencies: [node_shell, node_wallet, criterion]),
     suite: ['shell', 'node'], timeout: 300, env: test_env)
 endforeach
-foreach unit, parts : {'guard_import': [node_cli, consensus], 'http_client': node_home, 'ports': node_home,
+foreach unit, parts : {'guard_import': [node_cli, consensus], 'http_client': node_http, 'ports': node_home,
     'settling': node_home, 'transfer': node_wallet}
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),

@@ -30,7 +30,8 @@ LIBRARIES = [
     (re.compile(r"event2?/|event\.h$|evhttp\.h$"), {"p2p", "node", "testnet"}),
     (re.compile(r"sqlite3(ext)?\.h$"), {"storage"}),
     (re.compile(r"libpq-fe\.h$|postgresql/"), {"storage"}),
-    (re.compile(r"curl/|c_?-?kzg"), {"settlement"}),
+    (re.compile(r"curl/"), {"settlement", "node/http"}),
+    (re.compile(r"c_?-?kzg"), {"settlement"}),
     (re.compile(r"secp256k1"), {"base/host"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p"}),
     (re.compile(r"openssl/"), {"node"}),
@@ -71,8 +72,7 @@ def module_of(path):
 def _library_fault(unit, path, header):
     for pattern, owners in LIBRARIES:
         if pattern.match(header):
-            home = "prover/cuda" if path.startswith("prover/cuda/") else unit
-            if home not in owners:
+            if unit not in owners and not any(path.startswith(owner + "/") for owner in owners if "/" in owner):
                 return f"<{header}> belongs to {', '.join(sorted(owners))}"
     return None
 
