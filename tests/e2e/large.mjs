@@ -1,4 +1,4 @@
-// Sends a transaction that succeeds with exactly 2^24 gas, then transfers that fill one block to its last gas.
+// Sends transfers that fill one block to its last gas, then a transaction that succeeds with exactly 2^24 gas.
 // Usage: node large.mjs RPC_URL [--light].  Prints {"transaction": its hash, "block": the number of the full one}.
 import { concat, toHex } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
@@ -45,5 +45,7 @@ async function fullBlock() {
   throw new Error(`no leader took them all at once, in ${TRIES} tries`);
 }
 
+// In this order: leaders book by the proving cost of recent blocks, which the loop would raise for the transfers.
+const block = await fullBlock();
 const { transactionHash } = await land([await sign({ to: await burner(TX_GAS, light ? LIGHT_WORDS : 1), gas: BigInt(TX_GAS) })]);
-console.log(JSON.stringify({ transaction: transactionHash, block: await fullBlock() }));
+console.log(JSON.stringify({ transaction: transactionHash, block }));

@@ -30,12 +30,13 @@ def main() -> None:
         gas = int(receipt["gasUsed"], 16), int(block["gasUsed"], 16)
         if receipt["status"] != "0x1" or gas != (1 << 24, 30_000_000):
             sys.exit(f"not what this campaign is about: status {receipt['status']}, gas {gas}")
+        last = int(receipt["blockNumber"], 16)
         what = f"a transaction of {gas[0]:,} gas and a block of {gas[1]:,} gas"
         if options.no_proof:
-            until("their batch on L1", lambda: network.reached("committed") >= journal.facts["block"], PATIENCE_S)
+            until("their batch on L1", lambda: network.reached("committed") >= last, PATIENCE_S)
             print(f"{what} committed on L1")
         else:
-            print(f"{what} finalized on L1: {journal.prove(journal.facts['block'])}")
+            print(f"{what} finalized on L1: {journal.prove(last)}")
 
 
 if __name__ == "__main__":
