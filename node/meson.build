@@ -8,7 +8,7 @@ foreach folder : [
   'snapshot', 'l1', 'worker',
   'shell', 'rpc',
   'run', 'settle',
-  'devtools',
+  'devtools', 'doctor',
   'cli',
 ]
   subdir(folder)

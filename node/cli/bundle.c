@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "node/cli/ask.h"
-#include "node/cli/doctor.h"
 #include "node/cli/tar.h"
+#include "node/doctor/doctor.h"
 #include "node/exit_codes.h"
 #include "td_version.h"
 

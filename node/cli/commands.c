@@ -5,7 +5,6 @@
 
 #include "node/cli/bundle.h"
 #include "node/cli/db.h"
-#include "node/cli/doctor.h"
 #include "node/cli/guard.h"
 #include "node/cli/init.h"
 #include "node/cli/keys.h"
@@ -21,6 +20,7 @@
 #include "node/devtools/exec.h"
 #include "node/devtools/guest.h"
 #include "node/devtools/ordering.h"
+#include "node/doctor/doctor.h"
 #include "node/exit_codes.h"
 #include "td_version.h"
 

@@ -1,5 +1,5 @@
 #define _POSIX_C_SOURCE 200809L
-#include "node/cli/doctor.h"
+#include "node/doctor/doctor.h"
 
 #include <errno.h>
 #include <inttypes.h>
