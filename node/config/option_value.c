@@ -110,6 +110,7 @@ static const char *const FORMS[] = {
     [NODE_OPTION_TEXT] = "text",
     [NODE_OPTION_SOCKET] = "an address \"host:port\"",
     [NODE_OPTION_PEER] = "a peer \"id@host:port\", id being 64 hex digits",
+    [NODE_OPTION_ID] = "a transport id of 64 hex digits",
 };
 
 void node_option_expected(char *out, size_t size, const struct node_option_info *o)
@@ -134,6 +135,7 @@ void node_option_expected(char *out, size_t size, const struct node_option_info 
     case NODE_OPTION_TEXT:
     case NODE_OPTION_SOCKET:
     case NODE_OPTION_PEER:
+    case NODE_OPTION_ID:
         snprintf(out, size, "%s%s", list, FORMS[o->kind]);
         return;
     }
@@ -155,6 +157,7 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
 {
     int64_t number = 0;
     bool good = strlen(text) <= NODE_OPTION_TEXT_MAX;
+    bool unset = text[0] == '\0' && !o->list && o->initial[0] == '\0';
     switch (o->kind) {
     case NODE_OPTION_INTEGER:
         if (good && integer(text, &number))
@@ -175,10 +178,13 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         good = number >= 0;
         break;
     case NODE_OPTION_SOCKET:
-        good = good && is_socket(text);
+        good = good && (unset || is_socket(text));
         break;
     case NODE_OPTION_PEER:
-        good = good && is_peer(text);
+        good = good && (unset || is_peer(text));
+        break;
+    case NODE_OPTION_ID:
+        good = strspn(text, "0123456789abcdef") == 64 && text[64] == '\0';
         break;
     case NODE_OPTION_TEXT:
         break;

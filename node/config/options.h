@@ -26,7 +26,9 @@ enum node_option {
     NODE_OPT_NODE_HOME,
     NODE_OPT_NODE_ROLE,
     NODE_OPT_P2P_LISTEN,
+    NODE_OPT_P2P_EXTERNAL_ADDRESS,
     NODE_OPT_P2P_PEERS,
+    NODE_OPT_P2P_SEEDS,
     NODE_OPT_P2P_MAX_PEERS,
     NODE_OPT_P2P_HANDSHAKE_TIMEOUT,
     NODE_OPT_MEMPOOL_MAX_TXS,
@@ -71,6 +73,9 @@ enum node_option {
     NODE_OPT_SIGNER_KEYSTORE,
     NODE_OPT_SIGNER_PASSWORD_FILE,
     NODE_OPT_SIGNER_GUARD_DB,
+    NODE_OPT_SIGNER_REMOTE,
+    NODE_OPT_SIGNER_LISTEN,
+    NODE_OPT_SIGNER_NODES,
     NODE_OPT_LOG_LEVEL,
     NODE_OPT_LOG_FORMAT,
     NODE_OPT_LOG_FILE,
@@ -83,7 +88,8 @@ enum node_option_kind {
     NODE_OPTION_TEXT,
     NODE_OPTION_CHOICE,   /* one word of a few */
     NODE_OPTION_SOCKET,   /* "host:port", host a name, an IPv4 or a bracketed IPv6 address */
-    NODE_OPTION_PEER,     /* "id@host:port" */
+    NODE_OPTION_PEER,     /* "id@host:port"; as SOCKET, it may be empty where that is the default */
+    NODE_OPTION_ID,       /* a transport id: 64 hex digits */
     NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1h"; held in nanoseconds */
     NODE_OPTION_INTEGER,
     NODE_OPTION_BOOLEAN,
