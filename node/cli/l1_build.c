@@ -10,9 +10,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/host/folder.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/assets.h"
 #include "node/home/npm.h"
 
 /* What is deployed; the proxy is a library's, which nothing else names. */
@@ -88,15 +88,14 @@ int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES])
         snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
     } else if (c->source != NULL) {
         snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", c->source);
-    } else if (!td_program_path(out, NODE_PATH_BYTES, "forge/out")) {
-        strcpy(out, "forge/out");
+    } else {
+        (void)node_asset_find(out, NODE_ASSET_CONTRACTS, NULL);
     }
     if (code == NODE_EXIT_OK && access(out, R_OK) != 0)
         code = node_cli_fail(
             &c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,
-            "no compiled contracts in %.200s\nCompile them: tandem l1 build; or name their "
-            "folder with --contracts",
-            out);
+            "no compiled contracts in %.200s\n%s; or name their folder with --contracts", out,
+            node_is_installed() ? "Install Tandem again" : "Compile them: tandem l1 build");
     return code;
 }
 
@@ -105,6 +104,15 @@ int l1_build(struct l1_command *c)
     char root[NODE_PATH_BYTES];
     if (c->prover.cli.word_count > 0)
         return build_contracts(c, c->prover.cli.words[0]);
+    if (node_is_installed()) {
+        int code = l1_find_contracts(c, root);
+        if (code == NODE_EXIT_OK)
+            fprintf(c->prover.out,
+                    "the contracts are compiled already, in %s\n`tandem l1 build DIR` compiles "
+                    "those of a checkout\n",
+                    root);
+        return code;
+    }
     return node_npm_root(root)
                ? build_contracts(c, root)
                : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,

@@ -2,14 +2,12 @@
 #include "node/home/image.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/host/file.h"
-#include "base/host/folder.h"
 #include "executor/rv32/program.h"
+#include "node/home/assets.h"
 
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
 
@@ -38,19 +36,18 @@ uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t
 uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
                          size_t *len)
 {
-    char beside[PATH_MAX];
+    char own[NODE_PATH_BYTES];
     *len = 0;
-    if (path == NULL) {
-        path = td_program_path(beside, sizeof beside, name) ? beside : name;
-        if (access(path, R_OK) != 0) {
-            fprintf(err,
-                    "tandem %s: no guest image at %s: %s\n"
-                    "Build it (needs riscv64-unknown-elf-gcc, see tools/deps.sh) or name one with "
-                    "--elf FILE.\n",
-                    command, path, strerror(errno));
-            return NULL;
-        }
+    if (path == NULL && !node_asset_find(own, NODE_ASSET_IMAGE, name)) {
+        const char *why = strerror(errno);
+        fprintf(err, "tandem %s: no guest image at %s: %s\n%s or name one with --elf FILE.\n",
+                command, own, why,
+                node_is_installed()
+                    ? "Install Tandem again,"
+                    : "Build it (needs riscv64-unknown-elf-gcc, see tools/deps.sh)");
+        return NULL;
     }
+    path = path == NULL ? own : node_asset_resolve(own, NODE_ASSET_IMAGE, path, ".elf");
     return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
 }
 

@@ -12,7 +12,7 @@
 uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
                         size_t *len);
 
-/* The image at `path`, or `name` beside the running program when that is NULL.  As above. */
+/* The image at `path`, or the program's own image `name` when that is NULL.  As above. */
 uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
                          size_t *len);
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/host/folder.h"
+#include "node/home/assets.h"
 
 #if defined(__x86_64__)
 #define MACHINE "amd64"
@@ -24,6 +25,8 @@ bool node_npm_program(char out[NODE_PATH_BYTES], const char *root, const char *n
 bool node_npm_root(char out[NODE_PATH_BYTES])
 {
     char program[NODE_PATH_BYTES];
+    if (node_is_installed())
+        return false;
     td_program_path(out, NODE_PATH_BYTES, NULL);
     for (int up = 0; up < 2; up++) { /* the binary's name, its build folder */
         char *slash = strrchr(out, '/');

@@ -7,7 +7,7 @@
 #include "node/home/options.h"
 
 /* The checkout they are in: the one this program was built in, or the current folder.  False when
- * neither has any. */
+ * neither has any, and for an installed program, which runs nothing that it merely finds. */
 bool node_npm_root(char out[NODE_PATH_BYTES]);
 
 /* ROOT/node_modules/…/NAME; false when this machine cannot run it. */
