@@ -18,6 +18,7 @@
 #include "base/host/file.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
+#include "node/home/assets.h"
 #include "node/home/home.h"
 #include "node/home/ports.h"
 #include "testnet/abuse.h"
@@ -282,7 +283,7 @@ static int read_file(struct scenario_run *r)
     else if (scenario_parse(&r->s, &why, td_bytes_of(text, len)) != TD_OK)
         code = node_cli_fail(&r->cli, r->err, NODE_EXIT_CONFIG,
                              "%s:%" PRIu32 ":%" PRIu32 ": %s\nWhat a scenario may say: the manual, "
-                             "or the files under testnet/scenarios",
+                             "or the scenarios that come with Tandem",
                              r->file, why.line, why.column, why.text);
     free(text);
     return code;
@@ -526,7 +527,7 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
                  "[--base-port P] [--keep]\n\n"
                  "Makes a network, does to it what the scenario says, and checks what must come of "
                  "it.  Exit 1\nwhen something does not hold; then, and with --keep, its folders "
-                 "stay.",
+                 "stay.  FILE may be the name of a scenario that comes with Tandem: kill_all.",
         .flags = flags,
         .flag_count = sizeof flags / sizeof flags[0],
         .words_min = 1,
@@ -542,7 +543,9 @@ int testnet_run(FILE *out, FILE *err, int argc, char **argv)
         !node_cli_number(&r->seed, r->seed_text, 0, INT64_MAX))
         code = node_cli_fail(&r->cli, err, NODE_EXIT_USAGE, "--seed: a whole number");
     r->random = r->seed;
-    r->file = r->cli.word_count > 0 ? r->cli.words[0] : "";
+    char own[NODE_PATH_BYTES];
+    r->file = node_asset_resolve(own, NODE_ASSET_SCENARIO,
+                                 r->cli.word_count > 0 ? r->cli.words[0] : "", ".toml");
     if (code == NODE_EXIT_OK && !r->cli.help)
         code = run(r);
     if (r->signals >= 0)

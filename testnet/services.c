@@ -9,9 +9,10 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
+#include "node/home/anvil.h"
+#include "node/home/assets.h"
 #include "node/home/home.h"
 #include "node/home/npm.h"
 #include "node/l1/client.h"
@@ -87,10 +88,7 @@ static bool has_contracts(void)
     char path[NODE_PATH_BYTES], forge[NODE_PATH_BYTES];
     if (node_npm_root(path) && node_npm_program(forge, path, "forge"))
         return true;
-    if (testnet_own_program(path, "") != 0)
-        return false;
-    strcpy(strrchr(path, '/') + 1, "forge/out"); /* own_program left room */
-    return access(path, R_OK) == 0;
+    return node_asset_find(path, NODE_ASSET_CONTRACTS, NULL);
 }
 
 static int ask_chain_id(struct testnet *t, const struct node_cli *cli, FILE *err)
@@ -109,16 +107,20 @@ static int ask_chain_id(struct testnet *t, const struct node_cli *cli, FILE *err
 }
 
 /* Why this network cannot have an L1; NULL when it can. */
-static const char *obstacle(const struct testnet *t, bool own)
+static const char *obstacle(const struct testnet *t, bool own, FILE *progress,
+                            char why[NODE_ANVIL_WHY_BYTES])
 {
-    char root[NODE_PATH_BYTES];
+    char image[NODE_PATH_BYTES];
+    const bool has_image = node_asset_find(image, NODE_ASSET_IMAGE, "tandem-guest.elf");
     if (t->validators < VALIDATORS_MIN)
         return "its contracts want four validators";
-    if (own && !node_npm_root(root))
-        return "npm's packages are missing: make npm";
+    if (node_is_installed() && !(has_image && has_contracts()))
+        return "the guest image or the compiled contracts are missing: install Tandem again";
+    if (own && !node_anvil_provide(progress, why))
+        return why;
     if (!has_contracts())
         return "its contracts are not compiled: make npm, then tandem l1 build";
-    if (!td_program_path(root, sizeof root, "tandem-guest.elf") || access(root, R_OK) != 0)
+    if (!has_image)
         return "tandem-guest.elf, whose key its contracts pin, is not beside this program: make "
                "deps build";
     return NULL;
@@ -141,11 +143,15 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
                              "%s holds a network without L1\nStart anew: --fresh", t->dir);
     bool off = l1 != NULL ? strcmp(l1, "off") == 0 : made && t->l1[0] == '\0';
     const char *wanted = l1 != NULL ? l1 : made ? t->l1 : "anvil";
-    const char *why = off ? NULL : obstacle(t, strcmp(wanted, "anvil") == 0);
+    char text[NODE_ANVIL_WHY_BYTES];
+    const char *why =
+        off ? NULL : obstacle(t, strcmp(wanted, "anvil") == 0, cli->json ? err : out, text);
     if (why != NULL && l1 != NULL)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "no L1: %s", why);
     if (why != NULL)
         fprintf(out, "– no L1: %s\n", why);
+    if (why == text && !made)
+        fputs("  after that, `tandem testnet up --fresh` makes a network with an L1\n", out);
     t->has_l1 = !off && why == NULL;
     t->proves = t->has_l1 && (prover == NULL || strcmp(prover, "off") != 0);
     t->prover_mode = prover != NULL ? prover : "auto";
@@ -211,11 +217,10 @@ static int start(struct testnet *t, uint32_t service, const char *path, char *co
 
 int testnet_l1_start(struct testnet *t, bool bound)
 {
-    char root[NODE_PATH_BYTES], anvil[NODE_PATH_BYTES], port[8], cache[NODE_PATH_BYTES],
-        state[NODE_PATH_BYTES];
+    char anvil[NODE_PATH_BYTES], port[8], cache[NODE_PATH_BYTES], state[NODE_PATH_BYTES];
     if (!t->has_l1 || strcmp(t->l1, "anvil") != 0)
         return 0;
-    if (!node_npm_root(root) || !node_npm_program(anvil, root, "anvil"))
+    if (!node_anvil_find(anvil))
         return -1;
     snprintf(port, sizeof port, "%u", (unsigned)testnet_l1_port(t));
     l1_path(cache, t, "cache");

@@ -11,6 +11,7 @@
 #include "base/host/file.h"
 #include "node/config/suggest.h"
 #include "node/exit_codes.h"
+#include "node/home/credentials.h"
 
 extern char **environ;
 
@@ -295,12 +296,27 @@ static int load_file(struct node_cli *cli, FILE *err)
     return e == TD_OK ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);
 }
 
+/* Where there is no ~/.tandem, a named file that lies in a home made by `init` means that home. */
+static void adopt_folder_of_file(struct node_cli *cli)
+{
+    char key[NODE_PATH_BYTES + 32u];
+    const char *slash = strrchr(cli->file, '/'), *folder = slash != NULL ? cli->file : ".";
+    const int len = slash != NULL ? (int)(slash - cli->file) : 1;
+    snprintf(key, sizeof key, "%.*s/keys/transport.key", len, folder);
+    if (access(cli->home, F_OK) == 0 || access(key, F_OK) != 0)
+        return;
+    memcpy(cli->home, folder, (size_t)len);
+    cli->home[len] = '\0';
+}
+
 int node_cli_load(struct node_cli *cli, FILE *err)
 {
     struct node_config_error why;
     node_config_init(&cli->config);
     cli->loaded = true;
     int code = load_file(cli, err);
+    if (code == NODE_EXIT_OK)
+        code = node_credentials_apply(cli, err);
     if (code != NODE_EXIT_OK)
         return code;
     if (node_config_environment(&cli->config, &why, environ) != TD_OK)
@@ -312,6 +328,8 @@ int node_cli_load(struct node_cli *cli, FILE *err)
     const char *moved = node_config_text(&cli->config, NODE_OPT_NODE_HOME);
     if (!cli->home_given && moved[0] != '\0')
         snprintf(cli->home, sizeof cli->home, "%s", moved); /* at most NODE_OPTION_TEXT_MAX */
+    else if (!cli->home_given && cli->file_named)
+        adopt_folder_of_file(cli);
     return NODE_EXIT_OK;
 }
 

@@ -9,6 +9,7 @@
  *    --section.key=VALUE.
  * 2. HOME is --home (or --node.home), TANDEM_HOME, node.home of the file, ~/.tandem: the first that
  *    there is.  The file is --config, TANDEM_CONFIG, or HOME/tandem.toml, which may be absent.
+ *    Where ~/.tandem does not exist and a named file lies in a home, HOME is that one.
  * 3. A relative path in the configuration starts at HOME, so that a node behaves the same whatever
  *    folder it was started in. */
 #pragma once
