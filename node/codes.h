@@ -43,4 +43,6 @@ enum node_code {
 
     NODE_T_RPC_ACCEPT = 3301,
     NODE_T_RPC_SUBSCRIBERS = 3401,
+    NODE_T_MEMPOOL_SAVE = 3501,
+    NODE_T_MEMPOOL_LOAD = 3502,
 };

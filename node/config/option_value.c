@@ -69,6 +69,17 @@ static bool is_socket(const char *text)
     return text[host] == ':' && is_port(text + host + 1);
 }
 
+/* A name as a Host header has it, without the port; containers' names may have underscores. */
+static bool is_host_pattern(const char *text)
+{
+    static const char names[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+    if (strcmp(text, "*") == 0)
+        return true;
+    const char *name = strncmp(text, "*.", 2) == 0 ? text + 2 : text;
+    size_t len = strspn(name, names);
+    return len > 0 && len <= 253 && name[len] == '\0' && name[0] != '.';
+}
+
 /* id@host:port, id the 64 hex digits of the transport key. */
 static bool is_peer(const char *text)
 {
@@ -111,6 +122,7 @@ static const char *const FORMS[] = {
     [NODE_OPTION_SOCKET] = "an address \"host:port\"",
     [NODE_OPTION_PEER] = "a peer \"id@host:port\", id being 64 hex digits",
     [NODE_OPTION_ID] = "a transport id of 64 hex digits",
+    [NODE_OPTION_HOST] = "a host name without scheme or port, \"*.example.org\" or \"*\"",
 };
 
 void node_option_expected(char *out, size_t size, const struct node_option_info *o)
@@ -136,6 +148,7 @@ void node_option_expected(char *out, size_t size, const struct node_option_info 
     case NODE_OPTION_SOCKET:
     case NODE_OPTION_PEER:
     case NODE_OPTION_ID:
+    case NODE_OPTION_HOST:
         snprintf(out, size, "%s%s", list, FORMS[o->kind]);
         return;
     }
@@ -185,6 +198,9 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         break;
     case NODE_OPTION_ID:
         good = strspn(text, "0123456789abcdef") == 64 && text[64] == '\0';
+        break;
+    case NODE_OPTION_HOST:
+        good = good && is_host_pattern(text);
         break;
     case NODE_OPTION_TEXT:
         break;

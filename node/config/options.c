@@ -58,8 +58,14 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(RPC_MAX_CONNS, "rpc", "max_conns", "1024", 1, 1000000, "connections at once"),
     INTEGER(RPC_RATE_PER_IP, "rpc", "rate_per_ip", "1000", 0, 10000000,
             "requests a second from one address; 0: no limit"),
+    OPTION(RPC_ALLOWED_HOSTS, "rpc", "allowed_hosts", HOST, true, "", NULL, 0, 0,
+           "names served besides localhost and IP addresses; \"*\": all"),
+    INTEGER(RPC_MAX_BATCH_CALLS, "rpc", "max_batch_calls", "1000", 1, 100000,
+            "calls in one batch request"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
+    OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,
+           "names served besides localhost and IP addresses; \"*\": all"),
     BOOLEAN(OPS_METRICS, "ops", "metrics", "true", "serve /metrics"),
     BOOLEAN(OPS_DASHBOARD, "ops", "dashboard", "true", "serve the dashboard"),
 

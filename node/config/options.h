@@ -41,7 +41,10 @@ enum node_option {
     NODE_OPT_RPC_MAX_BODY_BYTES,
     NODE_OPT_RPC_MAX_CONNS,
     NODE_OPT_RPC_RATE_PER_IP,
+    NODE_OPT_RPC_ALLOWED_HOSTS,
+    NODE_OPT_RPC_MAX_BATCH_CALLS,
     NODE_OPT_OPS_LISTEN,
+    NODE_OPT_OPS_ALLOWED_HOSTS,
     NODE_OPT_OPS_METRICS,
     NODE_OPT_OPS_DASHBOARD,
     NODE_OPT_STORAGE_PATH,
@@ -90,6 +93,7 @@ enum node_option_kind {
     NODE_OPTION_SOCKET,   /* "host:port", host a name, an IPv4 or a bracketed IPv6 address */
     NODE_OPTION_PEER,     /* "id@host:port"; as SOCKET, it may be empty where that is the default */
     NODE_OPTION_ID,       /* a transport id: 64 hex digits */
+    NODE_OPTION_HOST,     /* a host name without a port, "*.suffix" or "*" */
     NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1h"; held in nanoseconds */
     NODE_OPTION_INTEGER,
     NODE_OPTION_BOOLEAN,

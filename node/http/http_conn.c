@@ -387,15 +387,13 @@ static const char *head_objection(const struct node_http_conn *c, const struct n
     bool no_host = head->http10 && head->host.len == 0; /* no browser: cannot be rebinding */
     *status = 403;
     if (!no_host && !node_http_host_allowed(head->host, o->hosts, o->host_count))
-        return "this Host is not served; use the IP address or localhost";
+        return "this host name is not served; add it to allowed_hosts under [rpc] or [ops] of the "
+               "configuration, or use the IP address";
     *status = 415;
     if (head->encoded)
         return "Content-Encoding is not understood; send the body as it is";
     if (head->method != NODE_HTTP_METHOD_POST || head->upgrade)
         return NULL;
-    *status = 404;
-    if (head->path.len != 1)
-        return "POST goes to /";
     *status = 411;
     return head->has_length || head->chunked ? NULL : "Content-Length is missing";
 }

@@ -357,6 +357,28 @@ static bool is_ipv4(struct td_bytes h)
     return parts == 4u;
 }
 
+/* "name." is the absolute form of "name". */
+static struct td_bytes without_root(struct td_bytes name)
+{
+    name.len -= name.len > 1u && name.ptr[name.len - 1u] == '.' ? 1u : 0u;
+    return name;
+}
+
+static bool host_matches(struct td_bytes name, const char *text)
+{
+    struct td_bytes pattern = without_root(td_bytes_of_text(text));
+    if (text[0] == '*') {
+        pattern = td_bytes_of(pattern.ptr + 1, pattern.len - 1u);
+        if (name.len <= pattern.len)
+            return false;
+        name = td_bytes_of(name.ptr + name.len - pattern.len, pattern.len);
+    }
+    bool same = name.len == pattern.len;
+    for (size_t i = 0; same && i < name.len; i++)
+        same = lower(name.ptr[i]) == lower(pattern.ptr[i]);
+    return same;
+}
+
 bool node_http_host_allowed(struct td_bytes host, const char *const *hosts, uint32_t host_count)
 {
     size_t n = host.len;
@@ -385,7 +407,7 @@ bool node_http_host_allowed(struct td_bytes host, const char *const *hosts, uint
     if (name.ptr[0] == '[' || is_ipv4(name) || same_text(name, "localhost"))
         return true;
     for (uint32_t i = 0; i < host_count; i++) {
-        if (same_text(name, hosts[i]))
+        if (host_matches(without_root(name), hosts[i]))
             return true;
     }
     return false;

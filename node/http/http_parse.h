@@ -87,7 +87,8 @@ bool node_http_head_parse(struct node_http_head *out, struct node_http_fault *fa
                           struct td_bytes head);
 
 /* Whether `host` (name or address, port or not) may be asked for: an IP address, localhost, or one
- * of `hosts`.  Else a page elsewhere had its own name point here (DNS rebinding). */
+ * of `hosts`.  Else a page elsewhere had its own name point here (DNS rebinding).  In `hosts`,
+ * "*.example.org" stands for every name below example.org and "*" for every name. */
 bool node_http_host_allowed(struct td_bytes host, const char *const *hosts, uint32_t host_count);
 
 /* ---- bodies */

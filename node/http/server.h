@@ -52,12 +52,12 @@ struct node_http_options {
     uint32_t max_conns;
     uint64_t max_body_bytes;
     uint32_t rate_per_ip;     /* 0: no limit */
-    const char *const *hosts; /* names that Host may have beside addresses and localhost */
+    const char *const *hosts; /* borrowed: names that Host may have beside addresses, localhost */
     uint32_t host_count;
     const struct node_http_times *times; /* NULL: the defaults; copied */
     const struct td_log *log;            /* NULL: silent */
     void *ctx;
-    /* `path` (GET: the target without query; POST: "/") and `body` live until the reply. */
+    /* `path` (the target without query) and `body` live until the reply. */
     void (*request)(void *ctx, struct node_http_request *q, enum node_http_kind kind,
                     const char *path, struct td_bytes body);
     /* Called from the loop, never from inside node_http_reply or node_http_push, as request() is.

@@ -87,8 +87,6 @@ static uint16_t check_kind(const struct node_ws_in *w)
         return 1002;
     if (is_control(w))
         return op > NODE_WS_PONG || !is_final(w) || length > NODE_WS_CONTROL_BYTES_MAX ? 1002 : 0;
-    if (op == NODE_WS_BINARY)
-        return w->in_message ? 1002 : 1003;
     if (op > NODE_WS_BINARY || (op == NODE_WS_CONTINUE) != w->in_message)
         return 1002;
     return 0;
@@ -116,6 +114,8 @@ static uint16_t check_length(struct node_ws_in *w)
     w->in_payload = true;
     if (is_control(w))
         return 0;
+    if (opcode(w) != NODE_WS_CONTINUE)
+        w->binary = opcode(w) == NODE_WS_BINARY;
     if (n > w->limit_bytes - w->message_bytes)
         return 1009;
     w->message_bytes += n;
@@ -179,7 +179,7 @@ static enum node_ws_event payload(struct node_ws_in *w, struct td_bytes *data, u
         return NODE_WS_MORE;
     }
     *data = td_bytes_of(in, n);
-    return node_utf8_feed(&w->utf8, *data) ? NODE_WS_DATA : fail(w, code, 1007);
+    return w->binary || node_utf8_feed(&w->utf8, *data) ? NODE_WS_DATA : fail(w, code, 1007);
 }
 
 /* One byte of a head; MORE or ERROR. */

@@ -11,7 +11,7 @@
  *    in fragments or above 125 bytes are protocol errors (1002).
  * 2. A message's size is compared with the limit at each frame's head, before its payload (1009).
  * 3. Text is checked as UTF-8 while it arrives, across fragments (1007).
- * 4. Binary messages are refused (1003): JSON is text.
+ * 4. Binary messages are taken like text, without the check.
  * 5. After an error or a close every call repeats it. */
 #pragma once
 
@@ -62,6 +62,7 @@ struct node_ws_in {
     uint8_t control_bytes;
     bool in_payload;
     bool in_message; /* a data frame without FIN came before */
+    bool binary;     /* the message began with a binary frame */
     uint16_t ended;  /* close code of an error or a close; 0: open */
     struct node_utf8 utf8;
     uint8_t control[NODE_WS_CONTROL_BYTES_MAX];

@@ -193,9 +193,9 @@ static void read_call(struct node_rpc_call *c, const struct node_rpc_part *part)
 
 void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
-    struct node_rpc_part parts[NODE_RPC_BATCH_MAX];
+    struct node_rpc_part *parts = w->parts;
     q->allowance = NODE_RPC_ANSWER_BYTES_MAX;
-    q->scan = node_rpc_scan(q->body, parts, &q->count, &q->batch);
+    q->scan = node_rpc_scan(q->body, parts, q->rpc->batch_max, &q->count, &q->batch);
     if (q->scan != NODE_RPC_SCAN_OK) {
         q->count = 0;
         return;
@@ -285,6 +285,7 @@ static void put_call(struct node_text *t, struct node_rpc_call *c)
 
 static bool put_refusal(struct node_text *out, const struct node_rpc_request *q)
 {
+    char message[96];
     switch (q->scan) {
     case NODE_RPC_SCAN_MALFORMED:
         put_error(out, NODE_RPC_PARSE, "parse error: not JSON");
@@ -296,7 +297,10 @@ static bool put_refusal(struct node_text *out, const struct node_rpc_request *q)
         put_error(out, NODE_RPC_REQUEST, "empty batch");
         return true;
     case NODE_RPC_SCAN_LONG_BATCH:
-        put_error(out, NODE_RPC_LIMIT, "batch of more than 100 calls: send several");
+        snprintf(message, sizeof message,
+                 "batch of more than %u calls (rpc.max_batch_calls): send several",
+                 q->rpc->batch_max);
+        put_error(out, NODE_RPC_LIMIT, message);
         return true;
     case NODE_RPC_SCAN_OK:
         break;
@@ -310,7 +314,7 @@ void node_rpc_request_text(struct node_rpc_request *q, struct node_text *out)
 {
     /* Results and data within the allowance, ids within the body, and a text for each call. */
     node_text_init(out, NODE_RPC_ANSWER_BYTES_MAX + q->body.len +
-                            (size_t)NODE_RPC_BATCH_MAX * 8u * MESSAGE_BYTES);
+                            ((size_t)q->count + 1u) * 8u * MESSAGE_BYTES);
     if (put_refusal(out, q))
         return;
     if (q->batch)

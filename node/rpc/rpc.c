@@ -223,6 +223,7 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
     json_object_seed(0); /* before there are threads */
     r->backend = *options->backend;
     r->log = options->log;
+    r->batch_max = options->batch_max == 0 ? NODE_RPC_BATCH_DEFAULT : options->batch_max;
     r->pool.event_fd = -1;
     enum td_error err = make_methods(r, options);
     if (err == TD_OK)

@@ -5,7 +5,7 @@
  *
  * 1. Errors: -32700 parse, -32600 request, -32601 method, -32602 params, -32603 internal, 3 revert
  *    with data, -32000 with go-ethereum's texts, -32005 limits.
- * 2. Bounds: 100 calls a batch, 10,000 blocks and 20,000 logs an eth_getLogs, 5 s and the block's
+ * 2. Bounds: batch_max calls, 10,000 blocks and 20,000 logs an eth_getLogs, 5 s and the block's
  *    native limit a call, 10,000 filters (idle 5 min), 1,024 subscriptions, 16 MiB an answer; when
  *    the workers' queue is full the answer is -32005 "busy", at once.
  * 3. Namespaces that are not enabled answer -32601, as unknown methods do. */
@@ -14,12 +14,15 @@
 #include "node/http/server.h"
 #include "node/rpc/backend.h"
 
+#define NODE_RPC_BATCH_DEFAULT 1000u /* as go-ethereum */
+
 struct node_rpc;
 
 struct node_rpc_options {
     const struct node_rpc_backend *backend; /* borrowed, with all it names */
     struct event_base *base;
-    uint32_t threads; /* workers, >= 1 */
+    uint32_t threads;   /* workers, >= 1 */
+    uint32_t batch_max; /* calls in one request; 0: NODE_RPC_BATCH_DEFAULT */
     const char *const *namespaces;
     uint32_t namespace_count;
     const struct td_log *log;

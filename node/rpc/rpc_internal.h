@@ -48,6 +48,7 @@ struct node_rpc_worker {
     struct node_rpc *rpc;
     pthread_t thread;
     struct store_chain_reader *reader; /* opened when first needed */
+    struct node_rpc_part *parts;       /* [batch_max] of the request being read */
     /* Reset before each part of a call: arguments and stored blocks; the state of a run; its
      * frames. */
     struct td_arena arena, state_arena, vm_arena;
@@ -128,6 +129,7 @@ struct node_rpc {
     struct node_rpc_pool pool;
     const struct node_rpc_method **methods; /* [method_count], by name, those enabled */
     uint32_t method_count;
+    uint32_t batch_max;
     struct node_rpc_counters *counters; /* [method_count] */
     struct node_rpc_request *requests;  /* under way */
     struct node_rpc_filters *filters;

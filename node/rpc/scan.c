@@ -128,7 +128,8 @@ static enum node_rpc_scan scan_part(struct walk *w, struct node_rpc_part *part)
     return s;
 }
 
-static enum node_rpc_scan scan_batch(struct walk *w, struct node_rpc_part *parts, uint32_t *count)
+static enum node_rpc_scan scan_batch(struct walk *w, struct node_rpc_part *parts, uint32_t max,
+                                     uint32_t *count)
 {
     enum node_rpc_scan s = step_bracket(w, '[');
     w->at = skip_blanks(w->in, w->at + 1u);
@@ -137,7 +138,7 @@ static enum node_rpc_scan scan_batch(struct walk *w, struct node_rpc_part *parts
         return NODE_RPC_SCAN_EMPTY_BATCH;
     }
     while (s == NODE_RPC_SCAN_OK) {
-        if (*count == NODE_RPC_BATCH_MAX)
+        if (*count == max)
             return NODE_RPC_SCAN_LONG_BATCH;
         s = scan_part(w, &parts[*count]);
         if (s != NODE_RPC_SCAN_OK)
@@ -155,15 +156,15 @@ static enum node_rpc_scan scan_batch(struct walk *w, struct node_rpc_part *parts
     return s;
 }
 
-enum node_rpc_scan node_rpc_scan(struct td_bytes body, struct node_rpc_part *parts, uint32_t *count,
-                                 bool *batch)
+enum node_rpc_scan node_rpc_scan(struct td_bytes body, struct node_rpc_part *parts, uint32_t max,
+                                 uint32_t *count, bool *batch)
 {
     struct walk w = {.in = body, .at = skip_blanks(body, 0)};
     *count = 0;
     *batch = w.at < body.len && body.ptr[w.at] == '[';
     enum node_rpc_scan s = NODE_RPC_SCAN_OK;
     if (*batch) {
-        s = scan_batch(&w, parts, count);
+        s = scan_batch(&w, parts, max, count);
     } else {
         s = scan_part(&w, &parts[0]);
         *count = s == NODE_RPC_SCAN_OK ? 1 : 0;

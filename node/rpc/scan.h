@@ -19,7 +19,6 @@
 /* Brackets within brackets.  The deepest request that means something has seven: a batch, a call,
  * its params, overrides, an account, its state, a value. */
 #define NODE_RPC_DEPTH_MAX 64u
-#define NODE_RPC_BATCH_MAX 100u
 
 struct node_rpc_part {
     struct td_bytes whole;
@@ -31,9 +30,9 @@ enum node_rpc_scan {
     NODE_RPC_SCAN_MALFORMED, /* brackets, strings or commas do not fit together */
     NODE_RPC_SCAN_DEPTH,
     NODE_RPC_SCAN_EMPTY_BATCH,
-    NODE_RPC_SCAN_LONG_BATCH, /* more than NODE_RPC_BATCH_MAX */
+    NODE_RPC_SCAN_LONG_BATCH, /* more than `max` calls */
 };
 
-/* Fills parts[NODE_RPC_BATCH_MAX] with views of `body`. */
-enum node_rpc_scan node_rpc_scan(struct td_bytes body, struct node_rpc_part *parts, uint32_t *count,
-                                 bool *batch);
+/* Fills parts[max] with views of `body`; max >= 1. */
+enum node_rpc_scan node_rpc_scan(struct td_bytes body, struct node_rpc_part *parts, uint32_t max,
+                                 uint32_t *count, bool *batch);

@@ -22,7 +22,8 @@ enum td_error node_rpc_worker_init(struct node_rpc_worker *w, struct node_rpc *r
 {
     *w = (struct node_rpc_worker){.rpc = r};
     size_t vm = exec_evm_arena_bytes(r->backend.genesis->params.gas_limit);
-    enum td_error err = td_mem_arena_new(&w->arena, ARENA_BYTES);
+    w->parts = calloc(r->batch_max, sizeof *w->parts);
+    enum td_error err = w->parts == NULL ? TD_E_NOMEM : td_mem_arena_new(&w->arena, ARENA_BYTES);
     if (err == TD_OK)
         err = td_mem_arena_new(&w->state_arena, STATE_BYTES);
     if (err == TD_OK)
@@ -37,6 +38,8 @@ void node_rpc_worker_reset(struct node_rpc_worker *w)
     if (w->reader != NULL)
         store_chain_reader_close(w->reader);
     w->reader = NULL;
+    free(w->parts);
+    w->parts = NULL;
     td_mem_arena_free(&w->arena);
     td_mem_arena_free(&w->state_arena);
     td_mem_arena_free(&w->vm_arena);

@@ -245,6 +245,9 @@ bool run_ops(struct run *r, FILE *err)
                                   .host = host,
                                   .max_conns = 256, /* monitors and a few browsers */
                                   .max_body_bytes = 1024,
+                                  .hosts = r->ops_hosts,
+                                  .host_count =
+                                      run_texts(r, r->ops_hosts, NODE_OPT_OPS_ALLOWED_HOSTS),
                                   .log = r->o.log,
                                   .ctx = r,
                                   .request = on_page,

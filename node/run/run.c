@@ -192,6 +192,15 @@ static int start_shell(struct run *r, FILE *err)
 
 /* ---- servers */
 
+uint32_t run_texts(const struct run *r, const char *out[NODE_OPTION_ITEMS_MAX],
+                   enum node_option option)
+{
+    const uint32_t count = node_config_count(r->o.config, option);
+    for (uint32_t i = 0; i < count; i++)
+        out[i] = node_config_item(r->o.config, option, i)->text;
+    return count;
+}
+
 static bool serve(struct run *r, FILE *err, enum node_option option, struct node_http_options *o,
                   struct node_http **out)
 {
@@ -211,21 +220,21 @@ static int start_rpc(struct run *r, FILE *err)
 {
     const struct node_config *c = r->o.config;
     const char *names[NODE_OPTION_ITEMS_MAX];
-    uint32_t count = node_config_count(c, NODE_OPT_RPC_NAMESPACES);
+    uint32_t count = run_texts(r, names, NODE_OPT_RPC_NAMESPACES);
     char why[160] = "";
-    for (uint32_t i = 0; i < count; i++)
-        names[i] = node_config_item(c, NODE_OPT_RPC_NAMESPACES, i)->text;
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     run_look_at_l1(r); /* before anybody asks: tags do not move back over a restart */
     run_backend(r);
-    const struct node_rpc_options o = {.backend = &r->backend,
-                                       .base = r->base,
-                                       .threads = cores < 1                       ? 1u
-                                                  : cores > (long)RPC_THREADS_MAX ? RPC_THREADS_MAX
-                                                                                  : (uint32_t)cores,
-                                       .namespaces = names,
-                                       .namespace_count = count,
-                                       .log = r->o.log};
+    const struct node_rpc_options o = {
+        .backend = &r->backend,
+        .base = r->base,
+        .threads = cores < 1                       ? 1u
+                   : cores > (long)RPC_THREADS_MAX ? RPC_THREADS_MAX
+                                                   : (uint32_t)cores,
+        .batch_max = (uint32_t)node_config_number(c, NODE_OPT_RPC_MAX_BATCH_CALLS),
+        .namespaces = names,
+        .namespace_count = count,
+        .log = r->o.log};
     if (node_rpc_new(&r->rpc, &o, why) != TD_OK) {
         fprintf(err, "tandem start: %s\n", why);
         return NODE_EXIT_INTERNAL;
@@ -234,6 +243,8 @@ static int start_rpc(struct run *r, FILE *err)
         .max_conns = (uint32_t)node_config_number(c, NODE_OPT_RPC_MAX_CONNS),
         .max_body_bytes = (uint64_t)node_config_number(c, NODE_OPT_RPC_MAX_BODY_BYTES),
         .rate_per_ip = (uint32_t)node_config_number(c, NODE_OPT_RPC_RATE_PER_IP),
+        .hosts = r->rpc_hosts,
+        .host_count = run_texts(r, r->rpc_hosts, NODE_OPT_RPC_ALLOWED_HOSTS),
         .ctx = &r->http_port,
         .request = node_rpc_request,
         .closed = node_rpc_closed};
@@ -317,6 +328,8 @@ static void close_node(struct run *r)
     for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++)
         if (servers[i] != NULL)
             node_http_free(servers[i]);
+    if (r->shell != NULL)
+        run_mempool_save(r);
     node_shell_free(r->shell);
     r->ops = r->http = r->ws = NULL;
     r->rpc = NULL;
@@ -354,8 +367,10 @@ static int start_faults(struct run *r, FILE *err)
 static int live(struct run *r, FILE *err)
 {
     int code = start_shell(r, err);
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK) {
+        run_mempool_load(r);
         code = start_rpc(r, err);
+    }
     if (code != NODE_EXIT_OK)
         return code;
     TD_LOG(r->o.log, TD_LOG_INFO, "node", "ready",

@@ -19,6 +19,7 @@ struct run {
     struct node_rpc *rpc;
     struct node_rpc_port http_port, ws_port;
     struct node_http *http, *ws, *ops;
+    const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
     int signal_seen;
     uint64_t started_ms;
     bool stopping;
@@ -32,6 +33,12 @@ struct run {
 
 /* Where an option of kind SOCKET or an item of peers points. */
 bool run_socket(const char *text, char host[P2P_HOST_BYTES_MAX + 1u], uint16_t *port);
+/* The items of a list option, borrowed from the configuration; returns their number. */
+uint32_t run_texts(const struct run *r, const char *out[NODE_OPTION_ITEMS_MAX],
+                   enum node_option option);
+/* Carry the mempool over a restart.  Failures are logged and do not stop the node. */
+void run_mempool_save(struct run *r);
+void run_mempool_load(struct run *r);
 /* Fills r->backend. */
 void run_backend(struct run *r);
 /* The ops server: health, status, metrics, dashboard. */

@@ -368,3 +368,25 @@ Test(http_parse, hosts_are_addresses_or_known_names)
     cr_assert_not(node_http_host_allowed(td_bytes_of(NULL, 0), NULL, 0));
     cr_assert_not(node_http_host_allowed(td_bytes_of_text("node.example"), NULL, 0));
 }
+
+Test(http_parse, host_patterns_match_whole_labels)
+{
+    static const struct {
+        const char *pattern, *host;
+        bool allowed;
+    } cases[] = {
+        {"*.example.org", "rpc.example.org", true},
+        {"*.example.org", "a.b.EXAMPLE.org:443", true},
+        {"*.example.org", "example.org", false},
+        {"*.example.org", "badexample.org", false},
+        {"*.example.org", "rpc.example.org.evil", false},
+        {"rpc.example.org", "rpc.example.org.:80", true},
+        {"rpc.example.org.", "rpc.example.org", true},
+        {"rpc.example.org", "x.rpc.example.org", false},
+        {"*", "node_1", true},
+        {"*", "", false},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        cr_expect_eq(node_http_host_allowed(td_bytes_of_text(cases[i].host), &cases[i].pattern, 1),
+                     cases[i].allowed, "%s for %s", cases[i].host, cases[i].pattern);
+}

@@ -61,7 +61,6 @@ Test(http_server, bad_requests_get_their_status_and_a_close)
         {"\x16\x03\x01", "400"},
         {"GET / HTTP/1.1\r\nHost: evil.example\r\n\r\n", "403"},
         {"GET http://evil.example/ HTTP/1.1\r\n" H "\r\n", "403"},
-        {"POST /x HTTP/1.1\r\n" H "Content-Length: 0\r\n\r\n", "404"},
         {"DELETE / HTTP/1.1\r\n" H "\r\n", "405"},
         {"POST / HTTP/1.1\r\n" H "\r\n", "411"},
         {"POST / HTTP/1.1\r\n" H "Content-Length: 4097\r\n\r\n", "413"},

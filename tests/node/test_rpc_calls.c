@@ -87,20 +87,21 @@ Test(rpc_calls, answers_by_the_book)
         cr_expect_str_eq(rpc_ask(&w, CASES[i].ask), CASES[i].answer, "%s", CASES[i].ask);
 }
 
-Test(rpc_calls, batches_up_to_a_hundred)
+Test(rpc_calls, batches_up_to_a_thousand)
 {
-    for (uint32_t count = 100; count <= 101; count++) {
+    for (uint32_t count = 1000; count <= 1001; count++) {
         char *text = calloc(count + 1u, sizeof(ASK("1")) + 1u);
         strcpy(text, "[");
         for (uint32_t i = 0; i < count; i++)
             strcat(strcat(text, i == 0 ? "" : ","), ASK("1"));
         strcat(text, "]");
         const char *answer = rpc_ask(&w, text);
-        if (count == 100)
-            cr_expect_eq(strlen(answer), 100u * (sizeof(CHAIN_ID("1")) - 1u) + 99u + 2u);
+        if (count == 1000)
+            cr_expect_eq(strlen(answer), 1000u * (sizeof(CHAIN_ID("1")) - 1u) + 999u + 2u);
         else
-            cr_expect_str_eq(answer,
-                             FAILS("null", "-32005", "batch of more than 100 calls: send several"));
+            cr_expect_str_eq(
+                answer, FAILS("null", "-32005",
+                              "batch of more than 1000 calls (rpc.max_batch_calls): send several"));
         free(text);
     }
 }

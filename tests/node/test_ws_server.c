@@ -167,7 +167,6 @@ Test(ws_server, bad_frames_close_with_their_code)
     } cases[] = {
         {"\x81\x02hi", 4, 1002},                   /* not masked */
         {"\xC1\x80mask", 6, 1002},                 /* compressed without agreement */
-        {"\x82\x80mask", 6, 1003},                 /* binary */
         {"\x81\x81\x00\x00\x00\x00\xFF", 7, 1007}, /* not UTF-8 */
         {"\x81\xFE\x10\x01mask", 8, 1009},         /* 4,097 bytes */
         {"\x81\xFF\x7F\xFF\xFF\xFF\xFF\xFF\xFF\xFFmask", 14, 1009},
