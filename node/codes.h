@@ -4,6 +4,7 @@
  *
  *     10nn  why the node stops        12nn  disk         2nnn  peers (p2p/net_internal.h)
  *     11nn  what consensus reports    13nn  execution    3nnn  wallets
+ *     4nnn  settlement                5nnn  proving
  *
  * The lint gate `codes` holds code, this list and docs/codes.md together. */
 #pragma once
@@ -40,6 +41,20 @@ enum node_code {
 
     NODE_T_L1_BLIND = 1401,
     NODE_T_L1_UNDONE = 1403,
+
+    NODE_T_SETTLE_WAITS = 4001,
+    NODE_T_SETTLE_STOPS = 4002,
+    NODE_T_PLANNING_FAILED = 4003,
+    NODE_T_JOB_FAILED = 4004,
+
+    NODE_T_PROVER_FAILED = 5001,
+    NODE_T_JOBS_AWAY = 5002,
+    NODE_T_JOB_RETURNED = 5003,
+    NODE_T_JOB_LOST = 5004,
+    NODE_T_OLD_JOBS = 5005,
+    NODE_T_FLEET_UNREAD = 5006,
+    NODE_T_GPU_TROUBLE = 5101,
+    NODE_T_GPU_LOST = 5102,
 
     NODE_T_RPC_ACCEPT = 3301,
     NODE_T_RPC_SUBSCRIBERS = 3401,

@@ -7,6 +7,10 @@
 /* Sync the folder that holds `path`.  0, or -1 with errno. */
 int td_folder_sync(const char *path);
 
+/* Make the folder and those above it, mode 0700 and synced; one that is there stays as it is.  0,
+ * or -1 with errno: ENOTDIR when something else has the name.  `made` may be NULL. */
+int td_folder_make(const char *path, bool *made);
+
 /* The running program's path; with a name, that of the file so named in its folder.  False, and
  * "", when it has none or `cap` (>= 1) is too small. */
 bool td_program_path(char *out, size_t cap, const char *name);

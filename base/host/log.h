@@ -8,9 +8,9 @@
  *    Absent code, node and hint are left out.
  * 2. Every WARN and ERROR has a code, printed Tnnnn; docs/codes.md lists them.
  * 3. mod, msg and keys are the program's own literals.  Values may hold bytes from anywhere: they
- *    are escaped so that a line stays one line of printable ASCII and JSON stays valid.
+ *    are escaped so that a line stays one line without control characters and JSON stays valid.
  *    In text, \xNN for what is not printable, quotes around values with spaces, quotes or "=".
- *    In JSON, \u00NN per byte outside printable ASCII (so bytes survive, not their encoding).
+ *    In JSON, as base/host/escape.h has it: UTF-8 stays text.
  * 4. Text shortens hashes to eight digits and ".."; JSON has them whole.
  * 5. A line never exceeds TD_LOG_LINE_BYTES_MAX, newline included; fields that do not fit are
  *    dropped whole from the first that does not fit on, and the line ends in cut=true.

@@ -11,10 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/host/clock.h"
 #include "node/cli/prover_bench.h"
+#include "node/cli/prover_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/image.h"
+#include "node/home/log.h"
 #include "node/worker/prover_batch.h"
 #include "node/worker/prover_device.h"
 #include "node/worker/prover_fleet.h"
@@ -47,55 +48,7 @@ static const char OPTIONS[] =
     "output failed; 78 not a guest image, or that of another program; 84 it cannot be proven "
     "here.\n";
 
-/* ---- the image */
-
-/* Check --threads, and read the image.  An exit code. */
-static int read_image(struct prover_command *c, uint64_t *threads)
-{
-    *threads = (uint64_t)sysconf(_SC_NPROCESSORS_ONLN);
-    if (c->threads != NULL && !node_cli_number(threads, c->threads, 1, 256))
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "--threads is 1 .. 256, not \"%.20s\"", c->threads);
-    c->elf = node_image_read(c->err, "prover", c->elf_path, "tandem-guest.elf", &c->elf_bytes);
-    return c->elf != NULL ? NODE_EXIT_OK : NODE_EXIT_NO_INPUT;
-}
-
-int prover_load(struct prover_command *c)
-{
-    char text[NODE_PROVER_TEXT_BYTES];
-    const struct prv_set *set = prv_set_get(PRV_SET_BASE);
-    uint64_t threads;
-
-    int code = read_image(c, &threads);
-    if (code != NODE_EXIT_OK)
-        return code;
-    uint64_t memory = (uint64_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_MEM_LIMIT);
-    enum td_error err = node_prover_init(&c->prover, td_bytes_of(c->elf, c->elf_bytes), set,
-                                         (size_t)threads - 1, memory, text);
-    if (err != TD_OK)
-        return node_cli_fail(&c->cli, c->err,
-                             err == TD_E_NOMEM ? NODE_EXIT_PROVER : NODE_EXIT_CONFIG, "%s: %s",
-                             c->elf_path == NULL ? "the guest image" : c->elf_path, text);
-    c->loaded = true;
-    return prover_device_attach(c, &c->prover);
-}
-
-void prover_unload(struct prover_command *c)
-{
-    if (c->loaded)
-        node_prover_free(&c->prover);
-    free(c->elf);
-    c->loaded = false;
-    c->elf = NULL;
-}
-
 /* ---- what people see */
-
-uint64_t prover_now_ns(void)
-{
-    struct td_clock clock = td_clock_system();
-    return td_clock_mono_ns(&clock);
-}
 
 /* One line, drawn over; nothing where nobody looks.  The proof is number `index` of `count`. */
 static bool draw(struct prover_command *c, enum node_prover_step step, double part, uint32_t index,
@@ -150,33 +103,6 @@ void prover_print_run(const struct prover_command *c, const struct node_proof *p
     if (proof->segments > 0)
         fprintf(c->out, ", %" PRIu32 " segment%s", proof->segments, proof->segments > 1 ? "s" : "");
     fputc('\n', c->out);
-}
-
-/* ---- commands */
-
-int prover_write_new(struct prover_command *c, const char *path, const void *bytes, size_t len)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CANT_CREATE, "%s: %s", path,
-                             strerror(errno));
-    const uint8_t *at = bytes;
-    while (len > 0) {
-        ssize_t n = write(fd, at, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            break;
-        at += n;
-        len -= (size_t)n;
-    }
-    bool good = len == 0 && fsync(fd) == 0;
-    int cause = errno;
-    good = close(fd) == 0 && good;
-    if (good)
-        return NODE_EXIT_OK;
-    unlink(path);
-    return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", path, strerror(cause));
 }
 
 /* ---- run */
@@ -240,7 +166,7 @@ static int spool_save(const struct running *r, size_t len)
     void *bytes = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fileno(r->spool), 0);
     if (bytes == MAP_FAILED)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_IO, "%s: %s", c->file, strerror(errno));
-    int code = prover_write_new(c, c->file, bytes, len);
+    int code = prover_write_new(&c->w, c->file, bytes, len);
     munmap(bytes, len);
     return code;
 }
@@ -252,7 +178,7 @@ static int run_input(struct running *r, struct td_bytes input)
     struct node_proof proof;
 
     c->begun_ns = prover_now_ns();
-    enum td_error err = node_prover_prove_to(&proof, &c->prover, input,
+    enum td_error err = node_prover_prove_to(&proof, &c->w.prover, input,
                                              &(struct node_sink){on_bytes, on_segment, r},
                                              &(struct node_prover_watch){on_step, r}, text);
     if (c->drawn)
@@ -284,10 +210,11 @@ static int run(struct prover_command *c)
     uint8_t *input = node_guest_input_read(c->err, "prover run", c->cli.words[0], &len);
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
-    c->device_news = c->err;
+    c->w.proves = true;
+    c->w.device_news = c->err;
     int code = c->file != NULL ? spool_open(&r) : NODE_EXIT_OK;
     if (code == NODE_EXIT_OK)
-        code = prover_load(c);
+        code = prover_load(&c->w);
     if (code == NODE_EXIT_OK)
         code = run_input(&r, td_bytes_of(input, len));
     if (r.spool != NULL)
@@ -342,13 +269,13 @@ static int valid(struct prover_command *c, const uint32_t output[RV32_OUTPUT_WOR
 static int verify_run(struct prover_command *c, struct td_bytes file)
 {
     struct prv_chain_result result;
-    int code = prover_load(c);
+    int code = prover_load(&c->w);
     if (code != NODE_EXIT_OK)
         return code;
     if (!wants_set_b(c))
         return not_valid(c, prv_verdict_text(PRV_OTHER_SET));
-    if (node_prover_verify_run(&result, &c->prover, file))
-        return valid(c, result.output, &c->prover.key.key, file);
+    if (node_prover_verify_run(&result, &c->w.prover, file))
+        return valid(c, result.output, &c->w.prover.key.key, file);
     if (result.segments <= 1)
         return not_valid(c, prv_chain_text(&result));
     return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
@@ -361,15 +288,14 @@ static int legacy_key_of_image(struct prover_command *c, struct prv_key *key,
                                const struct prv_legacy *legacy, struct td_bytes proof)
 {
     struct rv32_program image;
-    uint64_t threads;
-    int code = read_image(c, &threads);
-    if (code != NODE_EXIT_OK)
-        return code;
-    enum rv32_load verdict = rv32_program_decode(&image, td_bytes_of(c->elf, c->elf_bytes));
+    c->w.elf = node_image_read(c->err, "prover", c->elf_path, NULL, &c->w.elf_bytes);
+    if (c->w.elf == NULL)
+        return NODE_EXIT_NO_INPUT;
+    enum rv32_load verdict = rv32_program_decode(&image, td_bytes_of(c->w.elf, c->w.elf_bytes));
     if (verdict != RV32_LOADED)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "%s: %s (file offset %" PRIu32 ")",
                              c->elf_path, rv32_load_text(verdict), image.fault_offset);
-    struct td_pool *pool = td_pool_new((size_t)threads - 1);
+    struct td_pool *pool = td_pool_new(prover_pool_threads(&c->w));
     enum td_error err = prv_legacy_key_of_image(key, legacy, &image, proof, pool);
     td_pool_free(pool);
     if (err == TD_E_UNSUPPORTED)
@@ -474,13 +400,112 @@ static int keys(struct prover_command *c)
 {
     if (!wants_set_b(c) || (c->elf_path == NULL && c->set_name == NULL))
         return prover_whitelist(c);
-    int code = prover_load(c);
+    int code = prover_load(&c->w);
     if (code == NODE_EXIT_OK)
-        prover_print_digest(c->out, &c->prover.key.key.id);
+        prover_print_digest(c->out, &c->w.prover.key.key.id);
     return code;
 }
 
+/* ---- the job store */
+
+static int batch(struct prover_command *c)
+{
+    return prover_batch(&c->w, c->cli.words, c->cli.word_count);
+}
+
+static int add(struct prover_command *c)
+{
+    return prover_add(&c->w, c->cli.words[0]);
+}
+
+static int work(struct prover_command *c)
+{
+    return prover_work_on_devices(&c->w);
+}
+
+static int list(struct prover_command *c)
+{
+    return prover_list(&c->w);
+}
+
+static int fleet(struct prover_command *c)
+{
+    if (strcmp(c->cli.words[0], "serve") == 0)
+        return prover_fleet(&c->w, PROVER_FLEET_SERVE);
+    if (strcmp(c->cli.words[0], "status") == 0)
+        return prover_fleet(&c->w, c->cli.json ? PROVER_FLEET_JSON : PROVER_FLEET_TEXT);
+    return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "it is `fleet status` or `fleet serve`");
+}
+
+/* The first word; 0 after a complaint. */
+static uint64_t job_named(struct prover_command *c)
+{
+    uint64_t id;
+    if (node_cli_number(&id, c->cli.words[0], 1, INT64_MAX))
+        return id;
+    node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "not a job's number: \"%.20s\"",
+                  c->cli.words[0]);
+    return 0;
+}
+
+static int get(struct prover_command *c)
+{
+    if (c->file == NULL)
+        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out FILE is missing");
+    uint64_t id = job_named(c);
+    return id == 0 ? NODE_EXIT_USAGE : prover_get(&c->w, id, c->file);
+}
+
+static int retry(struct prover_command *c)
+{
+    uint64_t id = job_named(c);
+    return id == 0 ? NODE_EXIT_USAGE : prover_retry(&c->w, id);
+}
+
 /* ---- dispatch */
+
+static void on_job(void *self, uint64_t id)
+{
+    struct prover_command *c = self;
+    if (id == 0 && c->drawn)
+        fputs("\r\033[K", c->err);
+    c->begun_ns = prover_now_ns();
+    c->job = id;
+}
+
+static bool flag_number(struct prover_command *c, uint32_t *out, const char *name, const char *text,
+                        uint32_t least, uint32_t most, const char *unit)
+{
+    uint64_t number = 0;
+    bool good = text == NULL || node_cli_number(&number, text, least, most);
+    if (!good)
+        node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
+                      "%s is %" PRIu32 " .. %" PRIu32 "%s, not \"%.20s\"", name, least, most, unit,
+                      text);
+    *out = (uint32_t)number;
+    return good;
+}
+
+static int configure(struct prover_command *c)
+{
+    struct node_worker_config *to = &c->w.config;
+    node_log_init(&c->log, &c->cli.config, node_log_sink_stream(c->err));
+    *to = (struct node_worker_config){.options = &c->cli.config,
+                                      .home = c->cli.home,
+                                      .log = &c->log,
+                                      .err = c->err,
+                                      .command = c->cli.spec->command,
+                                      .out = c->out,
+                                      .elf_path = c->elf_path,
+                                      .name = c->worker,
+                                      .has_device = c->device != NULL,
+                                      .progress = {prover_progress, c},
+                                      .job = on_job};
+    bool good = flag_number(c, &to->threads, "--threads", c->threads, 1, 256, "") &&
+                flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, " seconds") &&
+                flag_number(c, &to->device, "--device", c->device, 0, 255, "");
+    return good ? prover_verifier(c, &c->verifier_address) : NODE_EXIT_USAGE;
+}
 
 struct command {
     const char *name;
@@ -503,18 +528,18 @@ static const struct command COMMANDS[] = {
      "      any program; show where the time goes, and how many cores a gas rate needs"},
     {"final", prover_final, 1, 1, "WITNESS [--out FILE]",
      "prove a witness for L1: its segments, their aggregation and the final proof"},
-    {"batch", prover_batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
+    {"batch", batch, 1, NODE_CLI_WORDS_MAX, "WITNESS…",
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
-    {"add", prover_add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", prover_work_on_devices, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
-     "be a worker for the jobs in HOME/data/proofs.db or at prover.queue, until told to stop"},
-    {"list", prover_list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
-    {"fleet", prover_fleet, 1, 1, "status [--json] | serve [--ops.listen HOST:PORT]",
+    {"add", add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
+    {"work", work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
+     "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
+    {"list", list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
+    {"fleet", fleet, 1, 1, "status [--json] | serve [--ops.listen HOST:PORT]",
      "workers, jobs and throughput: shown once, or served to Prometheus"},
-    {"get", prover_get, 1, 1, "JOB --out FILE [--elf IMAGE]",
+    {"get", get, 1, 1, "JOB --out FILE [--elf IMAGE]",
      "verify a finished job's proof and take it out"},
-    {"retry", prover_retry, 1, 1, "JOB", "try a job again that failed"},
+    {"retry", retry, 1, 1, "JOB", "try a job again that failed"},
     {"keys", keys, 0, 0, "[--elf IMAGE]",
      "program identities, verifying keys and W, as L1 pins them; or the key of one image"},
     {"contract", prover_contract, 0, 0, "--out FILE",
@@ -589,11 +614,10 @@ static int dispatch(struct prover_command *c, const struct command *command, int
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--set is B, S or F, not \"%.20s\"",
                              c->set_name);
     if (code == NODE_EXIT_OK && !c->cli.help)
-        code = prover_verifier(c, &c->verifier_address);
+        code = configure(c);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = command->run(c);
-    prover_unload(c);
-    gpu_close(&c->gpu);
+    prover_close(&c->w);
     node_cli_free(&c->cli);
     free(usage);
     return code;

@@ -71,10 +71,10 @@ static enum td_error prove(struct node_proof *out, const struct work *w,
                            const struct node_job_watch *watch, char text[NODE_PROVER_TEXT_BYTES])
 {
     uint32_t bad_child;
-    enum td_error err = w->job == NULL
-                            ? node_prover_prove(out, &w->b->c->prover, w->input, &watch->step, text)
-                            : node_job_prove(out, &bad_child, &w->b->programs->aggregator, w->job,
-                                             w->input, w->children, watch, text);
+    enum td_error err =
+        w->job == NULL ? node_prover_prove(out, &w->b->c->w.prover, w->input, &watch->step, text)
+                       : node_job_prove(out, &bad_child, &w->b->programs->aggregator, w->job,
+                                        w->input, w->children, watch, text);
     if (err != TD_OK || out->gpu.counts.failures + out->gpu.counts.fallbacks == 0)
         return err;
     /* The times are not those of a working device. */
@@ -150,13 +150,13 @@ static enum td_error measure(struct timed *t, double *pace, const struct work *w
     struct prover_figures *f = &w->b->f;
     struct repeats r = {.work = w, .first = &t->proof, .text = text};
 
-    if (c->repeat == NULL && c->has_gpu)
+    if (c->repeat == NULL && c->w.has_gpu)
         f->repeats = GPU_REPEATS;
     *pace = 1;
     enum td_error err = prove_alone(t, w, text);
     if (err != TD_OK || f->repeats == 0)
         return err;
-    struct td_pool *pool = td_pool_new(prover_in_flight(c) - 1);
+    struct td_pool *pool = td_pool_new(prover_in_flight(&c->w) - 1);
     if (pool == NULL) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "out of threads");
         return TD_E_NOMEM;
@@ -201,10 +201,10 @@ static int measure_one(struct bench *b, struct td_bytes input)
 
     if (b->c->cli.word_count == 0)
         input = td_bytes_of(standard, sizeof standard);
-    int code = prover_load(b->c);
+    int code = prover_load(&b->c->w);
     if (code != NODE_EXIT_OK)
         return code;
-    b->f.machine = &b->c->prover.riscv.machine;
+    b->f.machine = &b->c->w.prover.riscv.machine;
     enum td_error err = measure(&t, &pace, &(struct work){.b = b, .input = input}, text);
     add(&b->f.runs[0], &t.proof, pace, t.core_seconds);
     b->last = t.proof;
@@ -295,7 +295,7 @@ static int measure_sample(struct bench *b, struct td_arena *arena)
 static int plan_block(struct bench *b, struct td_arena *arena)
 {
     const struct node_prover *p =
-        b->programs != NULL ? b->programs->aggregator.prover : &b->c->prover;
+        b->programs != NULL ? b->programs->aggregator.prover : &b->c->w.prover;
     struct prover_block *block = &b->f.block;
     struct prv_planned planned = {.halted = false};
     char text[NODE_PROVER_TEXT_BYTES];
@@ -335,7 +335,8 @@ static int measure_all(struct bench *b, struct td_arena *arena)
     }
     if (code == NODE_EXIT_OK && (count == 1 || (count == 0 && c->elf_path != NULL)))
         code = measure_one(b, inputs[0]);
-    else if (code == NODE_EXIT_OK && (code = prover_programs_open(c, &b->programs)) == NODE_EXIT_OK)
+    else if (code == NODE_EXIT_OK &&
+             (code = prover_programs_open(&c->w, &b->programs)) == NODE_EXIT_OK)
         code = count == 2 ? measure_two(b, inputs) : measure_sample(b, arena);
     free(files[0]);
     free(files[1]);
@@ -359,12 +360,13 @@ int prover_bench(struct prover_command *c)
                              GAS_RATE_MAX, c->gas_rate);
     if (td_mem_arena_new(&arena, SAMPLE_BYTES) != TD_OK)
         return no_figures(c, td_error_text(TD_E_NOMEM));
-    c->device_news = c->err;
+    c->w.proves = true;
+    c->w.device_news = c->err;
     int code = measure_all(&b, &arena);
-    if (code == NODE_EXIT_OK && c->has_gpu && gpu_measure(&c->gpu, &b.f.rates) != TD_OK)
-        code = no_figures(c, c->gpu.text);
+    if (code == NODE_EXIT_OK && c->w.has_gpu && gpu_measure(&c->w.gpu, &b.f.rates) != TD_OK)
+        code = no_figures(c, c->w.gpu.text);
     if (code == NODE_EXIT_OK && c->file != NULL)
-        code = prover_write_new(c, c->file, b.last.bytes, b.last.len);
+        code = prover_write_new(&c->w, c->file, b.last.bytes, b.last.len);
     if (code == NODE_EXIT_OK)
         code = prover_figures_print(c, &b.f);
     for (uint32_t i = 0; i < PRV_JOIN_CHILDREN; i++)

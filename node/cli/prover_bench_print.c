@@ -21,7 +21,7 @@ static double seconds_of(const struct prover_figures *f, bool joined)
 /* Seconds of what proves: of a core, or of the GPU. */
 static double effort(const struct prover_command *c, const struct prover_sample *sample)
 {
-    return c->has_gpu ? sample->seconds : sample->core_seconds;
+    return c->w.has_gpu ? sample->seconds : sample->core_seconds;
 }
 
 static double effort_per_cell(const struct prover_command *c, const struct prover_figures *f)
@@ -78,7 +78,7 @@ static void print_proof(const struct prover_command *c, const struct prover_figu
         return;
     fprintf(c->out, "%s: ", title);
     prover_print_run(c, proof);
-    fprintf(c->out, "\n%-20s %8s%s\n", "step", "seconds", c->has_gpu ? "     GB/s  of copy" : "");
+    fprintf(c->out, "\n%-20s %8s%s\n", "step", "seconds", c->w.has_gpu ? "     GB/s  of copy" : "");
     for (uint32_t s = 0; s < NODE_PROVER_STEPS; s++) {
         fprintf(c->out, "%-20s %8.3f", node_prover_step_text(s), proof->seconds[s]);
         if (bandwidth(proof, s) > 0)
@@ -115,7 +115,7 @@ static void print_device(FILE *to, const struct gpu *g, const struct gpu_rates *
 
 static void print_needs(const struct prover_command *c, const struct prover_figures *f)
 {
-    const char *unit = c->has_gpu ? "GPU" : "core";
+    const char *unit = c->w.has_gpu ? "GPU" : "core";
     fprintf(c->out, "%.1f ns of a %s per padded cell; aggregation %s %.1f %s-seconds a segment\n",
             1e9 * effort_per_cell(c, f), unit, f->join.count > 0 ? "takes" : "should take",
             aggregation_effort(c, f), unit);
@@ -141,11 +141,11 @@ static void print_text(const struct prover_command *c, const struct prover_figur
     print_proof(c, f, "next run", &f->runs[1]);
     print_proof(c, f, "leaves", &f->leaves);
     print_proof(c, f, "join", &f->join);
-    if (c->has_gpu)
-        print_device(c->out, &c->gpu, &f->rates);
+    if (c->w.has_gpu)
+        print_device(c->out, &c->w.gpu, &f->rates);
     if (f->repeats > 0)
         fprintf(c->out, "over %" PRIu64 " repeats, %" PRIu32 " in flight: ", f->repeats,
-                prover_in_flight(c));
+                prover_in_flight(&c->w));
     fprintf(c->out, "%.3f M cycles/s", cycles_per_second(f, false) / 1e6);
     if (f->join.count > 0)
         fprintf(c->out, ", %.3f M with recursion", cycles_per_second(f, true) / 1e6);
@@ -196,8 +196,8 @@ static json_t *block_json(const struct prover_command *c, const struct prover_fi
     return json_pack("{si si sI sI sf sI sf}", "transfers", (int)f->block.transfers, "segments",
                      (int)f->block.segments, "cells", (json_int_t)f->block.cells, "cells_used",
                      (json_int_t)f->block.cells_used,
-                     c->has_gpu ? "device_seconds" : "core_seconds", block_effort(c, f),
-                     "gas_per_second", (json_int_t)f->gas_rate, c->has_gpu ? "devices" : "cores",
+                     c->w.has_gpu ? "device_seconds" : "core_seconds", block_effort(c, f),
+                     "gas_per_second", (json_int_t)f->gas_rate, c->w.has_gpu ? "devices" : "cores",
                      provers_needed(c, f));
 }
 
@@ -205,14 +205,15 @@ static int print_json(const struct prover_command *c, const struct prover_figure
 {
     json_t *joined = f->join.count > 0 ? json_real(cycles_per_second(f, true)) : NULL;
     json_t *transfers = f->transfers > 0 ? json_real(per(f->transfers, seconds_of(f, true))) : NULL;
-    json_t *all = json_pack(
-        "{so? sf so? so? sI si s[o o*] so? so? sf so?}", "device",
-        c->has_gpu ? device_json(&c->gpu, &f->rates) : NULL, "cycles_per_second",
-        cycles_per_second(f, false), "cycles_per_second_with_recursion", joined,
-        "transfers_per_second", transfers, "repeats", (json_int_t)f->repeats, "in_flight",
-        (int)prover_in_flight(c), "runs", proof_json(f, &f->runs[0]), proof_json(f, &f->runs[1]),
-        "join", proof_json(f, &f->join), "leaves", proof_json(f, &f->leaves), "ns_per_padded_cell",
-        1e9 * effort_per_cell(c, f), "block", block_json(c, f));
+    json_t *all =
+        json_pack("{so? sf so? so? sI si s[o o*] so? so? sf so?}", "device",
+                  c->w.has_gpu ? device_json(&c->w.gpu, &f->rates) : NULL, "cycles_per_second",
+                  cycles_per_second(f, false), "cycles_per_second_with_recursion", joined,
+                  "transfers_per_second", transfers, "repeats", (json_int_t)f->repeats, "in_flight",
+                  (int)prover_in_flight(&c->w), "runs", proof_json(f, &f->runs[0]),
+                  proof_json(f, &f->runs[1]), "join", proof_json(f, &f->join), "leaves",
+                  proof_json(f, &f->leaves), "ns_per_padded_cell", 1e9 * effort_per_cell(c, f),
+                  "block", block_json(c, f));
     bool good = json_dumpf(all, c->out, JSON_REAL_PRECISION(6)) == 0;
     fputc('\n', c->out);
     json_decref(all);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/cli/prover_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/image.h"
 #include "node/prove/graph.h"
@@ -92,7 +93,7 @@ static int prove_witness(struct proving *p, struct td_bytes witness)
         fputs("\r\033[K", c->err);
     if (err != TD_OK)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s", text);
-    int code = c->file != NULL ? prover_write_new(c, c->file, proof->bytes, proof->len) : 0;
+    int code = c->file != NULL ? prover_write_new(&c->w, c->file, proof->bytes, proof->len) : 0;
     if (code != NODE_EXIT_OK)
         return code;
     print_hash(c->out, "chain", &graph.statement.chain);
@@ -120,8 +121,9 @@ int prover_final(struct prover_command *c)
     if (input == NULL)
         return NODE_EXIT_NO_INPUT;
     struct proving *p = calloc(1, sizeof *p);
-    c->device_news = c->err;
-    int code = p == NULL ? NODE_EXIT_INTERNAL : prover_programs_open(c, &programs);
+    c->w.proves = true;
+    c->w.device_news = c->err;
+    int code = p == NULL ? NODE_EXIT_INTERNAL : prover_programs_open(&c->w, &programs);
     if (code == NODE_EXIT_OK) {
         p->c = c;
         p->aggregator = &programs->aggregator;
@@ -151,7 +153,7 @@ int prover_whitelist(struct prover_command *c)
 {
     static const char *const ROLES[] = {"join, B", "join, S", "final, F"};
     struct prover_programs *programs;
-    int code = prover_programs_open(c, &programs);
+    int code = prover_programs_open(&c->w, &programs);
     if (code != NODE_EXIT_OK)
         return code;
     const struct node_aggregator *a = &programs->aggregator;
@@ -201,7 +203,7 @@ int prover_verify_aggregate(struct prover_command *c, struct td_bytes proof)
     if (c->elf_path != NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
                              "not valid for --elf: this is a circuit's proof, not that of a run");
-    int code = prover_programs_open(c, &programs);
+    int code = prover_programs_open(&c->w, &programs);
     if (code == NODE_EXIT_OK)
         code = verify_by_circuit(c, &programs->aggregator.circuits, proof);
     prover_programs_close(programs);

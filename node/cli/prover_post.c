@@ -9,9 +9,11 @@
 #include "base/core/hex.h"
 #include "base/host/mem.h"
 #include "base/host/secret.h"
+#include "node/cli/prover_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/image.h"
 #include "node/l1/client.h"
+#include "node/settle/proof_cut.h"
 #include "node/worker/prover_programs.h"
 #include "prover/stark/contract.h"
 #include "settlement/client/proof.h"
@@ -135,31 +137,6 @@ static int send_all(struct posting *p)
 
 /* ---- what is sent, and by whom */
 
-int prover_cut(struct prover_command *c, struct l1_proof *out, const struct prv_key *key,
-               const struct td_addr *verifier, struct td_bytes proof)
-{
-    struct prv_header header;
-    struct td_arena scratch;
-    struct prv_cut cut;
-    if (key->set->id != PRV_SET_FINAL || !prv_header_decode(&header, proof) ||
-        header.public_count != CIRCUIT_PUBLICS)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
-                             "contracts verify set F only; `tandem prover final` makes such a "
-                             "proof");
-    if (td_mem_arena_new(&scratch, PRV_VERIFY_BYTES) != TD_OK)
-        return NODE_EXIT_INTERNAL;
-    enum prv_verdict verdict = prv_verify_cut(&cut, key, header.publics, proof, &scratch);
-    td_mem_arena_free(&scratch);
-    if (verdict != PRV_VALID)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "not valid: %s",
-                             prv_verdict_text(verdict));
-    if (l1_proof_init(out, verifier, proof, CIRCUIT_PUBLICS, cut.header, cut.ends, cut.count) ==
-        TD_OK)
-        return NODE_EXIT_OK;
-    l1_proof_free(out);
-    return NODE_EXIT_INTERNAL;
-}
-
 int prover_verifier(struct prover_command *c, struct td_addr *out)
 {
     if (!c->onchain && (c->l1 != NULL || c->verifier != NULL || c->sender != NULL))
@@ -205,14 +182,14 @@ int prover_contract(struct prover_command *c)
     struct td_bytes key;
     if (c->file == NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out FILE is missing");
-    int code = prover_programs_open(c, &programs);
+    int code = prover_programs_open(&c->w, &programs);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_mem_arena_new(&arena, (size_t)64 << 20) != TD_OK)
         code = NODE_EXIT_INTERNAL;
     else if (prv_contract_encode(&key, &programs->aggregator.circuits.keys[PRV_CIRCUIT_FINAL],
                                  &arena) == TD_OK)
-        code = prover_write_new(c, c->file, key.ptr, key.len);
+        code = prover_write_new(&c->w, c->file, key.ptr, key.len);
     else
         code = node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG, "no contract takes such a key");
     td_mem_arena_free(&arena);
@@ -226,7 +203,7 @@ int prover_post(struct prover_command *c, const struct prv_key *key, struct td_b
     if (p == NULL)
         return NODE_EXIT_INTERNAL;
     p->c = c;
-    int code = prover_cut(c, &p->proof, key, &c->verifier_address, proof);
+    int code = prover_cut(&c->w, &p->proof, key, &c->verifier_address, proof);
     if (code == NODE_EXIT_OK)
         code = open_account(p);
     if (code == NODE_EXIT_OK)

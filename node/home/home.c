@@ -24,44 +24,16 @@
 
 /* ---- folders and files */
 
-static int make_one(const struct node_cli *cli, FILE *err, const char *path, bool *made)
-{
-    struct stat st;
-    if (mkdir(path, S_IRWXU) == 0) {
-        if (made != NULL)
-            *made = true;
-        return td_folder_sync(path) == 0
-                   ? NODE_EXIT_OK
-                   : node_cli_fail(cli, err, NODE_EXIT_IO, "%s: fsync of the folder above: %s",
-                                   path, strerror(errno));
-    }
-    if (errno != EEXIST)
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "cannot create the folder %s: %s",
-                             path, strerror(errno));
-    if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
-                             "%s is there and is no folder; move it away", path);
-    return NODE_EXIT_OK;
-}
-
 int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bool *made)
 {
-    char part[NODE_PATH_BYTES];
-    size_t len = strlen(path);
-    if (made != NULL)
-        *made = false;
-    if (len == 0 || len >= sizeof part)
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "the path of a folder is too long");
-    for (size_t i = 1; i <= len; i++) {
-        if (i < len && path[i] != '/')
-            continue;
-        memcpy(part, path, i);
-        part[i] = '\0';
-        int code = make_one(cli, err, part, i == len ? made : NULL);
-        if (code != NODE_EXIT_OK)
-            return code;
-    }
-    return NODE_EXIT_OK;
+    if (td_folder_make(path, made) == 0)
+        return NODE_EXIT_OK;
+    if (errno == ENOTDIR)
+        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
+                             "%s, or a part of that path, is there and is no folder; move it away",
+                             path);
+    return node_cli_fail(cli, err, errno == EIO ? NODE_EXIT_IO : NODE_EXIT_CANT_CREATE,
+                         "cannot create the folder %s: %s", path, strerror(errno));
 }
 
 static bool write_all(int fd, const char *at, size_t len)

@@ -157,11 +157,15 @@ static enum td_error prove_on_gpu(struct run *r, const struct node_prover *p,
                                      trace->log != NULL ? trace->rows : NULL};
     struct gpu_outcome *o = &r->out->gpu;
     enum td_error err = gpu_prove(r->gpu, proof, o, program, &tables, job);
-    if (p->gpu_log != NULL && err != TD_E_CANCELLED && o->counts.failures + o->counts.fallbacks > 0)
-        fprintf(p->gpu_log, "GPU %" PRIu32 ": %s; %s\n", r->gpu->ordinal, o->text,
-                err == TD_OK            ? "the second attempt succeeded"
-                : gpu_is_usable(r->gpu) ? "the CPU makes this proof"
-                                        : "the CPU makes all proofs of this process");
+    if (p->gpu_log != NULL && err != TD_E_CANCELLED &&
+        o->counts.failures + o->counts.fallbacks > 0) {
+        char text[sizeof o->text + 80u];
+        snprintf(text, sizeof text, "GPU %" PRIu32 ": %s; %s", r->gpu->ordinal, o->text,
+                 err == TD_OK            ? "the second attempt succeeded"
+                 : gpu_is_usable(r->gpu) ? "the CPU makes this proof"
+                                         : "the CPU makes all proofs of this process");
+        p->gpu_log(p->gpu_log_ctx, text);
+    }
     return err;
 }
 

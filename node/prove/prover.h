@@ -53,7 +53,9 @@ struct node_prover {
     uint64_t memory_bytes;
     /* NULL after init; borrowed. */
     struct gpu *gpu;
-    FILE *gpu_log; /* gets a line for each proof that the GPU had trouble with */
+    /* Gets a line, without its end, for each proof that the GPU had trouble with. */
+    void (*gpu_log)(void *ctx, const char *text);
+    void *gpu_log_ctx;
 };
 
 /* One proof; or, from node_prover_prove, the sums over a run's segments. */

@@ -8,42 +8,22 @@
  *
  * Nothing is remembered but what is on its way (the sender's file) and what is being proven (the
  * job store): each round looks at what L1 has, and does what comes next. */
-#include "node/cli/settle.h"
+#include "node/settle/settle.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/host/secret.h"
 #include "node/exit_codes.h"
-#include "node/home/home.h"
 #include "node/settle/settle_internal.h"
-
-static const char USAGE[] =
-    "usage: tandem settle [--home DIR]\n"
-    "\n"
-    "Takes the batches of the node in this home to L1: commits them, has them proven where\n"
-    "[prover] mode is not \"off\" (by `tandem prover work`), sends the proofs and finalizes.\n"
-    "Runs beside `tandem start` until it is told to stop; [l1] names nodes and the account.\n"
-    "Without an account it sends nothing, and only tells the node what is safe and finalized.\n";
 
 /* Rounds between two looks at L1's final block and its registry; at each validator there. */
 #define FINAL_ROUNDS 4u
 #define MEMBER_ROUNDS 64u
 /* Batches whose blocks are removed at one such look. */
 #define FORGET_MAX 1024u
-
-static volatile sig_atomic_t told_to_stop;
-
-static void on_signal(int number)
-{
-    (void)number;
-    told_to_stop = 1;
-}
 
 uint64_t settle_now_ms(void)
 {
@@ -52,12 +32,12 @@ uint64_t settle_now_ms(void)
 
 uint64_t settle_option_ms(const struct settle *s, enum node_option option)
 {
-    return (uint64_t)node_config_number(&s->c.cli.config, option) / 1000000u;
+    return (uint64_t)node_config_number(s->config.options, option) / 1000000u;
 }
 
 void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *name)
 {
-    snprintf(out, NODE_PATH_BYTES, "%.4000s/%.32s", s->archive, name);
+    snprintf(out, NODE_PATH_BYTES, "%.4000s/%.32s", s->config.archive, name);
 }
 
 void settle_wait(struct settle *s, const char *format, ...)
@@ -68,6 +48,23 @@ void settle_wait(struct settle *s, const char *format, ...)
     va_start(args, format);
     vsnprintf(s->waits, sizeof s->waits, format, args);
     va_end(args);
+}
+
+void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why)
+{
+    const struct td_log_field field = TD_LOG_STR("why", why);
+    td_log_put(s->config.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                     .mod = "settle",
+                                                     .msg = message,
+                                                     .code = code,
+                                                     .fields = &field,
+                                                     .field_count = 1});
+}
+
+static int stop(const struct settle *s, int code, const char *why)
+{
+    settle_warn(s, NODE_T_SETTLE_STOPS, "settlement stops", why);
+    return code;
 }
 
 bool settle_answered(struct settle *s, enum td_error err)
@@ -91,11 +88,12 @@ static enum whose whose(const struct settle *s, const struct node_l1_at *at, uin
     const uint64_t number = count - 1;
     struct td_hash there;
     if (count == 0) {
-        b->closed = (struct node_closed){.post_state = s->genesis.state_commitment};
+        b->closed = (struct node_closed){.post_state = s->config.genesis->state_commitment};
         return WHOSE_OURS;
     }
-    if (node_archive_batch(s->archive, number, b) != TD_OK ||
-        node_l1_read(at, &s->genesis.contract, "batchHash(uint64)", &number, there.b, 1) != TD_OK)
+    if (node_archive_batch(s->config.archive, number, b) != TD_OK ||
+        node_l1_read(at, &s->config.genesis->contract, "batchHash(uint64)", &number, there.b, 1) !=
+            TD_OK)
         return WHOSE_UNKNOWN;
     return td_hash_eq(&there, &b->hash) ? WHOSE_OURS : WHOSE_FOREIGN;
 }
@@ -136,14 +134,14 @@ static void follow_for_good(struct settle *s)
     struct node_archive_batch b;
     struct node_l1_status sure;
     if (l1_rpc_head(at.rpc, L1_FINALIZED, &at.head) != TD_OK ||
-        node_l1_read_status(&at, &s->genesis.contract, &sure) != TD_OK ||
+        node_l1_read_status(&at, &s->config.genesis->contract, &sure) != TD_OK ||
         whose(s, &at, sure.proven, &b) != WHOSE_OURS)
         return;
     raise_to(&s->told.sure_block, b.closed.last_block);
     raise_to(&s->told.safe_block, b.closed.last_block);
     for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < sure.finalized; i++)
-        if (node_archive_batch(s->archive, s->forgotten++, &b) == TD_OK)
-            node_archive_drop(s->archive, &b);
+        if (node_archive_batch(s->config.archive, s->forgotten++, &b) == TD_OK)
+            node_archive_drop(s->config.archive, &b);
 }
 
 /* Whether there is a running chain on L1; s->l1 and s->now say how it stands. */
@@ -151,7 +149,7 @@ static bool look(struct settle *s)
 {
     struct node_l1_status now;
     if (!settle_answered(s, l1_rpc_head(s->l1.rpc, L1_LATEST, &s->l1.head)) ||
-        !settle_answered(s, node_l1_read_status(&s->l1, &s->genesis.contract, &now)))
+        !settle_answered(s, node_l1_read_status(&s->l1, &s->config.genesis->contract, &now)))
         return false;
     s->now = now;
     if (now.epochs == 0)
@@ -184,9 +182,8 @@ static int send_due(struct settle *s)
     if (err == TD_OK)
         err = l1_sender_step(s->sender);
     if (err != TD_OK && err != TD_E_BUSY)
-        return node_cli_fail(&s->c.cli, s->c.err,
-                             err == TD_E_CORRUPT ? NODE_EXIT_CORRUPT : NODE_EXIT_IO, "%s",
-                             l1_sender_why(s->sender));
+        return stop(s, err == TD_E_CORRUPT ? NODE_EXIT_CORRUPT : NODE_EXIT_IO,
+                    l1_sender_why(s->sender));
     l1_sender_state(s->sender, &state);
     if (state.poor)
         settle_wait(s, "the account on L1 cannot pay: `tandem l1 status` names it");
@@ -216,13 +213,15 @@ static int round_of(struct settle *s, uint64_t round)
                     s->now.committed - 1);
     if (round % FINAL_ROUNDS == 0)
         follow_for_good(s);
-    if (!s->sends)
+    if (s->config.account == NULL)
         return NODE_EXIT_OK;
     if (s->sender == NULL) {
-        int code =
-            node_l1_open(&s->c.cli, s->c.err, s->l1.rpc, s->secret, settle_need, s, &s->sender);
+        char why[SETTLE_TEXT_BYTES] = "";
+        int code = s->config.account(s->config.account_ctx, settle_need, s, &s->sender, why);
+        if (code == NODE_EXIT_UNAVAILABLE)
+            settle_wait(s, "%s", why);
         if (code != NODE_EXIT_OK)
-            return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
+            return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
     }
     act(s, committed);
     if (round % FINAL_ROUNDS == 0 || s->hurry)
@@ -230,93 +229,66 @@ static int round_of(struct settle *s, uint64_t round)
     return send_due(s);
 }
 
-static int live(struct settle *s)
+int node_settle_step(struct settle *s)
 {
-    const struct timespec second = {.tv_sec = 1};
-    for (uint64_t round = 0; !told_to_stop; round++) {
-        int code = round_of(s, round);
-        if (code != NODE_EXIT_OK)
-            return code;
-        if (strcmp(s->waits, s->said) != 0 && s->waits[0] != '\0')
-            fprintf(s->c.err, "tandem settle: %s\n", s->waits);
-        memcpy(s->said, s->waits, sizeof s->said);
-        settle_write_status(s);
-        fflush(s->c.out);
-        nanosleep(&second, NULL);
-    }
+    int code = round_of(s, s->round++);
+    if (code != NODE_EXIT_OK)
+        return code;
+    settle_write_status(s);
+    if (strcmp(s->waits, s->said) != 0 && s->waits[0] != '\0')
+        settle_warn(s, NODE_T_SETTLE_WAITS, "settlement waits", s->waits);
+    memcpy(s->said, s->waits, sizeof s->said);
     return NODE_EXIT_OK;
 }
 
-/* ---- beginning */
-
-static int begin_sending(struct settle *s)
-{
-    struct node_cli *cli = &s->c.cli;
-    struct node_key_file file;
-    if (strcmp(node_config_text(&cli->config, NODE_OPT_NODE_ROLE), "validator") == 0) {
-        int code = node_home_signer(cli, s->c.err, NULL, &file);
-        if (code != NODE_EXIT_OK)
-            return code;
-        s->self = file.addr;
-    }
-    int code = node_l1_secret(cli, s->c.err, NULL, s->secret);
-    bool proves = strcmp(node_config_text(&cli->config, NODE_OPT_PROVER_MODE), "off") != 0;
-    return code == NODE_EXIT_OK && proves ? settle_prover_open(s) : code;
-}
+/* ---- beginning and end */
 
 static int begin(struct settle *s)
 {
-    struct node_cli *cli = &s->c.cli;
     char path[NODE_PATH_BYTES];
-    node_home_archive_path(s->archive, cli);
-    if (node_archive_open(s->archive) != TD_OK)
-        return node_cli_fail(cli, s->c.err, NODE_EXIT_CANT_CREATE, "%s cannot be made", s->archive);
+    if (node_archive_open(s->config.archive) != TD_OK)
+        return prover_fail(&s->c, NODE_EXIT_CANT_CREATE, "%s cannot be made", s->config.archive);
     settle_path(path, s, NODE_SETTLING_FILE);
     if (node_settling_read(&s->told, path) != TD_OK)
-        s->told = (struct node_settling){.final_state = s->genesis.state_commitment};
-    int code = node_l1_connect(cli, s->c.err, NULL, &s->l1.rpc);
-    s->sends = node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] != '\0';
-    if (code == NODE_EXIT_OK && !s->sends)
-        fputs("tandem settle: no [l1] keystore: L1 is watched, nothing is sent\n", s->c.err);
-    return code == NODE_EXIT_OK && s->sends ? begin_sending(s) : code;
+        s->told = (struct node_settling){.final_state = s->config.genesis->state_commitment};
+    if (s->config.account == NULL) {
+        td_log_put(s->config.log, &(struct td_log_event){
+                                      .level = TD_LOG_INFO,
+                                      .mod = "settle",
+                                      .msg = "no [l1] keystore: L1 is watched, nothing is sent"});
+        return NODE_EXIT_OK;
+    }
+    bool proves = strcmp(node_config_text(s->config.options, NODE_OPT_PROVER_MODE), "off") != 0;
+    return proves ? settle_prover_open(s) : NODE_EXIT_OK;
 }
 
-static int run(struct settle *s)
+int node_settle_open(struct settle **out, const struct node_settle_config *config)
 {
-    const struct sigaction action = {.sa_handler = on_signal};
-    int code = node_home_genesis(&s->c.cli, s->c.err, &s->genesis);
-    if (code != NODE_EXIT_OK)
-        return code;
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    code = begin(s);
-    if (code == NODE_EXIT_OK)
-        code = live(s);
-    l1_sender_close(s->sender);
-    l1_rpc_free(s->l1.rpc);
-    settle_prover_close(s);
-    td_secret_wipe(s->secret, sizeof s->secret);
-    node_genesis_free(&s->genesis);
-    return code;
-}
-
-int node_settle_run(FILE *out, FILE *err, int argc, char **argv)
-{
-    static const struct node_cli_spec SPEC = {.command = "settle", .usage = USAGE};
     struct settle *s = calloc(1, sizeof *s);
+    *out = NULL;
     if (s == NULL)
         return NODE_EXIT_INTERNAL;
-    s->c.out = out;
-    s->c.err = err;
-    int code = node_cli_parse(&s->c.cli, &SPEC, out, err, argc, argv);
-    if (code == NODE_EXIT_OK && !s->c.cli.help) {
-        code = node_cli_load(&s->c.cli, err);
-        if (code == NODE_EXIT_OK)
-            code = node_home_options(&s->c.cli, err);
-        if (code == NODE_EXIT_OK)
-            code = run(s);
-        node_cli_free(&s->c.cli);
-    }
-    free(s);
+    s->config = *config;
+    s->l1.rpc = config->rpc;
+    s->c.config = (struct node_worker_config){.options = config->options,
+                                              .home = config->home,
+                                              .log = config->log,
+                                              .err = config->err,
+                                              .command = "settle"};
+    int code = begin(s);
+    s->c.serving = true;
+    if (code == NODE_EXIT_OK)
+        *out = s;
+    else
+        node_settle_close(s);
     return code;
+}
+
+void node_settle_close(struct settle *s)
+{
+    if (s == NULL)
+        return;
+    l1_sender_close(s->sender);
+    settle_prover_close(s);
+    free(s);
 }

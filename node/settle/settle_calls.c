@@ -31,14 +31,15 @@ bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct no
     struct bft_header header;
     struct td_reader r;
     if ((s->signers.count == 0 || s->signers.epoch != b->closed.epoch) &&
-        !settle_answered(
-            s, node_l1_read_signers(&s->l1, &s->genesis.contract, b->closed.epoch, &s->signers))) {
+        !settle_answered(s, node_l1_read_signers(&s->l1, &s->config.genesis->contract,
+                                                 b->closed.epoch, &s->signers))) {
         s->signers.count = 0;
         return false;
     }
     td_reader_init(&r, b->header, sizeof b->header);
     bft_header_decode(&r, &header);
-    uint32_t place = s->hurry ? 0 : node_turn_place(&s->signers, header.proposer, &s->self);
+    uint32_t place =
+        s->hurry ? 0 : node_turn_place(&s->signers, header.proposer, &s->config.validator);
     return node_turn_is_mine(turn, b->closed.number, place, settle_option_ms(s, each),
                              settle_now_ms());
 }
@@ -58,12 +59,13 @@ struct offer {
 static bool offer_init(struct offer *o, struct settle *s, enum node_l1_call kind, uint64_t number)
 {
     struct l1_progress is;
-    *o = (struct offer){.kind = kind, .call.to = s->genesis.contract};
+    *o = (struct offer){.kind = kind, .call.to = s->config.genesis->contract};
     snprintf(o->name, sizeof o->name, "%s %" PRIu64, node_l1_call_name(kind), number);
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
-    enum td_error err = node_archive_batch(s->archive, number, &o->batch);
+    enum td_error err = node_archive_batch(s->config.archive, number, &o->batch);
     if (err != TD_OK && err != TD_E_NOTFOUND)
-        settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err), s->archive);
+        settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err),
+                    s->config.archive);
     return err == TD_OK &&
            (l1_sender_last_try(s->sender, o->name, &is) != TD_OK || is.stage == L1_STAGE_FINISHED);
 }
@@ -99,7 +101,8 @@ static void offer_if(struct settle *s, const struct offer *o, bool due)
                  !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER)))
         return;
     if (l1_sender_try(s->sender, o->name, &o->call) == TD_OK)
-        fprintf(s->c.err, "tandem settle: %s is on its way\n", o->name);
+        TD_LOG(s->config.log, TD_LOG_INFO, "settle", "call is on its way",
+               TD_LOG_STR("call", o->name));
     else
         settle_wait(s, "%s: %.180s", o->name, l1_sender_why(s->sender));
 }
@@ -112,7 +115,7 @@ static bool publish(struct settle *s, const struct node_archive_batch *b)
     struct node_l1_data data;
     uint8_t room[L1_TX_BYTES_MAX];
     uint32_t sent = 0;
-    enum td_error err = node_l1_data_read(&data, s->archive, b);
+    enum td_error err = node_l1_data_read(&data, s->config.archive, b);
     for (uint32_t i = 0; i < data.piece_count && err == TD_OK; i++) {
         struct l1_progress is;
         struct l1_call call;
@@ -122,7 +125,7 @@ static bool publish(struct settle *s, const struct node_archive_batch *b)
         if (err == TD_OK && is.stage >= L1_STAGE_SENT)
             sent++;
         if (err == TD_E_NOTFOUND) {
-            node_l1_data_piece(&data, &call, room, &s->genesis.contract, i);
+            node_l1_data_piece(&data, &call, room, &s->config.genesis->contract, i);
             err = l1_sender_try(s->sender, name, &call);
         }
     }
@@ -151,13 +154,13 @@ void settle_commit(struct settle *s)
     struct bft_msg m;
     struct offer o;
     if (!offer_init(&o, s, NODE_L1_COMMIT, s->now.committed) ||
-        node_archive_cert(s->archive, o.batch.closed.last_block, &room, &cert) != TD_OK)
+        node_archive_cert(s->config.archive, o.batch.closed.last_block, &room, &cert) != TD_OK)
         return;
     td_arena_init(&arena, memory, sizeof memory);
     if (bft_msg_decode(&m, &arena, cert.ptr, cert.len) != TD_OK || m.kind != BFT_MSG_BATCH_CERT ||
         !td_hash_eq(&m.u.batch_cert.batch_hash, &o.batch.hash))
         settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
-    else if (node_l1_put_commit(&o.data, s->archive, &o.batch, &m.u.batch_cert) != TD_OK)
+    else if (node_l1_put_commit(&o.data, s->config.archive, &o.batch, &m.u.batch_cert) != TD_OK)
         settle_wait(s, "%s: its blocks are not all here; another node has to send it", o.name);
     else if (o.data.err != TD_OK || o.data.len > L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES)
         commit_large(s, &o, &m.u.batch_cert);
@@ -169,7 +172,7 @@ void settle_commit(struct settle *s)
 void settle_open_epoch(struct settle *s)
 {
     struct offer o;
-    if (s->now.last_block != s->now.epochs * s->genesis.epoch_length ||
+    if (s->now.last_block != s->now.epochs * s->config.genesis->epoch_length ||
         !offer_init(&o, s, NODE_L1_EPOCH, s->now.committed - 1))
         return;
     node_l1_put_epoch(&o.data, &o.batch);
@@ -204,7 +207,7 @@ void settle_finalize(struct settle *s)
         return;
     bool due = can_finalize(s, &o, &o.batch, 1);
     while (due && count < NODE_L1_FINALIZE_MAX && first + count < s->now.proven &&
-           node_archive_batch(s->archive, first + count, &batches[count]) == TD_OK)
+           node_archive_batch(s->config.archive, first + count, &batches[count]) == TD_OK)
         count++;
     while (count > 0 && !can_finalize(s, &o, batches, count))
         count--;
@@ -226,7 +229,7 @@ void settle_seal(struct settle *s, bool thoroughly)
     struct node_members members;
     struct offer o;
     if (s->now.committed == 0 || !offer_init(&o, s, NODE_L1_SEAL, s->now.committed - 1) ||
-        node_stakes_read(&stakes, s->l1.rpc, &s->genesis.contract) != TD_OK ||
+        node_stakes_read(&stakes, s->l1.rpc, &s->config.genesis->contract) != TD_OK ||
         !(thoroughly || s->unsealed || stakes.active_weight != stakes.sealed_weight) ||
         node_stakes_active(&stakes, &members, &s->unsealed) != TD_OK)
         return;

@@ -11,15 +11,15 @@
 #include <stdatomic.h>
 
 #include "node/batch/settling.h"
+#include "node/codes.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/calls.h"
 #include "node/l1/client.h"
 #include "node/l1/stake.h"
 #include "node/l1/turn.h"
+#include "node/settle/settle.h"
 #include "node/worker/prover_outlook.h"
 #include "node/worker/prover_programs.h"
-
-#define SETTLE_TEXT_BYTES 240u
 
 /* The jobs of one proof. */
 struct settle_graph {
@@ -57,12 +57,9 @@ struct settle_proving {
 };
 
 struct settle {
-    struct prover_command c; /* options and streams; the prover's functions take it */
-    struct node_genesis genesis;
-    char archive[NODE_PATH_BYTES];
-    struct td_addr self; /* zero: no validator */
-    bool sends;          /* there is an account; without one L1 is only watched */
-    uint8_t secret[32];
+    struct node_settle_config config;
+    struct node_worker c; /* programs and job store; it proves nothing */
+    uint64_t round;
     struct l1_sender *sender; /* NULL until L1 has answered once */
 
     struct node_l1_at l1;      /* its newest block */
@@ -90,6 +87,8 @@ void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *
 
 /* Why something does not go on; the first reason of a round counts, and is logged once. */
 void settle_wait(struct settle *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A warning with a code of node/codes.h. */
+void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why);
 /* Whether a question to L1 was answered; if not, that is such a reason. */
 bool settle_answered(struct settle *s, enum td_error err);
 

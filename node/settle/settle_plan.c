@@ -14,7 +14,7 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
 {
     struct node_archive_batch b;
     uint64_t units = 0;
-    for (; first <= last && node_archive_batch(s->archive, first, &b) == TD_OK; first++)
+    for (; first <= last && node_archive_batch(s->config.archive, first, &b) == TD_OK; first++)
         units += b.native_used;
     return units;
 }
@@ -24,14 +24,14 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 {
     const uint64_t blocks_max =
-        (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_PROVER_BATCH_BLOCKS);
+        (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
     struct node_archive_batch last = *from, next;
     uint64_t units = from->native_used;
-    if (node_archive_batch(s->archive, s->now.committed - 1, &next) == TD_OK &&
+    if (node_archive_batch(s->config.archive, s->now.committed - 1, &next) == TD_OK &&
         next.closed.version == 1)
         last = next; /* nothing to look for */
     while (last.closed.number + 1 < s->now.committed &&
-           node_archive_batch(s->archive, last.closed.number + 1, &next) == TD_OK &&
+           node_archive_batch(s->config.archive, last.closed.number + 1, &next) == TD_OK &&
            (last.closed.version == 1 ||
             (next.closed.last_block - from->closed.first_block < blocks_max &&
              units + next.native_used <= s->proving.range_units))) {
@@ -61,9 +61,10 @@ static enum td_error find_blocks(struct settle *s, uint64_t *first, uint64_t *la
     uint64_t number = p->graph.first, units;
     bool provable = false;
     for (; number <= p->graph.last; number++) {
-        err = node_archive_batch(s->archive, number, &b);
+        err = node_archive_batch(s->config.archive, number, &b);
         if (err == TD_OK)
-            err = node_runs_units(&units, s->archive, b.closed.first_block, b.closed.last_block);
+            err = node_runs_units(&units, s->config.archive, b.closed.first_block,
+                                  b.closed.last_block);
         if (err != TD_OK)
             break;
         *first = number == p->graph.first ? b.closed.first_block : *first;
@@ -86,7 +87,7 @@ static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
     enum td_error err = find_blocks(s, &height, &last);
     while (err == TD_OK && height <= last) {
         struct td_bytes run;
-        err = node_runs_next(&run, s->archive, &height, last);
+        err = node_runs_next(&run, s->config.archive, &height, last);
         if (err != TD_OK) {
             snprintf(p->text, sizeof p->text, "the witnesses from block %" PRIu64 " on: %s", height,
                      td_error_text(err));

@@ -16,6 +16,7 @@
 #include "base/host/file.h"
 #include "base/host/mem.h"
 #include "node/exit_codes.h"
+#include "node/settle/proof_cut.h"
 #include "node/settle/settle_internal.h"
 #include "node/worker/prover_batch.h"
 #include "node/worker/prover_take.h"
@@ -175,7 +176,7 @@ static bool find_verifier(struct settle *s, struct td_addr *out)
 {
     const struct node_aggregator *a = &s->programs->aggregator;
     struct node_l1_program is;
-    if (!settle_answered(s, node_l1_read_program(&s->l1, &s->genesis.contract, &is)))
+    if (!settle_answered(s, node_l1_read_program(&s->l1, &s->config.genesis->contract, &is)))
         return false;
     *out = is.verifier;
     if (!is.disabled && memcmp(&is.whitelist, &a->circuits.whitelist, sizeof is.whitelist) == 0 &&
@@ -187,7 +188,7 @@ static bool find_verifier(struct settle *s, struct td_addr *out)
 
 static uint64_t blocks_of_a_proof(const struct settle *s)
 {
-    return (uint64_t)node_config_number(&s->c.cli.config, NODE_OPT_PROVER_BATCH_BLOCKS);
+    return (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
 }
 
 static bool may_prove(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b)
@@ -201,7 +202,7 @@ static void begin(struct settle *s)
 {
     struct node_archive_batch b;
     if (s->now.committed > s->now.proven && !pauses(s) &&
-        node_archive_batch(s->archive, s->now.proven, &b) == TD_OK &&
+        node_archive_batch(s->config.archive, s->now.proven, &b) == TD_OK &&
         may_prove(s, &s->proving.turn, &b))
         remember(s);
 }
@@ -214,7 +215,7 @@ static void begin_next(struct settle *s)
     struct node_turn at_once = {.due = false};
     struct node_archive_batch b;
     if (p->next_tried || s->hurry || s->now.committed <= p->current.last + 1 ||
-        node_archive_batch(s->archive, p->current.last + 1, &b) != TD_OK ||
+        node_archive_batch(s->config.archive, p->current.last + 1, &b) != TD_OK ||
         s->now.last_block + 1 < b.closed.first_block + blocks_of_a_proof(s) ||
         !may_prove(s, &at_once, &b))
         return;
@@ -287,7 +288,7 @@ static void log_failures(const struct settle *s, const struct prover_outlook *be
             k++;
         if (now->lines[i].marked && k < before->count &&
             job->failures > before->lines[k].job.failures)
-            fprintf(s->c.err, "tandem settle: job %" PRIu64 " failed: %s\n", job->id, job->reason);
+            prover_warn(&s->c, NODE_T_JOB_FAILED, "a job failed", job->id, job->reason);
     }
 }
 
@@ -390,8 +391,9 @@ static void take(struct settle *s, const struct last_job *last, struct td_arena 
         settle_wait(s, "%.200s", text);
     else if (prover_cut(&s->c, &p->proof, &a->circuits.keys[PRV_CIRCUIT_FINAL], &verifier, proof) ==
                  NODE_EXIT_OK &&
-             node_archive_put_proof(s->archive, p->current.first, p->current.last, proof) != TD_OK)
-        settle_wait(s, "the proof cannot be kept in %.150s", s->archive);
+             node_archive_put_proof(s->config.archive, p->current.first, p->current.last, proof) !=
+                 TD_OK)
+        settle_wait(s, "the proof cannot be kept in %.150s", s->config.archive);
 }
 
 static void take_if_done(struct settle *s)
@@ -441,11 +443,11 @@ static void plan(struct settle *s)
     planning->wanted = planning->graph.job == 0 && planning->store_failed;
     p->next = planning->graph;
     snprintf(batch, sizeof batch, "batch %" PRIu64, planning->graph.first);
-    /* Another reason to wait may hide this one in the status. */
-    if (planning->graph.job == 0 && !planning->store_failed && s->waits[0] != '\0')
-        fprintf(s->c.err, "tandem settle: %s: %s\n", batch, planning->text);
     if (planning->graph.job == 0)
         pause_for(s, planning->store_failed ? "job store" : batch, planning->text);
+    /* Another reason to wait may hide this one in the status. */
+    if (planning->graph.job == 0 && !planning->store_failed)
+        settle_warn(s, NODE_T_PLANNING_FAILED, "a proof cannot be planned", s->proving.trouble);
     remember(s);
 }
 

@@ -130,10 +130,11 @@ static void look_here(struct settle *s)
         t->batches.closed = t->batches.committed;
         t->last_block.closed = t->last_block.committed;
     }
-    for (; node_archive_batch(s->archive, t->batches.closed, &b) == TD_OK; t->batches.closed++)
+    for (; node_archive_batch(s->config.archive, t->batches.closed, &b) == TD_OK;
+         t->batches.closed++)
         t->last_block.closed = b.closed.last_block;
     bool in_hand = s->proving.proof.bytes != NULL &&
-                   node_archive_batch(s->archive, s->proving.current.last, &b) == TD_OK;
+                   node_archive_batch(s->config.archive, s->proving.current.last, &b) == TD_OK;
     t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
 }
 

@@ -23,7 +23,6 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
     struct store_error error;
     struct td_keccak sponge;
     struct td_hash key;
-    FILE *out = a->c->out;
     if (a->stop != NULL && *a->stop) {
         snprintf(text, NODE_PROVER_TEXT_BYTES, "told to stop");
         return TD_E_CANCELLED;
@@ -40,17 +39,18 @@ static enum td_error add_job(void *self, uint64_t *id, const struct node_job *jo
         snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
         return a->store_err = err;
     }
-    flockfile(out);
-    fprintf(out, "job %" PRIu64 "  %s%s", *id, node_job_stage(node_job_kind_of(job->kind)),
-            job->need_count == 0 ? "" : " of");
+    char children[PRV_JOIN_CHILDREN * 21u + 4u] = "";
+    size_t len = 0;
     for (uint32_t i = 0; i < job->need_count; i++)
-        fprintf(out, " %" PRIu64, needs[i]);
-    fputs(err == TD_E_EXISTS ? " (it was there already)\n" : "\n", out);
-    funlockfile(out);
+        len += (size_t)snprintf(children + len, sizeof children - len, "%s %" PRIu64,
+                                i == 0 ? " of" : "", needs[i]);
+    prover_tell(a->c, a->c->config.out, "job added", "job %" PRIu64 "  %s%s%s", *id,
+                node_job_stage(node_job_kind_of(job->kind)), children,
+                err == TD_E_EXISTS ? " (it was there already)" : "");
     return TD_OK;
 }
 
-void prover_adding_init(struct prover_adding *out, struct prover_command *c,
+void prover_adding_init(struct prover_adding *out, struct node_worker *c,
                         const struct prover_programs *programs, struct store_jobs *jobs)
 {
     *out = (struct prover_adding){.c = c, .jobs = jobs};
@@ -67,38 +67,39 @@ uint32_t prover_batch_need_count(const struct store_job *job)
 /* ---- `tandem prover batch` */
 
 /* All witnesses are executed before any job is added, so that a mistake leaves none behind. */
-static int check_runs(struct prover_command *c, const struct prover_programs *programs)
+static int check_runs(struct node_worker *c, const struct prover_programs *programs,
+                      const char *const *paths, size_t count)
 {
     struct exec_statement before = {0}, run;
     char text[NODE_PROVER_TEXT_BYTES];
-    for (size_t i = 0; i < c->cli.word_count; i++, before = run) {
-        const char *path = c->cli.words[i];
+    for (size_t i = 0; i < count; i++, before = run) {
+        const char *path = paths[i];
         size_t len;
-        uint8_t *witness = node_guest_input_read(c->err, "prover batch", path, &len);
+        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", path, &len);
         if (witness == NULL)
             return NODE_EXIT_NO_INPUT;
         enum td_error err =
             node_run_statement(&run, &programs->aggregator, td_bytes_of(witness, len), text);
         free(witness);
         if (err != TD_OK)
-            return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED, "%s: %s", path, text);
+            return prover_fail(c, NODE_EXIT_CHECK_FAILED, "%s: %s", path, text);
         if (i > 0 &&
             !(td_hash_eq(&run.chain, &before.chain) && td_hash_eq(&run.before, &before.after)))
-            return node_cli_fail(&c->cli, c->err, NODE_EXIT_CHECK_FAILED,
-                                 "%s does not begin where the one before it ends", path);
+            return prover_fail(c, NODE_EXIT_CHECK_FAILED,
+                               "%s does not begin where the one before it ends", path);
     }
     return NODE_EXIT_OK;
 }
 
-static int add_runs(struct prover_adding *a)
+static int add_runs(struct prover_adding *a, const char *const *paths, size_t count)
 {
-    struct prover_command *c = a->c;
+    struct node_worker *c = a->c;
     char text[NODE_PROVER_TEXT_BYTES];
     enum td_error err = TD_OK;
     uint64_t final = 0;
-    for (size_t i = 0; i < c->cli.word_count && err == TD_OK; i++) {
+    for (size_t i = 0; i < count && err == TD_OK; i++) {
         size_t len;
-        uint8_t *witness = node_guest_input_read(c->err, "prover batch", c->cli.words[i], &len);
+        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", paths[i], &len);
         if (witness == NULL)
             return NODE_EXIT_NO_INPUT;
         err = node_graph_add_run(&a->graph, td_bytes_of(witness, len), text);
@@ -112,15 +113,15 @@ static int add_runs(struct prover_adding *a)
         return prover_store_failed(c, err, &error);
     }
     if (err != TD_OK)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "%s", text);
-    fprintf(c->out,
+        return prover_fail(c, NODE_EXIT_PROVER, "%s", text);
+    fprintf(c->config.out,
             "`tandem prover work` proves them; then `tandem prover get %" PRIu64
             " --out FILE` is the proof for L1\n",
             final);
     return NODE_EXIT_OK;
 }
 
-int prover_batch(struct prover_command *c)
+int prover_batch(struct node_worker *c, const char *const *paths, size_t count)
 {
     struct prover_programs *programs;
     struct store_jobs *jobs = NULL;
@@ -129,10 +130,10 @@ int prover_batch(struct prover_command *c)
     if (code == NODE_EXIT_OK)
         code = prover_store_open(c, true, &jobs);
     if (code == NODE_EXIT_OK)
-        code = check_runs(c, programs);
+        code = check_runs(c, programs, paths, count);
     if (code == NODE_EXIT_OK) {
         prover_adding_init(&adding, c, programs, jobs);
-        code = add_runs(&adding);
+        code = add_runs(&adding, paths, count);
     }
     store_jobs_close(jobs);
     prover_programs_close(programs);
@@ -147,7 +148,7 @@ struct children {
     struct td_arena memory;
 };
 
-static enum td_error fetch_children(struct children *out, struct prover_command *c,
+static enum td_error fetch_children(struct children *out, struct node_worker *c,
                                     struct store_jobs *jobs, uint64_t id, uint32_t need_count,
                                     char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -173,7 +174,7 @@ static enum td_error fetch_children(struct children *out, struct prover_command 
     return err;
 }
 
-enum td_error prover_batch_prove(struct node_proof *out, struct prover_command *c,
+enum td_error prover_batch_prove(struct node_proof *out, struct node_worker *c,
                                  struct prover_programs *programs, struct store_jobs *jobs,
                                  const struct store_job *job, struct td_bytes input,
                                  const struct node_prover_watch *watch,

@@ -10,10 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "node/codes.h"
 #include "node/exit_codes.h"
 #include "prover/cuda/driver.h"
 
-#define ORDINAL_MAX 255u
 #define WORKERS_MAX 64u /* eight devices, each eight times */
 #define RESTARTS_MAX 3u /* in a row; then the CPU proves until an hour is over */
 #define MINUTE_NS UINT64_C(60000000000)
@@ -46,63 +46,73 @@ static const char *why_none(const struct node_config *config)
 /* ---- one process */
 
 /* It may be busy, or in a reset: it counts as unusable, and a later process tries again. */
-static void still_lost(struct prover_command *c)
+static void still_lost(struct node_worker *c)
 {
-    fprintf(c->device_news, "proving on the CPU until GPU %" PRIu32 " is back: %s\n",
-            c->gpu.ordinal, c->gpu.text);
+    prover_tell(c, c->device_news, "device chosen",
+                "proving on the CPU until GPU %" PRIu32 " is back: %s", c->gpu.ordinal,
+                c->gpu.text);
     c->gpu.port = (struct gpu_port){0};
     snprintf(c->gpu.port.name, sizeof c->gpu.port.name, "GPU %" PRIu32, c->gpu.ordinal);
     c->gpu.lost = c->has_gpu = true;
     c->replaceable_ns += MINUTE_NS;
 }
 
-static int choose(struct prover_command *c)
+static int choose(struct node_worker *c)
 {
-    const struct node_config *config = &c->cli.config;
-    uint64_t ordinal = 0, limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
-    uint32_t count = c->device != NULL || c->device_entry > 0 ? 1 : listed_count(config);
-    bool demanded = c->device != NULL || mode_is(config, "cuda");
+    const struct node_config *config = c->config.options;
+    uint64_t ordinal = c->config.device,
+             limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    uint32_t count = c->config.has_device || c->device_entry > 0 ? 1 : listed_count(config);
+    bool demanded = c->config.has_device || mode_is(config, "cuda");
     enum td_error err = TD_E_NOTFOUND;
 
     c->chosen = true;
-    if (c->device != NULL && !node_cli_number(&ordinal, c->device, 0, ORDINAL_MAX))
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--device is 0 .. %u, not \"%.20s\"",
-                             ORDINAL_MAX, c->device);
     for (uint32_t i = 0; i < count && !c->has_gpu; i++) {
-        if (c->device == NULL)
+        if (!c->config.has_device)
             ordinal = listed(config, c->device_entry > 0 ? c->device_entry - 1 : i);
         err = gpu_open(&c->gpu, gpu_driver_open, (uint32_t)ordinal, limit);
         c->has_gpu = err == TD_OK;
     }
     const char *why = count > 0 ? c->gpu.text : why_none(config);
     if (c->has_gpu)
-        fprintf(c->device_news, "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB\n", ordinal,
-                c->gpu.port.name, c->gpu.port.arena_bytes >> 20);
+        prover_tell(c, c->device_news, "device chosen",
+                    "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB", ordinal, c->gpu.port.name,
+                    c->gpu.port.arena_bytes >> 20);
     else if (c->successor || (c->device_entry > 0 && err == TD_E_IO && !demanded))
         still_lost(c);
     else if (!demanded)
-        fprintf(c->device_news, "proving on the CPU: %s\n", why);
+        prover_tell(c, c->device_news, "device chosen", "proving on the CPU: %s", why);
     else
-        return node_cli_fail(
-            &c->cli, c->err, NODE_EXIT_PROVER,
+        return prover_fail(
+            c, NODE_EXIT_PROVER,
             "GPU %" PRIu64
             " cannot be used: %s\nWith prover.mode auto and no --device, the CPU takes over.",
             ordinal, why);
-    fflush(c->device_news);
     return NODE_EXIT_OK;
 }
 
-int prover_device_attach(struct prover_command *c, struct node_prover *prover)
+static void on_gpu_trouble(void *worker, const char *text)
 {
-    int code = c->device_news != NULL && !c->chosen ? choose(c) : NODE_EXIT_OK;
+    const struct node_worker *c = worker;
+    if (c->serving)
+        prover_warn(c, NODE_T_GPU_TROUBLE, "the GPU had trouble with a proof", 0, text);
+    else
+        fprintf(c->config.err, "%s\n", text);
+}
+
+int prover_device_attach(struct node_worker *c, struct node_prover *prover)
+{
+    int code = c->proves && !c->chosen ? choose(c) : NODE_EXIT_OK;
     prover->gpu = c->has_gpu ? &c->gpu : NULL;
-    prover->gpu_log = c->err;
+    prover->gpu_log = on_gpu_trouble;
+    prover->gpu_log_ctx = c;
     return code;
 }
 
-uint32_t prover_in_flight(const struct prover_command *c)
+uint32_t prover_in_flight(const struct node_worker *c)
 {
-    return c->has_gpu ? (uint32_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_IN_FLIGHT) : 1;
+    return c->has_gpu ? (uint32_t)node_config_number(c->config.options, NODE_OPT_PROVER_IN_FLIGHT)
+                      : 1;
 }
 
 bool prover_devices_check(const struct node_config *config, char *text, size_t cap)
@@ -135,7 +145,7 @@ struct child {
 };
 
 struct family {
-    struct prover_command *c;
+    struct node_worker *c;
     struct child children[WORKERS_MAX];
     uint32_t count;
     sigset_t signals, before;
@@ -144,7 +154,7 @@ struct family {
 /* The life of a child; it ends with its parent, however that ends. */
 static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
 {
-    struct prover_command *c = f->c;
+    struct node_worker *c = f->c;
     char name[STORE_JOB_TEXT_BYTES];
     sigprocmask(SIG_SETMASK, &f->before, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
@@ -153,9 +163,9 @@ static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
     c->successor = f->children[index].born_ns != 0;
     c->replaceable_ns =
         prover_now_ns() + (f->children[index].restarts < RESTARTS_MAX ? 0 : HOUR_NS);
-    if (c->worker != NULL && f->count > 1) {
-        snprintf(name, sizeof name, "%.60s/%" PRIu32, c->worker, index);
-        c->worker = name;
+    if (c->config.name != NULL && f->count > 1) {
+        snprintf(name, sizeof name, "%.60s/%" PRIu32, c->config.name, index);
+        c->config.name = name;
     }
     int code = prover_work(c);
     fflush(NULL);
@@ -170,8 +180,7 @@ static int spawn(struct family *f, uint32_t index)
     if (pid == 0)
         work_as(f, index, parent);
     if (pid < 0)
-        return node_cli_fail(&f->c->cli, f->c->err, NODE_EXIT_PROVER, "no process for a worker: %s",
-                             strerror(errno));
+        return prover_fail(f->c, NODE_EXIT_PROVER, "no process for a worker: %s", strerror(errno));
     f->children[index].pid = pid;
     f->children[index].born_ns = prover_now_ns();
     return NODE_EXIT_OK;
@@ -199,7 +208,9 @@ static int supervise(struct family *f)
                 return code_of(status);
             child->restarts =
                 prover_now_ns() - child->born_ns > 2 * HOUR_NS ? 0 : child->restarts + 1;
-            fputs("a new process takes the place of the one that lost its GPU\n", f->c->err);
+            prover_warn(f->c, NODE_T_GPU_LOST,
+                        "a new process takes the place of the one that lost its GPU", 0,
+                        "its state is spoilt");
             code = spawn(f, i);
         }
     }
@@ -223,17 +234,18 @@ static int end_all(const struct family *f, int code)
     return code;
 }
 
-int prover_work_on_devices(struct prover_command *c)
+int prover_work_on_devices(struct node_worker *c)
 {
-    struct family f = {.c = c, .count = c->device != NULL ? 1 : listed_count(&c->cli.config)};
+    struct family f = {.c = c, .count = c->config.has_device ? 1 : listed_count(c->config.options)};
     int code = NODE_EXIT_OK;
 
-    c->device_news = c->out;
+    c->proves = true;
+    c->device_news = c->config.out;
     if (f.count == 0 || !gpu_driver_is_there())
         return prover_work(c);
     if (f.count > WORKERS_MAX)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG,
-                             "prover.devices has more than %u entries", WORKERS_MAX);
+        return prover_fail(c, NODE_EXIT_CONFIG, "prover.devices has more than %u entries",
+                           WORKERS_MAX);
     sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP}, NULL);
     sigemptyset(&f.signals);
     sigaddset(&f.signals, SIGINT);

@@ -5,18 +5,18 @@
  *     cpu, off    the CPU */
 #pragma once
 
-#include "node/cli/prover_internal.h"
+#include "node/worker/worker.h"
 
-/* Give the prover the command's device, if c->device_news is set.  The first call opens it and says
- * there what is used.  An exit code. */
-int prover_device_attach(struct prover_command *c, struct node_prover *prover);
+/* Give the prover the command's device, if c->proves.  The first call opens it and says on
+ * c->device_news what is used.  An exit code. */
+int prover_device_attach(struct node_worker *c, struct node_prover *prover);
 
 /* prover_work, in a process for each entry of prover.devices: a fault of a GPU spoils its whole
  * process, which is then replaced. */
-int prover_work_on_devices(struct prover_command *c);
+int prover_work_on_devices(struct node_worker *c);
 
 /* How many proofs to have under way, once attached: 1 on the CPU. */
-uint32_t prover_in_flight(const struct prover_command *c);
+uint32_t prover_in_flight(const struct node_worker *c);
 
 /* For `tandem doctor`: a line about each device; false when prover.mode demands one that does not
  * work. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/codes.h"
 #include "node/exit_codes.h"
 #include "node/home/ports.h"
 #include "node/http/server.h"
@@ -16,7 +17,7 @@
 #define FRESH_NS UINT64_C(1000000000) /* however many ask, the store is read once in this time */
 
 struct view {
-    struct prover_command *c;
+    struct node_worker *c;
     struct store_jobs *jobs;
     struct store_fleet fleet;
     struct store_error error;
@@ -98,25 +99,24 @@ static void print_workers(FILE *to, const struct store_fleet *f)
     }
 }
 
-static int status(struct view *v)
+static int status(struct view *v, bool json)
 {
-    struct prover_command *c = v->c;
+    struct node_worker *c = v->c;
     struct node_ops_text text = {0};
     refresh(v);
     if (v->err != TD_OK)
         return prover_store_failed(c, v->err, &v->error);
-    if (!c->cli.json) {
-        print_totals(c->out, &v->fleet);
-        print_gpus(c->out, &v->fleet.gpus);
-        print_workers(c->out, &v->fleet);
+    if (!json) {
+        print_totals(c->config.out, &v->fleet);
+        print_gpus(c->config.out, &v->fleet.gpus);
+        print_workers(c->config.out, &v->fleet);
         return NODE_EXIT_OK;
     }
     node_ops_fleet_status(&text, &v->fleet);
     if (!text.failed)
-        fwrite(text.data, 1, text.len, c->out);
+        fwrite(text.data, 1, text.len, c->config.out);
     free(text.data);
-    return text.failed ? node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL, "out of memory")
-                       : NODE_EXIT_OK;
+    return text.failed ? prover_fail(c, NODE_EXIT_INTERNAL, "out of memory") : NODE_EXIT_OK;
 }
 
 /* ---- serve */
@@ -135,7 +135,8 @@ static void on_request(void *self, struct node_http_request *q, enum node_http_k
     bool was_up = v->err == TD_OK;
     refresh(v);
     if (was_up && v->err != TD_OK)
-        fprintf(v->c->err, "%s\n", v->error.text);
+        prover_warn(v->c, NODE_T_FLEET_UNREAD, "the job store cannot be read for metrics", 0,
+                    v->error.text);
     node_ops_fleet_metrics(&text, v->err == TD_OK ? &v->fleet : NULL);
     node_http_reply(q, text.failed ? 500 : 200, "text/plain; version=0.0.4; charset=utf-8",
                     td_bytes_of(text.data, text.failed ? 0 : text.len));
@@ -145,8 +146,8 @@ static void on_request(void *self, struct node_http_request *q, enum node_http_k
 /* Until a signal ends the process; there is nothing to save. */
 static int serve(struct view *v)
 {
-    struct prover_command *c = v->c;
-    const char *address = node_config_text(&c->cli.config, NODE_OPT_OPS_LISTEN);
+    struct node_worker *c = v->c;
+    const char *address = node_config_text(c->config.options, NODE_OPT_OPS_LISTEN);
     char host[256], why[160] = "cannot listen there";
     struct node_http *http;
     struct node_http_options options = {.base = event_base_new(),
@@ -156,33 +157,30 @@ static int serve(struct view *v)
                                         .ctx = v,
                                         .request = on_request};
     if (options.base == NULL)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL, "out of memory");
+        return prover_fail(c, NODE_EXIT_INTERNAL, "out of memory");
     if (node_socket_split(host, sizeof host, &options.port, address) &&
         node_http_new(&http, &options, why) == TD_OK) {
         signal(SIGPIPE, SIG_IGN);
-        fprintf(c->out, "metrics at http://%s/metrics; Ctrl-C ends\n", address);
-        fflush(c->out);
+        fprintf(c->config.out, "metrics at http://%s/metrics; Ctrl-C ends\n", address);
+        fflush(c->config.out);
         event_base_dispatch(options.base);
         node_http_free(http);
     }
     event_base_free(options.base);
-    return node_cli_fail(&c->cli, c->err, NODE_EXIT_UNAVAILABLE,
-                         "%s: %s\n--ops.listen HOST:PORT names another address", address, why);
+    return prover_fail(c, NODE_EXIT_UNAVAILABLE,
+                       "%s: %s\n--ops.listen HOST:PORT names another address", address, why);
 }
 
-int prover_fleet(struct prover_command *c)
+int prover_fleet(struct node_worker *c, enum prover_fleet_form form)
 {
-    bool serves = strcmp(c->cli.words[0], "serve") == 0;
-    if (!serves && strcmp(c->cli.words[0], "status") != 0)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "it is `fleet status` or `fleet serve`");
+    bool serves = form == PROVER_FLEET_SERVE;
     struct view *v = calloc(1, sizeof *v);
     if (v == NULL)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL, "out of memory");
+        return prover_fail(c, NODE_EXIT_INTERNAL, "out of memory");
     v->c = c;
     int code = prover_store_open(c, serves, &v->jobs);
     if (code == NODE_EXIT_OK)
-        code = serves ? serve(v) : status(v);
+        code = serves ? serve(v) : status(v, form == PROVER_FLEET_JSON);
     store_jobs_close(v->jobs);
     free(v);
     return code;

@@ -277,7 +277,7 @@ static enum td_error list(size_t *count, FILE *to, struct store_jobs *jobs, cons
     return err;
 }
 
-int prover_list(struct prover_command *c)
+int prover_list(struct node_worker *c)
 {
     struct store_jobs *jobs;
     struct store_error error;
@@ -286,14 +286,14 @@ int prover_list(struct prover_command *c)
     if (code != NODE_EXIT_OK)
         return code;
     struct store_jobs *old = prover_store_open_old(c);
-    if (old != NULL &&
-        list(&old_count, c->out, old, "of release 0.1, for its workers alone:\n", &error) != TD_OK)
-        fprintf(c->err, "%s\n", error.text);
+    if (old != NULL && list(&old_count, c->config.out, old,
+                            "of release 0.1, for its workers alone:\n", &error) != TD_OK)
+        fprintf(c->config.err, "%s\n", error.text);
     store_jobs_close(old);
     enum td_error err =
-        list(&count, c->out, jobs, old_count > 0 ? "of this release:\n" : "", &error);
+        list(&count, c->config.out, jobs, old_count > 0 ? "of this release:\n" : "", &error);
     if (err == TD_OK && count + old_count == 0)
-        fputs("no jobs: `tandem prover add` and `tandem prover batch` make some\n", c->out);
+        fputs("no jobs: `tandem prover add` and `tandem prover batch` make some\n", c->config.out);
     store_jobs_close(jobs);
     return err == TD_OK ? NODE_EXIT_OK : prover_store_failed(c, err, &error);
 }

@@ -1,7 +1,7 @@
 /* All jobs of the store at a glance: how far they are, and how long they will take. */
 #pragma once
 
-#include "node/cli/prover_internal.h"
+#include "node/worker/worker.h"
 
 #define PROVER_NEEDS_MAX 8u
 
@@ -34,4 +34,4 @@ void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms)
 /* "2 of 5 jobs proven, 1 worker, about 3 min left"; no line end. */
 void prover_outlook_print(FILE *to, const struct prover_outlook *o);
 
-int prover_list(struct prover_command *c);
+int prover_list(struct node_worker *c);

@@ -2,8 +2,8 @@
  * make or check proofs for L1. */
 #pragma once
 
-#include "node/cli/prover_internal.h"
 #include "node/prove/aggregator.h"
+#include "node/worker/worker.h"
 
 struct prover_programs {
     uint8_t *elf; /* NULL: the guest is the command's own, c->prover, which must outlive this */
@@ -12,6 +12,6 @@ struct prover_programs {
 };
 
 /* An exit code, and the reason is printed; *out is NULL unless it is 0.  About a second. */
-int prover_programs_open(struct prover_command *c, struct prover_programs **out);
+int prover_programs_open(struct node_worker *c, struct prover_programs **out);
 /* NULL is allowed. */
 void prover_programs_close(struct prover_programs *p);

@@ -5,16 +5,16 @@
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "node/cli/prover_old.h"
 #include "node/exit_codes.h"
 #include "node/prove/claim.h"
+#include "node/worker/prover_old.h"
 
-uint32_t prover_failures_max(const struct prover_command *c)
+uint32_t prover_failures_max(const struct node_worker *c)
 {
-    return (uint32_t)node_config_number(&c->cli.config, NODE_OPT_PROVER_RETRIES) + 1;
+    return (uint32_t)node_config_number(c->config.options, NODE_OPT_PROVER_RETRIES) + 1;
 }
 
-enum td_error prover_reject(struct prover_command *c, struct store_jobs *jobs,
+enum td_error prover_reject(struct node_worker *c, struct store_jobs *jobs,
                             const struct store_job *job, const char *why,
                             char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -41,7 +41,7 @@ static enum td_error not_done(uint64_t id, char text[NODE_PROVER_TEXT_BYTES])
     return TD_E_NOTFOUND;
 }
 
-enum td_error prover_fetch(struct td_bytes *proof, struct store_job *job, struct prover_command *c,
+enum td_error prover_fetch(struct td_bytes *proof, struct store_job *job, struct node_worker *c,
                            struct store_jobs *jobs, uint64_t id, struct td_arena *arena,
                            char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -62,7 +62,7 @@ enum td_error prover_fetch(struct td_bytes *proof, struct store_job *job, struct
     return err == TD_E_NOTFOUND ? TD_E_MALFORMED : err;
 }
 
-static enum td_error judge(struct prover_command *c, struct store_jobs *jobs,
+static enum td_error judge(struct node_worker *c, struct store_jobs *jobs,
                            const struct store_job *job, enum prv_verdict verdict,
                            char text[NODE_PROVER_TEXT_BYTES])
 {
@@ -75,7 +75,7 @@ static enum td_error judge(struct prover_command *c, struct store_jobs *jobs,
     return TD_E_NOMEM;
 }
 
-enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, struct store_jobs *jobs,
+enum td_error prover_take(struct td_bytes *proof, struct node_worker *c, struct store_jobs *jobs,
                           uint64_t id, const struct node_aggregator *a,
                           const struct node_job *claim, struct td_arena *arena,
                           char text[NODE_PROVER_TEXT_BYTES])
@@ -88,9 +88,10 @@ enum td_error prover_take(struct td_bytes *proof, struct prover_command *c, stru
 /* ---- `tandem prover get` */
 
 struct getting {
-    struct prover_command *c;
+    struct node_worker *c;
     struct store_jobs *jobs;
     struct prover_programs *programs; /* of a batch's job; or NULL */
+    const char *path;                 /* of the new file */
     struct store_job job;
     struct td_bytes input, proof;
     enum prv_verdict verdict;
@@ -100,14 +101,14 @@ struct getting {
 
 static int other_program(struct getting *g)
 {
-    return node_cli_fail(&g->c->cli, g->c->err, NODE_EXIT_CONFIG,
-                         "job %" PRIu64 " is for another program; name its image with --elf",
-                         g->job.id);
+    return prover_fail(g->c, NODE_EXIT_CONFIG,
+                       "job %" PRIu64 " is for another program; name its image with --elf",
+                       g->job.id);
 }
 
 static int verify_run(struct getting *g)
 {
-    struct prover_command *c = g->c;
+    struct node_worker *c = g->c;
     uint32_t output[RV32_OUTPUT_WORDS];
     char text[NODE_PROVER_TEXT_BYTES];
     struct td_bytes body;
@@ -117,8 +118,7 @@ static int verify_run(struct getting *g)
     if (!prover_run_body(&body, c, g->input))
         return other_program(g);
     if (node_claim_guest(output, &c->prover.program, body, text) != TD_OK)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER, "job %" PRIu64 ": %s", g->job.id,
-                             text);
+        return prover_fail(c, NODE_EXIT_PROVER, "job %" PRIu64 ": %s", g->job.id, text);
     g->verdict = node_prover_verify(&c->prover, output, g->proof);
     return NODE_EXIT_OK;
 }
@@ -138,7 +138,7 @@ static int verify_batch_job(struct getting *g)
 
 static int get(struct getting *g, struct td_arena *arena)
 {
-    struct prover_command *c = g->c;
+    struct node_worker *c = g->c;
     struct store_error error;
     char text[NODE_PROVER_TEXT_BYTES];
     enum td_error err = store_jobs_get(g->jobs, g->job.id, &g->job, &error);
@@ -158,25 +158,22 @@ static int get(struct getting *g, struct td_arena *arena)
         err = judge(c, g->jobs, &g->job, g->verdict, text);
     }
     if (err == TD_OK)
-        return prover_write_new(c, c->file, g->proof.ptr, g->proof.len);
-    return node_cli_fail(&c->cli, c->err, err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
-                         "%s", text);
+        return prover_write_new(c, g->path, g->proof.ptr, g->proof.len);
+    return prover_fail(c, err == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO, "%s", text);
 }
 
-int prover_get(struct prover_command *c)
+int prover_get(struct node_worker *c, uint64_t id, const char *path)
 {
-    struct getting g = {.c = c};
+    struct getting g = {.c = c, .path = path, .job.id = id};
     struct td_arena arena;
-    if (c->file == NULL)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "--out FILE is missing");
-    int code = prover_open_job(c, &g.job.id, &g.jobs);
+    int code = prover_open_job(c, id, &g.jobs);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_mem_arena_new(&arena, 2 * (size_t)STORE_JOB_BYTES_MAX + 64u) == TD_OK) {
         code = get(&g, &arena);
         td_mem_arena_free(&arena);
     } else {
-        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL, "%s", td_error_text(TD_E_NOMEM));
+        code = prover_fail(c, NODE_EXIT_INTERNAL, "%s", td_error_text(TD_E_NOMEM));
     }
     prover_programs_close(g.programs);
     store_jobs_close(g.jobs);

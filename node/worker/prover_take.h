@@ -13,23 +13,24 @@
  * TD_E_MALFORMED: there is no such job, and waiting will not help; others as store_jobs_proof;
  * `text` says why. */
 TD_MUST_CHECK enum td_error prover_fetch(struct td_bytes *proof, struct store_job *job,
-                                         struct prover_command *c, struct store_jobs *jobs,
+                                         struct node_worker *c, struct store_jobs *jobs,
                                          uint64_t id, struct td_arena *arena,
                                          char text[NODE_PROVER_TEXT_BYTES]);
 
 /* Throw a fetched proof away.  Returns TD_E_NOTFOUND, or the store's error; `why` may be `text`. */
-TD_MUST_CHECK enum td_error prover_reject(struct prover_command *c, struct store_jobs *jobs,
+TD_MUST_CHECK enum td_error prover_reject(struct node_worker *c, struct store_jobs *jobs,
                                           const struct store_job *job, const char *why,
                                           char text[NODE_PROVER_TEXT_BYTES]);
 
 /* prover_fetch, and the proof shows what `claim` says; or it is rejected. */
-TD_MUST_CHECK enum td_error prover_take(struct td_bytes *proof, struct prover_command *c,
+TD_MUST_CHECK enum td_error prover_take(struct td_bytes *proof, struct node_worker *c,
                                         struct store_jobs *jobs, uint64_t id,
                                         const struct node_aggregator *a,
                                         const struct node_job *claim, struct td_arena *arena,
                                         char text[NODE_PROVER_TEXT_BYTES]);
 
 /* So many failures end a job. */
-uint32_t prover_failures_max(const struct prover_command *c);
+uint32_t prover_failures_max(const struct node_worker *c);
 
-int prover_get(struct prover_command *c);
+/* Verify the proof of job `id` and write it to a new file. */
+int prover_get(struct node_worker *c, uint64_t id, const char *path);

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/host/mem.h"
+#include "node/codes.h"
 #include "node/exit_codes.h"
 #include "node/worker/prover_batch.h"
 #include "node/worker/prover_device.h"
@@ -56,7 +57,7 @@ struct worker {
     char name[STORE_JOB_TEXT_BYTES];
     struct store_device device;
     bool reported; /* the store has it */
-    struct prover_command *c;
+    struct node_worker *c;
     struct store_jobs *jobs, *heartbeats; /* a connection for each thread */
     struct store_job job;
     uint32_t failures_max;
@@ -78,9 +79,12 @@ static uint64_t monotonic_ms(void)
 static bool try_again(struct worker *w, enum td_error err, const struct store_error *error)
 {
     if (err == TD_E_BUSY && !w->cut_off)
-        fprintf(w->c->err, "%s\ntrying again until it answers\n", error->text);
+        prover_warn(w->c, NODE_T_JOBS_AWAY, "the job store is away; trying again until it answers",
+                    0, error->text);
     if (err != TD_E_BUSY && w->cut_off)
-        fputs("the job store answers again\n", w->c->err);
+        td_log_put(w->c->config.log, &(struct td_log_event){.level = TD_LOG_INFO,
+                                                            .mod = "prover",
+                                                            .msg = "the job store answers again"});
     w->cut_off = err == TD_E_BUSY;
     if (w->cut_off && !told_to_stop)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
@@ -90,8 +94,10 @@ static bool try_again(struct worker *w, enum td_error err, const struct store_er
 static bool go_on(void *self, enum node_prover_step step, uint32_t part, uint32_t parts)
 {
     struct worker *w = self;
+    const struct node_prover_watch *shown = &w->c->config.progress;
     atomic_store(&w->last_sign_ms, monotonic_ms());
-    return (w->crew->count > 1 || prover_progress(w->c, step, part, parts)) &&
+    return (w->crew->count > 1 || shown->step == NULL ||
+            shown->step(shown->self, step, part, parts)) &&
            !atomic_load(&w->lost) && !told_to_stop;
 }
 
@@ -212,8 +218,10 @@ static enum td_error give_back(struct worker *w, enum td_error err, const char *
                                                    : STORE_FAULT_OTHER;
     if (told_to_stop)
         text = "its worker was stopped";
-    fprintf(w->c->err, "job %" PRIu64 ", attempt %" PRIu32 ": %s\n", w->job.id, w->job.attempt,
-            text);
+    char why[NODE_PROVER_TEXT_BYTES + 64u];
+    snprintf(why, sizeof why, "job %" PRIu64 ", attempt %" PRIu32 ": %s", w->job.id, w->job.attempt,
+             text);
+    prover_warn(w->c, NODE_T_JOB_RETURNED, "a job was given back", w->job.id, why);
     do
         err = store_jobs_return(w->jobs, w->job.id, w->job.attempt, fault, text, w->failures_max,
                                 prover_now_ms(), error);
@@ -226,17 +234,16 @@ static void say_done(struct worker *w, const struct node_proof *proof)
     struct prover_outlook o;
     struct store_error error;
     enum td_error err = prover_outlook_get(&o, w->jobs, prover_now_ms(), &error);
-    flockfile(w->c->out);
-    fprintf(w->c->out, "job %" PRIu64 " done: %" PRIu64 " cycles, %zu KiB; ", w->job.id,
-            proof->cycles, proof->len >> 10);
-    if (err == TD_OK) {
+    char queue[STORE_JOB_TEXT_BYTES + 80u] = "";
+    FILE *text = err == TD_OK ? fmemopen(queue, sizeof queue - 1u, "w") : NULL;
+    if (text != NULL) {
         o.workers++; /* this one goes on */
-        prover_outlook_print(w->c->out, &o);
-    } else {
-        fputs(error.text, w->c->out);
+        prover_outlook_print(text, &o);
+        fclose(text);
     }
-    fputc('\n', w->c->out);
-    funlockfile(w->c->out);
+    prover_tell(w->c, w->c->config.out, "job done",
+                "job %" PRIu64 " done: %" PRIu64 " cycles, %zu KiB; %s", w->job.id, proof->cycles,
+                proof->len >> 10, err == TD_OK ? queue : error.text);
     prover_outlook_free(&o);
 }
 
@@ -264,9 +271,16 @@ static void report(struct worker *w, struct gpu_counts more)
     w->reported = store_jobs_report(w->jobs, w->name, &w->device, prover_now_ms(), &error) == TD_OK;
 }
 
+static void show_job(const struct worker *w, uint64_t id)
+{
+    const struct node_worker_config *config = &w->c->config;
+    if (w->crew->count == 1 && config->job != NULL)
+        config->job(config->progress.self, id);
+}
+
 static enum td_error work_on(struct worker *w, struct store_error *error)
 {
-    struct prover_command *c = w->c;
+    struct node_worker *c = w->c;
     struct node_proof proof = {0};
     struct keeper keeper;
     struct td_arena arena;
@@ -289,8 +303,7 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
         }
         td_mem_arena_free(&arena);
     }
-    if (c->drawn)
-        fputs("\r\033[K", c->err);
+    show_job(w, 0);
     if (atomic_load(&w->lost))
         err = TD_E_NOTFOUND;
     else
@@ -299,9 +312,8 @@ static enum td_error work_on(struct worker *w, struct store_error *error)
     if (c->has_gpu)
         report(w, proof.gpu.counts);
     if (err == TD_E_NOTFOUND)
-        fprintf(c->err, "job %" PRIu64 ": its lease ran out, or it is no longer wanted\n",
-                w->job.id);
-    fflush(c->out);
+        prover_warn(c, NODE_T_JOB_LOST, "a job was lost", w->job.id,
+                    "its lease ran out, or it is no longer wanted");
     node_proof_free(&proof);
     return err;
 }
@@ -314,7 +326,7 @@ static void catch_signals(void)
     sigaction(SIGTERM, &action, NULL);
 }
 
-static bool wants_successor(const struct prover_command *c)
+static bool wants_successor(const struct node_worker *c)
 {
     return c->gpu.lost && c->replaceable_ns != 0 && prover_now_ns() >= c->replaceable_ns;
 }
@@ -329,14 +341,13 @@ static bool is_needed(const struct worker *w)
 static void count_idle(struct worker *w)
 {
     if (++w->crew->idle == w->crew->count && !told_to_stop && !wants_successor(w->c))
-        fputs("waiting for a job; Ctrl-C ends\n", w->c->out);
-    fflush(w->c->out);
+        prover_tell(w->c, w->c->config.out, "idle", "waiting for a job; Ctrl-C ends");
 }
 
 static void *work(void *self)
 {
     struct worker *w = self;
-    struct prover_command *c = w->c;
+    struct node_worker *c = w->c;
     struct store_error error;
     enum td_error err = TD_OK;
     bool idle = false;
@@ -350,10 +361,7 @@ static void *work(void *self)
                                    &w->job, &error);
         while (try_again(w, err, &error));
         if (err == TD_OK) {
-            if (w->crew->count == 1) {
-                c->begun_ns = prover_now_ns();
-                c->job = w->job.id;
-            }
+            show_job(w, w->job.id);
             w->crew->idle -= idle;
             idle = false;
             err = work_on(w, &error);
@@ -379,14 +387,14 @@ static void *work(void *self)
 /* Name, device and connections; an exit code. */
 static int equip(struct worker *w)
 {
-    struct prover_command *c = w->c;
+    struct node_worker *c = w->c;
     char host[64] = "?", number[16] = "";
 
     gethostname(host, sizeof host - 1);
     if (w->crew->count > 1)
         snprintf(number, sizeof number, ".%" PRIu32, w->index);
-    if (c->worker != NULL)
-        snprintf(w->name, sizeof w->name, "%.120s%s", c->worker, number);
+    if (c->config.name != NULL)
+        snprintf(w->name, sizeof w->name, "%.120s%s", c->config.name, number);
     else
         snprintf(w->name, sizeof w->name, "%s, process %ld%s", host, (long)getpid(), number);
     if (c->has_gpu) {
@@ -400,17 +408,17 @@ static int equip(struct worker *w)
 /* The first on this thread. */
 static int work_together(struct worker *workers, uint32_t count)
 {
-    struct prover_command *c = workers[0].c;
+    struct node_worker *c = workers[0].c;
     uint32_t started = 1;
     int code = NODE_EXIT_OK;
 
+    c->serving = true;
     catch_signals();
     while (started < count &&
            pthread_create(&workers[started].thread, NULL, work, &workers[started]) == 0)
         started++;
     if (started < count) {
-        code = node_cli_fail(&c->cli, c->err, NODE_EXIT_PROVER,
-                             "no thread for a worker; lower prover.in_flight");
+        code = prover_fail(c, NODE_EXIT_PROVER, "no thread for a worker; lower prover.in_flight");
         told_to_stop = true;
     }
     work(&workers[0]);
@@ -422,12 +430,9 @@ static int work_together(struct worker *workers, uint32_t count)
     return told_to_stop ? code : PROVER_WORK_AGAIN;
 }
 
-int prover_work(struct prover_command *c)
+int prover_work(struct node_worker *c)
 {
-    uint64_t lease_s = LEASE_SECONDS;
-    if (c->lease != NULL && !node_cli_number(&lease_s, c->lease, 1, 86400))
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                             "--lease is 1 .. 86400 seconds, not \"%.20s\"", c->lease);
+    uint64_t lease_s = c->config.lease_s != 0 ? c->config.lease_s : LEASE_SECONDS;
     int code = prover_load(c);
     if (code != NODE_EXIT_OK)
         return code;

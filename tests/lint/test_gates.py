@@ -35,6 +35,8 @@ CLEAN = {
     "prover/prove.c": '#include "executor/rv32/decode.h"\n#include "executor/witness.h"\n',
     "node/main.c": '#include "consensus/votes.h"\n#include "storage/blocks.h"\n#include "td_version.h"\n'
                    '#include "testnet/testnet.h"\n#include "sim/sim.h"\n',
+    "node/meson.build": "foreach folder : [\n  'json', 'state',\n  'chain',\n  'cli',\n]\n",
+    "node/cli/db.c": '#include "node/chain/chain.h"\n#include "node/cli/db_internal.h"\n#include "node/codes.h"\n',
     "testnet/up.c": '#include "node/exit_codes.h"\n',
     "tests/consensus/test_votes.c":
         '#include <criterion/criterion.h>\n#include <sqlite3.h>\n\n#include "consensus/votes.h"\n#include'
@@ -73,6 +75,13 @@ PLANTED = {
     "core_includes_tests": ("layers", "consensus/bad.c", '#include "sim/sim.h"\n'),
     "node_includes_sim_inside": ("layers", "node/bad.c", '#include "sim/network.h"\n'),
     "node_includes_testnet_inside": ("layers", "node/bad.c", '#include "testnet/network.h"\n'),
+    "node_folder_includes_upward": ("layers", "node/chain/bad.c", '#include "node/cli/db.h"\n'),
+    "node_folder_includes_upward_in_angles": ("layers", "node/chain/bad.c", "#include <node/cli/db.h>\n"),
+    "node_folder_includes_sideways": ("layers", "node/json/bad.c", '#include "node/state/ledger.h"\n'),
+    "node_folder_without_a_layer": ("layers", "node/extra/bad.c", '#include "node/codes.h"\n'),
+    "node_internal_header_crosses": ("layers", "node/cli/bad.c", '#include "node/chain/chain_internal.h"\n'),
+    "node_top_header_includes_a_folder": ("layers", "node/bad.h", '#include "node/json/json.h"\n'),
+    "node_folder_includes_testnet": ("layers", "node/cli/bad.c", '#include "testnet/testnet.h"\n'),
     "event2_outside_p2p": ("layers", "storage/bad.c", "#include <event2/event.h>\n"),
     "sqlite_outside_storage": ("layers", "node/bad.c", "#include <sqlite3.h>\n"),
     "libpq_outside_storage": ("layers", "prover/bad.c", "#include <libpq-fe.h>\n"),

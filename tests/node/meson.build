@@ -107,6 +107,10 @@ test('node-running', find_program('python3'), args: [files('test_running.py'), t
 test('node-operations', find_program('python3'), args: [files('test_operations.py'), tandem],
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
+test('node-daemons',
+  executable('test_node_daemons', 'test_daemons.c', 'genesis_of.c', dependencies: [node_settle, criterion],
+    c_args: guest_images.has_key('hello-guest') ? ['-DTD_GUEST="' + guest_images['hello-guest'].full_path() + '"'] : []),
+  suite: ['unit', 'node'], timeout: 120, env: test_env, depends: chain_images)
 test('node-top', executable('test_node_top', 'test_top.c', dependencies: [node_cli, criterion]),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 test('node-exec',

@@ -25,6 +25,11 @@ MAY = {
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
 
+# Inside node/, low to high: a folder includes only folders of earlier rows.  The order is that of node/meson.build.
+NODE_ORDER = re.compile(r"^foreach folder : \[\n(.*?)^\]", re.M | re.S)
+# Headers alone, and so without a line in the build.
+NODE_LOWEST = {"ports"}
+
 # Pattern of the header, who may include it. Tests may include any.
 LIBRARIES = [
     (re.compile(r"event2?/|event\.h$|evhttp\.h$"), {"p2p", "node", "testnet"}),
@@ -69,6 +74,30 @@ def module_of(path):
     return parts[1] if parts[0] == "tests" and len(parts) > 2 else parts[0]
 
 
+def node_layers(tree):
+    """Folder of node/ to its row."""
+    order = NODE_ORDER.search(tree.text("node/meson.build"))
+    rows = order[1].splitlines() if order else []
+    layers = {folder: row for row, line in enumerate(rows) for folder in re.findall(r"'(\w+)'", line)}
+    return {**dict.fromkeys(NODE_LOWEST, 0), **layers}
+
+
+def _node_fault(path, header, layers):
+    """Files directly in node/ are main.c, above all folders, and headers of codes, below all."""
+    own, other = path.split("/")[1:-1], (header or "").split("/")[1:-1]
+    if not path.startswith("node/") or path == "node/main.c" or header is None:
+        return None
+    if own and own[0] not in layers:
+        return f"node/{own[0]} has no layer in node/meson.build"
+    if header.startswith(("testnet/", "sim/")):
+        return f'"{header}": of node, only main.c links it'
+    if not header.startswith("node/") or not other or own[:1] == other[:1]:
+        return None
+    if not own or layers.get(other[0], len(layers)) >= layers[own[0]]:
+        return f'node/{own[0] if own else ""} must not include node/{other[0]}, which is not below it ("{header}")'
+    return f'"{header}" is internal to node/{other[0]}' if header.endswith("_internal.h") else None
+
+
 def _library_fault(unit, path, header):
     for pattern, owners in LIBRARIES:
         if pattern.match(header):
@@ -106,6 +135,7 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
 
 def check(tree):
     faults = []
+    layers = node_layers(tree)
     for path in tree.c_files():
         unit = unit_of(path)
         text = without_comments(tree.text(path))
@@ -114,7 +144,7 @@ def check(tree):
                 faults.append(f"{path}:1: C outside every module of the layer table")
             continue
         for match in INCLUDE.finditer(text):
-            fault = _include_fault(path, unit, *match.groups())
+            fault = _include_fault(path, unit, *match.groups()) or _node_fault(path, match[2] or match[3], layers)
             if fault:
                 faults.append(f"{path}:{line_of(text, match.start())}: {fault}")
     return faults

@@ -1,4 +1,4 @@
-#include "node/cli/prover_old.h"
+#include "node/worker/prover_old.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -62,14 +62,14 @@ static void expect_execution(struct expected *out, const struct prv_legacy *lega
         expect_statement(out, &statement);
 }
 
-static int expect_image(struct expected *out, struct prover_command *c,
+static int expect_image(struct expected *out, struct node_worker *c,
                         const struct prv_legacy *legacy, struct td_bytes input,
                         struct td_bytes proof)
 {
     char text[NODE_PROVER_TEXT_BYTES];
     struct rv32_program image;
     size_t len;
-    uint8_t *elf = node_image_read(c->err, "prover get", c->elf_path, NULL, &len);
+    uint8_t *elf = node_image_read(c->config.err, "prover get", c->config.elf_path, NULL, &len);
     if (elf == NULL)
         return NODE_EXIT_NO_INPUT;
     out->known = rv32_program_decode(&image, td_bytes_of(elf, len)) == RV32_LOADED &&
@@ -79,7 +79,7 @@ static int expect_image(struct expected *out, struct prover_command *c,
     return NODE_EXIT_OK;
 }
 
-static int expect(struct expected *out, struct prover_command *c, const struct prv_legacy *legacy,
+static int expect(struct expected *out, struct node_worker *c, const struct prv_legacy *legacy,
                   uint32_t kind, struct td_bytes input, struct td_bytes proof)
 {
     struct td_bytes body;
@@ -90,14 +90,14 @@ static int expect(struct expected *out, struct prover_command *c, const struct p
                TD_OK) {
         if (memcmp(input.ptr, &legacy->keys[PRV_LEGACY_EXECUTION].id, PROVER_JOB_ID_BYTES) == 0)
             expect_execution(out, legacy, body);
-        else if (c->elf_path != NULL)
+        else if (c->config.elf_path != NULL)
             code = expect_image(out, c, legacy, body, proof);
         out->known = out->known && memcmp(input.ptr, &out->key.id, PROVER_JOB_ID_BYTES) == 0;
     }
     return code;
 }
 
-int prover_verify_old_job(enum prv_verdict *verdict, struct prover_command *c,
+int prover_verify_old_job(enum prv_verdict *verdict, struct node_worker *c,
                           const struct store_job *job, struct td_bytes input, struct td_bytes proof)
 {
     uint32_t claimed[PRV_LEGACY_OUTPUT_WORDS];
@@ -107,15 +107,13 @@ int prover_verify_old_job(enum prv_verdict *verdict, struct prover_command *c,
     if (!prv_legacy_output(claimed, proof))
         return NODE_EXIT_OK;
     if (prv_legacy_open(&legacy) != TD_OK)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_INTERNAL,
-                             "the machines of release 0.1 cannot be loaded");
+        return prover_fail(c, NODE_EXIT_INTERNAL, "the machines of release 0.1 cannot be loaded");
     int code = expect(&expected, c, &legacy, job->kind, input, proof);
     if (code == NODE_EXIT_OK && !expected.known)
-        code =
-            node_cli_fail(&c->cli, c->err, NODE_EXIT_CONFIG,
-                          "job %" PRIu64 " of release 0.1 is for another program; name its image "
-                          "with --elf",
-                          job->id);
+        code = prover_fail(c, NODE_EXIT_CONFIG,
+                           "job %" PRIu64 " of release 0.1 is for another program; name its image "
+                           "with --elf",
+                           job->id);
     if (code == NODE_EXIT_OK)
         *verdict = memcmp(claimed, expected.output, sizeof claimed) == 0
                        ? prv_legacy_verify(&expected.key, proof)

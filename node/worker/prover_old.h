@@ -5,9 +5,9 @@
  *     2, 3, 4  W 9 | children 1 | chain 8 | 9 points of 8 | 8 roles         join, last, final */
 #pragma once
 
-#include "node/cli/prover_internal.h"
+#include "node/worker/worker.h"
 
 /* Does the proof show what the job asked for?  An exit code; after 0, *verdict says. */
-int prover_verify_old_job(enum prv_verdict *verdict, struct prover_command *c,
+int prover_verify_old_job(enum prv_verdict *verdict, struct node_worker *c,
                           const struct store_job *job, struct td_bytes input,
                           struct td_bytes proof);
