@@ -5,29 +5,19 @@
  * at the bandwidth of their link.  Proposal to finality is measured at every live node. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "node/exit_codes.h"
 #include "sim/run.h"
+#include "sim/wan_table.h"
 
-#define REGIONS_MAX 16u
-#define NAME_MAX 32u
 #define WITHIN_REGION_NS (500 * 1000)
 #define FSYNC_NS (500 * 1000)
 #define EXEC_NS (2 * SIM_MS)
 #define MINUTES_DEFAULT 2
 #define WARM_UP_BLOCKS 5u
 #define STALL_NS (10 * SIM_SEC)
-
-struct table {
-    char name[REGIONS_MAX][NAME_MAX];
-    uint32_t count;
-    int64_t one_way_ns[REGIONS_MAX][REGIONS_MAX];
-    uint64_t bandwidth_bps[REGIONS_MAX][REGIONS_MAX];
-    uint64_t best_bps;
-};
 
 struct samples {
     int64_t *ns; /* owned */
@@ -39,93 +29,6 @@ struct wan {
     struct samples gap;     /* per block, at the first node */
     bool dead[SIM_NODES_MAX];
 };
-
-static uint32_t region_of(struct table *t, const char *name)
-{
-    for (uint32_t i = 0; i < t->count; i++)
-        if (strcmp(t->name[i], name) == 0)
-            return i;
-    size_t len = strlen(name);
-    if (t->count == REGIONS_MAX || len == 0 || len >= NAME_MAX)
-        return REGIONS_MAX;
-    memcpy(t->name[t->count], name, len + 1);
-    return t->count++;
-}
-
-/* "103.4" ms round trip to ns one way, in integers. */
-static bool parse_rtt(const char *text, int64_t *one_way_ns)
-{
-    int64_t whole = 0, part = 0, scale = 1000000;
-    const char *p = text;
-    if (*p < '0' || *p > '9')
-        return false;
-    for (; *p >= '0' && *p <= '9' && whole < 1000000; p++)
-        whole = whole * 10 + (*p - '0');
-    if (*p == '.')
-        for (p++; *p >= '0' && *p <= '9' && scale >= 10; p++) {
-            scale /= 10;
-            part += (*p - '0') * scale;
-        }
-    *one_way_ns = (whole * 1000000 + part) / 2;
-    return *p == '\0';
-}
-
-/* One line; false when it cannot be read. */
-static bool parse_line(struct table *t, char *line)
-{
-    char *field[4] = {line, NULL, NULL, NULL};
-    for (uint32_t i = 1; i < 4; i++) {
-        field[i] = strchr(field[i - 1], ',');
-        if (field[i] == NULL)
-            return false;
-        *field[i]++ = '\0';
-    }
-    uint32_t from = region_of(t, field[0]), to = region_of(t, field[1]);
-    char *end = NULL;
-    unsigned long long bps = strtoull(field[3], &end, 10);
-    if (from == REGIONS_MAX || to == REGIONS_MAX || end == field[3] || *end != '\0' || bps == 0)
-        return false;
-    t->bandwidth_bps[from][to] = bps;
-    t->best_bps = bps > t->best_bps ? bps : t->best_bps;
-    return parse_rtt(field[2], &t->one_way_ns[from][to]);
-}
-
-static bool complete(const struct table *t, const struct sim_options *o)
-{
-    for (uint32_t a = 0; a < t->count; a++)
-        for (uint32_t b = 0; b < t->count; b++)
-            if (a != b && t->bandwidth_bps[a][b] == 0) {
-                fprintf(stderr, "%s: %s has no line from %s to %s\n", o->program, o->wan_file,
-                        t->name[a], t->name[b]);
-                return false;
-            }
-    return t->count > 0;
-}
-
-static int table_read(struct table *t, const struct sim_options *o)
-{
-    char line[256];
-    memset(t, 0, sizeof *t);
-    FILE *f = fopen(o->wan_file, "r");
-    if (f == NULL) {
-        fprintf(stderr, "%s: cannot open %s\nIt wants lines of from,to,rtt_ms,bandwidth_bps.\n",
-                o->program, o->wan_file);
-        return NODE_EXIT_NO_INPUT;
-    }
-    for (uint32_t number = 1; fgets(line, sizeof line, f) != NULL; number++) {
-        line[strcspn(line, "\r\n")] = '\0';
-        if (line[0] == '#' || line[0] == '\0' || strncmp(line, "from,", 5) == 0)
-            continue;
-        if (!parse_line(t, line)) {
-            fprintf(stderr, "%s: %s:%u is not from,to,rtt_ms,bandwidth_bps\n", o->program,
-                    o->wan_file, number);
-            fclose(f);
-            return NODE_EXIT_CONFIG;
-        }
-    }
-    fclose(f);
-    return complete(t, o) ? NODE_EXIT_OK : NODE_EXIT_CONFIG;
-}
 
 static void sample(struct samples *s, int64_t ns)
 {
@@ -167,7 +70,8 @@ static double at(const struct samples *s, uint32_t permille)
     return (double)s->ns[i < s->count ? i : s->count - 1] / 1e6;
 }
 
-static struct sim_world *build(const struct sim_options *o, const struct table *t, struct wan *wan)
+static struct sim_world *build(const struct sim_options *o, const struct sim_wan_table *t,
+                               struct wan *wan)
 {
     struct sim_config cfg = o->cfg;
     cfg.quiet = true;
@@ -239,7 +143,7 @@ static uint32_t print_stalls(const struct sim_world *w, const struct wan *wan, b
 }
 
 static void report_text(const struct sim_options *o, struct sim_world *w, const struct wan *wan,
-                        const struct table *t, double wall_s)
+                        const struct sim_wan_table *t, double wall_s)
 {
     printf("%u validators in %u regions (%s), %u dead, block interval %" PRId64
            " ms, %.1f min of virtual time, seed %" PRIu64 "\n",
@@ -261,7 +165,7 @@ static void report_text(const struct sim_options *o, struct sim_world *w, const 
 }
 
 static void report_json(const struct sim_options *o, struct sim_world *w, const struct wan *wan,
-                        const struct table *t, double wall_s)
+                        const struct sim_wan_table *t, double wall_s)
 {
     printf("{\"validators\":%u,\"regions\":%u,\"dead\":%u,\"block_interval_ms\":%" PRId64
            ",\"seed\":%" PRIu64 ",\"virtual_seconds\":%.1f,\"blocks\":%" PRIu64
@@ -281,9 +185,9 @@ static void report_json(const struct sim_options *o, struct sim_world *w, const 
 int sim_wan(const struct sim_options *options)
 {
     struct sim_options o = *options;
-    static struct table t;
+    static struct sim_wan_table t;
     struct wan wan = {.latency = {0}};
-    int code = table_read(&t, &o);
+    int code = sim_wan_table_load(&t, stderr, o.program, o.wan_file);
     if (code != NODE_EXIT_OK)
         return code;
     if (o.cfg.duration_ns == 0)

@@ -10,6 +10,7 @@ set -u
 has_command() { command -v "$1" >/dev/null 2>&1; }
 has_library() { has_command pkg-config && pkg-config --exists "$1"; }
 has_libc() { echo '#include <stdio.h>' | cc -E -x c - >/dev/null 2>&1; }
+has_header() { echo "#include <$1>" | cc -E -x c - >/dev/null 2>&1; }
 has_postgres() { has_command initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
 has_sanitizers() {
     has_command clang && echo 'int main(void){return 0;}' |
@@ -28,6 +29,7 @@ pkg-config|has_command pkg-config
 libcriterion-dev|has_library criterion
 libsecp256k1-dev|has_library libsecp256k1
 libsodium-dev|has_library libsodium
+libunistring-dev|has_header uninorm.h
 libjansson-dev|has_library jansson
 libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3

@@ -9,8 +9,8 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
-#include "node/cli/guard_file.h"
 #include "node/exit_codes.h"
+#include "node/home/guard_file.h"
 #include "node/home/home.h"
 
 /* ---- what forbids what */

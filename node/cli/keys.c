@@ -1,14 +1,10 @@
 #include "node/cli/keys.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "base/host/secp.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
@@ -20,87 +16,6 @@ struct flags {
     const char *password_file, *source_password_file;
     bool no_guard, new_guard, light, unsafe_raw;
 };
-
-/* ---- writing a key, and its guard */
-
-static int write_key(const struct node_cli *cli, FILE *err, const char *path,
-                     const uint8_t secret[NODE_SECRET_BYTES], const struct td_addr *addr,
-                     const struct node_password *password, bool light)
-{
-    char json[NODE_KEYSTORE_BYTES_MAX];
-    size_t len = 0;
-    struct node_keystore_error why;
-    if (node_keystore_encode(json, &len, secret, addr, td_bytes_of(password->text, password->len),
-                             light ? NODE_SCRYPT_LOG_N_LIGHT : NODE_SCRYPT_LOG_N) != TD_OK)
-        return node_cli_fail(cli, err, NODE_EXIT_IO,
-                             "no memory to encrypt the key (256 MiB); --light needs 4");
-    enum td_error e = node_keystore_write(path, json, len, &why);
-    if (e == TD_E_EXISTS)
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
-                             "%s is there already and stays as it is\nName another: tandem %s NAME",
-                             path, cli->spec->command);
-    return e == TD_OK ? NODE_EXIT_OK
-                      : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
-}
-
-/* Where the guard goes must be free before a key is made for it. */
-static int check_guard_free(const struct node_cli *cli, FILE *err, const char *path)
-{
-    struct stat st;
-    if (stat(path, &st) != 0 && errno == ENOENT)
-        return NODE_EXIT_OK;
-    return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
-                         "there is a sign guard at %s, of this home's validator key\n"
-                         "A home has one signing key; for a key that does not sign: --no-guard",
-                         path);
-}
-
-static int guard_genesis(const struct node_cli *cli, FILE *err, struct td_hash *genesis)
-{
-    struct node_genesis *g = calloc(1, sizeof *g);
-    TD_ASSERT(g != NULL);
-    int code = node_home_genesis(cli, err, g);
-    if (code == NODE_EXIT_OK) {
-        *genesis = g->genesis_hash;
-        node_genesis_free(g);
-    } else {
-        fprintf(err, "Without it no sign guard can be made; a key alone: --no-guard\n");
-    }
-    free(g);
-    return code;
-}
-
-/* Encrypt and write the key and, unless `guard` is NULL, the guard at that path.  A key whose guard
- * could not be made is taken back: nobody has seen it. */
-static int create(const struct node_cli *cli, FILE *err, const struct flags *f, const char *name,
-                  const struct td_secp_key *key, const struct td_addr *addr, const char *guard,
-                  const struct node_password *password)
-{
-    char path[NODE_PATH_BYTES];
-    struct td_hash genesis;
-    struct store_error why;
-    int code = NODE_EXIT_OK;
-    if (guard != NULL) {
-        code = check_guard_free(cli, err, guard);
-        if (code == NODE_EXIT_OK)
-            code = guard_genesis(cli, err, &genesis);
-        if (code != NODE_EXIT_OK)
-            return code;
-    }
-    node_cli_home_path(path, cli, "keys");
-    code = node_home_folder(cli, err, path, NULL);
-    node_home_key_path(path, cli, name);
-    if (code == NODE_EXIT_OK)
-        code = write_key(cli, err, path, key->secret, addr, password, f->light);
-    if (code != NODE_EXIT_OK || guard == NULL)
-        return code;
-    enum td_error e = node_home_guard_new(guard, addr, &genesis, &why);
-    if (e == TD_OK)
-        return NODE_EXIT_OK;
-    unlink(path);
-    return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s\nThe key was not kept", guard,
-                         why.text);
-}
 
 static void print_made(FILE *out, const struct node_cli *cli, const char *name,
                        const struct td_addr *addr, const struct td_pubkey *pub, const char *guard)
@@ -127,26 +42,23 @@ static int check_name(const struct node_cli *cli, FILE *err, const char *name)
                          "\"%.64s\" is no name of a key: letters, digits, - _ .", name);
 }
 
-/* The common end of new and import.  Takes the key: it is wiped. */
+/* The common end of new and import; secret NULL draws a key. */
 static int finish_key(const struct node_cli *cli, FILE *out, FILE *err, const struct flags *f,
-                      const char *name, struct td_secp *secp, struct td_secp_key *key, bool guarded)
+                      const char *name, const uint8_t *secret, bool guarded)
 {
     char guard[NODE_PATH_BYTES];
-    struct td_secp_pub pub;
-    struct td_pubkey packed;
+    struct td_pubkey pub;
     struct td_addr addr;
     struct node_password password;
-    td_secp_key_pub(secp, &pub, key);
-    td_secp_pub_encode(secp, &packed, &pub);
-    td_secp_pub_addr(secp, &addr, &pub);
+    const struct node_key_request what = {
+        .name = name, .secret = secret, .password = &password, .light = f->light, .guard = guarded};
     node_home_guard_path(guard, cli);
     int code = node_home_password(cli, err, f->password_file, true, &password);
     if (code == NODE_EXIT_OK)
-        code = create(cli, err, f, name, key, &addr, guarded ? guard : NULL, &password);
+        code = node_home_key_create(cli, err, &what, &addr, &pub);
     node_password_wipe(&password);
-    td_secp_key_reset(key);
     if (code == NODE_EXIT_OK)
-        print_made(out, cli, name, &addr, &packed, guarded ? guard : NULL);
+        print_made(out, cli, name, &addr, &pub, guarded ? guard : NULL);
     return code;
 }
 
@@ -184,14 +96,8 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     const char *name = cli.word_count > 0 ? cli.words[0] : DEFAULT_NAME;
     if (code == NODE_EXIT_OK && !cli.help)
         code = check_name(&cli, err, name);
-    if (code == NODE_EXIT_OK && !cli.help) {
-        struct td_secp_key key;
-        struct td_secp *secp = td_secp_new();
-        TD_ASSERT(secp != NULL);
-        td_secp_key_new(secp, &key);
-        code = finish_key(&cli, out, err, &f, name, secp, &key, !f.no_guard);
-        td_secp_free(secp);
-    }
+    if (code == NODE_EXIT_OK && !cli.help)
+        code = finish_key(&cli, out, err, &f, name, NULL, !f.no_guard);
     node_cli_free(&cli);
     return code;
 }
@@ -242,109 +148,26 @@ static int run_list(FILE *out, FILE *err, int argc, char **argv)
 
 /* ---- import */
 
-/* A key as hex, with or without 0x, white space around it. */
-static bool raw_key(uint8_t secret[NODE_SECRET_BYTES], const char *text, size_t len)
+static bool is_stdin(const char *path)
 {
-    size_t got = 0;
-    while (len > 0 && strchr(" \t\r\n", text[len - 1]) != NULL)
-        len--;
-    while (len > 0 && strchr(" \t\r\n", text[0]) != NULL) {
-        text++;
-        len--;
-    }
-    return td_hex_decode(secret, NODE_SECRET_BYTES, &got, TD_HEX_EITHER, text, len) == TD_OK &&
-           got == NODE_SECRET_BYTES;
-}
-
-/* The source: a file of ours to read under the rules of key files, or "-". */
-static int read_source(const struct node_cli *cli, FILE *err, const char *from,
-                       char text[NODE_KEYSTORE_BYTES_MAX], size_t *len)
-{
-    struct node_keystore_error why;
-    if (strcmp(from, "-") == 0) {
-        *len = fread(text, 1, NODE_KEYSTORE_BYTES_MAX, stdin);
-        return ferror(stdin) ? node_cli_fail(cli, err, NODE_EXIT_IO, "cannot read standard input")
-                             : NODE_EXIT_OK;
-    }
-    enum td_error e = node_keystore_read(text, len, &why, from);
-    if (e == TD_OK)
-        return NODE_EXIT_OK;
-    return node_cli_fail(cli, err,
-                         e == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT
-                         : e == TD_E_RANGE  ? NODE_EXIT_KEY_ACCESS
-                         : e == TD_E_LIMIT  ? NODE_EXIT_CONFIG
-                                            : NODE_EXIT_IO,
-                         "%s: %s", from, why.text);
-}
-
-/* *named: the address a keystore gives, else zero. */
-static int source_key(const struct node_cli *cli, FILE *err, const struct flags *f,
-                      const char *from, uint8_t secret[NODE_SECRET_BYTES], struct td_addr *named)
-{
-    char text[NODE_KEYSTORE_BYTES_MAX];
-    size_t len = 0;
-    struct node_keystore_error why;
-    struct node_password password;
-    int code = read_source(cli, err, from, text, &len);
-    size_t lead = 0;
-    while (lead < len && strchr(" \t\r\n", text[lead]) != NULL && text[lead] != '\0')
-        lead++;
-    if (code == NODE_EXIT_OK && (lead == len || text[lead] != '{')) {
-        if (!raw_key(secret, text, len))
-            code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                                 "%s: expected 64 hex digits or a version 3 keystore", from);
-    } else if (code == NODE_EXIT_OK) {
-        code = node_home_password(
-            cli, err, f->source_password_file != NULL ? f->source_password_file : f->password_file,
-            false, &password);
-        if (code == NODE_EXIT_OK &&
-            node_keystore_decode(secret, named, &why, td_bytes_of(text, len),
-                                 td_bytes_of(password.text, password.len)) != TD_OK)
-            code = node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s: %s", from, why.text);
-        node_password_wipe(&password);
-    }
-    td_secret_wipe(text, sizeof text);
-    return code;
-}
-
-/* A keystore's mac covers the ciphertext and not the iv: with one digit of that changed it opens to
- * some other key, and only the address tells. */
-static bool is_named(const struct td_secp *secp, const struct td_secp_key *key,
-                     const struct td_addr *named)
-{
-    struct td_secp_pub pub;
-    struct td_addr addr;
-    td_secp_key_pub(secp, &pub, key);
-    td_secp_pub_addr(secp, &addr, &pub);
-    return td_addr_is_zero(named) || td_addr_eq(&addr, named);
+    return path != NULL && (strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0);
 }
 
 static int import_key(const struct node_cli *cli, FILE *out, FILE *err, const struct flags *f)
 {
     uint8_t secret[NODE_SECRET_BYTES] = {0};
-    struct td_secp_key key;
-    struct td_addr named = {{0}};
+    const char *opens =
+        f->source_password_file != NULL ? f->source_password_file : f->password_file;
     int code = check_name(cli, err, cli->words[0]);
+    if (code == NODE_EXIT_OK && is_stdin(cli->words[1]) &&
+        (is_stdin(opens) || is_stdin(f->password_file)))
+        code = node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "the key and a password cannot both come from standard input");
     if (code == NODE_EXIT_OK)
-        code = source_key(cli, err, f, cli->words[1], secret, &named);
-    if (code != NODE_EXIT_OK)
-        return code;
-    struct td_secp *secp = td_secp_new();
-    TD_ASSERT(secp != NULL);
-    enum td_error e = td_secp_key_init(secp, &key, secret);
+        code = node_home_key_open(cli, err, cli->words[1], opens, secret);
+    if (code == NODE_EXIT_OK)
+        code = finish_key(cli, out, err, f, cli->words[0], secret, f->new_guard);
     td_secret_wipe(secret, sizeof secret);
-    if (e != TD_OK)
-        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "%s: no key of secp256k1: it is 0, or not below the group's order",
-                             cli->words[1]);
-    else if (!is_named(secp, &key, &named)) {
-        td_secp_key_reset(&key);
-        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "%s: the address it names is not its key's: the file is damaged",
-                             cli->words[1]);
-    } else
-        code = finish_key(cli, out, err, f, cli->words[0], secp, &key, f->new_guard);
-    td_secp_free(secp);
     if (code == NODE_EXIT_OK && !f->new_guard)
         fprintf(err, "This key has no sign guard here.  If it has ever signed, bring its history: "
                      "tandem guard import FILE\nIf it never has: tandem guard new\n");
@@ -391,7 +214,11 @@ static int export_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     char text[NODE_KEYSTORE_BYTES_MAX];
     uint8_t secret[NODE_SECRET_BYTES] = {0};
     size_t len = 0;
-    int code = node_home_signer(cli, err, cli->word_count > 0 ? cli->words[0] : NULL, &file);
+    const char *name = cli->word_count > 0 ? cli->words[0] : NULL;
+    char path[NODE_PATH_BYTES];
+    node_home_key_path(path, cli, name != NULL && node_key_name_good(name) ? name : "");
+    node_home_key_look(&file, path); /* exporting does not need the address */
+    int code = file.unnamed ? NODE_EXIT_OK : node_home_signer(cli, err, name, &file);
     if (code != NODE_EXIT_OK)
         return code;
     if (!f->unsafe_raw) {

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/host/text.h"
 #include "node/cli/ask.h"
 #include "node/exit_codes.h"
 
@@ -13,14 +14,21 @@
 #define DEPTH_MAX 4 /* of the names printed; deeper parts are printed as JSON */
 #define LIST_MAX 16 /* lines of a list; --json has all */
 
+/* Strings hold names that others chose, so they are escaped for the terminal. */
+static void print_value(FILE *out, const json_t *v)
+{
+    char *text = json_is_string(v) ? NULL : json_dumps(v, JSON_ENCODE_ANY | JSON_COMPACT);
+    td_text_print(out, td_bytes_of_text(json_is_string(v) ? json_string_value(v)
+                                        : text == NULL    ? "?"
+                                                          : text));
+    free(text);
+}
+
 static void print_scalar(FILE *out, const char *name, const json_t *v)
 {
-    char *text = json_dumps(v, JSON_ENCODE_ANY | JSON_COMPACT);
-    fprintf(out, "%-28s %s\n", name,
-            json_is_string(v) ? json_string_value(v)
-            : text == NULL    ? "?"
-                              : text);
-    free(text);
+    fprintf(out, "%-28s ", name);
+    print_value(out, v);
+    fputc('\n', out);
 }
 
 /* A validator, a peer, a block: "name=n0 stake=1 online=true", without what is not known. */
@@ -28,16 +36,14 @@ static void print_row(FILE *out, const char *name, json_t *row)
 {
     const char *key;
     json_t *value;
+    char shown[41];
     fprintf(out, "%-28s", name);
     json_object_foreach(row, key, value)
     {
-        char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-        if (!json_is_null(value))
-            fprintf(out, " %.40s=%s", key,
-                    json_is_string(value) ? json_string_value(value)
-                    : text == NULL        ? "?"
-                                          : text);
-        free(text);
+        if (json_is_null(value))
+            continue;
+        fprintf(out, " %s=", td_text_printable(shown, sizeof shown, key));
+        print_value(out, value);
     }
     fputc('\n', out);
 }
@@ -63,10 +69,11 @@ static void print_tree(FILE *out, const char *prefix, json_t *object, int depth)
 {
     const char *key;
     json_t *value;
-    char name[128];
+    char name[128], shown[61];
     json_object_foreach(object, key, value)
     {
-        snprintf(name, sizeof name, "%.60s%s%.60s", prefix, prefix[0] == '\0' ? "" : ".", key);
+        snprintf(name, sizeof name, "%.60s%s%.60s", prefix, prefix[0] == '\0' ? "" : ".",
+                 td_text_printable(shown, sizeof shown, key));
         if (json_is_object(value) && depth < DEPTH_MAX)
             print_tree(out, name, value, depth + 1);
         else if (json_is_array(value))

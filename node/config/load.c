@@ -8,10 +8,11 @@
 #include "base/core/assert.h"
 #include "base/host/escape.h"
 #include "base/host/log.h"
+#include "base/host/text.h"
 #include "node/config/options_internal.h"
 #include "node/config/suggest.h"
 
-#define WHY_BYTES 200u
+#define WHY_BYTES 240u
 #define NAME_BYTES 128u /* "section.key", or "TANDEM_SECTION_KEY" */
 
 __attribute__((format(printf, 2, 3))) static enum td_error fail(struct node_config_error *error,
@@ -78,9 +79,12 @@ static bool set_text(struct node_option_value *v, const struct node_option_info 
     char item[NODE_OPTION_TEXT_MAX + 1u];
     if (!o->list)
         return node_option_add_text(v, o, text, why, WHY_BYTES);
+    if (td_text_trim(td_bytes_of_text(text)).len == 0)
+        return true;
     while (*text != '\0') {
         size_t len = strcspn(text, ",");
-        if (len > NODE_OPTION_TEXT_MAX || len == 0 || v->count == NODE_OPTION_ITEMS_MAX) {
+        if (len > NODE_OPTION_TEXT_MAX || td_text_trim(td_bytes_of(text, len)).len == 0 ||
+            v->count == NODE_OPTION_ITEMS_MAX) {
             node_option_expected(why, WHY_BYTES, o);
             return false;
         }
@@ -106,6 +110,11 @@ static bool add_toml(struct node_option_value *v, const struct node_option_info 
                                                                 : NODE_TOML_STRING;
     if (t->type != want) {
         node_option_expected(why, WHY_BYTES, o);
+        size_t len = strlen(why);
+        snprintf(why + len, WHY_BYTES - len, "; found %s%s", node_toml_type_text(t->type),
+                 want == NODE_TOML_STRING      ? ": write it in quotes"
+                 : t->type == NODE_TOML_STRING ? ": leave out the quotes"
+                                               : "");
         return false;
     }
     if (want == NODE_TOML_STRING)
@@ -175,6 +184,16 @@ static enum td_error check_tables(struct node_config_error *error, const char *f
     char near[NAME_BYTES + 24u];
     for (uint32_t i = 0; i < toml->table_count; i++) {
         const struct node_toml_table *t = &toml->tables[i];
+        const char *dot = strrchr(t->name, '.');
+        if (dot != NULL && find(dot + 1, section_of) < NODE_OPTIONS_COUNT)
+            return fail(
+                error,
+                "%s:%u:1: unknown section [%s]\nA dotted key belongs to the [section] above "
+                "it: move it to the top of the file, or into [%s]",
+                file, t->line, t->name, dot + 1);
+        if (dot != NULL && find(t->name, dotted) < NODE_OPTIONS_COUNT)
+            return fail(error, "%s:%u:1: %s is an option and takes a value, not a table", file,
+                        t->line, t->name);
         if (find(t->name, section_of) == NODE_OPTIONS_COUNT)
             return fail(error, "%s:%u:1: unknown section [%s]%s", file, t->line, t->name,
                         suggestion(near, t->name, section_of));
@@ -234,37 +253,86 @@ static enum td_error apply_text(struct node_config *c, struct node_config_error 
                                 size_t option, const char *name, const char *text,
                                 enum node_option_origin origin)
 {
-    char why[WHY_BYTES];
+    char why[WHY_BYTES], shown[160];
     struct node_option_value v = {0};
     if (!set_text(&v, node_option_info((enum node_option)option), text, why)) {
         node_option_clear(&v);
-        return fail(error, "%s: \"%.60s\": expected %s", name, text, why);
+        return fail(error, "%s: \"%s\": expected %s", name,
+                    td_text_printable(shown, sizeof shown, text), why);
     }
     replace(&c->values[option], &v, origin);
     return TD_OK;
 }
 
+/* The value of a TANDEM_… variable that is not the command line's, and its name; else NULL. */
+static const char *our_variable(char name[NAME_BYTES], const char *entry)
+{
+    const char *equals = strchr(entry, '=');
+    if (equals == NULL || strncmp(entry, "TANDEM_", 7) != 0)
+        return NULL;
+    snprintf(name, NAME_BYTES, "%.*s", (int)(equals - entry), entry);
+    bool other = strcmp(name, "TANDEM_HOME") == 0 || strcmp(name, "TANDEM_CONFIG") == 0 ||
+                 strcmp(name, "TANDEM_TESTNET") == 0;
+    return other ? NULL : equals + 1;
+}
+
+/* Kubernetes describes a service "tandem-x" by TANDEM_X_PORT=tcp://…, TANDEM_X_PORT_80_TCP… and
+ * TANDEM_X_SERVICE_…. */
+static bool describes_service(const char *name, const char *text)
+{
+    const char *port = strstr(name, "_PORT");
+    bool link = strncmp(text, "tcp://", 6) == 0 || strncmp(text, "udp://", 6) == 0 ||
+                strncmp(text, "sctp://", 7) == 0;
+    return strstr(name, "_SERVICE_HOST") != NULL || strstr(name, "_SERVICE_PORT") != NULL ||
+           (port != NULL && (link || (port[5] == '_' && isdigit((unsigned char)port[6]))));
+}
+
 enum td_error node_config_environment(struct node_config *c, struct node_config_error *error,
                                       char *const *environment)
 {
-    char name[NAME_BYTES], near[NAME_BYTES + 24u];
+    char name[NAME_BYTES];
     for (size_t i = 0; environment[i] != NULL; i++) {
-        const char *equals = strchr(environment[i], '=');
-        if (equals == NULL || strncmp(environment[i], "TANDEM_", 7) != 0)
+        const char *text = our_variable(name, environment[i]);
+        size_t option = text == NULL ? NODE_OPTIONS_COUNT : find(name, variable);
+        if (option == NODE_OPTIONS_COUNT || describes_service(name, text))
             continue;
-        snprintf(name, sizeof name, "%.*s", (int)(equals - environment[i]), environment[i]);
-        if (strcmp(name, "TANDEM_HOME") == 0 || strcmp(name, "TANDEM_CONFIG") == 0 ||
-            strcmp(name, "TANDEM_TESTNET") == 0)
-            continue;
-        size_t option = find(name, variable);
-        if (option == NODE_OPTIONS_COUNT)
-            return fail(error, "%s: no option has this variable%s", name,
-                        suggestion(near, name, variable));
-        enum td_error err = apply_text(c, error, option, name, equals + 1, NODE_ORIGIN_ENVIRONMENT);
+        enum td_error err = apply_text(c, error, option, name, text, NODE_ORIGIN_ENVIRONMENT);
         if (err != TD_OK)
             return err;
     }
     return TD_OK;
+}
+
+bool node_config_unknown_variables(struct node_config_error *warning, char *const *environment)
+{
+    char name[NAME_BYTES], shown[64], near[NAME_BYTES + 24u];
+    char *text = warning->text;
+    const size_t room = sizeof warning->text - 32u; /* the rest is for "and N more" */
+    size_t len = 0, left_off = 0;
+    /* Possible typing mistakes first: a pod has dozens of service variables. */
+    for (int services = 0; services < 2; services++)
+        for (size_t i = 0; environment[i] != NULL; i++) {
+            const char *value = our_variable(name, environment[i]);
+            if (value == NULL || describes_service(name, value) != (services == 1) ||
+                (services == 0 && find(name, variable) < NODE_OPTIONS_COUNT))
+                continue;
+            size_t option =
+                services ? NODE_OPTIONS_COUNT : node_suggest(name, variable, NODE_OPTIONS_COUNT);
+            near[0] = '\0';
+            if (option < NODE_OPTIONS_COUNT)
+                snprintf(near, sizeof near, " (did you mean %s?)", variable(option));
+            int more = snprintf(text + len, room - len, "%s%s%s",
+                                len == 0 ? "ignored, as no option has this variable: " : ", ",
+                                td_text_printable(shown, sizeof shown, name), near);
+            if ((size_t)more < room - len)
+                len += (size_t)more;
+            else
+                left_off++;
+        }
+    text[len] = '\0';
+    if (left_off > 0)
+        snprintf(text + len, sizeof warning->text - len, " and %zu more", left_off);
+    return len > 0;
 }
 
 enum td_error node_config_flag(struct node_config *c, struct node_config_error *error,

@@ -1,9 +1,12 @@
 #define _POSIX_C_SOURCE 200809L
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/core/assert.h"
+#include "base/host/text.h"
 #include "node/config/options_internal.h"
 
 /* ---- memory: a few kilobytes at start; a node that cannot have them cannot run */
@@ -51,10 +54,11 @@ static bool is_port(const char *text)
     return port >= 1 && port <= 65535 && text[0] != '0';
 }
 
-/* host:port; a host is letters, digits, dots and hyphens, or anything of hex and colons in []. */
+/* host:port; a host is letters, digits and ".-_" (containers' names have underscores), or anything
+ * of hex and colons in []. */
 static bool is_socket(const char *text)
 {
-    static const char names[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-";
+    static const char names[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
     size_t host;
     if (text[0] == '[') {
         host = 1 + strspn(text + 1, "0123456789abcdefABCDEF:.");
@@ -80,29 +84,90 @@ static bool is_host_pattern(const char *text)
     return len > 0 && len <= 253 && name[len] == '\0' && name[0] != '.';
 }
 
-/* id@host:port, id the 64 hex digits of the transport key. */
-static bool is_peer(const char *text)
+/* NULL, or what is wrong with a text that is not host:port. */
+static const char *socket_fault(const char *text)
 {
-    size_t id = strspn(text, "0123456789abcdef");
-    return id == 64 && text[id] == '@' && is_socket(text + id + 1);
+    const char *colon = strrchr(text, ':');
+    if (is_socket(text))
+        return NULL;
+    if (strstr(text, "://") != NULL)
+        return "leave out the scheme (\"tcp://\", \"http://\")";
+    if (colon == NULL || strchr(colon, ']') != NULL)
+        return "the port is missing";
+    if (!is_port(colon + 1))
+        return "the port is not a number from 1 to 65535";
+    if (colon == text)
+        return "the host is missing (0.0.0.0 stands for every interface)";
+    if (text[0] != '[' && strchr(text, ':') != colon)
+        return "an IPv6 address goes in brackets";
+    return "a host name has only letters, digits, dots, hyphens and underscores";
 }
 
-static bool duration(const char *text, int64_t *out)
+/* Whether `text` starts with a transport id, which is rewritten in lower case and without 0x. */
+static bool normalize_id(char *text)
+{
+    if (strncasecmp(text, "0x", 2) == 0)
+        memmove(text, text + 2, strlen(text + 2) + 1u);
+    size_t len = strspn(text, "0123456789abcdefABCDEF");
+    for (size_t i = 0; i < len; i++)
+        text[i] = (char)tolower((unsigned char)text[i]);
+    return len == 64;
+}
+
+/* NULL, or what is wrong with a text that is not id@host:port. */
+static const char *peer_fault(char *text)
+{
+    if (strchr(text, '@') == NULL)
+        return "there is no \"@\"";
+    if (!normalize_id(text) || text[64] != '@')
+        return "the id is not 64 hex digits";
+    return socket_fault(text + 65);
+}
+
+/* One "1.5s" at *text, which moves past it. */
+static bool duration_part(const char **text, int64_t *out)
 {
     static const struct {
         const char *unit;
         int64_t ns;
     } units[] = {{"ms", 1000000},
+                 {"min", INT64_C(60000000000)},
                  {"s", INT64_C(1000000000)},
                  {"m", INT64_C(60000000000)},
                  {"h", INT64_C(3600000000000)}};
-    size_t len = strspn(text, "0123456789");
-    if (len == 0 || len > 12 || (text[0] == '0' && len > 1))
+    const char *at = *text;
+    size_t len = strspn(at, "0123456789");
+    size_t decimals = at[len] == '.' ? strspn(at + len + 1, "0123456789") : 0;
+    if (len == 0 || len > 12 || (at[0] == '0' && len > 1) || decimals > 6)
         return false;
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
-        if (strcmp(text + len, units[i].unit) == 0)
-            return !__builtin_mul_overflow(strtoll(text, NULL, 10), units[i].ns, out);
+    const char *unit = at + len + (decimals > 0 ? decimals + 1u : 0);
+    unit += strspn(unit, " ");
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        if (strncmp(unit, units[i].unit, strlen(units[i].unit)) != 0)
+            continue;
+        int64_t fraction = 0, step = units[i].ns;
+        for (size_t k = 1; k <= decimals; k++) {
+            step /= 10;
+            fraction += (at[len + k] - '0') * step;
+        }
+        *text = unit + strlen(units[i].unit);
+        return !__builtin_mul_overflow(strtoll(at, NULL, 10), units[i].ns, out) &&
+               !__builtin_add_overflow(*out, fraction, out);
+    }
     return false;
+}
+
+/* "250ms", "1.5s", "1m30s". */
+static bool duration(const char *text, int64_t *out)
+{
+    *out = 0;
+    do {
+        int64_t part;
+        if (!duration_part(&text, &part) || __builtin_add_overflow(*out, part, out))
+            return false;
+        text += strspn(text, " ");
+    } while (*text != '\0');
+    return true;
 }
 
 static bool integer(const char *text, int64_t *out)
@@ -165,50 +230,74 @@ bool node_option_add_number(struct node_option_value *v, const struct node_optio
     return true;
 }
 
-bool node_option_add_text(struct node_option_value *v, const struct node_option_info *o,
-                          const char *text, char *why, size_t size)
+/* A single free text keeps its spaces and loses only a line end, which an environment file with
+ * CRLF leaves.  Everything else is trimmed. */
+static struct td_bytes significant(const struct node_option_info *o, const char *given)
 {
+    struct td_bytes text = td_bytes_of_text(given);
+    if (o->kind != NODE_OPTION_TEXT || o->list)
+        return td_text_trim(text);
+    while (text.len > 0 && (given[text.len - 1u] == '\r' || given[text.len - 1u] == '\n'))
+        text.len--;
+    return text;
+}
+
+bool node_option_add_text(struct node_option_value *v, const struct node_option_info *o,
+                          const char *given, char *why, size_t size)
+{
+    char text[NODE_OPTION_TEXT_MAX + 1u];
+    const struct td_bytes part = significant(o, given);
+    const char *fault = NULL;
     int64_t number = 0;
-    bool good = strlen(text) <= NODE_OPTION_TEXT_MAX;
-    bool unset = text[0] == '\0' && !o->list && o->initial[0] == '\0';
+    bool good = true;
+    if (part.len > NODE_OPTION_TEXT_MAX) {
+        snprintf(why, size, "at most %u bytes", NODE_OPTION_TEXT_MAX);
+        return false;
+    }
+    snprintf(text, sizeof text, "%.*s", (int)part.len, (const char *)part.ptr);
+    const bool unset = text[0] == '\0' && !o->list && o->initial[0] == '\0';
     switch (o->kind) {
     case NODE_OPTION_INTEGER:
-        if (good && integer(text, &number))
+        if (integer(text, &number))
             return node_option_add_number(v, o, number, why, size);
         good = false;
         break;
     case NODE_OPTION_BOOLEAN:
-        number = strcmp(text, "true") == 0;
-        if (number == 1 || strcmp(text, "false") == 0)
+        number = strcasecmp(text, "true") == 0 || strcmp(text, "1") == 0;
+        if (number == 1 || strcasecmp(text, "false") == 0 || strcmp(text, "0") == 0)
             return node_option_add_number(v, o, number, why, size);
         good = false;
         break;
     case NODE_OPTION_DURATION:
-        good = good && duration(text, &number) && number >= o->least && number <= o->most;
+        good = duration(text, &number) && number >= o->least && number <= o->most;
         break;
     case NODE_OPTION_CHOICE:
+        for (char *c = text; *c != '\0'; c++)
+            *c = (char)tolower((unsigned char)*c);
         number = choice_index(o->choices, text);
         good = number >= 0;
         break;
     case NODE_OPTION_SOCKET:
-        good = good && (unset || is_socket(text));
+        fault = unset ? NULL : socket_fault(text);
         break;
     case NODE_OPTION_PEER:
-        good = good && (unset || is_peer(text));
+        fault = unset ? NULL : peer_fault(text);
         break;
     case NODE_OPTION_ID:
-        good = strspn(text, "0123456789abcdef") == 64 && text[64] == '\0';
+        good = normalize_id(text) && text[64] == '\0';
         break;
     case NODE_OPTION_HOST:
-        good = good && is_host_pattern(text);
+        good = is_host_pattern(text);
         break;
     case NODE_OPTION_TEXT:
         break;
     }
-    if (!good) {
-        node_option_expected(why, size, o);
-        return false;
+    if (good && fault == NULL) {
+        add(v, text, number);
+        return true;
     }
-    add(v, text, number);
-    return true;
+    node_option_expected(why, size, o);
+    if (fault != NULL)
+        snprintf(why + strlen(why), size - strlen(why), "; %s", fault);
+    return false;
 }

@@ -6,8 +6,8 @@
  * environment, the flags.  What all nodes must have equal is in genesis, not here.
  *
  * 1. Every value was checked when it was set: type, range, form.  Getters cannot fail.
- * 2. An unknown key, section or TANDEM_ variable is an error with a suggestion, never ignored: a
- *    mistyped limit must not silently be the default.
+ * 2. An unknown key or section is an error with a suggestion: a mistyped limit must not silently be
+ *    the default.  An unknown TANDEM_ variable is a warning, since Kubernetes sets some.
  * 3. No secret is an option: passwords and keys are named by the path of their file. */
 #pragma once
 
@@ -153,11 +153,13 @@ TD_MUST_CHECK enum td_error node_config_file(struct node_config *c, struct node_
                                              const char *name, struct td_bytes text);
 
 /* Apply every TANDEM_SECTION_KEY of an environ-like array.  TANDEM_HOME, TANDEM_CONFIG and
- * TANDEM_TESTNET are the
- * command line's and are passed over. */
+ * TANDEM_TESTNET are the command line's; they and unknown variables are passed over. */
 TD_MUST_CHECK enum td_error node_config_environment(struct node_config *c,
                                                     struct node_config_error *error,
                                                     char *const *environment);
+
+/* Whether there are unknown TANDEM_ variables; *warning then names them in one line. */
+bool node_config_unknown_variables(struct node_config_error *warning, char *const *environment);
 
 /* Apply one flag: name "section.key" and its value as text. */
 TD_MUST_CHECK enum td_error node_config_flag(struct node_config *c, struct node_config_error *error,

@@ -4,17 +4,14 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/folder.h"
-#include "base/host/secp.h"
 #include "base/host/secret.h"
 #include "consensus/guard.h"
 #include "node/exit_codes.h"
@@ -117,30 +114,6 @@ void node_home_key_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, c
     node_cli_home_path(out, cli, file);
 }
 
-/* The address a keystore names, without its password. */
-static enum td_error named_address(struct td_addr *out, struct node_keystore_error *error,
-                                   const char *text, size_t len)
-{
-    json_error_t where;
-    json_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, &where);
-    enum td_error e = TD_OK;
-    if (root == NULL) {
-        snprintf(error->text, sizeof error->text, "%d:%d: %.100s", where.line, where.column,
-                 where.text);
-        return TD_E_MALFORMED;
-    }
-    const char *hex = json_string_value(json_object_get(root, "address"));
-    if (hex == NULL ||
-        td_hex_decode_fixed(out->b, TD_ADDR_BYTES,
-                            strncmp(hex, "0x", 2) == 0 ? TD_HEX_PREFIXED : TD_HEX_BARE, hex,
-                            strlen(hex)) != TD_OK) {
-        snprintf(error->text, sizeof error->text, "it names no address");
-        e = TD_E_MALFORMED;
-    }
-    json_decref(root);
-    return e;
-}
-
 void node_home_key_look(struct node_key_file *out, const char *path)
 {
     char text[NODE_KEYSTORE_BYTES_MAX];
@@ -154,8 +127,12 @@ void node_home_key_look(struct node_key_file *out, const char *path)
         name -= 5;
     snprintf(out->name, sizeof out->name, "%.*s", (int)name, base);
     out->status = node_keystore_read(text, &len, &out->error, path);
-    if (out->status == TD_OK)
-        out->status = named_address(&out->addr, &out->error, text, len);
+    if (out->status == TD_OK) {
+        out->status = node_keystore_address(&out->addr, &out->error, td_bytes_of(text, len));
+        out->unnamed = out->status == TD_E_NOTFOUND;
+        out->status = out->unnamed ? TD_E_MALFORMED : out->status;
+    }
+    td_secret_wipe(text, sizeof text);
     out->readable = out->status == TD_OK;
 }
 
@@ -223,6 +200,21 @@ static int only_key(const struct node_cli *cli, FILE *err, struct node_key_file 
     return code;
 }
 
+/* Make sure that file->addr is known: a keystore that names no address has to be opened for it. */
+static int identify(const struct node_cli *cli, FILE *err, struct node_key_file *file,
+                    const char *password_file)
+{
+    uint8_t secret[NODE_SECRET_BYTES];
+    if (!file->unnamed)
+        return file->readable ? NODE_EXIT_OK : key_problem(cli, err, file);
+    int code = node_home_key_open(cli, err, file->path, password_file, secret);
+    file->readable = code == NODE_EXIT_OK && node_key_address(&file->addr, NULL, secret);
+    if (file->readable)
+        file->status = TD_OK;
+    td_secret_wipe(secret, sizeof secret);
+    return code;
+}
+
 int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
                      struct node_key_file *out)
 {
@@ -240,26 +232,17 @@ int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
     } else {
         code = only_key(cli, err, out);
     }
-    return code != NODE_EXIT_OK ? code : out->readable ? NODE_EXIT_OK : key_problem(cli, err, out);
+    return code != NODE_EXIT_OK ? code : identify(cli, err, out, NULL);
 }
 
-/* A file whose address is not its key's would have its guard looked up under the wrong name. */
-static bool is_key_of(const uint8_t secret[NODE_SECRET_BYTES], const struct td_addr *addr)
+int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file *out)
 {
-    struct td_secp *secp = td_secp_new();
-    struct td_secp_key key;
-    struct td_secp_pub pub;
-    struct td_addr own;
-    TD_ASSERT(secp != NULL);
-    bool good = td_secp_key_init(secp, &key, secret) == TD_OK;
-    if (good) {
-        td_secp_key_pub(secp, &pub, &key);
-        td_secp_pub_addr(secp, &own, &pub);
-        good = td_addr_eq(&own, addr);
-    }
-    td_secp_key_reset(&key);
-    td_secp_free(secp);
-    return good;
+    char path[NODE_PATH_BYTES];
+    node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
+    node_home_key_look(out, path);
+    node_cli_path(path, cli, NODE_OPT_L1_PASSWORD_FILE, "");
+    bool own = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
+    return identify(cli, err, out, own ? path : NULL);
 }
 
 int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
@@ -281,105 +264,15 @@ int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_ke
             now.error.text);
     if (now.status != TD_OK)
         return key_problem(cli, err, &now);
-    if (is_key_of(secret, &file->addr))
+    /* A file whose address is not its key's would have its guard looked up under the wrong name. */
+    if (node_key_address(&named, NULL, secret) &&
+        (td_addr_eq(&named, &file->addr) || (file->unnamed && !file->readable)))
         return NODE_EXIT_OK;
     td_secret_wipe(secret, NODE_SECRET_BYTES);
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                          "%s: the address it names is not its key's\nImport the key anew: tandem "
                          "keys import",
                          file->path);
-}
-
-/* ---- passwords */
-
-void node_password_wipe(struct node_password *p)
-{
-    td_secret_wipe(p, sizeof *p);
-}
-
-/* The first line; a password file has a key file's rules for who may read it. */
-static int password_file(const struct node_cli *cli, FILE *err, const char *path,
-                         struct node_password *out)
-{
-    char text[NODE_KEYSTORE_BYTES_MAX];
-    size_t len = 0;
-    int code = NODE_EXIT_OK;
-    struct node_keystore_error why;
-    enum td_error e = node_keystore_read(text, &len, &why, path);
-    const char *end = len == 0 ? NULL : memchr(text, '\n', len);
-    size_t line = end == NULL ? len : (size_t)(end - text);
-    if (line > 0 && text[line - 1] == '\r')
-        line--;
-    if (e != TD_OK)
-        code = node_cli_fail(cli, err,
-                             e == TD_E_RANGE      ? NODE_EXIT_KEY_ACCESS
-                             : e == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT
-                                                  : NODE_EXIT_IO,
-                             "password file %s: %s", path, why.text);
-    else if (line == 0 || line > sizeof out->text || memchr(text, '\0', line) != NULL)
-        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "password file %s: its first line is the password: 1 to %zu bytes",
-                             path, sizeof out->text);
-    if (code == NODE_EXIT_OK) {
-        memcpy(out->text, text, line);
-        out->len = line;
-    }
-    td_secret_wipe(text, sizeof text);
-    return code;
-}
-
-/* One line from the terminal, not shown.  False at its end. */
-static bool ask(const char *question, struct node_password *out)
-{
-    struct termios shown, hidden;
-    char line[NODE_PASSWORD_BYTES_MAX + 2u];
-    bool good = tcgetattr(STDIN_FILENO, &shown) == 0;
-    if (!good)
-        return false;
-    hidden = shown;
-    hidden.c_lflag &= ~(tcflag_t)ECHO;
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
-    fputs(question, stderr);
-    good = fgets(line, sizeof line, stdin) != NULL;
-    tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);
-    fputc('\n', stderr);
-    out->len = good ? strcspn(line, "\r\n") : 0;
-    good = good && out->len > 0 && out->len <= sizeof out->text;
-    if (good)
-        memcpy(out->text, line, out->len);
-    td_secret_wipe(line, sizeof line);
-    return good;
-}
-
-int node_home_password(const struct node_cli *cli, FILE *err, const char *file, bool fresh,
-                       struct node_password *out)
-{
-    char path[NODE_PATH_BYTES];
-    struct node_password again;
-    memset(out, 0, sizeof *out);
-    if (file != NULL)
-        return password_file(cli, err, file, out);
-    if (node_config_text(&cli->config, NODE_OPT_SIGNER_PASSWORD_FILE)[0] != '\0') {
-        node_cli_path(path, cli, NODE_OPT_SIGNER_PASSWORD_FILE, "");
-        return password_file(cli, err, path, out);
-    }
-    if (isatty(STDIN_FILENO) != 1)
-        return node_cli_fail(
-            cli, err, NODE_EXIT_NO_INPUT,
-            "no password: this is no terminal to ask at\n"
-            "Name a file (mode 0600) whose first line it is: [signer] password_file");
-    if (!ask("Password: ", out))
-        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT, "no password was typed");
-    if (!fresh)
-        return NODE_EXIT_OK;
-    memset(&again, 0, sizeof again);
-    bool same = ask("Again: ", &again) && again.len == out->len &&
-                td_secret_eq(again.text, out->text, out->len);
-    node_password_wipe(&again);
-    if (same)
-        return NODE_EXIT_OK;
-    node_password_wipe(out);
-    return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT, "the two passwords differ; nothing is made");
 }
 
 /* ---- transport key */
@@ -409,9 +302,7 @@ int node_home_transport(const struct node_cli *cli, FILE *err, uint8_t secret[32
     struct node_keystore_error why;
     node_cli_home_path(path, cli, "keys/transport.key");
     enum td_error e = node_keystore_read(text, &len, &why, path);
-    bool line = len == TRANSPORT_TEXT_BYTES + 1u && text[TRANSPORT_TEXT_BYTES] == '\n';
-    bool good = e == TD_OK && (line || len == TRANSPORT_TEXT_BYTES) &&
-                td_hex_decode_fixed(secret, 32, TD_HEX_BARE, text, TRANSPORT_TEXT_BYTES) == TD_OK;
+    bool good = e == TD_OK && node_key_hex_decode(secret, &why, td_bytes_of(text, len)) == TD_OK;
     td_secret_wipe(text, sizeof text);
     if (good)
         return NODE_EXIT_OK;
@@ -422,9 +313,8 @@ int node_home_transport(const struct node_cli *cli, FILE *err, uint8_t secret[32
                              cli->home);
     if (e == TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "%s: expected 64 hex digits\nMove it away and run: tandem init --home "
-                             "%s",
-                             path, cli->home);
+                             "%s: %s\nFor a new id, move it away and run: tandem init --home %s",
+                             path, why.text, cli->home);
     return node_cli_fail(cli, err, e == TD_E_RANGE ? NODE_EXIT_KEY_ACCESS : NODE_EXIT_IO, "%s: %s",
                          path, why.text);
 }

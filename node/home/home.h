@@ -8,7 +8,7 @@
  *       data/  logs/           made by `init`, filled by the node
  *
  * 1. Nothing here replaces a file.
- * 2. Files with a secret are refused unless their owner alone can read them (exit 77).
+ * 2. Files with a secret are refused if others can read them (exit 77; node/keys/keystore.h).
  * 3. Every function that takes `err` has written a complaint of at most three lines there when it
  *    returns an exit code other than NODE_EXIT_OK. */
 #pragma once
@@ -31,6 +31,7 @@ struct node_key_file {
     char name[NODE_KEY_NAME_MAX + 1u];
     char path[NODE_PATH_BYTES];
     bool readable; /* false: `error` says why */
+    bool unnamed; /* a valid keystore without an address: not `readable` until it has been opened */
     enum td_error status;
     struct td_addr addr;
     struct node_keystore_error error;
@@ -65,15 +66,43 @@ size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, s
 int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
                      struct node_key_file *out);
 
+/* The same for [l1] keystore, which must be set.  Both need the password only for a keystore that
+ * names no address. */
+int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file *out);
+
+/* The key in the file at `path` ("-": standard input): 64 hex digits, or a keystore whose password
+ * is node_home_password(password_file).  The key is valid for secp256k1 and matches the address
+ * that the keystore names, if it names one.  secret is zero after a failure. */
+int node_home_key_open(const struct node_cli *cli, FILE *err, const char *path,
+                       const char *password_file, uint8_t secret[NODE_SECRET_BYTES]);
+
+/* What node_home_key_create is to write. */
+struct node_key_request {
+    const char *name;      /* HOME/keys/NAME.json; node_key_name_good */
+    const uint8_t *secret; /* [NODE_SECRET_BYTES], valid for secp256k1; NULL draws a new key */
+    const struct node_password *password;
+    bool light; /* scrypt with 4 MiB, for tests */
+    bool guard; /* with an empty sign guard for HOME/genesis.json */
+};
+
+/* Encrypt and write a key; fills *addr and, unless NULL, *pub.  Replaces nothing.  If the guard
+ * cannot be made, the key file is removed again. */
+int node_home_key_create(const struct node_cli *cli, FILE *err, const struct node_key_request *what,
+                         struct td_addr *addr, struct td_pubkey *pub);
+
 /* Open a key file.  The key is checked against the address that the file names. */
 int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
                      const struct node_password *password, uint8_t secret[NODE_SECRET_BYTES]);
 
 /* From `file`, or [signer] password_file, or typed twice (`fresh`) or once; without either file and
- * terminal an error. */
+ * terminal an error.  A file's first line counts, without byte order mark and line end.  Only a
+ * password that is not `fresh` may be empty, as geth's and Foundry's can be. */
 int node_home_password(const struct node_cli *cli, FILE *err, const char *file, bool fresh,
                        struct node_password *out);
 void node_password_wipe(struct node_password *p);
+
+/* The exit code for an error of node_keystore_read. */
+int node_secret_exit(enum td_error e);
 
 /* ---- transport key */
 

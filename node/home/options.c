@@ -9,6 +9,9 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/log.h"
+#include "base/host/text.h"
+#include "node/codes.h"
 #include "node/config/suggest.h"
 #include "node/exit_codes.h"
 #include "node/home/credentials.h"
@@ -17,16 +20,40 @@ extern char **environ;
 
 /* How much of a mistyped word is repeated, in bytes. */
 #define WORD_SHOWN 64
+/* Room for a report of many mistakes, or for several paths of the greatest length. */
+#define MESSAGE_BYTES (32u << 10)
+
+/* Messages repeat file names and values, so each of their lines is escaped for the terminal. */
+__attribute__((format(printf, 2, 0))) static void print_message(FILE *err, const char *format,
+                                                                va_list args)
+{
+    char text[MESSAGE_BYTES];
+    vsnprintf(text, sizeof text, format, args);
+    for (const char *line = text; line != NULL;) {
+        const char *end = strchr(line, '\n');
+        td_text_print(err, td_bytes_of(line, end == NULL ? strlen(line) : (size_t)(end - line)));
+        fputc('\n', err);
+        line = end == NULL ? NULL : end + 1;
+    }
+}
 
 int node_cli_fail(const struct node_cli *cli, FILE *err, int code, const char *format, ...)
 {
     va_list args;
     fprintf(err, "tandem %s: ", cli->spec->command);
     va_start(args, format);
-    vfprintf(err, format, args);
+    print_message(err, format, args);
     va_end(args);
-    fputc('\n', err);
     return code;
+}
+
+void node_cli_warn(const struct node_cli *cli, FILE *err, const char *format, ...)
+{
+    va_list args;
+    fprintf(err, "tandem %s: warning: ", cli->spec->command);
+    va_start(args, format);
+    print_message(err, format, args);
+    va_end(args);
 }
 
 /* A mistake in the words: what, and the first line of the usage. */
@@ -36,9 +63,9 @@ __attribute__((format(printf, 3, 4))) static int mistake(const struct node_cli *
     va_list args;
     fprintf(err, "tandem %s: ", cli->spec->command);
     va_start(args, format);
-    vfprintf(err, format, args);
+    print_message(err, format, args);
     va_end(args);
-    fprintf(err, "\n%.*s\n", (int)strcspn(cli->spec->usage, "\n"), cli->spec->usage);
+    fprintf(err, "%.*s\n", (int)strcspn(cli->spec->usage, "\n"), cli->spec->usage);
     return NODE_EXIT_USAGE;
 }
 
@@ -309,6 +336,34 @@ static void adopt_folder_of_file(struct node_cli *cli)
     cli->home[len] = '\0';
 }
 
+static void put_line(void *err, const char *line, size_t len)
+{
+    fwrite(line, 1, len, err);
+}
+
+/* With a JSON log the warning is one of its lines, as standard error may be that log. */
+static void warn_of_variables(const struct node_cli *cli, FILE *err)
+{
+    struct node_config_error unknown;
+    struct td_log log;
+    if (!node_config_unknown_variables(&unknown, environ))
+        return;
+    if (strcmp(node_config_text(&cli->config, NODE_OPT_LOG_FORMAT), "json") != 0) {
+        node_cli_warn(cli, err, "%s", unknown.text);
+        return;
+    }
+    const struct td_log_field fields[] = {TD_LOG_STR("detail", unknown.text)};
+    td_log_init(&log, TD_LOG_WARN, TD_LOG_JSON, NULL, td_clock_system(),
+                (struct td_log_sink){.put = put_line, .ctx = err});
+    td_log_put(&log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                            .mod = "config",
+                                            .msg = "unknown environment variables are ignored",
+                                            .code = NODE_T_UNKNOWN_VARIABLE,
+                                            .hint = "`tandem config defaults` lists the options",
+                                            .fields = fields,
+                                            .field_count = 1});
+}
+
 int node_cli_load(struct node_cli *cli, FILE *err)
 {
     struct node_config_error why;
@@ -325,6 +380,7 @@ int node_cli_load(struct node_cli *cli, FILE *err)
         if (node_config_flag(&cli->config, &why, cli->settings[i].name, cli->settings[i].value) !=
             TD_OK)
             return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);
+    warn_of_variables(cli, err);
     const char *moved = node_config_text(&cli->config, NODE_OPT_NODE_HOME);
     if (!cli->home_given && moved[0] != '\0')
         snprintf(cli->home, sizeof cli->home, "%s", moved); /* at most NODE_OPTION_TEXT_MAX */
@@ -357,8 +413,13 @@ void node_cli_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, enum n
                    const char *fallback)
 {
     const char *text = node_config_text(&cli->config, option);
+    const char *user = getenv("HOME");
+    join(out, cli->home,
+         "~"); /* release 0.1 took "~" for a folder of that name, which still wins */
     if (text[0] == '/')
         snprintf(out, NODE_PATH_BYTES, "%s", text);
+    else if (strncmp(text, "~/", 2) == 0 && user != NULL && access(out, F_OK) != 0)
+        join(out, user, text + 2);
     else
         join(out, cli->home, text[0] == '\0' ? fallback : text);
 }

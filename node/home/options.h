@@ -71,7 +71,8 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
 int node_cli_load(struct node_cli *cli, FILE *err);
 void node_cli_free(struct node_cli *cli);
 
-/* The path an option names, from HOME if it is relative; HOME/fallback if it is empty. */
+/* The path an option names, from HOME if it is relative, from the user's home after "~/";
+ * HOME/fallback if it is empty. */
 void node_cli_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, enum node_option option,
                    const char *fallback);
 /* HOME/name. */
@@ -80,6 +81,10 @@ void node_cli_home_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, c
 /* "tandem COMMAND: …" and a line end, on err; returns `code`. */
 __attribute__((format(printf, 4, 5))) int node_cli_fail(const struct node_cli *cli, FILE *err,
                                                         int code, const char *format, ...);
+
+/* "tandem COMMAND: warning: …" in the same way.  Both escape control characters other than "\n". */
+__attribute__((format(printf, 3, 4))) void node_cli_warn(const struct node_cli *cli, FILE *err,
+                                                         const char *format, ...);
 
 /* A whole number least .. most, in decimal and nothing else. */
 bool node_cli_number(uint64_t *out, const char *text, uint64_t least, uint64_t most);

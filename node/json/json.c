@@ -10,6 +10,8 @@
 
 #include "base/core/hex.h"
 #include "base/host/file.h"
+#include "base/host/json_cost.h"
+#include "base/host/text.h"
 
 #define DIGITS_MAX 64u /* of a 256-bit number, without leading zeros */
 
@@ -35,10 +37,47 @@ void node_json_fail(struct node_json *j, const char *field, const char *what)
              field == NULL ? "" : field, j->path[0] != '\0' || field != NULL ? ": " : "", what);
 }
 
+static json_t *refuse(json_error_t *error, const char *cause)
+{
+    *error = (json_error_t){.line = 1, .column = 1};
+    snprintf(error->text, JSON_ERROR_TEXT_LENGTH - 1, "%s", cause); /* the last byte is a code */
+    return NULL;
+}
+
+json_t *node_json_load(struct td_bytes text, size_t flags, json_error_t *error)
+{
+    json_error_t ignored;
+    error = error == NULL ? &ignored : error;
+    const char *encoding = td_text_begin(&text);
+    if (encoding != NULL)
+        return refuse(error, encoding);
+    if (!td_json_affordable(text))
+        return refuse(error, TD_JSON_TOO_DENSE);
+    return json_loadb(text.len == 0 ? "" : (const char *)text.ptr, text.len, flags, error);
+}
+
+static const char *read_cause(void)
+{
+    return errno == EFBIG    ? "larger than 32 MiB"
+           : errno == EISDIR ? "not a regular file"
+                             : strerror(errno);
+}
+
+json_t *node_json_load_file(const char *path, size_t flags, json_error_t *error)
+{
+    size_t len;
+    uint8_t *text = td_file_read(path, NODE_JSON_BYTES_MAX, &len);
+    if (text == NULL)
+        return error == NULL ? NULL : refuse(error, read_cause());
+    json_t *root = node_json_load(td_bytes_of(text, len), flags, error);
+    free(text);
+    return root;
+}
+
 json_t *node_json_parse(struct node_json *j, const char *text, size_t len)
 {
     json_error_t error;
-    json_t *root = json_loadb(text, len, JSON_REJECT_DUPLICATES, &error);
+    json_t *root = node_json_load(td_bytes_of(text, len), JSON_REJECT_DUPLICATES, &error);
     if (root == NULL) {
         char what[NODE_JSON_TEXT_BYTES / 2];
         snprintf(what, sizeof what, "%d:%d: %.160s", error.line, error.column, error.text);
@@ -54,10 +93,7 @@ json_t *node_json_read(struct node_json *j, const char *file)
     json_t *root = NULL;
     char *text = (char *)td_file_read(file, NODE_JSON_BYTES_MAX, &len);
     if (text == NULL)
-        node_json_fail(j, NULL,
-                       errno == EFBIG    ? "larger than 32 MiB"
-                       : errno == EISDIR ? "not a regular file"
-                                         : strerror(errno));
+        node_json_fail(j, NULL, read_cause());
     if (text != NULL && node_json_ok(j))
         root = node_json_parse(j, text, len);
     free(text);

@@ -15,7 +15,7 @@
 #include "base/core/types.h"
 #include "executor/u256.h"
 
-/* Sixteen times the largest public file; the parsed form takes about twenty times a file. */
+/* Sixteen times the largest public file; base/host/json_cost.h bounds the parsed form. */
 #define NODE_JSON_BYTES_MAX (32u << 20)
 
 #define NODE_JSON_TEXT_BYTES 480u
@@ -25,6 +25,12 @@ struct node_json {
     char path[NODE_JSON_TEXT_BYTES / 4]; /* "pre.0x12…": prefix for field names in complaints */
     char error[NODE_JSON_TEXT_BYTES];    /* empty: all is well */
 };
+
+/* json_loadb and json_load_file for text of unknown origin: a byte order mark is skipped; UTF-16, a
+ * tree that would be too costly and a file above NODE_JSON_BYTES_MAX are refused at line 1 with
+ * the cause in *error, which may be NULL. */
+json_t *node_json_load(struct td_bytes text, size_t flags, json_error_t *error);
+json_t *node_json_load_file(const char *path, size_t flags, json_error_t *error);
 
 /* Forget complaint and path. */
 void node_json_init(struct node_json *j, struct td_arena *arena);

@@ -38,53 +38,26 @@ enum l1_tag node_l1_final(const struct node_config *config)
     return TAGS[node_config_number(config, NODE_OPT_L1_CONFIRMATIONS)];
 }
 
-static int secret_from_hex(const struct node_cli *cli, FILE *err, const char *file,
-                           uint8_t secret[32])
-{
-    char text[NODE_KEYSTORE_BYTES_MAX];
-    struct node_keystore_error why;
-    size_t len = 0;
-    enum td_error e = node_keystore_read(text, &len, &why, file);
-    if (e != TD_OK)
-        return node_cli_fail(cli, err,
-                             e == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT
-                             : e == TD_E_RANGE  ? NODE_EXIT_KEY_ACCESS
-                                                : NODE_EXIT_IO,
-                             "%s: %s", file, why.text);
-    while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
-        len--;
-    e = td_hex_decode_fixed(secret, 32, TD_HEX_EITHER, text, len);
-    td_secret_wipe(text, sizeof text);
-    return e == TD_OK ? NODE_EXIT_OK
-                      : node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                                      "%.100s holds no key of 64 hex digits", file);
-}
-
 int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint8_t secret[32])
 {
-    char path[NODE_PATH_BYTES];
-    struct node_key_file key;
-    struct node_password password;
+    char keystore[NODE_PATH_BYTES], password[NODE_PATH_BYTES];
     memset(secret, 0, 32);
-    if (file != NULL)
-        return secret_from_hex(cli, err, file, secret);
-    if (node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
+    if (file == NULL && node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "no account to pay for L1 is named: [l1] keystore = \"l1/key.json\"");
-    node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
-    node_home_key_look(&key, path);
-    if (!key.readable)
-        return node_cli_fail(
-            cli, err, key.status == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_KEY_ACCESS,
-            "%s: %s", path, key.error.text);
-    bool named = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
-    if (named)
-        node_cli_path(path, cli, NODE_OPT_L1_PASSWORD_FILE, "");
-    int code = node_home_password(cli, err, named ? path : NULL, false, &password);
-    if (code == NODE_EXIT_OK)
-        code = node_home_unlock(cli, err, &key, &password, secret);
-    node_password_wipe(&password);
-    return code;
+    const bool own = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
+    node_cli_path(keystore, cli, NODE_OPT_L1_KEYSTORE, "");
+    node_cli_path(password, cli, NODE_OPT_L1_PASSWORD_FILE, "");
+    if (file == NULL) { /* the option names a keystore, never a bare key */
+        struct node_key_file key;
+        node_home_key_look(&key, keystore);
+        if (!key.readable && !key.unnamed)
+            return node_cli_fail(
+                cli, err, key.status == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_KEY_ACCESS,
+                "%s: %s", keystore, key.error.text);
+    }
+    return node_home_key_open(cli, err, file != NULL ? file : keystore, own ? password : NULL,
+                              secret);
 }
 
 /* The file's name; makes its folder. */

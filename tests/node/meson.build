@@ -98,6 +98,8 @@ test('node-l1-watch',
 # The binary itself: what a shell sees.
 test('node-binary', find_program('python3'), args: [files('test_binary.py'), tandem],
   suite: ['unit', 'node'], timeout: 60, env: test_env)
+test('node-inputs', find_program('python3'), args: [files('test_inputs.py'), tandem],
+  suite: ['unit', 'node'], timeout: 180, env: test_env)
 test('node-home', find_program('python3'), args: [files('test_home.py'), tandem],
   suite: ['unit', 'node'], timeout: 180, env: test_env)
 test('node-bench', find_program('python3'), args: [files('test_bench.py'), tandem],

@@ -118,11 +118,13 @@ Test(config, addresses_peers_and_times)
         {"p2p.peers", "," ID "@h:1", false},
         {"p2p.handshake_timeout", "100ms", true},
         {"p2p.handshake_timeout", "60s", true},
-        {"p2p.handshake_timeout", "1m", true},
+        {"p2p.handshake_timeout", "5 s", true},
+        {"p2p.handshake_timeout", "1.5s", true},
+        {"p2p.handshake_timeout", "0.5m30s", true},
         {"p2p.handshake_timeout", "99ms", false},
         {"p2p.handshake_timeout", "61s", false},
         {"p2p.handshake_timeout", "5", false},
-        {"p2p.handshake_timeout", "5 s", false},
+        {"p2p.handshake_timeout", "5sec", false},
         {"p2p.handshake_timeout", "-5s", false},
         {"p2p.handshake_timeout", "05s", false},
         {"p2p.handshake_timeout", "999999999999h", false},
@@ -179,11 +181,15 @@ Test(config, refusals_of_a_file_name_the_place_and_the_cure)
     }
 }
 
-Test(config, unknown_variables_and_flags_are_refused)
+Test(config, unknown_variables_warn_and_unknown_flags_are_refused)
 {
-    cr_expect_eq(environment("TANDEM_P2P_LISTN=x"), TD_E_MALFORMED);
-    cr_expect_str_eq(e.text, "TANDEM_P2P_LISTN: no option has this variable; did you mean "
-                             "\"TANDEM_P2P_LISTEN\"?");
+    char *unknown[] = {"TANDEM_PORT=tcp://10.0.0.1:1", "TANDEM_P2P_LISTN=x", NULL};
+    char *known[] = {"TANDEM_HOME=/x", "TANDEM_LOG_LEVEL=warn", NULL};
+    cr_expect_eq(node_config_environment(&c, &e, unknown), TD_OK);
+    cr_expect_not(node_config_unknown_variables(&e, known));
+    cr_assert(node_config_unknown_variables(&e, unknown));
+    cr_expect_str_eq(e.text, "ignored, as no option has this variable: TANDEM_P2P_LISTN (did you "
+                             "mean TANDEM_P2P_LISTEN?), TANDEM_PORT");
     cr_expect_eq(environment("TANDEM_P2P_MAX_PEERS=many"), TD_E_MALFORMED);
     cr_expect_str_eq(e.text, "TANDEM_P2P_MAX_PEERS: \"many\": expected a whole number from 192 to "
                              "4096");

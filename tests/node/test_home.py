@@ -277,7 +277,7 @@ class Home(unittest.TestCase):
         (self.home / "tandem.toml").unlink()
         self.expect(0, tandem("config", "check", home=self.home))
         self.expect(78, tandem("config", "check", "--rpc.max_conns=x", home=self.home), "--rpc.max_conns")
-        self.expect(78, tandem("config", "check", home=self.home, env={"TANDEM_RPC_MAX": "1"}), "TANDEM_RPC_MAX")
+        self.assertIn("TANDEM_RPC_MAX", tandem("config", "check", home=self.home, env={"TANDEM_RPC_MAX": "1"}).stderr)
         self.expect(66, tandem("config", "check", "--config", "/none", home=self.home), "/none")
         self.expect(74, tandem("config", "check", "--config", self.folder, home=self.home))
 

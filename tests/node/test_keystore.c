@@ -125,7 +125,7 @@ Test(keystore, bent_files_are_refused_by_field)
         const char *part;
     } cases[] = {
         {"\"version\":3", "\"version\":1", TD_E_UNSUPPORTED, "version"},
-        {"\"version\":3", "\"version\":\"3\"", TD_E_UNSUPPORTED, "version"},
+        {"\"version\":3", "\"version\":\"4\"", TD_E_UNSUPPORTED, "version"},
         {"aes-128-ctr", "aes-128-cbc", TD_E_UNSUPPORTED, "crypto.cipher"},
         {"\"crypto\"", "\"crypt0\"", TD_E_MALFORMED, "crypto: missing"},
         {"\"iv\":\"", "\"iv\":\"00", TD_E_MALFORMED, "iv"},
@@ -133,7 +133,7 @@ Test(keystore, bent_files_are_refused_by_field)
         {"\"mac\":\"", "\"mac\":\"zz", TD_E_MALFORMED, "mac"},
         {"\"address\":\"", "\"address\":\"0", TD_E_MALFORMED, "address"},
         {"\"kdf\":\"scrypt\"", "\"kdf\":\"argon\"", TD_E_UNSUPPORTED, "crypto.kdf"},
-        {"\"dklen\":32", "\"dklen\":64", TD_E_UNSUPPORTED, "dklen"},
+        {"\"dklen\":32", "\"dklen\":16", TD_E_UNSUPPORTED, "dklen"},
         {"\"n\":16", "\"n\":17", TD_E_MALFORMED, "kdfparams"},
         {"\"n\":16", "\"n\":0", TD_E_MALFORMED, "kdfparams"},
         {"\"n\":16", "\"n\":-16", TD_E_MALFORMED, "kdfparams"},
@@ -252,10 +252,12 @@ Test(keystore_file, what_is_no_file_is_refused_at_once)
     char out[NODE_KEYSTORE_BYTES_MAX];
     cr_expect_eq(read_back(&e, out), TD_E_NOTFOUND);
     cr_assert_eq(symlink("elsewhere", path), 0);
-    cr_expect_eq(read_back(&e, out), TD_E_RANGE);
+    cr_expect_eq(read_back(&e, out), TD_E_NOTFOUND);
+    cr_expect_not_null(strstr(e.text, "symbolic link"));
     cr_expect_eq(node_keystore_write(path, "x", 1, &e), TD_E_EXISTS);
     unlink(path);
     cr_assert_eq(mkfifo(path, 0600), 0);
+    cr_assert_eq(chmod(path, 0666), 0);
     cr_expect_eq(read_back(&e, out), TD_E_RANGE); /* and does not wait for a writer */
     unlink(path);
     cr_assert_eq(mkdir(path, 0700), 0);

@@ -62,6 +62,10 @@ Test(toml, strings)
                  {"\"\\u00e9\\u20AC\\U0001F600\"", "\xC3\xA9\xE2\x82\xAC\xF0\x9F\x98\x80"},
                  {"\"\xC3\xA9\xF4\x8F\xBF\xBF\"", "\xC3\xA9\xF4\x8F\xBF\xBF"},
                  {"\"tab\there\"", "tab\there"},
+                 {"\"\"\"\r\na\r\n\"b\"\"\"\"", "a\n\"b\""},
+                 {"\"\"\"a \\ \n\n   b\\\"\"\"\"", "a b\""},
+                 {"'''\nC:\\x\n'''''", "C:\\x\n''"},
+                 {"\"\"\"\"\"\"", ""},
                  {"\"\\\\\"", "\\"}};
     struct node_toml t;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -116,6 +120,78 @@ Test(toml, tables_positions_and_lookup)
     cr_expect(t.tables[3].repeated && t.tables[3].index == 1 && t.tables[3].line == 9);
 }
 
+/* "table#index.key=value;" for every entry. */
+static const char *flattened(const char *text)
+{
+    static char out[512];
+    struct node_toml t;
+    struct node_toml_error e;
+    cr_assert_eq(parse(&t, &e, text, strlen(text)), TD_OK, "%s: %u: %s", text, e.line, e.text);
+    out[0] = '\0';
+    for (uint32_t i = 0; i < t.entry_count; i++) {
+        const struct node_toml_entry *x = &t.entries[i];
+        size_t len = strlen(out);
+        snprintf(out + len, sizeof out - len, "%s#%u.%s=%d;", x->table, x->table_index, x->key,
+                 (int)x->value.integer);
+    }
+    return out;
+}
+
+Test(toml, every_spelling_of_a_table_gives_the_same_entries)
+{
+    static const char *const one[] = {"[a]\nk=1\nl=2",
+                                      "a.k=1\na . l=2",
+                                      "a={k=1,l=2}",
+                                      "[ \"a\" ]\n'k'=1\n\"\\u006c\"=2",
+                                      "'a'.\"k\"=1\na.l=2.0",
+                                      "a = {\n k=1, # c\n l=2,\n}",
+                                      "\xEF\xBB\xBF[a]\r\nk=1\r\nl=2\r\n"};
+    for (size_t i = 0; i < sizeof one / sizeof one[0]; i++)
+        cr_expect_str_eq(flattened(one[i]), "a#0.k=1;a#0.l=2;", "%s", one[i]);
+    cr_expect_str_eq(flattened("f=[ # c\n{k=1},\n{k=2,x.y=3},]"), "f#0.k=1;f#1.k=2;f.x#0.y=3;");
+    cr_expect_str_eq(flattened("a.k=1\nb.k=2\na.l=3"), "a#0.k=1;b#0.k=2;a#0.l=3;");
+    cr_expect_str_eq(flattened("[a.b]\nk=1\n[a]\nk=2"), "a.b#0.k=1;a#0.k=2;");
+}
+
+Test(toml, floats_are_integers_exactly_when_they_are_whole)
+{
+    static const struct {
+        const char *text;
+        int64_t want;
+    } whole[] = {{"200.0", 200},
+                 {"2e9", 2000000000},
+                 {"-1.5E+3", -1500},
+                 {"1_0.0_0", 10},
+                 {"2500e-2", 25},
+                 {"0.0e999999999999", 0},
+                 {"9007199254740993.0", 9007199254740993},
+                 {"1.000000000000000000000000", 1}};
+    static const char *const others[] = {
+        "1.5",           "1e-1", "1e19", "inf", "-inf", "nan", "1.000000000000000000000001",
+        "1e999999999999"};
+    static const char *const dates[] = {"1979-05-27", "07:32:00", "1979-05-27T07:32:00Z",
+                                        "1979-05-27 00:32:00.999-07:00"};
+    struct node_toml t;
+    for (size_t i = 0; i < sizeof whole / sizeof whole[0]; i++) {
+        const struct node_toml_value *v = value(&t, whole[i].text);
+        cr_expect(v->type == NODE_TOML_INTEGER && v->integer == whole[i].want, "%s", whole[i].text);
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        cr_expect_eq(value(&t, others[i])->type, NODE_TOML_FLOAT, "%s", others[i]);
+    for (size_t i = 0; i < sizeof dates / sizeof dates[0]; i++)
+        cr_expect_eq(value(&t, dates[i])->type, NODE_TOML_DATE, "%s", dates[i]);
+}
+
+Test(toml, nesting_ends_at_the_limit_of_a_name)
+{
+    static char text[4u * 20000u];
+    struct node_toml t;
+    struct node_toml_error e;
+    for (size_t i = 0; i < sizeof text; i++)
+        text[i] = "''={"[i % 4];
+    cr_expect_eq(parse(&t, &e, text, sizeof text), TD_E_LIMIT);
+}
+
 #define IN_T(text) "[t]\n" text
 
 Test(toml, refusals_say_where_and_why)
@@ -133,7 +209,6 @@ Test(toml, refusals_say_where_and_why)
         {"[a.]", 1, 4, "section's name"},
         {"[.a]", 1, 2, "section's name"},
         {"[a..b]", 1, 4, "section's name"},
-        {"[\"a\"]", 1, 2, "quoted names"},
         {"[t]\n[t]", 2, 1, "already in line 1"},
         {"[[t]]\n[t]", 2, 1, "already in line 1"},
         {"[t]\n[[t]]", 2, 1, "already in line 1"},
@@ -141,8 +216,6 @@ Test(toml, refusals_say_where_and_why)
         {IN_T("k"), 2, 2, "expected ="},
         {IN_T("k ="), 2, 4, "expected a value"},
         {IN_T("k = 1 2"), 2, 7, "end of the line"},
-        {IN_T("a.b = 1"), 2, 2, "dotted"},
-        {IN_T("\"a\" = 1"), 2, 1, "quoted names"},
         {IN_T("= 1"), 2, 1, "a key or"},
         {IN_T("k = yes"), 2, 5, "expected a value"},
         {IN_T("k = truest"), 2, 5, "expected a value"},
@@ -154,14 +227,10 @@ Test(toml, refusals_say_where_and_why)
         {IN_T("k = -0x1"), 2, 6, "a sign"},
         {IN_T("k = 0x"), 2, 7, "expected a digit"},
         {IN_T("k = 0b12"), 2, 8, "not a digit"},
-        {IN_T("k = 1.5"), 2, 6, "fraction"},
-        {IN_T("k = 1979-05-27"), 2, 9, "not a digit"},
         {IN_T("k = 9223372036854775808"), 2, 23, "64 bits"},
         {IN_T("k = -9223372036854775809"), 2, 24, "64 bits"},
         {IN_T("k = \"a"), 2, 6, "does not end"},
         {IN_T("k = \"a\\\"\nl = 1"), 2, 6, "does not end"},
-        {IN_T("k = \"\"\"a\"\"\""), 2, 5, "multi-line"},
-        {IN_T("k = '''a'''"), 2, 5, "multi-line"},
         {IN_T("k = \"\\x41\""), 2, 7, "unknown escape"},
         {IN_T("k = \"\\u12g4\""), 2, 10, "4 hex digits"},
         {IN_T("k = \"\\ud800\""), 2, 12, "no character"},
@@ -174,8 +243,25 @@ Test(toml, refusals_say_where_and_why)
         {IN_T("k = \"\xF4\x90\x80\x80\""), 2, 6, "not UTF-8"},
         {IN_T("k = '\xE2\x82'"), 2, 6, "not UTF-8"},
         {IN_T("# \x02"), 2, 3, "control character"},
-        {IN_T("k = {a=1}"), 2, 5, "inline tables"},
         {IN_T("k = [1, \"a\"]"), 2, 9, "in a list that began with a whole number"},
+        {IN_T("k = \"\"\"a\n"), 2, 8, "multi-line string does not end"},
+        {IN_T("k = 1."), 2, 6, "not a digit"},
+        {IN_T("k = 127.0.0.1:80"), 2, 8, "in quotes"},
+        {IN_T("k = 5s"), 2, 6, "in quotes"},
+        {IN_T("k = {a=1"), 2, 9, "expected , or }"},
+        {IN_T("k = {a=1, a=2}"), 2, 11, "already in line 2"},
+        {IN_T("k = {a=1}\nk.b = 2"), 3, 1, "already in line 2"},
+        {IN_T("k = [{a=1}, 2]"), 2, 13, "began with a table"},
+        {IN_T("k = [{a=1}]\n[[t.k]]"), 3, 1, "already in line 2"},
+        {IN_T("k = 1\n'k' = 2"), 3, 1, "already in line 2"},
+        {IN_T("k = 1\n[t.k.x]"), 3, 2, "already in line 2"},
+        {"t.k = 1\n[t]", 2, 1, "already in line 1"},
+        {"[t.u]\n[t]\nu.k = 1", 3, 1, "already in line 1"},
+        {"\"t.k\" = 1", 1, 1, "no quotes around its dots"},
+        {IN_T("k\xC2\xA0= 1"), 2, 2, "no-break space"},
+        {IN_T("k = \xE2\x80\x9Cx\xE2\x80\x9D"), 2, 5, "typographic quote"},
+        {IN_T("; note"), 2, 1, "starts with #"},
+        {"\xFF\xFE[", 1, 1, "UTF-16"},
         {IN_T("k = [[1]]"), 2, 6, "lists of lists"},
         {IN_T("k = [1 2]"), 2, 8, "expected , or ]"},
         {IN_T("k = [,]"), 2, 6, "expected a value"},
@@ -265,7 +351,8 @@ Test(toml, densest_file_fits_the_arena)
 Test(toml, every_prefix_ends_in_a_result_or_an_error_inside)
 {
     static const char text[] = "# c\n[p2p]\nlisten = \"a\\u20ac\\n\" # d\npeers = ['x', "
-                               "\"y\",\n]\nn = -1_0\n[[f]]\nb = true\n";
+                               "\"y\",\n]\nn = -1_0\n[[f]]\nb = true\n"
+                               "i = {x.'y' = 1.5e3, z = [{m = \"\"\"a\"\"\"}], d = 07:32:00}";
     for (size_t len = 0; len < sizeof text; len++) {
         char *exact = malloc(len + 1u); /* so that a sanitizer sees a read beyond */
         struct node_toml t;

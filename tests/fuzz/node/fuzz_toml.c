@@ -21,7 +21,7 @@ static void check_value(const struct node_toml_value *v, uint32_t depth)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-    static uint8_t memory[512u << 10]; /* the fuzzer's inputs are short */
+    static uint8_t memory[1u << 20]; /* the fuzzer's inputs are short */
     struct td_arena arena;
     struct node_toml t;
     struct node_toml_error e;
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     }
     for (uint32_t i = 0; i < t.entry_count; i++) {
         const struct node_toml_entry *x = &t.entries[i];
-        TD_ASSERT(x->line > line);
+        TD_ASSERT(x->line >= line);
         line = x->line;
         check_value(&x->value, 0);
         TD_ASSERT(node_toml_find(&t, x->table, x->table_index, x->key) == x);

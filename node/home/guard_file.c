@@ -1,4 +1,4 @@
-#include "node/cli/guard_file.h"
+#include "node/home/guard_file.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -7,6 +7,7 @@
 
 #include "base/core/hex.h"
 #include "node/home/options.h"
+#include "node/json/json.h"
 
 static bool hex_is(const json_t *root, const char *name, const void *want, size_t len)
 {
@@ -84,8 +85,7 @@ bool node_guard_file_read(struct node_guard_file *f, char why[160], struct td_by
     const char *wrong = "larger than any guard";
     *f = (struct node_guard_file){.count = 0};
     if (json.len <= NODE_GUARD_JSON_BYTES_MAX) {
-        json_t *root = json_loadb(json.len == 0 ? "" : (const char *)json.ptr, json.len,
-                                  JSON_REJECT_DUPLICATES, &where);
+        json_t *root = node_json_load(json, JSON_REJECT_DUPLICATES, &where);
         if (root == NULL) {
             snprintf(why, 160, ":%d:%d: %.100s", where.line, where.column, where.text);
             return false;

@@ -1,0 +1,304 @@
+#!/usr/bin/env python3
+"""Files and secrets as editors, spreadsheets and other tools write them: each gives the result of a clean file, or a
+message that names the cause. Usage: test_inputs.py TANDEM"""
+import contextlib
+import json
+import os
+import pathlib
+import resource
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(0, str(TESTS / "lint"))
+
+from counted import run_counted  # noqa: E402
+
+BINARY = os.path.abspath(sys.argv.pop())
+INPUTS = TESTS / "fixtures/inputs"
+GENESIS = INPUTS / "genesis.json"
+KEY = "4c0883a69102937d6231471b5dbb6204fe5129617082792ae468d01a3f362318"
+ADDRESS = "0x2c7536E3605D9C16a7a3D7b1898e529396a65c23"
+ID = "ea04383aac70df7f7697c0d30578ec231107de672899ca98afdb23e45c6aed64"
+BOM = "\ufeff"
+ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith("TANDEM_") and k != "CREDENTIALS_DIRECTORY"}
+
+
+def free_address():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{probe.getsockname()[1]}"
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        self.home = self.folder / "home"
+        self.count = 0
+
+    def file(self, content, mode=0o600):
+        """A new file of a text, of bytes or of a fixture's content."""
+        self.count += 1
+        path = self.folder / f"file{self.count}"
+        content = content.read_bytes() if isinstance(content, pathlib.Path) else content
+        path.write_bytes(content.encode() if isinstance(content, str) else content)
+        path.chmod(mode)
+        return path
+
+    def pipe(self, text):
+        """What a shell's <(…) is."""
+        read, write = os.pipe()
+        os.write(write, text.encode())
+        os.close(write)
+        os.set_inheritable(read, True)
+        self.stack.callback(os.close, read)
+        return f"/dev/fd/{read}"
+
+    def tandem(self, *arguments, code=0, says="", env=None, text=""):
+        done = subprocess.run([BINARY, *map(str, arguments)], input=text, capture_output=True, encoding="utf-8",
+                              env={**ENVIRONMENT, "TANDEM_HOME": str(self.home), **(env or {})}, timeout=60,
+                              close_fds=False, check=False)
+        self.assertEqual(done.returncode, code, (arguments, done.stdout, done.stderr))
+        self.assertIn(says, done.stderr if code else done.stdout)
+        return done
+
+    def init(self):
+        self.tandem("init")
+        (self.home / "genesis.json").write_bytes(GENESIS.read_bytes())
+
+
+class Configuration(Case):
+    def shown(self, content, *flags, **more):
+        return self.tandem("config", "show", "--config", self.file(content), *flags, **more).stdout
+
+    def test_files_of_editors_and_containers_are_good(self):
+        for name, line in {"bom": 'name = "Frankfurt one"', "dotted": 'role = "follower"',
+                           "peer-underscore": '@tandem_node_1:11194"]'}.items():
+            self.tandem("config", "check", "--config", INPUTS / f"{name}.toml", says="good")
+            self.assertIn(line, self.shown(INPUTS / f"{name}.toml"))
+
+    def test_every_spelling_gives_the_clean_result(self):
+        clean = self.shown(f'[node]\nname = "a"\n[p2p]\nmax_peers = 200\npeers = ["{ID}@h_1:1"]\n')
+        self.assertNotEqual(clean, self.shown(""))
+        for text in (f'node.name = "a"\np2p.max_peers = 2e2\np2p.peers = [" 0x{ID.upper()}@h_1:1 "]',
+                     f'node = {{name = """\na"""}}\n"p2p" = {{\'max_peers\' = 200.0, peers = [\'{ID}@h_1:1\']}}',
+                     f'{BOM} [ node ] \r\n\tname="a" \r\n[p2p]\r\nmax_peers=200\r\npeers=[\r\n"{ID}@h_1:1",\r\n]'):
+            self.assertEqual(self.shown(text), clean, text)
+        env = {"TANDEM_NODE_NAME": "a\r", "TANDEM_P2P_MAX_PEERS": " 200\r", "TANDEM_P2P_PEERS": f"{ID}@h_1:1 ",
+               "TANDEM_OPS_METRICS": "True", "TANDEM_LOG_LEVEL": "INFO"}
+        self.assertEqual(self.shown("", env=env), clean)
+
+    def test_refusals_name_the_cause(self):
+        good = '[node]\nname = "Zürich"\n'
+        for content, cause in ((good.encode("utf-16"), "UTF-16"), (good.encode("utf-16-be"), "UTF-16"),
+                               (good.encode("utf-32"), "UTF-32"), (good.encode("latin-1"), "not UTF-8"),
+                               (good.replace("\n", "\r"), "LF or CRLF"),
+                               ("p2p.max_peers = 200.5", "not whole"), ("node.name = 2026-01-01", "in quotes"),
+                               ('p2p.max_peers = "200"', "leave out the quotes"),
+                               ('[log]\nnode.name = "a"', "top of the file"),
+                               (f'p2p.peers = ["{ID}@a b:1"]', "a host name has only"),
+                               (f'p2p.peers = ["{ID}@host"]', "port is missing"),
+                               ('rpc.http = "http://h:1"', "scheme"), ('rpc.http = "::1:80"', "brackets"),
+                               ('node."\\u001b[31m" = 1', "\\u001b[31m")):
+            self.tandem("config", "check", "--config", self.file(content), code=78, says=cause)
+
+    def test_variables_of_kubernetes_are_one_warning(self):
+        env = {"TANDEM_PORT": "tcp://10.0.0.1:8645", "TANDEM_SERVICE_HOST": "10.0.0.1", "TANDEM_LOG_LEVL": "x",
+               **{f"TANDEM_RPC_PORT_{port}_TCP_ADDR": "10.0.0.1" for port in range(8000, 8040)}}
+        warning, = self.tandem("config", "show", env=env).stderr.splitlines()
+        for part in ("warning", "TANDEM_PORT", "TANDEM_LOG_LEVL (did you mean TANDEM_LOG_LEVEL?)", " more"):
+            self.assertIn(part, warning)
+        self.assertEqual(json.loads(self.tandem("config", "show", "--log.format=json", env=env).stderr)["code"], "T1090")
+        self.assertEqual(self.tandem("config", "show").stderr, "")
+
+    def test_a_name_stays_text(self):
+        self.init()
+        flags = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
+                 "--storage.min_free_bytes=0", "--storage.state_leaves=1024",
+                 *(f"--{name}={free_address()}" for name in ("ops.listen", "p2p.listen", "rpc.http", "rpc.ws"))]
+        log = self.folder / "log"
+        with log.open("w") as sink, subprocess.Popen([BINARY, "start", *flags, "--log.format=json"], stdout=sink,
+                                                     stderr=sink, env=ENVIRONMENT) as node:
+            try:
+                while subprocess.run([BINARY, "status", *flags], capture_output=True, check=False).returncode != 0:
+                    self.assertIsNone(node.poll(), log.read_text())
+                    time.sleep(0.1)
+                outputs = [self.tandem(*command, *flags).stdout for command in (["status"], ["top"], ["config", "show"])]
+            finally:
+                node.terminate()
+        self.assertIn("Zürich\\nhealth ready\\u001b[31m", outputs[0])
+        for output in outputs:
+            self.assertNotIn("\x1b", output)
+            self.assertNotIn("\nhealth ready", output)
+        self.assertEqual(json.loads(log.read_text().splitlines()[0])["node"], "Zürich\nhealth ready\x1b[31m")
+
+
+class Keys(Case):
+    def imports(self, source, password="secret\n", **more):
+        """`source` is a path; `password` opens it."""
+        self.count += 1
+        return self.tandem("keys", "import", f"k{self.count}", source, "--light", "--password-file", self.file("new"),
+                           "--source-password-file", self.file(password), **{"says": ADDRESS, **more})
+
+    def exports(self, name, password, **more):
+        return self.tandem("keys", "export", name, "--unsafe-raw", "--password-file", password, **{"says": KEY, **more})
+
+    def keep(self, name, fixture):
+        (self.home / "keys").mkdir(parents=True, exist_ok=True)
+        self.file(INPUTS / f"keystore-{fixture}.json").rename(self.home / f"keys/{name}.json")
+
+    def test_a_byte_order_mark_is_no_part_of_a_new_password(self):
+        self.tandem("keys", "new", "--light", "--no-guard", "--password-file", self.file(INPUTS / "password-bom"))
+        self.exports("validator", self.file(INPUTS / "password-plain"), says="0x")
+        self.assertEqual(self.imports(self.file(INPUTS / "key-bom.hex")).stderr.count("white space"), 0)
+        done = self.tandem("keys", "new", "b", "--light", "--no-guard", "--password-file", self.file("secret \n"))
+        self.assertIn("white space", done.stderr)
+
+    def test_a_key_that_release_0_1_made_with_the_mark_opens(self):
+        self.keep("old", "0.1-bom")
+        for name in ("password-bom", "password-plain"):
+            self.exports("old", self.file(INPUTS / name))
+        self.exports("old", self.file("secre\n"), code=77, says="wrong password")
+
+    def test_keys_in_hex(self):
+        self.tandem("l1", "account", "--sender", self.file(INPUTS / "key-bom.hex"), says=ADDRESS)
+        for text in (f"  0x{KEY} \r\n\r\n", f"0X{KEY.upper()}", f'{BOM}"0x{KEY}"\n', f"\n{KEY}\u00a0"):
+            self.imports(self.file(text))
+        for content, cause in ((KEY.encode("utf-16"), "UTF-16"), (KEY[1:], "found 63"), (ADDRESS, "an address"),
+                               (f"KEY={KEY}", "a name and a value"), (f"{KEY}\n{KEY}", "several lines"),
+                               ("test " * 11 + "junk", "mnemonic"), ("", "nothing")):
+            self.assertNotIn(KEY[8:16], self.imports(self.file(content), code=78, says=cause).stderr)
+
+    def test_keystores_of_other_tools(self):
+        for name, password in (("foundry", "secret \r\n"), ("web3js", "secret\nsecond line\n"),
+                               ("web3js-pbkdf2", "secret"), ("ethers", "Zu\u0308rich \ufb01\n"), ("ethers-empty", "")):
+            self.imports(self.file(INPUTS / f"keystore-{name}.json"), password)
+        self.tandem("l1", "account", "--sender", self.file(INPUTS / "keystore-foundry.json"), "--l1.password_file",
+                    self.file("secret"), says=ADDRESS)
+        text = (INPUTS / "keystore-web3js.json").read_text()
+        self.imports(self.file(BOM + text.replace(",", ",\r\n").replace('"version":3', '"version":"3"')))
+        for content, cause in ((text.encode("utf-16"), "UTF-16"), ('{"encseed": "00"}', "presale"),
+                               ('{"crypto": {"checksum": {}}, "version": 4}', "EIP-2335")):
+            self.imports(self.file(content), code=78, says=cause)
+        self.imports(self.file(text), "secret".encode("utf-16"), code=78, says="UTF-16")
+        self.imports(self.file(text), "\nsecret", code=77, says="first line")
+
+    def test_a_keystore_without_an_address_signs_in_place(self):
+        self.init()
+        self.keep("f", "foundry")
+        self.exports("f", self.file("secret"))
+        self.tandem("guard", "new", "--signer.password_file", self.file("secret"))
+        self.tandem("guard", "show", "--signer.password_file", self.pipe("secret"), says=ADDRESS)
+
+    def test_links_and_pipes(self):
+        self.keep("k", "web3js")
+        link = self.folder / "link"
+        link.symlink_to(self.file("secret"))
+        self.exports("k", link)
+        link.chmod(0o644)
+        self.exports("k", link, code=77, says="chmod 600")
+        self.exports("k", self.pipe("secret\n"))
+        self.exports("k", "/dev/stdin", text="secret\n")
+        fifo = self.folder / "fifo"
+        os.mkfifo(fifo, 0o644)
+        threading.Thread(target=fifo.write_text, args=["secret\n"], daemon=True).start()
+        self.exports("k", fifo)
+        # Both are read twice: the keystore for its address and its key, the password to open and to encrypt.
+        keystore = (INPUTS / "keystore-web3js.json").read_text()
+        self.tandem("keys", "export", "--unsafe-raw", "--signer.keystore", self.pipe(keystore), "--password-file",
+                    self.pipe("secret"), says=KEY)
+        self.tandem("keys", "import", "p", self.pipe(keystore), "--light", "--password-file", self.pipe("secret"))
+        self.exports("p", self.file("secret"))
+        self.tandem("keys", "import", "q", "-", "--password-file", "/dev/stdin", text=KEY, code=64, says="both")
+
+    def test_the_group_may_read_credentials_only(self):
+        self.keep("k", "web3js")
+        folder = self.folder / "credentials"
+        (folder / "..data").mkdir(parents=True)
+        self.file("secret", 0o440).rename(folder / "..data/p")
+        (folder / "p").symlink_to("..data/p")
+        (folder / "outside").symlink_to(self.file("secret", 0o440))
+        env = {"CREDENTIALS_DIRECTORY": str(folder)}
+        self.exports("k", folder / "p", env=env)
+        self.exports("k", folder / "p", code=77, says="$CREDENTIALS_DIRECTORY")
+        self.exports("k", folder / "outside", env=env, code=77, says="0440")
+        for mode in (0o444, 0o460):
+            (folder / "p").chmod(mode)
+            self.exports("k", folder / "p", env=env, code=77, says="chmod 600")
+
+    def test_a_path_may_start_at_the_users_home(self):
+        self.keep("k", "web3js")
+        self.tandem("keys", "export", "--unsafe-raw", f"--signer.password_file=~/{self.file('secret').name}",
+                    env={"HOME": str(self.folder)}, says=KEY)
+
+
+class Sizes(Case):
+    def test_a_file_past_its_limit_is_refused_and_not_cut(self):
+        scenario = (TESTS.parent / "testnet/scenarios/delay.toml").read_text()
+        toml = "#\n" * (128 << 10)
+        self.tandem("config", "check", "--config", self.file(toml))
+        self.tandem("config", "check", "--config", self.file(toml + "#"), code=78, says="256 KiB")
+        self.tandem("config", "check", "--config", "/dev/zero", code=78, says="256 KiB")
+        self.tandem("testnet", "run", self.file(scenario + toml), code=78, says="256 KiB")
+        self.tandem("sim", "--wan", "/dev/zero", code=78, says="1 MiB")
+        self.tandem("keys", "import", "k", "-", text=KEY + " " * 5000 + "x", code=78, says="4096 bytes")
+        self.tandem("keys", "new", "--password-file", self.file("a\n" + "b" * 5000), code=78, says="4096 bytes")
+
+    def test_megabytes_of_empty_objects_take_little_memory(self):
+        self.init()
+        self.tandem("keys", "new", "--light", "--password-file", self.file("secret"))
+        for command, count in ((["exec", "block"], 20_000_000), (["exec", "block"], 10_000_000),
+                               (["exec", "statetest"], 10_000_000), (["guard", "import"], 700_000),
+                               (["init", "--home", self.folder / "other", "--genesis"], 20_000_000)):
+            path = self.file(b"[")
+            with path.open("ab") as file:
+                file.writelines([b"{}," * 100_000] * (count // 100_000) + [b"{}]"])
+            done = subprocess.run([BINARY, *command, path], capture_output=True, check=False,
+                                  env={**ENVIRONMENT, "TANDEM_HOME": str(self.home)})
+            self.assertIn(done.returncode, (1, 66, 78), done.stderr)
+            self.assertLess(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss, 500 << 10, command)
+            path.unlink()
+
+
+class Wan(Case):
+    HEADER = ["from", "to", "rtt_ms", "bandwidth_bps"]
+    ROWS = [["a", "b c", "103.4", "300000000"], ["b c", "a", "80.25", "2000000"]]
+
+    @staticmethod
+    def table(rows, separator=",", end="\n", field="{}"):
+        return "".join(separator.join(field.format(value) for value in row) + end for row in rows)
+
+    def result(self, text):
+        report = json.loads(self.tandem("sim", "--wan", self.file(text), "--nodes", 4, "--minutes", 1, "--json").stdout)
+        return {**report, "wall_seconds": 0}
+
+    def test_spreadsheets_give_the_clean_result(self):
+        rows = [self.HEADER, *self.ROWS]
+        clean = self.result(self.table(rows))
+        self.assertNotEqual(clean, self.result(self.table(rows).replace("103.4", "103.5")))
+        for text in (BOM + '# a "note\n' + self.table(rows, end="\r\n"), self.table(rows, field='"{}"'),
+                     self.table(rows, end="\r", field=" {} "), self.table(self.ROWS, "\t"),
+                     "sep=;\nLatencies;;;\n;;;\n" + self.table(rows, ";").replace(".", ","),
+                     self.table([['"x,\n""y"""', *reversed(row)] for row in rows]).replace("rtt_ms", "RTT (ms)"),
+                     self.table(rows).replace("300000000", '"300,000,000"').replace("2000000", "2.00E+06")):
+            self.assertEqual(self.result(text), clean, text)
+
+    def test_refusals_name_line_and_value(self):
+        text = self.table([self.HEADER, *self.ROWS])
+        for content, cause in ((text.encode("utf-16"), "UTF-16"), (text.replace("103.4", '"1,034"'), "ambiguous"),
+                               (text.replace("103.4", "103,4"), ":2: 5 fields"), ("", "no rows"),
+                               (text.replace("2000000", "-5"), ':3: bandwidth_bps "-5"'),
+                               (text.replace("80.25", "n/a"), '"n/a" is not a number')):
+            self.tandem("sim", "--wan", self.file(content), code=78, says=cause)
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))
