@@ -295,8 +295,11 @@ static enum prv_verdict check_constraints(struct prv_verifier *v)
         if (v->shape.log_rows[c] == PRV_ABSENT)
             continue;
         uint32_t class = 0;
-        while (v->shape.classes[class].log_rows != v->shape.log_rows[c])
+        while (class < v->shape.class_count &&
+               v->shape.classes[class].log_rows != v->shape.log_rows[c])
             class ++;
+        /* prv_shape_lay_out refuses a proof unless each of its tables has a class. */
+        TD_ASSERT(class < v->shape.class_count);
         if (!constraints_hold(v, c, &heights[class], opened))
             return PRV_BAD_CONSTRAINTS;
         opened += prv_chip_opened(&machine->chips[c]) +

@@ -6,6 +6,6 @@ foreach gate : lint_gates
   test('lint-' + gate, python, args: [lint, '--root', meson.project_source_root(), gate],
     suite: 'lint', timeout: 120)
 endforeach
-foreach unit : ['test_gates', 'test_new_code', 'test_tools']
+foreach unit : ['test_gates', 'test_tools']
   test(unit, python, args: files(unit + '.py'), suite: 'lint', timeout: 180)
 endforeach

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""tools/lint/new_code.py on a repository of its own: each tool bites, and only in new files."""
+"""tools/lint/new_code.py on a repository of its own: each tool bites, and only in new files.  `make lint-new` runs this,
+after it has installed the tools."""
 import json
 import pathlib
 import shutil
@@ -17,7 +18,6 @@ UNTYPED = "def twice(x):\n    return 2 * x\n"
 UNUSED = "import os\n"
 
 
-@unittest.skipUnless(all(map(shutil.which, ("flake8", "mypy", "clang-tidy"))), "no linters here (make deps-all)")
 class NewCode(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
@@ -55,7 +55,14 @@ class NewCode(unittest.TestCase):
         self.assertEqual(self.failures({"compile_commands.json": json.dumps([entry]), "new.c": "int one;\n"}), [])
         self.assertEqual(self.failures({"new.c": "#define TWICE(x) 2 * x\n"}), ["clang-tidy"])
 
-    @unittest.skipUnless((REPOSITORY / "tools/lint/node_modules").is_dir(), "no ESLint here (make lint-new)")
+    def test_shell_scripts_are_linted_whatever_their_name(self):
+        self.assertEqual(self.failures({"new.sh": '#!/bin/sh\nls "$1"\n'}), [])
+        self.assertEqual(self.failures({"run": "#!/usr/bin/env bash\nls $1\n"}), ["shellcheck"])
+
+    def test_contracts_are_formatted(self):
+        self.assertEqual(self.failures({"New.sol": "contract New {}\n"}), [])
+        self.assertEqual(self.failures({"New.sol": "contract  New {  }\n"}), ["forge-fmt"])
+
     def test_scripts_are_linted(self):
         self.assertEqual(self.failures({"new.mjs": "console.log(1);\n"}), [])
         self.assertEqual(self.failures({"new.mjs": "console.log(nowhere);\n"}), ["eslint"])

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Linters and the type checker over the files that release 0.1 did not have: clang-tidy for C, flake8 and mypy for
-Python, ESLint for JavaScript.  Tests are linted but need no type annotations.
+Python, ESLint for JavaScript, ShellCheck for shell scripts, `forge fmt` for Solidity.
+Tests are linted but need no type annotations.
 
 Usage: tools/lint/new_code.py [--root DIR] [--build DIR] [--since COMMIT] [--jobs N]"""
 import argparse
@@ -8,6 +9,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -16,6 +18,7 @@ RELEASE = "ebb0fcd"
 HERE = pathlib.Path(__file__).resolve().parent
 # A moved file stays exempt while git still knows it for the same one.
 SIMILARITY = "30%"
+SHELL = re.compile(rb"#!.*\b(ba|da)?sh\b")
 
 
 def git(root: pathlib.Path, *words: str) -> list[str]:
@@ -35,15 +38,26 @@ def compiled(root: pathlib.Path, build: pathlib.Path) -> set[pathlib.Path]:
     return {(pathlib.Path(entry["directory"]) / entry["file"]).resolve() for entry in entries}
 
 
+def is_shell(path: pathlib.Path) -> bool:
+    if path.suffix or not path.is_file():
+        return path.suffix in (".sh", ".bash")
+    with path.open("rb") as file:
+        return SHELL.match(file.readline(200)) is not None
+
+
 def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[str, list[list[str]]]:
     """By tool, the command lines that must all succeed."""
     python = [name for name in files if name.endswith(".py")]
     typed = [name for name in python if not name.startswith("tests/")]
     scripts = [name for name in files if name.endswith((".js", ".mjs"))]
+    shell = [name for name in files if is_shell(root / name)]
+    solidity = [name for name in files if name.endswith(".sol")]
     c_files = [name for name in files if name.endswith(".c")]
     built = compiled(root, build) if c_files else set()
     own_lines = json.dumps([{"name": name} for name in files if name.endswith((".c", ".h"))])
     eslint = [str(HERE / "node_modules/.bin/eslint"), "--config", str(HERE / "eslint.config.mjs")]
+    # The program itself: npm's wrapper around it always exits 0.
+    forge = str(next(HERE.parents[1].glob("node_modules/@foundry-rs/forge-*/bin/forge"), "forge"))
     return {
         # The path-sensitive analyzer takes ten times as long, and is left to `make tidy`.
         "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*", "--header-filter=.",
@@ -51,6 +65,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
         "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", name] for name in typed],
         "eslint": [[*eslint, *scripts]] if scripts else [],
+        "shellcheck": [["shellcheck", "--external-sources", *shell]] if shell else [],
+        "forge-fmt": [[forge, "fmt", "--check", *solidity]] if solidity else [],
     }
 
 
