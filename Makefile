@@ -5,6 +5,8 @@ SHELL := /bin/bash
 .NOTPARALLEL:
 
 BUILD ?= build
+PREFIX ?= /usr/local
+DESTDIR ?=
 JOBS ?= $(shell nproc)
 # In CI a warning is an error; elsewhere a newer compiler's new warning must not stop a user.
 WERROR ?= $(if $(CI),true,false)
@@ -32,7 +34,8 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
-	npm-dapps lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput
+	npm-dapps lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
+	payload install uninstall deb installed-job
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -55,6 +58,26 @@ test: deps ## deps, build, whole test suite; ends with "N passed, N failed, N sk
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 	@python3 tools/run_tests.py --build $(BUILD) --jobs $(JOBS)
+
+# Everything that an installation has: packaging/layout.py.
+payload: deps
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@ninja -C $(BUILD) -j $(JOBS) payload
+	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
+	@$(BUILD)/tandem l1 build .
+
+install: payload ## programs, images, contracts, units, manual and completions into PREFIX (/usr/local), below DESTDIR
+	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
+
+uninstall: ## remove them from PREFIX again; home folders stay
+	@python3 packaging/install.py uninstall --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
+
+deb: payload ## the same as a Debian package, in build/deb
+	@python3 packaging/deb.py --build $(BUILD)
+
+installed-job: deb ## the main job without a checkout: the package in a clean Debian 12 root (as root), and `make install`
+	@tools/deps.sh packaging
+	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
 
 testnet: deps build ## a local network: four validators, an L1, a prover, ten funded accounts, until Ctrl-C
 	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true

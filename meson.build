@@ -79,11 +79,18 @@ subdir('prover/cuda') # prover_cuda
 subdir('sim') # sim; before node, which links it for `tandem sim`
 subdir('node')
 subdir('testnet')
-tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim], install: true)
+tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim])
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
+# What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
+payload = [tandem, tandem_byz]
+foreach name, image : guest_images
+  payload += image
+endforeach
+alias_target('payload', payload)
+meson.add_install_script('packaging/install.py', 'install')
 if get_option('tests').allowed()
   subdir('tests')
 endif

@@ -13,5 +13,3 @@ foreach folder : [
 ]
   subdir(folder)
 endforeach
-
-install_man('../docs/tandem.1')

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [lint|test|all|fleet]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [lint|test|all|fleet|packaging]   (default: test)
 #   lint  what `make lint` runs        test  lint plus what building and `make test` need
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
+#   packaging  debootstrap, for `make installed-job`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
 
@@ -47,6 +48,8 @@ ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
 chromium|has_command chromium
+fish|has_command fish
+zsh|has_command zsh
 flake8|has_command flake8
 gcovr|has_command gcovr
 mypy|has_command mypy
@@ -56,8 +59,9 @@ case "${1:-test}" in
     lint) wanted=$LINT ;;
     test) wanted=$LINT$'\n'$TEST ;;
     fleet) wanted=$LINT$'\n'$TEST$'\nprometheus|has_command promtool' ;;
+    packaging) wanted=$'debootstrap|has_command debootstrap' ;;
     all) wanted=$LINT$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [lint|test|all|fleet]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [lint|test|all|fleet|packaging]" >&2; exit 64 ;;
 esac
 
 missing() {

@@ -61,8 +61,7 @@ if guest_libgcc != ''
       endforeach
       image = program + variant + '.elf'
       guest_images += {program + variant: custom_target(image, input: objects, output: image,
-        depend_files: guest_link_script, build_by_default: true, install: true,
-        install_dir: get_option('libdir') / 'tandem',
+        depend_files: guest_link_script, build_by_default: true,
         command: [guest_gcc, guest_link_flags, '-o', '@OUTPUT@', '@INPUT@', guest_libgcc])}
     endforeach
   endforeach

@@ -10,6 +10,7 @@
 #include "node/exit_codes.h"
 #include "node/home/home.h"
 #include "node/home/log.h"
+#include "node/home/notify.h"
 #include "node/l1/client.h"
 #include "node/settle/settle.h"
 
@@ -75,8 +76,13 @@ static int serve(const struct node_settle_config *config)
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     int code = node_settle_open(&s, config);
-    while (code == NODE_EXIT_OK && !told_to_stop && (code = node_settle_step(s)) == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK)
+        node_notify_ready();
+    while (code == NODE_EXIT_OK && !told_to_stop && (code = node_settle_step(s)) == NODE_EXIT_OK) {
+        node_notify_alive();
         nanosleep(&second, NULL);
+    }
+    node_notify_stopping();
     node_settle_close(s);
     return code;
 }

@@ -103,3 +103,12 @@ void node_notify_stopping(void)
 {
     notify("STOPPING=1");
 }
+
+void node_notify_inherit(void)
+{
+    const char *pid = getenv("WATCHDOG_PID");
+    const uint64_t parent = (uint64_t)getppid();
+    uint64_t value;
+    if (pid != NULL && node_cli_number(&value, pid, parent, parent))
+        unsetenv("WATCHDOG_PID");
+}

@@ -18,3 +18,7 @@ void node_notify_reopening(void);
 
 /* An orderly shutdown has begun. */
 void node_notify_stopping(void);
+
+/* In a forked child that does the service's work, before it has threads: feed the parent's
+ * watchdog from here.  The unit needs NotifyAccess=all. */
+void node_notify_inherit(void);

@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
+#include "node/home/notify.h"
 #include "node/run/run_internal.h"
 
 #define RPC_THREADS_MAX 4u
@@ -268,6 +269,7 @@ static void on_signal(evutil_socket_t number, short what, void *arg)
     (void)what;
     r->signal_seen = (int)number;
     r->stopping = true;
+    node_notify_stopping();
     TD_LOG(r->o.log, TD_LOG_INFO, "node", "stopping",
            TD_LOG_STR("signal", number == SIGINT ? "SIGINT" : "SIGTERM"));
     event_base_loopbreak(r->base);
@@ -286,6 +288,7 @@ static void on_second(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
+    node_notify_alive();
     run_look_at_l1(arg);
 }
 
@@ -380,6 +383,7 @@ static int live(struct run *r, FILE *err)
            TD_LOG_U64("chain", r->o.genesis->params.chain_id),
            TD_LOG_HASH("genesis", &r->o.genesis->genesis_hash),
            TD_LOG_U64("head", node_shell_head(r->shell)));
+    node_notify_ready();
     event_base_dispatch(r->base);
     return node_shell_exit_code(r->shell);
 }
@@ -404,6 +408,7 @@ int node_run(const struct node_run_options *options, FILE *err)
     if (code == NODE_EXIT_OK)
         code = live(r, err);
     while (code == NODE_SHELL_AGAIN) {
+        node_notify_reopening();
         close_node(r);
         code = r->stopping ? NODE_EXIT_OK : live(r, err);
     }

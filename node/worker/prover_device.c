@@ -12,6 +12,7 @@
 
 #include "node/codes.h"
 #include "node/exit_codes.h"
+#include "node/home/notify.h"
 #include "prover/cuda/driver.h"
 
 #define WORKERS_MAX 64u /* eight devices, each eight times */
@@ -159,6 +160,7 @@ static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
     sigprocmask(SIG_SETMASK, &f->before, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
         _exit(NODE_EXIT_INTERNAL);
+    node_notify_inherit();
     c->device_entry = index + 1;
     c->successor = f->children[index].born_ns != 0;
     c->replaceable_ns =

@@ -19,6 +19,7 @@
 #include "base/host/mem.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
+#include "node/home/notify.h"
 #include "node/worker/prover_batch.h"
 #include "node/worker/prover_device.h"
 #include "node/worker/prover_outlook.h"
@@ -47,6 +48,8 @@ struct crew {
     pthread_mutex_t lock;             /* of the next */
     struct prover_programs *programs; /* NULL until a batch's job comes */
     atomic_uint idle;
+    struct worker *workers;  /* [count] */
+    _Atomic uint64_t fed_ms; /* when the watchdog last heard of all of them */
 };
 
 struct worker {
@@ -64,6 +67,7 @@ struct worker {
     uint64_t lease_ms;
     atomic_bool lost;              /* somebody else has the job now, or it was dropped */
     _Atomic uint64_t last_sign_ms; /* that its proof goes on */
+    _Atomic uint64_t awake_ms;     /* when its loop last turned; UINT64_MAX once it has left */
     bool cut_off;                  /* from the store, and that was said */
 };
 
@@ -73,6 +77,20 @@ static uint64_t monotonic_ms(void)
     struct timespec t;
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+/* The service manager's watchdog is fed only when every worker has come here since the last time.
+ */
+static void show_life(struct worker *w)
+{
+    struct crew *crew = w->crew;
+    const uint64_t now_ms = monotonic_ms();
+    w->awake_ms = now_ms;
+    for (uint32_t i = 0; i < crew->count; i++)
+        if (crew->workers[i].awake_ms <= crew->fed_ms)
+            return;
+    crew->fed_ms = now_ms;
+    node_notify_alive();
 }
 
 /* Whether to repeat the call to the store that ended so; then after a pause. */
@@ -86,6 +104,7 @@ static bool try_again(struct worker *w, enum td_error err, const struct store_er
                                                             .mod = "prover",
                                                             .msg = "the job store answers again"});
     w->cut_off = err == TD_E_BUSY;
+    show_life(w);
     if (w->cut_off && !told_to_stop)
         nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
     return w->cut_off && !told_to_stop;
@@ -96,6 +115,7 @@ static bool go_on(void *self, enum node_prover_step step, uint32_t part, uint32_
     struct worker *w = self;
     const struct node_prover_watch *shown = &w->c->config.progress;
     atomic_store(&w->last_sign_ms, monotonic_ms());
+    show_life(w);
     return (w->crew->count > 1 || shown->step == NULL ||
             shown->step(shown->self, step, part, parts)) &&
            !atomic_load(&w->lost) && !told_to_stop;
@@ -381,6 +401,7 @@ static void *work(void *self)
     }
     if (!idle)
         count_idle(w);
+    w->awake_ms = UINT64_MAX;
     return NULL;
 }
 
@@ -421,7 +442,11 @@ static int work_together(struct worker *workers, uint32_t count)
         code = prover_fail(c, NODE_EXIT_PROVER, "no thread for a worker; lower prover.in_flight");
         told_to_stop = true;
     }
+    if (code == NODE_EXIT_OK)
+        node_notify_ready();
     work(&workers[0]);
+    if (told_to_stop)
+        node_notify_stopping();
     for (uint32_t i = 0; i < started; i++) {
         if (i > 0)
             pthread_join(workers[i].thread, NULL);
@@ -440,6 +465,7 @@ int prover_work(struct node_worker *c)
     struct worker *workers = calloc(crew.count, sizeof *workers);
     if (workers == NULL)
         return NODE_EXIT_INTERNAL;
+    crew.workers = workers;
     for (uint32_t i = 0; i < crew.count && code == NODE_EXIT_OK; i++) {
         workers[i] = (struct worker){.crew = &crew,
                                      .index = i,

@@ -1,0 +1,45 @@
+# A validator with settlement and a prover; docs/containers.md explains it.
+name: tandem
+
+x-tandem: &tandem
+  image: tandem
+  # The owner of ./home and ./password.
+  user: "${OWNER:-1000:1000}"
+  volumes: ["./home:/var/lib/tandem"]
+  environment:
+    CREDENTIALS_DIRECTORY: /run/secrets
+  # Not without end: after a safety halt or with a wrong configuration a restart does not help.
+  restart: on-failure:10
+  stop_grace_period: 30s
+  read_only: true
+  tmpfs: ["/tmp"]
+  cap_drop: ["ALL"]
+  security_opt: ["no-new-privileges:true"]
+  ulimits: {nofile: 65536, core: 0}
+
+services:
+  node:
+    <<: *tandem
+    command: ["start"]
+    secrets: ["password"]
+    ports: ["30645:30645", "127.0.0.1:8645:8645", "127.0.0.1:8646:8646", "127.0.0.1:9645:9645"]
+    healthcheck:
+      test: ["CMD", "tandem", "status", "--ops.listen=127.0.0.1:9645"]
+      interval: 30s
+      start_period: 10m
+
+  settle:
+    <<: *tandem
+    command: ["settle"]
+    secrets: ["password"]
+    depends_on: ["node"]
+
+  prover:
+    <<: *tandem
+    command: ["prover", "work"]
+    cpu_shares: 64
+    depends_on: ["node"]
+
+secrets:
+  password:
+    file: ./password

@@ -1,0 +1,114 @@
+"""What an installation consists of. The program's side of it is node/home/assets.h."""
+import dataclasses
+import json
+import pathlib
+
+import commands
+import completions
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+HERE = ROOT / "packaging"
+PROGRAMS = ("tandem", "tandem-byz")
+IMAGES = ("tandem-guest.elf", "tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
+CONTRACTS = ROOT / "build/forge/out"  # foundry.toml names it, whatever the build folder is
+# Deployed, but not among this project's sources.
+LIBRARY_CONTRACTS = ("TransparentUpgradeableProxy.sol", "ProxyAdmin.sol")
+ANVIL = "@foundry-rs/anvil"
+
+
+class Missing(Exception):
+    """Something that belongs to an installation was not built."""
+
+
+@dataclasses.dataclass(frozen=True)
+class File:
+    content: bytes
+    mode: int = 0o644
+
+
+def built(path: pathlib.Path, mode: int = 0o644) -> File:
+    if not path.is_file():
+        raise Missing(f"{path} is not built; `make install` and `make deb` build everything first")
+    return File(path.read_bytes(), mode)
+
+
+def contracts(folder: pathlib.Path) -> dict[str, File]:
+    """Forge's output without the tests' contracts, which share the folder."""
+    own = {source.name for source in (ROOT / "settlement/contracts").rglob("*.sol")}
+    built(folder / "Chain.sol/Chain.json")
+    return {f"{artifact.parent.name}/{artifact.name}": built(artifact) for artifact in sorted(folder.glob("*/*.json"))
+            if artifact.parent.name in own or artifact.parent.name in LIBRARY_CONTRACTS}
+
+
+def anvil_pin() -> dict[str, File]:
+    """An npm project of anvil alone, with the version and hashes of the checkout's lock file."""
+    locked = json.loads((ROOT / "package-lock.json").read_text())["packages"]
+    version = locked[f"node_modules/{ANVIL}"]["version"]
+    project = {"name": "tandem-anvil", "version": version, "dependencies": {ANVIL: version}}
+    packages = {name: {key: value for key, value in entry.items() if key != "dev"}
+                for name, entry in locked.items() if name.startswith(f"node_modules/{ANVIL}")}
+    lock = {"name": project["name"], "version": version, "lockfileVersion": 3, "requires": True,
+            "packages": {"": project, **packages}}
+    return {name: File(json.dumps(value, indent=2).encode() + b"\n")
+            for name, value in (("package.json", {**project, "private": True}), ("package-lock.json", lock))}
+
+
+def units(prefix: str) -> dict[str, File]:
+    program = f"{prefix.rstrip('/')}/bin/tandem".replace("%", "%%")
+    if any(letter in program for letter in " \t'\"\\;"):
+        program = '"' + program.replace("\\", "\\\\").replace('"', '\\"') + '"'
+    common = (HERE / "systemd/common.in").read_text(encoding="utf-8").rstrip("\n")
+    return {source.stem: File(source.read_text(encoding="utf-8").replace("@COMMON@", common)
+                              .replace("@TANDEM@", program).encode())
+            for source in sorted((HERE / "systemd").glob("*.service.in"))}
+
+
+def shell_completions(program: pathlib.Path, scenarios: list[str], prefix: str) -> dict[str, File]:
+    tree = commands.read_tree(program)
+    tree.commands["tandem testnet run"].words.extend(scenarios)
+    zsh_folder = "vendor-completions" if prefix == "/usr" else "site-functions"  # as Debian's zsh searches
+    return {"bash-completion/completions/tandem": File(completions.bash(tree).encode()),
+            f"zsh/{zsh_folder}/_tandem": File(completions.zsh(tree).encode()),
+            "fish/vendor_completions.d/tandem.fish": File(completions.fish(tree).encode())}
+
+
+def copies(folder: pathlib.Path, *patterns: str) -> dict[str, File]:
+    return {str(path.relative_to(folder)): File(path.read_bytes())
+            for pattern in patterns for path in sorted(folder.glob(pattern)) if path.is_file()}
+
+
+def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) -> dict[str, File]:
+    """By path below the prefix. Only the units name the prefix."""
+    scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
+    folders = {
+        "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
+        "lib/tandem": {name: built(build / "executor/guest" / name) for name in IMAGES},
+        "lib/systemd/system": units(prefix),
+        "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
+        "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
+        "share/tandem/contracts": contracts(compiled),
+        "share/tandem/anvil": anvil_pin(),
+        "share/tandem/scenarios": scenarios,
+        "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
+        "share/man/man1": copies(ROOT / "docs", "tandem.1"),
+        "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
+        "share": shell_completions(build / "tandem", [name.removesuffix(".toml") for name in scenarios], prefix),
+    }
+    return {f"{folder}/{name}": file for folder, content in folders.items() for name, file in content.items()}
+
+
+def write(base: pathlib.Path, content: dict[str, File]) -> None:
+    """Modes do not depend on the umask, and a program that runs is replaced, not overwritten."""
+    for name, file in content.items():
+        path = base / name
+        for folder in reversed(path.parents):
+            if not folder.is_dir():
+                folder.mkdir()
+                folder.chmod(0o755)
+        draft = path.with_name(f".{path.name}.new")
+        try:
+            draft.write_bytes(file.content)
+            draft.chmod(file.mode)
+            draft.replace(path)
+        finally:
+            draft.unlink(missing_ok=True)

@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""The main job of an installed Tandem, with no checkout in reach: a local network takes a transfer to "on L1".
+
+package  in a clean Debian 12 root from debootstrap, by the Dockerfile's commands, as the package's user. Needs root.
+source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
+
+Usage: installed_job.py PACKAGE.deb [package|source]"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.request
+
+sys.dont_write_bytecode = True
+
+from prefix import ROOT, clean_environment, dockerfile, run  # noqa: E402
+from counted import run_counted  # noqa: E402
+from waiting import free_base, until  # noqa: E402
+
+PACKAGE = pathlib.Path(sys.argv[1]).resolve()
+PARTS = sys.argv[2:] or ["package", "source"]
+PATIENCE_S = 3600
+CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
+
+
+def transactions_end(port):
+    """The newest block that has a transaction."""
+    def ask(method, *params):
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}", body, timeout=30) as answer:
+            return int(json.load(answer)["result"], 16)
+    return next(height for height in range(ask("eth_blockNumber"), 0, -1)
+                if ask("eth_getBlockTransactionCountByNumber", hex(height)))
+
+
+class InstalledJob(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tandem-installed-")))
+
+    def main_job(self, tandem, cwd, **environment):
+        port, began, screen = free_base(), time.monotonic(), self.dir / "screen"
+        with open(screen, "w") as output:
+            up = subprocess.Popen([*tandem, "testnet", "up", "--base-port", str(port)], cwd=cwd, stdout=output,
+                                  stderr=output, stdin=subprocess.DEVNULL, env=clean_environment(**environment))
+
+        def shown(pattern):
+            text = screen.read_text()
+            assert up.poll() is None and " ended: " not in text and "no L1" not in text, text[-3000:]
+            return re.findall(pattern, text)
+        try:
+            until("accounts", lambda: shown(r"key 0x\w+"), PATIENCE_S)
+            self.assertTrue(shown(r"fetching anvil [\d.]+ with npm into .*/\.cache/tandem/"))
+            run(*tandem, "testnet", "load", "--tps", 1, "--seconds", 2, cwd=cwd, **environment)
+            height = transactions_end(port)
+            until("on L1", lambda: any(int(block) >= height for block in shown(r"on L1 (\d+)")), PATIENCE_S)
+            print(f"block {height} on L1 after {time.monotonic() - began:.0f} s", flush=True)
+            print(run(*tandem, "l1", "status", "--home", ".testnet/n0", cwd=cwd, **environment).stdout, flush=True)
+        finally:
+            up.terminate()
+            up.wait()
+
+    @unittest.skipUnless("package" in PARTS, "not asked for")
+    @unittest.skipUnless(os.geteuid() == 0, "debootstrap needs root")
+    def test_the_package_in_a_clean_root(self):
+        root = self.dir / "root"
+        # Whatever is mounted in the root is so in a namespace of that command alone.
+        private = ["unshare", "--mount"]
+        inside = [*private, "sh", "-c", 'mount -t proc proc "$0/proc" && exec chroot "$0" "$@"', str(root),
+                  "env", "-i", "PATH=/usr/sbin:/usr/bin", "DEBIAN_FRONTEND=noninteractive"]
+        run(*private, "debootstrap", "--variant=minbase", "bookworm", root, timeout=PATIENCE_S)
+        # It reaches registries as this machine does.
+        shutil.copy("/etc/hosts", root / "etc/hosts")
+        shutil.copy(CERTIFICATES, root / "etc/host-certificates.crt")
+        network = ["NODE_EXTRA_CA_CERTS=/etc/host-certificates.crt",
+                   "npm_config_registry=" + run("npm", "config", "get", "registry").stdout.strip(),
+                   *(f"{name}={value}" for name, value in os.environ.items() if name.lower().endswith("_proxy"))]
+        inside += network
+        (root / "etc/dpkg/dpkg.cfg.d/no-sync").write_text("force-unsafe-io\n")
+        image = dockerfile()
+        shutil.copy(PACKAGE, root / image["COPY"][0].split()[1].lstrip("/"))
+        for command in image["RUN"]:
+            run(*inside, "sh", "-c", command, timeout=PATIENCE_S)
+        user, home = image["USER"][0], image["WORKDIR"][0]
+        tandem = [*inside, "setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
+                  "env", "-C", home, f"HOME={home}", *image["ENTRYPOINT"][0]]
+        refused = run(*tandem, "testnet", "up", "--l1", "anvil", code=78).stderr
+        named = re.search(r"sudo (apt-get install npm)", refused)[1]
+        run(*inside, "sh", "-c", f"apt-get update && {named} -y --no-install-recommends", timeout=PATIENCE_S)
+        self.main_job(tandem, self.dir)
+        run(*inside, "dpkg", "--purge", "tandem")
+        self.assertEqual(list((root / "usr").glob("*/tandem*")), [])
+        self.assertTrue((root / home.lstrip("/") / ".testnet/n0/guard.db").exists())
+
+    @unittest.skipUnless("source" in PARTS, "not asked for")
+    def test_make_install_from_a_clone(self):
+        clone, home = self.dir / "clone", self.dir / "user"
+        run("git", "clone", "--quiet", f"file://{ROOT}", clone)
+        # With a base folder, ccache shares objects between checkouts.
+        run("make", "install", f"PREFIX={self.dir}/first", cwd=clone, timeout=PATIENCE_S, CCACHE_BASEDIR=clone)
+        shutil.rmtree(clone)
+        (self.dir / "first").rename(self.dir / "prefix")
+        home.mkdir()
+        (home / "tandem").symlink_to(self.dir / "prefix/bin/tandem")
+        self.main_job([home / "tandem"], home, XDG_CACHE_HOME=home / ".cache")
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

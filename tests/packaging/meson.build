@@ -1,0 +1,7 @@
+# Installations of this build in temporary prefixes; `make installed-job` takes them through to L1.
+if guest_images.has_key('tandem-guest')
+  foreach unit : ['install', 'completions', 'services']
+    test('packaging-' + unit, find_program('python3'), args: [files('test_' + unit + '.py'), tandem],
+      depends: payload, suite: ['e2e', 'packaging'], timeout: 240, env: test_env)
+  endforeach
+endif

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Each shell completes real commands and flags, and the scripts know every flag of the sources.
+Usage: test_completions.py TANDEM"""
+import pathlib
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+
+from prefix import ROOT, run  # noqa: E402
+import commands  # noqa: E402
+import completions  # noqa: E402
+from counted import run_counted  # noqa: E402
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+# A line up to the cursor, what must be offered, what must not.
+CASES = [
+    ("tandem ", {"start", "settle", "l1", "testnet"}, {"new", "--home"}),
+    ("tandem se", {"settle"}, {"start"}),
+    ("tandem keys ", {"new", "list", "import", "export"}, {"start"}),
+    ("tandem keys new --", {"--password-file", "--home"}, {"--unsafe-raw"}),
+    ("tandem validator ", {"info", "join", "exit"}, {"WEI"}),
+    ("tandem validator info ", set(), {"join"}),
+    ("tandem prover ", {"work", "fleet"}, {"serve"}),
+    ("tandem prover fleet ", {"status", "serve"}, {"work"}),
+    ("tandem testnet fault ", {"kill", "pause", "partition"}, {"up"}),
+    ("tandem testnet fault kill n1 --", {"--at-failpoint"}, {"--faults"}),
+    ("tandem start --home h --rpc.h", {"--rpc.http"}, {"--rpc.ws"}),
+    ("tandem db check --", {"--database"}, {"--rpc.http"}),
+    ("tandem guest run --", {"--elf"}, {"--help"}),
+]
+BASH = """source "$0"; read -ra COMP_WORDS <<<"$1"; [[ $1 == *" " ]] && COMP_WORDS+=("")
+COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tandem; printf '%s\\n' "${COMPREPLY[@]}" """
+# The completion system's own functions work only inside the line editor.
+ZSH = """words=(${=2}); [[ $2 == *" " ]] && words+=(""); CURRENT=$#words
+compadd() { shift; print -rl -- ${(M)@:#$words[CURRENT]*} }; compset() { return 1 }; _files() { }; source $1"""
+FISH = "source $argv[1]; complete -C $argv[2]"
+
+
+class Completions(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.tree = commands.read_tree(TANDEM)
+
+    def check(self, shell, script, *call):
+        if shutil.which(shell) is None:
+            self.skipTest(f"no {shell} here (make deps-all)")
+        path = self.dir / f"script.{shell}"
+        path.write_text(script)
+        for line, wanted, unwanted in CASES:
+            with self.subTest(line=line):
+                done = run(shell, *call, path, line, cwd=self.dir, HOME=self.dir)
+                offered = set(done.stdout.split())
+                self.assertEqual((wanted - offered, unwanted & offered, done.stderr), (set(), set(), ""))
+
+    def test_bash(self):
+        self.check("bash", completions.bash(self.tree), "-c", BASH)
+
+    def test_zsh(self):
+        self.check("zsh", completions.zsh(self.tree), "-fc", ZSH, "zsh")
+
+    def test_fish(self):
+        self.check("fish", completions.fish(self.tree), "--no-config", "-c", FISH)
+
+    def test_every_flag_of_the_sources_is_offered(self):
+        declared = {flag for folder in ("node", "testnet") for source in (ROOT / folder).rglob("*.c")
+                    for flag in re.findall(r'\.name = "(--?[a-z][a-z0-9-]*)"', source.read_text())}
+        offered = {flag for command in self.tree.commands.values() for flag in command.flags}
+        self.assertGreater(len(declared), 50)
+        self.assertEqual(declared - offered, set(), "flags that no --help names")
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

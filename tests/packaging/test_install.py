@@ -1,0 +1,160 @@
+#!/usr/bin/env python3
+"""An installation has everything, works from wherever it is moved to, fetches its anvil, and can be removed.
+npm is a stand-in here; `make installed-job` uses the real one. Usage: test_install.py TANDEM"""
+import json
+import os
+import pathlib
+import shutil
+import stat
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+
+from prefix import ROOT, install, run, stand_in_contracts  # noqa: E402
+from counted import run_counted  # noqa: E402
+from waiting import free_base  # noqa: E402
+
+BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
+LOCKED = json.loads((ROOT / "package-lock.json").read_text())["packages"]
+VERSION = LOCKED["node_modules/@foundry-rs/anvil"]["version"]
+EXPECTED = ["bin/tandem", "bin/tandem-byz", "lib/tandem/tandem-guest.elf", "lib/tandem/tandem-guest-soft.elf",
+            "lib/systemd/system/tandem.service", "lib/systemd/system/tandem-settle.service",
+            "lib/systemd/system/tandem-prover.service", "share/tandem/contracts/Chain.sol/Chain.json",
+            "share/tandem/contracts/TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
+            "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
+            "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",
+            "share/doc/tandem/docs/troubleshooting.md"]
+# Leaves a note of its call, and an anvil that only says who ran.
+NPM = """#!/bin/sh
+PATH=/usr/bin:/bin
+echo "$@" >>"$HOME/npm-calls"
+for machine in amd64 arm64; do
+    bin=node_modules/@foundry-rs/anvil-linux-$machine/bin
+    mkdir -p $bin
+    printf '#!/bin/sh\\necho "$0" >"$HOME/anvil-ran"\\n' >$bin/anvil
+    chmod +x $bin/anvil
+done
+exit %d
+"""
+
+
+def files_below(folder):
+    return sorted(str(path.relative_to(folder)) for path in folder.rglob("*") if not path.is_dir())
+
+
+class Layout(unittest.TestCase):
+    def setUp(self):
+        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_a_staged_installation_is_whole_and_uninstall_takes_only_its_own(self):
+        where = ("--prefix", "/opt/t", "--destdir", self.dir / "stage")
+        base = self.dir / "stage/opt/t"
+        before = {"bin/other": "", "share/tandem/stale": "", "share/tandem/manifest": "share/tandem/stale\n"}
+        for name, text in before.items():
+            (base / name).parent.mkdir(parents=True, exist_ok=True)
+            (base / name).write_text(text)
+        self.addCleanup(os.umask, os.umask(0o077))
+        install(BUILD, self.dir, *where)
+        found = files_below(base)
+        self.assertEqual([name for name in [*EXPECTED, "share/man/man1/tandem.1", "share/zsh/site-functions/_tandem"]
+                          if name not in found], [])
+        self.assertEqual([name for name in found if "stale" in name or ".t.sol" in name], [])
+        modes = [stat.S_IMODE((base / name).stat().st_mode) for name in ("bin/tandem", "lib/tandem", EXPECTED[2])]
+        self.assertEqual(modes, [0o755, 0o755, 0o644])
+        self.assertIn("ExecStart=/opt/t/bin/tandem start", (base / "lib/systemd/system/tandem.service").read_text())
+        install(BUILD, self.dir, *where, action="uninstall")
+        self.assertEqual(files_below(base), ["bin/other"])
+        self.assertEqual(list(base.rglob("tandem*")), [])
+
+    def test_an_incomplete_build_installs_nothing(self):
+        done = install(self.dir, self.dir, "--prefix", self.dir / "p", code=66)
+        self.assertIn("is not built", done.stderr)
+        self.assertFalse((self.dir / "p").exists())
+
+    @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "no dpkg-shlibdeps here (Debian: dpkg-dev)")
+    def test_the_package_has_the_files_and_names_its_libraries(self):
+        package = run(sys.executable, ROOT / "packaging/deb.py", "--build", BUILD, "--out", self.dir,
+                      "--contracts", stand_in_contracts(self.dir / "forge")).stdout.strip()
+        listing = run("dpkg-deb", "--contents", package).stdout
+        for name in [*EXPECTED, "share/man/man1/tandem.1.gz", "share/zsh/vendor-completions/_tandem"]:
+            self.assertRegex(listing, rf"root/root .* \./usr/{name}\n")
+        self.assertRegex(run("dpkg-deb", "--field", package, "Depends").stdout, "libc6.*libsecp256k1")
+
+
+class Moved(unittest.TestCase):
+    """Installed, moved to a folder with a space in its name, and called through two links."""
+
+    @classmethod
+    def setUpClass(cls):
+        top = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())).resolve()
+        install(BUILD, top, "--prefix", top / "first")
+        cls.prefix = (top / "first").rename(top / "some where")
+        (top / "current").symlink_to(cls.prefix)
+        cls.program = top / "links/tandem"
+        cls.program.parent.mkdir()
+        cls.program.symlink_to("../current/bin/tandem")
+
+    def setUp(self):
+        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.home / "bin").mkdir()
+
+    def tandem(self, *words, code=0, cwd=None, **environment):
+        return run(self.program, *words, cwd=cwd or self.home, code=code, HOME=self.home, PATH=self.home / "bin",
+                   **environment)
+
+    def npm(self, code):
+        (self.home / "bin/npm").write_text(NPM % code)
+        (self.home / "bin/npm").chmod(0o755)
+
+    def up(self, *more, **how):
+        network = ("--dir", self.home / "net")
+        try:
+            return self.tandem("testnet", "up", *network, "--base-port", free_base(), "--prover", "off", "--detach",
+                               "--fresh", *more, **how)
+        finally:
+            self.tandem("testnet", "down", *network, code=None)
+
+    def test_guest_images_are_found_by_default_and_by_name(self):
+        for name, more, image in (("w", [], []), ("soft", ["--soft"], ["--elf", "tandem-guest-soft.elf"])):
+            self.tandem("exec", "block", "--witness", name, *more, ROOT / "tests/node/block.json")
+            self.assertIn("cycles", self.tandem("guest", "run", name, *image).stdout)
+
+    def test_contracts_are_the_installed_ones_even_inside_a_checkout(self):
+        self.assertIn(f"{self.prefix}/share/tandem/contracts", self.tandem("l1", "build", cwd=ROOT).stdout)
+
+    def test_scenarios_are_found_by_name(self):
+        (self.prefix / "share/tandem/scenarios/broken.toml").write_text("[")
+        self.assertIn(f"{self.prefix}/share/tandem/scenarios/broken.toml:1:",
+                      self.tandem("testnet", "run", "broken", code=78).stderr)
+        self.assertIn("absent: No such file", self.tandem("testnet", "run", "absent", code=66).stderr)
+
+    def test_the_pin_is_the_checkouts(self):
+        pinned = json.loads((self.prefix / "share/tandem/anvil/package-lock.json").read_text())["packages"]
+        name = "node_modules/@foundry-rs/anvil-linux-amd64"
+        self.assertEqual(pinned[name]["integrity"], LOCKED[name]["integrity"])
+        self.assertEqual([name for name in pinned if "anvil" not in name], [""])
+
+    def test_without_npm_it_names_the_command_and_takes_no_anvil_from_the_current_folder(self):
+        self.assertIn("sudo apt-get install npm", self.up("--l1", "anvil", code=78, cwd=ROOT).stderr)
+
+    def test_a_failed_fetch_leaves_nothing(self):
+        self.npm(1)
+        self.assertIn("npm could not fetch anvil", self.up("--l1", "anvil", code=78).stderr)
+        self.assertEqual(list((self.home / ".cache/tandem").iterdir()), [])
+
+    def test_anvil_is_fetched_once_into_the_cache(self):
+        self.npm(0)
+        cache = self.home / f"cache/tandem/anvil-{VERSION}"
+        (cache / "damaged").mkdir(parents=True)
+        first, second = (self.up(code=None, XDG_CACHE_HOME=self.home / "cache").stdout for _ in range(2))
+        self.assertIn(f"fetching anvil {VERSION} with npm into {cache}", first)
+        self.assertNotIn("fetching", second)
+        self.assertRegex((self.home / "npm-calls").read_text(), r"^ci --ignore-scripts [^\n]*\n\Z")
+        self.assertTrue((self.home / "anvil-ran").read_text().startswith(f"{cache}/node_modules/"))
+        self.assertEqual(list(cache.parent.iterdir()), [cache])
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))
