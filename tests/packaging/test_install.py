@@ -119,7 +119,7 @@ class Moved(unittest.TestCase):
     def test_guest_images_are_found_by_default_and_by_name(self):
         for name, more, image in (("w", [], []), ("soft", ["--soft"], ["--elf", "tandem-guest-soft.elf"])):
             self.tandem("exec", "block", "--witness", name, *more, ROOT / "tests/node/block.json")
-            self.assertIn("cycles", self.tandem("guest", "run", name, *image).stdout)
+            self.assertIn("instructions", self.tandem("guest", "run", name, *image).stdout)
 
     def test_contracts_are_the_installed_ones_even_inside_a_checkout(self):
         self.assertIn(f"{self.prefix}/share/tandem/contracts", self.tandem("l1", "build", cwd=ROOT).stdout)
