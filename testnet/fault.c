@@ -9,6 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "testnet/gateway_errors.h"
 
 _Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");
 
@@ -382,6 +383,18 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
         {TESTNET_FAULT_L1, "outage", NULL},
         {TESTNET_FAULT_L1, "drop-tx", NULL},
         {TESTNET_FAULT_L1, "lie", NULL},
+        {TESTNET_FAULT_L1, "mine", " "},
+        {TESTNET_FAULT_L1, "log-range", " "},
+        {TESTNET_FAULT_L1, "log-results", " "},
+        {TESTNET_FAULT_L1, "rate-limit", " "},
+        {TESTNET_FAULT_L1, "busy", " "},
+        {TESTNET_FAULT_L1, "balanced", " "},
+        {TESTNET_FAULT_L1, "pruned-history", " "},
+        {TESTNET_FAULT_L1, "pruned-state", " "},
+        {TESTNET_FAULT_L1, "no-base-fee", NULL},
+        {TESTNET_FAULT_L1, "fee-cap", NULL},
+        {TESTNET_FAULT_L1, "stall-finality", NULL},
+        {TESTNET_FAULT_L1, "reprice", NULL},
         {TESTNET_FAULT_SUBMITTER, "kill", NULL},
         {TESTNET_FAULT_PROVER, "crash", NULL},
         {TESTNET_FAULT_PROVER, "hang", NULL},
@@ -393,6 +406,11 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
         {TESTNET_FAULT_VALIDATOR, "exit", NULL},
     };
     const size_t len = strcspn(text, " ");
+    enum gateway_client client;
+    if (f->kind == TESTNET_FAULT_L1 && strncmp(text, "as-", 3) == 0) {
+        snprintf(f->word, sizeof f->word, "%s", text);
+        return gateway_client_find(&client, text + 3);
+    }
     for (size_t i = 0; i < sizeof KNOWN / sizeof KNOWN[0]; i++) {
         const char *before = KNOWN[i].before_amount;
         uint64_t amount = 0;
@@ -405,6 +423,7 @@ bool testnet_service_fault_parse(struct testnet_fault *f, const char *text)
                                                          TESTNET_AMOUNT_MAX);
         snprintf(f->word, sizeof f->word, "%s", KNOWN[i].word);
         f->amount = (uint32_t)amount;
+        good = good && (strcmp(f->word, "busy") != 0 || amount <= 100);
         return good && (f->kind != TESTNET_FAULT_VALIDATOR || f->a != 0);
     }
     return false;

@@ -45,6 +45,20 @@ enum testnet_fault_kind {
     "     gas x50                      its base fee is 50 gwei instead of 1 or less\n"             \
     "     outage|drop-tx [n1]          it does not answer; it loses what is sent\n"                \
     "     lag 20|lie [n1]              nodes see it 20 blocks late; with another inbox\n"          \
+    "     mine 96                      so many blocks come at once\n"                              \
+    "     log-range 10 [n1]            eth_getLogs spans at most so many blocks\n"                 \
+    "     log-results 100 [n1]         and returns at most so many logs\n"                         \
+    "     rate-limit 5 [n1]            requests a second; more get HTTP 429\n"                     \
+    "     busy 20 [n1]                 percent of requests that end in 502, 503 or a timeout\n"    \
+    "     balanced 3 [n1]              three backends answer, up to 3 blocks behind\n"             \
+    "     pruned-history 64 [n1]       only the newest 64 blocks and their logs are kept\n"        \
+    "     pruned-state 128 [n1]        only the newest 128 states are kept\n"                      \
+    "     no-base-fee [n1]             block 0 is from before EIP-1559, as mainnet's\n"            \
+    "     fee-cap [n1]                 it refuses a transaction that may cost over 1 ether\n"      \
+    "     stall-finality [n1]          `safe` and `finalized` stand still\n"                       \
+    "     reprice [n1]                 it estimates and refuses by EIP-8037 and EIP-7976\n"        \
+    "     as-geth [n1]                 errors in the words of geth, reth, nethermind, besu,\n"     \
+    "                                  erigon, alchemy, infura or quicknode\n"                     \
     "  submitter kill [n1]             SIGKILL for `tandem settle`\n"                              \
     "  prover crash|hang|oom|bad-proof a hung one gets a second beside it\n"                       \
     "  forge factors|old-set           attacks on the contract with the validators' keys\n"        \

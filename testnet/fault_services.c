@@ -9,6 +9,7 @@
 
 #include "node/exit_codes.h"
 #include "testnet/fault.h"
+#include "testnet/l1_node.h"
 #include "testnet/process.h"
 #include "testnet/rpc.h"
 #include "testnet/services.h"
@@ -55,6 +56,17 @@ static int reorg(const struct testnet *t, uint32_t depth, const struct node_cli 
                 testnet_rpc_do(&l1, "anvil_dropAllTransactions", "[]");
     int code =
         good ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1: %s", l1.why);
+    node_http_client_free(&l1);
+    return code;
+}
+
+static int mine(const struct testnet *t, uint32_t blocks, const struct node_cli *cli, FILE *err)
+{
+    struct node_http_client l1;
+    testnet_rpc_init_l1(&l1, t);
+    int code = testnet_l1_mine(&l1, blocks, 0)
+                   ? NODE_EXIT_OK
+                   : node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1: %s", l1.why);
     node_http_client_free(&l1);
     return code;
 }
@@ -128,6 +140,19 @@ static int harm_prover(struct testnet *t, const struct testnet_fault *f, bool bo
 int testnet_service_fault_begin(struct testnet *t, const struct testnet_fault *f,
                                 const struct node_cli *cli, FILE *err, bool bound)
 {
+    if ((is(f, "reorg") || f->kind == TESTNET_FAULT_FORGE) && !testnet_l1_is(t, TESTNET_ANVIL))
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                             "%s needs a reorg, and Hardhat's node has none\nUse anvil: tandem "
+                             "testnet up --fresh --faults --l1 anvil",
+                             f->word);
+    if (is(f, "reprice") && t->l1_profile == TESTNET_PROFILE_GLAMSTERDAM)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "this L1 has those prices already");
+    if (is(f, "reprice") && !testnet_l1_is(t, TESTNET_ANVIL))
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                             "reprice needs anvil's tracer\nHardhat has the prices itself: tandem "
+                             "testnet up --fresh --l1-profile glamsterdam");
+    if (is(f, "mine"))
+        return mine(t, f->amount, cli, err);
     if (f->kind == TESTNET_FAULT_L1)
         return is(f, "reorg") ? reorg(t, f->amount, cli, err) : NODE_EXIT_OK;
     if (f->kind == TESTNET_FAULT_FORGE)

@@ -1,7 +1,10 @@
-/* `tandem testnet gateway`: each node's own way to the network's L1, so that they can see different
- * ones.  One request at a time: L1 is on this machine.
+/* `tandem testnet gateway`: an L1 endpoint for each node, so that each can have limits and faults
+ * of its own.  One request at a time: L1 is on this machine.
  *
- *     node i ──▶ base + 10 i + 8 ──what faults.json says of node i──▶ anvil */
+ *     node i ──▶ base + 10 i + 8 ──profile and faults.json──▶ anvil or Hardhat
+ *
+ * A GET of an endpoint returns its counts of requests and of refusals, and how many blocks its
+ * `finalized` is behind its head. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <signal.h>
@@ -9,12 +12,12 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "base/core/hex.h"
-#include "base/core/keccak.h"
+#include "base/host/clock.h"
 #include "node/exit_codes.h"
 #include "node/http/server.h"
 #include "testnet/commands.h"
-#include "testnet/fault.h"
+#include "testnet/gateway_endpoint.h"
+#include "testnet/l1_node.h"
 #include "testnet/rpc.h"
 
 #define TICK_US 100000
@@ -27,91 +30,83 @@ struct gateway {
     struct node_cli cli;
     struct testnet net;
     struct testnet_faults faults;
+    struct td_clock clock;
     struct node_http_client l1;
+    bool ready;      /* L1 has the blocks that its profile begins with */
+    bool head_fresh; /* read since the last tick */
+    uint64_t head;
     struct door {
         struct gateway *g;
         struct node_http *http;
-        uint32_t node;
+        struct gateway_endpoint endpoint;
+        uint64_t requests;
     } doors[TESTNET_NODES_MAX];
 };
 
-static const struct testnet_fault *active(const struct door *d, const char *word)
+static json_t *forward(void *ctx, const json_t *request)
 {
-    for (uint32_t i = d->g->faults.count; i-- > 0;) {
-        const struct testnet_fault *f = &d->g->faults.list[i];
-        if (f->kind == TESTNET_FAULT_L1 && strcmp(f->word, word) == 0 &&
-            testnet_fault_hits(f, d->node))
-            return f;
-    }
-    return NULL;
+    struct gateway *g = ctx;
+    char *text = json_dumps(request, JSON_COMPACT | JSON_ENCODE_ANY);
+    const bool answered = text != NULL && node_http_post(&g->l1, td_bytes_of_text(text)) == TD_OK;
+    free(text);
+    return answered ? json_loadb(g->l1.body, g->l1.body_len, JSON_ALLOW_NUL, NULL) : NULL;
 }
 
-static const char *text_at(const json_t *object, const char *key)
+static bool read_head(struct gateway *g)
 {
-    const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? text : "";
+    g->head_fresh = g->head_fresh || testnet_rpc_number(&g->head, &g->l1, "eth_blockNumber", "[]");
+    return g->head_fresh;
 }
 
-/* The block that `tag` named so many blocks ago. */
-static json_t *earlier_block(struct gateway *g, const char *tag, uint32_t blocks)
+/* Takes `body`. */
+static void reply(struct node_http_request *q, int status, json_t *body)
 {
-    char params[64];
-    uint64_t number = 0;
-    snprintf(params, sizeof params, "[\"%.16s\",false]", tag);
-    json_t *now = testnet_rpc_call(&g->l1, "eth_getBlockByNumber", params);
-    (void)testnet_quantity(&number, json_object_get(now, "number"));
-    json_decref(now);
-    snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]",
-             number > blocks ? number - blocks : 0);
-    return testnet_rpc_call(&g->l1, "eth_getBlockByNumber", params);
+    char *text = json_is_string(body) ? NULL : json_dumps(body, JSON_COMPACT);
+    if (text != NULL)
+        node_http_reply(q, status, JSON, td_bytes_of_text(text));
+    else
+        node_http_reply(q, status, "text/plain",
+                        td_bytes_of(json_string_value(body), json_string_length(body)));
+    free(text);
+    json_decref(body);
 }
 
-static bool asks_origin(const json_t *call)
+static json_t *counts(const struct door *d)
 {
-    char selector[TD_HASH_TEXT_BYTES];
-    struct td_hash hash;
-    td_keccak256(&hash, "origin()", 8);
-    td_hash_print(selector, &hash);
-    return strncmp(text_at(call, "data"), selector, 10) == 0 ||
-           strncmp(text_at(call, "input"), selector, 10) == 0;
-}
-
-/* What the node is told in L1's place; NULL: L1 answers. */
-static json_t *made_up(const struct door *d, const json_t *request)
-{
-    const char *method = text_at(request, "method");
-    const json_t *first = json_array_get(json_object_get(request, "params"), 0);
-    const char *tag = json_string_value(first);
-    const struct testnet_fault *lag = active(d, "lag");
-    if (strcmp(method, "eth_sendRawTransaction") == 0 && active(d, "drop-tx") != NULL)
-        return json_sprintf("0x%064x", 1u);
-    if (strcmp(method, "eth_getBlockByNumber") == 0 && lag != NULL && tag != NULL && tag[0] != '0')
-        return earlier_block(d->g, tag, lag->amount);
-    if (strcmp(method, "eth_call") == 0 && active(d, "lie") != NULL && asks_origin(first))
-        return json_sprintf("0x%064x%064x%064x", 1000000u, 0xbadu, 0xbadu);
-    return NULL;
+    struct gateway_view view;
+    gateway_view_init(&view, &d->endpoint.rules, d->g->head, d->endpoint.stalled_head, 0);
+    return json_pack("{s:I,s:I,s:I}", "requests", (json_int_t)d->requests, "refused",
+                     (json_int_t)d->endpoint.refused, "unfinalized",
+                     (json_int_t)(view.head - view.finalized));
 }
 
 static void on_request(void *ctx, struct node_http_request *q, enum node_http_kind kind,
                        const char *path, struct td_bytes body)
 {
-    const struct door *d = ctx;
-    struct node_http_client *l1 = &d->g->l1;
-    const bool up = kind == NODE_HTTP_POST && active(d, "outage") == NULL;
+    struct door *d = ctx;
+    struct gateway *g = d->g;
+    /* Hardhat calls its head finalized: there the tags are always the gateway's. */
+    const bool reads = d->endpoint.rules.any || testnet_l1_is(&g->net, TESTNET_HARDHAT);
+    const bool up = g->ready && (!reads || read_head(g));
     (void)path;
-    json_t *request =
-        up && d->g->faults.count > 0 ? json_loadb((const char *)body.ptr, body.len, 0, NULL) : NULL;
-    json_t *answer = json_pack("{s:s,s:O,s:o}", "jsonrpc", "2.0", "id",
-                               json_object_get(request, "id"), "result", made_up(d, request));
-    char *text = json_dumps(answer, JSON_COMPACT);
-    if (text != NULL)
-        node_http_reply(q, 200, JSON, td_bytes_of_text(text));
-    else if (up && node_http_post(l1, body) == TD_OK)
-        node_http_reply(q, 200, JSON, td_bytes_of(l1->body, l1->body_len));
-    else
-        node_http_reply(q, 503, "text/plain", td_bytes_of_text("L1 is down\n"));
-    free(text);
-    json_decref(answer);
+    if (kind != NODE_HTTP_POST) {
+        (void)read_head(g);
+        reply(q, 200, counts(d));
+        return;
+    }
+    json_t *answer,
+        *request = up && reads ? json_loadb((const char *)body.ptr, body.len, 0, NULL) : NULL;
+    d->requests += json_is_array(request) ? json_array_size(request) : 1u;
+    if (request != NULL) {
+        d->endpoint.head = g->head;
+        const int status = gateway_endpoint_answer(&d->endpoint, &answer, request,
+                                                   td_clock_mono_ns(&g->clock) / 1000000u);
+        reply(q, status, answer);
+    } else if (up && node_http_post(&g->l1, body) == TD_OK) {
+        node_http_reply(q, 200, JSON, td_bytes_of(g->l1.body, g->l1.body_len));
+    } else {
+        reply(q, 503, json_string("L1 is down\n"));
+    }
     json_decref(request);
 }
 
@@ -121,18 +116,36 @@ static void on_closed(void *ctx, uint64_t conn)
     (void)conn;
 }
 
-/* Each empty block lowers the base fee by an eighth: a high one has to be held up. */
+static void update_rules(struct gateway *g, uint32_t node)
+{
+    struct gateway_endpoint *e = &g->doors[node].endpoint;
+    const bool stalled = e->rules.stall_finality;
+    gateway_rules_init(&e->rules, testnet_profile(g->net.l1_profile), &g->faults, node);
+    if (e->rules.stall_finality && !stalled) {
+        e->rules.stall_finality = read_head(g);
+        e->stalled_head = g->head;
+    }
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
     struct gateway *g = arg;
+    uint32_t gwei = 0;
     (void)fd;
     (void)what;
-    if (testnet_faults_load(&g->faults, g->net.dir) != TD_OK)
+    g->head_fresh = false;
+    g->ready = g->ready || testnet_l1_prepare(&g->net, &g->l1);
+    if (!g->ready || testnet_faults_load(&g->faults, g->net.dir) != TD_OK)
         return;
-    const struct testnet_fault *gas = active(&g->doors[0], "gas");
-    if (gas != NULL)
-        (void)testnet_rpc_do(&g->l1, "anvil_setNextBlockBaseFeePerGas", "[\"0x%" PRIx64 "\"]",
-                             gas->amount * GWEI);
+    for (uint32_t i = 0; i < testnet_count(&g->net); i++) {
+        update_rules(g, i);
+        gwei = gwei > 0 ? gwei : g->doors[i].endpoint.rules.gas_gwei;
+    }
+    /* Each empty block lowers the base fee by an eighth: a high one has to be held up.  anvil has
+     * this method under Hardhat's name too. */
+    if (gwei > 0)
+        (void)testnet_rpc_do(&g->l1, "hardhat_setNextBlockBaseFeePerGas", "[\"0x%" PRIx64 "\"]",
+                             gwei * GWEI);
 }
 
 /* Until a signal. */
@@ -144,9 +157,11 @@ static int serve(struct gateway *g, FILE *err)
     struct event *tick = base == NULL ? NULL : event_new(base, -1, EV_PERSIST, on_tick, g);
     TD_ASSERT(tick != NULL && event_add(tick, &(struct timeval){.tv_usec = TICK_US}) == 0);
     signal(SIGPIPE, SIG_IGN);
+    g->clock = td_clock_system();
     testnet_rpc_init_l1(&g->l1, &g->net);
     for (uint32_t i = 0; i < testnet_count(&g->net) && code == NODE_EXIT_OK; i++) {
-        g->doors[i] = (struct door){.g = g, .node = i};
+        g->doors[i] = (struct door){.g = g, .endpoint = {.forward = forward, .ctx = g, .draws = i}};
+        update_rules(g, i);
         const struct node_http_options o = {.base = base,
                                             .host = "127.0.0.1",
                                             .port = testnet_gateway_port(&g->net, i),
@@ -175,7 +190,7 @@ int testnet_gateway(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_spec spec = {
         .command = "testnet gateway",
         .usage = "usage: tandem testnet gateway [--dir DIR]\n\nCarries nodes' requests to the "
-                 "network's L1, as `tandem testnet fault l1` says.",
+                 "network's L1, as its profile and\n`tandem testnet fault l1` say.",
         .flags = &flag,
         .flag_count = 1};
     struct gateway *g = calloc(1, sizeof *g);

@@ -40,9 +40,19 @@ uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node)
     return (uint16_t)(testnet_http_port(t, node) + 8u);
 }
 
+bool testnet_l1_is(const struct testnet *t, const char *node)
+{
+    return strcmp(t->l1, node) == 0;
+}
+
+bool testnet_owns_l1(const struct testnet *t)
+{
+    return testnet_l1_is(t, TESTNET_ANVIL) || testnet_l1_is(t, TESTNET_HARDHAT);
+}
+
 bool testnet_has_gateway(const struct testnet *t)
 {
-    return t->faults && strcmp(t->l1, "anvil") == 0;
+    return testnet_owns_l1(t) && (t->faults || t->l1_profile != TESTNET_PROFILE_DEV);
 }
 
 uint16_t testnet_l1_port(const struct testnet *t)
@@ -142,7 +152,11 @@ static bool read_services(struct testnet *t, const json_t *root)
 {
     const json_t *list = json_object_get(root, "services");
     const char *l1 = json_string_value(json_object_get(root, "l1"));
+    const char *profile = json_string_value(json_object_get(root, "l1Profile"));
     size_t count = json_array_size(list);
+    t->l1_profile = TESTNET_PROFILE_DEV;
+    if (profile != NULL && !testnet_profile_find(&t->l1_profile, profile))
+        return false;
     memset(t->services, 0, sizeof t->services);
     if ((l1 != NULL && strlen(l1) >= sizeof t->l1) || count > TESTNET_SERVICES_MAX)
         return false;
@@ -238,7 +252,8 @@ int testnet_save(const struct testnet *t)
             (long)t->links.pid, t->links.start);
     put_processes(f, t->nodes, testnet_count(t));
     if (t->l1[0] != '\0') { /* an address without quotes: testnet/services.c saw to it */
-        fprintf(f, "],\n \"l1\":\"%s\",\"services\":[", t->l1);
+        fprintf(f, "],\n \"l1\":\"%s\",\"l1Profile\":\"%s\",\"services\":[", t->l1,
+                testnet_profile(t->l1_profile)->name);
         put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
     }
     fputs("]}\n", f);

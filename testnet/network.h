@@ -8,7 +8,7 @@
  *     DIR/links.log           the link proxy's standard streams
  *
  * 1. Node i listens at http base + 10 i, ws one higher, ops 1000 higher, p2p 22000 higher; an L1 of
- *    the network's own at base + 9, and with faults node i's way there at base + 10 i + 8.
+ *    the network's own at base + 9, and node i's gateway to it at base + 10 i + 8.
  * 2. A process is named by its id and the time it started at, so that an id used again is not taken
  *    for ours. */
 #pragma once
@@ -19,6 +19,7 @@
 #include <sys/types.h>
 
 #include "node/home/options.h"
+#include "testnet/l1_profile.h"
 
 /* Ten ports each, below the first node's ops ports. */
 #define TESTNET_NODES_MAX 64u
@@ -27,9 +28,13 @@
 
 #define TESTNET_URL_BYTES 256u
 
+/* The development nodes that can be a network's own L1. */
+#define TESTNET_ANVIL "anvil"
+#define TESTNET_HARDHAT "hardhat"
+
 /* What runs beside the nodes. */
 enum testnet_service {
-    TESTNET_L1,     /* anvil */
+    TESTNET_L1,     /* anvil or Hardhat */
     TESTNET_DEPLOY, /* puts the contracts there, then ends */
     TESTNET_PROVER,
     TESTNET_GATEWAY, /* between nodes and L1, where there are faults: testnet/gateway.c */
@@ -56,8 +61,9 @@ struct testnet {
     uint64_t mem_limit;    /* prover.mem_limit, likewise */
     bool upgrades;         /* its genesis is of version 1: set by testnet_configure */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
-    /* What its L1 is: "anvil", an address, or "" when it was made without one.  The next six are
-     * of this start, and not written down. */
+    enum testnet_profile_id l1_profile;
+    /* What its L1 is: a development node, an address, or "" when it was made without one.  The
+     * next six are of this start, and not written down. */
     char l1[TESTNET_URL_BYTES];
     bool has_l1, proves;
     const char *prover_mode;
@@ -92,7 +98,10 @@ uint16_t testnet_ops_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_p2p_port(const struct testnet *t, uint32_t node);
 uint16_t testnet_l1_port(const struct testnet *t);
 uint16_t testnet_gateway_port(const struct testnet *t, uint32_t node);
-/* Whether nodes reach L1 through it. */
+/* Whether its L1 is that development node; whether it is either of them. */
+bool testnet_l1_is(const struct testnet *t, const char *node);
+bool testnet_owns_l1(const struct testnet *t);
+/* Whether nodes reach L1 through the gateway: with faults, or with a profile other than dev. */
 bool testnet_has_gateway(const struct testnet *t);
 
 /* DIR/nK, or DIR/nK/name unless `name` is NULL. */

@@ -154,7 +154,11 @@ static void network_l1(struct parse *p, const struct node_toml_table *t)
     s->batch = (uint32_t)number(p, t, "batch", 0, 30, 300);
     s->max_lag = (uint32_t)number(p, t, "max_lag", 0, 1, 100000);
     s->end_ms = time_of(p, t, "limit", s->l1 ? 900000 : 0, SCENARIO_MS_MAX);
-    if (!s->l1 && (s->prover || s->deposits || s->spares + s->batch + s->max_lag > 0))
+    const char *profile = text(p, t, "l1_profile");
+    if (profile != NULL && !testnet_profile_find(&s->l1_profile, profile))
+        bad(p, t, "l1_profile", TESTNET_PROFILE_NAMES);
+    if (!s->l1 &&
+        (profile != NULL || s->prover || s->deposits || s->spares + s->batch + s->max_lag > 0))
         bad(p, t, "l1", "true, for what else is asked for");
 }
 
@@ -163,7 +167,7 @@ static void network(struct parse *p, const struct node_toml_table *t)
     struct scenario *s = p->s;
     known(p, t,
           "nodes followers interval load settle about l1 prover deposits spares epoch batch "
-          "max_lag limit ");
+          "max_lag limit l1_profile ");
     network_l1(p, t);
     s->nodes = (uint32_t)number(p, t, "nodes", 4, 1, SCENARIO_NODES_MAX);
     s->followers = (uint32_t)number(p, t, "followers", 0, 0, SCENARIO_NODES_MAX);
@@ -289,13 +293,31 @@ static void put_faults(struct parse *p, const struct node_toml_table *t, struct 
     }
 }
 
+/* What of L1 a fault waits for to end. */
+static void end_of(struct parse *p, const struct node_toml_table *t, struct scenario_fault *f)
+{
+    const char *until = text(p, t, "until");
+    f->l1_blocks = (uint32_t)number(p, t, "blocks", 0, 1, TESTNET_AMOUNT_MAX);
+    for (uint32_t call = 0; until != NULL && call < NODE_L1_CALLS; call++) {
+        if (strcmp(until, scenario_event_name(call)) == 0) {
+            f->lasts_until = true;
+            f->until = (enum node_l1_call)call;
+        }
+    }
+    if (until != NULL && !f->lasts_until)
+        bad(p, t, "until", "commit, epoch, header, part, finish, prove, finalize, seal or drop");
+    if (!p->s->l1 && (f->lasts_until || f->l1_blocks > 0))
+        bad(p, t, f->lasts_until ? "until" : "blocks", "l1 = true in [network]");
+}
+
 static void fault(struct parse *p, const struct node_toml_table *t)
 {
     struct scenario_fault f = {.line = t->line};
     const char *kind = text(p, t, "kind"), *rpc = text(p, t, "rpc");
     known(p, t,
           "at for kind nodes to oneway delay jitter loss rate flap skew disk byz point rpc times "
-          "every what on ");
+          "every what on blocks until ");
+    end_of(p, t, &f);
     f.fault.one_way = flag(p, t, "oneway");
     f.at_ms = time_of(p, t, "at", 0, SCENARIO_MS_MAX);
     f.for_ms = time_of(p, t, "for", 0, SCENARIO_MS_MAX);
@@ -321,8 +343,10 @@ static void fault(struct parse *p, const struct node_toml_table *t)
 
 bool scenario_metric_of_l1(const char *metric)
 {
-    static const char *const names[] = {"l1_committed", "l1_proven",   "l1_finalized", "l1_epochs",
-                                        "l1_set",       "l1_consumed", "l1_reverted",  "logged"};
+    static const char *const names[] = {
+        "l1_committed", "l1_proven",   "l1_finalized",   "l1_epochs",      "l1_set",
+        "l1_consumed",  "l1_reverted", "logged",         "l1_gas_percent", "l1_proof_gwei",
+        "l1_requests",  "l1_refused",  "l1_unfinalized", "l1_unhealthy"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (strcmp(metric, names[i]) == 0)
             return true;

@@ -25,18 +25,26 @@
  *
  * With `l1 = true` the network has an L1 and these keys: prover, deposits (a request on L1 every
  * few seconds), spares, epoch and batch (blocks), max_lag (l1.max_lag_blocks), limit (of the time
- * until all faults are over).  Kinds l1, submitter, prover, forge and validator have `what = "reorg
- * 3"`.
+ * until all faults are over), l1_profile (as `testnet up` has it).  Kinds l1, submitter, prover,
+ * forge and validator have `what = "reorg 3"`.
  *
  * `on = "commit,prove"` makes a fault for each word, which begins after `at` when a block of L1 has
  * such a transaction (node/l1/calls.h), a reorg when that lies at its depth.  Also "proving": a
  * worker has taken a job; "new-set": an epoch with other validators is open.  One event begins one
- * fault, and none while another such fault lasts.  `at = "healed"`: an expectation's time counts
+ * fault, and none while another such fault lasts.  `blocks = 200` makes a fault last for so many
+ * blocks of L1, `until = "prove"` until L1 has a new such transaction; with several of `for`,
+ * `blocks` and `until` it lasts until each is met.  `at = "healed"`: an expectation's time counts
  * from when all faults are over.  More metrics, with `gain` too:
  *
  * - l1_committed, l1_proven, l1_finalized (batches), l1_epochs, l1_set, l1_consumed (requests): of
  *   the contract
  * - l1_reverted: transactions that settle the chain and were reverted
+ * - l1_gas_percent: the greatest gas limit, in percent of the gas used, of any transaction that
+ *   succeeded on L1, the deployment included
+ * - l1_proof_gwei: the highest base fee at which L1 took a piece of a proof
+ * - l1_requests, l1_refused, l1_unfinalized: the greatest among the endpoints of `of`: requests,
+ *   those that a limit or fault turned away, and blocks between `finalized` and the head
+ * - l1_unhealthy: nodes of `of` whose /healthz complains of L1, with `label` in the reason
  * - logged: lines with `label` in them, in the logs of `tandem settle` of `of`
  *
  * 1. Times count from the moment every node has two blocks, and L1 has the chain's contracts.
@@ -62,6 +70,9 @@ struct scenario_fault {
     bool waits; /* for event `on`; then for_ms 0 is over at once */
     uint32_t on;
     int64_t at_ms, for_ms; /* for_ms 0: to the end */
+    uint32_t l1_blocks;    /* it lasts so long at least */
+    bool lasts_until;      /* and until L1 has a new call `until` */
+    enum node_l1_call until;
     struct testnet_fault fault;
     bool leader, random; /* fault.a is chosen when it begins */
     bool to_rest;        /* fault.b: all others */
@@ -82,6 +93,7 @@ struct scenario_expect {
 struct scenario {
     uint32_t nodes, followers, spares;
     bool l1, prover, deposits;
+    enum testnet_profile_id l1_profile;
     uint32_t epoch, batch, max_lag; /* blocks; 0: as `tandem testnet up` has it */
     int64_t interval_ms, settle_ms;
     uint32_t load; /* transfers a second; 0: none */

@@ -177,9 +177,13 @@ static void check_l1(struct scenario_run *r)
            l->bad_tag[0] == '\0' ? "never back, never ahead of L1" : l->bad_tag);
     result(c++, "services", l->bad_service[0] == '\0', "%s",
            l->bad_service[0] == '\0' ? "none ended by itself" : l->bad_service);
-    while (waiting < r->s.fault_count && r->faults[waiting].state != SCENARIO_WAITS)
+    while (waiting < r->s.fault_count && r->faults[waiting].state != SCENARIO_WAITS &&
+           !r->faults[waiting].cut_short)
         waiting++;
-    if (waiting < r->s.fault_count)
+    if (waiting < r->s.fault_count && r->faults[waiting].cut_short)
+        result(c++, "faults", false, "line %" PRIu32 " did not reach its end on L1",
+               r->s.faults[waiting].line);
+    else if (waiting < r->s.fault_count)
         result(c++, "faults", false, "line %" PRIu32 " still waits for %s",
                r->s.faults[waiting].line, scenario_event_name(r->s.faults[waiting].on));
     else

@@ -7,12 +7,14 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/core/hex.h"
 #include "node/batch/settling.h"
 #include "node/exit_codes.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/client.h"
+#include "testnet/l1_node.h"
 #include "testnet/scenario_run.h"
 #include "testnet/services.h"
 
@@ -20,6 +22,8 @@
 #define DEPOSIT_BLOCKS 5u
 #define DEPOSITOR "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266" /* anvil's first account */
 #define REQUEST "0x7a7b2eaf" /* request(uint8,address,uint64,bytes) */
+#define GWEI UINT64_C(1000000000)
+#define GAS_PERCENT_TOLD 130u /* a transaction above it is named */
 #define DIGITS (2u * L1_ABI_WORD)
 
 #define NOTE(text, ...)                                                                            \
@@ -31,6 +35,7 @@ int scenario_l1_init(struct scenario_run *r)
     struct node_genesis_error why = {"out of memory"};
     struct node_genesis *g = calloc(1, sizeof *g);
     testnet_rpc_init_l1(&r->l1.anvil, &r->net);
+    r->l1.scanned = testnet_profile(r->net.l1_profile)->first_block;
     testnet_l1_url(url, &r->net);
     testnet_path(path, &r->net, 0, "genesis.json");
     bool loaded = g != NULL && node_genesis_load(g, path, &why) == TD_OK;
@@ -47,6 +52,21 @@ void scenario_l1_free(struct scenario_run *r)
 {
     node_http_client_free(&r->l1.anvil);
     l1_rpc_free(r->l1.at.rpc);
+}
+
+void scenario_l1_skip_finality(struct scenario_run *r)
+{
+    struct scenario_l1 *l = &r->l1;
+    const struct testnet_profile *p = testnet_profile(r->net.l1_profile);
+    uint64_t head;
+    if (!p->checkpoints || l->skipped_finality ||
+        !testnet_rpc_number(&head, &l->anvil, "eth_blockNumber", "[]") ||
+        head == l->at.head.number || l1_rpc_head(l->at.rpc, L1_LATEST, &l->at.head) != TD_OK ||
+        node_l1_read_status(&l->at, &l->contract, &l->status) != TD_OK || l->status.epochs == 0)
+        return;
+    l->skipped_finality = testnet_l1_mine(&l->anvil, 3u * p->epoch_slots, 0);
+    fprintf(r->out, "  after %.1f s they are in blocks; L1 skips three epochs to finalize them\n",
+            (double)scenario_now_ms(r) / 1000.0);
 }
 
 /* ---- what must hold */
@@ -155,22 +175,47 @@ static bool receipt_of(struct scenario_l1 *l, const char *tx, struct l1_receipt 
            l1_rpc_receipt(l->at.rpc, &hash, out, NULL) == TD_OK;
 }
 
-static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t block)
+/* The scenario's own deposits have a fixed limit. */
+static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt)
+{
+    const char *from = json_string_value(json_object_get(tx, "from"));
+    uint64_t limit;
+    if (!receipt->success || receipt->gas_used == 0 || from == NULL ||
+        strcasecmp(from, DEPOSITOR) == 0 || !testnet_quantity(&limit, json_object_get(tx, "gas")))
+        return;
+    const uint64_t percent = (100u * limit + receipt->gas_used - 1u) / receipt->gas_used;
+    if (percent > r->l1.gas_percent && percent > GAS_PERCENT_TOLD)
+        fprintf(r->out,
+                "%6.1f s  %.10s in block %" PRIu64 " of L1 used %" PRIu64 " of %" PRIu64 " gas\n",
+                (double)scenario_now_ms(r) / 1000.0,
+                json_string_value(json_object_get(tx, "input")), receipt->block, receipt->gas_used,
+                limit);
+    r->l1.gas_percent = percent > r->l1.gas_percent ? percent : r->l1.gas_percent;
+}
+
+static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t block,
+                             uint64_t gwei)
 {
     const char *input = json_string_value(json_object_get(tx, "input"));
     const char *hash = json_string_value(json_object_get(tx, "hash"));
     struct l1_receipt receipt;
     uint8_t selector[4];
-    if (input == NULL || hash == NULL || strlen(input) < 10 ||
-        td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) != TD_OK)
+    if (input == NULL || hash == NULL || !receipt_of(&r->l1, hash, &receipt))
+        return;
+    note_gas(r, tx, &receipt);
+    if (strlen(input) < 10 || td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) != TD_OK)
         return;
     enum node_l1_call call = node_l1_call_of(selector);
-    if (call == NODE_L1_CALLS || !receipt_of(&r->l1, hash, &receipt))
+    if (call == NODE_L1_CALLS)
         return;
     r->l1.reverted += !receipt.success;
     if (!receipt.success)
         return;
     check_accepted(r, call, input, block);
+    r->l1.calls[call]++;
+    if ((call == NODE_L1_HEADER || call == NODE_L1_PART || call == NODE_L1_FINISH) &&
+        gwei > r->l1.proof_gwei)
+        r->l1.proof_gwei = gwei;
     struct scenario_event *e = &r->l1.events[call];
     if (!e->fresh || e->block + UNFINAL <= block) { /* else a reorg waits for it to lie deeper */
         *e = (struct scenario_event){.fresh = true, .block = block};
@@ -184,8 +229,10 @@ static bool scan(struct scenario_run *r)
     for (; l->scanned < l->at.head.number; l->scanned++) {
         json_t *block = block_of(&l->anvil, l->scanned + 1, true);
         const json_t *txs = json_object_get(block, "transactions");
+        uint64_t base_fee = 0;
+        (void)testnet_quantity(&base_fee, json_object_get(block, "baseFeePerGas"));
         for (size_t i = 0; i < json_array_size(txs); i++)
-            take_transaction(r, json_array_get(txs, i), l->scanned + 1);
+            take_transaction(r, json_array_get(txs, i), l->scanned + 1, base_fee / GWEI);
         json_decref(block);
         if (txs == NULL)
             return false;
@@ -282,6 +329,14 @@ bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
     return !e->fresh;
 }
 
+bool scenario_l1_lasted(const struct scenario_run *r, uint32_t fault)
+{
+    const struct scenario_fault *f = &r->s.faults[fault];
+    const struct scenario_fault_state *st = &r->faults[fault];
+    return (f->l1_blocks == 0 || r->l1.at.head.number >= st->begun_block + f->l1_blocks) &&
+           (!f->lasts_until || r->l1.calls[f->until] > st->begun_calls);
+}
+
 /* ---- metrics */
 
 static uint64_t logged(const struct scenario_run *r, const struct scenario_expect *e)
@@ -305,10 +360,14 @@ int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_e
     const struct {
         const char *name;
         uint64_t value;
-    } known[] = {{"l1_committed", s->committed}, {"l1_proven", s->proven},
-                 {"l1_finalized", s->finalized}, {"l1_epochs", s->epochs},
-                 {"l1_consumed", s->consumed},   {"l1_set", r->l1.set},
-                 {"l1_reverted", r->l1.reverted}};
+    } known[] = {{"l1_committed", s->committed},     {"l1_proven", s->proven},
+                 {"l1_finalized", s->finalized},     {"l1_epochs", s->epochs},
+                 {"l1_consumed", s->consumed},       {"l1_set", r->l1.set},
+                 {"l1_reverted", r->l1.reverted},    {"l1_gas_percent", r->l1.gas_percent},
+                 {"l1_proof_gwei", r->l1.proof_gwei}};
+    int64_t value;
+    if (scenario_endpoint_metric(r, e, &value))
+        return value;
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
         if (strcmp(e->metric, known[i].name) == 0)
             return (int64_t)known[i].value;

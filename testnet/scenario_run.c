@@ -189,6 +189,8 @@ static int begin_fault(struct scenario_run *r, uint32_t i)
         return NODE_EXIT_OK;
     choose_nodes(r, f, &one);
     st->begun_ms = f->waits ? scenario_now_ms(r) : f->at_ms;
+    st->begun_block = r->l1.at.head.number;
+    st->begun_calls = r->l1.calls[f->until];
     st->set = one.a;
     st->state = SCENARIO_ACTIVE;
     r->active++;
@@ -255,8 +257,11 @@ static int faults(struct scenario_run *r, bool all)
     int64_t now = scenario_now_ms(r);
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK; i++) {
         const struct scenario_fault *f = &r->s.faults[i];
-        if (r->faults[i].state == SCENARIO_ACTIVE &&
-            (all || ((f->for_ms > 0 || f->waits) && now >= r->faults[i].begun_ms + f->for_ms)))
+        const bool ends = f->for_ms > 0 || f->waits || f->l1_blocks > 0 || f->lasts_until;
+        if (r->faults[i].state != SCENARIO_ACTIVE)
+            continue;
+        r->faults[i].cut_short = !scenario_l1_lasted(r, i);
+        if (all || (ends && !r->faults[i].cut_short && now >= r->faults[i].begun_ms + f->for_ms))
             code = end_fault(r, i);
     }
     for (uint32_t i = 0; i < r->s.fault_count && code == NODE_EXIT_OK && !all; i++)
@@ -333,7 +338,12 @@ static int make_network(struct scenario_run *r)
     r->net.epoch_length = r->s.epoch;
     r->net.batch_blocks = r->s.batch;
     r->net.lag_blocks = r->s.max_lag;
-    int code = testnet_services_choose(&r->net, &r->cli, r->out, r->err, r->s.l1 ? "anvil" : "off",
+    r->net.l1_profile = r->s.l1_profile;
+    const char *node = testnet_profile(r->s.l1_profile)->node;
+    int code = testnet_services_choose(&r->net, &r->cli, r->out, r->err,
+                                       !r->s.l1       ? "off"
+                                       : node != NULL ? node
+                                                      : TESTNET_ANVIL,
                                        r->s.prover ? NULL : "off", false);
     if (code == NODE_EXIT_OK)
         code = choose_ports(r);
@@ -365,8 +375,10 @@ static int start_l1(struct scenario_run *r)
     fflush(r->out);
     r->begin_ns = td_clock_mono_ns(&r->clock);
     while (!r->stop && scenario_now_ms(r) < DEPLOY_MS &&
-           waitpid(r->net.services[TESTNET_DEPLOY].pid, &status, WNOHANG) == 0)
+           waitpid(r->net.services[TESTNET_DEPLOY].pid, &status, WNOHANG) == 0) {
+        scenario_l1_skip_finality(r);
         wait_step(r);
+    }
     if (status != 0)
         return r->stop ? 128 + SIGINT
                        : node_cli_fail(&r->cli, r->err, NODE_EXIT_UNAVAILABLE,

@@ -3,6 +3,7 @@
  *     scenario_run.c    the command, the network, the timeline
  *     scenario_watch.c  what the nodes say meanwhile
  *     scenario_l1.c     what L1 says, and which faults that begins
+ *     scenario_endpoint.c  what each node's endpoint of L1 and its /healthz say
  *     scenario_check.c  what must hold in the end, and how it is told */
 #pragma once
 
@@ -29,6 +30,8 @@ struct scenario_fault_state {
     pid_t child; /* abuse of RPC */
     uint64_t set;
     int64_t begun_ms;
+    uint64_t begun_block, begun_calls; /* L1's head then, and its count of the calls `until` */
+    bool cut_short;                    /* the scenario's limit came before its end on L1 */
 };
 
 struct scenario_expect_state {
@@ -58,6 +61,9 @@ struct scenario_l1 {
     struct td_addr contract;
     struct node_l1_status status;
     uint64_t scanned, set, reverted;
+    uint64_t calls[NODE_L1_CALLS];    /* that succeeded */
+    uint64_t gas_percent, proof_gwei; /* the metrics of these names */
+    bool skipped_finality;
     struct scenario_event events[SCENARIO_EVENTS];
     bool proving;
     uint64_t failures;     /* of jobs, as n0 logged them */
@@ -129,6 +135,9 @@ void scenario_healed(struct scenario_run *r);
 /* An exit code; free after any. */
 int scenario_l1_init(struct scenario_run *r);
 void scenario_l1_free(struct scenario_run *r);
+/* During the deployment: once the chain is started on an L1 with real finality, mine the three
+ * epochs that make it final, for which the deployment would wait a quarter of an hour. */
+void scenario_l1_skip_finality(struct scenario_run *r);
 /* Take in L1's new blocks, and hold the nodes against them. */
 void scenario_l1_look(struct scenario_run *r);
 /* Whether the event that `f` waits for is there; it is used up.  Sets a reorg's depth in *one. */
@@ -137,7 +146,14 @@ bool scenario_l1_due(struct scenario_run *r, const struct scenario_fault *f,
 /* After a fault began.  False: a new block came between, and the reorg missed its transaction. */
 bool scenario_l1_began(struct scenario_run *r, const struct scenario_fault *f,
                        const struct testnet_fault *one);
+/* Whether the fault's `blocks` and `until` are met; true if it has neither. */
+bool scenario_l1_lasted(const struct scenario_run *r, uint32_t fault);
 int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e);
+
+/* ---- scenario_endpoint.c */
+/* l1_requests, l1_refused, l1_unfinalized or l1_unhealthy; false for any other metric. */
+bool scenario_endpoint_metric(const struct scenario_run *r, const struct scenario_expect *e,
+                              int64_t *out);
 
 /* ---- scenario_check.c */
 void scenario_check(struct scenario_run *r);

@@ -18,6 +18,7 @@
 #include "node/l1/client.h"
 #include "node/l1/plan.h"
 #include "testnet/accounts.h"
+#include "testnet/l1_node.h"
 #include "testnet/process.h"
 
 #define ANVIL_CHAIN_ID 31337u
@@ -74,7 +75,7 @@ void testnet_service_log(char out[NODE_PATH_BYTES], const struct testnet *t, uin
 
 void testnet_l1_url(char out[TESTNET_URL_BYTES], const struct testnet *t)
 {
-    if (strcmp(t->l1, "anvil") == 0)
+    if (testnet_owns_l1(t))
         snprintf(out, TESTNET_URL_BYTES, "http://127.0.0.1:%u", (unsigned)testnet_l1_port(t));
     else
         memcpy(out, t->l1, sizeof t->l1);
@@ -107,23 +108,44 @@ static int ask_chain_id(struct testnet *t, const struct node_cli *cli, FILE *err
 }
 
 /* Why this network cannot have an L1; NULL when it can. */
-static const char *obstacle(const struct testnet *t, bool own, FILE *progress,
+static const char *obstacle(const struct testnet *t, const char *l1, FILE *progress,
                             char why[NODE_ANVIL_WHY_BYTES])
 {
     char image[NODE_PATH_BYTES];
+    struct testnet_l1_command command;
     const bool has_image = node_asset_find(image, NODE_ASSET_IMAGE, "tandem-guest.elf");
     if (t->validators < VALIDATORS_MIN)
         return "its contracts want four validators";
     if (node_is_installed() && !(has_image && has_contracts()))
         return "the guest image or the compiled contracts are missing: install Tandem again";
-    if (own && !node_anvil_provide(progress, why))
+    if (strcmp(l1, TESTNET_ANVIL) == 0 && !node_anvil_provide(progress, why))
         return why;
+    if (strcmp(l1, TESTNET_HARDHAT) == 0 && !testnet_l1_hardhat_command(&command, t))
+        return "Hardhat is missing: run `make npm npm-hardhat` in a checkout, and use its "
+               "build/tandem";
     if (!has_contracts())
         return "its contracts are not compiled: make npm, then tandem l1 build";
     if (!has_image)
         return "tandem-guest.elf, whose key its contracts pin, is not beside this program: make "
                "deps build";
     return NULL;
+}
+
+/* Whether the L1 that is asked for fits the profile, and the network that is there. */
+static int check_l1_node(const struct testnet *t, const struct node_cli *cli, FILE *err,
+                         const char *wanted, bool made)
+{
+    const struct testnet_profile *p = testnet_profile(t->l1_profile);
+    const bool off = strcmp(wanted, "off") == 0;
+    if (p->node != NULL && strcmp(wanted, p->node) != 0 && !(made && off))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "the L1 profile %s runs on %s: leave --l1 out", p->name, p->node);
+    if (made && !off && (strcmp(wanted, TESTNET_HARDHAT) == 0 || testnet_l1_is(t, TESTNET_HARDHAT)))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%s holds a network already, and Hardhat keeps no chain between runs\n"
+                             "Start anew: --fresh; or go on without L1: --l1 off",
+                             t->dir);
+    return NODE_EXIT_OK;
 }
 
 int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE *out, FILE *err,
@@ -137,15 +159,19 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
         return node_cli_fail(cli, err, NODE_EXIT_USAGE,
                              "--queue: a postgresql:// address, percent-encoded");
     if (l1 != NULL && (l1[0] == '\0' || strlen(l1) >= sizeof t->l1))
-        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--l1: anvil, an address, or off");
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--l1: anvil, hardhat, an address, or off");
+    if (l1 == NULL) /* a profile is as good as asking for its node */
+        l1 = testnet_profile(t->l1_profile)->node;
     if (made && t->l1[0] == '\0' && l1 != NULL && strcmp(l1, "off") != 0)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "%s holds a network without L1\nStart anew: --fresh", t->dir);
     bool off = l1 != NULL ? strcmp(l1, "off") == 0 : made && t->l1[0] == '\0';
-    const char *wanted = l1 != NULL ? l1 : made ? t->l1 : "anvil";
+    const char *wanted = l1 != NULL ? l1 : made ? t->l1 : TESTNET_ANVIL;
+    int code = check_l1_node(t, cli, err, wanted, made);
+    if (code != NODE_EXIT_OK)
+        return code;
     char text[NODE_ANVIL_WHY_BYTES];
-    const char *why =
-        off ? NULL : obstacle(t, strcmp(wanted, "anvil") == 0, cli->json ? err : out, text);
+    const char *why = off ? NULL : obstacle(t, wanted, cli->json ? err : out, text);
     if (why != NULL && l1 != NULL)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "no L1: %s", why);
     if (why != NULL)
@@ -160,7 +186,7 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
     if (wanted != t->l1)
         snprintf(t->l1, sizeof t->l1, "%s", wanted);
     t->l1_chain_id = ANVIL_CHAIN_ID;
-    return strcmp(t->l1, "anvil") == 0 ? NODE_EXIT_OK : ask_chain_id(t, cli, err);
+    return testnet_owns_l1(t) ? NODE_EXIT_OK : ask_chain_id(t, cli, err);
 }
 
 int testnet_services_make(const struct testnet *t, const struct node_cli *cli, FILE *err,
@@ -217,45 +243,21 @@ static int start(struct testnet *t, uint32_t service, const char *path, char *co
 
 int testnet_l1_start(struct testnet *t, bool bound)
 {
-    char anvil[NODE_PATH_BYTES], port[8], cache[NODE_PATH_BYTES], state[NODE_PATH_BYTES];
-    if (!t->has_l1 || strcmp(t->l1, "anvil") != 0)
+    char anvil[NODE_PATH_BYTES];
+    struct testnet_l1_command command;
+    if (!t->has_l1 || !testnet_owns_l1(t))
         return 0;
-    if (!node_anvil_find(anvil))
+    if (testnet_l1_is(t, TESTNET_ANVIL) ? !node_anvil_find(anvil)
+                                        : !testnet_l1_hardhat_command(&command, t))
         return -1;
-    snprintf(port, sizeof port, "%u", (unsigned)testnet_l1_port(t));
-    l1_path(cache, t, "cache");
-    l1_path(state, t, "state.json");
-    /* As mainnet: its rules, gas of a transaction and a block; final after two epochs.  The state
-     * is written when anvil ends, and once a minute: after a day it has 150 MB. */
-    char *const argv[] = {"anvil",
-                          "--host",
-                          "127.0.0.1",
-                          "--port",
-                          port,
-                          "--quiet",
-                          "--hardfork",
-                          "osaka",
-                          "--block-time",
-                          "1",
-                          "--gas-limit",
-                          "60000000",
-                          "--enable-tx-gas-limit",
-                          "--slots-in-an-epoch",
-                          "4",
-                          "--no-request-size-limit",
-                          "--cache-path",
-                          cache,
-                          "--state",
-                          state,
-                          "--state-interval",
-                          "60",
-                          NULL};
+    if (testnet_l1_is(t, TESTNET_ANVIL))
+        testnet_l1_anvil_command(&command, t, anvil);
     char program[NODE_PATH_BYTES],
         *gateway[] = {"tandem", "testnet", "gateway", "--dir", t->dir, NULL};
     if (testnet_has_gateway(t) && (testnet_own_program(program, "") != 0 ||
                                    start(t, TESTNET_GATEWAY, program, gateway, bound) != 0))
         return -1;
-    return start(t, TESTNET_L1, anvil, argv, bound);
+    return start(t, TESTNET_L1, command.program, command.argv, bound);
 }
 
 static int start_deploy(struct testnet *t, const char *program, bool bound)

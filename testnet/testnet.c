@@ -18,7 +18,7 @@ static const struct {
     {"fault", testnet_fault, "kill, pause, partition, delay, …; clear and list them"},
     {"run", testnet_run, "a scenario of faults and what must come of it"},
     {"report", testnet_report, "compare all nodes' chains, and the blocks' rhythm"},
-    {"gateway", testnet_gateway, "nodes' way to L1, with its faults; `up --faults` starts it"},
+    {"gateway", testnet_gateway, "nodes' way to L1, with its limits and faults; `up` starts it"},
 };
 
 static void print_help(FILE *to)

@@ -56,7 +56,7 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *memory;
+        *memory, *profile;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -102,6 +102,9 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--epoch-length: %u to %u blocks",
                              TD_EPOCH_BLOCKS_MIN, EPOCH_LENGTH_MAX);
     t->faults = u->faults;
+    if (u->profile != NULL && !testnet_profile_find(&t->l1_profile, u->profile))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
+                             "--l1-profile: " TESTNET_PROFILE_NAMES);
     if (u->memory != NULL &&
         !node_cli_number(&t->mem_limit, u->memory, MEMORY_GIB_MIN, MEMORY_GIB_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--prover-memory: %u to %u GiB",
@@ -147,6 +150,12 @@ static int settle(struct up *u)
                              "%s holds a network of %" PRIu32 " + %" PRIu32 " nodes, %" PRIu64
                              " ms a block\nStart anew: --fresh; or in another folder: --dir",
                              old.dir, old.validators, old.spares + old.followers, old.interval_ms);
+    if (u->profile != NULL && old.l1_profile != u->net.l1_profile)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
+                             "%s holds a network with the L1 profile %s\nStart anew: --fresh; or "
+                             "in another folder: --dir",
+                             old.dir, testnet_profile(old.l1_profile)->name);
+    u->net.l1_profile = old.l1_profile;
     u->net.validators = old.validators;
     u->net.followers = old.followers;
     u->net.spares = old.spares;
@@ -184,9 +193,8 @@ static int check_ports(struct up *u)
                 return code;
         }
     }
-    return u->net.has_l1 && strcmp(u->net.l1, "anvil") == 0
-               ? check_port(u, testnet_l1_port(&u->net), "L1")
-               : NODE_EXIT_OK;
+    return u->net.has_l1 && testnet_owns_l1(&u->net) ? check_port(u, testnet_l1_port(&u->net), "L1")
+                                                     : NODE_EXIT_OK;
 }
 
 static int make_folders(struct up *u)
@@ -306,10 +314,12 @@ static int spawn_all(struct up *u)
     struct td_clock clock = td_clock_system();
     struct testnet_faults none = {.next = 1};
     testnet_process_of(&u->net.supervisor, getpid());
-    if (u->net.faults) { /* what was done to a network before it stopped is over */
-        if (testnet_faults_save(&none, u->net.dir) != 0)
-            return node_cli_fail(&u->cli, u->err, NODE_EXIT_CANT_CREATE, "%s/faults.json: %s",
-                                 u->net.dir, strerror(errno));
+    /* What was done to a network before it stopped is over. */
+    if ((u->net.faults || testnet_has_gateway(&u->net)) &&
+        testnet_faults_save(&none, u->net.dir) != 0)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CANT_CREATE, "%s/faults.json: %s",
+                             u->net.dir, strerror(errno));
+    if (u->net.faults) {
         int code =
             testnet_links_start(&u->net, &u->cli, u->err, !u->detach, td_clock_mono_ns(&clock));
         if (code != NODE_EXIT_OK)
@@ -385,7 +395,7 @@ static void print_table(const struct up *u)
     if (t->followers > 0)
         fprintf(u->out, ", %" PRIu32 " followers", t->followers);
     if (t->has_l1)
-        fprintf(u->out, "  ✓ L1 (%s)  %s", strcmp(t->l1, "anvil") == 0 ? "anvil" : "elsewhere",
+        fprintf(u->out, "  ✓ L1 (%s)  %s", testnet_owns_l1(t) ? t->l1 : "elsewhere",
                 t->proves ? "✓ prover" : "– prover off");
     fprintf(u->out, "\n  node  rpc                     p2p     ops     role\n");
     for (uint32_t i = 0; i < testnet_count(t); i++)
@@ -395,6 +405,13 @@ static void print_table(const struct up *u)
     testnet_l1_url(url, t);
     if (t->has_l1)
         fprintf(u->out, "  L1    %-38s chain id %" PRIu64 "\n", url, t->l1_chain_id);
+    if (t->has_l1 && t->l1_profile != TESTNET_PROFILE_DEV)
+        fprintf(u->out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
+                (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
+    if (t->has_l1 && testnet_profile(t->l1_profile)->checkpoints)
+        fputs("L1 finalizes a block after 13 to 19 minutes; skip that: tandem testnet fault l1 "
+              "mine 96\n",
+              u->out);
     if (t->upgrades)
         fprintf(u->out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
@@ -546,6 +563,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--epoch-length", .value = &u->epoch},
         {.name = "--gas-limit", .value = &u->gas},
         {.name = "--l1", .value = &u->l1},
+        {.name = "--l1-profile", .value = &u->profile},
         {.name = "--l1-key", .value = &u->net.l1_key},
         {.name = "--prover", .value = &u->prover},
         {.name = "--prover-memory", .value = &u->memory},
@@ -568,9 +586,15 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"
             "  --block-interval MS  1000; 0: as fast as possible\n"
             "  --gas-limit GAS      of a block, when the network is made; 30000000\n"
-            "  --l1 L1              anvil: one of its own (if npm's packages are there); the "
-            "address\n"
-            "                       of another; off\n"
+            "  --l1 L1              anvil: one of its own (if npm's packages are there); "
+            "hardhat:\n"
+            "                       the same with Hardhat's node; the address of another; off\n"
+            "  --l1-profile NAME    of its own L1, when the network is made.  dev: 1 s blocks, no "
+            "limits;\n"
+            "                       mainnet: 12 s blocks, real finality, pruning, a provider's "
+            "limits;\n"
+            "                       glamsterdam: the gas prices of EIP-8037 and EIP-7976, on "
+            "Hardhat\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"

@@ -2,7 +2,8 @@
 """The main job, as `make testnet` does it: a transfer by cast and a call of Multicall3 by ethers, too large for one segment, are made
 final, committed, proven and finalized, and then L1, `tandem status`, JSON-RPC and the dashboard all name one state.
 Times are printed, not judged.
-Usage: main_job.py [--postgres] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's own."""
+Usage: main_job.py [--postgres|--hardhat] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's
+own; with --hardhat (`make main-job-hardhat`) L1 is Hardhat's node."""
 import contextlib
 import hashlib
 import json
@@ -28,6 +29,7 @@ from waiting import free_base, until  # noqa: E402
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 SERVER = Server(tls=True) if "--postgres" in sys.argv else None
+L1_NODE = "hardhat" if "--hardhat" in sys.argv else "anvil"
 WALLETS = ROOT / "tests/e2e"
 CAST = find_program(WALLETS / "node_modules", "cast")
 PATIENCE_S = 1500
@@ -58,7 +60,7 @@ class MainJob(unittest.TestCase):
         cls.l2, cls.l1, cls.ops = (f"http://127.0.0.1:{base + offset}" for offset in (0, 9, 1000))
         with open(cls.dir / "screen", "w") as screen:
             up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base),
-                                   "--prover-memory", str(MEMORY_GIB),
+                                   "--prover-memory", str(MEMORY_GIB), "--l1", L1_NODE,
                                    *(["--queue", SERVER.queue] if SERVER else [])],
                                   stdin=subprocess.DEVNULL, stdout=screen, stderr=screen)
         cls.addClassCleanup(up.wait)
@@ -114,6 +116,9 @@ class MainJob(unittest.TestCase):
             self.assertIn(hashlib.sha256(bytes.fromhex(proof)).hexdigest(), SERVER.sql(
                 "SELECT sha256(bytes) FROM tandem_jobs.jobs JOIN tandem_jobs.artefacts ON hash = proof"))
             self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of( \d+){2,4} +done")
+
+    def test_l1_is_the_node_that_was_named(self):
+        self.assertIn(L1_NODE, ask(self.l1, "web3_clientVersion").lower())
 
     def test_wallets_are_told(self):
         for tx in self.sent:

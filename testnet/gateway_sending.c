@@ -1,0 +1,179 @@
+/* eth_sendRawTransaction and eth_estimateGas of an endpoint: the fee cap, lost transactions, the
+ * pool's errors in a real client's words, and Glamsterdam's prices in front of an Osaka node. */
+#define _POSIX_C_SOURCE 200809L
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/core/hex.h"
+#include "executor/tx.h"
+#include "testnet/gateway_endpoint.h"
+#include "testnet/rpc.h"
+
+/* ---- repricing */
+
+static uint64_t hex_bytes(const char *text)
+{
+    return strlen(text) > 2 ? (strlen(text) - 2u) / 2u : 0;
+}
+
+static bool is_zero(const char *hex)
+{
+    return hex[strspn(hex, "0x")] == '\0';
+}
+
+/* From prestateTracer's diff: `after` has what changed, `before` what was there. */
+static void add_growth(struct gateway_growth *g, const json_t *before, json_t *after, bool called)
+{
+    const uint64_t code_bytes = hex_bytes(gateway_text(after, "code"));
+    const char *slot;
+    json_t *value;
+    if (code_bytes > 0) {
+        g->contracts++;
+        g->code_bytes += code_bytes;
+        g->code_words += (code_bytes + 31u) / 32u;
+    } else if (called && is_zero(gateway_text(before, "balance")) &&
+               json_integer_value(json_object_get(before, "nonce")) == 0 &&
+               !is_zero(gateway_text(after, "balance"))) {
+        g->accounts++;
+    }
+    json_object_foreach(json_object_get(after, "storage"), slot, value)
+    {
+        g->slots += json_is_string(value) && !is_zero(json_string_value(value)) &&
+                    is_zero(gateway_text(json_object_get(before, "storage"), slot));
+    }
+}
+
+/* False when the development node cannot trace the call. */
+static bool reprice(struct gateway_call *c, uint64_t *gas, json_t *call, json_t *block)
+{
+    struct gateway_growth growth = {0};
+    const char *address, *to = gateway_text(call, "to");
+    const char *data =
+        gateway_text(call, json_object_get(call, "input") != NULL ? "input" : "data");
+    json_t *account;
+    json_t *diff =
+        gateway_call_ask(c, "debug_traceCall",
+                         json_pack("[O,o,{s:s,s:{s:b}}]", call,
+                                   block != NULL ? json_incref(block) : json_string("latest"),
+                                   "tracer", "prestateTracer", "tracerConfig", "diffMode", true));
+    if (diff == NULL)
+        return false;
+    json_object_foreach(json_object_get(diff, "post"), address, account)
+    {
+        add_growth(&growth, json_object_get(json_object_get(diff, "pre"), address), account,
+                   strcasecmp(address, to) != 0);
+    }
+    json_decref(diff);
+    if (to[0] == '\0' && growth.contracts == 0) /* a creation that leaves no code */
+        growth.contracts = 1;
+    *gas = gateway_repriced_gas(*gas, hex_bytes(data), &growth);
+    return true;
+}
+
+json_t *gateway_call_estimate(struct gateway_call *c)
+{
+    uint64_t gas;
+    json_t *answer = gateway_call_forward(c);
+    if (!c->endpoint->rules.reprice || !testnet_quantity(&gas, json_object_get(answer, "result")))
+        return answer;
+    json_decref(answer);
+    return reprice(c, &gas, json_array_get(c->params, 0), json_array_get(c->params, 1))
+               ? gateway_call_result(c, gateway_quantity(gas))
+               : NULL;
+}
+
+/* The transaction as eth_estimateGas takes it; NULL when its signature is bad. */
+static json_t *call_of(struct exec_tx *tx)
+{
+    char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
+    const size_t cap = 2u * tx->data.len + 3u;
+    struct td_wei wei;
+    char *data = malloc(cap);
+    json_t *call = NULL;
+    if (data != NULL && exec_tx_recover(tx) == EXEC_TX_OK &&
+        td_hex_encode(data, cap, TD_HEX_PREFIXED, tx->data.ptr, tx->data.len) == TD_OK) {
+        td_addr_print(from, &tx->sender);
+        td_addr_print(to, &tx->to);
+        memcpy(wei.limb, tx->value.w, sizeof wei.limb);
+        td_quantity_print(value, &wei);
+        call = json_pack("{s:s,s:s*,s:s,s:s}", "from", from, "to", tx->is_create ? NULL : to,
+                         "value", value, "data", data);
+    }
+    free(data);
+    return call;
+}
+
+/* What it would need in the next block; 0 when it would fail there whatever its limit. */
+static uint64_t repriced_need(struct gateway_call *c, struct exec_tx *tx)
+{
+    uint64_t gas = 0;
+    json_t *call = call_of(tx);
+    json_t *estimate =
+        call == NULL ? NULL : gateway_call_ask(c, "eth_estimateGas", json_pack("[O]", call));
+    const bool known = testnet_quantity(&gas, estimate) && reprice(c, &gas, call, NULL);
+    json_decref(estimate);
+    json_decref(call);
+    return known ? gas : 0;
+}
+
+/* ---- sending */
+
+/* NULL: no rule is against it. */
+static json_t *refuse_decoded(struct gateway_call *c, struct exec_tx *tx)
+{
+    const struct gateway_rules *rules = &c->endpoint->rules;
+    struct gateway_figures figures = {.gas = tx->gas_limit};
+    struct td_wei fee_cap;
+    memcpy(fee_cap.limb, tx->fee_cap.w, sizeof fee_cap.limb);
+    if (rules->fee_cap && gateway_fee_exceeds_cap(&figures.fee, tx->gas_limit, &fee_cap))
+        return gateway_call_refuse(c, GATEWAY_FEE_CAP, figures);
+    if (!rules->reprice)
+        return NULL;
+    figures.limit = gateway_floor_gas(tx->data.len);
+    if (tx->gas_limit < figures.limit)
+        return gateway_call_refuse(c, GATEWAY_FLOOR_GAS, figures);
+    /* A node with the fork would let it run out of gas; one without it would let it succeed. */
+    figures.limit = repriced_need(c, tx);
+    return tx->gas_limit < figures.limit ? gateway_call_refuse(c, GATEWAY_INTRINSIC_GAS, figures)
+                                         : NULL;
+}
+
+/* NULL: the development node decides, also about bytes that are no transaction. */
+static json_t *intercept(struct gateway_call *c, const char *hex)
+{
+    const size_t cap = strlen(hex) / 2u, list_bytes = EXEC_TX_ARENA_BYTES(cap);
+    uint8_t *memory = malloc(list_bytes + cap);
+    char hash[TD_HASH_TEXT_BYTES];
+    struct td_arena arena;
+    struct exec_tx tx;
+    size_t len;
+    json_t *answer = NULL;
+    if (memory == NULL)
+        return NULL;
+    td_arena_init(&arena, memory, list_bytes);
+    uint8_t *bytes = memory + list_bytes;
+    if (td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, hex, strlen(hex)) == TD_OK &&
+        exec_tx_decode(&tx, &arena, td_bytes_of(bytes, len), 0) == EXEC_TX_OK) {
+        answer = refuse_decoded(c, &tx);
+        td_hash_print(hash, &tx.hash);
+        if (answer == NULL && c->endpoint->rules.drop_tx)
+            answer = gateway_call_result(c, json_string(hash));
+    }
+    free(memory);
+    return answer;
+}
+
+json_t *gateway_call_send(struct gateway_call *c)
+{
+    enum gateway_refusal refusal;
+    const char *hex = json_string_value(json_array_get(c->params, 0));
+    json_t *answer = hex == NULL ? NULL : intercept(c, hex);
+    if (answer != NULL)
+        return answer;
+    answer = gateway_call_forward(c);
+    if (!gateway_pool_refusal(&refusal, gateway_text(json_object_get(answer, "error"), "message")))
+        return answer;
+    json_decref(answer);
+    return gateway_call_refuse(c, refusal, (struct gateway_figures){0});
+}

@@ -1,0 +1,110 @@
+#define _POSIX_C_SOURCE 200809L
+#include "testnet/l1_node.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/core/assert.h"
+#include "base/host/clock.h"
+#include "node/home/npm.h"
+
+/* Of a block, as on mainnet. */
+#define GAS_LIMIT "60000000"
+
+enum { PORT, BLOCK_SECONDS, EPOCH_SLOTS, FIRST_BLOCK, FIRST_TIME };
+
+static void begin_command(struct testnet_l1_command *c, const struct testnet *t)
+{
+    const struct testnet_profile *p = testnet_profile(t->l1_profile);
+    struct td_clock clock = td_clock_system();
+    const uint64_t values[] = {[PORT] = testnet_l1_port(t),
+                               [BLOCK_SECONDS] = p->block_seconds,
+                               [EPOCH_SLOTS] = p->epoch_slots,
+                               [FIRST_BLOCK] = p->first_block,
+                               [FIRST_TIME] = td_clock_wall_ms(&clock) / 1000u -
+                                              (uint64_t)p->backlog * p->block_seconds};
+    memset(c, 0, sizeof *c);
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++)
+        snprintf(c->numbers[i], sizeof c->numbers[i], "%" PRIu64, values[i]);
+}
+
+/* Append an argument, and another unless that is NULL. */
+static void add(struct testnet_l1_command *c, const char *word, const char *value)
+{
+    size_t count = 0;
+    while (c->argv[count] != NULL)
+        count++;
+    TD_ASSERT(count + 2u <= TESTNET_L1_ARGS_MAX);
+    c->argv[count] = (char *)word;
+    c->argv[count + 1u] = (char *)value;
+}
+
+/* Whether the file exists. */
+static bool join(char out[NODE_PATH_BYTES], const char *folder, const char *name)
+{
+    int len = snprintf(out, NODE_PATH_BYTES, "%s/%s", folder, name);
+    return len > 0 && (size_t)len < NODE_PATH_BYTES && access(out, R_OK) == 0;
+}
+
+void testnet_l1_anvil_command(struct testnet_l1_command *out, const struct testnet *t,
+                              const char *anvil)
+{
+    const struct testnet_profile *p = testnet_profile(t->l1_profile);
+    begin_command(out, t);
+    snprintf(out->program, sizeof out->program, "%s", anvil);
+    (void)join(out->paths[0], t->dir, "l1/cache");
+    const bool resumes = join(out->paths[1], t->dir, "l1/state.json");
+    add(out, "anvil", "--quiet");
+    add(out, "--host", "127.0.0.1");
+    add(out, "--port", out->numbers[PORT]);
+    add(out, "--hardfork", p->hardfork);
+    add(out, "--block-time", out->numbers[BLOCK_SECONDS]);
+    add(out, "--slots-in-an-epoch", out->numbers[EPOCH_SLOTS]);
+    add(out, "--gas-limit", GAS_LIMIT);
+    add(out, "--enable-tx-gas-limit", "--no-request-size-limit");
+    add(out, "--cache-path", out->paths[0]);
+    /* The state is written when anvil ends, and once a minute: after a day it has 150 MB. */
+    add(out, "--state", out->paths[1]);
+    add(out, "--state-interval", "60");
+    if (p->first_block > 0)
+        add(out, "--number", out->numbers[FIRST_BLOCK]);
+    if (p->backlog > 0 && !resumes)
+        add(out, "--timestamp", out->numbers[FIRST_TIME]);
+}
+
+bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct testnet *t)
+{
+    char root[NODE_PATH_BYTES];
+    begin_command(out, t);
+    if (!node_npm_root(root) || !join(out->paths[0], root, "tests/hardhat/node_modules/hardhat") ||
+        !join(out->paths[0], root, "tests/hardhat/serve.mjs"))
+        return false;
+    /* tools/hardhat.sh puts a Node.js there when the system's is too old. */
+    if (!join(out->program, root, "build-nodejs/bin/node")) {
+        snprintf(out->program, sizeof out->program, "/usr/bin/env");
+        add(out, "env", NULL);
+    }
+    add(out, "node", out->paths[0]);
+    add(out, "--port", out->numbers[PORT]);
+    add(out, "--hardfork", testnet_profile(t->l1_profile)->hardfork);
+    add(out, "--block-time", out->numbers[BLOCK_SECONDS]);
+    add(out, "--gas-limit", GAS_LIMIT);
+    return true;
+}
+
+bool testnet_l1_mine(struct node_http_client *l1, uint32_t blocks, uint32_t seconds)
+{
+    /* anvil has this method under Hardhat's name too. */
+    return testnet_rpc_do(l1, "hardhat_mine", "[\"0x%" PRIx32 "\",\"0x%" PRIx32 "\"]", blocks,
+                          seconds);
+}
+
+bool testnet_l1_prepare(const struct testnet *t, struct node_http_client *l1)
+{
+    const struct testnet_profile *p = testnet_profile(t->l1_profile);
+    uint64_t head;
+    if (!testnet_rpc_number(&head, l1, "eth_blockNumber", "[]"))
+        return false;
+    return head >= p->first_block + p->backlog || testnet_l1_mine(l1, p->backlog, p->block_seconds);
+}

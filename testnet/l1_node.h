@@ -1,0 +1,26 @@
+/* The development node that is a local network's own L1, anvil or Hardhat: its command line for a
+ * profile, and the blocks that it is told to make. */
+#pragma once
+
+#include "testnet/rpc.h"
+
+#define TESTNET_L1_ARGS_MAX 32u
+
+/* argv points into the struct, which must not be copied. */
+struct testnet_l1_command {
+    char program[NODE_PATH_BYTES];
+    char *argv[TESTNET_L1_ARGS_MAX + 1u];
+    char paths[2][NODE_PATH_BYTES], numbers[5][24];
+};
+
+/* `anvil`: the program's path. */
+void testnet_l1_anvil_command(struct testnet_l1_command *out, const struct testnet *t,
+                              const char *anvil);
+/* False when Hardhat is not installed in a checkout (`make npm-hardhat`). */
+bool testnet_l1_hardhat_command(struct testnet_l1_command *out, const struct testnet *t);
+
+/* Give a new L1 the backlog of its profile.  False while the node does not answer; call again. */
+bool testnet_l1_prepare(const struct testnet *t, struct node_http_client *l1);
+
+/* Mine `blocks` at once, `seconds` apart by their timestamps.  False with l1->why. */
+bool testnet_l1_mine(struct node_http_client *l1, uint32_t blocks, uint32_t seconds);
