@@ -34,7 +34,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
-	npm-dapps lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
+	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	payload install uninstall deb installed-job
 
 help: ## this list
@@ -101,6 +101,12 @@ final: deps build ## a block of transfers, executed, proven and accepted by the 
 main-job: deps build ## `make testnet` until a transfer and a contract call of several segments are finalized on L1
 	@tools/main_job.sh $(BUILD)
 
+main-job-hardhat: deps build ## the same with Hardhat's node as L1
+	@tools/main_job.sh $(BUILD) --hardhat
+
+npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
+	@tools/hardhat.sh Hardhat
+
 npm-dapps:
 	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
 
@@ -123,6 +129,7 @@ throughput: deps build npm-dapps ## transfers and Uniswap V2 swaps a second that
 
 scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l1 (30), or names of files
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
+	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
 
 validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
@@ -232,4 +239,4 @@ model: build ## the Promela model: spin proves the rules and refutes the broken 
 	@python3 tools/run_tests.py --build $(BUILD) --suite model
 
 clean: ## remove every build folder the Makefile makes
-	rm -rf build build-fuzz build-tsan build-cov build-ci-asan
+	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-ci-asan
