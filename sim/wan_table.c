@@ -229,6 +229,7 @@ static bool region(struct sim_wan_table *t, const struct reader *r, const struct
                       SIM_WAN_NAME_BYTES - 1u);
     if (t->count == SIM_WAN_REGIONS_MAX)
         return report(r, row->line, "more than %u regions", SIM_WAN_REGIONS_MAX);
+    t->first_line[t->count] = row->line;
     memcpy(t->name[t->count++], name, strlen(name) + 1u);
     return true;
 }
@@ -278,7 +279,8 @@ static bool parse(struct sim_wan_table *t, struct reader *r)
     for (uint32_t a = 0; a < t->count; a++)
         for (uint32_t b = 0; b < t->count; b++)
             if (a != b && t->bandwidth_bps[a][b] == 0)
-                return report(r, 0, "has no line from %s to %s", t->name[a], t->name[b]);
+                return report(r, 0, "has no line from %s to %s (first named in lines %u and %u)",
+                              t->name[a], t->name[b], t->first_line[a], t->first_line[b]);
     return t->count > 0 || report(r, 0, "has no rows of from,to,rtt_ms,bandwidth_bps");
 }
 

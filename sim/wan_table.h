@@ -22,6 +22,7 @@
 
 struct sim_wan_table {
     char name[SIM_WAN_REGIONS_MAX][SIM_WAN_NAME_BYTES];
+    uint32_t first_line[SIM_WAN_REGIONS_MAX]; /* of each name, for messages */
     uint32_t count;
     int64_t one_way_ns[SIM_WAN_REGIONS_MAX][SIM_WAN_REGIONS_MAX]; /* half the round trip */
     uint64_t bandwidth_bps[SIM_WAN_REGIONS_MAX][SIM_WAN_REGIONS_MAX];

@@ -1,5 +1,5 @@
 # Closed batches on disk, in data/l1.
-node_batch_deps = [node_ledger, storage]
+node_batch_deps = [node_json, node_ledger, storage]
 node_batch_lib = static_library('node_batch',
   'archive.c', 'closed.c', 'runs.c', 'settling.c',
   include_directories: root, dependencies: node_batch_deps)

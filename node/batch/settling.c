@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "node/json/json.h"
 
 static bool number(uint64_t *out, const json_t *object, const char *name)
 {
@@ -64,7 +65,7 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
 
 enum td_error node_settling_read(struct node_settling *out, const char *path)
 {
-    json_t *root = json_load_file(path, 0, NULL);
+    json_t *root = node_json_load_file(path, 0, NULL);
     enum td_error err = node_settling_decode(out, root);
     json_decref(root);
     return err != TD_OK && access(path, R_OK) != 0 ? TD_E_NOTFOUND : err;

@@ -2,6 +2,7 @@
 
 #include "node/exit_codes.h"
 #include "node/home/ports.h"
+#include "node/json/json.h"
 
 #define TIMEOUT_MS 3000u
 
@@ -41,7 +42,8 @@ json_t *node_ask_status(struct node_ask *a)
     const char *text = node_ask_page(a, "/status", &len);
     if (text == NULL)
         return NULL;
-    json_t *status = a->client.status == 200 ? json_loadb(text, len, 0, NULL) : NULL;
+    json_t *status =
+        a->client.status == 200 ? node_json_load(td_bytes_of(text, len), 0, NULL) : NULL;
     if (json_is_object(status))
         return status;
     json_decref(status);

@@ -11,6 +11,7 @@
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
+#include "node/json/json.h"
 #include "node/l1/calls.h"
 
 /* A round of `tandem settle` takes a second, and longer when L1 is slow. */
@@ -148,7 +149,7 @@ static int print_json(const struct l1_command *c, const struct status *s, const 
     td_addr_print(verifier, &s->program.verifier);
     td_addr_print(account, &s->account);
     td_quantity_print(balance, &s->balance);
-    json_t *here = s->settles ? json_load_file(path, 0, NULL) : NULL;
+    json_t *here = s->settles ? node_json_load_file(path, 0, NULL) : NULL;
     json_t *versions = json_array();
     for (uint32_t version = 1; version <= NODE_L1_PROVEN_VERSION; version++)
         if (s->usable[version])

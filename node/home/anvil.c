@@ -17,6 +17,7 @@
 #include "base/host/file.h"
 #include "node/home/assets.h"
 #include "node/home/npm.h"
+#include "node/json/json.h"
 
 #define VERSION_BYTES 32u
 #define FOLDER_BYTES (NODE_PATH_BYTES - 256u) /* leaves room for the names inside it */
@@ -31,7 +32,7 @@ static bool read_version(char out[VERSION_BYTES])
 {
     char path[NODE_PATH_BYTES];
     json_t *package = node_asset_find(path, NODE_ASSET_ANVIL_PIN, "package.json")
-                          ? json_load_file(path, 0, NULL)
+                          ? node_json_load_file(path, 0, NULL)
                           : NULL;
     const char *version = json_string_value(json_object_get(package, "version"));
     const bool good = version != NULL && strlen(version) < VERSION_BYTES;

@@ -42,11 +42,13 @@ void node_password_forms_init(struct node_password_forms *out, struct td_bytes p
                   : !utf8           ? "it is not UTF-8"
                                     : NULL;
     add(out, password);
-    add(out, td_bytes_of(password.ptr, (size_t)(trimmed.ptr - password.ptr) + trimmed.len));
+    const size_t end = (size_t)(trimmed.ptr - password.ptr) + trimmed.len;
+    add(out, td_bytes_of(password.ptr, end));
     add(out, trimmed);
     if (utf8)
         add_normalized(out, password);
     memcpy(out->marked, mark, sizeof mark);
     memcpy(out->marked + sizeof mark, password.ptr, password.len);
     add(out, td_bytes_of(out->marked, sizeof mark + password.len));
+    add(out, td_bytes_of(out->marked, sizeof mark + end));
 }

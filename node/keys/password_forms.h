@@ -3,7 +3,8 @@
  *     as given                      geth, web3.js, Tandem
  *     without white space at its end, then at both ends      Foundry; a stray space in a file
  *     in Unicode form NFKC          ethers
- *     behind a byte order mark      Tandem 0.1 and geth, from a file that starts with one
+ *     behind a byte order mark      Tandem 0.1 and geth, from a file that starts with one;
+ *                                   also without white space at its end
  *
  * Trying them costs one key derivation each.  It gives an attacker nothing, who can try any
  * password on a keystore anyway. */
@@ -11,7 +12,7 @@
 
 #include "node/keys/keystore.h"
 
-#define NODE_PASSWORD_FORMS_MAX 5u
+#define NODE_PASSWORD_FORMS_MAX 6u
 
 /* Holds copies of the password: wipe it after use. */
 struct node_password_forms {

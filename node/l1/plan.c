@@ -11,6 +11,7 @@
 #include "base/core/poseidon2.h"
 #include "base/core/rlp.h"
 #include "base/host/mem.h"
+#include "node/json/json.h"
 #include "node/l1/hub.h"
 #include "settlement/client/abi.h"
 
@@ -161,7 +162,7 @@ static enum td_error code(struct making *m, const char *source, const char *name
     size_t len = 0;
     begin(m);
     snprintf(path, sizeof path, "%s/%s.sol/%s.json", m->in->contracts, source, name);
-    json_t *root = json_load_file(path, 0, &where);
+    json_t *root = node_json_load_file(path, 0, &where);
     const char *hex =
         json_string_value(json_object_get(json_object_get(root, "bytecode"), "object"));
     enum td_error err = root == NULL ? TD_E_NOTFOUND : TD_E_MALFORMED;

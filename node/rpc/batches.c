@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "consensus/message.h"
+#include "node/json/json.h"
 
 static uint64_t latest(const struct node_rpc_call *c)
 {
@@ -107,7 +108,7 @@ const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_arch
     struct bft_batch_cert cert;
     const char *stage = node_rpc_batch_cert(c, b, &cert) == TD_OK ? "certified" : "closed";
     snprintf(path, sizeof path, "%s/status.json", c->rpc->backend.archive);
-    json_t *status = json_load_file(path, 0, NULL); /* NULL: all counts read as 0 */
+    json_t *status = node_json_load_file(path, 0, NULL); /* NULL: all counts read as 0 */
     for (size_t i = 0; i < sizeof ON_L1 / sizeof ON_L1[0]; i++)
         if (json_integer_value(json_object_get(status, ON_L1[i])) > (json_int_t)b->closed.number)
             stage = ON_L1[i];

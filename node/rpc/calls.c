@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/json_cost.h"
 #include "node/rpc/rpc_internal.h"
 
 #define MESSAGE_BYTES 512u
@@ -196,6 +197,8 @@ void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *
     struct node_rpc_part *parts = w->parts;
     q->allowance = NODE_RPC_ANSWER_BYTES_MAX;
     q->scan = node_rpc_scan(q->body, parts, q->rpc->batch_max, &q->count, &q->batch);
+    if (q->scan == NODE_RPC_SCAN_OK && !td_json_affordable(q->body))
+        q->scan = NODE_RPC_SCAN_DENSE;
     if (q->scan != NODE_RPC_SCAN_OK) {
         q->count = 0;
         return;
@@ -293,6 +296,9 @@ static bool put_refusal(struct node_text *out, const struct node_rpc_request *q)
     case NODE_RPC_SCAN_DEPTH:
         put_error(out, NODE_RPC_PARSE, "parse error: nested deeper than 64");
         return true;
+    case NODE_RPC_SCAN_DENSE:
+        put_error(out, NODE_RPC_PARSE, "parse error: " TD_JSON_TOO_DENSE);
+        break;
     case NODE_RPC_SCAN_EMPTY_BATCH:
         put_error(out, NODE_RPC_REQUEST, "empty batch");
         return true;

@@ -29,6 +29,7 @@ enum node_rpc_scan {
     NODE_RPC_SCAN_OK,
     NODE_RPC_SCAN_MALFORMED, /* brackets, strings or commas do not fit together */
     NODE_RPC_SCAN_DEPTH,
+    NODE_RPC_SCAN_DENSE, /* base/host/json_cost.h; set by the caller */
     NODE_RPC_SCAN_EMPTY_BATCH,
     NODE_RPC_SCAN_LONG_BATCH, /* more than `max` calls */
 };

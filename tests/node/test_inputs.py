@@ -2,6 +2,7 @@
 """Files and secrets as editors, spreadsheets and other tools write them: each gives the result of a clean file, or a
 message that names the cause. Usage: test_inputs.py TANDEM"""
 import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -116,10 +117,11 @@ class Configuration(Case):
         warning, = self.tandem("config", "show", env=env).stderr.splitlines()
         for part in ("warning", "TANDEM_PORT", "TANDEM_LOG_LEVL (did you mean TANDEM_LOG_LEVEL?)", " more"):
             self.assertIn(part, warning)
-        self.assertEqual(json.loads(self.tandem("config", "show", "--log.format=json", env=env).stderr)["code"], "T1090")
+        logged = self.tandem("config", "show", "--log.format=json", env=env).stderr
+        self.assertEqual(json.loads(logged)["code"], "T1090")
         self.assertEqual(self.tandem("config", "show").stderr, "")
 
-    def test_a_name_stays_text(self):
+    def test_a_running_node_escapes_its_name_and_refuses_dense_requests(self):
         self.init()
         flags = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
                  "--storage.min_free_bytes=0", "--storage.state_leaves=1024",
@@ -131,7 +133,12 @@ class Configuration(Case):
                 while subprocess.run([BINARY, "status", *flags], capture_output=True, check=False).returncode != 0:
                     self.assertIsNone(node.poll(), log.read_text())
                     time.sleep(0.1)
-                outputs = [self.tandem(*command, *flags).stdout for command in (["status"], ["top"], ["config", "show"])]
+                outputs = [self.tandem(*words.split(), *flags).stdout for words in ("status", "top", "config show")]
+                body = b'{"jsonrpc":"2.0","id":1,"method":"eth_call","params":[' + b"{}," * 600_000 + b"{}]}"
+                rpc = http.client.HTTPConnection(flags[-2].split("=")[1])
+                rpc.request("POST", "/", body, {"Content-Type": "application/json"})
+                self.assertIn("tiny values", json.load(rpc.getresponse())["error"]["message"])
+                rpc.close()
             finally:
                 node.terminate()
         self.assertIn("Zürich\\nhealth ready\\u001b[31m", outputs[0])
@@ -166,6 +173,7 @@ class Keys(Case):
         self.keep("old", "0.1-bom")
         for name in ("password-bom", "password-plain"):
             self.exports("old", self.file(INPUTS / name))
+        self.exports("old", self.file("secret  \n"))
         self.exports("old", self.file("secre\n"), code=77, says="wrong password")
 
     def test_keys_in_hex(self):
@@ -296,6 +304,7 @@ class Wan(Case):
         for content, cause in ((text.encode("utf-16"), "UTF-16"), (text.replace("103.4", '"1,034"'), "ambiguous"),
                                (text.replace("103.4", "103,4"), ":2: 5 fields"), ("", "no rows"),
                                (text.replace("2000000", "-5"), ':3: bandwidth_bps "-5"'),
+                               (text.replace("b c,a", "bc,a"), "from a to bc (first named in lines 2 and 3)"),
                                (text.replace("80.25", "n/a"), '"n/a" is not a number')):
             self.tandem("sim", "--wan", self.file(content), code=78, says=cause)
 
