@@ -142,6 +142,8 @@ static int watch_l1(struct starting *s, FILE *err)
                                                 .contract = s->genesis.contract,
                                                 .keys = l1_keys_of_node,
                                                 .keys_ctx = &s->cli,
+                                                .folder = s->archive,
+                                                .chain_id = s->genesis.l1_chain_id,
                                                 .genesis_time = s->genesis.header.ts_ms / 1000u};
     if (node_l1_watch_new(&s->watch, &config) != TD_OK)
         return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "no memory to watch L1 with");

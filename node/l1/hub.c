@@ -4,7 +4,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "settlement/client/inputs.h"
+#include "settlement/client/range.h"
 
 #define WORD L1_ABI_WORD
 #define BATCH_VERSION_WORD 1u
@@ -42,21 +42,25 @@ struct search {
 static enum td_error search_back(const struct node_l1_at *at, const struct td_addr *contract,
                                  struct search *s)
 {
-    uint64_t end = at->head.number + 1u, page = L1_PAGE_BLOCKS;
+    uint64_t end = at->head.number + 1u;
+    struct l1_range range;
+    l1_range_init(&range);
     while (end > 0 && !s->done) {
-        const uint64_t blocks = page < end ? page : end;
+        const uint32_t blocks = l1_range_next(&range, end);
         struct l1_logs events;
         struct l1_log log;
         enum td_error err = l1_rpc_logs(at->rpc, contract, end - blocks, end - 1u, &events);
         while (err == TD_OK && l1_logs_next(&events, &log))
             err = s->see(s, &log);
         l1_logs_free(&events);
-        if (err == TD_E_LIMIT && blocks > 1)
-            page = blocks / 2;
-        else if (err == TD_OK)
+        if (err == TD_E_LIMIT && blocks > 1) {
+            l1_range_failed(&range, blocks, true);
+        } else if (err == TD_OK) {
+            l1_range_served(&range, blocks);
             end -= blocks;
-        else
+        } else {
             return err;
+        }
     }
     return s->done ? TD_OK : TD_E_BUSY;
 }

@@ -70,7 +70,7 @@ void node_l1_page_decode(struct node_l1_page *out, const json_t *from, uint64_t 
         const char *name = json_string_value(json_object_get(one, "name"));
         snprintf(out->names[i], sizeof out->names[i], "%s", name != NULL ? name : "?");
         out->endpoints[out->l1.endpoint_count++] =
-            (struct node_ops_endpoint){out->names[i], {out->troubles[i], L1_TROUBLES}};
+            (struct node_ops_endpoint){out->names[i], {out->troubles[i], L1_TROUBLES}, 0};
         for (uint32_t t = 0; t < L1_TROUBLES; t++) {
             const char *reason = l1_trouble_text((enum l1_trouble)t);
             out->troubles[i][t] = (struct node_ops_count){reason, get(one, reason)};

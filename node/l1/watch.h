@@ -6,11 +6,14 @@
  *
  * 1. Only blocks that count by [l1] confirmations are read, and only what a quorum of the endpoints
  *    says.  Without an answer from L1 nothing is said to the shell, and blocks go on without news.
- * 2. The inbox is read from 30 days before the chain's genesis on: no contract can have been told
- *    the genesis hash much earlier.  An entry keeps its place in memory until the chain has taken
- *    it; with WATCH_ENTRIES_MAX of them, reading waits.
- * 3. When L1 contradicts a block that was final, that is logged and the thread ends.
- * 4. The hub is read only while the shell asks about it, once for each final block. */
+ * 2. The inbox is read from the first request that the chain has not taken, and no block before the
+ *    contract's deployment is needed (watch_inbox.c).  An entry keeps its place in memory until the
+ *    chain has taken it; with WATCH_ENTRIES_MAX of them, reading waits.
+ * 3. When L1 has another hash for a block that was final, that is logged and nothing more is read.
+ *    Any other failure is tried again, and reported once it has lasted for 10 s.
+ * 4. The hub is read only while the shell asks about it, once for each final block.
+ * 5. The head is asked for about once a block (settlement/client/pace.h); all else, when it moves.
+ */
 #pragma once
 
 #include "base/host/log.h"
@@ -25,7 +28,11 @@ struct node_l1_watch_config {
     struct l1_rpc *rpc; /* the watch's from here on */
     enum l1_tag final;
     struct td_addr contract;
+    uint64_t chain_id;        /* of L1, by the genesis; 0: any */
     uint64_t genesis_time;    /* seconds */
+    const char *folder;       /* for the position (position.h); copied; NULL: it is not stored */
+    struct td_clock clock;    /* zero: the system's */
+    bool stepped;             /* no thread: the caller calls node_l1_watch_step */
     const struct td_log *log; /* borrowed */
     /* This node's keys; false: it has none.  May take seconds: called on the watch's thread, once,
      * when the shell has asked about a verifier and the hub has an entry to compare. */
@@ -40,6 +47,9 @@ TD_MUST_CHECK enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                               const struct node_l1_watch_config *config);
 /* Ends what is being asked; NULL is allowed. */
 void node_l1_watch_free(struct node_l1_watch *w);
+
+/* What the thread does in a loop: the requests that are due.  True: more are due at once. */
+bool node_l1_watch_step(struct node_l1_watch *w);
 
 /* For struct node_shell_options; valid as long as the watch. */
 const struct node_shell_l1 *node_l1_watch_shell(const struct node_l1_watch *w);

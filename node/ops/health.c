@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/core/limits.h"
 #include "node/ops/ops_internal.h"
 
 #define SECOND_NS UINT64_C(1000000000)
@@ -15,7 +16,9 @@
 #define SKEW_AFFECTED_NS (500u * UINT64_C(1000000))
 #define SKEW_NOT_READY_NS (10u * SECOND_NS)
 /* `tandem settle` speaks every second, unless it waits for L1's nodes or makes jobs. */
-#define SETTLE_SILENT_MS 60000u
+#define SETTLE_SILENT_MS 45000u
+/* Ethereum finalizes every 6.4 minutes; blocks are empty from TD_ORIGIN_STALE_MS_MAX on. */
+#define ORIGIN_LATE_MS (30u * 60000u)
 
 const char *node_health_text(enum node_health h)
 {
@@ -53,6 +56,8 @@ const char *node_component_text(enum node_component c)
         return "mempool";
     case NODE_COMPONENT_SETTLEMENT:
         return "settlement";
+    case NODE_COMPONENT_L1:
+        return "l1";
     case NODE_COMPONENT_COUNT:
         break;
     }
@@ -298,21 +303,48 @@ static void mempool(const struct node_ops_view *v, struct node_component_health 
         say(h, NODE_AFFECTED, "full: cheap transactions are turned away");
 }
 
+bool node_ops_settle_problem(const struct node_ops_settling *s, char out[NODE_REASON_BYTES])
+{
+    if (s->age_ms >= SETTLE_SILENT_MS)
+        (void)snprintf(out, NODE_REASON_BYTES,
+                       "`tandem settle` has said nothing for %" PRIu64 " s: does it run?",
+                       s->age_ms / 1000u);
+    else
+        (void)snprintf(out, NODE_REASON_BYTES, "%.190s", s->waits);
+    return out[0] != '\0';
+}
+
 static void settlement(const struct node_ops_view *v, struct node_component_health *h)
 {
     const struct node_ops_settling *s = v->settling;
+    char problem[NODE_REASON_BYTES];
     if (s == NULL)
         return;
-    if (s->age_ms >= SETTLE_SILENT_MS)
-        say(h, s->paused ? NODE_NOT_READY : NODE_AFFECTED,
-            "`tandem settle` has said nothing for %" PRIu64 " s: does it run?", s->age_ms / 1000u);
-    else if (s->paused)
+    if (node_ops_settle_problem(s, problem))
+        say(h, s->paused ? NODE_NOT_READY : NODE_AFFECTED, "%s", problem);
+    if (s->paused && s->age_ms < SETTLE_SILENT_MS)
         say(h, NODE_NOT_READY,
             "no transactions are taken until L1 catches up: of %" PRIu64 " blocks it has %" PRIu64
             ", and %" PRIu64 " proven; %" PRIu64 " native units are unproven",
             v->latest, s->committed, v->safe, s->unproven_units);
-    else if (s->waits[0] != '\0')
-        say(h, NODE_AFFECTED, "%.180s", s->waits);
+}
+
+/* A node that cannot read L1 still serves wallets, until blocks are empty for it. */
+static void l1(const struct node_ops_view *v, struct node_component_health *h)
+{
+    const struct node_l1_reading *r = v->reading;
+    const bool empty = v->origin_age_ms > TD_ORIGIN_STALE_MS_MAX;
+    if (!v->has_l1)
+        return;
+    if (r != NULL && r->cause != NULL)
+        say(h, empty && !v->core.syncing ? NODE_NOT_READY : NODE_AFFECTED,
+            "cannot read L1 for %" PRIu64 " s: %s", r->problem_ms / 1000u, r->problem);
+    else if (r == NULL && strcmp(v->role, "validator") == 0)
+        say(h, NODE_AFFECTED, "this validator does not read L1: set l1.endpoints");
+    else if (v->origin_age_ms >= ORIGIN_LATE_MS && !v->core.syncing)
+        say(h, NODE_AFFECTED,
+            "the L1 origin has not advanced for %" PRIu64 " min%s: do the validators read L1?",
+            v->origin_age_ms / 60000u, empty ? ", so blocks are empty" : "");
 }
 
 enum node_health node_ops_health(const struct node_ops_view *v,
@@ -334,6 +366,7 @@ enum node_health node_ops_health(const struct node_ops_view *v,
     clock_skew(v, &out[NODE_COMPONENT_CLOCK]);
     mempool(v, &out[NODE_COMPONENT_MEMPOOL]);
     settlement(v, &out[NODE_COMPONENT_SETTLEMENT]);
+    l1(v, &out[NODE_COMPONENT_L1]);
     for (uint32_t i = 0; i < NODE_COMPONENT_COUNT; i++) {
         if (v->shutting_down)
             say(&out[i], NODE_SHUTTING_DOWN, "shutting down");

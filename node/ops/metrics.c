@@ -225,6 +225,12 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
     one(t, "l1_inflight", "gauge", "Nonces that are sent and not final.", v->unfinal);
     one(t, "l1_reorgs_total", "counter", "Transactions that lost their block.", v->reorgs);
     one(t, "l1_fee_bumps_total", "counter", "Transactions replaced with higher fees.", v->raised);
+    one(t, "l1_rejected_total", "counter", "Transactions sent that no endpoint took.", v->rejected);
+    if (v->balance_known) {
+        head(t, "l1_balance_ether", "gauge", "Balance of the account that sends to L1.");
+        node_ops_print(t, "tandem_l1_balance_ether %" PRIu64 ".%09" PRIu64 "\n",
+                       v->balance_gwei / 1000000000u, v->balance_gwei % 1000000000u);
+    }
     labelled(t, "l1_submit_total", "counter", "result", "What became of what was to be sent.",
              &v->finished);
     if (v->endpoint_count > 0)
@@ -240,9 +246,52 @@ static void l1(struct node_ops_text *t, const struct node_ops_l1 *v)
         }
 }
 
+static void milliseconds(struct node_ops_text *t, const char *name, const char *help, uint64_t ms)
+{
+    seconds(t, name, help, ms < INT64_MAX / 1000000 ? (int64_t)ms * 1000000 : INT64_MAX);
+}
+
+static void reading(struct node_ops_text *t, const struct node_l1_reading *r)
+{
+    one(t, "l1_read_height", "gauge", "Newest final block of L1 that this node has read.",
+        r->block);
+    one(t, "l1_read_blocked", "gauge", "1: this node cannot read L1; /healthz says why.",
+        r->cause != NULL);
+    one(t, "l1_inbox_missing", "gauge", "Requests on L1 whose events this node has not found yet.",
+        r->missing);
+    if (r->endpoint_count > 0)
+        head(t, "l1_endpoint_up", "gauge", "1: the endpoint answered the node's last request.");
+    for (uint32_t i = 0; i < r->endpoint_count; i++)
+        sample(t, "l1_endpoint_up", "endpoint", r->endpoints[i].name,
+               r->endpoints[i].cause == NULL);
+}
+
+static void requests_of(struct node_ops_text *t, const char *process, const char *endpoint,
+                        uint64_t count)
+{
+    node_ops_print(t, "tandem_l1_requests_total{process=\"%s\",endpoint=", process);
+    node_ops_label(t, endpoint);
+    node_ops_print(t, "} %" PRIu64 "\n", count);
+}
+
+static void l1_requests(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    const uint32_t readers = v->reading != NULL ? v->reading->endpoint_count : 0;
+    const uint32_t senders = v->l1 != NULL ? v->l1->endpoint_count : 0;
+    if (readers + senders > 0)
+        head(t, "l1_requests_total", "counter", "JSON-RPC requests to L1.");
+    for (uint32_t i = 0; i < readers; i++)
+        requests_of(t, "start", v->reading->endpoints[i].name, v->reading->endpoints[i].requests);
+    for (uint32_t i = 0; i < senders; i++)
+        requests_of(t, "settle", v->l1->endpoints[i].name, v->l1->endpoints[i].requests);
+}
+
 static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
 {
     const struct node_ops_settling *s = v->settling;
+    char problem[NODE_REASON_BYTES];
+    one(t, "l1_settle_blocked", "gauge", "1: settlement is held up; /healthz says why.",
+        node_ops_settle_problem(s, problem));
     one(t, "committed_height", "gauge", "Newest block that L1 has under a quorum's signatures.",
         s->committed);
     one(t, "safe_height", "gauge", "Newest block that L1 has accepted by quorum and proof.",
@@ -274,4 +323,13 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
         settlement(t, v);
     if (v->l1 != NULL)
         l1(t, v->l1);
+    if (v->has_l1) {
+        one(t, "l1_origin_height", "gauge", "The L1 block that the newest block names.", v->origin);
+        milliseconds(t, "l1_origin_age_seconds",
+                     "Time since the L1 origin advanced; blocks are empty from 14400 on.",
+                     v->origin_age_ms);
+    }
+    if (v->reading != NULL)
+        reading(t, v->reading);
+    l1_requests(t, v);
 }

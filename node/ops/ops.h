@@ -6,7 +6,7 @@
  *
  * 1. Every page is made of the view alone; the same view makes the same bytes.
  * 2. Ready is not "the process answers" but "blocks come": head age, quorum, disk, clock, signer.
- * 3. Nothing is reported of L1 and proofs unless `tandem settle` has said it.
+ * 3. Nothing is reported of batches and proofs unless `tandem settle` has said it.
  * 4. Texts from outside (names, hosts, reasons) are escaped for JSON and for the exposition
  *    format; bytes that are not UTF-8 become '?'.
  * 5. One thread; histograms too: other threads hand their durations to the loop. */
@@ -19,6 +19,7 @@
 #include "base/core/types.h"
 #include "consensus/replica.h"
 #include "node/mempool/mempool.h"
+#include "node/ports/l1.h"
 
 /* ---- histograms: integers only until they are printed */
 
@@ -74,6 +75,7 @@ struct node_ops_block {
 struct node_ops_endpoint {
     const char *name;
     struct node_ops_counts troubles; /* by reason */
+    uint64_t requests;
 };
 struct node_ops_l1 {
     bool looked; /* the next four are known */
@@ -85,6 +87,10 @@ struct node_ops_l1 {
     struct node_ops_counts finished;    /* by outcome */
     const struct node_ops_endpoint *endpoints;
     uint32_t endpoint_count;
+    bool balance_known;
+    uint64_t balance_gwei; /* of the account that sends */
+    uint64_t rejected;     /* transactions sent that no endpoint took */
+    const char *rejection; /* why the last one was not taken; NULL: it was */
 };
 
 /* What `tandem settle` said last of the way to L1. */
@@ -165,6 +171,10 @@ struct node_ops_view {
     const struct node_histogram *commit_latency, *exec, *db_fsync, *p2p_rtt;
     const struct node_ops_method *rpc;
     uint32_t rpc_count;
+    bool has_l1;            /* the chain has a contract there: the next two are set */
+    uint64_t origin;        /* the L1 block that the newest block names */
+    uint64_t origin_age_ms; /* since a block last advanced it, or since genesis  [P-7.4] */
+    const struct node_l1_reading *reading;    /* NULL: this node does not read L1 */
     const struct node_ops_l1 *l1;             /* NULL: this node has no client of L1 */
     const struct node_ops_settling *settling; /* NULL: nothing was said */
 };
@@ -200,6 +210,7 @@ enum node_component {
     NODE_COMPONENT_CLOCK,
     NODE_COMPONENT_MEMPOOL,
     NODE_COMPONENT_SETTLEMENT,
+    NODE_COMPONENT_L1,
     NODE_COMPONENT_COUNT
 };
 const char *node_component_text(enum node_component c);
@@ -212,5 +223,7 @@ struct node_component_health {
 /* Fills all; the worst is returned. */
 enum node_health node_ops_health(const struct node_ops_view *view,
                                  struct node_component_health out[NODE_COMPONENT_COUNT]);
+/* Why batches or proofs do not get to L1, by what `tandem settle` reports; false: they do. */
+bool node_ops_settle_problem(const struct node_ops_settling *s, char out[NODE_REASON_BYTES]);
 /* Why blocks have stopped, in a person's words ("2 of 4 online, need 3"); false: they come. */
 bool node_ops_cause(const struct node_ops_view *view, char out[NODE_REASON_BYTES]);

@@ -130,8 +130,51 @@ static void list(struct node_ops_text *t, const char *key, const char *json)
     node_ops_append(t, text, strlen(text));
 }
 
-static void settling(struct node_ops_text *t, const struct node_ops_settling *s)
+static void origin(struct node_ops_text *t, const struct node_ops_view *v)
 {
+    if (v->has_l1)
+        node_ops_print(t, ",\"l1_origin\":{\"block\":%" PRIu64 ",\"age_ms\":%" PRIu64 "}",
+                       v->origin, v->origin_age_ms);
+    else
+        node_ops_print(t, ",\"l1_origin\":null");
+}
+
+static void reading(struct node_ops_text *t, const struct node_l1_reading *r)
+{
+    if (r == NULL) {
+        node_ops_print(t, ",\"l1_reader\":null");
+        return;
+    }
+    node_ops_print(t,
+                   ",\"l1_reader\":{\"block\":%" PRIu64 ",\"block_time\":%" PRIu64
+                   ",\"missing_requests\":%" PRIu64 ",",
+                   r->block, r->block_time, r->missing);
+    string(t, "cause", r->cause);
+    node_ops_append(t, ",", 1);
+    string(t, "problem", r->cause != NULL ? r->problem : NULL);
+    node_ops_print(t, ",\"endpoints\":[");
+    for (uint32_t i = 0; i < r->endpoint_count; i++) {
+        node_ops_print(t, "%s{", i > 0 ? "," : "");
+        string(t, "name", r->endpoints[i].name);
+        node_ops_append(t, ",", 1);
+        string(t, "state", r->endpoints[i].cause != NULL ? r->endpoints[i].cause : "ok");
+        node_ops_print(t, ",\"requests\":%" PRIu64 "}", r->endpoints[i].requests);
+    }
+    node_ops_append(t, "]}", 2);
+}
+
+static void account(struct node_ops_text *t, const struct node_ops_l1 *l1)
+{
+    if (l1 != NULL && l1->balance_known)
+        node_ops_print(t, ",\"balance_gwei\":%" PRIu64 ",", l1->balance_gwei);
+    else
+        node_ops_print(t, ",\"balance_gwei\":null,");
+    string(t, "rejection", l1 != NULL ? l1->rejection : NULL);
+}
+
+static void settling(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    const struct node_ops_settling *s = v->settling;
     if (s == NULL) {
         node_ops_print(t, ",\"l1\":null");
         return;
@@ -144,6 +187,7 @@ static void settling(struct node_ops_text *t, const struct node_ops_settling *s)
                    s->committed, s->proven, s->final_block);
     hex(t, s->final_state.b, sizeof s->final_state.b);
     node_ops_print(t, ",\"unproven_units\":%" PRIu64, s->unproven_units);
+    account(t, v->l1);
     list(t, "transactions", s->transactions);
     node_ops_append(t, ",", 1);
     string(t, "waits", s->waits[0] != '\0' ? s->waits : NULL);
@@ -197,6 +241,8 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
     peers(t, v);
     blocks(t, v);
     faults(t, v);
-    settling(t, v->settling);
+    origin(t, v);
+    reading(t, v->reading);
+    settling(t, v);
     node_ops_append(t, "}\n", 2);
 }

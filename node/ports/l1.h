@@ -28,6 +28,23 @@ enum node_l1_verifier {
     NODE_L1_VERIFIER_USABLE,   /* an entry that takes this node's proofs */
 };
 
+#define NODE_L1_ENDPOINTS_MAX 16u
+
+/* How reading goes, for the operator's pages.  Labels are static strings. */
+struct node_l1_reading {
+    uint64_t block, block_time; /* the newest final block that was read, seconds; 0: none yet */
+    uint64_t missing;           /* requests that L1 counts and whose events are not found yet */
+    const char *cause;          /* label of what keeps the node from reading; NULL: nothing does */
+    char problem[280];          /* the same for people */
+    uint64_t problem_ms;        /* how long it has lasted */
+    uint32_t endpoint_count;
+    struct node_l1_reading_endpoint {
+        char name[128];
+        const char *cause; /* label of why its last request failed; NULL: that was answered */
+        uint64_t requests;
+    } endpoints[NODE_L1_ENDPOINTS_MAX];
+};
+
 struct node_shell_l1 {
     void *ctx;
     /* The newest final block of L1 that is known here, at or below number `most`. */
@@ -51,4 +68,6 @@ struct node_shell_l1 {
     void (*contracts)(void *ctx, struct node_l1_contracts *out);
     /* The hub's entry for `version`, as last read.  NULL counts as NODE_L1_VERIFIER_UNKNOWN. */
     enum node_l1_verifier (*verifier)(void *ctx, uint32_t version);
+    /* NULL: nothing is reported. */
+    void (*reading)(void *ctx, struct node_l1_reading *out);
 };

@@ -3,7 +3,11 @@
 #include <string.h>
 
 #include "node/batch/settling.h"
+#include "node/codes.h"
 #include "node/run/run_internal.h"
+
+#define HELD_GRACE_NS UINT64_C(10000000000)
+#define HELD_AGAIN_NS UINT64_C(60000000000)
 
 /* Tags never move back, nor beyond what this node knows. */
 static void raise_to(_Atomic uint64_t *height, uint64_t to, uint64_t latest)
@@ -67,6 +71,34 @@ static void press_back(struct run *r, bool was_paused)
                TD_LOG_U64("safe", atomic_load(&r->safe)), TD_LOG_U64("unproven_units", units));
 }
 
+/* `tandem settle` has a log of its own, but cannot report there that it does not run. */
+static void log_held_up(struct run *r)
+{
+    char why[NODE_REASON_BYTES];
+    const uint64_t now = td_clock_mono_ns(&r->clock);
+    if (!node_ops_settle_problem(&r->settling, why)) {
+        if (r->held_said_ns != 0)
+            TD_LOG(r->o.log, TD_LOG_INFO, "l1", "settlement continues",
+                   TD_LOG_U64("committed", r->settling.committed));
+        r->held_ns = r->held_said_ns = 0;
+        return;
+    }
+    if (r->held_ns == 0)
+        r->held_ns = now;
+    if (now - r->held_ns < HELD_GRACE_NS ||
+        (r->held_said_ns != 0 && now - r->held_said_ns < HELD_AGAIN_NS))
+        return;
+    r->held_said_ns = now;
+    const struct td_log_field field = TD_LOG_STR("why", why);
+    td_log_put(r->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                .mod = "l1",
+                                                .msg = "settlement is held up",
+                                                .code = NODE_T_SETTLE_HELD,
+                                                .hint = "see the log of `tandem settle`",
+                                                .fields = &field,
+                                                .field_count = 1});
+}
+
 void run_look_at_l1(struct run *r)
 {
     const bool was_paused = r->settling.paused;
@@ -82,6 +114,7 @@ void run_look_at_l1(struct run *r)
         raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
         show(r, &s, status);
         press_back(r, was_paused);
+        log_held_up(r);
     }
     json_decref(status);
 }

@@ -23,6 +23,7 @@ struct pages {
     struct node_ops_count rejected[1], faults[3];
     struct node_ops_count relayed[2], shards[NODE_RELAY_VERDICTS + 1u];
     struct node_shell_status status;
+    struct node_l1_reading reading;
 };
 static struct pages pages;
 
@@ -115,6 +116,19 @@ static void fill_disk(const struct run *r, struct node_ops_view *v)
     v->disk_min_bytes = (uint64_t)node_config_number(r->o.config, NODE_OPT_STORAGE_MIN_FREE_BYTES);
 }
 
+static void fill_l1(const struct run *r, struct node_ops_view *v, uint64_t wall_ms)
+{
+    const uint64_t advanced =
+        pages.status.origin_ts_ms > 0 ? pages.status.origin_ts_ms : r->o.genesis->header.ts_ms;
+    v->has_l1 = !td_addr_is_zero(&r->o.genesis->contract);
+    v->origin = pages.status.origin;
+    v->origin_age_ms = wall_ms > advanced ? wall_ms - advanced : 0;
+    if (r->o.l1 != NULL && r->o.l1->reading != NULL) {
+        r->o.l1->reading(r->o.l1->ctx, &pages.reading);
+        v->reading = &pages.reading;
+    }
+}
+
 static void fill(const struct run *r, struct node_ops_view *v)
 {
     const struct node_shell_status *s = &pages.status;
@@ -158,6 +172,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
     fill_relay(v);
     fill_blocks(r, v);
     fill_disk(r, v);
+    fill_l1(r, v, wall);
     if (r->fault != NULL) {
         const struct node_fault_active on = node_fault_active();
         pages.faults[0] = (struct node_ops_count){"clock", on.clock};

@@ -230,6 +230,8 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     shell_relay_final(s, &b->hash);
     s->final = h->height;
     s->head_ts_ms = h->ts_ms;
+    s->stats.origin = h->origin.number;
+    s->stats.origin_ts_ms = b->state.origin_ts;
     shell_upgrade_final(s, h);
     shell_write_block(s, b);
     if (s->o.source != NULL && h->tx_count > 0)

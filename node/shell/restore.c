@@ -130,6 +130,8 @@ static bool restore_finals(struct restoring *r, uint64_t final)
             sb->state = b.state;
         }
         r->s->head_ts_ms = b.header.ts_ms;
+        r->s->stats.origin = b.header.origin.number;
+        r->s->stats.origin_ts_ms = b.state.origin_ts;
     }
     r->out.finals = r->out.final_count > 0 ? r->finals : NULL;
     return true;

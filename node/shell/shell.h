@@ -148,6 +148,7 @@ struct node_shell_relay {
 struct node_shell_status {
     struct bft_view view;
     uint64_t head, head_ts_ms, highest_known;
+    uint64_t origin, origin_ts_ms; /* of the newest final block; when it advanced, 0: never */
     uint64_t steps, messages, refused, verified, verify_batches;
     uint64_t commits, fsync_ns; /* writer: group commits and time in them */
     uint64_t exec_blocks, exec_ns, gas_used, txs_executed, txs_skipped;

@@ -10,15 +10,14 @@
  * 2. The position is the owner's to keep, together with what came of the events: whoever stores
  * both in one transaction misses none and has none twice.
  * 3. Where L1's nodes agree on another block in place of the last one read, nothing more is read:
- * TD_E_CORRUPT, for a person to look at.  Either L1 undid what was final or the quorum lies.
+ * TD_E_CORRUPT, for a person to look at.  Either L1 undid what was final or the quorum lies.  A
+ * block that they do not have contradicts nothing.
  * 4. Anybody can fill a block with more events than an answer holds.  Of such a block only the
  * `numbered` ones are read, in parts; the position moves with the last part. */
 #pragma once
 
+#include "settlement/client/range.h"
 #include "settlement/client/rpc.h"
-
-/* Blocks of one question at first; halved for nodes that find it too much. */
-#define L1_PAGE_BLOCKS 4096u
 
 /* Where reading goes on. */
 struct l1_position {
@@ -43,7 +42,9 @@ struct l1_inputs_config {
 
 struct l1_inputs {
     struct l1_inputs_config config;
-    uint32_t page;       /* blocks */
+    struct l1_range range;
+    uint32_t part;       /* numbered events of one request, 1 .. L1_NUMBERED_LOGS */
+    uint32_t unchecked;  /* times in a row that the block to compare with was not served */
     struct l1_head head; /* the newest final block; number 0 before the first step */
     uint64_t incomplete; /* pages that were not taken */
     bool contradicted;   /* invariant 3 */
@@ -52,7 +53,11 @@ struct l1_inputs {
 
 void l1_inputs_init(struct l1_inputs *in, const struct l1_inputs_config *config);
 
-/* Look at L1's newest final block and read at most one page.  *more: there is another one.
- * TD_E_BUSY, TD_E_IO: no answer, or no agreement; later again.  TD_E_CORRUPT: invariant 3, from now
- * on.  TD_E_CANCELLED.  l1_rpc_why has the words. */
-TD_MUST_CHECK enum td_error l1_inputs_step(struct l1_inputs *in, bool *more);
+/* Errors of both: TD_E_BUSY, TD_E_IO: no answer, or no agreement; later again.  TD_E_CORRUPT:
+ * invariant 3, from now on.  TD_E_CANCELLED.  l1_rpc_why has the words. */
+
+/* Ask for L1's newest final block; in->head never moves back. */
+TD_MUST_CHECK enum td_error l1_inputs_look(struct l1_inputs *in);
+/* Read at most one page, up to in->head; a refused range is narrowed, which is no error.  *more:
+ * blocks are left. */
+TD_MUST_CHECK enum td_error l1_inputs_read(struct l1_inputs *in, bool *more);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "settlement/client/rpc_internal.h"
 
@@ -82,14 +83,15 @@ _Static_assert(sizeof(struct l1_head) == 3 * 8 + 2 * 32, "compared as bytes: no 
 /* null: nothing is written. */
 static bool read_head(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    struct l1_head h;
+    const json_t *base_fee = json_object_get(result, "baseFeePerGas");
+    struct l1_head h = {.base_fee = 0};
     if (error != NULL)
         return false;
     if (json_is_null(result))
         return put(out, NULL, 0);
     return number(&h.number, json_object_get(result, "number")) &&
            number(&h.time, json_object_get(result, "timestamp")) &&
-           number(&h.base_fee, json_object_get(result, "baseFeePerGas")) &&
+           (!json_is_string(base_fee) || number(&h.base_fee, base_fee)) &&
            fixed(h.hash.b, sizeof h.hash.b, json_object_get(result, "hash")) &&
            fixed(h.parent.b, sizeof h.parent.b, json_object_get(result, "parentHash")) &&
            put(out, &h, sizeof h);
@@ -101,8 +103,10 @@ enum td_error l1_rpc_block(struct l1_rpc *r, uint64_t block, struct l1_head *out
     snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", block);
     enum td_error err = ask_fixed(
         r, &(struct l1_question){"eth_getBlockByNumber", params, read_head}, out, sizeof *out);
+    if (err == TD_E_NOTFOUND)
+        l1_rpc_fail(r, L1_CAUSE_BEHIND, "the endpoints do not have block %" PRIu64, block);
     if (err == TD_OK && out->number != block) {
-        l1_rpc_say(r, "eth_getBlockByNumber: another block than was asked for");
+        l1_rpc_fail(r, L1_CAUSE_OTHER, "eth_getBlockByNumber: another block than was asked for");
         return TD_E_IO;
     }
     return err;
@@ -121,6 +125,8 @@ enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out
     static const char *const PARAMS[] = {[L1_FINALIZED] = "[\"finalized\",false]",
                                          [L1_SAFE] = "[\"safe\",false]",
                                          [L1_LATEST] = "[\"latest\",false]"};
+    static const char *const NAMES[] = {
+        [L1_FINALIZED] = "finalized", [L1_SAFE] = "safe", [L1_LATEST] = "latest"};
     struct l1_buffer answers[L1_ENDPOINTS_MAX];
     struct l1_head heads[L1_ENDPOINTS_MAX];
     uint32_t count = 0, alike = 0, quorum = l1_rpc_quorum(r);
@@ -133,6 +139,8 @@ enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out
     }
     if (err != TD_OK)
         return err;
+    if (count < quorum && l1_rpc_cause(r) == L1_CAUSE_NONE)
+        l1_rpc_fail(r, L1_CAUSE_BEHIND, "the endpoints have no %s block yet", NAMES[tag]);
     if (count < quorum)
         return TD_E_IO;
     qsort(heads, count, sizeof heads[0], by_number);
@@ -145,14 +153,14 @@ enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out
     return err == TD_E_NOTFOUND ? TD_E_BUSY : err;
 }
 
-#define ACCOUNT_PARAMS_BYTES 200u
-static void account_params(char out[ACCOUNT_PARAMS_BYTES], const struct td_addr *account,
-                           const struct l1_head *at)
+static enum td_error ask_about(struct l1_rpc *r, const char *method, l1_reader read,
+                               const struct td_addr *account, const struct l1_head *at,
+                               struct l1_buffer *out)
 {
-    char address[TD_ADDR_TEXT_BYTES], hash[TD_HASH_TEXT_BYTES];
+    char address[TD_ADDR_TEXT_BYTES], quoted[TD_ADDR_TEXT_BYTES + 2u];
     td_addr_print(address, account);
-    td_hash_print(hash, &at->hash);
-    snprintf(out, ACCOUNT_PARAMS_BYTES, "[\"%s\",{\"blockHash\":\"%s\"}]", address, hash);
+    snprintf(quoted, sizeof quoted, "\"%s\"", address);
+    return l1_rpc_ask_at(r, method, quoted, at, read, out);
 }
 
 /* Something of an account after a block. */
@@ -160,9 +168,12 @@ static enum td_error ask_account(struct l1_rpc *r, const char *method, l1_reader
                                  const struct td_addr *account, const struct l1_head *at, void *out,
                                  size_t len)
 {
-    char params[ACCOUNT_PARAMS_BYTES];
-    account_params(params, account, at);
-    return ask_fixed(r, &(struct l1_question){method, params, read}, out, len);
+    struct l1_buffer answer;
+    enum td_error err = ask_about(r, method, read, account, at, &answer);
+    if (err == TD_OK)
+        memcpy(out, answer.ptr, len);
+    free(answer.ptr);
+    return err;
 }
 
 enum td_error l1_rpc_nonce(struct l1_rpc *r, const struct td_addr *account,
@@ -200,11 +211,8 @@ static bool read_bytes(struct l1_buffer *out, const json_t *result, const json_t
 enum td_error l1_rpc_code(struct l1_rpc *r, const struct td_addr *contract,
                           const struct l1_head *at, uint8_t *out, size_t cap, size_t *len)
 {
-    char params[ACCOUNT_PARAMS_BYTES];
-    struct l1_buffer answer = {.ptr = NULL};
-    account_params(params, contract, at);
-    enum td_error err =
-        l1_rpc_ask(r, &(struct l1_question){"eth_getCode", params, read_bytes}, &answer);
+    struct l1_buffer answer;
+    enum td_error err = ask_about(r, "eth_getCode", read_bytes, contract, at, &answer);
     *len = err == TD_OK ? answer.len : 0;
     if (*len > cap) {
         *len = 0;
@@ -256,24 +264,30 @@ enum td_error l1_rpc_prices(struct l1_rpc *r, const struct l1_head *at, struct l
 
 /* ---- calls */
 
-/* Whether an error says that the code failed, and not that the node did. */
-static bool is_revert(const json_t *error)
+bool l1_revert_data(const json_t *error, const char **hex)
 {
+    static const char *const FAILURES[] = {
+        "revert", "Revert", "out of gas",         "Out of gas",   "OutOfGas", "opcode",
+        "jump",   "stack",  "VM execution error", "VM Exception", "EVM error"};
     const char *text = json_string_value(json_object_get(error, "message"));
-    return json_integer_value(json_object_get(error, "code")) == 3 ||
-           (text != NULL && (strstr(text, "revert") != NULL || strstr(text, "out of gas") != NULL ||
-                             strstr(text, "OutOfGas") != NULL || strstr(text, "opcode") != NULL ||
-                             strstr(text, "jump") != NULL || strstr(text, "stack") != NULL));
+    const json_t *data = json_object_get(error, "data");
+    bool failed = json_integer_value(json_object_get(error, "code")) == 3;
+    for (size_t i = 0; text != NULL && i < sizeof FAILURES / sizeof FAILURES[0]; i++)
+        failed = failed || strstr(text, FAILURES[i]) != NULL;
+    /* Hardhat nests the bytes; Nethermind puts "Reverted " before them. */
+    const char *bytes =
+        json_string_value(json_is_object(data) ? json_object_get(data, "data") : data);
+    *hex = failed && bytes != NULL ? strstr(bytes, "0x") : NULL;
+    return failed;
 }
 
 /* 0 and what it returns, or 1 and the reason's first four bytes. */
 static bool read_call(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    const json_t *data = json_object_get(error, "data");
-    const char *text = json_string_value(error == NULL ? result : data);
+    const char *text = json_string_value(result);
     uint8_t failed = error != NULL;
     size_t len = 0;
-    if ((error != NULL && !is_revert(error)) || (error == NULL && text == NULL) ||
+    if ((error != NULL && !l1_revert_data(error, &text)) || (error == NULL && text == NULL) ||
         !put(out, &failed, 1))
         return false;
     if (text == NULL)
@@ -290,8 +304,7 @@ static bool read_call(struct l1_buffer *out, const json_t *result, const json_t 
 static enum td_error ask_call(struct l1_rpc *r, const struct l1_rpc_call *c,
                               const struct l1_head *at, struct l1_buffer *out)
 {
-    char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], hash[TD_HASH_TEXT_BYTES],
-        value[TD_QUANTITY_TEXT_BYTES];
+    char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
     char *data = as_hex(c->data);
     size_t cap = 2 * c->data.len + 512;
     char *params = malloc(cap);
@@ -299,16 +312,14 @@ static enum td_error ask_call(struct l1_rpc *r, const struct l1_rpc_call *c,
     *out = (struct l1_buffer){.ptr = NULL};
     td_addr_print(from, &c->from);
     td_addr_print(to, &c->to);
-    td_hash_print(hash, &at->hash);
     td_quantity_print(value, &c->value);
     if (data != NULL && params != NULL) {
         snprintf(params, cap,
-                 "[{\"from\":\"%s\",%s%s%s\"gas\":\"0x%" PRIx64
-                 "\",\"value\":\"%s\",\"data\":\"%s\"}"
-                 ",{\"blockHash\":\"%s\"}]",
+                 "{\"from\":\"%s\",%s%s%s\"gas\":\"0x%" PRIx64
+                 "\",\"value\":\"%s\",\"data\":\"%s\"}",
                  from, c->create ? "" : "\"to\":\"", c->create ? "" : to, c->create ? "" : "\",",
-                 c->gas, value, data, hash);
-        err = l1_rpc_ask(r, &(struct l1_question){"eth_call", params, read_call}, out);
+                 c->gas, value, data);
+        err = l1_rpc_ask_at(r, "eth_call", params, at, read_call, out);
     }
     free(data);
     free(params);
@@ -335,7 +346,7 @@ enum td_error l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
     enum td_error err = ask_call(r, call, at, &answer);
     *len = 0;
     if (err == TD_OK && answer.ptr[0] != 0) {
-        l1_rpc_say(r, "eth_call: reverted");
+        l1_rpc_fail(r, L1_CAUSE_OTHER, "eth_call: reverted");
         err = TD_E_NOTFOUND;
     } else if (err == TD_OK && answer.len - 1 > cap) {
         err = TD_E_NOSPACE;
@@ -520,12 +531,16 @@ enum td_error l1_rpc_receipt(struct l1_rpc *r, const struct td_hash *tx, struct 
     return err;
 }
 
-/* A byte, so that no events are an answer too.  Nodes refuse what is too much for them, each in its
- * own words: that is an answer as well. */
+/* Some nodes write an empty list as null. */
 static bool read_events(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    uint8_t too_many = error != NULL;
-    return put(out, &too_many, 1) && (error != NULL || read_logs(out, result));
+    return error == NULL && (json_is_null(result) ? put(out, NULL, 0) : read_logs(out, result));
+}
+
+/* Endpoints word their limits freely, so an unknown refusal counts as one. */
+static bool may_be_too_large(enum l1_cause cause)
+{
+    return cause != L1_CAUSE_UNREACHABLE && cause != L1_CAUSE_BUSY && cause != L1_CAUSE_BEHIND;
 }
 
 /* In order, of this contract, in these blocks. */
@@ -558,13 +573,13 @@ static enum td_error ask_logs(struct l1_rpc *r, const struct td_addr *contract, 
     *out = (struct l1_logs){.bytes = NULL};
     enum td_error err =
         l1_rpc_ask(r, &(struct l1_question){"eth_getLogs", params, read_events}, &answer);
-    if (err == TD_OK && answer.ptr[0] != 0)
+    if (err == TD_E_IO && may_be_too_large(l1_rpc_cause(r)))
         err = TD_E_LIMIT;
     if (err == TD_OK) {
-        *out = (struct l1_logs){.bytes = answer.ptr, .len = answer.len, .at = 1};
+        *out = (struct l1_logs){.bytes = answer.ptr, .len = answer.len};
         if (in_order(out, contract, from, to))
             return TD_OK;
-        l1_rpc_say(r, "eth_getLogs: events of something else, or out of order");
+        l1_rpc_fail(r, L1_CAUSE_OTHER, "eth_getLogs: events of something else, or out of order");
         err = TD_E_IO;
     }
     free(answer.ptr);
@@ -579,14 +594,16 @@ enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract, uint
 }
 
 enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contract, uint64_t block,
-                                   const struct td_hash *event, uint64_t first, struct l1_logs *out)
+                                   const struct td_hash *event, uint64_t first, uint32_t count,
+                                   struct l1_logs *out)
 {
     char filter[FILTER_BYTES], topic[TD_HASH_TEXT_BYTES];
     td_hash_print(topic, event);
     size_t len = (size_t)snprintf(filter, sizeof filter, ",\"topics\":[\"%s\",[", topic);
-    for (uint32_t i = 0; i < L1_NUMBERED_LOGS; i++)
+    TD_ASSERT(count > 0 && count <= L1_NUMBERED_LOGS);
+    for (uint32_t i = 0; i < count; i++)
         len += (size_t)snprintf(filter + len, sizeof filter - len, "\"0x%064" PRIx64 "\"%s",
-                                first + i, i + 1u < L1_NUMBERED_LOGS ? "," : "]]");
+                                first + i, i + 1u < count ? "," : "]]");
     return ask_logs(r, contract, block, block, filter, out);
 }
 

@@ -12,6 +12,9 @@
  * 3. An endpoint that fails is left alone for a while: half a second, then twice as long each time,
  * up to half a minute.  One that is outvoted is asked on, and counted.
  * 4. Names of endpoints are without credentials.
+ * 5. Where the quorum fails for a rate limit, the request waits and is repeated, for as long as one
+ * answer may take; Retry-After is obeyed.  A block that an endpoint does not have yet is asked for
+ * twice more, since a load balancer may pick another backend.  Requests are never batched.
  *
  * Threads: one at a time, except l1_rpc_stop.  SSL_CERT_FILE names other certificate authorities
  * than the system's, as with OpenSSL's own programs. */
@@ -23,6 +26,7 @@
 
 #include "base/core/error.h"
 #include "base/core/types.h"
+#include "settlement/client/cause.h"
 
 #define L1_ENDPOINTS_MAX 16u
 #define L1_ANSWER_BYTES_MAX (4u << 20) /* JSON; a receipt or a page of events */
@@ -45,8 +49,9 @@ const char *l1_trouble_text(enum l1_trouble t);
 struct l1_endpoint {
     char name[L1_NAME_BYTES];
     uint64_t asked, troubles[L1_TROUBLES];
-    char why[160]; /* the last trouble, for people; empty without one */
-    bool resting;  /* left alone for now */
+    char why[160];       /* the last trouble, for people; empty without one */
+    bool resting;        /* left alone for now */
+    enum l1_cause cause; /* of its last request; L1_CAUSE_NONE: that was answered */
 };
 
 struct l1_rpc_config {
@@ -69,6 +74,11 @@ void l1_rpc_stop(struct l1_rpc *r);
 uint32_t l1_rpc_endpoints(struct l1_rpc *r, struct l1_endpoint out[L1_ENDPOINTS_MAX]);
 /* Why the last question failed, for people. */
 const char *l1_rpc_why(const struct l1_rpc *r);
+/* The same for programs. */
+enum l1_cause l1_rpc_cause(const struct l1_rpc *r);
+/* Record a failure that the caller has found in an answer. */
+void l1_rpc_fail(struct l1_rpc *r, enum l1_cause cause, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* ---- questions.  TD_E_IO: too few answers.  TD_E_BUSY: they differ, or the nodes are not there
  * yet; ask again later.  TD_E_NOTFOUND where said.  TD_E_CANCELLED. */
@@ -77,7 +87,7 @@ TD_MUST_CHECK enum td_error l1_rpc_chain_id(struct l1_rpc *r, uint64_t *out);
 
 struct l1_head {
     uint64_t number, time; /* seconds since 1970 */
-    uint64_t base_fee;     /* wei per gas */
+    uint64_t base_fee;     /* wei per gas; 0 before EIP-1559 */
     struct td_hash hash, parent;
 };
 
@@ -85,7 +95,7 @@ enum l1_tag { L1_FINALIZED, L1_SAFE, L1_LATEST };
 
 /* The newest block of this kind that `quorum` endpoints have, and agree on. */
 TD_MUST_CHECK enum td_error l1_rpc_head(struct l1_rpc *r, enum l1_tag tag, struct l1_head *out);
-/* TD_E_NOTFOUND: they agree that there is none. */
+/* TD_E_NOTFOUND: they agree that they have none; it may be pruned, or not there yet. */
 TD_MUST_CHECK enum td_error l1_rpc_block(struct l1_rpc *r, uint64_t number, struct l1_head *out);
 
 /* An account's next nonce after this block. */
@@ -164,13 +174,16 @@ struct l1_receipt {
 TD_MUST_CHECK enum td_error l1_rpc_receipt(struct l1_rpc *r, const struct td_hash *tx,
                                            struct l1_receipt *out, struct l1_logs *logs);
 
-/* Events of a contract in blocks from .. to, in order.  TD_E_LIMIT: too many for one answer; ask
- * for fewer blocks. */
+/* Events of a contract in blocks from .. to, in order.  TD_E_LIMIT: refused, perhaps as too much
+ * for one answer; ask for fewer blocks (range.h).  An endpoint that lags, prunes or is still
+ * indexing may leave events out without an error. */
 TD_MUST_CHECK enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract,
                                         uint64_t from, uint64_t to, struct l1_logs *out);
-/* Of those in one block, the ones with the topics `event` and a number among the L1_NUMBERED_LOGS
- * from `first` on.  With 16 KiB of data each they are a quarter of the longest answer. */
+/* Of those in one block, the ones with the topics `event` and a number among the `count` from
+ * `first` on.  With 16 KiB of data each, L1_NUMBERED_LOGS, the most, are a quarter of the longest
+ * answer. */
 #define L1_NUMBERED_LOGS 32u
 TD_MUST_CHECK enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contract,
                                                  uint64_t block, const struct td_hash *event,
-                                                 uint64_t first, struct l1_logs *out);
+                                                 uint64_t first, uint32_t count,
+                                                 struct l1_logs *out);

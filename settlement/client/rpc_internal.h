@@ -37,13 +37,21 @@ struct l1_question {
 };
 
 /* What the quorum says; out->ptr is the caller's to free, also after an error.  TD_E_LIMIT: there
- * was none, and an answer passed L1_ANSWER_BYTES_MAX. */
+ * was none, and an answer was too large for the endpoint or for L1_ANSWER_BYTES_MAX. */
 TD_MUST_CHECK enum td_error l1_rpc_ask(struct l1_rpc *r, const struct l1_question *q,
                                        struct l1_buffer *out);
 /* Everybody's answer apart; those without one have ptr NULL.  Nobody is outvoted.  The caller frees
  * all. */
 TD_MUST_CHECK enum td_error l1_rpc_ask_each(struct l1_rpc *r, const struct l1_question *q,
                                             struct l1_buffer out[L1_ENDPOINTS_MAX]);
+/* A request about the state after block `at`, whose parameters are `first` (JSON) and that block.
+ * Endpoints without EIP-1898 get its number in place of its hash.  Otherwise as l1_rpc_ask. */
+TD_MUST_CHECK enum td_error l1_rpc_ask_at(struct l1_rpc *r, const char *method, const char *first,
+                                          const struct l1_head *at, l1_reader read,
+                                          struct l1_buffer *out);
+/* Whether a JSON-RPC error says that the code failed, and not that the node did.  *hex is then what
+ * the code returned, "0x…" inside `error`, or NULL. */
+bool l1_revert_data(const json_t *error, const char **hex);
 void l1_rpc_say(struct l1_rpc *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 uint32_t l1_rpc_quorum(const struct l1_rpc *r);
 uint32_t l1_rpc_count(const struct l1_rpc *r);

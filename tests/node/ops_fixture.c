@@ -58,7 +58,7 @@ void ops_fixture_init(struct ops_fixture *f)
     f->faults[1] = (struct node_ops_count){"partition", 1};
     f->submitted[0] = (struct node_ops_count){"done", 12};
     f->troubles[0] = (struct node_ops_count){"late", 3};
-    f->endpoints[0] = (struct node_ops_endpoint){"https://l1/***", {f->troubles, 1}};
+    f->endpoints[0] = (struct node_ops_endpoint){"https://l1/***", {f->troubles, 1}, 900};
     f->l1 = (struct node_ops_l1){.looked = true,
                                  .head = 2000,
                                  .final = 1936,

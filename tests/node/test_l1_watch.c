@@ -100,6 +100,8 @@ static void put_result(FILE *out, const char *method, const json_t *param)
                 n, atomic_load(&fork_number), n + 1u, n);
     } else if (strcmp(method, "eth_getCode") == 0) {
         fputs("\"0x736574\"", out);
+    } else if (calls(param, "origin()")) {
+        fprintf(out, "\"0x%064x%0128x\"", requests + 1u, 0u);
     } else if (calls(param, "verifierHub()")) {
         fprintf(out, "\"0x%064x\"", 1u);
     } else if (calls(param, "programOf(uint64)")) {

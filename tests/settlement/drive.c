@@ -203,8 +203,10 @@ static void watch(struct l1_rpc *rpc, char *rest)
 
 static void read_events(struct l1_rpc *rpc)
 {
-    bool more;
-    enum td_error err = l1_inputs_step(&inputs, &more);
+    bool more = false;
+    enum td_error err = l1_inputs_look(&inputs);
+    if (err == TD_OK)
+        err = l1_inputs_read(&inputs, &more);
     printf("%s %d %s\n", more ? "more" : "end", (int)err, err == TD_OK ? "" : l1_rpc_why(rpc));
 }
 

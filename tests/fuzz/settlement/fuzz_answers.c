@@ -33,8 +33,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         TD_ASSERT(out.len <= L1_ANSWER_BYTES_MAX);
         if (which == L1_READ_RECEIPT && out.len > 0)
             walk(&out, sizeof(struct l1_receipt));
-        if (which == L1_READ_EVENTS && out.ptr[0] == 0)
-            walk(&out, 1);
+        if (which == L1_READ_EVENTS)
+            walk(&out, 0);
     }
     free(out.ptr);
     json_decref(root);
