@@ -130,6 +130,56 @@ groups:
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.instance }}: fault {{ $labels.kind }} has been injected for an hour"
+  - name: tandem-l1
+    rules:
+      - alert: TandemL1OriginOld
+        expr: tandem_l1_origin_age_seconds > 1800
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the L1 origin has not advanced for {{ $value | humanizeDuration }}"
+          description: Deposits wait. Either L1 does not finalize, or a third of the stake cannot read it.
+      - alert: TandemL1OriginExpiring
+        expr: tandem_l1_origin_age_seconds > 7200
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the L1 origin has not advanced for {{ $value | humanizeDuration }}"
+          description: From four hours on, all blocks are empty. Check /healthz on every validator.
+      - alert: TandemL1Unreadable
+        expr: tandem_l1_read_blocked == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read L1"
+          description: /healthz says why, and `tandem doctor` tests each endpoint.
+      - alert: TandemL1EndpointDown
+        expr: tandem_l1_endpoint_up == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.endpoint }} does not answer"
+          description: The other endpoints may still form a quorum. Run `tandem doctor`.
+      - alert: TandemSettlementBlocked
+        expr: tandem_l1_settle_blocked == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: settlement is held up"
+          description: /healthz says why.
+      - alert: TandemL1BalanceLow
+        expr: tandem_l1_balance_ether < 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the L1 account has {{ $value | humanize }} ETH left"
+          description: A proof costs about 0.3 ETH at 30 gwei. `tandem l1 status` names the account.
+      - alert: TandemL1BalanceRunsOut
+        expr: predict_linear(tandem_l1_balance_ether[6h], 172800) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the L1 account is empty within two days at this rate"
       - alert: TandemL1Silent
         expr: tandem_l1_head_age_seconds > 300
         for: 5m

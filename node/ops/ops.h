@@ -8,7 +8,7 @@
  * 2. Ready is not "the process answers" but "blocks come": head age, quorum, disk, clock, signer.
  * 3. Nothing is reported of batches and proofs unless `tandem settle` has said it.
  * 4. Texts from outside (names, hosts, reasons) are escaped for JSON and for the exposition
- *    format; bytes that are not UTF-8 become '?'.
+ *    format; bytes that are not UTF-8 are replaced.
  * 5. One thread; histograms too: other threads hand their durations to the loop. */
 #pragma once
 

@@ -70,7 +70,14 @@ void ops_fixture_init(struct ops_fixture *f)
                                  .reorgs = 2,
                                  .finished = {f->submitted, 1},
                                  .endpoints = f->endpoints,
-                                 .endpoint_count = 1};
+                                 .endpoint_count = 1,
+                                 .balance_known = true,
+                                 .balance_gwei = 12050000000};
+    f->reading =
+        (struct node_l1_reading){.block = 1936,
+                                 .block_time = 1800000000,
+                                 .endpoint_count = 1,
+                                 .endpoints = {{.name = "https://l1/***", .requests = 700}}};
     f->methods[0] = (struct node_ops_method){"eth_blockNumber", &f->histogram};
     f->methods[1] = (struct node_ops_method){"eth_call", &f->histogram};
     f->view = (struct node_ops_view){.name = "n0",
@@ -116,6 +123,10 @@ void ops_fixture_init(struct ops_fixture *f)
                                      .p2p_rtt = &f->histogram,
                                      .rpc = f->methods,
                                      .rpc_count = 2,
+                                     .has_l1 = true,
+                                     .origin = 1904,
+                                     .origin_age_ms = 200500,
+                                     .reading = &f->reading,
                                      .l1 = &f->l1};
     f->view.core.mode = BFT_MODE_ACTIVE;
     f->view.core.epoch = 1;

@@ -12,6 +12,7 @@ struct ops_fixture {
     struct node_ops_count proposals[2], votes[2], frames[1], relayed[1], shards[1], refused[1],
         errors[2], faults[2], submitted[1], troubles[1];
     struct node_ops_l1 l1;
+    struct node_l1_reading reading;
     struct node_ops_endpoint endpoints[1];
     struct node_ops_method methods[2];
 };

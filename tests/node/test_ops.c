@@ -130,6 +130,15 @@ Test(ops, metrics_that_are_promised_are_there)
         {"l1_submit_total", "counter"},
         {"l1_fee_bumps_total", "counter"},
         {"l1_endpoint_troubles_total", "counter"},
+        {"l1_rejected_total", "counter"},
+        {"l1_balance_ether", "gauge"},
+        {"l1_origin_height", "gauge"},
+        {"l1_origin_age_seconds", "gauge"},
+        {"l1_read_height", "gauge"},
+        {"l1_read_blocked", "gauge"},
+        {"l1_inbox_missing", "gauge"},
+        {"l1_endpoint_up", "gauge"},
+        {"l1_requests_total", "counter"},
     };
     static struct exposition x;
     char full[128];
@@ -187,6 +196,8 @@ Test(ops, metrics_leave_out_what_is_not_known)
     v->commit_latency = v->exec = v->db_fsync = v->p2p_rtt = NULL;
     v->rpc_count = 0;
     v->l1 = NULL;
+    v->reading = NULL;
+    v->has_l1 = false;
     v->disk_known = v->clock_known = false;
     v->proposals.count = v->votes.count = v->frames_rejected.count = 0;
     v->relay_proposals.count = v->relay_shards.count = 0;
@@ -533,6 +544,55 @@ Test(ops, is_not_ready_when_l1_is_too_far_behind)
     cr_expect_eq(node_ops_health(&fixture.view, c), NODE_NOT_READY);
 }
 
+static void expect_on(const char *path, int code, const char *part)
+{
+    cr_expect_eq(page(path), code, "%s", path);
+    cr_expect_not_null(strstr(text.data, part), "%s lacks %s", path, part);
+}
+
+Test(ops, a_node_that_cannot_read_l1_says_so_on_every_page)
+{
+    expect_on("/metrics", 200, "\ntandem_l1_read_blocked 0\n");
+    fixture.reading.cause = fixture.reading.endpoints[0].cause = "busy";
+    fixture.reading.problem_ms = 31000;
+    strcpy(fixture.reading.problem, "HTTP status 429");
+    expect_on(
+        "/healthz", 200,
+        "\"l1\":{\"health\":\"affected\",\"reason\":\"cannot read L1 for 31 s: HTTP status 429");
+    expect_on("/status", 200, "\"cause\":\"busy\",\"problem\":\"HTTP status 429\"");
+    expect_on("/metrics", 200, "\ntandem_l1_read_blocked 1\n");
+    expect_on("/metrics", 200, "\ntandem_l1_endpoint_up{endpoint=\"https://l1/***\"} 0\n");
+    expect_on("/readyz", 200, "ready");
+    fixture.view.origin_age_ms = 4u * 3600000u + 1u;
+    expect_on("/readyz", 503, "l1: cannot read L1");
+}
+
+Test(ops, an_old_origin_and_a_validator_without_endpoints_are_reported)
+{
+    expect_on("/metrics", 200, "\ntandem_l1_origin_age_seconds 200.500000000\n");
+    fixture.view.origin_age_ms = UINT64_C(5) * 3600000u;
+    expect_on("/healthz", 200, "has not advanced for 300 min, so blocks are empty");
+    fixture.view.origin_age_ms = 0;
+    fixture.view.reading = NULL;
+    expect_on("/healthz", 200, "this validator does not read L1");
+    fixture.view.role = "follower";
+    expect_on("/healthz", 200, "{\"health\":\"ready\",\"components\"");
+}
+
+Test(ops, what_keeps_settle_from_sending_is_on_every_page)
+{
+    static struct node_ops_settling s;
+    fixture.view.settling = &s;
+    expect_on("/metrics", 200, "\ntandem_l1_settle_blocked 0\n");
+    expect_on("/metrics", 200, "\ntandem_l1_balance_ether 12.050000000\n");
+    strcpy(s.waits, "no funds");
+    fixture.l1.rejection = "insufficient funds";
+    expect_on("/metrics", 200, "\ntandem_l1_settle_blocked 1\n");
+    expect_on("/healthz", 200, "\"settlement\":{\"health\":\"affected\",\"reason\":\"no funds\"");
+    expect_on("/status", 200, "\"balance_gwei\":12050000000,\"rejection\":\"insufficient funds\"");
+    json_decref(json("/status", 200));
+}
+
 Test(ops, texts_from_outside_break_nothing)
 {
     static const char evil[] =
@@ -542,8 +602,8 @@ Test(ops, texts_from_outside_break_nothing)
     fixture.blocks[0].leader = fixture.view.storage_error = fixture.proposals[0].label = evil;
     fixture.faults[1].label = fixture.methods[0].name = fixture.view.version = evil;
     json_t *root = json("/status", 200);
-    cr_assert_str_eq(string(root, "name"), "a\"b\\c\nx\x01</script>?\xc3\xa9??"
-                                           "???\xf0\x9f\x98\x80");
+    cr_assert_str_eq(string(root, "name"), "a\"b\\c\nx\x01</script>\ufffd\xc3\xa9\ufffd\ufffd"
+                                           "\ufffd\ufffd\ufffd\xf0\x9f\x98\x80");
     json_decref(root);
     json_decref(json("/healthz", 503));
     page("/metrics");
