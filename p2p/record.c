@@ -9,7 +9,7 @@
 static bool is_host(const char *host, size_t len)
 {
     static const char allowed[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:";
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-:";
     if (len == 0 || len > P2P_HOST_BYTES_MAX)
         return false;
     for (size_t i = 0; i < len; i++)

@@ -9,8 +9,9 @@
 #include "base/host/text.h"
 #include "node/config/toml_number.h"
 
-#define KEYS_MAX (2u * NODE_TOML_ENTRIES_MAX + 64u) /* entries, tables, and a few implied tables   \
-                                                     */
+#define KEYS_MAX                                                                                   \
+    (2u * NODE_TOML_ENTRIES_MAX + 64u) /* entries, tables, and a few implied tables                \
+                                        */
 
 /* How a key came to be, which decides whether a later line may add to it. */
 enum key_kind {

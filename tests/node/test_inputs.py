@@ -149,13 +149,13 @@ class Configuration(Case):
 
 
 class Keys(Case):
-    def imports(self, source, password="secret\n", **more):
+    def assert_imports(self, source, password="secret\n", **more):
         """`source` is a path; `password` opens it."""
         self.count += 1
         return self.tandem("keys", "import", f"k{self.count}", source, "--light", "--password-file", self.file("new"),
                            "--source-password-file", self.file(password), **{"says": ADDRESS, **more})
 
-    def exports(self, name, password, **more):
+    def assert_exports(self, name, password, **more):
         return self.tandem("keys", "export", name, "--unsafe-raw", "--password-file", password, **{"says": KEY, **more})
 
     def keep(self, name, fixture):
@@ -164,45 +164,45 @@ class Keys(Case):
 
     def test_a_byte_order_mark_is_no_part_of_a_new_password(self):
         self.tandem("keys", "new", "--light", "--no-guard", "--password-file", self.file(INPUTS / "password-bom"))
-        self.exports("validator", self.file(INPUTS / "password-plain"), says="0x")
-        self.assertEqual(self.imports(self.file(INPUTS / "key-bom.hex")).stderr.count("white space"), 0)
+        self.assert_exports("validator", self.file(INPUTS / "password-plain"), says="0x")
+        self.assertEqual(self.assert_imports(self.file(INPUTS / "key-bom.hex")).stderr.count("white space"), 0)
         done = self.tandem("keys", "new", "b", "--light", "--no-guard", "--password-file", self.file("secret \n"))
         self.assertIn("white space", done.stderr)
 
     def test_a_key_that_release_0_1_made_with_the_mark_opens(self):
         self.keep("old", "0.1-bom")
         for name in ("password-bom", "password-plain"):
-            self.exports("old", self.file(INPUTS / name))
-        self.exports("old", self.file("secret  \n"))
-        self.exports("old", self.file("secre\n"), code=77, says="wrong password")
+            self.assert_exports("old", self.file(INPUTS / name))
+        self.assert_exports("old", self.file("secret  \n"))
+        self.assert_exports("old", self.file("secre\n"), code=77, says="wrong password")
 
     def test_keys_in_hex(self):
         self.tandem("l1", "account", "--sender", self.file(INPUTS / "key-bom.hex"), says=ADDRESS)
         for text in (f"  0x{KEY} \r\n\r\n", f"0X{KEY.upper()}", f'{BOM}"0x{KEY}"\n', f"\n{KEY}\u00a0"):
-            self.imports(self.file(text))
+            self.assert_imports(self.file(text))
         for content, cause in ((KEY.encode("utf-16"), "UTF-16"), (KEY[1:], "found 63"), (ADDRESS, "an address"),
                                (f"KEY={KEY}", "a name and a value"), (f"{KEY}\n{KEY}", "several lines"),
                                ("test " * 11 + "junk", "mnemonic"), ("", "nothing")):
-            self.assertNotIn(KEY[8:16], self.imports(self.file(content), code=78, says=cause).stderr)
+            self.assertNotIn(KEY[8:16], self.assert_imports(self.file(content), code=78, says=cause).stderr)
 
     def test_keystores_of_other_tools(self):
         for name, password in (("foundry", "secret \r\n"), ("web3js", "secret\nsecond line\n"),
                                ("web3js-pbkdf2", "secret"), ("ethers", "Zu\u0308rich \ufb01\n"), ("ethers-empty", "")):
-            self.imports(self.file(INPUTS / f"keystore-{name}.json"), password)
+            self.assert_imports(self.file(INPUTS / f"keystore-{name}.json"), password)
         self.tandem("l1", "account", "--sender", self.file(INPUTS / "keystore-foundry.json"), "--l1.password_file",
                     self.file("secret"), says=ADDRESS)
         text = (INPUTS / "keystore-web3js.json").read_text()
-        self.imports(self.file(BOM + text.replace(",", ",\r\n").replace('"version":3', '"version":"3"')))
+        self.assert_imports(self.file(BOM + text.replace(",", ",\r\n").replace('"version":3', '"version":"3"')))
         for content, cause in ((text.encode("utf-16"), "UTF-16"), ('{"encseed": "00"}', "presale"),
                                ('{"crypto": {"checksum": {}}, "version": 4}', "EIP-2335")):
-            self.imports(self.file(content), code=78, says=cause)
-        self.imports(self.file(text), "secret".encode("utf-16"), code=78, says="UTF-16")
-        self.imports(self.file(text), "\nsecret", code=77, says="first line")
+            self.assert_imports(self.file(content), code=78, says=cause)
+        self.assert_imports(self.file(text), "secret".encode("utf-16"), code=78, says="UTF-16")
+        self.assert_imports(self.file(text), "\nsecret", code=77, says="first line")
 
     def test_a_keystore_without_an_address_signs_in_place(self):
         self.init()
         self.keep("f", "foundry")
-        self.exports("f", self.file("secret"))
+        self.assert_exports("f", self.file("secret"))
         self.tandem("guard", "new", "--signer.password_file", self.file("secret"))
         self.tandem("guard", "show", "--signer.password_file", self.pipe("secret"), says=ADDRESS)
 
@@ -210,21 +210,21 @@ class Keys(Case):
         self.keep("k", "web3js")
         link = self.folder / "link"
         link.symlink_to(self.file("secret"))
-        self.exports("k", link)
+        self.assert_exports("k", link)
         link.chmod(0o644)
-        self.exports("k", link, code=77, says="chmod 600")
-        self.exports("k", self.pipe("secret\n"))
-        self.exports("k", "/dev/stdin", text="secret\n")
+        self.assert_exports("k", link, code=77, says="chmod 600")
+        self.assert_exports("k", self.pipe("secret\n"))
+        self.assert_exports("k", "/dev/stdin", text="secret\n")
         fifo = self.folder / "fifo"
         os.mkfifo(fifo, 0o644)
         threading.Thread(target=fifo.write_text, args=["secret\n"], daemon=True).start()
-        self.exports("k", fifo)
+        self.assert_exports("k", fifo)
         # Both are read twice: the keystore for its address and its key, the password to open and to encrypt.
         keystore = (INPUTS / "keystore-web3js.json").read_text()
         self.tandem("keys", "export", "--unsafe-raw", "--signer.keystore", self.pipe(keystore), "--password-file",
                     self.pipe("secret"), says=KEY)
         self.tandem("keys", "import", "p", self.pipe(keystore), "--light", "--password-file", self.pipe("secret"))
-        self.exports("p", self.file("secret"))
+        self.assert_exports("p", self.file("secret"))
         self.tandem("keys", "import", "q", "-", "--password-file", "/dev/stdin", text=KEY, code=64, says="both")
 
     def test_the_group_may_read_credentials_only(self):
@@ -235,12 +235,12 @@ class Keys(Case):
         (folder / "p").symlink_to("..data/p")
         (folder / "outside").symlink_to(self.file("secret", 0o440))
         env = {"CREDENTIALS_DIRECTORY": str(folder)}
-        self.exports("k", folder / "p", env=env)
-        self.exports("k", folder / "p", code=77, says="$CREDENTIALS_DIRECTORY")
-        self.exports("k", folder / "outside", env=env, code=77, says="0440")
+        self.assert_exports("k", folder / "p", env=env)
+        self.assert_exports("k", folder / "p", code=77, says="$CREDENTIALS_DIRECTORY")
+        self.assert_exports("k", folder / "outside", env=env, code=77, says="0440")
         for mode in (0o444, 0o460):
             (folder / "p").chmod(mode)
-            self.exports("k", folder / "p", env=env, code=77, says="chmod 600")
+            self.assert_exports("k", folder / "p", env=env, code=77, says="chmod 600")
 
     def test_a_path_may_start_at_the_users_home(self):
         self.keep("k", "web3js")
