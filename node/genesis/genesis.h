@@ -1,7 +1,8 @@
 /* The genesis file: everything that must be equal on all nodes of a chain.
  *
- * JSON, strict: an unknown or repeated key, a missing one, a number out of range are errors with
- * line and column where the parser knows them and with the path of the key ("validators[2].stake").
+ * JSON, strict, read as a stream: an unknown or repeated key, a missing one, a number out of range
+ * are findings (report.h) with the path of the key ("validators[2].stake").  docs/genesis.md has
+ * every key.
  *
  *     {"version":2,"name":"devnet","l1":{"chainId":31337,"contract":"0x.."},"chainId":271828,
  *      "timestampMs":N, "blockIntervalMs":1000,"deltaMs":250,"epochLength":N,"validatorsMax":128,
@@ -20,7 +21,8 @@
  * 1. configHash = keccak of the canonical form: the keys in the order above, no white space, hex in
  *    lower case without leading zeros where it is a number, alloc sorted by address, storage by
  * slot, validators by address.  transport/host/port of validators are hints for dialling and are
- * left out of it, as is name.  So two files that differ in layout only are one chain.
+ * left out of it, as are name and what is for `tandem l1 deploy`: l1.deployer, and owner and
+ * registration of validators.  So two files that differ in layout only are one chain.
  * 2. The genesis block's header [P-2.7]: epoch = round = height = 0, tsMs = timestampMs,
  * payloadRoot = configHash, the version, everything else zero; genesis_hash is its block hash and
  * so binds every parameter, every validator and every account.  The cursor before block 1 has
@@ -34,15 +36,23 @@
 
 #include "consensus/replica.h"
 #include "executor/genesis.h"
+#include "node/genesis/report.h"
 #include "node/state/ledger.h"
 
-#define NODE_GENESIS_BYTES_MAX (64u << 20)
+/* Room for NODE_GENESIS_LEAVES_MAX accounts as node_genesis_write prints them, 110 bytes each. */
+#define NODE_GENESIS_BYTES_MAX (1u << 30)
+/* Accounts and slots together.  Loading takes about 450 bytes of memory for each. */
+#define NODE_GENESIS_LEAVES_MAX (1u << 23)
+#define NODE_GENESIS_L1_VALIDATORS_MIN 4u /* MIN of ValidatorRegistry.sol */
+#define NODE_GENESIS_PUBLISHED 20u
 
 struct node_genesis_validator {
     struct bft_validator member;
     uint8_t transport[32]; /* zero: not told */
     char host[129];        /* empty: not told */
     uint16_t port;
+    struct td_addr owner;       /* of its stake on L1; zero: not told */
+    struct td_sig registration; /* its consent to that, for the registry; with `owner` */
 };
 
 struct node_genesis_slot {
@@ -64,6 +74,7 @@ struct node_genesis {
     bool development; /* fault injection and published keys are allowed */
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
+    struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */
     uint64_t timestamp_ms;
     uint64_t block_interval_ms, delta_ms, epoch_length;
     uint32_t validators_max, txs_max, payload_bytes_max;
@@ -79,6 +90,7 @@ struct node_genesis {
     struct node_genesis_account *accounts; /* in `arena` */
     struct td_arena arena;                 /* owned */
     /* Derived. */
+    const struct node_genesis_report *findings; /* none of them NODE_FINDING_INVALID; in `arena` */
     struct bft_set set;
     struct td_hash config_hash;
     struct td_hash genesis_hash; /* block hash of `header` */
@@ -88,7 +100,7 @@ struct node_genesis {
 };
 
 struct node_genesis_error {
-    char text[320]; /* what, where, what to do; at most three lines */
+    char text[580]; /* what, where, what to do; at most three lines */
 };
 
 /* Parse, check, derive.  TD_E_MALFORMED, TD_E_RANGE, TD_E_LIMIT, TD_E_NOMEM with *error; then
@@ -99,6 +111,38 @@ TD_MUST_CHECK enum td_error node_genesis_parse(struct node_genesis *g, struct td
 TD_MUST_CHECK enum td_error node_genesis_load(struct node_genesis *g, const char *path,
                                               struct node_genesis_error *error);
 void node_genesis_free(struct node_genesis *g);
+
+enum {
+    NODE_GENESIS_DRAFT = 1,    /* it may have no validators; `set` is then empty */
+    NODE_GENESIS_NO_STATE = 2, /* quicker, but state_commitment and genesis_result stay zero */
+};
+
+/* The same two with all findings in *report, whose `err` they return.  `path` may be a pipe. */
+enum td_error node_genesis_read(struct node_genesis *g, struct node_genesis_report *report,
+                                const char *path, unsigned flags);
+enum td_error node_genesis_read_text(struct node_genesis *g, struct node_genesis_report *report,
+                                     struct td_bytes json, unsigned flags);
+
+/* Set a key with one value ("batch.msMax") from text, or add a finding.  Bounds between keys are
+ * checked when the file is read. */
+void node_genesis_set(struct node_genesis *g, struct node_genesis_report *report, const char *key,
+                      const char *text);
+/* Copy printable ASCII into out[cap]; false after a finding on `key`. */
+bool node_genesis_set_text(struct node_genesis_report *report, const char *key, const char *text,
+                           char *out, size_t cap);
+
+/* Of a file that was read; NULL when it has none with this address. */
+const struct node_genesis_account *node_genesis_account(const struct node_genesis *g,
+                                                        const struct td_addr *addr);
+const struct node_genesis_validator *node_genesis_validator(const struct node_genesis *g,
+                                                            const struct td_addr *addr);
+/* Whether it has host, port and transport id. */
+bool node_genesis_dialable(const struct node_genesis_validator *v);
+
+/* The accounts that development tools fund and whose keys are public; the first ten are anvil's. */
+struct td_addr node_genesis_published(uint32_t index);
+/* Whether `account` is one of them, and neither this chain nor its L1 is for development. */
+bool node_genesis_exposed_on_l1(const struct node_genesis *g, const struct td_addr *account);
 
 /* Write as JSON that parses back to the same chain (tests hold this): for `tandem testnet` and
  * `tandem init`.  Of *g the derived members are not looked at.  0 or -1 with errno. */
@@ -113,6 +157,9 @@ void node_genesis_defaults_v1(struct node_genesis *g);
 /* Put the genesis accounts into a fresh ledger (l->params and cursor set from g) and close it.
  * Errors of the ledger. */
 TD_MUST_CHECK enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledger *l);
+
+/* The most leaves that this takes. */
+uint64_t node_genesis_leaves(const struct node_genesis *g);
 
 /* The core's configuration; `schedule` is g->set, borrowed: g must outlive it.  self zero:
  * follower.

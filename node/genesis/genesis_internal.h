@@ -22,7 +22,10 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
 
 /* configHash, header, genesis hash and params' chain members. */
 void node_genesis_hash(struct node_genesis *g);
-/* The hashes, and what building the state once tells. */
+/* What building the state once tells; after node_genesis_hash. */
 TD_MUST_CHECK enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict);
-/* What a ledger needs for this state. */
-void node_genesis_room(const struct node_genesis *g, struct node_ledger_limits *out);
+
+/* Whether the system writes this account itself. */
+bool node_genesis_is_system(const struct td_addr *addr);
+/* Add what is unsafe or unlikely about the values that could be read. */
+void node_genesis_review(const struct node_genesis *g, struct node_genesis_report *report);

@@ -1,3 +1,4 @@
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/keccak.h"
@@ -36,17 +37,94 @@ void node_genesis_hash(struct node_genesis *g)
     bft_header_hash(&g->genesis_hash, &g->header);
 }
 
-/* ---- state */
+/* ---- state
+ *
+ * The state is what one block would leave that writes all accounts into an empty tree: the
+ * sentinel, then a leaf for each in order of key (executor/tree.h, 4).  The leaves are written
+ * directly, as a block's working memory is ten times that of the state it leaves. */
 
-static enum td_error put_account(struct exec_state *s, const struct node_genesis_account *a)
+static enum td_error add_leaf(struct node_ledger *l, const struct exec_tree_leaf *leaf)
 {
-    exec_state_set_balance(s, &a->addr, &a->balance);
-    exec_state_set_nonce(s, &a->addr, a->nonce);
-    if (a->code.len > 0)
-        exec_state_set_code(s, &a->addr, a->code);
-    for (uint32_t i = 0; i < a->slot_count; i++)
-        exec_state_sstore(s, &a->addr, &a->slots[i].slot, &a->slots[i].value);
-    return exec_state_error(s);
+    return node_ledger_load_leaf(l, l->cursor.leaf_count++, leaf);
+}
+
+static enum td_error put_slots(struct node_ledger *l, const struct node_genesis_account *a)
+{
+    enum td_error err = TD_OK;
+    for (uint32_t i = 0; i < a->slot_count && err == TD_OK; i++) {
+        struct exec_tree_leaf leaf = {0};
+        if (exec_u256_is_zero(&a->slots[i].value))
+            continue;
+        exec_key_slot(&leaf.key, &a->addr, &a->slots[i].slot);
+        exec_slot_value(&leaf.value, &a->slots[i].value);
+        err = add_leaf(l, &leaf);
+        if (err == TD_OK)
+            err = node_ledger_put_slot(l, &a->addr, &a->slots[i].slot, &a->slots[i].value);
+    }
+    return err;
+}
+
+static enum td_error put_account(struct node_ledger *l, const struct node_genesis_account *a)
+{
+    struct exec_account account = {.nonce = a->nonce,
+                                   .balance = a->balance,
+                                   .code_hash = EXEC_EMPTY_CODE_HASH,
+                                   .code_bytes = (uint32_t)a->code.len};
+    struct td_p2_digest code_digest = EXEC_EMPTY_CODE_DIGEST;
+    struct exec_tree_leaf leaf = {0};
+    enum td_error err = put_slots(l, a);
+    if (err == TD_OK && a->code.len > 0) {
+        td_keccak256(&account.code_hash, a->code.ptr, a->code.len);
+        exec_code_digest(&code_digest, a->code);
+        err = node_ledger_put_code(l, a->code);
+    }
+    /* An empty account has no leaf. */
+    if (err != TD_OK || (a->nonce == 0 && a->code.len == 0 && exec_u256_is_zero(&a->balance)))
+        return err;
+    exec_key_account(&leaf.key, &a->addr);
+    err = exec_account_value(&leaf.value, &account, &code_digest);
+    if (err == TD_OK)
+        err = add_leaf(l, &leaf);
+    return err == TD_OK ? node_ledger_put_account(l, &a->addr, &account) : err;
+}
+
+/* The executor writes them into a state of its own; they are copied from there. */
+static enum td_error put_system(struct node_ledger *l)
+{
+    enum td_error err = node_ledger_genesis_begin(l);
+    struct exec_state *s = l->genesis;
+    l->genesis = NULL;
+    for (uint32_t i = 0; err == TD_OK && i < exec_state_account_count(s); i++) {
+        const struct exec_state_account *from = exec_state_account_at(s, i);
+        const struct node_genesis_account a = {.addr = from->addr,
+                                               .nonce = from->now.nonce,
+                                               .balance = from->now.balance,
+                                               .code = exec_state_code(s, &from->addr)};
+        err = put_account(l, &a);
+    }
+    return err;
+}
+
+static int by_key(const void *a, const void *b)
+{
+    const struct exec_tree_leaf *x = a, *y = b;
+    return exec_key_cmp(&x->key, &y->key);
+}
+
+static enum td_error close_tree(struct node_ledger *l)
+{
+    struct exec_tree_leaf *leaves = l->tree.leaves;
+    const uint32_t count = l->cursor.leaf_count;
+    qsort(leaves + 1, count - 1u, sizeof *leaves, by_key);
+    leaves[count - 1u].next = leaves[0].next; /* the sentinel's is the maximum */
+    for (uint32_t i = 0; i + 1u < count; i++)
+        leaves[i].next = leaves[i + 1u].key;
+    const enum td_error err = exec_tree_memory_load(&l->tree, count, &l->hasher);
+    if (err != TD_OK)
+        return err;
+    l->cursor.tree_root = *exec_tree_memory_root(&l->tree);
+    exec_batch_init(&l->batch, &l->cursor);
+    return TD_OK;
 }
 
 enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledger *l)
@@ -57,24 +135,30 @@ enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledge
     l->cursor.base_fee = g->base_fee;
     if (g->version != 1u)
         exec_cursor_start_v2(&l->cursor, g->native_target, g->data_target);
-    enum td_error err = node_ledger_genesis_begin(l);
+    enum td_error err = put_system(l);
     for (uint32_t i = 0; i < g->account_count && err == TD_OK; i++)
-        err = put_account(l->genesis, &g->accounts[i]);
-    return err == TD_OK ? node_ledger_genesis_end(l) : err;
+        err = put_account(l, &g->accounts[i]);
+    return err == TD_OK ? close_tree(l) : err;
 }
 
-void node_genesis_room(const struct node_genesis *g, struct node_ledger_limits *out)
+uint64_t node_genesis_leaves(const struct node_genesis *g)
 {
-    uint64_t leaves = NODE_GENESIS_LEAVES_OWN, code = 0;
-    for (uint32_t i = 0; i < g->account_count; i++) {
+    uint64_t leaves = NODE_GENESIS_LEAVES_OWN;
+    for (uint32_t i = 0; i < g->account_count; i++)
         leaves += 1u + (uint64_t)g->accounts[i].slot_count;
-        code += g->accounts[i].code.len;
-    }
-    /* What a leaf takes: in the tree 205 bytes; in the state 1 KiB, its undo records,
-     * access, place, changes and nodes below 3 KiB more.  A code: once here, once there. */
+    return leaves;
+}
+
+static void room_for(const struct node_genesis *g, struct node_ledger_limits *out)
+{
+    const uint64_t leaves = node_genesis_leaves(g);
+    uint64_t code = 0;
+    for (uint32_t i = 0; i < g->account_count; i++)
+        code += g->accounts[i].code.len + 4u; /* and its alignment */
+    /* A leaf takes 205 bytes in the tree.  Only the system's accounts need working memory. */
     out->leaves = (uint32_t)leaves;
     out->kept_bytes = (size_t)(256u * leaves + code + (2u << 20));
-    out->work_bytes = (size_t)(4096u * leaves + 4u * code + (32u << 20));
+    out->work_bytes = 32u << 20;
 }
 
 enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict)
@@ -82,8 +166,7 @@ enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *ver
     struct node_ledger_limits limits;
     struct node_ledger l;
     *verdict = EXEC_GENESIS_OK;
-    node_genesis_hash(g);
-    node_genesis_room(g, &limits);
+    room_for(g, &limits);
     enum td_error err = node_ledger_new(&l, &limits);
     if (err != TD_OK)
         return err;

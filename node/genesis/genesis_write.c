@@ -94,6 +94,17 @@ static void hex(struct emit *e, const uint8_t *bytes, size_t len)
     put(e, "\"");
 }
 
+/* With its checksum, for keys that the canonical form lacks. */
+static void checked_address(struct emit *e, const char *name, const struct td_addr *addr)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    td_addr_print(text, addr);
+    key(e, name);
+    put(e, "\"");
+    put(e, text);
+    put(e, "\"");
+}
+
 static void quantity(struct emit *e, const struct exec_u256 *v)
 {
     struct td_wei wei;
@@ -166,6 +177,11 @@ static void validator(struct emit *e, const struct node_genesis_validator *v)
         string(e, v->host);
         number(e, "port", v->port);
     }
+    if (!e->canonical && !td_addr_is_zero(&v->owner)) {
+        checked_address(e, "owner", &v->owner);
+        key(e, "registration");
+        hex(e, v->registration.b, sizeof v->registration.b);
+    }
     close(e, "}");
 }
 
@@ -208,6 +224,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
     number(&e, "chainId", g->l1_chain_id);
     key(&e, "contract");
     hex(&e, g->contract.b, TD_ADDR_BYTES);
+    if (!canonical && !td_addr_is_zero(&g->deployer))
+        checked_address(&e, "deployer", &g->deployer);
     close(&e, "}");
     top_number(&e, "chainId", g->chain_id);
     top_number(&e, "timestampMs", g->timestamp_ms);

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
+#include "node/config/typed.h"
 #include "tests/node/genesis_of.h"
 
 static char *base_text(void)
@@ -158,18 +160,19 @@ static const struct bad BAD[] = {
     {"\"deltaMs\":250", "\"deltaMs\":0", "deltaMs: 0 is not in 1 .. 3600000", TD_E_RANGE},
     {"\"deltaMs\":250", "\"deltaMs\":-1", "deltaMs: -1 is not", TD_E_RANGE},
     {"\"deltaMs\":250", "\"deltaMs\":2.5", "deltaMs: not a whole number", TD_E_MALFORMED},
-    {"1700000000000", "99999999999999999999", "3", TD_E_MALFORMED},
+    {"1700000000000", "99999999999999999999", "timestampMs: 9999", TD_E_RANGE},
     {"\"epochLength\":3600", "\"epochLength\":63", "epochLength: 63 is not in 64", TD_E_RANGE},
     {"\"validatorsMax\":128", "\"validatorsMax\":257", "not in 1 .. 256", TD_E_RANGE},
     {"\"validatorsMax\":128", "\"validatorsMax\":2", "validators: has to name 1 to 2", TD_E_RANGE},
     {"\"maxBlockTxs\":16384", "\"maxBlockTxs\":16385", "not in 1 .. 16384", TD_E_RANGE},
     {"\"maxBlockBytes\":2097152", "\"maxBlockBytes\":2097153", "maxBlockBytes", TD_E_RANGE},
     {"\"maxBlockBytes\":2097152", "\"maxBlockBytes\":131071", "maxBlockBytes", TD_E_RANGE},
-    {"\"gasLimit\":30000000", "\"gasLimit\":21000", "gas limit does not hold", TD_E_RANGE},
+    {"\"gasLimit\":30000000", "\"gasLimit\":21000", "gasLimit: 21000 is not in 676360", TD_E_RANGE},
     {"\"nativeLimit\":5000000", "\"nativeLimit\":1", "native limit does not hold", TD_E_RANGE},
-    {"\"nativePerGas\":100", "\"nativePerGas\":0", "native units per gas", TD_E_RANGE},
+    {"\"nativePerGas\":100", "\"nativePerGas\":0", "nativePerGas: 0 is not in 1", TD_E_RANGE},
     {"\"baseFee\":\"0x3b9aca00\"", "\"baseFee\":\"0x6\"", "base fee below", TD_E_RANGE},
-    {"\"baseFee\":\"0x3b9aca00\"", "\"baseFee\":\"7\"", "baseFee: not a number", TD_E_MALFORMED},
+    {"\"baseFee\":\"0x3b9aca00\"", "\"baseFee\":\"7x\"", "baseFee: \"7x\" is not an",
+     TD_E_MALFORMED},
     {"0xfeee00", "0x000000", "fee vault is zero", TD_E_RANGE},
     {"0xfeee00", "feee00", "feeVault: not an address", TD_E_MALFORMED},
     {"\"blocksMin\":16", "\"blocksMin\":65", "batch.blocksMax: 64 is not in 65", TD_E_RANGE},
@@ -195,13 +198,13 @@ static const struct bad BAD[] = {
     {"\"0xab00000000000000000000000000000000000001\":",
      "\"0xab00000000000000000000000000000000000002\":{\"balance\":\"0x1\",\"nonce\":0,\"code\":"
      "\"0x\",\"storage\":{}},\"0xAB00000000000000000000000000000000000002\":",
-     "alloc: one address stands there twice", TD_E_MALFORMED},
+     "02: is listed twice", TD_E_MALFORMED},
     {"\"0x60005400\"", "\"0x600054000\"", ".code: not bytes", TD_E_MALFORMED},
     {"\"0x60005400\"", "\"0xef005400\"", "begins with 0xef", TD_E_RANGE},
     {"\"nonce\":1,\"code\":\"0x60005400\"", "\"nonce\":0,\"code\":\"0x\"", "storage but neither",
      TD_E_RANGE},
-    {"\"0xdead\"", "\"0x0\"", "storage: a value is zero", TD_E_MALFORMED},
-    {"\"0x7\":\"0x1\"", "\"0x00\":\"0x1\"", "storage: one slot stands there twice", TD_E_MALFORMED},
+    {"\"0xdead\"", "\"dead\"", "slot and value are hex", TD_E_MALFORMED},
+    {"\"0x7\":\"0x1\"", "\"0x00\":\"0x1\"", "storage: one slot is listed twice", TD_E_MALFORMED},
     {"\"balance\":\"0x", "\"balance\":\"0x1000000000000000000000", "balance: above 2^128",
      TD_E_RANGE},
     {"\"name\":\"devnet\"",
@@ -348,4 +351,236 @@ Test(genesis, consensus_takes_its_configuration)
     cr_expect_eq(config.delta_ns, 250000000);
     free(region);
     node_genesis_free(&g);
+}
+
+/* ---- findings */
+
+static struct node_genesis_report report;
+
+static bool reported(enum node_finding_level level, const char *part)
+{
+    for (uint32_t i = 0; i < node_genesis_kept(&report, level); i++)
+        if (strstr(report.text[level][i], part) != NULL)
+            return true;
+    return false;
+}
+
+/* The base file with each pair's replacement, read into `report`; the caller frees *g. */
+static enum td_error read_with(struct node_genesis *g, const char *const (*changes)[2],
+                               size_t count)
+{
+    char *text = base_text();
+    for (size_t i = 0; i < count; i++) {
+        char *next = with(text, changes[i][0], changes[i][1]);
+        free(text);
+        text = next;
+    }
+    const enum td_error err = node_genesis_read_text(g, &report, td_bytes_of_text(text), 0);
+    free(text);
+    return err;
+}
+
+Test(genesis, all_mistakes_are_reported_at_once)
+{
+    static struct node_genesis g;
+    static const char *const CHANGES[][2] = {
+        {"\"deltaMs\":250", "\"deltaMs\":0"},
+        {"\"epochLength\":3600", "\"epochlength\":3600"},
+        {"\"gasLimit\":30000000", "\"gasLimit\":\"30000000\""},
+        {"0xfeee00", "0x000000"},
+        {"\"stake\":100", "\"stake\":[{\"a\":[]},{}]"},
+        {"\"0x60005400\"", "\"0xef00\""},
+    };
+    cr_assert_neq(read_with(&g, CHANGES, 6), TD_OK);
+    cr_expect_eq(report.count[NODE_FINDING_INVALID], 7);
+    cr_expect(reported(NODE_FINDING_INVALID, "deltaMs: 0 is not in 1 .. 3600000"));
+    cr_expect(reported(NODE_FINDING_INVALID, "unknown field; did you mean epochLength?"));
+    cr_expect(reported(NODE_FINDING_INVALID, "epochLength: missing; a whole number in 64 .."));
+    cr_expect(reported(NODE_FINDING_INVALID, "gasLimit: not a whole number in 676360 .."));
+    cr_expect(reported(NODE_FINDING_INVALID, "feeVault: fee vault is zero"));
+    cr_expect(reported(NODE_FINDING_INVALID, "validators[0].stake: not a whole number"));
+    cr_expect(reported(NODE_FINDING_INVALID, "begins with 0xef"));
+}
+
+Test(genesis, doubtful_files_load_with_findings)
+{
+    static struct node_genesis g;
+    static const struct {
+        const char *change[2][2], *said;
+        enum node_finding_level level;
+    } CASES[] = {
+        {{{"0xfeee00", "0xFeeE0a"}, {"{", "{"}}, "EIP-55", NODE_FINDING_UNSAFE},
+        {{{"0xfeee000000000000000000000000000000000000",
+           "0x8626f6940e2eb28930efb4cef49b2d1f2c9c1199"},
+          {"true", "false"}},
+         "feeVault: 0x8626f6940E2eb28930eFb4CeF49B2d1F2C9C1199 has a published",
+         NODE_FINDING_UNSAFE},
+        {{{"\"alloc\":{",
+           "\"alloc\":{\"0000000000000000000000000000000000000000\":{\"balance\":1},"},
+          {"true", "false"}},
+         "zero address",
+         NODE_FINDING_UNSAFE},
+        {{{"271828", "31337"}, {"true", "false"}}, "replayed", NODE_FINDING_UNSAFE},
+        {{{"{", "{"}, {"{", "{"}}, "at least 4 validators", NODE_FINDING_UNDEPLOYABLE},
+        {{{":128", ":3"}, {"{", "{"}}, "validatorsMax: 3", NODE_FINDING_UNDEPLOYABLE},
+        {{{"1700000000000", "1700000000"}, {"{", "{"}}, "like seconds", NODE_FINDING_WARNING},
+        {{{"1700000000000", "170000000000000"}, {"{", "{"}}, "microseconds", NODE_FINDING_WARNING},
+        {{{"127.0.0.1", "0.0.0.0"}, {"{", "{"}}, "cannot be dialled", NODE_FINDING_WARNING},
+        {{{":31337", ":1"}, {"{", "{"}}, "mainnet", NODE_FINDING_WARNING},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        cr_expect_eq(read_with(&g, CASES[i].change, 2), TD_OK, "%s", report.text[0][0]);
+        cr_expect(reported(CASES[i].level, CASES[i].said), "%s", CASES[i].said);
+        cr_expect_eq(memcmp(g.findings, &report, sizeof report), 0);
+        node_genesis_free(&g);
+    }
+    cr_assert_eq(read_with(&g, NULL, 0), TD_OK);
+    cr_expect_eq(report.count[NODE_FINDING_UNSAFE], 0);
+    node_genesis_free(&g);
+}
+
+#define WHO "cd00000000000000000000000000000000000001"
+#define WORD(last) "00000000000000000000000000000000000000000000000000000000000000" last
+
+Test(genesis, accounts_as_geth_writes_them_are_the_same_chain)
+{
+    static struct node_genesis a, b;
+    static const char *const FORMS[] = {
+        "\"0x" WHO "\":{\"balance\":\"0xde0b6b3a7640000\",\"nonce\":16,\"code\":\"0x\","
+        "\"storage\":{\"0x1\":\"0x2\"}}",
+        "\"" WHO "\":{\"balance\":\"1000000000000000000\",\"nonce\":\"0x10\","
+        "\"storage\":{\"0x" WORD("01") "\":\"0x" WORD("02") "\",\"0x05\":\"0x00\"}}",
+        "\"0x" WHO "\":{\"b\\u0061lance\":1000000000000000000,\"nonce\":\"16\",\"code\":null,"
+        "\"storage\":{\"" WORD("01") "\":\"" WORD("02") "\"}}",
+        "\"0x" WHO "\":{\"storage\":{\"0x1\":\"0x2\"},\"code\":\"\",\"nonce\":16,"
+        "\"balance\":\"1ether\"}",
+    };
+    for (size_t i = 0; i < sizeof FORMS / sizeof FORMS[0]; i++) {
+        char alloc[600];
+        snprintf(alloc, sizeof alloc, "\"alloc\":{%s,", FORMS[i]);
+        const char *const change[1][2] = {{"\"alloc\":{", alloc}};
+        cr_assert_eq(read_with(i == 0 ? &a : &b, change, 1), TD_OK, "%s", report.text[0][0]);
+        cr_expect(i == 0 || td_hash_eq(&a.genesis_result, &b.genesis_result), "%zu", i);
+        node_genesis_free(&b);
+    }
+    node_genesis_free(&a);
+}
+
+Test(genesis, every_truncation_and_broken_syntax_is_refused)
+{
+    static struct node_genesis g;
+    static const char *const BROKEN[][1][2] = {
+        {{":250", ":0250"}}, {{":250", ":0xfa"}},      {{":250,", ":250,,"}}, {{":250,", ":250"}},
+        {{"devnet", "\\x"}}, {{"devnet", "\\u0000"}},  {{"true", "True"}},    {{"{", "{/**/"}},
+        {{"\n}", "}{}"}},    {{"700000}", "700000,}"}}};
+    char *text = base_text();
+    for (size_t len = 0; len < (size_t)(strrchr(text, '}') - text); len++)
+        cr_assert_eq(node_genesis_read_text(&g, &report, td_bytes_of(text, len), 0), TD_E_MALFORMED,
+                     "%zu", len);
+    for (size_t i = 0; i < sizeof BROKEN / sizeof BROKEN[0]; i++)
+        cr_expect_eq(read_with(&g, BROKEN[i], 1), TD_E_MALFORMED, "%s", BROKEN[i][0][1]);
+    free(text);
+}
+
+/* The reference is the executor: one block's state, closed like any other. */
+Test(genesis, the_state_is_what_a_block_would_leave)
+{
+    enum { COUNT = 300 };
+    static struct node_genesis g;
+    static struct node_genesis_account accounts[COUNT];
+    static struct node_genesis_slot slots[COUNT][2];
+    static struct node_ledger direct, block;
+    static const uint8_t CODE[] = {0x60, 0x00, 0x54, 0x00, 0x01};
+    const struct node_ledger_limits limits = {2048, 4u << 20, 64u << 20};
+    genesis_of(&g);
+    g.accounts = accounts;
+    g.account_count = COUNT;
+    cr_assert_eq(node_ledger_new(&direct, &limits), TD_OK);
+    cr_assert_eq(node_ledger_new(&block, &limits), TD_OK);
+    cr_assert_eq(node_ledger_genesis_begin(&block), TD_OK);
+    for (uint32_t i = 0; i < COUNT; i++) { /* every tenth is empty */
+        struct node_genesis_account *a = &accounts[i];
+        *a = (struct node_genesis_account){.addr = {{0xaa, (uint8_t)(i >> 8), (uint8_t)i}},
+                                           .balance = exec_u256_of(i % 2u),
+                                           .code = td_bytes_of(CODE, i % 5u),
+                                           .nonce = i % 5u / 3u,
+                                           .slots = slots[i],
+                                           .slot_count = i % 5u / 2u};
+        exec_state_set_balance(block.genesis, &a->addr, &a->balance);
+        exec_state_set_nonce(block.genesis, &a->addr, a->nonce);
+        if (a->code.len > 0)
+            exec_state_set_code(block.genesis, &a->addr, a->code);
+        for (uint32_t k = 0; k < a->slot_count; k++) {
+            slots[i][k] = (struct node_genesis_slot){exec_u256_of(k), exec_u256_of(i)};
+            exec_state_sstore(block.genesis, &a->addr, &slots[i][k].slot, &slots[i][k].value);
+        }
+    }
+    cr_assert_eq(node_ledger_genesis_end(&block), TD_OK);
+    cr_assert_eq(node_genesis_state(&g, &direct), TD_OK);
+    cr_expect(td_p2_digest_eq(&direct.cursor.tree_root, &block.cursor.tree_root));
+    cr_expect_eq(direct.cursor.leaf_count, block.cursor.leaf_count);
+    cr_expect_eq(direct.slots.count, block.slots.count);
+    cr_expect_eq(direct.codes.count, block.codes.count);
+    cr_assert_eq(direct.accounts.count, block.accounts.count);
+    for (uint32_t i = 0; i < block.accounts.count; i++) {
+        const struct node_ledger_account *a = node_ledger_account_at(&block, i);
+        const struct exec_state_account both = {.original = a->data,
+                                                .now = *node_ledger_account(&direct, &a->key.addr)};
+        cr_expect(!node_ledger_account_changed(&both), "%u", i);
+    }
+    node_ledger_free(&direct);
+    node_ledger_free(&block);
+}
+
+/* ---- what people type */
+
+Test(typed, amounts)
+{
+    static const char *const GOOD[][3] = {
+        {"32ether", "32000000000000000000", "32ether"},
+        {"1.5gwei", "1500000000", "1500000000wei"},
+        {"0.25 ETH", "250000000000000000", "0.25ether"},
+        {".5ether", "500000000000000000", "0.5ether"},
+        {"1.000000000000000001000ether", "1000000000000000001", "1.000000000000000001ether"},
+        {"1000", "1000", "1000wei"},
+        {"0x3E8", "1000", "1000wei"},
+        {"0", "0", "0wei"}};
+    static const char *const BAD_AMOUNTS[] = {"",
+                                              "ether",
+                                              "-1",
+                                              "1.5",
+                                              "1.5wei",
+                                              "1.0000000001gwei",
+                                              "1,5ether",
+                                              "1.ether",
+                                              "1e18",
+                                              "0x",
+                                              "1 ",
+                                              " 1",
+                                              "32ethers",
+                                              "0x1ether",
+                                              "0x1" WORD("00"),
+                                              "1" WORD("00") "ether"};
+    char text[NODE_AMOUNT_TEXT_BYTES];
+    struct td_wei v;
+    for (size_t i = 0; i < sizeof GOOD / sizeof GOOD[0]; i++) {
+        cr_assert_null(node_amount_parse(&v, GOOD[i][0]), "%s", GOOD[i][0]);
+        td_wei_print(text, &v);
+        cr_expect_str_eq(text, GOOD[i][1]);
+        node_amount_print(text, &v);
+        cr_expect_str_eq(text, GOOD[i][2]);
+    }
+    for (size_t i = 0; i < sizeof BAD_AMOUNTS / sizeof BAD_AMOUNTS[0]; i++)
+        cr_expect_not_null(node_amount_parse(&v, BAD_AMOUNTS[i]), "%s", BAD_AMOUNTS[i]);
+}
+
+Test(typed, addresses)
+{
+    struct td_addr a;
+    cr_expect_null(node_address_parse(&a, "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed"));
+    cr_expect_null(node_address_parse(&a, "0x5aaeb6053f3e94c9b9a09f33669435e7ef1beaed"));
+    cr_expect(
+        strstr(node_address_parse(&a, "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee"), "EIP-55"));
+    cr_expect(strstr(node_address_parse(&a, "0x0000000000000000000000000000000000000000"), "zero"));
+    cr_expect(strstr(node_address_parse(&a, "0x5aAeb6"), "40 hex digits"));
 }

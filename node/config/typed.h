@@ -1,0 +1,20 @@
+/* Amounts of ether and account addresses as people type them, on a command line or in a file.
+ * Parsers return NULL on success, else a static phrase that says what is wrong; the output is then
+ * zero unless stated otherwise. */
+#pragma once
+
+#include "base/core/hex.h"
+#include "base/core/types.h"
+
+#define NODE_AMOUNT_TEXT_BYTES (TD_WEI_TEXT_BYTES + 8u) /* a point and a unit */
+
+/* A decimal number with an optional unit, "wei", "gwei", "ether" or "eth" in any letter case:
+ * "32ether", "1.5 gwei", "1000".  Without a unit it is wei, and may be hex: "0x3e8".  The result is
+ * exact: a fraction of a wei is refused, never rounded. */
+const char *node_amount_parse(struct td_wei *out, const char *text);
+/* In ether from 0.000001 ether on, else in wei: "1.5ether", "7wei".  It parses back. */
+void node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount);
+
+/* "0x" and 40 hex digits.  Mixed case must match the checksum of EIP-55; letters of one case carry
+ * none.  The zero address is refused. */
+const char *node_address_parse(struct td_addr *out, const char *text);
