@@ -34,7 +34,8 @@ struct store_guard {
     uint8_t identity[IDENTITY_BYTES];
     uint64_t generation;
     bool dead, full;
-    uint32_t owed; /* slots whose bytes here are newer than the disk's */
+    bool any_genesis; /* while opening: take the file's */
+    uint32_t owed;    /* slots whose bytes here are newer than the disk's */
     struct slot slots[STORE_GUARD_SLOTS];
 };
 
@@ -310,6 +311,8 @@ static enum td_error check_seal(struct store_guard *g, sqlite3_stmt *q, struct s
     const void *identity = sqlite3_column_blob(q, 0);
     if (identity == NULL || sqlite3_column_bytes(q, 0) != (int)IDENTITY_BYTES)
         return fail(error, TD_E_CORRUPT, "sign guard", "no identity");
+    if (g->any_genesis && memcmp(identity, g->identity, TD_ADDR_BYTES) == 0)
+        memcpy(g->identity, identity, IDENTITY_BYTES);
     if (memcmp(identity, g->identity, IDENTITY_BYTES) != 0)
         return fail(error, TD_E_RANGE, "sign guard", "made for another validator key or genesis");
     g->generation = (uint64_t)sqlite3_column_int64(q, 1);
@@ -351,9 +354,9 @@ static enum td_error open_database(sqlite3 **db, const char *path, struct store_
     return rc == SQLITE_OK ? TD_OK : open_error(*db, rc, error, "sign guard, open");
 }
 
-enum td_error store_guard_open(struct store_guard **out, const char *path,
-                               const struct store_guard_identity *identity,
-                               struct store_error *error)
+static enum td_error open_guard(struct store_guard **out, const char *path,
+                                const struct store_guard_identity *identity, bool any_genesis,
+                                struct store_error *error)
 {
     error->text[0] = '\0';
     *out = NULL;
@@ -361,6 +364,7 @@ enum td_error store_guard_open(struct store_guard **out, const char *path,
     if (g == NULL)
         return fail(error, TD_E_NOMEM, "sign guard", "out of memory");
     identity_bytes(g->identity, identity);
+    g->any_genesis = any_genesis;
     enum td_error err = open_database(&g->db, path, error);
     if (err == TD_OK) {
         int rc = settings(g->db);
@@ -375,6 +379,55 @@ enum td_error store_guard_open(struct store_guard **out, const char *path,
     }
     *out = g;
     return TD_OK;
+}
+
+enum td_error store_guard_open(struct store_guard **out, const char *path,
+                               const struct store_guard_identity *identity,
+                               struct store_error *error)
+{
+    return open_guard(out, path, identity, false, error);
+}
+
+static bool has_history(const struct store_guard *g, struct td_bytes empty)
+{
+    for (uint32_t i = 1; i < STORE_GUARD_SLOTS; i++)
+        if (g->slots[i].present)
+            return true;
+    return !g->slots[0].present || g->slots[0].len != empty.len ||
+           memcmp(g->slots[0].bytes, empty.ptr, empty.len) != 0;
+}
+
+static int put_identity(struct store_guard *g)
+{
+    sqlite3_stmt *q = NULL;
+    int rc = finish(g->begin);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v2(g->db, "UPDATE seal SET identity = ?1", -1, &q, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_bind_blob(q, 1, g->identity, (int)IDENTITY_BYTES, SQLITE_STATIC);
+    if (rc == SQLITE_OK)
+        rc = finish(q);
+    sqlite3_finalize(q);
+    if (rc == SQLITE_OK)
+        rc = put_seal(g);
+    return rc == SQLITE_OK ? finish(g->commit) : rc;
+}
+
+enum td_error store_guard_rebind(const char *path, const struct store_guard_identity *identity,
+                                 struct td_bytes empty, bool dry, struct store_error *error)
+{
+    struct store_guard *g;
+    enum td_error err = open_guard(&g, path, identity, true, error);
+    if (err != TD_OK)
+        return err;
+    const bool other = memcmp(g->identity + TD_ADDR_BYTES, identity->genesis.b, TD_HASH_BYTES) != 0;
+    identity_bytes(g->identity, identity);
+    if (other && has_history(g, empty))
+        err = fail(error, TD_E_EXISTS, "sign guard", "its key has signed on another chain");
+    else if (other && !dry && put_identity(g) != SQLITE_OK)
+        err = fail(error, TD_E_IO, "sign guard, write", sqlite3_errmsg(g->db));
+    store_guard_close(g);
+    return err;
 }
 
 struct td_bytes store_guard_get(const struct store_guard *g, uint32_t slot)

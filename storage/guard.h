@@ -64,6 +64,15 @@ TD_MUST_CHECK enum td_error store_guard_open(struct store_guard **out, const cha
                                              const struct store_guard_identity *identity,
                                              struct store_error *error);
 
+/* Make the guard at `path` one of identity->genesis, whichever genesis it has now, provided that it
+ * has no history: slot 0 holds exactly `empty` and no other slot was ever put.  One transaction
+ * under the lock.  With `dry` nothing is written.  TD_OK also when it has that genesis already.
+ * TD_E_EXISTS: it has a history, and stays.  TD_E_RANGE: of another validator.  Else as open. */
+TD_MUST_CHECK enum td_error store_guard_rebind(const char *path,
+                                               const struct store_guard_identity *identity,
+                                               struct td_bytes empty, bool dry,
+                                               struct store_error *error);
+
 /* Replace the bytes of some slots together.  Items name different slots (a bug otherwise), each at
  * most STORE_GUARD_BYTES_MAX.  TD_E_IO: nothing may be assumed of what is on disk, and the guard is
  * dead unless store_guard_full.  Cost: one fsync. */
