@@ -116,12 +116,13 @@ int l1_account(struct l1_command *c)
 
 static const char OPTIONS[] =
     "  --l1 URL          a node of L1; else [l1] endpoints\n"
-    "  --sender FILE     64 hex digits: the key of the account that pays; else [l1] keystore\n"
+    "  --sender FILE     keystore or hex key of the account that pays; else [l1] keystore\n"
+    "  --sender-password-file F  opens that keystore\n"
     "  --contracts DIR   what forge compiled (forge/out beside this program)\n"
     "  --source DIR      compile them first, in that checkout: a minute, with npm's packages\n"
     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
-    "  --stake-unit WEI  that weigh 1 (10^18)\n"
-    "  --fund WEI        for the L1 account of each validator, and of any other HOME named\n"
+    "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
+    "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo the entry\n"

@@ -19,6 +19,7 @@
 #include "base/host/secret.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/argument.h"
 #include "settlement/client/abi.h"
 
 #define LOOK_NS 100000000L
@@ -61,23 +62,24 @@ static void say(struct deploying *d, const char *text)
 static int read_options(struct deploying *d)
 {
     const struct l1_command *c = d->c;
-    uint64_t unit = UINT64_C(1000000000000000000), gift = 0;
+    const struct node_cli *cli = &c->prover.cli;
+    FILE *err = c->prover.err;
     d->in.account = d->in.governor = d->account;
-    if (c->unit != NULL && !node_cli_number(&unit, c->unit, 1, UINT64_MAX))
-        return fail(d, NODE_EXIT_USAGE, "--stake-unit is a number of wei, not \"%.40s\"", c->unit);
-    if (c->gift != NULL && !node_cli_number(&gift, c->gift, 0, UINT64_MAX))
-        return fail(d, NODE_EXIT_USAGE, "--fund is a number of wei, not \"%.40s\"", c->gift);
-    d->in.stake_unit = td_wei_of_u64(unit);
-    d->in.gift = td_wei_of_u64(gift);
+    int code = node_cli_amount(cli, err, "--stake-unit", c->unit != NULL ? c->unit : "1ether",
+                               &d->in.stake_unit);
+    if (code == NODE_EXIT_OK &&
+        (td_wei_is_zero(&d->in.stake_unit) || !td_wei_is_u64(&d->in.stake_unit)))
+        return fail(d, NODE_EXIT_USAGE, "--stake-unit is 1 wei to 18 ether");
+    if (code == NODE_EXIT_OK && c->gift != NULL)
+        code = node_cli_amount(cli, err, "--fund", c->gift, &d->in.gift);
+    if (code != NODE_EXIT_OK || (c->governor == NULL && c->genesis.development))
+        return code;
     if (c->governor == NULL)
-        return c->genesis.development
-                   ? NODE_EXIT_OK
-                   : fail(d, NODE_EXIT_USAGE,
-                          "--governor ADDRESS is missing: who may schedule upgrades");
-    return td_hex_decode_fixed(d->in.governor.b, TD_ADDR_BYTES, TD_HEX_PREFIXED, c->governor,
-                               strlen(c->governor)) == TD_OK
-               ? NODE_EXIT_OK
-               : fail(d, NODE_EXIT_USAGE, "--governor: not an address: \"%.60s\"", c->governor);
+        return fail(d, NODE_EXIT_USAGE, "--governor ADDRESS is missing: who may schedule upgrades");
+    code = node_cli_address(cli, err, "--governor", c->governor, &d->in.governor);
+    if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(&c->genesis, &d->in.governor))
+        return fail(d, NODE_EXIT_USAGE, "--governor: this account's key is published");
+    return code;
 }
 
 static int make_plan(struct deploying *d)

@@ -9,8 +9,10 @@
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
+#include "base/host/text.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/argument.h"
 #include "node/home/home.h"
 #include "node/home/image.h"
 
@@ -41,27 +43,16 @@ int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_h
     return code;
 }
 
-static int parse_address(struct l1_command *c, const char *option, const char *text,
-                         struct td_addr *out)
-{
-    if (text == NULL)
-        return node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE, "%s is missing",
-                             option);
-    return td_hex_decode_fixed(out->b, sizeof out->b, TD_HEX_PREFIXED, text, strlen(text)) == TD_OK
-               ? NODE_EXIT_OK
-               : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
-                               "%s: not an address: \"%.60s\"", option, text);
-}
-
 int l1_register(struct l1_command *c)
 {
     struct node_l1_registration r;
     struct td_addr registry;
     struct td_hash digest;
     char text[2u * sizeof r + 3u];
-    int code = parse_address(c, "--registry", c->registry, &registry);
+    int code =
+        node_cli_address(&c->prover.cli, c->prover.err, "--registry", c->registry, &registry);
     if (code == NODE_EXIT_OK)
-        code = parse_address(c, "--owner", c->owner, &r.owner);
+        code = node_cli_address(&c->prover.cli, c->prover.err, "--owner", c->owner, &r.owner);
     if (code == NODE_EXIT_OK)
         code = node_home_genesis(&c->prover.cli, c->prover.err, &c->genesis);
     if (code != NODE_EXIT_OK)
@@ -85,7 +76,6 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
 {
     static const struct node_cli_spec SPEC = {.command = "l1 deploy", .usage = ""};
     char name[] = "deploy", flag[] = "--home", *argv[] = {name, flag, (char *)path, NULL};
-    char file[NODE_PATH_BYTES];
     struct node_key_file key;
     struct td_hash digest;
     FILE *err = c->prover.err;
@@ -97,14 +87,10 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
         code = node_cli_load(home, err);
     if (code == NODE_EXIT_OK)
         code = node_home_signer(home, err, NULL, &key);
+    if (code == NODE_EXIT_OK && node_config_text(&home->config, NODE_OPT_L1_KEYSTORE)[0] != '\0')
+        code = node_home_l1_key(home, err, &key);
     if (code == NODE_EXIT_OK) {
         out->owner = key.addr;
-        if (node_config_text(&home->config, NODE_OPT_L1_KEYSTORE)[0] != '\0') {
-            node_cli_path(file, home, NODE_OPT_L1_KEYSTORE, "");
-            node_home_key_look(&key, file);
-            if (key.readable)
-                out->owner = key.addr;
-        }
         node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &out->owner);
         code = l1_sign(c, home, &digest, &out->sig);
     }
@@ -119,10 +105,13 @@ static int from_file(struct l1_command *c, const char *path, struct node_l1_regi
     char *text = (char *)node_file_read(c->prover.err, "l1 deploy", path, 0, FILE_BYTES_MAX, &len);
     if (text == NULL)
         return NODE_EXIT_NO_INPUT;
-    while (len > 0 && (text[len - 1] == '\n' || text[len - 1] == '\r'))
-        len--;
-    enum td_error e = td_hex_decode_fixed(out, sizeof *out, TD_HEX_PREFIXED, text, len);
+    const struct td_bytes line = td_text_trim(td_bytes_of(text, len));
+    enum td_error e =
+        td_hex_decode_fixed(out, sizeof *out, TD_HEX_PREFIXED, (const char *)line.ptr, line.len);
     free(text);
+    if (e == TD_OK && td_addr_is_zero(&out->owner))
+        return node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CONFIG,
+                             "%s: its owner is the zero address, so the stake would be lost", path);
     return e == TD_OK ? NODE_EXIT_OK
                       : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_CONFIG,
                                       "%s: not what `tandem l1 register` writes", path);
@@ -137,6 +126,12 @@ int l1_registrations(struct l1_command *c, const struct td_addr *registry,
     struct td_secp *secp = td_secp_new();
     int code = secp == NULL ? NODE_EXIT_INTERNAL : NODE_EXIT_OK;
     *missing = set->count;
+    for (uint32_t i = 0; i < set->count; i++) { /* the genesis file may hold them */
+        const struct node_genesis_validator *v = &c->genesis.validators[i];
+        there[i] = !td_addr_is_zero(&v->owner);
+        registrations[i] = (struct node_l1_registration){v->owner, v->registration};
+        *missing -= there[i] ? 1 : 0;
+    }
     for (size_t i = 0; i < c->prover.cli.word_count && code == NODE_EXIT_OK; i++) {
         const char *word = c->prover.cli.words[i];
         struct node_l1_registration r;

@@ -163,12 +163,13 @@ static int run_info(struct validator_command *v)
 /* ---- dispatch */
 
 static const char USAGE[] =
-    "usage: tandem validator info [--json] | join --stake WEI | exit | slash\n\n"
+    "usage: tandem validator info [--json] | join --stake AMOUNT | exit | slash\n\n"
     "  info    the validator key of this home: what the running node and L1 say of it\n"
-    "  join    register it on L1, or raise its stake to WEI; it signs from a later epoch on\n"
+    "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
     "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
     "  slash   send the evidence of equivocation that this node holds to L1\n\n"
-    "  --sender FILE   64 hex digits: the key that pays and owns the stake; else [l1] keystore\n"
+    "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
+    "  --sender-password-file F  opens that keystore\n"
     "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
     "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
     "Interrupted, each goes on when it is run again.\n"

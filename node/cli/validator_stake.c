@@ -8,6 +8,7 @@
 #include "node/chain/chain.h"
 #include "node/cli/validator_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/argument.h"
 #include "node/l1/calls.h"
 #include "settlement/client/abi.h"
 
@@ -48,7 +49,7 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
     struct tm parts;
     switch (own->state) {
     case NODE_STAKE_UNKNOWN:
-        text = "not registered: tandem validator join --stake WEI";
+        text = "not registered: tandem validator join --stake AMOUNT";
         break;
     case NODE_STAKE_ACTIVE:
         text = own->signs ? "signs"
@@ -240,15 +241,15 @@ int validator_join(struct validator_command *v)
     struct td_wei stake, more;
     struct td_addr weaker = {{0}};
     const char *refusal = NULL;
-    if (v->stake == NULL || td_wei_parse(&stake, v->stake, strlen(v->stake)) != TD_OK ||
-        td_wei_is_zero(&stake))
-        return VALIDATOR_FAIL(
-            v, NODE_EXIT_USAGE,
-            "--stake wants wei in decimal digits; an ether is 1000000000000000000");
-    if (v->replace != NULL && td_addr_parse(&weaker, v->replace, strlen(v->replace)) != TD_OK)
-        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE, "--replace: not an address: \"%.60s\"",
-                              v->replace);
-    int code = check_home(v);
+    const struct node_cli *cli = &v->l1.prover.cli;
+    int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, &stake);
+    if (code == NODE_EXIT_OK && td_wei_is_zero(&stake))
+        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE,
+                              "--stake is zero; name an amount such as 32ether");
+    if (code == NODE_EXIT_OK && v->replace != NULL)
+        code = node_cli_address(cli, v->l1.prover.err, "--replace", v->replace, &weaker);
+    if (code == NODE_EXIT_OK)
+        code = check_home(v);
     if (code == NODE_EXIT_OK)
         code = begin(v);
     if (code != NODE_EXIT_OK)

@@ -81,8 +81,10 @@ struct node_key_request {
     const char *name;      /* HOME/keys/NAME.json; node_key_name_good */
     const uint8_t *secret; /* [NODE_SECRET_BYTES], valid for secp256k1; NULL draws a new key */
     const struct node_password *password;
-    bool light; /* scrypt with 4 MiB, for tests */
-    bool guard; /* with an empty sign guard for HOME/genesis.json */
+    bool light;                    /* scrypt with 4 MiB, for tests */
+    bool guard;                    /* with an empty sign guard for HOME/genesis.json */
+    const struct td_hash *genesis; /* unless NULL, the guard is for this one */
+    const char *path;              /* unless NULL, the file, in a folder that exists; no `name` */
 };
 
 /* Encrypt and write a key; fills *addr and, unless NULL, *pub.  Replaces nothing.  If the guard

@@ -129,12 +129,17 @@ static int create(const struct node_cli *cli, FILE *err, const struct node_key_r
     struct store_error why;
     node_home_guard_path(guard, cli);
     int code = what->guard ? check_guard_free(cli, err, guard) : NODE_EXIT_OK;
-    if (code == NODE_EXIT_OK && what->guard)
+    if (what->genesis != NULL)
+        genesis = *what->genesis;
+    else if (code == NODE_EXIT_OK && what->guard)
         code = guard_genesis(cli, err, &genesis);
     node_cli_home_path(path, cli, "keys");
-    if (code == NODE_EXIT_OK)
+    if (code == NODE_EXIT_OK && what->path == NULL)
         code = node_home_folder(cli, err, path, NULL);
-    node_home_key_path(path, cli, what->name);
+    if (what->path == NULL)
+        node_home_key_path(path, cli, what->name);
+    else
+        (void)snprintf(path, sizeof path, "%s", what->path);
     if (code == NODE_EXIT_OK)
         code = write_key(cli, err, path, secret, addr, what->password, what->light);
     if (code != NODE_EXIT_OK || !what->guard ||

@@ -195,6 +195,14 @@ static int set_path(struct node_cli *cli, FILE *err, char out[NODE_PATH_BYTES], 
     return NODE_EXIT_OK;
 }
 
+static bool has_flag(const struct node_cli_spec *spec, const char *name)
+{
+    for (size_t i = 0; i < spec->flag_count; i++)
+        if (strcmp(spec->flags[i].name, name) == 0)
+            return true;
+    return false;
+}
+
 static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *taken)
 {
     const char *value;
@@ -211,6 +219,10 @@ static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *
     } else if (is_flag(c, "--home", true, &value) || is_flag(c, "--node.home", true, &value)) {
         cli->home_given = true;
         return set_path(cli, err, cli->home, "--home", value);
+    } else if (has_flag(cli->spec, "--sender") &&
+               is_flag(c, "--sender-password-file", true, &cli->sender_password)) {
+        if (cli->sender_password == NULL)
+            return mistake(cli, err, "a path is missing after --sender-password-file");
     } else if (is_flag(c, "--config", true, &value)) {
         cli->file_named = true;
         return set_path(cli, err, cli->file, "--config", value);

@@ -48,9 +48,10 @@ struct node_cli {
     const char *words[NODE_CLI_WORDS_MAX]; /* what is no flag, in order; borrowed from argv */
     size_t word_count;
     char home[NODE_PATH_BYTES];
-    char file[NODE_PATH_BYTES]; /* the configuration file, whether it is there or not */
-    bool file_named;            /* by flag or variable: then it must be there */
-    bool home_given;            /* by flag or variable */
+    char file[NODE_PATH_BYTES];  /* the configuration file, whether it is there or not */
+    bool file_named;             /* by flag or variable: then it must be there */
+    const char *sender_password; /* --sender-password-file, of commands with --sender; or NULL */
+    bool home_given;             /* by flag or variable */
     struct {
         const char *name, *value;
     } settings[NODE_CLI_SETTINGS_MAX];
