@@ -32,7 +32,7 @@ OLD ?=
 ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
-.PHONY: help deps deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
+.PHONY: help deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	payload install uninstall deb installed-job
@@ -42,6 +42,9 @@ help: ## this list
 
 deps: ## install what building and testing needs and the machine lacks (apt-get)
 	@tools/deps.sh
+
+deps-run:
+	@tools/deps.sh run
 
 deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and coverage
 	@tools/deps.sh all
@@ -53,14 +56,18 @@ build: ## release build into build/ (the default target)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS)
 
-test: deps ## deps, build, whole test suite; ends with "N passed, N failed, N skipped"
+programs: deps-run ## tandem and what it runs, without the tests
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@ninja -C $(BUILD) -j $(JOBS) programs
+
+test: deps ## the tests for every change (the long campaigns are targets of their own); ends with "N passed, N failed, N skipped"
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 	@python3 tools/run_tests.py --build $(BUILD) --jobs $(JOBS)
 
 # Everything that an installation has: packaging/layout.py.
-payload: deps
+payload: deps-run
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
@@ -79,11 +86,11 @@ installed-job: deb ## the main job without a checkout: the package in a clean De
 	@tools/deps.sh packaging
 	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
 
-testnet: deps build ## a local network: four validators, an L1, a prover, ten funded accounts, until Ctrl-C
+testnet: programs ## a local network: four validators, an L1, a prover, ten funded accounts, until Ctrl-C
 	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
 	@$(BUILD)/tandem testnet up -n 4
 
-e2e: deps build ## ethers, viem and cast (from npm) against a local network of their own
+e2e: programs ## ethers, viem and cast (from npm) against a local network of their own
 	@tools/e2e.sh $(BUILD)
 
 fleet: deps build ## provers on PostgreSQL: killed at work, watched by Prometheus, faults of the store, the main job
@@ -98,10 +105,10 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
 	@tools/final.sh $(BUILD)
 
-main-job: deps build ## `make testnet` until a transfer and a contract call of several segments are finalized on L1
+main-job: programs ## `make testnet` until a transfer and a contract call of several segments are finalized on L1
 	@tools/main_job.sh $(BUILD)
 
-main-job-hardhat: deps build ## the same with Hardhat's node as L1
+main-job-hardhat: programs ## the same with Hardhat's node as L1
 	@tools/main_job.sh $(BUILD) --hardhat
 
 npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
@@ -110,21 +117,21 @@ npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamste
 npm-dapps:
 	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
 
-workloads: deps build npm-dapps ## third-party contracts on the local network, their gas compared with anvil's (3 minutes)
+workloads: programs npm-dapps ## third-party contracts on the local network, their gas compared with anvil's (3 minutes)
 	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
 
-real-job: deps build npm-dapps ## the same, proven and finalized on L1 (hours); run again, it goes on in build/real-job
+real-job: programs npm-dapps ## the same, proven and finalized on L1 (hours); run again, it goes on in build/real-job
 	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
 
-large: deps build ## a transaction of 2^24 gas and a block of 30 M gas, finalized on L1; goes on in build/large
+large: programs ## a transaction of 2^24 gas and a block of 30 M gas, finalized on L1; goes on in build/large
 	@tools/npm.sh large . && tools/npm.sh large tests/e2e
 	@python3 tests/testnet/large.py $(ARGS) $(BUILD)/tandem $(BUILD)/large
 
-upgrade: deps build ## a running network of release 0.1 (OLD=PATH, or built from git), upgraded node by node, then proven
+upgrade: programs ## a running network of release 0.1 (OLD=PATH, or built from git), upgraded node by node, then proven
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
 
-throughput: deps build npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
+throughput: programs npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
 	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
 
 scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l1 (30), or names of files
@@ -143,9 +150,11 @@ lint: ## every lint gate, one line each
 	@tools/deps.sh lint
 	@python3 tools/lint/run.py
 
-lint-new: deps-all ## clang-tidy, flake8, mypy and ESLint over the files that release 0.1 did not have
+lint-new: deps-all ## the linters and mypy over the files that release 0.1 did not have
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/npm.sh ESLint tools/lint
+	@tools/npm.sh "forge fmt" .
+	@python3 tests/lint/test_new_code.py
 	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
 
 shapes: deps build npm-dapps ## choose the catalogue of segment shapes anew from a corpus (minutes); then `make keys`

@@ -103,10 +103,14 @@ if guest_images.has_key('tandem-guest')
     shown += {name + '.elf': guest_images[name]}
   endforeach
 endif
+# `make testnet` builds these alone.
+programs = [tandem, tandem_byz]
 foreach name, target : shown
-  custom_target('top-' + name, input: target, output: name, build_by_default: true,
+  copy = custom_target('top-' + name, input: target, output: name, build_by_default: true,
     command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
+  programs += name.endswith('.elf') ? [copy] : []
 endforeach
+alias_target('programs', programs)
 
 summary({
   'compiler': meson.get_compiler('c').get_id() + ' ' + meson.get_compiler('c').version(),

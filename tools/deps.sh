@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [lint|test|all|fleet|packaging]   (default: test)
-#   lint  what `make lint` runs        test  lint plus what building and `make test` need
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|lint|test|all|fleet|packaging]   (default: test)
+#   run   what the programs are built and run with: `make testnet`, `make install`
+#   lint  what `make lint` runs        test  both, and what `make test` needs
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
@@ -19,15 +20,14 @@ has_sanitizers() {
 }
 
 # package | probe
-LINT='python3|has_command python3
-git|has_command git
+PYTHON='python3|has_command python3'
+LINT='git|has_command git
 clang-format|has_command clang-format
 codespell|has_command codespell'
-TEST='build-essential|has_command make && has_command gcc && has_libc
+RUN='build-essential|has_command make && has_command gcc && has_libc
 meson|has_command meson
 ninja-build|has_command ninja
 pkg-config|has_command pkg-config
-libcriterion-dev|has_library criterion
 libsecp256k1-dev|has_library libsecp256k1
 libsodium-dev|has_library libsodium
 libunistring-dev|has_header uninorm.h
@@ -35,15 +35,16 @@ libjansson-dev|has_library jansson
 libssl-dev|has_library libcrypto
 libsqlite3-dev|has_library sqlite3
 libpq-dev|has_library libpq
-postgresql|has_postgres
-openssl|has_command openssl
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
 npm|has_command npm
-spin|has_command spin
-xz-utils|has_command xz
 gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
+TEST='libcriterion-dev|has_library criterion
+postgresql|has_postgres
+openssl|has_command openssl
+spin|has_command spin
+xz-utils|has_command xz'
 ALL='clang|has_command clang
 libclang-rt-14-dev|has_sanitizers
 clang-tidy|has_command clang-tidy
@@ -53,22 +54,24 @@ zsh|has_command zsh
 flake8|has_command flake8
 gcovr|has_command gcovr
 mypy|has_command mypy
+shellcheck|has_command shellcheck
 qemu-user|has_command qemu-riscv32'
 
 case "${1:-test}" in
+    run) wanted=$RUN ;;
     lint) wanted=$LINT ;;
-    test) wanted=$LINT$'\n'$TEST ;;
-    fleet) wanted=$LINT$'\n'$TEST$'\nprometheus|has_command promtool' ;;
+    test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
+    fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     packaging) wanted=$'debootstrap|has_command debootstrap' ;;
-    all) wanted=$LINT$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [lint|test|all|fleet|packaging]" >&2; exit 64 ;;
+    all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$ALL ;;
+    *) echo "usage: tools/deps.sh [run|lint|test|all|fleet|packaging]" >&2; exit 64 ;;
 esac
 
 missing() {
     local package probe
     while IFS='|' read -r package probe; do
         eval "$probe" </dev/null || echo "$package"
-    done <<<"$wanted"
+    done <<<"$PYTHON"$'\n'"$wanted"
 }
 
 give_up() {

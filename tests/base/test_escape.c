@@ -7,7 +7,7 @@
 
 static void collect(void *ctx, const char *bytes, size_t len)
 {
-    strncat(ctx, bytes, len);
+    memcpy((char *)ctx + strlen(ctx), bytes, len); /* into zeros */
 }
 
 static const struct {

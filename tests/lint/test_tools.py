@@ -297,6 +297,11 @@ class Deps(unittest.TestCase):
         done = self.deps("lint")
         self.assertEqual((done.returncode, done.stdout), (0, "deps: everything is here\n"))
 
+    def test_a_local_network_needs_no_test_tools(self):
+        missing = self.deps("run").stdout.split()
+        self.assertIn("meson", missing)
+        self.assertFalse({"postgresql", "spin", "libcriterion-dev", "clang-format", "codespell"} & set(missing))
+
     def test_unknown_set_is_a_usage_error(self):
         self.assertEqual(self.deps("everything").returncode, 64)
 
