@@ -20,8 +20,8 @@ static json_t *get_page(uint16_t port, const char *path)
 static bool complains(const struct testnet *t, uint32_t node, const char *words)
 {
     json_t *page = get_page(testnet_ops_port(t, node), "/healthz");
-    const json_t *l1 = json_object_get(json_object_get(page, "components"), "l1");
-    const char *reason = json_string_value(json_object_get(l1, "reason"));
+    const json_t *part = json_object_get(json_object_get(page, "components"), "settlement");
+    const char *reason = json_string_value(json_object_get(part, "reason"));
     const bool found = reason != NULL && strstr(reason, words) != NULL;
     json_decref(page);
     return found;

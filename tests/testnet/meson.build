@@ -1,7 +1,7 @@
 test('testnet-network',
   executable('test_testnet_network', 'test_network.c', dependencies: [testnet, criterion]),
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
-foreach unit : ['fault', 'scenario']
+foreach unit : ['fault', 'gateway', 'scenario']
   test('testnet-' + unit,
     executable('test_testnet_' + unit, 'test_' + unit + '.c', dependencies: [testnet, criterion]),
     suite: ['unit', 'testnet'], timeout: 60, env: test_env)
@@ -31,6 +31,9 @@ test('testnet-l1-build', find_program('python3'),
 test('testnet-old-folder', find_program('python3'),
   args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 900, priority: 1, env: test_env)
+test('testnet-l1-gateway', find_program('python3'),
+  args: [files('l1_gateway.py'), tandem, meson.project_source_root() / 'node_modules'],
+  suite: ['e2e', 'testnet'], timeout: 120, is_parallel: false, env: test_env)
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)

@@ -2,6 +2,7 @@
 """`tandem testnet` as far as no node has to run: mistakes, empty folders, a port in use, what `up` writes.
 Usage: test_commands.py TANDEM"""
 import contextlib
+import json
 import os
 import pathlib
 import socket
@@ -37,7 +38,8 @@ class Commands(unittest.TestCase):
     def test_mistakes_are_64(self):
         for words in ([], ["pu"], ["up", "-n", "0"], ["up", "-n", "65"], ["up", "-n", "4", "--follower", "61"],
                       ["up", "--base-port", "43000"], ["up", "--block-interval", "-1"], ["up", "x"], ["up", "-n"],
-                      ["up", "--prover-memory", "2"],
+                      ["up", "--prover-memory", "2"], ["up", "--l1-profile", "moon"],
+                      ["up", "--l1-profile", "glamsterdam", "--l1", "anvil"], ["up", "--l1-profile", "mainnet", "--l1", "off"],
                       ["load"], ["load", "--tps", "0"], ["load", "--tps", "100000", "--seconds", "101"], ["logs"]):
             self.tandem(64, *words)
         self.assertFalse(self.dir.exists())
@@ -53,6 +55,15 @@ class Commands(unittest.TestCase):
         (self.dir / "testnet.json").write_text("{")
         for words in (["ps"], ["down"], ["up"]):
             self.tandem(78, *words, text="--fresh")
+
+    def test_a_network_keeps_its_l1(self):
+        self.dir.mkdir()
+        none = {"pid": 0, "start": 0}
+        (self.dir / "testnet.json").write_text(json.dumps({
+            "version": 1, "validators": 4, "followers": 0, "basePort": free_base(), "intervalMs": 1000, "supervisor": none,
+            "processes": [none] * 4, "l1": "hardhat", "l1Profile": "glamsterdam"}))
+        self.tandem(78, "up", "--l1-profile", "mainnet", text="with the L1 profile glamsterdam")
+        self.tandem(78, "up", text="Hardhat keeps no chain")
 
     def test_port_in_use_names_the_holder(self):
         base = free_base()

@@ -59,6 +59,15 @@ Test(scenario, has_a_fault_for_each_event)
     cr_expect(s.faults[1].on == SCENARIO_PROVING && s.expects[0].healed);
 }
 
+Test(scenario, has_a_profile_and_faults_that_end_on_l1)
+{
+    cr_assert_eq(parse("[network]\nl1 = true\nl1_profile = \"mainnet\"\n[[fault]]\nkind = \"l1\"\n"
+                       "what = \"stall-finality\"\nblocks = 200\nuntil = \"prove\"\n" EXPECT),
+                 TD_OK, "%u: %s", why.line, why.text);
+    cr_expect(s.l1_profile == TESTNET_PROFILE_MAINNET && s.faults[0].l1_blocks == 200 &&
+              s.faults[0].lasts_until && s.faults[0].until == NODE_L1_PROVE);
+}
+
 Test(scenario, mistakes_have_a_place)
 {
     static const struct {
@@ -72,6 +81,10 @@ Test(scenario, mistakes_have_a_place)
         {L1_FAULT "kind = \"l1\"\nwhat = \"crash\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"validator\"\nwhat = \"exit\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\non = \"commit,\"\n" EXPECT, 6, "finalize"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\nuntil = \"proving\"\n" EXPECT, 6, "finalize"},
+        {"[network]\nl1 = true\nl1_profile = \"moon\"\n" EXPECT, 3, "glamsterdam"},
+        {"[network]\n[[fault]]\nkind = \"kill\"\nnodes = \"n0\"\nblocks = 3\n" EXPECT, 5,
+         "l1 = true"},
         {"[network]\n", 1, "no [[expect]]"},
         {"[network]\nnodes = 17\n" EXPECT, 2, "nodes"},
         {"[network]\nnodes = 10\nfollowers = 10\n" EXPECT, 3, "sixteen"},
