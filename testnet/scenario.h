@@ -44,7 +44,8 @@
  * - l1_proof_gwei: the highest base fee at which L1 took a piece of a proof
  * - l1_requests, l1_refused, l1_unfinalized: the greatest among the endpoints of `of`: requests,
  *   those that a limit or fault turned away, and blocks between `finalized` and the head
- * - l1_unhealthy: nodes of `of` whose /healthz complains of L1, with `label` in the reason
+ * - l1_unhealthy: nodes of `of` whose /healthz has `l1` or `settlement` not ready; `label` names
+ *   one component
  * - logged: lines with `label` in them, in the logs of `tandem settle` of `of`
  *
  * 1. Times count from the moment every node has two blocks, and L1 has the chain's contracts.

@@ -17,14 +17,20 @@ static json_t *get_page(uint16_t port, const char *path)
     return page;
 }
 
-static bool complains(const struct testnet *t, uint32_t node, const char *words)
+/* A component has a reason only while it is not ready. */
+static bool complains(const struct testnet *t, uint32_t node, const char *component)
 {
     json_t *page = get_page(testnet_ops_port(t, node), "/healthz");
-    const json_t *part = json_object_get(json_object_get(page, "components"), "settlement");
-    const char *reason = json_string_value(json_object_get(part, "reason"));
-    const bool found = reason != NULL && strstr(reason, words) != NULL;
+    const json_t *part = json_object_get(json_object_get(page, "components"), component);
+    const bool found = json_is_string(json_object_get(part, "reason"));
     json_decref(page);
     return found;
+}
+
+static bool unhealthy(const struct testnet *t, uint32_t node, const char *label)
+{
+    return label[0] != '\0' ? complains(t, node, label)
+                            : complains(t, node, "l1") || complains(t, node, "settlement");
 }
 
 static int64_t counted(const struct testnet *t, uint32_t node, const char *key)
@@ -46,7 +52,7 @@ bool scenario_endpoint_metric(const struct scenario_run *r, const struct scenari
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         if ((e->of >> i & 1u) == 0)
             continue;
-        const int64_t value = health ? *out + complains(&r->net, i, e->label)
+        const int64_t value = health ? *out + unhealthy(&r->net, i, e->label)
                                      : counted(&r->net, i, e->metric + strlen("l1_"));
         *out = value > *out ? value : *out;
     }

@@ -36,6 +36,8 @@ class Scenarios(unittest.TestCase):
 
 def add(name):
     def case(self):
+        if name == "l1_repriced" and not (TESTS / "hardhat/node_modules/hardhat").exists():
+            self.skipTest("no Hardhat here (make npm-hardhat)")
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
             began = time.monotonic()
