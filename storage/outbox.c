@@ -30,6 +30,10 @@ static const struct store_migration MIGRATIONS[STORE_OUTBOX_VERSION] = {
                      " INTEGER NOT NULL, cap INTEGER NOT NULL, tip INTEGER NOT NULL, blob INTEGER"
                      " NOT NULL, hash BLOB NOT NULL, PRIMARY KEY(nonce, variant)) STRICT, WITHOUT"
                      " ROWID;"},
+    {"ALTER TABLE txs ADD COLUMN gas INTEGER NOT NULL DEFAULT 0;"
+     "ALTER TABLE txs ADD COLUMN cancels INTEGER NOT NULL DEFAULT 0;"
+     "CREATE TABLE anchor(id INTEGER PRIMARY KEY, number INTEGER NOT NULL, time INTEGER NOT NULL,"
+     " hash BLOB NOT NULL) STRICT;"},
 };
 
 struct store_outbox {
@@ -184,6 +188,90 @@ void store_outbox_close(struct store_outbox *o)
         close(o->lock);
     free(o->path);
     free(o);
+}
+
+/* ---- which L1 */
+
+enum td_error store_outbox_put_anchor(struct store_outbox *o,
+                                      const struct store_outbox_anchor *anchor,
+                                      struct store_error *error)
+{
+    sqlite3_stmt *q;
+    int rc;
+    enum td_error err = begin(o, error);
+    if (err != TD_OK)
+        return err;
+    if (!prepare(o, &q,
+                 "INSERT INTO anchor VALUES (1, ?1, ?2, ?3) ON CONFLICT(id) DO UPDATE"
+                 " SET number = ?1, time = ?2, hash = ?3 WHERE number < ?1",
+                 &rc))
+        return end(o, rc, error);
+    bind_number(q, 1, anchor->number);
+    bind_number(q, 2, anchor->time);
+    sqlite3_bind_blob(q, 3, anchor->hash.b, TD_HASH_BYTES, SQLITE_STATIC);
+    return end(o, run_once(q), error);
+}
+
+/* A query's first row, if it has one: a blob of `len` bytes and two numbers. */
+static int read_row(sqlite3 *db, const char *sql, uint8_t *blob, size_t len, uint64_t *first,
+                    uint64_t *second)
+{
+    sqlite3_stmt *q;
+    int rc = sqlite3_prepare_v2(db, sql, -1, &q, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_step(q);
+    if (rc == SQLITE_ROW && sqlite3_column_bytes(q, 0) != (int)len)
+        rc = SQLITE_CORRUPT;
+    if (rc == SQLITE_ROW) {
+        memcpy(blob, sqlite3_column_blob(q, 0), len);
+        *first = (uint64_t)sqlite3_column_int64(q, 1);
+        if (second != NULL)
+            *second = (uint64_t)sqlite3_column_int64(q, 2);
+    }
+    sqlite3_finalize(q);
+    return rc == SQLITE_ROW || rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
+static int read_summary(sqlite3 *db, struct store_outbox_summary *out)
+{
+    int64_t nonce = 0;
+    int rc = read_row(db, "SELECT account, chain FROM owner", out->owner.account.b, TD_ADDR_BYTES,
+                      &out->owner.chain_id, NULL);
+    if (rc == SQLITE_OK)
+        rc = read_row(db, "SELECT tx, block FROM intents WHERE block > 0 ORDER BY block DESC",
+                      out->tx.b, TD_HASH_BYTES, &out->block, NULL);
+    if (rc == SQLITE_OK)
+        rc = store_sql_number(db,
+                              "SELECT max(coalesce((SELECT min(nonce) FROM txs), 0),"
+                              " (SELECT count(*) FROM intents WHERE block > 0))",
+                              &nonce);
+    out->nonce = (uint64_t)nonce;
+    if (rc == SQLITE_OK && out->version > 1)
+        rc = read_row(db, "SELECT hash, number, time FROM anchor", out->anchor.hash.b,
+                      TD_HASH_BYTES, &out->anchor.number, &out->anchor.time);
+    return rc;
+}
+
+enum td_error store_outbox_summarize(struct store_outbox_summary *out, const char *path,
+                                     struct store_error *error)
+{
+    sqlite3 *db;
+    int64_t version = 0;
+    *out = (struct store_outbox_summary){.version = 0};
+    /* Writable, so that SQLite can recover a log and removes the side files that it makes. */
+    enum td_error err = store_sql_open(&db, path, SQLITE_OPEN_READWRITE, error);
+    if (err != TD_OK)
+        return err;
+    int rc = store_sql_number(db, "PRAGMA user_version", &version);
+    out->version = (uint32_t)version;
+    if (rc == SQLITE_OK && version > (int64_t)STORE_OUTBOX_VERSION)
+        err = store_fail(error, TD_E_UNSUPPORTED, path, "made by a newer version; use that one");
+    else if (rc == SQLITE_OK && version > 0)
+        rc = read_summary(db, out);
+    if (rc != SQLITE_OK)
+        err = store_sql_fail(error, path, db, rc);
+    sqlite3_close(db);
+    return err;
 }
 
 /* ---- intents */
@@ -351,12 +439,14 @@ enum td_error store_outbox_put_tx(struct store_outbox *o, const struct store_out
     enum td_error err = begin(o, error);
     if (err != TD_OK)
         return err;
-    if (!prepare(o, &q, "INSERT INTO txs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)", &rc))
+    if (!prepare(o, &q, "INSERT INTO txs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)", &rc))
         return end(o, rc, error);
     const uint64_t numbers[] = {tx->nonce, tx->variant, tx->intent, tx->cap, tx->tip, tx->blob};
     for (int i = 0; i < 6; i++)
         bind_number(q, i + 1, numbers[i]);
     sqlite3_bind_blob(q, 7, tx->hash.b, TD_HASH_BYTES, SQLITE_STATIC);
+    bind_number(q, 8, tx->gas);
+    bind_number(q, 9, tx->cancels);
     return end(o, run_once(q), error);
 }
 
@@ -367,7 +457,9 @@ static int read_tx(sqlite3_stmt *q, struct store_outbox_tx *out)
                                     .intent = (uint64_t)sqlite3_column_int64(q, 2),
                                     .cap = (uint64_t)sqlite3_column_int64(q, 3),
                                     .tip = (uint64_t)sqlite3_column_int64(q, 4),
-                                    .blob = (uint64_t)sqlite3_column_int64(q, 5)};
+                                    .blob = (uint64_t)sqlite3_column_int64(q, 5),
+                                    .gas = (uint64_t)sqlite3_column_int64(q, 7),
+                                    .cancels = sqlite3_column_int64(q, 8) != 0};
     if (sqlite3_column_bytes(q, 6) != (int)TD_HASH_BYTES)
         return SQLITE_CORRUPT;
     memcpy(out->hash.b, sqlite3_column_blob(q, 6), TD_HASH_BYTES);
@@ -382,7 +474,7 @@ enum td_error store_outbox_txs(struct store_outbox *o, uint64_t nonce, uint32_t 
     int rc;
     *count = 0;
     if (!prepare(o, &q,
-                 "SELECT nonce, variant, intent, cap, tip, blob, hash FROM txs"
+                 "SELECT nonce, variant, intent, cap, tip, blob, hash, gas, cancels FROM txs"
                  " WHERE (nonce, variant) >= (?1, ?2) ORDER BY nonce, variant LIMIT ?3",
                  &rc))
         return store_sql_fail(error, o->path, o->db, rc);

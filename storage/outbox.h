@@ -2,7 +2,8 @@
  * file of one account on one L1; what may be signed is settlement/client/outbox.h's to say.
  *
  *     intents   id, key, after, kind, outcome, where it ended    contents   of open ones
- *     txs       nonce, variant, intent, fees, hash               of nonces that are not final
+ *     txs       nonce, variant, intent, fees, gas, hash          of nonces that are not final
+ *     anchor    number, time, hash of one finalized block        tells L1s of one chain id apart
  *
  * 1. Every change is one transaction and on stable storage when the call returns TD_OK.
  * 2. After TD_E_IO nothing may be assumed of what is on disk: no later call succeeds, the process
@@ -20,7 +21,7 @@
 #include "base/core/types.h"
 #include "storage/guard.h" /* struct store_error */
 
-#define STORE_OUTBOX_VERSION 1u
+#define STORE_OUTBOX_VERSION 2u
 #define STORE_OUTBOX_KEY_BYTES 80u            /* NUL included */
 #define STORE_OUTBOX_CONTENT_BYTES (2u << 20) /* calldata of a pool's 128 KiB, or six blobs */
 #define STORE_OUTBOX_KEPT 4096u
@@ -45,8 +46,29 @@ struct store_outbox_tx {
     uint32_t variant;
     uint64_t intent;         /* 0: none */
     uint64_t cap, tip, blob; /* wei per gas */
+    uint64_t gas;            /* the limit; 0, from version 1: the one in the intent's content */
+    bool cancels;            /* an empty transfer in place of that content */
     struct td_hash hash;
 };
+
+struct store_outbox_anchor {
+    uint64_t number, time; /* seconds since 1970 */
+    struct td_hash hash;   /* zero: there is none */
+};
+
+/* What a file says of the L1 that it belongs to. */
+struct store_outbox_summary {
+    uint32_t version;
+    struct store_outbox_owner owner; /* zero in a file that was never written to */
+    struct store_outbox_anchor anchor;
+    uint64_t nonce;    /* the account's next nonce there is at least this */
+    struct td_hash tx; /* the newest that ended an intent; zero without one */
+    uint64_t block;    /* ... and its block */
+};
+
+/* Read a file of any version without locking or changing it.  Errors as store_outbox_open. */
+TD_MUST_CHECK enum td_error store_outbox_summarize(struct store_outbox_summary *out,
+                                                   const char *path, struct store_error *error);
 
 struct store_outbox;
 
@@ -58,6 +80,11 @@ TD_MUST_CHECK enum td_error store_outbox_open(struct store_outbox **out, const c
                                               struct store_error *error);
 /* NULL is allowed. */
 void store_outbox_close(struct store_outbox *o);
+
+/* Replace the anchor, unless the file has one with a higher number. */
+TD_MUST_CHECK enum td_error store_outbox_put_anchor(struct store_outbox *o,
+                                                    const struct store_outbox_anchor *anchor,
+                                                    struct store_error *error);
 
 /* in->id, ->outcome and where it ended are not looked at.  *id: the new one's, or with TD_E_EXISTS
  * that of the one with this key. */

@@ -11,12 +11,10 @@
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
-#include "settlement/client/abi.h"
 
 /* An L1 that is started at the same moment answers soon. */
 #define ANSWER_NS (30 * UINT64_C(1000000000))
 #define LOOK_NS 200000000L
-#define ASK_GAS 10000000u
 
 /* ---- what commands share */
 
@@ -69,25 +67,6 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
                                 "not a secret key of secp256k1");
 }
 
-enum td_error l1_ask(struct l1_command *c, const struct td_addr *contract, const char *function,
-                     const uint64_t *argument, uint8_t *out, size_t cap, size_t *len)
-{
-    uint8_t data[4u + L1_ABI_WORD];
-    struct td_writer w;
-    struct l1_head head;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    if (argument != NULL)
-        l1_abi_number(&w, *argument);
-    const struct l1_rpc_call call = {
-        .to = *contract, .gas = ASK_GAS, .data = td_bytes_of(data, w.len)};
-    *len = 0;
-    enum td_error err = l1_rpc_head(c->rpc, L1_LATEST, &head);
-    if (err == TD_OK)
-        err = l1_rpc_read(c->rpc, &call, &head, out, cap, len);
-    return err == TD_OK && *len == 0 ? TD_E_NOTFOUND : err; /* an account without code says that */
-}
-
 /* ---- account */
 
 int l1_account(struct l1_command *c)
@@ -128,6 +107,7 @@ static const char OPTIONS[] =
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo the entry\n"
     "  --provisional     upgrade: also a chain that is not for development, to a version 2 that\n"
     "                    may still change\n"
+    "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
     "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
     "answer;\n78 genesis, account or options do not fit.\n";
@@ -139,7 +119,7 @@ static const struct {
     const char *words, *about;
 } COMMANDS[] = {
     {"deploy", l1_deploy, NODE_CLI_WORDS_MAX,
-     "[HOME|FILE…] [--source DIR] [--sender FILE] [--l1 URL]",
+     "[HOME|FILE…] [--dry-run] [--source DIR] [--sender FILE] [--l1 URL]",
      "put the contracts of the home's genesis on L1 and start the chain there.  Each HOME is a\n"
      "      validator's, each FILE what `register` wrote for it.  Interrupted, it goes on"},
     {"upgrade", l1_upgrade, 0, "[--wait] [--source DIR] [--sender FILE] [--l1 URL] [--json]",
@@ -183,6 +163,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--owner", .value = &c->owner},
         {.name = "--wait", .seen = &c->wait},
         {.name = "--provisional", .seen = &c->provisional},
+        {.name = "--dry-run", .seen = &c->dry_run},
         {.name = "--upgrade", .seen = &c->upgrade},
     };
     snprintf(name, sizeof name, "l1 %s", COMMANDS[which].name);
@@ -194,6 +175,9 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
                                        .flag_count = sizeof flags / sizeof flags[0],
                                        .words_max = COMMANDS[which].words_max};
     int code = node_cli_parse(cli, &spec, c->prover.out, c->prover.err, argc, argv);
+    if (code == NODE_EXIT_OK && c->dry_run && COMMANDS[which].run != l1_deploy)
+        code =
+            node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--dry-run goes with deploy only");
     if (code == NODE_EXIT_OK && !cli->help)
         code = node_cli_load(cli, c->prover.err);
     if (code == NODE_EXIT_OK && !cli->help)

@@ -1,42 +1,27 @@
-/* `tandem l1 deploy`: the plan of node/l1/plan.h, sent.
- *
- *     genesis, key, registrations ─▶ plan ─▶ a transaction gets its nonce ─▶ the next one
- *                                              all in blocks, and final ─▶ does the chain say so?
- *
- * 1. A transaction is handed to the sender when the one before has its nonce, so each gets the one
- *    that the plan gives it.
- * 2. Interrupted at any point, the same command makes the same plan, finds what it added by its
- *    keys, and goes on. */
+/* `tandem l1 deploy`: options and registrations become the plan of node/l1/plan.h, which is quoted
+ * or sent. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/argument.h"
-#include "settlement/client/abi.h"
-
-#define LOOK_NS 100000000L
-#define SAY_NS (30 * UINT64_C(1000000000))
-/* A node may lag: only what is refused for so long is. */
-#define REFUSED_NS (30 * UINT64_C(1000000000))
+#include "node/l1/quote.h"
 
 struct deploying {
     struct l1_command *c;
-    struct l1_sender *sender;
+    struct node_l1_deployment on;
+    uint8_t secret[32];
     struct td_addr account;
     struct node_l1_plan_input in;
     struct node_l1_plan plan;
     struct l1_keys keys;
     uint32_t missing; /* validators without a registration */
-    uint32_t added, mined, final;
-    uint64_t refused_ns, said_ns;
     struct node_l1_registration registrations[BFT_SIGNERS_MAX];
 };
 
@@ -53,8 +38,9 @@ __attribute__((format(printf, 3, 4))) static int fail(struct deploying *d, int c
 
 static void say(struct deploying *d, const char *text)
 {
-    fprintf(d->c->prover.out, "%s\n", text);
-    fflush(d->c->prover.out);
+    FILE *to = d->c->dry_run && d->c->prover.cli.json ? d->c->prover.err : d->c->prover.out;
+    fprintf(to, "%s\n", text);
+    fflush(to);
 }
 
 /* ---- what is deployed */
@@ -110,178 +96,14 @@ static int make_plan(struct deploying *d)
                : fail(d, NODE_EXIT_CONFIG, "%s", text);
 }
 
-/* ---- sending */
-
-static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, uint32_t step)
-{
-    snprintf(out, STORE_OUTBOX_KEY_BYTES, "deploy %" PRIu32 " %s", step, d->plan.steps[step].name);
-}
-
-static int get(struct deploying *d, uint32_t step, struct l1_progress *now)
-{
-    char key[STORE_OUTBOX_KEY_BYTES];
-    key_of(key, d, step);
-    return l1_sender_get(d->sender, key, now) == TD_OK
-               ? NODE_EXIT_OK
-               : fail(d, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-}
-
-/* Hand over what can have its nonce now. */
-static int add(struct deploying *d)
-{
-    char key[STORE_OUTBOX_KEY_BYTES], before[STORE_OUTBOX_KEY_BYTES];
-    struct l1_progress last = {.stage = L1_STAGE_SENT};
-    if (d->added == d->plan.count)
-        return NODE_EXIT_OK;
-    const struct node_l1_step *s = &d->plan.steps[d->added];
-    int code = d->added == 0 ? NODE_EXIT_OK : get(d, d->added - 1u, &last);
-    if (code != NODE_EXIT_OK || last.stage < L1_STAGE_SENT)
-        return code;
-    key_of(key, d, d->added);
-    if (s->waits)
-        key_of(before, d, d->added - 1u);
-    enum td_error err = l1_sender_add(d->sender, key, s->waits ? before : NULL, &s->call);
-    if (err != TD_OK && err != TD_E_EXISTS)
-        return fail(d, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-    d->added++;
-    return NODE_EXIT_OK;
-}
-
-/* One that is in a block; is it what the plan says? */
-static int tell(struct deploying *d, uint32_t step, const struct l1_progress *now)
-{
-    const struct node_l1_step *s = &d->plan.steps[step];
-    char text[TD_ADDR_TEXT_BYTES] = "";
-    struct l1_receipt receipt;
-    if (now->stage == L1_STAGE_MINED ? !now->success : now->outcome != L1_DONE)
-        return fail(d, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it", s->name);
-    if (l1_rpc_receipt(d->c->rpc, &now->tx, &receipt, NULL) != TD_OK)
-        return NODE_EXIT_UNAVAILABLE; /* a node that lags: at the next look */
-    if (s->creates && !td_addr_eq(&receipt.created, &s->created))
-        return fail(d, NODE_EXIT_CHECK_FAILED,
-                    "%s is not where the genesis needs it: something else was sent from this "
-                    "account\nMake the genesis file with a fresh one (tandem l1 account)",
-                    s->name);
-    if (s->creates)
-        td_addr_print(text, &s->created);
-    fprintf(d->c->prover.out, "%2" PRIu32 "/%" PRIu32 "  %-20s %9" PRIu64 " gas  %s\n", step + 1u,
-            d->plan.count, s->name, receipt.gas_used, text);
-    fflush(d->c->prover.out);
-    return NODE_EXIT_OK;
-}
-
-static int look(struct deploying *d)
-{
-    struct l1_progress now;
-    uint64_t clock = prover_now_ns();
-    while (d->mined < d->added) {
-        int code = get(d, d->mined, &now);
-        if (code == NODE_EXIT_OK && now.stage == L1_STAGE_REFUSED) {
-            d->refused_ns = d->refused_ns == 0 ? clock : d->refused_ns;
-            if (clock - d->refused_ns > REFUSED_NS)
-                return fail(d, NODE_EXIT_CHECK_FAILED,
-                            "%s: L1 would revert it (error 0x%02x%02x%02x%02x)",
-                            d->plan.steps[d->mined].name, now.reason[0], now.reason[1],
-                            now.reason[2], now.reason[3]);
-        }
-        if (code != NODE_EXIT_OK || now.stage < L1_STAGE_MINED)
-            return code;
-        code = tell(d, d->mined, &now);
-        if (code != NODE_EXIT_OK)
-            return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
-        d->refused_ns = 0;
-        d->said_ns = clock;
-        d->mined++;
-    }
-    while (d->final < d->mined) {
-        int code = get(d, d->final, &now);
-        if (code != NODE_EXIT_OK || now.stage != L1_STAGE_FINISHED)
-            return code;
-        d->final++;
-    }
-    return NODE_EXIT_OK;
-}
-
-/* Every half minute without progress: why. */
-static void say_why(struct deploying *d)
-{
-    struct l1_sender_state state;
-    const char *why = l1_sender_why(d->sender);
-    char account[TD_ADDR_TEXT_BYTES];
-    if (prover_now_ns() - d->said_ns < SAY_NS)
-        return;
-    d->said_ns = prover_now_ns();
-    l1_sender_state(d->sender, &state);
-    td_addr_print(account, &d->account);
-    if (d->mined == d->plan.count)
-        say(d, "all of it is in blocks; waiting until L1 cannot undo them");
-    else
-        fprintf(d->c->prover.err, "tandem l1 deploy: %s waits: %s%s\n",
-                d->plan.steps[d->mined].name,
-                state.poor       ? "the account cannot pay: "
-                : why[0] != '\0' ? why
-                : state.too_dear ? "gas costs more than half of l1.max_fee_gwei"
-                                 : "no block has taken it yet",
-                state.poor ? account : "");
-}
-
-static int send_all(struct deploying *d)
-{
-    d->said_ns = prover_now_ns();
-    while (d->final < d->plan.count) {
-        uint32_t before = d->added;
-        int code = add(d);
-        enum td_error err = code == NODE_EXIT_OK ? l1_sender_step(d->sender) : TD_OK;
-        if (err != TD_OK && err != TD_E_BUSY)
-            code = fail(d, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-        if (code == NODE_EXIT_OK)
-            code = look(d);
-        if (code != NODE_EXIT_OK)
-            return code;
-        say_why(d);
-        if (d->added == before)
-            nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-    }
-    return NODE_EXIT_OK;
-}
-
-/* ---- before and after */
-
-/* Does it speak for this genesis?  What validators sign is bound to it, and so are proofs. */
-static int check_chain(struct deploying *d, bool *started)
-{
-    const struct node_genesis *g = &d->c->genesis;
-    struct td_hash domain;
-    uint8_t word[L1_ABI_WORD];
-    uint64_t epochs = 0;
-    size_t len;
-    *started = false;
-    enum td_error err = l1_ask(d->c, &g->contract, "epochs()", NULL, word, sizeof word, &len);
-    if (err == TD_OK)
-        (void)l1_abi_read(&epochs, td_bytes_of(word, len), 0);
-    if (err == TD_E_NOTFOUND || (err == TD_OK && epochs == 0))
-        return NODE_EXIT_OK;
-    if (err == TD_OK)
-        err = l1_ask(d->c, &g->contract, "domainSeparator()", NULL, word, sizeof word, &len);
-    if (err != TD_OK)
-        return fail(d, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(d->c->rpc));
-    td_eip712_domain_tandem(&domain, g->l1_chain_id, &g->contract, g->chain_id, &g->genesis_hash);
-    bool good = len == sizeof domain.b && memcmp(word, domain.b, sizeof domain.b) == 0;
-    *started = true;
-    return good ? NODE_EXIT_OK
-                : fail(d, NODE_EXIT_CHECK_FAILED,
-                       "the contract that the genesis file names serves another chain");
-}
-
 static int open_account(struct deploying *d)
 {
     struct l1_command *c = d->c;
-    uint8_t secret[32];
     struct td_addr chain;
     char text[TD_ADDR_TEXT_BYTES], made[TD_ADDR_TEXT_BYTES];
-    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, secret);
+    int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, d->secret);
     if (code == NODE_EXIT_OK)
-        code = l1_address_of(c, secret, &d->account);
+        code = l1_address_of(c, d->secret, &d->account);
     if (code == NODE_EXIT_OK) {
         node_l1_created(&chain, &d->account, NODE_L1_CHAIN_NONCE);
         td_addr_print(text, &c->genesis.contract);
@@ -291,9 +113,6 @@ static int open_account(struct deploying *d)
                         "the genesis file names the contract %s\nThis account would make %s", text,
                         made);
     }
-    if (code == NODE_EXIT_OK)
-        code = node_l1_open(&c->prover.cli, c->prover.err, c->rpc, secret, NULL, NULL, &d->sender);
-    td_secret_wipe(secret, sizeof secret);
     return code;
 }
 
@@ -316,8 +135,10 @@ static int deploy(struct deploying *d)
     bool started;
     say(d, "asking L1");
     int code = l1_open(d->c);
+    d->on = (struct node_l1_deployment){&d->c->prover.cli, d->c->prover.out, d->c->prover.err,
+                                        d->c->rpc, &d->c->genesis};
     if (code == NODE_EXIT_OK)
-        code = check_chain(d, &started);
+        code = node_l1_deploy_check(&d->on, false, &started);
     if (code == NODE_EXIT_OK && started) {
         say(d, "the chain is on L1 already");
         return NODE_EXIT_OK;
@@ -328,8 +149,10 @@ static int deploy(struct deploying *d)
         code = make_plan(d);
     if (code != NODE_EXIT_OK)
         return code;
+    if (d->c->dry_run)
+        return node_l1_quote(&d->on, &d->in, &d->plan);
     say_delays(d);
-    code = send_all(d);
+    code = node_l1_deploy_send(&d->on, &d->plan, d->secret);
     if (code != NODE_EXIT_OK)
         return code;
     if (d->missing > 0)
@@ -337,9 +160,7 @@ static int deploy(struct deploying *d)
                     "the contracts are there; %" PRIu32 " validators have not agreed yet\n"
                     "Collect what `tandem l1 register` writes for each and name the files here",
                     d->missing);
-    code = check_chain(d, &started);
-    if (code == NODE_EXIT_OK && !started)
-        code = fail(d, NODE_EXIT_CHECK_FAILED, "L1 does not know that the chain was started");
+    code = node_l1_deploy_check(&d->on, true, &started);
     if (code == NODE_EXIT_OK)
         say(d, "the chain is on L1");
     return code;
@@ -352,11 +173,11 @@ int l1_deploy(struct l1_command *c)
         return NODE_EXIT_INTERNAL;
     d->c = c;
     int code = deploy(d);
-    l1_sender_close(d->sender);
+    td_secret_wipe(d->secret, sizeof d->secret);
     if (d->plan.count > 0)
         node_l1_plan_free(&d->plan);
     l1_keys_free(&d->keys);
     free(d);
     c->wait = true;
-    return code == NODE_EXIT_OK && c->upgrade ? l1_upgrade(c) : code;
+    return code == NODE_EXIT_OK && c->upgrade && !c->dry_run ? l1_upgrade(c) : code;
 }

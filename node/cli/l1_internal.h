@@ -10,7 +10,7 @@
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
-    bool upgrade, wait, provisional;
+    bool upgrade, wait, provisional, dry_run;
     struct node_genesis genesis;
     bool has_genesis;
     struct l1_rpc *rpc;
@@ -45,9 +45,3 @@ int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_h
 int l1_registrations(struct l1_command *c, const struct td_addr *registry,
                      struct node_l1_registration *registrations, uint32_t *missing,
                      struct node_l1_candidates *others);
-
-/* What a function without arguments, or with one number, says of the newest block: cap bytes at
- * most.  TD_E_NOTFOUND: reverted, or there is no contract. */
-TD_MUST_CHECK enum td_error l1_ask(struct l1_command *c, const struct td_addr *contract,
-                                   const char *function, const uint64_t *argument, uint8_t *out,
-                                   size_t cap, size_t *len);

@@ -16,6 +16,7 @@
 #include "node/settle/proof_cut.h"
 #include "node/worker/prover_programs.h"
 #include "prover/stark/contract.h"
+#include "settlement/client/pace.h"
 #include "settlement/client/proof.h"
 
 #define LOOK_NS 500000000L
@@ -29,6 +30,7 @@ struct posting {
     struct l1_rpc *rpc;
     struct l1_sender *sender;
     struct l1_proof proof;
+    struct l1_pace pace;
     bool given_up;
     uint32_t told;       /* pieces */
     uint64_t refused_ns; /* since when L1 would revert the next one; 0: it would not */
@@ -66,7 +68,8 @@ static int tell(struct posting *p, bool proven)
     if ((now.stage == L1_STAGE_MINED && !now.success) ||
         (p->refused_ns != 0 && prover_now_ns() - p->refused_ns > REFUSED_NS))
         return failed(p, NODE_EXIT_CHECK_FAILED, piece,
-                      "the contract refuses it: is it for this program and proof?");
+                      now.too_large ? l1_sender_why(p->sender)
+                                    : "the contract refuses it: is it for this program and proof?");
     if (now.stage >= L1_STAGE_MINED && p->proof.context != NULL &&
         l1_rpc_receipt(p->rpc, &now.tx, &receipt, NULL) == TD_OK) {
         const struct l1_call call = l1_proof_call(&p->proof, p->told++);
@@ -85,13 +88,17 @@ static int tell(struct posting *p, bool proven)
 static int step(struct posting *p, bool *proven)
 {
     struct l1_head head;
-    enum td_error err = l1_rpc_head(p->rpc, L1_LATEST, &head) == TD_OK
-                            ? l1_proof_step(&p->proof, p->rpc, p->sender, &head, proven)
+    const uint64_t now_ms = prover_now_ns() / 1000000u;
+    if (l1_pace_due(&p->pace, now_ms))
+        (void)l1_pace_seen(&p->pace, now_ms,
+                           l1_rpc_head(p->rpc, L1_LATEST, &head) == TD_OK ? &head : NULL);
+    enum td_error err = p->pace.seen
+                            ? l1_proof_step(&p->proof, p->rpc, p->sender, &p->pace.head, proven)
                             : TD_E_BUSY;
     if (err == TD_E_NOTFOUND)
         return failed(p, NODE_EXIT_CHECK_FAILED, p->c->verifier, "no verifier of proofs there");
     if (err == TD_OK || err == TD_E_BUSY)
-        err = l1_sender_step(p->sender);
+        err = l1_sender_poll(p->sender);
     return err == TD_OK || err == TD_E_BUSY
                ? NODE_EXIT_OK
                : failed(p, NODE_EXIT_IO, "L1", l1_sender_why(p->sender));
@@ -99,13 +106,9 @@ static int step(struct posting *p, bool *proven)
 
 static void say_why(struct posting *p)
 {
-    struct l1_sender_state state;
     const char *why = l1_sender_why(p->sender);
-    l1_sender_state(p->sender, &state);
     fprintf(p->c->err, "tandem prover: the proof waits: %s\n",
-            why[0] != '\0'   ? why
-            : state.too_dear ? "gas costs more than half of l1.max_fee_gwei"
-                             : "no block has taken it yet");
+            why[0] != '\0' ? why : "no block has taken it yet");
 }
 
 /* Until the contract says that the statement is proven. */

@@ -48,7 +48,8 @@ static int open_account(void *self,
     FILE *complaint = fmemopen(why, SETTLE_TEXT_BYTES - 1u, "w");
     if (complaint == NULL)
         return NODE_EXIT_INTERNAL;
-    int code = node_l1_open(&c->cli, complaint, c->config.rpc, c->secret, need, need_ctx, out);
+    int code =
+        node_l1_open_daemon(&c->cli, complaint, c->config.rpc, c->secret, need, need_ctx, out);
     fclose(complaint);
     why[strcspn(why, "\n")] = '\0';
     return code;

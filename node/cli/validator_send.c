@@ -50,7 +50,7 @@ static int drain(struct validator_command *v)
     const uint64_t begin = prover_now_ns();
     td_addr_print(account, l1_sender_account(v->sender));
     for (uint64_t said = begin;;) {
-        enum td_error err = l1_sender_step(v->sender);
+        enum td_error err = l1_sender_poll(v->sender);
         const char *why = l1_sender_why(v->sender);
         const uint64_t now = prover_now_ns();
         if (err != TD_OK && err != TD_E_BUSY)
@@ -63,8 +63,7 @@ static int drain(struct validator_command *v)
                 v, NODE_EXIT_CHECK_FAILED,
                 "%s cannot pay for the gas\nSend it ether on L1, then run this again", account);
         if (why[0] == '\0')
-            why = state.too_dear ? "gas costs more than half of l1.max_fee_gwei"
-                                 : "L1 has not confirmed it yet";
+            why = "L1 has not confirmed it yet";
         if (now - begin > PATIENCE_NS)
             return VALIDATOR_FAIL(v, NODE_EXIT_UNAVAILABLE,
                                   "%s\nRun this again: it goes on where it was", why);
@@ -112,6 +111,8 @@ int validator_send(struct validator_command *v, const char **refusal, const char
     for (uint32_t i = 0; i < RACES_MAX; i++) {
         struct l1_progress end = {.stage = L1_STAGE_WAITING};
         int code = send_once(v, &end, what, call);
+        if (end.too_large)
+            return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "%s", l1_sender_why(v->sender));
         if (end.stage == L1_STAGE_REFUSED)
             *refusal = error_name(end.reason);
         if (code != NODE_EXIT_OK || *refusal != NULL)

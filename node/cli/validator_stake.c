@@ -14,8 +14,6 @@
 
 #define WORD L1_ABI_WORD
 /* Three times what `register` takes; a member of a set costs 18,000 (docs/settlement.md). */
-#define CALL_GAS 500000u
-#define MEMBER_GAS 30000u
 #define MEMBERS_MIN 4u       /* of a set that the registry seals */
 #define EVIDENCE_BYTES 2048u /* two attestations take 680 [P-14.17] */
 
@@ -109,10 +107,8 @@ static int refused(struct validator_command *v, const char *name)
 static struct l1_call call_of(const struct validator_command *v, const struct td_writer *w,
                               struct td_wei value)
 {
-    return (struct l1_call){.to = v->stakes.registry,
-                            .value = value,
-                            .gas_limit = CALL_GAS,
-                            .data = td_bytes_of(w->ptr, w->len)};
+    return (struct l1_call){
+        .to = v->stakes.registry, .value = value, .data = td_bytes_of(w->ptr, w->len)};
 }
 
 /* A function whose argument is the validator. */
@@ -146,7 +142,6 @@ static int seal(struct validator_command *v)
     td_writer_init(&w, data, sizeof data);
     node_l1_put_seal(&w, members.list, members.count);
     struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
-    call.gas_limit += (uint64_t)MEMBER_GAS * members.count;
     int code = validator_send(v, &refusal, "seal", &call);
     if (refusal != NULL)
         fprintf(v->l1.prover.out, "seal: not now (%s); `tandem settle` does it when it can\n",

@@ -23,6 +23,7 @@
 #include "node/worker/prover_device.h"
 
 /* Files that are neither connections nor peers: databases, logs, listeners, epoll. */
+#define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
 #define FILES_OF_OUR_OWN 64u
 
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
@@ -347,7 +348,7 @@ static void check_account(struct doctor *d, struct l1_rpc *rpc, const struct l1_
     /* One large transaction at the highest price. */
     least = td_wei_of_u64((uint64_t)node_config_number(&d->cli.config, NODE_OPT_L1_MAX_FEE_GWEI) *
                           1000000000u);
-    TD_ASSERT(td_wei_mul_u64(&least, &least, L1_GAS_MAX, 0) == TD_OK);
+    TD_ASSERT(td_wei_mul_u64(&least, &least, LARGE_TX_GAS, 0) == TD_OK);
     bool rich = td_wei_cmp(&balance, &least) >= 0;
     (void)td_wei_div_u32(&balance, 1000000000u);
     say(d, "L1 account", rich, "%s has %" PRIu64 " gwei%s", addr,

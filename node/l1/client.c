@@ -1,13 +1,18 @@
+#define _POSIX_C_SOURCE 200809L
 #include "node/l1/client.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
+#include "settlement/client/outbox_file.h"
 
 #define TIMEOUT_MS 10000u
+/* For how long a command waits for an endpoint that lags. */
+#define PATIENCE_S 30u
 #define GWEI UINT64_C(1000000000)
 
 int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, struct l1_rpc **out)
@@ -60,30 +65,74 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
                               secret);
 }
 
-/* The file's name; makes its folder. */
-static int outbox_path(const struct node_cli *cli, FILE *err, const uint8_t secret[32],
-                       const struct td_hash *genesis, const char *suffix, char out[NODE_PATH_BYTES])
+static int find_outbox(const struct node_cli *cli, FILE *err, const struct l1_sender_config *config,
+                       const char *suffix, unsigned patience_s, char out[NODE_PATH_BYTES])
 {
-    char name[100], account[TD_ADDR_TEXT_BYTES], chain[TD_HASH_TEXT_BYTES];
+    char folder[NODE_PATH_BYTES];
     struct td_secp *secp = td_secp_new();
     struct td_secp_key key;
     struct td_secp_pub pub;
-    struct td_addr addr;
-    if (secp == NULL || td_secp_key_init(secp, &key, secret) != TD_OK) {
+    struct store_outbox_owner owner = {.chain_id = config->chain_id};
+    struct store_error error;
+    enum td_error e;
+    if (secp == NULL || td_secp_key_init(secp, &key, config->secret) != TD_OK) {
         td_secp_free(secp);
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "not a secret key of secp256k1");
     }
     td_secp_key_pub(secp, &pub, &key);
-    td_secp_pub_addr(secp, &addr, &pub);
+    td_secp_pub_addr(secp, &owner.account, &pub);
     td_secp_key_reset(&key);
     td_secp_free(secp);
-    td_addr_print(account, &addr);
-    td_hash_print(chain, genesis);
-    node_cli_home_path(out, cli, "l1");
-    int code = node_home_folder(cli, err, out, NULL);
-    snprintf(name, sizeof name, "l1/%s-%.8s%s.db", account, chain + 2, suffix);
-    node_cli_home_path(out, cli, name);
-    return code;
+    node_cli_home_path(folder, cli, "l1");
+    int code = node_home_folder(cli, err, folder, NULL);
+    if (code != NODE_EXIT_OK)
+        return code;
+    while ((e = l1_outbox_file_find(out, NODE_PATH_BYTES, config->rpc, folder, suffix, &owner,
+                                    &error)) == TD_E_BUSY &&
+           patience_s-- > 0)
+        sleep(1);
+    return e == TD_OK ? NODE_EXIT_OK
+                      : node_cli_fail(cli, err,
+                                      e == TD_E_BUSY      ? NODE_EXIT_UNAVAILABLE
+                                      : e == TD_E_CORRUPT ? NODE_EXIT_CORRUPT
+                                                          : NODE_EXIT_IO,
+                                      "%s", error.text);
+}
+
+/* `given` has rpc, need and ctx, and outbox.may_cancel. */
+static int open_sender(const struct node_cli *cli, FILE *err, const struct l1_sender_config *given,
+                       const char *suffix, const uint8_t secret[32], struct l1_sender **out)
+{
+    const struct node_config *c = &cli->config;
+    char path[NODE_PATH_BYTES];
+    struct store_error error;
+    struct l1_sender_config config = *given;
+    config.path = path;
+    config.final = node_l1_final(c);
+    config.outbox.max_fee = (uint64_t)node_config_number(c, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI;
+    config.outbox.resubmit_ms =
+        (uint64_t)node_config_number(c, NODE_OPT_L1_RESUBMIT_AFTER) / 1000000u;
+    *out = NULL;
+    if (l1_rpc_chain_id(config.rpc, &config.chain_id) != TD_OK)
+        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
+                             l1_rpc_why(config.rpc));
+    memcpy(config.secret, secret, sizeof config.secret);
+    int code =
+        find_outbox(cli, err, &config, suffix, config.outbox.may_cancel ? 0 : PATIENCE_S, path);
+    enum td_error e = code == NODE_EXIT_OK ? l1_sender_open(out, &config, &error) : TD_OK;
+    td_secret_wipe(config.secret, sizeof config.secret);
+    if (e == TD_OK)
+        return code;
+    return node_cli_fail(cli, err,
+                         e == TD_E_BUSY      ? NODE_EXIT_RUNNING
+                         : e == TD_E_CORRUPT ? NODE_EXIT_CORRUPT
+                                             : NODE_EXIT_IO,
+                         "%s", error.text);
+}
+
+static void print_rejection(void *err, const char *key, const char *text)
+{
+    fprintf(err, "L1 rejects %s: %s\n", key, text);
 }
 
 int node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc, const char *suffix,
@@ -91,40 +140,21 @@ int node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc, c
                     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
                     void *ctx, struct l1_sender **out)
 {
-    const struct node_config *c = &cli->config;
-    /* as the option's words */
-    char path[NODE_PATH_BYTES];
-    struct l1_head genesis;
-    struct store_error error;
-    struct l1_sender_config config = {
-        .rpc = rpc,
-        .path = path,
-        .final = node_l1_final(c),
-        .outbox = {.max_fee = (uint64_t)node_config_number(c, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI,
-                   .resubmit_ms =
-                       (uint64_t)node_config_number(c, NODE_OPT_L1_RESUBMIT_AFTER) / 1000000u},
-        .need = need,
-        .ctx = ctx};
-    *out = NULL;
-    enum td_error e = l1_rpc_chain_id(rpc, &config.chain_id);
-    if (e == TD_OK)
-        e = l1_rpc_block(rpc, 0, &genesis);
-    if (e != TD_OK)
-        return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
-                             l1_rpc_why(rpc));
-    int code = outbox_path(cli, err, secret, &genesis.hash, suffix, path);
-    if (code != NODE_EXIT_OK)
-        return code;
-    memcpy(config.secret, secret, sizeof config.secret);
-    e = l1_sender_open(out, &config, &error);
-    td_secret_wipe(config.secret, sizeof config.secret);
-    if (e == TD_OK)
-        return NODE_EXIT_OK;
-    return node_cli_fail(cli, err,
-                         e == TD_E_BUSY      ? NODE_EXIT_RUNNING
-                         : e == TD_E_CORRUPT ? NODE_EXIT_CORRUPT
-                                             : NODE_EXIT_IO,
-                         "%s", error.text);
+    const struct l1_sender_config config = {.rpc = rpc, .need = need, .ctx = ctx};
+    int code = open_sender(cli, err, &config, suffix, secret, out);
+    if (code == NODE_EXIT_OK)
+        l1_sender_on_rejection(*out, print_rejection, err);
+    return code;
+}
+
+int node_l1_open_daemon(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
+                        const uint8_t secret[32],
+                        enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
+                        void *ctx, struct l1_sender **out)
+{
+    const struct l1_sender_config config = {
+        .rpc = rpc, .outbox.may_cancel = true, .need = need, .ctx = ctx};
+    return open_sender(cli, err, &config, "", secret, out);
 }
 
 int node_l1_open(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,

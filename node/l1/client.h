@@ -2,8 +2,7 @@
  * and for the node; what is sent, and whether it is still needed, they say
  * (settlement/client/sender.h).
  *
- *     HOME/l1/ACCOUNT-GENESIS.db      what the account has signed, by L1's first block: a
- * development chain that was started anew is another one */
+ *     HOME/l1/ACCOUNT-ID.db      what the account has signed (settlement/client/outbox_file.h) */
 #pragma once
 
 #include "node/home/options.h"
@@ -31,3 +30,9 @@ int node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc, c
                     const uint8_t secret[32],
                     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
                     void *ctx, struct l1_sender **out);
+/* As node_l1_open, for a process that tries again by itself and builds its calls anew: it does not
+ * wait for a lagging endpoint, and the sender may cancel what no endpoint accepts. */
+int node_l1_open_daemon(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
+                        const uint8_t secret[32],
+                        enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
+                        void *ctx, struct l1_sender **out);

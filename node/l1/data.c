@@ -34,7 +34,6 @@ enum td_error node_l1_data_read(struct node_l1_data *out, const char *archive,
     }
     if (err != TD_OK)
         return err;
-    out->piece_count = (uint32_t)((out->len + NODE_L1_PIECE_BYTES - 1u) / NODE_L1_PIECE_BYTES);
     td_keccak256(&hash, out->bytes, out->len);
     return td_hash_eq(&hash, &b->closed.on) ? TD_OK : TD_E_CORRUPT;
 }
@@ -52,17 +51,17 @@ static void data_address(struct td_addr *out, const struct td_addr *chain)
 }
 
 void node_l1_data_piece(const struct node_l1_data *d, struct l1_call *out,
-                        uint8_t room[L1_TX_BYTES_MAX], const struct td_addr *chain, uint32_t i)
+                        uint8_t room[L1_TX_BYTES_MAX], const struct td_addr *chain, size_t from,
+                        size_t bytes)
 {
-    TD_ASSERT(i < d->piece_count);
-    const size_t from = (size_t)i * NODE_L1_PIECE_BYTES, rest = d->len - from;
+    TD_ASSERT(from < d->len && bytes <= NODE_L1_PIECE_BYTES);
+    const size_t rest = d->len - from;
     struct td_writer w;
     td_writer_init(&w, room, L1_TX_BYTES_MAX);
     td_put_bytes(&w, d->batch_hash.b, TD_HASH_BYTES);
     td_put_u32(&w, (uint32_t)from);
     td_put_u32(&w, (uint32_t)d->len);
-    td_put_bytes(&w, d->bytes + from, rest < NODE_L1_PIECE_BYTES ? rest : NODE_L1_PIECE_BYTES);
+    td_put_bytes(&w, d->bytes + from, rest < bytes ? rest : bytes);
     *out = (struct l1_call){.data = td_bytes_of(room, w.len)};
     data_address(&out->to, chain);
-    out->gas_limit = l1_call_gas(out);
 }

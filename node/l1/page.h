@@ -14,7 +14,8 @@ struct node_l1_page {
     struct node_ops_l1 l1;
     struct node_ops_endpoint endpoints[L1_ENDPOINTS_MAX];
     char names[L1_ENDPOINTS_MAX][L1_NAME_BYTES];
-    struct node_ops_count finished[L1_BLOCKED], troubles[L1_ENDPOINTS_MAX][L1_TROUBLES];
+    char rejection[200];
+    struct node_ops_count finished[L1_OUTCOMES - 1], troubles[L1_ENDPOINTS_MAX][L1_TROUBLES];
 };
 
 /* What is missing, or no count, is 0. */

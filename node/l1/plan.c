@@ -19,12 +19,6 @@
 /* settlement/contracts/Program.sol: of the verifying key. */
 #define PAGES_MAX 6u
 #define PAGE_BYTES 24575u
-/* Gas of a call that writes a few slots, and what each byte sent may cost beside it: 200 when it
- * stays as code, 16 to 40 on its way, and some for running. */
-#define CALL_GAS 1000000u
-#define BYTE_GAS 300u
-/* What a validator costs who is sealed: two reads, 61 bytes of code. */
-#define SEALED_GAS 30000u
 #define DAY_S 86400u
 
 /* ---- what L1 computes, too */
@@ -122,8 +116,7 @@ static void begin(struct making *m)
         l1_abi_number(&m->w, 0); /* the salt */
 }
 
-static enum td_error end(struct making *m, const char *name, struct l1_call call, bool waits,
-                         uint64_t more_gas)
+static enum td_error end(struct making *m, const char *name, struct l1_call call, bool waits)
 {
     struct node_l1_step *s = &m->p->steps[m->p->count];
     if (m->w.err != TD_OK)
@@ -131,8 +124,6 @@ static enum td_error end(struct making *m, const char *name, struct l1_call call
     TD_ASSERT(m->p->count < NODE_L1_STEPS_MAX);
     td_arena_rewind(&m->p->arena, m->mark);
     TD_ASSERT(td_arena_get(&m->p->arena, m->w.len, 8) == m->w.ptr);
-    uint64_t gas = CALL_GAS + BYTE_GAS * m->w.len + more_gas;
-    call.gas_limit = gas < L1_GAS_MAX ? gas : L1_GAS_MAX;
     call.data = td_bytes_of(m->w.ptr, m->w.len);
     *s = (struct node_l1_step){.call = call, .waits = waits, .creates = call.create};
     snprintf(s->name, sizeof s->name, "%s", name);
@@ -145,6 +136,12 @@ static enum td_error end(struct making *m, const char *name, struct l1_call call
     }
     m->p->count++;
     return TD_OK;
+}
+
+/* Of the step that was just made. */
+static void needs(struct making *m, struct node_l1_work work)
+{
+    m->p->steps[m->p->count - 1u].work = work;
 }
 
 static struct td_addr at(const struct making *m, uint64_t nonce)
@@ -195,21 +192,21 @@ static enum td_error add_hubs(struct making *m, const struct node_l1_delays *del
         l1_abi_address(&m->w, &m->in->governor);
         l1_abi_number(&m->w, 1);
         l1_abi_number(&m->w, 0); /* anyone */
-        err = end(m, "timelock", CREATE, false, 0);
+        err = end(m, "timelock", CREATE, false);
     }
     if (err == TD_OK && (err = code(m, "VerifierHub", "VerifierHub")) == TD_OK) {
         l1_abi_address(&m->w, &m->in->account); /* for now */
-        err = end(m, "verifier hub", CREATE, false, 0);
+        err = end(m, "verifier hub", CREATE, false);
     }
     if (err == TD_OK && (err = code(m, "MessageHub", "MessageHub")) == TD_OK) {
         l1_abi_address(&m->w, &m->in->account);
-        err = end(m, "message hub", CREATE, false, 0);
+        err = end(m, "message hub", CREATE, false);
     }
     if (err == TD_OK && (err = code(m, "Chain", "Chain")) == TD_OK) {
         l1_abi_address(&m->w, &verifiers);
         l1_abi_address(&m->w, &messages);
         l1_abi_address(&m->w, &timelock);
-        err = end(m, "chain's code", CREATE, false, 0);
+        err = end(m, "chain's code", CREATE, false);
     }
     return err;
 }
@@ -230,7 +227,8 @@ static enum td_error add_chain(struct making *m, const struct node_l1_delays *de
         l1_abi_address(&m->w, &timelock);
         l1_abi_number(&m->w, 3 * L1_ABI_WORD);
         l1_abi_bytes(&m->w, td_bytes_of(call, w.len));
-        err = end(m, "chain", CREATE, true, 0);
+        err = end(m, "chain", CREATE, true);
+        needs(m, (struct node_l1_work){20000, 5, 2, 1900});
     }
     if (err == TD_OK && (err = code(m, "ValidatorRegistry", "ValidatorRegistry")) == TD_OK) {
         uint8_t unit[TD_WEI_BYTES];
@@ -239,18 +237,18 @@ static enum td_error add_chain(struct making *m, const struct node_l1_delays *de
         td_put_bytes(&m->w, unit, sizeof unit);
         l1_abi_number(&m->w, delays->unbond);
         l1_abi_number(&m->w, m->in->genesis->validators_max);
-        err = end(m, "registry", CREATE, false, 0);
+        err = end(m, "registry", CREATE, false);
     }
     return err;
 }
 
 /* The key as code that never runs: STOP, then its bytes. */
-static enum td_error add_page(struct making *m, uint32_t page)
+static enum td_error add_page(struct making *m, uint32_t page, size_t page_bytes)
 {
     static const uint8_t COPY[] = {0x80, 0x60, 0x0a, 0x5f, 0x39, 0x5f, 0xf3, 0x00};
     struct td_bytes key = m->in->key;
-    size_t from = (size_t)page * PAGE_BYTES;
-    size_t len = key.len - from < PAGE_BYTES ? key.len - from : PAGE_BYTES;
+    size_t from = (size_t)page * page_bytes;
+    size_t len = key.len - from < page_bytes ? key.len - from : page_bytes;
     char name[32];
     snprintf(name, sizeof name, "key page %u", (unsigned)page);
     begin(m);
@@ -260,26 +258,39 @@ static enum td_error add_page(struct making *m, uint32_t page)
     td_put_u8(&m->w, (uint8_t)(len + 1u));
     td_put_bytes(&m->w, COPY, sizeof COPY);
     td_put_bytes(&m->w, key.ptr + from, len);
-    return end(m, name, CREATE, false, 0);
+    return end(m, name, CREATE, false);
+}
+
+/* The fewest pages of equal size that keep invariant 4, as far as PAGES_MAX allows. */
+static uint32_t page_count(size_t key_bytes, size_t check_bytes)
+{
+    const size_t most = check_bytes < PAGE_BYTES ? check_bytes : PAGE_BYTES;
+    const size_t pages = (key_bytes + most - 1u) / most;
+    return pages < PAGES_MAX ? (uint32_t)pages : PAGES_MAX;
 }
 
 static enum td_error add_verifier(struct making *m)
 {
-    uint32_t pages = (uint32_t)((m->in->key.len + PAGE_BYTES - 1u) / PAGE_BYTES);
+    const size_t key_bytes = m->in->key.len;
     const struct node_l1_step *made = &m->p->steps[m->p->count]; /* both checks, the pages */
     struct td_hash digest;
-    if (pages == 0 || pages > PAGES_MAX) {
+    if (key_bytes == 0 || key_bytes > (size_t)PAGES_MAX * PAGE_BYTES) {
         snprintf(m->text, NODE_L1_PLAN_TEXT_BYTES, "the verifying key has %zu bytes",
                  m->in->key.len);
         return TD_E_RANGE;
     }
     enum td_error err = code(m, "Header", "HeaderCheck");
     if (err == TD_OK)
-        err = end(m, "header check", CREATE, false, 0);
+        err = end(m, "header check", CREATE, false);
     if (err == TD_OK && (err = code(m, "Query", "QueryCheck")) == TD_OK)
-        err = end(m, "query check", CREATE, false, 0);
+        err = end(m, "query check", CREATE, false);
+    if (err != TD_OK)
+        return err;
+    const size_t check = made[0].call.data.len > made[1].call.data.len ? made[0].call.data.len
+                                                                       : made[1].call.data.len;
+    const uint32_t pages = page_count(key_bytes, check);
     for (uint32_t i = 0; i < pages && err == TD_OK; i++)
-        err = add_page(m, i);
+        err = add_page(m, i, (key_bytes + pages - 1u) / pages);
     if (err != TD_OK || (err = code(m, "ProofVerifier", "FinalVerifier")) != TD_OK)
         return err;
     td_keccak256(&digest, m->in->key.ptr, m->in->key.len);
@@ -290,7 +301,9 @@ static enum td_error add_verifier(struct making *m)
     l1_abi_number(&m->w, pages);
     for (uint32_t i = 0; i < pages; i++)
         l1_abi_address(&m->w, &made[2u + i].created);
-    return end(m, "proof verifier", CREATE, true, 0);
+    err = end(m, "proof verifier", CREATE, true);
+    needs(m, (struct node_l1_work){25000, 0, 1, 4818});
+    return err;
 }
 
 /* ---- what they know */
@@ -303,7 +316,9 @@ static enum td_error add_entry(struct making *m, const char *name, uint64_t vers
     node_l1_operation_add(&op, &hub, version, verifier, &m->in->list, &m->in->blocks);
     begin(m);
     td_put_bytes(&m->w, op.data, op.len);
-    return end(m, name, (struct l1_call){.to = hub}, true, 0);
+    const enum td_error err = end(m, name, (struct l1_call){.to = hub}, true);
+    needs(m, (struct node_l1_work){.gas = 15000, .slots = 5});
+    return err;
 }
 
 static enum td_error give_away(struct making *m, const char *name, uint64_t nonce)
@@ -312,7 +327,9 @@ static enum td_error give_away(struct making *m, const char *name, uint64_t nonc
     begin(m);
     l1_abi_function(&m->w, "transferOwnership(address)");
     l1_abi_address(&m->w, &timelock);
-    return end(m, name, (struct l1_call){.to = at(m, nonce)}, false, 0);
+    const enum td_error err = end(m, name, (struct l1_call){.to = at(m, nonce)}, false);
+    needs(m, (struct node_l1_work){.gas = 7500});
+    return err;
 }
 
 /* Both hubs, before and after they are the timelock's.  The step before made the verifier. */
@@ -324,7 +341,8 @@ static enum td_error add_knowledge(struct making *m)
     l1_abi_function(&m->w, "enroll(uint64,address)");
     l1_abi_number(&m->w, m->in->genesis->chain_id);
     l1_abi_address(&m->w, &chain);
-    enum td_error err = end(m, "enroll the chain", (struct l1_call){.to = at(m, 2)}, false, 0);
+    enum td_error err = end(m, "enroll the chain", (struct l1_call){.to = at(m, 2)}, false);
+    needs(m, (struct node_l1_work){.gas = 5000, .slots = 1});
     if (err == TD_OK)
         err = add_entry(m, "add the verifier", NODE_L1_PROVEN_VERSION, verifier);
     /* `commit` wants an entry for each batch's version, and the guest executes both. */
@@ -361,7 +379,8 @@ static enum td_error add_validators(struct making *m, const struct td_secp *secp
         td_put_bytes(&m->w, r->sig.b, sizeof r->sig.b);
         l1_abi_number(&m->w, 0);
         snprintf(name, sizeof name, "validator %u", (unsigned)i);
-        err = end(m, name, call, false, 0);
+        err = end(m, name, call, i == 1); /* the first one fills a slot more */
+        needs(m, (struct node_l1_work){.gas = 20000, .slots = 3u + (i == 0)});
     }
     return err;
 }
@@ -376,8 +395,9 @@ static enum td_error add_set(struct making *m)
     l1_abi_number(&m->w, set->count);
     for (uint32_t i = 0; i < set->count; i++)
         l1_abi_address(&m->w, &set->v[i].addr);
-    err = end(m, "seal the validators", (struct l1_call){.to = at(m, NODE_L1_REGISTRY_NONCE)}, true,
-              (uint64_t)SEALED_GAS * set->count);
+    err =
+        end(m, "seal the validators", (struct l1_call){.to = at(m, NODE_L1_REGISTRY_NONCE)}, true);
+    needs(m, (struct node_l1_work){40000 + 6000 * set->count, 2, 1, 61 * set->count});
     const uint32_t gifts = set->count + m->in->candidates.count;
     for (uint32_t i = 0; i < gifts && err == TD_OK && !td_wei_is_zero(&m->in->gift); i++) {
         char name[32];
@@ -385,7 +405,7 @@ static enum td_error add_set(struct making *m)
                                                  : m->in->candidates.accounts[i - set->count];
         snprintf(name, sizeof name, "gas for validator %u", (unsigned)i);
         begin(m);
-        err = end(m, name, (struct l1_call){.to = to, .value = m->in->gift}, false, 0);
+        err = end(m, name, (struct l1_call){.to = to, .value = m->in->gift}, false);
     }
     return err;
 }
@@ -431,7 +451,10 @@ static enum td_error add_start(struct making *m, const struct node_l1_delays *de
     l1_abi_number(&m->w, exec_u256_u64_or_max(&g->base_fee));
     l1_abi_number(&m->w, 0);
     l1_abi_address(&m->w, &registry);
-    return end(m, "start the chain", (struct l1_call){.to = at(m, NODE_L1_CHAIN_NONCE)}, true, 0);
+    const enum td_error err =
+        end(m, "start the chain", (struct l1_call){.to = at(m, NODE_L1_CHAIN_NONCE)}, true);
+    needs(m, (struct node_l1_work){.gas = 40000, .slots = 12});
+    return err;
 }
 
 /* ---- the plan */

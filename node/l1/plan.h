@@ -8,7 +8,11 @@
  * 1. The account has sent nothing before.  So each contract's address is known before anything is
  *    sent, and a genesis file can name the chain's.
  * 2. The same input gives the same plan: whoever is interrupted makes it again and goes on.
- * 3. An arrow waits for a block; everything else goes out at once. */
+ * 3. An arrow waits for a block, as does the second registration: L1 can estimate a step's gas only
+ *    once what it builds on is there.  Everything else goes out at once.
+ * 4. A page is no larger than the larger check, whose size nobody can choose: so pages pass on
+ * every L1 that takes the contracts, whatever it charges for code, and the plan depends on no
+ * price. */
 #pragma once
 
 #include "base/core/arena.h"
@@ -69,12 +73,21 @@ struct node_l1_plan_input {
     struct node_l1_candidates candidates; /* they get the gift, too */
 };
 
+/* What a step does besides carrying its data: enough to price it before L1 can estimate it. */
+struct node_l1_work {
+    uint32_t gas;        /* of running */
+    uint32_t slots;      /* of storage that it fills */
+    uint32_t contracts;  /* that it creates, its own included */
+    uint32_t code_bytes; /* of those */
+};
+
 struct node_l1_step {
     char name[32];
     struct l1_call call;
     bool waits;   /* for a block with the step before */
     bool creates; /* at `created` */
     struct td_addr created;
+    struct node_l1_work work; /* all zero: it builds on no other step */
 };
 
 struct node_l1_plan {

@@ -19,11 +19,8 @@
 #include "node/exit_codes.h"
 #include "node/settle/settle_internal.h"
 
-/* Rounds between two looks at L1's final block and its registry; at each validator there. */
-#define FINAL_ROUNDS 4u
-#define MEMBER_ROUNDS 64u
-/* Batches whose blocks are removed at one such look. */
-#define FORGET_MAX 1024u
+/* An obstacle that lasts is logged again after this time. */
+#define REPEAT_MS 300000u
 
 uint64_t settle_now_ms(void)
 {
@@ -50,6 +47,17 @@ void settle_wait(struct settle *s, const char *format, ...)
     va_end(args);
 }
 
+void settle_obstruct(struct settle *s, enum l1_obstacle by, const char *format, ...)
+{
+    va_list args;
+    if (s->obstacle != L1_OBSTACLE_NONE)
+        return;
+    s->obstacle = by;
+    va_start(args, format);
+    vsnprintf(s->waits, sizeof s->waits, format, args);
+    va_end(args);
+}
+
 void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why)
 {
     const struct td_log_field field = TD_LOG_STR("why", why);
@@ -69,108 +77,63 @@ static int stop(const struct settle *s, int code, const char *why)
 
 bool settle_answered(struct settle *s, enum td_error err)
 {
+    char *text = s->view.trouble;
     if (err == TD_E_NOTFOUND)
-        settle_wait(s, "there is no contract of this chain on L1 yet");
+        snprintf(text, SETTLE_TEXT_BYTES, "there is no contract of this chain on L1 yet");
     else if (err != TD_OK)
-        settle_wait(s, "L1: %.200s", l1_rpc_why(s->l1.rpc));
+        snprintf(text, SETTLE_TEXT_BYTES, "L1: %.200s",
+                 err == TD_E_MALFORMED ? "its answers do not fit together" : l1_rpc_why(s->l1.rpc));
+    if (err != TD_OK)
+        settle_wait(s, "%s", text);
     return err == TD_OK;
 }
 
-/* ---- how far L1 is */
-
-enum whose { WHOSE_UNKNOWN, WHOSE_OURS, WHOSE_FOREIGN };
-
-/* Are L1's first `count` batches this chain's?  The last one's hash covers all; fills *b with it.
- */
-static enum whose whose(const struct settle *s, const struct node_l1_at *at, uint64_t count,
-                        struct node_archive_batch *b)
+static void log_rejection(void *self, const char *key, const char *text)
 {
-    const uint64_t number = count - 1;
-    struct td_hash there;
-    if (count == 0) {
-        b->closed = (struct node_closed){.post_state = s->config.genesis->state_commitment};
-        return WHOSE_OURS;
-    }
-    if (node_archive_batch(s->config.archive, number, b) != TD_OK ||
-        node_l1_read(at, &s->config.genesis->contract, "batchHash(uint64)", &number, there.b, 1) !=
-            TD_OK)
-        return WHOSE_UNKNOWN;
-    return td_hash_eq(&there, &b->hash) ? WHOSE_OURS : WHOSE_FOREIGN;
+    char why[SETTLE_TEXT_BYTES];
+    snprintf(why, sizeof why, "%.60s: %.170s", key, text);
+    settle_warn(self, NODE_T_TX_REJECTED, "L1 rejects a transaction", why);
 }
 
-static void raise_to(uint64_t *height, uint64_t to)
+static void log_waits(struct settle *s)
 {
-    *height = to > *height ? to : *height;
-}
-
-/* Users are told only of batches that this node has executed to the same hash. */
-static enum whose follow(struct settle *s)
-{
-    struct node_settling *t = &s->told;
-    struct node_archive_batch b;
-    if (s->now.proven != t->batches.proven && whose(s, &s->l1, s->now.proven, &b) == WHOSE_OURS) {
-        t->batches.proven = s->now.proven;
-        t->last_block.proven = b.closed.last_block;
-        raise_to(&t->safe_block, b.closed.last_block);
+    static const struct {
+        uint16_t code;
+        const char *message;
+    } KINDS[L1_OBSTACLES] = {
+        [L1_OBSTACLE_NONE] = {NODE_T_SETTLE_WAITS, "settlement waits"},
+        [L1_OBSTACLE_ENDPOINT] = {NODE_T_SEND_UNANSWERED, "cannot send: L1 does not answer"},
+        [L1_OBSTACLE_FUNDS] = {NODE_T_SEND_FUNDS, "cannot send: insufficient funds"},
+        [L1_OBSTACLE_FEE_CAP] = {NODE_T_SEND_FEE_CAP, "cannot send: fee cap exceeded"},
+        [L1_OBSTACLE_MAX_FEE] = {NODE_T_SEND_MAX_FEE, "cannot send: gas price too high"},
+        [L1_OBSTACLE_TOO_LARGE] = {NODE_T_SEND_TOO_LARGE, "cannot send: transaction too large"},
+        [L1_OBSTACLE_REJECTED] = {NODE_T_SEND_REJECTED, "cannot send: pools reject it"},
+        [L1_OBSTACLE_REVERTS] = {NODE_T_SEND_REVERTS, "cannot send: the call reverts"}};
+    const uint64_t now = settle_now_ms();
+    /* An endpoint's words carry numbers that change with every block. */
+    const bool news = s->obstacle == L1_OBSTACLE_NONE
+                          ? strcmp(s->waits, s->said) != 0
+                          : s->obstacle != s->obstacle_said || now - s->said_ms >= REPEAT_MS;
+    if (news && s->waits[0] != '\0') {
+        settle_warn(s, KINDS[s->obstacle].code, KINDS[s->obstacle].message, s->waits);
+        s->said_ms = now;
     }
-    if (s->now.finalized != t->batches.finalized &&
-        whose(s, &s->l1, s->now.finalized, &b) == WHOSE_OURS) {
-        t->batches.finalized = s->now.finalized;
-        t->last_block.finalized = b.closed.last_block;
-        t->final_state = b.closed.post_state;
-    }
-    enum whose committed = whose(s, &s->l1, s->now.committed, &b);
-    if (committed != WHOSE_FOREIGN) {
-        t->batches.committed = s->now.committed;
-        t->last_block.committed = s->now.last_block;
-    }
-    return committed;
-}
-
-/* What L1 holds for good: users are told of it, and its blocks are forgotten here. */
-static void follow_for_good(struct settle *s)
-{
-    struct node_l1_at at = {.rpc = s->l1.rpc};
-    struct node_archive_batch b;
-    struct node_l1_status sure;
-    if (l1_rpc_head(at.rpc, L1_FINALIZED, &at.head) != TD_OK ||
-        node_l1_read_status(&at, &s->config.genesis->contract, &sure) != TD_OK ||
-        whose(s, &at, sure.proven, &b) != WHOSE_OURS)
-        return;
-    raise_to(&s->told.sure_block, b.closed.last_block);
-    raise_to(&s->told.safe_block, b.closed.last_block);
-    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < sure.finalized; i++)
-        if (node_archive_batch(s->config.archive, s->forgotten++, &b) == TD_OK)
-            node_archive_drop(s->config.archive, &b);
-}
-
-/* Whether there is a running chain on L1; s->l1 and s->now say how it stands. */
-static bool look(struct settle *s)
-{
-    struct node_l1_status now;
-    if (!settle_answered(s, l1_rpc_head(s->l1.rpc, L1_LATEST, &s->l1.head)) ||
-        !settle_answered(s, node_l1_read_status(&s->l1, &s->config.genesis->contract, &now)))
-        return false;
-    s->now = now;
-    if (now.epochs == 0)
-        settle_wait(s, "the chain's contract on L1 was not started yet");
-    else if (now.frozen != 0)
-        settle_wait(s, "the chain is frozen on L1");
-    return now.epochs > 0 && now.frozen == 0;
+    memcpy(s->said, s->waits, sizeof s->said);
+    s->obstacle_said = s->obstacle;
 }
 
 /* ---- the loop */
 
-static void act(struct settle *s, enum whose committed)
+static void act(struct settle *s, enum settle_whose committed)
 {
     settle_finalize(s);
-    if (committed == WHOSE_FOREIGN) {
+    if (committed == SETTLE_FOREIGN) {
         settle_drop(s);
         return;
     }
     settle_open_epoch(s);
     settle_commit(s);
-    if (s->programs != NULL && committed == WHOSE_OURS)
+    if (s->programs != NULL && committed == SETTLE_OURS)
         settle_prove(s);
 }
 
@@ -178,66 +141,67 @@ static void act(struct settle *s, enum whose committed)
 static int send_due(struct settle *s)
 {
     struct l1_sender_state state;
+    if (!s->view.has_head)
+        return NODE_EXIT_OK;
     enum td_error err = s->hurry ? l1_sender_resubmit(s->sender) : TD_OK;
     if (err == TD_OK)
-        err = l1_sender_step(s->sender);
+        err = l1_sender_follow(s->sender, &s->view.head);
     if (err != TD_OK && err != TD_E_BUSY)
         return stop(s, err == TD_E_CORRUPT ? NODE_EXIT_CORRUPT : NODE_EXIT_IO,
                     l1_sender_why(s->sender));
     l1_sender_state(s->sender, &state);
-    if (state.poor)
-        settle_wait(s, "the account on L1 cannot pay: `tandem l1 status` names it");
-    else if (err != TD_OK)
-        settle_wait(s, "L1: %.200s", l1_sender_why(s->sender));
-    else if (state.too_dear && state.waiting > 0)
-        settle_wait(s, "gas on L1 costs more than half of l1.max_fee_gwei");
+    if (state.obstacle != L1_OBSTACLE_NONE)
+        settle_obstruct(s, state.obstacle, "%s%s",
+                        state.obstacle == L1_OBSTACLE_ENDPOINT ? "L1: " : "",
+                        l1_sender_why(s->sender));
     return NODE_EXIT_OK;
 }
 
-static int round_of(struct settle *s, uint64_t round)
+static int round_of(struct settle *s)
 {
     char resubmit[NODE_PATH_BYTES];
     settle_path(resubmit, s, NODE_SETTLING_RESUBMIT);
     s->waits[0] = '\0';
-    bool running = look(s);
+    s->obstacle = L1_OBSTACLE_NONE;
+    bool running = settle_follow(s);
     s->hurry = running && s->sender != NULL && unlink(resubmit) == 0;
     if (s->programs != NULL)
         settle_tend_jobs(s);
     if (!running)
         return s->sender != NULL ? send_due(s) : NODE_EXIT_OK;
-    enum whose committed = follow(s);
-    if (committed == WHOSE_FOREIGN)
+    const enum settle_whose committed = s->view.committed;
+    if (committed == SETTLE_FOREIGN)
         settle_wait(s,
                     "batch %" PRIu64 " on L1 is not this chain's: a quorum signed another one. "
                     "Unproven, it is dropped when its time is over",
                     s->now.committed - 1);
-    if (round % FINAL_ROUNDS == 0)
-        follow_for_good(s);
     if (s->config.account == NULL)
+        return NODE_EXIT_OK;
+    if (s->sender == NULL && !s->view.polled)
         return NODE_EXIT_OK;
     if (s->sender == NULL) {
         char why[SETTLE_TEXT_BYTES] = "";
         int code = s->config.account(s->config.account_ctx, settle_need, s, &s->sender, why);
-        if (code == NODE_EXIT_UNAVAILABLE)
+        if (code == NODE_EXIT_UNAVAILABLE) {
+            memcpy(s->view.trouble, why, sizeof why);
             settle_wait(s, "%s", why);
+        }
         if (code != NODE_EXIT_OK)
             return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
+        l1_sender_on_rejection(s->sender, log_rejection, s);
     }
     act(s, committed);
-    if (round % FINAL_ROUNDS == 0 || s->hurry)
-        settle_seal(s, round % MEMBER_ROUNDS == 0 || s->hurry);
+    settle_seal(s);
     return send_due(s);
 }
 
 int node_settle_step(struct settle *s)
 {
-    int code = round_of(s, s->round++);
+    int code = round_of(s);
     if (code != NODE_EXIT_OK)
         return code;
     settle_write_status(s);
-    if (strcmp(s->waits, s->said) != 0 && s->waits[0] != '\0')
-        settle_warn(s, NODE_T_SETTLE_WAITS, "settlement waits", s->waits);
-    memcpy(s->said, s->waits, sizeof s->said);
+    log_waits(s);
     return NODE_EXIT_OK;
 }
 

@@ -8,10 +8,9 @@
 #include "node/l1/data.h"
 #include "node/settle/settle_internal.h"
 
-/* Execution of commit at 256 validators, of finalize for all batches; calldata comes on top. */
-#define CALL_GAS UINT64_C(2000000)
-#define GAS_PER_BYTE 50u
-#define SEAL_GAS_PER_BYTE 600u /* a member is a word, and 18,000 gas */
+/* Blocks between two looks at every member of the registry, at least and for each member. */
+#define THOROUGH_BLOCKS 64u
+#define THOROUGH_BLOCKS_EACH 4u
 
 /* What L1 would revert is given up: it is built anew if it is due again. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
@@ -58,7 +57,6 @@ struct offer {
 /* False: the batch has not ended here, or the call is on its way. */
 static bool offer_init(struct offer *o, struct settle *s, enum node_l1_call kind, uint64_t number)
 {
-    struct l1_progress is;
     *o = (struct offer){.kind = kind, .call.to = s->config.genesis->contract};
     snprintf(o->name, sizeof o->name, "%s %" PRIu64, node_l1_call_name(kind), number);
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
@@ -66,30 +64,49 @@ static bool offer_init(struct offer *o, struct settle *s, enum node_l1_call kind
     if (err != TD_OK && err != TD_E_NOTFOUND)
         settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err),
                     s->config.archive);
-    return err == TD_OK &&
-           (l1_sender_last_try(s->sender, o->name, &is) != TD_OK || is.stage == L1_STAGE_FINISHED);
+    return err == TD_OK && l1_sender_may_try(s->sender, o->name);
 }
 
 /* `usual`: an error that only says "not yet", and is no news. */
 static bool goes_through(struct settle *s, struct offer *o, const char *usual)
 {
+    const bool timed =
+        o->kind == NODE_L1_FINALIZE || o->kind == NODE_L1_DROP || o->kind == NODE_L1_SEAL;
     char text[NODE_L1_ERROR_BYTES];
-    uint8_t reason[4];
-    bool reverted;
     if (o->data.err != TD_OK) {
-        settle_wait(s, "%s is too large for one transaction on L1", o->name);
+        settle_obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for one transaction on L1",
+                        o->name);
         return false;
     }
     o->call.data = td_bytes_of(o->data.ptr, o->data.len);
-    o->call.gas_limit = CALL_GAS + (o->kind == NODE_L1_SEAL ? SEAL_GAS_PER_BYTE : GAS_PER_BYTE) *
-                                       (uint64_t)o->data.len;
-    const struct l1_rpc_call call = {
-        .to = o->call.to, .gas = o->call.gas_limit, .data = o->call.data};
-    if (!settle_answered(s, l1_rpc_try(s->l1.rpc, &call, &s->l1.head, &reverted, reason)))
+    const struct settle_trial *t = settle_try(s, o->name, &o->call, timed ? usual : "");
+    if (t == NULL)
         return false;
-    if (reverted && strcmp(node_l1_error_text(text, reason), usual) != 0)
-        settle_wait(s, "L1 would refuse %s: %s", o->name, text);
-    return !reverted;
+    const enum l1_verdict limit = l1_sender_admits(s->sender, t->estimate.gas + 1, o->data.len);
+    if (t->estimate.result == L1_ESTIMATE_REVERTS) {
+        if (strcmp(node_l1_error_text(text, t->estimate.reason), usual) != 0)
+            settle_wait(s, "L1 would refuse %s: %s", o->name, text);
+    } else if (t->estimate.result == L1_ESTIMATE_FUNDS) {
+        settle_obstruct(s, L1_OBSTACLE_FUNDS, "the account cannot pay for %s: %s", o->name, t->why);
+    } else if (t->estimate.result == L1_ESTIMATE_TOO_LARGE) {
+        settle_obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for L1: %s", o->name, t->why);
+    } else if (limit == L1_TX_OVERSIZED || limit == L1_TX_GAS_HIGH) {
+        settle_obstruct(s, L1_OBSTACLE_TOO_LARGE,
+                        "%s is too large for L1: the endpoints rejected one of this size", o->name);
+    } else {
+        return true;
+    }
+    return false;
+}
+
+/* Whether L1 or the endpoints would take the call only if it were smaller. */
+static bool is_too_large(struct settle *s, const char *name, const struct l1_call *call)
+{
+    const struct settle_trial *t = settle_try(s, name, call, "");
+    return t != NULL &&
+           (t->estimate.result == L1_ESTIMATE_TOO_LARGE ||
+            (t->estimate.result == L1_ESTIMATE_OK &&
+             l1_sender_admits(s->sender, t->estimate.gas, call->data.len) != L1_TX_ACCEPTED));
 }
 
 /* Who has a proof sends it; for the rest everybody waits for their turn. */
@@ -109,30 +126,60 @@ static void offer_if(struct settle *s, const struct offer *o, bool due)
 
 /* ---- the calls */
 
+/* Put a piece on its way.  TD_OK: it has a nonce and no endpoint objects.  TD_E_BUSY: not yet.
+ * TD_E_LIMIT: it has to be smaller.  Others as l1_sender_try. */
+static enum td_error publish_piece(struct settle *s, const struct node_l1_data *data, size_t from)
+{
+    uint8_t room[L1_TX_BYTES_MAX];
+    struct l1_progress is;
+    struct l1_call call;
+    char name[56];
+    const int len =
+        snprintf(name, sizeof name, "data %" PRIu64 ".%zu", s->pieces_batch, from / s->piece_bytes);
+    if (s->piece_bytes != NODE_L1_PIECE_BYTES)
+        snprintf(name + len, sizeof name - (size_t)len, " by %zu", s->piece_bytes);
+    enum td_error err = l1_sender_last_try(s->sender, name, &is);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err;
+    if (err == TD_OK && !is.cancelled && is.outcome != L1_CANCELLED)
+        return is.stage > L1_STAGE_SENT || (is.stage == L1_STAGE_SENT && is.verdict <= L1_TX_OUTBID)
+                   ? TD_OK
+                   : TD_E_BUSY;
+    node_l1_data_piece(data, &call, room, &s->config.genesis->contract, from, s->piece_bytes);
+    if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && is_too_large(s, name, &call))
+        return TD_E_LIMIT;
+    err = l1_sender_try(s->sender, name, &call);
+    return err == TD_OK || err == TD_E_EXISTS || err == TD_E_LIMIT ? TD_E_BUSY : err;
+}
+
 /* True: each piece has a nonce, so that no later transaction of the account overtakes it. */
 static bool publish(struct settle *s, const struct node_archive_batch *b)
 {
     struct node_l1_data data;
-    uint8_t room[L1_TX_BYTES_MAX];
-    uint32_t sent = 0;
+    bool all = true;
+    if (s->piece_bytes == 0 || s->pieces_batch != b->closed.number)
+        s->piece_bytes = NODE_L1_PIECE_BYTES;
+    s->pieces_batch = b->closed.number;
     enum td_error err = node_l1_data_read(&data, s->config.archive, b);
-    for (uint32_t i = 0; i < data.piece_count && err == TD_OK; i++) {
-        struct l1_progress is;
-        struct l1_call call;
-        char name[48];
-        snprintf(name, sizeof name, "data %" PRIu64 ".%" PRIu32, b->closed.number, i);
-        err = l1_sender_last_try(s->sender, name, &is);
-        if (err == TD_OK && is.stage >= L1_STAGE_SENT)
-            sent++;
-        if (err == TD_E_NOTFOUND) {
-            node_l1_data_piece(&data, &call, room, &s->config.genesis->contract, i);
-            err = l1_sender_try(s->sender, name, &call);
-        }
+    for (size_t from = 0; from < data.len && err == TD_OK; from += s->piece_bytes) {
+        err = publish_piece(s, &data, from);
+        all = all && err == TD_OK;
+        err = err == TD_E_BUSY ? TD_OK : err;
     }
     free(data.bytes);
-    if (err != TD_OK)
+    if (err == TD_E_LIMIT)
+        s->piece_bytes /= 2;
+    else if (err != TD_OK)
         settle_wait(s, "data of batch %" PRIu64 ": %s", b->closed.number, td_error_text(err));
-    return err == TD_OK && sent == data.piece_count;
+    return err == TD_OK && all;
+}
+
+/* Whether the commit can carry the data that it was built with. */
+static bool carries_data(struct settle *s, struct offer *o)
+{
+    o->call.data = td_bytes_of(o->data.ptr, o->data.len);
+    return o->data.err == TD_OK && o->data.len <= L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES &&
+           (o->data.len <= NODE_L1_PIECE_BYTES_MIN || !is_too_large(s, o->name, &o->call));
 }
 
 /* Data that one transaction cannot carry goes ahead in pieces. */
@@ -162,7 +209,7 @@ void settle_commit(struct settle *s)
         settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
     else if (node_l1_put_commit(&o.data, s->config.archive, &o.batch, &m.u.batch_cert) != TD_OK)
         settle_wait(s, "%s: its blocks are not all here; another node has to send it", o.name);
-    else if (o.data.err != TD_OK || o.data.len > L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES)
+    else if (!carries_data(s, &o))
         commit_large(s, &o, &m.u.batch_cert);
     else
         offer_if(s, &o, goes_through(s, &o, "EpochNotOpen"));
@@ -223,17 +270,50 @@ void settle_drop(struct settle *s)
     offer_if(s, &o, goes_through(s, &o, "DelayNotOver"));
 }
 
-void settle_seal(struct settle *s, bool thoroughly)
+/* Whether the registry's totals, or with unsealed changes its count of sets, are as last read. */
+static enum td_error is_unchanged(struct settle *s, bool *same)
 {
-    struct node_stakes stakes;
-    struct node_members members;
-    struct offer o;
-    if (s->now.committed == 0 || !offer_init(&o, s, NODE_L1_SEAL, s->now.committed - 1) ||
-        node_stakes_read(&stakes, s->l1.rpc, &s->config.genesis->contract) != TD_OK ||
-        !(thoroughly || s->unsealed || stakes.active_weight != stakes.sealed_weight) ||
-        node_stakes_active(&stakes, &members, &s->unsealed) != TD_OK)
+    const struct node_stakes *last = &s->registry.stakes;
+    uint8_t words[2 * L1_ABI_WORD];
+    uint64_t count = 0, weight = 0, sets = last->sets;
+    enum td_error err = node_l1_read(&s->l1, &last->registry, "active()", NULL, words, 2);
+    if (err == TD_OK && s->registry.unsealed)
+        err = node_l1_read_number(&s->l1, &last->registry, "setCount()", NULL, &sets);
+    *same = err == TD_OK && l1_abi_read(&count, td_bytes_of(words, sizeof words), 0) &&
+            l1_abi_read(&weight, td_bytes_of(words, sizeof words), 1) &&
+            count == last->active_count && weight == last->active_weight && sets == last->sets;
+    return err;
+}
+
+/* A change of keys leaves the totals as they are: now and then each member is asked about. */
+static void read_registry(struct settle *s)
+{
+    struct settle_registry *r = &s->registry;
+    const uint64_t block = s->l1.head.number, each = THOROUGH_BLOCKS_EACH * r->stakes.active_count;
+    const bool thoroughly =
+        !r->known || s->hurry ||
+        block - r->thorough_block >= (each > THOROUGH_BLOCKS ? each : THOROUGH_BLOCKS);
+    bool same = false;
+    r->checked_block = block;
+    if (!thoroughly && (!settle_answered(s, is_unchanged(s, &same)) || same))
         return;
-    o.call.to = stakes.registry;
-    node_l1_put_seal(&o.data, members.list, members.count);
-    offer_if(s, &o, s->unsealed && goes_through(s, &o, "TooEarly"));
+    r->thorough_block = block;
+    r->known =
+        settle_answered(s, node_stakes_read(&r->stakes, s->l1.rpc, &s->config.genesis->contract)) &&
+        settle_answered(s, node_stakes_active(&r->stakes, &r->members, &r->unsealed));
+}
+
+void settle_seal(struct settle *s)
+{
+    struct settle_registry *r = &s->registry;
+    struct offer o;
+    if (s->now.committed == 0 || !offer_init(&o, s, NODE_L1_SEAL, s->now.committed - 1))
+        return;
+    if (s->hurry || settle_is_stale(s, r->checked_block))
+        read_registry(s);
+    if (!r->known)
+        return;
+    o.call.to = r->stakes.registry;
+    node_l1_put_seal(&o.data, r->members.list, r->members.count);
+    offer_if(s, &o, r->unsealed && goes_through(s, &o, "TooEarly"));
 }

@@ -1,6 +1,8 @@
 /* `tandem settle`: what its parts share.
  *
- *     settle.c         the loop, and how far L1 is
+ *     settle.c         the round, and what it waits for
+ *     settle_follow.c  how far L1 is
+ *     settle_trial.c   what a call would do there
  *     settle_calls.c   what is said to the chain's contracts, and by whom first
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
@@ -20,6 +22,8 @@
 #include "node/settle/settle.h"
 #include "node/worker/prover_outlook.h"
 #include "node/worker/prover_programs.h"
+#include "settlement/client/checkpoints.h"
+#include "settlement/client/pace.h"
 
 /* The jobs of one proof. */
 struct settle_graph {
@@ -53,26 +57,71 @@ struct settle_proving {
     char trouble[SETTLE_TEXT_BYTES]; /* and why */
     struct node_turn turn, undone;
     struct prover_outlook outlook;
-    struct l1_proof proof; /* zeroed until the job is done */
+    struct l1_proof proof;        /* zeroed until the job is done */
+    struct node_l1_program entry; /* of the verifier hub */
+    struct td_hash entry_at;      /* the block where that was read */
+};
+
+/* Whether the batches that L1 has are this chain's. */
+enum settle_whose { SETTLE_UNKNOWN, SETTLE_OURS, SETTLE_FOREIGN };
+
+/* What is remembered of L1, so that it is asked for more only when its head has moved. */
+struct settle_view {
+    struct l1_pace pace;
+    bool polled;     /* in this round */
+    bool has_head;   /* the last poll was answered; with `head` */
+    bool has_status; /* ... and struct settle's `l1` and `now` are current */
+    struct l1_head head;
+    char trouble[SETTLE_TEXT_BYTES]; /* of a request since that poll */
+    enum settle_whose committed;
+    uint64_t compared_block, final_block; /* of the last comparison; of the last look at finality */
+    struct td_hash final_read;            /* the finalized block whose status is known */
+    uint64_t sure_proven, sure_finalized; /* counts of batches there */
+    struct l1_checkpoints counts;         /* those two, for endpoints without state there */
+};
+
+/* Trials of one round: a finalize of each length, and the other calls. */
+#define SETTLE_TRIALS (NODE_L1_FINALIZE_MAX + 16u)
+struct settle_trial {
+    struct td_hash call, at; /* hash of target and data; of the block */
+    uint64_t block;
+    bool answered;
+    struct l1_estimate estimate;
+    char why[120]; /* unless it succeeded */
+};
+
+struct settle_registry {
+    bool known;    /* `stakes` */
+    bool unsealed; /* it has changes that are in no set: `members` */
+    uint64_t checked_block, thorough_block;
+    struct node_stakes stakes;
+    struct node_members members;
 };
 
 struct settle {
     struct node_settle_config config;
-    struct node_worker c; /* programs and job store; it proves nothing */
-    uint64_t round;
+    struct node_worker c;     /* programs and job store; it proves nothing */
     struct l1_sender *sender; /* NULL until L1 has answered once */
 
     struct node_l1_at l1;      /* its newest block */
     struct node_l1_status now; /* there */
     struct bft_set signers;    /* of the epoch last asked about; count 0: none was */
     struct node_turn turns[NODE_L1_CALLS];
-    bool unsealed;      /* the registry had changes that are in no set */
-    bool hurry;         /* this round it is our turn, whatever for: `tandem l1 resubmit` */
-    uint64_t forgotten; /* batches whose blocks the archive no longer has */
+    struct settle_view view;
+    struct settle_trial trials[SETTLE_TRIALS];
+    uint32_t trial_next; /* to be replaced */
+    struct settle_registry registry;
+    uint64_t pieces_batch; /* whose data is being published, */
+    size_t piece_bytes;    /* in pieces of this size; 0: none is */
+    bool hurry;            /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten;    /* batches whose blocks the archive no longer has */
     uint8_t calldata[L1_TX_BYTES_MAX];
 
     struct node_settling told;
     char waits[SETTLE_TEXT_BYTES], said[SETTLE_TEXT_BYTES];
+    enum l1_obstacle obstacle, obstacle_said; /* what kind `waits` is; what was logged */
+    uint64_t said_ms, written_ms;
+    struct td_hash written; /* of status.json, without its time */
 
     struct prover_programs *programs; /* NULL: this node proves nothing */
     struct store_jobs *jobs;          /* NULL while it is away */
@@ -87,10 +136,30 @@ void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *
 
 /* Why something does not go on; the first reason of a round counts, and is logged once. */
 void settle_wait(struct settle *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A reason that keeps transactions from L1: it goes before the others, and has a code of its own.
+ */
+void settle_obstruct(struct settle *s, enum l1_obstacle by, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* A warning with a code of node/codes.h. */
 void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why);
-/* Whether a question to L1 was answered; if not, that is such a reason. */
+/* Whether a question to L1 was answered; if not, that is such a reason until the next poll. */
 bool settle_answered(struct settle *s, enum td_error err);
+
+/* ---- settle_follow.c */
+
+/* Poll L1's head if that is due, and read more if it has moved.  True: there is a running chain,
+ * and s->l1, s->now, s->view.committed and s->told say how it stands. */
+bool settle_follow(struct settle *s);
+/* Whether what was last asked at this block is due again, of the things that change seldom. */
+bool settle_is_stale(const struct settle *s, uint64_t block);
+
+/* ---- settle_trial.c */
+
+/* What the call would do after s->l1.head; L1 is asked once per block.  While it reverts with the
+ * error `slow` (may be ""), which only time ends, more seldom.  Valid until the next trial; NULL,
+ * after settle_obstruct, without an answer. */
+const struct settle_trial *settle_try(struct settle *s, const char *name,
+                                      const struct l1_call *call, const char *slow);
 
 /* ---- settle_calls.c */
 
@@ -106,8 +175,7 @@ void settle_open_epoch(struct settle *s);
 void settle_prove_batch(struct settle *s, uint64_t number);
 void settle_finalize(struct settle *s);
 void settle_drop(struct settle *s);
-/* `thoroughly`: ask about each member even if the weight is the same, as after a change of keys. */
-void settle_seal(struct settle *s, bool thoroughly);
+void settle_seal(struct settle *s);
 
 /* ---- settle_plan.c */
 

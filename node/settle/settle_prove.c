@@ -175,9 +175,15 @@ void settle_prover_close(struct settle *s)
 static bool find_verifier(struct settle *s, struct td_addr *out)
 {
     const struct node_aggregator *a = &s->programs->aggregator;
-    struct node_l1_program is;
-    if (!settle_answered(s, node_l1_read_program(&s->l1, &s->config.genesis->contract, &is)))
-        return false;
+    struct settle_proving *p = &s->proving;
+    if (!td_hash_eq(&p->entry_at, &s->l1.head.hash)) {
+        p->entry_at = (struct td_hash){{0}};
+        if (!settle_answered(s,
+                             node_l1_read_program(&s->l1, &s->config.genesis->contract, &p->entry)))
+            return false;
+        p->entry_at = s->l1.head.hash;
+    }
+    const struct node_l1_program is = p->entry;
     *out = is.verifier;
     if (!is.disabled && memcmp(&is.whitelist, &a->circuits.whitelist, sizeof is.whitelist) == 0 &&
         memcmp(&is.exec_key, &a->program, sizeof is.exec_key) == 0)

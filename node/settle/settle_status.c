@@ -5,12 +5,15 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "node/l1/page.h"
 #include "node/prove/job.h"
 #include "node/settle/settle_internal.h"
 
 #define SHOWN 12u /* transactions */
+/* An unchanged status is written again after this time, to show that the process lives. */
+#define REWRITE_MS 5000u
 
 static json_t *counts(const struct node_settled *c)
 {
@@ -99,9 +102,18 @@ static json_t *proving(const struct settle_proving *p)
                     left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), left);
 }
 
-static json_t *transactions(struct l1_sender *sender)
+static const char *state_of(const struct l1_progress *is)
 {
     static const char *const STAGES[] = {"waiting", "refused", "sent", "in a block", "finished"};
+    if (is->cancelled)
+        return "cancelled";
+    if (is->stage == L1_STAGE_SENT && is->verdict > L1_TX_OUTBID)
+        return is->verdict == L1_TX_NO_ANSWER ? "signed" : "rejected";
+    return is->stage == L1_STAGE_MINED && !is->success ? "reverted" : STAGES[is->stage];
+}
+
+static json_t *transactions(struct l1_sender *sender)
+{
     struct store_intent open[SHOWN];
     json_t *list = json_array();
     size_t count = 0;
@@ -113,9 +125,8 @@ static json_t *transactions(struct l1_sender *sender)
         if (l1_sender_get(sender, open[i].key, &is) != TD_OK)
             continue;
         td_hash_print(hash, &is.tx);
-        bool reverted = is.stage == L1_STAGE_MINED && !is.success;
         json_array_append_new(list, json_pack("{s:s,s:s,s:s?}", "name", open[i].key, "state",
-                                              reverted ? "reverted" : STAGES[is.stage], "hash",
+                                              state_of(&is), "hash",
                                               is.stage >= L1_STAGE_SENT ? hash : NULL));
     }
     return list;
@@ -138,10 +149,38 @@ static void look_here(struct settle *s)
     t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
 }
 
+#define FORMAT (JSON_COMPACT | JSON_REAL_PRECISION(3))
+
+static bool is_news(struct settle *s, const json_t *root)
+{
+    const struct td_hash before = s->written;
+    char *text = json_dumps(root, FORMAT);
+    if (text == NULL)
+        return true;
+    td_keccak256(&s->written, text, strlen(text));
+    free(text);
+    return !td_hash_eq(&before, &s->written) || settle_now_ms() - s->written_ms >= REWRITE_MS;
+}
+
+static void write_file(struct settle *s, json_t *root)
+{
+    char path[NODE_PATH_BYTES];
+    json_object_set_new(root, "timeMs", json_integer((json_int_t)prover_now_ms()));
+    settle_path(path, s, NODE_SETTLING_FILE);
+    char *text = json_dumps(root, FORMAT);
+    struct td_bytes whole = td_bytes_of_text(text != NULL ? text : "");
+    s->written_ms = settle_now_ms();
+    if (text == NULL || td_file_replace(path, 0666, &whole, 1) != 0) {
+        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
+        s->written = (struct td_hash){{0}};
+    }
+    free(text);
+}
+
 void settle_write_status(struct settle *s)
 {
     const struct node_settling *t = &s->told;
-    char path[NODE_PATH_BYTES], state[TD_HASH_TEXT_BYTES];
+    char state[TD_HASH_TEXT_BYTES];
     look_here(s);
     td_hash_print(state, &t->final_state);
     json_t *root = counts(&t->batches), *blocks = counts(&t->last_block);
@@ -150,16 +189,11 @@ void settle_write_status(struct settle *s)
     json_object_set_new(blocks, "sure", json_integer((json_int_t)t->sure_block));
     json_object_set_new(root, "lastBlock", blocks);
     json_object_set_new(root, "finalState", json_string(state));
-    json_object_set_new(root, "timeMs", json_integer((json_int_t)prover_now_ms()));
     json_object_set_new(root, "proving", proving(&s->proving));
     json_object_set_new(root, "transactions", transactions(s->sender));
     json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
     json_object_set_new(root, "waits", text_of(s->waits));
-    settle_path(path, s, NODE_SETTLING_FILE);
-    char *text = json_dumps(root, JSON_COMPACT | JSON_REAL_PRECISION(3));
-    struct td_bytes whole = td_bytes_of_text(text != NULL ? text : "");
-    if (text == NULL || td_file_replace(path, 0666, &whole, 1) != 0)
-        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
-    free(text);
+    if (is_news(s, root))
+        write_file(s, root);
     json_decref(root);
 }

@@ -8,6 +8,14 @@
  * many times the usual one: then it is not the fee that keeps it out. */
 #define TIP_FACTOR_MAX 8u
 #define NO_INDEX UINT32_MAX
+/* Of an empty transfer, which is signed without an estimate; a rejection corrects it. */
+#define TRANSFER_GAS 21000u
+/* The default fee cap of geth, reth and Erigon: the first guess where an endpoint names none. */
+#define ETHER UINT64_C(1000000000000000000)
+/* Times resubmit_ms for which an unrecognized rejection lasts before the call is cancelled. */
+#define CANCEL_AFTER 10u
+/* Looks at final blocks without a receipt before a nonce counts as a stranger's. */
+#define MISSES_MIN 4u
 
 /* ---- fees */
 
@@ -24,6 +32,40 @@ static uint64_t least_of(uint64_t a, uint64_t b)
 static uint64_t most_of(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
+}
+
+static uint64_t times(uint64_t a, uint64_t b)
+{
+    return b != 0 && a > UINT64_MAX / b ? UINT64_MAX : a * b;
+}
+
+uint64_t l1_gas_limit(uint64_t estimate)
+{
+    return plus(estimate, estimate / 12);
+}
+
+/* Without the margin where that is known to be too much. */
+static uint64_t limit_for(const struct l1_outbox *o, uint64_t estimate)
+{
+    const uint64_t gas = l1_gas_limit(estimate);
+    return o->limits.gas != 0 && gas >= o->limits.gas ? estimate : gas;
+}
+
+/* The highest fee per gas that the endpoints' cap leaves to this gas limit. */
+static uint64_t capped_fee(const struct l1_outbox *o, uint64_t gas)
+{
+    return o->limits.fee_wei == 0 ? UINT64_MAX : most_of(o->limits.fee_wei / gas, 1);
+}
+
+enum l1_verdict l1_outbox_admits(const struct l1_outbox *o, uint64_t estimate, uint64_t bytes)
+{
+    if (o->limits.bytes != 0 && bytes >= o->limits.bytes)
+        return L1_TX_OVERSIZED;
+    if (o->limits.gas != 0 && estimate >= o->limits.gas)
+        return L1_TX_GAS_HIGH;
+    return capped_fee(o, limit_for(o, estimate)) < plus(o->look.base_fee, o->look.tip)
+               ? L1_TX_FEE_CAP
+               : L1_TX_ACCEPTED;
 }
 
 /* The least that a pool takes in place of `fee`: a tenth more, with blobs twice as much. */
@@ -43,14 +85,19 @@ static struct l1_fees market_fees(const struct l1_outbox *o, bool blobs)
 
 /* Half of what is allowed stays for replacements: with the first variant at the limit, a pool would
  * take no second one, however cheap gas became and however small the missing tip. */
-static struct l1_fees first_fees(const struct l1_outbox *o, bool blobs)
+static struct l1_fees first_fees(const struct l1_outbox *o, bool blobs, uint64_t gas)
 {
     struct l1_fees f = market_fees(o, blobs);
     uint64_t most = most_of(o->config.max_fee / 2, 1);
-    f.cap = least_of(f.cap, most);
+    f.cap = least_of(least_of(f.cap, most), capped_fee(o, gas));
     f.tip = least_of(f.tip, f.cap);
     f.blob = least_of(f.blob, most);
     return f;
+}
+
+uint64_t l1_outbox_next_nonce(const struct l1_outbox *o)
+{
+    return most_of(o->look.nonce, o->slot_count == 0 ? 0 : o->slots[o->slot_count - 1].nonce + 1);
 }
 
 /* Whether the next block would take it. */
@@ -71,20 +118,31 @@ bool l1_outbox_too_dear(const struct l1_outbox *o)
 static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
 {
     struct l1_fees now = s->fees, want = market_fees(o, s->blobs);
-    uint64_t most = o->config.max_fee, cap = replacement(now.cap, s->blobs),
+    if (s->verdict == L1_TX_UNDERPRICED && pays(o, s)) /* the pool wants a higher tip than blocks */
+        want.tip = plus(now.tip, now.tip);
+    uint64_t most = least_of(o->config.max_fee, capped_fee(o, s->gas)),
+             cap = replacement(now.cap, s->blobs),
              tip = most_of(replacement(now.tip, s->blobs), want.tip),
              blob = s->blobs ? replacement(now.blob, true) : 0;
-    if (s->variants == L1_VARIANTS_MAX || cap > most || blob > most)
+    if (s->variants >= L1_RAISES_MAX || cap > most || blob > most)
         return false;
-    cap = least_of(most_of(most_of(cap, want.cap), plus(now.cap, now.cap / 4)), most);
+    cap = most_of(most_of(cap, want.cap), plus(o->look.base_fee, tip));
+    cap = least_of(most_of(cap, plus(now.cap, now.cap / 4)), most);
     blob = least_of(most_of(blob, want.blob), most);
     if (replacement(cap, s->blobs) > most || (s->blobs && replacement(blob, true) > most)) {
         cap = most;
         blob = s->blobs ? most : 0;
-        tip = most_of(tip, want.tip * TIP_FACTOR_MAX);
+        tip = most_of(tip, times(most_of(o->look.tip, 1), TIP_FACTOR_MAX));
     }
     s->fees = (struct l1_fees){.cap = cap, .tip = least_of(tip, cap), .blob = blob};
     return true;
+}
+
+bool l1_outbox_priced_out(const struct l1_outbox *o, const struct l1_slot *s, bool *by_cap)
+{
+    struct l1_slot trial = *s;
+    *by_cap = capped_fee(o, s->gas) < o->config.max_fee;
+    return s->fees.cap < o->look.base_fee && !raise_fees(o, &trial);
 }
 
 /* ---- tables */
@@ -119,7 +177,7 @@ static struct l1_slot *add_slot(struct l1_outbox *o, uint64_t nonce)
     for (; i > 0 && o->slots[i - 1].nonce > nonce; i--)
         o->slots[i] = o->slots[i - 1];
     o->slot_count++;
-    o->slots[i] = (struct l1_slot){.nonce = nonce};
+    o->slots[i] = (struct l1_slot){.nonce = nonce, .verdict = L1_TX_NO_ANSWER};
     return &o->slots[i];
 }
 
@@ -136,6 +194,17 @@ const struct l1_slot *l1_outbox_slot(const struct l1_outbox *o, uint64_t intent)
         if (o->slots[i].intent == intent && intent != 0)
             return &o->slots[i];
     return NULL;
+}
+
+bool l1_outbox_is_sending(const struct l1_outbox *o, uint64_t nonce)
+{
+    for (uint32_t i = 0; i < o->intent_count; i++)
+        if (!o->intents[i].has_nonce)
+            return true;
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (o->slots[i].nonce >= nonce || o->slots[i].state != L1_SLOT_MINED)
+            return true;
+    return false;
 }
 
 bool l1_outbox_has_room(const struct l1_outbox *o)
@@ -160,6 +229,8 @@ static void keep(struct l1_slot *s, struct l1_outbox_actions *out)
     a->nonce = s->nonce;
     a->variant = s->variants++;
     a->fees = s->fees;
+    a->gas = s->gas;
+    a->cancels = s->cancels;
     s->again = s->taken = false;
 }
 
@@ -183,7 +254,8 @@ static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
         return;
     bool next = s->nonce == o->look.nonce, paid = pays(o, s),
          usual = s->fees.tip / TIP_FACTOR_MAX < most_of(o->look.tip, 1);
-    if (s->taken && (!paid || (next && s->again && usual)) && raise_fees(o, s)) {
+    bool cheap = !paid || s->verdict == L1_TX_UNDERPRICED;
+    if (s->taken && (cheap || (next && s->again && usual)) && raise_fees(o, s)) {
         keep(s, out);
         o->counts.raised++;
     }
@@ -192,12 +264,13 @@ static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
 
 /* A new slot, on disk and sent. */
 static void open_slot(struct l1_outbox *o, uint64_t nonce, const struct l1_outbox_intent *what,
-                      struct l1_outbox_actions *out)
+                      uint64_t gas, struct l1_outbox_actions *out)
 {
     struct l1_slot *s = add_slot(o, nonce);
     s->intent = what == NULL ? 0 : what->id;
     s->blobs = what != NULL && what->blobs;
-    s->fees = first_fees(o, s->blobs);
+    s->gas = gas;
+    s->fees = first_fees(o, s->blobs, gas);
     keep(s, out);
     send_newest(o, s, out);
 }
@@ -216,16 +289,18 @@ static void look_at_slots(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox
 {
     for (uint32_t i = 0; i < o->slot_count; i++) {
         struct l1_slot *s = &o->slots[i];
+        s->revised = false;
         if (s->nonce < o->look.nonce_final) {
             find(s, true, out);
         } else if (s->nonce < o->look.nonce) {
-            if (s->state == L1_SLOT_OPEN)
+            if (s->state != L1_SLOT_MINED) /* the receipt may only have been late */
                 find(s, false, out);
         } else {
             if (s->state != L1_SLOT_OPEN) {
                 o->counts.reopened++;
                 s->state = L1_SLOT_OPEN;
                 s->taken = false;
+                s->misses = 0;
             }
             tend(o, s, now_ms, out);
         }
@@ -245,7 +320,7 @@ static void look_for_hole(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox
         o->hole = hole;
         o->hole_ms = now_ms;
     } else if (now_ms - o->hole_ms >= o->config.resubmit_ms && o->slot_count < L1_SLOTS_MAX) {
-        open_slot(o, hole, NULL, out);
+        open_slot(o, hole, NULL, TRANSFER_GAS, out);
         o->has_hole = false;
         o->counts.filled++;
     }
@@ -295,6 +370,8 @@ static void on_look(struct l1_outbox *o, const struct l1_outbox_event *e,
                     struct l1_outbox_actions *out)
 {
     take_look(o, &e->u.look, e->now_ms);
+    if (e->now_ms - o->limits.learned_ms >= L1_LIMITS_MS)
+        o->limits = (struct l1_limits){.fee_wei = 0};
     look_at_slots(o, e->now_ms, out);
     look_for_hole(o, e->now_ms, out);
     if (l1_outbox_too_dear(o))
@@ -334,7 +411,7 @@ static void finish(struct l1_outbox *o, uint64_t id, enum l1_outcome outcome,
                    const struct l1_slot *s, struct l1_outbox_actions *out)
 {
     bool marked[L1_INTENTS_MAX];
-    if (outcome == L1_REVERTED) {
+    if (outcome == L1_REVERTED || outcome == L1_CANCELLED) {
         mark_waiting(o, id, marked);
         for (uint32_t i = o->intent_count; i-- > 0;)
             if (marked[i])
@@ -355,25 +432,153 @@ static void free_slot(struct l1_outbox *o, const struct l1_slot *s, struct l1_ou
     remove_slot(o, s);
 }
 
+/* No variant has a receipt.  An endpoint that lags or is still indexing says the same, and to give
+ * up the nonce is to send the call again: it takes several looks, over some time. */
+static void on_missing(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
+                       struct l1_outbox_actions *out)
+{
+    if (s->state == L1_SLOT_OPEN)
+        s->state = L1_SLOT_TAKEN;
+    if (s->nonce >= o->look.nonce_final)
+        return;
+    if (s->misses == 0)
+        s->missed_ms = now_ms;
+    s->misses += s->misses < MISSES_MIN;
+    if (s->misses == MISSES_MIN && now_ms - s->missed_ms >= o->config.resubmit_ms)
+        free_slot(o, s, out);
+}
+
 static void on_found(struct l1_outbox *o, const struct l1_outbox_event *e,
                      struct l1_outbox_actions *out)
 {
     struct l1_slot *s = find_slot(o, e->u.found.nonce);
     if (s == NULL || s->nonce >= o->look.nonce)
         return;
-    bool known = s->state == L1_SLOT_TAKEN;
-    s->state = e->u.found.ours ? L1_SLOT_MINED : L1_SLOT_TAKEN;
-    s->success = e->u.found.ours && e->u.found.success;
-    s->variant = e->u.found.variant;
-    /* That it is not ours is said by what nodes do not have: two looks must say so. */
-    if (s->nonce >= o->look.nonce_final || (s->state == L1_SLOT_TAKEN && !known))
+    if (!e->u.found.ours) {
+        on_missing(o, s, e->now_ms, out);
         return;
-    if (s->state == L1_SLOT_TAKEN || s->intent == 0) {
+    }
+    s->state = L1_SLOT_MINED;
+    s->misses = 0;
+    s->mined_block = e->u.found.block;
+    s->cancelled = e->u.found.cancels;
+    s->success = e->u.found.success && !s->cancelled;
+    s->variant = e->u.found.variant;
+    if (s->nonce >= o->look.nonce_final)
+        return;
+    if (s->intent == 0) {
         free_slot(o, s, out);
         return;
     }
-    finish(o, s->intent, s->success ? L1_DONE : L1_REVERTED, s, out);
+    finish(o, s->intent, s->success ? L1_DONE : s->cancelled ? L1_CANCELLED : L1_REVERTED, s, out);
     remove_slot(o, s);
+}
+
+/* ---- rejections */
+
+static void lower_to(uint64_t *limit, uint64_t to)
+{
+    *limit = *limit == 0 ? to : least_of(*limit, to);
+}
+
+static void learn(struct l1_outbox *o, const struct l1_slot *s, const struct l1_outbox_event *e)
+{
+    const uint64_t offered = times(s->gas, s->fees.cap), stated = e->u.sent.cap_wei,
+                   guess = offered > ETHER ? ETHER : most_of(offered - offered / 4, 1);
+    if (s->verdict == L1_TX_FEE_CAP)
+        lower_to(&o->limits.fee_wei, stated != 0 && stated < offered ? stated : guess);
+    else if (s->verdict == L1_TX_GAS_HIGH)
+        lower_to(&o->limits.gas, s->gas);
+    else if (s->verdict == L1_TX_OVERSIZED && e->u.sent.bytes > 0)
+        lower_to(&o->limits.bytes, e->u.sent.bytes);
+    else
+        return;
+    o->limits.learned_ms = e->now_ms;
+}
+
+static void sign_again(struct l1_outbox *o, struct l1_slot *s, uint64_t gas, struct l1_fees fees,
+                       struct l1_outbox_actions *out)
+{
+    fees.cap = least_of(fees.cap, capped_fee(o, gas));
+    fees.tip = least_of(fees.tip, fees.cap);
+    s->gas = gas;
+    s->fees = fees;
+    o->counts.revised++;
+    keep(s, out);
+    send_newest(o, s, out);
+}
+
+/* False where the slot has to keep its call. */
+static bool cancel(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_actions *out)
+{
+    if (!o->config.may_cancel || s->cancels || s->intent == 0 || s->blobs)
+        return false;
+    s->cancels = true;
+    sign_again(o, s, TRANSFER_GAS, first_fees(o, false, TRANSFER_GAS), out);
+    return true;
+}
+
+static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
+                    struct l1_outbox_actions *out)
+{
+    const enum l1_verdict v = e->u.sent.verdict;
+    struct l1_slot *s = find_slot(o, e->u.sent.nonce);
+    if (s == NULL)
+        return;
+    if (v != s->verdict)
+        s->rejected_ms = e->now_ms;
+    s->verdict = v;
+    o->counts.rejected += v > L1_TX_NONCE_USED && v != L1_TX_NO_ANSWER;
+    /* One that needs a higher fee gets it at the pace of one that waits in a pool. */
+    if (v == L1_TX_ACCEPTED || v == L1_TX_OUTBID || v == L1_TX_UNDERPRICED) {
+        s->taken = true;
+        s->sent_ms = e->now_ms;
+        s->block = o->look.block;
+    }
+    learn(o, s, e);
+    if (v < L1_TX_FUNDS || v == L1_TX_NO_ANSWER || s->revised || s->variants == L1_VARIANTS_MAX)
+        return;
+    s->revised = true;
+    const bool stuck = v == L1_TX_OTHER && s->nonce == o->look.nonce &&
+                       e->now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_AFTER);
+    if ((v == L1_TX_OVERSIZED || stuck) && cancel(o, s, out))
+        return;
+    struct l1_outbox_action *a = put(out, L1_DO_ESTIMATE);
+    a->intent = s->intent;
+    a->nonce = s->nonce;
+    a->cancels = s->cancels;
+}
+
+/* The gas limit of the variant that answers the slot's rejection. */
+static uint64_t revised_gas(const struct l1_outbox *o, const struct l1_slot *s, uint64_t estimate)
+{
+    const uint64_t gas = estimate == 0 ? s->gas : limit_for(o, estimate);
+    if (s->verdict == L1_TX_GAS_LOW) /* a pool may apply the rules of the next fork */
+        return gas > s->gas || estimate == 0 ? gas : plus(s->gas, s->gas / 4);
+    if (s->verdict == L1_TX_GAS_HIGH)
+        return least_of(gas, s->gas);
+    /* Estimates vary a little, and that is no reason for a variant. */
+    return estimate > s->gas || gas < s->gas - s->gas / 8 ? gas : s->gas;
+}
+
+static void on_estimated(struct l1_outbox *o, const struct l1_outbox_event *e,
+                         struct l1_outbox_actions *out)
+{
+    const uint64_t estimate = e->u.estimated.gas;
+    struct l1_slot *s = find_slot(o, e->u.estimated.nonce);
+    if (s == NULL || s->taken || s->variants == L1_VARIANTS_MAX)
+        return;
+    /* The call of a later nonce may fail only because the earlier ones are in no block yet. */
+    const bool futile = (e->u.estimated.fails && s->nonce == o->look.nonce) ||
+                        (s->verdict == L1_TX_GAS_HIGH && estimate >= s->gas);
+    if (futile && cancel(o, s, out))
+        return;
+    const uint64_t gas = revised_gas(o, s, estimate);
+    const struct l1_fees market = first_fees(o, s->blobs, gas);
+    if (s->verdict == L1_TX_FUNDS && market.cap < s->fees.cap - s->fees.cap / 4)
+        sign_again(o, s, gas, market, out);
+    else if (gas != s->gas || s->fees.cap > capped_fee(o, gas))
+        sign_again(o, s, gas, s->fees, out);
 }
 
 /* ---- other events */
@@ -398,29 +603,30 @@ static void on_need(struct l1_outbox *o, const struct l1_outbox_event *e,
     if (e->u.need.answer == L1_NEED_NO) {
         finish(o, what->id, L1_NOT_NEEDED, NULL, out);
     } else if (e->u.need.answer == L1_NEED_YES && l1_outbox_has_nonce(o, what->blobs)) {
-        uint64_t top = o->slot_count == 0 ? 0 : o->slots[o->slot_count - 1].nonce + 1;
+        TD_ASSERT(e->u.need.gas > 0);
         o->intents[i].has_nonce = true;
-        open_slot(o, most_of(o->look.nonce, top), what, out);
+        open_slot(o, l1_outbox_next_nonce(o), what, limit_for(o, e->u.need.gas), out);
     }
 }
 
-static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e)
-{
-    struct l1_slot *s = find_slot(o, e->u.sent.nonce);
-    if (s == NULL || !e->u.sent.taken)
-        return;
-    s->taken = true;
-    s->sent_ms = e->now_ms;
-    s->block = o->look.block;
-}
-
+/* Higher fees help only what is in a pool or underpriced; any other rejection they make worse.
+ * Limits are forgotten, since the operator may just have lifted them; but the fee cap stays while
+ * it leaves room for the present price, so that a raise does not run into it. */
 static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
 {
+    bool binds = true;
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (o->slots[i].nonce >= o->look.nonce)
+            binds = binds && capped_fee(o, o->slots[i].gas) < plus(o->look.base_fee, o->look.tip);
+    o->limits.gas = o->limits.bytes = 0;
+    if (binds)
+        o->limits.fee_wei = 0;
     for (uint32_t i = 0; i < o->slot_count && o->looked; i++) {
         struct l1_slot *s = &o->slots[i];
         if (s->nonce < o->look.nonce)
             continue;
-        if (raise_fees(o, s)) {
+        s->revised = false;
+        if (s->taken && raise_fees(o, s)) {
             keep(s, out);
             o->counts.raised++;
         }
@@ -438,16 +644,18 @@ void l1_outbox_init(struct l1_outbox *o, const struct l1_outbox_config *config)
 }
 
 bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uint32_t variants,
-                       const struct l1_fees *fees)
+                       const struct l1_fees *fees, uint64_t gas, bool cancels)
 {
     uint32_t i = find_intent(o, intent);
-    if (o->slot_count == L1_SLOTS_MAX || find_slot(o, nonce) != NULL || variants == 0 ||
+    if (o->slot_count == L1_SLOTS_MAX || find_slot(o, nonce) != NULL || variants == 0 || gas == 0 ||
         variants > L1_VARIANTS_MAX || (intent != 0 && (i == NO_INDEX || o->intents[i].has_nonce)))
         return false;
     struct l1_slot *s = add_slot(o, nonce);
     s->intent = intent;
     s->variants = variants;
     s->fees = *fees;
+    s->gas = gas;
+    s->cancels = cancels;
     if (intent != 0) {
         o->intents[i].has_nonce = true;
         s->blobs = o->intents[i].what.blobs;
@@ -473,7 +681,10 @@ void l1_outbox_step(struct l1_outbox *o, const struct l1_outbox_event *e,
         on_found(o, e, out);
         return;
     case L1_EV_SENT:
-        on_sent(o, e);
+        on_sent(o, e, out);
+        return;
+    case L1_EV_ESTIMATED:
+        on_estimated(o, e, out);
         return;
     case L1_EV_RESUBMIT:
         on_resubmit(o, out);

@@ -14,16 +14,20 @@
  *        ╰──────── FREE ◀── final ── taken by a stranger ◀── in a block ── ours, final ─▶ FINISH
  *
  * Invariants
- *  1. An intent has at most one nonce, and a nonce one content: variants differ in their fees only.
- *     As L1 takes a nonce once, an intent is carried out at most once.
+ *  1. An intent has at most one nonce, and a nonce one call: variants differ in fees and gas limit
+ *     only, or cancel the call.  As L1 takes a nonce once, an intent is carried out at most once.
  *  2. It gets another nonce only after FREE: a block that cannot be undone gave the first one to a
  *     transaction made elsewhere with the same key.
  *  3. KEEP comes before the first SEND of what it keeps.  The shell stops at an action that fails
  *     and starts anew from its disk, which holds all that matters.
- *  4. No fee is above max_fee, a first one not above half of it.  Successive variants satisfy the
- * pools' rules for replacement.
+ *  4. No fee is above max_fee, a first one not above half of it.  A variant that follows one which
+ *     an endpoint accepted satisfies the pools' rules for replacement.
  *  5. Nonces are used without gaps.  Where a reorg leaves one (a stranger's transaction vanished),
  * an empty transfer to the account itself fills it.
+ *  6. A variant that every endpoint rejects for its fee or gas limit is estimated and signed again,
+ *     at most once per look.  If no variant can pass, and the owner allows it, an empty transfer
+ *     replaces the call so that later nonces go on.  Rejected variants stay on disk, since an
+ *     endpoint that did not answer may have one.
  *
  * Final means what the looks call so.  Where they call the newest block final, a reorg can undo
  * what was finished; the outbox then goes on from there, and does not repeat it.
@@ -42,8 +46,28 @@
 #define L1_SLOTS_MAX 128u
 /* Of them in no block yet: what pools keep of one sender when they are full. */
 #define L1_OPEN_MAX 16u
-/* Fees of one nonce.  Each is at least a tenth above the last, most a quarter. */
-#define L1_VARIANTS_MAX 32u
+/* Variants of one nonce.  Raises, most of them by a quarter, end at L1_RAISES_MAX, which is a
+ * factor of 6,000; the rest is left for answers to rejections. */
+#define L1_VARIANTS_MAX 64u
+#define L1_RAISES_MAX 40u
+/* How long a limit that was learned from a rejection is believed: an operator may lift it. */
+#define L1_LIMITS_MS 3600000u
+
+/* What endpoints say to a transaction, from the best answer to the worst. */
+enum l1_verdict {
+    L1_TX_ACCEPTED,    /* now or before */
+    L1_TX_NONCE_USED,  /* by a transaction in a block */
+    L1_TX_OUTBID,      /* the pool keeps another transaction with this nonce */
+    L1_TX_UNDERPRICED, /* below the base fee or the pool's minimum */
+    L1_TX_POOL_FULL,   /* also: too many of this account, or a lower nonce is missing */
+    L1_TX_FUNDS,       /* the balance does not cover gas limit times fee, plus value */
+    L1_TX_FEE_CAP,     /* gas limit times fee exceeds the endpoint's cap */
+    L1_TX_GAS_LOW,     /* below the intrinsic gas or the calldata floor */
+    L1_TX_GAS_HIGH,    /* above the limit of a transaction or block */
+    L1_TX_OVERSIZED,   /* too many bytes */
+    L1_TX_OTHER,       /* an error that is not recognized */
+    L1_TX_NO_ANSWER,
+};
 
 /* Wei per gas. */
 struct l1_fees {
@@ -56,17 +80,19 @@ struct l1_outbox_config {
     uint64_t max_fee; /* wei per gas, >= 1; of blob gas too */
     uint64_t
         resubmit_ms; /* what a node has for so long and no block took is sent again, or raised */
+    bool may_cancel; /* invariant 6; not where addresses depend on nonces */
 };
 
 /* ---- events */
 
 enum l1_outbox_event_kind {
-    L1_EV_ADD,      /* an intent that is on disk */
-    L1_EV_LOOK,     /* L1 as it is now */
-    L1_EV_NEED,     /* answer to ASK */
-    L1_EV_FOUND,    /* answer to FIND; nothing when it could not be found out */
-    L1_EV_SENT,     /* answer to SEND */
-    L1_EV_RESUBMIT, /* a person has lost patience: raise and send what is in no block, now */
+    L1_EV_ADD,       /* an intent that is on disk */
+    L1_EV_LOOK,      /* L1 as it is now */
+    L1_EV_NEED,      /* answer to ASK */
+    L1_EV_FOUND,     /* answer to FIND; nothing when it could not be found out */
+    L1_EV_SENT,      /* answer to SEND */
+    L1_EV_ESTIMATED, /* answer to ESTIMATE */
+    L1_EV_RESUBMIT,  /* a person has lost patience: raise and send what is in no block, now */
 };
 
 enum l1_need {
@@ -100,27 +126,37 @@ struct l1_outbox_event {
         struct {
             uint64_t intent;
             enum l1_need answer;
+            uint64_t gas; /* YES: the estimate, > 0 */
         } need;
         struct {
             uint64_t nonce;
             bool ours;        /* one of this nonce's variants; else a stranger's transaction */
             uint32_t variant; /* ours */
             bool success;     /* ours: not reverted */
+            bool cancels;     /* ours: a variant without the call */
+            uint64_t block;   /* ours: its number */
         } found;
         struct {
             uint64_t nonce;
-            bool taken; /* a node has it, now or before; false: no node could be reached or wants it
-                         */
+            enum l1_verdict verdict;
+            uint64_t bytes;   /* of the call's data */
+            uint64_t cap_wei; /* FEE_CAP: as the endpoint states it; 0: it does not */
         } sent;
+        struct {
+            uint64_t nonce;
+            uint64_t gas; /* 0: unknown, or it fails */
+            bool fails;   /* it reverts, or needs more gas than L1 allows */
+        } estimated;
     } u;
 };
 
 /* ---- actions */
 
 enum l1_outbox_action_kind {
-    L1_DO_ASK,    /* whoever added it: is `intent` still needed?  Answer with NEED */
-    L1_DO_KEEP,   /* sign variant `variant` of `nonce` with `fees` and put it on disk */
-    L1_DO_SEND,   /* variant `variant` of `nonce`, to every node; answer with SENT */
+    L1_DO_ASK,      /* whoever added it: is `intent` still needed?  Answer with NEED */
+    L1_DO_KEEP,     /* sign variant `variant` of `nonce` with `fees` and `gas`, put it on disk */
+    L1_DO_ESTIMATE, /* the gas of what `nonce` carries; answer with ESTIMATED */
+    L1_DO_SEND,     /* variant `variant` of `nonce`, to every node; answer with SENT */
     L1_DO_FIND,   /* which transaction used `nonce`?  `final`: and is its block final?  Answer with
                      FOUND, or not at all */
     L1_DO_FINISH, /* put `outcome` of `intent` on disk and drop what is kept of `nonce` */
@@ -134,6 +170,8 @@ enum l1_outcome {
     L1_REVERTED,   /* ... where it had no effect */
     L1_NOT_NEEDED, /* nothing was sent */
     L1_BLOCKED,    /* nothing was sent: what it came after was reverted */
+    L1_CANCELLED,  /* no endpoint accepted it; an empty transfer used its nonce */
+    L1_OUTCOMES,
 };
 
 struct l1_outbox_action {
@@ -144,6 +182,8 @@ struct l1_outbox_action {
     bool final;
     uint32_t variant;
     struct l1_fees fees; /* KEEP */
+    uint64_t gas;        /* KEEP: the limit */
+    bool cancels;        /* KEEP, ESTIMATE: an empty transfer in place of the intent's call */
     enum l1_outcome outcome;
 };
 
@@ -174,10 +214,27 @@ struct l1_slot {
     uint32_t variants;
     struct l1_fees fees;     /* of the newest */
     uint64_t sent_ms, block; /* when that was, and the newest block then */
+    uint64_t gas;            /* limit of the newest */
+    enum l1_verdict verdict; /* on the newest */
+    uint64_t rejected_ms;    /* since when every answer was L1_TX_OTHER */
+    bool revised;            /* since the last look */
+    bool cancels;            /* the newest variant is an empty transfer */
+    bool cancelled;          /* MINED: such a variant is */
+    uint64_t mined_block;    /* MINED */
+    uint32_t misses;         /* final looks in a row that found no variant in a block */
+    uint64_t missed_ms;      /* the first of them */
 };
 
 struct l1_outbox_counts {
     uint64_t sent, raised, reopened /* by reorgs */, stolen, filled;
+    uint64_t rejected, revised;
+};
+
+/* Learned from rejections.  0: none is known. */
+struct l1_limits {
+    uint64_t fee_wei;    /* the most that gas limit times fee may be */
+    uint64_t gas, bytes; /* the least that was too much */
+    uint64_t learned_ms;
 };
 
 struct l1_outbox {
@@ -194,6 +251,7 @@ struct l1_outbox {
     bool has_hole;
     uint64_t lower_ms; /* since when looks have shown less to be final than before */
     bool lower;
+    struct l1_limits limits;
     struct l1_outbox_counts counts;
 };
 
@@ -202,7 +260,7 @@ void l1_outbox_init(struct l1_outbox *o, const struct l1_outbox_config *config);
 /* After init and the ADD of every open intent: a nonce that is on disk, with its newest variant.
  * intent 0: a filler.  False when it contradicts what is there: a damaged disk. */
 bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uint32_t variants,
-                       const struct l1_fees *fees);
+                       const struct l1_fees *fees, uint64_t gas, bool cancels);
 
 /* Overwrites *out.  An event that fits nothing (a late answer, an unknown nonce) changes nothing.
  * ADD is a bug when the outbox is full: see l1_outbox_has_room. */
@@ -219,3 +277,21 @@ const struct l1_slot *l1_outbox_slot(const struct l1_outbox *o, uint64_t intent)
 
 /* Whether a new transaction would cost more than half of max_fee: then none is begun. */
 bool l1_outbox_too_dear(const struct l1_outbox *o);
+
+/* Whether the known limits admit a call with this estimate and so many bytes of data at the present
+ * price: L1_TX_ACCEPTED, or FEE_CAP, GAS_HIGH or OVERSIZED. */
+enum l1_verdict l1_outbox_admits(const struct l1_outbox *o, uint64_t estimate, uint64_t bytes);
+
+/* Whether the slot pays less than the next block takes and cannot be raised.  *by_cap: the
+ * endpoints' fee cap is the reason, not max_fee. */
+bool l1_outbox_priced_out(const struct l1_outbox *o, const struct l1_slot *s, bool *by_cap);
+
+/* The gas limit for an estimate: a twelfth more, for state that changes before the block. */
+uint64_t l1_gas_limit(uint64_t estimate);
+
+/* Whether an intent waits, or a transaction is not known to be in a block, when the account's next
+ * nonce is this. */
+bool l1_outbox_is_sending(const struct l1_outbox *o, uint64_t nonce);
+
+/* The nonce that the next intent would get. */
+uint64_t l1_outbox_next_nonce(const struct l1_outbox *o);

@@ -87,8 +87,7 @@ struct l1_call l1_proof_call(struct l1_proof *p, uint32_t piece)
         td_put_bytes(&w, p->context, p->context_len);
     }
     TD_ASSERT(w.err == TD_OK);
-    return (struct l1_call){
-        .to = p->verifier, .gas_limit = L1_GAS_MAX, .data = td_bytes_of(w.ptr, w.len)};
+    return (struct l1_call){.to = p->verifier, .data = td_bytes_of(w.ptr, w.len)};
 }
 
 /* ---- what the contract has */
@@ -116,6 +115,9 @@ static enum td_error read_done(const struct l1_proof *p, struct l1_rpc *rpc,
 {
     uint8_t word[WORD];
     struct td_hash id;
+    *done = p->done;
+    if (td_hash_eq(&p->read_at, &at->hash))
+        return TD_OK;
     enum td_error err = look_up(p, rpc, at, "proven(bytes32)", &p->statement, word);
     *done = err == TD_OK && word[WORD - 1] != 0 ? UINT64_MAX : 0;
     if (err != TD_OK || *done != 0 || p->context == NULL)
@@ -174,6 +176,7 @@ static enum td_error read_context(struct l1_proof *p, struct l1_rpc *rpc, struct
     } else {
         memcpy(p->context, log.data.ptr, log.data.len);
         p->context_len = log.data.len;
+        p->read_at = (struct td_hash){{0}};
     }
     l1_logs_free(&logs);
     return err;
@@ -187,6 +190,8 @@ enum td_error l1_proof_step(struct l1_proof *p, struct l1_rpc *rpc, struct l1_se
     enum td_error err = p->context == NULL ? read_context(p, rpc, sender) : TD_OK;
     if (err == TD_OK)
         err = read_done(p, rpc, at, &done);
+    p->read_at = err == TD_OK ? at->hash : (struct td_hash){{0}};
+    p->done = done;
     *proven = done == UINT64_MAX;
     for (uint32_t piece = 0; piece < p->parts + 2 && err == TD_OK; piece++) {
         if (need_of(p, done, piece) != L1_NEED_YES)

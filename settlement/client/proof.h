@@ -30,6 +30,8 @@ struct l1_proof {
     char id[17];
     uint8_t *bytes, *context, *calldata; /* owned; context: NULL until the header is in a block */
     size_t context_len;
+    struct td_hash read_at; /* the block of which `done` is known; zero: none */
+    uint64_t done;          /* a bit for each piece that the contract has */
 };
 
 /* Copies a proof of set F that the caller has verified; header_bytes and ends[parts] as

@@ -358,70 +358,6 @@ enum td_error l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
     return err;
 }
 
-/* ---- sending */
-
-/* Nodes say it in their own words: geth's, anvil's, reth's, Nethermind's, Erigon's and Besu's. */
-static enum l1_sent meaning(const char *text)
-{
-    static const struct {
-        const char *part;
-        enum l1_sent means;
-    } WORDS[] = {{"already known", L1_SENT_TAKEN},
-                 {"already imported", L1_SENT_TAKEN},
-                 {"AlreadyKnown", L1_SENT_TAKEN},
-                 {"Known transaction", L1_SENT_TAKEN},
-                 {"known transaction", L1_SENT_TAKEN},
-                 {"underpriced", L1_SENT_TAKEN},
-                 {"ReplacementNotAllowed", L1_SENT_TAKEN},
-                 {"base fee", L1_SENT_TAKEN},
-                 {"FeeTooLow", L1_SENT_TAKEN},
-                 {"nonce too low", L1_SENT_USED},
-                 {"Nonce too low", L1_SENT_USED},
-                 {"OldNonce", L1_SENT_USED},
-                 {"insufficient funds", L1_SENT_POOR},
-                 {"InsufficientFunds", L1_SENT_POOR},
-                 {"Insufficient funds", L1_SENT_POOR},
-                 {"upfront cost", L1_SENT_POOR}};
-    for (size_t i = 0; text != NULL && i < sizeof WORDS / sizeof WORDS[0]; i++)
-        if (strstr(text, WORDS[i].part) != NULL)
-            return WORDS[i].means;
-    return L1_SENT_REFUSED;
-}
-
-/* One byte, the better the smaller; then why. */
-static bool read_sent(struct l1_buffer *out, const json_t *result, const json_t *error)
-{
-    const char *text = json_string_value(json_object_get(error, "message"));
-    uint8_t means = (uint8_t)(error == NULL ? L1_SENT_TAKEN : meaning(text));
-    if (error == NULL && !json_is_string(result))
-        return false;
-    return put(out, &means, 1) && put(out, text, text == NULL ? 0 : strlen(text));
-}
-
-enum l1_sent l1_rpc_send(struct l1_rpc *r, struct td_bytes transaction)
-{
-    struct l1_buffer answers[L1_ENDPOINTS_MAX];
-    enum l1_sent best = L1_SENT_NOWHERE;
-    char *hex = as_hex(transaction), *params = malloc(2 * transaction.len + 8);
-    if (hex != NULL && params != NULL) {
-        snprintf(params, 2 * transaction.len + 8, "[\"%s\"]", hex);
-        if (l1_rpc_ask_each(r, &(struct l1_question){"eth_sendRawTransaction", params, read_sent},
-                            answers) != TD_OK)
-            best = L1_SENT_NOWHERE;
-        for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++) {
-            if (answers[i].len > 0 && answers[i].ptr[0] < best) {
-                best = (enum l1_sent)answers[i].ptr[0];
-                l1_rpc_say(r, "L1 takes no transaction: %.*s", (int)answers[i].len - 1,
-                           (const char *)answers[i].ptr + 1);
-            }
-            free(answers[i].ptr);
-        }
-    }
-    free(hex);
-    free(params);
-    return best;
-}
-
 /* ---- events */
 
 /* Before its data, in a list. */
@@ -607,7 +543,12 @@ enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contr
     return ask_logs(r, contract, block, block, filter, out);
 }
 
-const l1_reader l1_readers[L1_READERS] = {
-    [L1_READ_NUMBER] = read_number,   [L1_READ_HEAD] = read_head,    [L1_READ_WEI] = read_wei,
-    [L1_READ_PRICES] = read_prices,   [L1_READ_CALL] = read_call,    [L1_READ_SENT] = read_sent,
-    [L1_READ_RECEIPT] = read_receipt, [L1_READ_EVENTS] = read_events};
+const l1_reader l1_readers[L1_READERS] = {[L1_READ_NUMBER] = read_number,
+                                          [L1_READ_HEAD] = read_head,
+                                          [L1_READ_WEI] = read_wei,
+                                          [L1_READ_PRICES] = read_prices,
+                                          [L1_READ_CALL] = read_call,
+                                          [L1_READ_SENT] = l1_read_sent,
+                                          [L1_READ_RECEIPT] = read_receipt,
+                                          [L1_READ_EVENTS] = read_events,
+                                          [L1_READ_ESTIMATE] = l1_read_estimate};

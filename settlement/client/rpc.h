@@ -135,16 +135,6 @@ TD_MUST_CHECK enum td_error l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_ca
                                         const struct l1_head *at, uint8_t *out, size_t cap,
                                         size_t *len);
 
-enum l1_sent {
-    L1_SENT_TAKEN,   /* a node has it, or another of this nonce, or wants higher fees for it */
-    L1_SENT_USED,    /* the nonce is used */
-    L1_SENT_POOR,    /* the account cannot pay */
-    L1_SENT_REFUSED, /* l1_rpc_why */
-    L1_SENT_NOWHERE, /* no node answered */
-};
-/* To every endpoint; the best of what they say. */
-enum l1_sent l1_rpc_send(struct l1_rpc *r, struct td_bytes transaction);
-
 /* ---- events */
 
 struct l1_log {

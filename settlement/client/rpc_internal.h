@@ -27,9 +27,13 @@ enum {
     L1_READ_SENT,
     L1_READ_RECEIPT,
     L1_READ_EVENTS,
+    L1_READ_ESTIMATE,
     L1_READERS
 };
 extern const l1_reader l1_readers[L1_READERS];
+/* Those of submit.c. */
+bool l1_read_sent(struct l1_buffer *out, const json_t *result, const json_t *error);
+bool l1_read_estimate(struct l1_buffer *out, const json_t *result, const json_t *error);
 
 struct l1_question {
     const char *method, *params; /* JSON */

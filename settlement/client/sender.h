@@ -7,8 +7,9 @@
  *
  * 1. add returns once the intent is on disk; a key that is there is the same intent, whoever adds
  * it again after a restart.
- * 2. Right before an intent gets its nonce, its owner is asked, and L1 whether it would go through:
- * what would revert waits, costs nothing, and says so (L1_STAGE_REFUSED).
+ * 2. Right before an intent gets its nonce, its owner is asked, and L1 estimates its gas: what
+ * would revert or is too large waits, costs nothing, and says so (L1_STAGE_REFUSED).  A call that
+ * can only be estimated once another is in a block comes `after` that one.
  * 3. After an error other than TD_E_BUSY the file may not say what was sent: close, and open anew
  * in a new process.
  * 4. One account serves one sender.  Whoever uses its key beside it costs time, not money: a nonce
@@ -17,7 +18,7 @@
  * Threads: one at a time.  Calls take as long as L1's nodes; the node's event loop is no place. */
 #pragma once
 
-#include "settlement/client/rpc.h"
+#include "settlement/client/submit.h"
 #include "settlement/client/tx.h"
 #include "storage/outbox.h"
 
@@ -50,10 +51,23 @@ void l1_sender_close(struct l1_sender *s);
 TD_MUST_CHECK enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *after,
                                           const struct l1_call *call);
 
-/* Look at L1 and do what is due; every few seconds.  Without anything open it looks once a slot of
- * L1. TD_E_BUSY: L1's nodes do not answer or do not agree; nothing is lost.  TD_E_CANCELLED.
- * Others: invariant 3. */
+/* Look at L1 and do what is due.  TD_E_BUSY: L1's nodes do not answer or do not agree; nothing is
+ * lost.  TD_E_CANCELLED.  Others: invariant 3. */
 TD_MUST_CHECK enum td_error l1_sender_step(struct l1_sender *s);
+/* For loops: a step about once per block of L1, and at once after an intent was added.  Otherwise
+ * it makes no request and returns the last result. */
+TD_MUST_CHECK enum td_error l1_sender_poll(struct l1_sender *s);
+/* The same for a caller that follows the head itself.  With nothing to send it steps only every few
+ * blocks. */
+TD_MUST_CHECK enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head);
+
+/* What the limits learned from rejections say to a call: l1_outbox_admits. */
+enum l1_verdict l1_sender_admits(const struct l1_sender *s, uint64_t estimate, uint64_t bytes);
+
+/* Have `told` called when every endpoint rejects a transaction for a new reason, with their words.
+ */
+void l1_sender_on_rejection(struct l1_sender *s,
+                            void (*told)(void *ctx, const char *key, const char *text), void *ctx);
 
 /* Why the last call failed; after a step that did not, what was wrong on the way, or "". */
 const char *l1_sender_why(const struct l1_sender *s);
@@ -74,7 +88,10 @@ struct l1_progress {
     uint8_t reason[4];       /* REFUSED: how the contract says why, zeros when it does not */
     bool success;            /* MINED: not reverted */
     struct td_hash tx;   /* SENT: the newest variant; MINED and FINISHED, unless nothing was sent */
-    uint64_t block, gas; /* FINISHED */
+    uint64_t block, gas; /* FINISHED; the block also when MINED */
+    bool too_large;      /* REFUSED: for its gas or bytes, not by the contract */
+    bool cancelled;      /* SENT, MINED: an empty transfer has taken its place */
+    enum l1_verdict verdict; /* SENT: what endpoints last said to it */
 };
 /* TD_E_NOTFOUND: no such key, or finished long ago. */
 TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
@@ -84,17 +101,34 @@ TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
  * The newest try that was needed; TD_E_NOTFOUND when there is none. */
 TD_MUST_CHECK enum td_error l1_sender_last_try(struct l1_sender *s, const char *name,
                                                struct l1_progress *out);
-/* Add the next try, unless one is open: TD_E_EXISTS.  Other errors as l1_sender_add. */
+/* Add the next try, unless one is open: TD_E_EXISTS.  One that was cancelled in a block, or
+ * reverted L1_PRESUMED_DEPTH blocks ago, is not waited for.  Other errors as l1_sender_add. */
 TD_MUST_CHECK enum td_error l1_sender_try(struct l1_sender *s, const char *name,
                                           const struct l1_call *call);
+
+/* Whether l1_sender_try would add one. */
+bool l1_sender_may_try(struct l1_sender *s, const char *name);
 
 /* Keys and ids of up to `cap` open intents, the oldest first. */
 TD_MUST_CHECK enum td_error l1_sender_list(struct l1_sender *s, struct store_intent *out,
                                            size_t cap, size_t *count);
 
-/* Without waiting: what is in no block goes out again, with higher fees where the limit allows, and
- * what L1 refused is tried at the next step.  Errors: invariant 3. */
+/* Without waiting: what is in no block goes out again, with higher fees where that can help and
+ * the limits allow, and what L1 refused is tried at the next step.  Errors: invariant 3. */
 TD_MUST_CHECK enum td_error l1_sender_resubmit(struct l1_sender *s);
+
+/* What keeps transactions from L1 until somebody acts or L1 changes. */
+enum l1_obstacle {
+    L1_OBSTACLE_NONE,
+    L1_OBSTACLE_ENDPOINT,  /* too few answer: nonce, estimate, submission or receipt */
+    L1_OBSTACLE_FUNDS,     /* the account cannot pay */
+    L1_OBSTACLE_FEE_CAP,   /* at this price the fee exceeds the endpoints' cap */
+    L1_OBSTACLE_MAX_FEE,   /* the price exceeds what max_fee allows */
+    L1_OBSTACLE_TOO_LARGE, /* more gas or bytes than L1 or the endpoints allow */
+    L1_OBSTACLE_REJECTED,  /* by the pools, for any other reason */
+    L1_OBSTACLE_REVERTS,   /* again and again, in estimates */
+    L1_OBSTACLES,
+};
 
 struct l1_sender_state {
     bool looked;                     /* the two below are known */
@@ -105,6 +139,11 @@ struct l1_sender_state {
     uint64_t fee;                    /* wei per gas that a transaction now costs */
     bool too_dear, poor;             /* more than half of max_fee; the account cannot pay */
     struct l1_outbox_counts counts;
-    uint64_t finished[L1_BLOCKED + 1]; /* since opening, by outcome */
+    uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
+    uint64_t next_nonce;            /* that an intent would get */
+    bool has_balance;
+    struct td_wei balance;
+    enum l1_obstacle obstacle; /* at the last step; l1_sender_why has it in words */
+    char rejection[200];       /* the last one, for people; empty once all are accepted */
 };
 void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out);

@@ -10,7 +10,6 @@
 #define INITCODE_WORD_GAS 2u
 #define TOKEN_GAS 4u        /* a zero byte is one token, another four */
 #define FLOOR_TOKEN_GAS 10u /* EIP-7623 */
-#define INITCODE_BYTES_MAX 49152u
 
 /* ---- calls */
 
@@ -29,12 +28,8 @@ const char *l1_call_flaw(const struct l1_call *c)
 {
     if (c->data.len + L1_TX_OVERHEAD_BYTES > L1_TX_BYTES_MAX)
         return "more calldata than the 128 KiB that nodes take";
-    if (c->gas_limit > L1_GAS_MAX)
-        return "a gas limit above L1's of a transaction";
-    if (c->gas_limit < l1_call_gas(c))
-        return "a gas limit below what its calldata costs";
-    if (c->create && c->data.len > INITCODE_BYTES_MAX)
-        return "more code than makes a contract";
+    if (c->blob_count > 0 && c->gas_limit == 0)
+        return "blobs without a gas limit";
     if (c->blob_count > L1_BLOBS_MAX || (c->blob_count > 0) != (c->sidecar.len > 0) ||
         (c->blob_count > 0 && c->create))
         return "blobs that do not fit together";

@@ -9,9 +9,8 @@
 #include "base/host/secp.h"
 #include "settlement/client/outbox.h"
 
-#define L1_GAS_MAX (UINT64_C(1) << 24) /* of a transaction (EIP-7825) */
-#define L1_TX_BYTES_MAX (128u << 10)   /* what pools take, blobs aside */
-#define L1_BLOBS_MAX 6u                /* of a transaction (EIP-7594) */
+#define L1_TX_BYTES_MAX (128u << 10) /* what pools take, blobs aside */
+#define L1_BLOBS_MAX 6u              /* of a transaction (EIP-7594) */
 /* Fees, signature and lists around the calldata. */
 #define L1_TX_OVERHEAD_BYTES 512u
 
@@ -19,6 +18,7 @@ struct l1_call {
     struct td_addr to;
     bool create; /* `data` makes a contract; `to` is not looked at */
     struct td_wei value;
+    /* What l1_tx_sign signs.  The sender estimates it and ignores this, except with blobs. */
     uint64_t gas_limit;
     struct td_bytes data;
     uint32_t blob_count;
@@ -31,7 +31,7 @@ struct l1_call {
 /* Why no node would ever take such a call, for people; NULL when it is well-formed. */
 const char *l1_call_flaw(const struct l1_call *c);
 
-/* Gas that it takes before any code runs: the least a limit may be. */
+/* Gas that it takes before any code runs, at the prices of EIP-7623: for reports only. */
 uint64_t l1_call_gas(const struct l1_call *c);
 
 /* A call as bytes, for the disk: l1_call_size of them. */

@@ -115,12 +115,12 @@ static void send_call(const char *what, const char *wanted)
     struct l1_receipt receipt;
     struct td_writer tx;
     struct td_hash hash;
-    uint64_t nonce;
+    uint64_t nonce, cap_wei;
     td_writer_init(&tx, f.tx, sizeof f.tx);
     need(l1_rpc_nonce(f.l1.rpc, &f.account, &f.l1.head, &nonce) == TD_OK &&
              l1_tx_sign(&tx, &hash, &by, nonce, &(struct l1_fees){.cap = FEE, .tip = 1}, &call) ==
                  TD_OK &&
-             l1_rpc_send(f.l1.rpc, td_bytes_of(tx.ptr, tx.len)) == L1_SENT_TAKEN,
+             l1_rpc_submit(f.l1.rpc, td_bytes_of(tx.ptr, tx.len), &cap_wei) == L1_TX_ACCEPTED,
          "L1 takes no transaction");
     for (uint32_t i = 0; l1_rpc_receipt(f.l1.rpc, &hash, &receipt, NULL) != TD_OK; i++) {
         need(i < LOOKS, "no block takes the transaction");

@@ -5,9 +5,10 @@
  *     add KEY AFTER|- TO DATA GAS [blob]     step     get KEY     state     endpoints
  *     need KEY yes|later|no                        head latest|finalized
  *     watch CONTRACT NEXT [HASH]                   read       events of one page, and the position
- *     spoil       the next page is not taken
+ *     spoil       the next page is not taken      resubmit
  *
- * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action. */
+ * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action.
+ * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <signal.h>
@@ -42,7 +43,8 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
 
 static void trace(void *ctx, const struct l1_outbox_action *a, const char *key)
 {
-    static const char *const KINDS[] = {"ask", "keep", "send", "find", "finish", "free"};
+    static const char *const KINDS[] = {"ask",  "keep",   "estimate", "send",
+                                        "find", "finish", "free"};
     (void)ctx;
     fprintf(stderr, "%s %s nonce %" PRIu64 " variant %" PRIu32 " cap %" PRIu64 "\n", KINDS[a->kind],
             key, a->nonce, a->variant, a->fees.cap);
@@ -116,7 +118,8 @@ static void add(struct l1_sender *s, char *rest)
 static void get(struct l1_sender *s, const char *key)
 {
     static const char *const STAGES[] = {"waiting", "refused", "sent", "mined", "finished"};
-    static const char *const OUTCOMES[] = {"open", "done", "reverted", "not_needed", "blocked"};
+    static const char *const OUTCOMES[] = {"open",       "done",    "reverted",
+                                           "not_needed", "blocked", "cancelled"};
     struct l1_progress p;
     char tx[TD_HASH_TEXT_BYTES];
     if (l1_sender_get(s, key, &p) != TD_OK) {
@@ -220,6 +223,8 @@ static void obey(struct l1_rpc *rpc, struct l1_sender *s, char *line)
     } else if (strcmp(line, "step") == 0) {
         enum td_error err = l1_sender_step(s);
         printf("%d %s\n", (int)err, l1_sender_why(s));
+    } else if (strcmp(line, "resubmit") == 0) {
+        printf("%d\n", (int)l1_sender_resubmit(s));
     } else if (strcmp(line, "get") == 0) {
         get(s, rest);
     } else if (strcmp(line, "state") == 0) {
@@ -271,7 +276,8 @@ int main(int argc, char **argv)
         .chain_id = 31337,
         .final = L1_FINALIZED,
         .outbox = {.max_fee = (argc > 5 ? strtoull(argv[5], NULL, 10) : 200) * 1000000000u,
-                   .resubmit_ms = argc > 4 ? strtoull(argv[4], NULL, 10) : 1000},
+                   .resubmit_ms = argc > 4 ? strtoull(argv[4], NULL, 10) : 1000,
+                   .may_cancel = getenv("L1_MAY_CANCEL") != NULL},
         .need = need,
         .trace = trace};
     struct l1_sender *s;

@@ -16,10 +16,16 @@ test('settlement_outbox',
 test('settlement_tx',
   executable('test_settlement_tx', 'test_tx.c', dependencies: [l1, executor, criterion]),
   suite: ['unit', 'settlement'], env: test_env)
+test('settlement_submit',
+  executable('test_settlement_submit', 'test_submit.c', dependencies: [l1, criterion]),
+  suite: ['unit', 'settlement'], env: test_env)
 test('settlement_rpc',
   executable('test_settlement_rpc', 'test_rpc.c', dependencies: [l1, dependency('threads'), criterion]),
   suite: ['unit', 'settlement'], env: test_env, timeout: 60)
 l1_drive = executable('l1_drive', 'drive.c', dependencies: l1)
 test('settlement_client', find_program('python3'),
   args: [files('test_client.py'), l1_drive, meson.project_source_root() / 'node_modules'],
+  suite: ['settlement'], env: test_env, timeout: 300)
+test('settlement_sending', find_program('python3'),
+  args: [files('test_sending.py'), l1_drive, meson.project_source_root() / 'node_modules'],
   suite: ['settlement'], env: test_env, timeout: 300)

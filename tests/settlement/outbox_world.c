@@ -166,7 +166,11 @@ static void keep(struct world *w, const struct l1_outbox_action *a)
         *k = (struct world_kept){.used = true, .intent = a->intent};
     }
     MUST(k->intent == a->intent && k->variants == a->variant);
-    if (a->variant > 0) {
+    MUST(a->variant < L1_VARIANTS_MAX && (a->cancels || !k->cancels));
+    MUST(!a->cancels || k->rejected);
+    k->gas = a->gas;
+    k->cancels = a->cancels;
+    if (a->variant > 0 && !k->rejected) {
         const struct l1_fees *before = &k->fees[a->variant - 1];
         MUST(replaces(&a->fees, before));
         if (a->intent != 0 && w->intents[a->intent].blobs)
@@ -176,18 +180,32 @@ static void keep(struct world *w, const struct l1_outbox_action *a)
     k->fees[k->variants++] = a->fees;
 }
 
-/* Whether a node says that it has it. */
-static bool send(struct world *w, const struct l1_outbox_action *a)
+static uint64_t gas_needed(const struct world *w, uint64_t intent, bool cancels)
 {
-    const struct world_kept *k = &w->kept[a->nonce];
+    return intent == 0 || cancels ? 21000 : w->gas[intent] << (w->now_ms >= w->repriced_ms);
+}
+
+static enum l1_verdict send(struct world *w, const struct l1_outbox_action *a)
+{
+    struct world_kept *k = &w->kept[a->nonce];
     MUST(k->used && k->variants == a->variant + 1 && k->intent == a->intent);
+    const struct l1_fees *fees = &k->fees[a->variant];
     if (w->now_ms < w->down_until)
-        return false;
-    if (w->seed % 2 == 0 && k->fees[a->variant].cap < w->base_fee)
-        return true; /* some nodes refuse what the next block cannot take */
-    bool taken = offer(
-        w, &(struct world_tx){.nonce = a->nonce, .intent = a->intent, .fees = k->fees[a->variant]});
-    return taken && !one_in(w, 10);
+        return L1_TX_NO_ANSWER;
+    const enum l1_verdict rejection =
+        w->fee_cap_wei != 0 && k->gas * fees->cap > w->fee_cap_wei ? L1_TX_FEE_CAP
+        : w->oversized[a->intent] && !k->cancels                   ? L1_TX_OVERSIZED
+        : k->gas < gas_needed(w, a->intent, k->cancels)            ? L1_TX_GAS_LOW
+                                                                   : L1_TX_ACCEPTED;
+    k->rejected = k->rejected || rejection != L1_TX_ACCEPTED;
+    if (rejection != L1_TX_ACCEPTED)
+        return rejection;
+    if (w->seed % 2 == 0 && fees->cap < w->base_fee)
+        return L1_TX_UNDERPRICED; /* some nodes refuse what the next block cannot take */
+    bool taken =
+        offer(w, &(struct world_tx){
+                     .nonce = a->nonce, .intent = a->intent, .fees = *fees, .cancels = k->cancels});
+    return taken && !one_in(w, 10) ? L1_TX_ACCEPTED : L1_TX_NO_ANSWER;
 }
 
 static void finish(struct world *w, const struct l1_outbox_action *a)
@@ -198,7 +216,8 @@ static void finish(struct world *w, const struct l1_outbox_action *a)
     w->outcomes[a->intent] = a->outcome;
     if (a->has_nonce) {
         MUST(tx != NULL && number <= w->final && tx->intent == a->intent);
-        MUST(a->outcome == (tx->success ? L1_DONE : L1_REVERTED));
+        MUST(a->outcome == (tx->cancels ? L1_CANCELLED : tx->success ? L1_DONE : L1_REVERTED));
+        w->cancelled += tx->cancels;
         w->kept[a->nonce].used = false;
     } else if (a->outcome == L1_BLOCKED) {
         w->blocked++;
@@ -234,6 +253,12 @@ static bool act(struct world *w, const struct l1_outbox_action *a, struct l1_out
         answer->kind = L1_EV_NEED;
         answer->u.need.intent = a->intent;
         answer->u.need.answer = need(w, a->intent);
+        answer->u.need.gas = gas_needed(w, a->intent, false);
+        return true;
+    case L1_DO_ESTIMATE:
+        answer->kind = L1_EV_ESTIMATED;
+        answer->u.estimated.nonce = a->nonce;
+        answer->u.estimated.gas = one_in(w, 5) ? 0 : gas_needed(w, a->intent, a->cancels);
         return true;
     case L1_DO_KEEP:
         keep(w, a);
@@ -241,18 +266,21 @@ static bool act(struct world *w, const struct l1_outbox_action *a, struct l1_out
     case L1_DO_SEND:
         answer->kind = L1_EV_SENT;
         answer->u.sent.nonce = a->nonce;
-        answer->u.sent.taken = send(w, a);
+        answer->u.sent.verdict = send(w, a);
+        answer->u.sent.cap_wei = w->seed % 4 < 2 ? w->fee_cap_wei : 0;
         return true;
     case L1_DO_FIND:
         tx = tx_of(w, a->nonce, &number);
         MUST(tx != NULL);
         if (one_in(w, 10) || (a->final && number > w->final))
             return false;
-        /* A node that has not indexed the block yet does not know ours: once, not twice. */
-        w->kept[a->nonce].lied = !w->kept[a->nonce].lied && one_in(w, 20);
+        /* A node that has not indexed the block yet does not know ours: three times at most. */
+        struct world_kept *k = &w->kept[a->nonce];
+        k->lies = k->lies < 3 && one_in(w, k->lies > 0 ? 2 : 20) ? k->lies + 1 : 0;
         answer->kind = L1_EV_FOUND;
         answer->u.found.nonce = a->nonce;
-        answer->u.found.ours = tx->intent != WORLD_STRANGER && !w->kept[a->nonce].lied;
+        answer->u.found.ours = tx->intent != WORLD_STRANGER && k->lies == 0;
+        answer->u.found.cancels = tx->cancels;
         answer->u.found.success = tx->success;
         return true;
     case L1_DO_FINISH:
@@ -275,14 +303,16 @@ static void add_counts(struct world *w)
     w->counts.reopened += c->reopened;
     w->counts.stolen += c->stolen;
     w->counts.filled += c->filled;
+    w->counts.revised += c->revised;
 }
 
 static void start(struct world *w)
 {
     struct l1_outbox_actions none;
     add_counts(w);
-    l1_outbox_init(&w->outbox,
-                   &(struct l1_outbox_config){.max_fee = MAX_FEE, .resubmit_ms = RESUBMIT_MS});
+    l1_outbox_init(&w->outbox, &(struct l1_outbox_config){.max_fee = MAX_FEE,
+                                                          .resubmit_ms = RESUBMIT_MS,
+                                                          .may_cancel = true});
     for (uint32_t id = 1; id <= w->added; id++)
         if (w->outcomes[id] == L1_OPEN)
             l1_outbox_step(&w->outbox,
@@ -291,7 +321,8 @@ static void start(struct world *w)
     for (uint32_t i = 0; i < WORLD_NONCES; i++)
         if (w->kept[i].used)
             MUST(l1_outbox_restore(&w->outbox, i, w->kept[i].intent, w->kept[i].variants,
-                                   &w->kept[i].fees[w->kept[i].variants - 1]));
+                                   &w->kept[i].fees[w->kept[i].variants - 1], w->kept[i].gas,
+                                   w->kept[i].cancels));
 }
 
 /* False when the process died on the way: before or after an action, at random. */
@@ -316,9 +347,11 @@ static void add_intent(struct world *w)
         .id = id,
         .after = id > 1 && td_rng_below(&w->rng, 2) == 0 ? td_rng_range(&w->rng, 1, id - 1) : 0,
         .blobs = td_rng_below(&w->rng, 6) == 0};
+    w->gas[id] = td_rng_range(&w->rng, 50000, 8000000);
+    w->oversized[id] = !w->intents[id].blobs && td_rng_below(&w->rng, 20) == 0;
     /* What the shell checks before it adds: what it comes after has not failed already. */
     enum l1_outcome before = w->outcomes[w->intents[id].after];
-    if (before == L1_REVERTED || before == L1_BLOCKED)
+    if (before == L1_REVERTED || before >= L1_BLOCKED)
         w->intents[id].after = 0;
     run(w,
         &(struct l1_outbox_event){.kind = L1_EV_ADD, .now_ms = w->now_ms, .u.add = w->intents[id]});
@@ -360,14 +393,14 @@ static void audit(const struct world *w)
     uint32_t seen[WORLD_INTENTS + 1] = {0};
     for (uint64_t i = 0; i <= w->head; i++)
         for (uint32_t k = 0; k < w->blocks[i].count; k++)
-            if (w->blocks[i].txs[k].intent != WORLD_STRANGER)
+            if (w->blocks[i].txs[k].intent != WORLD_STRANGER && !w->blocks[i].txs[k].cancels)
                 seen[w->blocks[i].txs[k].intent]++;
     for (uint32_t id = 1; id <= w->added; id++) {
         bool sent = w->outcomes[id] == L1_DONE || w->outcomes[id] == L1_REVERTED;
         MUST(seen[id] == (sent ? 1 : 0));
         const enum l1_outcome before = w->outcomes[w->intents[id].after];
         if (w->outcomes[id] == L1_BLOCKED)
-            MUST(before == L1_REVERTED || before == L1_BLOCKED);
+            MUST(before == L1_REVERTED || before >= L1_BLOCKED);
     }
 }
 
@@ -376,6 +409,8 @@ void world_run(struct world *w, uint64_t seed)
     memset(w, 0, sizeof *w);
     w->seed = seed;
     td_rng_init(&w->rng, seed);
+    w->fee_cap_wei = seed % 3 == 0 ? GWEI * GWEI / 4 : 0;
+    w->repriced_ms = td_rng_range(&w->rng, 0, 4000000);
     market(w);
     for (uint32_t i = 0; i <= FINAL_DEPTH; i++)
         mine(w);

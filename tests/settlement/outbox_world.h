@@ -16,6 +16,7 @@
 struct world_tx {
     uint64_t nonce, intent; /* 0: a filler */
     struct l1_fees fees;
+    bool cancels; /* the intent's nonce, without its call */
     bool success;
 };
 
@@ -30,7 +31,10 @@ struct world_kept {
     uint64_t intent;
     uint32_t variants;
     struct l1_fees fees[L1_VARIANTS_MAX];
-    bool lied; /* the last answer about it was wrong */
+    uint64_t gas;  /* of the newest */
+    bool cancels;  /* ... */
+    bool rejected; /* one was, so the next need not pay more */
+    uint32_t lies; /* answers in a row about it that were wrong */
 };
 
 struct world {
@@ -43,6 +47,8 @@ struct world {
     uint64_t head, final; /* numbers */
     uint64_t base_fee, tip, blob_fee;
     uint64_t dear_until, down_until; /* ms */
+    uint64_t fee_cap_wei;            /* of the endpoint; 0: none */
+    uint64_t repriced_ms;            /* from then on every call needs twice the gas */
     uint32_t pool_count;
     struct world_tx pool[WORLD_POOL];
 
@@ -51,8 +57,10 @@ struct world {
     struct l1_outbox_intent intents[WORLD_INTENTS + 1]; /* by id */
     enum l1_outcome outcomes[WORLD_INTENTS + 1];
     bool unneeded[WORLD_INTENTS + 1]; /* somebody else did it */
+    uint64_t gas[WORLD_INTENTS + 1];  /* that it needs at first */
+    bool oversized[WORLD_INTENTS + 1];
     struct world_kept kept[WORLD_NONCES];
-    uint32_t crashes, reorgs, blocked;
+    uint32_t crashes, reorgs, blocked, cancelled;
     struct l1_outbox_counts counts; /* of all lives */
 };
 

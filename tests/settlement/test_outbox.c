@@ -16,7 +16,7 @@ Test(l1_outbox, random_worlds)
 {
     static struct world w;
     struct l1_outbox_counts c = {0};
-    uint64_t crashes = 0, reorgs = 0, blocked = 0;
+    uint64_t crashes = 0, reorgs = 0, blocked = 0, cancelled = 0;
     const char *one = getenv("L1_SEED");
     uint64_t first = one == NULL ? 1 : strtoull(one, NULL, 10), count = one == NULL ? SEEDS : 1;
     for (uint64_t seed = first; seed < first + count; seed++) {
@@ -29,8 +29,12 @@ Test(l1_outbox, random_worlds)
         crashes += w.crashes;
         reorgs += w.reorgs;
         blocked += w.blocked;
+        cancelled += w.cancelled;
+        c.revised += w.counts.revised;
     }
     /* Worlds in which nothing happens would prove nothing. */
+    cr_assert(one != NULL || (cancelled > SEEDS / 2 && c.revised > cancelled + SEEDS),
+              "cancelled %lu revised %lu", cancelled, c.revised);
     cr_assert(one != NULL || (c.sent > 40 * SEEDS && c.raised > 5 * SEEDS &&
                               c.reopened > 5 * SEEDS && c.stolen > SEEDS && c.filled > SEEDS / 20 &&
                               crashes > 3 * SEEDS && reorgs > 10 * SEEDS && blocked > SEEDS / 5),
@@ -64,9 +68,10 @@ static void answer(uint64_t now_ms, enum l1_outbox_event_kind kind, uint64_t num
     if (kind == L1_EV_NEED) {
         e.u.need.intent = number;
         e.u.need.answer = good ? L1_NEED_YES : L1_NEED_LATER;
+        e.u.need.gas = 12000000;
     } else if (kind == L1_EV_SENT) {
         e.u.sent.nonce = number;
-        e.u.sent.taken = good;
+        e.u.sent.verdict = good ? L1_TX_ACCEPTED : L1_TX_NO_ANSWER;
     } else {
         e.u.found.nonce = number;
         e.u.found.ours = good;
@@ -103,8 +108,10 @@ Test(l1_outbox, resubmit_raises_what_is_in_no_block_up_to_the_limit)
     l1_outbox_step(&box, &resubmit, &did);
     cr_assert(did.count == 2 && did.list[0].kind == L1_DO_KEEP && did.list[1].kind == L1_DO_SEND);
     cr_assert(did.list[0].nonce == 7 && did.list[0].fees.cap > 23 * GWEI);
-    for (int i = 0; i < 40; i++)
+    for (int i = 0; i < 40; i++) {
+        answer(1000, L1_EV_SENT, 7, true);
         l1_outbox_step(&box, &resubmit, &did);
+    }
     cr_assert(did.count == 1 && box.slots[0].fees.cap == 100 * GWEI);
     look(1000, 11, 8, 7, 10 * GWEI);
     l1_outbox_step(&box, &resubmit, &did);
@@ -210,4 +217,131 @@ Test(l1_outbox, a_chain_that_went_back)
     look(13000, 10, 3, 3, 10 * GWEI);
     answer(13000, L1_EV_NEED, 2, true);
     cr_assert_eq(did.list[0].nonce, 3);
+}
+
+/* ---- rejections */
+
+#define ETHER (GWEI * GWEI)
+
+static void reject(uint64_t now_ms, enum l1_verdict verdict, uint64_t cap_wei)
+{
+    l1_outbox_step(
+        &box,
+        &(struct l1_outbox_event){
+            .kind = L1_EV_SENT,
+            .now_ms = now_ms,
+            .u.sent = {.nonce = 7, .verdict = verdict, .bytes = 100000, .cap_wei = cap_wei}},
+        &did);
+}
+
+static void estimated(uint64_t gas)
+{
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_ESTIMATE && did.list[0].nonce == 7);
+    l1_outbox_step(&box,
+                   &(struct l1_outbox_event){.kind = L1_EV_ESTIMATED,
+                                             .u.estimated = {7, gas, .fails = gas == 0}},
+                   &did);
+}
+
+/* Intent 1 at nonce 7 with an estimate of 12 million, signed at a base fee of 45 gwei. */
+static void one_signed(bool may_cancel)
+{
+    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, may_cancel});
+    add(1, 0);
+    look(1000, 10, 7, 7, 45 * GWEI);
+    answer(1000, L1_EV_NEED, 1, true);
+    cr_assert(did.list[0].gas == 13000000 && did.list[0].fees.cap == 91 * GWEI);
+}
+
+Test(l1_outbox, signs_below_the_fee_cap_and_stays_there)
+{
+    const struct l1_outbox_event resubmit = {.kind = L1_EV_RESUBMIT, .now_ms = 2000};
+    one_signed(false);
+    reject(1000, L1_TX_FEE_CAP, 0);
+    estimated(12000000);
+    cr_assert(did.count == 2 && did.list[0].kind == L1_DO_KEEP && did.list[0].variant == 1);
+    cr_assert_eq(did.list[0].fees.cap, ETHER / 13000000);
+    answer(1000, L1_EV_SENT, 7, true);
+    l1_outbox_step(&box, &resubmit, &did);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_SEND, "no raise into the cap");
+    cr_assert_eq(l1_outbox_admits(&box, 12000000, 0), L1_TX_ACCEPTED);
+    look(3000, 11, 7, 7, 90 * GWEI);
+    cr_assert_eq(l1_outbox_admits(&box, 12000000, 0), L1_TX_FEE_CAP);
+    cr_assert_eq(l1_outbox_admits(&box, 100000, 0), L1_TX_ACCEPTED);
+    bool by_cap = false;
+    cr_assert(l1_outbox_priced_out(&box, &box.slots[0], &by_cap) && by_cap);
+    look(1000 + L1_LIMITS_MS, 12, 7, 7, 90 * GWEI);
+    cr_assert_eq(l1_outbox_admits(&box, 12000000, 0), L1_TX_ACCEPTED, "it may have been lifted");
+}
+
+Test(l1_outbox, resubmit_does_not_raise_what_was_rejected)
+{
+    one_signed(false);
+    reject(1000, L1_TX_FUNDS, 0);
+    estimated(12000000);
+    cr_assert_eq(did.count, 0, "nothing cheaper would be mined");
+    l1_outbox_step(&box, &(struct l1_outbox_event){.kind = L1_EV_RESUBMIT}, &did);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_SEND && did.list[0].variant == 0);
+    look(2000, 11, 7, 7, 10 * GWEI);
+    reject(2000, L1_TX_FUNDS, 0);
+    estimated(12000000);
+    cr_assert(did.count == 2 && did.list[0].fees.cap == 21 * GWEI, "gas has become cheaper");
+    reject(2000, L1_TX_FUNDS, 0);
+    cr_assert_eq(did.count, 0, "once per look");
+}
+
+Test(l1_outbox, drops_the_margin_where_l1_has_no_room_for_it)
+{
+    one_signed(true);
+    reject(1000, L1_TX_GAS_HIGH, 0);
+    estimated(12000000);
+    cr_assert(did.list[0].gas == 12000000 && !did.list[0].cancels);
+    look(2000, 11, 7, 7, 45 * GWEI);
+    reject(2000, L1_TX_GAS_HIGH, 0);
+    estimated(12000000);
+    cr_assert(did.list[0].gas == 21000 && did.list[0].cancels);
+    cr_assert_eq(l1_outbox_admits(&box, 12000000, 0), L1_TX_GAS_HIGH);
+}
+
+Test(l1_outbox, cancels_only_where_the_owner_allows_it)
+{
+    one_signed(false);
+    reject(1000, L1_TX_OVERSIZED, 0);
+    estimated(0);
+    cr_assert_eq(did.count, 0);
+    cr_assert_eq(l1_outbox_admits(&box, 1, 100000), L1_TX_OVERSIZED);
+    cr_assert_eq(l1_outbox_admits(&box, 1, 99999), L1_TX_ACCEPTED);
+    one_signed(true);
+    reject(1000, L1_TX_OTHER, 0);
+    estimated(12000000);
+    cr_assert_eq(did.count, 0, "it may pass");
+    look(101000, 20, 7, 7, 45 * GWEI);
+    reject(101000, L1_TX_OTHER, 0);
+    cr_assert(did.count == 2 && did.list[0].cancels);
+}
+
+Test(l1_outbox, meets_a_pools_minimum_tip)
+{
+    one_signed(false);
+    for (uint64_t i = 1; i <= 4; i++) {
+        reject(i * 10000, L1_TX_UNDERPRICED, 0);
+        look((i + 1) * 10000, 10 + 2 * i, 7, 7, 10 * GWEI);
+        cr_assert(did.count == 2 && did.list[0].fees.tip >= GWEI << i);
+    }
+}
+
+Test(l1_outbox, a_late_receipt_is_no_stranger)
+{
+    one_sent();
+    look(2000, 11, 8, 7, 10 * GWEI);
+    answer(2000, L1_EV_FOUND, 7, false);
+    look(3000, 12, 8, 7, 10 * GWEI);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_FIND, "asked again before finality");
+    for (uint64_t i = 0; i < 10; i++) {
+        look(4000 + i, 80, 8, 8, 10 * GWEI);
+        answer(4000 + i, L1_EV_FOUND, 7, false);
+        cr_assert_eq(did.count, 0);
+    }
+    answer(14000, L1_EV_FOUND, 7, false);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_FREE);
 }

@@ -152,19 +152,13 @@ Test(l1_tx, refuses_what_no_node_takes)
     static uint8_t much[L1_TX_BYTES_MAX];
     struct l1_call call = a_call();
     cr_assert_null(l1_call_flaw(&call));
-    call.gas_limit = 21000 + 10 * 13 - 1; /* a zero byte and three others */
-    cr_assert_not_null(l1_call_flaw(&call));
-    call.gas_limit++;
-    cr_assert_null(l1_call_flaw(&call));
-    call.gas_limit = L1_GAS_MAX + 1;
-    cr_assert_not_null(l1_call_flaw(&call));
-    call.gas_limit = L1_GAS_MAX;
+    cr_assert_eq(l1_call_gas(&call), 21000 + 10 * 13, "a zero byte and three others");
+    call.gas_limit = 38000000;
+    cr_assert_null(l1_call_flaw(&call), "what gas is too much is L1's to say");
     call.data = td_bytes_of(much, sizeof much);
     cr_assert_not_null(l1_call_flaw(&call));
     call.data.len -= L1_TX_OVERHEAD_BYTES;
     cr_assert_null(l1_call_flaw(&call));
-    call.create = true;
-    cr_assert_not_null(l1_call_flaw(&call), "more code than EIP-3860 takes");
     call = a_call();
     call.blob_count = 1;
     cr_assert_not_null(l1_call_flaw(&call), "a blob without its bytes");

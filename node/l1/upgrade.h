@@ -1,0 +1,33 @@
+/* Takes the contracts of a version 1 chain to version 2 (docs/upgrade.md).
+ *
+ *     deploy ─▶ schedule add(2) ─▶ timelock ─▶ execute ─▶ validators activate
+ *                                                              │ all chains finalize version 2
+ *     done ◀─ execute ◀─ timelock ◀─ schedule disable(1) ◀─────╯
+ *
+ * Nothing is remembered but the transaction on its way: the next step is decided anew for each
+ * block of L1.  So an interruption, a reorg and another sender are all one case. */
+#pragma once
+
+#include "node/genesis/genesis.h"
+#include "node/l1/client.h"
+#include "node/l1/hub.h"
+
+/* Pointers are borrowed. */
+struct node_l1_upgrade {
+    const struct node_cli *cli; /* home, [l1] and --json */
+    FILE *out, *err;
+    struct l1_rpc *rpc;
+    const struct node_genesis *genesis;
+    const struct node_l1_keys *keys;
+    struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
+    const char *sender;  /* as `file` of node_l1_secret */
+    bool wait;           /* also for the timelock and for finality */
+    bool provisional;    /* allow a chain that is not for development */
+    /* Fills the folder of the compiled contracts, if they are needed; an exit code. */
+    int (*find_contracts)(void *ctx, char out[NODE_PATH_BYTES]);
+    void *ctx;
+};
+
+/* Do what this account can do now, and print what remains.  An exit code, whose reason is on `err`.
+ */
+int node_l1_upgrade(const struct node_l1_upgrade *config);

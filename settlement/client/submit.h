@@ -1,0 +1,35 @@
+/* eth_estimateGas and eth_sendRawTransaction, and what their errors mean.  Clients share no error
+ * codes for them, so texts are matched: those of geth, reth, Nethermind, Besu, Erigon, anvil and
+ * Hardhat.  Threads and errors as in rpc.h; l1_rpc_why has an endpoint's own words. */
+#pragma once
+
+#include "settlement/client/outbox.h"
+#include "settlement/client/rpc.h"
+
+/* From the best result to the worst. */
+enum l1_estimate_result {
+    L1_ESTIMATE_OK,
+    L1_ESTIMATE_REVERTS,
+    L1_ESTIMATE_FUNDS,     /* the sender does not own the call's value */
+    L1_ESTIMATE_TOO_LARGE, /* more gas or bytes than L1 or the endpoints allow */
+};
+
+struct l1_estimate {
+    enum l1_estimate_result result;
+    uint64_t gas;      /* OK: > 0; `quorum` endpoints say that it is enough */
+    uint8_t reason[4]; /* REVERTS: the selector of the error; zeros without one */
+};
+
+/* What `call` would do after block `at`; call->gas is not looked at.  One request where it succeeds
+ * or reverts with a reason, more where endpoints need to be asked differently.  TD_E_IO, TD_E_BUSY:
+ * too few endpoints say. */
+TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *call,
+                                            const struct l1_head *at, struct l1_estimate *out);
+
+/* Send signed bytes to every endpoint; the best of their verdicts.  A rejection for funds, fee, gas
+ * or size counts only when `quorum` endpoints answered, and is L1_TX_NO_ANSWER otherwise.
+ * *cap_wei, with L1_TX_FEE_CAP: the highest cap that was stated; else 0. */
+enum l1_verdict l1_rpc_submit(struct l1_rpc *r, struct td_bytes transaction, uint64_t *cap_wei);
+
+/* The meaning of an error message of eth_sendRawTransaction; *cap_wei as above. */
+enum l1_verdict l1_verdict_of(const char *message, uint64_t *cap_wei);

@@ -1,0 +1,221 @@
+#!/usr/bin/env python3
+"""The sender behind endpoints that are honest but limited, pruned or lagging.
+
+    test_sending.py L1_DRIVE NODE_MODULES
+
+Chain, contract and client are those of test_client.py."""
+import sqlite3
+import sys
+
+sys.dont_write_bytecode = True
+
+from endpoint import Endpoint, error  # noqa: E402
+from test_client import FINAL, GWEI, MODULES, Case, Chain, Drive, data, find_program, run_counted, until  # noqa: E402
+
+ETHER = 10**18
+NO_STATE = error("historical state 0x12 is not available")
+
+
+class Sending(Case):
+    def setUp(self):
+        super().setUp()
+        self.chain = self.enterContext(Chain())
+
+    def connect(self, quirk=None, refuse=None, **environment):
+        self.endpoint = self.enterContext(Endpoint(self.chain.url, quirk, refuse))
+        self.drive = self.enterContext(Drive([self.endpoint.url], self.path, options=(1,), **environment))
+        return self.drive
+
+    def add_data(self, key, size):
+        self.assertEqual(self.drive.ask("add", key, "-", self.chain.other, "0x" + "ab" * size, 0), "0")
+
+    def base_fee(self, gwei):
+        self.chain.request("anvil_setNextBlockBaseFeePerGas", [hex(gwei * GWEI)])
+        self.chain.mine()
+
+    def lands(self, key):
+        self.assertTrue(self.finish(self.chain, self.drive, key))
+        self.assertEqual(self.drive.get(key)[1], "done")
+
+    def test_gas_limits_are_estimated(self):
+        self.connect().add(self.chain, "call", 1)
+        self.add_data("piece", 120 << 10)
+        self.lands("call")
+        self.lands("piece")
+        for key, sent in zip(("call", "piece"), self.endpoint.accepted):
+            self.assertTrue(1 <= sent.gas / int(self.drive.get(key)[5]) <= 1.3, (key, sent.gas))
+
+    def test_no_cap_of_a_fork_is_built_in(self):
+        self.connect(lambda method, _: method == "eth_estimateGas" and {"result": hex(38_000_000)})
+        self.drive.add(self.chain, "page", 1)
+        self.drive.step()
+        self.assertGreaterEqual(self.endpoint.accepted[0].gas, 38_000_000)
+
+    def test_a_fee_cap(self):
+        """Stated in ether, in wei, and not at all."""
+        texts = ["tx fee (9.99 ether) exceeds the configured cap (0.25 ether)", "Transaction fee cap exceeded",
+                 f"tx fee (9 wei) exceeds the configured cap ({ETHER // 4} wei)"]
+        for number, text in enumerate(texts):
+            with self.subTest(text):
+                self.path = self.path.with_name(f"{number}.db")
+                self.connect(refuse=lambda tx: tx.gas * tx.cap > ETHER // 4 and text)
+                self.base_fee(40)
+                self.add_data("piece", 120 << 10)
+                self.drive.add(self.chain, "behind", number)
+                for _ in range(4):
+                    self.drive.step()
+                self.assertTrue(self.endpoint.rejected)
+                self.assertEqual(len(self.chain.pending()), 2)
+                rejections = len(self.endpoint.rejected)
+                self.drive.ask("resubmit")
+                self.lands("behind")
+                self.assertEqual(len(self.endpoint.rejected), rejections)
+
+    def test_what_the_fee_cap_excludes_waits_without_a_nonce(self):
+        self.connect(refuse=lambda tx: tx.gas * tx.cap > ETHER // 10 and "exceeds the configured cap (0.10 ether)")
+        self.base_fee(12)
+        self.add_data("first", 120 << 10)
+        self.lands("first")
+        self.base_fee(60)
+        self.add_data("piece", 120 << 10)
+        self.drive.add(self.chain, "small", 1)
+        self.assertIn("fee cap", self.drive.ask("step"))
+        self.assertEqual([self.drive.get(key)[0] for key in ("piece", "small")], ["waiting", "sent"])
+        self.base_fee(1)
+        self.lands("piece")
+
+    def test_a_transaction_of_release_0_1_is_signed_again(self):
+        """Its gas limit is in the intent; a fork has raised the calldata floor above it."""
+        self.connect(lambda method, _: method == "eth_sendRawTransaction" and error("node is syncing"))
+        self.drive.ask("add", "piece", "-", self.chain.other, "0x" + "ab" * 1000, 66_083)
+        self.assertIn("node is syncing", self.drive.ask("step"))
+        self.drive.process.kill()
+        self.drive.process.wait()
+        with sqlite3.connect(self.path) as db:
+            self.assertEqual(db.execute("SELECT gas FROM txs").fetchall(), [(66_083,)])
+            db.executescript("ALTER TABLE txs DROP COLUMN gas; ALTER TABLE txs DROP COLUMN cancels;"
+                             "DROP TABLE anchor; PRAGMA user_version = 1")
+        db.close()
+        floor = 21000 + 64 * 1000
+        self.connect(lambda method, _: method == "eth_estimateGas" and {"result": hex(floor)},
+                     lambda tx: tx.gas < floor and "insufficient gas for floor data gas cost")
+        self.lands("piece")
+        self.assertEqual([tx.gas for tx in self.endpoint.rejected], [66_083])
+
+    def test_what_no_pool_takes_frees_its_nonce(self):
+        for number, refusal in enumerate(("oversized data: transaction size 50000, limit 32768", 413)):
+            with self.subTest(refusal):
+                self.path = self.path.with_name(f"{number}.db")
+                self.connect(refuse=lambda tx: len(tx.data) > 32768 and refusal, L1_MAY_CANCEL="1")
+                self.add_data("large", 50_000)
+                self.drive.add(self.chain, "behind", number)
+                self.lands("behind")
+                self.assertEqual(self.drive.get("large")[:2], ["finished", "cancelled"])
+                self.add_data("again", 50_000)
+                self.assertIn("too large", self.drive.ask("step"))
+                self.assertEqual(len(self.endpoint.rejected), 1)
+
+    def test_every_obstacle_is_told(self):
+        cases = [("eth_sendRawTransaction", "Upfront cost exceeds account balance", "cannot pay"),
+                 ("eth_sendRawTransaction", "txpool is full", "txpool is full"),
+                 ("eth_sendRawTransaction", "transaction underpriced", "underpriced"),
+                 ("eth_estimateGas", "the method eth_estimateGas does not exist/is not available", "no gas estimate"),
+                 ("eth_getTransactionReceipt", "transaction indexing is in progress", "indexing")]
+        self.connect()
+        for number, (failing, text, told) in enumerate(cases):
+            with self.subTest(text):
+                self.endpoint.quirk = lambda method, _: method == failing and error(text)
+                self.drive.add(self.chain, str(number), number)
+                self.drive.step()
+                self.chain.mine()
+                self.assertIn(told, self.drive.ask("step"))
+                self.endpoint.quirk = None
+                self.lands(str(number))
+                self.assertEqual((self.drive.ask("step"), self.chain.takes(number)), ("0", (1, 1)))
+
+    def test_an_endpoint_without_block_argument_or_fee_history(self):
+        def quirk(method, params):
+            if method == "eth_feeHistory":
+                return error("method not found", -32601)
+            return method == "eth_estimateGas" and len(params) > 1 and error("too many arguments", -32602)
+
+        self.connect(quirk).add(self.chain, "one", 1)
+        self.lands("one")
+
+    def test_an_estimate_from_before_the_contract_is_not_believed(self):
+        def quirk(method, params):
+            if method == "eth_estimateGas":
+                return error("header not found") if len(params) > 1 else {"result": hex(22000)}
+
+        self.connect(quirk).add(self.chain, "one", 1)
+        self.drive.step()
+        self.assertEqual(self.endpoint.accepted, [])
+
+    def test_estimates_that_differ_and_one_that_lies(self):
+        urls = [self.enterContext(Endpoint(self.chain.url, lambda m, _, g=gas: m == "eth_estimateGas" and {"result": g}))
+                for gas in (hex(1), hex(48_000), hex(48_600))]
+        with Drive([e.url for e in urls], self.path) as drive:
+            drive.add(self.chain, "one", 1)
+            drive.step()
+        self.assertEqual(urls[0].accepted[0].gas, 52_000)
+
+    def only_recent_state(self, method, params):
+        if method in ("eth_getTransactionCount", "eth_getBalance", "eth_call"):
+            head = self.chain.request("eth_getBlockByNumber", ["latest", False])
+            return params[1] != {"blockHash": head["hash"]} and NO_STATE
+
+    def test_no_state_at_the_finalized_block(self):
+        """Also a nonce that a stranger took, of which there is no receipt."""
+        self.connect(self.only_recent_state).add(self.chain, "one", 1)
+        self.lands("one")
+        self.drive.add(self.chain, "two", 2)
+        self.drive.step()
+        stolen = self.chain.pending()[0]
+        self.chain.request("anvil_dropTransaction", [stolen["hash"]])
+        self.chain.request("eth_sendTransaction",
+                           [{"from": self.chain.sender, "to": self.chain.other, "nonce": stolen["nonce"]}])
+        self.lands("two")
+        self.assertEqual((self.chain.takes(1), self.chain.takes(2)), ((1, 1), (1, 1)))
+
+    def test_more_transactions_than_the_outbox_holds_while_finality_stalls(self):
+        final = self.chain.request("eth_getBlockByNumber", ["finalized", False])
+
+        def quirk(method, params):
+            if params[:1] == ["finalized"]:
+                return {"result": final}
+            return method == "eth_getTransactionCount" and params[1] == {"blockHash": final["hash"]} and NO_STATE
+
+        self.connect(quirk)
+        for word in range(140):
+            self.drive.add(self.chain, str(word), word)
+        for _ in range(24):
+            self.drive.step()
+            self.chain.mine(6)
+        self.assertEqual(int(self.chain.request("eth_getTransactionCount", [self.chain.sender, "latest"]), 16), 140)
+        self.assertEqual(self.drive.get("139")[0], "mined", "only as many as need room count as final")
+
+    def test_receipts_that_come_late(self):
+        late = [3]
+
+        def quirk(method, _):
+            if method == "eth_getTransactionReceipt" and late[0] > 0:
+                late[0] -= 1
+                return {"result": None}
+
+        self.connect(quirk).add(self.chain, "one", 1)
+        self.drive.step()
+        self.chain.mine()
+        until("the receipt is asked for again", lambda: self.drive.step() or self.drive.get("one")[0] == "mined", 20)
+        late[0] = 3
+        self.chain.mine(FINAL)
+        self.lands("one")
+        self.assertEqual((self.drive.json("state")["stolen"], len(self.endpoint.accepted)), (0, 1))
+        self.assertEqual(self.endpoint.accepted[0].data.hex(), data(1)[2:])
+
+
+if __name__ == "__main__":
+    if find_program(MODULES) is None:
+        print("SKIP settlement sending: no anvil for this machine among npm's packages (`make npm`)")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    sys.exit(run_counted(__name__))
