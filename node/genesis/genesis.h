@@ -21,7 +21,7 @@
  * 1. configHash = keccak of the canonical form: the keys in the order above, no white space, hex in
  *    lower case without leading zeros where it is a number, alloc sorted by address, storage by
  * slot, validators by address.  transport/host/port of validators are hints for dialling and are
- * left out of it, as are name and what is for `tandem l1 deploy`: l1.deployer, and owner and
+ * left out of it, as are names and what is for `tandem l1 deploy`: l1.deployer, and owner and
  * registration of validators.  So two files that differ in layout only are one chain.
  * 2. The genesis block's header [P-2.7]: epoch = round = height = 0, tsMs = timestampMs,
  * payloadRoot = configHash, the version, everything else zero; genesis_hash is its block hash and
@@ -51,6 +51,7 @@ struct node_genesis_validator {
     uint8_t transport[32]; /* zero: not told */
     char host[129];        /* empty: not told */
     uint16_t port;
+    char name[64];              /* for people: printable UTF-8, cut to fit; may be empty */
     struct td_addr owner;       /* of its stake on L1; zero: not told */
     struct td_sig registration; /* its consent to that, for the registry; with `owner` */
 };

@@ -177,6 +177,10 @@ static void validator(struct emit *e, const struct node_genesis_validator *v)
         string(e, v->host);
         number(e, "port", v->port);
     }
+    if (!e->canonical && v->name[0] != '\0') {
+        key(e, "name");
+        string(e, v->name);
+    }
     if (!e->canonical && !td_addr_is_zero(&v->owner)) {
         checked_address(e, "owner", &v->owner);
         key(e, "registration");

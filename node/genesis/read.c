@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "base/host/text.h"
 #include "node/config/suggest.h"
 #include "node/config/typed.h"
 #include "node/genesis/reader.h"
@@ -142,9 +143,9 @@ uint32_t node_read_key(struct node_reader *r, char path[NODE_PATH_TEXT_BYTES], c
 
 /* ---- validators */
 
-enum { ADDRESS, KEY, STAKE, TRANSPORT, HOST, PORT, OWNER, REGISTRATION };
-static const char *const VALIDATOR_KEYS[] = {"address", "key",  "stake", "transport",
-                                             "host",    "port", "owner", "registration"};
+enum { ADDRESS, KEY, STAKE, TRANSPORT, HOST, PORT, OWNER, REGISTRATION, NAME };
+static const char *const VALIDATOR_KEYS[] = {
+    "address", "key", "stake", "transport", "host", "port", "owner", "registration", "name"};
 
 static bool read_bytes(struct node_reader *r, const char *path, uint8_t *out, size_t len)
 {
@@ -184,6 +185,11 @@ static bool read_validator_key(struct node_reader *r, const char *path, uint32_t
         return true;
     case REGISTRATION:
         return read_bytes(r, path, v->registration.b, sizeof v->registration.b);
+    case NAME:
+        if (!node_read_kind(r, path, NODE_TOKEN_STRING))
+            return false;
+        td_text_printable(v->name, sizeof v->name, r->scan.text);
+        return true;
     default:
         return false;
     }

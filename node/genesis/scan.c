@@ -8,7 +8,7 @@
 #include "base/host/text.h"
 
 #define END (-1)
-#define FOREIGN 0x7f
+#define CUT_MARK 0x7f
 
 static void stop(struct node_scan *s, enum td_error err, const char *what)
 {
@@ -95,7 +95,7 @@ void node_scan_init(struct node_scan *s, FILE *in, uint64_t bytes_max, struct td
 
 /* ---- scalars */
 
-/* What follows a backslash; 0 when it is no escape. */
+/* The UTF-16 unit that follows a backslash; 0 when it is no escape. */
 static int unescape(struct node_scan *s)
 {
     static const char FROM[] = "\"\\/bfnrt", TO[] = "\"\\/\b\f\n\r\t";
@@ -111,7 +111,7 @@ static int unescape(struct node_scan *s)
         digits[i] = (char)take(s);
     if (td_hex_decode_fixed(code, sizeof code, TD_HEX_BARE, digits, sizeof digits) != TD_OK)
         return 0;
-    return code[0] != 0 || code[1] > FOREIGN ? FOREIGN : code[1];
+    return code[0] << 8 | code[1];
 }
 
 static void append(char *out, size_t cap, size_t *len, int c)
@@ -119,7 +119,21 @@ static void append(char *out, size_t cap, size_t *len, int c)
     if (*len + 1u < cap)
         out[(*len)++] = (char)c;
     else
-        out[*len - 1u] = FOREIGN;
+        out[*len - 1u] = CUT_MARK;
+}
+
+/* As UTF-8.  Each half of a surrogate pair becomes U+FFFD: only names can hold one. */
+static void append_unit(char *out, size_t cap, size_t *len, int unit)
+{
+    if (unit >= 0xd800 && unit <= 0xdfff)
+        unit = 0xfffd;
+    if (unit >= 0x800) {
+        append(out, cap, len, 0xe0 | unit >> 12);
+        append(out, cap, len, 0x80 | (unit >> 6 & 0x3f));
+    } else if (unit >= 0x80) {
+        append(out, cap, len, 0xc0 | unit >> 6);
+    }
+    append(out, cap, len, unit >= 0x80 ? 0x80 | (unit & 0x3f) : unit);
 }
 
 static void string(struct node_scan *s, char *out, size_t cap)
@@ -127,12 +141,15 @@ static void string(struct node_scan *s, char *out, size_t cap)
     size_t len = 0;
     take(s);
     for (int c = take(s); c != '"' && s->err == TD_OK; c = take(s)) {
+        int unit;
         if (c < 0x20)
             stop(s, TD_E_MALFORMED, "a string is not closed, or has a control character");
-        else if (c == '\\' && (c = unescape(s)) == 0)
-            stop(s, TD_E_MALFORMED, "a string has an invalid escape");
-        else
+        else if (c != '\\')
             append(out, cap, &len, c);
+        else if ((unit = unescape(s)) != 0)
+            append_unit(out, cap, &len, unit);
+        else
+            stop(s, TD_E_MALFORMED, "a string has an invalid escape");
     }
     out[len] = '\0';
 }

@@ -39,7 +39,7 @@ struct node_scan {
     enum td_error err; /* TD_E_MALFORMED, TD_E_LIMIT or TD_E_IO */
     char error[240];
     /* NUL-terminated and unescaped.  One that does not fit ends in a DEL character, which no key or
-     * value of a genesis file may hold; so does an escaped character outside ASCII. */
+     * value of a genesis file may hold. */
     char key[NODE_SCAN_KEY_BYTES], text[NODE_SCAN_TEXT_BYTES];
     uint8_t buffer[64u << 10];
 };
