@@ -222,7 +222,7 @@ static void read_verifier(struct node_l1_watch *w)
 
 void watch_contracts_step(struct node_l1_watch *w, bool moved)
 {
-    if (moved)
+    if (moved && w->started > 0)
         read_contracts(w);
     if (watch_now_ms(w) < w->contracts_ms)
         return;

@@ -39,8 +39,10 @@
  * blocks are searched. */
 #define RETRY_STEP_MS 2000u
 #define RETRY_SEARCH_MOST_MS 600000u
-/* After so many searches in vain, every second one doubts that the request is after `settled`. */
+/* After so many searches in vain, and rarely again, one doubts that the request is after `settled`.
+ */
 #define DOUBT_AFTER 7u
+#define DOUBT_EVERY 128u
 #define STORE_MS 60000u
 
 static uint64_t min_of(uint64_t a, uint64_t b)
@@ -191,7 +193,7 @@ static void begin_search(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     const bool other_way = s->full % 2u == 1;
-    uint64_t floor = other_way && s->full >= DOUBT_AFTER ? 0 : w->settled.next;
+    uint64_t floor = s->full % DOUBT_EVERY == DOUBT_AFTER ? 0 : w->settled.next;
     s->open = true;
     s->top = w->counted_at.number;
     s->end = s->top + 1u;

@@ -251,6 +251,13 @@ void l1_rpc_stop(struct l1_rpc *r)
     curl_multi_wakeup(r->multi);
 }
 
+void l1_rpc_wake(struct l1_rpc *r)
+{
+    for (uint32_t i = 0; i < r->count; i++)
+        if (r->endpoints[i].seen.cause != L1_CAUSE_BUSY)
+            r->endpoints[i].rest_until_ms = 0;
+}
+
 uint32_t l1_rpc_endpoints(struct l1_rpc *r, struct l1_endpoint out[L1_ENDPOINTS_MAX])
 {
     for (uint32_t i = 0; i < r->count; i++) {

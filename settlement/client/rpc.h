@@ -71,6 +71,8 @@ void l1_rpc_free(struct l1_rpc *r);
 /* From any thread: the question under way, and all later ones, end with TD_E_CANCELLED. */
 void l1_rpc_stop(struct l1_rpc *r);
 
+/* Ends the rest of every endpoint that is not rate-limited. */
+void l1_rpc_wake(struct l1_rpc *r);
 uint32_t l1_rpc_endpoints(struct l1_rpc *r, struct l1_endpoint out[L1_ENDPOINTS_MAX]);
 /* Why the last question failed, for people. */
 const char *l1_rpc_why(const struct l1_rpc *r);

@@ -20,7 +20,8 @@ test('settlement_submit',
   executable('test_settlement_submit', 'test_submit.c', dependencies: [l1, criterion]),
   suite: ['unit', 'settlement'], env: test_env)
 test('settlement_rpc',
-  executable('test_settlement_rpc', 'test_rpc.c', dependencies: [l1, dependency('threads'), criterion]),
+  executable('test_settlement_rpc', 'test_rpc.c', 'test_cause.c',
+    dependencies: [l1, dependency('threads'), criterion]),
   suite: ['unit', 'settlement'], env: test_env, timeout: 60)
 l1_drive = executable('l1_drive', 'drive.c', dependencies: l1)
 test('settlement_client', find_program('python3'),

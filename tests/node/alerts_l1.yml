@@ -1,0 +1,28 @@
+# `promtool test rules` for the L1 rules of docs/monitoring/alerts.yml: quiet while all is well, firing when it is not.
+rule_files: [../../docs/monitoring/alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      # Ethereum's finality moves every 384 s; then it stops.
+      - {series: 'tandem_l1_origin_age_seconds{instance="n0"}', values: "0+60x6 0+60x130"}
+      - {series: 'tandem_l1_balance_ether{instance="n0"}', values: "5x20 0.4x120"}
+      - {series: 'tandem_l1_read_blocked{instance="n0"}', values: "0x20 1x10 0x110"}
+      - {series: 'tandem_l1_settle_blocked{instance="n0"}', values: "0x20 1x10 0x110"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~"Tandem(L1|Settlement).*"})
+        eval_time: 19m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertname=~"Tandem(L1|Settlement).*", alertstate="firing"})
+        eval_time: 29m
+        exp_samples:
+          - {labels: '{alertname="TandemL1BalanceLow"}', value: 1}
+          - {labels: '{alertname="TandemL1Unreadable"}', value: 1}
+          - {labels: '{alertname="TandemSettlementBlocked"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertname=~"TandemL1Origin.*", alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="TandemL1OriginOld"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertname="TandemL1OriginExpiring", alertstate="firing"})
+        eval_time: 135m
+        exp_samples:
+          - {labels: '{alertname="TandemL1OriginExpiring"}', value: 1}
