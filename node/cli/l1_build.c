@@ -36,6 +36,12 @@ static _Noreturn void become(const char *forge, const char *root)
     if (setpgid(0, 0) != 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || out < 0 ||
         dup2(out, 1) < 0 || chdir(root) != 0)
         _exit(126);
+    /* The user's settings for their own Foundry projects would override our foundry.toml. */
+    char **kept = environ;
+    for (char **entry = environ; *entry != NULL; entry++)
+        if (strncmp(*entry, "FOUNDRY_", 8) != 0 && strncmp(*entry, "DAPP_", 5) != 0)
+            *kept++ = *entry;
+    *kept = NULL;
     execve(forge, argv, environ);
     _exit(127);
 }

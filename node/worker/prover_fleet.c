@@ -149,9 +149,15 @@ static int serve(struct view *v)
     struct node_worker *c = v->c;
     const char *address = node_config_text(c->config.options, NODE_OPT_OPS_LISTEN);
     char host[256], why[160] = "cannot listen there";
+    const char *hosts[NODE_OPTION_ITEMS_MAX];
+    const uint32_t host_count = node_config_count(c->config.options, NODE_OPT_OPS_ALLOWED_HOSTS);
+    for (uint32_t i = 0; i < host_count; i++)
+        hosts[i] = node_config_item(c->config.options, NODE_OPT_OPS_ALLOWED_HOSTS, i)->text;
     struct node_http *http;
     struct node_http_options options = {.base = event_base_new(),
                                         .host = host,
+                                        .hosts = hosts,
+                                        .host_count = host_count,
                                         .max_conns = CONNECTIONS_MAX,
                                         .max_body_bytes = BODY_BYTES_MAX,
                                         .ctx = v,
