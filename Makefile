@@ -35,7 +35,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 .PHONY: help deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
-	payload install uninstall deb installed-job
+	tutorial tutorial-deps payload install uninstall deb installed-job
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -113,6 +113,12 @@ main-job-hardhat: programs ## the same with Hardhat's node as L1
 
 npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
 	@tools/hardhat.sh Hardhat
+
+tutorial-deps: programs ## what docs/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
+	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
+
+tutorial: tutorial-deps ## the commands of docs/tutorial.md, with one proof; ARGS=--no-proof leaves it out
+	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
 
 npm-dapps:
 	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
