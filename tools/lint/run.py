@@ -10,7 +10,8 @@ import sys
 
 from tree import Skip, Tree
 
-GATES = ["layers", "purity", "format", "spelling", "citations", "length", "asserts", "paths", "links", "codes"]
+GATES = ["layers", "purity", "format", "spelling", "citations", "length", "width", "asserts", "paths", "links",
+         "codes"]
 FAULTS_SHOWN = 40
 
 
