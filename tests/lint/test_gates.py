@@ -33,8 +33,8 @@ CLEAN = {
     "storage/blocks.c": '#include <sqlite3.h>\n\n#include "base/core/types.h"\n',
     "p2p/frames.c": '#include <event2/event.h>\n#include <sodium.h>\n\n#include "base/host/log.h"\n',
     "prover/prove.c": '#include "executor/rv32/decode.h"\n#include "executor/witness.h"\n',
-    "node/main.c": '#include "consensus/votes.h"\n#include "storage/blocks.h"\n#include "td_version.h"\n'
-                   '#include "testnet/testnet.h"\n#include "sim/sim.h"\n',
+    "node/main.c": '#include "consensus/votes.h"\n#include "sim/sim.h"\n#include "storage/blocks.h"\n'
+                   '#include "td_version.h"\n#include "testnet/testnet.h"\n',
     "node/meson.build": "foreach folder : [\n  'json', 'state',\n  'chain',\n  'cli',\n]\n",
     "node/cli/db.c": '#include "node/chain/chain.h"\n#include "node/cli/db_internal.h"\n#include "node/codes.h"\n',
     "testnet/up.c": '#include "node/exit_codes.h"\n',
