@@ -3,8 +3,14 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
+#include <strings.h>
+#include <unictype.h>
+#include <unistr.h>
+#include <uniwidth.h>
 
 #define LINE_BYTES 512u
+#define NAME_COLUMNS 20u
+#define NAME_BYTES 96u
 /* Lines of peers are the first to go where there is little room. */
 #define PEERS_SHOWN 8u
 #define BLOCKS_SHOWN 16u
@@ -19,7 +25,29 @@ struct frame {
     bool color;
 };
 
-/* A line, cut at the last column; all text here is ASCII once it is cleaned. */
+/* Cut UTF-8 text to `most` columns, in place, and replace by '?' whatever a terminal would not just
+ * show.  Returns the columns it takes. */
+static unsigned fit(char *text, unsigned most)
+{
+    const uint8_t *from = (const uint8_t *)text, *end = from + strlen(text);
+    unsigned columns = 0;
+    while (from < end) {
+        ucs4_t c;
+        const size_t len = (size_t)u8_mbtouc(&c, from, (size_t)(end - from));
+        const bool shown = c != 0xFFFDu && uc_is_print(c) && !uc_is_general_category(c, UC_FORMAT);
+        const unsigned width = shown ? (unsigned)uc_width(c, "UTF-8") : 1u;
+        if (columns + width > most)
+            break;
+        memmove(text, shown ? (const void *)from : "?", shown ? len : 1u);
+        text += shown ? len : 1u;
+        from += len;
+        columns += width;
+    }
+    *text = '\0';
+    return columns;
+}
+
+/* A line, cut at the last column. */
 __attribute__((format(printf, 3, 4))) static void line(struct frame *f, enum paint paint,
                                                        const char *format, ...)
 {
@@ -29,17 +57,13 @@ __attribute__((format(printf, 3, 4))) static void line(struct frame *f, enum pai
         return;
     f->lines++;
     va_start(args, format);
-    int len = vsnprintf(text, sizeof text, format, args);
+    vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    size_t n = len < 0 ? 0 : (size_t)len;
-    n = n < sizeof text ? n : sizeof text - 1u;
-    n = n < f->size.columns ? n : f->size.columns;
-    for (size_t i = 0; i < n; i++)
-        text[i] = text[i] < 0x20 || text[i] > 0x7e ? '?' : text[i];
+    fit(text, f->size.columns);
     if (f->color)
-        fprintf(f->out, "%s%.*s\033[0m\033[K\n", PAINTS[paint], (int)n, text);
+        fprintf(f->out, "%s%s\033[0m\033[K\n", PAINTS[paint], text);
     else
-        fprintf(f->out, "%.*s\n", (int)n, text);
+        fprintf(f->out, "%s\n", text);
 }
 
 /* ---- members */
@@ -61,16 +85,21 @@ static bool yes(const json_t *o, const char *key)
     return json_is_true(json_object_get(o, key));
 }
 
-/* "0x3205f8c3.." or the name there is; letters alike wherever an address comes from. */
-static const char *who(char out[24], const json_t *o, const char *name, const char *address)
+/* The name of the validator with that address, or "0x3205f8c3.."; `padded` to NAME_COLUMNS. */
+static const char *who(char out[NAME_BYTES], const json_t *s, const char *address, bool padded)
 {
-    const char *v = text(o, name);
-    if (v[0] != '-')
-        snprintf(out, 24, "%.20s", v);
-    else
-        snprintf(out, 24, "%.10s..", text(o, address));
-    for (char *c = out; v[0] == '-' && *c != '\0'; c++)
+    const json_t *v;
+    size_t i;
+    snprintf(out, NAME_BYTES, "%.10s..", address);
+    for (char *c = out; *c != '\0'; c++)
         *c = *c >= 'A' && *c <= 'F' ? (char)(*c - 'A' + 'a') : *c;
+    json_array_foreach(json_object_get(s, "validators"), i, v)
+    {
+        if (strcasecmp(text(v, "address"), address) == 0 && strcmp(text(v, "name"), "-") != 0)
+            snprintf(out, NAME_BYTES - NAME_COLUMNS, "%s", text(v, "name"));
+    }
+    const unsigned spaces = NAME_COLUMNS - fit(out, NAME_COLUMNS);
+    snprintf(out + strlen(out), NAME_COLUMNS + 1u, "%*s", padded ? (int)spaces : 0, "");
     return out;
 }
 
@@ -97,13 +126,24 @@ static enum paint paint_of(const char *health)
     return strcmp(health, "affected") == 0 ? YELLOW : RED;
 }
 
+/* In blocks, as the dashboard and `tandem testnet up` say it. */
+static void settlement(struct frame *f, const json_t *s)
+{
+    const json_t *l1 = json_object_get(s, "l1"), *proving = json_object_get(l1, "proving");
+    if (!json_is_object(l1))
+        return;
+    line(f, PLAIN, "committed %-6" PRIu64 " proven %-7" PRIu64 " %s%s", number(l1, "committed"),
+         number(l1, "proven"), json_is_object(proving) ? "proving " : "",
+         json_is_object(proving) ? text(proving, "stage") : "");
+}
+
 static void head(struct frame *f, const json_t *s)
 {
     const json_t *pool = json_object_get(s, "mempool"), *part;
     const char *health = text(s, "health");
     char up[24], age[24];
     size_t i;
-    line(f, BOLD, "%.20s  %s %s  tandem %.20s  chain %" PRIu64 "  up %s", text(s, "name"),
+    line(f, BOLD, "%.64s  %s %s  tandem %.20s  chain %" PRIu64 "  up %s", text(s, "name"),
          text(s, "mode"), text(s, "role"), text(s, "version"), number(s, "chain_id"),
          span(up, number(s, "uptime_ms")));
     line(f, paint_of(health), "%s%s%.200s", health,
@@ -117,6 +157,7 @@ static void head(struct frame *f, const json_t *s)
          "latest %-9" PRIu64 " safe %-9" PRIu64 " finalized %-9" PRIu64 " newest %s ago%s",
          number(s, "latest"), number(s, "safe"), number(s, "finalized"),
          span(age, number(s, "head_age_ms")), yes(s, "syncing") ? "  catching up" : "");
+    settlement(f, s);
     line(f, PLAIN, "epoch %-10" PRIu64 " round %-8" PRIu64 " rounds by timeout %" PRIu64,
          number(s, "epoch"), number(s, "round"), number(s, "rounds_by_timeout"));
     line(f, PLAIN,
@@ -131,7 +172,7 @@ static void validators(struct frame *f, const json_t *s, unsigned most)
     const json_t *q = json_object_get(s, "quorum"), *v;
     size_t i, all = json_array_size(json_object_get(s, "validators"));
     uint64_t stake = number(q, "stake"), needed = number(q, "needed");
-    char name[24];
+    char name[NAME_BYTES];
     line(f, PLAIN, "%s", "");
     line(f, stake < needed ? RED : BOLD,
          "VALIDATORS  %" PRIu64 " of %" PRIu64 " online, stake %" PRIu64 ", needed %" PRIu64,
@@ -143,10 +184,12 @@ static void validators(struct frame *f, const json_t *s, unsigned most)
             return;
         }
         line(f, yes(v, "online") ? PLAIN : RED,
-             "  %-20s %-8s stake %-8" PRIu64 " voted in %-9" PRIu64 " %6.1f ms%s%s",
-             who(name, v, "name", "address"), yes(v, "online") ? "online" : "away",
-             number(v, "stake"), number(v, "last_vote_round"), (double)number(v, "rtt_us") / 1000.0,
-             yes(v, "self") ? "  this node" : "", yes(v, "leader") ? "  leads" : "");
+             "  %s %-6s stake %-4" PRIu64 " voted in %-7" PRIu64 " missed %-4" PRIu64
+             " %5.1f ms%s%s",
+             who(name, s, text(v, "address"), true), yes(v, "online") ? "online" : "away",
+             number(v, "stake"), number(v, "last_vote_round"), number(v, "missed_slots"),
+             (double)number(v, "rtt_us") / 1000.0, yes(v, "self") ? "  this node" : "",
+             yes(v, "leader") ? "  leads" : "");
     }
 }
 
@@ -169,7 +212,7 @@ static void peers(struct frame *f, const json_t *s)
 static void blocks(struct frame *f, const json_t *s, unsigned most)
 {
     const json_t *b;
-    char age[24], name[24];
+    char age[24], name[NAME_BYTES];
     size_t i;
     line(f, PLAIN, "%s", "");
     line(f, BOLD, "  %-10s %-8s %-13s %6s %12s  %s", "BLOCK", "ROUND", "AGE", "TXS", "GAS",
@@ -180,7 +223,7 @@ static void blocks(struct frame *f, const json_t *s, unsigned most)
             break;
         line(f, PLAIN, "  %-10" PRIu64 " %-8" PRIu64 " %-13s %6" PRIu64 " %12" PRIu64 "  %s",
              number(b, "height"), number(b, "round"), span(age, number(b, "age_ms")),
-             number(b, "txs"), number(b, "gas_used"), who(name, b, "", "leader"));
+             number(b, "txs"), number(b, "gas_used"), who(name, s, text(b, "leader"), false));
     }
 }
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/core/assert.h"
+#include "base/core/hex.h"
 #include "base/host/text.h"
 #include "node/config/options_internal.h"
 
@@ -180,6 +181,16 @@ static bool integer(const char *text, int64_t *out)
     return true;
 }
 
+static const char *label_fault(const char *text)
+{
+    struct td_addr addr;
+    const size_t len = strcspn(text, "=");
+    const enum td_error err = td_addr_parse(&addr, text, len);
+    if (err != TD_OK)
+        return err == TD_E_CORRUPT ? "the address fails its checksum" : "it begins with no address";
+    return text[len] == '\0' || text[len + 1u] == '\0' ? "the name is missing" : NULL;
+}
+
 /* ---- one item */
 
 static const char *const FORMS[] = {
@@ -188,6 +199,7 @@ static const char *const FORMS[] = {
     [NODE_OPTION_PEER] = "a peer \"id@host:port\", id being 64 hex digits",
     [NODE_OPTION_ID] = "a transport id of 64 hex digits",
     [NODE_OPTION_HOST] = "a host name without scheme or port, \"*.example.org\" or \"*\"",
+    [NODE_OPTION_LABEL] = "\"0xADDRESS=NAME\"",
 };
 
 void node_option_expected(char *out, size_t size, const struct node_option_info *o)
@@ -214,6 +226,7 @@ void node_option_expected(char *out, size_t size, const struct node_option_info 
     case NODE_OPTION_PEER:
     case NODE_OPTION_ID:
     case NODE_OPTION_HOST:
+    case NODE_OPTION_LABEL:
         snprintf(out, size, "%s%s", list, FORMS[o->kind]);
         return;
     }
@@ -288,6 +301,9 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         break;
     case NODE_OPTION_HOST:
         good = is_host_pattern(text);
+        break;
+    case NODE_OPTION_LABEL:
+        fault = label_fault(text);
         break;
     case NODE_OPTION_TEXT:
         break;

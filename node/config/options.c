@@ -68,6 +68,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "names served besides localhost and IP addresses; \"*\": all"),
     BOOLEAN(OPS_METRICS, "ops", "metrics", "true", "serve /metrics"),
     BOOLEAN(OPS_DASHBOARD, "ops", "dashboard", "true", "serve the dashboard"),
+    OPTION(OPS_VALIDATOR_NAMES, "ops", "validator_names", LABEL, true, "", NULL, 0, 0,
+           "\"0xADDRESS=NAME\" for the dashboard and top; else the genesis file's names"),
 
     TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",

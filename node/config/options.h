@@ -47,6 +47,7 @@ enum node_option {
     NODE_OPT_OPS_ALLOWED_HOSTS,
     NODE_OPT_OPS_METRICS,
     NODE_OPT_OPS_DASHBOARD,
+    NODE_OPT_OPS_VALIDATOR_NAMES,
     NODE_OPT_STORAGE_PATH,
     NODE_OPT_STORAGE_SYNCHRONOUS,
     NODE_OPT_STORAGE_MIN_FREE_BYTES,
@@ -94,6 +95,7 @@ enum node_option_kind {
     NODE_OPTION_PEER,     /* "id@host:port"; as SOCKET, it may be empty where that is the default */
     NODE_OPTION_ID,       /* a transport id: 64 hex digits */
     NODE_OPTION_HOST,     /* a host name without a port, "*.suffix" or "*" */
+    NODE_OPTION_LABEL,    /* "0xADDRESS=NAME": 42 characters, "=", and at least one more */
     NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1h"; held in nanoseconds */
     NODE_OPTION_INTEGER,
     NODE_OPTION_BOOLEAN,

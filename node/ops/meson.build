@@ -1,5 +1,13 @@
 # Health, metrics and the dashboard, as texts.
-node_ops_dashboard = custom_target('dashboard', input: 'dashboard.html', output: 'dashboard.c',
+dashboard_parts = []
+foreach name : ['address.js', 'batches.js', 'blocks.js', 'dom.js', 'format.js', 'main.js', 'node.js', 'overview.js',
+  'progress.js', 'search.js', 'style.css', 'transaction.js']
+  dashboard_parts += files('dashboard' / name)
+endforeach
+dashboard_page = custom_target('dashboard-page', input: 'dashboard/index.html', output: 'dashboard.html',
+  depend_files: dashboard_parts,
+  command: [find_program('python3'), files('dashboard/bundle.py'), '@INPUT@', '@OUTPUT@'])
+node_ops_dashboard = custom_target('dashboard', input: dashboard_page, output: 'dashboard.c',
   depend_files: 'embed.py',
   command: [find_program('python3'), files('embed.py'), '@INPUT@', 'node_ops_dashboard', '@OUTPUT@'])
 node_ops_deps = [base_host, consensus, executor]

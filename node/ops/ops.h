@@ -53,6 +53,7 @@ struct node_ops_validator {
     struct td_addr addr;
     const char *name;                        /* NULL: unknown */
     uint64_t stake, last_vote_round, rtt_ns; /* rtt 0: not measured */
+    uint64_t blocks_proposed, missed_slots;  /* its turns to lead since this node started */
     uint32_t evidence;                       /* proofs that it signed against the rules */
     bool online, self;                       /* online: connected and heard of, or self */
 };

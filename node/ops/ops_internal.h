@@ -25,6 +25,6 @@ const char *node_ops_mode(enum bft_mode mode);
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v);
 void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v);
 
-/* dashboard.html, by embed.py. */
+/* dashboard/, by its bundle.py and embed.py. */
 extern const unsigned char node_ops_dashboard[];
 extern const size_t node_ops_dashboard_bytes;

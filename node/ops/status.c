@@ -34,10 +34,11 @@ static void validators(struct node_ops_text *t, const struct node_ops_view *v)
         node_ops_print(t,
                        ",\"stake\":%" PRIu64 ",\"online\":%s,\"self\":%s,\"leader\":%s,"
                        "\"last_vote_round\":%" PRIu64 ",\"rtt_us\":%" PRIu64
-                       ",\"evidence\":%" PRIu32 "}",
+                       ",\"evidence\":%" PRIu32 ",\"blocks_proposed\":%" PRIu64
+                       ",\"missed_slots\":%" PRIu64 "}",
                        x->stake, x->online ? "true" : "false", x->self ? "true" : "false",
                        i == v->core.leader ? "true" : "false", x->last_vote_round,
-                       x->rtt_ns / 1000u, x->evidence);
+                       x->rtt_ns / 1000u, x->evidence, x->blocks_proposed, x->missed_slots);
     }
     node_ops_append(t, "]", 1);
 }

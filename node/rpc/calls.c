@@ -157,6 +157,16 @@ static bool read_id(struct node_rpc_call *c, const struct node_rpc_part *part)
     return good;
 }
 
+static bool is_offered(const struct node_rpc_port *port, const char *name)
+{
+    if (port == NULL || port->methods == NULL)
+        return true;
+    for (const char *const *offered = port->methods; *offered != NULL; offered++)
+        if (strcmp(*offered, name) == 0)
+            return true;
+    return false;
+}
+
 /* JSON-RPC 2.0, section 4: what a request object has. */
 static void read_call(struct node_rpc_call *c, const struct node_rpc_part *part)
 {
@@ -184,7 +194,8 @@ static void read_call(struct node_rpc_call *c, const struct node_rpc_part *part)
         return;
     }
     c->params = json_is_array(params) ? params : NULL;
-    c->method = node_rpc_method_find(c->rpc, json_string_value(method));
+    if (is_offered(c->request->port, json_string_value(method)))
+        c->method = node_rpc_method_find(c->rpc, json_string_value(method));
     if (c->method == NULL)
         node_rpc_fail(c, NODE_RPC_METHOD, "the method %.64s does not exist/is not available",
                       json_string_value(method));

@@ -38,7 +38,8 @@ void node_rpc_free(struct node_rpc *r);
  * one node_rpc. */
 struct node_rpc_port {
     struct node_rpc *rpc;
-    struct node_http *http; /* filled after node_http_new */
+    struct node_http *http;     /* filled after node_http_new */
+    const char *const *methods; /* NULL: all; else only these, up to a NULL */
 };
 void node_rpc_request(void *port, struct node_http_request *q, enum node_http_kind kind,
                       const char *path, struct td_bytes body);

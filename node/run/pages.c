@@ -11,6 +11,20 @@
 #define SHOWN_PEERS P2P_PEERS_MAX
 #define SHOWN_METHODS 96u
 #define STALL_AGAIN_NS UINT64_C(60000000000)
+/* The dashboard asks for 200 blocks' counts of transactions at once, in 100 bytes each. */
+#define REQUEST_BYTES_MAX 32768u
+
+/* What the dashboard may call at /rpc: lookups, and nothing that executes or sends. */
+static const char *const DASHBOARD_METHODS[] = {"eth_getBalance",
+                                                "eth_getBlockByHash",
+                                                "eth_getBlockByNumber",
+                                                "eth_getBlockTransactionCountByNumber",
+                                                "eth_getCode",
+                                                "eth_getTransactionByHash",
+                                                "eth_getTransactionCount",
+                                                "eth_getTransactionReceipt",
+                                                "tandem_getBatch",
+                                                NULL};
 
 /* Everything a view borrows; [loop] only. */
 struct pages {
@@ -27,6 +41,21 @@ struct pages {
 };
 static struct pages pages;
 
+/* The operator's name for it, else this node's own, else the genesis file's.  NULL: none. */
+static const char *name_of(const struct run *r, const struct node_shell_validator *v)
+{
+    for (uint32_t i = 0; i < node_config_count(r->o.config, NODE_OPT_OPS_VALIDATOR_NAMES); i++) {
+        const char *label = node_config_item(r->o.config, NODE_OPT_OPS_VALIDATOR_NAMES, i)->text;
+        const size_t len = strcspn(label, "=");
+        struct td_addr addr;
+        if (td_addr_parse(&addr, label, len) == TD_OK && td_addr_eq(&addr, &v->addr))
+            return label + len + 1u;
+    }
+    if (v->self && r->o.name[0] != '\0')
+        return r->o.name;
+    return NULL;
+}
+
 static void fill_validators(const struct run *r, struct node_ops_view *v)
 {
     v->validator_count = node_shell_validators(r->shell, pages.known, BFT_SIGNERS_MAX);
@@ -35,7 +64,10 @@ static void fill_validators(const struct run *r, struct node_ops_view *v)
         const struct node_shell_validator *k = &pages.known[i];
         total += k->stake;
         pages.validators[i] = (struct node_ops_validator){.addr = k->addr,
+                                                          .name = name_of(r, k),
                                                           .stake = k->stake,
+                                                          .blocks_proposed = k->slots.proposed,
+                                                          .missed_slots = k->slots.missed,
                                                           .last_vote_round = k->last_vote_round,
                                                           .rtt_ns = k->rtt_ns,
                                                           .evidence = k->evidence,
@@ -159,6 +191,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .storage_error = s->storage_error,
         .signer_error =
             s->view.mode == BFT_MODE_PASSIVE ? "signs nothing until the next epoch" : NULL,
+        .missed_leader_slots = s->missed_leader_slots,
         .equivocations_seen = s->evidence_seen,
         .rows_mended = s->rows_mended,
         .gas_used = s->gas_used,
@@ -230,15 +263,18 @@ static void on_page(void *ctx, struct node_http_request *q, enum node_http_kind 
     struct node_ops_view view;
     struct node_ops_text text = {0};
     const char *type = "text/plain";
-    (void)body;
+    const bool dashboard = node_config_boolean(r->o.config, NODE_OPT_OPS_DASHBOARD);
+    if (dashboard && kind == NODE_HTTP_POST && strcmp(path, "/rpc") == 0) {
+        node_rpc_request(&r->dashboard_port, q, kind, path, body);
+        return;
+    }
     if (kind != NODE_HTTP_GET) {
         node_http_reply(q, 405, type, td_bytes_of_text("this port answers GET only\n"));
         return;
     }
     fill(r, &view);
-    int status =
-        node_ops_page(&text, &view, path, node_config_boolean(r->o.config, NODE_OPT_OPS_DASHBOARD),
-                      node_config_boolean(r->o.config, NODE_OPT_OPS_METRICS), &type);
+    int status = node_ops_page(&text, &view, path, dashboard,
+                               node_config_boolean(r->o.config, NODE_OPT_OPS_METRICS), &type);
     if (text.failed)
         node_http_reply(q, 500, "text/plain", td_bytes_of_text("no memory for this page\n"));
     else
@@ -259,7 +295,7 @@ bool run_ops(struct run *r, FILE *err)
     struct node_http_options o = {.base = r->base,
                                   .host = host,
                                   .max_conns = 256, /* monitors and a few browsers */
-                                  .max_body_bytes = 1024,
+                                  .max_body_bytes = REQUEST_BYTES_MAX,
                                   .hosts = r->ops_hosts,
                                   .host_count =
                                       run_texts(r, r->ops_hosts, NODE_OPT_OPS_ALLOWED_HOSTS),
@@ -267,8 +303,10 @@ bool run_ops(struct run *r, FILE *err)
                                   .ctx = r,
                                   .request = on_page,
                                   .closed = on_closed};
-    if (run_socket(text, host, &o.port) && node_http_new(&r->ops, &o, why) == TD_OK)
+    if (run_socket(text, host, &o.port) && node_http_new(&r->ops, &o, why) == TD_OK) {
+        r->dashboard_port = (struct node_rpc_port){r->rpc, r->ops, DASHBOARD_METHODS};
         return true;
+    }
     fprintf(err, "tandem start: ops.listen = \"%s\": %s\n", text, why);
     return false;
 }

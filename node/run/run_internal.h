@@ -17,7 +17,7 @@ struct run {
     struct node_shell *shell;
     struct node_rpc_backend backend;
     struct node_rpc *rpc;
-    struct node_rpc_port http_port, ws_port;
+    struct node_rpc_port http_port, ws_port, dashboard_port;
     struct node_http *http, *ws, *ops;
     const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
     int signal_seen;

@@ -288,8 +288,10 @@ static void do_epoch(struct node_shell *s, const struct bft_effect *fx)
 {
     shell_epoch_keys(s);
     const struct bft_set *left = s->verify_ctx.sets.prev;
-    if (left != NULL)
+    if (left != NULL) {
         move_evidence(s, left, fx->u.epoch.set);
+        shell_slots_move(s, left, fx->u.epoch.set);
+    }
     struct node_blob *prev = NULL;
     if (left != NULL) { /* for evidence and late attestations after a restart */
         uint8_t buf[8u + BFT_SET_BYTES_MAX];

@@ -233,6 +233,7 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     s->stats.origin = h->origin.number;
     s->stats.origin_ts_ms = b->state.origin_ts;
     shell_upgrade_final(s, h);
+    shell_slots_note(s, h);
     shell_write_block(s, b);
     if (s->o.source != NULL && h->tx_count > 0)
         s->o.source->final(s->o.source->ctx, &h->payload_root);

@@ -540,6 +540,7 @@ uint32_t node_shell_validators(const struct node_shell *s, struct node_shell_val
         out[i] = (struct node_shell_validator){.addr = set->v[i].addr,
                                                .stake = set->v[i].stake,
                                                .evidence = s->evidence_of[i],
+                                               .slots = s->slots_of[i],
                                                .self = td_addr_eq(&set->v[i].addr, &s->self)};
         out[i].online = out[i].self;
         out[i].last_vote_round = out[i].self ? s->view.last_voted : 0;

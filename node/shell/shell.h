@@ -167,7 +167,13 @@ struct node_shell_status {
 };
 void node_shell_status(const struct node_shell *s, struct node_shell_status *out);
 
+/* A validator's turns to lead, in the blocks that became final since the start of this node. */
+struct node_shell_slots {
+    uint64_t proposed, missed;
+};
+
 struct node_shell_validator {
+    struct node_shell_slots slots;
     struct td_addr addr;
     uint64_t stake, last_vote_round, rtt_ns;
     uint32_t evidence; /* proofs against it since the start of this node */

@@ -329,7 +329,8 @@ struct node_shell {
     size_t tx_bytes;
     struct shell_entered entered;
     uint64_t evidence_number;
-    uint32_t evidence_of[BFT_SIGNERS_MAX]; /* proofs, by index in the current set */
+    uint32_t evidence_of[BFT_SIGNERS_MAX];             /* proofs, by index in the current set */
+    struct node_shell_slots slots_of[BFT_SIGNERS_MAX]; /* likewise */
     struct node_shell_status stats;
 };
 
@@ -514,6 +515,13 @@ uint32_t shell_l1_take(struct node_shell *s, uint64_t from, uint64_t to, size_t 
 void shell_upgrade_look(struct node_shell *s);
 /* A block became final. */
 void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
+
+/* ---- slots.c */
+/* A block became final. */
+void shell_slots_note(struct node_shell *s, const struct bft_header *h);
+/* An epoch begins: those who stay keep their counts, perhaps at another index. */
+void shell_slots_move(struct node_shell *s, const struct bft_set *left,
+                      const struct bft_set *entered);
 
 /* ---- booking.c */
 void shell_booking_note(struct shell_booking *k, const struct node_executed *x);

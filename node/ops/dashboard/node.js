@@ -1,0 +1,39 @@
+// Requests to the node. Addresses are relative, so that the page works below any prefix of a proxy.
+
+const TIMEOUT_MS = 15000;
+
+// The node understood the call and refused it.
+export class Refusal extends Error {}
+
+async function request(path, options) {
+  const answer = await fetch(path, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS), ...options });
+  if (!answer.ok) throw new Error("HTTP " + answer.status);
+  return answer.json();
+}
+
+export const fetchStatus = () => request("status", { signal: AbortSignal.timeout(5000) });
+
+// The results of [method, ...params] calls, in their order.
+export async function callAll(calls) {
+  if (!calls.length) return [];
+  const body = JSON.stringify(calls.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
+  const answers = await request("rpc", { method: "POST", headers: { "Content-Type": "application/json" }, body });
+  const refused = [answers].flat().find(answer => answer.error);
+  if (refused) throw new Refusal(refused.error.message);
+  return answers.sort((a, b) => a.id - b.id).map(answer => answer.result);
+}
+
+export const call = async (...words) => (await callAll([words]))[0];
+
+// For what a page can do without, such as batches on a node that keeps none: undefined if it is refused.
+export async function callOptional(...words) {
+  try {
+    return await call(...words);
+  } catch (error) {
+    if (error instanceof Refusal) return undefined;
+    throw error;
+  }
+}
+
+// from, from - 1, …: `most` numbers, none below 0.
+export const downFrom = (from, most) => Array.from({ length: Math.min(most, from + 1) }, (_, i) => from - i);

@@ -1,0 +1,117 @@
+// The first page: the node as /status describes it.
+import { age, bytes, count } from "./format.js";
+import { at, blockLink, code, link, make, nameOf, row, shortAddress, shortCode, update, wide } from "./dom.js";
+
+const TIMELINE_SECONDS = 90;
+const BLOCKS_SHOWN = 12;
+
+const rtt = us => us ? (us / 1000).toFixed(us < 10000 ? 2 : 0) + " ms" : "–";
+const fill = (id, list, cells) => update(at(id), list.map(item => row(cells(item))));
+
+export function provingText(p) {
+  const segments = p.segments?.total ? `, ${p.segments.done} of ${p.segments.total} segments` : "";
+  return p.stage + segments + (p.seconds_left >= 0 ? `, ${p.percent} %, ${age(1000 * p.seconds_left)} left` : "");
+}
+
+function showStrip(s) {
+  const parts = (label, big, small) => [make("span", "dim", label), make("b", "", big), make("span", "dim", small)];
+  const reached = (label, height, meaning) => height
+    ? link(["block", height], parts(label, height, meaning), "stage")
+    : make("div", "stage off", parts(label, "–", s.l1 ? "nothing yet" : "no L1 here"));
+  update(at("strip"), [
+    make("div", "stage",
+      parts("mempool", s.mempool.executable, `${s.mempool.queued} queued, ${bytes(s.mempool.bytes)}`)),
+    link(["block", s.latest], parts("final", s.latest, `ordered to ${s.final}, ${age(s.head_age_ms)} ago`), "stage"),
+    reached("committed", s.l1?.committed, "L1 has the quorum"),
+    reached("proven", s.l1?.proven, `${s.latest - s.l1?.proven} blocks behind`),
+    reached("on L1", s.safe, "by quorum and proof"),
+    reached("finalized", s.finalized, "L1 cannot undo it")]);
+}
+
+function jobsBar(jobs) {
+  const bar = make("progress");
+  bar.max = jobs.jobs;
+  if (jobs.done || !jobs.running) bar.value = jobs.done;
+  return bar;
+}
+
+function showSettlement(l1) {
+  at("settlement").hidden = !l1;
+  if (!l1) return;
+  at("proving").textContent = l1.proving ? provingText(l1.proving) : "Nothing is being proven by this node.";
+  fill("jobs", l1.proving?.stages ?? [], j => [
+    j.stage, jobsBar(j), `${j.done} of ${j.jobs}` + (j.running ? `, ${j.running} running` : ""),
+    make("td", "warn", j.failures ? `${j.failures} failed` : "")]);
+  const trouble = l1.waits || l1.rejection;
+  update(at("state"), [
+    make("div", "", "Contract ", code(l1.contract)),
+    make("div", "", "Final state, after block ", blockLink(l1.final_block), ": ", code(l1.final_state)),
+    l1.balance_gwei !== null && make("div", "", `Account balance: ${(l1.balance_gwei / 1e9).toFixed(4)} ETH`),
+    trouble && make("div", "warn", trouble)].filter(Boolean));
+  fill("sent", l1.transactions, t => [t.name, t.state, t.hash ? shortCode(t.hash) : "–"]);
+}
+
+function showReader(origin, reader) {
+  at("reader").hidden = !origin;
+  if (!origin) return;
+  const chain = origin.block ? `The L1 origin is block ${origin.block} and advanced ${age(origin.age_ms)} ago. `
+    : "The chain has no L1 origin yet. ";
+  const own = !reader ? "This node does not read L1." : reader.block ? `This node has read up to block ${reader.block}.` : "";
+  at("origin").textContent = chain + own;
+  at("unread").hidden = !reader?.problem;
+  at("unread").textContent = reader?.problem ?? "";
+  fill("endpoints", reader?.endpoints ?? [], e => [
+    e.name, make("td", e.state === "ok" ? "good" : "bad", e.state.replace("_", " ")), `${count(e.requests)} requests`]);
+}
+
+export const slotsText = v => make("span", v.missed_slots ? "warn" : "dim",
+  `missed ${count(v.missed_slots)} of ${count(v.missed_slots + v.blocks_proposed)} slots`);
+
+function showValidators(s) {
+  const q = s.quorum;
+  at("quorum").textContent =
+    `Validators: ${q.online} of ${q.count} online, stake ${q.stake}, a quorum needs ${q.needed}`;
+  update(at("grid"), s.validators.map(v =>
+    make("div", "validator" + (v.online ? " online" : "") + (v.leader ? " leader" : ""),
+      make("strong", "", link(["address", v.address], nameOf(v)), v.self && " (this node)"),
+      make("div", v.online ? "good" : "bad", v.online ? "online" : "offline", v.leader && ", leads this round"),
+      make("div", "", slotsText(v)),
+      make("div", "dim", `voted in round ${v.last_vote_round}, stake ${v.stake}`),
+      make("div", "dim", "RTT " + (v.self || !v.online ? "–" : rtt(v.rtt_us))))));
+}
+
+const timeline = [];
+
+function showTimeline(s) {
+  const calm = Math.max(2 * s.block_interval_ms, 2000), timeouts = s.rounds_by_timeout;
+  const slow = s.head_age_ms > calm || timeouts > timeline.at(-1)?.timeouts;
+  timeline.push({ ms: s.head_age_ms, timeouts, className: s.cause ? "stop" : slow ? "slow" : "" });
+  timeline.splice(0, timeline.length - TIMELINE_SECONDS);
+  const highest = Math.max(calm, ...timeline.map(second => second.ms));
+  update(at("rounds"), timeline.map(second => {
+    const bar = make("i", second.className);
+    bar.style.height = Math.max(8, 100 * second.ms / highest) + "%";
+    bar.title = age(second.ms);
+    return bar;
+  }));
+  at("roundtext").textContent = `Epoch ${s.epoch}, round ${s.round}. Rounds entered by certificate: ` +
+    `${s.rounds_by_certificate}, by timeout: ${timeouts}.`;
+}
+
+export function showOverview(s) {
+  showStrip(s);
+  showSettlement(s.l1);
+  showReader(s.l1_origin, s.l1_reader);
+  showValidators(s);
+  showTimeline(s);
+  fill("blocks", s.blocks.slice(0, BLOCKS_SHOWN), b => [
+    blockLink(b.height), b.txs, count(b.gas_used), wide(b.round), b.leader ? shortAddress(s, b.leader) : "–",
+    age(b.age_ms), wide(shortCode(b.hash))]);
+  at("peercount").textContent = "Peers: " + s.peers.length;
+  fill("peers", s.peers, p => [
+    `${p.host}:${p.port} ${p.dir === "out" ? "↗" : "↙"}`, p.validator ? shortAddress(s, p.validator) : "follower",
+    rtt(p.rtt_us), wide(bytes(p.bytes_in)), wide(bytes(p.bytes_out)), wide(p.score)]);
+  const faults = Object.entries(s.faults);
+  at("faultcard").hidden = !faults.length;
+  at("faults").textContent = faults.map(([kind, n]) => kind + " × " + n).join(" · ");
+}

@@ -1,0 +1,42 @@
+// How far a block, and so its transactions, has come on its way to L1. The steps are those of the overview.
+import { plural } from "./format.js";
+import { card, make } from "./dom.js";
+import { provingText } from "./overview.js";
+
+// `top` is the newest block that has taken the step.
+const STEPS = [
+  { label: "final", meaning: "A quorum agreed on it", top: () => Infinity },
+  { label: "committed", meaning: "L1 has the quorum's signatures", top: s => s.l1?.committed ?? 0 },
+  { label: "proven", meaning: "Its proof exists", top: s => s.l1?.proven ?? 0 },
+  { label: "on L1", meaning: "L1 accepted the proof", top: s => s.safe },
+  { label: "finalized", meaning: "L1 cannot undo it", top: s => s.finalized },
+];
+
+// A later step implies the earlier ones, whichever the node heard of first. `height` null: in no block yet.
+const stepsTaken = (status, height) =>
+  height === null ? 0 : STEPS.findLastIndex(step => height <= step.top(status)) + 1;
+
+export const stageOf = (status, height) => status.l1 ? STEPS[stepsTaken(status, height) - 1].label : "final";
+
+function outlook(status, height, taken, batch) {
+  if (height === null) return "It waits in this node's mempool for a block.";
+  if (!status.l1) return "This node has no news of L1: the chain has none, or “tandem settle” does not run beside it.";
+  if (taken === STEPS.length) return null;
+  const next = STEPS[taken], { proving, waits } = status.l1;
+  return [
+    `“${next.label}” has reached block ${next.top(status)}, ${plural(height - next.top(status), "block")} behind.`,
+    batch === null && " Its batch is still open.",
+    next.label === "proven" && proving && ` This node is proving: ${provingText(proving)}.`,
+    waits && [" ", make("span", "warn", `Settlement waits: ${waits}`)]];
+}
+
+// `batch`: the block's; null while that is open, undefined if it is not known.
+export function progressCard(status, height, batch) {
+  const taken = stepsTaken(status, height), text = outlook(status, height, taken, batch);
+  const steps = (status.l1 ? STEPS : STEPS.slice(0, 1)).map((step, i) => {
+    const item = make("li", i < taken ? "done" : i === taken ? "next" : "", make("b", "", step.label), step.meaning);
+    item.setAttribute("aria-label", `${step.label}: ${i < taken ? "done" : "not yet"}`);
+    return item;
+  });
+  return card("Way to L1", make("ol", "steps", steps), text && make("p", "", text));
+}
