@@ -1,0 +1,307 @@
+#!/usr/bin/env python3
+"""The dashboard in Chromium, on a local network without an L1 whose fourth validator is down. What only an L1 or an
+attacker would bring is put in by a proxy that serves the pages below a prefix; `make main-job` has a real L1.
+Usage: test_dashboard.py TANDEM. With SCREENSHOTS=DIR in the environment, every page is saved there."""
+import http.server
+import json
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+import urllib.error
+import urllib.request
+
+sys.dont_write_bytecode = True
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
+
+from browser import SCREENS, Browser  # noqa: E402
+from counted import run_counted  # noqa: E402
+from waiting import free_base, until  # noqa: E402
+
+TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
+MARKUP = '<img src=x onerror="window.broken=1"></script>'
+PREFIX = "/a/b"
+STEPS = ["final", "committed", "proven", "on L1", "finalized"]
+
+
+def fetch(url, body=None):
+    with urllib.request.urlopen(url, body and json.dumps(body).encode(), timeout=30) as answer:
+        return answer.read()
+
+
+def ask(url, method, *params):
+    return json.loads(fetch(url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}))
+
+
+def batch(number):
+    """Two blocks each; 30 have ended."""
+    hashes = {name: f"0x{number:02x}" + f"{i + 1:x}" * 62
+              for i, name in enumerate(["hash", "preState", "postState", "messages"])}
+    numbers = {"number": number, "version": 2, "epoch": 0, "firstBlock": 2 * number + 1, "lastBlock": 2 * number + 2,
+               "firstTime": 1767225600, "lastTime": 1767225602, "inboxFrom": 3, "inboxTo": 5, "l2TxCount": 1234}
+    return number < 30 and {**hashes, **{name: hex(value) for name, value in numbers.items()}, "stage": "certified",
+                            "certificate": {"signatures": [{}] * 3}} or None
+
+
+class Proxy(http.server.BaseHTTPRequestHandler):
+    """server.status and server.results replace members of /status, and of a method's result (None: all of it)."""
+
+    def log_message(self, *_):
+        pass
+
+    def reply(self, body, kind):
+        self.send_response(200)
+        self.send_header("Content-Type", kind)
+        self.end_headers()
+        self.wfile.write(body)
+
+    def do_GET(self):
+        if self.path == PREFIX + "/":
+            self.reply(fetch(self.server.ops), "text/html")
+        elif self.path == PREFIX + "/status" and self.server.status is not None:
+            status = {**json.loads(fetch(self.server.ops + "status")), **self.server.status}
+            self.reply(json.dumps(status).encode(), "application/json")
+        else:
+            self.send_error(502)
+
+    def do_POST(self):
+        assert self.path == PREFIX + "/rpc"
+        calls = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        answers = json.loads(fetch(self.server.ops + "rpc", calls))
+        for call, answer in zip(calls, answers):
+            if call["method"] == "tandem_getBatch":
+                which = call["params"][0]
+                number = (29 if which == "latest" else int(which, 16) if isinstance(which, str)
+                          else (int(which["blockNumber"], 16) - 1) // 2)
+                answer.pop("error")
+                answer["result"] = batch(number)
+            elif call["method"] in self.server.results:
+                change = self.server.results[call["method"]]
+                answer["result"] = change and {**answer["result"], **change}
+        self.reply(json.dumps(answers).encode(), "application/json")
+
+
+@unittest.skipUnless(shutil.which("chromium"), "no chromium here (make deps-all)")
+class Dashboard(unittest.TestCase):
+    @classmethod
+    def tandem(cls, *words):
+        return subprocess.run([TANDEM, *map(str, words)], env={**os.environ, "TANDEM_TESTNET": str(cls.dir / "net")},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=True).stdout
+
+    @classmethod
+    def status(cls):
+        try:
+            return json.loads(fetch(cls.ops + "status"))
+        except OSError:
+            return {"latest": 0}
+
+    @classmethod
+    def setUpClass(cls):
+        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        base = free_base()
+        cls.rpc, cls.ops = f"http://127.0.0.1:{base}", f"http://127.0.0.1:{base + 1000}/"
+        cls.addClassCleanup(cls.tandem, "testnet", "down")
+        cls.tandem("testnet", "up", "--l1", "off", "--detach", "--base-port", base, "--block-interval", 250)
+        cls.tandem("testnet", "load", "--tps", 200, "--seconds", 1)
+        blocks = [ask(cls.rpc, "eth_getBlockByNumber", hex(n), True)["result"]
+                  for n in range(1, cls.status()["latest"] + 1)]
+        cls.block = max(blocks, key=lambda block: len(block["transactions"]))
+        cls.tx, cls.height = cls.block["transactions"][0], int(cls.block["number"], 16)
+        cls.down = json.loads(cls.tandem("validator", "info", "--json", "--home", cls.dir / "net/n3"))["address"]
+        options = cls.dir / "net/n0/tandem.toml"
+        options.write_text(options.read_text().replace(
+            "[ops]\n", f"[ops]\nallowed_hosts = ['node.test']\nvalidator_names = ['{cls.down}={MARKUP}']\n"))
+        cls.tandem("testnet", "fault", "restart", "n0")
+        until("n0 again", lambda: cls.status()["latest"] >= cls.height)
+        cls.tandem("testnet", "fault", "stop", "n3")
+        cls.proxy = cls.enterClassContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
+        cls.proxy.ops, cls.proxied = cls.ops, f"http://127.0.0.1:{cls.proxy.server_port}{PREFIX}/"
+        cls.proxy.handle_error = lambda *_: None  # a page that is left drops its requests
+        threading.Thread(target=cls.proxy.serve_forever).start()
+        cls.addClassCleanup(cls.proxy.shutdown)
+        cls.browser = cls.enterClassContext(Browser())
+
+    def setUp(self):
+        self.proxy.status, self.proxy.results = {}, {}
+
+    def tearDown(self):
+        self.assertEqual(self.browser.errors, [])
+
+    def facts(self):
+        return dict(zip(self.browser.texts("#page dt"), self.browser.texts("#page dd")))
+
+    def look(self, name):
+        """The page fits every screen, and no text has become an element."""
+        for screen in reversed(SCREENS):
+            self.browser.resize(screen)
+            self.assertTrue(self.browser.value("(e => e.scrollWidth <= e.clientWidth)(document.documentElement)"),
+                            f"{name} is wider than a {screen}")
+            if "SCREENSHOTS" in os.environ:
+                self.browser.screenshot(pathlib.Path(os.environ["SCREENSHOTS"]) / f"{name}-{screen}.png")
+        self.assertEqual(self.browser.value("[document.images.length, 'broken' in window]"), [0, False])
+
+    def settle(self, steps, **more):
+        """Have the proxy say that the test's block has taken so many steps."""
+        committed, proven, safe, finalized = (self.height - (i >= steps) for i in range(1, 5))
+        self.proxy.status = {"safe": safe, "finalized": finalized, "l1": {
+            "contract": "0x" + "c0" * 20, "committed": committed, "proven": proven, "final_block": finalized,
+            "final_state": "0x" + "5a" * 32, "transactions": [], "waits": None, "proving": None, "balance_gwei": None,
+            **more}}
+
+    def test_validators_have_names_and_only_the_stopped_one_keeps_missing_slots(self):
+        def missed():
+            return {v["address"]: v["missed_slots"] for v in self.status()["validators"]}
+        before = missed()
+        until("missed slots", lambda: missed()[self.down.lower()] >= before[self.down.lower()] + 2)
+        after = missed()
+        self.assertEqual(max(after, key=lambda address: after[address] - before[address]), self.down.lower())
+        self.browser.open(self.ops)
+        self.browser.shows("3 of 4 online")
+        self.assertEqual(sorted(self.browser.texts(".validator .name")), [MARKUP, "n0", "n1", "n2"])
+        self.assertRegex(self.browser.texts(".validator:not(.online)")[0], r"missed [1-9]\d* of \d+ slots")
+        self.look("overview")
+        self.assertRegex(self.tandem("top", "--home", self.dir / "net/n0"), r"<img src=x.* away .* missed [1-9]")
+
+    def test_links_lead_from_block_to_transaction_to_address_and_back(self):
+        browser, count = self.browser, len(self.block["transactions"])
+        browser.open(f"{self.ops}#/block/{self.height}")
+        browser.shows(self.block["stateRoot"])
+        self.assertEqual(browser.value("document.title"), f"Block {self.height} · n0")
+        self.assertRegex(self.facts()["Leader"], "^(n[012]|<img)")
+        self.look("block")
+        browser.click("a", "Later")
+        browser.shows(f"Transactions 26–{min(count, 50)} of {count}")
+        browser.value("history.back()")
+        browser.click("td a", self.tx["hash"][:10])
+        browser.shows(self.tx["hash"])
+        facts = self.facts()
+        self.assertEqual((facts["Result"], facts["From"], facts["Gas used"][:6]), ("success", self.tx["from"], "21,000"))
+        browser.shows("no news of L1")
+        browser.click("dd a", self.tx["from"])
+        browser.shows("Transactions in blocks")
+        wei = int(ask(self.rpc, "eth_getBalance", self.tx["from"], "latest")["result"], 16)
+        self.assertEqual(self.facts()["Balance"], f"{wei // 10**18:,}.{wei % 10**18:018}".rstrip("0") + " ETH")
+        self.assertTrue(all(self.tx["from"][:10] in row for row in browser.texts("#page tbody tr") or [""]))
+        self.look("address")
+        browser.value("history.go(-2)")
+        browser.shows(self.block["stateRoot"])
+
+    def test_search_finds_each_kind_and_stays_out_of_the_history(self):
+        browser, block = self.browser, f"#/block/{self.height}"
+        browser.open(self.proxied)
+        browser.shows("of 4 online")
+        for text, route in [(f" {self.height} ", block), (self.tx["hash"][2:].upper(), "#/tx/" + self.tx["hash"]),
+                            (self.block["hash"], block), ("Batch 7", "#/batch/7"), (hex(self.height), block),
+                            (batch(28)["hash"], "#/batch/28"), (self.down, "#/address/" + self.down.lower()),
+                            ("block #0", "#/block/0"), (MARKUP, "#/address/" + self.down.lower())]:
+            browser.enter("#query", text)
+            until(text, lambda: browser.value("location.hash") == route)
+        browser.shows("As leader")
+        self.look("validator")
+        browser.value("history.back()")
+        browser.shows("genesis")
+        for text, answer in [("0x" + "ee" * 32, "Nothing found"), ("999999", "No such block"),
+                             ("batch 30", "has not ended"), ("%/" + MARKUP, "matches %/" + MARKUP)]:
+            browser.enter("#query", text)
+            browser.shows(answer)
+        self.look("nothing")
+
+    def test_a_transaction_moves_on_to_l1_while_its_page_is_open(self):
+        browser = self.browser
+        self.settle(1)
+        self.proxy.results = {"eth_getTransactionReceipt": None}
+        browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
+        browser.shows("waits in this node's mempool")
+        self.assertEqual(browser.texts(".steps .done b"), [])
+        self.proxy.results = {}
+        proving = {"stage": "batch 1", "stages": [], "segments": {"done": 3, "total": 8}, "percent": 42,
+                   "seconds_left": 180}
+        for steps in range(1, 6):
+            self.settle(steps, proving=proving)
+            browser.value("dispatchEvent(new Event('hashchange'))" if steps not in (1, 2) else "0")
+            until(STEPS[steps - 1], lambda: browser.texts(".steps .done b") == STEPS[:steps])
+            if steps == 2:
+                browser.shows("1 block behind. This node is proving: batch 1, 3 of 8 segments, 42 %, 3 min left")
+                self.look("transaction")
+
+    def test_lists_of_batches_and_blocks_turn_their_pages(self):
+        browser = self.browser
+        self.settle(3)
+        browser.open(self.proxied)
+        browser.click("nav a", "Batches")
+        browser.shows("59 – 60")
+        self.look("batches")
+        browser.click("a", "Older")
+        until("the oldest", lambda: browser.texts("#page td:first-child") == list("43210"))
+        browser.click("td:first-child a", "0")
+        browser.shows(batch(0)["postState"])
+        self.assertEqual([self.facts()[name] for name in ("Transactions", "Inbox entries", "Certificate")],
+                         ["1,234", "2", "3 signatures"])
+        self.look("batch")
+        browser.click("dd a", "list")
+        until("its blocks", lambda: browser.texts("#page td:first-child") == list("210"))
+        browser.click("nav a", "Blocks")
+        until("the newest", lambda: len(browser.texts("#page td:first-child")) > self.height % 25)
+        self.look("blocks")
+
+    def test_texts_of_the_chain_and_of_the_node_stay_text(self):
+        self.settle(2, waits=MARKUP, transactions=[{"name": MARKUP, "state": MARKUP, "hash": MARKUP}],
+                    proving={"stage": MARKUP, "seconds_left": -1, "stages": [{"stage": MARKUP, "jobs": 2, "done": 1}]})
+        self.proxy.status.update(name=MARKUP, cause=MARKUP)
+        log = {"address": self.tx["to"], "topics": ["0x" + "dd" * 32, MARKUP], "data": MARKUP}
+        self.proxy.results = {"eth_getTransactionByHash": {"input": "0x" + "ab" * 2000 + MARKUP},
+                              "eth_getTransactionReceipt": {"status": "0x0", "tandem": {"outcome": MARKUP},
+                                                            "logs": [log]}}
+        for name, route, text in (("markup-overview", "", "Blocks have stopped"),
+                                  ("markup-transaction", "#/tx/" + self.tx["hash"], "failed: " + MARKUP)):
+            self.browser.open(self.proxied + route)
+            self.assertGreaterEqual(self.browser.shows(text).count(MARKUP), 6)
+            self.look(name)
+
+    def test_refusals_and_outages_are_said(self):
+        self.browser.open(self.ops + "#/batches")
+        self.browser.shows("this node keeps no batches")
+        self.browser.open(self.proxied + "#/tx/0x12")
+        self.browser.shows("No such page")
+        self.proxy.status = None
+        self.assertIn("HTTP 502", self.browser.shows("cannot reach the node"))
+
+    def test_the_ops_port_offers_lookups_only(self):
+        self.assertEqual(ask(self.ops + "rpc", "eth_getBlockByHash", self.block["hash"], True)["result"], self.block)
+        for method in ("eth_sendRawTransaction", "eth_call", "eth_getLogs"):
+            self.assertEqual(ask(self.ops + "rpc", method)["error"]["code"], -32601)
+            self.assertEqual(ask(self.rpc, method)["error"]["code"], -32602)
+        with self.assertRaisesRegex(urllib.error.HTTPError, "405"):
+            ask(self.ops, "eth_getCode")
+
+    @unittest.skipUnless(NGINX, "no nginx here (make deps-all)")
+    def test_behind_nginx_by_name_and_below_a_prefix_nothing_else_is_loaded(self):
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            port = free.getsockname()[1]
+        paths = "".join(f"{kind}_temp_path {self.dir}; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.dir / "nginx.conf").write_text(
+            f"daemon off; master_process off; pid {self.dir}/pid; events {{}} http {{ access_log off; {paths}"
+            f"server {{ listen 127.0.0.1:{port}; location /n0/ {{ proxy_pass {self.ops}; "
+            "proxy_set_header Host $host; } } }")
+        nginx = self.enterContext(subprocess.Popen([NGINX, "-e", "stderr", "-c", self.dir / "nginx.conf"]))
+        self.addCleanup(nginx.terminate)
+        until("nginx", (self.dir / "pid").exists)
+        self.browser.open("about:blank")
+        self.browser.requests.clear()
+        site = f"http://node.test:{port}/n0"
+        self.browser.open(f"{site}#/tx/{self.tx['hash']}")
+        self.browser.click("dd a", self.tx["from"])
+        self.browser.shows("Transactions in blocks")
+        self.assertEqual({url for url in self.browser.requests if not url.startswith("data:")},
+                         {site + path for path in ("", "/", "/status", "/rpc")})
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))
