@@ -50,7 +50,7 @@ deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and cover
 	@tools/deps.sh all
 
 npm: ## what package-lock.json names, from npm: a second EVM for `make bench`, tools for `make contracts`
-	@npm ci
+	@rm -f node_modules/.package-lock.json && tools/npm.sh "development tools" .
 
 build: ## release build into build/ (the default target)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)

@@ -45,7 +45,8 @@ def anvil_pin() -> dict[str, File]:
     locked = json.loads((ROOT / "package-lock.json").read_text())["packages"]
     version = locked[f"node_modules/{ANVIL}"]["version"]
     project = {"name": "tandem-anvil", "version": version, "dependencies": {ANVIL: version}}
-    packages = {name: {key: value for key, value in entry.items() if key != "dev"}
+    # The native program needs no Node.js 20, and with "engines" Debian 12's npm silently leaves it out.
+    packages = {name: {key: value for key, value in entry.items() if key not in ("dev", "engines")}
                 for name, entry in locked.items() if name.startswith(f"node_modules/{ANVIL}")}
     lock = {"name": project["name"], "version": version, "lockfileVersion": 3, "requires": True,
             "packages": {"": project, **packages}}

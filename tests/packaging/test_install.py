@@ -134,6 +134,7 @@ class Moved(unittest.TestCase):
         pinned = json.loads((self.prefix / "share/tandem/anvil/package-lock.json").read_text())["packages"]
         name = "node_modules/@foundry-rs/anvil-linux-amd64"
         self.assertEqual(pinned[name]["integrity"], LOCKED[name]["integrity"])
+        self.assertNotIn("engines", pinned[name], "Debian 12's Node.js would not get it")
         self.assertEqual([name for name in pinned if "anvil" not in name], [""])
 
     def test_without_npm_it_names_the_command_and_takes_no_anvil_from_the_current_folder(self):
