@@ -126,6 +126,7 @@ static int make_node(const struct testnet *t, const struct node_cli *home, FILE 
         return code;
     node_transport_public(out->transport, secret);
     td_secret_wipe(secret, sizeof secret);
+    snprintf(out->name, sizeof out->name, "n%" PRIu32, node);
     /* No hint where links have faults: every way to a node leads through them. */
     if (!t->faults) {
         snprintf(out->host, sizeof out->host, "127.0.0.1");

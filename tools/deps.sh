@@ -51,6 +51,7 @@ clang-tidy|has_command clang-tidy
 chromium|has_command chromium
 fish|has_command fish
 zsh|has_command zsh
+nginx-light|has_command nginx || [ -x /usr/sbin/nginx ]
 flake8|has_command flake8
 gcovr|has_command gcovr
 mypy|has_command mypy

@@ -53,6 +53,11 @@ static const char *name_of(const struct run *r, const struct node_shell_validato
     }
     if (v->self && r->o.name[0] != '\0')
         return r->o.name;
+    for (uint32_t i = 0; i < r->o.genesis->validator_count; i++) {
+        const struct node_genesis_validator *founder = &r->o.genesis->validators[i];
+        if (founder->name[0] != '\0' && td_addr_eq(&founder->member.addr, &v->addr))
+            return founder->name;
+    }
     return NULL;
 }
 
