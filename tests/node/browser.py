@@ -10,7 +10,8 @@ import tempfile
 from waiting import DEADLINE_S, until
 
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync", "--no-proxy-server", "--remote-debugging-pipe",
+         "--disable-component-update", "--disable-sync", "--no-proxy-server", "--hide-scrollbars",
+         "--remote-debugging-pipe",
          # Names below .test are this machine; nothing else resolves.
          "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 SCREENS = {"desktop": (1280, 800), "phone": (390, 800)}

@@ -109,7 +109,7 @@ class Dashboard(unittest.TestCase):
         cls.rpc, cls.ops = f"http://127.0.0.1:{base}", f"http://127.0.0.1:{base + 1000}/"
         cls.addClassCleanup(cls.tandem, "testnet", "down")
         cls.tandem("testnet", "up", "--l1", "off", "--detach", "--base-port", base, "--block-interval", 250)
-        cls.tandem("testnet", "load", "--tps", 200, "--seconds", 1)
+        cls.tandem("testnet", "load", "--tps", 300, "--seconds", 1)
         blocks = [ask(cls.rpc, "eth_getBlockByNumber", hex(n), True)["result"]
                   for n in range(1, cls.status()["latest"] + 1)]
         cls.block = max(blocks, key=lambda block: len(block["transactions"]))
@@ -182,7 +182,8 @@ class Dashboard(unittest.TestCase):
         browser.click("td a", self.tx["hash"][:10])
         browser.shows(self.tx["hash"])
         facts = self.facts()
-        self.assertEqual((facts["Result"], facts["From"], facts["Gas used"][:6]), ("success", self.tx["from"], "21,000"))
+        self.assertEqual([facts["Result"], facts["From"], facts["Gas used"][:6]],
+                         ["success", self.tx["from"], "21,000"])
         browser.shows("no news of L1")
         browser.click("dd a", self.tx["from"])
         browser.shows("Transactions in blocks")
@@ -225,7 +226,8 @@ class Dashboard(unittest.TestCase):
                    "seconds_left": 180}
         for steps in range(1, 6):
             self.settle(steps, proving=proving)
-            browser.value("dispatchEvent(new Event('hashchange'))" if steps not in (1, 2) else "0")
+            if steps > 2:  # the page has shown that it refreshes; a reload is quicker
+                browser.open(f"{self.proxied}#/tx/{self.tx['hash']}")
             until(STEPS[steps - 1], lambda: browser.texts(".steps .done b") == STEPS[:steps])
             if steps == 2:
                 browser.shows("1 block behind. This node is proving: batch 1, 3 of 8 segments, 42 %, 3 min left")
@@ -248,7 +250,7 @@ class Dashboard(unittest.TestCase):
         browser.click("dd a", "list")
         until("its blocks", lambda: browser.texts("#page td:first-child") == list("210"))
         browser.click("nav a", "Blocks")
-        until("the newest", lambda: len(browser.texts("#page td:first-child")) > self.height % 25)
+        until("the newest", lambda: int([*browser.texts("#page td:first-child"), 0][0]) >= max(self.height, 3))
         self.look("blocks")
 
     def test_texts_of_the_chain_and_of_the_node_stay_text(self):
@@ -285,7 +287,8 @@ class Dashboard(unittest.TestCase):
     def test_behind_nginx_by_name_and_below_a_prefix_nothing_else_is_loaded(self):
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
-        paths = "".join(f"{kind}_temp_path {self.dir}; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        paths = "".join(f"{kind}_temp_path {self.dir}; "
+                        for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.dir / "nginx.conf").write_text(
             f"daemon off; master_process off; pid {self.dir}/pid; events {{}} http {{ access_log off; {paths}"
             f"server {{ listen 127.0.0.1:{port}; location /n0/ {{ proxy_pass {self.ops}; "

@@ -7,7 +7,6 @@ own; with --hardhat (`make main-job-hardhat`) L1 is Hardhat's node."""
 import contextlib
 import hashlib
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -20,8 +19,9 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "storage")]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "node", "storage")]
 
+from browser import Browser  # noqa: E402
 from counted import run_counted  # noqa: E402
 from peer import find_program  # noqa: E402
 from postgres import Server  # noqa: E402
@@ -143,10 +143,15 @@ class MainJob(unittest.TestCase):
         if shutil.which("chromium") is None:
             self.skipTest("no chromium here (make deps-all)")
         before = self.status()["l1"]["final_state"]
-        page = run("chromium", "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-                   "--disable-component-update", "--disable-sync", f"--user-data-dir={self.dir}/browser",
-                   *(["--no-sandbox"] if os.geteuid() == 0 else []), "--virtual-time-budget=1500", "--dump-dom", self.ops)
-        page = page.split("<script>")[0]
+        browser = self.enterContext(Browser())
+        browser.open(f"{self.ops}/#/tx/{self.sent[-1]}")
+        until("all steps", lambda: len(browser.texts(".steps .done")) == 5)
+        browser.click('dd a[href*="batch"]')
+        batch = ask(self.l2, "tandem_getBatch", {"blockNumber": self.receipts[-1]["blockNumber"]})
+        browser.shows(batch["postState"])
+        browser.click("nav a", "Overview")
+        browser.shows("of 4 online")
+        page = browser.value("document.getElementById('overview').outerHTML + document.getElementById('cause').innerText")
         strip = dict(re.findall(r'<span class="dim">([\w ]+)</span><b>(\d+)</b>', page))
         for stage in ("final", "committed", "proven", "on L1", "finalized"):
             self.assertGreaterEqual(int(strip[stage]), self.height, stage)

@@ -23,7 +23,7 @@ export const batchOfBlock = height =>
   height > 0 ? callOptional("tandem_getBatch", { blockNumber: hex(height) }) : undefined;
 
 export const batchFact = batch =>
-  batch !== undefined && ["Batch", batch ? [batchLink(batch.number), " ", dim(batch.stage)] : dim("still open")];
+  batch !== undefined && ["Batch", batch ? batchLink(batch.number) : dim("still open")];
 
 export const transactionTable = (status, transactions) =>
   table(["Hash", "Block", "From", "To", "Value"], transactions.map(tx => [

@@ -56,7 +56,8 @@ function showReader(origin, reader) {
   if (!origin) return;
   const chain = origin.block ? `The L1 origin is block ${origin.block} and advanced ${age(origin.age_ms)} ago. `
     : "The chain has no L1 origin yet. ";
-  const own = !reader ? "This node does not read L1." : reader.block ? `This node has read up to block ${reader.block}.` : "";
+  const own = !reader ? "This node does not read L1."
+    : reader.block ? `This node has read up to block ${reader.block}.` : "";
   at("origin").textContent = chain + own;
   at("unread").hidden = !reader?.problem;
   at("unread").textContent = reader?.problem ?? "";

@@ -6,7 +6,7 @@ import { provingText } from "./overview.js";
 // `top` is the newest block that has taken the step.
 const STEPS = [
   { label: "final", meaning: "A quorum agreed on it", top: () => Infinity },
-  { label: "committed", meaning: "L1 has the quorum's signatures", top: s => s.l1?.committed ?? 0 },
+  { label: "committed", meaning: "L1 has the signatures", top: s => s.l1?.committed ?? 0 },
   { label: "proven", meaning: "Its proof exists", top: s => s.l1?.proven ?? 0 },
   { label: "on L1", meaning: "L1 accepted the proof", top: s => s.safe },
   { label: "finalized", meaning: "L1 cannot undo it", top: s => s.finalized },
@@ -20,7 +20,7 @@ export const stageOf = (status, height) => status.l1 ? STEPS[stepsTaken(status, 
 
 function outlook(status, height, taken, batch) {
   if (height === null) return "It waits in this node's mempool for a block.";
-  if (!status.l1) return "This node has no news of L1: the chain has none, or “tandem settle” does not run beside it.";
+  if (!status.l1) return "Final by quorum. This node has no news of L1: there is none, or “tandem settle” is off.";
   if (taken === STEPS.length) return null;
   const next = STEPS[taken], { proving, waits } = status.l1;
   return [
@@ -33,10 +33,11 @@ function outlook(status, height, taken, batch) {
 // `batch`: the block's; null while that is open, undefined if it is not known.
 export function progressCard(status, height, batch) {
   const taken = stepsTaken(status, height), text = outlook(status, height, taken, batch);
-  const steps = (status.l1 ? STEPS : STEPS.slice(0, 1)).map((step, i) => {
+  const steps = STEPS.map((step, i) => {
     const item = make("li", i < taken ? "done" : i === taken ? "next" : "", make("b", "", step.label), step.meaning);
     item.setAttribute("aria-label", `${step.label}: ${i < taken ? "done" : "not yet"}`);
     return item;
   });
+  if (!status.l1) return card("Way to L1", text);
   return card("Way to L1", make("ol", "steps", steps), text && make("p", "", text));
 }

@@ -5,12 +5,15 @@ import { callAll } from "./node.js";
 import { batchFact, batchOfBlock } from "./blocks.js";
 import { progressCard } from "./progress.js";
 
-const TYPES = { 0: "legacy", 1: "access list (EIP-2930)", 2: "EIP-1559", 4: "set code (EIP-7702)", 126: "deposit from L1" };
+const TYPES = {
+  0: "legacy", 1: "access list (EIP-2930)", 2: "EIP-1559", 4: "set code (EIP-7702)", 126: "deposit from L1",
+};
 const LOGS_SHOWN = 100;
 
 function resultOf(receipt) {
   if (!receipt) return make("span", "warn", "pending");
-  return Number(receipt.status) ? make("span", "good", "success") : make("span", "bad", "failed: ", receipt.tandem.outcome);
+  return Number(receipt.status) ? make("span", "good", "success")
+    : make("span", "bad", "failed: ", receipt.tandem.outcome);
 }
 
 function recipientOf(status, tx, receipt) {
@@ -39,7 +42,7 @@ export async function transactionPage(status, hash) {
     card("", facts(
       ["Hash", code(tx.hash)],
       ["Result", resultOf(receipt)],
-      receipt && ["Block", [blockLink(height), " ", dim(`position ${count(receipt.transactionIndex)}`)]],
+      receipt && ["Block", [blockLink(height), dim(` · position ${count(receipt.transactionIndex)}`)]],
       tx.blockTimestamp && ["Time", time(1000 * Number(tx.blockTimestamp))],
       batchFact(batch),
       ["From", fullAddress(status, tx.from)],
