@@ -29,7 +29,7 @@
 static const uint8_t SHARES[NODE_PROVER_STEPS] = {4, 22, 24, 24, 6, 8, 11, 1};
 
 static const char OPTIONS[] =
-    "  --elf IMAGE    the guest program (tandem-guest.elf beside this one)\n"
+    "  --elf IMAGE    the guest program: a file, or one of Tandem's own (tandem-guest.elf)\n"
     "  --set NAME     parameters: B (segments, leaves, joins), S (last), F (for L1)\n"
     "  --threads N    of work (all cores)\n"
     "  --device N     prove on this GPU, whatever prover.mode and prover.devices say\n"
