@@ -238,6 +238,7 @@ static void shake_done(struct p2p_conn *c)
     c->state = P2P_HELLO;
     p2p_frame_in_init(&c->frame, &c->receive_key, P2P_FRAME_STRANGER_BYTES);
     const struct p2p_hello hello = {P2P_VERSION, net->options.chain.genesis, net->options.self};
+    c->introduced = hello.record.validator;
     c->hello = p2p_body_new(td_bytes_of(bytes, p2p_hello_encode(bytes, &hello)));
     if (c->hello == NULL)
         p2p_conn_doom(c, "no memory");
@@ -364,7 +365,7 @@ static void come_up(struct p2p_conn *c, const struct p2p_record *record)
     c->exchange_due_ns = now_ns;
     net->peers[id] = c;
     net->peer_count++;
-    p2p_learn(net, record, true);
+    (void)p2p_learn(net, record, true, p2p_ip_is_loopback(&c->ip));
     p2p_control_tick(c, now_ns);
     TD_LOG(net->options.log, TD_LOG_INFO, "p2p", "peer up", TD_LOG_STR("host", c->info.host),
            TD_LOG_U64("port", c->info.port), TD_LOG_BOOL("outgoing", c->outgoing),
@@ -555,7 +556,7 @@ void p2p_conn_tick(struct p2p_conn *c, uint64_t now_ns)
     if (c->doomed)
         return;
     if (c->state < P2P_UP) {
-        if (now_ns >= c->deadline_ns)
+        if (now_ns >= c->deadline_ns && c->lookup == NULL) /* the resolver has its own limit */
             p2p_conn_doom(c, "handshake took too long");
         return;
     }

@@ -1,8 +1,6 @@
 /* Who is dialled, and when. */
-#define _GNU_SOURCE 1 /* getaddrinfo */
-#include <arpa/inet.h>
+#define _GNU_SOURCE 1 /* SOCK_NONBLOCK */
 #include <errno.h>
-#include <netdb.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,46 +8,53 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <event2/dns.h>
 #include <event2/event.h>
-#include <event2/util.h>
 
 #include "p2p/net_internal.h"
 
-/* A name being asked for.  It outlives the connection when that ends first: libevent answers a
- * cancelled question too, later. */
-struct p2p_lookup {
-    struct p2p_conn *conn; /* NULL: nobody waits any more */
-    struct evdns_getaddrinfo_request *request;
-};
-
-enum td_error p2p_dial_init(struct p2p_net *net, const struct p2p_net_options *options,
-                            char why[160])
+/* Fills out[count] from the list that the option `name` gave. */
+static bool dials_init(struct p2p_dial *out, const struct p2p_static_peer *list, uint32_t count,
+                       const char *name, char why[160])
 {
-    net->learnt = calloc(P2P_LEARNT_MAX, sizeof *net->learnt);
-    net->fixed = calloc(options->peer_count + 1u, sizeof *net->fixed);
-    if (net->learnt == NULL || net->fixed == NULL) {
-        snprintf(why, 160, "no memory for the list of peers");
-        return TD_E_NOMEM;
-    }
-    net->fixed_count = options->peer_count;
-    for (uint32_t i = 0; i < options->peer_count; i++) {
-        const struct p2p_static_peer *p = &options->peers[i];
-        struct p2p_dial *d = &net->fixed[i];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct p2p_static_peer *p = &list[i];
+        struct p2p_dial *d = &out[i];
         static const uint8_t anybody[P2P_NOISE_KEY_BYTES];
         if (p->host[0] == '\0' || memchr(p->host, '\0', sizeof p->host) == NULL || p->port == 0) {
-            snprintf(why, 160, "peer %u of [p2p] peers has no host or port; write id@host:port",
-                     i + 1u);
-            return TD_E_RANGE;
+            snprintf(why, 160, "peer %u of [p2p] %s has no host or port; write id@host:port",
+                     i + 1u, name);
+            return false;
         }
-        d->is_static = true;
+        d->is_hint = p->hint;
         memcpy(d->host, p->host, sizeof d->host);
         d->port = p->port;
         d->expects = d->has_key = memcmp(p->transport, anybody, sizeof anybody) != 0;
         memcpy(d->expected, p->transport, sizeof d->expected);
         memcpy(d->key, p->transport, sizeof d->key);
     }
-    return TD_OK;
+    return true;
+}
+
+enum td_error p2p_dial_init(struct p2p_net *net, const struct p2p_net_options *options,
+                            char why[160])
+{
+    net->learnt = calloc(P2P_LEARNT_MAX, sizeof *net->learnt);
+    net->fixed = calloc(options->peer_count + 1u, sizeof *net->fixed);
+    net->seeds = calloc(options->seed_count + 1u, sizeof *net->seeds);
+    if (net->learnt == NULL || net->fixed == NULL || net->seeds == NULL) {
+        snprintf(why, 160, "no memory for the list of peers");
+        return TD_E_NOMEM;
+    }
+    net->fixed_count = options->peer_count;
+    net->seed_count = options->seed_count;
+    for (uint32_t i = 0; i < net->fixed_count; i++)
+        net->fixed[i].is_static = true;
+    for (uint32_t i = 0; i < net->seed_count; i++)
+        net->seeds[i].is_seed = true;
+    return dials_init(net->fixed, options->peers, net->fixed_count, "peers", why) &&
+                   dials_init(net->seeds, options->seeds, net->seed_count, "seeds", why)
+               ? TD_OK
+               : TD_E_RANGE;
 }
 
 /* ---- backoff */
@@ -77,9 +82,21 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
         d->failures = 0;
     else if (!c->quiet && d->failures < 32u)
         d->failures++;
-    if (c->state == P2P_UP)
+    d->attempts += c->state < P2P_UP ? 1u : 0u;
+    if (c->state == P2P_UP) {
         d->warned = false;
+        d->answered = true;
+    }
     back_off(net, d, now_ns);
+    if (d->is_seed && !d->warned && c->state < P2P_UP && d->failures >= 5u) {
+        d->warned = true;
+        p2p_warn(net, P2P_T_SEED, "a seed gives no connection; still trying",
+                 "check its id and address in [p2p] seeds, and that it is of this chain", d->host,
+                 d->port,
+                 c->state == P2P_LOOKUP    ? "its name is not found"
+                 : c->state == P2P_CONNECT ? "no connection"
+                                           : "handshake");
+    }
     if (!d->is_static || d->warned)
         return;
     if (c->state == P2P_SHAKE && d->failures >= 3u) {
@@ -97,8 +114,9 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
 
 /* ---- connecting */
 
-static void connect_to(struct p2p_conn *c, const struct sockaddr *to, socklen_t len)
+static void connect_to(struct p2p_conn *c, const struct p2p_address *address)
 {
+    const struct sockaddr *to = (const struct sockaddr *)&address->storage;
     int fd = socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         p2p_conn_doom(c, "no socket: too many open files");
@@ -111,77 +129,38 @@ static void connect_to(struct p2p_conn *c, const struct sockaddr *to, socklen_t 
         p2p_conn_doom(c, "no event");
         return;
     }
-    if (connect(fd, to, len) != 0 && errno != EINPROGRESS)
+    if (connect(fd, to, address->len) != 0 && errno != EINPROGRESS)
         p2p_conn_doom(c, "could not connect");
 }
 
-static void on_name(int err, struct evutil_addrinfo *found, void *arg)
+static void on_name(void *ctx, const struct p2p_address *found)
 {
-    struct p2p_lookup *lookup = arg;
-    struct p2p_conn *c = lookup->conn;
-    free(lookup);
-    if (c != NULL)
-        c->lookup = NULL;
-    if (c != NULL && !c->doomed && (err != 0 || found == NULL)) {
+    struct p2p_conn *c = ctx;
+    c->lookup = NULL;
+    c->deadline_ns = p2p_now(c->net) + (uint64_t)c->net->options.handshake_ns;
+    if (found == NULL)
         p2p_conn_doom(c, "name not found");
-    } else if (c != NULL && !c->doomed) {
-        /* Of several addresses, another one each time. */
-        uint32_t count = 0;
-        for (const struct evutil_addrinfo *at = found; at != NULL; at = at->ai_next)
-            count++;
-        const struct evutil_addrinfo *at = found;
-        for (uint32_t skip = c->dial->failures % count; skip > 0; skip--)
-            at = at->ai_next;
-        connect_to(c, at->ai_addr, at->ai_addrlen);
-    }
-    if (found != NULL)
-        evutil_freeaddrinfo(found);
+    else
+        connect_to(c, found);
 }
 
 void p2p_dial_forget_lookup(struct p2p_conn *c)
 {
-    if (c->lookup == NULL)
-        return;
-    struct p2p_lookup *lookup = c->lookup;
+    p2p_lookup_cancel(c->lookup);
     c->lookup = NULL;
-    lookup->conn = NULL;
-    if (lookup->request != NULL)
-        evdns_getaddrinfo_cancel(lookup->request);
-}
-
-/* Without a resolv.conf there is still the hosts file. */
-static struct evdns_base *names_new(struct event_base *base)
-{
-    struct evdns_base *names =
-        evdns_base_new(base, EVDNS_BASE_INITIALIZE_NAMESERVERS | EVDNS_BASE_DISABLE_WHEN_INACTIVE);
-    if (names == NULL) {
-        names = evdns_base_new(base, EVDNS_BASE_DISABLE_WHEN_INACTIVE);
-        if (names != NULL)
-            (void)evdns_base_load_hosts(names, "/etc/hosts");
-    }
-    return names;
 }
 
 static void look_up(struct p2p_conn *c, const struct p2p_dial *d)
 {
-    struct p2p_net *net = c->net;
-    struct evutil_addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_protocol = IPPROTO_TCP};
-    char port[8];
-    if (net->dns == NULL)
-        net->dns = names_new(net->options.base);
-    struct p2p_lookup *lookup = net->dns == NULL ? NULL : calloc(1, sizeof *lookup);
-    if (lookup == NULL) {
+    c->lookup = p2p_lookup_new(&(struct p2p_lookup_options){.base = c->net->options.base,
+                                                            .resolver = c->net->options.resolver,
+                                                            .host = d->host,
+                                                            .port = d->port,
+                                                            .attempt = d->attempts,
+                                                            .ctx = c,
+                                                            .done = on_name});
+    if (c->lookup == NULL)
         p2p_conn_doom(c, "names cannot be looked up");
-        return;
-    }
-    snprintf(port, sizeof port, "%u", d->port);
-    lookup->conn = c;
-    c->lookup = lookup;
-    struct evdns_getaddrinfo_request *request =
-        evdns_getaddrinfo(net->dns, d->host, port, &hints, on_name, lookup);
-    if (request != NULL) /* else on_name was called already, and `lookup` is gone */
-        lookup->request = request;
 }
 
 static void dial(struct p2p_net *net, struct p2p_dial *d, uint64_t now_ns)
@@ -194,12 +173,9 @@ static void dial(struct p2p_net *net, struct p2p_dial *d, uint64_t now_ns)
     net->stats.dialled++;
     memcpy(c->info.host, d->host, sizeof c->info.host);
     c->info.port = d->port;
-    struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = htons(d->port)};
-    struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = htons(d->port)};
-    if (inet_pton(AF_INET, d->host, &v4.sin_addr) == 1)
-        connect_to(c, (const struct sockaddr *)&v4, sizeof v4);
-    else if (inet_pton(AF_INET6, d->host, &v6.sin6_addr) == 1)
-        connect_to(c, (const struct sockaddr *)&v6, sizeof v6);
+    struct p2p_address address;
+    if (p2p_address_parse(&address, d->host, d->port))
+        connect_to(c, &address);
     else
         look_up(c, d);
 }
@@ -212,11 +188,52 @@ static bool due(const struct p2p_net *net, const struct p2p_dial *d, uint64_t no
            (p2p_net_find(net, d->key) == NULL && !p2p_marks_banned(net->marks, d->key, now_ns));
 }
 
+/* Static peers or seeds; of those with a name, P2P_LOOKUPS_MAX at a time. */
+static void dial_configured(struct p2p_net *net, struct p2p_dial *list, uint32_t count,
+                            uint64_t now_ns)
+{
+    uint32_t lookups = 0;
+    for (uint32_t i = 0; i < count; i++)
+        lookups += list[i].conn != NULL && list[i].conn->lookup != NULL;
+    const uint32_t from = randombytes_uniform(count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct p2p_dial *d = &list[(from + i) % count];
+        struct p2p_address address;
+        if (!due(net, d, now_ns) ||
+            (d->is_seed && d->answered && net->peer_count >= P2P_SEED_PEERS))
+            continue;
+        if (p2p_address_parse(&address, d->host, d->port) || lookups++ < P2P_LOOKUPS_MAX)
+            dial(net, d, now_ns);
+    }
+}
+
+/* Whether a static entry sees to this validator.  The operator's choice of an address stands; a
+ * hint gives way to the validator's own word once it fails. */
+static bool dialled_statically(const struct p2p_net *net, const struct p2p_record *r)
+{
+    for (uint32_t i = 0; i < net->fixed_count; i++) {
+        const struct p2p_dial *d = &net->fixed[i];
+        if (!d->has_key || memcmp(d->key, r->transport, sizeof d->key) != 0)
+            continue;
+        if (!d->is_hint || d->failures < P2P_HINT_FAILURES ||
+            (d->port == r->port && strcmp(d->host, r->host) == 0))
+            return true;
+    }
+    return false;
+}
+
+static bool is_lost(const struct p2p_net *net, const struct p2p_learnt *l)
+{
+    const uint64_t now_s = p2p_wall_s(net);
+    if (l->dial.failures < P2P_LEARNT_FAILURES_MAX)
+        return false;
+    return !l->proven || (now_s > l->seen_s && now_s - l->seen_s > P2P_LEARNT_KEEP_S);
+}
+
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns)
 {
-    for (uint32_t i = 0; i < net->fixed_count; i++)
-        if (due(net, &net->fixed[i], now_ns))
-            dial(net, &net->fixed[i], now_ns);
+    dial_configured(net, net->fixed, net->fixed_count, now_ns);
+    dial_configured(net, net->seeds, net->seed_count, now_ns);
     uint32_t busy = 0;
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
         busy += net->learnt[i].used && net->learnt[i].dial.conn != NULL &&
@@ -226,9 +243,11 @@ void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns)
         struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
         if (busy >= P2P_LEARNT_DIALS_MAX || net->peer_count + busy >= net->options.max_peers)
             return;
-        if (!l->used || !due(net, &l->dial, now_ns) || p2p_is_static(net, l->record.transport))
+        if (!l->used || !l->dialable || !due(net, &l->dial, now_ns) ||
+            dialled_statically(net, &l->record))
             continue;
-        if (l->dial.failures >= P2P_LEARNT_FAILURES_MAX) {
+        if (is_lost(net, l)) {
+            net->book_dirty = net->book_dirty || l->proven;
             l->used = false;
             continue;
         }
@@ -276,7 +295,7 @@ static struct p2p_learnt *place(struct p2p_net *net, bool proven)
             return l;
         if (l->dial.conn != NULL || p2p_net_find(net, l->record.transport) != NULL)
             continue;
-        if (l->proven ? !proven || best != NULL : l->dial.failures == 0 && !proven)
+        if (l->proven ? !proven || best != NULL : l->dial.failures == 0 && l->dialable && !proven)
             continue;
         if (best == NULL || best->proven || l->dial.failures > best->dial.failures)
             best = l;
@@ -284,23 +303,45 @@ static struct p2p_learnt *place(struct p2p_net *net, bool proven)
     return best;
 }
 
-void p2p_learn(struct p2p_net *net, const struct p2p_record *record, bool proven)
+bool p2p_record_dialable(const struct p2p_record *record, bool local)
+{
+    const enum p2p_scope scope = p2p_host_scope(record->host);
+    return scope == P2P_SCOPE_ANY || (scope == P2P_SCOPE_LOOPBACK && local);
+}
+
+static void met(struct p2p_net *net, struct p2p_learnt *l)
+{
+    l->proven = true;
+    l->seen_s = p2p_wall_s(net);
+    net->book_dirty = true;
+}
+
+struct p2p_learnt *p2p_learn(struct p2p_net *net, const struct p2p_record *record, bool proven,
+                             bool local)
 {
     struct p2p_learnt *l =
         td_addr_is_zero(&record->validator) ? NULL : learnt_of(net, &record->validator);
-    if (l != NULL && record->sequence == l->record.sequence &&
-        memcmp(record->transport, l->record.transport, P2P_NOISE_KEY_BYTES) == 0)
-        l->proven = l->proven || proven;
+    const bool same_node =
+        l != NULL && memcmp(record->transport, l->record.transport, P2P_NOISE_KEY_BYTES) == 0;
+    if (same_node && proven) {
+        met(net, l);
+        if (l->dial.failures >= P2P_LEARNT_FAILURES_MAX) /* it is back: pass it on again */
+            l->dial.failures = 0;
+    }
     if (!p2p_learn_wants(net, record))
-        return;
+        return same_node && record->sequence == l->record.sequence ? l : NULL;
     if (l == NULL) {
         l = place(net, proven);
         if (l == NULL)
-            return;
+            return NULL;
         *l = (struct p2p_learnt){.used = true};
     }
+    net->book_dirty = net->book_dirty || l->proven;
     l->record = *record;
-    l->proven = proven;
+    l->proven = l->proven && same_node;
+    if (proven)
+        met(net, l);
+    l->dialable = p2p_record_dialable(record, local);
     l->dial.expects = l->dial.has_key = true;
     memcpy(l->dial.expected, record->transport, P2P_NOISE_KEY_BYTES);
     memcpy(l->dial.key, record->transport, P2P_NOISE_KEY_BYTES);
@@ -308,4 +349,5 @@ void p2p_learn(struct p2p_net *net, const struct p2p_record *record, bool proven
     l->dial.port = record->port;
     l->dial.failures = 0;
     l->dial.next_ns = 0;
+    return l;
 }

@@ -50,10 +50,12 @@ static struct p2p_body *peers_body(const struct p2p_conn *c)
     uint8_t bytes[P2P_CONTROL_BYTES_MAX];
     struct td_writer w;
     uint8_t count = 0;
+    const bool local = p2p_ip_is_loopback(&c->ip);
     td_writer_init(&w, bytes, sizeof bytes);
     td_put_u8(&w, P2P_PEERS);
     td_put_u8(&w, 0);
-    if (!td_addr_is_zero(&net->options.self.validator)) {
+    if (!td_addr_is_zero(&net->options.self.validator) &&
+        p2p_record_dialable(&net->options.self, local)) {
         put_record(&w, &net->options.self);
         count++;
     }
@@ -62,6 +64,9 @@ static struct p2p_body *peers_body(const struct p2p_conn *c)
         const struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
         /* Only what was seen to be true: hearsay would travel for ever. */
         if (!l->used || !l->proven || memcmp(l->record.transport, c->info.transport, 32) == 0)
+            continue;
+        if (!l->dialable || !p2p_record_dialable(&l->record, local) ||
+            l->dial.failures >= P2P_LEARNT_FAILURES_MAX)
             continue;
         put_record(&w, &l->record);
         count++;
@@ -94,7 +99,8 @@ static void take_peers(struct p2p_conn *c, struct td_reader *in, uint64_t now_ns
         if (!p2p_learn_wants(net, &r))
             continue;
         if (p2p_record_verify(&r, net->options.secp, &net->options.chain) == TD_OK)
-            p2p_learn(net, &r, false);
+            (void)p2p_learn(net, &r, memcmp(r.transport, c->info.transport, 32) == 0,
+                            p2p_ip_is_loopback(&c->ip));
         else
             p2p_conn_penalize(c, 20, "passed on a record with a wrong signature");
     }
@@ -136,8 +142,9 @@ void p2p_control_tick(struct p2p_conn *c, uint64_t now_ns)
         p2p_conn_dirty(c);
     }
     if (now_ns >= c->exchange_due_ns && c->peers == NULL) {
-        c->exchange_due_ns = now_ns + t->exchange_ns;
         c->peers = peers_body(c);
+        /* With nothing to tell yet, the peer need not wait a minute for the first addresses. */
+        c->exchange_due_ns = now_ns + (c->peers != NULL ? t->exchange_ns : P2P_SECOND_NS);
         p2p_conn_dirty(c);
     }
 }

@@ -12,8 +12,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <event2/dns.h>
-
 #include "base/core/assert.h"
 #include "p2p/net_internal.h"
 
@@ -53,6 +51,19 @@ void p2p_warn(struct p2p_net *net, enum p2p_code code, const char *msg, const ch
                                                         .field_count = 3});
 }
 
+void p2p_warn_file(const struct p2p_net *net, enum p2p_code code, const char *msg, const char *hint,
+                   const char *why)
+{
+    struct td_log_field fields[] = {TD_LOG_STR("file", net->book_path), TD_LOG_STR("why", why)};
+    td_log_put(net->options.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                        .mod = "p2p",
+                                                        .msg = msg,
+                                                        .code = (uint16_t)code,
+                                                        .hint = hint,
+                                                        .fields = fields,
+                                                        .field_count = 2});
+}
+
 void p2p_ip_of(struct p2p_ip *ip, const struct sockaddr *from)
 {
     memset(ip, 0, sizeof *ip);
@@ -68,7 +79,7 @@ void p2p_ip_of(struct p2p_ip *ip, const struct sockaddr *from)
     }
 }
 
-static bool is_loopback(const struct p2p_ip *ip)
+bool p2p_ip_is_loopback(const struct p2p_ip *ip)
 {
     static const uint8_t v4[13] = {[10] = 0xff, [11] = 0xff, [12] = 127}, v6[16] = {[15] = 1};
     return memcmp(ip->b, v4, sizeof v4) == 0 || memcmp(ip->b, v6, sizeof v6) == 0;
@@ -261,6 +272,7 @@ static void on_tick(evutil_socket_t fd, short what, void *arg)
         p2p_conn_tick(c, now_ns);
     p2p_net_reap(net);
     p2p_dial_tick(net, now_ns);
+    p2p_book_tick(net, now_ns);
 }
 
 static void bury(struct p2p_conn *c)
@@ -323,6 +335,8 @@ static enum td_error check_options(const struct p2p_net_options *o, const uint8_
         what = "the host of [p2p] listen is too long";
     else if (o->peer_count > P2P_PEERS_MAX)
         what = "[p2p] peers holds at most 512";
+    else if (o->seed_count > P2P_PEERS_MAX)
+        what = "[p2p] seeds holds at most 512";
     else if (memcmp(o->self.transport, key, P2P_NOISE_KEY_BYTES) != 0)
         what = "the address record is not of this node's p2p key; make it anew";
     if (what != NULL)
@@ -341,7 +355,10 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
         return TD_E_NOMEM;
     }
     net->options = *options;
-    net->options.peers = NULL;
+    net->options.peers = net->options.seeds = NULL;
+    net->options.book_path = NULL;
+    if (options->book_path != NULL)
+        net->book_path = strdup(options->book_path);
     if (net->options.per_ip == 0)
         net->options.per_ip = P2P_PER_IP_DEFAULT;
     net->events = *events;
@@ -357,7 +374,8 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
     p2p_noise_public(net->self_key, options->static_secret);
     p2p_prologue_encode(net->prologue, options->chain.chain_id, &options->chain.genesis);
     enum td_error err = check_options(options, net->self_key, why);
-    if (err == TD_OK && (net->marks == NULL || net->rx == NULL || net->tx == NULL)) {
+    if (err == TD_OK && (net->marks == NULL || net->rx == NULL || net->tx == NULL ||
+                         (options->book_path != NULL && net->book_path == NULL))) {
         snprintf(why, 160, "no memory for the network");
         err = TD_E_NOMEM;
     }
@@ -373,6 +391,7 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
         p2p_net_free(net);
         return err;
     }
+    p2p_book_load(net);
     *out = net;
     return TD_OK;
 }
@@ -381,10 +400,10 @@ void p2p_net_free(struct p2p_net *net)
 {
     if (net == NULL)
         return;
+    net->book_dirty = net->book_dirty || net->peer_count > 0;
+    p2p_book_save(net);
     while (net->conns != NULL)
         p2p_conn_free(net->conns);
-    if (net->dns != NULL)
-        evdns_base_free(net->dns, 1);
     if (net->has_events) {
         event_del(&net->accept);
         event_del(&net->tick);
@@ -394,6 +413,8 @@ void p2p_net_free(struct p2p_net *net)
     if (net->listen_fd >= 0)
         close(net->listen_fd);
     free(net->fixed);
+    free(net->seeds);
+    free(net->book_path);
     free(net->learnt);
     free(net->marks);
     free(net->rx);
@@ -405,6 +426,19 @@ void p2p_net_free(struct p2p_net *net)
 uint16_t p2p_net_port(const struct p2p_net *net)
 {
     return net->port;
+}
+
+void p2p_net_set_self(struct p2p_net *net, const struct p2p_record *self, bool reconnect)
+{
+    TD_ASSERT(memcmp(self->transport, net->self_key, P2P_NOISE_KEY_BYTES) == 0);
+    net->options.self = *self;
+    for (struct p2p_conn *c = net->conns; reconnect && c != NULL; c = c->next) {
+        if (c->state < P2P_HELLO || td_addr_eq(&c->introduced, &self->validator))
+            continue;
+        c->quiet = true;
+        p2p_conn_doom(c, "this node introduces itself anew");
+    }
+    p2p_net_reap(net);
 }
 
 /* ---- peers by number */
@@ -468,7 +502,7 @@ void p2p_conn_penalize(struct p2p_conn *c, int32_t points, const char *why)
     ban_ns = p2p_marks_ban(net->marks, c->info.transport, now_ns, ban_ns,
                            c->is_static ? t->static_ban_ns : t->ban_max_ns);
     /* Loopback is every process of this machine, other nodes of a local network among them. */
-    if (!c->is_static && (net->ban_loopback || !is_loopback(&c->ip)))
+    if (!c->is_static && (net->ban_loopback || !p2p_ip_is_loopback(&c->ip)))
         (void)p2p_marks_ban_ip(net->marks, &c->ip, now_ns, t->ban_ns, t->ban_max_ns);
     char reason[96];
     snprintf(reason, sizeof reason, "%.60s; refused for %u s", why,

@@ -20,7 +20,11 @@
  * 7. Frames whose first byte is P2P_CONTROL_FIRST or above are this module's own: ping, pong, peer
  *    exchange (signed records of validators, at most 32 a frame, one frame a minute).
  * 8. Static peers (from the config) are dialled for ever, backoff 100 ms .. 30 s with jitter, and
- *    are never displaced by strangers; learnt ones are dialled while there is room. */
+ *    are never displaced by strangers; learnt ones are dialled while there is room.  Seeds are
+ *    dialled until they have answered once, and again whenever few peers are left.
+ * 9. An address is dialled, passed on and kept in the address book only where it can lead to its
+ *    owner: an unspecified one never, a loopback one only between nodes that met over loopback.
+ * 10. A name is resolved anew for every attempt, off the loop (p2p/resolve.h). */
 #pragma once
 
 #include <event2/event.h>
@@ -31,10 +35,14 @@
 #include "base/host/log.h"
 #include "base/host/secp.h"
 #include "p2p/record.h"
+#include "p2p/resolve.h"
 
 #define P2P_PEERS_MAX 512u /* = the core's BFT_PEERS_MAX; the node asserts it */
 #define P2P_NO_PEER UINT32_MAX
 #define P2P_CONTROL_FIRST 0xf0u
+/* The host in the record of a node that cannot be dialled.  A record needs one, and release 0.1
+ * would dial 0.0.0.0; this name never resolves (RFC 6761). */
+#define P2P_NO_HOST "none.invalid"
 
 enum p2p_class { P2P_CONSENSUS, P2P_BLOCKS, P2P_TX, P2P_CLASSES };
 
@@ -43,7 +51,13 @@ struct p2p_static_peer {
     uint8_t transport[P2P_NOISE_KEY_BYTES];
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
+    bool hint; /* may be out of date: while it fails, the peer's newest record is tried too */
 };
+
+/* Read "host:port", where an IPv6 host stands in brackets; and "id@host:port".  False: the text has
+ * another form, or its host is longer than P2P_HOST_BYTES_MAX. */
+bool p2p_socket_parse(const char *text, char host[P2P_HOST_BYTES_MAX + 1u], uint16_t *port);
+bool p2p_peer_parse(struct p2p_static_peer *out, const char *text);
 
 struct p2p_net_options {
     struct event_base *base; /* borrowed */
@@ -58,6 +72,10 @@ struct p2p_net_options {
     uint32_t per_ip;                     /* handshakes in flight from one address; 0: 8 */
     const struct p2p_static_peer *peers; /* copied */
     uint32_t peer_count;
+    const struct p2p_static_peer *seeds; /* copied */
+    uint32_t seed_count;
+    const char *book_path; /* of the address book (book.c), copied; NULL: none is kept */
+    p2p_resolver resolver; /* NULL: the system's */
     /* Largest body of a kind, 0: no such kind. */
     size_t (*frame_bytes_max)(uint8_t kind);
     /* Which class a kind counts against when received (quotas). */
@@ -93,6 +111,10 @@ TD_MUST_CHECK enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_n
 /* NULL is allowed.  Not from inside a callback; calls none. */
 void p2p_net_free(struct p2p_net *net);
 uint16_t p2p_net_port(const struct p2p_net *net);
+/* Replace this node's record, which keeps its transport key.  `reconnect`: connections on which it
+ * was introduced as another validator, or as none, end before this returns, and `down` is called
+ * for them.  Not from inside a callback. */
+void p2p_net_set_self(struct p2p_net *net, const struct p2p_record *self, bool reconnect);
 
 /* Body shared by all peers it goes to: counted, freed with the last. */
 struct p2p_body;

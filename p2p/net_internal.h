@@ -4,6 +4,7 @@
  *       │                                            ├─ send.c ── sealing and writing ─▶ queue.c
  *     dial.c ── who to connect to, when              ├─ hello.c ── codec of Hello
  *     score.c ── penalties and bans                  └─ exchange.c ── ping, pong, peers
+ *     book.c ── learnt addresses on disk
  *
  * 1. A connection is closed in two steps: p2p_conn_doom stops it at once and is safe anywhere;
  *    p2p_net_reap, from the loop, says `down` and frees it.  So no callback runs inside a call that
@@ -18,9 +19,6 @@
 #include "p2p/frame.h"
 #include "p2p/net.h"
 
-struct evdns_base;
-struct evdns_getaddrinfo_request;
-
 #define P2P_SECOND_NS UINT64_C(1000000000)
 #define P2P_TICK_NS (P2P_SECOND_NS / 10u) /* the shortest backoff */
 #define P2P_PER_IP_DEFAULT 8u
@@ -32,7 +30,13 @@ struct evdns_getaddrinfo_request;
 #define P2P_STRANGERS_MAX 128u
 #define P2P_LEARNT_MAX P2P_PEERS_MAX /* validators (256) and as many that were some */
 #define P2P_LEARNT_DIALS_MAX 8u      /* connecting at once */
-#define P2P_LEARNT_FAILURES_MAX 16u  /* then forgotten: six minutes of trying */
+#define P2P_LEARNT_FAILURES_MAX 16u  /* then not passed on: six minutes of trying */
+/* A validator that was met is tried for so long after the last connection: longer than an outage of
+ * this node's own link, or a halt of the whole chain. */
+#define P2P_LEARNT_KEEP_S (14u * 86400u)
+#define P2P_HINT_FAILURES 2u /* then a newer address of that peer is tried beside it */
+#define P2P_SEED_PEERS 3u    /* with fewer peers, seeds are asked again */
+#define P2P_LOOKUPS_MAX 32u  /* threads for the names of static peers and seeds */
 
 /* Sealed ahead of the socket: begun below one Noise message, so one more fits behind. */
 #define P2P_FILL_GOAL 65536u
@@ -144,14 +148,16 @@ bool p2p_bucket_take(struct p2p_bucket *b, const struct p2p_rate *rate, uint64_t
 
 struct p2p_dial {
     bool is_static, self, warned;
-    bool expects; /* `expected` is who must answer */
-    bool has_key; /* `key` is who is expected, or answered last */
+    bool is_hint, is_seed, answered; /* answered: a connection came up */
+    bool expects;                    /* `expected` is who must answer */
+    bool has_key;                    /* `key` is who is expected, or answered last */
     uint8_t expected[32], key[32];
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
     bool has_ip;
     struct p2p_ip ip;      /* where it was reached last */
     uint32_t failures;     /* since a connection lasted */
+    uint32_t attempts;     /* that failed, ever: the next takes another address of a name */
     uint64_t next_ns;      /* not before */
     struct p2p_conn *conn; /* under way, or up */
 };
@@ -159,13 +165,13 @@ struct p2p_dial {
 /* A validator's newest record, and how to get there. */
 struct p2p_learnt {
     bool used, proven; /* proven: its key was at the other end of a connection */
+    bool dialable;     /* invariant 9 of net.h */
+    uint64_t seen_s;   /* Unix time of the last connection */
     struct p2p_record record;
     struct p2p_dial dial;
 };
 
 enum p2p_state { P2P_LOOKUP, P2P_CONNECT, P2P_SHAKE, P2P_HELLO, P2P_UP };
-
-struct p2p_lookup;
 
 struct p2p_conn {
     struct p2p_net *net;
@@ -182,6 +188,7 @@ struct p2p_conn {
     struct p2p_ip ip;
     struct p2p_peer_info info; /* score as of score_ns */
     struct p2p_record record;
+    struct td_addr introduced; /* the validator that this node's Hello named */
     uint64_t score_ns, deadline_ns, last_in_ns, last_out_ns, ping_sent_ns, ping_nonce;
     uint64_t exchange_due_ns, exchange_got_ns; /* got 0: never */
 
@@ -225,13 +232,17 @@ struct p2p_net {
     bool has_events, accept_paused;
     uint64_t accept_resume_ns;
     struct event accept, tick, flush, reap;
-    struct evdns_base *dns; /* made with the first name */
     struct p2p_conn *conns, *dirty;
     struct p2p_conn *peers[P2P_PEERS_MAX];
     uint32_t peer_count, stranger_count;
     struct p2p_dial *fixed;
     uint32_t fixed_count;
+    struct p2p_dial *seeds;
+    uint32_t seed_count;
     struct p2p_learnt *learnt; /* P2P_LEARNT_MAX */
+    char *book_path;           /* NULL: no address book */
+    bool book_dirty, book_failing;
+    uint64_t book_saved_ns;
     struct p2p_marks *marks;
     /* Handshakes begun from an address: each costs a tenth of a millisecond of arithmetic.  By a
      * salted hash; two addresses may share one. */
@@ -247,6 +258,11 @@ static inline uint64_t p2p_now(const struct p2p_net *net)
     return td_clock_mono_ns(&net->clock);
 }
 
+static inline uint64_t p2p_wall_s(const struct p2p_net *net)
+{
+    return td_clock_wall_ms(&net->clock) / 1000u;
+}
+
 /* Codes of warnings; docs/codes.md names cause and remedy.  Consecutive: warned_ns is indexed by
  * the lowest four bits. */
 enum p2p_code {
@@ -260,17 +276,32 @@ enum p2p_code {
     P2P_T_MEMORY = 2008,
     P2P_T_FRAME = 2009,
     P2P_T_HANDSHAKE = 2010,
+    P2P_T_SEED = 2011,
+    P2P_T_BOOK_DAMAGED = 2012,
+    P2P_T_BOOK_WRITE = 2013,
 };
 
 /* One line per code and ten seconds.  `where` and `why` may hold a peer's bytes. */
 void p2p_warn(struct p2p_net *net, enum p2p_code code, const char *msg, const char *hint,
               const char *where, uint16_t port, const char *why);
+/* About the address book's file. */
+void p2p_warn_file(const struct p2p_net *net, enum p2p_code code, const char *msg, const char *hint,
+                   const char *why);
+
+/* ---- book.c */
+
+/* At start.  Whatever is wrong with the file is logged and has no other effect. */
+void p2p_book_load(struct p2p_net *net);
+/* If it has changed: at once, or from the tick at a bounded rate. */
+void p2p_book_save(struct p2p_net *net);
+void p2p_book_tick(struct p2p_net *net, uint64_t now_ns);
 
 /* ---- net.c */
 
 void p2p_net_reap(struct p2p_net *net);
 struct p2p_conn *p2p_net_find(const struct p2p_net *net, const uint8_t key[32]);
 void p2p_ip_of(struct p2p_ip *ip, const struct sockaddr *from);
+bool p2p_ip_is_loopback(const struct p2p_ip *ip);
 bool p2p_is_static(const struct p2p_net *net, const uint8_t key[32]);
 void p2p_conn_penalize(struct p2p_conn *c, int32_t points, const char *why);
 
@@ -306,8 +337,12 @@ void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns);
 /* The connection of `c->dial` ended. */
 void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns);
 void p2p_dial_forget_lookup(struct p2p_conn *c);
-/* Keep a verified record when it is a validator's and newer. */
-void p2p_learn(struct p2p_net *net, const struct p2p_record *record, bool proven);
+/* Keep a verified record when it is a validator's and newer.  `local`: it came over loopback.
+ * Returns the entry that holds this very record, or NULL. */
+struct p2p_learnt *p2p_learn(struct p2p_net *net, const struct p2p_record *record, bool proven,
+                             bool local);
+/* Whether the record's address means anything to a peer; `local`: one reached over loopback. */
+bool p2p_record_dialable(const struct p2p_record *record, bool local);
 /* Whether a newer record of that validator names another transport key: then this one's key may be
  * in wrong hands. */
 bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *record);

@@ -171,7 +171,7 @@ static void to_stderr(void *ctx, const char *line, size_t len)
 int bench_node_run(const struct bench_plan *plan, uint32_t self, struct bench_shared *shared)
 {
     struct load *l = calloc(1, sizeof *l);
-    struct p2p_static_peer peers[BENCH_NODES_MAX];
+    struct p2p_static_peer peers[BENCH_NODES_MAX] = {0};
     struct node_shell_error error;
     struct store_error why;
     struct td_log log;

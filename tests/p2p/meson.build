@@ -6,7 +6,7 @@ endforeach
 
 p2p_nets = static_library('p2p_nets', 'nets.c', include_directories: root,
   dependencies: [p2p, criterion])
-foreach unit : ['net', 'rogue']
+foreach unit : ['addresses', 'net', 'rogue']
   test('p2p_' + unit,
     executable('test_p2p_' + unit, 'test_' + unit + '.c', link_with: p2p_nets,
       dependencies: [p2p, criterion]),

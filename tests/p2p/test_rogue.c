@@ -108,7 +108,7 @@ Test(rogue, a_record_that_a_newer_one_replaced)
     cr_assert_eq(td_secp_key_init(secp, &key, secret), TD_OK);
     p2p_record_digest(&digest, &old, &CHAIN);
     cr_assert_eq(td_secp_sign(secp, &key, &digest, &old.sig), TD_OK);
-    p2p_learn(nodes[0].net, &new, false);
+    (void)p2p_learn(nodes[0].net, &new, false, true);
     struct p2p_hello h = {P2P_VERSION, CHAIN.genesis, old};
     refused(5, &h);
 }
