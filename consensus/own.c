@@ -8,7 +8,7 @@
 
 bool bft_own_room(const struct bft_replica *r)
 {
-    return r->own_count + 4u <= BFT_OWN_MAX;
+    return !r->detached && r->own_count + 4u <= BFT_OWN_MAX;
 }
 
 static struct bft_own *own_at(struct bft_replica *r, uint32_t i)
@@ -45,6 +45,13 @@ static const struct bft_qc *durable_lock(const struct bft_replica *r)
     bool timed =
         r->last_timeout == r->round && r->timeout_qc.used && r->timeout_qc.qc.epoch == r->epoch;
     return timed ? &r->timeout_qc.qc : &r->high_qc.qc;
+}
+
+void bft_durable_get(const struct bft_replica *r, const struct bft_qc **lock,
+                     struct bft_entry *entry)
+{
+    *lock = durable_lock(r);
+    *entry = r->entry;
 }
 
 static void persist(struct bft_replica *r, struct bft_own *o)

@@ -80,6 +80,14 @@ bool bft_own_known(struct bft_replica *r, const struct bft_signed *m)
 {
     if (bft_guard_compare(&r->guard, m) == BFT_GUARD_KNOWN)
         return true;
+    bool judges =
+        r->mode == BFT_MODE_STARTING
+            ? !r->dirty_start
+            : r->mode == BFT_MODE_ACTIVE && bft_signed_slot(m).epoch >= r->trusted_from_epoch;
+    if (r->remote_signer && judges) { /* [P-10.8] the signer may have served another node */
+        bft_detach_note(r, m);
+        return true;
+    }
     if (r->mode == BFT_MODE_STARTING)
         r->dirty_start = true;
     if (r->mode != BFT_MODE_ACTIVE || bft_signed_slot(m).epoch < r->trusted_from_epoch)
@@ -237,6 +245,8 @@ void bft_start_try(struct bft_replica *r)
         r->mode = BFT_MODE_FOLLOWER;
         return;
     }
+    if (r->detached)
+        return;
     struct bft_bitmap who = {{0}};
     bool fresh = r->final_height == 0;
     for (uint32_t i = 0; i < r->peer_high; i++) {

@@ -287,6 +287,7 @@ static void init_round(struct bft_replica *r, const struct bft_restore *restore)
 static void init_guard(struct bft_replica *r, const struct bft_restore *restore)
 {
     bft_guard_init(&r->guard);
+    r->remote_signer = r->detached = restore->remote_signer;
     r->had_guard = restore->guard != NULL;
     if (!r->had_guard)
         return;
@@ -552,6 +553,9 @@ static enum bft_verdict dispatch(struct bft_replica *r, const struct bft_event *
         r->ready = ev->u.ready;
         r->stepping_vote = true;
         break;
+    case BFT_EV_SIGNER:
+        bft_on_signer(r, ev->u.guard);
+        break;
     }
     return BFT_OK;
 }
@@ -621,6 +625,7 @@ static void set_timer(struct bft_replica *r, bool fired)
 struct before {
     struct bft_slot slot;
     uint64_t voted, timeout, commit, final_height;
+    bool rebinds; /* EV_SIGNER */
 };
 
 /* Invariants 1 to 4 of replica.h. */
@@ -629,7 +634,7 @@ static void check(const struct bft_replica *r, const struct before *b)
     struct bft_slot slot = {r->epoch, r->round};
     TD_ASSERT(bft_slot_cmp(slot, b->slot) >= 0);
     TD_ASSERT(r->final_height >= b->final_height);
-    if (r->epoch == b->slot.epoch) {
+    if (r->epoch == b->slot.epoch && !b->rebinds) {
         TD_ASSERT(r->last_voted >= b->voted);
         TD_ASSERT(r->last_timeout >= b->timeout);
         TD_ASSERT(r->last_commit >= b->commit);
@@ -644,8 +649,8 @@ static void check(const struct bft_replica *r, const struct before *b)
 
 enum bft_verdict bft_step(struct bft_replica *r, const struct bft_event *ev, struct bft_effects *fx)
 {
-    const struct before b = {
-        {r->epoch, r->round}, r->last_voted, r->last_timeout, r->last_commit, r->final_height};
+    const struct before b = {{r->epoch, r->round}, r->last_voted,   r->last_timeout,
+                             r->last_commit,       r->final_height, ev->kind == BFT_EV_SIGNER};
     fx->count = 0;
     r->fx = fx;
     r->out_count = r->final_out_count = r->evidence_count = 0;
@@ -675,6 +680,7 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
         .mode = r->mode,
         .halt = r->halt,
         .syncing = r->syncing,
+        .detached = r->detached,
         .epoch = r->epoch,
         .round = r->round,
         .final_height = r->final_height,
@@ -699,6 +705,12 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out)
 uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t round)
 {
     return epoch == r->epoch ? bft_leaders_at(&r->leaders, round) : BFT_NO_SIGNER;
+}
+
+const struct bft_header *bft_header_find(const struct bft_replica *r, const struct td_hash *hash)
+{
+    uint32_t i = bft_tree_find(&r->tree, hash);
+    return i == BFT_NODE_NONE ? NULL : &r->tree.node[i].header;
 }
 
 void bft_sets_get(const struct bft_replica *r, struct bft_sets *out)

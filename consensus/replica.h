@@ -17,7 +17,8 @@
  * counted here and SEND.  So nothing this node signed counts anywhere before it is durable.
  *
  * Invariants (asserted after every step)
- *  1. (epoch, round), last voted, last timeout, last commit, the final height never decrease.
+ *  1. (epoch, round), last voted, last timeout, last commit, the final height never decrease; but
+ *     EV_SIGNER sets the three rounds to what was really signed.
  *  2. last timeout <= last voted;  high_qc.slot < slot, or is this epoch's genesis certificate.
  *  3. The root of the header tree is the newest final block; every tree node descends from it.
  *  4. A node that is not active (starting or passive) emits no SIGN.
@@ -91,6 +92,7 @@ struct bft_final_block {
 /* State handed back at start: everything the store and the guard kept. */
 struct bft_restore {
     const struct bft_guard *guard; /* NULL = this node has no guard record */
+    bool remote_signer;            /* the core begins detached, and waits for EV_SIGNER */
     const struct bft_final_block
         *finals; /* newest final blocks, ascending height, [final_count];
                     none = only genesis.  Last <= BFT_FINAL_RING are used */
@@ -130,6 +132,8 @@ enum bft_event_kind {
     BFT_EV_PERSISTED, /* everything up to this id is durable */
     BFT_EV_L1_HEAD,   /* this node's finalized L1 head moved */
     BFT_EV_READY,     /* this node's readiness for a protocol version changed */
+    BFT_EV_SIGNER,    /* a remote signer was gained or lost; no SIGN before it is answered any more
+                         [P-10.8] */
 };
 
 /* [P-16.3] Raises to versions up to `version` get this node's vote, in blocks from `from_height`
@@ -174,6 +178,7 @@ struct bft_event {
             struct td_hash hash;
         } l1;
         struct bft_readiness ready;
+        const struct bft_guard *guard; /* SIGNER: the signer's guard now; NULL = it is lost */
     } u;
 };
 
@@ -317,6 +322,7 @@ struct bft_view {
     enum bft_mode mode;
     enum bft_halt_reason halt;
     bool syncing;
+    bool detached; /* from its remote signer: waits for EV_SIGNER with a guard */
     uint64_t epoch, round;
     uint64_t final_height; /* newest final non-filler */
     struct td_hash final_hash;
@@ -336,6 +342,13 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out);
 
 /* Who leads a round of the current epoch; BFT_NO_SIGNER for any other. */
 uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t round);
+
+/* The lock and the entry certificate that a PERSIST would name now.  Valid until the next step. */
+void bft_durable_get(const struct bft_replica *r, const struct bft_qc **lock,
+                     struct bft_entry *entry);
+
+/* An unfinalized header, or NULL.  Valid until the next step. */
+const struct bft_header *bft_header_find(const struct bft_replica *r, const struct td_hash *hash);
 
 /* Sets known to the replica, for the verifier.  Valid until the next ENTER_EPOCH effect. */
 void bft_sets_get(const struct bft_replica *r, struct bft_sets *out);

@@ -8,7 +8,7 @@
  *   batches.c    batch attestations                      versions.c  protocol versions
  *   epochs.c     sets, leaders, hand-off                 own.c       sign, persist, send
  *   peers.c      Status, start rule                      sync.c      block sync, fetch by hash
- *   evidence.c   conflicting messages                                                          */
+ *   evidence.c   conflicting messages                    detach.c    a remote signer           */
 #pragma once
 
 #include "base/core/assert.h"
@@ -305,6 +305,11 @@ struct bft_replica {
     struct bft_vote sent_vote; /* newest durable ones; round 0 = none */
     struct bft_commit sent_commit;
 
+    /* Remote signer */
+    bool remote_signer, detached;
+    struct bft_signed noted[BFT_SIGNED_KINDS]; /* newest unknown own-key messages; kind 0 = none */
+    bool noted_while_active;
+
     /* Peers, sync */
     enum bft_mode mode;
     enum bft_halt_reason halt;
@@ -544,6 +549,11 @@ void bft_on_persisted(struct bft_replica *r, uint64_t id);
 bool bft_own_releasable(const struct bft_replica *r);
 void bft_own_release(struct bft_replica *r);
 void bft_own_resend(struct bft_replica *r, uint32_t peer);
+
+/* detach.c */
+void bft_on_signer(struct bft_replica *r, const struct bft_guard *guard);
+/* An own-key message that the mirror does not know: detach, and judge it by the next guard. */
+void bft_detach_note(struct bft_replica *r, const struct bft_signed *m);
 
 /* peers.c */
 void bft_on_peer_up(struct bft_replica *r, uint32_t peer, const struct td_addr *addr);

@@ -6,6 +6,12 @@ static void sign_timeout(struct bft_replica *r)
 {
     if (!bft_active(r) || r->timed_out || r->round <= r->last_timeout || !bft_own_room(r))
         return;
+    /* [P-10.8] Another node left the key bound by a lock that has not come here yet: try again. */
+    struct bft_signed probe = {
+        .kind = BFT_SIGNED_TIMEOUT,
+        .u.timeout = {r->epoch, r->round, r->high_qc.qc.round, r->self, {{0}}}};
+    if (r->remote_signer && bft_guard_admit(&r->guard, &probe) == BFT_GUARD_LOCK)
+        return;
     r->timed_out = true;
     r->timeout_ready = false;
     r->last_timeout = r->round;
