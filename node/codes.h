@@ -4,7 +4,7 @@
  *
  *     10nn  why the node stops        12nn  disk         2nnn  peers (p2p/net_internal.h)
  *     11nn  what consensus reports    13nn  execution    3nnn  wallets
- *     4nnn  settlement                5nnn  proving
+ *     4nnn  settlement                5nnn  proving      6nnn  the remote signer
  *
  * The lint gate `codes` holds code, this list and docs/codes.md together. */
 #pragma once
@@ -28,6 +28,7 @@ enum node_code {
     NODE_T_NO_BLOCKS = 1115,
     NODE_T_VERSION_PROPOSED = 1116,
     NODE_T_UPGRADE_BLOCKED = 1117,
+    NODE_T_SIGNER_AWAY = 1120,
 
     NODE_T_WRITE = 1201,
     NODE_T_WRITE_STOP = 1202,
@@ -67,6 +68,12 @@ enum node_code {
     NODE_T_FLEET_UNREAD = 5006,
     NODE_T_GPU_TROUBLE = 5101,
     NODE_T_GPU_LOST = 5102,
+
+    NODE_T_SIGNER_STRANGER = 6001,
+    NODE_T_SIGNER_REFUSED = 6002,
+    NODE_T_SIGNER_WRITE = 6003,
+
+    NODE_T_ADDRESS_UNTOLD = 2101,
 
     NODE_T_RPC_ACCEPT = 3301,
     NODE_T_RPC_SUBSCRIBERS = 3401,

@@ -6,6 +6,7 @@ foreach folder : [
   'genesis', 'batch', 'ops',
   'chain', 'home',
   'snapshot', 'l1', 'worker',
+  'signer',
   'shell', 'rpc',
   'run', 'settle',
   'devtools', 'doctor',

@@ -11,6 +11,7 @@
 #include "node/cli/l1.h"
 #include "node/cli/prover.h"
 #include "node/cli/settle.h"
+#include "node/cli/signer.h"
 #include "node/cli/snapshot.h"
 #include "node/cli/start.h"
 #include "node/cli/status.h"
@@ -42,6 +43,7 @@ static const struct {
      node_config_run},
     {"doctor", "", "preflight: files, limits, disk, clock, ports", node_doctor_run},
     {"start", "", "run the node of a home folder until it is told to stop", node_start_run},
+    {"signer", "", "hold the validator key for a node on another machine", node_signer_run},
     {"db", "check|backup|…", "check, back up or restore the chain database", node_db_run},
     {"snapshot", "make|load F", "a file of the chain's state, and a new node out of one",
      node_snapshot_run},

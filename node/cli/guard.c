@@ -11,54 +11,8 @@
 #include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/home/guard_file.h"
-#include "node/home/home.h"
-
-/* ---- what forbids what */
-
-/* Every message of `old` of the kinds that have a slot, then attestations, then batches. */
-static bool knows(const struct bft_guard *now, struct bft_signed *m)
-{
-    return bft_guard_compare(now, m) == BFT_GUARD_KNOWN;
-}
-
-static const char *lowered_slots(const struct bft_guard *now, const struct bft_guard *old)
-{
-    static const char *const names[] = {"proposal", "vote", "commit vote", "timeout"};
-    struct bft_signed m[4] = {
-        {.kind = BFT_SIGNED_PROPOSE, .u.propose = old->propose},
-        {.kind = BFT_SIGNED_VOTE, .u.vote = old->vote},
-        {.kind = BFT_SIGNED_COMMIT, .u.commit = old->commit},
-        {.kind = BFT_SIGNED_TIMEOUT, .u.timeout = old->timeout},
-    };
-    for (size_t i = 0; i < 4; i++)
-        if (old->present[m[i].kind - 1] && !knows(now, &m[i]))
-            return names[i];
-    /* The lock of earlier votes binds within their epoch only. */
-    if (old->present[BFT_SIGNED_VOTE - 1] && now->vote.epoch == old->vote.epoch &&
-        now->vote_parent_round < old->vote_parent_round)
-        return "lock";
-    return NULL;
-}
-
-const char *node_guard_lowered(const struct bft_guard *now, const struct bft_guard *old)
-{
-    const char *what = lowered_slots(now, old);
-    if (what != NULL)
-        return what;
-    for (uint32_t i = 0; i < BFT_GUARD_ATTESTS; i++) {
-        struct bft_signed m = {.kind = BFT_SIGNED_ATTEST, .u.attest = old->attest[i]};
-        if (old->attest[i].fields.height != 0 && !knows(now, &m))
-            return "attestation";
-    }
-    for (uint32_t i = 0; i < BFT_GUARD_BATCHES; i++) {
-        struct bft_signed m = {.kind = BFT_SIGNED_BATCH, .u.batch = old->batch[i]};
-        if (old->batch[i].height != 0 && !knows(now, &m))
-            return "batch attestation";
-    }
-    return now->attest_height < old->attest_height || now->batch_height < old->batch_height
-               ? "height"
-               : NULL;
-}
+#include "node/signer/history.h"
+#include "node/signer/home.h"
 
 /* ---- whose guard */
 
@@ -75,7 +29,8 @@ static int identify(struct context *c, FILE *err, const char *key)
     struct node_genesis *g = calloc(1, sizeof *g);
     TD_ASSERT(file != NULL && g != NULL);
     node_home_guard_path(c->path, &c->cli);
-    int code = node_home_signer(&c->cli, err, key, file);
+    int code = key == NULL ? node_signer_key(&c->cli, err, file)
+                           : node_home_signer(&c->cli, err, key, file);
     if (code == NODE_EXIT_OK) {
         c->identity.validator = file->addr;
         code = node_home_genesis(&c->cli, err, g);
@@ -117,14 +72,20 @@ static int record_of(struct context *c, FILE *err, const struct store_guard *g,
 }
 
 static int begin(struct context *c, const struct node_cli_spec *spec, FILE *out, FILE *err,
-                 int argc, char **argv, const char **key)
+                 int argc, char **argv, const char **key, bool writes)
 {
     int code = node_cli_parse(&c->cli, spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !c->cli.help)
         code = node_cli_load(&c->cli, err);
-    if (code == NODE_EXIT_OK && !c->cli.help)
-        code = identify(c, err, *key);
-    return code;
+    if (code != NODE_EXIT_OK || c->cli.help)
+        return code;
+    if (node_signer_is_remote(&c->cli) && writes)
+        return node_cli_fail(&c->cli, err, NODE_EXIT_CONFIG,
+                             "the guard is at the remote signer that signer.remote names\nRun this "
+                             "in the signer's home; this node needs no guard of its own");
+    if (node_signer_is_remote(&c->cli))
+        node_cli_warn(&c->cli, err, "this is the node's copy; the remote signer's guard counts");
+    return identify(c, err, *key);
 }
 
 /* ---- new */
@@ -141,7 +102,7 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
         .flag_count = 1};
     struct context c;
     struct store_error why;
-    int code = begin(&c, &spec, out, err, argc, argv, &key);
+    int code = begin(&c, &spec, out, err, argc, argv, &key, true);
     if (code == NODE_EXIT_OK && !c.cli.help) {
         enum td_error e =
             node_home_guard_new(c.path, &c.identity.validator, &c.identity.genesis, &why);
@@ -208,7 +169,7 @@ static int run_show(FILE *out, FILE *err, int argc, char **argv)
     struct context c;
     struct store_guard *store = NULL;
     struct bft_guard g;
-    int code = begin(&c, &spec, out, err, argc, argv, &key);
+    int code = begin(&c, &spec, out, err, argc, argv, &key, false);
     if (code == NODE_EXIT_OK && !c.cli.help) {
         code = open_guard(&c, err, &store);
         if (code == NODE_EXIT_OK)
@@ -265,7 +226,7 @@ static int run_export(FILE *out, FILE *err, int argc, char **argv)
     struct context c;
     struct store_guard *store = NULL;
     struct bft_guard g;
-    int code = begin(&c, &spec, out, err, argc, argv, &key);
+    int code = begin(&c, &spec, out, err, argc, argv, &key, false);
     if (code == NODE_EXIT_OK && !c.cli.help) {
         code = open_guard(&c, err, &store);
         if (code == NODE_EXIT_OK)
@@ -366,7 +327,7 @@ static int run_import(FILE *out, FILE *err, int argc, char **argv)
         .words_min = 1,
         .words_max = 1};
     struct context c;
-    int code = begin(&c, &spec, out, err, argc, argv, &key);
+    int code = begin(&c, &spec, out, err, argc, argv, &key, true);
     if (code == NODE_EXIT_OK && !c.cli.help)
         code = import_file(&c, out, err, c.cli.words[0]);
     node_cli_free(&c.cli);

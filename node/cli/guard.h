@@ -16,10 +16,5 @@
 
 #include <stdio.h>
 
-#include "consensus/guard.h"
-
-/* NULL when everything `old` forbids is forbidden by `now` too; else what would be lowered. */
-const char *node_guard_lowered(const struct bft_guard *now, const struct bft_guard *old);
-
 /* argv[0] is "guard".  Returns an exit code of node/exit_codes.h. */
 int node_guard_run(FILE *out, FILE *err, int argc, char **argv);

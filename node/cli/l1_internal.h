@@ -36,8 +36,8 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
 int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES]);
 
 /* With the validator key of `home`. */
-int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
-            struct td_sig *out);
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,
+            struct node_l1_registration *r);
 
 /* Fill registrations[c->genesis.set.count] from the command's words: homes of validators, or files
  * that `tandem l1 register` wrote.  *missing: how many there are none for.  With --fund, homes of

@@ -15,17 +15,22 @@
 #include "node/home/argument.h"
 #include "node/home/home.h"
 #include "node/home/image.h"
+#include "node/signer/home.h"
 
 #define FILE_BYTES_MAX 4096u
 
-int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_hash *digest,
-            struct td_sig *out)
+int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_addr *registry,
+            struct node_l1_registration *r)
 {
     FILE *err = c->prover.err;
     struct node_key_file file;
     struct node_password password;
     struct td_secp_key key;
     uint8_t secret[NODE_SECRET_BYTES] = {0};
+    struct td_hash digest;
+    if (node_signer_is_remote(home))
+        return node_signer_register(home, err, registry, &r->owner, &r->sig);
+    node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &r->owner);
     int code = node_home_signer(home, err, NULL, &file);
     if (code == NODE_EXIT_OK)
         code = node_home_password(home, err, NULL, false, &password);
@@ -35,7 +40,7 @@ int l1_sign(struct l1_command *c, const struct node_cli *home, const struct td_h
     node_password_wipe(&password);
     struct td_secp *secp = td_secp_new();
     if (code == NODE_EXIT_OK && (secp == NULL || td_secp_key_init(secp, &key, secret) != TD_OK ||
-                                 td_secp_sign(secp, &key, digest, out) != TD_OK))
+                                 td_secp_sign(secp, &key, &digest, &r->sig) != TD_OK))
         code = node_cli_fail(home, err, NODE_EXIT_INTERNAL, "%s: cannot sign", file.path);
     td_secret_wipe(secret, sizeof secret);
     td_secret_wipe(&key, sizeof key);
@@ -47,7 +52,6 @@ int l1_register(struct l1_command *c)
 {
     struct node_l1_registration r;
     struct td_addr registry;
-    struct td_hash digest;
     char text[2u * sizeof r + 3u];
     int code =
         node_cli_address(&c->prover.cli, c->prover.err, "--registry", c->registry, &registry);
@@ -58,8 +62,7 @@ int l1_register(struct l1_command *c)
     if (code != NODE_EXIT_OK)
         return code;
     c->has_genesis = true;
-    node_l1_registration_digest(&digest, c->genesis.l1_chain_id, &registry, &r.owner);
-    code = l1_sign(c, &c->prover.cli, &digest, &r.sig);
+    code = l1_sign(c, &c->prover.cli, &registry, &r);
     if (code != NODE_EXIT_OK)
         return code;
     if (td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, &r, sizeof r) != TD_OK)
@@ -77,7 +80,6 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
     static const struct node_cli_spec SPEC = {.command = "l1 deploy", .usage = ""};
     char name[] = "deploy", flag[] = "--home", *argv[] = {name, flag, (char *)path, NULL};
     struct node_key_file key;
-    struct td_hash digest;
     FILE *err = c->prover.err;
     struct node_cli *home = calloc(1, sizeof *home);
     if (home == NULL)
@@ -86,13 +88,12 @@ static int from_home(struct l1_command *c, const char *path, const struct td_add
     if (code == NODE_EXIT_OK)
         code = node_cli_load(home, err);
     if (code == NODE_EXIT_OK)
-        code = node_home_signer(home, err, NULL, &key);
+        code = node_signer_key(home, err, &key);
     if (code == NODE_EXIT_OK && node_config_text(&home->config, NODE_OPT_L1_KEYSTORE)[0] != '\0')
         code = node_home_l1_key(home, err, &key);
     if (code == NODE_EXIT_OK) {
         out->owner = key.addr;
-        node_l1_registration_digest(&digest, c->genesis.l1_chain_id, registry, &out->owner);
-        code = l1_sign(c, home, &digest, &out->sig);
+        code = l1_sign(c, home, registry, out);
     }
     node_cli_free(home);
     free(home);

@@ -13,6 +13,7 @@
 #include "node/home/notify.h"
 #include "node/l1/client.h"
 #include "node/settle/settle.h"
+#include "node/signer/home.h"
 
 static const char USAGE[] =
     "usage: tandem settle [--home DIR]\n"
@@ -59,7 +60,7 @@ static int read_keys(struct command *c, FILE *err)
 {
     struct node_key_file file;
     if (strcmp(node_config_text(&c->cli.config, NODE_OPT_NODE_ROLE), "validator") == 0) {
-        int code = node_home_signer(&c->cli, err, NULL, &file);
+        int code = node_signer_key(&c->cli, err, &file);
         if (code != NODE_EXIT_OK)
             return code;
         c->config.validator = file.addr;

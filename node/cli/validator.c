@@ -139,7 +139,7 @@ static int run_info(struct validator_command *v)
     struct l1_command *c = &v->l1;
     struct node_cli *cli = &c->prover.cli;
     struct info n = {.v = v};
-    int code = node_home_signer(cli, c->prover.err, NULL, &v->key);
+    int code = node_signer_key(cli, c->prover.err, &v->key);
     if (code == NODE_EXIT_OK)
         code = node_home_genesis(cli, c->prover.err, &c->genesis);
     c->has_genesis = code == NODE_EXIT_OK;

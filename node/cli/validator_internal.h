@@ -12,6 +12,7 @@
 #include "node/cli/l1_internal.h"
 #include "node/home/home.h"
 #include "node/l1/stake.h"
+#include "node/signer/home.h"
 
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */

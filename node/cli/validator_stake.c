@@ -151,7 +151,7 @@ static int seal(struct validator_command *v)
 
 static int begin(struct validator_command *v)
 {
-    int code = node_home_signer(&v->l1.prover.cli, v->l1.prover.err, NULL, &v->key);
+    int code = node_signer_key(&v->l1.prover.cli, v->l1.prover.err, &v->key);
     if (code == NODE_EXIT_OK)
         code = validator_open(v);
     return code == NODE_EXIT_OK ? check(v, validator_read(v)) : code;
@@ -182,7 +182,7 @@ static int send_register(struct validator_command *v, const char **refusal, stru
     struct td_hash digest;
     struct td_writer w;
     node_l1_registration_digest(&digest, v->l1.genesis.l1_chain_id, &v->stakes.registry, &r.owner);
-    int code = l1_sign(&v->l1, &v->l1.prover.cli, &digest, &r.sig);
+    int code = l1_sign(&v->l1, &v->l1.prover.cli, &v->stakes.registry, &r);
     if (code != NODE_EXIT_OK)
         return code;
     struct td_secp *secp = td_secp_new();
@@ -224,7 +224,7 @@ static int check_home(struct validator_command *v)
     char guard[NODE_PATH_BYTES];
     node_home_guard_path(guard, cli);
     if (strcmp(node_config_text(&cli->config, NODE_OPT_NODE_ROLE), "follower") != 0 &&
-        access(guard, F_OK) == 0)
+        (node_signer_is_remote(cli) || access(guard, F_OK) == 0))
         return NODE_EXIT_OK;
     return VALIDATOR_FAIL(v, NODE_EXIT_CONFIG,
                           "the node of this home would not sign\nIt needs node.role = "

@@ -15,7 +15,7 @@
 #include "base/host/secret.h"
 #include "consensus/guard.h"
 #include "node/exit_codes.h"
-#include "p2p/noise.h"
+#include "p2p/net.h"
 
 #define TRANSPORT_TEXT_BYTES 64u
 
@@ -72,6 +72,20 @@ enum td_error node_home_write(const char *path, const char *text, size_t len, un
 int node_home_options(const struct node_cli *cli, FILE *err)
 {
     const struct node_config *c = &cli->config;
+    const char *external = node_config_text(c, NODE_OPT_P2P_EXTERNAL_ADDRESS);
+    char host[P2P_HOST_BYTES_MAX + 1u];
+    uint16_t port;
+    if (external[0] != '\0' &&
+        (!p2p_socket_parse(external, host, &port) || p2p_host_scope(host) == P2P_SCOPE_NONE))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "p2p.external_address = \"%.140s\" is no address that peers can dial\n"
+                             "Name this node's public address, or leave it empty if it has none",
+                             external);
+    if (node_config_text(c, NODE_OPT_SIGNER_REMOTE)[0] != '\0' &&
+        strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "signer.remote is set, but a follower signs nothing\n"
+                             "Remove it, or set node.role = \"validator\"");
     if (node_config_number(c, NODE_OPT_STORAGE_SYNCHRONOUS) == 0 ||
         strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
         return NODE_EXIT_OK;
@@ -187,6 +201,10 @@ static int only_key(const struct node_cli *cli, FILE *err, struct node_key_file 
     int code = NODE_EXIT_OK;
     if (count == 1)
         *out = files[0];
+    else if (count == 0 && node_config_text(&cli->config, NODE_OPT_SIGNER_REMOTE)[0] != '\0')
+        code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "the validator key is at the remote signer that signer.remote names\n"
+                             "Run this in the signer's home");
     else if (count == 0)
         code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
                              "no key in %s/keys\nMake one: tandem keys new --home %s", cli->home,

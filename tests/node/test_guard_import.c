@@ -4,7 +4,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "node/cli/guard.h"
+#include "node/signer/history.h"
 
 static struct bft_signed message(enum bft_signed_kind kind, uint64_t epoch, uint64_t round,
                                  uint8_t block, uint64_t lock)

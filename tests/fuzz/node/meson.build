@@ -6,6 +6,8 @@ if get_option('fuzz')
     include_directories: root, link_args: fuzz_link_args)
   executable('fuzz_node_guard', 'fuzz_guard.c', dependencies: node_cli, include_directories: root,
     link_args: fuzz_link_args)
+  executable('fuzz_node_signer', 'fuzz_signer.c', dependencies: node_signer,
+    include_directories: root, link_args: fuzz_link_args)
   executable('fuzz_node_mempool', 'fuzz_mempool.c', '../../node/mempool_model.c',
     dependencies: node_mempool, include_directories: root, link_args: fuzz_link_args)
   executable('fuzz_node_genesis', 'fuzz_genesis.c', dependencies: node_genesis,

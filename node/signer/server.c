@@ -1,0 +1,324 @@
+#define _POSIX_C_SOURCE 200809L
+#include "node/signer/server.h"
+
+#include <errno.h>
+#include <event2/listener.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/codes.h"
+#include "p2p/channel.h"
+
+/* A few nodes and commands; the rest is room for strangers, of which the oldest gives way. */
+#define SESSIONS_MAX 64u
+#define IDLE_NS (6u * NODE_SIGNER_LEASE_NS)
+#define WARN_EVERY_NS UINT64_C(10000000000)
+
+struct session {
+    struct node_signer_server *server;
+    struct p2p_channel *channel; /* NULL: this place is free */
+    char host[64];
+    uint8_t id[P2P_NOISE_KEY_BYTES];
+    bool listed, identified;
+    uint64_t heard_ns; /* of the connection's start, until it is identified */
+};
+
+struct node_signer_server {
+    struct node_signer_server_options o;
+    struct evconnlistener *listener;
+    struct event *tick;
+    struct session sessions[SESSIONS_MAX], *attached;
+    bool failed;
+    uint64_t stranger_warned_ns, refusal_warned_ns;
+    uint8_t frame[NODE_SIGNER_FRAME_BYTES];
+};
+
+static uint64_t now_ns(const struct node_signer_server *s)
+{
+    return td_clock_mono_ns(&s->o.clock);
+}
+
+static void end(struct session *c, const char *why)
+{
+    struct node_signer_server *s = c->server;
+    if (s->attached == c) {
+        s->attached = NULL;
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node detached",
+               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_STR("why", why));
+    }
+    p2p_channel_free(c->channel);
+    c->channel = NULL;
+}
+
+/* ---- requests */
+
+static bool may_warn(const struct node_signer_server *s, uint64_t *last_ns)
+{
+    if (*last_ns != 0 && now_ns(s) - *last_ns < WARN_EVERY_NS)
+        return false;
+    *last_ns = now_ns(s);
+    return true;
+}
+
+static void report_refusal(const struct session *c, enum node_signer_refusal refusal)
+{
+    struct node_signer_server *s = c->server;
+    const struct td_log_field fields[] = {TD_LOG_HEX("node", c->id, sizeof c->id),
+                                          TD_LOG_STR("host", c->host),
+                                          TD_LOG_STR("why", node_signer_refusal_text(refusal))};
+    if (refusal == NODE_SIGNER_IN_USE) /* a standby node asks every second */
+        return;
+    if (!c->identified && may_warn(s, &s->stranger_warned_ns))
+        td_log_put(
+            s->o.log,
+            &(struct td_log_event){
+                .level = TD_LOG_WARN,
+                .mod = "signer",
+                .msg = "a node was refused",
+                .code = NODE_T_SIGNER_STRANGER,
+                .hint = "if it is yours, list its id in signer.nodes and compare the genesis",
+                .fields = fields,
+                .field_count = 3});
+    if (c->identified && may_warn(s, &s->refusal_warned_ns))
+        td_log_put(s->o.log,
+                   &(struct td_log_event){.level = TD_LOG_WARN,
+                                          .mod = "signer",
+                                          .msg = "a signature was refused",
+                                          .code = NODE_T_SIGNER_REFUSED,
+                                          .hint = "nothing was signed; look at that node's log",
+                                          .fields = fields,
+                                          .field_count = 3});
+}
+
+static void stop(struct node_signer_server *s, const struct store_error *error)
+{
+    const struct td_log_field fields[] = {TD_LOG_STR("why", error->text)};
+    s->failed = true;
+    td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_ERROR,
+                                                .mod = "signer",
+                                                .msg = "the sign guard cannot be written",
+                                                .code = NODE_T_SIGNER_WRITE,
+                                                .hint = "check the disk, then start again",
+                                                .fields = fields,
+                                                .field_count = 1});
+    event_base_loopbreak(s->o.base);
+}
+
+static bool serves_another(const struct session *c)
+{
+    const struct node_signer_server *s = c->server;
+    return s->attached != NULL && s->attached != c &&
+           now_ns(s) - s->attached->heard_ns < NODE_SIGNER_LEASE_NS;
+}
+
+/* Whether this connection may put the request to the keeper; if not, *refusal says why. */
+static bool may_ask(const struct session *c, enum node_signer_request_kind kind,
+                    enum node_signer_refusal *refusal)
+{
+    *refusal =
+        kind == NODE_SIGNER_ATTACH && c->identified ? NODE_SIGNER_IN_USE : NODE_SIGNER_NOT_ATTACHED;
+    switch (kind) {
+    case NODE_SIGNER_IDENTIFY:
+        return true;
+    case NODE_SIGNER_ATTACH:
+        return c->identified && !serves_another(c);
+    case NODE_SIGNER_SIGN:
+    case NODE_SIGNER_DISPERSE:
+        return c->server->attached == c;
+    case NODE_SIGNER_REGISTER:
+        return c->identified;
+    }
+    return false;
+}
+
+static void note(struct session *c, const struct node_signer_request *request,
+                 struct node_signer_answer *answer)
+{
+    struct node_signer_server *s = c->server;
+    if (answer->kind == NODE_SIGNER_REFUSED) {
+        report_refusal(c, answer->refusal);
+    } else if (answer->kind == NODE_SIGNER_IDENTITY) {
+        c->identified = true;
+        answer->in_use = serves_another(c);
+    } else if (answer->kind == NODE_SIGNER_ATTACHED) {
+        if (s->attached != NULL && s->attached != c)
+            end(s->attached, "silent, and another node takes over");
+        s->attached = c;
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node attached",
+               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_STR("host", c->host));
+    } else if (request->kind == NODE_SIGNER_REGISTER) {
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "registration signed",
+               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_ADDR("registry", &request->registry),
+               TD_LOG_ADDR("owner", &request->owner));
+    }
+    if (c->identified)
+        c->heard_ns = now_ns(s);
+}
+
+static void on_frame(void *ctx, struct td_bytes body)
+{
+    struct session *c = ctx;
+    struct node_signer_server *s = c->server;
+    struct node_signer_request request = {0};
+    struct node_signer_answer answer = {.kind = NODE_SIGNER_REFUSED};
+    struct store_error error;
+    if (s->failed)
+        return;
+    if (!c->listed) {
+        answer.refusal = NODE_SIGNER_UNKNOWN_NODE;
+    } else if (node_signer_request_decode(&request, body) != TD_OK) {
+        answer.refusal = NODE_SIGNER_MALFORMED;
+    } else if (may_ask(c, request.kind, &answer.refusal) &&
+               node_keeper_decide(s->o.keeper, &answer, &request, c->id,
+                                  td_clock_wall_ms(&s->o.clock), &error) != TD_OK) {
+        stop(s, &error);
+        return;
+    }
+    note(c, &request, &answer);
+    p2p_channel_send(c->channel,
+                     td_bytes_of(s->frame, node_signer_answer_encode(s->frame, &answer)));
+}
+
+/* ---- connections */
+
+static void on_opened(void *ctx, const uint8_t remote[P2P_NOISE_KEY_BYTES])
+{
+    struct session *c = ctx;
+    const struct node_signer_server_options *o = &c->server->o;
+    memcpy(c->id, remote, sizeof c->id);
+    for (size_t i = 0; i < o->node_count; i++)
+        c->listed = c->listed || memcmp(o->nodes + i * sizeof c->id, remote, sizeof c->id) == 0;
+}
+
+static void on_closed(void *ctx, const char *why)
+{
+    end(ctx, why);
+}
+
+/* A free place, or that of the oldest stranger; NULL if listed nodes have them all. */
+static struct session *place(struct node_signer_server *s)
+{
+    struct session *oldest = NULL;
+    for (struct session *c = s->sessions; c < s->sessions + SESSIONS_MAX; c++) {
+        if (c->channel == NULL)
+            return c;
+        if (!c->listed && (oldest == NULL || c->heard_ns < oldest->heard_ns))
+            oldest = c;
+    }
+    if (oldest != NULL)
+        end(oldest, "no room");
+    return oldest;
+}
+
+static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *from,
+                      int len, void *arg)
+{
+    struct node_signer_server *s = arg;
+    struct session *c = place(s);
+    (void)listener;
+    if (c == NULL) {
+        evutil_closesocket(fd);
+        return;
+    }
+    *c = (struct session){.server = s, .heard_ns = now_ns(s)};
+    (void)getnameinfo(from, (socklen_t)len, c->host, sizeof c->host, NULL, 0, NI_NUMERICHOST);
+    const struct p2p_channel_options options = {.base = s->o.base,
+                                                .secret = s->o.secret,
+                                                .prologue = NODE_SIGNER_PROLOGUE,
+                                                .frame_bytes_max = NODE_SIGNER_FRAME_BYTES,
+                                                .unsent_bytes_max = NODE_SIGNER_UNSENT_BYTES,
+                                                .ctx = c,
+                                                .opened = on_opened,
+                                                .frame = on_frame,
+                                                .closed = on_closed};
+    c->channel = p2p_channel_accept(&options, fd);
+}
+
+/* Out of descriptors the listener stays readable: rest until the next tick. */
+static void on_accept_error(struct evconnlistener *listener, void *arg)
+{
+    (void)arg;
+    evconnlistener_disable(listener);
+}
+
+static void on_tick(evutil_socket_t fd, short what, void *arg)
+{
+    struct node_signer_server *s = arg;
+    (void)fd;
+    (void)what;
+    evconnlistener_enable(s->listener);
+    for (struct session *c = s->sessions; c < s->sessions + SESSIONS_MAX; c++)
+        if (c->channel != NULL &&
+            now_ns(s) - c->heard_ns >= (c->identified ? IDLE_NS : NODE_SIGNER_LEASE_NS))
+            end(c, "silent for too long");
+}
+
+/* ---- life */
+
+static bool listen_on(struct node_signer_server *s, char why[160])
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
+    struct addrinfo *found = NULL;
+    char port[8];
+    snprintf(port, sizeof port, "%u", s->o.port);
+    if (getaddrinfo(s->o.host, port, &hints, &found) != 0) {
+        snprintf(why, 160, "\"%.100s\" is no address of this machine", s->o.host);
+        return false;
+    }
+    s->listener = evconnlistener_new_bind(
+        s->o.base, on_accept, s, LEV_OPT_CLOSE_ON_FREE | LEV_OPT_CLOSE_ON_EXEC | LEV_OPT_REUSEABLE,
+        (int)SESSIONS_MAX, found->ai_addr, (int)found->ai_addrlen);
+    if (s->listener == NULL)
+        snprintf(why, 160, "cannot listen: %s", strerror(errno));
+    else
+        evconnlistener_set_error_cb(s->listener, on_accept_error);
+    freeaddrinfo(found);
+    return s->listener != NULL;
+}
+
+struct node_signer_server *node_signer_server_new(const struct node_signer_server_options *options,
+                                                  char why[160])
+{
+    struct node_signer_server *s = calloc(1, sizeof *s);
+    snprintf(why, 160, "out of memory");
+    if (s == NULL)
+        return NULL;
+    s->o = *options;
+    s->tick = event_new(options->base, -1, EV_PERSIST, on_tick, s);
+    if (s->tick != NULL && event_add(s->tick, &(struct timeval){.tv_sec = 1}) == 0 &&
+        listen_on(s, why))
+        return s;
+    node_signer_server_free(s);
+    return NULL;
+}
+
+void node_signer_server_free(struct node_signer_server *server)
+{
+    if (server == NULL)
+        return;
+    for (uint32_t i = 0; i < SESSIONS_MAX; i++)
+        p2p_channel_free(server->sessions[i].channel);
+    if (server->listener != NULL)
+        evconnlistener_free(server->listener);
+    if (server->tick != NULL)
+        event_free(server->tick);
+    free(server);
+}
+
+uint16_t node_signer_server_port(const struct node_signer_server *server)
+{
+    struct sockaddr_storage bound;
+    socklen_t len = sizeof bound;
+    char port[8] = "0";
+    if (getsockname(evconnlistener_get_fd(server->listener), (struct sockaddr *)&bound, &len) == 0)
+        (void)getnameinfo((struct sockaddr *)&bound, len, NULL, 0, port, sizeof port,
+                          NI_NUMERICSERV);
+    return (uint16_t)strtoul(port, NULL, 10);
+}
+
+bool node_signer_server_failed(const struct node_signer_server *server)
+{
+    return server->failed;
+}
