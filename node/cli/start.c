@@ -35,6 +35,7 @@ struct starting {
     struct td_log_file log_file;
     struct td_log log;
     struct node_run_options run;
+    struct node_signer_remote remote;
     struct node_l1_watch *watch; /* NULL: nobody reads L1 */
     char guard[NODE_PATH_BYTES], database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
 };
@@ -79,6 +80,10 @@ static int open_key(struct starting *s, FILE *err)
     uint8_t secret[NODE_SECRET_BYTES];
     if (strcmp(node_config_text(&s->cli.config, NODE_OPT_NODE_ROLE), "follower") == 0)
         return NODE_EXIT_OK;
+    if (node_signer_is_remote(&s->cli)) {
+        s->run.remote = &s->remote;
+        return node_signer_start(&s->cli, err, &s->remote);
+    }
     int code = node_home_signer(&s->cli, err, NULL, &file);
     if (code == NODE_EXIT_OK)
         code = node_home_password(&s->cli, err, NULL, false, &password);
@@ -124,7 +129,7 @@ static int watch_l1(struct starting *s, FILE *err)
     if (td_addr_is_zero(&s->genesis.contract))
         return NODE_EXIT_OK;
     if (node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0) {
-        if (s->has_key)
+        if (s->has_key || s->run.remote != NULL)
             td_log_put(&s->log,
                        &(struct td_log_event){.level = TD_LOG_WARN,
                                               .mod = "l1",

@@ -222,6 +222,9 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
                        v->latest, v->highest_known);
     else if (v->peer_count == 0 && v->validator_count > 1)
         (void)snprintf(out, NODE_REASON_BYTES, "this node has no peers");
+    else if (v->remote_signer && !v->signer_attached && votes_needed(v))
+        (void)snprintf(out, NODE_REASON_BYTES,
+                       "this node is without its remote signer, and the others are too few");
     else if (v->core.mode == BFT_MODE_PASSIVE && votes_needed(v))
         (void)snprintf(out, NODE_REASON_BYTES,
                        "this node signs nothing until the next epoch, and the others are too few");
@@ -251,7 +254,7 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
         say(h, NODE_AFFECTED, "no block for %" PRIu64 " s", v->head_age_ns / SECOND_NS);
     else if (v->core.mode == BFT_MODE_PASSIVE)
         say(h, NODE_AFFECTED, "signs nothing until the next epoch");
-    else if (v->core.mode == BFT_MODE_STARTING)
+    else if (v->core.mode == BFT_MODE_STARTING && !v->core.detached)
         say(h, NODE_AFFECTED, "asks the others where they are before it signs");
     else if (v->upgrade == NODE_UPGRADE_L1_DISABLED || v->upgrade == NODE_UPGRADE_L1_FOREIGN)
         say(h, NODE_AFFECTED, "cannot become ready for protocol version 2: %s",

@@ -115,6 +115,12 @@ static void chain(struct node_ops_text *t, const struct node_ops_view *v)
         v->missed_leader_slots);
     one(t, "equivocations_seen_total", "counter", "Proofs that a validator signed twice.",
         v->equivocations_seen);
+    if (!v->remote_signer)
+        return;
+    one(t, "remote_signer_attached", "gauge", "1: the remote signer serves this node.",
+        v->signer_attached);
+    one(t, "remote_signer_losses_total", "counter", "Attachments to the remote signer that ended.",
+        v->signer_losses);
 }
 
 static void network(struct node_ops_text *t, const struct node_ops_view *v)

@@ -156,6 +156,8 @@ struct node_ops_view {
 
     const char *storage_error; /* NULL: none */
     const char *signer_error;  /* why this validator does not sign; NULL: it does, or is none */
+    bool remote_signer, signer_attached;
+    uint64_t signer_losses; /* attachments to the remote signer that ended */
     bool disk_known, clock_known;
     uint64_t disk_free_bytes, disk_min_bytes, db_bytes;
     int64_t clock_skew_ns; /* of the others' clocks against this one */

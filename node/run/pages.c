@@ -174,7 +174,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
     uint64_t newest = s->head_ts_ms > r->started_ms ? s->head_ts_ms : r->started_ms;
     *v = (struct node_ops_view){
         .name = r->o.name,
-        .role = r->o.key != NULL ? "validator" : "follower",
+        .role = r->o.key != NULL || r->o.remote != NULL ? "validator" : "follower",
         .version = TD_VERSION,
         .commit = TD_COMMIT,
         .chain_id = r->o.genesis->params.chain_id,
@@ -194,8 +194,11 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .mempool_max_txs = (uint32_t)node_config_number(r->o.config, NODE_OPT_MEMPOOL_MAX_TXS),
         .mempool_max_bytes = (uint64_t)node_config_number(r->o.config, NODE_OPT_MEMPOOL_MAX_BYTES),
         .storage_error = s->storage_error,
-        .signer_error =
-            s->view.mode == BFT_MODE_PASSIVE ? "signs nothing until the next epoch" : NULL,
+        .signer_error = s->view.mode == BFT_MODE_PASSIVE ? "signs nothing until the next epoch"
+                                                         : s->signer_error,
+        .remote_signer = s->remote_signer,
+        .signer_attached = s->signer_error == NULL,
+        .signer_losses = s->signer_losses,
         .missed_leader_slots = s->missed_leader_slots,
         .equivocations_seen = s->evidence_seen,
         .rows_mended = s->rows_mended,
@@ -308,7 +311,7 @@ bool run_ops(struct run *r, FILE *err)
                                   .ctx = r,
                                   .request = on_page,
                                   .closed = on_closed};
-    if (run_socket(text, host, &o.port) && node_http_new(&r->ops, &o, why) == TD_OK) {
+    if (p2p_socket_parse(text, host, &o.port) && node_http_new(&r->ops, &o, why) == TD_OK) {
         r->dashboard_port = (struct node_rpc_port){r->rpc, r->ops, DASHBOARD_METHODS};
         return true;
     }

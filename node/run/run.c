@@ -7,114 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
 #include "node/home/notify.h"
+#include "node/run/peers.h"
 #include "node/run/run_internal.h"
 
 #define RPC_THREADS_MAX 4u
-#define STATIC_PEERS_MAX 1024u
-
-bool run_socket(const char *text, char host[P2P_HOST_BYTES_MAX + 1u], uint16_t *port)
-{
-    const char *colon = strrchr(text, ':');
-    if (colon == NULL)
-        return false;
-    const char *begin = text;
-    size_t len = (size_t)(colon - text);
-    if (len >= 2 && begin[0] == '[' && begin[len - 1u] == ']') {
-        begin++;
-        len -= 2;
-    }
-    unsigned long n = strtoul(colon + 1, NULL, 10);
-    if (len == 0 || len > P2P_HOST_BYTES_MAX || n > UINT16_MAX)
-        return false;
-    memcpy(host, begin, len);
-    host[len] = '\0';
-    *port = (uint16_t)n;
-    return true;
-}
-
-/* ---- peers to dial: the configuration's, then the genesis file's hints */
-
-static bool known(const struct p2p_static_peer *list, uint32_t count, const uint8_t transport[32])
-{
-    for (uint32_t i = 0; i < count; i++)
-        if (memcmp(list[i].transport, transport, 32) == 0)
-            return true;
-    return false;
-}
-
-static bool peer_of(struct p2p_static_peer *out, const char *text)
-{
-    const char *at = strchr(text, '@');
-    return at != NULL &&
-           td_hex_decode_fixed(out->transport, sizeof out->transport, TD_HEX_EITHER, text,
-                               (size_t)(at - text)) == TD_OK &&
-           run_socket(at + 1, out->host, &out->port);
-}
-
-static uint32_t static_peers(const struct run *r, struct p2p_static_peer *out, FILE *err, int *code)
-{
-    const struct node_config *c = r->o.config;
-    uint8_t self[32];
-    uint32_t n = 0;
-    p2p_noise_public(self, r->o.transport);
-    for (uint32_t i = 0; i < node_config_count(c, NODE_OPT_P2P_PEERS) && n < STATIC_PEERS_MAX;
-         i++) {
-        const char *text = node_config_item(c, NODE_OPT_P2P_PEERS, i)->text;
-        if (!peer_of(&out[n], text)) {
-            fprintf(err,
-                    "tandem start: p2p.peers: \"%s\" is no peer\nexpected 64 hex digits of its "
-                    "transport key, then @host:port\n",
-                    text);
-            *code = NODE_EXIT_CONFIG;
-            return 0;
-        }
-        if (memcmp(out[n].transport, self, 32) != 0)
-            n++;
-    }
-    for (uint32_t i = 0; i < r->o.genesis->validator_count && n < STATIC_PEERS_MAX; i++) {
-        const struct node_genesis_validator *v = &r->o.genesis->validators[i];
-        static const uint8_t none[32];
-        if (v->host[0] == '\0' || v->port == 0 || memcmp(v->transport, none, 32) == 0 ||
-            memcmp(v->transport, self, 32) == 0 || known(out, n, v->transport))
-            continue;
-        memcpy(out[n].transport, v->transport, 32);
-        snprintf(out[n].host, sizeof out[n].host, "%s", v->host);
-        out[n++].port = v->port;
-    }
-    return n;
-}
-
-/* ---- this node's address record */
-
-static bool make_record(const struct run *r, struct p2p_record *out)
-{
-    char host[P2P_HOST_BYTES_MAX + 1u];
-    uint16_t port;
-    uint8_t transport[32];
-    struct td_addr self = {{0}};
-    const struct p2p_chain chain = {r->o.genesis->params.chain_id, r->o.genesis->genesis_hash};
-    if (!run_socket(node_config_text(r->o.config, NODE_OPT_P2P_LISTEN), host, &port))
-        return false;
-    p2p_noise_public(transport, r->o.transport);
-    if (r->o.key != NULL) {
-        struct td_secp_pub pub;
-        td_secp_key_pub(r->o.secp, &pub, r->o.key);
-        td_secp_pub_addr(r->o.secp, &self, &pub);
-    }
-    /* The start time as sequence: later starts count, without a counter on disk. */
-    if (p2p_record_init(out, td_clock_wall_ms(&r->clock), transport, &self, host,
-                        port == 0 ? 1 : port) != TD_OK)
-        return false;
-    if (r->o.key == NULL)
-        return true;
-    struct td_hash digest;
-    p2p_record_digest(&digest, out, &chain);
-    return td_secp_sign(r->o.secp, r->o.key, &digest, &out->sig) == TD_OK;
-}
 
 /* ---- events of the shell */
 
@@ -135,12 +34,13 @@ static void on_pending(void *ctx, const struct td_hash *hash)
 static int start_shell(struct run *r, FILE *err)
 {
     const struct node_config *c = r->o.config;
-    struct p2p_static_peer *peers = calloc(STATIC_PEERS_MAX, sizeof *peers);
+    struct run_peers *peers = calloc(1, sizeof *peers);
     struct node_shell_options o = {
         .base = r->base,
         .genesis = r->o.genesis,
         .secp = r->o.secp,
         .key = r->o.key,
+        .remote = r->o.remote,
         .guard_path = r->o.guard_path,
         .database_path = r->o.database_path,
         .create = true,
@@ -160,25 +60,12 @@ static int start_shell(struct run *r, FILE *err)
         .on_block = on_block,
         .on_pending = on_pending};
     struct node_shell_error error;
-    int code = NODE_EXIT_OK;
     if (peers == NULL)
         return NODE_EXIT_INTERNAL;
-    o.net.peers = peers;
-    o.net.peer_count = static_peers(r, peers, err, &code);
-    o.net.max_peers = (uint32_t)node_config_number(c, NODE_OPT_P2P_MAX_PEERS);
-    if (o.net.max_peers > P2P_PEERS_MAX)
-        o.net.max_peers = P2P_PEERS_MAX;
-    o.net.handshake_ns = node_config_number(c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT);
-    memcpy(o.net.static_secret, r->o.transport, 32);
+    int code = run_peers_fill(&o.net, peers, &r->o, td_clock_wall_ms(&r->clock), err);
     o.mempool.max_txs = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_TXS);
     o.mempool.max_bytes = (uint64_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_BYTES);
     o.mempool.per_account = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_PER_ACCOUNT);
-    if (code == NODE_EXIT_OK && (!run_socket(node_config_text(c, NODE_OPT_P2P_LISTEN),
-                                             o.net.listen_host, &o.net.listen_port) ||
-                                 !make_record(r, &o.net.self))) {
-        fprintf(err, "tandem start: p2p.listen: cannot be used as this node's address\n");
-        code = NODE_EXIT_CONFIG;
-    }
     if (code == NODE_EXIT_OK) {
         r->shell = node_shell_new(&o, &error);
         if (r->shell == NULL) {
@@ -210,7 +97,7 @@ static bool serve(struct run *r, FILE *err, enum node_option option, struct node
     o->base = r->base;
     o->log = r->o.log;
     o->host = host;
-    if (run_socket(text, host, &o->port) && node_http_new(out, o, why) == TD_OK)
+    if (p2p_socket_parse(text, host, &o->port) && node_http_new(out, o, why) == TD_OK)
         return true;
     const struct node_option_info *info = node_option_info(option);
     fprintf(err, "tandem start: %s.%s = \"%s\": %s\n", info->section, info->key, text, why);

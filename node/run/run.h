@@ -11,13 +11,15 @@
 #include "node/config/options.h"
 #include "node/genesis/genesis.h"
 #include "node/ports/l1.h"
+#include "node/signer/home.h"
 
 struct node_run_options {
     const struct node_config *config;
     const struct node_genesis *genesis;
     const struct td_secp *secp;
-    const struct td_secp_key *key; /* NULL: follower */
-    uint8_t transport[32];         /* secret */
+    const struct td_secp_key *key;           /* NULL: follower, or the key is at `remote` */
+    const struct node_signer_remote *remote; /* NULL: none */
+    uint8_t transport[32];                   /* secret */
     const char *guard_path, *database_path, *name;
     const struct node_shell_l1 *l1; /* NULL: nobody reads L1 */
     const char *archive; /* folder for L1 and provers, or NULL; archive_runs: provers, too */

@@ -32,8 +32,6 @@ struct run {
     uint64_t stalled_ns;             /* when that was said last */
 };
 
-/* Where an option of kind SOCKET or an item of peers points. */
-bool run_socket(const char *text, char host[P2P_HOST_BYTES_MAX + 1u], uint16_t *port);
 /* The items of a list option, borrowed from the configuration; returns their number. */
 uint32_t run_texts(const struct run *r, const char *out[NODE_OPTION_ITEMS_MAX],
                    enum node_option option);

@@ -6,6 +6,7 @@
 
 #include "base/core/assert.h"
 #include "node/fault/fault.h"
+#include "node/shell/remote.h"
 #ifdef TD_BYZ
 #include "node/shell/byz.h"
 #endif
@@ -170,26 +171,6 @@ static void do_send(struct node_shell *s, const struct bft_effect *fx)
 
 /* ---- signing */
 
-static struct td_sig *signature_of(struct bft_signed *m)
-{
-    switch (m->kind) {
-    case BFT_SIGNED_PROPOSE:
-        return &m->u.propose.sig;
-    case BFT_SIGNED_VOTE:
-        return &m->u.vote.sig;
-    case BFT_SIGNED_COMMIT:
-        return &m->u.commit.sig;
-    case BFT_SIGNED_TIMEOUT:
-        return &m->u.timeout.sig;
-    case BFT_SIGNED_ATTEST:
-        return &m->u.attest.sig;
-    case BFT_SIGNED_BATCH:
-        return &m->u.batch.sig;
-    }
-    TD_ASSERT(false);
-    return NULL;
-}
-
 /* Nothing that follows may be signed: the process ends, and its exit code keeps it from being
  * restarted. */
 static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
@@ -226,7 +207,7 @@ static void do_sign(struct node_shell *s, const struct bft_effect *fx)
         struct td_hash digest;
         bft_digest_signed(&digest, &s->config.domain, &m);
         if (s->o.key == NULL ||
-            td_secp_sign(s->o.secp, s->o.key, &digest, signature_of(&m)) != TD_OK) {
+            td_secp_sign(s->o.secp, s->o.key, &digest, node_signer_signature_of(&m)) != TD_OK) {
             shell_stop(s, NODE_EXIT_INTERNAL, NODE_T_KEY, "cannot sign with the validator key",
                        "check the key file");
             return;
@@ -385,7 +366,10 @@ static void do_effect(struct node_shell *s, const struct bft_effect *fx)
 {
     switch (fx->kind) {
     case BFT_FX_SIGN:
-        do_sign(s, fx);
+        if (s->remote != NULL)
+            shell_remote_sign(s, fx);
+        else
+            do_sign(s, fx);
         break;
     case BFT_FX_PERSIST:
         shell_persist(s, fx);

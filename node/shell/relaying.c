@@ -22,6 +22,7 @@
 
 #include "base/core/assert.h"
 #include "node/shell/relaying.h"
+#include "node/shell/remote.h"
 
 /* Own proposals in shards that have all transactions, after a failure: what such an attack costs is
  * the fees of a full block for one round of so many. */
@@ -60,6 +61,8 @@ struct relay_job {
     struct node_blob *txs;
     /* or a content to cut */
     struct node_blob *content;
+    uint8_t *shards; /* their frames, one behind the other, until they are signed */
+    struct td_hash root;
     struct p2p_body *body[NODE_RELAY_SHARDS_MAX];
 };
 
@@ -70,6 +73,7 @@ static void job_free(struct relay_job *j)
     p2p_body_drop(j->pass);
     node_blob_drop(j->txs);
     node_blob_drop(j->content);
+    free(j->shards);
     free(j->proposal);
     free(j->frame);
     free(j);
@@ -124,27 +128,41 @@ static void take(struct shell_relay *r, struct relay_job *j)
         j->verdict = NODE_RELAY_UNSOUND;
 }
 
+static void frames_of(const struct relay_job *j, uint8_t *frame[NODE_RELAY_SHARDS_MAX])
+{
+    for (uint32_t i = 0; i < j->plan.count; i++)
+        frame[i] = j->shards + i * node_relay_frame_bytes(&j->plan);
+}
+
+/* Also on the loop, with a remote signer's signature. */
+static void seal(struct relay_job *j, const struct td_sig *sig)
+{
+    uint8_t *frame[NODE_RELAY_SHARDS_MAX];
+    frames_of(j, frame);
+    node_relay_seal(&j->plan, frame, sig);
+    for (uint32_t i = 0; i < j->plan.count; i++)
+        j->body[i] = p2p_body_new(td_bytes_of(frame[i], node_relay_frame_bytes(&j->plan)));
+}
+
 static void cut(struct shell_relay *r, struct relay_job *j)
 {
     const struct node_shell *s = r->s;
-    const size_t bytes = node_relay_frame_bytes(&j->plan);
     uint8_t *frame[NODE_RELAY_SHARDS_MAX];
-    struct td_hash root, digest;
+    struct td_hash digest;
     struct td_sig sig;
-    uint8_t *all = malloc(bytes * j->plan.count);
-    if (all == NULL)
+    j->shards = malloc(node_relay_frame_bytes(&j->plan) * j->plan.count);
+    if (j->shards == NULL)
         return;
-    for (uint32_t i = 0; i < j->plan.count; i++)
-        frame[i] = all + i * bytes;
-    if (node_relay_split(&j->plan, node_blob_view(j->content), frame, &root)) {
-        node_relay_digest(&digest, &s->config.domain.separator, &j->plan, &root);
-        if (td_secp_sign(s->o.secp, s->o.key, &digest, &sig) == TD_OK) {
-            node_relay_seal(&j->plan, frame, &sig);
-            for (uint32_t i = 0; i < j->plan.count; i++)
-                j->body[i] = p2p_body_new(td_bytes_of(frame[i], bytes));
-        }
+    frames_of(j, frame);
+    if (node_relay_split(&j->plan, node_blob_view(j->content), frame, &j->root)) {
+        if (s->o.key == NULL)
+            return; /* cut_done asks the remote signer */
+        node_relay_digest(&digest, &s->config.domain.separator, &j->plan, &j->root);
+        if (td_secp_sign(s->o.secp, s->o.key, &digest, &sig) == TD_OK)
+            seal(j, &sig);
     }
-    free(all);
+    free(j->shards);
+    j->shards = NULL;
 }
 
 static void run(void *ctx, struct node_job *jobs)
@@ -332,9 +350,8 @@ bool shell_relay_waits(const struct node_shell *s, uint64_t epoch, uint64_t roun
 
 /* ---- own proposals */
 
-static void cut_done(struct node_job *job)
+static void send_shards(struct relay_job *j)
 {
-    struct relay_job *j = (struct relay_job *)job;
     struct node_shell *s = j->r->s;
     const struct bft_set *set = set_of(s, j->plan.epoch);
     for (uint16_t v = 0; set != NULL && v < set->count; v++) {
@@ -344,6 +361,26 @@ static void cut_done(struct node_job *job)
             p2p_send(s->net, peer, P2P_CONSENSUS, 0, j->body[i]);
     }
     job_free(j);
+}
+
+static void on_signed(void *ctx, const struct node_signer_answer *answer)
+{
+    struct relay_job *j = ctx;
+    if (answer == NULL || answer->kind != NODE_SIGNER_SIGNATURE) {
+        job_free(j); /* the signer is gone, or the round is over */
+        return;
+    }
+    seal(j, &answer->signature);
+    send_shards(j);
+}
+
+static void cut_done(struct node_job *job)
+{
+    struct relay_job *j = (struct relay_job *)job;
+    if (j->shards == NULL)
+        send_shards(j);
+    else if (!shell_remote_disperse(j->r->s, &j->plan, &j->root, on_signed, j))
+        job_free(j);
 }
 
 /* How many validators hold shards, and how many shards are to be needed. */
@@ -423,7 +460,7 @@ bool shell_relay_proposal(struct node_shell *s, const struct bft_msg *m,
     const struct bft_slot slot = {h->epoch, h->round};
     struct node_relay_plan plan = {.epoch = h->epoch, .round = h->round};
     /* Who has not entered the epoch does not know that its first leader is one. */
-    if (h->round <= 1 || bft_slot_cmp(slot, r->cut) <= 0)
+    if (h->round <= 1 || s->view.detached || bft_slot_cmp(slot, r->cut) <= 0)
         return false;
     uint32_t up = plan_make(s, &plan);
     if (up == 0)

@@ -74,6 +74,7 @@ static bool guard_certificate(struct restoring *r, uint32_t slot, const struct b
 static bool restore_guard(struct restoring *r)
 {
     struct node_shell *s = r->s;
+    r->out.remote_signer = s->o.remote != NULL;
     if (s->guard_file == NULL)
         return true;
     struct td_bytes record = store_guard_get(s->guard_file, SHELL_GUARD_RECORD);
@@ -290,8 +291,8 @@ static bool init_core(struct restoring *r)
 static void warn_new_guard(const struct restoring *r, uint64_t final)
 {
     uint64_t epoch = r->out.set == NULL ? 0 : r->out.set->epoch;
-    if (r->out.guard == NULL || r->out.lock_qc != NULL || r->out.final_count == 0 ||
-        r->finals[r->out.final_count - 1u].header.epoch != epoch)
+    if (r->out.guard == NULL || r->out.remote_signer || r->out.lock_qc != NULL ||
+        r->out.final_count == 0 || r->finals[r->out.final_count - 1u].header.epoch != epoch)
         return;
     const struct td_log_field fields[] = {TD_LOG_U64("h", final)};
     td_log_put(r->s->o.log,

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "node/shell/relaying.h"
+#include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
 
 _Static_assert(P2P_PEERS_MAX <= BFT_PEERS_MAX, "every connection has a place in the core");
@@ -34,12 +35,12 @@ void shell_stop(struct node_shell *s, int exit_code, enum node_code code, const 
 }
 
 /* Only from within the loop, where a break is not forgotten. */
-void shell_again(struct node_shell *s)
+void shell_again(struct node_shell *s, const char *why)
 {
     if (s->exit_code != 0)
         return;
     s->exit_code = NODE_SHELL_AGAIN;
-    TD_LOG(s->o.log, TD_LOG_INFO, "node", "opening the fetched state", TD_LOG_U64("was", s->final));
+    TD_LOG(s->o.log, TD_LOG_INFO, "node", why, TD_LOG_U64("was", s->final));
     event_base_loopbreak(s->o.base);
 }
 
@@ -66,6 +67,7 @@ static enum bft_verdict step_once(struct node_shell *s, struct bft_event *ev)
     enum bft_verdict v = bft_step(s->replica, ev, s->fx);
     bft_view_get(s->replica, &s->view);
     shell_effects(s);
+    shell_remote_stepped(s);
     return v;
 }
 
@@ -254,13 +256,16 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
 {
     struct store_error error = {{0}};
     const struct node_genesis *g = s->o.genesis;
+    const bool signs = !td_addr_is_zero(&s->self);
     const struct store_chain_options options = {.genesis = g->genesis_hash,
                                                 .create = s->o.create,
                                                 .background = true,
-                                                .normal = s->o.sync_normal && s->o.key == NULL};
-    if (s->o.key != NULL) {
+                                                .normal = s->o.sync_normal && !signs};
+    if (signs) {
         struct store_guard_identity id = {.validator = s->self, .genesis = g->genesis_hash};
-        enum td_error err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
+        enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
+        if (err == TD_OK)
+            err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.200s", error.text);
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
@@ -350,7 +355,8 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
     if ((s->o.l1 != NULL && s->l1_timer == NULL) || s->verify == NULL || s->signer == NULL ||
         s->flush_timer == NULL || s->sign_timer == NULL || s->make_timer == NULL ||
         s->writer == NULL || s->exec == NULL || s->serve == NULL || s->tx == NULL ||
-        !shell_relay_start(s) || s->timer == NULL || s->fetch_timer == NULL)
+        !shell_relay_start(s) || !shell_remote_start(s) || s->timer == NULL ||
+        s->fetch_timer == NULL)
         return fail(e, NODE_EXIT_INTERNAL, "the system refuses threads or descriptors");
     return true;
 }
@@ -380,6 +386,8 @@ static void configure(struct node_shell *s)
         struct td_secp_pub pub;
         td_secp_key_pub(s->o.secp, &pub, s->o.key);
         td_secp_pub_addr(s->o.secp, &s->self, &pub);
+    } else if (s->o.remote != NULL) { /* zero until the signer has told it */
+        (void)node_signer_address_read(&s->self, s->o.remote->address_path);
     }
     node_genesis_bft(s->o.genesis, &s->config, &s->self);
     s->verify_ctx = (struct bft_verify_ctx){.domain = &s->config.domain,
@@ -430,6 +438,7 @@ static void stop_threads(struct node_shell *s)
 {
     s->halted = true;
     atomic_store(&s->closing, true);
+    shell_remote_free(s);
     if (s->net != NULL)
         p2p_net_free(s->net);
     s->net = NULL;
@@ -524,6 +533,7 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     out->head_ts_ms = s->head_ts_ms;
     if (shell_disk_full(s))
         out->storage_error = "the disk is full; it signs again once there is space";
+    shell_remote_status(s, out);
     out->payloads_held = s->payloads.count;
     out->highest_known = s->final; /* what connected peers claim: a liar's word goes with it */
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)

@@ -43,6 +43,7 @@
 #include "p2p/net.h"
 
 struct node_shell;
+struct node_signer_remote;
 
 /* Where payloads come from instead of the pool, for measuring (`tandem bench ordering`).  All on
  * the loop. */
@@ -61,8 +62,10 @@ struct node_shell_options {
     struct event_base *base; /* borrowed, as all below */
     const struct node_genesis *genesis;
     const struct td_secp *secp;
-    const struct td_secp_key *key; /* NULL: follower */
-    const char *guard_path;        /* with key */
+    const struct td_secp_key *key; /* NULL: follower, or the key is at `remote` */
+    /* NULL: none.  Else net.self is a follower's record with this node's address (remote.h). */
+    const struct node_signer_remote *remote;
+    const char *guard_path; /* with key or remote */
     const char *database_path;
     bool create;                /* make the database where there is none */
     bool sync_normal;           /* power loss may take its newest commits: never with key */
@@ -107,7 +110,8 @@ void node_shell_free(struct node_shell *s);
 void node_shell_wake(struct node_shell *s);
 
 /* Exit code once the shell has broken the loop by itself; 0 before.  NODE_SHELL_AGAIN: free it and
- * make it anew, with the same options: it has got itself another database (node/shell/snapshot.h).
+ * make it anew, with the same options: it has got itself another database (node/shell/snapshot.h),
+ * or has learnt its validator address from a remote signer.
  */
 #define NODE_SHELL_AGAIN (-1)
 int node_shell_exit_code(const struct node_shell *s);
@@ -160,6 +164,9 @@ struct node_shell_status {
     bool diverged;
     enum node_upgrade upgrade;
     const char *storage_error;
+    bool remote_signer;
+    const char *signer_error; /* why the remote signer does not serve this node; NULL: it does */
+    uint64_t signer_losses;   /* attachments that ended */
     uint64_t missed_leader_slots; /* own, by rounds that timed out */
     struct node_histogram commit_latency, exec_seconds, fsync_seconds;
     uint32_t recent_count;

@@ -249,6 +249,7 @@ struct node_shell {
     struct node_thread *verify, *signer, *writer, *exec, *serve, *tx;
 
     /* signing */
+    struct shell_remote *remote; /* remote.c; NULL: the key is here, or there is none */
     bool has_guard;
     struct bft_guard guard;                  /* all that was signed: judges the next one */
     struct bft_guard given;                  /* ... and given to the core: goes to the file */
@@ -341,7 +342,7 @@ void shell_local_put(struct node_shell *s, struct shell_local *l);
 /* Deliver what is queued, unless a step is under way. */
 void shell_local_run(struct node_shell *s);
 /* End the loop so that the shell is opened again, on other files. */
-void shell_again(struct node_shell *s);
+void shell_again(struct node_shell *s, const char *why);
 /* End the process: logs, sets the exit code, breaks the loop. */
 void shell_stop(struct node_shell *s, int exit_code, enum node_code code, const char *what,
                 const char *hint);
@@ -365,6 +366,8 @@ bool shell_parity_fix(struct node_shell *s, struct bft_evidence *e);
 /* ---- signing.c */
 void shell_guard_run(void *ctx, struct node_job *jobs);
 void shell_persist(struct node_shell *s, const struct bft_effect *fx);
+/* A Certificate message of the one that is not NULL; NULL without memory. */
+struct node_blob *shell_encode_certificate(const struct bft_qc *qc, const struct bft_tc *tc);
 void shell_sign_tick(evutil_socket_t fd, short what, void *arg);
 /* s->written has grown. */
 void shell_redo_written(struct node_shell *s);

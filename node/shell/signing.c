@@ -341,7 +341,7 @@ void shell_redo_final(struct node_shell *s, uint64_t epoch, uint64_t round)
     }
 }
 
-static struct node_blob *encode_certificate(const struct bft_qc *qc, const struct bft_tc *tc)
+struct node_blob *shell_encode_certificate(const struct bft_qc *qc, const struct bft_tc *tc)
 {
     struct bft_msg m = {.kind = BFT_MSG_CERTIFICATE};
     m.u.certificate.kind = qc != NULL ? BFT_CERTIFICATE_QC : BFT_CERTIFICATE_TC;
@@ -370,12 +370,12 @@ void shell_persist(struct node_shell *s, const struct bft_effect *fx)
     j->slot[SHELL_GUARD_RECORD] = record;
     whole &= record != NULL && record->len > 0;
     if (fx->u.persist.lock_qc != NULL) {
-        j->slot[SHELL_GUARD_LOCK] = encode_certificate(fx->u.persist.lock_qc, NULL);
+        j->slot[SHELL_GUARD_LOCK] = shell_encode_certificate(fx->u.persist.lock_qc, NULL);
         whole &= j->slot[SHELL_GUARD_LOCK] != NULL;
     }
     if (fx->u.persist.entry.kind != BFT_ENTRY_NONE) {
         j->slot[SHELL_GUARD_ENTRY] =
-            encode_certificate(fx->u.persist.entry.qc, fx->u.persist.entry.tc);
+            shell_encode_certificate(fx->u.persist.entry.qc, fx->u.persist.entry.tc);
         whole &= j->slot[SHELL_GUARD_ENTRY] != NULL;
     }
     j->needs = stands_on(s, fx);

@@ -622,7 +622,7 @@ static void fetch_done(struct node_job *job)
         part_done(n, q);
     } else if (q->what == WORK_LOAD) {
         if (q->verdict == NODE_SNAPSHOT_OK) {
-            shell_again(n->s);
+            shell_again(n->s, "opening the fetched state");
         } else {
             give_up(n, q->why);
             f->resumed = false; /* the file is still there, unless it was what was wrong */

@@ -18,7 +18,7 @@ static enum node_upgrade state_of(const struct node_shell *s)
     if (s->final_version >= NEXT_VERSION)
         return NODE_UPGRADE_NONE;
     if (s->o.version_2_height == 0) /* a follower needs no readiness */
-        return s->o.key != NULL ? NODE_UPGRADE_UNSET : NODE_UPGRADE_NONE;
+        return s->o.key != NULL || s->o.remote != NULL ? NODE_UPGRADE_UNSET : NODE_UPGRADE_NONE;
     switch (s->verifier) {
     case NODE_L1_VERIFIER_UNKNOWN:
         return NODE_UPGRADE_L1_UNKNOWN;

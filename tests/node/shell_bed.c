@@ -253,6 +253,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .genesis = b->genesis,
         .secp = b->secp,
         .key = n->follower ? NULL : &n->key,
+        .remote = n->remote,
         .guard_path = n->guard,
         .database_path = n->database,
         .create = true,

@@ -1,0 +1,390 @@
+#include "node/shell/remote.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/signer/history.h"
+
+#define WARN_EVERY_NS INT64_C(60000000000)
+#define CERTIFICATES 2u /* lock, entry */
+
+static const char BEHIND[] = "its sign guard is older than this node's copy";
+
+struct shell_remote {
+    struct node_shell *s;
+    struct node_signer_client *client;
+    bool attaching, attached;
+    const char *trouble; /* static; why it is not attached */
+    char error[NODE_REASON_BYTES];
+    int64_t warned_ns;
+    uint64_t losses;
+    struct node_blob *sent[CERTIFICATES];      /* what the signer has from this connection */
+    struct node_blob *inherited[CERTIFICATES]; /* the signer's, until the core is in their epoch */
+    uint64_t inherited_epoch;
+    struct event *inherit;
+    _Alignas(16) uint8_t arena[BFT_DECODE_ARENA_BYTES];
+};
+
+/* A message at the signer. */
+struct signing {
+    struct shell_remote *r;
+    struct shell_local *local;
+};
+
+static void replace(struct node_blob **held, struct node_blob *with)
+{
+    node_blob_drop(*held);
+    *held = with;
+}
+
+/* ---- the operator */
+
+static void describe(struct shell_remote *r, const char *trouble)
+{
+    const struct p2p_static_peer *signer = &r->s->o.remote->signer;
+    r->trouble = trouble;
+    snprintf(r->error, sizeof r->error, "remote signer %.60s:%u: %s", signer->host, signer->port,
+             trouble);
+}
+
+/* At once when the reason changes, else once a minute. */
+static void report(struct shell_remote *r, const char *trouble)
+{
+    const struct node_shell *s = r->s;
+    if (trouble == r->trouble && shell_mono(s) - r->warned_ns < WARN_EVERY_NS)
+        return;
+    describe(r, trouble);
+    r->warned_ns = shell_mono(s);
+    const struct td_log_field fields[] = {TD_LOG_STR("host", s->o.remote->signer.host),
+                                          TD_LOG_U64("port", s->o.remote->signer.port),
+                                          TD_LOG_STR("why", trouble)};
+    const char *hint = trouble == BEHIND
+                           ? "stop both; `tandem guard export` here, `tandem guard import` there"
+                           : "it follows the chain and signs again once the signer serves it";
+    td_log_put(s->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                .mod = "signer",
+                                                .msg = "this node is without its remote signer",
+                                                .code = NODE_T_SIGNER_AWAY,
+                                                .hint = hint,
+                                                .fields = fields,
+                                                .field_count = 3});
+}
+
+void shell_remote_status(const struct node_shell *s, struct node_shell_status *out)
+{
+    if (s->remote == NULL)
+        return;
+    out->remote_signer = true;
+    out->signer_error = s->remote->attached ? NULL : s->remote->error;
+    out->signer_losses = s->remote->losses;
+}
+
+/* ---- certificates that the node before this one left with the signer  [P-10.2] */
+
+static bool decode(struct shell_remote *r, struct bft_msg *m, struct td_bytes bytes,
+                   uint64_t *epoch)
+{
+    struct td_arena arena;
+    td_arena_init(&arena, r->arena, sizeof r->arena);
+    if (bytes.len == 0 || bft_msg_decode(m, &arena, bytes.ptr, bytes.len) != TD_OK ||
+        m->kind != BFT_MSG_CERTIFICATE)
+        return false;
+    const struct bft_certificate *c = &m->u.certificate;
+    if (c->kind != BFT_CERTIFICATE_QC && c->kind != BFT_CERTIFICATE_TC)
+        return false;
+    *epoch = c->kind == BFT_CERTIFICATE_QC ? c->qc->epoch : c->tc->epoch;
+    return true;
+}
+
+static bool verify(struct node_shell *s, struct bft_msg *m)
+{
+    uint32_t count = 0;
+    bool good = bft_verify_collect(&s->verify_ctx, m, s->scratch, &count) == BFT_OK;
+    for (uint32_t i = 0; good && i < count; i++) {
+        const struct bft_sig_check *c = &s->scratch[i];
+        const struct td_secp_pub *pub = shell_key_of(s, c->epoch, c->signer);
+        good = pub != NULL && (c->exact ? td_secp_verify : td_secp_verify_either)(
+                                  s->o.secp, pub, &c->digest, &c->sig);
+    }
+    return good;
+}
+
+static bool inheritance_due(const struct shell_remote *r)
+{
+    return (r->inherited[0] != NULL || r->inherited[1] != NULL) &&
+           r->s->view.epoch >= r->inherited_epoch;
+}
+
+/* They count as a peer's would. */
+static void inherit(struct shell_remote *r)
+{
+    for (uint32_t i = 0; i < CERTIFICATES && inheritance_due(r); i++) {
+        struct node_blob *bytes = r->inherited[i];
+        struct bft_msg m;
+        uint64_t epoch;
+        r->inherited[i] = NULL;
+        if (decode(r, &m, node_blob_view(bytes), &epoch) && epoch == r->s->view.epoch &&
+            verify(r->s, &m))
+            shell_step(r->s, &(struct bft_event){
+                                 .kind = BFT_EV_MESSAGE, .peer = BFT_NO_PEER, .u.msg = &m});
+        node_blob_drop(bytes);
+    }
+}
+
+static void on_inherit(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    inherit(arg);
+}
+
+static void keep_inheritance(struct shell_remote *r, const struct node_signer_answer *answer)
+{
+    const struct td_bytes given[CERTIFICATES] = {answer->lock, answer->entry};
+    for (uint32_t i = 0; i < CERTIFICATES; i++) {
+        struct bft_msg m;
+        const bool usable = decode(r, &m, given[i], &r->inherited_epoch);
+        replace(&r->inherited[i], usable ? node_blob_copy(given[i]) : NULL);
+        replace(&r->sent[i], NULL);
+    }
+}
+
+/* ---- attaching */
+
+static void tell_core(struct node_shell *s, const struct bft_guard *guard)
+{
+    shell_step(s,
+               &(struct bft_event){.kind = BFT_EV_SIGNER, .peer = BFT_NO_PEER, .u.guard = guard});
+}
+
+static bool is_own_record(const struct node_shell *s, const struct p2p_record *record)
+{
+    const struct p2p_chain chain = {s->o.genesis->params.chain_id, s->o.genesis->genesis_hash};
+    return td_addr_eq(&record->validator, &s->self) &&
+           memcmp(record->transport, s->o.net.self.transport, sizeof record->transport) == 0 &&
+           p2p_record_verify(record, s->o.secp, &chain) == TD_OK;
+}
+
+/* Peers would take this node for the validator, which another one is now. */
+static void stand_by(struct shell_remote *r)
+{
+    report(r, node_signer_refusal_text(NODE_SIGNER_IN_USE));
+    p2p_net_set_self(r->s->net, &r->s->o.net.self, true);
+}
+
+static void on_attached(void *ctx, const struct node_signer_answer *answer)
+{
+    struct shell_remote *r = ctx;
+    struct node_shell *s = r->s;
+    struct bft_guard guard;
+    r->attaching = false;
+    if (answer == NULL)
+        return;
+    if (answer->kind == NODE_SIGNER_REFUSED && answer->refusal == NODE_SIGNER_IN_USE) {
+        stand_by(r);
+    } else if (answer->kind != NODE_SIGNER_ATTACHED || !is_own_record(s, &answer->record) ||
+               bft_guard_decode(&guard, answer->guard.ptr, answer->guard.len) != TD_OK) {
+        node_signer_client_drop(r->client, "it gives no valid address record and guard");
+    } else if (node_guard_lowered(&guard, &s->given) != NULL) {
+        node_signer_client_drop(r->client, BEHIND);
+    } else {
+        p2p_net_set_self(s->net, &answer->record, true);
+        keep_inheritance(r, answer);
+        inherit(r);
+        r->attached = true;
+        r->trouble = NULL;
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "remote signer attached",
+               TD_LOG_STR("host", s->o.remote->signer.host), TD_LOG_ADDR("validator", &s->self));
+        tell_core(s, &guard);
+    }
+}
+
+/* The core and the guard file are made for one address, so the shell is opened again. */
+static void learn_address(struct shell_remote *r, const struct td_addr *validator)
+{
+    if (node_signer_address_write(r->s->o.remote->address_path, validator))
+        shell_again(r->s, "starting again with the remote signer's validator address");
+    else
+        report(r, "validator.address cannot be written in this node's home");
+}
+
+static void on_identified(void *ctx, const struct node_signer_answer *identity)
+{
+    struct shell_remote *r = ctx;
+    const struct node_shell *s = r->s;
+    struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH, .port = s->o.net.self.port};
+    memcpy(request.host, s->o.net.self.host, sizeof request.host);
+    if (td_addr_is_zero(&s->self))
+        learn_address(r, &identity->validator);
+    else if (!td_addr_eq(&s->self, &identity->validator))
+        node_signer_client_drop(r->client,
+                                "it holds another key than validator.address of this home names");
+    else if (identity->in_use)
+        stand_by(r);
+    else if (!r->attached && !r->attaching)
+        r->attaching = node_signer_client_ask(r->client, &request, on_attached, r);
+}
+
+static void on_lost(void *ctx, const char *why)
+{
+    struct shell_remote *r = ctx;
+    struct node_shell *s = r->s;
+    report(r, why);
+    if (!r->attached)
+        return;
+    r->attached = false;
+    r->losses++;
+    p2p_net_set_self(s->net, &s->o.net.self, false);
+    tell_core(s, NULL);
+}
+
+void shell_remote_stepped(struct node_shell *s)
+{
+    struct shell_remote *r = s->remote;
+    if (r == NULL)
+        return;
+    if (r->attached && s->view.detached)
+        node_signer_client_drop(r->client, "a message of this key came from elsewhere");
+    if (inheritance_due(r))
+        event_active(r->inherit, EV_TIMEOUT, 0);
+}
+
+/* ---- signing */
+
+static bool is_signed(const struct node_shell *s, const struct bft_signed *m,
+                      const struct td_sig *signature)
+{
+    struct td_hash digest;
+    struct td_addr signer;
+    bft_digest_signed(&digest, &s->config.domain, m);
+    return td_secp_recover(s->o.secp, &signer, NULL, &digest, signature) == TD_OK &&
+           td_addr_eq(&signer, &s->self);
+}
+
+/* The mirror admitted the message, so a refusal means that it is wrong: attach anew. */
+static void on_signed(void *ctx, const struct node_signer_answer *answer)
+{
+    struct signing *job = ctx;
+    struct shell_remote *r = job->r;
+    struct shell_local *local = job->local;
+    free(job);
+    if (answer != NULL && answer->kind == NODE_SIGNER_SIGNATURE &&
+        is_signed(r->s, &local->u.msg, &answer->signature)) {
+        *node_signer_signature_of(&local->u.msg) = answer->signature;
+        shell_local_put(r->s, local);
+        shell_local_run(r->s);
+        return;
+    }
+    if (answer != NULL)
+        node_signer_client_drop(r->client, answer->kind == NODE_SIGNER_REFUSED
+                                               ? node_signer_refusal_text(answer->refusal)
+                                               : "its signature is wrong");
+    free(local);
+}
+
+/* The certificate's bytes if the signer lacks them, else none.  False without memory. */
+static bool news(struct td_bytes *out, struct node_blob **sent, const struct bft_qc *qc,
+                 const struct bft_tc *tc)
+{
+    struct node_blob *bytes = shell_encode_certificate(qc, tc);
+    if (bytes == NULL)
+        return false;
+    if (*sent == NULL || (*sent)->len != bytes->len ||
+        memcmp((*sent)->bytes, bytes->bytes, bytes->len) != 0)
+        *out = node_blob_view(bytes);
+    replace(sent, bytes);
+    return true;
+}
+
+static bool complete(struct shell_remote *r, struct node_signer_request *request)
+{
+    const struct bft_signed *m = &request->message;
+    const struct bft_qc *lock;
+    struct bft_entry entry;
+    if (m->kind == BFT_SIGNED_ATTEST || m->kind == BFT_SIGNED_BATCH)
+        return true;
+    if (m->kind == BFT_SIGNED_VOTE) {
+        const struct bft_header *header = bft_header_find(r->s->replica, &m->u.vote.hash);
+        if (header == NULL)
+            return false;
+        request->header = *header;
+    }
+    bft_durable_get(r->s->replica, &lock, &entry);
+    return news(&request->lock, &r->sent[0], lock, NULL) &&
+           news(&request->entry, &r->sent[1], entry.qc, entry.tc);
+}
+
+void shell_remote_sign(struct node_shell *s, const struct bft_effect *fx)
+{
+    struct shell_remote *r = s->remote;
+    struct node_signer_request request = {.kind = NODE_SIGNER_SIGN, .message = fx->u.sign.msg};
+    struct signing *job = malloc(sizeof *job);
+    struct shell_local *local = malloc(sizeof *local);
+    if (job != NULL && local != NULL && complete(r, &request)) {
+        *job = (struct signing){r, local};
+        *local = (struct shell_local){.kind = BFT_EV_SIGNED,
+                                      .parent_round = fx->u.sign.parent_round,
+                                      .u.msg = fx->u.sign.msg};
+        if (node_signer_client_ask(r->client, &request, on_signed, job))
+            return;
+    }
+    /* The core waits for an answer until it is detached. */
+    node_signer_client_drop(r->client, "a request could not be sent");
+    free(job);
+    free(local);
+}
+
+bool shell_remote_disperse(struct node_shell *s, const struct node_relay_plan *plan,
+                           const struct td_hash *root, node_signer_done done, void *ctx)
+{
+    const struct node_signer_request request = {
+        .kind = NODE_SIGNER_DISPERSE, .plan = *plan, .root = *root};
+    return s->remote->attached && node_signer_client_ask(s->remote->client, &request, done, ctx);
+}
+
+/* ---- life */
+
+enum td_error shell_remote_prepare(const struct node_shell *s, struct store_error *error)
+{
+    const enum td_error err =
+        node_home_guard_new(s->o.guard_path, &s->self, &s->o.genesis->genesis_hash, error);
+    return err == TD_E_EXISTS ? TD_OK : err;
+}
+
+bool shell_remote_start(struct node_shell *s)
+{
+    if (s->o.remote == NULL)
+        return true;
+    struct shell_remote *r = s->remote = calloc(1, sizeof *r);
+    if (r == NULL)
+        return false;
+    r->s = s;
+    describe(r, "not connected yet");
+    r->inherit = event_new(s->o.base, -1, 0, on_inherit, r);
+    r->client = node_signer_client_new(
+        &(struct node_signer_client_options){.base = s->o.base,
+                                             .signer = s->o.remote->signer,
+                                             .secret = s->o.net.static_secret,
+                                             .genesis = s->o.genesis->genesis_hash,
+                                             .clock = s->o.clock,
+                                             .ctx = r,
+                                             .identified = on_identified,
+                                             .lost = on_lost});
+    return r->inherit != NULL && r->client != NULL;
+}
+
+void shell_remote_free(struct node_shell *s)
+{
+    struct shell_remote *r = s->remote;
+    if (r == NULL)
+        return;
+    node_signer_client_free(r->client);
+    if (r->inherit != NULL)
+        event_free(r->inherit);
+    for (uint32_t i = 0; i < CERTIFICATES; i++) {
+        node_blob_drop(r->sent[i]);
+        node_blob_drop(r->inherited[i]);
+    }
+    free(r);
+    s->remote = NULL;
+}
