@@ -128,7 +128,8 @@ Test(base_log, level_filter)
     cr_expect_eq(td_log_level_parse(&level, ""), TD_E_MALFORMED);
 }
 
-/* All 256 bytes at once: text must stay one printable line, JSON must parse to the same bytes. */
+/* All 256 bytes at once: text must stay one printable line, JSON must parse to the same ASCII
+ * and to U+FFFD for what is no UTF-8. */
 Test(base_log, every_byte_is_escaped)
 {
     static struct fixture f;
@@ -150,13 +151,10 @@ Test(base_log, every_byte_is_escaped)
     const json_t *v = json_object_get(root, "v");
     const uint8_t *utf8 = (const uint8_t *)json_string_value(v);
     size_t at = 0;
-    for (unsigned i = 0; i < 256; i++) { /* code point i, decoded from UTF-8 */
-        unsigned got = utf8[at];
-        if (got >= 0x80)
-            got = (got & 0x1Fu) << 6 | (utf8[++at] & 0x3Fu);
-        at++;
-        cr_assert_eq(got, i);
-    }
+    for (; at < 128; at++)
+        cr_assert_eq(utf8[at], at);
+    for (unsigned i = 128; i < 256; i++, at += 3)
+        cr_assert_arr_eq(utf8 + at, "\xef\xbf\xbd", 3);
     cr_expect_eq(at, json_string_length(v));
     json_decref(root);
 }
