@@ -11,7 +11,7 @@ static const struct {
 } CAUSES[L1_CAUSES] = {
     [L1_CAUSE_NONE] = {"none", ""},
     [L1_CAUSE_UNREACHABLE] = {"unreachable", "check the addresses in l1.endpoints and the network"},
-    [L1_CAUSE_BUSY] = {"busy", "if this lasts, raise the provider's quota or add an endpoint"},
+    [L1_CAUSE_BUSY] = {"busy", "if this lasts, check the provider's status and your quota"},
     [L1_CAUSE_TOO_LARGE] = {"too_large", "use an endpoint with higher limits for eth_getLogs"},
     [L1_CAUSE_PRUNED] = {"pruned", "use an endpoint that keeps more state and history"},
     [L1_CAUSE_BEHIND] = {"behind", "check that the endpoint and its consensus client are synced"},
