@@ -99,6 +99,19 @@ static void log_held_up(struct run *r)
                                                 .field_count = 1});
 }
 
+/* With an account configured, `tandem settle` is meant to run even if it never has. */
+static void miss_status(struct run *r)
+{
+    const uint64_t now = td_clock_wall_ms(&r->clock);
+    const uint64_t since = r->settled_ms > 0 ? r->settled_ms : r->started_ms;
+    char why[NODE_REASON_BYTES];
+    r->settling.contract = r->o.genesis->contract;
+    r->settling.age_ms = since > 0 && now > since ? now - since : 0;
+    if (node_config_text(r->o.config, NODE_OPT_L1_KEYSTORE)[0] != '\0' &&
+        !td_addr_is_zero(&r->settling.contract) && node_ops_settle_problem(&r->settling, why))
+        r->settles = true;
+}
+
 void run_look_at_l1(struct run *r)
 {
     const bool was_paused = r->settling.paused;
@@ -110,11 +123,15 @@ void run_look_at_l1(struct run *r)
     json_t *status = json_load_file(path, 0, NULL); /* NULL: there is none yet */
     if (node_settling_decode(&s, status) == TD_OK) {
         r->settles = true;
+        r->settled_ms = s.time_ms;
         raise_to(&r->safe, s.safe_block, node_shell_head(r->shell));
         raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
         show(r, &s, status);
         press_back(r, was_paused);
-        log_held_up(r);
+    } else {
+        miss_status(r);
     }
+    if (r->settles)
+        log_held_up(r);
     json_decref(status);
 }
