@@ -153,7 +153,7 @@ static void begin(uint32_t validators, uint32_t readers)
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
         views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, origin_time,
-                                           entry_time, NULL, verifier},
+                                           entry_time, NULL, verifier, NULL},
                                  .head = START};
         bed.node[i].l1 = &views[i].shell;
     }

@@ -104,7 +104,8 @@ Test(l1_range, closes_in_on_any_limit_and_widens_when_it_is_lifted)
     for (size_t i = 0; i < sizeof LIMITS / sizeof LIMITS[0]; i++) {
         struct l1_range r;
         l1_range_init(&r);
-        cr_expect_gt(read_under(&r, LIMITS[i], 1000), 700u * LIMITS[i], "limit %u", LIMITS[i]);
+        cr_expect_gt(read_under(&r, LIMITS[i], 1000), UINT64_C(700) * LIMITS[i], "limit %u",
+                     LIMITS[i]);
         read_under(&r, UINT32_MAX, 50);
         cr_expect_eq(r.blocks, L1_PAGE_BLOCKS_MAX, "limit %u", LIMITS[i]);
     }
