@@ -156,10 +156,10 @@ static void read_data(const struct object *o, struct exec_tx *out)
     out->data = data;
 }
 
-bool node_rpc_param_tx(struct node_rpc_call *c, size_t i, struct exec_tx *out)
+bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct exec_tx *out)
 {
-    const struct object o = {.c = c, .argument = i, .v = node_rpc_param(c, i)};
-    uint64_t ignored; /* the type follows from the members; any nonce is right */
+    const struct object o = {.c = c, .argument = i, .v = v};
+    uint64_t ignored; /* the type follows from the members */
     *out = (struct exec_tx){.type = 0};
     if (!json_is_object(o.v)) {
         node_rpc_bad(c, place(&o, NULL), "want a transaction object");
@@ -174,7 +174,7 @@ bool node_rpc_param_tx(struct node_rpc_call *c, size_t i, struct exec_tx *out)
     out->is_create = !get_addr(&o, "to", &out->to);
     (void)get_u64(&o, "gas", &out->gas_limit);
     (void)get_u256(&o, "value", &out->value);
-    (void)get_u64(&o, "nonce", &ignored);
+    (void)get_u64(&o, "nonce", &out->nonce);
     (void)get_u64(&o, "type", &ignored);
     out->has_chain_id = get_u64(&o, "chainId", &out->chain_id);
     read_access_list(&o, out);
@@ -243,13 +243,15 @@ static void read_override_slots(const struct object *o, const char *name, struct
     out->slots = slots;
 }
 
-static void read_override(const struct object *o, struct exec_override *out, uint32_t *budget)
+static void read_override(const struct object *o, struct exec_override *out,
+                          struct node_rpc_move *move, uint32_t *budget)
 {
     if (!json_is_object(o->v)) {
         node_rpc_bad(o->c, place(o, NULL), "want an object per account");
         return;
     }
-    refuse_unknown(o, "balance nonce code state stateDiff");
+    refuse_unknown(o, "balance nonce code state stateDiff movePrecompileToAddress");
+    move->given = get_addr(o, "movePrecompileToAddress", &move->to);
     out->has_balance = get_u256(o, "balance", &out->balance);
     out->has_nonce = get_u64(o, "nonce", &out->nonce);
     out->has_code = get_bytes(o, "code", &out->code);
@@ -277,6 +279,7 @@ bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *ma
         return false;
     }
     out->list = room(c, json_object_size(map), sizeof *out->list);
+    out->moves = room(c, json_object_size(map), sizeof *out->moves);
     json_object_foreach((json_t *)(uintptr_t)map, key, value)
     {
         if (c->done)
@@ -287,7 +290,7 @@ bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *ma
             TD_OK)
             node_rpc_bad(c, at, "want addresses for keys, 0x and 40 hex digits");
         else
-            read_override(&o, x, &budget);
+            read_override(&o, x, &out->moves[out->count - 1u], &budget);
     }
     return !c->done;
 }
@@ -309,7 +312,10 @@ bool node_rpc_read_block_overrides(struct node_rpc_call *c, size_t i, const json
         return false;
     }
     refuse_unknown(&o, "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
-                       "baseFeePerGas baseFee blobBaseFee");
+                       "baseFeePerGas baseFee blobBaseFee withdrawals");
+    const json_t *withdrawals = member(&o, "withdrawals");
+    if (withdrawals != NULL && (!json_is_array(withdrawals) || json_array_size(withdrawals) > 0))
+        node_rpc_bad(c, place(&o, "withdrawals"), "this chain has none; override balances instead");
     *renumbered = get_u64(&o, "number", &env->number);
     (void)get_u256(&o, "difficulty", &ignored);
     (void)get_u64(&o, "time", &env->timestamp);

@@ -7,13 +7,20 @@
 /* Recovering each costs 50 µs; a block's gas pays for 1,200. */
 #define NODE_RPC_AUTHORIZATIONS_MAX 256u
 
-/* Argument i as a call: lists and bytes in the worker's arena, authorities recovered.  False:
- * answered. */
-bool node_rpc_param_tx(struct node_rpc_call *c, size_t i, struct exec_tx *out);
+/* `v`, which is argument i or a part of it, as a call: lists and bytes in the worker's arena,
+ * authorities recovered.  False: answered. */
+bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct exec_tx *out);
+
+/* movePrecompileToAddress */
+struct node_rpc_move {
+    bool given;
+    struct td_addr to;
+};
 
 struct node_rpc_overrides {
     uint32_t count;
-    struct exec_override *list; /* in the worker's arena */
+    struct exec_override *list;  /* in the worker's arena */
+    struct node_rpc_move *moves; /* likewise, one for each of `list` */
 };
 /* `map` is argument i or a member of it; NULL: none. */
 bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *map,

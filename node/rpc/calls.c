@@ -353,6 +353,8 @@ void node_rpc_request_reset(struct node_rpc_request *q)
 {
     for (uint32_t i = 0; i < q->count; i++) {
         struct node_rpc_call *c = &q->calls[i];
+        if (c->wait.on)
+            q->rpc->waiting_calls--;
         json_decref(c->root);
         node_text_free(&c->out);
         free(c->keep);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/core/rlp.h"
 #include "executor/inbox.h"
 
 const struct td_hash NODE_RPC_NO_UNCLES = {{0x1d, 0xcc, 0x4d, 0xe8, 0xde, 0xc7, 0x5d, 0x7a,
@@ -153,6 +154,7 @@ void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
     } else {
         put_null(t, "blockHash");
         put_null(t, "blockNumber");
+        put_null(t, "blockTimestamp");
         put_null(t, "transactionIndex");
     }
     put_hash(t, "hash", &tx->hash);
@@ -174,8 +176,12 @@ void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
         put_access_list(t, tx);
     if (tx->type == 4)
         put_authorizations(t, tx);
-    if (tx->type == EXEC_TX_DEPOSIT)
+    if (tx->type == EXEC_TX_DEPOSIT) {
+        put_hash(t, "sourceHash", &tx->hash); /* of the inbox entry, with its index: unique */
         put_u256(t, "mint", &tx->mint);
+        node_text_key(t, "isSystemTx");
+        node_text_bool(t, false);
+    }
     put_signature(t, tx);
     node_text_close(t, '}');
 }
@@ -229,8 +235,24 @@ void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
     node_text_close(t, '}');
 }
 
-void node_rpc_put_receipt(struct node_text *t, const struct exec_tx *tx,
-                          const struct node_rpc_site *site, const struct node_receipt *receipt)
+/* keccak(rlp([sender, nonce])): as in go-ethereum, also of a creation that failed. */
+static struct td_addr creation_address(const struct exec_tx *tx)
+{
+    uint8_t bytes[2u + TD_ADDR_BYTES + TD_RLP_HEADER_BYTES_MAX];
+    struct td_writer w;
+    struct td_hash hash;
+    struct td_addr addr;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_rlp_put_list(&w, 1u + TD_ADDR_BYTES + td_rlp_u64_size(tx->nonce));
+    td_rlp_put_bytes(&w, tx->sender.b, TD_ADDR_BYTES);
+    td_rlp_put_u64(&w, tx->nonce);
+    td_keccak256(&hash, bytes, w.len);
+    memcpy(addr.b, hash.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    return addr;
+}
+
+static void put_receipt(struct node_text *t, const struct exec_tx *tx,
+                        const struct node_rpc_site *site, const struct node_receipt *receipt)
 {
     struct exec_bloom bloom;
     struct exec_u256 price;
@@ -249,10 +271,12 @@ void node_rpc_put_receipt(struct node_text *t, const struct exec_tx *tx,
     put_quantity(t, "cumulativeGasUsed", receipt->cumulative_gas);
     put_quantity(t, "gasUsed", receipt->gas_used);
     put_u256(t, "effectiveGasPrice", &price);
-    if (td_addr_is_zero(&receipt->created))
+    if (tx->is_create) {
+        const struct td_addr created = creation_address(tx);
+        put_addr(t, "contractAddress", &created);
+    } else {
         put_null(t, "contractAddress");
-    else
-        put_addr(t, "contractAddress", &receipt->created);
+    }
     node_text_key(t, "logs");
     node_text_open(t, '[');
     for (uint32_t i = 0; i < receipt->log_count && !t->failed; i++) {
@@ -274,25 +298,30 @@ void node_rpc_put_receipt(struct node_text *t, const struct exec_tx *tx,
     node_text_close(t, '}');
 }
 
+enum td_error node_rpc_put_block_receipt(struct node_text *t, const struct node_genesis *g,
+                                         const struct node_block *block,
+                                         const struct node_receipt *receipt, struct td_arena *arena)
+{
+    const struct node_rpc_site site = node_rpc_site_of(block);
+    const struct td_arena_mark mark = td_arena_mark(arena);
+    struct exec_tx tx;
+    const enum td_error err = node_rpc_block_tx(&tx, g, block, receipt, arena);
+    if (err == TD_OK)
+        put_receipt(t, &tx, &site, receipt);
+    td_arena_rewind(arena, mark);
+    return err;
+}
+
 /* ---- blocks */
 
-static void put_constants(struct node_text *t, const struct node_genesis *g)
+static void put_constants(struct node_text *t, uint64_t gas_limit)
 {
     put_hash(t, "sha3Uncles", &NODE_RPC_NO_UNCLES);
     put_quantity(t, "difficulty", 0);
     put_quantity(t, "totalDifficulty", 0);
     node_text_key(t, "extraData");
     node_text_hex(t, NULL, 0);
-    put_quantity(t, "gasLimit", g->params.gas_limit);
-}
-
-/* What a pending block has not yet, as go-ethereum says. */
-static void put_sealed(struct node_text *t, const struct node_genesis *g)
-{
-    static const uint8_t ZEROS[8];
-    put_addr(t, "miner", &g->params.fee_vault);
-    node_text_key(t, "nonce");
-    node_text_hex(t, ZEROS, sizeof ZEROS);
+    put_quantity(t, "gasLimit", gas_limit);
 }
 
 static void put_extras(struct node_text *t, const struct node_block *b)
@@ -316,32 +345,55 @@ static void put_extras(struct node_text *t, const struct node_block *b)
     node_text_close(t, '}');
 }
 
+void node_rpc_header_of(struct node_rpc_header *out, const struct node_genesis *g,
+                        const struct node_block *b)
+{
+    const struct bft_header *h = &b->header;
+    const bool empty = b->receipt_count == 0;
+    *out = (struct node_rpc_header){
+        .parent_hash = h->prev_hash,
+        .state_root = h->height == 0 ? g->state_commitment : b->exec.result.state_commitment,
+        /* Clients take a root other than the empty trie's for the promise of transactions. */
+        .transactions_root = empty ? NODE_RPC_EMPTY_TRIE : h->payload_root,
+        .receipts_root = empty ? NODE_RPC_EMPTY_TRIE : b->exec.result.receipts_root,
+        .miner = g->params.fee_vault,
+        .number = h->height,
+        .gas_limit = g->params.gas_limit,
+        .gas_used = b->gas_used,
+        .timestamp_s = h->ts_ms / 1000u,
+        .base_fee = b->base_fee};
+    node_rpc_bloom(&out->bloom, b->receipts, b->receipt_count);
+    td_keccak256(&out->mix_hash, h->prev_hash.b, TD_HASH_BYTES);
+}
+
+void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
+                         const struct node_rpc_header *h)
+{
+    static const uint8_t ZEROS[8];
+    put_hash(t, "hash", hash);
+    put_hash(t, "parentHash", &h->parent_hash);
+    put_quantity(t, "number", h->number);
+    put_quantity(t, "timestamp", h->timestamp_s);
+    put_quantity(t, "gasUsed", h->gas_used);
+    put_u256(t, "baseFeePerGas", &h->base_fee);
+    put_hash(t, "transactionsRoot", &h->transactions_root);
+    put_hash(t, "stateRoot", &h->state_root);
+    put_hash(t, "receiptsRoot", &h->receipts_root);
+    node_text_key(t, "logsBloom");
+    node_text_hex(t, h->bloom.b, sizeof h->bloom.b);
+    put_hash(t, "mixHash", &h->mix_hash);
+    put_addr(t, "miner", &h->miner);
+    node_text_key(t, "nonce");
+    node_text_hex(t, ZEROS, sizeof ZEROS);
+    put_constants(t, h->gas_limit);
+}
+
 static void put_head_members(struct node_text *t, const struct node_genesis *g,
                              const struct node_block *b)
 {
-    const struct bft_header *h = &b->header;
-    struct exec_bloom bloom;
-    struct td_hash randao;
-    node_rpc_bloom(&bloom, b->receipts, b->receipt_count);
-    td_keccak256(&randao, h->prev_hash.b, TD_HASH_BYTES);
-    put_hash(t, "hash", &b->hash);
-    put_hash(t, "parentHash", &h->prev_hash);
-    put_quantity(t, "number", h->height);
-    put_quantity(t, "timestamp", h->ts_ms / 1000u);
-    put_quantity(t, "gasUsed", b->gas_used);
-    put_u256(t, "baseFeePerGas", &b->base_fee);
-    /* Clients take a root other than the empty trie's for the promise of transactions. */
-    put_hash(t, "transactionsRoot",
-             b->receipt_count == 0 ? &NODE_RPC_EMPTY_TRIE : &h->payload_root);
-    put_hash(t, "stateRoot",
-             h->height == 0 ? &g->state_commitment : &b->exec.result.state_commitment);
-    put_hash(t, "receiptsRoot",
-             b->receipt_count == 0 ? &NODE_RPC_EMPTY_TRIE : &b->exec.result.receipts_root);
-    node_text_key(t, "logsBloom");
-    node_text_hex(t, bloom.b, sizeof bloom.b);
-    put_hash(t, "mixHash", &randao);
-    put_sealed(t, g);
-    put_constants(t, g);
+    struct node_rpc_header header;
+    node_rpc_header_of(&header, g, b);
+    node_rpc_put_header(t, &b->hash, &header);
     put_extras(t, b);
 }
 
@@ -375,6 +427,7 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
             return TD_E_CORRUPT;
         if (op.kind == EXEC_INBOX_CALL) {
             exec_inbox_tx(out, &op, &receipt->hash);
+            out->chain_id = g->chain_id;
             return TD_OK;
         }
         raw = op.data;
@@ -441,7 +494,7 @@ void node_rpc_put_pending(struct node_text *t, const struct node_genesis *g,
     node_text_key(t, "logsBloom");
     node_text_hex(t, EMPTY.b, sizeof EMPTY.b);
     put_hash(t, "mixHash", &randao);
-    put_constants(t, g);
+    put_constants(t, g->params.gas_limit);
     put_quantity(t, "size", BFT_HEADER_BYTES);
     node_text_key(t, "transactions");
     node_text_open(t, '[');

@@ -2,6 +2,7 @@
  * specification; what Tandem adds stands under "tandem". */
 #pragma once
 
+#include "executor/receipt.h"
 #include "node/rpc/rpc_internal.h"
 
 /* keccak of an empty list of uncles; the root of a trie with nothing in it. */
@@ -17,10 +18,29 @@ struct node_rpc_site {
 /* A transaction of a block or of the pool (site and receipt NULL), sender filled. */
 void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
                      const struct node_rpc_site *site, const struct node_receipt *receipt);
-void node_rpc_put_receipt(struct node_text *t, const struct exec_tx *tx,
-                          const struct node_rpc_site *site, const struct node_receipt *receipt);
+/* `block` with payload; `arena` is scratch.  TD_E_CORRUPT, TD_E_NOSPACE. */
+TD_MUST_CHECK enum td_error node_rpc_put_block_receipt(struct node_text *t,
+                                                       const struct node_genesis *g,
+                                                       const struct node_block *block,
+                                                       const struct node_receipt *receipt,
+                                                       struct td_arena *arena);
 void node_rpc_put_log(struct node_text *t, const struct node_rpc_site *site,
                       const struct node_receipt *receipt, uint32_t log);
+
+/* The fields of Ethereum's header that are not constants here. */
+struct node_rpc_header {
+    struct td_hash parent_hash, state_root, transactions_root, receipts_root, mix_hash;
+    struct td_addr miner;
+    struct exec_bloom bloom;
+    uint64_t number, gas_limit, gas_used, timestamp_s;
+    struct exec_u256 base_fee;
+};
+/* `block` with receipts. */
+void node_rpc_header_of(struct node_rpc_header *out, const struct node_genesis *g,
+                        const struct node_block *block);
+/* As members of an open object. */
+void node_rpc_put_header(struct node_text *t, const struct td_hash *hash,
+                         const struct node_rpc_header *h);
 
 /* What newHeads sends.  `block` with receipts. */
 void node_rpc_put_head(struct node_text *t, const struct node_genesis *g,

@@ -47,6 +47,18 @@ enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool paylo
     return err == TD_E_NOTFOUND ? TD_E_RANGE : err;
 }
 
+enum td_error node_rpc_load_header(struct node_rpc_call *c, uint64_t height, struct node_block *out)
+{
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK)
+        err = node_block_load(c->rpc->backend.genesis, r, height, false, false, &c->worker->arena,
+                              out);
+    if (err != TD_E_NOTFOUND)
+        node_rpc_fail_error(c, err, "database");
+    return err;
+}
+
 enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
                                 bool payload, bool receipts, struct node_block *out)
 {

@@ -11,6 +11,10 @@ TD_MUST_CHECK enum td_error node_rpc_height(struct node_rpc_call *c,
 /* The same for what it holds. */
 TD_MUST_CHECK enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool payload,
                                           bool receipts, struct node_block *out);
+/* Header and hash only, also of the block that a snapshot began with.  TD_E_NOTFOUND: not kept (not
+ * answered). */
+TD_MUST_CHECK enum td_error node_rpc_load_header(struct node_rpc_call *c, uint64_t height,
+                                                 struct node_block *out);
 TD_MUST_CHECK enum td_error node_rpc_load_ref(struct node_rpc_call *c,
                                               const struct node_rpc_block_ref *ref, bool payload,
                                               bool receipts, struct node_block *out);

@@ -84,7 +84,7 @@ static void read_range(struct node_rpc_call *c, size_t i, const json_t *v,
 {
     const json_t *from = member(v, "fromBlock"), *to = member(v, "toBlock"),
                  *hash = member(v, "blockHash");
-    struct node_rpc_block_ref ref;
+    k->from = k->to = (struct node_rpc_block_ref){.latest = true};
     if (hash != NULL) {
         k->by_hash = node_rpc_read_hash(c, place(i, "blockHash"), hash, &k->hash);
         if (from != NULL || to != NULL)
@@ -93,20 +93,14 @@ static void read_range(struct node_rpc_call *c, size_t i, const json_t *v,
                           "other");
         return;
     }
-    /* What is pending has no logs yet: it is taken for latest. */
-    if (from != NULL && node_rpc_read_block(c, place(i, "fromBlock"), from, &ref)) {
-        k->has_from = !ref.latest && !ref.pending;
-        k->from = ref.number;
-    }
-    if (to != NULL && node_rpc_read_block(c, place(i, "toBlock"), to, &ref)) {
-        k->has_to = !ref.latest && !ref.pending;
-        k->to = ref.number;
-    }
-    if (k->has_from && k->has_to && k->from > k->to)
+    if (node_rpc_read_block(c, place(i, "fromBlock"), from, &k->from) &&
+        node_rpc_read_block(c, place(i, "toBlock"), to, &k->to) &&
+        node_rpc_block_is_fixed(&k->from) && node_rpc_block_is_fixed(&k->to) &&
+        k->from.number > k->to.number)
         node_rpc_fail(c, NODE_RPC_PARAMS, "invalid block range params");
 }
 
-struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_t i, bool range)
+struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_t i)
 {
     static const json_t *const NONE = NULL;
     const json_t *v = node_rpc_param(c, i);
@@ -120,9 +114,37 @@ struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_
         return NULL;
     *k = counts;
     read_words(c, i, v, k);
-    if (range)
-        read_range(c, i, v, k);
+    read_range(c, i, v, k);
     return c->done ? NULL : k;
+}
+
+struct node_rpc_criteria *node_rpc_param_hashes(struct node_rpc_call *c, size_t i)
+{
+    const json_t *v = node_rpc_param(c, i), *list = member(v, "transactionHashes");
+    const struct node_rpc_criteria counts = {.refs = 1,
+                                             .topic_count = 1,
+                                             .alternatives = {(uint32_t)json_array_size(list)},
+                                             .from.latest = true,
+                                             .to.latest = true};
+    if ((v != NULL && !json_is_object(v)) || (list != NULL && !json_is_array(list)) ||
+        json_array_size(list) > NODE_RPC_TX_HASHES_MAX) {
+        node_rpc_bad(c, place(i, "transactionHashes"), "want an array of at most 200 hashes");
+        return NULL;
+    }
+    struct node_rpc_criteria *k = node_rpc_keep(c, node_rpc_criteria_bytes(&counts));
+    if (k == NULL)
+        return NULL;
+    *k = counts;
+    for (uint32_t n = 0; n < k->alternatives[0]; n++)
+        (void)node_rpc_read_hash(c, place(i, "transactionHashes"), json_array_get(list, n),
+                                 &k->words[n]);
+    return c->done ? NULL : k;
+}
+
+bool node_rpc_range_has(const struct node_rpc_criteria *k, uint64_t height)
+{
+    return (!node_rpc_block_is_fixed(&k->from) || height >= k->from.number) &&
+           (!node_rpc_block_is_fixed(&k->to) || height <= k->to.number);
 }
 
 /* ---- one log */
@@ -133,6 +155,12 @@ static bool is_among(const struct td_hash *words, uint32_t count, const uint8_t 
         if (memcmp(words[i].b, name, len) == 0)
             return true;
     return false;
+}
+
+bool node_rpc_hash_matches(const struct node_rpc_criteria *k, const struct td_hash *hash)
+{
+    return k->alternatives[0] == 0 ||
+           is_among(k->words, k->alternatives[0], hash->b, TD_HASH_BYTES);
 }
 
 bool node_rpc_log_matches(const struct node_rpc_criteria *k, const struct node_log *log)
@@ -163,9 +191,14 @@ struct search {
     uint64_t *heights;        /* [NODE_RPC_LOG_BLOCKS_MAX] */
 };
 
+static bool is_late(const struct search *s)
+{
+    return td_clock_mono_ns(&s->c->rpc->backend.clock) >= s->deadline_ns;
+}
+
 static bool in_time(struct search *s)
 {
-    if (td_clock_mono_ns(&s->c->rpc->backend.clock) < s->deadline_ns)
+    if (!is_late(s))
         return true;
     node_rpc_fail(s->c, NODE_RPC_LIMIT, "query takes longer than 5 s: ask for fewer blocks");
     return false;
@@ -213,36 +246,77 @@ static void find_blocks(struct search *s, const struct node_rpc_criteria *k)
 
 /* ---- their logs */
 
-static void put_block(struct node_rpc_call *c, const struct node_rpc_criteria *k,
-                      const struct node_block *block, uint32_t *left)
+/* Adds their number to *count. */
+static void put_block(struct node_text *out, const struct node_rpc_criteria *k,
+                      const struct node_block *block, uint32_t *count)
 {
     const struct node_rpc_site site = node_rpc_site_of(block);
-    for (uint32_t i = 0; i < block->receipt_count && !c->done; i++) {
+    for (uint32_t i = 0; i < block->receipt_count; i++) {
         const struct node_receipt *r = &block->receipts[i];
-        for (uint32_t n = 0; n < r->log_count && !c->done; n++) {
+        for (uint32_t n = 0; n < r->log_count && !out->failed; n++) {
             if (!node_rpc_log_matches(k, &r->logs[n]))
                 continue;
-            if (*left == 0 || c->out.failed) {
-                node_rpc_fail(c, NODE_RPC_LIMIT,
-                              "query returns more than %u logs or 16 MiB: ask for fewer blocks",
-                              NODE_RPC_LOGS_MAX);
-                return;
-            }
-            *left -= 1;
-            node_text_item(&c->out);
-            node_rpc_put_log(&c->out, &site, r, n);
+            *count += 1u;
+            node_text_item(out);
+            node_rpc_put_log(out, &site, r, n);
         }
     }
 }
 
+/* The logs of block `height`, which began at out.len `before`, exceed a limit. */
+static void overflow(struct node_rpc_call *c, uint64_t height, size_t before, uint64_t *next)
+{
+    if (next == NULL) {
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "query returns more than %u logs or 16 MiB: ask for fewer blocks",
+                      NODE_RPC_LOGS_MAX);
+    } else if (before > 1u || c->out.max < NODE_RPC_ANSWER_BYTES_MAX / 2u) {
+        c->out.len = before;
+        c->out.failed = before == 0;
+        *next = height;
+    } else {
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "the logs of block %" PRIu64
+                      " exceed 16 MiB and are skipped: narrow the filter",
+                      height);
+        *next = height + 1u;
+    }
+}
+
+/* Returns the first block that is not put. */
+static uint64_t put_blocks(struct search *s, const struct node_rpc_criteria *k, bool partial)
+{
+    struct node_rpc_call *c = s->c;
+    uint32_t count = 0;
+    for (uint64_t n = s->from; n <= s->to; n++) {
+        struct node_block block;
+        const uint64_t bit = n - s->from;
+        const size_t before = c->out.len;
+        if ((s->may[bit / 64u] >> (bit % 64u) & 1u) == 0)
+            continue;
+        if (partial && n > s->from && (count >= NODE_RPC_LOGS_MAX || is_late(s)))
+            return n;
+        struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
+        if ((partial || in_time(s)) && node_rpc_load(c, n, false, true, &block) == TD_OK)
+            put_block(&c->out, k, &block, &count);
+        td_arena_rewind(&c->worker->arena, mark);
+        if (c->done)
+            return s->from;
+        if (c->out.failed || (!partial && count > NODE_RPC_LOGS_MAX)) {
+            overflow(c, n, before, partial ? &n : NULL);
+            return n;
+        }
+    }
+    return s->to + 1u;
+}
+
 bool node_rpc_put_logs(struct node_rpc_call *c, const struct node_rpc_criteria *k, uint64_t from,
-                       uint64_t to)
+                       uint64_t to, uint64_t *next)
 {
     struct search s = {.c = c,
                        .from = from,
                        .to = to,
                        .deadline_ns = td_clock_mono_ns(&c->rpc->backend.clock) + NODE_RPC_CALL_NS};
-    uint32_t left = NODE_RPC_LOGS_MAX;
     enum td_error err;
     if (from <= to && to - from >= NODE_RPC_LOG_BLOCKS_MAX) {
         node_rpc_fail(c, NODE_RPC_LIMIT, "range of %" PRIu64 " blocks: at most %u at a time",
@@ -251,40 +325,41 @@ bool node_rpc_put_logs(struct node_rpc_call *c, const struct node_rpc_criteria *
     }
     s.reader = node_rpc_reader(c->worker, &err);
     node_rpc_fail_error(c, err, "database");
+    if (c->done)
+        return false;
     node_text_open(&c->out, '[');
     /* The index knows nothing of pruned blocks, and would say that they have no logs. */
     uint64_t first = from == 0 ? 1u : from;
     struct td_arena_mark begin = td_arena_mark(&c->worker->arena);
     struct node_block lowest;
-    bool held = c->done || first > to || node_rpc_load(c, first, false, true, &lowest) == TD_OK;
+    bool held = first > to || node_rpc_load(c, first, false, true, &lowest) == TD_OK;
     td_arena_rewind(&c->worker->arena, begin);
     if (!c->done && held && from <= to)
         find_blocks(&s, k);
-    for (uint64_t n = from; from <= to && n <= to && !c->done; n++) {
-        struct node_block block;
-        uint64_t bit = n - from;
-        if ((s.may[bit / 64u] >> (bit % 64u) & 1u) == 0 || !in_time(&s))
-            continue;
-        struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-        if (node_rpc_load(c, n, false, true, &block) == TD_OK)
-            put_block(c, k, &block, &left);
-        td_arena_rewind(&c->worker->arena, mark);
-    }
+    const uint64_t reached = c->done || from > to ? from : put_blocks(&s, k, next != NULL);
     if (!c->done)
         node_text_close(&c->out, ']');
+    if (next != NULL)
+        *next = !c->done && c->out.failed ? from : reached;
     return !c->done;
 }
 
 bool node_rpc_put_logs_named(struct node_rpc_call *c, const struct node_rpc_criteria *k)
 {
-    uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest, height;
+    const struct node_rpc_heads heads = c->rpc->backend.heads(c->rpc->backend.self);
+    uint64_t height;
     if (k->by_hash) {
         const struct node_rpc_block_ref ref = {.by_hash = true, .hash = k->hash};
         enum td_error err = node_rpc_height(c, &ref, &height);
         if (err == TD_E_NOTFOUND)
             node_rpc_fail(c, NODE_RPC_SERVER, "unknown block");
-        return err == TD_OK && node_rpc_put_logs(c, k, height, height);
+        return err == TD_OK && node_rpc_put_logs(c, k, height, height, NULL);
     }
-    uint64_t from = k->has_from ? k->from : latest, to = k->has_to ? k->to : latest;
-    return node_rpc_put_logs(c, k, from, to < latest ? to : latest);
+    const uint64_t from = node_rpc_block_now(&k->from, &heads),
+                   to = node_rpc_block_now(&k->to, &heads);
+    if (from > to)
+        node_rpc_fail(c, NODE_RPC_PARAMS, "invalid block range params");
+    else if (to > heads.latest)
+        node_rpc_fail(c, NODE_RPC_PARAMS, "block range extends beyond current head block");
+    return !c->done && node_rpc_put_logs(c, k, from, to, NULL);
 }

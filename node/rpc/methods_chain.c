@@ -62,11 +62,13 @@ static void answer_pending(struct node_rpc_call *c)
     uint64_t latest = b->heads(b->self).latest;
     if (node_rpc_load(c, latest, false, false, &block) != TD_OK)
         return;
-    struct exec_u256 base_fee;
+    struct node_chain_point point;
     node_chain_lock(b->chain);
-    base_fee = node_chain_cursor(b->chain)->base_fee;
+    if (node_chain_point_at(b->chain, latest, &point) != TD_OK)
+        point.cursor = *node_chain_cursor(b->chain);
     node_chain_unlock(b->chain);
-    node_rpc_put_pending(&c->out, b->genesis, &block, &base_fee, td_clock_wall_ms(&b->clock));
+    node_rpc_put_pending(&c->out, b->genesis, &block, &point.cursor.base_fee,
+                         td_clock_wall_ms(&b->clock));
     node_rpc_answer(c);
 }
 
@@ -108,6 +110,35 @@ static void block_by_hash(struct node_rpc_call *c)
     struct node_rpc_block_ref ref;
     if (node_rpc_params(c, 1, 2) && read_hash(c, &ref))
         answer_block(c, &ref);
+}
+
+static void answer_header(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
+{
+    struct node_block block;
+    if (ref->pending) {
+        answer_pending(c);
+        return;
+    }
+    enum td_error err = node_rpc_load_ref(c, ref, false, true, &block);
+    if (err == TD_E_NOTFOUND)
+        node_text_null(&c->out);
+    else if (err == TD_OK)
+        node_rpc_put_head(&c->out, c->rpc->backend.genesis, &block);
+    node_rpc_answer(c);
+}
+
+static void header_by_number(struct node_rpc_call *c)
+{
+    struct node_rpc_block_ref ref;
+    if (node_rpc_params(c, 1, 1) && node_rpc_param_block(c, 0, &ref))
+        answer_header(c, &ref);
+}
+
+static void header_by_hash(struct node_rpc_call *c)
+{
+    struct node_rpc_block_ref ref;
+    if (node_rpc_params(c, 1, 1) && read_hash(c, &ref))
+        answer_header(c, &ref);
 }
 
 static void answer_count(struct node_rpc_call *c, const struct node_rpc_block_ref *ref, bool uncles)
@@ -173,27 +204,21 @@ static void block_receipts(struct node_rpc_call *c)
 {
     struct node_rpc_block_ref ref;
     struct node_block block;
-    struct exec_tx tx;
     if (!node_rpc_params(c, 1, 1) || !node_rpc_param_state_block(c, 0, &ref))
         return;
-    enum td_error err =
-        ref.pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, &ref, true, true, &block);
+    block.receipt_count = 0; /* of the pending block */
+    enum td_error err = ref.pending ? TD_OK : node_rpc_load_ref(c, &ref, true, true, &block);
     if (err == TD_E_NOTFOUND) {
         node_rpc_answer_null(c);
         return;
     }
     if (err != TD_OK)
         return;
-    const struct node_rpc_site site = node_rpc_site_of(&block);
     node_text_open(&c->out, '[');
     for (uint32_t i = 0; i < block.receipt_count && err == TD_OK && !c->out.failed; i++) {
-        struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-        err = node_rpc_block_tx(&tx, c->rpc->backend.genesis, &block, &block.receipts[i],
-                                &c->worker->arena);
         node_text_item(&c->out);
-        if (err == TD_OK)
-            node_rpc_put_receipt(&c->out, &tx, &site, &block.receipts[i]);
-        td_arena_rewind(&c->worker->arena, mark);
+        err = node_rpc_put_block_receipt(&c->out, c->rpc->backend.genesis, &block,
+                                         &block.receipts[i], &c->worker->arena);
     }
     node_text_close(&c->out, ']');
     node_rpc_fail_error(c, err, "receipts");
@@ -208,6 +233,8 @@ const struct node_rpc_method NODE_RPC_CHAIN[] = {
     {.name = "net_peerCount", .loop = peer_count},
     {.name = "eth_getBlockByNumber", .prepare = block_by_number},
     {.name = "eth_getBlockByHash", .prepare = block_by_hash},
+    {.name = "eth_getHeaderByNumber", .prepare = header_by_number},
+    {.name = "eth_getHeaderByHash", .prepare = header_by_hash},
     {.name = "eth_getBlockTransactionCountByNumber", .prepare = tx_count_by_number},
     {.name = "eth_getBlockTransactionCountByHash", .prepare = tx_count_by_hash},
     {.name = "eth_getUncleCountByBlockNumber", .prepare = uncle_count_by_number},

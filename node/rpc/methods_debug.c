@@ -3,14 +3,19 @@
 
 #include "node/rpc/call_trace.h"
 #include "node/rpc/format.h"
+#include "node/rpc/prestate_trace.h"
+#include "node/rpc/recover.h"
 #include "node/rpc/replay.h"
 #include "node/rpc/stage.h"
 #include "node/rpc/step_trace.h"
 
 /* ---- options: the last argument of all */
 
+enum tracer { STEPS, CALLS, PRESTATE };
+
 struct config {
-    bool calls; /* callTracer, not every instruction */
+    enum tracer tracer;
+    struct node_prestate_options prestate;
     bool only_top, with_log;
     struct node_step_options steps;
 };
@@ -45,7 +50,7 @@ static void read_steps(struct node_rpc_call *c, size_t i, const json_t *o, struc
 static bool read_config(struct node_rpc_call *c, size_t i, struct config *out)
 {
     const json_t *o = node_rpc_param(c, i), *tracer, *own;
-    *out = (struct config){.calls = false};
+    *out = (struct config){.tracer = STEPS};
     if (c->done || o == NULL)
         return !c->done;
     if (!json_is_object(o)) {
@@ -58,36 +63,51 @@ static bool read_config(struct node_rpc_call *c, size_t i, struct config *out)
         read_steps(c, i, o, out);
         return !c->done;
     }
-    if (!json_is_string(tracer) || strcmp(json_string_value(tracer), "callTracer") != 0) {
-        node_rpc_bad(c, (struct node_rpc_place){i, "tracer"},
-                     "want callTracer, or none for every instruction");
-        return false;
-    }
-    out->calls = true;
-    if (own != NULL && !json_is_null(own)) {
+    const char *name = json_is_string(tracer) ? json_string_value(tracer) : "";
+    if (strcmp(name, "callTracer") == 0) {
+        out->tracer = CALLS;
         out->only_top = flag(c, i, own, "onlyTopCall");
         out->with_log = flag(c, i, own, "withLog");
+    } else if (strcmp(name, "prestateTracer") == 0) {
+        out->tracer = PRESTATE;
+        out->prestate =
+            (struct node_prestate_options){.diff = flag(c, i, own, "diffMode"),
+                                           .no_code = flag(c, i, own, "disableCode"),
+                                           .no_storage = flag(c, i, own, "disableStorage"),
+                                           .with_empty = flag(c, i, own, "includeEmpty")};
+        if (out->prestate.diff && out->prestate.with_empty)
+            node_rpc_fail(c, NODE_RPC_SERVER, "cannot use diffMode with includeEmpty");
+    } else {
+        node_rpc_bad(c, (struct node_rpc_place){i, "tracer"},
+                     "want callTracer, prestateTracer, or none for every instruction");
     }
     return !c->done;
 }
 
-/* ---- one run, watched: by one of the two, which writes into `out` */
+/* ---- one run, watched: by one of the three, which writes into `out` */
 
 struct watch {
     struct node_text *out;
     struct td_arena *arena;
-    struct td_arena_mark mark;
     struct config config;
     struct exec_tracer tracer;
     struct node_call_trace calls;
     struct node_step_trace steps;
+    struct node_prestate_trace prestate;
+    struct exec_reader before; /* the state that the block or call starts from */
+    struct td_addr coinbase;
 };
 
 static const struct exec_tracer *watch_begin(struct watch *w, struct exec_state *const *state,
-                                             uint32_t first_log)
+                                             const struct exec_tx *tx, uint32_t first_log)
 {
-    w->mark = td_arena_mark(w->arena);
-    if (w->config.calls) {
+    if (w->config.tracer == PRESTATE) {
+        w->prestate = (struct node_prestate_trace){
+            .options = w->config.prestate, .arena = w->arena, .reader = &w->before};
+        w->tracer = node_prestate_trace_init(&w->prestate, state, tx, &w->coinbase);
+        return &w->tracer;
+    }
+    if (w->config.tracer == CALLS) {
         w->calls = (struct node_call_trace){.only_top = w->config.only_top,
                                             .with_log = w->config.with_log,
                                             .arena = w->arena,
@@ -104,10 +124,12 @@ static const struct exec_tracer *watch_begin(struct watch *w, struct exec_state 
     return &w->tracer;
 }
 
-static void watch_end(struct watch *w, const struct node_call_total *total)
+static enum td_error watch_end(struct watch *w, const struct node_call_total *total)
 {
     struct node_text *out = w->out;
-    if (w->config.calls) {
+    if (w->config.tracer == PRESTATE) {
+        node_prestate_trace_put(out, &w->prestate);
+    } else if (w->config.tracer == CALLS) {
         out->failed |= w->calls.full;
         if (!out->failed)
             node_call_trace_put(out, &w->calls, total);
@@ -121,14 +143,17 @@ static void watch_end(struct watch *w, const struct node_call_total *total)
         node_text_hex(out, w->steps.output.ptr, w->steps.output.len);
         node_text_close(out, '}');
     }
-    td_arena_rewind(w->arena, w->mark);
+    return w->prestate.err;
 }
 
 /* ---- transactions of a block */
 
 struct block_watch {
     struct watch watch;
-    const struct node_genesis *genesis;
+    const struct node_rpc_backend *backend;
+    struct node_rpc_state before;
+    struct exec_tx tx;         /* of `now` */
+    struct td_arena_mark mark; /* before it */
     const struct node_block *block;
     const struct node_receipt *only; /* or NULL: all of the block */
     const struct node_receipt *now;  /* being run */
@@ -139,20 +164,17 @@ struct block_watch {
 static void end_tx(struct block_watch *b)
 {
     const struct node_receipt *r = b->now;
-    struct exec_tx tx;
     b->now = NULL;
     if (r == NULL || b->err != TD_OK)
         return;
-    b->err = node_rpc_block_tx(&tx, b->genesis, b->block, r, b->watch.arena);
-    if (b->err != TD_OK)
-        return;
-    const struct node_call_total total = {.tx = &tx,
-                                          .gas = tx.gas_limit,
+    const struct node_call_total total = {.tx = &b->tx,
+                                          .gas = b->tx.gas_limit,
                                           .gas_used = r->gas_used,
                                           .success = r->success,
                                           .status = r->status,
                                           .created = r->created};
-    watch_end(&b->watch, &total);
+    b->err = watch_end(&b->watch, &total);
+    td_arena_rewind(b->watch.arena, b->mark);
     if (b->only == NULL)
         node_text_close(b->watch.out, '}');
 }
@@ -168,6 +190,12 @@ static const struct exec_tracer *next(void *self, uint32_t index, struct exec_st
             r = &b->block->receipts[i];
     if (r == NULL || r->payload_index != index || out->failed || b->err != TD_OK)
         return NULL;
+    b->mark = td_arena_mark(b->watch.arena);
+    b->err = node_rpc_block_tx(&b->tx, b->backend->genesis, b->block, r, b->watch.arena);
+    if (b->err != TD_OK)
+        return NULL;
+    if (b->watch.config.tracer == PRESTATE)
+        node_rpc_recover_authorities(&b->tx, b->backend->secp);
     if (b->only == NULL) {
         node_text_item(out);
         node_text_open(out, '{');
@@ -176,7 +204,7 @@ static const struct exec_tracer *next(void *self, uint32_t index, struct exec_st
         node_text_key(out, "result");
     }
     b->now = r;
-    return watch_begin(&b->watch, state, r->first_log);
+    return watch_begin(&b->watch, state, &b->tx, r->first_log);
 }
 
 static void trace(struct node_rpc_call *c, const struct node_block *block,
@@ -190,14 +218,16 @@ static void trace(struct node_rpc_call *c, const struct node_block *block,
     }
     *b = (struct block_watch){
         .watch = {.out = &c->out, .arena = &c->worker->arena, .config = *config},
-        .genesis = c->rpc->backend.genesis,
+        .backend = &c->rpc->backend,
         .block = block,
         .only = only};
+    node_rpc_state_init(&b->before, b->backend, &c->worker->state_arena, block->header.height - 1u);
+    b->watch.before = node_rpc_state_reader(&b->before);
+    b->watch.coinbase = b->backend->genesis->params.fee_vault;
     if (only == NULL)
         node_text_open(&c->out, '[');
     if (!node_rpc_replay(c, block, &watcher))
         return;
-    end_tx(b);
     if (only == NULL)
         node_text_close(&c->out, ']');
     node_rpc_fail_error(c, b->err, "trace");
@@ -257,7 +287,14 @@ static void run_call(struct node_rpc_call *c, struct node_rpc_stage *stage, stru
     struct exec_call_result result = {.state = NULL};
     const struct exec_tx *tx = &stage->tx;
     uint64_t most = stage->env.gas_limit;
-    stage->at.tracer = watch_begin(w, &result.state, 0);
+    struct exec_overlay overlay;
+    node_rpc_fail_stage(c, exec_overlay_init(&overlay, &stage->reader, stage->at.overrides,
+                                             stage->at.override_count, w->arena));
+    if (c->done)
+        return;
+    w->before = exec_overlay_reader(&overlay);
+    w->coinbase = stage->env.coinbase;
+    stage->at.tracer = watch_begin(w, &result.state, tx, 0);
     node_rpc_fail_stage(c, exec_call(&stage->at, tx, &result));
     if (!c->done && result.verdict != EXEC_TX_OK)
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(result.verdict));
@@ -270,7 +307,7 @@ static void run_call(struct node_rpc_call *c, struct node_rpc_stage *stage, stru
         .success = result.receipt.success,
         .status = result.receipt.status,
         .created = result.receipt.created};
-    watch_end(w, &total);
+    node_rpc_fail_error(c, watch_end(w, &total), "trace");
     node_rpc_answer(c);
 }
 

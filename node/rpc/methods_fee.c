@@ -136,6 +136,13 @@ static void gas_price(struct node_rpc_call *c)
     node_rpc_answer_u256(c, &price);
 }
 
+static void get_base_fee(struct node_rpc_call *c)
+{
+    const struct exec_u256 fee = next_base_fee(c);
+    if (node_rpc_params(c, 0, 0))
+        node_rpc_answer_u256(c, &fee);
+}
+
 static void blob_base_fee(struct node_rpc_call *c)
 {
     if (node_rpc_params(c, 0, 0))
@@ -312,6 +319,7 @@ static void fee_history(struct node_rpc_call *c)
 const struct node_rpc_method NODE_RPC_FEES[] = {
     {.name = "eth_gasPrice", .prepare = gas_price},
     {.name = "eth_maxPriorityFeePerGas", .prepare = max_priority_fee},
+    {.name = "eth_baseFee", .prepare = get_base_fee},
     {.name = "eth_blobBaseFee", .prepare = blob_base_fee},
     {.name = "eth_feeHistory", .prepare = fee_history},
     {.name = NULL},

@@ -1,13 +1,14 @@
 /* eth_getLogs, filters and subscriptions. */
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "node/rpc/filters.h"
 
 static void get_logs(struct node_rpc_call *c)
 {
     if (!node_rpc_params(c, 1, 1))
         return;
-    const struct node_rpc_criteria *k = node_rpc_param_criteria(c, 0, true);
+    const struct node_rpc_criteria *k = node_rpc_param_criteria(c, 0);
     if (k != NULL && node_rpc_put_logs_named(c, k))
         node_rpc_answer(c);
 }
@@ -17,7 +18,7 @@ static void get_logs(struct node_rpc_call *c)
 static void new_filter(struct node_rpc_call *c)
 {
     if (node_rpc_params(c, 1, 1))
-        (void)node_rpc_param_criteria(c, 0, true);
+        (void)node_rpc_param_criteria(c, 0);
 }
 
 static void no_arguments(struct node_rpc_call *c)
@@ -47,28 +48,29 @@ static void add_blocks(struct node_rpc_call *c)
     add(c, NODE_RPC_FILTER_BLOCKS);
 }
 
+static void new_pending(struct node_rpc_call *c)
+{
+    if (node_rpc_params(c, 0, 1))
+        (void)node_rpc_param_bool(c, 0);
+}
+
 static void add_pending(struct node_rpc_call *c)
 {
-    add(c, NODE_RPC_FILTER_PENDING);
+    add(c, node_rpc_param_bool(c, 0) ? NODE_RPC_FILTER_PENDING_FULL : NODE_RPC_FILTER_PENDING);
 }
 
 /* ---- asking one */
 
-/* An id from its argument: kept for the loop. */
+/* An id from its argument: kept for the loop.  Any string is one, and most are nobody's. */
 static void read_id(struct node_rpc_call *c)
 {
-    struct exec_u256 number;
-    uint8_t bytes[32];
-    if (!node_rpc_params(c, 1, 1) || !node_rpc_read_u256(c, (struct node_rpc_place){.argument = 0},
-                                                         node_rpc_param(c, 0), &number))
-        return;
-    struct node_rpc_id *id = node_rpc_keep(c, sizeof *id);
-    if (id == NULL)
-        return;
-    exec_u256_to_be(bytes, &number);
-    memcpy(id->b, bytes + 16, sizeof id->b);
-    if (number.w[2] != 0 || number.w[3] != 0)
-        memset(id, 0, sizeof *id); /* nobody's */
+    const json_t *v = node_rpc_param(c, 0);
+    if (node_rpc_params(c, 1, 1) && !json_is_string(v))
+        node_rpc_bad(c, (struct node_rpc_place){.argument = 0}, "want an id");
+    struct node_rpc_id *id = c->done ? NULL : node_rpc_keep(c, sizeof *id);
+    if (id != NULL && td_hex_decode_fixed(id->b, sizeof id->b, TD_HEX_PREFIXED,
+                                          json_string_value(v), json_string_length(v)) != TD_OK)
+        memset(id, 0, sizeof *id);
 }
 
 static struct node_rpc_filter *find(struct node_rpc_call *c)
@@ -82,9 +84,11 @@ static struct node_rpc_filter *find(struct node_rpc_call *c)
 
 /* What a worker is to read for a filter. */
 struct reading {
+    struct node_rpc_id id; /* first, where c->keep had it; zero: nothing to put back */
     bool blocks;
     uint64_t from, to;
-    bool named; /* the blocks that the criteria name */
+    uint64_t next; /* the first block that was not told */
+    bool named;    /* the blocks that the criteria name */
     /* behind it: a copy of the filter's criteria */
 };
 
@@ -100,11 +104,19 @@ static void answer_pending(struct node_rpc_call *c, struct node_rpc_filter *f)
     if (t->pending_count - f->next > NODE_RPC_PENDING_MAX)
         f->next = t->pending_count - NODE_RPC_PENDING_MAX;
     node_text_open(&c->out, '[');
-    for (; f->next < t->pending_count; f->next++) {
-        node_text_item(&c->out);
-        node_text_hex(&c->out, t->pending[f->next % NODE_RPC_PENDING_MAX].b, TD_HASH_BYTES);
+    for (uint64_t n = f->next; n < t->pending_count; n++) {
+        const struct node_rpc_pending_tx *p = &t->pending[n % NODE_RPC_PENDING_MAX];
+        if (f->kind == NODE_RPC_FILTER_PENDING) {
+            node_text_item(&c->out);
+            node_text_hex(&c->out, p->hash.b, TD_HASH_BYTES);
+        } else if (p->json != NULL) {
+            node_text_item(&c->out);
+            node_text_put(&c->out, p->json, p->json_bytes);
+        }
     }
     node_text_close(&c->out, ']');
+    if (!c->out.failed)
+        f->next = t->pending_count;
     node_rpc_answer(c);
 }
 
@@ -121,10 +133,10 @@ static struct reading *keep_reading(struct node_rpc_call *c, const struct node_r
 static void filter_changes(struct node_rpc_call *c)
 {
     struct node_rpc_filter *f = find(c);
-    uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    const struct node_rpc_heads heads = c->rpc->backend.heads(c->rpc->backend.self);
     if (f == NULL)
         return;
-    if (f->kind == NODE_RPC_FILTER_PENDING) {
+    if (f->kind == NODE_RPC_FILTER_PENDING || f->kind == NODE_RPC_FILTER_PENDING_FULL) {
         answer_pending(c, f);
         return;
     }
@@ -133,11 +145,30 @@ static void filter_changes(struct node_rpc_call *c)
         return;
     k->blocks = f->kind == NODE_RPC_FILTER_BLOCKS;
     k->from = f->next;
-    k->to = latest;
-    if (k->to >= k->from && k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX)
-        k->from = k->to - NODE_RPC_LOG_BLOCKS_MAX + 1u;
-    if (f->next <= latest)
-        f->next = latest + 1u;
+    k->to = k->blocks ? heads.latest : node_rpc_block_now(&f->criteria->to, &heads);
+    if (k->to > heads.latest)
+        k->to = heads.latest;
+    if (!k->blocks && node_rpc_block_is_fixed(&f->criteria->from) &&
+        f->criteria->from.number > k->from)
+        k->from = f->criteria->from.number;
+    k->next = k->from;
+    if (k->from > k->to)
+        return;
+    if (k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX)
+        k->to = k->from + NODE_RPC_LOG_BLOCKS_MAX - 1u;
+    f->next = k->to + 1u; /* at once, so that a second poll under way does not get the same */
+    k->id = f->id;
+}
+
+/* Blocks that the answer had no room or time for, or that could not be read, are told next time. */
+static void put_back(struct node_rpc_call *c)
+{
+    struct node_rpc_filter *f = c->keep == NULL ? NULL : node_rpc_filter_find(c->rpc, c->keep);
+    const struct reading *k = c->keep;
+    if (f == NULL || f->kind == NODE_RPC_FILTER_PENDING || f->kind == NODE_RPC_FILTER_PENDING_FULL)
+        return;
+    if (k->next <= k->to && k->next < f->next)
+        f->next = k->next;
 }
 
 static void filter_logs(struct node_rpc_call *c)
@@ -160,7 +191,7 @@ static void read_filter(struct node_rpc_call *c)
     struct node_block block;
     if (!k->blocks) {
         if (k->named ? node_rpc_put_logs_named(c, criteria_of(k))
-                     : node_rpc_put_logs(c, criteria_of(k), k->from, k->to))
+                     : node_rpc_put_logs(c, criteria_of(k), k->from, k->to, &k->next))
             node_rpc_answer(c);
         return;
     }
@@ -176,13 +207,15 @@ static void read_filter(struct node_rpc_call *c)
     if (!c->done)
         node_text_close(&c->out, ']');
     node_rpc_answer(c);
+    if (c->code == 0)
+        k->next = k->to + 1u;
 }
 
 static void uninstall(struct node_rpc_call *c)
 {
     struct node_rpc_filter *f = node_rpc_filter_find(c->rpc, (const struct node_rpc_id *)c->keep);
     if (f != NULL)
-        node_rpc_filter_remove(f);
+        node_rpc_filter_remove(c->rpc->filters, f);
     node_rpc_answer_bool(c, f != NULL);
 }
 
@@ -190,13 +223,14 @@ static void uninstall(struct node_rpc_call *c)
 
 static const char *const SUB_NAMES[] = {[NODE_RPC_SUB_HEADS] = "newHeads",
                                         [NODE_RPC_SUB_LOGS] = "logs",
-                                        [NODE_RPC_SUB_PENDING] = "newPendingTransactions"};
+                                        [NODE_RPC_SUB_PENDING] = "newPendingTransactions",
+                                        [NODE_RPC_SUB_RECEIPTS] = "transactionReceipts"};
 
 /* -1: none of that name. */
 static int sub_kind(const struct node_rpc_call *c)
 {
     const char *name = json_string_value(node_rpc_param(c, 0));
-    for (int i = 0; name != NULL && i < 3; i++)
+    for (int i = 0; name != NULL && i < (int)(sizeof SUB_NAMES / sizeof SUB_NAMES[0]); i++)
         if (strcmp(name, SUB_NAMES[i]) == 0)
             return i;
     return -1;
@@ -215,10 +249,14 @@ static void subscribe(struct node_rpc_call *c)
         return;
     int kind = sub_kind(c);
     const json_t *name = node_rpc_param(c, 0);
-    if (kind == NODE_RPC_SUB_LOGS)
-        (void)node_rpc_param_criteria(c, 1, false);
-    else if (kind == NODE_RPC_SUB_PENDING && node_rpc_param_bool(c, 1))
-        node_rpc_fail(c, NODE_RPC_PARAMS, "invalid argument 1: hashes only, no whole transactions");
+    const struct node_rpc_criteria *k =
+        kind == NODE_RPC_SUB_LOGS ? node_rpc_param_criteria(c, 1) : NULL;
+    if (k != NULL && (k->to.safe || k->to.finalized)) /* logs are pushed at once */
+        node_rpc_fail(c, NODE_RPC_PARAMS, "invalid block range params");
+    else if (kind == NODE_RPC_SUB_RECEIPTS)
+        (void)node_rpc_param_hashes(c, 1);
+    else if (kind == NODE_RPC_SUB_PENDING)
+        (void)node_rpc_param_bool(c, 1);
     else if (kind < 0)
         node_rpc_fail(c, NODE_RPC_METHOD, "no \"%.64s\" subscription in eth namespace",
                       json_is_string(name) ? json_string_value(name) : "");
@@ -235,15 +273,33 @@ static void add_sub(struct node_rpc_call *c)
                       NODE_RPC_SUBS_PER_CONN_MAX);
         return;
     }
-    const struct node_rpc_sub *s =
-        node_rpc_sub_add(c->rpc, (enum node_rpc_sub_kind)sub_kind(c), c->request, c->keep);
+    enum node_rpc_sub_kind kind = (enum node_rpc_sub_kind)sub_kind(c);
+    if (kind == NODE_RPC_SUB_PENDING && node_rpc_param_bool(c, 1))
+        kind = NODE_RPC_SUB_PENDING_FULL;
+    struct node_rpc_sub *s = node_rpc_sub_add(c->rpc, kind, c->request, c->keep);
     if (s == NULL) {
         node_rpc_fail(c, NODE_RPC_LIMIT, "too many subscriptions: at most %u", NODE_RPC_SUBS_MAX);
         return;
     }
     c->keep = NULL;
-    node_text_hex(&c->out, s->id.b, sizeof s->id.b);
+    struct node_rpc_id *id = node_rpc_keep(c, sizeof *id);
+    if (id != NULL) {
+        *id = s->id;
+        node_text_hex(&c->out, id->b, sizeof id->b);
+    }
     node_rpc_answer(c);
+    if (c->code != 0)
+        node_rpc_sub_drop(c->rpc->filters, s);
+}
+
+/* Not before the client has the id, which in a batch may be blocks later. */
+static void start_sub(struct node_rpc_call *c)
+{
+    struct node_rpc_sub *s = c->code == 0 ? node_rpc_sub_find(c->rpc, c->keep) : NULL;
+    if (s == NULL)
+        return;
+    s->started = true;
+    s->from = c->rpc->backend.heads(c->rpc->backend.self).latest + 1u;
 }
 
 static void unsubscribe(struct node_rpc_call *c)
@@ -264,14 +320,15 @@ const struct node_rpc_method NODE_RPC_FILTER[] = {
     {.name = "eth_getLogs", .prepare = get_logs},
     {.name = "eth_newFilter", .prepare = new_filter, .loop = add_logs},
     {.name = "eth_newBlockFilter", .prepare = no_arguments, .loop = add_blocks},
-    {.name = "eth_newPendingTransactionFilter", .prepare = no_arguments, .loop = add_pending},
+    {.name = "eth_newPendingTransactionFilter", .prepare = new_pending, .loop = add_pending},
     {.name = "eth_getFilterChanges",
      .prepare = read_id,
      .loop = filter_changes,
-     .finish = read_filter},
+     .finish = read_filter,
+     .replied = put_back},
     {.name = "eth_getFilterLogs", .prepare = read_id, .loop = filter_logs, .finish = read_filter},
     {.name = "eth_uninstallFilter", .prepare = read_id, .loop = uninstall},
-    {.name = "eth_subscribe", .prepare = subscribe, .loop = add_sub},
+    {.name = "eth_subscribe", .prepare = subscribe, .loop = add_sub, .replied = start_sub},
     {.name = "eth_unsubscribe", .prepare = unsubscribe, .loop = remove_sub},
     {.name = NULL},
 };

@@ -1,6 +1,7 @@
 /* Accounts, code and storage after a block. */
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "executor/tree.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
@@ -59,21 +60,65 @@ static void get_code(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
-static void get_storage(struct node_rpc_call *c)
+static void put_storage(struct node_rpc_call *c, const struct at *at, size_t argument,
+                        const json_t *v)
 {
-    struct at at;
     struct exec_u256 slot, value;
-    if (!node_rpc_params(c, 2, 3) || !read_at(c, 2, &at) ||
-        !node_rpc_read_slot(c, (struct node_rpc_place){.argument = 1}, node_rpc_param(c, 1), &slot))
+    if (!node_rpc_read_slot(c, (struct node_rpc_place){.argument = argument}, v, &slot))
         return;
     struct node_chain *chain = c->rpc->backend.chain;
     node_chain_lock(chain);
-    enum td_error err = node_chain_slot_at(chain, at.number, &at.addr, &slot, &value);
+    enum td_error err = node_chain_slot_at(chain, at->number, &at->addr, &slot, &value);
     node_chain_unlock(chain);
     node_rpc_fail_error(c, err, "state");
-    if (c->done)
+    if (!c->done)
+        node_text_word(&c->out, &value);
+}
+
+static void get_storage(struct node_rpc_call *c)
+{
+    struct at at;
+    if (node_rpc_params(c, 2, 3) && read_at(c, 2, &at))
+        put_storage(c, &at, 1, node_rpc_param(c, 1));
+    node_rpc_answer(c);
+}
+
+/* {address: [slot, ..], ..} to {address: [value, ..], ..}. */
+static void get_storage_values(struct node_rpc_call *c)
+{
+    const struct node_rpc_place place = {.argument = 0};
+    json_t *wanted = json_array_get(c->params, 0), *slots;
+    char name[2u * TD_ADDR_BYTES + 3u];
+    const char *key;
+    size_t count = 0;
+    struct at at;
+    if (!node_rpc_params(c, 1, 2) || !node_rpc_param_state_block(c, 1, &at.ref) ||
+        !node_rpc_state_number(c, &at.ref, &at.number))
         return;
-    node_text_word(&c->out, &value);
+    node_text_open(&c->out, '{');
+    json_object_foreach(wanted, key, slots)
+    {
+        count += json_array_size(slots);
+        if (!json_is_array(slots) || count > PROOF_SLOTS_MAX ||
+            td_hex_decode_fixed(at.addr.b, TD_ADDR_BYTES, TD_HEX_PREFIXED, key, strlen(key)) !=
+                TD_OK ||
+            td_hex_encode(name, sizeof name, TD_HEX_PREFIXED, at.addr.b, TD_ADDR_BYTES) != TD_OK) {
+            node_rpc_bad(c, place, "want an array of slots for each address, 1024 slots at most");
+            return;
+        }
+        node_text_key(&c->out, name);
+        node_text_open(&c->out, '[');
+        for (size_t i = 0; i < json_array_size(slots); i++) {
+            node_text_item(&c->out);
+            put_storage(c, &at, 0, json_array_get(slots, i));
+            if (c->done)
+                return;
+        }
+        node_text_close(&c->out, ']');
+    }
+    node_text_close(&c->out, '}');
+    if (count == 0)
+        node_rpc_bad(c, place, "empty request");
     node_rpc_answer(c);
 }
 
@@ -280,6 +325,7 @@ const struct node_rpc_method NODE_RPC_STATE[] = {
     {.name = "eth_getBalance", .prepare = get_balance},
     {.name = "eth_getCode", .prepare = get_code},
     {.name = "eth_getStorageAt", .prepare = get_storage},
+    {.name = "eth_getStorageValues", .prepare = get_storage_values},
     {.name = "eth_getTransactionCount", .prepare = get_nonce, .loop = get_pending_nonce},
     {.name = "eth_getProof", .prepare = get_proof},
     {.name = NULL},

@@ -1,8 +1,19 @@
 /* Transactions: handed in, looked up. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
+#include "node/rpc/raw.h"
+#include "node/rpc/wait.h"
+
+#define MS_NS UINT64_C(1000000)
+/* How long eth_sendRawTransactionSync waits, as in go-ethereum. */
+#define SYNC_DEFAULT_MS 20000u
+#define SYNC_MAX_MS 60000u
+/* How long a lookup waits for an executed block to reach the disk. */
+#define COMMIT_WAIT_MS 2000u
 
 /* ---- eth_sendRawTransaction: decoded and recovered on a worker, into the pool on the loop */
 
@@ -10,7 +21,8 @@ struct send {
     struct exec_tx tx; /* views of raw, lists in memory */
     struct td_bytes raw;
     struct td_arena arena;
-    uint8_t bytes[]; /* raw, then the arena's */
+    uint64_t timeout_ms; /* of eth_sendRawTransactionSync */
+    uint8_t bytes[];     /* raw, then the arena's */
 };
 
 /* go-ethereum's words where there is a case of its own; wallets match on them. */
@@ -45,12 +57,11 @@ static struct send *keep_raw(struct node_rpc_call *c, struct td_bytes raw)
     return s;
 }
 
-static void send_prepare(struct node_rpc_call *c)
+static void read_raw(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
     struct td_bytes raw;
-    if (!node_rpc_params(c, 1, 1) ||
-        !node_rpc_read_bytes(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &raw))
+    if (!node_rpc_read_bytes(c, (struct node_rpc_place){.argument = 0}, node_rpc_param(c, 0), &raw))
         return;
     node_chain_lock(b->chain);
     const uint32_t version = exec_cursor_version(node_chain_cursor(b->chain));
@@ -69,147 +80,252 @@ static void send_prepare(struct node_rpc_call *c)
     }
 }
 
-static void send_loop(struct node_rpc_call *c)
+static void send_prepare(struct node_rpc_call *c)
+{
+    if (node_rpc_params(c, 1, 1))
+        read_raw(c);
+}
+
+static bool submit(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
     const struct send *s = c->keep;
     enum node_mempool_verdict v = b->submit(b->self, &s->tx, s->raw);
-    if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED) {
+    if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED)
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", node_mempool_text(v));
-        return;
-    }
-    node_text_hex(&c->out, s->tx.hash.b, TD_HASH_BYTES);
+    return !c->done;
+}
+
+static void send_loop(struct node_rpc_call *c)
+{
+    const struct send *s = c->keep;
+    if (submit(c))
+        node_text_hex(&c->out, s->tx.hash.b, TD_HASH_BYTES);
     node_rpc_answer(c);
 }
 
-/* ---- lookups: the chain first, then the pool */
+/* ---- receipts */
 
-struct pending {
-    struct td_hash hash;
-    struct td_addr sender;
-    bool found;
-    size_t len;
-};
-
-static void tx_by_hash(struct node_rpc_call *c)
+/* False: there is none, and the call is not answered. */
+static bool answer_receipt(struct node_rpc_call *c, const struct td_hash *hash)
 {
-    struct td_hash hash;
     struct node_block block;
     const struct node_receipt *receipt;
-    struct exec_tx tx;
-    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_hash(c, 0, &hash))
-        return;
-    enum td_error err = node_rpc_find_tx(c, &hash, &block, &receipt);
-    if (err == TD_E_NOTFOUND) {
-        struct pending *p = node_rpc_keep(c, sizeof *p);
-        if (p != NULL)
-            p->hash = hash;
-        return;
-    }
-    if (err != TD_OK)
-        return;
-    const struct node_rpc_site site = node_rpc_site_of(&block);
-    err = node_rpc_block_tx(&tx, c->rpc->backend.genesis, &block, receipt, &c->worker->arena);
+    enum td_error err = node_rpc_find_tx(c, hash, &block, &receipt);
+    if (err == TD_E_NOTFOUND)
+        return false;
     if (err == TD_OK)
-        node_rpc_put_tx(&c->out, &tx, &site, receipt);
-    node_rpc_fail_error(c, err, "transaction");
+        err = node_rpc_put_block_receipt(&c->out, c->rpc->backend.genesis, &block, receipt,
+                                         &c->worker->arena);
+    node_rpc_fail_error(c, err, "receipt");
     node_rpc_answer(c);
-}
-
-static void tx_in_pool(struct node_rpc_call *c)
-{
-    const struct pending *p = c->keep;
-    struct node_mempool_tx found;
-    if (!node_mempool_find(c->rpc->backend.mempool(c->rpc->backend.self), &p->hash, &found)) {
-        node_rpc_answer_null(c);
-        return;
-    }
-    struct td_addr sender = found.sender;
-    struct send *s = keep_raw(c, found.raw);
-    if (s != NULL)
-        s->tx.sender = sender;
-}
-
-static void tx_from_pool(struct node_rpc_call *c)
-{
-    struct send *s = c->keep;
-    struct td_addr sender = s->tx.sender;
-    if (!judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, c->rpc->backend.genesis->chain_id)))
-        return;
-    s->tx.sender = sender;
-    node_rpc_put_tx(&c->out, &s->tx, NULL, NULL);
-    node_rpc_answer(c);
-}
-
-static void answer_at(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
-{
-    struct node_block block;
-    struct exec_tx tx;
-    uint64_t index;
-    if (!node_rpc_param_u64(c, 1, &index))
-        return;
-    enum td_error err =
-        ref->pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, ref, true, true, &block);
-    if (err == TD_E_NOTFOUND || (err == TD_OK && index >= block.receipt_count)) {
-        node_rpc_answer_null(c);
-        return;
-    }
-    if (err != TD_OK)
-        return;
-    const struct node_receipt *r = &block.receipts[index];
-    const struct node_rpc_site site = node_rpc_site_of(&block);
-    err = node_rpc_block_tx(&tx, c->rpc->backend.genesis, &block, r, &c->worker->arena);
-    if (err == TD_OK)
-        node_rpc_put_tx(&c->out, &tx, &site, r);
-    node_rpc_fail_error(c, err, "transaction");
-    node_rpc_answer(c);
-}
-
-static void tx_by_number_at(struct node_rpc_call *c)
-{
-    struct node_rpc_block_ref ref;
-    if (node_rpc_params(c, 2, 2) && node_rpc_param_block(c, 0, &ref))
-        answer_at(c, &ref);
-}
-
-static void tx_by_block_hash_at(struct node_rpc_call *c)
-{
-    struct node_rpc_block_ref ref = {.by_hash = true};
-    if (node_rpc_params(c, 2, 2) && node_rpc_param_hash(c, 0, &ref.hash))
-        answer_at(c, &ref);
+    return true;
 }
 
 static void receipt_by_hash(struct node_rpc_call *c)
 {
     struct td_hash hash;
+    if (node_rpc_params(c, 1, 1) && node_rpc_param_hash(c, 0, &hash) && !answer_receipt(c, &hash))
+        node_rpc_answer_null(c);
+}
+
+/* ---- eth_sendRawTransactionSync (EIP-7966) */
+
+/* The timeout is a JSON number or a quantity. */
+static void sync_prepare(struct node_rpc_call *c)
+{
+    const json_t *v = node_rpc_param(c, 1);
+    const double number = json_number_value(v);
+    uint64_t ms = number > SYNC_MAX_MS ? SYNC_MAX_MS : number > 0 ? (uint64_t)number : 0;
+    if (!node_rpc_params(c, 1, 2) ||
+        (v != NULL && !json_is_number(v) && !node_rpc_param_u64(c, 1, &ms)))
+        return;
+    read_raw(c);
+    if (!c->done)
+        ((struct send *)c->keep)->timeout_ms = ms == 0            ? SYNC_DEFAULT_MS
+                                               : ms < SYNC_MAX_MS ? ms
+                                                                  : SYNC_MAX_MS;
+}
+
+static void sync_loop(struct node_rpc_call *c)
+{
+    const struct send *s = c->keep;
+    const struct td_hash hash = s->tx.hash;
+    const uint64_t timeout_ms = s->timeout_ms;
+    if (!node_rpc_may_wait(c->rpc))
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "busy: %u calls wait for a block, use eth_sendRawTransaction",
+                      NODE_RPC_WAITING_MAX);
+    if (c->done || !submit(c))
+        return;
+    uint64_t *kept = node_rpc_keep(c, sizeof *kept); /* the pool has the transaction now */
+    if (kept == NULL)
+        return;
+    *kept = timeout_ms;
+    node_rpc_wait(c, &hash, timeout_ms * MS_NS);
+}
+
+static void sync_finish(struct node_rpc_call *c)
+{
+    const uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    char message[128];
+    if (answer_receipt(c, &c->wait.hash))
+        return;
+    c->wait.height = latest + 1u; /* this pool dropped it, but another validator may have it */
+    if (!c->wait.expired)
+        return;
+    (void)snprintf(message, sizeof message,
+                   "the transaction was added to the mempool but was not processed in %" PRIu64
+                   " ms",
+                   *(const uint64_t *)c->keep);
+    node_rpc_fail_data(c, NODE_RPC_SYNC_TIMEOUT, message,
+                       td_bytes_of(c->wait.hash.b, TD_HASH_BYTES));
+}
+
+/* ---- lookups: the chain, then the pool, then the blocks that left the pool meanwhile */
+
+static bool wants_bytes(const struct node_rpc_call *c)
+{
+    return strstr(c->method->name, "_getRaw") != NULL;
+}
+
+struct lookup {
+    struct td_hash hash;
+    uint64_t searched; /* the chain up to this block */
+};
+
+/* go-ethereum has empty bytes for a transaction that it does not know. */
+static void answer_none(struct node_rpc_call *c)
+{
+    node_text_raw(&c->out, wants_bytes(c) ? "\"0x\"" : "null");
+    node_rpc_answer(c);
+}
+
+static void answer_mined(struct node_rpc_call *c, const struct node_block *block,
+                         const struct node_receipt *receipt)
+{
+    const struct node_rpc_site site = node_rpc_site_of(block);
+    struct exec_tx tx;
+    enum td_error err =
+        node_rpc_block_tx(&tx, c->rpc->backend.genesis, block, receipt, &c->worker->arena);
+    if (err == TD_OK && !wants_bytes(c)) {
+        node_rpc_put_tx(&c->out, &tx, &site, receipt);
+    } else if (err == TD_OK) {
+        const struct td_bytes raw = node_rpc_raw_tx(&tx, &c->worker->arena);
+        err = raw.ptr == NULL ? TD_E_NOSPACE : TD_OK;
+        node_text_hex(&c->out, raw.ptr, raw.len);
+    }
+    node_rpc_fail_error(c, err, "transaction");
+    node_rpc_answer(c);
+}
+
+/* False: the call is not answered. */
+static bool look_in_chain(struct node_rpc_call *c, const struct td_hash *hash)
+{
     struct node_block block;
     const struct node_receipt *receipt;
-    struct exec_tx tx;
-    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_hash(c, 0, &hash))
+    if (node_rpc_find_tx(c, hash, &block, &receipt) == TD_OK)
+        answer_mined(c, &block, receipt);
+    return c->done;
+}
+
+static void lookup_prepare(struct node_rpc_call *c)
+{
+    struct lookup l = {.searched = c->rpc->backend.heads(c->rpc->backend.self).latest};
+    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_hash(c, 0, &l.hash) ||
+        look_in_chain(c, &l.hash))
         return;
-    enum td_error err = node_rpc_find_tx(c, &hash, &block, &receipt);
-    if (err == TD_E_NOTFOUND) {
-        node_rpc_answer_null(c);
+    struct lookup *kept = node_rpc_keep(c, sizeof *kept);
+    if (kept != NULL)
+        *kept = l;
+}
+
+static void lookup_loop(struct node_rpc_call *c)
+{
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const struct lookup *l = c->keep;
+    struct node_mempool_tx found;
+    if (node_mempool_find(b->mempool(b->self), &l->hash, &found)) {
+        struct send *s = keep_raw(c, found.raw);
+        if (s != NULL)
+            s->tx.sender = found.sender;
+    } else if (node_chain_executed(b->chain) > l->searched && node_rpc_may_wait(c->rpc)) {
+        node_rpc_wait(c, &l->hash, COMMIT_WAIT_MS * MS_NS);
+    } else {
+        answer_none(c);
+    }
+}
+
+static void lookup_finish(struct node_rpc_call *c)
+{
+    if (c->wait.on) {
+        if (!look_in_chain(c, &c->wait.hash))
+            answer_none(c);
         return;
     }
-    if (err != TD_OK)
+    struct send *s = c->keep;
+    struct td_addr sender = s->tx.sender;
+    if (!judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, c->rpc->backend.genesis->chain_id)))
         return;
-    const struct node_rpc_site site = node_rpc_site_of(&block);
-    err = node_rpc_block_tx(&tx, c->rpc->backend.genesis, &block, receipt, &c->worker->arena);
-    if (err == TD_OK)
-        node_rpc_put_receipt(&c->out, &tx, &site, receipt);
-    node_rpc_fail_error(c, err, "receipt");
+    s->tx.sender = sender;
+    if (!wants_bytes(c))
+        node_rpc_put_tx(&c->out, &s->tx, NULL, NULL);
+    else
+        node_text_hex(&c->out, s->raw.ptr, s->raw.len);
     node_rpc_answer(c);
+}
+
+/* ---- by block and index */
+
+static void answer_at(struct node_rpc_call *c, bool by_hash)
+{
+    struct node_rpc_block_ref ref = {.by_hash = true};
+    struct node_block block;
+    uint64_t index;
+    if (!node_rpc_params(c, 2, 2) ||
+        !(by_hash ? node_rpc_param_hash(c, 0, &ref.hash) : node_rpc_param_block(c, 0, &ref)) ||
+        !node_rpc_param_u64(c, 1, &index))
+        return;
+    enum td_error err =
+        ref.pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, &ref, true, true, &block);
+    if (err == TD_E_NOTFOUND || (err == TD_OK && index >= block.receipt_count))
+        answer_none(c);
+    else if (err == TD_OK)
+        answer_mined(c, &block, &block.receipts[index]);
+}
+
+static void by_number_at(struct node_rpc_call *c)
+{
+    answer_at(c, false);
+}
+
+static void by_block_hash_at(struct node_rpc_call *c)
+{
+    answer_at(c, true);
 }
 
 const struct node_rpc_method NODE_RPC_TX[] = {
     {.name = "eth_sendRawTransaction", .prepare = send_prepare, .loop = send_loop},
+    {.name = "eth_sendRawTransactionSync",
+     .prepare = sync_prepare,
+     .loop = sync_loop,
+     .finish = sync_finish},
     {.name = "eth_getTransactionByHash",
-     .prepare = tx_by_hash,
-     .loop = tx_in_pool,
-     .finish = tx_from_pool},
-    {.name = "eth_getTransactionByBlockNumberAndIndex", .prepare = tx_by_number_at},
-    {.name = "eth_getTransactionByBlockHashAndIndex", .prepare = tx_by_block_hash_at},
+     .prepare = lookup_prepare,
+     .loop = lookup_loop,
+     .finish = lookup_finish},
+    {.name = "eth_getRawTransactionByHash",
+     .prepare = lookup_prepare,
+     .loop = lookup_loop,
+     .finish = lookup_finish},
+    {.name = "debug_getRawTransaction",
+     .prepare = lookup_prepare,
+     .loop = lookup_loop,
+     .finish = lookup_finish},
+    {.name = "eth_getTransactionByBlockNumberAndIndex", .prepare = by_number_at},
+    {.name = "eth_getTransactionByBlockHashAndIndex", .prepare = by_block_hash_at},
+    {.name = "eth_getRawTransactionByBlockNumberAndIndex", .prepare = by_number_at},
+    {.name = "eth_getRawTransactionByBlockHashAndIndex", .prepare = by_block_hash_at},
     {.name = "eth_getTransactionReceipt", .prepare = receipt_by_hash},
     {.name = NULL},
 };

@@ -209,9 +209,9 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
     else if (strcmp(text, "pending") == 0)
         out->pending = true;
     else if (strcmp(text, "safe") == 0)
-        out->number = heads.safe;
+        *out = (struct node_rpc_block_ref){.safe = true, .number = heads.safe};
     else if (strcmp(text, "finalized") == 0)
-        out->number = heads.finalized;
+        *out = (struct node_rpc_block_ref){.finalized = true, .number = heads.finalized};
     else if (strcmp(text, "earliest") == 0)
         out->number = 0;
     else if (text[0] == '0')
@@ -220,6 +220,17 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
         node_rpc_bad(c, at,
                      "want a block's number, or latest, pending, safe, finalized or earliest");
     return !c->done;
+}
+
+uint64_t node_rpc_block_now(const struct node_rpc_block_ref *ref,
+                            const struct node_rpc_heads *heads)
+{
+    if (node_rpc_block_is_fixed(ref))
+        return ref->number;
+    const uint64_t number = ref->safe        ? heads->safe
+                            : ref->finalized ? heads->finalized
+                                             : heads->latest;
+    return number < heads->latest ? number : heads->latest;
 }
 
 bool node_rpc_param_block(struct node_rpc_call *c, size_t i, struct node_rpc_block_ref *out)

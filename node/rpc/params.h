@@ -49,12 +49,20 @@ bool node_rpc_param_bool(struct node_rpc_call *c, size_t i);
 
 struct node_rpc_block_ref {
     bool pending, by_hash, latest; /* latest: by that tag, or left out */
-    uint64_t number;               /* of tags, too */
+    bool safe, finalized;
+    uint64_t number; /* of tags, too */
     struct td_hash hash;
 };
 /* A tag or a number; left out: latest. */
 bool node_rpc_param_block(struct node_rpc_call *c, size_t i, struct node_rpc_block_ref *out);
 /* EIP-1898, too: {"blockNumber"|"blockHash": .., "requireCanonical": ..}, or a hash as such. */
 bool node_rpc_param_state_block(struct node_rpc_call *c, size_t i, struct node_rpc_block_ref *out);
+/* The number of a block that was named by tag or number, now; pending is latest. */
+uint64_t node_rpc_block_now(const struct node_rpc_block_ref *ref,
+                            const struct node_rpc_heads *heads);
+static inline bool node_rpc_block_is_fixed(const struct node_rpc_block_ref *ref)
+{
+    return !ref->latest && !ref->pending && !ref->safe && !ref->finalized;
+}
 bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                          struct node_rpc_block_ref *out);

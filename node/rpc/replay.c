@@ -10,6 +10,7 @@
 
 struct replay {
     const struct node_rpc_watcher *watcher;
+    uint32_t entry_count;
     struct exec_result result;
 };
 
@@ -24,7 +25,9 @@ static enum td_error close_block(void *self, const struct exec_state *state,
                                  struct exec_cursor *cursor, struct exec_published *out)
 {
     static const uint8_t nothing[1];
-    (void)self, (void)state, (void)cursor;
+    struct replay *r = self;
+    (void)state, (void)cursor;
+    (void)next(r, r->entry_count);
     *out = (struct exec_published){.on = td_bytes_of(nothing, 0), .off = td_bytes_of(nothing, 0)};
     return TD_OK;
 }
@@ -63,7 +66,7 @@ bool node_rpc_replay(struct node_rpc_call *c, const struct node_block *block,
                      const struct node_rpc_watcher *watcher)
 {
     struct node_chain *chain = c->rpc->backend.chain;
-    struct replay r = {.watcher = watcher};
+    struct replay r = {.watcher = watcher, .entry_count = block->payload_count};
     struct node_chain_point point;
     uint64_t height = block->header.height;
     node_chain_lock(chain);

@@ -11,7 +11,8 @@
 
 struct node_rpc_watcher {
     void *self;
-    /* Entry `index` of the payload runs next; NULL: unwatched. */
+    /* Entry `index` of the payload runs next; NULL: unwatched.  After the last entry it is called
+     * once more, with the number of entries. */
     const struct exec_tracer *(*next)(void *self, uint32_t index, struct exec_state *const *state);
 };
 

@@ -5,13 +5,14 @@
 #include <string.h>
 
 #include "node/rpc/rpc_internal.h"
+#include "node/rpc/wait.h"
 
 /* ---- methods */
 
 static const struct node_rpc_method *const TABLES[] = {
-    NODE_RPC_NODE,   NODE_RPC_CHAIN, NODE_RPC_STATE,   NODE_RPC_TX,
-    NODE_RPC_CALLS,  NODE_RPC_FEES,  NODE_RPC_FILTER,  NODE_RPC_TXPOOL,
-    NODE_RPC_TANDEM, NODE_RPC_DEBUG, NODE_RPC_PROTOCOL};
+    NODE_RPC_NODE,     NODE_RPC_CHAIN,  NODE_RPC_STATE,  NODE_RPC_TX,      NODE_RPC_CALLS,
+    NODE_RPC_FEES,     NODE_RPC_FILTER, NODE_RPC_TXPOOL, NODE_RPC_TANDEM,  NODE_RPC_DEBUG,
+    NODE_RPC_PROTOCOL, NODE_RPC_RAW,    NODE_RPC_CONFIG, NODE_RPC_SIMULATE};
 #define TABLE_COUNT (sizeof TABLES / sizeof TABLES[0])
 
 /* "eth_call" is in "eth". */
@@ -108,6 +109,8 @@ static void request_drop(struct node_rpc_job *job)
         r->requests = q->after;
     if (q->after != NULL)
         q->after->before = q->before;
+    if (q->timer != NULL)
+        event_free(q->timer);
     node_rpc_request_reset(q);
     free(q);
 }
@@ -119,6 +122,9 @@ static void request_reply(struct node_rpc *r, struct node_rpc_request *q)
     node_http_reply(q->http, 200, "application/json", td_bytes_of(out.ptr, out.len));
     node_text_free(&out);
     count_calls(r, q);
+    for (uint32_t i = 0; q->scan == NODE_RPC_SCAN_OK && i < q->count; i++)
+        if (q->calls[i].method != NULL && q->calls[i].method->replied != NULL)
+            q->calls[i].method->replied(&q->calls[i]);
     request_drop(&q->job);
 }
 
@@ -131,18 +137,25 @@ static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
         node_rpc_request_begin(q, w);
 }
 
+static bool waits_on(const struct node_rpc_request *q)
+{
+    for (uint32_t i = 0; i < q->count; i++)
+        if (!q->calls[i].done && q->calls[i].wait.on && !q->calls[i].wait.expired)
+            return true;
+    return false;
+}
+
 static void request_done(struct node_rpc_job *job, struct node_rpc *r)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
-    if (!q->finishing) {
+    if (!q->finishing)
         node_rpc_request_loop(q);
-        if (node_rpc_request_unfinished(q)) {
-            q->finishing = true;
-            (void)node_rpc_pool_add(&r->pool, &q->job, true);
-            return;
-        }
-    }
-    request_reply(r, q);
+    const bool more = q->finishing ? waits_on(q) : node_rpc_request_unfinished(q);
+    q->finishing = true;
+    if (more)
+        node_rpc_wait_schedule(q);
+    else
+        request_reply(r, q);
 }
 
 static void refuse(struct node_http_request *http, int status, enum node_rpc_code code,
@@ -196,6 +209,7 @@ void node_rpc_closed(void *port, uint64_t conn)
         if (q->port == p && q->conn == conn)
             q->gone = true;
     node_rpc_filters_closed(p->rpc, p, conn);
+    node_rpc_wait_wake(p->rpc);
 }
 
 static void on_done(evutil_socket_t fd, short what, void *ctx)
@@ -223,6 +237,7 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
     json_object_seed(0); /* before there are threads */
     r->backend = *options->backend;
     r->log = options->log;
+    r->base = options->base;
     r->batch_max = options->batch_max == 0 ? NODE_RPC_BATCH_DEFAULT : options->batch_max;
     r->pool.event_fd = -1;
     enum td_error err = make_methods(r, options);
@@ -253,6 +268,10 @@ void node_rpc_free(struct node_rpc *r)
         event_free(r->event);
     if (r->pool.event_fd >= 0)
         node_rpc_pool_reset(&r->pool);
+    for (struct node_rpc_request *q = r->requests, *next; q != NULL; q = next) { /* parked ones */
+        next = q->after;
+        request_drop(&q->job);
+    }
     node_rpc_filters_free(r);
     free(r->methods);
     free(r->counters);
@@ -262,6 +281,7 @@ void node_rpc_free(struct node_rpc *r)
 void node_rpc_block(struct node_rpc *r, uint64_t height)
 {
     node_rpc_filters_block(r, height);
+    node_rpc_wait_wake(r);
 }
 
 void node_rpc_pending(struct node_rpc *r, const struct td_hash *hash)

@@ -42,6 +42,21 @@ enum node_rpc_code {
     NODE_RPC_INTERNAL = -32603,
     NODE_RPC_SERVER = -32000,
     NODE_RPC_LIMIT = -32005,
+    NODE_RPC_SYNC_TIMEOUT = 4, /* EIP-7966 */
+    /* eth_simulateV1 */
+    NODE_RPC_SIM_TIMEOUT = -32016,
+    NODE_RPC_SIM_NONCE_LOW = -38010,
+    NODE_RPC_SIM_NONCE_HIGH = -38011,
+    NODE_RPC_SIM_BASE_FEE = -38012,
+    NODE_RPC_SIM_INTRINSIC_GAS = -38013,
+    NODE_RPC_SIM_FUNDS = -38014,
+    NODE_RPC_SIM_BLOCK_GAS = -38015,
+    NODE_RPC_SIM_BLOCK_NUMBER = -38020,
+    NODE_RPC_SIM_BLOCK_TIME = -38021,
+    NODE_RPC_SIM_MOVE_SELF = -38022,
+    NODE_RPC_SIM_MOVE_TWICE = -38023,
+    NODE_RPC_SIM_INITCODE = -38025,
+    NODE_RPC_SIM_LIMIT = -38026,
 };
 
 struct node_rpc_worker {
@@ -62,6 +77,17 @@ struct node_rpc_method {
     /* In this order, those that are there; after an answer no further one is called.  prepare and
      * finish run on a worker (c->worker is set), loop on the loop. */
     node_rpc_part_fn *prepare, *loop, *finish;
+    /* On the loop, once the reply is out, whatever it was. */
+    node_rpc_part_fn *replied;
+};
+
+/* What a call's finish part waits for (node/rpc/wait.h). */
+struct node_rpc_wait {
+    bool on, expired;
+    bool pooled;     /* `hash` was in the mempool at the last look */
+    uint64_t height; /* afterwards: the head that it waits for */
+    uint64_t deadline_ns;
+    struct td_hash hash;
 };
 
 struct node_rpc_call {
@@ -77,6 +103,7 @@ struct node_rpc_call {
     struct node_text out; /* the result */
     void *keep;           /* from part to part: malloc'ed, freed with the call */
     uint64_t ns;
+    struct node_rpc_wait wait;
 };
 
 /* Work for a worker and what the loop does when it is done. */
@@ -96,6 +123,9 @@ struct node_rpc_request {
     bool gone;     /* that WebSocket closed */
     struct td_bytes body;
     bool finishing;
+    bool parked;         /* it waits on the loop */
+    struct event *timer; /* owned, or NULL */
+    uint64_t timer_ns;   /* the deadline that it is set for */
     bool batch;
     uint32_t count;
     struct node_rpc_call *calls; /* [count] */
@@ -125,7 +155,9 @@ struct node_rpc_filters; /* methods_filter.c */
 
 struct node_rpc {
     struct node_rpc_backend backend;
+    struct event_base *base;
     struct event *event;
+    uint32_t waiting_calls;
     struct node_rpc_pool pool;
     const struct node_rpc_method **methods; /* [method_count], by name, those enabled */
     uint32_t method_count;
@@ -193,10 +225,11 @@ struct store_chain_reader *node_rpc_reader(struct node_rpc_worker *w, enum td_er
 
 extern const struct node_rpc_method NODE_RPC_CHAIN[], NODE_RPC_STATE[], NODE_RPC_TX[],
     NODE_RPC_CALLS[], NODE_RPC_FILTER[], NODE_RPC_TXPOOL[], NODE_RPC_TANDEM[], NODE_RPC_NODE[],
-    NODE_RPC_FEES[], NODE_RPC_DEBUG[], NODE_RPC_PROTOCOL[];
+    NODE_RPC_FEES[], NODE_RPC_DEBUG[], NODE_RPC_PROTOCOL[], NODE_RPC_RAW[], NODE_RPC_CONFIG[],
+    NODE_RPC_SIMULATE[];
 const struct node_rpc_method *node_rpc_method_find(const struct node_rpc *r, const char *name);
 
-/* ---- filters and subscriptions (filters.c) */
+/* ---- filters and subscriptions (filters.c, notify.c) */
 
 TD_MUST_CHECK enum td_error node_rpc_filters_new(struct node_rpc *r);
 void node_rpc_filters_free(struct node_rpc *r);

@@ -1,9 +1,5 @@
 #include "node/rpc/stage.h"
 
-/* Time is not checked within a frame or a precompile, so where blocks have more gas than this, it
- * bounds a call: the slowest instructions take some seconds for it. */
-#define CALL_GAS_MAX (UINT64_C(1) << 28)
-
 /* As the transactions of block `number` saw it. */
 static enum td_error env_of(struct node_rpc_call *c, uint64_t number, struct exec_block_env *out)
 {
@@ -59,19 +55,25 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
     struct node_rpc_block_ref ref;
     uint64_t number;
     bool renumbered;
-    if (!node_rpc_param_tx(c, 0, &out->tx) || !node_rpc_param_state_block(c, 1, &ref) ||
-        !node_rpc_state_number(c, &ref, &number) ||
+    if (!node_rpc_read_tx(c, 0, node_rpc_param(c, 0), &out->tx) ||
+        !node_rpc_param_state_block(c, 1, &ref) || !node_rpc_state_number(c, &ref, &number) ||
         !node_rpc_read_overrides(c, state_overrides.argument, state_overrides.v, &out->overrides))
         return false;
+    out->tx.nonce = 0; /* any nonce is right */
+    for (uint32_t i = 0; i < out->overrides.count; i++)
+        if (out->overrides.moves[i].given)
+            node_rpc_bad(
+                c, (struct node_rpc_place){state_overrides.argument, "movePrecompileToAddress"},
+                "only eth_simulateV1 has it");
     node_rpc_state_init(&out->state, &c->rpc->backend, &w->state_arena, number);
     enum td_error err = ref.pending ? env_next(c, out) : env_of(c, number, &out->env);
     node_rpc_fail_error(c, err, "block");
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
                                        &renumbered))
         return false;
-    if (out->env.gas_limit > CALL_GAS_MAX &&
-        (out->tx.gas_limit == 0 || out->tx.gas_limit > CALL_GAS_MAX))
-        out->tx.gas_limit = CALL_GAS_MAX;
+    if (out->env.gas_limit > NODE_RPC_CALL_GAS_MAX &&
+        (out->tx.gas_limit == 0 || out->tx.gas_limit > NODE_RPC_CALL_GAS_MAX))
+        out->tx.gas_limit = NODE_RPC_CALL_GAS_MAX;
     out->reader = node_rpc_state_reader(&out->state);
     out->at = (struct exec_call_at){.block = &out->env,
                                     .parent_hash = ref.pending && !renumbered ? &out->parent : NULL,

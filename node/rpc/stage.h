@@ -5,6 +5,10 @@
 #include "node/rpc/arguments.h"
 #include "node/rpc/state.h"
 
+/* Time is not checked within a frame or a precompile, so where blocks have more gas than this, it
+ * bounds a call: the slowest instructions take some seconds for it. */
+#define NODE_RPC_CALL_GAS_MAX (UINT64_C(1) << 28)
+
 struct node_rpc_stage {
     struct exec_tx tx;
     struct exec_block_env env;

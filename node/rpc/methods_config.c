@@ -1,0 +1,96 @@
+/* eth_config (EIP-7910).  A protocol version is a fork.  Validators vote an upgrade in and no time
+ * is fixed beforehand, so `next` and `last` are null. */
+#include "base/core/codec.h"
+#include "executor/precompiles.h"
+#include "executor/system.h"
+#include "node/rpc/load.h"
+
+#define CRC32_POLYNOMIAL 0xedb88320u /* IEEE 802.3, reflected */
+
+static const char *const PRECOMPILES[EXEC_PRECOMPILE_LAST] = {
+    "ECREC",     "SHA256",    "RIPEMD160",     "ID",     "MODEXP",
+    "BN254_ADD", "BN254_MUL", "BN254_PAIRING", "BLAKE2F"};
+
+/* EIP-6122: CRC-32 of the genesis hash and, where there was a fork, its time. */
+static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint64_t fork_s)
+{
+    uint8_t bytes[TD_HASH_BYTES + sizeof fork_s];
+    struct td_writer w;
+    uint32_t crc = UINT32_MAX;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_bytes(&w, genesis->b, TD_HASH_BYTES);
+    if (fork_s != 0)
+        td_put_u64(&w, fork_s);
+    for (size_t i = 0; i < w.len; i++) {
+        crc ^= bytes[i];
+        for (uint32_t bit = 0; bit < 8u; bit++)
+            crc = crc >> 1 ^ ((crc & 1u) != 0 ? CRC32_POLYNOMIAL : 0u);
+    }
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_u32(&w, ~crc);
+    node_text_hex(t, bytes, w.len);
+}
+
+/* Time of the first block with the head's version, by bisection; 0 if that is the genesis' version.
+ * False: answered. */
+static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
+{
+    uint64_t older = 0, first = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    struct node_block block;
+    *out_s = 0;
+    if (node_rpc_load_header(c, first, &block) != TD_OK)
+        return false;
+    const uint32_t version = bft_header_version(&block.header);
+    if (version == c->rpc->backend.genesis->version)
+        return true;
+    *out_s = block.header.ts_ms / 1000u;
+    while (first - older > 1u) {
+        const uint64_t middle = older + (first - older) / 2u;
+        const enum td_error err = node_rpc_load_header(c, middle, &block);
+        if (c->done)
+            return false;
+        if (err == TD_OK && bft_header_version(&block.header) == version) {
+            first = middle;
+            *out_s = block.header.ts_ms / 1000u;
+        } else {
+            older = middle;
+        }
+    }
+    if (node_rpc_load_header(c, older, &block) == TD_E_NOTFOUND)
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "the block of the last upgrade is pruned: ask a node that has all blocks");
+    return !c->done;
+}
+
+static void config(struct node_rpc_call *c)
+{
+    const struct node_genesis *g = c->rpc->backend.genesis;
+    struct node_text *t = &c->out;
+    uint64_t activation_s;
+    if (!node_rpc_params(c, 0, 0) || !activation_time(c, &activation_s))
+        return;
+    node_text_raw(t, "{\"current\":{\"activationTime\":");
+    node_text_decimal(t, activation_s);
+    node_text_key(t, "blobSchedule"); /* no blobs; clients divide by the fraction */
+    node_text_raw(t, "{\"baseFeeUpdateFraction\":1,\"max\":0,\"target\":0}");
+    node_text_key(t, "chainId");
+    node_text_quantity(t, g->chain_id);
+    node_text_key(t, "forkId");
+    put_fork_id(t, &g->genesis_hash, activation_s);
+    node_text_key(t, "precompiles");
+    node_text_open(t, '{');
+    for (uint32_t i = 0; i < EXEC_PRECOMPILE_LAST; i++) {
+        const struct td_addr addr = {{[TD_ADDR_BYTES - 1u] = (uint8_t)(i + 1u)}};
+        node_text_key(t, PRECOMPILES[i]);
+        node_text_hex(t, addr.b, TD_ADDR_BYTES);
+    }
+    node_text_raw(t, "},\"systemContracts\":{\"HISTORY_STORAGE_ADDRESS\":");
+    node_text_hex(t, EXEC_HISTORY_ADDRESS.b, TD_ADDR_BYTES);
+    node_text_raw(t, "}},\"next\":null,\"last\":null}");
+    node_rpc_answer(c);
+}
+
+const struct node_rpc_method NODE_RPC_CONFIG[] = {
+    {.name = "eth_config", .prepare = config},
+    {.name = NULL},
+};

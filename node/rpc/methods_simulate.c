@@ -1,0 +1,462 @@
+/* eth_simulateV1: calls in a chain of made-up blocks on top of a real one.  Arguments, results and
+ * error codes are those of ethereum/execution-apis; limits and defaults are go-ethereum's. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/trie.h"
+#include "node/rpc/raw.h"
+#include "node/rpc/revert.h"
+#include "node/rpc/simulator.h"
+#include "node/rpc/stage.h"
+
+#define BLOCKS_MAX 256u
+#define BLOCK_CALLS_MAX 5000u
+#define CALLS_MAX 10000u
+
+struct simulation {
+    struct node_rpc_call *c;
+    struct node_simulator evm;
+    bool validation, full;
+    uint64_t base_number;
+    struct exec_cursor cursor; /* after the newest block, real or simulated */
+    struct td_addr coinbase;   /* this and the gas limit pass from block to block */
+    uint64_t gas_limit;
+    uint64_t gas_budget; /* left for all calls to come */
+};
+
+/* One block's calls and what they came to: arrays of `count`. */
+struct block {
+    uint32_t count;
+    struct exec_tx *txs;
+    struct td_bytes *raw_txs, *raw_receipts;
+    struct node_simulator_result *results;
+    struct exec_usage used;
+    struct node_rpc_header header;
+    struct td_hash hash;
+    uint64_t size;
+};
+
+static const json_t *member(const json_t *object, const char *name)
+{
+    const json_t *v = json_object_get(object, name);
+    return json_is_null(v) ? NULL : v;
+}
+
+static struct node_rpc_place place(const char *name)
+{
+    return (struct node_rpc_place){.argument = 0, .member = name};
+}
+
+/* False: answered, now or before. */
+static bool went_well(struct simulation *s, enum td_error err)
+{
+    if (err != TD_OK && node_rpc_state_late(&s->evm.source))
+        node_rpc_fail(s->c, NODE_RPC_SIM_TIMEOUT, "execution aborted (timeout = 5s)");
+    node_rpc_fail_error(s->c, err, "simulation");
+    return !s->c->done;
+}
+
+/* ---- calls */
+
+static enum node_rpc_code code_of(enum exec_tx_verdict v)
+{
+    static const enum node_rpc_code CODES[EXEC_TX_COUNT] = {
+        [EXEC_TX_NONCE_TOO_LOW] = NODE_RPC_SIM_NONCE_LOW,
+        [EXEC_TX_NONCE_TOO_HIGH] = NODE_RPC_SIM_NONCE_HIGH,
+        [EXEC_TX_FEE_CAP_TOO_LOW] = NODE_RPC_SIM_BASE_FEE,
+        [EXEC_TX_INTRINSIC_GAS] = NODE_RPC_SIM_INTRINSIC_GAS,
+        [EXEC_TX_INSUFFICIENT_FUNDS] = NODE_RPC_SIM_FUNDS,
+        [EXEC_TX_INITCODE_SIZE] = NODE_RPC_SIM_INITCODE,
+        [EXEC_TX_NONCE_MAX] = NODE_RPC_INTERNAL,
+    };
+    return CODES[v] != NODE_RPC_OK ? CODES[v] : NODE_RPC_PARAMS;
+}
+
+/* The call as an unsigned transaction, with what it leaves out filled in.  False: answered. */
+static bool read_call(struct simulation *s, struct exec_tx *tx, const json_t *v, uint64_t gas_left)
+{
+    struct node_rpc_call *c = s->c;
+    const uint64_t chain_gas = c->rpc->backend.genesis->params.gas_limit;
+    if (!node_rpc_read_tx(c, 0, v, tx))
+        return false;
+    if (member(v, "nonce") == NULL)
+        tx->nonce = exec_state_get(s->evm.state, &tx->sender)->nonce;
+    if (member(v, "gas") == NULL)
+        tx->gas_limit = gas_left;
+    if (tx->gas_limit > gas_left)
+        node_rpc_fail(c, NODE_RPC_SIM_BLOCK_GAS,
+                      "block gas limit reached: remaining: %" PRIu64 ", required: %" PRIu64,
+                      gas_left, tx->gas_limit);
+    if (tx->gas_limit > chain_gas)
+        tx->gas_limit = chain_gas;
+    if (s->gas_budget < tx->gas_limit && s->gas_budget < exec_tx_intrinsic_gas(tx))
+        node_rpc_fail(c, NODE_RPC_SIM_LIMIT, "the calls use more than %" PRIu64 " gas in all",
+                      NODE_RPC_CALL_GAS_MAX);
+    if (tx->gas_limit > s->gas_budget)
+        tx->gas_limit = s->gas_budget;
+    if (tx->type < 2u && member(v, "gasPrice") == NULL)
+        tx->type = 2;
+    tx->has_chain_id = true;
+    tx->chain_id = s->evm.env.chain_id;
+    tx->encoded_bytes = exec_tx_longest_bytes(tx);
+    return !c->done;
+}
+
+/* What exec_tx_call does not look at. */
+static enum exec_tx_verdict validate(struct simulation *s, const struct exec_tx *tx)
+{
+    const struct exec_block_env uncapped = {.chain_id = tx->chain_id};
+    struct exec_tx any_nonce = *tx;
+    any_nonce.nonce = 0;
+    if (!s->validation)
+        return exec_tx_check(&any_nonce, &uncapped);
+    const uint64_t nonce = exec_state_get(s->evm.state, &tx->sender)->nonce;
+    if (tx->nonce != nonce)
+        return tx->nonce < nonce ? EXEC_TX_NONCE_TOO_LOW : EXEC_TX_NONCE_TOO_HIGH;
+    if (nonce != UINT64_MAX && exec_u256_cmp(&tx->fee_cap, &s->evm.env.base_fee) < 0)
+        return EXEC_TX_FEE_CAP_TOO_LOW;
+    return exec_tx_check(tx, &uncapped);
+}
+
+static bool run_call(struct simulation *s, struct block *b, uint32_t i, const json_t *v)
+{
+    struct td_arena *arena = &s->c->worker->arena;
+    struct exec_tx *tx = &b->txs[i];
+    struct node_simulator_result *r = &b->results[i];
+    if (!read_call(s, tx, v, s->evm.env.gas_limit - b->used.gas))
+        return false;
+    r->verdict = validate(s, tx);
+    if (!went_well(s, r->verdict == EXEC_TX_OK ? node_simulator_call(&s->evm, r, tx)
+                                               : exec_state_error(s->evm.state)))
+        return false;
+    if (r->verdict != EXEC_TX_OK) {
+        node_rpc_fail(s->c, code_of(r->verdict), "%s (call %u of block %" PRIu64 ")",
+                      exec_tx_verdict_text(r->verdict), i, s->evm.env.number);
+        return false;
+    }
+    s->gas_budget -= r->run.receipt.gas_used;
+    b->used.gas += r->run.receipt.gas_used;
+    b->used.native += r->run.receipt.native_used;
+    b->used.bytes += r->run.receipt.pubdata_bytes;
+    r->receipt.tx_index = i;
+    r->receipt.cumulative_gas = b->used.gas;
+    b->raw_txs[i] = node_rpc_raw_tx(tx, arena);
+    b->raw_receipts[i] = node_rpc_raw_receipt(&r->receipt, arena);
+    if (b->raw_txs[i].ptr == NULL || b->raw_receipts[i].ptr == NULL)
+        return went_well(s, TD_E_NOSPACE);
+    td_keccak256(&tx->hash, b->raw_txs[i].ptr, b->raw_txs[i].len);
+    r->receipt.hash = tx->hash;
+    return true;
+}
+
+/* ---- a block's result */
+
+/* The state root stays zero: the state tree is not copied for a simulation. */
+static enum td_error seal(struct simulation *s, struct block *b)
+{
+    struct td_arena *arena = &s->c->worker->arena;
+    const struct exec_block_env *env = &s->evm.env;
+    struct node_rpc_header *h = &b->header;
+    *h = (struct node_rpc_header){.parent_hash = s->cursor.block_hash,
+                                  .miner = env->coinbase,
+                                  .number = env->number,
+                                  .gas_limit = env->gas_limit,
+                                  .gas_used = b->used.gas,
+                                  .timestamp_s = env->timestamp,
+                                  .base_fee = env->base_fee};
+    exec_u256_to_be(h->mix_hash.b, &env->prev_randao);
+    for (uint32_t i = 0; i < b->count; i++)
+        for (uint32_t k = 0; k < b->results[i].run.receipt.log_count; k++)
+            exec_bloom_add(&h->bloom, &b->results[i].run.receipt.logs[k]);
+    enum td_error err = td_trie_list_root(&h->transactions_root, b->raw_txs, b->count, arena);
+    if (err == TD_OK)
+        err = td_trie_list_root(&h->receipts_root, b->raw_receipts, b->count, arena);
+    const struct td_bytes header = node_rpc_raw_header(h, arena);
+    b->size = node_rpc_raw_block(header, b->raw_txs, b->count, arena).len;
+    if (b->size == 0)
+        return TD_E_NOSPACE;
+    td_keccak256(&b->hash, header.ptr, header.len);
+    return err;
+}
+
+static void put_error(struct node_text *t, const struct exec_call_result *run)
+{
+    char text[NODE_RPC_RUN_TEXT_BYTES];
+    const bool reverted = run->receipt.status == EXEC_REVERT;
+    node_rpc_run_text(text, run);
+    node_text_key(t, "error");
+    node_text_raw(t, reverted ? "{\"code\":3" : "{\"code\":-32015");
+    node_text_key(t, "message");
+    node_text_cstring(t, text);
+    if (reverted) {
+        node_text_key(t, "data");
+        node_text_hex(t, run->receipt.output.ptr, run->receipt.output.len);
+    }
+    node_text_close(t, '}');
+}
+
+static void put_call(struct node_text *t, const struct node_rpc_site *site,
+                     const struct node_simulator_result *r, uint32_t first_log)
+{
+    const struct exec_receipt *run = &r->run.receipt;
+    struct node_receipt shown = r->receipt;
+    shown.first_log = first_log;
+    shown.logs = r->shown;
+    node_text_open(t, '{');
+    node_text_key(t, "status");
+    node_text_quantity(t, run->success ? 1u : 0u);
+    node_text_key(t, "returnData");
+    node_text_hex(t, run->output.ptr, run->success ? run->output.len : 0);
+    node_text_key(t, "gasUsed");
+    node_text_quantity(t, run->gas_used);
+    node_text_key(t, "maxUsedGas");
+    node_text_quantity(t, r->gas_peak);
+    node_text_key(t, "logs");
+    node_text_open(t, '[');
+    for (uint32_t i = 0; i < r->shown_count && !t->failed; i++) {
+        node_text_item(t);
+        node_rpc_put_log(t, site, &shown, i);
+    }
+    node_text_close(t, ']');
+    if (!run->success)
+        put_error(t, &r->run);
+    node_text_close(t, '}');
+}
+
+static void put_block(struct node_text *t, const struct block *b, bool full)
+{
+    const struct node_rpc_site site = {.block_hash = &b->hash,
+                                       .height = b->header.number,
+                                       .timestamp_s = b->header.timestamp_s,
+                                       .base_fee = &b->header.base_fee};
+    node_text_item(t);
+    node_text_open(t, '{');
+    node_rpc_put_header(t, &b->hash, &b->header);
+    node_text_key(t, "size");
+    node_text_quantity(t, b->size);
+    node_text_raw(t, ",\"uncles\":[],\"transactions\":[");
+    for (uint32_t i = 0; i < b->count; i++) {
+        node_text_item(t);
+        if (full)
+            node_rpc_put_tx(t, &b->txs[i], &site, &b->results[i].receipt);
+        else
+            node_text_hex(t, b->txs[i].hash.b, TD_HASH_BYTES);
+    }
+    node_text_raw(t, "],\"calls\":[");
+    for (uint32_t i = 0, logs = 0; i < b->count; logs += b->results[i++].shown_count) {
+        node_text_item(t);
+        put_call(t, &site, &b->results[i], logs);
+    }
+    node_text_raw(t, "]}");
+}
+
+/* ---- overrides */
+
+static bool is_overridden(const struct node_rpc_overrides *o, const struct td_addr *addr,
+                          uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (td_addr_eq(&o->list[i].addr, addr))
+            return true;
+    return false;
+}
+
+static void move_precompile(struct simulation *s, const struct node_rpc_overrides *o, uint32_t i)
+{
+    const uint32_t index = exec_precompile_index(&o->list[i].addr);
+    const struct td_addr *to = &o->moves[i].to;
+    if (index == 0)
+        node_rpc_fail(s->c, NODE_RPC_SERVER,
+                      "movePrecompileToAddress: the account is not a precompile");
+    else if (td_addr_eq(to, &o->list[i].addr))
+        node_rpc_fail(s->c, NODE_RPC_SIM_MOVE_SELF,
+                      "movePrecompileToAddress: a precompile is moved to itself");
+    else if (is_overridden(o, to, o->count))
+        node_rpc_fail(s->c, NODE_RPC_SERVER,
+                      "movePrecompileToAddress: the destination is already overridden");
+    for (uint32_t k = 0; k < NODE_SIMULATOR_PRECOMPILES; k++)
+        if (s->evm.precompiles[k].moved && td_addr_eq(to, &s->evm.precompiles[k].to))
+            node_rpc_fail(s->c, NODE_RPC_SIM_MOVE_TWICE,
+                          "movePrecompileToAddress: two are moved to one address");
+    if (!s->c->done)
+        s->evm.precompiles[index - 1u] =
+            (struct node_simulator_precompile){.replaced = true, .moved = true, .to = *to};
+}
+
+/* Any override makes a precompile's address an ordinary account, for this block. */
+static bool read_state_overrides(struct simulation *s, struct node_rpc_overrides *o,
+                                 const json_t *v)
+{
+    memset(s->evm.precompiles, 0, sizeof s->evm.precompiles);
+    if (!node_rpc_read_overrides(s->c, 0, v, o))
+        return false;
+    for (uint32_t i = 0; i < o->count && !s->c->done; i++) {
+        const uint32_t index = exec_precompile_index(&o->list[i].addr);
+        if (is_overridden(o, &o->list[i].addr, i))
+            node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
+        else if (o->moves[i].given)
+            move_precompile(s, o, i);
+        else if (index != 0)
+            s->evm.precompiles[index - 1u].replaced = true;
+    }
+    return !s->c->done;
+}
+
+/* The block after the cursor, changed by `overrides` (or NULL), into s->evm.env. */
+static bool read_env(struct simulation *s, const json_t *overrides)
+{
+    const struct node_genesis *g = s->c->rpc->backend.genesis;
+    const uint64_t previous_s = s->evm.env.timestamp;
+    struct exec_block_env *env = &s->evm.env;
+    bool renumbered;
+    exec_call_env_next(env, &g->params, &s->cursor, 0);
+    env->timestamp =
+        previous_s + (g->block_interval_ms < 1000u ? 1u : g->block_interval_ms / 1000u);
+    env->coinbase = s->coinbase;
+    if (!s->validation)
+        env->base_fee = exec_u256_of(0);
+    /* As a bound for the override: any will do, since each call is capped. */
+    env->gas_limit = member(overrides, "gasLimit") != NULL ? UINT64_MAX : s->gas_limit;
+    if (!node_rpc_read_block_overrides(s->c, 0, overrides, env, &renumbered))
+        return false;
+    if (env->timestamp <= previous_s)
+        node_rpc_fail(s->c, NODE_RPC_SIM_BLOCK_TIME,
+                      "block timestamps must be in order: %" PRIu64 " <= %" PRIu64, env->timestamp,
+                      previous_s);
+    return !s->c->done;
+}
+
+/* ---- blocks */
+
+static void advance(struct simulation *s, const struct block *b)
+{
+    struct exec_chain params = s->c->rpc->backend.genesis->params;
+    params.gas_limit = s->gas_limit = b->header.gas_limit;
+    s->coinbase = b->header.miner;
+    s->cursor.number = b->header.number;
+    s->cursor.block_hash = b->hash;
+    s->cursor.base_fee = b->header.base_fee;
+    exec_fee_advance(&s->cursor, &params, &b->used);
+}
+
+/* `v`: an element of blockStateCalls, or NULL for an empty block. */
+static void run_block(struct simulation *s, const json_t *v)
+{
+    struct td_arena *arena = &s->c->worker->arena;
+    const struct td_arena_mark mark = td_arena_mark(arena);
+    const json_t *calls = member(v, "calls");
+    struct node_rpc_overrides overrides;
+    struct block b = {.count = (uint32_t)json_array_size(calls)};
+    b.txs = TD_ARENA_NEW(arena, struct exec_tx, b.count);
+    b.raw_txs = TD_ARENA_NEW(arena, struct td_bytes, b.count);
+    b.raw_receipts = TD_ARENA_NEW(arena, struct td_bytes, b.count);
+    b.results = TD_ARENA_NEW(arena, struct node_simulator_result, b.count);
+    if (b.txs == NULL || b.raw_txs == NULL || b.raw_receipts == NULL || b.results == NULL) {
+        (void)went_well(s, TD_E_NOSPACE);
+        return;
+    }
+    bool good = read_env(s, member(v, "blockOverrides")) &&
+                read_state_overrides(s, &overrides, member(v, "stateOverrides")) &&
+                went_well(s, node_simulator_block(&s->evm, &s->cursor.block_hash, &overrides));
+    for (uint32_t i = 0; good && i < b.count; i++)
+        good = run_call(s, &b, i, json_array_get(calls, i));
+    if (good && went_well(s, seal(s, &b))) {
+        put_block(&s->c->out, &b, s->full);
+        advance(s, &b);
+    }
+    td_arena_rewind(arena, mark);
+}
+
+/* A gap before the block's number is filled with empty blocks. */
+static void run_up_to(struct simulation *s, const json_t *v)
+{
+    const json_t *given = member(member(v, "blockOverrides"), "number");
+    uint64_t number = s->cursor.number + 1u;
+    if (given != NULL && !node_rpc_read_u64(s->c, place("number"), given, &number))
+        return;
+    if (number <= s->cursor.number)
+        node_rpc_fail(s->c, NODE_RPC_SIM_BLOCK_NUMBER,
+                      "block numbers must be in order: %" PRIu64 " <= %" PRIu64, number,
+                      s->cursor.number);
+    else if (number - s->base_number > BLOCKS_MAX)
+        node_rpc_fail(s->c, NODE_RPC_SIM_LIMIT, "too many blocks: at most %u", BLOCKS_MAX);
+    while (!s->c->done && s->cursor.number < number)
+        run_block(s, s->cursor.number + 1u == number ? v : NULL);
+}
+
+/* ---- the method */
+
+static bool check_blocks(struct node_rpc_call *c, const json_t *blocks)
+{
+    size_t total = 0;
+    if (json_array_size(blocks) == 0)
+        node_rpc_bad(c, place("blockStateCalls"), "empty input: want an array of blocks");
+    else if (json_array_size(blocks) > BLOCKS_MAX)
+        node_rpc_fail(c, NODE_RPC_SIM_LIMIT, "too many blocks: at most %u", BLOCKS_MAX);
+    for (size_t i = 0; i < json_array_size(blocks) && !c->done; i++) {
+        const json_t *block = json_array_get(blocks, i), *calls = member(block, "calls");
+        total += json_array_size(calls);
+        if (!json_is_object(block) || (calls != NULL && !json_is_array(calls)))
+            node_rpc_bad(c, place("blockStateCalls"), "want objects, with calls in an array");
+        else if (json_array_size(calls) > BLOCK_CALLS_MAX || total > CALLS_MAX)
+            node_rpc_fail(c, NODE_RPC_SIM_LIMIT,
+                          "too many calls: at most %u in a block and %u in all", BLOCK_CALLS_MAX,
+                          CALLS_MAX);
+    }
+    return !c->done;
+}
+
+static bool flag(struct node_rpc_call *c, const json_t *options, const char *name)
+{
+    bool on = false;
+    return member(options, name) != NULL &&
+           node_rpc_read_bool(c, place(name), member(options, name), &on) && on;
+}
+
+static bool begin(struct simulation *s)
+{
+    const struct node_rpc_backend *b = &s->c->rpc->backend;
+    struct node_rpc_block_ref ref;
+    struct node_chain_point point;
+    if (!node_rpc_param_state_block(s->c, 1, &ref) ||
+        !node_rpc_state_number(s->c, &ref, &s->base_number))
+        return false;
+    node_chain_lock(b->chain);
+    enum td_error err = node_chain_point_at(b->chain, s->base_number, &point);
+    node_chain_unlock(b->chain);
+    if (err == TD_OK) {
+        s->cursor = point.cursor;
+        err = node_simulator_begin(&s->evm, s->c->worker, s->base_number);
+    }
+    node_rpc_fail_error(s->c, err, "simulation");
+    s->evm.env.timestamp = s->cursor.ts_ms / 1000u;
+    s->coinbase = b->genesis->params.fee_vault;
+    s->gas_limit = b->genesis->params.gas_limit;
+    s->gas_budget = NODE_RPC_CALL_GAS_MAX;
+    return !s->c->done;
+}
+
+static void simulate(struct node_rpc_call *c)
+{
+    const json_t *options = node_rpc_param(c, 0), *blocks = member(options, "blockStateCalls");
+    if (!node_rpc_params(c, 1, 2) || !check_blocks(c, blocks))
+        return;
+    struct simulation s = {.c = c,
+                           .validation = flag(c, options, "validation"),
+                           .full = flag(c, options, "returnFullTransactions")};
+    s.evm.trace_transfers = flag(c, options, "traceTransfers");
+    s.evm.metered = s.validation;
+    if (!begin(&s))
+        return;
+    node_text_open(&c->out, '[');
+    for (size_t i = 0; i < json_array_size(blocks) && !c->done && !c->out.failed; i++)
+        run_up_to(&s, json_array_get(blocks, i));
+    if (!c->done)
+        node_text_close(&c->out, ']');
+    node_rpc_answer(c);
+}
+
+const struct node_rpc_method NODE_RPC_SIMULATE[] = {
+    {.name = "eth_simulateV1", .prepare = simulate},
+    {.name = NULL},
+};

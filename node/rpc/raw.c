@@ -1,0 +1,134 @@
+#include "node/rpc/raw.h"
+
+#include <string.h>
+
+#include "base/core/rlp.h"
+
+/* The bloom, seven hashes and numbers of 32 bytes, and short fields. */
+#define HEADER_BYTES_MAX 768u
+#define RLP_LIST_FIRST 0xc0u
+
+static struct td_writer writer_in(struct td_arena *arena, size_t bytes)
+{
+    struct td_writer w;
+    uint8_t *room = td_arena_get(arena, bytes, 1);
+    td_writer_init(&w, room, room == NULL ? 0 : bytes);
+    return w;
+}
+
+static struct td_bytes written(const struct td_writer *w)
+{
+    return w->err == TD_OK ? td_bytes_of(w->ptr, w->len) : td_bytes_of(NULL, 0);
+}
+
+static void put_hash(struct td_writer *w, const struct td_hash *hash)
+{
+    td_rlp_put_bytes(w, hash->b, TD_HASH_BYTES);
+}
+
+static void put_u256(struct td_writer *w, const struct exec_u256 *v)
+{
+    struct td_wei wei;
+    memcpy(wei.limb, v->w, sizeof wei.limb);
+    td_rlp_put_wei(w, &wei);
+}
+
+struct td_bytes node_rpc_raw_header(const struct node_rpc_header *h, struct td_arena *arena)
+{
+    static const uint8_t NONCE[8];
+    struct td_writer w = writer_in(arena, HEADER_BYTES_MAX);
+    const size_t list = td_rlp_list_begin(&w);
+    put_hash(&w, &h->parent_hash);
+    put_hash(&w, &NODE_RPC_NO_UNCLES);
+    td_rlp_put_bytes(&w, h->miner.b, TD_ADDR_BYTES);
+    put_hash(&w, &h->state_root);
+    put_hash(&w, &h->transactions_root);
+    put_hash(&w, &h->receipts_root);
+    td_rlp_put_bytes(&w, h->bloom.b, sizeof h->bloom.b);
+    td_rlp_put_u64(&w, 0); /* difficulty */
+    td_rlp_put_u64(&w, h->number);
+    td_rlp_put_u64(&w, h->gas_limit);
+    td_rlp_put_u64(&w, h->gas_used);
+    td_rlp_put_u64(&w, h->timestamp_s);
+    td_rlp_put_bytes(&w, NONCE, 0); /* extraData */
+    put_hash(&w, &h->mix_hash);
+    td_rlp_put_bytes(&w, NONCE, sizeof NONCE);
+    put_u256(&w, &h->base_fee);
+    td_rlp_list_end(&w, list);
+    return written(&w);
+}
+
+static void put_deposit(struct td_writer *w, const struct exec_tx *tx)
+{
+    td_put_u8(w, EXEC_TX_DEPOSIT);
+    const size_t list = td_rlp_list_begin(w);
+    put_hash(w, &tx->hash);
+    td_rlp_put_bytes(w, tx->sender.b, TD_ADDR_BYTES);
+    td_rlp_put_bytes(w, tx->to.b, TD_ADDR_BYTES);
+    put_u256(w, &tx->mint);
+    put_u256(w, &tx->value);
+    td_rlp_put_u64(w, tx->gas_limit);
+    td_rlp_put_u64(w, 0); /* isSystemTx */
+    td_rlp_put_bytes(w, tx->data.ptr, tx->data.len);
+    td_rlp_list_end(w, list);
+}
+
+struct td_bytes node_rpc_raw_tx(const struct exec_tx *tx, struct td_arena *arena)
+{
+    /* That bound takes an authorization's parity for one byte; any word is well-formed there. */
+    struct td_writer w = writer_in(arena, exec_tx_longest_bytes(tx) + 33u * (size_t)tx->auth_count);
+    if (tx->type == EXEC_TX_DEPOSIT)
+        put_deposit(&w, tx);
+    else
+        exec_tx_encode(&w, tx);
+    return written(&w);
+}
+
+struct td_bytes node_rpc_raw_receipt(const struct node_receipt *r, struct td_arena *arena)
+{
+    struct exec_log *logs = TD_ARENA_NEW(arena, struct exec_log, r->log_count);
+    if (logs == NULL)
+        return td_bytes_of(NULL, 0);
+    for (uint32_t i = 0; i < r->log_count; i++) {
+        const struct node_log *l = &r->logs[i];
+        logs[i] =
+            (struct exec_log){.addr = l->addr, .topic_count = l->topic_count, .data = l->data};
+        memcpy(logs[i].topic, l->topic, sizeof l->topic);
+    }
+    const struct exec_receipt receipt = {.type = r->type,
+                                         .success = r->success,
+                                         .cumulative_gas = r->cumulative_gas,
+                                         .log_count = r->log_count,
+                                         .logs = logs};
+    struct td_writer w = writer_in(arena, exec_receipt_size(&receipt));
+    exec_receipt_encode(&w, &receipt);
+    return written(&w);
+}
+
+struct td_bytes node_rpc_raw_block(struct td_bytes header, const struct td_bytes *txs,
+                                   uint32_t count, struct td_arena *arena)
+{
+    size_t bytes = header.len + (size_t)3 * TD_RLP_HEADER_BYTES_MAX;
+    bool whole = header.ptr != NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        bytes += TD_RLP_HEADER_BYTES_MAX + txs[i].len;
+        whole = whole && txs[i].ptr != NULL;
+    }
+    if (!whole)
+        return td_bytes_of(NULL, 0);
+    struct td_writer w = writer_in(arena, bytes);
+    const size_t block = td_rlp_list_begin(&w);
+    td_put_bytes(&w, header.ptr, header.len);
+    const size_t list = td_rlp_list_begin(&w);
+    for (uint32_t i = 0; i < count; i++) {
+        /* EIP-2718: a legacy transaction is a list, a typed one a string. */
+        if (txs[i].ptr[0] >= RLP_LIST_FIRST)
+            td_put_bytes(&w, txs[i].ptr, txs[i].len);
+        else
+            td_rlp_put_bytes(&w, txs[i].ptr, txs[i].len);
+    }
+    td_rlp_list_end(&w, list);
+    td_rlp_put_list(&w, 0); /* uncles */
+    td_rlp_list_end(&w, block);
+    return written(&w);
+}

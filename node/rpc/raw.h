@@ -1,0 +1,18 @@
+/* Ethereum's RLP forms of headers, blocks, transactions and receipts.
+ *
+ * A header has London's 16 fields.  Tandem does not hash this form: the block hash is that of the
+ * consensus header.  A deposit has the OP Stack's form,
+ *
+ *     0x7e | rlp([sourceHash, from, to, mint, value, gas, isSystemTx, data])
+ *
+ * Results are in `arena`.  Their ptr is NULL when it has no room. */
+#pragma once
+
+#include "node/rpc/format.h"
+
+struct td_bytes node_rpc_raw_header(const struct node_rpc_header *h, struct td_arena *arena);
+struct td_bytes node_rpc_raw_tx(const struct exec_tx *tx, struct td_arena *arena);
+struct td_bytes node_rpc_raw_receipt(const struct node_receipt *r, struct td_arena *arena);
+/* `header` and txs[count] are results of the functions above. */
+struct td_bytes node_rpc_raw_block(struct td_bytes header, const struct td_bytes *txs,
+                                   uint32_t count, struct td_arena *arena);
