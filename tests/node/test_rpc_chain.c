@@ -350,5 +350,5 @@ Test(rpc_chain, logs)
     p = rpc_call(&w, 0, "eth_getLogs", "{\"blockHash\":\"%s\"}", rpc_hex(none.b, 32));
     cr_expect_str_eq(p, ERROR("-32000", "unknown block"));
     p = rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"0x9\"}");
-    cr_expect_str_eq(p, "[]");
+    cr_expect_str_eq(p, ERROR("-32602", "invalid block range params"));
 }

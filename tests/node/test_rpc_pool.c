@@ -135,7 +135,8 @@ Test(rpc_pool, pending_transactions_are_seen)
     (void)hand_in(0, plain(1));
     (void)hand_in(0, plain(5));
     const char *t = rpc_call(&w, 0, "eth_getTransactionByHash", "\"%s\"", rpc_hex(h.b, 32));
-    expect_part(t, "{\"blockHash\":null,\"blockNumber\":null,\"transactionIndex\":null,");
+    expect_part(t, "{\"blockHash\":null,\"blockNumber\":null,\"blockTimestamp\":null,"
+                   "\"transactionIndex\":null,");
     expect_part(t, sender);
     expect(rpc_call(&w, 0, "eth_getTransactionReceipt", "\"%s\"", rpc_hex(h.b, 32)), "null");
     expect(rpc_call(&w, 0, "eth_getTransactionCount", "\"%s\",\"pending\"", sender), "\"0x2\"");

@@ -142,10 +142,10 @@ Test(ws_frame, messages_fragments_and_control_frames)
         {{{0x80, "x"}}, "E1002"}, /* nothing to continue */
         {{{0x01, "a"}, {0x81, "b"}}, "E1002"},
         {{{0x81, "a"}, {0x80, "b"}}, "T(a)E1002"},
-        {{{0x82, "x"}}, "T(x)"},
+        {{{0x82, "x"}}, "T(x)+"},
         {{{0x02, "\xFF"}, {0x80, "b"}},
          "T(\xFF"
-         "b)"}, /* binary is not checked as UTF-8 */
+         "b)+"}, /* binary is not checked as UTF-8 */
         {{{0x82, "x"}, {0x81, "\xFF"}}, "T(x)E1007"},
         {{{0x01, "a"}, {0x82, "b"}}, "E1002"},
         {{{0xC1, "x"}}, "E1002"}, /* reserved bits */
