@@ -143,7 +143,7 @@ endif
 test('node-exec-block-guest', find_program('python3'), args: exec_block_args,
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 
-foreach unit : ['batch', 'calls', 'chain', 'debug', 'pool', 'proof', 'run', 'version']
+foreach unit : ['batch', 'calls', 'chain', 'debug', 'moments', 'pool', 'proof', 'run', 'simulate', 'version']
   test('node-rpc-' + unit,
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', 'rpc_fake.c', 'rpc_world.c',
       'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),
@@ -172,6 +172,8 @@ test('node-rpc-socket',
   executable('test_node_rpc_socket', 'test_rpc_socket.c', 'rpc_world.c', 'chain_bed.c',
     'genesis_of.c', 'http_world.c', dependencies: [node_rpc, node_http, node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
+test('node-rpc-served', find_program('python3'), args: [files('test_rpc_served.py'), tandem],
+  suite: ['e2e', 'node'], timeout: 240, env: test_env)
 test('node-rpc-random',
   executable('test_node_rpc_random', 'test_rpc_random.c', 'rpc_inline.c', 'rpc_fake.c',
     'rpc_world.c', 'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),

@@ -14,11 +14,12 @@ struct node_http_request {
     bool replied;
     int status;
     char *text;
+    char body[1024]; /* of rpc_begin */
 };
 
 struct rpc_push rpc_pushes[RPC_PUSHES_MAX];
 uint32_t rpc_push_count;
-bool rpc_push_refused;
+bool rpc_push_refused, rpc_pushes_counted_only;
 
 uint64_t node_http_conn(const struct node_http_request *q)
 {
@@ -49,6 +50,10 @@ bool node_http_push(struct node_http *h, uint64_t conn, struct td_bytes text)
     (void)h;
     if (rpc_push_refused)
         return false;
+    if (rpc_pushes_counted_only) {
+        rpc_push_count++;
+        return true;
+    }
     cr_assert_lt(rpc_push_count, RPC_PUSHES_MAX);
     rpc_pushes[rpc_push_count++] = (struct rpc_push){.conn = conn, .text = copy_of(text)};
     return true;
@@ -111,6 +116,32 @@ const char *rpc_call(struct rpc_world *w, uint64_t conn, const char *method, con
         return last + sizeof RESULT - 1u;
     cr_assert(strncmp(last, ERROR, sizeof ERROR - 1u) == 0, "%s", last);
     return last + sizeof ERROR - 1u;
+}
+
+struct node_http_request *rpc_begin(struct rpc_world *w, const char *method, const char *params,
+                                    ...)
+{
+    struct node_http_request *q = calloc(1, sizeof *q);
+    char inner[800];
+    va_list args;
+    va_start(args, params);
+    vsnprintf(inner, sizeof inner, params, args);
+    va_end(args);
+    cr_assert_not_null(q);
+    snprintf(q->body, sizeof q->body,
+             "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[%s]}", method, inner);
+    node_rpc_request(&w->port, q, NODE_HTTP_POST, "/", td_bytes_of_text(q->body));
+    return q;
+}
+
+const char *rpc_end(struct rpc_world *w, struct node_http_request *q)
+{
+    while (!q->replied)
+        cr_assert_eq(event_base_loop(w->base, EVLOOP_ONCE), 0);
+    free(last);
+    last = q->text;
+    free(q);
+    return last;
 }
 
 const char *rpc_hex(const void *data, size_t len)

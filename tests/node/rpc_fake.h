@@ -13,7 +13,8 @@ struct rpc_push {
 };
 extern struct rpc_push rpc_pushes[RPC_PUSHES_MAX];
 extern uint32_t rpc_push_count;
-extern bool rpc_push_refused; /* node_http_push says that it is gone */
+extern bool rpc_push_refused;        /* node_http_push says that it is gone */
+extern bool rpc_pushes_counted_only; /* in rpc_push_count, which the test then resets */
 /* Pushes, and the last answer. */
 void rpc_fake_forget(void);
 void rpc_pushes_forget(void);
@@ -30,5 +31,10 @@ const char *rpc_ask_as(struct rpc_world *w, enum node_http_kind kind, uint64_t c
  * within the brackets), without the last brace; conn 0: POST. */
 __attribute__((format(printf, 4, 5))) const char *
 rpc_call(struct rpc_world *w, uint64_t conn, const char *method, const char *params, ...);
+/* A POST that is under way while the test goes on; rpc_end turns the loop until it has its answer,
+ * and frees it. */
+__attribute__((format(printf, 3, 4))) struct node_http_request *
+rpc_begin(struct rpc_world *w, const char *method, const char *params, ...);
+const char *rpc_end(struct rpc_world *w, struct node_http_request *q);
 /* 0x and the digits; a few of them may be in use at once. */
 const char *rpc_hex(const void *data, size_t len);
