@@ -4,10 +4,12 @@
 
 #include "base/core/keccak.h"
 #include "settlement/client/abi.h"
-#include "settlement/client/inputs.h"
 
 #define WORD L1_ABI_WORD
 #define ASK_GAS 1000000u
+/* Blocks of the first pass over events; each further one has PASS_FACTOR times as many. */
+#define PASS_BLOCKS 256u
+#define PASS_FACTOR 4u
 /* A set as code [P-1.5]: a count, then address 20, key 33, weight 8 of each. */
 #define COUNT_BYTES 2u
 #define MEMBER_BYTES 61u
@@ -184,33 +186,47 @@ static void add_if_active(struct asking *a, struct node_members *m, struct td_ad
     m->list[i] = who;
 }
 
-static void add_newcomers(struct asking *a, struct node_members *m)
+/* Reads one range of the pass.  TD_E_MALFORMED: all of L1 was read, and the search begins anew. */
+static void add_newcomers(struct asking *a, struct node_stakes_search *p, struct node_members *m)
 {
     static const char EVENT[] = "Registered(address,address,bytes32,bytes32)";
     const struct node_stakes *s = a->s;
     struct td_hash topic;
-    uint64_t end = s->at.number + 1u, page = L1_PAGE_BLOCKS;
-    td_keccak256(&topic, EVENT, sizeof EVENT - 1u);
-    while (a->err == TD_OK && m->count < s->active_count && end > 0) {
-        const uint64_t from = end > page ? end - page : 0;
-        struct l1_logs events;
-        struct l1_log log;
-        enum td_error err = l1_rpc_logs(s->rpc, &s->registry, from, end - 1u, &events);
-        while (err == TD_OK && l1_logs_next(&events, &log))
-            if (log.topic_count == 3 && td_hash_eq(&log.topics[0], &topic))
-                add_if_active(a, m, address(log.topics[1].b));
-        l1_logs_free(&events);
-        if (err == TD_OK)
-            end = from;
-        else if (err == TD_E_LIMIT && page > 1)
-            page /= 2u;
-        else
-            a->err = err;
+    struct l1_logs events;
+    struct l1_log log;
+    if (p->range.blocks == 0)
+        l1_range_init(&p->range);
+    if (p->end == p->stop) {
+        p->depth = p->depth == 0 ? PASS_BLOCKS : p->depth * PASS_FACTOR;
+        p->end = s->at.number + 1u;
+        p->stop = p->end > p->depth ? p->end - p->depth : 0;
     }
+    td_keccak256(&topic, EVENT, sizeof EVENT - 1u);
+    const uint32_t blocks = l1_range_next(&p->range, p->end - p->stop);
+    const enum td_error err =
+        l1_rpc_logs(s->rpc, &s->registry, p->end - blocks, p->end - 1u, &events);
+    const bool pruned = err != TD_OK && l1_rpc_cause(s->rpc) == L1_CAUSE_PRUNED;
+    while (err == TD_OK && l1_logs_next(&events, &log))
+        if (log.topic_count == 3 && td_hash_eq(&log.topics[0], &topic))
+            add_if_active(a, m, address(log.topics[1].b));
+    l1_logs_free(&events);
+    if (err == TD_OK) {
+        l1_range_served(&p->range, blocks);
+        p->end -= a->err == TD_OK ? blocks : 0;
+    } else if (blocks > 1 && (err == TD_E_LIMIT || pruned)) { /* its newer part may be there */
+        l1_range_failed(&p->range, blocks, err == TD_E_LIMIT);
+        return;
+    } else {
+        a->err = err;
+    }
+    if (p->end == 0 && m->count < s->active_count)
+        a->err = TD_E_MALFORMED;
+    if (p->end == 0 || pruned)
+        *p = (struct node_stakes_search){.found = p->found};
 }
 
-enum td_error node_stakes_active(const struct node_stakes *s, struct node_members *out,
-                                 bool *changed)
+enum td_error node_stakes_search(const struct node_stakes *s, struct node_stakes_search *search,
+                                 uint32_t requests, struct node_members *out, bool *changed)
 {
     struct asking a = {.s = s};
     struct node_members sealed;
@@ -220,6 +236,22 @@ enum td_error node_stakes_active(const struct node_stakes *s, struct node_member
         add_if_active(&a, out, sealed.list[i]);
     /* Where nobody left, weight can only have come. */
     *changed = out->count != sealed.count || s->active_weight != s->sealed_weight;
-    add_newcomers(&a, out);
-    return a.err == TD_OK && out->count != s->active_count ? TD_E_MALFORMED : a.err;
+    for (uint32_t i = 0; i < search->found.count; i++)
+        if (!has(&sealed, &search->found.list[i]))
+            add_if_active(&a, out, search->found.list[i]);
+    if (a.err != TD_OK)
+        return a.err;
+    for (; a.err == TD_OK && out->count < s->active_count && requests > 0; requests--)
+        add_newcomers(&a, search, out);
+    search->found = *out;
+    if (out->count == s->active_count) /* the next newcomer is at the head */
+        search->depth = search->end = search->stop = 0;
+    return a.err == TD_OK && out->count != s->active_count ? TD_E_NOSPACE : a.err;
+}
+
+enum td_error node_stakes_active(const struct node_stakes *s, struct node_members *out,
+                                 bool *changed)
+{
+    struct node_stakes_search search = {.depth = 0};
+    return node_stakes_search(s, &search, UINT32_MAX, out, changed);
 }

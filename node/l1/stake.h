@@ -9,6 +9,7 @@
 #pragma once
 
 #include "consensus/validators.h"
+#include "settlement/client/range.h"
 #include "settlement/client/rpc.h"
 
 #define NODE_STAKE_NEVER UINT64_MAX
@@ -62,4 +63,19 @@ TD_MUST_CHECK enum td_error node_stakes_get(const struct node_stakes *s, struct 
  * set's.  The registry keeps no list: newcomers are found in its events, from the newest block back
  * until none is missing. */
 TD_MUST_CHECK enum td_error node_stakes_active(const struct node_stakes *s,
+                                               struct node_members *out, bool *changed);
+
+/* How far the search for newcomers has come; zero it to begin.  It makes passes from the head back,
+ * each deeper than the last, so that an event which a lagging endpoint left out is found by the
+ * next.
+ */
+struct node_stakes_search {
+    struct node_members found; /* by earlier calls; active then */
+    uint64_t depth, end, stop; /* of this pass; the blocks stop .. end - 1 are still to be read */
+    struct l1_range range;
+};
+/* As node_stakes_active, with at most `requests` for events.  TD_E_NOSPACE: they did not suffice.
+ * After any error the next call with *search goes on. */
+TD_MUST_CHECK enum td_error node_stakes_search(const struct node_stakes *s,
+                                               struct node_stakes_search *search, uint32_t requests,
                                                struct node_members *out, bool *changed);

@@ -11,6 +11,8 @@
 /* Blocks between two looks at every member of the registry, at least and for each member. */
 #define THOROUGH_BLOCKS 64u
 #define THOROUGH_BLOCKS_EACH 4u
+/* For events at one look: commits wait meanwhile. */
+#define SEARCH_REQUESTS 64u
 
 /* What L1 would revert is given up: it is built anew if it is due again. */
 enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
@@ -298,9 +300,14 @@ static void read_registry(struct settle *s)
     if (!thoroughly && (!settle_answered(s, is_unchanged(s, &same)) || same))
         return;
     r->thorough_block = block;
-    r->known =
-        settle_answered(s, node_stakes_read(&r->stakes, s->l1.rpc, &s->config.genesis->contract)) &&
-        settle_answered(s, node_stakes_active(&r->stakes, &r->members, &r->unsealed));
+    enum td_error err = node_stakes_read(&r->stakes, s->l1.rpc, &s->config.genesis->contract);
+    if (err == TD_OK)
+        err =
+            node_stakes_search(&r->stakes, &r->search, SEARCH_REQUESTS, &r->members, &r->unsealed);
+    r->known = err == TD_OK;
+    r->searching = err == TD_E_NOSPACE;
+    if (!r->searching)
+        (void)settle_answered(s, err);
 }
 
 void settle_seal(struct settle *s)
@@ -311,6 +318,8 @@ void settle_seal(struct settle *s)
         return;
     if (s->hurry || settle_is_stale(s, r->checked_block))
         read_registry(s);
+    if (r->searching)
+        settle_wait(s, "a new validator's registration is not found yet in L1's events");
     if (!r->known)
         return;
     o.call.to = r->stakes.registry;

@@ -91,11 +91,13 @@ struct settle_trial {
 };
 
 struct settle_registry {
-    bool known;    /* `stakes` */
-    bool unsealed; /* it has changes that are in no set: `members` */
+    bool known;     /* `stakes` */
+    bool searching; /* for newcomers */
+    bool unsealed;  /* it has changes that are in no set: `members` */
     uint64_t checked_block, thorough_block;
     struct node_stakes stakes;
     struct node_members members;
+    struct node_stakes_search search;
 };
 
 struct settle {

@@ -1,0 +1,263 @@
+#!/usr/bin/env python3
+"""`tandem settle` and `tandem l1 deploy` behind limited endpoints, in the homes that release 0.1 left behind.
+
+    test_commands.py TANDEM NODE_MODULES
+
+The L1 is an anvil, fresh or with that network's contracts."""
+import json
+import pathlib
+import sqlite3
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+
+from counted import run_counted  # noqa: E402
+from endpoint import Endpoint, error  # noqa: E402
+from peer import Anvil, find_program  # noqa: E402
+from waiting import until  # noqa: E402
+
+TANDEM, MODULES = sys.argv[1:]
+del sys.argv[1:]
+CONTRACTS = ROOT / "build/forge/out"
+OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
+PATIENCE_S = 90
+PRUNED = error("pruned history unavailable", 4444)
+STATUS, COMMIT = "0x200d2ed2", "0xfeb4b3f8"
+
+
+def without_block_0(method, params):
+    return method == "eth_getBlockByNumber" and params[0] == "0x0" and PRUNED
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with tarfile.open(ROOT / "tests/fixtures/release-0.1/network/network.tar.xz") as archive:
+            archive.extractall(folder)
+        self.net = folder / "testnet"
+        self.home = self.net / "n3"  # its outbox has two transactions that are not final
+
+    def start_l1(self, *options):
+        self.l1 = self.enterContext(Anvil(find_program(MODULES), OPTIONS + [str(o) for o in options]))
+
+    def outboxes(self):
+        return sorted((self.home / "l1").glob("*.db"))
+
+
+class Settle(Case):
+    def start_own_l1(self):
+        self.start_l1("--no-mining", "--load-state", self.net / "l1/state.json")
+
+    def settle(self, quirk=None, refuse=None):
+        self.endpoint = self.enterContext(Endpoint(self.l1.url, quirk, refuse))
+        (self.home / "data/l1/status.json").unlink()
+        with open(self.home / "settle.log", "w") as log:
+            self.process = subprocess.Popen(
+                [TANDEM, "settle", "--home", self.home, "--l1.endpoints", self.endpoint.url, "--prover.mode", "off",
+                 "--l1.resubmit_after", "1s"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.addCleanup(self.stop)
+
+    def stop(self):
+        self.process.terminate()
+        self.assertEqual(self.process.wait(30), 0, self.log())
+
+    def log(self):
+        return (self.home / "settle.log").read_text()
+
+    def status(self):
+        path = self.home / "data/l1/status.json"
+        return json.loads(path.read_text()) if path.exists() else {"client": {}, "transactions": [], "waits": ""}
+
+    def wait(self, what, condition, blocks=0):
+        def look():
+            self.assertIsNone(self.process.poll(), self.log())
+            self.l1.request("anvil_mine", [hex(blocks), "0x0"])
+            return condition()
+
+        return until(what, look, PATIENCE_S)
+
+    def test_an_outbox_of_release_0_1_is_found_without_block_0_or_old_state(self):
+        def quirk(method, params):
+            if method in ("eth_call", "eth_getTransactionCount"):
+                block = self.l1.request("eth_getBlockByHash", [params[1]["blockHash"], False])
+                if int(self.l1.request("eth_blockNumber", []), 16) - int(block["number"], 16) > 6:
+                    return error("missing trie node 12 (path ) state 0x12 is not available")
+            return without_block_0(method, params)
+
+        self.start_own_l1()
+        before = self.outboxes()
+        self.settle(quirk)
+        self.wait("its transactions end", lambda: self.status()["client"].get("done") == 2, blocks=1)
+        self.wait("batch 0 is proven in a final block", lambda: self.status()["lastBlock"]["sure"] == 30, blocks=1)
+        self.assertEqual((self.outboxes(), self.endpoint.accepted), (before, []))
+        self.assertGreater(self.status()["client"]["balanceGwei"], 0)
+
+    def test_other_l1s_of_the_same_chain_id_get_outboxes_of_their_own(self):
+        def quirk(method, params):
+            if method == "eth_call" and params[0]["data"] == STATUS:  # started, without batches
+                return {"result": "0x" + "".join(f"{v:064x}" for v in (0, 0, 0, 0, 0, 0, 1, 0))}
+            return without_block_0(method, params)
+
+        chains = []
+        for start in (1000, 2000):
+            self.start_l1("--no-mining", "--timestamp", start)
+            self.l1.request("anvil_mine", [hex(200)])
+            chains.append(self.l1)
+        for self.l1, files in zip(chains + chains[:1], (2, 3, 3)):
+            self.settle(quirk)
+            self.wait("it has read its account", lambda: "balanceGwei" in self.status()["client"])
+            self.assertEqual((len(self.outboxes()), self.status()["client"]["nonces"]), (files, 0))
+            self.stop()
+
+    def test_an_idle_block_costs_few_requests(self):
+        """At 7,200 blocks a day, four requests a block are 28,800; one of them is for the head."""
+        self.start_own_l1()
+        self.settle()
+        self.wait("its transactions end", lambda: self.status()["client"].get("done") == 2, blocks=2)
+        calls = self.endpoint.calls
+        heads = []
+        self.endpoint.quirk = lambda method, params: heads.append(1) if params[:1] == ["latest"] else None
+        self.wait("it has caught up", lambda: len(heads) >= 2)
+        others = sum(calls.values()) - len(heads)
+        self.wait("more rounds", lambda: len(heads) >= 4)
+        self.assertEqual(sum(calls.values()) - len(heads), others, "the head has not moved")
+        for _ in range(10):
+            self.l1.request("anvil_mine", ["0x1", "0xc"])
+            head = int(self.l1.request("eth_blockNumber", []), 16)
+            self.wait("it has seen the block", lambda: self.status()["client"]["head"] == head)
+        self.assertLessEqual(sum(calls.values()) - len(heads) - others, 3 * 10, calls)
+
+    def enlarge_batch_1(self):
+        """Its data, with 140 KB more in block 31; L1 is made to say that it lacks the batch."""
+        blocks = [self.home / f"data/l1/blocks/{height:020}" for height in range(31, 47)]
+
+        def published():
+            files = [path.read_bytes() for path in blocks]
+            return b"\x01" + b"".join(f[len(f) - int.from_bytes(f[24:28], "big"):] for f in files)
+
+        def digest():
+            return bytes.fromhex(self.l1.request("web3_sha3", ["0x" + published().hex()])[2:])
+
+        before, block, more = digest(), blocks[0].read_bytes(), bytes(range(1, 251)) * 560
+        size = int.from_bytes(block[24:28], "big") + len(more)
+        blocks[0].write_bytes(block[:24] + size.to_bytes(4, "big") + block[28:] + more)
+        batch = self.home / f"data/l1/batches/{1:020}"
+        self.assertIn(before, batch.read_bytes())
+        batch.write_bytes(batch.read_bytes().replace(before, digest()))
+        for path in self.outboxes():
+            path.unlink()
+        return published()
+
+    @staticmethod
+    def lacks_batch_1(method, params):
+        if method == "eth_call" and params[0]["data"] == STATUS:
+            return {"result": "0x" + "".join(f"{v:064x}" for v in (1, 1, 1, 30, 0, 0, 1, 0))}
+        return method == "eth_estimateGas" and params[0]["data"].startswith(COMMIT) and {"result": hex(150_000)}
+
+    def test_data_is_cut_to_what_l1_and_the_endpoint_take(self):
+        """Estimates end at 6 million gas under EIP-7976, and the pool at 32 KiB."""
+        def quirk(method, params):
+            gas = method == "eth_estimateGas" and 21000 + 64 * (len(params[0]["data"]) // 2 - 1)
+            if gas > 500_000:
+                return {"result": hex(gas)} if gas < 6_000_000 else error("gas required exceeds allowance (6000000)")
+            return self.lacks_batch_1(method, params)
+
+        self.start_own_l1()
+        whole = self.enlarge_batch_1()
+        self.settle(quirk, lambda tx: len(tx.data) > 32768 and "oversized data" or
+                    tx.gas < 21000 + 64 * len(tx.data) > 500_000 and "insufficient gas for floor data gas cost")
+        sent = self.endpoint.accepted
+        self.wait("the commit", lambda: any(tx.data[:4].hex() == COMMIT[2:] for tx in sent), blocks=1)
+        commit = next(tx for tx in sent if tx.data[:4].hex() == COMMIT[2:])
+        rebuilt = bytearray(len(whole))
+        for tx in sent:
+            if tx.data and tx.nonce < commit.nonce:
+                offset = int.from_bytes(tx.data[32:36], "big")
+                rebuilt[offset:offset + len(tx.data) - 40] = tx.data[40:]
+        self.assertEqual(rebuilt, whole)
+        self.assertEqual({len(tx.data) - 40 for tx in self.endpoint.rejected}, {60 << 10})
+        self.assertRegex(self.log(), "T1410.*oversized data")
+
+    def test_a_rejection_shows_in_log_and_status(self):
+        self.start_own_l1()
+        for path in self.outboxes():
+            path.unlink()
+        self.settle(self.lacks_batch_1, lambda _: "insufficient funds for gas * price + value")
+        self.wait("the rejection", lambda: "cannot pay" in self.status()["waits"])
+        status = self.status()
+        self.assertEqual([tx["state"] for tx in status["transactions"]], ["rejected"])
+        self.assertIn("insufficient funds", status["client"]["rejection"])
+        self.assertGreater(status["client"]["rejected"], 0)
+        self.wait("the log", lambda: "T1412" in self.log())
+        self.endpoint.refuse = None
+        self.wait("it is sent", lambda: self.endpoint.accepted and "rejection" not in self.status()["client"], blocks=1)
+
+
+@unittest.skipUnless(CONTRACTS.exists(), "the contracts are not compiled (`tandem l1 build`)")
+class Deploy(Case):
+    def deploy(self, url, *more):
+        return subprocess.run(
+            [TANDEM, "l1", "deploy", "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
+             "--contracts", CONTRACTS, "--l1.confirmations", "latest", "--fund", "1000", *more,
+             *(self.net / f"n{i}" for i in range(4))],
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+    def test_a_dry_run_foretells_the_deployment(self):
+        self.start_l1()
+        before = self.outboxes()
+        with Endpoint(self.l1.url, without_block_0) as endpoint:
+            dry = self.deploy(endpoint.url, "--dry-run", "--json")
+            self.assertEqual(dry.returncode, 0, dry.stderr)
+            self.assertEqual((endpoint.accepted, self.outboxes()), ([], before))
+            done = self.deploy(endpoint.url)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        quote = json.loads(dry.stdout)
+        self.assertEqual([v["address"] != v["owner"] for v in quote["validators"]], [True] * 4)
+        self.assertEqual(int(quote["value"], 16), sum(int(v["stake"], 16) + 1000 for v in quote["validators"]))
+        outbox, = set(self.outboxes()) - set(before)
+        db = sqlite3.connect(outbox)
+        hashes = db.execute("SELECT tx FROM intents ORDER BY id").fetchall()
+        db.close()
+        self.assertEqual(len(hashes), len(quote["steps"]))
+        limits, total = {tx.nonce: tx.gas for tx in endpoint.accepted}, 0
+        for nonce, step in enumerate(quote["steps"]):
+            receipt = self.l1.request("eth_getTransactionReceipt", ["0x" + hashes[nonce][0].hex()])
+            used = int(receipt["gasUsed"], 16)
+            total += used
+            with self.subTest(step["name"]):
+                self.assertEqual(step.get("creates", step.get("to")).lower(), receipt["contractAddress"] or receipt["to"])
+                self.assertLessEqual(limits[nonce], 1.3 * used)
+                self.assertAlmostEqual(step["gas"], used, delta=max(0.1 * used, 40_000))
+        self.assertAlmostEqual(quote["gas"], total, delta=0.02 * total)
+        gas = {step["name"]: step["gas"] for step in quote["steps"]}
+        self.assertLess(gas["key page 0"], gas["header check"])
+
+    def test_a_used_account_and_a_low_gas_cap_are_found_before_anything_is_spent(self):
+        def quirk(method, params):
+            return method == "eth_estimateGas" and len(params[0]["data"]) > 40_000 and \
+                error("gas required exceeds allowance (25000000)")
+
+        self.start_l1()
+        with Endpoint(self.l1.url, quirk) as endpoint:
+            dry = self.deploy(endpoint.url, "--dry-run")
+            self.assertEqual(dry.returncode, 1)
+            self.assertIn("chain's code is too large for L1", dry.stderr)
+            account = next(line.split()[1] for line in dry.stdout.splitlines() if line.startswith("account"))
+            self.l1.request("eth_sendTransaction", [{"from": account, "to": account}])
+            done = self.deploy(endpoint.url)
+        self.assertEqual((done.returncode, endpoint.accepted), (1, []))
+        self.assertIn("something else was sent from this account", done.stderr)
+
+
+if __name__ == "__main__":
+    if find_program(MODULES) is None:
+        print("SKIP settlement commands: no anvil for this machine among npm's packages (`make npm`)")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    sys.exit(run_counted(__name__))
