@@ -1,4 +1,5 @@
-/* What `tandem settle` says of itself in HOME/data/l1/status.json, replaced about once a second:
+/* What `tandem settle` says of itself in HOME/data/l1/status.json, replaced on change and every 5
+ * s:
  *
  *     {"committed":3,"proven":1,"finalized":1,"closed":5,      counts of batches: on L1; here
  *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160,

@@ -228,7 +228,7 @@ static enum td_error add_chain(struct making *m, const struct node_l1_delays *de
         l1_abi_number(&m->w, 3 * L1_ABI_WORD);
         l1_abi_bytes(&m->w, td_bytes_of(call, w.len));
         err = end(m, "chain", CREATE, true);
-        needs(m, (struct node_l1_work){20000, 5, 2, 1900});
+        needs(m, (struct node_l1_work){20000, 5, 2, 2330});
     }
     if (err == TD_OK && (err = code(m, "ValidatorRegistry", "ValidatorRegistry")) == TD_OK) {
         uint8_t unit[TD_WEI_BYTES];

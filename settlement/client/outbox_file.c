@@ -72,7 +72,10 @@ static enum match match_of(const struct search *s, const struct store_outbox_sum
         return td_hash_eq(&block.hash, &anchor->hash) ? MATCH_YES : MATCH_NO;
     if (named)
         return MATCH_YES;
-    return file->version == 1 && s->genesis[0] != '\0' ? MATCH_NO : match_by_history(s, file);
+    /* Another block 0 takes a receipt to outweigh: anvil makes a new one when it loads its state.
+     */
+    const enum match match = match_by_history(s, file);
+    return match != MATCH_YES && file->version == 1 && s->genesis[0] != '\0' ? MATCH_NO : match;
 }
 
 /* Of equally good files the one that has seen the newest block is taken. */
