@@ -128,7 +128,7 @@ class Settle(Case):
         self.wait("more rounds", lambda: len(heads) >= 4)
         self.assertEqual(sum(calls.values()) - len(heads), others, "the head has not moved")
         for _ in range(10):
-            self.l1.request("anvil_mine", ["0x1", "0xc"])
+            self.l1.request("anvil_mine", ["0x1", "0x0"])
             head = int(self.l1.request("eth_blockNumber", []), 16)
             self.wait("it has seen the block", lambda: self.status()["client"]["head"] == head)
         self.assertLessEqual(sum(calls.values()) - len(heads) - others, 3 * 10, calls)
