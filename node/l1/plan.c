@@ -379,8 +379,8 @@ static enum td_error add_validators(struct making *m, const struct td_secp *secp
         td_put_bytes(&m->w, r->sig.b, sizeof r->sig.b);
         l1_abi_number(&m->w, 0);
         snprintf(name, sizeof name, "validator %u", (unsigned)i);
-        err = end(m, name, call, i == 1); /* the first one fills a slot more */
-        needs(m, (struct node_l1_work){.gas = 20000, .slots = 3u + (i == 0)});
+        err = end(m, name, call, i == 1); /* the first one fills more slots */
+        needs(m, (struct node_l1_work){.gas = 20000, .slots = i == 0 ? 5 : 3});
     }
     return err;
 }

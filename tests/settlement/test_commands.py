@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""`tandem settle` and `tandem l1 deploy` behind limited endpoints, in the homes that release 0.1 left behind.
+"""The commands that send to L1, behind limited endpoints, in the homes that release 0.1 left behind.
 
-    test_commands.py TANDEM NODE_MODULES
+    test_commands.py TANDEM NODE_MODULES [--all]
 
-The L1 is an anvil, fresh or with that network's contracts."""
+The L1 is an anvil, fresh or with that network's contracts.  --all adds the cases that take longer."""
 import json
 import pathlib
 import sqlite3
@@ -22,7 +22,8 @@ from endpoint import Endpoint, error  # noqa: E402
 from peer import Anvil, find_program  # noqa: E402
 from waiting import until  # noqa: E402
 
-TANDEM, MODULES = sys.argv[1:]
+TANDEM, MODULES = sys.argv[1:3]
+ALL = "--all" in sys.argv
 del sys.argv[1:]
 CONTRACTS = ROOT / "build/forge/out"
 OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
@@ -46,14 +47,14 @@ class Case(unittest.TestCase):
     def start_l1(self, *options):
         self.l1 = self.enterContext(Anvil(find_program(MODULES), OPTIONS + [str(o) for o in options]))
 
+    def start_own_l1(self, *options):
+        self.start_l1("--load-state", self.net / "l1/state.json", *options)
+
     def outboxes(self):
         return sorted((self.home / "l1").glob("*.db"))
 
 
-class Settle(Case):
-    def start_own_l1(self):
-        self.start_l1("--no-mining", "--load-state", self.net / "l1/state.json")
-
+class Settling(Case):
     def settle(self, quirk=None, refuse=None):
         self.endpoint = self.enterContext(Endpoint(self.l1.url, quirk, refuse))
         (self.home / "data/l1/status.json").unlink()
@@ -82,6 +83,8 @@ class Settle(Case):
 
         return until(what, look, PATIENCE_S)
 
+
+class Outbox(Settling):
     def test_an_outbox_of_release_0_1_is_found_without_block_0_or_old_state(self):
         def quirk(method, params):
             if method in ("eth_call", "eth_getTransactionCount"):
@@ -90,7 +93,7 @@ class Settle(Case):
                     return error("missing trie node 12 (path ) state 0x12 is not available")
             return without_block_0(method, params)
 
-        self.start_own_l1()
+        self.start_own_l1("--no-mining")
         before = self.outboxes()
         self.settle(quirk)
         self.wait("its transactions end", lambda: self.status()["client"].get("done") == 2, blocks=1)
@@ -115,9 +118,11 @@ class Settle(Case):
             self.assertEqual((len(self.outboxes()), self.status()["client"]["nonces"]), (files, 0))
             self.stop()
 
+
+class Settle(Settling):
     def test_an_idle_block_costs_few_requests(self):
         """At 7,200 blocks a day, four requests a block are 28,800; one of them is for the head."""
-        self.start_own_l1()
+        self.start_own_l1("--no-mining")
         self.settle()
         self.wait("its transactions end", lambda: self.status()["client"].get("done") == 2, blocks=2)
         calls = self.endpoint.calls
@@ -168,7 +173,7 @@ class Settle(Case):
                 return {"result": hex(gas)} if gas < 6_000_000 else error("gas required exceeds allowance (6000000)")
             return self.lacks_batch_1(method, params)
 
-        self.start_own_l1()
+        self.start_own_l1("--no-mining")
         whole = self.enlarge_batch_1()
         self.settle(quirk, lambda tx: len(tx.data) > 32768 and "oversized data" or
                     tx.gas < 21000 + 64 * len(tx.data) > 500_000 and "insufficient gas for floor data gas cost")
@@ -185,7 +190,7 @@ class Settle(Case):
         self.assertRegex(self.log(), "T1410.*oversized data")
 
     def test_a_rejection_shows_in_log_and_status(self):
-        self.start_own_l1()
+        self.start_own_l1("--no-mining")
         for path in self.outboxes():
             path.unlink()
         self.settle(self.lacks_batch_1, lambda _: "insufficient funds for gas * price + value")
@@ -200,13 +205,62 @@ class Settle(Case):
 
 
 @unittest.skipUnless(CONTRACTS.exists(), "the contracts are not compiled (`tandem l1 build`)")
-class Deploy(Case):
-    def deploy(self, url, *more):
+class Commands(Case):
+    def tandem(self, url, *words):
         return subprocess.run(
-            [TANDEM, "l1", "deploy", "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
-             "--contracts", CONTRACTS, "--l1.confirmations", "latest", "--fund", "1000", *more,
-             *(self.net / f"n{i}" for i in range(4))],
+            [TANDEM, *words, "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
+             "--l1.confirmations", "latest"],
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+    def deploy(self, url, *more):
+        homes = (self.net / f"n{i}" for i in range(4))
+        return self.tandem(url, "l1", "deploy", "--contracts", CONTRACTS, "--fund", "1000", *more, *homes)
+
+    def check_limits(self):
+        """Of the transactions after the fixture's; returns how many there are."""
+        blocks = range(105, int(self.l1.request("eth_blockNumber", []), 16) + 1)
+        sent = [tx for n in blocks for tx in self.l1.request("eth_getBlockByNumber", [hex(n), True])["transactions"]]
+        for tx in sent:
+            receipt = self.l1.request("eth_getTransactionReceipt", [tx["hash"]])
+            self.assertEqual(receipt["status"], "0x1")
+            self.assertLessEqual(int(tx["gas"], 16), 1.3 * int(receipt["gasUsed"], 16), tx["input"][:10])
+        return len(sent)
+
+    def test_an_upgrade(self):
+        self.start_own_l1()
+        with Endpoint(self.l1.url, without_block_0) as endpoint:
+            for step in ("timelock", "activate"):
+                done = self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS, "--json")
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual(json.loads(done.stdout)["next"], step)
+                self.l1.request("anvil_mine", ["0x2", hex(100)])
+        self.assertEqual(self.check_limits(), len(endpoint.accepted))
+
+    def test_a_newcomer_is_found_in_narrow_ranges_after_its_event_was_left_out(self):
+        served = []
+
+        def quirk(method, params):
+            if method != "eth_getLogs":
+                return None
+            if int(params[0]["toBlock"], 16) - int(params[0]["fromBlock"], 16) >= 10:
+                return error("block range is too large")
+            served.append(params)
+            return len(served) == 1 and {"result": []}
+
+        self.start_own_l1()
+        self.l1.request("anvil_mine", [hex(200), "0x0"])
+        genesis, self.home = self.home / "genesis.json", self.net / "new"
+        password = ["--signer.password_file", self.net / "n0/password"]
+        new_key = ["keys", "new", "validator", "--light", "--password-file", password[1]]
+        for words in (["init", "--genesis", genesis], new_key):
+            made = subprocess.run([TANDEM, *words, "--home", self.home], stdin=subprocess.DEVNULL, capture_output=True,
+                                  text=True, check=False)
+            self.assertEqual(made.returncode, 0, made.stderr)
+        with Endpoint(self.l1.url, quirk) as endpoint:
+            done = self.tandem(endpoint.url, "validator", "join", "--stake", str(10**18), *password)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("seal: done", done.stdout)
+        self.assertEqual(self.check_limits(), 2)
 
     def test_a_dry_run_foretells_the_deployment(self):
         self.start_l1()
@@ -231,7 +285,8 @@ class Deploy(Case):
             used = int(receipt["gasUsed"], 16)
             total += used
             with self.subTest(step["name"]):
-                self.assertEqual(step.get("creates", step.get("to")).lower(), receipt["contractAddress"] or receipt["to"])
+                address = step.get("creates") or step["to"]
+                self.assertEqual(address.lower(), receipt["contractAddress"] or receipt["to"])
                 self.assertLessEqual(limits[nonce], 1.3 * used)
                 self.assertAlmostEqual(step["gas"], used, delta=max(0.1 * used, 40_000))
         self.assertAlmostEqual(quote["gas"], total, delta=0.02 * total)
@@ -260,4 +315,6 @@ if __name__ == "__main__":
         print("SKIP settlement commands: no anvil for this machine among npm's packages (`make npm`)")
         print("0 passed, 0 failed, 1 skipped")
         sys.exit(0)
+    if not ALL:
+        del Settle, Commands
     sys.exit(run_counted(__name__))

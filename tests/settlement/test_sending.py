@@ -152,8 +152,10 @@ class Sending(Case):
         self.assertEqual(self.endpoint.accepted, [])
 
     def test_estimates_that_differ_and_one_that_lies(self):
-        urls = [self.enterContext(Endpoint(self.chain.url, lambda m, _, g=gas: m == "eth_estimateGas" and {"result": g}))
-                for gas in (hex(1), hex(48_000), hex(48_600))]
+        def says(gas):
+            return Endpoint(self.chain.url, lambda method, _: method == "eth_estimateGas" and {"result": hex(gas)})
+
+        urls = [self.enterContext(says(gas)) for gas in (1, 48_000, 48_600)]
         with Drive([e.url for e in urls], self.path) as drive:
             drive.add(self.chain, "one", 1)
             drive.step()
