@@ -21,6 +21,12 @@ test('node-shell',
     'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
+foreach unit : ['signer', 'shell_remote']
+  test('node-' + unit.replace('_', '-'),
+    executable('test_node_' + unit, 'test_' + unit + '.c', 'signer_bed.c', 'shell_bed.c', 'genesis_of.c',
+      dependencies: [node_shell, node_signer_daemon, node_wallet, criterion]),
+    suite: [unit == 'signer' ? 'unit' : 'shell', 'node'], timeout: 240, env: test_env)
+endforeach
 test('node-relaying',
   executable('test_node_relaying', 'test_relaying.c', 'relay_cut.c', 'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
@@ -109,6 +115,8 @@ test('node-home', find_program('python3'), args: [files('test_home.py'), tandem]
 test('node-bench', find_program('python3'), args: [files('test_bench.py'), tandem],
   suite: ['e2e', 'node'], timeout: 240, is_parallel: false, env: test_env)
 test('node-running', find_program('python3'), args: [files('test_running.py'), tandem],
+  suite: ['e2e', 'node'], timeout: 240, env: test_env)
+test('node-remote-signer', find_program('python3'), args: [files('test_remote_signer.py'), tandem],
   suite: ['e2e', 'node'], timeout: 240, env: test_env)
 test('node-operations', find_program('python3'), args: [files('test_operations.py'), tandem],
   suite: ['unit', 'node'], timeout: 60, env: test_env)

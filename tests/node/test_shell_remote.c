@@ -1,0 +1,234 @@
+/* Whole nodes of which one has its key at a remote signer.  With two validators every block needs
+ * that key, so a growing chain shows that it signs. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "node/shell/shell_internal.h"
+#include "tests/node/signer_bed.h"
+
+static struct shell_bed bed;
+static struct signer_bed signer;
+static struct node_signer_remote remotes[SHELL_BED_NODES];
+
+static void tear_down(void)
+{
+    signer_bed_free(&signer);
+    shell_bed_free(&bed);
+}
+
+TestSuite(shell_remote, .fini = tear_down);
+
+static struct node_shell_status status_of(uint32_t i)
+{
+    struct node_shell_status s;
+    node_shell_status(bed.node[i].shell, &s);
+    return s;
+}
+
+static bool says(uint32_t i, const char *words)
+{
+    const char *error = status_of(i).signer_error;
+    return error != NULL && strstr(error, words) != NULL;
+}
+
+/* A home without key or guard. */
+static void start_remote(uint32_t i, bool knows_address)
+{
+    remotes[i].signer = signer.peer;
+    snprintf(remotes[i].address_path, sizeof remotes[i].address_path, "%s/%u.address", bed.dir, i);
+    cr_assert(!knows_address ||
+              node_signer_address_write(remotes[i].address_path, &signer.validator));
+    bed.node[i].follower = true;
+    bed.node[i].remote = &remotes[i];
+    shell_bed_start(&bed, i);
+}
+
+static void start(uint32_t validators, bool long_epochs)
+{
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = validators,
+                                                      .interval_ms = long_epochs ? 20 : 0,
+                                                      .long_batches = long_epochs});
+    signer_bed_init(&signer, &bed);
+    signer_bed_start(&signer);
+    bed.relay_saved_min = 1; /* node 0 alone sends its proposals as shards */
+    start_remote(0, true);
+    bed.relay_saved_min = 0;
+    for (uint32_t i = 1; i < validators; i++)
+        shell_bed_start(&bed, i);
+}
+
+static void grow(uint32_t i, uint64_t blocks)
+{
+    const uint64_t goal = shell_bed_head(&bed, i) + blocks;
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, i) >= goal);
+}
+
+static void expect_no_harm(void)
+{
+    for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
+        cr_expect(bed.node[i].shell == NULL || (status_of(i).evidence_seen == 0 &&
+                                                node_shell_exit_code(bed.node[i].shell) == 0),
+                  "node %u", i);
+    cr_expect_eq(bed.errors, 0);
+}
+
+/* The signer stops between any two turns of the loop, mostly with a request or answer under way. */
+Test(shell_remote, signing_goes_on_after_restarts_of_either_side)
+{
+    start(2, true);
+    for (uint32_t i = 0; i < 6; i++) {
+        grow(1, 2);
+        for (uint32_t turn = 0; turn < 3u * i; turn++)
+            shell_bed_turn(&bed, 5);
+        if (i % 3u == 2) {
+            shell_bed_stop(&bed, 0);
+            shell_bed_start(&bed, 0);
+            continue;
+        }
+        signer_bed_stop(&signer);
+        SHELL_BED_UNTIL(&bed, 20, status_of(0).signer_error != NULL);
+        signer_bed_reopen(&signer, false);
+        signer_bed_start(&signer);
+    }
+    grow(1, 14); /* more than the attestation window */
+    expect_no_harm();
+}
+
+/* The other validator stops, so that the node asks for a timeout; the signer stops as soon as that
+ * is asked for, or has signed it and its answer is lost. */
+static void lose_timeout(bool is_signed)
+{
+    start(2, true);
+    grow(1, 3);
+    shell_bed_stop(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 20, status_of(0).view.last_timeout == status_of(0).view.round);
+    signer_bed_stop(&signer);
+    const struct bft_view v = status_of(0).view;
+    const struct node_signer_request timeout = {
+        .kind = NODE_SIGNER_SIGN,
+        .message = {BFT_SIGNED_TIMEOUT,
+                    .u.timeout = {v.epoch, v.round, v.high_qc_round, v.signer}}};
+    cr_assert(!is_signed || signer_bed_ask(&signer, timeout).kind == NODE_SIGNER_SIGNATURE);
+    SHELL_BED_UNTIL(&bed, 20, status_of(0).view.detached);
+    signer_bed_start(&signer);
+    shell_bed_start(&bed, 1);
+    grow(1, 3);
+    expect_no_harm();
+}
+
+Test(shell_remote, a_lost_request_is_made_again)
+{
+    lose_timeout(false);
+}
+
+Test(shell_remote, a_lost_answer_is_taken_from_the_guard)
+{
+    lose_timeout(true);
+}
+
+Test(shell_remote, without_its_signer_a_node_follows_and_says_so)
+{
+    start(4, true);
+    SHELL_BED_UNTIL(&bed, 60, status_of(1).relay.whole > 0); /* shards signed by the signer */
+    cr_expect_null(status_of(0).signer_error);
+    signer_bed_stop(&signer);
+    SHELL_BED_UNTIL(&bed, 20, says(0, "refused"));
+    cr_expect_eq(status_of(0).signer_losses, 1);
+    grow(0, 4);
+    shell_bed_stop(&bed, 0);
+    shell_bed_start(&bed, 0);
+    grow(0, 4);
+    signer_bed_start(&signer);
+    shell_bed_stop(&bed, 3); /* from here on every quorum needs node 0 */
+    grow(1, 4);
+    cr_expect_null(status_of(0).signer_error);
+    expect_no_harm();
+}
+
+Test(shell_remote, a_second_node_stands_by_and_takes_over)
+{
+    start(2, true);
+    grow(1, 3);
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20, says(4, "serves another node"));
+    grow(4, 6);
+    cr_expect_null(status_of(0).signer_error);
+    shell_bed_stop(&bed, 0);
+    grow(1, 14);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 20, says(0, "serves another node"));
+    grow(0, 3);
+    expect_no_harm();
+}
+
+Test(shell_remote, a_fresh_node_on_an_old_signer_votes_in_a_later_epoch_unaided)
+{
+    start(2, false);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 70);
+    shell_bed_stop(&bed, 0);
+    start_remote(4, false);
+    SHELL_BED_UNTIL(&bed, 20, node_shell_exit_code(bed.node[4].shell) == NODE_SHELL_AGAIN);
+    shell_bed_stop(&bed, 4);
+    shell_bed_start(&bed, 4);
+    grow(1, 14);
+    expect_no_harm();
+}
+
+Test(shell_remote, a_fresh_node_resumes_from_the_certificates_at_the_signer)
+{
+    start(2, true);
+    grow(1, 5);
+    shell_bed_stop(&bed, 0);
+    shell_bed_stop(&bed, 1);
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20, !status_of(4).view.detached);
+    const struct bft_view v = status_of(4).view;
+    cr_expect(v.last_voted >= 5 && v.round >= v.last_voted && v.high_qc_round >= v.last_commit);
+}
+
+Test(shell_remote, a_signer_that_lost_its_guard_gets_nothing_to_sign)
+{
+    start(2, true);
+    grow(1, 3);
+    signer_bed_stop(&signer);
+    signer_bed_reopen(&signer, true);
+    signer_bed_start(&signer);
+    SHELL_BED_UNTIL(&bed, 20, says(0, "older than this node's copy"));
+    cr_expect(status_of(0).view.detached);
+
+    shell_bed_stop(&bed, 0); /* a fresh node has no copy: its peers know */
+    start_remote(4, true);
+    SHELL_BED_UNTIL(&bed, 20, status_of(4).view.mode == BFT_MODE_PASSIVE);
+    expect_no_harm();
+}
+
+/* An attestation of node 0's key, far ahead, arrives as from a peer. */
+static void meet_own_message(bool by_the_signer)
+{
+    start(2, true);
+    grow(1, 3);
+    struct bft_msg m = {.kind = BFT_MSG_ATTEST};
+    m.u.attest.fields.height = status_of(0).view.attested_height + 15u;
+    m.u.attest.signer = status_of(0).view.signer;
+    const struct node_signer_request request = {
+        .kind = NODE_SIGNER_SIGN, .message = {BFT_SIGNED_ATTEST, .u.attest = m.u.attest}};
+    cr_assert(!by_the_signer || signer_bed_ask(&signer, request).kind == NODE_SIGNER_SIGNATURE);
+    shell_step(bed.node[0].shell,
+               &(struct bft_event){.kind = BFT_EV_MESSAGE, .peer = BFT_NO_PEER, .u.msg = &m});
+    cr_expect(status_of(0).view.detached);
+    SHELL_BED_UNTIL(&bed, 20, !status_of(0).view.detached);
+}
+
+Test(shell_remote, what_the_signer_signed_for_another_node_is_no_doppelganger)
+{
+    meet_own_message(true);
+    grow(1, 2);
+    expect_no_harm();
+}
+
+Test(shell_remote, what_the_signer_never_signed_is_one)
+{
+    meet_own_message(false);
+    cr_expect_eq(node_shell_exit_code(bed.node[0].shell), NODE_EXIT_SAFETY_HALT);
+}
