@@ -55,14 +55,17 @@ npm: ## what package-lock.json names, from npm: a second EVM for `make bench`, t
 build: ## release build into build/ (the default target)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS)
+	@tools/predeploys.py $(BUILD)
 
 programs: deps-run ## tandem and what it runs, without the tests
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) programs
+	@tools/predeploys.py $(BUILD)
 
 test: deps ## the tests for every change (the long campaigns are targets of their own); ends with "N passed, N failed, N skipped"
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
+	@tools/predeploys.py $(BUILD)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 	@python3 tools/run_tests.py --build $(BUILD) --jobs $(JOBS)
 
@@ -70,6 +73,7 @@ test: deps ## the tests for every change (the long campaigns are targets of thei
 payload: deps-run
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
+	@tools/predeploys.py --required $(BUILD)
 	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
 	@$(BUILD)/tandem l1 build .
 
@@ -90,7 +94,7 @@ testnet: programs ## a local network: four validators, an L1, a prover, ten fund
 	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
 	@$(BUILD)/tandem testnet up -n 4
 
-e2e: programs ## ethers, viem and cast (from npm) against a local network of their own
+e2e: programs ## ethers, viem, web3.js and cast (from npm) against a local network of their own
 	@tools/e2e.sh $(BUILD)
 
 fleet: deps build ## provers on PostgreSQL: killed at work, watched by Prometheus, faults of the store, the main job

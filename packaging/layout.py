@@ -88,6 +88,7 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) 
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},
         "share/tandem/contracts": contracts(compiled),
+        "share/tandem": copies(build, "predeploys.json"),
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),

@@ -17,6 +17,7 @@
 #include "node/home/home.h"
 #include "testnet/accounts.h"
 #include "testnet/links.h"
+#include "testnet/predeploys.h"
 #include "testnet/services.h"
 
 #define REMOVE_FILES 16 /* open at once while a tree is walked */
@@ -154,8 +155,8 @@ static void settle_genesis(struct node_genesis *g, const struct testnet *t,
 
 static void fill_genesis(struct node_genesis *g, const struct testnet *t,
                          const struct node_genesis_validator *validators,
-                         struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS],
-                         const struct td_secp *secp)
+                         struct node_genesis_account *accounts,
+                         const struct testnet_predeploys *predeploys, const struct td_secp *secp)
 {
     struct td_clock clock = td_clock_system();
     struct td_wei balance = {{UINT64_C(10000000000000000000), 0, 0, 0}};
@@ -180,8 +181,10 @@ static void fill_genesis(struct node_genesis *g, const struct testnet *t,
         testnet_dev_key(secp, &key, &accounts[i].addr, i);
         memcpy(accounts[i].balance.w, balance.limb, sizeof accounts[i].balance.w);
     }
+    memcpy(accounts + TESTNET_DEV_ACCOUNTS, predeploys->accounts,
+           predeploys->count * sizeof *accounts);
     g->accounts = accounts;
-    g->account_count = TESTNET_DEV_ACCOUNTS;
+    g->account_count = TESTNET_DEV_ACCOUNTS + predeploys->count;
 }
 
 static int write_genesis(const struct testnet *t, const struct node_cli *cli, FILE *err,
@@ -336,11 +339,12 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     struct node_genesis_validator *nodes = calloc(testnet_count(t), sizeof *nodes);
     struct node_genesis *g = calloc(1, sizeof *g);
-    struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS];
+    struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS + TESTNET_PREDEPLOYS_MAX];
+    struct testnet_predeploys *predeploys = malloc(sizeof *predeploys);
     struct td_secp *secp = td_secp_new();
     struct td_addr contract;
-    TD_ASSERT(nodes != NULL && g != NULL && secp != NULL);
-    int code = NODE_EXIT_OK;
+    TD_ASSERT(nodes != NULL && g != NULL && secp != NULL && predeploys != NULL);
+    int code = testnet_predeploys_read(predeploys, cli, err);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {
         struct node_cli *home = home_of(t, cli, i);
         code = make_node(t, home, err, secp, &nodes[i], i);
@@ -349,7 +353,7 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
     if (code == NODE_EXIT_OK && t->has_l1)
         code = testnet_services_make(t, cli, err, t->l1_key, secp, &contract);
     if (code == NODE_EXIT_OK) {
-        fill_genesis(g, t, nodes, accounts, secp);
+        fill_genesis(g, t, nodes, accounts, predeploys, secp);
         if (t->has_l1)
             settle_genesis(g, t, &contract);
         if (t->epoch_length != 0)
@@ -361,6 +365,7 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
     if (code == NODE_EXIT_OK)
         code = testnet_configure(t, cli, err);
     td_secp_free(secp);
+    free(predeploys);
     free(nodes);
     free(g);
     return code;

@@ -13,7 +13,7 @@ testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'control.c', 'f
   'fault_apply.c', 'fault_command.c', 'fault_services.c', 'gateway.c', 'gateway_endpoint.c', 'gateway_errors.c',
   'gateway_rules.c', 'gateway_sending.c', 'l1_node.c', 'l1_profile.c',
   'links.c', 'live.c', 'load.c', 'make.c', 'network.c',
-  'process.c', 'report.c', 'rpc.c', 'scenario.c', 'scenario_check.c', 'scenario_endpoint.c',
+  'predeploys.c', 'process.c', 'report.c', 'rpc.c', 'scenario.c', 'scenario_check.c', 'scenario_endpoint.c',
   'scenario_l1.c', 'scenario_run.c',
   'scenario_watch.c', 'services.c', 'testnet.c', 'up.c', include_directories: root, dependencies: testnet_deps)
 testnet = declare_dependency(link_with: testnet_lib, dependencies: testnet_deps)

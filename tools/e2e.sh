@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Wallet libraries (ethers, viem, cast) against real nodes:  tools/e2e.sh BUILD
+# Wallet libraries (ethers, viem, web3.js, cast) against real nodes:  tools/e2e.sh BUILD
 #
 # Installs what tests/e2e/package-lock.json names, starts a fresh network of four validators in a
 # temporary folder on ports that are free, runs the scripts, stops the network.  Closes with

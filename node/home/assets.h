@@ -7,6 +7,7 @@
  *     contracts   share/tandem/contracts    BUILD/forge/out
  *     scenario    share/tandem/scenarios    testnet/scenarios
  *     anvil pin   share/tandem/anvil        (the checkout's package-lock.json)
+ *     predeploys  share/tandem              BUILD
  */
 #pragma once
 
@@ -15,10 +16,11 @@
 #include "node/home/options.h"
 
 enum node_asset {
-    NODE_ASSET_IMAGE,     /* guest programs: NAME.elf */
-    NODE_ASSET_CONTRACTS, /* as forge writes them: SOURCE.sol/NAME.json */
-    NODE_ASSET_SCENARIO,  /* NAME.toml */
-    NODE_ASSET_ANVIL_PIN, /* package.json and package-lock.json; installed only */
+    NODE_ASSET_IMAGE,      /* guest programs: NAME.elf */
+    NODE_ASSET_CONTRACTS,  /* as forge writes them: SOURCE.sol/NAME.json */
+    NODE_ASSET_SCENARIO,   /* NAME.toml */
+    NODE_ASSET_ANVIL_PIN,  /* package.json and package-lock.json; installed only */
+    NODE_ASSET_PREDEPLOYS, /* predeploys.json */
 };
 
 /* Whether the program runs from a prefix and not from a build folder. */

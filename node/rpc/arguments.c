@@ -156,6 +156,13 @@ static void read_data(const struct object *o, struct exec_tx *out)
     out->data = data;
 }
 
+/* Some clients send empty lists for what they do not use. */
+static bool has_items(const struct object *o, const char *name)
+{
+    const json_t *v = member(o, name);
+    return v != NULL && (!json_is_array(v) || json_array_size(v) > 0);
+}
+
 bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct exec_tx *out)
 {
     const struct object o = {.c = c, .argument = i, .v = v};
@@ -165,8 +172,7 @@ bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct
         node_rpc_bad(c, place(&o, NULL), "want a transaction object");
         return false;
     }
-    if (member(&o, "blobVersionedHashes") != NULL || member(&o, "maxFeePerBlobGas") != NULL ||
-        member(&o, "blobs") != NULL) {
+    if (has_items(&o, "blobVersionedHashes") || has_items(&o, "blobs")) {
         node_rpc_fail(c, NODE_RPC_SERVER, "transaction type not supported");
         return false;
     }
@@ -313,8 +319,7 @@ bool node_rpc_read_block_overrides(struct node_rpc_call *c, size_t i, const json
     }
     refuse_unknown(&o, "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
                        "baseFeePerGas baseFee blobBaseFee withdrawals");
-    const json_t *withdrawals = member(&o, "withdrawals");
-    if (withdrawals != NULL && (!json_is_array(withdrawals) || json_array_size(withdrawals) > 0))
+    if (has_items(&o, "withdrawals"))
         node_rpc_bad(c, place(&o, "withdrawals"), "this chain has none; override balances instead");
     *renumbered = get_u64(&o, "number", &env->number);
     (void)get_u256(&o, "difficulty", &ignored);

@@ -25,6 +25,16 @@ static bool is_enabled(const struct node_rpc_options *o, const char *name)
     return false;
 }
 
+bool node_rpc_has_namespace(const char *name)
+{
+    const struct node_rpc_options only = {.namespaces = &name, .namespace_count = 1};
+    for (size_t t = 0; t < TABLE_COUNT; t++)
+        for (const struct node_rpc_method *m = TABLES[t]; m->name != NULL; m++)
+            if (is_enabled(&only, m->name))
+                return true;
+    return false;
+}
+
 static int by_name(const void *a, const void *b)
 {
     const struct node_rpc_method *const *x = a, *const *y = b;

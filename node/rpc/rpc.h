@@ -34,6 +34,9 @@ TD_MUST_CHECK enum td_error node_rpc_new(struct node_rpc **out,
  * before the servers whose ports name it: the workers read bodies of requests, which those own. */
 void node_rpc_free(struct node_rpc *r);
 
+/* Whether some method belongs to this namespace ("eth"). */
+bool node_rpc_has_namespace(const char *name);
+
 /* The request callback of a server whose ctx is a node_rpc_port: several servers (HTTP, WS) share
  * one node_rpc. */
 struct node_rpc_port {

@@ -1,10 +1,12 @@
 // usage: node run.mjs --http URL --ws URL     against a fresh development network (`make testnet`)
 import { castPath, withCast } from "./with_cast.mjs";
 import { anvilPath } from "./anvil.mjs";
+import { withDifferences } from "./with_differences.mjs";
 import { withEthers } from "./with_ethers.mjs";
 import { withMethods } from "./with_methods.mjs";
 import { withTraces } from "./with_traces.mjs";
 import { withViem } from "./with_viem.mjs";
+import { withWeb3 } from "./with_web3.mjs";
 
 function option(name, fallback) {
   const at = process.argv.indexOf(name);
@@ -14,7 +16,7 @@ function option(name, fallback) {
 const http = option("--http", "http://127.0.0.1:8645");
 const ws = option("--ws", "ws://127.0.0.1:8646");
 let passed = 0, failed = 0, skipped = 0;
-for (const run of [withEthers, withViem]) {
+for (const run of [withEthers, withViem, withWeb3]) {
   const [p, f] = await run(http, ws);
   passed += p;
   failed += f;
@@ -28,10 +30,10 @@ if (castPath() === null) {
   failed += f;
 }
 if (anvilPath() === null) {
-  console.log("skip methods, traces: anvil has no program for this platform in its package");
-  skipped += 2;
+  console.log("skip methods, traces, differences: anvil has no program for this platform in its package");
+  skipped += 3;
 } else {
-  for (const run of [withMethods, withTraces]) {
+  for (const run of [withMethods, withTraces, withDifferences]) {
     const [p, f] = await run(http, ws);
     passed += p;
     failed += f;

@@ -1,6 +1,8 @@
 // viem as an application uses it.
 import assert from "node:assert/strict";
-import { createPublicClient, createWalletClient, defineChain, http as overHttp, parseEther, webSocket } from "viem";
+import {
+  concat, createPublicClient, createWalletClient, defineChain, getCreate2Address, http as overHttp, pad, parseEther, webSocket,
+} from "viem";
 import { generatePrivateKey, privateKeyToAccount } from "viem/accounts";
 import { CHAIN_ID, KEYS, compile, steps } from "./common.mjs";
 
@@ -73,6 +75,31 @@ export async function withViem(http, ws) {
         stateOverride: [{ address: "0x000000000000000000000000000000000000c0de", code: "0x602a5f5260205ff3" }],
       });
       assert.equal(BigInt(data), 42n);
+    }],
+    ["simulateCalls, with the changes of assets", async () => {
+      const raise = (step) => ({ to: address, abi, functionName: "raise", args: [step, "x"] });
+      const calls = [raise(1n), raise(2n), raise(0n), { to: "0x000000000000000000000000000000000000c0de", value: 7n }];
+      const { results } = await reader.simulateCalls({ account, calls, traceTransfers: true });
+      assert.deepEqual(results.map((r) => r.status), ["success", "success", "failure", "success"]);
+      assert.deepEqual([results[0].result, results[1].result, BigInt(results[3].logs[0].data)], [12n, 14n, 7n]);
+      assert.match(results[2].error.message, /step is zero/);
+      const { assetChanges } = await reader.simulateCalls({ account, calls: [calls[0], calls[3]], traceAssetChanges: true });
+      assert.equal(assetChanges[0].value.diff, -7n);
+    }],
+    ["sends and gets the receipt in one call, over both transports", async () => {
+      for (const client of [reader, socket]) {
+        const request = await wallet.prepareTransactionRequest({ to: account.address });
+        const serializedTransaction = await account.signTransaction(request);
+        assert.equal((await client.sendRawTransactionSync({ serializedTransaction, timeout: 20_000 })).status, "success");
+      }
+    }],
+    ["Multicall3 and the CREATE2 deployer are there", async () => {
+      const [from, salt] = ["0x4e59b44847b379578588920cA78FbF26c0B4956C", pad("0x1")];
+      const init = concat([bytecode, pad("0x2a")]);
+      await wallet.sendTransactionSync({ to: from, data: concat([salt, init]) });
+      const contracts = [address, getCreate2Address({ from, salt, bytecode: init })].map((at) => ({ address: at, abi, functionName: "value" }));
+      const multicallAddress = "0xcA11bde05977b3631167028862bE2a173976CA11";
+      assert.deepEqual(await reader.multicall({ contracts, multicallAddress, allowFailure: false }), [11n, 42n]);
     }],
     ["sends ether and sees it", async () => {
       const to = "0x00000000000000000000000000000000000fee1e";
