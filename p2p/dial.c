@@ -266,13 +266,28 @@ static struct p2p_learnt *learnt_of(const struct p2p_net *net, const struct td_a
     return NULL;
 }
 
+/* Sequences are Unix times in milliseconds.  One made by a clock that was far ahead must not shut
+ * its validator out for as long as the address book keeps it. */
+static bool is_from_the_future(const struct p2p_net *net, const struct p2p_record *record)
+{
+    return record->sequence / 1000u > p2p_wall_s(net) + P2P_SEQUENCE_AHEAD_S;
+}
+
+static bool is_newer(const struct p2p_net *net, const struct p2p_record *a,
+                     const struct p2p_record *b)
+{
+    if (is_from_the_future(net, a) != is_from_the_future(net, b))
+        return is_from_the_future(net, b);
+    return a->sequence > b->sequence;
+}
+
 bool p2p_learn_wants(const struct p2p_net *net, const struct p2p_record *record)
 {
     if (td_addr_is_zero(&record->validator) ||
         memcmp(record->transport, net->self_key, P2P_NOISE_KEY_BYTES) == 0)
         return false;
     const struct p2p_learnt *l = learnt_of(net, &record->validator);
-    return l == NULL || record->sequence > l->record.sequence;
+    return l == NULL || is_newer(net, record, &l->record);
 }
 
 bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *record)
@@ -280,6 +295,7 @@ bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *re
     const struct p2p_learnt *l =
         td_addr_is_zero(&record->validator) ? NULL : learnt_of(net, &record->validator);
     return l != NULL && l->record.sequence > record->sequence &&
+           !is_from_the_future(net, &l->record) &&
            memcmp(l->record.transport, record->transport, P2P_NOISE_KEY_BYTES) != 0;
 }
 

@@ -34,9 +34,11 @@
 /* A validator that was met is tried for so long after the last connection: longer than an outage of
  * this node's own link, or a halt of the whole chain. */
 #define P2P_LEARNT_KEEP_S (14u * 86400u)
-#define P2P_HINT_FAILURES 2u /* then a newer address of that peer is tried beside it */
-#define P2P_SEED_PEERS 3u    /* with fewer peers, seeds are asked again */
-#define P2P_LOOKUPS_MAX 32u  /* threads for the names of static peers and seeds */
+#define P2P_SEQUENCE_AHEAD_S 600u /* a record that is newer than now by more counts as the oldest  \
+                                   */
+#define P2P_HINT_FAILURES 2u      /* then a newer address of that peer is tried beside it */
+#define P2P_SEED_PEERS 3u         /* with fewer peers, seeds are asked again */
+#define P2P_LOOKUPS_MAX 32u       /* threads for the names of static peers and seeds */
 
 /* Sealed ahead of the socket: begun below one Noise message, so one more fits behind. */
 #define P2P_FILL_GOAL 65536u

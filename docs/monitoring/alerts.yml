@@ -85,6 +85,13 @@ groups:
           summary: "{{ $labels.instance }}: one block in a hundred takes over 2.5 s to become final"
   - name: tandem-machine
     rules:
+      - alert: TandemSignerAway
+        expr: tandem_remote_signer_attached == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is without its remote signer and signs nothing"
+          description: Its /healthz says why. Leave a standby node out of this rule.
       - alert: TandemDiskLow
         expr: tandem_disk_free_bytes < 4294967296
         for: 1m

@@ -675,6 +675,7 @@ static uint32_t named(const char *file)
     uint32_t count = 0;
     static struct node_ops_settling settling;
     fixture.view.settling = &settling;
+    fixture.view.remote_signer = true;
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     for (char *s = slurp(file, &len); (s = strstr(s, "tandem_")) != NULL; count++) {

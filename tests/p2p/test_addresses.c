@@ -228,6 +228,21 @@ Test(addresses, who_was_met_outlasts_an_outage_and_hearsay_does_not)
     cr_expect_null(entry(0, 5));
 }
 
+Test(addresses, a_record_of_a_clock_far_ahead_does_not_shut_its_validator_out)
+{
+    struct p2p_record ahead, moved;
+    start_with_book(0);
+    const uint64_t now_ms = p2p_wall_s(nodes[0].net) * 1000u;
+    record_of(&ahead, 5, 9, now_ms + UINT64_C(86400000));
+    record_of(&moved, 5, 10, now_ms);
+    moved.transport[0] ^= 1;
+    (void)p2p_learn(nodes[0].net, &ahead, true, true);
+    cr_expect(!p2p_learn_superseded(nodes[0].net, &moved));
+    (void)p2p_learn(nodes[0].net, &moved, true, true);
+    (void)p2p_learn(nodes[0].net, &ahead, false, true);
+    cr_expect_eq(entry(0, 5)->record.port, 10);
+}
+
 /* Start on a book of these bytes; returns how many validators it gave. */
 static uint32_t load(const void *bytes, size_t len)
 {

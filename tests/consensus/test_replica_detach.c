@@ -1,0 +1,70 @@
+/* A core whose key is at a remote signer.  [P-10.8]
+ *
+ * Three validators, so every quorum needs node 0.  The cluster's guard of that node is the
+ * signer's, and halts the node if it is asked for anything that it forbids. */
+#include <criterion/criterion.h>
+
+#include "consensus/replica_internal.h"
+#include "tests/consensus/cluster.h"
+
+static struct cl c;
+
+static void set_up(void)
+{
+    cl_init(&c, 3, NULL);
+    c.node[0].replica->remote_signer = true;
+    cr_assert(cl_until_height(&c, 3, 60000));
+}
+
+static void tear_down(void)
+{
+    cl_free(&c);
+}
+
+TestSuite(replica_detach, .init = set_up, .fini = tear_down);
+
+static void signer(const struct bft_guard *guard)
+{
+    cl_event(&c, 0, &(struct bft_event){.kind = BFT_EV_SIGNER, .u.guard = guard});
+}
+
+Test(replica_detach, it_asks_for_nothing_until_it_has_a_guard_again)
+{
+    signer(NULL);
+    const uint32_t asked = c.node[0].fx[BFT_FX_SIGN];
+    cl_run(&c, 30000);
+    cr_expect_eq(c.node[0].fx[BFT_FX_SIGN], asked);
+    cr_expect(cl_view(&c, 0).detached && cl_view(&c, 0).mode == BFT_MODE_STARTING);
+    signer(&c.node[0].guard);
+    cr_expect(cl_until_height(&c, cl_view(&c, 0).final_height + 20u, 120000));
+}
+
+Test(replica_detach, requests_that_are_lost_at_any_moment_stop_no_chain)
+{
+    for (uint64_t i = 0; cl_view(&c, 0).epoch < 3; i++) {
+        c.node[0].no_sign = true;
+        cl_run(&c, 100u + i * 733u % 6000u);
+        signer(NULL);
+        cl_run(&c, i * 397u % 3000u);
+        c.node[0].no_sign = false;
+        signer(&c.node[0].guard);
+        cr_assert(cl_until_height(&c, cl_view(&c, 0).final_height + 1u + i % 3u, 120000), "%d",
+                  (int)i);
+    }
+    for (uint32_t i = 0; i < 3; i++)
+        cr_expect(c.node[i].halt == BFT_HALT_NONE && c.node[i].evidence_count == 0);
+}
+
+/* The node before this one voted in this round for a block whose parent's QC is unknown here. */
+Test(replica_detach, a_timeout_below_an_inherited_lock_stays_open)
+{
+    struct bft_guard guard = c.node[0].guard;
+    const struct bft_view before = cl_view(&c, 0);
+    c.frozen = true;
+    guard.vote.round = before.round;
+    guard.vote_parent_round = before.high_qc_round + 1u;
+    signer(&guard);
+    cl_run(&c, 20000);
+    cr_expect_eq(c.node[0].signs[BFT_SIGNED_TIMEOUT], 0);
+    cr_expect(cl_view(&c, 0).mode == BFT_MODE_ACTIVE && cl_view(&c, 0).last_timeout < before.round);
+}
