@@ -136,8 +136,9 @@ export const withDifferences = (http) => besideAnvil(http, KEY, async (other, ac
       }],
     ]),
     ["a simulation", async () => {
-      const calls = [{ from: sender, data: Root.bytecode, value: "0x9" }, { from: sender, to: address, data: call("fails") },
-        { from: sender, to: getContractAddress({ from: sender, nonce: 3n }), data: call("all"), value: "0x9" }];
+      await send(null, Root.bytecode, 1000n);
+      const to = getContractAddress({ from: sender, nonce: 3n });
+      const calls = ["leaf", "fails", "all"].map((name) => ({ from: sender, to, data: call(name) }));
       const answers = await Promise.all(sides.map(({ url }) =>
         rpc(url, "eth_simulateV1", [{ blockStateCalls: calls.map((one) => ({ calls: [one] })) }, "latest"])));
       const [ours, theirs] = answers.map((blocks) => blocks.map(({ calls: [{ status, gasUsed, returnData, logs }] }) =>

@@ -188,7 +188,7 @@ Test(rpc_run, hostile_arguments)
         "ffffffffffffffffff\",\"value\":"
         "\"0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
         "ffff\"}",
-        "{\"blobVersionedHashes\":[]}",
+        "{\"blobVersionedHashes\":[\"0x01\"]}",
         "{\"nonce\":\"0xffffffffffffffff\"}",
         "{\"type\":\"0x3\"}",
         "{\"to\":\"" AT
