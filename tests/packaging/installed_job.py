@@ -56,7 +56,7 @@ class InstalledJob(unittest.TestCase):
         try:
             until("accounts", lambda: shown(r"key 0x\w+"), PATIENCE_S)
             self.assertTrue(shown(r"fetching anvil [\d.]+ with npm into .*/\.cache/tandem/"))
-            run(*tandem, "testnet", "load", "--tps", 1, "--seconds", 2, cwd=cwd, **environment)
+            run(*tandem, "testnet", "load", "--tps", 4, "--seconds", 2, cwd=cwd, **environment)
             height = transactions_end(port)
             until("on L1", lambda: any(int(block) >= height for block in shown(r"on L1 (\d+)")), PATIENCE_S)
             print(f"block {height} on L1 after {time.monotonic() - began:.0f} s", flush=True)
