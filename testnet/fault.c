@@ -9,6 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "node/json/json.h"
 #include "testnet/gateway_errors.h"
 
 _Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");
@@ -106,7 +107,7 @@ enum td_error testnet_faults_load(struct testnet_faults *out, const char *dir)
     file_path(path, dir);
     if (access(path, R_OK) != 0)
         return errno == ENOENT ? TD_OK : TD_E_IO;
-    json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, &where);
+    json_t *root = node_json_load_file(path, JSON_REJECT_DUPLICATES, &where);
     bool good = root != NULL && read_faults(out, root);
     json_decref(root);
     if (!good)

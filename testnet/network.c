@@ -11,6 +11,7 @@
 #include "base/core/assert.h"
 #include "base/host/file.h"
 #include "node/exit_codes.h"
+#include "node/json/json.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
 #define NAME_ROOM 64u
@@ -201,7 +202,7 @@ enum td_error testnet_load(struct testnet *t)
     state_path(path, t);
     if (access(path, R_OK) != 0)
         return errno == ENOENT || errno == ENOTDIR ? TD_E_NOTFOUND : TD_E_IO;
-    json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, &where);
+    json_t *root = node_json_load_file(path, JSON_REJECT_DUPLICATES, &where);
     bool good = root != NULL && read_state(t, root);
     json_decref(root);
     return good ? TD_OK : TD_E_MALFORMED;

@@ -7,6 +7,7 @@
 #include "node/exit_codes.h"
 #include "node/home/assets.h"
 #include "node/home/home.h"
+#include "node/json/json.h"
 
 static bool add(struct testnet_predeploys *p, const char *address, const json_t *code)
 {
@@ -35,7 +36,7 @@ int testnet_predeploys_read(struct testnet_predeploys *out, const struct node_cl
             remedy);
         return NODE_EXIT_OK;
     }
-    json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
+    json_t *root = node_json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
     bool good = json_is_object(root);
     json_object_foreach(root, address, code)
     {

@@ -4,6 +4,7 @@
 
 #include "node/batch/settling.h"
 #include "node/codes.h"
+#include "node/json/json.h"
 #include "node/run/run_internal.h"
 
 #define HELD_GRACE_NS UINT64_C(10000000000)
@@ -120,7 +121,7 @@ void run_look_at_l1(struct run *r)
     if (r->o.archive == NULL ||
         snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, r->o.archive) >= (int)sizeof path)
         return;
-    json_t *status = json_load_file(path, 0, NULL); /* NULL: there is none yet */
+    json_t *status = node_json_load_file(path, 0, NULL); /* NULL: there is none yet */
     if (node_settling_decode(&s, status) == TD_OK) {
         r->settles = true;
         r->settled_ms = s.time_ms;
