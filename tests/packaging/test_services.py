@@ -95,13 +95,13 @@ class Services(unittest.TestCase):
         self.home = shutil.copytree(self.template, self.dir / "home")
         self.configure()
 
-    def configure(self, l1=None):
+    def configure(self, l1=None, signer=""):
         """No password is named, and by default nothing listens at L1's address."""
         (self.home / "tandem.toml").write_text(
             f'[p2p]\nlisten = "{free_address()}"\n[rpc]\nhttp = "{free_address()}"\nws = "{free_address()}"\n'
             f'[ops]\nlisten = "{free_address()}"\n[storage]\nmin_free_bytes = 0\n[log]\nfile = "logs/t.log"\n'
             f'[l1]\nendpoints = ["http://{l1 or free_address()}"]\nkeystore = "keys/account.json"\n'
-            f'[signer]\nkeystore = "keys/validator.json"\n')
+            f'[signer]\nkeystore = "keys/validator.json"\n{signer}')
 
     def start(self, unit, **more):
         settings = re.findall(r"^(\w+)=(.*)", (self.units / unit).read_text(), re.M)
@@ -134,6 +134,12 @@ class Services(unittest.TestCase):
         for service in services:
             service.stop()
 
+    def test_the_signer_unit_does_too(self):
+        self.configure(signer=f'listen = "{free_address()}"\nnodes = ["{"ab" * 32}"]\n')
+        signer = self.start("tandem-signer.service")
+        signer.expect("WATCHDOG=1")
+        signer.stop()
+
     def test_a_node_whose_loop_hangs_does_not_feed_the_watchdog(self):
         node, log = self.start("tandem.service"), self.home / "logs/t.log"
         node.expect("WATCHDOG=1")
@@ -163,9 +169,8 @@ class Services(unittest.TestCase):
         (self.dir / "password").touch()
         (self.home / "tandem.toml").write_text('[signer]\npassword_file = "mine"\n')
 
-        def shown(*flags, code=0):
-            done = run(self.program, "config", "show", "--home", self.home, *flags, code=code,
-                       CREDENTIALS_DIRECTORY=self.dir)
+        def shown(*flags):
+            done = run(self.program, "config", "show", "--home", self.home, *flags, CREDENTIALS_DIRECTORY=self.dir)
             self.assertNotIn("hush", done.stdout + done.stderr)
             return done.stdout + done.stderr
         self.assertIn("db.example/jobs", shown())
