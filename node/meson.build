@@ -9,6 +9,7 @@ foreach folder : [
   'signer',
   'shell', 'rpc',
   'run', 'settle',
+  'found',
   'devtools', 'doctor',
   'cli',
 ]

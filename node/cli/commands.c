@@ -5,6 +5,7 @@
 
 #include "node/cli/bundle.h"
 #include "node/cli/db.h"
+#include "node/cli/genesis.h"
 #include "node/cli/guard.h"
 #include "node/cli/init.h"
 #include "node/cli/keys.h"
@@ -36,12 +37,13 @@ static const struct {
     const char *summary;
     run_fn run;
 } COMMANDS[] = {
-    {"init", "[--genesis F]", "make a home folder: options, transport key, genesis", node_init_run},
+    {"init", "[--genesis F]", "make a home folder: options, keys, genesis", node_init_run},
+    {"genesis", "new|check|…", "make and check the genesis file of a new chain", node_genesis_run},
     {"keys", "new|list|…", "make, list, import, export the keys of a home", node_keys_run},
     {"guard", "show|…", "what the validator key signed: show, export, import", node_guard_run},
     {"config", "check|show|…", "the options a node would run with, and their defaults",
      node_config_run},
-    {"doctor", "", "preflight: files, limits, disk, clock, ports", node_doctor_run},
+    {"doctor", "", "check keys, machine, ports, L1, and a running node", node_doctor_run},
     {"start", "", "run the node of a home folder until it is told to stop", node_start_run},
     {"signer", "", "hold the validator key for a node on another machine", node_signer_run},
     {"db", "check|backup|…", "check, back up or restore the chain database", node_db_run},

@@ -106,6 +106,13 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && !c.cli.help) {
         enum td_error e =
             node_home_guard_new(c.path, &c.identity.validator, &c.identity.genesis, &why);
+        struct store_guard *there = NULL;
+        /* One that was made for an earlier draft of the genesis, and is still empty, follows. */
+        if (e == TD_E_EXISTS && store_guard_open(&there, c.path, &c.identity, &why) == TD_E_RANGE &&
+            node_home_guard_rebind(c.path, &c.identity.validator, &c.identity.genesis, false,
+                                   &why) == TD_OK)
+            e = TD_OK;
+        store_guard_close(there);
         if (e == TD_OK)
             fprintf(out, "sign guard  %s\n", c.path);
         else

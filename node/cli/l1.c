@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
@@ -31,14 +32,28 @@ static int await_l1(struct l1_command *c, uint64_t *chain_id)
     return NODE_EXIT_OK;
 }
 
+int l1_genesis(struct l1_command *c)
+{
+    struct node_genesis_error why;
+    int code = NODE_EXIT_OK;
+    if (!c->has_genesis && c->genesis_file == NULL)
+        code = node_home_genesis(&c->prover.cli, c->prover.err, &c->genesis);
+    else if (!c->has_genesis && node_genesis_load(&c->genesis, c->genesis_file, &why) != TD_OK)
+        code = node_cli_fail(&c->prover.cli, c->prover.err,
+                             access(c->genesis_file, F_OK) == 0 ? NODE_EXIT_CONFIG
+                                                                : NODE_EXIT_NO_INPUT,
+                             "%s", why.text);
+    c->has_genesis = code == NODE_EXIT_OK;
+    return code;
+}
+
 int l1_open(struct l1_command *c)
 {
     struct node_cli *cli = &c->prover.cli;
     uint64_t chain_id = 0;
     if (c->rpc != NULL)
         return NODE_EXIT_OK;
-    int code = node_home_genesis(cli, c->prover.err, &c->genesis);
-    c->has_genesis = code == NODE_EXIT_OK;
+    int code = l1_genesis(c);
     if (code == NODE_EXIT_OK)
         code = node_l1_connect(cli, c->prover.err, c->url, &c->rpc);
     if (code == NODE_EXIT_OK)
@@ -95,6 +110,7 @@ int l1_account(struct l1_command *c)
 
 static const char OPTIONS[] =
     "  --l1 URL          a node of L1; else [l1] endpoints\n"
+    "  --genesis FILE    the chain; else the home's\n"
     "  --sender FILE     keystore or hex key of the account that pays; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
     "  --contracts DIR   what forge compiled (by default those that come with this program)\n"
@@ -120,8 +136,10 @@ static const struct {
 } COMMANDS[] = {
     {"deploy", l1_deploy, NODE_CLI_WORDS_MAX,
      "[HOME|FILE…] [--dry-run] [--source DIR] [--sender FILE] [--l1 URL]",
-     "put the contracts of the home's genesis on L1 and start the chain there.  Each HOME is a\n"
-     "      validator's, each FILE what `register` wrote for it.  Interrupted, it goes on"},
+     "put the contracts of the home's genesis on L1 and start the chain there.  Interrupted, it\n"
+     "      goes on.  Unless the genesis has the registrations, name validators' HOMEs, or the "
+     "FILEs\n"
+     "      that `register` wrote"},
     {"upgrade", l1_upgrade, 0, "[--wait] [--source DIR] [--sender FILE] [--l1 URL] [--json]",
      "take the contracts of a version 1 chain to protocol version 2: read L1, do what is next\n"
      "      and say what remains.  It may be run again at any time"},
@@ -153,6 +171,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
     struct node_cli *cli = &c->prover.cli;
     const struct node_cli_flag flags[] = {
         {.name = "--l1", .value = &c->url},
+        {.name = "--genesis", .value = &c->genesis_file},
         {.name = "--sender", .value = &c->sender},
         {.name = "--contracts", .value = &c->contracts},
         {.name = "--source", .value = &c->source},

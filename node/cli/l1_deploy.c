@@ -10,6 +10,7 @@
 #include "base/host/secret.h"
 #include "node/cli/l1_internal.h"
 #include "node/exit_codes.h"
+#include "node/found/check.h"
 #include "node/home/argument.h"
 #include "node/l1/quote.h"
 
@@ -50,7 +51,6 @@ static int read_options(struct deploying *d)
     const struct l1_command *c = d->c;
     const struct node_cli *cli = &c->prover.cli;
     FILE *err = c->prover.err;
-    d->in.account = d->in.governor = d->account;
     int code = node_cli_amount(cli, err, "--stake-unit", c->unit != NULL ? c->unit : "1ether",
                                &d->in.stake_unit);
     if (code == NODE_EXIT_OK &&
@@ -58,10 +58,8 @@ static int read_options(struct deploying *d)
         return fail(d, NODE_EXIT_USAGE, "--stake-unit is 1 wei to 18 ether");
     if (code == NODE_EXIT_OK && c->gift != NULL)
         code = node_cli_amount(cli, err, "--fund", c->gift, &d->in.gift);
-    if (code != NODE_EXIT_OK || (c->governor == NULL && c->genesis.development))
+    if (code != NODE_EXIT_OK || c->governor == NULL)
         return code;
-    if (c->governor == NULL)
-        return fail(d, NODE_EXIT_USAGE, "--governor ADDRESS is missing: who may schedule upgrades");
     code = node_cli_address(cli, err, "--governor", c->governor, &d->in.governor);
     if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(&c->genesis, &d->in.governor))
         return fail(d, NODE_EXIT_USAGE, "--governor: this account's key is published");
@@ -72,9 +70,12 @@ static int make_plan(struct deploying *d)
 {
     char contracts[NODE_PATH_BYTES], text[NODE_L1_PLAN_TEXT_BYTES];
     struct td_addr registry;
-    int code = read_options(d);
-    if (code == NODE_EXIT_OK)
-        code = l1_find_contracts(d->c, contracts);
+    d->in.account = d->account;
+    if (d->c->governor == NULL && !d->c->genesis.development)
+        return fail(d, NODE_EXIT_USAGE, "--governor ADDRESS is missing: who may schedule upgrades");
+    if (d->c->governor == NULL)
+        d->in.governor = d->account;
+    int code = l1_find_contracts(d->c, contracts);
     if (code == NODE_EXIT_OK) {
         node_l1_created(&registry, &d->account, NODE_L1_REGISTRY_NONCE);
         code = l1_registrations(d->c, &registry, d->registrations, &d->missing, &d->in.candidates);
@@ -133,8 +134,15 @@ static void say_delays(struct deploying *d)
 static int deploy(struct deploying *d)
 {
     bool started;
+    int code = l1_genesis(d->c);
+    if (code == NODE_EXIT_OK)
+        code = node_genesis_deployable(&d->c->genesis, d->c->prover.err, "tandem l1 deploy");
+    if (code == NODE_EXIT_OK)
+        code = read_options(d);
+    if (code != NODE_EXIT_OK)
+        return code;
     say(d, "asking L1");
-    int code = l1_open(d->c);
+    code = l1_open(d->c);
     d->on = (struct node_l1_deployment){&d->c->prover.cli, d->c->prover.out, d->c->prover.err,
                                         d->c->rpc, &d->c->genesis};
     if (code == NODE_EXIT_OK)

@@ -11,6 +11,7 @@ struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     bool upgrade, wait, provisional, dry_run;
+    const char *genesis_file; /* NULL: the home's */
     struct node_genesis genesis;
     bool has_genesis;
     struct l1_rpc *rpc;
@@ -25,6 +26,8 @@ int l1_register(struct l1_command *c);
 int l1_status(struct l1_command *c);
 int l1_resubmit(struct l1_command *c);
 
+/* c->genesis, unless it is there. */
+int l1_genesis(struct l1_command *c);
 /* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'.  After
  * it has succeeded, it does nothing. */
 int l1_open(struct l1_command *c);

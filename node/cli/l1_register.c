@@ -58,10 +58,9 @@ int l1_register(struct l1_command *c)
     if (code == NODE_EXIT_OK)
         code = node_cli_address(&c->prover.cli, c->prover.err, "--owner", c->owner, &r.owner);
     if (code == NODE_EXIT_OK)
-        code = node_home_genesis(&c->prover.cli, c->prover.err, &c->genesis);
+        code = l1_genesis(c);
     if (code != NODE_EXIT_OK)
         return code;
-    c->has_genesis = true;
     code = l1_sign(c, &c->prover.cli, &registry, &r);
     if (code != NODE_EXIT_OK)
         return code;

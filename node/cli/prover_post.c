@@ -11,6 +11,7 @@
 #include "base/host/secret.h"
 #include "node/cli/prover_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/argument.h"
 #include "node/home/image.h"
 #include "node/l1/client.h"
 #include "node/settle/proof_cut.h"
@@ -148,11 +149,8 @@ int prover_verifier(struct prover_command *c, struct td_addr *out)
     if (c->onchain && c->verifier == NULL)
         return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
                              "--onchain needs --verifier ADDRESS");
-    if (c->onchain && td_hex_decode_fixed(out->b, sizeof out->b, TD_HEX_PREFIXED, c->verifier,
-                                          strlen(c->verifier)) != TD_OK)
-        return node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE, "not an address: \"%.60s\"",
-                             c->verifier);
-    return NODE_EXIT_OK;
+    return c->onchain ? node_cli_address(&c->cli, c->err, "--verifier", c->verifier, out)
+                      : NODE_EXIT_OK;
 }
 
 static int open_account(struct posting *p)

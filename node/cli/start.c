@@ -12,6 +12,8 @@
 #include "node/cli/l1_keys.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
+#include "node/found/check.h"
+#include "node/home/companion.h"
 #include "node/home/home.h"
 #include "node/home/options.h"
 #include "node/l1/client.h"
@@ -19,10 +21,11 @@
 #include "node/run/run.h"
 
 static const char USAGE[] =
-    "usage: tandem start [--home DIR] [--config FILE] [--section.key VALUE]…\n"
+    "usage: tandem start [--home DIR] [--config FILE] [--settle] [--section.key VALUE]…\n"
     "\n"
     "Runs the node of a home folder in the foreground; `tandem init` makes one.  Logs go to\n"
-    "standard error, or to [log] file, which SIGHUP opens again.  SIGINT and SIGTERM stop it.\n";
+    "standard error, or to [log] file, which SIGHUP opens again.  SIGINT and SIGTERM stop it.\n\n"
+    "  --settle  also run `tandem settle`, in a process that is restarted when it ends\n";
 
 struct starting {
     struct node_cli cli;
@@ -109,6 +112,7 @@ static int open_all(struct starting *s, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     s->has_genesis = true;
+    node_genesis_log(&s->genesis, &s->log);
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED) && !s->genesis.development)
         return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "fault.enabled: this chain is not one for development\n"
@@ -189,11 +193,15 @@ static int run(struct starting *s, FILE *err)
 
 int node_start_run(FILE *out, FILE *err, int argc, char **argv)
 {
-    static const struct node_cli_spec SPEC = {.command = "start", .usage = USAGE};
+    bool settle = false;
+    pid_t settling = 0;
+    const struct node_cli_flag flag = {.name = "--settle", .seen = &settle};
+    const struct node_cli_spec spec = {
+        .command = "start", .usage = USAGE, .flags = &flag, .flag_count = 1};
     struct starting *s = calloc(1, sizeof *s);
     if (s == NULL)
         return NODE_EXIT_INTERNAL;
-    int code = node_cli_parse(&s->cli, &SPEC, out, err, argc, argv);
+    int code = node_cli_parse(&s->cli, &spec, out, err, argc, argv);
     if (code != NODE_EXIT_OK || s->cli.help) {
         free(s);
         return code;
@@ -201,10 +209,18 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     code = node_cli_load(&s->cli, err);
     if (code == NODE_EXIT_OK)
         code = node_home_options(&s->cli, err);
+    if (code == NODE_EXIT_OK && settle &&
+        node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0)
+        code = node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
+                             "--settle needs l1.endpoints: tandem init --l1 URL");
+    if (code == NODE_EXIT_OK && settle &&
+        (settling = node_companion_start(&s->cli.config, "settle", argc, argv, flag.name)) < 0)
+        code = node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "--settle: %s", strerror(errno));
     if (code == NODE_EXIT_OK)
         code = open_all(s, err);
     if (code == NODE_EXIT_OK)
         code = run(s, err);
+    node_companion_stop(settling);
     td_secp_key_reset(&s->key);
     td_secret_wipe(s->run.transport, sizeof s->run.transport);
     node_l1_watch_free(s->watch);

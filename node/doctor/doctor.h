@@ -1,5 +1,6 @@
-/* `tandem doctor`: preflight.  One line per check, ✓ or ✗, what to do behind a ✗; exit 1 when one
- * failed.  Looks only: nothing is made or changed. */
+/* `tandem doctor`: whether a home will work, or, beside its running node, whether it does.  One
+ * line a check: ✓ passed, ! works but deserves a look, ✗ failed, with what to do.  Exit 1 when one
+ * failed.  It changes nothing. */
 #pragma once
 
 #include <stdio.h>

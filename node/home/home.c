@@ -367,6 +367,18 @@ enum td_error node_home_guard_new(const char *path, const struct td_addr *valida
     return store_guard_create(path, &identity, &item, 1, error);
 }
 
+enum td_error node_home_guard_rebind(const char *path, const struct td_addr *validator,
+                                     const struct td_hash *genesis, bool dry,
+                                     struct store_error *error)
+{
+    uint8_t record[BFT_GUARD_BYTES_MAX];
+    struct bft_guard empty;
+    const struct store_guard_identity identity = {.validator = *validator, .genesis = *genesis};
+    bft_guard_init(&empty);
+    const size_t len = bft_guard_encode(record, sizeof record, &empty);
+    return store_guard_rebind(path, &identity, td_bytes_of(record, len), dry, error);
+}
+
 int node_guard_exit(enum td_error e)
 {
     if (e == TD_E_NOTFOUND)

@@ -124,5 +124,10 @@ void node_home_guard_path(char out[NODE_PATH_BYTES], const struct node_cli *cli)
 TD_MUST_CHECK enum td_error node_home_guard_new(const char *path, const struct td_addr *validator,
                                                 const struct td_hash *genesis,
                                                 struct store_error *error);
+/* Give a guard that still remembers nothing this genesis; as store_guard_rebind. */
+TD_MUST_CHECK enum td_error node_home_guard_rebind(const char *path,
+                                                   const struct td_addr *validator,
+                                                   const struct td_hash *genesis, bool dry,
+                                                   struct store_error *error);
 /* The exit code for what store_guard_open answered. */
 int node_guard_exit(enum td_error e);

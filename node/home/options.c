@@ -220,8 +220,9 @@ static int take_global(struct node_cli *cli, FILE *err, struct cursor *c, bool *
         cli->home_given = true;
         return set_path(cli, err, cli->home, "--home", value);
     } else if (has_flag(cli->spec, "--sender") &&
-               is_flag(c, "--sender-password-file", true, &cli->sender_password)) {
-        if (cli->sender_password == NULL)
+               is_flag(c, "--sender-password-file", true, &value)) {
+        cli->sender_password = value;
+        if (value == NULL)
             return mistake(cli, err, "a path is missing after --sender-password-file");
     } else if (is_flag(c, "--config", true, &value)) {
         cli->file_named = true;

@@ -2,6 +2,7 @@
 #include "node/l1/client.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
@@ -43,6 +44,37 @@ enum l1_tag node_l1_final(const struct node_config *config)
     return TAGS[node_config_number(config, NODE_OPT_L1_CONFIRMATIONS)];
 }
 
+/* The password that the home configures is for its own keys, and may not be this keystore's. */
+static int open_named_key(const struct node_cli *cli, FILE *err, const char *file,
+                          const char *password, uint8_t secret[32])
+{
+    struct node_key_file key = {.readable = false};
+    struct stat st;
+    char ignored[1];
+    const bool configured =
+        password != NULL ||
+        node_config_text(&cli->config, NODE_OPT_SIGNER_PASSWORD_FILE)[0] != '\0';
+    if (cli->sender_password != NULL)
+        return node_home_key_open(cli, err, file, cli->sender_password, secret);
+    if (stat(file, &st) == 0 && S_ISREG(st.st_mode)) /* a pipe can be read only once */
+        node_home_key_look(&key, file);
+    const bool keystore = key.readable || key.unnamed;
+    FILE *quiet = keystore && configured && isatty(STDIN_FILENO) == 1
+                      ? fmemopen(ignored, sizeof ignored, "w")
+                      : NULL;
+    const int code = node_home_key_open(cli, quiet != NULL ? quiet : err, file, password, secret);
+    if (quiet != NULL)
+        fclose(quiet);
+    else if (code != NODE_EXIT_OK && keystore)
+        fputs("The password of a --sender keystore: --sender-password-file F\n", err);
+    if (code == NODE_EXIT_OK || quiet == NULL)
+        return code;
+    struct node_cli asking = *cli; /* a view of it without a password file */
+    asking.config.values[NODE_OPT_SIGNER_PASSWORD_FILE].items =
+        &(struct node_option_item){.text = (char[]){""}};
+    return node_home_key_open(&asking, err, file, NULL, secret);
+}
+
 int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint8_t secret[32])
 {
     char keystore[NODE_PATH_BYTES], password[NODE_PATH_BYTES];
@@ -61,8 +93,8 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
                 cli, err, key.status == TD_E_NOTFOUND ? NODE_EXIT_NO_INPUT : NODE_EXIT_KEY_ACCESS,
                 "%s: %s", keystore, key.error.text);
     }
-    return node_home_key_open(cli, err, file != NULL ? file : keystore, own ? password : NULL,
-                              secret);
+    return file != NULL ? open_named_key(cli, err, file, own ? password : NULL, secret)
+                        : node_home_key_open(cli, err, keystore, own ? password : NULL, secret);
 }
 
 static int find_outbox(const struct node_cli *cli, FILE *err, const struct l1_sender_config *config,

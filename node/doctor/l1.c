@@ -1,0 +1,125 @@
+/* L1: its endpoints, and the account that pays there. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/host/secret.h"
+#include "node/doctor/doctor_internal.h"
+#include "node/exit_codes.h"
+#include "node/l1/client.h"
+#include "node/l1/probe.h"
+
+#define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
+#define GWEI 1000000000u
+
+/* False: there is none, or it does not open. */
+static bool open_account(struct doctor *d, struct td_addr *account)
+{
+    uint8_t secret[NODE_SECRET_BYTES];
+    if (doctor_option(d, NODE_OPT_L1_KEYSTORE)[0] == '\0') {
+        if (d->validator && doctor_has_l1(d))
+            doctor_say(d, "L1 account", DOCTOR_WARN,
+                       "none in l1.keystore, so `tandem settle` sends nothing: tandem init "
+                       "--validator makes one");
+        return false;
+    }
+    if (doctor_option(d, NODE_OPT_L1_PASSWORD_FILE)[0] == '\0' &&
+        doctor_option(d, NODE_OPT_SIGNER_PASSWORD_FILE)[0] == '\0') {
+        doctor_say(d, "L1 account", d->running ? DOCTOR_WARN : DOCTOR_FAIL,
+                   "no password file opens l1.keystore: set l1.password_file");
+        return false;
+    }
+    const bool opened =
+        doctor_result(d, "L1 account", node_l1_secret(&d->cli, d->err, NULL, secret));
+    TD_ASSERT(!opened || node_key_address(account, NULL, secret));
+    td_secret_wipe(secret, sizeof secret);
+    return opened;
+}
+
+/* Of the newest block: money that has just been sent counts. */
+static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account)
+{
+    char addr[TD_ADDR_TEXT_BYTES];
+    struct l1_head head;
+    struct td_wei balance;
+    struct td_wei least = td_wei_of_u64(
+        (uint64_t)node_config_number(&d->cli.config, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI);
+    td_addr_print(addr, account);
+    if (l1_rpc_head(rpc, L1_LATEST, &head) != TD_OK ||
+        l1_rpc_balance(rpc, account, &head, &balance) != TD_OK) {
+        doctor_say(d, "L1 account", DOCTOR_FAIL, "%s: %s", addr, l1_rpc_why(rpc));
+        return;
+    }
+    TD_ASSERT(td_wei_mul_u64(&least, &least, LARGE_TX_GAS, 0) == TD_OK);
+    const bool enough = td_wei_cmp(&balance, &least) >= 0;
+    (void)td_wei_div_u32(&balance, GWEI);
+    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %" PRIu64 " gwei%s",
+               addr, td_wei_is_u64(&balance) ? balance.limb[0] : UINT64_MAX,
+               enough ? "" : ": too little for one transaction at l1.max_fee_gwei");
+}
+
+/* Whether a quorum answers, for the genesis' L1. */
+static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct l1_head head;
+    uint64_t id;
+    if (l1_rpc_chain_id(rpc, &id) != TD_OK || l1_rpc_head(rpc, L1_FINALIZED, &head) != TD_OK) {
+        doctor_say(d, "L1", DOCTOR_FAIL, "%s", l1_rpc_why(rpc));
+        return false;
+    }
+    if (d->genesis != NULL && d->genesis->l1_chain_id != id) {
+        doctor_say(d, "L1", DOCTOR_FAIL,
+                   "[l1] endpoints are of chain %" PRIu64 ", genesis wants %" PRIu64, id,
+                   d->genesis->l1_chain_id);
+        return false;
+    }
+    doctor_say(d, "L1", DOCTOR_PASS, "chain %" PRIu64 ", block %" PRIu64 " is final", id,
+               head.number);
+    return true;
+}
+
+static void say_probed(void *d, bool ok, const char *text)
+{
+    doctor_say(d, "L1 endpoint", ok ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
+}
+
+static void check_endpoints(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct l1_endpoint endpoints[L1_ENDPOINTS_MAX];
+    if (doctor_has_l1(d)) {
+        node_l1_probe(&(struct node_l1_probe){.config = &d->cli.config,
+                                              .chain_id = d->genesis->l1_chain_id,
+                                              .contract = d->genesis->contract,
+                                              .report = say_probed,
+                                              .ctx = d});
+        return;
+    }
+    const uint32_t count = l1_rpc_endpoints(rpc, endpoints);
+    for (uint32_t i = 0; i < count; i++)
+        if (endpoints[i].why[0] != '\0')
+            doctor_say(d, "L1 endpoint", DOCTOR_FAIL, "%s: %s", endpoints[i].name,
+                       endpoints[i].why);
+}
+
+void doctor_check_l1(struct doctor *d)
+{
+    struct l1_rpc *rpc = NULL;
+    struct td_addr account;
+    bool answers = false;
+    if (node_config_count(&d->cli.config, NODE_OPT_L1_ENDPOINTS) == 0) {
+        if (doctor_has_l1(d) && !d->validator) /* for a validator it is a rule of the options */
+            doctor_say(d, "L1", DOCTOR_WARN,
+                       "no endpoint in l1.endpoints: `safe` and `finalized` will not advance");
+    } else if (doctor_result(d, "L1", node_l1_connect(&d->cli, d->err, NULL, &rpc))) {
+        answers = check_quorum(d, rpc);
+        check_endpoints(d, rpc);
+    }
+    if (doctor_has_l1(d) && !d->genesis->development && node_l1_final(&d->cli.config) == L1_LATEST)
+        doctor_say(
+            d, "L1 finality", DOCTOR_WARN,
+            "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
+    if (open_account(d, &account) && answers)
+        check_balance(d, rpc, &account);
+    l1_rpc_free(rpc);
+}

@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""`tandem config check` and `tandem doctor` pass only what will work.  Usage: test_doctor.py TANDEM"""
+import json
+import shutil
+import sys
+
+sys.dont_write_bytecode = True
+
+from common import ALICE, BINARY, INPUTS, MISTYPED, Case, free_ports, run_counted  # noqa: E402
+
+URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"
+
+
+class Options(Case):
+    def test_four_mistakes_at_once(self):
+        done = self.assertExit(78, "config", "check", "--config", INPUTS / "check-says-good.toml",
+                               says=[":2:", "l1.endpoints: no http", "l1.quorum: 5 of 1",
+                                     "is the port of rpc.http", '"trace"'])
+        self.assertEqual((done.stdout, len(done.stderr.splitlines())), ("", 4))
+
+    def test_each_rule(self):
+        for flags, says in [
+            (["--ops.listen=0.0.0.0:8645"], "ops.listen: 0.0.0.0:8645 is the port of rpc.http"),
+            (["--rpc.ws=localhost:30645"], "is the port of p2p.listen"),
+            (["--rpc.ws=[::]:9645"], "is the port of rpc.ws"),
+            ([f"--l1.endpoints={URL},ws://127.0.0.1:2"], "no http"),
+            ([f"--l1.endpoints={URL},{URL}"], "vote twice"),
+            (["--l1.endpoints=" + ",".join(f"{URL}{i}" for i in range(17))], "at most 16"),
+            ([f"--l1.contract={MISTYPED}"], "EIP-55"),
+            (["--rpc.namespaces=eth,ETH"], '"ETH"'),
+            (["--p2p.external_address=0.0.0.0:1"], "cannot be dialled"),
+            ([f"--p2p.seeds={PEER}[::]:1"], "cannot be dialled"),
+            (["--prover.queue=mysql://x"], "prover.queue"),
+            (["--prover.mem_limit=1073741824"], "prover.mem_limit"),
+            (["--signer.guard_db=data/chain.db"], "same file"),
+            (["--log.file=guard.db"], "log.file"),
+        ]:
+            self.assertExit(78, "config", "check", *flags, says=says)
+        self.assertExit(0, "config", "check", "--rpc.ws=127.0.0.2:8645",
+                        "--rpc.namespaces=eth,net,web3,tandem,txpool,debug",
+                        f"--l1.endpoints={URL},{URL}2", "--l1.quorum=2", "--prover.queue=postgresql://x/y")
+
+    def test_rules_that_depend_on_the_chain(self):
+        self.assertExit(0, "init", "--genesis", INPUTS / "genesis-balance-only.json")
+        self.assertExit(78, "config", "check", "--fault.enabled=true", f"--l1.contract={ALICE}", "--l1.keystore=none",
+                        says=["no endpoint", "fault.enabled", "not the genesis file's", "l1.keystore: "])
+        self.assertExit(0, "config", "check", "--node.role=follower")
+
+
+class Doctor(Case):
+    def rows(self, code, *flags, home="v", binary=BINARY):
+        return json.loads(self.assertExit(code, "doctor", "--home", home, "--json", *flags, binary=binary).stdout)
+
+    def failed(self, *flags, **where):
+        return {row["check"]: row["text"] for row in self.rows(1, *flags, **where) if not row["good"]}
+
+    def test_what_would_not_start(self):
+        self.found_alone()
+        self.rows(0)
+        wrong = self.write("wrong", "not it\n")
+        for flags, check in [([f"--signer.password_file={wrong}"], "password"),
+                             (["--l1.keystore=keys/validator.json", f"--l1.password_file={wrong}"], "L1 account"),
+                             (["--l1.keystore=none"], "L1 account"),
+                             ([f"--l1.endpoints={URL}", "--l1.quorum=5"], "configuration"),
+                             (["--log.file=none/log"], "log file"), (["--storage.path=none/db"], "database"),
+                             ([f"--storage.path={wrong}"], "database")]:
+            self.assertIn(check, self.failed(*flags), flags)
+
+    def test_without_a_sound_image(self):
+        self.found_alone()
+        alone = shutil.copy(BINARY, self.folder / "tandem")
+        self.assertEqual(list(self.failed("--prover.mode=cpu", binary=alone)), ["guest image"])
+        self.write("tandem-guest.elf", "\x7fELF")
+        self.assertIn("damaged", self.failed("--prover.mode=cpu", binary=alone)["guest image"])
+
+    def test_a_follower_with_nobody_to_dial(self):
+        self.found_alone()
+        file = self.read("genesis.json")
+        file["validators"][0]["host"] = ""
+        self.assertExit(0, "init", "--home", "f", "--genesis", self.write("bare.json", file), "--node.role=follower",
+                        "--prover.mode=off", "--storage.min_free_bytes=0", *free_ports())
+        self.assertEqual(list(self.failed(home="f")), ["peers"])
+        self.rows(0, f"--p2p.seeds={PEER}127.0.0.1:1", home="f")
+
+    def test_beside_a_running_node(self):
+        node = self.start("v", self.found_alone(), blocks=3)
+        rows = {row["check"]: row["text"] for row in self.rows(0)}
+        self.assertRegex(rows["node"], "running.*validator")
+        self.assertRegex(rows["blocks"], r"block [1-9]")
+        self.assertIn(f"served by process {node.pid}", rows["port p2p"])
+        self.assertIn("held by the running", rows["sign guard"])
+        self.assertIn("password", self.failed("--signer.password_file", self.write("wrong", "x\n")))
+        # Another home that wants the same ports is not taken for the running one.
+        self.assertExit(0, "init", "--home", "f", "--genesis", "genesis.json")
+        failed = self.failed("--config", "v/tandem.toml", "--node.role=follower", home="f")
+        self.assertIn("held by process", failed["port p2p"])
+        self.assertIsNone(node.poll())
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

@@ -1,0 +1,195 @@
+#!/usr/bin/env python3
+"""`tandem genesis`, and the genesis files that release 0.1 misread.  Usage: test_genesis.py TANDEM"""
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+
+from common import (ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, ZERO, Case, free_ports,  # noqa: E402
+                    run_counted)
+
+L1 = ["--l1-chain-id", "11155111", "--deployer", ALICE]
+
+
+class Draft(Case):
+    def test_new_computes_the_contract_from_the_key_it_makes(self):
+        sender = ["--sender-password-file", self.write("password", "open\n")]
+        made = self.json(*NEW, "--l1-chain-id", "5", "--light", *sender, "batch.blocksMax=99", "baseFee=1.5gwei")
+        shown = self.assertExit(0, "l1", "account", "--sender", "deployer.json", *sender).stdout
+        self.assertEqual(re.findall(r"0x\w+", shown)[:2], [made["deployer"], made["contract"]])
+        file = self.read("genesis.json")
+        self.assertEqual((file["batch"]["blocksMax"], int(file["baseFee"], 16)), (99, 1_500_000_000))
+        self.assertEqual((file["development"], file["alloc"], file["version"]), (False, {}, 2))
+        self.assertExit(73, *NEW, *L1, says="exists")
+        self.assertExit(77, "l1", "account", "--sender", "deployer.json", "--sender-password-file", self.write("bad",
+                                                                                                               "x"))
+
+    def test_new_reports_everything_at_once_and_makes_nothing(self):
+        self.assertExit(78, "genesis", "new", "--fee-vault", MISTYPED, "deltaMs=0", "epochlength=64", "baseFee=1", "x",
+                        "validatorsMax=3",
+                        says=["--name is missing", "--chain-id is missing", "--l1 URL is missing", "EIP-55",
+                              "deltaMs: 0 is not in 1 .. 3600000", "did you mean epochLength?",
+                              "baseFee: base fee below",
+                              '"x" is not KEY=VALUE', "validatorsMax: 3 is not in 4"])
+        self.assertExit(78, *NEW, *L1, "--fee-vault", PUBLISHED, says="published")
+        self.assertExit(78, *NEW, *L1, "--fee-vault", ZERO, says="fee vault is zero")
+        self.assertExit(78, *NEW, *L1, "--deployer", ZERO, says="zero address")
+        self.assertExit(66, *NEW, "--l1-chain-id", "5", says="--sender-password-file")
+        self.assertExit(64, *NEW, "--profile", "prod")
+        self.assertEqual(os.listdir(self.folder), [])
+
+    def test_the_development_profile_needs_no_flags(self):
+        made = self.json("genesis", "new", "--profile", "development", "--no-l1")
+        self.assertEqual((made["accounts"], made["supply"], made["draft"]), (10, str(10**23), True))
+
+    def test_add_account(self):
+        self.assertExit(0, *NEW, *L1)
+        self.write("a.csv", f'\ufeffaddress,amount\r\n"{BOB}", 1.5 ether\r\n\r\n# none\r\n0x{"11" * 20};7')
+        self.assertExit(0, "genesis", "add-account", ALICE, "32ether", "--csv", "a.csv")
+        self.assertExit(0, "genesis", "add-account", ALICE, "32ether")
+        before = self.read("genesis.json")
+        self.assertEqual({a: int(v["balance"], 16) for a, v in before["alloc"].items()},
+                         {ALICE.lower(): 32 * 10**18, BOB.lower(): 15 * 10**17, "0x" + "11" * 20: 7})
+        self.write("b.csv", f"{MISTYPED},1\n0x{'22' * 20},1,000\n")
+        self.assertExit(78, "genesis", "add-account", ZERO, "1.5", ALICE, "1ether", "--csv", "b.csv",
+                        says=["zero address", "no unit", "already", "b.csv:1: ", "EIP-55", 'b.csv:2: "1,000"'])
+        self.assertExit(78, "genesis", "add-account", PUBLISHED, "1", says="published")
+        self.assertExit(78, "genesis", "add-account", *["0x" + "33" * 20, "1"] * 2, says="twice")
+        self.assertExit(64, "genesis", "add-account", ALICE)
+        self.assertEqual(self.read("genesis.json"), before)
+        self.assertEqual(sorted(os.listdir(self.folder)), ["a.csv", "b.csv", "genesis.json"])
+
+    def test_add_validator(self):
+        self.assertExit(0, *NEW, *L1)
+        homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}", "--node.name", f"Zürich {i}",
+                               *(["--owner", BOB] if i else [])) for i in range(4)]
+        files = [f"v{i}/registration.json" for i in range(4)]
+        self.assertExit(0, "genesis", "add-validator", *files[:3], "--stake", "32ether", says="at least 4")
+        self.assertExit(78, "genesis", "check", says="at least 4")
+        self.assertExit(64, "genesis", "add-validator", files[3], "--stake", "32", says="whole number of ether")
+        self.assertExit(0, "genesis", "add-validator", files[3], files[0])
+        listed = {v["name"]: v for v in self.read("genesis.json")["validators"]}
+        for i, home in enumerate(homes):
+            v = listed[f"Zürich {i}"]
+            self.assertEqual((v["address"], v["transport"], v["port"], v["stake"], v["owner"]),
+                             (home["validator"].lower(), "0x" + home["transport"], 4000 + i, 32 if i < 3 else 1,
+                              BOB if i else home["l1Account"]))
+        checked = self.json("genesis", "check", "genesis.json")
+        self.assertEqual(self.json("init", "--home", "v1", "--genesis", "genesis.json")["genesis"], checked["hash"])
+        self.assertEqual(self.json("guard", "show", "--home", "v1")["genesis"], checked["hash"])
+        # A stake cannot be diverted in the final file, and that is known before L1 is asked.
+        self.write("stolen.json", (self.folder / "genesis.json").read_text().replace(f'"{BOB}"', f'"{ALICE}"'))
+        self.assertExit(78, "genesis", "check", "stolen.json", says="not for this owner")
+        self.assertExit(78, "l1", "deploy", "--genesis", "stolen.json", says="not for this owner")
+
+    def test_a_registration_is_signed_whole_and_for_one_chain(self):
+        self.assertExit(0, *NEW, *L1)
+        self.register("v", "--address", "127.0.0.1:4000")
+        good = self.read("v/registration.json")
+        changes = {"host": "127.0.0.2", "port": 4001, "owner": BOB, "name": "x", "transport": "0x" + "11" * 32,
+                   "address": BOB, "chainId": 78, "l1ChainId": 1, "contract": BOB, "registration": "0x" + "11" * 64}
+        names = [self.write(f"{key}.json", good | {key: value}).name for key, value in changes.items()]
+        self.assertExit(78, "genesis", "add-validator", *names, "v/keys/validator.json", *["v/registration.json"] * 2,
+                        says=[f"{name}: its signature does not match" for name in names] + ["a keystore",
+                                                                                            "same validator"])
+        self.assertEqual(self.read("genesis.json")["validators"], [])
+        self.assertExit(0, *NEW, *L1, "--genesis", "other.json", "--deployer", BOB)
+        self.assertExit(78, "genesis", "add-validator", "--genesis", "other.json", "v/registration.json",
+                        says="another l1.contract")
+
+
+class Inputs(Case):
+    def assertInit(self, code, name, *flags, says=()):
+        return self.assertExit(code, "init", "--home", "h", "--genesis", INPUTS / f"genesis-{name}.json", *flags,
+                               says=says)
+
+    def assertWarned(self, name, text):
+        """These files also fund the published keys, which is refused; alone, their flaw is a warning."""
+        self.assertInit(78, name, says=["published", text])
+        alone = self.write("alone.json", json.loads((INPUTS / f"genesis-{name}.json").read_text()) | {"alloc": {}})
+        self.assertExit(0, "init", "--home", "h", "--genesis", alone, says=text)
+
+    def test_published_keys_are_refused_by_name(self):
+        said = self.assertInit(78, "production-public-keys", says="published").stderr.lower()
+        for address in json.loads((INPUTS / "genesis-production-public-keys.json").read_text())["alloc"]:
+            self.assertIn(address, said)
+        self.assertFalse((self.folder / "h").exists())
+
+    def test_a_bad_checksum_is_refused(self):
+        self.assertInit(78, "bad-checksum", says="EIP-55 checksum")
+        self.assertInit(0, "bad-checksum", "--existing-chain", says="warning: alloc.")
+
+    def test_one_validator_with_an_l1_is_said_before_deploying(self):
+        self.assertWarned("one-validator-with-l1", "warning: validators: the registry on L1 needs at least 4")
+        self.assertExit(78, "genesis", "check", "h/genesis.json", says="at least 4")
+        self.assertExit(78, "l1", "deploy", "--home", "h", says="at least 4")
+
+    def test_seconds_are_a_warning(self):
+        self.assertWarned("timestamp-seconds", "warning: timestampMs: the unit is milliseconds")
+
+    def test_an_id_as_init_prints_it(self):
+        self.assertEqual(self.assertInit(0, "transport-as-printed").stderr, "")
+
+    def test_an_account_with_only_a_balance(self):
+        self.assertEqual(self.assertInit(0, "balance-only").stderr, "")
+
+    def test_a_home_of_release_0_1_keeps_starting(self):
+        for name, known in json.loads((INPUTS / "hashes-0.1.json").read_text()).items():
+            with self.subTest(name):
+                ports = free_ports()
+                self.assertExit(0, "init", "--home", name, "--node.role=follower", "--storage.min_free_bytes=0", *ports)
+                # Nobody runs these validators, so their addresses, which are only hints, are left out.
+                file = json.loads((INPUTS / name).read_text())
+                file["validators"] = [v | {"host": ""} for v in file["validators"]]
+                self.write(f"{name}/genesis.json", file)
+                self.assertEqual(self.json("init", "--home", name, "--genesis", INPUTS / name)["genesis"], known)
+                self.start(name, ports[3].split("=")[1], blocks=0).terminate()
+                self.assertIn("T1091", (self.folder / "node.log").read_text())
+
+    def test_a_started_chain_is_not_edited(self):
+        (self.folder / "data").mkdir()
+        self.write("data/chain.db", "")
+        shutil.copy(INPUTS / "genesis-balance-only.json", self.folder / "genesis.json")
+        self.assertExit(73, "genesis", "add-account", ALICE, "1", says="has started")
+
+
+class Sizes(Case):
+    def peak_mib(self, code, path):
+        with subprocess.Popen([BINARY, "genesis", "check", path], env=self.env, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as child:
+            _, status, usage = os.wait4(child.pid, 0)
+            child.returncode = os.waitstatus_to_exitcode(status)
+        self.assertEqual(child.returncode, code)
+        return usage.ru_maxrss / 1024
+
+    def large(self, marker, pieces):
+        head, tail = (INPUTS / "genesis-balance-only.json").read_text().split(marker)
+        with open(self.folder / "large.json", "w") as out:
+            out.write(head + marker)
+            out.writelines(pieces)
+            out.write(tail)
+        return self.folder / "large.json"
+
+    def test_60_mb_of_empty_objects_take_no_memory(self):
+        base = self.peak_mib(0, INPUTS / "genesis-balance-only.json")
+        self.assertLess(self.peak_mib(78, self.large('"validators": [', ["{}," * 1000] * 20_000)), base + 16)
+
+    def test_memory_is_proportional_to_accounts(self):
+        """GENESIS_ACCOUNTS=1000000 runs it at full size.  The bound leaves room for sanitizers."""
+        count = int(os.environ.get("GENESIS_ACCOUNTS", 50_000))
+        base = self.peak_mib(0, INPUTS / "genesis-balance-only.json")
+        lines = (f'"0xaa{i * 7919:038x}":{{"balance":"0x{i + 1:x}"}},\n' for i in range(count))
+        self.assertLess(self.peak_mib(0, self.large('"alloc": {', lines)), base + count * 1000 / 2**20)
+
+    def test_a_file_above_the_limit_is_refused_unread(self):
+        with open(self.folder / "huge.json", "w") as out:
+            out.truncate(2**30 + 1)
+        self.assertExit(78, "genesis", "check", "huge.json", says="larger than 1024 MiB")
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))

@@ -1,0 +1,150 @@
+#!/usr/bin/env python3
+"""`tandem init`: one go, any order, and never an empty guard for a key that may have signed.  Also the addresses and
+amounts that other commands take.  Usage: test_init.py TANDEM"""
+import pathlib
+import shutil
+import sys
+import time
+
+sys.dont_write_bytecode = True
+
+from common import ALICE, BOB, INPUTS, MISTYPED, NEW, ZERO, Case, run_counted  # noqa: E402
+
+
+class Init(Case):
+    def options(self, home):
+        lines = self.assertExit(0, "config", "show", "--home", home).stdout.splitlines()
+        section, values = "", {}
+        for line in filter(None, lines):
+            if line.startswith("["):
+                section = line.strip("[]")
+            else:
+                values[f"{section}.{line.split(' = ')[0]}"] = line.split(" = ", 1)[1]
+        return values
+
+    def test_a_validator_in_one_go(self):
+        self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
+        url = "https://user:secret@127.0.0.1:1/v3/0123456789abcdef0123456789abcdef"
+        made = self.register("v", "--address", "node.example:4000", "--l1", url, "--owner", BOB)
+        options = self.options("v")
+        self.assertEqual([options[k] for k in ("p2p.listen", "p2p.external_address", "l1.keystore")],
+                         ['"0.0.0.0:4000"', '"node.example:4000"', '"l1/key.json"'])
+        self.assertIn(url, (self.folder / "v/tandem.toml").read_text())
+        for name in ("password", "l1/key.json", "keys/validator.json", "tandem.toml"):
+            self.assertEqual((self.folder / "v" / name).stat().st_mode & 0o007, 0, name)
+        self.assertExit(0, "l1", "account", "--home", "v", says=made["l1Account"])
+        self.assertFalse((self.folder / "v/genesis.json").exists(), "a draft is not stored")
+        files = {p: p.read_bytes() for p in (self.folder / "v").rglob("*") if p.is_file()}
+        self.assertEqual(self.register("v"), made, "the owner too stays")
+        self.assertEqual({p: p.read_bytes() for p in files}, files)
+
+    def test_mistakes_make_nothing(self):
+        self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
+        init = ["init", "--home", "v", "--genesis", "genesis.json"]
+        self.assertExit(78, *init, says="is a draft")
+        for code, flags, says in [(64, ["--owner", MISTYPED], "EIP-55"), (64, ["--owner", ZERO], "zero"),
+                                  (64, ["--address", "a b"], "--address"), (78, ["--address", "0.0.0.0"], "dialled"),
+                                  (78, ["--l1", "localhost:8545"], "URL"), (66, ["--password-file", "none"], "none")]:
+            self.assertExit(code, *init, "--validator", *flags, says=says)
+        self.assertFalse((self.folder / "v").exists())
+
+    def test_options_are_written_into_a_file_that_people_edited(self):
+        (self.folder / "h").mkdir()
+        self.write("h/tandem.toml",
+                   '# mine\nnode.name = "a # b" # who\n[rpc] # wallets\nnamespaces = [\n  "eth", # x\n]\n')
+        self.assertExit(0, "init", "--home", "h", "-v", "--node.name=c", "--node.role=follower",
+                        "--rpc.namespaces=net,web3", "--rpc.max_conns=7", "--ops.metrics=false")
+        options = self.options("h")
+        self.assertEqual([options[k] for k in ("node.name", "node.role", "rpc.namespaces", "rpc.max_conns",
+                                               "ops.metrics", "log.level")],
+                         ['"c"', '"follower"', '["net", "web3"]', "7", "false", '"info"'])
+        for comment in ("# mine", "# who", "# wallets"):
+            self.assertIn(comment, (self.folder / "h/tandem.toml").read_text())
+        inline = self.write("h/tandem.toml", "rpc = { max_conns = 1, rate_per_ip = 2 }\n").read_text()
+        self.assertExit(78, "init", "--home", "h", "--rpc.rate_per_ip=3", says="nothing was changed")
+        self.assertEqual((self.folder / "h/tandem.toml").read_text(), inline)
+
+
+class Guard(Case):
+    def another(self):
+        shutil.copy(self.folder / "genesis.json", self.folder / "other.json")
+        return self.json("genesis", "add-account", "--genesis", "other.json", ALICE, "1")["hash"]
+
+    def test_an_empty_guard_follows_the_genesis(self):
+        ops, other = self.found_alone(), self.another()
+        self.assertExit(73, "init", "--home", "v", "--genesis", "other.json", says="--replace")
+        self.assertExit(0, "init", "--home", "v", "--genesis", "other.json", "--replace")
+        self.assertEqual(self.json("guard", "show", "--home", "v")["genesis"], other)
+        for command in (["init"], ["guard", "new"]):  # after the file was copied by hand
+            shutil.copy(self.folder / ("genesis.json" if command == ["init"] else "other.json"),
+                        self.folder / "v/genesis.json")
+            self.assertExit(1, "doctor", "--home", "v", says="tandem init binds it")
+            self.assertExit(0, *command, "--home", "v")
+            self.assertExit(0, "doctor", "--home", "v")
+        self.start("v", ops)
+
+    def test_a_guard_with_a_history_stays(self):
+        node = self.start("v", self.found_alone())
+        self.another()
+        self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json")  # beside the node
+        node.terminate()
+        node.wait()
+        history = self.assertExit(0, "guard", "export", "--home", "v").stdout
+        replace = ["init", "--home", "v", "--genesis", "other.json", "--replace"]
+        self.assertExit(73, *replace, says="has run here")
+        shutil.rmtree(self.folder / "v/data")
+        self.assertExit(80, *replace, says="has signed")
+        (self.folder / "v/genesis.json").unlink()
+        self.assertExit(80, *replace, says="has signed")
+        shutil.copy(self.folder / "other.json", self.folder / "v/genesis.json")
+        self.assertExit(0, "init", "--home", "v", says="has signed")
+        self.assertExit(73, "guard", "new", "--home", "v")
+        shutil.copy(self.folder / "genesis.json", self.folder / "v/genesis.json")
+        self.assertEqual(self.assertExit(0, "guard", "export", "--home", "v").stdout, history)
+
+    def test_a_missing_guard_is_not_made_again(self):
+        self.found_alone()
+        (self.folder / "v/guard.db").unlink()
+        self.assertExit(0, "init", "--home", "v", "--validator", "--genesis", "genesis.json", says="guard import")
+        self.assertFalse((self.folder / "v/guard.db").exists())
+
+
+class Typed(Case):
+    def test_addresses_and_amounts_are_checked_before_l1_is_asked(self):
+        self.assertExit(0, "init", "--genesis", INPUTS / "genesis-balance-only.json")
+        for command in (["l1", "register", "--registry", BOB, "--owner"],
+                        ["l1", "register", "--owner", BOB, "--registry"],
+                        ["l1", "deploy", "--governor"], ["validator", "join", "--stake", "1ether", "--replace"],
+                        ["prover", "verify", "proof", "--onchain", "--verifier"]):
+            self.assertExit(64, *command, MISTYPED, says="EIP-55")
+            self.assertExit(64, *command, ZERO, says="zero address")
+        for command in (["validator", "join", "--stake"], ["l1", "deploy", "--governor", BOB, "--fund"],
+                        ["l1", "deploy", "--governor", BOB, "--stake-unit"]):
+            self.assertExit(64, *command, "1.5", says="no unit")
+            self.assertNotEqual(self.assertExit(78, *command, "1.5ether").stderr, "")
+
+
+class Settle(Case):
+    def family(self, pid):
+        children = map(int, pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split())
+        return [p for child in children for p in [child, *self.family(child)]]
+
+    def test_start_runs_settle_and_takes_it_along(self):
+        ops = self.found_alone()
+        self.assertExit(78, "start", "--home", "v", "--settle", says="l1.endpoints")
+        # Without its keystore, settle ends at once; the node goes on.
+        node = self.start("v", ops, "--settle", f"--l1.endpoints=http://{ops}", "--l1.keystore=none", blocks=3)
+        for _ in range(600):
+            if "T1092" in (self.folder / "node.log").read_text():
+                break
+            time.sleep(0.1)
+        self.assertRegex((self.folder / "node.log").read_text(), r"(?s)tandem settle: .*T1092")
+        family = self.family(node.pid)
+        self.assertNotEqual(family, [])
+        node.terminate()
+        self.assertEqual(node.wait(), 0)
+        self.assertEqual([p for p in family if pathlib.Path(f"/proc/{p}").exists()], [])
+
+
+if __name__ == "__main__":
+    sys.exit(run_counted(__name__))
