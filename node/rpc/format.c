@@ -179,8 +179,6 @@ void node_rpc_put_tx(struct node_text *t, const struct exec_tx *tx,
     if (tx->type == EXEC_TX_DEPOSIT) {
         put_hash(t, "sourceHash", &tx->hash); /* of the inbox entry, with its index: unique */
         put_u256(t, "mint", &tx->mint);
-        node_text_key(t, "isSystemTx");
-        node_text_bool(t, false);
     }
     put_signature(t, tx);
     node_text_close(t, '}');

@@ -312,6 +312,7 @@ Test(rpc_moments, a_deposit_has_a_source_hash_and_the_chains_id)
     (void)snprintf(part, sizeof part, "\"chainId\":\"0x%llx\"",
                    (unsigned long long)w.bed.genesis->chain_id);
     expect_part(tx, part);
+    cr_expect_null(strstr(tx, "isSystemTx"), "anvil cannot fork at a deposit that has it");
     const char *raw = rpc_call(&w, 0, "debug_getRawTransaction", "\"%s\"", rpc_hex(hash.b, 32));
     (void)snprintf(part, sizeof part, "\"0x7ef853a0%s94aa", rpc_hex(hash.b, 32) + 2);
     expect_part(raw, part);
