@@ -12,6 +12,7 @@
 #define BLOCKS_MAX 256u
 #define BLOCK_CALLS_MAX 5000u
 #define CALLS_MAX 10000u
+#define HALTED "vm execution error: " /* how the specification begins such a message */
 
 struct simulation {
     struct node_rpc_call *c;
@@ -181,9 +182,9 @@ static enum td_error seal(struct simulation *s, struct block *b)
 
 static void put_error(struct node_text *t, const struct exec_call_result *run)
 {
-    char text[NODE_RPC_RUN_TEXT_BYTES];
+    char text[sizeof HALTED - 1u + NODE_RPC_RUN_TEXT_BYTES] = HALTED;
     const bool reverted = run->receipt.status == EXEC_REVERT;
-    node_rpc_run_text(text, run);
+    node_rpc_run_text(reverted ? text : text + sizeof HALTED - 1u, run);
     node_text_key(t, "error");
     node_text_raw(t, reverted ? "{\"code\":3" : "{\"code\":-32015");
     node_text_key(t, "message");

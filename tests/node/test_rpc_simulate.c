@@ -223,7 +223,7 @@ Test(rpc_simulate, errors_have_the_specifications_codes)
     }
     ask("eth_simulateV1",
         "{'blockStateCalls':[{'blockOverrides':{'number':'0x101'},'calls':[{'input':'0xfe'}]}]}");
-    expect("255/calls/0/error/code", "-32015");
+    expect("255/calls/0/error", "{'code':-32015,'message':'vm execution error: invalid opcode'}");
 }
 
 /* ---- prestateTracer */
