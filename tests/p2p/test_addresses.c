@@ -353,6 +353,7 @@ Test(addresses, a_slow_resolver_holds_up_nothing_and_is_waited_for)
     node_start(1);
     UNTIL(atomic_load(&name_asked) == 1);
     shift_ns += 6u * P2P_SECOND_NS; /* past the handshake's deadline */
+    p2p_conn_tick(nodes[1].net->fixed[0].conn, p2p_now(nodes[1].net));
     node_prepare(2);
     node_knows(2, 1, true, 0);
     node_start(2);
