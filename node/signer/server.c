@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
+#include "base/core/hex.h"
 #include "node/codes.h"
 #include "p2p/channel.h"
 
@@ -21,6 +23,7 @@ struct session {
     struct p2p_channel *channel; /* NULL: this place is free */
     char host[64];
     uint8_t id[P2P_NOISE_KEY_BYTES];
+    char id_text[2u * P2P_NOISE_KEY_BYTES + 1u]; /* as signer.nodes takes it */
     bool listed, identified;
     uint64_t heard_ns; /* of the connection's start, until it is identified */
 };
@@ -45,8 +48,8 @@ static void end(struct session *c, const char *why)
     struct node_signer_server *s = c->server;
     if (s->attached == c) {
         s->attached = NULL;
-        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node detached",
-               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_STR("why", why));
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node detached", TD_LOG_STR("node", c->id_text),
+               TD_LOG_STR("why", why));
     }
     p2p_channel_free(c->channel);
     c->channel = NULL;
@@ -65,7 +68,7 @@ static bool may_warn(const struct node_signer_server *s, uint64_t *last_ns)
 static void report_refusal(const struct session *c, enum node_signer_refusal refusal)
 {
     struct node_signer_server *s = c->server;
-    const struct td_log_field fields[] = {TD_LOG_HEX("node", c->id, sizeof c->id),
+    const struct td_log_field fields[] = {TD_LOG_STR("node", c->id_text),
                                           TD_LOG_STR("host", c->host),
                                           TD_LOG_STR("why", node_signer_refusal_text(refusal))};
     if (refusal == NODE_SIGNER_IN_USE) /* a standby node asks every second */
@@ -146,11 +149,11 @@ static void note(struct session *c, const struct node_signer_request *request,
         if (s->attached != NULL && s->attached != c)
             end(s->attached, "silent, and another node takes over");
         s->attached = c;
-        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node attached",
-               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_STR("host", c->host));
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "node attached", TD_LOG_STR("node", c->id_text),
+               TD_LOG_STR("host", c->host));
     } else if (request->kind == NODE_SIGNER_REGISTER) {
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "registration signed",
-               TD_LOG_HEX("node", c->id, sizeof c->id), TD_LOG_ADDR("registry", &request->registry),
+               TD_LOG_STR("node", c->id_text), TD_LOG_ADDR("registry", &request->registry),
                TD_LOG_ADDR("owner", &request->owner));
     }
     if (c->identified)
@@ -188,6 +191,8 @@ static void on_opened(void *ctx, const uint8_t remote[P2P_NOISE_KEY_BYTES])
     struct session *c = ctx;
     const struct node_signer_server_options *o = &c->server->o;
     memcpy(c->id, remote, sizeof c->id);
+    TD_ASSERT(td_hex_encode(c->id_text, sizeof c->id_text, TD_HEX_BARE, c->id, sizeof c->id) ==
+              TD_OK);
     for (size_t i = 0; i < o->node_count; i++)
         c->listed = c->listed || memcmp(o->nodes + i * sizeof c->id, remote, sizeof c->id) == 0;
 }
@@ -305,17 +310,6 @@ void node_signer_server_free(struct node_signer_server *server)
     if (server->tick != NULL)
         event_free(server->tick);
     free(server);
-}
-
-uint16_t node_signer_server_port(const struct node_signer_server *server)
-{
-    struct sockaddr_storage bound;
-    socklen_t len = sizeof bound;
-    char port[8] = "0";
-    if (getsockname(evconnlistener_get_fd(server->listener), (struct sockaddr *)&bound, &len) == 0)
-        (void)getnameinfo((struct sockaddr *)&bound, len, NULL, 0, port, sizeof port,
-                          NI_NUMERICSERV);
-    return (uint16_t)strtoul(port, NULL, 10);
 }
 
 bool node_signer_server_failed(const struct node_signer_server *server)

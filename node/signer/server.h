@@ -24,7 +24,7 @@ struct node_signer_server_options {
     const uint8_t *nodes;  /* [node_count * P2P_NOISE_KEY_BYTES] */
     uint32_t node_count;
     const char *host;
-    uint16_t port; /* 0: the system chooses */
+    uint16_t port;
     const struct td_log *log;
     struct td_clock clock;
 };
@@ -35,6 +35,5 @@ struct node_signer_server *node_signer_server_new(const struct node_signer_serve
 /* NULL is allowed. */
 void node_signer_server_free(struct node_signer_server *server);
 
-uint16_t node_signer_server_port(const struct node_signer_server *server);
 /* The guard could not be written: the server has broken the loop and answers nothing. */
 bool node_signer_server_failed(const struct node_signer_server *server);

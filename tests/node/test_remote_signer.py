@@ -37,8 +37,9 @@ class Home:
 
     def __init__(self, case, name, key=None):
         self.case, self.path, self.process = case, case.folder / name, None
-        self.options = {"log.file": "logs/t.log", "storage.min_free_bytes": 0, "storage.state_leaves": 4096}
+        self.options = {"log.file": "logs/t.log", "storage.min_free_bytes": 0}
         self.id = re.search(r"\b[0-9a-f]{64}\b", self.run(0, "init", "--genesis", case.folder / "g.json", bare=True))[0]
+        (self.path / "tandem.toml").write_text("")  # release 0.1 refuses the newer options
         for option in ("p2p.listen", "rpc.http", "rpc.ws", "ops.listen"):
             self.options[option] = case.free_address()
         if key:
@@ -154,10 +155,12 @@ class RemoteSigner(unittest.TestCase):
         stranger = Home(self, "stranger")
         stranger.options["signer.remote"] = node.options["signer.remote"]
         self.assertIn("not in the signer's signer.nodes", stranger.run(69, *REGISTER))
-        self.assertRegex(signer.log(), f"T6001.*{stranger.id}")
+        self.assertRegex(signer.log(), f"T6001.* node={stranger.id}")
 
         signer.stop()
         self.assertEqual(json.loads(node.run(0, "validator", "info", "--json"))["address"], home_test.ADDRESS)
+        asks_for = node.run(78, "settle", f"--l1.endpoints=http://{self.free_address()}")
+        self.assertIn("keystore", asks_for, "the L1 account is all that it lacks")
         self.assertIn("signer's home", node.run(78, "guard", "new"))
         self.assertIn("signer's home", node.run(66, "keys", "export"))
 
