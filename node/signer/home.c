@@ -29,7 +29,7 @@ static int remote_get(const struct node_cli *cli, FILE *err, struct node_signer_
 bool node_signer_address_read(struct td_addr *out, const char *path)
 {
     size_t len;
-    char *text = (char *)td_file_read(path, 2u * TD_ADDR_TEXT_BYTES, &len);
+    char *text = (char *)td_file_read(path, (size_t)2u * TD_ADDR_TEXT_BYTES, &len);
     const bool good = text != NULL && td_addr_parse(out, text, strcspn(text, "\r\n")) == TD_OK &&
                       !td_addr_is_zero(out);
     free(text);

@@ -108,7 +108,7 @@ static void lose_timeout(bool is_signed)
     const struct node_signer_request timeout = {
         .kind = NODE_SIGNER_SIGN,
         .message = {BFT_SIGNED_TIMEOUT,
-                    .u.timeout = {v.epoch, v.round, v.high_qc_round, v.signer}}};
+                    .u.timeout = {v.epoch, v.round, v.high_qc_round, v.signer, {{0}}}}};
     cr_assert(!is_signed || signer_bed_ask(&signer, timeout).kind == NODE_SIGNER_SIGNATURE);
     SHELL_BED_UNTIL(&bed, 20, status_of(0).view.detached);
     signer_bed_start(&signer);
