@@ -59,6 +59,9 @@ int l1_register(struct l1_command *c)
         code = node_cli_address(&c->prover.cli, c->prover.err, "--owner", c->owner, &r.owner);
     if (code == NODE_EXIT_OK)
         code = l1_genesis(c);
+    if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(&c->genesis, &r.owner))
+        code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
+                             "--owner: this account's key is published");
     if (code != NODE_EXIT_OK)
         return code;
     code = l1_sign(c, &c->prover.cli, &registry, &r);

@@ -34,6 +34,7 @@ struct node_init {
     char *config_text;          /* tandem.toml as it will be; NULL: it stays */
     struct node_checked *given; /* --genesis, else the home's own; or NULL */
     bool store_genesis;         /* HOME/genesis.json is to be written */
+    bool other_chain;           /* in the place of one with another hash */
     uint8_t transport[32];      /* public */
     bool has_key;
     struct node_key_file key;

@@ -27,28 +27,26 @@ static void find_key(struct node_init *n)
         fclose(quiet);
 }
 
+/* A guard that is not rebound stays as it is, and refuses another genesis when it is opened. */
 static int bind_guard(const struct node_init *n, bool dry)
 {
     char path[NODE_PATH_BYTES];
-    struct store_error why = {"this home has no one key that it belongs to"};
+    struct store_error why;
     node_home_guard_path(path, n->cli);
-    if (access(path, F_OK) != 0)
+    if (!n->has_key || access(path, F_OK) != 0)
         return NODE_EXIT_OK;
     const enum td_error e =
-        n->has_key
-            ? node_home_guard_rebind(path, &n->key.addr, &n->given->genesis.genesis_hash, dry, &why)
-            : TD_E_RANGE;
-    if (e == TD_OK)
-        return NODE_EXIT_OK;
-    if (!n->store_genesis) { /* nothing is being changed; a running node holds its guard */
-        if (e != TD_E_BUSY)
-            node_cli_warn(n->cli, n->err, "%s: %s", path, why.text);
-        return NODE_EXIT_OK;
-    }
-    return NODE_INIT_FAIL(n, e == TD_E_EXISTS ? NODE_EXIT_SAFETY_HALT : node_guard_exit(e),
-                          "%s: %s\nNothing was changed. A key that has signed stays with its "
-                          "chain; use a new one: tandem init --validator --home DIR",
-                          path, why.text);
+        node_home_guard_rebind(path, &n->key.addr, &n->given->genesis.genesis_hash, dry, &why);
+    if (e == TD_E_EXISTS && n->store_genesis)
+        return NODE_INIT_FAIL(n, NODE_EXIT_SAFETY_HALT,
+                              "%s: %s\nA key that has signed stays with its chain. Use a new one: "
+                              "tandem init --validator --home DIR",
+                              path, why.text);
+    if (e != TD_OK && n->other_chain)
+        return NODE_INIT_FAIL(n, node_guard_exit(e), "%s: %s", path, why.text);
+    if (e != TD_OK && e != TD_E_BUSY && !dry) /* a running node holds its guard */
+        node_cli_warn(n->cli, n->err, "%s: %s", path, why.text);
+    return NODE_EXIT_OK;
 }
 
 static int check_replaceable(const struct node_init *n, const char *path,
@@ -97,7 +95,8 @@ static int plan_given(struct node_init *n, const char *path, const struct node_c
                                     from);
     /* With the same hash, addresses of validators may still have been corrected. */
     n->store_genesis = !same || n->flags.replace;
-    if (!same && here->report.err != TD_E_NOTFOUND)
+    n->other_chain = !same && here->report.err != TD_E_NOTFOUND;
+    if (n->other_chain)
         code = check_replaceable(n, path, here);
     return code == NODE_EXIT_OK && n->store_genesis ? bind_guard(n, true) : code;
 }

@@ -63,22 +63,49 @@ static int plan_password(struct node_init *n)
     return node_init_choose(n, "--password-file", password_option(n), path);
 }
 
-int node_init_plan_keys(struct node_init *n)
+/* For a draft, or on request; and only where the registry's address is known. */
+static bool wants_registration(const struct node_init *n)
 {
     const struct node_genesis *g = n->given == NULL ? NULL : &n->given->genesis;
-    const bool l1 = g == NULL || !td_addr_is_zero(&g->contract);
-    int code = NODE_EXIT_OK;
-    if (n->flags.owner != NULL)
-        code = node_cli_address(n->cli, n->err, "--owner", n->flags.owner, &n->owner);
+    if (g == NULL || is_remote(n) ||
+        (!td_addr_is_zero(&g->contract) && td_addr_is_zero(&g->deployer)))
+        return false;
+    return node_genesis_is_draft(g) || n->flags.registration != NULL;
+}
+
+/* An --owner that would have no effect must not look as if it had. */
+static int plan_owner(struct node_init *n, const struct node_genesis *g)
+{
+    const int code = node_cli_address(n->cli, n->err, "--owner", n->flags.owner, &n->owner);
     if (code != NODE_EXIT_OK)
         return code;
     if (g != NULL && node_genesis_exposed_on_l1(g, &n->owner))
         return NODE_INIT_FAIL(n, NODE_EXIT_USAGE, "--owner: this account's key is published");
-    if (n->flags.owner != NULL && (g == NULL || td_addr_is_zero(&g->deployer) || is_remote(n)))
-        return NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
-                              "--owner goes into a registration, which takes the validator key and "
-                              "a --genesis from `tandem genesis new` with an L1\nOn a running "
-                              "chain, the account that pays `tandem validator join` is the owner");
+    const struct node_genesis_validator *v =
+        g != NULL && n->has_key ? node_genesis_validator(g, &n->key.addr) : NULL;
+    if ((v != NULL && td_addr_eq(&v->owner, &n->owner)) ||
+        (g != NULL && wants_registration(n) && !td_addr_is_zero(&g->contract)))
+        return NODE_EXIT_OK;
+    return NODE_INIT_FAIL(
+        n, NODE_EXIT_USAGE,
+        "--owner goes into a registration, which takes the validator key and the "
+        "draft of a chain with an L1, or --registration FILE\nOn a running chain, "
+        "the account that pays `tandem validator join` is the owner");
+}
+
+int node_init_plan_keys(struct node_init *n)
+{
+    const struct node_genesis *g = n->given == NULL ? NULL : &n->given->genesis;
+    const bool l1 = g == NULL || !td_addr_is_zero(&g->contract);
+    const bool draft = g != NULL && node_genesis_is_draft(g) && !is_remote(n);
+    if ((draft || n->flags.registration != NULL) && !wants_registration(n))
+        return NODE_INIT_FAIL(
+            n, NODE_EXIT_CONFIG,
+            "a registration takes the validator key, and a --genesis that `tandem "
+            "genesis new` made");
+    int code = n->flags.owner == NULL ? NODE_EXIT_OK : plan_owner(n, g);
+    if (code != NODE_EXIT_OK)
+        return code;
     if (strcmp(node_init_option(n, NODE_OPT_NODE_ROLE), "validator") != 0)
         code = n->chosen[NODE_OPT_NODE_ROLE]
                    ? NODE_INIT_FAIL(n, NODE_EXIT_USAGE, "--validator excludes --node.role follower")
@@ -261,16 +288,6 @@ static int make_registration(struct node_init *n, struct node_password *password
     return NODE_EXIT_OK;
 }
 
-/* For a draft, or on request; and only where the registry's address is known. */
-static bool wants_registration(const struct node_init *n)
-{
-    const struct node_genesis *g = n->given == NULL ? NULL : &n->given->genesis;
-    if (g == NULL || is_remote(n) ||
-        (!td_addr_is_zero(&g->contract) && td_addr_is_zero(&g->deployer)))
-        return false;
-    return node_genesis_is_draft(g) || n->flags.registration != NULL || n->flags.owner != NULL;
-}
-
 int node_init_make_keys(struct node_init *n)
 {
     struct node_password password = {.len = 0};
@@ -279,15 +296,6 @@ int node_init_make_keys(struct node_init *n)
         code = make_l1_key(n, &password);
     if (code == NODE_EXIT_OK && wants_registration(n))
         code = make_registration(n, &password);
-    else if (code == NODE_EXIT_OK && n->flags.registration != NULL)
-        code = NODE_INIT_FAIL(n, NODE_EXIT_USAGE,
-                              "--registration takes the validator key and a --genesis from `tandem "
-                              "genesis new`");
-    else if (code == NODE_EXIT_OK && n->given != NULL && node_init_final(n) == NULL &&
-             !is_remote(n))
-        code = NODE_INIT_FAIL(n, NODE_EXIT_CONFIG,
-                              "the draft names no l1.deployer, so no registration can be signed\n"
-                              "Make it with `tandem genesis new`");
     node_password_wipe(&password);
     return code;
 }

@@ -60,6 +60,3 @@ struct node_rpc_method_stats {
     uint64_t calls, errors, total_ns;
 };
 uint32_t node_rpc_stats(const struct node_rpc *r, struct node_rpc_method_stats *out, uint32_t cap);
-
-/* Whether any method is in this namespace, such as "eth". */
-bool node_rpc_has_namespace(const char *name);

@@ -81,6 +81,10 @@ class Draft(Case):
         checked = self.json("genesis", "check", "genesis.json")
         self.assertEqual(self.json("init", "--home", "v1", "--genesis", "genesis.json")["genesis"], checked["hash"])
         self.assertEqual(self.json("guard", "show", "--home", "v1")["genesis"], checked["hash"])
+        joiner = ["init", "--home", "v5", "--validator", "--light", "--genesis", "genesis.json", "--owner", BOB]
+        self.assertExit(64, *joiner, says="the account that pays")
+        self.assertExit(0, *joiner, "--registration", "v5.json")
+        self.assertEqual(self.read("v5.json")["owner"], BOB)
         # A stake cannot be diverted in the final file, and that is known before L1 is asked.
         self.write("stolen.json", (self.folder / "genesis.json").read_text().replace(f'"{BOB}"', f'"{ALICE}"'))
         self.assertExit(78, "genesis", "check", "stolen.json", says="not for this owner")

@@ -99,7 +99,8 @@ class Guard(Case):
         shutil.copy(self.folder / "other.json", self.folder / "v/genesis.json")
         self.assertExit(0, "init", "--home", "v", says="has signed")
         self.assertExit(73, "guard", "new", "--home", "v")
-        shutil.copy(self.folder / "genesis.json", self.folder / "v/genesis.json")
+        (self.folder / "v/genesis.json").unlink()
+        self.assertExit(0, "init", "--home", "v", "--genesis", "genesis.json")
         self.assertEqual(self.assertExit(0, "guard", "export", "--home", "v").stdout, history)
 
     def test_a_missing_guard_is_not_made_again(self):

@@ -1,0 +1,280 @@
+#!/usr/bin/env python3
+"""Follows docs/found.md and docs/join.md, with the commands taken from those pages, on machines that are network
+namespaces.  Four validators found a chain with an L1, a fifth joins, and one leaves.
+
+    founder   v1   v3   v4 ── signer   v5   nat ── v2 (private network, one forwarded port)
+       ╰──────┴────┴────┴───────┴──────┴─────┴──── bridge, with anvil as l1.test
+
+Everything runs in namespaces of its own and ends with this process.  Needs root or unprivileged user namespaces, and
+ip and nft.  Usage: manual.py TANDEM [--keep DIR]"""
+import argparse
+import json
+import os
+import pathlib
+import pty
+import re
+import select
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PUBLIC, PRIVATE = "10.77.0.", "192.168.77."
+HOSTS = {"l1": 1, "founder": 10, "v1": 11, "nat": 12, "v3": 13, "v4": 14, "v5": 15, "signer": 20}
+L1, PASSWORD, ETHER = "http://l1.test:8545", "correct horse", 10**18
+FEE_VAULT, TREASURY, GOVERNOR = ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
+                                 "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",
+                                 "0xdbF03B407c01E7cD3CBea99509d93f8DDDC8C6FB")
+# All that is added to the manual's commands: short epochs and cheap key files.
+QUICKER = {"tandem genesis new": "--light epochLength=64 blockIntervalMs=500 batch.blocksMin=16 batch.blocksMax=32",
+           "tandem init": "--light"}
+PATIENCE_S = 600
+NAT = f"""table ip nat {{
+    chain in {{ type nat hook prerouting priority -100; iifname "eth0" tcp dport 30645 dnat to {PRIVATE}2; }}
+    chain out {{ type nat hook postrouting priority 100; oifname "eth0" masquerade; }}
+}}"""
+BEGIN = time.monotonic()
+
+
+def say(text):
+    print(f"{time.monotonic() - BEGIN:5.0f} s  {text}", flush=True)
+
+
+def check(holds, what):
+    if not holds:
+        sys.exit(f"FAILED: {what}")
+    say(f"✓ {what}")
+
+
+def wait_for(what, look):
+    deadline = time.monotonic() + PATIENCE_S
+    while not (held := look()) and time.monotonic() < deadline:
+        time.sleep(2)
+    check(held, what)
+
+
+def commands(page, heading):
+    """The lines of each sh block under that heading."""
+    section = (ROOT / "docs" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return [block.splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
+
+
+def l1(method, *params):
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+    request = urllib.request.Request(L1, body, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=30) as r:
+        return json.load(r)["result"]
+
+
+def fund(address, ether):
+    l1("anvil_setBalance", address, hex(ether * ETHER))
+
+
+class Machine:
+    def __init__(self, folder, name):
+        self.name, self.folder, self.typed, self.daemon = name, folder / name, 0, None
+        self.folder.mkdir()
+        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "L1": L1, "NAME": name,
+                    "HOST": f"{name}.test", "TANDEM_PROVER_MODE": "off", "TANDEM_STORAGE_MIN_FREE_BYTES": "0"}
+        subprocess.run(["ip", "netns", "add", name], check=True)
+        self.shell("ip link set lo up")
+
+    def popen(self, line, **streams):
+        return subprocess.Popen(["nsenter", f"--net=/run/netns/{self.name}", "bash", "-ec", line], cwd=self.folder,
+                                env=self.env, **streams)
+
+    def shell(self, line, required=True):
+        """Runs it at a terminal, at which the password is typed when asked for.  Returns what it printed."""
+        master, slave = pty.openpty()
+        child, text = self.popen(line, stdin=slave, stdout=slave, stderr=slave), b""
+        os.close(slave)
+        try:
+            while select.select([master], [], [], PATIENCE_S)[0]:
+                text += os.read(master, 65536)
+                if text.endswith((b"Password: ", b"Again: ")):
+                    os.write(master, PASSWORD.encode() + b"\n")
+            child.kill()
+        except OSError:  # the terminal's other end is closed
+            pass
+        os.close(master)
+        printed = text.decode().replace("\r\n", "\n")
+        if child.wait() != 0 and required:
+            sys.exit(f"FAILED on {self.name}, exit {child.returncode}: {line}\n{printed}")
+        return printed if child.returncode == 0 else None
+
+    def follow(self, lines):
+        """Types the manual's commands, and funds the L1 account that one of them prints."""
+        printed = ""
+        for line in lines:
+            self.typed += 1
+            say(f"{self.name}$ {line}")
+            with open(self.folder / "log", "a") as log:
+                if line.startswith(("tandem start", "tandem signer")):
+                    self.daemon = self.popen("exec " + line, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                    continue
+                extra = "".join(" " + words for start, words in QUICKER.items() if line.startswith(start))
+                output = self.shell(line + extra)
+                log.write(f"$ {line}\n{output}")
+            for account in re.findall(r"^L1 account +(0x\w+)", output, re.M):
+                fund(account, 10)
+            printed += output
+        return printed
+
+    def make_owner(self):
+        """The operator's wallet, owner.json."""
+        made = self.shell("tandem keys new owner --no-guard --light --home wallet; cp wallet/keys/owner.json .")
+        self.env["OWNER"] = re.search(r"address +(0x\w+)", made)[1]
+        fund(self.env["OWNER"], 40)
+
+    def ask(self, command):
+        return json.loads(self.shell(f"tandem {command} --json", required=False) or "{}")
+
+    def validators(self):
+        return {v["address"]: v for v in self.ask("status").get("validators", [])}
+
+    def height(self):
+        return self.ask("status").get("latest", 0)
+
+    def stop(self):
+        self.daemon.send_signal(signal.SIGTERM)
+        check(self.daemon.wait(60) == 0, f"{self.name} stops")
+
+
+def make_network(folder):
+    (folder / "hosts").write_text("127.0.0.1 localhost\n" + f"{PUBLIC}{HOSTS['nat']} v2.test\n"
+                                  + "".join(f"{PUBLIC}{n} {name}.test\n" for name, n in HOSTS.items()))
+    subprocess.run(f"mount -t tmpfs none /run; mount --bind '{folder}/hosts' /etc/hosts; ip link set lo up;"
+                   f"ip link add name br0 type bridge; ip addr add {PUBLIC}1/24 dev br0; ip link set br0 up",
+                   shell=True, check=True)
+    m = {name: Machine(folder, name) for name in [*HOSTS, "v2"] if name != "l1"}
+    for name in m.keys() - {"v2"}:
+        subprocess.run(f"ip link add name to-{name} type veth peer name eth0 netns {name} &&"
+                       f"ip link set dev to-{name} master br0 up", shell=True, check=True)
+        m[name].shell(f"ip addr add {PUBLIC}{HOSTS[name]}/24 dev eth0; ip link set eth0 up")
+    m["nat"].shell(f"ip link add name inside type veth peer name eth0 netns v2; ip addr add {PRIVATE}1/24 dev inside;"
+                   f"ip link set inside up; echo 1 > /proc/sys/net/ipv4/ip_forward; echo '{NAT}' | nft -f -")
+    m["v2"].shell(f"ip addr add {PRIVATE}2/24 dev eth0; ip link set eth0 up; ip route add default via {PRIVATE}1")
+    check(m["v1"].shell(f"ip route get {PRIVATE}2", required=False) is None, "v2's own address cannot be reached")
+    return m
+
+
+def start_l1(folder):
+    places = [ROOT / base / "node_modules/.bin/anvil" for base in (".", "tests/e2e")]
+    anvil = next((p for p in places if p.exists()), None) or sys.exit("no anvil: make npm")
+    with open(folder / "anvil.log", "w") as log:
+        subprocess.Popen([anvil, "--host", PUBLIC + "1", "--quiet", "--hardfork", "osaka", "--block-time", "1",
+                          "--gas-limit", "60000000", "--slots-in-an-epoch", "2", "--no-request-size-limit",
+                          "--cache-path", folder / "anvil"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def answers():
+        try:
+            return l1("eth_chainId")
+        except OSError:
+            return None
+    wait_for("L1 answers", answers)
+
+
+def send_genesis(founder, *machines):
+    for machine in machines:
+        shutil.copy(founder.folder / "genesis.json", machine.folder)
+
+
+def found(m):
+    founder, node, signer = m["founder"], m["v4"], m["signer"]
+    plain = [m["v1"], m["v2"], m["v3"]]
+    remote = commands("found.md", "With a remote signer")
+    founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR}
+    draft = founder.follow(*commands("found.md", "1. Make the draft"))
+    fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 5)
+    send_genesis(founder, *plain, signer)
+
+    for machine in [*plain, signer]:
+        machine.make_owner()
+    for machine in plain:
+        machine.follow(*commands("found.md", "2. Register each validator"))
+    signer.env |= {"NODE_ID": re.search(r" as (\w{64})@", node.follow(remote[0]))[1], "HOST": "v4.test"}
+    node.env |= {"SIGNER_ID": re.search(r" as (\w{64})@", signer.follow(remote[1]))[1], "SIGNER_HOST": "signer.test"}
+    (founder.folder / "registrations").mkdir()
+    for machine in [*plain, signer]:
+        shutil.copy(machine.folder / ".tandem/registration.json", founder.folder / f"registrations/{machine.name}.json")
+
+    final = founder.follow(*commands("found.md", "3. Finish the file and deploy"))
+    check("the chain is on L1" in final, "the contracts are deployed")
+    send_genesis(founder, *plain, signer, node)
+    printed = [machine.follow(*commands("found.md", "4. Start each validator")) for machine in plain]
+    printed += [signer.follow(remote[2]), node.follow(remote[3])]
+    known = re.search(r"^hash +(0x\w+)", final, re.M)[1]
+    check(all(known in text for text in printed), f"every home has the founder's hash {known}")
+    check(founder.typed <= 4 and all(machine.typed <= 3 for machine in [*plain, node, signer]),
+          "at most four commands for the founder, and three on each other machine")
+    check(not list((node.folder / ".tandem/keys").glob("*.json")), "v4's machine has no validator key")
+
+    for machine in [*plain, node]:
+        wait_for(f"{machine.name} has blocks and sees four validators online",
+                 lambda: machine.height() > 5 and sum(v["online"] for v in machine.validators().values()) == 4)
+    for machine, owner in zip([*plain, node], [*plain, signer]):
+        info = machine.ask("validator info")
+        check((info["l1Owner"], info["l1Stake"]) == (owner.env["OWNER"], str(32 * ETHER)),
+              f"L1 has {machine.name}'s stake and its owner")
+
+
+def join_and_leave(m):
+    fifth, leaver = m["v5"], m["v1"]
+    before, stake = commands("join.md", "Join a running chain")
+    send_genesis(m["founder"], fifth)
+    fifth.make_owner()
+    fifth.follow(before)
+    wait_for("v5 has caught up", lambda: fifth.height() > 0 and not fifth.ask("status")["syncing"])
+    fifth.follow(stake)
+    check(fifth.typed <= 3, "joining takes three commands")
+    joined, leaving = (machine.ask("validator info")["address"].lower() for machine in (fifth, leaver))
+    wait_for("v5 is in the set", lambda: joined in m["v2"].validators())
+    for name in ("v1", "v2", "v3", "v4", "v5", "signer"):
+        check(m[name].shell("tandem doctor"), f"doctor passes beside the running {name}")
+
+    leaver.follow(*commands("join.md", "Leave"))
+    wait_for("v1 has left", lambda: "has left" in leaver.ask("validator info").get("outlook", ""))
+    wait_for("the set has four validators, without v1",
+             lambda: len(now := fifth.validators()) == 4 and leaving not in now)
+    # Three of four make a quorum, so blocks now need the one behind NAT, the remote signer and the newcomer.
+    leaver.stop()
+    m["v3"].stop()
+    height = max(m[name].height() for name in ("v2", "v4", "v5"))
+    wait_for("v2, v4 and v5 alone make blocks", lambda: fifth.height() > height + 10)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
+    parser.add_argument("tandem", type=pathlib.Path)
+    parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the machines' files and logs")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    args = parser.parse_args()
+    if not args.inside:
+        env = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
+        env["PATH"] = f"{args.tandem.resolve().parent}:{env['PATH']}:/usr/sbin:/sbin"
+        os.execvpe("unshare", ["unshare", *([] if os.getuid() == 0 else ["--map-root-user"]), "--net", "--mount",
+                               "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv,
+                               "--inside"], env)
+    if os.getpid() != 1:
+        sys.exit("--inside is for the namespaces that this program makes")
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
+        folder = (args.keep or pathlib.Path(scratch) / "machines").resolve()
+        folder.mkdir()
+        try:
+            machines = make_network(folder)
+            start_l1(folder)
+            found(machines)
+            join_and_leave(machines)
+        except SystemExit:
+            for log in sorted(folder.glob("*/log")):
+                print(f"--- {log.parent.name}", *log.read_text().splitlines()[-12:], sep="\n")
+            raise
+    print("1 passed, 0 failed, 0 skipped")
+
+
+if __name__ == "__main__":
+    main()
