@@ -33,7 +33,7 @@ ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators fleet jitter clean \
+	gpu gpu-emulated planted twins mutate coverage model soak main-job validators l1-commands fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	tutorial tutorial-deps payload install uninstall deb installed-job
 
@@ -148,6 +148,10 @@ scenarios: deps build ## faults on real processes: SCENARIOS=all (40 minutes), l
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
 	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
+
+l1-commands: programs ## settle, deploy, upgrade and join behind limited L1 endpoints (a minute)
+	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build
+	@python3 tests/settlement/test_commands.py $(BUILD)/tandem node_modules --all
 
 validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
