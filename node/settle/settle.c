@@ -108,7 +108,8 @@ static void log_waits(struct settle *s)
         [L1_OBSTACLE_MAX_FEE] = {NODE_T_SEND_MAX_FEE, "cannot send: gas price too high"},
         [L1_OBSTACLE_TOO_LARGE] = {NODE_T_SEND_TOO_LARGE, "cannot send: transaction too large"},
         [L1_OBSTACLE_REJECTED] = {NODE_T_SEND_REJECTED, "cannot send: pools reject it"},
-        [L1_OBSTACLE_REVERTS] = {NODE_T_SEND_REVERTS, "cannot send: the call reverts"}};
+        [L1_OBSTACLE_REVERTS] = {NODE_T_SEND_REVERTS, "cannot send: the call reverts"},
+        [L1_OBSTACLE_UNMINED] = {NODE_T_SEND_UNMINED, "no block takes a transaction"}};
     const uint64_t now = settle_now_ms();
     /* An endpoint's words carry numbers that change with every block. */
     const bool news = s->obstacle == L1_OBSTACLE_NONE

@@ -127,6 +127,7 @@ enum l1_obstacle {
     L1_OBSTACLE_TOO_LARGE, /* more gas or bytes than L1 or the endpoints allow */
     L1_OBSTACLE_REJECTED,  /* by the pools, for any other reason */
     L1_OBSTACLE_REVERTS,   /* again and again, in estimates */
+    L1_OBSTACLE_UNMINED,   /* endpoints accept it, and no block takes it */
     L1_OBSTACLES,
 };
 

@@ -133,6 +133,13 @@ class Sending(Case):
                 self.lands(str(number))
                 self.assertEqual((self.drive.ask("step"), self.chain.takes(number)), ("0", (1, 1)))
 
+    def test_an_endpoint_that_passes_nothing_on(self):
+        self.connect(lambda method, _: method == "eth_sendRawTransaction" and {"result": data(0)})
+        self.drive.add(self.chain, "one", 1)
+        self.assertEqual(self.drive.ask("step"), "0")
+        self.chain.mine(4)
+        until("it is told", lambda: "no block of L1 has taken nonce 0" in self.drive.ask("step"), 20)
+
     def test_an_endpoint_without_block_argument_or_fee_history(self):
         def quirk(method, params):
             if method == "eth_feeHistory":

@@ -1,0 +1,62 @@
+/* Between sender.c (opening, intents, their progress) and sender_step.c (what is done on L1). */
+#pragma once
+
+#include "base/host/clock.h"
+#include "settlement/client/account.h"
+#include "settlement/client/pace.h"
+#include "settlement/client/sender.h"
+
+/* An intent that L1 would revert. */
+struct refused {
+    uint64_t intent, wait_ms, again_ms;
+    uint8_t reason[4];
+    bool too_large;
+    char text[160]; /* for people */
+};
+
+struct l1_sender {
+    struct l1_sender_config config;
+    struct td_clock clock;
+    struct store_outbox *store;
+    struct store_error error;
+    struct td_secp *secp;
+    struct td_secp_key key;
+    struct td_addr account;
+    struct td_arena room;
+    bool checked; /* L1 is the one that is meant */
+    struct l1_account view;
+    struct l1_pace pace;
+    void (*told)(void *ctx, const char *key, const char *text);
+    void *told_ctx;
+    bool changed;       /* by the owner, since the last step */
+    enum td_error last; /* result of the last step */
+    uint64_t stepped_ms, stepped_block, anchored_ms, moved_ms;
+    struct {
+        bool is; /* a transaction with this nonce is the next, and in no block */
+        uint64_t nonce, since_ms, since_block;
+    } pending;
+    char obstacle[sizeof(struct store_error)];
+    struct l1_sender_state state;
+    struct l1_receipt receipt; /* of the last nonce that was found out, and its transaction */
+    struct td_hash receipt_tx;
+    uint32_t refused_count;
+    struct refused refused[L1_INTENTS_MAX];
+    struct l1_outbox outbox;
+};
+
+static inline uint64_t l1_sender_now_ms(const struct l1_sender *s)
+{
+    return td_clock_mono_ns(&s->clock) / 1000000u;
+}
+
+/* Sets what l1_sender_why says, and returns `err`. */
+enum td_error l1_sender_say(struct l1_sender *s, enum td_error err, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* NULL unless the intent's last estimate failed. */
+struct refused *l1_sender_find_refused(struct l1_sender *s, uint64_t intent);
+/* The call of an intent, in s->room until the next one; of intent 0, an empty transfer.  Errors of
+ * store_outbox_content. */
+TD_MUST_CHECK enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent,
+                                                struct l1_call *out);
+/* Give the outbox an event and carry out what follows.  Errors: invariant 3 of sender.h. */
+TD_MUST_CHECK enum td_error l1_sender_run(struct l1_sender *s, const struct l1_outbox_event *e);

@@ -1,0 +1,531 @@
+/* One step of the sender: a look at L1, the outbox's actions, and what stands in the way. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "settlement/client/rpc_internal.h"
+#include "settlement/client/sender_internal.h"
+
+#define FILLER_GAS_V1 21000u /* in files of version 1 */
+#define REFUSED_FIRST_MS 4000u
+#define REFUSED_MOST_MS 60000u
+/* A revert is reported from this pause on: the first ones are races with other senders. */
+#define REFUSED_TOLD_MS 16000u
+/* Blocks between steps while transactions only wait for finality. */
+#define FINALITY_BLOCKS 4u
+/* With the head unchanged, between steps while something is to be sent. */
+#define RETRY_MS 12000u
+/* The account's next transaction is reported when it has waited for so many blocks, and for a third
+ * longer than resubmit_ms. */
+#define UNMINED_BLOCKS 4u
+#define ANCHOR_MS 3600000u
+
+/* The first one of a step counts. */
+__attribute__((format(printf, 3, 4))) static void obstruct(struct l1_sender *s, enum l1_obstacle by,
+                                                           const char *format, ...)
+{
+    va_list args;
+    s->state.poor = s->state.poor || by == L1_OBSTACLE_FUNDS;
+    if (s->state.obstacle != L1_OBSTACLE_NONE)
+        return;
+    s->state.obstacle = by;
+    va_start(args, format);
+    vsnprintf(s->obstacle, sizeof s->obstacle, format, args);
+    va_end(args);
+}
+
+/* ---- what L1 would revert */
+
+struct refused *l1_sender_find_refused(struct l1_sender *s, uint64_t intent)
+{
+    for (uint32_t i = 0; i < s->refused_count; i++)
+        if (s->refused[i].intent == intent)
+            return &s->refused[i];
+    return NULL;
+}
+
+static void forget_refused(struct l1_sender *s, uint64_t intent)
+{
+    struct refused *r = l1_sender_find_refused(s, intent);
+    if (r != NULL)
+        *r = s->refused[--s->refused_count];
+}
+
+static struct refused *remember_refused(struct l1_sender *s, uint64_t intent)
+{
+    struct refused *r = l1_sender_find_refused(s, intent);
+    if (r == NULL) {
+        TD_ASSERT(s->refused_count < L1_INTENTS_MAX);
+        r = &s->refused[s->refused_count++];
+        *r = (struct refused){.intent = intent, .wait_ms = REFUSED_FIRST_MS / 2};
+    }
+    r->wait_ms = 2 * r->wait_ms < REFUSED_MOST_MS ? 2 * r->wait_ms : REFUSED_MOST_MS;
+    r->again_ms = l1_sender_now_ms(s) + r->wait_ms;
+    return r;
+}
+
+/* ---- transactions */
+
+enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent, struct l1_call *out)
+{
+    struct td_bytes content;
+    td_arena_reset(&s->room);
+    *out = (struct l1_call){.to = s->account, .gas_limit = FILLER_GAS_V1};
+    if (intent == 0)
+        return TD_OK;
+    enum td_error err = store_outbox_content(s->store, intent, &s->room, &content, &s->error);
+    if (err == TD_OK && l1_call_decode(out, content) != TD_OK)
+        err = l1_sender_say(s, TD_E_CORRUPT, "an intent on disk is damaged");
+    return err;
+}
+
+/* Signed bytes in s->room. */
+static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx,
+                          struct td_bytes *out, struct td_hash *hash, size_t *data_len)
+{
+    struct l1_call call;
+    struct td_writer w;
+    const struct l1_fees fees = {.cap = tx->cap, .tip = tx->tip, .blob = tx->blob};
+    const struct l1_signer by = {.secp = s->secp, .key = &s->key, .chain_id = s->config.chain_id};
+    enum td_error err = l1_sender_load_call(s, tx->cancels ? 0 : tx->intent, &call);
+    if (err != TD_OK)
+        return err;
+    if (tx->gas != 0)
+        call.gas_limit = tx->gas;
+    *data_len = call.data.len;
+    size_t cap = l1_call_size(&call) + L1_TX_OVERHEAD_BYTES;
+    td_writer_init(&w, td_arena_get(&s->room, cap, 8), cap);
+    TD_ASSERT(w.ptr != NULL);
+    err = l1_tx_sign(&w, hash, &by, tx->nonce, &fees, &call);
+    *out = td_bytes_of(w.ptr, w.len);
+    return err == TD_OK ? TD_OK : l1_sender_say(s, err, "cannot sign: %s", td_error_text(err));
+}
+
+static enum td_error keep(struct l1_sender *s, const struct l1_outbox_action *a)
+{
+    struct td_bytes bytes;
+    struct store_outbox_tx tx = {.nonce = a->nonce,
+                                 .variant = a->variant,
+                                 .intent = a->intent,
+                                 .cap = a->fees.cap,
+                                 .tip = a->fees.tip,
+                                 .blob = a->fees.blob,
+                                 .gas = a->gas,
+                                 .cancels = a->cancels};
+    size_t data_len;
+    enum td_error err = sign(s, &tx, &bytes, &tx.hash, &data_len);
+    return err == TD_OK ? store_outbox_put_tx(s->store, &tx, &s->error) : err;
+}
+
+static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_action *a,
+                                  const char *key, struct l1_outbox_event *answer)
+{
+    struct store_outbox_tx tx;
+    struct td_bytes bytes;
+    struct td_hash hash;
+    size_t count, data_len = 0;
+    enum td_error err = store_outbox_txs(s->store, a->nonce, a->variant, &tx, 1, &count, &s->error);
+    if (err == TD_OK && (count == 0 || tx.nonce != a->nonce || tx.variant != a->variant))
+        err = l1_sender_say(s, TD_E_CORRUPT, "a transaction that was signed is not on disk");
+    if (err == TD_OK)
+        err = sign(s, &tx, &bytes, &hash, &data_len);
+    if (err == TD_OK && !td_hash_eq(&hash, &tx.hash))
+        err =
+            l1_sender_say(s, TD_E_CORRUPT, "a transaction on disk is damaged: its hash is another");
+    if (err != TD_OK)
+        return err;
+    const enum l1_verdict verdict = l1_rpc_submit(s->config.rpc, bytes, &answer->u.sent.cap_wei);
+    const char *name = key[0] != '\0' ? key : "an empty transfer", *why = l1_rpc_why(s->config.rpc);
+    if (verdict == L1_TX_NO_ANSWER)
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "cannot send %s: %s", name, why);
+    else if (verdict > L1_TX_NONCE_USED)
+        snprintf(s->state.rejection, sizeof s->state.rejection, "L1 rejects %.50s: %.130s", name,
+                 why);
+    const struct l1_slot *slot = l1_outbox_slot(&s->outbox, a->intent);
+    if (verdict > L1_TX_NONCE_USED && verdict != L1_TX_NO_ANSWER && s->told != NULL &&
+        (slot == NULL || slot->verdict != verdict))
+        s->told(s->told_ctx, name, why);
+    answer->kind = L1_EV_SENT;
+    answer->u.sent.nonce = a->nonce;
+    answer->u.sent.verdict = verdict;
+    answer->u.sent.bytes = data_len;
+    return TD_OK;
+}
+
+/* ---- questions */
+
+static enum td_error estimate(struct l1_sender *s, const struct l1_call *call,
+                              struct l1_estimate *out)
+{
+    const struct l1_rpc_call try = {.from = s->account,
+                                    .to = call->to,
+                                    .create = call->create,
+                                    .value = call->value,
+                                    .data = call->data};
+    /* A contract that looks at blobs cannot be asked without them. */
+    *out = (struct l1_estimate){.result = L1_ESTIMATE_OK, .gas = call->gas_limit};
+    return call->blob_count > 0 ? TD_OK : l1_rpc_estimate(s->config.rpc, &try, &s->view.head, out);
+}
+
+static void report_refused(struct l1_sender *s, const struct refused *r, const char *key)
+{
+    if (r->too_large)
+        obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for L1: %s", key, r->text);
+    else if (r->wait_ms >= REFUSED_TOLD_MS)
+        obstruct(s, L1_OBSTACLE_REVERTS, "L1 would revert %s (error 0x%02x%02x%02x%02x)", key,
+                 r->reason[0], r->reason[1], r->reason[2], r->reason[3]);
+}
+
+/* Whether a call with this estimate may have a nonce now; if not, why is recorded. */
+static bool admit(struct l1_sender *s, uint64_t intent, const char *key, size_t bytes,
+                  const struct l1_estimate *e)
+{
+    const char *why = l1_rpc_why(s->config.rpc);
+    const enum l1_verdict limit =
+        e->result == L1_ESTIMATE_OK ? l1_outbox_admits(&s->outbox, e->gas, bytes) : L1_TX_OTHER;
+    if (limit == L1_TX_ACCEPTED || limit == L1_TX_FEE_CAP || e->result == L1_ESTIMATE_FUNDS) {
+        forget_refused(s, intent);
+        if (limit == L1_TX_FEE_CAP)
+            obstruct(s, L1_OBSTACLE_FEE_CAP,
+                     "%s needs %" PRIu64 " gas, which at this price exceeds the endpoints' fee cap",
+                     key, e->gas);
+        else if (limit != L1_TX_ACCEPTED)
+            obstruct(s, L1_OBSTACLE_FUNDS, "the account cannot pay for %s: %s", key, why);
+        return limit == L1_TX_ACCEPTED;
+    }
+    struct refused *r = remember_refused(s, intent);
+    r->too_large = e->result != L1_ESTIMATE_REVERTS;
+    memcpy(r->reason, e->reason, sizeof r->reason);
+    snprintf(r->text, sizeof r->text, "%s",
+             e->result == L1_ESTIMATE_OK ? "the endpoints rejected one of this size" : why);
+    report_refused(s, r, key);
+    return false;
+}
+
+static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_action *a,
+                               const char *key, struct l1_outbox_event *answer)
+{
+    struct l1_call call;
+    struct l1_estimate e;
+    const struct refused *r = l1_sender_find_refused(s, a->intent);
+    answer->kind = L1_EV_NEED;
+    answer->u.need.intent = a->intent;
+    answer->u.need.answer =
+        s->config.need == NULL ? L1_NEED_YES : s->config.need(s->config.ctx, key, &s->view.head);
+    if (answer->u.need.answer != L1_NEED_YES)
+        return TD_OK;
+    answer->u.need.answer = L1_NEED_LATER;
+    if (r != NULL && l1_sender_now_ms(s) < r->again_ms) {
+        report_refused(s, r, key);
+        return TD_OK;
+    }
+    enum td_error err = l1_sender_load_call(s, a->intent, &call);
+    if (err != TD_OK || !l1_outbox_has_nonce(&s->outbox, call.blob_count > 0))
+        return err;
+    if (estimate(s, &call, &e) != TD_OK) {
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "no gas estimate for %s: %s", key,
+                 l1_rpc_why(s->config.rpc));
+    } else if (admit(s, a->intent, key, call.data.len, &e)) {
+        answer->u.need.answer = L1_NEED_YES;
+        answer->u.need.gas = e.gas;
+    }
+    return TD_OK;
+}
+
+static enum td_error estimate_again(struct l1_sender *s, const struct l1_outbox_action *a,
+                                    struct l1_outbox_event *answer)
+{
+    struct l1_call call;
+    struct l1_estimate e;
+    enum td_error err = l1_sender_load_call(s, a->cancels ? 0 : a->intent, &call);
+    answer->kind = L1_EV_ESTIMATED;
+    answer->u.estimated.nonce = a->nonce;
+    if (err == TD_OK && estimate(s, &call, &e) == TD_OK) {
+        answer->u.estimated.gas = e.result == L1_ESTIMATE_OK ? e.gas : 0;
+        answer->u.estimated.fails =
+            e.result == L1_ESTIMATE_REVERTS || e.result == L1_ESTIMATE_TOO_LARGE;
+    }
+    return err;
+}
+
+/* Which transaction used a nonce: newest variant first.  No answer while L1's nodes differ. */
+static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a, bool *found,
+                          struct l1_outbox_event *answer)
+{
+    struct store_outbox_tx txs[L1_VARIANTS_MAX];
+    size_t count;
+    enum td_error err =
+        store_outbox_txs(s->store, a->nonce, 0, txs, L1_VARIANTS_MAX, &count, &s->error);
+    while (count > 0 && txs[count - 1].nonce != a->nonce)
+        count--;
+    answer->kind = L1_EV_FOUND;
+    answer->u.found.nonce = a->nonce;
+    *found = false;
+    bool unanswered = false;
+    while (err == TD_OK && count-- > 0) {
+        enum td_error seen = l1_rpc_receipt(s->config.rpc, &txs[count].hash, &s->receipt, NULL);
+        if (seen == TD_E_NOTFOUND)
+            continue;
+        if (seen != TD_OK) {
+            /* An endpoint that is still indexing says so of every hash that it lacks. */
+            unanswered = true;
+            if (l1_rpc_cause(s->config.rpc) == L1_CAUSE_BEHIND)
+                continue;
+            break;
+        }
+        s->receipt_tx = txs[count].hash;
+        answer->u.found.ours = true;
+        answer->u.found.success = s->receipt.success == 1;
+        answer->u.found.variant = txs[count].variant;
+        answer->u.found.cancels = txs[count].cancels;
+        answer->u.found.block = s->receipt.block;
+        *found = !a->final || s->receipt.block <= s->view.settled;
+        return TD_OK;
+    }
+    if (unanswered)
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ": %s", a->nonce,
+                 l1_rpc_why(s->config.rpc));
+    *found = !unanswered;
+    return err;
+}
+
+static enum td_error finish(struct l1_sender *s, const struct l1_outbox_action *a)
+{
+    struct store_intent in = {.id = a->intent, .outcome = (uint32_t)a->outcome};
+    if (a->has_nonce) {
+        in.tx = s->receipt_tx;
+        in.block = s->receipt.block;
+        in.gas = s->receipt.gas_used;
+    }
+    forget_refused(s, a->intent);
+    s->state.finished[a->outcome]++;
+    return store_outbox_finish(s->store, &in, a->has_nonce ? &a->nonce : NULL, &s->error);
+}
+
+/* ---- steps */
+
+static enum td_error act(struct l1_sender *s, const struct l1_outbox_action *a, bool *answered,
+                         struct l1_outbox_event *answer)
+{
+    struct store_intent in = {.key = ""};
+    *answered = false;
+    if (a->intent != 0) {
+        enum td_error err = store_outbox_get(s->store, a->intent, &in, &s->error);
+        if (err != TD_OK)
+            return err;
+    }
+    if (s->config.trace != NULL)
+        s->config.trace(s->config.ctx, a, in.key);
+    switch (a->kind) {
+    case L1_DO_ASK:
+        *answered = true;
+        return is_needed(s, a, in.key, answer);
+    case L1_DO_KEEP:
+        return keep(s, a);
+    case L1_DO_SEND:
+        *answered = true;
+        return send_variant(s, a, in.key, answer);
+    case L1_DO_ESTIMATE:
+        *answered = true;
+        return estimate_again(s, a, answer);
+    case L1_DO_FIND:
+        return find(s, a, answered, answer);
+    case L1_DO_FINISH:
+        return finish(s, a);
+    case L1_DO_FREE:
+        return store_outbox_free(s->store, a->nonce, &s->error);
+    }
+    return TD_OK;
+}
+
+/* An event, its actions, and their answers; five deep at most: a look, a question, a rejection, an
+ * estimate, and the answer to the next variant. */
+enum td_error l1_sender_run(struct l1_sender *s, const struct l1_outbox_event *e)
+{
+    struct l1_outbox_actions actions;
+    enum td_error err = TD_OK;
+    l1_outbox_step(&s->outbox, e, &actions);
+    for (uint32_t i = 0; i < actions.count && err == TD_OK; i++) {
+        struct l1_outbox_event answer;
+        bool answered;
+        memset(&answer, 0, sizeof answer);
+        err = act(s, &actions.list[i], &answered, &answer);
+        answer.now_ms = l1_sender_now_ms(s);
+        if (err == TD_OK && answered)
+            err = l1_sender_run(s, &answer);
+    }
+    return err;
+}
+
+static enum td_error check_chain(struct l1_sender *s)
+{
+    uint64_t id;
+    if (s->checked)
+        return TD_OK;
+    enum td_error err = l1_rpc_chain_id(s->config.rpc, &id);
+    if (err != TD_OK)
+        return err;
+    s->checked = id == s->config.chain_id;
+    if (!s->checked)
+        l1_rpc_say(s->config.rpc, "the endpoints are of chain %" PRIu64 ", not %" PRIu64, id,
+                   s->config.chain_id);
+    return s->checked ? TD_OK : TD_E_BUSY;
+}
+
+/* A finalized block tells this L1 from others with its chain id (outbox_file.h). */
+static enum td_error renew_anchor(struct l1_sender *s)
+{
+    struct l1_head final = s->view.final;
+    if (s->anchored_ms != 0 && l1_sender_now_ms(s) - s->anchored_ms < ANCHOR_MS)
+        return TD_OK;
+    s->anchored_ms = l1_sender_now_ms(s);
+    if ((s->config.final != L1_FINALIZED || td_hash_is_zero(&final.hash)) &&
+        l1_rpc_head(s->config.rpc, L1_FINALIZED, &final) != TD_OK)
+        return TD_OK;
+    const struct store_outbox_anchor anchor = {final.number, final.time, final.hash};
+    return store_outbox_put_anchor(s->store, &anchor, &s->error);
+}
+
+static enum l1_obstacle obstacle_of(enum l1_verdict v)
+{
+    return v == L1_TX_FUNDS                              ? L1_OBSTACLE_FUNDS
+           : v == L1_TX_FEE_CAP                          ? L1_OBSTACLE_FEE_CAP
+           : v == L1_TX_GAS_HIGH || v == L1_TX_OVERSIZED ? L1_OBSTACLE_TOO_LARGE
+                                                         : L1_OBSTACLE_REJECTED;
+}
+
+/* Endpoints may accept a transaction and never pass it on. */
+static void watch_pending(struct l1_sender *s)
+{
+    const struct l1_outbox_look *look = &s->outbox.look;
+    const bool is = l1_outbox_next_nonce(&s->outbox) > look->nonce;
+    if (!s->pending.is || s->pending.nonce != look->nonce) {
+        s->pending.nonce = look->nonce;
+        s->pending.since_ms = l1_sender_now_ms(s);
+        s->pending.since_block = look->block;
+    }
+    s->pending.is = is;
+    const uint64_t patience_ms = s->config.outbox.resubmit_ms + s->config.outbox.resubmit_ms / 3;
+    if (is && look->block >= s->pending.since_block + UNMINED_BLOCKS &&
+        l1_sender_now_ms(s) - s->pending.since_ms >= patience_ms)
+        obstruct(s, L1_OBSTACLE_UNMINED,
+                 "no block of L1 has taken nonce %" PRIu64 " since block %" PRIu64, look->nonce,
+                 s->pending.since_block);
+}
+
+/* What holds up the transactions that are in no block after a step, and those without a nonce. */
+static void find_obstacles(struct l1_sender *s)
+{
+    const struct l1_outbox *o = &s->outbox;
+    bool rejected = false, waiting = false, by_cap;
+    for (uint32_t i = 0; i < o->slot_count; i++) {
+        const struct l1_slot *slot = &o->slots[i];
+        if (slot->nonce < o->look.nonce)
+            continue;
+        const bool refused = slot->verdict > L1_TX_OUTBID && slot->verdict != L1_TX_NO_ANSWER;
+        rejected = rejected || refused;
+        if (l1_outbox_priced_out(o, slot, &by_cap))
+            obstruct(s, by_cap ? L1_OBSTACLE_FEE_CAP : L1_OBSTACLE_MAX_FEE,
+                     "gas on L1 costs more than %s allows nonce %" PRIu64 " to offer",
+                     by_cap ? "the endpoints' fee cap" : "l1.max_fee_gwei", slot->nonce);
+        if (refused)
+            obstruct(s, obstacle_of(slot->verdict), "%s%s",
+                     slot->verdict == L1_TX_FUNDS ? "the account cannot pay: " : "",
+                     s->state.rejection);
+    }
+    for (uint32_t i = 0; i < o->intent_count; i++)
+        waiting = waiting || !o->intents[i].has_nonce;
+    if (waiting && l1_outbox_too_dear(o))
+        obstruct(s, L1_OBSTACLE_MAX_FEE, "gas on L1 costs more than half of l1.max_fee_gwei");
+    if (!rejected)
+        s->state.rejection[0] = '\0';
+}
+
+static void begin_step(struct l1_sender *s)
+{
+    s->error.text[0] = s->obstacle[0] = '\0';
+    s->state.obstacle = L1_OBSTACLE_NONE;
+    s->state.poor = s->changed = false;
+    s->stepped_ms = l1_sender_now_ms(s);
+}
+
+static enum td_error unanswered(struct l1_sender *s, enum td_error err)
+{
+    obstruct(s, L1_OBSTACLE_ENDPOINT, "%s", l1_rpc_why(s->config.rpc));
+    return s->last = err == TD_E_CANCELLED ? err : TD_E_BUSY;
+}
+
+static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
+{
+    /* A lower head is that of an endpoint that lags, unless it lasts. */
+    const bool lags = newest->number < s->view.head.number &&
+                      l1_sender_now_ms(s) - s->moved_ms < s->config.outbox.resubmit_ms;
+    const struct l1_head head = lags ? s->view.head : *newest;
+    s->stepped_block = newest->number;
+    enum td_error err = check_chain(s);
+    if (err == TD_OK)
+        err = l1_account_update(&s->view, &head, &s->outbox);
+    if (err != TD_OK)
+        return unanswered(s, err);
+    if (!lags)
+        s->moved_ms = l1_sender_now_ms(s);
+    s->state.head = head;
+    s->state.looked = true;
+    s->state.looked_ms = l1_sender_now_ms(s);
+    err = renew_anchor(s);
+    if (err == TD_OK)
+        err = l1_sender_run(s, &(struct l1_outbox_event){.kind = L1_EV_LOOK,
+                                                         .now_ms = l1_sender_now_ms(s),
+                                                         .u.look = s->view.look});
+    find_obstacles(s);
+    watch_pending(s);
+    return s->last = err;
+}
+
+enum td_error l1_sender_step(struct l1_sender *s)
+{
+    struct l1_head head;
+    begin_step(s);
+    const enum td_error err = l1_rpc_head(s->config.rpc, L1_LATEST, &head);
+    (void)l1_pace_seen(&s->pace, l1_sender_now_ms(s), err == TD_OK ? &head : NULL);
+    return err == TD_OK ? step_at(s, &head) : unanswered(s, err);
+}
+
+/* No step is made: what the last one found still holds, whatever other calls have said since. */
+static enum td_error as_before(struct l1_sender *s)
+{
+    if (s->last == TD_OK || s->last == TD_E_BUSY)
+        s->error.text[0] = '\0';
+    return s->last;
+}
+
+enum td_error l1_sender_poll(struct l1_sender *s)
+{
+    return s->changed || l1_pace_due(&s->pace, l1_sender_now_ms(s)) ? l1_sender_step(s)
+                                                                    : as_before(s);
+}
+
+enum td_error l1_sender_follow(struct l1_sender *s, const struct l1_head *head)
+{
+    const bool moved = !td_hash_eq(&head->hash, &s->view.head.hash);
+    const bool urgent = !s->state.looked || s->last != TD_OK ||
+                        l1_outbox_is_sending(&s->outbox, s->outbox.look.nonce);
+    const uint64_t blocks = urgent                     ? 1
+                            : s->outbox.slot_count > 0 ? FINALITY_BLOCKS
+                                                       : L1_SLOW_BLOCKS;
+    if (s->state.looked && s->last == TD_OK)
+        s->state.head = *head;
+    if (!s->changed && s->stepped_ms != 0 &&
+        !(moved && head->number - s->stepped_block >= blocks) &&
+        !(urgent && l1_sender_now_ms(s) - s->stepped_ms >= RETRY_MS))
+        return as_before(s);
+    begin_step(s);
+    return step_at(s, head);
+}
+
+enum l1_verdict l1_sender_admits(const struct l1_sender *s, uint64_t estimate, uint64_t bytes)
+{
+    return l1_outbox_admits(&s->outbox, estimate, bytes);
+}
