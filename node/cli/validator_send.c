@@ -111,6 +111,11 @@ int validator_send(struct validator_command *v, const char **refusal, const char
     for (uint32_t i = 0; i < RACES_MAX; i++) {
         struct l1_progress end = {.stage = L1_STAGE_WAITING};
         int code = send_once(v, &end, what, call);
+        if (end.outcome == L1_UNKNOWN)
+            return VALIDATOR_FAIL(v, NODE_EXIT_UNAVAILABLE,
+                                  "%s: L1 has no receipt of it\nSee `tandem validator info` before "
+                                  "running this again",
+                                  what);
         if (end.too_large)
             return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "%s", l1_sender_why(v->sender));
         if (end.stage == L1_STAGE_REFUSED)

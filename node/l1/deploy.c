@@ -100,7 +100,9 @@ static int tell(struct deploying *d, uint32_t step, const struct l1_progress *no
     const struct node_l1_step *s = &d->plan->steps[step];
     char text[TD_ADDR_TEXT_BYTES] = "";
     struct l1_receipt receipt = {.gas_used = now->gas, .created = s->created};
-    if (now->stage == L1_STAGE_MINED ? !now->success : now->outcome != L1_DONE)
+    /* Where its receipt is pruned, later steps and the last check tell whether it worked. */
+    if (now->stage == L1_STAGE_MINED ? !now->success
+                                     : now->outcome != L1_DONE && now->outcome != L1_UNKNOWN)
         return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it", s->name);
     if (now->stage == L1_STAGE_MINED && now_ns() < d->receipt_ns)
         return NODE_EXIT_UNAVAILABLE;

@@ -2,11 +2,9 @@
 
 #include <stdio.h>
 
-static const char *const OUTCOMES[L1_OUTCOMES] = {[L1_DONE] = "done",
-                                                  [L1_REVERTED] = "reverted",
-                                                  [L1_NOT_NEEDED] = "not_needed",
-                                                  [L1_BLOCKED] = "blocked",
-                                                  [L1_CANCELLED] = "cancelled"};
+static const char *const OUTCOMES[L1_OUTCOMES] = {
+    [L1_DONE] = "done",       [L1_REVERTED] = "reverted",   [L1_NOT_NEEDED] = "not_needed",
+    [L1_BLOCKED] = "blocked", [L1_CANCELLED] = "cancelled", [L1_UNKNOWN] = "unknown"};
 
 static void put(json_t *to, const char *name, uint64_t v)
 {

@@ -21,6 +21,17 @@
 
 /* ---- the thread: origins */
 
+/* Some endpoints answer with no bytes where they lack the state.  Silence is believed only if
+ * neither this process nor the chain, once the shell has spoken, has seen the contract answer by
+ * then. */
+static bool may_be_silent(struct node_l1_watch *w, uint64_t number)
+{
+    pthread_mutex_lock(&w->mutex);
+    const bool by_chain = w->consumed_known && (w->chain_started == 0 || number < w->chain_started);
+    pthread_mutex_unlock(&w->mutex);
+    return by_chain && (w->started == 0 || number < w->started);
+}
+
 /* A contract that is not there yet says nothing: no entries, and no other validators. */
 enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *at,
                                 struct bft_origin *out)
@@ -35,7 +46,8 @@ enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *a
     enum td_error err = l1_rpc_read(w->config.rpc, &ask, at, answer, sizeof answer, &len);
     *out = (struct bft_origin){.number = at->number, .hash = at->hash};
     const bool silent = err == TD_E_NOTFOUND || (err == TD_OK && len == 0);
-    if (silent && (w->started == 0 || at->number < w->started))
+    w->silent = silent;
+    if (silent && may_be_silent(w, at->number))
         return TD_OK;
     if (silent) {
         l1_rpc_fail(w->config.rpc, L1_CAUSE_BEHIND,
@@ -47,7 +59,7 @@ enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *a
     if (len != sizeof answer ||
         !l1_abi_read(&out->deposit_count, td_bytes_of(answer, sizeof answer), 0))
         return TD_E_MALFORMED;
-    if (w->started == 0 && at->number <= w->inputs.head.number)
+    if ((w->started == 0 || at->number < w->started) && at->number <= w->inputs.head.number)
         w->started = at->number;
     memcpy(out->priority_hash.b, answer + WORD, WORD);
     memcpy(out->registry_set_hash.b, answer + 2 * WORD, WORD);
@@ -57,6 +69,11 @@ enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *a
 static void keep_origin(struct node_l1_watch *w, const struct bft_origin *o, uint64_t time)
 {
     pthread_mutex_lock(&w->mutex);
+    if (w->silent && w->chain_started != 0 && o->number >= w->chain_started) { /* told meanwhile */
+        pthread_mutex_unlock(&w->mutex);
+        return;
+    }
+    w->origin_silent[o->number % WATCH_ORIGINS] = w->silent;
     w->origins[o->number % WATCH_ORIGINS] = *o;
     w->origin_times[o->number % WATCH_ORIGINS] = time;
     if (o->number > w->newest) {
@@ -97,6 +114,7 @@ static void count_inbox(struct node_l1_watch *w, uint64_t count, bool exact)
     w->counted_at = w->inputs.head;
     w->count = count;
     w->count_exact = exact;
+    w->count_silent = w->silent;
 }
 
 /* Full nodes drop the state of the final block when finality stalls.  The requests that the chain's
@@ -118,6 +136,8 @@ static void follow(struct node_l1_watch *w)
     struct bft_origin origin;
     enum td_error err = watch_read_origin(w, head, &origin);
     watch_outcome(w, WATCH_ORIGIN, err);
+    if (err != TD_OK && w->silent)
+        check_chain(w);
     if (err != TD_OK) {
         const uint64_t wait = (uint64_t)L1_PACE_MIN_MS
                               << (w->origin_failures < 5 ? w->origin_failures : 5);
@@ -196,14 +216,15 @@ static bool read_due(struct node_l1_watch *w)
     uint64_t asked[WATCH_ASKED_MAX];
     pthread_mutex_lock(&w->mutex);
     const uint32_t count = w->asked_count;
-    const uint64_t newest = w->newest;
     memcpy(asked, w->asked, sizeof asked);
     w->asked_count = 0;
     pthread_mutex_unlock(&w->mutex);
     const bool moved = look_is_due(w, asked, count) && look(w);
     if (w->inputs.contradicted || w->inputs.head.number == 0)
         return false;
-    if (w->inputs.head.number > newest && (moved || watch_now_ms(w) >= w->origin_ms))
+    /* Not by `newest`: a lookup may have read the head's origin without counting the inbox. */
+    const bool counted = w->count_exact && w->counted_at.number >= w->inputs.head.number;
+    if (!counted && (moved || watch_now_ms(w) >= w->origin_ms))
         follow(w);
     answer(w, asked, count);
     const bool more = watch_inbox_step(w);
@@ -327,6 +348,20 @@ static void consumed(void *ctx, uint64_t index)
     pthread_mutex_unlock(&w->mutex);
 }
 
+/* A node that catches up learns this late: silence that was believed until then is forgotten. */
+static void started(void *ctx, uint64_t number)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    if (w->chain_started == 0 || number < w->chain_started) {
+        w->chain_started = number;
+        for (uint32_t i = 0; i < WATCH_ORIGINS; i++)
+            if (w->origin_silent[i] && w->origins[i].number >= number)
+                w->origins[i].number = 0;
+    }
+    pthread_mutex_unlock(&w->mutex);
+}
+
 static uint64_t origin_time(void *ctx, uint64_t number)
 {
     struct node_l1_watch *w = ctx;
@@ -389,8 +424,9 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){
-        w, newest, is, entry, set, consumed, origin_time, entry_time, contracts, verifier, reading};
+    w->shell =
+        (struct node_shell_l1){w,           newest,     is,        entry,    set,     consumed,
+                               origin_time, entry_time, contracts, verifier, reading, started};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

@@ -320,7 +320,8 @@ static void bisect(struct node_l1_watch *w)
     struct bft_origin origin;
     struct l1_head block;
     s->bisects = l1_rpc_block(w->config.rpc, number, &block) == TD_OK &&
-                 watch_read_origin(w, &block, &origin) == TD_OK;
+                 watch_read_origin(w, &block, &origin) == TD_OK &&
+                 (!w->silent || s->failures == 0); /* silence may mean pruned */
     if (s->bisects && origin.deposit_count > s->wanted)
         s->end = number + 1u;
     else if (s->bisects)
@@ -466,7 +467,8 @@ bool watch_inbox_step(struct node_l1_watch *w)
     }
     const bool due = watch_now_ms(w) >= s->again_ms;
     if (next >= w->count) {
-        w->settled = (struct l1_position){w->counted_at.number + 1u, w->counted_at.hash};
+        if (!w->count_silent)
+            w->settled = (struct l1_position){w->counted_at.number + 1u, w->counted_at.hash};
         s->open = false;
         if (due)
             test_logs(w);

@@ -89,10 +89,12 @@ struct node_l1_watch {
     uint64_t latest_due_ms;
     bool chain_asked;
     uint64_t chain_id; /* of the endpoints; asked where the contract does not answer */
-    uint64_t started;  /* a block in which the contract is known to answer; 0: none */
+    uint64_t started;  /* the lowest block in which the contract has answered; 0: none */
+    bool silent;       /* it did not, in the last block whose origin was read */
 
     struct l1_head counted_at; /* the inbox has `count` requests after this final block */
     uint64_t count;
+    bool count_silent;          /* `count` is 0 because the contract did not answer */
     bool count_exact;           /* false: `count` is of a later block, an upper bound */
     struct l1_position settled; /* request `next` is in no block before this; next 0: unknown */
     struct node_l1_position stored;
@@ -121,6 +123,8 @@ struct node_l1_watch {
     bool stop;
     struct bft_origin origins[WATCH_ORIGINS]; /* by number */
     uint64_t origin_times[WATCH_ORIGINS];
+    bool origin_silent[WATCH_ORIGINS];
+    uint64_t chain_started; /* as `started`, by the chain's own origins */
     uint64_t newest;
     struct node_l1_contracts contracts;
     bool verifier_wanted;

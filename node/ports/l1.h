@@ -70,4 +70,7 @@ struct node_shell_l1 {
     enum node_l1_verifier (*verifier)(void *ctx, uint32_t version);
     /* NULL: nothing is reported. */
     void (*reading)(void *ctx, struct node_l1_reading *out);
+    /* A final block of the chain has an origin at this block of L1 in which the contract answered,
+     * so it answers in all later ones.  Called before `consumed`, if there is one.  May be NULL. */
+    void (*started)(void *ctx, uint64_t number);
 };

@@ -128,7 +128,7 @@ static void offer_if(struct settle *s, const struct offer *o, bool due)
 
 /* ---- the calls */
 
-/* Put a piece on its way.  TD_OK: it has a nonce and no endpoint objects.  TD_E_BUSY: not yet.
+/* Put a piece on its way.  TD_OK: it is in a block.  TD_E_BUSY: not yet.
  * TD_E_LIMIT: it has to be smaller.  Others as l1_sender_try. */
 static enum td_error publish_piece(struct settle *s, const struct node_l1_data *data, size_t from)
 {
@@ -143,10 +143,10 @@ static enum td_error publish_piece(struct settle *s, const struct node_l1_data *
     enum td_error err = l1_sender_last_try(s->sender, name, &is);
     if (err != TD_OK && err != TD_E_NOTFOUND)
         return err;
-    if (err == TD_OK && !is.cancelled && is.outcome != L1_CANCELLED)
-        return is.stage > L1_STAGE_SENT || (is.stage == L1_STAGE_SENT && is.verdict <= L1_TX_OUTBID)
-                   ? TD_OK
-                   : TD_E_BUSY;
+    if (err == TD_OK && (is.success || is.outcome == L1_DONE))
+        return TD_OK;
+    if (err == TD_OK && !is.cancelled && is.stage < L1_STAGE_MINED)
+        return TD_E_BUSY;
     node_l1_data_piece(data, &call, room, &s->config.genesis->contract, from, s->piece_bytes);
     if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && is_too_large(s, name, &call))
         return TD_E_LIMIT;
@@ -154,7 +154,7 @@ static enum td_error publish_piece(struct settle *s, const struct node_l1_data *
     return err == TD_OK || err == TD_E_EXISTS || err == TD_E_LIMIT ? TD_E_BUSY : err;
 }
 
-/* True: each piece has a nonce, so that no later transaction of the account overtakes it. */
+/* True: each piece is in a block.  One that only has a nonce may yet be cancelled. */
 static bool publish(struct settle *s, const struct node_archive_batch *b)
 {
     struct node_l1_data data;

@@ -231,6 +231,8 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     s->final = h->height;
     s->head_ts_ms = h->ts_ms;
     s->stats.origin = h->origin.number;
+    if (!td_hash_is_zero(&h->origin.registry_set_hash))
+        s->l1_started = h->origin.number;
     s->stats.origin_ts_ms = b->state.origin_ts;
     shell_upgrade_final(s, h);
     shell_slots_note(s, h);

@@ -196,6 +196,8 @@ void shell_l1_tick(evutil_socket_t fd, short what, void *arg)
     node_chain_lock(s->chain);
     s->l1_consumed = node_chain_cursor(s->chain)->inbox_index;
     node_chain_unlock(s->chain);
+    if (s->l1_started > 0 && s->o.l1->started != NULL)
+        s->o.l1->started(s->o.l1->ctx, s->l1_started);
     s->o.l1->consumed(s->o.l1->ctx, s->l1_consumed);
     tell_head(s);
     shell_upgrade_look(s);

@@ -132,6 +132,8 @@ static bool restore_finals(struct restoring *r, uint64_t final)
         }
         r->s->head_ts_ms = b.header.ts_ms;
         r->s->stats.origin = b.header.origin.number;
+        if (!td_hash_is_zero(&b.header.origin.registry_set_hash))
+            r->s->l1_started = b.header.origin.number;
         r->s->stats.origin_ts_ms = b.state.origin_ts;
     }
     r->out.finals = r->out.final_count > 0 ? r->finals : NULL;

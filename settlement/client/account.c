@@ -74,6 +74,8 @@ enum td_error l1_account_update(struct l1_account *a, const struct l1_head *head
         a->final = (struct l1_head){.number = 0};
         a->final_read = (struct td_hash){{0}};
     }
+    if (nonce > before && !td_hash_is_zero(&a->head.hash))
+        l1_inclusions_put(&a->inclusions, &a->head, before, head, nonce);
     a->head = *head;
     a->look.block = head->number;
     a->look.nonce = nonce;

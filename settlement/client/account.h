@@ -9,6 +9,7 @@
 #pragma once
 
 #include "settlement/client/checkpoints.h"
+#include "settlement/client/inclusion.h"
 #include "settlement/client/outbox.h"
 
 /* Two epochs: the depth at which L1 finalizes when it is well. */
@@ -31,6 +32,7 @@ struct l1_account {
     struct td_hash priced, final_for, final_read; /* blocks: of the prices, `final`, nonce_final */
     uint64_t slow_block; /* when balance, prices and `final` were last read without a need */
     struct l1_checkpoints nonces;
+    struct l1_inclusions inclusions;
 };
 
 /* Bring *a to block `head`, reading what outbox `o` needs for its next look.  Errors of

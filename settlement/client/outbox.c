@@ -14,7 +14,7 @@
 #define ETHER UINT64_C(1000000000000000000)
 /* Times resubmit_ms for which an unrecognized rejection lasts before the call is cancelled. */
 #define CANCEL_AFTER 10u
-/* Looks at final blocks without a receipt before a nonce counts as a stranger's. */
+/* Looks at final blocks without a receipt before its intent ends as unknown. */
 #define MISSES_MIN 4u
 
 /* ---- fees */
@@ -245,6 +245,12 @@ static void send_newest(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox
     o->counts.sent++;
 }
 
+/* A rejection that a higher fee may cure, though it does not say so. */
+static bool is_vague(enum l1_verdict v)
+{
+    return v == L1_TX_POOL_FULL || v == L1_TX_OTHER;
+}
+
 /* In no block.  What no node has is sent at every look.  What a node has is given time, and blocks:
  * an L1 that stands still is no reason to pay more. */
 static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
@@ -255,7 +261,12 @@ static void tend(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
     bool next = s->nonce == o->look.nonce, paid = pays(o, s),
          usual = s->fees.tip / TIP_FACTOR_MAX < most_of(o->look.tip, 1);
     bool cheap = !paid || s->verdict == L1_TX_UNDERPRICED;
-    if (s->taken && (cheap || (next && s->again && usual)) && raise_fees(o, s)) {
+    /* A full pool rejects its cheapest transaction, in whatever words. */
+    bool evicted = is_vague(s->verdict) &&
+                   (!paid || (s->verdict == L1_TX_POOL_FULL && next && usual)) &&
+                   now_ms - most_of(s->sent_ms, s->rejected_ms) >= o->config.resubmit_ms;
+    if ((evicted || (s->taken && (cheap || (next && s->again && usual)))) && raise_fees(o, s)) {
+        s->sent_ms = now_ms;
         keep(s, out);
         o->counts.raised++;
     }
@@ -432,9 +443,9 @@ static void free_slot(struct l1_outbox *o, const struct l1_slot *s, struct l1_ou
     remove_slot(o, s);
 }
 
-/* No variant has a receipt.  An endpoint that lags or is still indexing says the same, and to give
- * up the nonce is to send the call again: it takes several looks, over some time. */
-static void on_missing(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
+/* No variant has a receipt.  An endpoint that lags or is still indexing says the same: it takes
+ * several looks, over some time, to give up asking. */
+static void on_missing(struct l1_outbox *o, struct l1_slot *s, bool foreign, uint64_t now_ms,
                        struct l1_outbox_actions *out)
 {
     if (s->state == L1_SLOT_OPEN)
@@ -444,8 +455,13 @@ static void on_missing(struct l1_outbox *o, struct l1_slot *s, uint64_t now_ms,
     if (s->misses == 0)
         s->missed_ms = now_ms;
     s->misses += s->misses < MISSES_MIN;
-    if (s->misses == MISSES_MIN && now_ms - s->missed_ms >= o->config.resubmit_ms)
+    const bool hopeless = s->misses == MISSES_MIN && now_ms - s->missed_ms >= o->config.resubmit_ms;
+    if (foreign || (hopeless && s->intent == 0)) {
         free_slot(o, s, out);
+    } else if (hopeless) {
+        finish(o, s->intent, L1_UNKNOWN, s, out);
+        remove_slot(o, s);
+    }
 }
 
 static void on_found(struct l1_outbox *o, const struct l1_outbox_event *e,
@@ -455,7 +471,7 @@ static void on_found(struct l1_outbox *o, const struct l1_outbox_event *e,
     if (s == NULL || s->nonce >= o->look.nonce)
         return;
     if (!e->u.found.ours) {
-        on_missing(o, s, e->now_ms, out);
+        on_missing(o, s, e->u.found.foreign, e->now_ms, out);
         return;
     }
     s->state = L1_SLOT_MINED;
@@ -528,6 +544,7 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
     if (v != s->verdict)
         s->rejected_ms = e->now_ms;
     s->verdict = v;
+    s->accepted = s->accepted || v <= L1_TX_OUTBID;
     o->counts.rejected += v > L1_TX_NONCE_USED && v != L1_TX_NO_ANSWER;
     /* One that needs a higher fee gets it at the pace of one that waits in a pool. */
     if (v == L1_TX_ACCEPTED || v == L1_TX_OUTBID || v == L1_TX_UNDERPRICED) {
@@ -539,9 +556,10 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
     if (v < L1_TX_FUNDS || v == L1_TX_NO_ANSWER || s->revised || s->variants == L1_VARIANTS_MAX)
         return;
     s->revised = true;
-    const bool stuck = v == L1_TX_OTHER && s->nonce == o->look.nonce &&
+    /* What one backend has accepted, another one's size limit does not undo at once. */
+    const bool stuck = (v == L1_TX_OTHER || v == L1_TX_OVERSIZED) && s->nonce == o->look.nonce &&
                        e->now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_AFTER);
-    if ((v == L1_TX_OVERSIZED || stuck) && cancel(o, s, out))
+    if (((v == L1_TX_OVERSIZED && !s->accepted) || stuck) && cancel(o, s, out))
         return;
     struct l1_outbox_action *a = put(out, L1_DO_ESTIMATE);
     a->intent = s->intent;
@@ -626,7 +644,7 @@ static void on_resubmit(struct l1_outbox *o, struct l1_outbox_actions *out)
         if (s->nonce < o->look.nonce)
             continue;
         s->revised = false;
-        if (s->taken && raise_fees(o, s)) {
+        if ((s->taken || (is_vague(s->verdict) && !pays(o, s))) && raise_fees(o, s)) {
             keep(s, out);
             o->counts.raised++;
         }
@@ -656,6 +674,7 @@ bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uin
     s->fees = *fees;
     s->gas = gas;
     s->cancels = cancels;
+    s->accepted = true;
     if (intent != 0) {
         o->intents[i].has_nonce = true;
         s->blobs = o->intents[i].what.blobs;

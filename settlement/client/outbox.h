@@ -17,7 +17,8 @@
  *  1. An intent has at most one nonce, and a nonce one call: variants differ in fees and gas limit
  *     only, or cancel the call.  As L1 takes a nonce once, an intent is carried out at most once.
  *  2. It gets another nonce only after FREE: a block that cannot be undone gave the first one to a
- *     transaction made elsewhere with the same key.
+ *     transaction made elsewhere with the same key.  A missing receipt is no evidence of that:
+ * where there is none either way, the intent ends as L1_UNKNOWN and its owner decides.
  *  3. KEEP comes before the first SEND of what it keeps.  The shell stops at an action that fails
  *     and starts anew from its disk, which holds all that matters.
  *  4. No fee is above max_fee, a first one not above half of it.  A variant that follows one which
@@ -130,7 +131,8 @@ struct l1_outbox_event {
         } need;
         struct {
             uint64_t nonce;
-            bool ours;        /* one of this nonce's variants; else a stranger's transaction */
+            bool ours;        /* one of this nonce's variants */
+            bool foreign;     /* else: the blocks show a stranger's; neither: no receipt, no more */
             uint32_t variant; /* ours */
             bool success;     /* ours: not reverted */
             bool cancels;     /* ours: a variant without the call */
@@ -171,6 +173,7 @@ enum l1_outcome {
     L1_NOT_NEEDED, /* nothing was sent */
     L1_BLOCKED,    /* nothing was sent: what it came after was reverted */
     L1_CANCELLED,  /* no endpoint accepted it; an empty transfer used its nonce */
+    L1_UNKNOWN,    /* its nonce is used for good, and L1 no longer tells by what */
     L1_OUTCOMES,
 };
 
@@ -199,7 +202,7 @@ struct l1_outbox_actions {
 enum l1_slot_state {
     L1_SLOT_OPEN,  /* in no block that we know of */
     L1_SLOT_MINED, /* ours is in a block */
-    L1_SLOT_TAKEN, /* a stranger's is in a block */
+    L1_SLOT_TAKEN, /* one is in a block that is not known to be ours */
 };
 
 struct l1_slot {
@@ -216,7 +219,8 @@ struct l1_slot {
     uint64_t sent_ms, block; /* when that was, and the newest block then */
     uint64_t gas;            /* limit of the newest */
     enum l1_verdict verdict; /* on the newest */
-    uint64_t rejected_ms;    /* since when every answer was L1_TX_OTHER */
+    uint64_t rejected_ms;    /* since when every answer was that one */
+    bool accepted;           /* some variant was, or may have been before a restart */
     bool revised;            /* since the last look */
     bool cancels;            /* the newest variant is an empty transfer */
     bool cancelled;          /* MINED: such a variant is */

@@ -6,13 +6,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "settlement/client/inclusion.h"
 
 #define ID_DIGITS 8
-/* Blocks whose receipts even a pruned node has; reth's full mode keeps 10,064. */
-#define RECEIPT_BLOCKS 10000u
 
 /* In the order of preference. */
 enum match { MATCH_NO, MATCH_PLAUSIBLE, MATCH_BEHIND, MATCH_UNANSWERED, MATCH_YES };
@@ -39,26 +39,29 @@ static const char *id_in(const char *name, const char *account, const char *suff
                : NULL;
 }
 
-static enum match match_by_history(const struct search *s, const struct store_outbox_summary *file)
+/* `written`: when the file was, in seconds.  An L1 that lacks what the file has seen is another one
+ * if its head is younger than that; otherwise the endpoint may be syncing. */
+static enum match match_by_history(const struct search *s, const struct store_outbox_summary *file,
+                                   uint64_t written)
 {
+    const enum match lacking = s->head.time > written ? MATCH_NO : MATCH_BEHIND;
     struct l1_receipt receipt;
     uint64_t nonce;
+    bool has;
     if (file->block > s->head.number)
-        return MATCH_NO;
-    if (file->block > 0) {
-        enum td_error err = l1_rpc_receipt(s->rpc, &file->tx, &receipt, NULL);
-        if (err == TD_OK && receipt.block == file->block)
-            return MATCH_YES;
-        if (err == TD_E_NOTFOUND && s->head.number - file->block < RECEIPT_BLOCKS)
-            return MATCH_NO;
-    }
+        return lacking;
+    if (file->block > 0 && l1_rpc_block_has(s->rpc, file->block, &file->tx, &has) == TD_OK)
+        return has ? MATCH_YES : MATCH_NO;
+    if (file->block > 0 && l1_rpc_receipt(s->rpc, &file->tx, &receipt, NULL) == TD_OK &&
+        receipt.block == file->block)
+        return MATCH_YES;
     if (l1_rpc_nonce(s->rpc, &s->owner->account, &s->head, &nonce) != TD_OK)
         return MATCH_UNANSWERED;
-    return nonce >= file->nonce ? MATCH_PLAUSIBLE : MATCH_NO;
+    return nonce >= file->nonce ? MATCH_PLAUSIBLE : lacking;
 }
 
 static enum match match_of(const struct search *s, const struct store_outbox_summary *file,
-                           const char *id)
+                           const char *id, uint64_t written)
 {
     const struct store_outbox_anchor *anchor = &file->anchor;
     const bool named = s->genesis[0] != '\0' && strncmp(id, s->genesis + 2, ID_DIGITS) == 0;
@@ -72,9 +75,10 @@ static enum match match_of(const struct search *s, const struct store_outbox_sum
         return td_hash_eq(&block.hash, &anchor->hash) ? MATCH_YES : MATCH_NO;
     if (named)
         return MATCH_YES;
-    /* Another block 0 takes a receipt to outweigh: anvil makes a new one when it loads its state.
+    /* Another block 0 takes a transaction to outweigh: anvil makes a new one when it loads its
+     * state.
      */
-    const enum match match = match_by_history(s, file);
+    const enum match match = match_by_history(s, file, written);
     return match != MATCH_YES && file->version == 1 && s->genesis[0] != '\0' ? MATCH_NO : match;
 }
 
@@ -97,8 +101,10 @@ static enum td_error search_folder(const struct search *s, enum match *best, cha
         if (id == NULL)
             continue;
         snprintf(candidate, sizeof candidate, "%.4000s/%s", folder, e->d_name);
+        struct stat about;
+        const uint64_t written = stat(candidate, &about) == 0 ? (uint64_t)about.st_mtime : 0;
         err = store_outbox_summarize(&file, candidate, error);
-        const enum match match = err == TD_OK ? match_of(s, &file, id) : MATCH_NO;
+        const enum match match = err == TD_OK ? match_of(s, &file, id, written) : MATCH_NO;
         const uint64_t seen = file.block > file.anchor.number ? file.block : file.anchor.number;
         if (match > *best || (match == *best && seen > newest)) {
             *best = match;

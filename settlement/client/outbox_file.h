@@ -7,7 +7,7 @@
  * A file belongs to this L1 by the first of these that can be checked:
  *  1. its anchor, a finalized block that the sender renews, has the same hash here;
  *  2. its ID is that of block 0 (files of release 0.1 have no anchor);
- *  3. its last transaction has a receipt here;
+ *  3. its last transaction is in its block here;
  *  4. nothing contradicts it: block 0 is not served, and this L1 has reached its blocks and nonces.
  * So no old block is needed. */
 #pragma once

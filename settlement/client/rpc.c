@@ -11,6 +11,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/checksum.h"
 #include "base/host/clock.h"
 #include "base/host/json_cost.h"
 #include "base/host/log.h"
@@ -21,6 +22,8 @@
 #define GRACE_MS 500u
 #define POLL_MS 200
 #define RETRY_AFTER_MOST_S 300
+/* Failures in a row after which a rest is no longer taken for the fault of single requests. */
+#define OWN_FAILURES_MAX 3u
 #define BEHIND_RETRIES 2u
 #define BEHIND_WAIT_MS 100u
 #define REFUSAL_BYTES 400u
@@ -30,6 +33,7 @@ struct endpoint {
     char *url;
     struct l1_endpoint seen;
     uint32_t failures; /* in a row */
+    uint64_t failed;   /* the last of them, as l1_rpc.question has it */
     uint64_t rest_until_ms;
     char error[CURL_ERROR_SIZE];
     /* the question under way */
@@ -45,6 +49,7 @@ struct l1_rpc {
     struct curl_slist *headers;
     uint32_t count, quorum, timeout_ms;
     uint64_t id;
+    uint64_t question; /* a checksum of the one under way */
     atomic_bool stopping;
     bool by_number; /* the endpoints do not take a block's hash as a parameter */
     bool skipped;   /* `cause` is that of a resting endpoint, which was not asked */
@@ -292,6 +297,7 @@ static void rest(struct l1_rpc *r, struct endpoint *e, int64_t asked_s)
     if (asked_s > 0 && (uint64_t)asked_s * 1000u > ms)
         ms = (uint64_t)asked_s * 1000u;
     e->failures++;
+    e->failed = r->question;
     e->rest_until_ms = now_ms(r) + ms;
 }
 
@@ -523,7 +529,11 @@ static uint64_t plan_retry(struct l1_rpc *r, bool also_behind)
     uint64_t first = UINT64_MAX;
     for (uint32_t i = 0; i < r->count; i++) {
         struct endpoint *e = &r->endpoints[i];
-        const bool busy = e->seen.cause == L1_CAUSE_BUSY;
+        /* It may have failed at one request only, which its caller can do without. */
+        const bool excused =
+            !e->tried && e->failed != r->question &&
+            e->failures <= (e->seen.cause == L1_CAUSE_UNREACHABLE ? 1 : OWN_FAILURES_MAX);
+        const bool busy = e->seen.cause == L1_CAUSE_BUSY || excused;
         const uint64_t at = busy ? e->rest_until_ms : now_ms(r) + BEHIND_WAIT_MS;
         e->wanted = !e->has_answer && (busy || (also_behind && e->seen.cause == L1_CAUSE_BEHIND));
         if (e->wanted && at < first)
@@ -560,6 +570,7 @@ static enum td_error ask_all(struct l1_rpc *r, const struct l1_question *q, bool
         r->endpoints[i].wanted = true;
         r->endpoints[i].has_answer = r->endpoints[i].tried = false;
     }
+    r->question = td_checksum(td_bytes_of_text(strstr(request, "\"method\"")));
     const uint64_t deadline = now_ms(r) + r->timeout_ms;
     for (uint32_t retries = 0; !atomic_load(&r->stopping); retries++) {
         wait_for_answers(r, q, begin(r, request), vote);

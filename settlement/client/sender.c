@@ -84,7 +84,8 @@ enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *af
         return l1_sender_say(s, TD_E_LIMIT, "%s: %u intents are open", key, L1_INTENTS_MAX);
     if (after != NULL) {
         err = store_outbox_find(s->store, after, &before, &s->error);
-        if (err == TD_OK && (before.outcome == L1_REVERTED || before.outcome >= L1_BLOCKED))
+        if (err == TD_OK && (before.outcome == L1_REVERTED || before.outcome == L1_BLOCKED ||
+                             before.outcome == L1_CANCELLED))
             err = TD_E_NOTFOUND;
         if (err == TD_E_NOTFOUND)
             return l1_sender_say(s, err, "%s: nothing to come after: %s", key, after);

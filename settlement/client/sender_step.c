@@ -250,6 +250,45 @@ static enum td_error estimate_again(struct l1_sender *s, const struct l1_outbox_
     return err;
 }
 
+/* No variant of a final nonce has a receipt: the blocks are asked.  True: there is an answer. */
+static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a,
+                           const struct store_outbox_tx *txs, size_t count,
+                           struct l1_outbox_event *answer)
+{
+    struct td_hash hashes[L1_VARIANTS_MAX];
+    const struct l1_slot *slot = l1_outbox_slot(&s->outbox, a->intent);
+    enum l1_inclusion is;
+    size_t which = 0;
+    uint64_t block = 0;
+    for (size_t i = 0; i < count; i++)
+        hashes[i] = txs[i].hash;
+    s->receipt = (struct l1_receipt){.block = 0};
+    s->receipt_tx = (struct td_hash){{0}};
+    if (l1_inclusions_find(&s->view.inclusions, s->config.rpc, a->nonce, hashes, count, &is, &which,
+                           &block) != TD_OK) {
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ", and no block: %s",
+                 a->nonce, l1_rpc_why(s->config.rpc));
+        return false;
+    }
+    answer->u.found.foreign = is == L1_INCLUSION_ABSENT;
+    if (is != L1_INCLUSION_FOUND || slot == NULL)
+        return true;
+    if (slot->state != L1_SLOT_MINED || slot->mined_block != block) {
+        obstruct(s, L1_OBSTACLE_ENDPOINT,
+                 "no receipt for nonce %" PRIu64 " of block %" PRIu64
+                 ": do the endpoints index transactions?",
+                 a->nonce, block);
+        return false;
+    }
+    s->receipt.block = answer->u.found.block = block; /* the receipt that was seen still holds */
+    s->receipt_tx = hashes[which];
+    answer->u.found.ours = true;
+    answer->u.found.success = slot->success;
+    answer->u.found.variant = txs[which].variant;
+    answer->u.found.cancels = txs[which].cancels;
+    return true;
+}
+
 /* Which transaction used a nonce: newest variant first.  No answer while L1's nodes differ. */
 static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a, bool *found,
                           struct l1_outbox_event *answer)
@@ -264,6 +303,7 @@ static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a,
     answer->u.found.nonce = a->nonce;
     *found = false;
     bool unanswered = false;
+    const size_t variants = count;
     while (err == TD_OK && count-- > 0) {
         enum td_error seen = l1_rpc_receipt(s->config.rpc, &txs[count].hash, &s->receipt, NULL);
         if (seen == TD_E_NOTFOUND)
@@ -287,7 +327,8 @@ static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a,
     if (unanswered)
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ": %s", a->nonce,
                  l1_rpc_why(s->config.rpc));
-    *found = !unanswered;
+    *found =
+        err == TD_OK && !unanswered && (!a->final || find_in_blocks(s, a, txs, variants, answer));
     return err;
 }
 

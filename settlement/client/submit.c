@@ -227,7 +227,8 @@ static char *around_hex(const char *before, struct td_bytes bytes, const char *a
         free(text);
         return NULL;
     }
-    memcpy(text, before, lead);
+    for (size_t i = 0; i < lead; i++) /* without its terminator */
+        text[i] = before[i];
     memcpy(text + lead + hex, after, rest);
     return text;
 }

@@ -387,6 +387,30 @@ Test(l1_endpoints, an_endpoint_that_takes_no_block_hash_gets_the_number)
     cr_expect_eq(newest(), l1_fake_final(&fake));
 }
 
+Test(l1_endpoints, an_empty_answer_is_no_origin_once_the_chain_has_had_one)
+{
+    struct bft_origin zero;
+    const uint64_t deployed = fake.deployed, final = l1_fake_final(&fake);
+    add_request(final - 5u);
+    fake.deployed = UINT64_MAX; /* every call returns no bytes */
+    start(0);
+    at_once();
+    cr_assert(l1->newest(l1->ctx, UINT64_MAX, &zero) && zero.deposit_count == 0);
+    l1->started(l1->ctx, final - 1000u); /* as a node does that catches up */
+    cr_expect_eq(l1->is(l1->ctx, &zero), NODE_L1_LATER);
+
+    start(0);
+    cr_expect_neq(access(position, F_OK), 0, "silence settles no position");
+    l1->started(l1->ctx, final - 1000u);
+    run_for(20);
+    cr_expect_eq(l1->is(l1->ctx, &zero), NODE_L1_LATER);
+    cr_expect_eq(newest(), 0);
+    expect_reported("behind");
+    fake.deployed = deployed;
+    run_for(40);
+    cr_expect(has_requests(0));
+}
+
 Test(l1_endpoints, requests_are_read_while_the_final_state_is_gone)
 {
     fake.state_depth = 128;

@@ -118,8 +118,8 @@ static void add(struct l1_sender *s, char *rest)
 static void get(struct l1_sender *s, const char *key)
 {
     static const char *const STAGES[] = {"waiting", "refused", "sent", "mined", "finished"};
-    static const char *const OUTCOMES[] = {"open",       "done",    "reverted",
-                                           "not_needed", "blocked", "cancelled"};
+    static const char *const OUTCOMES[] = {"open",    "done",      "reverted", "not_needed",
+                                           "blocked", "cancelled", "unknown"};
     struct l1_progress p;
     char tx[TD_HASH_TEXT_BYTES];
     if (l1_sender_get(s, key, &p) != TD_OK) {

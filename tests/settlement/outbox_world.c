@@ -281,6 +281,7 @@ static bool act(struct world *w, const struct l1_outbox_action *a, struct l1_out
         answer->u.found.nonce = a->nonce;
         answer->u.found.ours = tx->intent != WORLD_STRANGER && k->lies == 0;
         answer->u.found.cancels = tx->cancels;
+        answer->u.found.foreign = a->final && tx->intent == WORLD_STRANGER;
         answer->u.found.success = tx->success;
         return true;
     case L1_DO_FINISH:

@@ -120,6 +120,26 @@ class Outbox(Settling):
 
 
 class Settle(Settling):
+    def test_an_outbox_of_release_0_1_outlasts_a_syncing_endpoint_without_history(self):
+        syncing = [True]
+
+        def quirk(method, params):
+            if method == "eth_getBlockByNumber" and params[0].startswith("0x") and int(params[0], 16) < 100:
+                return 403
+            if method == "eth_getBlockByNumber" and syncing:
+                return self.endpoint.forward(method, [hex(50), False])
+            if method == "eth_call" and syncing:
+                return self.lacks_batch_1(method, params)
+            return method == "eth_getTransactionReceipt" and {"result": None}
+
+        self.start_own_l1("--no-mining")
+        before = self.outboxes()
+        self.settle(quirk)
+        self.wait("it waits", lambda: "behind what" in self.status()["waits"] or self.outboxes() != before)
+        syncing.clear()
+        self.wait("it has its outbox", lambda: "balanceGwei" in self.status()["client"], blocks=1)
+        self.assertEqual(self.outboxes(), before)
+
     def test_an_idle_block_costs_few_requests(self):
         """At 7,200 blocks a day, four requests a block are 28,800; one of them is for the head."""
         self.start_own_l1("--no-mining")
@@ -178,6 +198,10 @@ class Settle(Settling):
         self.settle(quirk, lambda tx: len(tx.data) > 32768 and "oversized data" or
                     tx.gas < 21000 + 64 * len(tx.data) > 500_000 and "insufficient gas for floor data gas cost")
         sent = self.endpoint.accepted
+        self.wait("the pieces", lambda: sum(len(tx.data) for tx in sent) > len(whole))
+        asked = self.endpoint.calls["eth_getBlockByNumber"]
+        self.wait("more rounds", lambda: self.endpoint.calls["eth_getBlockByNumber"] > asked + 1)
+        self.assertNotIn(COMMIT[2:], [tx.data[:4].hex() for tx in sent], "no block has the pieces yet")
         self.wait("the commit", lambda: any(tx.data[:4].hex() == COMMIT[2:] for tx in sent), blocks=1)
         commit = next(tx for tx in sent if tx.data[:4].hex() == COMMIT[2:])
         rebuilt = bytearray(len(whole))

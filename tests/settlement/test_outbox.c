@@ -343,5 +343,31 @@ Test(l1_outbox, a_late_receipt_is_no_stranger)
         cr_assert_eq(did.count, 0);
     }
     answer(14000, L1_EV_FOUND, 7, false);
-    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_FREE);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_FINISH &&
+                  did.list[0].outcome == L1_UNKNOWN,
+              "and never sent again");
+}
+
+Test(l1_outbox, a_full_pool_is_outbid)
+{
+    one_signed(false);
+    reject(1000, L1_TX_POOL_FULL, 0);
+    look(2000, 11, 7, 7, 120 * GWEI);
+    cr_assert(did.count == 1 && did.list[0].kind == L1_DO_SEND);
+    reject(2000, L1_TX_POOL_FULL, 0);
+    look(11000, 12, 7, 7, 120 * GWEI);
+    cr_assert(did.count == 2 && did.list[0].fees.cap > 121 * GWEI);
+}
+
+Test(l1_outbox, what_was_accepted_outlasts_one_size_rejection)
+{
+    one_signed(true);
+    answer(1000, L1_EV_SENT, 7, true);
+    look(11000, 12, 7, 7, 45 * GWEI);
+    reject(11000, L1_TX_OVERSIZED, 0);
+    estimated(12000000);
+    cr_assert_eq(did.count, 0);
+    look(111000, 20, 7, 7, 45 * GWEI);
+    reject(111000, L1_TX_OVERSIZED, 0);
+    cr_assert(did.count == 2 && did.list[0].cancels);
 }

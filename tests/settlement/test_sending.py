@@ -203,6 +203,37 @@ class Sending(Case):
         self.assertEqual(int(self.chain.request("eth_getTransactionCount", [self.chain.sender, "latest"]), 16), 140)
         self.assertEqual(self.drive.get("139")[0], "mined", "only as many as need room count as final")
 
+    @staticmethod
+    def no_index(method, _):
+        return method == "eth_getTransactionReceipt" and {"result": None}
+
+    def test_without_receipts_nothing_is_sent_twice(self):
+        """Data passes every estimate.  First the endpoint has no index, then the process starts anew behind it."""
+        self.connect(self.no_index)
+        self.add_data("piece", 100)
+        for _ in range(8):
+            said = self.drive.ask("step")
+            self.chain.mine(FINAL)
+        self.assertIn("no receipt for nonce 0", said)
+        self.drive.process.kill()
+        self.drive.process.wait()
+        self.connect(self.no_index)
+        self.assertTrue(self.finish(self.chain, self.drive, "piece"))
+        self.assertEqual((self.drive.get("piece")[1], len(self.chain.transactions())), ("unknown", 1))
+
+    def test_a_receipt_that_is_pruned_after_it_was_seen(self):
+        self.connect().add(self.chain, "one", 1)
+        self.drive.step()
+        self.chain.mine()
+        self.drive.step()
+        self.endpoint.quirk = self.no_index
+        self.lands("one")
+
+    def test_a_refused_optional_request_holds_up_no_other(self):
+        self.connect(lambda method, _: method in ("eth_feeHistory", "eth_getBalance") and 403)
+        self.drive.add(self.chain, "one", 1)
+        self.assertEqual((self.drive.ask("step"), len(self.endpoint.accepted)), ("0", 1))
+
     def test_receipts_that_come_late(self):
         late = [3]
 

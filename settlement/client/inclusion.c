@@ -1,0 +1,111 @@
+#include "settlement/client/inclusion.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "settlement/client/rpc_internal.h"
+
+/* In the answer's list of hashes. */
+enum { OWN, PARENT, TRANSACTIONS };
+
+void l1_inclusions_put(struct l1_inclusions *in, const struct l1_head *before, uint64_t from,
+                       const struct l1_head *after, uint64_t to)
+{
+    in->steps[in->next] =
+        (struct l1_nonce_step){from, to, before->number, after->number, before->hash, after->hash};
+    in->next = (in->next + 1u) % L1_SLOTS_MAX;
+}
+
+static bool put_hash(struct l1_buffer *out, const json_t *value)
+{
+    struct td_hash hash;
+    const char *text = json_string_value(value);
+    return text != NULL &&
+           td_hex_decode_fixed(hash.b, sizeof hash.b, TD_HEX_PREFIXED, text, strlen(text)) ==
+               TD_OK &&
+           l1_buffer_put(out, hash.b, sizeof hash.b, L1_ANSWER_BYTES_MAX);
+}
+
+/* null: nothing is written. */
+static bool read_hashes(struct l1_buffer *out, const json_t *result, const json_t *error)
+{
+    const json_t *list = json_object_get(result, "transactions");
+    if (error != NULL || json_is_null(result))
+        return error == NULL && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX);
+    bool good = json_is_array(list) && put_hash(out, json_object_get(result, "hash")) &&
+                put_hash(out, json_object_get(result, "parentHash"));
+    for (size_t i = 0; good && i < json_array_size(list); i++)
+        good = put_hash(out, json_array_get(list, i));
+    return good;
+}
+
+/* *which: the first of hashes[count] that the block has, or `count`. */
+static enum td_error search_block(struct l1_rpc *rpc, uint64_t number, const struct td_hash *hashes,
+                                  size_t count, size_t *which, struct td_hash link[TRANSACTIONS])
+{
+    char params[48];
+    struct l1_buffer answer;
+    (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
+    enum td_error err = l1_rpc_ask(
+        rpc, &(struct l1_question){"eth_getBlockByNumber", params, read_hashes}, &answer);
+    if (err == TD_OK && answer.len == 0)
+        err = TD_E_NOTFOUND;
+    *which = count;
+    if (err == TD_OK)
+        memcpy(link, answer.ptr, TRANSACTIONS * sizeof link[0]);
+    for (size_t at = TRANSACTIONS * sizeof link[0]; at < answer.len; at += sizeof link[0])
+        for (size_t i = 0; i < *which; i++)
+            if (memcmp(answer.ptr + at, hashes[i].b, sizeof hashes[i].b) == 0)
+                *which = i;
+    free(answer.ptr);
+    return err;
+}
+
+enum td_error l1_rpc_block_has(struct l1_rpc *rpc, uint64_t number, const struct td_hash *tx,
+                               bool *out)
+{
+    struct td_hash link[TRANSACTIONS];
+    size_t which;
+    const enum td_error err = search_block(rpc, number, tx, 1, &which, link);
+    *out = which == 0;
+    return err;
+}
+
+static const struct l1_nonce_step *step_of(const struct l1_inclusions *in, uint64_t nonce)
+{
+    for (uint32_t age = 1; age <= L1_SLOTS_MAX; age++) {
+        const struct l1_nonce_step *s = &in->steps[(in->next + L1_SLOTS_MAX - age) % L1_SLOTS_MAX];
+        if (s->from <= nonce && nonce < s->to)
+            return s;
+    }
+    return NULL;
+}
+
+enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc, uint64_t nonce,
+                                 const struct td_hash *hashes, size_t count, enum l1_inclusion *out,
+                                 size_t *which, uint64_t *block)
+{
+    const struct l1_nonce_step *s = step_of(in, nonce);
+    *out = L1_INCLUSION_UNKNOWN;
+    if (s == NULL || s->after_block - s->before_block > L1_INCLUSION_BLOCKS_MAX)
+        return TD_OK;
+    /* Absence counts only if these are still the blocks between the two heads. */
+    struct td_hash expected = s->after;
+    for (*block = s->after_block; *block > s->before_block; --*block) {
+        struct td_hash link[TRANSACTIONS];
+        const enum td_error err = search_block(rpc, *block, hashes, count, which, link);
+        if (err != TD_OK)
+            return l1_rpc_cause(rpc) == L1_CAUSE_PRUNED ? TD_OK : err;
+        if (*which < count)
+            *out = L1_INCLUSION_FOUND;
+        if (*which < count || !td_hash_eq(&link[OWN], &expected))
+            return TD_OK;
+        expected = link[PARENT];
+    }
+    if (td_hash_eq(&expected, &s->before))
+        *out = L1_INCLUSION_ABSENT;
+    return TD_OK;
+}
