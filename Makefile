@@ -35,7 +35,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 .PHONY: help deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators l1-commands fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
-	tutorial tutorial-deps payload install uninstall deb installed-job
+	tutorial tutorial-deps payload install uninstall deb installed-job found-job
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -117,6 +117,12 @@ main-job-hardhat: programs ## the same with Hardhat's node as L1
 
 npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
 	@tools/hardhat.sh Hardhat
+
+found-job: programs ## docs/found.md and docs/join.md in network namespaces: four validators found a chain, one joins, one leaves
+	@tools/deps.sh namespaces
+	@tools/npm.sh "found-job" .
+	@$(BUILD)/tandem l1 build
+	@python3 tests/found/manual.py $(BUILD)/tandem $(ARGS)
 
 tutorial-deps: programs ## what docs/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
 	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|lint|test|all|fleet|packaging]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|lint|test|all|fleet|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   lint  what `make lint` runs        test  both, and what `make test` needs
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
 #   packaging  debootstrap, for `make installed-job`
+#   namespaces  ip and nft, for `make found-job`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
 set -u
 
@@ -64,8 +65,9 @@ case "${1:-test}" in
     test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     packaging) wanted=$'debootstrap|has_command debootstrap' ;;
+    namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|lint|test|all|fleet|packaging]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|lint|test|all|fleet|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {
