@@ -22,7 +22,7 @@ struct view {
     struct node_shell_l1 shell;
     uint64_t head;
     uint64_t wrong; /* wei too much in each entry */
-    uint64_t consumed;
+    uint64_t consumed, started;
     enum node_l1_verifier verifier; /* for version 2 */
     uint64_t origin_age, entry_age; /* seconds */
     uint8_t bytes[ENTRIES_MAX][ENTRY_BYTES_MAX];
@@ -119,6 +119,11 @@ static bool set(void *ctx, enum node_l1_asker asker, const struct td_hash *regis
     return v->head > 0 && members_len > 0 && td_hash_eq(registry_hash, &members_hash);
 }
 
+static void started(void *ctx, uint64_t number)
+{
+    ((struct view *)ctx)->started = number;
+}
+
 static void consumed(void *ctx, uint64_t index)
 {
     struct view *v = ctx;
@@ -153,7 +158,7 @@ static void begin(uint32_t validators, uint32_t readers)
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
         views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, origin_time,
-                                           entry_time, NULL, verifier, NULL},
+                                           entry_time, NULL, verifier, NULL, started},
                                  .head = START};
         bed.node[i].l1 = &views[i].shell;
     }
@@ -198,6 +203,20 @@ Test(shell_l1, entries_are_taken_in_order, .fini = tear_down)
     SHELL_BED_UNTIL(&bed, 30, shell_bed_head(&bed, 0) > head + 20);
     expect_entries(2);
     cr_expect_eq(bed.errors, 0);
+}
+
+Test(shell_l1, the_reader_is_told_that_the_contract_has_answered, .fini = tear_down)
+{
+    begin(1, 1);
+    members_len = bft_set_encode(members, sizeof members, &bed.genesis->set);
+    td_keccak256(&members_hash, members, members_len);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 30, views[0].started != 0);
+    cr_expect_eq(views[0].started, START);
+    shell_bed_stop(&bed, 0);
+    views[0].started = 0;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 30, views[0].started == START);
 }
 
 /* One validator of four reads other entries than L1 has: nobody votes for its blocks with them.
