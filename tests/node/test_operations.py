@@ -55,7 +55,7 @@ class Operations(unittest.TestCase):
             words = line.split()
             with self.subTest(line=line):
                 usage = None
-                if len(words) > 1 and re.fullmatch("[a-z]+", words[1]):
+                if len(words) > 1 and re.fullmatch("[a-z][a-z-]*", words[1]):
                     usage = tandem(*words[:2], "--help")
                 if usage is None or usage.returncode != 0:
                     usage = tandem(words[0], "--help") if words[0] != "version" else tandem("help")
