@@ -125,23 +125,32 @@ static void copy_field(char out[FIELD_BYTES], const uint8_t *begin, const uint8_
 static void add_csv(struct adding *a, const char *path, struct td_bytes text)
 {
     const uint8_t *stop = text.ptr + text.len;
-    uint64_t number = 1;
+    uint64_t number = 1, rows = 0;
     for (const uint8_t *line = text.ptr; line < stop; number++) {
         char where[128], address[FIELD_BYTES], amount[FIELD_BYTES];
-        const uint8_t *end = memchr(line, '\n', (size_t)(stop - line)), *comma = line;
-        end = end == NULL ? stop : end;
+        const uint8_t *end = line, *comma = line;
+        while (end < stop && *end != '\n' && *end != '\r')
+            end++;
+        const uint8_t *next =
+            end + (stop - end >= 2 && end[0] == '\r' && end[1] == '\n' ? 2 : end < stop);
+        while (end > line && (end[-1] == ',' || end[-1] == ';' || end[-1] == '\t'))
+            end--; /* a spreadsheet's empty columns */
         while (comma < end && *comma != ',' && *comma != ';' && *comma != '\t')
             comma++;
         copy_field(address, line, comma);
         copy_field(amount, comma == end ? end : comma + 1, end);
-        line = end + 1;
+        line = next;
         /* A header has no digit; a mistyped first row does, and is reported. */
         const bool header = number == 1 && strpbrk(address, "0123456789") == NULL;
         if (header || address[0] == '#' || (address[0] == '\0' && amount[0] == '\0'))
             continue;
         snprintf(where, sizeof where, "%.100s:%" PRIu64 ": ", path, number);
         add_account(a, where, address, amount);
+        rows++;
     }
+    if (rows == 0)
+        node_genesis_refuse(&a->c->report, TD_E_MALFORMED, "%.100s: no rows of ADDRESS,AMOUNT",
+                            path);
 }
 
 static int add_accounts(const struct node_draft *d, struct node_checked *c, struct td_bytes csv)
@@ -156,7 +165,7 @@ static int add_accounts(const struct node_draft *d, struct node_checked *c, stru
     memcpy(a.accounts, g->accounts, a.count * sizeof *a.accounts);
     for (size_t i = 0; i < d->cli->word_count; i += 2)
         add_account(&a, "", d->cli->words[i], d->cli->words[i + 1u]);
-    if (csv.len > 0)
+    if (d->csv != NULL)
         add_csv(&a, d->csv, csv);
     g->accounts = a.accounts;
     g->account_count = a.count;

@@ -276,6 +276,18 @@ class Sizes(Case):
             path.unlink()
 
 
+class Accounts(Case):
+    def test_no_row_of_a_table_is_dropped_silently(self):
+        genesis = self.folder / "genesis.json"
+        self.tandem("genesis", "new", "--profile", "development", "--no-l1", "--genesis", genesis)
+        add = ["genesis", "add-account", "--genesis", genesis, "--csv"]
+        for text in ("", "address,amount\r\n"):
+            self.tandem(*add, self.file(text), code=78, says="no rows")
+        self.tandem(*add, self.file(f"{BOM}address;amount;\r{ADDRESS};255;\r"))
+        funded = {name.lower()[-40:]: account for name, account in json.loads(genesis.read_text())["alloc"].items()}
+        self.assertEqual(int(funded[ADDRESS[2:].lower()]["balance"], 0), 255)
+
+
 class Wan(Case):
     HEADER = ["from", "to", "rtt_ms", "bandwidth_bps"]
     ROWS = [["a", "b c", "103.4", "300000000"], ["b c", "a", "80.25", "2000000"]]
