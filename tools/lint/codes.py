@@ -1,7 +1,7 @@
 """Every code an operator may see is explained, and nothing is explained that cannot be seen. A log
-code is an enum constant X_T_NAME = nnnn, named at one place that logs it and described in one row
-of docs/codes.md (`| T1001 | …`); no log call writes a bare number, and none from WARN on lacks a code.
-Exit codes are NODE_EXIT_NAME = n, one row each (`| 70 | …`) and one line of the manual page."""
+code is an enum constant X_T_NAME = nnnn, named at one place that logs it and described in one entry
+of docs/codes.md (`- **T1001** …`, or a table row); no log call writes a bare number, and none from WARN on lacks a code.
+Exit codes are NODE_EXIT_NAME = n, one entry each (`- **70** …`) and one line of the manual page."""
 import re
 
 from tree import code_only, line_of
@@ -13,7 +13,7 @@ MANUAL = "docs/tandem.1"
 DECLARED = re.compile(r"\b([A-Z0-9]+_T_[A-Z0-9_]+)\s*=\s*(\d+)\b")
 USED = re.compile(r"\b[A-Z0-9]+_T_[A-Z0-9_]+\b")
 EXIT = re.compile(r"\bNODE_EXIT_[A-Z0-9_]+\s*=\s*(\d+)\b")
-ROW = re.compile(r"^\| *(T?)(\d+) *\|", re.M)
+ROW = re.compile(r"^(?:- \*\*|\| *)(T?)(\d+)(?:\*\*| *\|)", re.M)
 CITED = re.compile(r"\bT(\d{4})\b")
 MANUAL_ROW = re.compile(r"^(\d+)\t", re.M)
 # A number where a name belongs: an event's member, and the call that ends the node.
