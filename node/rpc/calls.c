@@ -111,12 +111,30 @@ void *node_rpc_keep(struct node_rpc_call *c, size_t bytes)
     return c->keep;
 }
 
+void *node_rpc_keep_copy(struct node_rpc_call *c, size_t bytes)
+{
+    if (bytes <= NODE_RPC_ANSWER_BYTES_MAX - c->request->copied) {
+        c->request->copied += bytes;
+        return node_rpc_keep(c, bytes);
+    }
+    free(c->keep);
+    c->keep = NULL;
+    node_rpc_fail(c, NODE_RPC_LIMIT, "the batch would copy more than %u bytes: send several",
+                  NODE_RPC_ANSWER_BYTES_MAX);
+    return NULL;
+}
+
 /* ---- parts */
 
 void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct node_rpc_worker *w)
 {
     if (c->done || c->method == NULL || part == NULL)
         return;
+    /* A call that has waited for a block only fetches its answer. */
+    if (w != NULL && !c->wait.on && c->request->worked_ns >= NODE_RPC_REQUEST_NS) {
+        node_rpc_fail(c, NODE_RPC_LIMIT, "request timed out: send fewer calls in a batch");
+        return;
+    }
     uint64_t began = td_clock_mono_ns(&c->rpc->backend.clock);
     c->worker = w;
     c->out.max = c->request->allowance;
@@ -132,7 +150,9 @@ void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct 
     if (c->done)
         c->request->allowance -=
             c->out.len < c->request->allowance ? c->out.len : c->request->allowance;
-    c->ns += td_clock_mono_ns(&c->rpc->backend.clock) - began;
+    const uint64_t took = td_clock_mono_ns(&c->rpc->backend.clock) - began;
+    c->ns += took;
+    c->request->worked_ns += w != NULL ? took : 0;
 }
 
 /* ---- reading a call */

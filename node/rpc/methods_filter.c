@@ -124,7 +124,7 @@ static void answer_pending(struct node_rpc_call *c, struct node_rpc_filter *f)
 static struct reading *keep_reading(struct node_rpc_call *c, const struct node_rpc_filter *f)
 {
     size_t bytes = f->criteria == NULL ? 0 : node_rpc_criteria_bytes(f->criteria);
-    struct reading *k = node_rpc_keep(c, sizeof *k + bytes);
+    struct reading *k = node_rpc_keep_copy(c, sizeof *k + bytes);
     if (k != NULL && bytes > 0)
         memcpy(criteria_of(k), f->criteria, bytes);
     return k;

@@ -194,6 +194,13 @@ struct lookup {
     uint64_t searched; /* the chain up to this block */
 };
 
+/* A transaction of the pool, copied for a worker. */
+struct pooled {
+    struct td_addr sender;
+    size_t len;
+    uint8_t raw[];
+};
+
 /* go-ethereum has empty bytes for a transaction that it does not know. */
 static void answer_none(struct node_rpc_call *c)
 {
@@ -246,9 +253,12 @@ static void lookup_loop(struct node_rpc_call *c)
     const struct lookup *l = c->keep;
     struct node_mempool_tx found;
     if (node_mempool_find(b->mempool(b->self), &l->hash, &found)) {
-        struct send *s = keep_raw(c, found.raw);
-        if (s != NULL)
-            s->tx.sender = found.sender;
+        struct pooled *p = node_rpc_keep_copy(c, sizeof *p + found.raw.len);
+        if (p == NULL)
+            return;
+        p->sender = found.sender;
+        p->len = found.raw.len;
+        memcpy(p->raw, found.raw.ptr, found.raw.len);
     } else if (node_chain_executed(b->chain) > l->searched && node_rpc_may_wait(c->rpc)) {
         node_rpc_wait(c, &l->hash, COMMIT_WAIT_MS * MS_NS);
     } else {
@@ -263,15 +273,16 @@ static void lookup_finish(struct node_rpc_call *c)
             answer_none(c);
         return;
     }
-    struct send *s = c->keep;
-    struct td_addr sender = s->tx.sender;
-    if (!judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, c->rpc->backend.genesis->chain_id)))
+    const struct pooled *p = c->keep;
+    struct exec_tx tx;
+    if (!judge(c, exec_tx_decode(&tx, &c->worker->arena, td_bytes_of(p->raw, p->len),
+                                 c->rpc->backend.genesis->chain_id)))
         return;
-    s->tx.sender = sender;
+    tx.sender = p->sender;
     if (!wants_bytes(c))
-        node_rpc_put_tx(&c->out, &s->tx, NULL, NULL);
+        node_rpc_put_tx(&c->out, &tx, NULL, NULL);
     else
-        node_text_hex(&c->out, s->raw.ptr, s->raw.len);
+        node_text_hex(&c->out, p->raw, p->len);
     node_rpc_answer(c);
 }
 

@@ -83,7 +83,7 @@ static void take(struct node_rpc_call *c)
     if (s.has_only)
         s.only = *(const struct td_addr *)c->keep;
     node_mempool_each(m, count_one, &s);
-    struct snapshot *k = node_rpc_keep(c, sizeof s + s.cap * sizeof *s.entries + s.bytes_cap);
+    struct snapshot *k = node_rpc_keep_copy(c, sizeof s + s.cap * sizeof *s.entries + s.bytes_cap);
     if (k == NULL)
         return;
     s.entries = (struct entry *)(void *)(k + 1);

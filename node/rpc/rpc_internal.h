@@ -6,7 +6,8 @@
  *
  * 1. A call belongs to one thread at a time, and goes from one to the next under the pool's lock.
  * 2. A call without an answer after its last part is a bug of its method: it is answered -32603.
- * 3. The calls of a request share one allowance of NODE_RPC_ANSWER_BYTES_MAX. */
+ * 3. The calls of a request share one allowance of NODE_RPC_ANSWER_BYTES_MAX for answers, as much
+ *    again for what the loop copies for them, and NODE_RPC_REQUEST_NS of the workers' time. */
 #pragma once
 
 #include <event2/event.h>
@@ -24,6 +25,7 @@
 #define NODE_RPC_LOG_BLOCKS_MAX 10000u
 #define NODE_RPC_LOGS_MAX 20000u
 #define NODE_RPC_CALL_NS UINT64_C(5000000000)
+#define NODE_RPC_REQUEST_NS UINT64_C(30000000000) /* as go-ethereum */
 /* Requests that wait for a worker: a second's worth at the rate the slowest kind (a signature to
  * recover, 50 µs) is served by one thread is 20,000; a tenth of a second of that is 2,000. */
 #define NODE_RPC_QUEUE_MAX 2048u
@@ -132,6 +134,8 @@ struct node_rpc_request {
     enum node_rpc_scan scan;
     bool nomem;
     size_t allowance;                        /* bytes of answers left */
+    size_t copied;                           /* bytes, by node_rpc_keep_copy */
+    uint64_t worked_ns;                      /* on workers */
     struct node_rpc_request *before, *after; /* all under way */
 };
 
@@ -186,6 +190,8 @@ void node_rpc_answer_quantity(struct node_rpc_call *c, uint64_t v);
 void node_rpc_answer_u256(struct node_rpc_call *c, const struct exec_u256 *v);
 /* Zeroed memory for c->keep; NULL: answered. */
 void *node_rpc_keep(struct node_rpc_call *c, size_t bytes);
+/* The same for a copy of the node's own data, which the size of the request does not bound. */
+void *node_rpc_keep_copy(struct node_rpc_call *c, size_t bytes);
 
 /* One part of one call on this thread (worker NULL: the loop's). */
 void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct node_rpc_worker *w);

@@ -2,9 +2,11 @@
  * as it would sign them; what the pool says comes back in go-ethereum's words. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
 static struct rpc_world w;
@@ -302,4 +304,73 @@ Test(rpc_pool, tandem)
     rpc_world_block(&w);
     s = rpc_call(&w, 0, "tandem_getFinality", "\"%s\"", rpc_hex(h.b, 32));
     expect_part(s, "{\"blockNumber\":\"0x2\"");
+}
+
+/* ---- what one batch may cost */
+
+/* The answers to `count` equal calls in one batch; the caller's to release. */
+static json_t *ask_batch(uint32_t count, const char *method, const char *param)
+{
+    static char body[1u << 18];
+    size_t len = 0;
+    for (uint32_t i = 0; i < count; i++)
+        len +=
+            (size_t)snprintf(body + len, sizeof body - len,
+                             "%c{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"%s\",\"params\":[%s]}%s",
+                             i == 0 ? '[' : ',', method, param, i + 1u == count ? "]" : "");
+    json_t *answers = json_loads(rpc_ask(&w, body), 0, NULL);
+    cr_assert_eq(json_array_size(answers), count);
+    return answers;
+}
+
+/* The first call has a result, and the last an error with this text. */
+static void expect_cut_short(json_t *answers, const char *why)
+{
+    const json_t *last = json_array_get(answers, json_array_size(answers) - 1u);
+    const char *message =
+        json_string_value(json_object_get(json_object_get(last, "error"), "message"));
+    cr_expect_not_null(json_object_get(json_array_get(answers, 0), "result"));
+    expect_part(message == NULL ? "a result" : message, why);
+    json_decref(answers);
+}
+
+Test(rpc_pool, a_batch_does_not_copy_the_pool_for_each_call)
+{
+    static const uint8_t DATA[100000];
+    static char criteria[50000], param[80];
+    struct exec_tx tx = plain(0);
+    struct td_secp_key key;
+    struct td_bytes raw;
+    tx.data = td_bytes_of(DATA, sizeof DATA);
+    tx.gas_limit = 2000000;
+    genesis_key(w.bed.wallet.secp, &key, 0);
+    cr_assert_eq(node_ledger_sign(&w.bed.wallet, &tx, &key), TD_OK);
+    cr_assert_eq(node_ledger_encode(&w.bed.wallet, &raw, &tx), TD_OK);
+    td_keccak256(&tx.hash, raw.ptr, raw.len);
+    cr_assert_eq(node_mempool_add(w.pool, &tx, raw, 0), NODE_MEMPOOL_OK);
+    expect_cut_short(ask_batch(200, "txpool_inspect", ""), "copy more than");
+    snprintf(param, sizeof param, "\"%s\"", rpc_hex(tx.hash.b, TD_HASH_BYTES));
+    expect_cut_short(ask_batch(200, "eth_getTransactionByHash", param), "copy more than");
+
+    for (unsigned i = 0, len = 0; i < 1000; i++)
+        len += (unsigned)snprintf(criteria + len, sizeof criteria - len, "%s\"0x%040x\"",
+                                  i == 0 ? "" : ",", i);
+    snprintf(param, sizeof param, "%s",
+             rpc_call(&w, 0, "eth_newFilter", "{\"address\":[%s]}", criteria));
+    expect_cut_short(ask_batch(1000, "eth_getFilterChanges", param), "copy more than");
+    expect(rpc_call(&w, 0, "eth_getFilterChanges", "%s", param), "[]");
+}
+
+static uint64_t a_second_later(void *ctx)
+{
+    static _Atomic uint64_t now_ns;
+    (void)ctx;
+    return now_ns += UINT64_C(1000000000);
+}
+
+Test(rpc_pool, a_batch_does_not_hold_a_worker_for_ever)
+{
+    w.rpc->backend.clock.mono_ns = a_second_later;
+    for (int again = 0; again < 2; again++)
+        expect_cut_short(ask_batch(100, "eth_getBlockByNumber", "\"0x1\",false"), "timed out");
 }
