@@ -318,6 +318,7 @@ int node_init_make(struct node_init *n)
 
 void node_init_free(struct node_init *n)
 {
+    node_password_wipe(&n->password);
     free(n->config_text);
     node_checked_free(n->given);
 }

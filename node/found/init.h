@@ -38,6 +38,7 @@ struct node_init {
     uint8_t transport[32];      /* public */
     bool has_key;
     struct node_key_file key;
+    struct node_password password;      /* of the keys; empty until it is needed */
     struct td_addr account, owner;      /* on L1; zero: none */
     char registration[NODE_PATH_BYTES]; /* where one was written; else empty */
 };

@@ -8,6 +8,7 @@
 #include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/found/init_internal.h"
+#include "node/found/registration.h"
 
 #define FLAGS (NODE_GENESIS_DRAFT | NODE_GENESIS_NO_STATE)
 
@@ -148,6 +149,33 @@ static int store(const struct node_init *n, const char *path)
                 : NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", path, strerror(cause));
 }
 
+/* The hash does not cover owners and addresses, and the founder may have used an outdated file.
+ * `v` is the entry of the home's key in `g`, or NULL. */
+static void compare_registration(const struct node_init *n, const struct node_genesis *g,
+                                 const struct node_genesis_validator *v)
+{
+    char path[NODE_PATH_BYTES], why[NODE_REGISTRATION_WHY_BYTES];
+    struct node_registration r;
+    const struct node_genesis_validator *sent = &r.validator;
+    node_cli_home_path(path, n->cli, "registration.json");
+    if (!node_registration_read(&r, path, why) || r.chain_id != g->chain_id ||
+        !td_addr_eq(&sent->member.addr, &n->key.addr))
+        return;
+    const char *difference = v == NULL ? "does not have this validator"
+                             : !td_addr_eq(&v->owner, &sent->owner)
+                                 ? "gives this validator another owner"
+                             : memcmp(v->transport, sent->transport, sizeof v->transport) != 0
+                                 ? "gives this validator another transport id"
+                             : v->port != sent->port || strcmp(v->host, sent->host) != 0
+                                 ? "gives this validator another host or port"
+                                 : NULL;
+    if (difference != NULL)
+        node_cli_warn(n->cli, n->err,
+                      "the genesis differs from %s: it %s\nUnless that is intended, send the "
+                      "registration to the founder again before the contracts are deployed",
+                      path, difference);
+}
+
 int node_init_make_genesis(struct node_init *n)
 {
     char path[NODE_PATH_BYTES];
@@ -166,5 +194,7 @@ int node_init_make_genesis(struct node_init *n)
         n->has_key ? node_genesis_validator(g, &n->key.addr) : NULL;
     if (v != NULL)
         n->owner = v->owner;
+    if (n->has_key)
+        compare_registration(n, g, v);
     return NODE_EXIT_OK;
 }

@@ -42,6 +42,59 @@ static bool has_any_key(const struct node_init *n)
            node_init_option(n, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0';
 }
 
+/* Whether the L1 account is still to be made. */
+static bool lacks_l1_key(const struct node_init *n)
+{
+    char path[NODE_PATH_BYTES];
+    node_cli_path(path, n->cli, NODE_OPT_L1_KEYSTORE, "");
+    return strcmp(node_init_option(n, NODE_OPT_L1_KEYSTORE), L1_KEY_FILE) == 0 &&
+           access(path, F_OK) != 0;
+}
+
+/* ---- the password */
+
+static int draw_password(const struct node_init *n, const char *path)
+{
+    uint8_t random[PASSWORD_RANDOM_BYTES];
+    char text[2u * PASSWORD_RANDOM_BYTES + 1u];
+    struct node_keystore_error why;
+    td_secret_random(random, sizeof random);
+    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, random, sizeof random) == TD_OK);
+    text[sizeof text - 1u] = '\n';
+    const enum td_error e = node_keystore_write(path, text, sizeof text, &why);
+    td_secret_wipe(random, sizeof random);
+    td_secret_wipe(text, sizeof text);
+    if (e != TD_OK)
+        return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
+    node_init_tell(n, "made", path);
+    return NODE_EXIT_OK;
+}
+
+/* Read it once, when a key is made or opened: it may come from a pipe or a terminal. */
+static int need_password(struct node_init *n)
+{
+    struct node_password *password = &n->password;
+    char path[NODE_PATH_BYTES];
+    const char *option = node_init_option(n, password_option(n));
+    const bool fresh = !n->has_key || is_remote(n);
+    int code = NODE_EXIT_OK;
+    if (password->len > 0)
+        return code;
+    if (n->flags.password_file != NULL || option[0] == '\0')
+        return node_home_password(n->cli, n->err, n->flags.password_file, fresh, password);
+    node_cli_path(path, n->cli, password_option(n), "");
+    if (fresh && strcmp(option, PASSWORD_FILE) == 0 && access(path, F_OK) != 0)
+        code = draw_password(n, path);
+    return code == NODE_EXIT_OK ? node_home_password(n->cli, n->err, path, fresh, password) : code;
+}
+
+static int unlock(struct node_init *n, uint8_t secret[NODE_SECRET_BYTES])
+{
+    const int code = need_password(n);
+    return code == NODE_EXIT_OK ? node_home_unlock(n->cli, n->err, &n->key, &n->password, secret)
+                                : code;
+}
+
 /* ---- planning */
 
 static int plan_password(struct node_init *n)
@@ -93,6 +146,21 @@ static int plan_owner(struct node_init *n, const struct node_genesis *g)
         "the account that pays `tandem validator join` is the owner");
 }
 
+/* A mistyped password must not get into tandem.toml, nor encrypt an account that is then funded. */
+static int check_existing_key(struct node_init *n)
+{
+    uint8_t secret[NODE_SECRET_BYTES];
+    if (is_remote(n) || !has_any_key(n))
+        return NODE_EXIT_OK;
+    if (!n->has_key)
+        return node_home_signer(n->cli, n->err, NULL, &n->key); /* which says why not */
+    const bool shared = node_init_option(n, NODE_OPT_L1_PASSWORD_FILE)[0] == '\0';
+    const bool named = n->flags.password_file != NULL || n->chosen[NODE_OPT_SIGNER_PASSWORD_FILE];
+    const int code = named || (shared && lacks_l1_key(n)) ? unlock(n, secret) : NODE_EXIT_OK;
+    td_secret_wipe(secret, sizeof secret);
+    return code;
+}
+
 int node_init_plan_keys(struct node_init *n)
 {
     const struct node_genesis *g = n->given == NULL ? NULL : &n->given->genesis;
@@ -116,58 +184,24 @@ int node_init_plan_keys(struct node_init *n)
     if (code == NODE_EXIT_OK && l1 && !(is_signer(n) && n->flags.owner != NULL) &&
         node_init_option(n, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         code = node_init_choose(n, "--validator", NODE_OPT_L1_KEYSTORE, L1_KEY_FILE);
-    return code;
+    return code == NODE_EXIT_OK ? check_existing_key(n) : code;
 }
 
 /* ---- keys */
 
-static int draw_password(const struct node_init *n, const char *path)
-{
-    uint8_t random[PASSWORD_RANDOM_BYTES];
-    char text[2u * PASSWORD_RANDOM_BYTES + 1u];
-    struct node_keystore_error why;
-    td_secret_random(random, sizeof random);
-    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, random, sizeof random) == TD_OK);
-    text[sizeof text - 1u] = '\n';
-    const enum td_error e = node_keystore_write(path, text, sizeof text, &why);
-    td_secret_wipe(random, sizeof random);
-    td_secret_wipe(text, sizeof text);
-    if (e != TD_OK)
-        return NODE_INIT_FAIL(n, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
-    node_init_tell(n, "made", path);
-    return NODE_EXIT_OK;
-}
-
-/* Read it once, when a key is made or opened: it may come from a pipe or a terminal. */
-static int need_password(const struct node_init *n, struct node_password *password)
-{
-    char path[NODE_PATH_BYTES];
-    const char *option = node_init_option(n, password_option(n));
-    const bool fresh = !n->has_key || is_remote(n);
-    int code = NODE_EXIT_OK;
-    if (password->len > 0)
-        return code;
-    if (n->flags.password_file != NULL || option[0] == '\0')
-        return node_home_password(n->cli, n->err, n->flags.password_file, fresh, password);
-    node_cli_path(path, n->cli, password_option(n), "");
-    if (fresh && strcmp(option, PASSWORD_FILE) == 0 && access(path, F_OK) != 0)
-        code = draw_password(n, path);
-    return code == NODE_EXIT_OK ? node_home_password(n->cli, n->err, path, fresh, password) : code;
-}
-
-static int make_validator_key(struct node_init *n, struct node_password *password)
+static int make_validator_key(struct node_init *n)
 {
     static const struct td_hash UNBOUND;
     const struct node_genesis *g = node_init_final(n);
     const struct node_key_request key = {.name = "validator",
-                                         .password = password,
+                                         .password = &n->password,
                                          .light = n->flags.light,
                                          .guard = true,
                                          .genesis = g != NULL ? &g->genesis_hash : &UNBOUND};
     const bool make = !has_any_key(n);
     char guard[NODE_PATH_BYTES];
     struct td_addr addr;
-    int code = make ? need_password(n, password) : NODE_EXIT_OK;
+    int code = make ? need_password(n) : NODE_EXIT_OK;
     if (code == NODE_EXIT_OK && make)
         code = node_home_key_create(n->cli, n->err, &key, &addr, NULL);
     if (code == NODE_EXIT_OK)
@@ -182,7 +216,7 @@ static int make_validator_key(struct node_init *n, struct node_password *passwor
     return NODE_EXIT_OK;
 }
 
-static int make_l1_key(struct node_init *n, struct node_password *password)
+static int make_l1_key(struct node_init *n)
 {
     char path[NODE_PATH_BYTES], other[NODE_PATH_BYTES];
     struct node_password own = {.len = 0};
@@ -190,10 +224,9 @@ static int make_l1_key(struct node_init *n, struct node_password *password)
     const bool separate =
         !is_remote(n) && node_init_option(n, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
     const struct node_key_request key = {
-        .path = path, .password = separate ? &own : password, .light = n->flags.light};
+        .path = path, .password = separate ? &own : &n->password, .light = n->flags.light};
     node_cli_path(path, n->cli, NODE_OPT_L1_KEYSTORE, "");
-    if (strcmp(node_init_option(n, NODE_OPT_L1_KEYSTORE), L1_KEY_FILE) != 0 ||
-        access(path, F_OK) == 0) {
+    if (!lacks_l1_key(n)) {
         const int code = node_home_l1_key(n->cli, n->err, &file);
         if (code == NODE_EXIT_OK) {
             n->account = file.addr;
@@ -205,8 +238,7 @@ static int make_l1_key(struct node_init *n, struct node_password *password)
     int code = node_home_folder(n->cli, n->err, other, NULL);
     node_cli_path(other, n->cli, NODE_OPT_L1_PASSWORD_FILE, "");
     if (code == NODE_EXIT_OK)
-        code = separate ? node_home_password(n->cli, n->err, other, true, &own)
-                        : need_password(n, password);
+        code = separate ? node_home_password(n->cli, n->err, other, true, &own) : need_password(n);
     if (code == NODE_EXIT_OK)
         code = node_home_key_create(n->cli, n->err, &key, &n->account, NULL);
     node_password_wipe(&own);
@@ -256,7 +288,7 @@ static struct td_addr choose_owner(const struct node_init *n, const char *path)
     return v != NULL && !td_addr_is_zero(&v->owner) ? v->owner : n->account;
 }
 
-static int make_registration(struct node_init *n, struct node_password *password)
+static int make_registration(struct node_init *n)
 {
     struct node_registration r = {.chain_id = 0};
     uint8_t secret[NODE_SECRET_BYTES];
@@ -265,9 +297,7 @@ static int make_registration(struct node_init *n, struct node_password *password
     r.validator.owner = choose_owner(n, path);
     int code = describe_node(n, &r.validator);
     if (code == NODE_EXIT_OK)
-        code = need_password(n, password);
-    if (code == NODE_EXIT_OK)
-        code = node_home_unlock(n->cli, n->err, &n->key, password, secret);
+        code = unlock(n, secret);
     if (code != NODE_EXIT_OK)
         return code;
     node_registration_sign(&r, &n->given->genesis, secret);
@@ -290,12 +320,10 @@ static int make_registration(struct node_init *n, struct node_password *password
 
 int node_init_make_keys(struct node_init *n)
 {
-    struct node_password password = {.len = 0};
-    int code = is_remote(n) ? NODE_EXIT_OK : make_validator_key(n, &password);
+    int code = is_remote(n) ? NODE_EXIT_OK : make_validator_key(n);
     if (code == NODE_EXIT_OK && node_init_option(n, NODE_OPT_L1_KEYSTORE)[0] != '\0')
-        code = make_l1_key(n, &password);
+        code = make_l1_key(n);
     if (code == NODE_EXIT_OK && wants_registration(n))
-        code = make_registration(n, &password);
-    node_password_wipe(&password);
+        code = make_registration(n);
     return code;
 }

@@ -18,10 +18,11 @@ static int first_line(const struct node_cli *cli, FILE *err, const char *path, s
                       bool fresh, struct node_password *out)
 {
     const char *encoding = td_text_begin(&text);
-    if (encoding != NULL)
-        return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "password file %s: %s", path, encoding);
     const uint8_t *end = memchr(text.ptr, '\n', text.len);
     size_t len = end == NULL ? text.len : (size_t)(end - text.ptr);
+    /* Random bytes may begin like another encoding, and release 0.1 encrypted keys with them. */
+    if (encoding != NULL && (fresh || memchr(text.ptr, '\0', len) != NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "password file %s: %s", path, encoding);
     if (len > 0 && text.ptr[len - 1] == '\r')
         len--;
     if ((len == 0 && fresh) || len > sizeof out->text || memchr(text.ptr, '\0', len) != NULL)

@@ -48,6 +48,55 @@ class Init(Case):
             self.assertExit(code, *init, "--validator", *flags, says=says)
         self.assertFalse((self.folder / "v").exists())
 
+    def test_an_l1_account_is_encrypted_only_with_a_password_that_opens_the_validator_key(self):
+        right, wrong = self.write("right", "secret\n"), self.write("wrong", "secert\n")
+        self.assertExit(0, "init", "--home", "v")
+        self.assertExit(0, "keys", "new", "--home", "v", "--no-guard", "--light", "--signer.password_file", right)
+        config = (self.folder / "v/tandem.toml").read_text()
+        init = ["init", "--home", "v", "--validator", "--light"]
+        key = self.folder / "v/keys/validator.json"
+        for flag in ("--password-file", "--signer.password_file"):
+            self.assertExit(77, *init, flag, wrong, says="wrong password")
+        key.chmod(0o644)
+        self.assertExit(77, *init, says="chmod 600")
+        key.chmod(0o600)
+        self.assertFalse((self.folder / "v/l1/key.json").exists())
+        self.assertEqual((self.folder / "v/tandem.toml").read_text(), config)
+        self.assertExit(0, *init, "--password-file", right, says="l1/key.json")
+        self.assertExit(77, *init, "--password-file", wrong, says="wrong password")
+        self.assertEqual(self.options("v")["signer.password_file"], f'"{right}"')
+
+    def test_random_bytes_stay_a_password_for_the_keys_that_they_encrypt(self):
+        # Release 0.1 took such a file's first line as it is, although it begins like UTF-16.
+        self.write("password", "").write_bytes(b"\xff\xfe\x81z\n")
+        self.write("key.json", {"version": 3, "crypto": {  # of the private key 1
+            "cipher": "aes-128-ctr", "cipherparams": {"iv": "00" * 16}, "kdf": "pbkdf2",
+            "kdfparams": {"c": 1, "dklen": 32, "prf": "hmac-sha256", "salt": "01"},
+            "ciphertext": "cbedaf2aa746f14d93bf04225824da7d64dd369c544c554c35e13da405000d08",
+            "mac": "5469f0eb6aff3f16733c690d08cdee7f76f2bde69f5e02d00e665bcad7c597b7"}})
+        self.write("new", "secret")
+        self.assertExit(0, "keys", "import", "k", "key.json", "--home", "v", "--light", "--password-file", "new",
+                        "--source-password-file", "password", says="0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf")
+
+    def test_a_final_genesis_is_compared_with_the_registration(self):
+        self.assertExit(0, *NEW, "--l1-chain-id", "5", "--deployer", ALICE)
+        homes = ["a", "b", "c", "d"]
+        for port, home in enumerate(homes, 4000):
+            self.register(home, "--address", f"node.example:{port}")
+        shutil.copy(self.folder / "a/registration.json", self.folder / "outdated.json")
+        self.register("a", "--owner", BOB)
+        self.register("left-out")
+        self.assertExit(0, "genesis", "add-validator", "outdated.json", *(f"{h}/registration.json" for h in homes[1:]))
+        genesis = self.read("genesis.json")
+        by_port = {v["port"]: v for v in genesis["validators"]}
+        by_port[4001]["transport"] = "0x" + "11" * 32  # neither is part of the hash
+        by_port[4002]["host"] = "other.example"
+        self.write("final.json", genesis)
+        for home, says in [("a", "another owner"), ("b", "another transport id"), ("c", "another host or port"),
+                           ("left-out", "does not have this validator")]:
+            self.assertIn(says, self.assertExit(0, "init", "--home", home, "--genesis", "final.json").stderr)
+        self.assertNotIn("registration", self.assertExit(0, "init", "--home", "d", "--genesis", "final.json").stderr)
+
     def test_options_are_written_into_a_file_that_people_edited(self):
         (self.folder / "h").mkdir()
         self.write("h/tandem.toml",
