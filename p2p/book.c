@@ -1,4 +1,5 @@
-/* The address book: the records of validators that this node has met, kept over a restart.
+/* The address book: the records of the validator sets' members that this node has met, kept over a
+ * restart.
  *
  *     tandem-peers 1 COUNT
  *     RECORD SEEN # ID@HOST:PORT          COUNT such lines, at most P2P_LEARNT_MAX
@@ -22,7 +23,7 @@
 /* A line has 512 digits of record, 64 of id, a host of 128 bytes and three numbers. */
 #define BOOK_BYTES_MAX ((size_t)1024u * P2P_LEARNT_MAX)
 #define SAVE_GAP_NS (2u * P2P_SECOND_NS)
-#define REFRESH_NS (3600u * P2P_SECOND_NS) /* of the times of peers that stay connected */
+#define REFRESH_NS (3600u * P2P_SECOND_NS) /* for times and membership, which change meanwhile */
 
 static bool read_line(struct p2p_net *net, const char *line)
 {
@@ -79,9 +80,9 @@ void p2p_book_load(struct p2p_net *net)
                       wrong);
 }
 
-static bool belongs(const struct p2p_learnt *l)
+static bool belongs(const struct p2p_net *net, const struct p2p_learnt *l)
 {
-    return l->used && l->proven && l->dialable;
+    return l->used && l->proven && l->dialable && p2p_is_member(net, &l->record.validator);
 }
 
 static void write_line(FILE *to, const struct p2p_learnt *l)
@@ -105,16 +106,11 @@ static bool write_book(struct p2p_net *net)
     if (td_file_begin(&draft, net->book_path, 0644) != 0)
         return false;
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
-        count += belongs(&net->learnt[i]) ? 1u : 0u;
+        count += belongs(net, &net->learnt[i]) ? 1u : 0u;
     fprintf(draft.stream, HEAD "%" PRIu32 "\n", count);
-    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++) {
-        struct p2p_learnt *l = &net->learnt[i];
-        if (!belongs(l))
-            continue;
-        if (p2p_net_find(net, l->record.transport) != NULL)
-            l->seen_s = p2p_wall_s(net);
-        write_line(draft.stream, l);
-    }
+    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
+        if (belongs(net, &net->learnt[i]))
+            write_line(draft.stream, &net->learnt[i]);
     return td_file_commit(&draft, TD_FILE_UNSYNCED) == 0;
 }
 

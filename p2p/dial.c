@@ -222,38 +222,74 @@ static bool dialled_statically(const struct p2p_net *net, const struct p2p_recor
     return false;
 }
 
+bool p2p_is_member(const struct p2p_net *net, const struct td_addr *validator)
+{
+    return net->options.is_member == NULL || net->options.is_member(net->events.ctx, validator);
+}
+
 static bool is_lost(const struct p2p_net *net, const struct p2p_learnt *l)
 {
-    const uint64_t now_s = p2p_wall_s(net);
-    if (l->dial.failures < P2P_LEARNT_FAILURES_MAX)
+    const uint64_t now_s = p2p_wall_s(net), unseen_s = now_s > l->seen_s ? now_s - l->seen_s : 0;
+    if (l->dialable ? l->dial.failures < P2P_LEARNT_FAILURES_MAX : unseen_s < P2P_LEARNT_TRY_S)
         return false;
-    return !l->proven || (now_s > l->seen_s && now_s - l->seen_s > P2P_LEARNT_KEEP_S);
+    return !l->proven || unseen_s > P2P_LEARNT_KEEP_S || !p2p_is_member(net, &l->record.validator);
+}
+
+/* Such an entry stays: its thread counts against P2P_LEARNT_DIALS_MAX only while it does. */
+static bool is_resolving(const struct p2p_learnt *l)
+{
+    return l->dial.conn != NULL && l->dial.conn->lookup != NULL;
+}
+
+static void forget(struct p2p_net *net, struct p2p_learnt *l)
+{
+    net->book_dirty = net->book_dirty || l->proven;
+    if (l->dial.conn != NULL) { /* which goes on without it */
+        l->dial.conn->dial = NULL;
+        if (l->dial.conn->state < P2P_UP)
+            p2p_conn_doom(l->dial.conn, "its address is forgotten");
+    }
+    *l = (struct p2p_learnt){.used = false};
+}
+
+/* Returns how many learnt addresses are being connected to. */
+static uint32_t age_learnt(struct p2p_net *net)
+{
+    uint32_t busy = 0;
+    for (struct p2p_learnt *l = net->learnt; l < net->learnt + P2P_LEARNT_MAX; l++) {
+        if (l->used && l->proven && p2p_net_find(net, l->record.transport) != NULL)
+            l->seen_s = p2p_wall_s(net);
+        else if (l->used && l->dial.conn == NULL && is_lost(net, l))
+            forget(net, l);
+        busy += l->used && l->dial.conn != NULL && l->dial.conn->state < P2P_UP;
+    }
+    return busy;
+}
+
+/* Members or the others, while fewer than `most` are `busy`; returns that count. */
+static uint32_t dial_learnt(struct p2p_net *net, bool members, uint32_t busy, uint32_t most,
+                            uint64_t now_ns)
+{
+    const uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
+    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++) {
+        struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
+        if (busy >= most || net->peer_count + busy >= net->options.max_peers)
+            break;
+        if (!l->used || !l->dialable || p2p_is_member(net, &l->record.validator) != members ||
+            !due(net, &l->dial, now_ns) || dialled_statically(net, &l->record))
+            continue;
+        dial(net, &l->dial, now_ns);
+        busy++;
+    }
+    return busy;
 }
 
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns)
 {
     dial_configured(net, net->fixed, net->fixed_count, now_ns);
     dial_configured(net, net->seeds, net->seed_count, now_ns);
-    uint32_t busy = 0;
-    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
-        busy += net->learnt[i].used && net->learnt[i].dial.conn != NULL &&
-                net->learnt[i].dial.conn->state < P2P_UP;
-    uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
-    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++) {
-        struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
-        if (busy >= P2P_LEARNT_DIALS_MAX || net->peer_count + busy >= net->options.max_peers)
-            return;
-        if (!l->used || !l->dialable || !due(net, &l->dial, now_ns) ||
-            dialled_statically(net, &l->record))
-            continue;
-        if (is_lost(net, l)) {
-            net->book_dirty = net->book_dirty || l->proven;
-            l->used = false;
-            continue;
-        }
-        dial(net, &l->dial, now_ns);
-        busy++;
-    }
+    const uint32_t busy = dial_learnt(net, true, age_learnt(net), P2P_LEARNT_DIALS_MAX, now_ns);
+    (void)dial_learnt(net, false, busy, P2P_LEARNT_DIALS_MAX / 2u, now_ns);
 }
 
 /* ---- learning */
@@ -299,24 +335,57 @@ bool p2p_learn_superseded(const struct p2p_net *net, const struct p2p_record *re
            memcmp(l->record.transport, record->transport, P2P_NOISE_KEY_BYTES) != 0;
 }
 
-/* A free place; else, hearsay that leads nowhere gives way; else, for what is known to be true,
- * any that is not connected. */
-static struct p2p_learnt *place(struct p2p_net *net, bool proven)
+/* What an entry is worth: hearsay that leads nowhere, hearsay, what was met; members above all. */
+enum { WORTH_NOTHING, WORTH_HEARD, WORTH_MET, WORTH_MEMBER };
+
+static uint32_t worth(const struct p2p_net *net, const struct p2p_learnt *l)
 {
-    struct p2p_learnt *best = NULL;
-    uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
+    const bool promising = l->dialable && l->dial.failures == 0;
+    return (p2p_is_member(net, &l->record.validator) ? WORTH_MEMBER : 0u) + (l->proven ? WORTH_MET
+                                                                             : promising
+                                                                                 ? WORTH_HEARD
+                                                                                 : WORTH_NOTHING);
+}
+
+/* A free place, or that of the entry worth least if the new one is worth more.  Among equals, what
+ * was met just now replaces what is not connected. */
+static struct p2p_learnt *place(struct p2p_net *net, const struct p2p_learnt *wanted)
+{
+    struct p2p_learnt *least = NULL;
+    uint32_t least_worth = worth(net, wanted);
+    const uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++) {
         struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
         if (!l->used)
             return l;
-        if (l->dial.conn != NULL || p2p_net_find(net, l->record.transport) != NULL)
+        if (is_resolving(l))
             continue;
-        if (l->proven ? !proven || best != NULL : l->dial.failures == 0 && l->dialable && !proven)
-            continue;
-        if (best == NULL || best->proven || l->dial.failures > best->dial.failures)
-            best = l;
+        const uint32_t w = worth(net, l);
+        if (w < least_worth || (least == NULL && w == least_worth && wanted->proven &&
+                                p2p_net_find(net, l->record.transport) == NULL)) {
+            least = l;
+            least_worth = w;
+        }
     }
-    return best;
+    if (least != NULL)
+        forget(net, least);
+    return least;
+}
+
+/* A transport id is of one validator: of the one that it said Hello as.  Anybody can name it in a
+ * record, so hearsay takes it from nobody. */
+static bool claim_transport(struct p2p_net *net, const struct p2p_record *record, bool proven)
+{
+    for (struct p2p_learnt *l = net->learnt; l < net->learnt + P2P_LEARNT_MAX; l++) {
+        if (!l->used || td_addr_eq(&l->record.validator, &record->validator) ||
+            memcmp(l->record.transport, record->transport, P2P_NOISE_KEY_BYTES) != 0)
+            continue;
+        if (proven && !is_resolving(l))
+            forget(net, l);
+        else if (!proven && l->proven)
+            return false;
+    }
+    return true;
 }
 
 bool p2p_record_dialable(const struct p2p_record *record, bool local)
@@ -344,20 +413,28 @@ struct p2p_learnt *p2p_learn(struct p2p_net *net, const struct p2p_record *recor
         if (l->dial.failures >= P2P_LEARNT_FAILURES_MAX) /* it is back: pass it on again */
             l->dial.failures = 0;
     }
+    if (td_addr_is_zero(&record->validator) || !claim_transport(net, record, proven))
+        return NULL;
     if (!p2p_learn_wants(net, record))
         return same_node && record->sequence == l->record.sequence ? l : NULL;
+    const bool dialable = p2p_record_dialable(record, local);
     if (l == NULL) {
-        l = place(net, proven);
+        const struct p2p_learnt wanted = {.used = true,
+                                          .proven = proven,
+                                          .dialable = dialable,
+                                          .seen_s = p2p_wall_s(net),
+                                          .record = *record};
+        l = place(net, &wanted);
         if (l == NULL)
             return NULL;
-        *l = (struct p2p_learnt){.used = true};
+        *l = wanted;
     }
     net->book_dirty = net->book_dirty || l->proven;
     l->record = *record;
     l->proven = l->proven && same_node;
     if (proven)
         met(net, l);
-    l->dialable = p2p_record_dialable(record, local);
+    l->dialable = dialable;
     l->dial.expects = l->dial.has_key = true;
     memcpy(l->dial.expected, record->transport, P2P_NOISE_KEY_BYTES);
     memcpy(l->dial.key, record->transport, P2P_NOISE_KEY_BYTES);

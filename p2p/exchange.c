@@ -60,13 +60,15 @@ static struct p2p_body *peers_body(const struct p2p_conn *c)
         count++;
     }
     uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
-    for (uint32_t i = 0; i < P2P_LEARNT_MAX && count < P2P_PEERS_FRAME_MAX; i++) {
+    /* Twice round: members, then the others. */
+    for (uint32_t i = 0; i < 2u * P2P_LEARNT_MAX && count < P2P_PEERS_FRAME_MAX; i++) {
         const struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
         /* Only what was seen to be true: hearsay would travel for ever. */
         if (!l->used || !l->proven || memcmp(l->record.transport, c->info.transport, 32) == 0)
             continue;
         if (!l->dialable || !p2p_record_dialable(&l->record, local) ||
-            l->dial.failures >= P2P_LEARNT_FAILURES_MAX)
+            l->dial.failures >= P2P_LEARNT_FAILURES_MAX ||
+            p2p_is_member(net, &l->record.validator) != (i < P2P_LEARNT_MAX))
             continue;
         put_record(&w, &l->record);
         count++;
@@ -98,9 +100,10 @@ static void take_peers(struct p2p_conn *c, struct td_reader *in, uint64_t now_ns
         }
         if (!p2p_learn_wants(net, &r))
             continue;
+        const bool its_own = td_addr_eq(&r.validator, &c->info.validator) &&
+                             memcmp(r.transport, c->info.transport, P2P_NOISE_KEY_BYTES) == 0;
         if (p2p_record_verify(&r, net->options.secp, &net->options.chain) == TD_OK)
-            (void)p2p_learn(net, &r, memcmp(r.transport, c->info.transport, 32) == 0,
-                            p2p_ip_is_loopback(&c->ip));
+            (void)p2p_learn(net, &r, its_own, p2p_ip_is_loopback(&c->ip));
         else
             p2p_conn_penalize(c, 20, "passed on a record with a wrong signature");
     }

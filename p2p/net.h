@@ -80,6 +80,9 @@ struct p2p_net_options {
     size_t (*frame_bytes_max)(uint8_t kind);
     /* Which class a kind counts against when received (quotas). */
     enum p2p_class (*frame_class)(uint8_t kind);
+    /* Whether an address is in a validator set that matters now; gets the events' ctx.  Anybody can
+     * sign a record, so only members are kept for long, and they come first.  NULL: all are. */
+    bool (*is_member)(void *ctx, const struct td_addr *validator);
     const struct td_log *log;
 };
 

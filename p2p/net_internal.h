@@ -31,14 +31,16 @@
 #define P2P_LEARNT_MAX P2P_PEERS_MAX /* validators (256) and as many that were some */
 #define P2P_LEARNT_DIALS_MAX 8u      /* connecting at once */
 #define P2P_LEARNT_FAILURES_MAX 16u  /* then not passed on: six minutes of trying */
-/* A validator that was met is tried for so long after the last connection: longer than an outage of
+#define P2P_LEARNT_TRY_S 360u        /* as long is kept what cannot be dialled */
+/* A member that was met is tried for so long after the last connection: longer than an outage of
  * this node's own link, or a halt of the whole chain. */
-#define P2P_LEARNT_KEEP_S (14u * 86400u)
-#define P2P_SEQUENCE_AHEAD_S 600u /* a record that is newer than now by more counts as the oldest  \
-                                   */
-#define P2P_HINT_FAILURES 2u      /* then a newer address of that peer is tried beside it */
-#define P2P_SEED_PEERS 3u         /* with fewer peers, seeds are asked again */
-#define P2P_LOOKUPS_MAX 32u       /* threads for the names of static peers and seeds */
+#define P2P_LEARNT_KEEP_S (UINT64_C(14) * 86400u)
+#define P2P_SEQUENCE_AHEAD_S                                                                       \
+    600u                     /* a record that is newer than now by more counts as the oldest       \
+                              */
+#define P2P_HINT_FAILURES 2u /* then a newer address of that peer is tried beside it */
+#define P2P_SEED_PEERS 3u    /* with fewer peers, seeds are asked again */
+#define P2P_LOOKUPS_MAX 32u  /* threads for the names of static peers and seeds */
 
 /* Sealed ahead of the socket: begun below one Noise message, so one more fits behind. */
 #define P2P_FILL_GOAL 65536u
@@ -335,6 +337,7 @@ void p2p_conn_send_reset(struct p2p_conn *c);
 
 enum td_error p2p_dial_init(struct p2p_net *net, const struct p2p_net_options *options,
                             char why[160]);
+bool p2p_is_member(const struct p2p_net *net, const struct td_addr *validator);
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns);
 /* The connection of `c->dial` ended. */
 void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns);

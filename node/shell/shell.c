@@ -154,6 +154,16 @@ static void peer_down(void *ctx, uint32_t peer)
     shell_step(s, &ev);
 }
 
+static bool is_member(void *ctx, const struct td_addr *validator)
+{
+    const struct node_shell *s = ctx;
+    struct bft_sets sets;
+    bft_sets_get(s->replica, &sets);
+    return bft_set_find(sets.cur, validator) != BFT_NO_SIGNER ||
+           (sets.next != NULL && bft_set_find(sets.next, validator) != BFT_NO_SIGNER) ||
+           (sets.prev != NULL && bft_set_find(sets.prev, validator) != BFT_NO_SIGNER);
+}
+
 /* Questions are small and answered at a price: they count against the smaller quota. */
 static enum p2p_class frame_class(uint8_t kind)
 {
@@ -371,6 +381,7 @@ static bool listen_peers(struct node_shell *s, struct node_shell_error *e)
                                  .genesis = s->o.genesis->genesis_hash};
     n.frame_bytes_max = frame_bytes_max;
     n.frame_class = frame_class;
+    n.is_member = is_member;
     n.log = s->o.log;
     const struct p2p_net_events events = {s, peer_up, peer_down, shell_frame};
     enum td_error err = p2p_net_new(&s->net, &n, &events, why);

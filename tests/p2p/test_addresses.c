@@ -243,6 +243,134 @@ Test(addresses, a_record_of_a_clock_far_ahead_does_not_shut_its_validator_out)
     cr_expect_eq(entry(0, 5)->record.port, 10);
 }
 
+/* ---- records of keys that are no validators */
+
+static bool is_one_of_the_first_three(void *ctx, const struct td_addr *validator)
+{
+    static struct p2p_record members[3];
+    (void)ctx;
+    for (uint32_t i = 0; i < 3; i++) {
+        if (members[i].port == 0)
+            record_of(&members[i], i, 1, 1);
+        if (td_addr_eq(&members[i].validator, validator))
+            return true;
+    }
+    return false;
+}
+
+/* A port that this test holds and nobody listens on. */
+static uint16_t dead_port(void)
+{
+    if (nodes[7].options.listen_port == 0) {
+        node_prepare(7);
+        node_start(7);
+        node_stop(7);
+    }
+    return nodes[7].options.listen_port;
+}
+
+/* Records of throwaway keys, as if each had said Hello. */
+static void learn_junk(uint32_t count, const char *host)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const uint8_t secret[32] = {1, (uint8_t)i, (uint8_t)(i >> 8)};
+        struct p2p_record r;
+        struct td_secp_key key;
+        struct td_secp_pub pub;
+        struct td_addr validator;
+        struct td_hash digest;
+        cr_assert_eq(td_secp_key_init(secp, &key, secret), TD_OK);
+        td_secp_key_pub(secp, &pub, &key);
+        td_secp_pub_addr(secp, &validator, &pub);
+        cr_assert_eq(p2p_record_init(&r, 1, secret, &validator, host, dead_port()), TD_OK);
+        p2p_record_digest(&digest, &r, &CHAIN);
+        cr_assert_eq(td_secp_sign(secp, &key, &digest, &r.sig), TD_OK);
+        (void)p2p_learn(nodes[0].net, &r, true, true);
+    }
+}
+
+static uint32_t entries(bool proven)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
+        count += nodes[0].net->learnt[i].used && (nodes[0].net->learnt[i].proven || !proven);
+    return count;
+}
+
+Test(addresses, a_peer_cannot_vouch_for_other_keys_at_its_own_id)
+{
+    uint8_t frame[4u + P2P_RECORD_BYTES_MAX] = {P2P_PEERS, 1}, secret[32];
+    struct p2p_record r;
+    struct td_secp_key key;
+    struct td_hash digest;
+    start_with_book(0);
+    start_knowing(1, 0);
+    UNTIL(nodes[0].ups == 1);
+    record_of(&r, 6, 9, 1);
+    memcpy(r.transport, nodes[1].net->self_key, 32);
+    secret_of(secret, 6);
+    cr_assert_eq(td_secp_key_init(secp, &key, secret), TD_OK);
+    p2p_record_digest(&digest, &r, &CHAIN);
+    cr_assert_eq(td_secp_sign(secp, &key, &digest, &r.sig), TD_OK);
+    frame[3] = (uint8_t)p2p_record_encode(frame + 4, &r);
+    struct p2p_conn *c = p2p_net_find(nodes[0].net, r.transport);
+    c->exchange_got_ns = 0;
+    p2p_control_take(c, td_bytes_of(frame, 4u + frame[3]));
+    cr_expect_null(entry(0, 6));
+    cr_expect_not_null(entry(0, 1));
+
+    (void)p2p_learn(nodes[0].net, &r, true, true); /* by Hello: the id has a new owner */
+    cr_expect_eq(entries(false), 1);
+}
+
+Test(addresses, others_neither_displace_members_nor_stay_nor_reach_the_book)
+{
+    struct p2p_record member;
+    size_t len;
+    start_with_book(0);
+    nodes[0].net->options.is_member = is_one_of_the_first_three;
+    record_of(&member, 1, dead_port(), 1);
+    (void)p2p_learn(nodes[0].net, &member, true, true);
+    learn_junk(3u * P2P_LEARNT_MAX, "127.0.0.1");
+    cr_expect_not_null(entry(0, 1));
+    record_of(&member, 2, dead_port(), 1);
+    cr_expect_not_null(p2p_learn(nodes[0].net, &member, false, true));
+
+    p2p_dial_tick(nodes[0].net, p2p_now(nodes[0].net));
+    cr_assert(entry(0, 1) != NULL && entry(0, 2) != NULL);
+    cr_expect(entry(0, 1)->dial.conn != NULL && entry(0, 2)->dial.conn != NULL);
+    p2p_book_save(nodes[0].net);
+    char *text = (char *)td_file_read(book, (size_t)1u << 20, &len);
+    cr_expect(text != NULL && strncmp(text, "tandem-peers 1 1\n", 17) == 0);
+    free(text);
+}
+
+Test(addresses, members_are_passed_on_before_others)
+{
+    start_with_book(0);
+    nodes[0].net->options.is_member = is_one_of_the_first_three;
+    learn_junk(P2P_LEARNT_MAX - 8u, "127.0.0.1");
+    nodes[0].net->timing.backoff_min_ns = nodes[0].net->timing.backoff_max_ns;
+    start_knowing(1, 0);
+    UNTIL(nodes[0].ups == 1);
+    start_knowing(2, 0);
+    UNTIL(p2p_net_find(nodes[2].net, nodes[0].net->self_key) != NULL &&
+          p2p_net_find(nodes[2].net, nodes[0].net->self_key)->exchange_got_ns != 0);
+    cr_expect_not_null(entry(2, 1));
+}
+
+Test(addresses, an_entry_that_cannot_be_dialled_expires_too)
+{
+    start_with_book(0);
+    nodes[0].net->options.is_member = is_one_of_the_first_three;
+    learn_junk(3, P2P_NO_HOST);
+    cr_assert_eq(entries(true), 3);
+    for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++)
+        nodes[0].net->learnt[i].seen_s -= 3600u;
+    p2p_dial_tick(nodes[0].net, p2p_now(nodes[0].net));
+    cr_expect_eq(entries(false), 0);
+}
+
 /* Start on a book of these bytes; returns how many validators it gave. */
 static uint32_t load(const void *bytes, size_t len)
 {
@@ -366,10 +494,7 @@ Test(addresses, a_slow_resolver_holds_up_nothing_and_is_waited_for)
 /* Node 2 has a stale address of node 1, and hears the new one from node 0. */
 static void stale_address(bool hint)
 {
-    node_prepare(3);
-    node_start(3);
-    const uint16_t dead = p2p_net_port(nodes[3].net);
-    node_stop(3);
+    const uint16_t dead = dead_port();
     node_prepare(0);
     node_start(0);
     start_knowing(1, 0);
