@@ -199,12 +199,7 @@ static void begin(struct bft_replica *r)
 {
     r->mode = BFT_MODE_ACTIVE;
     r->had_guard = true; /* from here on there is a record: what gets signed is in it */
-    if (r->last_timeout == r->round && r->guard.timeout.epoch == r->epoch) {
-        r->timed_out = r->timeout_ready = true;
-        r->own_timeout = r->guard.timeout;
-        (void)bft_timeout_count(r, &r->own_timeout);
-        bft_timeout_send(r, BFT_NO_PEER);
-    }
+    (void)bft_timeout_adopt(r);
     /* Sent before the restart, so it counts here too. */
     if (r->sent_vote.round > 0 && r->sent_vote.epoch == r->epoch)
         (void)bft_on_vote(r, &r->sent_vote);

@@ -426,6 +426,8 @@ void bft_far_replay(struct bft_replica *r);
 /* timeouts.c */
 enum bft_verdict bft_on_timeout(struct bft_replica *r, const struct bft_timeout_msg *m,
                                 uint32_t peer);
+/* If the guard holds a timeout of this round, count and send it as this node's own. */
+bool bft_timeout_adopt(struct bft_replica *r);
 void bft_timeout_due(struct bft_replica *r);
 void bft_timeout_join(struct bft_replica *r);
 void bft_timeout_send(struct bft_replica *r, uint32_t peer);

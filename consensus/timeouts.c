@@ -45,8 +45,24 @@ void bft_timeout_send(struct bft_replica *r, uint32_t peer)
         m->u.timeout = t;
 }
 
+/* [P-10.3] */
+bool bft_timeout_adopt(struct bft_replica *r)
+{
+    if (r->last_timeout != r->round || r->guard.timeout.epoch != r->epoch)
+        return false;
+    r->timed_out = r->timeout_ready = true;
+    r->own_timeout = r->guard.timeout;
+    (void)bft_timeout_count(r, &r->own_timeout);
+    bft_timeout_send(r, BFT_NO_PEER);
+    return true;
+}
+
 void bft_timeout_due(struct bft_replica *r)
 {
+    if (!r->timed_out && bft_active(r) && bft_timeout_adopt(r)) {
+        bft_arm_round(r);
+        return;
+    }
     if (!r->timed_out)
         sign_timeout(r);
     else if (!BFT_PLANT(BFT_PLANT_NO_TIMEOUT_RESEND))

@@ -14,7 +14,10 @@ struct shell_remote {
     struct node_shell *s;
     struct node_signer_client *client;
     bool attaching, attached;
-    const char *trouble; /* static; why it is not attached */
+    bool behind; /* its guard is: the node stays attached there, to keep others out, and asks
+                    nothing */
+    struct signing *held, **held_end; /* wait for the epoch to be on disk; BFT_OWN_MAX at most */
+    const char *trouble;              /* static; why it is not attached */
     char error[NODE_REASON_BYTES];
     int64_t warned_ns;
     uint64_t losses;
@@ -25,16 +28,29 @@ struct shell_remote {
     _Alignas(16) uint8_t arena[BFT_DECODE_ARENA_BYTES];
 };
 
-/* A message at the signer. */
+/* A message on its way to the signer, or there. */
 struct signing {
+    struct signing *next;
     struct shell_remote *r;
     struct shell_local *local;
+    struct bft_header header; /* of a vote's block */
 };
 
 static void replace(struct node_blob **held, struct node_blob *with)
 {
     node_blob_drop(*held);
     *held = with;
+}
+
+static void drop_held(struct shell_remote *r)
+{
+    while (r->held != NULL) {
+        struct signing *job = r->held;
+        r->held = job->next;
+        free(job->local);
+        free(job);
+    }
+    r->held_end = &r->held;
 }
 
 /* ---- the operator */
@@ -186,7 +202,8 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
                bft_guard_decode(&guard, answer->guard.ptr, answer->guard.len) != TD_OK) {
         node_signer_client_drop(r->client, "it gives no valid address record and guard");
     } else if (node_guard_lowered(&guard, &s->given) != NULL) {
-        node_signer_client_drop(r->client, BEHIND);
+        r->behind = true;
+        report(r, BEHIND);
     } else {
         p2p_net_set_self(s->net, &answer->record, true);
         keep_inheritance(r, answer);
@@ -221,6 +238,8 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
                                 "it holds another key than validator.address of this home names");
     else if (identity->in_use)
         stand_by(r);
+    else if (r->behind)
+        report(r, BEHIND);
     else if (!r->attached && !r->attaching)
         r->attaching = node_signer_client_ask(r->client, &request, on_attached, r);
 }
@@ -230,6 +249,8 @@ static void on_lost(void *ctx, const char *why)
     struct shell_remote *r = ctx;
     struct node_shell *s = r->s;
     report(r, why);
+    r->behind = false;
+    drop_held(r);
     if (!r->attached)
         return;
     r->attached = false;
@@ -296,42 +317,62 @@ static bool news(struct td_bytes *out, struct node_blob **sent, const struct bft
     return true;
 }
 
-static bool complete(struct shell_remote *r, struct node_signer_request *request)
+static bool send_to_signer(struct shell_remote *r, struct signing *job)
 {
-    const struct bft_signed *m = &request->message;
+    struct node_signer_request request = {
+        .kind = NODE_SIGNER_SIGN, .message = job->local->u.msg, .header = job->header};
     const struct bft_qc *lock;
     struct bft_entry entry;
-    if (m->kind == BFT_SIGNED_ATTEST || m->kind == BFT_SIGNED_BATCH)
-        return true;
-    if (m->kind == BFT_SIGNED_VOTE) {
-        const struct bft_header *header = bft_header_find(r->s->replica, &m->u.vote.hash);
-        if (header == NULL)
-            return false;
-        request->header = *header;
-    }
     bft_durable_get(r->s->replica, &lock, &entry);
-    return news(&request->lock, &r->sent[0], lock, NULL) &&
-           news(&request->entry, &r->sent[1], entry.qc, entry.tc);
+    if (request.message.kind != BFT_SIGNED_ATTEST && request.message.kind != BFT_SIGNED_BATCH &&
+        (!news(&request.lock, &r->sent[0], lock, NULL) ||
+         !news(&request.entry, &r->sent[1], entry.qc, entry.tc)))
+        return false;
+    return node_signer_client_ask(r->client, &request, on_signed, job);
+}
+
+/* The core waits for its answers until it is detached. */
+static void give_up(struct shell_remote *r)
+{
+    node_signer_client_drop(r->client, "a request could not be sent");
+    drop_held(r);
+}
+
+void shell_remote_release(struct node_shell *s)
+{
+    struct shell_remote *r = s->remote;
+    if (r == NULL || s->written < s->epoch_serial)
+        return;
+    while (r->held != NULL && send_to_signer(r, r->held))
+        r->held = r->held->next; /* its answer comes from the loop, later */
+    if (r->held != NULL)
+        give_up(r);
+    r->held_end = &r->held;
 }
 
 void shell_remote_sign(struct node_shell *s, const struct bft_effect *fx)
 {
     struct shell_remote *r = s->remote;
-    struct node_signer_request request = {.kind = NODE_SIGNER_SIGN, .message = fx->u.sign.msg};
+    const struct bft_signed *m = &fx->u.sign.msg;
+    const struct bft_header *header = m->kind == BFT_SIGNED_VOTE
+                                          ? bft_header_find(s->replica, &m->u.vote.hash)
+                                          : &(struct bft_header){0};
     struct signing *job = malloc(sizeof *job);
     struct shell_local *local = malloc(sizeof *local);
-    if (job != NULL && local != NULL && complete(r, &request)) {
-        *job = (struct signing){r, local};
-        *local = (struct shell_local){.kind = BFT_EV_SIGNED,
-                                      .parent_round = fx->u.sign.parent_round,
-                                      .u.msg = fx->u.sign.msg};
-        if (node_signer_client_ask(r->client, &request, on_signed, job))
-            return;
+    if (job == NULL || local == NULL || header == NULL) {
+        free(job);
+        free(local);
+        give_up(r);
+        return;
     }
-    /* The core waits for an answer until it is detached. */
-    node_signer_client_drop(r->client, "a request could not be sent");
-    free(job);
-    free(local);
+    *local = (struct shell_local){
+        .kind = BFT_EV_SIGNED, .parent_round = fx->u.sign.parent_round, .u.msg = *m};
+    *job = (struct signing){.r = r, .local = local, .header = *header};
+    *r->held_end = job;
+    r->held_end = &job->next;
+    shell_remote_release(s);
+    if (r->held != NULL)
+        shell_write_flush(s);
 }
 
 bool shell_remote_disperse(struct node_shell *s, const struct node_relay_plan *plan,
@@ -359,6 +400,7 @@ bool shell_remote_start(struct node_shell *s)
     if (r == NULL)
         return false;
     r->s = s;
+    r->held_end = &r->held;
     describe(r, "not connected yet");
     r->inherit = event_new(s->o.base, -1, 0, on_inherit, r);
     r->client = node_signer_client_new(
@@ -379,6 +421,7 @@ void shell_remote_free(struct node_shell *s)
     if (r == NULL)
         return;
     node_signer_client_free(r->client);
+    drop_held(r);
     if (r->inherit != NULL)
         event_free(r->inherit);
     for (uint32_t i = 0; i < CERTIFICATES; i++) {

@@ -8,7 +8,9 @@
  *    that it made as a follower are made anew before the core is attached, because a Status sent to
  *    a follower lists none of the key's messages [P-10.4].
  * 3. The guard file of the home is this node's copy of what it has sent.  A signer whose guard
- *    forbids less than that copy has lost history, and is not used. */
+ *    forbids less than that copy has lost history, and is not used.
+ * 4. Nothing is asked while the epoch is not on this node's disk: after a crash it would be in an
+ *    epoch in which the signer signs nothing any more. */
 #pragma once
 
 #include "node/shell/shell_internal.h"
@@ -24,6 +26,8 @@ void shell_remote_free(struct node_shell *s);
 
 /* The effect SIGN. */
 void shell_remote_sign(struct node_shell *s, const struct bft_effect *fx);
+/* s->written has grown: send what waited for that. */
+void shell_remote_release(struct node_shell *s);
 /* After every step of the core. */
 void shell_remote_stepped(struct node_shell *s);
 /* Have the shards of an own proposal signed; as node_signer_client_ask. */

@@ -22,7 +22,7 @@
 
 #include "base/core/assert.h"
 #include "node/fault/fault.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/remote.h"
 
 /* One message on its way through the guard. */
 struct sign_job {
@@ -328,6 +328,7 @@ void shell_redo_written(struct node_shell *s)
         if (s->redo[i].payload && s->redo[i].serial <= s->written)
             redo_remove(s, i);
     release(s);
+    shell_remote_release(s);
 }
 
 void shell_redo_final(struct node_shell *s, uint64_t epoch, uint64_t round)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <event2/listener.h>
 #include <netdb.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +14,10 @@
 #include "node/codes.h"
 #include "p2p/channel.h"
 
-/* A few nodes and commands; the rest is room for strangers, of which the oldest gives way. */
+/* A few nodes and commands; the rest is room for strangers, which give way. */
 #define SESSIONS_MAX 64u
+#define ACCEPT_TURN 8u /* then the connections that exist have their turn */
+#define ORIGIN_BYTES 16u
 #define IDLE_NS (6u * NODE_SIGNER_LEASE_NS)
 #define WARN_EVERY_NS UINT64_C(10000000000)
 
@@ -22,6 +25,7 @@ struct session {
     struct node_signer_server *server;
     struct p2p_channel *channel; /* NULL: this place is free */
     char host[64];
+    uint8_t origin[ORIGIN_BYTES];
     uint8_t id[P2P_NOISE_KEY_BYTES];
     char id_text[2u * P2P_NOISE_KEY_BYTES + 1u]; /* as signer.nodes takes it */
     bool listed, identified;
@@ -31,7 +35,8 @@ struct session {
 struct node_signer_server {
     struct node_signer_server_options o;
     struct evconnlistener *listener;
-    struct event *tick;
+    struct event *tick, *resume;
+    uint32_t accepted; /* since the listener last rested */
     struct session sessions[SESSIONS_MAX], *attached;
     bool failed;
     uint64_t stranger_warned_ns, refusal_warned_ns;
@@ -202,32 +207,75 @@ static void on_closed(void *ctx, const char *why)
     end(ctx, why);
 }
 
-/* A free place, or that of the oldest stranger; NULL if listed nodes have them all. */
-static struct session *place(struct node_signer_server *s)
+/* What one party usually has: an IPv4 address, or the /64 of an IPv6 address. */
+static void origin_of(uint8_t out[ORIGIN_BYTES], const struct sockaddr *from)
 {
-    struct session *oldest = NULL;
+    struct sockaddr_in v4;
+    struct sockaddr_in6 v6;
+    memset(out, 0, ORIGIN_BYTES);
+    if (from->sa_family == AF_INET) {
+        memcpy(&v4, from, sizeof v4);
+        memcpy(out + 12, &v4.sin_addr, 4);
+    } else if (from->sa_family == AF_INET6) {
+        memcpy(&v6, from, sizeof v6);
+        memcpy(out, &v6.sin6_addr, IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr) ? ORIGIN_BYTES : 8u);
+    }
+}
+
+static uint32_t strangers_from(const struct node_signer_server *s, const uint8_t *origin)
+{
+    uint32_t count = 0;
+    for (const struct session *c = s->sessions; c < s->sessions + SESSIONS_MAX; c++)
+        count += c->channel != NULL && !c->listed && memcmp(c->origin, origin, ORIGIN_BYTES) == 0;
+    return count;
+}
+
+/* A free place, or that of the oldest stranger of the origin that has most; NULL: none for it. */
+static struct session *place(struct node_signer_server *s, const uint8_t *origin)
+{
+    struct session *worst = NULL;
+    uint32_t most = 0;
+    if (strangers_from(s, origin) >= NODE_SIGNER_STRANGERS_PER_HOST)
+        return NULL;
     for (struct session *c = s->sessions; c < s->sessions + SESSIONS_MAX; c++) {
         if (c->channel == NULL)
             return c;
-        if (!c->listed && (oldest == NULL || c->heard_ns < oldest->heard_ns))
-            oldest = c;
+        const uint32_t count = c->listed ? 0 : strangers_from(s, c->origin);
+        if (count > most || (count == most && worst != NULL && c->heard_ns < worst->heard_ns)) {
+            worst = c;
+            most = count;
+        }
     }
-    if (oldest != NULL)
-        end(oldest, "no room");
-    return oldest;
+    if (worst != NULL)
+        end(worst, "no room");
+    return worst;
+}
+
+static void on_resume(evutil_socket_t fd, short what, void *arg)
+{
+    struct node_signer_server *s = arg;
+    (void)fd;
+    (void)what;
+    s->accepted = 0;
+    evconnlistener_enable(s->listener);
 }
 
 static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *from,
                       int len, void *arg)
 {
     struct node_signer_server *s = arg;
-    struct session *c = place(s);
-    (void)listener;
+    uint8_t origin[ORIGIN_BYTES];
+    /* The listener accepts until its queue is empty, and a handshake costs 0.2 ms at its start. */
+    if (++s->accepted >= ACCEPT_TURN && event_add(s->resume, &(struct timeval){0}) == 0)
+        evconnlistener_disable(listener);
+    origin_of(origin, from);
+    struct session *c = place(s, origin);
     if (c == NULL) {
         evutil_closesocket(fd);
         return;
     }
     *c = (struct session){.server = s, .heard_ns = now_ns(s)};
+    memcpy(c->origin, origin, sizeof origin);
     (void)getnameinfo(from, (socklen_t)len, c->host, sizeof c->host, NULL, 0, NI_NUMERICHOST);
     const struct p2p_channel_options options = {.base = s->o.base,
                                                 .secret = s->o.secret,
@@ -292,8 +340,9 @@ struct node_signer_server *node_signer_server_new(const struct node_signer_serve
         return NULL;
     s->o = *options;
     s->tick = event_new(options->base, -1, EV_PERSIST, on_tick, s);
-    if (s->tick != NULL && event_add(s->tick, &(struct timeval){.tv_sec = 1}) == 0 &&
-        listen_on(s, why))
+    s->resume = evtimer_new(options->base, on_resume, s);
+    if (s->tick != NULL && s->resume != NULL &&
+        event_add(s->tick, &(struct timeval){.tv_sec = 1}) == 0 && listen_on(s, why))
         return s;
     node_signer_server_free(s);
     return NULL;
@@ -309,6 +358,8 @@ void node_signer_server_free(struct node_signer_server *server)
         evconnlistener_free(server->listener);
     if (server->tick != NULL)
         event_free(server->tick);
+    if (server->resume != NULL)
+        event_free(server->resume);
     free(server);
 }
 

@@ -15,6 +15,9 @@
 #include "base/host/log.h"
 #include "node/signer/keeper.h"
 
+/* Connections from one address (an IPv6 /64) that have not shown a listed id yet. */
+#define NODE_SIGNER_STRANGERS_PER_HOST 8u
+
 struct node_signer_server;
 
 struct node_signer_server_options {

@@ -55,6 +55,29 @@ Test(replica_detach, requests_that_are_lost_at_any_moment_stop_no_chain)
         cr_expect(c.node[i].halt == BFT_HALT_NONE && c.node[i].evidence_count == 0);
 }
 
+/* Four validators, so that the others bring node 0 into the round that its key has given up. */
+Test(replica_detach, a_timeout_of_a_round_that_is_entered_later_is_sent_there)
+{
+    cl_free(&c);
+    cl_init(&c, 4, NULL);
+    c.node[0].replica->remote_signer = true;
+    cr_assert(cl_until_height(&c, 3, 60000));
+    while (cl_leader(&c, cl_view(&c, 0).round) == 0)
+        cl_run(&c, 10);
+    const uint64_t round = cl_view(&c, 0).round + 1u;
+    struct bft_signed timeout = {BFT_SIGNED_TIMEOUT,
+                                 .u.timeout = {0, round, round - 1u, cl_signer(&c, 0), {{0}}}};
+    cl_sign(&c, 0, &timeout);
+    bft_guard_keep(&c.node[0].guard, &timeout, 0);
+    signer(&c.node[0].guard);
+    while (cl_view(&c, 0).round < round)
+        cl_run(&c, 10);
+    c.frozen = true;
+    cl_run(&c, 20000);
+    cr_assert_gt(c.node[0].sent[BFT_MSG_TIMEOUT], 0);
+    cr_expect_eq(cl_sent(&c, 0, BFT_MSG_TIMEOUT)->u.timeout.t.round, round);
+}
+
 /* The node before this one voted in this round for a block whose parent's QC is unknown here. */
 Test(replica_detach, a_timeout_below_an_inherited_lock_stays_open)
 {

@@ -68,7 +68,8 @@ void signer_bed_free(struct signer_bed *s)
 
 static uint64_t shifted_ns(void *ctx)
 {
-    return shell_bed_now_ns() + ((const struct signer_bed *)ctx)->shift_ns;
+    const struct signer_bed *s = ctx;
+    return (s->stopped_ns != 0 ? s->stopped_ns : shell_bed_now_ns()) + s->shift_ns;
 }
 
 void signer_bed_start(struct signer_bed *s)

@@ -15,7 +15,8 @@ struct signer_bed {
     struct node_signer_server *server; /* NULL: stopped */
     struct p2p_static_peer peer;       /* the port stays over restarts */
     int port_holder;
-    uint64_t shift_ns; /* added to the server's clock */
+    uint64_t stopped_ns; /* not 0: the server's clock stands there */
+    uint64_t shift_ns;   /* added to the server's clock */
 };
 
 /* With an empty guard; the keeper is open, the server does not run. */

@@ -150,6 +150,7 @@ class RemoteSigner(unittest.TestCase):
         self.assertIn(f"id={signer.id}", signer.log())
         self.assertEqual(node.run(0, *REGISTER), signer.run(0, *REGISTER))
         self.assertIn("registration signed", signer.log())
+        self.assertRegex(home_test.tandem("doctor", *node.flags(), home=node.path).stdout, "✓ remote signer")
         self.assertIn("another process", signer.run(83, "signer"))
 
         stranger = Home(self, "stranger")
@@ -159,10 +160,16 @@ class RemoteSigner(unittest.TestCase):
 
         signer.stop()
         self.assertEqual(json.loads(node.run(0, "validator", "info", "--json"))["address"], home_test.ADDRESS)
-        asks_for = node.run(78, "settle", f"--l1.endpoints=http://{self.free_address()}")
-        self.assertIn("keystore", asks_for, "the L1 account is all that it lacks")
         self.assertIn("signer's home", node.run(78, "guard", "new"))
         self.assertIn("signer's home", node.run(66, "keys", "export"))
+
+        password = home_test.secret(node.path, "password", "open\n")
+        raw = home_test.secret(node.path, "raw", f"0x{3:064x}\n")
+        node.run(0, "keys", "import", "account", raw, "--light", "--password-file", password)
+        node.options.update({"l1.endpoints": f"http://{self.free_address()}", "l1.keystore": "keys/account.json",
+                             "l1.password_file": "password", "prover.mode": "off"})
+        node.start("settle")
+        until("settle at work", (node.path / "data/l1/status.json").exists)
 
     def test_options_that_cannot_work_are_named(self):
         self.assertIn("home of a node", self.node.run(78, "signer"))

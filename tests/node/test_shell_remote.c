@@ -1,8 +1,9 @@
 /* Whole nodes of which one has its key at a remote signer.  With two validators every block needs
  * that key, so a growing chain shows that it signs. */
+#define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdio.h>
-#include <unistd.h>
+#include <time.h>
 
 #include "node/shell/shell_internal.h"
 #include "tests/node/signer_bed.h"
@@ -11,8 +12,11 @@ static struct shell_bed bed;
 static struct signer_bed signer;
 static struct node_signer_remote remotes[SHELL_BED_NODES];
 
+static atomic_bool disk_stands_still;
+
 static void tear_down(void)
 {
+    atomic_store(&disk_stands_still, false);
     signer_bed_free(&signer);
     shell_bed_free(&bed);
 }
@@ -175,6 +179,40 @@ Test(shell_remote, a_fresh_node_on_an_old_signer_votes_in_a_later_epoch_unaided)
     expect_no_harm();
 }
 
+static uint64_t newest_epoch_at_the_signer(void)
+{
+    struct bft_guard guard;
+    const struct node_signer_answer answer = signer_bed_ask(
+        &signer, (struct node_signer_request){.kind = NODE_SIGNER_ATTACH, .host = "a", .port = 1});
+    cr_assert_eq(bft_guard_decode(&guard, answer.guard.ptr, answer.guard.len), TD_OK);
+    return guard.commit.epoch > guard.timeout.epoch ? guard.commit.epoch : guard.timeout.epoch;
+}
+
+static void slow_writer(void *ctx, struct node_job *jobs)
+{
+    while (atomic_load(&disk_stands_still))
+        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL);
+    shell_writer_run(ctx, jobs);
+}
+
+/* After a crash the node would be in an epoch in which its key may sign nothing any more. */
+Test(shell_remote, the_signer_hears_of_no_epoch_that_is_not_on_the_nodes_disk)
+{
+    start(4, false);
+    struct node_shell *s = bed.node[0].shell;
+    SHELL_BED_UNTIL(&bed, 60, node_thread_waiting(s->writer) == 0);
+    node_thread_stop(s->writer, 1);
+    s->writer = node_thread_new(s->mailbox, "writer", s, slow_writer);
+    SHELL_BED_UNTIL(&bed, 60, status_of(0).view.final_height >= 55);
+    cr_assert(status_of(0).view.mode == BFT_MODE_ACTIVE && status_of(0).view.epoch == 0);
+    atomic_store(&disk_stands_still, true);
+    SHELL_BED_UNTIL(&bed, 60, status_of(0).view.epoch == 1 && status_of(0).view.round >= 4);
+    cr_expect_eq(newest_epoch_at_the_signer(), 0);
+    atomic_store(&disk_stands_still, false);
+    SHELL_BED_UNTIL(&bed, 60, newest_epoch_at_the_signer() >= 1);
+    cr_expect_eq(status_of(0).signer_losses, 0);
+}
+
 Test(shell_remote, a_fresh_node_resumes_from_the_certificates_at_the_signer)
 {
     start(2, true);
@@ -197,8 +235,10 @@ Test(shell_remote, a_signer_that_lost_its_guard_gets_nothing_to_sign)
     SHELL_BED_UNTIL(&bed, 20, says(0, "older than this node's copy"));
     cr_expect(status_of(0).view.detached);
 
-    shell_bed_stop(&bed, 0); /* a fresh node has no copy: its peers know */
-    start_remote(4, true);
+    start_remote(4, true); /* it has no copy, and is kept out while node 0 runs */
+    SHELL_BED_UNTIL(&bed, 20, says(4, "serves another node") || !status_of(4).view.detached);
+    cr_expect(status_of(4).view.detached);
+    shell_bed_stop(&bed, 0); /* then its peers know */
     SHELL_BED_UNTIL(&bed, 20, status_of(4).view.mode == BFT_MODE_PASSIVE);
     expect_no_harm();
 }

@@ -1,6 +1,8 @@
 /* The remote signer by itself: its wire format, attempts to make it sign twice, and who may ask. */
 #include <criterion/criterion.h>
+#include <netinet/in.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "consensus/digest.h"
 #include "node/l1/plan.h"
@@ -407,6 +409,45 @@ Test(signer, the_second_node_waits_and_then_is_bound_by_what_the_first_had_signe
     cr_expect_eq(call(b, vote(1, 5, 3)), NODE_SIGNER_CONFLICT);
     cr_expect_eq(call(b, timeout(1, 5, 3)), NODE_SIGNER_LOCKED);
     cr_expect_eq(call(b, vote(1, 6, 5)), SIGNED);
+}
+
+/* A connection from 127.0.0.`host` that says nothing; the server has looked at it on return. */
+static int silent_connection(uint8_t host)
+{
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr = {htonl(0x7f000000u + host)}};
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+    cr_assert_eq(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
+    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    at.sin_port = htons(signer.peer.port);
+    cr_assert_eq(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
+    shell_bed_turn(&bed, 1);
+    return fd;
+}
+
+static bool is_open(int fd)
+{
+    char byte;
+    return recv(fd, &byte, 1, MSG_DONTWAIT) < 0;
+}
+
+Test(signer, strangers_do_not_push_out_a_node_that_is_in_its_handshake)
+{
+    enum { HOSTS = 10, EACH = 12 };
+    int strangers[HOSTS * EACH];
+    uint32_t of_the_last = 0;
+    signer.stopped_ns = shell_bed_now_ns(); /* no deadline passes */
+    signer_bed_start(&signer);
+    const int node = silent_connection(1);
+    for (uint32_t i = 0; i < HOSTS * EACH; i++)
+        strangers[i] = silent_connection((uint8_t)(2u + i / EACH));
+    cr_assert(dial(0, 0, &bed.genesis->genesis_hash)->identified);
+    cr_expect(is_open(node));
+    for (uint32_t i = 0; i < HOSTS * EACH; i++) {
+        of_the_last += i / EACH == HOSTS - 1u && is_open(strangers[i]);
+        close(strangers[i]);
+    }
+    cr_expect_leq(of_the_last, NODE_SIGNER_STRANGERS_PER_HOST);
+    close(node);
 }
 
 Test(signer, a_server_that_cannot_write_sends_no_answer)
