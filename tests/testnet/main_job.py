@@ -104,7 +104,9 @@ class MainJob(unittest.TestCase):
         for node in range(4):
             def agreed():
                 l1 = self.status(node)["l1"]
-                return l1["final_state"] == run(CAST, "call", l1["contract"], "finalState()(bytes32)", "-r", self.l1) and l1
+                # Not `cast call`: it sends both `input` and `data`, which Hardhat refuses.
+                call = {"to": l1["contract"], "data": run(CAST, "sig", "finalState()")}
+                return l1["final_state"] == ask(self.l1, "eth_call", call, "latest") and l1
             l1 = until(f"n{node} and L1 agree", agreed)
             self.assertEqual(ask(self.l2, "eth_getBlockByNumber", hex(l1["final_block"]), False)["stateRoot"], l1["final_state"])
             self.assertEqual(ask(self.l2, "eth_getBalance", TO, hex(l1["final_block"])), "0x3")
