@@ -155,7 +155,9 @@ static int make(struct context *c, FILE *out)
                              "no batch ends: there are no new blocks\n"
                              "Start the node of this home, and try again once `tandem status` says "
                              "ready.");
-    return node_cli_fail(&c->cli, c->err, code_of(err), "%s: %s", c->file, td_error_text(err));
+    const bool sets = err == TD_E_UNSUPPORTED || err == TD_E_LIMIT;
+    return node_cli_fail(&c->cli, c->err, sets ? NODE_EXIT_CHECK_FAILED : code_of(err), "%s: %s",
+                         c->file, node_snapshot_making_why(err));
 }
 
 /* ---- load */

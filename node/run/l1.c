@@ -57,12 +57,15 @@ static bool lags(const struct run *r, uint64_t height, enum node_option most)
 /* What L1 has not got rests on the quorum alone: that must not grow without end. */
 static void press_back(struct run *r, bool was_paused)
 {
-    const uint64_t units = node_shell_unproven_units(r->shell, atomic_load(&r->safe)),
+    /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
+    const uint64_t oldest = node_shell_oldest(r->shell), safe = atomic_load(&r->safe),
+                   proven = oldest > safe ? oldest - 1u : safe;
+    const uint64_t units = node_shell_unproven_units(r->shell, proven),
                    most = (uint64_t)node_config_number(r->o.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
     r->settling.unproven_units = units;
     r->settling.paused = (most > 0 && units > most) ||
                          lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
-                         lags(r, atomic_load(&r->safe), NODE_OPT_PROVER_MAX_LAG_BLOCKS);
+                         lags(r, proven, NODE_OPT_PROVER_MAX_LAG_BLOCKS);
     node_mempool_pause(node_shell_mempool(r->shell), r->settling.paused);
     if (r->settling.paused != was_paused)
         TD_LOG(r->o.log, TD_LOG_INFO, "l1",

@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "node/fault/fault.h"
 #include "node/shell/remote.h"
+#include "node/shell/snapshot_l1.h"
 #ifdef TD_BYZ
 #include "node/shell/byz.h"
 #endif
@@ -272,6 +273,7 @@ static void do_epoch(struct node_shell *s, const struct bft_effect *fx)
     if (left != NULL) {
         move_evidence(s, left, fx->u.epoch.set);
         shell_slots_move(s, left, fx->u.epoch.set);
+        shell_sets_entered(s, left, fx->u.epoch.set);
     }
     struct node_blob *prev = NULL;
     if (left != NULL) { /* for evidence and late attestations after a restart */

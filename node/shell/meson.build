@@ -4,7 +4,7 @@ node_shell_deps = [node_chain, node_fault, node_mempool, node_ops, node_relay, n
 node_shell_src = files(
   'backlog.c', 'booking.c', 'building.c', 'effects.c', 'execution.c', 'inbound.c', 'l1_inputs.c', 'mend.c',
   'payloads.c', 'persist.c', 'relaying.c', 'remote.c', 'restore.c', 'serving.c', 'shell.c', 'signing.c',
-  'slots.c', 'snapshot.c',
+  'slots.c', 'snapshot.c', 'snapshot_l1.c',
   'snapshot_fetch.c', 'space.c', 'table.c', 'thread.c', 'transactions.c', 'upgrade.c',
 )
 node_shell_lib = static_library('node_shell', node_shell_src, include_directories: root, dependencies: node_shell_deps)

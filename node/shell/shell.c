@@ -5,6 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/secret.h"
+#include "node/chain/oldest.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
@@ -305,6 +306,20 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
     return true;
 }
 
+/* What a start from a snapshot leaves to do. */
+static bool open_history(struct node_shell *s, struct node_shell_error *e)
+{
+    struct node_history history;
+    if (node_history_find(&history, s->o.genesis, s->reader, s->executed) != TD_OK)
+        return fail(e, NODE_EXIT_IO, "the chain database cannot be read");
+    s->stats.oldest = history.block > 1u ? history.block : 0;
+    if (shell_archive_snapshot_batch(s))
+        return true;
+    snprintf(e->text, sizeof e->text, "%.200s: the snapshot's batch cannot be written",
+             s->o.archive);
+    return fail(e, NODE_EXIT_IO, "");
+}
+
 static bool make_memory(struct node_shell *s, struct node_shell_error *e)
 {
     uint64_t secret[2];
@@ -436,7 +451,8 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
     configure(s);
     /* The core steps once the sockets are there: what it sends at start goes to who connects. */
     if (make_memory(s, error) && open_stores(s, error) && make_pool(s, error) &&
-        shell_restore(s, error) && make_threads(s, error) && listen_peers(s, error) &&
+        shell_restore(s, error) && open_history(s, error) && make_threads(s, error) &&
+        listen_peers(s, error) &&
         (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots"))) {
         begin(s);
         return s;
@@ -534,6 +550,11 @@ const char *node_shell_database(const struct node_shell *s)
 uint64_t node_shell_head(const struct node_shell *s)
 {
     return atomic_load(&((struct node_shell *)(uintptr_t)s)->head);
+}
+
+uint64_t node_shell_oldest(const struct node_shell *s)
+{
+    return s->stats.oldest;
 }
 
 void node_shell_status(const struct node_shell *s, struct node_shell_status *out)

@@ -122,6 +122,8 @@ struct p2p_net *node_shell_net(struct node_shell *s);
 const char *node_shell_database(const struct node_shell *s);
 /* Newest height that users may be told; any thread. */
 uint64_t node_shell_head(const struct node_shell *s);
+/* The oldest block that this node has in full; 0 if it has all since genesis. */
+uint64_t node_shell_oldest(const struct node_shell *s);
 
 /* [loop] Hand in a transaction that was decoded and recovered. */
 enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct exec_tx *tx,
@@ -152,6 +154,7 @@ struct node_shell_relay {
 struct node_shell_status {
     struct bft_view view;
     uint64_t head, head_ts_ms, highest_known;
+    uint64_t oldest;               /* node_shell_oldest */
     uint64_t origin, origin_ts_ms; /* of the newest final block; when it advanced, 0: never */
     uint64_t steps, messages, refused, verified, verify_batches;
     uint64_t commits, fsync_ns; /* writer: group commits and time in them */

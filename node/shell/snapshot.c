@@ -233,7 +233,7 @@ static void make_done(struct node_job *job)
         shell_snapshot_publish(n, q->height);
     } else if (q->err != TD_OK && !(q->finish && q->err == TD_E_NOTFOUND)) {
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "not made this time",
-               TD_LOG_STR("why", td_error_text(q->err)));
+               TD_LOG_STR("why", node_snapshot_making_why(q->err)));
     }
     free(q);
 }
@@ -312,9 +312,11 @@ static void work_run(void *ctx, struct node_job *jobs)
 
 static void on_tick(evutil_socket_t fd, short what, void *arg)
 {
+    struct shell_snapshots *n = arg;
     (void)fd;
     (void)what;
-    shell_fetch_timer(arg);
+    shell_sets_walk(n->s, &n->sets);
+    shell_fetch_timer(n);
 }
 
 /* Files of an earlier life, older ones first. */

@@ -21,7 +21,7 @@
 #include <limits.h>
 #include <stdatomic.h>
 
-#include "node/shell/shell_internal.h"
+#include "node/shell/snapshot_l1.h"
 #include "node/snapshot/load.h"
 #include "node/snapshot/make.h"
 
@@ -105,6 +105,7 @@ struct shell_snapshots {
     _Atomic enum shell_reading reading;
     struct node_snapshot_making *making; /* [work] while `busy` */
     bool busy;
+    struct shell_sets_walk sets;
     /* [files]: newest first */
     struct node_snapshot_file *file[2];
     uint64_t file_height[2];

@@ -26,6 +26,7 @@ struct fetch_job {
     uint32_t parts, header_parts, taken;
     uint8_t *have; /* RESUME: [parts] */
     bool newer;    /* a head in the format of a later protocol version */
+    bool older;    /* a head of release 0.1 that lacks changes of validators */
     char why[200];
 };
 
@@ -105,6 +106,7 @@ static void take_head(struct fetch_job *q)
     }
     if (open_work(q, NODE_SNAPSHOT_MAKE))
         take(q);
+    q->older = q->verdict == NODE_SNAPSHOT_BAD && node_snapshot_lacks_sets(f->check);
 }
 
 /* What an earlier life had fetched is judged like everything else, and stays. */
@@ -633,6 +635,10 @@ static void fetch_done(struct node_job *job)
         f->lacks[q->peer] = q->serial;
         TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot",
                "a peer offers a snapshot that needs a newer release", TD_LOG_U64("peer", q->peer));
+    } else if (q->older) {
+        f->lacks[q->peer] = q->serial;
+        TD_LOG(n->s->o.log, TD_LOG_INFO, "snapshot", "a peer's snapshot cannot be used",
+               TD_LOG_U64("peer", q->peer), TD_LOG_STR("why", q->why));
     } else if (q->what == WORK_HEAD && q->verdict == NODE_SNAPSHOT_BAD) {
         blame(n, q->peer, q->serial, q->why); /* and the next best is looked at */
     } else if (q->what == WORK_HEAD) {

@@ -6,20 +6,22 @@
 
 #include "base/core/keccak.h"
 #include "base/host/poseidon2_vector.h"
-#include "consensus/verify.h"
 #include "node/snapshot/led.h"
+#include "node/snapshot/origin.h"
+#include "node/snapshot/sets.h"
 
 static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
 
 struct node_snapshot_check {
     const struct node_genesis *genesis;
-    const struct td_secp *secp;
     struct bft_config config;
     char why[160];
     /* head */
     uint8_t *head_bytes;
     void *head_memory;
     struct node_snapshot_head head;
+    struct node_sets sets;
+    bool lacks_sets;
     /* headers below the head's */
     uint64_t low, next_height; /* next to come; low - 1: all are there */
     struct td_hash next_hash;
@@ -27,6 +29,7 @@ struct node_snapshot_check {
     uint32_t header_parts;
     struct node_led *led;
     uint32_t led_count;
+    struct node_origin_search origin;
     /* leaves and codes */
     uint32_t chunk_parts, chunks_in;
     struct node_snapshot_codes codes;
@@ -46,7 +49,8 @@ struct node_snapshot_check *node_snapshot_check_new(const struct node_genesis *g
     if (c == NULL)
         return NULL;
     c->genesis = genesis;
-    c->secp = secp;
+    c->sets.secp = secp;
+    c->sets.config = &c->config;
     node_genesis_bft(genesis, &c->config, NULL);
     c->items = malloc(EXEC_CHUNK_LEAVES * sizeof *c->items);
     c->leaves = malloc(EXEC_CHUNK_LEAVES * sizeof *c->leaves);
@@ -90,53 +94,30 @@ static enum node_snapshot_verdict no_memory(struct node_snapshot_check *c)
 
 void node_snapshot_set(const struct node_snapshot_check *c, uint64_t epoch, struct bft_set *out)
 {
-    uint64_t last = c->config.schedule_count - 1u;
-    bft_set_advance(out, &c->config.schedule[epoch < last ? epoch : last], epoch);
+    *out = *node_sets_at(&c->sets, epoch);
 }
 
-static bool signatures_hold(const struct node_snapshot_check *c, const struct bft_sig_check *checks,
-                            uint32_t count)
-{
-    struct td_secp_item *items = calloc(count, sizeof *items);
-    struct td_secp_pub *pubs = calloc(count, sizeof *pubs);
-    bool *ok = calloc(count, sizeof *ok);
-    bool all = items != NULL && pubs != NULL && ok != NULL;
-    for (uint32_t i = 0; i < count && all; i++) {
-        all = td_secp_pub_decode(c->secp, &pubs[i], checks[i].key) == TD_OK;
-        items[i] = (struct td_secp_item){.pub = &pubs[i],
-                                         .digest = checks[i].digest,
-                                         .sig = checks[i].sig,
-                                         .exact = checks[i].exact};
-    }
-    all = all && count > 0 && td_secp_verify_many(c->secp, NULL, ok, items, count) == count;
-    free(items);
-    free(pubs);
-    free(ok);
-    return all;
-}
-
-/* A certificate by the set of its epoch, which the genesis file knows.  [P-8.1] */
+/* A certificate by the set of its epoch.  [P-8.1] */
 static bool certificate(const struct node_snapshot_check *c, struct td_bytes bytes,
                         enum bft_msg_kind kind, uint64_t epoch, struct bft_msg *out,
                         struct td_arena *arena)
 {
-    struct bft_set *set = malloc(sizeof *set);
-    struct bft_sig_check *checks = malloc(BFT_SIG_CHECKS_MAX * sizeof *checks);
-    uint32_t count = 0;
-    bool good = false;
-    if (set != NULL && checks != NULL && bytes.len > 0 &&
-        bft_msg_decode(out, arena, bytes.ptr, bytes.len) == TD_OK && out->kind == kind) {
-        const struct bft_verify_ctx ctx = {.domain = &c->config.domain,
-                                           .sets = {.cur = set},
-                                           .genesis_hash = c->config.genesis_hash,
-                                           .validators_max = c->config.validators_max};
-        node_snapshot_set(c, epoch, set);
-        good = bft_verify_collect(&ctx, out, checks, &count) == BFT_OK &&
-               signatures_hold(c, checks, count);
-    }
-    free(set);
-    free(checks);
-    return good;
+    return bytes.len > 0 && bft_msg_decode(out, arena, bytes.ptr, bytes.len) == TD_OK &&
+           out->kind == kind && node_sets_signed(&c->sets, node_sets_at(&c->sets, epoch), out);
+}
+
+/* Whether an AttestCert claims other signers than the set of `epoch`. */
+static bool of_another_set(const struct node_snapshot_check *c, struct td_bytes bytes,
+                           uint64_t epoch, struct td_arena *arena)
+{
+    const struct td_arena_mark mark = td_arena_mark(arena);
+    struct bft_msg m;
+    const bool other =
+        bytes.len > 0 && bft_msg_decode(&m, arena, bytes.ptr, bytes.len) == TD_OK &&
+        m.kind == BFT_MSG_ATTEST_CERT &&
+        !td_hash_eq(&m.u.attest_cert.fields.set_hash, &node_sets_at(&c->sets, epoch)->hash);
+    td_arena_rewind(arena, mark);
+    return other;
 }
 
 /* ---- head */
@@ -207,6 +188,23 @@ static const char *check_batch(const struct node_snapshot_check *c,
                : "its open batch is not empty";
 }
 
+/* [P-15.5] */
+static const char *check_sets(struct node_snapshot_check *c, const struct node_snapshot_head *h,
+                              struct td_arena *arena)
+{
+    const struct bft_header *top = &h->headers[h->header_count - 1u];
+    const uint64_t epoch = (h->height - 1u) / c->config.epoch_length;
+    if (top->epoch != (top->height - 1u) / c->config.epoch_length ||
+        h->headers[NODE_SNAPSHOT_RESULTS - 1u].epoch != epoch)
+        return "its headers are of other epochs";
+    const char *wrong = node_sets_follow(&c->sets, h->changes, epoch, top->epoch);
+    c->lacks_sets = c->config.has_l1 && h->changes.len == 0 &&
+                    (of_another_set(c, h->proof, top->epoch, arena) ||
+                     (epoch > 0 && of_another_set(c, h->epoch_cert, epoch - 1u, arena)));
+    return c->lacks_sets ? "it does not show how the validators changed; make one with this release"
+                         : wrong;
+}
+
 static const char *check_proof(const struct node_snapshot_check *c,
                                const struct node_snapshot_head *h, const struct td_hash *last,
                                struct td_arena *arena)
@@ -214,9 +212,6 @@ static const char *check_proof(const struct node_snapshot_check *c,
     struct bft_msg m;
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     uint64_t begin = (h->height - 1u) / c->config.epoch_length;
-    if (top->epoch != (top->height - 1u) / c->config.epoch_length ||
-        h->headers[NODE_SNAPSHOT_RESULTS - 1u].epoch != begin)
-        return "its headers are of other epochs";
     if (!certificate(c, h->proof, BFT_MSG_ATTEST_CERT, top->epoch, &m, arena) ||
         m.u.attest_cert.fields.epoch != top->epoch ||
         m.u.attest_cert.fields.height != top->height ||
@@ -228,7 +223,9 @@ static const char *check_proof(const struct node_snapshot_check *c,
         m.u.attest_cert.fields.epoch + 1u != begin ||
         m.u.attest_cert.fields.height != begin * c->config.epoch_length)
         return "no quorum began its epoch";
-    return NULL;
+    return td_hash_eq(&m.u.attest_cert.fields.next_set_hash, &node_sets_at(&c->sets, begin)->hash)
+               ? NULL
+               : "other validators began its epoch";
 }
 
 /* Signers' exclusions: of members only, together less than a third of the stake.  [P-3.6] */
@@ -280,9 +277,7 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
     struct td_hash hashes[NODE_SNAPSHOT_HEAD_HEADERS];
     struct td_arena arena;
     size_t room = bytes.len + 4u * BFT_DECODE_ARENA_BYTES;
-    if (c->config.has_l1)
-        return say(c, NODE_SNAPSHOT_FAILED,
-                   "a chain with an L1 takes no snapshot: start the node, it replays the blocks");
+    c->lacks_sets = false;
     if (c->config.epoch_length > NODE_SNAPSHOT_EPOCH_MAX)
         return say(c, NODE_SNAPSHOT_FAILED, "not on a chain like this");
     free(c->head_bytes);
@@ -303,6 +298,8 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
                             ? check_headers(h, hashes)
                             : "its block is too early in the epoch";
     if (wrong == NULL)
+        wrong = check_sets(c, h, &arena);
+    if (wrong == NULL)
         wrong = check_proof(c, h, &hashes[h->header_count - 1u], &arena);
     if (wrong == NULL)
         wrong = check_state(h, hash);
@@ -314,7 +311,9 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
         return say(c, NODE_SNAPSHOT_BAD, wrong);
     if (!begin_parts(c))
         return no_memory(c);
+    node_origin_search_init(&c->origin, c->genesis, &h->headers[NODE_SNAPSHOT_RESULTS - 1u]);
     for (uint32_t i = NODE_SNAPSHOT_RESULTS; i-- > 0;) {
+        node_origin_search_step(&c->origin, &h->headers[i]);
         note_leader(c, &h->headers[i]);
         if (sink != NULL && sink->header != NULL &&
             !sink->header(sink->ctx, &h->headers[i], &hashes[i]))
@@ -352,6 +351,7 @@ static bool note_header(struct node_snapshot_check *c, const struct bft_header *
 {
     uint64_t begin = (c->head.height - 1u) / c->config.epoch_length * c->config.epoch_length;
     note_leader(c, h);
+    node_origin_search_step(&c->origin, h);
     if (begin > 0 && h->height == begin - TD_EPOCH_LOOKBACK)
         td_keccak256(&c->seed, hash->b, TD_HASH_BYTES);
     if (begin == 0 || h->height != begin)
@@ -369,11 +369,10 @@ static bool note_header(struct node_snapshot_check *c, const struct bft_header *
     return same;
 }
 
-static enum node_snapshot_verdict take_headers(struct node_snapshot_check *c, struct td_bytes bytes,
-                                               const struct node_snapshot_sink *sink)
+/* The next `count` headers down. */
+static enum node_snapshot_verdict take_run(struct node_snapshot_check *c, struct td_bytes bytes,
+                                           uint64_t count, const struct node_snapshot_sink *sink)
 {
-    uint64_t left = c->next_height + 1u - c->low;
-    uint64_t count = left < NODE_SNAPSHOT_HEADERS ? left : NODE_SNAPSHOT_HEADERS;
     struct td_reader r;
     if (bytes.len != count * BFT_HEADER_BYTES)
         return say(c, NODE_SNAPSHOT_BAD, "headers: another number of them");
@@ -400,21 +399,53 @@ static enum node_snapshot_verdict take_headers(struct node_snapshot_check *c, st
             c->next_hash = want;
     }
     c->next_height -= count;
-    return c->next_height < c->low ? check_leaders(c) : NODE_SNAPSHOT_OK;
+    return NODE_SNAPSHOT_OK;
+}
+
+static enum node_snapshot_verdict take_headers(struct node_snapshot_check *c, struct td_bytes bytes,
+                                               const struct node_snapshot_sink *sink)
+{
+    const uint64_t left = c->next_height + 1u - c->low;
+    const enum node_snapshot_verdict v =
+        take_run(c, bytes, left < NODE_SNAPSHOT_HEADERS ? left : NODE_SNAPSHOT_HEADERS, sink);
+    return v == NODE_SNAPSHOT_OK && c->next_height < c->low ? check_leaders(c) : v;
+}
+
+/* A full part, or one that ends with the header that ends the search.  [P-15.6] */
+static enum node_snapshot_verdict take_older(struct node_snapshot_check *c, struct td_bytes bytes,
+                                             const struct node_snapshot_sink *sink)
+{
+    struct node_origin_search search = c->origin;
+    struct td_reader r;
+    uint64_t count = 0;
+    td_reader_init(&r, bytes.ptr, bytes.len);
+    for (; count < NODE_SNAPSHOT_HEADERS && !search.done; count++) {
+        struct bft_header h;
+        bft_header_decode(&r, &h);
+        if (r.err != TD_OK)
+            return say(c, NODE_SNAPSHOT_BAD, "headers: too few to tell the age of the L1 origin");
+        node_origin_search_step(&search, &h);
+    }
+    return take_run(c, bytes, count, sink);
+}
+
+static bool add_parts(struct node_snapshot_check *c, uint32_t count)
+{
+    uint8_t *more = realloc(c->done, (size_t)c->parts + count);
+    if (more == NULL)
+        return false;
+    memset(more + c->parts, 0, count);
+    c->done = more;
+    c->parts += count;
+    return true;
 }
 
 /* ---- leaves */
 
 static enum node_snapshot_verdict all_leaves(struct node_snapshot_check *c)
 {
-    if (!node_snapshot_codes_plan(&c->codes))
+    if (!node_snapshot_codes_plan(&c->codes) || !add_parts(c, c->codes.part_count))
         return no_memory(c);
-    uint8_t *more = realloc(c->done, (size_t)c->parts + c->codes.part_count);
-    if (more == NULL)
-        return no_memory(c);
-    memset(more + c->parts, 0, c->codes.part_count);
-    c->done = more;
-    c->parts += c->codes.part_count;
     c->planned = true;
     return NODE_SNAPSHOT_OK;
 }
@@ -500,13 +531,27 @@ enum node_snapshot_verdict node_snapshot_take(struct node_snapshot_check *c, uin
         v = take_headers(c, bytes, sink);
     else if (part < codes)
         v = take_chunk(c, part - leaves, bytes, sink);
-    else
+    else if (part < codes + c->codes.part_count)
         v = take_codes(c, part - codes, bytes, sink);
-    if (v == NODE_SNAPSHOT_OK) {
-        c->done[part] = 1;
-        c->taken++;
-    }
+    else
+        v = take_older(c, bytes, sink);
+    if (v != NODE_SNAPSHOT_OK)
+        return v;
+    if (c->taken + 1u == c->parts && !c->origin.done && !add_parts(c, 1))
+        return no_memory(c);
+    c->done[part] = 1;
+    c->taken++;
     return v;
+}
+
+bool node_snapshot_lacks_sets(const struct node_snapshot_check *c)
+{
+    return c->lacks_sets;
+}
+
+uint64_t node_snapshot_origin_ms(const struct node_snapshot_check *c)
+{
+    return c->origin.since_ms;
 }
 
 const char *node_snapshot_why(const struct node_snapshot_check *c)

@@ -43,7 +43,8 @@ const char *node_snapshot_why(const struct node_snapshot_check *c);
 
 /* Can this part be judged now, and has not been yet? */
 bool node_snapshot_wants(const struct node_snapshot_check *c, uint32_t part);
-/* Parts known so far, and how many of them are in.  Codes are known once all leaves are. */
+/* Parts known so far, and how many of them are in.  Codes are known once all leaves are, and a
+ * part of older headers once all before it are. */
 uint32_t node_snapshot_parts(const struct node_snapshot_check *c);
 uint32_t node_snapshot_taken(const struct node_snapshot_check *c);
 bool node_snapshot_has(const struct node_snapshot_check *c, uint32_t part);
@@ -51,9 +52,15 @@ bool node_snapshot_has(const struct node_snapshot_check *c, uint32_t part);
 uint32_t node_snapshot_header_parts(const struct node_snapshot_check *c);
 bool node_snapshot_whole(const struct node_snapshot_check *c);
 
+/* Whether the head was refused only because it lists no change of validators although they have
+ * changed, as release 0.1 makes it: that is no lie. */
+bool node_snapshot_lacks_sets(const struct node_snapshot_check *c);
+
 /* Once the head is in. */
 const struct node_snapshot_head *node_snapshot_head_of(const struct node_snapshot_check *c);
 /* Once the headers are in. */
 const struct td_hash *node_snapshot_seed(const struct node_snapshot_check *c);
-/* The set that signs in an epoch. */
+/* Once it is whole: origin_ts of struct bft_chain_state after its block. */
+uint64_t node_snapshot_origin_ms(const struct node_snapshot_check *c);
+/* The set that signs in the head's epoch, or in the one before or after it. */
 void node_snapshot_set(const struct node_snapshot_check *c, uint64_t epoch, struct bft_set *out);

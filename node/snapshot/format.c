@@ -89,7 +89,7 @@ size_t node_snapshot_head_bytes(const struct node_snapshot_head *h)
 {
     return HEAD_BYTES + node_cursor_bytes(exec_cursor_version(&h->cursor)) +
            node_closed_bytes(h->closed.version) + (size_t)h->header_count * BFT_HEADER_BYTES +
-           h->proof.len + h->batch_cert.len + h->epoch_cert.len +
+           h->proof.len + h->batch_cert.len + h->epoch_cert.len + h->changes.len +
            (size_t)h->root_count * 4u * TD_P2_DIGEST;
 }
 
@@ -122,6 +122,8 @@ void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
     put_view(&w, h->epoch_cert);
     for (uint32_t i = 0; i < h->root_count; i++)
         put_digest(&w, &h->roots[i]);
+    if (h->changes.len > 0)
+        td_put_bytes(&w, h->changes.ptr, h->changes.len);
     TD_ASSERT(w.err == TD_OK && w.len == w.cap);
 }
 
@@ -151,21 +153,21 @@ static void get_headers(struct td_reader *r, struct node_snapshot_head *h)
         bft_header_decode(r, &h->headers[i]);
 }
 
-/* As many as the leaves in the cursor make, which is what is left of the bytes, or it is no head.
- */
+/* As many as the leaves in the cursor make. */
 static enum td_error get_roots(struct td_reader *r, struct node_snapshot_head *h,
                                struct td_arena *arena)
 {
     h->root_count = node_snapshot_chunks(h->cursor.leaf_count);
     if (r->err != TD_OK)
         return r->err;
-    if (h->root_count == 0 || td_reader_left(r) != (size_t)h->root_count * 4u * TD_P2_DIGEST)
+    if (h->root_count == 0 || td_reader_left(r) < (size_t)h->root_count * 4u * TD_P2_DIGEST)
         return TD_E_MALFORMED;
     h->roots = TD_ARENA_NEW(arena, struct td_p2_digest, h->root_count);
     if (h->roots == NULL)
         return TD_E_NOSPACE;
     for (uint32_t i = 0; i < h->root_count; i++)
         get_digest(r, &h->roots[i]);
+    h->changes = td_get_view(r, td_reader_left(r));
     return td_reader_finish(r);
 }
 

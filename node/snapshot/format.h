@@ -3,7 +3,8 @@
  *     0                 head: what a quorum signed, and what follows from it
  *     1 ..              headers below the head's, newest first, 4,096 a part
  *     then              the state tree, 4,096 leaves a part (executor/tree/chunk.h)
- *     last              codes of all accounts in order of hash, 1 MiB a part or one code
+ *     then              codes of all accounts in order of hash, 1 MiB a part or one code
+ *     last              older headers, as far as origin.h needs them: only with an L1, and seldom
  *
  *     set of the epoch ─signs─▶ AttestCert(H) ─▶ header H ─prevHash─▶ .. ─▶ header h, the block
  *                                 resultDigest in header h + 3 ─▶ state commitment ─▶ cursor
@@ -60,6 +61,7 @@ uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length);
  *     results of height - 2 .. height, each: state, receipts, messages, da, priority 5 * 32, gas 8
  * | excluded 32 | count 1, headers from height - 2 on, 395 each | AttestCert of the last of them |
  *     BatchCert of height | AttestCert that began the epoch, or nothing | roots of chunks, 36 each
+ *     | changes of the validator set (sets.h) to the end
  *
  * The version is the protocol's at that height, so that a release which cannot go on from a
  * snapshot says so.  Certificates: u32 length, then the whole message (consensus/message.h). */
@@ -78,6 +80,7 @@ struct node_snapshot_head {
     struct td_bytes proof, batch_cert, epoch_cert; /* messages; epoch_cert empty in epoch 0 */
     uint32_t root_count;
     struct td_p2_digest *roots; /* [root_count] */
+    struct td_bytes changes;
 };
 
 size_t node_snapshot_head_bytes(const struct node_snapshot_head *h);

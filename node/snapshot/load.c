@@ -12,6 +12,7 @@
 #include "base/host/folder.h"
 #include "node/chain/encode.h"
 #include "node/snapshot/file.h"
+#include "node/snapshot/sets.h"
 
 /* A commit holds this many leaves: a few MiB of the database's log. */
 #define LEAVES_PER_COMMIT (8u * EXEC_CHUNK_LEAVES)
@@ -35,17 +36,23 @@ static enum td_error fail(struct store_error *error, enum td_error err, const ch
 
 /* The state that the core keeps beside a header: it asks for the newest's only, and that one ends a
  * batch. */
-static bool put_header(void *ctx, const struct bft_header *h, const struct td_hash *hash)
+static void put_block(struct loading *l, const struct bft_header *h, const struct td_hash *hash,
+                      uint64_t origin_ms)
 {
-    struct loading *l = ctx;
     uint8_t bytes[BFT_HEADER_BYTES], state[NODE_STATE_BYTES];
-    const struct bft_chain_state after = {.origin_ts = l->genesis->timestamp_ms};
+    const struct bft_chain_state after = {.origin_ts = origin_ms};
     struct td_writer w;
     td_writer_init(&w, bytes, sizeof bytes);
     bft_header_encode(&w, h);
     node_chain_state_encode(state, &after);
     store_chain_put_block(l->db, h->height, hash, &h->payload_root,
                           td_bytes_of(bytes, sizeof bytes), td_bytes_of(state, sizeof state));
+}
+
+static bool put_header(void *ctx, const struct bft_header *h, const struct td_hash *hash)
+{
+    struct loading *l = ctx;
+    put_block(l, h, hash, l->genesis->timestamp_ms);
     return true;
 }
 
@@ -129,6 +136,39 @@ static bool put_epoch(struct loading *l, const struct node_snapshot_head *h)
     return put;
 }
 
+/* For the snapshots that this node will make. */
+static bool put_changes(struct loading *l, const struct node_snapshot_head *h)
+{
+    _Alignas(8) uint8_t memory[BFT_DECODE_ARENA_BYTES];
+    struct node_set_change change;
+    struct td_reader list;
+    td_reader_init(&list, h->changes.ptr, h->changes.len);
+    while (node_set_change_next(&list, &change)) {
+        struct td_arena arena;
+        struct bft_msg m;
+        td_arena_init(&arena, memory, sizeof memory);
+        if (bft_msg_decode(&m, &arena, change.cert.ptr, change.cert.len) != TD_OK)
+            return false;
+        const struct bft_attest_fields *f = &m.u.attest_cert.fields;
+        store_chain_put_cert(l->db, NODE_CERT_ATTEST, f->height, change.cert);
+        store_chain_put_cert(l->db, NODE_CERT_SET, f->epoch + 1u, change.members);
+    }
+    return true;
+}
+
+/* epoch 8 | members, as the shell writes it. */
+static void put_previous_set(struct loading *l, uint64_t epoch)
+{
+    uint8_t bytes[8u + BFT_SET_BYTES_MAX];
+    struct td_writer w;
+    struct bft_set set;
+    node_snapshot_set(l->check, epoch, &set);
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_u64(&w, epoch);
+    const size_t len = bft_set_encode(bytes + w.len, BFT_SET_BYTES_MAX, &set);
+    store_chain_put_item(l->db, NODE_ITEM_PREV_SET, td_bytes_of(bytes, w.len + len));
+}
+
 static bool put_rest(struct loading *l)
 {
     const struct node_snapshot_head *h = node_snapshot_head_of(l->check);
@@ -136,6 +176,12 @@ static bool put_rest(struct loading *l)
     struct td_hash batch_hash;
     node_closed_hash(&batch_hash, &h->closed, &l->genesis->params, &h->cursor.inbox_acc);
     put_results(l, h, &batch_hash);
+    /* Only now is the age of its origin known. */
+    store_chain_drop_block(l->db, h->height);
+    put_block(l, &h->headers[NODE_SNAPSHOT_RESULTS - 1u], &h->cursor.block_hash,
+              node_snapshot_origin_ms(l->check));
+    if (!put_changes(l, h))
+        return false;
     node_closed_encode(closed, &h->closed);
     store_chain_put_item(l->db, NODE_ITEM_CURSOR, h->cursor_bytes);
     store_chain_put_item(l->db, NODE_ITEM_CLOSED,
@@ -148,6 +194,7 @@ static bool put_rest(struct loading *l)
     store_chain_put_cert(l->db, NODE_CERT_ATTEST,
                          (h->height - 1u) / l->genesis->epoch_length * l->genesis->epoch_length,
                          h->epoch_cert);
+    put_previous_set(l, (h->height - 1u) / l->genesis->epoch_length - 1u);
     return put_epoch(l, h);
 }
 

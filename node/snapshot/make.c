@@ -5,6 +5,9 @@
 
 #include "base/core/codec.h"
 #include "base/host/poseidon2_vector.h"
+#include "node/snapshot/check.h"
+#include "node/snapshot/origin.h"
+#include "node/snapshot/sets.h"
 
 static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
 
@@ -314,6 +317,35 @@ static enum td_error write_headers(struct node_snapshot_making *m, struct td_are
     return TD_OK;
 }
 
+/* Those below the lowest one that the search for the origin's age needs.  [P-15.6] */
+static enum td_error write_older_headers(struct node_snapshot_making *m, struct td_arena *arena)
+{
+    const uint64_t low = node_snapshot_low(m->head.height, m->genesis->epoch_length);
+    struct node_origin_search search = {.done = false};
+    struct td_writer w;
+    enum td_error err = TD_OK;
+    td_writer_init(&w, m->part, (size_t)NODE_SNAPSHOT_HEADERS * BFT_HEADER_BYTES);
+    for (uint64_t h = m->head.height; !search.done && err == TD_OK; h--) {
+        const struct td_arena_mark mark = td_arena_mark(arena);
+        struct node_block b;
+        err = node_block_load(m->genesis, m->reader, h, false, false, arena, &b);
+        if (err != TD_OK)
+            return err;
+        td_arena_rewind(arena, mark);
+        if (h == m->head.height)
+            node_origin_search_init(&search, m->genesis, &b.header);
+        node_origin_search_step(&search, &b.header);
+        if (h >= low)
+            continue;
+        bft_header_encode(&w, &b.header);
+        if (search.done || w.len == w.cap) {
+            err = put_part(m, w.len);
+            td_writer_init(&w, m->part, w.cap);
+        }
+    }
+    return err;
+}
+
 /* ---- what the database says of the block itself */
 
 static enum td_error read_state(struct node_snapshot_making *m, struct td_arena *arena)
@@ -468,6 +500,8 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
         err = find_places(m);
     if (err == TD_OK)
         err = write_state(m);
+    if (err == TD_OK)
+        err = write_older_headers(m, &arena);
     free(memory);
     drop_memory(m);
     m->reader = NULL;
@@ -532,6 +566,55 @@ static enum td_error find_proof(struct node_snapshot_making *m, struct store_cha
     return final > last ? TD_E_RANGE : TD_E_NOTFOUND;
 }
 
+/* Only the checker can tell whether the stored changes lead to the sets that signed. */
+static enum td_error check_changes(const struct node_genesis *genesis, struct td_bytes head)
+{
+    struct td_secp *secp = td_secp_new();
+    struct node_snapshot_check *c = secp == NULL ? NULL : node_snapshot_check_new(genesis, secp);
+    enum td_error err = TD_E_NOMEM;
+    if (c != NULL)
+        err = node_snapshot_take(c, 0, head, NULL) == NODE_SNAPSHOT_BAD ? TD_E_UNSUPPORTED : TD_OK;
+    node_snapshot_check_free(c);
+    td_secp_free(secp);
+    return err;
+}
+
+static enum td_error put_head(struct node_snapshot_making *m, struct store_chain_reader *r,
+                              struct td_arena *arena)
+{
+    struct node_snapshot_head *h = &m->head;
+    struct bft_config config;
+    node_genesis_bft(m->genesis, &config, NULL);
+    h->changes = td_bytes_of(NULL, 0);
+    uint8_t *bytes = malloc(2u * (size_t)NODE_SNAPSHOT_PART_BYTES);
+    if (bytes == NULL)
+        return TD_E_NOMEM;
+    const size_t fixed = node_snapshot_head_bytes(h);
+    enum td_error err = fixed > NODE_SNAPSHOT_PART_BYTES ? TD_E_LIMIT : TD_OK;
+    if (err == TD_OK && config.has_l1)
+        err = node_sets_read(&h->changes, bytes + NODE_SNAPSHOT_PART_BYTES,
+                             NODE_SNAPSHOT_PART_BYTES - fixed, r, config.epoch_length,
+                             h->headers[h->header_count - 1u].epoch, arena);
+    const struct td_bytes head = td_bytes_of(bytes, node_snapshot_head_bytes(h));
+    if (err == TD_OK)
+        node_snapshot_head_encode(bytes, h);
+    if (err == TD_OK && config.has_l1)
+        err = check_changes(m->genesis, head);
+    if (err == TD_OK)
+        err = node_snapshot_file_put(m->file, 0, head);
+    free(bytes);
+    return err;
+}
+
+const char *node_snapshot_making_why(enum td_error err)
+{
+    if (err == TD_E_UNSUPPORTED)
+        return "validator sets of earlier epochs are missing; a running node reads them from "
+               "l1.endpoints";
+    return err == TD_E_LIMIT ? "the changes of the validator set exceed the 4 MiB of one part"
+                             : td_error_text(err);
+}
+
 enum td_error node_snapshot_finish(struct node_snapshot_making *m, struct store_chain_reader *r)
 {
     struct td_arena arena;
@@ -549,16 +632,8 @@ enum td_error node_snapshot_finish(struct node_snapshot_making *m, struct store_
                                &m->head.epoch_cert);
     if (err == TD_OK)
         err = fill_headers(m, r, top, &arena);
-    if (err == TD_OK) {
-        size_t len = node_snapshot_head_bytes(&m->head);
-        uint8_t *bytes = malloc(len);
-        err = bytes == NULL ? TD_E_NOMEM : TD_OK;
-        if (bytes != NULL) {
-            node_snapshot_head_encode(bytes, &m->head);
-            err = node_snapshot_file_put(m->file, 0, td_bytes_of(bytes, len));
-        }
-        free(bytes);
-    }
+    if (err == TD_OK)
+        err = put_head(m, r, &arena);
     free(memory);
     uint64_t final, executed;
     if (err == TD_E_NOTFOUND && store_chain_heights(r, &final, &executed) == TD_OK &&

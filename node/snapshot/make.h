@@ -24,8 +24,12 @@ TD_MUST_CHECK enum td_error node_snapshot_begin(struct node_snapshot_making **ou
                                                 struct store_chain_reader *r, const char *path,
                                                 const atomic_bool *stop);
 uint64_t node_snapshot_making_height(const struct node_snapshot_making *m);
-/* TD_E_NOTFOUND: a certificate is still missing, try again; TD_E_RANGE: none came in time. */
+/* TD_E_NOTFOUND: a certificate is still missing, try again; TD_E_RANGE: none came in time;
+ * TD_E_UNSUPPORTED: validator sets of earlier epochs are missing; TD_E_LIMIT: their changes do not
+ * fit a part. */
 TD_MUST_CHECK enum td_error node_snapshot_finish(struct node_snapshot_making *m,
                                                  struct store_chain_reader *r);
+/* An error of begin or finish, for people. */
+const char *node_snapshot_making_why(enum td_error err);
 /* NULL is allowed.  The file stays. */
 void node_snapshot_making_free(struct node_snapshot_making *m);

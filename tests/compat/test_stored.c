@@ -219,17 +219,6 @@ Test(release_0_1, replay_from_genesis_gives_the_same_rows_and_batch_files)
     }
 }
 
-Test(release_0_1, a_snapshot_of_a_chain_with_l1_is_refused_with_the_reason)
-{
-    struct store_error why;
-    uint64_t height;
-    struct td_secp *secp = td_secp_new();
-    cr_expect_neq(node_snapshot_load("state.snap", "fresh.db", &genesis, secp, NULL, &height, &why),
-                  TD_OK);
-    cr_expect_not_null(strstr(why.text, "a chain with an L1 takes no snapshot"), "%s", why.text);
-    td_secp_free(secp);
-}
-
 Test(without_l1, replay_from_genesis_gives_the_same_rows)
 {
     struct opened fresh;
@@ -239,7 +228,7 @@ Test(without_l1, replay_from_genesis_gives_the_same_rows)
     close_chain(&fresh);
 }
 
-Test(without_l1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
+static void start_from_snapshot(void)
 {
     struct opened fresh;
     struct store_error why;
@@ -254,6 +243,16 @@ Test(without_l1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
     replay(&fresh);
     close_chain(&fresh);
     td_secp_free(secp);
+}
+
+Test(without_l1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
+{
+    start_from_snapshot();
+}
+
+Test(release_0_1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
+{
+    start_from_snapshot();
 }
 
 #ifdef TD_GUEST

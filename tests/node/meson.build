@@ -34,10 +34,10 @@ test('node-relaying',
 test('node-shell-parts',
   executable('test_node_shell_parts', 'test_shell_parts.c', dependencies: [node_shell, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
-foreach unit : ['snapshot', 'snapshot_parts']
+foreach unit : ['snapshot', 'snapshot_l1', 'snapshot_parts']
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', 'snapshot_bed.c', 'shell_bed.c',
-      'genesis_of.c', dependencies: [node_shell, node_wallet, criterion]),
+      'genesis_of.c', 'l1_registry.c', dependencies: [node_shell, node_wallet, criterion]),
     suite: ['shell', 'node'], timeout: 300, env: test_env)
 endforeach
 foreach unit, parts : {'guard_import': [node_cli, consensus], 'http_client': node_http, 'ports': node_home,
