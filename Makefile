@@ -163,6 +163,10 @@ validators: build ## validators join, leave and are slashed on a local network w
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
 	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
 
+snapshot-join: build ## a new validator begins with a snapshot on a local network with an L1 (up to 6 minutes)
+	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
+	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem node_modules
+
 bench: build ## figures of this machine (docs/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
 
