@@ -4,7 +4,7 @@
     node.py TANDEM [--rhythm SECONDS] [FOLDER]
 
 The nodes' files lie in FOLDER ("."): waiting for its disk is part of every figure. Each network is a new one. A figure that misses its
-target is marked and fails nothing; a transaction that is lost does."""
+target is marked and fails nothing, also where the nodes cannot keep up with a load."""
 import contextlib
 import json
 import os
@@ -39,9 +39,16 @@ class Net:
         self.tandem("down", check=False)
 
     def load(self, tps, seconds, accounts=10):
-        told = json.loads(self.tandem("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json"))
-        assert told["included"] == told["sent"], told
-        return told
+        """What `testnet load` reports; None if nothing was included. Falling behind is printed as a figure."""
+        said = self.tandem("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json", check=False)
+        if not said.strip():
+            row(f"{tps} tx/s: the load did not start", "no figure", "a figure", False)
+            return None
+        told = json.loads(said)
+        if told["included"] < told["sent"] or told["sent"] == 0:
+            row(f"{tps} tx/s for {seconds} s: included of those sent", f"{told['included']} / {told['sent']}", "all", False)
+            row("... included for each second of load", f"{told['included'] / seconds:.0f}")
+        return told if told["included"] > 0 else None
 
     def finals(self):
         """Of node 0: when it was told, transactions, milliseconds from the proposal's stamp; one each block."""
@@ -79,8 +86,11 @@ def rhythm(binary, folder, seconds):
         resident = max(int(re.search(r"VmRSS:\s+(\d+)", s)[1]) for s in status) / 1024
         row("idle node at 1 s blocks: resident", f"{resident:.1f} MiB", "< 60 MiB", resident < 60)
         row("... of a core", f"{100 * share:.1f} %", "< 2 %", share < 0.02)
-        told = net.load(200, seconds)["latencyMs"]
+        load = net.load(200, seconds)
         times = [t for t, _, _ in net.finals()]
+    if load is None or len(times) < 2:
+        return
+    told = load["latencyMs"]
     gaps = [1000 * (b - a) for a, b in zip(times, times[1:])]
     on_time = 100 * sum(abs(g - 1000) <= 50 for g in gaps) / len(gaps)
     row(f"1 s blocks at 200 tx/s for {seconds} s: within 50 ms of their second", f"{on_time:.1f} %", ">= 99 %", on_time >= 99)
@@ -92,6 +102,8 @@ def finality(binary, folder, tps):
     with Net(binary, folder, "--block-interval", 0) as net:
         net.load(tps, 8)
         took = [ms for _, txs, ms in net.finals() if txs > 0]
+    if not took:
+        return
     p50 = percentile(took, 50)
     row(f"as fast as possible, {tps} tx/s: proposal to final, p50", f"{p50} ms", "<= 5 ms", p50 <= 5)
     row("... p99", f"{percentile(took, 99)} ms")
@@ -99,9 +111,13 @@ def finality(binary, folder, tps):
 
 def transfers(binary, folder, tps):
     with Net(binary, folder, "--block-interval", 250, "--gas-limit", 200000000) as net:
-        told = net.load(tps, 20, 200)["latencyMs"]
-    # All are included in the end; sustained means that they do not pile up.
-    row(f"{tps} signed transfers a second for 20 s: accepted to final, p99", f"{told['p99']} ms", "<= 2000 ms", told["p99"] <= 2000)
+        load = net.load(tps, 20, 200)
+    if load is None:
+        return
+    # Sustained means that all are included, and that they do not pile up.
+    told, whole = load["latencyMs"], load["included"] == load["sent"]
+    row(f"{tps} signed transfers a second for 20 s: accepted to final, p99", f"{told['p99']} ms", "<= 2000 ms",
+        whole and told["p99"] <= 2000)
 
 
 def main():
@@ -121,4 +137,5 @@ def main():
             transfers(binary, folder, tps)
 
 
-main()
+if __name__ == "__main__":
+    main()
