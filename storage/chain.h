@@ -112,8 +112,8 @@ void store_chain_put_leaf(struct store_chain *c, uint32_t index, struct td_bytes
 void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,
                           struct td_bytes bytes);
 
-/* Drop blocks' payloads, receipts, transaction and log index below `height` (headers and
- * certificates stay), at most `rows` blocks a call.  Returns blocks pruned through *pruned. */
+/* Drop the blocks below `height` with their records, payloads, receipts, transaction and log index
+ * (certificates stay), at most `rows` blocks a call.  Returns blocks pruned through *pruned. */
 void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, uint32_t *pruned);
 
 /* ---- reading */

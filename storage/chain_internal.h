@@ -36,7 +36,6 @@ enum store_table {
 
 enum store_meta {
     STORE_META_GENESIS = 0,
-    STORE_META_FLOOR = 1, /* u64 big-endian: blocks below it are pruned */
 };
 
 /* Kinds of cells, one letter a column:

@@ -41,18 +41,16 @@ int store_writer_prepare(struct store_chain *c)
         [STORE_W_COMMIT] = "COMMIT",
         [STORE_W_DROP_ITEM] = "DELETE FROM items WHERE item = ?1",
         [STORE_W_DROP_HEADERS] = "DELETE FROM headers WHERE (epoch, round) <= (?1, ?2)",
-        /* ?2: below it blocks are pruned and name nothing any more. */
         [STORE_W_DROP_PAYLOADS] =
             "DELETE FROM payloads WHERE root IN (SELECT root FROM seen WHERE height <= ?1)"
-            " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = payloads.root"
-            " AND height >= ?2)",
+            " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = payloads.root)",
         [STORE_W_DROP_SEEN] = "DELETE FROM seen WHERE height <= ?1",
         [STORE_W_DROP_BLOCK] = "DELETE FROM blocks WHERE height = ?1",
         [STORE_W_DROP_CERT] = "DELETE FROM certs WHERE kind = ?1 AND number = ?2",
-        [STORE_W_PRUNE_PAYLOAD] =
-            "DELETE FROM payloads WHERE root = ?1"
-            " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = ?1 AND height > ?2)"
-            " AND NOT EXISTS (SELECT 1 FROM seen WHERE root = ?1)",
+        [STORE_W_PRUNE_PAYLOAD] = "DELETE FROM payloads WHERE root = ?1"
+                                  " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = ?1)"
+                                  " AND NOT EXISTS (SELECT 1 FROM seen WHERE root = ?1)",
+        [STORE_W_PRUNE_EXECUTED] = "DELETE FROM executed WHERE height = ?1",
         [STORE_W_PRUNE_RECEIPTS] = "DELETE FROM receipts WHERE height = ?1",
         [STORE_W_PRUNE_TXS] = "DELETE FROM txs WHERE height = ?1",
         [STORE_W_PRUNE_LOGS] = "DELETE FROM logs WHERE height = ?1",
@@ -66,10 +64,8 @@ int store_writer_prepare(struct store_chain *c)
         rc = store_sql_select(c->db, &c->statements[STORE_W_FIND_BLOCK], STORE_BLOCKS,
                               "WHERE height = ?1");
     if (rc == SQLITE_OK)
-        rc = store_sql_select(c->db, &c->statements[STORE_W_FLOOR], STORE_META, "WHERE number = 1");
-    if (rc == SQLITE_OK)
         rc = store_sql_select(c->db, &c->statements[STORE_W_PRUNE_NEXT], STORE_BLOCKS,
-                              "WHERE height >= ?1 AND height < ?2 ORDER BY height LIMIT 1");
+                              "WHERE height < ?1 ORDER BY height LIMIT 1");
     for (int t = STORE_META; t < STORE_TABLES_END && rc == SQLITE_OK; t++)
         rc = prepare_put(c, (enum store_table)t);
     return rc;
@@ -169,38 +165,6 @@ void store_chain_drop_headers(struct store_chain *c, uint64_t epoch, uint64_t ro
     run(c, STORE_W_DROP_HEADERS, "uu", store_cell_number(epoch), store_cell_number(round));
 }
 
-/* The pruning floor, 0 before any pruning. */
-static uint64_t read_floor(struct store_chain *c)
-{
-    sqlite3_stmt *q = c->statements[STORE_W_FLOOR];
-    struct store_cell cells[STORE_CELLS_MAX];
-    uint64_t floor = 0;
-    if (!going(c))
-        return 0;
-    int rc = sqlite3_step(q);
-    if (rc == SQLITE_ROW) {
-        if (store_row_read(q, STORE_META, cells) != TD_OK || cells[1].bytes.len != 8)
-            refuse(c, TD_E_CORRUPT, "the pruning height is damaged");
-        else
-            for (size_t i = 0; i < 8; i++)
-                floor = floor << 8u | cells[1].bytes.ptr[i];
-    } else if (rc != SQLITE_DONE) {
-        store_writer_fail(c, rc);
-    }
-    sqlite3_reset(q);
-    return floor;
-}
-
-static void put_floor(struct store_chain *c, uint64_t floor)
-{
-    uint8_t bytes[8];
-    for (unsigned i = 0; i < 8; i++)
-        bytes[i] = (uint8_t)(floor >> (56u - 8u * i));
-    const struct store_cell row[] = {store_cell_number(STORE_META_FLOOR),
-                                     store_cell_bytes(td_bytes_of(bytes, sizeof bytes))};
-    put_row(c, STORE_META, row);
-}
-
 void store_chain_put_payload(struct store_chain *c, const struct td_hash *root, uint64_t height,
                              struct td_bytes payload)
 {
@@ -213,7 +177,7 @@ void store_chain_put_payload(struct store_chain *c, const struct td_hash *root, 
 void store_chain_drop_payloads(struct store_chain *c, uint64_t height)
 {
     struct store_cell last = height_at_most(height);
-    run(c, STORE_W_DROP_PAYLOADS, "ii", last, store_cell_number(read_floor(c)));
+    run(c, STORE_W_DROP_PAYLOADS, "i", last, NONE);
     run(c, STORE_W_DROP_SEEN, "i", last, NONE);
 }
 
@@ -328,17 +292,14 @@ void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,
 
 /* ---- pruning */
 
-/* The first block in [from, to); false when there is none. */
-static bool next_block(struct store_chain *c, uint64_t from, uint64_t to, uint64_t *height,
+/* The first block below `to`; false when there is none. */
+static bool next_block(struct store_chain *c, uint64_t to, uint64_t *height,
                        struct td_hash *payload_root)
 {
     sqlite3_stmt *q = c->statements[STORE_W_PRUNE_NEXT];
-    struct store_cell cells[STORE_CELLS_MAX], first = height_at_most(from),
-                                              end = height_at_most(to);
+    struct store_cell cells[STORE_CELLS_MAX], end = height_at_most(to);
     bool found = false;
-    int rc = store_cell_bind(q, 1, 'i', &first);
-    if (rc == SQLITE_OK)
-        rc = store_cell_bind(q, 2, 'i', &end);
+    int rc = store_cell_bind(q, 1, 'i', &end);
     if (rc == SQLITE_OK)
         rc = sqlite3_step(q);
     if (rc == SQLITE_ROW) {
@@ -359,17 +320,16 @@ static bool next_block(struct store_chain *c, uint64_t from, uint64_t to, uint64
 void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, uint32_t *pruned)
 {
     struct td_hash root;
-    uint64_t at = 0, floor = read_floor(c), next = floor;
+    uint64_t at = 0;
     *pruned = 0;
-    while (*pruned < rows && going(c) && next_block(c, next, height, &at, &root)) {
+    while (*pruned < rows && going(c) && next_block(c, height, &at, &root)) {
         struct store_cell cell = store_cell_number(at);
+        run(c, STORE_W_DROP_BLOCK, "i", cell, NONE);
+        run(c, STORE_W_PRUNE_EXECUTED, "i", cell, NONE);
         run(c, STORE_W_PRUNE_RECEIPTS, "i", cell, NONE);
         run(c, STORE_W_PRUNE_TXS, "i", cell, NONE);
         run(c, STORE_W_PRUNE_LOGS, "i", cell, NONE);
-        run(c, STORE_W_PRUNE_PAYLOAD, "hi", store_cell_hash(&root), cell);
-        next = at + 1u;
+        run(c, STORE_W_PRUNE_PAYLOAD, "h", store_cell_hash(&root), NONE);
         (*pruned)++;
     }
-    if (next != floor && going(c))
-        put_floor(c, next);
 }

@@ -14,6 +14,7 @@
 #include "base/core/codec.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
+#include "executor/messages.h"
 
 #define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
 #define BLOCK_HEAD_BYTES 28u
@@ -211,6 +212,18 @@ void node_archive_drop(const char *dir, const struct node_archive_batch *batch)
         name_of(path, dir, BLOCKS, height, "");
         unlink(path);
     }
+}
+
+enum td_error node_archive_remove(const char *dir, const struct node_archive_batch *batch)
+{
+    char path[PATH_BYTES];
+    name_of(path, dir, CERTS, batch->closed.last_block, "");
+    if (unlink(path) != 0 && errno != ENOENT)
+        return TD_E_IO;
+    if (!td_hash_eq(&batch->closed.messages, &EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH]))
+        return TD_OK;
+    name_of(path, dir, BATCHES, batch->closed.number, "");
+    return unlink(path) == 0 || errno == ENOENT ? TD_OK : TD_E_IO;
 }
 
 /* ---- proofs */

@@ -12,7 +12,7 @@
  *    before the database's commit of the same thing, after which nothing would make it again.
  * 3. Where `tandem settle` has run lately, blocks stay until it drops them.  Elsewhere, with a
  *    block's file the one NODE_ARCHIVE_BLOCKS before it goes; and so, everywhere, for proofs.
- *    Batches and certificates, a few KiB each, stay for good as the chain's blocks do.
+ *    Batches and certificates, a few KiB each, stay as long as the chain's blocks do.
  *
  * Numbers are big-endian.  Reading: malloc'ed, node_archive_free; TD_E_NOTFOUND; TD_E_CORRUPT.
  */
@@ -76,3 +76,6 @@ TD_MUST_CHECK enum td_error node_archive_proof(const char *dir, uint64_t batch, 
 
 /* Forget a batch's blocks; it stays, with certificate and proof.  Doing it again costs one look. */
 void node_archive_drop(const char *dir, const struct node_archive_batch *batch);
+/* Remove a batch's certificate, and the batch too unless it has messages to L1.  TD_E_IO. */
+TD_MUST_CHECK enum td_error node_archive_remove(const char *dir,
+                                                const struct node_archive_batch *batch);

@@ -78,6 +78,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "free disk under which the node is not ready"),
     INTEGER(STORAGE_SNAPSHOT_BLOCKS, "storage", "snapshot_blocks", "1024", 0, 1000000000,
             "blocks between snapshots for new nodes; 0: none"),
+    INTEGER(STORAGE_PRUNE, "storage", "prune", "0", 0, INT64_C(1) << 53,
+            "newest blocks kept at least; 0: keep all"),
     /* Address space, 64 GiB by default: memory is touched only where leaves are. */
     INTEGER(STORAGE_STATE_LEAVES, "storage", "state_leaves", "268435456", 1024, INT64_C(1) << 30,
             "accounts and slots the state can hold; about 400 bytes of memory each in use"),

@@ -244,6 +244,11 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
     uint64_t limit = stopped_after(v);
     if (v->core.mode == BFT_MODE_HALTED)
         say(h, NODE_NOT_READY, "halted: %s", halt_text(v->core.halt));
+    else if (v->history_gone)
+        say(h, NODE_NOT_READY,
+            "every peer has pruned block %" PRIu64
+            ": add one that has it, or start from a snapshot",
+            v->core.final_height + 1u);
     else if (v->core.syncing)
         say(h, NODE_NOT_READY, "catching up: at %" PRIu64 " of %" PRIu64, v->latest,
             v->highest_known);

@@ -193,6 +193,8 @@ static void machine(struct node_ops_text *t, const struct node_ops_view *v)
 {
     histogram(t, "db_fsync_seconds", "Commits of the chain database.", v->db_fsync);
     one(t, "db_size_bytes", "gauge", "Size of the chain database.", v->db_bytes);
+    one(t, "db_oldest_block", "gauge", "Oldest block kept in full; 0: all since genesis.",
+        v->oldest);
     one(t, "db_mended_total", "counter", "Damaged blocks on disk that peers made whole again.",
         v->rows_mended);
     if (v->disk_known)

@@ -164,6 +164,9 @@ struct node_ops_view {
 
     /* Totals since the start. */
     uint64_t rows_mended;
+    uint64_t oldest;        /* block kept in full; 0: all since genesis */
+    const char *prune_held; /* why it is not pruned; plain ASCII, or NULL */
+    bool history_gone;      /* no peer has this node's next block any more */
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;
     struct node_ops_counts proposals, votes;              /* by result */
     struct node_ops_counts frames_rejected, sign_refused; /* by reason */

@@ -228,6 +228,9 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
                    ",\"highest_known\":%" PRIu64 ",\"head_age_ms\":%" PRIu64,
                    v->core.epoch, v->core.round, v->latest, v->safe, v->finalized,
                    v->core.final_height, v->highest_known, v->head_age_ns / 1000000u);
+    node_ops_print(t, ",\"oldest\":%" PRIu64, v->oldest);
+    if (v->prune_held != NULL)
+        node_ops_print(t, ",\"prune_held\":\"%s\"", v->prune_held);
     node_ops_print(
         t,
         ",\"rounds_by_certificate\":%" PRIu64 ",\"rounds_by_timeout\":%" PRIu64

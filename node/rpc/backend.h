@@ -15,6 +15,7 @@
  * need L1 (0 until then: genesis). */
 struct node_rpc_heads {
     uint64_t latest, safe, finalized;
+    uint64_t earliest; /* the oldest block kept; 0: all are.  It rises before blocks go. */
 };
 
 struct node_rpc_peer_count {

@@ -28,6 +28,12 @@ enum td_error node_rpc_height(struct node_rpc_call *c, const struct node_rpc_blo
     return err;
 }
 
+void node_rpc_fail_pruned(struct node_rpc_call *c, uint64_t height)
+{
+    node_rpc_fail(c, NODE_RPC_PRUNED, "pruned history unavailable: block %" PRIu64 " is pruned",
+                  height);
+}
+
 enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool payload, bool receipts,
                             struct node_block *out)
 {
@@ -41,8 +47,7 @@ enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool paylo
     if (err == TD_OK && (out->bare || !out->executed)) /* from before the snapshot it began with */
         err = TD_E_NOTFOUND;
     if (err == TD_E_NOTFOUND)
-        node_rpc_fail(c, NODE_RPC_SERVER, "block %" PRIu64 " is pruned: only newer ones are kept",
-                      height);
+        node_rpc_fail_pruned(c, height);
     node_rpc_fail_error(c, err, "database");
     return err == TD_E_NOTFOUND ? TD_E_RANGE : err;
 }

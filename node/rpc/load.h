@@ -34,3 +34,6 @@ bool node_rpc_state_number(struct node_rpc_call *c, const struct node_rpc_block_
                            uint64_t *number);
 /* For what is there of the newest state only.  False: answered. */
 bool node_rpc_is_newest(struct node_rpc_call *c, const struct node_rpc_block_ref *ref);
+
+/* Answers that the block of this height is no longer kept. */
+void node_rpc_fail_pruned(struct node_rpc_call *c, uint64_t height);

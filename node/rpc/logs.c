@@ -337,6 +337,8 @@ bool node_rpc_put_logs(struct node_rpc_call *c, const struct node_rpc_criteria *
     if (!c->done && held && from <= to)
         find_blocks(&s, k);
     const uint64_t reached = c->done || from > to ? from : put_blocks(&s, k, next != NULL);
+    if (!c->done && first <= to && first < c->rpc->backend.heads(c->rpc->backend.self).earliest)
+        node_rpc_fail_pruned(c, first); /* while it was searched */
     if (!c->done)
         node_text_close(&c->out, ']');
     if (next != NULL)

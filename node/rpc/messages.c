@@ -2,12 +2,7 @@
 
 #include <string.h>
 
-#include "base/core/codec.h"
-#include "executor/system.h"
-
-#define WORD 32u
-
-static const struct td_addr BRIDGE = {{[18] = 0x80, 0x01}}, MESSENGER = {{[18] = 0x80, 0x02}};
+#include "node/chain/messages.h"
 
 struct search {
     struct node_rpc_call *c;
@@ -20,65 +15,58 @@ struct search {
     uint32_t count;
 };
 
-/* Withdrawal(from, to, amount), or L1MessageSent(sender, hash, payload). */
-static bool message_of(struct exec_l1_message *out, uint8_t room[EXEC_WITHDRAWAL_BYTES],
-                       const struct node_log *log)
+static void add_list(struct search *s, struct td_bytes bytes)
 {
-    struct td_reader r;
-    if (log->topic_count != 3)
-        return false;
-    if (td_addr_eq(&log->addr, &BRIDGE) && log->data.len == WORD) {
-        room[0] = 0x01;
-        memcpy(room + 1, log->topic[2].b + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-        memcpy(room + 1 + TD_ADDR_BYTES, log->data.ptr, WORD);
-        *out = (struct exec_l1_message){BRIDGE, td_bytes_of(room, EXEC_WITHDRAWAL_BYTES)};
-        return true;
-    }
-    if (!td_addr_eq(&log->addr, &MESSENGER))
-        return false;
-    memcpy(out->sender.b, log->topic[1].b + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    td_reader_init(&r, log->data.ptr, log->data.len);
-    (void)td_get_view(&r, 2u * WORD - 4u); /* an offset, and the length's zeros */
-    out->payload = td_get_view(&r, td_get_u32(&r));
-    return r.err == TD_OK && out->payload.len <= EXEC_MESSAGE_BYTES_MAX;
-}
-
-static void add_receipt(struct search *s, const struct node_receipt *receipt)
-{
-    for (uint32_t i = 0; i < receipt->log_count && s->count < EXEC_MESSAGES_MAX; i++) {
-        uint8_t room[EXEC_WITHDRAWAL_BYTES];
-        struct exec_l1_message m;
-        if (!message_of(&m, room, &receipt->logs[i]))
-            continue;
-        if (td_hash_eq(&receipt->hash, s->tx) && s->seen++ == s->nth) {
-            if (m.payload.len > 0)
-                memcpy(s->payload, m.payload.ptr, m.payload.len);
+    struct node_message entry;
+    struct td_reader list;
+    td_reader_init(&list, bytes.ptr, bytes.len);
+    while (s->count < EXEC_MESSAGES_MAX && node_message_next(&list, &entry)) {
+        const struct exec_l1_message *m = &entry.message;
+        if (td_hash_eq(&entry.tx, s->tx) && s->seen++ == s->nth) {
+            if (m->payload.len > 0)
+                memcpy(s->payload, m->payload.ptr, m->payload.len);
             *s->out = (struct node_rpc_message){.index = s->count,
-                                                .sender = m.sender,
-                                                .payload = td_bytes_of(s->payload, m.payload.len)};
+                                                .sender = m->sender,
+                                                .payload = td_bytes_of(s->payload, m->payload.len)};
         }
         exec_message_leaf(&s->leaves[s->count], s->c->rpc->backend.genesis->chain_id,
-                          s->batch->number, s->count, &m.sender, m.payload);
+                          s->batch->number, s->count, &m->sender, m->payload);
         s->count++;
     }
 }
 
-/* A block has messages if it changed their root. */
+/* A block has messages if it changed their root; a pruned one, if they were kept. */
+static enum td_error add_block(struct search *s, struct store_chain_reader *r, uint64_t height,
+                               struct td_hash *root)
+{
+    const struct node_genesis *genesis = s->c->rpc->backend.genesis;
+    struct td_arena *arena = &s->c->worker->arena;
+    struct td_bytes list = td_bytes_of(NULL, 0);
+    struct node_block block;
+    uint64_t batch;
+    enum td_error err = node_block_load(genesis, r, height, false, false, arena, &block);
+    if (err == TD_OK && !td_hash_eq(root, &block.exec.result.messages_root)) {
+        *root = block.exec.result.messages_root;
+        err = node_block_load(genesis, r, height, false, true, arena, &block);
+        if (err == TD_OK)
+            err = node_messages_of(&list, &block, arena);
+    }
+    if (err == TD_E_NOTFOUND)
+        err = node_messages_load(&list, &batch, r, height, arena);
+    if (err == TD_OK)
+        add_list(s, list);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 static enum td_error add_blocks(struct search *s)
 {
     struct td_arena *arena = &s->c->worker->arena;
     const struct td_arena_mark mark = td_arena_mark(arena);
     struct td_hash root = EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH];
-    enum td_error err = TD_OK;
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(s->c->worker, &err);
     for (uint64_t h = s->batch->first_block; h <= s->batch->last_block && err == TD_OK; h++) {
-        struct node_block block;
-        err = node_rpc_load(s->c, h, false, false, &block);
-        if (err == TD_OK && !td_hash_eq(&root, &block.exec.result.messages_root)) {
-            root = block.exec.result.messages_root;
-            err = node_rpc_load(s->c, h, false, true, &block);
-            for (uint32_t i = 0; err == TD_OK && i < block.receipt_count; i++)
-                add_receipt(s, &block.receipts[i]);
-        }
+        err = add_block(s, r, h, &root);
         td_arena_rewind(arena, mark);
     }
     return err;
@@ -113,5 +101,25 @@ enum td_error node_rpc_message_find(struct node_rpc_call *c, struct node_rpc_mes
         err = td_hash_eq(&s.leaves[0], &batch->messages) ? TD_OK : TD_E_CORRUPT;
     }
     node_rpc_fail_error(c, err, "messages");
+    return err;
+}
+
+enum td_error node_rpc_pruned_batch(struct node_rpc_call *c, struct node_archive_batch *out,
+                                    const struct td_hash *tx)
+{
+    struct td_bytes list;
+    uint64_t height, number;
+    uint32_t place;
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK)
+        err = c->rpc->backend.archive == NULL ? TD_E_NOTFOUND
+                                              : store_chain_tx(r, tx, &height, &place);
+    if (err == TD_OK)
+        err = node_messages_load(&list, &number, r, height, &c->worker->arena);
+    if (err == TD_OK)
+        err = node_archive_batch(c->rpc->backend.archive, number, out);
+    if (err != TD_E_NOTFOUND)
+        node_rpc_fail_error(c, err, "messages");
     return err;
 }

@@ -2,7 +2,7 @@
  * message has one log of the system contract that sent it. */
 #pragma once
 
-#include "node/batch/closed.h"
+#include "node/batch/archive.h"
 #include "node/rpc/load.h"
 
 struct node_rpc_message {
@@ -19,3 +19,9 @@ TD_MUST_CHECK enum td_error node_rpc_message_find(struct node_rpc_call *c,
                                                   struct node_rpc_message *out,
                                                   const struct node_closed *batch,
                                                   const struct td_hash *tx, uint64_t nth);
+
+/* The batch of a pruned transaction that sent a message.  TD_E_NOTFOUND: `tx` is no such one. Other
+ * errors are answered. */
+TD_MUST_CHECK enum td_error node_rpc_pruned_batch(struct node_rpc_call *c,
+                                                  struct node_archive_batch *out,
+                                                  const struct td_hash *tx);

@@ -410,11 +410,14 @@ static void message_proof(struct node_rpc_call *c)
         (node_rpc_param(c, 1) != NULL && !node_rpc_param_u64(c, 1, &nth)))
         return;
     const struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-    enum td_error err = node_rpc_find_tx(c, &tx, &block, &receipt);
+    enum td_error err = node_rpc_pruned_batch(c, &b, &tx);
+    const bool pruned = err != TD_E_NOTFOUND;
+    if (!pruned)
+        err = node_rpc_find_tx(c, &tx, &block, &receipt);
     td_arena_rewind(&c->worker->arena, mark);
     if (err == TD_E_NOTFOUND)
         node_rpc_answer_null(c);
-    if (err != TD_OK || !node_rpc_batch_of(c, block.header.height, &b))
+    if (err != TD_OK || (!pruned && !node_rpc_batch_of(c, block.header.height, &b)))
         return;
     err = node_rpc_message_find(c, &m, &b.closed, &tx, nth);
     if (err == TD_OK)

@@ -213,7 +213,7 @@ bool node_rpc_read_block(struct node_rpc_call *c, struct node_rpc_place at, cons
     else if (strcmp(text, "finalized") == 0)
         *out = (struct node_rpc_block_ref){.finalized = true, .number = heads.finalized};
     else if (strcmp(text, "earliest") == 0)
-        out->number = 0;
+        out->number = heads.earliest < heads.latest ? heads.earliest : heads.latest;
     else if (text[0] == '0')
         (void)node_rpc_read_u64(c, at, v, &out->number);
     else

@@ -44,6 +44,7 @@ enum node_rpc_code {
     NODE_RPC_INTERNAL = -32603,
     NODE_RPC_SERVER = -32000,
     NODE_RPC_LIMIT = -32005,
+    NODE_RPC_PRUNED = 4444,    /* as geth answers; EIP-4444 */
     NODE_RPC_SYNC_TIMEOUT = 4, /* EIP-7966 */
     /* eth_simulateV1 */
     NODE_RPC_SIM_TIMEOUT = -32016,

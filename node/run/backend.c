@@ -5,6 +5,7 @@ static struct node_rpc_heads heads(void *self)
 {
     struct run *r = self;
     return (struct node_rpc_heads){.latest = node_shell_head(r->shell),
+                                   .earliest = node_shell_oldest(r->shell),
                                    .safe = atomic_load(&r->safe),
                                    .finalized = atomic_load(&r->finalized)};
 }

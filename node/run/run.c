@@ -49,6 +49,7 @@ static int start_shell(struct run *r, FILE *err)
         .leaves = (uint32_t)node_config_number(c, NODE_OPT_STORAGE_STATE_LEAVES),
         .idle_wait_ns = node_config_number(c, NODE_OPT_MEMPOOL_IDLE_WAIT),
         .snapshot_blocks = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_SNAPSHOT_BLOCKS),
+        .prune = (uint64_t)node_config_number(c, NODE_OPT_STORAGE_PRUNE),
         .l1 = r->o.l1,
         .version_2_height = (uint64_t)node_config_number(c, NODE_OPT_UPGRADE_VERSION_2_HEIGHT),
         .archive = r->o.archive,

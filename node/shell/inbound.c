@@ -1,5 +1,6 @@
 /* Frames from peers: decode, judge structure, have signatures checked, hand to the core in order.
  */
+#include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/snapshot.h"
 
@@ -166,8 +167,10 @@ static void deliver(struct node_shell *s, struct shell_inbound *in)
         return;
     if (m->kind == BFT_MSG_BLOCKS && (far_behind(s) || shell_fetching(s)))
         return; /* the core asks again in a second */
-    if (m->kind == BFT_MSG_BLOCKS)
+    if (m->kind == BFT_MSG_BLOCKS) {
+        shell_history_answered(s, in->peer, &m->u.blocks);
         payloads_of_blocks(s, &m->u.blocks);
+    }
     if (shell_serve(s, in->peer, m))
         return;
     struct bft_event ev = {.kind = BFT_EV_MESSAGE, .peer = in->peer, .u.msg = m};

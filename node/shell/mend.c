@@ -181,8 +181,10 @@ void shell_look_next(struct node_shell *s)
     bool soon = head > 2 && shell_mono(s) - m->looked_ns < LOOK_NS;
     if (m->looking || waits || soon || s->view.syncing || s->halted || head < 2)
         return;
-    if (m->next == 0 || m->next >= head)
-        m->next = 1;
+    if (m->height != 0 && m->height < s->lowest) /* pruned meanwhile */
+        *m = (struct shell_mend){.head = m->head, .peer = BFT_NO_PEER};
+    if (m->next < s->lowest || m->next >= head)
+        m->next = s->lowest;
     struct shell_look *k = calloc(1, sizeof *k);
     if (k == NULL)
         return;
@@ -212,8 +214,10 @@ static struct node_blob *state_of(struct node_shell *s, const struct bft_header 
     if (memory == NULL)
         return NULL;
     td_arena_init(&arena, memory, room);
-    if (node_block_load(s->o.genesis, s->reader, h->height - 1u, false, false, &arena, &before) ==
-            TD_OK &&
+    enum td_error err =
+        node_block_load(s->o.genesis, s->reader, h->height - 1u, false, false, &arena, &before);
+    /* Before the lowest there is none, and nothing reads its state. */
+    if ((err == TD_OK || (err == TD_E_NOTFOUND && h->height == s->lowest)) &&
         (out = node_blob_new(NODE_STATE_BYTES)) != NULL) {
         struct bft_chain_state state;
         bft_chain_step(&state, &before.state, &before.header, h);

@@ -6,7 +6,7 @@
 #include "node/batch/archive.h"
 #include "node/chain/record.h"
 #include "node/fault/fault.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/prune.h"
 #include "node/shell/snapshot.h"
 
 /* ---- encodings */
@@ -75,6 +75,12 @@ static void put_one(struct store_chain *c, const struct shell_write *w)
         break;
     case SHELL_WRITE_MEND:
         put_mended(c, w);
+        break;
+    case SHELL_WRITE_PRUNE:
+        node_prune_put(
+            &(struct node_prune_step){
+                .from = w->id, .end = w->id + w->number, .keeps_cert = w->keeps_cert, .rows = w->a},
+            c);
         break;
     }
 }
@@ -419,6 +425,20 @@ void shell_write_changes(struct node_shell *s, struct node_executed *e)
     w->executed = e;
     s->changes_waiting++;
     job_put(s, w);
+}
+
+void shell_write_prune(struct node_shell *s, const struct node_prune_step *step)
+{
+    struct shell_write *w = write_new(s, SHELL_WRITE_PRUNE);
+    if (w == NULL) {
+        node_blob_drop(step->rows);
+        return;
+    }
+    w->id = step->from;
+    w->number = (uint32_t)(step->end - step->from);
+    w->keeps_cert = step->keeps_cert;
+    w->a = step->rows;
+    write_put(s, w, true);
 }
 
 void shell_write_mend(struct node_shell *s, const struct shell_mend *m, const struct bft_header *h,

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "node/chain/oldest.h"
+#include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
@@ -312,7 +313,8 @@ static bool open_history(struct node_shell *s, struct node_shell_error *e)
     struct node_history history;
     if (node_history_find(&history, s->o.genesis, s->reader, s->executed) != TD_OK)
         return fail(e, NODE_EXIT_IO, "the chain database cannot be read");
-    s->stats.oldest = history.block > 1u ? history.block : 0;
+    s->lowest = history.header;
+    atomic_store(&s->oldest, history.block > 1u ? history.block : 0);
     if (shell_archive_snapshot_batch(s))
         return true;
     snprintf(e->text, sizeof e->text, "%.200s: the snapshot's batch cannot be written",
@@ -453,7 +455,8 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
     if (make_memory(s, error) && open_stores(s, error) && make_pool(s, error) &&
         shell_restore(s, error) && open_history(s, error) && make_threads(s, error) &&
         listen_peers(s, error) &&
-        (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots"))) {
+        (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots")) &&
+        (shell_prune_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot start pruning"))) {
         begin(s);
         return s;
     }
@@ -479,6 +482,7 @@ static void stop_threads(struct node_shell *s)
         shell_write_flush(s);
     node_thread_stop(s->writer, 1);
     shell_snapshots_stop(s);
+    shell_prune_stop(s);
     node_mailbox_free(s->mailbox);
 }
 
@@ -503,6 +507,7 @@ void node_shell_free(struct node_shell *s)
             event_free(timers[i]);
     node_mempool_free(s->mempool);
     shell_snapshots_free(s);
+    shell_prune_free(s);
     save_past(s);
     node_chain_close(s->chain);
     store_chain_reader_close(s->reader);
@@ -554,7 +559,7 @@ uint64_t node_shell_head(const struct node_shell *s)
 
 uint64_t node_shell_oldest(const struct node_shell *s)
 {
-    return s->stats.oldest;
+    return atomic_load(&((struct node_shell *)(uintptr_t)s)->oldest);
 }
 
 void node_shell_status(const struct node_shell *s, struct node_shell_status *out)
@@ -562,6 +567,8 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     *out = s->stats;
     out->view = s->view;
     out->head = node_shell_head(s);
+    out->oldest = node_shell_oldest(s);
+    out->history_gone = shell_history_gone(s);
     out->head_ts_ms = s->head_ts_ms;
     if (shell_disk_full(s))
         out->storage_error = "the disk is full; it signs again once there is space";

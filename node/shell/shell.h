@@ -80,6 +80,7 @@ struct node_shell_options {
     /* A snapshot for new nodes about every so many blocks; and who has fewer of them and is twice
      * as many behind fetches one.  0: neither. */
     uint64_t snapshot_blocks;
+    uint64_t prune; /* so many of the newest blocks are kept at least (prune.h); 0: all */
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
     const char *archive;       /* folder for L1 and provers (node/batch/archive.h), or NULL */
@@ -122,7 +123,7 @@ struct p2p_net *node_shell_net(struct node_shell *s);
 const char *node_shell_database(const struct node_shell *s);
 /* Newest height that users may be told; any thread. */
 uint64_t node_shell_head(const struct node_shell *s);
-/* The oldest block that this node has in full; 0 if it has all since genesis. */
+/* The oldest block that this node has in full; 0 if it has all since genesis.  Any thread. */
 uint64_t node_shell_oldest(const struct node_shell *s);
 
 /* [loop] Hand in a transaction that was decoded and recovered. */
@@ -167,6 +168,8 @@ struct node_shell_status {
     bool diverged;
     enum node_upgrade upgrade;
     const char *storage_error;
+    const char *prune_held; /* why blocks beyond options.prune are kept; static, or NULL */
+    bool history_gone;      /* no peer has the next block any more */
     bool remote_signer;
     const char *signer_error; /* why the remote signer does not serve this node; NULL: it does */
     uint64_t signer_losses;   /* attachments that ended */

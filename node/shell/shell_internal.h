@@ -141,6 +141,7 @@ struct shell_inbound {
 };
 
 struct shell_peer {
+    uint64_t lacks_block; /* it said that it has not the block of this height; 0: nothing */
     bool up;
     uint64_t serial; /* of the connection: answers to a gone one are dropped */
     struct td_addr addr;
@@ -321,6 +322,13 @@ struct node_shell {
     enum node_l1_verifier verifier; /* L1's entry for version 2, as last looked at */
     struct shell_backlog backlog;
 
+    struct shell_prune *prune; /* prune.c; NULL: all history is kept */
+    uint64_t lowest;           /* the lowest height with a header on disk */
+    _Atomic uint64_t oldest;   /* node_shell_oldest */
+    uint64_t lacked;           /* the next block, once a peer has said that it lacks it */
+    int64_t lacked_ns;         /* ... and since when */
+    uint64_t gone_told;        /* the block that was last reported as pruned by all peers */
+
     struct shell_mend mend;
     struct shell_snapshots *snapshots; /* node/shell/snapshot.h; NULL: none are made or fetched */
     struct shell_relay *relay;         /* relaying.c */
@@ -395,11 +403,13 @@ struct shell_write {
         SHELL_WRITE_PROOF,
         SHELL_WRITE_CHANGES,
         SHELL_WRITE_MEND,
+        SHELL_WRITE_PRUNE, /* `number` blocks from `id` on; a: rows of messages */
     } kind;
     uint64_t serial;
     uint64_t id;     /* CERT: number; BLOCK, PAYLOAD, CHANGES, PROOF: height */
     uint32_t number; /* CERT: kind; MEND: SHELL_ROT_* */
     bool drops;      /* PROOF: of a filler; headers up to its (epoch, round) go */
+    bool keeps_cert; /* PRUNE */
     struct td_hash hash, root;
     uint64_t epoch, round;
     struct node_blob *a, *b, *c;

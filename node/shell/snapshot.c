@@ -68,6 +68,7 @@ static void open_file(struct shell_snapshots *n, uint64_t height)
     n->file_height[1] = n->file_height[0];
     n->file[0] = f;
     n->file_height[0] = height;
+    atomic_store(&n->older_height, n->file_height[1]);
 }
 
 /* Always an answer: whoever gets an empty one asks another peer at once. */

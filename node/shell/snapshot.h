@@ -109,6 +109,7 @@ struct shell_snapshots {
     /* [files]: newest first */
     struct node_snapshot_file *file[2];
     uint64_t file_height[2];
+    _Atomic uint64_t older_height; /* file_height[1], for the loop */
     struct shell_fetch fetch;
 };
 

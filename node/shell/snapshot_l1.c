@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "node/batch/archive.h"
-#include "node/snapshot/sets.h"
 
 /* A set, a certificate with its decoded form, and a block's record. */
 #define ARENA_BYTES ((size_t)1 << 20)
@@ -14,8 +13,7 @@ static void store_set(struct node_shell *s, const struct bft_set *set)
 {
     uint8_t bytes[BFT_SET_BYTES_MAX];
     const size_t len = bft_set_encode(bytes, sizeof bytes, set);
-    shell_write_cert(s, (enum node_cert)NODE_CERT_SET, set->epoch,
-                     node_blob_copy(td_bytes_of(bytes, len)));
+    shell_write_cert(s, NODE_CERT_SET, set->epoch, node_blob_copy(td_bytes_of(bytes, len)));
 }
 
 void shell_sets_entered(struct node_shell *s, const struct bft_set *left,

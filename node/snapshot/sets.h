@@ -14,10 +14,6 @@
 #include "consensus/replica.h"
 #include "storage/chain.h"
 
-/* A kind of the chain database beside enum node_cert: the members of an epoch, by its number, where
- * they differ from those of the epoch before. */
-#define NODE_CERT_SET 4u
-
 struct node_set_change {
     struct td_bytes cert, members; /* views */
 };

@@ -34,7 +34,7 @@ test('node-relaying',
 test('node-shell-parts',
   executable('test_node_shell_parts', 'test_shell_parts.c', dependencies: [node_shell, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
-foreach unit : ['snapshot', 'snapshot_l1', 'snapshot_parts']
+foreach unit : ['prune', 'snapshot', 'snapshot_l1', 'snapshot_parts']
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', 'snapshot_bed.c', 'shell_bed.c',
       'genesis_of.c', 'l1_registry.c', dependencies: [node_shell, node_wallet, criterion]),
@@ -154,7 +154,7 @@ test('node-exec-block-guest', find_program('python3'), args: exec_block_args,
 foreach unit : ['batch', 'calls', 'chain', 'debug', 'moments', 'pool', 'proof', 'run', 'simulate', 'version']
   test('node-rpc-' + unit,
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', 'rpc_fake.c', 'rpc_world.c',
-      'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),
+      'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_snapshot, criterion]),
     suite: ['unit', 'node'], timeout: 60, env: test_env)
 endforeach
 # HTTP and WebSocket: the pure parsers, the server in one process with its clients, and a client

@@ -263,6 +263,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .l1 = n->l1,
         .version_2_height = n->version_2_height,
         .snapshot_blocks = b->snapshot_blocks,
+        .prune = n->prune,
         .name = "bed",
         .log = &b->log,
         .clock = td_clock_system(),

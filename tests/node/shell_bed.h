@@ -20,6 +20,7 @@ struct shell_bed_node {
     const struct node_shell_l1 *l1;          /* of nodes started from now on; NULL: it reads none */
     const struct node_signer_remote *remote; /* the same, for a `follower`: its key is there */
     uint64_t version_2_height;               /* the same; 0: never ready */
+    uint64_t prune;                          /* the same; 0: all blocks are kept */
     uint64_t blocks, pending;                /* calls of on_block; newest height told */
 };
 

@@ -112,6 +112,7 @@ Test(ops, metrics_that_are_promised_are_there)
         {"gas_used_total", "counter"},
         {"db_fsync_seconds", "histogram"},
         {"db_size_bytes", "gauge"},
+        {"db_oldest_block", "gauge"},
         {"db_mended_total", "counter"},
         {"disk_free_bytes", "gauge"},
         {"clock_skew_seconds", "gauge"},
@@ -205,7 +206,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 21);
+    cr_assert_eq(x.count, 22);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }
@@ -264,6 +265,7 @@ enum spoil {
     LOOP,
     HALTED,
     SYNCING,
+    STRANDED,
     OLD,
     LATE,
     PASSIVE,
@@ -287,6 +289,7 @@ static void spoil_chain(enum spoil what)
     struct node_ops_view *v = &fixture.view;
     v->shutting_down = what == SHUTDOWN;
     v->diverged = what == DIVERGED;
+    v->history_gone = what == STRANDED;
     if (what == LOOP)
         v->loop_age_ns = 5000 * MS;
     if (what == HALTED) {
@@ -350,6 +353,8 @@ static const struct {
      "halted: another node signs with this validator's key",
      "this node has halted: another node signs with this validator's key"},
     {SYNCING, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY, "catching up: at 128 of 400", NULL},
+    {STRANDED, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
+     "every peer has pruned block 130: add one that has it, or start from a snapshot", NULL},
     {OLD, 503, NODE_COMPONENT_CONSENSUS, NODE_NOT_READY,
      "no block for 12 s: enough validators are online, but round 131 brings no block; its leader "
      "is n2",

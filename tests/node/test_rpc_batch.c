@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "consensus/message.h"
 #include "node/batch/archive.h"
+#include "node/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
 #define SENT 5u /* messages of batch 1 */
@@ -170,4 +171,67 @@ Test(rpc_batch, each_message_has_a_path_to_its_batchs_root)
     cr_expect_str_eq(proof_of(&b.hash, 0), "null");
     cr_expect_not_null(strstr(proof_of(&sent[0], 1), "no such message"));
     cr_expect_not_null(strstr(proof_of(&plain, 0), "no such message"));
+}
+
+static void prune_below(struct node_pruning *p, uint64_t end)
+{
+    for (uint64_t from = w.heads.earliest > 0 ? w.heads.earliest : 1u; from < end;) {
+        const struct node_prune_range range = {.from = from, .end = end, .base = 7, .batches = 3};
+        struct node_prune_step step;
+        cr_assert_eq(node_prune_plan(&step, p, &range), TD_OK);
+        cr_assert_gt(step.end, from, "%s", step.held);
+        cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+        node_prune_put(&step, w.bed.writer);
+        cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+        node_blob_drop(step.rows);
+        from = w.heads.earliest = step.end;
+    }
+}
+
+Test(rpc_batch, messages_are_proven_alike_after_their_blocks_are_pruned)
+{
+    struct node_pruning p = {
+        .genesis = w.bed.genesis, .reader = w.bed.reader, .archive = w.bed.archive};
+    struct node_archive_batch b;
+    struct td_bytes evidence;
+    char *before[SENT];
+    FILE *f = fopen("l1/status.json", "w");
+    cr_assert_not_null(f);
+    fputs(
+        "{\"committed\":3,\"proven\":3,\"finalized\":3,\"closed\":3,\"proving\":null,\"lastBlock\":"
+        "{\"committed\":6,\"proven\":6,\"finalized\":6,\"closed\":6,\"sure\":6}}",
+        f);
+    fclose(f);
+    /* A node that began again from a snapshot may still have to settle older batches. */
+    struct node_prune_step step;
+    const struct node_prune_range later = {.from = 6, .end = 7, .base = 7, .batches = 3};
+    cr_assert_eq(node_prune_plan(&step, &p, &later), TD_OK);
+    cr_expect(step.end == step.from && step.held != NULL && p.batch == 0);
+    for (uint64_t n = 0; node_archive_batch(w.bed.archive, n, &b) == TD_OK; n++)
+        node_archive_drop(w.bed.archive, &b);
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    store_chain_put_cert(w.bed.writer, NODE_CERT_EVIDENCE, 1, td_bytes_of_text("e"));
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    for (uint32_t i = 0; i < SENT; i++)
+        before[i] = strdup(proof_of(&sent[i], 0));
+    cr_assert_not_null(strstr(before[0], "\"path\""));
+    for (uint64_t end = 2; end <= 6; end++) {
+        prune_below(&p, end);
+        for (uint32_t i = 0; i < SENT; i++)
+            cr_expect_str_eq(proof_of(&sent[i], 0), before[i], "message %u, block %u", i,
+                             (unsigned)end);
+    }
+    for (uint32_t i = 0; i < SENT; i++)
+        free(before[i]);
+    cr_expect_str_eq(proof_of(&plain, 0), "null");
+    cr_expect_str_eq(
+        rpc_call(&w, 0, "eth_getBlockByNumber", "\"0x5\",false"),
+        "{\"code\":4444,\"message\":\"pruned history unavailable: block 5 is pruned\"}");
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"0x0\"}"), "4444"));
+    cr_expect_eq(rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"earliest\"}")[0], '[');
+    expect("eth_getBlockByNumber", "\"earliest\",false", "number", "0x6");
+    uint8_t memory[64];
+    struct td_arena arena;
+    td_arena_init(&arena, memory, sizeof memory);
+    cr_expect_eq(store_chain_cert(w.bed.reader, NODE_CERT_EVIDENCE, 1, &arena, &evidence), TD_OK);
 }

@@ -152,7 +152,7 @@ Test(rpc_proof, log_queries_have_bounds)
         "[]");
     cr_expect_str_eq(
         rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"0x0\",\"toBlock\":\"0x10\"}"),
-        "{\"code\":-32000,\"message\":\"block 2 is pruned: only newer ones are kept\"}");
+        "{\"code\":4444,\"message\":\"pruned history unavailable: block 2 is pruned\"}");
 }
 
 /* An answer has at most 16 MiB in all, and says so instead of growing.  Each call of the batch runs

@@ -275,7 +275,7 @@ Test(chain, payloads_that_no_final_block_names_are_dropped)
     store_chain_close(c);
 }
 
-Test(chain, pruning_keeps_headers_and_certificates_and_shared_payloads)
+Test(chain, pruning_keeps_certificates_and_shared_payloads)
 {
     struct store_chain *c = chain_open(true);
     struct store_chain_reader *r = chain_reader();
@@ -304,8 +304,7 @@ Test(chain, pruning_keeps_headers_and_certificates_and_shared_payloads)
         cr_expect_not(has_payload(r, h));
         cr_expect_eq(store_chain_logs(r, h * 3u, 0, 99, &n, 1, &count), TD_OK);
         cr_expect_eq(count, 0);
-        cr_assert_eq(store_chain_block(r, h, arena_of_test(), &b), TD_OK);
-        cr_expect(b.executed && b.header.len == 300 && b.record.len == 120);
+        cr_expect_eq(store_chain_block(r, h, arena_of_test(), &b), TD_E_NOTFOUND);
         cr_expect_eq(store_chain_cert(r, 1, h, arena_of_test(), &got), TD_OK);
     }
     cr_expect_eq(store_chain_tx(r, &tx, &n, &index), TD_E_NOTFOUND);
@@ -321,6 +320,40 @@ Test(chain, pruning_keeps_headers_and_certificates_and_shared_payloads)
     cr_expect_eq(pruned, 2);
     chain_commit(c);
     cr_expect_not(has_payload(r, 100));
+    store_chain_reader_close(r);
+    store_chain_close(c);
+}
+
+/* Pages of the file, free ones included. */
+static int64_t pages_of(struct store_chain_reader *r)
+{
+    int64_t pages = 0;
+    cr_assert_eq(store_sql_number(r->db, "PRAGMA page_count", &pages), SQLITE_OK);
+    return pages;
+}
+
+Test(chain, a_pruned_file_stops_growing)
+{
+    struct store_chain *c = chain_open(true);
+    struct store_chain_reader *r = chain_reader();
+    int64_t half = 0;
+    uint32_t pruned;
+    for (uint64_t end = 200; end <= 8000; end += 200) {
+        chain_begin(c);
+        for (uint64_t h = end - 199u; h <= end; h++) {
+            const struct td_hash tx = hash_of(6, h);
+            put_payload(c, h, h);
+            put_block(c, h, h);
+            store_chain_put_executed(c, h, bytes_of(1, h, 120), bytes_of(2, h, 400));
+            store_chain_put_tx(c, &tx, h, 0);
+            store_chain_put_log(c, h % 7u, h);
+        }
+        store_chain_drop_payloads(c, end);
+        store_chain_prune(c, end > 1000 ? end - 1000 : 0, 200, &pruned);
+        chain_commit(c);
+        half = end == 4000 ? pages_of(r) : half;
+    }
+    cr_expect_leq(pages_of(r), half + half / 50);
     store_chain_reader_close(r);
     store_chain_close(c);
 }

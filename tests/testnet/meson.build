@@ -15,6 +15,8 @@ test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'
   suite: ['e2e', 'testnet'], timeout: 240, is_parallel: false, env: test_env)
 test('testnet-relay', find_program('python3'), args: [files('relay.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 240, is_parallel: false, env: test_env)
+test('testnet-prune', find_program('python3'), args: [files('prune.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 300, is_parallel: false, env: test_env)
 test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 300, is_parallel: false, env: test_env)
 # Four short scenarios of faults on ports of their own; the others by `make scenarios`.

@@ -2,9 +2,12 @@
 """A new validator of a local network with an L1 begins with its peers' snapshot, votes, takes a deposit, gets a batch
 accepted on L1, and keeps the witnesses that a node with every block keeps.  Nothing is proven here.
 Usage: snapshot_l1.py TANDEM NODE_MODULES"""
+import json
+import os
 import pathlib
 import re
 import shutil
+import signal
 import sys
 import tempfile
 
@@ -84,6 +87,9 @@ class SnapshotL1(validators.Validators):
         self.net("fault", "stop", "n3")  # no quorum without the newcomer
         self.deposit(JOINER)
         self.net("fault", "restart", "n3")
+        for settle in json.loads((self.dir / "testnet.json").read_text())["services"][-1 - JOINER:-1]:
+            self.assertGreater(settle["pid"], 1)
+            os.kill(settle["pid"], signal.SIGTERM)  # only the newcomer settles from here on
         owner = self.info(JOINER)["l1Owner"]
         self.wait("its batch on L1", lambda: self.commits_of(owner))
         for height in range(first + 1, min(self.height(JOINER), self.height(WITNESS))):

@@ -1,0 +1,27 @@
+/* A block's messages to L1 as a list, which outlives the block when that is pruned.
+ *
+ *     each: transaction hash 32 | its place in the payload 4 | sender 20 | u32 length | payload
+ *
+ * A row of kind NODE_CERT_MESSAGES is the number of the block's batch, 8 bytes, and its list. */
+#pragma once
+
+#include "base/core/codec.h"
+#include "executor/system.h"
+#include "node/chain/chain.h"
+
+struct node_message {
+    struct td_hash tx;
+    uint32_t place;
+    struct exec_l1_message message; /* its payload is a view */
+};
+
+/* The list of a block that was loaded with its receipts; *out is in the arena, and empty if there
+ * are no messages.  TD_E_NOSPACE. */
+TD_MUST_CHECK enum td_error node_messages_of(struct td_bytes *out, const struct node_block *block,
+                                             struct td_arena *arena);
+/* The stored row of a pruned block.  TD_E_NOTFOUND: it had no messages, or is not pruned. */
+TD_MUST_CHECK enum td_error node_messages_load(struct td_bytes *list, uint64_t *batch,
+                                               struct store_chain_reader *r, uint64_t height,
+                                               struct td_arena *arena);
+/* False: the list has ended, or `list` holds an error. */
+bool node_message_next(struct td_reader *list, struct node_message *out);

@@ -1,0 +1,205 @@
+#include "node/snapshot/prune.h"
+
+#include <stdio.h>
+
+#include "base/host/mem.h"
+#include "executor/messages.h"
+#include "node/batch/archive.h"
+#include "node/batch/settling.h"
+#include "node/chain/messages.h"
+#include "node/snapshot/origin.h"
+
+/* Address space for the largest receipts, their decoded form and their messages. */
+#define ARENA_BYTES (4u * (size_t)STORE_CHAIN_BYTES_MAX)
+#define BATCHES_PER_STEP 1024u
+#define PATH_BYTES 4096u
+
+struct planning {
+    struct node_pruning *p;
+    struct node_prune_step *step;
+    struct td_arena arena;
+    struct node_origin_search origin; /* of the base */
+    struct node_archive_batch batch;  /* the first with a block in or above the step */
+    uint64_t txs, bytes;
+};
+
+static enum td_error load(struct planning *k, uint64_t height, bool receipts, struct node_block *b)
+{
+    return node_block_load(k->p->genesis, k->p->reader, height, false, receipts, &k->arena, b);
+}
+
+/* `tandem settle` drops a batch's blocks once a final block of L1 has finalized it.  It still reads
+ * the newest finalized batch and the newest one proven in a final block. */
+static bool is_settled(const char *archive, const struct node_settling *told,
+                       const struct node_closed *batch)
+{
+    struct node_archive_block block;
+    return batch->last_block < told->last_block.finalized && batch->last_block < told->sure_block &&
+           node_archive_block_head(archive, batch->last_block, &block) == TD_E_NOTFOUND;
+}
+
+/* Finds the first batch with a block left, and removes the files of those before it.
+ * TD_E_NOTFOUND: one of them is not settled.  TD_E_BUSY: there are more to look at. */
+static enum td_error find_batch(struct planning *k, const struct node_prune_range *range)
+{
+    struct node_pruning *p = k->p;
+    struct node_settling told;
+    char path[PATH_BYTES];
+    snprintf(path, sizeof path, "%s/" NODE_SETTLING_FILE, p->archive);
+    if (node_settling_read(&told, path) != TD_OK)
+        return TD_E_NOTFOUND;
+    for (uint32_t i = 0; p->batch < range->batches; i++, p->batch++) {
+        if (i == BATCHES_PER_STEP)
+            return TD_E_BUSY;
+        enum td_error err = node_archive_batch(p->archive, p->batch, &k->batch);
+        if (err == TD_OK && !is_settled(p->archive, &told, &k->batch.closed))
+            return TD_E_NOTFOUND;
+        if (err == TD_OK && k->batch.closed.last_block >= range->from)
+            return TD_OK;
+        if (err == TD_OK)
+            err = node_archive_remove(p->archive, &k->batch);
+        if (err != TD_OK && err != TD_E_NOTFOUND)
+            return err;
+    }
+    return TD_E_NOTFOUND;
+}
+
+static enum td_error add_row(struct planning *k, uint64_t height, struct td_bytes list)
+{
+    const struct td_bytes before = node_blob_view(k->step->rows);
+    struct node_blob *rows = node_blob_new(before.len + 8u + 4u + 8u + list.len);
+    struct td_writer w;
+    if (rows == NULL)
+        return TD_E_NOMEM;
+    td_writer_init(&w, rows->bytes, rows->len);
+    if (before.len > 0)
+        td_put_bytes(&w, before.ptr, before.len);
+    td_put_u64(&w, height);
+    td_put_u32(&w, (uint32_t)(8u + list.len));
+    td_put_u64(&w, k->batch.closed.number);
+    td_put_bytes(&w, list.ptr, list.len);
+    node_blob_drop(k->step->rows);
+    k->step->rows = rows;
+    k->bytes += list.len;
+    return TD_OK;
+}
+
+/* Without its batch's file no message can be proven, pruned or not. */
+static enum td_error keep_messages(struct planning *k, struct node_block *b)
+{
+    const uint64_t height = b->header.height;
+    struct td_bytes list;
+    if (k->p->archive == NULL || height < k->batch.closed.first_block || !b->executed || b->bare ||
+        td_hash_eq(&b->exec.result.messages_root, &EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH]))
+        return TD_OK;
+    enum td_error err = load(k, height, true, b);
+    if (err == TD_OK)
+        err = node_messages_of(&list, b, &k->arena);
+    return err == TD_OK && list.len > 0 ? add_row(k, height, list) : err;
+}
+
+/* Adds block step->end to the step, or says what holds it. */
+static enum td_error add_block(struct planning *k)
+{
+    struct node_origin_search search = k->origin;
+    struct node_block b;
+    enum td_error err = load(k, k->step->end + 1u, false, &b);
+    if (err != TD_OK)
+        return err;
+    node_origin_search_step(&search, &b.header);
+    if (!search.done) {
+        k->step->held = "snapshots need the age of the L1 origin";
+        return TD_OK;
+    }
+    err = load(k, k->step->end, false, &b);
+    if (err != TD_OK)
+        return err;
+    k->txs += b.header.tx_count;
+    k->bytes += b.header.payload_bytes;
+    k->step->end++;
+    return keep_messages(k, &b);
+}
+
+/* Up to `end`, within one epoch: so only the last block's certificate may have to stay. */
+static enum td_error add_blocks(struct planning *k, uint64_t end, uint64_t base)
+{
+    const uint64_t length = k->p->genesis->epoch_length, epoch = (k->step->from - 1u) / length;
+    const uint64_t epoch_end = (epoch + 1u) * length + 1u;
+    struct node_prune_step *step = k->step;
+    struct td_bytes members;
+    struct node_block b;
+    enum td_error err = load(k, base, false, &b);
+    if (err == TD_OK)
+        node_origin_search_init(&k->origin, k->p->genesis, &b.header);
+    while (err == TD_OK && step->held == NULL && step->end < end && step->end < epoch_end &&
+           step->end - step->from < NODE_PRUNE_BLOCKS && k->txs < NODE_PRUNE_TXS &&
+           k->bytes < NODE_PRUNE_BYTES) {
+        const struct td_arena_mark mark = td_arena_mark(&k->arena);
+        err = add_block(k);
+        td_arena_rewind(&k->arena, mark);
+    }
+    if (err != TD_OK || step->end != epoch_end)
+        return err == TD_E_NOTFOUND ? TD_E_CORRUPT : err;
+    err = store_chain_cert(k->p->reader, NODE_CERT_SET, epoch + 1u, &k->arena, &members);
+    step->keeps_cert = err == TD_OK;
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+enum td_error node_prune_plan(struct node_prune_step *out, struct node_pruning *p,
+                              const struct node_prune_range *range)
+{
+    struct planning k = {.p = p, .step = out};
+    uint64_t end = range->end;
+    *out = (struct node_prune_step){.from = range->from, .end = range->from};
+    enum td_error err = p->archive == NULL ? TD_OK : find_batch(&k, range);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err == TD_E_BUSY ? TD_OK : err;
+    if (end <= range->from)
+        return TD_OK;
+    if (err == TD_E_NOTFOUND) {
+        out->held = "L1 has not finalized the batch";
+        return TD_OK;
+    }
+    if (p->archive != NULL && k.batch.closed.last_block < end)
+        end = k.batch.closed.last_block + 1u;
+    if (td_mem_arena_new(&k.arena, ARENA_BYTES) != TD_OK)
+        return TD_E_NOMEM;
+    err = add_blocks(&k, end, range->base);
+    td_mem_arena_free(&k.arena);
+    if (err != TD_OK) {
+        node_blob_drop(out->rows);
+        *out = (struct node_prune_step){.from = range->from, .end = range->from};
+    }
+    return err;
+}
+
+/* A message is asked for by its transaction, so that stays in the index. */
+static void put_messages(struct store_chain *writer, uint64_t height, struct td_bytes row)
+{
+    struct node_message m;
+    struct td_reader list;
+    store_chain_put_cert(writer, NODE_CERT_MESSAGES, height, row);
+    td_reader_init(&list, row.ptr, row.len);
+    (void)td_get_u64(&list);
+    while (node_message_next(&list, &m))
+        store_chain_put_tx(writer, &m.tx, height, m.place);
+}
+
+void node_prune_put(const struct node_prune_step *step, struct store_chain *writer)
+{
+    const struct td_bytes rows = node_blob_view(step->rows);
+    struct td_reader r;
+    uint32_t pruned;
+    store_chain_prune(writer, step->end, 2u * NODE_PRUNE_BLOCKS, &pruned);
+    for (uint64_t h = step->from; h < step->end; h++) {
+        store_chain_drop_cert(writer, NODE_CERT_PROOF, h);
+        store_chain_drop_cert(writer, NODE_CERT_BATCH, h);
+        if (h + 1u < step->end || !step->keeps_cert)
+            store_chain_drop_cert(writer, NODE_CERT_ATTEST, h);
+    }
+    td_reader_init(&r, rows.ptr, rows.len);
+    while (td_reader_left(&r) > 0) {
+        const uint64_t height = td_get_u64(&r);
+        put_messages(writer, height, td_get_view(&r, td_get_u32(&r)));
+    }
+}
