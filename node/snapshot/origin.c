@@ -13,10 +13,11 @@ void node_origin_search_init(struct node_origin_search *s, const struct node_gen
 
 void node_origin_search_step(struct node_origin_search *s, const struct bft_header *h)
 {
+    const uint32_t stale_ms = TD_ORIGIN_STALE_MS_MAX;
     if (s->done)
         return;
     const bool same = bft_origin_eq(&h->origin, &s->origin);
     if (same)
         s->since_ms = h->ts_ms;
-    s->done = !same || h->height == 1 || h->ts_ms + TD_ORIGIN_STALE_MS_MAX < s->block_ms;
+    s->done = !same || h->height == 1 || h->ts_ms + stale_ms < s->block_ms;
 }
