@@ -79,6 +79,9 @@ static const char *apply(const struct node_sets *s, struct bft_set *set,
     bft_set_advance(set, set, f->epoch);
     if (!node_sets_signed(s, set, &m))
         return "no quorum signed a change of validators";
+    bft_set_advance(set, set, f->epoch + 1u);
+    if (td_hash_eq(&set->hash, &f->next_set_hash))
+        return "a change of validators changes nothing";
     if (bft_set_decode(set, f->epoch + 1u, change->members.ptr, change->members.len,
                        s->config->validators_max) != TD_OK ||
         !td_hash_eq(&set->hash, &f->next_set_hash))

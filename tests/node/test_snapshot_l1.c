@@ -243,6 +243,20 @@ static void forge_shortcut(struct node_snapshot_head *h, const struct node_set_c
     cr_expect_str_eq(refusal(h, &change, 1), "a change of validators is out of place");
 }
 
+/* Every epoch has such a certificate.  With them a peer could fill the list that its victim hands
+ * on. */
+static void forge_padding(struct node_snapshot_head *h)
+{
+    uint8_t members[BFT_SET_BYTES_MAX];
+    struct bft_set same;
+    bft_set_advance(&same, &bed.genesis->set, 1);
+    const struct bft_attest_fields f = {
+        .set_hash = bed.genesis->set.hash, .height = EPOCH, .next_set_hash = same.hash};
+    const struct node_set_change change = {
+        signed_by(0, &f), td_bytes_of(members, bft_set_encode(members, sizeof members, &same))};
+    cr_expect_str_eq(refusal(h, &change, 1), "a change of validators changes nothing");
+}
+
 static void forge_changes(void)
 {
     static struct node_snapshot_head h;
@@ -265,6 +279,7 @@ static void forge_changes(void)
     const struct node_set_change other = {real[0].cert, real[1].members};
     cr_expect_str_eq(refusal(&h, &other, 1), "its validators are not those that a quorum named");
     forge_shortcut(&h, real);
+    forge_padding(&h);
     cr_assert_str_eq(refusal(&h, real, 2), "");
 }
 
