@@ -35,9 +35,10 @@ enum node_cert {
     NODE_CERT_BATCH = 1,    /* by last height */
     NODE_CERT_PROOF = 2,    /* bft_proof, by height of the block it proves */
     NODE_CERT_EVIDENCE = 3, /* by running number */
-    /* These two are no messages. */
+    /* These are no messages. */
     NODE_CERT_SET = 4,      /* members of an epoch that differ from those before, by epoch */
     NODE_CERT_MESSAGES = 5, /* of a pruned block (messages.h), by height */
+    NODE_CERT_UPGRADE = 6,  /* u64 ms: time of a version's first block, once pruned; by version */
 };
 
 struct node_chain;

@@ -31,6 +31,27 @@ static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint
     node_text_hex(t, bytes, w.len);
 }
 
+/* What pruning kept of the first block of `version`.  A snapshot does not have it. */
+static void pruned_activation_time(struct node_rpc_call *c, uint32_t version, uint64_t *out_s)
+{
+    struct td_bytes row;
+    struct td_reader in;
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK)
+        err = store_chain_cert(r, NODE_CERT_UPGRADE, version, &c->worker->arena, &row);
+    if (err == TD_OK) {
+        td_reader_init(&in, row.ptr, row.len);
+        *out_s = td_get_u64(&in) / 1000u;
+        err = td_reader_finish(&in) == TD_OK ? TD_OK : TD_E_CORRUPT;
+    }
+    if (err == TD_E_NOTFOUND)
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "this node began with a snapshot after the last upgrade: ask an older node");
+    else
+        node_rpc_fail_error(c, err, "database");
+}
+
 /* Time of the first block with the head's version, by bisection; 0 if that is the genesis' version.
  * False: answered. */
 static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
@@ -57,8 +78,7 @@ static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
         }
     }
     if (node_rpc_load_header(c, older, &block) == TD_E_NOTFOUND)
-        node_rpc_fail(c, NODE_RPC_SERVER,
-                      "the block of the last upgrade is pruned: ask a node that has all blocks");
+        pruned_activation_time(c, version, out_s);
     return !c->done;
 }
 

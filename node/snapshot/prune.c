@@ -64,20 +64,24 @@ static enum td_error find_batch(struct planning *k, const struct node_prune_rang
     return TD_E_NOTFOUND;
 }
 
-static enum td_error add_row(struct planning *k, uint64_t height, struct td_bytes list)
+/* A row of the database's certificates: `word`, 8 bytes, and `list`. */
+static enum td_error add_row(struct planning *k, enum node_cert kind, uint64_t number,
+                             uint64_t word, struct td_bytes list)
 {
     const struct td_bytes before = node_blob_view(k->step->rows);
-    struct node_blob *rows = node_blob_new(before.len + 8u + 4u + 8u + list.len);
+    struct node_blob *rows = node_blob_new(before.len + 1u + 8u + 4u + 8u + list.len);
     struct td_writer w;
     if (rows == NULL)
         return TD_E_NOMEM;
     td_writer_init(&w, rows->bytes, rows->len);
     if (before.len > 0)
         td_put_bytes(&w, before.ptr, before.len);
-    td_put_u64(&w, height);
+    td_put_u8(&w, (uint8_t)kind);
+    td_put_u64(&w, number);
     td_put_u32(&w, (uint32_t)(8u + list.len));
-    td_put_u64(&w, k->batch.closed.number);
-    td_put_bytes(&w, list.ptr, list.len);
+    td_put_u64(&w, word);
+    if (list.len > 0)
+        td_put_bytes(&w, list.ptr, list.len);
     node_blob_drop(k->step->rows);
     k->step->rows = rows;
     k->bytes += list.len;
@@ -95,7 +99,18 @@ static enum td_error keep_messages(struct planning *k, struct node_block *b)
     enum td_error err = load(k, height, true, b);
     if (err == TD_OK)
         err = node_messages_of(&list, b, &k->arena);
-    return err == TD_OK && list.len > 0 ? add_row(k, height, list) : err;
+    if (err != TD_OK || list.len == 0)
+        return err;
+    return add_row(k, NODE_CERT_MESSAGES, height, k->batch.closed.number, list);
+}
+
+/* eth_config names the time of a version's first block, which is known by the block before it. */
+static enum td_error keep_upgrade(struct planning *k, uint32_t before, const struct bft_header *h)
+{
+    const uint32_t version = bft_header_version(h);
+    if (version == before)
+        return TD_OK;
+    return add_row(k, NODE_CERT_UPGRADE, version, h->ts_ms, td_bytes_of(NULL, 0));
 }
 
 /* Adds block step->end to the step, or says what holds it. */
@@ -111,7 +126,12 @@ static enum td_error add_block(struct planning *k)
         k->step->held = "snapshots need the age of the L1 origin";
         return TD_OK;
     }
+    const struct bft_header next = b.header;
     err = load(k, k->step->end, false, &b);
+    if (err == TD_OK && b.header.height == 1)
+        err = keep_upgrade(k, k->p->genesis->version, &b.header);
+    if (err == TD_OK)
+        err = keep_upgrade(k, bft_header_version(&b.header), &next);
     if (err != TD_OK)
         return err;
     k->txs += b.header.tx_count;
@@ -174,11 +194,10 @@ enum td_error node_prune_plan(struct node_prune_step *out, struct node_pruning *
 }
 
 /* A message is asked for by its transaction, so that stays in the index. */
-static void put_messages(struct store_chain *writer, uint64_t height, struct td_bytes row)
+static void index_messages(struct store_chain *writer, uint64_t height, struct td_bytes row)
 {
     struct node_message m;
     struct td_reader list;
-    store_chain_put_cert(writer, NODE_CERT_MESSAGES, height, row);
     td_reader_init(&list, row.ptr, row.len);
     (void)td_get_u64(&list);
     while (node_message_next(&list, &m))
@@ -199,7 +218,11 @@ void node_prune_put(const struct node_prune_step *step, struct store_chain *writ
     }
     td_reader_init(&r, rows.ptr, rows.len);
     while (td_reader_left(&r) > 0) {
-        const uint64_t height = td_get_u64(&r);
-        put_messages(writer, height, td_get_view(&r, td_get_u32(&r)));
+        const uint32_t kind = td_get_u8(&r);
+        const uint64_t number = td_get_u64(&r);
+        const struct td_bytes row = td_get_view(&r, td_get_u32(&r));
+        store_chain_put_cert(writer, kind, number, row);
+        if (kind == NODE_CERT_MESSAGES)
+            index_messages(writer, number, row);
     }
 }

@@ -3,7 +3,7 @@
  *
  * It removes blocks with their payloads, receipts, indexes and certificates, and the files of their
  * batches (node/batch/archive.h).  It keeps evidence, the changes of the validator set (sets.h),
- * and messages to L1 (node/chain/messages.h) with their batches' files. */
+ * upgrades' times, and messages to L1 (node/chain/messages.h) with their batches' files. */
 #pragma once
 
 #include "node/chain/blob.h"
@@ -30,7 +30,7 @@ struct node_prune_range {
 struct node_prune_step {
     uint64_t from, end;     /* these blocks go; equal: none */
     bool keeps_cert;        /* the last one's AttestCert names a change of the validator set */
-    struct node_blob *rows; /* each: height 8, u32 length, row of messages; the caller's, or NULL */
+    struct node_blob *rows; /* to keep: kind 1, number 8, u32 length, row; the caller's, or NULL */
     const char *held;       /* what needs block `end`, if the range goes on; static, or NULL */
 };
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
 #define AT "0x00000000000000000000000000000000c0de0000"
@@ -196,4 +197,24 @@ Test(rpc_version, the_configuration_names_the_time_of_the_upgrade)
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), part));
     w.heads.latest = 2;
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), "\"activationTime\":0,"));
+}
+
+Test(rpc_version, the_configuration_outlasts_the_block_of_the_upgrade)
+{
+    struct node_pruning p = {.genesis = w.bed.genesis, .reader = w.bed.reader};
+    char before[1024];
+    rpc_world_block(&w);
+    snprintf(before, sizeof before, "%s", rpc_call(&w, 0, "eth_config", " "));
+    expect_part(before, "\"forkId\"");
+    for (uint64_t from = 1; from < 5; from++) {
+        const struct node_prune_range range = {.from = from, .end = from + 1u, .base = 5};
+        struct node_prune_step step;
+        cr_assert_eq(node_prune_plan(&step, &p, &range), TD_OK);
+        cr_assert_eq(step.end, range.end);
+        cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+        node_prune_put(&step, w.bed.writer);
+        cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+        node_blob_drop(step.rows);
+        cr_expect_str_eq(rpc_call(&w, 0, "eth_config", " "), before, "block %u", (unsigned)from);
+    }
 }
