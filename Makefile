@@ -150,7 +150,7 @@ upgrade: programs ## a running network of release 0.1 (OLD=PATH, or built from g
 throughput: programs npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
 	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
 
-scenarios: deps build ## faults on real processes: SCENARIOS=all (an hour), l1 (50 minutes), or names of files
+scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1 (50 minutes), or names of files
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
 	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
