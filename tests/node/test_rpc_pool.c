@@ -365,7 +365,8 @@ static uint64_t a_second_later(void *ctx)
 {
     static _Atomic uint64_t now_ns;
     (void)ctx;
-    return now_ns += UINT64_C(1000000000);
+    now_ns += UINT64_C(1000000000);
+    return now_ns;
 }
 
 Test(rpc_pool, a_batch_does_not_hold_a_worker_for_ever)
