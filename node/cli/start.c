@@ -112,13 +112,13 @@ static int open_all(struct starting *s, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     s->has_genesis = true;
-    node_genesis_log(&s->genesis, &s->log);
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED) && !s->genesis.development)
         return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "fault.enabled: this chain is not one for development\n"
                              "Remove [fault] from %s; only a genesis with \"development\": true "
                              "takes faults",
                              s->cli.file);
+    node_genesis_log(&s->genesis, &s->log);
     code = node_home_transport(&s->cli, err, s->run.transport);
     if (code == NODE_EXIT_OK)
         code = open_key(s, err);
