@@ -8,6 +8,8 @@ BUILD ?= build
 PREFIX ?= /usr/local
 DESTDIR ?=
 JOBS ?= $(shell nproc)
+# Many tests wait for blocks, so a few more run at once than there are cores.
+TEST_JOBS ?= $(shell expr $(JOBS) + 2)
 # In CI a warning is an error; elsewhere a newer compiler's new warning must not stop a user.
 WERROR ?= $(if $(CI),true,false)
 VECTORS ?= ../shared/vectors
@@ -67,7 +69,7 @@ test: deps ## the tests for every change (the long campaigns are targets of thei
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/predeploys.py $(BUILD)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(JOBS)
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS)
 
 # Everything that an installation has: packaging/layout.py.
 payload: deps-run

@@ -10,21 +10,21 @@ test('testnet-commands', find_program('python3'), args: [files('test_commands.py
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
 # Real processes on ports of its own: four nodes, a transfer, a kill, a restart, one chain.
 test('testnet-up', find_program('python3'), args: [files('up.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 240, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 240, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-relay', find_program('python3'), args: [files('relay.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 240, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-prune', find_program('python3'), args: [files('prune.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 300, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 300, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 # Four short scenarios of faults on ports of their own; the others by `make scenarios`.
 test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'), tandem], depends: tandem_byz,
-  suite: ['e2e', 'testnet'], timeout: 300, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
 # The contracts take a minute of one core to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
@@ -35,7 +35,7 @@ test('testnet-old-folder', find_program('python3'),
   suite: ['e2e', 'testnet'], timeout: 900, priority: 1, env: test_env)
 test('testnet-l1-gateway', find_program('python3'),
   args: [files('l1_gateway.py'), tandem, meson.project_source_root() / 'node_modules'],
-  suite: ['e2e', 'testnet'], timeout: 120, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
-  suite: ['e2e', 'testnet'], timeout: 600, is_parallel: false, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
