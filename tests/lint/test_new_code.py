@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""tools/lint/new_code.py on a repository of its own: each tool bites, and only in new files.  `make lint-new` runs this,
-after it has installed the tools."""
+"""tools/lint/new_code.py on a repository of its own: each tool bites, and only in new files.  `make lint-new` runs
+this after it has installed the tools."""
 import json
 import pathlib
 import shutil

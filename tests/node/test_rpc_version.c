@@ -193,7 +193,7 @@ Test(rpc_version, the_configuration_names_the_time_of_the_upgrade)
 {
     char part[64];
     snprintf(part, sizeof part, "{\"current\":{\"activationTime\":%llu,",
-             (unsigned long long)(w.bed.genesis->timestamp_ms / 1000u + 3u));
+             (unsigned long long)w.bed.genesis->timestamp_ms / 1000u + 3u);
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), part));
     w.heads.latest = 2;
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), "\"activationTime\":0,"));
