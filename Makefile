@@ -34,7 +34,7 @@ OLD ?=
 ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
-.PHONY: help deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
+.PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators l1-commands fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	tutorial tutorial-deps payload install uninstall deb installed-job found-job
@@ -64,12 +64,17 @@ programs: deps-run ## tandem and what it runs, without the tests
 	@ninja -C $(BUILD) -j $(JOBS) programs
 	@tools/predeploys.py $(BUILD)
 
-test: deps ## the tests for every change (the long campaigns are targets of their own); ends with "N passed, N failed, N skipped"
+test-build: deps
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/predeploys.py $(BUILD)
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS)
+
+test: test-build ## the tests for every change (the long campaigns are targets of their own); ends with "N passed, N failed, N skipped"
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --no-suite long
+
+test-long: test-build ## the slowest tests, which `make test` leaves out and CI runs
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --suite long
 
 # Everything that an installation has: packaging/layout.py.
 payload: deps-run

@@ -187,4 +187,4 @@ test('node-rpc-random',
     'rpc_world.c', 'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-dashboard', find_program('python3'), args: [files('test_dashboard.py'), tandem],
-  suite: ['e2e', 'node'], timeout: 300, env: test_env)
+  suite: ['e2e', 'node', 'long'], timeout: 300, env: test_env)

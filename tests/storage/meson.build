@@ -12,7 +12,7 @@ test('storage_chain',
 test('storage_chain_fault',
   executable('test_storage_chain_fault', 'test_chain_fault.c', 'chain_folder.c', 'fault_vfs.c',
     dependencies: [storage, criterion]),
-  suite: ['faults', 'storage'], env: test_env, timeout: 600)
+  suite: ['faults', 'storage', 'long'], env: test_env, timeout: 600)
 test('storage_chain_damage',
   executable('test_storage_chain_damage', 'test_chain_damage.c', 'chain_folder.c',
     dependencies: [storage, criterion]),

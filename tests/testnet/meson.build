@@ -16,15 +16,15 @@ test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'
 test('testnet-relay', find_program('python3'), args: [files('relay.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-prune', find_program('python3'), args: [files('prune.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
+  suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
 test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
 # Four short scenarios of faults on ports of their own; the others by `make scenarios`.
 test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'), tandem], depends: tandem_byz,
-  suite: ['e2e', 'testnet'], timeout: 300, env: test_env)
+  suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
+  suite: ['e2e', 'testnet', 'long'], timeout: 600, env: test_env)
 # The contracts take a minute of one core to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
@@ -32,7 +32,7 @@ test('testnet-l1-build', find_program('python3'),
 # It mostly waits for blocks, so it runs beside other tests.
 test('testnet-old-folder', find_program('python3'),
   args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
-  suite: ['e2e', 'testnet'], timeout: 900, priority: 1, env: test_env)
+  suite: ['e2e', 'testnet', 'long'], timeout: 900, priority: 1, env: test_env)
 test('testnet-l1-gateway', find_program('python3'),
   args: [files('l1_gateway.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
