@@ -64,6 +64,20 @@ uint8_t *td_file_read(const char *path, size_t max, size_t *len)
     return bytes;
 }
 
+bool td_file_write_all(int fd, const char *at, size_t len)
+{
+    while (len > 0) {
+        ssize_t n = write(fd, at, len);
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n <= 0)
+            return false;
+        at += n;
+        len -= (size_t)n;
+    }
+    return true;
+}
+
 static int discard(const struct td_file_draft *d, int cause)
 {
     unlink(d->draft);

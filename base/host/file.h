@@ -19,6 +19,9 @@ uint8_t *td_file_read(const char *path, size_t max, size_t *len);
 /* The same from an open descriptor, which stays open. */
 uint8_t *td_file_read_fd(int fd, size_t max, size_t *len);
 
+/* Write all `len` bytes, whatever signals interrupt.  False with errno. */
+bool td_file_write_all(int fd, const char *at, size_t len);
+
 enum td_file_sync {
     TD_FILE_SYNCED,   /* after a power loss the name has the old or the new content, whole */
     TD_FILE_UNSYNCED, /* for content that has its own checksum and may be lost */

@@ -11,6 +11,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/file.h"
 #include "base/host/folder.h"
 #include "base/host/secret.h"
 #include "consensus/guard.h"
@@ -33,26 +34,12 @@ int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bo
                          "cannot create the folder %s: %s", path, strerror(errno));
 }
 
-static bool write_all(int fd, const char *at, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, at, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return false;
-        at += n;
-        len -= (size_t)n;
-    }
-    return true;
-}
-
 enum td_error node_home_write(const char *path, const char *text, size_t len, unsigned mode)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, (mode_t)mode);
     if (fd < 0)
         return errno == EEXIST ? TD_E_EXISTS : TD_E_IO;
-    bool good = write_all(fd, text, len) && fsync(fd) == 0;
+    bool good = td_file_write_all(fd, text, len) && fsync(fd) == 0;
     int kept = errno;
     if (close(fd) != 0 && good) {
         kept = errno;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/host/file.h"
 #include "base/host/folder.h"
 #include "node/keys/keystore.h"
 
@@ -17,20 +18,6 @@ static enum td_error system_error(struct node_keystore_error *error, enum td_err
     return err;
 }
 
-static bool write_all(int fd, const char *at, size_t len)
-{
-    while (len > 0) {
-        ssize_t n = write(fd, at, len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return false;
-        at += n;
-        len -= (size_t)n;
-    }
-    return true;
-}
-
 enum td_error node_keystore_write(const char *path, const char *json, size_t len,
                                   struct node_keystore_error *error)
 {
@@ -38,10 +25,10 @@ enum td_error node_keystore_write(const char *path, const char *json, size_t len
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     if (fd < 0)
         return system_error(error, errno == EEXIST ? TD_E_EXISTS : TD_E_IO, "create");
-    const char *step = fchmod(fd, S_IRUSR | S_IWUSR) != 0 ? "chmod" /* whatever the umask was */
-                       : !write_all(fd, json, len)        ? "write"
-                       : fsync(fd) != 0                   ? "fsync"
-                                                          : NULL;
+    const char *step = fchmod(fd, S_IRUSR | S_IWUSR) != 0  ? "chmod" /* whatever the umask was */
+                       : !td_file_write_all(fd, json, len) ? "write"
+                       : fsync(fd) != 0                    ? "fsync"
+                                                           : NULL;
     enum td_error err = step == NULL ? TD_OK : system_error(error, TD_E_IO, step);
     if (close(fd) != 0 && err == TD_OK)
         err = system_error(error, TD_E_IO, "close");
