@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "settlement/client/revert.h"
 #include "settlement/client/rpc_internal.h"
 #include "settlement/client/sender_internal.h"
 
@@ -171,11 +172,12 @@ static enum td_error estimate(struct l1_sender *s, const struct l1_call *call,
 
 static void report_refused(struct l1_sender *s, const struct refused *r, const char *key)
 {
+    char text[L1_REVERT_TEXT_BYTES];
     if (r->too_large)
         obstruct(s, L1_OBSTACLE_TOO_LARGE, "%s is too large for L1: %s", key, r->text);
     else if (r->wait_ms >= REFUSED_TOLD_MS)
-        obstruct(s, L1_OBSTACLE_REVERTS, "L1 would revert %s (error 0x%02x%02x%02x%02x)", key,
-                 r->reason[0], r->reason[1], r->reason[2], r->reason[3]);
+        obstruct(s, L1_OBSTACLE_REVERTS, "L1 would revert %s: %s", key,
+                 l1_revert_text(text, r->reason));
 }
 
 /* Whether a call with this estimate may have a nonce now; if not, why is recorded. */

@@ -36,7 +36,7 @@ LIBRARIES = [
     (re.compile(r"sqlite3(ext)?\.h$"), {"storage"}),
     (re.compile(r"libpq-fe\.h$|postgresql/"), {"storage"}),
     (re.compile(r"curl/"), {"settlement", "node/http"}),
-    (re.compile(r"c_?-?kzg"), {"settlement"}),
+    (re.compile(r"c_?-?kzg|eip7594/|common/"), {"settlement"}),
     (re.compile(r"secp256k1"), {"base/host"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p"}),
     (re.compile(r"openssl/"), {"node"}),

@@ -1,0 +1,16 @@
+/* The errors that Tandem's contracts revert with, by selector: their names, what they mean and what
+ * to do.  reverts.def is the table; tests/settlement/test_reverts.py keeps it complete. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define L1_REVERT_TEXT_BYTES 176u
+
+/* "BadProof"; static.  NULL for a selector that is not in the table. */
+const char *l1_revert_name(const uint8_t selector[4]);
+/* Whether the selector is that of one of `names`, which are separated by '|'. */
+bool l1_revert_is(const uint8_t selector[4], const char *names);
+/* "BadProof: what it means; what to do", for people, without a full stop.  Any selector gets a
+ * text; four zeros stand for a revert without a reason.  Returns `out`. */
+const char *l1_revert_text(char out[L1_REVERT_TEXT_BYTES], const uint8_t selector[4]);

@@ -1,0 +1,20 @@
+/* The sidecar of a blob transaction: what follows the signed body in its network form, as RLP items
+ * one after the other.  The transaction's hash does not cover it, so the same transaction can be
+ * offered in either form.
+ *
+ *     Osaka (EIP-7594)    1, [blob, …], [commitment, …], [128 cell proofs for each blob]
+ *     Prague (EIP-4844)      [blob, …], [commitment, …], [one proof for each blob]
+ *
+ * Results are malloc'ed, and NULL after an error.  Errors as in kzg.h. */
+#pragma once
+
+#include "settlement/client/kzg.h"
+
+/* Osaka's form, for 1 to L1_BLOBS_MAX chunks and their openings. */
+TD_MUST_CHECK enum td_error l1_sidecar_new(uint8_t **out, size_t *len,
+                                           const struct td_bytes *chunks,
+                                           const struct l1_kzg_opening *openings, uint32_t count);
+
+/* Prague's form of the same blobs.  TD_E_MALFORMED: `osaka` is no sidecar. */
+TD_MUST_CHECK enum td_error l1_sidecar_for_prague(uint8_t **out, size_t *len,
+                                                  struct td_bytes osaka);
