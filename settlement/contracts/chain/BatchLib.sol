@@ -7,6 +7,10 @@ import {Batch, Limits} from "./IChain.sol";
 /// @notice Twins of functions in executor/block; tests/settlement/formats.c holds them together.
 library BatchLib {
     bytes32 private constant BATCH = keccak256("TandemBatch1");
+    bytes32 private constant ENTRY = keccak256(
+        "QueueOp(uint64 chainId,uint64 index,uint8 kind,address sender,address to,"
+        "uint256 value,uint64 gasLimit,bytes32 dataHash,uint64 l1Block)"
+    );
 
     /// @notice batchHash: exec_batch_hash.  Binds a batch to this contract on this L1.
     function hash(Batch calldata batch, uint64 chainId) internal view returns (bytes32) {
@@ -27,5 +31,20 @@ library BatchLib {
     function chain(Limits calldata limits, uint64 chainId) internal view returns (bytes32) {
         bytes memory ids = abi.encode(chainId, block.chainid, address(this));
         return keccak256(abi.encodePacked("TandemChain1", ids, abi.encode(limits)));
+    }
+
+    /// @notice Hash of an inbox entry: exec_inbox_hash.
+    function entry(
+        uint64 chainId,
+        uint64 index,
+        uint8 kind,
+        address sender,
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bytes32 dataHash,
+        uint64 l1Block
+    ) internal pure returns (bytes32) {
+        return keccak256(abi.encode(ENTRY, chainId, index, kind, sender, to, value, gasLimit, dataHash, l1Block));
     }
 }

@@ -50,17 +50,31 @@ library Certificates {
         bytes32 batchHash,
         uint256 signers,
         bytes calldata signatures
-    ) internal pure returns (uint256 weight) {
+    ) internal pure returns (uint256) {
         bytes32 signed = digest(separator, keccak256(abi.encode(BATCH_ATTEST, epoch, members.setHash, batchHash)));
+        return weighDigest(members, signed, signers, signatures);
+    }
+
+    /// @notice The least weight that is more than two thirds of `total`.
+    function quorum(uint256 total) internal pure returns (uint256) {
+        return 2 * total / 3 + 1;
+    }
+
+    /// @notice Weight of the members who signed a digest; reverts unless each signature is right.
+    function weighDigest(Members memory members, bytes32 signed, uint256 signers, bytes calldata signatures)
+        internal
+        pure
+        returns (uint256 weight)
+    {
         uint256 done;
         if (signers >> members.count != 0) revert IChain.BitmapRange();
         for (uint256 i = 0; signers != 0; ++i) {
             if (signers & 1 != 0) {
                 if (done + 64 > signatures.length) revert IChain.SigCount();
-                (address member, uint256 w) = _member(members, i);
+                (address expected, uint256 w) = member(members, i);
                 bytes32 r = bytes32(signatures[done:done + 32]);
                 (address signer,,) = ECDSA.tryRecover(signed, r, bytes32(signatures[done + 32:done + 64]));
-                if (signer != member) revert IChain.BadSignature(i);
+                if (signer != expected) revert IChain.BadSignature(i);
                 weight += w;
                 done += 64;
             }
@@ -69,10 +83,11 @@ library Certificates {
         if (done != signatures.length) revert IChain.SigCount();
     }
 
-    function _member(Members memory members, uint256 i) private pure returns (address member, uint256 weight) {
+    /// @notice Member i, which must be below `members.count`.
+    function member(Members memory members, uint256 i) internal pure returns (address account, uint256 weight) {
         uint256 from = members.entries + i * ENTRY;
         assembly ("memory-safe") {
-            member := shr(96, mload(from))
+            account := shr(96, mload(from))
             weight := shr(192, mload(add(from, 53)))
         }
     }

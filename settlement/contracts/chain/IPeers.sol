@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+// What Chain calls on the contracts around it. Each function is documented where it is implemented.
+
+interface IChainCouncil {
+    function entryOf(uint64 version) external view returns (uint64);
+    function frozen() external view returns (bool);
+}
+
+interface IChainBridge {
+    function credit(uint64 chainId) external payable;
+    function rewards(uint64 chainId) external view returns (address);
+}
+
+interface IChainRegistry {
+    function carryOver() external;
+    function abandoned() external view returns (bool);
+    function evidenceDomain() external view returns (bytes32);
+    function requireQuorum(bytes32 digest, uint256 signers, bytes calldata signatures) external view returns (uint256);
+}
