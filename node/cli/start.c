@@ -152,8 +152,7 @@ static int watch_l1(struct starting *s, FILE *err)
                                                 .keys = l1_keys_of_node,
                                                 .keys_ctx = &s->cli,
                                                 .folder = s->archive,
-                                                .chain_id = s->genesis.l1_chain_id,
-                                                .genesis_time = s->genesis.header.ts_ms / 1000u};
+                                                .chain_id = s->genesis.l1_chain_id};
     if (node_l1_watch_new(&s->watch, &config) != TD_OK)
         return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "no memory to watch L1 with");
     s->run.l1 = node_l1_watch_shell(s->watch);

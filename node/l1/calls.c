@@ -12,6 +12,7 @@
 #define IMPORT "(uint64,uint64,bytes32)"
 #define STATUS_WORDS 8u
 #define PROGRAM_WORDS (2u + 2u * TD_P2_DIGEST)
+#define ERA_WORDS 15u
 #define READ_GAS 1000000u
 
 /* ---- names */
@@ -153,6 +154,37 @@ enum td_error node_l1_read_status(const struct node_l1_at *at, const struct td_a
     return err;
 }
 
+enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_addr *chain,
+                                   struct td_addr *out)
+{
+    *out = (struct td_addr){{0}};
+    const enum td_error err = node_l1_read_address(at, chain, "council()", out);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+enum td_error node_l1_read_era_state(const struct node_l1_at *at, const struct td_addr *chain,
+                                     struct node_l1_era_state *out)
+{
+    uint8_t words[ERA_WORDS * WORD];
+    uint64_t *const to[] = {&out->number, &out->closed, &out->batches, &out->last_block,
+                            &out->first_epoch};
+    enum td_error err = node_l1_read(at, chain, "currentEra()", NULL, words, ERA_WORDS);
+    for (size_t i = 0; i < sizeof to / sizeof to[0] && err == TD_OK; i++)
+        err = number_at(to[i], words, i);
+    return err;
+}
+
+enum td_error node_l1_read_round(const struct node_l1_at *at, const struct td_addr *chain,
+                                 struct node_l1_round *out)
+{
+    uint8_t words[3 * WORD];
+    uint64_t *const to[] = {&out->time, &out->limit, &out->due};
+    enum td_error err = node_l1_read(at, chain, "round()", NULL, words, 3);
+    for (size_t i = 0; i < 3 && err == TD_OK; i++)
+        err = number_at(to[i], words, i);
+    return err;
+}
+
 enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_addr *chain,
                                    uint64_t epoch, struct bft_set *out)
 {
@@ -196,7 +228,14 @@ enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_ad
 enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
                                    struct node_l1_program *out)
 {
-    return node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, out);
+    const uint64_t version = NODE_L1_PROVEN_VERSION;
+    uint64_t entry = version;
+    struct td_addr council;
+    *out = (struct node_l1_program){.disabled = false};
+    enum td_error err = node_l1_read_council(at, chain, &council);
+    if (err == TD_OK && !td_addr_is_zero(&council))
+        err = node_l1_read_number(at, &council, "entryOf(uint64)", &version, &entry);
+    return err == TD_OK && entry != 0 ? node_l1_read_entry(at, chain, entry, out) : err;
 }
 
 /* ---- calldata */

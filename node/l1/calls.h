@@ -12,7 +12,7 @@
 #define NODE_L1_BATCH_TYPE                                                                         \
     "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
     "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
-/* The hub's entry that this release's proofs are for: they end in a batch of this version. */
+/* This release's proofs end in a batch of this version. */
 #define NODE_L1_PROVEN_VERSION 2u
 /* Where a Batch has these, in words. */
 #define NODE_L1_BATCH_LAST_BLOCK 4u
@@ -70,6 +70,26 @@ TD_MUST_CHECK enum td_error node_l1_read_status(const struct node_l1_at *at,
                                                 const struct td_addr *chain,
                                                 struct node_l1_status *out);
 
+/* The chain's Council; zero, and TD_OK, if its contract is release 0.1's or is not there. */
+TD_MUST_CHECK enum td_error node_l1_read_council(const struct node_l1_at *at,
+                                                 const struct td_addr *chain, struct td_addr *out);
+
+/* The first members of IChain2's Era. */
+struct node_l1_era_state {
+    uint64_t number, closed, batches, last_block, first_epoch;
+};
+TD_MUST_CHECK enum td_error node_l1_read_era_state(const struct node_l1_at *at,
+                                                   const struct td_addr *chain,
+                                                   struct node_l1_era_state *out);
+
+/* IChain2's Round; time 0: none is open. */
+struct node_l1_round {
+    uint64_t time, limit, due;
+};
+TD_MUST_CHECK enum td_error node_l1_read_round(const struct node_l1_at *at,
+                                               const struct td_addr *chain,
+                                               struct node_l1_round *out);
+
 /* Who signs in an epoch that is open. */
 TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,
                                                  const struct td_addr *chain, uint64_t epoch,
@@ -84,7 +104,8 @@ struct node_l1_program {
 TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
                                                const struct td_addr *chain, uint64_t version,
                                                struct node_l1_program *out);
-/* That of NODE_L1_PROVEN_VERSION. */
+/* That which the council's table names for NODE_L1_PROVEN_VERSION; without a council, the entry of
+ * that number. */
 TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
                                                  const struct td_addr *chain,
                                                  struct node_l1_program *out);

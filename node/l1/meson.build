@@ -2,6 +2,7 @@
 node_l1_deps = [l1, node_chain, node_home, node_ops]
 node_l1_lib = static_library('node_l1',
   'calls.c', 'client.c', 'data.c', 'hub.c', 'page.c', 'plan.c', 'stake.c', 'watch.c',
+  'standing.c',
   'position.c', 'probe.c', 'watch_contracts.c', 'watch_inbox.c', 'watch_report.c',
   'deploy.c', 'quote.c', 'upgrade.c',
   include_directories: root, dependencies: node_l1_deps)

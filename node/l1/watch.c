@@ -411,6 +411,15 @@ static void reading(void *ctx, struct node_l1_reading *out)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static void standing(void *ctx, struct node_l1_standing *out)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    *out = w->standing;
+    w->standing_wanted = true;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 const struct node_shell_l1 *node_l1_watch_shell(const struct node_l1_watch *w)
 {
     return &w->shell;
@@ -424,9 +433,9 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell =
-        (struct node_shell_l1){w,           newest,     is,        entry,    set,     consumed,
-                               origin_time, entry_time, contracts, verifier, reading, started};
+    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,     set,
+                                      consumed, origin_time, entry_time, contracts, verifier,
+                                      reading,  started,     standing};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

@@ -11,7 +11,8 @@
  *    chain has taken it; with WATCH_ENTRIES_MAX of them, reading waits.
  * 3. When L1 has another hash for a block that was final, that is logged and nothing more is read.
  *    Any other failure is tried again, and reported once it has lasted for 10 s.
- * 4. The hub is read only while the shell asks about it, once for each final block.
+ * 4. The hub is read only while the shell asks about it, once for each final block.  So is the
+ *    chain's standing, at the latest block: every three minutes, on a local L1 every four seconds.
  * 5. The head is asked for about once a block (settlement/client/pace.h); all else, when it moves.
  */
 #pragma once
@@ -29,7 +30,6 @@ struct node_l1_watch_config {
     enum l1_tag final;
     struct td_addr contract;
     uint64_t chain_id;        /* of L1, by the genesis; 0: any */
-    uint64_t genesis_time;    /* seconds */
     const char *folder;       /* for the position (position.h); copied; NULL: it is not stored */
     struct td_clock clock;    /* zero: the system's */
     bool stepped;             /* no thread: the caller calls node_l1_watch_step */

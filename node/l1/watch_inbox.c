@@ -21,14 +21,13 @@
 #include "node/l1/watch_internal.h"
 
 #define WORD L1_ABI_WORD
-/* No contract can have been told the genesis hash much earlier than the genesis. */
-#define EARLY_SECONDS (UINT64_C(30) * 24 * 3600)
+#define KIND_MAX 4u /* executor/inbox.h */
 /* Without a request to read, eth_getLogs is still tried every so many blocks: an endpoint that
  * refuses it should be noticed before a deposit waits for it. */
 #define TEST_BLOCKS 4u
 /* A lagging backend cuts its answers within this many blocks of the final head. */
 #define RECENT_BLOCKS 256u
-/* One step of a long search in so many rereads those blocks, and one looks at a timestamp. */
+/* One step of a long search in so many rereads those blocks. */
 #define ROUND_STEPS 16u
 /* Bisection takes two requests a step: it pays from this many pages on. */
 #define BISECT_PAGES 8u
@@ -88,7 +87,7 @@ static bool entry_of(struct watch_entry *out, uint64_t index, const struct l1_lo
 {
     uint64_t kind, gas, block, at, len;
     const struct td_bytes d = log->data;
-    if (d.len < (size_t)7 * WORD || !l1_abi_read(&kind, d, 0) || kind > 1 ||
+    if (d.len < (size_t)7 * WORD || !l1_abi_read(&kind, d, 0) || kind > KIND_MAX ||
         !l1_abi_read(&gas, d, 3) || !l1_abi_read(&block, d, 4) || !l1_abi_read(&at, d, 5) ||
         at != (uint64_t)6 * WORD || !l1_abi_read(&len, d, 6) || len > d.len - (size_t)7 * WORD ||
         len > EXEC_INBOX_DATA_BYTES_MAX)
@@ -221,7 +220,8 @@ static enum td_error scan(struct node_l1_watch *w, uint64_t from, uint64_t end)
     struct watch_search *s = &w->search;
     struct l1_logs events;
     struct l1_log log;
-    enum td_error err = l1_rpc_logs(w->config.rpc, &w->config.contract, from, end - 1u, &events);
+    enum td_error err = l1_rpc_logs_of(w->config.rpc, &w->config.contract, from, end - 1u,
+                                       &w->inputs.config.filter, &events);
     if (err != TD_OK) {
         l1_range_failed(&w->inputs.range, (uint32_t)(end - from), err == TD_E_LIMIT);
         return err;
@@ -328,15 +328,6 @@ static void bisect(struct node_l1_watch *w)
         seek(w, number + 1u);
 }
 
-/* The lower bound for a contract whose deployment the endpoints do not show. */
-static void stop_before_genesis(struct node_l1_watch *w)
-{
-    struct l1_head block;
-    if (l1_rpc_block(w->config.rpc, w->search.end - 1u, &block) == TD_OK &&
-        block.time + EARLY_SECONDS < w->config.genesis_time)
-        seek(w, w->search.end);
-}
-
 static enum td_error search_step(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
@@ -348,8 +339,6 @@ static enum td_error search_step(struct node_l1_watch *w)
         return read_forward(w);
     if (turn % ROUND_STEPS == ROUND_STEPS - 1u && left_top)
         scan_recent(w);
-    else if (turn % ROUND_STEPS == ROUND_STEPS - 2u && !s->forward)
-        stop_before_genesis(w);
     else if (s->bisects && pages >= BISECT_PAGES && left_top)
         bisect(w);
     else
@@ -515,9 +504,13 @@ void watch_inbox_init(struct node_l1_watch *w)
     static const char INITIALIZED[] = "Initialized(uint64)"; /* by the proxy's constructor */
     td_keccak256(&w->requested, REQUESTED, sizeof REQUESTED - 1u);
     td_keccak256(&w->first_event, INITIALIZED, sizeof INITIALIZED - 1u);
+    /* The contract's other events carry whole chunks of data. */
+    const struct l1_log_filter filter = {.event_count = 2,
+                                         .events = {w->requested, w->first_event}};
     l1_inputs_init(&w->inputs, &(struct l1_inputs_config){.rpc = w->config.rpc,
                                                           .final = w->config.final,
                                                           .contract = w->config.contract,
+                                                          .filter = filter,
                                                           .take = take,
                                                           .numbered = w->requested,
                                                           .next_number = next_index,

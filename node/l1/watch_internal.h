@@ -7,6 +7,7 @@
 
 #include "consensus/validators.h"
 #include "node/l1/position.h"
+#include "node/l1/standing.h"
 #include "node/l1/watch.h"
 #include "settlement/client/pace.h"
 
@@ -105,14 +106,19 @@ struct node_l1_watch {
     struct watch_search search;
     struct td_hash requested, first_event;
 
-    struct watch_sealed *sealed; /* [sealed_count] by the registry's numbers */
+    /* The registry's sets from number sealed_from on, in no order. */
+    struct watch_sealed *sealed;
     size_t sealed_count;
+    uint64_t sealed_from;
     uint64_t sealed_at;        /* the head at which that list was complete */
     uint64_t contracts_due;    /* L1's time of the next look at them */
     uint64_t judged_at;        /* block of the last look at the hub */
     uint64_t contracts_ms;     /* no request about sets or the hub before this */
     bool keys_asked, has_keys; /* as the keys */
     struct node_l1_keys keys;
+    struct node_l1_standing_reader standing_reader;
+    bool standing_tried;
+    uint64_t standing_ms; /* of the last try */
 
     struct watch_problem problems[WATCH_TASKS];
     const char *logged; /* cause of the last warning; NULL: reading works */
@@ -127,7 +133,8 @@ struct node_l1_watch {
     uint64_t chain_started; /* as `started`, by the chain's own origins */
     uint64_t newest;
     struct node_l1_contracts contracts;
-    bool verifier_wanted;
+    struct node_l1_standing standing;
+    bool standing_wanted, verifier_wanted;
     enum node_l1_verifier verifier; /* of NODE_L1_PROVEN_VERSION */
     uint64_t asked[WATCH_ASKED_MAX];
     uint32_t asked_count;

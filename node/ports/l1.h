@@ -17,12 +17,39 @@ enum node_l1_asker { NODE_L1_FOR_SELF, NODE_L1_FOR_PEER, NODE_L1_ASKERS };
 /* Whom the chain's contract names. */
 struct node_l1_contracts {
     struct td_addr registry, verifier_hub, message_hub, timelock;
+    struct td_addr council, bridge, rewards, l2_bridge; /* zero with contracts of release 0.1 */
+};
+
+#define NODE_L1_UPGRADES_MAX 8u
+
+/* An operation that the timelock has scheduled, and neither executed nor cancelled. */
+struct node_l1_pending {
+    struct td_hash id;
+    uint64_t ready_time; /* from which it may be executed */
+};
+
+/* Era, freezes, backing and pending upgrades, for status pages.  Times are L1's, in seconds. */
+struct node_l1_standing {
+    bool known;           /* false: nothing has been read yet */
+    uint64_t block, time; /* of L1, where it was read */
+    bool fault_frozen;
+    bool upgrades_complete; /* false: there may be more than these */
+    uint32_t upgrade_count;
+    struct node_l1_pending upgrades[NODE_L1_UPGRADES_MAX];
+
+    bool upgraded; /* false: the contracts are release 0.1's, and the rest is zero */
+    uint64_t era;
+    bool era_closed, escape_open;
+    uint64_t escape_time, escape_limit; /* of the open round */
+    uint64_t council_frozen_until;      /* 0: no freeze is in force */
+    struct td_wei backing_owed;         /* genesis ether that nobody has paid in yet */
+    struct td_wei bridge_balance;       /* the chain's ether in the bridge */
 };
 
 /* What the hub in L1's newest final block has for a protocol version.  [P-16.3] */
 enum node_l1_verifier {
     NODE_L1_VERIFIER_UNKNOWN,  /* L1 has not answered yet */
-    NODE_L1_VERIFIER_MISSING,  /* no entry */
+    NODE_L1_VERIFIER_MISSING,  /* no entry, or contracts that cannot settle this version */
     NODE_L1_VERIFIER_DISABLED, /* an entry that takes no proofs */
     NODE_L1_VERIFIER_FOREIGN,  /* an entry with other keys than this node's */
     NODE_L1_VERIFIER_USABLE,   /* an entry that takes this node's proofs */
@@ -73,4 +100,6 @@ struct node_shell_l1 {
     /* A final block of the chain has an origin at this block of L1 in which the contract answered,
      * so it answers in all later ones.  Called before `consumed`, if there is one.  May be NULL. */
     void (*started)(void *ctx, uint64_t number);
+    /* As last read; who asks keeps it up to date.  May be NULL. */
+    void (*standing)(void *ctx, struct node_l1_standing *out);
 };

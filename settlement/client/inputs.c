@@ -74,7 +74,8 @@ static enum td_error ask_page(struct l1_inputs *in, uint32_t blocks, struct l1_l
     if (in->in_parts)
         return l1_rpc_logs_numbered(c->rpc, &c->contract, from, &c->numbered,
                                     c->next_number(c->ctx), in->part, out);
-    enum td_error err = l1_rpc_logs(c->rpc, &c->contract, from, from + blocks - 1u, out);
+    enum td_error err =
+        l1_rpc_logs_of(c->rpc, &c->contract, from, from + blocks - 1u, &c->filter, out);
     if (err == TD_OK)
         l1_range_served(&in->range, blocks);
     else

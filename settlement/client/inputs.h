@@ -29,6 +29,7 @@ struct l1_inputs_config {
     struct l1_rpc *rpc; /* borrowed */
     enum l1_tag final;
     struct td_addr contract;
+    struct l1_log_filter filter;
     struct l1_position position; /* as taken last; at first, the block that made the contract */
     /* Events of the blocks up to `after`, and the position to keep with them.  False when some are
      * missing, which a contract's own numbering tells: they are asked for again. */

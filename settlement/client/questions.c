@@ -529,6 +529,25 @@ enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract, uint
     return ask_logs(r, contract, from, to, "", out);
 }
 
+enum td_error l1_rpc_logs_of(struct l1_rpc *r, const struct td_addr *contract, uint64_t from,
+                             uint64_t to, const struct l1_log_filter *filter, struct l1_logs *out)
+{
+    char text[FILTER_BYTES] = "", topic[TD_HASH_TEXT_BYTES];
+    size_t len = 0;
+    TD_ASSERT(filter->event_count <= L1_FILTER_EVENTS);
+    for (uint32_t i = 0; i < filter->event_count; i++) {
+        td_hash_print(topic, &filter->events[i]);
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s\"%s\"",
+                                i == 0 ? ",\"topics\":[[" : ",", topic);
+    }
+    td_hash_print(topic, &filter->first_argument);
+    if (len > 0 && td_hash_is_zero(&filter->first_argument))
+        snprintf(text + len, sizeof text - len, "]]");
+    else if (len > 0)
+        snprintf(text + len, sizeof text - len, "],\"%s\"]", topic);
+    return ask_logs(r, contract, from, to, text, out);
+}
+
 enum td_error l1_rpc_logs_numbered(struct l1_rpc *r, const struct td_addr *contract, uint64_t block,
                                    const struct td_hash *event, uint64_t first, uint32_t count,
                                    struct l1_logs *out)

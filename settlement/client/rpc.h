@@ -171,6 +171,16 @@ TD_MUST_CHECK enum td_error l1_rpc_receipt(struct l1_rpc *r, const struct td_has
  * indexing may leave events out without an error. */
 TD_MUST_CHECK enum td_error l1_rpc_logs(struct l1_rpc *r, const struct td_addr *contract,
                                         uint64_t from, uint64_t to, struct l1_logs *out);
+#define L1_FILTER_EVENTS 6u
+/* Events by their first topic, and unless `first_argument` is zero by their second one too. */
+struct l1_log_filter {
+    uint32_t event_count; /* 0: all events */
+    struct td_hash events[L1_FILTER_EVENTS], first_argument;
+};
+/* As l1_rpc_logs, of those that the filter names.  An endpoint may send others as well. */
+TD_MUST_CHECK enum td_error l1_rpc_logs_of(struct l1_rpc *r, const struct td_addr *contract,
+                                           uint64_t from, uint64_t to,
+                                           const struct l1_log_filter *filter, struct l1_logs *out);
 /* Of those in one block, the ones with the topics `event` and a number among the `count` from
  * `first` on.  With 16 KiB of data each, L1_NUMBERED_LOGS, the most, are a quarter of the longest
  * answer. */

@@ -113,7 +113,8 @@ static void put_logs(struct l1_fake *f, struct reply *r, const json_t *filter)
     if (!has_history(f, r, from))
         return;
     (void)fputc('[', r->result);
-    if (from <= f->deployed && f->deployed <= to && json_object_get(filter, "topics") == NULL) {
+    if (from <= f->deployed && f->deployed <= to &&
+        json_array_size(json_object_get(filter, "topics")) < 2) {
         put_event(r->result, "Initialized(uint64)", f->deployed, count++);
         (void)fprintf(r->result, "\"],\"data\":\"0x%064x\"}", 1u);
     }
@@ -124,8 +125,9 @@ static void put_logs(struct l1_fake *f, struct reply *r, const json_t *filter)
             continue;
         (void)fputs(count++ > 0 ? "," : "", r->result);
         put_event(r->result, REQUESTED, block, i + 1u);
-        (void)fprintf(r->result, "\",\"0x%064x\",\"0x%064x\"],\"data\":\"0x%0384x%064x%02x%062x\"}",
-                      i, 0u, 6u * 32u, 1u, i, 0u);
+        (void)fprintf(r->result,
+                      "\",\"0x%064x\",\"0x%064x\"],\"data\":\"0x%064x%0320x%064x%02x%062x\"}", i,
+                      0u, i % 5u, 6u * 32u, 1u, i, 0u);
     }
     (void)fputc(']', r->result);
     if ((f->range_max > 0 && to - from >= f->range_max) ||

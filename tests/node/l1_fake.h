@@ -15,7 +15,7 @@ struct l1_fake {
     uint32_t block_s; /* seconds a block */
     uint32_t epoch; /* the final block is a multiple of this, two epochs behind the head or more */
     uint64_t deployed;                       /* block of the contract's first event */
-    uint64_t requests[L1_FAKE_REQUESTS_MAX]; /* their blocks, ascending */
+    uint64_t requests[L1_FAKE_REQUESTS_MAX]; /* their blocks, ascending; kind: index mod 5 */
     uint32_t request_count;
 
     /* Zero: no such limit. */

@@ -168,6 +168,21 @@ Test(l1_endpoints, a_search_without_a_position_ends_at_the_deployment)
     cr_expect(has_requests(0));
 }
 
+Test(l1_endpoints, requests_of_every_kind_are_found_however_long_before_the_genesis)
+{
+    struct td_bytes e;
+    fake.deployed = fake.height - YEAR_BLOCKS;
+    fake.state_depth = 128;
+    for (uint32_t i = 0; i < 5; i++)
+        add_request(fake.deployed + i);
+    start(0);
+    at_once();
+    cr_assert(has_requests(0));
+    for (uint32_t kind = 0; kind < 5; kind++)
+        cr_expect(l1->entry(l1->ctx, kind, &e) && e.ptr[1 + sizeof(uint64_t)] == kind);
+    cr_expect_str_empty(logged);
+}
+
 Test(l1_endpoints, a_restart_after_a_year_without_requests_reads_only_the_head)
 {
     add_request(fake.deployed + 1u);

@@ -23,6 +23,10 @@ static unsigned requests, request_bytes;
 static atomic_uint fork_number, alarms, later_blocks, key_computations;
 /* The hub's entry: a verifier's address, a flag, and one element of each key; the node's are 7. */
 static atomic_uint entry_verifier, entry_disabled, entry_whitelist, entry_program, entry_key;
+/* The council's address, and the entry that its table names; the hub has only entry 5. */
+static atomic_uint council = 1, listed_entry = 5;
+/* The registry's sets; set n is the code "set" followed by n in three bytes, if n > 0. */
+static atomic_uint set_count = 1, sets_read;
 static int listener;
 static pthread_t server;
 static struct td_log logger;
@@ -86,7 +90,12 @@ static bool own_keys(void *ctx, struct node_l1_keys *out)
     return true;
 }
 
-/* Every other call returns 1: so the registry has one set, and that is the code "set". */
+static unsigned argument_of(const json_t *call)
+{
+    return (unsigned)strtoul(json_string_value(json_object_get(call, "data")) + 10, NULL, 16);
+}
+
+/* Every other call returns 1. */
 static void put_result(FILE *out, const char *method, const json_t *param)
 {
     if (strcmp(method, "eth_getLogs") == 0) {
@@ -99,13 +108,24 @@ static void put_result(FILE *out, const char *method, const json_t *param)
                 "\"hash\":\"0x%032x%032x\",\"parentHash\":\"0x%064x\"}",
                 n, atomic_load(&fork_number), n + 1u, n);
     } else if (strcmp(method, "eth_getCode") == 0) {
-        fputs("\"0x736574\"", out);
+        atomic_fetch_add(&sets_read, 1u);
+        fprintf(out, number_of(param) == 0 ? "\"0x736574\"" : "\"0x736574%06x\"", number_of(param));
+    } else if (calls(param, "setCount()")) {
+        fprintf(out, "\"0x%064x\"", atomic_load(&set_count));
+    } else if (calls(param, "sets(uint256)")) {
+        fprintf(out, "\"0x%064x%064x\"", argument_of(param), 1u);
+    } else if (calls(param, "council()")) {
+        fprintf(out, "\"0x%.*x\"", atomic_load(&council) != 0 ? 64 : 0, atomic_load(&council));
+    } else if (calls(param, "entryOf(uint64)")) {
+        fprintf(out, "\"0x%064x\"", atomic_load(&listed_entry));
     } else if (calls(param, "origin()")) {
         fprintf(out, "\"0x%064x%0128x\"", requests + 1u, 0u);
     } else if (calls(param, "verifierHub()")) {
         fprintf(out, "\"0x%064x\"", 1u);
     } else if (calls(param, "programOf(uint64)")) {
-        fprintf(out, "\"0x%064x%064x%0576x%0576x\"", atomic_load(&entry_verifier),
+        fprintf(out, "\"0x%064x%064x%0576x%0576x\"",
+                argument_of(param) == 5 || atomic_load(&council) == 0 ? atomic_load(&entry_verifier)
+                                                                      : 0,
                 atomic_load(&entry_disabled), atomic_load(&entry_whitelist),
                 atomic_load(&entry_program));
     } else if (calls(param, "programHash()")) {
@@ -223,6 +243,28 @@ Test(l1_watch, peers_do_not_displace_the_lookup_of_the_next_set)
     cr_expect(l1->set(l1->ctx, NODE_L1_FOR_PEER, &wanted, &members));
 }
 
+static void find_set(unsigned number)
+{
+    const uint8_t code[] = {
+        's', 'e', 't', (uint8_t)(number >> 16), (uint8_t)(number >> 8), (uint8_t)number};
+    struct td_hash wanted;
+    struct td_bytes members;
+    td_keccak256(&wanted, code, sizeof code);
+    UNTIL(l1->set(l1->ctx, NODE_L1_FOR_SELF, &wanted, &members));
+}
+
+Test(l1_watch, of_many_sets_only_the_newest_are_read)
+{
+    atomic_store(&set_count, 100000u);
+    begin(0, 32);
+    find_set(99999);
+    cr_expect_lt(atomic_load(&sets_read), 5);
+    find_set(99950);
+    atomic_store(&set_count, 100002u);
+    find_set(100000);
+    cr_expect_lt(atomic_load(&sets_read), 65);
+}
+
 /* Sets one part of the entry in a new final block, and waits until the shell hears `wanted`. */
 static void change_entry(atomic_uint *part, unsigned value, enum node_l1_verifier wanted)
 {
@@ -245,6 +287,10 @@ Test(l1_watch, an_entry_is_usable_only_with_all_of_the_nodes_keys)
         change_entry(keys[i], 8, NODE_L1_VERIFIER_FOREIGN);
         change_entry(keys[i], 7, NODE_L1_VERIFIER_USABLE);
     }
+    change_entry(&listed_entry, 0, NODE_L1_VERIFIER_MISSING);
+    change_entry(&listed_entry, 5, NODE_L1_VERIFIER_USABLE);
+    change_entry(&council, 0, NODE_L1_VERIFIER_MISSING); /* release 0.1's contract */
+    change_entry(&council, 1, NODE_L1_VERIFIER_USABLE);
     change_entry(&entry_disabled, 1, NODE_L1_VERIFIER_DISABLED);
     cr_expect_eq(atomic_load(&key_computations), 1);
 }
