@@ -33,6 +33,16 @@ library BatchLib {
         return keccak256(abi.encodePacked("TandemChain1", ids, abi.encode(limits)));
     }
 
+    /// @notice The chain digest in a proof that names a beneficiary: exec_chain_digest_for.
+    function chainFor(bytes32 digest, address beneficiary) internal pure returns (bytes32) {
+        return beneficiary == address(0) ? digest : keccak256(abi.encode(digest, beneficiary));
+    }
+
+    /// @notice `inputs` of a round's escape batch: exec_escape_inputs.
+    function escapeInputs(uint64 time, uint64 limit) internal pure returns (bytes32) {
+        return keccak256(abi.encodePacked("escape", time, limit));
+    }
+
     /// @notice Hash of an inbox entry: exec_inbox_hash.
     function entry(
         uint64 chainId,

@@ -1,387 +1,368 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
-import {BatchLib} from "./BatchLib.sol";
-import {Certificates, Members} from "./Certificates.sol";
+import {Counts, Credit, End} from "./ChainState.sol";
+import {Chunks} from "./Chunks.sol";
+import {CommitLib} from "./CommitLib.sol";
+import {EraLib} from "./EraLib.sol";
 import {Batch, Genesis, IChain, Import, Rules, Status} from "./IChain.sol";
+import {Chunk, Delays, Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
+import {IChainBridge, IChainCouncil, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {Inbox} from "./Inbox.sol";
 import {MessageHub} from "./MessageHub.sol";
+import {ProofLib} from "./ProofLib.sol";
 import {VerifierHub} from "./VerifierHub.sol";
+import {Verifiers} from "./Verifiers.sol";
 
-/// @title One rollup on L1: see IChain
-/// @notice Stands behind a TransparentUpgradeableProxy, whose admin is a timelock.
+/// @title One rollup on L1: see IChain and IChain2
+/// @notice Stands behind a TransparentUpgradeableProxy, whose admin is a timelock. This contract has the roles,
+/// the inbox and the views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
 ///
 /// 1. finalized <= proven <= committed, and finalized never falls.
-/// 2. A proof leads from one proven batch to the next one, never from anywhere else.
+/// 2. A proof starts at a proven batch, never anywhere else.
 /// 3. What L1 knows of a batch is its hash; whoever proves or finalizes brings the batch along.
+/// 4. An open round belongs to the last proven batch: whatever changes that batch ends the round.
 contract Chain is Initializable, Inbox {
-    /// Of a batch, what the next one has to follow.
-    struct End {
-        uint64 lastBlock;
-        uint64 lastTime;
-        uint64 inboxTo;
-        uint64 waiting; // clock since which the oldest unproven batch is the oldest
-    }
-
-    struct Counts {
-        uint64 committed;
-        uint64 proven;
-        uint64 finalized;
-        uint64 epochs; // whose validators are known
-    }
-
-    /// Who signs in an epoch.
-    struct Signers {
-        address code;
-        uint64 weight;
-        uint32 set;
-    }
-
-    /// A proof that was accepted: of all batches before `end` that were not proven then.
-    struct Range {
-        uint64 end;
-        uint64 time;
-    }
-
-    /// A batch takes this many requests before it may leave an overdue one.
-    uint64 private constant FORCED_MAX = 64;
-    /// L2 clocks may be ahead of L1's [P-4.1], whose blocks are seconds old when they come.
-    uint256 private constant CLOCK_ALLOWANCE = 60;
-    uint256 private constant HEADER_BYTES = 395;
-    uint256 private constant HEADER_NEXT_SET = 363;
-    /// Root of the empty tree: nobody can have a use for it, and keeping it costs a third of `finalize`.
-    bytes32 private constant NO_MESSAGES = 0x2733e50f526ec2fa19a22b31e8ed50f23cd1fdf94c9154ed3a7609a2f1ff981f;
+    /// Gas per second that buys a fifth of the default native target.
+    uint64 private constant DEFAULT_INBOX_RATE = 30_000;
 
     VerifierHub public immutable verifierHub;
     MessageHub public immutable messageHub;
-    /// A timelock: may take back what is not final and let a frozen chain go on, nothing else.
+    /// A timelock: may take back what is not final, close an era and let a frozen chain go on.
     address public immutable governor;
+    /// @inheritdoc IChain2
+    address public immutable council;
+    uint32 private immutable _overdueDelay;
+    uint32 private immutable _escapeFinality;
+    uint32 private immutable _haltDelay;
 
-    Counts private _counts;
-    End private _committed;
-    End private _proven;
-    Rules private _rules;
-    uint64 private _finalEpoch; // that the next batch to finalize is in
-    uint64 private _ranges;
-    uint64 private _rangeFirst; // that the next batch to finalize is in
-    bytes32 private _provenPoint;
-    bytes32 private _genesisState;
-    /// @inheritdoc IChain
-    bytes32 public finalState;
-    bytes32 private _chainDigest;
-    bytes32 private _salt;
-    /// @notice Who the validators are.
-    IRegistry public registry;
-    uint64 private _frozenAt; // 0: it is not
-    address private _starter;
-    uint64 private _frozenSeconds; // in all, before
-    mapping(uint256 number => bytes32) private _hashes;
-    mapping(uint256 epoch => Signers) private _signers;
-    mapping(uint256 index => Range) private _range;
-
-    modifier running() {
-        if (_frozenAt != 0) revert Frozen();
-        _;
-    }
-
-    constructor(VerifierHub verifiers, MessageHub messages, address governor_) {
-        (verifierHub, messageHub, governor) = (verifiers, messages, governor_);
+    /// Calls nobody, so the other contracts may be deployed later.
+    constructor(
+        VerifierHub verifiers,
+        MessageHub messages,
+        address governor_,
+        address council_,
+        address bridge_,
+        Delays memory delays_
+    ) Inbox(bridge_) {
+        (verifierHub, messageHub, governor, council) = (verifiers, messages, governor_, council_);
+        (_overdueDelay, _escapeFinality, _haltDelay) = (delays_.overdue, delays_.escapeFinality, delays_.halt);
         _disableInitializers();
     }
 
+    // ---- set-up
+
     /// @notice For the proxy: who may start the chain, once.
     function initialize(address starter) external initializer {
-        _starter = starter;
+        _state.starter = starter;
     }
 
     /// @notice Begin.  Nodes compare what `Started` says with their genesis file.
     function start(Genesis calldata genesis, IRegistry registry_) external {
-        if (msg.sender != _starter) revert Unauthorized();
-        Rules calldata rules = genesis.rules;
-        if (genesis.chainId == 0 || rules.epochLength == 0) revert BadGenesis();
-        // Who took his stake and left must not sign.
-        if (genesis.set < registry_.oldestSet()) revert BadGenesis();
-        _starter = address(0);
-        (registry, _rules) = (registry_, rules);
-        _salt = keccak256(abi.encodePacked(genesis.chainId, genesis.genesisHash));
-        _chainDigest = BatchLib.chain(genesis.limits, genesis.chainId);
-        (_genesisState, finalState) = (genesis.state, genesis.state);
-        _provenPoint = BatchLib.point(0, 0, genesis.state);
-        _committed.lastTime = _proven.lastTime = genesis.time;
-        _openInbox(genesis.chainId, genesis.limits.gasLimit, rules.gasPrice);
-        _open(0, genesis.set);
-        emit Started(genesis);
+        startWith(genesis, registry_, Setup(1, DEFAULT_INBOX_RATE));
+    }
+
+    /// @inheritdoc IChain2
+    function startWith(Genesis calldata genesis, IRegistry registry_, Setup memory setup) public {
+        EraLib.start(_state, genesis, registry_, setup);
+    }
+
+    /// @inheritdoc IChain2
+    function migrate(IRegistry registry_, uint64 inboxRate_) external reinitializer(2) {
+        if (msg.sender != ERC1967Utils.getAdmin() && msg.sender != governor) revert Unauthorized();
+        EraLib.migrate(_state, IChainBridge(bridge), registry_, inboxRate_);
     }
 
     // ---- commit
 
     /// @inheritdoc IChain
-    function commit(Batch calldata batch, uint256 signers, bytes calldata signatures, bytes calldata data)
+    function commit(Batch calldata batch, uint256 signers, bytes calldata signatures, bytes calldata data) external {
+        CommitLib.commit(_state, _verifiers(), batch, signers, signatures, data);
+    }
+
+    /// @inheritdoc IChain2
+    function commitChunks(Batch calldata batch, uint256 signers, bytes calldata signatures, Chunk[] calldata chunks)
         external
-        running
     {
-        Counts memory counts = _counts;
-        if (batch.number != counts.committed) revert BadNumber(counts.committed);
-        if (batch.parent != (batch.number == 0 ? bytes32(0) : _hashes[batch.number - 1])) revert BadParent();
-        if (!verifierHub.usable(batch.version)) revert BadVersion();
-        _follow(batch, counts.epochs);
-        _consume(batch);
-        if ((data.length != 0 || _rules.publishes) && keccak256(data) != batch.daOn) revert DaMismatch();
-        bytes32 hash = BatchLib.hash(batch, _chainId);
-        _certified(batch.epoch, hash, signers, signatures);
-        _hashes[batch.number] = hash;
-        uint64 waiting = counts.proven == counts.committed ? _clock() : _committed.waiting;
-        _committed = End(batch.lastBlock, batch.lastTime, batch.inboxTo, waiting);
-        _counts.committed = counts.committed + 1;
-        emit Committed(batch.number, hash, batch);
+        CommitLib.commitChunks(_state, _verifiers(), batch, signers, signatures, chunks);
     }
 
-    /// Blocks, epoch and time.
-    function _follow(Batch calldata batch, uint64 known) private view {
-        if (batch.epoch >= known) revert EpochNotOpen();
-        End memory last = _committed;
-        uint64 length = _rules.epochLength;
-        if (batch.firstBlock != last.lastBlock + 1 || batch.lastBlock < batch.firstBlock) revert BlockRange();
-        if (batch.epoch != last.lastBlock / length || batch.epoch != (batch.lastBlock - 1) / length) {
-            revert BlockRange();
-        }
-        if (batch.firstTime < last.lastTime || batch.lastTime < batch.firstTime) revert TimeRange();
-        if (batch.lastTime > block.timestamp + CLOCK_ALLOWANCE) revert TimeRange();
-    }
-
-    /// Requests in their order.  Whether one is overdue is a matter of the batch's own time: it must not
-    /// depend on when L1 hears of a batch that validators cannot change any more.  Without transactions
-    /// of others nothing is preferred to the request.
-    function _consume(Batch calldata batch) private view {
-        uint64 next = batch.inboxTo;
-        uint64 requests = _requests();
-        if (batch.inboxFrom != _committed.inboxTo || next < batch.inboxFrom || next > requests) revert InboxGap();
-        if (batch.inboxAcc != accumulator(next)) revert InboxAccMismatch();
-        if (next == requests || batch.l2TxCount == 0 || next - batch.inboxFrom >= FORCED_MAX) return;
-        if (_requestTime(next) + _rules.forcedDelay < batch.lastTime) revert ForcedOpOverdue(next);
-    }
-
-    function _certified(uint64 epoch, bytes32 hash, uint256 signers, bytes calldata signatures) private view {
-        Signers memory who = _signers[epoch];
-        Members memory members = Certificates.read(who.code, epoch);
-        uint256 weight = Certificates.weigh(members, domainSeparator(), epoch, hash, signers, signatures);
-        uint256 quorum = 2 * uint256(who.weight) / 3 + 1;
-        if (weight < quorum) revert QuorumTooSmall(weight, quorum);
-    }
-
-    // ---- epochs
-
-    /// @inheritdoc IChain
-    function openEpoch(Batch calldata last, bytes calldata header) external running {
-        uint64 epoch = _counts.epochs;
-        if (BatchLib.hash(last, _chainId) != _held(last.number)) revert NotCommitted();
-        if (last.lastBlock != epoch * _rules.epochLength || header.length != HEADER_BYTES) revert NotEpochEnd();
-        if (keccak256(bytes.concat("TandemHeader1", header)) != last.lastBlockHash) revert NotEpochEnd();
-        _open(epoch, _find(epoch, bytes32(header[HEADER_NEXT_SET:])));
-    }
-
-    /// The first set that the header can mean, from the one that signs now on: validators who left must
-    /// not come back, and if the same ones were sealed twice, what L2 names next may lie in between.
-    function _find(uint64 epoch, bytes32 named) private view returns (uint256 set) {
-        uint256 count = registry.setCount();
-        for (set = _signers[epoch - 1].set; set < count; ++set) {
-            (address code,) = registry.sets(set);
-            if (Certificates.read(code, epoch).setHash == named) return set;
-        }
-        revert OtherSet();
-    }
-
-    function _open(uint64 epoch, uint256 set) private {
-        (address code, uint64 weight) = registry.sets(set);
-        _signers[epoch] = Signers(code, weight, uint32(set));
-        _counts.epochs = epoch + 1;
-        emit EpochOpened(epoch, set);
-    }
-
-    // ---- prove
-
-    /// @inheritdoc IChain
-    function prove(Batch calldata batch) external running {
-        Counts memory counts = _counts;
-        bytes32 hash = BatchLib.hash(batch, _chainId);
-        if (hash != _held(batch.number)) revert NotCommitted();
-        if (batch.number < counts.proven) revert AlreadyProven();
-        bytes32 point = BatchLib.point(batch.number + 1, hash, batch.postState);
-        if (!verifierHub.proves(batch.version, _chainDigest, _provenPoint, point)) revert BadProof();
-        _provenPoint = point;
-        uint64 time = _clock();
-        _proven = End(batch.lastBlock, batch.lastTime, batch.inboxTo, time);
-        _committed.waiting = time;
-        _counts.proven = batch.number + 1;
-        _range[_ranges++] = Range(batch.number + 1, time);
-        emit Proven(batch.number, hash);
+    /// @inheritdoc IChain2
+    function publish(Chunk[] calldata chunks) external {
+        CommitLib.publish(_state, chunks);
     }
 
     /// @inheritdoc IChain
-    function dropUnproven() external running {
-        Counts memory counts = _counts;
-        if (counts.committed == counts.proven) revert NotCommitted();
-        if (_clock() < _committed.waiting + _rules.stallDelay) revert DelayNotOver();
-        _dropUnproven();
+    function openEpoch(Batch calldata last, bytes calldata header) external {
+        CommitLib.openEpoch(_state, last, header);
+    }
+
+    // ---- prove and finalize
+
+    /// @inheritdoc IChain
+    function prove(Batch calldata batch) external {
+        ProofLib.prove(_state, _verifiers(), batch);
+    }
+
+    /// @inheritdoc IChain2
+    function proveFrom(uint64 first, Batch calldata parent, Batch calldata last, address beneficiary) external {
+        ProofLib.proveFrom(_state, _verifiers(), first, parent, last, beneficiary);
+    }
+
+    /// @inheritdoc IChain
+    function dropUnproven() external {
+        ProofLib.dropUnproven(_state);
+    }
+
+    /// @inheritdoc IChain
+    function finalize(Batch[] calldata batches, Import[][] calldata imports) external {
+        _state.requireRunning();
+        if (IChainCouncil(council).frozen()) revert CouncilFrozen();
+        ProofLib.finalize(_state, messageHub, _escapeFinality, batches, imports);
+    }
+
+    // ---- faults
+
+    /// @inheritdoc IChain
+    function proveFault(Batch calldata parent, Batch calldata a, Batch calldata b) external {
+        proveFaultFor(parent, a, b, address(0), address(0));
+    }
+
+    /// @inheritdoc IChain2
+    function proveFaultFor(Batch calldata parent, Batch calldata a, Batch calldata b, address forA, address forB)
+        public
+    {
+        ProofLib.proveFault(_state, _verifiers(), parent, a, b, forA, forB);
+    }
+
+    /// @inheritdoc IChain2
+    function faultFreeze() external {
+        if (msg.sender != council) revert Unauthorized();
+        _state.requireRunning();
+        _state.frozenAt = uint64(block.timestamp);
+        emit FaultFreezeImposed();
     }
 
     /// @inheritdoc IChain
     function revertTo(uint64 count, Batch calldata last) external {
-        if (msg.sender != governor) revert Unauthorized();
-        if (count < _counts.finalized) revert BelowFinalized();
-        if (count >= _counts.proven) revert NotProven();
-        if (count == 0) {
-            _provenPoint = BatchLib.point(0, 0, _genesisState);
-            delete _proven;
-        } else {
-            bytes32 hash = _hashes[count - 1];
-            if (BatchLib.hash(last, _chainId) != hash) revert HeaderMismatch();
-            _provenPoint = BatchLib.point(count, hash, last.postState);
-            _proven = End(last.lastBlock, last.lastTime, last.inboxTo, _clock());
-        }
-        // What is proven anew waits its whole delay anew.
-        uint64 range = _rangeFirst;
-        while (_range[range].end < count) ++range;
-        (_range[range].end, _ranges, _counts.proven) = (count, range + 1, count);
-        _dropUnproven();
+        if (msg.sender != governor && msg.sender != council) revert Unauthorized();
+        ProofLib.revertTo(_state, count, last);
     }
 
-    function _dropUnproven() private {
-        Counts memory counts = _counts;
-        End memory proven = _proven;
-        _committed = proven;
-        _counts.committed = counts.proven;
-        // An epoch whose last batch is dropped ends anew.
-        uint64 known = proven.lastBlock / _rules.epochLength + 1;
-        if (known < counts.epochs) _counts.epochs = known;
-        emit Dropped(counts.proven);
-    }
-
-    /// @inheritdoc IChain
-    function proveFault(Batch calldata parent, Batch calldata a, Batch calldata b) external running {
-        bytes32 state = _genesisState;
-        if (a.number != 0) {
-            // Only from where the chain has been: a start of the prover's making may mean two things.
-            if (a.number > _counts.proven || BatchLib.hash(parent, _chainId) != _hashes[a.number - 1]) {
-                revert NotProven();
-            }
-            state = parent.postState;
-        }
-        if (a.parent != (a.number == 0 ? bytes32(0) : _hashes[a.number - 1])) revert BadParent();
-        if (b.number != a.number || b.parent != a.parent || b.version != a.version) revert DifferentInputs();
-        if (b.inputs != a.inputs || b.imports != a.imports) revert DifferentInputs();
-        (bytes32 first, bytes32 second) = (BatchLib.hash(a, _chainId), BatchLib.hash(b, _chainId));
-        if (first == second) revert SameHash();
-        bytes32 before = BatchLib.point(a.number, a.parent, state);
-        _mustProve(a, before, first);
-        _mustProve(b, before, second);
-        _frozenAt = uint64(block.timestamp);
-        emit Fault(a.number, first, second);
-    }
-
-    function _mustProve(Batch calldata batch, bytes32 before, bytes32 hash) private view {
-        bytes32 point = BatchLib.point(batch.number + 1, hash, batch.postState);
-        if (!verifierHub.proves(batch.version, _chainDigest, before, point)) revert BadProof();
-    }
-
-    /// @notice Let a frozen chain go on.
+    /// @notice End a fault freeze.
     function resume() external {
-        if (msg.sender != governor || _frozenAt == 0) revert Unauthorized();
-        _frozenSeconds += uint64(block.timestamp) - _frozenAt;
-        _frozenAt = 0;
+        if (msg.sender != governor || _state.frozenAt == 0) revert Unauthorized();
+        _state.frozenSeconds += uint64(block.timestamp) - _state.frozenAt;
+        (_state.frozenAt, _state.overdueFrom) = (0, uint64(block.timestamp));
         emit Resumed();
     }
 
-    // ---- finalize
+    // ---- escape and eras
 
-    /// @inheritdoc IChain
-    function finalize(Batch[] calldata batches, Import[][] calldata imports) external running {
-        Counts memory counts = _counts;
-        uint64 range = _rangeFirst;
-        if (batches.length == 0 || imports.length != batches.length) revert HeaderMismatch();
-        for (uint256 i = 0; i < batches.length; ++i) {
-            Batch calldata batch = batches[i];
-            uint64 number = counts.finalized + uint64(i);
-            bytes32 hash = BatchLib.hash(batch, _chainId);
-            if (number >= counts.proven) revert NotProven();
-            if (batch.number != number || hash != _hashes[number]) revert HeaderMismatch();
-            while (_range[range].end <= number) ++range;
-            if (_clock() < _range[range].time + _rules.finalityDelay) revert DelayNotOver();
-            _checkImports(batch.imports, imports[i]);
-            if (batch.messages != NO_MESSAGES) messageHub.publish(_chainId, number, batch.messages);
-            emit Finalized(number, hash, batch.postState, batch.messages);
-        }
-        Batch calldata last = batches[batches.length - 1];
-        _rangeFirst = range;
-        finalState = last.postState;
-        _finalEpoch = last.lastBlock / _rules.epochLength;
-        _counts.finalized = last.number + 1;
+    /// @inheritdoc IChain2
+    function escape() external {
+        EraLib.escape(_state, _overdueDelay);
     }
 
-    /// The running hash of exec_batch_import.
-    function _checkImports(bytes32 wanted, Import[] calldata imports) private view {
-        bytes32 hash;
-        for (uint256 i = 0; i < imports.length; ++i) {
-            Import calldata m = imports[i];
-            if (m.root == 0 || messageHub.roots(m.chainId, m.batch) != m.root) revert UnknownImport();
-            hash = keccak256(abi.encode(hash, m));
-        }
-        if (hash != wanted) revert UnknownImport();
+    /// @inheritdoc IChain2
+    function settleEscape(Batch calldata batch, address beneficiary) external {
+        ProofLib.settleEscape(_state, _verifiers(), batch, beneficiary);
     }
 
-    // ---- what nodes read
+    /// @inheritdoc IChain2
+    function closeEra() external {
+        EraLib.closeEra(_state, msg.sender == governor);
+    }
+
+    /// @inheritdoc IChain2
+    function startEra(Batch calldata last, uint256 signers, bytes calldata signatures) external {
+        EraLib.startEra(_state, delays(), last, signers, signatures);
+    }
+
+    // ---- views of batches and proofs
 
     /// @inheritdoc IChain
     function status() external view returns (Status memory s) {
-        (Counts memory counts, End memory last) = (_counts, _committed);
+        (Counts memory counts, End memory last) = (_state.counts, _state.committed);
         (s.committed, s.proven, s.finalized, s.epochs) =
         (counts.committed, counts.proven, counts.finalized, counts.epochs);
         (s.lastBlock, s.lastTime, s.consumed) = (last.lastBlock, last.lastTime, last.inboxTo);
-        s.frozen = _frozenAt != 0;
-    }
-
-    /// @inheritdoc IChain
-    function epochs() external view returns (uint64) {
-        return _counts.epochs;
+        s.frozen = _state.frozenAt != 0;
     }
 
     /// @inheritdoc IChain
     function batchHash(uint64 number) external view returns (bytes32) {
-        return _held(number);
+        return _state.held(number);
+    }
+
+    /// @inheritdoc IChain2
+    function provable(uint64 number) external view returns (bytes32) {
+        return _state.provable(number);
+    }
+
+    /// @inheritdoc IChain
+    function finalState() external view returns (bytes32) {
+        return _state.finalState;
+    }
+
+    /// @inheritdoc IChain2
+    function provenVersion() external view returns (uint64) {
+        return _state.provenVersion;
+    }
+
+    /// @inheritdoc IChain2
+    function publishedUntil(Record calldata record) external view returns (uint256) {
+        return Chunks.publishedUntil(_state, record);
+    }
+
+    /// @inheritdoc IChain2
+    function proofs() external view returns (uint64 first, uint64 count) {
+        return (_state.firstCredit, _state.ranges);
+    }
+
+    /// @inheritdoc IChain2
+    function proofOf(uint64 index) external view returns (Proof memory) {
+        if (index >= _state.ranges) revert UnknownProof();
+        (uint64 end, Credit storage credit) = (_state.range[index].end, _state.credits[index]);
+        uint64 time = _state.l1Time(_state.finalityTime(index, _escapeFinality));
+        bool finalized = end <= _state.counts.finalized;
+        return Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state);
+    }
+
+    /// @inheritdoc IChain2
+    function finalAt(uint64 number) external view returns (uint64) {
+        return ProofLib.finalAt(_state, _escapeFinality, number);
+    }
+
+    // ---- views of validators
+
+    /// @inheritdoc IChain
+    function epochs() external view returns (uint64) {
+        // The old registry then acts as before a start: it drops its churn bound and pays leavers after the
+        // unbonding delay.
+        return _fromPreviousRegistry() ? 0 : _state.counts.epochs;
+    }
+
+    /// @inheritdoc IChain2
+    function epochEnd(uint64 epoch) external view returns (uint64) {
+        if (epoch < _state.eras[_state.era].firstEpoch) revert EpochNotOpen();
+        return _state.epochEnd(epoch);
     }
 
     /// @inheritdoc IChain
     function origin() external view returns (uint64 depositCount, bytes32 priorityHash, bytes32 registrySetHash) {
-        (address code,) = registry.sets(registry.setCount() - 1);
-        return (_requests(), accumulator(_requests()), code.codehash);
+        return EraLib.origin(_state);
     }
 
     /// @inheritdoc IChain
-    function domainSeparator() public view returns (bytes32) {
-        return Certificates.domain(address(this), _salt);
+    function domainSeparator() external view returns (bytes32) {
+        // The old registry knows one domain. The new one names the era when it forwards evidence there.
+        if (_fromPreviousRegistry()) {
+            bytes32 named = IChainRegistry(address(_state.registry)).evidenceDomain();
+            if (named != 0) return named;
+        }
+        return _state.domainOf(_state.era);
     }
 
     /// @inheritdoc IChain
-    function setOf(uint64 epoch) public view returns (uint256) {
-        if (epoch >= _counts.epochs) revert EpochNotOpen();
-        return _signers[epoch].set;
+    function setOf(uint64 epoch) external view returns (uint256) {
+        if (epoch >= _state.counts.epochs) revert EpochNotOpen();
+        return _state.signers[epoch].set;
     }
 
     /// @inheritdoc IChain
     function retired(uint256 set) external view returns (bool) {
+        Counts memory counts = _state.counts;
+        if (_state.closed() && counts.finalized == counts.committed) return true;
         // What is final is not committed again, and everything else is signed by later sets.
-        return _finalEpoch < _counts.epochs && _signers[_finalEpoch].set >= set;
+        return _state.finalEpoch < counts.epochs && _state.signers[_state.finalEpoch].set >= set;
     }
 
-    /// Of a committed batch; what is dropped leaves its hash behind.
-    function _held(uint64 number) private view returns (bytes32) {
-        return number < _counts.committed ? _hashes[number] : bytes32(0);
+    // ---- views of escape and eras
+
+    /// @inheritdoc IChain2
+    function round() external view returns (Round memory) {
+        return _state.round;
     }
 
-    /// Seconds that the chain was not frozen.
-    function _clock() private view returns (uint64) {
-        return (_frozenAt == 0 ? uint64(block.timestamp) : _frozenAt) - _frozenSeconds;
+    /// @inheritdoc IChain2
+    function era() external view returns (uint64) {
+        return _state.era;
+    }
+
+    /// @inheritdoc IChain2
+    function currentEra() external view returns (Era memory) {
+        return eraOf(_state.era);
+    }
+
+    /// @inheritdoc IChain2
+    function eraOf(uint64 number) public view returns (Era memory) {
+        if (number > _state.era) revert UnknownEra();
+        return _state.eras[number];
+    }
+
+    /// @inheritdoc IChain2
+    function domainOf(uint64 number) external view returns (bytes32) {
+        if (number > _state.era) revert UnknownEra();
+        return _state.domainOf(number);
+    }
+
+    /// @inheritdoc IChain2
+    function eraDigest() external view returns (bytes32) {
+        return EraLib.eraDigest(_state);
+    }
+
+    /// @inheritdoc IChain2
+    function overdueAt() external view returns (uint64) {
+        return _state.overdueAt(_state.proven.inboxTo, _overdueDelay);
+    }
+
+    /// @inheritdoc IChain2
+    function haltedAt() external view returns (uint64) {
+        return _state.l1Time(_state.proven.waiting + _haltDelay);
+    }
+
+    /// @inheritdoc IChain2
+    function halted() external view returns (bool) {
+        return _state.halted(_haltDelay);
+    }
+
+    // ---- constants of the deployment
+
+    /// @inheritdoc IChain2
+    function chainId() external view returns (uint64) {
+        return _state.chainId;
+    }
+
+    /// @inheritdoc IChain2
+    function rules() external view returns (Rules memory) {
+        return _state.rules;
+    }
+
+    /// @inheritdoc IChain2
+    function delays() public view returns (Delays memory) {
+        return Delays(_overdueDelay, _escapeFinality, _haltDelay);
+    }
+
+    /// @inheritdoc IChain2
+    function registry() external view returns (IRegistry) {
+        return _state.registry;
+    }
+
+    /// @inheritdoc IChain2
+    function previousRegistry() external view returns (address) {
+        return _state.previousRegistry;
+    }
+
+    function _verifiers() private view returns (Verifiers memory) {
+        return Verifiers(verifierHub, IChainCouncil(council));
+    }
+
+    /// eth_call's default sender is zero, which is also the previous registry of a new chain.
+    function _fromPreviousRegistry() private view returns (bool) {
+        return msg.sender != address(0) && msg.sender == _state.previousRegistry;
     }
 }

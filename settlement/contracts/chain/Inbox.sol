@@ -1,35 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {State} from "./ChainState.sol";
 import {IChain} from "./IChain.sol";
+import {IChain2} from "./IChain2.sol";
+import {IChainBridge} from "./IPeers.sol";
 
 /// @title Entries that L2 must take, in L1's order
 /// @notice Twin of executor/inbox.h: each entry is hashed, and the hashes are hashed one after the
 /// other.  What an entry says is in its event alone.
-abstract contract Inbox is IChain {
-    uint8 internal constant CALL = 0;
-    uint8 internal constant RAW = 1;
+///
+/// Of the ether that comes with an entry, the mint goes to the bridge and the surcharge is burned. The rest
+/// of the fee stays here until `collectFees`, and nothing else does.
+abstract contract Inbox is IChain2 {
+    /// Wei, and what the entry adds to the counter.
+    struct Price {
+        uint256 fee; // includes the surcharge
+        uint256 surcharge;
+        uint256 weight;
+    }
+
+    uint8 private constant CALL = 0;
+    uint8 private constant RAW = 1;
+    uint8 private constant SPEND = 2;
+    uint8 private constant REFUNDABLE = 3;
     /// EXEC_INBOX_DATA_BYTES_MAX: the block with this entry alone can always be proven.
-    uint256 internal constant DATA_BYTES_MAX = 16 << 10;
+    uint256 private constant DATA_BYTES_MAX = 16 << 10;
+    /// Call value and creation flag at the start of a kind 2 entry's data.
+    uint256 private constant SPEND_PREFIX_BYTES = 33;
     uint64 private constant GAS_MIN = 21000;
     /// Added to the address of a contract that asks: whoever deploys at the same address on L2 must
     /// not speak for it.
     uint160 private constant ALIAS = uint160(0x1111000000000000000000000000000000001111);
-    bytes32 private constant TYPE = keccak256(
-        "QueueOp(uint64 chainId,uint64 index,uint8 kind,address sender,address to,"
-        "uint256 value,uint64 gasLimit,bytes32 dataHash,uint64 l1Block)"
-    );
 
-    uint64 private _count;
-    uint64 private _gasPrice;
-    uint64 private _gasLimit;
-    uint64 internal _chainId; // 0 before the chain starts
-    mapping(uint256 count => bytes32) private _accumulators;
-    /// Seconds, 32 bits each, eight entries to a word.
-    mapping(uint256 index => uint256) private _times;
+    /// L1 does not decode a signed transaction, so it weighs the most gas that one can have.
+    uint256 private constant RAW_WEIGHT = 1 << 24;
+    uint256 private constant BYTE_WEIGHT = 16;
+    uint256 private constant FREE_SECONDS = 1 hours;
+    /// The surcharge grows by a factor of e with each such span of load.
+    uint256 private constant GROWTH_SECONDS = 30 minutes;
+    /// e^64 gwei is far more than all ether.
+    uint256 private constant EXPONENT_MAX = 64;
+    uint256 private constant ONE = 1e18;
 
-    function _openInbox(uint64 chainId, uint64 gasLimit, uint64 gasPrice) internal {
-        (_chainId, _gasLimit, _gasPrice) = (chainId, gasLimit, gasPrice);
+    /// @inheritdoc IChain2
+    address public immutable bridge;
+
+    State internal _state;
+
+    constructor(address bridge_) {
+        bridge = bridge_;
     }
 
     /// @inheritdoc IChain
@@ -38,40 +58,148 @@ abstract contract Inbox is IChain {
         payable
         returns (uint64 index)
     {
-        uint256 fee = requestFee(gasLimit);
-        index = _count;
-        if (_chainId == 0) revert Unauthorized();
-        if (kind > RAW) revert BadKind();
-        if (data.length > DATA_BYTES_MAX) revert DataTooLong();
-        if (kind == RAW ? gasLimit != 0 : gasLimit < GAS_MIN || gasLimit > _gasLimit) revert GasRange();
-        if (msg.value < fee) revert FeeTooLow(fee);
+        Price memory price = _admit(kind, gasLimit, data.length);
+        uint256 mint = _deposit(price);
+        index = _append(kind, to, mint, gasLimit, data, price);
+        _forward(mint, price);
+    }
+
+    /// @inheritdoc IChain2
+    function submit(uint8 kind, address to, uint256 value, uint64 gasLimit, bytes calldata data)
+        external
+        payable
+        returns (uint64 index)
+    {
+        Price memory price = _admit(kind, gasLimit, data.length);
+        if (msg.value < value || msg.value - value < price.fee) revert FeeTooLow(price.fee);
+        index = _append(kind, to, value, gasLimit, data, price);
+        _forward(value, price);
+        // Last, because the caller may re-enter.
+        _pay(msg.sender, msg.value - value - price.fee);
+    }
+
+    /// @inheritdoc IChain2
+    function depositTransaction(address to, uint256 value, uint64 gasLimit, bool isCreation, bytes calldata data)
+        external
+        payable
+    {
+        if (isCreation && to != address(0)) revert BadTarget();
+        Price memory price = _admit(SPEND, gasLimit, SPEND_PREFIX_BYTES + data.length);
+        uint256 mint = _deposit(price);
+        // OP's portal takes no fee from the deposit, so its clients send the call value and no more.
+        if (value > mint && value <= msg.value) value = mint;
+        _append(SPEND, to, mint, gasLimit, abi.encodePacked(value, isCreation, data), price);
+        emit TransactionDeposited(_sender(), to, 0, abi.encodePacked(mint, value, gasLimit, isCreation, data));
+        _forward(mint, price);
+    }
+
+    /// @inheritdoc IChain2
+    function collectFees() external returns (uint256 amount) {
+        if (msg.sender != rewards()) revert Unauthorized();
+        amount = address(this).balance;
+        _pay(msg.sender, amount);
+    }
+
+    /// @inheritdoc IChain
+    function requestFee(uint64 gasLimit) external view returns (uint256) {
+        return _price(gasLimit == 0 ? RAW : CALL, gasLimit, 0).fee;
+    }
+
+    /// @inheritdoc IChain2
+    function entryFee(uint8 kind, uint64 gasLimit, uint256 dataLength) external view returns (uint256) {
+        if (dataLength > DATA_BYTES_MAX) revert DataTooLong();
+        return _price(kind, gasLimit, dataLength).fee;
+    }
+
+    /// @inheritdoc IChain
+    function accumulator(uint64 count) external view returns (bytes32) {
+        return _state.accumulators[count];
+    }
+
+    /// @inheritdoc IChain2
+    function kindsOpen() external view returns (bool) {
+        return _state.kindsOpen;
+    }
+
+    /// @inheritdoc IChain2
+    function inboxRate() external view returns (uint64) {
+        return _state.inboxRate;
+    }
+
+    /// @inheritdoc IChain2
+    function rewards() public view returns (address) {
+        return IChainBridge(bridge).rewards(_state.chainId);
+    }
+
+    /// Check an entry's form and price it.
+    function _admit(uint8 kind, uint64 gasLimit, uint256 length) private view returns (Price memory) {
+        if (_state.inboxRate == 0) revert Unauthorized();
+        if (kind > REFUNDABLE || (kind == REFUNDABLE && _sender() == msg.sender)) revert BadKind();
+        if (kind > RAW && !_state.kindsOpen) revert KindNotOpen();
+        if (length > DATA_BYTES_MAX) revert DataTooLong();
+        if (kind == RAW ? gasLimit != 0 : gasLimit < GAS_MIN || gasLimit > _state.gasLimit) revert GasRange();
+        return _price(kind, gasLimit, length);
+    }
+
+    /// The mint of a caller who states no value, and so cannot limit the fee.
+    function _deposit(Price memory price) private view returns (uint256) {
+        if (price.surcharge > price.weight * 1 gwei) revert SurchargeTooHigh(price.surcharge);
+        if (msg.value < price.fee) revert FeeTooLow(price.fee);
+        return msg.value - price.fee;
+    }
+
+    function _append(uint8 kind, address to, uint256 mint, uint64 gasLimit, bytes memory data, Price memory price)
+        private
+        returns (uint64)
+    {
         address sender = _sender();
-        uint256 value = msg.value - fee;
-        uint64 l1Block = uint64(block.number);
-        bytes32 op =
-            keccak256(abi.encode(TYPE, _chainId, index, kind, sender, to, value, gasLimit, keccak256(data), l1Block));
-        _accumulators[index + 1] = keccak256(abi.encode(_accumulators[index], op));
-        _times[index / 8] |= uint256(uint32(block.timestamp)) << (32 * (index % 8));
-        _count = index + 1;
-        emit Requested(index, sender, kind, to, value, gasLimit, l1Block, data);
+        // Nobody has the key of an alias, so a mint must not be left there.
+        if (sender != msg.sender) {
+            if (kind == RAW && mint != 0) revert ValueNotAllowed();
+            if (kind == CALL && _state.kindsOpen) kind = REFUNDABLE;
+        }
+        (_state.load, _state.loadTime) = (uint128(_load() + price.weight), uint48(block.timestamp));
+        return _state.append(kind, sender, to, mint, gasLimit, data);
     }
 
-    /// @inheritdoc IChain
-    function requestFee(uint64 gasLimit) public view returns (uint256) {
-        return uint256(gasLimit) * _gasPrice;
+    /// If validators received the surcharge, they could flood the inbox for free.
+    function _forward(uint256 mint, Price memory price) private {
+        if (mint != 0) IChainBridge(bridge).credit{value: mint}(_state.chainId);
+        _pay(address(0), price.surcharge);
     }
 
-    /// @inheritdoc IChain
-    function accumulator(uint64 count) public view returns (bytes32) {
-        return _accumulators[count];
+    function _pay(address to, uint256 amount) private {
+        if (amount == 0) return;
+        (bool paid,) = to.call{value: amount}("");
+        if (!paid) revert PaymentRefused();
     }
 
-    function _requests() internal view returns (uint64) {
-        return _count;
+    function _price(uint8 kind, uint64 gasLimit, uint256 length) private view returns (Price memory price) {
+        price.weight = (kind == RAW ? RAW_WEIGHT : gasLimit) + BYTE_WEIGHT * length;
+        (uint256 load, uint256 rate) = (_load(), _state.inboxRate);
+        if (load > FREE_SECONDS * rate) {
+            uint256 growth = _expm1(load - FREE_SECONDS * rate, GROWTH_SECONDS * rate);
+            price.surcharge = price.weight * growth / (ONE / 1 gwei);
+        }
+        price.fee = uint256(gasLimit) * _state.gasPrice + price.surcharge;
     }
 
-    function _requestTime(uint64 index) internal view returns (uint256) {
-        return uint32(_times[index / 8] >> (32 * (index % 8)));
+    /// The counter now.
+    function _load() private view returns (uint256) {
+        uint256 drained = (block.timestamp - _state.loadTime) * _state.inboxRate;
+        return _state.load > drained ? _state.load - drained : 0;
+    }
+
+    /// (e^(a / b) - 1) × ONE by its Taylor series. With b < 2^75, no product reaches 2^240.
+    function _expm1(uint256 a, uint256 b) private pure returns (uint256 sum) {
+        if (a > EXPONENT_MAX * b) a = EXPONENT_MAX * b;
+        uint256 term = ONE;
+        unchecked {
+            for (uint256 i = 1; term != 0; ++i) {
+                term = term * a / (b * i);
+                sum += term;
+            }
+        }
     }
 
     /// Whoever has the key of an address has it on L2 as well, delegated code (EIP-7702) or not.

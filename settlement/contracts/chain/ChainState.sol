@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {BatchLib} from "./BatchLib.sol";
+import {Certificates} from "./Certificates.sol";
+import {IChain, Rules} from "./IChain.sol";
+import {Era, IChain2, Round} from "./IChain2.sol";
+import {IRegistry} from "./IRegistry.sol";
+
+/// Of a batch, what the next one has to follow.
+struct End {
+    uint64 lastBlock;
+    uint64 lastTime;
+    uint64 inboxTo;
+    // On the clock. Committed: since when the oldest unproven batch is the oldest. Proven: the last progress.
+    uint64 waiting;
+}
+
+struct Counts {
+    uint64 committed;
+    uint64 proven;
+    uint64 finalized;
+    uint64 epochs; // whose validators are known
+}
+
+/// Who signs in an epoch.
+struct Signers {
+    address code;
+    uint64 weight;
+    uint32 set;
+}
+
+/// A proof that was accepted: of all batches before `end` that were not proven then.
+struct Range {
+    uint64 end;
+    uint64 time; // on the clock
+}
+
+/// What version 2 also keeps of a range.
+struct Credit {
+    address beneficiary;
+    uint32 set;
+    bool escape;
+    bytes32 state;
+}
+
+/// The committed batches before `dropUnproven`. Their hashes are still in `hashes`.
+struct Backlog {
+    uint64 committed; // 0: there is nothing to restore
+    uint64 epochs;
+    uint64 version;
+    End end;
+}
+
+/// The whole storage of a Chain, from slot 0. Members may only be appended: tests/settlement/l1/layout.txt.
+struct State {
+    // Slots 0 to 17, as in release 0.1.
+    uint64 count; // of inbox entries
+    uint64 gasPrice;
+    uint64 gasLimit;
+    uint64 chainId; // 0 before the chain starts
+    mapping(uint256 count => bytes32) accumulators;
+    mapping(uint256 index => uint256) times; // seconds, 32 bits each, eight entries to a word
+    Counts counts;
+    End committed;
+    End proven;
+    Rules rules;
+    uint64 finalEpoch; // that the next batch to finalize is in, or an earlier one
+    uint64 ranges;
+    uint64 rangeFirst; // that the last finalized batch is in
+    bytes32 provenPoint;
+    bytes32 genesisState;
+    bytes32 finalState;
+    bytes32 chainDigest;
+    bytes32 salt; // of era 0
+    IRegistry registry;
+    uint64 frozenAt; // 0: there is no fault freeze
+    address starter;
+    uint64 frozenSeconds; // in all earlier fault freezes
+    mapping(uint256 number => bytes32) hashes;
+    mapping(uint256 epoch => Signers) signers;
+    mapping(uint256 index => Range) range;
+    // Version 2.
+    uint128 load; // weight in the inbox's counter at `loadTime`
+    uint48 loadTime;
+    uint64 inboxRate; // 0 until the chain is started or migrated
+    bool kindsOpen;
+    uint64 committedVersion;
+    uint64 provenVersion;
+    uint64 provenEpoch;
+    uint64 era;
+    uint128 bytePrice; // moving average, in 1/256 wei
+    uint128 announcedPrice; // wei, in the last entry of kind 4
+    uint64 genesisVersion;
+    uint64 overdueFrom; // L1 time of the upgrade or of the end of the last fault freeze
+    uint64 firstCredit; // earlier ranges ended in version 1 or precede the upgrade
+    uint64 searchNext; // the set at which the search named by `searchKey` resumes
+    bytes32 searchKey;
+    address previousRegistry;
+    Round round;
+    Backlog dropped;
+    mapping(uint256 number => Era) eras;
+    mapping(uint256 index => Credit) credits;
+    mapping(bytes32 key => uint256) publishedAt;
+}
+
+using ChainState for State global;
+
+/// @title Readings and state changes that Chain and its libraries share
+/// @notice Internal functions only: each user compiles what it calls.
+library ChainState {
+    /// The first protocol version with chunk records, escape, eras and entry kinds 2 to 4.
+    uint64 internal constant VERSION_2 = 2;
+
+    function requireRunning(State storage s) internal view {
+        if (s.frozenAt != 0) revert IChain.Frozen();
+    }
+
+    /// @notice Seconds outside fault freezes.
+    function clock(State storage s) internal view returns (uint64) {
+        return (s.frozenAt == 0 ? uint64(block.timestamp) : s.frozenAt) - s.frozenSeconds;
+    }
+
+    /// @notice The L1 time at which the clock shows `time`, if it runs from now on.
+    function l1Time(State storage s, uint64 time) internal view returns (uint64) {
+        return time + (uint64(block.timestamp) - s.clock());
+    }
+
+    // ---- batches
+
+    /// @notice Hash of a committed batch, or 0. A dropped batch leaves its hash in storage.
+    function held(State storage s, uint64 number) internal view returns (bytes32) {
+        return number < s.counts.committed ? s.hashes[number] : bytes32(0);
+    }
+
+    function provable(State storage s, uint64 number) internal view returns (bytes32) {
+        return number < s.counts.committed || number < s.dropped.committed ? s.hashes[number] : bytes32(0);
+    }
+
+    /// @notice What batch `number` must name as its parent.
+    function parentOf(State storage s, uint64 number) internal view returns (bytes32) {
+        return number == 0 ? bytes32(0) : s.hashes[number - 1];
+    }
+
+    /// @notice The time on the clock from which the batches of a range can be finalized.
+    function finalityTime(State storage s, uint64 index, uint32 escapeFinality) internal view returns (uint64) {
+        return s.range[index].time + (s.credits[index].escape ? escapeFinality : s.rules.finalityDelay);
+    }
+
+    /// @notice Drop the unproven batches, and the epochs that they opened.
+    function dropUnproven(State storage s) internal {
+        Counts memory counts = s.counts;
+        s.committed = s.proven;
+        s.committedVersion = s.provenVersion;
+        s.counts.committed = counts.proven;
+        uint64 known = (s.closed() ? s.provenEpoch : s.epochAfter(s.proven.lastBlock)) + 1;
+        if (known < counts.epochs) s.counts.epochs = known;
+        if (counts.committed != counts.proven) emit IChain.Dropped(counts.proven);
+    }
+
+    // ---- epochs and eras
+
+    /// @notice The epoch of the block that follows `height`, which must not be before the current era's start.
+    function epochAfter(State storage s, uint64 height) internal view returns (uint64) {
+        Era storage era = s.eras[s.era];
+        return era.firstEpoch + (height - era.lastBlock) / s.rules.epochLength;
+    }
+
+    /// @notice The last block of an epoch of the current era.
+    function epochEnd(State storage s, uint64 epoch) internal view returns (uint64) {
+        Era storage era = s.eras[s.era];
+        return era.lastBlock + (epoch - era.firstEpoch + 1) * s.rules.epochLength;
+    }
+
+    function openEpoch(State storage s, uint64 epoch, uint256 set) internal {
+        (address code, uint64 weight) = s.registry.sets(set);
+        s.signers[epoch] = Signers(code, weight, uint32(set));
+        s.counts.epochs = epoch + 1;
+        emit IChain.EpochOpened(epoch, set);
+    }
+
+    function domainOf(State storage s, uint64 era) internal view returns (bytes32) {
+        return Certificates.domain(address(this), era == 0 ? s.salt : keccak256(abi.encodePacked(s.salt, era)));
+    }
+
+    function closed(State storage s) internal view returns (bool) {
+        return s.eras[s.era].closed;
+    }
+
+    function closeEra(State storage s) internal {
+        if (s.closed()) return;
+        s.eras[s.era].closed = true;
+        delete s.dropped;
+        emit IChain2.EraClosed(s.era);
+    }
+
+    function halted(State storage s, uint32 delay) internal view returns (bool) {
+        return s.chainId != 0 && s.clock() >= s.proven.waiting + delay;
+    }
+
+    function cancelRound(State storage s) internal {
+        if (s.round.time == 0) return;
+        delete s.round;
+        emit IChain2.RoundCancelled();
+    }
+
+    // ---- inbox
+
+    function append(
+        State storage s,
+        uint8 kind,
+        address sender,
+        address to,
+        uint256 value,
+        uint64 gasLimit,
+        bytes memory data
+    ) internal returns (uint64 index) {
+        index = s.count;
+        uint64 l1Block = uint64(block.number);
+        bytes32 entry = BatchLib.entry(s.chainId, index, kind, sender, to, value, gasLimit, keccak256(data), l1Block);
+        s.accumulators[index + 1] = keccak256(abi.encode(s.accumulators[index], entry));
+        s.times[index / 8] |= uint256(uint32(block.timestamp)) << (32 * (index % 8));
+        s.count = index + 1;
+        emit IChain.Requested(index, sender, kind, to, value, gasLimit, l1Block, data);
+    }
+
+    function requestTime(State storage s, uint64 index) internal view returns (uint64) {
+        return uint32(s.times[index / 8] >> (32 * (index % 8)));
+    }
+
+    /// @notice Reverts unless L1's first `count` entries have this running hash.
+    function requireEntries(State storage s, uint64 count, bytes32 accumulator) internal view {
+        if (count > s.count) revert IChain.InboxGap();
+        if (accumulator != s.accumulators[count]) revert IChain.InboxAccMismatch();
+    }
+
+    /// @notice L1 time from which an entry that no proven batch consumes is overdue; 0 if there is no such entry.
+    function overdueAt(State storage s, uint64 index, uint32 delay) internal view returns (uint64) {
+        if (index >= s.count) return 0;
+        uint64 time = s.requestTime(index);
+        return (time > s.overdueFrom ? time : s.overdueFrom) + delay;
+    }
+
+    function overdue(State storage s, uint64 index, uint32 delay) internal view returns (bool) {
+        uint64 time = s.overdueAt(index, delay);
+        return time != 0 && block.timestamp >= time;
+    }
+}

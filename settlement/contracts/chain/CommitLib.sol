@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {BatchLib} from "./BatchLib.sol";
+import {Certificates, Members} from "./Certificates.sol";
+import {ChainState, Counts, End, Signers, State} from "./ChainState.sol";
+import {Chunks} from "./Chunks.sol";
+import {Batch, IChain} from "./IChain.sol";
+import {Chunk, IChain2, Record} from "./IChain2.sol";
+import {IRegistry} from "./IRegistry.sol";
+import {Verifiers} from "./Verifiers.sol";
+
+/// @title Chain's logic for certified batches, their data and their epochs
+/// @notice A linked library: it runs in Chain's storage. IChain and IChain2 describe the functions.
+library CommitLib {
+    /// A batch takes this many requests before it may leave an overdue one.
+    uint64 private constant FORCED_MAX = 64;
+    /// L2 clocks may be ahead of L1's [P-4.1], whose blocks are seconds old when they come.
+    uint256 private constant CLOCK_ALLOWANCE = 60;
+    uint256 private constant HEADER_BYTES = 395;
+    uint256 private constant HEADER_NEXT_SET = 363;
+    /// Sets that one call of openEpoch looks at. At up to 14,000 gas each, a call stays below 4 M gas.
+    uint256 private constant SEARCH_STEPS = 256;
+
+    uint8 private constant FEE_FLOOR = 4;
+    /// The floor price of a nonzero byte of calldata (EIP-7623), which also covers its copy in the event.
+    uint256 private constant CALLDATA_BYTE_GAS = 40;
+    uint256 private constant BLOB_GAS = 131_072;
+    /// The average has eight fractional bits, so that it can follow prices of a few wei.
+    uint256 private constant PRICE_SCALE = 256;
+
+    function commit(
+        State storage s,
+        Verifiers calldata verifiers,
+        Batch calldata batch,
+        uint256 signers,
+        bytes calldata signatures,
+        bytes calldata data
+    ) external {
+        _follow(s, verifiers, batch);
+        if (batch.version >= ChainState.VERSION_2) revert IChain2.DataMissing(0);
+        if ((data.length != 0 || s.rules.publishes) && keccak256(data) != batch.daOn) revert IChain.DaMismatch();
+        _append(s, batch, _certified(s, batch, signers, signatures));
+    }
+
+    function commitChunks(
+        State storage s,
+        Verifiers calldata verifiers,
+        Batch calldata batch,
+        uint256 signers,
+        bytes calldata signatures,
+        Chunk[] calldata chunks
+    ) external {
+        _follow(s, verifiers, batch);
+        if (batch.version < ChainState.VERSION_2) revert IChain.BadVersion();
+        bytes32 hash = _certified(s, batch, signers, signatures);
+        (bytes32 daOn, Record[] memory records) = Chunks.check(s, chunks);
+        if (daOn != batch.daOn) revert IChain.DaMismatch();
+        emit IChain2.Recorded(batch.number, hash, records);
+        _append(s, batch, hash);
+        _trackPrice(s);
+    }
+
+    function publish(State storage s, Chunk[] calldata chunks) external {
+        Chunks.publish(s, chunks);
+    }
+
+    /// Number, version, blocks, epoch, time and requests.
+    function _follow(State storage s, Verifiers calldata verifiers, Batch calldata batch) private view {
+        if (s.closed()) revert IChain2.EraIsClosed();
+        if (batch.number != s.counts.committed) revert IChain.BadNumber(s.counts.committed);
+        if (batch.parent != s.parentOf(batch.number)) revert IChain.BadParent();
+        uint64 version = batch.version;
+        if (version < s.committedVersion || (s.era != 0 && version < ChainState.VERSION_2)) revert IChain.BadVersion();
+        if (!verifiers.usable(version)) revert IChain.BadVersion();
+        if (batch.epoch >= s.counts.epochs) revert IChain.EpochNotOpen();
+        End memory last = s.committed;
+        if (batch.firstBlock != last.lastBlock + 1 || batch.lastBlock < batch.firstBlock) revert IChain.BlockRange();
+        if (batch.epoch != s.epochAfter(last.lastBlock) || batch.lastBlock > s.epochEnd(batch.epoch)) {
+            revert IChain.BlockRange();
+        }
+        if (batch.firstTime < last.lastTime || batch.lastTime < batch.firstTime) revert IChain.TimeRange();
+        if (batch.lastTime > block.timestamp + CLOCK_ALLOWANCE) revert IChain.TimeRange();
+        _consume(s, batch);
+    }
+
+    /// Requests in their order. Whether one is overdue here is a matter of the batch's own time: it must not
+    /// depend on when L1 hears of a batch that validators cannot change any more. Without transactions
+    /// of others nothing is preferred to the request.
+    function _consume(State storage s, Batch calldata batch) private view {
+        uint64 next = batch.inboxTo;
+        if (batch.inboxFrom != s.committed.inboxTo || next < batch.inboxFrom) revert IChain.InboxGap();
+        s.requireEntries(next, batch.inboxAcc);
+        if (next == s.count || batch.l2TxCount == 0 || next - batch.inboxFrom >= FORCED_MAX) return;
+        if (s.requestTime(next) + s.rules.forcedDelay < batch.lastTime) revert IChain.ForcedOpOverdue(next);
+    }
+
+    function _certified(State storage s, Batch calldata batch, uint256 signers, bytes calldata signatures)
+        private
+        view
+        returns (bytes32 hash)
+    {
+        hash = BatchLib.hash(batch, s.chainId);
+        Signers memory who = s.signers[batch.epoch];
+        Members memory members = Certificates.read(who.code, batch.epoch);
+        uint256 weight = Certificates.weigh(members, s.domainOf(s.era), batch.epoch, hash, signers, signatures);
+        uint256 quorum = Certificates.quorum(who.weight);
+        if (weight < quorum) revert IChain.QuorumTooSmall(weight, quorum);
+    }
+
+    function _append(State storage s, Batch calldata batch, bytes32 hash) private {
+        Counts memory counts = s.counts;
+        // Another batch in place of a dropped one: the dropped ones cannot come back.
+        if (batch.number < s.dropped.committed && s.hashes[batch.number] != hash) delete s.dropped;
+        s.hashes[batch.number] = hash;
+        uint64 waiting = counts.proven == counts.committed ? s.clock() : s.committed.waiting;
+        s.committed = End(batch.lastBlock, batch.lastTime, batch.inboxTo, waiting);
+        s.committedVersion = batch.version;
+        s.counts.committed = counts.committed + 1;
+        emit IChain.Committed(batch.number, hash, batch);
+    }
+
+    /// Each commit moves the average an eighth of the way to L1's cheaper price for a byte. L2 hears of the
+    /// average when it is an eighth away from what L2 heard last.
+    function _trackPrice(State storage s) private {
+        uint256 sample = block.blobbasefee * BLOB_GAS * PRICE_SCALE / Chunks.BYTES_MAX;
+        uint256 asCalldata = block.basefee * CALLDATA_BYTE_GAS * PRICE_SCALE;
+        if (asCalldata < sample) sample = asCalldata;
+        if (sample > type(uint128).max) sample = type(uint128).max;
+        uint256 average = s.bytePrice == 0 ? sample : (7 * uint256(s.bytePrice) + sample) / 8;
+        s.bytePrice = uint128(average);
+        uint256 price = (average + PRICE_SCALE - 1) / PRICE_SCALE;
+        uint256 announced = s.announcedPrice;
+        uint256 change = price > announced ? price - announced : announced - price;
+        if (change == 0 || 8 * change < announced || !s.kindsOpen) return;
+        s.announcedPrice = uint128(price);
+        s.append(FEE_FLOOR, address(this), address(0), 0, 0, abi.encode(price));
+    }
+
+    // ---- epochs
+
+    function openEpoch(State storage s, Batch calldata last, bytes calldata header) external {
+        uint64 epoch = s.counts.epochs;
+        if (s.closed()) revert IChain2.EraIsClosed();
+        if (BatchLib.hash(last, s.chainId) != s.held(last.number)) revert IChain.NotCommitted();
+        if (last.lastBlock != s.epochEnd(epoch - 1) || header.length != HEADER_BYTES) revert IChain.NotEpochEnd();
+        if (keccak256(bytes.concat("TandemHeader1", header)) != last.lastBlockHash) revert IChain.NotEpochEnd();
+        (uint256 set, bool found) = _search(s, epoch, bytes32(header[HEADER_NEXT_SET:]));
+        if (found) s.openEpoch(epoch, set);
+        else emit IChain2.SetSearchPaused(epoch, set);
+    }
+
+    /// Finds the first set that the header can mean, from the one that signs now on: validators who left must
+    /// not come back. Then advances over the equal sets that directly follow it, so that no later search has
+    /// to. It must not go to a later equal set, because what L2 names next may lie in between.
+    function _search(State storage s, uint64 epoch, bytes32 named) private returns (uint256 set, bool found) {
+        IRegistry registry = s.registry;
+        uint256 count = registry.setCount();
+        set = s.signers[epoch - 1].set;
+        bytes32 key = keccak256(abi.encode(epoch, named, set));
+        if (s.searchKey == key) set = s.searchNext;
+        bytes32 previous;
+        for (uint256 end = set + SEARCH_STEPS; set < count && set < end; ++set) {
+            (address code,) = registry.sets(set);
+            if (code.codehash == previous) continue;
+            if (found) break;
+            previous = code.codehash;
+            found = _setHash(code, epoch) == named;
+        }
+        if (found) return (set - 1, true);
+        if (set == count) revert IChain.OtherSet();
+        (s.searchKey, s.searchNext) = (key, uint64(set));
+    }
+
+    /// Releases the memory that held the set: a search reads up to 4 MB, and memory has a quadratic price.
+    function _setHash(address code, uint64 epoch) private view returns (bytes32 hash) {
+        uint256 free;
+        assembly ("memory-safe") {
+            free := mload(0x40)
+        }
+        hash = Certificates.read(code, epoch).setHash;
+        assembly ("memory-safe") {
+            mstore(0x40, free)
+        }
+    }
+}

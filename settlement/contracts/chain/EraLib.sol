@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {BatchLib} from "./BatchLib.sol";
+import {Certificates} from "./Certificates.sol";
+import {ChainState, State} from "./ChainState.sol";
+import {Batch, Genesis, IChain, Rules} from "./IChain.sol";
+import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
+import {IChainBridge, IChainRegistry} from "./IPeers.sol";
+import {IRegistry} from "./IRegistry.sol";
+
+/// @title Chain's logic for beginnings and ends: the start, the upgrade, escape rounds and new eras
+/// @notice A linked library: it runs in Chain's storage. IChain2 describes the functions.
+library EraLib {
+    /// Entries in one escape batch, which bounds the time to prove it.
+    uint64 private constant ROUND_ENTRIES_MAX = 1024;
+    bytes32 private constant START_ERA = keccak256("StartEra(uint64 era,bytes32 batchHash)");
+
+    function start(State storage s, Genesis calldata genesis, IRegistry registry, Setup memory setup) external {
+        if (msg.sender != s.starter) revert IChain.Unauthorized();
+        Rules calldata rules = genesis.rules;
+        if (genesis.chainId == 0 || rules.epochLength == 0) revert IChain.BadGenesis();
+        _configure(s, registry, setup);
+        // Validators who took their stake and left must not sign.
+        if (genesis.set < registry.oldestSet()) revert IChain.BadGenesis();
+        s.starter = address(0);
+        s.rules = rules;
+        s.salt = keccak256(abi.encodePacked(genesis.chainId, genesis.genesisHash));
+        s.chainDigest = BatchLib.chain(genesis.limits, genesis.chainId);
+        (s.genesisState, s.finalState) = (genesis.state, genesis.state);
+        s.provenPoint = BatchLib.point(0, 0, genesis.state);
+        s.committed.lastTime = s.proven.lastTime = genesis.time;
+        s.proven.waiting = s.clock();
+        (s.chainId, s.gasLimit, s.gasPrice) = (genesis.chainId, genesis.limits.gasLimit, rules.gasPrice);
+        s.openEpoch(0, genesis.set);
+        emit IChain.Started(genesis);
+        emit IChain2.Configured(setup);
+    }
+
+    function migrate(State storage s, IChainBridge bridge, IRegistry registry, uint64 inboxRate) external {
+        if (s.chainId == 0 || s.inboxRate != 0) revert IChain.Unauthorized();
+        // Release 0.1 ran version 1 only.
+        Setup memory setup = Setup(1, inboxRate);
+        s.previousRegistry = address(s.registry);
+        _configure(s, registry, setup);
+        if (s.counts.proven != 0) s.provenEpoch = s.epochAfter(s.proven.lastBlock - 1);
+        // Release 0.1 has no time of last progress before its first proof.
+        if (s.proven.waiting == 0) s.proven.waiting = s.clock();
+        (s.overdueFrom, s.firstCredit) = (uint64(block.timestamp), s.ranges);
+        IChainRegistry(address(registry)).carryOver();
+        // Mints and request fees were kept together, so all of it backs the chain.
+        if (address(this).balance != 0) bridge.credit{value: address(this).balance}(s.chainId);
+        emit IChain2.Configured(setup);
+    }
+
+    function _configure(State storage s, IRegistry registry, Setup memory setup) private {
+        if (setup.version == 0 || setup.inboxRate == 0 || address(registry).code.length == 0) {
+            revert IChain2.BadSetup();
+        }
+        (s.registry, s.inboxRate, s.kindsOpen) = (registry, setup.inboxRate, setup.version >= ChainState.VERSION_2);
+        s.genesisVersion = s.committedVersion = s.provenVersion = setup.version;
+    }
+
+    function escape(State storage s, uint32 overdueDelay) external {
+        s.requireRunning();
+        if (s.round.time != 0) revert IChain2.RoundOpen();
+        (uint64 from, uint64 count) = (s.proven.inboxTo, s.count);
+        if (from == count) revert IChain2.NothingWaiting();
+        if (!s.closed() && !s.overdue(from, overdueDelay)) revert IChain2.NotOverdue();
+        // Entries are in the order of their times: bisect for the first that is not overdue.
+        uint64 due = from;
+        for (uint64 end = count; due < end;) {
+            uint64 middle = due + (end - due) / 2;
+            if (s.overdue(middle, overdueDelay)) due = middle + 1;
+            else end = middle;
+        }
+        uint64 limit = count - from > ROUND_ENTRIES_MAX ? from + ROUND_ENTRIES_MAX : count;
+        s.round = Round(uint64(block.timestamp), limit, due);
+        emit IChain2.RoundOpened(uint64(block.timestamp), limit, due);
+    }
+
+    function closeEra(State storage s, bool byGovernor) external {
+        if (s.chainId == 0) revert IChain.Unauthorized();
+        if (s.closed()) revert IChain2.EraIsClosed();
+        if (!byGovernor && !IChainRegistry(address(s.registry)).abandoned()) revert IChain.Unauthorized();
+        s.closeEra();
+    }
+
+    function eraDigest(State storage s) public view returns (bytes32) {
+        bytes32 message = keccak256(abi.encode(START_ERA, s.era + 1, s.parentOf(s.counts.proven)));
+        return Certificates.digest(s.domainOf(s.era), message);
+    }
+
+    function origin(State storage s) public view returns (uint64 count, bytes32 accumulator, bytes32 setHash) {
+        (address code,) = s.registry.sets(s.registry.setCount() - 1);
+        return (s.count, s.accumulators[s.count], code.codehash);
+    }
+
+    function startEra(
+        State storage s,
+        Delays calldata delays,
+        Batch calldata last,
+        uint256 signers,
+        bytes calldata signatures
+    ) external {
+        s.requireRunning();
+        if (!s.closed() && !s.halted(delays.halt)) revert IChain2.NotHalted();
+        // Otherwise validators who censor could void each escape round with a new era.
+        if (s.overdue(s.proven.inboxTo, delays.overdue)) revert IChain2.RequestOverdue(s.proven.inboxTo);
+        Era memory era = _nextEra(s, last);
+        era.set = uint64(IChainRegistry(address(s.registry)).requireQuorum(eraDigest(s), signers, signatures));
+        s.cancelRound();
+        s.closeEra();
+        s.proven.waiting = s.clock();
+        s.dropUnproven();
+        s.era = era.number;
+        s.eras[era.number] = era;
+        s.openEpoch(era.firstEpoch, era.set);
+        // The old era's sets stay bonded until its last batch is final.
+        if (s.counts.finalized == era.batches) s.finalEpoch = era.firstEpoch;
+        else if (s.finalEpoch > s.provenEpoch) s.finalEpoch = s.provenEpoch;
+        emit IChain2.EraStarted(era.number, era);
+    }
+
+    function _nextEra(State storage s, Batch calldata last) private view returns (Era memory era) {
+        (era.number, era.batches, era.firstEpoch) = (s.era + 1, s.counts.proven, s.provenEpoch + 1);
+        (era.lastBlock, era.lastTime) = (s.proven.lastBlock, s.proven.lastTime);
+        (era.l1Block, era.l1Time) = (uint64(block.number), uint64(block.timestamp));
+        (era.depositCount, era.priorityHash, era.registrySetHash) = origin(s);
+        era.postState = s.genesisState;
+        if (era.batches == 0) return era;
+        era.batchHash = s.parentOf(era.batches);
+        if (BatchLib.hash(last, s.chainId) != era.batchHash) revert IChain.HeaderMismatch();
+        (era.lastBlockHash, era.postState) = (last.lastBlockHash, last.postState);
+    }
+}
