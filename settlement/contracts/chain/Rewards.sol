@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+import {IChain2, Proof} from "./IChain2.sol";
+import {ICouncil} from "./ICouncil.sol";
+import {IRegistry2} from "./IRegistry2.sol";
+import {MessageHub} from "./MessageHub.sol";
+import {Sets} from "./Sets.sol";
+
+/// What Rewards calls on the bridge.
+interface IFeeSource {
+    function releaseFees(uint64 chainId, uint256 amount) external;
+}
+
+/// @title Pays provers and validators from a chain's fees
+/// @notice Settlement never calls this contract, so nothing here can hold it up.
+///
+///     finalized proof ─ distribute ─┬─ half ──────────────────────────────▶ owed ─ claim ─▶ paid
+///                                   └─ half ─▶ the set's pot ─ collect ─▶ owed to a stake's owner
+///
+/// 1. A chain's proofs are paid in order, each once, and each for the increase of `burned` since the
+///    one before.  So proofs that overlap share no fee.
+/// 2. Its balance covers all that is owed, uncollected or carried.
+contract Rewards {
+    using Sets for bytes;
+
+    struct Account {
+        uint64 nextProof;
+        uint256 burned; // wei, as of the last paid proof
+        uint256 carried; // from escape proofs without a beneficiary, for the next proof
+    }
+
+    /// The cursor of executor/chain.h, whose hash is a batch's postState.
+    bytes12 private constant CURSOR_TAG = "TandemState2";
+    uint256 private constant CURSOR_BURNED = 256;
+
+    MessageHub public immutable messageHub;
+    IFeeSource public immutable bridge;
+    ICouncil public immutable council;
+
+    /// @notice Wei that an account can claim.
+    mapping(address account => uint256) public owed;
+    /// @notice Wei that a set has earned in all.
+    mapping(uint64 chainId => mapping(uint256 set => uint256)) public earned;
+    mapping(uint64 chainId => mapping(uint256 set => mapping(uint256 member => uint256))) private _collected;
+    mapping(uint64 chainId => Account) private _accounts;
+    bool private transient _receiving;
+
+    event Distributed(
+        uint64 indexed chainId,
+        uint64 indexed proof,
+        address indexed beneficiary,
+        uint256 proverAmount,
+        uint256 set,
+        uint256 setAmount
+    );
+    event Collected(
+        uint64 indexed chainId, uint256 indexed set, address indexed validator, address owner, uint256 amount
+    );
+    event Claimed(address indexed account, address to, uint256 amount);
+
+    error Unauthorized();
+    error UnknownChain();
+    /// Every finalized proof is paid.
+    error NoFinalProof();
+    /// Not the cursor after the proof's last batch.
+    error BadCursor();
+    /// The set has no member with this index.
+    error NotAMember();
+    error NothingOwed();
+    /// The council's freeze stops payouts.
+    error PayoutsFrozen();
+
+    constructor(MessageHub messageHub_, IFeeSource bridge_, ICouncil council_) {
+        (messageHub, bridge, council) = (messageHub_, bridge_, council_);
+    }
+
+    /// @notice Share out the fees of the proof `nextProof(chainId)`, once it is finalized, together with
+    /// the request fees that have accrued.  The beneficiary gets half, or all in an escape.  The half of
+    /// a proof without beneficiary goes to the set.
+    /// @param cursor after the proof's last batch; that batch's data ends with it
+    function distribute(uint64 chainId, bytes calldata cursor) external {
+        IChain2 chain = _chain(chainId);
+        Account storage account = _accounts[chainId];
+        uint64 index = nextProof(chainId);
+        (, uint64 count) = chain.proofs();
+        if (index >= count) revert NoFinalProof();
+        Proof memory proof = chain.proofOf(index);
+        if (!proof.finalized) revert NoFinalProof();
+        if (keccak256(cursor) != proof.state) revert BadCursor();
+        uint256 increase = _increase(cursor, account.burned);
+        uint256 total = account.carried;
+        (account.nextProof, account.burned, account.carried) = (index + 1, account.burned + increase, 0);
+        total += _take(chain, chainId, increase);
+
+        uint256 forProver = proof.beneficiary == address(0) ? 0 : proof.escape ? total : total / 2;
+        uint256 forSet = proof.escape ? 0 : total - forProver;
+        owed[proof.beneficiary] += forProver;
+        earned[chainId][proof.set] += forSet;
+        account.carried = total - forProver - forSet;
+        emit Distributed(chainId, index, proof.beneficiary, forProver, proof.set, forSet);
+    }
+
+    /// A cursor of version 1 has no `burned`.
+    function _increase(bytes calldata cursor, uint256 before) private pure returns (uint256) {
+        if (cursor.length < CURSOR_BURNED + 32 || bytes12(cursor) != CURSOR_TAG) return 0;
+        uint256 after_ = uint256(bytes32(cursor[CURSOR_BURNED:]));
+        return after_ > before ? after_ - before : 0;
+    }
+
+    /// Counts what arrives, so that no chain's account can be paid from another's.
+    function _take(IChain2 chain, uint64 chainId, uint256 fees) private returns (uint256) {
+        if (_receiving) revert Unauthorized();
+        if (council.frozen()) revert PayoutsFrozen();
+        uint256 before = address(this).balance;
+        _receiving = true;
+        if (fees != 0) bridge.releaseFees(chainId, fees);
+        chain.collectFees();
+        _receiving = false;
+        return address(this).balance - before;
+    }
+
+    /// @notice Add a member's share of what its set has earned to what the owner of its stake is owed.
+    /// @param member index in the set
+    function collect(uint64 chainId, uint256 set, uint256 member) external {
+        (IRegistry2 registry, address validator, uint256 amount) = _share(chainId, set, member);
+        if (amount == 0) revert NothingOwed();
+        address owner = registry.ownerOf(validator);
+        _collected[chainId][set][member] += amount;
+        owed[owner] += amount;
+        emit Collected(chainId, set, validator, owner, amount);
+    }
+
+    /// @notice Pay what the caller is owed to an address of its choice.
+    function claim(address to) external {
+        _pay(msg.sender, to);
+    }
+
+    /// @notice Pay an account what it is owed.  For anybody.
+    function claimFor(address account) external {
+        _pay(account, account);
+    }
+
+    function _pay(address account, address to) private {
+        uint256 amount = owed[account];
+        if (amount == 0) revert NothingOwed();
+        if (council.frozen()) revert PayoutsFrozen();
+        owed[account] = 0;
+        emit Claimed(account, to, amount);
+        Address.sendValue(payable(to), amount);
+    }
+
+    /// @notice Index of the chain's proof that `distribute` pays next.
+    function nextProof(uint64 chainId) public view returns (uint64) {
+        (uint64 first,) = _chain(chainId).proofs();
+        uint64 next = _accounts[chainId].nextProof;
+        return next > first ? next : first;
+    }
+
+    /// @notice The chain's sum of base fees as of the last paid proof, in wei.
+    function burned(uint64 chainId) external view returns (uint256) {
+        return _accounts[chainId].burned;
+    }
+
+    /// @notice Wei that `collect` would move.
+    function share(uint64 chainId, uint256 set, uint256 member) external view returns (uint256 amount) {
+        (,, amount) = _share(chainId, set, member);
+    }
+
+    function _share(uint64 chainId, uint256 set, uint256 member)
+        private
+        view
+        returns (IRegistry2 registry, address validator, uint256 amount)
+    {
+        registry = IRegistry2(address(_chain(chainId).registry()));
+        (address code, uint64 total) = registry.sets(set);
+        bytes memory members = code.code;
+        if (member >= members.count()) revert NotAMember();
+        uint64 weight;
+        (validator, weight) = members.member(member);
+        amount = earned[chainId][set] * weight / total - _collected[chainId][set][member];
+    }
+
+    function _chain(uint64 chainId) private view returns (IChain2 chain) {
+        chain = IChain2(messageHub.chains(chainId));
+        if (address(chain) == address(0)) revert UnknownChain();
+    }
+
+    /// @notice For fees from the bridge and the chain.
+    receive() external payable {
+        if (!_receiving) revert Unauthorized();
+    }
+}
