@@ -64,7 +64,7 @@ bool bft_batch_awaited(const struct bft_replica *r, uint64_t height)
     for (uint32_t i = 0; i < BFT_BATCH_ROUNDS; i++) {
         const struct bft_batch_round *s = &r->batch_round[i];
         if (s->height == height)
-            return !s->done && height > 0 && height % r->cfg.epoch_length == 0 &&
+            return !s->done && bft_epoch_ends(bft_epochs_of(&r->cfg), height) &&
                    batch_set(r, s->epoch) != NULL;
     }
     return false;

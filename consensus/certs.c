@@ -42,7 +42,8 @@ void bft_attest_put(struct bft_attest_slot *slot, const struct bft_attest_cert *
 void bft_qc_genesis(struct bft_replica *r, struct bft_qc *out)
 {
     *out = (struct bft_qc){.epoch = r->epoch};
-    if (r->epoch == 0) {
+    if (r->epoch == r->cfg.genesis.epoch) {
+        out->height = r->cfg.genesis.height;
         out->hash = r->cfg.genesis_hash;
         return;
     }

@@ -6,7 +6,7 @@
  *   commit 114 ‖ timeout 90 ‖ 16 × attest 338 ‖ attestHeight 8 ‖ 4 × batch 146 ‖ batchHeight 8 ‖
  *   batchNext 4 ‖ keccak of all before 32
  *
- * Absent messages are zero bytes.  */
+ * Absent messages are zero bytes.  From era 1 on the version is 2, and era 8 follows it. */
 #include "consensus/guard.h"
 
 #include "base/core/assert.h"
@@ -16,11 +16,13 @@
 
 #define GUARD_MAGIC UINT32_C(0x54444744) /* "TDGD" */
 #define GUARD_VERSION 1u
+#define GUARD_VERSION_ERA 2u
+#define ERA_BYTES 8u
 #define GUARD_BYTES                                                                                \
     (4u + 4u + BFT_SIGNED_KINDS + BFT_PROPOSE_BYTES + BFT_VOTE_BYTES + 8u + BFT_COMMIT_BYTES +     \
      BFT_TIMEOUT_BYTES + BFT_GUARD_ATTESTS * BFT_ATTEST_BYTES + 8u +                               \
      BFT_GUARD_BATCHES * BFT_BATCH_ATTEST_BYTES + 8u + 4u + TD_HASH_BYTES)
-_Static_assert(GUARD_BYTES <= BFT_GUARD_BYTES_MAX, "a record fits its bound");
+_Static_assert(GUARD_BYTES + ERA_BYTES <= BFT_GUARD_BYTES_MAX, "a record fits its bound");
 
 void bft_guard_init(struct bft_guard *g)
 {
@@ -233,6 +235,15 @@ void bft_guard_keep(struct bft_guard *g, const struct bft_signed *m, uint64_t pa
     g->present[m->kind - 1] = true;
 }
 
+bool bft_guard_enter_era(struct bft_guard *g, uint64_t era)
+{
+    if (era > g->era) {
+        bft_guard_init(g);
+        g->era = era;
+    }
+    return g->era == era;
+}
+
 /* ---- comparison with what others hold */
 
 /* Is an unkept height older than everything the guard still remembers of that kind? */
@@ -265,7 +276,9 @@ size_t bft_guard_encode(uint8_t *out, size_t cap, const struct bft_guard *g)
     struct td_writer w;
     td_writer_init(&w, out, cap);
     td_put_u32(&w, GUARD_MAGIC);
-    td_put_u32(&w, GUARD_VERSION);
+    td_put_u32(&w, g->era == 0 ? GUARD_VERSION : GUARD_VERSION_ERA);
+    if (g->era > 0)
+        td_put_u64(&w, g->era);
     for (uint32_t i = 0; i < BFT_SIGNED_KINDS; i++)
         td_put_u8(&w, g->present[i]);
     bft_propose_encode(&w, &g->propose);
@@ -314,7 +327,8 @@ enum td_error bft_guard_decode(struct bft_guard *g, const uint8_t *buf, size_t l
 {
     if (len < GUARD_BYTES)
         return TD_E_TRUNCATED;
-    if (len > GUARD_BYTES)
+    const bool has_era = len == GUARD_BYTES + ERA_BYTES;
+    if (len > GUARD_BYTES && !has_era)
         return TD_E_MALFORMED;
     struct td_hash sum;
     td_keccak256(&sum, buf, len - TD_HASH_BYTES);
@@ -324,8 +338,11 @@ enum td_error bft_guard_decode(struct bft_guard *g, const uint8_t *buf, size_t l
     td_reader_init(&r, buf, len - TD_HASH_BYTES);
     if (td_get_u32(&r) != GUARD_MAGIC)
         return TD_E_MALFORMED;
-    if (td_get_u32(&r) != GUARD_VERSION)
+    if (td_get_u32(&r) != (has_era ? GUARD_VERSION_ERA : GUARD_VERSION))
         return TD_E_UNSUPPORTED;
+    g->era = has_era ? td_get_u64(&r) : 0;
+    if (has_era && g->era == 0)
+        return TD_E_CORRUPT;
     for (uint32_t i = 0; i < BFT_SIGNED_KINDS; i++)
         g->present[i] = td_get_bool(&r);
     bft_propose_decode(&r, &g->propose);

@@ -25,6 +25,7 @@
 #define BFT_GUARD_BATCHES 4u
 
 struct bft_guard {
+    uint64_t era;                   /* all below was signed in it  [P-18.4] */
     bool present[BFT_SIGNED_KINDS]; /* by kind - 1: `last` holds one */
     struct bft_propose propose;
     struct bft_vote vote;
@@ -47,6 +48,10 @@ enum bft_guard_verdict {
 };
 
 void bft_guard_init(struct bft_guard *g);
+
+/* Make `g` the guard of `era`: it forgets what an earlier era signed.  False, and `g` is unchanged:
+ * it is of a later era, and what it signed in `era` is no longer known.  [P-18.4] */
+bool bft_guard_enter_era(struct bft_guard *g, uint64_t era);
 
 /* May `m` (fields only; sig ignored) be signed?  On SAME, `m->sig` receives the kept signature.
  * `g` is unchanged.  Round 0 and height 0 are never signed (OLD). */

@@ -4,7 +4,13 @@
 #include "base/core/keccak.h"
 #include "consensus/message_internal.h"
 
-enum { FLAG_FILLER = 1, FLAG_END_BATCH = 2, FLAG_ESCAPE = 4, FLAG_RESERVED = 8, VERSION_SHIFT = 4 };
+enum {
+    FLAG_FILLER = 1,
+    FLAG_END_BATCH = 2,
+    FLAG_ESCAPE = 4,
+    FLAG_ERA_START = 8,
+    VERSION_SHIFT = 4
+};
 
 static const char HEADER_TAG[] = "TandemHeader1"; /* hashed without its terminator */
 #define HEADER_TAG_BYTES (sizeof HEADER_TAG - 1u)
@@ -21,6 +27,7 @@ void bft_header_encode(struct td_writer *w, const struct bft_header *h)
     td_put_u64(w, h->round);
     td_put_u64(w, h->height);
     td_put_u8(w, (uint8_t)((h->filler ? FLAG_FILLER : 0) | (h->end_batch ? FLAG_END_BATCH : 0) |
+                           (h->escape ? FLAG_ESCAPE : 0) | (h->era_start ? FLAG_ERA_START : 0) |
                            h->upgrades << VERSION_SHIFT));
     td_put_hash(w, &h->parent);
     td_put_u64(w, h->parent_round);
@@ -43,9 +50,9 @@ void bft_header_encode(struct td_writer *w, const struct bft_header *h)
 }
 
 /* What the fields allow whatever the chain says.  [P-2.1, P-6.2] */
-static enum td_error header_bounds(const struct bft_header *h, uint8_t flags)
+static enum td_error header_bounds(const struct bft_header *h)
 {
-    if ((flags & (FLAG_ESCAPE | FLAG_RESERVED)) != 0)
+    if ((h->escape || h->era_start) && (h->filler || h->upgrades == 0))
         return TD_E_MALFORMED;
     if (h->payload_bytes > TD_PAYLOAD_BYTES_MAX || h->tx_count > TD_TXS_PER_BLOCK_MAX)
         return TD_E_RANGE;
@@ -57,7 +64,7 @@ static enum td_error header_bounds(const struct bft_header *h, uint8_t flags)
     return TD_OK;
 }
 
-void bft_header_decode(struct td_reader *r, struct bft_header *h)
+void bft_header_decode_stored(struct td_reader *r, struct bft_header *h)
 {
     h->epoch = td_get_u64(r);
     h->round = td_get_u64(r);
@@ -65,6 +72,8 @@ void bft_header_decode(struct td_reader *r, struct bft_header *h)
     uint8_t flags = td_get_u8(r);
     h->filler = (flags & FLAG_FILLER) != 0;
     h->end_batch = (flags & FLAG_END_BATCH) != 0;
+    h->escape = (flags & FLAG_ESCAPE) != 0;
+    h->era_start = (flags & FLAG_ERA_START) != 0;
     h->upgrades = flags >> VERSION_SHIFT;
     td_get_hash(r, &h->parent);
     h->parent_round = td_get_u64(r);
@@ -84,7 +93,14 @@ void bft_header_decode(struct td_reader *r, struct bft_header *h)
     td_get_hash(r, &h->att_digest);
     td_get_hash(r, &h->tc_hash);
     td_get_hash(r, &h->next_set_hash);
-    td_reader_fail(r, header_bounds(h, flags));
+    td_reader_fail(r, header_bounds(h));
+}
+
+void bft_header_decode(struct td_reader *r, struct bft_header *h)
+{
+    bft_header_decode_stored(r, h);
+    if (h->escape)
+        td_reader_fail(r, TD_E_MALFORMED);
 }
 
 void bft_header_hash(struct td_hash *out, const struct bft_header *h)

@@ -17,8 +17,8 @@
  *
  * Integers are big-endian.  The high four bits of the flags are the protocol version minus one; any
  * version decodes, known to this release or not.  Flag 4 (an escape block, which no validator
- * orders) and flag 8 make the header malformed, as does a filler that carries a payload or ends a
- * batch. */
+ * orders) makes the header malformed, as does a filler that carries a payload or ends a batch. Flag
+ * 8 marks an era's first block; neither flag is allowed on a filler or in version 1. */
 #pragma once
 
 #include "base/core/codec.h"
@@ -33,6 +33,8 @@ void bft_header_encode(struct td_writer *w, const struct bft_header *h);
 /* Read 395 bytes into `h`.  A non-canonical header makes the reader fail with TD_E_MALFORMED, a
  * payload size or transaction count over its limit with TD_E_RANGE. */
 void bft_header_decode(struct td_reader *r, struct bft_header *h);
+/* The same for a header of the own chain, which may be of an escape block. */
+void bft_header_decode_stored(struct td_reader *r, struct bft_header *h);
 
 /* blockHash = keccak("TandemHeader1" ‖ header).  [P-2.2] */
 void bft_header_hash(struct td_hash *out, const struct bft_header *h);

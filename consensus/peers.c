@@ -243,13 +243,13 @@ void bft_start_try(struct bft_replica *r)
     if (r->detached)
         return;
     struct bft_bitmap who = {{0}};
-    bool fresh = r->final_height == 0;
+    bool fresh = r->final_height == r->cfg.genesis.height;
     for (uint32_t i = 0; i < r->peer_high; i++) {
         const struct bft_peer *p = &r->peer[i];
         if (!p->has_status || p->signer == BFT_NO_SIGNER)
             continue;
         bft_bitmap_add(&who, p->signer);
-        fresh = fresh && p->final_height == 0;
+        fresh = fresh && p->final_height == r->cfg.genesis.height;
     }
     if (r->had_guard || fresh)
         bft_bitmap_add(&who, r->self); /* without a guard it knows least of all what it signed */

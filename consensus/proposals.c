@@ -9,7 +9,7 @@ enum check { CHECK_OK, CHECK_WAIT, CHECK_BAD };
 void bft_att_base(const struct bft_replica *r, const struct bft_header *parent,
                   uint64_t parent_round, uint64_t *height, struct td_hash *digest)
 {
-    if (parent_round == 0 && r->epoch > 0) {
+    if (parent_round == 0 && r->epoch > r->cfg.genesis.epoch) {
         *height = parent->height;
         bft_attest_digest(digest, &r->genesis_cert.cert.fields);
         return;
@@ -22,7 +22,7 @@ void bft_att_base(const struct bft_replica *r, const struct bft_header *parent,
 enum bft_digest_state bft_digest_for(const struct bft_replica *r, uint64_t height,
                                      struct td_hash *out)
 {
-    if (height < TD_EXEC_LAG + 1u) {
+    if (height <= r->cfg.genesis.height + TD_EXEC_LAG) {
         *out = r->cfg.genesis_result;
         return BFT_DIGEST_OK;
     }
@@ -100,7 +100,8 @@ static enum check check_block(struct bft_replica *r, const struct bft_node *n,
                               const struct bft_node *parent)
 {
     const struct bft_header *h = &n->header, *p = &parent->header;
-    if (h->height != p->height + 1u || h->height > r->last_height)
+    if (h->height != p->height + 1u || h->height > r->last_height ||
+        h->era_start != bft_era_starts_at(&r->cfg, h->height))
         return CHECK_BAD;
     if (h->tx_count > r->cfg.txs_max || h->payload_bytes > r->cfg.payload_bytes_max)
         return CHECK_BAD;

@@ -174,8 +174,10 @@ static void init_sets(struct bft_replica *r, const struct bft_restore *restore)
     r->set_next = &r->set[2];
     *r->set_cur = restore->set != NULL ? *restore->set : r->cfg.schedule[0];
     r->epoch = r->set_cur->epoch;
-    r->last_height = (r->epoch + 1u) * r->cfg.epoch_length;
-    if (r->epoch > 0 && (restore->prev_set != NULL || !r->cfg.has_l1 || r->epoch == 1)) {
+    const uint64_t first = r->cfg.genesis.epoch;
+    r->last_height = bft_epoch_base(bft_epochs_of(&r->cfg), r->epoch + 1u);
+    if (r->epoch > first &&
+        (restore->prev_set != NULL || !r->cfg.has_l1 || r->epoch == first + 1u)) {
         if (restore->prev_set != NULL)
             *r->set_prev = *restore->prev_set;
         else
@@ -185,7 +187,7 @@ static void init_sets(struct bft_replica *r, const struct bft_restore *restore)
     r->self = bft_set_find(r->set_cur, &r->cfg.self);
     r->excluded = restore->excluded;
     r->seed = restore->epoch_seed;
-    if (r->epoch == 0)
+    if (r->epoch == first)
         td_keccak256(&r->seed, r->cfg.genesis_hash.b, sizeof r->cfg.genesis_hash.b);
     bft_leaders_init(&r->leaders, r->set_cur, &r->excluded, &r->seed);
     for (uint32_t i = 0; i < r->n; i++) {
@@ -221,10 +223,11 @@ static enum td_error init_chain(struct bft_replica *r, const struct bft_restore 
     const struct td_hash *hash = &r->cfg.genesis_hash;
     uint32_t first =
         restore->final_count > BFT_FINAL_RING ? restore->final_count - BFT_FINAL_RING : 0;
+    r->final_height = r->executed_height = r->attested_height = root->height; /* [P-18.2] */
     for (uint32_t i = first; i < restore->final_count; i++) {
         const struct bft_final_block *b = &restore->finals[i];
         uint64_t h = b->header.height;
-        if (h == 0 || (i > first && h != r->final_height + 1u))
+        if (h <= r->cfg.genesis.height || (i > first && h != r->final_height + 1u))
             return TD_E_CORRUPT;
         r->final_ring[h % BFT_FINAL_RING] = *b;
         r->final_height = h;
@@ -241,7 +244,7 @@ static enum td_error init_chain(struct bft_replica *r, const struct bft_restore 
     /* The chain may not have reached this epoch's first height less one, nor have left it. */
     if (r->final_height + r->cfg.epoch_length < r->last_height || r->final_height > r->last_height)
         return TD_E_CORRUPT;
-    if (r->epoch > 0) {
+    if (r->epoch > r->cfg.genesis.epoch) {
         if (restore->genesis_cert == NULL ||
             restore->genesis_cert->fields.height + r->cfg.epoch_length != r->last_height)
             return TD_E_CORRUPT;

@@ -29,6 +29,7 @@
 
 #include <stddef.h>
 
+#include "consensus/era.h"
 #include "consensus/guard.h"
 #include "consensus/leader.h"
 #include "consensus/message.h"
@@ -37,7 +38,7 @@
 /* Genesis parameters every node shares (bound by the genesis hash) and this node's place. */
 struct bft_config {
     struct bft_domain domain;
-    struct bft_header genesis;      /* h = r = e = 0 */
+    struct bft_header genesis;      /* h = r = e = 0; in a later era see bft_era_configure */
     struct td_hash genesis_hash;    /* block hash of `genesis` */
     struct td_hash genesis_result;  /* resultDigest used while h - 3 < 1 */
     const struct bft_set *schedule; /* borrowed; set i belongs to epoch i; later epochs keep the

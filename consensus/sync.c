@@ -207,7 +207,8 @@ enum bft_verdict bft_on_get_by_hash(struct bft_replica *r, const struct bft_get_
     serve_root_proof(r, peer);
     for (uint32_t i = bft_tree_find(t, &m->hashes[0]);
          i != BFT_NODE_NONE && n < BFT_HEADERS_PER_REPLY; i = t->node[i].parent)
-        put_header(r, n++, &t->node[i].header);
+        if (t->node[i].header.round > 0 || t->node[i].header.epoch == 0) /* no era's stand-in */
+            put_header(r, n++, &t->node[i].header);
     for (uint32_t i = 0; n == 0 && i < BFT_FINAL_RING; i++)
         if (r->final_ring[i].header.height > 0 && td_hash_eq(&r->final_ring[i].hash, &m->hashes[0]))
             put_header(r, n++, &r->final_ring[i].header);

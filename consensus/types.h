@@ -85,6 +85,8 @@ struct bft_header {
     uint64_t height; /* a filler repeats its parent's */
     bool filler;
     bool end_batch;
+    bool escape;       /* made by an escape batch, never by validators */
+    bool era_start;    /* the first block of an era after era 0  [P-18.2] */
     uint8_t upgrades;  /* protocol version - 1, 0 to 15: see bft_header_version */
     uint16_t proposer; /* signer index in the epoch's set */
     struct td_hash parent;

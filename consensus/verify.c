@@ -108,9 +108,9 @@ static enum bft_verdict genesis_qc(struct collect *c, const struct bft_qc *qc)
 {
     if (qc->sig_count != 0 || bft_bitmap_count(&qc->signers) != 0)
         return BFT_BAD_CERT;
-    if (qc->epoch == 0) {
-        bool holds =
-            qc->genesis == NULL && qc->height == 0 && td_hash_eq(&qc->hash, &c->ctx->genesis_hash);
+    if (qc->epoch == c->ctx->genesis_epoch) {
+        bool holds = qc->genesis == NULL && qc->height == c->ctx->genesis_height &&
+                     td_hash_eq(&qc->hash, &c->ctx->genesis_hash);
         return holds ? BFT_OK : BFT_BAD_CERT;
     }
     const struct bft_attest_cert *cert = qc->genesis;

@@ -42,6 +42,7 @@ struct bft_verify_ctx {
     const struct bft_domain *domain;
     struct bft_sets sets;
     struct td_hash genesis_hash; /* block hash of genesis: the only valid (0, 0) certificate */
+    uint64_t genesis_epoch, genesis_height; /* of that certificate in a later era  [P-18.2] */
     uint32_t validators_max;
 };
 

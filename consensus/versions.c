@@ -50,9 +50,9 @@ bool bft_version_ends_batch(const struct bft_replica *r, const struct bft_node *
 void bft_version_note_final(struct bft_replica *r, const struct bft_header *h)
 {
     const struct bft_final_block *before = bft_final_peek(r, h->height - 1u);
-    const struct bft_header *parent = before != NULL   ? &before->header
-                                      : h->height == 1 ? &r->cfg.genesis
-                                                       : h;
+    const struct bft_header *parent = before != NULL                            ? &before->header
+                                      : h->height == r->cfg.genesis.height + 1u ? &r->cfg.genesis
+                                                                                : h;
     if (h->upgrades != parent->upgrades)
         r->final_raise = h->height;
 }

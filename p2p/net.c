@@ -372,7 +372,8 @@ enum td_error p2p_net_new(struct p2p_net **out, const struct p2p_net_options *op
     net->rx = malloc(P2P_READ_BYTES);
     net->tx = malloc(P2P_FILL_BYTES);
     p2p_noise_public(net->self_key, options->static_secret);
-    p2p_prologue_encode(net->prologue, options->chain.chain_id, &options->chain.genesis);
+    p2p_prologue_encode(net->prologue, options->chain.chain_id,
+                        td_hash_is_zero(&options->era) ? &options->chain.genesis : &options->era);
     enum td_error err = check_options(options, net->self_key, why);
     if (err == TD_OK && (net->marks == NULL || net->rx == NULL || net->tx == NULL ||
                          (options->book_path != NULL && net->book_path == NULL))) {

@@ -62,6 +62,7 @@ bool p2p_peer_parse(struct p2p_static_peer *out, const char *text);
 struct p2p_net_options {
     struct event_base *base; /* borrowed */
     struct p2p_chain chain;
+    struct td_hash era; /* unless zero, it replaces chain.genesis in the handshake's prologue */
     const struct td_secp *secp; /* borrowed */
     uint8_t static_secret[P2P_NOISE_KEY_BYTES];
     struct p2p_record self; /* this node's own signed record; goes into its Hello */

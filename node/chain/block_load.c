@@ -8,7 +8,7 @@ static enum td_error decode_header(struct bft_header *out, struct td_hash *hash,
 {
     struct td_reader r;
     td_reader_init(&r, bytes.ptr, bytes.len);
-    bft_header_decode(&r, out);
+    bft_header_decode_stored(&r, out);
     if (td_reader_finish(&r) != TD_OK)
         return TD_E_CORRUPT;
     bft_header_hash(hash, out);

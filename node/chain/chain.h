@@ -28,6 +28,7 @@ enum node_item {
     NODE_ITEM_PREV_SET = 3,
     NODE_ITEM_RECORD_SEQUENCE = 4,
     NODE_ITEM_CLOSED = 5, /* the batch that ended last (node/batch/closed.h) */
+    NODE_ITEM_ERA = 16,   /* era_mark.h */
 };
 /* Values are whole messages of consensus/message.h, the kind's byte first. */
 enum node_cert {

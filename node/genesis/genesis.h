@@ -36,6 +36,7 @@
 
 #include "consensus/replica.h"
 #include "executor/genesis.h"
+#include "node/genesis/era.h"
 #include "node/genesis/report.h"
 #include "node/state/ledger.h"
 
@@ -98,6 +99,7 @@ struct node_genesis {
     struct bft_header header;
     struct td_hash genesis_result;
     struct td_hash state_commitment; /* of the cursor before block 1 */
+    struct node_era era;             /* not from the file: node_home_genesis fills it */
 };
 
 struct node_genesis_error {
@@ -162,8 +164,8 @@ TD_MUST_CHECK enum td_error node_genesis_state(const struct node_genesis *g, str
 /* The most leaves that this takes. */
 uint64_t node_genesis_leaves(const struct node_genesis *g);
 
-/* The core's configuration; `schedule` is g->set, borrowed: g must outlive it.  self zero:
- * follower.
+/* The core's configuration in g->era; `schedule` is its set, borrowed: g must outlive it.  self
+ * zero: follower.
  */
 void node_genesis_bft(const struct node_genesis *g, struct bft_config *out,
                       const struct td_addr *self);

@@ -209,5 +209,8 @@ void node_genesis_bft(const struct node_genesis *g, struct bft_config *out,
     };
     if (self != NULL)
         out->self = *self;
-    bft_domain_init(&out->domain, g->l1_chain_id, &g->contract, g->chain_id, &g->genesis_hash);
+    if (node_era_is_later(&g->era))
+        bft_era_configure(out, &g->era.start);
+    const struct bft_chain_id id = node_genesis_id(g);
+    bft_domain_of_era(&out->domain, &id, g->era.start.number);
 }

@@ -82,6 +82,18 @@ int node_home_options(const struct node_cli *cli, FILE *err)
                          "Take \"full\", or node.role = \"follower\"");
 }
 
+static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+{
+    char path[NODE_PATH_BYTES], why[200];
+    node_cli_home_path(path, cli, NODE_ERA_FILE);
+    if (node_era_load(&g->era, path, &g->genesis_hash, why) != TD_E_MALFORMED)
+        return NODE_EXIT_OK;
+    node_genesis_free(g);
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "%s: %s\nRemove it; `tandem start` reads the era from L1 again", path,
+                         why);
+}
+
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
 {
     char path[NODE_PATH_BYTES];
@@ -89,7 +101,7 @@ int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis
     node_cli_home_path(path, cli, "genesis.json");
     enum td_error e = node_genesis_load(g, path, &why);
     if (e == TD_OK)
-        return NODE_EXIT_OK;
+        return load_era(cli, err, g);
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
                              "no genesis at %s\nGet the chain's file, then: tandem init --home %s "

@@ -3,6 +3,7 @@
  *     HOME/ 0700
  *       tandem.toml            this node's options
  *       genesis.json           the chain
+ *       era.json               its era, once it has been restarted (node/genesis/era.h)
  *       keys/ 0700  NAME.json  Ethereum keystores, 0600; transport.key: 64 hex digits, 0600
  *       guard.db               what the validator key has signed
  *       data/  logs/           made by `init`, filled by the node
@@ -48,7 +49,7 @@ TD_MUST_CHECK enum td_error node_home_write(const char *path, const char *text, 
 /* Options that are good one by one and not together. */
 int node_home_options(const struct node_cli *cli, FILE *err);
 
-/* HOME/genesis.json.  node_genesis_free after NODE_EXIT_OK. */
+/* HOME/genesis.json and era.json.  node_genesis_free after NODE_EXIT_OK. */
 int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g);
 
 /* ---- keys */

@@ -240,7 +240,7 @@ enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_
 
 /* ---- calldata */
 
-static void put_batch(struct td_writer *w, const struct node_archive_batch *b)
+void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b)
 {
     const struct node_closed *c = &b->closed;
     const uint64_t numbers[] = {c->number,     c->version,    c->epoch,     c->first_block,
@@ -293,7 +293,7 @@ enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
             signers[WORD - 1 - i / 8] |= (uint8_t)(1u << i % 8);
     }
     l1_abi_function(w, CALLS[NODE_L1_COMMIT].signature);
-    put_batch(w, b);
+    node_l1_put_batch(w, b);
     td_put_bytes(w, signers, sizeof signers);
     l1_abi_number(w, (BATCH_WORDS + 3) * WORD);
     l1_abi_number(w, (BATCH_WORDS + 3) * WORD + l1_abi_bytes_size(sigs.len));
@@ -304,7 +304,7 @@ enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last)
 {
     l1_abi_function(w, CALLS[NODE_L1_EPOCH].signature);
-    put_batch(w, last);
+    node_l1_put_batch(w, last);
     l1_abi_number(w, (BATCH_WORDS + 1) * WORD);
     l1_abi_bytes(w, td_bytes_of(last->header, sizeof last->header));
 }
@@ -312,7 +312,7 @@ void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *las
 void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b)
 {
     l1_abi_function(w, CALLS[NODE_L1_PROVE].signature);
-    put_batch(w, b);
+    node_l1_put_batch(w, b);
 }
 
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
@@ -323,7 +323,7 @@ void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *
     l1_abi_number(w, (3 + count * BATCH_WORDS) * WORD);
     l1_abi_number(w, count);
     for (size_t i = 0; i < count; i++)
-        put_batch(w, &batches[i]);
+        node_l1_put_batch(w, &batches[i]);
     l1_abi_number(w, count); /* of lists of imports, each empty */
     for (size_t i = 0; i < count; i++)
         l1_abi_number(w, (count + i) * WORD);

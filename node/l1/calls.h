@@ -117,6 +117,8 @@ TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
 TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
                                                const struct node_archive_batch *b,
                                                const struct bft_batch_cert *cert);
+/* The NODE_L1_BATCH_WORDS of a Batch. */
+void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b);
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
 void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,

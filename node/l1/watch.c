@@ -229,6 +229,7 @@ static bool read_due(struct node_l1_watch *w)
     answer(w, asked, count);
     const bool more = watch_inbox_step(w);
     watch_contracts_step(w, moved);
+    watch_era_step(w);
     if (w->pace.failures == 0)
         watch_check_progress(w);
     watch_inbox_store(w, false);
@@ -433,9 +434,21 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
     if (w == NULL)
         return TD_E_NOMEM;
     w->config = *config;
-    w->shell = (struct node_shell_l1){w,        newest,      is,         entry,     set,
-                                      consumed, origin_time, entry_time, contracts, verifier,
-                                      reading,  started,     standing};
+    w->shell = (struct node_shell_l1){.ctx = w,
+                                      .newest = newest,
+                                      .is = is,
+                                      .entry = entry,
+                                      .set = set,
+                                      .consumed = consumed,
+                                      .origin_time = origin_time,
+                                      .entry_time = entry_time,
+                                      .contracts = contracts,
+                                      .verifier = verifier,
+                                      .reading = reading,
+                                      .started = started,
+                                      .standing = standing,
+                                      .newest_set = watch_era_newest_set,
+                                      .era = watch_era_news};
     if (config->clock.mono_ns == NULL)
         w->config.clock = td_clock_system();
     if (config->folder != NULL)

@@ -9,6 +9,7 @@
 #include "node/l1/position.h"
 #include "node/l1/standing.h"
 #include "node/l1/watch.h"
+#include "node/l1/watch_era.h"
 #include "settlement/client/pace.h"
 
 #define WATCH_ASKED_MAX 16u
@@ -43,6 +44,7 @@ enum watch_task {
     WATCH_ORIGIN,
     WATCH_INBOX,
     WATCH_SET,
+    WATCH_ERA,
     WATCH_TASKS
 };
 
@@ -79,6 +81,7 @@ struct node_l1_watch {
     pthread_t thread;
     char path[4096];            /* of the position; empty: it is not stored */
     struct watch_members given; /* the loop's */
+    struct watch_era era;
 
     /* The thread's alone. */
     struct l1_inputs inputs;

@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "consensus/types.h"
+#include "consensus/validators.h"
 
 enum node_l1_answer {
     NODE_L1_YES,
@@ -72,6 +72,20 @@ struct node_l1_reading {
     } endpoints[NODE_L1_ENDPOINTS_MAX];
 };
 
+/* The registry's newest set in L1's newest final block.  [P-19.2] */
+struct node_l1_newest {
+    uint64_t number;
+    uint64_t absence_ms; /* after which a member is evicted */
+    struct bft_set set;  /* without members: not known, or the registry cannot evict */
+};
+
+/* The era in that block.  [P-18.5] */
+struct node_l1_era_news {
+    uint64_t number;
+    bool ended;      /* closed, and no batch awaits a proof */
+    uint64_t proven; /* batches, if it has ended */
+};
+
 struct node_shell_l1 {
     void *ctx;
     /* The newest final block of L1 that is known here, at or below number `most`. */
@@ -102,4 +116,9 @@ struct node_shell_l1 {
     void (*started)(void *ctx, uint64_t number);
     /* As last read; who asks keeps it up to date.  May be NULL. */
     void (*standing)(void *ctx, struct node_l1_standing *out);
+    /* Both may be NULL, and are read from the first question on.  True: *known was out of date and
+     * is replaced. */
+    bool (*newest_set)(void *ctx, struct node_l1_newest *known);
+    /* False: not read yet. */
+    bool (*era)(void *ctx, struct node_l1_era_news *out);
 };

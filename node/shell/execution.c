@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "executor/block/costs.h"
+#include "node/shell/absence.h"
 #include "node/shell/relaying.h"
 
 struct exec_job {
@@ -236,6 +237,7 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     s->stats.origin_ts_ms = b->state.origin_ts;
     shell_upgrade_final(s, h);
     shell_slots_note(s, h);
+    shell_absence_block(s, h);
     shell_write_block(s, b);
     if (s->o.source != NULL && h->tx_count > 0)
         s->o.source->final(s->o.source->ctx, &h->payload_root);

@@ -1,5 +1,6 @@
 /* Frames from peers: decode, judge structure, have signatures checked, hand to the core in order.
  */
+#include "node/shell/absence.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/snapshot.h"
@@ -161,6 +162,7 @@ static void deliver(struct node_shell *s, struct shell_inbound *in)
         return;
 #endif
     note_peer(s, in->peer, m);
+    shell_absence_message(s, m);
     if (shell_disk_full(s) && m->kind != BFT_MSG_GET_BLOCKS && m->kind != BFT_MSG_GET_BY_HASH)
         return; /* nothing could come of it: peers get answers, the core rests (space.c) */
     if (m->kind == BFT_MSG_BLOCKS && shell_mend_arrived(s, in->peer, &m->u.blocks, true))
@@ -461,6 +463,10 @@ void shell_frame(void *ctx, uint32_t peer, uint8_t *body, size_t len)
     }
     if (shell_snapshot_frame(s, peer, body, len))
         return;
+    if (body[0] == SHELL_ABSENT_KIND) {
+        shell_absence_frame(s, peer, body, len);
+        return;
+    }
     if (body[0] == NODE_RELAY_KIND) {
         shell_relay_frame(s, peer, body, len);
         return;

@@ -8,7 +8,7 @@
 
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/absence.h"
 
 /* ---- no request becomes overdue [P-7.6] */
 
@@ -201,6 +201,7 @@ void shell_l1_tick(evutil_socket_t fd, short what, void *arg)
     s->o.l1->consumed(s->o.l1->ctx, s->l1_consumed);
     tell_head(s);
     shell_upgrade_look(s);
+    shell_absence_tick(s);
     if (!td_hash_is_zero(&s->l1_set) &&
         s->o.l1->set(s->o.l1->ctx, NODE_L1_FOR_SELF, &s->l1_set, &members))
         shell_l1_set_arrived(s, members);

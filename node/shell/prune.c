@@ -44,7 +44,8 @@ static void lower(struct shell_prune *p, uint64_t end, const char *why)
 static void choose_range(struct shell_prune *p)
 {
     struct node_shell *s = p->s;
-    const uint64_t head = node_shell_head(s), length = s->config.epoch_length;
+    const struct bft_epochs epochs = bft_epochs_of(&s->config);
+    const uint64_t head = node_shell_head(s);
     struct node_chain_point at;
     p->range = (struct node_prune_range){.from = s->lowest,
                                          .end = head > s->o.prune ? head - s->o.prune + 1u : 1u,
@@ -52,10 +53,11 @@ static void choose_range(struct shell_prune *p)
     p->limit_why = NULL;
     if (s->snapshots != NULL)
         p->range.base = atomic_load(&s->snapshots->older_height);
-    lower(p, p->range.base == 0 ? 1u : node_snapshot_low(p->range.base, length),
+    lower(p, p->range.base <= epochs.base ? 1u : node_snapshot_low(p->range.base, epochs),
           "snapshots and the current epoch need it");
     if (s->config.has_l1)
-        lower(p, p->sets.set.epoch * length + 1u, "a past validator set is not read from L1 yet");
+        lower(p, p->sets.set.count == 0 ? 1u : bft_epoch_base(epochs, p->sets.set.epoch) + 1u,
+              "a past validator set is not read from L1 yet");
     node_chain_lock(s->chain);
     if (node_chain_point_at(s->chain, node_chain_cursor(s->chain)->number, &at) == TD_OK)
         p->range.batches = at.batch.number;

@@ -201,6 +201,8 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
     } else if (answer->kind != NODE_SIGNER_ATTACHED || !is_own_record(s, &answer->record) ||
                bft_guard_decode(&guard, answer->guard.ptr, answer->guard.len) != TD_OK) {
         node_signer_client_drop(r->client, "it gives no valid address record and guard");
+    } else if (guard.era != s->o.genesis->era.start.number) {
+        node_signer_client_drop(r->client, "it is in a later era than this node");
     } else if (node_guard_lowered(&guard, &s->given) != NULL) {
         r->behind = true;
         report(r, BEHIND);
@@ -230,6 +232,7 @@ static void on_identified(void *ctx, const struct node_signer_answer *identity)
     struct shell_remote *r = ctx;
     const struct node_shell *s = r->s;
     struct node_signer_request request = {.kind = NODE_SIGNER_ATTACH, .port = s->o.net.self.port};
+    request.era = s->o.genesis->era.start.number;
     memcpy(request.host, s->o.net.self.host, sizeof request.host);
     if (td_addr_is_zero(&s->self))
         learn_address(r, &identity->validator);
@@ -380,7 +383,13 @@ bool shell_remote_disperse(struct node_shell *s, const struct node_relay_plan *p
 {
     const struct node_signer_request request = {
         .kind = NODE_SIGNER_DISPERSE, .plan = *plan, .root = *root};
-    return s->remote->attached && node_signer_client_ask(s->remote->client, &request, done, ctx);
+    return shell_remote_ask(s, &request, done, ctx);
+}
+
+bool shell_remote_ask(struct node_shell *s, const struct node_signer_request *request,
+                      node_signer_done done, void *ctx)
+{
+    return s->remote->attached && node_signer_client_ask(s->remote->client, request, done, ctx);
 }
 
 /* ---- life */

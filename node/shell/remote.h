@@ -33,5 +33,8 @@ void shell_remote_stepped(struct node_shell *s);
 /* Have the shards of an own proposal signed; as node_signer_client_ask. */
 bool shell_remote_disperse(struct node_shell *s, const struct node_relay_plan *plan,
                            const struct td_hash *root, node_signer_done done, void *ctx);
+/* Any other request for a signature; likewise. */
+bool shell_remote_ask(struct node_shell *s, const struct node_signer_request *request,
+                      node_signer_done done, void *ctx);
 /* Fills the members about the remote signer. */
 void shell_remote_status(const struct node_shell *s, struct node_shell_status *out);

@@ -55,6 +55,11 @@ static const struct bft_msg *decode(struct restoring *r, struct td_bytes bytes,
     return m;
 }
 
+static uint64_t epoch_of(const struct restoring *r)
+{
+    return r->out.set == NULL ? r->s->config.genesis.epoch : r->out.set->epoch;
+}
+
 /* ---- guard */
 
 static bool guard_certificate(struct restoring *r, uint32_t slot, const struct bft_msg **out)
@@ -93,7 +98,7 @@ static bool restore_guard(struct restoring *r)
     if (!guard_certificate(r, SHELL_GUARD_LOCK, &lock) ||
         !guard_certificate(r, SHELL_GUARD_ENTRY, &entry))
         return false;
-    uint64_t epoch = r->out.set == NULL ? 0 : r->out.set->epoch;
+    uint64_t epoch = epoch_of(r);
     if (lock != NULL && lock->u.certificate.qc != NULL && lock->u.certificate.qc->epoch == epoch)
         r->out.lock_qc = lock->u.certificate.qc; /* of an epoch left behind: of no more use */
     if (entry != NULL && entry->u.certificate.qc != NULL && entry->u.certificate.qc->epoch == epoch)
@@ -107,7 +112,8 @@ static bool restore_guard(struct restoring *r)
 
 static bool restore_finals(struct restoring *r, uint64_t final)
 {
-    uint64_t from = final > BFT_FINAL_RING ? final - BFT_FINAL_RING + 1u : 1u;
+    const uint64_t base = r->s->config.genesis.height;
+    uint64_t from = final > base + BFT_FINAL_RING ? final - BFT_FINAL_RING + 1u : base + 1u;
     r->finals = TD_ARENA_NEW(&r->arena, struct bft_final_block, BFT_FINAL_RING);
     if (r->finals == NULL)
         return corrupt(r, "nothing (no memory)");
@@ -142,11 +148,11 @@ static bool restore_finals(struct restoring *r, uint64_t final)
 
 static bool restore_produced(struct restoring *r, uint64_t final)
 {
-    uint64_t epoch = r->out.set == NULL ? 0 : r->out.set->epoch;
+    uint64_t epoch = epoch_of(r);
     r->produced = TD_ARENA_NEW(&r->arena, uint32_t, BFT_SIGNERS_MAX);
     if (r->produced == NULL)
         return corrupt(r, "nothing (no memory)");
-    for (uint64_t h = final; h >= 1; h--) {
+    for (uint64_t h = final; h > r->s->config.genesis.height; h--) {
         struct td_arena_mark mark = td_arena_mark(&r->arena);
         struct node_block b;
         if (node_block_load(r->s->o.genesis, r->s->reader, h, false, false, &r->arena, &b) != TD_OK)
@@ -235,8 +241,11 @@ static bool restore_epoch(struct restoring *r)
  * the next validator set from it alone.  [P-9.6] */
 static uint64_t certified_floor(struct restoring *r, uint64_t newest)
 {
-    uint64_t last = newest - newest % r->s->config.epoch_length, number;
-    bool held = last == 0 ||
+    const struct bft_epochs epochs = bft_epochs_of(&r->s->config);
+    if (newest <= epochs.base)
+        return newest;
+    uint64_t last = bft_epoch_base(epochs, bft_epoch_of(epochs, newest + 1u)), number;
+    bool held = last == epochs.base ||
                 (store_chain_cert_last(r->s->reader, NODE_CERT_BATCH, last, &number) == TD_OK &&
                  number == last);
     return held ? newest : last - 1u;
@@ -292,7 +301,7 @@ static bool init_core(struct restoring *r)
  * where there are no others the chain stands still.  An epoch without blocks needs none. */
 static void warn_new_guard(const struct restoring *r, uint64_t final)
 {
-    uint64_t epoch = r->out.set == NULL ? 0 : r->out.set->epoch;
+    uint64_t epoch = epoch_of(r);
     if (r->out.guard == NULL || r->out.remote_signer || r->out.lock_qc != NULL ||
         r->out.final_count == 0 || r->finals[r->out.final_count - 1u].header.epoch != epoch)
         return;
@@ -327,9 +336,12 @@ bool shell_restore(struct node_shell *s, struct node_shell_error *error)
     td_arena_init(&r->arena, memory, room);
     bool ok = store_chain_heights(s->reader, &final, &executed) == TD_OK ||
               corrupt(r, "the list of blocks");
-    ok = ok && restore_epoch(r) && restore_guard(r) && restore_finals(r, final) &&
-         restore_produced(r, final) && restore_headers(r) && restore_certificates(r) &&
-         init_core(r);
+    if (s->o.genesis->era.read_only)
+        final = executed; /* what consensus stored is of no use */
+    else
+        ok = ok && restore_epoch(r) && restore_guard(r) && restore_finals(r, final) &&
+             restore_produced(r, final) && restore_headers(r) && restore_certificates(r);
+    ok = ok && init_core(r);
     if (ok)
         warn_new_guard(r, final);
     s->final = final;

@@ -104,7 +104,7 @@ static struct node_blob *hand_off(struct answering *a, uint64_t from)
 {
     struct td_arena_mark mark = td_arena_mark(&a->arena);
     struct node_blob *out = NULL;
-    if (from > 1 && (from - 1u) % a->s->config.epoch_length == 0 &&
+    if (from > 1 && bft_epoch_ends(bft_epochs_of(&a->s->config), from - 1u) &&
         cert_at(a, NODE_CERT_ATTEST, from - 1u, BFT_MSG_ATTEST_CERT))
         out = shell_encode_msg(&a->proof);
     td_arena_rewind(&a->arena, mark);

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "node/chain/oldest.h"
+#include "node/shell/absence.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
@@ -182,6 +183,8 @@ static size_t frame_bytes_max(uint8_t kind)
     size_t snapshot = node_snapshot_frame_max(kind);
     if (kind == NODE_RELAY_KIND)
         return NODE_RELAY_FRAME_MAX;
+    if (kind == SHELL_ABSENT_KIND)
+        return SHELL_ABSENT_BYTES;
     return snapshot > 0 ? snapshot : bft_msg_bytes_max(kind);
 }
 
@@ -278,6 +281,8 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
+        if (err == TD_OK)
+            err = shell_era_guard(s, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.200s", error.text);
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
@@ -339,7 +344,7 @@ static bool make_memory(struct node_shell *s, struct node_shell_error *e)
         s->built_entries == NULL || s->taken == NULL || s->cache_region == NULL)
         return fail(e, NODE_EXIT_INTERNAL, "no memory to start with");
     bft_sigcache_init(&s->cache, s->cache_region, SIGCACHE_LOG_SETS, secret[1]);
-    s->final_hash[0] = s->o.genesis->genesis_hash;
+    s->final_hash[s->config.genesis.height % NODE_BLOCKS_MAX] = s->config.genesis_hash;
     s->native_per_gas_milli = 4000; /* what transfers cost beyond being looked at */
     return true;
 }
@@ -421,6 +426,7 @@ static void configure(struct node_shell *s)
     s->verify_ctx = (struct bft_verify_ctx){.domain = &s->config.domain,
                                             .genesis_hash = s->config.genesis_hash,
                                             .validators_max = s->config.validators_max};
+    shell_era_configure(s);
 }
 
 static void begin(struct node_shell *s)
@@ -456,6 +462,7 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
         shell_restore(s, error) && open_history(s, error) && make_threads(s, error) &&
         listen_peers(s, error) &&
         (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots")) &&
+        (shell_absence_new(s) || fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
         (shell_prune_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot start pruning"))) {
         begin(s);
         return s;
@@ -495,6 +502,7 @@ void node_shell_free(struct node_shell *s)
     shell_payloads_free(s);
     shell_redo_free(s);
     shell_relay_free(s);
+    shell_absence_free(s);
     while (s->local_first != NULL) {
         struct shell_local *l = s->local_first;
         s->local_first = l->next;

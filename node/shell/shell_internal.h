@@ -329,6 +329,7 @@ struct node_shell {
     int64_t lacked_ns;         /* ... and since when */
     uint64_t gone_told;        /* the block that was last reported as pruned by all peers */
 
+    struct shell_absence *absence; /* absence.c; NULL: this node evicts nobody */
     struct shell_mend mend;
     struct shell_snapshots *snapshots; /* node/shell/snapshot.h; NULL: none are made or fetched */
     struct shell_relay *relay;         /* relaying.c */
@@ -529,6 +530,12 @@ uint32_t shell_l1_take(struct node_shell *s, uint64_t from, uint64_t to, size_t 
 void shell_upgrade_look(struct node_shell *s);
 /* A block became final. */
 void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
+
+/* ---- era.c */
+/* After s->config and s->verify_ctx are made. */
+void shell_era_configure(struct node_shell *s);
+/* Empties a guard of an earlier era.  TD_E_RANGE: it is of a later one.  TD_E_IO. */
+TD_MUST_CHECK enum td_error shell_era_guard(struct node_shell *s, struct store_error *error);
 
 /* ---- slots.c */
 /* A block became final. */

@@ -260,7 +260,7 @@ bool shell_snapshot_due(const struct node_shell *s, const struct shell_write *w)
     return n != NULL && w->kind == SHELL_WRITE_CHANGES &&
            atomic_load(&n->reading) == SHELL_READING_FREE &&
            node_snapshot_due(w->executed->batch_first, w->executed->height, n->blocks,
-                             s->o.genesis->epoch_length);
+                             bft_epochs_of(&s->config));
 }
 
 /* The state of block h is in the database from its commit to the next one's; so it is the writer

@@ -265,7 +265,8 @@ static bool far_behind(const struct shell_snapshots *n)
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
         if (s->peers[i].up && s->peers[i].final_height > top)
             top = s->peers[i].final_height;
-    return s->executed < n->blocks && top / 2u >= n->blocks && top - 2u * n->blocks >= s->executed;
+    return s->executed - s->config.genesis.height < n->blocks && top / 2u >= n->blocks &&
+           top - 2u * n->blocks >= s->executed;
 }
 
 static void ask_head(struct shell_snapshots *n, uint32_t peer)
@@ -423,7 +424,7 @@ static void idle(struct shell_snapshots *n)
     char path[PATH_MAX];
     bool behind = far_behind(n);
     if (f->under_way > 0 || shell_mono(n->s) < f->again_ns ||
-        (!behind && (f->resumed || n->s->executed < n->blocks)))
+        (!behind && (f->resumed || n->s->executed - n->s->config.genesis.height < n->blocks)))
         return;
     shell_snapshot_path(n->s, path, "fetched", 0);
     if (!behind)

@@ -9,6 +9,11 @@
 /* Two small reads each: about a millisecond of the loop. */
 #define WALK_EPOCHS 64u
 
+static uint64_t epoch_base(const struct node_shell *s, uint64_t epoch)
+{
+    return bft_epoch_base(bft_epochs_of(&s->config), epoch);
+}
+
 static void store_set(struct node_shell *s, const struct bft_set *set)
 {
     uint8_t bytes[BFT_SET_BYTES_MAX];
@@ -31,7 +36,7 @@ static bool find_members(struct node_shell *s, struct bft_set *out, uint64_t epo
                          struct td_arena *arena)
 {
     const struct bft_set *known = bft_sets_find(&s->verify_ctx.sets, epoch);
-    const uint64_t height = epoch * s->config.epoch_length - TD_EPOCH_LOOKBACK;
+    const uint64_t height = epoch_base(s, epoch) - TD_EPOCH_LOOKBACK;
     const struct node_shell_l1 *l1 = s->o.l1;
     struct td_bytes members;
     struct node_block b;
@@ -55,8 +60,8 @@ static bool next_set(struct node_shell *s, struct bft_set *out, const struct bft
     if (store_chain_cert(s->reader, NODE_CERT_SET, epoch, arena, &bytes) == TD_OK)
         return bft_set_decode(out, epoch, bytes.ptr, bytes.len, s->config.validators_max) == TD_OK;
     bft_set_advance(out, set, epoch);
-    const enum td_error err = store_chain_cert(s->reader, NODE_CERT_ATTEST,
-                                               epoch * s->config.epoch_length, arena, &bytes);
+    const enum td_error err =
+        store_chain_cert(s->reader, NODE_CERT_ATTEST, epoch_base(s, epoch), arena, &bytes);
     if (err == TD_E_NOTFOUND)
         return true; /* only certificates without a change are ever left out */
     if (err != TD_OK || bft_msg_decode(&m, arena, bytes.ptr, bytes.len) != TD_OK ||
@@ -74,7 +79,7 @@ static bool next_set(struct node_shell *s, struct bft_set *out, const struct bft
 /* Whether a block of a later epoch is on disk, and with it all that began that epoch. */
 static bool has_ended(const struct node_shell *s, uint64_t epoch)
 {
-    return node_shell_head(s) > (epoch + 1u) * s->config.epoch_length;
+    return node_shell_head(s) > epoch_base(s, epoch + 1u);
 }
 
 void shell_sets_walk(struct node_shell *s, struct shell_sets_walk *w)
@@ -121,7 +126,7 @@ static enum td_error archive_batch(const struct node_shell *s, struct td_arena *
 bool shell_archive_snapshot_batch(const struct node_shell *s)
 {
     struct td_arena arena;
-    if (s->o.archive == NULL)
+    if (s->o.archive == NULL || s->executed == s->config.genesis.height)
         return true;
     void *memory = malloc(ARENA_BYTES);
     if (memory == NULL)

@@ -29,6 +29,8 @@ static const char *lowered_slots(const struct bft_guard *now, const struct bft_g
 
 const char *node_guard_lowered(const struct bft_guard *now, const struct bft_guard *old)
 {
+    if (now->era != old->era)
+        return now->era < old->era ? "era" : NULL;
     const char *what = lowered_slots(now, old);
     if (what != NULL)
         return what;

@@ -190,7 +190,13 @@ int node_signer_register(const struct node_cli *cli, FILE *err, const struct td_
 {
     const struct node_signer_request request = {
         .kind = NODE_SIGNER_REGISTER, .registry = *registry, .owner = *owner};
-    struct call c = {.request = &request};
+    return node_signer_sign(cli, err, &request, out);
+}
+
+int node_signer_sign(const struct node_cli *cli, FILE *err,
+                     const struct node_signer_request *request, struct td_sig *out)
+{
+    struct call c = {.request = request};
     const int code = call(cli, err, &c, true);
     *out = c.signature;
     return code;

@@ -41,3 +41,7 @@ int node_signer_key(const struct node_cli *cli, FILE *err, struct node_key_file 
 /* The remote key's signature of node_l1_registration_digest. */
 int node_signer_register(const struct node_cli *cli, FILE *err, const struct td_addr *registry,
                          const struct td_addr *owner, struct td_sig *out);
+/* Its answer to any request for a signature that needs no attachment. */
+struct node_signer_request;
+int node_signer_sign(const struct node_cli *cli, FILE *err,
+                     const struct node_signer_request *request, struct td_sig *out);

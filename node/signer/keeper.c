@@ -7,13 +7,14 @@
 #include "consensus/message.h"
 #include "node/l1/plan.h"
 
-enum { SLOT_RECORD = 0, SLOT_LOCK = 1, SLOT_ENTRY = 2, SLOT_OWN = 4 };
+enum { SLOT_RECORD = 0, SLOT_LOCK = 1, SLOT_ENTRY = 2, SLOT_REDO = 3, SLOT_OWN = 4 };
 #define OWN_BYTES (8u + 8u + 8u + TD_HASH_BYTES)
 
 struct node_keeper {
     struct node_keeper_options o;
     struct td_addr validator;
-    struct bft_domain domain;
+    struct bft_chain_id chain;
+    struct bft_domain domain; /* of the guard's era */
     struct store_guard *file;
     bool failed;
     struct store_error failure;
@@ -37,8 +38,10 @@ static enum td_error load(struct node_keeper *k, struct store_error *error)
     k->dispersed.round = td_get_u64(&r);
     td_get_hash(&r, &k->dispersal);
     if (bft_guard_decode(&k->guard, record.ptr, record.len) == TD_OK &&
-        (own.len == 0 || td_reader_finish(&r) == TD_OK))
+        (own.len == 0 || td_reader_finish(&r) == TD_OK)) {
+        bft_domain_of_era(&k->domain, &k->chain, k->guard.era);
         return TD_OK;
+    }
     snprintf(error->text, sizeof error->text, "sign guard: its record cannot be read back");
     return TD_E_CORRUPT;
 }
@@ -49,7 +52,6 @@ enum td_error node_keeper_open(struct node_keeper **out, const struct node_keepe
     const struct node_genesis *g = options->genesis;
     struct node_keeper *k = calloc(1, sizeof *k);
     struct td_secp_pub pub;
-    struct bft_config config;
     *out = NULL;
     if (k == NULL) {
         snprintf(error->text, sizeof error->text, "sign guard: out of memory");
@@ -58,8 +60,7 @@ enum td_error node_keeper_open(struct node_keeper **out, const struct node_keepe
     k->o = *options;
     td_secp_key_pub(options->secp, &pub, options->key);
     td_secp_pub_addr(options->secp, &k->validator, &pub);
-    node_genesis_bft(g, &config, &k->validator);
-    k->domain = config.domain;
+    k->chain = node_genesis_id(g);
     const struct store_guard_identity identity = {k->validator, g->genesis_hash};
     enum td_error err = store_guard_open(&k->file, options->guard_path, &identity, error);
     if (err == TD_OK)
@@ -89,16 +90,39 @@ static void put(struct node_keeper *k, const struct store_guard_item *items, siz
         k->failed = true;
 }
 
-static void put_own(struct node_keeper *k)
+static struct store_guard_item own_item(const struct node_keeper *k, uint8_t bytes[OWN_BYTES])
 {
-    uint8_t bytes[OWN_BYTES];
     struct td_writer w;
-    td_writer_init(&w, bytes, sizeof bytes);
+    td_writer_init(&w, bytes, OWN_BYTES);
     td_put_u64(&w, k->sequence);
     td_put_u64(&w, k->dispersed.epoch);
     td_put_u64(&w, k->dispersed.round);
     td_put_hash(&w, &k->dispersal);
-    put(k, &(struct store_guard_item){SLOT_OWN, td_bytes_of(bytes, w.len)}, 1);
+    return (struct store_guard_item){SLOT_OWN, td_bytes_of(bytes, w.len)};
+}
+
+static void put_own(struct node_keeper *k)
+{
+    uint8_t bytes[OWN_BYTES];
+    const struct store_guard_item item = own_item(k, bytes);
+    put(k, &item, 1);
+}
+
+/* Guard and domain change together, and never back.  [P-18.4] */
+static void enter_era(struct node_keeper *k, uint64_t era)
+{
+    uint8_t record[BFT_GUARD_BYTES_MAX], own[OWN_BYTES];
+    if (era == k->guard.era || !bft_guard_enter_era(&k->guard, era))
+        return;
+    bft_domain_of_era(&k->domain, &k->chain, era);
+    k->dispersed = (struct bft_slot){0};
+    const struct store_guard_item items[] = {
+        {SLOT_RECORD, td_bytes_of(record, bft_guard_encode(record, sizeof record, &k->guard))},
+        {.slot = SLOT_LOCK},
+        {.slot = SLOT_ENTRY},
+        {.slot = SLOT_REDO},
+        own_item(k, own)};
+    put(k, items, sizeof items / sizeof items[0]);
 }
 
 /* ---- decisions */
@@ -131,6 +155,7 @@ static struct node_signer_answer attach(struct node_keeper *k, const struct node
     p2p_record_digest(&digest, &answer.record, &chain);
     answer.record.sig = sign(k, &digest).signature;
     k->sequence = sequence;
+    enter_era(k, q->era);
     put_own(k);
     answer.guard = store_guard_get(k->file, SLOT_RECORD);
     answer.lock = store_guard_get(k->file, SLOT_LOCK);
@@ -227,6 +252,18 @@ static struct node_signer_answer sign_registration(struct node_keeper *k,
     return sign(k, &digest);
 }
 
+/* Neither message can contradict another, so the guard is not asked. */
+static struct node_signer_answer sign_for_l1(struct node_keeper *k,
+                                             const struct node_signer_request *q)
+{
+    struct td_hash digest;
+    if (q->kind == NODE_SIGNER_ABSENT)
+        bft_digest_absent(&digest, &k->chain, q->era, q->set, &q->validator);
+    else
+        bft_digest_start_era(&digest, &k->chain, q->era, &q->batch_hash);
+    return sign(k, &digest);
+}
+
 static struct node_signer_answer decide(struct node_keeper *k, const struct node_signer_request *q,
                                         const uint8_t *node, uint64_t wall_ms)
 {
@@ -243,6 +280,9 @@ static struct node_signer_answer decide(struct node_keeper *k, const struct node
         return sign_dispersal(k, q);
     case NODE_SIGNER_REGISTER:
         return sign_registration(k, q);
+    case NODE_SIGNER_ABSENT:
+    case NODE_SIGNER_START_ERA:
+        return sign_for_l1(k, q);
     }
     return refuse(NODE_SIGNER_MALFORMED);
 }

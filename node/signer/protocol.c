@@ -77,6 +77,8 @@ size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request
         td_put_u16(&w, request->port);
         td_put_u8(&w, (uint8_t)strlen(request->host));
         td_put_bytes(&w, request->host, strlen(request->host));
+        if (request->era > 0)
+            td_put_u64(&w, request->era);
         break;
     case NODE_SIGNER_SIGN:
         bft_signed_encode(&w, &request->message);
@@ -97,9 +99,26 @@ size_t node_signer_request_encode(uint8_t *out, const struct node_signer_request
         td_put_addr(&w, &request->registry);
         td_put_addr(&w, &request->owner);
         break;
+    case NODE_SIGNER_ABSENT:
+        td_put_u64(&w, request->era);
+        td_put_u64(&w, request->set);
+        td_put_addr(&w, &request->validator);
+        break;
+    case NODE_SIGNER_START_ERA:
+        td_put_u64(&w, request->era);
+        td_put_hash(&w, &request->batch_hash);
+        break;
     }
     TD_ASSERT(w.err == TD_OK);
     return w.len;
+}
+
+static uint64_t get_later_era(struct td_reader *r)
+{
+    const uint64_t era = td_get_u64(r);
+    if (era == 0)
+        td_reader_fail(r, TD_E_RANGE);
+    return era;
 }
 
 static void get_address(struct td_reader *r, struct node_signer_request *out)
@@ -112,6 +131,8 @@ static void get_address(struct td_reader *r, struct node_signer_request *out)
         td_get_bytes(r, out->host, len);
     if (strlen(out->host) != len)
         td_reader_fail(r, TD_E_MALFORMED);
+    if (td_reader_left(r) >= sizeof out->era)
+        out->era = get_later_era(r);
 }
 
 enum td_error node_signer_request_decode(struct node_signer_request *out, struct td_bytes frame)
@@ -145,6 +166,15 @@ enum td_error node_signer_request_decode(struct node_signer_request *out, struct
     case NODE_SIGNER_REGISTER:
         td_get_addr(&r, &out->registry);
         td_get_addr(&r, &out->owner);
+        break;
+    case NODE_SIGNER_ABSENT:
+        out->era = td_get_u64(&r);
+        out->set = td_get_u64(&r);
+        td_get_addr(&r, &out->validator);
+        break;
+    case NODE_SIGNER_START_ERA:
+        out->era = get_later_era(&r);
+        td_get_hash(&r, &out->batch_hash);
         break;
     default:
         td_reader_fail(&r, TD_E_MALFORMED);

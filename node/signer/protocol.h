@@ -3,12 +3,14 @@
  *
  *     kind request   fields                                         answer
  *        1 IDENTIFY  genesis hash 32                                IDENTITY
- *        2 ATTACH    port 2, n 1, host n                            ATTACHED
+ *        2 ATTACH    port 2, n 1, host n, after era 0: era 8        ATTACHED
  *        3 SIGN      kind 1 and message [P-14], for a vote the      SIGNATURE
  *                    block's header 395, blob lock, blob entry
  *        4 DISPERSE  epoch 8, round 8, count 1, needed 1,           SIGNATURE
  *                    bytes 4, root 32
  *        5 REGISTER  registry 20, owner 20                          SIGNATURE
+ *        6 ABSENT    era 8, set 8, validator 20                     SIGNATURE
+ *        7 START_ERA era 8 (not 0), batch hash 32                   SIGNATURE
  *
  *     kind answer    fields
  *      129 IDENTITY  validator 20, in use 1
@@ -41,8 +43,10 @@ enum node_signer_request_kind {
     NODE_SIGNER_IDENTIFY = 1, /* first on every connection, and as a sign of life */
     NODE_SIGNER_ATTACH = 2,   /* become the one node that is signed for */
     NODE_SIGNER_SIGN = 3,
-    NODE_SIGNER_DISPERSE = 4, /* the shards of an own proposal (node/relay/relay.h) */
-    NODE_SIGNER_REGISTER = 5, /* consent to be registered on L1 (node/l1/plan.h) */
+    NODE_SIGNER_DISPERSE = 4,  /* the shards of an own proposal (node/relay/relay.h) */
+    NODE_SIGNER_REGISTER = 5,  /* consent to be registered on L1 (node/l1/plan.h) */
+    NODE_SIGNER_ABSENT = 6,    /* [P-19.2] */
+    NODE_SIGNER_START_ERA = 7, /* [P-18.1] */
 };
 
 /* Only the members of its kind have a meaning. */
@@ -57,6 +61,9 @@ struct node_signer_request {
     struct node_relay_plan plan; /* without the signer, which is not signed */
     struct td_hash root;
     struct td_addr registry, owner;
+    uint64_t era, set;
+    struct td_addr validator;
+    struct td_hash batch_hash;
 };
 
 enum node_signer_answer_kind {

@@ -136,6 +136,8 @@ static bool may_ask(const struct session *c, enum node_signer_request_kind kind,
     case NODE_SIGNER_DISPERSE:
         return c->server->attached == c;
     case NODE_SIGNER_REGISTER:
+    case NODE_SIGNER_ABSENT:
+    case NODE_SIGNER_START_ERA:
         return c->identified;
     }
     return false;
@@ -160,6 +162,12 @@ static void note(struct session *c, const struct node_signer_request *request,
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "registration signed",
                TD_LOG_STR("node", c->id_text), TD_LOG_ADDR("registry", &request->registry),
                TD_LOG_ADDR("owner", &request->owner));
+    } else if (request->kind == NODE_SIGNER_ABSENT) {
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "eviction signed", TD_LOG_STR("node", c->id_text),
+               TD_LOG_ADDR("validator", &request->validator));
+    } else if (request->kind == NODE_SIGNER_START_ERA) {
+        TD_LOG(s->o.log, TD_LOG_INFO, "signer", "new era signed", TD_LOG_STR("node", c->id_text),
+               TD_LOG_U64("era", request->era), TD_LOG_HASH("batch", &request->batch_hash));
     }
     if (c->identified)
         c->heard_ns = now_ns(s);

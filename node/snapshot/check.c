@@ -21,6 +21,7 @@ struct node_snapshot_check {
     void *head_memory;
     struct node_snapshot_head head;
     struct node_sets sets;
+    struct bft_epochs epochs;
     bool lacks_sets;
     /* headers below the head's */
     uint64_t low, next_height; /* next to come; low - 1: all are there */
@@ -52,6 +53,7 @@ struct node_snapshot_check *node_snapshot_check_new(const struct node_genesis *g
     c->sets.secp = secp;
     c->sets.config = &c->config;
     node_genesis_bft(genesis, &c->config, NULL);
+    c->epochs = bft_epochs_of(&c->config);
     c->items = malloc(EXEC_CHUNK_LEAVES * sizeof *c->items);
     c->leaves = malloc(EXEC_CHUNK_LEAVES * sizeof *c->leaves);
     c->nodes = malloc(EXEC_CHUNK_LEAVES * sizeof *c->nodes);
@@ -193,14 +195,15 @@ static const char *check_sets(struct node_snapshot_check *c, const struct node_s
                               struct td_arena *arena)
 {
     const struct bft_header *top = &h->headers[h->header_count - 1u];
-    const uint64_t epoch = (h->height - 1u) / c->config.epoch_length;
-    if (top->epoch != (top->height - 1u) / c->config.epoch_length ||
+    const uint64_t epoch = bft_epoch_of(c->epochs, h->height);
+    if (top->epoch != bft_epoch_of(c->epochs, top->height) ||
         h->headers[NODE_SNAPSHOT_RESULTS - 1u].epoch != epoch)
         return "its headers are of other epochs";
     const char *wrong = node_sets_follow(&c->sets, h->changes, epoch, top->epoch);
-    c->lacks_sets = c->config.has_l1 && h->changes.len == 0 &&
-                    (of_another_set(c, h->proof, top->epoch, arena) ||
-                     (epoch > 0 && of_another_set(c, h->epoch_cert, epoch - 1u, arena)));
+    c->lacks_sets =
+        c->config.has_l1 && h->changes.len == 0 &&
+        (of_another_set(c, h->proof, top->epoch, arena) ||
+         (epoch > c->epochs.first && of_another_set(c, h->epoch_cert, epoch - 1u, arena)));
     return c->lacks_sets ? "it does not show how the validators changed; make one with this release"
                          : wrong;
 }
@@ -211,17 +214,17 @@ static const char *check_proof(const struct node_snapshot_check *c,
 {
     struct bft_msg m;
     const struct bft_header *top = &h->headers[h->header_count - 1u];
-    uint64_t begin = (h->height - 1u) / c->config.epoch_length;
+    uint64_t begin = bft_epoch_of(c->epochs, h->height);
     if (!certificate(c, h->proof, BFT_MSG_ATTEST_CERT, top->epoch, &m, arena) ||
         m.u.attest_cert.fields.epoch != top->epoch ||
         m.u.attest_cert.fields.height != top->height ||
         !td_hash_eq(&m.u.attest_cert.fields.block_hash, last))
         return "no quorum attested its newest header";
-    if (begin == 0)
-        return h->epoch_cert.len == 0 ? NULL : "epoch 0 begins with no certificate";
+    if (begin == c->epochs.first)
+        return h->epoch_cert.len == 0 ? NULL : "an era's first epoch begins with no certificate";
     if (!certificate(c, h->epoch_cert, BFT_MSG_ATTEST_CERT, begin - 1u, &m, arena) ||
         m.u.attest_cert.fields.epoch + 1u != begin ||
-        m.u.attest_cert.fields.height != begin * c->config.epoch_length)
+        m.u.attest_cert.fields.height != bft_epoch_base(c->epochs, begin))
         return "no quorum began its epoch";
     return td_hash_eq(&m.u.attest_cert.fields.next_set_hash, &node_sets_at(&c->sets, begin)->hash)
                ? NULL
@@ -243,16 +246,22 @@ static const char *check_excluded(const struct node_snapshot_check *c,
             members &= !bft_bitmap_has(&h->excluded, i);
     }
     free(set);
-    return members && 3u * weight < total && (epoch > 0 || weight == 0)
+    return members && 3u * weight < total && (epoch > c->epochs.first || weight == 0)
                ? NULL
                : "it excludes whom no epoch does";
+}
+
+/* The height before the first block of the snapshot's epoch. */
+static uint64_t base_of(const struct node_snapshot_check *c)
+{
+    return bft_epoch_base(c->epochs, bft_epoch_of(c->epochs, c->head.height));
 }
 
 static bool begin_parts(struct node_snapshot_check *c)
 {
     const struct node_snapshot_head *h = &c->head;
-    uint64_t epoch_begin = (h->height - 1u) / c->config.epoch_length * c->config.epoch_length;
-    c->low = node_snapshot_low(h->height, c->config.epoch_length);
+    uint64_t epoch_begin = base_of(c);
+    c->low = node_snapshot_low(h->height, c->epochs);
     c->next_height = h->height - NODE_SNAPSHOT_RESULTS;
     c->next_hash = h->headers[0].prev_hash;
     uint64_t headers = c->next_height + 1u - c->low; /* the least epoch has room for both */
@@ -267,7 +276,7 @@ static bool begin_parts(struct node_snapshot_check *c)
 
 static void note_leader(struct node_snapshot_check *c, const struct bft_header *h)
 {
-    if (h->height > (c->head.height - 1u) / c->config.epoch_length * c->config.epoch_length)
+    if (h->height > base_of(c))
         c->led[c->led_count++] = (struct node_led){h->round, h->proposer};
 }
 
@@ -294,9 +303,9 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
     if (err != TD_OK)
         return say(c, NODE_SNAPSHOT_BAD, td_error_text(err));
     const struct td_hash *hash = &hashes[NODE_SNAPSHOT_RESULTS - 1u];
-    const char *wrong = node_snapshot_possible(h->height, c->config.epoch_length)
+    const char *wrong = node_snapshot_possible(h->height, c->epochs)
                             ? check_headers(h, hashes)
-                            : "its block is too early in the epoch";
+                            : "its block is too early in the epoch, or of an earlier era";
     if (wrong == NULL)
         wrong = check_sets(c, h, &arena);
     if (wrong == NULL)
@@ -332,7 +341,7 @@ static enum node_snapshot_verdict check_leaders(struct node_snapshot_check *c)
     struct bft_set *set = malloc(sizeof *set);
     if (set == NULL)
         return no_memory(c);
-    if (epoch == 0)
+    if (epoch == c->epochs.first)
         td_keccak256(&c->seed, c->config.genesis_hash.b, TD_HASH_BYTES);
     node_snapshot_set(c, epoch, set);
     enum node_led_verdict v =
@@ -349,12 +358,12 @@ static enum node_snapshot_verdict check_leaders(struct node_snapshot_check *c)
 static bool note_header(struct node_snapshot_check *c, const struct bft_header *h,
                         const struct td_hash *hash)
 {
-    uint64_t begin = (c->head.height - 1u) / c->config.epoch_length * c->config.epoch_length;
+    uint64_t begin = base_of(c);
     note_leader(c, h);
     node_origin_search_step(&c->origin, h);
-    if (begin > 0 && h->height == begin - TD_EPOCH_LOOKBACK)
+    if (begin > c->epochs.base && h->height == begin - TD_EPOCH_LOOKBACK)
         td_keccak256(&c->seed, hash->b, TD_HASH_BYTES);
-    if (begin == 0 || h->height != begin)
+    if (begin == c->epochs.base || h->height != begin)
         return true;
     struct td_arena arena;
     struct bft_msg m;

@@ -7,29 +7,30 @@
 
 /* ---- which blocks */
 
-bool node_snapshot_possible(uint64_t height, uint64_t epoch_length)
+bool node_snapshot_possible(uint64_t height, struct bft_epochs epochs)
 {
-    uint64_t into = height == 0 ? 0 : (height - 1u) % epoch_length + 1u;
+    uint64_t into = height <= epochs.base ? 0 : (height - 1u - epochs.base) % epochs.length + 1u;
     return into >= NODE_SNAPSHOT_LEADERS;
 }
 
-bool node_snapshot_due(uint64_t first, uint64_t height, uint64_t every, uint64_t epoch_length)
+bool node_snapshot_due(uint64_t first, uint64_t height, uint64_t every, struct bft_epochs epochs)
 {
-    if (every == 0 || height < every || first == 0 || !node_snapshot_possible(height, epoch_length))
+    if (every == 0 || height < every || first == 0 || !node_snapshot_possible(height, epochs))
         return false;
     /* The end before this one, or where it came too early in the epoch, the epoch's own beginning,
      * which ended a batch as well. */
     uint64_t before = first - 1u;
-    if (!node_snapshot_possible(before, epoch_length))
-        before = (height - 1u) / epoch_length * epoch_length;
+    if (!node_snapshot_possible(before, epochs))
+        before = bft_epoch_base(epochs, bft_epoch_of(epochs, height));
     return before < height / every * every;
 }
 
-uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length)
+uint64_t node_snapshot_low(uint64_t height, struct bft_epochs epochs)
 {
-    uint64_t begin = (height - 1u) / epoch_length * epoch_length;
-    uint64_t ring = height > BFT_FINAL_RING ? height - BFT_FINAL_RING + 1u : 1u;
-    uint64_t seed = begin > 0 ? begin - TD_EPOCH_LOOKBACK : 1u;
+    uint64_t begin = bft_epoch_base(epochs, bft_epoch_of(epochs, height));
+    uint64_t ring =
+        (height - epochs.base > BFT_FINAL_RING ? height - BFT_FINAL_RING : epochs.base) + 1u;
+    uint64_t seed = begin > epochs.base ? begin - TD_EPOCH_LOOKBACK : begin + 1u;
     return seed < ring ? seed : ring;
 }
 

@@ -45,15 +45,15 @@
 /* ---- which blocks */
 
 /* Can there be one of this height, if it ends a batch? */
-bool node_snapshot_possible(uint64_t height, uint64_t epoch_length);
+bool node_snapshot_possible(uint64_t height, struct bft_epochs epochs);
 
 /* Is a snapshot made after block `height`, which ends the batch begun at `first`?  Once in each
  * `every` blocks, and never in the first blocks of an epoch (NODE_SNAPSHOT_LEADERS). */
-bool node_snapshot_due(uint64_t first, uint64_t height, uint64_t every, uint64_t epoch_length);
+bool node_snapshot_due(uint64_t first, uint64_t height, uint64_t every, struct bft_epochs epochs);
 
 /* Lowest header a snapshot has: the epoch's first, those the core keeps (BFT_FINAL_RING), and the
  * one that seeds the epoch's leaders. */
-uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length);
+uint64_t node_snapshot_low(uint64_t height, struct bft_epochs epochs);
 
 /* ---- head
  *

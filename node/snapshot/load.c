@@ -11,6 +11,7 @@
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "node/chain/encode.h"
+#include "node/chain/era_mark.h"
 #include "node/snapshot/file.h"
 #include "node/snapshot/sets.h"
 
@@ -114,7 +115,7 @@ static bool put_epoch(struct loading *l, const struct node_snapshot_head *h)
     struct node_blob *blob = NULL;
     struct td_arena arena;
     struct bft_msg m;
-    uint64_t epoch = (h->height - 1u) / l->genesis->epoch_length;
+    uint64_t epoch = bft_epoch_of(node_genesis_epochs(l->genesis), h->height);
     if (fx != NULL && set != NULL && memory != NULL) {
         td_arena_init(&arena, memory, BFT_DECODE_ARENA_BYTES);
         node_snapshot_set(l->check, epoch, set);
@@ -189,12 +190,13 @@ static bool put_rest(struct loading *l)
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     store_chain_put_cert(l->db, NODE_CERT_ATTEST, top->height, h->proof);
     store_chain_put_cert(l->db, NODE_CERT_BATCH, h->height, h->batch_cert);
+    node_era_mark_put(l->db, &(struct node_era_mark){.era = l->genesis->era.start.number});
     if (h->epoch_cert.len == 0)
         return true;
-    store_chain_put_cert(l->db, NODE_CERT_ATTEST,
-                         (h->height - 1u) / l->genesis->epoch_length * l->genesis->epoch_length,
-                         h->epoch_cert);
-    put_previous_set(l, (h->height - 1u) / l->genesis->epoch_length - 1u);
+    const struct bft_epochs epochs = node_genesis_epochs(l->genesis);
+    const uint64_t epoch = bft_epoch_of(epochs, h->height);
+    store_chain_put_cert(l->db, NODE_CERT_ATTEST, bft_epoch_base(epochs, epoch), h->epoch_cert);
+    put_previous_set(l, epoch - 1u);
     return put_epoch(l, h);
 }
 

@@ -296,7 +296,7 @@ static enum td_error load_header(struct store_chain_reader *r, uint64_t height,
 
 static enum td_error write_headers(struct node_snapshot_making *m, struct td_arena *arena)
 {
-    uint64_t low = node_snapshot_low(m->head.height, m->genesis->epoch_length);
+    uint64_t low = node_snapshot_low(m->head.height, node_genesis_epochs(m->genesis));
     size_t len = 0;
     for (uint64_t h = m->head.height - NODE_SNAPSHOT_RESULTS; h >= low; h--) {
         struct td_arena_mark mark = td_arena_mark(arena);
@@ -320,7 +320,7 @@ static enum td_error write_headers(struct node_snapshot_making *m, struct td_are
 /* Those below the lowest one that the search for the origin's age needs.  [P-15.6] */
 static enum td_error write_older_headers(struct node_snapshot_making *m, struct td_arena *arena)
 {
-    const uint64_t low = node_snapshot_low(m->head.height, m->genesis->epoch_length);
+    const uint64_t low = node_snapshot_low(m->head.height, node_genesis_epochs(m->genesis));
     struct node_origin_search search = {.done = false};
     struct td_writer w;
     enum td_error err = TD_OK;
@@ -358,7 +358,7 @@ static enum td_error read_state(struct node_snapshot_making *m, struct td_arena 
     if (err != TD_OK)
         return err;
     h->height = h->cursor.number;
-    if (h->batch.open || !node_snapshot_possible(h->height, m->genesis->epoch_length))
+    if (h->batch.open || !node_snapshot_possible(h->height, node_genesis_epochs(m->genesis)))
         return TD_E_RANGE;
     err = store_chain_item(m->reader, NODE_ITEM_CLOSED, arena, &bytes);
     if (err == TD_OK)
@@ -374,9 +374,9 @@ static enum td_error read_excluded(struct node_snapshot_making *m, struct td_are
     struct td_bytes bytes;
     struct td_reader r;
     struct td_hash seed;
-    uint64_t epoch = (m->head.height - 1u) / m->genesis->epoch_length;
+    uint64_t epoch = bft_epoch_of(node_genesis_epochs(m->genesis), m->head.height);
     enum td_error err = store_chain_item(m->reader, NODE_ITEM_EPOCH, arena, &bytes);
-    if (err == TD_E_NOTFOUND && epoch == 0)
+    if (err == TD_E_NOTFOUND && epoch == node_genesis_epochs(m->genesis).first)
         return TD_OK;
     if (err != TD_OK)
         return err;
@@ -390,7 +390,7 @@ static enum td_error read_excluded(struct node_snapshot_making *m, struct td_are
     if (stored == epoch)
         return TD_OK;
     memset(&m->head.excluded, 0, sizeof m->head.excluded);
-    return epoch == 0 ? TD_OK : TD_E_NOTFOUND;
+    return epoch == node_genesis_epochs(m->genesis).first ? TD_OK : TD_E_NOTFOUND;
 }
 
 static enum td_error take_memory(struct node_snapshot_making *m)
@@ -593,7 +593,7 @@ static enum td_error put_head(struct node_snapshot_making *m, struct store_chain
     enum td_error err = fixed > NODE_SNAPSHOT_PART_BYTES ? TD_E_LIMIT : TD_OK;
     if (err == TD_OK && config.has_l1)
         err = node_sets_read(&h->changes, bytes + NODE_SNAPSHOT_PART_BYTES,
-                             NODE_SNAPSHOT_PART_BYTES - fixed, r, config.epoch_length,
+                             NODE_SNAPSHOT_PART_BYTES - fixed, r, bft_epochs_of(&config),
                              h->headers[h->header_count - 1u].epoch, arena);
     const struct td_bytes head = td_bytes_of(bytes, node_snapshot_head_bytes(h));
     if (err == TD_OK)
@@ -618,7 +618,7 @@ const char *node_snapshot_making_why(enum td_error err)
 enum td_error node_snapshot_finish(struct node_snapshot_making *m, struct store_chain_reader *r)
 {
     struct td_arena arena;
-    uint64_t top = 0, begin = (m->head.height - 1u) / m->genesis->epoch_length;
+    uint64_t top = 0, begin = bft_epoch_of(node_genesis_epochs(m->genesis), m->head.height);
     void *memory = malloc(ARENA_BYTES);
     if (memory == NULL)
         return TD_E_NOMEM;
@@ -627,8 +627,9 @@ enum td_error node_snapshot_finish(struct node_snapshot_making *m, struct store_
     enum td_error err = find_proof(m, r, &arena, &top);
     if (err == TD_OK)
         err = store_chain_cert(r, NODE_CERT_BATCH, m->head.height, &arena, &m->head.batch_cert);
-    if (err == TD_OK && begin > 0)
-        err = store_chain_cert(r, NODE_CERT_ATTEST, begin * m->genesis->epoch_length, &arena,
+    if (err == TD_OK && begin > node_genesis_epochs(m->genesis).first)
+        err = store_chain_cert(r, NODE_CERT_ATTEST,
+                               bft_epoch_base(node_genesis_epochs(m->genesis), begin), &arena,
                                &m->head.epoch_cert);
     if (err == TD_OK)
         err = fill_headers(m, r, top, &arena);

@@ -143,8 +143,11 @@ static enum td_error add_block(struct planning *k)
 /* Up to `end`, within one epoch: so only the last block's certificate may have to stay. */
 static enum td_error add_blocks(struct planning *k, uint64_t end, uint64_t base)
 {
-    const uint64_t length = k->p->genesis->epoch_length, epoch = (k->step->from - 1u) / length;
-    const uint64_t epoch_end = (epoch + 1u) * length + 1u;
+    const struct bft_epochs epochs = node_genesis_epochs(k->p->genesis);
+    /* Earlier eras count as one epoch, and no certificate ends it. */
+    const uint64_t epoch =
+        k->step->from > epochs.base ? bft_epoch_of(epochs, k->step->from) : epochs.first - 1u;
+    const uint64_t epoch_end = bft_epoch_base(epochs, epoch + 1u) + 1u;
     struct node_prune_step *step = k->step;
     struct td_bytes members;
     struct node_block b;

@@ -74,7 +74,7 @@ static const char *apply(const struct node_sets *s, struct bft_set *set,
         return "a change of validators has no certificate";
     const struct bft_attest_fields *f = &m.u.attest_cert.fields;
     if (f->epoch < set->epoch || f->epoch >= last ||
-        f->height != (f->epoch + 1u) * s->config->epoch_length)
+        f->height != bft_epoch_base(bft_epochs_of(s->config), f->epoch + 1u))
         return "a change of validators is out of place";
     bft_set_advance(set, set, f->epoch);
     if (!node_sets_signed(s, set, &m))
@@ -97,7 +97,7 @@ const char *node_sets_follow(struct node_sets *s, struct td_bytes changes, uint6
     struct bft_set set = c->schedule[0];
     struct node_set_change change;
     struct td_reader list;
-    s->first = epoch > 0 ? epoch - 1u : 0;
+    s->first = epoch > c->genesis.epoch ? epoch - 1u : epoch;
     for (uint64_t e = s->first; e < s->first + SETS_KEPT; e++)
         bft_set_advance(&s->at[e - s->first], &c->schedule[e < listed ? e : listed], e);
     if (!c->has_l1 && changes.len > 0)
@@ -132,21 +132,21 @@ static bool prepend(uint8_t *room, size_t *at, struct td_bytes bytes)
 }
 
 enum td_error node_sets_read(struct td_bytes *out, uint8_t *room, size_t size,
-                             struct store_chain_reader *r, uint64_t epoch_length, uint64_t last,
+                             struct store_chain_reader *r, struct bft_epochs epochs, uint64_t last,
                              struct td_arena *scratch)
 {
     size_t at = size;
-    for (uint64_t epoch = last; epoch > 0; epoch--) {
+    for (uint64_t epoch = last; epoch > epochs.first; epoch--) {
         const struct td_arena_mark mark = td_arena_mark(scratch);
         struct node_set_change change;
         enum td_error err = store_chain_cert_last(r, NODE_CERT_SET, epoch, &epoch);
-        if (err == TD_E_NOTFOUND || (err == TD_OK && epoch == 0))
+        if (err == TD_E_NOTFOUND || (err == TD_OK && epoch <= epochs.first))
             break;
         if (err == TD_OK)
             err = store_chain_cert(r, NODE_CERT_SET, epoch, scratch, &change.members);
         if (err == TD_OK)
-            err =
-                store_chain_cert(r, NODE_CERT_ATTEST, epoch * epoch_length, scratch, &change.cert);
+            err = store_chain_cert(r, NODE_CERT_ATTEST, bft_epoch_base(epochs, epoch), scratch,
+                                   &change.cert);
         if (err != TD_OK)
             return err;
         if (!prepend(room, &at, change.members) || !prepend(room, &at, change.cert))

@@ -40,5 +40,5 @@ bool node_sets_signed(const struct node_sets *s, const struct bft_set *set, stru
 /* The stored changes up to epoch `last` as a list in room[size]; *out is a view of it.  TD_E_LIMIT:
  * they do not fit.  TD_E_NOTFOUND: a certificate is missing.  Else as storage/chain.h. */
 TD_MUST_CHECK enum td_error node_sets_read(struct td_bytes *out, uint8_t *room, size_t size,
-                                           struct store_chain_reader *r, uint64_t epoch_length,
+                                           struct store_chain_reader *r, struct bft_epochs epochs,
                                            uint64_t last, struct td_arena *scratch);

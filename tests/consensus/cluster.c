@@ -49,6 +49,13 @@ void cl_sign(struct cl *c, uint32_t node, struct bft_signed *m)
     }
 }
 
+bool cl_signed_by(const struct bft_sig_check *check, uint32_t node)
+{
+    struct td_sig sig;
+    token(&sig, &check->digest, node);
+    return td_sig_eq(&sig, &check->sig);
+}
+
 static const struct bft_set *set_of(struct cl *c, uint32_t node)
 {
     struct bft_sets s;
@@ -471,6 +478,8 @@ enum bft_verdict cl_give_verified(struct cl *c, uint32_t to, uint32_t from, stru
     static struct bft_sig_check checks[BFT_SIG_CHECKS_MAX];
     struct bft_verify_ctx ctx = {.domain = &c->cfg.domain,
                                  .genesis_hash = c->cfg.genesis_hash,
+                                 .genesis_epoch = c->cfg.genesis.epoch,
+                                 .genesis_height = c->cfg.genesis.height,
                                  .validators_max = c->cfg.validators_max};
     uint32_t count = 0;
     bft_sets_get(c->node[to].replica, &ctx.sets);

@@ -125,6 +125,8 @@ enum bft_verdict cl_give_verified(struct cl *c, uint32_t to, uint32_t from, stru
 void cl_tick(struct cl *c, uint32_t node);
 /* The token signature of `node` over a signed message's digest; fills m's sig. */
 void cl_sign(struct cl *c, uint32_t node, struct bft_signed *m);
+/* Whether a signature to be checked is that token. */
+bool cl_signed_by(const struct bft_sig_check *check, uint32_t node);
 uint16_t cl_signer(struct cl *c, uint32_t node);
 uint32_t cl_node_of(struct cl *c, uint16_t signer);
 /* Restart a node from what it stored, with or without its guard.  It is connected to nobody. */

@@ -37,6 +37,9 @@ foreach unit : ['votes', 'timeouts', 'proposals', 'leading', 'finality', 'attest
       dependencies: [consensus, criterion]),
     suite: ['unit', 'consensus'], env: test_env, timeout: 180)
 endforeach
+test('consensus_eras',
+  executable('test_consensus_eras', 'test_eras.c', link_with: replica_fixture, dependencies: [consensus, criterion]),
+  suite: ['unit', 'consensus'], env: test_env, timeout: 180)
 # Corners: rooms that are full, inputs nobody honest makes, records that contradict themselves.
 foreach unit : ['rooms', 'inputs', 'starts']
   test('consensus_corner_' + unit,

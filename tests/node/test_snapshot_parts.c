@@ -325,7 +325,7 @@ Test(snapshot_parts, nodes_agree_on_which_blocks)
     uint64_t first = 1;
     for (uint64_t h = 1; h <= 384; h++) {
         bool ends = (h - 1u) % 64u % 20u == 19u || h % 64u == 0;
-        if (ends && node_snapshot_due(first, h, 50, 64)) {
+        if (ends && node_snapshot_due(first, h, 50, (struct bft_epochs){.length = 64})) {
             cr_assert_lt(found, sizeof WANT / sizeof WANT[0], "%lu", (unsigned long)h);
             cr_expect_eq(h, WANT[found], "%lu", (unsigned long)h);
             found++;
@@ -333,7 +333,7 @@ Test(snapshot_parts, nodes_agree_on_which_blocks)
         first = ends ? h + 1u : first;
     }
     cr_expect_eq(found, sizeof WANT / sizeof WANT[0]);
-    cr_expect_not(node_snapshot_due(1, 64, 0, 64));
+    cr_expect_not(node_snapshot_due(1, 64, 0, (struct bft_epochs){.length = 64}));
 }
 
 /* Ten signers, one of them with a thousandth of the stake: by 32 blocks an epoch that excluded it
