@@ -15,6 +15,7 @@
 #include "base/host/secret.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
+#include "node/l1/governance.h"
 #include "testnet/accounts.h"
 #include "testnet/links.h"
 #include "testnet/predeploys.h"
@@ -319,6 +320,9 @@ int testnet_configure(struct testnet *t, const struct node_cli *cli, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     t->upgrades = g->version == 1;
+    t->contract = g->contract;
+    t->chain_id = g->chain_id;
+    (void)node_l1_genesis_ether(&t->backing, g); /* `l1 deploy` refuses a sum that overflows */
     node_genesis_free(g);
     free(g);
     for (uint32_t i = 0; i < testnet_count(t) && code == NODE_EXIT_OK; i++) {

@@ -9,9 +9,11 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/core/hex.h"
 #include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/json/json.h"
+#include "node/l1/plan.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
 #define NAME_ROOM 64u
@@ -155,6 +157,10 @@ static bool read_services(struct testnet *t, const json_t *root)
     const char *l1 = json_string_value(json_object_get(root, "l1"));
     const char *profile = json_string_value(json_object_get(root, "l1Profile"));
     size_t count = json_array_size(list);
+    const char *deployer = json_string_value(json_object_get(root, "deployer"));
+    t->deployer = (struct td_addr){{0}};
+    if (deployer != NULL && td_addr_parse(&t->deployer, deployer, strlen(deployer)) != TD_OK)
+        return false;
     t->l1_profile = TESTNET_PROFILE_DEV;
     if (profile != NULL && !testnet_profile_find(&t->l1_profile, profile))
         return false;
@@ -235,6 +241,16 @@ static void put_processes(FILE *f, const struct testnet_process *list, uint32_t 
                 list[i].start);
 }
 
+static void put_contracts(FILE *f, const struct testnet *t)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    struct node_l1_addresses contracts;
+    td_addr_print(text, &t->deployer);
+    node_l1_addresses_init(&contracts, &t->deployer, true);
+    fprintf(f, ",\n \"deployer\":\"%s\",\"contracts\":", text);
+    node_l1_addresses_write(f, &contracts);
+}
+
 int testnet_save(const struct testnet *t)
 {
     char path[NODE_PATH_BYTES];
@@ -257,6 +273,9 @@ int testnet_save(const struct testnet *t)
                 testnet_profile(t->l1_profile)->name);
         put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
     }
-    fputs("]}\n", f);
+    fputc(']', f);
+    if (!td_addr_is_zero(&t->deployer))
+        put_contracts(f, t);
+    fputs("}\n", f);
     return td_file_commit(&draft, TD_FILE_SYNCED);
 }

@@ -1,6 +1,6 @@
 /* What a local network is, and the file that says so to every terminal: DIR/testnet.json.
  *
- *     DIR/testnet.json        nodes, ports, processes
+ *     DIR/testnet.json        nodes, ports, processes, contracts
  *     DIR/nK/                 a node's home folder: tandem.toml genesis.json keys/ guard.db data/
  *     DIR/nK/log              what it writes to its standard streams
  *     DIR/l1/                 its L1, and logs of what runs beside the nodes (testnet/services.h)
@@ -54,12 +54,16 @@ struct testnet {
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     uint64_t interval_ms;
-    uint64_t gas_limit;    /* of a new network's blocks; 0: as genesis has it */
-    uint64_t epoch_length; /* likewise, in blocks */
-    uint32_t batch_blocks; /* likewise, at most */
-    uint32_t lag_blocks;   /* l1.max_lag_blocks of this start; 0: the default */
-    uint64_t mem_limit;    /* prover.mem_limit, likewise */
-    bool upgrades;         /* its genesis is of version 1: set by testnet_configure */
+    uint64_t gas_limit;      /* of a new network's blocks; 0: as genesis has it */
+    uint64_t epoch_length;   /* likewise, in blocks */
+    uint32_t batch_blocks;   /* likewise, at most */
+    uint32_t lag_blocks;     /* l1.max_lag_blocks of this start; 0: the default */
+    uint64_t mem_limit;      /* prover.mem_limit, likewise */
+    bool upgrades;           /* its genesis is of version 1: set by testnet_configure */
+    struct td_addr contract; /* likewise, of its genesis; with */
+    struct td_wei backing;   /* the sum of its balances */
+    uint64_t chain_id;
+    struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The

@@ -18,6 +18,7 @@
 #include "node/l1/client.h"
 #include "node/l1/plan.h"
 #include "testnet/accounts.h"
+#include "testnet/backing.h"
 #include "testnet/l1_node.h"
 #include "testnet/process.h"
 
@@ -26,7 +27,7 @@
 #define DEPLOYER (TESTNET_DEV_ACCOUNTS - 1u)
 /* Wei for each validator's account: ten ETH, hundreds of proofs at a gwei. */
 #define GIFT "10000000000000000000"
-/* Of the registry. */
+/* As NODE_GENESIS_L1_VALIDATORS_MIN. */
 #define VALIDATORS_MIN 4u
 
 /* Nodes are at 0.  A third of their share is enough to be on L1 soon. */
@@ -189,7 +190,7 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
     return testnet_owns_l1(t) ? NODE_EXIT_OK : ask_chain_id(t, cli, err);
 }
 
-int testnet_services_make(const struct testnet *t, const struct node_cli *cli, FILE *err,
+int testnet_services_make(struct testnet *t, const struct node_cli *cli, FILE *err,
                           const char *file, const struct td_secp *secp, struct td_addr *contract)
 {
     char path[NODE_PATH_BYTES], text[2u * NODE_SECRET_BYTES + 1u];
@@ -212,6 +213,7 @@ int testnet_services_make(const struct testnet *t, const struct node_cli *cli, F
         return code;
     td_secp_key_pub(secp, &pub, &key);
     td_secp_pub_addr(secp, &addr, &pub);
+    t->deployer = addr;
     node_l1_created(contract, &addr, NODE_L1_CHAIN_NONCE);
     TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, key.secret, sizeof key.secret) ==
               TD_OK);
@@ -264,14 +266,19 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
     char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
     char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
-    char *argv[13u + TESTNET_NODES_MAX] = {"tandem", "l1", "deploy", "--sender", key,
-                                           "--fund", GIFT, "--home", homes[0]};
-    size_t n = 9;
+    char *argv[17u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
+                                           key,      "--fund",    GIFT,          "--home",
+                                           homes[0], "--council", "development", "--test-token"};
+    size_t n = 12;
     TD_ASSERT(homes != NULL);
     l1_path(key, t, "deployer");
     if (node_npm_root(root) && node_npm_program(forge, root, "forge")) {
         argv[n++] = "--source";
         argv[n++] = root;
+    }
+    if (testnet_owns_l1(t)) {
+        testnet_backing_give(t, key);
+        argv[n++] = "--back";
     }
     if (t->upgrades) /* the deployer is the governor */
         argv[n++] = "--upgrade";

@@ -21,7 +21,7 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
 
 /* Make DIR/l1 with the deployer's key: from `file`, or one that every development L1 funds.  Fills
  * *contract: where the chain will be. */
-int testnet_services_make(const struct testnet *t, const struct node_cli *cli, FILE *err,
+int testnet_services_make(struct testnet *t, const struct node_cli *cli, FILE *err,
                           const char *file, const struct td_secp *secp, struct td_addr *contract);
 
 /* Before the nodes, and beside them.  0, or -1 with errno. */

@@ -24,6 +24,7 @@
 #include "node/home/home.h"
 #include "node/home/ports.h"
 #include "testnet/accounts.h"
+#include "testnet/backing.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"
 #include "testnet/links.h"
@@ -160,6 +161,7 @@ static int settle(struct up *u)
     u->net.followers = old.followers;
     u->net.spares = old.spares;
     u->net.interval_ms = old.interval_ms;
+    u->net.deployer = old.deployer;
     memcpy(u->net.l1, old.l1, sizeof old.l1);
     if (u->base == NULL)
         u->net.base_port = old.base_port;
@@ -416,6 +418,8 @@ static void print_table(const struct up *u)
         fprintf(u->out,
                 "Its genesis has protocol version 1; every validator is ready for version 2%s\n",
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
+    if (t->has_l1)
+        testnet_backing_print(u->out, t);
     fprintf(u->out, "Accounts (%u × 10000 ETH, development only — never fund):\n",
             TESTNET_DEV_ACCOUNTS);
     TD_ASSERT(secp != NULL);

@@ -118,9 +118,14 @@ static const char OPTIONS[] =
     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
     "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"
+    "  --council LIST    twelve addresses with commas; none (the default); or development\n"
+    "  --admission ADDR  deploy: validators join only when this account admits them\n"
+    "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"
+    "  --back            pay the genesis balances into the bridge; until then no ether leaves\n"
+    "  --test-token      development chains: also deploy a token for the ten known accounts\n"
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
-    "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo the entry\n"
+    "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
     "  --provisional     upgrade: also a chain that is not for development, to a version 2 that\n"
     "                    may still change\n"
     "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
@@ -140,7 +145,8 @@ static const struct {
      "      goes on.  Unless the genesis has the registrations, name validators' HOMEs, or the "
      "FILEs\n"
      "      that `register` wrote"},
-    {"upgrade", l1_upgrade, 0, "[--wait] [--source DIR] [--sender FILE] [--l1 URL] [--json]",
+    {"upgrade", l1_upgrade, 0,
+     "[--wait] [--council LIST] [--back] [--sender FILE] [--l1 URL] [--json]",
      "take the contracts of a version 1 chain to protocol version 2: read L1, do what is next\n"
      "      and say what remains.  It may be run again at any time"},
     {"status", l1_status, 0, "[--json]",
@@ -167,7 +173,7 @@ static void print_usage(FILE *to)
 
 static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
 {
-    char name[32], usage[3072];
+    char name[32], usage[4096];
     struct node_cli *cli = &c->prover.cli;
     const struct node_cli_flag flags[] = {
         {.name = "--l1", .value = &c->url},
@@ -178,6 +184,11 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--governor", .value = &c->governor},
         {.name = "--stake-unit", .value = &c->unit},
         {.name = "--fund", .value = &c->gift},
+        {.name = "--council", .value = &c->choices.council},
+        {.name = "--admission", .value = &c->choices.admission},
+        {.name = "--inbox-rate", .value = &c->choices.inbox_rate},
+        {.name = "--back", .seen = &c->choices.back},
+        {.name = "--test-token", .seen = &c->choices.test_token},
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
         {.name = "--wait", .seen = &c->wait},

@@ -22,6 +22,7 @@ struct deploying {
     struct node_l1_plan_input in;
     struct node_l1_plan plan;
     struct l1_keys keys;
+    struct node_l1_genesis_file file;
     uint32_t missing; /* validators without a registration */
     struct node_l1_registration registrations[BFT_SIGNERS_MAX];
 };
@@ -58,6 +59,8 @@ static int read_options(struct deploying *d)
         return fail(d, NODE_EXIT_USAGE, "--stake-unit is 1 wei to 18 ether");
     if (code == NODE_EXIT_OK && c->gift != NULL)
         code = node_cli_amount(cli, err, "--fund", c->gift, &d->in.gift);
+    if (code == NODE_EXIT_OK)
+        code = node_l1_choices_read(&d->in.choices, cli, err, &c->choices, &c->genesis);
     if (code != NODE_EXIT_OK || c->governor == NULL)
         return code;
     code = node_cli_address(cli, err, "--governor", c->governor, &d->in.governor);
@@ -86,6 +89,11 @@ static int make_plan(struct deploying *d)
     }
     if (code != NODE_EXIT_OK)
         return code;
+    if (node_l1_genesis_file_init(&d->file, &d->c->genesis) != TD_OK)
+        return fail(d, NODE_EXIT_INTERNAL, "no memory for the genesis file");
+    if (d->file.count == 0)
+        say(d, "the genesis file is too large to publish: a rebuild from L1 will need a copy");
+    d->in.file = &d->file;
     d->in.key = d->keys.encoded;
     d->in.list = d->keys.pinned.whitelist;
     d->in.blocks = d->keys.pinned.program;
@@ -117,20 +125,6 @@ static int open_account(struct deploying *d)
     return code;
 }
 
-static void say_delays(struct deploying *d)
-{
-    struct node_l1_delays s;
-    node_l1_delays(&s, &d->c->genesis);
-    if (d->c->genesis.development)
-        fprintf(d->c->prover.out,
-                "a development chain: proven batches are final after %" PRIu32
-                " s, upgrades take %" PRIu64 " s\n",
-                s.finality, s.upgrade);
-    else
-        say(d, "protocol version 2 may change until the next release, and the hub's entry never "
-               "does: later builds may not prove this chain");
-}
-
 static int deploy(struct deploying *d)
 {
     bool started;
@@ -159,7 +153,7 @@ static int deploy(struct deploying *d)
         return code;
     if (d->c->dry_run)
         return node_l1_quote(&d->on, &d->in, &d->plan);
-    say_delays(d);
+    node_l1_deploy_announce(&d->on, &d->in.choices);
     code = node_l1_deploy_send(&d->on, &d->plan, d->secret);
     if (code != NODE_EXIT_OK)
         return code;
@@ -184,6 +178,7 @@ int l1_deploy(struct l1_command *c)
     td_secret_wipe(d->secret, sizeof d->secret);
     if (d->plan.count > 0)
         node_l1_plan_free(&d->plan);
+    node_l1_genesis_file_free(&d->file);
     l1_keys_free(&d->keys);
     free(d);
     c->wait = true;

@@ -1,15 +1,16 @@
 /* Shared by the commands of `tandem l1`. */
 #pragma once
 
-#include "node/cli/l1_keys.h"
 #include "node/cli/prover_internal.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/client.h"
+#include "node/l1/keys.h"
 #include "node/l1/plan.h"
 
 struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
+    struct node_l1_choice_flags choices;
     bool upgrade, wait, provisional, dry_run;
     const char *genesis_file; /* NULL: the home's */
     struct node_genesis genesis;
@@ -20,6 +21,7 @@ struct l1_command {
 /* Each returns an exit code. */
 int l1_deploy(struct l1_command *c);
 int l1_upgrade(struct l1_command *c);
+int l1_verify(struct l1_command *c);
 int l1_build(struct l1_command *c);
 int l1_account(struct l1_command *c);
 int l1_register(struct l1_command *c);

@@ -11,7 +11,17 @@ static int find_contracts(void *command, char out[NODE_PATH_BYTES])
 int l1_upgrade(struct l1_command *c)
 {
     struct l1_keys keys = {.encoded.len = 0};
-    int code = l1_open(c);
+    struct node_l1_choices choices;
+    int code = l1_genesis(c);
+    if (code == NODE_EXIT_OK && c->choices.admission != NULL && !c->upgrade)
+        code = node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_USAGE,
+                             "--admission goes with deploy only: an upgrade keeps joining open");
+    if (code == NODE_EXIT_OK)
+        code =
+            node_l1_choices_read(&choices, &c->prover.cli, c->prover.err, &c->choices, &c->genesis);
+    choices.gatekeeper = (struct td_addr){{0}};
+    if (code == NODE_EXIT_OK)
+        code = l1_open(c);
     if (code == NODE_EXIT_OK)
         code = l1_keys_init(&keys, &c->prover.cli, c->prover.err);
     if (code == NODE_EXIT_OK)
@@ -21,6 +31,7 @@ int l1_upgrade(struct l1_command *c)
                                                          .rpc = c->rpc,
                                                          .genesis = &c->genesis,
                                                          .keys = &keys.pinned,
+                                                         .choices = choices,
                                                          .key = keys.encoded,
                                                          .sender = c->sender,
                                                          .wait = c->wait,

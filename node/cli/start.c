@@ -9,7 +9,6 @@
 
 #include "base/host/log_file.h"
 #include "base/host/secret.h"
-#include "node/cli/l1_keys.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
 #include "node/found/check.h"
@@ -17,6 +16,7 @@
 #include "node/home/home.h"
 #include "node/home/options.h"
 #include "node/l1/client.h"
+#include "node/l1/keys.h"
 #include "node/l1/watch.h"
 #include "node/run/run.h"
 

@@ -204,14 +204,11 @@ enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_
     return err == TD_OK ? bft_set_decode(out, epoch, members, len, BFT_SIGNERS_MAX) : err;
 }
 
-enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_addr *chain,
-                                 uint64_t version, struct node_l1_program *out)
+enum td_error node_l1_read_hub_entry(const struct node_l1_at *at, const struct td_addr *hub,
+                                     uint64_t entry, struct node_l1_program *out)
 {
     uint8_t words[PROGRAM_WORDS * WORD];
-    struct td_addr hub;
-    enum td_error err = node_l1_read_address(at, chain, "verifierHub()", &hub);
-    if (err == TD_OK)
-        err = node_l1_read(at, &hub, "programOf(uint64)", &version, words, PROGRAM_WORDS);
+    enum td_error err = node_l1_read(at, hub, "programOf(uint64)", &entry, words, PROGRAM_WORDS);
     if (err != TD_OK)
         return err;
     address_at(&out->verifier, words);
@@ -225,17 +222,24 @@ enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_ad
     return err;
 }
 
+enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_addr *chain,
+                                 uint64_t version, struct node_l1_program *out)
+{
+    struct td_addr hub, council;
+    uint64_t entry = version == 1 ? 1 : 0; /* without a table */
+    enum td_error err = node_l1_read_address(at, chain, "verifierHub()", &hub);
+    if (err == TD_OK)
+        err = node_l1_read_council(at, chain, &council);
+    if (err == TD_OK && !td_addr_is_zero(&council))
+        err = node_l1_read_number(at, &council, "entryOf(uint64)", &version, &entry);
+    *out = (struct node_l1_program){.disabled = false};
+    return err == TD_OK && entry != 0 ? node_l1_read_hub_entry(at, &hub, entry, out) : err;
+}
+
 enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_addr *chain,
                                    struct node_l1_program *out)
 {
-    const uint64_t version = NODE_L1_PROVEN_VERSION;
-    uint64_t entry = version;
-    struct td_addr council;
-    *out = (struct node_l1_program){.disabled = false};
-    enum td_error err = node_l1_read_council(at, chain, &council);
-    if (err == TD_OK && !td_addr_is_zero(&council))
-        err = node_l1_read_number(at, &council, "entryOf(uint64)", &version, &entry);
-    return err == TD_OK && entry != 0 ? node_l1_read_entry(at, chain, entry, out) : err;
+    return node_l1_read_entry(at, chain, NODE_L1_PROVEN_VERSION, out);
 }
 
 /* ---- calldata */

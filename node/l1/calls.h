@@ -101,6 +101,11 @@ struct node_l1_program {
     bool disabled;
     struct td_p2_digest whitelist, exec_key;
 };
+TD_MUST_CHECK enum td_error node_l1_read_hub_entry(const struct node_l1_at *at,
+                                                   const struct td_addr *hub, uint64_t entry,
+                                                   struct node_l1_program *out);
+/* The one that the council's table names.  The contracts of release 0.1 have no table, and take
+ * version 1 alone, whatever their hub holds. */
 TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
                                                const struct td_addr *chain, uint64_t version,
                                                struct node_l1_program *out);

@@ -9,8 +9,10 @@
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/host/clock.h"
+#include "node/config/typed.h"
 #include "node/exit_codes.h"
 #include "node/l1/calls.h"
+#include "settlement/client/revert.h"
 
 #define LOOK_NS 200000000L
 #define SAY_NS (30 * UINT64_C(1000000000))
@@ -90,7 +92,8 @@ static int misplaced(const struct deploying *d, const struct node_l1_step *s)
 {
     return FAIL(d->c, NODE_EXIT_CHECK_FAILED,
                 "%s cannot be where the genesis needs it: something else was sent from this "
-                "account\nMake the genesis file with a fresh one (tandem l1 account)",
+                "account\nRepeat the options of an earlier run; or make the genesis file with a "
+                "fresh account (tandem l1 account)",
                 s->name);
 }
 
@@ -124,6 +127,7 @@ static int tell(struct deploying *d, uint32_t step, const struct l1_progress *no
 
 static int look(struct deploying *d)
 {
+    char reason[L1_REVERT_TEXT_BYTES];
     struct l1_progress now;
     uint64_t clock = now_ns();
     while (d->mined < d->added) {
@@ -135,10 +139,8 @@ static int look(struct deploying *d)
                             "%s\nIf the limit is the endpoint's, run this again with another one",
                             l1_sender_why(d->sender));
             if (clock - d->refused_ns > PATIENCE_NS)
-                return FAIL(d->c, NODE_EXIT_CHECK_FAILED,
-                            "%s: L1 would revert it (error 0x%02x%02x%02x%02x)",
-                            d->plan->steps[d->mined].name, now.reason[0], now.reason[1],
-                            now.reason[2], now.reason[3]);
+                return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 would revert it (%s)",
+                            d->plan->steps[d->mined].name, l1_revert_text(reason, now.reason));
         }
         if (code != NODE_EXIT_OK || now.stage < L1_STAGE_MINED)
             return code;
@@ -209,6 +211,31 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
 
 /* ---- before and after */
 
+void node_l1_deploy_announce(const struct node_l1_deployment *c,
+                             const struct node_l1_choices *choices)
+{
+    char amount[NODE_AMOUNT_TEXT_BYTES];
+    struct node_l1_delays delays;
+    struct td_wei ether;
+    node_l1_delays(&delays, c->genesis->development);
+    fputs(c->genesis->development
+              ? "a development chain, with short delays:\n"
+              : "protocol version 2 may change until the next release: later builds may not run "
+                "this chain\ndelays:\n",
+          c->out);
+    node_l1_delays_print(c->out, &delays);
+    if (choices->council.count == 0)
+        fputs("no council: nobody can freeze the chain without two contradicting proofs\n", c->out);
+    if (node_l1_genesis_ether(&ether, c->genesis) && !td_wei_is_zero(&ether)) {
+        node_amount_print(amount, &ether);
+        fprintf(c->out, "backing: the genesis balances are %s%s\n", amount,
+                choices->back ? ", which this account pays into the bridge"
+                              : "; no ether can leave until somebody pays that in (tandem l1 "
+                                "upgrade --back)");
+    }
+    fflush(c->out);
+}
+
 /* TD_E_NOTFOUND: there is no started chain. */
 static enum td_error read_domain(const struct node_l1_deployment *c, struct td_hash *out)
 {
@@ -221,7 +248,7 @@ static enum td_error read_domain(const struct node_l1_deployment *c, struct td_h
     if (err != TD_OK || epochs == 0)
         return err == TD_OK ? TD_E_NOTFOUND : err;
     *out = (struct td_hash){{0}};
-    err = node_l1_read(&at, &c->genesis->contract, "domainSeparator()", NULL, out->b, 1);
+    err = node_l1_read_first_domain(&at, &c->genesis->contract, out);
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 

@@ -24,6 +24,10 @@ struct node_l1_deployment {
  * does not have the chain. */
 int node_l1_deploy_check(const struct node_l1_deployment *d, bool expected, bool *started);
 
+/* Print delays, council and backing, and what follows from them. */
+void node_l1_deploy_announce(const struct node_l1_deployment *d,
+                             const struct node_l1_choices *choices);
+
 /* Returns once every step is final.  `secret` is that of the plan's account. */
 int node_l1_deploy_send(const struct node_l1_deployment *d, const struct node_l1_plan *plan,
                         const uint8_t secret[32]);

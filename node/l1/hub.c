@@ -4,7 +4,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "settlement/client/range.h"
+#include "node/l1/events.h"
 
 #define WORD L1_ABI_WORD
 #define BATCH_VERSION_WORD 1u
@@ -31,47 +31,21 @@ enum td_error node_l1_judge_entry(const struct node_l1_at *at, const struct node
 
 /* ---- chains */
 
-struct search {
-    /* Each event of a page, in order; sets `done` when no earlier page is needed. */
-    enum td_error (*see)(struct search *s, const struct l1_log *log);
-    bool done;
-};
-
-/* The contract's events in pages, from at->head back.  TD_E_BUSY: L1 ended before the search did,
- * so an endpoint withholds events. */
+/* TD_E_BUSY: L1 ended before the search did, so an endpoint withholds events. */
 static enum td_error search_back(const struct node_l1_at *at, const struct td_addr *contract,
-                                 struct search *s)
+                                 struct node_l1_search *s)
 {
-    uint64_t end = at->head.number + 1u;
-    struct l1_range range;
-    l1_range_init(&range);
-    while (end > 0 && !s->done) {
-        const uint32_t blocks = l1_range_next(&range, end);
-        struct l1_logs events;
-        struct l1_log log;
-        enum td_error err = l1_rpc_logs(at->rpc, contract, end - blocks, end - 1u, &events);
-        while (err == TD_OK && l1_logs_next(&events, &log))
-            err = s->see(s, &log);
-        l1_logs_free(&events);
-        if (err == TD_E_LIMIT && blocks > 1) {
-            l1_range_failed(&range, blocks, true);
-        } else if (err == TD_OK) {
-            l1_range_served(&range, blocks);
-            end -= blocks;
-        } else {
-            return err;
-        }
-    }
-    return s->done ? TD_OK : TD_E_BUSY;
+    const enum td_error err = node_l1_search_back(at, contract, s);
+    return err == TD_OK && !s->done ? TD_E_BUSY : err;
 }
 
 struct commit_search {
-    struct search search;
+    struct node_l1_search search;
     struct td_hash event, batch_hash;
     uint64_t version;
 };
 
-static enum td_error see_commit(struct search *s, const struct l1_log *log)
+static enum td_error see_commit(struct node_l1_search *s, const struct l1_log *log)
 {
     struct commit_search *c = (struct commit_search *)s;
     if (log->topic_count == 3 && td_hash_eq(&log->topics[0], &c->event) &&
@@ -83,14 +57,15 @@ static enum td_error see_commit(struct search *s, const struct l1_log *log)
 enum td_error node_l1_read_final_version(const struct node_l1_at *at, const struct td_addr *chain,
                                          uint64_t *out)
 {
-    struct commit_search c = {.search.see = see_commit};
+    static const char *const EVENTS[] = {"Committed(uint64,bytes32," NODE_L1_BATCH_TYPE ")", NULL};
+    struct commit_search c = {.search = {.see = see_commit, .events = EVENTS}};
     struct node_l1_status status;
     *out = 0;
     enum td_error err = node_l1_read_status(at, chain, &status);
     if (err != TD_OK || status.finalized == 0)
         return err;
     const uint64_t last = status.finalized - 1u;
-    hash_text(&c.event, "Committed(uint64,bytes32," NODE_L1_BATCH_TYPE ")");
+    hash_text(&c.event, EVENTS[0]);
     err = node_l1_read(at, chain, "batchHash(uint64)", &last, c.batch_hash.b, 1);
     if (err == TD_OK)
         err = search_back(at, chain, &c.search);
@@ -99,7 +74,7 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
 }
 
 struct chain_search {
-    struct search search;
+    struct node_l1_search search;
     const struct node_l1_at *latest, *final;
     struct td_hash enrolled, owned; /* events */
     struct td_addr hub, behind;
@@ -119,7 +94,7 @@ static enum td_error check_chain(struct chain_search *c, const struct td_addr *c
     return TD_OK;
 }
 
-static enum td_error see_enrollment(struct search *s, const struct l1_log *log)
+static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_log *log)
 {
     struct chain_search *c = (struct chain_search *)s;
     struct td_addr chain, hub;
@@ -141,11 +116,15 @@ enum td_error node_l1_find_chain_behind(const struct node_l1_at *latest,
                                         const struct node_l1_at *final, const struct td_addr *chain,
                                         uint64_t version, struct td_addr *out)
 {
-    struct chain_search c = {
-        .search.see = see_enrollment, .latest = latest, .final = final, .version = version};
+    static const char *const EVENTS[] = {"Enrolled(uint64,address)",
+                                         "OwnershipTransferred(address,address)", NULL};
+    struct chain_search c = {.search = {.see = see_enrollment, .events = EVENTS},
+                             .latest = latest,
+                             .final = final,
+                             .version = version};
     struct td_addr messages;
-    hash_text(&c.enrolled, "Enrolled(uint64,address)");
-    hash_text(&c.owned, "OwnershipTransferred(address,address)");
+    hash_text(&c.enrolled, EVENTS[0]);
+    hash_text(&c.owned, EVENTS[1]);
     enum td_error err = check_chain(&c, chain); /* it may spare the long way back */
     if (err == TD_OK)
         err = node_l1_read_address(latest, chain, "verifierHub()", &c.hub);
@@ -177,7 +156,7 @@ void node_l1_operation_add(struct node_l1_operation *out, const struct td_addr *
     put_digest(&w, whitelist);
     put_digest(&w, program);
     TD_ASSERT(w.err == TD_OK);
-    out->hub = *hub;
+    out->target = *hub;
     out->len = w.len;
 }
 
@@ -188,7 +167,19 @@ void node_l1_operation_disable(struct node_l1_operation *out, const struct td_ad
     td_writer_init(&w, out->data, sizeof out->data);
     l1_abi_function(&w, "disable(uint64)");
     l1_abi_number(&w, version);
-    out->hub = *hub;
+    out->target = *hub;
+    out->len = w.len;
+}
+
+void node_l1_operation_set_version(struct node_l1_operation *out, const struct td_addr *council,
+                                   uint64_t version, uint64_t entry)
+{
+    struct td_writer w;
+    td_writer_init(&w, out->data, sizeof out->data);
+    l1_abi_function(&w, "setVersion(uint64,uint64)");
+    l1_abi_number(&w, version);
+    l1_abi_number(&w, entry);
+    out->target = *council;
     out->len = w.len;
 }
 
@@ -196,7 +187,7 @@ void node_l1_operation_disable(struct node_l1_operation *out, const struct td_ad
 static void put_arguments(struct td_writer *w, const struct node_l1_operation *op,
                           const uint64_t *delay_s)
 {
-    l1_abi_address(w, &op->hub);
+    l1_abi_address(w, &op->target);
     l1_abi_number(w, 0);
     l1_abi_number(w, (delay_s != NULL ? 6u : 5u) * (uint64_t)WORD);
     l1_abi_number(w, 0);
@@ -224,9 +215,17 @@ enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr
     td_writer_init(&w, room, sizeof room);
     put_arguments(&w, op, NULL);
     td_keccak256(&id, room, w.len);
+    return node_l1_read_timestamp(at, timelock, &id, out);
+}
+
+enum td_error node_l1_read_timestamp(const struct node_l1_at *at, const struct td_addr *timelock,
+                                     const struct td_hash *id, uint64_t *out)
+{
+    uint8_t room[4u + WORD];
+    struct td_writer w;
     td_writer_init(&w, room, sizeof room);
     l1_abi_function(&w, "getTimestamp(bytes32)");
-    l1_abi_hash(&w, &id);
+    l1_abi_hash(&w, id);
     return ask_number(at, timelock, &w, out);
 }
 

@@ -42,10 +42,10 @@ TD_MUST_CHECK enum td_error node_l1_find_chain_behind(const struct node_l1_at *l
 /* Of `schedule`: selector, six arguments and a length around the padded call. */
 #define NODE_L1_TIMELOCK_CALL_BYTES (NODE_L1_OPERATION_BYTES + 8u * L1_ABI_WORD)
 
-/* A call of the hub by its owner, without value, predecessor or salt: so everybody who makes the
+/* A call by the timelock, without value, predecessor or salt: so everybody who makes the
  * same call finds the same operation. */
 struct node_l1_operation {
-    struct td_addr hub;
+    struct td_addr target;
     size_t len;
     uint8_t data[NODE_L1_OPERATION_BYTES];
 };
@@ -56,11 +56,20 @@ void node_l1_operation_add(struct node_l1_operation *out, const struct td_addr *
                            const struct td_p2_digest *program);
 void node_l1_operation_disable(struct node_l1_operation *out, const struct td_addr *hub,
                                uint64_t version);
+void node_l1_operation_set_version(struct node_l1_operation *out, const struct td_addr *council,
+                                   uint64_t version, uint64_t entry);
+
+#define NODE_L1_CALL_SCHEDULED                                                                     \
+    "CallScheduled(bytes32,uint256,address,uint256,bytes,bytes32,uint256)"
+#define NODE_L1_EXECUTED 1u /* in place of an operation's time */
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_read_due(const struct node_l1_at *at,
                                              const struct td_addr *timelock,
                                              const struct node_l1_operation *op, uint64_t *out);
+TD_MUST_CHECK enum td_error node_l1_read_timestamp(const struct node_l1_at *at,
+                                                   const struct td_addr *timelock,
+                                                   const struct td_hash *id, uint64_t *out);
 TD_MUST_CHECK enum td_error node_l1_read_may_schedule(const struct node_l1_at *at,
                                                       const struct td_addr *timelock,
                                                       const struct td_addr *account, bool *out);

@@ -1,10 +1,11 @@
 # L1 as the configuration has it.
-node_l1_deps = [l1, node_chain, node_home, node_ops]
+node_l1_deps = [l1, node_chain, node_home, node_ops, node_prove]
 node_l1_lib = static_library('node_l1',
   'eras.c', 'watch_era.c',
   'calls.c', 'client.c', 'data.c', 'hub.c', 'page.c', 'plan.c', 'stake.c', 'watch.c',
   'standing.c',
   'position.c', 'probe.c', 'watch_contracts.c', 'watch_inbox.c', 'watch_report.c',
-  'deploy.c', 'quote.c', 'upgrade.c',
+  'artifact.c', 'deploy.c', 'events.c', 'genesis_file.c', 'governance.c', 'keys.c', 'migration.c', 'plan_contracts.c',
+  'plan_steps.c', 'quote.c', 'upgrade.c',
   include_directories: root, dependencies: node_l1_deps)
 node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root, dependencies: node_l1_deps)

@@ -1,9 +1,11 @@
 /* The contracts of a chain on L1, as the transactions that make them, one per nonce.
  *
- *     0 timelock  1 verifier hub  2 message hub  3 chain's code ─▶ 4 chain (proxy)
- *     5 registry  6, 7 checks of proofs  8 … the verifying key's pages ─▶ verifier of proofs
- *     ─▶ the hubs know both, and belong to the timelock
- *        and the genesis' validators are registered ─▶ sealed ─▶ the chain is started
+ *     0 timelock  1 verifier hub  2 message hub  3 chain's code ─▶ 4 chain (proxy)  5 registry
+ *     6 … 8 the chain's libraries  9 council  10 bridge's code ─▶ 11 bridge (proxy)  12 rewards
+ *     perhaps a test token; checks of proofs and the verifying key's pages ─▶ verifier of proofs
+ *     ─▶ the hubs know chain and verifier, the bridge knows the genesis ether, the timelock owns
+ * all ─▶ perhaps the backing is paid in; the genesis file is published ─▶ and listed and the
+ * genesis' validators are registered ─▶ sealed ─▶ the chain is started
  *
  * 1. The account has sent nothing before.  So each contract's address is known before anything is
  *    sent, and a genesis file can name the chain's.
@@ -16,29 +18,34 @@
 #pragma once
 
 #include "base/core/arena.h"
-#include "node/genesis/genesis.h"
+#include "node/l1/artifact.h"
+#include "node/l1/genesis_file.h"
+#include "node/l1/governance.h"
 #include "settlement/client/tx.h"
 
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
-/* Nine contracts, six pages, five calls, seal and start; a registration and a gift for each
+#define NODE_L1_PAGES_MAX 6u /* settlement/contracts/Program.sol */
+/* Seventeen contracts and ten calls beside pages and parts; a registration and a gift for each
  * validator, a gift for each candidate. */
-#define NODE_L1_STEPS_MAX (24u + 3u * BFT_SIGNERS_MAX)
-#define NODE_L1_PLAN_TEXT_BYTES 512u
+#define NODE_L1_STEPS_MAX (27u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX)
+#define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */
 void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_t nonce);
 
-/* Seconds. */
-struct node_l1_delays {
-    uint32_t finality; /* from proof to finalize */
-    uint32_t forced;  /* from a request to the batch that has to take it; [P-7.6] counts on a day */
-    uint32_t stall;   /* without a new proof, before unproven batches may be dropped */
-    uint64_t unbond;  /* from unstake to withdraw */
-    uint64_t upgrade; /* of the timelock */
+/* Zero where a deployment has none. */
+struct node_l1_addresses {
+    struct td_addr timelock, verifier_hub, message_hub, verifier;
+    struct td_addr chain, chain_code, libraries[NODE_L1_LIBRARIES];
+    struct td_addr registry, previous_registry;
+    struct td_addr council, genesis_files, bridge, bridge_code, rewards, test_token;
 };
-/* Short ones for a development chain. */
-void node_l1_delays(struct node_l1_delays *out, const struct node_genesis *g);
+/* Those that follow from the deploying account alone: all but the verifier. */
+void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr *account,
+                            bool test_token);
+/* Those that users need, as a JSON object on one line. */
+void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a);
 
 /* A validator's key agrees to be `owner`'s. */
 struct node_l1_registration {
@@ -62,11 +69,13 @@ struct node_l1_plan_input {
     struct td_addr account;  /* that pays */
     struct td_addr governor; /* may schedule what the timelock does */
     const struct node_genesis *genesis;
-    struct td_wei stake_unit;         /* wei that weigh 1 */
-    struct td_wei gift;               /* for each registration's owner, to pay for L1 with */
-    const char *contracts;            /* folder that forge filled: NAME.sol/NAME.json */
-    struct td_bytes key;              /* as prv_contract_encode has it */
-    struct td_p2_digest list, blocks; /* W and the program, as the hub pins them */
+    const struct node_l1_genesis_file *file; /* the same, for publishing */
+    struct node_l1_choices choices;          /* as node_l1_choices_read accepts them */
+    struct td_wei stake_unit;                /* wei that weigh 1 */
+    struct td_wei gift;                      /* for each registration's owner, to pay for L1 with */
+    const char *contracts;                   /* folder that forge filled: NAME.sol/NAME.json */
+    struct td_bytes key;                     /* as prv_contract_encode has it */
+    struct td_p2_digest list, blocks;        /* W and the program, as the hub pins them */
     /* [genesis->validator_count], in its set's order; NULL: no validator is registered, and the
      * chain is not started. */
     const struct node_l1_registration *registrations;
@@ -92,6 +101,7 @@ struct node_l1_step {
 
 struct node_l1_plan {
     struct td_arena arena; /* holds the calls */
+    struct node_l1_addresses at;
     uint32_t count;
     struct node_l1_step steps[NODE_L1_STEPS_MAX]; /* by nonce */
 };
@@ -106,12 +116,19 @@ TD_MUST_CHECK enum td_error node_l1_plan_init(struct node_l1_plan *out,
  * takes a salt and init code, and does CREATE2. */
 extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
 
-/* The verifier of proofs alone, for an upgrade: both checks, the pages of `key`, and last the
- * verifier, each a call of NODE_L1_CREATE2_DEPLOYER with salt 0.  Their addresses follow from their
- * code, whoever sends them, so L1 itself says which are done.  `contracts` and `key` as in struct
- * node_l1_plan_input; errors as above. */
-TD_MUST_CHECK enum td_error node_l1_plan_verifier(struct node_l1_plan *out, const char *contracts,
-                                                  struct td_bytes key,
-                                                  char text[NODE_L1_PLAN_TEXT_BYTES]);
+/* The contracts that a deployment of release 0.1 lacks, each a call of NODE_L1_CREATE2_DEPLOYER
+ * with salt 0.  Their addresses follow from their code, whoever sends them, so L1 itself says which
+ * are done.  The council has neither members nor a table yet.  `old` has timelock, hubs, chain and
+ * previous_registry; `in` has genesis, stake_unit, contracts, key and choices.  Errors as above. */
+TD_MUST_CHECK enum td_error node_l1_plan_upgrade(struct node_l1_plan *out,
+                                                 const struct node_l1_plan_input *in,
+                                                 const struct node_l1_addresses *old,
+                                                 char text[NODE_L1_PLAN_TEXT_BYTES]);
 
 void node_l1_plan_free(struct node_l1_plan *p);
+
+/* A uint256; and calldata of the bridge, for a genesis that node_l1_choices_read accepts. */
+void node_l1_put_wei(struct td_writer *w, const struct td_wei *v);
+void node_l1_put_declare(struct td_writer *w, const struct node_genesis *g,
+                         const struct td_addr *rewards);
+void node_l1_put_pay_in(struct td_writer *w, const struct node_genesis *g);

@@ -171,13 +171,19 @@ static void print_owners(const struct quote *q, FILE *out)
     const struct bft_set *set = &q->in->genesis->set;
     char a[TD_ADDR_TEXT_BYTES], b[TD_ADDR_TEXT_BYTES], amount[ETHER_TEXT_BYTES];
     struct node_l1_delays delays;
-    node_l1_delays(&delays, q->in->genesis);
+    node_l1_delays(&delays, q->in->genesis->development);
     fprintf(out, "\naccount    %s  pays, and owns nothing afterwards unless it is named below\n",
             address(a, &q->in->account));
-    fprintf(out, "governor   %s  schedules what the timelock does, %" PRIu64 " s ahead\n",
+    fprintf(out, "governor   %s  schedules what the timelock does, %" PRIu32 " s ahead\n",
             address(a, &q->in->governor), delays.upgrade);
-    fprintf(out, "timelock   %s  owns both hubs and the chain's proxy\n",
-            address(a, &q->plan->steps[0].created));
+    fprintf(out, "timelock   %s  owns both hubs and the proxies of chain and bridge\n",
+            address(a, &q->plan->at.timelock));
+    for (uint32_t i = 0; i < q->in->choices.council.count; i++)
+        fprintf(out, "council    %s\n", address(a, &q->in->choices.council.members[i]));
+    if (q->in->choices.council.count == 0)
+        fputs("council    none\n", out);
+    if (!td_addr_is_zero(&q->in->choices.gatekeeper))
+        fprintf(out, "admission  %s  admits validators\n", address(a, &q->in->choices.gatekeeper));
     for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++)
         fprintf(out, "validator  %s  stake of %s ETH, owned by %s\n", address(a, &set->v[i].addr),
                 ether(amount, stake_of(q, i)), address(b, &q->in->registrations[i].owner));
@@ -195,7 +201,7 @@ static void print_cost(const struct quote *q, FILE *out)
     fprintf(out, "\ngas        %" PRIu64 " at %.3f gwei; ~ marks what L1 cannot estimate yet\n",
             q->total_gas, (double)q->price / GWEI);
     fprintf(out, "fees       %s ETH\n", ether(a, q->fees));
-    fprintf(out, "value      %s ETH in stakes and --fund\n", ether(a, q->value));
+    fprintf(out, "value      %s ETH in stakes, --fund and --back\n", ether(a, q->value));
     fprintf(out, "total      %s ETH; the account has %s ETH%s\n", ether(a, total),
             ether(b, q->balance),
             td_wei_cmp(&q->balance, &total) < 0 ? ", which is too little" : "");

@@ -9,12 +9,15 @@
 #include <time.h>
 
 #include "base/core/assert.h"
+#include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
+#include "node/config/typed.h"
 #include "node/exit_codes.h"
-#include "node/l1/plan.h"
+#include "node/l1/migration.h"
 #include "settlement/client/pace.h"
+#include "settlement/client/revert.h"
 
 #define OLD_VERSION 1u
 #define CODE_BYTES_MAX 24576u /* EIP-170 */
@@ -25,11 +28,12 @@
 /* Endpoints may lag or rest: only what is wrong for so long is. */
 #define PATIENCE_NS (30 * UINT64_C(1000000000))
 #define TEXT_BYTES 400u
+#define CALLDATA_BYTES (4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES) /* a part is the longest */
 
 enum step_kind {
     STEP_SEND,     /* `call` */
     STEP_TIMELOCK, /* until `due_s` */
-    STEP_FINALITY, /* until L1 cannot undo the entry */
+    STEP_FINALITY, /* until L1 cannot undo the upgrade */
     STEP_GOVERNOR, /* has to send `call` */
     STEP_ACTIVATE, /* the validators' turn */
     STEP_CHAINS,   /* a chain on the hub has not finalized a batch of version 2 */
@@ -49,14 +53,19 @@ struct step {
 struct upgrading {
     const struct node_l1_upgrade *c;
     FILE *progress;
-    struct node_l1_plan plan; /* empty until the verifier's contracts are needed */
+    struct node_l1_plan plan; /* empty until the new contracts are needed */
+    struct node_l1_plan_input in;
+    struct node_l1_genesis_file file;
+    struct node_l1_migration migration;
+    struct td_wei unbacked;   /* genesis ether that the bridge lacks */
     struct l1_sender *sender; /* NULL until something may have to be sent */
     struct node_l1_at latest;
     struct td_addr hub, timelock, verifier;
     struct step step;
     char said[TEXT_BYTES], tried[56];
     uint64_t troubled_ns; /* since when L1 or the sender does not go on; 0: they do */
-    uint8_t calldata[NODE_L1_TIMELOCK_CALL_BYTES], code[CODE_BYTES_MAX];
+    uint8_t calldata[CALLDATA_BYTES], code[CODE_BYTES_MAX];
+    struct td_writer w; /* to `calldata` */
 };
 
 __attribute__((format(printf, 3, 4))) static enum td_error
@@ -111,9 +120,20 @@ static int open_sender(struct upgrading *u)
 
 /* ---- what comes next */
 
-static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_operation *op,
-                                      const char *what, struct td_writer *w)
+static enum td_error next_is_call(struct upgrading *u, const struct td_addr *to, const char *name,
+                                  const char *text)
 {
+    TD_ASSERT(u->w.err == TD_OK);
+    u->step.call = (struct l1_call){.to = *to, .data = td_bytes_of(u->calldata, u->w.len)};
+    snprintf(u->step.name, sizeof u->step.name, "%s", name);
+    return next_is(u, STEP_SEND, "%s", text);
+}
+
+/* `op` NULL, here and below: u->migration. */
+static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_operation *op,
+                                      const char *what)
+{
+    char name[sizeof u->step.name];
     uint64_t delay_s;
     bool may = false;
     int code = has_account(u) ? open_sender(u) : NODE_EXIT_OK;
@@ -126,10 +146,13 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
             node_l1_read_may_schedule(&u->latest, &u->timelock, l1_sender_account(u->sender), &may);
     if (err != TD_OK)
         return err;
-    node_l1_put_schedule(w, op, delay_s);
-    snprintf(u->step.name, sizeof u->step.name, "schedule %s", what);
-    return next_is(u, may ? STEP_SEND : STEP_GOVERNOR,
-                   "%s VerifierHub.%s, with a delay of %" PRIu64 " s",
+    if (op != NULL)
+        node_l1_put_schedule(&u->w, op, delay_s);
+    else
+        node_l1_migration_put_schedule(&u->w, &u->migration, delay_s);
+    snprintf(name, sizeof name, "schedule %s", what);
+    (void)next_is_call(u, &u->timelock, name, "");
+    return next_is(u, may ? STEP_SEND : STEP_GOVERNOR, "%s %s, with a delay of %" PRIu64 " s",
                    may ? "scheduling" : "the governor has to schedule", what, delay_s);
 }
 
@@ -137,28 +160,24 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
 static enum td_error next_of_operation(struct upgrading *u, const struct node_l1_operation *op,
                                        const char *what, uint64_t due_s)
 {
-    struct td_writer w;
-    enum td_error err = TD_OK;
-    td_writer_init(&w, u->calldata, sizeof u->calldata);
+    char name[sizeof u->step.name], text[TEXT_BYTES];
     if (due_s > u->latest.head.time) {
         char when[32] = "";
         struct tm utc;
         if (gmtime_r(&(time_t){(time_t)due_s}, &utc) != NULL)
             strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S UTC", &utc);
         u->step.due_s = due_s;
-        return next_is(u, STEP_TIMELOCK, "VerifierHub.%s waits in the timelock until %s", what,
-                       when);
+        return next_is(u, STEP_TIMELOCK, "%s waits in the timelock until %s", what, when);
     }
-    if (due_s == 0) {
-        err = next_is_schedule(u, op, what, &w);
-    } else {
-        node_l1_put_execute(&w, op);
-        snprintf(u->step.name, sizeof u->step.name, "execute %s", what);
-        err = next_is(u, STEP_SEND, "executing VerifierHub.%s", what);
-    }
-    TD_ASSERT(w.err == TD_OK);
-    u->step.call = (struct l1_call){.to = u->timelock, .data = td_bytes_of(u->calldata, w.len)};
-    return err;
+    if (due_s == 0)
+        return next_is_schedule(u, op, what);
+    if (op != NULL)
+        node_l1_put_execute(&u->w, op);
+    else
+        node_l1_migration_put_execute(&u->w, &u->migration);
+    snprintf(name, sizeof name, "execute %s", what);
+    snprintf(text, sizeof text, "executing %s", what);
+    return next_is_call(u, &u->timelock, name, text);
 }
 
 static enum td_error has_code(struct upgrading *u, const struct td_addr *at, bool *out)
@@ -187,39 +206,111 @@ static enum td_error next_is_deployment(struct upgrading *u, const struct node_l
     return next_is(u, STEP_SEND, "deploying %s at %s", s->name, address);
 }
 
-static int make_plan(struct upgrading *u)
+static enum td_error read_old(struct upgrading *u, struct node_l1_addresses *old)
+{
+    uint8_t unit[TD_WEI_BYTES];
+    *old = (struct node_l1_addresses){
+        .timelock = u->timelock, .verifier_hub = u->hub, .chain = u->c->genesis->contract};
+    enum td_error err =
+        node_l1_read_address(&u->latest, &old->chain, "messageHub()", &old->message_hub);
+    if (err == TD_OK)
+        err = node_l1_read_address(&u->latest, &old->chain, "registry()", &old->previous_registry);
+    if (err == TD_OK)
+        err = node_l1_read(&u->latest, &old->previous_registry, "stakeUnit()", NULL, unit, 1);
+    if (err == TD_OK)
+        td_wei_decode(&u->in.stake_unit, unit);
+    return err;
+}
+
+static int make_plan(struct upgrading *u, const struct node_l1_addresses *old)
 {
     char contracts[NODE_PATH_BYTES], text[NODE_L1_PLAN_TEXT_BYTES];
     int code = u->c->find_contracts(u->c->ctx, contracts);
-    if (code == NODE_EXIT_OK &&
-        node_l1_plan_verifier(&u->plan, contracts, u->c->key, text) != TD_OK)
+    u->in.contracts = contracts;
+    if (code == NODE_EXIT_OK && node_l1_plan_upgrade(&u->plan, &u->in, old, text) != TD_OK)
         code = node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_CONFIG, "%s", text);
+    u->in.contracts = NULL;
+    if (code == NODE_EXIT_OK && u->file.count == 0)
+        fputs("the genesis file is too large to publish: a rebuild from L1 will need a copy\n",
+              u->progress);
     return code;
 }
 
-static enum td_error next_without_entry(struct upgrading *u)
+/* A step, unless the file is on L1.  *since: then the block of its first part. */
+static enum td_error next_of_genesis_file(struct upgrading *u, uint64_t *since)
 {
-    struct node_l1_operation op;
-    uint64_t due_s;
-    if (!u->c->genesis->development && !u->c->provisional)
-        return next_is(u, STEP_FAIL,
-                       "protocol version 2 may change until the next release, and the hub's entry "
-                       "never does: later builds could not prove this chain\n"
-                       "Wait for that release; for a chain that need not last, add --provisional");
-    int code = u->plan.count == 0 ? make_plan(u) : NODE_EXIT_OK;
-    if (code != NODE_EXIT_OK)
-        return next_is_exit(u, code);
-    u->verifier = u->plan.steps[u->plan.count - 1u].created;
+    const struct node_l1_addresses *at = &u->plan.at;
+    bool listed = u->file.count == 0;
+    enum td_error err = TD_OK;
+    *since = 0;
+    for (uint32_t i = 0; i < u->file.count && err == TD_OK; i++) {
+        char name[sizeof u->step.name], text[TEXT_BYTES];
+        uint64_t block;
+        err = node_l1_read_part_block(&u->latest, &at->genesis_files, &u->file.parts[i], &block);
+        *since = err == TD_OK && i == 0 ? block : *since;
+        if (err != TD_OK || block != 0)
+            continue;
+        node_l1_put_part(&u->w, &u->file, i);
+        snprintf(name, sizeof name, "publish part %" PRIu32, i);
+        snprintf(text, sizeof text, "publishing the genesis file, part %" PRIu32 " of %" PRIu32,
+                 i + 1u, u->file.count);
+        return next_is_call(u, &at->genesis_files, name, text);
+    }
+    if (err == TD_OK && !listed)
+        err = node_l1_read_listed(&u->latest, &at->genesis_files, &u->file, &at->chain, &listed);
+    if (err != TD_OK || listed)
+        return err;
+    node_l1_put_listing(&u->w, &u->file, &at->chain);
+    return next_is_call(u, &at->genesis_files, "list the genesis", "listing the genesis file");
+}
+
+static enum td_error next_before_upgrade(struct upgrading *u)
+{
+    struct node_l1_addresses old;
+    uint64_t due_s = 0, since;
+    enum td_error err = u->plan.count == 0 ? read_old(u, &old) : TD_OK;
+    int code = err == TD_OK && u->plan.count == 0 ? make_plan(u, &old) : NODE_EXIT_OK;
+    if (err != TD_OK || code != NODE_EXIT_OK)
+        return err != TD_OK ? err : next_is_exit(u, code);
+    u->verifier = u->plan.at.verifier;
     for (uint32_t i = 0; i < u->plan.count; i++) {
         bool there;
-        enum td_error err = has_code(u, &u->plan.steps[i].created, &there);
+        err = has_code(u, &u->plan.steps[i].created, &there);
         if (err != TD_OK || !there)
             return err != TD_OK ? err : next_is_deployment(u, &u->plan.steps[i]);
     }
-    node_l1_operation_add(&op, &u->hub, NODE_L1_PROVEN_VERSION, &u->verifier,
-                          &u->c->keys->whitelist, &u->c->keys->program);
-    enum td_error err = node_l1_read_due(&u->latest, &u->timelock, &op, &due_s);
-    return err == TD_OK ? next_of_operation(u, &op, "add(2)", due_s) : err;
+    err = next_of_genesis_file(u, &since);
+    if (err != TD_OK || u->step.kind == STEP_SEND)
+        return err;
+    err = node_l1_migration_init(&u->migration, &u->latest, &u->plan.at, &u->in);
+    if (err == TD_OK)
+        err = node_l1_migration_due(&u->migration, &u->latest, &u->timelock, &due_s);
+    if (err == TD_OK && due_s == 0)
+        err = node_l1_migration_find(&u->migration, &due_s, &u->latest, &u->plan.at, since);
+    return err == TD_OK ? next_of_operation(u, NULL, "the upgrade", due_s) : err;
+}
+
+/* A step, if the backing is wanted and some is missing. */
+static enum td_error next_of_backing(struct upgrading *u)
+{
+    const struct node_genesis *g = u->c->genesis;
+    char amount[NODE_AMOUNT_TEXT_BYTES], text[TEXT_BYTES];
+    uint8_t word[TD_WEI_BYTES];
+    struct td_addr bridge;
+    enum td_error err = node_l1_read_address(&u->latest, &g->contract, "bridge()", &bridge);
+    if (err == TD_OK)
+        err = node_l1_read(&u->latest, &bridge, "unbacked(uint64)", &g->chain_id, word, 1);
+    if (err != TD_OK)
+        return err;
+    td_wei_decode(&u->unbacked, word);
+    if (!u->c->choices.back || td_wei_is_zero(&u->unbacked))
+        return TD_OK;
+    node_amount_print(amount, &u->unbacked);
+    snprintf(text, sizeof text, "paying the backing of %s into the bridge", amount);
+    node_l1_put_pay_in(&u->w, g);
+    err = next_is_call(u, &bridge, "pay in", text);
+    u->step.call.value = u->unbacked;
+    return err;
 }
 
 static enum td_error next_is_activation(struct upgrading *u, const struct td_addr *behind)
@@ -245,6 +336,22 @@ static enum td_error next_is_activation(struct upgrading *u, const struct td_add
                    u->step.height);
 }
 
+/* An entry that also proves version 2 must stay, so then version 1 leaves the table. */
+static enum td_error read_ending(struct upgrading *u, struct node_l1_operation *op)
+{
+    uint64_t entries[NODE_L1_PROVEN_VERSION + 1u] = {0};
+    struct td_addr council;
+    enum td_error err =
+        node_l1_read_address(&u->latest, &u->c->genesis->contract, "council()", &council);
+    for (uint64_t v = OLD_VERSION; v <= NODE_L1_PROVEN_VERSION && err == TD_OK; v++)
+        err = node_l1_read_number(&u->latest, &council, "entryOf(uint64)", &v, &entries[v]);
+    if (err == TD_OK && entries[OLD_VERSION] == entries[NODE_L1_PROVEN_VERSION])
+        node_l1_operation_set_version(op, &council, OLD_VERSION, 0);
+    else
+        node_l1_operation_disable(op, &u->hub, entries[OLD_VERSION]);
+    return err;
+}
+
 /* Batches that were dropped have to be committed again, so version 1 stays while any chain's can.
  */
 static enum td_error next_with_entry(struct upgrading *u)
@@ -263,50 +370,76 @@ static enum td_error next_with_entry(struct upgrading *u)
     if (err == TD_OK)
         err = node_l1_read_program(&final, chain, &settled);
     if (err == TD_E_NOTFOUND || (err == TD_OK && td_addr_is_zero(&settled.verifier)))
-        return next_is(u, STEP_FINALITY, "the hub has version 2, in a block that is not final yet");
-    node_l1_operation_disable(&op, &u->hub, OLD_VERSION);
+        return next_is(u, STEP_FINALITY,
+                       "the contracts are upgraded, in a block that is not final yet");
+    if (err == TD_OK)
+        err = read_ending(u, &op);
     if (err == TD_OK)
         err = node_l1_read_due(&u->latest, &u->timelock, &op, &due_s);
     if (err == TD_OK && due_s <= u->latest.head.time)
         err = node_l1_find_chain_behind(&u->latest, &final, chain, NODE_L1_PROVEN_VERSION, &behind);
     if (err != TD_OK)
         return err;
-    return td_addr_is_zero(&behind) ? next_of_operation(u, &op, "disable(1)", due_s)
+    return td_addr_is_zero(&behind) ? next_of_operation(u, &op, "the end of version 1", due_s)
                                     : next_is_activation(u, &behind);
 }
 
-/* Fills u->step for the block u->latest. */
-static enum td_error decide(struct upgrading *u)
+static enum td_error next_after_upgrade(struct upgrading *u)
 {
-    const struct td_addr *chain = &u->c->genesis->contract;
-    struct node_l1_status status;
     struct node_l1_program entry;
     enum node_l1_verifier is;
-    u->step = (struct step){.kind = STEP_FAIL, .code = NODE_EXIT_CHECK_FAILED};
-    enum td_error err = node_l1_read_status(&u->latest, chain, &status);
-    if (err == TD_E_NOTFOUND || (err == TD_OK && status.epochs == 0))
-        return next_is(u, STEP_FAIL, "the chain is not on L1\n`tandem l1 deploy` puts it there");
-    if (err == TD_OK)
-        err = node_l1_read_address(&u->latest, chain, "verifierHub()", &u->hub);
-    if (err == TD_OK)
-        err = node_l1_read_address(&u->latest, &u->hub, "owner()", &u->timelock);
-    if (err == TD_OK)
-        err = node_l1_read_program(&u->latest, chain, &entry);
+    enum td_error err = node_l1_read_program(&u->latest, &u->c->genesis->contract, &entry);
     if (err == TD_OK)
         err = node_l1_judge_entry(&u->latest, &entry, u->c->keys, &is);
     if (err != TD_OK)
         return err;
     u->verifier = entry.verifier;
-    if (is == NODE_L1_VERIFIER_MISSING)
-        return next_without_entry(u);
-    if (is == NODE_L1_VERIFIER_USABLE)
-        return next_with_entry(u);
-    return next_is(u, STEP_FAIL, "%s",
-                   is == NODE_L1_VERIFIER_DISABLED
-                       ? "the governor has disabled version 2 on the hub, and that is for good"
-                       : "the hub's entry 2 has other keys than this program, and an entry never "
-                         "changes\nRun the build, with its tandem-guest.elf, whose `tandem prover "
-                         "keys` L1 pins");
+    if (is != NODE_L1_VERIFIER_USABLE)
+        return next_is(u, STEP_FAIL, "%s",
+                       is == NODE_L1_VERIFIER_FOREIGN
+                           ? "the verifier of version 2 has other keys than this program\nRun the "
+                             "build, with its tandem-guest.elf, whose `tandem prover keys` L1 pins"
+                           : "the governor has ended version 2's verifier\nThe timelock has to add "
+                             "another and name it in the version table: see docs/governance.md");
+    err = next_of_backing(u);
+    return err != TD_OK || u->step.kind == STEP_SEND ? err : next_with_entry(u);
+}
+
+/* Fills u->step for the block u->latest. */
+static enum td_error decide(struct upgrading *u)
+{
+    const struct node_genesis *g = u->c->genesis;
+    struct node_l1_status status;
+    struct td_hash there, domain;
+    struct td_addr council;
+    u->step = (struct step){.kind = STEP_FAIL, .code = NODE_EXIT_CHECK_FAILED};
+    td_writer_init(&u->w, u->calldata, sizeof u->calldata);
+    enum td_error err = node_l1_read_status(&u->latest, &g->contract, &status);
+    if (err == TD_E_NOTFOUND || (err == TD_OK && status.epochs == 0))
+        return next_is(u, STEP_FAIL, "the chain is not on L1\n`tandem l1 deploy` puts it there");
+    if (err == TD_OK)
+        err = node_l1_read_address(&u->latest, &g->contract, "verifierHub()", &u->hub);
+    if (err == TD_OK)
+        err = node_l1_read_address(&u->latest, &u->hub, "owner()", &u->timelock);
+    if (err == TD_OK)
+        err = node_l1_read_first_domain(&u->latest, &g->contract, &there);
+    if (err == TD_OK)
+        err = node_l1_read_council(&u->latest, &g->contract, &council);
+    if (err != TD_OK)
+        return err;
+    const bool upgraded = !td_addr_is_zero(&council);
+    if (!upgraded && !g->development && !u->c->provisional)
+        return next_is(u, STEP_FAIL,
+                       "protocol version 2 may change until the next release: later builds may not "
+                       "run this chain\n"
+                       "Wait for that release; for a chain that need not last, add --provisional");
+    /* The file's balances are declared for good, so it must be this chain's. */
+    td_eip712_domain_tandem(&domain, g->l1_chain_id, &g->contract, g->chain_id, &g->genesis_hash);
+    if (!td_hash_eq(&there, &domain))
+        return next_is(u, STEP_FAIL,
+                       "the contract that the genesis file names serves another chain\nUse the "
+                       "file that the chain was started with");
+    return upgraded ? next_after_upgrade(u) : next_before_upgrade(u);
 }
 
 /* ---- doing it */
@@ -332,7 +465,7 @@ static bool out_of_patience(struct upgrading *u)
 static int explain(struct upgrading *u)
 {
     const struct node_cli *cli = u->c->cli;
-    char account[TD_ADDR_TEXT_BYTES], reason[NODE_L1_ERROR_BYTES];
+    char account[TD_ADDR_TEXT_BYTES], reason[L1_REVERT_TEXT_BYTES];
     struct l1_sender_state state;
     struct l1_progress is = {.stage = L1_STAGE_WAITING};
     (void)!l1_sender_last_try(u->sender, u->step.name, &is);
@@ -347,7 +480,7 @@ static int explain(struct upgrading *u)
                              l1_sender_why(u->sender));
     if (is.stage == L1_STAGE_REFUSED)
         return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED, "%s: L1 would revert it (%s)",
-                             u->step.name, node_l1_error_text(reason, is.reason));
+                             u->step.name, l1_revert_text(reason, is.reason));
     if (is.stage == L1_STAGE_FINISHED)
         return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED,
                              "%s: L1 took the transaction without that effect\nRun this again",
@@ -441,7 +574,8 @@ static int report(const struct upgrading *u)
         [STEP_ACTIVATE] = "activate", [STEP_CHAINS] = "chains",     [STEP_DONE] = "nothing"};
     const struct step *step = &u->step;
     const bool governor = step->kind == STEP_GOVERNOR;
-    char to[TD_ADDR_TEXT_BYTES], verifier[TD_ADDR_TEXT_BYTES], data[2u * sizeof u->calldata + 3u];
+    char to[TD_ADDR_TEXT_BYTES], verifier[TD_ADDR_TEXT_BYTES];
+    char data[2u * NODE_L1_MIGRATION_BYTES + 3u], unbacked[NODE_AMOUNT_TEXT_BYTES];
     FILE *out = u->c->out;
     if (step->kind == STEP_FAIL)
         return step->text[0] == '\0'
@@ -453,6 +587,12 @@ static int report(const struct upgrading *u)
                             governor ? step->call.data.len : 0) == TD_OK);
     if (!u->c->cli->json) {
         fprintf(out, "%s\n", step->text);
+        node_amount_print(unbacked, &u->unbacked);
+        if (!td_wei_is_zero(&u->unbacked))
+            fprintf(out,
+                    "No ether can leave the chain until its genesis balances are backed: %s is "
+                    "missing.\nPay it in with --back.\n",
+                    unbacked);
         if (governor)
             fprintf(out, "  to        %s\n  calldata  %s\n", to, data);
         if (governor || step->kind == STEP_TIMELOCK || step->kind == STEP_FINALITY)
@@ -480,10 +620,19 @@ int node_l1_upgrade(const struct node_l1_upgrade *config)
     u->c = config;
     u->progress = config->cli->json ? config->err : config->out;
     u->latest.rpc = config->rpc;
-    int code = advance(u);
+    u->in = (struct node_l1_plan_input){.genesis = config->genesis,
+                                        .choices = config->choices,
+                                        .key = config->key,
+                                        .list = config->keys->whitelist,
+                                        .blocks = config->keys->program};
+    int code = node_l1_genesis_file_init(&u->file, config->genesis) == TD_OK
+                   ? advance(u)
+                   : node_cli_fail(config->cli, config->err, NODE_EXIT_INTERNAL,
+                                   "no memory for the genesis file");
     if (code == NODE_EXIT_OK)
         code = report(u);
     l1_sender_close(u->sender);
+    node_l1_genesis_file_free(&u->file);
     if (u->plan.count > 0)
         node_l1_plan_free(&u->plan);
     free(u);

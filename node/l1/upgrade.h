@@ -1,8 +1,9 @@
-/* Takes the contracts of a version 1 chain to version 2 (docs/upgrade.md).
+/* Takes the contracts of release 0.1 to those of protocol version 2 (docs/upgrade.md).
  *
- *     deploy ─▶ schedule add(2) ─▶ timelock ─▶ execute ─▶ validators activate
- *                                                              │ all chains finalize version 2
- *     done ◀─ execute ◀─ timelock ◀─ schedule disable(1) ◀─────╯
+ *     deploy ─▶ publish the genesis ─▶ schedule (migration.h) ─▶ timelock ─▶ execute
+ *                                                                               │
+ *     done ◀─ execute ◀─ timelock ◀─ schedule disable(1) ◀─ validators activate, and all chains
+ *                                                           finalize version 2
  *
  * Nothing is remembered but the transaction on its way: the next step is decided anew for each
  * block of L1.  So an interruption, a reorg and another sender are all one case. */
@@ -10,6 +11,7 @@
 
 #include "node/genesis/genesis.h"
 #include "node/l1/client.h"
+#include "node/l1/governance.h"
 #include "node/l1/hub.h"
 
 /* Pointers are borrowed. */
@@ -19,6 +21,7 @@ struct node_l1_upgrade {
     struct l1_rpc *rpc;
     const struct node_genesis *genesis;
     const struct node_l1_keys *keys;
+    struct node_l1_choices choices;
     struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
     const char *sender;  /* as `file` of node_l1_secret */
     bool wait;           /* also for the timelock and for finality */

@@ -192,7 +192,7 @@ static void commit_up_to(uint64_t count)
 static void let_unproven_expire(void)
 {
     struct node_l1_delays delays;
-    node_l1_delays(&delays, &f.genesis);
+    node_l1_delays(&delays, f.genesis.development);
     need(testnet_rpc_do(&f.anvil, "evm_increaseTime", "[%" PRIu32 "]", delays.stall + 60u) &&
              testnet_rpc_do(&f.anvil, "evm_mine", "[]"),
          f.anvil.why);

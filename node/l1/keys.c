@@ -1,4 +1,4 @@
-#include "node/cli/l1_keys.h"
+#include "node/l1/keys.h"
 
 #include <stdlib.h>
 

@@ -1,0 +1,115 @@
+#define _POSIX_C_SOURCE 200809L
+#include "testnet/backing.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/core/hex.h"
+#include "base/host/file.h"
+#include "base/host/secret.h"
+#include "node/config/typed.h"
+#include "node/keys/keystore.h"
+#include "node/l1/plan.h"
+#include "testnet/rpc.h"
+#include "testnet/services.h"
+
+#define LOOK_NS 100000000L
+#define LOOKS 600u
+#define TIMEOUT_MS 5000u
+#define KEY_CHARS 64u
+/* What a development account begins with: for gas, stakes and gifts. */
+#define OWN_ETHER 10000u
+#define ETHER UINT64_C(1000000000000000000)
+
+static bool read_deployer(struct td_addr *out, const char *key_file)
+{
+    uint8_t secret[32];
+    size_t len = 0;
+    char *text = (char *)td_file_read(key_file, KEY_CHARS + 1u, &len);
+    const bool good =
+        text != NULL && len >= KEY_CHARS &&
+        td_hex_decode_fixed(secret, sizeof secret, TD_HEX_BARE, text, KEY_CHARS) == TD_OK &&
+        node_key_address(out, NULL, secret);
+    td_secret_wipe(secret, sizeof secret);
+    if (text != NULL)
+        td_secret_wipe(text, len);
+    free(text);
+    return good;
+}
+
+static bool is_paid(const struct testnet *t)
+{
+    char url[TESTNET_URL_BYTES], why[160];
+    const char *const urls[] = {url};
+    struct node_l1_at at;
+    struct td_addr bridge;
+    struct td_hash declared, unbacked;
+    testnet_l1_url(url, t);
+    if (l1_rpc_new(&at.rpc,
+                   &(struct l1_rpc_config){.urls = urls, .count = 1, .timeout_ms = TIMEOUT_MS},
+                   why) != TD_OK)
+        return false;
+    const bool paid =
+        l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
+        node_l1_read_address(&at, &t->contract, "bridge()", &bridge) == TD_OK &&
+        node_l1_read(&at, &bridge, "genesisEther(uint64)", &t->chain_id, declared.b, 1) == TD_OK &&
+        node_l1_read(&at, &bridge, "unbacked(uint64)", &t->chain_id, unbacked.b, 1) == TD_OK &&
+        !td_hash_is_zero(&declared) && td_hash_is_zero(&unbacked);
+    l1_rpc_free(at.rpc);
+    return paid;
+}
+
+void testnet_backing_give(const struct testnet *t, const char *key_file)
+{
+    char account[TD_ADDR_TEXT_BYTES], amount[TD_QUANTITY_TEXT_BYTES];
+    struct node_http_client l1;
+    struct td_addr deployer;
+    struct td_wei balance = td_wei_of_u64(ETHER);
+    uint64_t head;
+    if (!read_deployer(&deployer, key_file) ||
+        td_wei_mul_u64(&balance, &balance, OWN_ETHER, 0) != TD_OK ||
+        td_wei_add(&balance, &balance, &t->backing) != TD_OK)
+        return;
+    td_addr_print(account, &deployer);
+    td_quantity_print(amount, &balance);
+    testnet_rpc_init_l1(&l1, t);
+    for (uint32_t i = 0; i < LOOKS && testnet_alive(&t->services[TESTNET_L1]) &&
+                         !testnet_rpc_number(&head, &l1, "eth_blockNumber", "[]");
+         i++)
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    /* anvil has this method under Hardhat's name too. */
+    if (!is_paid(t))
+        (void)testnet_rpc_do(&l1, "hardhat_setBalance", "[\"%s\",\"%s\"]", account, amount);
+    node_http_client_free(&l1);
+}
+
+static void print_contract(FILE *out, const char *name, const struct td_addr *address)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    td_addr_print(text, address);
+    fprintf(out, "  %-11s %s\n", name, text);
+}
+
+void testnet_backing_print(FILE *out, const struct testnet *t)
+{
+    char amount[NODE_AMOUNT_TEXT_BYTES];
+    struct node_l1_addresses at;
+    struct node_l1_delays delays;
+    fputs("Contracts on L1 (`tandem l1 verify` checks them; progress in l1/deploy.log):\n", out);
+    print_contract(out, "chain", &t->contract);
+    if (!td_addr_is_zero(&t->deployer)) {
+        node_l1_addresses_init(&at, &t->deployer, true);
+        print_contract(out, "bridge", &at.bridge);
+        print_contract(out, "test token", &at.test_token);
+    }
+    node_amount_print(amount, &t->backing);
+    fprintf(out, "  backing     %s%s\n", amount,
+            testnet_owns_l1(t) ? ", paid into the bridge by the deployer"
+                               : " is missing, so no ether can leave: tandem l1 upgrade --back");
+    fputs("  council     12 published keys: keccak(\"tandem development council\" | byte 0 to 11)\n"
+          "Development delays:\n",
+          out);
+    node_l1_delays(&delays, true);
+    node_l1_delays_print(out, &delays);
+}
