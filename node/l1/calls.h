@@ -109,8 +109,7 @@ TD_MUST_CHECK enum td_error node_l1_read_hub_entry(const struct node_l1_at *at,
 TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
                                                const struct td_addr *chain, uint64_t version,
                                                struct node_l1_program *out);
-/* That which the council's table names for NODE_L1_PROVEN_VERSION; without a council, the entry of
- * that number. */
+/* That of NODE_L1_PROVEN_VERSION. */
 TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
                                                  const struct td_addr *chain,
                                                  struct node_l1_program *out);
