@@ -9,15 +9,16 @@
  * 2. `inputs` covers inputs only: inputs' = keccak(inputs | blockHash | payloadRoot | inboxTo), so
  * two batches with equal parent, inputs and imports but different hashes prove a bug.
  * 3. `version` is the protocol version of its blocks.
- * 4. daOn = keccak of all bytes published for the batch in order (BATCH_DATA_VERSION, then each
- *    block's part), daOff the same for what goes to the committee; both hold a running keccak. */
+ * 4. daOff = keccak of all bytes that go to the committee (EXEC_DATA_VERSION, then each block's
+ *    part).  In version 1 daOn is the same of what is published.  In version 2 it is the running
+ *    hash of chunk records (executor/data.h), and inputs' = keccak(inputs | versioned hash) follows
+ *    each of them.
+ * 5. An escape batch has its round as `inputs`, and zero for both (executor/escape.h). */
 #pragma once
 
 #include "base/core/keccak.h"
-#include "executor/chain.h"
+#include "executor/data.h"
 #include "executor/messages.h"
-
-#define EXEC_DATA_VERSION 1u
 
 struct exec_batch {
     bool open; /* has at least one block */
@@ -26,11 +27,15 @@ struct exec_batch {
     struct td_hash parent; /* batchHash of the batch before; genesis: zero */
     struct td_hash pre_state, post_state, last_block_hash, inputs, inbox_acc, imports;
     struct exec_messages messages;
-    struct td_keccak on, off;
+    struct td_keccak on, off;         /* in version 2 `on` has the open chunk alone */
     uint64_t native_used, data_bytes; /* totals, for the batch bounds [P-9.5] */
     /* Version - 1 of an open batch.  It is the cursor's, and exec_block sets it from there: no
      * encoding and no digest has it. */
     uint32_t upgrades;
+    /* From version 2 on. */
+    bool escape;
+    uint32_t chunk_bytes; /* of the open chunk, < EXEC_CHUNK_BYTES */
+    struct td_hash da_on; /* of the closed ones */
 };
 
 /* Leaders end such a batch early, before the threshold of messages holds entries back. */
@@ -51,6 +56,9 @@ bool exec_batch_begin(struct exec_batch *b, const struct exec_cursor *before, ui
  */
 void exec_batch_import(struct exec_batch *b, uint64_t chain_id, uint64_t batch,
                        const struct td_hash *root);
+
+/* daOn and daOff of the batch as it stands. */
+void exec_batch_data(struct td_hash *on, struct td_hash *off, const struct exec_batch *b);
 
 /* batchHash of the batch as it stands. */
 void exec_batch_hash(struct td_hash *out, const struct exec_batch *b,

@@ -19,6 +19,7 @@
 
 #include "executor/batch.h"
 #include "executor/chain.h"
+#include "executor/escape.h"
 #include "executor/receipt.h"
 #include "executor/tx.h"
 
@@ -42,6 +43,13 @@ struct exec_ports {
     bool results;
     /* exec_block_vm_bytes of the chain, for whoever runs many blocks of it; 0: it is worked out. */
     size_t vm_bytes;
+    /* Version 2.  kzg NULL: no chunk is closed, and the batch is of no use afterwards. */
+    const struct exec_kzg *kzg;
+    struct td_bytes open_chunk; /* its bytes so far; looked at by the block that closes it */
+    /* The hashes before the parent's, as exec_history_holds has accepted them; NULL: the reader
+     * answers for those slots of the ring. */
+    const struct td_p2_digest *hashes;
+    uint32_t hash_count;
 #if __STDC_HOSTED__
     /* Who follows payload entry `index`, which runs next; the port, or its answer, NULL: nobody.
      * Not in the guest. */
@@ -70,13 +78,15 @@ struct exec_block {
     const struct td_bytes
         *payload; /* entries in order: inbox entries (0x7e ...), then transactions */
     uint32_t payload_count;
+    const struct exec_round *round; /* of an escape block; otherwise NULL */
 };
 
 struct exec_tx_result {
     uint32_t payload_index;
     struct td_hash hash;
-    enum exec_tx_verdict verdict; /* not OK: skipped, receipt is empty */
+    enum exec_tx_verdict verdict; /* not OK: skipped; the receipt has at most a failure message */
     struct exec_receipt receipt;
+    bool refunded; /* an inbox entry whose last message is that of its failure */
     struct td_addr sender;
     uint64_t gas_limit; /* of one with a receipt; a deposit's as clipped */
 };
@@ -94,17 +104,23 @@ struct exec_result {
     uint64_t
         pubdata_bytes; /* as receipts count them; in version 2 with mints and the block's own */
     bool ends_batch;
+    uint32_t history_depth;          /* hashes between the parent's and the oldest one read */
+    const struct exec_chunk *chunks; /* [chunk_count] that the block closed */
+    uint32_t chunk_count;
+    uint32_t reopened_bytes; /* of the first of them, which came from earlier blocks */
     struct td_hash block_hash;
     struct td_hash batch_hash; /* when it ends one */
     /* From here on: with ports.results, otherwise unspecified. */
     struct exec_block_env env;
-    /* What the batch's data gains: u32 bytes, diff, u32 messages, each sender, u32 bytes, payload.
-     */
+    /* What the batch's data gains.  Version 1: u32 bytes, diff, u32 messages, each sender, u32
+     * bytes, payload.  Version 2: executor/data.h, first byte and cursor included. */
     struct td_bytes data_on, data_off;
     struct td_hash state_commitment;
     struct td_hash receipts_root;
-    struct td_hash messages_root; /* of the open batch, this block included */
-    struct td_hash da_commitment; /* keccak(keccak(data_on) | keccak(data_off)) */
+    struct td_hash messages_root;         /* of the open batch, this block included */
+    struct td_hash da_commitment;         /* keccak(keccak(data_on) | keccak(data_off)) */
+    struct td_p2_digest history_before;   /* version 2: the root that the parent's hash joined */
+    struct td_hash inputs, da_on, da_off; /* of the batch that it ends */
 };
 
 /* May a block of this version have this payload?  Version 1: exec_payload_fits.  Version 2: any of

@@ -28,6 +28,13 @@ struct exec_chain {
     struct td_addr fee_vault;  /* COINBASE: receives tips */
 };
 
+/* The hashes of earlier blocks in version 2: executor/history.h. */
+struct exec_history {
+    uint64_t tree_end; /* blocks below it are of version 1, but for the last of those */
+    uint64_t from;     /* the first block under the root */
+    struct td_p2_digest root;
+};
+
 /* What a block needs of the chain before it; bound by the state commitment. */
 struct exec_cursor {
     struct td_p2_digest tree_root;
@@ -35,7 +42,7 @@ struct exec_cursor {
     uint64_t number;
     uint64_t ts_ms;
     uint64_t epoch;
-    struct td_hash block_hash; /* older ones: EIP-2935's contract, under tree_root */
+    struct td_hash block_hash; /* older ones: under tree_root, or in `history` */
     struct exec_u256 base_fee; /* of the next block */
     uint64_t message_count;    /* L2-to-L1 messages ever */
     uint64_t inbox_index;      /* inbox entries consumed */
@@ -44,6 +51,9 @@ struct exec_cursor {
     uint32_t upgrades;                   /* version of the last block - 1 */
     uint64_t native_target, data_target; /* per block: native units, bytes */
     uint64_t native_excess, data_excess; /* used beyond the targets and not worked off yet */
+    struct exec_u256 fee_floor;          /* a second minimum of the base fee, set by L1 */
+    struct exec_u256 burned;             /* wei: base fees paid in version 2 */
+    struct exec_history history;
 };
 
 static inline uint32_t exec_cursor_version(const struct exec_cursor *c)
@@ -53,22 +63,33 @@ static inline uint32_t exec_cursor_version(const struct exec_cursor *c)
 
 /* The extension as databases, snapshots and run inputs keep it; big-endian.
  *
- *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8
+ *     0 version 4 | 4 native target 8 | 12 data target 8 | 20 native excess 8 | 28 data excess 8 |
+ *     36 fee floor 32 | 68 burned 32 | 100 history: tree_end 8, from 8, root 36
  *
  * Decoding sets these members only.  TD_E_UNSUPPORTED: no version of this program; TD_E_RANGE:
- * targets outside the bounds of rules.h, or in version 1 anything but zeros.  Then *c is as it was.
- */
-#define EXEC_CURSOR_EXTENSION_BYTES 36u
+ * targets outside the bounds of rules.h, a history beyond c->number, or in version 1 anything but
+ * zeros.  Then *c is as it was. */
+#define EXEC_CURSOR_EXTENSION_BYTES 152u
 void exec_cursor_extension_encode(uint8_t out[EXEC_CURSOR_EXTENSION_BYTES],
                                   const struct exec_cursor *c);
 TD_MUST_CHECK enum td_error
 exec_cursor_extension_decode(struct exec_cursor *c, const uint8_t in[EXEC_CURSOR_EXTENSION_BYTES]);
 
-/* stateCommitment: 32 bytes that L1 and validators compare; `word` is a 32-byte big-endian word.
+/* The cursor as it is published and hashed; big-endian.
  *
- *     keccak("TandemState1" | tree root, 9 x 4 bytes | a word for each member up to inbox_acc)
- *     keccak("TandemState2" | the same | words: version, targets, excesses)         from version 2
- */
+ *     version 1   "TandemState1" | tree root, 9 x 4 | a 32-byte word for each member to inbox_acc
+ *     version 2   "TandemState2" | tree root | those members at their own sizes | the extension
+ *
+ * Contracts read `burned` at EXEC_CURSOR_BURNED_AT.  Encoding returns the length.  Decoding takes
+ * exactly one encoding: TD_E_MALFORMED, or as the extension; *c is then zero. */
+#define EXEC_CURSOR_V1_BYTES 336u
+#define EXEC_CURSOR_BYTES 340u
+#define EXEC_CURSOR_BYTES_MAX EXEC_CURSOR_BYTES
+#define EXEC_CURSOR_BURNED_AT 256u
+size_t exec_cursor_encode(uint8_t out[EXEC_CURSOR_BYTES_MAX], const struct exec_cursor *c);
+TD_MUST_CHECK enum td_error exec_cursor_decode(struct exec_cursor *c, struct td_bytes bytes);
+
+/* stateCommitment, which L1 and validators compare: keccak of that encoding. */
 void exec_cursor_commit(struct td_hash *out, const struct exec_cursor *c);
 
 /* EIP-1559 with elasticity 2 and denominator 8, never below `min`. */
@@ -80,6 +101,8 @@ struct exec_header {
     uint64_t epoch, number, ts_ms;
     uint32_t version; /* 1 .. EXEC_VERSION_MAX */
     bool filler, end_batch;
+    bool escape;    /* executor/escape.h */
+    bool era_start; /* the first block that a new set of validators orders */
     struct td_hash prev_hash, payload_root, next_set_hash;
     uint32_t payload_bytes, tx_count;
     uint64_t inbox_count;    /* depositCount */
@@ -93,6 +116,6 @@ static inline const uint64_t *exec_header_squeezed(const struct exec_header *h)
     return h->sponge.s + TD_HASH_BYTES / 8u;
 }
 
-/* TD_E_MALFORMED: not a header's length, or flags that this program does not execute: escape (4),
- * reserved (8), a version above EXEC_VERSION_MAX. */
+/* TD_E_MALFORMED: not a header's length, or flags that this program does not execute: a version
+ * above EXEC_VERSION_MAX, or in version 1 escape (4) and the start of an era (8). */
 TD_MUST_CHECK enum td_error exec_header_read(struct exec_header *out, struct td_bytes bytes);

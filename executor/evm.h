@@ -37,6 +37,8 @@ enum exec_status {
     EXEC_PRECOMPILE,     /* bad input to a precompile, or one not covered (0x0a-0x11) */
     EXEC_ERROR,          /* reader error or arena exhausted: exec_state_error or .err says which */
     EXEC_STATE_FULL,     /* of a whole transaction: it would add a leaf to a full state tree */
+    EXEC_NO_CODE,        /* of a refundable deposit with data: its target has no code */
+    EXEC_BAD_ENTRY,      /* of an inbox entry: its data or sender is not what its kind wants */
 };
 
 const char *exec_status_text(enum exec_status s);

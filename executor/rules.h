@@ -67,6 +67,12 @@ struct exec_usage {
  *     step    = min(1/8, (used - target) / (8 L))      L: threshold + cap; gas limit / 16
  *
  * and the fee is the greatest of EIP-1559's and, for each with excess' > 0, base fee * (1 + step)
- * rounded up; at most 2^128.  As in EIP-1559 a rise is at least 1 wei, also from 0. */
+ * rounded up; at least the cursor's floor and at most 2^128.  As in EIP-1559 a rise is at least
+ * 1 wei, also from 0. */
 void exec_fee_advance(struct exec_cursor *c, const struct exec_chain *chain,
                       const struct exec_usage *used);
+
+/* The base fee at which a published byte pays twice `byte_price`, L1's in wei: rounded up, at most
+ * 2^128, and 0 on a chain that charges nothing for bytes. */
+void exec_fee_floor(struct exec_u256 *out, const struct exec_chain *chain,
+                    const struct exec_u256 *byte_price);

@@ -9,7 +9,8 @@
  *          4  ...                 then per block: words of its witness, the witness [witness.h]
  *
  * A run that starts from a cursor of protocol version 1 has format 2, also where its blocks raise
- * the version; any other has format 3.  Format 2 is what release 0.1 wrote.
+ * the version; any other has format 3.  Format 2 is what release 0.1 wrote.  With
+ * EXEC_RUN_BENEFICIARY added to the format, an address other than zero follows the chain.
  *
  * The witness's input section holds the block:
  *
@@ -20,6 +21,13 @@
  * The zero stands first because the header is hashed after a tag of 13 bytes: so each word of it
  * falls into a word of the sponge.
  *
+ * A block of version 2 may need more.  That follows its witness and is counted with its words, each
+ * part only where it is needed, in this order:
+ *
+ *     1 | time, limit                                     an escape block's round
+ *     2 | count | root before them | hashes, 9 words each block hashes that it reads
+ *     3 | bytes | the open chunk | count | 32 bytes each  versioned hashes of the chunks it closes
+ *
  * 1. Nothing here is trusted: cursor and batch are bound by the statement, blocks by their hashes,
  *    state by the witness's proof, keys by exec_secp_verify_hinted.  Hint 0 makes the guest recover
  *    the key itself, which is how an invalid signature is proven invalid.
@@ -28,12 +36,14 @@
 #pragma once
 
 #include "executor/block.h"
+#include "executor/recent.h"
 #include "executor/statement.h"
 #include "executor/witness.h"
 
 #define EXEC_RUN_MAGIC UINT32_C(0x4E524454) /* "TDRN" */
 #define EXEC_RUN_VERSION 2u
 #define EXEC_RUN_VERSION_EXTENDED 3u
+#define EXEC_RUN_BENEFICIARY 0x100u
 #define EXEC_RUN_BLOCKS_MAX 4096u
 
 struct exec_run_start {
@@ -41,6 +51,7 @@ struct exec_run_start {
     struct exec_chain chain;
     struct exec_cursor cursor;
     struct exec_batch batch;
+    struct td_addr beneficiary; /* of the statement's `chain`; zero: none */
 };
 
 /* Read where a run begins.  *start_words: how many words stand before its first block.
@@ -59,6 +70,7 @@ TD_MUST_CHECK enum td_error exec_run(struct exec_statement *out, const uint32_t 
 struct exec_run_writer {
     uint32_t *words;
     size_t cap, need;
+    size_t block_at; /* the word that counts those of the block put last */
 };
 
 void exec_run_writer_init(struct exec_run_writer *w, uint32_t *words, size_t cap);
@@ -66,6 +78,14 @@ void exec_run_writer_init(struct exec_run_writer *w, uint32_t *words, size_t cap
 void exec_run_put_start(struct exec_run_writer *w, const struct exec_run_start *start);
 /* A block's witness, as exec_witness_build made it. */
 void exec_run_put_block(struct exec_run_writer *w, const uint32_t *witness, uint32_t word_count);
+/* What the block put last needs beside its witness, if anything.  *recent
+ * may have kept it already.  TD_E_NOTFOUND: a hash that it read is not known. */
+TD_MUST_CHECK enum td_error exec_run_put_parts(struct exec_run_writer *w,
+                                               const struct exec_block *block,
+                                               const struct exec_result *result,
+                                               const struct exec_recent *recent);
+/* At least as many words as that writes. */
+size_t exec_run_parts_words(const struct exec_result *result);
 /* Fill the totals.  TD_E_NOSPACE: `need` words are needed. */
 TD_MUST_CHECK enum td_error exec_run_finish(struct exec_run_writer *w, uint32_t block_count);
 

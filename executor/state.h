@@ -60,6 +60,20 @@ struct exec_state *exec_state_init_keyed(void *region, struct td_arena *arena,
                                          const uint64_t key[EXEC_STATE_KEY_WORDS]);
 enum td_error exec_state_error(const struct exec_state *s);
 
+/* In a block of version 2 the slots of one account that hold block hashes lie outside the state
+ * tree (executor/history.h).  `slot` is asked before the reader; false: this one is in the tree.
+ * Those that it answers do not join the block's footprint.  It sets *err on failure only. */
+struct exec_state_history {
+    const struct td_addr *addr;
+    void *self;
+    bool (*slot)(void *self, const struct exec_u256 *slot, struct exec_u256 *out,
+                 enum td_error *err);
+};
+/* Before any slot is read; borrows *history as long as slots are. */
+void exec_state_set_history(struct exec_state *s, const struct exec_state_history *history);
+/* Was it set?  Then the block is of version 2. */
+bool exec_state_has_history(const struct exec_state *s);
+
 /* ---- transactions: warm sets, transient storage, logs, refund and creation marks begin anew */
 
 void exec_state_tx_begin(struct exec_state *s);
@@ -177,6 +191,9 @@ bool exec_state_tx_grows(const struct exec_state *s, const struct td_addr *but);
 /* What a block publishes beside that: its frame and an empty diff, 8 + 3; its hash in the ring,
  * epoch and set hash, three new slots of 73; the fee vault, new, with all its bytes, 76. */
 #define EXEC_PUBDATA_BLOCK_BYTES (11u + 3u * 73u + 76u)
+/* In version 2: the batch's first byte and the frame, 1 + 10; an empty diff, epoch and set hash,
+ * the fee vault.  The block that ends a batch adds the cursor. */
+#define EXEC_PUBDATA_V2_BLOCK_BYTES (11u + 3u + 2u * 73u + 76u)
 /* And for each raw inbox entry that mints, whose sender may be new. */
 #define EXEC_PUBDATA_MINT_BYTES 76u
 

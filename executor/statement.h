@@ -20,6 +20,10 @@ struct exec_statement {
 };
 
 void exec_chain_digest(struct td_hash *out, const struct exec_chain *chain);
+/* What a proof states that names who is paid for it: keccak(abi.encode(digest, beneficiary)), and
+ * for the zero address the digest itself. */
+void exec_chain_digest_for(struct td_hash *out, const struct exec_chain *chain,
+                           const struct td_addr *beneficiary);
 void exec_point_digest(struct td_hash *out, const struct exec_cursor *cursor,
                        const struct exec_batch *batch);
 void exec_statement_digest(struct td_p2_digest *out, const struct exec_statement *s);

@@ -18,6 +18,13 @@
 /* A withdrawal's payload: 0x01 | address 20 | amount 32. */
 #define EXEC_WITHDRAWAL_BYTES 53u
 
+/* A failure message's: 0x02 | hash of the inbox entry that L1 is to refund. */
+#define EXEC_FAILURE_TAG 0x02u
+#define EXEC_FAILURE_BYTES 33u
+
+/* 0x..8001, the sender of both. */
+extern const struct td_addr EXEC_BRIDGE_ADDRESS;
+
 bool exec_system_is(const struct td_addr *a);
 
 /* Run msg, a CALL or STATICCALL whose code_addr is a system contract (the value has been moved to
@@ -26,7 +33,7 @@ bool exec_system_is(const struct td_addr *a);
 void exec_system_run(struct exec_vm *vm, const struct exec_message *msg, struct exec_outcome *out);
 
 /* The block's own writes before its first transaction: the hash of block `number` into EIP-2935's
- * ring, and on a new epoch the validators contract. */
+ * ring (NULL: none, as in blocks of version 2), and on a new epoch the validators contract. */
 void exec_system_begin(struct exec_state *state, const struct td_hash *hash, uint64_t number,
                        bool new_epoch, uint64_t epoch, const struct td_hash *next_set_hash);
 

@@ -98,6 +98,10 @@ struct exec_tx {
     struct td_addr sender;       /* deposit: from the inbox; else after exec_tx_recover */
     struct exec_u256 mint;       /* deposit: wei that appear at the sender first */
     uint64_t encoded_bytes;      /* set by decoding; version 2 charges native units for them */
+    /* Deposits of version 2 (executor/inbox.h). */
+    bool refundable;       /* a failure takes the mint back */
+    bool malformed;        /* fails without running */
+    uint32_t prefix_bytes; /* of the entry's data that are not in `data` */
 };
 
 /* The longest encoding that a transaction with this data and these lists can have once it is
@@ -173,6 +177,7 @@ const char *exec_cap_text(enum exec_cap cap, uint32_t version);
 struct exec_receipt {
     uint8_t type;
     bool success;
+    bool unminted; /* a deposit whose mint did not happen, or was taken back */
     enum exec_status status;
     enum td_error err;       /* other than TD_OK: the block ends */
     uint64_t gas_used;       /* of this transaction, refunds and extra prices included */

@@ -51,6 +51,16 @@ static void running(struct td_hash *out, const struct td_keccak *k)
     td_keccak_final(&copy, out);
 }
 
+void exec_batch_data(struct td_hash *on, struct td_hash *off, const struct exec_batch *b)
+{
+    *on = b->da_on;
+    *off = (struct td_hash){{0}};
+    if (b->upgrades == 0)
+        running(on, &b->on);
+    if (!b->escape)
+        running(off, &b->off);
+}
+
 void exec_batch_hash(struct td_hash *out, const struct exec_batch *b,
                      const struct exec_chain *chain)
 {
@@ -61,8 +71,7 @@ void exec_batch_hash(struct td_hash *out, const struct exec_batch *b,
     struct td_keccak k;
     td_keccak256(&tag, TAG, sizeof TAG - 1u);
     exec_messages_root(&messages, &b->messages);
-    running(&on, &b->on);
-    running(&off, &b->off);
+    exec_batch_data(&on, &off, b);
     const struct td_hash *const words[] = {
         &b->parent, &b->pre_state, &b->post_state, &b->last_block_hash,
         &b->inputs, &b->inbox_acc, &messages,      &b->imports,
@@ -128,5 +137,10 @@ void exec_batch_digest(struct td_hash *out, const struct exec_batch *b)
     }
     hash_keccak(&k, &b->on);
     hash_keccak(&k, &b->off);
+    if (b->upgrades > 0) {
+        abi_u64(&k, b->escape);
+        abi_u64(&k, b->chunk_bytes);
+        abi_hash(&k, &b->da_on);
+    }
     td_keccak_final(&k, out);
 }

@@ -77,6 +77,10 @@ static enum td_error check_header(struct run *r)
         h->ts_ms <= c->ts_ms || h->inbox_count < c->inbox_index ||
         !exec_version_follows(exec_cursor_version(c), h->version, !r->batch->open))
         return TD_E_CORRUPT;
+    if (h->escape)
+        return exec_block_escape_derived(r) ? TD_OK : TD_E_CORRUPT;
+    if (r->block->round != NULL || r->batch->escape || (h->era_start && r->batch->open))
+        return TD_E_CORRUPT;
     return check_epoch(r) ? TD_OK : TD_E_CORRUPT;
 }
 
@@ -157,7 +161,8 @@ bool exec_block_inbox_next(struct run *r, uint32_t index, struct exec_inbox_op *
 {
     if (exec_inbox_decode(op, r->block->payload[index]) != TD_OK || r->inbox_over ||
         op->index != r->cursor->inbox_index || op->index >= r->header.inbox_count ||
-        r->inbox_taken >= EXEC_INBOX_PER_BLOCK_MAX)
+        r->inbox_taken >= EXEC_INBOX_PER_BLOCK_MAX ||
+        (r->header.version < 2 && op->kind > EXEC_INBOX_RAW))
         return false;
     exec_inbox_hash(&r->out->txs[index].hash, op, r->chain->chain_id);
     return true;
@@ -207,7 +212,7 @@ static enum td_error run_all(struct run *r)
         enum td_error err = r->vm.err;
         if (err == TD_OK)
             err = exec_state_error(r->out->state);
-        if (err == TD_OK && x->verdict == EXEC_TX_OK)
+        if (err == TD_OK)
             err = x->receipt.err != TD_OK ? x->receipt.err : take_messages(r, &x->receipt);
         if (err != TD_OK)
             return err;
@@ -255,16 +260,16 @@ static enum td_error frame(struct run *r, struct td_bytes *out, struct td_bytes 
 static enum td_error show(struct run *r, const struct exec_published *diff)
 {
     struct exec_result *o = r->out;
-    struct td_hash parts[2];
     enum td_error err = frame(r, &o->data_on, diff->on, true);
-    if (err == TD_OK)
-        err = frame(r, &o->data_off, diff->off, false);
-    if (err != TD_OK || !r->ports->results)
-        return err;
+    return err == TD_OK ? frame(r, &o->data_off, diff->off, false) : err;
+}
+
+static void commit_data(struct exec_result *o)
+{
+    struct td_hash parts[2];
     td_keccak256(&parts[0], o->data_on.ptr, o->data_on.len);
     td_keccak256(&parts[1], o->data_off.ptr, o->data_off.len);
     td_keccak256(&o->da_commitment, parts, sizeof parts);
-    return TD_OK;
 }
 
 /* A frame without messages, straight into a running hash.  Returns its bytes. */
@@ -291,7 +296,7 @@ static uint64_t absorb(struct td_keccak *k, struct td_bytes diff)
     return diff.len + 8u;
 }
 
-static enum td_error publish(struct run *r, const struct exec_published *diff)
+static enum td_error publish_v1(struct run *r, const struct exec_published *diff)
 {
     struct exec_result *o = r->out;
     struct exec_batch *b = r->batch;
@@ -312,6 +317,8 @@ static void advance(struct run *r)
 {
     struct exec_cursor *c = r->cursor;
     const struct exec_header *h = &r->header;
+    if (h->version >= 2)
+        exec_block_history_end(r);
     c->number = h->number;
     c->ts_ms = h->ts_ms;
     c->epoch = h->epoch;
@@ -323,11 +330,36 @@ static void advance(struct run *r)
         exec_cursor_commit(&r->out->state_commitment, c);
 }
 
+/* The block's data, and the cursor, with which a batch's data ends in version 2. */
+static enum td_error publish_and_advance(struct run *r, const struct exec_published *diff)
+{
+    const bool chunks = r->header.version >= 2 && !r->header.escape;
+    enum td_error err = TD_OK;
+    if (r->header.version < 2)
+        err = publish_v1(r, diff);
+    else if (chunks)
+        err = exec_block_v2_frame(r, diff);
+    if (err != TD_OK)
+        return err;
+    advance(r);
+    return chunks ? exec_block_v2_publish(r) : TD_OK;
+}
+
+static void add_inputs(struct run *r)
+{
+    struct td_keccak k;
+    td_keccak_init(&k);
+    td_keccak_set_hash(&k, 0, &r->batch->inputs);
+    td_keccak_set_hash(&k, 1, &r->header.hash);
+    td_keccak_set_hash(&k, 2, &r->header.payload_root);
+    td_keccak_set_u64(&k, 3, r->cursor->inbox_index);
+    td_keccak_final(&k, &r->batch->inputs);
+}
+
 static void batch_block(struct run *r)
 {
     struct exec_batch *b = r->batch;
     struct exec_result *o = r->out;
-    struct td_keccak k;
     b->last_block = r->header.number;
     b->last_time = r->seconds;
     b->inbox_to = r->cursor->inbox_index;
@@ -335,17 +367,19 @@ static void batch_block(struct run *r)
     b->l2_tx_count += o->l2_tx_count;
     b->last_block_hash = r->header.hash;
     b->native_used += o->native_used;
-    td_keccak_init(&k);
-    td_keccak_set_hash(&k, 0, &b->inputs);
-    td_keccak_set_hash(&k, 1, &r->header.hash);
-    td_keccak_set_hash(&k, 2, &r->header.payload_root);
-    td_keccak_set_u64(&k, 3, r->cursor->inbox_index);
-    td_keccak_final(&k, &b->inputs);
-    if (r->ports->results)
+    if (!b->escape)
+        add_inputs(r);
+    if (r->ports->results) {
         exec_messages_root(&o->messages_root, &b->messages);
+        commit_data(o);
+    }
     o->ends_batch = r->header.end_batch;
     if (!o->ends_batch)
         return;
+    if (r->ports->results) {
+        o->inputs = b->inputs;
+        exec_batch_data(&o->da_on, &o->da_off, b);
+    }
     exec_cursor_commit(&b->post_state, r->cursor);
     exec_batch_end(&o->batch_hash, b, r->chain);
 }
@@ -366,7 +400,23 @@ static enum td_error begin_vm(struct run *r)
     return TD_OK;
 }
 
-static enum td_error begin(struct run *r, const struct exec_reader *reader)
+/* The first block decides the batch's version and kind. */
+static bool begin_batch(struct run *r)
+{
+    struct exec_batch *b = r->batch;
+    if (!exec_batch_begin(b, r->cursor, r->header.epoch, r->header.number, r->seconds))
+        return false;
+    if (r->header.version > exec_cursor_version(r->cursor)) /* the batch began in the old state */
+        exec_cursor_upgrade(r->cursor, r->chain);
+    if (r->header.version >= 2)
+        td_keccak_init(&b->on);
+    b->escape = r->header.escape;
+    if (b->escape)
+        exec_escape_inputs(&b->inputs, r->block->round);
+    return true;
+}
+
+static enum td_error begin(struct run *r)
 {
     enum td_error err = check_header(r);
     if (err == TD_OK)
@@ -377,28 +427,28 @@ static enum td_error begin(struct run *r, const struct exec_reader *reader)
     if (region == NULL)
         return TD_E_NOSPACE;
     r->out->state =
-        exec_state_init_keyed(region, r->arena, reader, exec_header_squeezed(&r->header));
+        exec_state_init_keyed(region, r->arena, r->reader, exec_header_squeezed(&r->header));
     r->seconds = seconds(r->header.ts_ms);
     environment(r);
     bool within = r->batch->open && !r->header.end_batch &&
                   td_hash_is_zero(&r->header.next_set_hash); /* 0x..8003 is written otherwise */
-    if (!r->batch->open &&
-        !exec_batch_begin(r->batch, r->cursor, r->header.epoch, r->header.number, r->seconds))
+    const bool first = !r->batch->open;
+    if (first && !begin_batch(r))
         return TD_E_CORRUPT;
-    if (r->header.version > exec_cursor_version(r->cursor)) /* the batch began in the old state */
-        exec_cursor_upgrade(r->cursor, r->chain);
     r->batch->upgrades = r->cursor->upgrades;
     if (r->block->payload_count > 0)
         err = begin_vm(r);
     if (err != TD_OK)
         return err;
     r->gas_left = r->chain->gas_limit;
-    if (r->header.version < 2)
+    if (r->header.version < 2) {
         exec_block_v1_begin(r, within);
-    else
+    } else {
         exec_block_v2_begin(r, within);
-    exec_system_begin(r->out->state, &r->cursor->block_hash, r->cursor->number,
-                      r->header.epoch != r->cursor->epoch, r->header.epoch,
+        exec_block_history_begin(r, first && (r->header.escape || r->header.era_start));
+    }
+    exec_system_begin(r->out->state, r->header.version < 2 ? &r->cursor->block_hash : NULL,
+                      r->cursor->number, r->header.epoch != r->cursor->epoch, r->header.epoch,
                       &r->header.next_set_hash);
     return exec_state_error(r->out->state);
 }
@@ -412,6 +462,7 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
     r.chain = chain;
     r.block = block;
     r.ports = ports;
+    r.reader = reader;
     r.arena = arena;
     r.cursor = cursor;
     r.batch = batch;
@@ -422,9 +473,11 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
         memset(result, 0, sizeof *result);
     else
         memset(result, 0, offsetof(struct exec_result, block_hash));
-    enum td_error err = begin(&r, reader);
+    enum td_error err = begin(&r);
     if (err == TD_OK)
         err = run_all(&r);
+    if (err == TD_OK && r.header.escape && r.inbox_taken != 1u)
+        err = TD_E_CORRUPT;
     if (err != TD_OK)
         return err;
     if (r.header.version < 2)
@@ -435,12 +488,11 @@ enum td_error exec_block(const struct exec_chain *chain, const struct exec_block
     struct exec_published diff = {0};
     err = ports->close(ports->self, result->state, cursor, &diff);
     if (err == TD_OK)
-        err = publish(&r, &diff);
+        err = publish_and_advance(&r, &diff);
     if (err == TD_OK && ports->results)
         err = exec_receipts_root(&result->receipts_root, result, block->payload_count, arena);
     if (err != TD_OK)
         return err;
-    advance(&r);
     batch_block(&r);
     return TD_OK;
 }

@@ -10,6 +10,7 @@ struct run {
     const struct exec_chain *chain;
     const struct exec_block *block;
     const struct exec_ports *ports;
+    const struct exec_reader *reader;
     struct td_arena *arena;
     struct exec_cursor *cursor;
     struct exec_batch *batch;
@@ -22,6 +23,10 @@ struct run {
     uint64_t native_left;       /* version 1 */
     uint32_t inbox_taken;
     bool inbox_over; /* a transaction came: inbox entries stand first or nowhere */
+    /* Version 2. */
+    uint64_t gas_paid; /* by signed transactions */
+    struct exec_state_history history;
+    struct td_writer data; /* the block's part of the batch's, with room for the cursor */
 };
 
 static inline bool is_inbox(struct td_bytes entry)
@@ -54,3 +59,14 @@ void exec_block_v1_end(struct run *r);
 void exec_block_v2_begin(struct run *r, bool within);
 enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index);
 void exec_block_v2_end(struct run *r);
+
+/* Version 2's data.  frame: before the base fee moves, which sees its cost; publish: after. */
+TD_MUST_CHECK enum td_error exec_block_v2_frame(struct run *r, const struct exec_published *diff);
+TD_MUST_CHECK enum td_error exec_block_v2_publish(struct run *r);
+
+/* Version 2's block hashes.  `forget`: all but the parent's read as zero from now on. */
+void exec_block_history_begin(struct run *r, bool forget);
+void exec_block_history_end(struct run *r);
+
+/* Is the block the one that its round and its entry give? */
+bool exec_block_escape_derived(const struct run *r);

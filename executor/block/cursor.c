@@ -1,21 +1,110 @@
 /* State commitment and base fee: what one block hands to the next. */
 #include "base/core/codec.h"
-#include "executor/block/abi.h"
 #include "executor/rules.h"
 
 static const char TAG[] = "TandemState1", TAG_V2[] = "TandemState2";
 _Static_assert(sizeof TAG == sizeof TAG_V2, "one length");
+#define TAG_BYTES (sizeof TAG - 1u)
+#define WORD_BYTES 32u
+
+/* ---- writing: each returns the end of what it wrote */
+
+static uint8_t *put_u32(uint8_t *at, uint32_t v)
+{
+    at[0] = (uint8_t)(v >> 24);
+    at[1] = (uint8_t)(v >> 16);
+    at[2] = (uint8_t)(v >> 8);
+    at[3] = (uint8_t)v;
+    return at + 4;
+}
+
+static uint8_t *put_u64(uint8_t *at, uint64_t v)
+{
+    return put_u32(put_u32(at, (uint32_t)(v >> 32)), (uint32_t)v);
+}
+
+static uint8_t *put_u256(uint8_t *at, const struct exec_u256 *v)
+{
+    exec_u256_to_be(at, v);
+    return at + WORD_BYTES;
+}
+
+static uint8_t *put_hash(uint8_t *at, const struct td_hash *h)
+{
+    memcpy(at, h->b, sizeof h->b);
+    return at + sizeof h->b;
+}
+
+static uint8_t *put_digest(uint8_t *at, const struct td_p2_digest *d)
+{
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        at = put_u32(at, d->e[i].v);
+    return at;
+}
 
 void exec_cursor_extension_encode(uint8_t out[EXEC_CURSOR_EXTENSION_BYTES],
                                   const struct exec_cursor *c)
 {
-    struct td_writer w;
-    td_writer_init(&w, out, EXEC_CURSOR_EXTENSION_BYTES);
-    td_put_u32(&w, exec_cursor_version(c));
-    td_put_u64(&w, c->native_target);
-    td_put_u64(&w, c->data_target);
-    td_put_u64(&w, c->native_excess);
-    td_put_u64(&w, c->data_excess);
+    uint8_t *at = put_u32(out, exec_cursor_version(c));
+    at = put_u64(put_u64(at, c->native_target), c->data_target);
+    at = put_u64(put_u64(at, c->native_excess), c->data_excess);
+    at = put_u256(put_u256(at, &c->fee_floor), &c->burned);
+    at = put_u64(put_u64(at, c->history.tree_end), c->history.from);
+    (void)put_digest(at, &c->history.root);
+}
+
+size_t exec_cursor_encode(uint8_t out[EXEC_CURSOR_BYTES_MAX], const struct exec_cursor *c)
+{
+    const bool words = c->upgrades == 0;
+    const size_t pad = words ? WORD_BYTES - 8u : 0;
+    if (words)
+        memset(out, 0, EXEC_CURSOR_V1_BYTES);
+    memcpy(out, words ? TAG : TAG_V2, TAG_BYTES);
+    uint8_t *at = put_digest(out + TAG_BYTES, &c->tree_root);
+    at = put_u32(at + (words ? WORD_BYTES - 4u : 0), c->leaf_count);
+    at = put_u64(at + pad, c->number);
+    at = put_u64(at + pad, c->ts_ms);
+    at = put_u64(at + pad, c->epoch);
+    at = put_u256(put_hash(at, &c->block_hash), &c->base_fee);
+    at = put_u64(at + pad, c->message_count);
+    at = put_u64(at + pad, c->inbox_index);
+    at = put_hash(at, &c->inbox_acc);
+    if (words)
+        return EXEC_CURSOR_V1_BYTES;
+    exec_cursor_extension_encode(at, c);
+    return EXEC_CURSOR_BYTES;
+}
+
+void exec_cursor_commit(struct td_hash *out, const struct exec_cursor *c)
+{
+    _Alignas(8) uint8_t bytes[EXEC_CURSOR_BYTES_MAX];
+    td_keccak256(out, bytes, exec_cursor_encode(bytes, c));
+}
+
+/* ---- reading */
+
+static void get_u256(struct td_reader *r, struct exec_u256 *v)
+{
+    uint8_t bytes[WORD_BYTES];
+    td_get_bytes(r, bytes, sizeof bytes);
+    exec_u256_from_be(v, bytes, sizeof bytes);
+}
+
+static void get_digest(struct td_reader *r, struct td_p2_digest *d)
+{
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
+        d->e[i].v = td_get_u32(r);
+        if (d->e[i].v >= TD_KB_P)
+            td_reader_fail(r, TD_E_RANGE);
+    }
+}
+
+static bool all_zero(const uint8_t *bytes, size_t len)
+{
+    uint8_t any = 0;
+    for (size_t i = 0; i < len; i++)
+        any |= bytes[i];
+    return any == 0;
 }
 
 enum td_error exec_cursor_extension_decode(struct exec_cursor *c,
@@ -29,44 +118,65 @@ enum td_error exec_cursor_extension_decode(struct exec_cursor *c,
     x.data_target = td_get_u64(&r);
     x.native_excess = td_get_u64(&r);
     x.data_excess = td_get_u64(&r);
+    get_u256(&r, &x.fee_floor);
+    get_u256(&r, &x.burned);
+    x.history.tree_end = td_get_u64(&r);
+    x.history.from = td_get_u64(&r);
+    get_digest(&r, &x.history.root);
     if (x.upgrades >= EXEC_VERSION_MAX)
         return TD_E_UNSUPPORTED;
+    if (r.err != TD_OK || x.history.tree_end > x.history.from || x.history.from > x.number)
+        return TD_E_RANGE;
     if (x.upgrades == 0
-            ? (x.native_target | x.data_target | x.native_excess | x.data_excess) != 0
+            ? !all_zero(in + 4, EXEC_CURSOR_EXTENSION_BYTES - 4u)
             : !exec_native_target_valid(x.native_target) || !exec_data_target_valid(x.data_target))
         return TD_E_RANGE;
     *c = x;
     return TD_OK;
 }
 
-void exec_cursor_commit(struct td_hash *out, const struct exec_cursor *c)
+static uint64_t get_number(struct td_reader *r, size_t pad)
 {
-    uint8_t root[4u * TD_P2_DIGEST];
-    struct td_keccak k;
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
-        for (uint32_t b = 0; b < 4; b++)
-            root[4u * i + b] = (uint8_t)(c->tree_root.e[i].v >> (24u - 8u * b));
-    td_keccak_init(&k);
-    td_keccak_update(&k, c->upgrades == 0 ? TAG : TAG_V2, sizeof TAG - 1u);
-    td_keccak_update(&k, root, sizeof root);
-    abi_u64(&k, c->leaf_count);
-    abi_u64(&k, c->number);
-    abi_u64(&k, c->ts_ms);
-    abi_u64(&k, c->epoch);
-    abi_hash(&k, &c->block_hash);
-    abi_u256(&k, &c->base_fee);
-    abi_u64(&k, c->message_count);
-    abi_u64(&k, c->inbox_index);
-    abi_hash(&k, &c->inbox_acc);
-    if (c->upgrades > 0) {
-        abi_u64(&k, exec_cursor_version(c));
-        abi_u64(&k, c->native_target);
-        abi_u64(&k, c->data_target);
-        abi_u64(&k, c->native_excess);
-        abi_u64(&k, c->data_excess);
-    }
-    td_keccak_final(&k, out);
+    (void)td_get_view(r, pad);
+    return td_get_u64(r);
 }
+
+/* Tag and padding are not looked at: what was read must encode to the same bytes. */
+enum td_error exec_cursor_decode(struct exec_cursor *c, struct td_bytes bytes)
+{
+    const bool words = bytes.len == EXEC_CURSOR_V1_BYTES;
+    const size_t pad = words ? WORD_BYTES - 8u : 0;
+    uint8_t again[EXEC_CURSOR_BYTES_MAX];
+    struct exec_cursor x = {.upgrades = 0};
+    struct td_reader r;
+    *c = x;
+    if (!words && bytes.len != EXEC_CURSOR_BYTES)
+        return TD_E_MALFORMED;
+    td_reader_init(&r, bytes.ptr + TAG_BYTES, bytes.len - TAG_BYTES);
+    get_digest(&r, &x.tree_root);
+    x.leaf_count = words ? (uint32_t)get_number(&r, pad) : td_get_u32(&r);
+    x.number = get_number(&r, pad);
+    x.ts_ms = get_number(&r, pad);
+    x.epoch = get_number(&r, pad);
+    td_get_hash(&r, &x.block_hash);
+    get_u256(&r, &x.base_fee);
+    x.message_count = get_number(&r, pad);
+    x.inbox_index = get_number(&r, pad);
+    td_get_hash(&r, &x.inbox_acc);
+    if (r.err != TD_OK)
+        return TD_E_MALFORMED;
+    enum td_error err = TD_OK;
+    if (!words)
+        err = exec_cursor_extension_decode(&x, bytes.ptr + bytes.len - EXEC_CURSOR_EXTENSION_BYTES);
+    if (err != TD_OK)
+        return err;
+    if (exec_cursor_encode(again, &x) != bytes.len || memcmp(again, bytes.ptr, bytes.len) != 0)
+        return TD_E_MALFORMED;
+    *c = x;
+    return TD_OK;
+}
+
+/* ---- base fee */
 
 void exec_base_fee_next(struct exec_u256 *out, const struct exec_u256 *base_fee, uint64_t gas_used,
                         uint64_t gas_limit, const struct exec_u256 *min)

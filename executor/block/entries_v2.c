@@ -7,6 +7,7 @@
 #include "executor/block/block_internal.h"
 #include "executor/block/costs.h"
 #include "executor/crypto/secp.h"
+#include "executor/system.h"
 #include "executor/tx/tx_internal.h"
 
 /* Of the memory meter.  An entry, beside its bytes: result, view, hash, length in the input. */
@@ -19,12 +20,15 @@ _Static_assert(sizeof(struct exec_tx_result) + sizeof(struct td_bytes) + TD_HASH
 _Static_assert(4u + 64u + sizeof(struct exec_secp_hint) <= MEMORY_SIGNATURE, "a signature");
 _Static_assert(TD_TXS_PER_BLOCK_MAX *MEMORY_ENTRY + TD_PAYLOAD_BYTES_MAX < EXEC_MEMORY_THRESHOLD,
                "no payload keeps its first entry from starting");
-_Static_assert(EXEC_TX_GAS_MAX / EXEC_GAS_WITHDRAW < EXEC_ENTRY_MESSAGES_MAX &&
-                   EXEC_TX_GAS_MAX / EXEC_GAS_MESSAGE < EXEC_ENTRY_MESSAGES_MAX &&
+_Static_assert(EXEC_TX_GAS_MAX / EXEC_GAS_WITHDRAW + 1u < EXEC_ENTRY_MESSAGES_MAX &&
+                   EXEC_TX_GAS_MAX / EXEC_GAS_MESSAGE + 1u < EXEC_ENTRY_MESSAGES_MAX &&
                    EXEC_MESSAGES_THRESHOLD + EXEC_ENTRY_MESSAGES_MAX <= EXEC_MESSAGES_MAX,
-               "an entry that starts finds room for its messages");
-_Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH < EXEC_NATIVE_TARGET_MIN &&
-                   EXEC_PUBDATA_BLOCK_BYTES < EXEC_DATA_TARGET_MIN,
+               "an entry that starts finds room for its messages, and for that of its failure");
+#define EMPTY_BLOCK_BYTES (EXEC_PUBDATA_V2_BLOCK_BYTES + EXEC_CURSOR_BYTES)
+_Static_assert(EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH +
+                           EMPTY_BLOCK_BYTES * EXEC_NATIVE_V2_CHUNK_BYTE <
+                       EXEC_NATIVE_TARGET_MIN &&
+                   EMPTY_BLOCK_BYTES < EXEC_DATA_TARGET_MIN,
                "empty blocks work off any excess");
 
 static enum exec_tx_verdict threshold_reached(const struct run *r)
@@ -49,6 +53,7 @@ static enum exec_tx_verdict apply(struct run *r, const struct exec_tx *tx, uint6
     if (v == EXEC_TX_OK) {
         r->out->native_used += x->receipt.native_used - counted;
         r->out->native_charged += x->receipt.native_used;
+        r->gas_paid += tx->type == EXEC_TX_DEPOSIT ? 0 : x->receipt.gas_used;
     }
     return v;
 }
@@ -111,6 +116,7 @@ static enum exec_tx_verdict run_deposit(struct run *r, const struct exec_inbox_o
     x->gas_limit = tx.gas_limit;
     x->receipt = (struct exec_receipt){.type = EXEC_TX_DEPOSIT,
                                        .status = EXEC_STATE_FULL,
+                                       .unminted = true,
                                        .gas_used = tx.gas_limit,
                                        .native_used = counted + EXEC_NATIVE_MINT};
     r->out->native_used += EXEC_NATIVE_MINT; /* the sender was read */
@@ -125,11 +131,13 @@ static enum exec_tx_verdict run_forced(struct run *r, const struct exec_inbox_op
     struct exec_result *o = r->out;
     if (exec_block_mints(op)) {
         o->native_used += EXEC_NATIVE_MINT;
-        if (!may_mint(r, op))
+        x->receipt.unminted = !may_mint(r, op);
+        if (x->receipt.unminted)
             return EXEC_TX_STATE_FULL;
     }
     bool minted = exec_block_mint(r, op);
     enum exec_tx_verdict v = run_signed(r, op->data, x);
+    x->receipt.unminted = !minted;
     if (minted && v == EXEC_TX_BLOCK_GAS && may_wait) {
         exec_block_unmint(r, op);
     } else if (minted) {
@@ -139,13 +147,61 @@ static enum exec_tx_verdict run_forced(struct run *r, const struct exec_inbox_op
     return v;
 }
 
+/* L1's price of a byte.  It touches no account, so it mints nothing. */
+static void run_fee_floor(struct run *r, const struct exec_inbox_op *op, uint64_t counted,
+                          struct exec_tx_result *x)
+{
+    struct exec_u256 price;
+    const bool valid = td_addr_eq(&op->sender, &r->chain->contract) && op->data.len == sizeof price;
+    if (valid) {
+        exec_u256_from_be(&price, op->data.ptr, op->data.len);
+        exec_fee_floor(&r->cursor->fee_floor, r->chain, &price);
+    }
+    x->sender = op->sender;
+    x->gas_limit = 0;
+    x->receipt = (struct exec_receipt){.type = EXEC_TX_DEPOSIT,
+                                       .success = valid,
+                                       .unminted = true,
+                                       .status = valid ? EXEC_SUCCESS : EXEC_BAD_ENTRY,
+                                       .native_used = counted + EXEC_NATIVE_V2_FEE_FLOOR};
+    r->out->native_used += EXEC_NATIVE_V2_FEE_FLOOR;
+    r->out->native_charged += x->receipt.native_used;
+}
+
+/* Have L1 refund the entry: a message behind its own, also where it has no receipt.  The block
+ * bears the cost, since the entry may have no gas left. */
+static void send_failure(struct run *r, struct exec_tx_result *x)
+{
+    struct exec_receipt *rc = &x->receipt;
+    struct exec_l1_message *list =
+        TD_ARENA_NEW(r->arena, struct exec_l1_message, rc->message_count + 1u);
+    uint8_t *payload = td_arena_get(r->arena, EXEC_FAILURE_BYTES, 4);
+    if (list == NULL || payload == NULL) {
+        rc->err = TD_E_NOSPACE;
+        return;
+    }
+    payload[0] = EXEC_FAILURE_TAG;
+    memcpy(payload + 1, x->hash.b, sizeof x->hash.b);
+    for (uint32_t i = 0; i < rc->message_count; i++)
+        list[i] = rc->messages[i];
+    list[rc->message_count++] =
+        (struct exec_l1_message){EXEC_BRIDGE_ADDRESS, td_bytes_of(payload, EXEC_FAILURE_BYTES)};
+    rc->messages = list;
+    x->refunded = true;
+    exec_state_memory_add(r->out->state, (uint64_t)rc->message_count * EXEC_MEMORY_MESSAGE);
+    r->out->native_used += EXEC_NATIVE_V2_MESSAGE;
+    r->out->native_charged += EXEC_NATIVE_V2_MESSAGE;
+    r->out->pubdata_bytes += EXEC_PUBDATA_MESSAGE_BYTES + EXEC_FAILURE_BYTES;
+}
+
 /* An entry that finds too little gas stays the next, unless it is the block's first: then no block
  * has more, and it is consumed without any effect but its mint. */
 static enum exec_tx_verdict run_inbox(struct run *r, uint32_t index, struct exec_tx_result *x)
 {
     struct exec_inbox_op op;
     size_t bytes = r->block->payload[index].len;
-    enum exec_tx_verdict v;
+    const uint64_t counted = exec_native_hashing(bytes) + exec_native_inbox(bytes);
+    enum exec_tx_verdict v = EXEC_TX_OK;
     if (!exec_block_inbox_next(r, index, &op))
         return EXEC_TX_MALFORMED;
     r->out->native_used += exec_native_inbox(bytes);
@@ -154,11 +210,16 @@ static enum exec_tx_verdict run_inbox(struct run *r, uint32_t index, struct exec
         if (v == EXEC_TX_OK) /* its receipt has the hashing of the bytes inside */
             r->out->native_charged += exec_native_inbox(bytes) + exec_native_hashing(bytes) -
                                       exec_native_hashing(op.data.len);
+    } else if (op.kind == EXEC_INBOX_FEE_FLOOR) {
+        run_fee_floor(r, &op, counted, x);
     } else {
-        v = run_deposit(r, &op, exec_native_hashing(bytes) + exec_native_inbox(bytes), x);
+        v = run_deposit(r, &op, counted, x);
     }
-    if (v != EXEC_TX_BLOCK_GAS || index == 0)
-        exec_block_inbox_take(r, &x->hash);
+    if (v == EXEC_TX_BLOCK_GAS && index > 0)
+        return v;
+    exec_block_inbox_take(r, &x->hash);
+    if (x->receipt.unminted && (op.kind == EXEC_INBOX_REFUNDABLE || !exec_u256_is_zero(&op.value)))
+        send_failure(r, x);
     return v;
 }
 
@@ -166,9 +227,11 @@ void exec_block_v2_begin(struct run *r, bool within)
 {
     struct exec_result *o = r->out;
     uint32_t count = r->block->payload_count;
-    o->native_charged = EXEC_NATIVE_V2_BLOCK + (within ? 0u : (uint32_t)EXEC_NATIVE_V2_BATCH);
+    o->native_charged = EXEC_NATIVE_V2_BLOCK + (within ? 0u : (uint32_t)EXEC_NATIVE_V2_BATCH) +
+                        (r->header.escape ? (uint32_t)EXEC_NATIVE_V2_ESCAPE : 0u);
     o->native_used = o->native_charged + (count > 0 ? EXEC_NATIVE_SHARED : 0u);
-    o->pubdata_bytes = EXEC_PUBDATA_BLOCK_BYTES;
+    o->pubdata_bytes = EXEC_PUBDATA_V2_BLOCK_BYTES + (r->header.end_batch ? EXEC_CURSOR_BYTES : 0u);
+    r->gas_paid = 0;
     for (uint32_t i = 0; i < count; i++)
         exec_state_memory_add(o->state, MEMORY_ENTRY + r->block->payload[i].len);
 }
@@ -187,6 +250,13 @@ enum exec_tx_verdict exec_block_v2_entry(struct run *r, uint32_t index)
 
 void exec_block_v2_end(struct run *r)
 {
-    if (r->out->tx_count > 0)
-        r->out->native_charged += EXEC_NATIVE_SHARED;
+    struct exec_result *o = r->out;
+    if (o->tx_count == 0)
+        return;
+    const uint32_t history = o->history_depth * EXEC_NATIVE_V2_HISTORY;
+    struct exec_u256 fees = exec_u256_of(r->gas_paid);
+    o->native_used += history;
+    o->native_charged += EXEC_NATIVE_SHARED + history;
+    exec_u256_mul(&fees, &fees, &r->cursor->base_fee);
+    (void)exec_u256_add(&r->cursor->burned, &r->cursor->burned, &fees);
 }

@@ -1,30 +1,7 @@
 /* The consensus header's fields that execution uses.  [P-2.1, P-2.2] */
 #include "base/core/keccak.h"
 #include "base/core/memory.h"
-#include "executor/chain.h"
-
-enum {
-    FLAG_FILLER = 1,
-    FLAG_END_BATCH = 2,
-    FLAG_ESCAPE = 4,
-    FLAG_RESERVED = 8,
-    FLAG_VERSION_SHIFT = 4, /* the high four bits are the version minus one */
-};
-
-/* Where they stand; what lies between is bound by the hash alone. */
-enum offset {
-    EPOCH = 0,
-    NUMBER = 16,
-    FLAGS = 24,
-    PREV_HASH = 65,
-    TS_MS = 97,
-    PAYLOAD_ROOT = 107,
-    PAYLOAD_BYTES = 139,
-    TX_COUNT = 143,
-    INBOX_COUNT = 187,
-    NEXT_SET_HASH = 363,
-};
-_Static_assert(NEXT_SET_HASH + TD_HASH_BYTES == EXEC_HEADER_BYTES, "the last field ends it");
+#include "executor/block/header_layout.h"
 
 static const char HEADER_TAG[] = "TandemHeader1";
 
@@ -57,12 +34,19 @@ static void hash_at(struct td_hash *out, const uint8_t *p)
 #endif
 }
 
+/* Escape blocks and eras exist from version 2 on. */
+static bool flags_known(uint32_t flags)
+{
+    const uint32_t upgrades = flags >> FLAG_VERSION_SHIFT;
+    return upgrades == 0 ? (flags & (FLAG_ESCAPE | FLAG_ERA_START)) == 0
+                         : upgrades < EXEC_VERSION_MAX;
+}
+
 enum td_error exec_header_read(struct exec_header *out, struct td_bytes bytes)
 {
     const uint8_t *p = bytes.ptr;
     struct td_keccak *k = &out->sponge;
-    if (bytes.len != EXEC_HEADER_BYTES || (p[FLAGS] & (FLAG_ESCAPE | FLAG_RESERVED)) != 0 ||
-        (uint32_t)(p[FLAGS] >> FLAG_VERSION_SHIFT) >= EXEC_VERSION_MAX) {
+    if (bytes.len != EXEC_HEADER_BYTES || !flags_known(p[FLAGS])) {
         memset(out, 0, sizeof *out);
         return TD_E_MALFORMED;
     }
@@ -71,6 +55,8 @@ enum td_error exec_header_read(struct exec_header *out, struct td_bytes bytes)
     out->version = (uint32_t)(p[FLAGS] >> FLAG_VERSION_SHIFT) + 1u;
     out->filler = (p[FLAGS] & FLAG_FILLER) != 0;
     out->end_batch = (p[FLAGS] & FLAG_END_BATCH) != 0;
+    out->escape = (p[FLAGS] & FLAG_ESCAPE) != 0;
+    out->era_start = (p[FLAGS] & FLAG_ERA_START) != 0;
     hash_at(&out->prev_hash, p + PREV_HASH);
     out->ts_ms = u64_at(p + TS_MS);
     hash_at(&out->payload_root, p + PAYLOAD_ROOT);

@@ -25,7 +25,7 @@ enum td_error exec_inbox_decode(struct exec_inbox_op *out, struct td_bytes bytes
     enum td_error err = td_reader_finish(&r);
     if (err != TD_OK)
         return TD_E_MALFORMED;
-    if (type != EXEC_TX_DEPOSIT || out->kind > EXEC_INBOX_RAW ||
+    if (type != EXEC_TX_DEPOSIT || out->kind > EXEC_INBOX_FEE_FLOOR ||
         out->data.len > EXEC_INBOX_DATA_BYTES_MAX)
         return TD_E_MALFORMED;
     return TD_OK;
@@ -60,6 +60,23 @@ void exec_inbox_add(struct td_hash *acc, const struct td_hash *op)
     td_keccak_final(&k, acc);
 }
 
+/* Take call value and creation flag off the data. */
+static void read_prefix(struct exec_tx *tx)
+{
+    const struct td_bytes data = tx->data;
+    tx->malformed = data.len < EXEC_INBOX_SPEND_PREFIX_BYTES || data.ptr[32] > 1;
+    tx->prefix_bytes = tx->malformed ? (uint32_t)data.len : EXEC_INBOX_SPEND_PREFIX_BYTES;
+    tx->data = td_bytes_of(NULL, 0);
+    tx->value = exec_u256_of(0);
+    if (tx->malformed)
+        return;
+    exec_u256_from_be(&tx->value, data.ptr, 32);
+    tx->is_create = data.ptr[32] == 1;
+    if (tx->is_create)
+        tx->to = (struct td_addr){{0}};
+    tx->data = td_bytes_of(data.ptr + tx->prefix_bytes, data.len - tx->prefix_bytes);
+}
+
 void exec_inbox_tx(struct exec_tx *out, const struct exec_inbox_op *op, const struct td_hash *hash)
 {
     *out = (struct exec_tx){.type = EXEC_TX_DEPOSIT,
@@ -69,5 +86,8 @@ void exec_inbox_tx(struct exec_tx *out, const struct exec_inbox_op *op, const st
                             .data = op->data,
                             .hash = *hash,
                             .sender = op->sender,
-                            .mint = op->value};
+                            .mint = op->value,
+                            .refundable = op->kind == EXEC_INBOX_REFUNDABLE};
+    if (op->kind == EXEC_INBOX_SPEND)
+        read_prefix(out);
 }

@@ -4,6 +4,8 @@
 
 void exec_cursor_start_v2(struct exec_cursor *c, uint64_t native_target, uint64_t data_target)
 {
+    if (c->upgrades == 0)
+        c->history = (struct exec_history){.tree_end = c->number, .from = c->number};
     c->upgrades = 1;
     c->native_target = native_target;
     c->data_target = data_target;
@@ -93,5 +95,21 @@ void exec_fee_advance(struct exec_cursor *c, const struct exec_chain *chain,
         follow(&c->base_fee, &fee, &native);
     if (c->data_excess > 0)
         follow(&c->base_fee, &fee, &data);
+    if (exec_u256_cmp(&c->base_fee, &c->fee_floor) < 0)
+        c->base_fee = c->fee_floor;
     saturate(&c->base_fee);
+}
+
+void exec_fee_floor(struct exec_u256 *out, const struct exec_chain *chain,
+                    const struct exec_u256 *byte_price)
+{
+    const uint64_t gas = exec_chain_prices(chain, 2).gas_per_pubdata_byte;
+    const struct exec_u256 divisor = exec_u256_of(gas), up = exec_u256_of(gas > 0 ? gas - 1u : 0);
+    *out = *byte_price;
+    if (out->w[3] != 0) /* saturates at any divisor, and twice as much must not wrap */
+        *out = (struct exec_u256){{0, 0, 0, 1}};
+    (void)exec_u256_add(out, out, out);
+    (void)exec_u256_add(out, out, &up);
+    exec_u256_div(out, out, &divisor);
+    saturate(out);
 }

@@ -23,6 +23,19 @@ void exec_chain_digest(struct td_hash *out, const struct exec_chain *chain)
     td_keccak_final(&k, out);
 }
 
+void exec_chain_digest_for(struct td_hash *out, const struct exec_chain *chain,
+                           const struct td_addr *beneficiary)
+{
+    struct td_keccak k;
+    exec_chain_digest(out, chain);
+    if (td_addr_is_zero(beneficiary))
+        return;
+    td_keccak_init(&k);
+    abi_hash(&k, out);
+    abi_addr(&k, beneficiary);
+    td_keccak_final(&k, out);
+}
+
 void exec_point_digest(struct td_hash *out, const struct exec_cursor *cursor,
                        const struct exec_batch *batch)
 {

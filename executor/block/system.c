@@ -4,14 +4,16 @@
 #include "executor/block/costs.h"
 #include "executor/evm/native_costs_v2.h"
 #include "executor/evm/u256_inline.h"
+#include "executor/history.h"
 #include "executor/messages.h"
 
 enum contract { NONE, BRIDGE = 1, MESSENGER = 2, VALIDATORS = 3 };
 
 /* EIP-2935: served window, and code that answers it.  The system call's branch of the EIP's
  * bytecode is left out: blocks write the ring themselves. */
-#define HISTORY_WINDOW 8191u
 #define BLOCKHASH_WINDOW 256u
+
+const struct td_addr EXEC_BRIDGE_ADDRESS = {{[18] = 0x80, [19] = BRIDGE}};
 
 const struct td_addr EXEC_HISTORY_ADDRESS = {{0x00, 0x00, 0xF9, 0x08, 0x27, 0xF1, 0xC5,
                                               0x3a, 0x10, 0xcb, 0x7A, 0x02, 0x33, 0x5B,
@@ -265,9 +267,12 @@ void exec_system_begin(struct exec_state *state, const struct td_hash *hash, uin
                        bool new_epoch, uint64_t epoch, const struct td_hash *next_set_hash)
 {
     static const struct td_addr contract = {{[18] = 0x80, [19] = VALIDATORS}};
-    struct exec_u256 slot = exec_u256_of(number % HISTORY_WINDOW), value;
-    exec_u256_inline_from_be32(&value, hash->b);
-    exec_state_put(state, &EXEC_HISTORY_ADDRESS, &slot, &value);
+    struct exec_u256 slot, value;
+    if (hash != NULL) {
+        slot = exec_u256_of(number % EXEC_HISTORY_WINDOW);
+        exec_u256_inline_from_be32(&value, hash->b);
+        exec_state_put(state, &EXEC_HISTORY_ADDRESS, &slot, &value);
+    }
     if (new_epoch) {
         value = exec_u256_of(epoch);
         slot = exec_u256_of(0);
@@ -283,7 +288,7 @@ void exec_system_begin(struct exec_state *state, const struct td_hash *hash, uin
 void exec_system_block_hash(struct exec_state *state, uint64_t number, uint64_t n,
                             struct td_hash *out)
 {
-    struct exec_u256 slot = exec_u256_of(n % HISTORY_WINDOW), value = {{0}};
+    struct exec_u256 slot = exec_u256_of(n % EXEC_HISTORY_WINDOW), value = {{0}};
     if (n < number && number - n <= BLOCKHASH_WINDOW)
         exec_state_peek(state, &EXEC_HISTORY_ADDRESS, &slot, &value);
     exec_u256_to_be(out->b, &value);

@@ -11,6 +11,7 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_HASH_WORD = 850,     /* CREATE2: 32 bytes of init code through keccak */
     EXEC_NATIVE_V2_DEPOSIT_WORD = 2100, /* 32 bytes of new code: two hashes, copied, published */
     EXEC_NATIVE_V2_TRANSIENT = 400,     /* a new transient key: its table grows, and is cleared */
+    EXEC_NATIVE_V2_BLOCKHASH = 300,     /* beside a cold slot: where that hash is kept */
     EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
     EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
 
@@ -24,8 +25,14 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_INBOX_BYTE = 32,  /* through L1's hash; zeros counted */
     EXEC_NATIVE_V2_APPLY = 6000,     /* gas bought and returned; sender and callee written */
 
-    EXEC_NATIVE_V2_BLOCK = 30000, /* header, history slot and its path, cursor, base fee */
+    EXEC_NATIVE_V2_BLOCK = 30000, /* header, block hash, cursor, base fee */
     EXEC_NATIVE_V2_BATCH = 70000, /* beside it where a batch or an epoch begins or ends */
+
+    EXEC_NATIVE_V2_CHUNK = 24000,    /* a chunk closed: its point, its record, `inputs` */
+    EXEC_NATIVE_V2_CHUNK_BYTE = 34,  /* hashed again, copied, through Horner's rule */
+    EXEC_NATIVE_V2_HISTORY = 40,     /* each hash between the parent's and the oldest one read */
+    EXEC_NATIVE_V2_ESCAPE = 12000,   /* an escape block's header derived */
+    EXEC_NATIVE_V2_FEE_FLOOR = 3000, /* an entry of kind 4: one division */
 };
 
 /* The price `name` in a block whose environment is *env. */

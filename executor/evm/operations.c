@@ -119,7 +119,8 @@ enum exec_status exec_op_blockhash(struct exec_frame *f, struct exec_u256 *sp)
     uint64_t number = exec_u256_u64_or_max(&sp[0]);
     if (b->history) {
         struct td_hash hash;
-        if (!exec_charge(f, 0, EXEC_NATIVE_COLD_SLOT))
+        if (!exec_charge(f, 0,
+                         EXEC_NATIVE_COLD_SLOT + (b->upgrades > 0 ? EXEC_NATIVE_V2_BLOCKHASH : 0)))
             return exec_charge_status(f);
         exec_system_block_hash(f->vm->state, b->number, number, &hash);
         exec_u256_inline_from_be32(&sp[0], hash.b);

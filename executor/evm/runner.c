@@ -28,6 +28,8 @@ static const char *const STATUS_TEXT[] = {
     [EXEC_PRECOMPILE] = "precompiled contract failed",
     [EXEC_ERROR] = "state could not be read or memory is exhausted",
     [EXEC_STATE_FULL] = "state tree is full: no new account or storage slot",
+    [EXEC_NO_CODE] = "the deposit has data, but its target has no code",
+    [EXEC_BAD_ENTRY] = "the inbox entry is malformed",
 };
 
 const char *exec_status_text(enum exec_status s)

@@ -28,7 +28,8 @@ guest_cflags = ['-std=c17', '-march=rv32im', '-mno-div', '-mabi=ilp32', '-mcmode
   '-Wall', '-Wextra', '-I' + meson.project_source_root(),
   # Assertion texts are part of the image and so of the program's identity: no build folder in them.
   '-fmacro-prefix-map=' + meson.project_source_root() + '/=']
-guest_large = ['bn254_curve.c', 'bn254_pairing.c', 'bn254_tower.c', 'modexp.c', 'ripemd160.c', 'blake2f.c', 'system.c']
+guest_large = ['bn254_curve.c', 'bn254_pairing.c', 'bn254_tower.c', 'modexp.c', 'ripemd160.c', 'blake2f.c', 'system.c',
+  'escape.c', 'cursor.c']
 # Loops of mem.c must not be recognised as calls of the functions they implement.
 guest_mem_cflags = ['-fno-builtin', '-fno-tree-loop-distribute-patterns']
 guest_link_flags = ['-march=rv32im', '-mabi=ilp32', '-nostdlib', '-static', '-Wl,--gc-sections',

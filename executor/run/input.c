@@ -61,7 +61,7 @@ static void put_keccak(struct exec_run_writer *w, const struct td_keccak *k)
     put_u32(w, k->fill_bytes);
 }
 
-static void put_batch(struct exec_run_writer *w, const struct exec_batch *b)
+static void put_batch(struct exec_run_writer *w, const struct exec_batch *b, bool extended)
 {
     put_u32(w, b->open);
     put_u64(w, b->number);
@@ -84,26 +84,89 @@ static void put_batch(struct exec_run_writer *w, const struct exec_batch *b)
             put_bytes(w, b->messages.edge[i].b, sizeof b->messages.edge[i].b);
     put_keccak(w, &b->on);
     put_keccak(w, &b->off);
+    if (!extended)
+        return;
+    put_u32(w, b->escape);
+    put_u32(w, b->chunk_bytes);
+    put_bytes(w, b->da_on.b, sizeof b->da_on.b);
 }
 
 void exec_run_put_start(struct exec_run_writer *w, const struct exec_run_start *start)
 {
+    const bool extended = start->cursor.upgrades > 0, named = !td_addr_is_zero(&start->beneficiary);
     put_u32(w, EXEC_RUN_MAGIC);
-    put_u32(w, start->cursor.upgrades == 0 ? EXEC_RUN_VERSION : EXEC_RUN_VERSION_EXTENDED);
+    put_u32(w, (extended ? EXEC_RUN_VERSION_EXTENDED : EXEC_RUN_VERSION) +
+                   (named ? EXEC_RUN_BENEFICIARY : 0u));
     put_u32(w, 0);
     put_u32(w, 0);
     put_digest(w, &start->whitelist);
     put_digest(w, &start->program);
     put_chain(w, &start->chain);
+    if (named)
+        put_bytes(w, start->beneficiary.b, sizeof start->beneficiary.b);
     put_cursor(w, &start->cursor);
-    put_batch(w, &start->batch);
+    put_batch(w, &start->batch, extended);
 }
 
 void exec_run_put_block(struct exec_run_writer *w, const uint32_t *witness, uint32_t word_count)
 {
+    w->block_at = w->need;
     put_u32(w, word_count);
     for (uint32_t i = 0; i < word_count; i++)
         put_u32(w, witness[i]);
+}
+
+static enum td_error put_hashes(struct exec_run_writer *w, const struct exec_result *result,
+                                const struct exec_recent *recent)
+{
+    const uint64_t parent = result->env.number - 1u, oldest = parent - result->history_depth;
+    put_u32(w, PART_HASHES);
+    put_u32(w, result->history_depth);
+    for (uint64_t number = oldest; number < parent; number++) {
+        const struct exec_recent_hash *entry = exec_recent_find(recent, number);
+        struct td_p2_digest limbs;
+        if (entry == NULL)
+            return TD_E_NOTFOUND;
+        if (number == oldest)
+            put_digest(w, &entry->before);
+        exec_history_limbs(&limbs, &entry->hash);
+        put_digest(w, &limbs);
+    }
+    return TD_OK;
+}
+
+static void put_chunks(struct exec_run_writer *w, const struct exec_result *result)
+{
+    put_u32(w, PART_CHUNKS);
+    put_u32(w, result->reopened_bytes);
+    put_bytes(w, result->chunks[0].bytes.ptr, result->reopened_bytes);
+    put_u32(w, result->chunk_count);
+    for (uint32_t i = 0; i < result->chunk_count; i++)
+        put_bytes(w, result->chunks[i].record.versioned_hash.b, TD_HASH_BYTES);
+}
+
+size_t exec_run_parts_words(const struct exec_result *result)
+{
+    const size_t round = 5u, hashes = 2u + TD_P2_DIGEST * (1u + (size_t)result->history_depth);
+    return round + hashes + 4u + result->reopened_bytes / 4u + 8u * (size_t)result->chunk_count;
+}
+
+enum td_error exec_run_put_parts(struct exec_run_writer *w, const struct exec_block *block,
+                                 const struct exec_result *result, const struct exec_recent *recent)
+{
+    enum td_error err = TD_OK;
+    if (block->round != NULL) {
+        put_u32(w, PART_ROUND);
+        put_u64(w, block->round->time);
+        put_u64(w, block->round->limit);
+    }
+    if (result->history_depth > 0)
+        err = put_hashes(w, result, recent);
+    if (result->chunk_count > 0)
+        put_chunks(w, result);
+    if (w->block_at < w->cap)
+        w->words[w->block_at] = (uint32_t)(w->need - w->block_at - 1u);
+    return err;
 }
 
 enum td_error exec_run_finish(struct exec_run_writer *w, uint32_t block_count)

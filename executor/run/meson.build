@@ -1,1 +1,2 @@
-executor_src += files('input.c', 'run.c')
+executor_src += files('run.c')
+executor_native_src += files('input.c')

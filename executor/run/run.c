@@ -67,7 +67,7 @@ static void read_keccak(struct words *w, struct td_keccak *k)
 
 /* A closed batch is its number, parent and end state; an open one has those edges its count says.
  * What is not written is zero, so that exec_batch_digest covers every word. */
-static void read_batch(struct words *w, struct exec_batch *b)
+static void read_batch(struct words *w, struct exec_batch *b, bool extended)
 {
     uint32_t open = words_u32(w);
     w->bad |= open > 1;
@@ -94,6 +94,13 @@ static void read_batch(struct words *w, struct exec_batch *b)
             words_copy(w, b->messages.edge[i].b, sizeof b->messages.edge[i].b);
     read_keccak(w, &b->on);
     read_keccak(w, &b->off);
+    if (!extended)
+        return;
+    uint32_t escape = words_u32(w);
+    b->escape = escape == 1;
+    b->chunk_bytes = words_u32(w);
+    w->bad |= escape > 1 || b->chunk_bytes >= EXEC_CHUNK_BYTES;
+    words_copy(w, b->da_on.b, sizeof b->da_on.b);
 }
 
 enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words,
@@ -101,6 +108,8 @@ enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words
 {
     struct words w = {.at = words, .end = words + word_count};
     uint32_t magic = words_u32(&w), format = words_u32(&w);
+    const bool named = (format & EXEC_RUN_BENEFICIARY) != 0;
+    format &= ~EXEC_RUN_BENEFICIARY;
     *start_words = 0;
     if (magic != EXEC_RUN_MAGIC || words_u32(&w) != word_count ||
         (format != EXEC_RUN_VERSION && format != EXEC_RUN_VERSION_EXTENDED))
@@ -109,8 +118,13 @@ enum td_error exec_run_get_start(struct exec_run_start *out, size_t *start_words
     read_digest(&w, &out->whitelist);
     read_digest(&w, &out->program);
     read_chain(&w, &out->chain);
+    out->beneficiary = (struct td_addr){{0}};
+    if (named) {
+        words_copy(&w, out->beneficiary.b, sizeof out->beneficiary.b);
+        w.bad |= td_addr_is_zero(&out->beneficiary);
+    }
     read_cursor(&w, &out->cursor, format == EXEC_RUN_VERSION_EXTENDED);
-    read_batch(&w, &out->batch);
+    read_batch(&w, &out->batch, format == EXEC_RUN_VERSION_EXTENDED);
     if (w.bad)
         return TD_E_CORRUPT;
     out->batch.upgrades = out->batch.open ? out->cursor.upgrades : 0;
@@ -124,6 +138,8 @@ struct guest {
     struct exec_witness witness;
     struct td_arena *memory;
     struct words hints;
+    struct exec_round round;
+    struct words versioned_hashes;
 };
 
 /* Hint 0: do it the long way.  A hint that does not hold ends the run: the prover made it. */
@@ -204,6 +220,53 @@ static enum td_error read_block(struct guest *g, struct exec_block *block)
     return w->bad ? TD_E_CORRUPT : TD_OK;
 }
 
+static enum td_error next_versioned_hash(void *self, struct td_bytes chunk, struct td_hash *out)
+{
+    struct guest *g = self;
+    (void)chunk;
+    words_copy(&g->versioned_hashes, out->b, sizeof out->b);
+    return g->versioned_hashes.bad ? TD_E_CORRUPT : TD_OK;
+}
+
+static bool has_part(struct words *w, enum part part)
+{
+    return !w->bad && w->at < w->end && *w->at == part && words_take(w, 1) != NULL;
+}
+
+static void read_hashes(struct words *w, const struct exec_cursor *cursor, struct exec_ports *ports)
+{
+    const uint32_t count = words_u32(w);
+    w->bad |= count == 0 || count >= EXEC_HISTORY_WINDOW;
+    const struct td_p2_digest *list =
+        (const void *)words_take(w, TD_P2_DIGEST * ((size_t)count + 1u));
+    if (list == NULL)
+        return;
+    w->bad |= !exec_history_holds(cursor, list, list + 1, count);
+    ports->hashes = list + 1;
+    ports->hash_count = count;
+}
+
+/* What follows the witness.  Whether the block needs all of it shows when it has run. */
+static bool read_parts(struct guest *g, struct words *w, const struct exec_cursor *cursor,
+                       struct exec_block *block, struct exec_ports *ports)
+{
+    block->round = NULL;
+    g->versioned_hashes = (struct words){.at = w->end, .end = w->end};
+    if (has_part(w, PART_ROUND)) {
+        g->round.time = words_u64(w);
+        g->round.limit = words_u64(w);
+        block->round = &g->round;
+    }
+    if (has_part(w, PART_HASHES))
+        read_hashes(w, cursor, ports);
+    if (!has_part(w, PART_CHUNKS))
+        return !w->bad && w->at == w->end;
+    ports->open_chunk = words_bytes(w, words_u32(w));
+    const uint32_t count = words_u32(w);
+    g->versioned_hashes = *w;
+    return !w->bad && count > 0 && (uint64_t)(w->end - w->at) == 8u * (uint64_t)count;
+}
+
 static enum td_error run_block(struct exec_run_start *start, struct words *w, size_t vm_bytes,
                                struct td_arena *memory)
 {
@@ -212,21 +275,37 @@ static enum td_error run_block(struct exec_run_start *start, struct words *w, si
     struct exec_result result;
     uint32_t count = words_u32(w);
     const uint32_t *words = words_take(w, count);
-    if (words == NULL)
+    if (words == NULL || count < EXEC_WITNESS_HEADER_WORDS || words[2] > count)
         return TD_E_CORRUPT;
+    struct words parts = {.at = words + words[2], .end = words + count};
     g.memory = memory;
     td_arena_reset(memory);
-    enum td_error err = exec_witness_open(&g.witness, words, count);
+    enum td_error err = exec_witness_open(&g.witness, words, words[2]);
     if (err == TD_OK)
         err = read_block(&g, &block);
     if (err != TD_OK)
         return err;
     const struct exec_reader reader = exec_witness_reader(&g.witness);
     const struct exec_recoverer recoverer = {&g, recover};
-    const struct exec_ports ports = {
-        .self = &g, .recoverer = &recoverer, .close = close_block, .vm_bytes = vm_bytes};
-    return exec_block(&start->chain, &block, &reader, &ports, memory, &start->cursor, &start->batch,
-                      &result);
+    const struct exec_kzg kzg = {&g, next_versioned_hash};
+    static const struct td_p2_digest NO_HASHES;
+    struct exec_ports ports = {.self = &g,
+                               .recoverer = &recoverer,
+                               .close = close_block,
+                               .vm_bytes = vm_bytes,
+                               .kzg = &kzg,
+                               .hashes = &NO_HASHES};
+    if (!read_parts(&g, &parts, &start->cursor, &block, &ports))
+        return TD_E_CORRUPT;
+    err = exec_block(&start->chain, &block, &reader, &ports, memory, &start->cursor, &start->batch,
+                     &result);
+    if (err != TD_OK)
+        return err;
+    return result.history_depth == ports.hash_count &&
+                   result.reopened_bytes == ports.open_chunk.len &&
+                   g.versioned_hashes.at == g.versioned_hashes.end
+               ? TD_OK
+               : TD_E_CORRUPT;
 }
 
 enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t word_count,
@@ -243,7 +322,7 @@ enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t
         return TD_E_CORRUPT;
     out->whitelist = start.whitelist;
     out->program = start.program;
-    exec_chain_digest(&out->chain, &start.chain);
+    exec_chain_digest_for(&out->chain, &start.chain, &start.beneficiary);
     exec_point_digest(&out->before, &start.cursor, &start.batch);
     size_t vm_bytes = start.cursor.upgrades == 0 ? exec_block_vm_bytes(&start.chain) : 0;
     for (uint32_t i = 0; i < blocks; i++) {

@@ -8,6 +8,9 @@
 #define HEADER_PAD 1u
 _Static_assert((HEADER_PAD + EXEC_HEADER_BYTES) % 4u == 0, "whole words");
 
+/* What may follow a block's witness. */
+enum part { PART_ROUND = 1, PART_HASHES = 2, PART_CHUNKS = 3 };
+
 struct words {
     const uint32_t *at, *end;
     bool bad;

@@ -147,6 +147,16 @@ void exec_storage_unwipe(struct exec_state *s, struct account_entry *e)
 
 /* ---- values */
 
+void exec_state_set_history(struct exec_state *s, const struct exec_state_history *history)
+{
+    s->history = history;
+}
+
+bool exec_state_has_history(const struct exec_state *s)
+{
+    return s->history != NULL;
+}
+
 /* First use in the block asks the reader. */
 static void know(struct exec_state *s, struct slot_entry *e, uint32_t number)
 {
@@ -155,7 +165,11 @@ static void know(struct exec_state *s, struct slot_entry *e, uint32_t number)
         return;
     }
     enum td_error err = s->err;
-    if (err == TD_OK)
+    const struct exec_state_history *h = s->history;
+    const bool outside = h != NULL && e->s.addr.b[19] == h->addr->b[19] &&
+                         td_addr_eq(&e->s.addr, h->addr) &&
+                         h->slot(h->self, &e->s.slot, &e->s.original, &err);
+    if (err == TD_OK && !outside)
         err = s->reader.slot(s->reader.self, &e->s.addr, &e->s.slot, &e->s.original);
     if (err != TD_OK) {
         exec_state_fail(s, err);
@@ -164,7 +178,7 @@ static void know(struct exec_state *s, struct slot_entry *e, uint32_t number)
     e->s.now = e->s.original;
     e->s.tx_original = e->s.original;
     e->s.tx_seen = s->tx;
-    if (number == EXEC_INDEX_NONE)
+    if (number == EXEC_INDEX_NONE || outside)
         return;
     exec_list_add(s, &s->known_slots, number);
     if (exec_u256_is_zero(&e->s.original))

@@ -85,6 +85,7 @@ _Static_assert(EXEC_STATE_KEY_WORDS == EXEC_HASH_KEYS, "the header's words key t
 
 struct exec_state {
     struct exec_reader reader;
+    const struct exec_state_history *history; /* or NULL */
     struct td_arena *arena;
     enum td_error err; /* sticky */
     uint64_t tx;       /* >= 1 */

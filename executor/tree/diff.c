@@ -3,6 +3,7 @@
 #include "base/core/codec.h"
 #include "base/core/keccak.h"
 #include "executor/tree/tree_internal.h"
+#include "executor/tree/varint.h"
 
 struct decoder {
     const struct exec_diff_base *base; /* NULL: only count */
@@ -14,22 +15,6 @@ struct decoder {
 };
 
 /* ---- numbers */
-
-static uint32_t get_varint(struct td_reader *r)
-{
-    uint64_t v = 0;
-    for (uint32_t shift = 0; shift < 35u; shift += 7u) {
-        uint8_t b = td_get_u8(r);
-        v |= (uint64_t)(b & 0x7Fu) << shift;
-        if ((b & 0x80u) != 0)
-            continue;
-        if ((b == 0 && shift > 0) || v > UINT32_MAX)
-            break;
-        return (uint32_t)v;
-    }
-    td_reader_fail(r, TD_E_MALFORMED);
-    return 0;
-}
 
 /* Little-endian, in the fewest bytes; the sum or difference must fit. */
 static void get_number_as(struct td_reader *r, uint8_t meta, struct exec_u256 *value, bool known)
@@ -73,6 +58,18 @@ static void get_key(struct td_reader *r, struct td_p2_digest *key)
 
 /* ---- entries */
 
+static void get_short(struct td_reader *r, struct exec_account *a, uint8_t meta, bool known)
+{
+    const uint32_t form = (meta & EXEC_DIFF_SHORT_FELL) != 0 ? 2u : 1u;
+    const uint32_t len = meta & EXEC_DIFF_SHORT_LEN;
+    if ((meta & EXEC_DIFF_SHORT_NONCE) != 0 && ++a->nonce == 0)
+        td_reader_fail(r, TD_E_CORRUPT);
+    if (len > 0)
+        get_number_as(r, (uint8_t)(form * 33u + len), &a->balance, known);
+    else if (form == 2u)
+        td_reader_fail(r, TD_E_MALFORMED);
+}
+
 static void get_account(struct td_reader *r, struct exec_diff_entry *e, uint8_t meta, bool known)
 {
     struct exec_account *a = &e->now.account;
@@ -90,7 +87,7 @@ static void get_account(struct td_reader *r, struct exec_diff_entry *e, uint8_t 
     a->da_off = (meta & 8u) != 0;
     if ((meta & 4u) == 0)
         return;
-    uint32_t len = get_varint(r);
+    uint32_t len = exec_get_varint(r);
     if (len > EXEC_TREE_CODE_BYTES_MAX)
         td_reader_fail(r, TD_E_MALFORMED);
     e->code_changed = true;
@@ -124,7 +121,9 @@ static void get_entry(struct td_reader *r, struct decoder *d, uint32_t index, bo
         get_key(r, &e.key);
     uint8_t meta = td_get_u8(r);
     get_before(r, d, &e, (meta & 0x80u) != 0);
-    if ((meta & 0x80u) != 0)
+    if (meta >= EXEC_DIFF_SHORT)
+        get_short(r, &e.now.account, meta, known);
+    else if ((meta & 0x80u) != 0)
         get_account(r, &e, meta, known);
     else
         get_number_as(r, meta, &e.now.value, known);
@@ -140,7 +139,7 @@ static void get_entries(struct td_reader *r, struct decoder *d, uint32_t last, u
                         bool insert)
 {
     for (;;) {
-        uint32_t delta = get_varint(r);
+        uint32_t delta = exec_get_varint(r);
         if (r->err != TD_OK || delta == 0)
             return;
         if ((uint64_t)last + delta >= end) {

@@ -7,6 +7,9 @@
  *     change   slot:    u8 form * 33 + len (0 .. 98), len bytes
  *              account: u8 0x80 | 1 nonce | 2 balance | 4 code | 8 da_off is set now, then
  *                       nonce and balance as number, code as varint length and its bytes
+ *              or, from protocol version 2 on, where only a little changes: u8 0xC0 | 0x20 the
+ *              nonce rose by one | 0x10 the balance fell | len <= 15, then len bytes of the
+ *              difference, as in a number; code and da_off stay
  *     number   u8 form * 33 + len, len bytes
  *     form     0: the value; 1: what was added; 2: what was subtracted (modulo nothing: exact).
  *              len <= 32 bytes, little-endian, the last one not zero.  The encoder takes the
@@ -26,6 +29,16 @@
 
 #define EXEC_DIFF_VERSION 1u
 #define EXEC_DIFF_KEY_BYTES 35u
+
+/* An account's short form. */
+#define EXEC_DIFF_SHORT 0xC0u
+#define EXEC_DIFF_SHORT_NONCE 0x20u
+#define EXEC_DIFF_SHORT_FELL 0x10u
+#define EXEC_DIFF_SHORT_LEN 0x0Fu
+
+/* The diff that changes nothing; static storage. */
+#define EXEC_DIFF_NOTHING_BYTES 3u
+struct td_bytes exec_diff_nothing(void);
 
 /* What a leaf's value is made of. */
 struct exec_diff_record {

@@ -2,15 +2,7 @@
 #include "executor/tree/diff.h"
 #include "executor/tree/plan.h"
 #include "executor/tree/tree_internal.h"
-
-static void put_varint(struct td_writer *w, uint32_t v)
-{
-    while (v >= 0x80u) {
-        td_put_u8(w, (uint8_t)(v | 0x80u));
-        v >>= 7;
-    }
-    td_put_u8(w, (uint8_t)v);
-}
+#include "executor/tree/varint.h"
 
 static void put_key(struct td_writer *w, const struct td_p2_digest *key)
 {
@@ -57,6 +49,25 @@ static void put_number(struct td_writer *w, const struct exec_u256 *old,
     td_put_bytes(w, delta.w, len);
 }
 
+/* False, nothing written: the change is not one that the short form has. */
+static bool put_short(struct td_writer *w, const struct exec_account *old,
+                      const struct exec_account *now)
+{
+    struct exec_u256 delta;
+    const bool rose = now->nonce > old->nonce;
+    const bool fell = exec_u256_sub(&delta, &now->balance, &old->balance);
+    if (fell)
+        (void)exec_u256_sub(&delta, &old->balance, &now->balance);
+    const uint32_t len = exec_u256_byte_length(&delta);
+    if (now->nonce - old->nonce != (rose ? 1u : 0u) || now->da_off != old->da_off ||
+        len > EXEC_DIFF_SHORT_LEN)
+        return false;
+    td_put_u8(w, (uint8_t)(EXEC_DIFF_SHORT | (rose ? EXEC_DIFF_SHORT_NONCE : 0u) |
+                           (fell ? EXEC_DIFF_SHORT_FELL : 0u) | len));
+    td_put_bytes(w, delta.w, len);
+    return true;
+}
+
 static void put_account(struct td_writer *w, const struct exec_plan *p, uint32_t i)
 {
     const struct exec_state_account *a = exec_state_account_at(p->state, i);
@@ -64,6 +75,8 @@ static void put_account(struct td_writer *w, const struct exec_plan *p, uint32_t
     bool nonce = old->nonce != now->nonce;
     bool balance = !exec_u256_eq(&old->balance, &now->balance);
     bool code = !td_hash_eq(&old->code_hash, &now->code_hash);
+    if (!code && exec_state_has_history(p->state) && put_short(w, old, now))
+        return;
     td_put_u8(w, (uint8_t)(0x80u | (nonce ? 1u : 0u) | (balance ? 2u : 0u) | (code ? 4u : 0u) |
                            (now->da_off ? 8u : 0u)));
     if (nonce) {
@@ -74,7 +87,7 @@ static void put_account(struct td_writer *w, const struct exec_plan *p, uint32_t
         put_number(w, &old->balance, &now->balance);
     if (code) {
         struct td_bytes bytes = exec_plan_code(p, i);
-        put_varint(w, (uint32_t)bytes.len);
+        exec_put_varint(w, (uint32_t)bytes.len);
         td_put_bytes(w, bytes.ptr, bytes.len);
     }
 }
@@ -108,7 +121,7 @@ static void put_diff(struct td_writer *w, const struct exec_plan *p,
             *skipped = true;
             continue;
         }
-        put_varint(w, c->index - last);
+        exec_put_varint(w, c->index - last);
         last = c->index;
         if (i >= b->place_count)
             put_key(w, &c->now.key);
@@ -137,14 +150,19 @@ static enum td_error encode(struct td_bytes *out, const struct exec_plan *p,
     return TD_OK;
 }
 
+struct td_bytes exec_diff_nothing(void)
+{
+    static const uint8_t NOTHING[EXEC_DIFF_NOTHING_BYTES] = {EXEC_DIFF_VERSION, 0, 0};
+    return td_bytes_of(NOTHING, sizeof NOTHING);
+}
+
 enum td_error exec_diffs_encode(struct exec_diffs *out, const struct exec_plan *p,
                                 const struct exec_tree_batch *batch,
                                 const struct exec_tree_change *changes, struct td_arena *arena)
 {
-    static const uint8_t NOTHING[3] = {EXEC_DIFF_VERSION, 0, 0};
     bool more = false;
     enum td_error err = encode(&out->on, p, batch, changes, false, arena, &more);
-    out->off = td_bytes_of(NOTHING, sizeof NOTHING);
+    out->off = exec_diff_nothing();
     if (err == TD_OK && more)
         err = encode(&out->off, p, batch, changes, true, arena, &more);
     if (err != TD_OK)

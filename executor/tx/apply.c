@@ -21,7 +21,7 @@ _Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_DECODE + EXEC_NATIVE_V2_SEN
                    UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
                "a transfer");
 _Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_INBOX + EXEC_NATIVE_V2_APPLY +
-                       EXEC_INBOX_HEADER_BYTES * BYTE_UNITS <=
+                       (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_SPEND_PREFIX_BYTES) * BYTE_UNITS <=
                    UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
                "a deposit");
 _Static_assert(EXEC_NATIVE_V2_RECOVER + EXEC_NATIVE_AUTHORIZATION + 170u * BYTE_UNITS <=
@@ -85,7 +85,7 @@ static uint64_t native_base(const struct exec_block_env *b, const struct exec_tx
     if (b->upgrades == 0)
         return EXEC_NATIVE_APPLY;
     if (tx->type == EXEC_TX_DEPOSIT) {
-        uint64_t bytes = EXEC_INBOX_HEADER_BYTES + (uint64_t)tx->data.len;
+        uint64_t bytes = EXEC_INBOX_HEADER_BYTES + (uint64_t)tx->prefix_bytes + tx->data.len;
         return EXEC_NATIVE_V2_APPLY + exec_native_hashing(bytes) + exec_native_inbox(bytes);
     }
     return EXEC_NATIVE_V2_APPLY + exec_native_hashing(tx->encoded_bytes) +
@@ -200,6 +200,10 @@ static void delegate(struct exec_vm *vm, const struct exec_authorization *a)
 static struct exec_outcome run(struct exec_vm *vm, const struct exec_tx *tx, int64_t gas)
 {
     struct exec_outcome done;
+    if (tx->malformed)
+        return (struct exec_outcome){.status = EXEC_BAD_ENTRY, .gas_left = gas};
+    if (tx->refundable && tx->data.len > 0 && exec_state_get(vm->state, &tx->to)->code_bytes == 0)
+        return (struct exec_outcome){.status = EXEC_NO_CODE, .gas_left = gas};
     struct exec_message msg = {.kind = tx->is_create ? EXEC_CREATE : EXEC_CALL,
                                .gas = gas,
                                .sender = tx->sender,
@@ -430,10 +434,18 @@ static void apply_deposit(struct exec_vm *vm, const struct exec_tx *tx, const st
     static const struct exec_u256 FREE;
     static const struct buyer NOBODY = {.account = NULL};
     begin(vm, tx, &FREE, out);
-    /* More wei than 2^256 exist on no L1; should a test say so, the call is what fails. */
-    (void)exec_state_add_balance(vm->state, &tx->sender, &tx->mint);
     raise_nonce(vm->state, &tx->sender, exec_state_get(vm->state, &tx->sender));
+    const struct exec_mark before_mint = exec_state_mark(vm->state);
+    /* More wei than 2^256 exist on no L1; should a test say so, the call is what fails. */
+    out->unminted = !exec_state_add_balance(vm->state, &tx->sender, &tx->mint);
     execute(vm, tx, &NOBODY, m, out);
+    if (tx->refundable && (out->unminted || !out->success)) {
+        exec_state_revert(vm->state, before_mint);
+        out->unminted = true;
+        out->status = out->success ? EXEC_BALANCE : out->status;
+        out->pubdata_bytes = pubdata(vm, &NOBODY);
+        collect(vm, out);
+    }
     exec_state_tx_end(vm->state);
 }
 

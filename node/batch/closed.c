@@ -80,26 +80,6 @@ void node_closed_next(struct exec_batch *out, const struct node_closed *c,
     out->post_state = c->post_state;
 }
 
-/* `running` with the block's part, at its end. */
-static void finish(struct td_hash *out, const struct td_keccak *running, struct td_bytes part)
-{
-    struct td_keccak k = *running;
-    td_keccak_update(&k, part.ptr, part.len);
-    td_keccak_final(&k, out);
-}
-
-static void inputs_of(struct td_hash *out, const struct td_hash *before,
-                      const struct exec_result *r, const struct bft_header *h, uint64_t inbox_index)
-{
-    struct td_keccak k;
-    td_keccak_init(&k);
-    abi_hash(&k, before);
-    abi_hash(&k, &r->block_hash);
-    abi_hash(&k, &h->payload_root);
-    abi_u64(&k, inbox_index);
-    td_keccak_final(&k, out);
-}
-
 bool node_closed_of(struct node_closed *out, const struct node_ledger *l,
                     const struct bft_header *h)
 {
@@ -124,10 +104,10 @@ bool node_closed_of(struct node_closed *out, const struct node_ledger *l,
                                 .post_state = r->state_commitment,
                                 .last_block_hash = r->block_hash,
                                 .messages = r->messages_root,
-                                .imports = b.imports};
-    inputs_of(&out->inputs, &b.inputs, r, h, now->inbox_index);
-    finish(&out->on, &b.on, r->data_on);
-    finish(&out->off, &b.off, r->data_off);
+                                .imports = b.imports,
+                                .inputs = r->inputs,
+                                .on = r->da_on,
+                                .off = r->da_off};
     node_closed_hash(&hash, out, &l->params, &now->inbox_acc);
     return td_hash_eq(&hash, &r->batch_hash);
 }

@@ -9,6 +9,7 @@
 #include "base/host/mem.h"
 #include "node/batch/archive.h"
 #include "node/chain/chain_internal.h"
+#include "node/chain/recent.h"
 
 /* Address space.  A leaf takes 205 bytes in the tree; codes lie beside it:
  * EIP-170's 24,576 bytes for each of 700,000 contracts. */
@@ -264,6 +265,11 @@ static enum td_error open_state(struct node_chain *c, struct store_chain *writer
         err = load(c, cursor, reader, error);
     else
         return fail(error, err, "chain database: %s", td_error_text(err));
+    if (err == TD_OK &&
+        node_recent_load(c->ledger.recent, &c->ledger.cursor, &c->ledger.batch, reader) != TD_OK)
+        return fail(error, TD_E_CORRUPT,
+                    "chain database: recent block hashes or the open chunk cannot be read.\n"
+                    "Restore a backup (tandem db restore).");
     return err == TD_OK ? check_block(c, reader, arena, error) : err;
 }
 

@@ -40,6 +40,8 @@ enum node_cert {
     NODE_CERT_SET = 4,      /* members of an epoch that differ from those before, by epoch */
     NODE_CERT_MESSAGES = 5, /* of a pruned block (messages.h), by height */
     NODE_CERT_UPGRADE = 6,  /* u64 ms: time of a version's first block, once pruned; by version */
+    NODE_CERT_BLOCK_HASH = 16, /* recent.h */
+    NODE_CERT_OPEN_CHUNK = 17,
 };
 
 struct node_chain;
@@ -109,6 +111,12 @@ struct node_executed {
 TD_MUST_CHECK enum td_error
 node_chain_execute(struct node_chain *c, const struct bft_header *header, struct td_bytes payload,
                    const struct td_hash *hashes, struct node_executed *out);
+/* The same for the escape block that takes `entry`, the next of the inbox in its payload form;
+ * fills *header.  The round's batch has ended when out->batch_first is not 0.  Also the errors of
+ * exec_escape_header. */
+TD_MUST_CHECK enum td_error node_chain_escape(struct node_chain *c, const struct exec_round *round,
+                                              struct td_bytes entry, struct bft_header *header,
+                                              struct node_executed *out);
 void node_executed_free(struct node_executed *e);
 
 /* What the last node_chain_execute failed for, and what to do; for people. */

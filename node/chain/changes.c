@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/chain/chain_internal.h"
+#include "node/chain/recent.h"
 
 /* Rows to write, one after the other: a head, and its bytes padded to 8. */
 enum change {
@@ -28,6 +29,7 @@ struct row {
 
 struct node_changes {
     uint64_t height;
+    struct node_recent_rows *recent;
     uint8_t *bytes;
     size_t len, cap;
     bool failed; /* no memory */
@@ -265,6 +267,8 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     if (c == NULL)
         return NULL;
     c->height = record->core.result.height;
+    c->recent = node_recent_rows_new(l);
+    c->failed = c->recent == NULL;
     add_executed(c, &l->result, record);
     add_txs(c, &l->result, record->payload_count);
     add_logs(c, &l->result, record->payload_count);
@@ -277,8 +281,10 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
 
 void node_changes_free(struct node_changes *c)
 {
-    if (c != NULL)
+    if (c != NULL) {
+        node_recent_rows_free(c->recent);
         free(c->bytes);
+    }
     free(c);
 }
 
@@ -323,6 +329,7 @@ static void put_row(const struct row *row, struct td_bytes bytes, uint64_t heigh
 void node_changes_put(const struct node_changes *changes, struct store_chain *writer)
 {
     struct td_bytes record = {0};
+    node_recent_rows_put(changes->recent, writer);
     for (size_t at = 0; at < changes->len;) {
         struct row row;
         memcpy(&row, changes->bytes + at, sizeof row);

@@ -20,6 +20,9 @@ static const char *text_of(enum td_error err)
         return "the state tree is full: raise storage.state_leaves and start again";
     if (err == TD_E_CORRUPT)
         return "header, payload and state do not fit together: the database is damaged, restore it";
+    if (err == TD_E_NOTFOUND)
+        return "it reads a block hash from before this node was rebuilt from L1: start from a "
+               "snapshot";
     if (err == TD_E_IO)
         return "the folder data/l1 cannot be written: is the disk full?";
     if (err == TD_E_NOMEM)

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #define WORD 32u
-#define ENTRY_BYTES (TD_HASH_BYTES + 4u + TD_ADDR_BYTES + 4u) /* without its payload */
 
 static const struct td_addr BRIDGE = {{[18] = 0x80, 0x01}}, MESSENGER = {{[18] = 0x80, 0x02}};
 
@@ -30,6 +29,15 @@ static bool message_of(struct exec_l1_message *out, uint8_t room[EXEC_WITHDRAWAL
     return r.err == TD_OK && out->payload.len <= EXEC_MESSAGE_BYTES_MAX;
 }
 
+void node_message_put(struct td_writer *list, const struct node_message *m)
+{
+    td_put_hash(list, &m->tx);
+    td_put_u32(list, m->place);
+    td_put_addr(list, &m->message.sender);
+    td_put_u32(list, (uint32_t)m->message.payload.len);
+    td_put_bytes(list, m->message.payload.ptr, m->message.payload.len);
+}
+
 /* Returns the list's size; writes it if `w` is not NULL. */
 static size_t encode(struct td_writer *w, const struct node_block *block)
 {
@@ -41,14 +49,10 @@ static size_t encode(struct td_writer *w, const struct node_block *block)
             struct exec_l1_message m;
             if (!message_of(&m, room, &receipt->logs[k]))
                 continue;
-            size += ENTRY_BYTES + m.payload.len;
-            if (w == NULL)
-                continue;
-            td_put_hash(w, &receipt->hash);
-            td_put_u32(w, receipt->payload_index);
-            td_put_addr(w, &m.sender);
-            td_put_u32(w, (uint32_t)m.payload.len);
-            td_put_bytes(w, m.payload.ptr, m.payload.len);
+            size += NODE_MESSAGE_HEAD_BYTES + m.payload.len;
+            if (w != NULL)
+                node_message_put(w,
+                                 &(struct node_message){receipt->hash, receipt->payload_index, m});
         }
     }
     return size;

@@ -9,6 +9,8 @@
 #include "executor/system.h"
 #include "node/chain/chain.h"
 
+#define NODE_MESSAGE_HEAD_BYTES (TD_HASH_BYTES + 4u + TD_ADDR_BYTES + 4u) /* before its payload */
+
 struct node_message {
     struct td_hash tx;
     uint32_t place;
@@ -19,9 +21,11 @@ struct node_message {
  * are no messages.  TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_messages_of(struct td_bytes *out, const struct node_block *block,
                                              struct td_arena *arena);
-/* The stored row of a pruned block.  TD_E_NOTFOUND: it had no messages, or is not pruned. */
+/* The stored row of a block that is pruned, was rebuilt from L1 or has a failure message; it goes
+ * before what the logs say.  TD_E_NOTFOUND: there is none. */
 TD_MUST_CHECK enum td_error node_messages_load(struct td_bytes *list, uint64_t *batch,
                                                struct store_chain_reader *r, uint64_t height,
                                                struct td_arena *arena);
+void node_message_put(struct td_writer *list, const struct node_message *m);
 /* False: the list has ended, or `list` holds an error. */
 bool node_message_next(struct td_reader *list, struct node_message *out);

@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
 #include <stdlib.h>
 
+#include "executor/system.h"
 #include "node/chain/chain_internal.h"
 
 /* Where an older value is: the block that replaced it, and its number among that block's, from 1.
@@ -190,6 +191,11 @@ enum td_error node_chain_slot_at(const struct node_chain *c, uint64_t number,
     *out = exec_u256_of(0);
     if (!is_known(c, number))
         return TD_E_NOTFOUND;
+    struct node_chain_point then;
+    enum td_error err = TD_OK;
+    if (td_addr_eq(addr, &EXEC_HISTORY_ADDRESS) && node_chain_point_at(c, number, &then) == TD_OK &&
+        exec_recent_slot(c->ledger.recent, &then.cursor, addr, slot, out, &err))
+        return err;
     const struct node_ledger_slot *item = node_ledger_slot_item(&c->ledger, addr, slot);
     if (item == NULL)
         return TD_OK;

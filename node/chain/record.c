@@ -278,8 +278,12 @@ void node_cursor_encode(uint8_t *out, const struct exec_cursor *c, const struct 
     td_put_u64(&w, c->inbox_index);
     td_put_hash(&w, &c->inbox_acc);
     put_batch(&w, b);
-    if (exec_cursor_version(c) != 1u)
+    if (exec_cursor_version(c) != 1u) {
+        td_put_u8(&w, b->escape ? 1u : 0u);
+        td_put_u32(&w, b->chunk_bytes);
+        td_put_hash(&w, &b->da_on);
         exec_cursor_extension_encode(td_put_space(&w, EXEC_CURSOR_EXTENSION_BYTES), c);
+    }
     filled(&w);
 }
 
@@ -299,11 +303,15 @@ enum td_error node_cursor_decode(struct exec_cursor *c, struct exec_batch *b, st
     c->message_count = td_get_u64(&r);
     c->inbox_index = td_get_u64(&r);
     td_get_hash(&r, &c->inbox_acc);
+    memset(b, 0, sizeof *b);
     get_batch(&r, b);
     if (version != 1u) {
+        b->escape = td_get_bool(&r);
+        b->chunk_bytes = td_get_u32(&r);
+        td_get_hash(&r, &b->da_on);
         struct td_bytes more = td_get_view(&r, EXEC_CURSOR_EXTENSION_BYTES);
         if (r.err != TD_OK || exec_cursor_extension_decode(c, more.ptr) != TD_OK ||
-            exec_cursor_version(c) != version)
+            exec_cursor_version(c) != version || b->chunk_bytes >= EXEC_CHUNK_BYTES)
             return TD_E_CORRUPT;
     }
     b->upgrades = c->upgrades;

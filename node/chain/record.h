@@ -12,8 +12,8 @@
  * 8 | sender 20 | created 20 | logs 4 | per log: address 20 | topics 1 | each 32 | data bytes 4 |
  * data
  *     cursor    protocol version, 1 or 2 | struct exec_cursor up to inbox_acc, then struct
- *               exec_batch, member by member | in version 2 the cursor's extension
- *               (executor/chain.h)
+ *               exec_batch, member by member | in version 2: escape 1, bytes of the open chunk 4,
+ *               daOn 32, and the cursor's extension (executor/chain.h)
  *
  * Skipped transactions have no receipt; so what eth_ calls transactionIndex and logIndex counts
  * those that have one. */
@@ -29,7 +29,7 @@
 #define NODE_STATE_BYTES 21u
 #define NODE_RECORD_BYTES 305u
 #define NODE_CURSOR_BYTES 1446u /* of version 1 */
-#define NODE_CURSOR_BYTES_MAX (NODE_CURSOR_BYTES + EXEC_CURSOR_EXTENSION_BYTES)
+#define NODE_CURSOR_BYTES_MAX (NODE_CURSOR_BYTES + 37u + EXEC_CURSOR_EXTENSION_BYTES)
 #define NODE_RECEIPT_BYTES_MIN 107u /* without logs */
 #define NODE_LOG_BYTES_MIN 25u      /* without topics and data */
 

@@ -42,9 +42,13 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
     struct td_writer w;
     struct td_arena arena;
     td_writer_init(&w, header, sizeof header);
-    bft_header_encode(&w, &block->header);
+    /* An escape block's round is not kept; its transaction runs the same in an ordinary block. */
+    struct bft_header ordinary = block->header;
+    ordinary.era_start |= ordinary.escape && !point->batch.open;
+    ordinary.escape = point->batch.escape = false;
+    bft_header_encode(&w, &ordinary);
     const struct exec_block as = {td_bytes_of(header, sizeof header), block->payload,
-                                  block->payload_count};
+                                  block->payload_count, NULL};
     const struct exec_ports ports = {.self = r,
                                      .recoverer = &recoverer,
                                      .close = close_block,

@@ -96,7 +96,11 @@ static enum td_error keep_messages(struct planning *k, struct node_block *b)
     if (k->p->archive == NULL || height < k->batch.closed.first_block || !b->executed || b->bare ||
         td_hash_eq(&b->exec.result.messages_root, &EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH]))
         return TD_OK;
-    enum td_error err = load(k, height, true, b);
+    uint64_t batch;
+    enum td_error err = node_messages_load(&list, &batch, k->p->reader, height, &k->arena);
+    if (err != TD_E_NOTFOUND) /* a row that is there has what no log shows */
+        return err;
+    err = load(k, height, true, b);
     if (err == TD_OK)
         err = node_messages_of(&list, b, &k->arena);
     if (err != TD_OK || list.len == 0)

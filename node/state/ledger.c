@@ -8,6 +8,7 @@
 #include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
 #include "executor/genesis.h"
+#include "settlement/client/kzg.h"
 
 #define ENTRY_BYTES_MAX ((size_t)TD_PAYLOAD_BYTES_MAX)
 
@@ -168,8 +169,11 @@ static enum td_error read_account(void *self, const struct td_addr *addr, struct
 static enum td_error read_slot(void *self, const struct td_addr *addr, const struct exec_u256 *slot,
                                struct exec_u256 *out)
 {
-    *out = node_ledger_slot(self, addr, slot);
-    return TD_OK;
+    const struct node_ledger *l = self;
+    enum td_error err = TD_OK;
+    if (!exec_recent_slot(l->recent, &l->cursor, addr, slot, out, &err))
+        *out = node_ledger_slot(l, addr, slot);
+    return err;
 }
 
 static enum td_error read_code(void *self, const struct td_hash *hash, struct td_bytes *out)
@@ -346,7 +350,9 @@ enum td_error node_ledger_new(struct node_ledger *l, const struct node_ledger_li
     td_secret_random(l->codes.secret, sizeof l->codes.secret);
     l->secp = td_secp_new();
     l->payload = calloc(TD_TXS_PER_BLOCK_MAX, sizeof *l->payload);
-    if (l->secp == NULL || l->payload == NULL ||
+    l->kzg = (struct exec_kzg){NULL, l1_kzg_hint};
+    l->recent = calloc(1, sizeof *l->recent);
+    if (l->secp == NULL || l->payload == NULL || l->recent == NULL ||
         td_mem_arena_new(&l->kept, limits->kept_bytes) != TD_OK ||
         td_mem_arena_new(&l->work, limits->work_bytes) != TD_OK ||
         exec_tree_memory_init(&l->tree, limits->leaves, &l->kept) != TD_OK) {
@@ -371,6 +377,7 @@ void node_ledger_free(struct node_ledger *l)
     table_free(&l->slots);
     table_free(&l->codes);
     free(l->payload);
+    free(l->recent);
     free(l->keys);
     free(l->writer.words);
     td_secp_free(l->secp);
@@ -639,6 +646,8 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
                                      .recoverer = &recoverer,
                                      .close = close_block,
                                      .results = true,
+                                     .kzg = &l->kzg,
+                                     .open_chunk = {l->recent->chunk, l->batch.chunk_bytes},
                                      .payload_hashes = hashes};
     struct td_writer w;
     td_arena_reset(&l->work);
@@ -649,7 +658,8 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
     l->next_batch = l->batch;
     td_writer_init(&w, l->header, sizeof l->header);
     bft_header_encode(&w, h);
-    l->block = (struct exec_block){td_bytes_of(l->header, sizeof l->header), entries, count};
+    l->block = (struct exec_block){td_bytes_of(l->header, sizeof l->header), entries, count,
+                                   h->escape ? &l->round : NULL};
     if (w.err != TD_OK)
         return w.err;
     uint64_t begin = now(l);
@@ -657,6 +667,20 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
                                    &l->next_cursor, &l->next_batch, &l->result);
     l->times.block = now(l) - begin - l->times.hints;
     return err == TD_OK && l->keys_lost ? TD_E_NOMEM : err;
+}
+
+enum td_error node_ledger_escape_header(struct node_ledger *l, struct bft_header *h,
+                                        const struct exec_round *round, struct td_bytes entry)
+{
+    uint8_t bytes[EXEC_HEADER_BYTES];
+    struct td_reader r;
+    enum td_error err = exec_escape_header(bytes, &l->cursor, &l->batch, round, entry);
+    if (err != TD_OK)
+        return err;
+    l->round = *round;
+    td_reader_init(&r, bytes, sizeof bytes);
+    bft_header_decode_stored(&r, h);
+    return td_reader_finish(&r);
 }
 
 enum td_error node_ledger_keep(struct node_ledger *l)
@@ -668,6 +692,7 @@ enum td_error node_ledger_keep(struct node_ledger *l)
         err = keep_state(l, l->result.state);
     if (err != TD_OK)
         return err;
+    exec_recent_keep(l->recent, &l->cursor, &l->next_batch, &l->result);
     l->cursor = l->next_cursor;
     l->batch = l->next_batch;
     return TD_OK;
@@ -712,12 +737,13 @@ enum td_error node_ledger_run_begin(struct node_ledger *l, const struct td_p2_di
 
 enum td_error node_ledger_run_add(struct node_ledger *l)
 {
-    enum td_error err = reserve_words(l, l->witness.word_count + 1u);
+    enum td_error err =
+        reserve_words(l, l->witness.word_count + 1u + exec_run_parts_words(&l->result));
     if (err != TD_OK)
         return err;
     exec_run_put_block(&l->writer, l->witness.words, l->witness.word_count);
     l->run_blocks++;
-    return TD_OK;
+    return exec_run_put_parts(&l->writer, &l->block, &l->result, l->recent);
 }
 
 enum td_error node_ledger_run_finish(struct node_ledger *l, size_t *count)
@@ -729,7 +755,7 @@ enum td_error node_ledger_run_finish(struct node_ledger *l, size_t *count)
 void node_ledger_statement(const struct node_ledger *l, struct exec_statement *out)
 {
     *out = (struct exec_statement){.whitelist = l->start.whitelist, .program = l->start.program};
-    exec_chain_digest(&out->chain, &l->params);
+    exec_chain_digest_for(&out->chain, &l->params, &l->start.beneficiary);
     exec_point_digest(&out->before, &l->start.cursor, &l->start.batch);
     exec_point_digest(&out->after, &l->next_cursor, &l->next_batch);
 }

@@ -85,6 +85,7 @@ struct node_ledger {
     bool hints;                     /* make them (true): without, no prover can use the witness */
     bool slopes;                    /* in the hints: for a guest without chips */
     uint64_t (*clock)(void);        /* or NULL */
+    struct exec_kzg kzg;            /* c-kzg; the caller may set another */
     /* Who else recovers, or NULL; `keys` is filled either way. */
     const struct exec_recoverer *recoverer;
     /* What witnesses are made of instead of `tree`, or NULL; keep does not touch it. */
@@ -94,6 +95,7 @@ struct node_ledger {
     struct exec_tree_memory tree;
     struct td_arena kept, work;
     struct td_secp *secp;
+    struct exec_recent *recent;
     struct exec_state *genesis; /* between genesis_begin and genesis_end */
 
     /* The block at hand. */
@@ -101,6 +103,7 @@ struct node_ledger {
     uint32_t payload_count;
     uint8_t header[BFT_HEADER_BYTES];
     struct exec_block block;
+    struct exec_round round;   /* of escape blocks */
     struct exec_run_key *keys; /* found while it ran */
     uint32_t key_count, key_cap;
     bool keys_lost; /* no memory for one */
@@ -204,6 +207,11 @@ TD_MUST_CHECK enum td_error node_ledger_execute_as(struct node_ledger *l,
                                                    const struct bft_header *h,
                                                    const struct td_bytes *entries, uint32_t count,
                                                    const struct td_hash *hashes);
+/* The header of the escape block that takes `entry`, for node_ledger_execute_as; the round is
+ * remembered.  Errors as exec_escape_header. */
+TD_MUST_CHECK enum td_error node_ledger_escape_header(struct node_ledger *l, struct bft_header *h,
+                                                      const struct exec_round *round,
+                                                      struct td_bytes entry);
 /* Take over what the last execute did.  TD_E_LIMIT: the tree is full; TD_E_NOMEM, TD_E_NOSPACE:
  * then state, cursor and batch are as they were. */
 TD_MUST_CHECK enum td_error node_ledger_keep(struct node_ledger *l);

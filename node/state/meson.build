@@ -1,5 +1,5 @@
 # The chain's state: accounts, slots, code and their tree.
-node_ledger_deps = [executor, consensus, base_host]
+node_ledger_deps = [executor, consensus, base_host, l1_kzg]
 node_ledger_lib = static_library('node_ledger',
   'ledger.c',
   include_directories: root, dependencies: node_ledger_deps)

@@ -30,6 +30,16 @@ void bed_close(void)
     chain_free(bed);
 }
 
+void bed_start(void)
+{
+    chain_genesis(bed);
+    if (exec_cursor_version(&bed->l.cursor) == 2)
+        return;
+    bed_send(6, 0x51, 50000);
+    bed_block(true);
+    bed->version = 2;
+}
+
 struct td_addr bed_contract(uint64_t at, const char *text)
 {
     struct td_addr a = world_addr(at);
@@ -84,6 +94,12 @@ void bed_block(bool end_batch)
     bed->running = false;
     memset(pending, 0, sizeof pending);
     inbox_pending = 0;
+}
+
+uint64_t bed_slot(uint64_t at, uint64_t slot)
+{
+    const struct td_addr a = world_addr(at);
+    return chain_slot(bed, &a, slot).w[0];
 }
 
 uint64_t bed_balance(uint64_t at)

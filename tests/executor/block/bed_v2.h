@@ -13,6 +13,24 @@ extern struct chain *bed;
 void bed_open(struct chain *c);
 void bed_open_v2(void);
 void bed_close(void);
+/* Genesis; a chain of version 1 then runs one batch, and its next block raises the version. */
+void bed_start(void);
+
+/* A test on a new chain and on an upgraded one, which the file's open_bed(bool upgraded) opens. */
+#define BED_TEST(suite, name)                                                                      \
+    static void suite##_##name(void);                                                              \
+    Test(suite, name##_on_a_new_chain, .fini = bed_close)                                          \
+    {                                                                                              \
+        open_bed(false);                                                                           \
+        suite##_##name();                                                                          \
+    }                                                                                              \
+    Test(suite, name##_after_an_upgrade, .fini = bed_close)                                        \
+    {                                                                                              \
+        open_bed(true);                                                                            \
+        suite##_##name();                                                                          \
+    }                                                                                              \
+    static void suite##_##name(void)
+
 struct td_addr bed_contract(uint64_t at, const char *text);
 
 /* The next transaction of `key`, counting those in the payload. */
@@ -41,3 +59,4 @@ static inline const struct exec_receipt *bed_receipt(uint32_t i)
 
 /* Its low 64 bits; 0 without an account. */
 uint64_t bed_balance(uint64_t at);
+uint64_t bed_slot(uint64_t at, uint64_t slot);

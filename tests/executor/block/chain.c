@@ -45,6 +45,16 @@ static void params(struct exec_chain *p)
         .fee_vault = {{0xfe, 0xee}}};
 }
 
+/* The executor takes any versioned hash, and a real one costs milliseconds. */
+static enum td_error made_up_hash(void *self, struct td_bytes chunk, struct td_hash *out)
+{
+    const struct chain *c = self;
+    td_keccak256(out, chunk.ptr, chunk.len);
+    out->b[0] = 1;
+    out->b[1] ^= c->hint_salt;
+    return TD_OK;
+}
+
 struct chain *chain_new(void)
 {
     static const struct node_ledger_limits limits = {TREE_LEAVES, KEPT_BYTES, WORK_BYTES};
@@ -53,6 +63,7 @@ struct chain *chain_new(void)
     must(node_ledger_new(&c->l, &limits));
     params(&c->l.params);
     c->l.hasher = EXEC_TREE_HASHER_PLAIN;
+    c->l.kzg = (struct exec_kzg){c, made_up_hash};
     c->l.slopes = true; /* the native program has no chips */
     for (uint32_t i = 0; i < CHAIN_KEYS; i++) {
         uint8_t secret[32] = {[0] = 1, [31] = (uint8_t)(i + 1u)};
@@ -178,6 +189,7 @@ enum td_error chain_try(struct chain *c, bool end_batch)
     uint64_t height = at->number + 1u;
     struct bft_header h = {.epoch = c->epoch != NULL ? *c->epoch : at->number / 64u,
                            .end_batch = end_batch || height % 64u == 0,
+                           .era_start = c->era_start,
                            .ts_ms = at->ts_ms + 1000u,
                            .origin.deposit_count = c->inbox_ready};
     bft_header_set_version(&h, c->version != 0 ? c->version : exec_cursor_version(at));
@@ -190,13 +202,34 @@ enum td_error chain_try(struct chain *c, bool end_batch)
     return node_ledger_execute(&c->l, &h);
 }
 
-void chain_block(struct chain *c, bool end_batch)
+static void keep(struct chain *c)
 {
-    must(chain_try(c, end_batch));
     must(node_ledger_keep(&c->l));
     if (c->running)
         must(node_ledger_run_add(&c->l));
     node_ledger_clear(&c->l);
+}
+
+void chain_block(struct chain *c, bool end_batch)
+{
+    must(chain_try(c, end_batch));
+    keep(c);
+}
+
+enum td_error chain_try_escape(struct chain *c, const struct exec_round *round,
+                               const struct exec_inbox_op *op)
+{
+    struct bft_header h;
+    node_ledger_clear(&c->l);
+    chain_add_inbox(c, op);
+    enum td_error err = node_ledger_escape_header(&c->l, &h, round, c->l.payload[0]);
+    return err == TD_OK ? node_ledger_execute_as(&c->l, &h, c->l.payload, 1, NULL) : err;
+}
+
+void chain_escape(struct chain *c, const struct exec_round *round, const struct exec_inbox_op *op)
+{
+    must(chain_try_escape(c, round, op));
+    keep(c);
 }
 
 /* ---- runs */

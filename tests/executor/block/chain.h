@@ -17,6 +17,8 @@ struct chain {
     uint32_t version;      /* of the next header; 0: the cursor's */
     bool every_epoch;      /* each header begins an epoch and announces the next set */
     bool every_set;        /* each header states another next set, in whatever epoch */
+    bool era_start;        /* the next header has that flag */
+    uint8_t hint_salt;     /* versioned hashes are made up from the chunk and this */
     bool running;          /* blocks are collected into a run */
 };
 
@@ -53,6 +55,10 @@ uint64_t chain_nonce(struct chain *c, uint32_t key);
 void chain_block(struct chain *c, bool end_batch);
 /* The same, but an error is returned, and then the chain is of no further use. */
 enum td_error chain_try(struct chain *c, bool end_batch);
+/* The same two for the escape block that takes `op`. */
+void chain_escape(struct chain *c, const struct exec_round *round, const struct exec_inbox_op *op);
+enum td_error chain_try_escape(struct chain *c, const struct exec_round *round,
+                               const struct exec_inbox_op *op);
 
 /* ---- runs */
 

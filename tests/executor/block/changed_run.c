@@ -7,7 +7,7 @@
 #include "tests/executor/block/random.h"
 
 #define BLOCKS 3u
-#define REGIONS_MAX (1u + BLOCKS * (1u + EXEC_WITNESS_SECTIONS))
+#define REGIONS_MAX (1u + BLOCKS * (2u + EXEC_WITNESS_SECTIONS))
 #define HEADER_WORDS ((1u + EXEC_HEADER_BYTES) / 4u)
 
 struct region {
@@ -21,6 +21,7 @@ static struct honest {
     struct region regions[REGIONS_MAX];
     uint32_t region_count;
     size_t headers[BLOCKS];
+    struct region hints[BLOCKS]; /* versioned hashes: inputs, like the headers */
 } runs[CHANGED_RUNS];
 
 static void add_region(struct honest *h, size_t first, size_t end)
@@ -44,7 +45,8 @@ static void find_regions(struct honest *h)
         for (uint32_t s = 0; s < EXEC_WITNESS_SECTIONS; s++)
             add_region(h, base + w[5u + 2u * s],
                        base + (s + 1u < EXEC_WITNESS_SECTIONS ? w[7u + 2u * s] : w[2]));
-        at = base + w[2];
+        at = base + w[-1];
+        add_region(h, base + w[2], at);
     }
 }
 
@@ -67,6 +69,8 @@ static void make_run(struct honest *h, struct random_blocks *r, uint32_t which)
                 c->version = 2;
             uint64_t before = c->l.cursor.inbox_index;
             random_block(r);
+            const size_t hint_words = 8u * (size_t)c->l.result.chunk_count;
+            h->hints[b] = (struct region){c->l.writer.need - hint_words, hint_words};
             coded += section_count(c, EXEC_WITNESS_CODES) >= 2;
             slots += section_count(c, EXEC_WITNESS_SLOTS);
             inbox += c->l.cursor.inbox_index > before;
@@ -164,6 +168,10 @@ bool changed_run_may_state(struct td_bytes script, const uint32_t *words,
         return true;
     for (uint32_t b = 0; b < BLOCKS; b++) {
         if (memcmp(words + h->headers[b], h->words + h->headers[b], sizeof *words * HEADER_WORDS) !=
+            0)
+            return true;
+        const struct region *hints = &h->hints[b];
+        if (memcmp(words + hints->first, h->words + hints->first, sizeof *words * hints->words) !=
             0)
             return true;
     }

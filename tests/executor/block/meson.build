@@ -14,7 +14,7 @@ test('executor_block',
 
 test('executor_version_2',
   executable('test_executor_version_2', 'test_upgrade.c', 'test_gas_v2.c', 'test_filling.c', 'test_fee.c',
-    'bed_v2.c', link_with: evm_world, dependencies: [chain_fixture, criterion]),
+    'test_entries.c', 'test_data.c', 'test_escape.c', 'bed_v2.c', link_with: evm_world, dependencies: [chain_fixture, criterion]),
   suite: ['unit', 'executor'], env: test_env, timeout: 120)
 
 if guest_images.has_key('tandem-guest')
@@ -27,6 +27,10 @@ if guest_images.has_key('tandem-guest')
   test('executor_guest_meters', guest_meters, args: [guest_images['tandem-guest'], '2000000'],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 300)
   run_target('worst-cases', command: [guest_meters, guest_images['tandem-guest'], '100000000'])
+
+  test('executor_guest_data',
+    executable('test_guest_data', 'test_guest_data.c', link_with: evm_world, dependencies: guest_fixture),
+    args: [guest_images['tandem-guest']], suite: ['unit', 'executor', 'once'], env: test_env, timeout: 120)
 
   # The fuzz target of whole runs on its corpus and on changes of it, natively and in the guest.
   test('executor_run_changed',

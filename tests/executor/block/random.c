@@ -211,6 +211,13 @@ static void random_inbox(struct random_blocks *r)
         op.sender = op.to = r->c->addr[below(r, CHAIN_KEYS)];
         op.value = (struct exec_u256){{0, 1u << 12, 0, 0}};
     }
+    if (r->c->l.cursor.upgrades > 0 && below(r, 2) == 0) {
+        op.kind = (uint8_t)(EXEC_INBOX_SPEND + below(r, 3));
+        if (op.kind == EXEC_INBOX_SPEND && op.data.len > 32) {
+            memset(data, 0, 30);
+            data[32] = (uint8_t)below(r, 3);
+        }
+    }
     if (below(r, 8) == 0)
         op.index += 1u + below(r, 2); /* not the next one */
     else

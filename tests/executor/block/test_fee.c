@@ -1,4 +1,5 @@
 /* The base fee of protocol version 2: figures worked out by hand, then sequences of blocks. */
+#include "executor/evm/native_costs_v2.h"
 #include "tests/executor/block/bed_v2.h"
 
 #define TARGET UINT64_C(5000000)
@@ -92,9 +93,9 @@ Test(fee_v2, a_block_of_little_gas_and_many_units_raises_it, .init = bed_open_v2
         bed_send(0, 0x51, 21000);
     bed_block(false);
     const struct exec_result *r = &bed->l.result;
-    cr_expect_eq(r->native_charged, r->native_used);
-    cr_expect_eq(bed->l.cursor.native_excess, r->native_used - EXEC_NATIVE_TARGET_MIN);
-    cr_expect_eq(bed->l.cursor.data_excess, EXEC_PUBDATA_BLOCK_BYTES + 20u * 48u - 1024u);
+    cr_expect_eq(r->native_charged, r->native_used + r->data_on.len * EXEC_NATIVE_V2_CHUNK_BYTE);
+    cr_expect_eq(bed->l.cursor.native_excess, r->native_charged - EXEC_NATIVE_TARGET_MIN);
+    cr_expect_eq(bed->l.cursor.data_excess, EXEC_PUBDATA_V2_BLOCK_BYTES + 20u * 48u - 1024u);
     cr_expect_eq(bed->l.cursor.base_fee.w[0], 1001);
     bed_block(false); /* a run that starts with excesses */
 }

@@ -119,7 +119,8 @@ Test(filling, skipped_entries_meet_the_threshold_but_leave_the_fee_alone)
     chain_block(bed, false);
     cr_expect_eq(bed_result(0)->verdict, EXEC_TX_NONCE_TOO_HIGH);
     cr_expect_eq(bed_result(1099)->verdict, EXEC_TX_BLOCK_NATIVE);
-    cr_expect_eq(bed->l.result.native_charged, EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH);
+    cr_expect_eq(bed->l.result.native_charged,
+                 EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH + 2u * EXEC_NATIVE_V2_CHUNK_BYTE);
     cr_expect_eq(bed->l.cursor.native_excess, 0);
     cr_expect_eq(bed->l.cursor.base_fee.w[0], 875);
 }
@@ -272,8 +273,8 @@ Test(filling, a_full_state_tree_takes_no_leaf_from_transactions)
     expect_no_new_leaves_but_mints();
     cr_expect_eq(bed_balance(0x60), 5);
     cr_expect_eq(bed_balance(0x62), 7);
-    /* Two mints, the fee vault and the parent's hash. */
-    cr_expect_eq(bed->l.cursor.leaf_count, EXEC_LEAVES_FULL + 4u);
+    /* Two mints and the fee vault. */
+    cr_expect_eq(bed->l.cursor.leaf_count, EXEC_LEAVES_FULL + 3u);
 }
 
 Test(filling, the_last_leaves_are_for_the_blocks_own_writes)
@@ -283,5 +284,5 @@ Test(filling, the_last_leaves_are_for_the_blocks_own_writes)
     cr_expect_eq(bed_receipt(0)->status, EXEC_STATE_FULL);
     cr_expect_eq(bed_result(2)->verdict, EXEC_TX_STATE_FULL);
     cr_expect_eq(bed_balance(0x60) + bed_balance(0x62), 0);
-    cr_expect_eq(bed->l.cursor.leaf_count, EXEC_LEAVES_LAST + 2u);
+    cr_expect_eq(bed->l.cursor.leaf_count, EXEC_LEAVES_LAST + 1u);
 }

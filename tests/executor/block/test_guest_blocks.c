@@ -25,8 +25,8 @@ static void check_published(const struct chain *c)
         if (exec_inbox_decode(&op, c->l.block.payload[i]) == TD_OK && op.kind == EXEC_INBOX_RAW)
             paid += EXEC_PUBDATA_MINT_BYTES;
     }
-    TD_ASSERT(c->l.result.data_on.len <= paid);
-    TD_ASSERT(c->l.cursor.upgrades == 0 || c->l.result.data_on.len <= c->l.result.pubdata_bytes);
+    TD_ASSERT(c->l.result.data_on.len <=
+              (c->l.cursor.upgrades == 0 ? paid : c->l.result.pubdata_bytes));
 }
 
 /* A word that is the same element under another number, in a sibling and in a leaf: with chips the
@@ -36,6 +36,8 @@ static bool foreign_words_stop(const struct guest *g, struct random_blocks *r)
     static const uint32_t sections[] = {EXEC_WITNESS_SIBLINGS, EXEC_WITNESS_PLACES};
     size_t count, at = 0;
     chain_run_begin(r->c);
+    chain_add_inbox(r->c, &(struct exec_inbox_op){.index = r->c->l.cursor.inbox_index});
+    r->c->inbox_ready = r->c->l.cursor.inbox_index + 1u;
     chain_block(r->c, false);
     uint32_t *words = (uint32_t *)(uintptr_t)chain_run_words(r->c, &count);
     while (words[at] != EXEC_WITNESS_MAGIC || words[at + 1u] != EXEC_WITNESS_VERSION)

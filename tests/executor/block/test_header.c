@@ -20,6 +20,8 @@ static struct bft_header random_header(struct td_rng *g)
     h.filler = false;
     bft_header_set_version(&h, 1u + (uint32_t)td_rng_below(g, EXEC_VERSION_MAX));
     h.end_batch = (td_rng_u64(g) & 1u) != 0;
+    h.escape = h.upgrades > 0 && (td_rng_u64(g) & 1u) != 0;
+    h.era_start = h.upgrades > 0 && (td_rng_u64(g) & 1u) != 0;
     h.payload_bytes %= TD_PAYLOAD_BYTES_MAX;
     h.tx_count %= TD_TXS_PER_BLOCK_MAX;
     return h;
@@ -40,6 +42,7 @@ Test(exec_header, fields_and_hash_are_those_of_consensus)
         bft_header_hash(&hash, &h);
         cr_assert_eq(exec_header_read(&x, td_bytes_of(bytes, sizeof bytes)), TD_OK);
         cr_expect(td_hash_eq(&x.hash, &hash));
+        cr_expect(x.escape == h.escape && x.era_start == h.era_start);
         cr_expect_eq(x.epoch, h.epoch);
         cr_expect_eq(x.number, h.height);
         cr_expect_eq(x.ts_ms, h.ts_ms);
@@ -63,8 +66,8 @@ Test(exec_header, other_lengths_and_flags_are_malformed)
         enum td_error want = n == BFT_HEADER_BYTES ? TD_OK : TD_E_MALFORMED;
         cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, n)), want, "%zu bytes", n);
     }
-    for (uint32_t flags = 0; flags < 256; flags++) { /* escape is 4; 0x10 is version 2 */
-        bool known = flags <= 3 || (flags >= 0x10 && flags <= 0x13);
+    for (uint32_t flags = 0; flags < 256; flags++) { /* 4 and 8 come with 0x10, version 2 */
+        bool known = flags <= 3 || (flags >= 0x10 && flags <= 0x1f);
         bytes[24] = (uint8_t)flags;
         cr_expect_eq(exec_header_read(&x, td_bytes_of(bytes, BFT_HEADER_BYTES)),
                      known ? TD_OK : TD_E_MALFORMED, "flags 0x%02x", flags);

@@ -47,7 +47,7 @@ Test(inbox, every_truncation_another_type_and_an_unknown_kind_are_malformed)
     for (size_t n = 0; n < EXEC_INBOX_HEADER_BYTES; n++)
         cr_expect_eq(exec_inbox_decode(&op, td_bytes_of(b, n)), TD_E_MALFORMED, "%zu", n);
     cr_expect_eq(exec_inbox_decode(&op, td_bytes_of(b, EXEC_INBOX_HEADER_BYTES)), TD_OK);
-    b[9] = 2;
+    b[9] = EXEC_INBOX_FEE_FLOOR + 1u;
     cr_expect_eq(exec_inbox_decode(&op, td_bytes_of(b, 110)), TD_E_MALFORMED);
     b[9] = EXEC_INBOX_RAW;
     cr_expect_eq(exec_inbox_decode(&op, td_bytes_of(b, 110)), TD_OK);

@@ -120,30 +120,20 @@ Test(upgrade, prices_of_an_older_chain_are_clamped)
     cr_expect_eq(bed->l.result.env.prices.gas_per_pubdata_byte, 100);
 }
 
-static void put_word(struct td_keccak *k, uint64_t v)
+Test(version_2_cursor, the_commitment_is_the_hash_of_340_bytes_under_its_own_tag)
 {
-    uint8_t word[32];
-    const struct exec_u256 x = exec_u256_of(v);
-    exec_u256_to_be(word, &x);
-    td_keccak_update(k, word, sizeof word);
-}
-
-Test(version_2_cursor, the_commitment_has_its_own_tag_and_five_more_words)
-{
-    static const uint8_t ZERO_ROOT[36];
-    static const uint64_t WORDS[] = {7, 0, 0, 0, 0, 0, 0, 0, 0, 2, 200000, 2000, 3, 4};
-    struct exec_cursor c = {.leaf_count = 7};
+    uint8_t bytes[340] = {[51] = 7,  [59] = 9,  [191] = 2, [197] = 2, [206] = 8, [215] = 3,
+                          [223] = 4, [255] = 5, [287] = 6, [295] = 9, [303] = 9, [339] = 1};
+    struct exec_cursor c = {.leaf_count = 7, .number = 9};
     struct td_hash got, want;
-    struct td_keccak k;
-    exec_cursor_start_v2(&c, 200000, 2000);
+    exec_cursor_start_v2(&c, 0x20000, 0x800);
     c.native_excess = 3;
     c.data_excess = 4;
-    td_keccak_init(&k);
-    td_keccak_update(&k, "TandemState2", 12);
-    td_keccak_update(&k, ZERO_ROOT, sizeof ZERO_ROOT);
-    for (size_t i = 0; i < sizeof WORDS / sizeof WORDS[0]; i++)
-        put_word(&k, WORDS[i]);
-    td_keccak_final(&k, &want);
+    c.fee_floor = exec_u256_of(5);
+    c.burned = exec_u256_of(6);
+    c.history.root.e[8].v = 1;
+    memcpy(bytes, "TandemState2", 12);
+    td_keccak256(&want, bytes, sizeof bytes);
     exec_cursor_commit(&got, &c);
     cr_expect(td_hash_eq(&got, &want));
 }

@@ -103,6 +103,35 @@ static void raw_mints(struct chain *c, uint32_t n)
     raws(c, n, true, 1000);
 }
 
+/* Entries of `kind` with the data of a price, which fail unless they are of kind 4. */
+static void with_price(struct chain *c, uint32_t n, uint8_t kind)
+{
+    memset(full, 0xd7, 32);
+    for (uint32_t i = 0; i < n; i++) {
+        const bool price = kind == EXEC_INBOX_FEE_FLOOR;
+        struct exec_inbox_op op = {.index = i,
+                                   .kind = kind,
+                                   .gas_limit = 200000,
+                                   .sender = price ? c->l.params.contract
+                                                   : world_addr(UINT64_C(0x5e4de40000) + i),
+                                   .to = world_addr(COST_AT_ABSENT + 1u + i),
+                                   .value = exec_u256_of(price ? 0 : 1000),
+                                   .data = td_bytes_of(full, 32)};
+        chain_add_inbox(c, &op);
+    }
+    c->inbox_ready = n;
+}
+static void refunds(struct chain *c, uint32_t n)
+{
+    with_price(c, n, EXEC_INBOX_REFUNDABLE);
+}
+static void prices(struct chain *c, uint32_t n)
+{
+    c->l.params.prices.gas_per_pubdata_byte = 7;
+    chain_run_begin(c);
+    with_price(c, n, EXEC_INBOX_FEE_FLOOR);
+}
+
 /* Entries whose turn it is not: judged, and left. */
 static void early(struct chain *c, uint32_t n)
 {
@@ -173,6 +202,8 @@ static const struct cost_row ROWS[] = {
      .n = 8,
      .with = FILLED | COST_ANY_RECEIPT,
      .fill = raw_mints},
+    {.name = "inbox, deposit refunded", .n = 8, .with = FILLED | COST_ANY_RECEIPT, .fill = refunds},
+    {.name = "inbox, fee floor", .n = 8, .fill = prices},
     {.name = "inbox, not the next", .n = 8, .with = COST_ANY_RECEIPT, .fill = early},
     {.name = "block, empty", .n = 4, .with = COST_FILL, .fill = nothing, .blocks = 1},
     {.name = "block, empty, with excesses",

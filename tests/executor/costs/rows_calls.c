@@ -61,6 +61,20 @@ static void genesis_late(struct chain *c, const struct cost_row *row)
     (void)row;
     c->l.cursor.number = 5000;
     c->l.cursor.epoch = 5000 / 64; /* chain_try: an epoch has 64 blocks */
+    c->l.cursor.history = (struct exec_history){.tree_end = 5000, .from = 5000};
+}
+
+/* The last 64 of them are of version 2. */
+static void genesis_history(struct chain *c, const struct cost_row *row)
+{
+    struct exec_history *history = &c->l.cursor.history;
+    genesis_late(c, row);
+    history->tree_end = history->from = 5000 - 64;
+    for (uint64_t number = history->from; number < 5000; number++) {
+        const struct exec_recent_hash entry = {number + 1u, {{(uint8_t)number}}, history->root};
+        exec_recent_put(c->l.recent, &entry);
+        exec_history_add(&history->root, &entry.hash);
+    }
 }
 
 static char text[5][256];
@@ -90,7 +104,8 @@ static const char *selector(char *out, size_t cap, const char *signature, const 
     }
 
 static struct cost_row rows[] = {
-    ROW_FROM("BLOCKHASH, never read", 16, COST_FILL | COST_DEEP, "",
+    ROW_FROM("BLOCKHASH, never read", 16, 0, "", "DUP1 NUMBER SUB BLOCKHASH POP", genesis_history),
+    ROW_FROM("BLOCKHASH, never read, of version 1", 16, COST_FILL | COST_DEEP, "",
              "DUP1 NUMBER SUB BLOCKHASH POP", genesis_late),
     ROW_AFTER("CALL, no code, warm", 32, COST_EOA, WARM, WARM),
     ROW("CALL, no code, cold", 16, COST_EOA | COST_DEEP,

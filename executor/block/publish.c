@@ -1,0 +1,172 @@
+/* What a block of protocol version 2 adds to its batch's data, and the chunks that it closes
+ * (executor/data.h).  Between blocks the batch holds only the running hash of the open chunk; the
+ * block that closes it is given its bytes again. */
+#include "executor/block/block_internal.h"
+#include "executor/block/costs.h"
+#include "executor/tree/diff.h"
+#include "executor/tree/varint.h"
+
+/* ---- frames */
+
+static uint32_t count_messages(const struct run *r, size_t *bytes)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < r->block->payload_count; i++) {
+        const struct exec_receipt *rc = &r->out->txs[i].receipt;
+        count += rc->message_count;
+        for (uint32_t k = 0; k < rc->message_count; k++)
+            *bytes += TD_ADDR_BYTES + EXEC_VARINT_BYTES_MAX + rc->messages[k].payload.len;
+    }
+    return count;
+}
+
+static void put_messages(struct td_writer *w, const struct run *r)
+{
+    for (uint32_t i = 0; i < r->block->payload_count; i++) {
+        const struct exec_receipt *rc = &r->out->txs[i].receipt;
+        for (uint32_t k = 0; k < rc->message_count; k++) {
+            td_put_addr(w, &rc->messages[k].sender);
+            exec_put_varint(w, (uint32_t)rc->messages[k].payload.len);
+            td_put_bytes(w, rc->messages[k].payload.ptr, rc->messages[k].payload.len);
+        }
+    }
+}
+
+static void put_diff(struct td_writer *w, struct td_bytes diff, bool messages)
+{
+    const uint32_t len = diff.len > EXEC_DIFF_NOTHING_BYTES ? (uint32_t)diff.len : 0;
+    exec_put_varint(w, 2u * len + (messages ? 1u : 0u));
+    if (len > 0)
+        td_put_bytes(w, diff.ptr, len);
+}
+
+static bool begin_writer(struct td_writer *w, struct td_arena *arena, size_t bytes)
+{
+    void *room = td_arena_get(arena, bytes, 8);
+    if (room != NULL)
+        td_writer_init(w, room, bytes);
+    return room != NULL;
+}
+
+enum td_error exec_block_v2_frame(struct run *r, const struct exec_published *diff)
+{
+    struct exec_result *o = r->out;
+    struct td_writer off;
+    size_t bytes = 1u + 2u * EXEC_VARINT_BYTES_MAX + diff->on.len + EXEC_CURSOR_BYTES_MAX;
+    const uint32_t messages = count_messages(r, &bytes);
+    if (!begin_writer(&r->data, r->arena, bytes) ||
+        !begin_writer(&off, r->arena, EXEC_VARINT_BYTES_MAX + diff->off.len))
+        return TD_E_NOSPACE;
+    if (r->header.number == r->batch->first_block)
+        td_put_u8(&r->data, EXEC_DATA_VERSION_2);
+    put_diff(&r->data, diff->on, messages > 0);
+    if (messages > 0) {
+        exec_put_varint(&r->data, messages);
+        put_messages(&r->data, r);
+    }
+    put_diff(&off, diff->off, false);
+    o->data_off = td_bytes_of(off.ptr, off.len);
+    /* The base fee sees the second pass over these bytes now, whichever block will make it. */
+    const size_t published = r->data.len + (r->header.end_batch ? EXEC_CURSOR_BYTES : 0u);
+    o->native_charged += (uint64_t)published * EXEC_NATIVE_V2_CHUNK_BYTE;
+    return r->data.err != TD_OK ? r->data.err : off.err;
+}
+
+/* ---- chunks */
+
+/* The open chunk as the port has it, with room for `more` bytes behind it. */
+static enum td_error reopen(struct run *r, size_t more, uint8_t **out)
+{
+    const struct exec_batch *b = r->batch;
+    const struct td_bytes open = r->ports->open_chunk;
+    struct td_keccak k;
+    if (open.len != b->chunk_bytes)
+        return TD_E_CORRUPT;
+    td_keccak_init(&k);
+    td_keccak_update(&k, open.ptr, open.len);
+    if (k.fill_bytes != b->on.fill_bytes || memcmp(k.s, b->on.s, sizeof k.s) != 0)
+        return TD_E_CORRUPT;
+    *out = td_arena_get(r->arena, open.len + more, 8);
+    if (*out == NULL)
+        return TD_E_NOSPACE;
+    memcpy(*out, open.ptr, open.len);
+    return TD_OK;
+}
+
+/* End the open chunk with `tail`. */
+static enum td_error close_chunk(struct run *r, struct td_bytes tail, struct exec_chunk *out)
+{
+    struct exec_batch *b = r->batch;
+    struct exec_chunk_record *record = &out->record;
+    out->bytes = tail;
+    if (b->chunk_bytes > 0) {
+        uint8_t *whole;
+        enum td_error err = reopen(r, tail.len, &whole);
+        if (err != TD_OK)
+            return err;
+        memcpy(whole + b->chunk_bytes, tail.ptr, tail.len);
+        out->bytes = td_bytes_of(whole, b->chunk_bytes + tail.len);
+        r->out->reopened_bytes = b->chunk_bytes;
+    }
+    record->length = (uint32_t)out->bytes.len;
+    td_keccak_update(&b->on, tail.ptr, tail.len);
+    td_keccak_final(&b->on, &record->hash);
+    td_keccak_init(&b->on);
+    b->chunk_bytes = 0;
+    const struct exec_kzg *kzg = r->ports->kzg;
+    enum td_error err = kzg->versioned_hash(kzg->self, out->bytes, &record->versioned_hash);
+    if (err != TD_OK)
+        return err;
+    exec_chunk_evaluate(record, out->bytes);
+    exec_chunk_record_add(&b->da_on, record);
+    /* A hint is an input: two honest proofs with different ones contradict nothing. */
+    const struct td_hash inputs[2] = {b->inputs, record->versioned_hash};
+    td_keccak256(&b->inputs, inputs, sizeof inputs);
+    r->out->native_used += EXEC_NATIVE_V2_CHUNK + out->bytes.len * EXEC_NATIVE_V2_CHUNK_BYTE;
+    return TD_OK;
+}
+
+/* Close as many chunks as *rest fills, or at a batch's end all; *rest keeps what is left. */
+static enum td_error close_chunks(struct run *r, struct td_bytes *rest)
+{
+    struct exec_batch *b = r->batch;
+    const uint32_t bytes = b->chunk_bytes + (uint32_t)rest->len;
+    const uint32_t count =
+        (bytes + (r->header.end_batch ? EXEC_CHUNK_BYTES - 1u : 0u)) / EXEC_CHUNK_BYTES;
+    if (count == 0)
+        return TD_OK;
+    struct exec_chunk *chunks = TD_ARENA_NEW(r->arena, struct exec_chunk, count);
+    if (chunks == NULL)
+        return TD_E_NOSPACE;
+    for (uint32_t i = 0; i < count; i++) {
+        const size_t room = EXEC_CHUNK_BYTES - b->chunk_bytes;
+        const size_t take = rest->len < room ? rest->len : room;
+        enum td_error err = close_chunk(r, td_bytes_of(rest->ptr, take), &chunks[i]);
+        if (err != TD_OK)
+            return err;
+        *rest = td_bytes_of(rest->ptr + take, rest->len - take);
+    }
+    r->out->chunks = chunks;
+    r->out->chunk_count = count;
+    return TD_OK;
+}
+
+enum td_error exec_block_v2_publish(struct run *r)
+{
+    struct exec_result *o = r->out;
+    struct exec_batch *b = r->batch;
+    if (r->header.end_batch)
+        r->data.len += exec_cursor_encode(r->data.ptr + r->data.len, r->cursor);
+    o->data_on = td_bytes_of(r->data.ptr, r->data.len);
+    b->data_bytes += o->data_on.len + o->data_off.len;
+    td_keccak_update(&b->off, o->data_off.ptr, o->data_off.len);
+    if (r->ports->kzg == NULL)
+        return TD_OK;
+    struct td_bytes rest = o->data_on;
+    enum td_error err = close_chunks(r, &rest);
+    if (err != TD_OK)
+        return err;
+    td_keccak_update(&b->on, rest.ptr, rest.len);
+    b->chunk_bytes += (uint32_t)rest.len;
+    return TD_OK;
+}

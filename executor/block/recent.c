@@ -1,0 +1,59 @@
+#include "executor/recent.h"
+
+#include "executor/system.h"
+
+const struct exec_recent_hash *exec_recent_find(const struct exec_recent *recent, uint64_t number)
+{
+    const struct exec_recent_hash *entry = &recent->hashes[number % EXEC_RECENT_HASHES];
+    return entry->next == number + 1u ? entry : NULL;
+}
+
+void exec_recent_put(struct exec_recent *recent, const struct exec_recent_hash *entry)
+{
+    recent->hashes[(entry->next - 1u) % EXEC_RECENT_HASHES] = *entry;
+}
+
+bool exec_recent_slot(const struct exec_recent *recent, const struct exec_cursor *cursor,
+                      const struct td_addr *addr, const struct exec_u256 *slot,
+                      struct exec_u256 *out, enum td_error *err)
+{
+    uint64_t number;
+    if (!td_addr_eq(addr, &EXEC_HISTORY_ADDRESS))
+        return false;
+    const enum exec_history_place place = exec_history_find(cursor, cursor->number, slot, &number);
+    if (place == EXEC_HISTORY_TREE)
+        return false;
+    const struct exec_recent_hash *entry = exec_recent_find(recent, number);
+    *out = exec_u256_of(0);
+    *err = place == EXEC_HISTORY_CHAIN && entry == NULL ? TD_E_NOTFOUND : TD_OK;
+    if (place == EXEC_HISTORY_CHAIN && entry != NULL)
+        exec_u256_from_be(out, entry->hash.b, sizeof entry->hash.b);
+    return true;
+}
+
+struct exec_recent_hash exec_recent_added(const struct exec_cursor *before,
+                                          const struct exec_result *result)
+{
+    return (struct exec_recent_hash){before->number + 1u, before->block_hash,
+                                     result->history_before};
+}
+
+struct td_bytes exec_recent_appended(const struct exec_batch *after,
+                                     const struct exec_result *result)
+{
+    const struct td_bytes data = result->data_on;
+    const size_t len = data.len < after->chunk_bytes ? data.len : after->chunk_bytes;
+    return td_bytes_of(len > 0 ? data.ptr + data.len - len : NULL, len);
+}
+
+void exec_recent_keep(struct exec_recent *recent, const struct exec_cursor *before,
+                      const struct exec_batch *after, const struct exec_result *result)
+{
+    if (result->env.upgrades == 0)
+        return;
+    const struct exec_recent_hash added = exec_recent_added(before, result);
+    const struct td_bytes appended = exec_recent_appended(after, result);
+    exec_recent_put(recent, &added);
+    if (appended.len > 0)
+        memcpy(recent->chunk + after->chunk_bytes - appended.len, appended.ptr, appended.len);
+}
