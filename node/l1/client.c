@@ -16,12 +16,11 @@
 #define PATIENCE_S 30u
 #define GWEI UINT64_C(1000000000)
 
-int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, struct l1_rpc **out)
+enum td_error node_l1_rpc_new(struct l1_rpc **out, const struct node_config *config,
+                              const char *url, char why[160])
 {
-    const struct node_config *config = &cli->config;
     const char *urls[L1_ENDPOINTS_MAX] = {url};
     struct l1_rpc_config l1 = {.urls = urls, .count = 1, .quorum = 1, .timeout_ms = TIMEOUT_MS};
-    char why[160];
     *out = NULL;
     if (url == NULL) {
         l1.count = node_config_count(config, NODE_OPT_L1_ENDPOINTS);
@@ -29,10 +28,17 @@ int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, stru
         for (uint32_t i = 0; i < l1.count && i < L1_ENDPOINTS_MAX; i++)
             urls[i] = node_config_item(config, NODE_OPT_L1_ENDPOINTS, i)->text;
     }
-    if (l1.count == 0)
+    return l1.count == 0 ? TD_E_NOTFOUND : l1_rpc_new(out, &l1, why);
+}
+
+int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, struct l1_rpc **out)
+{
+    char why[160];
+    const enum td_error e = node_l1_rpc_new(out, &cli->config, url, why);
+    if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "no node of L1 is named: [l1] endpoints = [\"https://…\"]");
-    if (l1_rpc_new(out, &l1, why) == TD_OK)
+    if (e == TD_OK)
         return NODE_EXIT_OK;
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "[l1] %s",
                          why[0] == '\0' ? "out of memory" : why);

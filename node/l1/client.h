@@ -11,6 +11,10 @@
 /* Endpoints of [l1], or `url` alone unless NULL.  An exit code; its reason is on err. */
 int node_l1_connect(const struct node_cli *cli, FILE *err, const char *url, struct l1_rpc **out);
 
+/* The same without a command line.  TD_E_NOTFOUND: none is named; else as l1_rpc_new. */
+TD_MUST_CHECK enum td_error node_l1_rpc_new(struct l1_rpc **out, const struct node_config *config,
+                                            const char *url, char why[160]);
+
 /* Blocks of L1 that count. */
 enum l1_tag node_l1_final(const struct node_config *config);
 

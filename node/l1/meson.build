@@ -1,7 +1,7 @@
 # L1 as the configuration has it.
 node_l1_deps = [l1, node_chain, node_home, node_ops, node_prove]
 node_l1_lib = static_library('node_l1',
-  'eras.c', 'watch_era.c',
+  'entries.c', 'eras.c', 'watch_era.c',
   'calls.c', 'client.c', 'data.c', 'hub.c', 'page.c', 'plan.c', 'stake.c', 'watch.c',
   'standing.c',
   'position.c', 'probe.c', 'watch_contracts.c', 'watch_inbox.c', 'watch_report.c',

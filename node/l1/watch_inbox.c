@@ -16,12 +16,11 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
-#include "executor/inbox.h"
 #include "node/codes.h"
+#include "node/l1/entries.h"
 #include "node/l1/watch_internal.h"
 
 #define WORD L1_ABI_WORD
-#define KIND_MAX 4u /* executor/inbox.h */
 /* Without a request to read, eth_getLogs is still tried every so many blocks: an endpoint that
  * refuses it should be noticed before a deposit waits for it. */
 #define TEST_BLOCKS 4u
@@ -81,36 +80,14 @@ static bool index_of(const struct node_l1_watch *w, const struct l1_log *log, ui
            l1_abi_read(out, td_bytes_of(log->topics[1].b, WORD), 0);
 }
 
-/* Event data: kind, to, value, gasLimit, l1Block, where the bytes are (the seventh word), length,
- * bytes.  The index and the sender are topics. */
 static bool entry_of(struct watch_entry *out, uint64_t index, const struct l1_log *log)
 {
-    uint64_t kind, gas, block, at, len;
-    const struct td_bytes d = log->data;
-    if (d.len < (size_t)7 * WORD || !l1_abi_read(&kind, d, 0) || kind > KIND_MAX ||
-        !l1_abi_read(&gas, d, 3) || !l1_abi_read(&block, d, 4) || !l1_abi_read(&at, d, 5) ||
-        at != (uint64_t)6 * WORD || !l1_abi_read(&len, d, 6) || len > d.len - (size_t)7 * WORD ||
-        len > EXEC_INBOX_DATA_BYTES_MAX)
+    struct td_bytes entry;
+    if (!node_l1_entry_of(&entry, index, log))
         return false;
-    struct td_writer w;
-    out->len = EXEC_INBOX_HEADER_BYTES + len;
-    out->bytes = malloc(out->len);
-    if (out->bytes == NULL)
-        return false;
-    td_writer_init(&w, out->bytes, out->len);
-    td_put_u8(&w, EXEC_TX_DEPOSIT);
-    td_put_u64(&w, index);
-    td_put_u8(&w, (uint8_t)kind);
-    td_put_bytes(&w, log->topics[2].b + 12, TD_ADDR_BYTES);
-    td_put_bytes(&w, d.ptr + WORD + 12, TD_ADDR_BYTES);
-    td_put_bytes(&w, d.ptr + (size_t)2 * WORD, WORD);
-    td_put_u64(&w, gas);
-    td_put_u64(&w, block);
-    td_put_bytes(&w, d.ptr + (size_t)7 * WORD, (size_t)len);
-    if (w.err == TD_OK && w.len == out->len)
-        return true;
-    free(out->bytes);
-    return false;
+    out->bytes = (uint8_t *)(uintptr_t)entry.ptr;
+    out->len = entry.len;
+    return true;
 }
 
 /* Takes `e`.  False: there is no room. */
