@@ -4,6 +4,7 @@
 
 #include "node/chain/chain_internal.h"
 #include "node/chain/recent.h"
+#include "node/chain/requests.h"
 
 /* Rows to write, one after the other: a head, and its bytes padded to 8. */
 enum change {
@@ -231,6 +232,26 @@ static void add_txs(struct node_changes *c, const struct exec_result *r, uint32_
     }
 }
 
+/* The keys of node/chain/requests.h that add_txs leaves out. */
+static void add_requests(struct node_changes *c, const struct node_ledger *l)
+{
+    uint64_t next = l->cursor.inbox_index;
+    uint32_t receipts = 0;
+    for (uint32_t i = 0; i < l->block.payload_count && next < l->next_cursor.inbox_index; i++) {
+        const struct exec_tx_result *x = &l->result.txs[i];
+        struct row row = {.kind = CHANGE_TX, .index = receipts, .hash = x->hash};
+        struct exec_inbox_op op;
+        receipts += x->verdict == EXEC_TX_OK;
+        if (exec_inbox_decode(&op, l->block.payload[i]) != TD_OK || op.index != next)
+            continue;
+        if (x->verdict != EXEC_TX_OK || node_request_signed_hash(&row.hash, l->block.payload[i]))
+            (void)add(c, &row);
+        row.index = i;
+        node_request_key(&row.hash, next++);
+        (void)add(c, &row);
+    }
+}
+
 static void add_executed(struct node_changes *c, const struct exec_result *r,
                          const struct node_record *record)
 {
@@ -271,6 +292,7 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     c->failed = c->recent == NULL;
     add_executed(c, &l->result, record);
     add_txs(c, &l->result, record->payload_count);
+    add_requests(c, l);
     add_logs(c, &l->result, record->payload_count);
     add_state(c, l);
     add_cursor(c, &l->next_cursor, &l->next_batch);

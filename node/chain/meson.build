@@ -3,6 +3,6 @@ node_chain_deps = [node_batch, node_genesis, storage, rv32, dependency('threads'
 node_chain_lib = static_library('node_chain',
   'block_load.c', 'chain.c', 'changes.c', 'encode.c', 'execute.c', 'paranoid.c', 'past.c', 'past_file.c', 'payload.c',
   'chunks.c', 'escape.c', 'recent.c', 'messages.c', 'oldest.c', 'record.c', 'recover.c',
-  'era_mark.c',
+  'era_mark.c', 'requests.c',
   include_directories: root, dependencies: node_chain_deps)
 node_chain = declare_dependency(link_with: node_chain_lib, include_directories: root, dependencies: node_chain_deps)

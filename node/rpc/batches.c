@@ -11,21 +11,31 @@ static uint64_t latest(const struct node_rpc_call *c)
     return c->rpc->backend.heads(c->rpc->backend.self).latest;
 }
 
+bool node_rpc_newest_point(struct node_rpc_call *c, struct node_chain_point *out)
+{
+    struct node_chain *chain = c->rpc->backend.chain;
+    node_chain_lock(chain);
+    enum td_error err = node_chain_point_at(chain, latest(c), out);
+    node_chain_unlock(chain);
+    node_rpc_fail_error(c, err, "newest block");
+    return err == TD_OK;
+}
+
+bool node_rpc_keeps_batches(struct node_rpc_call *c)
+{
+    if (c->rpc->backend.archive == NULL)
+        node_rpc_fail(c, NODE_RPC_SERVER, "this node keeps no batches: it has no [l1] endpoints");
+    return c->rpc->backend.archive != NULL;
+}
+
 /* Batches that have ended, as of the newest block that users know.  False: answered. */
 static bool count_closed(struct node_rpc_call *c, uint64_t *out)
 {
-    struct node_chain *chain = c->rpc->backend.chain;
     struct node_chain_point at;
-    if (c->rpc->backend.archive == NULL) {
-        node_rpc_fail(c, NODE_RPC_SERVER, "this node keeps no batches: it has no [l1] endpoints");
+    if (!node_rpc_keeps_batches(c) || !node_rpc_newest_point(c, &at))
         return false;
-    }
-    node_chain_lock(chain);
-    enum td_error err = node_chain_point_at(chain, latest(c), &at);
-    node_chain_unlock(chain);
-    node_rpc_fail_error(c, err, "newest block");
-    *out = err == TD_OK ? at.batch.number : 0;
-    return err == TD_OK;
+    *out = at.batch.number;
+    return true;
 }
 
 static bool found(struct node_rpc_call *c, enum td_error err)
@@ -101,14 +111,27 @@ enum td_error node_rpc_batch_cert(struct node_rpc_call *c, const struct node_arc
     return TD_OK;
 }
 
+static json_t *load_settling(const struct node_rpc_call *c)
+{
+    char path[4096];
+    snprintf(path, sizeof path, "%s/status.json", c->rpc->backend.archive);
+    return node_json_load_file(path, 0, NULL); /* NULL: all counts read as 0 */
+}
+
+uint64_t node_rpc_batches_finalized(const struct node_rpc_call *c)
+{
+    json_t *status = load_settling(c);
+    const json_int_t count = json_integer_value(json_object_get(status, "finalized"));
+    json_decref(status);
+    return count > 0 ? (uint64_t)count : 0;
+}
+
 const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_archive_batch *b)
 {
     static const char *const ON_L1[] = {"committed", "proven", "finalized"};
-    char path[4096];
     struct bft_batch_cert cert;
     const char *stage = node_rpc_batch_cert(c, b, &cert) == TD_OK ? "certified" : "closed";
-    snprintf(path, sizeof path, "%s/status.json", c->rpc->backend.archive);
-    json_t *status = node_json_load_file(path, 0, NULL); /* NULL: all counts read as 0 */
+    json_t *status = load_settling(c);
     for (size_t i = 0; i < sizeof ON_L1 / sizeof ON_L1[0]; i++)
         if (json_integer_value(json_object_get(status, ON_L1[i])) > (json_int_t)b->closed.number)
             stage = ON_L1[i];

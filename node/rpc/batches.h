@@ -7,6 +7,12 @@
 #include "node/batch/archive.h"
 #include "node/rpc/load.h"
 
+/* Cursor and open batch after the newest block that users know. */
+bool node_rpc_newest_point(struct node_rpc_call *c, struct node_chain_point *out);
+bool node_rpc_keeps_batches(struct node_rpc_call *c);
+/* As `tandem settle` last saw it; 0 where that does not run. */
+uint64_t node_rpc_batches_finalized(const struct node_rpc_call *c);
+
 /* Argument i: a batch's number, "latest", or one of its blocks as an object of EIP-1898. */
 bool node_rpc_param_batch(struct node_rpc_call *c, size_t i, struct node_archive_batch *out);
 /* Cost: a file for each halving of the number of batches. */

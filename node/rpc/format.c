@@ -423,7 +423,7 @@ enum td_error node_rpc_block_tx(struct exec_tx *out, const struct node_genesis *
     if (raw.len > 0 && raw.ptr[0] == EXEC_TX_DEPOSIT) {
         if (exec_inbox_decode(&op, raw) != TD_OK)
             return TD_E_CORRUPT;
-        if (op.kind == EXEC_INBOX_CALL) {
+        if (op.kind != EXEC_INBOX_RAW) {
             exec_inbox_tx(out, &op, &receipt->hash);
             out->chain_id = g->chain_id;
             return TD_OK;

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "node/chain/requests.h"
+
 static struct node_rpc_heads heads_of(const struct node_rpc_call *c)
 {
     return c->rpc->backend.heads(c->rpc->backend.self);
@@ -72,6 +74,27 @@ enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_b
     return err != TD_OK ? err : node_rpc_load(c, height, payload, receipts, out);
 }
 
+/* Receipt `index` under the hash of the transaction that its entry forced, if that is `hash`. */
+static enum td_error find_forced(struct node_rpc_call *c, const struct td_hash *hash,
+                                 const struct node_block *block, uint32_t index,
+                                 const struct node_receipt **receipt)
+{
+    struct td_hash forced;
+    if (index >= block->receipt_count ||
+        !node_request_signed_hash(&forced, block->payload[block->receipts[index].payload_index]) ||
+        !td_hash_eq(&forced, hash))
+        return TD_E_NOTFOUND;
+    struct node_receipt *copy = TD_ARENA_NEW(&c->worker->arena, struct node_receipt, 1);
+    if (copy == NULL) {
+        node_rpc_fail_error(c, TD_E_NOSPACE, "receipt");
+        return TD_E_NOSPACE;
+    }
+    *copy = block->receipts[index];
+    copy->hash = forced;
+    *receipt = copy;
+    return TD_OK;
+}
+
 enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                struct node_block *block, const struct node_receipt **receipt)
 {
@@ -94,7 +117,7 @@ enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *ha
             *receipt = &block->receipts[i];
             return TD_OK;
         }
-    return TD_E_NOTFOUND;
+    return find_forced(c, hash, block, index, receipt);
 }
 
 /* Users know no block above heads.latest, and below the oldest nothing is kept. */

@@ -1,27 +1,58 @@
-/* A message to L1 and its path in its batch's tree (executor/messages.h), made from receipts: each
- * message has one log of the system contract that sent it. */
+/* Messages to L1 and their paths in their batch's tree (executor/messages.h), made from the blocks'
+ * lists (node/chain/messages.h). */
 #pragma once
 
 #include "node/batch/archive.h"
 #include "node/rpc/load.h"
 
-struct node_rpc_message {
-    uint32_t index; /* in its batch */
-    struct td_addr sender;
-    struct td_bytes payload;                  /* in the worker's arena */
-    struct td_hash path[EXEC_MESSAGES_DEPTH]; /* siblings, the leaf's first */
+/* The blocks of one batch, which may still be open. */
+struct node_rpc_span {
+    uint64_t number, first_block, last_block;
+    bool closed;
+    struct node_archive_batch batch; /* if closed */
 };
 
-/* Message `nth` of the transaction `tx` in `batch`; its path was checked against the batch's root.
- * TD_E_NOTFOUND: there is none (not answered); other errors are answered. Cost: the batch's
- * headers, and the receipts of its blocks with messages. */
+struct node_rpc_message {
+    uint32_t index; /* in its batch */
+    uint64_t height;
+    struct td_hash tx; /* zero where the node was rebuilt from L1 */
+    struct td_addr sender;
+    struct td_bytes payload;
+    /* Only from node_rpc_message_find: */
+    uint32_t siblings;                        /* messages of `tx`, this one included */
+    struct td_hash path[EXEC_MESSAGES_DEPTH]; /* in a closed batch; the leaf's sibling first */
+};
+
+struct node_rpc_message_query {
+    bool by_tx;
+    struct td_hash tx;
+    uint64_t nth; /* of that transaction's messages, or else of the batch's */
+};
+
+/* The batch of a transaction or consumed inbox entry; a pruned one is found if it sent a message.
+ * A forced transaction's own hash in *tx is replaced by its entry's.  False: answered, with null
+ * if the node does not know it. */
+bool node_rpc_span_of_tx(struct node_rpc_call *c, struct node_rpc_span *out, struct td_hash *tx);
+/* Batch `number`, as of `newest`.  TD_E_NOTFOUND: it has not begun, or this node does not have it.
+ * Nothing is answered. */
+TD_MUST_CHECK enum td_error node_rpc_span_get(const struct node_rpc_call *c,
+                                              struct node_rpc_span *out,
+                                              const struct node_chain_point *newest,
+                                              uint64_t number);
+
+/* Visit a batch's messages in order; a payload is valid during its visit.  Errors are answered.
+ * Cost: the batch's headers, and the receipts of its blocks with messages. */
+TD_MUST_CHECK enum td_error
+node_rpc_messages_each(struct node_rpc_call *c, const struct node_rpc_span *span,
+                       void (*visit)(void *ctx, const struct node_rpc_message *m), void *ctx);
+
+/* One message, with its payload in the worker's arena; its path was checked against the batch's
+ * root.  TD_E_NOTFOUND: there is none (not answered); other errors are answered. */
 TD_MUST_CHECK enum td_error node_rpc_message_find(struct node_rpc_call *c,
                                                   struct node_rpc_message *out,
-                                                  const struct node_closed *batch,
-                                                  const struct td_hash *tx, uint64_t nth);
+                                                  const struct node_rpc_span *span,
+                                                  const struct node_rpc_message_query *query);
 
-/* The batch of a pruned transaction that sent a message.  TD_E_NOTFOUND: `tx` is no such one. Other
- * errors are answered. */
-TD_MUST_CHECK enum td_error node_rpc_pruned_batch(struct node_rpc_call *c,
-                                                  struct node_archive_batch *out,
-                                                  const struct td_hash *tx);
+/* Members of an open JSON object: the arguments of MessageHub.contains, then the root. */
+void node_rpc_put_proof(struct node_rpc_call *c, const struct node_rpc_span *span,
+                        const struct node_rpc_message *m);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "consensus/message.h"
 #include "node/rpc/batches.h"
 #include "node/rpc/format.h"
@@ -81,6 +82,48 @@ static const char *halt_text(enum bft_halt_reason reason)
 
 /* ---- where this node stands */
 
+static void put_wei(struct node_text *t, const char *name, const struct td_wei *v)
+{
+    char text[TD_QUANTITY_TEXT_BYTES];
+    td_quantity_print(text, v);
+    put_name(t, name, text);
+}
+
+static void put_standing(struct node_text *t, const struct node_shell_l1 *l1)
+{
+    struct node_l1_standing s = {.known = false};
+    if (l1 != NULL && l1->standing != NULL)
+        l1->standing(l1->ctx, &s);
+    node_text_key(t, "rollup");
+    if (!s.known) {
+        node_text_null(t);
+        return;
+    }
+    node_text_open(t, '{');
+    put_quantity(t, "l1Block", s.block);
+    put_quantity(t, "era", s.era);
+    put_bool(t, "eraClosed", s.era_closed);
+    put_bool(t, "escapeOpen", s.escape_open);
+    put_bool(t, "faultFreeze", s.fault_frozen);
+    put_quantity(t, "councilFreezeUntil", s.council_frozen_until);
+    if (s.upgraded) {
+        put_wei(t, "bridgeBalance", &s.bridge_balance);
+        put_wei(t, "unbacked", &s.backing_owed);
+    }
+    put_bool(t, "upgradesComplete", s.upgrades_complete);
+    node_text_key(t, "upgrades");
+    node_text_open(t, '[');
+    for (uint32_t i = 0; i < s.upgrade_count; i++) {
+        node_text_item(t);
+        node_text_open(t, '{');
+        put_hash(t, "id", &s.upgrades[i].id);
+        put_quantity(t, "readyTime", s.upgrades[i].ready_time);
+        node_text_close(t, '}');
+    }
+    node_text_close(t, ']');
+    node_text_close(t, '}');
+}
+
 static void status(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
@@ -111,6 +154,7 @@ static void status(struct node_rpc_call *c)
     put_quantity(t, "in", s.peers.in);
     put_quantity(t, "out", s.peers.out);
     node_text_close(t, '}');
+    put_standing(t, b->l1);
     node_text_close(t, '}');
     node_rpc_answer(c);
 }
@@ -372,58 +416,29 @@ static void batch_proof(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
-/* The arguments of MessageHub.contains come first. */
-static void put_message(struct node_rpc_call *c, const struct node_archive_batch *b,
-                        const struct node_rpc_message *m)
-{
-    struct node_text *t = &c->out;
-    node_text_open(t, '{');
-    put_quantity(t, "chainId", c->rpc->backend.genesis->chain_id);
-    put_quantity(t, "batch", b->closed.number);
-    put_quantity(t, "index", m->index);
-    node_text_key(t, "sender");
-    node_text_hex(t, m->sender.b, TD_ADDR_BYTES);
-    node_text_key(t, "payload");
-    node_text_hex(t, m->payload.ptr, m->payload.len);
-    node_text_key(t, "path");
-    node_text_open(t, '[');
-    for (uint32_t d = 0; d < EXEC_MESSAGES_DEPTH; d++) {
-        node_text_item(t);
-        node_text_hex(t, m->path[d].b, TD_HASH_BYTES);
-    }
-    node_text_close(t, ']');
-    put_hash(t, "root", &b->closed.messages);
-    put_name(t, "stage", node_rpc_batch_stage(c, b));
-    node_text_close(t, '}');
-    node_rpc_answer(c);
-}
-
 static void message_proof(struct node_rpc_call *c)
 {
-    const struct node_receipt *receipt;
-    struct node_archive_batch b;
+    struct node_rpc_message_query query = {.by_tx = true};
+    struct node_rpc_span span;
     struct node_rpc_message m;
-    struct node_block block;
-    struct td_hash tx;
-    uint64_t nth = 0;
-    if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &tx) ||
-        (node_rpc_param(c, 1) != NULL && !node_rpc_param_u64(c, 1, &nth)))
+    if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &query.tx) ||
+        (node_rpc_param(c, 1) != NULL && !node_rpc_param_u64(c, 1, &query.nth)) ||
+        !node_rpc_span_of_tx(c, &span, &query.tx))
         return;
-    const struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-    enum td_error err = node_rpc_pruned_batch(c, &b, &tx);
-    const bool pruned = err != TD_E_NOTFOUND;
-    if (!pruned)
-        err = node_rpc_find_tx(c, &tx, &block, &receipt);
-    td_arena_rewind(&c->worker->arena, mark);
-    if (err == TD_E_NOTFOUND)
+    if (!span.closed) {
         node_rpc_answer_null(c);
-    if (err != TD_OK || (!pruned && !node_rpc_batch_of(c, block.header.height, &b)))
         return;
-    err = node_rpc_message_find(c, &m, &b.closed, &tx, nth);
-    if (err == TD_OK)
-        put_message(c, &b, &m);
-    else if (err == TD_E_NOTFOUND)
+    }
+    const enum td_error err = node_rpc_message_find(c, &m, &span, &query);
+    if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER, "the transaction sent no such message to L1");
+    if (err != TD_OK)
+        return;
+    node_text_open(&c->out, '{');
+    node_rpc_put_proof(c, &span, &m);
+    put_name(&c->out, "stage", node_rpc_batch_stage(c, &span.batch));
+    node_text_close(&c->out, '}');
+    node_rpc_answer(c);
 }
 
 /* null while it is not known */
@@ -456,6 +471,10 @@ static void contracts(struct node_rpc_call *c)
     put_contract(t, "verifierHub", &known.verifier_hub);
     put_contract(t, "messageHub", &known.message_hub);
     put_contract(t, "timelock", &known.timelock);
+    put_contract(t, "bridge", &known.bridge);
+    put_contract(t, "l2Bridge", &known.l2_bridge);
+    put_contract(t, "council", &known.council);
+    put_contract(t, "rewards", &known.rewards);
     node_text_close(t, '}');
     node_rpc_answer(c);
 }

@@ -64,7 +64,7 @@ static void put_deposit(struct td_writer *w, const struct exec_tx *tx)
     const size_t list = td_rlp_list_begin(w);
     put_hash(w, &tx->hash);
     td_rlp_put_bytes(w, tx->sender.b, TD_ADDR_BYTES);
-    td_rlp_put_bytes(w, tx->to.b, TD_ADDR_BYTES);
+    td_rlp_put_bytes(w, tx->to.b, tx->is_create ? 0 : TD_ADDR_BYTES);
     put_u256(w, &tx->mint);
     put_u256(w, &tx->value);
     td_rlp_put_u64(w, tx->gas_limit);

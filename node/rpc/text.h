@@ -49,3 +49,23 @@ void node_text_word(struct node_text *t, const struct exec_u256 *v);
 void node_text_decimal(struct node_text *t, uint64_t v);
 void node_text_bool(struct node_text *t, bool v);
 void node_text_null(struct node_text *t);
+
+/* Members of an object: a key and its value. */
+static inline void node_text_put_quantity(struct node_text *t, const char *name, uint64_t v)
+{
+    node_text_key(t, name);
+    node_text_quantity(t, v);
+}
+
+static inline void node_text_put_hex(struct node_text *t, const char *name, const void *data,
+                                     size_t len)
+{
+    node_text_key(t, name);
+    node_text_hex(t, data, len);
+}
+
+static inline void node_text_put_string(struct node_text *t, const char *name, const char *v)
+{
+    node_text_key(t, name);
+    node_text_cstring(t, v);
+}

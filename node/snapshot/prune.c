@@ -7,12 +7,14 @@
 #include "node/batch/archive.h"
 #include "node/batch/settling.h"
 #include "node/chain/messages.h"
+#include "node/chain/requests.h"
 #include "node/snapshot/origin.h"
 
 /* Address space for the largest receipts, their decoded form and their messages. */
 #define ARENA_BYTES (4u * (size_t)STORE_CHAIN_BYTES_MAX)
 #define BATCHES_PER_STEP 1024u
 #define PATH_BYTES 4096u
+#define ROW_TX 0xffu /* beside enum node_cert */
 
 struct planning {
     struct node_pruning *p;
@@ -64,9 +66,10 @@ static enum td_error find_batch(struct planning *k, const struct node_prune_rang
     return TD_E_NOTFOUND;
 }
 
-/* A row of the database's certificates: `word`, 8 bytes, and `list`. */
-static enum td_error add_row(struct planning *k, enum node_cert kind, uint64_t number,
-                             uint64_t word, struct td_bytes list)
+/* A row of the database's certificates: `word`, 8 bytes, and `list`.  Of kind ROW_TX, one of the
+ * index of transactions: place and hash. */
+static enum td_error add_row(struct planning *k, uint32_t kind, uint64_t number, uint64_t word,
+                             struct td_bytes list)
 {
     const struct td_bytes before = node_blob_view(k->step->rows);
     struct node_blob *rows = node_blob_new(before.len + 1u + 8u + 4u + 8u + list.len);
@@ -88,6 +91,23 @@ static enum td_error add_row(struct planning *k, enum node_cert kind, uint64_t n
     return TD_OK;
 }
 
+/* The wallet that forced a withdrawal knows it by the signed transaction's hash. */
+static enum td_error keep_forced_hashes(struct planning *k, uint64_t height, struct td_bytes list)
+{
+    struct node_message m;
+    struct node_block b;
+    struct td_reader r;
+    struct td_hash hash;
+    enum td_error err =
+        node_block_load(k->p->genesis, k->p->reader, height, true, false, &k->arena, &b);
+    td_reader_init(&r, list.ptr, list.len);
+    for (uint32_t done = UINT32_MAX; err == TD_OK && node_message_next(&r, &m); done = m.place)
+        if (m.place != done && m.place < b.payload_count &&
+            node_request_signed_hash(&hash, b.payload[m.place]))
+            err = add_row(k, ROW_TX, height, m.place, td_bytes_of(hash.b, TD_HASH_BYTES));
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
 /* Without its batch's file no message can be proven, pruned or not. */
 static enum td_error keep_messages(struct planning *k, struct node_block *b)
 {
@@ -98,14 +118,15 @@ static enum td_error keep_messages(struct planning *k, struct node_block *b)
         return TD_OK;
     uint64_t batch;
     enum td_error err = node_messages_load(&list, &batch, k->p->reader, height, &k->arena);
-    if (err != TD_E_NOTFOUND) /* a row that is there has what no log shows */
-        return err;
-    err = load(k, height, true, b);
-    if (err == TD_OK)
-        err = node_messages_of(&list, b, &k->arena);
+    if (err == TD_E_NOTFOUND) { /* a row that is there has what no log shows */
+        err = load(k, height, true, b);
+        if (err == TD_OK)
+            err = node_messages_of(&list, b, &k->arena);
+    }
     if (err != TD_OK || list.len == 0)
         return err;
-    return add_row(k, NODE_CERT_MESSAGES, height, k->batch.closed.number, list);
+    err = add_row(k, NODE_CERT_MESSAGES, height, k->batch.closed.number, list);
+    return err == TD_OK ? keep_forced_hashes(k, height, list) : err;
 }
 
 /* eth_config names the time of a version's first block, which is known by the block before it. */
@@ -211,6 +232,16 @@ static void index_messages(struct store_chain *writer, uint64_t height, struct t
         store_chain_put_tx(writer, &m.tx, height, m.place);
 }
 
+static void index_tx(struct store_chain *writer, uint64_t height, struct td_bytes row)
+{
+    struct td_reader r;
+    struct td_hash hash;
+    td_reader_init(&r, row.ptr, row.len);
+    const uint64_t place = td_get_u64(&r);
+    td_get_hash(&r, &hash);
+    store_chain_put_tx(writer, &hash, height, (uint32_t)place);
+}
+
 void node_prune_put(const struct node_prune_step *step, struct store_chain *writer)
 {
     const struct td_bytes rows = node_blob_view(step->rows);
@@ -228,7 +259,10 @@ void node_prune_put(const struct node_prune_step *step, struct store_chain *writ
         const uint32_t kind = td_get_u8(&r);
         const uint64_t number = td_get_u64(&r);
         const struct td_bytes row = td_get_view(&r, td_get_u32(&r));
-        store_chain_put_cert(writer, kind, number, row);
+        if (kind == ROW_TX)
+            index_tx(writer, number, row);
+        else
+            store_chain_put_cert(writer, kind, number, row);
         if (kind == NODE_CERT_MESSAGES)
             index_messages(writer, number, row);
     }

@@ -151,7 +151,7 @@ endif
 test('node-exec-block-guest', find_program('python3'), args: exec_block_args,
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 
-foreach unit : ['batch', 'calls', 'chain', 'debug', 'moments', 'pool', 'proof', 'run', 'simulate', 'version']
+foreach unit : ['batch', 'bridge', 'calls', 'chain', 'debug', 'moments', 'pool', 'proof', 'run', 'simulate', 'version']
   test('node-rpc-' + unit,
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', 'rpc_fake.c', 'rpc_world.c',
       'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_snapshot, criterion]),

@@ -1,0 +1,247 @@
+/* Messages that the bridge on L1 pays for (settlement/contracts/bridge/IBridge.sol): one with its
+ * proof, or a list. */
+#include <string.h>
+
+#include "node/rpc/batches.h"
+#include "node/rpc/messages.h"
+
+/* Of one call of tandem_getWithdrawals: a batch without messages costs one small file, one with
+ * messages its headers. */
+#define LIST_BATCHES_MAX 4096u
+#define LIST_BLOCKS_MAX 20000u
+#define LIST_ITEMS_MAX 256u
+
+enum kind { OTHER, ETHER, FAILURE, TOKEN }; /* a message's first byte */
+
+static enum kind kind_of(const struct node_rpc_message *m, const struct td_addr *l2_bridge)
+{
+    static const struct td_addr SYSTEM_BRIDGE = {{[18] = 0x80, 0x01}};
+    const bool system = td_addr_eq(&m->sender, &SYSTEM_BRIDGE);
+    const size_t len = m->payload.len;
+    if (system && len == 1u + TD_ADDR_BYTES + TD_WEI_BYTES && m->payload.ptr[0] == ETHER)
+        return ETHER;
+    if (system && len == 1u + TD_HASH_BYTES && m->payload.ptr[0] == FAILURE)
+        return FAILURE;
+    if (!td_addr_is_zero(l2_bridge) && td_addr_eq(&m->sender, l2_bridge) &&
+        len == 1u + 2u * TD_ADDR_BYTES + TD_WEI_BYTES && m->payload.ptr[0] == TOKEN)
+        return TOKEN;
+    return OTHER;
+}
+
+/* Of ETHER and TOKEN, which end in recipient and amount. */
+static const uint8_t *recipient_of(const struct node_rpc_message *m)
+{
+    return m->payload.ptr + m->payload.len - TD_WEI_BYTES - TD_ADDR_BYTES;
+}
+
+static const char *stage_of(struct node_rpc_call *c, const struct node_rpc_span *span)
+{
+    return span->closed ? node_rpc_batch_stage(c, &span->batch) : "open";
+}
+
+/* Members of an open object. */
+static void put_summary(struct node_text *t, const struct node_rpc_message *m, enum kind kind,
+                        uint64_t batch, const char *stage)
+{
+    static const char *const NAMES[] = {"message", "ether", "refund", "token"};
+    struct exec_u256 amount;
+    node_text_put_string(t, "type", NAMES[kind]);
+    if (kind == FAILURE)
+        node_text_put_hex(t, "entryHash", m->payload.ptr + 1, TD_HASH_BYTES);
+    if (kind == TOKEN)
+        node_text_put_hex(t, "token", m->payload.ptr + 1, TD_ADDR_BYTES);
+    if (kind == ETHER || kind == TOKEN) {
+        node_text_put_hex(t, "to", recipient_of(m), TD_ADDR_BYTES);
+        exec_u256_from_be(&amount, recipient_of(m) + TD_ADDR_BYTES, TD_WEI_BYTES);
+        node_text_key(t, "amount");
+        node_text_u256(t, &amount);
+    }
+    if (!td_hash_is_zero(&m->tx)) {
+        node_text_put_hex(t, "transactionHash", m->tx.b, TD_HASH_BYTES);
+        node_text_put_quantity(t, "blockNumber", m->height);
+    }
+    node_text_put_quantity(t, "batch", batch);
+    node_text_put_quantity(t, "index", m->index);
+    node_text_put_string(t, "stage", stage);
+}
+
+/* On the loop: the L2 bridge's address, without which anybody could pose as a token withdrawal. */
+static void keep_l2_bridge(struct node_rpc_call *c)
+{
+    const struct node_shell_l1 *l1 = c->rpc->backend.l1;
+    struct node_l1_contracts known = {.registry = {{0}}};
+    struct td_addr *kept = node_rpc_keep(c, sizeof *kept);
+    if (l1 != NULL)
+        l1->contracts(l1->ctx, &known);
+    if (kept != NULL)
+        *kept = known.l2_bridge;
+}
+
+/* A quantity in the object that is argument 0; *out stays where the member is left out. */
+static bool read_member(struct node_rpc_call *c, const char *name, bool required, uint64_t *out)
+{
+    const json_t *v = json_object_get(node_rpc_param(c, 0), name);
+    return (!required && (v == NULL || json_is_null(v))) ||
+           node_rpc_read_u64(c, (struct node_rpc_place){0, name}, v, out);
+}
+
+/* ---- tandem_getWithdrawal */
+
+static bool read_position(struct node_rpc_call *c, struct node_rpc_span *span, uint64_t *index)
+{
+    struct node_chain_point newest;
+    uint64_t batch = 0;
+    if (!node_rpc_params(c, 1, 1) || !read_member(c, "batch", true, &batch) ||
+        !read_member(c, "index", true, index) || !node_rpc_keeps_batches(c) ||
+        !node_rpc_newest_point(c, &newest))
+        return false;
+    const enum td_error err = node_rpc_span_get(c, span, &newest, batch);
+    if (err == TD_E_NOTFOUND)
+        node_rpc_answer_null(c);
+    node_rpc_fail_error(c, err, "batch");
+    return err == TD_OK;
+}
+
+static bool read_query(struct node_rpc_call *c, struct node_rpc_span *span,
+                       struct node_rpc_message_query *q)
+{
+    *q = (struct node_rpc_message_query){.by_tx = !json_is_object(node_rpc_param(c, 0))};
+    if (!q->by_tx)
+        return read_position(c, span, &q->nth);
+    return node_rpc_params(c, 1, 2) && node_rpc_param_hash(c, 0, &q->tx) &&
+           (node_rpc_param(c, 1) == NULL || node_rpc_param_u64(c, 1, &q->nth)) &&
+           node_rpc_span_of_tx(c, span, &q->tx);
+}
+
+static void withdrawal(struct node_rpc_call *c)
+{
+    struct node_text *t = &c->out;
+    struct node_rpc_message_query query;
+    struct node_rpc_message m;
+    struct node_rpc_span span;
+    if (!read_query(c, &span, &query))
+        return;
+    const enum td_error err = node_rpc_message_find(c, &m, &span, &query);
+    if (err == TD_E_NOTFOUND && query.by_tx)
+        node_rpc_fail(c, NODE_RPC_SERVER, "the transaction sent no such message to L1");
+    else if (err == TD_E_NOTFOUND)
+        node_rpc_answer_null(c);
+    if (err != TD_OK)
+        return;
+    node_text_open(t, '{');
+    put_summary(t, &m, kind_of(&m, c->keep), span.number, stage_of(c, &span));
+    if (query.by_tx)
+        node_text_put_quantity(t, "messageCount", m.siblings);
+    node_text_key(t, "proof");
+    if (span.closed) {
+        node_text_open(t, '{');
+        node_rpc_put_proof(c, &span, &m);
+        node_text_close(t, '}');
+    } else {
+        node_text_null(t);
+    }
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
+/* ---- tandem_getWithdrawals */
+
+struct listing {
+    struct node_rpc_call *c;
+    bool filters;
+    struct td_addr to;
+    struct node_rpc_span span;
+    const char *stage;     /* of the span; NULL: not looked up yet */
+    uint64_t batch, index; /* where to go on */
+    uint32_t count;
+    bool full;
+};
+
+static void list_message(void *ctx, const struct node_rpc_message *m)
+{
+    struct listing *l = ctx;
+    const enum kind kind = kind_of(m, l->c->keep);
+    if (l->full || m->index < l->index || kind == OTHER ||
+        (l->filters && (kind == FAILURE || memcmp(recipient_of(m), l->to.b, TD_ADDR_BYTES) != 0)))
+        return;
+    l->index = m->index;
+    l->full = l->count++ == LIST_ITEMS_MAX;
+    if (l->full)
+        return;
+    if (l->stage == NULL)
+        l->stage = stage_of(l->c, &l->span);
+    node_text_item(&l->c->out);
+    node_text_open(&l->c->out, '{');
+    put_summary(&l->c->out, m, kind, l->batch, l->stage);
+    node_text_close(&l->c->out, '}');
+}
+
+static bool read_filter(struct node_rpc_call *c, struct listing *l)
+{
+    const json_t *filter = node_rpc_param(c, 0), *to = json_object_get(filter, "to");
+    if (!node_rpc_params(c, 0, 1) || !node_rpc_keeps_batches(c))
+        return false;
+    if (filter != NULL && !json_is_object(filter))
+        node_rpc_bad(c, (struct node_rpc_place){0, NULL}, "an object");
+    l->batch = node_rpc_batches_finalized(c);
+    l->filters = to != NULL && !json_is_null(to);
+    return !c->done && read_member(c, "batch", false, &l->batch) &&
+           read_member(c, "index", false, &l->index) &&
+           (!l->filters || node_rpc_read_addr(c, (struct node_rpc_place){0, "to"}, to, &l->to));
+}
+
+static void list_batches(struct listing *l, const struct node_chain_point *newest)
+{
+    uint64_t blocks = 0;
+    for (uint32_t n = 0; n < LIST_BATCHES_MAX && blocks < LIST_BLOCKS_MAX; n++) {
+        if (l->batch > newest->batch.number)
+            return;
+        enum td_error err = node_rpc_span_get(l->c, &l->span, newest, l->batch);
+        l->stage = NULL;
+        if (err == TD_OK)
+            err = node_rpc_messages_each(l->c, &l->span, list_message, l);
+        if (err != TD_E_NOTFOUND)
+            node_rpc_fail_error(l->c, err, "batch");
+        if (l->c->done || l->full)
+            return;
+        if (err == TD_OK &&
+            !td_hash_eq(&l->span.batch.closed.messages, &EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH]))
+            blocks += l->span.last_block - l->span.first_block + 1u;
+        l->batch++;
+        l->index = 0;
+    }
+}
+
+static void withdrawals(struct node_rpc_call *c)
+{
+    struct node_text *t = &c->out;
+    struct listing l = {.c = c};
+    struct node_chain_point newest;
+    if (!read_filter(c, &l) || !node_rpc_newest_point(c, &newest))
+        return;
+    node_text_open(t, '{');
+    node_text_put_quantity(t, "first", l.batch);
+    node_text_key(t, "withdrawals");
+    node_text_open(t, '[');
+    list_batches(&l, &newest);
+    if (c->done)
+        return;
+    node_text_close(t, ']');
+    node_text_key(t, "next");
+    if (l.batch > newest.batch.number) {
+        node_text_null(t);
+    } else {
+        node_text_open(t, '{');
+        node_text_put_quantity(t, "batch", l.batch);
+        node_text_put_quantity(t, "index", l.index);
+        node_text_close(t, '}');
+    }
+    node_text_close(t, '}');
+    node_rpc_answer(c);
+}
+
+const struct node_rpc_method NODE_RPC_WITHDRAWALS[] = {
+    {.name = "tandem_getWithdrawal", .loop = keep_l2_bridge, .finish = withdrawal},
+    {.name = "tandem_getWithdrawals", .loop = keep_l2_bridge, .finish = withdrawals},
+    {.name = NULL},
+};

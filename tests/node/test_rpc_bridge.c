@@ -1,0 +1,434 @@
+/* Inbox entries and withdrawals over JSON-RPC, on a chain whose L1 is a made-up port. */
+#define _POSIX_C_SOURCE 200809L
+#include <criterion/criterion.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "node/batch/archive.h"
+#include "node/rpc/rpc_internal.h"
+#include "node/snapshot/prune.h"
+#include "tests/node/rpc_fake.h"
+
+#define ENTRIES_MAX 8u
+#define L2_BRIDGE 1u /* the funded account that plays it */
+
+static const struct td_addr SYSTEM_BRIDGE = {{[18] = 0x80, 1}}, MESSENGER = {{[18] = 0x80, 2}};
+static const struct td_addr ALICE = {{0xa1}}, BOB = {{0xb0}}, TOKEN = {{0x70}};
+
+static struct rpc_world w;
+static json_t *answer;
+static struct td_bytes entries[ENTRIES_MAX];
+static uint64_t entry_count;
+static struct node_l1_standing standing;
+
+static bool get_entry(void *ctx, uint64_t index, struct td_bytes *out)
+{
+    (void)ctx;
+    if (index < entry_count)
+        *out = entries[index];
+    return index < entry_count;
+}
+
+static void get_contracts(void *ctx, struct node_l1_contracts *out)
+{
+    (void)ctx;
+    struct td_secp_key key;
+    struct td_secp_pub pub;
+    *out = (struct node_l1_contracts){.bridge = {{1}}};
+    genesis_key(w.bed.wallet.secp, &key, L2_BRIDGE);
+    td_secp_key_pub(w.bed.wallet.secp, &pub, &key);
+    td_secp_pub_addr(w.bed.wallet.secp, &out->l2_bridge, &pub);
+}
+
+static void get_standing(void *ctx, struct node_l1_standing *out)
+{
+    (void)ctx;
+    *out = standing;
+}
+
+static void begin(void)
+{
+    static const struct node_shell_l1 L1 = {
+        .entry = get_entry, .contracts = get_contracts, .standing = get_standing};
+    rpc_world_open(&w, NULL);
+    w.rpc->backend.l1 = &L1;
+}
+
+static void end(void)
+{
+    json_decref(answer);
+    rpc_world_close(&w);
+    rpc_fake_forget();
+}
+
+TestSuite(rpc_bridge, .init = begin, .fini = end);
+
+/* ---- the chain */
+
+/* Known to L1, and in no block yet.  Returns its hash. */
+static struct td_hash request(uint8_t kind, const struct td_addr *to, struct td_bytes data)
+{
+    uint8_t *bytes = td_arena_get(&w.bed.arena, EXEC_INBOX_HEADER_BYTES + data.len, 1);
+    struct exec_inbox_op op;
+    struct td_writer out;
+    struct td_hash hash;
+    td_writer_init(&out, bytes, EXEC_INBOX_HEADER_BYTES + data.len);
+    td_put_u8(&out, EXEC_TX_DEPOSIT);
+    td_put_u64(&out, entry_count);
+    td_put_u8(&out, kind);
+    td_put_addr(&out, &ALICE);
+    td_put_addr(&out, to);
+    td_put_hash(&out, &(struct td_hash){{[31] = kind == EXEC_INBOX_RAW ? 0 : 5}});
+    td_put_u64(&out, kind == EXEC_INBOX_RAW ? 0 : 200000);
+    td_put_u64(&out, 9);
+    if (data.len > 0)
+        td_put_bytes(&out, data.ptr, data.len);
+    entries[entry_count] = td_bytes_of(bytes, out.len);
+    cr_assert_eq(exec_inbox_decode(&op, entries[entry_count++]), TD_OK);
+    exec_inbox_hash(&hash, &op, w.bed.genesis->chain_id);
+    return hash;
+}
+
+/* The same, as the next block's next entry. */
+static struct td_hash include(uint8_t kind, const struct td_addr *to, struct td_bytes data)
+{
+    const struct td_hash hash = request(kind, to, data);
+    bed_entry(&w.bed, entries[entry_count - 1u]);
+    return hash;
+}
+
+/* Take the newest transaction out of the next block. */
+static struct td_bytes take_back(void)
+{
+    return w.bed.entries[--w.bed.count];
+}
+
+static void block(bool ends_batch)
+{
+    struct node_executed e;
+    bed_block(&w.bed, ends_batch);
+    w.bed.header.origin.deposit_count = entry_count;
+    w.bed.header.origin.number = w.bed.header.height;
+    bft_header_hash(&w.bed.hash, &w.bed.header);
+    cr_assert_eq(bed_execute(&w.bed, &e), TD_OK, "%s", node_chain_why(w.bed.chain));
+    bed_commit(&w.bed, &e);
+    w.heads.latest = e.height;
+    node_executed_free(&e);
+}
+
+static void put_selector(uint8_t *out, const char *function)
+{
+    struct td_hash hash;
+    td_keccak256(&hash, function, strlen(function));
+    memcpy(out, hash.b, 4);
+}
+
+static struct td_hash withdraw(const struct td_addr *to, uint64_t wei)
+{
+    uint8_t data[36] = {0};
+    struct exec_tx tx = {.nonce = w.bed.nonces[0]++,
+                         .gas_limit = 100000,
+                         .to = SYSTEM_BRIDGE,
+                         .value = exec_u256_of(wei),
+                         .data = td_bytes_of(data, sizeof data)};
+    put_selector(data, "withdraw(address)");
+    memcpy(data + 16, to->b, TD_ADDR_BYTES);
+    return bed_send(&w.bed, 0, &tx);
+}
+
+/* The message of a token's withdrawal: 7 of TOKEN for BOB. */
+static struct td_hash send_token_message(uint32_t from)
+{
+    uint8_t data[4 + 5 * 32] = {[35] = 32, [67] = 73, [68] = 0x03, [68 + 72] = 7};
+    put_selector(data, "sendToL1(bytes)");
+    memcpy(data + 69, TOKEN.b, TD_ADDR_BYTES);
+    memcpy(data + 89, BOB.b, TD_ADDR_BYTES);
+    return bed_call(&w.bed, from, &MESSENGER, td_bytes_of(data, sizeof data));
+}
+
+static void settle(unsigned batches, unsigned last_block)
+{
+    FILE *f = fopen("l1/status.json", "w");
+    cr_assert_not_null(f);
+    fprintf(f,
+            "{\"committed\":%u,\"proven\":%u,\"finalized\":%u,\"closed\":%u,\"proving\":null,"
+            "\"lastBlock\":{\"committed\":%u,\"proven\":%u,\"finalized\":%u,\"closed\":%u,"
+            "\"sure\":%u}}",
+            batches, batches, batches, batches, last_block, last_block, last_block, last_block,
+            last_block);
+    fclose(f);
+}
+
+/* Blocks 1 and 2 are batches of their own; block 1 goes. */
+static void prune_first_block(void)
+{
+    struct node_pruning p = {
+        .genesis = w.bed.genesis, .reader = w.bed.reader, .archive = w.bed.archive};
+    const struct node_prune_range range = {.from = 1, .end = 2, .base = 3, .batches = 2};
+    struct node_archive_batch b;
+    struct node_prune_step step;
+    settle(2, 2);
+    cr_assert_eq(node_archive_batch(w.bed.archive, 0, &b), TD_OK);
+    node_archive_drop(w.bed.archive, &b);
+    cr_assert_eq(node_prune_plan(&step, &p, &range), TD_OK);
+    cr_assert_eq(step.end, 2, "%s", step.held);
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    node_prune_put(&step, w.bed.writer);
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    node_blob_drop(step.rows);
+    w.heads.earliest = 2;
+}
+
+/* ---- answers */
+
+static void ask(const char *method, const char *params)
+{
+    json_decref(answer);
+    answer = json_loads(rpc_call(&w, 0, method, "%s", params), JSON_DECODE_ANY, NULL);
+    cr_assert_not_null(answer);
+}
+
+static void ask_of(const char *method, const struct td_hash *hash)
+{
+    char params[TD_HASH_TEXT_BYTES + 2u];
+    snprintf(params, sizeof params, "\"%s\"", rpc_hex(hash->b, TD_HASH_BYTES));
+    ask(method, params);
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+    return text != NULL ? text : "(none)";
+}
+
+#define EXPECT(name, want) cr_expect_str_eq(text_of(answer, name), want)
+#define HEX(value) rpc_hex((value).b, sizeof(value).b)
+
+/* ---- requests */
+
+static void check_forced_transaction(void)
+{
+    const struct td_hash own = bed_transfer(&w.bed, 0, &BOB, 3);
+    const struct td_bytes raw = take_back();
+    (void)include(EXEC_INBOX_CALL, &BOB, td_bytes_of(NULL, 0));
+    const struct td_hash entry = include(EXEC_INBOX_RAW, &BOB, raw);
+    block(false);
+    const uint64_t height = w.heads.latest;
+    const struct td_hash again = include(EXEC_INBOX_RAW, &BOB, raw);
+    block(false);
+    for (unsigned i = 0; i < 2; i++) {
+        const struct td_hash *hash = i == 0 ? &own : &entry;
+        ask_of("eth_getTransactionReceipt", hash);
+        EXPECT("transactionHash", HEX(*hash));
+        EXPECT("status", "0x1");
+        EXPECT("transactionIndex", "0x1");
+        cr_expect_eq(strtoull(text_of(answer, "blockNumber"), NULL, 16), height);
+        ask_of("eth_getTransactionByHash", hash);
+        EXPECT("hash", HEX(*hash));
+        EXPECT("value", "0x3");
+        ask_of("tandem_getRequest", hash);
+        EXPECT("index", "0x1");
+        EXPECT("status", "executed");
+        EXPECT("transactionHash", HEX(own));
+    }
+    ask_of("tandem_getRequest", &again);
+    EXPECT("status", "skipped");
+    ask_of("eth_getTransactionReceipt", &again);
+    cr_expect(json_is_null(answer));
+}
+
+Test(rpc_bridge, fault_15_a_forced_transaction_has_its_receipt_under_both_hashes)
+{
+    check_forced_transaction();
+}
+
+Test(rpc_bridge, fault_15_also_after_the_upgrade_to_version_2)
+{
+    block(true);
+    w.bed.raise = true;
+    block(false);
+    check_forced_transaction();
+}
+
+Test(rpc_bridge, a_request_is_unknown_then_waits_then_is_consumed)
+{
+    ask("tandem_getRequest", "\"0x0\"");
+    cr_expect(json_is_null(answer));
+    const struct td_hash hash = request(EXEC_INBOX_CALL, &BOB, td_bytes_of_text("hi"));
+    ask("tandem_getRequest", "\"0x0\"");
+    EXPECT("status", "waiting");
+    EXPECT("hash", HEX(hash));
+    EXPECT("data", "0x6869");
+    bed_entry(&w.bed, entries[0]);
+    (void)include(EXEC_INBOX_CALL, &MESSENGER, td_bytes_of(NULL, 0));
+    block(true);
+    ask("tandem_getRequest", "\"0x0\"");
+    EXPECT("status", "executed");
+    EXPECT("blockNumber", "0x1");
+    ask("tandem_getRequest", "\"0x1\"");
+    EXPECT("status", "failed");
+    cr_expect(json_is_false(json_object_get(answer, "refundable")));
+    block(true);
+    block(false);
+    prune_first_block();
+    ask("tandem_getRequest", "\"0x1\"");
+    EXPECT("status", "consumed");
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getRequest", "1"), "-32602"));
+}
+
+Test(rpc_bridge, a_failed_deposit_of_a_contract_has_a_message_that_outlives_its_block)
+{
+    w.bed.raise = true;
+    const struct td_hash hash = include(EXEC_INBOX_REFUNDABLE, &BOB, td_bytes_of_text("no code"));
+    block(true);
+    ask_of("tandem_getRequest", &hash);
+    EXPECT("status", "failed");
+    cr_expect(json_is_true(json_object_get(answer, "refundable")));
+    ask_of("eth_getTransactionReceipt", &hash);
+    EXPECT("status", "0x0");
+    block(true);
+    block(false);
+    prune_first_block();
+    ask_of("tandem_getWithdrawal", &hash);
+    EXPECT("type", "refund");
+    EXPECT("entryHash", HEX(hash));
+    cr_expect(json_is_object(json_object_get(answer, "proof")));
+}
+
+/* ---- withdrawals */
+
+static void expect_proof_of_batch(uint64_t number)
+{
+    const json_t *proof = json_object_get(answer, "proof");
+    const char *payload = text_of(proof, "payload"), *sender = text_of(proof, "sender");
+    const uint32_t index = (uint32_t)strtoul(text_of(proof, "index"), NULL, 16);
+    struct td_hash path[EXEC_MESSAGES_DEPTH], leaf, root;
+    struct node_archive_batch b;
+    struct td_addr from;
+    uint8_t bytes[128];
+    size_t len;
+    cr_assert_eq(
+        td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, payload, strlen(payload)), TD_OK);
+    cr_assert_eq(td_addr_parse(&from, sender, strlen(sender)), TD_OK);
+    for (size_t d = 0; d < EXEC_MESSAGES_DEPTH; d++) {
+        const char *text = json_string_value(json_array_get(json_object_get(proof, "path"), d));
+        cr_assert_eq(
+            td_hex_decode_fixed(path[d].b, TD_HASH_BYTES, TD_HEX_PREFIXED, text, strlen(text)),
+            TD_OK);
+    }
+    exec_message_leaf(&leaf, w.bed.genesis->chain_id, number, index, &from,
+                      td_bytes_of(bytes, len));
+    exec_messages_walk(&root, &leaf, index, path);
+    cr_assert_eq(node_archive_batch(w.bed.archive, number, &b), TD_OK);
+    cr_expect(td_hash_eq(&root, &b.closed.messages));
+}
+
+Test(rpc_bridge, a_withdrawal_gets_its_proof_when_its_batch_ends)
+{
+    block(true);
+    const struct td_hash ether = withdraw(&ALICE, 0x11), token = send_token_message(L2_BRIDGE);
+    const struct td_hash pretended = send_token_message(2);
+    const struct td_hash plain = bed_transfer(&w.bed, 0, &BOB, 1);
+    block(false);
+    ask_of("tandem_getWithdrawal", &ether);
+    EXPECT("type", "ether");
+    EXPECT("to", HEX(ALICE));
+    EXPECT("amount", "0x11");
+    EXPECT("batch", "0x1");
+    EXPECT("stage", "open");
+    cr_expect(json_is_null(json_object_get(answer, "proof")));
+    block(true);
+    ask_of("tandem_getWithdrawal", &token);
+    EXPECT("type", "token");
+    EXPECT("token", HEX(TOKEN));
+    EXPECT("to", HEX(BOB));
+    EXPECT("amount", "0x7");
+    EXPECT("stage", "closed");
+    expect_proof_of_batch(1);
+    ask("tandem_getWithdrawal", "{\"batch\":\"0x1\",\"index\":\"0x1\"}");
+    EXPECT("transactionHash", HEX(token));
+    ask_of("tandem_getWithdrawal", &pretended);
+    EXPECT("type", "message");
+    ask_of("tandem_getWithdrawal", &plain);
+    EXPECT("message", "the transaction sent no such message to L1");
+    ask_of("tandem_getWithdrawal", &(struct td_hash){{1}});
+    cr_expect(json_is_null(answer));
+    ask("tandem_getWithdrawal", "{\"batch\":\"0x1\",\"index\":\"0x3\"}");
+    cr_expect(json_is_null(answer));
+}
+
+Test(rpc_bridge, a_forced_withdrawal_is_found_by_either_hash_also_after_pruning)
+{
+    const struct td_hash own = withdraw(&ALICE, 0x22);
+    const struct td_hash entry = include(EXEC_INBOX_RAW, &BOB, take_back());
+    block(true);
+    block(true);
+    block(false);
+    ask_of("tandem_getWithdrawal", &own);
+    expect_proof_of_batch(0);
+    ask_of("tandem_getMessageProof", &own);
+    EXPECT("batch", "0x0");
+    prune_first_block();
+    ask_of("tandem_getWithdrawal", &entry);
+    EXPECT("stage", "finalized");
+    expect_proof_of_batch(0);
+    ask_of("tandem_getWithdrawal", &own);
+    expect_proof_of_batch(0);
+    ask("tandem_getWithdrawals", "{\"batch\":\"0x0\"}");
+    cr_expect_str_eq(text_of(json_array_get(json_object_get(answer, "withdrawals"), 0), "amount"),
+                     "0x22");
+}
+
+static size_t listed(const char *params)
+{
+    ask("tandem_getWithdrawals", params);
+    cr_assert(json_is_array(json_object_get(answer, "withdrawals")), "%s",
+              text_of(answer, "message"));
+    return json_array_size(json_object_get(answer, "withdrawals"));
+}
+
+Test(rpc_bridge, the_list_begins_behind_what_is_final_filters_and_comes_in_pages)
+{
+    char params[128];
+    (void)withdraw(&BOB, 1);
+    block(true);
+    for (unsigned i = 0; i < 258; i++)
+        (void)withdraw(&ALICE, 1);
+    block(true);
+    (void)send_token_message(2);
+    (void)send_token_message(L2_BRIDGE);
+    block(false);
+    settle(1, 1);
+    cr_expect_eq(listed(""), 256);
+    EXPECT("first", "0x1");
+    cr_expect_str_eq(text_of(json_object_get(answer, "next"), "batch"), "0x1");
+    cr_expect_str_eq(text_of(json_object_get(answer, "next"), "index"), "0x100");
+    cr_expect_eq(listed("{\"batch\":\"0x1\",\"index\":\"0x100\"}"), 3);
+    cr_expect(json_is_null(json_object_get(answer, "next")));
+    snprintf(params, sizeof params, "{\"batch\":\"0x0\",\"to\":\"%s\"}", HEX(BOB));
+    cr_expect_eq(listed(params), 2);
+    cr_expect_eq(listed("{\"batch\":\"0xffffffffffffffff\"}"), 0);
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getWithdrawals", "7"), "-32602"));
+}
+
+Test(rpc_bridge, status_has_era_backing_freezes_and_upgrades)
+{
+    ask("tandem_status", "");
+    cr_expect(json_is_null(json_object_get(answer, "rollup")));
+    standing = (struct node_l1_standing){.known = true,
+                                         .upgraded = true,
+                                         .era = 2,
+                                         .council_frozen_until = 0x99,
+                                         .backing_owed = {{0, 1}},
+                                         .upgrade_count = 1,
+                                         .upgrades = {{.ready_time = 0x77}}};
+    ask("tandem_status", "");
+    const json_t *rollup = json_object_get(answer, "rollup");
+    cr_expect_str_eq(text_of(rollup, "era"), "0x2");
+    cr_expect_str_eq(text_of(rollup, "councilFreezeUntil"), "0x99");
+    cr_expect_str_eq(text_of(rollup, "unbacked"), "0x10000000000000000");
+    cr_expect_str_eq(text_of(json_array_get(json_object_get(rollup, "upgrades"), 0), "readyTime"),
+                     "0x77");
+}
