@@ -6,7 +6,7 @@ foreach folder : [
   'genesis', 'batch', 'ops',
   'chain', 'home',
   'snapshot', 'l1', 'worker',
-  'signer',
+  'signer', 'bridge',
   'shell', 'rpc',
   'run', 'settle',
   'found',

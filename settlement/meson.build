@@ -19,7 +19,7 @@ l1_deps = [base_host, storage, l1_kzg, dependency('libcurl', version: '>=7.85'),
 l1_lib = static_library('l1', 'client/abi.c', 'client/cause.c', 'client/pace.c', 'client/range.c',
   'client/inputs.c', 'client/outbox.c', 'client/questions.c', 'client/rpc.c',
   'client/proof.c', 'client/sender.c', 'client/tx.c',
-  'client/account.c', 'client/checkpoints.c', 'client/inclusion.c',
+  'client/account.c', 'client/any_method.c', 'client/checkpoints.c', 'client/inclusion.c',
   'client/outbox_file.c', 'client/sender_step.c', 'client/submit.c',
   'client/revert.c', 'client/scan.c', 'client/sidecar.c',
   include_directories: root, dependencies: l1_deps)

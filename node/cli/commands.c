@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "node/cli/bridge.h"
 #include "node/cli/bundle.h"
 #include "node/cli/db.h"
 #include "node/cli/genesis.h"
@@ -53,6 +54,9 @@ static const struct {
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
     {"validator", "COMMAND", "the validator key of a home: info, join, exit, slash",
      node_validator_run},
+    {"bridge", "COMMAND", "ether and tokens in and out: deposit, withdraw, claim, refund",
+     node_bridge_cli_run},
+    {"force", "TRANSACTION", "send a transaction through L1, past the validators", node_force_run},
     {"debug", "bundle", "an archive for a bug report, without keys and passwords", node_debug_run},
     {"testnet", "up|down|…", "a local network of several nodes, with funded accounts", NULL},
     {"bench", "ordering", "how fast validators of its own put payloads in order", node_bench_run},
