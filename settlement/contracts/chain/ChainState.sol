@@ -219,7 +219,8 @@ library ChainState {
         uint64 l1Block = uint64(block.number);
         bytes32 entry = BatchLib.entry(s.chainId, index, kind, sender, to, value, gasLimit, keccak256(data), l1Block);
         s.accumulators[index + 1] = keccak256(abi.encode(s.accumulators[index], entry));
-        s.times[index / 8] |= uint256(uint32(block.timestamp)) << (32 * (index % 8));
+        uint256 shift = 32 * (index % 8);
+        s.times[index / 8] = s.times[index / 8] & ((1 << shift) - 1) | uint256(uint32(block.timestamp)) << shift;
         s.count = index + 1;
         emit IChain.Requested(index, sender, kind, to, value, gasLimit, l1Block, data);
     }

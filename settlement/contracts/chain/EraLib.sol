@@ -59,6 +59,9 @@ library EraLib {
         }
         (s.registry, s.inboxRate, s.kindsOpen) = (registry, setup.inboxRate, setup.version >= ChainState.VERSION_2);
         s.genesisVersion = s.committedVersion = s.provenVersion = setup.version;
+        // The first deposit pays for a new slot in the bridge, and should not pay for one here as well.
+        // The first entry overwrites this.
+        if (s.count == 0) s.times[0] = 1;
     }
 
     function escape(State storage s, uint32 overdueDelay) external {

@@ -165,7 +165,7 @@ interface IChain {
 
     // ---- batches
 
-    /// @notice Commit the next batch.
+    /// @notice Commit the next batch, of version 1. Later versions need IChain2.commitChunks.
     /// @param signers    bit i for member i of the epoch's validators
     /// @param signatures 64 bytes for each of them, ascending: of BatchAttest, in ERC-2098 form
     /// @param data       what hashes to `daOn`, or nothing where the chain's rules do not want it
@@ -187,7 +187,7 @@ interface IChain {
     /// @notice Drop all unproven batches once there was no new proof for `stallDelay`.
     function dropUnproven() external;
 
-    /// @notice For the governor, after a fault: drop proven batches that are not final, and all behind them.
+    /// @notice For the governor or the council, after a fault: drop proven batches that are not final, and all behind them.
     /// @param count batches that stay: no fewer than are final, fewer than are proven
     /// @param last  the last of those; not looked at when there is none
     function revertTo(uint64 count, Batch calldata last) external;
@@ -200,7 +200,7 @@ interface IChain {
     // ---- inbox
 
     /// @notice Put an entry into the chain's inbox.  What is sent beyond the fee is minted on L2.
-    /// @param kind 0: a call of `to` by the sender; 1: `data` is a signed L2 transaction
+    /// @param kind 0: a call of `to` by the sender; 1: `data` is a signed L2 transaction; more in IChain2.submit
     /// @param gasLimit for kind 0; kind 1 brings its own, and takes 0 here
     /// @return index of the entry
     function request(uint8 kind, address to, uint64 gasLimit, bytes calldata data)
@@ -208,7 +208,7 @@ interface IChain {
         payable
         returns (uint64 index);
 
-    /// @notice Wei that an entry costs.
+    /// @notice Wei that an entry without data costs now, surcharge included; a gas limit of 0 stands for kind 1.
     function requestFee(uint64 gasLimit) external view returns (uint256);
 
     // ---- what nodes read

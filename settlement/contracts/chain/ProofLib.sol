@@ -96,9 +96,13 @@ library ProofLib {
         uint64 end = last.number + 1;
         _setProven(s, last);
         s.range[index] = Range(end, s.clock());
-        s.credits[index] = Credit(beneficiary, s.signers[last.epoch].set, escape, last.postState);
-        if (last.version < ChainState.VERSION_2) s.firstCredit = index + 1;
-        else s.kindsOpen = true;
+        if (last.version < ChainState.VERSION_2) {
+            delete s.credits[index]; // a reverted proof may have left one
+            s.firstCredit = index + 1;
+        } else {
+            s.credits[index] = Credit(beneficiary, s.signers[last.epoch].set, escape, last.postState);
+            s.kindsOpen = true;
+        }
         emit IChain.Proven(last.number, hash);
         emit IChain2.ProofAccepted(index, beneficiary, first, end, escape);
     }

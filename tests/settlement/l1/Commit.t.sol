@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
@@ -240,7 +241,7 @@ contract CommitTest is World {
 
     function test_a_version_must_be_provable() external {
         Batch memory b = _next();
-        b.version = 2;
+        b.version = 3;
         _refused(b, IChain.BadVersion.selector);
         CHEATS.prank(GOVERNOR);
         verifiers.disable(1);

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Bridge} from "../../../settlement/contracts/bridge/Bridge.sol";
 import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, Genesis, IChain, Import} from "../../../settlement/contracts/chain/IChain.sol";
+import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
 import {Poseidon2} from "../../../settlement/contracts/chain/Poseidon2.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
 import {CHEATS, create} from "./Cheats.sol";
-import {ToldVerifier} from "./World.sol";
+import {ToldVerifier} from "./ToldVerifier.sol";
 
 /// What C executed, certified and stated (tests/settlement/formats.c, which checks the file against
 /// itself) is taken by the contracts as it is.
@@ -29,15 +31,21 @@ contract FormatsTest {
 
     function setUp() external {
         _json = CHEATS.readFile("tests/settlement/l1/formats.json");
-        _verifier = new ToldVerifier();
+        _verifier = ToldVerifier(create("ToldVerifier", ""));
         VerifierHub verifiers = VerifierHub(create("VerifierHub", abi.encode(this)));
         _messages = MessageHub(create("MessageHub", abi.encode(this)));
-        CHEATS.etch(address(CHAIN), create("Chain", abi.encode(verifiers, _messages, this)).code);
+        uint64[] memory one = new uint64[](1);
+        one[0] = 1;
+        address council = create("Council", abi.encode(this, new address[](0), 1, 1, 1, one, one));
+        Bridge bridge = Bridge(payable(create("Bridge", abi.encode(_messages, council, this))));
+        address code = create("Chain", abi.encode(verifiers, _messages, this, council, bridge, 4 days, 7 days, 1 days));
+        CHEATS.etch(address(CHAIN), code.code);
         CHEATS.etch(address(REGISTRY), create("ValidatorRegistry", abi.encode(CHAIN, 1 ether, 0, 128)).code);
         CHAIN.initialize(address(this));
         verifiers.add(1, _verifier, _digest(100), _digest(200));
         _genesis = abi.decode(_get("genesis", 0), (Genesis));
         _messages.enroll(_genesis.chainId, address(CHAIN));
+        bridge.declare(_genesis.chainId, 0, address(0));
         _register(0, 5);
         _seal(0);
         CHEATS.warp(_genesis.time);

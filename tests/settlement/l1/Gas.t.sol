@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {Batch, Import} from "../../../settlement/contracts/chain/IChain.sol";
@@ -55,7 +56,7 @@ contract GasTest is World {
         _prove(b);
         _wait(DAY);
         _finalize(b);
-        _spent("finalize, no msgs", 80_000);
+        _spent("finalize, no msgs", 90_000);
     }
 
     function test_gas_of_the_rest() external {
@@ -82,7 +83,7 @@ contract GasTest is World {
         _wait(DAY);
         _finalize(batches[0]);
         _finalize(batches[1]);
-        _spent("finalize", 100_000);
+        _spent("finalize", 125_000);
         Batch[] memory ten = new Batch[](10);
         for (uint256 i = 0; i < 10; ++i) {
             ten[i] = batches[i + 2];

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {ProxyAdmin} from "@openzeppelin/contracts/proxy/transparent/ProxyAdmin.sol";
@@ -54,11 +55,11 @@ contract GovernanceTest is World {
     /// What a chain holds stays when its code changes, and it cannot begin again.
     function test_a_chain_s_code_changes_late() external {
         bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
-        address code = create("Chain", abi.encode(verifiers, messages, _timelock));
+        address code = _chainCode(address(_timelock));
         address proxy = create("TransparentUpgradeableProxy", abi.encode(code, _timelock, call));
         ProxyAdmin admin = ProxyAdmin(address(uint160(uint256(CHEATS.load(proxy, ADMIN)))));
         Chain(proxy).start(genesis, registry);
-        address other = create("Chain", abi.encode(verifiers, messages, address(1)));
+        address other = _chainCode(address(1));
         bytes memory upgrade = abi.encodeCall(admin.upgradeAndCall, (ITransparentUpgradeableProxy(proxy), other, ""));
         (bool done,) = address(admin).call(upgrade);
         require(!done, "by anybody");

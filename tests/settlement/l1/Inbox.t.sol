@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
@@ -13,7 +14,8 @@ contract InboxTest is World {
 
     function _ask(uint256 count) private {
         for (uint256 i = 0; i < count; ++i) {
-            chain.request(1, address(0), 0, abi.encode(i));
+            CHEATS.deal(address(this), 1 ether);
+            chain.request{value: 1 ether}(0, address(0), 21000, abi.encode(i));
         }
     }
 
@@ -94,7 +96,7 @@ contract InboxTest is World {
         require(fee == 30_000_000 * 1000, "fee");
         CHEATS.deal(address(this), 1 ether);
         CHEATS.expectRevert(IChain.BadKind.selector);
-        chain.request(2, address(0), 0, "");
+        chain.request(4, address(0), 0, "");
         CHEATS.expectRevert(IChain.GasRange.selector);
         chain.request{value: fee}(0, address(0), 20999, "");
         CHEATS.expectRevert(IChain.GasRange.selector);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
@@ -81,7 +82,7 @@ contract Network is World {
 
     function ask(uint8 count) external {
         for (uint256 i = 0; i <= count % 80; ++i) {
-            chain.request(1, address(0), 0, "transaction");
+            chain.request{value: 1 ether}(0, address(0), 21000, "call");
             _times.push(time);
         }
     }
@@ -302,10 +303,10 @@ contract OutsiderInvariants is Watched {
         targets[0] = address(chain);
     }
 
-    /// The governor is a timelock, and the network owns the validators.
+    /// The governor and the council have roles, and the network owns the validators.
     function excludeSenders() external view returns (address[] memory senders) {
-        senders = new address[](2);
-        (senders[0], senders[1]) = (network.governor(), address(network));
+        senders = new address[](3);
+        (senders[0], senders[1], senders[2]) = (network.governor(), address(network), chain.council());
     }
 
     function invariant_nobody_else_moves_anything() external view {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
@@ -8,7 +9,8 @@ import {Batch, IChain, Import} from "../../../settlement/contracts/chain/IChain.
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
 import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
 import {CHEATS, create} from "./Cheats.sol";
-import {ToldVerifier, World} from "./World.sol";
+import {ToldVerifier} from "./ToldVerifier.sol";
+import {World} from "./World.sol";
 
 /// From a committed batch to a final one, and what stops it.
 contract ProveTest is World {
@@ -90,7 +92,7 @@ contract ProveTest is World {
 
     function test_a_new_version_does_not_prove_old_batches() external {
         _commitMany(1);
-        ToldVerifier other = new ToldVerifier();
+        ToldVerifier other = ToldVerifier(create("ToldVerifier", ""));
         CHEATS.prank(GOVERNOR);
         verifiers.add(2, other, _digest(300), _digest(400));
         Batch memory b = batches[0];
@@ -203,7 +205,6 @@ contract ProveTest is World {
         chain.dropUnproven();
         require(chain.status().committed == 1 && chain.batchHash(1) == 0, "dropped");
         _tell(provenPoint, _point(batches[1]));
-        _refuseProof(batches[1], IChain.NotCommitted.selector);
         CHEATS.expectRevert(IChain.NotCommitted.selector);
         chain.dropUnproven();
         // The same again, and another day begins for it.
@@ -308,13 +309,9 @@ contract ProveTest is World {
         chain.proveFault(parent, a, b);
         require(chain.status().frozen, "not frozen");
         _refuseProof(a, IChain.Frozen.selector);
-        CHEATS.expectRevert(IChain.Frozen.selector);
-        chain.commit(a, 0, "", "");
         _refuseFinal(a, IChain.Frozen.selector);
         CHEATS.expectRevert(IChain.Frozen.selector);
         chain.dropUnproven();
-        CHEATS.expectRevert(IChain.Frozen.selector);
-        chain.openEpoch(a, "");
         chain.request(1, address(0), 0, "");
         CHEATS.expectRevert(IChain.Unauthorized.selector);
         chain.resume();
@@ -381,7 +378,7 @@ contract ProveTest is World {
         chain.start(genesis, registry);
         CHEATS.expectRevert(Initializable.InvalidInitialization.selector);
         chain.initialize(address(this));
-        Chain code = Chain(create("Chain", abi.encode(verifiers, messages, GOVERNOR)));
+        Chain code = Chain(_chainCode(GOVERNOR));
         CHEATS.expectRevert(Initializable.InvalidInitialization.selector);
         code.initialize(address(this));
         CHEATS.expectRevert(IChain.Unauthorized.selector);

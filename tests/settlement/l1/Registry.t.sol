@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
 pragma solidity 0.8.37;
 
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
@@ -259,7 +260,7 @@ contract RegistryTest is World {
         small.withdraw(all[4]);
         require(small.oldestSet() == 1, "the set lacks stake");
         bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
-        address code = create("Chain", abi.encode(verifiers, messages, GOVERNOR));
+        address code = _chainCode(GOVERNOR);
         Chain young = Chain(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
         CHEATS.expectRevert(IChain.BadGenesis.selector);
         young.start(genesis, small);

@@ -3,23 +3,17 @@ pragma solidity 0.8.37;
 
 // Compiled because it is named here.
 import {TransparentUpgradeableProxy} from "@openzeppelin/contracts/proxy/transparent/TransparentUpgradeableProxy.sol";
+import {Bridge} from "../../../settlement/contracts/bridge/Bridge.sol";
 import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
 import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
+import {Council} from "../../../settlement/contracts/chain/Council.sol";
 import {Batch, Genesis, Import, Limits, Rules} from "../../../settlement/contracts/chain/IChain.sol";
+import {Chunk, Delays} from "../../../settlement/contracts/chain/IChain2.sol";
 import {MessageHub} from "../../../settlement/contracts/chain/MessageHub.sol";
-import {Statement} from "../../../settlement/contracts/chain/Statement.sol";
 import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
-import {IProofVerifier, VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
+import {VerifierHub} from "../../../settlement/contracts/chain/VerifierHub.sol";
 import {CHEATS, Wallet, create} from "./Cheats.sol";
-
-/// Believes what it is told: for tests alone, in place of a verifier of proofs.
-contract ToldVerifier is IProofVerifier {
-    mapping(bytes32 => bool) public proven;
-
-    function tell(bytes32 statement) external {
-        proven[statement] = true;
-    }
-}
+import {ToldVerifier} from "./ToldVerifier.sol";
 
 /// A chain with validators whose keys are at hand.  What is hashed here is hashed a second time,
 /// not by the contracts' own functions, but for the statement, which Formats.t.sol compares with C.
@@ -29,6 +23,9 @@ abstract contract World {
     uint64 internal constant START = 1_700_000_000;
     uint64 internal constant DAY = 86400;
     address internal constant GOVERNOR = address(0x60);
+    uint32 internal constant OVERDUE = 4 days;
+    uint32 internal constant ESCAPE_FINALITY = 7 days;
+    uint32 internal constant HALT = 1 days;
 
     /// Of L1: the compiler takes block.timestamp to stay the same all through a test.
     uint256 internal time;
@@ -37,6 +34,8 @@ abstract contract World {
     VerifierHub internal verifiers;
     MessageHub internal messages;
     ToldVerifier internal verifier;
+    Council internal council;
+    Bridge internal bridge;
 
     /// By address, ascending, as in a set.
     Wallet[] internal wallets;
@@ -50,6 +49,11 @@ abstract contract World {
     mapping(address validator => uint256) private _keys;
     /// One more than the set that L2 takes next; 0: the newest.
     uint256 internal named;
+    /// Of the next batch.
+    uint64 internal version = 1;
+    /// The era begins after this block, with this epoch.
+    uint64 internal eraBlock;
+    uint64 internal eraEpoch;
 
     function _limits() internal pure returns (Limits memory) {
         return Limits(keccak256("config"), 30_000_000, 40_000_000, 7, 100, 16, 2_200_000, address(0xfee));
@@ -59,27 +63,58 @@ abstract contract World {
         return Rules(EPOCH, uint32(DAY / 2), uint32(DAY), uint32(3 * DAY), 1000, false);
     }
 
-    /// Everything, with `count` validators that weigh `weight` each.
+    /// A chain of version 1 with a ValidatorRegistry, and `count` validators that weigh `weight` each.
+    /// System.sol has the deployments of version 2.
     function _build(uint256 count, uint256 weight) internal {
+        _buildHubs();
+        _buildCouncilAndBridge(new address[](0));
+        _buildProxy(_chainCode(GOVERNOR));
+        CHEATS.prank(GOVERNOR);
+        bridge.declare(CHAIN_ID, 0, address(0));
+        registry = ValidatorRegistry(create("ValidatorRegistry", abi.encode(chain, 1 ether, 21 * DAY, 128)));
+        _found(count, weight);
+        chain.start(genesis, registry);
+    }
+
+    function _buildHubs() internal {
         time = START;
         _wait(100);
-        verifier = new ToldVerifier();
+        verifier = ToldVerifier(create("ToldVerifier", ""));
         verifiers = VerifierHub(create("VerifierHub", abi.encode(GOVERNOR)));
         messages = MessageHub(create("MessageHub", abi.encode(GOVERNOR)));
-        address code = create("Chain", abi.encode(verifiers, messages, GOVERNOR));
-        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
-        chain = Chain(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
-        registry = ValidatorRegistry(create("ValidatorRegistry", abi.encode(chain, 1 ether, 21 * DAY, 128)));
         CHEATS.prank(GOVERNOR);
         verifiers.add(1, verifier, _digest(100), _digest(200));
+    }
+
+    /// The table lists version 1.
+    function _buildCouncilAndBridge(address[] memory members) internal {
+        uint64[] memory one = new uint64[](1);
+        one[0] = 1;
+        council = Council(create("Council", abi.encode(GOVERNOR, members, DAY / 2, 7 * DAY, 30 * DAY, one, one)));
+        address code = create("Bridge", abi.encode(messages, council, GOVERNOR));
+        bytes memory call = abi.encodeCall(Bridge.initialize, ());
+        bridge = Bridge(payable(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call))));
+    }
+
+    function _chainCode(address governor) internal returns (address) {
+        Delays memory delays = Delays(OVERDUE, ESCAPE_FINALITY, HALT);
+        return create("Chain", abi.encode(verifiers, messages, governor, council, bridge, delays));
+    }
+
+    function _buildProxy(address code) internal {
+        bytes memory call = abi.encodeCall(Chain.initialize, (address(this)));
+        chain = Chain(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call)));
         CHEATS.prank(GOVERNOR);
         messages.enroll(CHAIN_ID, address(chain));
+    }
+
+    /// The first set and the genesis.
+    function _found(uint256 count, uint256 weight) internal {
         for (uint256 i = 0; i < count; ++i) {
             _join(_wallet(i), weight);
         }
         registry.seal(_members());
         genesis = Genesis(CHAIN_ID, START, keccak256("genesis"), keccak256("state"), 0, _limits(), _rules());
-        chain.start(genesis, registry);
         provenPoint = BatchLib.point(0, 0, genesis.state);
     }
 
@@ -155,16 +190,37 @@ abstract contract World {
         } else {
             (b.firstBlock, b.preState, b.firstTime) = (1, genesis.state, START + 1);
         }
-        (b.number, b.version, b.epoch) = (n, 1, (b.firstBlock - 1) / EPOCH);
+        (b.number, b.version, b.epoch) = (n, version, eraEpoch + (b.firstBlock - 1 - eraBlock) / EPOCH);
         b.lastBlock = b.firstBlock + 2;
-        if (b.lastBlock > (b.epoch + 1) * EPOCH) b.lastBlock = (b.epoch + 1) * EPOCH;
+        if (b.lastBlock > _epochEnd(b.epoch)) b.lastBlock = _epochEnd(b.epoch);
         (b.lastTime, b.l2TxCount) = (b.firstTime + 2, 5);
         b.postState = keccak256(abi.encode("state", n, b.parent));
         b.lastBlockHash = keccak256(bytes.concat("TandemHeader1", _header(b)));
         b.inputs = keccak256(abi.encode("inputs", n));
         b.inboxAcc = chain.accumulator(b.inboxTo);
         b.messages = keccak256(abi.encode("messages", n));
-        b.daOn = keccak256(_data(n));
+        b.daOn = version == 1 ? keccak256(_data(n)) : _daOn(_chunks(n));
+    }
+
+    function _epochEnd(uint64 epoch) internal view returns (uint64) {
+        return eraBlock + (epoch - eraEpoch + 1) * EPOCH;
+    }
+
+    /// A version 2 batch's data, as one chunk of calldata.
+    function _chunks(uint64 number) internal pure returns (Chunk[] memory chunks) {
+        chunks = new Chunk[](1);
+        chunks[0] = _calldataChunk(_data(number));
+    }
+
+    function _calldataChunk(bytes memory data) internal pure returns (Chunk memory) {
+        return Chunk(uint32(data.length), keccak256(data), keccak256("versioned hash"), keccak256("y"), "", data);
+    }
+
+    function _daOn(Chunk[] memory chunks) internal pure returns (bytes32 daOn) {
+        for (uint256 i = 0; i < chunks.length; ++i) {
+            Chunk memory c = chunks[i];
+            daOn = keccak256(abi.encodePacked(daOn, uint256(c.length), c.hash, c.versionedHash, c.y));
+        }
     }
 
     function _data(uint64 number) internal pure returns (bytes memory) {
@@ -174,7 +230,7 @@ abstract contract World {
     /// Of its last block; only the fields that L1 looks at.
     function _header(Batch memory b) internal view returns (bytes memory) {
         uint256 set = named == 0 ? registry.setCount() - 1 : named - 1;
-        bytes32 next = b.lastBlock % EPOCH == 0 ? _setHash(set, b.epoch + 1) : bytes32(0);
+        bytes32 next = b.lastBlock == _epochEnd(b.epoch) ? _setHash(set, b.epoch + 1) : bytes32(0);
         return bytes.concat(abi.encodePacked(b.epoch, b.lastBlock, b.lastBlock), new bytes(339), next);
     }
 
@@ -229,7 +285,8 @@ abstract contract World {
 
     function _commit(Batch memory b) internal {
         uint256 signers = _quorum();
-        chain.commit(b, signers, _certificate(b, signers), "");
+        if (b.version == 1) chain.commit(b, signers, _certificate(b, signers), "");
+        else chain.commitChunks(b, signers, _certificate(b, signers), _chunks(b.number));
         headers[b.number] = _header(b);
         batches.push(b);
     }
@@ -240,7 +297,7 @@ abstract contract World {
         do {
             b = _next();
             _commit(b);
-        } while (b.lastBlock % EPOCH != 0);
+        } while (b.lastBlock != _epochEnd(b.epoch));
         chain.openEpoch(b, headers[b.number]);
         seated = chain.setOf(b.epoch + 1);
     }
@@ -258,7 +315,15 @@ abstract contract World {
 
     /// Have it proven that blocks lead from one point to another.
     function _tell(bytes32 from, bytes32 to) internal {
-        verifier.tell(Statement.hash(_digest(100), _digest(200), _chainDigest(), from, to));
+        _tellFor(address(0), from, to);
+    }
+
+    function _tellFor(address beneficiary, bytes32 from, bytes32 to) internal virtual {
+        verifier.tellRun(_digest(100), _digest(200), _digestFor(beneficiary), from, to);
+    }
+
+    function _digestFor(address beneficiary) internal view returns (bytes32) {
+        return beneficiary == address(0) ? _chainDigest() : keccak256(abi.encode(_chainDigest(), beneficiary));
     }
 
     function _prove(Batch memory b) internal {

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
+pragma solidity 0.8.37;
+
+import {Batch, Import} from "../../../settlement/contracts/chain/IChain.sol";
+import {Chunk} from "../../../settlement/contracts/chain/IChain2.sol";
+import {Blobs} from "./Blobs.sol";
+import {CHEATS} from "./Cheats.sol";
+import {System} from "./System.sol";
+
+/// forge cannot start an isolated transaction with blobs, so they are attached inside it. The figures include
+/// this contract's gas, about 10,000.
+contract BlobCarrier {
+    function carry(bytes32[] calldata blobs, address target, bytes calldata call) external {
+        CHEATS.blobhashes(blobs);
+        (bool done,) = target.call(call);
+        require(done, "refused");
+        CHEATS.blobhashes(new bytes32[](0));
+    }
+}
+
+/// What version 2's transactions cost, as Gas.t.sol measures it.
+/// forge-config: default.isolate = true
+contract DataGasTest is System {
+    /// All transactions of one real proof: tests/settlement/gas.txt has its parts.
+    uint256 private constant PROOF_GAS = 10_340_000;
+    uint256 private constant TRANSFERS = 100_000;
+    uint256 private constant TRANSFER_BYTES = 24;
+    uint32 private constant FULL = 126_976;
+
+    BlobCarrier private _carrier = new BlobCarrier();
+
+    event log_named_uint(string key, uint256 value);
+
+    function setUp() external {
+        _deploy(true);
+        _wait(1 hours);
+    }
+
+    function _gas() private view returns (uint256) {
+        return CHEATS.lastCallGas().gasTotalUsed;
+    }
+
+    function _report(string memory what, uint256 gas, uint256 budget) private {
+        emit log_named_uint(what, gas);
+        require(gas <= budget, string.concat(what, " costs too much"));
+    }
+
+    /// Commit the next batch with full blobs and all four signatures; the gas of that, and of opening an epoch.
+    function _commitBlobs(uint256 count) private returns (uint256 gas, uint256 opening) {
+        Chunk[] memory chunks = new Chunk[](count);
+        for (uint256 i = 0; i < count; ++i) {
+            chunks[i] = Blobs.chunk(FULL - uint32(i));
+        }
+        Batch memory b = _next();
+        b.daOn = _daOn(chunks);
+        bytes memory call = abi.encodeCall(chain.commitChunks, (b, 0xf, _certificate(b, 0xf), chunks));
+        _carrier.carry(Blobs.hashes(count), address(chain), call);
+        gas = _gas();
+        batches.push(b);
+        if (b.lastBlock != _epochEnd(b.epoch)) return (gas, 0);
+        chain.openEpoch(b, _header(b));
+        opening = _gas();
+    }
+
+    function test_commits() external {
+        (uint256 gas,) = _commitBlobs(1);
+        _report("commit, 1 blob", gas, 300_000);
+        (gas,) = _commitBlobs(6);
+        _report("commit, 6 blobs", gas, 700_000);
+    }
+
+    /// The dearest commit: the first price, in an entry that begins a word of times.
+    function test_commit_with_a_fee_floor() external {
+        while (_requests() % 8 != 0) _ask(0);
+        CHEATS.fee(1 gwei);
+        (uint256 gas,) = _commitBlobs(1);
+        require(_requests() == 9, "no entry");
+        _report("  1 blob, kind 4", gas, 300_000);
+    }
+
+    /// One request in eight begins a word of times.
+    function test_requests() external {
+        while (_requests() % 8 != 0) _ask(0);
+        _ask(1 ether);
+        _report("request, 1 in 8", _gas(), 120_000);
+        CHEATS.deal(address(this), 10 ether);
+        chain.submit{value: 2 ether}(0, USER, 1 ether, 21000, "");
+        _report("submit", _gas(), 120_000);
+        chain.depositTransaction{value: 1 ether}(USER, 1 ether, 21000, false, "");
+        _report("deposit as on OP", _gas(), 120_000);
+    }
+
+    /// It also opens the chain's balance in the bridge.
+    function test_first_request() external {
+        delete wallets;
+        delete oldRegistry;
+        _deployNew();
+        _ask(1 ether);
+        _report("request, first", _gas(), 120_000);
+    }
+
+    function test_escape_and_era() external {
+        _ask(0);
+        _wait(OVERDUE);
+        chain.escape();
+        _report("escape", _gas(), 120_000);
+        Batch memory b = _escapeBatch();
+        _tellFor(USER, provenPoint, _point(b));
+        chain.settleEscape(b, USER);
+        _report("settleEscape", _gas(), 550_000);
+        _recordEscape(b);
+        chain.startEra(b, 7, _signEra(7));
+        _report("startEra", _gas(), 450_000);
+    }
+
+    /// The dearest division: each blob is a batch with messages, and epochs of eight blocks.
+    function test_transfers_of_one_proof() external {
+        uint64 first = uint64(batches.length);
+        Batch[] memory all = new Batch[](TRANSFERS * TRANSFER_BYTES / FULL + 1);
+        uint256 total = PROOF_GAS;
+        for (uint256 i = 0; i < all.length; ++i) {
+            (uint256 gas, uint256 opening) = _commitBlobs(1);
+            (total, all[i]) = (total + gas + opening, batches[first + i]);
+        }
+        _proveFrom(first, all[all.length - 1], USER);
+        _report("proveFrom", _gas(), 450_000);
+        total += _gas();
+        _wait(DAY);
+        chain.finalize(all, new Import[][](all.length));
+        _report("a transfer", (total + _gas() + TRANSFERS - 1) / TRANSFERS, 200);
+    }
+}

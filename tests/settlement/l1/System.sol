@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {ProxyAdmin} from "@openzeppelin/contracts/proxy/transparent/ProxyAdmin.sol";
+import {ITransparentUpgradeableProxy} from "@openzeppelin/contracts/proxy/transparent/TransparentUpgradeableProxy.sol";
+import {BatchLib} from "../../../settlement/contracts/chain/BatchLib.sol";
+import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
+import {Batch} from "../../../settlement/contracts/chain/IChain.sol";
+import {Round, Setup} from "../../../settlement/contracts/chain/IChain2.sol";
+import {RegistryConfig} from "../../../settlement/contracts/chain/IRegistry2.sol";
+import {Registry2} from "../../../settlement/contracts/chain/Registry2.sol";
+import {Rewards} from "../../../settlement/contracts/chain/Rewards.sol";
+import {Timelock} from "../../../settlement/contracts/chain/Timelock.sol";
+import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
+import {CHEATS, Wallet, create, createFrom} from "./Cheats.sol";
+import {World} from "./World.sol";
+
+/// The whole system of version 2 with the design's delays, deployed anew or upgraded from release 0.1.
+///
+/// GOVERNOR is a Timelock whose proposer and executor is the test, and which tests may also impersonate. Four
+/// validators weigh 3 each. `registry` is `registry2` under the old type. Hub entries 1 and 2 share one verifier.
+abstract contract System is World {
+    uint64 internal constant INBOX_RATE = 30_000;
+    address internal constant USER = address(0xa11ce);
+    bytes32 private constant ADMIN = 0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103; // ERC-1967
+
+    Registry2 internal registry2;
+    /// Of release 0.1; zero on a new chain.
+    ValidatorRegistry internal oldRegistry;
+    Rewards internal rewards;
+    /// What the deployment or upgrade declares to the bridge.
+    uint256 internal genesisEther;
+
+    event log_string(string text);
+
+    /// Runs the test on a new chain, then on an upgraded one.
+    modifier onBoth() {
+        for (uint256 i = 0; i < 2; ++i) {
+            uint256 empty = CHEATS.snapshotState();
+            emit log_string(i == 0 ? "new chain" : "upgraded chain");
+            _deploy(i == 1);
+            _;
+            require(CHEATS.revertToState(empty), "no snapshot");
+        }
+    }
+
+    /// A chain at version 2 with nothing pending. The upgraded one has a deposit of 1 ether and two final batches.
+    function _deploy(bool upgraded) internal {
+        if (!upgraded) return _deployNew();
+        _deployOld();
+        _ask(1 ether);
+        _settle(_taking(1));
+        _upgrade();
+        version = 2;
+        _settle(_next());
+    }
+
+    function _deployNew() internal {
+        _buildHubs();
+        _buildTimelock();
+        _buildCouncilAndBridge(_councilMembers());
+        _buildProxy(_chainCode(GOVERNOR));
+        _buildRest();
+        registry = ValidatorRegistry(address(registry2));
+        _found(4, 3);
+        version = 2;
+        chain.startWith(genesis, registry, Setup(2, INBOX_RATE));
+    }
+
+    /// Release 0.1: its Chain as it was compiled, with the contracts that have not changed since.
+    function _deployOld() internal {
+        _buildHubs();
+        _buildTimelock();
+        string memory file = CHEATS.readFile("tests/settlement/l1/release-0.1/Chain.json");
+        bytes memory code = CHEATS.parseJsonBytes(file, ".bytecode");
+        _buildProxy(createFrom(bytes.concat(code, abi.encode(verifiers, messages, GOVERNOR))));
+        registry = ValidatorRegistry(create("ValidatorRegistry", abi.encode(chain, 1 ether, 21 * DAY, 128)));
+        _found(4, 3);
+        chain.start(genesis, registry);
+    }
+
+    /// What `tandem l1 upgrade` does, without the timelock's delay.
+    function _upgrade() internal {
+        oldRegistry = registry;
+        _buildCouncilAndBridge(_councilMembers());
+        _buildRest();
+        _upgradeTo(_chainCode(GOVERNOR), abi.encodeCall(Chain.migrate, (registry2, INBOX_RATE)));
+        registry = ValidatorRegistry(address(registry2));
+    }
+
+    function _upgradeTo(address code, bytes memory call) internal {
+        ProxyAdmin admin = ProxyAdmin(address(uint160(uint256(CHEATS.load(address(chain), ADMIN)))));
+        CHEATS.prank(GOVERNOR);
+        admin.upgradeAndCall(ITransparentUpgradeableProxy(address(chain)), code, call);
+    }
+
+    /// Runs the constructor at the governor's address.
+    function _buildTimelock() private {
+        address[] memory me = new address[](1);
+        me[0] = address(this);
+        CHEATS.etch(GOVERNOR, bytes.concat(CHEATS.getCode("Timelock.sol:Timelock"), abi.encode(21 * DAY, me, me)));
+        (bool built, bytes memory code) = GOVERNOR.call("");
+        require(built, "no timelock");
+        CHEATS.etch(GOVERNOR, code);
+    }
+
+    function _buildRest() private {
+        RegistryConfig memory config = RegistryConfig(
+            address(chain),
+            GOVERNOR,
+            address(oldRegistry),
+            address(0),
+            1 ether,
+            128,
+            21 * DAY,
+            3 * DAY,
+            21 * DAY,
+            DAY / 2
+        );
+        registry2 = Registry2(payable(create("Registry2", abi.encode(config))));
+        rewards = Rewards(payable(create("Rewards", abi.encode(messages, bridge, council))));
+        CHEATS.prank(GOVERNOR);
+        verifiers.add(2, verifier, _digest(100), _digest(200));
+        CHEATS.prank(GOVERNOR);
+        council.setVersion(2, 2);
+        CHEATS.prank(GOVERNOR);
+        bridge.declare(CHAIN_ID, genesisEther, address(rewards));
+    }
+
+    // ---- council
+
+    function _councilKey(uint256 member) internal pure returns (uint256) {
+        return uint256(keccak256(abi.encode("council", member)));
+    }
+
+    function _councilMembers() private returns (address[] memory members) {
+        members = new address[](12);
+        for (uint256 i = 0; i < 12; ++i) {
+            members[i] = CHEATS.createWallet(_councilKey(i)).addr;
+        }
+    }
+
+    /// By the first `count` members.
+    function _councilSign(uint256 count, bytes32 digest) internal pure returns (bytes memory signatures) {
+        for (uint256 i = 0; i < count; ++i) {
+            (bytes32 r, bytes32 vs) = CHEATS.signCompact(_councilKey(i), digest);
+            signatures = bytes.concat(signatures, r, vs);
+        }
+    }
+
+    function _faultFreeze() internal {
+        CHEATS.prank(address(council));
+        chain.faultFreeze();
+    }
+
+    function _resume() internal {
+        CHEATS.prank(GOVERNOR);
+        chain.resume();
+    }
+
+    // ---- requests and batches
+
+    /// A deposit by USER.
+    function _ask(uint256 value) internal returns (uint64 index) {
+        uint256 sent = value + chain.requestFee(21000);
+        CHEATS.deal(USER, USER.balance + sent);
+        CHEATS.prank(USER, USER);
+        return chain.request{value: sent}(0, USER, 21000, "");
+    }
+
+    function _requests() internal view returns (uint64 count) {
+        (count,,) = chain.origin();
+    }
+
+    /// The next batch, with the requests below `to`.
+    function _taking(uint64 to) internal view returns (Batch memory b) {
+        b = _next();
+        (b.inboxTo, b.inboxAcc) = (to, chain.accumulator(to));
+    }
+
+    /// Commit, and open the next epoch if the batch ends one.
+    function _advance(Batch memory b) internal returns (Batch memory) {
+        _commit(b);
+        if (b.lastBlock != _epochEnd(b.epoch)) return b;
+        chain.openEpoch(b, headers[b.number]);
+        seated = chain.setOf(b.epoch + 1);
+        return b;
+    }
+
+    /// Commit, prove and finalize.
+    function _settle(Batch memory b) internal {
+        _prove(_advance(b));
+        _wait(DAY / 2);
+        _finalize(b);
+    }
+
+    /// The last proven batch; all zero if there is none.
+    function _lastProven() internal view returns (Batch memory b) {
+        uint64 proven = chain.status().proven;
+        if (proven > 0) b = batches[proven - 1];
+    }
+
+    function _pointBefore(uint64 number) internal view returns (bytes32) {
+        return number == 0 ? BatchLib.point(0, 0, genesis.state) : _point(batches[number - 1]);
+    }
+
+    /// Prove the batches from `first` to `last` for a beneficiary.
+    function _proveFrom(uint64 first, Batch memory last, address beneficiary) internal {
+        _tellFor(beneficiary, _pointBefore(first), _point(last));
+        chain.proveFrom(first, first == 0 ? last : batches[first - 1], last, beneficiary);
+        provenPoint = _point(last);
+    }
+
+    /// Forget the batches that the chain has dropped.
+    function _forgetDropped() internal {
+        while (batches.length > chain.status().committed) batches.pop();
+        provenPoint = _pointBefore(chain.status().proven);
+        seated = chain.setOf(chain.epochs() - 1);
+    }
+
+    // ---- escape and eras
+
+    /// What the guest derives for the open round.
+    function _escapeBatch() internal view returns (Batch memory) {
+        return _escapeBatchOf(chain.round());
+    }
+
+    function _escapeBatchOf(Round memory round) internal view returns (Batch memory b) {
+        Batch memory last = _lastProven();
+        b.number = chain.status().proven;
+        (b.parent, b.preState) = b.number == 0 ? (bytes32(0), genesis.state) : (_hash(last), last.postState);
+        (b.version, b.epoch, b.firstTime, b.lastTime) = (2, last.epoch, round.time, round.time);
+        (b.inboxFrom, b.inboxTo, b.inboxAcc) = (last.inboxTo, round.limit, chain.accumulator(round.limit));
+        (b.firstBlock, b.lastBlock) = (last.lastBlock + 1, last.lastBlock + b.inboxTo - b.inboxFrom);
+        b.inputs = keccak256(bytes.concat("escape", bytes8(round.time), bytes8(round.limit)));
+        b.postState = keccak256(abi.encode("escape state", b.number, b.parent));
+        b.lastBlockHash = keccak256(abi.encode("escape block", b.lastBlock));
+        b.messages = keccak256(abi.encode("escape messages", b.number));
+    }
+
+    function _settleEscape(Batch memory b, address beneficiary) internal {
+        _tellFor(beneficiary, provenPoint, _point(b));
+        chain.settleEscape(b, beneficiary);
+        _recordEscape(b);
+    }
+
+    function _recordEscape(Batch memory b) internal {
+        while (batches.length > b.number) batches.pop();
+        batches.push(b);
+        provenPoint = _point(b);
+    }
+
+    /// Wait until the oldest request is overdue, and take all requests out by an escape.
+    function _escape() internal returns (Batch memory b) {
+        _wait(OVERDUE);
+        chain.escape();
+        b = _escapeBatch();
+        _settleEscape(b, USER);
+    }
+
+    /// StartEra for the next era, by the members of the newest set in `signers`.
+    function _signEra(uint256 signers) internal returns (bytes memory signatures) {
+        bytes32 hash = chain.status().proven == 0 ? bytes32(0) : _hash(_lastProven());
+        bytes32 type_ = keccak256("StartEra(uint64 era,bytes32 batchHash)");
+        uint256 before = seated;
+        seated = registry.setCount() - 1;
+        signatures = _sign(signers, _typed(keccak256(abi.encode(type_, chain.era() + 1, hash))));
+        seated = before;
+    }
+
+    function _startEra() internal {
+        seated = registry.setCount() - 1;
+        chain.startEra(_lastProven(), _quorum(), _signEra(_quorum()));
+        _recordEra();
+    }
+
+    /// A vote in the current domain, as evidence carries it.
+    function _signedVote(Wallet memory w, bytes32 blockHash) internal view returns (bytes memory) {
+        bytes32 type_ = keccak256("Vote(uint64 epoch,uint64 round,uint64 height,bytes32 blockHash)");
+        bytes32 digest = _typed(keccak256(abi.encode(type_, 1, 1, 1, blockHash)));
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, digest);
+        return abi.encodePacked(uint8(2), uint64(1), uint64(1), uint64(1), blockHash, uint16(0), r, vs);
+    }
+
+    function _recordEra() internal {
+        _forgetDropped();
+        Batch memory last = _lastProven();
+        (eraBlock, eraEpoch, version) = (last.lastBlock, last.epoch + 1, 2);
+    }
+}
