@@ -259,7 +259,7 @@ static bool connect_both(struct bridge *b)
     return b->code == NODE_EXIT_OK;
 }
 
-static bool load_key(struct bridge *b)
+bool bridge_load_key(struct bridge *b)
 {
     struct td_secp_key key;
     struct td_secp_pub pub;
@@ -339,14 +339,10 @@ static bool open_chain(struct bridge *b)
     return true;
 }
 
-int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,
-                    const struct node_cli *cli, FILE *out, FILE *err)
+int bridge_session(bool (*run)(struct bridge *b), bool with_key,
+                   const struct node_bridge_options *options, const struct node_cli *cli, FILE *out,
+                   FILE *err)
 {
-    static bool (*const RUN[])(struct bridge *) = {[NODE_BRIDGE_DEPOSIT] = bridge_deposit,
-                                                   [NODE_BRIDGE_WITHDRAW] = bridge_withdraw,
-                                                   [NODE_BRIDGE_CLAIM] = bridge_claim,
-                                                   [NODE_BRIDGE_REFUND] = bridge_refund,
-                                                   [NODE_BRIDGE_FORCE] = bridge_force};
     struct bridge *b = calloc(1, sizeof *b);
     if (b == NULL)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
@@ -355,8 +351,8 @@ int node_bridge_run(enum node_bridge_command command, const struct node_bridge_o
     b->out = out;
     b->err = err;
     b->result = json_object();
-    if (connect_both(b) && load_key(b) && open_chain(b))
-        (void)RUN[command](b);
+    if (connect_both(b) && (!with_key || bridge_load_key(b)) && open_chain(b))
+        (void)run(b);
     if (cli->json && json_object_size(b->result) > 0) {
         (void)json_dumpf(b->result, out, JSON_COMPACT);
         fputc('\n', out);
@@ -368,4 +364,15 @@ int node_bridge_run(enum node_bridge_command command, const struct node_bridge_o
     l1_rpc_free(b->l2);
     free(b);
     return code;
+}
+
+int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,
+                    const struct node_cli *cli, FILE *out, FILE *err)
+{
+    static bool (*const RUN[])(struct bridge *) = {[NODE_BRIDGE_DEPOSIT] = bridge_deposit,
+                                                   [NODE_BRIDGE_WITHDRAW] = bridge_withdraw,
+                                                   [NODE_BRIDGE_CLAIM] = bridge_claim,
+                                                   [NODE_BRIDGE_REFUND] = bridge_refund,
+                                                   [NODE_BRIDGE_FORCE] = bridge_force};
+    return bridge_session(RUN[command], true, options, cli, out, err);
 }
