@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/core/codec.h"
+#include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
 #include "executor/messages.h"
@@ -24,8 +25,8 @@
 #define FILE_BYTES_MAX ((size_t)1 << 30) /* a witness fits the guest's input region, 512 MiB */
 #define PATH_BYTES 4096u
 
-static const char *const KINDS[] = {"blocks", "batches", "certs", "proofs"};
-enum kind { BLOCKS, BATCHES, CERTS, PROOFS };
+static const char *const KINDS[] = {"blocks", "batches", "certs", "proofs", "cursors"};
+enum kind { BLOCKS, BATCHES, CERTS, PROOFS, CURSORS };
 
 static void name_of(char path[PATH_BYTES], const char *dir, enum kind kind, uint64_t number,
                     const char *end)
@@ -187,6 +188,28 @@ enum td_error node_archive_batch(const char *dir, uint64_t number, struct node_a
     return err;
 }
 
+enum td_error node_archive_put_cursor(const char *dir, uint64_t number, struct td_bytes cursor)
+{
+    return put(dir, CURSORS, number, &cursor, 1);
+}
+
+enum td_error node_archive_cursor(const char *dir, const struct node_archive_batch *batch,
+                                  uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX], size_t *len)
+{
+    struct td_hash hash;
+    uint8_t *room;
+    const enum td_error err = get(dir, CURSORS, batch->closed.number, &room, len);
+    if (err != TD_OK)
+        return err;
+    td_keccak256(&hash, room, *len);
+    const bool good =
+        *len <= NODE_ARCHIVE_CURSOR_BYTES_MAX && td_hash_eq(&hash, &batch->closed.post_state);
+    if (good)
+        memcpy(out, room, *len);
+    free(room);
+    return good ? TD_OK : TD_E_CORRUPT;
+}
+
 enum td_error node_archive_put_cert(const char *dir, uint64_t height, struct td_bytes cert)
 {
     return put(dir, CERTS, height, &cert, 1);
@@ -218,6 +241,9 @@ enum td_error node_archive_remove(const char *dir, const struct node_archive_bat
 {
     char path[PATH_BYTES];
     name_of(path, dir, CERTS, batch->closed.last_block, "");
+    if (unlink(path) != 0 && errno != ENOENT)
+        return TD_E_IO;
+    name_of(path, dir, CURSORS, batch->closed.number, "");
     if (unlink(path) != 0 && errno != ENOENT)
         return TD_E_IO;
     if (!td_hash_eq(&batch->closed.messages, &EXEC_MESSAGES_EMPTY[EXEC_MESSAGES_DEPTH]))

@@ -4,6 +4,7 @@
  *     DIR/blocks/HEIGHT     the block as a run of its own (executor/run.h), what it publishes
  *     DIR/batches/NUMBER    a batch that has ended: its members, its last block's header, its units
  *     DIR/certs/HEIGHT      a quorum's signatures on the batch that ends there [P-9.6]
+ *     DIR/cursors/NUMBER    the cursor after that batch, which hashes to its post-state
  *     DIR/proofs/NUMBER     the proof that covers this batch: one file, a name for each batch
  *     DIR/status.json       written by `tandem settle` while it runs
  *
@@ -12,7 +13,7 @@
  *    before the database's commit of the same thing, after which nothing would make it again.
  * 3. Where `tandem settle` has run lately, blocks stay until it drops them.  Elsewhere, with a
  *    block's file the one NODE_ARCHIVE_BLOCKS before it goes; and so, everywhere, for proofs.
- *    Batches and certificates, a few KiB each, stay as long as the chain's blocks do.
+ *    Batches, cursors and certificates, a few KiB each, stay as long as the chain's blocks do.
  *
  * Numbers are big-endian.  Reading: malloc'ed, node_archive_free; TD_E_NOTFOUND; TD_E_CORRUPT.
  */
@@ -23,6 +24,7 @@
 
 #define NODE_ARCHIVE_BLOCKS (UINT64_C(1) << 18) /* three days at one a second */
 #define NODE_ARCHIVE_PROOFS UINT64_C(1024)      /* batches; 200 MiB if each has its own */
+#define NODE_ARCHIVE_CURSOR_BYTES_MAX 512u
 /* "Lately": longer than an upgrade of the contracts takes. */
 #define NODE_ARCHIVE_SETTLER_SECONDS (30 * 24 * 3600)
 
@@ -53,6 +55,8 @@ TD_MUST_CHECK enum td_error node_archive_put_block(const char *dir, uint64_t hei
                                                    const struct node_archive_block *block);
 TD_MUST_CHECK enum td_error node_archive_put_batch(const char *dir,
                                                    const struct node_archive_batch *batch);
+TD_MUST_CHECK enum td_error node_archive_put_cursor(const char *dir, uint64_t number,
+                                                    struct td_bytes cursor);
 /* cert: a BatchCert as a message (consensus/message.h). */
 TD_MUST_CHECK enum td_error node_archive_put_cert(const char *dir, uint64_t height,
                                                   struct td_bytes cert);
@@ -69,6 +73,11 @@ TD_MUST_CHECK enum td_error node_archive_block_head(const char *dir, uint64_t he
                                                     struct node_archive_block *out);
 TD_MUST_CHECK enum td_error node_archive_batch(const char *dir, uint64_t number,
                                                struct node_archive_batch *out);
+/* TD_E_CORRUPT, too, unless it hashes to the batch's post-state.  Release 0.1 wrote none. */
+TD_MUST_CHECK enum td_error node_archive_cursor(const char *dir,
+                                                const struct node_archive_batch *batch,
+                                                uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX],
+                                                size_t *len);
 TD_MUST_CHECK enum td_error node_archive_cert(const char *dir, uint64_t height, uint8_t **room,
                                               struct td_bytes *cert);
 TD_MUST_CHECK enum td_error node_archive_proof(const char *dir, uint64_t batch, uint8_t **room,
@@ -76,6 +85,7 @@ TD_MUST_CHECK enum td_error node_archive_proof(const char *dir, uint64_t batch, 
 
 /* Forget a batch's blocks; it stays, with certificate and proof.  Doing it again costs one look. */
 void node_archive_drop(const char *dir, const struct node_archive_batch *batch);
-/* Remove a batch's certificate, and the batch too unless it has messages to L1.  TD_E_IO. */
+/* Remove a batch's certificate and cursor, and the batch too unless it has messages to L1. TD_E_IO.
+ */
 TD_MUST_CHECK enum td_error node_archive_remove(const char *dir,
                                                 const struct node_archive_batch *batch);

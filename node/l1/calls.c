@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "settlement/client/revert.h"
 
 #define WORD L1_ABI_WORD
 #define BATCH_WORDS NODE_L1_BATCH_WORDS
@@ -19,16 +20,23 @@
 
 static const struct {
     const char *name, *signature;
+    const char *newer; /* what does the same for protocol version 2; may be NULL */
 } CALLS[NODE_L1_CALLS] = {
-    [NODE_L1_COMMIT] = {"commit", "commit(" BATCH ",uint256,bytes,bytes)"},
-    [NODE_L1_EPOCH] = {"epoch", "openEpoch(" BATCH ",bytes)"},
-    [NODE_L1_HEADER] = {"header", L1_PROOF_HEADER},
-    [NODE_L1_PART] = {"part", L1_PROOF_PART},
-    [NODE_L1_FINISH] = {"finish", L1_PROOF_FINISH},
-    [NODE_L1_PROVE] = {"prove", "prove(" BATCH ")"},
-    [NODE_L1_FINALIZE] = {"finalize", "finalize(" BATCH "[]," IMPORT "[][])"},
-    [NODE_L1_SEAL] = {"seal", "seal(address[])"},
-    [NODE_L1_DROP] = {"drop", "dropUnproven()"},
+    [NODE_L1_COMMIT] = {.name = "commit",
+                        .signature = "commit(" BATCH ",uint256,bytes,bytes)",
+                        .newer = NODE_L1_COMMIT_CHUNKS_SIGNATURE},
+    [NODE_L1_EPOCH] = {.name = "epoch", .signature = "openEpoch(" BATCH ",bytes)"},
+    [NODE_L1_HEADER] = {.name = "header", .signature = L1_PROOF_HEADER},
+    [NODE_L1_PART] = {.name = "part", .signature = L1_PROOF_PART},
+    [NODE_L1_FINISH] = {.name = "finish", .signature = L1_PROOF_FINISH},
+    [NODE_L1_PROVE] = {.name = "prove",
+                       .signature = "prove(" BATCH ")",
+                       .newer = "proveFrom(uint64," BATCH "," BATCH ",address)"},
+    [NODE_L1_FINALIZE] = {.name = "finalize", .signature = "finalize(" BATCH "[]," IMPORT "[][])"},
+    [NODE_L1_SEAL] = {.name = "seal", .signature = "seal(address[])"},
+    [NODE_L1_DROP] = {.name = "drop", .signature = "dropUnproven()"},
+    [NODE_L1_PUBLISH] = {.name = "data", .signature = NODE_L1_PUBLISH_SIGNATURE},
+    [NODE_L1_REWARD] = {.name = "reward", .signature = "distribute(uint64,bytes)"},
 };
 
 static bool selects(const uint8_t selector[4], const char *signature)
@@ -46,46 +54,20 @@ const char *node_l1_call_name(enum node_l1_call call)
 enum node_l1_call node_l1_call_of(const uint8_t selector[4])
 {
     enum node_l1_call call = 0;
-    while (call < NODE_L1_CALLS && !selects(selector, CALLS[call].signature))
+    while (call < NODE_L1_CALLS && !selects(selector, CALLS[call].signature) &&
+           (CALLS[call].newer == NULL || !selects(selector, CALLS[call].newer)))
         call++;
     return call;
 }
 
 const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4])
 {
-    static const char *const ERRORS[] = {"Frozen()",
-                                         "BadNumber(uint64)",
-                                         "BadParent()",
-                                         "BadVersion()",
-                                         "BlockRange()",
-                                         "EpochNotOpen()",
-                                         "TimeRange()",
-                                         "InboxGap()",
-                                         "InboxAccMismatch()",
-                                         "ForcedOpOverdue(uint64)",
-                                         "DaMismatch()",
-                                         "BitmapRange()",
-                                         "SigCount()",
-                                         "BadSignature(uint256)",
-                                         "QuorumTooSmall(uint256,uint256)",
-                                         "NotEpochEnd()",
-                                         "OtherSet()",
-                                         "NotCommitted()",
-                                         "AlreadyProven()",
-                                         "BadProof()",
-                                         "NotProven()",
-                                         "HeaderMismatch()",
-                                         "DelayNotOver()",
-                                         "UnknownImport()",
-                                         "VersionUnusable(uint64)",
-                                         "TooEarly()",
-                                         "TooFew()",
-                                         "NotTheSet()"};
-    snprintf(out, NODE_L1_ERROR_BYTES, "error 0x%02x%02x%02x%02x", reason[0], reason[1], reason[2],
-             reason[3]);
-    for (size_t i = 0; i < sizeof ERRORS / sizeof ERRORS[0]; i++)
-        if (selects(reason, ERRORS[i]))
-            snprintf(out, NODE_L1_ERROR_BYTES, "%.*s", (int)strcspn(ERRORS[i], "("), ERRORS[i]);
+    const char *name = l1_revert_name(reason);
+    if (name != NULL)
+        snprintf(out, NODE_L1_ERROR_BYTES, "%s", name);
+    else
+        snprintf(out, NODE_L1_ERROR_BYTES, "error 0x%02x%02x%02x%02x", reason[0], reason[1],
+                 reason[2], reason[3]);
     return out;
 }
 
@@ -260,6 +242,28 @@ void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b)
         l1_abi_hash(w, hashes[i]);
 }
 
+bool node_l1_batch_decode(struct node_archive_batch *out, struct td_bytes words)
+{
+    struct node_closed *c = &out->closed;
+    uint64_t version = 0;
+    uint64_t *const numbers[] = {&c->number,     &version,       &c->epoch,     &c->first_block,
+                                 &c->last_block, &c->first_time, &c->last_time, &c->inbox_from,
+                                 &c->inbox_to,   &c->tx_count};
+    struct td_hash *const hashes[] = {
+        &c->parent, &c->pre_state,   &c->post_state, &c->last_block_hash,
+        &c->inputs, &out->inbox_acc, &c->messages,   &c->imports,
+        &c->on,     &c->off};
+    const size_t count = sizeof numbers / sizeof numbers[0];
+    *out = (struct node_archive_batch){.native_used = 0};
+    bool good = words.len >= (size_t)BATCH_WORDS * WORD;
+    for (size_t i = 0; i < count && good; i++) {
+        good = l1_abi_read(numbers[i], words, i);
+        memcpy(hashes[i]->b, words.ptr + (count + i) * WORD, WORD);
+    }
+    c->version = (uint32_t)version;
+    return good && version == c->version;
+}
+
 /* As `bytes`: the version, then each block's part. */
 static enum td_error put_published(struct td_writer *w, const char *archive,
                                    const struct node_closed *batch)
@@ -285,9 +289,8 @@ static enum td_error put_published(struct td_writer *w, const char *archive,
     return TD_OK;
 }
 
-enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
-                                 const struct node_archive_batch *b,
-                                 const struct bft_batch_cert *cert)
+void node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
+                           const struct bft_batch_cert *cert)
 {
     uint8_t signers[WORD] = {0};
     const struct td_bytes sigs =
@@ -296,12 +299,19 @@ enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
         if (bft_bitmap_has(&cert->signers, i))
             signers[WORD - 1 - i / 8] |= (uint8_t)(1u << i % 8);
     }
-    l1_abi_function(w, CALLS[NODE_L1_COMMIT].signature);
     node_l1_put_batch(w, b);
     td_put_bytes(w, signers, sizeof signers);
     l1_abi_number(w, (BATCH_WORDS + 3) * WORD);
     l1_abi_number(w, (BATCH_WORDS + 3) * WORD + l1_abi_bytes_size(sigs.len));
     l1_abi_bytes(w, sigs);
+}
+
+enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
+                                 const struct node_archive_batch *b,
+                                 const struct bft_batch_cert *cert)
+{
+    l1_abi_function(w, CALLS[NODE_L1_COMMIT].signature);
+    node_l1_put_certified(w, b, cert);
     return put_published(w, archive, &b->closed);
 }
 
@@ -317,6 +327,18 @@ void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b)
 {
     l1_abi_function(w, CALLS[NODE_L1_PROVE].signature);
     node_l1_put_batch(w, b);
+}
+
+void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
+                            const struct node_archive_batch *last,
+                            const struct td_addr *beneficiary)
+{
+    static const struct node_archive_batch NONE;
+    l1_abi_function(w, CALLS[NODE_L1_PROVE].newer);
+    l1_abi_number(w, parent != NULL ? parent->closed.number + 1u : 0);
+    put_batch(w, parent != NULL ? parent : &NONE);
+    put_batch(w, last);
+    l1_abi_address(w, beneficiary);
 }
 
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
@@ -347,4 +369,12 @@ void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32
     l1_abi_number(w, count);
     for (uint32_t i = 0; i < count; i++)
         l1_abi_address(w, &members[i]);
+}
+
+void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor)
+{
+    l1_abi_function(w, CALLS[NODE_L1_REWARD].signature);
+    l1_abi_number(w, chain_id);
+    l1_abi_number(w, 2 * WORD);
+    l1_abi_bytes(w, cursor);
 }

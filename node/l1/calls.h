@@ -12,6 +12,11 @@
 #define NODE_L1_BATCH_TYPE                                                                         \
     "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
     "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
+#define NODE_L1_RECORD_TYPE "(uint32,bytes32,bytes32,bytes32)"
+#define NODE_L1_CHUNKS_TYPE "(uint32,bytes32,bytes32,bytes32,bytes,bytes)[]"
+#define NODE_L1_PUBLISH_SIGNATURE "publish(" NODE_L1_CHUNKS_TYPE ")"
+#define NODE_L1_COMMIT_CHUNKS_SIGNATURE                                                            \
+    "commitChunks(" NODE_L1_BATCH_TYPE ",uint256,bytes," NODE_L1_CHUNKS_TYPE ")"
 /* This release's proofs end in a batch of this version. */
 #define NODE_L1_PROVEN_VERSION 2u
 /* Where a Batch has these, in words. */
@@ -31,14 +36,16 @@ enum node_l1_call {
     NODE_L1_FINALIZE,
     NODE_L1_SEAL,
     NODE_L1_DROP,
+    NODE_L1_PUBLISH,
+    NODE_L1_REWARD,
     NODE_L1_CALLS
 };
 /* "commit", "epoch", … */
 const char *node_l1_call_name(enum node_l1_call call);
 /* By the first four bytes of calldata; NODE_L1_CALLS: none of them. */
 enum node_l1_call node_l1_call_of(const uint8_t selector[4]);
-/* The same of what a contract reverts with: "BadProof". */
-#define NODE_L1_ERROR_BYTES 24u
+/* The same of what a contract reverts with: "BadProof".  People get l1_revert_text. */
+#define NODE_L1_ERROR_BYTES 40u
 const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4]);
 
 /* ---- reading.  TD_E_NOTFOUND: reverted, or no such contract; other errors: l1_rpc_why. */
@@ -116,8 +123,13 @@ TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
 
 /* ---- calldata; w->err says whether there was room */
 
-/* With what the batch's blocks in `archive` published (NULL: without); errors of
- * node_archive_block. */
+/* The Batch that `words` begin with, as `Committed` has it.  Leaves hash, header and units zero. */
+bool node_l1_batch_decode(struct node_archive_batch *out, struct td_bytes words);
+/* The first three arguments of both commits, and the offset of the fourth, which comes next. */
+void node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
+                           const struct bft_batch_cert *cert);
+/* `commit`, for version 1.  With what the batch's blocks in `archive` published (NULL: without);
+ * errors of node_archive_block. */
 TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
                                                const struct node_archive_batch *b,
                                                const struct bft_batch_cert *cert);
@@ -125,8 +137,14 @@ TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *
 void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b);
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
 void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
+/* `parent`: the batch before the proof's first one; NULL if that is batch 0. */
+void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
+                            const struct node_archive_batch *last,
+                            const struct td_addr *beneficiary);
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
                           size_t count);
 void node_l1_put_drop(struct td_writer *w);
 /* For the registry. */
 void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count);
+/* For Rewards. */
+void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor);

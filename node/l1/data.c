@@ -6,9 +6,12 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 
+static const char TAG[] = "TandemData1";
+
 static enum td_error append(struct node_l1_data *d, struct td_bytes more)
 {
-    uint8_t *all = d->len + more.len > UINT32_MAX ? NULL : realloc(d->bytes, d->len + more.len);
+    uint8_t *all =
+        d->len + more.len > UINT32_MAX ? NULL : realloc(d->bytes, d->len + more.len + 1u);
     if (all == NULL)
         return TD_E_NOMEM;
     memcpy(all + d->len, more.ptr, more.len);
@@ -23,7 +26,7 @@ enum td_error node_l1_data_read(struct node_l1_data *out, const char *archive,
     static const uint8_t VERSION = EXEC_DATA_VERSION;
     struct td_hash hash;
     *out = (struct node_l1_data){.batch_hash = b->hash};
-    enum td_error err = append(out, td_bytes_of(&VERSION, 1));
+    enum td_error err = b->closed.version == 1 ? append(out, td_bytes_of(&VERSION, 1)) : TD_OK;
     for (uint64_t h = b->closed.first_block; h <= b->closed.last_block && err == TD_OK; h++) {
         struct node_archive_block block;
         uint8_t *room;
@@ -32,15 +35,14 @@ enum td_error node_l1_data_read(struct node_l1_data *out, const char *archive,
             err = append(out, block.data);
         free(room);
     }
-    if (err != TD_OK)
+    if (err != TD_OK || b->closed.version > 1)
         return err;
     td_keccak256(&hash, out->bytes, out->len);
     return td_hash_eq(&hash, &b->closed.on) ? TD_OK : TD_E_CORRUPT;
 }
 
-static void data_address(struct td_addr *out, const struct td_addr *chain)
+void node_l1_data_address(struct td_addr *out, const struct td_addr *chain)
 {
-    static const char TAG[] = "TandemData1";
     struct td_keccak k;
     struct td_hash hash;
     td_keccak_init(&k);
@@ -63,5 +65,11 @@ void node_l1_data_piece(const struct node_l1_data *d, struct l1_call *out,
     td_put_u32(&w, (uint32_t)d->len);
     td_put_bytes(&w, d->bytes + from, rest < bytes ? rest : bytes);
     *out = (struct l1_call){.data = td_bytes_of(room, w.len)};
-    data_address(&out->to, chain);
+    node_l1_data_address(&out->to, chain);
+}
+
+void node_l1_data_marker(uint8_t out[NODE_L1_MARKER_BYTES], const struct td_hash *da_on)
+{
+    memcpy(out, TAG, sizeof TAG - 1u);
+    memcpy(out + sizeof TAG - 1u, da_on->b, TD_HASH_BYTES);
 }

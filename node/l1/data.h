@@ -1,4 +1,6 @@
-/* What a batch publishes, in pieces: for when it is more than its `commit` can carry.  Each piece
+/* What a batch publishes; and for version 1, whose contract does not insist on it, where it goes.
+ *
+ * Data that is more than its `commit` can carry goes ahead in pieces.  Each piece
  * is the calldata of a transaction to the chain's data address, which has neither code nor key.
  *
  *     offset size field
@@ -9,7 +11,15 @@
  *
  * 1. A sender cuts as its endpoints allow; by their offsets, pieces of any size fit together.
  * 2. No contract looks at them, and anybody can send any: the right ones hash to the batch's daOn.
- */
+ *
+ * Data that the committer left out is published afterwards, as calldata chunks (node/l1/chunks.h):
+ *
+ *     the data    cut into chunks
+ *     an index    their hashes, in order
+ *     a marker    "TandemData1" ‖ daOn, so readers know its hash; its event has the index's hash in
+ *                 place of a versioned hash
+ *
+ * The cursor after the batch is a calldata chunk too: its hash is the batch's post-state. */
 #pragma once
 
 #include "node/batch/archive.h"
@@ -22,12 +32,12 @@
 
 struct node_l1_data {
     struct td_hash batch_hash;
-    uint8_t *bytes; /* malloc'ed: the version, then each block's part */
+    uint8_t *bytes; /* malloc'ed: each block's part, in version 1 after the version */
     size_t len;
 };
 
 /* The caller frees out->bytes whatever the result.  Errors of node_archive_block; TD_E_CORRUPT,
- * too, when it does not hash to daOn; TD_E_NOMEM. */
+ * too, when the data of version 1 does not hash to daOn; TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_l1_data_read(struct node_l1_data *out, const char *archive,
                                               const struct node_archive_batch *b);
 
@@ -36,3 +46,8 @@ TD_MUST_CHECK enum td_error node_l1_data_read(struct node_l1_data *out, const ch
 void node_l1_data_piece(const struct node_l1_data *d, struct l1_call *out,
                         uint8_t room[L1_TX_BYTES_MAX], const struct td_addr *chain, size_t from,
                         size_t bytes);
+
+void node_l1_data_address(struct td_addr *out, const struct td_addr *chain);
+
+#define NODE_L1_MARKER_BYTES (11u + TD_HASH_BYTES)
+void node_l1_data_marker(uint8_t out[NODE_L1_MARKER_BYTES], const struct td_hash *da_on);

@@ -14,6 +14,10 @@
 #define ETHER UINT64_C(1000000000000000000)
 /* Times resubmit_ms for which an unrecognized rejection lasts before the call is cancelled. */
 #define CANCEL_AFTER 10u
+#define CANCEL_BLOBS_AFTER 2u /* calldata can take their place */
+/* The least first offer for blob gas.  Its price moves by orders of magnitude from a few wei, and a
+ * replacement has to double the other fees too. */
+#define BLOB_FEE_LEAST UINT64_C(1000000000)
 /* Looks at final blocks without a receipt before its intent ends as unknown. */
 #define MISSES_MIN 4u
 
@@ -80,7 +84,7 @@ static struct l1_fees market_fees(const struct l1_outbox *o, bool blobs)
     const struct l1_outbox_look *l = &o->look;
     return (struct l1_fees){.cap = plus(plus(l->base_fee, l->base_fee), most_of(l->tip, 1)),
                             .tip = most_of(l->tip, 1),
-                            .blob = blobs ? plus(l->blob_fee, most_of(l->blob_fee, 1)) : 0};
+                            .blob = blobs ? most_of(times(l->blob_fee, 2), BLOB_FEE_LEAST) : 0};
 }
 
 /* Half of what is allowed stays for replacements: with the first variant at the limit, a pool would
@@ -113,6 +117,11 @@ bool l1_outbox_too_dear(const struct l1_outbox *o)
     return plus(o->look.base_fee, o->look.tip) > most_of(o->config.max_fee / 2, 1);
 }
 
+bool l1_outbox_blobs_too_dear(const struct l1_outbox *o)
+{
+    return o->look.blob_fee > most_of(o->config.max_fee / 2, 1);
+}
+
 /* Higher fees for the slot; false when the limit leaves no room for a replacement.  The last
  * possible one takes all of the limit, and a tip that will do later too. */
 static bool raise_fees(const struct l1_outbox *o, struct l1_slot *s)
@@ -142,7 +151,8 @@ bool l1_outbox_priced_out(const struct l1_outbox *o, const struct l1_slot *s, bo
 {
     struct l1_slot trial = *s;
     *by_cap = capped_fee(o, s->gas) < o->config.max_fee;
-    return s->fees.cap < o->look.base_fee && !raise_fees(o, &trial);
+    return (s->fees.cap < o->look.base_fee || (s->blobs && s->fees.blob < o->look.blob_fee)) &&
+           !raise_fees(o, &trial);
 }
 
 /* ---- tables */
@@ -527,11 +537,25 @@ static void sign_again(struct l1_outbox *o, struct l1_slot *s, uint64_t gas, str
 /* False where the slot has to keep its call. */
 static bool cancel(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_actions *out)
 {
-    if (!o->config.may_cancel || s->cancels || s->intent == 0 || s->blobs)
+    if (!o->config.may_cancel || s->cancels || s->intent == 0)
         return false;
+    o->counts.blobs_cancelled += s->blobs;
+    s->blobs = false;
     s->cancels = true;
     sign_again(o, s, TRANSFER_GAS, first_fees(o, false, TRANSFER_GAS), out);
     return true;
+}
+
+/* Whether the account's next transaction has blobs that no pool will take.  After a reorg a pool
+ * may hold a later one without blobs, and then refuses the blobs for as long as it does. */
+static bool are_blobs_stuck(const struct l1_outbox *o, const struct l1_slot *s, uint64_t now_ms)
+{
+    bool mixed = false;
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        mixed = mixed || (o->slots[i].nonce > s->nonce && !o->slots[i].blobs);
+    return s->blobs && s->nonce == o->look.nonce &&
+           (s->verdict == L1_TX_OTHER || (s->verdict == L1_TX_POOL_FULL && mixed)) &&
+           now_ms - s->rejected_ms >= times(o->config.resubmit_ms, CANCEL_BLOBS_AFTER);
 }
 
 static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
@@ -553,6 +577,8 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
         s->block = o->look.block;
     }
     learn(o, s, e);
+    if (s->variants < L1_VARIANTS_MAX && are_blobs_stuck(o, s, e->now_ms) && cancel(o, s, out))
+        return;
     if (v < L1_TX_FUNDS || v == L1_TX_NO_ANSWER || s->revised || s->variants == L1_VARIANTS_MAX)
         return;
     s->revised = true;
@@ -677,7 +703,7 @@ bool l1_outbox_restore(struct l1_outbox *o, uint64_t nonce, uint64_t intent, uin
     s->accepted = true;
     if (intent != 0) {
         o->intents[i].has_nonce = true;
-        s->blobs = o->intents[i].what.blobs;
+        s->blobs = o->intents[i].what.blobs && !cancels;
     }
     return true;
 }

@@ -232,6 +232,7 @@ struct l1_slot {
 struct l1_outbox_counts {
     uint64_t sent, raised, reopened /* by reorgs */, stolen, filled;
     uint64_t rejected, revised;
+    uint64_t blobs_cancelled; /* transactions with blobs that no endpoint would take */
 };
 
 /* Learned from rejections.  0: none is known. */
@@ -281,6 +282,9 @@ const struct l1_slot *l1_outbox_slot(const struct l1_outbox *o, uint64_t intent)
 
 /* Whether a new transaction would cost more than half of max_fee: then none is begun. */
 bool l1_outbox_too_dear(const struct l1_outbox *o);
+
+/* The same of blob gas: then the shell begins no transaction with blobs. */
+bool l1_outbox_blobs_too_dear(const struct l1_outbox *o);
 
 /* Whether the known limits admit a call with this estimate and so many bytes of data at the present
  * price: L1_TX_ACCEPTED, or FEE_CAP, GAS_HIGH or OVERSIZED. */

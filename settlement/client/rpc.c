@@ -161,30 +161,35 @@ static void name_endpoint(struct l1_rpc *r, struct endpoint *e, const char *url)
             snprintf(e->seen.name + len, 16, " #%d", (int)(e - r->endpoints) + 1);
 }
 
-static bool set_up(struct l1_rpc *r, struct endpoint *e, const char *url)
+bool l1_http_set_up(void *easy, const char *url)
 {
     const char *authorities = getenv("SSL_CERT_FILE");
+    CURLcode c = curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    c |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    c |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "tandem");
+    if (is_loopback(url))
+        c |= curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    if (authorities != NULL)
+        c |= curl_easy_setopt(easy, CURLOPT_CAINFO, authorities);
+    return c == CURLE_OK;
+}
+
+static bool set_up(struct l1_rpc *r, struct endpoint *e, const char *url)
+{
     name_endpoint(r, e, url);
     e->url = strdup(url);
     e->easy = curl_easy_init();
     if (e->url == NULL || e->easy == NULL)
         return false;
-    CURLcode c = curl_easy_setopt(e->easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    c |= curl_easy_setopt(e->easy, CURLOPT_URL, e->url);
+    CURLcode c = curl_easy_setopt(e->easy, CURLOPT_URL, e->url);
     c |= curl_easy_setopt(e->easy, CURLOPT_POST, 1L);
     c |= curl_easy_setopt(e->easy, CURLOPT_HTTPHEADER, r->headers);
-    c |= curl_easy_setopt(e->easy, CURLOPT_NOSIGNAL, 1L);
     c |= curl_easy_setopt(e->easy, CURLOPT_TIMEOUT_MS, (long)r->timeout_ms);
-    c |= curl_easy_setopt(e->easy, CURLOPT_USERAGENT, "tandem");
     c |= curl_easy_setopt(e->easy, CURLOPT_ERRORBUFFER, e->error);
     c |= curl_easy_setopt(e->easy, CURLOPT_WRITEFUNCTION, on_body);
     c |= curl_easy_setopt(e->easy, CURLOPT_WRITEDATA, e);
     c |= curl_easy_setopt(e->easy, CURLOPT_PRIVATE, e);
-    if (is_loopback(url))
-        c |= curl_easy_setopt(e->easy, CURLOPT_PROXY, "");
-    if (authorities != NULL)
-        c |= curl_easy_setopt(e->easy, CURLOPT_CAINFO, authorities);
-    return c == CURLE_OK;
+    return c == CURLE_OK && l1_http_set_up(e->easy, url);
 }
 
 static bool is_url(const char *url)

@@ -126,6 +126,8 @@ struct l1_rpc_call {
     struct td_wei value;
     uint64_t gas;
     struct td_bytes data;
+    uint32_t blob_count;         /* at most L1_BLOBS_MAX; only l1_rpc_estimate names them */
+    const struct td_hash *blobs; /* [blob_count] versioned hashes */
 };
 /* What a call would do after this block.  *reverted: it would fail, and the first bytes of why (0
  * when nothing is said). */

@@ -268,6 +268,7 @@ void l1_sender_close(struct l1_sender *s)
     td_secp_free(s->secp);
     td_mem_arena_free(&s->room);
     store_outbox_close(s->store);
+    free(s->prague.sidecar);
     free(s);
 }
 
@@ -290,6 +291,7 @@ enum td_error l1_sender_get(struct l1_sender *s, const char *key, struct l1_prog
                                     .gas = in.gas};
         return TD_OK;
     }
+    out->blobs = in.kind != 0;
     const struct refused *r = l1_sender_find_refused(s, in.id);
     const struct l1_slot *slot = l1_outbox_slot(&s->outbox, in.id);
     if (r != NULL) {
@@ -331,6 +333,8 @@ void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out)
     out->counts = s->outbox.counts;
     out->final = s->view.final;
     out->fee = s->view.look.base_fee + s->view.look.tip;
+    out->blob_fee = s->view.look.blob_fee;
+    out->blobs_too_dear = s->state.looked && l1_outbox_blobs_too_dear(&s->outbox);
     out->next_nonce = l1_outbox_next_nonce(&s->outbox);
     out->has_balance = s->view.has_balance;
     out->balance = s->view.balance;

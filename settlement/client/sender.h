@@ -89,6 +89,7 @@ struct l1_progress {
     bool success;            /* MINED: not reverted */
     struct td_hash tx;   /* SENT: the newest variant; MINED and FINISHED, unless nothing was sent */
     uint64_t block, gas; /* FINISHED; the block also when MINED */
+    bool blobs;          /* not FINISHED: the call has some */
     bool too_large;      /* REFUSED: for its gas or bytes, not by the contract */
     bool cancelled;      /* SENT, MINED: an empty transfer has taken its place */
     enum l1_verdict verdict; /* SENT: what endpoints last said to it */
@@ -139,6 +140,8 @@ struct l1_sender_state {
     uint32_t nonces;                 /* that are not final */
     uint64_t fee;                    /* wei per gas that a transaction now costs */
     bool too_dear, poor;             /* more than half of max_fee; the account cannot pay */
+    uint64_t blob_fee;               /* wei per blob gas; 0: the endpoints name none */
+    bool blobs_too_dear;             /* more than half of max_fee */
     struct l1_outbox_counts counts;
     uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
     uint64_t next_nonce;            /* that an intent would get */

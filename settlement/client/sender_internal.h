@@ -39,6 +39,12 @@ struct l1_sender {
     struct l1_sender_state state;
     struct l1_receipt receipt; /* of the last nonce that was found out, and its transaction */
     struct td_hash receipt_tx;
+    struct {
+        bool preferred;   /* the endpoints take sidecars in that fork's form */
+        uint64_t intent;  /* whose sidecar was converted last; 0: none */
+        uint8_t *sidecar; /* malloc'ed */
+        size_t len;
+    } prague;
     uint32_t refused_count;
     struct refused refused[L1_INTENTS_MAX];
     struct l1_outbox outbox;

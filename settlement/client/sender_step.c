@@ -2,12 +2,14 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
 #include "settlement/client/revert.h"
 #include "settlement/client/rpc_internal.h"
 #include "settlement/client/sender_internal.h"
+#include "settlement/client/sidecar.h"
 
 #define FILLER_GAS_V1 21000u /* in files of version 1 */
 #define REFUSED_FIRST_MS 4000u
@@ -82,24 +84,38 @@ enum td_error l1_sender_load_call(struct l1_sender *s, uint64_t intent, struct l
     return err;
 }
 
-/* Signed bytes in s->room. */
-static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx,
-                          struct td_bytes *out, struct td_hash *hash, size_t *data_len)
+/* The last conversion is kept, since it takes as long as the proofs did. */
+static enum td_error use_prague_sidecar(struct l1_sender *s, uint64_t intent, struct l1_call *call)
 {
-    struct l1_call call;
+    enum td_error err = TD_OK;
+    if (s->prague.intent != intent) {
+        free(s->prague.sidecar);
+        err = l1_sidecar_for_prague(&s->prague.sidecar, &s->prague.len, call->sidecar);
+        s->prague.intent = err == TD_OK ? intent : 0;
+    }
+    call->sidecar = td_bytes_of(s->prague.sidecar, s->prague.len);
+    return err == TD_OK ? TD_OK
+                        : l1_sender_say(s, err, "cannot convert a sidecar: %s", td_error_text(err));
+}
+
+/* Signed bytes in s->room, and the call that they are of. */
+static enum td_error sign(struct l1_sender *s, const struct store_outbox_tx *tx, bool for_prague,
+                          struct td_bytes *out, struct td_hash *hash, struct l1_call *call)
+{
     struct td_writer w;
     const struct l1_fees fees = {.cap = tx->cap, .tip = tx->tip, .blob = tx->blob};
     const struct l1_signer by = {.secp = s->secp, .key = &s->key, .chain_id = s->config.chain_id};
-    enum td_error err = l1_sender_load_call(s, tx->cancels ? 0 : tx->intent, &call);
+    enum td_error err = l1_sender_load_call(s, tx->cancels ? 0 : tx->intent, call);
+    if (err == TD_OK && for_prague && call->blob_count > 0)
+        err = use_prague_sidecar(s, tx->intent, call);
     if (err != TD_OK)
         return err;
     if (tx->gas != 0)
-        call.gas_limit = tx->gas;
-    *data_len = call.data.len;
-    size_t cap = l1_call_size(&call) + L1_TX_OVERHEAD_BYTES;
+        call->gas_limit = tx->gas;
+    size_t cap = l1_call_size(call) + L1_TX_OVERHEAD_BYTES;
     td_writer_init(&w, td_arena_get(&s->room, cap, 8), cap);
     TD_ASSERT(w.ptr != NULL);
-    err = l1_tx_sign(&w, hash, &by, tx->nonce, &fees, &call);
+    err = l1_tx_sign(&w, hash, &by, tx->nonce, &fees, call);
     *out = td_bytes_of(w.ptr, w.len);
     return err == TD_OK ? TD_OK : l1_sender_say(s, err, "cannot sign: %s", td_error_text(err));
 }
@@ -115,29 +131,60 @@ static enum td_error keep(struct l1_sender *s, const struct l1_outbox_action *a)
                                  .blob = a->fees.blob,
                                  .gas = a->gas,
                                  .cancels = a->cancels};
-    size_t data_len;
-    enum td_error err = sign(s, &tx, &bytes, &tx.hash, &data_len);
+    struct l1_call call;
+    enum td_error err = sign(s, &tx, false, &bytes, &tx.hash, &call);
     return err == TD_OK ? store_outbox_put_tx(s->store, &tx, &s->error) : err;
+}
+
+static enum td_error submit(struct l1_sender *s, const struct store_outbox_tx *tx, bool for_prague,
+                            struct l1_outbox_event *answer)
+{
+    struct l1_call call;
+    struct td_bytes bytes;
+    struct td_hash hash;
+    enum td_error err = sign(s, tx, for_prague, &bytes, &hash, &call);
+    if (err == TD_OK && !td_hash_eq(&hash, &tx->hash))
+        err =
+            l1_sender_say(s, TD_E_CORRUPT, "a transaction on disk is damaged: its hash is another");
+    if (err != TD_OK)
+        return err;
+    answer->u.sent.verdict = l1_rpc_submit(s->config.rpc, bytes, &answer->u.sent.cap_wei);
+    /* That blobs are too much for an endpoint says nothing about its limit on calldata. */
+    answer->u.sent.bytes = call.blob_count > 0 ? 0 : call.data.len;
+    return TD_OK;
+}
+
+/* Clients have no common words for a sidecar of the wrong fork, so after any unknown rejection the
+ * other form is tried.  The one that an endpoint understands comes first from then on. */
+static enum td_error submit_in_either_form(struct l1_sender *s, const struct store_outbox_tx *tx,
+                                           struct l1_outbox_event *answer)
+{
+    enum td_error err = submit(s, tx, s->prague.preferred, answer);
+    if (err != TD_OK || tx->blob == 0 || answer->u.sent.verdict != L1_TX_OTHER)
+        return err;
+    char first[200];
+    snprintf(first, sizeof first, "%s", l1_rpc_why(s->config.rpc));
+    err = submit(s, tx, !s->prague.preferred, answer);
+    if (answer->u.sent.verdict < L1_TX_OTHER)
+        s->prague.preferred = !s->prague.preferred;
+    else if (answer->u.sent.verdict == L1_TX_OTHER)
+        l1_rpc_say(s->config.rpc, "%s", first);
+    return err;
 }
 
 static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_action *a,
                                   const char *key, struct l1_outbox_event *answer)
 {
     struct store_outbox_tx tx;
-    struct td_bytes bytes;
-    struct td_hash hash;
-    size_t count, data_len = 0;
+    size_t count;
     enum td_error err = store_outbox_txs(s->store, a->nonce, a->variant, &tx, 1, &count, &s->error);
     if (err == TD_OK && (count == 0 || tx.nonce != a->nonce || tx.variant != a->variant))
         err = l1_sender_say(s, TD_E_CORRUPT, "a transaction that was signed is not on disk");
     if (err == TD_OK)
-        err = sign(s, &tx, &bytes, &hash, &data_len);
-    if (err == TD_OK && !td_hash_eq(&hash, &tx.hash))
-        err =
-            l1_sender_say(s, TD_E_CORRUPT, "a transaction on disk is damaged: its hash is another");
+        err = submit_in_either_form(s, &tx, answer);
     if (err != TD_OK)
         return err;
-    const enum l1_verdict verdict = l1_rpc_submit(s->config.rpc, bytes, &answer->u.sent.cap_wei);
+    const enum l1_verdict verdict = answer->u.sent.verdict;
     const char *name = key[0] != '\0' ? key : "an empty transfer", *why = l1_rpc_why(s->config.rpc);
     if (verdict == L1_TX_NO_ANSWER)
         obstruct(s, L1_OBSTACLE_ENDPOINT, "cannot send %s: %s", name, why);
@@ -150,8 +197,6 @@ static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_ac
         s->told(s->told_ctx, name, why);
     answer->kind = L1_EV_SENT;
     answer->u.sent.nonce = a->nonce;
-    answer->u.sent.verdict = verdict;
-    answer->u.sent.bytes = data_len;
     return TD_OK;
 }
 
@@ -164,10 +209,13 @@ static enum td_error estimate(struct l1_sender *s, const struct l1_call *call,
                                     .to = call->to,
                                     .create = call->create,
                                     .value = call->value,
-                                    .data = call->data};
-    /* A contract that looks at blobs cannot be asked without them. */
-    *out = (struct l1_estimate){.result = L1_ESTIMATE_OK, .gas = call->gas_limit};
-    return call->blob_count > 0 ? TD_OK : l1_rpc_estimate(s->config.rpc, &try, &s->view.head, out);
+                                    .data = call->data,
+                                    .blob_count = call->blob_count,
+                                    .blobs = call->blobs};
+    const enum td_error err = l1_rpc_estimate(s->config.rpc, &try, &s->view.head, out);
+    if (err == TD_OK && out->result == L1_ESTIMATE_OK && call->gas_is_reserve)
+        out->gas += call->gas_limit;
+    return err;
 }
 
 static void report_refused(struct l1_sender *s, const struct refused *r, const char *key)
@@ -226,7 +274,9 @@ static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_actio
     enum td_error err = l1_sender_load_call(s, a->intent, &call);
     if (err != TD_OK || !l1_outbox_has_nonce(&s->outbox, call.blob_count > 0))
         return err;
-    if (estimate(s, &call, &e) != TD_OK) {
+    if (call.blob_count > 0 && l1_outbox_blobs_too_dear(&s->outbox)) {
+        obstruct(s, L1_OBSTACLE_MAX_FEE, "blob gas on L1 costs more than half of l1.max_fee_gwei");
+    } else if (estimate(s, &call, &e) != TD_OK) {
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no gas estimate for %s: %s", key,
                  l1_rpc_why(s->config.rpc));
     } else if (admit(s, a->intent, key, call.data.len, &e)) {

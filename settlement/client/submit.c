@@ -8,6 +8,7 @@
 
 #include "base/core/hex.h"
 #include "settlement/client/rpc_internal.h"
+#include "settlement/client/tx.h"
 
 #define TEXT_BYTES 200u
 #define ETHER_DIGITS 18u
@@ -261,14 +262,20 @@ enum l1_verdict l1_rpc_submit(struct l1_rpc *r, struct td_bytes transaction, uin
 static char *call_json(const struct l1_rpc_call *c, const char *before, const char *after)
 {
     char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char head[256], tail[48];
+    char head[256], tail[80 + L1_BLOBS_MAX * (TD_HASH_TEXT_BYTES + 3u)], hash[TD_HASH_TEXT_BYTES];
+    size_t len = 0;
     td_addr_print(from, &c->from);
     td_addr_print(to, &c->to);
     td_quantity_print(value, &c->value);
     snprintf(head, sizeof head, "%s{\"from\":\"%s\",%s%s%s\"value\":\"%s\",\"data\":\"", before,
              from, c->create ? "" : "\"to\":\"", c->create ? "" : to, c->create ? "" : "\",",
              value);
-    snprintf(tail, sizeof tail, "\"}%s", after);
+    for (uint32_t i = 0; i < c->blob_count && i < L1_BLOBS_MAX; i++) {
+        td_hash_print(hash, &c->blobs[i]);
+        len += (size_t)snprintf(tail + len, sizeof tail - len, "\",%s\"%s",
+                                i == 0 ? "\"blobVersionedHashes\":[" : "", hash);
+    }
+    snprintf(tail + len, sizeof tail - len, "\"%s}%s", len > 0 ? "]" : "", after);
     return around_hex(head, c->data, tail);
 }
 
@@ -305,7 +312,7 @@ static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rp
     bool reverted = false;
     enum td_error err = ask_estimate(r, call, "]", out);
     trial.gas = out->gas;
-    if (err == TD_OK && out->result == L1_ESTIMATE_OK)
+    if (err == TD_OK && out->result == L1_ESTIMATE_OK && call->blob_count == 0)
         err = l1_rpc_try(r, &trial, at, &reverted, out->reason);
     if (reverted)
         out->result = L1_ESTIMATE_REVERTS;

@@ -28,8 +28,6 @@ const char *l1_call_flaw(const struct l1_call *c)
 {
     if (c->data.len + L1_TX_OVERHEAD_BYTES > L1_TX_BYTES_MAX)
         return "more calldata than the 128 KiB that nodes take";
-    if (c->blob_count > 0 && c->gas_limit == 0)
-        return "blobs without a gas limit";
     if (c->blob_count > L1_BLOBS_MAX || (c->blob_count > 0) != (c->sidecar.len > 0) ||
         (c->blob_count > 0 && c->create))
         return "blobs that do not fit together";
@@ -38,6 +36,8 @@ const char *l1_call_flaw(const struct l1_call *c)
 
 /* to 20, flags 1, value 32, gas 8, blobs 4, data 4, hashes, data, sidecar */
 #define HEAD_BYTES 69u
+#define FLAG_CREATE 1u
+#define FLAG_RESERVE 2u
 
 size_t l1_call_size(const struct l1_call *c)
 {
@@ -49,7 +49,7 @@ void l1_call_encode(struct td_writer *w, const struct l1_call *c)
     uint8_t value[TD_WEI_BYTES];
     td_wei_encode(value, &c->value);
     td_put_addr(w, &c->to);
-    td_put_u8(w, c->create);
+    td_put_u8(w, (uint8_t)((c->create ? FLAG_CREATE : 0) | (c->gas_is_reserve ? FLAG_RESERVE : 0)));
     td_put_bytes(w, value, sizeof value);
     td_put_u64(w, c->gas_limit);
     td_put_u32(w, c->blob_count);
@@ -67,13 +67,15 @@ enum td_error l1_call_decode(struct l1_call *out, struct td_bytes in)
     td_reader_init(&r, in.ptr, in.len);
     *out = (struct l1_call){.gas_limit = 0};
     td_get_addr(&r, &out->to);
-    out->create = td_get_bool(&r);
+    const uint8_t flags = td_get_u8(&r);
+    out->create = (flags & FLAG_CREATE) != 0;
+    out->gas_is_reserve = (flags & FLAG_RESERVE) != 0;
     td_get_bytes(&r, value, sizeof value);
     td_wei_decode(&out->value, value);
     out->gas_limit = td_get_u64(&r);
     out->blob_count = td_get_u32(&r);
     size_t data = td_get_u32(&r);
-    if (out->blob_count > L1_BLOBS_MAX)
+    if (out->blob_count > L1_BLOBS_MAX || flags > (FLAG_CREATE | FLAG_RESERVE))
         return TD_E_MALFORMED;
     /* struct td_hash is bytes and lies anywhere. */
     out->blobs = (const struct td_hash *)(const void *)td_get_view(&r, out->blob_count *

@@ -18,13 +18,13 @@ struct l1_call {
     struct td_addr to;
     bool create; /* `data` makes a contract; `to` is not looked at */
     struct td_wei value;
-    /* What l1_tx_sign signs.  The sender estimates it and ignores this, except with blobs. */
+    /* What l1_tx_sign signs.  The sender estimates it and ignores this, unless it is a reserve. */
     uint64_t gas_limit;
+    bool gas_is_reserve; /* the sender adds gas_limit to its estimate */
     struct td_bytes data;
     uint32_t blob_count;
     const struct td_hash *blobs; /* [blob_count] versioned hashes */
-    /* RLP of wrapper_version, blobs, commitments and cell_proofs, one after the other: made by
-     * whoever has the trusted setup at hand.  Empty without blobs. */
+    /* In Osaka's form (sidecar.h); empty without blobs. */
     struct td_bytes sidecar;
 };
 

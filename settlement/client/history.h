@@ -1,0 +1,31 @@
+/* Requests for data that was sent to L1: transactions' calldata and blobs.  Threads and errors as
+ * in rpc.h. */
+#pragma once
+
+#include "settlement/client/rpc.h"
+
+struct l1_sent {
+    struct td_addr from, to; /* `to` is zero for a creation */
+    struct td_bytes data;
+};
+
+/* A list of transactions; the caller frees `bytes`, also after an error. */
+struct l1_sent_list {
+    uint8_t *bytes;
+    size_t len, at;
+};
+/* The next one, a view into the list; false at the end. */
+bool l1_sent_next(struct l1_sent_list *list, struct l1_sent *out);
+
+/* A list of one, or an empty one if the endpoints do not know the transaction. */
+TD_MUST_CHECK enum td_error l1_rpc_sent(struct l1_rpc *r, const struct td_hash *tx,
+                                        struct l1_sent_list *out);
+/* All transactions of a block; none if the endpoints do not have it. */
+TD_MUST_CHECK enum td_error l1_rpc_sent_in_block(struct l1_rpc *r, uint64_t block,
+                                                 struct l1_sent_list *out);
+
+/* A method that takes a hash and returns bytes or null, such as anvil_getBlobByHash: fills exactly
+ * out[len].  TD_E_NOTFOUND: null, or another length. */
+TD_MUST_CHECK enum td_error l1_rpc_bytes_by_hash(struct l1_rpc *r, const char *method,
+                                                 const struct td_hash *hash, uint8_t *out,
+                                                 size_t len);
