@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/keccak.h"
+
 /* Words of a run's start: words in all, blocks. */
 #define RUN_TOTAL 2u
 #define RUN_BLOCKS 3u
@@ -99,4 +101,57 @@ enum td_error node_runs_next(struct td_bytes *run, const char *archive, uint64_t
     *run = td_bytes_of((const uint8_t *)words, 4u + bytes);
     *height += blocks;
     return TD_OK;
+}
+
+/* Words that a beneficiary adds to a start, at most. */
+#define BENEFICIARY_WORDS 8u
+
+enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_addr *beneficiary)
+{
+    const uint32_t *old = (const uint32_t *)(const void *)run->ptr + 1;
+    const size_t count = run->len / 4u - 1u;
+    struct exec_run_start start;
+    struct exec_run_writer w;
+    size_t start_words;
+    uint32_t *words = malloc(run->len + 4u * BENEFICIARY_WORDS);
+    enum td_error err =
+        words == NULL ? TD_E_NOMEM : exec_run_get_start(&start, &start_words, old, count);
+    if (err == TD_OK) {
+        start.beneficiary = *beneficiary;
+        exec_run_writer_init(&w, words + 1, count + BENEFICIARY_WORDS);
+        exec_run_put_start(&w, &start);
+        TD_ASSERT(w.need <= start_words + BENEFICIARY_WORDS);
+        memcpy(words + 1 + w.need, old + start_words, 4u * (count - start_words));
+        w.need += count - start_words;
+        err = exec_run_finish(&w, old[RUN_BLOCKS]);
+        words[0] = (uint32_t)(4u * w.need);
+    }
+    free((void *)(uintptr_t)run->ptr);
+    *run = err == TD_OK ? td_bytes_of((const uint8_t *)words, 4u + words[0]) : td_bytes_of(NULL, 0);
+    if (err != TD_OK)
+        free(words);
+    return err;
+}
+
+enum td_error node_runs_cursor(const char *archive, const struct node_archive_batch *batch,
+                               uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX], size_t *len)
+{
+    _Static_assert(EXEC_CURSOR_BYTES_MAX <= NODE_ARCHIVE_CURSOR_BYTES_MAX, "any cursor fits");
+    uint64_t height = batch->closed.last_block + 1u;
+    struct exec_run_start start;
+    struct td_bytes run;
+    struct td_hash hash;
+    size_t start_words;
+    if (node_archive_cursor(archive, batch, out, len) == TD_OK)
+        return TD_OK;
+    enum td_error err = node_runs_next(&run, archive, &height, height);
+    if (err == TD_OK)
+        err = exec_run_get_start(&start, &start_words, (const uint32_t *)(const void *)run.ptr + 1,
+                                 run.len / 4u - 1u);
+    free((void *)(uintptr_t)run.ptr);
+    if (err != TD_OK)
+        return err;
+    *len = exec_cursor_encode(out, &start.cursor);
+    td_keccak256(&hash, out, *len);
+    return td_hash_eq(&hash, &batch->closed.post_state) ? TD_OK : TD_E_CORRUPT;
 }

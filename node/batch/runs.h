@@ -20,3 +20,15 @@ TD_MUST_CHECK enum td_error node_runs_next(struct td_bytes *run, const char *arc
 /* Native units of blocks `first` to `last`, reading 28 bytes of each.  Errors as above. */
 TD_MUST_CHECK enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t first,
                                             uint64_t last);
+
+/* Replace a run of node_runs_next by one whose proof names this beneficiary.  TD_E_CORRUPT,
+ * TD_E_NOMEM; the run is then freed and empty. */
+TD_MUST_CHECK enum td_error node_runs_set_beneficiary(struct td_bytes *run,
+                                                      const struct td_addr *beneficiary);
+
+/* As node_archive_cursor; for a batch that release 0.1 closed, from the start of the next block's
+ * run, if that was kept. */
+TD_MUST_CHECK enum td_error node_runs_cursor(const char *archive,
+                                             const struct node_archive_batch *batch,
+                                             uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX],
+                                             size_t *len);

@@ -55,6 +55,7 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     (void)number(&out->safe_block, blocks, "safe");
     (void)number(&out->sure_block, blocks, "sure");
     (void)number(&out->time_ms, root, "timeMs");
+    (void)number(&out->day_units, root, "dayUnits");
     bool good =
         counts(&out->batches, root) && counts(&out->last_block, blocks) &&
         proving(out, json_object_get(root, "proving")) &&

@@ -4,7 +4,7 @@
  *     {"committed":3,"proven":1,"finalized":1,"closed":5,      counts of batches: on L1; here
  *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160,
  *                   "proof":40,"safe":40,"sure":40},
- *      "finalState":"0x…","timeMs":…,
+ *      "finalState":"0x…","timeMs":…,"dayUnits":…,
  *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85,    or null
  *                 "segments":{"done":2,"total":2},
  *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},
@@ -46,6 +46,7 @@ struct node_settling {
     uint64_t segments_done, segments; /* of this proof; while it is planned, those found so far */
     double part;                      /* done of all, 0 to 1 */
     uint64_t seconds_left;            /* 0: not known */
+    uint64_t day_units;               /* native units that its provers do in a day; 0: not known */
     char waits[240];
 };
 

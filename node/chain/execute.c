@@ -162,7 +162,11 @@ static enum td_error archive(const struct node_chain *c, const struct bft_header
         struct td_writer w;
         td_writer_init(&w, batch.header, sizeof batch.header);
         bft_header_encode(&w, h);
-        err = node_archive_put_batch(c->archive, &batch);
+        uint8_t cursor[EXEC_CURSOR_BYTES_MAX];
+        const size_t len = exec_cursor_encode(cursor, &l->next_cursor);
+        err = node_archive_put_cursor(c->archive, batch.closed.number, td_bytes_of(cursor, len));
+        if (err == TD_OK)
+            err = node_archive_put_batch(c->archive, &batch);
     }
     return err;
 }

@@ -116,6 +116,11 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXT(L1_KEYSTORE, "l1", "keystore", "", "key file of the account that pays for L1"),
     TEXT(L1_PASSWORD_FILE, "l1", "password_file", "",
          "file whose first line opens it; empty: the signer's"),
+    CHOICE(L1_DATA, "l1", "data", "auto", "auto blobs calldata",
+           "how batch data reaches L1; auto: the cheaper way"),
+    TEXT(L1_BENEFICIARY, "l1", "beneficiary", "",
+         "address that this node's proofs pay; empty: the account of keystore"),
+    TEXT(L1_BEACON, "l1", "beacon", "", "address of a beacon API, for reading blobs"),
 
     INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
             "height from which this validator votes for protocol version 2; 0: never"),

@@ -336,8 +336,8 @@ void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch
     static const struct node_archive_batch NONE;
     l1_abi_function(w, CALLS[NODE_L1_PROVE].newer);
     l1_abi_number(w, parent != NULL ? parent->closed.number + 1u : 0);
-    put_batch(w, parent != NULL ? parent : &NONE);
-    put_batch(w, last);
+    node_l1_put_batch(w, parent != NULL ? parent : &NONE);
+    node_l1_put_batch(w, last);
     l1_abi_address(w, beneficiary);
 }
 

@@ -9,6 +9,22 @@
 #define RECORD_WORDS 4u
 #define CHUNK_HEAD_WORDS (RECORD_WORDS + 2u)
 
+/* Osaka's prices.  They only steer the choice of a carrier; gas limits are estimated. */
+#define BYTE_GAS 25.0       /* calldata, its copy in the event, memory and hash */
+#define BYTE_FLOOR_GAS 40.0 /* EIP-7623, which counts instead of all execution */
+#define EXECUTION_GAS 100000.0
+#define OPENING_GAS 55000.0 /* the precompile and its input */
+
+enum node_l1_carrier node_l1_cheaper_carrier(size_t length, uint64_t gas_price,
+                                             uint64_t blob_gas_price)
+{
+    const double plain = BYTE_GAS * (double)length,
+                 floor = BYTE_FLOOR_GAS * (double)length - EXECUTION_GAS;
+    const double as_blob = OPENING_GAS * (double)gas_price + L1_BLOB_BYTES * (double)blob_gas_price;
+    return (plain > floor ? plain : floor) * (double)gas_price > as_blob ? NODE_L1_BY_BLOB
+                                                                         : NODE_L1_BY_CALLDATA;
+}
+
 static void put_record(struct td_writer *w, const struct l1_chunk_record *record)
 {
     l1_abi_number(w, record->length);

@@ -40,6 +40,10 @@ void node_l1_chunks_free(struct node_l1_chunks *chunks);
 /* A chunk by calldata that belongs to no daOn, and so needs no commitment.  Borrows `bytes`. */
 struct node_l1_chunk node_l1_chunk_plain(struct td_bytes bytes);
 
+/* Blob or calldata, whichever costs less for a chunk at these prices in wei. */
+enum node_l1_carrier node_l1_cheaper_carrier(size_t length, uint64_t gas_price,
+                                             uint64_t blob_gas_price);
+
 /* One step of the running hash that daOn is; it begins with zero. */
 void node_l1_record_add(struct td_hash *da_on, const struct l1_chunk_record *record);
 

@@ -232,10 +232,11 @@ static enum td_error search_in(struct node_l1_fetch *f, struct l1_scan *scan, bo
 }
 
 enum td_error fetch_search(struct node_l1_fetch *f, const struct td_hash *hash, uint64_t around,
-                           fetch_visitor visit, void *ctx)
+                           bool earlier, fetch_visitor visit, void *ctx)
 {
+    const uint64_t back = earlier ? WEEK_BLOCKS : 0;
     const uint64_t stretches[][2] = {{around, around + 1u},
-                                     {around > WEEK_BLOCKS ? around - WEEK_BLOCKS : 0, around},
+                                     {around > back ? around - back : 0, around},
                                      {around + 1u, f->head.number + 1u}};
     struct l1_scan scan = f->published; /* a visitor may search too */
     enum td_error err = TD_E_NOTFOUND;
@@ -323,7 +324,8 @@ static enum td_error fetch_chunks(struct node_l1_fetch *f, struct node_l1_fetche
         return out_of_memory(f);
     for (uint32_t i = 0; i < to->record_count; at += to->records[i++].length) {
         struct wanted_chunk c = {.record = &to->records[i], .out = at};
-        const enum td_error err = fetch_search(f, &c.record->hash, to->l1_block, visit_chunk, &c);
+        const enum td_error err =
+            fetch_search(f, &c.record->hash, to->l1_block, true, visit_chunk, &c);
         if (err == TD_OK || ask_nodes(f, &c))
             continue;
         free(data);

@@ -38,10 +38,11 @@ enum td_error fetch_fail(struct node_l1_fetch *f, enum td_error err, const char 
 /* The same with the endpoints' words, unless `err` is TD_OK. */
 enum td_error fetch_answered(struct node_l1_fetch *f, enum td_error err);
 
-/* Visits the Published events of this hash: those of block `around`, then those of the week before
- * it, then all later ones. */
+/* Visits the Published events of this hash: those of block `around`, with `earlier` those of the
+ * week before it, then all later ones. */
 TD_MUST_CHECK enum td_error fetch_search(struct node_l1_fetch *f, const struct td_hash *hash,
-                                         uint64_t around, fetch_visitor visit, void *ctx);
+                                         uint64_t around, bool earlier, fetch_visitor visit,
+                                         void *ctx);
 
 TD_MUST_CHECK enum td_error fetch_v1_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
                                           uint32_t piece_blocks);

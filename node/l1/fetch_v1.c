@@ -60,10 +60,7 @@ static enum td_error from_commit(struct node_l1_fetch *f, struct node_l1_fetched
     uint64_t at, len;
     enum td_error err = fetch_answered(f, l1_rpc_sent(f->rpc, &to->tx, &list));
     if (err == TD_OK && !l1_sent_next(&list, &tx))
-        err = fetch_fail(f, TD_E_IO,
-                         "L1: the endpoints do not know the commit of batch %" PRIu64
-                         "; use one that indexes all transactions",
-                         to->batch.closed.number);
+        err = TD_E_NOTFOUND;
     if (err == TD_OK) {
         const size_t skipped = tx.data.len < 4 ? tx.data.len : 4;
         const struct td_bytes words = td_bytes_of(tx.data.ptr + skipped, tx.data.len - skipped);
@@ -138,11 +135,11 @@ static enum td_error visit_marker(struct node_l1_fetch *f, const struct fetch_pu
 {
     struct joined index = {.len = 0}, data = {.len = 0};
     enum td_error err =
-        fetch_search(f, &event->record.versioned_hash, event->block, visit_calldata, &index);
+        fetch_search(f, &event->record.versioned_hash, event->block, true, visit_calldata, &index);
     for (size_t at = 0; at + TD_HASH_BYTES <= index.len && err == TD_OK; at += TD_HASH_BYTES) {
         struct td_hash hash;
         memcpy(hash.b, index.ptr + at, TD_HASH_BYTES);
-        err = fetch_search(f, &hash, event->block, visit_calldata, &data);
+        err = fetch_search(f, &hash, event->block, true, visit_calldata, &data);
     }
     free(index.ptr);
     return adopt(ctx, data, err);
@@ -154,7 +151,7 @@ static enum td_error from_events(struct node_l1_fetch *f, struct node_l1_fetched
     struct td_hash hash;
     node_l1_data_marker(marker, &to->batch.closed.on);
     td_keccak256(&hash, marker, sizeof marker);
-    return fetch_search(f, &hash, to->l1_block, visit_marker, to);
+    return fetch_search(f, &hash, to->l1_block, false, visit_marker, to);
 }
 
 enum td_error fetch_v1_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
@@ -168,17 +165,19 @@ enum td_error fetch_v1_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
         err = from_pieces(f, to, &sender, piece_blocks);
     return err != TD_E_NOTFOUND
                ? err
-               : fetch_fail(f, err,
-                            "batch %" PRIu64 " was committed without its data; `tandem settle` "
-                            "publishes it beside a node that still has the batch's blocks",
-                            to->batch.closed.number);
+               : fetch_fail(
+                     f, err,
+                     "batch %" PRIu64 " was committed without its data, or the endpoints do not "
+                                      "index its transaction; "
+                     "`tandem settle` publishes it beside a node that still has the batch's blocks",
+                     to->batch.closed.number);
 }
 
 enum td_error fetch_v1_cursor(struct node_l1_fetch *f, struct node_l1_fetched *to)
 {
     struct joined cursor = {.len = 0};
     enum td_error err =
-        fetch_search(f, &to->batch.closed.post_state, to->l1_block, visit_calldata, &cursor);
+        fetch_search(f, &to->batch.closed.post_state, to->l1_block, true, visit_calldata, &cursor);
     if (err == TD_OK && cursor.len > 0 && cursor.len <= sizeof to->cursor) {
         memcpy(to->cursor, cursor.ptr, cursor.len);
         to->cursor_len = cursor.len;

@@ -248,12 +248,8 @@ static void read_standing(struct node_l1_watch *w)
 static enum td_error judge_entry(struct node_l1_watch *w, enum node_l1_verifier *out)
 {
     const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
-    struct node_l1_program entry = {.disabled = false};
-    struct td_addr council;
-    enum td_error err = node_l1_read_council(&at, &w->config.contract, &council);
-    /* Release 0.1's contract cannot take a version 2 batch, whatever its hub has. */
-    if (err == TD_OK && !td_addr_is_zero(&council))
-        err = node_l1_read_program(&at, &w->config.contract, &entry);
+    struct node_l1_program entry;
+    enum td_error err = node_l1_read_program(&at, &w->config.contract, &entry);
     *out = NODE_L1_VERIFIER_MISSING;
     if (err != TD_OK || td_addr_is_zero(&entry.verifier))
         return err == TD_E_NOTFOUND ? TD_OK : err;

@@ -55,7 +55,7 @@ static bool lags(const struct run *r, uint64_t height, enum node_option most)
 }
 
 /* What L1 has not got rests on the quorum alone: that must not grow without end. */
-static void press_back(struct run *r, bool was_paused)
+static void press_back(struct run *r, bool was_paused, uint64_t day_units)
 {
     /* Of blocks before its snapshot a node cannot tell whether L1 has proven them. */
     const uint64_t oldest = node_shell_oldest(r->shell), safe = atomic_load(&r->safe),
@@ -63,7 +63,7 @@ static void press_back(struct run *r, bool was_paused)
     const uint64_t units = node_shell_unproven_units(r->shell, proven),
                    most = (uint64_t)node_config_number(r->o.config, NODE_OPT_PROVER_MAX_LAG_UNITS);
     r->settling.unproven_units = units;
-    r->settling.paused = (most > 0 && units > most) ||
+    r->settling.paused = (most > 0 && (units > most || (day_units > 0 && units > day_units))) ||
                          lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
                          lags(r, proven, NODE_OPT_PROVER_MAX_LAG_BLOCKS);
     node_mempool_pause(node_shell_mempool(r->shell), r->settling.paused);
@@ -131,7 +131,7 @@ void run_look_at_l1(struct run *r)
         raise_to(&r->safe, s.safe_block, node_shell_head(r->shell));
         raise_to(&r->finalized, s.sure_block, node_shell_head(r->shell));
         show(r, &s, status);
-        press_back(r, was_paused);
+        press_back(r, was_paused, s.day_units);
     } else {
         miss_status(r);
     }

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "node/exit_codes.h"
 #include "node/settle/settle_internal.h"
 
@@ -125,15 +126,25 @@ static void log_waits(struct settle *s)
 
 /* ---- the loop */
 
+/* A fault freeze stops proofs and finality, a closed era new batches. */
 static void act(struct settle *s, enum settle_whose committed)
 {
-    settle_finalize(s);
+    const bool frozen = s->now.frozen != 0;
+    if (!frozen)
+        settle_finalize(s);
+    if (settle_is_upgraded(s))
+        settle_reward(s);
     if (committed == SETTLE_FOREIGN) {
-        settle_drop(s);
+        if (!frozen)
+            settle_drop(s);
         return;
     }
-    settle_open_epoch(s);
-    settle_commit(s);
+    if (s->era.closed == 0) {
+        settle_open_epoch(s);
+        settle_commit(s);
+    }
+    if (settle_is_upgraded(s) && committed == SETTLE_OURS)
+        settle_backfill(s);
     if (s->programs != NULL && committed == SETTLE_OURS)
         settle_prove(s);
 }
@@ -208,9 +219,29 @@ int node_settle_step(struct settle *s)
 
 /* ---- beginning and end */
 
+static int read_options(struct settle *s)
+{
+    const char *beneficiary = node_config_text(s->config.options, NODE_OPT_L1_BENEFICIARY);
+    struct node_l1_fetch *fetch;
+    if (beneficiary[0] != '\0' &&
+        (td_addr_parse(&s->beneficiary, beneficiary, strlen(beneficiary)) != TD_OK ||
+         td_addr_is_zero(&s->beneficiary)))
+        return prover_fail(&s->c, NODE_EXIT_CONFIG,
+                           "l1.beneficiary: not an address, or its checksum is wrong; leave it "
+                           "empty for the account of l1.keystore");
+    const enum td_error err = settle_fetch_new(s, &fetch);
+    node_l1_fetch_free(fetch);
+    return err != TD_E_RANGE ? NODE_EXIT_OK
+                             : prover_fail(&s->c, NODE_EXIT_CONFIG,
+                                           "l1.beacon: not an http:// or https:// address");
+}
+
 static int begin(struct settle *s)
 {
     char path[NODE_PATH_BYTES];
+    const int code = read_options(s);
+    if (code != NODE_EXIT_OK)
+        return code;
     if (node_archive_open(s->config.archive) != TD_OK)
         return prover_fail(&s->c, NODE_EXIT_CANT_CREATE, "%s cannot be made", s->config.archive);
     settle_path(path, s, NODE_SETTLING_FILE);
@@ -255,5 +286,7 @@ void node_settle_close(struct settle *s)
         return;
     l1_sender_close(s->sender);
     settle_prover_close(s);
+    node_l1_chunks_free(&s->committing.chunks);
+    node_l1_fetch_free(s->backfill.fetch);
     free(s);
 }

@@ -1,4 +1,5 @@
-/* Commits of batches.  Version 2's contract insists on the data; version 1's takes it if it fits. */
+/* Commits of batches.  Version 2's contract insists on the data; version 1's takes it if it fits.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static enum td_error publish_piece(struct settle *s, const struct node_l1_data *
     if (err == TD_OK && !is.cancelled && is.stage < L1_STAGE_MINED)
         return TD_E_BUSY;
     node_l1_data_piece(data, &call, room, &s->config.genesis->contract, from, s->piece_bytes);
-    if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && is_too_large(s, name, &call))
+    if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && settle_is_too_large(s, name, &call))
         return TD_E_LIMIT;
     err = l1_sender_try(s->sender, name, &call);
     return err == TD_OK || err == TD_E_EXISTS || err == TD_E_LIMIT ? TD_E_BUSY : err;
@@ -62,22 +63,23 @@ static bool publish(struct settle *s, const struct node_archive_batch *b)
 }
 
 /* Whether the commit can carry the data that it was built with. */
-static bool carries_data(struct settle *s, struct offer *o)
+static bool carries_data(struct settle *s, struct settle_offer *o)
 {
     o->call.data = td_bytes_of(o->data.ptr, o->data.len);
     return o->data.err == TD_OK && o->data.len <= L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES &&
-           (o->data.len <= NODE_L1_PIECE_BYTES_MIN || !is_too_large(s, o->name, &o->call));
+           (o->data.len <= NODE_L1_PIECE_BYTES_MIN || !settle_is_too_large(s, o->name, &o->call));
 }
 
 /* Data that one transaction cannot carry goes ahead in pieces. */
-static void commit_large(struct settle *s, struct offer *o, const struct bft_batch_cert *cert)
+static void commit_large(struct settle *s, struct settle_offer *o,
+                         const struct bft_batch_cert *cert)
 {
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
     bool due = node_l1_put_commit(&o->data, NULL, &o->batch, cert) == TD_OK &&
-               goes_through(s, o, "EpochNotOpen");
+               settle_goes_through(s, o, "EpochNotOpen");
     if (!due || (settle_is_my_turn(s, &s->turns[o->kind], &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) &&
                  publish(s, &o->batch)))
-        offer_if(s, o, due);
+        settle_offer_if(s, o, due);
 }
 
 static void commit_version_1(struct settle *s, struct settle_offer *o,
@@ -208,7 +210,8 @@ void settle_commit(struct settle *s)
     else if (settle_is_upgraded(s))
         commit_version_2(s, &o, &m.u.batch_cert);
     else
-        settle_wait(s, "%s: the contracts take no batch of protocol version 2; run `tandem l1 upgrade`",
-                    o.name);
+        settle_wait(
+            s, "%s: the contracts take no batch of protocol version 2; run `tandem l1 upgrade`",
+            o.name);
     free(room);
 }

@@ -1,5 +1,6 @@
 /* How far L1 is.  An idle round costs a request for the head about once per block, and one for the
  * contract's status when the head has moved; the rest is asked for every few blocks. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/settle/settle_internal.h"
@@ -63,7 +64,9 @@ static void follow(struct settle *s)
         t->last_block.finalized = b.closed.last_block;
         t->final_state = b.closed.post_state;
     }
-    if (v->committed == SETTLE_UNKNOWN || s->l1.head.number - v->compared_block >= COMPARE_BLOCKS) {
+    if (v->committed == SETTLE_UNKNOWN || s->l1.head.number - v->compared_block >= COMPARE_BLOCKS ||
+        (v->committed == SETTLE_FOREIGN && s->era.number > 0 &&
+         settle_is_stale(s, v->compared_block))) {
         v->committed = whose(s, &s->l1, s->now.committed, &b);
         v->compared_block = s->l1.head.number;
     }
@@ -110,9 +113,40 @@ static void follow_finality(struct settle *s)
         raise_to(&s->told.sure_block, b.closed.last_block);
         raise_to(&s->told.safe_block, b.closed.last_block);
     }
-    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < v->sure_finalized; i++)
+    const bool backfills = settle_is_upgraded(s) && s->config.account != NULL && !s->backfill.done;
+    const uint64_t end =
+        backfills && s->backfill.next < v->sure_finalized ? s->backfill.next : v->sure_finalized;
+    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < end; i++)
         if (node_archive_batch(s->config.archive, s->forgotten++, &b) == TD_OK)
             node_archive_drop(s->config.archive, &b);
+}
+
+/* The council tells upgraded contracts from release 0.1's. */
+static enum td_error read_era(struct settle *s, const struct node_l1_at *at)
+{
+    const struct td_addr *chain = &s->config.genesis->contract;
+    struct node_l1_era_state era = {.number = 0};
+    struct node_l1_round round = {.time = 0};
+    struct td_addr council = s->council;
+    enum td_error err = settle_is_upgraded(s) ? TD_OK : node_l1_read_council(at, chain, &council);
+    if (err == TD_OK && !td_addr_is_zero(&council))
+        err = node_l1_read_era_state(at, chain, &era);
+    if (err == TD_OK && !td_addr_is_zero(&council) && s->programs != NULL)
+        err = node_l1_read_round(at, chain, &round);
+    if (err == TD_E_NOTFOUND) /* a reorg took the upgrade back */
+        s->council = (struct td_addr){{0}};
+    if (err != TD_OK)
+        return err;
+    if (era.number != s->era.number || !td_addr_eq(&council, &s->council)) {
+        s->signers.count = 0;
+        s->registry = (struct settle_registry){.known = false};
+        s->view.committed = SETTLE_UNKNOWN;
+    }
+    s->council = council;
+    s->era = era;
+    s->round = round;
+    s->view.era_block = at->head.number;
+    return TD_OK;
 }
 
 static void poll_head(struct settle *s)
@@ -131,9 +165,12 @@ static void poll_head(struct settle *s)
     at.head = v->head;
     v->has_status =
         settle_answered(s, node_l1_read_status(&at, &s->config.genesis->contract, &now));
+    const bool changed = v->has_status && memcmp(&now, &s->now, sizeof now) != 0;
+    if (v->has_status && (changed || settle_is_stale(s, v->era_block)))
+        v->has_status = settle_answered(s, read_era(s, &at));
     if (!v->has_status)
         return;
-    if (memcmp(&now, &s->now, sizeof now) != 0)
+    if (changed)
         v->committed = SETTLE_UNKNOWN;
     s->l1 = at;
     s->now = now;
@@ -152,8 +189,12 @@ bool settle_follow(struct settle *s)
     if (s->now.epochs == 0)
         settle_wait(s, "the chain's contract on L1 was not started yet");
     else if (s->now.frozen != 0)
-        settle_wait(s, "the chain is frozen on L1");
-    if (s->now.epochs == 0 || s->now.frozen != 0)
+        settle_wait(s, "the chain is frozen on L1 until its timelock resumes it");
+    else if (s->era.closed != 0)
+        settle_wait(s,
+                    "era %" PRIu64 " is closed on L1: `tandem validator restart` begins the next",
+                    s->era.number);
+    if (s->now.epochs == 0 || (s->now.frozen != 0 && !settle_is_upgraded(s)))
         return false;
     if (v->polled)
         follow(s);

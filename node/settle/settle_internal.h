@@ -4,6 +4,10 @@
  *     settle_follow.c  how far L1 is
  *     settle_trial.c   what a call would do there
  *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_commit.c  commits, with their data
+ *     settle_chunks.c  chunks as blobs or calldata, and ahead of their commit
+ *     settle_backfill.c  data and cursors that version 1 batches lack on L1
+ *     settle_rewards.c   cursors of finalized proofs, for Rewards
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
  *     settle_status.c  status.json (node/batch/settling.h) */
@@ -16,7 +20,9 @@
 #include "node/codes.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/calls.h"
+#include "node/l1/chunks.h"
 #include "node/l1/client.h"
+#include "node/l1/fetch.h"
 #include "node/l1/stake.h"
 #include "node/l1/turn.h"
 #include "node/settle/settle.h"
@@ -24,12 +30,15 @@
 #include "node/worker/prover_programs.h"
 #include "settlement/client/checkpoints.h"
 #include "settlement/client/pace.h"
+#include "settlement/client/revert.h"
 
 /* The jobs of one proof. */
 struct settle_graph {
     uint64_t first, last; /* batches */
     uint64_t job;         /* the last; 0: there is no such proof */
     struct td_hash claim; /* as struct prover_adding has it */
+    struct td_addr beneficiary;
+    struct td_hash last_hash; /* of the last batch: a new era may put another in its place */
 };
 
 /* The making of one graph.  Planning emulates every block, which would hold up commits. */
@@ -38,6 +47,7 @@ struct settle_planning {
     bool running; /* the thread has the members below, up to `ended` */
     struct settle_graph graph;
     uint64_t last_batch; /* before graph.last where witnesses are missing */
+    struct td_hash last_hash;
     bool store_failed;
     char text[NODE_PROVER_TEXT_BYTES]; /* why graph.job is 0 */
     pthread_t thread;
@@ -75,6 +85,7 @@ struct settle_view {
     char trouble[SETTLE_TEXT_BYTES]; /* of a request since that poll */
     enum settle_whose committed;
     uint64_t compared_block, final_block; /* of the last comparison; of the last look at finality */
+    uint64_t era_block;                   /* of the last look at council, era and round */
     struct td_hash final_read;            /* the finalized block whose status is known */
     uint64_t sure_proven, sure_finalized; /* counts of batches there */
     struct l1_checkpoints counts;         /* those two, for endpoints without state there */
@@ -100,6 +111,43 @@ struct settle_registry {
     struct node_stakes_search search;
 };
 
+/* The version 2 batch that this node last set out to commit. */
+struct settle_committing {
+    struct td_hash batch_hash; /* zero: none */
+    struct node_l1_chunks chunks;
+    struct td_hash read_at; /* the block where L1 was asked which of them it has */
+    uint32_t published;     /* by others, when this node last stood back */
+    bool publishes;         /* this node has begun to send */
+    bool carries_nothing;   /* a commit with chunks was too large */
+};
+
+/* What the endpoints have refused lately. */
+struct settle_carriers {
+    uint32_t blob_refusals;
+    size_t calldata_refused; /* bytes of a chunk; 0: none was */
+    uint64_t refused_ms;
+    uint64_t blobs_cancelled; /* the sender's count, as last seen */
+};
+
+struct settle_backfill {
+    uint64_t next; /* earlier batches need nothing from this node */
+    bool done;     /* that one is of version 2 */
+    bool warned;
+    struct node_l1_fetch *fetch; /* may be NULL; knows the first fetch_count batches */
+    uint64_t fetch_count;
+};
+
+struct settle_rewards {
+    struct td_addr contract; /* zero: not read yet */
+    uint64_t settled;        /* count of finalized batches at which nothing was left to do */
+    uint64_t read_block,
+        proof;     /* the index of the proof that is paid next, and where it was read */
+    bool given_up; /* its cursor was not found */
+    struct node_archive_batch last; /* its last batch, and the cursor after that */
+    uint8_t cursor[NODE_ARCHIVE_CURSOR_BYTES_MAX];
+    size_t cursor_len; /* 0: it is not final, or not known */
+};
+
 struct settle {
     struct node_settle_config config;
     struct node_worker c;     /* programs and job store; it proves nothing */
@@ -107,16 +155,24 @@ struct settle {
 
     struct node_l1_at l1;      /* its newest block */
     struct node_l1_status now; /* there */
-    struct bft_set signers;    /* of the epoch last asked about; count 0: none was */
+    struct td_addr council;    /* zero: the contracts are release 0.1's, and so are these two: */
+    struct node_l1_era_state era;
+    struct node_l1_round round; /* read only where this node proves */
+    struct bft_set signers;     /* of the epoch last asked about; count 0: none was */
     struct node_turn turns[NODE_L1_CALLS];
     struct settle_view view;
     struct settle_trial trials[SETTLE_TRIALS];
     uint32_t trial_next; /* to be replaced */
     struct settle_registry registry;
-    uint64_t pieces_batch; /* whose data is being published, */
-    size_t piece_bytes;    /* in pieces of this size; 0: none is */
-    bool hurry;            /* this round it is our turn, whatever for: `tandem l1 resubmit` */
-    uint64_t forgotten;    /* batches whose blocks the archive no longer has */
+    struct settle_committing committing;
+    struct settle_carriers carriers;
+    struct settle_backfill backfill;
+    struct settle_rewards rewards;
+    struct td_addr beneficiary; /* of l1.beneficiary; zero: the sender's account */
+    uint64_t pieces_batch;      /* of version 1, whose data is being published, */
+    size_t piece_bytes;         /* in pieces of this size; 0: none is */
+    bool hurry;                 /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten;         /* batches whose blocks the archive no longer has */
     uint8_t calldata[L1_TX_BYTES_MAX];
 
     struct node_settling told;
@@ -129,6 +185,11 @@ struct settle {
     struct store_jobs *jobs;          /* NULL while it is away */
     struct settle_proving proving;
 };
+
+static inline bool settle_is_upgraded(const struct settle *s)
+{
+    return !td_addr_is_zero(&s->council);
+}
 
 uint64_t settle_now_ms(void);
 /* A duration of the configuration. */
@@ -157,11 +218,11 @@ bool settle_is_stale(const struct settle *s, uint64_t block);
 
 /* ---- settle_trial.c */
 
-/* What the call would do after s->l1.head; L1 is asked once per block.  While it reverts with the
- * error `slow` (may be ""), which only time ends, more seldom.  Valid until the next trial; NULL,
- * after settle_obstruct, without an answer. */
+/* What the call would do after s->l1.head; L1 is asked once per block.  While it reverts with an
+ * error that only time ends, more seldom.  Valid until the next trial; NULL, after settle_obstruct,
+ * without an answer. */
 const struct settle_trial *settle_try(struct settle *s, const char *name,
-                                      const struct l1_call *call, const char *slow);
+                                      const struct l1_call *call);
 
 /* ---- settle_calls.c */
 
@@ -171,18 +232,75 @@ enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at);
 bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
                        enum node_option each);
 
+/* A call being built, about a batch. */
+struct settle_offer {
+    enum node_l1_call kind;
+    char name[48];
+    bool has_batch;
+    struct node_archive_batch batch;
+    struct l1_call call;
+    struct td_writer data; /* becomes the call's, unless it is zeroed */
+    /* What settle_goes_through found. */
+    bool answered, too_large;
+    uint8_t reason[4]; /* zeros unless it reverts */
+};
+
+/* For the chain's contract.  False: the batch has not ended here, or the call is on its way. */
+bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_call kind,
+                       uint64_t number);
+/* Whether L1 would take it; if not, that is a reason to wait.  `usual`: errors, separated by '|',
+ * that only say "not yet" and are no news. */
+bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *usual);
+/* Whether L1 or the endpoints would take the call only if it were smaller. */
+bool settle_is_too_large(struct settle *s, const char *name, const struct l1_call *call);
+/* Give it to the sender. */
+void settle_put(struct settle *s, const struct settle_offer *o);
+/* The same if it is `due`, at this node's turn. */
+void settle_offer_if(struct settle *s, const struct settle_offer *o, bool due);
+/* Any call, without taking turns, unless one of this name is on its way or L1 would refuse it. */
+void settle_send(struct settle *s, const char *name, const struct l1_call *call, const char *usual);
+/* A reader of batches as of s->l1.head. */
+TD_MUST_CHECK enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out);
+
 /* Each puts its call on the way if L1 would take it and it is this node's turn. */
-void settle_commit(struct settle *s);
 void settle_open_epoch(struct settle *s);
-void settle_prove_batch(struct settle *s, uint64_t number);
+void settle_prove_batch(struct settle *s, const struct settle_graph *proof);
 void settle_finalize(struct settle *s);
 void settle_drop(struct settle *s);
 void settle_seal(struct settle *s);
+/* So do these, each of a file of its name. */
+void settle_commit(struct settle *s);
+void settle_backfill(struct settle *s);
+void settle_reward(struct settle *s);
+
+/* ---- settle_chunks.c.  Those that return bool say with false that it has to be tried again. */
+
+/* Mark the chunks that L1 has, and will take for a while, as carried by reference. */
+bool settle_find_published(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+/* Blob or calldata for each of the others, by l1.data, the prices and what the endpoints take. */
+bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+/* Compute the openings that those carried by blob lack. */
+bool settle_open_chunks(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+uint32_t settle_blobs_max(const struct settle *s);
+/* Whether a full chunk would still be sent as a blob. */
+bool settle_still_wants_blobs(const struct settle *s);
+/* Send a call that names these chunks, at most L1_BLOBS_MAX of them by blob, with its sidecar. */
+void settle_send_chunks(struct settle *s, struct settle_offer *o,
+                        const struct node_l1_chunk *chunks, uint32_t count, const char *usual);
+/* `publish` those not carried by reference, in as many transactions as they need, all at once. */
+void settle_publish(struct settle *s, const struct node_archive_batch *b,
+                    struct node_l1_chunk *chunks, uint32_t count);
+/* The same in one transaction, named "data NUMBER.PART". */
+void settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
+                        const struct node_l1_chunk *chunks, uint32_t count);
+/* Whether such a transaction of this batch is in no block yet. */
+bool settle_is_publishing(struct settle *s, uint64_t number);
 
 /* ---- settle_plan.c */
 
 /* Choose the batches of a proof that begins with `from`: s->proving.planning is wanted then. False,
- * after settle_wait, while none of the committed ones is of protocol version 2. */
+ * after settle_wait, while none of the committed ones is of protocol version 2, or they leave out a
+ * request that an open escape round demands. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from);
 /* Native units of these batches; those of version 1 count for none. */
 uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);
@@ -193,6 +311,8 @@ void settle_plan_stop(struct settle *s);
 
 /* ---- settle_prove.c */
 
+/* Native units that this node's provers do in a day, by their last proof; 0: it proves nothing. */
+uint64_t settle_prover_day_units(const struct settle *s);
 /* Programs and job store; an exit code. */
 int settle_prover_open(struct settle *s);
 void settle_prover_close(struct settle *s);

@@ -20,7 +20,8 @@ uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last
 }
 
 /* L1 picks the verifier by the last batch's version, and this release has only version 2's: so its
- * first proof takes all batches of version 1 along, however many they are. */
+ * first proof takes all batches of version 1 along, however many they are.  While an escape round
+ * is open, L1 takes only a proof that consumes what was overdue. */
 bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
 {
     const uint64_t blocks_max =
@@ -32,7 +33,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
         last = next; /* nothing to look for */
     while (last.closed.number + 1 < s->now.committed &&
            node_archive_batch(s->config.archive, last.closed.number + 1, &next) == TD_OK &&
-           (last.closed.version == 1 ||
+           (last.closed.version == 1 || last.closed.inbox_to < s->round.due ||
             (next.closed.last_block - from->closed.first_block < blocks_max &&
              units + next.native_used <= s->proving.range_units))) {
         units += next.native_used;
@@ -43,8 +44,19 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
                        "committed: see `tandem l1 upgrade`, or keep a node of release 0.1 proving");
         return false;
     }
-    s->proving.planning.graph =
-        (struct settle_graph){.first = from->closed.number, .last = last.closed.number};
+    if (last.closed.inbox_to < s->round.due) {
+        settle_wait(s,
+                    "an escape round is open: L1 takes no proof until a committed batch has "
+                    "consumed request %" PRIu64,
+                    s->round.due - 1u);
+        return false;
+    }
+    struct settle_graph *graph = &s->proving.planning.graph;
+    *graph = (struct settle_graph){
+        .first = from->closed.number, .last = last.closed.number, .last_hash = last.hash};
+    if (settle_is_upgraded(s))
+        graph->beneficiary =
+            td_addr_is_zero(&s->beneficiary) ? *l1_sender_account(s->sender) : s->beneficiary;
     s->proving.planning.wanted = true;
     return true;
 }
@@ -70,6 +82,7 @@ static enum td_error find_blocks(struct settle *s, uint64_t *first, uint64_t *la
         *first = number == p->graph.first ? b.closed.first_block : *first;
         *last = b.closed.last_block;
         p->last_batch = number;
+        p->last_hash = b.hash;
         provable = b.closed.version > 1;
     }
     snprintf(p->text, sizeof p->text,
@@ -88,6 +101,8 @@ static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
     while (err == TD_OK && height <= last) {
         struct td_bytes run;
         err = node_runs_next(&run, s->config.archive, &height, last);
+        if (err == TD_OK)
+            err = node_runs_set_beneficiary(&run, &p->graph.beneficiary);
         if (err != TD_OK) {
             snprintf(p->text, sizeof p->text, "the witnesses from block %" PRIu64 " on: %s", height,
                      td_error_text(err));
@@ -142,8 +157,10 @@ bool settle_plan_step(struct settle *s)
     if (p->running && p->ended) {
         pthread_join(p->thread, NULL);
         p->running = false;
-        if (p->graph.job != 0)
+        if (p->graph.job != 0) {
             p->graph.last = p->last_batch;
+            p->graph.last_hash = p->last_hash;
+        }
         return true;
     }
     if (p->running)

@@ -2,7 +2,7 @@
  *
  *     our turn ─▶ jobs ─▶ the last one done and verified ─▶ header, parts, finish ─▶ prove
  *         ▲                                                                            │
- *         ╰── L1 is no longer where the proof begins: by this proof or anybody else's ─╯
+ *         ╰── L1 has proven the last batch: by this proof or anybody else's ───────────╯
  *
  * Behind a backlog the jobs of the next proof are added early: else workers would be idle during a
  * proof's last joins, which come one after the other, and during the four blocks that L1 takes. */
@@ -26,6 +26,7 @@
  * first, so many. */
 #define RANGE_MS (20u * 60 * 1000)
 #define RANGE_UNITS_MIN UINT64_C(320000000)
+#define DAY_MS (24u * 3600 * 1000)
 /* After a graph could not be made or the store failed, and after a job's own pause, before the next
  * try. */
 #define AGAIN_MS 30000u
@@ -35,6 +36,14 @@
 
 /* ---- over restarts.  Without the file the same work has the same jobs; only others stay behind.
  */
+
+static void put_terms(FILE *f, const struct settle_graph *graph)
+{
+    char beneficiary[TD_ADDR_TEXT_BYTES], hash[TD_HASH_TEXT_BYTES];
+    td_addr_print(beneficiary, &graph->beneficiary);
+    td_hash_print(hash, &graph->last_hash);
+    fprintf(f, "%s %s\n", beneficiary, hash);
+}
 
 static void remember(struct settle *s)
 {
@@ -57,6 +66,10 @@ static void remember(struct settle *s)
     /* The same range has the same jobs, so a planning that was cut short leaves none behind. */
     if (p->planning.wanted)
         fprintf(f, "%" PRIu64 " %" PRIu64 " 0\n", p->planning.graph.first, p->planning.graph.last);
+    fprintf(f, "pace %" PRIu64 "\n", p->range_units);
+    put_terms(f, &p->current);
+    put_terms(f, &p->next);
+    put_terms(f, &p->planning.graph);
     if (td_file_commit(&draft, TD_FILE_SYNCED) != 0)
         settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
 }
@@ -71,6 +84,14 @@ static bool read_hash(FILE *f, struct td_hash *out)
 static bool read_numbers(FILE *f, struct settle_graph *out)
 {
     return fscanf(f, "%" SCNu64 " %" SCNu64 " %" SCNu64, &out->first, &out->last, &out->job) == 3;
+}
+
+static bool read_terms(FILE *f, struct settle_graph *out)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    return fscanf(f, "%42s", text) == 1 &&
+           td_addr_parse(&out->beneficiary, text, strlen(text)) == TD_OK &&
+           read_hash(f, &out->last_hash);
 }
 
 static void recall(struct settle *s)
@@ -88,6 +109,15 @@ static void recall(struct settle *s)
         p->next.job = 0;
     else
         p->planning.wanted = read_numbers(f, &p->planning.graph);
+    /* Release 0.1's file ends here, and its proofs name nobody. */
+    if (fscanf(f, " pace %" SCNu64, &p->range_units) == 1 &&
+        !(read_terms(f, &p->current) && read_terms(f, &p->next) &&
+          read_terms(f, &p->planning.graph))) {
+        p->current.job = p->next.job = 0;
+        p->planning.wanted = false;
+    }
+    if (p->range_units < RANGE_UNITS_MIN)
+        p->range_units = RANGE_UNITS_MIN;
     fclose(f);
 }
 
@@ -158,6 +188,12 @@ int settle_prover_open(struct settle *s)
     s->proving.range_units = RANGE_UNITS_MIN;
     recall(s);
     return code == NODE_EXIT_OK ? open_store(s) : code;
+}
+
+uint64_t settle_prover_day_units(const struct settle *s)
+{
+    const uint64_t ranges = DAY_MS / RANGE_MS, units = s->proving.range_units;
+    return s->programs == NULL ? 0 : units < INT64_MAX / ranges ? units * ranges : INT64_MAX;
 }
 
 void settle_prover_close(struct settle *s)
@@ -238,6 +274,14 @@ static void learn_pace(struct settle *s, const struct store_job *last)
     p->range_units = units < RANGE_UNITS_MIN ? RANGE_UNITS_MIN : units;
 }
 
+/* Whether L1 could take the graph's proof from where it stands.  Release 0.1's contract takes one
+ * only from exactly there. */
+static bool leads_on(const struct settle *s, const struct settle_graph *graph)
+{
+    return graph->first == s->now.proven ||
+           (settle_is_upgraded(s) && graph->first < s->now.proven && s->now.proven <= graph->last);
+}
+
 /* False: the store is away, and it has to be done again. */
 static bool drop(struct settle *s, struct settle_graph *graph)
 {
@@ -253,14 +297,14 @@ static bool drop(struct settle *s, struct settle_graph *graph)
     return err != TD_E_BUSY;
 }
 
-/* The proof in hand has served, or never will.  The next one takes its place if L1 stands where
- * that begins; kept otherwise, its jobs would be worked on before those that come first. */
+/* The proof in hand has served, or never will.  The next one takes its place if it leads on from
+ * where L1 stands; kept otherwise, its jobs would be worked on before those that come first. */
 static void retire(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
     struct store_error error;
     struct last_job last;
-    if (p->next.first != s->now.proven && (!drop(s, &p->next) || s->jobs == NULL))
+    if (!leads_on(s, &p->next) && (!drop(s, &p->next) || s->jobs == NULL))
         return;
     enum td_error err = find_last(s, &last, &p->current, &error);
     if (err == TD_E_BUSY) {
@@ -423,18 +467,30 @@ static void post(struct settle *s)
     if (err != TD_OK && err != TD_E_BUSY && err != TD_E_NOTFOUND)
         settle_wait(s, "%.200s", l1_sender_why(s->sender));
     else if (settle_answered(s, err) && proven)
-        settle_prove_batch(s, s->proving.current.last);
+        settle_prove_batch(s, &s->proving.current);
 }
 
-/* A proof leads on from where L1 stands, and from nowhere else. */
+/* A new era has taken its last batch away. */
+static bool is_of_lost_batches(const struct settle *s, const struct settle_graph *graph)
+{
+    struct node_archive_batch b;
+    if (td_hash_is_zero(&graph->last_hash))
+        return false;
+    const enum td_error err = node_archive_batch(s->config.archive, graph->last, &b);
+    return err == TD_E_NOTFOUND || (err == TD_OK && !td_hash_eq(&b.hash, &graph->last_hash));
+}
+
 static bool is_obsolete(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
+    if (is_of_lost_batches(s, &p->current) ||
+        (s->era.closed != 0 && s->now.committed <= p->current.last))
+        return true;
     if (s->now.proven < p->current.first)
         return node_turn_is_mine(&p->undone, p->current.first, UNDONE_TURNS,
                                  settle_option_ms(s, NODE_OPT_L1_RESUBMIT_AFTER), settle_now_ms());
     p->undone.due = false;
-    return s->now.proven > p->current.first;
+    return !leads_on(s, &p->current);
 }
 
 /* A planned graph is the next one.  One that fails behind a current proof is left to `begin`; one
@@ -457,11 +513,11 @@ static void plan(struct settle *s)
     remember(s);
 }
 
-/* Without a current proof the next one becomes it, if L1 stands where it begins. */
+/* Without a current proof the next one becomes it, if it leads on from where L1 stands. */
 static void promote(struct settle *s)
 {
     struct settle_proving *p = &s->proving;
-    if (p->next.first != s->now.proven) {
+    if (!leads_on(s, &p->next)) {
         (void)drop(s, &p->next);
     } else {
         p->current = p->next;
@@ -469,6 +525,34 @@ static void promote(struct settle *s)
         p->next_tried = false;
     }
     remember(s);
+}
+
+/* Whether an open escape round demands more requests than the graph's batches consume. */
+static bool falls_short(const struct settle *s, const struct settle_graph *graph)
+{
+    struct node_archive_batch b;
+    return s->round.due > 0 && node_archive_batch(s->config.archive, graph->last, &b) == TD_OK &&
+           b.closed.inbox_to < s->round.due;
+}
+
+/* A longer proof is planned before the current one is given up, so that the jobs they share stay.
+ */
+static void lengthen(struct settle *s)
+{
+    struct settle_proving *p = &s->proving;
+    struct node_archive_batch b;
+    if (p->next.job == 0) {
+        if (!p->planning.wanted && !pauses(s) &&
+            node_archive_batch(s->config.archive, s->now.proven, &b) == TD_OK &&
+            settle_plan_choose(s, &b))
+            remember(s);
+    } else if (!leads_on(s, &p->next)) {
+        (void)drop(s, &p->next);
+    } else if (!falls_short(s, &p->next)) {
+        retire(s);
+    } else if (drop(s, &p->next)) {
+        pause_for(s, "escape round", "witnesses are missing here; another node has to prove");
+    }
 }
 
 void settle_prove(struct settle *s)
@@ -485,9 +569,15 @@ void settle_prove(struct settle *s)
         promote(s);
     if (s->jobs != NULL && p->current.job != 0 && p->proof.bytes == NULL)
         take_if_done(s);
-    if (p->proof.bytes != NULL && s->now.proven == p->current.first)
+    if (p->current.job == 0 || !leads_on(s, &p->current))
+        return;
+    if (falls_short(s, &p->current)) {
+        if (s->jobs != NULL)
+            lengthen(s);
+        return;
+    }
+    if (p->proof.bytes != NULL && s->now.frozen == 0)
         post(s);
-    if (s->jobs != NULL && p->current.job != 0 && p->next.job == 0 && !p->planning.wanted &&
-        s->now.proven == p->current.first)
+    if (s->jobs != NULL && p->next.job == 0 && !p->planning.wanted)
         begin_next(s);
 }

@@ -141,6 +141,13 @@ static void look_here(struct settle *s)
         t->batches.closed = t->batches.committed;
         t->last_block.closed = t->last_block.committed;
     }
+    /* A new era takes batches away, and may put others in their place. */
+    if (t->batches.closed > t->batches.committed) {
+        const bool kept =
+            node_archive_batch(s->config.archive, t->batches.closed - 1u, &b) == TD_OK;
+        t->batches.closed = kept ? t->batches.closed : t->batches.committed;
+        t->last_block.closed = kept ? b.closed.last_block : t->last_block.committed;
+    }
     for (; node_archive_batch(s->config.archive, t->batches.closed, &b) == TD_OK;
          t->batches.closed++)
         t->last_block.closed = b.closed.last_block;
@@ -190,6 +197,7 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "lastBlock", blocks);
     json_object_set_new(root, "finalState", json_string(state));
     json_object_set_new(root, "proving", proving(&s->proving));
+    json_object_set_new(root, "dayUnits", json_integer((json_int_t)settle_prover_day_units(s)));
     json_object_set_new(root, "transactions", transactions(s->sender));
     json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
     json_object_set_new(root, "waits", text_of(s->waits));

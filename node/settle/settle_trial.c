@@ -4,21 +4,27 @@
 #include "base/core/keccak.h"
 #include "node/settle/settle_internal.h"
 
-static bool holds(const struct settle *s, const struct settle_trial *t, const char *slow)
+/* Errors that only time ends. */
+#define SLOW                                                                                       \
+    "DelayNotOver|TooEarly|Unchanged|CouncilFrozen|PayoutsFrozen|Unbacked|InsufficientBacking"
+
+static bool holds(const struct settle *s, const struct settle_trial *t)
 {
-    char error[NODE_L1_ERROR_BYTES];
     if (s->hurry || !t->answered)
         return !s->hurry && !s->view.polled;
     return td_hash_eq(&t->at, &s->l1.head.hash) ||
            (t->estimate.result == L1_ESTIMATE_REVERTS && !settle_is_stale(s, t->block) &&
-            strcmp(node_l1_error_text(error, t->estimate.reason), slow) == 0);
+            l1_revert_is(t->estimate.reason, SLOW));
 }
 
 const struct settle_trial *settle_try(struct settle *s, const char *name,
-                                      const struct l1_call *call, const char *slow)
+                                      const struct l1_call *call)
 {
-    const struct l1_rpc_call request = {
-        .from = *l1_sender_account(s->sender), .to = call->to, .data = call->data};
+    const struct l1_rpc_call request = {.from = *l1_sender_account(s->sender),
+                                        .to = call->to,
+                                        .data = call->data,
+                                        .blob_count = call->blob_count,
+                                        .blobs = call->blobs};
     struct settle_trial *t = NULL;
     struct td_keccak k;
     struct td_hash id;
@@ -29,7 +35,7 @@ const struct settle_trial *settle_try(struct settle *s, const char *name,
     for (uint32_t i = 0; i < SETTLE_TRIALS && t == NULL; i++)
         if (td_hash_eq(&s->trials[i].call, &id))
             t = &s->trials[i];
-    if (t == NULL || !holds(s, t, slow)) {
+    if (t == NULL || !holds(s, t)) {
         if (t == NULL) {
             t = &s->trials[s->trial_next];
             s->trial_next = (s->trial_next + 1u) % SETTLE_TRIALS;
