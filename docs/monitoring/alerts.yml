@@ -219,3 +219,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.endpoint }} says something else than the others"
           description: It lags, is on another fork, or lies. Replace it in [l1] endpoints.
+      - alert: TandemFrozen
+        expr: tandem_fault_frozen == 1 or tandem_council_frozen == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the chain is frozen on L1"
+          description: "`tandem status` says by whom and until when."
+      - alert: TandemEscape
+        expr: tandem_escape_open == 1 or tandem_era_closed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: users are leaving without the validators"
+          description: Run `tandem escape --status`.
+      - alert: TandemUpgradePending
+        expr: tandem_pending_upgrades > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the timelock has scheduled {{ $value }} operations"
+          description: Read them with `tandem gov list` while there is time to leave.

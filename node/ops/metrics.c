@@ -339,5 +339,7 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     }
     if (v->reading != NULL)
         reading(t, v->reading);
+    if (v->standing != NULL)
+        node_ops_standing_metrics(t, v->standing);
     l1_requests(t, v);
 }

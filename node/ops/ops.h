@@ -181,6 +181,7 @@ struct node_ops_view {
     uint64_t origin;        /* the L1 block that the newest block names */
     uint64_t origin_age_ms; /* since a block last advanced it, or since genesis  [P-7.4] */
     const struct node_l1_reading *reading;    /* NULL: this node does not read L1 */
+    const struct node_l1_standing *standing;  /* NULL: it has not read the contracts */
     const struct node_ops_l1 *l1;             /* NULL: this node has no client of L1 */
     const struct node_ops_settling *settling; /* NULL: nothing was said */
 };

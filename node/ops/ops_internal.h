@@ -24,6 +24,9 @@ const char *node_ops_mode(enum bft_mode mode);
 
 void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v);
 void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v);
+/* The member "rollup" with a comma before it; `s` may be NULL. */
+void node_ops_standing_status(struct node_ops_text *t, const struct node_l1_standing *s);
+void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_standing *s);
 
 /* dashboard/, by its bundle.py and embed.py. */
 extern const unsigned char node_ops_dashboard[];

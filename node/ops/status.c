@@ -248,5 +248,6 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
     origin(t, v);
     reading(t, v->reading);
     settling(t, v);
+    node_ops_standing_status(t, v->standing);
     node_ops_append(t, "}\n", 2);
 }

@@ -24,6 +24,7 @@ static const char *const DASHBOARD_METHODS[] = {"eth_getBalance",
                                                 "eth_getTransactionCount",
                                                 "eth_getTransactionReceipt",
                                                 "tandem_getBatch",
+                                                "tandem_getWithdrawals",
                                                 NULL};
 
 /* Everything a view borrows; [loop] only. */
@@ -38,6 +39,7 @@ struct pages {
     struct node_ops_count relayed[2], shards[NODE_RELAY_VERDICTS + 1u];
     struct node_shell_status status;
     struct node_l1_reading reading;
+    struct node_l1_standing standing;
 };
 static struct pages pages;
 
@@ -160,6 +162,10 @@ static void fill_l1(const struct run *r, struct node_ops_view *v, uint64_t wall_
     v->has_l1 = !td_addr_is_zero(&r->o.genesis->contract);
     v->origin = pages.status.origin;
     v->origin_age_ms = wall_ms > advanced ? wall_ms - advanced : 0;
+    if (r->o.l1 != NULL && r->o.l1->standing != NULL) {
+        r->o.l1->standing(r->o.l1->ctx, &pages.standing);
+        v->standing = pages.standing.known ? &pages.standing : NULL;
+    }
     if (r->o.l1 != NULL && r->o.l1->reading != NULL) {
         r->o.l1->reading(r->o.l1->ctx, &pages.reading);
         v->reading = &pages.reading;

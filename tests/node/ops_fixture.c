@@ -73,6 +73,7 @@ void ops_fixture_init(struct ops_fixture *f)
                                  .endpoint_count = 1,
                                  .balance_known = true,
                                  .balance_gwei = 12050000000};
+    f->standing = (struct node_l1_standing){.known = true, .upgraded = true};
     f->reading =
         (struct node_l1_reading){.block = 1936,
                                  .block_time = 1800000000,
@@ -127,6 +128,7 @@ void ops_fixture_init(struct ops_fixture *f)
                                      .origin = 1904,
                                      .origin_age_ms = 200500,
                                      .reading = &f->reading,
+                                     .standing = &f->standing,
                                      .l1 = &f->l1};
     f->view.core.mode = BFT_MODE_ACTIVE;
     f->view.core.epoch = 1;

@@ -13,6 +13,7 @@ struct ops_fixture {
         errors[2], faults[2], submitted[1], troubles[1];
     struct node_ops_l1 l1;
     struct node_l1_reading reading;
+    struct node_l1_standing standing;
     struct node_ops_endpoint endpoints[1];
     struct node_ops_method methods[2];
 };

@@ -135,6 +135,14 @@ Test(ops, metrics_that_are_promised_are_there)
         {"l1_balance_ether", "gauge"},
         {"l1_origin_height", "gauge"},
         {"l1_origin_age_seconds", "gauge"},
+        {"era", "gauge"},
+        {"era_closed", "gauge"},
+        {"escape_open", "gauge"},
+        {"fault_frozen", "gauge"},
+        {"council_frozen", "gauge"},
+        {"pending_upgrades", "gauge"},
+        {"bridge_balance_ether", "gauge"},
+        {"bridge_unbacked_ether", "gauge"},
         {"l1_read_height", "gauge"},
         {"l1_read_blocked", "gauge"},
         {"l1_inbox_missing", "gauge"},
@@ -198,6 +206,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     v->rpc_count = 0;
     v->l1 = NULL;
     v->reading = NULL;
+    v->standing = NULL;
     v->has_l1 = false;
     v->disk_known = v->clock_known = false;
     v->proposals.count = v->votes.count = v->frames_rejected.count = 0;
@@ -570,6 +579,27 @@ Test(ops, a_node_that_cannot_read_l1_says_so_on_every_page)
     expect_on("/readyz", 200, "ready");
     fixture.view.origin_age_ms = 4u * 3600000u + 1u;
     expect_on("/readyz", 503, "l1: cannot read L1");
+}
+
+Test(ops, era_backing_freezes_and_upgrades_are_in_status_and_metrics)
+{
+    fixture.standing.era = 3;
+    fixture.standing.council_frozen_until = 1700000030;
+    fixture.standing.bridge_balance = (struct td_wei){{0, 1}};
+    fixture.standing.upgrade_count = 1;
+    fixture.standing.upgrades[0] = (struct node_l1_pending){{{0xab}}, 1700000060};
+    json_decref(json("/status", 200));
+    expect_on("/status", 200, "\"era\":3,");
+    expect_on("/status", 200, "\"council_freeze_until\":1700000030");
+    expect_on("/status", 200, "\"balance_wei\":\"18446744073709551616\"");
+    expect_on("/status", 200, "00\",\"ready_time\":1700000060}]");
+    cr_assert_eq(page("/metrics"), 200);
+    expect_metric("tandem_era", "3");
+    expect_metric("tandem_council_frozen", "1");
+    expect_metric("tandem_pending_upgrades", "1");
+    expect_metric("tandem_bridge_balance_ether", "18.446744073709551616");
+    fixture.standing.upgraded = false;
+    expect_on("/status", 200, "\"backing\":null");
 }
 
 Test(ops, an_old_origin_and_a_validator_without_endpoints_are_reported)

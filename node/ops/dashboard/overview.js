@@ -1,6 +1,7 @@
 // The first page: the node as /status describes it.
 import { age, bytes, count } from "./format.js";
 import { at, blockLink, code, link, make, nameOf, row, shortAddress, shortCode, update, wide } from "./dom.js";
+import { showBridge } from "./bridge.js";
 
 const TIMELINE_SECONDS = 90;
 const BLOCKS_SHOWN = 12;
@@ -102,6 +103,7 @@ function showTimeline(s) {
 export function showOverview(s) {
   showStrip(s);
   showSettlement(s.l1);
+  showBridge(s);
   showReader(s.l1_origin, s.l1_reader);
   showValidators(s);
   showTimeline(s);

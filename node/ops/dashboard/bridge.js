@@ -1,0 +1,91 @@
+// The first page's cards on the bridge: withdrawals on their way, and what L1 says of era, freezes and upgrades.
+import { age, amount, count, hex, time } from "./format.js";
+import { at, batchLink, dim, facts, link, make, shortAddress, shortCode, table, update, wide } from "./dom.js";
+import { callOptional } from "./node.js";
+
+const WITHDRAWALS_MS = 3000;
+const WITHDRAWALS_SHOWN = 12;
+const FINAL_BATCHES_SHOWN = 3;
+
+const NEXT_STEP = { open: "the batch's end", closed: "signatures", certified: "commit", committed: "proof",
+  proven: "finality" };
+
+function moment(rollup, seconds) {
+  const ahead = seconds - rollup.l1_time;
+  return time(1000 * seconds) + (ahead > 0 ? ` (in ${age(1000 * ahead)})` : "");
+}
+
+function freezesOf(r) {
+  const freezes = [
+    r.fault_freeze && make("div", "bad", "Fault freeze: nothing is proven or finalized until the timelock resumes"),
+    r.council_freeze_until && make("div", "bad",
+      `The council has frozen finalization and payouts until ${moment(r, r.council_freeze_until)}`)].filter(Boolean);
+  return freezes.length ? freezes : "none";
+}
+
+function upgradesOf(r) {
+  const pending = r.upgrades.map(u => make("div", "warn", shortCode(u.id),
+    u.ready_time > r.l1_time ? ` can be executed from ${moment(r, u.ready_time)}` : " can be executed now"));
+  return [pending.length ? pending : "none", !r.upgrades_complete && dim(" · there may be more")];
+}
+
+function backingOf(backing) {
+  if (!backing) return dim("the contracts of release 0.1 have no bridge");
+  return [`${amount(backing.balance_wei)} in the bridge`, backing.unbacked_wei !== "0" &&
+    make("div", "bad", `No ether leaves until ${amount(backing.unbacked_wei)} of the genesis are paid in`)];
+}
+
+function showRollup(r) {
+  update(at("rollup"), [facts(
+    ["Era", [count(r.era), r.era_closed && make("span", "bad", ", closed: only escape goes on until a new one starts")]],
+    r.escape && ["Escape", make("span", "bad", `a round is open for requests below ${count(r.escape.limit)}`)],
+    ["Backing", backingOf(r.backing)],
+    ["Freezes", freezesOf(r)],
+    ["Pending upgrades", upgradesOf(r)])]);
+}
+
+function whatOf(w) {
+  if (w.type === "refund") return "refund of a failed deposit";
+  return w.type === "ether" ? amount(w.amount) : [`${count(w.amount)} units of `, shortCode(w.token)];
+}
+
+function withdrawalRow(status, w) {
+  const frozen = status.rollup.council_freeze_until;
+  return [whatOf(w), w.to ? shortAddress(status, w.to) : "–",
+    w.stage !== "finalized" ? `waits for ${NEXT_STEP[w.stage]}`
+      : make("td", frozen ? "bad" : "good", frozen ? "final, frozen" : "final"),
+    wide(w.stage === "open" ? count(w.batch) : batchLink(w.batch)),
+    wide(w.transactionHash ? link(["tx", w.transactionHash], shortCode(w.transactionHash)) : "–")];
+}
+
+// Those that are not final, and behind them those of the last few final batches.
+async function fetchWithdrawals() {
+  const pending = await callOptional("tandem_getWithdrawals");
+  if (!pending) return undefined;
+  const from = Math.max(0, Number(pending.first) - FINAL_BATCHES_SHOWN);
+  const recent = from < pending.first ? await callOptional("tandem_getWithdrawals", { batch: hex(from) }) : undefined;
+  const final = (recent?.withdrawals ?? []).filter(w => Number(w.batch) < Number(pending.first));
+  return { pending: pending.withdrawals, more: pending.next !== null, final };
+}
+
+async function showWithdrawals(status) {
+  const found = await fetchWithdrawals();
+  const rows = found ? [...found.final, ...found.pending].slice(-WITHDRAWALS_SHOWN).reverse() : [];
+  at("withdrawalcount").textContent = "Withdrawals on their way" +
+    (found ? `: ${found.more ? "at least " : ""}${count(found.pending.length)}` : "");
+  update(at("withdrawals"), [rows.length
+    ? table(["What", "To", "State", "Batch", "Transaction"], rows.map(w => withdrawalRow(status, w)))
+    : make("p", "dim", found ? "None at the moment." : "This node cannot list them.")]);
+}
+
+let withdrawalsDue = 0;
+
+export function showBridge(status) {
+  at("bridge").hidden = !status.rollup;
+  if (!status.rollup) return;
+  showRollup(status.rollup);
+  if (Date.now() < withdrawalsDue || at("overview").hidden || document.hidden) return;
+  withdrawalsDue = Infinity;
+  // A node that cannot be reached is reported by the poll of its status.
+  showWithdrawals(status).catch(() => undefined).finally(() => { withdrawalsDue = Date.now() + WITHDRAWALS_MS; });
+}
