@@ -26,7 +26,7 @@ VECTORS = sys.argv.pop()
 UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
-CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock"]
+CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge"]
 QUICK = ["quick-fibonacci", "quick-walk", "quick-circuit", "absent-fibonacci", "absent-hops"]
 PROOFS = ["fibonacci", "walk", "circuit"]
 
@@ -103,6 +103,8 @@ class Contracts(unittest.TestCase):
     def test_gas_of_a_chain(self):
         results = next(suite["test_results"] for name, suite in self.suites().items() if name.endswith(":GasTest"))
         logs = [line.rsplit(": ", 1) for name in sorted(results) for line in results[name]["decoded_logs"]]
+        bridge = self.suites()["tests/settlement/bridge/Bridge.t.sol:BridgeTest"]["test_results"]
+        logs += [line.rsplit(": ", 1) for line in bridge["test_gas_of_the_bridge()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
         self.compare("\n".join([*(f"{what:<17} {figure:>9}".rstrip() for what, figure in rows), ""]), L1 / "gas.txt")
 

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
+pragma solidity 0.8.37;
+
+import {CHEATS, createFrom} from "../l1/Cheats.sol";
+
+function createMock(string memory name) returns (address) {
+    return createFrom(CHEATS.getCode(string.concat("Mocks.sol:", name)));
+}
+
+/// Stands at 0x8002 and keeps the last message.
+contract Messenger {
+    address public sender;
+    bytes public payload;
+
+    function sendToL1(bytes calldata payload_) external returns (bytes32) {
+        (sender, payload) = (msg.sender, payload_);
+        return keccak256(payload_);
+    }
+}
+
+/// A contract that makes calls for the test, and can refuse ether or call back when it gets some.
+contract Caller {
+    bool public refuses;
+    /// What the call back reverted with.
+    bytes public answer;
+    address private _target;
+    bytes private _data;
+
+    function refuse(bool refuses_) external {
+        refuses = refuses_;
+    }
+
+    function callBack(address target, bytes calldata data) external {
+        (_target, _data) = (target, data);
+    }
+
+    function run(address target, bytes calldata data) external payable {
+        (bool done, bytes memory reason) = target.call{value: msg.value}(data);
+        if (done) return;
+        assembly ("memory-safe") {
+            revert(add(reason, 32), mload(reason))
+        }
+    }
+
+    function _callBack() internal {
+        address target = _target;
+        delete _target;
+        if (target != address(0)) (, answer) = target.call(_data);
+    }
+
+    receive() external payable {
+        require(!refuses);
+        _callBack();
+    }
+}
+
+/// A token with the oddities of real ones. It needs no approvals, and calls back during transfers.
+contract OddToken is Caller {
+    enum Answer {
+        True,
+        False,
+        Nothing
+    }
+
+    mapping(address => uint256) public balanceOf;
+    uint256 private _feePercent;
+    Answer private _answer;
+    mapping(bytes4 selector => bytes) private _metadata;
+
+    function mint(address to, uint256 amount) external {
+        balanceOf[to] += amount;
+    }
+
+    function behave(uint256 feePercent, Answer answer_) external {
+        (_feePercent, _answer) = (feePercent, answer_);
+    }
+
+    /// What a function that this contract lacks returns; nothing makes it use up all gas.
+    function describe(bytes4 selector, bytes calldata returned) external {
+        _metadata[selector] = returned;
+    }
+
+    function transfer(address to, uint256 amount) external returns (bool) {
+        return transferFrom(msg.sender, to, amount);
+    }
+
+    function transferFrom(address from, address to, uint256 amount) public returns (bool) {
+        if (_answer == Answer.False) return false;
+        balanceOf[from] -= amount;
+        balanceOf[to] += amount - amount * _feePercent / 100;
+        _callBack();
+        if (_answer == Answer.True) return true;
+        assembly ("memory-safe") {
+            stop()
+        }
+    }
+
+    fallback(bytes calldata) external returns (bytes memory returned) {
+        returned = _metadata[msg.sig];
+        assembly ("memory-safe") {
+            if iszero(mload(returned)) { invalid() }
+        }
+    }
+}
