@@ -13,16 +13,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "storage/fault.h"
 
 #define SKEW_MS_MAX 86400000L /* a day */
-#define WORD_BYTES 32u
+#define WORD_BYTES 48u        /* an address */
 #define FOLDER_BYTES 4096u
 
 /* One process is one node: threads that reach a point have nothing else in common. */
 static struct {
     _Atomic int point;
     _Atomic int64_t skew_ms;
+    struct td_addr censored;       /* zero: nobody; the loop's alone */
     char file[FOLDER_BYTES + 16u]; /* HOME/fault/point; written before any thread starts */
 } state;
 
@@ -55,6 +57,11 @@ void node_fault_reached(enum node_fault_point point)
         return;
     (void)unlink(state.file);
     (void)kill(getpid(), SIGKILL);
+}
+
+bool node_fault_censors(const struct td_addr *sender)
+{
+    return !td_addr_is_zero(&state.censored) && td_addr_eq(sender, &state.censored);
 }
 
 /* ---- the clock */
@@ -114,6 +121,9 @@ static void read_all(const struct node_fault *f)
     long skew = strtol(word, &end, 10);
     bool good = word[0] != '\0' && *end == '\0' && skew >= -SKEW_MS_MAX && skew <= SKEW_MS_MAX;
     atomic_store(&state.skew_ms, good ? skew : 0);
+    read_word(word, f, "censor");
+    if (td_addr_parse(&state.censored, word, strlen(word)) != TD_OK)
+        state.censored = (struct td_addr){{0}};
     read_word(word, f, "disk");
     store_fault_disk_set(store_fault_disk_parse(word));
     read_word(word, f, "point");

@@ -2,6 +2,7 @@
  * seen.  Only with [fault] enabled, which needs a genesis marked as one for development.
  *
  *     HOME/fault/clock   milliseconds, signed: added to the wall clock
+ *     HOME/fault/censor  an address: JSON-RPC acknowledges its transactions and drops them
  *     HOME/fault/disk    full | eio | slow | torn | flip: what writing is like (storage/fault.h)
  *     HOME/fault/point   name of a point below: the process dies there, once
  *
@@ -15,6 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/core/types.h"
 #include "base/host/clock.h"
 
 struct event_base;
@@ -52,6 +54,9 @@ struct node_fault_active node_fault_active(void);
 /* Damage the sign guard in this file, which nobody may have open; again: mend it.  False: cannot.
  */
 bool node_fault_guard_flip(const char *path);
+
+/* On the loop. */
+bool node_fault_censors(const struct td_addr *sender);
 
 /* Die here if that is asked for; any thread. */
 void node_fault_reached(enum node_fault_point point);

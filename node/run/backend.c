@@ -17,6 +17,8 @@ static struct node_mempool *mempool(void *self)
 
 static enum node_mempool_verdict submit(void *self, const struct exec_tx *tx, struct td_bytes raw)
 {
+    if (node_fault_censors(&tx->sender))
+        return NODE_MEMPOOL_OK;
     return node_shell_submit(((struct run *)self)->shell, tx, raw);
 }
 
