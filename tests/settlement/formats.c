@@ -16,7 +16,9 @@
 #include "consensus/header.h"
 #include "consensus/verify.h"
 #include "executor/inbox.h"
+#include "executor/system.h"
 #include "node/batch/closed.h"
+#include "settlement/client/kzg.h"
 #include "tests/executor/block/chain.h"
 
 #define EPOCH_BLOCKS 4u
@@ -236,7 +238,7 @@ static void genesis(void)
     put_words("genesis", 0, &w);
 }
 
-static void closed(const struct bft_header *h)
+static void put_batch(const char *name, uint32_t n, const struct bft_header *h)
 {
     struct node_closed c;
     struct words w = {.count = 0};
@@ -253,8 +255,13 @@ static void closed(const struct bft_header *h)
         number(&w, numbers[i]);
     for (uint32_t i = 0; i < 10; i++)
         hash(&w, hashes[i]);
-    uint32_t n = (uint32_t)c.number;
-    put_words("batch", n, &w);
+    put_words(name, n, &w);
+}
+
+static void closed(const struct bft_header *h)
+{
+    uint32_t n = (uint32_t)chain->l.batch.number;
+    put_batch("batch", n, h);
     put("data", n, data, data_bytes);
     data_bytes = 0;
     put("hash", n, chain->l.result.batch_hash.b, 32);
@@ -511,6 +518,90 @@ static void all_evidence(void)
     evidence(BFT_EVIDENCE_TWO_BATCHES, batch_attested(5, 1), batch_attested(5, 2), NULL, 2, false);
 }
 
+/* ---- protocol version 2: the chain is upgraded for one batch, and then somebody escapes */
+
+static void put_entry(const struct exec_inbox_op *op)
+{
+    struct words w = {.count = 0};
+    struct td_hash h;
+    number(&w, op->index);
+    number(&w, op->kind);
+    addr(&w, &op->sender);
+    addr(&w, &op->to);
+    big(&w, &op->value);
+    number(&w, op->gas_limit);
+    td_keccak256(&h, op->data.ptr, op->data.len);
+    hash(&w, &h);
+    number(&w, op->l1_block);
+    put_words("entry", 0, &w);
+    put("failure", 0, chain->l.result.txs[0].receipt.messages[0].payload.ptr, EXEC_FAILURE_BYTES);
+}
+
+/* The executor's record, and c-kzg's proof of its y. */
+static void put_chunk(const struct exec_chunk *chunk)
+{
+    struct l1_chunk_record record;
+    struct l1_kzg_opening opening;
+    struct words w = {.count = 0};
+    check(l1_kzg_open(&record, &opening, chunk->bytes) == TD_OK, "no opening");
+    number(&w, chunk->record.length);
+    hash(&w, &chunk->record.hash);
+    hash(&w, &chunk->record.versioned_hash);
+    memcpy(next(&w), chunk->record.y, 32);
+    put_words("record", 0, &w);
+    put("opening", 0, &opening, sizeof opening);
+    put("chunk", 0, chunk->bytes.ptr, chunk->bytes.len);
+}
+
+static void put_cursor_and_digests(void)
+{
+    static const struct td_addr BENEFICIARY = {{0xbe}};
+    uint8_t cursor[EXEC_CURSOR_BYTES_MAX];
+    struct words w = {.count = 0};
+    struct td_hash digest;
+    put("cursor", 0, cursor, exec_cursor_encode(cursor, &chain->l.next_cursor));
+    big(&w, &chain->l.next_cursor.burned);
+    put_words("burned", 0, &w);
+    exec_chain_digest(&digest, &chain->l.params);
+    put("chain", 0, digest.b, sizeof digest.b);
+    exec_chain_digest_for(&digest, &chain->l.params, &BENEFICIARY);
+    put("chain", 1, digest.b, sizeof digest.b);
+}
+
+static void version_2(void)
+{
+    static const uint8_t CALL[4] = {1, 2, 3, 4};
+    struct node_ledger *l = &chain->l;
+    struct exec_inbox_op op = {.index = l->cursor.inbox_index,
+                               .kind = EXEC_INBOX_REFUNDABLE,
+                               .gas_limit = 100000,
+                               .l1_block = 80,
+                               .sender = {{0xaa}},
+                               .to = {{0xbb}},
+                               .value = exec_u256_of(7),
+                               .data = td_bytes_of(CALL, sizeof CALL)};
+    struct bft_header h = {.epoch = l->cursor.epoch,
+                           .end_batch = true,
+                           .ts_ms = l->cursor.ts_ms + 1000u,
+                           .origin.deposit_count = op.index + 1u};
+    bft_header_set_version(&h, 2);
+    l->kzg = (struct exec_kzg){NULL, l1_kzg_hint};
+    chain_add_inbox(chain, &op);
+    withdraw(0, 8);
+    check(node_ledger_execute(l, &h) == TD_OK && l->result.txs[0].refunded, "no refund");
+    put_batch("upgraded", 0, &h);
+    put_entry(&op);
+    put_chunk(&l->result.chunks[0]);
+    put_cursor_and_digests();
+    check(node_ledger_keep(l) == TD_OK, "the block is lost");
+
+    const struct exec_round round = {1800000000, ++op.index + 1u};
+    check(chain_try_escape(chain, &round, &op) == TD_OK &&
+              node_ledger_escape_header(l, &h, &round, l->payload[0]) == TD_OK,
+          "no escape");
+    put_batch("escape", 0, &h);
+}
+
 /* ---- all of it */
 
 static void run(void)
@@ -543,6 +634,7 @@ static void run(void)
     block(true);
     statements();
     all_evidence();
+    version_2();
     chain_free(chain);
     memcpy(text + text_bytes, "\n}\n", 4);
 }
