@@ -6,6 +6,7 @@
 #include "node/cli/bridge.h"
 #include "node/cli/bundle.h"
 #include "node/cli/db.h"
+#include "node/cli/escape.h"
 #include "node/cli/genesis.h"
 #include "node/cli/guard.h"
 #include "node/cli/init.h"
@@ -52,7 +53,7 @@ static const struct {
      node_snapshot_run},
     {"status", "[--watch]", "ask a running node how it is", node_status_run},
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
-    {"validator", "COMMAND", "the validator key of a home: info, join, exit, slash",
+    {"validator", "COMMAND", "the validator key of a home: join, exit, evict, …",
      node_validator_run},
     {"bridge", "COMMAND", "ether and tokens in and out: deposit, withdraw, claim, refund",
      node_bridge_cli_run},
@@ -68,6 +69,8 @@ static const struct {
     {"l1", "deploy|status|…", "a chain's contracts on L1: put them there, look at them",
      node_l1_run},
     {"settle", "", "take a node's batches to L1: commit, prove, finalize", node_settle_run},
+    {"escape", "[--status]", "get waiting requests settled without any validator",
+     node_escape_command},
     {"sim", "[OPTION]…", "run the consensus core through a simulated, faulty network", NULL},
     {"version", "[--json]", "print version and commit", run_version},
     {"help", "", "print this text", NULL},

@@ -14,7 +14,7 @@
 #include "node/home/argument.h"
 #include "node/home/image.h"
 #include "node/l1/client.h"
-#include "node/settle/proof_cut.h"
+#include "node/worker/proof_cut.h"
 #include "node/worker/prover_programs.h"
 #include "prover/stark/contract.h"
 #include "settlement/client/pace.h"

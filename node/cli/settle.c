@@ -27,7 +27,7 @@ struct command {
     struct node_cli cli;
     struct node_genesis genesis;
     struct td_log log;
-    char archive[NODE_PATH_BYTES];
+    char archive[NODE_PATH_BYTES], database[NODE_PATH_BYTES];
     uint8_t secret[32];
     struct node_settle_config config;
 };
@@ -96,9 +96,11 @@ static int run(struct command *c, FILE *err)
         return code;
     node_log_init(&c->log, &c->cli.config, node_log_sink_stream(err));
     node_home_archive_path(c->archive, &c->cli);
+    node_cli_path(c->database, &c->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     c->config = (struct node_settle_config){.options = &c->cli.config,
                                             .home = c->cli.home,
                                             .archive = c->archive,
+                                            .database = c->database,
                                             .genesis = &c->genesis,
                                             .log = &c->log,
                                             .err = err};

@@ -17,8 +17,7 @@
 #include "node/home/options.h"
 #include "node/l1/client.h"
 #include "node/l1/keys.h"
-#include "node/l1/watch.h"
-#include "node/run/run.h"
+#include "node/run/eras.h"
 
 static const char USAGE[] =
     "usage: tandem start [--home DIR] [--config FILE] [--settle] [--section.key VALUE]…\n"
@@ -39,7 +38,7 @@ struct starting {
     struct td_log log;
     struct node_run_options run;
     struct node_signer_remote remote;
-    struct node_l1_watch *watch; /* NULL: nobody reads L1 */
+    struct node_l1_watch_config watch;
     char guard[NODE_PATH_BYTES], database[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
 };
 
@@ -127,11 +126,10 @@ static int open_all(struct starting *s, FILE *err)
 
 /* Of a chain with a contract there.  A validator that reads no L1 votes for no block that brings
  * news of it. */
-static int watch_l1(struct starting *s, FILE *err)
+static const struct node_l1_watch_config *watch_l1(struct starting *s)
 {
-    struct l1_rpc *rpc;
     if (td_addr_is_zero(&s->genesis.contract))
-        return NODE_EXIT_OK;
+        return NULL;
     if (node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0) {
         if (s->has_key || s->run.remote != NULL)
             td_log_put(&s->log,
@@ -140,23 +138,16 @@ static int watch_l1(struct starting *s, FILE *err)
                                               .msg = "this validator reads no L1",
                                               .code = NODE_T_L1_BLIND,
                                               .hint = "name nodes of L1 in [l1] endpoints"});
-        return NODE_EXIT_OK;
+        return NULL;
     }
-    int code = node_l1_connect(&s->cli, err, NULL, &rpc);
-    if (code != NODE_EXIT_OK)
-        return code;
-    const struct node_l1_watch_config config = {.rpc = rpc,
-                                                .log = &s->log,
-                                                .final = node_l1_final(&s->cli.config),
-                                                .contract = s->genesis.contract,
-                                                .keys = l1_keys_of_node,
-                                                .keys_ctx = &s->cli,
-                                                .folder = s->archive,
-                                                .chain_id = s->genesis.l1_chain_id};
-    if (node_l1_watch_new(&s->watch, &config) != TD_OK)
-        return node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "no memory to watch L1 with");
-    s->run.l1 = node_l1_watch_shell(s->watch);
-    return NODE_EXIT_OK;
+    s->watch = (struct node_l1_watch_config){.log = &s->log,
+                                             .final = node_l1_final(&s->cli.config),
+                                             .contract = s->genesis.contract,
+                                             .keys = l1_keys_of_node,
+                                             .keys_ctx = &s->cli,
+                                             .folder = s->archive,
+                                             .chain_id = s->genesis.l1_chain_id};
+    return &s->watch;
 }
 
 static int run(struct starting *s, FILE *err)
@@ -180,14 +171,11 @@ static int run(struct starting *s, FILE *err)
         s->run.archive_runs =
             strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0;
     }
-    int code = watch_l1(s, err);
-    if (code != NODE_EXIT_OK)
-        return code;
     s->run.name = node_config_text(&s->cli.config, NODE_OPT_NODE_NAME);
     s->run.log = &s->log;
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED))
         s->run.fault_home = s->cli.home;
-    return node_run(&s->run, err);
+    return node_run_eras(&s->run, &s->genesis, &s->cli, watch_l1(s), err);
 }
 
 int node_start_run(FILE *out, FILE *err, int argc, char **argv)
@@ -222,7 +210,6 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     node_companion_stop(settling);
     td_secp_key_reset(&s->key);
     td_secret_wipe(s->run.transport, sizeof s->run.transport);
-    node_l1_watch_free(s->watch);
     if (s->has_genesis)
         node_genesis_free(&s->genesis);
     td_secp_free(s->secp);

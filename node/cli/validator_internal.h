@@ -13,10 +13,13 @@
 #include "node/home/home.h"
 #include "node/l1/stake.h"
 #include "node/signer/home.h"
+#include "settlement/client/revert.h"
 
 struct validator_command {
     struct l1_command l1; /* options, streams, genesis, L1's nodes */
-    const char *stake, *replace;
+    const char *stake, *replace, *out_file;
+    bool send, yes;
+    char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
     struct node_key_file key;
     struct node_stakes stakes;
     struct node_stake own; /* of that key */
@@ -31,6 +34,10 @@ struct validator_command {
 int validator_join(struct validator_command *v);
 int validator_exit(struct validator_command *v);
 int validator_slash(struct validator_command *v);
+int validator_evict(struct validator_command *v);
+int validator_restart(struct validator_command *v);
+/* Seal a set if the registry has changed. */
+int validator_seal(struct validator_command *v);
 
 /* Fill v->stakes and v->own anew; errors as in node/l1/stake.h, without a complaint. */
 TD_MUST_CHECK enum td_error validator_read(struct validator_command *v);

@@ -4,7 +4,6 @@
 #include <time.h>
 
 #include "base/core/hex.h"
-#include "base/core/keccak.h"
 #include "base/host/secret.h"
 #include "node/cli/validator_internal.h"
 #include "node/exit_codes.h"
@@ -17,21 +16,11 @@
  * says to what. */
 #define RACES_MAX 3u
 
-static const char *error_name(const uint8_t selector[4])
+static const char *name_refusal(struct validator_command *v, const uint8_t selector[4])
 {
-    static const char *const NAMES[] = {
-        "Unauthorized", "KeyUsed",   "BadPop",          "TooLittle",     "Full",
-        "Unknown",      "Locked",    "TooEarly",        "Churn",         "TooFew",
-        "NotWritten",   "NotTheSet", "NotEquivocation", "AlreadySlashed"};
-    for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0]; i++) {
-        char text[32];
-        struct td_hash hash;
-        snprintf(text, sizeof text, "%s()", NAMES[i]);
-        td_keccak256(&hash, text, strlen(text));
-        if (memcmp(hash.b, selector, 4) == 0)
-            return NAMES[i];
-    }
-    return "no reason given";
+    const char *name = l1_revert_name(selector);
+    l1_revert_text(v->refusal_text, selector);
+    return name != NULL ? name : "no reason given";
 }
 
 /* What an earlier command left unsigned must not happen behind this one's back. */
@@ -119,7 +108,7 @@ int validator_send(struct validator_command *v, const char **refusal, const char
         if (end.too_large)
             return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "%s", l1_sender_why(v->sender));
         if (end.stage == L1_STAGE_REFUSED)
-            *refusal = error_name(end.reason);
+            *refusal = name_refusal(v, end.reason);
         if (code != NODE_EXIT_OK || *refusal != NULL)
             return code;
         td_hash_print(tx, &end.tx);

@@ -127,7 +127,7 @@ static int send_own(struct validator_command *v, const char **refusal, const cha
 }
 
 /* If there is news.  A refusal is no failure: anybody may seal later. */
-static int seal(struct validator_command *v)
+int validator_seal(struct validator_command *v)
 {
     uint8_t data[4u + (2u + BFT_SIGNERS_MAX) * WORD];
     struct node_members members;
@@ -160,7 +160,7 @@ static int begin(struct validator_command *v)
 static int end(struct validator_command *v)
 {
     char text[VALIDATOR_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
-    int code = seal(v);
+    int code = validator_seal(v);
     if (code == NODE_EXIT_OK)
         code = check(v, validator_read(v));
     if (code != NODE_EXIT_OK)
@@ -341,5 +341,5 @@ int validator_slash(struct validator_command *v)
         return VALIDATOR_FAIL(v, NODE_EXIT_IO, "%s: %s", path, td_error_text(err));
     if (!any)
         fputs("this node holds no evidence\n", v->l1.prover.out);
-    return code == NODE_EXIT_OK && any ? seal(v) : code;
+    return code == NODE_EXIT_OK && any ? validator_seal(v) : code;
 }

@@ -66,7 +66,8 @@ static void press_back(struct run *r, bool was_paused, uint64_t day_units)
     r->settling.paused = (most > 0 && (units > most || (day_units > 0 && units > day_units))) ||
                          lags(r, r->settling.committed, NODE_OPT_L1_MAX_LAG_BLOCKS) ||
                          lags(r, proven, NODE_OPT_PROVER_MAX_LAG_BLOCKS);
-    node_mempool_pause(node_shell_mempool(r->shell), r->settling.paused);
+    node_mempool_pause(node_shell_mempool(r->shell),
+                       r->settling.paused || r->o.genesis->era.read_only);
     if (r->settling.paused != was_paused)
         TD_LOG(r->o.log, TD_LOG_INFO, "l1",
                was_paused ? "L1 has caught up: transactions are taken again"

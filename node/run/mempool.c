@@ -2,9 +2,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "executor/call.h"
 #include "node/codes.h"
+#include "node/era/home.h"
 #include "node/mempool/journal.h"
 #include "node/run/run_internal.h"
 
@@ -24,8 +26,9 @@ static bool journal_path(char out[PATH_BYTES], const struct run *r)
 void run_mempool_save(struct run *r)
 {
     char path[PATH_BYTES];
-    if (journal_path(path, r) &&
-        node_mempool_journal_write(node_shell_mempool(r->shell), path) == 0)
+    if (r->o.genesis->era.read_only ||
+        (journal_path(path, r) &&
+         node_mempool_journal_write(node_shell_mempool(r->shell), path) == 0))
         return;
     const struct td_log_field fields[] = {TD_LOG_STR("file", path),
                                           TD_LOG_STR("error", strerror(errno))};
@@ -69,11 +72,43 @@ static void restore(void *ctx, struct td_bytes raw)
     free(memory);
 }
 
+/* The transactions of blocks that a new era has dropped.  [P-18.5] */
+static void restore_dropped(struct run *r)
+{
+    char path[PATH_BYTES];
+    uint8_t head[4];
+    struct restoring x = {.run = r};
+    (void)snprintf(path, sizeof path, "%.4000s" NODE_ERA_RETURNING, r->o.database_path);
+    FILE *in = fopen(path, "rbe");
+    if (in == NULL)
+        return;
+    uint8_t *raw = malloc(TD_TX_BYTES_MAX_V2);
+    while (raw != NULL && fread(head, sizeof head, 1, in) == 1) {
+        struct td_reader length;
+        td_reader_init(&length, head, sizeof head);
+        const uint32_t len = td_get_u32(&length);
+        if (len > TD_TX_BYTES_MAX_V2 || fread(raw, len, 1, in) != 1)
+            break;
+        if (raw[0] != EXEC_TX_DEPOSIT)
+            restore(&x, td_bytes_of(raw, len));
+    }
+    free(raw);
+    (void)fclose(in);
+    (void)unlink(path);
+    TD_LOG(r->o.log, TD_LOG_INFO, "mempool", "transactions of dropped blocks return",
+           TD_LOG_U64("txs", x.restored), TD_LOG_U64("refused", x.dropped));
+}
+
 void run_mempool_load(struct run *r)
 {
     char path[PATH_BYTES];
     struct restoring x = {.run = r};
     uint64_t damaged = 0;
+    if (r->o.genesis->era.read_only) { /* the files wait for the next era */
+        node_mempool_pause(node_shell_mempool(r->shell), true);
+        return;
+    }
+    restore_dropped(r);
     const bool read =
         journal_path(path, r) && node_mempool_journal_read(path, &damaged, restore, &x) == 0;
     if (!read || damaged > 0) {

@@ -67,6 +67,11 @@ static int start_shell(struct run *r, FILE *err)
     o.mempool.max_txs = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_TXS);
     o.mempool.max_bytes = (uint64_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_BYTES);
     o.mempool.per_account = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_PER_ACCOUNT);
+    if (o.genesis->era.read_only) {
+        o.net.peer_count = o.net.seed_count = 0;
+        o.net.book_path = NULL;
+        o.snapshot_blocks = o.prune = 0;
+    }
     if (code == NODE_EXIT_OK) {
         r->shell = node_shell_new(&o, &error);
         if (r->shell == NULL) {
@@ -178,6 +183,7 @@ static void on_second(evutil_socket_t fd, short what, void *arg)
     (void)what;
     node_notify_alive();
     run_look_at_l1(arg);
+    run_look_at_era(arg);
 }
 
 static void on_housekeeping(evutil_socket_t fd, short what, void *arg)
@@ -273,7 +279,8 @@ static int live(struct run *r, FILE *err)
            TD_LOG_U64("head", node_shell_head(r->shell)));
     node_notify_ready();
     event_base_dispatch(r->base);
-    return node_shell_exit_code(r->shell);
+    code = node_shell_exit_code(r->shell);
+    return code == NODE_EXIT_OK && r->era_over && !r->stopping ? NODE_RUN_ERA_OVER : code;
 }
 
 int node_run(const struct node_run_options *options, FILE *err)

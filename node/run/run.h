@@ -24,12 +24,17 @@ struct node_run_options {
     const struct node_shell_l1 *l1; /* NULL: nobody reads L1 */
     const char *archive; /* folder for L1 and provers, or NULL; archive_runs: provers, too */
     bool archive_runs;
-    const char *fault_home; /* NULL: no faults; else of node/fault/fault.h */
+    struct node_l1_era_news era; /* what the home has followed of L1 */
+    uint32_t era_again_s;        /* unless 0: that has failed, and is due again after this time */
+    const char *fault_home;      /* NULL: no faults; else of node/fault/fault.h */
     const struct td_log *log;
     /* [loop] At SIGHUP, whose default it is to end the process; NULL: that. */
     void (*hangup)(void *ctx);
     void *hangup_ctx;
 };
+
+/* In place of an exit code: L1 has left options->era (eras.h). */
+#define NODE_RUN_ERA_OVER (-3)
 
 /* Run until told to stop; returns an exit code of node/exit_codes.h.  A complaint of at most three
  * lines goes to `err` when the node could not start. */

@@ -22,7 +22,8 @@ struct run {
     const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
     int signal_seen;
     uint64_t started_ms;
-    bool stopping;
+    bool stopping, era_over;
+    uint64_t era_ns;                  /* when L1 first told its era */
     _Atomic uint64_t safe, finalized; /* heights that L1 has accepted, and for good */
     bool settles;                     /* `settling` was read */
     struct node_ops_settling settling;
@@ -45,5 +46,7 @@ void run_backend(struct run *r);
 bool run_ops(struct run *r, FILE *err);
 /* Read how far L1 is. */
 void run_look_at_l1(struct run *r);
+/* End the loop if L1 has left the era. */
+void run_look_at_era(struct run *r);
 /* Log why there are no blocks, when that is so: at once when it changes, else once a minute. */
 void run_stall(struct run *r);

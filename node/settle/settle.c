@@ -187,6 +187,7 @@ static int round_of(struct settle *s)
                     "batch %" PRIu64 " on L1 is not this chain's: a quorum signed another one. "
                     "Unproven, it is dropped when its time is over",
                     s->now.committed - 1);
+    settle_escape(s);
     if (s->config.account == NULL)
         return NODE_EXIT_OK;
     if (s->sender == NULL && !s->view.polled)
@@ -203,6 +204,8 @@ static int round_of(struct settle *s)
         l1_sender_on_rejection(s->sender, log_rejection, s);
     }
     act(s, committed);
+    if (settle_is_upgraded(s) && s->now.frozen == 0)
+        settle_evict(s);
     settle_seal(s);
     return send_due(s);
 }
@@ -284,6 +287,7 @@ void node_settle_close(struct settle *s)
 {
     if (s == NULL)
         return;
+    settle_escape_close(s);
     l1_sender_close(s->sender);
     settle_prover_close(s);
     node_l1_chunks_free(&s->committing.chunks);

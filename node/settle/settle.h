@@ -24,6 +24,7 @@ struct node_settle_config {
     const struct node_config *options; /* the sections [l1] and [prover] */
     const char *home;                  /* of the job store */
     const char *archive;               /* the folder of node/batch/archive.h */
+    const char *database; /* the node's, only read; NULL: escape batches are not checked */
     const struct node_genesis *genesis;
     const struct td_log *log;
     FILE *err; /* gets the reason when node_settle_open fails */

@@ -18,8 +18,11 @@ enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
 {
     struct settle *s = ctx;
     struct l1_progress is;
+    const struct l1_proof *fault = settle_escape_proof(s);
     if (strncmp(key, "proof ", 6) == 0)
-        return l1_proof_need(&s->proving.proof, s->l1.rpc, key, at, L1_NEED_NO);
+        return l1_proof_need(&s->proving.proof, s->l1.rpc, key, at,
+                             fault != NULL ? l1_proof_need(fault, s->l1.rpc, key, at, L1_NEED_NO)
+                                           : L1_NEED_NO);
     if (l1_sender_get(s->sender, key, &is) != TD_OK)
         return L1_NEED_LATER;
     return is.stage == L1_STAGE_REFUSED || (is.blobs && !settle_still_wants_blobs(s)) ? L1_NEED_NO

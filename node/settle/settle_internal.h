@@ -10,6 +10,8 @@
  *     settle_rewards.c   cursors of finalized proofs, for Rewards
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
  *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_evict.c   evictions that the node has collected
+ *     settle_escape.c  checking escape batches
  *     settle_status.c  status.json (node/batch/settling.h) */
 #pragma once
 
@@ -168,6 +170,8 @@ struct settle {
     struct settle_carriers carriers;
     struct settle_backfill backfill;
     struct settle_rewards rewards;
+    struct settle_escape *escape; /* NULL until there is an escape batch to check */
+    struct node_turn evicting;
     struct td_addr beneficiary; /* of l1.beneficiary; zero: the sender's account */
     uint64_t pieces_batch;      /* of version 1, whose data is being published, */
     size_t piece_bytes;         /* in pieces of this size; 0: none is */
@@ -320,6 +324,18 @@ void settle_prover_close(struct settle *s);
 void settle_tend_jobs(struct settle *s);
 /* Begin a proof when there is something to prove, send it when it is done. */
 void settle_prove(struct settle *s);
+
+/* ---- settle_evict.c */
+
+void settle_evict(struct settle *s);
+
+/* ---- settle_escape.c */
+
+/* Check escape batches that are not final, and answer a false one.  Needs no sender to check. */
+void settle_escape(struct settle *s);
+/* The proof of a fault that is being sent, or NULL. */
+const struct l1_proof *settle_escape_proof(const struct settle *s);
+void settle_escape_close(struct settle *s);
 
 /* ---- settle_status.c */
 

@@ -16,8 +16,8 @@
 #include "base/host/file.h"
 #include "base/host/mem.h"
 #include "node/exit_codes.h"
-#include "node/settle/proof_cut.h"
 #include "node/settle/settle_internal.h"
+#include "node/worker/proof_cut.h"
 #include "node/worker/prover_batch.h"
 #include "node/worker/prover_take.h"
 

@@ -281,12 +281,12 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
-        if (err == TD_OK)
-            err = shell_era_guard(s, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.200s", error.text);
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
         }
+        if (!shell_era_guard(s, e))
+            return false;
     }
     enum td_error err = node_snapshot_adopt(s->o.database_path, &error);
     if (err == TD_OK)
@@ -309,7 +309,7 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         return fail(e, exit_of(err), "");
     }
     load_past(s);
-    return true;
+    return shell_era_database(s, e);
 }
 
 /* What a start from a snapshot leaves to do. */

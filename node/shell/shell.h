@@ -115,6 +115,8 @@ void node_shell_wake(struct node_shell *s);
  * or has learnt its validator address from a remote signer.
  */
 #define NODE_SHELL_AGAIN (-1)
+/* In node_shell_error: the sign guard is of a later era than the genesis is in. */
+#define NODE_SHELL_LATER_GUARD (-2)
 int node_shell_exit_code(const struct node_shell *s);
 
 struct node_chain *node_shell_chain(struct node_shell *s);

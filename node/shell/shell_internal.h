@@ -534,8 +534,10 @@ void shell_upgrade_final(struct node_shell *s, const struct bft_header *h);
 /* ---- era.c */
 /* After s->config and s->verify_ctx are made. */
 void shell_era_configure(struct node_shell *s);
-/* Empties a guard of an earlier era.  TD_E_RANGE: it is of a later one.  TD_E_IO. */
-TD_MUST_CHECK enum td_error shell_era_guard(struct node_shell *s, struct store_error *error);
+/* Empties a guard of an earlier era.  False: it is of a later one, or cannot be written. */
+bool shell_era_guard(struct node_shell *s, struct node_shell_error *error);
+/* False: the database is of another era. */
+bool shell_era_database(const struct node_shell *s, struct node_shell_error *error);
 
 /* ---- slots.c */
 /* A block became final. */

@@ -1,4 +1,4 @@
-#include "node/settle/proof_cut.h"
+#include "node/worker/proof_cut.h"
 
 #include "base/host/mem.h"
 #include "node/exit_codes.h"
