@@ -21,6 +21,6 @@ l1_lib = static_library('l1', 'client/abi.c', 'client/cause.c', 'client/pace.c',
   'client/proof.c', 'client/sender.c', 'client/tx.c',
   'client/account.c', 'client/any_method.c', 'client/checkpoints.c', 'client/inclusion.c',
   'client/outbox_file.c', 'client/sender_step.c', 'client/submit.c',
-  'client/beacon.c', 'client/history.c', 'client/revert.c', 'client/scan.c', 'client/sidecar.c',
+  'client/beacon.c', 'client/history.c', 'client/inspect.c', 'client/revert.c', 'client/scan.c', 'client/sidecar.c',
   include_directories: root, dependencies: l1_deps)
 l1 = declare_dependency(link_with: l1_lib, include_directories: root, dependencies: l1_deps)

@@ -248,7 +248,7 @@ static void put_contracts(FILE *f, const struct testnet *t)
     td_addr_print(text, &t->deployer);
     node_l1_addresses_init(&contracts, &t->deployer, true);
     fprintf(f, ",\n \"deployer\":\"%s\",\"contracts\":", text);
-    node_l1_addresses_write(f, &contracts);
+    node_l1_addresses_write(f, &contracts, true);
 }
 
 int testnet_save(const struct testnet *t)

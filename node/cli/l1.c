@@ -149,6 +149,9 @@ static const struct {
      "[--wait] [--council LIST] [--back] [--sender FILE] [--l1 URL] [--json]",
      "take the contracts of a version 1 chain to protocol version 2: read L1, do what is next\n"
      "      and say what remains.  It may be run again at any time"},
+    {"verify", l1_verify, 0, "[--genesis FILE] [--l1 URL] [--governor ADDR] [--json]",
+     "compare code, start, verifiers, owners, roles, delays and backing on L1 with this release\n"
+     "      and the genesis file, and list the contracts"},
     {"status", l1_status, 0, "[--json]",
      "what L1 says of the chain, and what `tandem settle` is doing for it"},
     {"resubmit", l1_resubmit, 0, "",

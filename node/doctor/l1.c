@@ -7,11 +7,14 @@
 #include "base/host/secret.h"
 #include "node/doctor/doctor_internal.h"
 #include "node/exit_codes.h"
+#include "node/home/assets.h"
 #include "node/l1/client.h"
 #include "node/l1/probe.h"
+#include "node/l1/verify.h"
 
 #define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
 #define GWEI 1000000000u
+#define HISTORY_PAGES 64u /* of events; `tandem l1 verify` reads more */
 
 /* False: there is none, or it does not open. */
 static bool open_account(struct doctor *d, struct td_addr *account)
@@ -102,6 +105,49 @@ static void check_endpoints(struct doctor *d, struct l1_rpc *rpc)
                        endpoints[i].why);
 }
 
+static void say_verified(void *d, const char *check, enum node_l1_verdict verdict, const char *text)
+{
+    doctor_say(d, "L1 contracts",
+               verdict == NODE_L1_FAILED   ? DOCTOR_FAIL
+               : verdict == NODE_L1_NOTICE ? DOCTOR_WARN
+                                           : DOCTOR_PASS,
+               "%s: %s", check, text);
+}
+
+/* What `tandem l1 verify` checks.  Other checks say when the chain or the guest image is missing.
+ */
+static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
+{
+    char contracts[NODE_PATH_BYTES];
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_status status;
+    struct node_l1_addresses found;
+    struct l1_keys keys = {.encoded.len = 0};
+    if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_read_status(&at, &d->genesis->contract, &status) != TD_OK || status.epochs == 0)
+        return;
+    if (!node_asset_find(contracts, NODE_ASSET_CONTRACTS, NULL)) {
+        doctor_say(d, "L1 contracts", DOCTOR_WARN,
+                   "not verified: no compiled contracts in %.200s; `tandem l1 build` makes them",
+                   contracts);
+        return;
+    }
+    const struct node_l1_verify config = {.rpc = rpc,
+                                          .genesis = d->genesis,
+                                          .keys = &keys,
+                                          .contracts = contracts,
+                                          .pages = HISTORY_PAGES,
+                                          .report = say_verified,
+                                          .ctx = d};
+    if (doctor_result(d, "L1 contracts", l1_keys_init(&keys, &d->cli, d->err))) {
+        const enum td_error err = node_l1_verify(&config, &found);
+        if (err != TD_OK && err != TD_E_MALFORMED)
+            doctor_say(d, "L1 contracts", DOCTOR_WARN, "not all verified: %s",
+                       err == TD_E_NOMEM ? td_error_text(err) : l1_rpc_why(rpc));
+    }
+    l1_keys_free(&keys);
+}
+
 void doctor_check_l1(struct doctor *d)
 {
     struct l1_rpc *rpc = NULL;
@@ -115,6 +161,8 @@ void doctor_check_l1(struct doctor *d)
         answers = check_quorum(d, rpc);
         check_endpoints(d, rpc);
     }
+    if (answers && doctor_has_l1(d))
+        check_contracts(d, rpc);
     if (doctor_has_l1(d) && !d->genesis->development && node_l1_final(&d->cli.config) == L1_LATEST)
         doctor_say(
             d, "L1 finality", DOCTOR_WARN,

@@ -7,6 +7,7 @@ node_l1_lib = static_library('node_l1',
   'chunks.c', 'fetch.c', 'fetch_v1.c',
   'position.c', 'probe.c', 'watch_contracts.c', 'watch_inbox.c', 'watch_report.c',
   'artifact.c', 'deploy.c', 'events.c', 'genesis_file.c', 'governance.c', 'keys.c', 'migration.c', 'plan_contracts.c',
-  'plan_steps.c', 'quote.c', 'upgrade.c',
+  'plan_steps.c', 'quote.c', 'upgrade.c', 'verify.c', 'verify_code.c', 'verify_history.c',
+  'verify_print.c',
   include_directories: root, dependencies: node_l1_deps)
 node_l1 = declare_dependency(link_with: node_l1_lib, include_directories: root, dependencies: node_l1_deps)

@@ -44,8 +44,8 @@ struct node_l1_addresses {
 /* Those that follow from the deploying account alone: all but the verifier. */
 void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr *account,
                             bool test_token);
-/* Those that users need, as a JSON object on one line. */
-void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a);
+/* Those that users need, as a JSON object without a line break, or a line for each. */
+void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool json);
 
 /* A validator's key agrees to be `owner`'s. */
 struct node_l1_registration {

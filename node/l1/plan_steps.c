@@ -66,7 +66,7 @@ static void l2_bridge_of(struct td_addr *out, const struct td_addr *bridge)
     node_l1_created(out, &alias, 0);
 }
 
-void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a)
+void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool json)
 {
     struct td_addr l2_bridge = {{0}};
     const struct {
@@ -86,16 +86,19 @@ void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a)
     const char *separator = "";
     if (!td_addr_is_zero(&a->bridge))
         l2_bridge_of(&l2_bridge, &a->bridge);
-    fputc('{', out);
+    fputs(json ? "{" : "", out);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char text[TD_ADDR_TEXT_BYTES];
         if (td_addr_is_zero(rows[i].address))
             continue;
         td_addr_print(text, rows[i].address);
-        fprintf(out, "%s\"%s\":\"%s\"", separator, rows[i].name, text);
+        if (json)
+            fprintf(out, "%s\"%s\":\"%s\"", separator, rows[i].name, text);
+        else
+            fprintf(out, "%-17s %s\n", rows[i].name, text);
         separator = ",";
     }
-    fputc('}', out);
+    fputs(json ? "}" : "", out);
 }
 
 /* ---- steps */
