@@ -90,6 +90,7 @@ static void fill_registry(struct info *n)
     static const char *const STATES[] = {"unknown", "active", "leaving", "gone", "slashed"};
     const struct node_stake *own = &n->v->own;
     char text[VALIDATOR_TEXT_BYTES];
+    struct node_allowance allowance;
     enum td_error err = validator_read(n->v);
     if (err != TD_OK) {
         put_text(n, "l1Trouble", validator_trouble(n->v, err));
@@ -99,6 +100,12 @@ static void fill_registry(struct info *n)
     td_wei_print(text, &n->v->stakes.unit);
     put_text(n, "l1StakeUnit", text);
     put_number(n, "l1Epoch", n->v->stakes.epochs - 1u);
+    if (node_stakes_allowance(&n->v->stakes, &allowance) == TD_OK)
+        put_number(n, "l1Allowance", allowance.available);
+    if (!td_wei_is_zero(&own->previous.amount)) {
+        td_wei_print(text, &own->previous.amount);
+        put_text(n, "l1OldStake", text);
+    }
     if (own->state != NODE_STAKE_UNKNOWN) {
         td_addr_print(text, &own->owner);
         put_text(n, "l1Owner", text);

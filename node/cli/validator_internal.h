@@ -29,7 +29,7 @@ struct validator_command {
 
 #define VALIDATOR_FAIL(v, code, ...)                                                               \
     node_cli_fail(&(v)->l1.prover.cli, (v)->l1.prover.err, code, __VA_ARGS__)
-#define VALIDATOR_TEXT_BYTES 200u
+#define VALIDATOR_TEXT_BYTES 256u
 
 int validator_join(struct validator_command *v);
 int validator_exit(struct validator_command *v);

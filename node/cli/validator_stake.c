@@ -13,8 +13,7 @@
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
-/* Three times what `register` takes; a member of a set costs 18,000 (docs/settlement.md). */
-#define MEMBERS_MIN 4u       /* of a set that the registry seals */
+#define OLD_MEMBERS_MIN 4u   /* of a set that release 0.1's registry seals */
 #define EVIDENCE_BYTES 2048u /* two attestations take 680 [P-14.17] */
 
 /* ---- where a key stands */
@@ -50,10 +49,11 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
         text = "not registered: tandem validator join --stake AMOUNT";
         break;
     case NODE_STAKE_ACTIVE:
-        text = own->signs ? "signs"
-               : own->first_set == NODE_STAKE_NEVER
-                   ? "waits for the next set, sealed once an epoch; signs in the epoch after that"
-                   : "sealed; signs from the next epoch on, or the one after if this one ends soon";
+        text =
+            own->signs ? "signs"
+            : own->first_set == NODE_STAKE_NEVER
+                ? "waits for the next set, sealed once an epoch or hour; signs in the epoch after"
+                : "sealed; signs from the next epoch on, or the one after if this one ends soon";
         break;
     case NODE_STAKE_LEAVING:
         text = own->signs || (own->first_set != NODE_STAKE_NEVER && own->left_set == v->stakes.sets)
@@ -71,18 +71,26 @@ void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEX
         text = "slashed: the stake is lost";
         break;
     }
-    snprintf(out, VALIDATOR_TEXT_BYTES, "%s%s", text, date);
+    if (own->previous.state == NODE_STAKE_ACTIVE && own->state != NODE_STAKE_ACTIVE)
+        snprintf(out, VALIDATOR_TEXT_BYTES,
+                 "is in no set to come, and has stake in the previous registry: `tandem validator "
+                 "exit` begins to unbond it");
+    else
+        snprintf(out, VALIDATOR_TEXT_BYTES, "%s%s", text, date);
 }
 
 /* ---- calls */
 
 static int refused(struct validator_command *v, const char *name)
 {
-    char why[400] = "see `tandem validator info`", unit[TD_WEI_TEXT_BYTES],
-         owner[TD_ADDR_TEXT_BYTES];
+    char why[400], unit[TD_WEI_TEXT_BYTES], owner[TD_ADDR_TEXT_BYTES];
+    struct node_allowance allowance;
     td_wei_print(unit, &v->stakes.unit);
     td_addr_print(owner, &v->own.owner);
-    if (strcmp(name, "Churn") == 0)
+    if (strcmp(name, "AllowanceExceeded") == 0 &&
+        node_stakes_allowance(&v->stakes, &allowance) == TD_OK)
+        node_allowance_print(why, &allowance, &v->stakes.unit);
+    else if (strcmp(name, "Churn") == 0)
         snprintf(
             why, sizeof why,
             "between two sets at most %" PRIu64 " × %s wei may come, and as much go\n"
@@ -101,6 +109,9 @@ static int refused(struct validator_command *v, const char *name)
     else if (strcmp(name, "Unauthorized") == 0)
         snprintf(why, sizeof why, "the stake belongs to %s\nName that account's key: --sender FILE",
                  owner);
+    else
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s)",
+                              v->refusal_text);
     return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s): %s", name, why);
 }
 
@@ -112,8 +123,8 @@ static struct l1_call call_of(const struct validator_command *v, const struct td
 }
 
 /* A function whose argument is the validator. */
-static int send_own(struct validator_command *v, const char **refusal, const char *name,
-                    struct td_wei value)
+static int send_own(struct validator_command *v, const char **refusal,
+                    const struct node_stake_part *part, const char *name, struct td_wei value)
 {
     char function[32];
     uint8_t data[4u + WORD];
@@ -122,7 +133,8 @@ static int send_own(struct validator_command *v, const char **refusal, const cha
     td_writer_init(&w, data, sizeof data);
     l1_abi_function(&w, function);
     l1_abi_address(&w, &v->key.addr);
-    const struct l1_call call = call_of(v, &w, value);
+    struct l1_call call = call_of(v, &w, value);
+    call.to = part->registry;
     return validator_send(v, refusal, name, &call);
 }
 
@@ -137,7 +149,11 @@ int validator_seal(struct validator_command *v)
     enum td_error err = node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract);
     if (err == TD_OK)
         err = node_stakes_active(&v->stakes, &members, &changed);
-    if (err != TD_OK || !changed)
+    if (err == TD_OK && members.count == 0)
+        fputs("no validator is left: the last set signs on until the era is closed, which anybody "
+              "may do after the unbonding delay\n",
+              v->l1.prover.out);
+    if (err != TD_OK || !changed || members.count == 0)
         return check(v, err);
     td_writer_init(&w, data, sizeof data);
     node_l1_put_seal(&w, members.list, members.count);
@@ -255,36 +271,50 @@ int validator_join(struct validator_command *v)
         return end(v); /* it has as much */
     code = check_funds(v, &more);
     if (code == NODE_EXIT_OK)
-        code = v->own.state == NODE_STAKE_ACTIVE ? send_own(v, &refusal, "stake", more)
-                                                 : send_register(v, &refusal, more, &weaker);
+        code = v->own.state == NODE_STAKE_ACTIVE
+                   ? send_own(v, &refusal, &v->own.present, "stake", more)
+                   : send_register(v, &refusal, more, &weaker);
     return code != NODE_EXIT_OK ? code : refusal != NULL ? refused(v, refusal) : end(v);
 }
 
 /* ---- exit */
 
-int validator_exit(struct validator_command *v)
+/* The next step for the stake in one registry. */
+static int leave(struct validator_command *v, const struct node_stake_part *part)
 {
     const char *refusal = NULL;
-    int code = begin(v);
-    if (code != NODE_EXIT_OK)
-        return code;
-    if (v->own.state == NODE_STAKE_UNKNOWN)
-        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the key in %s is not registered",
-                              v->key.path);
-    /* The registry would allow it, and then seal no set: the key would have to sign on. */
-    if (v->own.state == NODE_STAKE_ACTIVE && v->stakes.active_count <= MEMBERS_MIN)
-        return VALIDATOR_FAIL(
-            v, NODE_EXIT_CHECK_FAILED,
-            "a set needs %u validators, and fewer would be left\nHave another one join first",
-            MEMBERS_MIN);
-    if (v->own.state == NODE_STAKE_ACTIVE)
-        code = send_own(v, &refusal, "unstake", td_wei_of_u64(0));
-    else if (v->own.state == NODE_STAKE_LEAVING)
-        code = send_own(v, &refusal, "withdraw", td_wei_of_u64(0));
+    int code = NODE_EXIT_OK;
+    /* A carried member leaves by unstaking in the previous registry. */
+    if (part->state == NODE_STAKE_ACTIVE && !(v->own.carried && part == &v->own.present))
+        code = send_own(v, &refusal, part, "unstake", td_wei_of_u64(0));
+    else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
+        code = send_own(v, &refusal, part, "withdraw", td_wei_of_u64(0));
     if (refusal != NULL && strcmp(refusal, "Locked") != 0)
         return refused(v, refusal);
     if (refusal != NULL)
         fputs("withdraw: not now (Locked)\n", v->l1.prover.out);
+    return code;
+}
+
+int validator_exit(struct validator_command *v)
+{
+    struct node_allowance allowance;
+    int code = begin(v);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (v->own.state == NODE_STAKE_UNKNOWN && v->own.previous.state == NODE_STAKE_UNKNOWN)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the key in %s is not registered",
+                              v->key.path);
+    /* That registry would allow it, and then seal no set: the key would have to sign on. */
+    if (v->own.state == NODE_STAKE_ACTIVE && v->stakes.active_count <= OLD_MEMBERS_MIN &&
+        node_stakes_allowance(&v->stakes, &allowance) == TD_E_NOTFOUND)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
+                              "a set of release 0.1 needs %u validators, and fewer would be left\n"
+                              "Have another one join first, or wait for `tandem l1 upgrade`",
+                              OLD_MEMBERS_MIN);
+    code = leave(v, &v->own.previous);
+    if (code == NODE_EXIT_OK)
+        code = leave(v, &v->own.present);
     return code == NODE_EXIT_OK ? end(v) : code;
 }
 

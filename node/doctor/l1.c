@@ -107,6 +107,9 @@ static void check_endpoints(struct doctor *d, struct l1_rpc *rpc)
 
 static void say_verified(void *d, const char *check, enum node_l1_verdict verdict, const char *text)
 {
+    /* A node works without backing, and its operator need not be the one who pays. */
+    if (verdict == NODE_L1_FAILED && strcmp(check, "backing") == 0)
+        verdict = NODE_L1_NOTICE;
     doctor_say(d, "L1 contracts",
                verdict == NODE_L1_FAILED   ? DOCTOR_FAIL
                : verdict == NODE_L1_NOTICE ? DOCTOR_WARN
@@ -114,7 +117,7 @@ static void say_verified(void *d, const char *check, enum node_l1_verdict verdic
                "%s: %s", check, text);
 }
 
-/* What `tandem l1 verify` checks.  Other checks say when the chain or the guest image is missing.
+/* What `tandem l1 verify` checks.  Other checks say when the chain is not there.
  */
 static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
 {
@@ -126,9 +129,9 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
     if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
         node_l1_read_status(&at, &d->genesis->contract, &status) != TD_OK || status.epochs == 0)
         return;
-    if (!node_asset_find(contracts, NODE_ASSET_CONTRACTS, NULL)) {
-        doctor_say(d, "L1 contracts", DOCTOR_WARN,
-                   "not verified: no compiled contracts in %.200s; `tandem l1 build` makes them",
+    if (!node_asset_find(contracts, NODE_ASSET_IMAGE, "tandem-guest.elf") ||
+        !node_asset_find(contracts, NODE_ASSET_CONTRACTS, NULL)) {
+        doctor_say(d, "L1 contracts", DOCTOR_WARN, "not verified, since %.200s is missing",
                    contracts);
         return;
     }

@@ -44,7 +44,7 @@
 #define NODE_GENESIS_BYTES_MAX (1u << 30)
 /* Accounts and slots together.  Loading takes about 450 bytes of memory for each. */
 #define NODE_GENESIS_LEAVES_MAX (1u << 23)
-#define NODE_GENESIS_L1_VALIDATORS_MIN 4u /* MIN of ValidatorRegistry.sol */
+#define NODE_GENESIS_L1_VALIDATORS_MIN 4u /* the fewest that bear one fault */
 #define NODE_GENESIS_PUBLISHED 20u
 
 struct node_genesis_validator {

@@ -126,12 +126,12 @@ static void review_l1(const struct node_genesis *g, struct node_genesis_report *
 {
     if (g->validator_count > 0 && g->validator_count < NODE_GENESIS_L1_VALIDATORS_MIN)
         node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
-                          "validators: the registry on L1 needs at least %u validators, and the "
+                          "validators: a chain on L1 starts with at least %u validators, and the "
                           "file has %" PRIu32 ", so l1.contract cannot be deployed",
                           NODE_GENESIS_L1_VALIDATORS_MIN, g->validator_count);
     if (g->validators_max > 0 && g->validators_max < NODE_GENESIS_L1_VALIDATORS_MIN)
         node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
-                          "validatorsMax: %" PRIu32 " is not in %u .. %u, which the registry on L1 "
+                          "validatorsMax: %" PRIu32 " is not in %u .. %u, which a chain on L1 "
                           "needs",
                           g->validators_max, NODE_GENESIS_L1_VALIDATORS_MIN, TD_VALIDATORS_MAX);
     if (g->chain_id != 0 && g->chain_id == g->l1_chain_id)

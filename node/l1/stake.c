@@ -1,18 +1,23 @@
 #include "node/l1/stake.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "node/config/typed.h"
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
-#define ASK_GAS 1000000u
+/* `active` asks the previous registry about each carried member, at 14,000 gas each. */
+#define ASK_GAS 5000000u
 /* Blocks of the first pass over events; each further one has PASS_FACTOR times as many. */
 #define PASS_BLOCKS 256u
 #define PASS_FACTOR 4u
 /* A set as code [P-1.5]: a count, then address 20, key 33, weight 8 of each. */
 #define COUNT_BYTES 2u
 #define MEMBER_BYTES 61u
+#define HOUR_S UINT64_C(3600)
 
 /* Words of validatorOf's answer. */
 enum { OWNER, WEIGHT, STATE, ODD, X, AMOUNT, LEFT_AT, LEFT_SET, WORDS_MAX };
@@ -148,27 +153,105 @@ static void find_beginning(struct asking *a, struct node_stake *v, const struct 
         v->first_epoch = least;
 }
 
+/* The key as one registry has it. */
+static struct node_stake read_stake(struct asking *a, const struct td_addr *registry,
+                                    const struct td_addr *validator)
+{
+    ask(a, registry, "validatorOf(address)", NULL, validator);
+    uint64_t state = number(a, STATE);
+    if (state > NODE_STAKE_SLASHED) {
+        a->err = TD_E_MALFORMED;
+        state = NODE_STAKE_UNKNOWN;
+    }
+    struct node_stake v = {.state = (enum node_stake_state)state,
+                           .owner = address(a->answer + OWNER * WORD),
+                           .weight = number(a, WEIGHT),
+                           .left_s = number(a, LEFT_AT),
+                           .left_set = number(a, LEFT_SET),
+                           .first_set = NODE_STAKE_NEVER,
+                           .first_epoch = NODE_STAKE_NEVER};
+    td_wei_decode(&v.amount, a->answer + AMOUNT * WORD);
+    v.present = (struct node_stake_part){*registry, v.state, v.amount};
+    return v;
+}
+
+static void add_previous(struct asking *a, struct node_stake *v, const struct td_addr *validator)
+{
+    const struct node_stake_part present = v->present;
+    ask(a, &present.registry, "previous()", NULL, NULL);
+    const struct td_addr previous = address(a->answer);
+    if (a->err == TD_E_NOTFOUND) /* release 0.1 */
+        a->err = TD_OK;
+    if (a->err != TD_OK || td_addr_is_zero(&previous))
+        return;
+    const struct node_stake old = read_stake(a, &previous, validator);
+    ask(a, &present.registry, "carriedWeight(address)", NULL, validator);
+    if (v->state == NODE_STAKE_UNKNOWN && old.state > NODE_STAKE_ACTIVE) {
+        *v = old;
+        v->left_set = old.left_set < a->s->sets ? old.left_set : a->s->sets;
+    }
+    v->carried = number(a, 0) != 0;
+    v->present = present;
+    v->previous = old.present;
+    if (!v->carried)
+        return;
+    if (td_wei_add(&v->amount, &present.amount, &old.amount) != TD_OK)
+        a->err = TD_E_MALFORMED;
+    if (v->state == NODE_STAKE_GONE && !td_wei_is_zero(&v->amount))
+        v->state = NODE_STAKE_LEAVING;
+    v->left_s = old.left_s > v->left_s ? old.left_s : v->left_s;
+}
+
 enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *out,
                               const struct td_addr *validator)
 {
     struct asking a = {.s = s};
-    ask(&a, &s->registry, "validatorOf(address)", NULL, validator);
-    const uint64_t state = number(&a, STATE);
-    if (state > NODE_STAKE_SLASHED)
-        return TD_E_MALFORMED;
-    *out = (struct node_stake){.state = (enum node_stake_state)state,
-                               .owner = address(a.answer + OWNER * WORD),
-                               .weight = number(&a, WEIGHT),
-                               .left_s = number(&a, LEFT_AT),
-                               .left_set = number(&a, LEFT_SET),
-                               .first_set = NODE_STAKE_NEVER,
-                               .first_epoch = NODE_STAKE_NEVER};
-    td_wei_decode(&out->amount, a.answer + AMOUNT * WORD);
+    *out = read_stake(&a, &s->registry, validator);
+    if (a.err == TD_OK)
+        add_previous(&a, out, validator);
     if (out->state != NODE_STAKE_UNKNOWN) {
         out->signs = in_set(&a, set_of(&a, s->epochs - 1u), validator);
         find_beginning(&a, out, validator);
     }
     return a.err;
+}
+
+/* ---- the allowance */
+
+enum td_error node_stakes_allowance(const struct node_stakes *s, struct node_allowance *out)
+{
+    struct asking a = {.s = s};
+    ask(&a, &s->registry, "allowance()", NULL, NULL);
+    out->available = number(&a, 0);
+    out->capacity = number(&a, 1);
+    ask(&a, &s->registry, "refillTime()", NULL, NULL);
+    out->refill_s = number(&a, 0);
+    return a.err;
+}
+
+static void print_weight(char out[NODE_AMOUNT_TEXT_BYTES], uint64_t weight,
+                         const struct td_wei *unit)
+{
+    struct td_wei amount;
+    if (td_wei_mul_u64(&amount, unit, weight, 0) == TD_OK)
+        node_amount_print(out, &amount);
+    else
+        snprintf(out, NODE_AMOUNT_TEXT_BYTES, "%" PRIu64 " units", weight);
+}
+
+void node_allowance_print(char out[NODE_ALLOWANCE_TEXT_BYTES], const struct node_allowance *a,
+                          const struct td_wei *unit)
+{
+    char available[NODE_AMOUNT_TEXT_BYTES], capacity[NODE_AMOUNT_TEXT_BYTES];
+    const bool hours = a->refill_s >= 2u * HOUR_S;
+    print_weight(available, a->available, unit);
+    print_weight(capacity, a->capacity, unit);
+    snprintf(out, NODE_ALLOWANCE_TEXT_BYTES,
+             "new stake, and any it displaces, draws on an allowance that has %.40s now; it holds "
+             "a third of the active stake, %.40s, and refills in %" PRIu64
+             " %s\nJoin with less, and raise --stake in steps as it refills",
+             available, capacity, hours ? a->refill_s / HOUR_S : a->refill_s,
+             hours ? "hours" : "seconds");
 }
 
 /* ---- the set to come */

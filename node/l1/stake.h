@@ -1,5 +1,5 @@
-/* What a chain's ValidatorRegistry says of a key, and who is to be sealed next
- * (settlement/contracts/chain/IRegistry.sol).
+/* What a chain's registry says of a key, and who is to be sealed next
+ * (settlement/contracts/chain/IRegistry2.sol, or release 0.1's ValidatorRegistry).
  *
  *     register ─▶ active ─ seal ─▶ in a set ─ an epoch ends [P-8.1] ─▶ signs
  *
@@ -44,6 +44,21 @@ struct node_stake {
      * NODE_STAKE_NEVER, also for a slashed key that is in the newest set no more. */
     uint64_t first_set, first_epoch;
     bool signs; /* in L1's newest epoch */
+    /* After an upgrade, stake may lie in the previous registry.  `amount` includes it if the key
+     * was carried over; a key that only that registry knows, and that has left it, is described by
+     * it. */
+    bool carried;
+    struct node_stake_part {
+        struct td_addr registry; /* zero: there is no previous one */
+        enum node_stake_state state;
+        struct td_wei amount;
+    } present, previous;
+};
+
+/* Weight that may join (docs/join.md). */
+struct node_allowance {
+    uint64_t available, capacity; /* now; when it is full */
+    uint64_t refill_s;            /* from empty to full */
 };
 
 struct node_members {
@@ -58,6 +73,14 @@ TD_MUST_CHECK enum td_error node_stakes_read(struct node_stakes *out, struct l1_
 /* Questions: logarithmic in sets and epochs. */
 TD_MUST_CHECK enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *out,
                                             const struct td_addr *validator);
+
+/* TD_E_NOTFOUND: the registry is release 0.1's, which has none. */
+TD_MUST_CHECK enum td_error node_stakes_allowance(const struct node_stakes *s,
+                                                  struct node_allowance *out);
+/* For people, in two lines: what may join now, and when more. */
+#define NODE_ALLOWANCE_TEXT_BYTES 360u
+void node_allowance_print(char out[NODE_ALLOWANCE_TEXT_BYTES], const struct node_allowance *a,
+                          const struct td_wei *unit);
 
 /* The active validators, as `seal` wants them; *changed: they or their weights are not the newest
  * set's.  The registry keeps no list: newcomers are found in its events, from the newest block back

@@ -128,7 +128,7 @@ class Inputs(Case):
         self.assertInit(0, "bad-checksum", "--existing-chain", says="warning: alloc.")
 
     def test_one_validator_with_an_l1_is_said_before_deploying(self):
-        self.assertWarned("one-validator-with-l1", "warning: validators: the registry on L1 needs at least 4")
+        self.assertWarned("one-validator-with-l1", "warning: validators: a chain on L1 starts with at least 4")
         self.assertExit(78, "genesis", "check", "h/genesis.json", says="at least 4")
         self.assertExit(78, "l1", "deploy", "--home", "h", says="at least 4")
 

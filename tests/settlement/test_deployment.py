@@ -1,0 +1,303 @@
+#!/usr/bin/env python3
+"""`tandem l1 deploy`, `upgrade` and `verify`, and the validator commands, on a new chain and on an upgraded one.
+
+    test_deployment.py TANDEM NODE_MODULES [TEST]...
+
+The L1 is an anvil, fresh or with the contracts of release 0.1 (tests/fixtures).  No node runs.  Each fault is planted
+in a snapshot of that L1, and `verify` has to name it."""
+import contextlib
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "node", "testnet")]
+
+from counted import run_counted  # noqa: E402
+from endpoint import Endpoint, error  # noqa: E402
+from peer import Anvil, find_program  # noqa: E402
+from transfer import keccak  # noqa: E402
+from waiting import until  # noqa: E402
+
+TANDEM, MODULES = sys.argv[1:3]
+del sys.argv[1:3]
+CONTRACTS = ROOT / "build/forge/out"
+OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
+PATIENCE_S = 240
+ETHER = 10**18
+GENESIS_ETHER = 100_000 * ETHER
+DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"
+STRANGER = "0x" + "5a" * 20
+ACCEPT_ALL = "0x60015f5260205ff3"  # answers 1 to every call
+DELAY_S = 60  # of a development chain's timelock and unbonding
+RULES_SLOT = 6  # tests/settlement/l1/layout.txt
+
+
+def calldata(signature, *words):
+    numbers = (int(word, 16) if isinstance(word, str) else word for word in words)
+    return "0x" + keccak(signature.encode())[:4].hex() + "".join(f"{number:064x}" for number in numbers)
+
+
+def role(name):
+    return "0x" + keccak(name.encode()).hex()
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with tarfile.open(ROOT / "tests/fixtures/release-0.1/network/network.tar.xz") as archive:
+            archive.extractall(folder)
+        self.net = folder / "testnet"
+        self.homes = [self.net / f"n{i}" for i in range(4)]
+        self.genesis = json.loads((self.homes[0] / "genesis.json").read_text())
+        self.chain, self.chain_id = self.genesis["l1"]["contract"], self.genesis["chainId"]
+
+    def start_l1(self, *options):
+        self.anvil = self.enterContext(Anvil(find_program(MODULES), OPTIONS + [str(o) for o in options]))
+        self.url = self.anvil.url
+        self.l1("anvil_setBalance", DEPLOYER, hex(2 * GENESIS_ETHER))
+        self.pass_time(0)
+
+    def l1(self, method, *params):
+        return self.anvil.request(method, list(params))
+
+    def pass_time(self, seconds):
+        self.l1("evm_increaseTime", seconds)
+        self.l1("anvil_mine", "0x9", "0x0")
+
+    def read(self, contract, signature, *words):
+        return int(self.l1("eth_call", {"to": contract, "data": calldata(signature, *words)}, "latest")[:66], 16)
+
+    def send(self, sender, to, data, value=0):
+        self.l1("anvil_impersonateAccount", sender)
+        self.l1("anvil_addBalance", sender, hex(value + ETHER))
+        tx = self.l1("eth_sendTransaction", {"from": sender, "to": to, "data": data, "value": hex(value)})
+        self.assertEqual(until("a receipt", lambda: self.l1("eth_getTransactionReceipt", tx))["status"], "0x1")
+
+    def tandem(self, *words, code=0, home=0):
+        home = self.homes[home] if isinstance(home, int) else home
+        done = subprocess.run(
+            [TANDEM, *map(str, words), "--home", home, "--l1.endpoints", self.url, "--l1.confirmations", "latest"],
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        if code is not None:
+            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+
+    def deploy(self, *more, contracts=CONTRACTS, code=0):
+        return self.tandem("l1", "deploy", "--contracts", contracts, "--sender", self.net / "l1/deployer",
+                           "--fund", 10 * ETHER, *more, *self.homes, code=code)
+
+    def upgrade(self, *more):
+        return self.tandem("l1", "upgrade", "--contracts", CONTRACTS, "--sender", self.net / "l1/deployer", "--json",
+                           *more)
+
+    def verify(self, *more, code=0):
+        """What failed, or with code 0 what deserves a look; each as "check: text"."""
+        said = self.tandem("l1", "verify", "--contracts", CONTRACTS, "--json", *more, code=code)
+        self.assertEqual(said["good"], code == 0)
+        self.at = said["contracts"]
+        return [f"{c['check']}: {c['text']}" for c in said["checks"] if (not c["good"] if code else c["warning"])]
+
+    def expect(self, findings, *patterns):
+        self.assertEqual(len(findings), len(patterns), findings)
+        for finding, pattern in zip(findings, patterns):
+            self.assertRegex(finding, pattern)
+
+    @contextlib.contextmanager
+    def planted(self, *patterns, options=()):
+        snapshot, at = self.l1("evm_snapshot"), self.at
+        yield
+        self.l1("evm_mine")
+        with self.subTest(patterns[0]):
+            self.expect(self.verify(*options, code=1), *patterns)
+        self.at = at
+        self.l1("evm_revert", snapshot)
+
+    def check_planted_faults(self):
+        at, timelock = self.at, self.at["timelock"]
+        with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 3"):
+            self.l1("anvil_setCode", STRANGER, ACCEPT_ALL)
+            self.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
+                                                            *[1] * 18))
+            self.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 3, 77))
+        verifier = f"0x{self.read(at['verifierHub'], 'programOf(uint64)', 2):040x}"
+        with self.planted("verifiers: entry 3 of the hub has other keys"):
+            self.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier,
+                                                            *[1] * 18))
+        with self.planted(*["verifiers: entry [12] .* may accept anything"] * self.entries_with_our_checks):
+            self.l1("anvil_setCode", f"0x{self.read(verifier, 'queryCheck()'):040x}", ACCEPT_ALL)
+        with self.planted("code: .* Rewards", "owners: the message hub's owner is 0x5[aA]5",
+                          "roles: 0x5[aA]5.* without any delay", "delays: the finality delay is 0 s",
+                          "backing: the bridge owes this chain"):
+            code = self.l1("eth_getCode", at["rewards"], "latest")
+            self.l1("anvil_setCode", at["rewards"], code + "00")
+            self.send(timelock, at["messageHub"], calldata("transferOwnership(address)", STRANGER))
+            self.send(timelock, timelock, calldata("grantRole(bytes32,address)", 0, STRANGER))
+            rules = int(self.l1("eth_getStorageAt", self.chain, hex(RULES_SLOT), "latest"), 16)
+            self.l1("anvil_setStorageAt", self.chain, hex(RULES_SLOT), f"0x{rules & ~(0xffffffff << 64):064x}")
+            self.l1("anvil_setBalance", at["bridge"], hex(ETHER))
+        with self.planted("genesis: .* another state", "roles: 0x5[aA]5.* is not the governor",
+                          options=("--governor", DEPLOYER)):
+            self.l1("anvil_setStorageAt", self.chain, "0x9", "0x" + "11" * 32)
+            self.send(timelock, timelock, calldata("grantRole(bytes32,address)", role("PROPOSER_ROLE"), STRANGER))
+
+    def check_backing(self):
+        self.expect(self.verify(code=1), "backing: 100000ether of the genesis balances .* not paid in")
+        self.assertEqual(self.upgrade("--back")["next"], "activate")
+        self.assertEqual(self.read(self.at["bridge"], "unbacked(uint64)", self.chain_id), 0)
+        self.expect(self.verify())
+
+    def check_genesis_file(self):
+        """It is this chain's, without the validators' hosts."""
+        files = f"0x{self.read(self.at['council'], 'genesisFiles()'):040x}"
+        (log,) = self.l1("eth_getLogs", {"address": files, "fromBlock": "0x0"})
+        data = bytes.fromhex(log["data"][2:])
+        text = data[64:][:int.from_bytes(data[32:64], "big")]
+        self.assertNotIn(b"127.0.0.1", text)
+        (self.net / "published.json").write_bytes(text)
+        self.expect(self.verify("--genesis", self.net / "published.json"))
+        # Under another name it is not listed, so it is fetched from L1 and compared.
+        (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
+        self.expect(self.verify("--genesis", self.net / "renamed.json"))
+
+    def newcomer(self):
+        home, password = self.net / "new", self.net / "n0/password"
+        for words in (["init", "--genesis", self.homes[0] / "genesis.json"],
+                      ["keys", "new", "validator", "--light", "--password-file", password]):
+            subprocess.run([TANDEM, *words, "--home", home], stdin=subprocess.DEVNULL, capture_output=True, check=True)
+        return lambda *words, code=0: self.tandem("validator", *words, "--sender", self.net / "l1/deployer",
+                                                  "--signer.password_file", password, home=home, code=code)
+
+    def info(self, home):
+        return self.tandem("validator", "info", "--json", "--ops.listen", f"127.0.0.1:{self.url.rsplit(':', 1)[1]}",
+                           home=home)
+
+
+class NewChain(Case):
+    entries_with_our_checks = 2
+
+    def test_verify(self):
+        self.start_l1()
+        self.assertIn("not on L1", self.tandem("l1", "verify", "--contracts", CONTRACTS, code=1))
+        said = self.deploy("--council", "development")
+        self.assertIn("no ether can leave until somebody pays", said)
+        self.check_backing()
+        self.check_genesis_file()
+        self.check_planted_faults()
+        with Endpoint(self.url, lambda method, _: method == "eth_getLogs" and error("pruned history unavailable", 4444)
+                      ) as endpoint:
+            self.url = endpoint.url
+            self.expect(self.verify(), "history: not checked")
+
+    def test_a_dishonest_deployer(self):
+        """The verifier has the right code from another constructor, and a validator gets more stake before the start."""
+        contracts = self.net / "contracts"
+        shutil.copytree(CONTRACTS, contracts)
+        path = contracts / "ProofVerifier.sol/FinalVerifier.json"
+        artifact = json.loads(path.read_text())
+        code = bytes.fromhex(artifact["bytecode"]["object"][2:])
+        artifact["bytecode"]["object"] = "0x" + code.replace(b"\x34", b"\x5f", 1).hex()  # CALLVALUE becomes PUSH0
+        path.write_text(json.dumps(artifact))
+        self.start_l1()
+        registry = self.tandem("l1", "account", "--sender", self.net / "l1/deployer").split("registry")[1].split()[0]
+        staked = []
+
+        def before_the_start(tx):
+            if not staked and self.genesis["timestampMs"] // 1000 == int.from_bytes(tx.data[36:68], "big"):
+                staked.append(tx)
+                self.send(DEPLOYER, registry, calldata("stake(address)", self.genesis["validators"][0]["address"]),
+                          50 * ETHER)
+                self.l1("anvil_setNonce", DEPLOYER, hex(tx.nonce))
+
+        with Endpoint(self.url, None, before_the_start) as endpoint:
+            self.url = endpoint.url
+            self.deploy("--back", contracts=contracts)
+        self.url = self.anvil.url
+        self.expect(self.verify(code=1), "history: FinalVerifier .* another constructor", "history: before the start")
+
+    def test_admission_and_the_allowance(self):
+        self.start_l1()
+        for council, why in ((STRANGER, "takes 12 addresses"), (",".join([STRANGER] * 12), "named twice")):
+            self.assertIn(why, self.deploy("--council", council, code=64))
+        self.deploy("--back", "--admission", STRANGER)
+        self.expect(self.verify(), "roles: validators join only if 0x5[aA]5")
+        validator = self.newcomer()
+        self.assertIn("NotAdmitted: the key needs admission", validator("join", "--stake", "1ether", code=1))
+        key = self.info(self.net / "new")["address"]
+        self.send(STRANGER, self.at["registry"], calldata("admit(address,bool)", key, 1))
+        self.assertRegex(validator("join", "--stake", "2ether", code=1),
+                         "AllowanceExceeded.*has 1ether now.*refills in 10 seconds")
+        self.assertIn("seal: done", validator("join", "--stake", "1ether"))
+        for home in range(4):
+            self.assertIn("unstake: done", self.tandem("validator", "exit", home=home))
+        self.assertIn("no validator is left", validator("exit"))
+
+
+class UpgradedChain(Case):
+    entries_with_our_checks = 1
+
+    def start_old_l1(self):
+        self.start_l1("--load-state", self.net / "l1/state.json")
+
+    def test_verify(self):
+        self.start_old_l1()
+        self.expect(self.verify(), "code: the contracts are those of release 0.1")
+        with self.planted("verifiers: entry 9 .* may accept anything"):
+            self.l1("anvil_setCode", STRANGER, ACCEPT_ALL)
+            self.send(self.at["timelock"], self.at["verifierHub"],
+                      calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER, *[1] * 18))
+        held = int(self.l1("eth_getBalance", self.chain, "latest"), 16)
+        self.assertEqual(self.upgrade("--council", "development")["next"], "timelock")
+        self.expect(self.verify(), "code: .* release 0.1", "roles: the timelock's operation")
+        sent = self.l1("eth_blockNumber")
+        self.assertEqual(self.upgrade()["next"], "timelock", "the operation with the council is found")
+        self.assertEqual(self.l1("eth_blockNumber"), sent)
+        self.pass_time(DELAY_S)
+        self.assertEqual(self.upgrade()["next"], "activate")
+        self.check_backing()
+        self.assertGreater(held, 0)
+        self.assertEqual(int(self.l1("eth_getBalance", self.at["bridge"], "latest"), 16), held + GENESIS_ETHER)
+        members = self.l1("eth_call", {"to": self.at["council"], "data": calldata("members()")}, "latest")
+        self.assertEqual(int(members[66:130], 16), 12)
+        self.check_genesis_file()
+        self.check_planted_faults()
+
+    def test_another_chains_genesis_is_not_declared(self):
+        self.start_old_l1()
+        (self.net / "poor.json").write_text(json.dumps({**self.genesis, "alloc": {}}))
+        before = self.l1("eth_blockNumber")
+        self.assertIn("serves another chain", self.tandem("l1", "upgrade", "--genesis", self.net / "poor.json", code=1))
+        self.assertEqual(self.l1("eth_blockNumber"), before)
+
+    def test_carried_stake_leaves(self):
+        """Fault 11: release 0.1 holds on to the last four validators."""
+        self.start_old_l1()
+        self.assertIn("needs 4 validators", self.tandem("validator", "exit", code=1))
+        self.upgrade()
+        self.pass_time(DELAY_S)
+        self.upgrade()
+        self.assertIn("stake: done", self.tandem("validator", "join", "--stake", "2ether"))
+        info = self.info(0)
+        self.assertEqual([info[key] for key in ("l1Stake", "l1OldStake", "l1Weight")], [str(2 * ETHER), str(ETHER), 2])
+        self.pass_time(3600)
+        self.assertIn("seal: done", self.tandem("validator", "exit", home=1))
+        self.assertIn("Locked", self.tandem("validator", "exit", home=1))
+        self.pass_time(DELAY_S)
+        owner = self.info(1)["l1Owner"]
+        before = int(self.l1("eth_getBalance", owner, "latest"), 16)
+        self.assertIn("paid out", self.tandem("validator", "exit", home=1))
+        self.assertGreater(int(self.l1("eth_getBalance", owner, "latest"), 16), before + ETHER * 9 // 10)
+
+
+if __name__ == "__main__":
+    if find_program(MODULES) is None or not CONTRACTS.exists():
+        print("SKIP deployment: it needs anvil (`make npm`) and the compiled contracts (`tandem l1 build`)")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    sys.exit(run_counted(__name__))
