@@ -162,9 +162,10 @@ scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1 (50
 	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
 
-l1-commands: programs ## settle, deploy, upgrade and join behind limited L1 endpoints (a minute)
+l1-commands: programs ## settle, deploy, upgrade, verify and join, also behind limited L1 endpoints (3 minutes)
 	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build
 	@python3 tests/settlement/test_commands.py $(BUILD)/tandem node_modules --all
+	@python3 tests/settlement/test_deployment.py $(BUILD)/tandem node_modules
 
 validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e

@@ -180,10 +180,10 @@ static enum origin judge(struct verifying *v, uint32_t index)
     const uint64_t entry = v->entries[index];
     struct node_l1_program p = {.disabled = true};
     struct td_hash there, own;
-    if (v->err == TD_OK)
-        v->err = node_l1_read_hub_entry(&v->at, &v->is.verifier_hub, entry, &p);
-    if (v->err == TD_E_NOTFOUND) /* no hub: the check of code has said so */
-        v->err = TD_OK;
+    if (v->err != TD_OK)
+        return ABSENT;
+    const enum td_error err = node_l1_read_hub_entry(&v->at, &v->is.verifier_hub, entry, &p);
+    v->err = err == TD_E_NOTFOUND ? TD_OK : err; /* no hub: the check of code has said so */
     if (p.disabled || td_addr_is_zero(&p.verifier))
         return ABSENT;
     struct node_l1_keys keys = {.whitelist = p.whitelist, .program = p.exec_key};

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`tandem l1 deploy`, `upgrade` and `verify`, and the validator commands, on a new chain and on an upgraded one.
 
-    test_deployment.py TANDEM NODE_MODULES [TEST]...
+    test_deployment.py TANDEM NODE_MODULES
 
 The L1 is an anvil, fresh or with the contracts of release 0.1 (tests/fixtures).  No node runs.  Each fault is planted
 in a snapshot of that L1, and `verify` has to name it."""
