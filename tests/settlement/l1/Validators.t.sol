@@ -1,0 +1,464 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
+pragma solidity 0.8.37;
+
+import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {IRegistry2, RegistryConfig} from "../../../settlement/contracts/chain/IRegistry2.sol";
+import {Registry2} from "../../../settlement/contracts/chain/Registry2.sol";
+import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
+import {CHEATS, Wallet, create} from "./Cheats.sol";
+import {System} from "./System.sol";
+
+/// Four founders of weight 3, whose stake this contract owns, and newcomers from wallet 50 on.
+abstract contract ValidatorsBase is System {
+    uint256 internal constant HOUR = 3600;
+    /// Bits of `_absent`'s signers: the founders, and the first newcomer.
+    uint256 internal constant FOUNDERS = 0xf;
+    uint256 internal constant NEWCOMER = 1 << 50;
+
+    function _fund() internal {
+        CHEATS.deal(address(this), 1000 ether);
+    }
+
+    function _stateOf(uint256 wallet) internal returns (ValidatorRegistry.State) {
+        return registry2.validatorOf(_wallet(wallet).addr).state;
+    }
+
+    function _available() internal view returns (uint256 available) {
+        (available,) = registry2.allowance();
+    }
+
+    /// Registration of a wallet, which has to fail with `reason`.
+    function _refused(uint256 wallet, uint256 weight, address weaker, bytes memory reason) internal {
+        Wallet memory w = _wallet(wallet);
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, registry.registration(address(this)));
+        _fund();
+        CHEATS.expectRevert(reason);
+        registry.register{value: weight * 1 ether}(
+            address(this), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, weaker
+        );
+    }
+
+    function _exceeds(uint256 needed, uint256 available) internal pure returns (bytes memory) {
+        return abi.encodeWithSelector(IRegistry2.AllowanceExceeded.selector, needed, available);
+    }
+
+    function _tooFew(uint256 weight, uint256 needed) internal pure returns (bytes memory) {
+        return abi.encodeWithSelector(IRegistry2.TooFewSigners.selector, weight, needed);
+    }
+
+    function _active() internal view returns (address[] memory list) {
+        (uint256 count,) = registry2.active();
+        list = new address[](count);
+        uint256 n;
+        for (uint256 i = 0; i < wallets.length; ++i) {
+            address who = wallets[i].addr;
+            if (registry2.validatorOf(who).state == ValidatorRegistry.State.Active) list[n++] = who;
+        }
+    }
+
+    function _reseal() internal {
+        _wait(HOUR);
+        registry2.seal(_active());
+    }
+
+    /// Where the founder's stake is.
+    function _holder() internal view returns (ValidatorRegistry) {
+        return address(oldRegistry) == address(0) ? registry : oldRegistry;
+    }
+
+    /// Absent(newest set, wallet) by the wallets in `signers`, ascending by address.
+    function _absent(uint256 wallet, uint256 signers) internal returns (bytes memory signatures) {
+        bytes32 type_ = keccak256("Absent(uint64 set,address validator)");
+        bytes32 digest = _typed(keccak256(abi.encode(type_, registry.setCount() - 1, _wallet(wallet).addr)));
+        for (uint256 i = 0; i < wallets.length; ++i) {
+            for (uint256 k = 0; k < 60; k = k == 3 ? 50 : k + 1) {
+                if (signers >> k & 1 == 0 || _wallet(k).addr != wallets[i].addr) continue;
+                (bytes32 r, bytes32 vs) = CHEATS.signCompact(wallets[i].privateKey, digest);
+                signatures = bytes.concat(signatures, r, vs);
+            }
+        }
+    }
+
+    function _evict(uint256 wallet, uint256 signers, bytes memory reason) internal {
+        (address who, bytes memory signatures) = (_wallet(wallet).addr, _absent(wallet, signers));
+        if (reason.length != 0) CHEATS.expectRevert(reason);
+        registry2.evict(who, signatures);
+    }
+
+    /// A proof now, so that the chain does not count as halted.
+    function _progress() internal {
+        _prove(_advance(_next()));
+    }
+
+    /// The newest set signs, and a batch of it is final.
+    function _retireOlderSets() internal {
+        _finishEpoch();
+        _prove(_advance(_next()));
+        _finalizeAll();
+    }
+
+    function _finalizeAll() internal {
+        _wait(DAY / 2);
+        for (uint256 i = chain.status().finalized; i < chain.status().proven; ++i) {
+            _finalize(batches[i]);
+        }
+    }
+}
+
+contract JoiningTest is ValidatorsBase {
+    function test_the_allowance_is_a_third_and_refills_in_three_days() external onBoth {
+        _refused(50, 5, address(0), _exceeds(5, 4));
+        _join(_wallet(50), 4);
+        _refused(51, 1, address(0), _exceeds(1, 0));
+        address founder = _wallet(0).addr;
+        CHEATS.expectRevert(_exceeds(1, 0));
+        registry2.stake{value: 1 ether}(founder);
+        _wait(3 * DAY - 1);
+        require(_available() == 4, "not full yet");
+        _wait(1);
+        require(_available() == 5, "a third of 16");
+        _wait(100 * DAY);
+        require(_available() == 5, "it holds no more");
+    }
+
+    function test_neither_sealing_nor_leaving_refills_it() external onBoth {
+        _join(_wallet(50), 4);
+        registry2.seal(_active());
+        registry2.unstake(_wallet(50).addr);
+        _refused(51, 1, address(0), _exceeds(1, 0));
+    }
+
+    /// Fault 4: with 2.2 times the honest stake, a newcomer had the quorum in four hours.
+    function test_fault_4_buying_the_quorum_takes_a_week() external onBoth {
+        _fund();
+        _join(_wallet(50), 4);
+        (address buyer, uint256 begin) = (_wallet(50).addr, time);
+        for (uint256 weight = 4; 3 * weight <= 2 * (weight + 12);) {
+            _wait(HOUR);
+            uint256 more = _available();
+            if (more != 0) registry2.stake{value: more * 1 ether}(buyer);
+            weight += more;
+        }
+        require(time - begin >= 7 * DAY, "sooner than a week");
+        require(time - begin < 9 * DAY, "joining is stuck");
+    }
+
+    /// Fault 4: two offline newcomers halted four validators for good.
+    function test_fault_4_offline_newcomers_go_before_they_are_a_third() external onBoth {
+        _join(_wallet(50), 3);
+        _refused(51, 3, address(0), _exceeds(3, 1));
+        registry2.seal(_active());
+        _finishEpoch();
+        _wait(DAY / 2); // until validators sign Absent
+        _refused(51, 3, address(0), _exceeds(3, 1));
+        _prove(batches[batches.length - 1]);
+        _evict(50, FOUNDERS, "");
+        _reseal();
+        require(_active().length == 4, "it is still there");
+        _retireOlderSets();
+        _wait(21 * DAY);
+        uint256 before = address(this).balance;
+        registry2.withdraw(_wallet(50).addr);
+        require(address(this).balance == before + 3 ether, "a penalty");
+    }
+
+    function test_a_lone_validator_can_be_joined() external onBoth {
+        for (uint256 i = 0; i < 4; ++i) {
+            if (i == 3) _join(_wallet(50), 1);
+            _holder().unstake(_wallet(i).addr);
+        }
+        _wait(3 * DAY);
+        (uint256 available, uint256 capacity) = registry2.allowance();
+        require(available == 1 && capacity == 1, "at least one unit");
+        _join(_wallet(51), 1);
+    }
+
+    /// A second registry for the running chain, with the founders' keys.
+    function _another(uint64 places, address gatekeeper) private {
+        RegistryConfig memory c =
+            RegistryConfig(address(chain), GOVERNOR, address(0), gatekeeper, 1 ether, places, 60, 3 * DAY, 60, 60);
+        registry2 = Registry2(payable(create("Registry2", abi.encode(c))));
+        registry = ValidatorRegistry(address(registry2));
+        CHEATS.mockCall(address(chain), abi.encodeCall(IChain.epochs, ()), abi.encode(0));
+        delete wallets;
+        _join(_wallet(0), 20);
+        _join(_wallet(1), 2);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        CHEATS.prank(USER);
+        registry2.seal(new address[](2));
+        registry2.seal(_members());
+        CHEATS.clearMockedCalls();
+    }
+
+    function test_displaced_weight_draws_on_the_allowance() external {
+        _deployNew();
+        _another(2, address(0));
+        address weaker = _wallet(1).addr;
+        _refused(50, 2, weaker, abi.encodeWithSelector(IRegistry.Full.selector));
+        _refused(50, 6, weaker, _exceeds(8, 7));
+        _register(_wallet(50), 5 ether, weaker);
+        require(_stateOf(1) == ValidatorRegistry.State.Leaving && _available() == 0, "displaced for free");
+    }
+
+    function test_a_gatekeeper_admits() external {
+        _deployNew();
+        _another(4, USER);
+        address key = _wallet(50).addr;
+        _refused(50, 1, address(0), abi.encodeWithSelector(IRegistry2.NotAdmitted.selector));
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        registry2.admit(key, true);
+        CHEATS.prank(USER);
+        registry2.admit(key, true);
+        _refused(50, 8, address(0), _exceeds(8, 7));
+        _join(_wallet(50), 7);
+    }
+
+    function test_an_empty_registry_admits_only_the_timelocks_choice() external onBoth {
+        for (uint256 i = 0; i < 4; ++i) {
+            _holder().unstake(_wallet(i).addr);
+        }
+        _refused(50, 1, address(0), abi.encodeWithSelector(IRegistry2.NotAdmitted.selector));
+        address key = _wallet(50).addr;
+        CHEATS.prank(GOVERNOR);
+        registry2.admit(key, true);
+        _join(_wallet(50), 30);
+        _refused(51, 1, address(0), abi.encodeWithSelector(IRegistry2.NotAdmitted.selector));
+        _reseal();
+        _wait(3 * DAY);
+        _refused(51, 11, address(0), _exceeds(11, 10));
+    }
+
+    function test_seal_needs_a_change_and_an_epoch_or_an_hour() external onBoth {
+        address[] memory members = _active();
+        CHEATS.expectRevert(IRegistry2.Unchanged.selector);
+        registry2.seal(members);
+        _fund();
+        registry2.stake{value: 1 ether}(members[0]);
+        registry2.seal(members);
+        registry2.stake{value: 1 ether}(members[0]);
+        _wait(HOUR - 1);
+        CHEATS.expectRevert(IRegistry.TooEarly.selector);
+        registry2.seal(members);
+        _wait(1);
+        registry2.seal(members);
+        registry2.stake{value: 1 ether}(members[0]);
+        _finishEpoch();
+        (members[0], members[1]) = (members[1], members[0]);
+        CHEATS.expectRevert(IRegistry.NotTheSet.selector);
+        registry2.seal(members);
+        registry2.seal(_active());
+    }
+}
+
+contract LeavingTest is ValidatorsBase {
+    /// Fault 11: stake above a third, even by a gift, could not leave.
+    function test_fault_11_a_large_stake_leaves() external onBoth {
+        address large = _wallet(0).addr;
+        CHEATS.deal(USER, 4 ether);
+        CHEATS.prank(USER);
+        registry2.stake{value: 4 ether}(large);
+        registry2.seal(_active());
+        _holder().unstake(large);
+        _reseal();
+        _wait(21 * DAY);
+        CHEATS.expectRevert(IRegistry.Locked.selector);
+        registry2.withdraw(large);
+        _retireOlderSets();
+        uint256 before = address(this).balance;
+        registry2.withdraw(large);
+        if (address(oldRegistry) != address(0)) oldRegistry.withdraw(large);
+        require(address(this).balance == before + 7 ether, "not all of it");
+    }
+
+    /// Fault 11: nor could the last four validators.
+    function test_fault_11_all_validators_leave() external onBoth {
+        for (uint256 i = 1; i < 4; ++i) {
+            _holder().unstake(_wallet(i).addr);
+        }
+        _reseal();
+        _retireOlderSets();
+        require(_seats().length == 1, "a set of one signs");
+        _holder().unstake(_wallet(0).addr);
+        CHEATS.expectRevert(IRegistry.TooFew.selector);
+        registry2.seal(new address[](0));
+        _wait(21 * DAY - 1);
+        CHEATS.expectRevert(IChain.Unauthorized.selector);
+        chain.closeEra();
+        _wait(1);
+        chain.closeEra();
+        uint256 before = address(this).balance;
+        for (uint256 i = 0; i < 4; ++i) {
+            _holder().withdraw(_wallet(i).addr);
+        }
+        require(address(this).balance == before + 12 ether, "not all of it");
+    }
+
+    function test_stake_that_was_never_sealed_waits_only_for_the_delay() external onBoth {
+        _join(_wallet(50), 2);
+        address key = _wallet(50).addr;
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        CHEATS.prank(USER);
+        registry2.unstake(key);
+        registry2.unstake(key);
+        _wait(21 * DAY - 1);
+        CHEATS.expectRevert(IRegistry.Locked.selector);
+        registry2.withdraw(key);
+        _wait(1);
+        registry2.withdraw(key);
+        require(address(registry2).balance == (address(oldRegistry) == address(0) ? 12 ether : 0), "balance");
+        CHEATS.expectRevert(IRegistry.Unknown.selector);
+        registry2.withdraw(key);
+    }
+
+    function test_members_are_carried_at_their_sealed_weight() external {
+        _deployOld();
+        _fund();
+        registry.stake{value: 1 ether}(_wallet(0).addr);
+        registry.unstake(_wallet(1).addr);
+        _join(_wallet(50), 1);
+        _upgrade();
+        oldRegistry.stake{value: 100 ether}(_wallet(2).addr);
+        (uint256 count, uint256 weight) = registry2.active();
+        require(count == 3 && weight == 9, "carried");
+        _refused(1, 1, address(0), abi.encodeWithSelector(IRegistry.KeyUsed.selector));
+        // The old registry takes its founder for being before the start again.
+        _register2(oldRegistry, _wallet(51));
+        require(registry2.setCount() == 1 && _stateOf(51) == ValidatorRegistry.State.Unknown, "its founder counts");
+        _register(_wallet(50), 1 ether, address(0));
+        require(registry2.seal(_active()) == 1, "set numbers go on");
+        (address code,) = oldRegistry.sets(0);
+        (address answered,) = registry2.sets(0);
+        require(answered == code && registry2.olderSet() == 0, "old sets");
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        CHEATS.prank(GOVERNOR);
+        registry2.carryOver();
+    }
+
+    function _register2(ValidatorRegistry to, Wallet memory w) private {
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, to.registration(address(this)));
+        to.register{value: 50 ether}(address(this), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, address(0));
+    }
+
+    function test_carried_stake_leaves() external {
+        _deploy(true);
+        address key = _wallet(0).addr;
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry2.Carried.selector, oldRegistry));
+        registry2.unstake(key);
+        address[] memory all = _active();
+        oldRegistry.unstake(key);
+        require(_stateOf(0) == ValidatorRegistry.State.Leaving && _available() == 3, "it still counts");
+        CHEATS.expectRevert(IRegistry.NotTheSet.selector);
+        registry2.seal(all);
+        _wait(21 * DAY);
+        require(registry2.bonded(key), "at risk until it is paid");
+        oldRegistry.withdraw(key);
+        require(_stateOf(0) == ValidatorRegistry.State.Gone && !registry2.bonded(key), "gone");
+    }
+
+    function test_evidence_of_an_earlier_era_slashes_all_stake() external onBoth {
+        Wallet memory w = _wallet(0);
+        _fund();
+        registry2.stake{value: 1 ether}(w.addr);
+        bytes memory first = _signedVote(w, "a");
+        bytes memory evidence = bytes.concat(hex"02", first, _signedVote(w, "b"));
+        _wait(HALT);
+        _startEra();
+        bytes memory again = bytes.concat(hex"02", first, _signedVote(w, "b"));
+        CHEATS.expectRevert(IRegistry.NotEquivocation.selector);
+        registry2.slash(again); // signing again in a new era is no evidence
+        CHEATS.expectRevert(IRegistry.NotEquivocation.selector);
+        registry2.slashInEra(1, evidence);
+        CHEATS.prank(address(0xbeef));
+        registry2.slash(evidence);
+        require(address(0xbeef).balance == 0.4 ether, "a tenth of both parts");
+        require(_stateOf(0) == ValidatorRegistry.State.Slashed && _active().length == 3, "still active");
+        CHEATS.expectRevert(IRegistry.AlreadySlashed.selector);
+        registry2.slashInEra(0, evidence);
+    }
+}
+
+contract EvictionTest is ValidatorsBase {
+    function test_eviction_one_signature_short() external onBoth {
+        _progress();
+        _evict(3, 0x3, _tooFew(6, 9));
+        _evict(3, 0x7, "");
+        require(_stateOf(3) == ValidatorRegistry.State.Leaving, "not evicted");
+        _evict(3, 0x7, abi.encodeWithSelector(IRegistry2.NotAMember.selector));
+    }
+
+    function test_signatures_count_once_and_for_one_set_and_member() external onBoth {
+        _progress();
+        address target = _wallet(3).addr;
+        bytes memory one = _absent(3, 0x1);
+        CHEATS.expectRevert(IRegistry2.SignerOrder.selector);
+        registry2.evict(target, bytes.concat(one, one, one));
+        bytes memory other = _absent(2, 0x7);
+        CHEATS.expectPartialRevert(IRegistry2.NotASigner.selector);
+        registry2.evict(target, other);
+        bytes memory stale = _absent(3, 0x7);
+        _join(_wallet(50), 1);
+        _evict(50, FOUNDERS, abi.encodeWithSelector(IRegistry2.NotAMember.selector));
+        registry2.seal(_active());
+        CHEATS.expectPartialRevert(IRegistry2.NotASigner.selector);
+        registry2.evict(target, stale);
+    }
+
+    /// Fault 4, where nobody evicted in time.
+    function test_fault_4_a_halted_chain_evicts_with_a_majority_and_restarts() external onBoth {
+        _join(_wallet(50), 3);
+        _wait(3 * DAY);
+        _join(_wallet(51), 3);
+        registry2.seal(_active());
+        _finishEpoch();
+        _prove(batches[batches.length - 1]);
+        _wait(HALT - 1);
+        _evict(50, FOUNDERS, _tooFew(12, 13));
+        _wait(1);
+        _evict(50, 0x7, _tooFew(9, 10));
+        _evict(50, FOUNDERS, "");
+        _evict(51, FOUNDERS, "");
+        _reseal();
+        _startEra();
+        require(_seats().length == 4, "the founders sign");
+        _progress();
+    }
+
+    function test_newcomers_cannot_evict_until_they_are_of_long_standing() external onBoth {
+        _fund();
+        _join(_wallet(50), 4);
+        for (uint256 i = 0; i < 2; ++i) {
+            _wait(3 * DAY);
+            registry2.stake{value: 5 ether}(_wallet(50).addr);
+        }
+        registry2.seal(_active());
+        _wait(21 * DAY - 1);
+        _evict(0, NEWCOMER, _tooFew(0, 7));
+        _wait(1);
+        _evict(0, NEWCOMER, "");
+    }
+
+    function test_who_is_paid_out_has_no_say() external {
+        _deploy(true);
+        address key = _wallet(0).addr;
+        oldRegistry.unstake(key);
+        _wait(21 * DAY);
+        oldRegistry.withdraw(key);
+        _evict(3, 0x7, _tooFew(6, 7));
+        Batch memory last = _lastProven();
+        bytes memory signatures = _signEra(0xf);
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry2.PaidOut.selector, key));
+        chain.startEra(last, 0xf, signatures);
+    }
+
+    function test_the_timelock_evicts_but_not_in_a_fault_freeze() external onBoth {
+        address target = _wallet(3).addr;
+        _faultFreeze();
+        _evict(3, 0x7, abi.encodeWithSelector(IRegistry2.ChainFrozen.selector));
+        _resume();
+        CHEATS.prank(GOVERNOR);
+        registry2.evict(target, "");
+        require(_stateOf(3) == ValidatorRegistry.State.Leaving, "not evicted");
+    }
+}
