@@ -8,7 +8,7 @@ foreach folder : [
   'snapshot', 'l1', 'worker',
   'signer', 'bridge',
   'era',
-  'shell', 'rpc', 'escape',
+  'shell', 'rpc', 'escape', 'governance',
   'run', 'settle',
   'found',
   'devtools', 'doctor',

@@ -8,6 +8,7 @@
 #include "node/cli/db.h"
 #include "node/cli/escape.h"
 #include "node/cli/genesis.h"
+#include "node/cli/governance.h"
 #include "node/cli/guard.h"
 #include "node/cli/init.h"
 #include "node/cli/keys.h"
@@ -58,6 +59,12 @@ static const struct {
     {"bridge", "COMMAND", "ether and tokens in and out: deposit, withdraw, claim, refund",
      node_bridge_cli_run},
     {"force", "TRANSACTION", "send a transaction through L1, past the validators", node_force_run},
+    {"rewards", "show|claim", "what provers and validators have earned from fees",
+     node_governance_cli_run},
+    {"council", "sign|send|…", "the security council's freezes: propose, sign, send",
+     node_governance_cli_run},
+    {"gov", "list|…", "the timelock's operations: list, schedule, execute, cancel",
+     node_governance_cli_run},
     {"debug", "bundle", "an archive for a bug report, without keys and passwords", node_debug_run},
     {"testnet", "up|down|…", "a local network of several nodes, with funded accounts", NULL},
     {"bench", "ordering", "how fast validators of its own put payloads in order", node_bench_run},

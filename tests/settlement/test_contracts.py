@@ -5,6 +5,7 @@
 
 `make contracts` runs it.  What each transaction costs must be what tests/settlement/gas.txt says;
 --update writes it."""
+import hashlib
 import json
 import os
 import pathlib
@@ -26,7 +27,10 @@ VECTORS = sys.argv.pop()
 UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
-CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge"]
+CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
+             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards"]
+RELEASE = L1 / "release-0.1"
+CODE_BYTES_MAX = 24576  # EIP-170
 QUICK = ["quick-fibonacci", "quick-walk", "quick-circuit", "absent-fibonacci", "absent-hops"]
 PROOFS = ["fibonacci", "walk", "circuit"]
 
@@ -46,7 +50,13 @@ def layout(contract):
             yield f"{place:>4} {v['offset']:>3}  {prefix}{v['label']}: {kind['label']}"
             yield from rows(kind.get("members", []), place, f"{prefix}{v['label']}.")
 
-    return "\n".join([*rows(storage["storage"]), ""])
+    (state,) = storage["storage"]  # one struct, which the libraries share
+    return "\n".join([*rows(storage["types"][state["type"]]["members"], int(state["slot"])), ""])
+
+
+def places(text):
+    """Slot, offset, name and type of each row of a layout, whichever contract declares its struct."""
+    return [row.replace(" _", " ").replace("struct Chain.", "struct ").split() for row in text.splitlines()]
 
 
 class Proof:
@@ -86,7 +96,7 @@ class Contracts(unittest.TestCase):
 
     def test_forge(self):
         suites = self.suites()
-        self.assertGreaterEqual(sum(len(suite["test_results"]) for suite in suites.values()), 80)
+        self.assertGreaterEqual(sum(len(suite["test_results"]) for suite in suites.values()), 200)
         for suite in suites.values():
             for name, result in suite["test_results"].items():
                 with self.subTest(name):
@@ -101,8 +111,10 @@ class Contracts(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_gas_of_a_chain(self):
-        results = next(suite["test_results"] for name, suite in self.suites().items() if name.endswith(":GasTest"))
-        logs = [line.rsplit(": ", 1) for name in sorted(results) for line in results[name]["decoded_logs"]]
+        logs = []
+        for suite in ("Gas", "DataGas"):
+            results = self.suites()[f"tests/settlement/l1/{suite}.t.sol:{suite}Test"]["test_results"]
+            logs += [line.rsplit(": ", 1) for name in sorted(results) for line in results[name]["decoded_logs"]]
         bridge = self.suites()["tests/settlement/bridge/Bridge.t.sol:BridgeTest"]["test_results"]
         logs += [line.rsplit(": ", 1) for line in bridge["test_gas_of_the_bridge()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
@@ -110,6 +122,27 @@ class Contracts(unittest.TestCase):
 
     def test_layout(self):
         self.compare(layout(CONTRACTS[0]), L1 / "layout.txt")
+
+    def test_the_storage_of_release_0_1_stays(self):
+        old, new = places((RELEASE / "layout.txt").read_text()), places(layout("Chain"))
+        self.assertEqual(new[:len(old)], old)
+        self.assertEqual(new[len(old)][:2], ["18", "0"])
+
+    def test_the_functions_and_other_contracts_of_release_0_1_stay(self):
+        release = json.loads((RELEASE / "Chain.json").read_text())
+        self.assertLessEqual(set(release["methods"]), set(artifact("Chain", "Chain")["methodIdentifiers"]))
+        for name, digest in release["sha256"].items():
+            code = bytes.fromhex(artifact(name, name)["bytecode"]["object"][2:])
+            self.assertEqual(hashlib.sha256(code).hexdigest(), digest, name)
+
+    def test_every_contract_fits_l1(self):
+        """forge's tests deploy code of any size."""
+        sources = [path.stem for path in (ROOT / "settlement/contracts").rglob("*.sol")]
+        compiled = [(source, path.stem) for source in sources
+                    for path in (ROOT / f"build/forge/out/{source}.sol").glob("*.json")]
+        self.assertLessEqual({(name, name) for name in CONTRACTS}, set(compiled))
+        for source, name in compiled:
+            self.assertLessEqual(code_bytes(source, name), CODE_BYTES_MAX, name)
 
     def test_proofs_on_a_chain(self):
         proofs = [Proof(self.folder, name) for name in PROOFS]

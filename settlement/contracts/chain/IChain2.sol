@@ -62,7 +62,7 @@ struct Era {
 }
 
 /// An accepted proof. It stands for the batches from its predecessor's `end` up to its own. Beneficiary, set and
-/// state are kept only from version 2 on.
+/// state are valid only from version 2 on.
 struct Proof {
     uint64 end; // number of the first batch behind it
     uint64 finalAt; // L1 time from which its batches can be finalized

@@ -97,7 +97,7 @@ library ProofLib {
         _setProven(s, last);
         s.range[index] = Range(end, s.clock());
         if (last.version < ChainState.VERSION_2) {
-            delete s.credits[index]; // a reverted proof may have left one
+            s.credits[index].escape = false; // a reverted escape may have had this index
             s.firstCredit = index + 1;
         } else {
             s.credits[index] = Credit(beneficiary, s.signers[last.epoch].set, escape, last.postState);

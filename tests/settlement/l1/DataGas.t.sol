@@ -8,10 +8,11 @@ import {Blobs} from "./Blobs.sol";
 import {CHEATS} from "./Cheats.sol";
 import {System} from "./System.sol";
 
-/// forge cannot start an isolated transaction with blobs, so they are attached inside it. The figures include
-/// this contract's gas, about 10,000.
+/// forge cannot start an isolated transaction with blobs or a base fee, so they are set inside it. The figures
+/// include this contract's gas, about 10,000.
 contract BlobCarrier {
-    function carry(bytes32[] calldata blobs, address target, bytes calldata call) external {
+    function carry(bytes32[] calldata blobs, uint256 baseFee, address target, bytes calldata call) external {
+        CHEATS.fee(baseFee);
         CHEATS.blobhashes(blobs);
         (bool done,) = target.call(call);
         require(done, "refused");
@@ -29,6 +30,7 @@ contract DataGasTest is System {
     uint32 private constant FULL = 126_976;
 
     BlobCarrier private _carrier = new BlobCarrier();
+    uint256 private _baseFee;
 
     event log_named_uint(string key, uint256 value);
 
@@ -55,7 +57,7 @@ contract DataGasTest is System {
         Batch memory b = _next();
         b.daOn = _daOn(chunks);
         bytes memory call = abi.encodeCall(chain.commitChunks, (b, 0xf, _certificate(b, 0xf), chunks));
-        _carrier.carry(Blobs.hashes(count), address(chain), call);
+        _carrier.carry(Blobs.hashes(count), _baseFee, address(chain), call);
         gas = _gas();
         batches.push(b);
         if (b.lastBlock != _epochEnd(b.epoch)) return (gas, 0);
@@ -73,7 +75,7 @@ contract DataGasTest is System {
     /// The dearest commit: the first price, in an entry that begins a word of times.
     function test_commit_with_a_fee_floor() external {
         while (_requests() % 8 != 0) _ask(0);
-        CHEATS.fee(1 gwei);
+        _baseFee = 1 gwei;
         (uint256 gas,) = _commitBlobs(1);
         require(_requests() == 9, "no entry");
         _report("  1 blob, kind 4", gas, 300_000);

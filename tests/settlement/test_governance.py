@@ -1,0 +1,234 @@
+#!/usr/bin/env python3
+"""`tandem council`, `tandem gov` and `tandem rewards` against the contracts on an anvil.
+
+    test_governance.py TANDEM NODE_MODULES"""
+import json
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+
+from counted import run_counted  # noqa: E402
+from deployment import CHAIN_ID, DELAY_S, ETHER, FREEZE_S, Deployment, calldata  # noqa: E402
+from peer import Anvil, find_program  # noqa: E402
+from waiting import until  # noqa: E402
+
+TANDEM, MODULES = sys.argv[1:3]
+del sys.argv[1:]
+PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5
+REFUSED, USAGE = 1, 64
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        accounts = self.folder / "accounts.json"
+        options = ["--hardfork", "osaka", "--accounts", "19", "--config-out", str(accounts)]
+        self.l1 = self.enterContext(Anvil(find_program(MODULES), options))
+        keys = until("anvil's keys", lambda: accounts.exists() and accounts.read_text().endswith("}") and
+                     json.loads(accounts.read_text())["private_keys"])
+        self.d = Deployment(self.l1, keys)
+        self.file = self.folder / "proposal.json"
+
+    def command(self, words, sender):
+        flags = ["--home", self.folder / "home", "--l1", self.l1.url, "--contract", self.d.at["Chain"],
+                 "--l1.confirmations", "latest"]
+        if sender is not None:
+            key = self.folder / f"{sender}.key"
+            key.touch(0o600)
+            key.write_text(self.d.keys[sender][2:])
+            flags += ["--sender", key]
+        return [str(word) for word in (TANDEM, *words, *flags)]
+
+    def text(self, *words, sender=None, code=0):
+        done = subprocess.run(self.command(words, sender), stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=60, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def tandem(self, *words, **options):
+        return json.loads(self.text(*words, "--json", **options).stdout)
+
+    def refused(self, why, *words, sender=None, code=REFUSED):
+        self.assertIn(why, self.text(*words, sender=sender, code=code).stderr)
+
+    def wallet_signatures(self, members):
+        typed = json.loads(self.file.read_text())
+        del typed["signatures"]
+        return [self.d.sign_typed(MEMBER + i, typed) for i in members]
+
+    def propose(self, *action, members=9):
+        self.file.unlink(missing_ok=True)
+        self.tandem("council", "new", *action, "--out", self.file)
+        self.tandem("council", "collect", self.file, *self.wallet_signatures(range(members)))
+
+
+class Council(Case):
+    def test_four_members_sign_copies_and_freeze(self):
+        self.tandem("council", "new", "freeze-short", "--out", self.file)
+        copies = [shutil.copy(self.file, self.folder / f"copy{i}.json") for i in range(3)]
+        for member, copy in zip((11, 2, 7), copies):
+            self.assertEqual(self.tandem("council", "sign", copy, sender=MEMBER + member)["signatures"], 1)
+        self.assertEqual(self.tandem("council", "collect", self.file, *copies, copies[0])["signatures"], 3)
+        self.refused("TooFewMembers", "council", "send", self.file, sender=STRANGER)
+        self.tandem("council", "collect", self.file, *self.wallet_signatures([0]))
+        self.tandem("council", "send", self.file, sender=STRANGER)
+        status = self.tandem("council", "status")
+        self.assertEqual([status["frozenUntil"], status["nonce"]], [*self.d.read("Council", "frozenUntil"), 1])
+        self.assertEqual((self.d.read("Council", "frozen"), len(status["members"])), ([1], 12))
+        self.refused("sent or overtaken", "council", "send", self.file, sender=STRANGER)
+        self.d.wait(FREEZE_S)
+        self.assertEqual(self.tandem("council", "status")["frozenUntil"], 0)
+        self.propose("freeze-short", members=4)
+        self.refused("CoolingDown", "council", "send", self.file, sender=STRANGER)
+
+    def test_nine_members_and_the_proposer(self):
+        for burned in (1, 2):
+            self.d.prove_batch(burned, self.d.accounts[PROVER])
+        self.propose("fault-freeze")
+        self.refused("NotProposer", "council", "send", self.file, sender=STRANGER)
+        self.tandem("council", "send", self.file, sender=PROPOSER)
+        self.assertTrue(self.tandem("council", "status")["faultFrozen"])
+        self.refused("cannot keep 2 batches", "council", "new", "revert-to", 2, "--out", self.folder / "other.json")
+        for action in (["revert-to", 1], ["freeze-long"], ["renew"], ["unfreeze"]):
+            self.propose(*action)
+            self.tandem("council", "send", self.file, sender=PROPOSER)
+            self.assertEqual(self.d.read("Council", "frozen"), [action[0] in ("freeze-long", "renew")])
+        self.assertEqual(self.d.read("Chain", "status")[:2], [1, 1])
+
+    def test_bad_proposals_and_signatures_change_nothing(self):
+        self.refused("the actions are", "council", "new", "freeze", "--out", self.file, code=USAGE)
+        self.propose("unfreeze", "--valid-for", 100, members=1)
+        good, other = self.file.read_text(), self.folder / "other.json"
+        self.refused("exists", "council", "new", "renew", "--out", self.file, code=USAGE)
+        self.refused("is no member", "council", "sign", self.file, sender=STRANGER)
+        self.refused("64 or 65 bytes", "council", "collect", self.file, "0x1234", code=USAGE)
+        self.refused("not a valid signature", "council", "collect", self.file, "0x" + "00" * 64)
+        self.tandem("council", "new", "renew", "--out", other)
+        self.refused("another proposal", "council", "collect", self.file, other)
+        other.write_text(good.replace('"kind": 2', '"kind": 1'))
+        self.refused("signature is for another proposal", "council", "sign", other, sender=MEMBER + 1)
+        for changed in (good.replace("Tandem Council", "Other"), good.replace('"count": 0', '"count": 1'), good[:-9]):
+            other.write_text(changed)
+            self.refused("other.json", "council", "sign", other, sender=MEMBER + 1)
+        self.d.wait(101)
+        self.refused("expired", "council", "sign", self.file, sender=MEMBER + 1)
+        self.assertEqual(self.file.read_text(), good)
+
+
+class Gov(Case):
+    def pending(self):
+        return self.tandem("gov", "list")["operations"]
+
+    def test_an_operation_waits_for_its_delay(self):
+        self.refused("AccessControlUnauthorizedAccount", "gov", "schedule", "set-version", 3, 2, sender=STRANGER)
+        first = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)
+        self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER), first)
+        (listed,) = self.pending()
+        self.assertEqual((listed["id"], listed["readyAt"], listed["ready"]), (first["id"], first["readyAt"], False))
+        self.assertEqual(listed["calls"][0]["data"], "0x" + calldata("Council", "setVersion", 3, 2).hex())
+        self.assertIn("setVersion", self.text("gov", "list").stdout)
+        self.refused("the delay is not over", "gov", "execute", first["id"], sender=STRANGER)
+        self.d.wait(DELAY_S)
+        self.tandem("gov", "execute", first["id"][:10], sender=STRANGER)
+        self.assertEqual((self.d.read("Council", "entryOf", 3), self.pending()), ([2], []))
+        self.refused("no pending operation", "gov", "execute", first["id"], sender=STRANGER)
+        # The same call again is another operation, which may be cancelled and scheduled anew.
+        again = self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"]
+        self.tandem("gov", "cancel", again, sender=PROPOSER)
+        self.assertEqual((again == first["id"], self.pending()), (False, []))
+        self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"], again)
+        self.d.wait(DELAY_S)
+        self.tandem("gov", "execute", again, sender=STRANGER)
+
+    def test_each_named_operation_and_batches_of_other_tools(self):
+        d, accounts = self.d, self.d.accounts
+        d.prove_batch(1, accounts[PROVER])
+        self.propose("fault-freeze")
+        self.tandem("council", "send", self.file, sender=PROPOSER)
+        for operation in (["revert-to", 0], ["resume"], ["close-era"], ["disable-verifier", 2], ["evict", accounts[1]],
+                          ["admit", accounts[9]], ["set-council", ",".join(accounts[1:13])],
+                          ["call", d.at["Council"], "0x" + calldata("Council", "setVersion", 9, 9).hex()]):
+            printed = self.tandem("gov", "schedule", *operation, "--print")
+            d.transact(bytes.fromhex(printed["data"][2:]), printed["to"])
+            d.wait(1)
+        for versions in ([5], [6, 7]):
+            calls = [calldata("Council", "setVersion", version, 4) for version in versions]
+            d.send("Timelock", "scheduleBatch", [d.at["Council"]] * len(calls), [0] * len(calls), calls, 0, 99, DELAY_S)
+        d.wait(DELAY_S)
+        for operation in self.pending():
+            self.tandem("gov", "execute", operation["id"], sender=STRANGER)
+        self.assertEqual([d.read("Council", "entryOf", version)[0] for version in (5, 6, 7, 9)], [4, 4, 4, 9])
+        status = d.read("Chain", "status")
+        self.assertEqual((status[1], status[7], d.read("Chain", "currentEra")[1]), (0, 0, 1))
+        self.assertEqual((d.read("VerifierHub", "usable", 2), d.read("Registry2", "active")), ([0], [1, 3]))
+        self.assertEqual(d.read("Registry2", "admitted", d.at["Timelock"], accounts[9]), [1])
+        self.assertEqual(d.read("Council", "members")[2], int(accounts[1], 16))
+
+    def test_bad_operations(self):
+        twice = ",".join(self.d.accounts[:11] + self.d.accounts[:1])
+        for why, operation in (("unknown operation", ["upgrade"]), ("VERSION ENTRY", ["set-version", 3]),
+                               ("not a whole number", ["disable-verifier", "x"]), ("twice", ["set-council", twice]),
+                               ("12 addresses", ["set-council", self.d.accounts[1]]),
+                               ("DATA", ["call", self.d.accounts[1], "0x123"])):
+            self.refused(why, "gov", "schedule", *operation, sender=PROPOSER, code=USAGE)
+        self.assertIn("Unauthorized", self.text("gov", "schedule", "resume", sender=PROPOSER).stderr)
+        self.d.wait(DELAY_S)
+        self.refused("Unauthorized", "gov", "execute", self.pending()[0]["id"], sender=STRANGER)
+
+
+class Rewards(Case):
+    def balance(self, account):
+        return int(self.l1.request("eth_getBalance", [account, "latest"]), 16)
+
+    def shown(self, account):
+        shown = self.tandem("rewards", "show", self.d.accounts[account])
+        return int(shown["owed"]), int(shown["uncollected"]), shown["undistributedProofs"]
+
+    def test_prover_and_validators_are_paid(self):
+        d, recipient = self.d, "0x" + "12" * 20
+        for burned in (8, 24, 100):
+            d.prove_batch(burned * ETHER // 10, d.accounts[PROVER])
+        d.finalize(0)
+        d.finalize(1)
+        self.assertEqual(self.shown(PROVER), (0, 0, 2))
+        self.refused("Unbacked", "rewards", "claim", sender=PROVER)
+        d.send("Bridge", "payIn", CHAIN_ID, value=100 * ETHER)
+        self.assertEqual(self.tandem("rewards", "claim", "--proofs", 1, sender=STRANGER)["claimed"], "0")
+        self.assertEqual((self.shown(PROVER), self.shown(3)), ((4 * ETHER // 10, 0, 1), (0, ETHER // 10, 1)))
+        claimed = self.tandem("rewards", "claim", "--to", recipient, sender=PROVER)["claimed"]
+        self.assertEqual((int(claimed), self.balance(recipient)), (12 * ETHER // 10,) * 2)
+        self.assertEqual(int(self.tandem("rewards", "claim", sender=4)["claimed"]), 9 * ETHER // 10)
+        self.assertEqual((self.shown(4), self.shown(3)), ((0, 0, 0), (0, 3 * ETHER // 10, 0)))
+
+    def test_an_interrupted_claim_continues(self):
+        d = self.d
+        d.send("Bridge", "payIn", CHAIN_ID, value=100 * ETHER)
+        d.prove_batch(2 * ETHER, d.accounts[PROVER])
+        d.finalize(0)
+        self.tandem("rewards", "claim", sender=STRANGER)
+        self.l1.request("evm_setAutomine", [False])
+        with subprocess.Popen(self.command(["rewards", "claim"], PROVER), stdin=subprocess.DEVNULL,
+                              stderr=subprocess.DEVNULL) as first:
+            try:
+                until("its transaction", lambda: self.l1.request("txpool_status", [])["pending"] != "0x0")
+            finally:
+                first.send_signal(signal.SIGKILL)
+        self.l1.request("evm_mine", [])
+        self.assertEqual(int(self.tandem("rewards", "claim", sender=PROVER)["claimed"]), ETHER)
+        self.assertEqual(self.l1.request("eth_getTransactionCount", [d.accounts[PROVER], "pending"]), "0x1")
+
+
+if __name__ == "__main__":
+    if find_program(MODULES) is None or not (ROOT / "build/forge/out/Rewards.sol").exists():
+        print("SKIP governance: it needs anvil and the compiled contracts (make npm, tandem l1 build)")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    sys.exit(run_counted(__name__))
