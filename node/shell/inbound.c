@@ -144,7 +144,8 @@ static void note_peer(struct node_shell *s, uint32_t peer, const struct bft_msg 
 static bool far_behind(const struct node_shell *s)
 {
     return s->final >= s->executed + NODE_BLOCKS_MAX / 2u ||
-           node_thread_waiting(s->writer) > NODE_BLOCKS_MAX;
+           node_thread_waiting(s->writer) > NODE_BLOCKS_MAX ||
+           s->write_bytes > NODE_WRITE_BYTES / 2u;
 }
 
 static void deliver(struct node_shell *s, struct shell_inbound *in)
@@ -161,7 +162,8 @@ static void deliver(struct node_shell *s, struct shell_inbound *in)
         return;
 #endif
     note_peer(s, in->peer, m);
-    if (shell_disk_full(s) && m->kind != BFT_MSG_GET_BLOCKS && m->kind != BFT_MSG_GET_BY_HASH)
+    if ((shell_disk_full(s) || shell_disk_behind(s)) && m->kind != BFT_MSG_GET_BLOCKS &&
+        m->kind != BFT_MSG_GET_BY_HASH)
         return; /* nothing could come of it: peers get answers, the core rests (space.c) */
     if (m->kind == BFT_MSG_BLOCKS && shell_mend_arrived(s, in->peer, &m->u.blocks, true))
         return;

@@ -309,10 +309,7 @@ static void write_put(struct node_shell *s, struct shell_write *w, bool whole)
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
         w->bytes += parts[i] == NULL ? 0 : parts[i]->len;
     s->write_bytes += w->bytes;
-    if (s->write_bytes > NODE_WRITE_BYTES)
-        shell_stop(s, NODE_EXIT_IO, NODE_T_WRITE_BEHIND,
-                   "the disk does not take what the chain makes",
-                   "see whether it is broken or overloaded, then start again");
+    shell_disk_queued(s);
     job_put(s, w);
 }
 

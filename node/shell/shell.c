@@ -572,6 +572,8 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     out->head_ts_ms = s->head_ts_ms;
     if (shell_disk_full(s))
         out->storage_error = "the disk is full; it signs again once there is space";
+    else if (shell_disk_behind(s))
+        out->storage_error = "the disk is too slow for the chain; the node waits for it";
     shell_remote_status(s, out);
     out->payloads_held = s->payloads.count;
     out->highest_known = s->final; /* what connected peers claim: a liar's word goes with it */

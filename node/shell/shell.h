@@ -13,7 +13,7 @@
  *     p2p, inbound    frames to verify       NODE_INBOUND_*: frames, bytes, signatures, per peer
  *     inbound, verify signature checks       one batch under way
  *     core, signer    guard records          one per message of the core's own (BFT_OWN_MAX)
- *     core, writer    blocks, certificates   NODE_WRITE_BYTES, then the node ends
+ *     core, writer    blocks, certificates   NODE_WRITE_BYTES, then the core gets no messages
  *     core, writer    synced blocks          no more are taken at NODE_BLOCKS_MAX jobs, or with
  *                                            execution half of that behind
  *     core, exec      final blocks           one under way; far behind they are read back

@@ -45,8 +45,9 @@
 #define NODE_ENTERED_MAX 8192u
 #define NODE_AGAIN_NS (INT64_C(5000) * 1000000)
 #define NODE_AGAIN_RATE (INT64_C(384) << 10)
-/* Bytes on their way to the disk: more, and it has stood still for minutes. */
-#define NODE_WRITE_BYTES ((size_t)512u << 20)
+/* Bytes on their way to the disk at which peers' messages no longer reach the core: a minute of
+ * full blocks.  Sync pauses at half of it. */
+#define NODE_WRITE_BYTES ((size_t)128u << 20)
 /* Executed blocks whose changes are not on disk yet. */
 #define NODE_CHANGES_MAX 8u
 /* Payloads in memory: every unfinal height a window may hold at 2 MiB would be 30 MiB. */
@@ -300,6 +301,7 @@ struct node_shell {
     bool executing;
     uint32_t changes_waiting;
     size_t write_bytes;
+    int64_t behind_quiet_until_ns; /* no further T1203 before */
     _Atomic uint64_t head;
     uint64_t head_ts_ms;
     struct td_hash *built_hashes; /* [TD_TXS_PER_BLOCK_MAX] scratch */
@@ -457,6 +459,10 @@ bool shell_mend_arrived(struct node_shell *s, uint32_t peer, const struct bft_bl
 /* ---- space.c */
 /* Any thread. */
 bool shell_disk_full(const struct node_shell *s);
+/* [loop] More than NODE_WRITE_BYTES wait for the writer. */
+bool shell_disk_behind(const struct node_shell *s);
+/* [loop] write_bytes has grown: warns, once a minute, if the disk is behind. */
+void shell_disk_queued(struct node_shell *s);
 /* Whether what the operator wants kept free is. */
 bool shell_disk_has_room(const struct node_shell *s);
 #define SHELL_WAITS_WRITER 1u

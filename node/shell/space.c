@@ -1,5 +1,6 @@
 /* A full disk: writer and signer wait and do the same again, the node goes on reading.  To the core
  * it is as if the process had been stopped for a time, which it survives anyway.
+ * A disk that is too slow for the chain holds the core back in the same way.
  *
  * What can pile up meanwhile is what was under way: peers' messages no longer reach the core
  * (inbound.c), which by itself signs no more than its queue of own messages holds [P-13.1];
@@ -18,6 +19,28 @@
 bool shell_disk_full(const struct node_shell *s)
 {
     return atomic_load_explicit(&s->disk_full, memory_order_relaxed) != 0;
+}
+
+bool shell_disk_behind(const struct node_shell *s)
+{
+    return s->write_bytes > NODE_WRITE_BYTES;
+}
+
+void shell_disk_queued(struct node_shell *s)
+{
+    if (!shell_disk_behind(s) || shell_mono(s) < s->behind_quiet_until_ns)
+        return;
+    s->behind_quiet_until_ns = shell_mono(s) + INT64_C(60) * 1000000000;
+    const struct td_log_field fields[] = {TD_LOG_U64("waiting_bytes", s->write_bytes)};
+    td_log_put(s->o.log,
+               &(struct td_log_event){.level = TD_LOG_ERROR,
+                                      .mod = "storage",
+                                      .msg = "the disk does not take what the chain makes",
+                                      .code = NODE_T_WRITE_BEHIND,
+                                      .hint = "see whether it is broken or overloaded; "
+                                              "the node goes on by itself",
+                                      .fields = fields,
+                                      .field_count = 1});
 }
 
 bool shell_disk_has_room(const struct node_shell *s)
