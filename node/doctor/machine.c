@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/statvfs.h>
 
 #include "base/host/clock.h"
@@ -14,11 +13,10 @@
 #include "node/doctor/doctor_internal.h"
 #include "node/exit_codes.h"
 #include "node/home/assets.h"
+#include "node/home/descriptors.h"
 #include "node/home/image.h"
 #include "node/worker/prover_device.h"
 
-/* Files that are neither connections nor peers: databases, logs, listeners, epoll. */
-#define FILES_OF_OUR_OWN 64u
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
 #define CLOCK_LEAST_MS UINT64_C(1767225600000)
 #define LEAF_BYTES 256u                  /* of address space that the state tree reserves */
@@ -32,18 +30,13 @@ static uint64_t number_of(const struct doctor *d, enum node_option option)
 
 static void check_files(struct doctor *d)
 {
-    struct rlimit limit;
-    const uint64_t want = number_of(d, NODE_OPT_RPC_MAX_CONNS) +
-                          number_of(d, NODE_OPT_P2P_MAX_PEERS) + FILES_OF_OUR_OWN;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
-        doctor_say(d, "open files", DOCTOR_FAIL, "cannot be asked: %s", strerror(errno));
-    /* The node raises the soft limit to the hard one itself. */
-    else if (limit.rlim_max == RLIM_INFINITY || (uint64_t)limit.rlim_max >= want)
-        doctor_say(d, "open files", DOCTOR_PASS, "%" PRIu64 " needed at most", want);
+    const struct node_descriptors budget = node_descriptors_plan(&d->cli.config);
+    if (budget.allowed >= budget.needed)
+        doctor_say(d, "open files", DOCTOR_PASS, "%" PRIu64 " needed at most", budget.needed);
     else
         doctor_say(d, "open files", DOCTOR_FAIL,
                    "%" PRIu64 " allowed, %" PRIu64 " needed: ulimit -n, or lower rpc.max_conns",
-                   (uint64_t)limit.rlim_max, want);
+                   budget.allowed, budget.needed);
 }
 
 static void check_address_space(struct doctor *d)

@@ -305,7 +305,7 @@ bool run_ops(struct run *r, FILE *err)
     char host[P2P_HOST_BYTES_MAX + 1u], why[160] = "";
     struct node_http_options o = {.base = r->base,
                                   .host = host,
-                                  .max_conns = 256, /* monitors and a few browsers */
+                                  .max_conns = r->descriptors.ops_conns,
                                   .max_body_bytes = REQUEST_BYTES_MAX,
                                   .hosts = r->ops_hosts,
                                   .host_count =

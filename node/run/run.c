@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
+#include "node/codes.h"
 #include "node/exit_codes.h"
 #include "node/home/notify.h"
 #include "node/run/peers.h"
@@ -129,7 +130,7 @@ static int start_rpc(struct run *r, FILE *err)
         return NODE_EXIT_INTERNAL;
     }
     struct node_http_options http = {
-        .max_conns = (uint32_t)node_config_number(c, NODE_OPT_RPC_MAX_CONNS),
+        .max_conns = r->descriptors.rpc_conns,
         .max_body_bytes = (uint64_t)node_config_number(c, NODE_OPT_RPC_MAX_BODY_BYTES),
         .rate_per_ip = (uint32_t)node_config_number(c, NODE_OPT_RPC_RATE_PER_IP),
         .hosts = r->rpc_hosts,
@@ -276,6 +277,25 @@ static int live(struct run *r, FILE *err)
     return node_shell_exit_code(r->shell);
 }
 
+static void claim_descriptors(struct run *r)
+{
+    r->descriptors = node_descriptors_plan(r->o.config);
+    node_descriptors_claim(&r->descriptors);
+    if (r->descriptors.allowed >= r->descriptors.needed)
+        return;
+    const struct td_log_field fields[] = {TD_LOG_U64("allowed", r->descriptors.allowed),
+                                          TD_LOG_U64("needed", r->descriptors.needed),
+                                          TD_LOG_U64("rpc_conns", r->descriptors.rpc_conns)};
+    td_log_put(r->o.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                .mod = "node",
+                                                .msg = "too few file descriptors: taking fewer "
+                                                       "connections",
+                                                .code = NODE_T_DESCRIPTORS,
+                                                .hint = "raise `ulimit -Hn` or LimitNOFILE=",
+                                                .fields = fields,
+                                                .field_count = 3});
+}
+
 int node_run(const struct node_run_options *options, FILE *err)
 {
     struct run *r = calloc(1, sizeof *r);
@@ -285,6 +305,7 @@ int node_run(const struct node_run_options *options, FILE *err)
     r->o = *options;
     r->clock = td_clock_system();
     r->started_ms = td_clock_wall_ms(&r->clock);
+    claim_descriptors(r);
     r->base = event_base_new();
     if (r->base == NULL) {
         fprintf(err, "tandem start: the system refuses descriptors\n");

@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 
 #include "node/fault/fault.h"
+#include "node/home/descriptors.h"
 #include "node/l1/page.h"
 #include "node/rpc/rpc.h"
 #include "node/run/run.h"
@@ -11,6 +12,7 @@
 struct run {
     struct node_run_options o;
     struct td_clock clock;
+    struct node_descriptors descriptors;
     struct event_base *base;
     struct event *signals[3], *housekeeping, *second;
     struct node_fault *fault; /* NULL: none are taken */

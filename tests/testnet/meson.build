@@ -15,6 +15,8 @@ test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'
   suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-relay', find_program('python3'), args: [files('relay.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
+test('testnet-descriptors', find_program('python3'), args: [files('descriptors.py'), tandem],
+  suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
 test('testnet-prune', find_program('python3'), args: [files('prune.py'), tandem],
   suite: ['e2e', 'testnet', 'long'], timeout: 300, env: test_env)
 test('testnet-snapshot', find_program('python3'), args: [files('snapshot.py'), tandem],
