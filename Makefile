@@ -37,7 +37,7 @@ MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 .PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators l1-commands fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
-	tutorial tutorial-deps payload install uninstall deb installed-job found-job
+	tutorial tutorial-deps payload install uninstall deb installed-job found-job long-life wan
 
 help: ## this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
@@ -254,6 +254,15 @@ swarm: build ## 1000 seeds of thirty minutes: the long campaign
 
 soak: build ## 1000 SIGKILLs of validators at random moments: nothing final is lost
 	@python3 tests/testnet/kill.py $(BUILD)/tandem --kills 1000 --seed $(SEED)
+
+long-life: programs ## 20 M leaves under a memory cap, a validator that joins by snapshot, 200,000 blocks pruned and archived
+	@tools/npm.sh long-life .
+	@$(BUILD)/tandem l1 build
+	@python3 tests/endurance/long_life.py $(BUILD)/tandem node_modules $(ARGS)
+
+wan: programs ## ten validators in network namespaces with the delays of six regions: 30 minutes of load, partitions and kills
+	@tools/deps.sh namespaces
+	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
 
 planted: build ## every planted bug until the simulator finds it
 	$(BUILD)/tandem-sim-planted --planted

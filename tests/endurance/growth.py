@@ -1,0 +1,218 @@
+"""The state of a chain with an L1 grows through its blocks, and a new validator joins on the way."""
+import collections
+import concurrent.futures
+import random
+import re
+import shutil
+import threading
+import time
+
+import wallet
+from nodes import Endpoint, check, fetch, say, wait_for
+from settlement import Contracts
+
+MEMORY_CAP = 2**30
+GROWER = bytes.fromhex(
+    "5f35"                    # i = calldata[0]
+    "5b80600316601757"        # 02: unless i is a multiple of four, go to 17
+    "5f5f5f5f6001855ff150"    # send 1 wei to the address i
+    "601c56"                  # go to 1c
+    "5b60018155"              # 17: storage[i] = 1
+    "5b6001018060203511600257")  # 1c: go to 02 while ++i < calldata[1]
+FIRST, LEAVES_A_CALL, CALLS_A_ROUND, ROUNDS_AHEAD = 2**152, 600, 50, 3
+SENDERS, TRANSFERS_EACH, CLIENTS = 20_000, 3, 3
+UNSETTLED_BATCHES_MAX = 8
+GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**31, "nativeTarget": 2**40,
+           "dataTarget": 2**40, "batch.blocksMin": 16, "batch.blocksMax": 32, "batch.nativeMax": 2**60,
+           "batch.bytesMax": 2**22}
+Figures = collections.namedtuple("Figures", "leaves memory start_s transfers_a_second")
+
+
+class MemoryCap(threading.Thread):
+    """Kills a node whose resident memory has passed the cap."""
+
+    def __init__(self, chain):
+        super().__init__(daemon=True)
+        self.chain, self.peak = chain, 0
+        self.start()
+
+    def run(self):
+        while True:
+            for node in self.chain.nodes:
+                try:
+                    peak = int(re.search(r"VmHWM:\s+(\d+)", node.proc("status"))[1]) * 1024
+                except (KeyError, OSError, TypeError):  # it is not running
+                    continue
+                self.peak = max(self.peak, peak)
+                if peak > MEMORY_CAP:
+                    say(f"{node.name} has {peak >> 20} MiB resident, more than the cap: killed")
+                    node.processes["start"].kill()
+            time.sleep(0.25)
+
+
+class Growth:
+    def __init__(self, chain, base):
+        self.chain, self.base, self.rich = chain, base, wallet.Account(0xf00d)
+        self.node = node = chain.add(base)
+        # One validator has the quorum alone, and only it runs: the machine executes every block once.
+        absent = [chain.add(base) for _ in range(3)]
+        chain.found({node: 10**4} | dict.fromkeys(absent, 1), [self.rich.address], GENESIS)
+        node.options["storage.snapshot_blocks"] = 0
+        node.start()
+        node.start("settle")
+        self.cap, self.contracts = MemoryCap(chain), Contracts(chain.l1, node)
+        self.grown = self.leaves = 0
+        self.sender_sets, self.rng = 0, random.Random(1)
+        code = bytes.fromhex(f"60{len(GROWER):02x}8060095f395ff3") + GROWER
+        self.grower = self.receipt(self.send([(self.rich, None, 0, 10**6, code)]))["contractAddress"]
+
+    def send(self, calls):
+        return self.node.rpc.many("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])[-1]
+
+    def receipt(self, sent):
+        receipt = wait_for("a receipt", lambda: self.node.check_alive() or self.node.rpc("eth_getTransactionReceipt", sent),
+                           every=0.05)
+        if receipt["status"] != "0x1":
+            check(False, f"transaction {sent} succeeds")
+        return receipt
+
+    def unsettled(self):
+        self.node.check_alive()
+        newest = self.node.rpc("tandem_getBatch", "latest")
+        return int(newest["number"], 16) + 1 - self.contracts.status()["committed"] if newest else 0
+
+    def grow(self, leaves):
+        """Returns new funded accounts, whose leaves lie between all the others."""
+        self.sender_sets += 1
+        senders = wallet.accounts(self.node.rpc, self.sender_sets << 32, SENDERS)
+        rounds = max(1, -((self.leaves + SENDERS - leaves) // (LEAVES_A_CALL * CALLS_A_ROUND)))
+        flying, reported = collections.deque(), time.monotonic()
+        for number in range(rounds):
+            calls = [(self.rich, sender.address, 10**19, 21000, b"") for sender in senders[number::rounds]]
+            self.leaves += len(calls)
+            for _ in range(CALLS_A_ROUND if self.leaves < leaves else 1):
+                data = (FIRST + self.grown).to_bytes(32) + (FIRST + self.grown + LEAVES_A_CALL).to_bytes(32)
+                calls.append((self.rich, self.grower, LEAVES_A_CALL // 4, 2**24, data))
+                self.grown, self.leaves = self.grown + LEAVES_A_CALL, self.leaves + LEAVES_A_CALL
+            for at in range(0, len(calls), 4096):
+                flying.append(self.send(calls[at:at + 4096]))
+                if len(flying) >= ROUNDS_AHEAD:
+                    self.receipt(flying.popleft())
+            if number % 8 == 0:
+                wait_for("settlement keeps up", lambda: self.unsettled() <= UNSETTLED_BATCHES_MAX, every=1)
+            if time.monotonic() > reported + 60:
+                say(f"{self.leaves:,} leaves, block {self.node.rpc.height()}, peak {self.cap.peak >> 20} MiB")
+                reported = time.monotonic()
+        self.receipt(flying[-1])
+        return senders
+
+    def settle(self):
+        height = self.node.rpc.height()
+        wait_for(f"block {height} on L1", lambda: self.contracts.status()["lastBlock"] >= height, every=1)
+
+    def restart(self):
+        """Seconds from the start, after a kill, to a new final block, which needs this validator's vote."""
+        self.node.kill()
+        began, known = time.monotonic(), len(self.node.log())
+        self.node.start()
+        height = wait_for("the node", self.node.rpc.height, every=0.02)
+        wait_for("a new block", lambda: self.node.rpc.height() > height and "block final" in self.node.log()[known:],
+                 every=0.02)
+        return time.monotonic() - began
+
+    def measure(self, leaves):
+        """Transfers go from accounts that are not in the cache to random ones of the whole state."""
+        senders = self.grow(leaves)
+        self.settle()
+        calls = [(sender, f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}", 1, 21000, b"")
+                 for _ in range(TRANSFERS_EACH) for sender in senders]
+        bodies = Endpoint.bodies("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])
+        start_s = self.restart()
+        self.node.stop("settle")
+        began = time.monotonic()
+        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
+            for answer in clients.map(lambda body: fetch(self.node.rpc.url, body), bodies):
+                if b'"error"' in answer:
+                    check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
+        wait_for("the transfers", lambda: self.node.status()["mempool"]["txs"] == 0, every=0.02)
+        wait_for("the last one", lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest")
+                 == hex(TRANSFERS_EACH), every=0.02)
+        rate = len(calls) / (time.monotonic() - began)
+        self.node.start("settle")
+        figures = Figures(int(self.node.metric("state_leaves")), self.cap.peak, start_s, rate)
+        check(figures.leaves >= leaves, f"{figures.leaves:,} leaves: peak {figures.memory >> 20} MiB, first vote after "
+                                        f"{start_s:.1f} s, {rate:,.0f} transfers a second")
+        return figures
+
+    def join(self):
+        """Returns the newcomer at the head, and the seconds that it took from its first start."""
+        self.settle()
+        self.node.options["storage.snapshot_blocks"] = self.node.rpc.height() + 32
+        self.node.stop()
+        self.node.start()
+        wait_for("a snapshot", lambda: self.node.check_alive() or "snapshot made" in self.node.log(), 1200, 1)
+        joiner = self.chain.add(self.base)
+        joiner.init("--validator")
+        joiner.options |= {"prover.mode": "cpu", "prover.takeover_after": "0s", "prover.batch_blocks": 1,
+                           "storage.snapshot_blocks": 64}
+        began = time.monotonic()
+        joiner.start()
+        wait_for("the head", lambda: joiner.check_alive() or joiner.rpc.height() + 2 >= self.node.rpc.height(), 1800, 0.5)
+        seconds, leaves = time.monotonic() - began, int(joiner.metric("state_leaves"))
+        check("fetching state" in joiner.log() and joiner.status()["oldest"] > 0,
+              f"a new node is at the head of {leaves:,} leaves after {seconds:.0f} s, by snapshot")
+        for node in (self.node, joiner):
+            node.stop()
+            node.options["storage.snapshot_blocks"] = 0
+            node.start()
+        wait_for("the newcomer", joiner.rpc.height)
+        joiner.command("validator", "join", "--stake", "1ether")
+        wait_for("its vote", lambda: any(v["self"] and v["last_vote_round"] for v in joiner.status()["validators"]), every=1)
+        say("✓ it has staked, and votes")
+        self.settle()
+        wait_for("older batches", lambda: self.contracts.status()["finalized"] > int(joiner.rpc(
+            "tandem_getBatch", {"blockNumber": hex(joiner.status()["oldest"] + 1)})["number"], 16), every=1)
+        return joiner, leaves, seconds
+
+    def settle_alone(self, joiner, proof):
+        """With the real verifier on L1."""
+        self.node.stop("settle")
+        time.sleep(5)  # for its last transactions
+        before = self.contracts.status()
+        joiner.start("settle")
+        wait_for("its batch", lambda: joiner.check_alive() or self.contracts.status()["committed"] > before["committed"])
+        say(f"✓ L1 has accepted batch {before['committed']} from it")
+        if proof:
+            joiner.start("prover", "work")
+            wait_for("its proof", lambda: joiner.check_alive() or self.contracts.status()["proven"] > before["proven"],
+                     1800, 1)
+            say(f"✓ L1 has verified its proof of batch {before['proven']}")
+        for name in list(joiner.processes):
+            joiner.kill(name)
+        shutil.rmtree(joiner.home / "data")
+        self.node.start("settle")
+
+    def check_blocks(self):
+        rpc = self.node.rpc
+        blocks = rpc.many("eth_getBlockByNumber", [[hex(n), False] for n in range(rpc.height() + 1)])
+        check(all(b["parentHash"] == a["hash"] for a, b in zip(blocks, blocks[1:])), f"all {len(blocks)} blocks are kept")
+        slots = [hex(FIRST + self.rng.randrange(0, self.grown, 4) + 1) for _ in range(1000)]
+        values = rpc.many("eth_getStorageAt", [[self.grower, slot, "latest"] for slot in slots])
+        check({int(value, 16) for value in values} == {1}, "1,000 random slots have their value")
+        self.settle()
+        wait_for("finality on L1", lambda: self.contracts.status()["finalized"] >= int(rpc(
+            "tandem_getBatch", {"blockNumber": blocks[-1]["number"]})["number"], 16), every=1)
+
+
+def run(chain, base, leaves, proof):
+    """Returns Figures for a small state, a tenth of `leaves` and all of them; and a newcomer's leaves and seconds."""
+    growth = Growth(chain, base)
+    with growth.contracts.stand_in():
+        figures = [growth.measure(0), growth.measure(leaves // 10)]
+        growth.grow(leaves // 2)
+        joiner, *joined = growth.join()
+    growth.settle_alone(joiner, proof)
+    with growth.contracts.stand_in():
+        figures.append(growth.measure(leaves))
+        growth.check_blocks()
+    return figures, joined
