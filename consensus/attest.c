@@ -11,6 +11,18 @@ void bft_attest_reset(struct bft_replica *r)
     }
 }
 
+#define RAPID_BLOCK_MS 10u
+#define RAPID_ATTEST_HEIGHTS 4u
+
+/* [P-9.8] Among blocks in rapid succession, the certificate of a later one covers this one. */
+static bool left_to_later(const struct bft_replica *r, const struct bft_header *h)
+{
+    const struct bft_final_block *before = bft_final_peek(r, h->height - 1u);
+    return bft_header_version(h) >= 2 && !h->end_batch && h->height % RAPID_ATTEST_HEIGHTS != 0 &&
+           before != NULL && h->ts_ms - before->header.ts_ms < RAPID_BLOCK_MS &&
+           r->now_ns - r->attested_at_ns < BFT_ATTEST_FRESH_NS;
+}
+
 /* [P-9.1] One attestation per height, only above the newest certified one, only in its epoch. */
 void bft_attest_sign(struct bft_replica *r, uint64_t height)
 {
@@ -21,7 +33,7 @@ void bft_attest_sign(struct bft_replica *r, uint64_t height)
     uint32_t slot = (uint32_t)(height % TD_ATTEST_SLOTS);
     if (r->has_own_attest[slot] && r->own_attest[slot].fields.height == height)
         return;
-    if (!bft_own_room(r) || bft_batch_holds(r, height))
+    if (!bft_own_room(r) || bft_batch_holds(r, height) || left_to_later(r, &b->header))
         return;
     struct bft_signed m = {.kind = BFT_SIGNED_ATTEST};
     struct bft_attest_fields *f = &m.u.attest.fields;
@@ -68,7 +80,7 @@ void bft_attest_answer(struct bft_replica *r, uint64_t epoch, uint32_t peer)
     const struct bft_attest_slot *slot = before ? &r->genesis_cert : &r->attested;
     /* Attestations that merely arrive after the quorum's need no answer; only what is repeated
      * while no newer certificate has come says that somebody is missing this one. */
-    if (r->now_ns - r->attested_at_ns < (int64_t)(TD_ATTEST_RESEND_MS * 3u / 4u) * NS_PER_MS)
+    if (r->now_ns - r->attested_at_ns < BFT_ATTEST_FRESH_NS)
         return;
     if (peer >= BFT_PEERS_MAX || !slot->used ||
         r->peer[peer].helped_height >= slot->cert.fields.height + (before ? r->round : 0))

@@ -262,6 +262,13 @@ enum bft_guard_knows bft_guard_compare(const struct bft_guard *g, const struct b
 
 size_t bft_guard_encode(uint8_t *out, size_t cap, const struct bft_guard *g)
 {
+    struct td_hash unused;
+    return bft_guard_encode_hashed(out, cap, &unused, g);
+}
+
+size_t bft_guard_encode_hashed(uint8_t *out, size_t cap, struct td_hash *hash,
+                               const struct bft_guard *g)
+{
     struct td_writer w;
     td_writer_init(&w, out, cap);
     td_put_u32(&w, GUARD_MAGIC);
@@ -283,8 +290,14 @@ size_t bft_guard_encode(uint8_t *out, size_t cap, const struct bft_guard *g)
     if (w.err != TD_OK)
         return 0;
     struct td_hash sum;
-    td_keccak256(&sum, out, w.len);
+    struct td_keccak fields;
+    td_keccak_init(&fields);
+    td_keccak_update(&fields, out, w.len);
+    struct td_keccak whole = fields;
+    td_keccak_final(&fields, &sum);
     td_put_hash(&w, &sum);
+    td_keccak_update(&whole, sum.b, TD_HASH_BYTES);
+    td_keccak_final(&whole, hash);
     return w.err == TD_OK ? w.len : 0;
 }
 

@@ -71,4 +71,7 @@ enum bft_guard_knows bft_guard_compare(const struct bft_guard *g, const struct b
  * checksum or fields that contradict each other; `g` is undefined then. */
 #define BFT_GUARD_BYTES_MAX 8192u
 size_t bft_guard_encode(uint8_t *out, size_t cap, const struct bft_guard *g);
+/* The same, and *hash = keccak of the whole record, for one more permutation. */
+size_t bft_guard_encode_hashed(uint8_t *out, size_t cap, struct td_hash *hash,
+                               const struct bft_guard *g);
 enum td_error bft_guard_decode(struct bft_guard *g, const uint8_t *buf, size_t len) TD_MUST_CHECK;

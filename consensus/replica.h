@@ -343,6 +343,10 @@ void bft_view_get(const struct bft_replica *r, struct bft_view *out);
 /* Who leads a round of the current epoch; BFT_NO_SIGNER for any other. */
 uint16_t bft_leader_of(const struct bft_replica *r, uint64_t epoch, uint64_t round);
 
+/* Whether `m`, which need not be verified, is a vote, commit vote or attestation that came after
+ * its quorum and can decide nothing at monotonic time `now_ns`.  [P-13.5] */
+bool bft_is_surplus(const struct bft_replica *r, const struct bft_msg *m, int64_t now_ns);
+
 /* The lock and the entry certificate that a PERSIST would name now.  Valid until the next step. */
 void bft_durable_get(const struct bft_replica *r, const struct bft_qc **lock,
                      struct bft_entry *entry);

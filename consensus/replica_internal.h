@@ -512,6 +512,8 @@ enum bft_verdict bft_on_attest_cert(struct bft_replica *r, const struct bft_atte
 enum bft_verdict bft_on_batch_attest(struct bft_replica *r, const struct bft_batch_attest *b,
                                      uint32_t peer);
 enum bft_verdict bft_on_batch_cert(struct bft_replica *r, const struct bft_batch_cert *c);
+/* While the newest AttestCert is younger, nobody is taken to be waiting for one. */
+#define BFT_ATTEST_FRESH_NS ((int64_t)(TD_ATTEST_RESEND_MS * 3u / 4u) * NS_PER_MS)
 void bft_attest_sign(struct bft_replica *r, uint64_t height);
 void bft_attest_sign_missing(struct bft_replica *r);
 /* Count what the guard says was attested before a restart. */

@@ -19,6 +19,8 @@
 
 #define APPLICATION_ID 0x54644775 /* "TdGu", shown by file(1) */
 #define VERSION 1
+/* SQLite starts the log over after 1,000 frames of a page and 24 bytes each. */
+#define LOG_BYTES (4 << 20)
 #define IDENTITY_BYTES (TD_ADDR_BYTES + TD_HASH_BYTES)
 
 struct slot {
@@ -107,7 +109,14 @@ static void seal_digest(struct td_hash *out, const struct store_guard *g)
     td_keccak_final(&k, out);
 }
 
-static bool slot_set(struct slot *s, struct td_bytes bytes)
+static bool slot_is(const struct slot *s, struct td_bytes bytes)
+{
+    return s->present && s->len == bytes.len &&
+           (bytes.len == 0 || memcmp(s->bytes, bytes.ptr, bytes.len) == 0);
+}
+
+/* `hash`: of the bytes, or NULL. */
+static bool slot_set(struct slot *s, struct td_bytes bytes, const struct td_hash *hash)
 {
     uint8_t *copy = malloc(bytes.len > 0 ? bytes.len : 1u);
     if (copy == NULL)
@@ -116,7 +125,10 @@ static bool slot_set(struct slot *s, struct td_bytes bytes)
         memcpy(copy, bytes.ptr, bytes.len);
     free(s->bytes);
     *s = (struct slot){.bytes = copy, .len = bytes.len, .present = true};
-    td_keccak256(&s->hash, copy, bytes.len);
+    if (hash != NULL)
+        s->hash = *hash;
+    else
+        td_keccak256(&s->hash, copy, bytes.len);
     return true;
 }
 
@@ -191,6 +203,13 @@ static void undo(struct store_guard *g)
 enum td_error store_guard_put(struct store_guard *g, const struct store_guard_item *items,
                               size_t count, struct store_error *error)
 {
+    return store_guard_put_hashed(g, items, count, NULL, error);
+}
+
+enum td_error store_guard_put_hashed(struct store_guard *g, const struct store_guard_item *items,
+                                     size_t count, const struct td_hash *first_hash,
+                                     struct store_error *error)
+{
     uint32_t seen = 0;
     if (g->dead)
         return fail(error, TD_E_IO, "sign guard", "an earlier write failed; restart the node");
@@ -201,10 +220,14 @@ enum td_error store_guard_put(struct store_guard *g, const struct store_guard_it
     }
     g->dead = true; /* until it is known to be on disk */
     g->full = false;
-    g->owed |= seen;
-    for (size_t i = 0; i < count; i++)
-        if (!slot_set(&g->slots[items[i].slot], items[i].bytes))
+    for (size_t i = 0; i < count; i++) {
+        struct slot *s = &g->slots[items[i].slot];
+        if (slot_is(s, items[i].bytes))
+            continue; /* on disk, or owed already */
+        g->owed |= 1u << items[i].slot;
+        if (!slot_set(s, items[i].bytes, i == 0 ? first_hash : NULL))
             return fail(error, TD_E_IO, "sign guard", "out of memory before a write");
+    }
     g->generation++;
     int rc = put_owed(g);
     if (rc != SQLITE_OK) {
@@ -216,6 +239,24 @@ enum td_error store_guard_put(struct store_guard *g, const struct store_guard_it
     g->dead = false;
     g->owed = 0;
     return TD_OK;
+}
+
+/* Zeros behind the log's end are no frames to SQLite. */
+enum td_error store_guard_reserve(struct store_guard *g, struct store_error *error)
+{
+    static const uint8_t ZEROS[4096];
+    sqlite3_file *log = NULL;
+    sqlite3_int64 size = 0;
+    int rc = sqlite3_file_control(g->db, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    if (g->dead || rc != SQLITE_OK || log == NULL || log->pMethods == NULL)
+        return TD_OK;
+    rc = log->pMethods->xFileSize(log, &size);
+    for (; rc == SQLITE_OK && size < LOG_BYTES; size += (sqlite3_int64)sizeof ZEROS)
+        rc = log->pMethods->xWrite(log, ZEROS, (int)sizeof ZEROS, size);
+    if (rc == SQLITE_OK || (rc & 0xFF) == SQLITE_FULL)
+        rc = log->pMethods->xSync(log, SQLITE_SYNC_NORMAL);
+    g->dead = rc != SQLITE_OK;
+    return g->dead ? fail(error, TD_E_IO, "sign guard, write", sqlite3_errstr(rc)) : TD_OK;
 }
 
 bool store_guard_full(const struct store_guard *g)
@@ -258,7 +299,8 @@ static int settings(sqlite3 *db)
 {
     bool wal = false;
     int rc = run(db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA trusted_schema = OFF;"
-                     "PRAGMA cell_size_check = ON; PRAGMA synchronous = FULL;");
+                     "PRAGMA cell_size_check = ON; PRAGMA synchronous = FULL;"
+                     "PRAGMA secure_delete = OFF;"); /* it holds no secret */
     if (rc == SQLITE_OK)
         rc = text_is(db, "PRAGMA journal_mode = WAL", "wal", &wal);
     if (rc == SQLITE_OK && !wal)
@@ -297,7 +339,7 @@ static int load_slots(struct store_guard *g)
         if (slot < 0 || slot >= STORE_GUARD_SLOTS || sqlite3_column_type(q, 1) != SQLITE_BLOB ||
             len > (int)STORE_GUARD_BYTES_MAX)
             rc = SQLITE_CORRUPT;
-        else if (!slot_set(&g->slots[slot], td_bytes_of(bytes, (size_t)len)))
+        else if (!slot_set(&g->slots[slot], td_bytes_of(bytes, (size_t)len), NULL))
             rc = SQLITE_NOMEM;
     }
     sqlite3_finalize(q);

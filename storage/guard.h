@@ -80,6 +80,17 @@ TD_MUST_CHECK enum td_error store_guard_put(struct store_guard *g,
                                             const struct store_guard_item *items, size_t count,
                                             struct store_error *error);
 
+/* The same for a caller that knows the keccak of items[0].bytes; NULL: it does not. */
+TD_MUST_CHECK enum td_error store_guard_put_hashed(struct store_guard *g,
+                                                   const struct store_guard_item *items,
+                                                   size_t count, const struct td_hash *first_hash,
+                                                   struct store_error *error);
+
+/* Give the log its full size (4 MiB) now.  Puts then overwrite it in place, and their syncs need no
+ * commit of the file system's journal, which would wait for other programs' writes.  Without the
+ * space the guard works as before.  TD_E_IO: the guard is dead. */
+TD_MUST_CHECK enum td_error store_guard_reserve(struct store_guard *g, struct store_error *error);
+
 /* Whether the last put failed for want of space and nothing else. */
 bool store_guard_full(const struct store_guard *g);
 

@@ -267,6 +267,27 @@ Test(guard_fault, nothing_acknowledged_waits_for_a_later_sync)
     }
 }
 
+/* The zeros lie behind frames that a restart found, and later frames overwrite them. */
+Test(guard_fault, a_reserved_log_loses_nothing)
+{
+    for (uint64_t steps = 1; steps < STEPS; steps++) {
+        struct store_guard *g;
+        struct store_error e;
+        fault_vfs_reset();
+        fault_vfs_add(NAME, image, image_len);
+        cr_assert_eq(store_guard_open(&g, NAME, &ME, &e), TD_OK);
+        for (uint64_t k = 2; k <= STEPS; k++) {
+            if (k == steps + 1u)
+                cr_assert_eq(store_guard_reserve(g, &e), TD_OK, "%s", e.text);
+            cr_assert_eq(put_step(g, k, &e), TD_OK);
+        }
+        fault_vfs_arm(FAULT_STOP, 1);
+        store_guard_close(g);
+        fault_vfs_power_loss(0);
+        expect_recovered(STEPS, "after a reservation");
+    }
+}
+
 /* Any flipped bit is found, or lies where nothing is kept. */
 Test(guard_fault, no_flipped_bit_changes_what_is_read)
 {
@@ -312,6 +333,24 @@ static void create_guard(void)
 {
     struct store_error e;
     cr_assert_eq(store_guard_create(path, &ME, NULL, 0, &e), TD_OK, "%s", e.text);
+}
+
+Test(guard_file, puts_do_not_grow_a_reserved_log)
+{
+    struct store_guard *g;
+    struct store_error e;
+    struct stat before, after;
+    char log[112];
+    snprintf(log, sizeof log, "%s-wal", path);
+    create_guard();
+    cr_assert_eq(store_guard_open(&g, path, &ME, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(store_guard_reserve(g, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(stat(log, &before), 0);
+    for (uint64_t k = 2; k < 400; k++) /* more than the log holds */
+        cr_assert_eq(put_step(g, k, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(stat(log, &after), 0);
+    cr_expect_eq(after.st_size, before.st_size);
+    store_guard_close(g);
 }
 
 Test(guard_file, created_empty_private_and_once)
