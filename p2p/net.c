@@ -469,9 +469,11 @@ void p2p_send(struct p2p_net *net, uint32_t peer, enum p2p_class class, uint64_t
 void p2p_broadcast(struct p2p_net *net, uint32_t except, enum p2p_class class, uint64_t key,
                    struct p2p_body *body)
 {
-    for (uint32_t i = 0; i < P2P_PEERS_MAX; i++)
+    for (uint32_t i = 0, left = net->peer_count; i < P2P_PEERS_MAX && left > 0; i++) {
+        left -= net->peers[i] != NULL;
         if (i != except)
             p2p_send(net, i, class, key, body);
+    }
 }
 
 void p2p_flush(struct p2p_net *net)

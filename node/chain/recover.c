@@ -162,7 +162,7 @@ static enum td_error add(struct node_chain *c, struct td_bytes entry)
     struct exec_tx tx;
     if (td_arena_left(work) < EXEC_TX_ARENA_BYTES(entry.len))
         return TD_E_NOSPACE;
-    if (exec_tx_decode(&tx, work, entry, c->ledger.params.chain_id) != EXEC_TX_OK)
+    if (exec_tx_decode_hashed(&tx, work, entry, c->ledger.params.chain_id) != EXEC_TX_OK)
         return TD_OK;
     uint32_t most = RECOVER_MAX - r->count < SIGNATURES ? RECOVER_MAX - r->count : SIGNATURES;
     uint32_t count = exec_tx_signatures(found, most, &tx);

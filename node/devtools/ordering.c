@@ -16,6 +16,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
+#include "node/devtools/ordering_client.h"
 #include "node/exit_codes.h"
 #include "node/home/options.h"
 #include "node/home/ports.h"
@@ -28,6 +29,7 @@ struct bench {
     FILE *out, *err;
     struct bench_plan plan;
     struct bench_shared *shared;
+    struct bench_client *client;
     pid_t pid[BENCH_NODES_MAX];
 };
 
@@ -49,6 +51,17 @@ static int wanted(struct bench *b, const char *nodes, const char *rate, const ch
     b->plan.rate = r;
     b->plan.payload_bytes = (uint32_t)len;
     b->plan.seconds = (uint32_t)s;
+    return NODE_EXIT_OK;
+}
+
+static int wanted_outstanding(struct bench *b, const char *outstanding, const char *rate)
+{
+    if (outstanding == NULL)
+        return NODE_EXIT_OK;
+    b->plan.rate = 0;
+    if (rate != NULL || !node_cli_number(&b->plan.outstanding, outstanding, 1, 200000))
+        return node_cli_fail(&b->cli, b->err, NODE_EXIT_USAGE,
+                             "--outstanding 1 to 200000, instead of --rate");
     return NODE_EXIT_OK;
 }
 
@@ -101,18 +114,21 @@ static void *shared_memory(size_t bytes)
 static int start(struct bench *b)
 {
     b->shared = shared_memory(sizeof *b->shared);
-    for (uint32_t i = 0; b->shared != NULL && i < b->plan.nodes; i++) {
-        b->shared->node[i].latency_us = shared_memory(BENCH_SAMPLES_MAX * sizeof(uint32_t));
-        if (b->shared->node[i].latency_us == NULL)
-            b->shared = NULL;
-    }
     if (b->shared == NULL)
         return node_cli_fail(&b->cli, b->err, NODE_EXIT_INTERNAL, "no memory: %s", strerror(errno));
+    b->client = bench_client_new(&b->plan);
+    if (b->client == NULL)
+        return node_cli_fail(&b->cli, b->err, NODE_EXIT_INTERNAL, "no sockets on loopback: %s",
+                             strerror(errno));
+    signal(SIGPIPE, SIG_IGN);
     fflush(NULL);
     for (uint32_t i = 0; i < b->plan.nodes; i++) {
         b->pid[i] = fork();
-        if (b->pid[i] == 0)
+        if (b->pid[i] == 0) {
+            bench_client_free(b->client);
             _exit(bench_node_run(&b->plan, i, b->shared));
+        }
+        close(b->plan.socket[i]);
         if (b->pid[i] < 0)
             return node_cli_fail(&b->cli, b->err, NODE_EXIT_INTERNAL, "fork: %s", strerror(errno));
     }
@@ -158,66 +174,52 @@ static struct totals add_up(const struct bench *b)
     return t;
 }
 
-static int by_size(const void *a, const void *b)
+static double percentile_ms(const struct bench_samples *s, uint64_t percent)
 {
-    uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
-    return x < y ? -1 : x > y;
-}
-
-static uint32_t *samples_of(const struct bench *b, size_t *count)
-{
-    size_t n = 0;
-    for (uint32_t i = 0; i < b->plan.nodes; i++)
-        n += atomic_load(&b->shared->node[i].samples);
-    uint32_t *all = malloc((n + 1u) * sizeof *all);
-    TD_ASSERT(all != NULL);
-    *count = 0;
-    for (uint32_t i = 0; i < b->plan.nodes; i++) {
-        uint32_t k = atomic_load(&b->shared->node[i].samples);
-        if (*count + k > n)
-            k = (uint32_t)(n - *count);
-        memcpy(all + *count, b->shared->node[i].latency_us, k * sizeof *all);
-        *count += k;
+    uint64_t total = 0, below = 0;
+    for (size_t i = 0; i < BENCH_STEPS; i++)
+        total += s->count[i];
+    for (size_t i = 0; i < BENCH_STEPS && total > 0; i++) {
+        below += s->count[i];
+        if (below * 100u >= total * percent)
+            return (double)(i + 1u) * BENCH_STEP_NS / 1e6;
     }
-    qsort(all, *count, sizeof *all, by_size);
-    return all;
-}
-
-static double percentile_ms(const uint32_t *sorted, size_t count, size_t percent)
-{
-    return count == 0 ? 0 : (double)sorted[(count - 1u) * percent / 100u] / 1000.0;
+    return 0;
 }
 
 static void print(struct bench *b, const struct totals *t, double seconds, double cpu)
 {
-    size_t count;
-    uint32_t *sorted = samples_of(b, &count);
-    double p50 = percentile_ms(sorted, count, 50), p99 = percentile_ms(sorted, count, 99);
+    const struct bench_samples *node = &b->shared->at_node, *client = &b->shared->at_client;
+    double p50 = percentile_ms(node, 50), p99 = percentile_ms(node, 99);
+    double client_p50 = percentile_ms(client, 50), client_p99 = percentile_ms(client, 99);
+    uint64_t offered = b->plan.rate > 0 ? b->plan.rate : (uint64_t)((double)t->arrived / seconds);
     double per_s = (double)t->final / seconds, sync_ms = 0;
     if (t->syncs > 0)
         sync_ms = (double)t->sync_ns / 1e6 / (double)t->syncs;
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
-    free(sorted);
     if (b->cli.json) {
         fprintf(b->out,
                 "{\"nodes\":%u,\"payloadBytes\":%u,\"offeredPerSecond\":%" PRIu64
                 ",\"finalPerSecond\":%.0f,\"refused\":%" PRIu64
-                ",\"latencyMs\":{\"p50\":%.1f,\"p99\":%.1f},\"blocksPerSecond\":%.1f,"
+                ",\"latencyMs\":{\"p50\":%.2f,\"p99\":%.2f},"
+                "\"clientLatencyMs\":{\"p50\":%.2f,\"p99\":%.2f},\"blocksPerSecond\":%.1f,"
                 "\"syncMs\":%.2f,\"cpuCores\":%.2f}\n",
-                b->plan.nodes, b->plan.payload_bytes, b->plan.rate, per_s, t->refused, p50, p99,
-                (double)t->blocks / seconds, sync_ms, cpu / seconds);
+                b->plan.nodes, b->plan.payload_bytes, offered, per_s, t->refused, p50, p99,
+                client_p50, client_p99, (double)t->blocks / seconds, sync_ms, cpu / seconds);
         return;
     }
     fprintf(b->out,
             "offered    %" PRIu64 " payloads of %u bytes a second, %u validators\n"
             "final      %.0f a second; refused by full queues: %" PRIu64 "\n"
             "latency    p50 %.1f ms, p99 %.1f ms, from arrival to final\n"
+            "client     p50 %.1f ms, p99 %.1f ms, from sending to the answer\n"
             "blocks     %.1f a second, %.0f payloads each\n"
             "processor  %.2f of %ld cores\n"
             "disk       %.0f commits a second, %.2f ms each\n",
-            b->plan.rate, b->plan.payload_bytes, b->plan.nodes, per_s, t->refused, p50, p99,
-            (double)t->blocks / seconds, t->blocks > 0 ? (double)t->final / (double)t->blocks : 0.0,
-            cpu / seconds, cores, (double)t->syncs / seconds, sync_ms);
+            offered, b->plan.payload_bytes, b->plan.nodes, per_s, t->refused, p50, p99, client_p50,
+            client_p99, (double)t->blocks / seconds,
+            t->blocks > 0 ? (double)t->final / (double)t->blocks : 0.0, cpu / seconds, cores,
+            (double)t->syncs / seconds, sync_ms);
 }
 
 /* Processor time of the nodes so far, from /proc: they still run. */
@@ -245,18 +247,17 @@ static int measure(struct bench *b)
     if (!wait_ready(b))
         return node_cli_fail(&b->cli, b->err, NODE_EXIT_CHECK_FAILED,
                              "the nodes make no blocks; their complaints are above");
-    sleep(WARM_UP_S);
+    bool served = bench_client_run(b->client, WARM_UP_S, NULL);
     struct totals before = add_up(b);
     double cpu = cpu_of(b);
     uint64_t began = td_clock_mono_ns(&clock);
     atomic_store(&b->shared->measure, true);
-    for (uint32_t i = 0; i < b->plan.seconds && all_run(b); i++)
-        sleep(1);
+    served = served && bench_client_run(b->client, b->plan.seconds, &b->shared->at_client);
     atomic_store(&b->shared->measure, false);
     struct totals after = add_up(b);
     double seconds = (double)(td_clock_mono_ns(&clock) - began) * 1e-9;
     cpu = cpu_of(b) - cpu;
-    if (!all_run(b))
+    if (!served || !all_run(b))
         return node_cli_fail(&b->cli, b->err, NODE_EXIT_CHECK_FAILED,
                              "a node ended; its complaint is above");
     after.arrived -= before.arrived;
@@ -271,8 +272,7 @@ static int measure(struct bench *b)
 
 static void stop(struct bench *b)
 {
-    if (b->shared != NULL)
-        atomic_store(&b->shared->stop, true);
+    bench_client_free(b->client);
     for (uint32_t i = 0; i < b->plan.nodes; i++)
         if (b->pid[i] > 0)
             waitpid(b->pid[i], NULL, 0);
@@ -308,12 +308,13 @@ static int run(struct bench *b, const char *dir)
 int node_bench_run(FILE *out, FILE *err, int argc, char **argv)
 {
     const char *nodes = NULL, *rate = NULL, *bytes = NULL, *seconds = NULL, *dir = NULL;
+    const char *outstanding = NULL;
     struct bench *b = calloc(1, sizeof *b);
     TD_ASSERT(b != NULL);
     const struct node_cli_flag flags[] = {
         {.name = "-n", .value = &nodes},      {.name = "--rate", .value = &rate},
         {.name = "--bytes", .value = &bytes}, {.name = "--seconds", .value = &seconds},
-        {.name = "--dir", .value = &dir},
+        {.name = "--dir", .value = &dir},     {.name = "--outstanding", .value = &outstanding},
     };
     const struct node_cli_spec spec = {
         .command = "bench",
@@ -323,6 +324,9 @@ int node_bench_run(FILE *out, FILE *err, int argc, char **argv)
             "says how\nmany a second become final, and how long after they arrived.\n\n"
             "  -n N         validators\n"
             "  --rate R     payloads a second that arrive, at all nodes together\n"
+            "  --outstanding K\n"
+            "               instead of a rate: keep K payloads under way, to find the highest "
+            "rate\n"
             "  --bytes B    of one\n"
             "  --seconds S  measured, after two to warm up\n"
             "  --dir DIR    where the nodes' files lie while it runs; the current folder",
@@ -339,6 +343,8 @@ int node_bench_run(FILE *out, FILE *err, int argc, char **argv)
             code = node_cli_fail(&b->cli, err, NODE_EXIT_USAGE, "there is one benchmark: ordering");
         if (code == NODE_EXIT_OK)
             code = wanted(b, nodes, rate, bytes, seconds);
+        if (code == NODE_EXIT_OK)
+            code = wanted_outstanding(b, outstanding, rate);
         if (code == NODE_EXIT_OK)
             code = run(b, dir);
     }

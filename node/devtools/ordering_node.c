@@ -1,24 +1,20 @@
 /* One validator of `tandem bench ordering`, and what arrives at it. */
+#include <errno.h>
+#include <event2/buffer.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/core/assert.h"
-#include "base/host/secret.h"
-#include "node/devtools/ordering.h"
+#include "base/host/keccak_batch.h"
+#include "node/devtools/ordering_client.h"
+#include "node/devtools/ordering_pool.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
-#include "node/shell/shell.h"
 
-/* Arrivals that wait for this node's turn: 5 s at 50,000 a second. */
-#define QUEUE (1u << 18)
-/* Proposals of this node that are not final yet. */
-#define PROPOSED 64u
-#define TICK_US 1000
-
-struct proposed {
-    struct td_hash root;
-    uint32_t first, count; /* in the queue */
-};
+/* Of the client's in one turn of the loop; more than the largest payload. */
+#define READ_BYTES (128u << 10)
+#define HASHED_TOGETHER 64u
 
 struct load {
     const struct bench_plan *plan;
@@ -26,101 +22,93 @@ struct load {
     struct bench_node_shared *mine;
     struct event_base *base;
     struct node_shell *shell;
-    struct event *tick;
+    struct bench_pool *pool;
     struct td_clock clock;
-    uint8_t *bytes;      /* [QUEUE][payload_bytes] */
-    uint64_t *arrived;   /* [QUEUE] ns */
-    uint64_t head, tail; /* next to propose, next free; not reduced */
-    uint64_t done;       /* all before it are final */
-    struct proposed out[PROPOSED];
-    uint32_t out_first, out_count;
-    uint64_t began_ns, made;
+    int socket;
+    struct event *readable, *writable;
+    struct evbuffer *answers;
+    size_t in_len;
+    uint8_t in[READ_BYTES];
 };
 
-static uint8_t *entry(const struct load *l, uint64_t i)
-{
-    return l->bytes + (i % QUEUE) * l->plan->payload_bytes;
-}
-
-/* Each entry is another: its number is in it. */
-static void arrive(struct load *l, uint64_t now)
-{
-    atomic_fetch_add(&l->mine->arrived, 1);
-    if (l->tail - l->done == QUEUE) {
-        atomic_fetch_add(&l->mine->refused, 1);
-        return;
-    }
-    memcpy(entry(l, l->tail) + 1, &l->tail, sizeof l->tail);
-    l->arrived[l->tail % QUEUE] = now;
-    l->tail++;
-}
-
-static void on_tick(evutil_socket_t fd, short what, void *arg)
+static void on_writable(evutil_socket_t fd, short what, void *arg)
 {
     struct load *l = arg;
-    uint64_t now = td_clock_mono_ns(&l->clock);
-    (void)fd;
     (void)what;
-    if (atomic_load(&l->shared->stop)) {
-        event_base_loopbreak(l->base);
-        return;
-    }
-    if (l->began_ns == 0)
-        l->began_ns = now;
-    uint64_t due = (uint64_t)((double)(now - l->began_ns) * 1e-9 * (double)l->plan->rate /
-                              (double)l->plan->nodes);
-    for (; l->made < due; l->made++)
-        arrive(l, now);
-    node_shell_wake(l->shell);
+    if (evbuffer_write(l->answers, fd) < 0 && errno != EAGAIN)
+        return; /* the client is gone, which on_readable sees */
+    if (evbuffer_get_length(l->answers) > 0)
+        event_add(l->writable, NULL);
 }
 
-static uint32_t take(void *ctx, uint32_t count, size_t bytes, struct td_bytes *entries)
+static void answer(struct load *l, const uint8_t stamp[BENCH_STAMP_BYTES])
 {
-    struct load *l = ctx;
-    uint32_t n = 0, len = l->plan->payload_bytes;
-    if (l->out_count == PROPOSED)
-        return 0;
-    for (; n < count && l->head + n < l->tail && bytes >= len + 4u; n++, bytes -= len + 4u)
-        entries[n] = td_bytes_of(entry(l, l->head + n), len);
-    return n;
+    if (evbuffer_get_length(l->answers) == 0)
+        event_active(l->writable, EV_WRITE, 0);
+    TD_ASSERT(evbuffer_add(l->answers, stamp, BENCH_STAMP_BYTES) == 0);
 }
 
-static void taken(void *ctx, const struct td_hash *root, uint32_t count)
+static void on_final(void *ctx, struct td_bytes entry, uint64_t arrived_ns)
 {
     struct load *l = ctx;
-    l->out[(l->out_first + l->out_count++) % PROPOSED] =
-        (struct proposed){.root = *root, .first = (uint32_t)(l->head % QUEUE), .count = count};
-    l->head += count;
+    if (atomic_load(&l->shared->measure))
+        bench_samples_add(&l->shared->at_node, td_clock_mono_ns(&l->clock) - arrived_ns);
+    atomic_fetch_add(&l->mine->final, 1);
+    answer(l, entry.ptr + BENCH_STAMP_AT);
 }
 
-/* Blocks become final in the order they were proposed in: one before it that did not is lost, which
- * the closing table shows as the difference between arrived and final. */
-static void final(void *ctx, const struct td_hash *root)
+static void arrive(struct load *l, const uint8_t *bytes, size_t count, uint64_t now_ns)
 {
-    struct load *l = ctx;
-    uint64_t now = td_clock_mono_ns(&l->clock);
-    atomic_fetch_add(&l->mine->blocks, 1);
-    uint32_t at = 0;
-    while (at < l->out_count && !td_hash_eq(&l->out[(l->out_first + at) % PROPOSED].root, root))
-        at++;
-    if (at == l->out_count)
-        return; /* another node's */
-    for (uint32_t i = 0; i < at; i++)
-        l->done += l->out[(l->out_first + i) % PROPOSED].count;
-    const struct proposed *p = &l->out[(l->out_first + at) % PROPOSED];
-    bool measure = atomic_load(&l->shared->measure);
-    for (uint32_t i = 0; i < p->count && measure; i++) {
-        uint32_t k = atomic_load(&l->mine->samples);
-        uint64_t us = (now - l->arrived[(p->first + i) % QUEUE]) / 1000u;
-        if (k < BENCH_SAMPLES_MAX) {
-            l->mine->latency_us[k] = us < UINT32_MAX ? (uint32_t)us : UINT32_MAX;
-            atomic_store(&l->mine->samples, k + 1u);
+    static const uint8_t REFUSED[BENCH_STAMP_BYTES];
+    struct td_bytes entries[HASHED_TOGETHER] = {{0}};
+    struct td_hash hashes[HASHED_TOGETHER];
+    for (size_t i = 0; i < count; i++)
+        entries[i] = td_bytes_of(bytes + i * l->plan->payload_bytes, l->plan->payload_bytes);
+    td_keccak256_batch(hashes, entries, count);
+    atomic_fetch_add(&l->mine->arrived, count);
+    for (size_t i = 0; i < count; i++) {
+        if (bench_pool_submit(l->pool, &hashes[i], entries[i], now_ns)) {
+            node_shell_announce(l->shell, entries[i]);
+        } else {
+            atomic_fetch_add(&l->mine->refused, 1);
+            answer(l, REFUSED);
         }
     }
-    l->done += p->count;
-    atomic_fetch_add(&l->mine->final, p->count);
-    l->out_first = (l->out_first + at + 1u) % PROPOSED;
-    l->out_count -= at + 1u;
+}
+
+static void on_readable(evutil_socket_t fd, short what, void *arg)
+{
+    struct load *l = arg;
+    (void)what;
+    const ssize_t got = recv(fd, l->in + l->in_len, sizeof l->in - l->in_len, 0);
+    if (got <= 0) {
+        if (got == 0 || (errno != EAGAIN && errno != EINTR))
+            event_base_loopbreak(l->base);
+        return;
+    }
+    const uint64_t now_ns = td_clock_mono_ns(&l->clock);
+    const size_t each = l->plan->payload_bytes, len = l->in_len + (size_t)got, count = len / each;
+    for (size_t at = 0; at < count; at += HASHED_TOGETHER)
+        arrive(l, l->in + at * each, count - at < HASHED_TOGETHER ? count - at : HASHED_TOGETHER,
+               now_ns);
+    l->in_len = len % each;
+    memmove(l->in, l->in + count * each, l->in_len);
+}
+
+static int serve(struct load *l)
+{
+    l->answers = evbuffer_new();
+    l->readable = event_new(l->base, l->socket, EV_READ | EV_PERSIST, on_readable, l);
+    l->writable = event_new(l->base, l->socket, EV_WRITE, on_writable, l);
+    TD_ASSERT(l->answers != NULL && l->readable != NULL && l->writable != NULL &&
+              event_add(l->readable, NULL) == 0);
+    event_base_dispatch(l->base);
+    const int code = node_shell_exit_code(l->shell);
+    node_shell_free(l->shell);
+    event_free(l->readable);
+    event_free(l->writable);
+    evbuffer_free(l->answers);
+    return code;
 }
 
 static void on_block(void *ctx, uint64_t height)
@@ -130,6 +118,7 @@ static void on_block(void *ctx, uint64_t height)
     if (height == 1)
         atomic_fetch_add(&l->shared->ready, 1);
     node_shell_status(l->shell, &status);
+    atomic_store(&l->mine->blocks, height);
     atomic_store(&l->mine->syncs, status.fsync_seconds.count);
     atomic_store(&l->mine->sync_ns, status.fsync_seconds.sum_ns);
 }
@@ -186,16 +175,12 @@ int bench_node_run(const struct bench_plan *plan, uint32_t self, struct bench_sh
     l->shared = shared;
     l->mine = &shared->node[self];
     l->clock = td_clock_system();
-    l->bytes = malloc((size_t)QUEUE * plan->payload_bytes);
-    l->arrived = malloc(QUEUE * sizeof *l->arrived);
+    l->socket = plan->socket[self];
+    l->pool = bench_pool_new(plan->payload_bytes, on_final, l);
     l->base = event_base_new();
-    TD_ASSERT(l->bytes != NULL && l->arrived != NULL && l->base != NULL);
-    td_secret_random(l->bytes, (size_t)QUEUE * plan->payload_bytes);
-    for (uint32_t i = 0; i < QUEUE; i++)
-        *entry(l, i) = 0xff;                                /* no transaction type, no list */
+    TD_ASSERT(l->base != NULL);
     TD_ASSERT(td_log_level_parse(&level, "warn") == TD_OK); /* as an operator would say it */
     td_log_init(&log, level, TD_LOG_TEXT, NULL, l->clock, (struct td_log_sink){to_stderr, stderr});
-    const struct node_shell_source source = {l, take, taken, final};
     struct node_shell_options o = {.base = l->base,
                                    .genesis = plan->genesis,
                                    .secp = secp,
@@ -206,7 +191,7 @@ int bench_node_run(const struct bench_plan *plan, uint32_t self, struct bench_sh
                                    .mempool = {.max_txs = 16, .per_account = 1, .max_bytes = 4096},
                                    .leaves = 1u << 16,
                                    .idle_wait_ns = 200000000,
-                                   .source = &source,
+                                   .source = bench_pool_source(l->pool),
                                    .name = "bench",
                                    .log = &log,
                                    .clock = l->clock,
@@ -223,19 +208,11 @@ int bench_node_run(const struct bench_plan *plan, uint32_t self, struct bench_sh
         code = NODE_EXIT_OK;
     else
         fprintf(stderr, "tandem bench: node %u: %s\n", self, error.text);
-    if (code == NODE_EXIT_OK) {
-        const struct timeval period = {.tv_usec = TICK_US};
-        l->tick = event_new(l->base, -1, EV_PERSIST, on_tick, l);
-        TD_ASSERT(l->tick != NULL && event_add(l->tick, &period) == 0);
-        event_base_dispatch(l->base);
-        code = node_shell_exit_code(l->shell);
-        event_free(l->tick);
-        node_shell_free(l->shell);
-    }
+    if (code == NODE_EXIT_OK)
+        code = serve(l);
     event_base_free(l->base);
     td_secp_free(secp);
-    free(l->bytes);
-    free(l->arrived);
+    bench_pool_free(l->pool);
     free(l);
     return code;
 }

@@ -3,9 +3,11 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
+#include "base/host/keccak_batch.h"
 #include "executor/block/costs.h"
 #include "executor/inbox.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/gossip.h"
+#include "node/shell/pool.h"
 
 #define ENTRY_GAS_MIN 21000u
 
@@ -48,7 +50,7 @@ static void settle_holds(struct node_shell *s, struct ancestry *a)
         for (uint32_t i = 0; i < a->count; i++)
             mine |= a->block[i] == b;
         if (b->held && !mine) {
-            node_mempool_release(s->mempool, &b->hash);
+            shell_pool_release(s, &b->hash);
             b->held = false;
         }
     }
@@ -60,7 +62,7 @@ static void settle_holds(struct node_shell *s, struct ancestry *a)
             continue;
         }
         if (!a->block[i]->held)
-            node_mempool_hold(s->mempool, &a->block[i]->hash, p->hashes, p->count);
+            shell_pool_hold(s, &a->block[i]->hash, p->hashes, p->count);
         a->block[i]->held = true;
     }
 }
@@ -246,11 +248,11 @@ static void keep(struct node_shell *s, const struct filling *f, struct bft_paylo
     if (blob != NULL && hashes != NULL) {
         node_payload_encode(blob->bytes, s->built_entries, n);
         for (uint32_t i = 0; i < n; i++)
-            if (s->o.source != NULL || i < f->inbox)
+            if (i < f->inbox)
                 td_keccak256(&hashes[i], s->built_entries[i].ptr, s->built_entries[i].len);
             else
                 hashes[i] = s->taken[i - f->inbox].hash;
-        bft_payload_root(&built->payload_root, s->built_hashes, hashes, n);
+        td_payload_root_batch(&built->payload_root, s->built_hashes, hashes, n);
         struct shell_payload *p =
             shell_payload_own(s, &built->payload_root, blob, hashes, n, f->gas);
         if (p != NULL && p->bytes != NULL) {
@@ -314,16 +316,17 @@ static void take(struct node_shell *s, const struct ancestry *a, uint32_t versio
     if (from == NULL)
         take_pool(s, a, version, built->origin.deposit_count, &f);
     else
-        f.count = from->take(from->ctx, g->txs_max, g->payload_bytes_max, s->built_entries);
+        f.count = from->take(from->ctx, g->txs_max, g->payload_bytes_max, s->taken);
+    for (uint32_t i = 0; from != NULL && i < f.count; i++)
+        s->built_entries[i] = s->taken[i].raw;
     if (version == 1)
         f.count = that_fit(&g->params, s->built_entries, f.count);
     if (f.inbox > f.count)
         f.inbox = f.count;
     if (f.count == 0)
         return;
+    shell_gossip_flush(s); /* voters assemble the payload from what they were sent */
     keep(s, &f, built);
-    if (from != NULL && built->tx_count > 0)
-        from->taken(from->ctx, &built->payload_root, f.count);
 }
 
 /* A chain's first batch ends as soon as it may, so that L1 hears of it soon; others when they must:
@@ -339,11 +342,12 @@ static bool wants_batch_end(struct node_shell *s)
     return early;
 }
 
-static void make(struct node_shell *s, const struct bft_effect *fx, bool wait)
+/* False: it would be empty, and `wait` says to put it off. */
+static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
 {
     struct shell_local *l = calloc(1, sizeof *l);
     if (l == NULL)
-        return; /* the round times out */
+        return true; /* the round times out */
     l->kind = BFT_EV_PAYLOAD_BUILT;
     l->u.built.epoch = fx->u.make.epoch;
     l->u.built.round = fx->u.make.round;
@@ -356,48 +360,66 @@ static void make(struct node_shell *s, const struct bft_effect *fx, bool wait)
         take(s, &a, fx->u.make.version, &l->u.built);
     if (wait && l->u.built.tx_count == 0) {
         free(l);
-        s->late = *fx;
-        s->is_late = true;
-        return;
+        return false;
     }
     s->stats.proposals_made++;
     shell_local_put(s, l);
+    return true;
+}
+
+/* With the next block under way, a block's commit votes wait behind it for processors and disks.
+ * Where rounds are short, both blocks are final sooner one after the other.  [P-17.5] */
+static bool follows_parent_closely(const struct node_shell *s, const struct bft_effect *fx)
+{
+    return s->final + 2u == fx->u.make.height && s->final_took_ns < SHELL_SHORT_ROUND_NS;
+}
+
+static void make_later(struct node_shell *s, const struct bft_effect *fx, enum shell_late why,
+                       int64_t wait_ns)
+{
+    s->late = *fx;
+    s->late_for = why;
+    event_add(s->make_timer, &(struct timeval){.tv_sec = wait_ns / 1000000000,
+                                               .tv_usec = wait_ns % 1000000000 / 1000});
 }
 
 /* An empty block after an empty block as fast as they go would be work for nothing on every node.
  */
-void shell_make_payload(struct node_shell *s, const struct bft_effect *fx)
+static void make_or_wait(struct node_shell *s, const struct bft_effect *fx, bool for_parent)
 {
     int64_t wait = s->config.delta_ns < s->o.idle_wait_ns ? s->config.delta_ns : s->o.idle_wait_ns;
     bool patient = s->config.block_interval_ns == 0 && wait > 0 && !fx->u.make.empty;
-    s->is_late = false; /* what was asked for before is of a round gone by */
-    make(s, fx, patient);
-    if (!s->is_late)
-        return;
-    const struct timeval tv = {.tv_sec = wait / 1000000000, .tv_usec = wait % 1000000000 / 1000};
-    event_add(s->make_timer, &tv);
+    s->late_for = SHELL_LATE_NONE; /* what was asked for before is of a round gone by */
+    if (patient && for_parent && follows_parent_closely(s, fx))
+        make_later(s, fx, SHELL_LATE_PARENT,
+                   wait < SHELL_SHORT_ROUND_NS ? wait : SHELL_SHORT_ROUND_NS);
+    else if (!make(s, fx, patient))
+        make_later(s, fx, SHELL_LATE_ENTRIES, wait);
+}
+
+void shell_make_payload(struct node_shell *s, const struct bft_effect *fx)
+{
+    make_or_wait(s, fx, true);
 }
 
 void shell_make_tick(evutil_socket_t fd, short what, void *arg)
 {
     struct node_shell *s = arg;
+    const struct bft_effect fx = s->late;
+    const enum shell_late was = s->late_for;
     (void)fd;
     (void)what;
-    if (!s->is_late)
-        return;
-    s->is_late = false;
-    make(s, &s->late, false);
+    s->late_for = SHELL_LATE_NONE;
+    if (was == SHELL_LATE_PARENT)
+        make_or_wait(s, &fx, false);
+    else if (was == SHELL_LATE_ENTRIES)
+        (void)make(s, &fx, false);
     shell_local_run(s);
 }
 
 /* With this turn of the loop: what else it reads comes along. */
-void shell_make_wake(struct node_shell *s)
+void shell_make_wake(struct node_shell *s, enum shell_late what)
 {
-    if (s->is_late)
+    if (s->late_for == what)
         event_active(s->make_timer, EV_TIMEOUT, 0);
-}
-
-void node_shell_wake(struct node_shell *s)
-{
-    shell_make_wake(s);
 }

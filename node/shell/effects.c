@@ -214,6 +214,12 @@ static void do_sign(struct node_shell *s, const struct bft_effect *fx)
             return;
         }
         bft_guard_keep(&s->guard, &m, fx->u.sign.parent_round);
+        /* It comes back in the certificates of others.  [P-1.4] */
+        bft_sigcache_add(&s->cache, &(struct bft_sig_check){.digest = digest,
+                                                            .sig = *node_signer_signature_of(&m),
+                                                            .epoch = bft_signed_slot(&m).epoch,
+                                                            .signer = bft_signed_signer(&m),
+                                                            .exact = true});
         s->has_guard = true;
     } else if (v != BFT_GUARD_SAME) {
         do_halt(s, BFT_HALT_GUARD);

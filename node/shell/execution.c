@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "executor/block/costs.h"
+#include "node/shell/pool.h"
 #include "node/shell/relaying.h"
 
 struct exec_job {
@@ -86,8 +87,7 @@ static void executed(struct node_shell *s, const struct exec_job *e)
     else
         shell_booking_note(&s->booking, x);
     remember(s, e);
-    node_mempool_settle(s->mempool, &e->hash, x->hashes, x->hash_count, x->senders, x->sender_count,
-                        (uint64_t)shell_mono(s));
+    shell_pool_settle(s, &e->hash, e->hashes, e->header.tx_count, x);
     const uint32_t dropped = node_mempool_upgrade(s->mempool, bft_header_version(&e->header));
     if (dropped > 0)
         TD_LOG(s->o.log, TD_LOG_INFO, "mempool", "transactions dropped at the upgrade",
@@ -229,6 +229,8 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     b->state = fx->u.block.state;
     shell_relay_final(s, &b->hash);
     s->final = h->height;
+    s->final_took_ns = shell_mono(s) - b->met_ns;
+    shell_make_wake(s, SHELL_LATE_PARENT);
     s->head_ts_ms = h->ts_ms;
     s->stats.origin = h->origin.number;
     if (!td_hash_is_zero(&h->origin.registry_set_hash))
@@ -238,7 +240,7 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     shell_slots_note(s, h);
     shell_write_block(s, b);
     if (s->o.source != NULL && h->tx_count > 0)
-        s->o.source->final(s->o.source->ctx, &h->payload_root);
+        s->o.source->final(s->o.source->ctx, &b->hash);
     uint64_t wall = td_clock_wall_ms(&s->o.clock);
     if (wall >= h->ts_ms && !s->view.syncing)
         node_histogram_observe(&s->stats.commit_latency, (wall - h->ts_ms) * 1000000u);

@@ -1,5 +1,6 @@
 /* Frames from peers: decode, judge structure, have signatures checked, hand to the core in order.
  */
+#include "node/shell/gossip.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/snapshot.h"
@@ -53,6 +54,8 @@ static void refused(struct node_shell *s, uint32_t peer, enum bft_verdict v)
 
 static void inbound_free(struct shell_inbound *in)
 {
+    if (in == NULL)
+        return;
     node_blob_drop(in->txs);
     free(in->frame);
     free(in->memory);
@@ -70,6 +73,11 @@ void shell_inbound_clear(struct node_shell *s)
         s->in_first = in->next;
         inbound_free(in);
     }
+    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
+        for (size_t k = 0; k < 2; k++) {
+            inbound_free(s->peers[i].surplus[k]);
+            s->peers[i].surplus[k] = NULL;
+        }
     s->in_end = &s->in_first;
     s->in_count = s->in_checks = 0;
     s->in_bytes = 0;
@@ -185,6 +193,7 @@ static void deliver(struct node_shell *s, struct shell_inbound *in)
 
 static void verify_next(struct node_shell *s);
 static bool verify_here(struct node_shell *s);
+static void verify_now(struct node_shell *s, struct shell_inbound *in);
 
 static void count_in(struct node_shell *s, const struct shell_inbound *in)
 {
@@ -211,20 +220,91 @@ static void count_out(struct node_shell *s, const struct shell_inbound *in)
     p->in_checks -= in->check_count;
 }
 
-/* Everything at the head of the queue that is verified. */
+/* ---- votes that came after their quorum  [P-13.5] */
+
+/* Where a message waits if it is surplus; NULL: it is no vote or commit vote. */
+static struct shell_inbound **surplus_slot(struct node_shell *s, const struct shell_inbound *in)
+{
+    struct shell_inbound **slots = s->peers[in->peer].surplus;
+    return in->msg.kind == BFT_MSG_VOTE ? slots : in->msg.kind == BFT_MSG_COMMIT ? slots + 1 : NULL;
+}
+
+static uint64_t round_of(const struct bft_msg *m)
+{
+    return m->kind == BFT_MSG_VOTE ? m->u.vote.round : m->u.commit.round;
+}
+
+static bool from_its_signer(const struct node_shell *s, const struct shell_inbound *in)
+{
+    const struct bft_set *set = s->verify_ctx.sets.cur;
+    const struct shell_peer *p = &s->peers[in->peer];
+    const uint16_t signer =
+        in->msg.kind == BFT_MSG_VOTE ? in->msg.u.vote.signer : in->msg.u.commit.signer;
+    return p->up && p->serial == in->peer_serial && signer < set->count &&
+           td_addr_eq(&set->v[signer].addr, &p->addr);
+}
+
+static void slot_deliver(struct node_shell *s, struct shell_inbound **slot)
+{
+    struct shell_inbound *in = *slot;
+    if (in == NULL)
+        return;
+    *slot = NULL;
+    verify_now(s, in);
+    deliver(s, in);
+    inbound_free(in);
+}
+
+void shell_surplus_deliver(struct node_shell *s, uint32_t peer)
+{
+    slot_deliver(s, &s->peers[peer].surplus[0]);
+    slot_deliver(s, &s->peers[peer].surplus[1]);
+}
+
+/* What waits gives way to a later message of its signer, or is counted before one that may
+ * conflict with it. */
+static void make_way(struct node_shell *s, const struct shell_inbound *next)
+{
+    struct shell_inbound **slot = surplus_slot(s, next);
+    if (next->msg.kind == BFT_MSG_TIMEOUT)
+        shell_surplus_deliver(s, next->peer);
+    if (slot == NULL || *slot == NULL)
+        return;
+    if (from_its_signer(s, next) && round_of(&(*slot)->msg) < round_of(&next->msg) &&
+        bft_is_surplus(s->replica, &(*slot)->msg, shell_mono(s))) {
+        inbound_free(*slot);
+        *slot = NULL;
+    }
+    slot_deliver(s, slot);
+}
+
+static bool may_stay_unverified(struct node_shell *s, const struct shell_inbound *in)
+{
+    return !s->verifying && bft_is_surplus(s->replica, &in->msg, shell_mono(s)) &&
+           (in->msg.kind == BFT_MSG_ATTEST || from_its_signer(s, in));
+}
+
+/* Everything at the head of the queue that is verified, or need not be. */
 static void drain(struct node_shell *s)
 {
-    do {
-        while (s->in_first != NULL && s->in_first->verified) {
-            struct shell_inbound *in = s->in_first;
-            s->in_first = in->next;
-            if (s->in_first == NULL)
-                s->in_end = &s->in_first;
-            count_out(s, in);
+    for (struct shell_inbound *in; (in = s->in_first) != NULL;) {
+        if (!in->verified && !may_stay_unverified(s, in) && !verify_here(s))
+            break;
+        s->in_first = in->next;
+        if (s->in_first == NULL)
+            s->in_end = &s->in_first;
+        count_out(s, in);
+        make_way(s, in);
+        struct shell_inbound **slot = surplus_slot(s, in);
+        if (in->verified) {
             deliver(s, in);
-            inbound_free(in);
+        } else if (slot != NULL) {
+            note_peer(s, in->peer, &in->msg);
+            *slot = in;
+            continue;
         }
-    } while (verify_here(s));
+        inbound_free(in);
+    }
     verify_next(s);
 }
 
@@ -307,21 +387,28 @@ static void verify_done(struct node_job *job)
     drain(s);
 }
 
+static void verify_now(struct node_shell *s, struct shell_inbound *in)
+{
+    in->failed = !all_good(s, in);
+    judged(s, in);
+}
+
 /* Two hand-overs between threads cost about what one signature does, and come on top of a vote's
- * way.  In a small set, whose round is a millisecond of signatures, the loop looks at a lone vote
- * itself; in a large one it would keep the other cores from helping. */
-#define HERE_CHECKS 2u
+ * way.  So the loop looks at a few signatures itself: in a small set at anybody's, in a middling
+ * one at those that members send.  In a large one it would keep the other cores from helping. */
+#define HERE_CHECKS 4u
 #define HERE_VALIDATORS 16u
+#define HERE_VALIDATORS_FROM_MEMBERS 64u
 
 static bool verify_here(struct node_shell *s)
 {
     struct shell_inbound *in = s->in_first;
     const struct bft_set *set = s->verify_ctx.sets.cur;
-    if (s->verifying || in == NULL || s->in_checks > HERE_CHECKS || set == NULL ||
-        set->count > HERE_VALIDATORS)
+    if (s->verifying || s->in_checks > HERE_CHECKS || set == NULL ||
+        set->count > HERE_VALIDATORS_FROM_MEMBERS ||
+        (set->count > HERE_VALIDATORS && !shell_is_validator(s, &s->peers[in->peer].addr)))
         return false;
-    in->failed = !all_good(s, in);
-    judged(s, in);
+    verify_now(s, in);
     return true;
 }
 
@@ -457,7 +544,7 @@ void shell_frame(void *ctx, uint32_t peer, uint8_t *body, size_t len)
         free(body);
         return;
     }
-    if (body[0] == BFT_MSG_TX) {
+    if (body[0] == BFT_MSG_TX || body[0] == NODE_BUNDLE_KIND) {
         shell_tx_frame(s, peer, body, len);
         return;
     }

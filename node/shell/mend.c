@@ -17,7 +17,7 @@
 #define LOOK_HEIGHTS 2u
 /* Fast blocks share a look: so many, or the first that reach so many bytes of payloads. */
 #define LOOK_NS INT64_C(100000000)
-#define LOOK_HEIGHTS_MAX 128u
+#define LOOK_HEIGHTS_MAX 16u
 #define LOOK_BYTES (64u << 10)
 #define ASK_NS INT64_C(1000000000)
 /* A minute of blocks, and every peer of a full mesh of sixty asked. */

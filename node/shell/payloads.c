@@ -10,6 +10,8 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
+#include "base/host/keccak_batch.h"
+#include "node/shell/pool.h"
 #include "node/shell/relaying.h"
 
 /* Missing transactions asked for one by one up to here; beyond, the payload is asked for whole. */
@@ -22,7 +24,7 @@
 static void block_forget(struct node_shell *s, struct shell_block *b)
 {
     if (b->held && s->mempool != NULL)
-        node_mempool_release(s->mempool, &b->hash);
+        shell_pool_release(s, &b->hash);
     node_table_remove(&s->blocks, &b->hash);
     free(b);
 }
@@ -54,6 +56,7 @@ struct shell_block *shell_block_add(struct node_shell *s, const struct td_hash *
         return NULL;
     b->hash = *hash;
     b->header = *h;
+    b->met_ns = shell_mono(s);
     if (!node_table_put(&s->blocks, b)) {
         free(b);
         return NULL;
@@ -68,16 +71,19 @@ static void recount(struct node_shell *s, struct shell_payload *p)
     size_t cost = p->bytes == NULL ? 0 : p->bytes->len;
     cost += p->hashes == NULL ? 0 : p->count * sizeof *p->hashes;
     cost += p->parts == NULL ? 0 : p->count * sizeof(struct node_blob *) + p->parts_bytes;
+    cost += p->absent.cap * sizeof *p->absent.slot;
     s->payload_bytes += cost - p->cost;
     p->cost = cost;
 }
 
-static void parts_free(struct shell_payload *p)
+static void parts_free(struct node_shell *s, struct shell_payload *p)
 {
+    s->assembling -= p->parts != NULL ? 1u : 0u;
     for (uint32_t i = 0; p->parts != NULL && i < p->count; i++)
         node_blob_drop(p->parts[i]);
     free(p->parts);
     p->parts = NULL;
+    node_table_free(&p->absent);
     p->missing = 0;
     p->parts_bytes = 0;
 }
@@ -86,7 +92,7 @@ static void payload_forget(struct node_shell *s, struct shell_payload *p)
 {
     s->payload_bytes -= p->cost;
     node_table_remove(&s->payloads, &p->root);
-    parts_free(p);
+    parts_free(s, p);
     node_blob_drop(p->bytes);
     free(p->hashes);
     free(p);
@@ -132,7 +138,7 @@ static void hold(struct node_shell *s, struct shell_block *b, const struct shell
 {
     if (b->held || p->hashes == NULL || b->header.height <= s->executed)
         return;
-    node_mempool_hold(s->mempool, &b->hash, p->hashes, p->count);
+    shell_pool_hold(s, &b->hash, p->hashes, p->count);
     b->held = true;
 }
 
@@ -179,8 +185,8 @@ static struct td_hash *hashes_of(struct node_shell *s, struct td_bytes bytes, ui
     if (node_payload_decode(bytes, s->built_entries, count) != TD_OK || *count == 0)
         return NULL;
     struct td_hash *hashes = malloc(*count * sizeof *hashes);
-    for (uint32_t i = 0; hashes != NULL && i < *count; i++)
-        td_keccak256(&hashes[i], s->built_entries[i].ptr, s->built_entries[i].len);
+    if (hashes != NULL)
+        td_keccak256_batch(hashes, s->built_entries, *count);
     return hashes;
 }
 
@@ -197,7 +203,7 @@ static bool is_payload(struct node_shell *s, const struct shell_payload *p,
     struct td_hash root;
     if (is_list_of(p, hashes, count))
         return true;
-    bft_payload_root(&root, s->built_hashes, hashes, count);
+    td_payload_root_batch(&root, s->built_hashes, hashes, count);
     return td_hash_eq(&root, &p->root);
 }
 
@@ -205,7 +211,7 @@ static bool is_payload(struct node_shell *s, const struct shell_payload *p,
 static void take_over(struct node_shell *s, struct shell_payload *p, struct node_blob *bytes,
                       struct td_hash *hashes, uint32_t count)
 {
-    parts_free(p);
+    parts_free(s, p);
     free(p->hashes);
     p->hashes = hashes;
     p->count = count;
@@ -277,7 +283,7 @@ static bool assemble(struct node_shell *s, struct shell_payload *p)
 static bool part_put(struct node_shell *s, struct shell_payload *p, uint32_t i, struct td_bytes raw)
 {
     if (p->parts_bytes + raw.len + 4u > s->o.genesis->payload_bytes_max) {
-        parts_free(p);
+        parts_free(s, p);
         p->whole = true;
         return false;
     }
@@ -316,7 +322,7 @@ static void take_parts(struct node_shell *s, struct shell_payload *p, uint32_t v
     p->gas = 0;
     for (uint32_t i = 0; i < p->count; i++) {
         struct node_mempool_tx tx = {0};
-        bool known = node_mempool_find(s->mempool, &p->hashes[i], &tx);
+        bool known = shell_pool_find(s, &p->hashes[i], &tx);
         const uint64_t gas = known ? shell_gas_expected(&rates, version, &tx) : limit;
         if (a.at < a.count && td_hash_eq(&a.hash, &p->hashes[i])) {
             tx.raw = a.entry[a.at];
@@ -328,6 +334,9 @@ static void take_parts(struct node_shell *s, struct shell_payload *p, uint32_t v
             p->gas = limit;
             return;
         }
+        /* A repeated hash, or one without memory, stays missing: the payload is fetched whole. */
+        if (!known && node_table_find(&p->absent, &p->hashes[i]) == NULL)
+            (void)node_table_put(&p->absent, &p->hashes[i]);
     }
 }
 
@@ -338,7 +347,7 @@ static bool take_hashes(struct node_shell *s, struct shell_payload *p, const str
 {
     struct td_hash root;
     uint32_t count = m->header.tx_count;
-    bft_payload_root(&root, s->built_hashes, m->tx_hashes, count);
+    td_payload_root_batch(&root, s->built_hashes, m->tx_hashes, count);
     if (!td_hash_eq(&root, &p->root))
         return false;
     p->hashes = malloc(count * sizeof *p->hashes);
@@ -351,7 +360,9 @@ static bool take_hashes(struct node_shell *s, struct shell_payload *p, const str
         return false;
     }
     memcpy(p->hashes, m->tx_hashes, count * sizeof *p->hashes);
+    s->assembling++;
     p->count = p->missing = count;
+    node_table_init(&p->absent, s->payloads.secret);
     take_parts(s, p, bft_header_version(&m->header), txs);
     return true;
 }
@@ -424,11 +435,18 @@ static void ask(struct node_shell *s, struct shell_payload *p)
         ask_hashes(s, peer, BFT_OBJECT_TX, wanted, n);
 }
 
+static void arm_for(struct node_shell *s, int64_t wait_ns)
+{
+    const int64_t at_ns = shell_mono(s) + wait_ns;
+    if (event_pending(s->fetch_timer, EV_TIMEOUT, NULL) && s->fetch_at_ns <= at_ns)
+        return;
+    s->fetch_at_ns = at_ns;
+    event_add(s->fetch_timer, &(struct timeval){.tv_usec = wait_ns / 1000});
+}
+
 static void arm(struct node_shell *s)
 {
-    const struct timeval tv = {.tv_usec = NODE_FETCH_RETRY_NS / 1000};
-    if (!event_pending(s->fetch_timer, EV_TIMEOUT, NULL))
-        event_add(s->fetch_timer, &tv);
+    arm_for(s, NODE_FETCH_RETRY_NS);
 }
 
 void shell_proposal_seen(struct node_shell *s, uint32_t peer, const struct bft_proposal *m,
@@ -458,6 +476,11 @@ void shell_proposal_seen(struct node_shell *s, uint32_t peer, const struct bft_p
     }
     if (p->parts != NULL && p->missing == 0 && assemble(s, p))
         return;
+    if (p->parts != NULL && p->asked_ns == 0) {
+        p->patient_ns = shell_mono(s) + NODE_FETCH_PATIENCE_NS;
+        arm_for(s, NODE_FETCH_PATIENCE_NS);
+        return;
+    }
     ask(s, p);
     arm(s);
 }
@@ -517,25 +540,20 @@ void shell_payload_again(struct node_shell *s, const struct td_hash *root)
 static bool part_arrived(struct node_shell *s, struct shell_payload *p, const struct td_hash *hash,
                          struct td_bytes raw)
 {
-    if (p->bytes != NULL || p->parts == NULL || p->missing == 0)
+    const struct td_hash *absent = node_table_find(&p->absent, hash);
+    if (absent == NULL)
         return false;
-    for (uint32_t i = 0; i < p->count; i++) {
-        if (p->parts[i] != NULL || !td_hash_eq(&p->hashes[i], hash))
-            continue;
-        bool fits = part_put(s, p, i, raw);
-        recount(s, p);
-        if (!fits)
-            return false;
-        break;
-    }
-    return p->missing == 0 && assemble(s, p);
+    node_table_remove(&p->absent, hash);
+    const bool fits = part_put(s, p, (uint32_t)(absent - p->hashes), raw);
+    recount(s, p);
+    return fits && p->missing == 0 && assemble(s, p);
 }
 
 void shell_tx_arrived(struct node_shell *s, const struct td_hash *hash, struct td_bytes raw)
 {
     struct shell_payload *p;
     uint32_t at = 0;
-    while ((p = node_table_next(&s->payloads, &at)) != NULL)
+    while (s->assembling > 0 && (p = node_table_next(&s->payloads, &at)) != NULL)
         if (part_arrived(s, p, hash, raw))
             return;
 }
@@ -550,7 +568,7 @@ static struct shell_payload *payload_by(struct node_shell *s, const struct td_ha
     while ((p = node_table_next(&s->payloads, &at)) != NULL)
         if (p->bytes == NULL && is_list_of(p, hashes, count))
             return p;
-    bft_payload_root(&root, s->built_hashes, hashes, count);
+    td_payload_root_batch(&root, s->built_hashes, hashes, count);
     p = node_table_find(&s->payloads, &root);
     return p == NULL || p->bytes != NULL ? NULL : p;
 }
@@ -625,7 +643,10 @@ void shell_fetch_tick(evutil_socket_t fd, short what, void *arg)
         if (!wanted(s, p))
             continue;
         any = true;
-        if (due(s, p) && !coming(s, p))
+        const int64_t patience_ns = p->patient_ns - shell_mono(s);
+        if (patience_ns > 0)
+            arm_for(s, patience_ns);
+        else if (due(s, p) && !coming(s, p))
             ask(s, p);
     }
     if (any)

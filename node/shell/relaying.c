@@ -21,6 +21,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
+#include "node/shell/pool.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
 
@@ -415,8 +416,7 @@ static uint32_t along_of(struct node_shell *s, const struct shell_payload *p, bo
         return 0;
     for (uint32_t i = 0; i < count; i++) {
         struct node_mempool_tx tx;
-        if (all || !node_mempool_find(s->mempool, &p->hashes[i], &tx) ||
-            now < tx.since_ns + delta_ns)
+        if (all || !shell_pool_find(s, &p->hashes[i], &tx) || now < tx.since_ns + delta_ns)
             s->built_entries[n++] = s->built_entries[i];
     }
     return n;

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/pool.h"
 
 /* Requests of one peer under way; TD_SYNC_OUTSTANDING_MAX it may have of each kind. */
 #define PER_PEER_MAX (2u * TD_SYNC_OUTSTANDING_MAX)
@@ -133,13 +133,11 @@ void shell_serve_run(void *ctx, struct node_job *jobs)
         a.headers = TD_ARENA_NEW(&a.arena, struct bft_header, BFT_BLOCKS_HEADERS_MAX);
         a.payloads = TD_ARENA_NEW(&a.arena, struct td_bytes, BFT_BLOCKS_HEADERS_MAX);
         a.count = 0;
-        if (q->look != NULL) {
-            shell_look_run(a.s, q->look, &a.arena);
-            continue;
-        }
         if (store_chain_read_begin(a.s->serve_reader) != TD_OK)
             continue;
-        if (q->blocks) {
+        if (q->look != NULL) {
+            shell_look_run(a.s, q->look, &a.arena);
+        } else if (q->blocks) {
             q->hand_off = hand_off(&a, q->range.from);
             q->answer = answer_blocks(&a, &q->range);
         } else {
@@ -270,8 +268,7 @@ static void serve_txs(struct node_shell *s, uint32_t peer, const struct bft_get_
     m.u.by_hash = (struct bft_by_hash){.kind = BFT_OBJECT_TX, .objects = objects};
     for (uint32_t i = 0; i < q->hash_count; i++) {
         struct node_mempool_tx tx;
-        if (!node_mempool_find(s->mempool, &q->hashes[i], &tx) ||
-            bytes + tx.raw.len > TD_SYNC_BYTES_MAX)
+        if (!shell_pool_find(s, &q->hashes[i], &tx) || bytes + tx.raw.len > TD_SYNC_BYTES_MAX)
             continue;
         bytes += tx.raw.len;
         objects[m.u.by_hash.object_count++] = tx.raw;

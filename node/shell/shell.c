@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "node/chain/oldest.h"
+#include "node/shell/gossip.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
@@ -106,6 +107,7 @@ static void drain_local(struct node_shell *s)
         free(l);
     }
     s->stepping = false;
+    shell_sign_release(s);
     if (s->net != NULL)
         p2p_flush(s->net);
 }
@@ -142,6 +144,9 @@ static void on_timer(evutil_socket_t fd, short what, void *arg)
 static void peer_up(void *ctx, uint32_t peer, const struct p2p_peer_info *info)
 {
     struct node_shell *s = ctx;
+    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) /* its Status lists the newest of its key */
+        if (s->peers[i].up && td_addr_eq(&s->peers[i].addr, &info->validator))
+            shell_surplus_deliver(s, i);
     s->peers[peer] =
         (struct shell_peer){.up = true, .serial = ++s->peer_serial, .addr = info->validator};
     struct bft_event ev = {.kind = BFT_EV_PEER_UP, .peer = peer, .u.peer_addr = info->validator};
@@ -151,6 +156,7 @@ static void peer_up(void *ctx, uint32_t peer, const struct p2p_peer_info *info)
 static void peer_down(void *ctx, uint32_t peer)
 {
     struct node_shell *s = ctx;
+    shell_surplus_deliver(s, peer);
     s->peers[peer].up = false;
     struct bft_event ev = {.kind = BFT_EV_PEER_DOWN, .peer = peer};
     shell_step(s, &ev);
@@ -169,7 +175,7 @@ static bool is_member(void *ctx, const struct td_addr *validator)
 /* Questions are small and answered at a price: they count against the smaller quota. */
 static enum p2p_class frame_class(uint8_t kind)
 {
-    if (kind == BFT_MSG_TX)
+    if (kind == BFT_MSG_TX || kind == NODE_BUNDLE_KIND)
         return P2P_TX;
     return kind == BFT_MSG_BLOCKS || kind == BFT_MSG_BY_HASH || kind == NODE_RELAY_KIND ||
                    kind == NODE_SNAPSHOT_PART
@@ -182,6 +188,8 @@ static size_t frame_bytes_max(uint8_t kind)
     size_t snapshot = node_snapshot_frame_max(kind);
     if (kind == NODE_RELAY_KIND)
         return NODE_RELAY_FRAME_MAX;
+    if (kind == NODE_BUNDLE_KIND)
+        return NODE_BUNDLE_BYTES_MAX;
     return snapshot > 0 ? snapshot : bft_msg_bytes_max(kind);
 }
 
@@ -278,6 +286,8 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         enum td_error err = s->o.remote != NULL ? shell_remote_prepare(s, &error) : TD_OK;
         if (err == TD_OK)
             err = store_guard_open(&s->guard_file, s->o.guard_path, &id, &error);
+        if (err == TD_OK && s->o.remote == NULL)
+            err = store_guard_reserve(s->guard_file, &error);
         if (err != TD_OK) {
             snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.200s", error.text);
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
@@ -383,7 +393,7 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
         s->flush_timer == NULL || s->sign_timer == NULL || s->make_timer == NULL ||
         s->writer == NULL || s->exec == NULL || s->serve == NULL || s->tx == NULL ||
         !shell_relay_start(s) || !shell_remote_start(s) || s->timer == NULL ||
-        s->fetch_timer == NULL)
+        s->fetch_timer == NULL || !shell_gossip_new(s))
         return fail(e, NODE_EXIT_INTERNAL, "the system refuses threads or descriptors");
     return true;
 }
@@ -469,8 +479,11 @@ static void stop_threads(struct node_shell *s)
     s->halted = true;
     atomic_store(&s->closing, true);
     shell_remote_free(s);
-    if (s->net != NULL)
+    if (s->net != NULL) {
+        shell_gossip_flush(s);
+        p2p_flush(s->net);
         p2p_net_free(s->net);
+    }
     s->net = NULL;
     node_thread_stop(s->verify, 0);
     node_thread_stop(s->tx, 0);
@@ -495,6 +508,7 @@ void node_shell_free(struct node_shell *s)
     shell_payloads_free(s);
     shell_redo_free(s);
     shell_relay_free(s);
+    shell_gossip_free(s);
     while (s->local_first != NULL) {
         struct shell_local *l = s->local_first;
         s->local_first = l->next;

@@ -45,17 +45,21 @@
 struct node_shell;
 struct node_signer_remote;
 
-/* Where payloads come from instead of the pool, for measuring (`tandem bench ordering`).  All on
- * the loop. */
+/* Stands in for the mempool where entries are opaque bytes, without signature, nonce or fee
+ * (`tandem bench ordering`).  Gossip, proposals and the assembly of payloads are the same as for
+ * transactions.  All on the loop; the functions are those of node/mempool/mempool.h, and of a
+ * node_mempool_tx they fill `hash` and `raw`. */
 struct node_shell_source {
     void *ctx;
-    /* Fill entries with up to `count` that have, with 4 bytes of framing each, up to `bytes`; views
-     * until the next call. */
-    uint32_t (*take)(void *ctx, uint32_t count, size_t bytes, struct td_bytes *entries);
-    /* The first `count` of them are a payload now. */
-    void (*taken)(void *ctx, const struct td_hash *payload_root, uint32_t count);
-    /* A block with this payload is final; also those of others. */
-    void (*final)(void *ctx, const struct td_hash *payload_root);
+    void (*add)(void *ctx, const struct td_hash *hash, struct td_bytes raw); /* from a peer */
+    bool (*find)(void *ctx, const struct td_hash *hash, struct node_mempool_tx *out);
+    /* Up to `count` that have, with 4 bytes of framing each, up to `bytes`. */
+    uint32_t (*take)(void *ctx, uint32_t count, size_t bytes, struct node_mempool_tx *out);
+    void (*hold)(void *ctx, const struct td_hash *block, const struct td_hash *hashes,
+                 uint32_t count);
+    void (*release)(void *ctx, const struct td_hash *block);
+    void (*final)(void *ctx, const struct td_hash *block);
+    void (*settle)(void *ctx, const struct td_hash *block);
 };
 
 struct node_shell_options {
@@ -107,8 +111,8 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
 /* Finish what is being written, stop threads, close. */
 void node_shell_free(struct node_shell *s);
 
-/* [loop] The source has something again. */
-void node_shell_wake(struct node_shell *s);
+/* [loop] An entry has come into the source at this node: it goes to the peers. */
+void node_shell_announce(struct node_shell *s, struct td_bytes raw);
 
 /* Exit code once the shell has broken the loop by itself; 0 before.  NODE_SHELL_AGAIN: free it and
  * make it anew, with the same options: it has got itself another database (node/shell/snapshot.h),

@@ -64,6 +64,8 @@
 #define NODE_SERVE_LEAST ((int64_t)16 << 10)
 /* Answers of one peer that may be on their way: not every question gets one. */
 #define NODE_ASKED_MAX 64u
+/* A transaction's gossip and the proposal that names it come over different connections. */
+#define NODE_FETCH_PATIENCE_NS (INT64_C(5) * 1000000)
 #define NODE_FETCH_RETRY_NS (INT64_C(250) * 1000000)
 
 /* Slots of the sign guard's file. */
@@ -95,6 +97,7 @@ struct shell_block {
     struct td_hash hash; /* first: node_table */
     struct bft_header header;
     struct bft_chain_state state; /* final ones */
+    int64_t met_ns;               /* when it came into the table */
     bool proposed;                /* the core waits for its payload's verdict */
     bool told;                    /* ... and has it */
     bool final;
@@ -114,6 +117,8 @@ struct shell_payload {
     struct td_hash *hashes;   /* [count] of its entries, from proposal or bytes; NULL: unknown */
     struct node_blob **parts; /* [count] while being put together */
     uint32_t missing;
+    struct node_table absent; /* into `hashes`: the parts that are missing */
+    int64_t patient_ns;       /* until then gossip may bring them, and nobody is asked */
     size_t parts_bytes;
     uint64_t gas; /* expected of it (shell_gas_expected) where known, else the block's limit */
     bool whole;   /* ask for it by root: entries cannot be told apart or are too many */
@@ -157,6 +162,7 @@ struct shell_peer {
     uint32_t tx_count;           /* transactions of it at the tx thread */
     size_t tx_bytes;
     uint64_t last_vote_round;
+    struct shell_inbound *surplus[2]; /* its newest vote and commit vote, unverified; or NULL */
 };
 
 /* Transactions that entered here, a ring in the order they were last sent. */
@@ -234,6 +240,11 @@ struct shell_rates {
     uint64_t bytes_per_gas; /* published; fixed-point like the others */
 };
 
+/* What a leader without a block interval waits for before it makes its payload. */
+enum shell_late { SHELL_LATE_NONE, SHELL_LATE_PARENT, SHELL_LATE_ENTRIES };
+/* Blocks that are final sooner than this are bound by processors and disks, not by distance. */
+#define SHELL_SHORT_ROUND_NS (INT64_C(10) * 1000000)
+
 struct node_shell {
     struct node_shell_options o;
     struct td_addr self;
@@ -295,6 +306,8 @@ struct node_shell {
     /* blocks and payloads */
     struct node_table blocks, payloads;
     size_t payload_bytes;
+    uint32_t assembling; /* payloads that are being put together from parts */
+    int64_t fetch_at_ns; /* when fetch_timer fires, while it is pending */
     uint64_t executed, final,
         submitted;              /* heights: executed; newest FINALIZE; at the exec thread */
     struct td_hash *final_hash; /* ring [NODE_BLOCKS_MAX] by height */
@@ -309,8 +322,9 @@ struct node_shell {
     struct node_mempool_tx *taken;
     uint64_t native_per_gas_milli; /* lately, in version 1; execution.c */
     struct shell_booking booking;
-    struct bft_effect late; /* MAKE_PAYLOAD that waits for a transaction */
-    bool is_late;
+    struct bft_effect late; /* MAKE_PAYLOAD that waits */
+    enum shell_late late_for;
+    int64_t final_took_ns; /* from meeting the newest final block's header to its finality */
     struct event *make_timer;
     struct event *l1_timer; /* NULL: nobody reads L1 */
     struct td_hash l1_set;  /* registry hash of members that the core waits for; zero: none */
@@ -340,6 +354,7 @@ struct node_shell {
     uint32_t tx_waiting;
     size_t tx_bytes;
     struct shell_entered entered;
+    struct shell_gossip *gossip; /* gossip.c */
     uint64_t evidence_number;
     uint32_t evidence_of[BFT_SIGNERS_MAX];             /* proofs, by index in the current set */
     struct node_shell_slots slots_of[BFT_SIGNERS_MAX]; /* likewise */
@@ -367,6 +382,8 @@ void shell_verify_run(void *ctx, struct node_job *jobs);
 void shell_epoch_keys(struct node_shell *s);
 /* NULL: unknown epoch or signer. */
 const struct td_secp_pub *shell_key_of(const struct node_shell *s, uint64_t epoch, uint16_t signer);
+/* Verify and deliver the peer's surplus votes now.  Not within a step.  [P-13.5] */
+void shell_surplus_deliver(struct node_shell *s, uint32_t peer);
 void shell_inbound_clear(struct node_shell *s);
 
 /* ---- effects.c */
@@ -379,6 +396,8 @@ void shell_guard_run(void *ctx, struct node_job *jobs);
 void shell_persist(struct node_shell *s, const struct bft_effect *fx);
 /* A Certificate message of the one that is not NULL; NULL without memory. */
 struct node_blob *shell_encode_certificate(const struct bft_qc *qc, const struct bft_tc *tc);
+/* Hand what may go to the signer thread; what one event asked for shares a put. */
+void shell_sign_release(struct node_shell *s);
 void shell_sign_tick(evutil_socket_t fd, short what, void *arg);
 /* s->written has grown. */
 void shell_redo_written(struct node_shell *s);
@@ -559,8 +578,8 @@ static inline uint64_t shell_gas_expected(const struct shell_rates *rates, uint3
 void shell_make_payload(struct node_shell *s, const struct bft_effect *fx);
 /* The payload that was put off, now. */
 void shell_make_tick(evutil_socket_t fd, short what, void *arg);
-/* Something to put into it has come. */
-void shell_make_wake(struct node_shell *s);
+/* An entry has come, or a block has become final. */
+void shell_make_wake(struct node_shell *s, enum shell_late what);
 /* Native units that any block of version 1 has for its entries. */
 uint64_t shell_block_native(const struct exec_chain *chain);
 
@@ -580,6 +599,9 @@ void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t 
 void shell_tx_run(void *ctx, struct node_job *jobs);
 /* A block was executed: what it should have had, perhaps, goes out again. */
 void shell_tx_again(struct node_shell *s);
+
+/* ---- gossip.c, beside gossip.h */
+bool shell_is_validator(const struct node_shell *s, const struct td_addr *addr);
 /* Validators to whom a follower hands a transaction, any of those connected: nobody gets more of
  * them by coming first.  All of them faulty: once in 6,561, with a third of the validators. */
 #define SHELL_TX_ENTRIES 8u

@@ -31,22 +31,33 @@ struct sign_job {
     uint64_t id;
     uint64_t needs; /* chain job that must be on disk before */
     bool patient;   /* an attestation: may wait for the next vote's put */
-    struct node_blob *slot[SHELL_GUARD_SLOTS];
-    uint64_t took_ns; /* of the whole put, in its first job */
-    bool failed;
+    struct node_blob *slot[SHELL_GUARD_SLOTS]; /* but for the record */
+    uint64_t took_ns;                          /* of the whole put */
+    bool last, failed;
+    struct bft_guard record; /* encoded on the thread, and only the last of a put */
 };
 
 /* ---- the thread */
 
 /* The newest record holds all before it; a part that did not change may come with an older job. */
-static size_t newest(struct store_guard_item items[SHELL_GUARD_SLOTS], const struct node_job *jobs)
+static size_t newest(struct store_guard_item items[SHELL_GUARD_SLOTS],
+                     uint8_t record[BFT_GUARD_BYTES_MAX], struct td_hash *record_hash,
+                     const struct node_job *jobs)
 {
     const struct node_blob *slot[SHELL_GUARD_SLOTS] = {NULL};
+    const struct sign_job *last = NULL;
     size_t count = 0;
-    for (const struct node_job *j = jobs; j != NULL; j = j->next)
+    for (const struct node_job *j = jobs; j != NULL; j = j->next) {
+        last = (const struct sign_job *)j;
         for (uint32_t i = 0; i < SHELL_GUARD_SLOTS; i++)
-            if (((const struct sign_job *)j)->slot[i] != NULL)
-                slot[i] = ((const struct sign_job *)j)->slot[i];
+            if (last->slot[i] != NULL)
+                slot[i] = last->slot[i];
+    }
+    TD_ASSERT(last != NULL);
+    const size_t len =
+        bft_guard_encode_hashed(record, BFT_GUARD_BYTES_MAX, record_hash, &last->record);
+    TD_ASSERT(len > 0);
+    items[count++] = (struct store_guard_item){SHELL_GUARD_RECORD, td_bytes_of(record, len)};
     for (uint32_t i = 0; i < SHELL_GUARD_SLOTS; i++)
         if (slot[i] != NULL)
             items[count++] = (struct store_guard_item){i, node_blob_view(slot[i])};
@@ -58,12 +69,15 @@ static enum td_error put(struct node_shell *s, const struct node_job *jobs,
                          struct store_error *error, bool *full)
 {
     struct store_guard_item items[SHELL_GUARD_SLOTS];
+    uint8_t record[BFT_GUARD_BYTES_MAX];
     *full = !shell_disk_has_room(s);
     if (*full) {
         snprintf(error->text, sizeof error->text, "%s: the disk is full", s->o.guard_path);
         return TD_E_IO;
     }
-    enum td_error err = store_guard_put(s->guard_file, items, newest(items, jobs), error);
+    struct td_hash hash;
+    const size_t count = newest(items, record, &hash, jobs);
+    enum td_error err = store_guard_put_hashed(s->guard_file, items, count, &hash, error);
     *full = err != TD_OK && store_guard_full(s->guard_file);
     node_fault_reached(NODE_FAULT_AFTER_GUARD);
     return err;
@@ -83,9 +97,12 @@ void shell_guard_run(void *ctx, struct node_job *jobs)
         shell_disk_written(s, SHELL_WAITS_SIGNER);
     else
         shell_write_error(s, &error);
-    for (struct node_job *j = jobs; j != NULL; j = j->next)
-        ((struct sign_job *)j)->failed = err != TD_OK;
-    ((struct sign_job *)jobs)->took_ns = td_clock_mono_ns(&s->o.clock) - began;
+    for (struct node_job *job = jobs; job != NULL; job = job->next) {
+        struct sign_job *j = (struct sign_job *)job;
+        j->failed = err != TD_OK;
+        j->last = job->next == NULL;
+        j->took_ns = td_clock_mono_ns(&s->o.clock) - began;
+    }
 }
 
 static void sign_drop(struct node_job *job)
@@ -100,13 +117,13 @@ static void sign_done(struct node_job *job)
 {
     struct sign_job *j = (struct sign_job *)job;
     struct node_shell *s = j->s;
-    if (j->took_ns > 0) {
+    if (j->last) {
         s->stats.commits++;
         node_histogram_observe(&s->stats.fsync_seconds, j->took_ns);
     }
     if (j->failed) {
         shell_write_stop(s, false);
-    } else if (!s->halted) {
+    } else if (j->last && !s->halted) { /* covers those before, whose messages leave with it */
         struct bft_event ev = {.kind = BFT_EV_PERSISTED, .peer = BFT_NO_PEER};
         ev.u.persist_id = j->id;
         shell_step(s, &ev);
@@ -287,8 +304,10 @@ static uint64_t stands_on(struct node_shell *s, const struct bft_effect *fx)
 
 /* ---- in order, each when what it needs is on disk */
 
-static void release(struct node_shell *s)
+void shell_sign_release(struct node_shell *s)
 {
+    if (s->sign_first == NULL)
+        return;
     int64_t wait = s->signed_ns + SHELL_FLUSH_NS - shell_mono(s);
     struct node_job **end = &s->sign_first;
     bool hurry = wait <= 0;
@@ -319,7 +338,7 @@ void shell_sign_tick(evutil_socket_t fd, short what, void *arg)
 {
     (void)fd;
     (void)what;
-    release(arg);
+    shell_sign_release(arg);
 }
 
 void shell_redo_written(struct node_shell *s)
@@ -327,7 +346,7 @@ void shell_redo_written(struct node_shell *s)
     for (uint32_t i = s->redo_count; i-- > 0;)
         if (s->redo[i].payload && s->redo[i].serial <= s->written)
             redo_remove(s, i);
-    release(s);
+    shell_sign_release(s);
     shell_remote_release(s);
 }
 
@@ -365,11 +384,7 @@ void shell_persist(struct node_shell *s, const struct bft_effect *fx)
     j->id = fx->u.persist.id;
     j->patient =
         fx->u.persist.msg->kind == BFT_SIGNED_ATTEST || fx->u.persist.msg->kind == BFT_SIGNED_BATCH;
-    struct node_blob *record = node_blob_new(BFT_GUARD_BYTES_MAX);
-    if (record != NULL)
-        record->len = bft_guard_encode(record->bytes, BFT_GUARD_BYTES_MAX, &s->given);
-    j->slot[SHELL_GUARD_RECORD] = record;
-    whole &= record != NULL && record->len > 0;
+    j->record = s->given;
     if (fx->u.persist.lock_qc != NULL) {
         j->slot[SHELL_GUARD_LOCK] = shell_encode_certificate(fx->u.persist.lock_qc, NULL);
         whole &= j->slot[SHELL_GUARD_LOCK] != NULL;
@@ -392,5 +407,6 @@ void shell_persist(struct node_shell *s, const struct bft_effect *fx)
     }
     *s->sign_end = &j->job;
     s->sign_end = &j->job.next;
-    release(s);
+    if (!s->stepping)
+        shell_sign_release(s);
 }

@@ -7,12 +7,12 @@
 
 #define FIRST_CAP 64u
 
-static uint32_t home(const struct node_table *t, const struct td_hash *hash)
+static uint32_t key_of(const struct node_table *t, const struct td_hash *hash)
 {
     uint64_t x;
     memcpy(&x, hash->b, sizeof x);
     x = (x ^ t->secret) * (t->secret | 1u);
-    return (uint32_t)(x >> 32) & (t->cap - 1u);
+    return (uint32_t)(x >> 32);
 }
 
 void node_table_init(struct node_table *t, uint64_t secret)
@@ -27,17 +27,17 @@ void node_table_free(struct node_table *t)
 }
 
 /* The slot of `hash`, or the free one where it belongs. */
-static uint32_t probe(const struct node_table *t, const struct td_hash *hash)
+static uint32_t probe(const struct node_table *t, uint32_t key, const struct td_hash *hash)
 {
-    uint32_t i = home(t, hash);
-    while (t->slot[i] != NULL && !td_hash_eq((const struct td_hash *)t->slot[i], hash))
+    uint32_t i = key & (t->cap - 1u);
+    while (t->slot[i].item != NULL && (t->slot[i].key != key || !td_hash_eq(t->slot[i].item, hash)))
         i = (i + 1u) & (t->cap - 1u);
     return i;
 }
 
 void *node_table_find(const struct node_table *t, const struct td_hash *hash)
 {
-    return t->cap == 0 ? NULL : t->slot[probe(t, hash)];
+    return t->cap == 0 ? NULL : t->slot[probe(t, key_of(t, hash), hash)].item;
 }
 
 static bool grow(struct node_table *t)
@@ -47,8 +47,8 @@ static bool grow(struct node_table *t)
     if (wider.slot == NULL)
         return false;
     for (uint32_t i = 0; i < t->cap; i++)
-        if (t->slot[i] != NULL)
-            wider.slot[probe(&wider, t->slot[i])] = t->slot[i];
+        if (t->slot[i].item != NULL)
+            wider.slot[probe(&wider, t->slot[i].key, t->slot[i].item)] = t->slot[i];
     wider.count = t->count;
     free(t->slot);
     *t = wider;
@@ -59,9 +59,9 @@ bool node_table_put(struct node_table *t, void *item)
 {
     if (2u * (t->count + 1u) > t->cap && !grow(t))
         return false;
-    uint32_t i = probe(t, item);
-    TD_ASSERT(t->slot[i] == NULL);
-    t->slot[i] = item;
+    const uint32_t key = key_of(t, item), i = probe(t, key, item);
+    TD_ASSERT(t->slot[i].item == NULL);
+    t->slot[i] = (struct node_table_slot){item, key};
     t->count++;
     return true;
 }
@@ -70,19 +70,19 @@ void node_table_remove(struct node_table *t, const struct td_hash *hash)
 {
     if (t->cap == 0)
         return;
-    uint32_t hole = probe(t, hash);
-    if (t->slot[hole] == NULL)
+    uint32_t hole = probe(t, key_of(t, hash), hash);
+    if (t->slot[hole].item == NULL)
         return;
     t->count--;
-    t->slot[hole] = NULL;
-    for (uint32_t i = (hole + 1u) & (t->cap - 1u); t->slot[i] != NULL;
+    t->slot[hole].item = NULL;
+    for (uint32_t i = (hole + 1u) & (t->cap - 1u); t->slot[i].item != NULL;
          i = (i + 1u) & (t->cap - 1u)) {
-        uint32_t want = home(t, t->slot[i]);
+        uint32_t want = t->slot[i].key;
         uint32_t mask = t->cap - 1u;
         if (((i - want) & mask) < ((i - hole) & mask))
             continue; /* its home lies behind the hole: it stays */
         t->slot[hole] = t->slot[i];
-        t->slot[i] = NULL;
+        t->slot[i].item = NULL;
         hole = i;
     }
 }
@@ -90,7 +90,7 @@ void node_table_remove(struct node_table *t, const struct td_hash *hash)
 void *node_table_next(const struct node_table *t, uint32_t *at)
 {
     while (*at < t->cap)
-        if (t->slot[(*at)++] != NULL)
-            return t->slot[*at - 1u];
+        if (t->slot[(*at)++].item != NULL)
+            return t->slot[*at - 1u].item;
     return NULL;
 }

@@ -8,8 +8,13 @@
 
 #include "base/core/types.h"
 
+struct node_table_slot {
+    void *item;   /* NULL = free */
+    uint32_t key; /* of its hash: probing reads no other item */
+};
+
 struct node_table {
-    void **slot; /* [cap]; NULL = free */
+    struct node_table_slot *slot; /* [cap] */
     uint32_t cap, count;
     uint64_t secret; /* odd */
 };

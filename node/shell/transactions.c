@@ -12,46 +12,41 @@
  * known may have kept it. */
 #include <stdlib.h>
 
-#include "base/core/assert.h"
-#include "base/core/rng.h"
-#include "base/host/secret.h"
+#include "base/host/keccak_batch.h"
 #include "executor/call.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/gossip.h"
 
+struct tx_item {
+    struct td_bytes raw; /* in the job's frame */
+    struct td_hash hash;
+    struct exec_tx tx;
+    bool good, hostile;
+};
+
+/* The transactions of one frame that were new here. */
 struct tx_job {
     struct node_job job; /* first */
     struct node_shell *s;
     uint32_t peer;
     uint64_t serial;
-    uint8_t *frame; /* kind byte, raw */
+    uint8_t *frame;
     size_t len;
-    struct exec_tx tx;
-    void *memory;
-    bool good, hostile;
-    bool known; /* a validator sent it, and to everybody else, too */
+    void *memory; /* the lists of all items */
+    bool known;   /* a validator sent it, and to everybody else, too */
+    uint32_t count;
+    struct tx_item items[];
 };
-
-static struct td_bytes raw_of(const struct tx_job *t)
-{
-    return td_bytes_of(t->frame + 1, t->len - 1u);
-}
 
 /* ---- on the tx thread */
 
-static void judge(struct node_shell *s, struct tx_job *t)
+static void judge(struct node_shell *s, struct td_arena *arena, struct tx_item *t)
 {
     const struct exec_chain *params = &s->o.genesis->params;
-    struct td_bytes raw = raw_of(t);
-    size_t room = EXEC_TX_ARENA_BYTES(raw.len);
-    struct td_arena arena;
-    t->memory = malloc(room);
-    if (t->memory == NULL)
-        return;
-    td_arena_init(&arena, t->memory, room);
     t->hostile = true; /* an honest node passes on nothing that fails from here on */
-    if (exec_tx_decode(&t->tx, &arena, raw, params->chain_id) != EXEC_TX_OK ||
+    if (exec_tx_decode_hashed(&t->tx, arena, t->raw, params->chain_id) != EXEC_TX_OK ||
         t->tx.gas_limit > params->gas_limit)
         return;
+    t->tx.hash = t->hash;
     /* By what all versions share.  A version's caps are the pool's: the peer may be at another. */
     struct exec_block_env env = {.chain_id = params->chain_id, .gas_limit = params->gas_limit};
     if (exec_tx_check(&t->tx, &env) != EXEC_TX_OK)
@@ -65,65 +60,19 @@ static void judge(struct node_shell *s, struct tx_job *t)
 
 void shell_tx_run(void *ctx, struct node_job *jobs)
 {
-    for (struct node_job *j = jobs; j != NULL; j = j->next)
-        judge(ctx, (struct tx_job *)j);
-}
-
-/* ---- on the loop */
-
-static bool is_validator(const struct node_shell *s, const struct td_addr *addr)
-{
-    const struct bft_set *set = s->verify_ctx.sets.cur;
-    return set != NULL && bft_set_find(set, addr) != BFT_NO_SIGNER;
-}
-
-uint32_t shell_tx_entries(const struct node_shell *s, uint32_t except, uint64_t seed,
-                          uint32_t out[SHELL_TX_ENTRIES])
-{
-    uint32_t left[BFT_PEERS_MAX], count = 0, n = 0;
-    struct td_rng rng;
-    td_rng_init(&rng, seed);
-    for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
-        if (i != except && s->peers[i].up)
-            left[count++] = i;
-    while (count > 0 && n < SHELL_TX_ENTRIES) {
-        uint32_t at = (uint32_t)td_rng_below(&rng, count), peer = left[at];
-        left[at] = left[--count];
-        if (is_validator(s, &s->peers[peer].addr))
-            out[n++] = peer;
+    for (struct node_job *j = jobs; j != NULL; j = j->next) {
+        struct tx_job *t = (struct tx_job *)j;
+        struct td_arena arena;
+        size_t room = EXEC_TX_ARENA_BYTES(0);
+        for (uint32_t i = 0; i < t->count; i++)
+            room += EXEC_TX_ARENA_BYTES(t->items[i].raw.len);
+        t->memory = malloc(room);
+        if (t->memory == NULL)
+            continue;
+        td_arena_init(&arena, t->memory, room);
+        for (uint32_t i = 0; i < t->count; i++)
+            judge(ctx, &arena, &t->items[i]);
     }
-    return n;
-}
-
-/* To validators that make it known; false: none is connected. */
-static bool hand_in(struct node_shell *s, uint32_t except, struct p2p_body *body)
-{
-    uint32_t entry[SHELL_TX_ENTRIES];
-    uint64_t seed;
-    td_secret_random(&seed, sizeof seed);
-    uint32_t count = shell_tx_entries(s, except, seed, entry);
-    for (uint32_t i = 0; i < count; i++)
-        p2p_send(s->net, entry[i], P2P_TX, 0, body);
-    s->stats.tx_copies += count;
-    return count > 0;
-}
-
-static void gossip(struct node_shell *s, uint32_t except, struct td_bytes raw)
-{
-    uint8_t *frame = malloc(raw.len + 1u);
-    if (frame == NULL)
-        return;
-    frame[0] = BFT_MSG_TX;
-    memcpy(frame + 1, raw.ptr, raw.len);
-    struct p2p_body *body = p2p_body_new(td_bytes_of(frame, raw.len + 1u));
-    free(frame);
-    if (body == NULL)
-        return;
-    if (is_validator(s, &s->self) || !hand_in(s, except, body)) {
-        p2p_broadcast(s->net, except, P2P_TX, 0, body);
-        s->stats.tx_copies += p2p_peer_count(s->net) - (except == P2P_NO_PEER ? 0u : 1u);
-    }
-    p2p_body_drop(body);
 }
 
 /* ---- once more */
@@ -156,7 +105,7 @@ void shell_tx_again(struct node_shell *s)
             continue; /* executed, or given up */
         if (!tx.held) {
             const uint64_t copies = s->stats.tx_copies;
-            gossip(s, P2P_NO_PEER, tx.raw);
+            shell_gossip_put(s, P2P_NO_PEER, tx.raw);
             e->used += (int64_t)(tx.raw.len * (s->stats.tx_copies - copies));
         }
         remember(s, &hash);
@@ -172,10 +121,10 @@ static enum node_mempool_verdict add(struct node_shell *s, uint32_t from, bool k
         return v;
     shell_tx_arrived(s, &tx->hash, raw);
     if (!known) {
-        gossip(s, from, raw);
+        shell_gossip_put(s, from, raw);
         remember(s, &tx->hash);
     }
-    shell_make_wake(s);
+    shell_make_wake(s, SHELL_LATE_ENTRIES);
     if (s->o.on_pending != NULL)
         s->o.on_pending(s->o.ctx, &tx->hash);
     return v;
@@ -185,6 +134,12 @@ enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct e
                                             struct td_bytes raw)
 {
     return add(s, P2P_NO_PEER, false, tx, raw);
+}
+
+void node_shell_announce(struct node_shell *s, struct td_bytes raw)
+{
+    shell_gossip_put(s, P2P_NO_PEER, raw);
+    shell_make_wake(s, SHELL_LATE_ENTRIES);
 }
 
 static void tx_drop(struct node_job *job)
@@ -199,36 +154,30 @@ static void tx_done(struct node_job *job)
 {
     struct tx_job *t = (struct tx_job *)job;
     struct node_shell *s = t->s;
-    s->tx_waiting--;
+    s->tx_waiting -= t->count;
     s->tx_bytes -= t->len;
     struct shell_peer *p = &s->peers[t->peer];
     bool there = p->up && p->serial == t->serial;
     if (there) {
-        p->tx_count--;
+        p->tx_count -= t->count;
         p->tx_bytes -= t->len;
     }
-    if (t->good)
-        add(s, there ? t->peer : P2P_NO_PEER, t->known, &t->tx, raw_of(t));
-    else if (t->hostile && there)
-        p2p_penalize(s->net, t->peer, 10, "invalid transaction");
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct tx_item *item = &t->items[i];
+        if (item->good)
+            add(s, there ? t->peer : P2P_NO_PEER, t->known, &item->tx, item->raw);
+        else if (item->hostile && there)
+            p2p_penalize(s->net, t->peer, 10, "invalid transaction");
+    }
     tx_drop(job);
 }
 
-void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len)
+/* Takes `frame`, of which `raws` are views. */
+static void recover_later(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len,
+                          const struct td_bytes *raws, const struct td_hash *hashes, uint32_t count)
 {
-    struct td_hash hash;
-    struct node_mempool_tx known;
     struct shell_peer *p = &s->peers[peer];
-    if (len < 2u || len > 1u + TD_TX_BYTES_MAX_V2 || s->tx_waiting >= NODE_TX_MAX ||
-        s->tx_bytes + len > NODE_TX_BYTES || p->tx_count >= NODE_TX_PEER_MAX ||
-        p->tx_bytes + len > NODE_TX_PEER_BYTES) {
-        free(frame);
-        return;
-    }
-    td_keccak256(&hash, frame + 1, len - 1u);
-    struct tx_job *t = NULL;
-    if (!node_mempool_find(s->mempool, &hash, &known))
-        t = calloc(1, sizeof *t);
+    struct tx_job *t = count == 0 ? NULL : calloc(1, sizeof *t + count * sizeof t->items[0]);
     if (t == NULL) {
         free(frame);
         return;
@@ -238,12 +187,47 @@ void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t 
     t->s = s;
     t->peer = peer;
     t->serial = p->serial;
-    t->known = is_validator(s, &p->addr);
+    t->known = shell_is_validator(s, &p->addr);
     t->frame = frame;
     t->len = len;
-    s->tx_waiting++;
+    t->count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        t->items[i].raw = raws[i];
+        t->items[i].hash = hashes[i];
+    }
+    s->tx_waiting += count;
     s->tx_bytes += len;
-    p->tx_count++;
+    p->tx_count += count;
     p->tx_bytes += len;
     node_thread_put(s->tx, &t->job);
+}
+
+void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len)
+{
+    struct td_bytes raws[NODE_BUNDLE_TXS_MAX];
+    struct td_hash hashes[NODE_BUNDLE_TXS_MAX];
+    const struct shell_peer *p = &s->peers[peer];
+    const uint32_t count = shell_gossip_decode(raws, td_bytes_of(frame, len));
+    if (count == 0 && frame[0] == NODE_BUNDLE_KIND)
+        p2p_penalize(s->net, peer, 50, "malformed bundle of transactions");
+    if (s->tx_waiting + count > NODE_TX_MAX || s->tx_bytes + len > NODE_TX_BYTES ||
+        p->tx_count + count > NODE_TX_PEER_MAX || p->tx_bytes + len > NODE_TX_PEER_BYTES) {
+        free(frame);
+        return;
+    }
+    td_keccak256_batch(hashes, raws, count);
+    uint32_t fresh = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct node_mempool_tx known;
+        shell_tx_arrived(s, &hashes[i], raws[i]); /* a payload needs no sender */
+        if (s->o.source != NULL) {
+            s->o.source->add(s->o.source->ctx, &hashes[i], raws[i]);
+        } else if (!node_mempool_find(s->mempool, &hashes[i], &known)) {
+            raws[fresh] = raws[i];
+            hashes[fresh++] = hashes[i];
+        }
+    }
+    if (s->o.source != NULL)
+        shell_make_wake(s, SHELL_LATE_ENTRIES);
+    recover_later(s, peer, frame, len, raws, hashes, fresh);
 }

@@ -35,8 +35,19 @@ class Bench(unittest.TestCase):
         self.assertGreater(told["latencyMs"]["p50"], 0)
         self.assertGreater(told["blocksPerSecond"], 0)
 
+    def test_a_closed_loop_goes_on(self):
+        with tempfile.TemporaryDirectory() as folder:
+            done = bench("ordering", "--outstanding", "1", "--seconds", "1", "--json", "--dir", folder)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        told = json.loads(done.stdout)
+        # Each answer brings the next payload, so none follows one that is lost.
+        self.assertGreater(told["finalPerSecond"], 0)
+        self.assertLessEqual(abs(told["finalPerSecond"] - told["offeredPerSecond"]), 2)
+        self.assertGreater(told["clientLatencyMs"]["p50"], 0)
+
     def test_mistakes(self):
         for arguments, words in ((("reading",), "one benchmark"), (("ordering", "--rate", "0"), "--rate"),
+                                 (("ordering", "--rate", "1", "--outstanding", "1"), "instead of --rate"),
                                  (("ordering", "-n", "17"), "-n 1 to 16")):
             done = bench(*arguments)
             self.assertEqual(done.returncode, 64, arguments)

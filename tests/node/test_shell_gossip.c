@@ -1,0 +1,125 @@
+/* Whole nodes: transactions travel in bundles where every peer understands them, and votes that
+ * came after their quorum stay unverified only while nothing depends on them.  [P-14.20, P-13.5] */
+#include <criterion/criterion.h>
+#include <stdlib.h>
+
+#include "node/shell/gossip.h"
+#include "tests/node/genesis_of.h"
+#include "tests/node/shell_bed.h"
+
+#define TRANSFERS 600u /* more than a bundle holds */
+
+static struct shell_bed bed;
+
+static void tear_down(void)
+{
+    shell_bed_free(&bed);
+}
+
+static uint32_t pooled(uint32_t node)
+{
+    struct node_mempool_stats stats;
+    node_mempool_stats(bed.node[node].shell->mempool, &stats);
+    return stats.txs;
+}
+
+/* Two of four validators make no blocks: what the second has came by gossip. */
+static uint64_t frames_for_transfers(uint32_t version)
+{
+    struct td_hash hash;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 4, .interval_ms = 1000, .version = version});
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 20,
+                    p2p_peer_count(bed.node[0].shell->net) == 1 &&
+                        p2p_peer_count(bed.node[1].shell->net) == 1);
+    const uint64_t before = bed.node[1].shell->stats.messages;
+    for (uint32_t nonce = 0; nonce < TRANSFERS; nonce++)
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 20, pooled(1) == TRANSFERS);
+    return bed.node[1].shell->stats.messages - before;
+}
+
+Test(shell_gossip, version_2_bundles_transactions, .fini = tear_down)
+{
+    cr_expect_lt(frames_for_transfers(2), TRANSFERS / 10u);
+}
+
+Test(shell_gossip, version_1_sends_the_frames_of_release_0_1, .fini = tear_down)
+{
+    cr_expect_geq(frames_for_transfers(1), TRANSFERS);
+}
+
+Test(shell_gossip, only_well_framed_bundles_are_decoded)
+{
+    static uint8_t frame[1 + 5 * (NODE_BUNDLE_TXS_MAX + 1)] = {NODE_BUNDLE_KIND};
+    struct td_bytes txs[NODE_BUNDLE_TXS_MAX];
+    for (size_t i = 0; i <= NODE_BUNDLE_TXS_MAX; i++) {
+        frame[1 + 5 * i + 3] = 1;
+        frame[1 + 5 * i + 4] = (uint8_t)i;
+    }
+    for (size_t len = 1; len <= sizeof frame; len++) {
+        const size_t want = len % 5 == 1 && len < sizeof frame ? len / 5 : 0;
+        cr_assert_eq(shell_gossip_decode(txs, td_bytes_of(frame, len)), want, "%zu", len);
+        cr_assert(want == 0 || (txs[want - 1].len == 1 && txs[want - 1].ptr == frame + len - 1));
+    }
+    frame[1 + 5 + 3] = 0;
+    cr_expect_eq(shell_gossip_decode(txs, td_bytes_of(frame, 10)), 0, "an empty transaction");
+}
+
+/* ---- surplus votes */
+
+/* A peer of node 0 whose vote waits there, while nothing else does; BFT_NO_PEER: none. */
+static uint32_t late_voter(void)
+{
+    const struct node_shell *s = bed.node[0].shell;
+    for (uint32_t i = 0; i < BFT_PEERS_MAX && s->in_count == 0; i++)
+        if (s->peers[i].surplus[0] != NULL &&
+            bft_is_surplus(s->replica, &s->peers[i].surplus[0]->msg, shell_mono(s)))
+            return i;
+    return BFT_NO_PEER;
+}
+
+static uint32_t run_until_a_vote_is_late(void)
+{
+    shell_bed_init(&bed, 4, 20);
+    for (uint32_t i = 0; i < 4; i++)
+        shell_bed_start(&bed, i);
+    SHELL_BED_UNTIL(&bed, 60, late_voter() != BFT_NO_PEER);
+    return late_voter();
+}
+
+Test(shell_surplus, a_late_vote_is_evidence_with_a_conflicting_one, .fini = tear_down)
+{
+    const uint32_t peer = run_until_a_vote_is_late();
+    struct node_shell *s = bed.node[0].shell;
+    struct bft_msg m = s->peers[peer].surplus[0]->msg;
+    struct bft_vote *v = &m.u.vote;
+    struct td_hash digest;
+    v->hash.b[0] ^= 1u;
+    bft_digest_vote(&digest, &s->config.domain, v->epoch, v->round, v->height, &v->hash);
+    for (uint32_t i = 1; i < 4; i++)
+        if (td_addr_eq(&bed.node[i].shell->self, &s->peers[peer].addr))
+            cr_assert_eq(td_secp_sign(bed.secp, &bed.node[i].key, &digest, &v->sig), TD_OK);
+    const size_t len = bft_msg_size(&m);
+    uint8_t *frame = malloc(len);
+    struct td_writer w;
+    td_writer_init(&w, frame, len);
+    bft_msg_encode(&w, &m);
+    shell_frame(s, peer, frame, len);
+    cr_expect_eq(s->stats.evidence_seen, 1);
+}
+
+Test(shell_surplus, a_late_vote_is_counted_when_its_connection_ends, .fini = tear_down)
+{
+    const uint32_t peer = run_until_a_vote_is_late();
+    struct node_shell *s = bed.node[0].shell;
+    const struct bft_msg vote = s->peers[peer].surplus[0]->msg;
+    p2p_disconnect(s->net, peer);
+    p2p_net_set_self(s->net, &s->o.net.self, true); /* reports the end at once */
+    cr_assert_not(s->peers[peer].up);
+    cr_expect_null(s->peers[peer].surplus[0]);
+    struct bft_event again = {.kind = BFT_EV_MESSAGE, .peer = BFT_NO_PEER, .u.msg = &vote};
+    cr_expect_eq(shell_step(s, &again), BFT_DUPLICATE);
+}
