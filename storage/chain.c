@@ -42,6 +42,7 @@ static int writer_settings(struct store_chain *c, bool normal)
     int64_t mode = 0;
     snprintf(sql, sizeof sql,
              "PRAGMA synchronous = %s; PRAGMA wal_autocheckpoint = 0;"
+             "PRAGMA secure_delete = OFF;" /* or every freed page is written once more */
              "PRAGMA journal_size_limit = %d; PRAGMA cache_size = -%d;",
              normal ? "NORMAL" : "FULL", LOG_BYTES_KEPT, WRITER_CACHE_KIB);
     int rc = store_sql_run(c->db, sql);
@@ -288,12 +289,17 @@ bool store_chain_full(const struct store_chain *c)
 
 uint64_t store_chain_bytes(const struct store_chain *c)
 {
+    return store_chain_file_bytes(c->path);
+}
+
+uint64_t store_chain_file_bytes(const char *path)
+{
     static const char *const parts[] = {"", "-wal"};
     uint64_t sum = 0;
     for (size_t i = 0; i < 2; i++) {
         char name[PATH_MAX];
         struct stat st;
-        int len = snprintf(name, sizeof name, "%s%s", c->path, parts[i]);
+        int len = snprintf(name, sizeof name, "%s%s", path, parts[i]);
         if ((size_t)len < sizeof name && stat(name, &st) == 0)
             sum += (uint64_t)st.st_size;
     }

@@ -15,8 +15,9 @@
  *    before any sync, so the transaction is undone and may be tried again (store_chain_full).
  * 4. Every row carries a checksum over its table, key and bytes, since SQLite has none: a row that
  *    does not match is TD_E_CORRUPT, never data.
- * 5. The file names its schema version and genesis; an older version is migrated at open, a newer
- *    one refused (TD_E_UNSUPPORTED), another genesis refused (TD_E_RANGE).
+ * 5. The file names its schema version and genesis; the writer migrates an older version at open,
+ *    readers take it as it is; a newer one is refused (TD_E_UNSUPPORTED), as is another genesis
+ *    (TD_E_RANGE).
  * 6. Readers see whole commits only, and what they return is copied into the caller's arena. */
 #pragma once
 
@@ -29,7 +30,7 @@
 #include "base/core/types.h"
 #include "storage/guard.h" /* struct store_error */
 
-#define STORE_CHAIN_VERSION 1u
+#define STORE_CHAIN_VERSION 2u
 /* The largest row: the receipts of a block, whose logs count towards the 192 MiB of its memory
  * meter whatever the gas limit, and 107 bytes for each of 16,384 transactions. */
 #define STORE_CHAIN_BYTES_MAX (256u << 20)
@@ -100,17 +101,29 @@ void store_chain_put_cert(struct store_chain *c, uint32_t kind, uint64_t number,
 void store_chain_drop_block(struct store_chain *c, uint64_t height);
 void store_chain_drop_cert(struct store_chain *c, uint32_t kind, uint64_t number);
 
-/* State, as of the block whose put_executed is in the same commit.  leaf: index in the state tree.
- */
+/* State, as of the block whose put_executed is in the same commit (node/state/state.h). */
+void store_chain_put_code(struct store_chain *c, const struct td_hash *hash, struct td_bytes code);
+/* Leaves or nodes of the state tree, many to a page; what a page holds is the caller's. */
+void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,
+                          struct td_bytes bytes);
+/* The key of leaf `index` begins with `prefix`, which is below 2^63.  Again does nothing. */
+void store_chain_put_key(struct store_chain *c, uint64_t prefix, uint32_t index);
+/* What a block changed in pages that are written later; and forgetting that up to `height`. */
+void store_chain_put_redo(struct store_chain *c, uint64_t height, struct td_bytes bytes);
+void store_chain_drop_redo(struct store_chain *c, uint64_t height);
+/* State history: what `place` held before block `height` changed it; where a block ended. */
+void store_chain_put_history(struct store_chain *c, uint64_t place, uint64_t height,
+                             struct td_bytes bytes);
+void store_chain_put_point(struct store_chain *c, uint64_t height, struct td_bytes bytes);
+void store_chain_drop_history(struct store_chain *c);
+
+/* The state of version 1, by address.  A node only reads it, to convert it, and then drops it. */
 void store_chain_put_account(struct store_chain *c, const struct td_addr *addr,
                              struct td_bytes account);
 void store_chain_put_slot(struct store_chain *c, const struct td_addr *addr,
                           const struct td_hash *slot, const struct td_hash *value);
-void store_chain_put_code(struct store_chain *c, const struct td_hash *hash, struct td_bytes code);
 void store_chain_put_leaf(struct store_chain *c, uint32_t index, struct td_bytes leaf);
-/* Nodes of the state tree, many to a page; what a page holds is the caller's. */
-void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,
-                          struct td_bytes bytes);
+void store_chain_drop_old_state(struct store_chain *c);
 
 /* Drop the blocks below `height` with their records, payloads, receipts, transaction and log index
  * (certificates stay), at most `rows` blocks a call.  Returns blocks pruned through *pruned. */
@@ -123,6 +136,10 @@ void store_chain_prune(struct store_chain *c, uint64_t height, uint32_t rows, ui
 TD_MUST_CHECK enum td_error store_chain_reader_open(struct store_chain_reader **out,
                                                     const char *path, const struct td_hash *genesis,
                                                     struct store_error *error);
+/* Another connection to the file of `like`. */
+TD_MUST_CHECK enum td_error store_chain_reader_another(struct store_chain_reader **out,
+                                                       const struct store_chain_reader *like,
+                                                       struct store_error *error);
 void store_chain_reader_close(struct store_chain_reader *r);
 
 /* Several reads of one state of the database; optional. */
@@ -169,9 +186,28 @@ TD_MUST_CHECK enum td_error store_chain_logs(struct store_chain_reader *r, uint6
                                              uint64_t from, uint64_t to, uint64_t *heights,
                                              uint32_t cap, uint32_t *count);
 
+TD_MUST_CHECK enum td_error store_chain_code(struct store_chain_reader *r,
+                                             const struct td_hash *hash, struct td_arena *arena,
+                                             struct td_bytes *out);
+TD_MUST_CHECK enum td_error store_chain_page(struct store_chain_reader *r, uint32_t level,
+                                             uint32_t page, struct td_arena *arena,
+                                             struct td_bytes *out);
+TD_MUST_CHECK enum td_error store_chain_point(struct store_chain_reader *r, uint64_t height,
+                                              struct td_arena *arena, struct td_bytes *out);
+/* The oldest history of `place` that a block above `height` put. */
+TD_MUST_CHECK enum td_error store_chain_history(struct store_chain_reader *r, uint64_t place,
+                                                uint64_t height, struct td_arena *arena,
+                                                struct td_bytes *out);
+/* Keys with a prefix up to `most` and an index below `end`, the greatest prefix first, while `each`
+ * returns TD_E_NOTFOUND; returns what it returned last.  `each` may read other tables. */
+TD_MUST_CHECK enum td_error
+store_chain_keys(struct store_chain_reader *r, uint64_t most, uint32_t end,
+                 enum td_error (*each)(void *ctx, uint64_t prefix, uint32_t index), void *ctx);
+
 /* Every row of a table, in order of key, until `each` returns other than TD_OK, which is returned.
  * Views are valid during the call.  Keys: HEADER hash 32 (ordered by epoch, round); ACCOUNT address
- * 20; SLOT address 20 ‖ slot 32; CODE hash 32; LEAF u32 big-endian; PAGE level u32 ‖ page u32. */
+ * 20; SLOT address 20 ‖ slot 32; CODE hash 32; LEAF u32 big-endian; PAGE level u32 ‖ page u32;
+ * REDO height u64. */
 enum store_chain_table {
     STORE_CHAIN_HEADERS,
     STORE_CHAIN_ACCOUNTS,
@@ -179,6 +215,7 @@ enum store_chain_table {
     STORE_CHAIN_CODES,
     STORE_CHAIN_LEAVES,
     STORE_CHAIN_PAGES,
+    STORE_CHAIN_REDO,
 };
 TD_MUST_CHECK enum td_error
 store_chain_scan(struct store_chain_reader *r, enum store_chain_table table,
@@ -217,5 +254,6 @@ TD_MUST_CHECK enum td_error store_chain_identity(const char *path, struct td_has
                                                  struct store_error *error);
 /* Bytes of the database and its log on disk. */
 uint64_t store_chain_bytes(const struct store_chain *c);
+uint64_t store_chain_file_bytes(const char *path);
 /* The checksum column, exposed for tests: SipHash-2-4 under a fixed key. */
 uint64_t store_chain_checksum(uint32_t table, struct td_bytes key, struct td_bytes value);

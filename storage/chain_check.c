@@ -83,7 +83,7 @@ static enum td_error count_rows(struct store_chain_reader *r, uint64_t *all,
                                 struct store_error *error)
 {
     *all = 0;
-    for (int t = STORE_META; t < STORE_TABLES_END; t++) {
+    for (int t = STORE_META; t < r->tables_end; t++) {
         char sql[64];
         int64_t rows = 0;
         snprintf(sql, sizeof sql, "SELECT count(*) FROM %s", STORE_TABLES[t].name);
@@ -118,7 +118,7 @@ static enum td_error check_all(struct store_chain_reader *r, struct progress *p,
                                struct store_error *error)
 {
     enum td_error err = count_rows(r, &p->all, error);
-    for (int t = STORE_META; t < STORE_TABLES_END && err == TD_OK; t++)
+    for (int t = STORE_META; t < r->tables_end && err == TD_OK; t++)
         err = check_table(r, (enum store_table)t, p, error);
     if (err != TD_OK)
         return err;

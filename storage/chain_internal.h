@@ -14,6 +14,10 @@
 
 #define STORE_CHAIN_APPLICATION 0x54644368 /* "TdCh", shown by file(1) */
 
+/* Readers wait only for what is over in milliseconds: recovery of the log by whoever opens first,
+ * its removal by whoever closes last. */
+#define STORE_BUSY_TIMEOUT_MS 10000
+
 enum store_table {
     STORE_META = 1, /* number: enum store_meta */
     STORE_ITEMS = 2,
@@ -31,8 +35,16 @@ enum store_table {
     STORE_CODES = 14,
     STORE_LEAVES = 15,
     STORE_PAGES = 16, /* level << 32 | page */
-    STORE_TABLES_END = 17,
+    STORE_KEYS = 17,  /* from here on: since version 2 */
+    STORE_REDO = 18,
+    STORE_HISTORY = 19,
+    STORE_POINTS = 20,
+    STORE_TABLES_END = 21,
 };
+
+/* The payload root of an empty block, which the index of payload roots leaves out. */
+#define STORE_NAMES_PAYLOAD                                                                        \
+    "payload_root != x'0000000000000000000000000000000000000000000000000000000000000000'"
 
 enum store_meta {
     STORE_META_GENESIS = 0,
@@ -53,6 +65,7 @@ extern const struct store_table_info STORE_TABLES[STORE_TABLES_END];
 struct store_cell {
     uint64_t number;
     struct td_bytes bytes;
+    bool packed; /* of a row's first cell: the row's bytes are packed, which its checksum says */
 };
 
 static inline struct store_cell store_cell_number(uint64_t v)
@@ -86,6 +99,14 @@ TD_MUST_CHECK enum td_error store_row_read(sqlite3_stmt *q, enum store_table tab
                                            struct store_cell cells[STORE_CELLS_MAX]);
 /* Bind one number or bytes as the kind says. */
 int store_cell_bind(sqlite3_stmt *q, int parameter, char kind, const struct store_cell *cell);
+
+/* ---- chain_pack.c */
+
+#define STORE_PACK_BYTES 8192u
+/* *row becomes a view of `room`.  False, and *row says what it did: packing gains nothing; the
+ * bytes are not packed ones. */
+bool store_pack(struct td_bytes *row, uint8_t room[STORE_PACK_BYTES]);
+bool store_unpack(struct td_bytes *row, uint8_t room[STORE_PACK_BYTES]);
 
 /* ---- chain_sql.c */
 
@@ -124,7 +145,7 @@ int store_schema_migrate(sqlite3 *db, const struct store_migration *steps, uint3
 /* All tables and the genesis in an empty file, in one transaction. */
 int store_schema_create(sqlite3 *db, const struct td_hash *genesis);
 /* Is it a chain database of this program's version and of this genesis (NULL: any)?  An older one
- * is migrated when `writable`, else refused.  *found: its genesis. */
+ * is migrated when `writable`.  *found: its genesis. */
 TD_MUST_CHECK enum td_error store_schema_check(sqlite3 *db, const char *path,
                                                const struct td_hash *genesis, bool writable,
                                                struct td_hash *found, struct store_error *error);
@@ -150,6 +171,11 @@ enum store_query {
     STORE_Q_CERT,
     STORE_Q_CERT_LAST,
     STORE_Q_LOGS,
+    STORE_Q_CODE,
+    STORE_Q_PAGE,
+    STORE_Q_KEYS,
+    STORE_Q_HISTORY,
+    STORE_Q_POINT,
     STORE_Q_END,
 };
 
@@ -157,8 +183,9 @@ struct store_chain_reader {
     sqlite3 *db;
     char *path;
     sqlite3_stmt *begin, *end;
-    sqlite3_stmt *q[STORE_Q_END];
-    bool reading; /* in a transaction of the caller's or ours */
+    sqlite3_stmt *q[STORE_Q_END]; /* NULL: the file has no such table */
+    int tables_end;               /* of the file's version */
+    bool reading;                 /* in a transaction of the caller's or ours */
 };
 
 /* As store_chain_reader_open; genesis NULL: any.  alone: nobody writes the file and its log is

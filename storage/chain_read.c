@@ -27,12 +27,23 @@ static int prepare(struct store_chain_reader *r)
                                             " ORDER BY number DESC LIMIT 1"},
         [STORE_Q_LOGS] = {STORE_LOGS, "WHERE key = ?1 AND height >= ?2 AND height <= ?3"
                                       " ORDER BY height LIMIT ?4"},
+        [STORE_Q_CODE] = {STORE_CODES, "WHERE hash = ?1"},
+        [STORE_Q_PAGE] = {STORE_PAGES, "WHERE place = ?1"},
+        [STORE_Q_KEYS] = {STORE_KEYS, "WHERE prefix <= ?1 AND +place < ?2 ORDER BY prefix DESC"},
+        [STORE_Q_HISTORY] = {STORE_HISTORY, "WHERE place = ?1 AND height > ?2"
+                                            " ORDER BY height LIMIT 1"},
+        [STORE_Q_POINT] = {STORE_POINTS, "WHERE height = ?1"},
     };
-    int rc = sqlite3_prepare_v3(r->db, "BEGIN", -1, SQLITE_PREPARE_PERSISTENT, &r->begin, NULL);
+    int64_t version = 0;
+    int rc = store_sql_number(r->db, "PRAGMA user_version", &version);
+    r->tables_end = version == 1 ? STORE_KEYS : STORE_TABLES_END;
+    if (rc == SQLITE_OK)
+        rc = sqlite3_prepare_v3(r->db, "BEGIN", -1, SQLITE_PREPARE_PERSISTENT, &r->begin, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_prepare_v3(r->db, "COMMIT", -1, SQLITE_PREPARE_PERSISTENT, &r->end, NULL);
     for (size_t i = 0; i < STORE_Q_END && rc == SQLITE_OK; i++)
-        rc = store_sql_select(r->db, &r->q[i], queries[i].table, queries[i].tail);
+        if ((int)queries[i].table < r->tables_end)
+            rc = store_sql_select(r->db, &r->q[i], queries[i].table, queries[i].tail);
     return rc;
 }
 
@@ -69,6 +80,13 @@ enum td_error store_chain_reader_open(struct store_chain_reader **out, const cha
 {
     struct td_hash found;
     return store_reader_open(out, path, genesis, false, &found, error);
+}
+
+enum td_error store_chain_reader_another(struct store_chain_reader **out,
+                                         const struct store_chain_reader *like,
+                                         struct store_error *error)
+{
+    return store_chain_reader_open(out, like->path, NULL, error);
 }
 
 void store_chain_reader_close(struct store_chain_reader *r)
@@ -124,6 +142,8 @@ static enum td_error get(struct store_chain_reader *r, enum store_query query,
 {
     sqlite3_stmt *q = r->q[query];
     int rc = SQLITE_OK;
+    if (q == NULL)
+        return TD_E_NOTFOUND;
     for (int i = 0; kinds[i] != '\0' && rc == SQLITE_OK; i++)
         rc = store_cell_bind(q, i + 1, kinds[i], &keys[i]);
     if (rc == SQLITE_RANGE)
@@ -137,6 +157,8 @@ static enum td_error get(struct store_chain_reader *r, enum store_query query,
 
 static void done(struct store_chain_reader *r, enum store_query query)
 {
+    if (r->q[query] == NULL)
+        return;
     sqlite3_reset(r->q[query]);
     sqlite3_clear_bindings(r->q[query]);
 }
@@ -154,6 +176,13 @@ static enum td_error copy(struct td_arena *arena, struct td_bytes from, struct t
     return TD_OK;
 }
 
+static enum td_error copy_unpacked(struct td_arena *arena, struct td_bytes from, bool packed,
+                                   struct td_bytes *out)
+{
+    uint8_t room[STORE_PACK_BYTES];
+    return packed && !store_unpack(&from, room) ? TD_E_CORRUPT : copy(arena, from, out);
+}
+
 /* A row whose value is all that is wanted. */
 static enum td_error get_value(struct store_chain_reader *r, enum store_query query,
                                enum store_table table, const char *kinds,
@@ -165,7 +194,7 @@ static enum td_error get_value(struct store_chain_reader *r, enum store_query qu
     *out = td_bytes_of(NULL, 0);
     enum td_error err = get(r, query, table, kinds, keys, cells);
     if (err == TD_OK)
-        err = copy(arena, cells[value].bytes, out);
+        err = copy_unpacked(arena, cells[value].bytes, cells[0].packed, out);
     done(r, query);
     return err;
 }
@@ -236,6 +265,53 @@ enum td_error store_chain_tx(struct store_chain_reader *r, const struct td_hash 
     return err;
 }
 
+/* ---- state */
+
+enum td_error store_chain_code(struct store_chain_reader *r, const struct td_hash *hash,
+                               struct td_arena *arena, struct td_bytes *out)
+{
+    struct store_cell key = store_cell_hash(hash);
+    return get_value(r, STORE_Q_CODE, STORE_CODES, "h", &key, arena, out);
+}
+
+enum td_error store_chain_page(struct store_chain_reader *r, uint32_t level, uint32_t page,
+                               struct td_arena *arena, struct td_bytes *out)
+{
+    struct store_cell key = store_cell_number((uint64_t)level << 32u | page);
+    return get_value(r, STORE_Q_PAGE, STORE_PAGES, "i", &key, arena, out);
+}
+
+enum td_error store_chain_point(struct store_chain_reader *r, uint64_t height,
+                                struct td_arena *arena, struct td_bytes *out)
+{
+    struct store_cell key = store_cell_number(height);
+    return get_value(r, STORE_Q_POINT, STORE_POINTS, "i", &key, arena, out);
+}
+
+enum td_error store_chain_history(struct store_chain_reader *r, uint64_t place, uint64_t height,
+                                  struct td_arena *arena, struct td_bytes *out)
+{
+    const struct store_cell keys[] = {store_cell_number(place), store_cell_number(height)};
+    return get_value(r, STORE_Q_HISTORY, STORE_HISTORY, "ii", keys, arena, out);
+}
+
+enum td_error store_chain_keys(struct store_chain_reader *r, uint64_t most, uint32_t end,
+                               enum td_error (*each)(void *ctx, uint64_t prefix, uint32_t index),
+                               void *ctx)
+{
+    const struct store_cell keys[] = {store_cell_number(most), store_cell_number(end)};
+    struct store_cell cells[STORE_CELLS_MAX];
+    enum td_error err = get(r, STORE_Q_KEYS, STORE_KEYS, "ii", keys, cells);
+    while (err == TD_OK) {
+        err = each(ctx, cells[0].number, (uint32_t)cells[1].number);
+        if (err != TD_E_NOTFOUND)
+            break;
+        err = get(r, STORE_Q_KEYS, STORE_KEYS, "", NULL, cells); /* the next row */
+    }
+    done(r, STORE_Q_KEYS);
+    return err;
+}
+
 /* ---- blocks */
 
 static enum td_error get_block(struct store_chain_reader *r, uint64_t height,
@@ -247,7 +323,7 @@ static enum td_error get_block(struct store_chain_reader *r, uint64_t height,
         out->height = height;
         memcpy(out->hash.b, cells[1].bytes.ptr, TD_HASH_BYTES);
         memcpy(out->payload_root.b, cells[2].bytes.ptr, TD_HASH_BYTES);
-        err = copy(arena, cells[3].bytes, &out->header);
+        err = copy_unpacked(arena, cells[3].bytes, cells[0].packed, &out->header);
     }
     if (err == TD_OK)
         err = copy(arena, cells[4].bytes, &out->state);
@@ -357,6 +433,7 @@ static const struct {
     [STORE_CHAIN_CODES] = {STORE_CODES, "ORDER BY hash"},
     [STORE_CHAIN_LEAVES] = {STORE_LEAVES, "ORDER BY place"},
     [STORE_CHAIN_PAGES] = {STORE_PAGES, "ORDER BY place"},
+    [STORE_CHAIN_REDO] = {STORE_REDO, "ORDER BY height"},
 };
 
 /* The key of a row as callers see it, and its value.  TD_E_CORRUPT for numbers out of range. */
@@ -388,6 +465,7 @@ static enum td_error row_views(enum store_chain_table table, const struct store_
             return TD_E_CORRUPT;
         break;
     case STORE_CHAIN_PAGES:
+    case STORE_CHAIN_REDO:
         len = 8;
         break;
     }

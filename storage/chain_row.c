@@ -8,6 +8,7 @@
 #define KEY_BYTES_MAX 96u /* of blocks: 8 + 32 + 32 + 8 */
 #define SUM_HEAD_BYTES                                                                             \
     24u /* table u32, key bytes u32, value bytes u64, checksum of the value u64 */
+#define PACKED_SUM UINT64_C(0x9e3779b97f4a7c15) /* flips the checksum of a packed row */
 #define TOP_BIT (UINT64_C(1) << 63)
 
 const struct store_table_info STORE_TABLES[STORE_TABLES_END] = {
@@ -27,6 +28,10 @@ const struct store_table_info STORE_TABLES[STORE_TABLES_END] = {
     [STORE_CODES] = {"codes", "hash, code", "hv"},
     [STORE_LEAVES] = {"leaves", "place, leaf", "iv"},
     [STORE_PAGES] = {"pages", "place, bytes", "iv"},
+    [STORE_KEYS] = {"keys", "prefix, place", "ii"},
+    [STORE_REDO] = {"redo", "height, bytes", "iv"},
+    [STORE_HISTORY] = {"history", "place, height, bytes", "iiv"},
+    [STORE_POINTS] = {"points", "height, bytes", "iv"},
 };
 
 static uint8_t *put_u64(uint8_t *at, uint64_t v)
@@ -64,7 +69,8 @@ uint64_t store_row_sum(enum store_table table, const struct store_cell *cells)
             at = put_u64(at, kinds[i] == 'b' ? td_checksum(c->bytes) : c->number);
         }
     }
-    return store_chain_checksum(table, td_bytes_of(key, (size_t)(at - key)), value);
+    return store_chain_checksum(table, td_bytes_of(key, (size_t)(at - key)), value) ^
+           (cells[0].packed ? PACKED_SUM : 0u);
 }
 
 int store_cell_bind(sqlite3_stmt *q, int parameter, char kind, const struct store_cell *cell)
@@ -118,8 +124,9 @@ enum td_error store_row_read(sqlite3_stmt *q, enum store_table table,
     for (; kinds[i] != '\0'; i++)
         if (!cell_read(q, i, kinds[i], &cells[i]))
             return TD_E_CORRUPT;
-    if (sqlite3_column_type(q, i) != SQLITE_INTEGER ||
-        (uint64_t)sqlite3_column_int64(q, i) != store_row_sum(table, cells))
+    if (sqlite3_column_type(q, i) != SQLITE_INTEGER)
         return TD_E_CORRUPT;
-    return TD_OK;
+    const uint64_t differs = (uint64_t)sqlite3_column_int64(q, i) ^ store_row_sum(table, cells);
+    cells[0].packed = differs == PACKED_SUM;
+    return differs == 0 || cells[0].packed ? TD_OK : TD_E_CORRUPT;
 }

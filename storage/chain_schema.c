@@ -46,6 +46,17 @@ static const struct store_migration MIGRATIONS[STORE_CHAIN_VERSION] = {
      " STRICT;"
      "CREATE TABLE pages(place INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER NOT NULL)"
      " STRICT;"},
+    /* The state itself is converted by node/chain/migrate.c. */
+    {"CREATE TABLE keys(prefix INTEGER NOT NULL, place INTEGER NOT NULL, sum INTEGER NOT NULL,"
+     " PRIMARY KEY(prefix, place)) STRICT, WITHOUT ROWID;"
+     "CREATE TABLE redo(height INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER NOT NULL)"
+     " STRICT;"
+     "CREATE TABLE history(place INTEGER NOT NULL, height INTEGER NOT NULL, bytes BLOB NOT NULL,"
+     " sum INTEGER NOT NULL, PRIMARY KEY(place, height)) STRICT, WITHOUT ROWID;"
+     "CREATE TABLE points(height INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER NOT NULL)"
+     " STRICT;"
+     "DROP INDEX blocks_payload;"
+     "CREATE INDEX blocks_payload ON blocks(payload_root, height) WHERE " STORE_NAMES_PAYLOAD ";"},
 };
 
 static int migrate_steps(sqlite3 *db, const struct store_migration *steps, uint32_t to)
@@ -145,17 +156,11 @@ enum td_error store_schema_check(sqlite3 *db, const char *path, const struct td_
         return store_fail(error, TD_E_UNSUPPORTED, path,
                           "written by a newer program (version %lld, this one knows %u)",
                           (long long)version, STORE_CHAIN_VERSION);
-    if (version < (int64_t)STORE_CHAIN_VERSION) {
-        if (!writable)
-            return store_fail(error, TD_E_UNSUPPORTED, path,
-                              "of an older version; start the node once to bring it up to date");
-        rc = store_schema_migrate(db, MIGRATIONS, STORE_CHAIN_VERSION);
-        if (rc != SQLITE_OK)
-            return store_sql_fail(error, path, db, rc);
-    }
     enum td_error err = read_genesis(db, path, found, error);
     if (err == TD_OK && genesis != NULL && !td_hash_eq(genesis, found))
         err = store_fail(error, TD_E_RANGE, path,
                          "made for another genesis; use this chain's database or another home");
-    return err;
+    if (err == TD_OK && writable && version < (int64_t)STORE_CHAIN_VERSION)
+        rc = store_schema_migrate(db, MIGRATIONS, STORE_CHAIN_VERSION);
+    return rc == SQLITE_OK ? err : store_sql_fail(error, path, db, rc);
 }

@@ -9,9 +9,6 @@
 #include "storage/chain_internal.h"
 
 #define PATH_TAIL_BYTES 90u
-/* Readers wait only for what is over in milliseconds: recovery of the log by whoever opens first,
- * its removal by whoever closes last. */
-#define BUSY_TIMEOUT_MS 10000
 #define URI_BYTES 4096u
 #define CACHE_KIB 16384
 
@@ -150,7 +147,7 @@ static int settings(sqlite3 *db)
     char sql[240];
     sqlite3_limit(db, SQLITE_LIMIT_LENGTH, (int)(STORE_CHAIN_BYTES_MAX + (1u << 20)));
     sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
-    sqlite3_busy_timeout(db, BUSY_TIMEOUT_MS);
+    sqlite3_busy_timeout(db, STORE_BUSY_TIMEOUT_MS);
     sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
     sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);

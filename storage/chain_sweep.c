@@ -8,11 +8,23 @@
  */
 #include "storage/chain_writer.h"
 
+#define READERS_WAIT_MS 20
+
 /* Where a reader's old view is in the way the rest waits for the next time.  Without space the next
  * commit tries again: what was committed stays in the log. */
 static int copy_log(sqlite3 *db)
 {
     int rc = sqlite3_wal_checkpoint_v2(db, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+    return (rc & 0xFF) == SQLITE_BUSY || (rc & 0xFF) == SQLITE_LOCKED ? SQLITE_OK : rc;
+}
+
+/* The log starts over only when nobody reads it, and execution reads the state nearly all the time,
+ * in short transactions: the writer waits for the one under way, but not for a long reader. */
+static int copy_rest(sqlite3 *db)
+{
+    sqlite3_busy_timeout(db, READERS_WAIT_MS);
+    int rc = sqlite3_wal_checkpoint_v2(db, NULL, SQLITE_CHECKPOINT_RESTART, NULL, NULL);
+    sqlite3_busy_timeout(db, STORE_BUSY_TIMEOUT_MS);
     return (rc & 0xFF) == SQLITE_BUSY || (rc & 0xFF) == SQLITE_LOCKED ? SQLITE_OK : rc;
 }
 
@@ -57,7 +69,7 @@ int store_sweep_next(struct store_chain *c)
             return SQLITE_OK;
     }
     if (rc == SQLITE_OK)
-        rc = copy_log(c->db);
+        rc = copy_rest(c->db);
     if (store_sql_full(rc))
         return SQLITE_OK;
     c->log_checkpointed = c->log_pages;

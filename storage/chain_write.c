@@ -9,7 +9,8 @@
 /* How a row meets another of the same key, where it is not to replace it. */
 static const char *conflict_of(enum store_table table)
 {
-    if (table == STORE_HEADERS || table == STORE_BLOCKS || table == STORE_LOGS)
+    if (table == STORE_HEADERS || table == STORE_BLOCKS || table == STORE_LOGS ||
+        table == STORE_KEYS)
         return "DO NOTHING";
     if (table == STORE_SEEN)
         return "(root) DO UPDATE SET height = excluded.height, sum = excluded.sum"
@@ -23,6 +24,14 @@ static int prepare_put(struct store_chain *c, enum store_table table)
     const struct store_table_info *t = &STORE_TABLES[table];
     const char *conflict = conflict_of(table);
     size_t cells = strlen(t->kinds);
+    /* Certificates of kind 0 fill their pages; the others, most of which soon go, lie apart. */
+    if (table == STORE_CERTS)
+        return sqlite3_prepare_v3(
+            c->db,
+            "INSERT OR REPLACE INTO certs(rowid, kind, number, bytes, sum) VALUES (CASE ?1 WHEN 0"
+            " THEN NULL ELSE min(0, ifnull((SELECT min(rowid) FROM certs), 0)) - 1 END,"
+            " ?1, ?2, ?3, ?4)",
+            -1, SQLITE_PREPARE_PERSISTENT, &c->statements[STORE_W_PUT + table], NULL);
     int len = snprintf(sql, sizeof sql, "INSERT %sINTO %s(%s, sum) VALUES (?1",
                        conflict == NULL ? "OR REPLACE " : "", t->name, t->columns);
     for (size_t i = 2; i <= cells + 1u; i++)
@@ -43,12 +52,15 @@ int store_writer_prepare(struct store_chain *c)
         [STORE_W_DROP_HEADERS] = "DELETE FROM headers WHERE (epoch, round) <= (?1, ?2)",
         [STORE_W_DROP_PAYLOADS] =
             "DELETE FROM payloads WHERE root IN (SELECT root FROM seen WHERE height <= ?1)"
-            " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = payloads.root)",
+            " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = payloads.root"
+            " AND " STORE_NAMES_PAYLOAD ")",
         [STORE_W_DROP_SEEN] = "DELETE FROM seen WHERE height <= ?1",
         [STORE_W_DROP_BLOCK] = "DELETE FROM blocks WHERE height = ?1",
         [STORE_W_DROP_CERT] = "DELETE FROM certs WHERE kind = ?1 AND number = ?2",
+        [STORE_W_DROP_REDO] = "DELETE FROM redo WHERE height <= ?1",
         [STORE_W_PRUNE_PAYLOAD] = "DELETE FROM payloads WHERE root = ?1"
-                                  " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = ?1)"
+                                  " AND NOT EXISTS (SELECT 1 FROM blocks WHERE payload_root = ?1"
+                                  " AND " STORE_NAMES_PAYLOAD ")"
                                   " AND NOT EXISTS (SELECT 1 FROM seen WHERE root = ?1)",
         [STORE_W_PRUNE_EXECUTED] = "DELETE FROM executed WHERE height = ?1",
         [STORE_W_PRUNE_RECEIPTS] = "DELETE FROM receipts WHERE height = ?1",
@@ -112,6 +124,22 @@ static void put_row(struct store_chain *c, enum store_table table, const struct 
     int rc = store_row_bind(q, table, cells);
     if (rc == SQLITE_OK)
         rc = store_sql_finish(q);
+    if (rc != SQLITE_OK)
+        store_writer_fail(c, rc);
+}
+
+/* As put_row, with cells[which] packed where that makes it smaller. */
+static void put_packed(struct store_chain *c, enum store_table table, struct store_cell *cells,
+                       size_t which)
+{
+    uint8_t room[STORE_PACK_BYTES];
+    cells[0].packed = store_pack(&cells[which].bytes, room);
+    put_row(c, table, cells);
+}
+
+static void run_text(struct store_chain *c, const char *sql)
+{
+    const int rc = going(c) ? store_sql_run(c->db, sql) : SQLITE_OK;
     if (rc != SQLITE_OK)
         store_writer_fail(c, rc);
 }
@@ -206,10 +234,10 @@ void store_chain_put_block(struct store_chain *c, uint64_t height, const struct 
                            const struct td_hash *payload_root, struct td_bytes header,
                            struct td_bytes state)
 {
-    const struct store_cell row[] = {store_cell_number(height), store_cell_hash(hash),
-                                     store_cell_hash(payload_root), store_cell_bytes(header),
-                                     store_cell_bytes(state)};
-    put_row(c, STORE_BLOCKS, row);
+    struct store_cell row[] = {store_cell_number(height), store_cell_hash(hash),
+                               store_cell_hash(payload_root), store_cell_bytes(header),
+                               store_cell_bytes(state)};
+    put_packed(c, STORE_BLOCKS, row, 3);
     if (going(c) && sqlite3_changes(c->db) == 0)
         expect_block(c, height, hash);
 }
@@ -217,9 +245,9 @@ void store_chain_put_block(struct store_chain *c, uint64_t height, const struct 
 void store_chain_put_executed(struct store_chain *c, uint64_t height, struct td_bytes record,
                               struct td_bytes receipts)
 {
-    const struct store_cell row[] = {store_cell_number(height), store_cell_bytes(record)};
+    struct store_cell row[] = {store_cell_number(height), store_cell_bytes(record)};
     const struct store_cell more[] = {store_cell_number(height), store_cell_bytes(receipts)};
-    put_row(c, STORE_EXECUTED, row);
+    put_packed(c, STORE_EXECUTED, row, 1);
     put_row(c, STORE_RECEIPTS, more);
 }
 
@@ -240,9 +268,9 @@ void store_chain_put_log(struct store_chain *c, uint64_t key, uint64_t height)
 void store_chain_put_cert(struct store_chain *c, uint32_t kind, uint64_t number,
                           struct td_bytes bytes)
 {
-    const struct store_cell row[] = {store_cell_number(kind), store_cell_number(number),
-                                     store_cell_bytes(bytes)};
-    put_row(c, STORE_CERTS, row);
+    struct store_cell row[] = {store_cell_number(kind), store_cell_number(number),
+                               store_cell_bytes(bytes)};
+    put_packed(c, STORE_CERTS, row, 2);
 }
 
 void store_chain_drop_block(struct store_chain *c, uint64_t height)
@@ -288,6 +316,47 @@ void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,
     const struct store_cell row[] = {store_cell_number((uint64_t)level << 32u | page),
                                      store_cell_bytes(bytes)};
     put_row(c, STORE_PAGES, row);
+}
+
+void store_chain_put_key(struct store_chain *c, uint64_t prefix, uint32_t index)
+{
+    const struct store_cell row[] = {store_cell_number(prefix), store_cell_number(index)};
+    put_row(c, STORE_KEYS, row);
+}
+
+void store_chain_put_redo(struct store_chain *c, uint64_t height, struct td_bytes bytes)
+{
+    const struct store_cell row[] = {store_cell_number(height), store_cell_bytes(bytes)};
+    put_row(c, STORE_REDO, row);
+}
+
+void store_chain_drop_redo(struct store_chain *c, uint64_t height)
+{
+    run(c, STORE_W_DROP_REDO, "i", height_at_most(height), NONE);
+}
+
+void store_chain_put_history(struct store_chain *c, uint64_t place, uint64_t height,
+                             struct td_bytes bytes)
+{
+    const struct store_cell row[] = {store_cell_number(place), store_cell_number(height),
+                                     store_cell_bytes(bytes)};
+    put_row(c, STORE_HISTORY, row);
+}
+
+void store_chain_put_point(struct store_chain *c, uint64_t height, struct td_bytes bytes)
+{
+    struct store_cell row[] = {store_cell_number(height), store_cell_bytes(bytes)};
+    put_packed(c, STORE_POINTS, row, 1);
+}
+
+void store_chain_drop_history(struct store_chain *c)
+{
+    run_text(c, "DELETE FROM history; DELETE FROM points");
+}
+
+void store_chain_drop_old_state(struct store_chain *c)
+{
+    run_text(c, "DELETE FROM accounts; DELETE FROM slots; DELETE FROM leaves");
 }
 
 /* ---- pruning */

@@ -1,26 +1,27 @@
-/* The chain as this node keeps it: state and execution in memory, everything durable in the chain
- * database.
+/* The chain as this node keeps it: execution over the state in the chain database
+ * (node/state/state.h).
  *
  *     exec thread:    execute(header, payload) ─▶ result ─▶ changes ──┐
  *     writer thread:                                     put(changes) └▶ store_chain (one commit)
- *     any thread:     read_lock ─ account, slot, code, call reader ─ unlock;  views through a
+ *     any thread:     read_lock ─ account, slot, code, proof ─ unlock;  views through a
  *                     store_chain_reader of its own
  *
  * 1. Blocks are executed in order of height, once each; what `execute` returned is in memory at
  *    once and durable when its changes are put and committed.  After a crash the database says how
  *    far it got and the node executes again from there: same blocks, same results.
- * 2. Memory is the ledger's (node/state/ledger.h) under a writer-preferring lock: taken for writing
- *    only while a block's changes are taken over, never while it runs.
+ * 2. The state is under a writer-preferring lock: taken for writing only while a block's changes
+ *    are taken over, never while it runs.
  * 3. `head` for users is the newest block whose changes are committed (published by the shell), so
  *    that whatever a user was told is on disk. */
 #pragma once
 
 #include "node/genesis/genesis.h"
 #include "node/state/ledger.h"
+#include "node/state/state.h"
 #include "storage/chain.h"
 
 /* Items (store_chain_put_item) and kinds (store_chain_put_cert) of the chain database.  Numbers are
- * on disk: never reuse one. */
+ * on disk: never reuse one.  Items 32 and 33 are the state's (node/state/page.h). */
 enum node_item {
     NODE_ITEM_CURSOR = 0,      /* exec cursor and open batch after the last executed block */
     NODE_ITEM_FINAL_PROOF = 1, /* newest BFT_FX_FINAL_PROOF */
@@ -45,23 +46,34 @@ struct node_chain;
 
 struct node_chain_options {
     const struct node_genesis *genesis; /* borrowed */
-    uint32_t leaves;                    /* capacity of the state tree; address space only */
-    struct td_pool *pool;               /* for key recovery; NULL: this thread */
-    bool paranoid;                      /* execute twice, the second time in the guest emulator */
-    const char *guest;                  /* path of its image; needed with paranoid only */
-    const char *archive; /* folder for L1 and provers (node/batch/archive.h), or NULL; borrowed */
-    bool archive_runs;   /* provers, too */
+    size_t cache_bytes;                 /* of the state; 0: NODE_STATE_CACHE_BYTES */
+    bool keep_history;                  /* an archive node: state history from now on */
+    bool drop_history;                  /* without keep_history: remove what there is, not refuse */
+    /* Or NULL.  Called now and then while a state of version 1 is converted, last with all. */
+    void (*progress)(void *ctx, uint64_t done, uint64_t all);
+    void *progress_ctx;
+    struct td_pool *pool; /* for key recovery; NULL: this thread */
+    bool paranoid;        /* execute twice, the second time in the guest emulator */
+    const char *guest;    /* path of its image; needed with paranoid only */
+    const char *archive;  /* folder for L1 and provers (node/batch/archive.h), or NULL; borrowed */
+    bool archive_runs;    /* provers, too */
 };
 
-/* Load the state from the database (or build genesis' and write it through `writer` in a commit of
- * its own).  TD_E_CORRUPT when the loaded tree's root is not the stored cursor's, and as the
- * stores. */
+/* Open the state in the database; through `writer`, first build genesis' or convert one of version
+ * 1.  TD_E_CORRUPT when the tree's root is not the stored cursor's; TD_E_RANGE: the database has a
+ * state history that the options would neither keep nor drop; and as the stores.  After an error
+ * the writer can only be closed. */
 TD_MUST_CHECK enum td_error node_chain_open(struct node_chain **out,
                                             const struct node_chain_options *options,
                                             struct store_chain *writer,
                                             struct store_chain_reader *reader,
                                             struct store_error *error);
 void node_chain_close(struct node_chain *c);
+
+/* Whether all leaves in the database hash to its cursor's root (node_state_verify).  A database
+ * without a state, or with one of version 1, passes: opening checks that. */
+TD_MUST_CHECK enum td_error node_chain_verify(struct store_chain_reader *r,
+                                              struct store_error *error);
 
 /* For exec_tx_recover_by where transactions come in, any thread: what it finds is remembered for a
  * while, and a block with the same transaction does not recover it again (60 of 75 µs of a
@@ -90,6 +102,7 @@ struct node_executed {
     uint64_t native_charged; /* native_used without skipped entries: what the base fee sees */
     uint64_t pubdata_bytes;  /* as they are charged */
     uint64_t took_ns;
+    size_t state_bytes;   /* of `changes`, which the cache holds as well until they are written */
     uint64_t batch_first; /* first block of the batch that this one ends; 0: it ends none */
     struct exec_u256 base_fee_next;
     uint32_t hash_count, sender_count; /* for the mempool */
@@ -102,7 +115,7 @@ struct node_executed {
 /* Run final block `header` (its hash must be of height executed + 1 and follow the cursor; else
  * TD_E_CORRUPT) with its payload.  Fills *out.  TD_E_CORRUPT also when the payload does not fit the
  * header; hashes: keccak of its entries, known to give the header's root, or NULL: that is checked
- * here.  TD_E_LIMIT: options.leaves is too small; with paranoid, TD_E_CORRUPT when
+ * here.  TD_E_LIMIT: the tree has 2^32 - 1 leaves; with paranoid, TD_E_CORRUPT when
  * the guest comes to something else.  After an error the chain is as it was, *out is
  * zero, and node_chain_why says why. */
 TD_MUST_CHECK enum td_error
@@ -132,13 +145,12 @@ bool node_chain_payload_fits(const struct node_genesis *g, const struct bft_head
 void node_chain_lock(struct node_chain *c);
 void node_chain_unlock(struct node_chain *c);
 const struct exec_cursor *node_chain_cursor(const struct node_chain *c);
-/* For exec_call and friends; valid while locked. */
-struct exec_reader node_chain_state(struct node_chain *c);
+/* An account that cannot be read counts as empty, and in node_state_stats.errors. */
 void node_chain_account(struct node_chain *c, const struct td_addr *addr, struct exec_account *out);
-/* Merkle proof of an account or slot key for eth_getProof-like answers: `siblings` of one leaf. */
-TD_MUST_CHECK enum td_error node_chain_proof(struct node_chain *c, const struct td_p2_digest *key,
-                                             uint32_t *index, struct exec_tree_leaf *leaf,
-                                             struct td_p2_digest siblings[EXEC_TREE_DEPTH]);
+/* These two need no lock.  A code is copied into the arena; none is ever forgotten. */
+TD_MUST_CHECK enum td_error node_chain_code(const struct node_chain *c, const struct td_hash *hash,
+                                            struct td_arena *arena, struct td_bytes *out);
+void node_chain_state_stats(const struct node_chain *c, struct node_state_stats *out);
 
 /* ---- state after earlier blocks: between lock and unlock, any thread
  *
@@ -150,19 +162,23 @@ TD_MUST_CHECK enum td_error node_chain_proof(struct node_chain *c, const struct 
  * block the chain was opened at, or to what was saved then; by as many blocks as an hour has at one
  * a second (go-ethereum
  * keeps 128, which are 25 minutes there), and fewer where their changes take more bytes: 6,000
- * accounts of a full block's transfers are 0.7 MiB, so 180 full blocks are always there. */
+ * accounts of a full block's transfers are 0.8 MiB, so 150 full blocks are always there.  An
+ * archive node reads older states from the history in its database. */
 #define NODE_PAST_BLOCKS 3600u
 #define NODE_PAST_BYTES ((size_t)128 << 20)
 
 /* The oldest block after which the state is known. */
 uint64_t node_chain_oldest(const struct node_chain *c);
+bool node_chain_is_archive(const struct node_chain *c); /* needs no lock */
+/* The oldest one for proofs: the newest executed block, except on an archive node. */
+uint64_t node_chain_oldest_proof(const struct node_chain *c);
 /* Where the chain stood after block `number`: what the next one is executed from. */
 struct node_chain_point {
     struct exec_cursor cursor;
     struct exec_batch batch;
 };
-/* All three: TD_E_NOTFOUND below node_chain_oldest or above the newest executed block.  Codes are
- * those of node_chain_state: none is ever forgotten.  Cost: a step for each later change. */
+/* All three: TD_E_NOTFOUND below node_chain_oldest or above the newest executed block.
+ * TD_E_CORRUPT, TD_E_IO, TD_E_NOMEM.  Cost: a step for each later change that is in memory. */
 TD_MUST_CHECK enum td_error node_chain_point_at(const struct node_chain *c, uint64_t number,
                                                 struct node_chain_point *out);
 TD_MUST_CHECK enum td_error node_chain_account_at(const struct node_chain *c, uint64_t number,
@@ -171,6 +187,13 @@ TD_MUST_CHECK enum td_error node_chain_account_at(const struct node_chain *c, ui
 TD_MUST_CHECK enum td_error node_chain_slot_at(const struct node_chain *c, uint64_t number,
                                                const struct td_addr *addr,
                                                const struct exec_u256 *slot, struct exec_u256 *out);
+
+/* The leaf of an account's or slot's key, or of its predecessor, with its Merkle proof.  Errors as
+ * above, with node_chain_oldest_proof. */
+TD_MUST_CHECK enum td_error node_chain_proof_at(const struct node_chain *c, uint64_t number,
+                                                const struct td_p2_digest *key,
+                                                struct exec_tree_place *place,
+                                                struct td_p2_digest siblings[EXEC_TREE_DEPTH]);
 
 /* Over a restart in order: a file of its own, written whole or not at all, which the next load
  * takes and removes.  Format: past_file.c.  Neither is needed for anything else, so that whoever

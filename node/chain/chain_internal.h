@@ -42,13 +42,16 @@ struct node_paranoid;
 
 /* ---- the past: values as they were before a block changed them (past.c) */
 
+/* `older`: the link to the entry before this one in its bucket, or 0. */
 struct node_past_account {
+    uint64_t older;
+    struct td_addr addr;
     struct exec_account value;
-    uint64_t older; /* as in the ledger's items: where the value before this one is, or 0 */
 };
 struct node_past_slot {
-    struct exec_u256 value;
     uint64_t older;
+    struct td_addr addr;
+    struct exec_u256 slot, value;
 };
 
 /* One block's; `point` is where it began. */
@@ -64,12 +67,18 @@ struct node_past {
     struct node_past_block *ring[NODE_PAST_BLOCKS]; /* by height of the block */
     uint32_t count;                                 /* the newest ones */
     size_t bytes;
+    uint64_t *buckets; /* links to the newest entry: those of accounts, then those of slots */
+    uint64_t secret[8];
 };
 
 struct node_chain {
     const struct node_genesis *genesis;
     struct td_pool *pool;
-    struct node_ledger ledger;
+    struct node_ledger ledger; /* executes, over these ports of `state` */
+    struct exec_reader reader;
+    struct exec_tree_store tree;
+    struct node_state *state;
+    uint64_t history_from; /* oldest block of the history on disk; UINT64_MAX: none is kept */
     struct node_past past; /* under the lock, too */
     pthread_rwlock_t lock; /* writer-preferring; for writing only while a block is kept */
     _Atomic uint64_t executed;
@@ -82,6 +91,17 @@ struct node_chain {
     char differs[160];              /* what its second run said; empty: nothing */
     char why[240];                  /* of the exec thread's last error */
 };
+
+/* ---- a database without a state: errors as node_chain_open, whose text may be left empty */
+
+TD_MUST_CHECK enum td_error node_chain_first_state(const struct node_genesis *genesis,
+                                                   struct store_chain *writer,
+                                                   struct store_error *error);
+TD_MUST_CHECK enum td_error node_chain_migrate(const struct node_chain_options *options,
+                                               const struct exec_cursor *cursor,
+                                               struct store_chain *writer,
+                                               struct store_chain_reader *reader,
+                                               struct store_error *error);
 
 /* ---- second execution in the guest emulator: around node_ledger_execute_as */
 
@@ -96,17 +116,19 @@ TD_MUST_CHECK enum td_error node_paranoid_check(struct node_chain *c, size_t cou
 
 /* What the block last executed is about to change; NULL: no memory. */
 struct node_past_block *node_past_of_block(const struct node_ledger *l);
-/* Under the lock for writing, once the ledger has kept that block: it becomes the newest.  NULL:
+/* False without memory. */
+bool node_past_init(struct node_past *p);
+/* Under the lock for writing: `b` is of block `newest`, which follows those that are there.  NULL:
  * all before it is forgotten. */
-void node_past_add(struct node_past *p, const struct node_ledger *l, struct node_past_block *b);
+void node_past_add(struct node_past *p, uint64_t newest, struct node_past_block *b);
 void node_past_free(struct node_past *p);
 /* Room for that many changes; NULL: no memory, or more than a link can name. */
 struct node_past_block *node_past_block_new(uint32_t accounts, uint32_t slots);
-/* Where an older value is: the block that replaced it, and its number there. */
-uint64_t node_past_link(uint64_t block, uint32_t entry);
-uint64_t node_past_link_block(uint64_t link);
-const struct node_past_account *node_past_account(const struct node_past *p, uint64_t link);
-const struct node_past_slot *node_past_slot(const struct node_past *p, uint64_t link);
+/* The value after block `number`, all later blocks being there.  False: none of them changed it. */
+bool node_past_account_at(struct exec_account *out, const struct node_past *p, uint64_t number,
+                          const struct td_addr *addr);
+bool node_past_slot_at(struct exec_u256 *out, const struct node_past *p, uint64_t number,
+                       const struct td_addr *addr, const struct exec_u256 *slot);
 
 /* ---- keys */
 
@@ -125,11 +147,10 @@ void node_recovered_free(struct node_recovered *r);
 
 /* ---- changes */
 
-/* All of a ledger's state, for an empty database. */
-struct node_changes *node_changes_of_state(const struct node_ledger *l);
-/* What the block last executed, and not kept yet, did.  closed: the batch it ended, or NULL.  NULL:
- * no memory. */
+/* What the block last executed, and not kept yet, did.  closed: the batch it ended, or NULL.
+ * history: its point is stored.  The changes own `delta`, unless they are NULL: no memory. */
 struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
-                                           const struct node_closed *closed);
+                                           const struct node_closed *closed,
+                                           struct node_state_delta *delta, bool history);
 void node_changes_free(struct node_changes *c);

@@ -11,23 +11,20 @@ enum change {
     CHANGE_RECEIPTS,
     CHANGE_TX,
     CHANGE_LOG,
-    CHANGE_ACCOUNT,
-    CHANGE_SLOT, /* value: 32 bytes */
-    CHANGE_CODE,
-    CHANGE_LEAF,
+    CHANGE_POINT,
 };
 
 struct row {
     enum change kind;
     uint32_t len;
-    uint32_t index;  /* of a transaction or leaf */
-    uint64_t number; /* log key */
-    struct td_addr addr;
-    struct td_hash hash; /* of a transaction or code; slot */
+    uint32_t index;      /* of a transaction or item */
+    uint64_t number;     /* log key */
+    struct td_hash hash; /* of a transaction */
 };
 
 struct node_changes {
     uint64_t height;
+    struct node_state_delta *delta;
     uint8_t *bytes;
     size_t len, cap;
     bool failed; /* no memory */
@@ -60,52 +57,12 @@ static uint8_t *add(struct node_changes *c, const struct row *row)
     return at;
 }
 
-static void add_bytes(struct node_changes *c, const struct row *row, const void *bytes)
-{
-    uint8_t *at = add(c, row);
-    if (at != NULL && row->len > 0)
-        memcpy(at, bytes, row->len);
-}
-
 /* ---- state */
 
-static void add_account(struct node_changes *c, const struct td_addr *addr,
-                        const struct exec_account *account)
-{
-    const struct row row = {.kind = CHANGE_ACCOUNT, .len = NODE_ACCOUNT_BYTES, .addr = *addr};
-    uint8_t *at = add(c, &row);
-    if (at != NULL)
-        node_account_encode(at, account);
-}
-
-static void add_slot(struct node_changes *c, const struct td_addr *addr,
-                     const struct exec_u256 *slot, const struct exec_u256 *value)
-{
-    struct row row = {.kind = CHANGE_SLOT, .len = TD_HASH_BYTES, .addr = *addr};
-    exec_u256_to_be(row.hash.b, slot);
-    uint8_t *at = add(c, &row);
-    if (at != NULL)
-        exec_u256_to_be(at, value);
-}
-
-static void add_code(struct node_changes *c, const struct td_hash *hash, struct td_bytes code)
-{
-    const struct row row = {.kind = CHANGE_CODE, .len = (uint32_t)code.len, .hash = *hash};
-    add_bytes(c, &row, code.ptr);
-}
-
-static void add_leaf(struct node_changes *c, uint32_t index, const struct exec_tree_leaf *leaf)
-{
-    const struct row row = {.kind = CHANGE_LEAF, .len = NODE_LEAF_BYTES, .index = index};
-    uint8_t *at = add(c, &row);
-    if (at != NULL)
-        node_leaf_encode(at, leaf);
-}
-
-static void add_cursor(struct node_changes *c, const struct exec_cursor *cursor,
+static void add_cursor(struct node_changes *c, enum change kind, const struct exec_cursor *cursor,
                        const struct exec_batch *batch)
 {
-    const struct row row = {.kind = CHANGE_ITEM,
+    const struct row row = {.kind = kind,
                             .len = (uint32_t)node_cursor_bytes(exec_cursor_version(cursor)),
                             .index = NODE_ITEM_CURSOR};
     uint8_t *at = add(c, &row);
@@ -119,56 +76,6 @@ static struct node_changes *done(struct node_changes *c)
         return c;
     node_changes_free(c);
     return NULL;
-}
-
-struct node_changes *node_changes_of_state(const struct node_ledger *l)
-{
-    struct node_changes *c = calloc(1, sizeof *c);
-    if (c == NULL)
-        return NULL;
-    for (uint32_t i = 0; i < l->accounts.count; i++) {
-        const struct node_ledger_account *a = node_ledger_account_at(l, i);
-        add_account(c, &a->key.addr, &a->data);
-    }
-    for (uint32_t i = 0; i < l->slots.count; i++) {
-        const struct node_ledger_slot *s = node_ledger_slot_at(l, i);
-        add_slot(c, &s->key.addr, &s->key.word, &s->value);
-    }
-    for (uint32_t i = 0; i < l->codes.count; i++) {
-        const struct node_ledger_code *code = node_ledger_code_at(l, i);
-        struct td_hash hash;
-        node_ledger_code_hash(code, &hash);
-        add_code(c, &hash, code->bytes);
-    }
-    for (uint32_t i = 0; i < l->tree.leaf_count; i++)
-        add_leaf(c, i, &l->tree.leaves[i]);
-    add_cursor(c, &l->cursor, &l->batch);
-    return done(c);
-}
-
-static void add_state(struct node_changes *c, const struct node_ledger *l)
-{
-    const struct exec_state *s = l->result.state;
-    const struct exec_tree_update *u = &l->witness.update;
-    for (uint32_t i = 0; i < exec_state_account_count(s); i++) {
-        const struct exec_state_account *a = exec_state_account_at(s, i);
-        if (node_ledger_account_changed(a))
-            add_account(c, &a->addr, &a->now);
-    }
-    for (uint32_t i = 0; i < exec_state_slot_count(s); i++) {
-        const struct exec_state_slot *x = exec_state_slot_at(s, i);
-        if (node_ledger_slot_changed(x))
-            add_slot(c, &x->addr, &x->slot, &x->now);
-    }
-    for (uint32_t i = 0; i < exec_state_code_count(s); i++) {
-        const struct exec_state_code *code = exec_state_code_at(s, i);
-        if (code->made)
-            add_code(c, &code->hash, code->bytes);
-    }
-    for (uint32_t i = 0; i < u->change_count; i++) {
-        if (u->changes[i].written)
-            add_leaf(c, u->changes[i].index, &u->changes[i].now);
-    }
 }
 
 /* ---- blocks */
@@ -259,7 +166,8 @@ static void add_closed(struct node_changes *c, const struct node_closed *closed)
 
 struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
-                                           const struct node_closed *closed)
+                                           const struct node_closed *closed,
+                                           struct node_state_delta *delta, bool history)
 {
     struct node_changes *c = calloc(1, sizeof *c);
     if (c == NULL)
@@ -268,17 +176,22 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     add_executed(c, &l->result, record);
     add_txs(c, &l->result, record->payload_count);
     add_logs(c, &l->result, record->payload_count);
-    add_state(c, l);
-    add_cursor(c, &l->next_cursor, &l->next_batch);
+    add_cursor(c, CHANGE_ITEM, &l->next_cursor, &l->next_batch);
+    if (history)
+        add_cursor(c, CHANGE_POINT, &l->next_cursor, &l->next_batch);
     if (closed != NULL)
         add_closed(c, closed);
+    if (!c->failed)
+        c->delta = delta;
     return done(c);
 }
 
 void node_changes_free(struct node_changes *c)
 {
-    if (c != NULL)
-        free(c->bytes);
+    if (c == NULL)
+        return;
+    node_state_delta_free(c->delta);
+    free(c->bytes);
     free(c);
 }
 
@@ -287,7 +200,6 @@ void node_changes_free(struct node_changes *c)
 static void put_row(const struct row *row, struct td_bytes bytes, uint64_t height,
                     struct td_bytes *record, struct store_chain *w)
 {
-    struct td_hash value;
     switch (row->kind) {
     case CHANGE_ITEM:
         store_chain_put_item(w, row->index, bytes);
@@ -304,18 +216,8 @@ static void put_row(const struct row *row, struct td_bytes bytes, uint64_t heigh
     case CHANGE_LOG:
         store_chain_put_log(w, row->number, height);
         break;
-    case CHANGE_ACCOUNT:
-        store_chain_put_account(w, &row->addr, bytes);
-        break;
-    case CHANGE_SLOT:
-        memcpy(value.b, bytes.ptr, sizeof value.b);
-        store_chain_put_slot(w, &row->addr, &row->hash, &value);
-        break;
-    case CHANGE_CODE:
-        store_chain_put_code(w, &row->hash, bytes);
-        break;
-    case CHANGE_LEAF:
-        store_chain_put_leaf(w, row->index, bytes);
+    case CHANGE_POINT:
+        store_chain_put_point(w, height, bytes);
         break;
     }
 }
@@ -330,4 +232,5 @@ void node_changes_put(const struct node_changes *changes, struct store_chain *wr
                 &record, writer);
         at += sizeof row + padded(row.len);
     }
+    node_state_delta_put(changes->delta, writer);
 }

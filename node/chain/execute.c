@@ -17,11 +17,11 @@ static enum td_error say(struct node_chain *c, enum td_error err, uint64_t heigh
 static const char *text_of(enum td_error err)
 {
     if (err == TD_E_LIMIT)
-        return "the state tree is full: raise storage.state_leaves and start again";
+        return "the state tree has its 2^32 - 1 leaves; protocol version 2 keeps it below that";
     if (err == TD_E_CORRUPT)
         return "header, payload and state do not fit together: the database is damaged, restore it";
     if (err == TD_E_IO)
-        return "the folder data/l1 cannot be written: is the disk full?";
+        return "the state cannot be read, or the folder data/l1 not be written: is the disk full?";
     if (err == TD_E_NOMEM)
         return "the system has no memory left: free some and start again";
     return td_error_text(err);
@@ -93,9 +93,11 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
     return TD_OK;
 }
 
-static enum td_error fill(const struct node_ledger *l, const struct bft_header *h,
-                          struct node_executed *out)
+/* *delta belongs to out->changes. */
+static enum td_error fill(const struct node_chain *c, const struct bft_header *h,
+                          struct node_executed *out, struct node_state_delta **delta)
 {
+    const struct node_ledger *l = &c->ledger;
     struct node_record record;
     struct node_closed closed;
     bool ends = l->result.ends_batch && node_closed_of(&closed, l, h);
@@ -112,9 +114,15 @@ static enum td_error fill(const struct node_ledger *l, const struct bft_header *
     out->base_fee_next = l->next_cursor.base_fee;
     out->batch_first = ends ? closed.first_block : 0;
     enum td_error err = fill_lists(l, out);
+    if (err == TD_OK)
+        err = node_state_stage(c->state, delta, h->height, &l->witness.update, l->result.state);
     if (err != TD_OK)
         return err;
-    out->changes = node_changes_of_block(l, &record, ends ? &closed : NULL);
+    out->state_bytes = node_state_delta_bytes(*delta);
+    out->changes =
+        node_changes_of_block(l, &record, ends ? &closed : NULL, *delta, node_chain_is_archive(c));
+    if (out->changes == NULL)
+        node_state_delta_free(*delta);
     return out->changes == NULL ? TD_E_NOMEM : TD_OK;
 }
 
@@ -128,13 +136,15 @@ void node_executed_free(struct node_executed *e)
 
 /* ---- the run */
 
-static enum td_error keep(struct node_chain *c)
+static enum td_error keep(struct node_chain *c, struct node_state_delta *delta)
 {
     struct node_past_block *before = node_past_of_block(&c->ledger);
     pthread_rwlock_wrlock(&c->lock);
     enum td_error err = node_ledger_keep(&c->ledger);
-    if (err == TD_OK)
-        node_past_add(&c->past, &c->ledger, before);
+    if (err == TD_OK) {
+        node_state_apply(c->state, delta);
+        node_past_add(&c->past, c->ledger.cursor.number, before);
+    }
     pthread_rwlock_unlock(&c->lock);
     if (err != TD_OK)
         free(before);
@@ -172,6 +182,7 @@ static enum td_error run(struct node_chain *c, const struct bft_header *header,
     if (err == TD_OK)
         err = node_chain_recover(c, entries, count);
     struct node_ledger *l = &c->ledger;
+    struct node_state_delta *delta = NULL;
     size_t start_words = 0, run_words = 0;
     if (err == TD_OK && c->runs)
         err = node_ledger_run_begin(l, NULL, NULL);
@@ -185,10 +196,10 @@ static enum td_error run(struct node_chain *c, const struct bft_header *header,
     if (err == TD_OK && c->paranoid != NULL)
         err = node_paranoid_check(c, run_words);
     if (err == TD_OK)
-        err = fill(l, header, out);
+        err = fill(c, header, out, &delta);
     if (err == TD_OK && c->archive != NULL)
         err = archive(c, header, c->runs ? (uint32_t)start_words : 0, run_words);
-    return err == TD_OK ? keep(c) : err;
+    return err == TD_OK ? keep(c, delta) : err;
 }
 
 enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *header,
@@ -203,7 +214,10 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
     c->differs[0] = '\0';
     if (node_payload_decode(payload, entries, &count) != TD_OK)
         return say(c, TD_E_CORRUPT, header->height, "its payload is no list of entries");
-    enum td_error err = run(c, header, entries, count, hashes, out);
+    enum td_error err = node_state_begin(c->state);
+    if (err == TD_OK)
+        err = run(c, header, entries, count, hashes, out);
+    node_state_end(c->state);
     if (err != TD_OK) {
         node_executed_free(out);
         return say(c, err, header->height, c->differs[0] != '\0' ? c->differs : text_of(err));

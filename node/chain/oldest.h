@@ -13,3 +13,9 @@ struct node_history {
 TD_MUST_CHECK enum td_error node_history_find(struct node_history *out,
                                               const struct node_genesis *genesis,
                                               struct store_chain_reader *r, uint64_t executed);
+
+/* The time of the first block with the protocol version of block `height`; 0 if that is the
+ * genesis' version.  TD_E_NOTFOUND: this node has neither that block nor a note of its time. */
+TD_MUST_CHECK enum td_error node_history_upgrade_ms(uint64_t *out,
+                                                    const struct node_genesis *genesis,
+                                                    struct store_chain_reader *r, uint64_t height);

@@ -1,18 +1,25 @@
 #define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/host/secret.h"
 #include "node/chain/chain_internal.h"
 
 /* Where an older value is: the block that replaced it, and its number among that block's, from 1.
  * No block changes 2^24 things, no chain has 2^40 blocks. */
 #define ENTRY_BITS 24u
+/* NODE_PAST_BYTES hold 1.3 million entries at most. */
+#define BUCKET_BITS 18u
+#define BUCKETS ((size_t)1 << BUCKET_BITS)
 
-uint64_t node_past_link(uint64_t block, uint32_t entry)
+__extension__ typedef unsigned __int128 u128;
+
+static uint64_t link_to(uint64_t block, uint32_t entry)
 {
     return block << ENTRY_BITS | (entry + 1u);
 }
 
-uint64_t node_past_link_block(uint64_t link)
+static uint64_t block_of(uint64_t link)
 {
     return link >> ENTRY_BITS;
 }
@@ -22,19 +29,27 @@ static uint32_t entry_of(uint64_t link)
     return (uint32_t)(link & ((1u << ENTRY_BITS) - 1u)) - 1u;
 }
 
-static const struct node_past_block *find(const struct node_past *p, uint64_t link)
+/* slot NULL: the account's.  NH (Black et al., UMAC, 1999) under a secret, so that nobody can
+ * choose keys that share a bucket. */
+static uint64_t *bucket_of(const struct node_past *p, const struct td_addr *addr,
+                           const struct exec_u256 *slot)
 {
-    return p->ring[node_past_link_block(link) % NODE_PAST_BLOCKS];
+    uint64_t words[8] = {0};
+    u128 sum = 0;
+    memcpy(words, addr->b, TD_ADDR_BYTES);
+    if (slot != NULL)
+        memcpy(words + 3, slot->w, sizeof slot->w);
+    for (size_t i = 0; i < 8u; i += 2)
+        sum += (u128)(words[i] + p->secret[i]) * (words[i + 1u] + p->secret[i + 1u]);
+    const uint64_t mixed = ((uint64_t)sum ^ (uint64_t)(sum >> 64)) * (p->secret[0] | 1u);
+    return &p->buckets[(slot == NULL ? 0 : BUCKETS) + (mixed >> (64u - BUCKET_BITS))];
 }
 
-const struct node_past_account *node_past_account(const struct node_past *p, uint64_t link)
+bool node_past_init(struct node_past *p)
 {
-    return &find(p, link)->accounts[entry_of(link)];
-}
-
-const struct node_past_slot *node_past_slot(const struct node_past *p, uint64_t link)
-{
-    return &find(p, link)->slots[entry_of(link)];
+    td_secret_random(p->secret, sizeof p->secret);
+    p->buckets = calloc(2u * BUCKETS, sizeof *p->buckets); /* touched as it fills */
+    return p->buckets != NULL;
 }
 
 /* ---- writing */
@@ -73,12 +88,13 @@ struct node_past_block *node_past_of_block(const struct node_ledger *l)
     for (uint32_t i = 0; i < exec_state_account_count(s); i++) {
         const struct exec_state_account *from = exec_state_account_at(s, i);
         if (node_ledger_account_changed(from))
-            *a++ = (struct node_past_account){.value = from->original};
+            *a++ = (struct node_past_account){.addr = from->addr, .value = from->original};
     }
     for (uint32_t i = 0; i < exec_state_slot_count(s); i++) {
         const struct exec_state_slot *from = exec_state_slot_at(s, i);
         if (node_ledger_slot_changed(from))
-            *x++ = (struct node_past_slot){.value = from->original};
+            *x++ = (struct node_past_slot){
+                .addr = from->addr, .slot = from->slot, .value = from->original};
     }
     return b;
 }
@@ -92,39 +108,29 @@ static void drop_oldest(struct node_past *p, uint64_t newest)
     *at = NULL;
 }
 
-/* Hang the block's values into the chains that begin at the ledger's items. */
-static void hang(const struct node_ledger *l, struct node_past_block *b)
+static void hang(struct node_past *p, uint64_t number, struct node_past_block *b)
 {
-    const struct exec_state *s = l->result.state;
-    uint32_t account = 0, slot = 0;
-    for (uint32_t i = 0; i < exec_state_account_count(s); i++) {
-        const struct exec_state_account *x = exec_state_account_at(s, i);
-        if (!node_ledger_account_changed(x))
-            continue;
-        struct node_ledger_account *item = node_ledger_account_item(l, &x->addr);
-        b->accounts[account].older = item->older;
-        item->older = node_past_link(l->cursor.number, account++);
+    for (uint32_t i = 0; i < b->account_count; i++) {
+        uint64_t *bucket = bucket_of(p, &b->accounts[i].addr, NULL);
+        b->accounts[i].older = *bucket;
+        *bucket = link_to(number, i);
     }
-    for (uint32_t i = 0; i < exec_state_slot_count(s); i++) {
-        const struct exec_state_slot *x = exec_state_slot_at(s, i);
-        if (!node_ledger_slot_changed(x))
-            continue;
-        struct node_ledger_slot *item = node_ledger_slot_item(l, &x->addr, &x->slot);
-        b->slots[slot].older = item->older;
-        item->older = node_past_link(l->cursor.number, slot++);
+    for (uint32_t i = 0; i < b->slot_count; i++) {
+        uint64_t *bucket = bucket_of(p, &b->slots[i].addr, &b->slots[i].slot);
+        b->slots[i].older = *bucket;
+        *bucket = link_to(number, i);
     }
 }
 
-void node_past_add(struct node_past *p, const struct node_ledger *l, struct node_past_block *b)
+void node_past_add(struct node_past *p, uint64_t newest, struct node_past_block *b)
 {
-    uint64_t newest = l->cursor.number;
     size_t more = b == NULL ? 0 : b->bytes;
     while (p->count > 0 &&
            (b == NULL || p->count == NODE_PAST_BLOCKS || p->bytes + more > NODE_PAST_BYTES))
         drop_oldest(p, newest - 1u);
     if (b == NULL)
         return;
-    hang(l, b);
+    hang(p, newest, b);
     p->ring[newest % NODE_PAST_BLOCKS] = b;
     p->bytes += more;
     p->count++;
@@ -136,68 +142,40 @@ void node_past_free(struct node_past *p)
         free(p->ring[i]);
         p->ring[i] = NULL;
     }
-    p->count = 0;
-    p->bytes = 0;
+    free(p->buckets);
 }
 
 /* ---- reading.  A link to a block that was dropped is never followed: only those behind `number`
  * are, and all of these are held. */
 
-uint64_t node_chain_oldest(const struct node_chain *c)
+bool node_past_account_at(struct exec_account *out, const struct node_past *p, uint64_t number,
+                          const struct td_addr *addr)
 {
-    return c->ledger.cursor.number - c->past.count;
-}
-
-static bool is_known(const struct node_chain *c, uint64_t number)
-{
-    return number >= node_chain_oldest(c) && number <= c->ledger.cursor.number;
-}
-
-enum td_error node_chain_point_at(const struct node_chain *c, uint64_t number,
-                                  struct node_chain_point *out)
-{
-    if (!is_known(c, number))
-        return TD_E_NOTFOUND;
-    if (number == c->ledger.cursor.number)
-        *out = (struct node_chain_point){c->ledger.cursor, c->ledger.batch};
-    else
-        *out = c->past.ring[(number + 1u) % NODE_PAST_BLOCKS]->point;
-    return TD_OK;
-}
-
-enum td_error node_chain_account_at(const struct node_chain *c, uint64_t number,
-                                    const struct td_addr *addr, struct exec_account *out)
-{
-    *out = (struct exec_account){.code_hash = EXEC_EMPTY_CODE_HASH};
-    if (!is_known(c, number))
-        return TD_E_NOTFOUND;
-    const struct node_ledger_account *item = node_ledger_account_item(&c->ledger, addr);
-    if (item == NULL)
-        return TD_OK; /* no block ever changed it */
-    *out = item->data;
-    for (uint64_t link = item->older; node_past_link_block(link) > number;) {
-        const struct node_past_account *a = node_past_account(&c->past, link);
-        *out = a->value;
+    bool found = false;
+    for (uint64_t link = *bucket_of(p, addr, NULL); block_of(link) > number;) {
+        const struct node_past_account *a =
+            &p->ring[block_of(link) % NODE_PAST_BLOCKS]->accounts[entry_of(link)];
+        if (td_addr_eq(&a->addr, addr)) {
+            *out = a->value;
+            found = true;
+        }
         link = a->older;
     }
-    return TD_OK;
+    return found;
 }
 
-enum td_error node_chain_slot_at(const struct node_chain *c, uint64_t number,
-                                 const struct td_addr *addr, const struct exec_u256 *slot,
-                                 struct exec_u256 *out)
+bool node_past_slot_at(struct exec_u256 *out, const struct node_past *p, uint64_t number,
+                       const struct td_addr *addr, const struct exec_u256 *slot)
 {
-    *out = exec_u256_of(0);
-    if (!is_known(c, number))
-        return TD_E_NOTFOUND;
-    const struct node_ledger_slot *item = node_ledger_slot_item(&c->ledger, addr, slot);
-    if (item == NULL)
-        return TD_OK;
-    *out = item->value;
-    for (uint64_t link = item->older; node_past_link_block(link) > number;) {
-        const struct node_past_slot *x = node_past_slot(&c->past, link);
-        *out = x->value;
+    bool found = false;
+    for (uint64_t link = *bucket_of(p, addr, slot); block_of(link) > number;) {
+        const struct node_past_slot *x =
+            &p->ring[block_of(link) % NODE_PAST_BLOCKS]->slots[entry_of(link)];
+        if (td_addr_eq(&x->addr, addr) && exec_u256_eq(&x->slot, slot)) {
+            *out = x->value;
+            found = true;
+        }
         link = x->older;
     }
-    return TD_OK;
+    return found;
 }

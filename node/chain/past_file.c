@@ -6,8 +6,9 @@
  *     per slot:                  address 20 | slot 32 | values 4 | each: block 8 | value 32
  *     keccak256 of all that 32
  *
- * The database may be behind this file by blocks whose changes were not written any more: what they
- * changed is passed over, since its value before them is what the database has. */
+ * An account or slot may come more than once.  The database may be behind this file by blocks whose
+ * changes were not written any more: what they changed is passed over, since its value before them
+ * is what the database has. */
 #define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
 #include <fcntl.h>
 #include <stdio.h>
@@ -40,10 +41,10 @@ static void put(struct saving *s, const struct td_writer *w)
     s->failed |= w->err != TD_OK || fwrite(w->ptr, 1, w->len, s->to) != w->len;
 }
 
-/* Links to blocks that are still known, from the newest on. */
-static bool is_held(const struct node_chain *c, uint64_t link)
+/* The block that is `age` older than the newest. */
+static const struct node_past_block *block_at(const struct node_chain *c, uint32_t age)
 {
-    return node_past_link_block(link) > node_chain_oldest(c);
+    return c->past.ring[(c->ledger.cursor.number - age) % NODE_PAST_BLOCKS];
 }
 
 static void put_head(struct saving *s, const struct node_chain *c)
@@ -51,10 +52,10 @@ static void put_head(struct saving *s, const struct node_chain *c)
     uint8_t buf[HEAD_BYTES];
     uint32_t accounts = 0, slots = 0;
     struct td_writer w;
-    for (uint32_t i = 0; i < c->ledger.accounts.count; i++)
-        accounts += is_held(c, node_ledger_account_at(&c->ledger, i)->older);
-    for (uint32_t i = 0; i < c->ledger.slots.count; i++)
-        slots += is_held(c, node_ledger_slot_at(&c->ledger, i)->older);
+    for (uint32_t age = 0; age < c->past.count; age++) {
+        accounts += block_at(c, age)->account_count;
+        slots += block_at(c, age)->slot_count;
+    }
     td_writer_init(&w, buf, sizeof buf);
     td_put_bytes(&w, MAGIC, sizeof MAGIC);
     td_put_u64(&w, c->ledger.cursor.number);
@@ -69,8 +70,7 @@ static void put_blocks(struct saving *s, const struct node_chain *c)
 {
     uint8_t buf[8u + NODE_CURSOR_BYTES_MAX];
     for (uint32_t i = c->past.count; i > 0; i--) {
-        const struct node_past_block *b =
-            c->past.ring[(c->ledger.cursor.number + 1u - i) % NODE_PAST_BLOCKS];
+        const struct node_past_block *b = block_at(c, i - 1u);
         struct td_writer w;
         td_writer_init(&w, buf, sizeof buf);
         td_put_u32(&w, b->account_count);
@@ -82,52 +82,32 @@ static void put_blocks(struct saving *s, const struct node_chain *c)
     }
 }
 
-static void put_account(struct saving *s, const struct node_chain *c,
-                        const struct node_ledger_account *item)
+static void put_accounts(struct saving *s, const struct node_past_block *b)
 {
-    uint8_t buf[8u + NODE_ACCOUNT_BYTES];
-    struct td_writer w;
-    uint32_t count = 0;
-    for (uint64_t link = item->older; is_held(c, link); count++)
-        link = node_past_account(&c->past, link)->older;
-    if (count == 0)
-        return;
-    td_writer_init(&w, buf, sizeof buf);
-    td_put_addr(&w, &item->key.addr);
-    td_put_u32(&w, count);
-    put(s, &w);
-    for (uint64_t link = item->older; is_held(c, link);) {
-        const struct node_past_account *a = node_past_account(&c->past, link);
+    uint8_t buf[TD_ADDR_BYTES + 4u + 8u + NODE_ACCOUNT_BYTES];
+    for (uint32_t i = 0; i < b->account_count; i++) {
+        struct td_writer w;
         td_writer_init(&w, buf, sizeof buf);
-        td_put_u64(&w, node_past_link_block(link));
-        node_account_encode(td_put_space(&w, NODE_ACCOUNT_BYTES), &a->value);
+        td_put_addr(&w, &b->accounts[i].addr);
+        td_put_u32(&w, 1);
+        td_put_u64(&w, b->point.cursor.number + 1u);
+        node_account_encode(td_put_space(&w, NODE_ACCOUNT_BYTES), &b->accounts[i].value);
         put(s, &w);
-        link = a->older;
     }
 }
 
-static void put_slot(struct saving *s, const struct node_chain *c,
-                     const struct node_ledger_slot *item)
+static void put_slots(struct saving *s, const struct node_past_block *b)
 {
-    uint8_t buf[20u + 32u + 4u];
-    struct td_writer w;
-    uint32_t count = 0;
-    for (uint64_t link = item->older; is_held(c, link); count++)
-        link = node_past_slot(&c->past, link)->older;
-    if (count == 0)
-        return;
-    td_writer_init(&w, buf, sizeof buf);
-    td_put_addr(&w, &item->key.addr);
-    exec_u256_to_be(td_put_space(&w, 32), &item->key.word);
-    td_put_u32(&w, count);
-    put(s, &w);
-    for (uint64_t link = item->older; is_held(c, link);) {
-        const struct node_past_slot *x = node_past_slot(&c->past, link);
+    uint8_t buf[TD_ADDR_BYTES + 32u + 4u + 8u + 32u];
+    for (uint32_t i = 0; i < b->slot_count; i++) {
+        struct td_writer w;
         td_writer_init(&w, buf, sizeof buf);
-        td_put_u64(&w, node_past_link_block(link));
-        exec_u256_to_be(td_put_space(&w, 32), &x->value);
+        td_put_addr(&w, &b->slots[i].addr);
+        exec_u256_to_be(td_put_space(&w, 32), &b->slots[i].slot);
+        td_put_u32(&w, 1);
+        td_put_u64(&w, b->point.cursor.number + 1u);
+        exec_u256_to_be(td_put_space(&w, 32), &b->slots[i].value);
         put(s, &w);
-        link = x->older;
     }
 }
 
@@ -137,10 +117,10 @@ static void put_all(struct saving *s, const struct node_chain *c)
     td_keccak_init(&s->sum);
     put_head(s, c);
     put_blocks(s, c);
-    for (uint32_t i = 0; i < c->ledger.accounts.count && !s->failed; i++)
-        put_account(s, c, node_ledger_account_at(&c->ledger, i));
-    for (uint32_t i = 0; i < c->ledger.slots.count && !s->failed; i++)
-        put_slot(s, c, node_ledger_slot_at(&c->ledger, i));
+    for (uint32_t age = 0; age < c->past.count && !s->failed; age++)
+        put_accounts(s, block_at(c, age));
+    for (uint32_t age = 0; age < c->past.count && !s->failed; age++)
+        put_slots(s, block_at(c, age));
     td_keccak_final(&s->sum, &sum);
     s->failed |= fwrite(sum.b, sizeof sum.b, 1, s->to) != 1;
 }
@@ -165,6 +145,7 @@ struct loading {
     struct td_reader r;
     uint64_t newest, first;     /* blocks of the file */
     uint32_t *accounts, *slots; /* [blocks of the chain] filled so far, by place in the ring */
+    struct node_past_block *ring[NODE_PAST_BLOCKS]; /* the chain's once all is well */
 };
 
 /* A value of block `number` is next: its place, or 0 when the database is not so far.  `before`:
@@ -181,23 +162,19 @@ static void get_account(struct loading *l)
     struct td_addr addr;
     td_get_addr(&l->r, &addr);
     uint32_t count = td_get_u32(&l->r);
-    struct node_ledger_account *item = node_ledger_account_item(&l->c->ledger, &addr);
-    uint64_t none = 0, *link = item == NULL ? &none : &item->older, before = UINT64_MAX;
+    uint64_t before = UINT64_MAX;
     for (uint32_t i = 0; i < count && l->r.err == TD_OK; i++) {
         uint64_t number = td_get_u64(&l->r);
         struct td_bytes bytes = td_get_view(&l->r, NODE_ACCOUNT_BYTES);
         if (!next_value(l, number, before))
             continue;
-        struct node_past_block *b = l->c->past.ring[number % NODE_PAST_BLOCKS];
+        struct node_past_block *b = l->ring[number % NODE_PAST_BLOCKS];
         uint32_t at = l->accounts[number % NODE_PAST_BLOCKS]++;
-        if (item == NULL || at >= b->account_count ||
-            node_account_decode(&b->accounts[at].value, bytes) != TD_OK) {
+        if (at >= b->account_count || node_account_decode(&b->accounts[at].value, bytes) != TD_OK) {
             td_reader_fail(&l->r, TD_E_CORRUPT);
             return;
         }
-        *link = node_past_link(number, at);
-        link = &b->accounts[at].older;
-        *link = 0;
+        b->accounts[at].addr = addr;
         before = number;
     }
 }
@@ -211,23 +188,21 @@ static void get_slot(struct loading *l)
     td_get_bytes(&l->r, word, sizeof word);
     exec_u256_from_be(&slot, word, sizeof word);
     uint32_t count = td_get_u32(&l->r);
-    struct node_ledger_slot *item = node_ledger_slot_item(&l->c->ledger, &addr, &slot);
-    uint64_t none = 0, *link = item == NULL ? &none : &item->older, before = UINT64_MAX;
+    uint64_t before = UINT64_MAX;
     for (uint32_t i = 0; i < count && l->r.err == TD_OK; i++) {
         uint64_t number = td_get_u64(&l->r);
         td_get_bytes(&l->r, word, sizeof word);
         if (!next_value(l, number, before))
             continue;
-        struct node_past_block *b = l->c->past.ring[number % NODE_PAST_BLOCKS];
+        struct node_past_block *b = l->ring[number % NODE_PAST_BLOCKS];
         uint32_t at = l->slots[number % NODE_PAST_BLOCKS]++;
-        if (item == NULL || at >= b->slot_count) {
+        if (at >= b->slot_count) {
             td_reader_fail(&l->r, TD_E_CORRUPT);
             return;
         }
         exec_u256_from_be(&b->slots[at].value, word, sizeof word);
-        *link = node_past_link(number, at);
-        link = &b->slots[at].older;
-        *link = 0;
+        b->slots[at].addr = addr;
+        b->slots[at].slot = slot;
         before = number;
     }
 }
@@ -235,7 +210,6 @@ static void get_slot(struct loading *l)
 /* Blocks up to the chain's own; the one behind it must have begun where the chain stands. */
 static void get_blocks(struct loading *l)
 {
-    struct node_past *p = &l->c->past;
     uint64_t now = l->c->ledger.cursor.number;
     for (uint64_t n = l->first; n <= l->newest && l->r.err == TD_OK; n++) {
         uint32_t accounts = td_get_u32(&l->r), slots = td_get_u32(&l->r);
@@ -257,9 +231,7 @@ static void get_blocks(struct loading *l)
             return;
         }
         b->point = point;
-        p->ring[n % NODE_PAST_BLOCKS] = b;
-        p->bytes += b->bytes;
-        p->count++;
+        l->ring[n % NODE_PAST_BLOCKS] = b;
     }
 }
 
@@ -267,7 +239,7 @@ static bool is_full(const struct loading *l)
 {
     bool full = true;
     for (uint32_t i = 0; i < NODE_PAST_BLOCKS; i++) {
-        const struct node_past_block *b = l->c->past.ring[i];
+        const struct node_past_block *b = l->ring[i];
         full = full &&
                (b == NULL || (l->accounts[i] == b->account_count && l->slots[i] == b->slot_count));
     }
@@ -313,8 +285,10 @@ static enum td_error load_bytes(struct node_chain *c, const uint8_t *bytes, size
     td_reader_init(&l.r, bytes, len);
     enum td_error err = load(&l);
     free(l.accounts);
-    if (err != TD_OK)
-        node_past_free(&c->past); /* links that were hung lead below the oldest: nobody follows */
+    for (uint64_t n = l.first; err == TD_OK && n <= c->ledger.cursor.number; n++)
+        node_past_add(&c->past, n, l.ring[n % NODE_PAST_BLOCKS]);
+    for (uint32_t i = 0; err != TD_OK && i < NODE_PAST_BLOCKS; i++)
+        free(l.ring[i]);
     return err;
 }
 

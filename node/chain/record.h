@@ -3,7 +3,7 @@
  * TD_E_CORRUPT: these bytes were written here.
  *
  *     account   nonce 8 | balance 32 | code hash 32 | code bytes 4 | flags 1 (1 da_off, 2 storage)
- *     leaf      key 36 | value 36 | next 36, nine u32 each
+ *     leaf      key 36 | value 36 | next 36, nine u32 each; only in version 1 of the database
  *     state     version 1 | originTs 8 | batchTs 8 | batchCount 4
  *     record    version 1, or 2 where all behind batch bytes is unknown | height 8 | block, state,
  * receipts, messages, da, priority 6 * 32 | gasUsed 8 | batch hash 32 | batch native 8 | batch
@@ -46,7 +46,7 @@ void node_account_encode(uint8_t out[NODE_ACCOUNT_BYTES], const struct exec_acco
 TD_MUST_CHECK enum td_error node_account_decode(struct exec_account *out, struct td_bytes bytes);
 
 void node_leaf_encode(uint8_t out[NODE_LEAF_BYTES], const struct exec_tree_leaf *leaf);
-/* Words are not looked at: exec_tree_memory_load does. */
+/* Words are not looked at. */
 TD_MUST_CHECK enum td_error node_leaf_decode(struct exec_tree_leaf *out, struct td_bytes bytes);
 
 /* What the shell puts beside a final block (store_chain_put_block's `state`). */

@@ -152,6 +152,8 @@ static int with_reader(struct options *o, FILE *out, FILE *err, bool backup)
         e = store_chain_backup(r, o->file, &error);
     else
         e = store_chain_check(r, isatty(fileno(err)) == 1 ? show_progress : NULL, err, &error);
+    if (!backup && e == TD_OK)
+        e = node_chain_verify(r, &error);
     store_chain_reader_close(r);
     if (e != TD_OK)
         return report(err, e, &error);

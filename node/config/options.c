@@ -80,9 +80,12 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "blocks between snapshots for new nodes; 0: none"),
     INTEGER(STORAGE_PRUNE, "storage", "prune", "0", 0, INT64_C(1) << 53,
             "newest blocks kept at least; 0: keep all"),
-    /* Address space, 64 GiB by default: memory is touched only where leaves are. */
-    INTEGER(STORAGE_STATE_LEAVES, "storage", "state_leaves", "268435456", 1024, INT64_C(1) << 30,
-            "accounts and slots the state can hold; about 400 bytes of memory each in use"),
+    INTEGER(STORAGE_CACHE_BYTES, "storage", "cache_bytes", "268435456", INT64_C(1) << 20, TIB,
+            "memory for the state; the rest is read from disk"),
+    BOOLEAN(STORAGE_ARCHIVE, "storage", "archive", "false",
+            "keep the state of every block from now on"),
+    BOOLEAN(STORAGE_DROP_ARCHIVE, "storage", "drop_archive", "false",
+            "without storage.archive: delete a state history, and start"),
 
     CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off", "what proves"),
     OPTION(PROVER_DEVICES, "prover", "devices", INTEGER, true, "0", NULL, 0, 255, "GPUs used"),

@@ -189,7 +189,6 @@ int bench_node_run(const struct bench_plan *plan, uint32_t self, struct bench_sh
                                    .database_path = database,
                                    .create = true,
                                    .mempool = {.max_txs = 16, .per_account = 1, .max_bytes = 4096},
-                                   .leaves = 1u << 16,
                                    .idle_wait_ns = 200000000,
                                    .source = bench_pool_source(l->pool),
                                    .name = "bench",

@@ -19,8 +19,7 @@
 
 /* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
 #define CLOCK_LEAST_MS UINT64_C(1767225600000)
-#define LEAF_BYTES 256u                  /* of address space that the state tree reserves */
-#define OTHER_BYTES (UINT64_C(20) << 30) /* for codes and a block (node/chain/chain.c) */
+#define BLOCK_BYTES (UINT64_C(4) << 30) /* of address space, for a block (node/chain/chain.c) */
 #define GUEST "tandem-guest.elf"
 
 static uint64_t number_of(const struct doctor *d, enum node_option option)
@@ -42,10 +41,10 @@ static void check_files(struct doctor *d)
 static void check_address_space(struct doctor *d)
 {
     struct td_arena arena;
-    const uint64_t want = number_of(d, NODE_OPT_STORAGE_STATE_LEAVES) * LEAF_BYTES + OTHER_BYTES;
+    const uint64_t want = number_of(d, NODE_OPT_STORAGE_CACHE_BYTES) + BLOCK_BYTES;
     if (td_mem_arena_new(&arena, (size_t)want) != TD_OK)
         doctor_say(d, "address space", DOCTOR_FAIL,
-                   "%" PRIu64 " MiB cannot be reserved: ulimit -v, or lower storage.state_leaves",
+                   "%" PRIu64 " MiB cannot be reserved: ulimit -v, or lower storage.cache_bytes",
                    want >> 20);
     td_mem_arena_free(&arena);
 }

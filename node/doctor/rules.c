@@ -205,9 +205,6 @@ static void check_chain(struct rules *r, const struct node_genesis *g)
         refuse(r, NODE_OPT_L1_ENDPOINTS,
                "no endpoint, so this validator cannot vote for blocks that bring deposits or a new "
                "validator set; name one: tandem init --l1 URL");
-    if ((uint64_t)node_config_number(r->c, NODE_OPT_STORAGE_STATE_LEAVES) < node_genesis_leaves(g))
-        refuse(r, NODE_OPT_STORAGE_STATE_LEAVES, "the genesis alone has %" PRIu64 " leaves",
-               node_genesis_leaves(g));
 }
 
 uint32_t node_rules_check(const struct node_cli *cli, const struct node_genesis *g,

@@ -158,6 +158,8 @@ void node_genesis_defaults_v1(struct node_genesis *g);
 /* Put the genesis accounts into a fresh ledger (l->params and cursor set from g) and close it.
  * Errors of the ledger. */
 TD_MUST_CHECK enum td_error node_genesis_state(const struct node_genesis *g, struct node_ledger *l);
+/* Of a ledger that has just room for it. */
+void node_genesis_limits(const struct node_genesis *g, struct node_ledger_limits *out);
 
 /* The most leaves that this takes. */
 uint64_t node_genesis_leaves(const struct node_genesis *g);

@@ -149,7 +149,7 @@ uint64_t node_genesis_leaves(const struct node_genesis *g)
     return leaves;
 }
 
-static void room_for(const struct node_genesis *g, struct node_ledger_limits *out)
+void node_genesis_limits(const struct node_genesis *g, struct node_ledger_limits *out)
 {
     const uint64_t leaves = node_genesis_leaves(g);
     uint64_t code = 0;
@@ -166,7 +166,7 @@ enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *ver
     struct node_ledger_limits limits;
     struct node_ledger l;
     *verdict = EXEC_GENESIS_OK;
-    room_for(g, &limits);
+    node_genesis_limits(g, &limits);
     enum td_error err = node_ledger_new(&l, &limits);
     if (err != TD_OK)
         return err;

@@ -73,6 +73,11 @@ int node_home_options(const struct node_cli *cli, FILE *err)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "signer.remote is set, but a follower signs nothing\n"
                              "Remove it, or set node.role = \"validator\"");
+    if (node_config_boolean(c, NODE_OPT_STORAGE_ARCHIVE) &&
+        node_config_number(c, NODE_OPT_STORAGE_PRUNE) != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "storage.archive needs the blocks that storage.prune would remove\n"
+                             "Set storage.prune = 0, or storage.archive = false");
     if (node_config_number(c, NODE_OPT_STORAGE_SYNCHRONOUS) == 0 ||
         strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
         return NODE_EXIT_OK;

@@ -195,6 +195,14 @@ static void machine(struct node_ops_text *t, const struct node_ops_view *v)
     one(t, "db_size_bytes", "gauge", "Size of the chain database.", v->db_bytes);
     one(t, "db_oldest_block", "gauge", "Oldest block kept in full; 0: all since genesis.",
         v->oldest);
+    one(t, "state_leaves", "gauge", "Accounts and slots in the state tree.", v->state_leaves);
+    one(t, "state_oldest_block", "gauge", "Oldest block whose state can be read.", v->state_oldest);
+    one(t, "state_cache_bytes", "gauge", "Pages and codes in the cache.", v->state_cache_bytes);
+    one(t, "state_cache_hits_total", "counter", "Reads that the cache answered.", v->state_hits);
+    one(t, "state_cache_misses_total", "counter", "Pages and codes read from the database.",
+        v->state_misses);
+    one(t, "state_read_errors_total", "counter", "Reads of the state that failed.",
+        v->state_errors);
     one(t, "db_mended_total", "counter", "Damaged blocks on disk that peers made whole again.",
         v->rows_mended);
     if (v->disk_known)

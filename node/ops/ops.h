@@ -164,6 +164,7 @@ struct node_ops_view {
 
     /* Totals since the start. */
     uint64_t rows_mended;
+    uint64_t state_leaves, state_oldest, state_cache_bytes, state_hits, state_misses, state_errors;
     uint64_t oldest;        /* block kept in full; 0: all since genesis */
     const char *prune_held; /* why it is not pruned; plain ASCII, or NULL */
     bool history_gone;      /* no peer has this node's next block any more */

@@ -52,18 +52,6 @@ enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool paylo
     return err == TD_E_NOTFOUND ? TD_E_RANGE : err;
 }
 
-enum td_error node_rpc_load_header(struct node_rpc_call *c, uint64_t height, struct node_block *out)
-{
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK)
-        err = node_block_load(c->rpc->backend.genesis, r, height, false, false, &c->worker->arena,
-                              out);
-    if (err != TD_E_NOTFOUND)
-        node_rpc_fail_error(c, err, "database");
-    return err;
-}
-
 enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
                                 bool payload, bool receipts, struct node_block *out)
 {
@@ -97,6 +85,12 @@ enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *ha
     return TD_E_NOTFOUND;
 }
 
+const char *node_rpc_keeps(const struct node_rpc_call *c)
+{
+    return node_chain_is_archive(c->rpc->backend.chain) ? "an archive that began later"
+                                                        : "no archive";
+}
+
 /* Users know no block above heads.latest, and below the oldest nothing is kept. */
 static bool find_state(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
                        uint64_t oldest, uint64_t newest, uint64_t *number)
@@ -111,9 +105,9 @@ static bool find_state(struct node_rpc_call *c, const struct node_rpc_block_ref 
         node_rpc_fail(c, NODE_RPC_SERVER, "header not found");
     else if (err == TD_OK && *number < oldest)
         node_rpc_fail(c, NODE_RPC_SERVER,
-                      "state of block %" PRIu64 " is not available: this node keeps no archive, "
+                      "state of block %" PRIu64 " is not available: this node keeps %s, "
                       "only what stood after block %" PRIu64 " and newer ones",
-                      *number, oldest);
+                      *number, node_rpc_keeps(c), oldest);
     return !c->done;
 }
 
@@ -127,9 +121,13 @@ bool node_rpc_state_number(struct node_rpc_call *c, const struct node_rpc_block_
     return find_state(c, ref, oldest, newest, number);
 }
 
-bool node_rpc_is_newest(struct node_rpc_call *c, const struct node_rpc_block_ref *ref)
+bool node_rpc_proof_number(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
+                           uint64_t *number)
 {
-    uint64_t newest = node_chain_executed(c->rpc->backend.chain), latest = heads_of(c).latest,
-             number;
-    return find_state(c, ref, latest < newest ? latest : newest, newest, &number);
+    struct node_chain *chain = c->rpc->backend.chain;
+    node_chain_lock(chain);
+    uint64_t oldest = node_chain_oldest_proof(chain), newest = node_chain_cursor(chain)->number;
+    node_chain_unlock(chain);
+    const uint64_t latest = heads_of(c).latest;
+    return find_state(c, ref, latest < oldest ? latest : oldest, newest, number);
 }

@@ -11,10 +11,6 @@ TD_MUST_CHECK enum td_error node_rpc_height(struct node_rpc_call *c,
 /* The same for what it holds. */
 TD_MUST_CHECK enum td_error node_rpc_load(struct node_rpc_call *c, uint64_t height, bool payload,
                                           bool receipts, struct node_block *out);
-/* Header and hash only, also of the block that a snapshot began with.  TD_E_NOTFOUND: not kept (not
- * answered). */
-TD_MUST_CHECK enum td_error node_rpc_load_header(struct node_rpc_call *c, uint64_t height,
-                                                 struct node_block *out);
 TD_MUST_CHECK enum td_error node_rpc_load_ref(struct node_rpc_call *c,
                                               const struct node_rpc_block_ref *ref, bool payload,
                                               bool receipts, struct node_block *out);
@@ -32,8 +28,11 @@ TD_MUST_CHECK enum td_error node_rpc_find_tx(struct node_rpc_call *c, const stru
  * no such block or its state is not kept. */
 bool node_rpc_state_number(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
                            uint64_t *number);
-/* For what is there of the newest state only.  False: answered. */
-bool node_rpc_is_newest(struct node_rpc_call *c, const struct node_rpc_block_ref *ref);
+/* The same for a proof of state, which only an archive node has of earlier blocks. */
+bool node_rpc_proof_number(struct node_rpc_call *c, const struct node_rpc_block_ref *ref,
+                           uint64_t *number);
 
 /* Answers that the block of this height is no longer kept. */
 void node_rpc_fail_pruned(struct node_rpc_call *c, uint64_t height);
+/* What this node keeps, for an error that goes on "only what stood after ..". */
+const char *node_rpc_keeps(const struct node_rpc_call *c);

@@ -3,6 +3,7 @@
 #include "base/core/codec.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
+#include "node/chain/oldest.h"
 #include "node/rpc/load.h"
 
 #define CRC32_POLYNOMIAL 0xedb88320u /* IEEE 802.3, reflected */
@@ -31,54 +32,23 @@ static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint
     node_text_hex(t, bytes, w.len);
 }
 
-/* What pruning kept of the first block of `version`.  A snapshot does not have it. */
-static void pruned_activation_time(struct node_rpc_call *c, uint32_t version, uint64_t *out_s)
+/* Time of the first block with the head's version; 0 if that is the genesis' version.  False:
+ * answered. */
+static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
 {
-    struct td_bytes row;
-    struct td_reader in;
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    uint64_t ms = 0;
     enum td_error err;
     struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
     if (err == TD_OK)
-        err = store_chain_cert(r, NODE_CERT_UPGRADE, version, &c->worker->arena, &row);
-    if (err == TD_OK) {
-        td_reader_init(&in, row.ptr, row.len);
-        *out_s = td_get_u64(&in) / 1000u;
-        err = td_reader_finish(&in) == TD_OK ? TD_OK : TD_E_CORRUPT;
-    }
+        err = node_history_upgrade_ms(&ms, b->genesis, r, b->heads(b->self).latest);
     if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER,
-                      "this node began with a snapshot after the last upgrade: ask an older node");
+                      "this node began with a snapshot that does not name the time of the last "
+                      "upgrade: ask another node");
     else
         node_rpc_fail_error(c, err, "database");
-}
-
-/* Time of the first block with the head's version, by bisection; 0 if that is the genesis' version.
- * False: answered. */
-static bool activation_time(struct node_rpc_call *c, uint64_t *out_s)
-{
-    uint64_t older = 0, first = c->rpc->backend.heads(c->rpc->backend.self).latest;
-    struct node_block block;
-    *out_s = 0;
-    if (node_rpc_load_header(c, first, &block) != TD_OK)
-        return false;
-    const uint32_t version = bft_header_version(&block.header);
-    if (version == c->rpc->backend.genesis->version)
-        return true;
-    *out_s = block.header.ts_ms / 1000u;
-    while (first - older > 1u) {
-        const uint64_t middle = older + (first - older) / 2u;
-        const enum td_error err = node_rpc_load_header(c, middle, &block);
-        if (c->done)
-            return false;
-        if (err == TD_OK && bft_header_version(&block.header) == version) {
-            first = middle;
-            *out_s = block.header.ts_ms / 1000u;
-        } else {
-            older = middle;
-        }
-    }
-    if (node_rpc_load_header(c, older, &block) == TD_E_NOTFOUND)
-        pruned_activation_time(c, version, out_s);
+    *out_s = ms / 1000u;
     return !c->done;
 }
 

@@ -48,14 +48,12 @@ static void get_code(struct node_rpc_call *c)
     struct td_bytes code = {.ptr = NULL, .len = 0};
     if (!node_rpc_params(c, 1, 2) || !read_at(c, 1, &at) || !get_account(c, &at, &account))
         return;
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    struct exec_reader reader = node_chain_state(chain);
     enum td_error err =
-        account.code_bytes == 0 ? TD_OK : reader.code(reader.self, &account.code_hash, &code);
+        account.code_bytes == 0
+            ? TD_OK
+            : node_chain_code(c->rpc->backend.chain, &account.code_hash, &c->worker->arena, &code);
     if (err == TD_OK)
         node_text_hex(&c->out, code.ptr, code.len);
-    node_chain_unlock(chain);
     node_rpc_fail_error(c, err, "state");
     node_rpc_answer(c);
 }
@@ -167,21 +165,20 @@ static void put_digest(struct node_text *t, const struct td_p2_digest *d)
     node_text_hex(t, bytes, sizeof bytes);
 }
 
-static enum td_error put_proof(struct node_text *t, struct node_chain *chain,
+static enum td_error put_proof(struct node_text *t, struct node_chain *chain, uint64_t number,
                                const struct td_p2_digest *key)
 {
     uint8_t bytes[4u + 3u * 4u * TD_P2_DIGEST];
-    uint32_t index;
-    struct exec_tree_leaf leaf;
+    struct exec_tree_place place;
     struct td_p2_digest siblings[EXEC_TREE_DEPTH];
-    enum td_error err = node_chain_proof(chain, key, &index, &leaf, siblings);
+    enum td_error err = node_chain_proof_at(chain, number, key, &place, siblings);
     if (err != TD_OK)
         return err;
     for (uint32_t b = 0; b < 4u; b++)
-        bytes[b] = (uint8_t)(index >> (24u - 8u * b));
-    digest_bytes(bytes + 4, &leaf.key);
-    digest_bytes(bytes + 40, &leaf.value);
-    digest_bytes(bytes + 76, &leaf.next);
+        bytes[b] = (uint8_t)(place.index >> (24u - 8u * b));
+    digest_bytes(bytes + 4, &place.leaf.key);
+    digest_bytes(bytes + 40, &place.leaf.value);
+    digest_bytes(bytes + 76, &place.leaf.next);
     node_text_open(t, '[');
     node_text_hex(t, bytes, sizeof bytes);
     for (uint32_t i = 0; i < EXEC_TREE_DEPTH; i++) {
@@ -193,6 +190,7 @@ static enum td_error put_proof(struct node_text *t, struct node_chain *chain,
 }
 
 struct proof {
+    uint64_t number;
     struct td_addr addr;
     uint32_t slot_count;
     struct exec_u256 *slots;
@@ -200,7 +198,6 @@ struct proof {
 
 static enum td_error put_slots(struct node_text *t, struct node_chain *chain, const struct proof *p)
 {
-    struct exec_reader reader = node_chain_state(chain);
     enum td_error err = TD_OK;
     node_text_key(t, "storageProof");
     node_text_open(t, '[');
@@ -208,7 +205,7 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
         struct td_p2_digest key;
         struct exec_u256 value;
         exec_key_slot(&key, &p->addr, &p->slots[i]);
-        err = reader.slot(reader.self, &p->addr, &p->slots[i], &value);
+        err = node_chain_slot_at(chain, p->number, &p->addr, &p->slots[i], &value);
         if (err != TD_OK)
             return err;
         node_text_item(t);
@@ -218,7 +215,7 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
         node_text_key(t, "value");
         node_text_u256(t, &value);
         node_text_key(t, "proof");
-        err = put_proof(t, chain, &key);
+        err = put_proof(t, chain, p->number, &key);
         node_text_close(t, '}');
     }
     node_text_close(t, ']');
@@ -264,7 +261,12 @@ static enum td_error put_account(struct node_text *t, struct node_chain *chain,
     static const struct td_hash NONE;
     struct exec_account account;
     struct td_p2_digest key;
-    node_chain_account(chain, &p->addr, &account);
+    struct node_chain_point point;
+    enum td_error err = node_chain_point_at(chain, p->number, &point);
+    if (err == TD_OK)
+        err = node_chain_account_at(chain, p->number, &p->addr, &account);
+    if (err != TD_OK)
+        return err;
     exec_key_account(&key, &p->addr);
     node_text_open(t, '{');
     node_text_key(t, "address");
@@ -278,10 +280,10 @@ static enum td_error put_account(struct node_text *t, struct node_chain *chain,
     node_text_key(t, "storageHash"); /* accounts have no trees of their own */
     node_text_hex(t, NONE.b, TD_HASH_BYTES);
     node_text_key(t, "accountProof");
-    enum td_error err = put_proof(t, chain, &key);
+    err = put_proof(t, chain, p->number, &key);
     if (err == TD_OK)
         err = put_slots(t, chain, p);
-    put_cursor(t, node_chain_cursor(chain));
+    put_cursor(t, &point.cursor);
     node_text_close(t, '}');
     return err;
 }
@@ -310,11 +312,13 @@ static void get_proof(struct node_rpc_call *c)
     struct node_rpc_block_ref ref;
     struct proof p;
     if (!node_rpc_params(c, 2, 3) || !node_rpc_param_addr(c, 0, &p.addr) ||
-        !node_rpc_param_state_block(c, 2, &ref) || !node_rpc_is_newest(c, &ref) ||
+        !node_rpc_param_state_block(c, 2, &ref) || !node_rpc_proof_number(c, &ref, &p.number) ||
         !read_slots(c, &p))
         return;
     struct node_chain *chain = c->rpc->backend.chain;
     node_chain_lock(chain);
+    if (p.number < node_chain_oldest_proof(chain)) /* without history: of the newest state */
+        p.number = node_chain_oldest_proof(chain);
     enum td_error err = put_account(&c->out, chain, &p);
     node_chain_unlock(chain);
     node_rpc_fail_error(c, err, "state");

@@ -77,10 +77,9 @@ bool node_rpc_replay(struct node_rpc_call *c, const struct node_block *block,
         err = run(&r, c, block, &point);
     if (err == TD_E_NOTFOUND)
         node_rpc_fail(c, NODE_RPC_SERVER,
-                      "block %" PRIu64
-                      " cannot be run again: this node keeps no archive, only what "
+                      "block %" PRIu64 " cannot be run again: this node keeps %s, only what "
                       "stood after block %" PRIu64 " and newer ones",
-                      height, oldest);
+                      height, node_rpc_keeps(c), oldest);
     node_rpc_fail_error(c, err, "block run again");
     if (!c->done && r.result.gas_used != block->gas_used)
         node_rpc_fail(c, NODE_RPC_INTERNAL, "block %" PRIu64 " run again differs from its receipts",

@@ -1,7 +1,5 @@
 #include "node/rpc/state.h"
 
-#include <string.h>
-
 void node_rpc_state_init(struct node_rpc_state *s, const struct node_rpc_backend *b,
                          struct td_arena *arena, uint64_t number)
 {
@@ -44,22 +42,9 @@ static enum td_error get_slot(void *self, const struct td_addr *addr, const stru
 static enum td_error get_code(void *self, const struct td_hash *code_hash, struct td_bytes *out)
 {
     struct node_rpc_state *s = self;
-    struct td_bytes code = {.ptr = NULL, .len = 0};
     if (node_rpc_state_late(s))
         return TD_E_LIMIT;
-    node_chain_lock(s->chain);
-    struct exec_reader r = node_chain_state(s->chain);
-    enum td_error err = r.code(r.self, code_hash, &code);
-    if (err == TD_OK) {
-        uint8_t *copy = td_arena_get(s->arena, code.len, 1);
-        if (copy == NULL)
-            err = TD_E_NOSPACE;
-        else if (code.len > 0)
-            memcpy(copy, code.ptr, code.len);
-        *out = td_bytes_of(copy, copy == NULL ? 0 : code.len);
-    }
-    node_chain_unlock(s->chain);
-    return err;
+    return node_chain_code(s->chain, code_hash, s->arena, out);
 }
 
 struct exec_reader node_rpc_state_reader(struct node_rpc_state *s)

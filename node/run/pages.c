@@ -166,6 +166,22 @@ static void fill_l1(const struct run *r, struct node_ops_view *v, uint64_t wall_
     }
 }
 
+static void fill_state(const struct run *r, struct node_ops_view *v)
+{
+    struct node_chain *chain = node_shell_chain(r->shell);
+    struct node_state_stats stats;
+    node_chain_state_stats(chain, &stats);
+    node_chain_lock(chain);
+    v->state_oldest = node_chain_oldest(chain);
+    node_chain_unlock(chain);
+    v->state_leaves = stats.leaves;
+    v->state_cache_bytes = stats.cache_bytes;
+    v->state_hits = stats.hits;
+    v->state_misses = stats.misses;
+    v->state_errors = stats.errors;
+    v->db_bytes = store_chain_file_bytes(r->o.database_path);
+}
+
 static void fill(const struct run *r, struct node_ops_view *v)
 {
     const struct node_shell_status *s = &pages.status;
@@ -216,6 +232,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
     fill_relay(v);
     fill_blocks(r, v);
     fill_disk(r, v);
+    fill_state(r, v);
     fill_l1(r, v, wall);
     if (r->fault != NULL) {
         const struct node_fault_active on = node_fault_active();

@@ -9,6 +9,8 @@
 #include "node/shell/prune.h"
 #include "node/shell/snapshot.h"
 
+#define CHANGES_UNIT_BYTES ((size_t)8 << 20)
+
 /* ---- encodings */
 
 struct node_blob *shell_encode_header(const struct bft_header *h)
@@ -57,6 +59,8 @@ static void put_one(struct store_chain *c, const struct shell_write *w)
         break;
     case SHELL_WRITE_CERT:
         store_chain_put_cert(c, w->number, w->id, node_blob_view(w->a));
+        if (w->number == NODE_CERT_ATTEST) /* it proves as much, and peers get it instead */
+            store_chain_drop_cert(c, NODE_CERT_PROOF, w->id);
         break;
     case SHELL_WRITE_EPOCH:
         store_chain_put_item(c, NODE_ITEM_EPOCH, node_blob_view(w->a));
@@ -212,9 +216,16 @@ static void redo_done(struct node_shell *s, const struct shell_write *w)
     shell_redo_written(s);
 }
 
-static void changes_written(struct node_shell *s, uint64_t height)
+/* Large changes count as several, which bounds the memory that waits for the disk. */
+static uint32_t changes_weight(const struct node_executed *e)
 {
-    s->changes_waiting--;
+    return 1u + (uint32_t)(e->state_bytes / CHANGES_UNIT_BYTES);
+}
+
+static void changes_written(struct node_shell *s, const struct node_executed *e)
+{
+    const uint64_t height = e->height;
+    s->changes_waiting -= changes_weight(e);
     atomic_store(&s->head, height);
     if (s->o.on_block != NULL)
         s->o.on_block(s->o.ctx, height);
@@ -239,7 +250,7 @@ static void write_done(struct node_job *job)
     }
     redo_done(s, w);
     if (w->kind == SHELL_WRITE_CHANGES)
-        changes_written(s, w->id);
+        changes_written(s, w->executed);
     else if (w->kind == SHELL_WRITE_BLOCK && w->id == s->executed + 1u)
         shell_exec_next(s); /* may have waited to read it back */
     write_drop(job);
@@ -420,7 +431,7 @@ void shell_write_changes(struct node_shell *s, struct node_executed *e)
         return;
     w->id = e->height;
     w->executed = e;
-    s->changes_waiting++;
+    s->changes_waiting += changes_weight(e);
     job_put(s, w);
 }
 

@@ -272,6 +272,22 @@ static void save_past(struct node_shell *s)
                TD_LOG_STR("file", path));
 }
 
+struct migration {
+    struct node_shell *s;
+    uint64_t next_percent;
+};
+
+static void tell_migration(void *ctx, uint64_t done, uint64_t all)
+{
+    struct migration *m = ctx;
+    const uint64_t percent = done >= all ? 100u : done * 100u / all;
+    if (percent < m->next_percent && percent < 100u)
+        return;
+    m->next_percent = percent + 5u;
+    TD_LOG(m->s->o.log, TD_LOG_INFO, "storage", "migrating the state to database version 2",
+           TD_LOG_U64("percent", percent));
+}
+
 static bool open_stores(struct node_shell *s, struct node_shell_error *e)
 {
     struct store_error error = {{0}};
@@ -303,8 +319,13 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
     if (err == TD_OK)
         err =
             store_chain_reader_open(&s->serve_reader, s->o.database_path, &g->genesis_hash, &error);
+    struct migration migration = {.s = s};
     const struct node_chain_options chain = {.genesis = g,
-                                             .leaves = s->o.leaves,
+                                             .cache_bytes = s->o.cache_bytes,
+                                             .keep_history = s->o.keep_history,
+                                             .drop_history = s->o.drop_history,
+                                             .progress = tell_migration,
+                                             .progress_ctx = &migration,
                                              .archive = s->o.archive,
                                              .archive_runs = s->o.archive_runs};
     if (err == TD_OK)

@@ -75,8 +75,9 @@ struct shell_fetch {
     uint64_t source_serial;
     uint8_t *have; /* [parts]: enum part_state of snapshot_fetch.c */
     uint32_t parts, header_parts, taken, under_way;
-    uint32_t had;  /* parts of them that were here when it began */
-    uint32_t lies; /* false heads so far */
+    bool certified; /* else the changes of validators that prove its head are still to come */
+    uint32_t had;   /* parts of them that were here when it began */
+    uint32_t lies;  /* false heads so far */
     uint64_t bytes;
     struct shell_asked asked[SHELL_PARTS_ASKED];
     uint64_t lacks[BFT_PEERS_MAX]; /* serial of a connection that does not hold it */

@@ -24,6 +24,7 @@ struct fetch_job {
     enum node_snapshot_verdict verdict;
     uint64_t height;
     uint32_t parts, header_parts, taken;
+    bool certified;
     uint8_t *have; /* RESUME: [parts] */
     bool newer;    /* a head in the format of a later protocol version */
     bool older;    /* a head of release 0.1 that lacks changes of validators */
@@ -88,7 +89,7 @@ static void take_head(struct fetch_job *q)
     struct td_reader named, r;
     td_reader_init(&named, q->frame + 1, sizeof(uint64_t));
     td_reader_init(&r, q->bytes.ptr, q->bytes.len);
-    q->newer = td_get_u8(&r) > NODE_SNAPSHOT_VERSION;
+    q->newer = (td_get_u8(&r) & ~NODE_SNAPSHOT_HASHED) > NODE_SNAPSHOT_VERSION;
     if (q->newer) {
         q->verdict = NODE_SNAPSHOT_BAD;
         return;
@@ -99,7 +100,7 @@ static void take_head(struct fetch_job *q)
         snprintf(q->why, sizeof q->why, "a head of another height than it was offered as");
         return;
     }
-    if (f->check != NULL && node_snapshot_has(f->check, 0) &&
+    if (f->check != NULL && node_snapshot_certified(f->check) &&
         node_snapshot_head_of(f->check)->height == height) {
         q->verdict = fill_have(q) ? NODE_SNAPSHOT_OK : NODE_SNAPSHOT_FAILED;
         return;
@@ -130,7 +131,7 @@ static void resume(struct fetch_job *q)
         }
     }
     free(buffer);
-    if (q->verdict != NODE_SNAPSHOT_OK || !fill_have(q)) {
+    if (q->verdict != NODE_SNAPSHOT_OK || !node_snapshot_certified(f->check) || !fill_have(q)) {
         q->verdict = NODE_SNAPSHOT_FAILED;
         close_work(f);
     }
@@ -188,6 +189,7 @@ void shell_fetch_run(struct node_job *job)
     q->parts = node_snapshot_parts(f->check);
     q->header_parts = node_snapshot_header_parts(f->check);
     q->taken = node_snapshot_taken(f->check);
+    q->certified = node_snapshot_certified(f->check);
 }
 
 /* ---- the loop's side */
@@ -244,6 +246,8 @@ static void drop_heads(struct shell_fetch *f)
     f->head_count = 0;
 }
 
+static void blame(struct shell_snapshots *n, uint32_t peer, uint64_t serial, const char *why);
+
 /* Back to syncing block by block; again in a while. */
 static void give_up(struct shell_snapshots *n, const char *why)
 {
@@ -257,7 +261,8 @@ static void give_up(struct shell_snapshots *n, const char *why)
 }
 
 /* A state of fewer blocks than this is not worth keeping.  What is final and not executed counts as
- * little as what is not here: ordering runs ahead of execution. */
+ * little as what is not here: ordering runs ahead of execution.  An archive node wants every block.
+ */
 static bool far_behind(const struct shell_snapshots *n)
 {
     const struct node_shell *s = n->s;
@@ -265,7 +270,8 @@ static bool far_behind(const struct shell_snapshots *n)
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)
         if (s->peers[i].up && s->peers[i].final_height > top)
             top = s->peers[i].final_height;
-    return s->executed < n->blocks && top / 2u >= n->blocks && top - 2u * n->blocks >= s->executed;
+    return !s->o.keep_history && s->executed < n->blocks && top / 2u >= n->blocks &&
+           top - 2u * n->blocks >= s->executed;
 }
 
 static void ask_head(struct shell_snapshots *n, uint32_t peer)
@@ -345,7 +351,8 @@ static uint32_t holder(const struct shell_snapshots *n, uint32_t *holders)
     uint32_t best = BFT_NO_PEER, least = SHELL_PARTS_PER_PEER;
     *holders = 0;
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
-        if (!s->peers[i].up || n->fetch.lacks[i] == s->peers[i].serial)
+        if (!s->peers[i].up || n->fetch.lacks[i] == s->peers[i].serial ||
+            (!n->fetch.certified && i != n->fetch.source))
             continue;
         ++*holders;
         uint32_t load_now = load_of(&n->fetch, i);
@@ -393,7 +400,11 @@ static void ask_parts(struct shell_snapshots *n)
         f->have[part] = PART_ASKED;
         ask(n, peer, f->height, part);
     }
-    if (holders == 0 && f->under_way == 0)
+    if (!f->certified && f->under_way == 0 && (holders == 0 || too_slow(n))) {
+        blame(n, f->source, f->source_serial, "a snapshot's head without its proof");
+        give_up(n, "its head was not proven");
+        f->again_ns = ++f->lies <= SHELL_FETCH_LIES ? 0 : f->again_ns;
+    } else if (holders == 0 && f->under_way == 0)
         give_up(n, "nobody holds it any more");
     else if (too_slow(n))
         give_up(n, "parts come too slowly");
@@ -557,6 +568,7 @@ static void begin_parts(struct shell_snapshots *n, struct fetch_job *q)
     f->height = q->height;
     f->parts = q->parts;
     f->header_parts = q->header_parts;
+    f->certified = q->certified;
     f->taken = f->had = q->taken;
     f->bytes = 0;
     f->state = SHELL_FETCH_PARTS;
@@ -582,6 +594,8 @@ static bool part_taken(struct shell_snapshots *n, const struct fetch_job *q)
     struct shell_fetch *f = &n->fetch;
     f->have[q->part] = PART_TAKEN;
     f->taken = q->taken;
+    f->header_parts = q->header_parts;
+    f->certified = q->certified;
     f->moved_ns = shell_mono(n->s);
     if (q->parts <= f->parts)
         return true;

@@ -19,9 +19,10 @@ struct node_snapshot_check {
     /* head */
     uint8_t *head_bytes;
     void *head_memory;
+    struct td_arena head_arena; /* of head_memory, behind the roots */
     struct node_snapshot_head head;
     struct node_sets sets;
-    bool lacks_sets;
+    bool lacks_sets, certified;
     /* headers below the head's */
     uint64_t low, next_height; /* next to come; low - 1: all are there */
     struct td_hash next_hash;
@@ -35,7 +36,7 @@ struct node_snapshot_check {
     struct node_snapshot_codes codes;
     bool planned;
     struct exec_item *items; /* [EXEC_CHUNK_LEAVES], as the two below */
-    struct exec_tree_leaf *leaves;
+    struct node_leaf *leaves;
     struct td_p2_digest *nodes;
     /* parts */
     uint8_t *done; /* [parts] */
@@ -194,11 +195,8 @@ static const char *check_sets(struct node_snapshot_check *c, const struct node_s
 {
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     const uint64_t epoch = (h->height - 1u) / c->config.epoch_length;
-    if (top->epoch != (top->height - 1u) / c->config.epoch_length ||
-        h->headers[NODE_SNAPSHOT_RESULTS - 1u].epoch != epoch)
-        return "its headers are of other epochs";
-    const char *wrong = node_sets_follow(&c->sets, h->changes, epoch, top->epoch);
-    c->lacks_sets = c->config.has_l1 && h->changes.len == 0 &&
+    const char *wrong = node_sets_follow(&c->sets, h->changes);
+    c->lacks_sets = c->config.has_l1 && h->changes.len == 0 && h->set_parts == 0 &&
                     (of_another_set(c, h->proof, top->epoch, arena) ||
                      (epoch > 0 && of_another_set(c, h->epoch_cert, epoch - 1u, arena)));
     return c->lacks_sets ? "it does not show how the validators changed; make one with this release"
@@ -248,6 +246,17 @@ static const char *check_excluded(const struct node_snapshot_check *c,
                : "it excludes whom no epoch does";
 }
 
+static bool add_parts(struct node_snapshot_check *c, uint32_t count)
+{
+    uint8_t *more = realloc(c->done, (size_t)c->parts + count);
+    if (more == NULL)
+        return false;
+    memset(more + c->parts, 0, count);
+    c->done = more;
+    c->parts += count;
+    return true;
+}
+
 static bool begin_parts(struct node_snapshot_check *c)
 {
     const struct node_snapshot_head *h = &c->head;
@@ -258,11 +267,8 @@ static bool begin_parts(struct node_snapshot_check *c)
     uint64_t headers = c->next_height + 1u - c->low; /* the least epoch has room for both */
     c->header_parts = (uint32_t)((headers + NODE_SNAPSHOT_HEADERS - 1u) / NODE_SNAPSHOT_HEADERS);
     c->chunk_parts = h->root_count;
-    c->parts = 1u + c->header_parts + c->chunk_parts;
-    free(c->done);
-    c->done = calloc(c->parts, 1);
     c->led = calloc(h->height - epoch_begin, sizeof *c->led);
-    return c->done != NULL && c->led != NULL;
+    return c->led != NULL && add_parts(c, c->header_parts + c->chunk_parts);
 }
 
 static void note_leader(struct node_snapshot_check *c, const struct bft_header *h)
@@ -271,32 +277,32 @@ static void note_leader(struct node_snapshot_check *c, const struct bft_header *
         c->led[c->led_count++] = (struct node_led){h->round, h->proposer};
 }
 
-static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struct td_bytes bytes,
-                                            const struct node_snapshot_sink *sink)
+/* The time must at least lie in the chain's life so far. */
+static const char *check_upgrade(const struct node_snapshot_check *c,
+                                 const struct node_snapshot_head *h)
+{
+    const bool upgraded = exec_cursor_version(&h->cursor) != c->genesis->version;
+    return h->upgrade_ms == 0 || (upgraded && h->upgrade_ms >= c->genesis->timestamp_ms &&
+                                  h->upgrade_ms <= h->cursor.ts_ms)
+               ? NULL
+               : "the time of its upgrade is impossible";
+}
+
+static bool keep_changes(const struct node_snapshot_sink *sink, struct td_bytes list)
+{
+    return sink == NULL || sink->changes == NULL || sink->changes(sink->ctx, list);
+}
+
+/* Once the changes before the head's own are in.  `bad`: the verdict on a wrong head. */
+static enum node_snapshot_verdict judge_head(struct node_snapshot_check *c,
+                                             enum node_snapshot_verdict bad,
+                                             const struct node_snapshot_sink *sink)
 {
     struct td_hash hashes[NODE_SNAPSHOT_HEAD_HEADERS];
-    struct td_arena arena;
-    size_t room = bytes.len + 4u * BFT_DECODE_ARENA_BYTES;
-    c->lacks_sets = false;
-    if (c->config.epoch_length > NODE_SNAPSHOT_EPOCH_MAX)
-        return say(c, NODE_SNAPSHOT_FAILED, "not on a chain like this");
-    free(c->head_bytes);
-    free(c->head_memory);
-    c->head_bytes = malloc(bytes.len + 1u);
-    c->head_memory = malloc(room);
-    if (c->head_bytes == NULL || c->head_memory == NULL)
-        return no_memory(c);
-    if (bytes.len > 0)
-        memcpy(c->head_bytes, bytes.ptr, bytes.len);
-    td_arena_init(&arena, c->head_memory, room);
     struct node_snapshot_head *h = &c->head;
-    enum td_error err = node_snapshot_head_decode(h, td_bytes_of(c->head_bytes, bytes.len), &arena);
-    if (err != TD_OK)
-        return say(c, NODE_SNAPSHOT_BAD, td_error_text(err));
     const struct td_hash *hash = &hashes[NODE_SNAPSHOT_RESULTS - 1u];
-    const char *wrong = node_snapshot_possible(h->height, c->config.epoch_length)
-                            ? check_headers(h, hashes)
-                            : "its block is too early in the epoch";
+    struct td_arena arena = c->head_arena;
+    const char *wrong = check_headers(h, hashes);
     if (wrong == NULL)
         wrong = check_sets(c, h, &arena);
     if (wrong == NULL)
@@ -307,10 +313,13 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
         wrong = check_batch(c, h, hash, &arena);
     if (wrong == NULL)
         wrong = check_excluded(c, h);
+    if (wrong == NULL)
+        wrong = check_upgrade(c, h);
     if (wrong != NULL)
-        return say(c, NODE_SNAPSHOT_BAD, wrong);
-    if (!begin_parts(c))
+        return say(c, bad, wrong);
+    if (!begin_parts(c) || !keep_changes(sink, h->changes))
         return no_memory(c);
+    c->certified = true;
     node_origin_search_init(&c->origin, c->genesis, &h->headers[NODE_SNAPSHOT_RESULTS - 1u]);
     for (uint32_t i = NODE_SNAPSHOT_RESULTS; i-- > 0;) {
         node_origin_search_step(&c->origin, &h->headers[i]);
@@ -320,6 +329,63 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
             return say(c, NODE_SNAPSHOT_FAILED, "a header could not be kept");
     }
     return NODE_SNAPSHOT_OK;
+}
+
+static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struct td_bytes bytes,
+                                            const struct node_snapshot_sink *sink)
+{
+    struct node_snapshot_head *h = &c->head;
+    const size_t room = bytes.len + 4u * BFT_DECODE_ARENA_BYTES;
+    const uint64_t length = c->config.epoch_length;
+    c->lacks_sets = false;
+    if (length > NODE_SNAPSHOT_EPOCH_MAX)
+        return say(c, NODE_SNAPSHOT_FAILED, "not on a chain like this");
+    free(c->head_bytes);
+    free(c->head_memory);
+    c->head_bytes = malloc(bytes.len + 1u);
+    c->head_memory = malloc(room);
+    if (c->head_bytes == NULL || c->head_memory == NULL)
+        return no_memory(c);
+    if (bytes.len > 0)
+        memcpy(c->head_bytes, bytes.ptr, bytes.len);
+    td_arena_init(&c->head_arena, c->head_memory, room);
+    const enum td_error err =
+        node_snapshot_head_decode(h, td_bytes_of(c->head_bytes, bytes.len), &c->head_arena);
+    if (err != TD_OK)
+        return say(c, NODE_SNAPSHOT_BAD, td_error_text(err));
+    if (!node_snapshot_possible(h->height, length))
+        return say(c, NODE_SNAPSHOT_BAD, "its block is too early in the epoch");
+    const struct bft_header *top = &h->headers[h->header_count - 1u];
+    const uint64_t epoch = (h->height - 1u) / length;
+    if (top->epoch != (top->height - 1u) / length ||
+        h->headers[NODE_SNAPSHOT_RESULTS - 1u].epoch != epoch)
+        return say(c, NODE_SNAPSHOT_BAD, "its headers are of other epochs");
+    if (h->set_parts > (c->config.has_l1 ? epoch / NODE_SET_CHANGES : 0))
+        return say(c, NODE_SNAPSHOT_BAD, "validators cannot have changed so often");
+    node_sets_begin(&c->sets, epoch, top->epoch);
+    if (h->set_parts == 0)
+        return judge_head(c, NODE_SNAPSHOT_BAD, sink);
+    return add_parts(c, h->set_parts) ? NODE_SNAPSHOT_OK : no_memory(c);
+}
+
+/* The head's sender vouches for these, so a wrong one is a false head. */
+static enum node_snapshot_verdict take_changes(struct node_snapshot_check *c, uint32_t part,
+                                               struct td_bytes bytes,
+                                               const struct node_snapshot_sink *sink)
+{
+    struct node_set_change change;
+    struct td_reader list;
+    uint32_t count = 0;
+    td_reader_init(&list, bytes.ptr, bytes.len);
+    while (node_set_change_next(&list, &change))
+        count++;
+    const char *wrong = count == NODE_SET_CHANGES ? node_sets_follow(&c->sets, bytes)
+                                                  : "changes of validators: another number of them";
+    if (wrong != NULL)
+        return say(c, NODE_SNAPSHOT_FALSE, wrong);
+    if (!keep_changes(sink, bytes))
+        return no_memory(c);
+    return part == c->head.set_parts ? judge_head(c, NODE_SNAPSHOT_FALSE, sink) : NODE_SNAPSHOT_OK;
 }
 
 /* ---- headers */
@@ -429,17 +495,6 @@ static enum node_snapshot_verdict take_older(struct node_snapshot_check *c, stru
     return take_run(c, bytes, count, sink);
 }
 
-static bool add_parts(struct node_snapshot_check *c, uint32_t count)
-{
-    uint8_t *more = realloc(c->done, (size_t)c->parts + count);
-    if (more == NULL)
-        return false;
-    memset(more + c->parts, 0, count);
-    c->done = more;
-    c->parts += count;
-    return true;
-}
-
 /* ---- leaves */
 
 static enum node_snapshot_verdict all_leaves(struct node_snapshot_check *c)
@@ -450,33 +505,62 @@ static enum node_snapshot_verdict all_leaves(struct node_snapshot_check *c)
     return NODE_SNAPSHOT_OK;
 }
 
+static bool read_leaves(struct node_snapshot_check *c, struct td_bytes bytes, uint32_t count)
+{
+    size_t at = 0, used = 1;
+    for (uint32_t i = 0; i < count && used > 0; i++, at += used) {
+        used = at < bytes.len ? node_leaf_read(&c->leaves[i], bytes.ptr + at, bytes.len - at) : 0;
+        if (used > 0 && c->leaves[i].record.account.code_bytes > NODE_SNAPSHOT_CODE_MAX)
+            return false;
+    }
+    return used > 0 && at == bytes.len;
+}
+
+/* Leaves with addresses.  They are encoded and read again, which checks their words. */
+static bool read_items(struct node_snapshot_check *c, struct td_bytes bytes, uint32_t first,
+                       uint32_t count)
+{
+    struct td_reader r;
+    td_reader_init(&r, bytes.ptr, bytes.len);
+    for (uint32_t i = 0; i < count; i++) {
+        node_snapshot_item_decode(&r, &c->items[i]);
+        if ((c->items[i].kind == EXEC_ITEM_SENTINEL) != (first + i == 0))
+            td_reader_fail(&r, TD_E_MALFORMED);
+    }
+    bool good = td_reader_finish(&r) == TD_OK;
+    if (good)
+        exec_items_key(c->nodes, c->items, count, &HASHER);
+    for (uint32_t i = 0; i < count && good; i++) {
+        const struct exec_item *x = &c->items[i];
+        const struct node_leaf leaf = {
+            c->nodes[i],
+            x->next,
+            {x->kind == EXEC_ITEM_ACCOUNT, x->account, x->code_digest, x->value}};
+        uint8_t encoded[NODE_LEAF_BYTES_MAX];
+        good = node_leaf_read(&c->leaves[i], encoded, node_leaf_write(encoded, &leaf)) > 0;
+    }
+    return good;
+}
+
 static enum node_snapshot_verdict take_chunk(struct node_snapshot_check *c, uint32_t chunk,
                                              struct td_bytes bytes,
                                              const struct node_snapshot_sink *sink)
 {
     uint32_t at = chunk * EXEC_CHUNK_LEAVES, left = c->head.cursor.leaf_count - at;
     uint32_t count = left < EXEC_CHUNK_LEAVES ? left : EXEC_CHUNK_LEAVES;
-    struct td_reader r;
     struct td_p2_digest root;
-    td_reader_init(&r, bytes.ptr, bytes.len);
-    for (uint32_t i = 0; i < count; i++) {
-        node_snapshot_item_decode(&r, &c->items[i]);
-        if ((c->items[i].kind == EXEC_ITEM_SENTINEL) != (at + i == 0))
-            td_reader_fail(&r, TD_E_MALFORMED);
-    }
-    if (td_reader_finish(&r) != TD_OK)
+    if (!(c->head.hashed ? read_leaves(c, bytes, count) : read_items(c, bytes, at, count)))
         return say(c, NODE_SNAPSHOT_BAD, "leaves: not so many of them, or none at all");
-    if (exec_chunk_root(&root, c->leaves, c->nodes, c->items, count, &HASHER) != TD_OK ||
-        !td_p2_digest_eq(&root, &c->head.roots[chunk]))
+    node_leaves_root(&root, c->nodes, c->leaves, count, EXEC_CHUNK_LEVEL);
+    if (!td_p2_digest_eq(&root, &c->head.roots[chunk]))
         return say(c, NODE_SNAPSHOT_BAD, "leaves: not those of the state");
     for (uint32_t i = 0; i < count; i++) {
-        const struct exec_item *x = &c->items[i];
-        if (x->account.code_bytes > 0 &&
-            !node_snapshot_codes_add(&c->codes, &x->account.code_hash, x->account.code_bytes))
+        const struct exec_account *a = &c->leaves[i].record.account;
+        if (a->code_bytes > 0 && !node_snapshot_codes_add(&c->codes, &a->code_hash, a->code_bytes))
             return no_memory(c);
-        if (sink != NULL && sink->leaf != NULL && !sink->leaf(sink->ctx, at + i, x, &c->leaves[i]))
-            return say(c, NODE_SNAPSHOT_FAILED, "a leaf could not be kept");
     }
+    if (sink != NULL && sink->leaves != NULL && !sink->leaves(sink->ctx, at, c->leaves, count))
+        return say(c, NODE_SNAPSHOT_FAILED, "leaves could not be kept");
     return ++c->chunks_in == c->chunk_parts ? all_leaves(c) : NODE_SNAPSHOT_OK;
 }
 
@@ -513,8 +597,8 @@ bool node_snapshot_wants(const struct node_snapshot_check *c, uint32_t part)
 {
     if (part >= c->parts || c->done[part] != 0)
         return false;
-    /* Headers only after those above them. */
-    return part == 0 || part > c->header_parts || c->done[part - 1u] != 0;
+    /* Changes and headers only in their order. */
+    return part == 0 || part > node_snapshot_header_parts(c) || c->done[part - 1u] != 0;
 }
 
 enum node_snapshot_verdict node_snapshot_take(struct node_snapshot_check *c, uint32_t part,
@@ -522,11 +606,13 @@ enum node_snapshot_verdict node_snapshot_take(struct node_snapshot_check *c, uin
                                               const struct node_snapshot_sink *sink)
 {
     enum node_snapshot_verdict v;
-    uint32_t leaves = 1u + c->header_parts, codes = leaves + c->chunk_parts;
+    uint32_t leaves = 1u + node_snapshot_header_parts(c), codes = leaves + c->chunk_parts;
     if (!node_snapshot_wants(c, part))
         return say(c, NODE_SNAPSHOT_BAD, "a part that is not wanted");
     if (part == 0)
         v = take_head(c, bytes, sink);
+    else if (part <= c->head.set_parts)
+        v = take_changes(c, part, bytes, sink);
     else if (part < leaves)
         v = take_headers(c, bytes, sink);
     else if (part < codes)
@@ -576,7 +662,12 @@ bool node_snapshot_has(const struct node_snapshot_check *c, uint32_t part)
 
 uint32_t node_snapshot_header_parts(const struct node_snapshot_check *c)
 {
-    return c->header_parts;
+    return c->head.set_parts + c->header_parts;
+}
+
+bool node_snapshot_certified(const struct node_snapshot_check *c)
+{
+    return c->certified;
 }
 
 bool node_snapshot_whole(const struct node_snapshot_check *c)

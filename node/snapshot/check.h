@@ -4,8 +4,10 @@
  *        ╰──▶ chunks of the tree, in any order ──▶ (all: which codes there are) ──▶ codes
  *
  * 1. The same judgement on a part from a peer and on one from a file; `sink` gets what it says.
- * 2. Memory: the head, 16 bytes for each block of the epoch, 36 for each account with code, and one
- *    chunk's items. */
+ * 2. Memory: the head, 16 bytes for each block of the epoch, 36 to 144 for each distinct code, and
+ *    one chunk's leaves.
+ * 3. A head with parts of changes is only decoded when it is taken, and judged with the last of
+ *    them.  Until then they are good only from the peer that sent the head. */
 #pragma once
 
 #include "base/host/secp.h"
@@ -22,8 +24,8 @@ enum node_snapshot_verdict {
 struct node_snapshot_sink {
     void *ctx;
     bool (*header)(void *ctx, const struct bft_header *h, const struct td_hash *hash);
-    bool (*leaf)(void *ctx, uint32_t index, const struct exec_item *x,
-                 const struct exec_tree_leaf *leaf);
+    bool (*changes)(void *ctx, struct td_bytes list); /* node/snapshot/sets.h */
+    bool (*leaves)(void *ctx, uint32_t first, const struct node_leaf *leaves, uint32_t count);
     bool (*code)(void *ctx, const struct td_hash *hash, struct td_bytes code);
 };
 
@@ -48,9 +50,11 @@ bool node_snapshot_wants(const struct node_snapshot_check *c, uint32_t part);
 uint32_t node_snapshot_parts(const struct node_snapshot_check *c);
 uint32_t node_snapshot_taken(const struct node_snapshot_check *c);
 bool node_snapshot_has(const struct node_snapshot_check *c, uint32_t part);
-/* Parts 1 .. this are headers; 0 before the head is in. */
+/* Parts 1 .. this are changes and headers, each wanted only after the one before it. */
 uint32_t node_snapshot_header_parts(const struct node_snapshot_check *c);
 bool node_snapshot_whole(const struct node_snapshot_check *c);
+/* Whether the head is known to be a quorum's. */
+bool node_snapshot_certified(const struct node_snapshot_check *c);
 
 /* Whether the head was refused only because it lists no change of validators although they have
  * changed, as release 0.1 makes it: that is no lie. */

@@ -87,7 +87,8 @@ static void put_view(struct td_writer *w, struct td_bytes b)
 
 size_t node_snapshot_head_bytes(const struct node_snapshot_head *h)
 {
-    return HEAD_BYTES + node_cursor_bytes(exec_cursor_version(&h->cursor)) +
+    return HEAD_BYTES + (h->hashed ? 4u + 8u : 0u) +
+           node_cursor_bytes(exec_cursor_version(&h->cursor)) +
            node_closed_bytes(h->closed.version) + (size_t)h->header_count * BFT_HEADER_BYTES +
            h->proof.len + h->batch_cert.len + h->epoch_cert.len + h->changes.len +
            (size_t)h->root_count * 4u * TD_P2_DIGEST;
@@ -97,7 +98,8 @@ void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
 {
     struct td_writer w;
     td_writer_init(&w, out, node_snapshot_head_bytes(h));
-    td_put_u8(&w, (uint8_t)exec_cursor_version(&h->cursor));
+    td_put_u8(&w,
+              (uint8_t)(exec_cursor_version(&h->cursor) | (h->hashed ? NODE_SNAPSHOT_HASHED : 0u)));
     td_put_u64(&w, h->height);
     uint8_t *room = td_put_space(&w, node_cursor_bytes(exec_cursor_version(&h->cursor)));
     node_cursor_encode(room, &h->cursor, &h->batch);
@@ -120,6 +122,10 @@ void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
     put_view(&w, h->proof);
     put_view(&w, h->batch_cert);
     put_view(&w, h->epoch_cert);
+    if (h->hashed) {
+        td_put_u32(&w, h->set_parts);
+        td_put_u64(&w, h->upgrade_ms);
+    }
     for (uint32_t i = 0; i < h->root_count; i++)
         put_digest(&w, &h->roots[i]);
     if (h->changes.len > 0)
@@ -177,7 +183,8 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     struct td_reader r;
     memset(h, 0, sizeof *h);
     td_reader_init(&r, bytes.ptr, bytes.len);
-    const uint32_t version = td_get_u8(&r);
+    const uint32_t first = td_get_u8(&r), version = first & ~NODE_SNAPSHOT_HASHED;
+    h->hashed = first != version;
     if (version == 0 || version > NODE_SNAPSHOT_VERSION)
         td_reader_fail(&r, TD_E_UNSUPPORTED);
     h->height = td_get_u64(&r);
@@ -197,6 +204,12 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     h->proof = td_get_view(&r, td_get_u32(&r));
     h->batch_cert = td_get_view(&r, td_get_u32(&r));
     h->epoch_cert = td_get_view(&r, td_get_u32(&r));
+    if (h->hashed) {
+        h->set_parts = td_get_u32(&r);
+        h->upgrade_ms = td_get_u64(&r);
+    }
+    if (h->set_parts > NODE_SNAPSHOT_SET_PARTS_MAX)
+        td_reader_fail(&r, TD_E_MALFORMED);
     return get_roots(&r, h, arena);
 }
 
@@ -273,10 +286,30 @@ void node_snapshot_item_decode(struct td_reader *r, struct exec_item *x)
 
 /* ---- codes */
 
+static int by_hash(const void *a, const void *b)
+{
+    const struct node_snapshot_code *x = a, *y = b;
+    return memcmp(x->hash.b, y->hash.b, sizeof x->hash.b);
+}
+
+static void drop_repeated(struct node_snapshot_codes *c)
+{
+    uint32_t kept = 0;
+    if (c->count > 0)
+        qsort(c->list, c->count, sizeof *c->list, by_hash);
+    for (uint32_t i = 0; i < c->count; i++)
+        if (kept == 0 || !td_hash_eq(&c->list[kept - 1u].hash, &c->list[i].hash))
+            c->list[kept++] = c->list[i];
+    c->count = kept;
+}
+
 bool node_snapshot_codes_add(struct node_snapshot_codes *c, const struct td_hash *hash,
                              uint32_t len)
 {
-    if (c->count == c->cap) {
+    const bool full = c->count == c->cap;
+    if (full)
+        drop_repeated(c);
+    if (full && c->count >= c->cap / 2u) {
         uint32_t cap = c->cap == 0 ? 256u : 2u * c->cap;
         struct node_snapshot_code *more =
             cap > c->cap ? realloc(c->list, (size_t)cap * sizeof *more) : NULL;
@@ -289,21 +322,10 @@ bool node_snapshot_codes_add(struct node_snapshot_codes *c, const struct td_hash
     return true;
 }
 
-static int by_hash(const void *a, const void *b)
-{
-    const struct node_snapshot_code *x = a, *y = b;
-    return memcmp(x->hash.b, y->hash.b, sizeof x->hash.b);
-}
-
 bool node_snapshot_codes_plan(struct node_snapshot_codes *c)
 {
-    uint32_t kept = 0;
-    if (c->count > 0)
-        qsort(c->list, c->count, sizeof *c->list, by_hash);
-    for (uint32_t i = 0; i < c->count; i++)
-        if (kept == 0 || !td_hash_eq(&c->list[kept - 1u].hash, &c->list[i].hash))
-            c->list[kept++] = c->list[i];
-    c->count = kept;
+    drop_repeated(c);
+    const uint32_t kept = c->count;
     free(c->first);
     c->first = malloc(((size_t)kept + 1u) * sizeof *c->first);
     if (c->first == NULL)

@@ -1,7 +1,8 @@
 /* A snapshot: the chain's state after one block, in numbered parts that anybody can check.
  *
  *     0                 head: what a quorum signed, and what follows from it
- *     1 ..              headers below the head's, newest first, 4,096 a part
+ *     1 ..              the oldest changes of the validator set, 64 a part (sets.h); seldom any
+ *     then              headers below the head's, newest first, 4,096 a part
  *     then              the state tree, 4,096 leaves a part (executor/tree/chunk.h)
  *     then              codes of all accounts in order of hash, 1 MiB a part or one code
  *     last              older headers, as far as origin.h needs them: only with an L1, and seldom
@@ -61,13 +62,22 @@ uint64_t node_snapshot_low(uint64_t height, uint64_t epoch_length);
  *     results of height - 2 .. height, each: state, receipts, messages, da, priority 5 * 32, gas 8
  * | excluded 32 | count 1, headers from height - 2 on, 395 each | AttestCert of the last of them |
  *     BatchCert of height | AttestCert that began the epoch, or nothing | roots of chunks, 36 each
- *     | changes of the validator set (sets.h) to the end
+ *     | the remaining changes of the validator set (sets.h) to the end
+ *
+ * The version has NODE_SNAPSHOT_HASHED added: leaves are those of node/state/leaf.h, and before the
+ * roots stand the number of parts with changes 4 | time of the last upgrade in ms 8, or 0.  Without
+ * it, as release 0.1 made them, leaves have addresses (below).  Nobody signs that time.
  *
  * The version is the protocol's at that height, so that a release which cannot go on from a
  * snapshot says so.  Certificates: u32 length, then the whole message (consensus/message.h). */
 #define NODE_SNAPSHOT_VERSION 2u /* the newest */
+#define NODE_SNAPSHOT_HASHED 0x80u
+#define NODE_SNAPSHOT_SET_PARTS_MAX (1u << 20)
 
 struct node_snapshot_head {
+    bool hashed;
+    uint32_t set_parts;
+    uint64_t upgrade_ms;
     uint64_t height;
     struct exec_cursor cursor;
     struct exec_batch batch;
@@ -94,7 +104,7 @@ TD_MUST_CHECK enum td_error node_snapshot_head_decode(struct node_snapshot_head 
 /* Chunks of a tree of so many leaves. */
 uint32_t node_snapshot_chunks(uint32_t leaf_count);
 
-/* ---- leaves
+/* ---- leaves with addresses
  *
  *     kind 1 | next 36 | by kind:  0 sentinel   nothing
  *                                  1 slot       address 20, slot 32, value as number

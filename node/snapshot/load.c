@@ -13,16 +13,18 @@
 #include "node/chain/encode.h"
 #include "node/snapshot/file.h"
 #include "node/snapshot/sets.h"
+#include "node/state/build.h"
 
-/* A commit holds this many leaves: a few MiB of the database's log. */
-#define LEAVES_PER_COMMIT (8u * EXEC_CHUNK_LEAVES)
+/* A commit holds this much code: a few MiB of the database's log. */
+#define CODE_BYTES_PER_COMMIT ((size_t)8 << 20)
 
 struct loading {
     struct store_chain *db;
     const struct node_genesis *genesis;
     struct node_snapshot_check *check;
     struct store_error *error;
-    uint32_t leaves; /* since the last commit */
+    struct node_state_build *build;
+    size_t code_bytes; /* since the last commit */
 };
 
 static enum td_error fail(struct store_error *error, enum td_error err, const char *what,
@@ -58,34 +60,24 @@ static bool put_header(void *ctx, const struct bft_header *h, const struct td_ha
 
 static bool next_commit(struct loading *l)
 {
-    l->leaves = 0;
+    l->code_bytes = 0;
     return store_chain_commit(l->db, l->error) == TD_OK && store_chain_begin(l->db) == TD_OK;
 }
 
-static bool put_leaf(void *ctx, uint32_t index, const struct exec_item *x,
-                     const struct exec_tree_leaf *leaf)
+/* A file's parts are taken in order. */
+static bool put_leaves(void *ctx, uint32_t first, const struct node_leaf *leaves, uint32_t count)
 {
     struct loading *l = ctx;
-    uint8_t bytes[NODE_LEAF_BYTES], account[NODE_ACCOUNT_BYTES];
-    struct td_hash slot, value;
-    node_leaf_encode(bytes, leaf);
-    store_chain_put_leaf(l->db, index, td_bytes_of(bytes, sizeof bytes));
-    if (x->kind == EXEC_ITEM_ACCOUNT) {
-        node_account_encode(account, &x->account);
-        store_chain_put_account(l->db, &x->addr, td_bytes_of(account, sizeof account));
-    } else if (x->kind == EXEC_ITEM_SLOT) {
-        exec_u256_to_be(slot.b, &x->slot);
-        exec_u256_to_be(value.b, &x->value);
-        store_chain_put_slot(l->db, &x->addr, &slot, &value);
-    }
-    return ++l->leaves < LEAVES_PER_COMMIT || next_commit(l);
+    (void)first;
+    return node_state_build_add(l->build, leaves, count) == TD_OK;
 }
 
 static bool put_code(void *ctx, const struct td_hash *hash, struct td_bytes code)
 {
     struct loading *l = ctx;
     store_chain_put_code(l->db, hash, code);
-    return true;
+    l->code_bytes += code.len;
+    return l->code_bytes < CODE_BYTES_PER_COMMIT || next_commit(l);
 }
 
 /* ---- what follows from the whole */
@@ -137,12 +129,13 @@ static bool put_epoch(struct loading *l, const struct node_snapshot_head *h)
 }
 
 /* For the snapshots that this node will make. */
-static bool put_changes(struct loading *l, const struct node_snapshot_head *h)
+static bool put_changes(void *ctx, struct td_bytes changes)
 {
+    struct loading *l = ctx;
     _Alignas(8) uint8_t memory[BFT_DECODE_ARENA_BYTES];
     struct node_set_change change;
     struct td_reader list;
-    td_reader_init(&list, h->changes.ptr, h->changes.len);
+    td_reader_init(&list, changes.ptr, changes.len);
     while (node_set_change_next(&list, &change)) {
         struct td_arena arena;
         struct bft_msg m;
@@ -169,6 +162,18 @@ static void put_previous_set(struct loading *l, uint64_t epoch)
     store_chain_put_item(l->db, NODE_ITEM_PREV_SET, td_bytes_of(bytes, w.len + len));
 }
 
+/* As pruning notes it. */
+static void put_upgrade(struct loading *l, const struct node_snapshot_head *h)
+{
+    uint8_t bytes[sizeof h->upgrade_ms];
+    struct td_writer w;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_u64(&w, h->upgrade_ms);
+    if (h->upgrade_ms != 0)
+        store_chain_put_cert(l->db, NODE_CERT_UPGRADE, exec_cursor_version(&h->cursor),
+                             td_bytes_of(bytes, w.len));
+}
+
 static bool put_rest(struct loading *l)
 {
     const struct node_snapshot_head *h = node_snapshot_head_of(l->check);
@@ -180,8 +185,7 @@ static bool put_rest(struct loading *l)
     store_chain_drop_block(l->db, h->height);
     put_block(l, &h->headers[NODE_SNAPSHOT_RESULTS - 1u], &h->cursor.block_hash,
               node_snapshot_origin_ms(l->check));
-    if (!put_changes(l, h))
-        return false;
+    put_upgrade(l, h);
     node_closed_encode(closed, &h->closed);
     store_chain_put_item(l->db, NODE_ITEM_CURSOR, h->cursor_bytes);
     store_chain_put_item(l->db, NODE_ITEM_CLOSED,
@@ -203,7 +207,7 @@ static bool put_rest(struct loading *l)
 static enum td_error take_part(struct loading *l, const struct node_snapshot_file *f, uint32_t part,
                                uint8_t *buffer)
 {
-    const struct node_snapshot_sink sink = {l, put_header, put_leaf, put_code};
+    const struct node_snapshot_sink sink = {l, put_header, put_changes, put_leaves, put_code};
     size_t len = node_snapshot_file_bytes(f, part);
     char what[32];
     snprintf(what, sizeof what, "part %u", part);
@@ -228,7 +232,8 @@ static enum td_error take_all(struct loading *l, const struct node_snapshot_file
                               const struct node_snapshot_progress *progress)
 {
     uint8_t *buffer = malloc(NODE_SNAPSHOT_PART_BYTES);
-    enum td_error err = buffer == NULL ? TD_E_NOMEM : store_chain_begin(l->db);
+    l->build = node_state_build_new(l->db, l->error);
+    enum td_error err = buffer == NULL || l->build == NULL ? TD_E_NOMEM : store_chain_begin(l->db);
     for (uint32_t part = 0; part < node_snapshot_parts(l->check) && err == TD_OK; part++) {
         err = take_part(l, f, part, buffer);
         if (err == TD_OK && progress != NULL &&
@@ -236,6 +241,11 @@ static enum td_error take_all(struct loading *l, const struct node_snapshot_file
             err = TD_E_BUSY;
     }
     free(buffer);
+    const struct exec_cursor *cursor = &node_snapshot_head_of(l->check)->cursor;
+    const struct exec_tree_head tree = {cursor->tree_root, cursor->leaf_count};
+    if (err == TD_OK)
+        err = node_state_build_end(l->build, cursor->number, &tree);
+    node_state_build_free(l->build);
     if (err == TD_OK)
         err = put_rest(l) ? store_chain_commit(l->db, l->error) : TD_E_NOMEM;
     return err;

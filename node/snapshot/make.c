@@ -4,42 +4,15 @@
 #include <string.h>
 
 #include "base/core/codec.h"
-#include "base/host/poseidon2_vector.h"
+#include "node/chain/oldest.h"
 #include "node/snapshot/check.h"
 #include "node/snapshot/origin.h"
 #include "node/snapshot/sets.h"
 
-static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
-
-/* Rows hashed together: fills the vector units and little memory. */
-#define ROWS 1024u
 /* A block's record and header, certificates of 256 signers. */
 #define ARENA_BYTES ((size_t)1 << 20)
-#define NO_CODE UINT32_MAX
 /* Signers repeat what is not certified for a few seconds, and old batches not at all. */
 #define PATIENCE_BLOCKS 256u
-
-/* What a leaf stands for, small: they are all in memory at once. */
-struct place {
-    struct td_addr addr;
-    uint8_t kind; /* enum exec_item_kind; SENTINEL: nobody yet */
-    bool da_off;
-    uint32_t code; /* number in codes, NO_CODE */
-    uint64_t nonce;
-    uint8_t slot[32], value[32]; /* balance of an account */
-};
-
-/* 124 bits of a key: enough that nobody finds two keys that share them (2^62 hashes). */
-struct found {
-    uint64_t high, low;
-    uint32_t leaf;
-};
-
-struct code {
-    struct td_hash hash;
-    struct td_p2_digest digest;
-    uint32_t len;
-};
 
 struct node_snapshot_making {
     const struct node_genesis *genesis;
@@ -47,21 +20,13 @@ struct node_snapshot_making {
     struct node_snapshot_file *file;
     struct node_snapshot_head head;
     uint32_t next_part;
+    uint64_t sets_written; /* the last epoch whose change is in a part of its own */
     /* of begin */
     struct store_chain_reader *reader;
-    struct found *found; /* [leaf_count] by key */
-    struct place *places;
-    struct code *codes; /* by hash */
-    uint32_t leaves, code_count, code_cap;
-    struct exec_item *items;       /* [ROWS], later [EXEC_CHUNK_LEAVES] */
-    struct td_p2_digest *keys;     /* the same */
-    struct exec_tree_leaf *hashed; /* [EXEC_CHUNK_LEAVES] */
-    struct place rows[ROWS];
-    uint32_t row_count, chunk_count;
+    struct node_leaf *leaves;   /* [EXEC_CHUNK_LEAVES] */
+    struct td_p2_digest *nodes; /* the same */
     struct node_snapshot_codes needed;
     uint8_t *part; /* [NODE_SNAPSHOT_PART_BYTES] */
-    size_t part_len;
-    uint32_t code_next, code_part;
 };
 
 static bool stopped(const struct node_snapshot_making *m)
@@ -76,213 +41,89 @@ static enum td_error put_part(struct node_snapshot_making *m, size_t len)
     return node_snapshot_file_put(m->file, m->next_part++, td_bytes_of(m->part, len));
 }
 
-/* ---- where each key is */
+/* ---- changes of the validator set, as far as they fill parts */
 
-static struct found found_of(const struct td_p2_digest *key, uint32_t leaf)
+static enum td_error write_changes(struct node_snapshot_making *m, struct td_arena *arena)
 {
-    return (struct found){(uint64_t)key->e[0].v << 32 | key->e[1].v,
-                          (uint64_t)key->e[2].v << 32 | key->e[3].v, leaf};
+    const uint64_t length = m->genesis->epoch_length;
+    uint64_t *epochs;
+    size_t count;
+    enum td_error err =
+        node_sets_list(&epochs, &count, m->reader, 0, (m->head.height - 1u) / length);
+    for (size_t at = 0; count - at >= NODE_SET_CHANGES && err == TD_OK; at += NODE_SET_CHANGES) {
+        struct td_writer w;
+        td_writer_init(&w, m->part, NODE_SNAPSHOT_PART_BYTES);
+        err = node_sets_read(&w, m->reader, length, epochs + at, NODE_SET_CHANGES, arena);
+        if (err == TD_OK)
+            err = put_part(m, w.len);
+        m->sets_written = epochs[at + NODE_SET_CHANGES - 1u];
+        m->head.set_parts++;
+    }
+    free(epochs);
+    return err;
 }
 
-static int by_key(const void *a, const void *b)
-{
-    const struct found *x = a, *y = b;
-    if (x->high != y->high)
-        return x->high < y->high ? -1 : 1;
-    return (x->low > y->low) - (x->low < y->low);
-}
+/* ---- leaves and codes */
 
-static enum td_error one_key(void *ctx, struct td_bytes key, struct td_bytes value)
+static enum td_error write_chunk(struct node_snapshot_making *m, uint32_t first, uint32_t count)
 {
-    struct node_snapshot_making *m = ctx;
-    struct exec_tree_leaf leaf;
-    if (stopped(m))
-        return TD_E_BUSY;
-    if (key.len != 4u || m->leaves == m->head.cursor.leaf_count ||
-        node_leaf_decode(&leaf, value) != TD_OK)
-        return TD_E_CORRUPT;
-    m->found[m->leaves] = found_of(&leaf.key, m->leaves);
-    m->leaves++;
-    return TD_OK;
-}
-
-/* ---- codes */
-
-static enum td_error one_code(void *ctx, struct td_bytes key, struct td_bytes value)
-{
-    struct node_snapshot_making *m = ctx;
-    if (stopped(m))
-        return TD_E_BUSY;
-    if (key.len != TD_HASH_BYTES || value.len > EXEC_TREE_CODE_BYTES_MAX)
-        return TD_E_CORRUPT;
-    if (m->code_count == m->code_cap) {
-        uint32_t cap = m->code_cap == 0 ? 256u : 2u * m->code_cap;
-        struct code *more = realloc(m->codes, (size_t)cap * sizeof *more);
-        if (more == NULL)
+    size_t len = 0;
+    const enum td_error err = node_pages_read(m->leaves, m->reader, first, count);
+    if (err != TD_OK)
+        return err;
+    node_leaves_root(&m->head.roots[m->head.root_count++], m->nodes, m->leaves, count,
+                     EXEC_CHUNK_LEVEL);
+    for (uint32_t i = 0; i < count; i++) {
+        const struct exec_account *a = &m->leaves[i].record.account;
+        if (a->code_bytes > NODE_SNAPSHOT_CODE_MAX)
+            return TD_E_CORRUPT;
+        if (a->code_bytes > 0 && !node_snapshot_codes_add(&m->needed, &a->code_hash, a->code_bytes))
             return TD_E_NOMEM;
-        m->codes = more;
-        m->code_cap = cap;
+        len += node_leaf_write(m->part + len, &m->leaves[i]);
     }
-    struct code *c = &m->codes[m->code_count++];
-    memcpy(c->hash.b, key.ptr, key.len);
-    c->len = (uint32_t)value.len;
-    exec_code_digest(&c->digest, value);
-    return TD_OK;
-}
-
-static int code_by_hash(const void *a, const void *b)
-{
-    return memcmp(a, ((const struct code *)b)->hash.b, TD_HASH_BYTES);
-}
-
-static bool find_code(const struct node_snapshot_making *m, const struct exec_account *a,
-                      uint32_t *out)
-{
-    *out = NO_CODE;
-    if (a->code_bytes == 0)
-        return true;
-    const struct code *c = m->code_count == 0 ? NULL
-                                              : bsearch(a->code_hash.b, m->codes, m->code_count,
-                                                        sizeof *c, code_by_hash);
-    if (c == NULL || c->len != a->code_bytes || c->len > NODE_SNAPSHOT_CODE_MAX)
-        return false;
-    *out = (uint32_t)(c - m->codes);
-    return true;
-}
-
-/* ---- accounts and slots to their leaves */
-
-static void item_of(const struct node_snapshot_making *m, const struct place *p,
-                    struct exec_item *x)
-{
-    memset(x, 0, sizeof *x);
-    x->kind = (enum exec_item_kind)p->kind;
-    x->addr = p->addr;
-    if (x->kind == EXEC_ITEM_SLOT) {
-        exec_u256_from_be(&x->slot, p->slot, 32);
-        exec_u256_from_be(&x->value, p->value, 32);
-    } else if (x->kind == EXEC_ITEM_ACCOUNT) {
-        const struct code *c = p->code == NO_CODE ? NULL : &m->codes[p->code];
-        x->account = (struct exec_account){.nonce = p->nonce,
-                                           .da_off = p->da_off,
-                                           .code_hash = c == NULL ? EXEC_EMPTY_CODE_HASH : c->hash,
-                                           .code_bytes = c == NULL ? 0 : c->len};
-        exec_u256_from_be(&x->account.balance, p->value, 32);
-        x->code_digest = c == NULL ? EXEC_EMPTY_CODE_DIGEST : c->digest;
-    }
-}
-
-/* Rows without a leaf say what is so without them: nothing.  If one said more, its leaf would be
- * missing from the tree, and the chunks would not join to the root. */
-static void place_rows(struct node_snapshot_making *m)
-{
-    for (uint32_t i = 0; i < m->row_count; i++)
-        item_of(m, &m->rows[i], &m->items[i]);
-    exec_items_key(m->keys, m->items, m->row_count, &HASHER);
-    for (uint32_t i = 0; i < m->row_count; i++) {
-        const struct found want = found_of(&m->keys[i], 0);
-        const struct found *f = bsearch(&want, m->found, m->leaves, sizeof *f, by_key);
-        if (f != NULL)
-            m->places[f->leaf] = m->rows[i];
-    }
-    m->row_count = 0;
-}
-
-static struct place *row_new(struct node_snapshot_making *m, struct td_bytes addr)
-{
-    if (m->row_count == ROWS)
-        place_rows(m);
-    struct place *p = &m->rows[m->row_count++];
-    *p = (struct place){.code = NO_CODE};
-    memcpy(p->addr.b, addr.ptr, sizeof p->addr.b);
-    return p;
-}
-
-static enum td_error one_account(void *ctx, struct td_bytes key, struct td_bytes value)
-{
-    struct node_snapshot_making *m = ctx;
-    struct exec_account a;
-    uint32_t code;
-    if (stopped(m))
-        return TD_E_BUSY;
-    if (key.len != TD_ADDR_BYTES || node_account_decode(&a, value) != TD_OK ||
-        !find_code(m, &a, &code))
-        return TD_E_CORRUPT;
-    struct place *p = row_new(m, key);
-    p->kind = EXEC_ITEM_ACCOUNT;
-    p->da_off = a.da_off;
-    p->code = code;
-    p->nonce = a.nonce;
-    exec_u256_to_be(p->value, &a.balance);
-    return TD_OK;
-}
-
-static enum td_error one_slot(void *ctx, struct td_bytes key, struct td_bytes value)
-{
-    struct node_snapshot_making *m = ctx;
-    if (stopped(m))
-        return TD_E_BUSY;
-    if (key.len != TD_ADDR_BYTES + 32u || value.len != 32u)
-        return TD_E_CORRUPT;
-    struct place *p = row_new(m, key);
-    p->kind = EXEC_ITEM_SLOT;
-    memcpy(p->slot, key.ptr + TD_ADDR_BYTES, 32);
-    memcpy(p->value, value.ptr, 32);
-    return TD_OK;
-}
-
-/* ---- chunks */
-
-static enum td_error end_chunk(struct node_snapshot_making *m)
-{
-    struct td_writer w;
-    enum td_error err = exec_chunk_root(&m->head.roots[m->head.root_count++], m->hashed, m->keys,
-                                        m->items, m->chunk_count, &HASHER);
-    td_writer_init(&w, m->part, NODE_SNAPSHOT_PART_BYTES);
-    for (uint32_t i = 0; i < m->chunk_count; i++)
-        node_snapshot_item_encode(&w, &m->items[i]);
-    m->chunk_count = 0;
-    if (err == TD_OK)
-        err = w.err;
-    return err == TD_OK ? put_part(m, w.len) : err;
-}
-
-static enum td_error one_leaf(void *ctx, struct td_bytes key, struct td_bytes value)
-{
-    struct node_snapshot_making *m = ctx;
-    struct exec_tree_leaf leaf;
-    const struct place *p = &m->places[m->leaves];
-    if (key.len != 4u || node_leaf_decode(&leaf, value) != TD_OK ||
-        (p->kind == EXEC_ITEM_SENTINEL) != (m->leaves == 0))
-        return TD_E_CORRUPT;
-    struct exec_item *x = &m->items[m->chunk_count++];
-    item_of(m, p, x);
-    x->next = leaf.next;
-    m->leaves++;
-    if (x->account.code_bytes > 0 &&
-        !node_snapshot_codes_add(&m->needed, &x->account.code_hash, x->account.code_bytes))
-        return TD_E_NOMEM;
-    return m->chunk_count == EXEC_CHUNK_LEAVES ? end_chunk(m) : TD_OK;
-}
-
-/* ---- codes of accounts, in the table's order, which is theirs */
-
-static enum td_error write_code(void *ctx, struct td_bytes key, struct td_bytes value)
-{
-    struct node_snapshot_making *m = ctx;
-    const struct node_snapshot_codes *n = &m->needed;
-    if (m->code_next == n->count ||
-        memcmp(key.ptr, n->list[m->code_next].hash.b, TD_HASH_BYTES) != 0)
-        return TD_OK;                                    /* no account has it any more */
-    memcpy(m->part + m->part_len, value.ptr, value.len); /* parts were planned to fit */
-    m->part_len += value.len;
-    m->code_next++;
-    if (n->first[m->code_part + 1u] != m->code_next)
-        return TD_OK;
-    m->code_part++;
-    size_t len = m->part_len;
-    m->part_len = 0;
     return put_part(m, len);
+}
+
+static enum td_error write_leaves(struct node_snapshot_making *m)
+{
+    const struct exec_cursor *cursor = &m->head.cursor;
+    for (uint32_t first = 0; first < cursor->leaf_count;) {
+        const uint32_t left = cursor->leaf_count - first;
+        const uint32_t count = left < EXEC_CHUNK_LEAVES ? left : EXEC_CHUNK_LEAVES;
+        const enum td_error err = write_chunk(m, first, count);
+        if (err != TD_OK)
+            return err;
+        first += count;
+    }
+    size_t width = m->head.root_count;
+    struct td_p2_digest *upper = malloc((width + 1u) * sizeof *upper);
+    if (upper == NULL)
+        return TD_E_NOMEM;
+    memcpy(upper, m->head.roots, width * sizeof *upper);
+    for (uint32_t level = EXEC_CHUNK_LEVEL; level < EXEC_TREE_DEPTH; level++)
+        width = node_tree_fold(upper, upper, width, level);
+    const bool joined = width == 1 && td_p2_digest_eq(upper, &cursor->tree_root);
+    free(upper);
+    return joined ? TD_OK : TD_E_CORRUPT;
+}
+
+/* Each is read into its place in the part; parts are planned to fit. */
+static enum td_error write_codes(struct node_snapshot_making *m)
+{
+    const struct node_snapshot_codes *n = &m->needed;
+    enum td_error err = node_snapshot_codes_plan(&m->needed) ? TD_OK : TD_E_NOMEM;
+    for (uint32_t part = 0; err == TD_OK && part < n->part_count; part++) {
+        struct td_arena room;
+        td_arena_init(&room, m->part, NODE_SNAPSHOT_PART_BYTES);
+        for (uint32_t i = n->first[part]; i < n->first[part + 1u]; i++) {
+            struct td_bytes code;
+            err = store_chain_code(m->reader, &n->list[i].hash, &room, &code);
+            if (err != TD_OK || code.len != n->list[i].len)
+                return err == TD_E_IO ? err : TD_E_CORRUPT;
+        }
+        err = put_part(m, room.used);
+    }
+    return err;
 }
 
 /* ---- headers below the head's */
@@ -365,7 +206,15 @@ static enum td_error read_state(struct node_snapshot_making *m, struct td_arena 
         err = node_closed_decode(&h->closed, bytes);
     if (err == TD_OK && h->closed.last_block != h->height)
         err = TD_E_NOTFOUND;
-    return err;
+    if (err == TD_OK) /* missing until a node has converted a database of version 1 */
+        err = store_chain_item(m->reader, NODE_ITEM_STATE, arena, &bytes);
+    if (err != TD_OK)
+        return err;
+    h->hashed = true;
+    err = node_history_upgrade_ms(&h->upgrade_ms, m->genesis, m->reader, h->height);
+    if (err == TD_E_NOTFOUND)
+        h->upgrade_ms = 0;
+    return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
 /* epoch 8 | seed 32 | exclusions: node/shell/persist.c.  Gone once the next epoch has begun. */
@@ -395,78 +244,25 @@ static enum td_error read_excluded(struct node_snapshot_making *m, struct td_are
 
 static enum td_error take_memory(struct node_snapshot_making *m)
 {
-    size_t n = m->head.cursor.leaf_count;
-    m->found = malloc(n * sizeof *m->found);
-    m->places = calloc(n, sizeof *m->places);
-    m->items = malloc(EXEC_CHUNK_LEAVES * sizeof *m->items);
-    m->keys = malloc(EXEC_CHUNK_LEAVES * sizeof *m->keys);
-    m->hashed = malloc(EXEC_CHUNK_LEAVES * sizeof *m->hashed);
+    const size_t chunks = node_snapshot_chunks(m->head.cursor.leaf_count);
+    m->leaves = malloc(EXEC_CHUNK_LEAVES * sizeof *m->leaves);
+    m->nodes = malloc(EXEC_CHUNK_LEAVES * sizeof *m->nodes);
     m->part = malloc(NODE_SNAPSHOT_PART_BYTES);
-    m->head.roots = malloc(node_snapshot_chunks((uint32_t)n) * sizeof *m->head.roots);
-    return m->found != NULL && m->places != NULL && m->items != NULL && m->keys != NULL &&
-                   m->hashed != NULL && m->part != NULL && m->head.roots != NULL
+    m->head.roots = malloc(chunks * sizeof *m->head.roots);
+    return m->leaves != NULL && m->nodes != NULL && m->part != NULL && m->head.roots != NULL
                ? TD_OK
                : TD_E_NOMEM;
 }
 
 static void drop_memory(struct node_snapshot_making *m)
 {
-    free(m->found);
-    free(m->places);
-    free(m->codes);
-    free(m->items);
-    free(m->keys);
-    free(m->hashed);
+    free(m->leaves);
+    free(m->nodes);
     free(m->part);
     node_snapshot_codes_free(&m->needed);
-    m->found = NULL;
-    m->places = NULL;
-    m->codes = NULL;
-    m->items = NULL;
-    m->keys = NULL;
-    m->hashed = NULL;
+    m->leaves = NULL;
+    m->nodes = NULL;
     m->part = NULL;
-}
-
-static enum td_error find_places(struct node_snapshot_making *m)
-{
-    enum td_error err = store_chain_scan(m->reader, STORE_CHAIN_CODES, one_code, m);
-    if (err == TD_OK)
-        err = store_chain_scan(m->reader, STORE_CHAIN_LEAVES, one_key, m);
-    if (err != TD_OK)
-        return err;
-    if (m->leaves != m->head.cursor.leaf_count)
-        return TD_E_CORRUPT;
-    qsort(m->found, m->leaves, sizeof *m->found, by_key);
-    err = store_chain_scan(m->reader, STORE_CHAIN_ACCOUNTS, one_account, m);
-    if (err == TD_OK)
-        err = store_chain_scan(m->reader, STORE_CHAIN_SLOTS, one_slot, m);
-    place_rows(m);
-    return err;
-}
-
-static enum td_error write_state(struct node_snapshot_making *m)
-{
-    struct td_p2_digest root;
-    m->leaves = 0;
-    enum td_error err = store_chain_scan(m->reader, STORE_CHAIN_LEAVES, one_leaf, m);
-    if (err == TD_OK && m->chunk_count > 0)
-        err = end_chunk(m);
-    if (err != TD_OK)
-        return err;
-    struct td_p2_digest *copy = malloc(m->head.root_count * sizeof *copy);
-    if (copy == NULL || !node_snapshot_codes_plan(&m->needed)) {
-        free(copy);
-        return TD_E_NOMEM;
-    }
-    memcpy(copy, m->head.roots, m->head.root_count * sizeof *copy);
-    bool joined = exec_chunks_join(&root, copy, m->head.root_count, &HASHER) &&
-                  td_p2_digest_eq(&root, &m->head.cursor.tree_root);
-    free(copy);
-    if (!joined)
-        return TD_E_CORRUPT;
-    err = store_chain_scan(m->reader, STORE_CHAIN_CODES, write_code, m);
-    return err == TD_OK && m->code_next != m->needed.count ? TD_E_CORRUPT : err;
 }
 
 enum td_error node_snapshot_begin(struct node_snapshot_making **out,
@@ -495,11 +291,13 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
     if (err == TD_OK)
         err = node_snapshot_file_open(&m->file, path, NODE_SNAPSHOT_MAKE);
     if (err == TD_OK)
+        err = write_changes(m, &arena);
+    if (err == TD_OK)
         err = write_headers(m, &arena);
     if (err == TD_OK)
-        err = find_places(m);
+        err = write_leaves(m);
     if (err == TD_OK)
-        err = write_state(m);
+        err = write_codes(m);
     if (err == TD_OK)
         err = write_older_headers(m, &arena);
     free(memory);
@@ -567,13 +365,22 @@ static enum td_error find_proof(struct node_snapshot_making *m, struct store_cha
 }
 
 /* Only the checker can tell whether the stored changes lead to the sets that signed. */
-static enum td_error check_changes(const struct node_genesis *genesis, struct td_bytes head)
+static enum td_error check_changes(const struct node_snapshot_making *m, struct td_bytes head,
+                                   uint8_t *room)
 {
     struct td_secp *secp = td_secp_new();
-    struct node_snapshot_check *c = secp == NULL ? NULL : node_snapshot_check_new(genesis, secp);
-    enum td_error err = TD_E_NOMEM;
-    if (c != NULL)
-        err = node_snapshot_take(c, 0, head, NULL) == NODE_SNAPSHOT_BAD ? TD_E_UNSUPPORTED : TD_OK;
+    struct node_snapshot_check *c = secp == NULL ? NULL : node_snapshot_check_new(m->genesis, secp);
+    enum td_error err = c == NULL ? TD_E_NOMEM : TD_OK;
+    for (uint32_t part = 0; part <= m->head.set_parts && err == TD_OK; part++) {
+        const struct td_bytes bytes =
+            part == 0 ? head : td_bytes_of(room, node_snapshot_file_bytes(m->file, part));
+        if (part > 0)
+            err = node_snapshot_file_get(m->file, part, room);
+        const enum node_snapshot_verdict v =
+            err == TD_OK ? node_snapshot_take(c, part, bytes, NULL) : NODE_SNAPSHOT_OK;
+        if (v != NODE_SNAPSHOT_OK)
+            err = v == NODE_SNAPSHOT_FAILED ? TD_E_NOMEM : TD_E_UNSUPPORTED;
+    }
     node_snapshot_check_free(c);
     td_secp_free(secp);
     return err;
@@ -583,25 +390,30 @@ static enum td_error put_head(struct node_snapshot_making *m, struct store_chain
                               struct td_arena *arena)
 {
     struct node_snapshot_head *h = &m->head;
-    struct bft_config config;
-    node_genesis_bft(m->genesis, &config, NULL);
-    h->changes = td_bytes_of(NULL, 0);
+    const bool has_l1 = !td_addr_is_zero(&m->genesis->contract);
+    struct td_writer changes;
+    uint64_t *epochs = NULL;
+    size_t count = 0;
     uint8_t *bytes = malloc(2u * (size_t)NODE_SNAPSHOT_PART_BYTES);
     if (bytes == NULL)
         return TD_E_NOMEM;
-    const size_t fixed = node_snapshot_head_bytes(h);
-    enum td_error err = fixed > NODE_SNAPSHOT_PART_BYTES ? TD_E_LIMIT : TD_OK;
-    if (err == TD_OK && config.has_l1)
-        err = node_sets_read(&h->changes, bytes + NODE_SNAPSHOT_PART_BYTES,
-                             NODE_SNAPSHOT_PART_BYTES - fixed, r, config.epoch_length,
-                             h->headers[h->header_count - 1u].epoch, arena);
+    td_writer_init(&changes, bytes + NODE_SNAPSHOT_PART_BYTES, NODE_SNAPSHOT_PART_BYTES);
+    enum td_error err = has_l1 ? node_sets_list(&epochs, &count, r, m->sets_written,
+                                                h->headers[h->header_count - 1u].epoch)
+                               : TD_OK;
+    if (err == TD_OK)
+        err = node_sets_read(&changes, r, m->genesis->epoch_length, epochs, count, arena);
+    h->changes = td_bytes_of(changes.ptr, changes.len);
     const struct td_bytes head = td_bytes_of(bytes, node_snapshot_head_bytes(h));
+    if (err == TD_OK && head.len > NODE_SNAPSHOT_PART_BYTES)
+        err = TD_E_LIMIT;
     if (err == TD_OK)
         node_snapshot_head_encode(bytes, h);
-    if (err == TD_OK && config.has_l1)
-        err = check_changes(m->genesis, head);
+    if (err == TD_OK && has_l1)
+        err = check_changes(m, head, changes.ptr);
     if (err == TD_OK)
         err = node_snapshot_file_put(m->file, 0, head);
+    free(epochs);
     free(bytes);
     return err;
 }
@@ -611,8 +423,7 @@ const char *node_snapshot_making_why(enum td_error err)
     if (err == TD_E_UNSUPPORTED)
         return "validator sets of earlier epochs are missing; a running node reads them from "
                "l1.endpoints";
-    return err == TD_E_LIMIT ? "the changes of the validator set exceed the 4 MiB of one part"
-                             : td_error_text(err);
+    return err == TD_E_LIMIT ? "its head exceeds the 4 MiB of one part" : td_error_text(err);
 }
 
 enum td_error node_snapshot_finish(struct node_snapshot_making *m, struct store_chain_reader *r)

@@ -1,12 +1,11 @@
 /* Makes a snapshot from the chain database, in two steps: the state of the last executed block, and
  * some blocks later what a quorum says of it.
  *
- *     read_begin ─▶ begin: codes, accounts, slots, leaves, headers ─▶ parts 1 .. ─▶ read_end
+ *     read_begin ─▶ begin: changes, headers, leaves, codes ─▶ parts 1 .. ─▶ read_end
  *                   ... three blocks and a certificate later ...
  *     read_begin ─▶ finish: certificates ─▶ part 0 ─▶ read_end
  *
- * Memory while begin runs: about 140 bytes a leaf, a third of what the node itself keeps of the
- * state. Time: about 10 µs a leaf. */
+ * Memory while begin runs: one part, 36 bytes for each 4,096 leaves, and the list of codes. */
 #pragma once
 
 #include <stdatomic.h>
@@ -25,8 +24,8 @@ TD_MUST_CHECK enum td_error node_snapshot_begin(struct node_snapshot_making **ou
                                                 const atomic_bool *stop);
 uint64_t node_snapshot_making_height(const struct node_snapshot_making *m);
 /* TD_E_NOTFOUND: a certificate is still missing, try again; TD_E_RANGE: none came in time;
- * TD_E_UNSUPPORTED: validator sets of earlier epochs are missing; TD_E_LIMIT: their changes do not
- * fit a part. */
+ * TD_E_UNSUPPORTED: validator sets of earlier epochs are missing; TD_E_LIMIT: the head does not
+ * fit a part, which takes 200 million leaves or more. */
 TD_MUST_CHECK enum td_error node_snapshot_finish(struct node_snapshot_making *m,
                                                  struct store_chain_reader *r);
 /* An error of begin or finish, for people. */

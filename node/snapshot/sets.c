@@ -89,25 +89,29 @@ static const char *apply(const struct node_sets *s, struct bft_set *set,
     return NULL;
 }
 
-const char *node_sets_follow(struct node_sets *s, struct td_bytes changes, uint64_t epoch,
-                             uint64_t last)
+void node_sets_begin(struct node_sets *s, uint64_t epoch, uint64_t last)
 {
     const struct bft_config *c = s->config;
     const uint64_t listed = c->has_l1 ? 0 : c->schedule_count - 1u;
-    struct bft_set set = c->schedule[0];
-    struct node_set_change change;
-    struct td_reader list;
+    s->now = c->schedule[0];
+    s->last = last;
     s->first = epoch > 0 ? epoch - 1u : 0;
     for (uint64_t e = s->first; e < s->first + SETS_KEPT; e++)
         bft_set_advance(&s->at[e - s->first], &c->schedule[e < listed ? e : listed], e);
-    if (!c->has_l1 && changes.len > 0)
+}
+
+const char *node_sets_follow(struct node_sets *s, struct td_bytes changes)
+{
+    struct node_set_change change;
+    struct td_reader list;
+    if (!s->config->has_l1 && changes.len > 0)
         return "validators do not change on this chain";
     td_reader_init(&list, changes.ptr, changes.len);
     while (node_set_change_next(&list, &change)) {
-        const char *wrong = apply(s, &set, &change, last);
+        const char *wrong = apply(s, &s->now, &change, s->last);
         if (wrong != NULL)
             return wrong;
-        keep(s, &set);
+        keep(s, &s->now);
     }
     return list.err == TD_OK ? NULL : "its list of validators is cut off";
 }
@@ -118,41 +122,53 @@ const struct bft_set *node_sets_at(const struct node_sets *s, uint64_t epoch)
     return &s->at[epoch - s->first];
 }
 
-/* Puts `bytes` with its length before room[*at]. */
-static bool prepend(uint8_t *room, size_t *at, struct td_bytes bytes)
+enum td_error node_sets_list(uint64_t **epochs, size_t *count, struct store_chain_reader *r,
+                             uint64_t after, uint64_t last)
 {
-    struct td_writer w;
-    if (*at < 4u + bytes.len)
-        return false;
-    *at -= 4u + bytes.len;
-    td_writer_init(&w, room + *at, 4u + bytes.len);
-    td_put_u32(&w, (uint32_t)bytes.len);
-    td_put_bytes(&w, bytes.ptr, bytes.len);
-    return true;
+    enum td_error err = TD_OK;
+    uint64_t *list = NULL;
+    size_t n = 0;
+    for (uint64_t epoch = last; epoch > after; epoch--) {
+        err = store_chain_cert_last(r, NODE_CERT_SET, epoch, &epoch);
+        if (err != TD_OK || epoch <= after)
+            break;
+        uint64_t *more =
+            n % NODE_SET_CHANGES == 0 ? realloc(list, (n + NODE_SET_CHANGES) * sizeof *list) : list;
+        if (more == NULL) {
+            err = TD_E_NOMEM;
+            break;
+        }
+        list = more;
+        list[n++] = epoch;
+    }
+    for (size_t i = 0; i < n / 2u; i++) {
+        const uint64_t newer = list[i];
+        list[i] = list[n - 1u - i];
+        list[n - 1u - i] = newer;
+    }
+    *epochs = list;
+    *count = n;
+    return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
-enum td_error node_sets_read(struct td_bytes *out, uint8_t *room, size_t size,
-                             struct store_chain_reader *r, uint64_t epoch_length, uint64_t last,
+enum td_error node_sets_read(struct td_writer *out, struct store_chain_reader *r,
+                             uint64_t epoch_length, const uint64_t *epochs, size_t count,
                              struct td_arena *scratch)
 {
-    size_t at = size;
-    for (uint64_t epoch = last; epoch > 0; epoch--) {
+    for (size_t i = 0; i < count; i++) {
         const struct td_arena_mark mark = td_arena_mark(scratch);
         struct node_set_change change;
-        enum td_error err = store_chain_cert_last(r, NODE_CERT_SET, epoch, &epoch);
-        if (err == TD_E_NOTFOUND || (err == TD_OK && epoch == 0))
-            break;
+        enum td_error err = store_chain_cert(r, NODE_CERT_SET, epochs[i], scratch, &change.members);
         if (err == TD_OK)
-            err = store_chain_cert(r, NODE_CERT_SET, epoch, scratch, &change.members);
-        if (err == TD_OK)
-            err =
-                store_chain_cert(r, NODE_CERT_ATTEST, epoch * epoch_length, scratch, &change.cert);
+            err = store_chain_cert(r, NODE_CERT_ATTEST, epochs[i] * epoch_length, scratch,
+                                   &change.cert);
         if (err != TD_OK)
             return err;
-        if (!prepend(room, &at, change.members) || !prepend(room, &at, change.cert))
-            return TD_E_LIMIT;
+        td_put_u32(out, (uint32_t)change.cert.len);
+        td_put_bytes(out, change.cert.ptr, change.cert.len);
+        td_put_u32(out, (uint32_t)change.members.len);
+        td_put_bytes(out, change.members.ptr, change.members.len);
         td_arena_rewind(scratch, mark);
     }
-    *out = td_bytes_of(room + at, size - at);
-    return TD_OK;
+    return out->err == TD_OK ? TD_OK : TD_E_LIMIT;
 }

@@ -112,32 +112,19 @@ static struct node_ledger_key code_key(const struct td_hash *hash)
 
 /* ---- state */
 
-struct node_ledger_account *node_ledger_account_item(const struct node_ledger *l,
-                                                     const struct td_addr *addr)
-{
-    struct node_ledger_key k = account_key(addr);
-    return find(&l->accounts, &k);
-}
-
-struct node_ledger_slot *node_ledger_slot_item(const struct node_ledger *l,
-                                               const struct td_addr *addr,
-                                               const struct exec_u256 *slot)
-{
-    struct node_ledger_key k = {*addr, *slot};
-    return find(&l->slots, &k);
-}
-
 const struct exec_account *node_ledger_account(const struct node_ledger *l,
                                                const struct td_addr *addr)
 {
-    const struct node_ledger_account *a = node_ledger_account_item(l, addr);
+    const struct node_ledger_key k = account_key(addr);
+    const struct node_ledger_account *a = find(&l->accounts, &k);
     return a == NULL ? NULL : &a->data;
 }
 
 struct exec_u256 node_ledger_slot(const struct node_ledger *l, const struct td_addr *addr,
                                   const struct exec_u256 *slot)
 {
-    const struct node_ledger_slot *s = node_ledger_slot_item(l, addr, slot);
+    const struct node_ledger_key k = {*addr, *slot};
+    const struct node_ledger_slot *s = find(&l->slots, &k);
     return s == NULL ? exec_u256_of(0) : s->value;
 }
 
@@ -186,6 +173,8 @@ static enum td_error read_code(void *self, const struct td_hash *hash, struct td
 static enum td_error code_digest(void *self, const struct td_hash *hash, struct td_p2_digest *out)
 {
     const struct node_ledger *l = self;
+    if (l->reader != NULL)
+        return l->code_digest(l->reader->self, hash, out);
     struct node_ledger_key k = code_key(hash);
     struct node_ledger_code *c = find(&l->codes, &k);
     if (c == NULL)
@@ -316,19 +305,6 @@ enum td_error node_ledger_load_leaf(struct node_ledger *l, uint32_t index,
     if (index >= l->tree.capacity)
         return TD_E_LIMIT;
     l->tree.leaves[index] = *leaf;
-    return TD_OK;
-}
-
-enum td_error node_ledger_load_end(struct node_ledger *l, const struct exec_cursor *cursor,
-                                   const struct exec_batch *batch)
-{
-    enum td_error err = exec_tree_memory_load(&l->tree, cursor->leaf_count, &l->hasher);
-    if (err != TD_OK)
-        return err;
-    if (!td_p2_digest_eq(exec_tree_memory_root(&l->tree), &cursor->tree_root))
-        return TD_E_CORRUPT;
-    l->cursor = *cursor;
-    l->batch = *batch;
     return TD_OK;
 }
 
@@ -633,7 +609,7 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
                                      const struct td_bytes *entries, uint32_t count,
                                      const struct td_hash *hashes)
 {
-    const struct exec_reader reader = node_ledger_reader(l);
+    const struct exec_reader reader = l->reader != NULL ? *l->reader : node_ledger_reader(l);
     const struct exec_recoverer recoverer = {l, recover};
     const struct exec_ports ports = {.self = l,
                                      .recoverer = &recoverer,
@@ -661,10 +637,10 @@ enum td_error node_ledger_execute_as(struct node_ledger *l, const struct bft_hea
 
 enum td_error node_ledger_keep(struct node_ledger *l)
 {
-    enum td_error err = prepare_keep(l, l->result.state);
+    enum td_error err = l->reader == NULL ? prepare_keep(l, l->result.state) : TD_OK;
     if (err == TD_OK && l->store == NULL)
         err = exec_tree_memory_put(&l->tree, &l->witness.update);
-    if (err == TD_OK)
+    if (err == TD_OK && l->reader == NULL)
         err = keep_state(l, l->result.state);
     if (err != TD_OK)
         return err;

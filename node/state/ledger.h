@@ -1,6 +1,6 @@
 /* A chain kept in memory: accounts, state tree, cursor and open batch; executes blocks natively and
  * collects the input with which the proven program must come to the same statement.  For `tandem
- * exec block`, tests and benchmarks: what the node's database does, in miniature.
+ * exec block`, tests and benchmarks; a node gives it the ports of node/state/state.h instead.
  *
  *     genesis ──▶ tables, tree ◀──────────── keep ───────────┐
  *                     │ reader                               │
@@ -38,17 +38,14 @@ struct node_ledger_key {
     struct exec_u256 word;
 };
 
-/* `older` is the owner's: 0 in a new item, kept while values change. */
 struct node_ledger_account {
     struct node_ledger_key key;
     struct exec_account data;
-    uint64_t older;
 };
 
 struct node_ledger_slot {
     struct node_ledger_key key;
     struct exec_u256 value;
-    uint64_t older;
 };
 
 struct node_ledger_code {
@@ -89,6 +86,10 @@ struct node_ledger {
     const struct exec_recoverer *recoverer;
     /* What witnesses are made of instead of `tree`, or NULL; keep does not touch it. */
     const struct exec_tree_store *store;
+    /* What blocks read instead of the tables, or NULL; keep does not touch it.  code_digest gets
+     * the reader's self. */
+    const struct exec_reader *reader;
+    enum td_error (*code_digest)(void *self, const struct td_hash *hash, struct td_p2_digest *out);
 
     struct node_ledger_table accounts, slots, codes;
     struct exec_tree_memory tree;
@@ -134,12 +135,6 @@ const struct node_ledger_account *node_ledger_account_at(const struct node_ledge
 const struct node_ledger_slot *node_ledger_slot_at(const struct node_ledger *l, uint32_t i);
 const struct node_ledger_code *node_ledger_code_at(const struct node_ledger *l, uint32_t i);
 void node_ledger_code_hash(const struct node_ledger_code *c, struct td_hash *out);
-/* The item of a key, or NULL; valid until something is put. */
-struct node_ledger_account *node_ledger_account_item(const struct node_ledger *l,
-                                                     const struct td_addr *addr);
-struct node_ledger_slot *node_ledger_slot_item(const struct node_ledger *l,
-                                               const struct td_addr *addr,
-                                               const struct exec_u256 *slot);
 /* Behind the tree's back, for who fills that himself; code is copied.  TD_E_NOMEM, TD_E_NOSPACE. */
 TD_MUST_CHECK enum td_error node_ledger_put_account(struct node_ledger *l,
                                                     const struct td_addr *addr,
@@ -158,12 +153,6 @@ bool node_ledger_slot_changed(const struct exec_state_slot *s);
 /* Leaves in order of number, the sentinel being 0.  TD_E_LIMIT beyond the limits' leaves. */
 TD_MUST_CHECK enum td_error node_ledger_load_leaf(struct node_ledger *l, uint32_t index,
                                                   const struct exec_tree_leaf *leaf);
-/* Hash the tree up and go on from cursor and batch.  TD_E_CORRUPT: the leaves are no tree, or not
- * the cursor's.  Whether accounts and slots are the leaves' is checked as blocks touch them.
- * Cost: a microsecond per leaf. */
-TD_MUST_CHECK enum td_error node_ledger_load_end(struct node_ledger *l,
-                                                 const struct exec_cursor *cursor,
-                                                 const struct exec_batch *batch);
 
 /* ---- genesis: a state without blocks, closed like one */
 

@@ -95,7 +95,7 @@ int main(int argc, char **argv)
         &bed, &(struct shell_bed_chain){
                   .validators = 1, .interval_ms = 200, .batch_blocks = BATCH, .writer = true});
     bed.snapshot_blocks = EVERY;
-    bed.leaves = leaves + (1u << 16);
+    bed.cache_bytes = NODE_STATE_CACHE_BYTES;
     shell_bed_start(&bed, 0);
     puts("| | |\n| --- | --- |");
     grow(leaves);

@@ -19,7 +19,6 @@
 #include "node/chain/record.h"
 #include "node/snapshot/load.h"
 
-#define LEAVES 4096u
 #define DATABASE "testnet/n0/data/chain.db"
 #define ARCHIVE "testnet/n0/data/l1"
 
@@ -54,7 +53,7 @@ static void open_chain(struct opened *o, const char *path, bool create, const ch
     const struct store_chain_options store = {
         .genesis = genesis.genesis_hash, .create = create, .normal = true};
     const struct node_chain_options options = {
-        .genesis = &genesis, .leaves = LEAVES, .archive = archive, .archive_runs = archive != NULL};
+        .genesis = &genesis, .archive = archive, .archive_runs = archive != NULL};
     cr_assert_eq(store_chain_open(&o->writer, path, &store, &why), TD_OK, "%s", why.text);
     cr_assert_eq(store_chain_reader_open(&o->reader, path, &store.genesis, &why), TD_OK, "%s",
                  why.text);

@@ -1,7 +1,10 @@
+#define _POSIX_C_SOURCE 200809L
 #include "tests/node/chain_bed.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
@@ -14,47 +17,70 @@ static void must_ok(enum td_error err)
 
 static struct store_chain_options store_options(const struct bed *b)
 {
-    return (struct store_chain_options){.genesis = b->genesis->genesis_hash, .create = true};
+    return (struct store_chain_options){
+        .genesis = b->genesis->genesis_hash, .create = true, .normal = b->path == b->own_path};
 }
 
-static enum td_error open_chain(struct bed *b, uint32_t leaves)
+static enum td_error open_chain(struct bed *b, uint32_t cache_bytes)
 {
     const struct node_chain_options options = {.genesis = b->genesis,
-                                               .leaves = leaves,
+                                               .cache_bytes = cache_bytes,
+                                               .keep_history = b->keep_history,
+                                               .drop_history = b->drop_history,
                                                .paranoid = b->guest != NULL,
                                                .guest = b->guest,
                                                .archive = b->archive,
                                                .archive_runs = b->archive != NULL};
     const struct store_chain_options store = store_options(b);
-    must_ok(store_chain_open(&b->writer, b->path, &store, &b->error));
-    must_ok(store_chain_reader_open(&b->reader, b->path, &b->genesis->genesis_hash, &b->error));
-    return node_chain_open(&b->chain, &options, b->writer, b->reader, &b->error);
+    enum td_error err = store_chain_open(&b->writer, b->path, &store, &b->error);
+    if (err == TD_OK)
+        err = store_chain_reader_open(&b->reader, b->path, &store.genesis, &b->error);
+    return err == TD_OK ? node_chain_open(&b->chain, &options, b->writer, b->reader, &b->error)
+                        : err;
 }
 
-static void close_chain(struct bed *b)
+void bed_close(struct bed *b)
 {
     node_chain_close(b->chain);
     store_chain_reader_close(b->reader);
     store_chain_close(b->writer);
     b->chain = NULL;
+    b->reader = NULL;
+    b->writer = NULL;
 }
 
-void bed_init(struct bed *b, uint32_t leaves)
+void bed_init(struct bed *b, uint32_t cache_bytes)
 {
     const struct node_ledger_limits limits = {16, 256u << 20, 64u << 20};
-    *b = (struct bed){
-        .path = b->path == NULL ? "memory" : b->path, .guest = b->guest, .archive = b->archive};
+    *b = (struct bed){.path = b->path, .guest = b->guest, .archive = b->archive};
+    if (b->path == NULL) {
+        snprintf(b->folder, sizeof b->folder, "/tmp/td_bed_XXXXXX");
+        TD_ASSERT(mkdtemp(b->folder) != NULL);
+        snprintf(b->own_path, sizeof b->own_path, "%s/chain.db", b->folder);
+        b->path = b->own_path;
+    }
     b->genesis = calloc(1, sizeof *b->genesis);
     TD_ASSERT(b->genesis != NULL);
     genesis_parsed(b->genesis);
     must_ok(node_ledger_new(&b->wallet, &limits));
     must_ok(td_mem_arena_new(&b->arena, 256u << 20));
-    must_ok(open_chain(b, leaves));
+    must_ok(open_chain(b, cache_bytes));
+}
+
+static void remove_folder(struct bed *b)
+{
+    char lock[sizeof b->own_path + 8u];
+    must_ok(store_chain_remove(b->path, &b->error));
+    snprintf(lock, sizeof lock, "%s.lock", b->own_path);
+    TD_ASSERT(unlink(lock) == 0 && rmdir(b->folder) == 0);
+    b->path = NULL;
 }
 
 void bed_free(struct bed *b)
 {
-    close_chain(b);
+    bed_close(b);
+    if (b->path == b->own_path)
+        remove_folder(b);
     node_ledger_free(&b->wallet);
     td_mem_arena_free(&b->arena);
     node_genesis_free(b->genesis);
@@ -62,10 +88,10 @@ void bed_free(struct bed *b)
     free(b->payload);
 }
 
-enum td_error bed_reopen(struct bed *b, uint32_t leaves)
+enum td_error bed_reopen(struct bed *b, uint32_t cache_bytes)
 {
-    close_chain(b);
-    return open_chain(b, leaves);
+    bed_close(b);
+    return open_chain(b, cache_bytes);
 }
 
 /* ---- payload */
@@ -159,7 +185,7 @@ enum td_error bed_execute(struct bed *b, struct node_executed *out)
                               out);
 }
 
-void bed_commit(struct bed *b, const struct node_executed *e)
+enum td_error bed_try_commit(struct bed *b, const struct node_executed *e)
 {
     const struct bft_chain_state state = {.origin_ts = 1, .batch_ts = 2, .batch_count = 3};
     uint8_t header[BFT_HEADER_BYTES], encoded[NODE_STATE_BYTES];
@@ -167,12 +193,19 @@ void bed_commit(struct bed *b, const struct node_executed *e)
     td_writer_init(&w, header, sizeof header);
     bft_header_encode(&w, &b->header);
     node_chain_state_encode(encoded, &state);
-    must_ok(store_chain_begin(b->writer));
+    const enum td_error err = store_chain_begin(b->writer);
+    if (err != TD_OK)
+        return err;
     if (b->header.tx_count > 0)
         store_chain_put_payload(b->writer, &b->header.payload_root, b->header.height,
                                 td_bytes_of(b->payload, b->payload_len));
     store_chain_put_block(b->writer, b->header.height, &b->hash, &b->header.payload_root,
                           td_bytes_of(header, sizeof header), td_bytes_of(encoded, sizeof encoded));
     node_changes_put(e->changes, b->writer);
-    must_ok(store_chain_commit(b->writer, &b->error));
+    return store_chain_commit(b->writer, &b->error);
+}
+
+void bed_commit(struct bed *b, const struct node_executed *e)
+{
+    must_ok(bed_try_commit(b, e));
 }

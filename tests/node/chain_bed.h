@@ -1,4 +1,4 @@
-/* A chain over the store in memory, and payloads for it. */
+/* A chain over a database, and payloads for it. */
 #pragma once
 
 #include "node/chain/chain.h"
@@ -9,10 +9,12 @@
 
 struct bed {
     /* Set before bed_init. */
-    const char *path;    /* NULL: whatever, for the store in memory */
-    const char *guest;   /* image for paranoid execution; NULL: once each */
-    const char *archive; /* folder for L1 and provers, or NULL */
+    const char *path;                /* NULL: in a temporary folder, which bed_free removes */
+    const char *guest;               /* image for paranoid execution; NULL: once each */
+    const char *archive;             /* folder for L1 and provers, or NULL */
+    bool keep_history, drop_history; /* may change before bed_reopen */
 
+    char folder[32], own_path[48];
     struct node_genesis *genesis;
     struct store_chain *writer;
     struct store_chain_reader *reader;
@@ -31,11 +33,12 @@ struct bed {
     struct td_hash hash;
 };
 
-/* On an empty store; leaves: of the chain. */
-void bed_init(struct bed *b, uint32_t leaves);
+/* On an empty store. */
+void bed_init(struct bed *b, uint32_t cache_bytes);
 void bed_free(struct bed *b);
+void bed_close(struct bed *b);
 /* Close and open the chain as after a crash: only what was committed is there. */
-enum td_error bed_reopen(struct bed *b, uint32_t leaves);
+enum td_error bed_reopen(struct bed *b, uint32_t cache_bytes);
 
 /* Add a transaction of account `from`: a transfer; a creation; a call; a transfer with a nonce of
  * its own.  Returns its hash. */
@@ -54,3 +57,4 @@ void bed_block(struct bed *b, bool end_batch);
 /* Execute that block; and put it with its changes in one commit. */
 enum td_error bed_execute(struct bed *b, struct node_executed *out);
 void bed_commit(struct bed *b, const struct node_executed *e);
+TD_MUST_CHECK enum td_error bed_try_commit(struct bed *b, const struct node_executed *e);

@@ -52,7 +52,6 @@ test('node-genesis',
     dependencies: [node_genesis, jansson, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
-# Over a store in memory, whose rows can be bent.
 chain_args = []
 chain_images = []
 if guest_images.has_key('tandem-guest')
@@ -61,27 +60,31 @@ if guest_images.has_key('tandem-guest')
     '-DTD_OTHER_GUEST="' + guest_images['hello-guest'].full_path() + '"']
 endif
 test('node-chain',
-  executable('test_node_chain', 'test_chain.c', 'chain_bed.c', 'genesis_of.c', 'store_memory.c',
+  executable('test_node_chain', 'test_chain.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_chain, criterion], c_args: chain_args),
   suite: ['unit', 'node'], timeout: 120, env: test_env, depends: chain_images)
 test('node-chain-version',
-  executable('test_node_chain_version', 'test_chain_version.c', 'chain_bed.c', 'genesis_of.c', 'store_memory.c',
+  executable('test_node_chain_version', 'test_chain_version.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_chain, criterion], c_args: chain_args),
   suite: ['unit', 'node'], timeout: 240, env: test_env, depends: chain_images)
 test('node-chain-past',
   executable('test_node_chain_past', 'test_chain_past.c', 'chain_bed.c', 'genesis_of.c',
-    'store_memory.c', dependencies: [node_chain, criterion]),
+    dependencies: [node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-chain-archive',
   executable('test_node_chain_archive', 'test_chain_archive.c', 'chain_bed.c', 'genesis_of.c',
-    'store_memory.c', dependencies: [node_chain, criterion]),
+    dependencies: [node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-chain-store',
   executable('test_node_chain_store', 'test_chain_store.c', 'chain_bed.c', 'genesis_of.c',
+    '../storage/fault_vfs.c', dependencies: [node_chain, criterion]),
+  suite: ['faults', 'node', 'long'], timeout: 600, env: test_env)
+test('node-chain-state',
+  executable('test_node_chain_state', 'test_chain_state.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),
-  suite: ['unit', 'node'], timeout: 60, env: test_env)
+  suite: ['unit', 'node'], timeout: 240, env: test_env)
 test('node-chain-record',
-  executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c', 'store_memory.c',
+  executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 

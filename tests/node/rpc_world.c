@@ -149,6 +149,7 @@ void rpc_world_open(struct rpc_world *w, struct event_base *base)
     char why[160];
     memset(w, 0, sizeof *w);
     enter_folder();
+    w->bed.path = "memory";
     w->bed.archive = "l1";
     bed_init(&w->bed, 4096);
     cr_assert_not_null(w->bed.chain, "%s", w->bed.error.text);

@@ -14,7 +14,7 @@
 #include "testnet/wallet/transfer.h"
 #include "tests/node/genesis_of.h"
 
-#define LEAVES (1u << 16)
+#define CACHE_BYTES (1u << 20)
 
 static void must_ok(enum td_error err)
 {
@@ -126,7 +126,7 @@ void shell_bed_init_as(struct shell_bed *b, const struct shell_bed_chain *chain)
     TD_ASSERT(mkdtemp(b->dir) != NULL);
     td_log_init(&b->log, TD_LOG_DEBUG, TD_LOG_TEXT, NULL, td_clock_system(),
                 (struct td_log_sink){put_line, b});
-    b->leaves = LEAVES;
+    b->cache_bytes = CACHE_BYTES;
     b->base = event_base_new();
     b->secp = td_secp_new();
     TD_ASSERT(b->base != NULL && b->secp != NULL);
@@ -258,7 +258,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .database_path = n->database,
         .create = true,
         .mempool = {.max_txs = 10000, .per_account = 5000, .max_bytes = 64u << 20},
-        .leaves = b->leaves,
+        .cache_bytes = b->cache_bytes,
         .archive = b->node[i].archive,
         .l1 = n->l1,
         .version_2_height = n->version_2_height,

@@ -32,7 +32,7 @@ struct shell_bed {
     char dir[64];
     struct td_log log;
     uint64_t snapshot_blocks; /* of nodes started from now on */
-    uint32_t leaves;          /* the same: room in their trees */
+    size_t cache_bytes;       /* of the state */
     _Atomic uint32_t errors;  /* lines of the log at level error, of any thread */
     size_t relay_saved_min;   /* of nodes started from now on */
     struct shell_bed_node node[SHELL_BED_NODES];

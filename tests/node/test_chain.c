@@ -8,9 +8,8 @@
 
 #include "node/chain/chain_internal.h"
 #include "tests/node/chain_bed.h"
-#include "tests/node/store_memory.h"
 
-#define LEAVES 4096u
+#define CACHE_BYTES 4096u
 #define BLOCKS 4u
 
 static struct bed bed;
@@ -22,10 +21,9 @@ static const uint8_t INIT[] = {0x60, 0x2a, 0x60, 0x00, 0x52, 0x60, 0x07, 0x60, 0
                                0x0f, 0x60, 0x00, 0xf3, 0x60, 0x05, 0x60, 0x01, 0x55, 0x60,
                                0x08, 0x60, 0x09, 0x60, 0x00, 0x60, 0x00, 0xa2, 0x00};
 
-static void begin(uint32_t leaves)
+static void begin(uint32_t cache_bytes)
 {
-    memory_store_reset();
-    bed_init(&bed, leaves);
+    bed_init(&bed, cache_bytes);
     cr_assert_not_null(bed.chain, "%s", bed.error.text);
 }
 
@@ -85,7 +83,7 @@ static void run_scenario(struct bft_executed out[BLOCKS], enum ending ending, bo
             bed_commit(&bed, &e);
         node_executed_free(&e);
         if (ending == AFTER_EACH_COMMIT) {
-            enum td_error err = bed_reopen(&bed, LEAVES);
+            enum td_error err = bed_reopen(&bed, CACHE_BYTES);
             cr_assert_eq(err, TD_OK, "%s", bed.error.text);
             cr_assert_eq(node_chain_executed(bed.chain), i);
         }
@@ -108,15 +106,15 @@ static void same_results(const struct bft_executed *a, const struct bft_executed
 Test(chain, results_do_not_depend_on_when_the_process_ends)
 {
     struct bft_executed through[BLOCKS], ending[BLOCKS], lost[BLOCKS], again[BLOCKS];
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     run_scenario(through, NEVER, true);
     bed_free(&bed);
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     run_scenario(ending, AFTER_EACH_COMMIT, true);
     bed_free(&bed);
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     run_scenario(lost, NEVER, false);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK);
     cr_expect_eq(node_chain_executed(bed.chain), 0, "nothing was committed");
     run_scenario(again, NEVER, true);
     same_results(through, ending);
@@ -134,7 +132,7 @@ Test(chain, genesis_is_the_files)
     struct exec_account a;
     struct td_hash commitment;
     struct node_block block;
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     exec_cursor_commit(&commitment, node_chain_cursor(bed.chain));
     cr_expect(td_hash_eq(&commitment, &bed.genesis->state_commitment));
     node_chain_account(bed.chain, &bed.genesis->accounts[0].addr, &a);
@@ -146,7 +144,7 @@ Test(chain, genesis_is_the_files)
     cr_expect(block.executed && td_hash_eq(&block.hash, &bed.genesis->genesis_hash));
     cr_expect_eq(node_block_load(bed.genesis, bed.reader, 1, true, true, &bed.arena, &block),
                  TD_E_NOTFOUND);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
     bed_free(&bed);
 }
 
@@ -158,7 +156,7 @@ Test(chain, the_batch_that_ended_is_kept_as_it_was_hashed)
     struct exec_batch next;
     struct td_hash hash;
     struct td_bytes bytes;
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     run_scenario(out, NEVER, true);
     cr_assert_eq(store_chain_item(bed.reader, NODE_ITEM_CLOSED, &bed.arena, &bytes), TD_OK);
     cr_assert_eq(node_closed_decode(&closed, bytes), TD_OK);
@@ -251,7 +249,7 @@ Test(chain, stored_blocks_say_what_the_ledger_said)
     struct td_addr contract = {{0}};
     struct td_hash topic = {{0}};
     uint64_t heights[4];
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     for (uint32_t i = 1; i <= BLOCKS; i++) {
         static const uint32_t txs[] = {2, 2, 1, 0}, skipped[] = {2, 0, 0, 0};
         /* The one whose nonce is too high may be taken by a later block. */
@@ -285,12 +283,10 @@ Test(chain, stored_blocks_say_what_the_ledger_said)
     topic.b[31] = 10;
     cr_expect_eq(heights_of(td_bytes_of(topic.b, sizeof topic.b), heights), 0);
     struct exec_u256 slot = exec_u256_of(1), value;
-    struct exec_reader reader = node_chain_state(bed.chain);
-    cr_assert_eq(reader.slot(reader.self, &contract, &slot, &value), TD_OK);
+    cr_assert_eq(node_chain_slot_at(bed.chain, BLOCKS, &contract, &slot, &value), TD_OK);
     cr_expect_eq(value.w[0], 5);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
-    reader = node_chain_state(bed.chain);
-    cr_assert_eq(reader.slot(reader.self, &contract, &slot, &value), TD_OK);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(node_chain_slot_at(bed.chain, BLOCKS, &contract, &slot, &value), TD_OK);
     cr_expect_eq(value.w[0], 5, "also when loaded");
     bed_free(&bed);
 }
@@ -300,15 +296,15 @@ Test(chain, stored_blocks_say_what_the_ledger_said)
 static void check_proof(const struct td_p2_digest *key, bool present)
 {
     struct td_p2_digest siblings[EXEC_TREE_DEPTH], node;
-    struct exec_tree_leaf leaf;
-    uint32_t index;
+    struct exec_tree_place place;
     node_chain_lock(bed.chain);
-    cr_assert_eq(node_chain_proof(bed.chain, key, &index, &leaf, siblings), TD_OK);
+    cr_assert_eq(node_chain_proof_at(bed.chain, BLOCKS, key, &place, siblings), TD_OK);
+    const struct exec_tree_leaf leaf = place.leaf;
     cr_expect_eq(td_p2_digest_eq(&leaf.key, key), present);
     cr_expect(exec_key_cmp(&leaf.key, key) <= 0 && exec_key_cmp(key, &leaf.next) < 0);
     exec_tree_leaf_hash(&node, &leaf);
     for (uint32_t level = 0; level < EXEC_TREE_DEPTH; level++) {
-        bool right = (index >> level & 1u) != 0;
+        bool right = (place.index >> level & 1u) != 0;
         td_p2_node(&node, TD_P2_STATE_NODE, right ? &siblings[level] : &node,
                    right ? &node : &siblings[level]);
     }
@@ -320,7 +316,7 @@ Test(chain, proofs_lead_to_the_root)
 {
     struct bft_executed out[BLOCKS];
     struct td_p2_digest key;
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     run_scenario(out, NEVER, true);
     for (uint32_t i = 0; i < GENESIS_ACCOUNTS; i++) {
         exec_key_account(&key, &bed.genesis->accounts[i].addr);
@@ -339,7 +335,7 @@ Test(chain, a_block_that_does_not_follow_is_refused)
 {
     struct node_executed e;
     struct bft_header good;
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     bed_transfer(&bed, 0, &TARGET, 5);
     bed_block(&bed, false);
     good = bed.header;
@@ -386,78 +382,101 @@ Test(chain, a_block_that_does_not_follow_is_refused)
     bed_free(&bed);
 }
 
-Test(chain, a_full_tree_says_what_to_raise)
+/* ---- rows that are wrong under a checksum that is right */
+
+static void put_page(uint32_t tier, struct td_bytes bytes)
 {
-    struct node_executed e;
-    struct td_hash before, after;
-    begin(LEAVES);
-    uint32_t leaves = node_chain_cursor(bed.chain)->leaf_count;
-    cr_expect_eq(bed_reopen(&bed, leaves - 1), TD_E_LIMIT);
-    cr_expect_not_null(strstr(bed.error.text, "state_leaves"), "%s", bed.error.text);
-    cr_assert_eq(bed_reopen(&bed, leaves + 4), TD_OK);
-    for (uint32_t i = 0; i < 8; i++)
-        bed_transfer(&bed, 0, &(struct td_addr){{1, [19] = (uint8_t)i}}, 1);
-    bed_block(&bed, false);
-    exec_cursor_commit(&before, node_chain_cursor(bed.chain));
-    cr_expect_eq(bed_execute(&bed, &e), TD_E_LIMIT);
-    cr_expect_not_null(strstr(node_chain_why(bed.chain), "state_leaves"));
-    exec_cursor_commit(&after, node_chain_cursor(bed.chain));
-    cr_expect(td_hash_eq(&before, &after));
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK);
-    execute(&e);
-    node_executed_free(&e);
-    bed_free(&bed);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_page(bed.writer, tier, 0, bytes);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
 }
 
-static void expect_corrupt(uint32_t table, uint32_t row, size_t at)
+static void put_cursor(struct td_bytes bytes)
 {
-    size_t len;
-    uint8_t *bytes = memory_store_row(table, row, &len);
-    cr_assert_lt(at, len);
-    bytes[at] ^= 4;
-    cr_expect_eq(bed_reopen(&bed, LEAVES), TD_E_CORRUPT, "table %u row %u byte %zu", table, row,
-                 at);
-    cr_expect_gt(strlen(bed.error.text), 10);
-    memory_store_row(table, row, &len)[at] ^= 4;
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_item(bed.writer, NODE_ITEM_CURSOR, bytes);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+}
+
+static void flip(struct td_bytes row, size_t at)
+{
+    ((uint8_t *)(uintptr_t)row.ptr)[at] ^= 4;
 }
 
 Test(chain, damage_is_seen_at_open, .timeout = 120)
 {
     struct bft_executed out[BLOCKS];
-    begin(LEAVES);
+    struct td_bytes row;
+    struct store_chain_block last;
+    uint32_t pruned;
+    begin(CACHE_BYTES);
     run_scenario(out, NEVER, true);
-    for (uint32_t row = 0; row < memory_store_rows(STORE_CHAIN_LEAVES); row++) {
-        for (size_t at = row % 27; at < NODE_LEAF_BYTES; at += 27)
-            expect_corrupt(STORE_CHAIN_LEAVES, row, at);
+    cr_assert_eq(store_chain_item(bed.reader, NODE_ITEM_CURSOR, &bed.arena, &row), TD_OK);
+    for (size_t at = 0; at < 177; at += 4) { /* the cursor; the batch is behind it */
+        flip(row, at);
+        put_cursor(row);
+        cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT, "byte %zu", at);
+        cr_expect_gt(strlen(bed.error.text), 10);
+        flip(row, at);
     }
-    for (size_t at = 0; at < 177; at += 4) /* the cursor; the batch is behind it */
-        expect_corrupt(MEMORY_ITEMS, 0, at);
-    for (uint32_t row = 0; row < memory_store_rows(STORE_CHAIN_CODES); row++)
-        expect_corrupt(STORE_CHAIN_CODES, row, 0);
-    expect_corrupt(MEMORY_RECORDS, BLOCKS - 1, 41);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
-    memory_store_drop(MEMORY_RECORDS, BLOCKS - 1);
-    cr_expect_eq(bed_reopen(&bed, LEAVES), TD_E_CORRUPT);
+    put_cursor(row);
+    for (uint32_t tier = 1; tier < NODE_PAGE_TIERS; tier++) {
+        const size_t at = 29u * sizeof(struct td_p2_digest); /* a sibling on every leaf's way */
+        cr_assert_eq(store_chain_page(bed.reader, tier, 0, &bed.arena, &row), TD_OK);
+        flip(row, at);
+        put_page(tier, row);
+        cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT, "tier %u", tier);
+        flip(row, at);
+        put_page(tier, row);
+    }
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(store_chain_block(bed.reader, BLOCKS, &bed.arena, &last), TD_OK);
+    flip(last.record, 41);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_executed(bed.writer, BLOCKS, last.record, td_bytes_of(NULL, 0));
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_prune(bed.writer, BLOCKS + 1u, BLOCKS, &pruned);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT);
     cr_expect_not_null(strstr(bed.error.text, "is the last executed"), "%s", bed.error.text);
-    memory_store_drop(STORE_CHAIN_LEAVES, 3);
-    cr_expect_eq(bed_reopen(&bed, LEAVES), TD_E_CORRUPT);
-    cr_expect_not_null(strstr(bed.error.text, "leaf"), "%s", bed.error.text);
     bed_free(&bed);
 }
 
-/* Which account is which leaf's is known once a block touches it. */
-Test(chain, an_account_that_is_not_its_leafs_stops_the_block)
+Test(chain, a_wrong_leaf_or_key_is_found_by_the_check)
+{
+    struct td_bytes row;
+    begin(CACHE_BYTES);
+    cr_assert_eq(store_chain_page(bed.reader, 0, 0, &bed.arena, &row), TD_OK);
+    for (size_t at = NODE_PAGE_HEAD_BYTES; at < row.len; at += 13u) {
+        flip(row, at);
+        put_page(0, row);
+        cr_expect_eq(node_chain_verify(bed.reader, &bed.error), TD_E_CORRUPT, "byte %zu", at);
+        flip(row, at);
+    }
+    put_page(0, row);
+    cr_assert_eq(node_chain_verify(bed.reader, &bed.error), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_put_key(bed.writer, 5, 1);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    cr_expect_eq(node_chain_verify(bed.reader, &bed.error), TD_E_CORRUPT);
+    cr_expect_not_null(strstr(bed.error.text, "index of keys"), "%s", bed.error.text);
+    bed_free(&bed);
+}
+
+Test(chain, a_page_that_cannot_be_read_stops_the_block)
 {
     struct node_executed e;
-    size_t len;
-    begin(LEAVES);
-    for (uint32_t row = 0; row < memory_store_rows(STORE_CHAIN_ACCOUNTS); row++)
-        memory_store_row(STORE_CHAIN_ACCOUNTS, row, &len)[8 + 31] ^= 1;
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK);
+    struct node_state_stats stats;
+    begin(CACHE_BYTES);
+    put_page(0, td_bytes_of(INIT, sizeof INIT));
     bed_transfer(&bed, 0, &TARGET, 5);
     bed_block(&bed, false);
     cr_expect_eq(bed_execute(&bed, &e), TD_E_CORRUPT);
     cr_expect_eq(node_chain_executed(bed.chain), 0);
+    node_chain_state_stats(bed.chain, &stats);
+    cr_expect_gt(stats.errors, 0);
     bed_free(&bed);
 }
 
@@ -468,7 +487,7 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     struct exec_recoverer by;
     struct node_executed e;
     struct exec_tx txs[2];
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     by = node_chain_recoverer(bed.chain);
     bed_transfer(&bed, 0, &TARGET, 5);
     bed_transfer(&bed, 1, &TARGET, 6);
@@ -498,9 +517,8 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
 Test(chain, the_guest_comes_to_the_same)
 {
     struct bft_executed out[BLOCKS];
-    memory_store_reset();
     bed.guest = TD_GUEST;
-    bed_init(&bed, LEAVES);
+    bed_init(&bed, CACHE_BYTES);
     cr_assert_not_null(bed.chain, "%s", bed.error.text);
     run_scenario(out, AFTER_EACH_COMMIT, true);
     bed_free(&bed);
@@ -509,9 +527,8 @@ Test(chain, the_guest_comes_to_the_same)
 Test(chain, a_guest_that_comes_to_something_else_stops_the_block)
 {
     struct node_executed e;
-    memory_store_reset();
     bed.guest = TD_OTHER_GUEST;
-    bed_init(&bed, LEAVES);
+    bed_init(&bed, CACHE_BYTES);
     cr_assert_not_null(bed.chain, "%s", bed.error.text);
     bed_transfer(&bed, 0, &TARGET, 5);
     bed_block(&bed, false);
@@ -519,9 +536,9 @@ Test(chain, a_guest_that_comes_to_something_else_stops_the_block)
     cr_expect_not_null(strstr(node_chain_why(bed.chain), "guest"), "%s", node_chain_why(bed.chain));
     cr_expect_eq(node_chain_executed(bed.chain), 0);
     bed.guest = "/dev/null";
-    cr_expect_eq(bed_reopen(&bed, LEAVES), TD_E_MALFORMED);
+    cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_MALFORMED);
     bed.guest = "/nowhere";
-    cr_expect_eq(bed_reopen(&bed, LEAVES), TD_E_NOTFOUND);
+    cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_NOTFOUND);
     cr_expect_not_null(strstr(bed.error.text, "/nowhere"), "%s", bed.error.text);
     bed_free(&bed);
 }
@@ -549,7 +566,7 @@ Test(chain, readers_see_whole_blocks)
 {
     pthread_t threads[2];
     uint64_t wrong[2] = {0};
-    begin(LEAVES);
+    begin(CACHE_BYTES);
     for (uint32_t i = 0; i < 2; i++)
         cr_assert_eq(pthread_create(&threads[i], NULL, read_on, &wrong[i]), 0);
     for (uint32_t i = 0; i < 40; i++) {

@@ -17,9 +17,8 @@
 #include "node/batch/runs.h"
 #include "node/chain/chain_internal.h"
 #include "tests/node/chain_bed.h"
-#include "tests/node/store_memory.h"
 
-#define LEAVES 4096u
+#define CACHE_BYTES 4096u
 #define BLOCKS 5u /* the third and the fifth end a batch */
 
 static struct bed bed;
@@ -30,9 +29,8 @@ static void begin(void)
 {
     snprintf(folder, sizeof folder, "/tmp/archive-XXXXXX");
     cr_assert_not_null(mkdtemp(folder));
-    memory_store_reset();
     bed.archive = folder;
-    bed_init(&bed, LEAVES);
+    bed_init(&bed, CACHE_BYTES);
     cr_assert_not_null(bed.chain, "%s", bed.error.text);
 }
 

@@ -10,7 +10,6 @@
 #include "base/core/keccak.h"
 #include "node/chain/chain_internal.h"
 #include "tests/node/chain_bed.h"
-#include "tests/node/store_memory.h"
 
 #define BLOCKS 40u
 #define TARGETS 5u
@@ -45,14 +44,15 @@ static void run_block(void)
 /* By the plain readers of the newest state. */
 static void look(struct seen *out, const struct td_addr *contract)
 {
-    struct exec_reader reader = node_chain_state(bed.chain);
     for (uint32_t i = 0; i < GENESIS_ACCOUNTS; i++)
         node_chain_account(bed.chain, &bed.genesis->accounts[i].addr, &out->senders[i]);
     for (uint32_t i = 0; i < TARGETS; i++) {
         const struct td_addr addr = target(i);
         const struct exec_u256 slot = exec_u256_of(i);
         node_chain_account(bed.chain, &addr, &out->targets[i]);
-        cr_assert_eq(reader.slot(reader.self, contract, &slot, &out->slots[i]), TD_OK);
+        cr_assert_eq(node_chain_slot_at(bed.chain, node_chain_executed(bed.chain), contract, &slot,
+                                        &out->slots[i]),
+                     TD_OK);
     }
     exec_cursor_commit(&out->commitment, node_chain_cursor(bed.chain));
 }
@@ -113,7 +113,6 @@ static struct td_addr deploy(void)
 /* Transfers and slots at random, each state looked at: seen[1 .. BLOCKS].  Returns the contract. */
 static struct td_addr run_scenario(struct seen *seen, bool look_back)
 {
-    memory_store_reset();
     bed_init(&bed, 4096);
     cr_assert_not_null(bed.chain, "%s", bed.error.text);
     const struct td_addr contract = deploy();
@@ -265,7 +264,6 @@ Test(chain_past, the_oldest_go_at_the_bound)
 {
     const struct td_addr to = target(0);
     struct exec_account account;
-    memory_store_reset();
     bed_init(&bed, 4096);
     for (uint32_t n = 1; n <= NODE_PAST_BLOCKS + 10u; n++) {
         if (n % 1000u == 5u)

@@ -11,9 +11,8 @@
 #include "base/host/mem.h"
 #include "node/batch/runs.h"
 #include "tests/node/chain_bed.h"
-#include "tests/node/store_memory.h"
 
-#define LEAVES 8192u
+#define CACHE_BYTES 8192u
 
 static struct bed bed;
 static char folder[64];
@@ -23,13 +22,12 @@ static void begin(uint32_t version)
 {
     snprintf(folder, sizeof folder, "/tmp/version-XXXXXX");
     cr_assert_not_null(mkdtemp(folder));
-    memory_store_reset();
     genesis_version = version;
     bed.archive = folder;
 #ifdef TD_GUEST
     bed.guest = TD_GUEST;
 #endif
-    bed_init(&bed, LEAVES);
+    bed_init(&bed, CACHE_BYTES);
 }
 
 static int remove_one(const char *path, const struct stat *about, int flag, struct FTW *ftw)
@@ -106,7 +104,7 @@ Test(node_chain_version, a_new_chain_has_its_targets_and_21000_gas_pay_a_transfe
     cr_assert_eq(b.receipt_count, 1);
     cr_expect(b.receipts[0].success);
     cr_expect_eq(b.gas_used, 21000);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
     const struct exec_cursor *c = node_chain_cursor(bed.chain);
     cr_expect_eq(exec_cursor_version(c), 2);
     cr_expect_eq(c->native_target, bed.genesis->native_target);
@@ -140,7 +138,7 @@ Test(node_chain_version, a_raise_is_kept_in_store_past_and_archive)
 
     snprintf(past, sizeof past, "%s/past", folder);
     cr_assert_eq(node_chain_save_past(bed.chain, past), TD_OK);
-    cr_assert_eq(bed_reopen(&bed, LEAVES), TD_OK, "%s", bed.error.text);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
     cr_assert_eq(node_chain_load_past(bed.chain, past), TD_OK);
     cr_expect_eq(node_chain_cursor(bed.chain)->native_target, bed.genesis->params.native_limit);
     for (uint32_t i = 0; i < 2; i++) {

@@ -124,7 +124,7 @@ class Configuration(Case):
     def test_a_running_node_escapes_its_name_and_refuses_dense_requests(self):
         self.init()
         flags = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
-                 "--storage.min_free_bytes=0", "--storage.state_leaves=1024",
+                 "--storage.min_free_bytes=0", "--storage.cache_bytes=1048576",
                  *(f"--{name}={free_address()}" for name in ("ops.listen", "p2p.listen", "rpc.http", "rpc.ws"))]
         log = self.folder / "log"
         with log.open("w") as sink, subprocess.Popen([BINARY, "start", *flags, "--log.format=json"], stdout=sink,

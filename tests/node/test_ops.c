@@ -113,6 +113,12 @@ Test(ops, metrics_that_are_promised_are_there)
         {"db_fsync_seconds", "histogram"},
         {"db_size_bytes", "gauge"},
         {"db_oldest_block", "gauge"},
+        {"state_leaves", "gauge"},
+        {"state_oldest_block", "gauge"},
+        {"state_cache_bytes", "gauge"},
+        {"state_cache_hits_total", "counter"},
+        {"state_cache_misses_total", "counter"},
+        {"state_read_errors_total", "counter"},
         {"db_mended_total", "counter"},
         {"disk_free_bytes", "gauge"},
         {"clock_skew_seconds", "gauge"},
@@ -206,7 +212,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 22);
+    cr_assert_eq(x.count, 28);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }

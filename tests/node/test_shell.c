@@ -139,7 +139,7 @@ static void copy_unexecuted(uint64_t end)
     void *memory = malloc(room);
     const struct td_hash *genesis = &bed.genesis->genesis_hash;
     const struct store_chain_options options = {.genesis = *genesis, .create = true};
-    const struct node_chain_options state = {.genesis = bed.genesis, .leaves = 1u << 16};
+    const struct node_chain_options state = {.genesis = bed.genesis};
     cr_assert_eq(store_chain_open(&to, bed.node[1].database, &options, &why), TD_OK);
     cr_assert_eq(store_chain_reader_open(&own, bed.node[1].database, genesis, &why), TD_OK);
     cr_assert_eq(store_chain_reader_open(&from, bed.node[0].database, genesis, &why), TD_OK);

@@ -111,6 +111,10 @@ void chain_put_all(struct store_chain *c, uint64_t height)
     store_chain_put_code(c, &code, bytes_of(2, height, 4000));
     store_chain_put_leaf(c, (uint32_t)height, bytes_of(3, height, 80));
     store_chain_put_page(c, 2, (uint32_t)height, bytes_of(4, height, 2048));
+    store_chain_put_key(c, height * 7u, (uint32_t)height);
+    store_chain_put_redo(c, height, bytes_of(5, height, 80));
+    store_chain_put_history(c, 3, height, bytes_of(6, height, 90));
+    store_chain_put_point(c, height, bytes_of(0, height, 300));
 }
 
 struct td_arena *arena_of_test(void)

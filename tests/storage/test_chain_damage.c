@@ -72,6 +72,12 @@ static size_t read_whole(const char *path, uint8_t *out, size_t max)
     return len;
 }
 
+static enum td_error next_key(void *ctx, uint64_t prefix, uint32_t index)
+{
+    (void)ctx, (void)prefix, (void)index;
+    return TD_E_NOTFOUND;
+}
+
 static enum td_error keep_going(void *ctx, struct td_bytes key, struct td_bytes value)
 {
     uint64_t *sum = ctx;
@@ -120,11 +126,15 @@ static unsigned corrupt_answers(struct store_chain_reader *r, const char *when)
     cr_assert(errs[7] != TD_OK || (n[1] == 1 && index == 1), "%s", when);
     cr_assert(errs[8] != TD_OK || count == 0 || n[2] == 1, "%s", when);
     cr_assert(errs[9] != TD_OK || n[3] == 1, "%s", when);
-    for (int t = STORE_CHAIN_HEADERS; t <= STORE_CHAIN_PAGES; t++) {
+    for (int t = STORE_CHAIN_HEADERS; t <= STORE_CHAIN_REDO; t++) {
         enum td_error err = store_chain_scan(r, (enum store_chain_table)t, keep_going, &sum);
         cr_assert(err == TD_OK || err == TD_E_CORRUPT, "%s: scan %d", when, t);
         corrupt += err == TD_E_CORRUPT;
     }
+    struct td_bytes row;
+    corrupt += store_chain_keys(r, INT64_MAX, UINT32_MAX, next_key, NULL) == TD_E_CORRUPT;
+    corrupt += store_chain_history(r, 3, 0, arena_of_test(), &row) == TD_E_CORRUPT;
+    corrupt += store_chain_point(r, 1, arena_of_test(), &row) == TD_E_CORRUPT;
     return corrupt;
 }
 
@@ -171,7 +181,7 @@ Test(chain_damage, a_changed_column_of_any_table_is_corrupt, .timeout = 120)
             columns++;
         }
     }
-    cr_assert_eq(columns, 56);
+    cr_assert_eq(columns, 69);
     struct store_chain_reader *r = chain_reader();
     cr_assert_eq(store_chain_check(r, NULL, NULL, &e), TD_OK, "%s", e.text);
     cr_assert_eq(corrupt_answers(r, "whole again"), 0);
@@ -257,7 +267,7 @@ Test(chain_damage, another_genesis_and_a_newer_version_are_refused)
     cr_expect_not_null(strstr(e.text, "genesis"), "%s", e.text);
     cr_assert_eq(store_chain_identity(chain_path, &found, &e), TD_OK);
     cr_expect(td_hash_eq(&found, &GENESIS));
-    sql(chain_path, "PRAGMA user_version = 2");
+    sql(chain_path, "PRAGMA user_version = 3");
     cr_expect_eq(open_error(chain_path, true, &e), TD_E_UNSUPPORTED);
     cr_expect_not_null(strstr(e.text, "newer program"), "%s", e.text);
     cr_expect_eq(reader_error(chain_path, &e), TD_E_UNSUPPORTED);

@@ -27,6 +27,12 @@ static void step(struct store_chain *c, uint64_t k)
     store_chain_put_item(c, 5, k % 2u == 0 ? td_bytes_of(NULL, 0) : bytes_of(1, k, 9000));
     if (k == 3)
         store_chain_drop_headers(c, 1, 2);
+    if (k == 2)
+        store_chain_drop_old_state(c);
+    if (k == 3)
+        store_chain_drop_redo(c, 2);
+    if (k == 4)
+        store_chain_drop_history(c);
     if (k == 4)
         store_chain_drop_payloads(c, 3);
     if (k == 5)

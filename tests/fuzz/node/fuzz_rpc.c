@@ -119,6 +119,7 @@ static void open_bed(void)
     TD_ASSERT(getcwd(here, sizeof here) != NULL && mkdtemp(folder) != NULL && chdir(folder) == 0);
     snprintf(database, sizeof database, "%s/memory", folder);
     atexit(leave);
+    bed.path = database;
     bed_init(&bed, 4096);
     TD_ASSERT(bed.chain != NULL && chdir(here) == 0);
     add_block();

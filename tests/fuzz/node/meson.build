@@ -12,7 +12,7 @@ if get_option('fuzz')
     dependencies: node_mempool, include_directories: root, link_args: fuzz_link_args)
   executable('fuzz_node_genesis', 'fuzz_genesis.c', dependencies: node_genesis,
     include_directories: root, link_args: fuzz_link_args)
-  executable('fuzz_node_chain', 'fuzz_chain.c', '../../node/store_memory.c',
+  executable('fuzz_node_chain', 'fuzz_chain.c',
     dependencies: node_chain, include_directories: root, link_args: fuzz_link_args)
   executable('fuzz_node_rpc', 'fuzz_rpc.c', '../../node/chain_bed.c', '../../node/genesis_of.c',
     '../../node/rpc_inline.c', dependencies: [node_rpc, node_chain],
