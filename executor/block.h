@@ -28,6 +28,8 @@ struct exec_published {
     struct td_bytes on, off;
 };
 
+struct exec_recent; /* executor/recent.h */
+
 /* Where the native and the proven run differ. */
 struct exec_ports {
     void *self;
@@ -51,6 +53,7 @@ struct exec_ports {
     const struct td_p2_digest *hashes;
     uint32_t hash_count;
 #if __STDC_HOSTED__
+    const struct exec_recent *recent; /* asked in the reader's place, unless NULL */
     /* Who follows payload entry `index`, which runs next; the port, or its answer, NULL: nobody.
      * Not in the guest. */
     const struct exec_tracer *(*tracer)(void *self, uint32_t index);
