@@ -24,7 +24,7 @@ struct node_recent_rows {
 
 /* ---- block hashes */
 
-void node_recent_hash_put(struct store_chain *writer, const struct exec_recent_hash *entry)
+static void put_hash(struct store_chain *writer, const struct exec_recent_hash *entry)
 {
     const uint64_t number = entry->next - 1u;
     uint8_t row[HASH_ROW_BYTES];
@@ -38,8 +38,8 @@ void node_recent_hash_put(struct store_chain *writer, const struct exec_recent_h
                          td_bytes_of(row, sizeof row));
 }
 
-enum td_error node_recent_hash_load(struct exec_recent_hash *out, struct store_chain_reader *r,
-                                    uint64_t number)
+static enum td_error load_hash(struct exec_recent_hash *out, struct store_chain_reader *r,
+                               uint64_t number)
 {
     _Alignas(16) uint8_t memory[2u * HASH_ROW_BYTES];
     struct td_arena arena;
@@ -58,6 +58,58 @@ enum td_error node_recent_hash_load(struct exec_recent_hash *out, struct store_c
     if (td_reader_finish(&in) != TD_OK)
         return TD_E_CORRUPT;
     return out->next == number + 1u ? TD_OK : TD_E_NOTFOUND;
+}
+
+static uint64_t window_count(const struct exec_cursor *cursor)
+{
+    const uint64_t all = cursor->upgrades == 0 ? 0 : cursor->number - cursor->history.from;
+    return all < EXEC_HISTORY_WINDOW ? all : EXEC_HISTORY_WINDOW;
+}
+
+size_t node_recent_window_bytes(const struct exec_cursor *cursor)
+{
+    const size_t count = (size_t)window_count(cursor);
+    return count == 0 ? 0 : sizeof(struct td_p2_digest) + count * TD_HASH_BYTES;
+}
+
+enum td_error node_recent_window_read(uint8_t *out, const struct exec_cursor *cursor,
+                                      struct store_chain_reader *r)
+{
+    struct td_writer w;
+    td_writer_init(&w, out, node_recent_window_bytes(cursor));
+    for (uint64_t number = cursor->number - window_count(cursor); number < cursor->number;
+         number++) {
+        struct exec_recent_hash entry;
+        const enum td_error err = load_hash(&entry, r, number);
+        if (err != TD_OK)
+            return err;
+        for (uint32_t i = 0; w.len < sizeof entry.before; i++)
+            td_put_u32(&w, entry.before.e[i].v);
+        td_put_hash(&w, &entry.hash);
+    }
+    return TD_OK;
+}
+
+bool node_recent_window_take(struct td_bytes window, const struct exec_cursor *cursor,
+                             struct store_chain *writer)
+{
+    struct exec_recent_hash entry = {.next = cursor->number - window_count(cursor)};
+    struct td_reader r;
+    if (window.len == 0 || window.len != node_recent_window_bytes(cursor))
+        return window.len == node_recent_window_bytes(cursor);
+    td_reader_init(&r, window.ptr, window.len);
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++) {
+        entry.before.e[i].v = td_get_u32(&r);
+        if (entry.before.e[i].v >= TD_KB_P)
+            return false;
+    }
+    while (entry.next++ < cursor->number) {
+        td_get_hash(&r, &entry.hash);
+        if (writer != NULL)
+            put_hash(writer, &entry);
+        exec_history_add(&entry.before, &entry.hash);
+    }
+    return td_p2_digest_eq(&entry.before, &cursor->history.root);
 }
 
 /* ---- a block's rows */
@@ -137,7 +189,7 @@ void node_recent_rows_put(const struct node_recent_rows *rows, struct store_chai
 {
     if (rows == NULL || rows->hash.next == 0)
         return;
-    node_recent_hash_put(writer, &rows->hash);
+    put_hash(writer, &rows->hash);
     for (size_t at = 0; at < rows->pages.len; at += PAGE_BYTES) {
         const size_t left = rows->pages.len - at;
         store_chain_put_cert(
@@ -190,7 +242,7 @@ enum td_error node_recent_load(struct exec_recent *out, const struct exec_cursor
     const uint64_t most = cursor->number - cursor->history.tree_end;
     for (uint64_t back = 1; back <= most && back <= EXEC_RECENT_HASHES; back++) {
         struct exec_recent_hash entry;
-        const enum td_error err = node_recent_hash_load(&entry, r, cursor->number - back);
+        const enum td_error err = load_hash(&entry, r, cursor->number - back);
         if (err == TD_E_NOTFOUND)
             break;
         if (err != TD_OK)

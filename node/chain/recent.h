@@ -26,7 +26,17 @@ TD_MUST_CHECK enum td_error node_recent_load(struct exec_recent *out,
                                              const struct exec_batch *batch,
                                              struct store_chain_reader *r);
 
-/* One block's hash.  Load: TD_E_NOTFOUND, TD_E_CORRUPT, TD_E_IO. */
-void node_recent_hash_put(struct store_chain *writer, const struct exec_recent_hash *entry);
-TD_MUST_CHECK enum td_error node_recent_hash_load(struct exec_recent_hash *out,
-                                                  struct store_chain_reader *r, uint64_t number);
+/* ---- the hashes that the next block may read, as a snapshot carries them
+ *
+ *     the history's root before them 36 | each hash 32, the oldest first
+ *
+ * The cursor says how many there are: none in version 1, at most EXEC_HISTORY_WINDOW. */
+
+size_t node_recent_window_bytes(const struct exec_cursor *cursor);
+/* Fills out[node_recent_window_bytes].  TD_E_NOTFOUND: the database lacks one.  TD_E_CORRUPT,
+ * TD_E_IO. */
+TD_MUST_CHECK enum td_error node_recent_window_read(uint8_t *out, const struct exec_cursor *cursor,
+                                                    struct store_chain_reader *r);
+/* Do they lead to the cursor's root?  Unless `writer` is NULL, their rows are put as well. */
+bool node_recent_window_take(struct td_bytes window, const struct exec_cursor *cursor,
+                             struct store_chain *writer);

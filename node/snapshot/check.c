@@ -6,6 +6,7 @@
 
 #include "base/core/keccak.h"
 #include "base/host/poseidon2_vector.h"
+#include "node/chain/recent.h"
 #include "node/snapshot/led.h"
 #include "node/snapshot/origin.h"
 #include "node/snapshot/sets.h"
@@ -364,6 +365,8 @@ static enum node_snapshot_verdict take_head(struct node_snapshot_check *c, struc
     if (!node_snapshot_possible(h->height, c->epochs))
         return say(c, NODE_SNAPSHOT_BAD,
                    "its block is too early in the epoch, or of an earlier era");
+    if (!node_recent_window_take(h->block_hashes, &h->cursor, NULL))
+        return say(c, NODE_SNAPSHOT_BAD, "its recent block hashes are not the cursor's");
     const struct bft_header *top = &h->headers[h->header_count - 1u];
     const uint64_t epoch = bft_epoch_of(c->epochs, h->height);
     if (top->epoch != bft_epoch_of(c->epochs, top->height) ||

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/core/codec.h"
+#include "node/chain/recent.h"
 
 /* ---- which blocks */
 
@@ -91,8 +92,8 @@ size_t node_snapshot_head_bytes(const struct node_snapshot_head *h)
     return HEAD_BYTES + (h->hashed ? 4u + 8u : 0u) +
            node_cursor_bytes(exec_cursor_version(&h->cursor)) +
            node_closed_bytes(h->closed.version) + (size_t)h->header_count * BFT_HEADER_BYTES +
-           h->proof.len + h->batch_cert.len + h->epoch_cert.len + h->changes.len +
-           (size_t)h->root_count * 4u * TD_P2_DIGEST;
+           h->block_hashes.len + h->proof.len + h->batch_cert.len + h->epoch_cert.len +
+           h->changes.len + (size_t)h->root_count * 4u * TD_P2_DIGEST;
 }
 
 void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
@@ -106,6 +107,8 @@ void node_snapshot_head_encode(uint8_t *out, const struct node_snapshot_head *h)
     node_cursor_encode(room, &h->cursor, &h->batch);
     room = td_put_space(&w, node_closed_bytes(h->closed.version));
     node_closed_encode(room, &h->closed);
+    if (h->block_hashes.len > 0)
+        td_put_bytes(&w, h->block_hashes.ptr, h->block_hashes.len);
     for (uint32_t i = 0; i < NODE_SNAPSHOT_RESULTS; i++) {
         const struct bft_result *x = &h->results[i];
         td_put_hash(&w, &x->state_commitment);
@@ -198,6 +201,7 @@ enum td_error node_snapshot_head_decode(struct node_snapshot_head *h, struct td_
     if (node_cursor_decode(&h->cursor, &h->batch, h->cursor_bytes) != TD_OK ||
         node_closed_decode(&h->closed, closed) != TD_OK)
         return TD_E_MALFORMED;
+    h->block_hashes = td_get_view(&r, node_recent_window_bytes(&h->cursor));
     get_results(&r, h);
     for (uint32_t i = 0; i < BFT_BITMAP_WORDS; i++)
         h->excluded.word[i] = td_get_u64(&r);

@@ -64,6 +64,8 @@ uint64_t node_snapshot_low(uint64_t height, struct bft_epochs epochs);
  *     BatchCert of height | AttestCert that began the epoch, or nothing | roots of chunks, 36 each
  *     | the remaining changes of the validator set (sets.h) to the end
  *
+ * In protocol version 2 the recent block hashes (node/chain/recent.h) follow the closed batch.
+ *
  * The version has NODE_SNAPSHOT_HASHED added: leaves are those of node/state/leaf.h, and before the
  * roots stand the number of parts with changes 4 | time of the last upgrade in ms 8, or 0.  Without
  * it, as release 0.1 made them, leaves have addresses (below).  Nobody signs that time.
@@ -83,6 +85,7 @@ struct node_snapshot_head {
     struct exec_batch batch;
     struct td_bytes cursor_bytes; /* both, as they came */
     struct node_closed closed;
+    struct td_bytes block_hashes; /* node/chain/recent.h; as many as the cursor says */
     struct bft_result results[NODE_SNAPSHOT_RESULTS]; /* block_hash is not in the encoding */
     struct bft_bitmap excluded;
     uint32_t header_count;

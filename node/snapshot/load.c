@@ -12,6 +12,7 @@
 #include "base/host/folder.h"
 #include "node/chain/encode.h"
 #include "node/chain/era_mark.h"
+#include "node/chain/recent.h"
 #include "node/snapshot/file.h"
 #include "node/snapshot/sets.h"
 #include "node/state/build.h"
@@ -187,6 +188,7 @@ static bool put_rest(struct loading *l)
     put_block(l, &h->headers[NODE_SNAPSHOT_RESULTS - 1u], &h->cursor.block_hash,
               node_snapshot_origin_ms(l->check));
     put_upgrade(l, h);
+    (void)node_recent_window_take(h->block_hashes, &h->cursor, l->db); /* checked with the head */
     node_closed_encode(closed, &h->closed);
     store_chain_put_item(l->db, NODE_ITEM_CURSOR, h->cursor_bytes);
     store_chain_put_item(l->db, NODE_ITEM_CLOSED,

@@ -5,6 +5,7 @@
 
 #include "base/core/codec.h"
 #include "node/chain/oldest.h"
+#include "node/chain/recent.h"
 #include "node/snapshot/check.h"
 #include "node/snapshot/origin.h"
 #include "node/snapshot/sets.h"
@@ -243,6 +244,14 @@ static enum td_error read_excluded(struct node_snapshot_making *m, struct td_are
     return epoch == node_genesis_epochs(m->genesis).first ? TD_OK : TD_E_NOTFOUND;
 }
 
+static enum td_error read_block_hashes(struct node_snapshot_making *m)
+{
+    const size_t len = node_recent_window_bytes(&m->head.cursor);
+    uint8_t *bytes = malloc(len + 1u);
+    m->head.block_hashes = td_bytes_of(bytes, len);
+    return bytes == NULL ? TD_E_NOMEM : node_recent_window_read(bytes, &m->head.cursor, m->reader);
+}
+
 static enum td_error take_memory(struct node_snapshot_making *m)
 {
     const size_t chunks = node_snapshot_chunks(m->head.cursor.leaf_count);
@@ -288,6 +297,8 @@ enum td_error node_snapshot_begin(struct node_snapshot_making **out,
     if (err == TD_OK)
         err = read_excluded(m, &arena);
     if (err == TD_OK)
+        err = read_block_hashes(m);
+    if (err == TD_OK)
         err = take_memory(m);
     if (err == TD_OK)
         err = node_snapshot_file_open(&m->file, path, NODE_SNAPSHOT_MAKE);
@@ -322,6 +333,7 @@ void node_snapshot_making_free(struct node_snapshot_making *m)
         return;
     node_snapshot_file_close(m->file);
     free(m->head.roots);
+    free((void *)m->head.block_hashes.ptr);
     free(m);
 }
 
