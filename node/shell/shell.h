@@ -120,6 +120,8 @@ void node_shell_announce(struct node_shell *s, struct td_bytes raw);
  * or has learnt its validator address from a remote signer.
  */
 #define NODE_SHELL_AGAIN (-1)
+/* In node_shell_error: the sign guard is of a later era than the genesis is in. */
+#define NODE_SHELL_LATER_GUARD (-2)
 int node_shell_exit_code(const struct node_shell *s);
 
 struct node_chain *node_shell_chain(struct node_shell *s);
