@@ -2,6 +2,7 @@
 
 #include "executor/block/block_internal.h"
 #include "executor/chips.h"
+#include "executor/recent.h"
 #include "executor/system.h"
 #include "executor/tree/tree_internal.h"
 
@@ -67,6 +68,19 @@ static enum td_error proven_hash(const struct exec_ports *ports, uint32_t depth,
     return TD_OK;
 }
 
+static enum td_error kept_hash(const struct run *r, const struct exec_u256 *slot,
+                               struct exec_u256 *out)
+{
+#if __STDC_HOSTED__
+    enum td_error err = TD_E_CORRUPT;
+    if (r->ports->recent != NULL) {
+        (void)exec_recent_slot(r->ports->recent, r->cursor, &EXEC_HISTORY_ADDRESS, slot, out, &err);
+        return err;
+    }
+#endif
+    return r->reader->slot(r->reader->self, &EXEC_HISTORY_ADDRESS, slot, out);
+}
+
 static bool read_slot(void *self, const struct exec_u256 *slot, struct exec_u256 *out,
                       enum td_error *err)
 {
@@ -85,7 +99,7 @@ static bool read_slot(void *self, const struct exec_u256 *slot, struct exec_u256
     else if (r->ports->hashes != NULL)
         *err = proven_hash(r->ports, depth, out);
     else
-        *err = r->reader->slot(r->reader->self, &EXEC_HISTORY_ADDRESS, slot, out);
+        *err = kept_hash(r, slot, out);
     return true;
 }
 

@@ -88,7 +88,8 @@ struct node_chain_options node_era_chain_options(const struct node_genesis *g,
 {
     return (struct node_chain_options){
         .genesis = g,
-        .leaves = (uint32_t)node_config_number(config, NODE_OPT_STORAGE_STATE_LEAVES)};
+        .cache_bytes = (size_t)node_config_number(config, NODE_OPT_STORAGE_CACHE_BYTES),
+        .keep_history = node_config_boolean(config, NODE_OPT_STORAGE_ARCHIVE)};
 }
 
 enum td_error node_era_database_open(struct node_era_database *out, const char *path,
