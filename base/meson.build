@@ -11,7 +11,7 @@ base_core = declare_dependency(link_with: base_core_lib, include_directories: ro
 base_host_deps = [dependency('libsecp256k1'), dependency('libsodium'), dependency('threads')]
 base_host_src = files('host/checksum.c', 'host/clock.c', 'host/escape.c', 'host/file.c', 'host/folder.c',
   'host/json_cost.c', 'host/keccak_batch.c', 'host/log.c', 'host/log_file.c', 'host/mem.c', 'host/pool.c',
-  'host/poseidon2_vector.c', 'host/secp.c', 'host/secret.c', 'host/text.c')
+  'host/poseidon2_vector.c', 'host/secp.c', 'host/secp_scalar.c', 'host/secret.c', 'host/text.c')
 # Each for its own instructions; the processor is asked before one is called.
 base_host_vector = []
 if host_machine.cpu_family() == 'x86_64'
@@ -20,6 +20,10 @@ if host_machine.cpu_family() == 'x86_64'
       'host/poseidon2_vector_' + path + '.c', include_directories: root, c_args: [flag, '-O3'])
     base_host_vector += static_library('base_keccak_' + path, 'host/keccak_batch_vector.c',
       include_directories: root, c_args: ['-mno-avx512f', flag, '-O3'])
+  endforeach
+  foreach path, flags : {'avx2': ['-mno-avx512f', '-mavx2'], 'ifma': ['-mavx512f', '-mavx512ifma']}
+    base_host_vector += static_library('base_secp_' + path, 'host/secp_lanes.c', include_directories: root,
+      c_args: flags + ['-O3'])
   endforeach
 endif
 base_host_lib = static_library('base_host', base_host_src, include_directories: root,

@@ -1,5 +1,6 @@
 #include "base/host/secp.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 
 #include <secp256k1.h>
@@ -9,11 +10,13 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "base/host/pool.h"
+#include "base/host/secp_lanes.h"
 
 _Static_assert(sizeof(secp256k1_pubkey) == sizeof(struct td_secp_pub), "opaque key size");
 
 struct td_secp {
     secp256k1_context *lib;
+    const struct td_secp_lanes *lanes; /* NULL: the library does all */
 };
 
 /* n / 2 rounded down: the largest s that is low. */
@@ -28,6 +31,22 @@ static const uint8_t FIELD_LESS_ORDER[32] = {
     0x45, 0x51, 0x23, 0x19, 0x50, 0xB7, 0x5F, 0xC4, 0x40, 0x2D, 0xA1, 0x72, 0x2F, 0xC9, 0xBA, 0xEE,
 };
 
+bool td_secp_path_set(struct td_secp *ctx, enum td_secp_path path)
+{
+    const struct td_secp_lanes *lanes = NULL;
+#if defined(__x86_64__)
+    if (path == TD_SECP_AVX2 && __builtin_cpu_supports("avx2"))
+        lanes = &td_secp_lanes_avx2;
+    if (path == TD_SECP_IFMA && __builtin_cpu_supports("avx512f") &&
+        __builtin_cpu_supports("avx512ifma"))
+        lanes = &td_secp_lanes_ifma;
+#endif
+    if (lanes == NULL && path != TD_SECP_LIBRARY)
+        return false;
+    ctx->lanes = lanes;
+    return true;
+}
+
 struct td_secp *td_secp_new(void)
 {
     if (sodium_init() < 0)
@@ -35,6 +54,8 @@ struct td_secp *td_secp_new(void)
     struct td_secp *ctx = malloc(sizeof *ctx);
     if (ctx == NULL)
         return NULL;
+    if (!td_secp_path_set(ctx, TD_SECP_IFMA) && !td_secp_path_set(ctx, TD_SECP_AVX2))
+        ctx->lanes = NULL;
     ctx->lib = secp256k1_context_create(SECP256K1_CONTEXT_NONE);
     if (ctx->lib == NULL)
         goto fail;
@@ -257,7 +278,123 @@ enum td_error td_secp_recover(const struct td_secp *ctx, struct td_addr *addr,
     return err;
 }
 
+/* ---- tables, whose entries the library computes */
+
+struct td_secp_table {
+    struct td_secp_point
+        entries[TD_SECP_WINDOWS(TD_SECP_KEY_BITS) * TD_SECP_HALF(TD_SECP_KEY_BITS)];
+};
+_Static_assert(sizeof(struct td_secp_table) == TD_SECP_TABLE_BYTES, "the size that callers know");
+
+static void coordinates_of(const secp256k1_context *lib, uint8_t xy[64],
+                           const secp256k1_pubkey *pub)
+{
+    uint8_t point[65]; /* 0x04, x, y */
+    size_t len = sizeof point;
+    (void)secp256k1_ec_pubkey_serialize(lib, point, &len, pub, SECP256K1_EC_UNCOMPRESSED);
+    TD_ASSERT(len == sizeof point);
+    memcpy(xy, point + 1, 64);
+}
+
+/* No multiple in a table is the point at infinity: the group's order is a larger prime. */
+static secp256k1_pubkey sum_of(const secp256k1_context *lib, secp256k1_pubkey a, secp256k1_pubkey b)
+{
+    const secp256k1_pubkey *const both[] = {&a, &b};
+    secp256k1_pubkey sum;
+    TD_ASSERT(secp256k1_ec_pubkey_combine(lib, &sum, both, 2) == 1);
+    return sum;
+}
+
+static void table_fill(const secp256k1_context *lib, struct td_secp_point *out, unsigned bits,
+                       secp256k1_pubkey base)
+{
+    for (unsigned window = 0; window < TD_SECP_WINDOWS(bits); window++) {
+        secp256k1_pubkey multiple = base;
+        for (unsigned d = 1; d <= TD_SECP_HALF(bits); d++) {
+            uint8_t xy[64];
+            if (d > 1)
+                multiple = sum_of(lib, multiple, base);
+            coordinates_of(lib, xy, &multiple);
+            *out++ = (struct td_secp_point){td_u256_from_be(xy), td_u256_from_be(xy + 32)};
+        }
+        base = sum_of(lib, multiple, multiple);
+    }
+}
+
+static _Alignas(64) struct td_secp_point
+    generator_table[TD_SECP_WINDOWS(TD_SECP_GENERATOR_BITS) * TD_SECP_HALF(TD_SECP_GENERATOR_BITS)];
+
+static void generator_fill(void)
+{
+    /* SEC 2, section 2.4.1. */
+    static const uint8_t GENERATOR[33] = {0x02, 0x79, 0xBE, 0x66, 0x7E, 0xF9, 0xDC, 0xBB, 0xAC,
+                                          0x55, 0xA0, 0x62, 0x95, 0xCE, 0x87, 0x0B, 0x07, 0x02,
+                                          0x9B, 0xFC, 0xDB, 0x2D, 0xCE, 0x28, 0xD9, 0x59, 0xF2,
+                                          0x81, 0x5B, 0x16, 0xF8, 0x17, 0x98};
+    const secp256k1_context *lib = secp256k1_context_static;
+    secp256k1_pubkey g;
+    TD_ASSERT(secp256k1_ec_pubkey_parse(lib, &g, GENERATOR, sizeof GENERATOR) == 1);
+    table_fill(lib, generator_table, TD_SECP_GENERATOR_BITS, g);
+}
+
+/* The first call in a process takes 15 ms. */
+static const struct td_secp_point *generator(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    TD_ASSERT(pthread_once(&once, generator_fill) == 0);
+    return generator_table;
+}
+
+const struct td_secp_table *td_secp_table_init(const struct td_secp *ctx, void *memory,
+                                               const struct td_secp_pub *pub)
+{
+    struct td_secp_table *table = memory;
+    if (ctx->lanes == NULL)
+        return NULL;
+    (void)generator();
+    table_fill(ctx->lib, table->entries, TD_SECP_KEY_BITS, pub_get(pub));
+    return table;
+}
+
 /* ---- many at once */
+
+/* Replaces 1 to TD_SECP_LANES_MAX scalars, none zero, by their inverses, with one inversion
+ * (Montgomery's trick).  False: that inverse does not check. */
+static bool invert_all(struct td_u256 *values, size_t count)
+{
+    struct td_u256 product[TD_SECP_LANES_MAX] = {values[0]};
+    for (size_t i = 1; i < count; i++)
+        product[i] = td_scalar_mul(&product[i - 1], &values[i]);
+    struct td_u256 inverse = td_scalar_inverse(&product[count - 1]);
+    const struct td_u256 one = td_scalar_mul(&inverse, &product[count - 1]);
+    for (size_t i = count - 1; i > 0; i--) {
+        const struct td_u256 value = values[i];
+        values[i] = td_scalar_mul(&inverse, &product[i - 1]);
+        inverse = td_scalar_mul(&inverse, &value);
+    }
+    values[0] = inverse;
+    return one.w[0] == 1 && (one.w[1] | one.w[2] | one.w[3]) == 0;
+}
+
+/* SEC 1, section 4.1.4.  Only x = r is confirmed, never x = r + n, as invariant 2 has it. */
+bool td_secp_confirm(const struct td_secp *ctx, const struct td_secp_item *item)
+{
+    uint8_t compact[TD_SIG_BYTES];
+    if (ctx->lanes == NULL || item->table == NULL || !compact_get(compact, &item->sig))
+        return false;
+    const struct td_u256 r = td_u256_from_be(compact), s = td_u256_from_be(compact + 32);
+    const struct td_u256 z = td_scalar_reduce(td_u256_from_be(item->digest.b));
+    struct td_u256 inverse = s;
+    if (!td_scalar_in_range(&r) || !td_scalar_in_range(&s) || !invert_all(&inverse, 1))
+        return false;
+    const struct td_secp_verification v = {.table = item->table->entries,
+                                           .r = r,
+                                           .u1 = td_scalar_mul(&z, &inverse),
+                                           .u2 = td_scalar_mul(&r, &inverse),
+                                           .exact = item->exact,
+                                           .odd = item->sig.b[32] >> 7 != 0};
+    return ctx->lanes->confirm(generator(), &v);
+}
 
 struct many {
     const struct td_secp *ctx;
@@ -269,6 +406,10 @@ static void verify_one(void *arg, size_t index)
 {
     const struct many *m = arg;
     const struct td_secp_item *item = &m->items[index];
+    if (td_secp_confirm(m->ctx, item)) {
+        m->ok[index] = true;
+        return;
+    }
     m->ok[index] = item->exact
                        ? td_secp_verify(m->ctx, item->pub, &item->digest, &item->sig)
                        : td_secp_verify_either(m->ctx, item->pub, &item->digest, &item->sig);
@@ -289,21 +430,24 @@ struct recoveries {
     const struct td_secp *ctx;
     const struct td_secp_signed *items;
     struct td_secp_signer *out;
+    size_t count, width; /* items; of one group */
 };
 
-static void recover_one(void *arg, size_t index)
+static void signer_found(struct td_secp_signer *out)
 {
-    const struct recoveries *m = arg;
-    const struct td_secp_signed *item = &m->items[index];
-    struct td_secp_signer *out = &m->out[index];
-    const secp256k1_context *lib = m->ctx->lib;
+    struct td_hash h;
+    out->found = true;
+    td_keccak256(&h, out->xy, sizeof out->xy);
+    memcpy(out->addr.b, h.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+}
+
+static void recover_by_library(const secp256k1_context *lib, struct td_secp_signer *out,
+                               const struct td_secp_signed *item)
+{
     secp256k1_ecdsa_recoverable_signature raw;
     secp256k1_pubkey pub;
-    struct td_hash h;
-    uint8_t compact[64], point[65]; /* 0x04, x, y */
-    size_t len = sizeof point;
+    uint8_t compact[64];
 
-    *out = (struct td_secp_signer){.found = false};
     memcpy(compact, item->r, 32);
     memcpy(compact + 32, item->s, 32);
     /* Parsing refuses r or s >= n; recovery refuses zeros and an r that is no x coordinate. */
@@ -312,21 +456,74 @@ static void recover_one(void *arg, size_t index)
                                                             (int)item->parity) != 1 ||
         secp256k1_ecdsa_recover(lib, &pub, &raw, item->digest.b) != 1)
         return;
-    (void)secp256k1_ec_pubkey_serialize(lib, point, &len, &pub, SECP256K1_EC_UNCOMPRESSED);
-    TD_ASSERT(len == sizeof point);
-    out->found = true;
-    memcpy(out->xy, point + 1, sizeof out->xy);
-    td_keccak256(&h, out->xy, sizeof out->xy);
-    memcpy(out->addr.b, h.b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    coordinates_of(lib, out->xy, &pub);
+    signer_found(out);
+}
+
+/* SEC 1, section 4.1.6: the key is (s * R - z * G) / r. */
+static struct td_secp_recovery recovery_of(const struct td_secp_signed *item,
+                                           const struct td_u256 *r_inverse)
+{
+    const struct td_u256 z = td_scalar_reduce(td_u256_from_be(item->digest.b));
+    const struct td_u256 s = td_u256_from_be(item->s);
+    const struct td_u256 z_by_r = td_scalar_mul(&z, r_inverse), u2 = td_scalar_mul(&s, r_inverse);
+    return (struct td_secp_recovery){.r = td_u256_from_be(item->r),
+                                     .u1 = td_scalar_negate(&z_by_r),
+                                     .u2 = td_scalar_split(&u2),
+                                     .odd = item->parity == 1};
+}
+
+static void recover_by_lanes(const struct td_secp_lanes *lanes, struct td_secp_signer *out,
+                             const struct td_secp_signed *items, size_t count)
+{
+    struct td_secp_recovery work[TD_SECP_LANES_MAX];
+    struct td_u256 inverses[TD_SECP_LANES_MAX];
+    size_t index[TD_SECP_LANES_MAX], used = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct td_u256 r = td_u256_from_be(items[i].r), s = td_u256_from_be(items[i].s);
+        if (items[i].parity > 1 || !td_scalar_in_range(&r) || !td_scalar_in_range(&s))
+            continue;
+        inverses[used] = r;
+        index[used++] = i;
+    }
+    if (used == 0 || !invert_all(inverses, used))
+        return;
+    for (size_t i = 0; i < used; i++)
+        work[i] = recovery_of(&items[index[i]], &inverses[i]);
+    lanes->recover(generator(), work, used);
+    for (size_t i = 0; i < used; i++) {
+        if (!work[i].confirmed)
+            continue;
+        struct td_secp_signer *signer = &out[index[i]];
+        td_u256_to_be(signer->xy, &work[i].key.x);
+        td_u256_to_be(signer->xy + 32, &work[i].key.y);
+        signer->by_vector = true;
+        signer_found(signer);
+    }
+}
+
+/* All lanes together cost about two recoveries by the library. */
+static void recover_group(void *arg, size_t group)
+{
+    const struct recoveries *m = arg;
+    const size_t first = group * m->width;
+    const size_t count = m->count - first < m->width ? m->count - first : m->width;
+    memset(m->out + first, 0, count * sizeof *m->out);
+    if (count > 1)
+        recover_by_lanes(m->ctx->lanes, m->out + first, m->items + first, count);
+    for (size_t i = first; i < first + count; i++)
+        if (!m->out[i].found)
+            recover_by_library(m->ctx->lib, &m->out[i], &m->items[i]);
 }
 
 size_t td_secp_recover_many(const struct td_secp *ctx, struct td_pool *pool,
                             struct td_secp_signer *out, const struct td_secp_signed *items,
                             size_t count)
 {
-    struct recoveries m = {.ctx = ctx, .items = items, .out = out};
+    const size_t width = ctx->lanes == NULL ? 1 : ctx->lanes->width;
+    struct recoveries m = {.ctx = ctx, .items = items, .out = out, .count = count, .width = width};
     size_t found = 0;
-    td_pool_run(pool, recover_one, &m, count);
+    td_pool_run(pool, recover_group, &m, (count + width - 1u) / width);
     for (size_t i = 0; i < count; i++)
         found += out[i].found ? 1u : 0u;
     return found;

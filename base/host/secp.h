@@ -13,7 +13,9 @@
  * 4. The context is randomised once at creation (blinds secret-dependent work), is read-only
  *    afterwards, and may be shared by threads.
  * 5. A secret key lives only in struct td_secp_key and is wiped by td_secp_key_reset.
- * 6. Digests are 32-byte message hashes; nothing here hashes a message. */
+ * 6. Digests are 32-byte message hashes; nothing here hashes a message.
+ * 7. Batches of recoveries, and verifications with a table, first try vector arithmetic
+ *    (secp_lanes.h).  The results are those of the library on every path. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,6 +27,12 @@
 
 struct td_secp;
 struct td_pool;
+
+/* Multiples of a public key, with which a verification takes a fraction of the time. */
+struct td_secp_table;
+#define TD_SECP_TABLE_BYTES ((size_t)52u << 10)
+
+enum td_secp_path { TD_SECP_LIBRARY, TD_SECP_AVX2, TD_SECP_IFMA, TD_SECP_PATHS };
 
 /* A secret scalar, 1 .. n - 1, big-endian. */
 struct td_secp_key {
@@ -41,7 +49,8 @@ struct td_secp_item {
     const struct td_secp_pub *pub; /* borrowed for the call */
     struct td_hash digest;
     struct td_sig sig;
-    bool exact; /* by invariant 2; false: by invariant 3 */
+    bool exact;                        /* by invariant 2; false: by invariant 3 */
+    const struct td_secp_table *table; /* of `pub`, borrowed; or NULL */
 };
 
 /* A signature by its numbers, as transactions and ecrecover have them: s may be high. */
@@ -56,6 +65,7 @@ struct td_secp_signer {
     bool found;
     uint8_t xy[64]; /* the key's coordinates, big-endian: what hints for the proof are made of */
     struct td_addr addr;
+    bool by_vector; /* found without the library */
 };
 
 /* Create a randomised context; NULL when memory or the system's randomness is unavailable. */
@@ -63,6 +73,18 @@ struct td_secp *td_secp_new(void);
 
 /* NULL is allowed. */
 void td_secp_free(struct td_secp *ctx);
+
+/* Take this path instead of the fastest; before the context is shared.  False: the processor lacks
+ * it, and nothing changes. */
+bool td_secp_path_set(struct td_secp *ctx, enum td_secp_path path);
+
+/* Make the table of `pub` in memory[TD_SECP_TABLE_BYTES], aligned to 8 and the caller's; 3 ms.
+ * NULL: this path has no use for tables. */
+const struct td_secp_table *td_secp_table_init(const struct td_secp *ctx, void *memory,
+                                               const struct td_secp_pub *pub);
+
+/* Whether vector arithmetic by itself finds the item good; false says nothing.  For tests. */
+bool td_secp_confirm(const struct td_secp *ctx, const struct td_secp_item *item);
 
 /* Accept a secret of 32 bytes; TD_E_RANGE, and a wiped key, when it is 0 or >= n. */
 TD_MUST_CHECK enum td_error td_secp_key_init(const struct td_secp *ctx, struct td_secp_key *key,

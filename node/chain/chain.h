@@ -79,6 +79,11 @@ TD_MUST_CHECK enum td_error node_chain_verify(struct store_chain_reader *r,
  * while, and a block with the same transaction does not recover it again (60 of 75 µs of a
  * transfer). */
 struct exec_recoverer node_chain_recoverer(struct node_chain *c);
+/* Recover the senders of decoded transactions together, which costs less, so that the recoverer
+ * finds them remembered.  Any thread. */
+#define NODE_RECOVER_AHEAD_MAX 64u
+void node_chain_recover_ahead(struct node_chain *c, const struct exec_tx *const *txs,
+                              uint32_t count);
 
 /* ---- execution (one thread) */
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "node/chain/chain_internal.h"
 
 /* A sender each, and as many authorizations again: what is beyond is recovered when the block asks,
@@ -122,6 +123,30 @@ static bool recover_known(void *self, uint8_t out_xy[64], const struct td_hash *
 struct exec_recoverer node_chain_recoverer(struct node_chain *c)
 {
     return (struct exec_recoverer){c, recover_known};
+}
+
+void node_chain_recover_ahead(struct node_chain *c, const struct exec_tx *const *txs,
+                              uint32_t count)
+{
+    struct node_key keys[NODE_RECOVER_AHEAD_MAX];
+    struct td_secp_signed items[NODE_RECOVER_AHEAD_MAX];
+    struct td_secp_signer signers[NODE_RECOVER_AHEAD_MAX];
+    uint32_t asked = 0;
+    TD_ASSERT(count <= NODE_RECOVER_AHEAD_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        struct exec_signature sender;
+        if (exec_tx_signatures(&sender, 1, txs[i]) == 0)
+            continue;
+        fill_key(&keys[asked], &sender.digest, sender.r, sender.s, sender.parity);
+        signed_of(&items[asked], &keys[asked]);
+        asked += recall(&c->known, &keys[asked]) ? 0u : 1u;
+    }
+    if (asked > 0)
+        (void)td_secp_recover_many(c->ledger.secp, NULL, signers, items, asked);
+    for (uint32_t i = 0; i < asked; i++) {
+        answer(&keys[i], &signers[i]);
+        remember(&c->known, &keys[i]);
+    }
 }
 
 /* ---- the block at hand */

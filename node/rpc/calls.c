@@ -258,6 +258,7 @@ void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *
     for (uint32_t i = 0; i < q->count; i++)
         if (q->calls[i].method != NULL)
             node_rpc_call_part(&q->calls[i], q->calls[i].method->prepare, w);
+    node_rpc_recover_senders(q, w);
 }
 
 void node_rpc_request_loop(struct node_rpc_request *q)

@@ -74,9 +74,31 @@ static void read_raw(struct node_rpc_call *c)
     struct send *s = keep_raw(c, raw);
     if (s == NULL || !judge(c, exec_tx_decode(&s->tx, &s->arena, s->raw, b->genesis->chain_id)))
         return;
-    if (judge(c, exec_tx_admit(&b->genesis->params, version, &s->tx))) {
-        const struct exec_recoverer by = node_chain_recoverer(b->chain);
-        (void)judge(c, exec_tx_recover_by(&s->tx, &by));
+    if (judge(c, exec_tx_admit(&b->genesis->params, version, &s->tx)))
+        c->signed_tx = &s->tx;
+}
+
+static void recover(struct node_rpc_call *c)
+{
+    const struct exec_recoverer by = node_chain_recoverer(c->rpc->backend.chain);
+    (void)judge(c, exec_tx_recover_by(c->signed_tx, &by));
+}
+
+void node_rpc_recover_senders(struct node_rpc_request *q, struct node_rpc_worker *w)
+{
+    for (uint32_t first = 0; first < q->count; first += NODE_RECOVER_AHEAD_MAX) {
+        const struct exec_tx *txs[NODE_RECOVER_AHEAD_MAX];
+        struct node_rpc_call *calls[NODE_RECOVER_AHEAD_MAX];
+        uint32_t count = 0;
+        for (uint32_t i = first; i < q->count && i < first + NODE_RECOVER_AHEAD_MAX; i++) {
+            calls[count] = &q->calls[i];
+            txs[count] = q->calls[i].signed_tx;
+            count += txs[count] != NULL ? 1u : 0u;
+        }
+        if (count > 1)
+            node_chain_recover_ahead(q->rpc->backend.chain, txs, count);
+        for (uint32_t i = 0; i < count; i++)
+            node_rpc_call_part(calls[i], recover, w);
     }
 }
 

@@ -102,12 +102,16 @@ struct node_rpc_call {
     const json_t *params; /* an array, or NULL */
     struct td_bytes id;   /* as it was written; empty: a notification */
     bool done;
-    int code;             /* other than 0: `out` holds an error's members behind its code */
-    struct node_text out; /* the result */
-    void *keep;           /* from part to part: malloc'ed, freed with the call */
+    int code;                  /* other than 0: `out` holds an error's members behind its code */
+    struct node_text out;      /* the result */
+    void *keep;                /* from part to part: malloc'ed, freed with the call */
+    struct exec_tx *signed_tx; /* in `keep`, set by prepare: its sender is still to be recovered */
     uint64_t ns;
     struct node_rpc_wait wait;
 };
+
+/* After prepare: recover the senders of all calls' signed_tx, together (methods_tx.c). */
+void node_rpc_recover_senders(struct node_rpc_request *q, struct node_rpc_worker *w);
 
 /* Work for a worker and what the loop does when it is done. */
 struct node_rpc_job {

@@ -129,12 +129,16 @@ static void begin_bundle(struct node_shell *s, uint32_t except)
     td_put_u8(&g->writer, NODE_BUNDLE_KIND);
 }
 
+int64_t shell_gossip_pause(const struct node_shell *s)
+{
+    const int64_t share = s->config.block_interval_ns / 32;
+    return share < SHELL_GOSSIP_PAUSE_NS ? share : SHELL_GOSSIP_PAUSE_NS;
+}
+
 static void arm(struct node_shell *s)
 {
     const struct shell_gossip *g = s->gossip;
-    const int64_t share = s->config.block_interval_ns / 32;
-    const int64_t pause = share < SHELL_GOSSIP_PAUSE_NS ? share : SHELL_GOSSIP_PAUSE_NS;
-    const int64_t wait = g->sent_ns + pause - shell_mono(s);
+    const int64_t wait = g->sent_ns + shell_gossip_pause(s) - shell_mono(s);
     if (wait <= 0)
         event_active(g->timer, EV_TIMEOUT, 0);
     else

@@ -24,6 +24,8 @@ void shell_gossip_free(struct node_shell *s);
 /* Copies `raw`, which goes to all but `except` (P2P_NO_PEER: to all), and counts its copies in
  * stats.tx_copies. */
 void shell_gossip_put(struct node_shell *s, uint32_t except, struct td_bytes raw);
+/* Nanoseconds between bundles. */
+int64_t shell_gossip_pause(const struct node_shell *s);
 /* Queue what has been collected for the sockets now. */
 void shell_gossip_flush(struct node_shell *s);
 

@@ -62,6 +62,9 @@ static void inbound_free(struct shell_inbound *in)
     free(in->checks);
     free(in->items);
     free(in->pubs);
+    for (uint32_t i = 0; in->tables != NULL && i < in->check_count; i++)
+        node_blob_drop(in->tables[i]);
+    free(in->tables);
     free(in->ok);
     free(in);
 }
@@ -78,6 +81,10 @@ void shell_inbound_clear(struct node_shell *s)
             inbound_free(s->peers[i].surplus[k]);
             s->peers[i].surplus[k] = NULL;
         }
+    for (uint32_t i = 0; i < BFT_SIGNERS_MAX; i++) {
+        node_blob_drop(s->key_tables[i].memory);
+        s->key_tables[i] = (struct shell_key_table){0};
+    }
     s->in_end = &s->in_first;
     s->in_count = s->in_checks = 0;
     s->in_bytes = 0;
@@ -101,12 +108,43 @@ static void keys_fill(struct node_shell *s, struct shell_keys *k, const struct b
             k->known = false; /* genesis was checked; a set from L1 is checked where it arrives */
 }
 
+/* A table takes 3 ms, so the loop makes one at a time. */
+static const struct timeval TABLE_PAUSE = {.tv_usec = 50000};
+
+static bool is_table_of(const struct shell_key_table *t, const struct td_secp_pub *pub)
+{
+    return t->memory != NULL && memcmp(&t->pub, pub, sizeof *pub) == 0;
+}
+
+void shell_table_tick(evutil_socket_t fd, short what, void *arg)
+{
+    struct node_shell *s = arg;
+    const struct shell_keys *members = &s->keys[1];
+    (void)fd;
+    (void)what;
+    for (; members->known && s->tabled < members->count; s->tabled++) {
+        struct shell_key_table *t = &s->key_tables[s->tabled];
+        if (is_table_of(t, &members->pub[s->tabled]))
+            continue;
+        node_blob_drop(t->memory);
+        *t = (struct shell_key_table){members->pub[s->tabled], node_blob_new(TD_SECP_TABLE_BYTES),
+                                      NULL};
+        if (t->memory != NULL) /* else the library verifies, and this is tried again */
+            t->table = td_secp_table_init(s->o.secp, t->memory->bytes, &t->pub);
+        event_add(s->table_timer, &TABLE_PAUSE);
+        return;
+    }
+}
+
 void shell_epoch_keys(struct node_shell *s)
 {
     bft_sets_get(s->replica, &s->verify_ctx.sets);
     keys_fill(s, &s->keys[0], s->verify_ctx.sets.prev);
     keys_fill(s, &s->keys[1], s->verify_ctx.sets.cur);
     keys_fill(s, &s->keys[2], s->verify_ctx.sets.next);
+    s->tabled = 0;
+    if (s->table_timer != NULL)
+        event_add(s->table_timer, &TABLE_PAUSE);
 }
 
 const struct td_secp_pub *shell_key_of(const struct node_shell *s, uint64_t epoch, uint16_t signer)
@@ -468,7 +506,9 @@ static bool plan_checks(struct node_shell *s, struct shell_inbound *in, uint32_t
     in->items = calloc(kept, sizeof *in->items);
     in->pubs = malloc(kept * sizeof *in->pubs);
     in->ok = calloc(kept, sizeof *in->ok);
-    if (in->checks == NULL || in->items == NULL || in->pubs == NULL || in->ok == NULL)
+    in->tables = calloc(kept, sizeof(struct node_blob *));
+    if (in->tables == NULL || in->checks == NULL || in->items == NULL || in->pubs == NULL ||
+        in->ok == NULL)
         return false;
     memcpy(in->checks, s->scratch, kept * sizeof *in->checks);
     for (uint32_t i = 0; i < kept; i++) {
@@ -479,6 +519,11 @@ static bool plan_checks(struct node_shell *s, struct shell_inbound *in, uint32_t
         in->pubs[i] = *pub;
         in->items[i] = (struct td_secp_item){
             .pub = &in->pubs[i], .digest = k->digest, .sig = k->sig, .exact = k->exact};
+        const struct shell_key_table *t = &s->key_tables[k->signer];
+        if (is_table_of(t, pub)) {
+            in->tables[i] = node_blob_ref(t->memory);
+            in->items[i].table = t->table;
+        }
     }
     return true;
 }

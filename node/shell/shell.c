@@ -408,13 +408,16 @@ static bool make_threads(struct node_shell *s, struct node_shell_error *e)
     s->flush_timer = evtimer_new(s->o.base, shell_flush_tick, s);
     s->sign_timer = evtimer_new(s->o.base, shell_sign_tick, s);
     s->make_timer = evtimer_new(s->o.base, shell_make_tick, s);
+    s->tx_timer = evtimer_new(s->o.base, shell_tx_tick, s);
+    s->table_timer = evtimer_new(s->o.base, shell_table_tick, s);
     if (s->o.l1 != NULL)
         s->l1_timer = event_new(s->o.base, -1, EV_PERSIST, shell_l1_tick, s);
     if ((s->o.l1 != NULL && s->l1_timer == NULL) || s->verify == NULL || s->signer == NULL ||
         s->flush_timer == NULL || s->sign_timer == NULL || s->make_timer == NULL ||
         s->writer == NULL || s->exec == NULL || s->serve == NULL || s->tx == NULL ||
         !shell_relay_start(s) || !shell_remote_start(s) || s->timer == NULL ||
-        s->fetch_timer == NULL || !shell_gossip_new(s))
+        s->tx_timer == NULL || s->table_timer == NULL || s->fetch_timer == NULL ||
+        !shell_gossip_new(s))
         return fail(e, NODE_EXIT_INTERNAL, "the system refuses threads or descriptors");
     return true;
 }
@@ -507,6 +510,7 @@ static void stop_threads(struct node_shell *s)
     }
     s->net = NULL;
     node_thread_stop(s->verify, 0);
+    shell_tx_release(s);
     node_thread_stop(s->tx, 0);
     shell_relay_stop(s);
     node_thread_stop(s->serve, 0);
@@ -535,8 +539,8 @@ void node_shell_free(struct node_shell *s)
         s->local_first = l->next;
         free(l);
     }
-    struct event *const timers[] = {s->timer,      s->fetch_timer, s->flush_timer,
-                                    s->sign_timer, s->make_timer,  s->l1_timer};
+    struct event *const timers[] = {s->timer,      s->fetch_timer, s->flush_timer, s->sign_timer,
+                                    s->make_timer, s->l1_timer,    s->tx_timer,    s->table_timer};
     for (size_t i = 0; i < sizeof timers / sizeof timers[0]; i++)
         if (timers[i] != NULL)
             event_free(timers[i]);

@@ -38,6 +38,8 @@
  * others' transactions are dropped for. */
 #define NODE_TX_PEER_MAX (NODE_TX_MAX / 4u)
 #define NODE_TX_PEER_BYTES (NODE_TX_BYTES / 4u)
+/* How long transactions of peers are collected at most before their senders are recovered. */
+#define NODE_TX_PAUSE_NS (INT64_C(60) * 1000000)
 /* Transactions that entered here and are sent again while no block has them: as many as enter in
  * NODE_AGAIN_NS at 1,600 a second.  A block takes one within a second or two where all is well. The
  * rate, all copies counted, is 3 Mbit/s: what each sends when all pools are full, and what it gets.
@@ -141,7 +143,8 @@ struct shell_inbound {
     uint32_t check_count, checked; /* checked: until a piece had a bad one */
     struct bft_sig_check *checks;  /* [check_count] that the cache does not know */
     struct td_secp_item *items;
-    struct td_secp_pub *pubs; /* of the items: the node's tables change with the epoch */
+    struct td_secp_pub *pubs;  /* of the items: the node's tables change with the epoch */
+    struct node_blob **tables; /* of the items, each with a count; NULL: none */
     bool *ok;
     bool failed, verified;
 };
@@ -193,6 +196,13 @@ struct shell_keys {
     bool known;
     uint32_t count;
     struct td_secp_pub pub[BFT_SIGNERS_MAX];
+};
+
+/* A member's table for quick verification (base/host/secp.h); 13 MiB for a set of 256. */
+struct shell_key_table {
+    struct td_secp_pub pub;
+    struct node_blob *memory; /* NULL: not made yet */
+    const struct td_secp_table *table;
 };
 
 /* What a look at a stored final block found damaged. */
@@ -300,6 +310,9 @@ struct node_shell {
     struct bft_sigcache cache;
     void *cache_region;
     struct shell_keys keys[3];
+    struct shell_key_table key_tables[BFT_SIGNERS_MAX]; /* by index in the current set */
+    uint32_t tabled;                                    /* members below this index have theirs */
+    struct event *table_timer;
     struct bft_verify_ctx verify_ctx;
     struct bft_sig_check *scratch; /* [BFT_SIG_CHECKS_MAX] */
 
@@ -353,6 +366,10 @@ struct node_shell {
     /* transactions */
     uint32_t tx_waiting;
     size_t tx_bytes;
+    struct node_job *tx_first, **tx_end; /* collected for the tx thread */
+    uint32_t tx_collected;
+    int64_t tx_released_ns;
+    struct event *tx_timer;
     struct shell_entered entered;
     struct shell_gossip *gossip; /* gossip.c */
     uint64_t evidence_number;
@@ -379,6 +396,7 @@ int64_t shell_mono(const struct node_shell *s);
 /* ---- inbound.c */
 void shell_frame(void *ctx, uint32_t peer, uint8_t *body, size_t len);
 void shell_verify_run(void *ctx, struct node_job *jobs);
+void shell_table_tick(evutil_socket_t fd, short what, void *arg);
 void shell_epoch_keys(struct node_shell *s);
 /* NULL: unknown epoch or signer. */
 const struct td_secp_pub *shell_key_of(const struct node_shell *s, uint64_t epoch, uint16_t signer);
@@ -596,6 +614,9 @@ void shell_send_blob(struct node_shell *s, uint32_t peer, struct node_blob *blob
 
 /* ---- transactions.c */
 void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len);
+/* Hand what was collected to the tx thread. */
+void shell_tx_release(struct node_shell *s);
+void shell_tx_tick(evutil_socket_t fd, short what, void *arg);
 void shell_tx_run(void *ctx, struct node_job *jobs);
 /* A block was executed: what it should have had, perhaps, goes out again. */
 void shell_tx_again(struct node_shell *s);

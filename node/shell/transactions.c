@@ -39,27 +39,40 @@ struct tx_job {
 
 /* ---- on the tx thread */
 
-static void judge(struct node_shell *s, struct td_arena *arena, struct tx_item *t)
+/* All but its signatures. */
+static bool well_formed(const struct node_shell *s, struct td_arena *arena, struct tx_item *t)
 {
     const struct exec_chain *params = &s->o.genesis->params;
-    t->hostile = true; /* an honest node passes on nothing that fails from here on */
     if (exec_tx_decode_hashed(&t->tx, arena, t->raw, params->chain_id) != EXEC_TX_OK ||
         t->tx.gas_limit > params->gas_limit)
-        return;
+        return false;
     t->tx.hash = t->hash;
     /* By what all versions share.  A version's caps are the pool's: the peer may be at another. */
     struct exec_block_env env = {.chain_id = params->chain_id, .gas_limit = params->gas_limit};
-    if (exec_tx_check(&t->tx, &env) != EXEC_TX_OK)
-        return;
+    return exec_tx_check(&t->tx, &env) == EXEC_TX_OK;
+}
+
+/* Transactions of any frames whose senders are recovered together. */
+struct tx_group {
+    uint32_t count;
+    struct tx_item *items[NODE_RECOVER_AHEAD_MAX];
+    const struct exec_tx *txs[NODE_RECOVER_AHEAD_MAX];
+};
+
+static void recover(struct node_shell *s, struct tx_group *g)
+{
     const struct exec_recoverer by = node_chain_recoverer(s->chain); /* its block will ask again */
-    if (exec_tx_recover_by(&t->tx, &by) != EXEC_TX_OK)
-        return;
-    t->hostile = false;
-    t->good = true;
+    node_chain_recover_ahead(s->chain, g->txs, g->count);
+    for (uint32_t i = 0; i < g->count; i++) {
+        g->items[i]->good = exec_tx_recover_by(&g->items[i]->tx, &by) == EXEC_TX_OK;
+        g->items[i]->hostile = !g->items[i]->good;
+    }
+    g->count = 0;
 }
 
 void shell_tx_run(void *ctx, struct node_job *jobs)
 {
+    struct tx_group group = {0};
     for (struct node_job *j = jobs; j != NULL; j = j->next) {
         struct tx_job *t = (struct tx_job *)j;
         struct td_arena arena;
@@ -70,9 +83,17 @@ void shell_tx_run(void *ctx, struct node_job *jobs)
         if (t->memory == NULL)
             continue;
         td_arena_init(&arena, t->memory, room);
-        for (uint32_t i = 0; i < t->count; i++)
-            judge(ctx, &arena, &t->items[i]);
+        for (struct tx_item *item = t->items; item < t->items + t->count; item++) {
+            item->hostile = !well_formed(ctx, &arena, item); /* no honest node passes it on */
+            if (item->hostile)
+                continue;
+            group.txs[group.count] = &item->tx;
+            group.items[group.count++] = item;
+            if (group.count == NODE_RECOVER_AHEAD_MAX)
+                recover(ctx, &group);
+        }
     }
+    recover(ctx, &group);
 }
 
 /* ---- once more */
@@ -172,6 +193,40 @@ static void tx_done(struct node_job *job)
     tx_drop(job);
 }
 
+void shell_tx_release(struct node_shell *s)
+{
+    struct node_job *jobs = s->tx_first;
+    if (jobs == NULL)
+        return;
+    s->tx_first = NULL;
+    s->tx_collected = 0;
+    s->tx_released_ns = shell_mono(s);
+    event_del(s->tx_timer);
+    node_thread_put_all(s->tx, jobs);
+}
+
+void shell_tx_tick(evutil_socket_t fd, short what, void *arg)
+{
+    (void)fd;
+    (void)what;
+    shell_tx_release(arg);
+}
+
+/* A few senders together cost what one does.  Who leads the next round needs them soon; to the
+ * others a sixteenth of the block interval makes no difference. */
+static void release_or_arm(struct node_shell *s)
+{
+    const int64_t share = s->config.block_interval_ns / 16;
+    const int64_t pause = s->view.leader == s->view.signer ? shell_gossip_pause(s)
+                          : share < NODE_TX_PAUSE_NS       ? share
+                                                           : NODE_TX_PAUSE_NS;
+    const int64_t wait = s->tx_released_ns + pause - shell_mono(s);
+    if (wait <= 0 || s->tx_collected >= NODE_RECOVER_AHEAD_MAX)
+        event_active(s->tx_timer, EV_TIMEOUT, 0);
+    else if (!evtimer_pending(s->tx_timer, NULL))
+        event_add(s->tx_timer, &(struct timeval){.tv_usec = wait / 1000});
+}
+
 /* Takes `frame`, of which `raws` are views. */
 static void recover_later(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len,
                           const struct td_bytes *raws, const struct td_hash *hashes, uint32_t count)
@@ -199,7 +254,12 @@ static void recover_later(struct node_shell *s, uint32_t peer, uint8_t *frame, s
     s->tx_bytes += len;
     p->tx_count += count;
     p->tx_bytes += len;
-    node_thread_put(s->tx, &t->job);
+    if (s->tx_first == NULL)
+        s->tx_end = &s->tx_first;
+    *s->tx_end = &t->job;
+    s->tx_end = &t->job.next;
+    s->tx_collected += count;
+    release_or_arm(s);
 }
 
 void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t len)

@@ -436,7 +436,7 @@ Test(base_secp, many_at_once_each_as_exact_as_it_says)
 {
     enum { COUNT = 24 };
     struct bent b = bent_new();
-    struct td_secp_item items[COUNT];
+    struct td_secp_item items[COUNT] = {{0}};
     bool ok[COUNT];
     size_t good = 0;
     struct td_pool *pool = td_pool_new(1);
@@ -462,7 +462,7 @@ Test(base_secp, many_at_once)
 {
     enum { COUNT = 67 };
     struct bent b = bent_new();
-    struct td_secp_item items[COUNT];
+    struct td_secp_item items[COUNT] = {{0}};
     bool ok[COUNT];
     for (unsigned i = 0; i < COUNT; i++) {
         items[i].pub = &b.pub;

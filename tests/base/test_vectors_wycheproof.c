@@ -31,8 +31,31 @@ static void negate(uint8_t s[32])
     }
 }
 
+/* With a table, on every path, the verdict is the same. */
+static void expect_with_table(struct td_secp *ctx, const struct td_pubkey *key,
+                              struct td_secp_item item, bool want)
+{
+    static uint64_t memory[TD_SECP_TABLE_BYTES / sizeof(uint64_t)];
+    static struct td_pubkey tabled;
+    static const struct td_secp_table *table;
+    struct td_secp_pub pub;
+    if (td_secp_pub_decode(ctx, &pub, key) != TD_OK)
+        return;
+    if (memcmp(&tabled, key, sizeof tabled) != 0)
+        table = td_secp_table_init(ctx, memory, &pub);
+    tabled = *key;
+    item.pub = &pub;
+    item.table = table;
+    for (enum td_secp_path path = TD_SECP_AVX2; path < TD_SECP_PATHS; path++) {
+        bool good = want;
+        if (td_secp_path_set(ctx, path))
+            (void)td_secp_verify_many(ctx, NULL, &good, &item, 1);
+        cr_expect_eq(good, want, "path %d", (int)path);
+    }
+}
+
 /* How many of the two parities make (r, s) good for the key; s with its top bit set has none. */
-static unsigned accepted(const struct td_secp *ctx, const struct td_pubkey *key,
+static unsigned accepted(struct td_secp *ctx, const struct td_pubkey *key,
                          const struct td_hash *digest, const uint8_t rs[64])
 {
     unsigned count = 0;
@@ -40,7 +63,10 @@ static unsigned accepted(const struct td_secp *ctx, const struct td_pubkey *key,
         struct td_sig sig;
         memcpy(sig.b, rs, 64);
         sig.b[32] = (uint8_t)(sig.b[32] | parity << 7);
-        count += td_secp_verify_pubkey(ctx, key, digest, &sig) ? 1u : 0u;
+        const bool good = td_secp_verify_pubkey(ctx, key, digest, &sig);
+        expect_with_table(
+            ctx, key, (struct td_secp_item){.digest = *digest, .sig = sig, .exact = true}, good);
+        count += good ? 1u : 0u;
     }
     return count;
 }

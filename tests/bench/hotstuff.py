@@ -18,8 +18,8 @@ REPLICAS = 4
 WARM_UP_S = 1
 START_S = 10
 SAMPLE = re.compile(r"^(\S+ \S+) \[hotstuff info\] ([\d.]+)$", re.M)
-# One thread of each kind is its fastest setting on two cores.
-THREADS = "nworker = 1\nrepnworker = 1\nclinworker = 1\nrepburst = 1000\ncliburst = 1000\n"
+# Its default of eight threads for clients would only compete on a small machine.
+THREADS = "repnworker = 1\nclinworker = 1\nrepburst = 1000\ncliburst = 1000\n"
 
 
 class Failed(Exception):
@@ -60,20 +60,20 @@ class HotStuff:
             raise Failed(f"{name} ended with status {made.returncode}")
         return [dict(word.split(":") for word in line.split()) for line in made.stdout.splitlines()]
 
-    def configure(self, folder, block, ports):
-        common = f"block-size = {block}\npace-maker = dummy\n{THREADS}"
+    def configure(self, folder, block, verifiers, ports):
+        common = f"block-size = {block}\npace-maker = dummy\nnworker = {verifiers}\n{THREADS}"
         for i, (key, tls) in enumerate(zip(self.keys, self.certificates)):
             common += f"replica = 127.0.0.1:{ports[i]};{ports[REPLICAS + i]}, {key['pub']}, {tls['cid']}\n"
             (folder / f"{i}.conf").write_text(
                 f"privkey = {key['sec']}\ntls-privkey = {tls['sec']}\ntls-cert = {tls['crt']}\nidx = {i}\n")
         (folder / "hotstuff.conf").write_text(common)
 
-    def run(self, block, outstanding, seconds):
-        """Commands a second, and their sorted latencies in milliseconds."""
+    def run(self, block, outstanding, verifiers, seconds):
+        """With so many threads that verify signatures: commands a second, and their sorted latencies in milliseconds."""
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
             ports = free_ports(2 * REPLICAS)
-            self.configure(folder, block, ports)
+            self.configure(folder, block, verifiers, ports)
 
             def start(name, *words, errors=subprocess.DEVNULL):
                 process = subprocess.Popen([self.program(name), *map(str, words)], cwd=folder, text=True,
@@ -89,14 +89,23 @@ class HotStuff:
                     raise Failed("its replicas did not start")
                 time.sleep(0.05)
             time.sleep(1.5)  # they connect to each other again after a second
+            log = folder / "latencies"
             client = start("hotstuff-client", "--idx", 0, "--iter", -1, "--max-async", outstanding,
-                           errors=subprocess.PIPE)
+                           errors=stack.enter_context(log.open("w")))
             time.sleep(WARM_UP_S + seconds)
             client.send_signal(signal.SIGTERM)
-            try:
-                return measured(SAMPLE.findall(client.communicate(timeout=60)[1]), seconds)
-            except subprocess.TimeoutExpired as error:
-                raise Failed("its client did not end") from error
+            wait_until_printed(client, log)
+            return measured(SAMPLE.findall(log.read_text()), seconds)
+
+
+def wait_until_printed(client, log):
+    """The client prints its latencies when it is told to end, and may then hang."""
+    size, until = 0, time.monotonic() + START_S
+    while client.poll() is None and time.monotonic() < until:
+        time.sleep(0.5)
+        size, before = log.stat().st_size, size
+        if size == before > 0:
+            return
 
 
 def measured(samples, seconds):

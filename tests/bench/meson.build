@@ -4,6 +4,9 @@ bench_figures = executable('bench_figures',
   dependencies: [consensus, base_host, version_dep])
 benchmark('figures', bench_figures, timeout: 600)
 
+bench_signatures = executable('bench_signatures', 'signatures.c', dependencies: base_host)
+benchmark('signatures', bench_signatures)
+
 bench_mempool = executable('bench_mempool', 'mempool.c', 'timing.c',
   dependencies: [node_mempool, version_dep])
 benchmark('mempool', bench_mempool, timeout: 600)
