@@ -18,4 +18,6 @@ if [ ! -e "$folder/built" ]; then
     ninja -C "$folder/build" >&2
     touch "$folder/built"
 fi
+# With npm's packages beside it, it deploys its own contracts and not those of the working directory.
+ln -sfn "$PWD/node_modules" "$folder/node_modules"
 echo "$folder/build/tandem"

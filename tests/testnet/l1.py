@@ -94,7 +94,8 @@ class Settlement(unittest.TestCase):
         until("it is gone", lambda: not alive(pid))
         self.assertNotIn("the chain is on L1", log.read_text())
         said = self.tandem("l1", "deploy", "--home", self.homes[0], "--sender", self.dir / "l1/deployer", "--fund", 10**18,
-                           "--contracts", ROOT / "build/forge/out", *self.homes)
+                           "--contracts", ROOT / "build/forge/out", "--council", "development", "--test-token", "--back",
+                           *self.homes)
         self.assertIn("the chain is on L1", said)
         return said
 
@@ -105,6 +106,7 @@ class Settlement(unittest.TestCase):
         self.assertEqual(int(self.l1("eth_getTransactionCount", account["account"], "latest"), 16), steps, "each once")
         self.check_start(account["contract"])
         self.check_set(account["registry"])
+        self.check_contracts()
         self.check_request(account["contract"])
         until("a batch on L1", lambda: self.status()["committed"] >= 1, PATIENCE_S)
         self.tandem("testnet", "down", "--dir", self.dir)
@@ -129,6 +131,21 @@ class Settlement(unittest.TestCase):
         validators = json.loads((self.homes[0] / "genesis.json").read_text())["validators"]
         members = sorted(v["address"][2:] + v["key"][2:] + f"{v['stake']:016x}" for v in validators)
         self.assertEqual(code, "0x" + f"{len(members):04x}" + "".join(members))
+
+    def check_contracts(self):
+        """They are the release's, where the network's file says; `doctor` finds a verifier that accepts everything."""
+        said = json.loads(self.tandem("l1", "verify", "--json", "--home", self.homes[0]))
+        listed = json.loads((self.dir / "testnet.json").read_text())["contracts"]
+        self.assertGreater(len(self.l1("eth_getCode", listed.pop("testToken"), "latest")), 2)
+        self.assertEqual((said["contracts"], [check for check in said["checks"] if check["warning"]]), (listed, []))
+        self.assertEqual(int(self.l1("eth_getBalance", listed["bridge"], "latest"), 16), 100_000 * 10**18)
+        verifier = self.status()["verifier"]
+        code = self.l1("eth_getCode", verifier, "latest")
+        self.l1("anvil_setCode", verifier, "0x60015f5260205ff3")
+        self.l1("evm_mine")
+        done = subprocess.run([BINARY, "doctor", "--home", self.homes[0]], capture_output=True, text=True, check=False)
+        self.l1("anvil_setCode", verifier, code)
+        self.assertRegex(done.stdout, "✗ L1 contracts +verifiers: entry 2 .* may accept anything")
 
     def check_request(self, contract):
         """Anybody's request on L1 is a transaction on L2: ether sent there is minted here."""

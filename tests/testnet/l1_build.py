@@ -27,7 +27,7 @@ class Build(unittest.TestCase):
             done = subprocess.run([BINARY, "l1", "build", ROOT], stdin=subprocess.DEVNULL, capture_output=True, text=True,
                                   check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
-        for name in ("Chain", "ValidatorRegistry", "TransparentUpgradeableProxy"):
+        for name in ("Chain", "Registry2", "TransparentUpgradeableProxy"):
             artifact = json.loads((ROOT / f"build/forge/out/{name}.sol/{name}.json").read_text())
             self.assertRegex(artifact["bytecode"]["object"], r"^0x[0-9a-f]{200}", name)
 

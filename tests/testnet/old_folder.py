@@ -131,6 +131,11 @@ class OldFolder(unittest.TestCase):
             until(f"version 2 on n{node}", lambda: self.protocol(node)[0] == 2, PATIENCE_S)
             for height, block in enumerate(EXPECTED["blocks"]):
                 self.assertEqual({field: network.block(height, node)[field] for field in block}, block)
+        until("the backing", lambda: ended(deploy), PATIENCE_S)
+        self.assertIn("deploying test token", log.read_text())
+        verified = self.command("verify", "--contracts", ROOT / "build/forge/out")
+        self.assertEqual([check for check in verified["checks"] if check["warning"]], [])
+        self.assertGreater(int(self.l1("eth_getBalance", verified["contracts"]["bridge"], "latest"), 16), 10**23)
         first = until("a batch of version 2 on L1", self.committed_of_version_2, PATIENCE_S)
         proving = until("its jobs", lambda: network.settling().get("proving"), PATIENCE_S)
         self.assertEqual(proving["batches"], [1, int(first["topics"][1], 16)], "one proof of both versions")

@@ -92,6 +92,9 @@ class Upgrade:
         """Returns the height of a block of version 2."""
         said = self.l1_upgrade()
         check(said["next"] == "activate", f"L1 takes version 2, with the verifier {said['verifier']}")
+        checks = json.loads(subprocess.run([self.new, "l1", "verify", "--json", "--home", self.network.home()],
+                                           capture_output=True, text=True, check=False).stdout)["checks"]
+        check([c["check"] for c in checks if not c["good"]] == ["backing"], "verify misses only the backing")
         status = self.l1("status")
         check(status["committed"] >= 2 and status["proven"] == 0, f"{status['committed']} batches wait for a proof")
         for node in range(NODES):

@@ -26,7 +26,8 @@ ETHER = 10**18
 PATIENCE_S = 400
 LEAVER, LIAR, JOINER, SECOND = 1, 2, 4, 5
 MESSENGER = f"0x{0x8002:040x}"
-COMMIT = "commit((" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + "),uint256,bytes,bytes)"
+RECORDED = "Recorded(uint64,bytes32,(uint32,bytes32,bytes32,bytes32)[])"
+FINAL_EPOCH_SLOT = 7  # tests/settlement/l1/layout.txt
 
 
 class Validators(unittest.TestCase):
@@ -106,10 +107,9 @@ class Validators(unittest.TestCase):
 
     def check_refusals(self):
         self.assertEqual((self.mode(JOINER), self.info(JOINER)["l1State"]), ("follower", "unknown"))
-        for stake, why in ((1, "TooLittle"), (2 * ETHER, "Churn"), (11 * ETHER, "too little for stake and gas")):
+        for stake, why in ((1, "TooLittle"), (2 * ETHER, "AllowanceExceeded"), (11 * ETHER, "too little for stake and gas")):
             self.assertIn(why, self.validator(JOINER, "join", "--stake", stake, code=1))
         self.assertIn("not registered", self.validator(JOINER, "exit", code=1))
-        self.assertIn("another one join first", self.validator(LEAVER, "exit", code=1))
         self.assertIn("no evidence", self.validator(0, "slash"))
         with self.assertRaisesRegex(AssertionError, self.cast("sig", "DataTooLong()"), msg="more than a block takes"):
             self.read("chain", "request(uint8,address,uint64,bytes)", 1, MESSENGER, 0, "0x" + "00" * (16 * 1024 + 1))
@@ -148,7 +148,7 @@ class Validators(unittest.TestCase):
         self.net("fault", "byz", f"n{LIAR}", "equivocate")
         self.wait("evidence", lambda: "evidence of misbehaviour" in (self.dir / "n0/log").read_text())
         self.net("fault", "clear", "--all")
-        self.assertIn("TooFew", self.validator(0, "slash"))
+        self.assertRegex(self.validator(0, "slash"), r"evidence \d+: done")
         self.assertEqual(self.info(LIAR)["l1State"], "slashed")
         self.validator(SECOND, "join", "--stake", ETHER)
         self.wait("another takes its place", lambda: (self.mode(LIAR), self.mode(SECOND)) == ("follower", "active"))
@@ -157,21 +157,13 @@ class Validators(unittest.TestCase):
         self.assertEqual(self.info(SECOND)["l1Weight"], 2)
 
     def published(self, batch):
-        """A batch's data out of L1's blocks alone, as docs/settlement.md has it."""
-        inbox = "0x" + self.l1("web3_sha3", "0x" + b"TandemData1".hex() + self.contracts["chain"][2:])[-40:]
-        head, pieces = self.cast("sig", COMMIT) + f"{int(batch['number'], 16):064x}", {}
-        for number in range(int(self.l1("eth_blockNumber"), 16) + 1):
-            for tx in self.l1("eth_getBlockByNumber", hex(number), True)["transactions"]:
-                data = bytes.fromhex(tx["input"][2:])
-                self.assertLess(len(data), 128 * 1024 - 256, "pools take no more")
-                if tx["to"] == inbox and tx["input"].startswith(batch["hash"]):
-                    pieces[int.from_bytes(data[32:36])] = data[40:]
-                elif tx["input"].startswith(head):
-                    at = 4 + int.from_bytes(data[4 + 22 * 32:][:32])
-                    pieces[-1] = data[at + 32:][:int.from_bytes(data[at:at + 32])]
-        whole = b"".join(pieces[at] for at in sorted(pieces))
-        self.assertEqual(self.l1("web3_sha3", "0x" + whole.hex()), batch["daOn"])
-        return whole
+        """A batch's data: the chunks that L1 has recorded for it, from a node."""
+        topics = [self.cast("keccak", RECORDED), None, batch["hash"]]
+        (log,) = self.l1("eth_getLogs", {"address": self.contracts["chain"], "topics": topics, "fromBlock": "0x0"})
+        words = re.findall("." * 64, log["data"][2:])[2:]  # four for each record, the second its chunk's hash
+        chunks = [self.l2("tandem_getChunk", "0x" + word) for word in words[1::4]]
+        self.assertEqual([self.l1("web3_sha3", chunk)[2:] for chunk in chunks], words[1::4])
+        return b"".join(bytes.fromhex(chunk[2:]) for chunk in chunks)
 
     def check_data(self):
         """Messages of 12 KB, all at once: more than a transaction on L1 carries."""
@@ -204,8 +196,7 @@ class Validators(unittest.TestCase):
         self.assertIn("Locked", self.validator(LEAVER, "exit"))
         info = self.info(LEAVER)
         before = int(self.l1("eth_getBalance", info["l1Owner"], "latest"), 16)
-        slot = re.search(r"(\d+) +0 +_finalEpoch", (ROOT / "tests/settlement/l1/layout.txt").read_text())[1]
-        self.l1("anvil_setStorageAt", self.contracts["chain"], hex(int(slot)), f"0x{info['l1Epoch']:064x}")
+        self.l1("anvil_setStorageAt", self.contracts["chain"], hex(FINAL_EPOCH_SLOT), f"0x{info['l1Epoch']:064x}")
         self.l1("evm_mine")
         self.assertIn("paid out", self.validator(LEAVER, "exit"))
         self.assertGreater(int(self.l1("eth_getBalance", info["l1Owner"], "latest"), 16), before + ETHER * 9 // 10)
