@@ -189,7 +189,7 @@ def found(m):
     remote = commands("found.md", "With a remote signer")
     founder.env |= {"FEE_VAULT": FEE_VAULT, "TREASURY": TREASURY, "GOVERNOR": GOVERNOR}
     draft = founder.follow(*commands("found.md", "1. Make the draft"))
-    fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 5)
+    fund(re.search(r"^deployer +(0x\w+)", draft, re.M)[1], 4 * 32 + 10 + 5)
     send_genesis(founder, *plain, signer)
 
     for machine in [*plain, signer]:
@@ -204,6 +204,8 @@ def found(m):
 
     final = founder.follow(*commands("found.md", "3. Finish the file and deploy"))
     check("the chain is on L1" in final, "the contracts are deployed")
+    check("✗" not in founder.shell(f"tandem l1 verify --genesis genesis.json --governor {GOVERNOR} --l1 {L1}"),
+          "they are the release's, with production delays and backing")
     send_genesis(founder, *plain, signer, node)
     printed = [machine.follow(*commands("found.md", "4. Start each validator")) for machine in plain]
     printed += [signer.follow(remote[2]), node.follow(remote[3])]
