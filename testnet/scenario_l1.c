@@ -13,6 +13,7 @@
 #include "node/batch/settling.h"
 #include "node/exit_codes.h"
 #include "node/genesis/genesis.h"
+#include "node/l1/chunks.h"
 #include "node/l1/client.h"
 #include "testnet/l1_node.h"
 #include "testnet/scenario_run.h"
@@ -115,9 +116,12 @@ static void check_accepted(struct scenario_run *r, enum node_l1_call call, const
     struct node_l1_status status;
     struct td_hash state;
     if (call == NODE_L1_PROVE) {
-        uint64_t height = number_of(input, NODE_L1_BATCH_LAST_BLOCK);
+        /* proveFrom has a number and the parent before the batch. */
+        const uint64_t at =
+            strlen(input) > 10u + NODE_L1_BATCH_WORDS * DIGITS ? 1u + NODE_L1_BATCH_WORDS : 0;
+        uint64_t height = number_of(input, at + NODE_L1_BATCH_LAST_BLOCK);
         l->proven_block = height > l->proven_block ? height : l->proven_block;
-        compare_state(r, height, word_of(input, NODE_L1_BATCH_POST_STATE));
+        compare_state(r, height, word_of(input, at + NODE_L1_BATCH_POST_STATE));
     }
     if (call != NODE_L1_FINALIZE || l1_rpc_block(then.rpc, block, &then.head) != TD_OK ||
         node_l1_read_status(&then, &l->contract, &status) != TD_OK ||
@@ -175,14 +179,17 @@ static bool receipt_of(struct scenario_l1 *l, const char *tx, struct l1_receipt 
            l1_rpc_receipt(l->at.rpc, &hash, out, NULL) == TD_OK;
 }
 
-/* The scenario's own deposits have a fixed limit. */
-static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt)
+/* The scenario's own deposits have a fixed limit, and a commit has a fixed reserve. */
+static void note_gas(struct scenario_run *r, const json_t *tx, const struct l1_receipt *receipt,
+                     enum node_l1_call call)
 {
     const char *from = json_string_value(json_object_get(tx, "from"));
     uint64_t limit;
     if (!receipt->success || receipt->gas_used == 0 || from == NULL ||
         strcasecmp(from, DEPOSITOR) == 0 || !testnet_quantity(&limit, json_object_get(tx, "gas")))
         return;
+    if (call == NODE_L1_COMMIT && limit > NODE_L1_COMMIT_RESERVE_GAS)
+        limit -= NODE_L1_COMMIT_RESERVE_GAS;
     const uint64_t percent = (100u * limit + receipt->gas_used - 1u) / receipt->gas_used;
     if (percent > r->l1.gas_percent && percent > GAS_PERCENT_TOLD)
         fprintf(r->out,
@@ -202,10 +209,11 @@ static void take_transaction(struct scenario_run *r, const json_t *tx, uint64_t 
     uint8_t selector[4];
     if (input == NULL || hash == NULL || !receipt_of(&r->l1, hash, &receipt))
         return;
-    note_gas(r, tx, &receipt);
-    if (strlen(input) < 10 || td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) != TD_OK)
-        return;
-    enum node_l1_call call = node_l1_call_of(selector);
+    const enum node_l1_call call =
+        strlen(input) >= 10 && td_hex_decode_fixed(selector, 4, TD_HEX_PREFIXED, input, 10) == TD_OK
+            ? node_l1_call_of(selector)
+            : NODE_L1_CALLS;
+    note_gas(r, tx, &receipt, call);
     if (call == NODE_L1_CALLS)
         return;
     r->l1.reverted += !receipt.success;

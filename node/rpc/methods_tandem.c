@@ -4,6 +4,7 @@
 
 #include "base/core/hex.h"
 #include "consensus/message.h"
+#include "node/chain/chunks.h"
 #include "node/rpc/batches.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
@@ -416,6 +417,26 @@ static void batch_proof(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+static void chunk(struct node_rpc_call *c)
+{
+    struct exec_chunk found;
+    struct td_hash hash;
+    enum td_error err;
+    if (!node_rpc_params(c, 1, 1) || !node_rpc_param_hash(c, 0, &hash))
+        return;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK)
+        err = node_chunk_load(r, &hash, &c->worker->arena, &found);
+    if (err == TD_E_NOTFOUND) {
+        node_rpc_answer_null(c);
+        return;
+    }
+    if (err == TD_OK)
+        node_text_hex(&c->out, found.bytes.ptr, found.bytes.len);
+    node_rpc_fail_error(c, err, "chunk");
+    node_rpc_answer(c);
+}
+
 static void message_proof(struct node_rpc_call *c)
 {
     struct node_rpc_message_query query = {.by_tx = true};
@@ -487,6 +508,7 @@ const struct node_rpc_method NODE_RPC_TANDEM[] = {
     {.name = "tandem_getFinality", .prepare = finality},
     {.name = "tandem_getBatch", .prepare = batch},
     {.name = "tandem_getBatchProof", .prepare = batch_proof},
+    {.name = "tandem_getChunk", .prepare = chunk},
     {.name = "tandem_getMessageProof", .prepare = message_proof},
     {.name = "tandem_l1Contracts", .loop = contracts},
     {.name = NULL},

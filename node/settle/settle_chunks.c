@@ -40,7 +40,8 @@ static void note_blobs_refused(struct settle *s, uint32_t refusals, const char *
         return;
     c->blob_refusals = refusals;
     settle_warn(s, NODE_T_BLOBS_REFUSED,
-                refusals == NO_BLOBS ? "the endpoints take no blobs" : "the endpoints refuse blobs: trying fewer",
+                refusals == NO_BLOBS ? "the endpoints take no blobs"
+                                     : "the endpoints refuse blobs: trying fewer",
                 why);
 }
 
@@ -52,8 +53,9 @@ static enum node_l1_carrier carrier_of(const struct settle *s, const struct l1_s
         return data_option(s) == DATA_BLOBS ? NODE_L1_BY_BLOB : NODE_L1_BY_CALLDATA;
     if (settle_blobs_max(s) == 0 || l1->blob_fee == 0 || l1->blobs_too_dear)
         return NODE_L1_BY_CALLDATA;
-    return too_long != 0 && length >= too_long ? NODE_L1_BY_BLOB
-                                               : node_l1_cheaper_carrier(length, l1->fee, l1->blob_fee);
+    return too_long != 0 && length >= too_long
+               ? NODE_L1_BY_BLOB
+               : node_l1_cheaper_carrier(length, l1->fee, l1->blob_fee);
 }
 
 bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint32_t count)
@@ -99,8 +101,9 @@ bool settle_open_chunks(struct settle *s, struct node_l1_chunk *chunks, uint32_t
 static void note_refusal(struct settle *s, const struct settle_offer *o, size_t calldata_bytes)
 {
     const enum l1_cause cause = l1_rpc_cause(s->l1.rpc);
-    const bool not_understood = !o->answered && (cause == L1_CAUSE_UNSUPPORTED ||
-                                                 cause == L1_CAUSE_INVALID || cause == L1_CAUSE_OTHER);
+    const bool not_understood =
+        !o->answered &&
+        (cause == L1_CAUSE_UNSUPPORTED || cause == L1_CAUSE_INVALID || cause == L1_CAUSE_OTHER);
     if (o->call.blob_count > 0 && (not_understood || l1_revert_is(o->reason, "BlobMissing")))
         note_blobs_refused(s, NO_BLOBS, "they cannot estimate a call with blobs");
     if (o->too_large && o->kind == NODE_L1_PUBLISH && calldata_bytes > 0) {
@@ -109,8 +112,8 @@ static void note_refusal(struct settle *s, const struct settle_offer *o, size_t 
     }
 }
 
-void settle_send_chunks(struct settle *s, struct settle_offer *o, const struct node_l1_chunk *chunks,
-                        uint32_t count, const char *usual)
+bool settle_send_chunks(struct settle *s, struct settle_offer *o,
+                        const struct node_l1_chunk *chunks, uint32_t count, const char *usual)
 {
     struct td_hash hashes[L1_BLOBS_MAX];
     struct td_bytes blobs[L1_BLOBS_MAX];
@@ -118,6 +121,7 @@ void settle_send_chunks(struct settle *s, struct settle_offer *o, const struct n
     uint8_t *sidecar = NULL;
     size_t sidecar_len = 0, calldata_bytes = 0;
     uint32_t blob_count = 0;
+    bool sent = false;
     for (const struct node_l1_chunk *c = chunks; c < chunks + count; c++) {
         calldata_bytes += c->carrier == NODE_L1_BY_CALLDATA ? c->bytes.len : 0;
         if (c->carrier != NODE_L1_BY_BLOB)
@@ -137,9 +141,11 @@ void settle_send_chunks(struct settle *s, struct settle_offer *o, const struct n
     } else {
         o->call.sidecar = td_bytes_of(sidecar, sidecar_len);
         settle_put(s, o);
+        sent = true;
     }
     o->call = (struct l1_call){.to = o->call.to};
     free(sidecar);
+    return sent;
 }
 
 /* ---- ahead of a commit */
@@ -176,26 +182,25 @@ bool settle_is_publishing(struct settle *s, uint64_t number)
     return false;
 }
 
-void settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
+bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
                         const struct node_l1_chunk *chunks, uint32_t count)
 {
     struct settle_offer o = {.kind = NODE_L1_PUBLISH, .call.to = s->config.genesis->contract};
     snprintf(o.name, sizeof o.name, "data %" PRIu64 ".%s", b->closed.number, part);
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
     node_l1_put_publish(&o.data, chunks, count);
-    if (l1_sender_may_try(s->sender, o.name))
-        settle_send_chunks(s, &o, chunks, count, "");
+    return !l1_sender_may_try(s->sender, o.name) || settle_send_chunks(s, &o, chunks, count, "");
 }
 
 /* A transaction is named after its first chunk's hash: a batch of another era may have the number.
  */
-static void publish_group(struct settle *s, const struct node_archive_batch *b,
+static bool publish_group(struct settle *s, const struct node_archive_batch *b,
                           const struct node_l1_chunk *group, uint32_t count)
 {
     char part[16];
     const uint8_t *hash = group->record.hash.b;
     snprintf(part, sizeof part, "%02x%02x%02x%02x", hash[0], hash[1], hash[2], hash[3]);
-    settle_publish_one(s, b, part, group, count);
+    return settle_publish_one(s, b, part, group, count);
 }
 
 void settle_publish(struct settle *s, const struct node_archive_batch *b,
@@ -204,15 +209,17 @@ void settle_publish(struct settle *s, const struct node_archive_batch *b,
     struct node_l1_chunk group[L1_BLOBS_MAX];
     const uint32_t blobs_max = settle_blobs_max(s);
     uint32_t grouped = 0, sent = 0;
-    for (uint32_t i = 0; i < count && sent < WAVE_MAX && settle_blobs_max(s) == blobs_max; i++) {
+    bool good = true;
+    for (uint32_t i = 0; i < count && sent < WAVE_MAX && good; i++) {
         if (chunks[i].carrier == NODE_L1_BY_CALLDATA) {
-            publish_group(s, b, &chunks[i], 1);
+            good = publish_group(s, b, &chunks[i], 1);
             sent++;
-        } else if (chunks[i].carrier == NODE_L1_BY_BLOB && settle_open_chunks(s, &chunks[i], 1)) {
+        } else if (chunks[i].carrier == NODE_L1_BY_BLOB) {
+            good = settle_open_chunks(s, &chunks[i], 1);
             group[grouped++] = chunks[i];
         }
-        if (grouped > 0 && (grouped == blobs_max || i + 1u == count)) {
-            publish_group(s, b, group, grouped);
+        if (good && grouped > 0 && (grouped == blobs_max || i + 1u == count)) {
+            good = publish_group(s, b, group, grouped);
             settle_write_status(s); /* six blobs take seconds: the process is still alive */
             grouped = 0;
             sent++;

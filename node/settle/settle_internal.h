@@ -289,13 +289,13 @@ uint32_t settle_blobs_max(const struct settle *s);
 /* Whether a full chunk would still be sent as a blob. */
 bool settle_still_wants_blobs(const struct settle *s);
 /* Send a call that names these chunks, at most L1_BLOBS_MAX of them by blob, with its sidecar. */
-void settle_send_chunks(struct settle *s, struct settle_offer *o,
+bool settle_send_chunks(struct settle *s, struct settle_offer *o,
                         const struct node_l1_chunk *chunks, uint32_t count, const char *usual);
 /* `publish` those not carried by reference, in as many transactions as they need, all at once. */
 void settle_publish(struct settle *s, const struct node_archive_batch *b,
                     struct node_l1_chunk *chunks, uint32_t count);
 /* The same in one transaction, named "data NUMBER.PART". */
-void settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
+bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
                         const struct node_l1_chunk *chunks, uint32_t count);
 /* Whether such a transaction of this batch is in no block yet. */
 bool settle_is_publishing(struct settle *s, uint64_t number);

@@ -13,7 +13,7 @@
 #include "consensus/digest.h"
 #include "node/exit_codes.h"
 #include "node/home/home.h"
-#include "node/l1/calls.h"
+#include "node/l1/chunks.h"
 #include "node/l1/client.h"
 #include "node/l1/plan.h"
 #include "testnet/accounts.h"
@@ -37,6 +37,7 @@ static struct {
     struct td_secp *secp;
     struct td_secp_key keys[TESTNET_NODES_MAX], payer;
     struct td_addr validators[TESTNET_NODES_MAX], account;
+    struct td_addr beneficiary; /* of the proofs: n0's account on L1 */
     struct node_http_client anvil;
     struct node_l1_at l1;
     struct node_l1_status now;
@@ -71,6 +72,9 @@ static void rob_home(uint32_t node)
     f.validators[node] = file.addr;
     if (node == 0) {
         node_home_archive_path(f.archive, &cli);
+        node_cli_path(home, &cli, NODE_OPT_L1_KEYSTORE, "");
+        node_home_key_look(&file, home);
+        f.beneficiary = file.addr;
         need(node_home_genesis(&cli, stdout, &f.genesis) == NODE_EXIT_OK && f.genesis.development,
              "this is no development chain");
     }
@@ -147,6 +151,7 @@ static void put_commit(struct node_archive_batch *b, uint64_t epoch, uint32_t fe
 {
     struct td_sig sigs[BFT_SIGNERS_MAX];
     struct bft_batch_cert cert = {.sigs = sigs};
+    struct node_l1_chunks chunks;
     struct bft_domain domain;
     struct td_hash digest;
     look();
@@ -168,7 +173,16 @@ static void put_commit(struct node_archive_batch *b, uint64_t epoch, uint32_t fe
              "a validator is not of this network");
         bft_bitmap_add(&cert.signers, i);
     }
-    need(node_l1_put_commit(new_call(), f.archive, b, &cert) == TD_OK, "n0 lacks a block");
+    need(node_l1_chunks_read(&chunks, f.archive, b) == TD_OK, "n0 lacks a block");
+    node_l1_put_commit_chunks(new_call(), b, &cert, chunks.list, chunks.count);
+    node_l1_chunks_free(&chunks);
+}
+
+/* f.call: n0's proof, from the last proven batch, is one of `b`. */
+static void put_prove(const struct node_archive_batch *b)
+{
+    const struct node_archive_batch parent = batch_of(f.now.proven - (f.now.proven > 0));
+    node_l1_put_prove_from(new_call(), f.now.proven > 0 ? &parent : NULL, b, &f.beneficiary);
 }
 
 /* The chain's own batches, until L1 has `count` of them and would take the next. */
@@ -206,7 +220,7 @@ static struct node_archive_batch batch_with_proof(void)
         look();
         for (uint64_t n = f.now.proven; n < f.now.committed; n++) {
             struct node_archive_batch b = batch_of(n);
-            node_l1_put_prove(new_call(), &b);
+            put_prove(&b);
             if (verdict()[0] == '\0')
                 return b;
         }
@@ -224,7 +238,7 @@ static void forge_factors(void)
     const struct node_archive_batch oldest = batch_of(f.now.proven);
     const struct node_l1_status before = f.now;
     commit_up_to(next.closed.number + 1);
-    node_l1_put_prove(new_call(), &next);
+    put_prove(&next);
     send_call("a quorum for one batch, the proof of another", "BadProof");
 
     let_unproven_expire();
@@ -235,15 +249,13 @@ static void forge_factors(void)
     need(verdict()[0] == '\0', "the control, with a quorum, would be refused too");
     put_commit(&b, b.closed.epoch, 1);
     send_call("the proven batch with one signature too few", "QuorumTooSmall");
-    node_l1_put_prove(new_call(), &b);
-    send_call("its valid proof all the same", "NotCommitted");
 
     other.closed.post_state.b[0] ^= 1;
     put_commit(&other, b.closed.epoch, 0);
     send_call("a quorum commits another state", "");
-    node_l1_put_prove(new_call(), &other);
+    put_prove(&other);
     send_call("that state with the proof of the true one", "BadProof");
-    node_l1_put_prove(new_call(), &b);
+    put_prove(&b);
     send_call("the true one with the quorum of that state", "NotCommitted");
     let_unproven_expire(); /* longer than the delay of finality, and honest nodes may clean up */
     node_l1_put_finalize(new_call(), oldest.closed.number == b.closed.number ? &other : &oldest, 1);

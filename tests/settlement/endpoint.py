@@ -5,7 +5,7 @@ import threading
 import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-Sent = collections.namedtuple("Sent", "nonce tip cap gas to data")
+Sent = collections.namedtuple("Sent", "nonce tip cap gas to data blobs cell_proofs")
 
 
 def rlp_item(raw, at):
@@ -19,13 +19,21 @@ def rlp_item(raw, at):
     return raw[begin:end], end
 
 
-def decode(text):
-    """A transaction of type 2."""
-    body, fields, at = rlp_item(bytes.fromhex(text[4:]), 0)[0], [], 0
+def rlp_list(body):
+    fields, at = [], 0
     while at < len(body):
         field, at = rlp_item(body, at)
         fields.append(field)
-    return Sent(*(int.from_bytes(f, "big") for f in fields[1:5]), "0x" + fields[5].hex(), fields[7])
+    return fields
+
+
+def decode(text):
+    """A transaction of type 2, or of type 3 with its sidecar."""
+    outer = rlp_list(rlp_item(bytes.fromhex(text[4:]), 0)[0])
+    wrapped = text.startswith("0x03")
+    fields = rlp_list(outer[0]) if wrapped else outer
+    return Sent(*(int.from_bytes(f, "big") for f in fields[1:5]), "0x" + fields[5].hex(), fields[7],
+                len(rlp_list(fields[10])) if wrapped else 0, wrapped and len(outer) == 5)
 
 
 def error(message, code=-32000):

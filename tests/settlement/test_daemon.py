@@ -1,0 +1,354 @@
+#!/usr/bin/env python3
+"""`tandem settle` on the contracts of protocol version 2: blobs, calldata, what others left out, freezes and rewards.
+
+    test_daemon.py TANDEM L1_BATCHES NODE_MODULES [TEST...]
+
+The L1 is an anvil with the chain that release 0.1 left behind, upgraded once for all tests. It has three batches, one of
+them final. Later ones are made by batches.c, and a mock verifier accepts any proof. Blocks come when a test asks."""
+import contextlib
+import json
+import pathlib
+import subprocess
+import sys
+import tarfile
+import tempfile
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+
+from counted import run_counted  # noqa: E402
+from endpoint import Endpoint, error  # noqa: E402
+from peer import Anvil, find_program  # noqa: E402
+from waiting import until  # noqa: E402
+
+TANDEM, BATCHES, MODULES, *CHOSEN = sys.argv[1:]
+del sys.argv[1:]
+CONTRACTS = ROOT / "build/forge/out"
+CHAIN = "0xe1aa25618fa0c7a1cfdab5d6b456af611873b629"
+STRANGER = "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
+CHUNK, CURSOR, GWEI, DAY_S = 126_976, 340, 10**9, 86_400
+PATIENCE_S = 120
+RETURNS_TRUE = "0x60015f5260205ff3"
+# For the point evaluation precompile: the zero polynomial at zero.
+INFINITY_OPENING = "010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c444014" + "00" * 64 + ("c0" + "00" * 47) * 2
+NO_ANVIL_BLOBS = error("Method not found", -32601)
+
+
+def unpack(folder):
+    with tarfile.open(ROOT / "tests/fixtures/release-0.1/network/network.tar.xz") as archive:
+        archive.extractall(folder)
+    return pathlib.Path(folder) / "testnet"
+
+
+def run(*words):
+    return subprocess.run([str(word) for word in words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                          timeout=PATIENCE_S, check=False)
+
+
+@contextlib.contextmanager
+def beacon_api(blob_of, fulu):
+    """Has slot n at time 1 + n. blob_of(time) gives that block's blobs."""
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):  # noqa: N802
+            *_, kind, last = self.path.split("?")[0].split("/")
+            data = {"genesis": {"genesis_time": "1"}, "spec": {"SECONDS_PER_SLOT": "1"}}.get(last)
+            if kind == ("blobs" if fulu else "blob_sidecars"):
+                data = [blob if fulu else {"blob": blob} for blob in blob_of(1 + int(last))]
+            body = json.dumps({"data": data}).encode()
+            self.send_response(404 if data is None else 200)
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, *_):
+            pass
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+class Case(unittest.TestCase):
+    FORK = "osaka"
+
+    @classmethod
+    def setUpClass(cls):
+        net = unpack(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        options = ["--hardfork", cls.FORK, "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
+        cls.l1 = cls.enterClassContext(Anvil(find_program(MODULES), options + ["--load-state", net / "l1/state.json"]))
+        for _ in range(2):
+            done = run(TANDEM, "l1", "upgrade", "--contracts", CONTRACTS, "--json", "--home", net / "n3", "--l1",
+                       cls.l1.url, "--sender", net / "l1/deployer", "--l1.confirmations", "latest")
+            assert done.returncode == 0, done.stderr
+            cls.l1.request("anvil_mine", ["0x2", hex(100)])
+        cls.l1.request("anvil_setCode", [json.loads(done.stdout)["verifier"], RETURNS_TRUE])
+        with contextlib.suppress(RuntimeError):  # anvil loads the trusted setup, for longer than the daemon waits
+            cls.l1.request("eth_call", [{"to": f"0x{10:040x}", "data": "0x" + INFINITY_OPENING}, "latest"])
+        cls.l1.request("evm_setAutomine", [False])
+
+    def setUp(self):
+        self.net = unpack(self.enterContext(tempfile.TemporaryDirectory()))
+        self.home, self.process, self.count = self.net / "n3", None, 3
+        for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/status.json"):
+            path.unlink()
+        self.addCleanup(self.l1.request, "evm_revert", [self.l1.request("evm_snapshot", [])])
+        self.addCleanup(self.l1.request, "anvil_dropAllTransactions", [])
+        self.endpoint = self.enterContext(Endpoint(self.l1.url))
+        self.addCleanup(self.stop)
+
+    def add(self, size, version=2):
+        """Returns the new batch's data."""
+        done = run(BATCHES, "add", self.net, self.count, version, size)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.count += 1
+        return bytes.fromhex(done.stdout)
+
+    def settle(self, *options):
+        with open(self.home / "settle.log", "a") as log:
+            self.process = subprocess.Popen(
+                [TANDEM, "settle", "--home", self.home, "--l1.endpoints", self.endpoint.url, "--l1.resubmit_after", "1s",
+                 *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def stop(self):
+        if self.process is not None:
+            self.process.kill()
+            self.process.wait()
+        self.process = None
+
+    def log(self):
+        return (self.home / "settle.log").read_text()
+
+    def wait(self, what, condition, mining=True):
+        """A block comes after each of the daemon's looks at L1."""
+        seen = [self.endpoint.calls["eth_getBlockByNumber"]]
+
+        def look():
+            self.assertIsNone(self.process.poll(), self.log())
+            if condition():
+                return True
+            if mining and self.endpoint.calls["eth_getBlockByNumber"] > seen[0]:
+                seen[0] = self.endpoint.calls["eth_getBlockByNumber"]
+                self.mine()
+            return False
+
+        try:
+            until(what, look, PATIENCE_S)
+        except AssertionError as failure:
+            raise AssertionError(f"{failure}\n{self.log()}") from None
+
+    def mine(self, seconds=1):
+        self.l1.request("evm_increaseTime", [seconds])
+        self.l1.request("evm_mine", [])
+
+    def calldata(self, signature, *words):
+        selector = self.l1.request("web3_sha3", ["0x" + signature.encode().hex()])[:10]
+        return selector + "".join(f"{word:064x}" for word in words)
+
+    def read(self, to, signature, *words):
+        answer = self.l1.request("eth_call", [{"to": to, "data": self.calldata(signature, *words)}, "latest"])[2:]
+        return [int(answer[at:at + 64], 16) for at in range(0, len(answer), 64)]
+
+    def peer(self, name):
+        return f"0x{self.read(CHAIN, name + '()')[0]:040x}"
+
+    def send(self, data, sender=STRANGER, to=CHAIN, value=0):
+        self.l1.request("anvil_impersonateAccount", [sender])
+        self.l1.request("anvil_setBalance", [sender, hex(value + 10**18)])
+        sent = self.l1.request("eth_sendTransaction",
+                               [{"from": sender, "to": to, "data": data, "gas": hex(2_000_000), "value": hex(value)}])
+        self.mine()
+        self.assertEqual(self.l1.request("eth_getTransactionReceipt", [sent])["status"], "0x1")
+
+    def commit_without_data(self):
+        self.send("0x" + run(BATCHES, "calls", self.net, self.count - 1).stdout.split()[0])
+
+    def prove(self):
+        self.send("0x" + run(BATCHES, "calls", self.net, self.count - 1).stdout.split()[1])
+
+    def committed(self):
+        self.wait("the commit", lambda: self.read(CHAIN, "status()")[0] == self.count)
+
+    def fetch(self, *sources, number=None, url=None):
+        return run(BATCHES, "fetch", self.net, self.count - 1 if number is None else number, url or self.l1.url, *sources)
+
+    def assert_published(self, data, *sources, **where):
+        done = self.fetch(*sources, **where)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue(done.stdout.split() == [data.hex(), data[-CURSOR:].hex()], "other data came back")
+
+    def sent(self, function):
+        """The accepted transactions that call it, one for each nonce; those of the first batches' cursors left out."""
+        chunks = "(uint32,bytes32,bytes32,bytes32,bytes,bytes)[]"
+        batch = "(" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + ")"
+        signature = {"publish": f"publish({chunks})", "commit": f"commitChunks({batch},uint256,bytes,{chunks})"}[function]
+        selector = bytes.fromhex(self.calldata(signature)[2:])
+        return list({tx.nonce: tx for tx in self.endpoint.accepted
+                     if tx.data[:4] == selector and b"TandemState1" not in tx.data}.values())
+
+    def blobs(self, function):
+        return [tx.blobs for tx in self.sent(function)]
+
+
+class Osaka(Case):
+    def test_short_data_is_calldata_and_long_data_blobs_with_the_rest_ahead(self):
+        short, long = self.add(400), self.add(13 * CHUNK + 100)
+        self.settle()
+        self.wait("the short batch", lambda: self.read(CHAIN, "status()")[0] == 4)
+        self.wait("two transactions before any block", lambda: len(self.sent("publish")) == 2, mining=False)
+        self.committed()
+        self.assertEqual((self.blobs("publish"), self.blobs("commit")), ([6, 1], [0, 6]))
+        self.assertIn(long[-100:], self.sent("commit")[1].data)
+        self.assert_published(short, number=3)
+        self.assert_published(long)
+
+    def test_blobs_are_read_from_a_beacon_api_or_a_node_and_checked(self):
+        data = self.add(500)
+        self.settle("--l1.data", "blobs")
+        self.committed()
+        self.stop()
+        self.assertEqual(self.blobs("commit"), [1])
+        blocks = (self.l1.request("eth_getBlockByNumber", [hex(n), True])
+                  for n in range(int(self.l1.request("eth_blockNumber", []), 16), 0, -1))
+        time, versioned = next((int(block["timestamp"], 16), tx["blobVersionedHashes"][0])
+                               for block in blocks for tx in block["transactions"] if tx["type"] == "0x3")
+        blob = self.l1.request("anvil_getBlobByHash", [versioned])
+        wrong = blob[:-2] + ("00" if blob[-2:] != "00" else "01")
+        self.endpoint.quirk = lambda method, _: method == "anvil_getBlobByHash" and NO_ANVIL_BLOBS
+        for fulu in (True, False):
+            with beacon_api(lambda at: [wrong, blob] if at == time else [], fulu) as beacon:
+                self.assert_published(data, beacon, url=self.endpoint.url)
+        with beacon_api(lambda _: [wrong], True) as beacon, Endpoint(self.l1.url) as node:
+            node.quirk = lambda method, _: {"result": "0x" + data[::-1].hex()}
+            self.assertIn("no source has chunk 0 of batch 3", self.fetch(beacon, node.url, url=self.endpoint.url).stderr)
+            node.quirk = lambda method, _: method == "tandem_getChunk" and {"result": "0x" + data.hex()}
+            self.assert_published(data, beacon, node.url, url=self.endpoint.url)
+
+    def test_a_stale_chunk_is_published_again_and_a_fresh_one_is_not(self):
+        data = self.add(2 * CHUNK + 400)
+        self.endpoint.refuse = lambda tx: len(tx.data) > CHUNK + 1000 and "insufficient funds"  # the commit
+        self.settle("--l1.data", "calldata")
+        self.wait("a chunk is ahead", lambda: self.endpoint.rejected)
+        self.stop()
+        self.assertEqual(self.blobs("publish"), [0])
+        for path in (self.home / "l1").glob("*.db*"):
+            path.unlink()
+        self.mine(7 * DAY_S + 1)
+        self.endpoint.refuse = None
+        self.settle("--l1.data", "calldata")
+        self.committed()
+        self.assertEqual((self.blobs("publish"), self.blobs("commit")), ([0, 0], [0]))
+        self.assert_published(data)
+
+    def test_blobs_outlive_a_kill_and_a_reorg(self):
+        data = self.add(5000)
+        self.settle()
+        self.committed()
+        self.stop()
+        commit, = self.sent("commit")
+        self.l1.request("anvil_reorg", [1, []])
+        self.l1.request("anvil_dropAllTransactions", [])
+        self.assertEqual((commit.blobs, self.read(CHAIN, "status()")[0]), (1, 3))
+        self.settle()
+        self.committed()
+        self.assertEqual([(tx.nonce, tx.blobs) for tx in self.sent("commit")], [(commit.nonce, 1)])
+        self.assert_published(data)
+
+    def test_calldata_takes_over_where_pools_refuse_blobs(self):
+        data = self.add(5000)
+        self.endpoint.refuse = lambda tx: tx.blobs > 0 and "transaction type not supported"
+        self.settle()
+        self.committed()
+        self.assertEqual(self.blobs("commit"), [0])
+        self.assertRegex(self.log(), "T1425.*take no blobs|take no blobs.*T1425")
+        self.assert_published(data)
+
+    def test_calldata_takes_over_where_blobs_cannot_be_estimated_or_cost_more(self):
+        def without_blobs(method, params):
+            if method == "eth_estimateGas" and params[0].pop("blobVersionedHashes", None):
+                return self.endpoint.forward(method, params)
+            return None
+
+        def dear_blobs(method, params):
+            if method != "eth_feeHistory":
+                return None
+            answer = self.endpoint.forward(method, params)
+            answer["result"]["baseFeePerBlobGas"][-1] = hex(90 * GWEI)
+            return answer
+
+        for self.endpoint.quirk in (without_blobs, dear_blobs):
+            self.add(5000)
+            self.settle()
+            self.committed()
+            self.stop()
+        self.assertEqual((self.blobs("commit"), self.log().count("T1425")), ([0, 0], 1))
+
+    def test_what_a_stranger_left_out_of_a_version_1_batch_is_published(self):
+        data = self.add(CHUNK + 5000, version=1)
+        self.commit_without_data()
+        self.assertIn("committed without its data", self.fetch().stderr)
+        self.settle()
+        self.wait("its data and cursor", lambda: len(self.sent("publish")) == 4)
+        own = self.add(CHUNK + 9000, version=1)  # in pieces ahead of its commit
+        self.committed()
+        self.wait("the next cursor", lambda: len(self.sent("publish")) == 5)
+        self.mine()
+        self.assert_published(data, number=3)
+        self.assert_published(own)
+
+    def test_commits_go_on_in_a_fault_freeze_and_stop_in_a_closed_era(self):
+        self.send(self.calldata("faultFreeze()"), self.peer("council"))
+        self.add(400)
+        self.settle()
+        self.committed()
+        self.assertIn("frozen on L1", self.log())
+        self.send(self.calldata("resume()"), self.peer("governor"))
+        self.send(self.calldata("closeEra()"), self.peer("governor"))
+        self.add(400)
+        self.wait("the reason", lambda: "era 0 is closed on L1" in self.log())
+        self.assertEqual(len(self.sent("commit")), 1)
+
+    def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
+        chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
+        for number in (3, 4):
+            self.add(400)
+            if number == 3:
+                self.settle()
+            else:
+                (self.home / f"data/l1/cursors/{number:020}").unlink()  # then it comes from L1
+            self.committed()
+            self.prove()
+            self.wait("finality", lambda: self.read(CHAIN, "status()")[2] == self.count)
+            missing, = self.read(bridge, "unbacked(uint64)", chain_id)
+            if missing:
+                self.assertEqual(self.read(rewards, "burned(uint64)", chain_id), [0])
+                self.send(self.calldata("payIn(uint64)", chain_id), to=bridge, value=missing)
+            self.wait("the reward", lambda: self.read(rewards, "burned(uint64)", chain_id) == [number * GWEI])
+        self.assertNotIn("would refuse", self.log())
+
+
+class Prague(Case):
+    FORK = "prague"
+
+    def test_blobs_are_sent_with_the_proofs_that_the_pool_takes(self):
+        data = self.add(5000)
+        self.endpoint.refuse = lambda tx: tx.cell_proofs and "unexpected eip-7594 sidecar before osaka"
+        self.settle()
+        self.committed()
+        self.add(5000)
+        self.committed()
+        self.assertEqual((self.blobs("commit"), len(self.endpoint.rejected)), ([1, 1], 1))
+        self.assert_published(data, number=3)
+
+
+if __name__ == "__main__":
+    if find_program(MODULES) is None or not CONTRACTS.exists():
+        print("SKIP settlement daemon: needs anvil and the compiled contracts (`make l1-data`)")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    unittest.defaultTestLoader.testNamePatterns = [f"*{name}*" for name in CHOSEN] or None
+    sys.exit(run_counted(__name__))
