@@ -168,7 +168,7 @@ enum td_error fetch_v1_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
                : fetch_fail(
                      f, err,
                      "batch %" PRIu64 " was committed without its data, or the endpoints do not "
-                                      "index its transaction; "
+                     "index its transaction; "
                      "`tandem settle` publishes it beside a node that still has the batch's blocks",
                      to->batch.closed.number);
 }

@@ -26,7 +26,8 @@ static bool was_committed_here(struct settle *s, uint64_t number)
     struct l1_progress is;
     char name[32];
     snprintf(name, sizeof name, "%s %" PRIu64, node_l1_call_name(NODE_L1_COMMIT), number);
-    return l1_sender_last_try(s->sender, name, &is) == TD_OK && (is.success || is.outcome == L1_DONE);
+    return l1_sender_last_try(s->sender, name, &is) == TD_OK &&
+           (is.success || is.outcome == L1_DONE);
 }
 
 /* The search for commits is kept for the batches that it covers, unless `anew`. */
@@ -43,7 +44,8 @@ static enum td_error fetch_data(struct settle *s, uint64_t number, size_t len, b
     enum td_error err = node_l1_fetch_commit(f->fetch, number, &fetched);
     const bool committed = err == TD_OK;
     if (committed)
-        err = node_l1_fetch_data(f->fetch, &fetched, len > NODE_L1_PIECE_BYTES_MIN ? PIECE_BLOCKS : 0);
+        err = node_l1_fetch_data(f->fetch, &fetched,
+                                 len > NODE_L1_PIECE_BYTES_MIN ? PIECE_BLOCKS : 0);
     node_l1_fetched_free(&fetched);
     if (err == TD_OK || (committed && err == TD_E_NOTFOUND))
         return err;
@@ -82,11 +84,13 @@ static bool check_cursor(struct settle *s, const struct node_archive_batch *b, s
         out->cursor_len = 0;
         snprintf(why, sizeof why, "batch %" PRIu64, b->closed.number);
         if (!s->backfill.warned)
-            settle_warn(s, NODE_T_CURSOR_MISSING, "a cursor of protocol version 1 is not here", why);
+            settle_warn(s, NODE_T_CURSOR_MISSING, "a cursor of protocol version 1 is not here",
+                        why);
         s->backfill.warned = true;
         return true;
     }
-    const struct node_l1_chunk chunk = node_l1_chunk_plain(td_bytes_of(out->cursor, out->cursor_len));
+    const struct node_l1_chunk chunk =
+        node_l1_chunk_plain(td_bytes_of(out->cursor, out->cursor_len));
     const bool answered = settle_answered(
         s, node_l1_read_published(&s->l1, &s->config.genesis->contract, &chunk.record, &until_s));
     if (until_s != 0)
