@@ -89,7 +89,8 @@ struct sending {
     struct bridge *b;
     struct l1_sender *sender;
     const char *layer;
-    char key[60]; /* what its tries' keys begin with */
+    char key[60];                    /* what its tries' keys begin with */
+    char trouble[BRIDGE_LINE_BYTES]; /* of the sender's last step; empty: none */
 };
 
 /* What another command left unsigned must not happen behind this one's back. */
@@ -164,13 +165,23 @@ bool bridge_started(struct bridge *b, const struct bridge_step *step, bool *star
     return good;
 }
 
+/* Lookups overwrite the sender's text, and a poll that takes no step leaves it alone. */
+static enum td_error poll_sender(struct sending *s)
+{
+    char before[BRIDGE_LINE_BYTES];
+    snprintf(before, sizeof before, "%s", l1_sender_why(s->sender));
+    const enum td_error err = l1_sender_poll(s->sender);
+    if (strncmp(before, l1_sender_why(s->sender), sizeof before - 1u) != 0)
+        snprintf(s->trouble, sizeof s->trouble, "%s", l1_sender_why(s->sender));
+    return err;
+}
+
 static void wait_for(struct sending *s, const struct bridge_step *step, const struct l1_progress *p)
 {
-    const char *why = l1_sender_why(s->sender);
     char tx[TD_HASH_TEXT_BYTES];
     td_hash_print(tx, &p->tx);
-    if (why[0] != '\0')
-        bridge_wait(s->b, "%s: %s", s->layer, why);
+    if (s->trouble[0] != '\0')
+        bridge_wait(s->b, "%s: %s", s->layer, s->trouble);
     else if (p->stage == L1_STAGE_MINED)
         bridge_wait(s->b, "%s to confirm block %" PRIu64 ", which has the %s", s->layer, p->block,
                     step->name);
@@ -192,7 +203,8 @@ static bool fail_for_good(struct sending *s, const struct bridge_step *step,
                            "running this again, which would send a new one",
                            s->layer, step->name);
     if (p->too_large)
-        return bridge_fail(s->b, NODE_EXIT_CHECK_FAILED, "%s", l1_sender_why(s->sender));
+        return bridge_fail(s->b, NODE_EXIT_CHECK_FAILED, "the %s is too large for %s: %s",
+                           step->name, s->layer, s->trouble);
     return bridge_fail(s->b, NODE_EXIT_CHECK_FAILED, "%s reverted the %s %u times, last in %s",
                        s->layer, step->name, TRIES_MAX, tx);
 }
@@ -218,7 +230,7 @@ static bool drive(struct sending *s, struct bridge_step *step, struct l1_progres
             err = l1_sender_try(s->sender, s->key, &step->call);
         }
         if (err == TD_OK)
-            err = l1_sender_poll(s->sender);
+            err = poll_sender(s);
         if ((err != TD_OK && err != TD_E_BUSY) || l1_sender_last_try(s->sender, s->key, p) != TD_OK)
             return broken(s);
         l1_sender_state(s->sender, &state);

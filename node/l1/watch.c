@@ -412,6 +412,15 @@ static void reading(void *ctx, struct node_l1_reading *out)
     pthread_mutex_unlock(&w->mutex);
 }
 
+static bool op_deposit(void *ctx, const struct td_hash *hash, uint64_t *index)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    const bool known = node_l1_op_hashes_find(&w->op_hashes, index, hash);
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}
+
 static void standing(void *ctx, struct node_l1_standing *out)
 {
     struct node_l1_watch *w = ctx;
@@ -447,6 +456,7 @@ enum td_error node_l1_watch_new(struct node_l1_watch **out,
                                       .reading = reading,
                                       .started = started,
                                       .standing = standing,
+                                      .op_deposit = op_deposit,
                                       .newest_set = watch_era_newest_set,
                                       .era = watch_era_news};
     if (config->clock.mono_ns == NULL)

@@ -123,6 +123,9 @@ static bool take(void *ctx, struct l1_logs *events, const struct l1_position *af
              l1_rpc_block(w->config.rpc, log.block, &block) != TD_OK) ||
             !entry_of(&e, index, &log))
             return false;
+        pthread_mutex_lock(&w->mutex);
+        node_l1_op_hashes_add(&w->op_hashes, td_bytes_of(e.bytes, e.len), &block.hash, log.index);
+        pthread_mutex_unlock(&w->mutex);
         e.time = block.time;
         e.at = w->settled = (struct l1_position){block.number, block.parent};
         if (!keep_entry(w, index, e))

@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "consensus/validators.h"
+#include "node/l1/op_hashes.h"
 #include "node/l1/position.h"
 #include "node/l1/standing.h"
 #include "node/l1/watch.h"
@@ -137,6 +138,7 @@ struct node_l1_watch {
     uint64_t newest;
     struct node_l1_contracts contracts;
     struct node_l1_standing standing;
+    struct node_l1_op_hashes op_hashes;
     bool standing_wanted, verifier_wanted;
     enum node_l1_verifier verifier; /* of NODE_L1_PROVEN_VERSION */
     uint64_t asked[WATCH_ASKED_MAX];

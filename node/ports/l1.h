@@ -116,6 +116,8 @@ struct node_shell_l1 {
     void (*started)(void *ctx, uint64_t number);
     /* As last read; who asks keeps it up to date.  May be NULL. */
     void (*standing)(void *ctx, struct node_l1_standing *out);
+    /* The entry that an OP Stack client knows by this hash.  From any thread; may be NULL. */
+    bool (*op_deposit)(void *ctx, const struct td_hash *hash, uint64_t *index);
     /* Both may be NULL, and are read from the first question on.  True: *known was out of date and
      * is replaced. */
     bool (*newest_set)(void *ctx, struct node_l1_newest *known);

@@ -45,7 +45,7 @@ struct node_rpc_backend {
     struct node_chain *chain;
     const char *database;           /* path, for readers */
     const char *archive;            /* node/batch/archive.h; NULL: none */
-    const struct node_shell_l1 *l1; /* [loop] NULL: this node reads no L1 */
+    const struct node_shell_l1 *l1; /* [loop], but for op_deposit; NULL: none is read */
     const struct td_secp *secp;
     struct td_clock clock;
     struct node_rpc_heads (*heads)(void *self);

@@ -62,50 +62,74 @@ enum td_error node_rpc_load_ref(struct node_rpc_call *c, const struct node_rpc_b
     return err != TD_OK ? err : node_rpc_load(c, height, payload, receipts, out);
 }
 
-/* Receipt `index` under the hash of the transaction that its entry forced, if that is `hash`. */
-static enum td_error find_forced(struct node_rpc_call *c, const struct td_hash *hash,
-                                 const struct node_block *block, uint32_t index,
-                                 const struct node_receipt **receipt)
+/* A copy of the receipt with another of its transaction's hashes. */
+static enum td_error rename_receipt(struct node_rpc_call *c, const struct node_receipt **receipt,
+                                    const struct td_hash *hash)
 {
-    struct td_hash forced;
-    if (index >= block->receipt_count ||
-        !node_request_signed_hash(&forced, block->payload[block->receipts[index].payload_index]) ||
-        !td_hash_eq(&forced, hash))
-        return TD_E_NOTFOUND;
     struct node_receipt *copy = TD_ARENA_NEW(&c->worker->arena, struct node_receipt, 1);
     if (copy == NULL) {
         node_rpc_fail_error(c, TD_E_NOSPACE, "receipt");
         return TD_E_NOSPACE;
     }
-    *copy = block->receipts[index];
-    copy->hash = forced;
+    *copy = **receipt;
+    copy->hash = *hash;
     *receipt = copy;
     return TD_OK;
+}
+
+/* The block that the index of transactions names under `key`, and the place that it gives. */
+static enum td_error load_indexed(struct node_rpc_call *c, const struct td_hash *key,
+                                  struct node_block *block, uint32_t *place)
+{
+    uint64_t height;
+    enum td_error err;
+    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
+    if (err == TD_OK) {
+        err = store_chain_tx(r, key, &height, place);
+        if (err == TD_E_NOTFOUND || (err == TD_OK && height > heads_of(c).latest))
+            return TD_E_NOTFOUND;
+    }
+    node_rpc_fail_error(c, err, "database");
+    return err == TD_OK ? node_rpc_load(c, height, true, true, block) : err;
+}
+
+static enum td_error find_op_deposit(struct node_rpc_call *c, const struct td_hash *hash,
+                                     struct node_block *block, const struct node_receipt **receipt)
+{
+    const struct node_shell_l1 *l1 = c->rpc->backend.l1;
+    struct td_hash key;
+    uint64_t index;
+    uint32_t place = 0;
+    if (l1 == NULL || l1->op_deposit == NULL || !l1->op_deposit(l1->ctx, hash, &index))
+        return TD_E_NOTFOUND;
+    node_request_key(&key, index);
+    const enum td_error err = load_indexed(c, &key, block, &place);
+    for (uint32_t i = 0; err == TD_OK && i < block->receipt_count; i++) {
+        *receipt = &block->receipts[i];
+        if ((*receipt)->payload_index == place)
+            return rename_receipt(c, receipt, hash);
+    }
+    return err == TD_OK ? TD_E_NOTFOUND : err;
 }
 
 enum td_error node_rpc_find_tx(struct node_rpc_call *c, const struct td_hash *hash,
                                struct node_block *block, const struct node_receipt **receipt)
 {
-    uint64_t height;
-    uint32_t index;
-    enum td_error err;
-    struct store_chain_reader *r = node_rpc_reader(c->worker, &err);
-    if (err == TD_OK) {
-        err = store_chain_tx(r, hash, &height, &index);
-        if (err == TD_E_NOTFOUND || (err == TD_OK && height > heads_of(c).latest))
-            return TD_E_NOTFOUND;
-    }
-    node_rpc_fail_error(c, err, "database");
-    if (err == TD_OK)
-        err = node_rpc_load(c, height, true, true, block);
+    struct td_hash forced;
+    uint32_t place = 0;
+    const enum td_error err = load_indexed(c, hash, block, &place);
     if (err != TD_OK)
-        return err;
-    for (uint32_t i = 0; i < block->receipt_count; i++)
-        if (td_hash_eq(&block->receipts[i].hash, hash)) {
-            *receipt = &block->receipts[i];
+        return err == TD_E_NOTFOUND ? find_op_deposit(c, hash, block, receipt) : err;
+    for (uint32_t i = 0; i < block->receipt_count; i++) {
+        *receipt = &block->receipts[i];
+        if (td_hash_eq(&(*receipt)->hash, hash))
             return TD_OK;
-        }
-    return find_forced(c, hash, block, index, receipt);
+        if (i == place &&
+            node_request_signed_hash(&forced, block->payload[(*receipt)->payload_index]) &&
+            td_hash_eq(&forced, hash))
+            return rename_receipt(c, receipt, hash);
+    }
+    return TD_E_NOTFOUND;
 }
 
 const char *node_rpc_keeps(const struct node_rpc_call *c)
