@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The main job, as `make testnet` does it: a transfer by cast and a call of Multicall3 by ethers, too large for one segment, are made
 final, committed, proven and finalized, and then L1, `tandem status`, JSON-RPC and the dashboard all name one state.
+A withdrawal shares their proof and is claimed on L1, and a deposit arrives.
 Times are printed, not judged.
 Usage: main_job.py [--postgres|--hardhat] TANDEM.  With --postgres (`make fleet`) the jobs are on a server of the test's
 own; with --hardhat (`make main-job-hardhat`) L1 is Hardhat's node."""
@@ -34,6 +35,8 @@ WALLETS = ROOT / "tests/e2e"
 CAST = find_program(WALLETS / "node_modules", "cast")
 PATIENCE_S = 1500
 TO = "0x" + "d1" * 20
+RECIPIENT = "0x" + "d2" * 20
+SYSTEM_BRIDGE = "0x" + "8001".rjust(40, "0")
 # The least budget has the smallest segments.  A cell takes ten bytes or more, and a native unit is 100 cells.
 MEMORY_GIB = 3
 SEGMENT_UNITS_MAX = (MEMORY_GIB << 30) // 10 // 100
@@ -67,7 +70,12 @@ class MainJob(unittest.TestCase):
         cls.addClassCleanup(up.terminate)
         keys = until("accounts", lambda: re.findall(r"key (0x\w+)", cls.screen()))
         print(f"first final block after {time.monotonic() - began:.1f} s")
-        cls.sent = [run(CAST, "send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
+        (cls.dir / "key").touch(0o600)
+        (cls.dir / "key").write_text(keys[2][2:])
+        # By a wallet, since the contracts are not on L1 yet: it must be in the first batch.
+        cls.withdrawal = run(CAST, "send", SYSTEM_BRIDGE, "withdraw(address)", RECIPIENT, "--value", "2ether",
+                             "--private-key", keys[2], "-r", cls.l2, "--async")
+        cls.sent = [cls.withdrawal, run(CAST, "send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
                     json.loads(run("node", "multicall.mjs", cls.l2, keys[1], SEGMENT_UNITS_MAX))["hash"]]
         cls.receipts = receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
         cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
@@ -99,6 +107,19 @@ class MainJob(unittest.TestCase):
         times = [int(block["tandem"]["timestampMs"], 16) for block in blocks]
         off = sorted(abs(b - a - 1000) for a, b in zip(times, times[1:]))
         print(f"{len(off)} block intervals: p99 {off[len(off) * 99 // 100]} ms, at most {off[-1]} ms off their second")
+
+    def bridge(self, *words):
+        return json.loads(run(TANDEM, "bridge", *words, "--sender", self.dir / "key", "--home", self.dir / "n1", "--json"))
+
+    def test_a_withdrawal_is_claimed_and_a_deposit_arrives(self):
+        bridge = ask(self.l2, "tandem_l1Contracts")["bridge"]
+        before = int(ask(self.l1, "eth_getBalance", bridge, "latest"), 16)
+        self.assertEqual(self.bridge("claim", self.withdrawal)["claims"][0]["status"], "claimed")
+        self.assertEqual(self.bridge("deposit", "0.5ether", "--to", RECIPIENT)["status"], "executed")
+        self.assertEqual([int(ask(url, "eth_getBalance", RECIPIENT, "latest"), 16) for url in (self.l1, self.l2)],
+                         [2 * 10**18, 10**18 // 2])
+        # Base fees leave the bridge too, as rewards.
+        self.assertAlmostEqual(before - int(ask(self.l1, "eth_getBalance", bridge, "latest"), 16), 15 * 10**17, delta=10**17)
 
     def test_l1_has_the_state_that_every_node_shows(self):
         for node in range(4):

@@ -1,0 +1,324 @@
+#!/usr/bin/env python3
+"""Money gets out, whatever happens: one line for each stage, on a local network with real proofs.
+
+Three proofs serve all stages: one of the first three stages' blocks, one of the escape, and one of the new era. No
+prover runs in between. L1's clock is moved instead of waiting for delays. After each stage the bridge must hold exactly
+what this script has counted going in and out. Each command's output stays in FOLDER/logs.
+
+Usage: exit_walk.py [--mock-verifier] TANDEM FOLDER
+--mock-verifier is for debugging, and shows nothing about proofs: the walk's own anvil gets a verifier that accepts all."""
+import pathlib
+import shutil
+import sys
+import time
+
+sys.dont_write_bytecode = True
+
+from rollup import (CAST, ETHER, FORGE, NO_TOKEN, PATIENCE_S, PROVER, SETTLE, Account, Rollup, address_of,  # noqa: E402
+                    answers, ask, bytecode, cast, fault, holds, read)
+from waiting import until  # noqa: E402
+
+MOCK = "--mock-verifier" in sys.argv
+PROOF_S = 3600
+# The development delays that `tandem testnet up` prints, and the registry's pause between two sets.
+FINALITY_S, REFILL_S, ESCAPE_FINALITY_S, UPGRADE_S, LONG_FREEZE_S, OVERDUE_S, SEAL_S = 10, 10, 60, 60, 300, 600, 3600
+# ERC-1967.
+IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"
+ADMIN = "0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103"
+CENSORED_BLOCKS = 10
+FRIEND = "0x" + "f1" * 20
+
+
+def expect(got, wanted, what):
+    assert got == wanted, f"{what}: {got!r}, expected {wanted!r}"
+
+
+def ether(wei):
+    return f"{wei / ETHER:,.6f}".rstrip("0").rstrip(".")
+
+
+class Walk:
+    def __init__(self, net):
+        self.net, self.began, self.stages = net, time.monotonic(), 0
+        self.maker, self.owner, self.censored, self.prover, self.staker = net.accounts[1:6]
+        # Alice has nothing on L2 but what she deposits.
+        self.alice = Account(net, "alice", cast("keccak", "exit walk"))
+        self.governor = Account(net, "governor", "0x" + (net.dir / "l1/deployer").read_text().strip())
+        self.held = {NO_TOKEN: 0, net.token: 0}
+
+    # ---- the books
+
+    def count(self, token, amount):
+        self.held[token] += amount
+
+    def passed(self, text):
+        """Base fees that went to the rewards contract have left the bridge too."""
+        net, block = self.net, ask(self.net.l1, "eth_blockNumber")
+        fees = read(net.l1, net.contracts["rewards"], "burned(uint64)", net.chain_id, block=block)[0]
+        wanted = {NO_TOKEN: self.held[NO_TOKEN] - fees, net.token: self.held[net.token]}
+        for token, amount in wanted.items():
+            expect(holds(net.l1, token, net.bridge, block), amount, f"what the bridge holds of {token}")
+            expect(read(net.l1, net.bridge, "balance(uint64,address)", net.chain_id, token, block=block)[0], amount,
+                   f"the chain's balance of {token}")
+        self.stages += 1
+        print(f"ok {self.stages} {time.monotonic() - self.began:5.0f} s  {text}; the bridge holds {ether(wanted[NO_TOKEN])} ETH and "
+              f"{ether(wanted[net.token])} TEST", flush=True)
+
+    def collect(self, payer, recipient, token, amount, *words):
+        before = holds(self.net.l1, token, recipient)
+        claims = payer.run("bridge", *words)["claims"]
+        expect([claim["status"] for claim in claims], ["claimed"], "claims")
+        expect(holds(self.net.l1, token, recipient) - before, amount, f"what {recipient} received")
+        self.count(token, -amount)
+
+    # ---- proofs
+
+    def prove(self, home, height):
+        """Prove and finalize all blocks up to `height` with one proof, by a daemon and a worker beside that node."""
+        net = self.net
+        batches = net.await_commit(height)
+        if MOCK:
+            net.mock_prove(self.prover)
+        else:
+            daemon = net.start("settle", "--home", home, "--prover.mode", "cpu", "--prover.takeover_after", "0s",
+                               "--l1.beneficiary", self.prover.address)
+            worker = net.start("prover", "work", "--home", home, "--prover.mode", "cpu")
+
+            def proven():
+                time.sleep(1)
+                for command in (daemon, worker):
+                    assert command.process.poll() is None, command.report()
+                return net.status()["proven"] >= batches
+            until("the proof is on L1", proven, PROOF_S)
+            worker.stop()
+            daemon.stop()
+        net.warp(FINALITY_S)
+        net.await_finality(batches)
+
+    # ---- stages 1 to 3, whose blocks share a proof
+
+    def prepare(self):
+        net = self.net
+        net.stop("services", PROVER)
+        net.stop("services", SETTLE)
+        net.await_contracts()
+        net.run("l1", "verify", "--home", net.home(1))
+        if MOCK:
+            print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
+            net.mock_verifier()
+        self.count(NO_TOKEN, read(net.l1, net.bridge, "genesisEther(uint64)", net.chain_id)[0])
+        self.maker.send(net.l1, self.alice.address, "--value", 20 * ETHER)
+
+    def deposit(self):
+        net = self.net
+        commands = [self.alice.start("bridge", "deposit", "10ether"),
+                    self.maker.start("bridge", "deposit", "1000", "--token", net.token)]
+        self.count(NO_TOKEN, 10 * ETHER)
+        self.count(net.token, 1000 * ETHER)
+        return commands
+
+    def deposit_from_contract(self):
+        """It calls an address without code."""
+        net = self.net
+        self.depositor = self.owner.create(net.l1, bytecode("tests/settlement/bridge/Mocks.sol", "Caller"))
+        call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 2 * ETHER, 50000, "0x01")
+        self.failed = self.owner.send(net.l1, "--value", 3 * ETHER, self.depositor, "run(address,bytes)", net.chain, call)
+        self.count(NO_TOKEN, 2 * ETHER)
+
+    def get_censored(self):
+        net = self.net
+        for node in range(4):
+            fault(net.home(node), "censor", self.censored.address)
+        self.signed = cast("mktx", "--private-key", self.censored.key, "--rpc-url", net.l2, FRIEND, "--value", ETHER)
+        for node in range(4):
+            self.forced = ask(f"http://127.0.0.1:{net.base + 10 * node}", "eth_sendRawTransaction", self.signed)
+        height = net.height() + CENSORED_BLOCKS
+        until("more blocks", lambda: net.height() >= height)
+        expect(ask(net.l2, "eth_getTransactionReceipt", self.forced), None, "the censored transaction's receipt")
+
+    def swap_and_withdraw(self, l2_token):
+        net, alice = self.net, self.alice
+        pool = self.maker.create(net.l2, bytecode("tests/settlement/bridge/Pool.sol", "Pool"), l2_token, value=9 * ETHER)
+        self.maker.send(net.l2, l2_token, "transfer(address,uint256)", pool, 1000 * ETHER)
+        alice.send(net.l2, pool, "swap()", "--value", ETHER)
+        expect(holds(net.l2, l2_token, alice.address), 100 * ETHER, "what the swap bought")
+        self.withdrawals = [alice.run("bridge", "withdraw", *words, "--to", FRIEND)["l2Transaction"]
+                            for words in (["60", "--token", net.token], ["2ether"], ["1ether"])]
+
+    def in_and_out(self):
+        net = self.net
+        deposits = self.deposit()
+        self.deposit_from_contract()
+        self.get_censored()
+        force = self.censored.start("force", self.signed)
+        results = [command.result() for command in (*deposits, force)]
+        expect([result["status"] for result in results], ["executed"] * 3, "requests")
+        self.swap_and_withdraw(results[1]["l2Token"])
+        self.prove(net.home(0), net.height())
+        self.collect(self.alice, FRIEND, net.token, 60 * ETHER, "claim", self.withdrawals[0])
+        self.collect(self.alice, FRIEND, NO_TOKEN, 2 * ETHER, "claim", self.withdrawals[1])
+        self.passed("deposited 10 ETH and 1,000 TEST, swapped 1 ETH for 100 TEST, withdrew and claimed 2 ETH and 60 TEST")
+
+    def refund(self):
+        self.collect(self.owner, self.depositor, NO_TOKEN, 2 * ETHER, "refund", self.failed["transactionHash"])
+        self.passed("a contract's deposit of 2 ETH failed on L2 and was refunded")
+
+    def force(self):
+        net = self.net
+        receipt = ask(net.l2, "eth_getTransactionReceipt", self.forced)
+        expect((receipt["status"], holds(net.l2, NO_TOKEN, FRIEND)), ("0x1", ETHER), "the forced transfer")
+        batch = ask(net.l2, "tandem_getBatch", {"blockNumber": receipt["blockNumber"]})
+        assert int(batch["number"], 16) < net.status()["finalized"], "its batch is not final"
+        self.passed(f"all validators censored an account, which forced its transfer into block {int(receipt['blockNumber'], 16)}")
+
+    # ---- stages 4 to 6
+
+    def evict(self):
+        net = self.net
+        absent = net.start("validator", "info", "--json", "--home", net.home(3)).result()["address"]
+        net.stop("processes", 3)
+        net.stop("services", SETTLE + 3)
+        for node in range(3):
+            net.run("validator", "evict", absent, "--home", net.home(node))
+
+        def gone():
+            time.sleep(1)
+            return absent.lower() not in [member["address"] for member in ask(net.l2, "tandem_validators")]
+        until("an epoch without it", gone, 2 * PATIENCE_S)
+        expect(read(net.l1, net.contracts["registry"], "active()")[0], 3, "active validators")
+        self.passed("an offline validator was evicted, and the other three go on")
+
+    def freeze(self):
+        net, action = self.net, self.net.folder / "freeze.json"
+        self.owner.run("council", "new", "freeze-long", "--out", action)
+        for member in range(9):
+            key = cast("keccak", "0x" + b"tandem development council".hex() + f"{member:02x}")
+            Account(net, f"council{member}", key).run("council", "sign", action)
+        self.owner.run("council", "send", action)
+        waiting = self.alice.run("bridge", "claim", self.withdrawals[2], "--no-wait")["claims"][0]
+        assert "the council's freeze" in waiting.get("waitingFor", ""), waiting
+        until("status shows the freeze", lambda: self.rollup()["council_freeze_until"], PATIENCE_S)
+        net.warp(LONG_FREEZE_S)
+        self.collect(self.alice, FRIEND, NO_TOKEN, ETHER, "claim", self.withdrawals[2])
+        self.passed("nine council members froze a claim of 1 ETH, which was paid when the freeze had expired")
+
+    def rollup(self):
+        self.net.hurry()
+        time.sleep(1)
+        return self.net.node_status(1)["rollup"]
+
+    def upgrade(self):
+        net = self.net
+
+        def slot(number):
+            return address_of(int(ask(net.l1, "eth_getStorageAt", net.bridge, number, "latest"), 16))
+        hub, timelock = (read(net.l1, net.bridge, name)[0] for name in ("messageHub()", "governor()"))
+        code = self.owner.create(net.l1, bytecode("settlement/contracts/bridge/Bridge.sol", "Bridge"), hub,
+                                 net.contracts["council"], timelock)
+        call = cast("calldata", "upgradeAndCall(address,address,bytes)", net.bridge, code, "0x")
+        operation = self.governor.run("gov", "schedule", "call", slot(ADMIN), call)["id"]
+        self.governor.run("gov", "execute", operation, code=1)
+        until("status shows it", lambda: operation in [pending["id"] for pending in self.rollup()["upgrades"]], PATIENCE_S)
+        assert slot(IMPLEMENTATION) != code, "it did not wait"
+        net.warp(UPGRADE_S)
+        self.governor.run("gov", "execute", operation)
+        expect(slot(IMPLEMENTATION), code, "the bridge's code")
+        self.passed("new code for the bridge was refused early, and passed the timelock after its delay")
+
+    # ---- stages 7 to 9
+
+    def ports(self, place):
+        """Options for a node at ports that the deleted ones have left."""
+        port = self.net.base + 10 * place
+        return [f"--rpc.http=127.0.0.1:{port}", f"--rpc.ws=127.0.0.1:{port + 1}", f"--ops.listen=127.0.0.1:{port + 1000}",
+                f"--p2p.listen=127.0.0.1:{port + 22000}"]
+
+    def escape(self):
+        net, alice = self.net, self.alice
+        for node in range(4):
+            net.stop("processes", node)
+            net.stop("services", SETTLE + node)
+            shutil.rmtree(net.home(node))
+        shutil.rmtree(alice.home)
+        net.run("rebuild", "--from-l1", "--home", alice.home, "--l1", net.l1, "--contract", net.chain)
+        for words in (["5ether"], ["40", "--token", net.token]):
+            alice.run("bridge", "withdraw", *words, "--force", "--no-wait")
+        proven = net.status()["proven"]
+        net.warp(OVERDUE_S)
+        escape = net.start("escape", "--home", alice.home, "--sender", alice.file, *(["--no-worker"] if MOCK else []))
+        escape.says("is proven, and can be finalized", PROOF_S)
+        net.warp(ESCAPE_FINALITY_S)
+        escape.wait()
+        expect(net.status()["finalized"], proven + 1, "finalized batches")
+        node = net.start("start", "--home", alice.home, *self.ports(0))
+        until("her own node answers", lambda: node.process.poll() is not None or answers(net.l2))
+        before = holds(net.l1, NO_TOKEN, alice.address)
+        self.collect(alice, alice.address, net.token, 40 * ETHER, "claim", "--token", net.token)
+        expect([claim["amount"] for claim in alice.run("bridge", "claim")["claims"]], [str(5 * ETHER)], "her claims")
+        assert holds(net.l1, NO_TOKEN, alice.address) > before + 499 * ETHER // 100, "5 ETH less gas did not arrive"
+        self.count(NO_TOKEN, -5 * ETHER)
+        node.stop()
+        self.passed("all validators and their homes were deleted; a user rebuilt from L1, escaped, and claimed 5 ETH and 40 TEST")
+
+    def join(self, homes):
+        """Without anybody's leave: the allowance lets them outweigh the three that are gone, step by step, by 7 to 3."""
+        net = self.net
+        for home, stake in ((0, 1), (1, 1), (0, 2), (1, 3), (0, 4)):
+            net.warp(REFILL_S if stake < 4 else SEAL_S)
+            net.run("validator", "join", "--stake", f"{stake}ether", "--sender", self.staker.file, "--home", homes[home])
+
+    def new_era(self):
+        net = self.net
+        homes = [net.dir / f"n{place}" for place in (4, 5)]
+        peers = []
+        for place, home in enumerate(homes):
+            made = net.start("init", "--validator", "--light", "--json", "--home", home, "--genesis", self.alice.home / "genesis.json",
+                             "--l1", net.l1, "--fault.enabled", "true", *self.ports(place),
+                             *(f"--p2p.peers={peer}" for peer in peers)).result()
+            peers.append(f"{made['transport']}@127.0.0.1:{net.base + 10 * place + 22000}")
+            self.staker.send(net.l1, made["l1Account"], "--value", 10 * ETHER)
+        self.join(homes)
+        files = [home / "restart.sig" for home in homes]
+        for home, file in zip(homes, files):
+            net.run("validator", "restart", "--yes", "--out", file, "--home", home)
+        net.run("validator", "restart", "--send", *files, "--home", homes[0])
+        base = net.status()["lastBlock"]
+        for home in homes:
+            net.set_clock(home)
+            net.start("start", "--home", home, "--prover.mode", "cpu")
+        net.start("settle", "--home", homes[1], "--prover.mode", "off")
+        until("blocks of the new era", lambda: answers(net.l2) and net.height() > base, PATIENCE_S)
+        tx = self.maker.run("bridge", "withdraw", "3ether", "--to", FRIEND)["l2Transaction"]
+        self.prove(homes[0], net.height())
+        self.collect(self.maker, FRIEND, NO_TOKEN, 3 * ETHER, "claim", tx)
+        expect(read(net.l1, net.chain, "era()")[0], 1, "the era")
+        self.passed("two new validators started era 1, whose first batch was proven and paid a withdrawal of 3 ETH")
+
+    def reward(self):
+        net, to = self.net, "0x" + "f2" * 20
+        # The escaping user's home has the end of her batch, which the rewards contract must be shown first.
+        self.alice.run("rewards", "claim")
+        claimed = int(self.prover.run("rewards", "claim", "--to", to)["claimed"])
+        assert claimed > 0, "the prover earned nothing"
+        expect(holds(net.l1, NO_TOKEN, to), claimed, "the reward")
+        assert read(net.l1, net.contracts["rewards"], "burned(uint64)", net.chain_id)[0] > 0, "no base fee was paid out"
+        self.passed(f"the prover collected its reward of {claimed:,} wei")
+
+
+def main(tandem, folder):
+    if CAST is None or FORGE is None:
+        sys.exit("exit walk: no cast and forge for this machine among npm's packages")
+    if folder.exists() and any(folder.iterdir()) and not (folder / "logs").is_dir():
+        sys.exit(f"exit walk: {folder} is not the folder of an earlier walk, which would be replaced")
+    shutil.rmtree(folder, ignore_errors=True)
+    with Rollup(tandem, folder, "--prover", "cpu", *(["--block-interval", "250"] if MOCK else [])) as net:
+        walk = Walk(net)
+        walk.prepare()
+        for stage in (walk.in_and_out, walk.refund, walk.force, walk.evict, walk.freeze, walk.upgrade, walk.escape,
+                      walk.new_era, walk.reward):
+            stage()
+    print(f"{walk.stages} passed, 0 failed, 0 skipped" + (" (MOCK VERIFIER)" if MOCK else ""))
+
+
+if __name__ == "__main__":
+    main(*(pathlib.Path(word).resolve() for word in sys.argv[1:] if word != "--mock-verifier"))
