@@ -6,7 +6,7 @@ foreach folder : [
   'genesis', 'batch', 'ops',
   'chain', 'home',
   'snapshot', 'l1', 'worker',
-  'signer', 'bridge',
+  'signer', 'bridge', 'rebuild',
   'era',
   'shell', 'rpc', 'escape', 'governance',
   'run', 'settle',

@@ -263,6 +263,10 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
                    c->archive);
     if (err == TD_OK && td_mem_arena_new(&arena, ITEM_BYTES) != TD_OK)
         err = fail(error, TD_E_NOMEM, "no memory to open the chain with");
+    struct td_bytes unfinished;
+    if (err == TD_OK && store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &unfinished) == TD_OK)
+        err = fail(error, TD_E_BUSY,
+                   "its rebuild from L1 is not finished.\nRun tandem rebuild --from-l1 again.");
     if (err == TD_OK)
         err = open_state(c, options, writer, reader, error);
     if (err == TD_OK)

@@ -30,6 +30,8 @@ enum node_item {
     NODE_ITEM_RECORD_SEQUENCE = 4,
     NODE_ITEM_CLOSED = 5, /* the batch that ended last (node/batch/closed.h) */
     NODE_ITEM_ERA = 16,   /* era_mark.h */
+    /* While the state is ahead of the cursor: node/rebuild/position.c. */
+    NODE_ITEM_REBUILD = 24,
 };
 /* Values are whole messages of consensus/message.h, the kind's byte first. */
 enum node_cert {
@@ -250,6 +252,8 @@ struct node_block {
     bool executed;
     bool bare; /* executed by others: this node began with the state after it or a later one, and
                   has neither payload nor receipts, fees or counts */
+    bool stand_in; /* rebuilt from L1: the header has height, epoch, version, time and deposits,
+                      and names `hash` as its parent, which no real one can */
     struct bft_executed exec;
     uint64_t gas_used, native_used;
     struct exec_u256 base_fee; /* its own */

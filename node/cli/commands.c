@@ -14,6 +14,7 @@
 #include "node/cli/keys.h"
 #include "node/cli/l1.h"
 #include "node/cli/prover.h"
+#include "node/cli/rebuild.h"
 #include "node/cli/settle.h"
 #include "node/cli/signer.h"
 #include "node/cli/snapshot.h"
@@ -52,6 +53,7 @@ static const struct {
     {"db", "check|backup|…", "check, back up or restore the chain database", node_db_run},
     {"snapshot", "make|load F", "a file of the chain's state, and a new node out of one",
      node_snapshot_run},
+    {"rebuild", "--from-l1", "make a node's home from what L1 holds", node_rebuild_run},
     {"status", "[--watch]", "ask a running node how it is", node_status_run},
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
     {"validator", "COMMAND", "the validator key of a home: join, exit, evict, …",

@@ -5,6 +5,7 @@
 #include "base/host/mem.h"
 #include "node/home/notify.h"
 #include "node/l1/eras.h"
+#include "node/rebuild/rebuild.h"
 
 /* A payload of 2 MiB, and small rows. */
 #define ARENA_BYTES ((size_t)8 << 20)
@@ -193,20 +194,38 @@ static enum td_error from_source(const struct node_era_copy *c, struct store_err
     return err == TD_OK ? keep_target(&kept, c, error) : err;
 }
 
+static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
+{
+    const struct node_era_copy *c = ctx;
+    (void)p;
+    return c->stop == NULL || !atomic_load(c->stop);
+}
+
 static enum td_error from_l1(const struct node_era_copy *c, struct store_error *error)
 {
     struct node_era_tip tip;
-    struct node_era_database d;
-    const struct node_chain_options chain = node_era_chain_options(c->genesis, c->config);
-    enum td_error err = node_era_database_open(&d, c->target, &chain, error);
-    if (err == TD_OK)
-        err = node_era_tip_of(&tip, c->genesis, d.reader, error);
-    node_era_database_close(&d);
-    if (err != TD_OK || tip.batches == c->batches)
+    struct node_rebuild_result result;
+    enum td_error err = node_era_tip_read(&tip, c->genesis, c->target, error);
+    if (err != TD_OK || (tip.exists && tip.batches == c->batches))
         return err;
-    TD_LOG(c->log, TD_LOG_INFO, "era", "rebuilding batches from L1",
-           TD_LOG_U64("from", tip.batches), TD_LOG_U64("to", c->batches - 1u));
-    return node_era_fail(error, TD_E_UNSUPPORTED, "this build cannot rebuild batches from L1");
+    if (c->batches > 0)
+        TD_LOG(c->log, TD_LOG_INFO, "era", "rebuilding batches from L1",
+               TD_LOG_U64("from", tip.batches), TD_LOG_U64("to", c->batches - 1u));
+    const struct node_rebuild_options options = {
+        .genesis = c->genesis,
+        .database = c->target,
+        .archive = c->archive,
+        .cache_bytes = node_era_chain_options(c->genesis, c->config).cache_bytes,
+        .drop_history = true,
+        .batches = c->batches,
+        .l1 = {.rpc = c->l1.rpc,
+               .contract = c->genesis->contract,
+               .head = c->l1.head,
+               .beacon = node_config_text(c->config, NODE_OPT_L1_BEACON)},
+        .progress = goes_on,
+        .ctx = (void *)(uintptr_t)c};
+    err = node_rebuild(&options, &result);
+    return err == TD_OK ? TD_OK : node_era_fail(error, err, "%s", result.why);
 }
 
 enum td_error node_era_copy_make(const struct node_era_copy *c, struct store_error *error)

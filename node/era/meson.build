@@ -1,5 +1,5 @@
 # Eras outside a running node: following L1 into one, and what operators sign.
-node_era_deps = [node_chain, node_home, node_l1, node_signer, node_snapshot]
+node_era_deps = [node_chain, node_home, node_l1, node_rebuild, node_signer, node_snapshot]
 node_era_lib = static_library('node_era',
   'copy.c', 'database.c', 'home.c', 'signatures.c', 'swap.c', 'when.c',
   include_directories: root, dependencies: node_era_deps)

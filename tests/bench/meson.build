@@ -66,6 +66,10 @@ benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_
   '../node/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),
   timeout: 900)
 
+# Published data into a new database, under the build folder.
+benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../node/rebuild_bed.c',
+  '../node/genesis_of.c', dependencies: [node_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
+
 # The simulator's own figures.  One process each, so the speed is that of one core.
 benchmark('simulator', tandem, timeout: 600, args: ['sim', '--seed', '1', '--nodes', '7', '--minutes', '30'])
 benchmark('simulator-secp256k1', tandem, timeout: 600,

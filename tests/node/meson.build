@@ -83,6 +83,10 @@ test('node-chain-state',
   executable('test_node_chain_state', 'test_chain_state.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),
   suite: ['unit', 'node'], timeout: 240, env: test_env)
+test('node-rebuild',
+  executable('test_node_rebuild', 'test_rebuild.c', 'rebuild_bed.c', 'genesis_of.c',
+    dependencies: [node_rebuild, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-chain-record',
   executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),

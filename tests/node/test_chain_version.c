@@ -9,7 +9,10 @@
 #include <string.h>
 
 #include "base/host/mem.h"
+#include "executor/system.h"
 #include "node/batch/runs.h"
+#include "node/chain/chunks.h"
+#include "node/chain/recent.h"
 #include "tests/node/chain_bed.h"
 
 #define CACHE_BYTES 8192u
@@ -191,4 +194,73 @@ Test(node_chain_version, a_block_of_30_m_gas_in_logs_is_executed_stored_and_a_ru
     cr_expect_gt(b.gas_used, 28800000);
     cr_expect_gt(b.receipts[0].log_count + b.receipts[1].log_count, 50);
     expect_one_run(1, 1);
+}
+
+static const struct td_addr SYSTEM_MESSENGER = {{[18] = 0x80, 0x02}};
+
+static struct td_hash stored_hash(uint64_t at, uint64_t number)
+{
+    const struct exec_u256 slot = exec_u256_of(number);
+    struct exec_u256 value;
+    struct td_hash hash;
+    cr_assert_eq(node_chain_slot_at(bed.chain, at, &EXEC_HISTORY_ADDRESS, &slot, &value), TD_OK);
+    exec_u256_to_be(hash.b, &value);
+    return hash;
+}
+
+Test(node_chain_version, block_hashes_and_the_open_chunk_outlive_a_restart)
+{
+    static const uint8_t LOGS_HASH_OF_1[] = {0x60, 0x01, 0x40, 0x5f, 0x5f, 0xa1};
+    static const uint8_t MESSAGE[68 + 3008] = {
+        0x62, 0xf8, 0x4b, 0x24, [35] = 32, [66] = 0x0b, 0xc0};
+    struct exec_chunk chunk;
+    struct td_keccak data;
+    struct td_hash hash;
+    begin(2);
+    (void)bed_call(&bed, 0, &SYSTEM_MESSENGER, td_bytes_of(MESSAGE, sizeof MESSAGE));
+    const struct td_hash first = block(false).hash;
+    (void)block(false);
+    (void)block(false);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK);
+    hash = stored_hash(3, 1);
+    cr_expect(td_hash_eq(&hash, &first));
+    (void)bed_create(&bed, 0, td_bytes_of(LOGS_HASH_OF_1, sizeof LOGS_HASH_OF_1));
+    const struct node_block last = block(true);
+    cr_expect(td_hash_eq(&last.receipts[0].logs[0].topic[0], &first));
+
+    td_keccak_init(&data);
+    for (uint64_t height = 1; height <= 4; height++) {
+        struct node_archive_block part;
+        uint8_t *room;
+        cr_assert_eq(node_archive_block(folder, height, &room, &part), TD_OK);
+        td_keccak_update(&data, part.data.ptr, part.data.len);
+        free(room);
+    }
+    td_keccak_final(&data, &hash);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_drop_payloads(bed.writer, 1000);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    cr_assert_eq(node_chunk_load(bed.reader, &hash, &bed.arena, &chunk), TD_OK);
+    cr_expect_gt(chunk.bytes.len, 3008);
+    cr_expect_eq(chunk.record.versioned_hash.b[0], 1);
+    cr_expect_eq(node_chunk_load(bed.reader, &last.header.payload_root, &bed.arena, &chunk),
+                 TD_E_NOTFOUND);
+}
+
+Test(node_chain_version, a_snapshots_block_hashes_are_checked_against_the_cursor)
+{
+    uint8_t window[36 + 3 * 32];
+    begin(2);
+    for (uint32_t i = 0; i < 3; i++)
+        (void)block(i == 2);
+    const struct exec_cursor *cursor = node_chain_cursor(bed.chain);
+    cr_assert_eq(node_recent_window_bytes(cursor), sizeof window);
+    cr_assert_eq(node_recent_window_read(window, cursor, bed.reader), TD_OK);
+    cr_expect(node_recent_window_take(td_bytes_of(window, sizeof window), cursor, NULL));
+    cr_expect_not(node_recent_window_take(td_bytes_of(window, 0), cursor, NULL));
+    for (size_t i = 0; i < sizeof window; i++) {
+        window[i] ^= 0x80;
+        cr_expect_not(node_recent_window_take(td_bytes_of(window, sizeof window), cursor, NULL));
+        window[i] ^= 0x80;
+    }
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "node/chain/recent.h"
 #include "node/shell/snapshot.h"
 #include "tests/node/snapshot_bed.h"
 
@@ -96,8 +97,20 @@ Test(snapshot, a_node_starts_from_one_and_follows, .fini = tear_down)
 
 Test(snapshot, a_node_starts_from_one_of_version_2, .fini = tear_down)
 {
+    struct store_chain_reader *r;
+    struct store_error why;
+    struct exec_cursor cursor = {.upgrades = 1, .number = 100};
+    uint8_t windows[2][36u + 100u * TD_HASH_BYTES];
     version = 2;
     starts_and_follows(32, 10);
+    for (uint32_t i = 0; i < 2; i++) { /* it knows the hashes of blocks before its snapshot */
+        cr_assert_eq(
+            store_chain_reader_open(&r, bed.node[i].database, &bed.genesis->genesis_hash, &why),
+            TD_OK);
+        cr_expect_eq(node_recent_window_read(windows[i], &cursor, r), TD_OK);
+        store_chain_reader_close(r);
+    }
+    cr_expect_arr_eq(windows[0], windows[1], sizeof windows[0]);
 }
 
 Test(snapshot, a_node_starts_from_one_of_a_later_epoch, .fini = tear_down)
