@@ -6,9 +6,13 @@
 #include <strings.h>
 
 #include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "base/core/rlp.h"
 #include "executor/tx.h"
 #include "testnet/gateway_endpoint.h"
 #include "testnet/rpc.h"
+
+#define BLOB_TX_TYPE 3u
 
 /* ---- repricing */
 
@@ -139,6 +143,25 @@ static json_t *refuse_decoded(struct gateway_call *c, struct exec_tx *tx)
                                          : NULL;
 }
 
+/* The executor does not read blob transactions, so of the rules only their loss applies. */
+static json_t *lose_blobs(struct gateway_call *c, struct td_bytes sent)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    struct td_rlp_item wrapper, body;
+    struct td_keccak k;
+    struct td_hash hash;
+    if (!c->endpoint->rules.drop_tx || sent.len == 0 || sent.ptr[0] != BLOB_TX_TYPE ||
+        td_rlp_item_decode(&wrapper, td_bytes_of(sent.ptr + 1, sent.len - 1)) != TD_OK ||
+        td_rlp_item_decode(&body, wrapper.payload) != TD_OK)
+        return NULL;
+    td_keccak_init(&k);
+    td_keccak_update(&k, sent.ptr, 1);
+    td_keccak_update(&k, body.whole.ptr, body.whole.len);
+    td_keccak_final(&k, &hash);
+    td_hash_print(text, &hash);
+    return gateway_call_result(c, json_string(text));
+}
+
 /* NULL: the development node decides, also about bytes that are no transaction. */
 static json_t *intercept(struct gateway_call *c, const char *hex)
 {
@@ -153,12 +176,15 @@ static json_t *intercept(struct gateway_call *c, const char *hex)
         return NULL;
     td_arena_init(&arena, memory, list_bytes);
     uint8_t *bytes = memory + list_bytes;
-    if (td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, hex, strlen(hex)) == TD_OK &&
-        exec_tx_decode(&tx, &arena, td_bytes_of(bytes, len), 0) == EXEC_TX_OK) {
+    if (td_hex_decode(bytes, cap, &len, TD_HEX_PREFIXED, hex, strlen(hex)) != TD_OK)
+        len = 0;
+    if (len > 0 && exec_tx_decode(&tx, &arena, td_bytes_of(bytes, len), 0) == EXEC_TX_OK) {
         answer = refuse_decoded(c, &tx);
         td_hash_print(hash, &tx.hash);
         if (answer == NULL && c->endpoint->rules.drop_tx)
             answer = gateway_call_result(c, json_string(hash));
+    } else {
+        answer = lose_blobs(c, td_bytes_of(bytes, len));
     }
     free(memory);
     return answer;

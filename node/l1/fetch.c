@@ -353,11 +353,45 @@ enum td_error node_l1_fetch_data(struct node_l1_fetch *f, struct node_l1_fetched
     return to->batch.closed.version == 1 ? fetch_v1_data(f, to, piece_blocks) : fetch_chunks(f, to);
 }
 
+/* Whoever commits a dropped version 1 batch again may leave out what its first commit had. */
+static enum td_error fetch_from_earlier_commits(struct node_l1_fetch *f, struct node_l1_fetched *to)
+{
+    struct l1_scan scan = f->commits;
+    struct node_l1_fetched earlier = *to;
+    struct td_writer w;
+    enum td_error err = TD_E_NOTFOUND;
+    td_writer_init(&w, scan.filter.first_argument.b, TD_HASH_BYTES);
+    l1_abi_number(&w, to->batch.closed.number);
+    scan.end = to->l1_block + 1u;
+    while (err == TD_E_NOTFOUND && scan.end > 0) {
+        struct l1_logs events;
+        struct l1_log log;
+        if (l1_scan_page(&scan, true, &events) != TD_OK)
+            break; /* the logs end here */
+        while (err == TD_E_NOTFOUND && l1_logs_next(&events, &log)) {
+            earlier.l1_block = log.block;
+            earlier.tx = log.tx;
+            if (log.topic_count == 3 && td_hash_eq(&log.topics[2], &to->batch.hash) &&
+                !td_hash_eq(&log.tx, &to->tx))
+                err = fetch_v1_data(f, &earlier, PIECE_BLOCKS);
+        }
+        l1_logs_free(&events);
+    }
+    to->data = earlier.data;
+    to->data_len = earlier.data_len;
+    return err;
+}
+
 enum td_error node_l1_fetch_batch(struct node_l1_fetch *f, uint64_t number,
                                   struct node_l1_fetched *out)
 {
-    const enum td_error err = node_l1_fetch_commit(f, number, out);
-    return err == TD_OK ? node_l1_fetch_data(f, out, PIECE_BLOCKS) : err;
+    enum td_error err = node_l1_fetch_commit(f, number, out);
+    if (err != TD_OK)
+        return err;
+    err = node_l1_fetch_data(f, out, PIECE_BLOCKS);
+    return err == TD_E_NOTFOUND && out->batch.closed.version == 1
+               ? fetch_from_earlier_commits(f, out)
+               : err;
 }
 
 enum td_error node_l1_fetch_cursor(struct node_l1_fetch *f, struct node_l1_fetched *to)

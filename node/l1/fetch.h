@@ -61,7 +61,7 @@ TD_MUST_CHECK enum td_error node_l1_fetch_commit(struct node_l1_fetch *f, uint64
  * version 1 commit are searched for pieces, each with one large request. */
 TD_MUST_CHECK enum td_error node_l1_fetch_data(struct node_l1_fetch *f, struct node_l1_fetched *to,
                                                uint32_t piece_blocks);
-/* Both. */
+/* Both; for version 1 also from earlier commits of the same batch. */
 TD_MUST_CHECK enum td_error node_l1_fetch_batch(struct node_l1_fetch *f, uint64_t number,
                                                 struct node_l1_fetched *out);
 /* Adds the cursor after the batch, checked against its post-state: the end of a version 2 batch's

@@ -21,15 +21,6 @@ struct lack {
     size_t cursor_len; /* 0: not that */
 };
 
-static bool was_committed_here(struct settle *s, uint64_t number)
-{
-    struct l1_progress is;
-    char name[32];
-    snprintf(name, sizeof name, "%s %" PRIu64, node_l1_call_name(NODE_L1_COMMIT), number);
-    return l1_sender_last_try(s->sender, name, &is) == TD_OK &&
-           (is.success || is.outcome == L1_DONE);
-}
-
 /* The search for commits is kept for the batches that it covers, unless `anew`. */
 static enum td_error fetch_data(struct settle *s, uint64_t number, size_t len, bool anew)
 {
@@ -58,8 +49,7 @@ static bool check_data(struct settle *s, const struct node_archive_batch *b, str
                        bool anew)
 {
     enum td_error err = TD_OK;
-    if (!was_committed_here(s, b->closed.number) &&
-        node_l1_data_read(&out->data, s->config.archive, b) == TD_OK)
+    if (node_l1_data_read(&out->data, s->config.archive, b) == TD_OK)
         err = fetch_data(s, b->closed.number, out->data.len, anew);
     if (err != TD_E_NOTFOUND) {
         free(out->data.bytes);

@@ -78,11 +78,12 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
         o->call.data = td_bytes_of(o->data.ptr, o->data.len);
     const struct settle_trial *t = settle_try(s, o->name, &o->call);
     o->answered = t != NULL;
+    o->reverts = t != NULL && t->estimate.result == L1_ESTIMATE_REVERTS;
     if (t == NULL)
         return false;
     const enum l1_verdict limit =
         l1_sender_admits(s->sender, t->estimate.gas + 1, o->call.data.len);
-    if (t->estimate.result == L1_ESTIMATE_REVERTS) {
+    if (o->reverts) {
         memcpy(o->reason, t->estimate.reason, sizeof o->reason);
         if (!l1_revert_is(o->reason, usual))
             settle_wait(s, "L1 would refuse %s: %s", o->name, l1_revert_text(text, o->reason));

@@ -171,8 +171,9 @@ static void commit_version_2(struct settle *s, struct settle_offer *o,
     struct node_turn *turn = &s->turns[NODE_L1_COMMIT];
     node_l1_put_commit_chunks(&o->data, &o->batch, cert, NULL, 0);
     const size_t bare_bytes = o->data.len;
-    const bool due = !settle_goes_through(s, o, "EpochNotOpen|DataMissing") &&
-                     l1_revert_is(o->reason, "DataMissing");
+    /* Some endpoints drop the reason of a revert: then only the whole commit can tell. */
+    const bool due = !settle_goes_through(s, o, "EpochNotOpen|DataMissing") && o->reverts &&
+                     (l1_revert_is(o->reason, "DataMissing") || l1_revert_name(o->reason) == NULL);
     turn->due = turn->due && due;
     if (!due || !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) ||
         settle_is_publishing(s, o->batch.closed.number) || !load_chunks(s, o))

@@ -245,7 +245,7 @@ struct settle_offer {
     struct l1_call call;
     struct td_writer data; /* becomes the call's, unless it is zeroed */
     /* What settle_goes_through found. */
-    bool answered, too_large;
+    bool answered, too_large, reverts;
     uint8_t reason[4]; /* zeros unless it reverts */
 };
 

@@ -461,7 +461,14 @@ static void take_if_done(struct settle *s)
 
 static void post(struct settle *s)
 {
+    struct td_addr verifier;
     bool proven;
+    if (!find_verifier(s, &verifier))
+        return;
+    if (!td_addr_eq(&verifier, &s->proving.proof.verifier)) { /* the table names a repaired one */
+        l1_proof_free(&s->proving.proof);
+        return;
+    }
     enum td_error err =
         l1_proof_step(&s->proving.proof, s->l1.rpc, s->sender, &s->l1.head, &proven);
     if (err != TD_OK && err != TD_E_BUSY && err != TD_E_NOTFOUND)

@@ -98,6 +98,41 @@ Test(node_chain_archive, blocks_become_one_run_that_ends_where_the_chain_does)
     end();
 }
 
+Test(node_chain_archive, a_beneficiary_changes_only_the_statements_chain)
+{
+    const struct td_addr beneficiary = {{1, [19] = 2}};
+    uint64_t first = 1;
+    struct td_bytes run;
+    struct td_hash wanted;
+    begin();
+    execute_all();
+    cr_assert_eq(node_runs_next(&run, folder, &first, BLOCKS), TD_OK);
+    const struct exec_statement plain = state(run);
+    cr_assert_eq(node_runs_set_beneficiary(&run, &beneficiary), TD_OK);
+    const struct exec_statement named = state(run);
+    exec_chain_digest_for(&wanted, &bed.genesis->params, &beneficiary);
+    cr_expect(td_hash_eq(&named.chain, &wanted) && !td_hash_eq(&named.chain, &plain.chain));
+    cr_expect(td_hash_eq(&named.before, &plain.before) && td_hash_eq(&named.after, &plain.after));
+    free((void *)(uintptr_t)run.ptr);
+    end();
+}
+
+Test(node_chain_archive, a_batchs_cursor_is_kept_or_else_found_in_the_next_run)
+{
+    uint8_t kept[NODE_ARCHIVE_CURSOR_BYTES_MAX], found[NODE_ARCHIVE_CURSOR_BYTES_MAX];
+    struct node_archive_batch b;
+    size_t kept_len, found_len;
+    begin();
+    execute_all();
+    cr_assert_eq(node_archive_batch(folder, 0, &b), TD_OK);
+    cr_assert_eq(node_archive_cursor(folder, &b, kept, &kept_len), TD_OK);
+    cr_assert_eq(node_archive_put_cursor(folder, 0, td_bytes_of_text("other")), TD_OK);
+    cr_expect_eq(node_archive_cursor(folder, &b, found, &found_len), TD_E_CORRUPT);
+    cr_assert_eq(node_runs_cursor(folder, &b, found, &found_len), TD_OK);
+    cr_expect(td_bytes_eq(td_bytes_of(kept, kept_len), td_bytes_of(found, found_len)));
+    end();
+}
+
 /* The block's file again, with other units, and with `run` if that is not NULL. */
 static void rewrite(uint64_t height, uint64_t units, const struct td_bytes *run)
 {

@@ -10,6 +10,7 @@
 #include "base/core/hex.h"
 #include "consensus/message.h"
 #include "node/batch/archive.h"
+#include "node/chain/chunks.h"
 #include "node/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
@@ -234,4 +235,17 @@ Test(rpc_batch, messages_are_proven_alike_after_their_blocks_are_pruned)
     struct td_arena arena;
     td_arena_init(&arena, memory, sizeof memory);
     cr_expect_eq(store_chain_cert(w.bed.reader, NODE_CERT_EVIDENCE, 1, &arena, &evidence), TD_OK);
+}
+
+Test(rpc_batch, a_chunk_is_served_by_its_hash)
+{
+    struct exec_chunk chunk = {.bytes = td_bytes_of_text("abc")};
+    td_keccak256(&chunk.record.hash, "abc", 3);
+    const char *hash = rpc_hex(chunk.record.hash.b, TD_HASH_BYTES);
+    cr_expect_str_eq(rpc_call(&w, 0, "tandem_getChunk", "\"%s\"", hash), "null");
+    cr_assert_eq(store_chain_begin(w.bed.writer), TD_OK);
+    cr_assert_eq(node_chunk_put(w.bed.writer, &chunk), TD_OK);
+    cr_assert_eq(store_chain_commit(w.bed.writer, &w.bed.error), TD_OK);
+    hash = rpc_hex(chunk.record.hash.b, TD_HASH_BYTES);
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "tandem_getChunk", "\"%s\"", hash), "0x616263"));
 }

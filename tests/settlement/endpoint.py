@@ -1,5 +1,6 @@
 """An endpoint before an anvil that a test gives its quirks, and that keeps what it was sent."""
 import collections
+import contextlib
 import json
 import threading
 import urllib.request
@@ -58,7 +59,8 @@ class Endpoint:
                 self.send_response(members if bare else 200)
                 self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
-                self.wfile.write(body)
+                with contextlib.suppress(ConnectionError):  # the client was killed
+                    self.wfile.write(body)
 
             def log_message(self, *_):
                 pass

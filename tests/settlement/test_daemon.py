@@ -1,19 +1,23 @@
 #!/usr/bin/env python3
-"""`tandem settle` on the contracts of protocol version 2: blobs, calldata, what others left out, freezes and rewards.
+"""`tandem settle` on the contracts of protocol version 2: data, freezes, competing proofs and rewards.
 
     test_daemon.py TANDEM L1_BATCHES NODE_MODULES [TEST...]
 
 The L1 is an anvil with the chain that release 0.1 left behind, upgraded once for all tests. It has three batches, one of
-them final. Later ones are made by batches.c, and a mock verifier accepts any proof. Blocks come when a test asks."""
+them final. Later ones are made by batches.c, and a mock verifier accepts any proof. Blocks come when a test asks.
+The class Proving has a new local network instead, and ends with one real proof."""
 import contextlib
 import json
+import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tarfile
 import tempfile
 import threading
 import unittest
+import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 sys.dont_write_bytecode = True
@@ -23,7 +27,7 @@ sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testne
 from counted import run_counted  # noqa: E402
 from endpoint import Endpoint, error  # noqa: E402
 from peer import Anvil, find_program  # noqa: E402
-from waiting import until  # noqa: E402
+from waiting import free_base, until  # noqa: E402
 
 TANDEM, BATCHES, MODULES, *CHOSEN = sys.argv[1:]
 del sys.argv[1:]
@@ -31,7 +35,7 @@ CONTRACTS = ROOT / "build/forge/out"
 CHAIN = "0xe1aa25618fa0c7a1cfdab5d6b456af611873b629"
 STRANGER = "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
 CHUNK, CURSOR, GWEI, DAY_S = 126_976, 340, 10**9, 86_400
-PATIENCE_S = 120
+PATIENCE_S, PROOF_S = 240, 1800
 RETURNS_TRUE = "0x60015f5260205ff3"
 # For the point evaluation precompile: the zero polynomial at zero.
 INFINITY_OPENING = "010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c444014" + "00" * 64 + ("c0" + "00" * 47) * 2
@@ -123,7 +127,7 @@ class Case(unittest.TestCase):
     def log(self):
         return (self.home / "settle.log").read_text()
 
-    def wait(self, what, condition, mining=True):
+    def wait(self, what, condition, mining=True, seconds=PATIENCE_S):
         """A block comes after each of the daemon's looks at L1."""
         seen = [self.endpoint.calls["eth_getBlockByNumber"]]
 
@@ -137,7 +141,7 @@ class Case(unittest.TestCase):
             return False
 
         try:
-            until(what, look, PATIENCE_S)
+            until(what, look, seconds)
         except AssertionError as failure:
             raise AssertionError(f"{failure}\n{self.log()}") from None
 
@@ -167,8 +171,8 @@ class Case(unittest.TestCase):
     def commit_without_data(self):
         self.send("0x" + run(BATCHES, "calls", self.net, self.count - 1).stdout.split()[0])
 
-    def prove(self):
-        self.send("0x" + run(BATCHES, "calls", self.net, self.count - 1).stdout.split()[1])
+    def prove(self, number):
+        self.send("0x" + run(BATCHES, "calls", self.net, number).stdout.split()[1])
 
     def committed(self):
         self.wait("the commit", lambda: self.read(CHAIN, "status()")[0] == self.count)
@@ -181,12 +185,15 @@ class Case(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue(done.stdout.split() == [data.hex(), data[-CURSOR:].hex()], "other data came back")
 
-    def sent(self, function):
-        """The accepted transactions that call it, one for each nonce; those of the first batches' cursors left out."""
+    def selector(self, function):
         chunks = "(uint32,bytes32,bytes32,bytes32,bytes,bytes)[]"
         batch = "(" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + ")"
-        signature = {"publish": f"publish({chunks})", "commit": f"commitChunks({batch},uint256,bytes,{chunks})"}[function]
-        selector = bytes.fromhex(self.calldata(signature)[2:])
+        return self.calldata({"publish": f"publish({chunks})",
+                              "commit": f"commitChunks({batch},uint256,bytes,{chunks})"}[function])
+
+    def sent(self, function):
+        """The accepted transactions that call it, one for each nonce; those of the first batches' cursors left out."""
+        selector = bytes.fromhex(self.selector(function)[2:])
         return list({tx.nonce: tx for tx in self.endpoint.accepted
                      if tx.data[:4] == selector and b"TandemState1" not in tx.data}.values())
 
@@ -300,6 +307,14 @@ class Osaka(Case):
         self.assert_published(data, number=3)
         self.assert_published(own)
 
+    def test_data_is_found_after_a_stranger_dropped_a_batch_and_committed_it_without(self):
+        first = self.fetch(number=1).stdout.split()[0]
+        self.mine(3601)
+        self.send(self.calldata("dropUnproven()"))
+        self.count = 2
+        self.commit_without_data()
+        self.assertEqual(self.fetch().stdout.split()[:1], [first])
+
     def test_commits_go_on_in_a_fault_freeze_and_stop_in_a_closed_era(self):
         self.send(self.calldata("faultFreeze()"), self.peer("council"))
         self.add(400)
@@ -321,7 +336,7 @@ class Osaka(Case):
             else:
                 (self.home / f"data/l1/cursors/{number:020}").unlink()  # then it comes from L1
             self.committed()
-            self.prove()
+            self.prove(number)
             self.wait("finality", lambda: self.read(CHAIN, "status()")[2] == self.count)
             missing, = self.read(bridge, "unbacked(uint64)", chain_id)
             if missing:
@@ -343,6 +358,109 @@ class Prague(Case):
         self.committed()
         self.assertEqual((self.blobs("commit"), len(self.endpoint.rejected)), ([1, 1], 1))
         self.assert_published(data, number=3)
+
+
+def ask(url, method, *params):
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+    with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}),
+                                timeout=PATIENCE_S) as answer:
+        return json.load(answer)["result"]
+
+
+class Proving(Case):
+    BLOCKS = 64  # of an epoch, and so of a batch
+    BENEFICIARY = "0x00000000000000000000000000000000000000b1"
+
+    @classmethod
+    def setUpClass(cls):
+        """Runs a network without a prover until three batches follow the one that consumes a request."""
+        cls.net, base = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "net", free_base()
+        l1, l2 = f"http://127.0.0.1:{base + 9}", f"http://127.0.0.1:{base}"
+
+        def request():
+            words = "".join(f"{word:064x}" for word in (0, 0xD0, 50_000, 128, 0))
+            return ask(l1, "eth_sendTransaction", {"from": STRANGER, "to": CHAIN, "data": "0x7a7b2eaf" + words,
+                                                   "gas": hex(300_000), "value": hex(10**18)})
+
+        def consumer():
+            last = ask(l2, "tandem_getBatch", hex(consumer.next))
+            consumer.next += last is not None and last["inboxTo"] == "0x0"
+            return last is not None and last["inboxTo"] != "0x0"
+
+        def committed():
+            return int(ask(l1, "eth_call", {"to": CHAIN, "data": "0x200d2ed2"}, "latest")[2:66] or "0", 16)
+
+        try:
+            done = run(TANDEM, "testnet", "up", "--dir", cls.net, "--base-port", base, "--prover", "cpu", "--epoch-length",
+                       cls.BLOCKS, "--block-interval", 250, "--detach")
+            assert done.returncode == 0, done.stderr
+            os.kill(json.loads((cls.net / "testnet.json").read_text())["services"][2]["pid"], signal.SIGKILL)
+            until("the contracts", lambda: ask(l2, "tandem_l1Contracts")["registry"], PATIENCE_S)
+            request()
+            consumer.next = 0
+            until("a batch with a request", consumer, PATIENCE_S)
+            cls.consumer = consumer.next
+            until("the batches after it", lambda: committed() > cls.consumer + 2, PATIENCE_S)
+        finally:
+            run(TANDEM, "testnet", "down", "--dir", cls.net)
+        options = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4", "--no-mining"]
+        cls.l1 = cls.enterClassContext(Anvil(find_program(MODULES), options + ["--load-state", cls.net / "l1/state.json"]))
+
+    def setUp(self):
+        self.home, self.process = self.net / "n0", None
+        for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/proving", self.home / "data/l1/status.json"):
+            path.unlink(missing_ok=True)
+        for path in (self.home / "data").glob("jobs.db*"):
+            path.unlink()
+        self.endpoint = self.enterContext(Endpoint(self.l1.url))
+        self.addCleanup(self.stop)
+
+    def proving(self):
+        path = self.home / "data/l1/status.json"
+        proving = json.loads(path.read_text())["proving"] if path.exists() else None
+        return proving and proving["stage"] != "planning" and proving["batches"]
+
+    def settle_in_proofs_of(self, batches):
+        self.stop()
+        self.settle("--prover.batch_blocks", str(batches * self.BLOCKS), "--prover.takeover_after", "0s",
+                    "--l1.beneficiary", self.BENEFICIARY)
+
+    def test_a_proof_meets_an_escape_round_and_outlives_a_shorter_proof_and_a_drop(self):
+        verifier = f"0x{self.read(self.peer('verifierHub'), 'programOf(uint64)', 2)[0]:040x}"
+        code = self.l1.request("eth_getCode", [verifier, "latest"])
+        self.settle_in_proofs_of(1)
+        self.wait("a proof of one batch", lambda: self.proving() == [0, 0])
+        self.mine(601)
+        self.send(self.calldata("escape()"))
+        self.wait("a proof that consumes what is overdue", lambda: self.proving() == [0, self.consumer])
+
+        first = self.consumer + 1
+        self.stop()
+        self.l1.request("anvil_setCode", [verifier, RETURNS_TRUE])
+        self.prove(self.consumer)
+        self.settle_in_proofs_of(2)
+        self.wait("a proof of the next two", lambda: self.proving() == [first, first + 1])
+        self.stop()
+        self.mine()
+        self.prove(first)
+        self.l1.request("anvil_setCode", [verifier, code])
+        committed = self.read(CHAIN, "status()")[0]
+        self.mine(3601)
+        self.send(self.calldata("dropUnproven()"))
+        not_open = {"error": {"code": 3, "message": "execution reverted", "data": self.calldata("EpochNotOpen()")}}
+        self.endpoint.quirk = lambda method, params: (  # nobody commits them again
+            method == "eth_estimateGas" and params[0]["data"].startswith(self.selector("commit")) and not_open)
+        self.settle_in_proofs_of(2)
+        with subprocess.Popen([TANDEM, "prover", "work", "--home", self.home], stdin=subprocess.DEVNULL,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as worker:
+            try:
+                self.wait("the proof", lambda: (self.home / f"data/l1/proofs/{first:020}").exists(), False, PROOF_S)
+            finally:
+                worker.kill()
+        self.wait("L1 takes it", lambda: self.read(CHAIN, "status()")[:2] == [committed, first + 2])
+        last = self.read(CHAIN, "proofs()")[1] - 1
+        self.assertEqual(self.read(CHAIN, "proofOf(uint64)", last)[2], int(self.BENEFICIARY, 16))
+        self.wait("its reward", lambda: self.read(self.peer("rewards"), "nextProof(uint64)", 271828) == [last + 1])
 
 
 if __name__ == "__main__":

@@ -371,3 +371,50 @@ Test(l1_outbox, what_was_accepted_outlasts_one_size_rejection)
     reject(111000, L1_TX_OVERSIZED, 0);
     cr_assert(did.count == 2 && did.list[0].cancels);
 }
+
+/* ---- blobs */
+
+/* Intent 1, with blobs, at nonce 7. */
+static void blobs_signed(void)
+{
+    l1_outbox_init(&box, &(struct l1_outbox_config){200 * GWEI, 10000, true});
+    l1_outbox_step(&box,
+                   &(struct l1_outbox_event){.kind = L1_EV_ADD, .u.add = {.id = 1, .blobs = true}},
+                   &did);
+    look(1000, 10, 7, 7, 10 * GWEI);
+    answer(1000, L1_EV_NEED, 1, true);
+    cr_assert_eq(did.list[0].fees.blob, GWEI, "far above a price of next to nothing");
+}
+
+static bool cancels(void)
+{
+    return did.count > 0 && did.list[0].kind == L1_DO_KEEP && did.list[0].cancels &&
+           did.list[0].fees.blob == 0;
+}
+
+Test(l1_outbox, blobs_that_no_pool_takes_give_way_to_plain_transactions)
+{
+    blobs_signed();
+    reject(1000, L1_TX_OTHER, 0);
+    reject(20999, L1_TX_OTHER, 0);
+    cr_assert(!cancels() && !l1_outbox_has_nonce(&box, false));
+    reject(21000, L1_TX_OTHER, 0);
+    cr_assert(cancels() && l1_outbox_has_nonce(&box, false));
+    cr_assert_eq(box.counts.blobs_cancelled, 1);
+}
+
+Test(l1_outbox, after_a_reorg_blobs_do_not_wait_for_a_pool_that_holds_a_later_plain_transaction)
+{
+    blobs_signed();
+    reject(1000, L1_TX_POOL_FULL, 0);
+    reject(30000, L1_TX_POOL_FULL, 0);
+    cr_assert_not(cancels(), "a pool that is only full");
+    answer(30000, L1_EV_SENT, 7, true);
+    add(2, 0);
+    look(31000, 11, 8, 7, 10 * GWEI);
+    answer(31000, L1_EV_NEED, 2, true);
+    look(32000, 11, 7, 7, 10 * GWEI);
+    reject(32000, L1_TX_POOL_FULL, 0);
+    reject(52000, L1_TX_POOL_FULL, 0);
+    cr_assert(cancels());
+}
