@@ -35,7 +35,7 @@ ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators l1-commands fleet jitter clean \
+	gpu gpu-emulated planted twins mutate coverage model soak main-job validators eras l1-commands fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	tutorial tutorial-deps payload install uninstall deb installed-job found-job long-life wan
 
@@ -170,6 +170,10 @@ l1-commands: programs ## settle, deploy, upgrade, verify and join, also behind l
 validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
 	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
+
+eras: programs ## halt, eviction, escape and new eras on local networks with an L1; PROVE=1: with a real proof (10 minutes)
+	@tools/npm.sh eras . && tools/npm.sh eras tests/e2e
+	@python3 tests/testnet/eras.py $(BUILD)/tandem node_modules $(if $(PROVE),--prove)
 
 snapshot-join: build ## a new validator begins with a snapshot on a local network with an L1 (up to 6 minutes)
 	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e

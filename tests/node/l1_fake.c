@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
+#include "base/core/hex.h"
 #include "base/core/keccak.h"
 
 #define REQUESTED "Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)"
@@ -140,6 +141,20 @@ static void put_logs(struct l1_fake *f, struct reply *r, const json_t *filter)
 }
 
 /* Every function but origin() returns 1. */
+static bool put_batch_hash(const struct l1_fake *f, struct reply *r, const json_t *data)
+{
+    static const char FUNCTION[] = "batchHash(uint64)";
+    char text[TD_HASH_TEXT_BYTES];
+    struct td_hash selector;
+    td_keccak256(&selector, FUNCTION, sizeof FUNCTION - 1u);
+    td_hash_print(text, &selector);
+    if (strncmp(json_string_value(data), text, 10) != 0 || number_of(data) >= L1_FAKE_BATCHES)
+        return false;
+    td_hash_print(text, &f->batches[number_of(data)]);
+    (void)fprintf(r->result, "\"%s\"", text);
+    return true;
+}
+
 static void put_call(struct l1_fake *f, struct reply *r, const json_t *call, const json_t *at)
 {
     const bool origin = strcmp(json_string_value(json_object_get(call, "data")), "0x938b5f32") == 0;
@@ -153,7 +168,7 @@ static void put_call(struct l1_fake *f, struct reply *r, const json_t *call, con
         r->body = ERROR(-32000, "missing trie node 1f3a (path ) state is not available");
     else if (block < f->deployed)
         (void)fputs("\"0x\"", r->result);
-    else
+    else if (!put_batch_hash(f, r, json_object_get(call, "data")))
         (void)fprintf(r->result, "\"0x%064x%0128x\"", origin ? count : 1u, 0u);
 }
 

@@ -8,6 +8,7 @@
 #include "base/host/clock.h"
 
 #define L1_FAKE_REQUESTS_MAX 256u
+#define L1_FAKE_BATCHES 8u
 
 struct l1_fake {
     struct td_clock_virtual clock;
@@ -17,6 +18,7 @@ struct l1_fake {
     uint64_t deployed;                       /* block of the contract's first event */
     uint64_t requests[L1_FAKE_REQUESTS_MAX]; /* their blocks, ascending; kind: index mod 5 */
     uint32_t request_count;
+    struct td_hash batches[L1_FAKE_BATCHES]; /* what batchHash() returns */
 
     /* Zero: no such limit. */
     uint64_t head_most, final_most;               /* stands still there */

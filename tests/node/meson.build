@@ -31,6 +31,13 @@ test('node-relaying',
   executable('test_node_relaying', 'test_relaying.c', 'relay_cut.c', 'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
+test('node-eras',
+  executable('test_node_eras', 'test_eras.c', 'l1_fake.c', 'l1_registry.c', 'shell_bed.c', 'signer_bed.c',
+    'snapshot_bed.c', 'genesis_of.c', dependencies: [node_era, node_shell, node_signer_daemon, node_wallet, criterion]),
+  suite: ['shell', 'node'], timeout: 240, env: test_env)
+test('node-escape',
+  executable('test_node_escape', 'test_escape.c', 'l1_fake.c', dependencies: [node_escape, criterion]),
+  suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-shell-parts',
   executable('test_node_shell_parts', 'test_shell_parts.c', dependencies: [node_shell, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
