@@ -99,7 +99,8 @@ static void expect_quorum_against(uint32_t absent, uint32_t node)
     cr_expect(eviction.set == SET_NUMBER && eviction.count == 3);
     bft_digest_absent(&digest, &id, 0, SET_NUMBER, &validator);
     for (uint32_t i = 0; i < eviction.count; i++, last = who) {
-        cr_assert_eq(td_secp_recover(bed.secp, &who, NULL, &digest, &eviction.signatures[i]), TD_OK);
+        cr_assert_eq(td_secp_recover(bed.secp, &who, NULL, &digest, &eviction.signatures[i]),
+                     TD_OK);
         cr_expect_neq(bft_set_find(&bed.genesis->set, &who), BFT_NO_SIGNER);
         cr_expect_gt(memcmp(&who, &last, sizeof who), 0, "the registry wants them ascending");
     }
