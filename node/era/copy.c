@@ -198,6 +198,7 @@ static bool goes_on(void *ctx, const struct node_rebuild_progress *p)
 {
     const struct node_era_copy *c = ctx;
     (void)p;
+    node_notify_alive();
     return c->stop == NULL || !atomic_load(c->stop);
 }
 
@@ -211,6 +212,9 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
     if (c->batches > 0)
         TD_LOG(c->log, TD_LOG_INFO, "era", "rebuilding batches from L1",
                TD_LOG_U64("from", tip.batches), TD_LOG_U64("to", c->batches - 1u));
+    struct store_chain_reader *own = NULL; /* blobs expire, and a pruned node keeps its chunks */
+    if (store_chain_reader_open(&own, c->source, &c->genesis->genesis_hash, error) != TD_OK)
+        own = NULL;
     const struct node_rebuild_options options = {
         .genesis = c->genesis,
         .database = c->target,
@@ -222,9 +226,13 @@ static enum td_error from_l1(const struct node_era_copy *c, struct store_error *
                .contract = c->genesis->contract,
                .head = c->l1.head,
                .beacon = node_config_text(c->config, NODE_OPT_L1_BEACON)},
+        .chunks = own,
         .progress = goes_on,
         .ctx = (void *)(uintptr_t)c};
     err = node_rebuild(&options, &result);
+    store_chain_reader_close(own);
+    if (err == TD_E_IO && l1_rpc_cause(c->l1.rpc) != L1_CAUSE_NONE)
+        err = TD_E_BUSY;
     return err == TD_OK ? TD_OK : node_era_fail(error, err, "%s", result.why);
 }
 

@@ -213,6 +213,10 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
                        "this node's results differ from the certified ones; it must not go on");
     else if (v->storage_error != NULL)
         (void)snprintf(out, NODE_REASON_BYTES, "this node cannot write: %.120s", v->storage_error);
+    else if (v->read_only)
+        (void)snprintf(
+            out, NODE_REASON_BYTES,
+            "this node only answers requests: its era is over, or it was rebuilt from L1");
     else if (v->head_age_ns < stopped_after(v))
         return false;
     else if (too_few(v, out))

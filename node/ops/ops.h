@@ -167,6 +167,7 @@ struct node_ops_view {
     uint64_t state_leaves, state_oldest, state_cache_bytes, state_hits, state_misses, state_errors;
     uint64_t oldest;        /* block kept in full; 0: all since genesis */
     const char *prune_held; /* why it is not pruned; plain ASCII, or NULL */
+    bool read_only;         /* no validators continue its blocks (node/genesis/era.h) */
     bool history_gone;      /* no peer has this node's next block any more */
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;
     struct node_ops_counts proposals, votes;              /* by result */

@@ -192,7 +192,7 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     if (options->source != NULL)
         r.source = *options->source;
     else
-        err = rebuild_l1_open(&r.source, &options->l1);
+        err = rebuild_l1_open(&r.source, &options->l1, options->chunks);
     if (err == TD_E_RANGE)
         (void)rebuild_fail(&r, err, "sources of data must be http:// or https://, at most %u nodes",
                            L1_ENDPOINTS_MAX);

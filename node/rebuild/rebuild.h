@@ -13,6 +13,7 @@
 
 #include "node/genesis/genesis.h"
 #include "node/l1/fetch.h"
+#include "storage/chain.h"
 
 /* Where batches come from; errors as in node/l1/fetch.h.  Nothing that it says is trusted but the
  * hashes of batches. */
@@ -45,6 +46,8 @@ struct node_rebuild_options {
     bool drop_history;    /* an archive node's, which would have a gap; else TD_E_RANGE */
     uint64_t batches;     /* how many the database is to have; at most those committed */
     struct node_l1_fetch_config l1;
+    /* Another database of the chain, whose chunks are taken before `l1` is asked.  May be NULL. */
+    struct store_chain_reader *chunks;
     const struct node_rebuild_source *source; /* NULL: `l1` */
     /* Called after each commit to the database; false stops with TD_E_CANCELLED.  May be NULL. */
     bool (*progress)(void *ctx, const struct node_rebuild_progress *p);

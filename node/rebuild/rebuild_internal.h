@@ -59,5 +59,6 @@ TD_MUST_CHECK enum td_error rebuild_escape(struct rebuild *r, const struct node_
 /* ---- source.c: L1 as a source */
 
 TD_MUST_CHECK enum td_error rebuild_l1_open(struct node_rebuild_source *out,
-                                            const struct node_l1_fetch_config *config);
+                                            const struct node_l1_fetch_config *config,
+                                            struct store_chain_reader *chunks);
 void rebuild_l1_close(struct node_rebuild_source *source);

@@ -1,6 +1,8 @@
 /* L1 as a rebuild's source. */
 #include <stdlib.h>
+#include <string.h>
 
+#include "node/chain/chunks.h"
 #include "node/l1/entries.h"
 #include "node/rebuild/rebuild_internal.h"
 
@@ -10,7 +12,8 @@
 struct source {
     const struct node_l1_fetch_config *config;
     struct node_l1_fetch *fetch;
-    const char *why; /* NULL: the fetch's */
+    struct store_chain_reader *chunks; /* may be NULL */
+    const char *why;                   /* NULL: the fetch's */
 };
 
 static enum td_error get_commit(void *self, uint64_t number, struct node_l1_fetched *out)
@@ -19,9 +22,40 @@ static enum td_error get_commit(void *self, uint64_t number, struct node_l1_fetc
     return node_l1_fetch_commit(s->fetch, number, out);
 }
 
+/* False, and *to is unchanged, unless the database has all chunks of the batch. */
+static bool take_own_chunks(struct store_chain_reader *r, struct node_l1_fetched *to)
+{
+    const size_t room = 2u * (size_t)EXEC_CHUNK_BYTES;
+    uint8_t *data = malloc(to->record_count * (size_t)EXEC_CHUNK_BYTES), *memory = malloc(room);
+    bool all = data != NULL && memory != NULL;
+    size_t len = 0;
+    for (uint32_t i = 0; all && i < to->record_count; i++) {
+        struct td_arena arena;
+        struct exec_chunk chunk;
+        td_arena_init(&arena, memory, room);
+        all = node_chunk_load(r, &to->records[i].hash, &arena, &chunk) == TD_OK &&
+              chunk.bytes.len <= EXEC_CHUNK_BYTES;
+        if (all) {
+            memcpy(data + len, chunk.bytes.ptr, chunk.bytes.len);
+            len += chunk.bytes.len;
+        }
+    }
+    free(memory);
+    if (!all) {
+        free(data);
+        return false;
+    }
+    to->data = data;
+    to->data_len = len;
+    return true;
+}
+
 static enum td_error get_data(void *self, struct node_l1_fetched *to)
 {
     const struct source *s = self;
+    if (s->chunks != NULL && to->record_count > 0 && to->data == NULL &&
+        take_own_chunks(s->chunks, to))
+        return TD_OK;
     return node_l1_fetch_data(s->fetch, to, PIECE_BLOCKS);
 }
 
@@ -53,13 +87,15 @@ static const char *why(void *self)
 }
 
 enum td_error rebuild_l1_open(struct node_rebuild_source *out,
-                              const struct node_l1_fetch_config *config)
+                              const struct node_l1_fetch_config *config,
+                              struct store_chain_reader *chunks)
 {
     struct source *s = calloc(1, sizeof *s);
     *out = (struct node_rebuild_source){s, get_commit, get_data, get_cursor, get_entries, why};
     if (s == NULL)
         return TD_E_NOMEM;
     s->config = config;
+    s->chunks = chunks;
     return node_l1_fetch_new(&s->fetch, config);
 }
 

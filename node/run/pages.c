@@ -207,6 +207,7 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .latest = s->head,
         .oldest = s->oldest,
         .prune_held = s->prune_held,
+        .read_only = r->o.genesis->era.read_only,
         .history_gone = s->history_gone,
         .safe = atomic_load(&r->safe),
         .finalized = atomic_load(&r->finalized),

@@ -34,13 +34,13 @@ static bool newest_set(void *ctx, struct node_l1_newest *known)
 }
 
 /* Validator 0 has its key at a remote signer. */
-static void begin(uint32_t validators, uint32_t version, uint64_t interval_ms)
+static void begin(uint32_t validators, uint32_t version, uint64_t interval_ms, bool has_l1)
 {
     shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = validators,
                                                       .interval_ms = interval_ms,
                                                       .batch_blocks = BATCH_BLOCKS,
                                                       .version = version,
-                                                      .contract = {{0xc0}}});
+                                                      .contract = {{has_l1 ? 0xc0 : 0}}});
     l1_registry_init(&l1, &bed);
     l1.shell.newest_set = newest_set;
     signer_bed_init(&signer, &bed);
@@ -109,7 +109,7 @@ static void expect_quorum_against(uint32_t absent, uint32_t node)
 Test(eviction, an_absent_member_is_signed_against_until_it_returns)
 {
     absence_ms = 1500;
-    begin(4, 2, 100);
+    begin(4, 2, 100, true);
     start(3);
     SHELL_BED_UNTIL(&bed, 60, evictions(0) > 0 && evictions(1) > 0);
     expect_quorum_against(3, 0);
@@ -122,7 +122,7 @@ Test(eviction, an_absent_member_is_signed_against_until_it_returns)
 static void order_eviction(uint32_t version, uint32_t operators)
 {
     absence_ms = UINT64_MAX;
-    begin(4, version, 100);
+    begin(4, version, 100, true);
     const struct td_addr validator = address_of(3);
     start(3);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > 0);
@@ -199,14 +199,15 @@ static void move_to_era(uint32_t node, struct l1_rpc *rpc, enum td_error want)
     bed.node[node].blocks = 0;
 }
 
-/* Two validators of a version 1 chain reach epoch 1; one transfer is proven, one is not. */
-static void restart_chain(void)
+/* Two validators of a version 1 chain reach epoch 1; one transfer is proven, one is not.  With an
+ * L1 neither is taken, because its origin is too old. */
+static void restart_chain(bool has_l1)
 {
     struct td_hash tx;
     struct l1_rpc *rpc;
     char why[160];
     absence_ms = UINT64_MAX;
-    begin(2, 1, 0);
+    begin(2, 1, 0, has_l1);
     shell_bed_start(&bed, 1);
     cr_assert_eq(shell_bed_transfer(&bed, 1, 0, 0, &tx), NODE_MEMPOOL_OK);
     shell_bed_start(&bed, 0);
@@ -262,7 +263,7 @@ static off_t bytes_beside(uint32_t node, const char *suffix)
 Test(era, nodes_go_back_to_its_start_and_on_from_there)
 {
     struct node_archive_batch batch;
-    restart_chain();
+    restart_chain(false);
     cr_expect_gt(bytes_beside(1, ".dropped-*"), 0);
     cr_expect_gt(bytes_beside(1, NODE_ERA_RETURNING), 0);
     cr_expect_eq(node_archive_batch(archives[1], PROVEN - 1u, &batch), TD_OK);
@@ -290,7 +291,7 @@ Test(era, a_new_node_begins_with_a_snapshot_of_it)
     char file[128];
     struct store_error why;
     uint64_t height;
-    restart_chain();
+    restart_chain(true);
     start(2);
     (void)snprintf(file, sizeof file, "%s/snapshot", bed.dir);
     for (uint32_t epoch = 0; epoch < 2; epoch++) {
@@ -315,7 +316,7 @@ Test(era, nothing_is_signed_in_an_earlier_one)
 {
     struct node_shell_error error;
     struct bft_guard guard;
-    restart_chain();
+    restart_chain(true);
     start(2);
     grow(1, BASE + 2u);
     shell_bed_stop(&bed, 0);
@@ -342,7 +343,7 @@ Test(era, the_remote_signer_signs_its_start)
         .kind = NODE_SIGNER_START_ERA, .era = 3, .batch_hash = {{0xba}}};
     struct td_hash digest;
     struct td_addr who;
-    begin(2, 2, 0);
+    begin(2, 2, 0, true);
     const struct bft_chain_id id = node_genesis_id(bed.genesis);
     size_t len = node_signer_request_encode(frame, &request);
     cr_assert_eq(node_signer_request_decode(&request, td_bytes_of(frame, len)), TD_OK);
@@ -366,7 +367,7 @@ Test(era, its_file_reads_back_for_its_chain_only)
                                   .batches = 4},
                            back;
     char path[128], why[200];
-    begin(2, 2, 0);
+    begin(2, 2, 0, true);
     const struct td_hash *genesis = &bed.genesis->genesis_hash;
     bft_set_advance(&era.start.set, &bed.genesis->set, 3);
     (void)snprintf(path, sizeof path, "%s/" NODE_ERA_FILE, bed.dir);

@@ -31,7 +31,7 @@ PROVE = "--prove" in CHOICES
 PARTS = set(CHOICES) - {"--prove"} or {"halt", "escape"}
 CAST = find_program(ROOT / "tests/e2e/node_modules", "cast")
 ETHER = 10**18
-PATIENCE_S = 1500 if PROVE else 180
+PATIENCE_S, PROOF_S = 180, 1500
 EPOCH = 64
 HALT_S, OVERDUE_S, ESCAPE_FINALITY_S, SEAL_S = 300, 600, 60, 3600
 ACCEPT_ALL = "0x600160005260206000f3"
@@ -100,7 +100,7 @@ class Network(unittest.TestCase):
         self.addCleanup(process.terminate)
         return process
 
-    def wait(self, what, condition):
+    def wait(self, what, condition, seconds=PATIENCE_S):
         def holds():
             time.sleep(0.3)
             try:
@@ -108,7 +108,7 @@ class Network(unittest.TestCase):
             except OSError:  # a node opens its files again
                 return False
         print("…", what, flush=True)
-        return until(what, holds, PATIENCE_S)
+        return until(what, holds, seconds)
 
     # ---- L1
 
@@ -322,11 +322,11 @@ class Escape(Network):
     def stage(self):
         return json.loads(self.tandem("user", "escape", "--status", "--json"))["stage"]
 
-    def says(self, process, text):
+    def says(self, process, text, seconds=PATIENCE_S):
         def said():
             self.assertIn(process.poll(), (None, 0), process.log.read_text())
             return text in process.log.read_text()
-        self.wait(f"escape says: {text}", said)
+        self.wait(f"escape says: {text}", said, seconds)
 
     def escape_through_kill_and_reorg(self):
         self.assertEqual(self.stage(), "not_overdue")
@@ -361,7 +361,7 @@ class Escape(Network):
         if PROVE:
             self.l1("anvil_setCode", self.verifier, self.verifier_code)
         process = self.escape() if PROVE else self.escape("--no-worker")
-        self.says(process, "is proven, and can be finalized at")
+        self.says(process, "is proven, and can be finalized at", PROOF_S if PROVE else PATIENCE_S)
         self.finish(process)
         print(process.log.read_text())
 
