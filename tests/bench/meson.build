@@ -66,6 +66,10 @@ benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_
   '../node/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),
   timeout: 900)
 
+# The state on disk, at a million accounts; its file stays in the build folder.
+benchmark('state', executable('bench_state', 'state.c', dependencies: node_state),
+  args: [meson.current_build_dir() / 'state.db'], timeout: 900)
+
 # The simulator's own figures.  One process each, so the speed is that of one core.
 benchmark('simulator', tandem, timeout: 600, args: ['sim', '--seed', '1', '--nodes', '7', '--minutes', '30'])
 benchmark('simulator-secp256k1', tandem, timeout: 600,

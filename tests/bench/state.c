@@ -1,0 +1,247 @@
+/* What the state on disk costs: reads, tree, witness and a synced commit for each block, without
+ * signatures and EVM.  Times are those of a core, in all threads, and of the clock.
+ *
+ *     bench_state FILE [ACCOUNTS]     a million, unless told otherwise
+ *
+ * A FILE that is not there is built in bulk first, as from a snapshot; it stays for the next run.
+ */
+#define _POSIX_C_SOURCE 200809L
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/core/assert.h"
+#include "base/host/clock.h"
+#include "base/host/mem.h"
+#include "base/host/poseidon2_vector.h"
+#include "executor/tree/chunk.h"
+#include "executor/witness.h"
+#include "node/state/build.h"
+#include "node/state/state.h"
+
+#define TRANSFERS 5000u /* a block */
+#define INSERTS 30000u
+#define HOT_ACCOUNTS 10000u
+#define ITEM_HEAD 0u
+
+struct stored {
+    struct exec_tree_head head;
+    uint64_t height, accounts;
+};
+
+static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
+static const struct td_hash GENESIS;
+static struct store_chain *writer;
+static struct node_state *state;
+static struct store_error why;
+static struct td_arena arena;
+static struct stored now;
+static struct td_p2_digest *keys;
+static double began_cpu, began_wall;
+
+static void must(enum td_error err)
+{
+    if (err != TD_OK) {
+        fprintf(stderr, "bench_state: %s; %s\n", td_error_text(err), why.text);
+        _exit(1);
+    }
+}
+
+/* Prints the time since the last call, for each of `count`; what NULL: nothing. */
+static void lap(const char *what, double count, const char *unit)
+{
+    const struct td_clock clock = td_clock_system();
+    struct rusage use;
+    getrusage(RUSAGE_SELF, &use);
+    const double cpu = 1e6 * (double)(use.ru_utime.tv_sec + use.ru_stime.tv_sec) +
+                       (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec);
+    const double wall = (double)td_clock_mono_ns(&clock) / 1e3;
+    if (what != NULL)
+        printf("| %s | %.1f %s | %.1f %s | %ld MiB |\n", what, (cpu - began_cpu) / count, unit,
+               (wall - began_wall) / count, unit, use.ru_maxrss >> 10);
+    fflush(stdout);
+    began_cpu = cpu;
+    began_wall = wall;
+}
+
+static struct td_addr address(uint64_t number)
+{
+    struct td_addr addr = {{0x77}};
+    memcpy(addr.b + 4, &number, sizeof number);
+    return addr;
+}
+
+static void open_writer(const char *path, bool bulk)
+{
+    const struct store_chain_options options = {
+        .genesis = GENESIS, .create = bulk, .normal = bulk, .background = !bulk};
+    must(store_chain_open(&writer, path, &options, &why));
+}
+
+static void commit(void)
+{
+    store_chain_put_item(writer, ITEM_HEAD, td_bytes_of(&now, sizeof now));
+    must(store_chain_commit(writer, &why));
+}
+
+/* ---- building */
+
+static int by_key(const void *a, const void *b)
+{
+    return exec_key_cmp(&keys[*(const uint32_t *)a], &keys[*(const uint32_t *)b]);
+}
+
+/* Leaf i > 0 is account i; next[i] is the leaf after it, or 0. */
+static uint32_t fill_chunk(struct node_leaf *out, const uint32_t *next, uint32_t first)
+{
+    const uint32_t left = now.head.leaf_count - first;
+    const uint32_t count = left < EXEC_CHUNK_LEAVES ? left : EXEC_CHUNK_LEAVES;
+    struct exec_tree_leaf sentinel;
+    exec_tree_sentinel(&sentinel);
+    for (uint32_t i = first; i < first + count; i++)
+        *out++ = (struct node_leaf){.key = keys[i],
+                                    .next = next[i] == 0 ? sentinel.next : keys[next[i]],
+                                    .record = {.is_account = i > 0,
+                                               .account = {.balance = {{UINT64_MAX / 2u}},
+                                                           .code_hash = EXEC_EMPTY_CODE_HASH},
+                                               .code_digest = EXEC_EMPTY_CODE_DIGEST}};
+    return count;
+}
+
+static uint32_t *link_keys(uint32_t count)
+{
+    static struct exec_item items[EXEC_CHUNK_LEAVES];
+    uint32_t *order = calloc(count, sizeof *order), *next = calloc(count, sizeof *next);
+    keys = calloc(count, sizeof *keys);
+    TD_ASSERT(order != NULL && next != NULL && keys != NULL);
+    for (uint32_t first = 1, n; first < count; first += n) {
+        for (n = 0; n < EXEC_CHUNK_LEAVES && first + n < count; n++) {
+            items[n] = (struct exec_item){.kind = EXEC_ITEM_ACCOUNT, .addr = address(first + n)};
+            order[first + n] = first + n;
+        }
+        exec_items_key(keys + first, items, n, &HASHER);
+    }
+    qsort(order, count, sizeof *order, by_key);
+    for (uint32_t i = 1; i < count; i++)
+        next[order[i - 1u]] = order[i];
+    free(order);
+    return next;
+}
+
+static void build(const char *path, uint32_t accounts)
+{
+    static struct node_leaf leaves[EXEC_CHUNK_LEAVES];
+    static struct td_p2_digest scratch[EXEC_CHUNK_LEAVES], roots[1u << 20];
+    size_t chunks = 0;
+    now = (struct stored){.head.leaf_count = accounts + 1u, .accounts = accounts};
+    uint32_t *next = link_keys(now.head.leaf_count);
+    open_writer(path, true);
+    struct node_state_build *b = node_state_build_new(writer, &why);
+    lap(NULL, 0, NULL);
+    must(b == NULL ? TD_E_NOMEM : store_chain_begin(writer));
+    for (uint32_t first = 0, count; first < now.head.leaf_count; first += count) {
+        count = fill_chunk(leaves, next, first);
+        node_leaves_root(&roots[chunks++], scratch, leaves, count, EXEC_CHUNK_LEVEL);
+        must(node_state_build_add(b, leaves, count));
+    }
+    TD_ASSERT(exec_chunks_join(&now.head.root, roots, (uint32_t)chunks, &HASHER));
+    must(node_state_build_end(b, 0, &now.head));
+    commit();
+    store_chain_close(writer);
+    free(next);
+    lap("a leaf, checked and built in bulk (memory: of this generator)", accounts, "µs");
+}
+
+/* ---- blocks */
+
+static void open_state(const char *path, const char *what)
+{
+    const struct node_state_options options = {.cache_bytes = NODE_STATE_CACHE_BYTES};
+    struct store_chain_reader *reader;
+    struct td_bytes row;
+    node_state_close(state);
+    lap(NULL, 0, NULL);
+    must(store_chain_reader_open(&reader, path, &GENESIS, &why));
+    must(store_chain_item(reader, ITEM_HEAD, &arena, &row));
+    memcpy(&now, row.ptr, sizeof now);
+    must(node_state_open(&state, &options, reader, &now.head, &why));
+    store_chain_reader_close(reader);
+    lap(what, 1e3, "ms");
+}
+
+static uint64_t any_of(uint64_t accounts)
+{
+    static uint64_t x = 1;
+    x = (x + now.height) * UINT64_C(6364136223846793005) + 1u;
+    return 1u + (x >> 24) % (accounts < now.accounts ? accounts : now.accounts);
+}
+
+/* among 0: new accounts instead of transfers. */
+static void block(uint64_t among)
+{
+    const struct exec_reader reader = node_state_reader(state);
+    const struct exec_tree_store tree = node_state_tree(state);
+    const struct exec_witness_source source = {&tree, &HASHER, state, node_state_code_digest};
+    const struct exec_u256 wei = exec_u256_of(1);
+    struct exec_witness_built built;
+    struct node_state_delta *delta;
+    td_arena_reset(&arena);
+    must(node_state_begin(state));
+    struct exec_state *s =
+        exec_state_init(td_arena_get(&arena, exec_state_footprint(), 64), &arena, &reader);
+    exec_state_tx_begin(s);
+    for (uint32_t i = 0; i < (among == 0 ? INSERTS : 2u * TRANSFERS); i++) {
+        const struct td_addr addr = address(among == 0 ? ++now.accounts : any_of(among));
+        (void)exec_state_add_balance(s, &addr, &wei);
+    }
+    exec_state_tx_end(s);
+    must(exec_witness_build(&built, s, &now.head, &source, td_bytes_of(NULL, 0), &arena));
+    must(node_state_stage(state, &delta, ++now.height, &built.update, s));
+    node_state_apply(state, delta);
+    node_state_end(state);
+    now.head = built.update.now;
+    must(store_chain_begin(writer));
+    node_state_delta_put(delta, writer);
+    commit();
+    node_state_delta_free(delta);
+}
+
+static void measure(const char *what, uint64_t among, uint32_t warming, uint32_t blocks)
+{
+    for (uint32_t i = 0; i < warming + blocks; i++) {
+        if (i == warming)
+            lap(NULL, 0, NULL);
+        block(among);
+    }
+    lap(what, (double)blocks * (among == 0 ? INSERTS : TRANSFERS), "µs");
+}
+
+int main(int argc, char **argv)
+{
+    int status = 0;
+    if (argc < 2) {
+        fputs("usage: bench_state FILE [ACCOUNTS]\n", stderr);
+        return 2;
+    }
+    puts("| | core | clock | peak memory |\n| --- | --: | --: | --: |");
+    fflush(stdout);
+    if (access(argv[1], F_OK) != 0 && fork() == 0) {
+        build(argv[1], argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 1000000u);
+        _exit(0);
+    }
+    if (wait(&status) > 0 && status != 0)
+        return 1;
+    must(td_mem_arena_new(&arena, (size_t)4 << 30));
+    open_writer(argv[1], false);
+    open_state(argv[1], "opening");
+    measure("a transfer among 10,000 accounts", HOT_ACCOUNTS, 5, 10);
+    measure("a transfer among all accounts", UINT64_MAX, 28, 10);
+    measure("a new leaf", 0, 1, 6);
+    open_state(argv[1], "opening again");
+    node_state_close(state);
+    store_chain_close(writer);
+    return 0;
+}
