@@ -189,6 +189,7 @@ static enum td_error add(struct node_chain *c, struct td_bytes entry)
         return TD_E_NOSPACE;
     if (exec_tx_decode_hashed(&tx, work, entry, c->ledger.params.chain_id) != EXEC_TX_OK)
         return TD_OK;
+    node_state_expect(c->state, &tx.to);
     uint32_t most = RECOVER_MAX - r->count < SIGNATURES ? RECOVER_MAX - r->count : SIGNATURES;
     uint32_t count = exec_tx_signatures(found, most, &tx);
     if (count > most)

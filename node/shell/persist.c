@@ -9,7 +9,7 @@
 #include "node/shell/prune.h"
 #include "node/shell/snapshot.h"
 
-#define CHANGES_UNIT_BYTES ((size_t)8 << 20)
+#define CHANGES_UNIT_BYTES ((size_t)4 << 20)
 
 /* ---- encodings */
 

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/poseidon2_vector.h"
 #include "base/host/secret.h"
+#include "executor/tree/chunk.h"
 #include "node/state/state_internal.h"
 
 /* Entries that one unlock passes over in vain: when all are held, trimming must stay cheap. */
@@ -143,12 +145,32 @@ struct node_page *node_cache_find(const struct node_state *s, uint32_t tier, uin
     return p;
 }
 
-bool node_cache_set_row(struct node_state *s, struct node_page *p, uint8_t *row, uint32_t len)
+void node_cache_prefetch(const struct node_state *s, uint32_t level, const uint32_t *indexes,
+                         uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct node_page *p = *bucket_of(
+            s, node_page_id(level / NODE_PAGE_LEVELS, node_page_number(level, indexes[i])));
+        if (p == NULL)
+            continue;
+        __builtin_prefetch(p);
+        __builtin_prefetch(&p->nodes[node_page_place(level, indexes[i])]);
+    }
+}
+
+bool node_cache_reserve_row(struct node_page *p, size_t len)
+{
+    uint8_t *bytes = len > p->len ? realloc(p->bytes, len) : p->bytes;
+    if (bytes != NULL)
+        p->bytes = bytes;
+    return bytes != NULL;
+}
+
+bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t *row, uint32_t len)
 {
     size_t at = NODE_PAGE_HEAD_BYTES, used = 1;
     s->bytes = s->bytes - p->len + len;
-    free(p->bytes);
-    p->bytes = row;
+    memcpy(p->bytes, row, len);
     p->len = len;
     for (p->leaf_count = 0; at < len && used > 0 && p->leaf_count < NODE_PAGE_WIDTH; at += used) {
         p->at[p->leaf_count++] = (uint16_t)at;
@@ -169,12 +191,10 @@ static enum td_error fill(struct node_state *s, struct node_page *p, uint32_t ti
     }
     if (tier > 0 || row.len < NODE_PAGE_HEAD_BYTES || row.len > NODE_PAGE_BYTES_MAX)
         return TD_E_CORRUPT;
-    uint8_t *copy = malloc(row.len);
-    if (copy == NULL)
+    if (!node_cache_reserve_row(p, row.len))
         return TD_E_NOMEM;
-    memcpy(copy, row.ptr, row.len);
     p->known = STORED_NODES;
-    return node_cache_set_row(s, p, copy, (uint32_t)row.len) ? TD_OK : TD_E_CORRUPT;
+    return node_cache_set_row(s, p, row.ptr, (uint32_t)row.len) ? TD_OK : TD_E_CORRUPT;
 }
 
 enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint32_t tier,
@@ -266,8 +286,9 @@ enum td_error node_cache_set_code(struct node_state *s, struct node_page *p, str
 
 /* ---- from an address to its leaf */
 
-void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct td_addr *addr,
-                    const struct exec_u256 *slot)
+/* The entry where the name belongs, claimed for it; *known: it has the key already. */
+static struct node_name *name_of(const struct node_state *s, bool *known,
+                                 const struct td_addr *addr, const struct exec_u256 *slot)
 {
     const struct exec_u256 word = slot == NULL ? exec_u256_of(0) : *slot;
     const uint8_t kind = slot == NULL ? 1u : 2u;
@@ -279,14 +300,43 @@ void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct
         sum += (u128)(words[i] + s->secret[i]) * (words[i + 1u] + s->secret[i + 1u]);
     const uint64_t mixed = ((uint64_t)sum ^ (uint64_t)(sum >> 64)) * s->secret[0];
     struct node_name *n = &s->names[mixed >> (64u - s->name_bits)];
-    if (n->kind != kind || !td_addr_eq(&n->addr, addr) || !exec_u256_eq(&n->slot, &word)) {
+    *known = n->kind == kind && td_addr_eq(&n->addr, addr) && exec_u256_eq(&n->slot, &word);
+    if (!*known)
         *n = (struct node_name){.kind = kind, .addr = *addr, .slot = word};
-        if (slot == NULL)
-            exec_key_account(&n->key, addr);
-        else
-            exec_key_slot(&n->key, addr, slot);
-    }
+    return n;
+}
+
+void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct td_addr *addr,
+                    const struct exec_u256 *slot)
+{
+    bool known;
+    struct node_name *n = name_of(s, &known, addr, slot);
+    if (!known && slot == NULL)
+        exec_key_account(&n->key, addr);
+    else if (!known)
+        exec_key_slot(&n->key, addr, slot);
     *out = n->key;
+}
+
+void node_cache_hash_expected(struct node_state *s)
+{
+    static const struct exec_tree_hasher hasher = {td_p2_permute_many};
+    struct exec_item items[NODE_EXPECTED_MAX];
+    struct td_p2_digest keys[NODE_EXPECTED_MAX];
+    struct node_name *names[NODE_EXPECTED_MAX];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->expected_count; i++) {
+        bool known;
+        names[count] = name_of(s, &known, &s->expected[i], NULL);
+        items[count].kind = EXEC_ITEM_ACCOUNT;
+        items[count].addr = s->expected[i];
+        count += known ? 0u : 1u;
+    }
+    if (count > 0)
+        exec_items_key(keys, items, count, &hasher);
+    for (uint32_t i = 0; i < count; i++) /* where two share an entry, the later one has it */
+        names[i]->key = keys[i];
+    s->expected_count = 0;
 }
 
 struct node_hint *node_cache_hint(const struct node_state *s, const struct td_p2_digest *key)

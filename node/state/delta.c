@@ -10,6 +10,7 @@
 #define REDO_ENTRIES_MAX (UINT32_C(1) << 18)
 /* Keys that a block writes beyond twice its own, so that an idle chain finishes a run. */
 #define KEYS_PER_BLOCK 64u
+#define AHEAD 8u                         /* nodes between prefetching a page and writing to it */
 #define SEGMENT_BYTES ((size_t)60 << 10) /* below malloc's threshold for mapping */
 
 enum row_kind { ROW_PAGE, ROW_CODE, ROW_KEYS, ROW_REDO, ROW_HISTORY };
@@ -29,7 +30,7 @@ struct segment {
 
 struct new_row {
     struct node_page *page;
-    uint8_t *bytes; /* malloc'ed */
+    const uint8_t *bytes; /* in a segment */
     uint32_t len;
 };
 
@@ -175,12 +176,13 @@ static enum td_error stage_page(struct staging *g, uint32_t *next, struct level 
             len += (size_t)(p->at[i + 1u] - p->at[i]);
         }
     }
-    uint8_t *copy = err == TD_OK ? malloc(len) : NULL;
+    uint8_t *copy =
+        err == TD_OK && node_cache_reserve_row(p, len) ? add_row(g->d, ROW_PAGE, p->id, len) : NULL;
     if (copy == NULL)
         return err == TD_OK ? TD_E_NOMEM : err;
     memcpy(copy, row, len);
     g->d->rows[g->d->row_count++] = (struct new_row){p, copy, (uint32_t)len};
-    return add_bytes(g->d, ROW_PAGE, p->id, row, len);
+    return TD_OK;
 }
 
 static enum td_error stage_leaves(struct staging *g)
@@ -434,6 +436,8 @@ static void apply_nodes(struct node_state *s, const struct node_state_delta *d)
         const struct exec_tree_node *n = &d->update->nodes[i];
         if (n->level == EXEC_TREE_DEPTH)
             break;
+        if (d->update->node_count - i > AHEAD + 1u) /* the root is the last */
+            node_cache_prefetch(s, n[AHEAD].level, &n[AHEAD].index, 1);
         const uint32_t tier = n->level / NODE_PAGE_LEVELS;
         const uint32_t number = node_page_number(n->level, n->index);
         if (p == NULL || p->id != node_page_id(tier, number))
@@ -464,8 +468,6 @@ static void apply_keys(struct node_state *s, const struct node_state_delta *d)
 
 static void free_staged(struct node_state_delta *d)
 {
-    for (uint32_t i = 0; i < d->row_count; i++)
-        free(d->rows[i].bytes);
     free(d->rows);
     free(d->undo);
     node_key_list_free(&d->inserted);
@@ -479,8 +481,8 @@ void node_state_apply(struct node_state *s, struct node_state_delta *delta)
 {
     struct node_undo **end = &s->undo;
     node_cache_lock(s);
-    for (; delta->row_count > 0; delta->row_count--) {
-        const struct new_row *r = &delta->rows[delta->row_count - 1u];
+    for (uint32_t i = 0; i < delta->row_count; i++) {
+        const struct new_row *r = &delta->rows[i];
         const bool whole = node_cache_set_row(s, r->page, r->bytes, r->len);
         TD_ASSERT(whole);
     }

@@ -15,11 +15,23 @@ static void keep(const struct node_state *s, struct node_page *p)
     p->kept_for = s->height + 1u;
 }
 
+void node_state_expect(struct node_state *s, const struct td_addr *addr)
+{
+    s->expected[s->expected_count++] = *addr;
+    if (s->expected_count < NODE_EXPECTED_MAX)
+        return;
+    node_cache_lock(s);
+    node_cache_hash_expected(s);
+    (void)node_cache_unlock(s, TD_OK);
+}
+
 static enum td_error read_account(void *self, const struct td_addr *addr, struct exec_account *out)
 {
     struct node_state *s = self;
     struct exec_diff_record record;
     node_cache_lock(s);
+    if (s->expected_count > 0)
+        node_cache_hash_expected(s);
     enum td_error err = node_state_record(s, &record, NULL, addr, NULL);
     *out = record.account;
     if (err == TD_OK && out->code_bytes > 0) { /* the witness will ask for the digest */
@@ -107,6 +119,7 @@ static enum td_error value_leaves(struct node_state *s, struct exec_tree_leaf *o
     for (uint32_t at = 0; at < count && err == TD_OK; at += SLICE) {
         const uint32_t n = count - at < SLICE ? count - at : SLICE;
         node_cache_lock(s);
+        node_cache_prefetch(s, 0, indexes + at, n);
         for (uint32_t i = 0; i < n && err == TD_OK; i++)
             err = node_state_leaf(s, &leaves[i], NULL, indexes[at + i]);
         if (node_cache_unlock(s, err) == TD_OK)
@@ -155,6 +168,14 @@ static enum td_error hash_low(struct node_page *const *pages, uint32_t level,
     struct td_p2_digest nodes[2u * SLICE];
     uint32_t owner[2u * SLICE], place[2u * SLICE], n = 0;
     for (uint32_t i = 0; i < count; i++) {
+        const struct node_page *p = pages[i];
+        const uint32_t first = (indexes[i] << level) % NODE_PAGE_WIDTH;
+        if (first >= p->leaf_count || knows(p, node_page_place(level, indexes[i])))
+            continue;
+        for (size_t at = p->at[first]; at < p->len && at < p->at[first] + (128u << level); at += 64)
+            __builtin_prefetch(p->bytes + at);
+    }
+    for (uint32_t i = 0; i < count; i++) {
         struct node_page *p = pages[i];
         for (uint32_t k = 0; k <= level && !knows(p, node_page_place(level, indexes[i])); k++) {
             const uint32_t at = ((indexes[i] << level) + k) % NODE_PAGE_WIDTH;
@@ -194,6 +215,7 @@ static enum td_error port_nodes(void *self, uint32_t level, const uint32_t *inde
     for (uint32_t at = 0; at < count && err == TD_OK; at += SLICE) {
         const uint32_t n = count - at < SLICE ? count - at : SLICE;
         node_cache_lock(s);
+        node_cache_prefetch(s, level, indexes + at, n);
         for (uint32_t i = 0; i < n && err == TD_OK; i++)
             err = node_cache_page(s, &pages[i], level / NODE_PAGE_LEVELS,
                                   node_page_number(level, indexes[at + i]), false);

@@ -70,6 +70,8 @@ struct node_redo_entry {
     struct td_p2_digest digest;
 };
 
+#define NODE_EXPECTED_MAX 64u
+
 struct node_state {
     pthread_mutex_t lock; /* of all below, and of the connection */
     struct store_chain_reader *db;
@@ -108,6 +110,8 @@ struct node_state {
     struct exec_tree_leaf *valued;
     uint32_t found_count, found_cap, found_next;
     bool found_valued;
+    struct td_addr expected[NODE_EXPECTED_MAX]; /* whose keys are not hashed yet */
+    uint32_t expected_count;
 };
 
 static inline uint64_t node_page_id(uint32_t tier, uint32_t number)
@@ -127,11 +131,17 @@ struct store_chain_reader *node_cache_db(struct node_state *s);
 
 /* NULL: not cached. */
 struct node_page *node_cache_find(const struct node_state *s, uint32_t tier, uint32_t number);
+/* Has the processor fetch the pages of these nodes at once, not one after the other. */
+void node_cache_prefetch(const struct node_state *s, uint32_t level, const uint32_t *indexes,
+                         uint32_t count);
 /* A page beyond the last leaf is blank, and with `may_lack` so is one that the database lacks. */
 TD_MUST_CHECK enum td_error node_cache_page(struct node_state *s, struct node_page **out,
                                             uint32_t tier, uint32_t number, bool may_lack);
-/* Takes `row` for a page of leaves; false: it is none. */
-bool node_cache_set_row(struct node_state *s, struct node_page *p, uint8_t *row, uint32_t len);
+/* Room in a page of leaves for a row of `len` bytes; false without memory. */
+bool node_cache_reserve_row(struct node_page *p, size_t len);
+/* Copies `row` into that room; false: it is no page of leaves. */
+bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t *row,
+                        uint32_t len);
 void node_cache_dirty(struct node_state *s, struct node_page *p, uint64_t height);
 /* A code's entry, perhaps without its bytes; NULL: no memory. */
 struct node_page *node_cache_code(struct node_state *s, const struct td_hash *hash);
@@ -140,6 +150,7 @@ TD_MUST_CHECK enum td_error node_cache_set_code(struct node_state *s, struct nod
 /* slot NULL: the account's. */
 void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct td_addr *addr,
                     const struct exec_u256 *slot);
+void node_cache_hash_expected(struct node_state *s);
 struct node_hint *node_cache_hint(const struct node_state *s, const struct td_p2_digest *key);
 
 /* ---- read.c, under the lock */

@@ -182,6 +182,7 @@ static uint64_t any_of(uint64_t accounts)
 /* among 0: new accounts instead of transfers. */
 static void block(uint64_t among)
 {
+    static struct td_addr touched[INSERTS];
     const struct exec_reader reader = node_state_reader(state);
     const struct exec_tree_store tree = node_state_tree(state);
     const struct exec_witness_source source = {&tree, &HASHER, state, node_state_code_digest};
@@ -193,10 +194,14 @@ static void block(uint64_t among)
     struct exec_state *s =
         exec_state_init(td_arena_get(&arena, exec_state_footprint(), 64), &arena, &reader);
     exec_state_tx_begin(s);
-    for (uint32_t i = 0; i < (among == 0 ? INSERTS : 2u * TRANSFERS); i++) {
-        const struct td_addr addr = address(among == 0 ? ++now.accounts : any_of(among));
-        (void)exec_state_add_balance(s, &addr, &wei);
+    const uint32_t count = among == 0 ? INSERTS : 2u * TRANSFERS;
+    for (uint32_t i = 0; i < count; i++) {
+        touched[i] = address(among == 0 ? ++now.accounts : any_of(among));
+        if (among != 0) /* new leaves are a contract's, which nobody can foresee */
+            node_state_expect(state, &touched[i]);
     }
+    for (uint32_t i = 0; i < count; i++)
+        (void)exec_state_add_balance(s, &touched[i], &wei);
     exec_state_tx_end(s);
     must(exec_witness_build(&built, s, &now.head, &source, td_bytes_of(NULL, 0), &arena));
     must(node_state_stage(state, &delta, ++now.height, &built.update, s));
@@ -238,8 +243,8 @@ int main(int argc, char **argv)
     open_writer(argv[1], false);
     open_state(argv[1], "opening");
     measure("a transfer among 10,000 accounts", HOT_ACCOUNTS, 5, 10);
-    measure("a transfer among all accounts", UINT64_MAX, 28, 10);
-    measure("a new leaf", 0, 1, 6);
+    measure("a transfer among all accounts", UINT64_MAX, 16, 8);
+    measure("a new leaf", 0, 1, 4);
     open_state(argv[1], "opening again");
     node_state_close(state);
     store_chain_close(writer);

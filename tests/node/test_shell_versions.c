@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "executor/block/costs.h"
+#include "node/chain/oldest.h"
 #include "node/shell/snapshot.h"
 #include "tests/node/shell_bed.h"
 
@@ -176,6 +177,30 @@ Test(shell_versions, a_snapshot_of_an_unknown_version_costs_its_sender_nothing, 
     cr_assert(p2p_peer_info(s->net, 0, &peer));
     cr_expect_eq(peer.score, 100);
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 96);
+}
+
+/* What eth_config answers with. */
+Test(shell_versions, a_snapshot_names_the_time_of_an_upgrade_before_its_headers, .fini = tear_down)
+{
+    uint64_t ms;
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1, .batch_blocks = BATCH});
+    bed.node[0].version_2_height = 1;
+    bed.snapshot_blocks = 32;
+    shell_bed_start(&bed, 0);
+    struct shell_snapshots *served = bed.node[0].shell->snapshots;
+    SHELL_BED_UNTIL(&bed, 120, served->file_height[0] > BFT_FINAL_RING + 128u && !served->busy);
+    served->blocks = UINT64_MAX;
+    uint64_t first = 1;
+    while (version_at(0, first) == 1)
+        first++;
+    shell_bed_start(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 60, node_shell_exit_code(bed.node[1].shell) == NODE_SHELL_AGAIN);
+    shell_bed_stop(&bed, 1);
+    shell_bed_start(&bed, 1);
+    const struct node_shell *s = bed.node[1].shell;
+    cr_assert_gt(s->lowest, first);
+    cr_assert_eq(node_history_upgrade_ms(&ms, bed.genesis, s->reader, s->executed), TD_OK);
+    cr_expect_eq(ms, block_at(0, first).header.ts_ms);
 }
 
 /* ---- filling blocks */

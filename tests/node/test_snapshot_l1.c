@@ -312,6 +312,77 @@ Test(snapshot_l1, forgeries_are_refused, .fini = tear_down)
     forge_origin_age();
 }
 
+/* Node 0 hands over to node 1 and back, at the end of each of the first epochs.  The blocks did
+ * not, but a snapshot shows only these certificates, and they lead to the set that signs its head.
+ */
+static void store_handovers(uint32_t count)
+{
+    const struct store_chain_options options = {.genesis = bed.genesis->genesis_hash};
+    struct store_chain *db;
+    struct store_error why;
+    cr_assert_eq(store_chain_open(&db, bed.node[0].database, &options, &why), TD_OK);
+    cr_assert_eq(store_chain_begin(db), TD_OK);
+    for (uint32_t epoch = 0; epoch < count; epoch++) {
+        uint8_t members[BFT_SET_BYTES_MAX];
+        struct bft_set from = bed.genesis->set, to = bed.genesis->set;
+        l1_registry_set(epoch % 2u == 0 ? &to : &from, &bed, 2, 0);
+        bft_set_advance(&from, &from, epoch);
+        bft_set_advance(&to, &to, epoch + 1u);
+        const struct bft_attest_fields f = {.epoch = epoch,
+                                            .set_hash = from.hash,
+                                            .height = (epoch + 1u) * EPOCH,
+                                            .next_set_hash = to.hash};
+        store_chain_put_cert(db, NODE_CERT_ATTEST, f.height, signed_by(epoch % 2u, &f));
+        store_chain_put_cert(db, NODE_CERT_SET, epoch + 1u,
+                             td_bytes_of(members, bft_set_encode(members, sizeof members, &to)));
+    }
+    cr_assert_eq(store_chain_commit(db, &why), TD_OK);
+    store_chain_close(db);
+}
+
+/* The verdict on the head of the file with this first part. */
+static enum node_snapshot_verdict with_changes(struct td_bytes first)
+{
+    node_snapshot_check_free(check);
+    check = node_snapshot_check_new(bed.genesis, bed.secp);
+    cr_assert_eq(node_snapshot_take(check, 0, part[0], NULL), NODE_SNAPSHOT_OK);
+    cr_assert_not(node_snapshot_certified(check) || node_snapshot_wants(check, 2));
+    return node_snapshot_take(check, 1, first, NULL);
+}
+
+Test(snapshot_l1, changes_beyond_the_head_travel_in_parts_of_their_own, .fini = tear_down)
+{
+    const uint32_t changes = NODE_SET_CHANGES + 2u;
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .batch_blocks = 20, .contract = {{0xc0}}});
+    l1_registry_init(&l1, &bed);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 240, shell_bed_head(&bed, 0) > (changes + 2u) * EPOCH);
+    shell_bed_stop(&bed, 0);
+    store_handovers(changes);
+    bed.snapshot_blocks = 48;
+    shell_bed_start(&bed, 0);
+    struct shell_snapshots *n = bed.node[0].shell->snapshots;
+    SHELL_BED_UNTIL(&bed, 60, n->file_height[0] > 0 && !n->busy);
+    n->blocks = UINT64_MAX;
+    shell_bed_start(&bed, 3);
+    SHELL_BED_UNTIL(&bed, 60, node_shell_exit_code(bed.node[3].shell) == NODE_SHELL_AGAIN);
+    shell_bed_stop(&bed, 3);
+    shell_bed_start(&bed, 3);
+    cr_expect_eq(stored_changes(bed.node[3].shell->reader, NULL), changes);
+
+    char path[PATH_MAX];
+    shell_snapshot_path(bed.node[3].shell, path, "", shell_bed_head(&bed, 3));
+    snprintf(file, sizeof file, "%.127s", path);
+    read_parts();
+    cr_expect_eq(with_changes(part[1]), NODE_SNAPSHOT_OK);
+    cr_expect(node_snapshot_certified(check));
+    cr_expect_eq(with_changes(td_bytes_of(part[1].ptr, part[1].len - 1u)), NODE_SNAPSHOT_FALSE);
+    ((uint8_t *)(uintptr_t)part[1].ptr)[part[1].len - 1u] ^= 1u;
+    cr_expect_eq(with_changes(part[1]), NODE_SNAPSHOT_FALSE);
+    cr_expect_not(node_snapshot_certified(check));
+}
+
 Test(snapshot_l1, the_search_for_an_origin_ends_after_four_hours)
 {
     static const struct node_genesis genesis = {.timestamp_ms = 5};

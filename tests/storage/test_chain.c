@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "storage/chain_internal.h"
 #include "storage/chain_writer.h"
 #include "tests/storage/chain_folder.h"
 
@@ -496,4 +497,35 @@ Test(chain, reader_never_waits_nor_sees_half_a_commit, .timeout = 60)
         cr_expect_gt(w[i].reads, 0);
     }
     store_chain_close(c);
+}
+
+/* Goal: rows of zeros, repeats and noise come back as they went in, packed or not. */
+Test(chain, packed_rows_read_back_and_bad_tokens_are_refused)
+{
+    static uint8_t row[STORE_PACK_BYTES], room[STORE_PACK_BYTES], back[STORE_PACK_BYTES];
+    uint32_t packed = 0;
+    srand(3);
+    for (uint32_t round = 0; round < 2000u; round++) {
+        size_t len = 0;
+        for (int piece = rand() % 12; piece > 0; piece--) {
+            const int kind = rand() % 3;
+            const size_t count = (size_t)rand() % 200u;
+            for (size_t i = 0; i < count; i++, len++)
+                row[len] = kind == 0                 ? 0
+                           : kind == 1 && len >= 40u ? row[len - 40u]
+                                                     : (uint8_t)rand();
+        }
+        struct td_bytes bytes = td_bytes_of(row, len);
+        if (store_pack(&bytes, room)) {
+            packed++;
+            cr_assert(bytes.len < len && store_unpack(&bytes, back));
+        }
+        cr_assert(td_bytes_eq(bytes, td_bytes_of(row, len)));
+    }
+    cr_expect_gt(packed, 1000);
+    static const uint8_t cut_off[] = {0x05, 1}, unknown_word[] = {0xdf}, before_start[] = {0xe0};
+    memset(row, 0xbf, 200); /* more zeros than a row has */
+    struct td_bytes bad[] = {{cut_off, 2}, {unknown_word, 1}, {before_start, 1}, {row, 200}};
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        cr_expect_not(store_unpack(&bad[i], back), "case %zu", i);
 }
