@@ -22,7 +22,7 @@ GROWER = bytes.fromhex(
 FIRST, LEAVES_A_CALL, CALLS_A_ROUND, ROUNDS_AHEAD = 2**152, 600, 50, 3
 SENDERS, TRANSFERS_EACH, CLIENTS = 20_000, 3, 3
 UNSETTLED_BATCHES_MAX = 8
-GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**31, "nativeTarget": 2**40,
+GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**29, "nativeTarget": 2**40,
            "dataTarget": 2**40, "batch.blocksMin": 16, "batch.blocksMax": 32, "batch.nativeMax": 2**60,
            "batch.bytesMax": 2**22}
 Figures = collections.namedtuple("Figures", "leaves memory start_s transfers_a_second")
