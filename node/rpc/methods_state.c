@@ -204,6 +204,10 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
     for (uint32_t i = 0; i < p->slot_count && err == TD_OK && !t->failed; i++) {
         struct td_p2_digest key;
         struct exec_u256 value;
+        if (node_chain_is_archive(chain)) { /* history is slow, and later blocks do not change it */
+            node_chain_unlock(chain);
+            node_chain_lock(chain);
+        }
         exec_key_slot(&key, &p->addr, &p->slots[i]);
         err = node_chain_slot_at(chain, p->number, &p->addr, &p->slots[i], &value);
         if (err != TD_OK)

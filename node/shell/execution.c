@@ -111,11 +111,9 @@ static void cannot_execute(struct node_shell *s, enum td_error err)
     else if (err == TD_E_LIMIT)
         shell_stop(s, NODE_EXIT_CONFIG, NODE_T_STATE_FULL, "the state tree is full",
                    "only protocol version 1 lets it fill; see docs/state.md");
-    else if (err == TD_E_IO)
-        shell_stop(s, NODE_EXIT_IO, NODE_T_EXECUTE, "a final block cannot be executed here",
-                   "the disk failed or is full; see the line above, then start again");
     else
-        shell_stop(s, NODE_EXIT_DIVERGENCE, NODE_T_EXECUTE, "a final block cannot be executed here",
+        shell_stop(s, err == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_DIVERGENCE, NODE_T_EXECUTE,
+                   "a final block cannot be executed here",
                    "keep the data folder and report it (`tandem db check` first)");
 }
 

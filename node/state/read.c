@@ -153,8 +153,12 @@ enum td_error node_state_record(struct node_state *s, struct exec_diff_record *o
     uint32_t index;
     node_cache_key(s, &key, addr, slot);
     *out = (struct exec_diff_record){.account = {.code_hash = EXEC_EMPTY_CODE_HASH}};
-    const enum td_error err = node_state_find(s, &leaf, &index, when, &key);
-    if (err != TD_OK || !td_p2_digest_eq(&leaf.key, &key))
+    /* Leaves never move, so today's number is that of every earlier state that has the leaf. */
+    enum td_error err = node_state_find(s, &leaf, &index, NULL, &key);
+    if (err != TD_OK || !td_p2_digest_eq(&leaf.key, &key) ||
+        (when != NULL && index >= when->head.leaf_count))
+        return err;
+    if (when != NULL && (err = node_state_leaf(s, &leaf, when, index)) != TD_OK)
         return err;
     if (leaf.record.is_account != (slot == NULL))
         return TD_E_CORRUPT;

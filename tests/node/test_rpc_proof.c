@@ -4,11 +4,13 @@
 #include <criterion/criterion.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/hex.h"
 #include "consensus/message.h"
 #include "executor/tree.h"
+#include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
 static struct rpc_world w;
@@ -107,6 +109,44 @@ Test(rpc_proof, leads_to_the_root_that_the_block_states)
     exec_key_account(&key, &nobody);
     check(p, json_object_get(p, "accountProof"), &key, false);
     json_decref(p);
+}
+
+static void restart_as_archive(void)
+{
+    w.bed.keep_history = true;
+    cr_assert_eq(bed_reopen(&w.bed, 4096), TD_OK, "%s", w.bed.error.text);
+    w.rpc->backend.chain = w.backend.chain = w.bed.chain;
+}
+
+Test(rpc_proof, an_archive_answers_for_an_old_block_as_it_did_then)
+{
+    static const char *const asked[][2] = {
+        {"eth_getBalance", "\"" CONTRACT "\",\"0x2\""},
+        {"eth_getProof", "\"" CONTRACT "\",[\"0x7\",\"0x1\"],\"0x2\""},
+        {"eth_call",
+         "{\"data\":\"0x73ab00000000000000000000000000000000000001315f5260205ff3\"},\"0x2\""},
+        {"debug_traceBlockByNumber", "\"0x2\",{\"tracer\":\"prestateTracer\"}"},
+    };
+    const struct td_addr contract = {{0xab, [19] = 1}};
+    char *then[4];
+    restart_as_archive();
+    bed_transfer(&w.bed, 0, &contract, 5);
+    rpc_world_block(&w);
+    for (size_t i = 0; i < 4; i++) {
+        then[i] = strdup(rpc_call(&w, 0, asked[i][0], "%s", asked[i][1]));
+        cr_assert_null(strstr(then[i], "\"message\""), "%s", then[i]);
+    }
+    for (uint32_t i = 0; i < 20; i++) {
+        bed_transfer(&w.bed, 0, &contract, 6);
+        rpc_world_block(&w);
+    }
+    restart_as_archive();
+    for (size_t i = 0; i < 4; i++) {
+        cr_expect_str_eq(rpc_call(&w, 0, asked[i][0], "%s", asked[i][1]), then[i]);
+        free(then[i]);
+    }
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[],\"0x0\""),
+                              "an archive that began later"));
 }
 
 Test(rpc_proof, certificates_come_back)
