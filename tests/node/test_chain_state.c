@@ -347,8 +347,10 @@ Test(chain_state, keys_that_share_their_prefix_are_told_apart)
     const struct exec_tree_store tree = node_state_tree(s);
     for (uint32_t rank = 1; rank < 40u; rank++)
         for (uint32_t offset = 0; offset < 3u; offset++) {
-            const struct td_p2_digest key = {
-                {{1000u + rank / 10u}, {5}, {2u * rank - 1u + offset}}};
+            const struct td_p2_digest key = {{{1000u + rank / 10u},
+                                              {5},
+                                              {2u * rank - 1u + offset},
+                                              {offset == 1 ? 0 : 1u + offset}}};
             uint32_t index;
             cr_assert_eq(tree.find(tree.self, &key, &index), TD_OK);
             cr_assert_eq(index, (offset == 0 ? rank - 1u : rank) * 7u % 40u);
