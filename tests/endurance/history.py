@@ -54,6 +54,7 @@ def run(chain, base, blocks):
     node.options |= {"storage.prune": window, "mempool.idle_wait": "0s"}
     node.start()
     node.start("settle")
+    archive.start("settle")  # without an account it only watches L1, and removes finalized blocks from data/l1
     samples = []
     with contracts.stand_in():
         for height in range(blocks // SAMPLES, blocks + 1, blocks // SAMPLES):

@@ -18,6 +18,7 @@ test('node-relay',
 # Whole nodes in one process: half a minute, and minutes under sanitizers, so of CI's other builds one runs it.
 test('node-shell',
   executable('test_node_shell', 'test_shell.c', 'test_shell_batches.c', 'test_shell_l1.c', 'test_shell_versions.c',
+    'test_shell_disk.c',
     'test_shell_gossip.c', 'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)

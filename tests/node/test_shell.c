@@ -691,28 +691,6 @@ Test(shell, a_full_disk_stops_a_node_until_there_is_space, .fini = tear_down)
     cr_expect(!same_slot_other_content(&before, &after));
 }
 
-Test(shell, a_slow_disk_holds_a_node_back_and_does_not_end_it, .fini = tear_down)
-{
-    shell_bed_init(&bed, 1, 0);
-    bed.node[1].follower = true;
-    shell_bed_start(&bed, 0);
-    shell_bed_start(&bed, 1);
-    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 1) >= 5);
-    struct node_shell *s = bed.node[1].shell;
-    s->write_bytes += NODE_WRITE_BYTES; /* as if they waited for the writer */
-    SHELL_BED_UNTIL(&bed, 20, bed.errors == 1);
-    s->write_bytes++;
-    const uint64_t final = s->final, head = shell_bed_head(&bed, 0);
-    SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= head + 30u);
-    cr_expect_eq(node_shell_exit_code(s), 0);
-    cr_expect_eq(s->final, final);
-    cr_expect_not_null(storage_error(1));
-    s->write_bytes -= NODE_WRITE_BYTES + 1u;
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= head + 30u);
-    cr_expect_null(storage_error(1));
-    cr_expect_eq(bed.errors, 1);
-}
-
 /* ---- rot */
 
 static uint64_t rows_mended(void)
