@@ -7,14 +7,18 @@
 #include "base/host/secret.h"
 #include "node/shell/table.h"
 
+/* Entries between a prefetch and its use. */
+#define AHEAD 8u
+
 /* It waits for a block while it is here, unheld and unsettled.  A block may name it before its
  * gossip arrives; it is forgotten when both have happened. */
 struct entry {
     struct td_hash hash; /* first: node_table */
     TAILQ_ENTRY(entry) link;
-    uint64_t arrived_ns; /* 0: not from this node's client, or reported */
+    uint64_t arrived_ns;
     uint32_t holds;
     bool here, settled;
+    bool awaited; /* by this node's client */
     uint8_t bytes[];
 };
 
@@ -68,7 +72,7 @@ static void forget_if_done(struct bench_pool *p, struct entry *e)
 }
 
 static bool put(struct bench_pool *p, const struct td_hash *hash, struct td_bytes raw,
-                uint64_t arrived_ns)
+                uint64_t arrived_ns, bool own)
 {
     struct entry *e = node_table_find(&p->entries, hash);
     if (raw.len != p->entry_bytes || (e == NULL ? p->entries.count >= BENCH_POOL_MAX : e->here))
@@ -78,6 +82,7 @@ static bool put(struct bench_pool *p, const struct td_hash *hash, struct td_byte
     memcpy(e->bytes, raw.ptr, raw.len);
     e->here = true;
     e->arrived_ns = arrived_ns;
+    e->awaited = own;
     if (waits(e))
         TAILQ_INSERT_TAIL(&p->waiting, e, link);
     forget_if_done(p, e);
@@ -87,19 +92,27 @@ static bool put(struct bench_pool *p, const struct td_hash *hash, struct td_byte
 bool bench_pool_submit(struct bench_pool *p, const struct td_hash *hash, struct td_bytes entry,
                        uint64_t arrived_ns)
 {
-    return put(p, hash, entry, arrived_ns);
+    return put(p, hash, entry, arrived_ns, true);
 }
 
 /* ---- the source */
 
-static void add(void *ctx, const struct td_hash *hash, struct td_bytes raw)
+static void add(void *ctx, const struct td_hash *hashes, const struct td_bytes *raws,
+                uint32_t count)
 {
-    (void)put(ctx, hash, raw, 0);
+    struct bench_pool *p = ctx;
+    const struct td_clock clock = td_clock_system();
+    const uint64_t now_ns = td_clock_mono_ns(&clock);
+    for (uint32_t i = 0; i < count; i++)
+        node_table_prefetch(&p->entries, &hashes[i]);
+    for (uint32_t i = 0; i < count; i++)
+        (void)put(p, &hashes[i], raws[i], now_ns, false);
 }
 
 static void show(const struct bench_pool *p, const struct entry *e, struct node_mempool_tx *out)
 {
     out->hash = e->hash;
+    out->since_ns = e->arrived_ns;
     out->raw = td_bytes_of(e->bytes, p->entry_bytes);
 }
 
@@ -149,9 +162,9 @@ static void final(void *ctx, const struct td_hash *block)
     const struct block *b = node_table_find(&p->blocks, block);
     for (uint32_t i = 0; b != NULL && i < b->count; i++) {
         struct entry *e = b->entries[i];
-        if (e->arrived_ns != 0)
+        if (e->awaited)
             p->final(p->ctx, td_bytes_of(e->bytes, p->entry_bytes), e->arrived_ns);
-        e->arrived_ns = 0;
+        e->awaited = false;
     }
 }
 
@@ -162,6 +175,10 @@ static void end_hold(struct bench_pool *p, const struct td_hash *block, bool set
         return;
     for (uint32_t i = b->count; i-- > 0;) {
         struct entry *e = b->entries[i];
+        if (i >= 2 * AHEAD) {
+            __builtin_prefetch(b->entries[i - 2 * AHEAD]);
+            node_table_prefetch(&p->entries, &b->entries[i - AHEAD]->hash);
+        }
         e->holds--;
         e->settled |= settled;
         if (waits(e))

@@ -17,6 +17,6 @@ void bench_pool_free(struct bench_pool *p);
 /* Valid as long as the pool. */
 const struct node_shell_source *bench_pool_source(const struct bench_pool *p);
 
-/* A new entry from this node's client, copied; arrived_ns > 0.  False: the pool is full. */
+/* A new entry from this node's client, copied.  False: the pool is full. */
 bool bench_pool_submit(struct bench_pool *p, const struct td_hash *hash, struct td_bytes entry,
                        uint64_t arrived_ns);

@@ -6,8 +6,9 @@
  *
  *     content    0  u32 length of the proposal's frame    4  that frame    ..  transactions
  *
- * 1. Transactions travel along when they came here less than delta ago: no bound says that others
- *    have them.  They are framed as in a payload and stand in its order.
+ * 1. Transactions travel along when they came here less than two round trips to the farthest peer
+ *    ago, and at most delta: others may not have them yet.  They are framed as in a payload and
+ * stand in its order.
  * 2. A shard comes from the one peer that may send it: its holder, or the leader for the own one.
  *    So there is one per peer and round to look at.
  * 3. Followers hold no shard.  Validators pass theirs on to them, too, so they need a connection to
@@ -21,6 +22,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
+#include "node/shell/gossip.h"
 #include "node/shell/pool.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
@@ -405,10 +407,26 @@ static uint32_t plan_make(const struct node_shell *s, struct node_relay_plan *pl
     return plan->needed == 0 ? 0 : up;
 }
 
+/* How long after its arrival here a transaction may still be on its way to others. */
+static uint64_t spread_ns(const struct node_shell *s)
+{
+    const uint64_t delta_ns = s->o.genesis->delta_ms * 1000000u;
+    uint64_t spread = 0;
+    for (uint32_t i = 0; i < BFT_PEERS_MAX && spread < delta_ns; i++) {
+        struct p2p_peer_info info;
+        if (!s->peers[i].up || !p2p_peer_info(s->net, i, &info))
+            continue;
+        const uint64_t bound =
+            info.rtt_ns == 0 ? delta_ns : 2u * info.rtt_ns + (uint64_t)shell_gossip_pause(s);
+        spread = bound > spread ? bound : spread;
+    }
+    return spread < delta_ns ? spread : delta_ns;
+}
+
 /* Entries of the payload that others may lack, or all, go to the front of s->built_entries. */
 static uint32_t along_of(struct node_shell *s, const struct shell_payload *p, bool all)
 {
-    const uint64_t delta_ns = s->o.genesis->delta_ms * 1000000u, now = (uint64_t)shell_mono(s);
+    const uint64_t young_ns = spread_ns(s), now = (uint64_t)shell_mono(s);
     uint32_t n = 0, count = 0;
     if (p == NULL || p->bytes == NULL || p->hashes == NULL ||
         node_payload_decode(node_blob_view(p->bytes), s->built_entries, &count) != TD_OK ||
@@ -416,7 +434,7 @@ static uint32_t along_of(struct node_shell *s, const struct shell_payload *p, bo
         return 0;
     for (uint32_t i = 0; i < count; i++) {
         struct node_mempool_tx tx;
-        if (all || !shell_pool_find(s, &p->hashes[i], &tx) || now < tx.since_ns + delta_ns)
+        if (all || !shell_pool_find(s, &p->hashes[i], &tx) || now < tx.since_ns + young_ns)
             s->built_entries[n++] = s->built_entries[i];
     }
     return n;

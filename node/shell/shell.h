@@ -48,10 +48,12 @@ struct node_signer_remote;
 /* Stands in for the mempool where entries are opaque bytes, without signature, nonce or fee
  * (`tandem bench ordering`).  Gossip, proposals and the assembly of payloads are the same as for
  * transactions.  All on the loop; the functions are those of node/mempool/mempool.h, and of a
- * node_mempool_tx they fill `hash` and `raw`. */
+ * node_mempool_tx they fill `hash`, `raw` and `since_ns`. */
 struct node_shell_source {
     void *ctx;
-    void (*add)(void *ctx, const struct td_hash *hash, struct td_bytes raw); /* from a peer */
+    /* From a peer. */
+    void (*add)(void *ctx, const struct td_hash *hashes, const struct td_bytes *raws,
+                uint32_t count);
     bool (*find)(void *ctx, const struct td_hash *hash, struct node_mempool_tx *out);
     /* Up to `count` that have, with 4 bytes of framing each, up to `bytes`. */
     uint32_t (*take)(void *ctx, uint32_t count, size_t bytes, struct node_mempool_tx *out);

@@ -40,6 +40,12 @@ void *node_table_find(const struct node_table *t, const struct td_hash *hash)
     return t->cap == 0 ? NULL : t->slot[probe(t, key_of(t, hash), hash)].item;
 }
 
+void node_table_prefetch(const struct node_table *t, const struct td_hash *hash)
+{
+    if (t->cap > 0)
+        __builtin_prefetch(&t->slot[key_of(t, hash) & (t->cap - 1u)]);
+}
+
 static bool grow(struct node_table *t)
 {
     struct node_table wider = {.cap = t->cap == 0 ? FIRST_CAP : 2u * t->cap, .secret = t->secret};

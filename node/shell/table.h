@@ -23,6 +23,8 @@ void node_table_init(struct node_table *t, uint64_t secret);
 void node_table_free(struct node_table *t);
 /* NULL: not there. */
 void *node_table_find(const struct node_table *t, const struct td_hash *hash);
+/* Begin to load the memory that a find, put or remove of this hash will read. */
+void node_table_prefetch(const struct node_table *t, const struct td_hash *hash);
 /* False: no memory.  The hash must not be there yet (a bug otherwise). */
 bool node_table_put(struct node_table *t, void *item);
 void node_table_remove(struct node_table *t, const struct td_hash *hash);

@@ -280,14 +280,14 @@ void shell_tx_frame(struct node_shell *s, uint32_t peer, uint8_t *frame, size_t 
     for (uint32_t i = 0; i < count; i++) {
         struct node_mempool_tx known;
         shell_tx_arrived(s, &hashes[i], raws[i]); /* a payload needs no sender */
-        if (s->o.source != NULL) {
-            s->o.source->add(s->o.source->ctx, &hashes[i], raws[i]);
-        } else if (!node_mempool_find(s->mempool, &hashes[i], &known)) {
+        if (s->o.source == NULL && !node_mempool_find(s->mempool, &hashes[i], &known)) {
             raws[fresh] = raws[i];
             hashes[fresh++] = hashes[i];
         }
     }
-    if (s->o.source != NULL)
+    if (s->o.source != NULL) {
+        s->o.source->add(s->o.source->ctx, hashes, raws, count);
         shell_make_wake(s, SHELL_LATE_ENTRIES);
+    }
     recover_later(s, peer, frame, len, raws, hashes, fresh);
 }

@@ -56,7 +56,7 @@ benchmark('p2p', executable('bench_p2p', 'p2p.c', dependencies: [p2p, dependency
 
 # Four validators as processes; writes to the disk under the build folder.
 benchmark('node', find_program('python3'), timeout: 600,
-  args: [files('node.py'), tandem, meson.current_build_dir()])
+  args: [files('node.py'), tandem, meson.current_build_dir()], depends: bench_signatures)
 benchmark('l1', find_program('python3'), timeout: 900,
   args: [files('l1.py'), tandem, meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)

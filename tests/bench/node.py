@@ -1,11 +1,20 @@
 #!/usr/bin/env python3
 """Four validators of `tandem testnet` on this machine, measured from outside: rhythm, finality, signed transfers, an idle node.
 
-    node.py TANDEM [--rhythm SECONDS] [FOLDER]
+    node.py TANDEM [--only PART,...] [--rhythm SECONDS] [--seconds SECONDS] [--base-port PORT] [FOLDER]
+
+    rhythm      an idle node; block times and latency at 200 transfers a second, for --rhythm seconds
+    finality    from proposal to final without a block interval
+    transfers   sustained rates of signed transfers, for --seconds each
+    cpu         CPU of a transfer at one node, in recoveries of libsecp256k1 (needs tests/bench/bench_signatures)
+    many        block times of 32 validators at 200 transfers a second, for --rhythm seconds
+    proving     block times with an L1 while the prover works, for --rhythm seconds; only when it is named
 
 The nodes' files lie in FOLDER ("."): waiting for its disk is part of every figure. Each network is a new one. A figure that misses its
 target is marked and fails nothing, also where the nodes cannot keep up with a load."""
+import argparse
 import contextlib
+import datetime
 import json
 import os
 import pathlib
@@ -16,31 +25,38 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-BASE_PORT = 26645
-FINAL = re.compile(r"^\S+T(\d+):(\d+):([\d.]+)Z INFO consensus block final .* txs=(\d+) .* ms=(-?\d+)$", re.M)
+FINAL = re.compile(r"^(\S+Z) INFO consensus block final .* txs=(\d+) .* ms=(-?\d+)$", re.M)
+
+
+class NoFigure(Exception):
+    """A part cannot measure; the text says why."""
 
 
 class Net:
     """A network that runs until the block is left."""
 
-    def __init__(self, binary, folder, *options):
-        self.binary, self.folder, self.options = binary, folder, options
+    def __init__(self, args, *options, nodes=4, l1="off"):
+        self.binary, self.folder = args.tandem, args.network
+        self.options = ("--l1", l1, "-n", nodes, "--base-port", args.base_port, *options)
 
-    def tandem(self, *words, check=True):
+    def tandem(self, *words):
         command = [self.binary, "testnet", words[0], "--dir", self.folder, *map(str, words[1:])]
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=check).stdout
+        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
 
     def __enter__(self):
-        self.tandem("up", "--l1", "off", "-n", 4, "--base-port", BASE_PORT, "--detach", "--fresh", *self.options)
+        up = self.tandem("up", "--detach", "--fresh", *self.options)
+        if up.returncode != 0:
+            self.__exit__()
+            raise NoFigure(f"the network did not start: {up.stderr.strip()}")
         time.sleep(2)
         return self
 
     def __exit__(self, *_):
-        self.tandem("down", check=False)
+        self.tandem("down")
 
     def load(self, tps, seconds, accounts=10):
         """What `testnet load` reports; None if nothing was included. Falling behind is printed as a figure."""
-        said = self.tandem("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json", check=False)
+        said = self.tandem("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json").stdout
         if not said.strip():
             row(f"{tps} tx/s: the load did not start", "no figure", "a figure", False)
             return None
@@ -53,13 +69,13 @@ class Net:
     def finals(self):
         """Of node 0: when it was told, transactions, milliseconds from the proposal's stamp; one each block."""
         text = (pathlib.Path(self.folder) / "n0" / "log").read_text()
-        return [(int(h) * 3600 + int(m) * 60 + float(s), int(txs), int(ms)) for h, m, s, txs, ms in FINAL.findall(text)]
+        return [(datetime.datetime.fromisoformat(at).timestamp(), int(txs), int(ms)) for at, txs, ms in FINAL.findall(text)]
 
-    def processes(self):
+    def processes(self, word="start"):
         for pid in filter(str.isdigit, os.listdir("/proc")):
             with contextlib.suppress(OSError):
                 words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
-                if "start" in words and any(w.startswith(f"{self.folder}/n") for w in words):
+                if word in words and any(w.startswith(f"{self.folder}/") for w in words):
                     yield pid
 
 
@@ -76,8 +92,63 @@ def cpu_s(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def rhythm(binary, folder, seconds):
-    with Net(binary, folder) as net:
+def off_their_second(name, net, began, ended):
+    """How far the time between two final blocks at node 0 is from a second. A stall at either end counts."""
+    times = [at for at, _, _ in net.finals() if began <= at <= ended]
+    gaps = [b - a for a, b in zip(times, times[1:])]
+    gaps += [gap for gap in ([times[0] - began, ended - times[-1]] if times else [ended - began]) if gap > 1]
+    off = [1000 * abs(gap - 1) for gap in gaps]
+    row(f"{name}: off their second, p99 of {len(off)}", f"{percentile(off, 99):.0f} ms", "<= 100 ms", percentile(off, 99) <= 100)
+    row("... p50", f"{percentile(off, 50):.0f} ms")
+
+
+def many(args):
+    with Net(args, nodes=32) as net:
+        net.load(32, 1, 64)  # funds the accounts
+        began = time.time()
+        net.load(200, args.rhythm, 64)
+        off_their_second("32 validators at 200 tx/s", net, began, time.time())
+
+
+def proving(args):
+    with Net(args, "--prover", "cpu", "--prover-memory", 3, l1="anvil") as net:
+        net.load(20, 4)
+        provers = list(net.processes("work"))
+        until = time.monotonic() + 60
+        while sum(map(cpu_s, provers)) < 1 and time.monotonic() < until:
+            time.sleep(0.5)
+        before, began = sum(map(cpu_s, provers)), time.time()
+        net.load(2, args.rhythm)
+        cores = (sum(map(cpu_s, provers)) - before) / (time.time() - began)
+        off_their_second("while the prover works", net, began, time.time())
+        row("... cores that the prover used meanwhile", f"{cores:.1f}", ">= 0.5", cores >= 0.5)
+
+
+def recovery_us(args):
+    program = pathlib.Path(args.tandem).parent / "tests/bench/bench_signatures"
+    said = subprocess.run([program], capture_output=True, text=True, check=True).stdout
+    return float(re.search(r"libsecp256k1 +recovery +([\d.]+)", said)[1])
+
+
+def cpu(args):
+    """All threads of a node, user and system time, with its share of the load generator's polling."""
+    for nodes, name in ((4, "one of four nodes, the costliest"), (1, "a lone node that gets all over RPC")):
+        with Net(args, "--block-interval", 250, "--gas-limit", 200000000, nodes=nodes) as net:
+            net.load(1000, 1, 200)  # funds the accounts
+            pids = list(net.processes())
+            recovery, before = recovery_us(args), [cpu_s(p) for p in pids]
+            load = net.load(3500, args.seconds, 200)
+            used = max(cpu_s(p) - b for p, b in zip(pids, before))
+            recovery = min(recovery, recovery_us(args))
+        if load is not None:
+            each = 1e6 * used / load["included"]
+            row(f"CPU of a transfer at {name}", f"{each:.1f} us")
+            row(f"... in recoveries of libsecp256k1, of {recovery:.1f} us", f"{each / recovery:.2f}", "<= 1.5", each <= 1.5 * recovery)
+
+
+def rhythm(args):
+    seconds = args.rhythm
+    with Net(args) as net:
         pids = list(net.processes())
         before, began = [cpu_s(p) for p in pids], time.monotonic()
         time.sleep(10)
@@ -98,8 +169,8 @@ def rhythm(binary, folder, seconds):
     row("... p99", f"{told['p99']} ms", "<= 1200 ms", told["p99"] <= 1200)
 
 
-def finality(binary, folder, tps):
-    with Net(binary, folder, "--block-interval", 0) as net:
+def finality(args, tps):
+    with Net(args, "--block-interval", 0) as net:
         net.load(tps, 8)
         took = [ms for _, txs, ms in net.finals() if txs > 0]
     if not took:
@@ -109,32 +180,45 @@ def finality(binary, folder, tps):
     row("... p99", f"{percentile(took, 99)} ms")
 
 
-def transfers(binary, folder, tps):
-    with Net(binary, folder, "--block-interval", 250, "--gas-limit", 200000000) as net:
-        load = net.load(tps, 20, 200)
+def transfers(args, tps):
+    with Net(args, "--block-interval", 250, "--gas-limit", 200000000) as net:
+        load = net.load(tps, args.seconds, 200)
     if load is None:
         return
     # Sustained means that all are included, and that they do not pile up.
     told, whole = load["latencyMs"], load["included"] == load["sent"]
-    row(f"{tps} signed transfers a second for 20 s: accepted to final, p99", f"{told['p99']} ms", "<= 2000 ms",
+    row(f"{tps} signed transfers a second for {args.seconds} s: accepted to final, p99", f"{told['p99']} ms", "<= 2000 ms",
         whole and told["p99"] <= 2000)
 
 
+PARTS = {
+    "rhythm": rhythm,
+    "finality": lambda args: [finality(args, tps) for tps in (20, 100)],
+    "transfers": lambda args: [transfers(args, tps) for tps in (3500, 5000)],
+    "cpu": cpu,
+    "many": many,
+    "proving": proving,
+}
+
+
 def main():
-    words = sys.argv[1:]
-    seconds = 30
-    if "--rhythm" in words:
-        at = words.index("--rhythm")
-        seconds = int(words[at + 1])
-        del words[at:at + 2]
-    binary = os.path.abspath(words[0])
-    with tempfile.TemporaryDirectory(dir=words[1] if len(words) > 1 else ".") as folder:
-        folder = os.path.join(os.path.abspath(folder), "net")
-        rhythm(binary, folder, seconds)
-        for tps in (20, 100):
-            finality(binary, folder, tps)
-        for tps in (3500, 5000):
-            transfers(binary, folder, tps)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("tandem", type=os.path.abspath)
+    parser.add_argument("folder", nargs="?", default=".")
+    parser.add_argument("--only", default="rhythm,finality,transfers,cpu,many")
+    parser.add_argument("--rhythm", type=int, default=30)
+    parser.add_argument("--seconds", type=int, default=20)
+    parser.add_argument("--base-port", type=int, default=26645)
+    args = parser.parse_intermixed_args()
+    if not set(args.only.split(",")) <= set(PARTS):
+        parser.error(f"--only takes some of {', '.join(PARTS)}")
+    with tempfile.TemporaryDirectory(dir=args.folder) as folder:
+        args.network = os.path.join(os.path.abspath(folder), "net")
+        for name in args.only.split(","):
+            try:
+                PARTS[name](args)
+            except (NoFigure, OSError, ValueError, subprocess.CalledProcessError) as error:  # a node may have ended
+                row(f"{name}: {error}", "no figure", "a figure", False)
 
 
 if __name__ == "__main__":

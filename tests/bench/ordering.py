@@ -23,7 +23,7 @@ LOW_RATE = 100
 # The peer's block size, outstanding commands and verifying threads. Its latency is least with blocks of one.
 PEER_QUICKEST = ((1, 4, 1), (1, 4, 2))
 PEER_BUSIEST = ((400, 4000, 1), (1000, 8000, 1), (4000, 20000, 1))
-OURS_BUSIEST = (4000, 8000)
+OURS_BUSIEST = (6000, 16000)
 
 Run = collections.namedtuple("Run", "rate p50 p99")
 
