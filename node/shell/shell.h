@@ -22,6 +22,7 @@
  *                                            more is not answered
  *     loop, serve     a look at two old blocks     one under way (mend.c)
  *     peers, tx       transactions           NODE_TX_*: count, bytes, per peer; then dropped
+ *     pool, peers     own transactions       one bundle (gossip.h)
  *     peers, relay    shards of proposals    NODE_RELAY_WAITING_BYTES, one a peer and round
  *
  * 1. bft_step is called from the loop only, and effects are carried out before the next event.

@@ -65,6 +65,8 @@ enum td_error node_keeper_open(struct node_keeper **out, const struct node_keepe
     if (err == TD_OK)
         err = load(k, error);
     if (err == TD_OK)
+        err = store_guard_reserve(k->file, error);
+    if (err == TD_OK)
         *out = k;
     else
         node_keeper_close(k);

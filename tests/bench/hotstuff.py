@@ -69,7 +69,7 @@ class HotStuff:
         (folder / "hotstuff.conf").write_text(common)
 
     def run(self, block, outstanding, verifiers, seconds):
-        """With so many threads that verify signatures: commands a second, and their sorted latencies in milliseconds."""
+        """Commands a second, and their sorted latencies in milliseconds. `verifiers` counts threads."""
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
             ports = free_ports(2 * REPLICAS)

@@ -61,7 +61,8 @@ def latency_round(args, peer):
     best = min((theirs(args, peer, setting) for setting in PEER_QUICKEST), key=lambda run: run.p50)
     for load, rate in ((f"{LOW_RATE} a second", LOW_RATE), ("its rate", round(best.rate))):
         for where, folder, target in (("in memory", MEMORY, 0.9), ("every sync on", args.folder, 1.5)):
-            yield (f"low load ({load}), p50 ms, {where}", "<=", target), ours(args, folder, "--rate", rate).p50, best.p50
+            p50 = ours(args, folder, "--rate", rate).p50
+            yield (f"low load ({load}), p50 ms, {where}", "<=", target), p50, best.p50
 
 
 def rate_round(args, peer):
@@ -78,7 +79,8 @@ def print_table(figures):
         a, b = (statistics.median(side) for side in zip(*pairs))
         met = ratio <= target if sign == "<=" else ratio >= target
         digits = 2 if b < 1000 else 0
-        print(f"{name:<50}{a:>12,.{digits}f}{b:>14,.{digits}f}{ratio:>8.2f}  {sign} {target:<5}{'ok' if met else 'MISS'}")
+        print(f"{name:<50}{a:>12,.{digits}f}{b:>14,.{digits}f}{ratio:>8.2f}  {sign} {target:<4}",
+              "ok" if met else "MISS")
 
 
 def main():
