@@ -25,7 +25,7 @@ UNSETTLED_BATCHES_MAX = 8
 GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**29, "nativeTarget": 2**40,
            "dataTarget": 2**40, "batch.blocksMin": 16, "batch.blocksMax": 32, "batch.nativeMax": 2**60,
            "batch.bytesMax": 2**22}
-Figures = collections.namedtuple("Figures", "leaves memory start_s transfers_a_second")
+Figures = collections.namedtuple("Figures", "leaves memory start_s cold warm")
 
 
 class MemoryCap(threading.Thread):
@@ -120,28 +120,37 @@ class Growth:
                  every=0.02)
         return time.monotonic() - began
 
-    def measure(self, leaves):
-        """Transfers go from accounts that are not in the cache to random ones of the whole state."""
-        senders = self.grow(leaves)
-        self.settle()
-        calls = [(sender, f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}", 1, 21000, b"")
-                 for _ in range(TRANSFERS_EACH) for sender in senders]
-        bodies = Endpoint.bodies("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])
-        start_s = self.restart()
-        self.node.stop("settle")
-        began = time.monotonic()
+    def transfers_a_second(self, bodies, senders):
+        """From the first request to the last durable block."""
+        began, count = time.monotonic(), 0
         with concurrent.futures.ThreadPoolExecutor(CLIENTS) as clients:
             for answer in clients.map(lambda body: fetch(self.node.rpc.url, body), bodies):
+                count += answer.count(b'"result"')
                 if b'"error"' in answer:
                     check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
         wait_for("the transfers", lambda: self.node.status()["mempool"]["txs"] == 0, every=0.02)
-        wait_for("the last one", lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest")
-                 == hex(TRANSFERS_EACH), every=0.02)
-        rate = len(calls) / (time.monotonic() - began)
+        nonce = int(self.node.rpc("eth_getTransactionCount", senders[-1].address, "pending"), 16)
+        wait_for("the last one", lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
+                 every=0.02)
+        return count / (time.monotonic() - began)
+
+    def requests(self, senders, recipient):
+        calls = [(sender, recipient(), 1, 21000, b"") for _ in range(TRANSFERS_EACH) for sender in senders]
+        return Endpoint.bodies("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])
+
+    def measure(self, leaves):
+        """Cold transfers follow a restart and go to random accounts of the whole state; warm ones stay among the senders."""
+        senders = self.grow(leaves)
+        self.settle()
+        cold = self.requests(senders, lambda: f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}")
+        warm = self.requests(senders, lambda: self.rng.choice(senders).address)
+        start_s = self.restart()
+        self.node.stop("settle")
+        rates = [self.transfers_a_second(bodies, senders) for bodies in (cold, warm)]
         self.node.start("settle")
-        figures = Figures(int(self.node.metric("state_leaves")), self.cap.peak, start_s, rate)
+        figures = Figures(int(self.node.metric("state_leaves")), self.cap.peak, start_s, *rates)
         check(figures.leaves >= leaves, f"{figures.leaves:,} leaves: peak {figures.memory >> 20} MiB, first vote after "
-                                        f"{start_s:.1f} s, {rate:,.0f} transfers a second")
+                                        f"{start_s:.1f} s, {figures.warm:,.0f} transfers a second, {figures.cold:,.0f} cold")
         return figures
 
     def join(self):

@@ -30,10 +30,10 @@ def grow(args, chain, base):
     (small, *larger), (leaves, seconds) = growth.run(chain, base, args.leaves, not args.no_proof)
     parts = []
     for at in larger:
-        share = at.transfers_a_second / small.transfers_a_second
+        rates = [marked(f"{rate:,.0f} {name} transfers/s = {rate / base:.0%}", rate / base >= RATE_SHARE_MIN)
+                 for name, rate, base in (("warm", at.warm, small.warm), ("cold", at.cold, small.cold))]
         parts.append(f"{at.leaves / 1e6:.1f} M leaves: {at.memory >> 20} MiB, "
-                     + marked(f"first vote {at.start_s:.1f} s", at.start_s <= START_S_MAX) + ", "
-                     + marked(f"{at.transfers_a_second:,.0f} transfers/s = {share:.0%}", share >= RATE_SHARE_MIN))
+                     + marked(f"first vote {at.start_s:.1f} s", at.start_s <= START_S_MAX) + ", " + ", ".join(rates))
     return parts + [marked(f"joined {leaves / 1e6:.1f} M in {seconds:.0f} s", seconds <= JOIN_S_MAX)]
 
 
