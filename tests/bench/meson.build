@@ -56,7 +56,7 @@ benchmark('p2p', executable('bench_p2p', 'p2p.c', dependencies: [p2p, dependency
 
 # Four validators as processes; writes to the disk under the build folder.
 benchmark('node', find_program('python3'), timeout: 600,
-  args: [files('node.py'), tandem, meson.current_build_dir()])
+  args: [files('node.py'), tandem, meson.current_build_dir()], depends: bench_signatures)
 benchmark('l1', find_program('python3'), timeout: 900,
   args: [files('l1.py'), tandem, meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
@@ -69,6 +69,10 @@ benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_
 # Published data into a new database, under the build folder.
 benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../node/rebuild_bed.c',
   '../node/genesis_of.c', dependencies: [node_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
+
+# The state on disk, at a million accounts; its file stays in the build folder.
+benchmark('state', executable('bench_state', 'state.c', dependencies: node_state),
+  args: [meson.current_build_dir() / 'state.db'], timeout: 900)
 
 # The simulator's own figures.  One process each, so the speed is that of one core.
 benchmark('simulator', tandem, timeout: 600, args: ['sim', '--seed', '1', '--nodes', '7', '--minutes', '30'])
