@@ -14,7 +14,7 @@
 #define STATUS_WORDS 8u
 #define PROGRAM_WORDS (2u + 2u * TD_P2_DIGEST)
 #define ERA_WORDS 15u
-#define READ_GAS 1000000u
+#define READ_GAS 5000000u /* a registry with 256 carried members takes 4 million to count them */
 
 /* ---- names */
 

@@ -185,7 +185,7 @@ static void add_previous(struct asking *a, struct node_stake *v, const struct td
     if (a->err != TD_OK || td_addr_is_zero(&previous))
         return;
     const struct node_stake old = read_stake(a, &previous, validator);
-    ask(a, &present.registry, "carriedWeight(address)", NULL, validator);
+    ask(a, &present.registry, "carried(address)", NULL, validator);
     if (v->state == NODE_STAKE_UNKNOWN && old.state > NODE_STAKE_ACTIVE) {
         *v = old;
         v->left_set = old.left_set < a->s->sets ? old.left_set : a->s->sets;

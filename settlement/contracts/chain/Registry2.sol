@@ -77,10 +77,8 @@ contract Registry2 is IRegistry2 {
     mapping(address => ValidatorRegistry.Validator) private _validators;
     /// The first set that a validator can be in.
     mapping(address => uint256) private _firstSet;
-    /// @notice The weight that a validator has by its stake in the previous registry; 0: it was not carried.
-    mapping(address => uint64) public carriedWeight;
-    /// Carried members that were active at the last `sync`.
-    address[] private _carried;
+    /// Bit i: member i of the carried set was active at the last `sync`.
+    uint256 private _carriedActive;
     /// @notice Keys that the governor or the gatekeeper has admitted.
     mapping(address by => mapping(address validator => bool)) public admitted;
     /// @inheritdoc IRegistry2
@@ -166,7 +164,7 @@ contract Registry2 is IRegistry2 {
         bool started = _enter();
         ValidatorRegistry.Validator storage v = _validators[validator];
         if (!_isActive(validator)) revert Unknown();
-        uint256 more = (v.amount + msg.value) / stakeUnit + carriedWeight[validator] - v.weight;
+        uint256 more = (v.amount + msg.value) / stakeUnit - v.amount / stakeUnit;
         if (more == 0) revert TooLittle();
         if (started) _draw(more);
         _add(v, more);
@@ -212,7 +210,7 @@ contract Registry2 is IRegistry2 {
         if (_validators[validator].owner != msg.sender) revert Unauthorized();
         if (!_isActive(validator)) revert Unknown();
         // Leaving here would not start the unbonding of what is there.
-        if (carriedWeight[validator] != 0) revert Carried(address(previous));
+        if (carried(validator)) revert Carried(address(previous));
         _leave(validator, uint64(block.timestamp));
     }
 
@@ -269,34 +267,45 @@ contract Registry2 is IRegistry2 {
         oldestSet = previous.oldestSet();
         bytes memory set = _members(previousSets - 1);
         Totals memory t = Totals(0, 0, uint64(block.timestamp));
+        uint256 bits;
         for (uint256 i = 0; i < set.count(); ++i) {
             (address validator, uint64 weight) = set.member(i);
             ValidatorRegistry.Validator memory v = _old(validator);
             if (v.state != ValidatorRegistry.State.Active) continue;
-            (v.weight, v.amount) = (weight, 0);
-            (_validators[validator], carriedWeight[validator]) = (v, weight);
-            _carried.push(validator);
+            // One slot each, so that 256 members fit a transaction.
+            ValidatorRegistry.Validator storage own = _validators[validator];
+            (own.owner, own.weight, own.state, own.odd) = (v.owner, weight, v.state, v.odd);
+            bits |= 1 << i;
             (t.count, t.weight) = (t.count + 1, t.weight + weight);
         }
-        (_totals, vacant) = (t, t.count == 0);
+        (_totals, vacant, _carriedActive) = (t, t.count == 0, bits);
         emit CarriedOver(address(previous), previousSets, t.count, t.weight);
     }
 
     /// @inheritdoc IRegistry2
     function sync() public {
-        for (uint256 i = _carried.length; i > 0; --i) {
-            address validator = _carried[i - 1];
+        uint256 bits = _carriedActive;
+        if (bits == 0) return;
+        bytes memory set = _members(previousSets - 1);
+        for (uint256 i = 0; bits >> i != 0; ++i) {
+            if (bits >> i & 1 == 0) continue;
+            (address validator,) = set.member(i);
             uint64 time = _leftPrevious(validator);
             if (time != 0) _leave(validator, time);
-            if (_isActive(validator)) continue;
-            _carried[i - 1] = _carried[_carried.length - 1];
-            _carried.pop();
+            if (!_isActive(validator)) bits ^= 1 << i;
         }
+        _carriedActive = bits;
+    }
+
+    /// @notice Whether the validator came with its stake in the previous registry.  Its key stays there too.
+    function carried(address validator) public view returns (bool) {
+        ValidatorRegistry.Validator storage v = _validators[validator];
+        return v.state != ValidatorRegistry.State.Unknown && v.x == 0;
     }
 
     /// When a member that is active here stopped being so in the previous registry; else 0.
     function _leftPrevious(address validator) private view returns (uint64) {
-        if (carriedWeight[validator] == 0 || !_isActive(validator)) return 0;
+        if (!_isActive(validator) || !carried(validator)) return 0;
         ValidatorRegistry.Validator memory old = _old(validator);
         if (old.state == ValidatorRegistry.State.Active) return 0;
         return old.leftAt != 0 ? old.leftAt : uint64(block.timestamp); // a slashing has no time there
@@ -305,9 +314,14 @@ contract Registry2 is IRegistry2 {
     /// The totals as `sync` would leave them.
     function _current() private view returns (Totals memory t) {
         t = _totals;
-        for (uint256 i = 0; i < _carried.length; ++i) {
-            uint64 time = _leftPrevious(_carried[i]);
-            if (time != 0) t = _without(t, _validators[_carried[i]].weight, time);
+        uint256 bits = _carriedActive;
+        if (bits == 0) return t;
+        bytes memory set = _members(previousSets - 1);
+        for (uint256 i = 0; bits >> i != 0; ++i) {
+            if (bits >> i & 1 == 0) continue;
+            (address validator,) = set.member(i);
+            uint64 time = _leftPrevious(validator);
+            if (time != 0) t = _without(t, _validators[validator].weight, time);
         }
     }
 
@@ -320,11 +334,12 @@ contract Registry2 is IRegistry2 {
     /// @notice What is known of a validator.  `amount` is what this contract holds of its stake.
     function validatorOf(address validator) external view returns (ValidatorRegistry.Validator memory v) {
         v = _validators[validator];
+        if (!carried(validator)) return v;
+        ValidatorRegistry.Validator memory old = _old(validator);
+        v.x = old.x;
         uint64 time = _leftPrevious(validator);
         if (time != 0) (v.state, v.leftAt, v.leftSet) = (ValidatorRegistry.State.Leaving, time, uint64(setCount()));
-        if (v.state != ValidatorRegistry.State.Leaving || v.amount != 0) return v;
-        ValidatorRegistry.State there = _old(validator).state;
-        if (there > v.state) v.state = there;
+        if (v.state == ValidatorRegistry.State.Leaving && v.amount == 0 && old.state > v.state) v.state = old.state;
     }
 
     /// @notice How many are active, and what they weigh.
@@ -336,7 +351,7 @@ contract Registry2 is IRegistry2 {
     /// @inheritdoc IRegistry2
     function bonded(address validator) public view returns (bool) {
         ValidatorRegistry.State state = _validators[validator].state;
-        if (state != ValidatorRegistry.State.Unknown && carriedWeight[validator] == 0) return _atRisk(state);
+        if (state != ValidatorRegistry.State.Unknown && !carried(validator)) return _atRisk(state);
         return address(previous) != address(0) && _atRisk(_old(validator).state);
     }
 
@@ -420,7 +435,7 @@ contract Registry2 is IRegistry2 {
             if (!_isActive(members[i]) || members[i] <= last) revert NotTheSet();
             last = members[i];
             ValidatorRegistry.Validator storage v = _validators[last];
-            (bool odd, uint256 weight, bytes32 x) = (v.odd, v.weight, v.x);
+            (bool odd, uint256 weight, bytes32 x) = (v.odd, v.weight, v.x != 0 ? v.x : _old(last).x);
             assembly ("memory-safe") {
                 mstore(to, shl(96, last))
                 mstore8(add(to, 20), add(2, odd))

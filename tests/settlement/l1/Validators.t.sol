@@ -331,9 +331,49 @@ contract LeavingTest is ValidatorsBase {
         (address code,) = oldRegistry.sets(0);
         (address answered,) = registry2.sets(0);
         require(answered == code && registry2.olderSet() == 0, "old sets");
+        Wallet memory w = _wallet(0);
+        (code,) = registry2.sets(1);
+        require(_has(code.code, abi.encodePacked(w.addr, uint8(2 + w.publicKeyY % 2), w.publicKeyX, uint64(3))), "entry");
+        require(registry2.validatorOf(w.addr).x == bytes32(w.publicKeyX), "its key");
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);
         CHEATS.prank(GOVERNOR);
         registry2.carryOver();
+    }
+
+    function _has(bytes memory set, bytes memory entry) private pure returns (bool found) {
+        for (uint256 at = 2; at < set.length; at += 61) {
+            bytes32 hash;
+            assembly ("memory-safe") {
+                hash := keccak256(add(add(set, 32), at), 61)
+            }
+            found = found || hash == keccak256(entry);
+        }
+    }
+
+    /// Under the cap of 2^24 gas, with room for the cold reads that this test has warmed, and for the rest of the upgrade.
+    function test_the_largest_set_is_carried_in_one_transaction() external {
+        _buildHubs();
+        CHEATS.mockCall(USER, abi.encodeCall(IChain.epochs, ()), abi.encode(0));
+        CHEATS.deal(address(this), 256 * 50 ether);
+        oldRegistry = ValidatorRegistry(create("ValidatorRegistry", abi.encode(USER, 1 ether, 60, 256)));
+        address[] memory all = new address[](256);
+        for (uint256 i = 0; i < 256; ++i) {
+            _register2(oldRegistry, _wallet(i));
+            all[i] = _wallet(i).addr;
+            for (uint256 k = i; k > 0 && all[k - 1] > all[k]; --k) {
+                (all[k], all[k - 1]) = (all[k - 1], all[k]);
+            }
+        }
+        oldRegistry.seal(all);
+        RegistryConfig memory c = RegistryConfig(USER, GOVERNOR, address(oldRegistry), USER, 1 ether, 256, 60, 60, 60, 60);
+        registry2 = Registry2(payable(create("Registry2", abi.encode(c))));
+        CHEATS.prank(USER);
+        registry2.carryOver();
+        require(CHEATS.lastCallGas().gasTotalUsed < 12_000_000, "too much gas");
+        oldRegistry.unstake(all[255]);
+        registry2.sync();
+        (uint256 count,) = registry2.active();
+        require(count == 255, "the last bit");
     }
 
     function _register2(ValidatorRegistry to, Wallet memory w) private {
