@@ -116,6 +116,9 @@ test('node-l1-endpoints',
   executable('test_node_l1_endpoints', 'test_l1_endpoints.c', 'test_l1_probe.c', 'l1_fake.c',
     dependencies: [node_l1, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-l1-deployment',
+  executable('test_node_l1_deployment', 'test_l1_deployment.c', dependencies: [node_l1, criterion]),
+  suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-l1-watch',
   executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [node_l1, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)

@@ -35,8 +35,11 @@ Test(governance, the_inbox_gets_a_fifth_of_the_native_target_up_to_what_one_prov
 {
     static const struct {
         uint64_t target, interval_ms, rate;
-    } CASES[] = {{4800000, 1000, 30000}, {4800000, 2000, 15000}, {80000000, 1000, 32000},
-                 {4800000, 0, 32000},    {131072, 3600000, 1}};
+    } CASES[] = {{4800000, 1000, 30000},
+                 {4800000, 2000, 15000},
+                 {80000000, 1000, 32000},
+                 {4800000, 0, 32000},
+                 {131072, 3600000, 1}};
     static struct node_genesis g;
     node_genesis_defaults(&g);
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
@@ -70,7 +73,8 @@ static enum td_error load(struct node_l1_artifact *out, const char *library, uns
     FILE *f = fopen(file, "w");
     fprintf(f,
             "{\"deployedBytecode\":{\"object\":\"0x73__$0123456789abcdef0123456789abcdef01$__"
-            "7f" ZEROS_32 "7f" ZEROS_32 "\",\"linkReferences\":{\"L.sol\":{\"%s\":[{\"start\":1}]}},"
+            "7f" ZEROS_32 "7f" ZEROS_32
+            "\",\"linkReferences\":{\"L.sol\":{\"%s\":[{\"start\":1}]}},"
             "\"immutableReferences\":{\"9\":[{\"start\":22},{\"start\":%u}]}}}",
             library, start);
     cr_assert_eq(fclose(f), 0);

@@ -196,7 +196,7 @@ class NewChain(Case):
             self.expect(self.verify(), "history: not checked")
 
     def test_a_dishonest_deployer(self):
-        """The verifier has the right code from another constructor, and a validator gets more stake before the start."""
+        """The verifier comes from another constructor, and a validator gets more stake before the start."""
         contracts = self.net / "contracts"
         shutil.copytree(CONTRACTS, contracts)
         path = contracts / "ProofVerifier.sol/FinalVerifier.json"
@@ -220,6 +220,16 @@ class NewChain(Case):
             self.deploy("--back", contracts=contracts)
         self.url = self.anvil.url
         self.expect(self.verify(code=1), "history: FinalVerifier .* another constructor", "history: before the start")
+
+    def test_a_production_chain(self):
+        self.start_l1()
+        (self.homes[0] / "genesis.json").write_text(json.dumps({**self.genesis, "development": False, "alloc": {}}))
+        self.assertIn("development chains only", self.deploy("--council", "development", code=64))
+        said = self.deploy("--governor", STRANGER, "--council", ",".join(f"0x{i + 256:040x}" for i in range(12)))
+        self.assertIn("upgrade 21 d, short freeze 12 h", said)
+        self.expect(self.verify("--governor", STRANGER))
+        self.assertEqual(self.read(self.at["timelock"], "getMinDelay()"), 21 * 86400)
+        self.assertEqual(self.read(self.at["registry"], "refillTime()"), 3 * 86400)
 
     def test_admission_and_the_allowance(self):
         self.start_l1()

@@ -333,7 +333,9 @@ contract LeavingTest is ValidatorsBase {
         require(answered == code && registry2.olderSet() == 0, "old sets");
         Wallet memory w = _wallet(0);
         (code,) = registry2.sets(1);
-        require(_has(code.code, abi.encodePacked(w.addr, uint8(2 + w.publicKeyY % 2), w.publicKeyX, uint64(3))), "entry");
+        require(
+            _has(code.code, abi.encodePacked(w.addr, uint8(2 + w.publicKeyY % 2), w.publicKeyX, uint64(3))), "entry"
+        );
         require(registry2.validatorOf(w.addr).x == bytes32(w.publicKeyX), "its key");
         CHEATS.expectRevert(IRegistry.Unauthorized.selector);
         CHEATS.prank(GOVERNOR);
@@ -341,16 +343,16 @@ contract LeavingTest is ValidatorsBase {
     }
 
     function _has(bytes memory set, bytes memory entry) private pure returns (bool found) {
-        for (uint256 at = 2; at < set.length; at += 61) {
+        for (uint256 offset = 2; offset < set.length; offset += 61) {
             bytes32 hash;
             assembly ("memory-safe") {
-                hash := keccak256(add(add(set, 32), at), 61)
+                hash := keccak256(add(add(set, 32), offset), 61)
             }
             found = found || hash == keccak256(entry);
         }
     }
 
-    /// Under the cap of 2^24 gas, with room for the cold reads that this test has warmed, and for the rest of the upgrade.
+    /// Under the cap of 2^24 gas, with room for reads that are warm here, and for the rest of the upgrade.
     function test_the_largest_set_is_carried_in_one_transaction() external {
         _buildHubs();
         CHEATS.mockCall(USER, abi.encodeCall(IChain.epochs, ()), abi.encode(0));
@@ -365,7 +367,8 @@ contract LeavingTest is ValidatorsBase {
             }
         }
         oldRegistry.seal(all);
-        RegistryConfig memory c = RegistryConfig(USER, GOVERNOR, address(oldRegistry), USER, 1 ether, 256, 60, 60, 60, 60);
+        RegistryConfig memory c =
+            RegistryConfig(USER, GOVERNOR, address(oldRegistry), USER, 1 ether, 256, 60, 60, 60, 60);
         registry2 = Registry2(payable(create("Registry2", abi.encode(c))));
         CHEATS.prank(USER);
         registry2.carryOver();
