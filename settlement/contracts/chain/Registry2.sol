@@ -81,6 +81,8 @@ contract Registry2 is IRegistry2 {
     uint256 private _carriedActive;
     /// @notice Keys that the governor or the gatekeeper has admitted.
     mapping(address by => mapping(address validator => bool)) public admitted;
+    /// @notice Until when a key that the governor admitted into a vacant registry needs no allowance.
+    mapping(address validator => uint256) public namedUntil;
     /// @inheritdoc IRegistry2
     bytes32 public transient evidenceDomain;
 
@@ -115,14 +117,15 @@ contract Registry2 is IRegistry2 {
         // Whoever signs for the address has its key, so the point is on the curve.
         (address signer,,) = ECDSA.tryRecover(registration(owner), r, vs);
         if (signer != validator) revert BadPop();
-        if (started && !_mayJoin(validator)) revert NotAdmitted();
+        bool named = block.timestamp < namedUntil[validator];
+        if (started && !named && !_mayJoin(validator)) revert NotAdmitted();
         uint256 weight = msg.value / stakeUnit;
         bool full = _totals.count == validatorsMax;
         uint256 displaced = full ? _validators[weaker].weight : 0;
         if (weight == 0) revert TooLittle();
         if (full && (!_isActive(weaker) || displaced >= weight)) revert Full();
         // An empty registry has no majority to protect, and a third of nothing would refuse the governor's choice.
-        if (started && !vacant) _draw(weight + displaced);
+        if (started && !named) _draw(weight + displaced);
         (v.owner, v.state, v.x, v.odd) = (owner, ValidatorRegistry.State.Active, x, uint256(y) & 1 != 0);
         _firstSet[validator] = setCount();
         _add(v, weight);
@@ -148,14 +151,19 @@ contract Registry2 is IRegistry2 {
     }
 
     function _mayJoin(address validator) private view returns (bool) {
-        if (admitted[governor][validator]) return true;
-        return !vacant && (gatekeeper == address(0) || admitted[gatekeeper][validator]);
+        if (vacant) return false;
+        return gatekeeper == address(0) || admitted[gatekeeper][validator] || admitted[governor][validator];
     }
 
     /// @inheritdoc IRegistry2
     function admit(address validator, bool admit_) external {
         if (msg.sender != governor && msg.sender != gatekeeper) revert Unauthorized();
         admitted[msg.sender][validator] = admit_;
+        if (msg.sender == governor) {
+            sync();
+            // It outlasts a seal, which anybody may send after the first of the governor's choices.
+            namedUntil[validator] = admit_ && vacant ? block.timestamp + olderSetAge : 0;
+        }
         emit Admitted(validator, msg.sender, admit_);
     }
 

@@ -215,19 +215,29 @@ contract JoiningTest is ValidatorsBase {
         _join(_wallet(50), 7);
     }
 
+    function _admit(uint256 wallet) private {
+        address key = _wallet(wallet).addr;
+        CHEATS.prank(GOVERNOR);
+        registry2.admit(key, true);
+    }
+
     function test_an_empty_registry_admits_only_the_timelocks_choice() external onBoth {
+        bytes memory notAdmitted = abi.encodeWithSelector(IRegistry2.NotAdmitted.selector);
+        _admit(51); // not a choice for this vacancy
         for (uint256 i = 0; i < 4; ++i) {
             _holder().unstake(_wallet(i).addr);
         }
-        _refused(50, 1, address(0), abi.encodeWithSelector(IRegistry2.NotAdmitted.selector));
-        address key = _wallet(50).addr;
-        CHEATS.prank(GOVERNOR);
-        registry2.admit(key, true);
+        _admit(50);
+        _admit(52);
+        _admit(53);
+        _refused(54, 1, address(0), notAdmitted);
         _join(_wallet(50), 30);
-        _refused(51, 1, address(0), abi.encodeWithSelector(IRegistry2.NotAdmitted.selector));
+        _refused(51, 1, address(0), notAdmitted);
         _reseal();
-        _wait(3 * DAY);
-        _refused(51, 11, address(0), _exceeds(11, 10));
+        _join(_wallet(52), 30); // a stranger's seal does not cut the choice short
+        _wait(21 * DAY);
+        _refused(51, 21, address(0), _exceeds(21, 20));
+        _refused(53, 30, address(0), _exceeds(30, 20));
     }
 
     function test_seal_needs_a_change_and_an_epoch_or_an_hour() external onBoth {
