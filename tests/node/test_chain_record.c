@@ -52,6 +52,11 @@ static void cursor_and_batch(uint32_t version)
     fill(&b, sizeof b, 2);
     c.upgrades = b.upgrades = version - 1u;
     c.native_target = c.data_target = c.native_excess = c.data_excess = 0;
+    c.history = (struct exec_history){.tree_end = 3, .from = 4, .root.e[8].v = 5};
+    b.escape = version == 2u;
+    b.chunk_bytes = version == 2u ? EXEC_CHUNK_BYTES - 1u : 0;
+    if (version == 1u)
+        b.da_on = (struct td_hash){{0}};
     if (version == 2u) {
         exec_cursor_start_v2(&c, 1u << 20, 1u << 12);
         c.native_excess = 5;
