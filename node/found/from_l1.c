@@ -237,7 +237,8 @@ int node_from_l1_run(const struct node_from_l1 *flags, struct node_rebuild_progr
         .cli = flags->cli,
         .out = fmemopen(summary, sizeof summary, "w"),
         .err = flags->err,
-        .flags = {.genesis = flags->genesis, .l1 = flags->l1, .existing_chain = true}};
+        .flags = {
+            .genesis = flags->genesis, .l1 = flags->l1, .existing_chain = true, .follower = true}};
     int code = init.out == NULL ? FAIL(&c, NODE_EXIT_INTERNAL, "out of memory") : read_flags(&c);
     if (code == NODE_EXIT_OK)
         code = make_home(&c, &init);

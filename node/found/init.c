@@ -94,6 +94,9 @@ static int choose_options(struct node_init *n)
     const struct node_init_flags *f = &n->flags;
     choose_settings(n);
     int code = choose_address(n);
+    if (code == NODE_EXIT_OK && f->follower && is_default(n, NODE_OPT_NODE_ROLE) &&
+        access(n->cli->file, F_OK) != 0)
+        code = node_init_choose(n, "a home without a key", NODE_OPT_NODE_ROLE, "follower");
     if (code == NODE_EXIT_OK && f->l1 != NULL)
         code = node_init_choose(n, "--l1", NODE_OPT_L1_ENDPOINTS, f->l1);
     if (code == NODE_EXIT_OK && f->node != NULL)

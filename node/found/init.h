@@ -21,6 +21,7 @@
 struct node_init_flags {
     const char *genesis, *address, *l1, *owner, *password_file, *node, *registration;
     bool validator, replace, existing_chain, light;
+    bool follower; /* a new home has that role, unless an option names another */
 };
 
 /* The caller zeroes it and fills the first four. */
