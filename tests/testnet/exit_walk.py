@@ -25,6 +25,8 @@ FINALITY_S, REFILL_S, ESCAPE_FINALITY_S, UPGRADE_S, LONG_FREEZE_S, OVERDUE_S, SE
 # ERC-1967.
 IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"
 ADMIN = "0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103"
+SOURCES = {"Bridge": "settlement/contracts/bridge/Bridge.sol", "Caller": "tests/settlement/bridge/Mocks.sol",
+           "Pool": "tests/settlement/bridge/Pool.sol"}
 CENSORED_BLOCKS = 10
 FRIEND = "0x" + "f1" * 20
 
@@ -38,8 +40,8 @@ def ether(wei):
 
 
 class Walk:
-    def __init__(self, net):
-        self.net, self.began, self.stages = net, time.monotonic(), 0
+    def __init__(self, net, code):
+        self.net, self.code, self.began, self.stages = net, code, time.monotonic(), 0
         self.maker, self.owner, self.censored, self.prover, self.staker = net.accounts[1:6]
         # Alice has nothing on L2 but what she deposits.
         self.alice = Account(net, "alice", cast("keccak", "exit walk"))
@@ -120,7 +122,7 @@ class Walk:
     def deposit_from_contract(self):
         """It calls an address without code."""
         net = self.net
-        self.depositor = self.owner.create(net.l1, bytecode("tests/settlement/bridge/Mocks.sol", "Caller"))
+        self.depositor = self.owner.create(net.l1, self.code["Caller"])
         call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 2 * ETHER, 50000, "0x01")
         self.failed = self.owner.send(net.l1, "--value", 3 * ETHER, self.depositor, "run(address,bytes)", net.chain, call)
         self.count(NO_TOKEN, 2 * ETHER)
@@ -138,7 +140,7 @@ class Walk:
 
     def swap_and_withdraw(self, l2_token):
         net, alice = self.net, self.alice
-        pool = self.maker.create(net.l2, bytecode("tests/settlement/bridge/Pool.sol", "Pool"), l2_token, value=9 * ETHER)
+        pool = self.maker.create(net.l2, self.code["Pool"], l2_token, value=9 * ETHER)
         self.maker.send(net.l2, l2_token, "transfer(address,uint256)", pool, 1000 * ETHER)
         alice.send(net.l2, pool, "swap()", "--value", ETHER)
         expect(holds(net.l2, l2_token, alice.address), 100 * ETHER, "what the swap bought")
@@ -213,8 +215,7 @@ class Walk:
         def slot(number):
             return address_of(int(ask(net.l1, "eth_getStorageAt", net.bridge, number, "latest"), 16))
         hub, timelock = (read(net.l1, net.bridge, name)[0] for name in ("messageHub()", "governor()"))
-        code = self.owner.create(net.l1, bytecode("settlement/contracts/bridge/Bridge.sol", "Bridge"), hub,
-                                 net.contracts["council"], timelock)
+        code = self.owner.create(net.l1, self.code["Bridge"], hub, net.contracts["council"], timelock)
         call = cast("calldata", "upgradeAndCall(address,address,bytes)", net.bridge, code, "0x")
         operation = self.governor.run("gov", "schedule", "call", slot(ADMIN), call)["id"]
         self.governor.run("gov", "execute", operation, code=1)
@@ -311,8 +312,9 @@ def main(tandem, folder):
     if folder.exists() and any(folder.iterdir()) and not (folder / "logs").is_dir():
         sys.exit(f"exit walk: {folder} is not the folder of an earlier walk, which would be replaced")
     shutil.rmtree(folder, ignore_errors=True)
+    code = {name: bytecode(source, name) for name, source in SOURCES.items()}
     with Rollup(tandem, folder, "--prover", "cpu", *(["--block-interval", "250"] if MOCK else [])) as net:
-        walk = Walk(net)
+        walk = Walk(net, code)
         walk.prepare()
         for stage in (walk.in_and_out, walk.refund, walk.force, walk.evict, walk.freeze, walk.upgrade, walk.escape,
                       walk.new_era, walk.reward):

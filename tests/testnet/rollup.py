@@ -198,9 +198,12 @@ class Rollup(contextlib.ExitStack):
 
     def up(self):
         (self.folder / "logs").mkdir(parents=True)
+        signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the network is taken down
+        # Not while blocks are made, which would all have to be proven.
+        subprocess.run([self.tandem, "l1", "build", ROOT], check=True, stdin=subprocess.DEVNULL, capture_output=True)
         self.callback(subprocess.run, [self.tandem, "testnet", "down", "--dir", self.dir], capture_output=True, check=False)
         up = subprocess.run([self.tandem, "testnet", "up", "--detach", "--dir", self.dir, "--base-port", str(self.base),
-                             "--epoch-length", "64", *self.options], env=dict(os.environ, TANDEM_FAULT_ENABLED="true"),
+                             "--epoch-length", "64", "--faults", *self.options],
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         assert up.returncode == 0, up.stdout + up.stderr
         self.accounts = [Account(self, i, key) for i, key in enumerate(re.findall(r"key (0x\w{64})", up.stdout)[:9])]
