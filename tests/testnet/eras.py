@@ -307,8 +307,6 @@ class Escape(Network):
         self.wait("an unproven batch", lambda: self.status()["committed"] > self.status()["proven"])
         self.old = [self.address(node) for node in range(4)]
         self.net("fault", "kill", "n0,n1,n2,n3,n4")
-        for node in range(4):
-            self.net("fault", "submitter", "kill", f"n{node}")
         self.force_withdrawal(self.USER, "3ether")
         for node in range(4):
             shutil.rmtree(self.dir / f"n{node}")
