@@ -17,8 +17,10 @@ const char *node_era_when(char out[NODE_ERA_WHEN_BYTES], uint64_t time, uint64_t
     const size_t room = NODE_ERA_WHEN_BYTES - len;
     if (hours >= 24)
         (void)snprintf(rest, room, "(in %" PRIu64 " d %" PRIu64 " h)", hours / 24u, hours % 24u);
-    else if (left >= 60)
+    else if (hours > 0)
         (void)snprintf(rest, room, "(in %" PRIu64 " h %" PRIu64 " min)", hours, left / 60u % 60u);
+    else if (left >= 120)
+        (void)snprintf(rest, room, "(in %" PRIu64 " min)", left / 60u);
     else
         (void)snprintf(rest, room, "(in %" PRIu64 " s)", left);
     return out;

@@ -200,7 +200,7 @@ static int settle_round(struct escape *e)
         return err == TD_E_BUSY ? GO_ON
                                 : FAIL(e, NODE_EXIT_CHECK_FAILED,
                                        "the round's batch cannot be made: %s", error.text);
-    if (!td_hash_eq(&batch.hash, &e->batch.hash))
+    if (!td_hash_is_zero(&e->batch.hash) && !td_hash_eq(&batch.hash, &e->batch.hash))
         forget_batch(e);
     e->batch = batch;
     td_hash_print(hash, &batch.hash);
@@ -394,6 +394,7 @@ static int work(struct escape *e)
         (struct node_escape_place){.genesis = &e->genesis, .config = &cli->config, .log = &e->log};
     node_cli_path(e->place.database, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     node_cli_home_path(e->place.folder, cli, "data/escape");
+    e->proving.folder = e->place.folder;
     e->proving.worker.config = (struct node_worker_config){.options = &cli->config,
                                                            .home = cli->home,
                                                            .log = &e->log,

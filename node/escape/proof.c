@@ -2,9 +2,13 @@
 #include "node/escape/proof.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/core/keccak.h"
+#include "base/host/file.h"
 #include "base/host/mem.h"
 #include "node/batch/runs.h"
 #include "node/exit_codes.h"
@@ -61,6 +65,65 @@ static enum td_error retry_failed(struct node_escape_proof *p)
     return err;
 }
 
+/* ---- FOLDER/job: id 8 | keccak of that job's input 32.  Losing it only leaves jobs behind. */
+
+#define NOTE_BYTES (8u + TD_HASH_BYTES)
+
+static const char *note_path(char out[PATH_MAX], const struct node_escape_proof *p)
+{
+    (void)snprintf(out, PATH_MAX, "%.4000s/job", p->folder);
+    return out;
+}
+
+static void note(const struct node_escape_proof *p, const struct td_hash *claim)
+{
+    char path[PATH_MAX];
+    uint8_t bytes[NOTE_BYTES];
+    struct td_writer w;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_put_u64(&w, p->job);
+    td_put_hash(&w, claim);
+    (void)td_file_replace(note_path(path, p), 0600, &(struct td_bytes){bytes, sizeof bytes}, 1);
+}
+
+/* A store that was replaced gives numbers out again. */
+static bool has_job(struct node_escape_proof *p, uint64_t job, const struct td_hash *claim)
+{
+    uint64_t room[sizeof(struct node_job) / 8u + 16u];
+    struct store_error error;
+    struct td_arena arena;
+    struct td_bytes input;
+    struct td_hash hash;
+    td_arena_init(&arena, room, sizeof room);
+    if ((p->jobs == NULL && prover_store_open(&p->worker, true, &p->jobs) != NODE_EXIT_OK) ||
+        store_jobs_input(p->jobs, job, &arena, &input, &error) != TD_OK)
+        return false;
+    td_keccak256(&hash, input.ptr, input.len);
+    return td_hash_eq(&hash, claim);
+}
+
+/* Unless it is p->job. */
+static void drop_noted(struct node_escape_proof *p)
+{
+    char path[PATH_MAX];
+    struct store_error error;
+    struct td_reader r;
+    struct td_hash claim;
+    size_t len;
+    uint8_t *bytes = td_file_read(note_path(path, p), NOTE_BYTES, &len);
+    if (bytes == NULL)
+        return;
+    td_reader_init(&r, bytes, len);
+    const uint64_t job = td_get_u64(&r);
+    td_get_hash(&r, &claim);
+    if (r.err == TD_OK && job != p->job && has_job(p, job, &claim) &&
+        store_jobs_drop(p->jobs, job, &error) == TD_OK)
+        (void)unlink(path);
+    free(bytes);
+}
+
+/* ---- the jobs */
+
 enum td_error node_escape_proof_begin(struct node_escape_proof *p, const char *archive,
                                       const struct node_archive_batch *batch,
                                       const struct td_addr *beneficiary)
@@ -77,7 +140,11 @@ enum td_error node_escape_proof_begin(struct node_escape_proof *p, const char *a
     if (err == TD_OK)
         err = node_graph_finish(&adding.graph, &job, p->text);
     p->job = job;
-    return err == TD_OK ? retry_failed(p) : err;
+    if (err != TD_OK)
+        return err;
+    drop_noted(p);
+    note(p, &adding.claim);
+    return retry_failed(p);
 }
 
 /* TD_E_BUSY with the progress, unless a job has failed for good. */
@@ -159,10 +226,8 @@ enum td_error node_escape_proof_poll(struct node_escape_proof *p, const struct n
 
 void node_escape_proof_drop(struct node_escape_proof *p)
 {
-    struct store_error error;
-    if (p->job != 0 && store_jobs_drop(p->jobs, p->job, &error) != TD_OK)
-        (void)fail(p, TD_E_BUSY, "job store", error.text); /* they only take up room */
     p->job = 0;
+    drop_noted(p);
 }
 
 void node_escape_proof_close(struct node_escape_proof *p)

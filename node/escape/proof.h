@@ -1,15 +1,17 @@
 /* The proof of one escape batch, made by whichever workers serve the home's job store.
  *
  * Equal batches and beneficiaries give equal jobs, so one that is begun again finds its earlier
- * work.  One thread at a time. */
+ * work.  FOLDER/job names the last one, so that the jobs of a process that was killed do not stay
+ * ahead of later ones.  One thread at a time. */
 #pragma once
 
 #include "node/l1/calls.h"
 #include "node/worker/prover_programs.h"
 
-/* Fill worker.config and zero the rest; node_escape_proof_close at the end. */
+/* Fill worker.config and folder, and zero the rest; node_escape_proof_close at the end. */
 struct node_escape_proof {
     struct node_worker worker;
+    const char *folder;       /* borrowed */
     const _Atomic bool *stop; /* ends planning; may be NULL */
     struct prover_programs *programs;
     struct store_jobs *jobs;
@@ -31,6 +33,6 @@ TD_MUST_CHECK enum td_error node_escape_proof_poll(struct node_escape_proof *p,
                                                    const struct td_addr *chain,
                                                    struct l1_proof *out);
 
-/* Removes its jobs from the store: the proof has served, or never will. */
+/* Removes the jobs that were begun last, by any process: the proof has served, or never will. */
 void node_escape_proof_drop(struct node_escape_proof *p);
 void node_escape_proof_close(struct node_escape_proof *p);

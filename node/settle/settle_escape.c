@@ -108,6 +108,7 @@ static struct settle_escape *make(const struct settle *s)
     (void)snprintf(e->place.database, sizeof e->place.database, "%s", s->config.database);
     settle_path(e->place.folder, s, "escape");
     e->proving.worker = (struct node_worker){.config = s->c.config, .serving = true};
+    e->proving.folder = e->place.folder;
     e->proving.stop = &e->stop;
     e->proves = s->programs != NULL;
     return e;

@@ -345,6 +345,7 @@ class Escape(Network):
         self.wait("the escape batch after a reorg", lambda: self.status()["proven"] > proven)
         self.says(self.second, f"batch {proven} is proven, and can be finalized at")
         self.finish(self.second)
+        self.assertNotIn("waiting", self.tandem("user", "prover", "list"), "the killed process left its jobs")
 
     def finish(self, process):
         self.warp(ESCAPE_FINALITY_S)
