@@ -152,12 +152,10 @@ contract Chain is Initializable, Inbox {
         ProofLib.revertTo(_state, count, last);
     }
 
-    /// @notice End a fault freeze.
+    /// @notice End a fault freeze, and any round that was open before it.
     function resume() external {
-        if (msg.sender != governor || _state.frozenAt == 0) revert Unauthorized();
-        _state.frozenSeconds += uint64(block.timestamp) - _state.frozenAt;
-        (_state.frozenAt, _state.overdueFrom) = (0, uint64(block.timestamp));
-        emit Resumed();
+        if (msg.sender != governor) revert Unauthorized();
+        EraLib.resume(_state);
     }
 
     // ---- escape and eras
@@ -241,15 +239,16 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain
     function epochs() external view returns (uint64) {
+        if (!_fromPreviousRegistry()) return _state.counts.epochs;
+        EraLib.refuseDisplacement(_state);
         // The old registry then acts as before a start: it drops its churn bound and pays leavers after the
         // unbonding delay.
-        return _fromPreviousRegistry() ? 0 : _state.counts.epochs;
+        return 0;
     }
 
     /// @inheritdoc IChain2
     function epochEnd(uint64 epoch) external view returns (uint64) {
-        if (epoch < _state.eras[_state.era].firstEpoch) revert EpochNotOpen();
-        return _state.epochEnd(epoch);
+        return EraLib.epochEnd(_state, epoch);
     }
 
     /// @inheritdoc IChain
@@ -275,10 +274,7 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain
     function retired(uint256 set) external view returns (bool) {
-        Counts memory counts = _state.counts;
-        if (_state.closed() && counts.finalized == counts.committed) return true;
-        // What is final is not committed again, and everything else is signed by later sets.
-        return _state.finalEpoch < counts.epochs && _state.signers[_state.finalEpoch].set >= set;
+        return EraLib.retired(_state, set);
     }
 
     // ---- views of escape and eras

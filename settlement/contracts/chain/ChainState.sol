@@ -89,12 +89,13 @@ struct State {
     uint64 provenVersion;
     uint64 provenEpoch;
     uint64 era;
-    uint128 bytePrice; // moving average, in 1/256 wei
-    uint128 announcedPrice; // wei, in the last entry of kind 4
-    uint64 genesisVersion;
+    uint96 bytePrice; // moving average, in 1/256 wei
+    uint96 announcedPrice; // wei, in the last entry of kind 4
+    uint64 genesisVersion; // never 0, so the first price does not pay for a new slot
     uint64 overdueFrom; // L1 time of the upgrade or of the end of the last fault freeze
     uint64 firstCredit; // earlier ranges ended in version 1 or precede the upgrade
     uint64 searchNext; // the set at which the search named by `searchKey` resumes
+    uint64 escapeEnd; // number of batches up to and including this era's first escape batch; 0: it has none
     bytes32 searchKey;
     address previousRegistry;
     Round round;

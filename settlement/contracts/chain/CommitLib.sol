@@ -126,14 +126,14 @@ library CommitLib {
         uint256 sample = block.blobbasefee * BLOB_GAS * PRICE_SCALE / Chunks.BYTES_MAX;
         uint256 asCalldata = block.basefee * CALLDATA_BYTE_GAS * PRICE_SCALE;
         if (asCalldata < sample) sample = asCalldata;
-        if (sample > type(uint128).max) sample = type(uint128).max;
+        if (sample > type(uint96).max) sample = type(uint96).max;
         uint256 average = s.bytePrice == 0 ? sample : (7 * uint256(s.bytePrice) + sample) / 8;
-        s.bytePrice = uint128(average);
+        s.bytePrice = uint96(average);
         uint256 price = (average + PRICE_SCALE - 1) / PRICE_SCALE;
         uint256 announced = s.announcedPrice;
         uint256 change = price > announced ? price - announced : announced - price;
         if (change == 0 || 8 * change < announced || !s.kindsOpen) return;
-        s.announcedPrice = uint128(price);
+        s.announcedPrice = uint96(price);
         s.append(FEE_FLOOR, address(this), address(0), 0, 0, abi.encode(price));
     }
 

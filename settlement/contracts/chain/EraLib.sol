@@ -3,10 +3,10 @@ pragma solidity 0.8.37;
 
 import {BatchLib} from "./BatchLib.sol";
 import {Certificates} from "./Certificates.sol";
-import {ChainState, State} from "./ChainState.sol";
+import {ChainState, Counts, State} from "./ChainState.sol";
 import {Batch, Genesis, IChain, Rules} from "./IChain.sol";
 import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
-import {IChainBridge, IChainRegistry} from "./IPeers.sol";
+import {IChainBridge, IChainPreviousRegistry, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 
 /// @title Chain's logic for beginnings and ends: the start, the upgrade, escape rounds and new eras
@@ -89,6 +89,38 @@ library EraLib {
         s.closeEra();
     }
 
+    /// Nobody could prove during the freeze, so validators get the whole overdue delay again.
+    function resume(State storage s) external {
+        if (s.frozenAt == 0) revert IChain.Unauthorized();
+        s.frozenSeconds += uint64(block.timestamp) - s.frozenAt;
+        (s.frozenAt, s.overdueFrom) = (0, uint64(block.timestamp));
+        s.cancelRound();
+        emit IChain.Resumed();
+    }
+
+    function retired(State storage s, uint256 set) external view returns (bool) {
+        Counts memory counts = s.counts;
+        // Further escape batches do not count, or one a week would lock all stake.
+        if (s.closed() && counts.finalized >= (s.escapeEnd == 0 ? counts.committed : s.escapeEnd)) return true;
+        // What is final is not committed again, and everything else is signed by later sets.
+        return s.finalEpoch < counts.epochs && s.signers[s.finalEpoch].set >= set;
+    }
+
+    function epochEnd(State storage s, uint64 epoch) external view returns (uint64) {
+        if (epoch < s.eras[s.era].firstEpoch) revert IChain.EpochNotOpen();
+        return s.epochEnd(epoch);
+    }
+
+    /// Without epochs the old registry lets its founder register again, and in a full registry that displaces
+    /// members. So the founder gets no answer while it is full. A founder with code may act in anybody's transaction.
+    function refuseDisplacement(State storage s) external view {
+        IChainPreviousRegistry previous = IChainPreviousRegistry(s.previousRegistry);
+        address founder = previous.founder();
+        if (tx.origin != founder && founder.code.length == 0) return;
+        (uint256 count,) = previous.active();
+        if (count == previous.validatorsMax()) revert IChain.Unauthorized();
+    }
+
     function eraDigest(State storage s) public view returns (bytes32) {
         bytes32 message = keccak256(abi.encode(START_ERA, s.era + 1, s.parentOf(s.counts.proven)));
         return Certificates.digest(s.domainOf(s.era), message);
@@ -116,7 +148,7 @@ library EraLib {
         s.closeEra();
         s.proven.waiting = s.clock();
         s.dropUnproven();
-        s.era = era.number;
+        (s.era, s.escapeEnd) = (era.number, 0);
         s.eras[era.number] = era;
         s.openEpoch(era.firstEpoch, era.set);
         // The old era's sets stay bonded until its last batch is final.

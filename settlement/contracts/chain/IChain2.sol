@@ -124,7 +124,7 @@ interface IChain2 is IChain {
     error NoRound();
     /// While a round is open, a proof must consume the entries below `due`.
     error OverdueNotConsumed(uint64 due);
-    /// Its inputs, `daOn` or transaction count are not those of the open round's batch.
+    /// Its inputs, imports, `daOn` or transaction count are not those of the open round's batch.
     error NotTheRound();
     error EraIsClosed();
     /// The era is open and had a proof recently.

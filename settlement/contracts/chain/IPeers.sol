@@ -19,3 +19,9 @@ interface IChainRegistry {
     function evidenceDomain() external view returns (bytes32);
     function requireQuorum(bytes32 digest, uint256 signers, bytes calldata signatures) external view returns (uint256);
 }
+
+interface IChainPreviousRegistry {
+    function founder() external view returns (address);
+    function active() external view returns (uint256 count, uint256 weight);
+    function validatorsMax() external view returns (uint256);
+}

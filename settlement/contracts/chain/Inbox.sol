@@ -35,6 +35,9 @@ abstract contract Inbox is IChain2 {
 
     /// L1 does not decode a signed transaction, so it weighs the most gas that one can have.
     uint256 private constant RAW_WEIGHT = 1 << 24;
+    /// L2 gives no entry more than 2^24 gas. Without a cap, one entry on a chain with a huge block gas limit
+    /// would price everybody else out for days; this one leaves chains of up to 33 M gas as they are.
+    uint256 private constant GAS_WEIGHT_MAX = 1 << 25;
     uint256 private constant BYTE_WEIGHT = 16;
     uint256 private constant FREE_SECONDS = 1 hours;
     /// The surcharge grows by a factor of e with each such span of load.
@@ -175,7 +178,8 @@ abstract contract Inbox is IChain2 {
     }
 
     function _price(uint8 kind, uint64 gasLimit, uint256 length) private view returns (Price memory price) {
-        price.weight = (kind == RAW ? RAW_WEIGHT : gasLimit) + BYTE_WEIGHT * length;
+        uint256 gas = gasLimit < GAS_WEIGHT_MAX ? gasLimit : GAS_WEIGHT_MAX;
+        price.weight = (kind == RAW ? RAW_WEIGHT : gas) + BYTE_WEIGHT * length;
         (uint256 load, uint256 rate) = (_load(), _state.inboxRate);
         if (load > FREE_SECONDS * rate) {
             uint256 growth = _expm1(load - FREE_SECONDS * rate, GROWTH_SECONDS * rate);

@@ -61,6 +61,7 @@ library ProofLib {
         delete s.round;
         s.closeEra();
         s.dropUnproven();
+        if (s.escapeEnd == 0) s.escapeEnd = batch.number + 1;
         s.hashes[batch.number] = hash;
         emit IChain.Committed(batch.number, hash, batch);
         emit IChain2.Escaped(batch.number, hash, round.time, round.limit, beneficiary);
@@ -75,9 +76,9 @@ library ProofLib {
         if (batch.parent != s.parentOf(batch.number)) revert IChain.BadParent();
         uint64 version = s.provenVersion < ChainState.VERSION_2 ? ChainState.VERSION_2 : s.provenVersion;
         if (batch.version != version) revert IChain.BadVersion();
-        if (batch.inputs != BatchLib.escapeInputs(round.time, round.limit) || batch.daOn != 0 || batch.l2TxCount != 0) {
-            revert IChain2.NotTheRound();
-        }
+        if (batch.inputs != BatchLib.escapeInputs(round.time, round.limit)) revert IChain2.NotTheRound();
+        // With other `imports` than the honest batch, a false one would be out of reach of `proveFault`.
+        if (batch.imports != 0 || batch.daOn != 0 || batch.l2TxCount != 0) revert IChain2.NotTheRound();
         if (batch.inboxFrom != s.proven.inboxTo || batch.inboxTo <= batch.inboxFrom || batch.inboxTo > round.limit) {
             revert IChain.InboxGap();
         }
@@ -161,6 +162,7 @@ library ProofLib {
         }
         s.proven.waiting = s.clock();
         s.cancelRound();
+        if (count < s.escapeEnd) s.escapeEnd = 0;
         if (count < s.eras[s.era].batches) s.closeEra();
         delete s.dropped;
         s.dropUnproven();

@@ -242,4 +242,37 @@ contract EscapeTest is System {
         chain.revertTo(b.number, parent);
         require(chain.round().time == 0 && !chain.currentEra().closed, "round");
     }
+
+    /// `proveFault` compares only batches with equal imports.
+    function test_an_escape_batch_imports_nothing() external onBoth {
+        _open();
+        Batch memory b = _escapeBatch();
+        b.imports = keccak256("a root of the hub");
+        _refused(b, IChain2.NotTheRound.selector);
+    }
+
+    function test_a_round_does_not_outlast_a_fault_freeze() external onBoth {
+        _open();
+        Batch memory b = _escapeBatch();
+        _faultFreeze();
+        _advance(_taking(_requests()));
+        _resume();
+        _refused(b, IChain2.NoRound.selector);
+    }
+
+    function test_further_escapes_do_not_lock_stake() external onBoth {
+        _ask(0);
+        Batch memory first = _escape();
+        _ask(0);
+        _escape();
+        _wait(3 * DAY);
+        require(!chain.retired(1), "before the batch that closed the era is final");
+        _finalize(first);
+        require(chain.retired(1), "locked");
+        _startEra();
+        Batch memory b = _advance(_next());
+        CHEATS.prank(GOVERNOR);
+        chain.closeEra();
+        require(!chain.retired(1) && chain.provable(b.number) != 0, "the earlier era's escape counts");
+    }
 }

@@ -202,4 +202,9 @@ contract RequestsTest is System {
         CHEATS.expectRevert(IChain.DataTooLong.selector);
         chain.depositTransaction{value: FEE}(address(7), 0, 21000, false, new bytes(16384 - 32));
     }
+
+    function test_a_huge_gas_limit_does_not_price_others_out() external onBoth {
+        _fill(5400);
+        require(_near(chain.requestFee(1 << 40) - (1000 << 40), (1 << 25) * 1_718_281_828), "weight");
+    }
 }

@@ -7,7 +7,7 @@ import {Chain} from "../../../settlement/contracts/chain/Chain.sol";
 import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
 import {IChain2, Setup} from "../../../settlement/contracts/chain/IChain2.sol";
 import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
-import {CHEATS, create} from "./Cheats.sol";
+import {CHEATS, Wallet, create} from "./Cheats.sol";
 import {System} from "./System.sol";
 
 /// A proxy of release 0.1 goes on with the present code, from wherever it stands.
@@ -154,5 +154,24 @@ contract UpgradeTest is System {
         CHEATS.expectRevert(IChain.Unauthorized.selector);
         CHEATS.prank(GOVERNOR);
         young.migrate(registry, 1);
+    }
+
+    function registerInOld(Wallet memory w, uint256 value, address weaker) external {
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, oldRegistry.registration(address(this)));
+        oldRegistry.register{value: value}(address(this), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, weaker);
+    }
+
+    function test_the_old_founder_cannot_displace_carried_members() external {
+        _upgrade();
+        CHEATS.deal(address(this), 200 ether);
+        for (uint256 i = 4; i < 128; ++i) {
+            this.registerInOld(_wallet(i), 1 ether, address(0));
+        }
+        (Wallet memory w, address member) = (_wallet(128), wallets[0].addr);
+        CHEATS.expectRevert(IChain.Unauthorized.selector);
+        this.registerInOld(w, 4 ether, member);
+        oldRegistry.unstake(member);
+        _wait(21 * DAY);
+        oldRegistry.withdraw(member);
     }
 }
