@@ -47,11 +47,12 @@ def encode(*values):
 
 def calldata(contract, function, *arguments):
     selectors = artifact(contract, contract)["methodIdentifiers"]
-    return next(bytes.fromhex(s) for name, s in selectors.items() if name.split("(")[0] == function) + encode(*arguments)
+    selector = next(s for name, s in selectors.items() if name.split("(")[0] == function)
+    return bytes.fromhex(selector) + encode(*arguments)
 
 
 class Deployment:
-    """Account 0 deploys and proposes, 1 and 2 are validators of weight 1 and 3 that 3 and 4 own, 5 to 16 the council."""
+    """Account 0 deploys and proposes, 3 and 4 own validators 1 and 2 of weight 1 and 3; 5 to 16 are the council."""
 
     def __init__(self, l1, keys):
         self.l1, self.keys, self.accounts = l1, keys, l1.request("eth_accounts", [])
@@ -133,7 +134,8 @@ class Deployment:
         record = (len(data), self.keccak(data), 1, 2)
         requests = self.read("Chain", "origin")
         last = self.batches[-1] if n else (0,) * 20
-        batch = (n, 2, 0, n + 1, n + 1, 1, 1, last[8], requests[0], 0, self.read("Chain", "batchHash", n - 1)[0] if n else 0,
+        parent = self.read("Chain", "batchHash", n - 1)[0] if n else 0
+        batch = (n, 2, 0, n + 1, n + 1, 1, 1, last[8], requests[0], 0, parent,
                  last[12], self.keccak(cursor), 0, 0, requests[1], 1, 0, self.keccak(encode(0, record)), 0)
         chain, l1_id = self.at["Chain"], self.l1.request("eth_chainId", [])
         digest = self.keccak(encode(self.keccak(b"TandemBatch1"), l1_id, chain, CHAIN_ID, batch))
