@@ -35,7 +35,7 @@ ARGS ?=
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
 
 .PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators eras l1-commands fleet jitter clean \
+	gpu gpu-emulated planted twins mutate coverage model soak main-job validators eras l1-commands l1-daemon fleet jitter clean \
 	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
 	tutorial tutorial-deps payload install uninstall deb installed-job found-job long-life wan
 
@@ -161,6 +161,12 @@ scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1 (50
 	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
 	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
 	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
+
+l1-daemon: programs ## settle on anvil: blobs, calldata, reorgs, freezes, rewards, one real proof (10 minutes); ARGS names tests
+	@tools/npm.sh l1-daemon . && $(BUILD)/tandem l1 build
+	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
+	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches node_modules $(ARGS)
 
 l1-commands: programs ## settle, deploy, upgrade, verify and join, also behind limited L1 endpoints (3 minutes)
 	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build

@@ -19,6 +19,7 @@
 #include "prover/stark/contract.h"
 #include "settlement/client/pace.h"
 #include "settlement/client/proof.h"
+#include "settlement/client/revert.h"
 
 #define LOOK_NS 500000000L
 #define SAY_NS (30 * UINT64_C(1000000000))
@@ -55,7 +56,7 @@ static int failed(struct posting *p, int code, const char *name, const char *why
 /* Tell of the next piece once a block has it; an exit code. */
 static int tell(struct posting *p, bool proven)
 {
-    char name[L1_PROOF_NAME_BYTES];
+    char name[L1_PROOF_NAME_BYTES], text[L1_REVERT_TEXT_BYTES];
     struct l1_progress now = {.stage = L1_STAGE_WAITING};
     struct l1_receipt receipt;
     const char *piece = l1_proof_name(&p->proof, name, p->told);
@@ -70,7 +71,9 @@ static int tell(struct posting *p, bool proven)
         (p->refused_ns != 0 && prover_now_ns() - p->refused_ns > REFUSED_NS))
         return failed(p, NODE_EXIT_CHECK_FAILED, piece,
                       now.too_large ? l1_sender_why(p->sender)
-                                    : "the contract refuses it: is it for this program and proof?");
+                      : now.stage == L1_STAGE_REFUSED
+                          ? l1_revert_text(text, now.reason)
+                          : "it reverted in its block; run the command again to see why");
     if (now.stage >= L1_STAGE_MINED && p->proof.context != NULL &&
         l1_rpc_receipt(p->rpc, &now.tx, &receipt, NULL) == TD_OK) {
         const struct l1_call call = l1_proof_call(&p->proof, p->told++);

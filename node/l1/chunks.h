@@ -29,7 +29,7 @@ struct node_l1_chunks {
     struct node_l1_chunk *list;
 };
 
-/* The chunks of a batch of version 2 with their records, each by calldata; 50 ms for a full one.
+/* The chunks of a batch of version 2 with their records, each by calldata; 75 ms for a full one.
  * Errors of node_l1_data_read; TD_E_CORRUPT, too, when the records are not those of daOn.  *out is
  * zeroed after an error. */
 TD_MUST_CHECK enum td_error node_l1_chunks_read(struct node_l1_chunks *out, const char *archive,

@@ -7,7 +7,7 @@
  * 1. A coefficient is big-endian; the last one is padded with zeros on the right.
  * 2. Functions on chunks decompress only as many points of the setup as the chunk has coefficients,
  *    once, and their time grows with that number.
- * 3. The first function on blobs loads the whole setup, which takes about two seconds and 3 MB.
+ * 3. The first function on blobs loads the whole setup, which takes about three seconds.
  * 4. Any thread may call any function.
  *
  * Errors: TD_E_RANGE for an empty chunk or one above L1_CHUNK_BYTES; TD_E_NOMEM. */
@@ -57,7 +57,7 @@ TD_MUST_CHECK enum td_error l1_kzg_blob(uint8_t out[L1_BLOB_BYTES], struct td_by
 TD_MUST_CHECK enum td_error l1_kzg_chunk(uint8_t *out, size_t length,
                                          const uint8_t blob[L1_BLOB_BYTES]);
 /* What pools check a blob with: one proof until Prague, one for each cell from Osaka on.  Cell
- * proofs take a quarter of a second.  TD_E_MALFORMED: not a blob, or not a commitment. */
+ * proofs take half a second.  TD_E_MALFORMED: not a blob, or not a commitment. */
 TD_MUST_CHECK enum td_error l1_kzg_blob_proof(struct l1_kzg_point *out,
                                               const uint8_t blob[L1_BLOB_BYTES],
                                               const struct l1_kzg_point *commitment);

@@ -310,6 +310,6 @@ Test(archive_files, what_is_executed_is_on_the_disk, .init = begin, .fini = end)
 {
     files_synced = folders_synced = 0;
     execute_all();
-    cr_expect_eq(files_synced, BLOCKS + 2u);
-    cr_expect_eq(folders_synced, BLOCKS + 2u);
+    cr_expect_eq(files_synced, BLOCKS + 2u * 2u, "each of two batches has a cursor");
+    cr_expect_eq(folders_synced, BLOCKS + 2u * 2u);
 }

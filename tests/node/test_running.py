@@ -30,8 +30,11 @@ class Running(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = pathlib.Path(folder.name)
-        self.home = self.folder / "home"
-        (self.folder / "g.json").write_text(json.dumps(home_test.GENESIS))
+        self.init(home_test.GENESIS, "home")
+
+    def init(self, genesis, name):
+        self.home = self.folder / name
+        (self.folder / "g.json").write_text(json.dumps(genesis))
         self.run_ok("init", "--genesis", self.folder / "g.json")
         self.password = home_test.secret(self.home, "password", "a-password-nobody-may-see\n")
         raw = home_test.secret(self.folder, "raw", home_test.KEY + "\n")
@@ -88,6 +91,24 @@ class Running(unittest.TestCase):
         self.start()
         until("an answer", lambda: self.status()["latest"] >= 3)
         self.assertEqual(self.ask("eth_getBalance", home_test.ADDRESS, "0x1"), {"jsonrpc": "2.0", "id": 1, "result": "0x0"})
+
+    def test_a_day_of_unproven_work_closes_the_mempool(self):
+        def paused(day_units):
+            none = {"committed": 0, "proven": 0, "finalized": 0, "closed": 0}
+            (self.home / "data/l1/status.json").write_text(
+                json.dumps({**none, "lastBlock": none, "proving": None, "dayUnits": day_units}))
+            port = next(flag for flag in self.flags if flag.startswith("--ops.listen")).rsplit(":", 1)[1]
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as reply:
+                return b"\ntandem_mempool_paused 1" in reply.read()
+
+        self.init({**home_test.GENESIS, "l1": {"chainId": 31337, "contract": "0x" + "11" * 20}}, "with-l1")
+        silent = self.enterContext(socket.socket())
+        silent.bind(("127.0.0.1", 0))
+        self.start(f"--l1.endpoints=http://127.0.0.1:{silent.getsockname()[1]}")
+        until("two blocks", lambda: self.status()["latest"] >= 2)
+        until("backpressure", lambda: paused(1))
+        until("its end", lambda: not paused(10**12))
+        self.assertIn("L1 is too far behind", self.log())
 
     def test_tools_tell_of_it_and_keep_its_secrets(self):
         self.start("--l1.endpoints=https://me:pass@l1.example/v3/0123456789abcdef0123")

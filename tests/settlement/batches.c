@@ -4,6 +4,7 @@
  *     l1_batches calls NET NUMBER               calldata of its commit without data, and of its
  * proof l1_batches fetch NET NUMBER L1 [BEACON|- [NODE]]   its data and cursor, as read back from
  * L1
+ *     l1_batches standing NET 0 L1              era, freezes, backing and upgrades, as JSON
  *
  * A batch has one block, whose data is pseudo-random; its last bytes stand for the cursor. */
 #define _POSIX_C_SOURCE 200809L
@@ -19,6 +20,7 @@
 #include "node/l1/chunks.h"
 #include "node/l1/client.h"
 #include "node/l1/fetch.h"
+#include "node/l1/standing.h"
 
 #define SIGNERS 3u
 #define CURSOR_BYTES 340u
@@ -226,10 +228,26 @@ static int fetch(uint64_t number, int argc, char **argv)
     return err != TD_OK;
 }
 
+/* ---- standing */
+
+static void print_standing(const char *url)
+{
+    struct node_l1_standing s;
+    struct node_l1_at at;
+    need(node_l1_connect(&cli, stderr, url, &at.rpc) == NODE_EXIT_OK &&
+             l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
+             node_l1_standing_read(&at, &genesis.contract, &s) == TD_OK,
+         "no standing");
+    printf("{\"closed\":%d,\"frozen\":%d,\"backed\":%d,\"complete\":%d,\"upgrades\":%u}\n",
+           s.era_closed, s.fault_frozen, td_wei_is_zero(&s.backing_owed), s.upgrades_complete,
+           s.upgrade_count);
+    l1_rpc_free(at.rpc);
+}
+
 int main(int argc, char **argv)
 {
     int code = 0;
-    need(argc >= 4, "usage: l1_batches add|calls|fetch NET NUMBER ...");
+    need(argc >= 4, "usage: l1_batches add|calls|fetch|standing NET NUMBER ...");
     const uint64_t number = strtoull(argv[3], NULL, 10);
     open_home(argv[2], 3);
     node_home_archive_path(archive, &cli);
@@ -238,6 +256,8 @@ int main(int argc, char **argv)
         add(argv[2], number, (uint32_t)strtoul(argv[4], NULL, 10), strtoull(argv[5], NULL, 10));
     else if (strcmp(argv[1], "fetch") == 0 && argc >= 5)
         code = fetch(number, argc - 4, argv + 4);
+    else if (strcmp(argv[1], "standing") == 0 && argc == 5)
+        print_standing(argv[4]);
     else
         print_calls(number);
     node_cli_free(&cli);

@@ -43,5 +43,5 @@ test('settlement_commands', find_program('python3'),
   args: [files('test_commands.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['settlement'], env: test_env, timeout: 400,
   depends: guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : [])
-# For test_daemon.py (`make l1-data`).
+# For test_daemon.py (`make l1-daemon`).
 executable('l1_batches', 'batches.c', dependencies: node_l1, build_by_default: false)

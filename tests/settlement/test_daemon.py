@@ -3,8 +3,8 @@
 
     test_daemon.py TANDEM L1_BATCHES NODE_MODULES [TEST...]
 
-The L1 is an anvil with the chain that release 0.1 left behind, upgraded once for all tests. It has three batches, one of
-them final. Later ones are made by batches.c, and a mock verifier accepts any proof. Blocks come when a test asks.
+The L1 is an anvil with the chain that release 0.1 left behind, upgraded once for all tests. It has three batches, one
+of them final. Later ones are made by batches.c, and a mock verifier accepts any proof. Blocks come when a test asks.
 The class Proving has a new local network instead, and ends with one real proof."""
 import contextlib
 import json
@@ -34,11 +34,13 @@ del sys.argv[1:]
 CONTRACTS = ROOT / "build/forge/out"
 CHAIN = "0xe1aa25618fa0c7a1cfdab5d6b456af611873b629"
 STRANGER = "0x70997970c51812dc3a010c7d01b50e0d17dc79c8"
+DEPLOYER = "0xa0ee7a142d267c1f36714e4a8f75612f20a79720"
 CHUNK, CURSOR, GWEI, DAY_S = 126_976, 340, 10**9, 86_400
 PATIENCE_S, PROOF_S = 240, 1800
 RETURNS_TRUE = "0x60015f5260205ff3"
 # For the point evaluation precompile: the zero polynomial at zero.
-INFINITY_OPENING = "010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c444014" + "00" * 64 + ("c0" + "00" * 47) * 2
+INFINITY_OPENING = ("010657f37554c781402a22917dee2f75def7ab966d7b770905398eba3c444014" + "00" * 64 +
+                    ("c0" + "00" * 47) * 2)
 NO_ANVIL_BLOBS = error("Method not found", -32601)
 
 
@@ -115,8 +117,8 @@ class Case(unittest.TestCase):
     def settle(self, *options):
         with open(self.home / "settle.log", "a") as log:
             self.process = subprocess.Popen(
-                [TANDEM, "settle", "--home", self.home, "--l1.endpoints", self.endpoint.url, "--l1.resubmit_after", "1s",
-                 *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                [TANDEM, "settle", "--home", self.home, "--l1.endpoints", self.endpoint.url,
+                 "--l1.resubmit_after", "1s", *options], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def stop(self):
         if self.process is not None:
@@ -178,7 +180,8 @@ class Case(unittest.TestCase):
         self.wait("the commit", lambda: self.read(CHAIN, "status()")[0] == self.count)
 
     def fetch(self, *sources, number=None, url=None):
-        return run(BATCHES, "fetch", self.net, self.count - 1 if number is None else number, url or self.l1.url, *sources)
+        number = self.count - 1 if number is None else number
+        return run(BATCHES, "fetch", self.net, number, url or self.l1.url, *sources)
 
     def assert_published(self, data, *sources, **where):
         done = self.fetch(*sources, **where)
@@ -231,7 +234,8 @@ class Osaka(Case):
                 self.assert_published(data, beacon, url=self.endpoint.url)
         with beacon_api(lambda _: [wrong], True) as beacon, Endpoint(self.l1.url) as node:
             node.quirk = lambda method, _: {"result": "0x" + data[::-1].hex()}
-            self.assertIn("no source has chunk 0 of batch 3", self.fetch(beacon, node.url, url=self.endpoint.url).stderr)
+            failed = self.fetch(beacon, node.url, url=self.endpoint.url)
+            self.assertIn("no source has chunk 0 of batch 3", failed.stderr)
             node.quirk = lambda method, _: method == "tandem_getChunk" and {"result": "0x" + data.hex()}
             self.assert_published(data, beacon, node.url, url=self.endpoint.url)
 
@@ -327,6 +331,25 @@ class Osaka(Case):
         self.wait("the reason", lambda: "era 0 is closed on L1" in self.log())
         self.assertEqual(len(self.sent("commit")), 1)
 
+    def test_the_standing_has_freezes_the_era_and_old_and_new_pending_upgrades(self):
+        def standing():
+            return json.loads(run(BATCHES, "standing", self.net, 0, self.l1.url).stdout)
+
+        def schedule(salt):
+            types = "address,uint256,bytes,bytes32,bytes32"
+            self.send(self.calldata(f"schedule({types},uint256)", 1, 0, 6 * 32, 0, salt, DAY_S, 0), DEPLOYER, timelock)
+            return self.read(timelock, f"hashOperation({types})", 1, 0, 5 * 32, 0, salt, 0)[0]
+
+        timelock = self.peer("governor")
+        self.assertEqual(standing(), {"closed": 0, "frozen": 0, "backed": 0, "complete": 1, "upgrades": 0})
+        schedule(1)
+        self.l1.request("anvil_mine", [hex(70)])
+        schedule(2)
+        self.send(self.calldata("cancel(bytes32)", schedule(3)), DEPLOYER, timelock)
+        self.send(self.calldata("closeEra()"), timelock)
+        self.send(self.calldata("faultFreeze()"), self.peer("council"))
+        self.assertEqual(standing(), {"closed": 1, "frozen": 1, "backed": 0, "complete": 1, "upgrades": 2})
+
     def test_rewards_get_the_cursor_of_a_finalized_proof_once_the_chain_is_backed(self):
         chain_id, rewards, bridge = 271828, self.peer("rewards"), self.peer("bridge")
         for number in (3, 4):
@@ -368,12 +391,11 @@ def ask(url, method, *params):
 
 
 class Proving(Case):
-    BLOCKS = 64  # of an epoch, and so of a batch
     BENEFICIARY = "0x00000000000000000000000000000000000000b1"
 
     @classmethod
     def setUpClass(cls):
-        """Runs a network without a prover until three batches follow the one that consumes a request."""
+        """Runs a network without a prover until two batches follow the one that consumes a request."""
         cls.net, base = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "net", free_base()
         l1, l2 = f"http://127.0.0.1:{base + 9}", f"http://127.0.0.1:{base}"
 
@@ -391,24 +413,33 @@ class Proving(Case):
             return int(ask(l1, "eth_call", {"to": CHAIN, "data": "0x200d2ed2"}, "latest")[2:66] or "0", 16)
 
         try:
-            done = run(TANDEM, "testnet", "up", "--dir", cls.net, "--base-port", base, "--prover", "cpu", "--epoch-length",
-                       cls.BLOCKS, "--block-interval", 250, "--detach")
+            done = run(TANDEM, "testnet", "up", "--dir", cls.net, "--base-port", base, "--prover", "cpu",
+                       "--epoch-length", 64, "--block-interval", 250, "--detach")
             assert done.returncode == 0, done.stderr
             os.kill(json.loads((cls.net / "testnet.json").read_text())["services"][2]["pid"], signal.SIGKILL)
             until("the contracts", lambda: ask(l2, "tandem_l1Contracts")["registry"], PATIENCE_S)
+            until("the first batch", lambda: ask(l2, "tandem_getBatch", "0x0"), PATIENCE_S)
             request()
             consumer.next = 0
             until("a batch with a request", consumer, PATIENCE_S)
             cls.consumer = consumer.next
             until("the batches after it", lambda: committed() > cls.consumer + 2, PATIENCE_S)
+            before, after = (int(ask(l2, "tandem_getBatch", hex(cls.consumer + n))["lastBlock"], 16) for n in (0, 2))
+            cls.blocks_of_two = after - before
         finally:
             run(TANDEM, "testnet", "down", "--dir", cls.net)
-        options = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4", "--no-mining"]
-        cls.l1 = cls.enterClassContext(Anvil(find_program(MODULES), options + ["--load-state", cls.net / "l1/state.json"]))
+        cls.start_l1()
+
+    @classmethod
+    def start_l1(cls):
+        options = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4", "--no-mining",
+                   "--load-state", cls.net / "l1/state.json"]
+        cls.l1 = cls.enterClassContext(Anvil(find_program(MODULES), options))
 
     def setUp(self):
         self.home, self.process = self.net / "n0", None
-        for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/proving", self.home / "data/l1/status.json"):
+        for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/proving",
+                     self.home / "data/l1/status.json"):
             path.unlink(missing_ok=True)
         for path in (self.home / "data").glob("jobs.db*"):
             path.unlink()
@@ -420,9 +451,9 @@ class Proving(Case):
         proving = json.loads(path.read_text())["proving"] if path.exists() else None
         return proving and proving["stage"] != "planning" and proving["batches"]
 
-    def settle_in_proofs_of(self, batches):
+    def settle_in_proofs_of(self, blocks):
         self.stop()
-        self.settle("--prover.batch_blocks", str(batches * self.BLOCKS), "--prover.takeover_after", "0s",
+        self.settle("--prover.batch_blocks", str(blocks), "--prover.takeover_after", "0s",
                     "--l1.beneficiary", self.BENEFICIARY)
 
     def test_a_proof_meets_an_escape_round_and_outlives_a_shorter_proof_and_a_drop(self):
@@ -438,7 +469,7 @@ class Proving(Case):
         self.stop()
         self.l1.request("anvil_setCode", [verifier, RETURNS_TRUE])
         self.prove(self.consumer)
-        self.settle_in_proofs_of(2)
+        self.settle_in_proofs_of(self.blocks_of_two)
         self.wait("a proof of the next two", lambda: self.proving() == [first, first + 1])
         self.stop()
         self.mine()
@@ -450,7 +481,7 @@ class Proving(Case):
         not_open = {"error": {"code": 3, "message": "execution reverted", "data": self.calldata("EpochNotOpen()")}}
         self.endpoint.quirk = lambda method, params: (  # nobody commits them again
             method == "eth_estimateGas" and params[0]["data"].startswith(self.selector("commit")) and not_open)
-        self.settle_in_proofs_of(2)
+        self.settle_in_proofs_of(self.blocks_of_two)
         with subprocess.Popen([TANDEM, "prover", "work", "--home", self.home], stdin=subprocess.DEVNULL,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as worker:
             try:
@@ -465,7 +496,7 @@ class Proving(Case):
 
 if __name__ == "__main__":
     if find_program(MODULES) is None or not CONTRACTS.exists():
-        print("SKIP settlement daemon: needs anvil and the compiled contracts (`make l1-data`)")
+        print("SKIP settlement daemon: needs anvil and the compiled contracts (`make l1-daemon`)")
         print("0 passed, 0 failed, 1 skipped")
         sys.exit(0)
     unittest.defaultTestLoader.testNamePatterns = [f"*{name}*" for name in CHOSEN] or None
