@@ -469,6 +469,7 @@ class Proving(Case):
         self.stop()
         self.l1.request("anvil_setCode", [verifier, RETURNS_TRUE])
         self.prove(self.consumer)
+        (self.home / "data/l1/proving").unlink()  # it names the next proof, of one batch
         self.settle_in_proofs_of(self.blocks_of_two)
         self.wait("a proof of the next two", lambda: self.proving() == [first, first + 1])
         self.stop()
