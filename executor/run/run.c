@@ -251,6 +251,8 @@ static bool read_parts(struct guest *g, struct words *w, const struct exec_curso
                        struct exec_block *block, struct exec_ports *ports)
 {
     block->round = NULL;
+    ports->hash_count = 0;
+    ports->open_chunk.len = 0;
     g->versioned_hashes = (struct words){.at = w->end, .end = w->end};
     if (has_part(w, PART_ROUND)) {
         g->round.time = words_u64(w);
@@ -267,10 +269,9 @@ static bool read_parts(struct guest *g, struct words *w, const struct exec_curso
     return !w->bad && count > 0 && (uint64_t)(w->end - w->at) == 8u * (uint64_t)count;
 }
 
-static enum td_error run_block(struct exec_run_start *start, struct words *w, size_t vm_bytes,
-                               struct td_arena *memory)
+static enum td_error run_block(struct guest *g, struct exec_ports *ports,
+                               struct exec_run_start *start, struct words *w)
 {
-    struct guest g;
     struct exec_block block;
     struct exec_result result;
     uint32_t count = words_u32(w);
@@ -278,34 +279,44 @@ static enum td_error run_block(struct exec_run_start *start, struct words *w, si
     if (words == NULL || count < EXEC_WITNESS_HEADER_WORDS || words[2] > count)
         return TD_E_CORRUPT;
     struct words parts = {.at = words + words[2], .end = words + count};
-    g.memory = memory;
-    td_arena_reset(memory);
-    enum td_error err = exec_witness_open(&g.witness, words, words[2]);
+    td_arena_reset(g->memory);
+    enum td_error err = exec_witness_open(&g->witness, words, words[2]);
     if (err == TD_OK)
-        err = read_block(&g, &block);
+        err = read_block(g, &block);
     if (err != TD_OK)
         return err;
-    const struct exec_reader reader = exec_witness_reader(&g.witness);
-    const struct exec_recoverer recoverer = {&g, recover};
-    const struct exec_kzg kzg = {&g, next_versioned_hash};
-    static const struct td_p2_digest NO_HASHES;
-    struct exec_ports ports = {.self = &g,
-                               .recoverer = &recoverer,
-                               .close = close_block,
-                               .vm_bytes = vm_bytes,
-                               .kzg = &kzg,
-                               .hashes = &NO_HASHES};
-    if (!read_parts(&g, &parts, &start->cursor, &block, &ports))
+    const struct exec_reader reader = exec_witness_reader(&g->witness);
+    if (!read_parts(g, &parts, &start->cursor, &block, ports))
         return TD_E_CORRUPT;
-    err = exec_block(&start->chain, &block, &reader, &ports, memory, &start->cursor, &start->batch,
-                     &result);
+    err = exec_block(&start->chain, &block, &reader, ports, g->memory, &start->cursor,
+                     &start->batch, &result);
     if (err != TD_OK)
         return err;
-    return result.history_depth == ports.hash_count &&
-                   result.reopened_bytes == ports.open_chunk.len &&
-                   g.versioned_hashes.at == g.versioned_hashes.end
+    return result.history_depth == ports->hash_count &&
+                   result.reopened_bytes == ports->open_chunk.len &&
+                   g->versioned_hashes.at == g->versioned_hashes.end
                ? TD_OK
                : TD_E_CORRUPT;
+}
+
+static enum td_error run_blocks(struct exec_run_start *start, struct words *w, uint32_t blocks,
+                                struct td_arena *memory)
+{
+    static const struct td_p2_digest NO_HASHES;
+    struct guest g = {.memory = memory};
+    const struct exec_recoverer recoverer = {&g, recover};
+    const struct exec_kzg kzg = {&g, next_versioned_hash};
+    struct exec_ports ports = {
+        .self = &g,
+        .recoverer = &recoverer,
+        .close = close_block,
+        .vm_bytes = start->cursor.upgrades == 0 ? exec_block_vm_bytes(&start->chain) : 0,
+        .kzg = &kzg,
+        .hashes = &NO_HASHES};
+    enum td_error err = TD_OK;
+    for (uint32_t i = 0; i < blocks && err == TD_OK; i++)
+        err = run_block(&g, &ports, start, w);
+    return err;
 }
 
 enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t word_count,
@@ -324,12 +335,9 @@ enum td_error exec_run(struct exec_statement *out, const uint32_t *words, size_t
     out->program = start.program;
     exec_chain_digest_for(&out->chain, &start.chain, &start.beneficiary);
     exec_point_digest(&out->before, &start.cursor, &start.batch);
-    size_t vm_bytes = start.cursor.upgrades == 0 ? exec_block_vm_bytes(&start.chain) : 0;
-    for (uint32_t i = 0; i < blocks; i++) {
-        enum td_error err = run_block(&start, &w, vm_bytes, memory);
-        if (err != TD_OK)
-            return err;
-    }
+    enum td_error err = run_blocks(&start, &w, blocks, memory);
+    if (err != TD_OK)
+        return err;
     if (w.bad || w.at != w.end)
         return TD_E_CORRUPT;
     exec_point_digest(&out->after, &start.cursor, &start.batch);
