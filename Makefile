@@ -113,6 +113,11 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@tools/contracts.sh $(BUILD) $(UPDATE)
 
+.PHONY: invariants
+invariants: ## the contracts' four invariants, 10,000 runs each (about 10 core-minutes)
+	@tools/npm.sh invariants .
+	@python3 tests/settlement/invariants.py node_modules
+
 final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
 	@tools/final.sh $(BUILD)
 
