@@ -136,6 +136,15 @@ found-job: programs ## docs/found.md and docs/join.md in network namespaces: fou
 	@$(BUILD)/tandem l1 build
 	@python3 tests/found/manual.py $(BUILD)/tandem $(ARGS)
 
+.PHONY: exit-walk bridge
+exit-walk: programs ## money gets out through nine stages, with three real proofs; logs stay in build/exit-walk
+	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
+	@python3 tests/testnet/exit_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/exit-walk
+
+bridge: programs ## `tandem bridge` and `tandem force` under L1 reorgs and interruptions, and viem's deposit; no proofs
+	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e
+	@python3 tests/testnet/bridge.py $(BUILD)/tandem
+
 tutorial-deps: programs ## what docs/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
 	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
 

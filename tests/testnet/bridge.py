@@ -47,7 +47,8 @@ class Bridge(unittest.TestCase):
 
     def requests_of(self, account):
         topic = "0x" + account.address[2:].rjust(64, "0")
-        return ask(self.net.l1, "eth_getLogs", {"address": self.net.chain, "fromBlock": "0x0", "topics": [None, None, topic]})
+        wanted = {"address": self.net.chain, "fromBlock": "0x0", "topics": [None, None, topic]}
+        return ask(self.net.l1, "eth_getLogs", wanted)
 
     @contextlib.contextmanager
     def l1_by_hand(self):
@@ -61,7 +62,8 @@ class Bridge(unittest.TestCase):
     def mine(self, command, what):
         """Put the command's transaction of this name into a block; returns its hash."""
         tx = command.says(rf"to take the {what}[^,\n]*, (0x\w{{64}})")[1]
-        until("a block has it", lambda: ask(self.net.l1, "evm_mine") and ask(self.net.l1, "eth_getTransactionReceipt", tx))
+        l1 = self.net.l1
+        until("a block has it", lambda: ask(l1, "evm_mine") and ask(l1, "eth_getTransactionReceipt", tx))
         return tx
 
     def start_and_reorg(self, account, *words):
@@ -121,7 +123,8 @@ class Bridge(unittest.TestCase):
             browser.open(self.net.ops)
             browser.shows("7 units of")
             browser.shows("ETH in the bridge")
-            self.assertTrue(any(user.address[:10] in row and "waits for" in row for row in browser.texts("#withdrawals tr")))
+            rows = browser.texts("#withdrawals tr")
+            self.assertTrue(any(user.address[:10] in row and "waits for" in row for row in rows), rows)
 
     def test_a_contracts_failed_deposit_is_refunded_and_a_refusal_is_named(self):
         net, user = self.net, self.net.accounts[4]
@@ -160,7 +163,8 @@ class Bridge(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         told = json.loads(done.stdout)
         self.assertEqual((told["l1"], told["l2"]), ("success", "success"))
-        self.assertEqual(holds(net.l2, NO_TOKEN, to), ETHER - read(net.l1, net.chain, "requestFee(uint64)", told["gas"])[0])
+        fee = read(net.l1, net.chain, "requestFee(uint64)", told["gas"])[0]
+        self.assertEqual(holds(net.l2, NO_TOKEN, to), ETHER - fee)
 
     def test_mistakes_are_explained_and_send_nothing(self):
         net, user = self.net, self.net.accounts[8]
@@ -184,7 +188,8 @@ class Bridge(unittest.TestCase):
         ]:
             with self.subTest(words):
                 self.assertRegex(user.start(*words).wait(code).text(), re.escape(reason))
-        self.assertEqual([ask(url, "eth_getTransactionCount", user.address, "pending") for url in (net.l1, net.l2)], ["0x0"] * 2)
+        for url in (net.l1, net.l2):
+            self.assertEqual(ask(url, "eth_getTransactionCount", user.address, "pending"), "0x0")
 
 
 if __name__ == "__main__":

@@ -6,7 +6,8 @@ prover runs in between. L1's clock is moved instead of waiting for delays. After
 what this script has counted going in and out. Each command's output stays in FOLDER/logs.
 
 Usage: exit_walk.py [--mock-verifier] TANDEM FOLDER
---mock-verifier is for debugging, and shows nothing about proofs: the walk's own anvil gets a verifier that accepts all."""
+--mock-verifier is for debugging, and shows nothing about proofs: the walk's own anvil gets a verifier that accepts
+everything."""
 import pathlib
 import shutil
 import sys
@@ -63,8 +64,8 @@ class Walk:
             expect(read(net.l1, net.bridge, "balance(uint64,address)", net.chain_id, token, block=block)[0], amount,
                    f"the chain's balance of {token}")
         self.stages += 1
-        print(f"ok {self.stages} {time.monotonic() - self.began:5.0f} s  {text}; the bridge holds {ether(wanted[NO_TOKEN])} ETH and "
-              f"{ether(wanted[net.token])} TEST", flush=True)
+        print(f"ok {self.stages} {time.monotonic() - self.began:5.0f} s  {text}; "
+              f"the bridge holds {ether(wanted[NO_TOKEN])} ETH and {ether(wanted[net.token])} TEST", flush=True)
 
     def collect(self, payer, recipient, token, amount, *words):
         before = holds(self.net.l1, token, recipient)
@@ -124,7 +125,8 @@ class Walk:
         net = self.net
         self.depositor = self.owner.create(net.l1, self.code["Caller"])
         call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 2 * ETHER, 50000, "0x01")
-        self.failed = self.owner.send(net.l1, "--value", 3 * ETHER, self.depositor, "run(address,bytes)", net.chain, call)
+        self.failed = self.owner.send(net.l1, "--value", 3 * ETHER, self.depositor, "run(address,bytes)", net.chain,
+                                      call)
         self.count(NO_TOKEN, 2 * ETHER)
 
     def get_censored(self):
@@ -159,7 +161,7 @@ class Walk:
         self.prove(net.home(0), net.height())
         self.collect(self.alice, FRIEND, net.token, 60 * ETHER, "claim", self.withdrawals[0])
         self.collect(self.alice, FRIEND, NO_TOKEN, 2 * ETHER, "claim", self.withdrawals[1])
-        self.passed("deposited 10 ETH and 1,000 TEST, swapped 1 ETH for 100 TEST, withdrew and claimed 2 ETH and 60 TEST")
+        self.passed("deposited 10 ETH and 1,000 TEST, swapped 1 ETH, withdrew and claimed 2 ETH and 60 TEST")
 
     def refund(self):
         self.collect(self.owner, self.depositor, NO_TOKEN, 2 * ETHER, "refund", self.failed["transactionHash"])
@@ -171,7 +173,7 @@ class Walk:
         expect((receipt["status"], holds(net.l2, NO_TOKEN, FRIEND)), ("0x1", ETHER), "the forced transfer")
         batch = ask(net.l2, "tandem_getBatch", {"blockNumber": receipt["blockNumber"]})
         assert int(batch["number"], 16) < net.status()["finalized"], "its batch is not final"
-        self.passed(f"all validators censored an account, which forced its transfer into block {int(receipt['blockNumber'], 16)}")
+        self.passed("all validators censored an account, which forced its transfer through L1")
 
     # ---- stages 4 to 6
 
@@ -219,7 +221,7 @@ class Walk:
         call = cast("calldata", "upgradeAndCall(address,address,bytes)", net.bridge, code, "0x")
         operation = self.governor.run("gov", "schedule", "call", slot(ADMIN), call)["id"]
         self.governor.run("gov", "execute", operation, code=1)
-        until("status shows it", lambda: operation in [pending["id"] for pending in self.rollup()["upgrades"]], PATIENCE_S)
+        until("status shows it", lambda: operation in [shown["id"] for shown in self.rollup()["upgrades"]], PATIENCE_S)
         assert slot(IMPLEMENTATION) != code, "it did not wait"
         net.warp(UPGRADE_S)
         self.governor.run("gov", "execute", operation)
@@ -231,8 +233,8 @@ class Walk:
     def ports(self, place):
         """Options for a node at ports that the deleted ones have left."""
         port = self.net.base + 10 * place
-        return [f"--rpc.http=127.0.0.1:{port}", f"--rpc.ws=127.0.0.1:{port + 1}", f"--ops.listen=127.0.0.1:{port + 1000}",
-                f"--p2p.listen=127.0.0.1:{port + 22000}"]
+        return [f"--rpc.http=127.0.0.1:{port}", f"--rpc.ws=127.0.0.1:{port + 1}",
+                f"--ops.listen=127.0.0.1:{port + 1000}", f"--p2p.listen=127.0.0.1:{port + 22000}"]
 
     def escape(self):
         net, alice = self.net, self.alice
@@ -252,29 +254,31 @@ class Walk:
         escape.wait()
         expect(net.status()["finalized"], proven + 1, "finalized batches")
         node = net.start("start", "--home", alice.home, *self.ports(0))
-        until("her own node answers", lambda: node.process.poll() is not None or answers(net.l2))
+        node.says("node ready")
         before = holds(net.l1, NO_TOKEN, alice.address)
         self.collect(alice, alice.address, net.token, 40 * ETHER, "claim", "--token", net.token)
         expect([claim["amount"] for claim in alice.run("bridge", "claim")["claims"]], [str(5 * ETHER)], "her claims")
         assert holds(net.l1, NO_TOKEN, alice.address) > before + 499 * ETHER // 100, "5 ETH less gas did not arrive"
         self.count(NO_TOKEN, -5 * ETHER)
         node.stop()
-        self.passed("all validators and their homes were deleted; a user rebuilt from L1, escaped, and claimed 5 ETH and 40 TEST")
+        self.passed("all validators and their homes were deleted; a user rebuilt from L1, escaped, "
+                    "and claimed 5 ETH and 40 TEST")
 
     def join(self, homes):
-        """Without anybody's leave: the allowance lets them outweigh the three that are gone, step by step, by 7 to 3."""
+        """Nobody admits them: step by step, the allowance lets them outweigh the three that are gone by 7 to 3."""
         net = self.net
-        for home, stake in ((0, 1), (1, 1), (0, 2), (1, 3), (0, 4)):
+        for home, stake in zip([*homes, *homes, homes[0]], (1, 1, 2, 3, 4)):
             net.warp(REFILL_S if stake < 4 else SEAL_S)
-            net.run("validator", "join", "--stake", f"{stake}ether", "--sender", self.staker.file, "--home", homes[home])
+            net.run("validator", "join", "--stake", f"{stake}ether", "--sender", self.staker.file, "--home", home)
 
     def new_era(self):
         net = self.net
         homes = [net.dir / f"n{place}" for place in (4, 5)]
         peers = []
         for place, home in enumerate(homes):
-            made = net.start("init", "--validator", "--light", "--json", "--home", home, "--genesis", self.alice.home / "genesis.json",
-                             "--l1", net.l1, "--fault.enabled", "true", *self.ports(place),
+            made = net.start("init", "--validator", "--light", "--json", "--home", home,
+                             "--genesis", self.alice.home / "genesis.json", "--l1", net.l1,
+                             "--l1.resubmit_after", "5s", "--fault.enabled", "true", *self.ports(place),
                              *(f"--p2p.peers={peer}" for peer in peers)).result()
             peers.append(f"{made['transport']}@127.0.0.1:{net.base + 10 * place + 22000}")
             self.staker.send(net.l1, made["l1Account"], "--value", 10 * ETHER)

@@ -37,7 +37,8 @@ class Refused(Exception):
 
 def ask(url, method, *params):
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}), timeout=60) as got:
+    request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=PATIENCE_S) as got:
         answer = json.load(got)
     if "error" in answer:
         raise Refused(f"{method}: {answer['error']}")
@@ -85,8 +86,10 @@ def holds(url, token, who, block="latest"):
 
 def bytecode(source, name):
     """Of a contract of this checkout, which is compiled if need be."""
-    subprocess.run([FORGE, "build", "--quiet", source], cwd=ROOT, check=True, stdin=subprocess.DEVNULL, capture_output=True)
-    return json.loads((ROOT / "build/forge/out" / pathlib.Path(source).name / f"{name}.json").read_text())["bytecode"]["object"]
+    subprocess.run([FORGE, "build", "--quiet", source], cwd=ROOT, check=True, stdin=subprocess.DEVNULL,
+                   capture_output=True)
+    artifact = ROOT / "build/forge/out" / pathlib.Path(source).name / f"{name}.json"
+    return json.loads(artifact.read_text())["bytecode"]["object"]
 
 
 def fault(home, name, value):
@@ -115,8 +118,8 @@ class Account:
         self.file.write_text(key[2:] + "\n")
 
     def start(self, *words):
-        return self.net.start(*words, "--sender", self.file, "--home", self.home, "--l1", self.net.l1, "--rpc", self.net.l2,
-                              "--json")
+        return self.net.start(*words, "--sender", self.file, "--home", self.home, "--l1", self.net.l1,
+                              "--rpc", self.net.l2, "--json")
 
     def run(self, *words, code=0):
         return self.start(*words).result(code)
@@ -201,7 +204,8 @@ class Rollup(contextlib.ExitStack):
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the network is taken down
         # Not while blocks are made, which would all have to be proven.
         subprocess.run([self.tandem, "l1", "build", ROOT], check=True, stdin=subprocess.DEVNULL, capture_output=True)
-        self.callback(subprocess.run, [self.tandem, "testnet", "down", "--dir", self.dir], capture_output=True, check=False)
+        self.callback(subprocess.run, [self.tandem, "testnet", "down", "--dir", self.dir], capture_output=True,
+                      check=False)
         up = subprocess.run([self.tandem, "testnet", "up", "--detach", "--dir", self.dir, "--base-port", str(self.base),
                              "--epoch-length", "64", "--faults", *self.options],
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
