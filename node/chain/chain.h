@@ -161,8 +161,9 @@ bool node_chain_payload_fits(const struct node_genesis *g, const struct bft_head
 void node_chain_lock(struct node_chain *c);
 void node_chain_unlock(struct node_chain *c);
 const struct exec_cursor *node_chain_cursor(const struct node_chain *c);
-/* An account that cannot be read counts as empty, and in node_state_stats.errors. */
-void node_chain_account(struct node_chain *c, const struct td_addr *addr, struct exec_account *out);
+/* TD_E_CORRUPT, TD_E_IO, TD_E_NOMEM; they count in node_state_stats.errors. */
+enum td_error node_chain_account(struct node_chain *c, const struct td_addr *addr,
+                                 struct exec_account *out);
 /* These two need no lock.  A code is copied into the arena; none is ever forgotten. */
 TD_MUST_CHECK enum td_error node_chain_code(const struct node_chain *c, const struct td_hash *hash,
                                             struct td_arena *arena, struct td_bytes *out);

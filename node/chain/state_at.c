@@ -101,10 +101,10 @@ enum td_error node_chain_proof_at(const struct node_chain *c, uint64_t number,
     return err == TD_OK ? node_state_proof(c->state, place, siblings, &when, key) : err;
 }
 
-void node_chain_account(struct node_chain *c, const struct td_addr *addr, struct exec_account *out)
+enum td_error node_chain_account(struct node_chain *c, const struct td_addr *addr,
+                                 struct exec_account *out)
 {
-    if (node_state_account(c->state, out, NULL, addr) != TD_OK)
-        *out = (struct exec_account){.code_hash = EXEC_EMPTY_CODE_HASH};
+    return node_state_account(c->state, out, NULL, addr);
 }
 
 enum td_error node_chain_code(const struct node_chain *c, const struct td_hash *hash,

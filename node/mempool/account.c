@@ -218,8 +218,8 @@ void node_mempool_flush(struct node_mempool *m, bool ask, bool drop)
 {
     while (m->dirty != NULL) {
         struct mempool_account *a = m->dirty;
-        if (ask && a->count > 0)
-            m->options.account(m->options.accounts_self, &a->addr, &a->nonce, &a->balance);
+        if (ask && a->count > 0) /* if it cannot be read, what was known stays */
+            (void)m->options.account(m->options.accounts_self, &a->addr, &a->nonce, &a->balance);
         judge(m, a, drop); /* a is dirty and stays where it is in the list meanwhile */
         m->dirty = a->next_dirty;
         a->dirty = false;

@@ -39,6 +39,8 @@ const char *node_mempool_text(enum node_mempool_verdict v)
         return "account limit exceeded";
     case NODE_MEMPOOL_HELD:
         return "replacement refused: transaction with this nonce is in a block under way";
+    case NODE_MEMPOOL_UNREADABLE:
+        return "the sender's account cannot be read: try another node";
     case NODE_MEMPOOL_NOMEM:
         return "out of memory";
     case NODE_MEMPOOL_PAUSED:
@@ -157,19 +159,22 @@ static bool affordable(const struct adding *a)
     return exec_u256_cmp(&sum, &a->balance) <= 0;
 }
 
-/* The account as it is now: what it says may be newer than the last block settled here. */
-static void meet(struct node_mempool *m, struct adding *a)
+/* The account as it is now: what it says may be newer than the last block settled here.
+ * False: it cannot be read. */
+static bool meet(struct node_mempool *m, struct adding *a)
 {
-    m->options.account(m->options.accounts_self, &a->tx->sender, &a->nonce, &a->balance);
+    if (!m->options.account(m->options.accounts_self, &a->tx->sender, &a->nonce, &a->balance))
+        return false;
     a->account = node_mempool_account_find(m, &a->tx->sender);
     if (a->account == NULL ||
         (a->account->nonce == a->nonce && exec_u256_eq(&a->account->balance, &a->balance)))
-        return;
+        return true;
     a->account->nonce = a->nonce;
     a->account->balance = a->balance;
     node_mempool_dirty(m, a->account);
     node_mempool_flush(m, false, false);
     a->account = node_mempool_account_find(m, &a->tx->sender); /* it may have lost all it had */
+    return true;
 }
 
 static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
@@ -179,7 +184,8 @@ static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
         return NODE_MEMPOOL_GAS;
     if (exec_u256_cmp(&tx->fee_cap, &m->options.base_fee_min) < 0)
         return NODE_MEMPOOL_UNDERPRICED;
-    meet(m, a);
+    if (!meet(m, a))
+        return NODE_MEMPOOL_UNREADABLE;
     if (tx->nonce < a->nonce)
         return NODE_MEMPOOL_NONCE_LOW;
     if (tx->nonce - a->nonce > m->options.per_account || tx->nonce == UINT64_MAX)
@@ -353,6 +359,11 @@ uint32_t node_mempool_upgrade(struct node_mempool *m, uint32_t version)
     return dropped;
 }
 
+void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdict v)
+{
+    m->stats.refused[v]++;
+}
+
 void node_mempool_pause(struct node_mempool *m, bool paused)
 {
     m->paused = paused;
@@ -360,9 +371,9 @@ void node_mempool_pause(struct node_mempool *m, bool paused)
 
 uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *addr)
 {
-    uint64_t next;
+    uint64_t next = 0;
     struct exec_u256 balance;
-    m->options.account(m->options.accounts_self, addr, &next, &balance);
+    (void)m->options.account(m->options.accounts_self, addr, &next, &balance);
     const struct mempool_account *a = node_mempool_account_find(m, addr);
     if (a == NULL)
         return next;

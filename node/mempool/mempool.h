@@ -44,8 +44,9 @@ struct node_mempool_options {
     struct exec_u256 base_fee_min;          /* fee caps below it are refused */
     uint64_t ttl_ns; /* queued (not executable) ones are dropped after this; 0: 3 h */
     void *accounts_self;
-    void (*account)(void *self, const struct td_addr *addr, uint64_t *nonce,
-                    struct exec_u256 *balance); /* at the newest executed block */
+    /* At the newest executed block.  False: it cannot be read, and the outputs are untouched. */
+    bool (*account)(void *self, const struct td_addr *addr, uint64_t *nonce,
+                    struct exec_u256 *balance);
 };
 
 enum node_mempool_verdict {
@@ -62,8 +63,9 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_HELD, /* its nonce is in a block under way */
     NODE_MEMPOOL_NOMEM,
     NODE_MEMPOOL_PAUSED,
-    NODE_MEMPOOL_GAS_CAP, /* version 2: gas limit above EXEC_TX_GAS_MAX */
-    NODE_MEMPOOL_SIZE,    /* encoding or calldata above the version's cap, or the payload's */
+    NODE_MEMPOOL_GAS_CAP,    /* version 2: gas limit above EXEC_TX_GAS_MAX */
+    NODE_MEMPOOL_SIZE,       /* encoding or calldata above the version's cap, or the payload's */
+    NODE_MEMPOOL_UNREADABLE, /* the sender's account cannot be read */
     NODE_MEMPOOL_COUNT
 };
 /* geth's texts, which wallets match on; static, never NULL. */
@@ -80,6 +82,9 @@ void node_mempool_free(struct node_mempool *m);
  * what ordering needs).  base_fee_min refuses what could never be taken. */
 enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct exec_tx *tx,
                                            struct td_bytes raw, uint64_t now_ns);
+
+/* Counts one that the caller refused without offering it. */
+void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdict v);
 
 /* The chain has raised its protocol version: its caps apply from now on, also to what waits.
  * Returns how many transactions were dropped for them; held ones are left to their block.
@@ -104,7 +109,8 @@ bool node_mempool_find(const struct node_mempool *m, const struct td_hash *hash,
                        struct node_mempool_tx *out);
 
 /* Next nonce of an account counting what waits executable or is held (beyond a gap, too: who made
- * the block knows what fills it): eth_getTransactionCount "pending". */
+ * the block knows what fills it): eth_getTransactionCount "pending".  If the account cannot
+ * be read, this is what the pool alone knows. */
 uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *addr);
 
 /* How a block of version 2 is booked [P-17.2].  Ratios are fixed-point numbers. */

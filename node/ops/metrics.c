@@ -170,6 +170,7 @@ static const char *refusal_label(uint32_t verdict)
         [NODE_MEMPOOL_HELD] = "held",
         [NODE_MEMPOOL_PAUSED] = "l1_lag",
         [NODE_MEMPOOL_NOMEM] = "no_memory",
+        [NODE_MEMPOOL_UNREADABLE] = "state_unreadable",
     };
     return labels[verdict];
 }

@@ -1,4 +1,5 @@
 /* Accounts, code and storage after a block. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/core/hex.h"
@@ -8,6 +9,12 @@
 
 /* As many slots as go-ethereum takes in one eth_getProof. */
 #define PROOF_SLOTS_MAX 1024u
+/* Execution waits for the chain's lock, so a proof releases it after every few slots.  Without an
+ * archive it begins again if a block came meanwhile.  Its last attempt finds the pages in the cache
+ * and keeps the lock, for a bounded time. */
+#define PROOF_SLOTS_AT_ONCE 16u
+#define PROOF_ATTEMPTS 4u
+#define PROOF_HOLD_NS UINT64_C(20000000)
 
 /* Whose account, and after which block. */
 struct at {
@@ -194,7 +201,23 @@ struct proof {
     struct td_addr addr;
     uint32_t slot_count;
     struct exec_u256 *slots;
+    const struct td_clock *clock;
+    uint64_t deadline_ns;
+    bool keeps_lock;
 };
+
+/* Lets blocks in.  TD_E_BUSY: one has replaced the state.  TD_E_CANCELLED: the time is over. */
+static enum td_error yield_lock(struct node_chain *chain, const struct proof *p)
+{
+    if (!p->keeps_lock)
+        node_chain_unlock(chain);
+    const bool late = td_clock_mono_ns(p->clock) > p->deadline_ns;
+    if (!p->keeps_lock)
+        node_chain_lock(chain);
+    if (late)
+        return TD_E_CANCELLED;
+    return p->number < node_chain_oldest_proof(chain) ? TD_E_BUSY : TD_OK;
+}
 
 static enum td_error put_slots(struct node_text *t, struct node_chain *chain, const struct proof *p)
 {
@@ -204,10 +227,10 @@ static enum td_error put_slots(struct node_text *t, struct node_chain *chain, co
     for (uint32_t i = 0; i < p->slot_count && err == TD_OK && !t->failed; i++) {
         struct td_p2_digest key;
         struct exec_u256 value;
-        if (node_chain_is_archive(chain)) { /* history is slow, and later blocks do not change it */
-            node_chain_unlock(chain);
-            node_chain_lock(chain);
-        }
+        /* History is slow, and later blocks do not change it. */
+        const bool due = node_chain_is_archive(chain) || (i > 0 && i % PROOF_SLOTS_AT_ONCE == 0);
+        if (due && (err = yield_lock(chain, p)) != TD_OK)
+            return err;
         exec_key_slot(&key, &p->addr, &p->slots[i]);
         err = node_chain_slot_at(chain, p->number, &p->addr, &p->slots[i], &value);
         if (err != TD_OK)
@@ -311,21 +334,46 @@ static bool read_slots(struct node_rpc_call *c, struct proof *p)
     return !c->done;
 }
 
+/* Errors: those of yield_lock too.  Only a block that was named by a tag gives way to a newer. */
+static enum td_error attempt_proof(struct node_rpc_call *c, struct proof *p, bool tag)
+{
+    struct node_chain *chain = c->rpc->backend.chain;
+    node_chain_lock(chain);
+    const uint64_t oldest = node_chain_oldest_proof(chain);
+    if (tag && p->number < oldest)
+        p->number = oldest;
+    if (p->keeps_lock)
+        p->deadline_ns = td_clock_mono_ns(p->clock) + PROOF_HOLD_NS;
+    const enum td_error err = p->number < oldest ? TD_E_BUSY : put_account(&c->out, chain, p);
+    node_chain_unlock(chain);
+    return err;
+}
+
 static void get_proof(struct node_rpc_call *c)
 {
     struct node_rpc_block_ref ref;
-    struct proof p;
+    struct proof p = {.clock = &c->rpc->backend.clock};
     if (!node_rpc_params(c, 2, 3) || !node_rpc_param_addr(c, 0, &p.addr) ||
         !node_rpc_param_state_block(c, 2, &ref) || !node_rpc_proof_number(c, &ref, &p.number) ||
         !read_slots(c, &p))
         return;
-    struct node_chain *chain = c->rpc->backend.chain;
-    node_chain_lock(chain);
-    if (p.number < node_chain_oldest_proof(chain)) /* without history: of the newest state */
-        p.number = node_chain_oldest_proof(chain);
-    enum td_error err = put_account(&c->out, chain, &p);
-    node_chain_unlock(chain);
-    node_rpc_fail_error(c, err, "state");
+    const size_t start = c->out.len;
+    enum td_error err = TD_E_BUSY;
+    p.deadline_ns = td_clock_mono_ns(p.clock) + NODE_RPC_CALL_NS;
+    for (uint32_t attempt = 1; attempt <= PROOF_ATTEMPTS && err == TD_E_BUSY; attempt++) {
+        c->out.len = start;
+        p.keeps_lock = attempt == PROOF_ATTEMPTS;
+        err = attempt_proof(c, &p, ref.latest || ref.pending);
+    }
+    if (err == TD_E_BUSY)
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "state of block %" PRIu64 " is not available: this node keeps %s, and has "
+                      "executed a newer block; ask for latest",
+                      p.number, node_rpc_keeps(c));
+    else if (err == TD_E_CANCELLED)
+        node_rpc_fail(c, NODE_RPC_LIMIT, "the proof takes too long: ask for fewer slots");
+    else
+        node_rpc_fail_error(c, err, "state");
     node_rpc_answer(c);
 }
 

@@ -78,10 +78,18 @@ static void read_raw(struct node_rpc_call *c)
         c->signed_tx = &s->tx;
 }
 
+/* The sender's account is read here, so that the pool on the loop finds it in the cache. */
 static void recover(struct node_rpc_call *c)
 {
-    const struct exec_recoverer by = node_chain_recoverer(c->rpc->backend.chain);
-    (void)judge(c, exec_tx_recover_by(c->signed_tx, &by));
+    struct node_chain *chain = c->rpc->backend.chain;
+    const struct exec_recoverer by = node_chain_recoverer(chain);
+    struct exec_account account;
+    if (!judge(c, exec_tx_recover_by(c->signed_tx, &by)))
+        return;
+    node_chain_lock(chain);
+    const enum td_error err = node_chain_account(chain, &c->signed_tx->sender, &account);
+    node_chain_unlock(chain);
+    node_rpc_fail_error(c, err, "state");
 }
 
 void node_rpc_recover_senders(struct node_rpc_request *q, struct node_rpc_worker *w)

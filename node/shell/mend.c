@@ -15,9 +15,10 @@
 
 /* At two for each new one a whole turn takes half as long as the chain is old. */
 #define LOOK_HEIGHTS 2u
-/* Fast blocks share a look: so many, or the first that reach so many bytes of payloads. */
+/* Fast blocks share a look: so many, or the first that reach so many bytes of payloads.  Looks
+ * must outrun the fastest chain of small blocks, or they never return to the oldest one. */
 #define LOOK_NS INT64_C(100000000)
-#define LOOK_HEIGHTS_MAX 16u
+#define LOOK_HEIGHTS_MAX 1024u
 #define LOOK_BYTES (64u << 10)
 #define ASK_NS INT64_C(1000000000)
 /* A minute of blocks, and every peer of a full mesh of sixty asked. */

@@ -198,16 +198,19 @@ static size_t frame_bytes_max(uint8_t kind)
 
 /* ---- making one */
 
-static void account(void *self, const struct td_addr *addr, uint64_t *nonce,
+static bool account(void *self, const struct td_addr *addr, uint64_t *nonce,
                     struct exec_u256 *balance)
 {
     struct node_shell *s = self;
     struct exec_account a;
     node_chain_lock(s->chain);
-    node_chain_account(s->chain, addr, &a);
+    const enum td_error err = node_chain_account(s->chain, addr, &a);
     node_chain_unlock(s->chain);
+    if (err != TD_OK)
+        return false;
     *nonce = a.nonce;
     *balance = a.balance;
+    return true;
 }
 
 static bool fail(struct node_shell_error *e, int exit_code, const char *what)

@@ -78,6 +78,7 @@ struct shell_fetch {
     bool certified; /* else the changes of validators that prove its head are still to come */
     uint32_t had;   /* parts of them that were here when it began */
     uint32_t lies;  /* false heads so far */
+    struct bft_set *senders; /* owned; the only peers to ask for parts; NULL: any */
     uint64_t bytes;
     struct shell_asked asked[SHELL_PARTS_ASKED];
     uint64_t lacks[BFT_PEERS_MAX]; /* serial of a connection that does not hold it */

@@ -25,6 +25,7 @@ struct fetch_job {
     uint64_t height;
     uint32_t parts, header_parts, taken;
     bool certified;
+    struct bft_set *senders;
     uint8_t *have; /* RESUME: [parts] */
     bool newer;    /* a head in the format of a later protocol version */
     bool older;    /* a head of release 0.1 that lacks changes of validators */
@@ -167,6 +168,25 @@ static void load(struct fetch_job *q)
     }
 }
 
+/* Nothing proves that a leaf without an address is a slot, and an account that came as one would
+ * stop this node later.  So a node that signs asks only the snapshot's own validators for them. */
+static void choose_senders(struct fetch_job *q)
+{
+    const struct node_shell_options *o = &q->n->s->o;
+    const struct node_snapshot_check *c = q->n->fetch.check;
+    const struct node_snapshot_head *h = node_snapshot_head_of(c);
+    if ((o->key == NULL && o->remote == NULL) || !h->hashed || !q->certified ||
+        (q->what == WORK_PART && q->part != h->set_parts))
+        return;
+    q->senders = malloc(sizeof *q->senders);
+    if (q->senders != NULL) {
+        node_snapshot_set(c, h->headers[h->header_count - 1u].epoch, q->senders);
+    } else {
+        q->verdict = NODE_SNAPSHOT_FAILED;
+        snprintf(q->why, sizeof q->why, "no memory");
+    }
+}
+
 void shell_fetch_run(struct node_job *job)
 {
     struct fetch_job *q = (struct fetch_job *)job;
@@ -190,6 +210,7 @@ void shell_fetch_run(struct node_job *job)
     q->header_parts = node_snapshot_header_parts(f->check);
     q->taken = node_snapshot_taken(f->check);
     q->certified = node_snapshot_certified(f->check);
+    choose_senders(q);
 }
 
 /* ---- the loop's side */
@@ -199,6 +220,7 @@ static void fetch_drop(struct node_job *job)
     struct fetch_job *q = (struct fetch_job *)job;
     free(q->frame);
     free(q->have);
+    free(q->senders);
     free(q);
 }
 
@@ -352,7 +374,9 @@ static uint32_t holder(const struct shell_snapshots *n, uint32_t *holders)
     *holders = 0;
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++) {
         if (!s->peers[i].up || n->fetch.lacks[i] == s->peers[i].serial ||
-            (!n->fetch.certified && i != n->fetch.source))
+            (!n->fetch.certified && i != n->fetch.source) ||
+            (n->fetch.senders != NULL &&
+             bft_set_find(n->fetch.senders, &s->peers[i].addr) == BFT_NO_SIGNER))
             continue;
         ++*holders;
         uint32_t load_now = load_of(&n->fetch, i);
@@ -405,7 +429,7 @@ static void ask_parts(struct shell_snapshots *n)
         give_up(n, "its head was not proven");
         f->again_ns = ++f->lies <= SHELL_FETCH_LIES ? 0 : f->again_ns;
     } else if (holders == 0 && f->under_way == 0)
-        give_up(n, "nobody holds it any more");
+        give_up(n, f->senders != NULL ? "no validator holds it" : "nobody holds it any more");
     else if (too_slow(n))
         give_up(n, "parts come too slowly");
 }
@@ -634,6 +658,11 @@ static void fetch_done(struct node_job *job)
     struct shell_fetch *f = &n->fetch;
     f->under_way--;
     f->resuming = false;
+    if (q->what != WORK_PART || q->senders != NULL) {
+        free(f->senders);
+        f->senders = q->senders;
+        q->senders = NULL;
+    }
     if (q->what == WORK_PART) {
         part_done(n, q);
     } else if (q->what == WORK_LOAD) {
@@ -677,5 +706,6 @@ void shell_fetch_free(struct shell_fetch *f)
 {
     drop_heads(f);
     free(f->have);
+    free(f->senders);
     close_work(f);
 }

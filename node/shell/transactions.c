@@ -21,6 +21,7 @@ struct tx_item {
     struct td_hash hash;
     struct exec_tx tx;
     bool good, hostile;
+    enum node_mempool_verdict funds; /* of a good one */
 };
 
 /* The transactions of one frame that were new here. */
@@ -59,13 +60,33 @@ struct tx_group {
     const struct exec_tx *txs[NODE_RECOVER_AHEAD_MAX];
 };
 
+/* Can the sender pay for this one alone?  The disk is read here and not on the loop, where the pool
+ * then finds the account in the cache; and senders without funds never get that far. */
+static enum node_mempool_verdict check_funds(struct node_shell *s, const struct exec_tx *tx)
+{
+    const struct exec_u256 gas = exec_u256_of(tx->gas_limit);
+    struct exec_u256 cost;
+    struct exec_account a;
+    node_chain_lock(s->chain);
+    const enum td_error err = node_chain_account(s->chain, &tx->sender, &a);
+    node_chain_unlock(s->chain);
+    if (err != TD_OK)
+        return NODE_MEMPOOL_UNREADABLE;
+    if (exec_u256_mul_checked(&cost, &gas, &tx->fee_cap) || exec_u256_add(&cost, &cost, &tx->value))
+        return NODE_MEMPOOL_FUNDS;
+    return exec_u256_cmp(&cost, &a.balance) <= 0 ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FUNDS;
+}
+
 static void recover(struct node_shell *s, struct tx_group *g)
 {
     const struct exec_recoverer by = node_chain_recoverer(s->chain); /* its block will ask again */
     node_chain_recover_ahead(s->chain, g->txs, g->count);
     for (uint32_t i = 0; i < g->count; i++) {
-        g->items[i]->good = exec_tx_recover_by(&g->items[i]->tx, &by) == EXEC_TX_OK;
-        g->items[i]->hostile = !g->items[i]->good;
+        struct tx_item *item = g->items[i];
+        item->hostile = exec_tx_recover_by(&item->tx, &by) != EXEC_TX_OK;
+        item->good = !item->hostile;
+        if (item->good)
+            item->funds = check_funds(s, &item->tx);
     }
     g->count = 0;
 }
@@ -185,7 +206,9 @@ static void tx_done(struct node_job *job)
     }
     for (uint32_t i = 0; i < t->count; i++) {
         const struct tx_item *item = &t->items[i];
-        if (item->good)
+        if (item->good && item->funds != NODE_MEMPOOL_OK)
+            node_mempool_count_refused(s->mempool, item->funds);
+        else if (item->good)
             add(s, there ? t->peer : P2P_NO_PEER, t->known, &item->tx, item->raw);
         else if (item->hostile && there)
             p2p_penalize(s->net, t->peer, 10, "invalid transaction");

@@ -10,6 +10,7 @@
 #include "node/snapshot/led.h"
 #include "node/snapshot/origin.h"
 #include "node/snapshot/sets.h"
+#include "node/state/leaf_kind.h"
 
 static const struct exec_tree_hasher HASHER = {td_p2_permute_many};
 
@@ -37,6 +38,7 @@ struct node_snapshot_check {
     uint32_t chunk_parts, chunks_in;
     struct node_snapshot_codes codes;
     bool planned;
+    bool doubtful;           /* a leaf that names a code may be a slot */
     struct exec_item *items; /* [EXEC_CHUNK_LEAVES], as the two below */
     struct node_leaf *leaves;
     struct td_p2_digest *nodes;
@@ -568,8 +570,12 @@ static enum node_snapshot_verdict take_chunk(struct node_snapshot_check *c, uint
         return say(c, NODE_SNAPSHOT_BAD, "leaves: not those of the state");
     for (uint32_t i = 0; i < count; i++) {
         const struct exec_account *a = &c->leaves[i].record.account;
-        if (a->code_bytes > 0 && !node_snapshot_codes_add(&c->codes, &a->code_hash, a->code_bytes))
+        struct exec_u256 slot;
+        if (a->code_bytes == 0)
+            continue;
+        if (!node_snapshot_codes_add(&c->codes, &a->code_hash, a->code_bytes))
             return no_memory(c);
+        c->doubtful |= c->head.hashed && node_leaf_as_slot(&slot, &c->leaves[i]);
     }
     if (sink != NULL && sink->leaves != NULL && !sink->leaves(sink->ctx, at, c->leaves, count))
         return say(c, NODE_SNAPSHOT_FAILED, "leaves could not be kept");
@@ -577,6 +583,13 @@ static enum node_snapshot_verdict take_chunk(struct node_snapshot_check *c, uint
 }
 
 /* ---- codes */
+
+/* With a doubtful leaf the list of codes may be what is wrong, and not this part of them. */
+static enum node_snapshot_verdict wrong_codes(struct node_snapshot_check *c, const char *why)
+{
+    return c->doubtful ? say(c, NODE_SNAPSHOT_FAILED, "peers differ on which leaves are contracts")
+                       : say(c, NODE_SNAPSHOT_BAD, why);
+}
 
 static enum node_snapshot_verdict take_codes(struct node_snapshot_check *c, uint32_t part,
                                              struct td_bytes bytes,
@@ -590,10 +603,10 @@ static enum node_snapshot_verdict take_codes(struct node_snapshot_check *c, uint
         struct td_bytes code = td_get_view(&r, k->list[i].len);
         td_keccak256(&hash, code.ptr, code.len);
         if (r.err != TD_OK || !td_hash_eq(&hash, &k->list[i].hash))
-            return say(c, NODE_SNAPSHOT_BAD, "codes: one is not what its account says");
+            return wrong_codes(c, "codes: one is not what its account says");
     }
     if (td_reader_finish(&r) != TD_OK)
-        return say(c, NODE_SNAPSHOT_BAD, "codes: more than there are");
+        return wrong_codes(c, "codes: more than there are");
     td_reader_init(&r, bytes.ptr, bytes.len);
     for (uint32_t i = k->first[part]; i < k->first[part + 1u]; i++) {
         struct td_bytes code = td_get_view(&r, k->list[i].len);

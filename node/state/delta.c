@@ -13,7 +13,7 @@
 #define AHEAD 8u                         /* nodes between prefetching a page and writing to it */
 #define SEGMENT_BYTES ((size_t)60 << 10) /* below malloc's threshold for mapping */
 
-enum row_kind { ROW_PAGE, ROW_CODE, ROW_KEYS, ROW_REDO, ROW_HISTORY };
+enum row_kind { ROW_PAGE, ROW_CODE, ROW_KEYS, ROW_RUN, ROW_REDO, ROW_HISTORY };
 
 /* Followed by its bytes, padded to 8.  Those of a code begin with its hash. */
 struct row {
@@ -275,9 +275,15 @@ static enum td_error stage_old_keys(const struct node_state *s, struct node_stat
     const uint64_t due = 2u * (uint64_t)d->inserted.count + KEYS_PER_BLOCK;
     d->drained = due < left ? (uint32_t)due : left;
     d->indexed = left > 0 && d->drained == left ? s->draining_end : s->indexed;
-    return d->drained == 0 ? TD_OK
-                           : add_bytes(d, ROW_KEYS, 0, s->draining.at + s->drained,
-                                       d->drained * sizeof *s->draining.at);
+    if (d->drained == 0)
+        return TD_OK;
+    const struct node_key_entry *first = s->draining.at + s->drained;
+    const enum td_error err = add_bytes(d, ROW_KEYS, 0, first, d->drained * sizeof *first);
+    if (err != TD_OK || d->drained == left)
+        return err;
+    const struct node_key_run run = {d->height, node_key_entry_prefix(first + d->drained),
+                                     s->indexed, s->draining_end};
+    return add_bytes(d, ROW_RUN, 0, &run, sizeof run);
 }
 
 /* ---- staging */
@@ -362,7 +368,8 @@ static enum td_error record_of_block(struct staging *g, struct exec_diff_record 
     const struct exec_state *block = g->source;
     const uint32_t accounts = exec_state_account_count(block);
     if (c->access >= accounts) {
-        out->value = exec_state_slot_at(block, c->access - accounts)->now;
+        *out = (struct exec_diff_record){.value =
+                                             exec_state_slot_at(block, c->access - accounts)->now};
         return TD_OK;
     }
     out->is_account = true;
@@ -520,6 +527,9 @@ static void put_row(struct store_chain *writer, const struct row *row, const uin
             memcpy(&e, bytes + at, sizeof e);
             store_chain_put_key(writer, node_key_entry_prefix(&e), e.index);
         }
+        break;
+    case ROW_RUN:
+        store_chain_put_item(writer, NODE_ITEM_KEY_RUN, td_bytes_of(bytes, row->len));
         break;
     case ROW_REDO:
         store_chain_put_redo(writer, height, td_bytes_of(bytes, row->len));

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/host/poseidon2_vector.h"
+#include "node/state/leaf_kind.h"
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "words are stored as they lie in memory");
 
@@ -10,7 +11,8 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "words are stored as t
 #define KIND_CODE 1u
 #define KIND_OFF 2u
 #define CODE_PART_BYTES 72u
-#define LIMB_MASK ((1u << 30) - 1u)
+#define LIMB_BITS 30u
+#define LIMB_MASK ((1u << LIMB_BITS) - 1u)
 #define LEAF_ELEMENTS 27u
 #define RECORD_ELEMENTS 30u
 #define AT_ONCE 64u
@@ -189,6 +191,19 @@ void node_leaves_value(struct exec_tree_leaf *out, const struct node_leaf *leave
 {
     for (size_t at = 0; at < count; at += AT_ONCE)
         value_some(out + at, leaves + at, count - at < AT_ONCE ? count - at : AT_ONCE);
+}
+
+bool node_leaf_as_slot(struct exec_u256 *out, const struct node_leaf *leaf)
+{
+    struct exec_tree_leaf plain;
+    struct td_p2_digest packed;
+    value_some(&plain, leaf, 1);
+    *out = exec_u256_of(0);
+    for (uint32_t bit = 0; bit < 8u * sizeof out->w; bit++)
+        out->w[bit / 64u] |= (uint64_t)(plain.value.e[bit / LIMB_BITS].v >> bit % LIMB_BITS & 1u)
+                             << bit % 64u;
+    exec_slot_value(&packed, out);
+    return td_p2_digest_eq(&packed, &plain.value);
 }
 
 void node_leaves_hash(struct td_p2_digest *out, const struct node_leaf *leaves, size_t count)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/state/leaf_kind.h"
 #include "node/state/state_internal.h"
 
 static int by_place(const void *place, const void *entry)
@@ -124,6 +125,25 @@ static enum td_error search_index(struct search *q)
     return err == TD_E_NOTFOUND ? TD_E_CORRUPT : err;
 }
 
+/* Looks at every leaf of an earlier state.  Keys never change, so today's leaves have them. */
+static enum td_error search_leaves(struct search *q)
+{
+    struct td_p2_digest best = {{{0}}}; /* the sentinel's */
+    uint32_t index = 0;
+    enum td_error err = TD_OK;
+    for (uint32_t i = 1; i < q->leaf_count && err == TD_OK; i++) {
+        err = node_state_leaf(q->s, q->leaf, NULL, i);
+        if (err == TD_OK && exec_key_cmp(&q->leaf->key, q->key) <= 0 &&
+            exec_key_cmp(&best, &q->leaf->key) < 0) {
+            best = q->leaf->key;
+            index = i;
+        }
+    }
+    if (err == TD_OK)
+        err = try_leaf(q, index);
+    return err == TD_E_NOTFOUND ? TD_E_CORRUPT : err;
+}
+
 enum td_error node_state_find(struct node_state *s, struct node_leaf *out, uint32_t *index,
                               const struct node_state_past *when, const struct td_p2_digest *key)
 {
@@ -136,8 +156,11 @@ enum td_error node_state_find(struct node_state *s, struct node_leaf *out, uint3
     enum td_error err = TD_E_NOTFOUND;
     if (hint->tag == key->e[3].v && hint->index < q.leaf_count)
         err = try_leaf(&q, hint->index);
+    /* The index passes over about (leaves now / leaves then) later keys.  The cheaper of the two
+     * searches takes the square root of the number of leaves at most. */
     if (err == TD_E_NOTFOUND)
-        err = search_index(&q);
+        err = (uint64_t)q.leaf_count * q.leaf_count < s->leaf_count ? search_leaves(&q)
+                                                                    : search_index(&q);
     if (err == TD_OK && when == NULL)
         *hint = (struct node_hint){key->e[3].v, q.index};
     *index = q.index;
@@ -160,7 +183,9 @@ enum td_error node_state_record(struct node_state *s, struct exec_diff_record *o
         return err;
     if (when != NULL && (err = node_state_leaf(s, &leaf, when, index)) != TD_OK)
         return err;
-    if (leaf.record.is_account != (slot == NULL))
+    if (leaf.record.is_account && slot != NULL) /* a snapshot gave it the wrong kind */
+        return node_leaf_as_slot(&out->value, &leaf) ? TD_OK : TD_E_CORRUPT;
+    if (!leaf.record.is_account && slot == NULL)
         return TD_E_CORRUPT;
     *out = leaf.record;
     return TD_OK;

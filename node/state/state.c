@@ -144,25 +144,55 @@ static enum td_error replay(struct node_state *s, const struct td_p2_digest *wan
     return td_p2_digest_eq(&root, want) ? TD_OK : TD_E_CORRUPT;
 }
 
-/* The keys of the leaves that the table may lack. */
-static enum td_error read_keys(struct node_state *s)
+/* The keys of the leaves `from` .. `end` - 1, sorted. */
+static enum td_error read_list(struct node_state *s, struct node_key_list *out, uint32_t from,
+                               uint32_t end)
 {
     struct node_leaf leaves[NODE_PAGE_WIDTH];
-    if (s->indexed == 0 || s->indexed > s->leaf_count)
-        return TD_E_CORRUPT;
-    if (!node_key_list_reserve(&s->filling, s->leaf_count - s->indexed))
+    if (!node_key_list_reserve(out, end - from))
         return TD_E_NOMEM;
-    for (uint32_t at = s->indexed; at < s->leaf_count;) {
+    for (uint32_t at = from; at < end;) {
         const uint32_t first = at - at % NODE_PAGE_WIDTH, left = s->leaf_count - first;
         const uint32_t count = left < NODE_PAGE_WIDTH ? left : NODE_PAGE_WIDTH;
         const enum td_error err = node_pages_read(leaves, s->db, first, count);
         if (err != TD_OK)
             return err;
-        for (; at - first < count; at++)
-            s->filling.at[s->filling.count++] = node_key_entry_of(&leaves[at - first].key, at);
+        for (; at - first < count && at < end; at++)
+            out->at[out->count++] = node_key_entry_of(&leaves[at - first].key, at);
     }
-    node_key_list_sort(&s->filling);
+    node_key_list_sort(out);
     return TD_OK;
+}
+
+/* The run that the newest block left unfinished; an empty one if there is none. */
+static enum td_error read_run(struct node_state *s, struct node_key_run *out)
+{
+    uint8_t memory[sizeof *out];
+    struct td_arena arena;
+    struct td_bytes row;
+    td_arena_init(&arena, memory, sizeof memory);
+    const enum td_error err = store_chain_item(s->db, NODE_ITEM_KEY_RUN, &arena, &row);
+    if (err != TD_E_NOTFOUND && (err != TD_OK || row.len != sizeof *out))
+        return err == TD_E_IO ? err : TD_E_CORRUPT;
+    if (err == TD_OK)
+        memcpy(out, row.ptr, sizeof *out);
+    if (err != TD_OK || out->height != s->height || out->first != s->indexed)
+        *out = (struct node_key_run){.first = s->indexed, .end = s->indexed};
+    return out->first <= out->end && out->end <= s->leaf_count ? TD_OK : TD_E_CORRUPT;
+}
+
+/* The keys of the leaves that the table may lack. */
+static enum td_error read_keys(struct node_state *s)
+{
+    struct node_key_run run;
+    enum td_error err = s->indexed == 0 ? TD_E_CORRUPT : read_run(s, &run);
+    if (err == TD_OK)
+        err = read_list(s, &s->draining, run.first, run.end);
+    if (err != TD_OK)
+        return err;
+    s->draining_end = run.end;
+    s->drained = run.prefix == 0 ? 0 : node_key_list_rank(&s->draining, run.prefix - 1u);
+    return read_list(s, &s->filling, run.end, s->leaf_count);
 }
 
 /* ---- life */

@@ -70,6 +70,14 @@ struct node_redo_entry {
     struct td_p2_digest digest;
 };
 
+/* How far a run of keys was written with block `height`: the table has the leaves from `first` up
+ * to `end` whose prefix is below `prefix`.  Stored as it lies, little-endian. */
+#define NODE_ITEM_KEY_RUN 34u
+struct node_key_run {
+    uint64_t height, prefix;
+    uint32_t first, end;
+};
+
 #define NODE_EXPECTED_MAX 64u
 
 struct node_state {

@@ -21,7 +21,7 @@ struct bench_pool {
     uint64_t block;
 };
 
-static void account(void *self, const struct td_addr *addr, uint64_t *nonce,
+static bool account(void *self, const struct td_addr *addr, uint64_t *nonce,
                     struct exec_u256 *balance)
 {
     const struct bench_pool *b = self;
@@ -29,6 +29,7 @@ static void account(void *self, const struct td_addr *addr, uint64_t *nonce,
     memcpy(&s, addr->b, sizeof s);
     *nonce = b->nonces[s];
     *balance = (struct exec_u256){{0, 1, 0, 0}};
+    return true;
 }
 
 static void pool_open(struct bench_pool *b)

@@ -14,6 +14,7 @@ struct pool_chain { /* what the port answers */
     uint64_t nonce[POOL_SENDERS];
     struct exec_u256 balance[POOL_SENDERS];
     uint64_t asked;
+    bool unreadable;
 };
 
 static inline struct td_addr pool_addr(uint32_t sender)
@@ -31,14 +32,17 @@ static inline uint32_t pool_sender(const struct td_addr *a)
            (uint32_t)a->b[3] << 24;
 }
 
-static inline void pool_account(void *self, const struct td_addr *addr, uint64_t *nonce,
+static inline bool pool_account(void *self, const struct td_addr *addr, uint64_t *nonce,
                                 struct exec_u256 *balance)
 {
     struct pool_chain *c = self;
     uint32_t s = pool_sender(addr);
     c->asked++;
+    if (c->unreadable)
+        return false;
     *nonce = s < POOL_SENDERS ? c->nonce[s] : 0;
     *balance = s < POOL_SENDERS ? c->balance[s] : exec_u256_of(0);
+    return true;
 }
 
 /* Every field of the hash differs when the number does. */

@@ -78,16 +78,19 @@ static uint32_t get_validators(void *self, struct node_rpc_validator *out, uint3
     return count;
 }
 
-static void get_account(void *self, const struct td_addr *addr, uint64_t *nonce,
+static bool get_account(void *self, const struct td_addr *addr, uint64_t *nonce,
                         struct exec_u256 *balance)
 {
     struct rpc_world *w = self;
     struct exec_account a;
     node_chain_lock(w->bed.chain);
-    node_chain_account(w->bed.chain, addr, &a);
+    const enum td_error err = node_chain_account(w->bed.chain, addr, &a);
     node_chain_unlock(w->bed.chain);
+    if (err != TD_OK)
+        return false;
     *nonce = a.nonce;
     *balance = a.balance;
+    return true;
 }
 
 /* ---- life: the database is a file of the bed's name in a folder of its own */

@@ -2,12 +2,14 @@
  * blocks in both, with a cache that holds nothing for long, commits that lag, and restarts. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/chain/chain_internal.h"
 #include "node/state/build.h"
 #include "node/state/state_internal.h"
+#include "tests/node/ambiguous.h"
 #include "tests/node/chain_bed.h"
 
 #define CACHE_BYTES 32768u
@@ -223,7 +225,7 @@ Test(chain_state, what_opening_redoes_is_bounded)
     const struct node_state *s = bed.chain->state;
     cr_expect_eq(s->redo_count, NODE_REDO_BLOCKS);
     cr_expect_gt(s->dirty_count, 0);
-    cr_expect_lt(s->filling.count, s->leaf_count / 3u);
+    cr_expect_lt(s->draining.count + s->filling.count, s->leaf_count / 3u);
     expect_state(BLOCKS, true);
 }
 
@@ -387,4 +389,106 @@ Test(chain_state, a_leaf_has_one_encoding_and_hashes_as_in_the_executor)
                   (node_leaf_write(again, &back) == used && memcmp(again, bytes, used) == 0));
         bytes[bit / 8u] ^= (uint8_t)(1u << bit % 8u);
     }
+}
+
+/* The entries so far, executed and committed without the model. */
+static void plain_block(void)
+{
+    struct node_executed executed;
+    bed_block(&bed, false);
+    cr_assert_eq(bed_execute(&bed, &executed), TD_OK, "%s", node_chain_why(bed.chain));
+    bed_commit(&bed, &executed);
+    node_executed_free(&executed);
+}
+
+/* Rebuilds the state as a snapshot would that calls this slot an account. */
+static void plant_account(const struct exec_u256 *value)
+{
+    static struct node_leaf leaves[256];
+    const struct exec_cursor *cursor = node_chain_cursor(bed.chain);
+    const struct exec_tree_head head = {cursor->tree_root, cursor->leaf_count};
+    uint32_t planted = 0;
+    cr_assert_leq(head.leaf_count, 256);
+    cr_assert_eq(node_pages_read(leaves, bed.reader, 0, head.leaf_count), TD_OK);
+    for (uint32_t i = 0; i < head.leaf_count; i++)
+        if (exec_u256_eq(&leaves[i].record.value, value)) {
+            leaves[i].record = ambiguous_record();
+            planted++;
+        }
+    cr_assert_eq(planted, 1);
+    struct node_state_build *b = node_state_build_new(bed.writer, &bed.error);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    cr_assert_eq(node_state_build_add(b, leaves, head.leaf_count), TD_OK);
+    cr_assert_eq(node_state_build_end(b, cursor->number, &head), TD_OK);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    node_state_build_free(b);
+    reopen(CACHE_BYTES);
+}
+
+Test(chain_state, a_slot_that_came_as_an_account_is_read_and_written)
+{
+    const struct exec_u256 zero = exec_u256_of(0);
+    uint8_t init[AMBIGUOUS_CODE_BYTES + sizeof INIT], range[64] = {[63] = 1};
+    struct exec_u256 got;
+    const struct exec_u256 value = ambiguous_code(init);
+    memcpy(init + AMBIGUOUS_CODE_BYTES, INIT, sizeof INIT);
+    init[AMBIGUOUS_CODE_BYTES + 4u] += AMBIGUOUS_CODE_BYTES; /* where the deployed code begins */
+    bed_create(&bed, 0, td_bytes_of(init, sizeof init));
+    bed_block(&bed, false);
+    cr_assert_eq(node_ledger_execute_as(&model, &bed.header, bed.entries, 1, NULL), TD_OK);
+    contract = model.result.txs[0].receipt.created;
+    cr_assert_eq(bed_execute(&bed, &waiting[0].executed), TD_OK);
+    bed_commit(&bed, &waiting[0].executed);
+    node_executed_free(&waiting[0].executed);
+    plant_account(&value);
+    cr_assert_eq(node_chain_slot_at(bed.chain, 1, &contract, &zero, &got), TD_OK);
+    cr_expect(exec_u256_eq(&got, &value));
+    bed_call(&bed, 0, &contract, td_bytes_of(range, sizeof range));
+    plain_block();
+    cr_assert_eq(node_chain_slot_at(bed.chain, 2, &contract, &zero, &got), TD_OK);
+    cr_expect_eq(got.w[0], 2);
+    cr_expect_eq(node_chain_verify(bed.reader, &bed.error), TD_OK, "%s", bed.error.text);
+    struct node_leaf other = {.record = ambiguous_record()};
+    other.record.account.nonce++;
+    cr_expect_not(node_leaf_as_slot(&got, &other));
+}
+
+/* Shown by taking the index away: most of its rows are of later leaves. */
+Test(chain_state, proofs_of_a_small_early_state_do_not_scan_the_index)
+{
+    sqlite3 *db;
+    bed.keep_history = true;
+    reopen(CACHE_BYTES);
+    run_to(1);
+    const uint32_t then = model.cursor.leaf_count;
+    while (model.cursor.leaf_count <= then * then)
+        run_block();
+    reopen(CACHE_BYTES);
+    cr_assert_eq(sqlite3_open(bed.own_path, &db), SQLITE_OK);
+    cr_assert_eq(sqlite3_exec(db, "DELETE FROM keys", NULL, NULL, NULL), SQLITE_OK);
+    sqlite3_close(db);
+    for (uint32_t i = 0; i < 2u * WATCHED; i++) {
+        struct td_p2_digest keys[2];
+        struct proof got;
+        watched_keys(keys, i / 2u);
+        cr_assert_eq(node_chain_proof_at(bed.chain, 1, &keys[i % 2u], &got.place, got.siblings),
+                     TD_OK);
+        cr_expect_arr_eq(&got, &seen[1].proofs[i % 2u][i / 2u], sizeof got);
+    }
+}
+
+Test(chain_state, a_run_of_keys_ends_although_the_node_restarts_after_every_block)
+{
+    reopen(0);
+    const struct node_state *s = bed.chain->state;
+    while (s->draining.count < s->drained + 130u)
+        run_block();
+    const uint32_t end = s->draining_end, blocks = (s->draining.count - s->drained + 63u) / 64u;
+    for (uint32_t i = 0; i < blocks; i++) {
+        reopen(0);
+        plain_block();
+    }
+    reopen(0);
+    cr_expect_eq(bed.chain->state->indexed, end);
+    cr_expect_eq(node_chain_verify(bed.reader, &bed.error), TD_OK, "%s", bed.error.text);
 }

@@ -863,3 +863,14 @@ Test(mempool, a_sender_waits_behind_a_held_successor_of_one_that_came_back)
     release(100);
     TAKES(&w, 1);
 }
+
+Test(mempool, an_unreadable_account_keeps_what_was_known)
+{
+    cr_assert_eq(add(1, 0, 10, 1), NODE_MEMPOOL_OK);
+    hold(1, 1);
+    chain.unreadable = true;
+    cr_expect_eq(add(1, 1, 10, 1), NODE_MEMPOOL_UNREADABLE);
+    release(1);
+    cr_expect(found(1).executable);
+    cr_expect_eq(next(1), 1);
+}

@@ -3,6 +3,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "base/core/hex.h"
 #include "consensus/message.h"
 #include "executor/tree.h"
+#include "node/chain/chain_internal.h"
 #include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 
@@ -147,6 +149,105 @@ Test(rpc_proof, an_archive_answers_for_an_old_block_as_it_did_then)
     }
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[],\"0x0\""),
                               "an archive that began later"));
+}
+
+/* A block that RPC has not been told of. */
+static void execute_only(void)
+{
+    struct node_executed executed;
+    bed_transfer(&w.bed, 0, &(struct td_addr){{0xab, [19] = 1}}, 5);
+    bed_block(&w.bed, false);
+    cr_assert_eq(bed_execute(&w.bed, &executed), TD_OK);
+    node_executed_free(&executed);
+}
+
+Test(rpc_proof, a_numbered_block_is_not_replaced_by_a_later_one)
+{
+    execute_only();
+    const char *p = rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[],\"0x1\"");
+    cr_expect_not_null(strstr(p, "state of block 1 is not available"), "%.200s", p);
+    p = rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[],\"latest\"");
+    cr_expect_not_null(strstr(p, "\"blockNumber\":\"0x2\""), "%.200s", p);
+}
+
+/* A clock that moves by `step_ns` at each reading.  After `quiet` readings it executes a block at
+ * each one that finds the chain's lock free, `blocks` in all. */
+static struct busy {
+    uint64_t now_ns, step_ns;
+    uint32_t quiet, blocks;
+} busy;
+
+static uint64_t busy_clock(void *ctx)
+{
+    (void)ctx;
+    if (busy.quiet > 0) {
+        busy.quiet--;
+    } else if (busy.blocks > 0 && pthread_rwlock_trywrlock(&w.bed.chain->lock) == 0) {
+        pthread_rwlock_unlock(&w.bed.chain->lock);
+        busy.blocks--;
+        execute_only();
+    }
+    return busy.now_ns += busy.step_ns;
+}
+
+static const char *prove_256_slots(struct busy how)
+{
+    char slots[256u * 6u];
+    for (size_t i = 0; i < 256u; i++)
+        memcpy(slots + 6u * i, "\"0x7\",", 6);
+    slots[sizeof slots - 1u] = '\0';
+    busy = how;
+    w.rpc->backend.clock.mono_ns = busy_clock;
+    return rpc_call(&w, 0, "eth_getProof", "\"" CONTRACT "\",[%s],\"latest\"", slots);
+}
+
+Test(rpc_proof, blocks_go_on_during_a_long_proof_which_is_of_one_state)
+{
+    const struct exec_u256 seven = exec_u256_of(7);
+    struct td_p2_digest key;
+    exec_key_slot(&key, &(struct td_addr){{0xab, [19] = 1}}, &seven);
+    for (uint32_t blocks = 1; blocks <= 9u; blocks += 8u) { /* 9: up to the last attempt */
+        const uint64_t before = node_chain_executed(w.bed.chain);
+        json_t *p =
+            json_loads(prove_256_slots((struct busy){.quiet = 8, .blocks = blocks}), 0, NULL);
+        const json_t *slots = json_object_get(p, "storageProof");
+        cr_assert_eq(json_array_size(slots), 256);
+        cr_expect_gt(node_chain_executed(w.bed.chain), before);
+        check(p, json_object_get(json_array_get(slots, 0), "proof"), &key, true);
+        check(p, json_object_get(json_array_get(slots, 255), "proof"), &key, true);
+        json_decref(p);
+    }
+}
+
+Test(rpc_proof, a_proof_has_bounded_time_and_less_of_it_under_the_lock)
+{
+    const struct busy chased = {.step_ns = 2000000, .quiet = 8, .blocks = 9};
+    cr_expect_not_null(strstr(prove_256_slots(chased), "ask for fewer slots"));
+    restart_as_archive();
+    const struct busy slow = {.now_ns = busy.now_ns, .step_ns = 100000000};
+    cr_expect_not_null(strstr(prove_256_slots(slow), "ask for fewer slots"));
+}
+
+Test(rpc_proof, an_account_that_cannot_be_read_is_not_taken_for_empty)
+{
+    struct exec_account account;
+    struct exec_tx tx;
+    char raw[600];
+    sqlite3 *db;
+    cr_assert_eq(sqlite3_open(w.bed.path, &db), SQLITE_OK);
+    cr_assert_eq(sqlite3_exec(db, "DELETE FROM keys", NULL, NULL, NULL), SQLITE_OK);
+    sqlite3_close(db);
+    restart_as_archive();
+    cr_expect_eq(node_chain_account(w.bed.chain, &w.bed.genesis->accounts[0].addr, &account),
+                 TD_E_CORRUPT);
+    bed_transfer(&w.bed, 0, &(struct td_addr){{0x99}}, 5);
+    const struct td_bytes entry = w.bed.entries[0];
+    cr_assert_eq(exec_tx_decode(&tx, &w.bed.arena, entry, w.bed.genesis->chain_id), EXEC_TX_OK);
+    cr_assert_eq(exec_tx_recover(&tx), EXEC_TX_OK);
+    cr_expect_eq(node_mempool_add(w.pool, &tx, entry, 1), NODE_MEMPOOL_UNREADABLE);
+    cr_assert_eq(td_hex_encode(raw, sizeof raw, TD_HEX_PREFIXED, entry.ptr, entry.len), TD_OK);
+    const char *p = rpc_call(&w, 0, "eth_sendRawTransaction", "\"%s\"", raw);
+    cr_expect_not_null(strstr(p, "\"code\":-32603,\"message\":\"state: "), "%s", p);
 }
 
 Test(rpc_proof, certificates_come_back)

@@ -720,13 +720,15 @@ Test(shell, a_rotten_block_is_fetched_again, .fini = tear_down)
     bed.node[1].follower = true;
     shell_bed_start(&bed, 0);
     shell_bed_start(&bed, 1);
-    /* Fast blocks share certificates: one of these has a payload and one of its own. */
+    /* Fast blocks share certificates: one of these has a payload and one of its own.  Each
+     * gets a block to itself, and both nodes have them all before a copy is damaged. */
     for (uint64_t nonce = 0; nonce < 20; nonce++) {
         cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &tx), NODE_MEMPOOL_OK);
-        SHELL_BED_UNTIL(&bed, 20, shell_bed_head(&bed, 0) >= 2u * nonce);
+        SHELL_BED_UNTIL(&bed, 20, executed_txs(0) > nonce);
     }
+    const uint64_t last = bed.node[0].shell->executed;
     for (uint64_t i = 1; i <= 2; i++) {
-        SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 20u + 200u * (i - 1u));
+        SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) > last + 200u * (i - 1u));
         store_fault_disk_set(STORE_FAULT_FLIP);
         SHELL_BED_UNTIL(&bed, 40, rows_mended() >= i);
         store_fault_disk_set(STORE_FAULT_NONE);
@@ -736,6 +738,19 @@ Test(shell, a_rotten_block_is_fetched_again, .fini = tear_down)
     check_database(0);
     check_database(1);
     cr_expect_eq(bed.errors, 0);
+}
+
+/* Or the look never reaches the newest block, and never returns to the oldest. */
+Test(shell, looking_for_rot_outruns_fast_blocks, .fini = tear_down)
+{
+    shell_bed_init(&bed, 1, 0);
+    shell_bed_start(&bed, 0);
+    struct node_shell *s = bed.node[0].shell;
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) >= 100 && !s->mend.looking);
+    s->mend = (struct shell_mend){.next = 1, .head = node_shell_head(s) - 40u, .peer = BFT_NO_PEER};
+    shell_look_next(s);
+    SHELL_BED_UNTIL(&bed, 20, s->mend.next > 1);
+    cr_expect_gt(s->mend.next, 80);
 }
 
 Test(shell, what_only_this_node_had_cannot_be_mended, .fini = tear_down)

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
+#include "node/mempool/mempool_internal.h"
 #include "node/shell/gossip.h"
 #include "tests/node/genesis_of.h"
 #include "tests/node/shell_bed.h"
@@ -24,9 +25,8 @@ static uint32_t pooled(uint32_t node)
 }
 
 /* Two of four validators make no blocks: what the second has came by gossip. */
-static uint64_t frames_for_transfers(uint32_t version)
+static void start_two(uint32_t version)
 {
-    struct td_hash hash;
     shell_bed_init_as(
         &bed, &(struct shell_bed_chain){.validators = 4, .interval_ms = 1000, .version = version});
     shell_bed_start(&bed, 0);
@@ -34,6 +34,12 @@ static uint64_t frames_for_transfers(uint32_t version)
     SHELL_BED_UNTIL(&bed, 20,
                     p2p_peer_count(bed.node[0].shell->net) == 1 &&
                         p2p_peer_count(bed.node[1].shell->net) == 1);
+}
+
+static uint64_t frames_for_transfers(uint32_t version)
+{
+    struct td_hash hash;
+    start_two(version);
     const uint64_t before = bed.node[1].shell->stats.messages;
     for (uint32_t nonce = 0; nonce < TRANSFERS; nonce++)
         cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &hash), NODE_MEMPOOL_OK);
@@ -49,6 +55,35 @@ Test(shell_gossip, version_2_bundles_transactions, .fini = tear_down)
 Test(shell_gossip, version_1_sends_the_frames_of_release_0_1, .fini = tear_down)
 {
     cr_expect_geq(frames_for_transfers(1), TRANSFERS);
+}
+
+static bool everybody_is_rich(void *self, const struct td_addr *addr, uint64_t *nonce,
+                              struct exec_u256 *balance)
+{
+    (void)addr;
+    ++*(uint32_t *)self;
+    *nonce = 0;
+    *balance = exec_u256_of(UINT64_MAX);
+    return true;
+}
+
+Test(shell_gossip, senders_without_funds_cause_no_read_on_the_loop, .fini = tear_down)
+{
+    static uint32_t asked[2];
+    struct node_mempool_tx found;
+    struct td_hash hash;
+    start_two(2);
+    for (uint32_t i = 0; i < 2; i++) {
+        bed.node[i].shell->mempool->options.account = everybody_is_rich;
+        bed.node[i].shell->mempool->options.accounts_self = &asked[i];
+    }
+    for (uint32_t from = 100; from < 110; from++)
+        cr_assert_eq(shell_bed_transfer(&bed, 0, from, 0, &hash), NODE_MEMPOOL_OK);
+    cr_assert_eq(shell_bed_transfer(&bed, 0, 2, 0, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 20, node_mempool_find(bed.node[1].shell->mempool, &hash, &found));
+    cr_expect_eq(pooled(1), 1);
+    cr_expect_lt(asked[1], 10);
+    cr_expect_geq(bed.node[1].shell->mempool->stats.refused[NODE_MEMPOOL_FUNDS], 10);
 }
 
 Test(shell_gossip, only_well_framed_bundles_are_decoded)

@@ -8,6 +8,7 @@
 
 #include "node/chain/recent.h"
 #include "node/shell/snapshot.h"
+#include "tests/node/ambiguous.h"
 #include "tests/node/snapshot_bed.h"
 
 static struct shell_bed bed;
@@ -310,6 +311,75 @@ Test(snapshot, an_old_state_does_not_pass_for_a_new_one, .fini = tear_down)
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= 110 || node_shell_exit_code(s) != 0);
     cr_expect_eq(node_shell_exit_code(s), 0, "blocks come, one by one");
     cr_expect_eq(bed.errors, 0);
+}
+
+Test(snapshot, a_node_that_signs_takes_leaves_from_validators_only, .fini = tear_down)
+{
+    shell_bed_init_as(
+        &bed, &(struct shell_bed_chain){.validators = 1, .interval_ms = 20, .batch_blocks = 16});
+    bed.snapshot_blocks = 30;
+    bed.node[1].follower = bed.node[2].follower = true;
+    snprintf(file, sizeof file, "%s/snapshot", bed.dir);
+    for (uint32_t i = 0; i < 2; i++) {
+        shell_bed_start(&bed, i);
+        bed.node[i].shell->snapshots->blocks = UINT64_MAX;
+    }
+    const uint64_t height = snapshot_bed_make(&bed, 0, 32, file);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 1) >= 70);
+    serve(1, file, height);
+    bed.node[3].follower = false;
+    shell_bed_start(&bed, 3);
+    struct node_shell *s = bed.node[3].shell;
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 3) >= 70 || node_shell_exit_code(s) != 0);
+    cr_expect_eq(node_shell_exit_code(s), 0, "it syncs blocks");
+    shell_bed_stop(&bed, 3);
+    shell_bed_start(&bed, 2);
+    SHELL_BED_UNTIL(&bed, 60, node_shell_exit_code(bed.node[2].shell) == NODE_SHELL_AGAIN);
+}
+
+/* A chunk of leaves in which the slot of this value is called an account.  Returns its length. */
+static size_t plant_account(uint8_t *out, struct td_bytes chunk, const struct exec_u256 *value)
+{
+    size_t len = 0;
+    for (size_t at = 0, used; at < chunk.len; at += used) {
+        struct node_leaf leaf;
+        used = node_leaf_read(&leaf, chunk.ptr + at, chunk.len - at);
+        cr_assert_gt(used, 0);
+        if (exec_u256_eq(&leaf.record.value, value))
+            leaf.record = ambiguous_record();
+        len += node_leaf_write(out + len, &leaf);
+    }
+    return len;
+}
+
+Test(snapshot, a_made_up_contract_gets_no_honest_peer_blamed, .fini = tear_down)
+{
+    static uint8_t code[AMBIGUOUS_CODE_BYTES], part[1u << 16], planted[1u << 16];
+    const struct exec_u256 value = ambiguous_code(code);
+    const struct shell_bed_tx call = {.from = 2, .gas_limit = 500000, .to = SHELL_BED_WRITER};
+    struct node_snapshot_file *f;
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1,
+                                                      .batch_blocks = 10,
+                                                      .code = td_bytes_of(code, sizeof code)});
+    snprintf(file, sizeof file, "%s/snapshot", bed.dir);
+    shell_bed_start(&bed, 0);
+    cr_assert_eq(shell_bed_send(&bed, 0, &call), NODE_MEMPOOL_OK);
+    (void)snapshot_bed_make(&bed, 0, 32, file);
+    cr_assert_eq(node_snapshot_file_open(&f, file, NODE_SNAPSHOT_READ), TD_OK);
+    struct node_snapshot_check *c = node_snapshot_check_new(bed.genesis, bed.secp);
+    enum node_snapshot_verdict v = NODE_SNAPSHOT_OK;
+    uint32_t p = 0;
+    for (; v == NODE_SNAPSHOT_OK && node_snapshot_file_has(f, p); p++) {
+        struct td_bytes bytes = td_bytes_of(part, node_snapshot_file_bytes(f, p));
+        cr_assert(bytes.len < sizeof part && node_snapshot_file_get(f, p, part) == TD_OK);
+        if (p == 1u + node_snapshot_header_parts(c))
+            bytes = td_bytes_of(planted, plant_account(planted, bytes, &value));
+        v = node_snapshot_take(c, p, bytes, NULL);
+    }
+    cr_expect_eq(p, 3u + node_snapshot_header_parts(c), "the leaves pass, the codes do not");
+    cr_expect_eq(v, NODE_SNAPSHOT_FAILED, "%s", node_snapshot_why(c));
+    node_snapshot_check_free(c);
+    node_snapshot_file_close(f);
 }
 
 /* Blocks may have come while what an earlier life had fetched was judged. */

@@ -73,16 +73,19 @@ static uint32_t get_validators(void *self, struct node_rpc_validator *out, uint3
     return 1;
 }
 
-static void get_account(void *self, const struct td_addr *addr, uint64_t *nonce,
+static bool get_account(void *self, const struct td_addr *addr, uint64_t *nonce,
                         struct exec_u256 *balance)
 {
     struct exec_account a;
     (void)self;
     node_chain_lock(bed.chain);
-    node_chain_account(bed.chain, addr, &a);
+    const enum td_error err = node_chain_account(bed.chain, addr, &a);
     node_chain_unlock(bed.chain);
+    if (err != TD_OK)
+        return false;
     *nonce = a.nonce;
     *balance = a.balance;
+    return true;
 }
 
 static void add_block(void)
