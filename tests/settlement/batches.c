@@ -208,7 +208,7 @@ static int fetch(uint64_t number, int argc, char **argv)
                                           .nodes = argc > 2 ? (const char *const *)&argv[2] : NULL,
                                           .node_count = argc > 2};
     struct node_l1_fetched fetched;
-    struct node_l1_fetch *f;
+    struct node_l1_fetch *f = NULL;
     need(node_l1_connect(&cli, stderr, argv[0], &config.rpc) == NODE_EXIT_OK &&
              l1_rpc_head(config.rpc, L1_LATEST, &config.head) == TD_OK &&
              node_l1_fetch_new(&f, &config) == TD_OK,

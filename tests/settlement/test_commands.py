@@ -29,7 +29,7 @@ CONTRACTS = ROOT / "build/forge/out"
 OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
 PATIENCE_S = 90
 PRUNED = error("pruned history unavailable", 4444)
-STATUS, COMMIT = "0x200d2ed2", "0xfeb4b3f8"
+STATUS, COMMIT, COUNCIL = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c"
 
 
 def without_block_0(method, params):
@@ -183,6 +183,8 @@ class Settle(Settling):
     def lacks_batch_1(method, params):
         if method == "eth_call" and params[0]["data"] == STATUS:
             return {"result": "0x" + "".join(f"{v:064x}" for v in (1, 1, 1, 30, 0, 0, 1, 0))}
+        if method == "eth_call" and params[0]["data"] == COUNCIL:  # release 0.1 has none
+            return error("execution reverted", 3)
         return method == "eth_estimateGas" and params[0]["data"].startswith(COMMIT) and {"result": hex(150_000)}
 
     def test_data_is_cut_to_what_l1_and_the_endpoint_take(self):
