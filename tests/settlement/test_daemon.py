@@ -438,13 +438,16 @@ class Proving(Case):
 
     def setUp(self):
         self.home, self.process = self.net / "n0", None
-        for path in (*(self.home / "l1").glob("*.db*"), self.home / "data/l1/proving",
-                     self.home / "data/l1/status.json"):
-            path.unlink(missing_ok=True)
-        for path in (self.home / "data").glob("jobs.db*"):
+        for path in (self.home / "l1").glob("*.db*"):
             path.unlink()
+        self.forget_proofs()
         self.endpoint = self.enterContext(Endpoint(self.l1.url))
         self.addCleanup(self.stop)
+
+    def forget_proofs(self):
+        data = self.home / "data"
+        for path in (*data.glob("jobs.db*"), data / "l1/proving", data / "l1/status.json"):
+            path.unlink(missing_ok=True)
 
     def proving(self):
         path = self.home / "data/l1/status.json"
@@ -469,7 +472,7 @@ class Proving(Case):
         self.stop()
         self.l1.request("anvil_setCode", [verifier, RETURNS_TRUE])
         self.prove(self.consumer)
-        (self.home / "data/l1/proving").unlink()  # it names the next proof, of one batch
+        self.forget_proofs()  # the next one, of one batch, is planned already
         self.settle_in_proofs_of(self.blocks_of_two)
         self.wait("a proof of the next two", lambda: self.proving() == [first, first + 1])
         self.stop()
