@@ -29,13 +29,16 @@ static enum td_error keep_block(struct rebuild *r, const struct bft_header *h,
 {
     struct node_chain_point point;
     enum td_error err = node_chain_point_at(r->chain, h->height, &point);
-    err = err == TD_OK ? rebuild_begin(r) : rebuild_fail_database(r, err, td_error_text(err));
     if (err != TD_OK)
-        return err;
+        return rebuild_fail_database(r, err, td_error_text(err));
     put_block(r, h, entry, executed);
     rebuild_position_of(&r->at, &point.cursor, &point.batch);
     r->out->at.escapes += h->end_batch ? 1u : 0u;
-    return rebuild_commit(r);
+    r->row_bytes += executed->state_bytes;
+    if (!h->end_batch && !rebuild_commit_due(r)) /* only its last block shows a batch to be true */
+        return TD_OK;
+    err = rebuild_commit(r);
+    return err == TD_OK && !h->end_batch ? rebuild_begin(r) : err;
 }
 
 static enum td_error next_block(struct rebuild *r, const struct node_l1_fetched *batch,
@@ -50,10 +53,7 @@ static enum td_error next_block(struct rebuild *r, const struct node_l1_fetched 
         return rebuild_fail(r, err, "batch %" PRIu64 ", %s", c->number, node_chain_why(r->chain));
     if ((h.end_batch || h.height == c->last_block) &&
         !td_hash_eq(&executed.core.batch_hash, &batch->batch.hash))
-        err = rebuild_fail(r, TD_E_CORRUPT,
-                           "escape batch %" PRIu64 " is false: executing its entries gives another "
-                           "result. Tell the chain's council before the batch is final",
-                           c->number);
+        err = rebuild_fail_false(r, c, "executing its entries gives another result");
     else
         err = keep_block(r, &h, entry, &executed);
     node_executed_free(&executed);
@@ -114,6 +114,8 @@ enum td_error rebuild_escape(struct rebuild *r, const struct node_l1_fetched *ba
                            "the endpoint's events are not the entries of escape batch %" PRIu64
                            "; try another endpoint",
                            c->number);
+    else
+        err = rebuild_begin(r);
     for (uint64_t i = node_chain_cursor(r->chain)->inbox_index; i < c->inbox_to && err == TD_OK;
          i++)
         err = next_block(r, batch, entries[i - c->inbox_from]);

@@ -8,23 +8,17 @@
 #include "node/chain/record.h"
 #include "node/rebuild/rebuild_internal.h"
 
-#define COMMIT_BYTES ((size_t)64 << 20)
-
 struct work {
     struct rebuild *r;
     struct node_l1_fetched *fetched;
     const struct node_closed *closed;
     struct td_bytes frames;
     uint32_t message_count;
-    size_t row_bytes; /* put since the last commit */
 };
 
 static enum td_error false_batch(const struct work *w, const char *what)
 {
-    const uint64_t number = w->closed->number;
-    return rebuild_fail(w->r, TD_E_CORRUPT,
-                        "batch %" PRIu64 " is false: %s. Stop before it with --batches %" PRIu64,
-                        number, what, number);
+    return rebuild_fail_false(w->r, w->closed, what);
 }
 
 /* ---- the data as a whole */
@@ -110,16 +104,14 @@ static enum td_error apply_diff(struct work *w, uint64_t height, struct td_bytes
     if (err != TD_OK)
         return false_batch(w, "a diff does not fit the state, unless the database is damaged");
     node_state_delta_put(delta, r->writer);
-    w->row_bytes += node_state_delta_bytes(delta);
+    r->row_bytes += node_state_delta_bytes(delta);
     node_state_delta_free(delta);
     return TD_OK;
 }
 
-/* The state's cache holds on to all that is not committed. */
 static enum td_error commit_part(struct work *w)
 {
     struct rebuild *r = w->r;
-    w->row_bytes = 0;
     r->at.begun = w->fetched->batch.hash;
     r->at.has_cursor = false;
     const enum td_error err = rebuild_commit(r);
@@ -130,7 +122,6 @@ static enum td_error apply_diffs(struct work *w)
 {
     struct rebuild *r = w->r;
     const struct node_closed *c = w->closed;
-    const size_t most = r->options->commit_bytes > 0 ? r->options->commit_bytes : COMMIT_BYTES;
     struct td_reader in;
     enum td_error err = TD_OK;
     td_reader_init(&in, w->frames.ptr, w->frames.len);
@@ -139,7 +130,7 @@ static enum td_error apply_diffs(struct work *w)
         exec_data_frame(&in, c->version, &frame);
         if (height <= r->at.height) /* before an interruption */
             continue;
-        if (w->row_bytes >= most)
+        if (rebuild_commit_due(r))
             err = commit_part(w);
         if (err == TD_OK && frame.diff.len > EXEC_DIFF_NOTHING_BYTES)
             err = apply_diff(w, height, frame.diff);

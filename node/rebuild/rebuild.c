@@ -9,6 +9,7 @@
 
 /* Address space for one block's diff, which takes 700 bytes an entry (executor/tree/diff.h). */
 #define ARENA_BYTES ((size_t)4 << 30)
+#define COMMIT_BYTES ((size_t)64 << 20)
 
 enum td_error rebuild_fail(struct rebuild *r, enum td_error err, const char *format, ...)
 {
@@ -22,6 +23,18 @@ enum td_error rebuild_fail(struct rebuild *r, enum td_error err, const char *for
 enum td_error rebuild_fail_source(struct rebuild *r, enum td_error err, uint64_t batch)
 {
     return rebuild_fail(r, err, "batch %" PRIu64 ": %s", batch, r->source.why(r->source.self));
+}
+
+enum td_error rebuild_fail_false(struct rebuild *r, const struct node_closed *batch,
+                                 const char *what)
+{
+    const bool committed_in_part = r->out->at.height >= batch->first_block;
+    return rebuild_fail(r, TD_E_CORRUPT,
+                        "%sbatch %" PRIu64
+                        " is false: %s. Tell the chain's council; %s--batches %" PRIu64
+                        " gives the state before it",
+                        td_hash_is_zero(&batch->on) ? "escape " : "", batch->number, what,
+                        committed_in_part ? "--replace " : "", batch->number);
 }
 
 enum td_error rebuild_fail_database(struct rebuild *r, enum td_error err, const char *text)
@@ -77,10 +90,16 @@ static void note_position(struct rebuild *r)
     r->out->at.leaves = r->at.tree.leaf_count;
 }
 
+bool rebuild_commit_due(const struct rebuild *r)
+{
+    return r->row_bytes >= (r->options->commit_bytes > 0 ? r->options->commit_bytes : COMMIT_BYTES);
+}
+
 enum td_error rebuild_commit(struct rebuild *r)
 {
     const struct node_rebuild_options *o = r->options;
     struct store_error error = {.text = ""};
+    r->row_bytes = 0;
     rebuild_position_put(&r->at, r->writer);
     const enum td_error err = store_chain_commit(r->writer, &error);
     if (err != TD_OK)

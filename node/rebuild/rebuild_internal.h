@@ -29,17 +29,24 @@ struct rebuild {
     struct node_state *state;
     struct node_chain *chain;
     struct td_arena arena;
+    size_t row_bytes; /* of the state, put since the last commit */
 };
 
 /* Each returns `err` and leaves its reason in r->out->why. */
 __attribute__((format(printf, 3, 4))) enum td_error
 rebuild_fail(struct rebuild *r, enum td_error err, const char *format, ...);
 enum td_error rebuild_fail_source(struct rebuild *r, enum td_error err, uint64_t batch);
+/* TD_E_CORRUPT, and how to get the state before that batch. */
+enum td_error rebuild_fail_false(struct rebuild *r, const struct node_closed *batch,
+                                 const char *what);
 enum td_error rebuild_fail_database(struct rebuild *r, enum td_error err, const char *text);
 
 TD_MUST_CHECK enum td_error rebuild_open_state(struct rebuild *r);
 TD_MUST_CHECK enum td_error rebuild_open_chain(struct rebuild *r);
 TD_MUST_CHECK enum td_error rebuild_begin(struct rebuild *r);
+/* The state's cache holds on to all that is not committed, so a large batch is committed in parts.
+ */
+bool rebuild_commit_due(const struct rebuild *r);
 /* Commit what was put, with r->at, and tell the caller's progress. */
 TD_MUST_CHECK enum td_error rebuild_commit(struct rebuild *r);
 

@@ -321,6 +321,13 @@ Test(rebuild, a_false_escape_batch_and_wrong_entries_are_told_apart)
     node_closed_hash(&b->hash, &b->closed, &bed->genesis.params, &b->inbox_acc);
     cr_expect_eq(rebuild_to(2), TD_E_CORRUPT);
     cr_expect_not_null(strstr(result.why, "escape batch 1 is false"), "%s", result.why);
+    cr_expect_null(strstr(result.why, "--replace"));
+    cr_expect_eq(rebuild_to(1), TD_OK, "nothing of it was kept: %s", result.why);
+
+    struct node_rebuild_options in_parts = rebuild_bed_options(bed);
+    in_parts.commit_bytes = 1;
+    cr_expect_eq(node_rebuild(&in_parts, &result), TD_E_CORRUPT);
+    cr_expect_not_null(strstr(result.why, "--replace --batches 1"), "%s", result.why);
 }
 
 Test(rebuild, a_database_with_a_dropped_batch_is_left_alone)
