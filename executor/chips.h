@@ -19,6 +19,11 @@ enum td_chip {
     TD_CHIP_KECCAKF = 6,
     TD_CHIP_SECP_ADD = 7,
     TD_CHIP_SECP_DOUBLE = 8,
+    TD_CHIP_U256_MULADD = 9,
+    TD_CHIP_U256_MULSUB = 10,
+    TD_CHIP_U384_MULMOD = 11,
+    TD_CHIP_U384_MULADD = 12,
+    TD_CHIP_U384_MULSUB = 13,
 };
 
 #if defined(TD_CHIPS) && defined(__riscv)

@@ -1,5 +1,7 @@
 #include "executor/rv32/calls.h"
 
+#include "executor/rv32/modular.h"
+
 enum { A0 = 10, A1 = 11, A2 = 12, A3 = 13, A7 = 17 };
 
 #define ABSORB_CHUNK (16u * TD_P2_RATE) /* a multiple of the rate: chunks meet at block ends */
@@ -91,26 +93,23 @@ static bool run_p2_path(struct rv32_machine *m)
     return true;
 }
 
-static bool run_mulmod(struct rv32_machine *m)
+static bool run_modular(struct rv32_machine *m)
 {
-    uint32_t in[3][COORDINATE_WORDS];
-    uint32_t out[COORDINATE_WORDS];
-    uint8_t *to = operand(m, m->x[A0], COORDINATE_WORDS, true);
-    if (to == NULL)
-        return false;
-    for (uint32_t k = 0; k < 3; k++) {
-        const uint8_t *from = operand(m, m->x[A1 + k], COORDINATE_WORDS, false);
-        if (from == NULL)
+    uint32_t in[4][RV32_MODULAR_WORDS_MAX]; /* old, a, b, modulus */
+    uint32_t out[RV32_MODULAR_WORDS_MAX], quotient[2u * RV32_MODULAR_WORDS_MAX];
+    uint8_t *at[4];
+    struct rv32_modular op;
+    (void)rv32_modular_of_call(&op, m->x[A7]);
+    for (uint32_t k = 0; k < 4; k++) {
+        at[k] = operand(m, m->x[A0 + k], op.words, k == 0);
+        if (at[k] == NULL)
             return false;
-        memcpy(in[k], from, sizeof in[k]);
+        memcpy(in[k], at[k], op.words * sizeof out[0]);
     }
-    uint32_t any = 0;
-    for (uint32_t i = 0; i < COORDINATE_WORDS; i++)
-        any |= in[2][i];
-    if (any == 0)
+    if (!rv32_modular_accepts(op, in[0], in[3]))
         return stop(m, RV32_STOP_CALL_MODULUS, m->x[A3]);
-    td_chip_u256_mulmod(out, in[0], in[1], in[2]);
-    memcpy(to, out, sizeof out);
+    rv32_modular_divide(op, out, quotient, in[1], in[2], in[0], in[3]);
+    memcpy(at[0], out, op.words * sizeof out[0]);
     return true;
 }
 
@@ -184,10 +183,15 @@ static const struct {
     [TD_CHIP_HALT] = {run_halt, 1},
     [TD_CHIP_P2_ABSORB] = {run_p2_absorb, 0},
     [TD_CHIP_P2_PATH] = {run_p2_path, 0},
-    [TD_CHIP_U256_MULMOD] = {run_mulmod, 1},
+    [TD_CHIP_U256_MULMOD] = {run_modular, 1},
     [TD_CHIP_KECCAKF] = {run_keccakf, 24},
     [TD_CHIP_SECP_ADD] = {run_secp_add, 1},
     [TD_CHIP_SECP_DOUBLE] = {run_secp_double, 1},
+    [TD_CHIP_U256_MULADD] = {run_modular, 1},
+    [TD_CHIP_U256_MULSUB] = {run_modular, 1},
+    [TD_CHIP_U384_MULMOD] = {run_modular, 1},
+    [TD_CHIP_U384_MULADD] = {run_modular, 1},
+    [TD_CHIP_U384_MULSUB] = {run_modular, 1},
 };
 
 static uint32_t refuse_count(struct rv32_machine *m, uint32_t count)

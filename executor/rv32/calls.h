@@ -9,11 +9,16 @@
  * | 6  | keccakf     | in-out: 50 words |              |             |             | 24           |
  * | 7  | secp_add    | in-out: 16 words | in: 16 words |             |             | 1            |
  * | 8  | secp_double | in-out: 16 words |              |             |             | 1            |
+ * | 9  | u256_muladd | in-out: 8 words  | in: 8 words  | in: 8 words | in: 8 words | 1            |
+ * | 10 | u256_mulsub | in-out: 8 words  | in: 8 words  | in: 8 words | in: 8 words | 1            |
+ *
+ * The modular calls give a1 a2, a0 + a1 a2 and a0 - a1 a2, modulo a3.  11, 12 and 13 are
+ * u384_mulmod, u384_muladd and u384_mulsub: the same with 12 words.
  *
  * A call traps unless
  *     p2_absorb    0 < count <= 945; data and state[15 ..] < p: the words before are only written
  *     p2_path      0 < levels <= 32, index < 2^30, all words < p
- *     u256_mulmod  modulus > 0
+ *     modular      modulus > 0; for a subtraction also a0 < modulus
  *     secp_add     coordinates < field prime, unequal x
  *     secp_double  coordinates < field prime, y > 0
  *

@@ -9,7 +9,8 @@
  *     ... beside them, a path        1 of 276                                  276
  *     ... beside them, an absorption 3 of 276                                  828
  *     keccakf                        2,187 of 137                          299,619
- *     u256_mulmod, factors < modulus 8 of 240                                1,920
+ *     u256_mul*, factors < modulus   8 of 242                                1,936
+ *     u384_mul*, factors < modulus   12 of 304                               3,648
  *     secp_add                       8 of 182, 24 of mulmod's                7,216
  *     secp_double                    8 of 182, 32 of mulmod's                9,136
  *
@@ -26,6 +27,7 @@ enum rv32_weight {
     RV32_WEIGHT_P2_PATH = 3,   /* beside its levels */
     RV32_WEIGHT_KECCAKF = 2997,
     RV32_WEIGHT_MULMOD = 20,
+    RV32_WEIGHT_MULMOD_384 = 37,
     RV32_WEIGHT_SECP_ADD = 73,
     RV32_WEIGHT_SECP_DOUBLE = 92,
 };
@@ -34,12 +36,14 @@ enum rv32_weight {
 static inline uint64_t rv32_call_units(const struct rv32_machine *m)
 {
     const uint64_t *n = m->calls;
-    uint64_t others = n[TD_CHIP_HALT] + n[TD_CHIP_U256_MULMOD] + 24u * n[TD_CHIP_KECCAKF] +
+    uint64_t narrow = n[TD_CHIP_U256_MULMOD] + n[TD_CHIP_U256_MULADD] + n[TD_CHIP_U256_MULSUB];
+    uint64_t wide = n[TD_CHIP_U384_MULMOD] + n[TD_CHIP_U384_MULADD] + n[TD_CHIP_U384_MULSUB];
+    uint64_t others = n[TD_CHIP_HALT] + narrow + wide + 24u * n[TD_CHIP_KECCAKF] +
                       n[TD_CHIP_SECP_ADD] + n[TD_CHIP_SECP_DOUBLE];
     return (m->call_rows - others) * RV32_WEIGHT_ROW +
            n[TD_CHIP_P2_ABSORB] * RV32_WEIGHT_P2_ABSORB + n[TD_CHIP_P2_PATH] * RV32_WEIGHT_P2_PATH +
-           n[TD_CHIP_KECCAKF] * RV32_WEIGHT_KECCAKF + n[TD_CHIP_U256_MULMOD] * RV32_WEIGHT_MULMOD +
-           n[TD_CHIP_SECP_ADD] * RV32_WEIGHT_SECP_ADD +
+           n[TD_CHIP_KECCAKF] * RV32_WEIGHT_KECCAKF + narrow * RV32_WEIGHT_MULMOD +
+           wide * RV32_WEIGHT_MULMOD_384 + n[TD_CHIP_SECP_ADD] * RV32_WEIGHT_SECP_ADD +
            n[TD_CHIP_SECP_DOUBLE] * RV32_WEIGHT_SECP_DOUBLE;
 }
 

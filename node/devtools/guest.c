@@ -30,6 +30,11 @@ static const char *const CALL_NAMES[RV32_CALL_COUNT] = {
     [TD_CHIP_KECCAKF] = "keccakf",
     [TD_CHIP_SECP_ADD] = "secp_add",
     [TD_CHIP_SECP_DOUBLE] = "secp_double",
+    [TD_CHIP_U256_MULADD] = "u256_muladd",
+    [TD_CHIP_U256_MULSUB] = "u256_mulsub",
+    [TD_CHIP_U384_MULMOD] = "u384_mulmod",
+    [TD_CHIP_U384_MULADD] = "u384_muladd",
+    [TD_CHIP_U384_MULSUB] = "u384_mulsub",
 };
 
 struct options {

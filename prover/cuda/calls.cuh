@@ -44,7 +44,9 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
     else if (a->table == 2 || a->table == 6)
         permutation_fill(cells + i, stride, a, i);
     else if (a->table == 3)
-        prv_mulmod_fill(cells, stride, RECORD(prv_mulmod_call, i));
+        prv_mulmod_fill(cells, stride, RECORD(prv_mulmod_call, i), MULMOD_WORDS);
+    else if (a->table == 8)
+        prv_mulmod_fill(cells, stride, RECORD(prv_mulmod_call, i), MULMOD_WIDE_WORDS);
     else if (a->table == 4)
         prv_secp_fill(cells + NUMBER_WORDS * i, stride, RECORD(prv_secp_call, i));
     else if (a->table == 5)

@@ -84,10 +84,10 @@ PRV_ROW_FN uint32_t put_signed(int64_t v)
 }
 
 /* The columns of say_less, from the row of the lowest word on; w < m. */
-PRV_ROW_FN void put_less(uint32_t *cells, size_t stride, uint32_t column,
-                         const uint32_t w[NUMBER_WORDS], const uint32_t m[NUMBER_WORDS])
+PRV_ROW_FN void put_less(uint32_t *cells, size_t stride, uint32_t column, const uint32_t *w,
+                         const uint32_t *m, uint32_t words)
 {
-    uint32_t top = NUMBER_WORDS - 1;
+    uint32_t top = words - 1;
     while (top > 0 && m[top] == w[top])
         top--;
     bool hi = m[top] >> 16 != w[top] >> 16;
@@ -95,7 +95,7 @@ PRV_ROW_FN void put_less(uint32_t *cells, size_t stride, uint32_t column,
     int64_t distance = (int64_t)(m[top] >> shift & UINT16_MAX) - (w[top] >> shift & UINT16_MAX) - 1;
     put_cell(cells + top, stride, column + 1 + hi, 1);
     put_cell(cells + top, stride, column + 3, put_signed(distance));
-    for (uint32_t i = top + 1; i < NUMBER_WORDS; i++)
+    for (uint32_t i = top + 1; i < words; i++)
         put_cell(cells + i, stride, column, 1);
 }
 

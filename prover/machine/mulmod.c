@@ -1,4 +1,5 @@
-/* u256_mulmod: a b = q m + r and r < m.
+/* The modular calls: a b = q m + r and r < m.  Where a call adds the product to what it overwrites,
+ * r - old stands for r in the equation; where it subtracts, old - r.
  *
  * A call takes eight rows, one for each word of its operands, lowest first.  Row i adds a_i b - q_i
  * m to a running sum, takes r_i off, and shifts the sum down by one word, which must be zero by
@@ -24,6 +25,9 @@
  * 2^29
  * + 2^17 < p: zero in the field is zero.  An honest carry is at most |t| / 2^16 + 2 < 2^13.
  *
+ * The wide table is the same with twelve words: 48 products, |t_k| < 48 * 255^2 * 257 + 2^14, which
+ * is below 0.38 p, and carries in [-2^14, 2^14), so that 2^16 |c| < 0.51 p.  It has no inner rows.
+ *
  * `inner` products are another table's: their operands come by PRODUCT, not from memory, and a0's
  * limb is their place in its list.
  *
@@ -33,30 +37,24 @@
  * sixteen rows the extension's would be 10, but a segment's products would outgrow the table. */
 #include "prover/machine/mulmod.h"
 
-#include "base/core/assert.h"
-#include "base/core/memory.h"
-#include "prover/machine/mulmod_row.h"
-
 #define CARRY_OFFSET (1u << 13)
-
-/* Register of each operand, a0 = 0. */
-static const uint8_t ARGUMENT[4] = {1, 2, 3, 0};
 
 /* What a row knows of its place. */
 struct place {
-    struct air_x word;     /* 1 in the first eight rows */
+    uint32_t words;        /* of a number */
+    struct air_x word;     /* 1 in the rows that have a word */
     struct air_x on;       /* 1 in these and in those for the quotient */
     struct air_x followed; /* by another word */
     struct air_x goes_on;  /* by another row of the same call */
 };
 
-static struct place describe_place(const struct air_x *x)
+static struct place describe_place(const struct air_x *x, uint32_t count)
 {
     const struct air_x *words = &x[MULMOD_WORD];
-    struct air_x more = x[MULMOD_MORE], next_more = air_next(more), last = words[MULMOD_WORDS - 1];
-    struct place p = {.word = last, .followed = words[0]};
+    struct air_x more = x[MULMOD_MORE], next_more = air_next(more), last = words[count - 1];
+    struct place p = {.words = count, .word = last, .followed = words[0]};
 
-    for (uint32_t i = 0; i + 1 < MULMOD_WORDS; i++) {
+    for (uint32_t i = 0; i + 1 < count; i++) {
         air_equal("word after word", air_next(words[i + 1]), words[i]);
         p.word = x_add(p.word, words[i]);
         p.followed = i == 0 ? words[0] : x_add(p.followed, words[i]);
@@ -74,10 +72,26 @@ static struct place describe_place(const struct air_x *x)
 static void describe_inner(const struct air_x *x, const struct place *p)
 {
     struct air_x inner = x[MULMOD_INNER];
+    if (p->words != MULMOD_WORDS) {
+        air_zero("no inner rows", inner);
+        air_zero("no first inner row", x[MULMOD_FIRST_INNER]);
+        return;
+    }
     air_boolean("inner", inner);
     air_zero("inner rows have a word", x_mul(inner, x_not(p->word)));
     air_zero("inner together", x_mul(p->followed, x_sub(air_next(inner), inner)));
     air_equal("first inner", x[MULMOD_FIRST_INNER], x_mul(inner, x[MULMOD_WORD]));
+}
+
+static void describe_kind(const struct air_x *x, const struct place *p)
+{
+    struct air_x keeps = x[MULMOD_KEEPS], subtracts = x[MULMOD_SUBTRACTS];
+    air_boolean("keeps", keeps);
+    air_boolean("subtracts", subtracts);
+    air_zero("keeps a word of memory", x_mul(keeps, x_not(x_sub(p->word, x[MULMOD_INNER]))));
+    air_zero("subtracts from what it keeps", x_mul(subtracts, x_not(keeps)));
+    air_zero("keeps together", x_mul(p->followed, x_sub(air_next(keeps), keeps)));
+    air_zero("subtracts together", x_mul(p->followed, x_sub(air_next(subtracts), subtracts)));
 }
 
 /* What all rows of a call have in common. */
@@ -85,7 +99,7 @@ static void describe_constants(const struct air_x *x, const struct place *p)
 {
     for (uint32_t i = MULMOD_TS; i < MULMOD_CHECKED; i++)
         air_zero("one call", x_mul(p->goes_on, x_sub(air_next(x[i]), x[i])));
-    for (uint32_t i = MULMOD_B; i < MULMOD_SUM; i++)
+    for (uint32_t i = MULMOD_B_OF(p->words); i < MULMOD_SUM_OF(p->words); i++)
         air_zero("b and m stay", x_mul(p->goes_on, x_sub(air_next(x[i]), x[i])));
 }
 
@@ -95,11 +109,11 @@ static struct word word_of_bytes(const struct air_x *b)
 }
 
 /* This row's word of b or m, byte by byte. */
-static void describe_choice(const struct air_x *x, uint32_t chosen, uint32_t all)
+static void describe_choice(const struct air_x *x, uint32_t words, uint32_t chosen, uint32_t all)
 {
     for (uint32_t byte = 0; byte < 4; byte++) {
         struct air_x sum = air_constant(x[0].air, 0);
-        for (uint32_t i = 0; i < MULMOD_WORDS; i++)
+        for (uint32_t i = 0; i < words; i++)
             sum = x_add(sum, x_mul(x[MULMOD_WORD + i], x[all + 4 * i + byte]));
         air_equal("word of the row", x[chosen + byte], sum);
     }
@@ -108,8 +122,13 @@ static void describe_choice(const struct air_x *x, uint32_t chosen, uint32_t all
 static void describe_call(const struct air_x *x, const struct place *p)
 {
     struct air *air = x[0].air;
-    struct air_x call[BUS_TUPLE_MAX] = {air_constant(air, TD_CHIP_U256_MULMOD), x[MULMOD_TS],
-                                        air_constant(air, 1)};
+    const uint32_t sets = p->words == MULMOD_WORDS ? TD_CHIP_U256_MULMOD : TD_CHIP_U384_MULMOD;
+    const uint32_t adds = p->words == MULMOD_WORDS ? TD_CHIP_U256_MULADD : TD_CHIP_U384_MULADD;
+    _Static_assert(TD_CHIP_U256_MULSUB == TD_CHIP_U256_MULADD + 1 &&
+                       TD_CHIP_U384_MULSUB == TD_CHIP_U384_MULADD + 1,
+                   "a subtraction follows its addition");
+    struct air_x number = x_add(x_times(x[MULMOD_KEEPS], adds - sets), x[MULMOD_SUBTRACTS]);
+    struct air_x call[BUS_TUPLE_MAX] = {x_plus(number, sets), x[MULMOD_TS], air_constant(air, 1)};
     struct air_x checked = air_constant(air, 0);
 
     for (uint32_t i = 0; i < 8; i++) {
@@ -141,18 +160,19 @@ static void describe_memory(const struct air_x *x, const struct place *p)
                           word_of_bytes(&x[MULMOD_M_WORD]), word_at(x, MULMOD_R)};
     struct air_x index = x[MULMOD_WORD + 1], inner = x[MULMOD_INNER];
 
-    for (uint32_t i = 2; i < MULMOD_WORDS; i++)
+    for (uint32_t i = 2; i < p->words; i++)
         index = x_add(index, x_times(x[MULMOD_WORD + i], i));
     for (uint32_t k = 0; k < 4; k++) {
-        struct word pointer = word_at(x, MULMOD_POINTER + 2u * ARGUMENT[k]);
+        struct word pointer = word_at(x, MULMOD_POINTER + 2u * MULMOD_ARGUMENT(k));
         struct word before = k == MULMOD_OF_OUT ? word_at(x, MULMOD_OLD) : now[k];
         say_access(x_sub(p->word, inner), SPACE_MEMORY,
                    x_add(word_value(pointer), x_times(index, 4)), x_plus(x[MULMOD_TS], 4 + k),
                    &x[MULMOD_AT + 2 * k], before, now[k]);
     }
-    say_product(
-        x_sub(air_constant(x[0].air, 0), inner), x[MULMOD_TS], x[MULMOD_POINTER], index,
-        (struct word[]){now[MULMOD_OF_A], now[MULMOD_OF_B], now[MULMOD_OF_OUT], now[MULMOD_OF_M]});
+    if (p->words == MULMOD_WORDS)
+        say_product(x_sub(air_constant(x[0].air, 0), inner), x[MULMOD_TS], x[MULMOD_POINTER], index,
+                    (struct word[]){now[MULMOD_OF_A], now[MULMOD_OF_B], now[MULMOD_OF_OUT],
+                                    now[MULMOD_OF_M]});
     for (uint32_t i = 0; i < 4; i += 2) {
         say_pair(p->word, x[MULMOD_A + i], x[MULMOD_A + i + 1]);
         say_pair(p->word, x[MULMOD_B_WORD + i], x[MULMOD_B_WORD + i + 1]);
@@ -167,62 +187,78 @@ static void describe_memory(const struct air_x *x, const struct place *p)
 }
 
 /* t_k: the sum before the row, and the row's products of weight 2^(16 k) and 2^(16 k + 8). */
-static struct air_x total(const struct air_x *x, uint32_t k)
+static struct air_x total(const struct air_x *x, uint32_t words, uint32_t k)
 {
-    struct air_x sum = k < SUM_LIMBS ? x[MULMOD_SUM + k] : air_constant(x[0].air, 0);
+    struct air_x sum = k < 2 * words ? x[MULMOD_SUM_OF(words) + k] : air_constant(x[0].air, 0);
     for (uint32_t byte = 2 * k; byte < 2 * k + 2; byte++) {
         for (uint32_t i = 0; i < 4; i++) {
-            if (byte < i || byte - i >= 4 * MULMOD_WORDS)
+            if (byte < i || byte - i >= 4 * words)
                 continue;
-            struct air_x ab = x_mul(x[MULMOD_A + i], x[MULMOD_B + byte - i]);
-            struct air_x qm = x_mul(x[MULMOD_Q + i], x[MULMOD_M + byte - i]);
+            struct air_x ab = x_mul(x[MULMOD_A + i], x[MULMOD_B_OF(words) + byte - i]);
+            struct air_x qm = x_mul(x[MULMOD_Q + i], x[MULMOD_M_OF(words) + byte - i]);
             sum = x_add(sum, x_times(x_sub(ab, qm), byte % 2 == 0 ? 1 : 1u << 8));
         }
     }
     return sum;
 }
 
-static void say_carry(struct air_x on, struct air_x carry)
+static void say_carry(const struct place *p, struct air_x carry)
 {
-    say_range(on, BUS_U14, x_plus(carry, CARRY_OFFSET));
+    if (p->words == MULMOD_WORDS) {
+        say_range(p->on, BUS_U14, x_plus(carry, CARRY_OFFSET));
+        return;
+    }
+    say_range(p->on, BUS_U16, x_plus(carry, 2 * CARRY_OFFSET));
+    say_range(p->on, BUS_U16, x_plus(carry, 6 * CARRY_OFFSET));
+}
+
+/* A limb of r, r - old or old - r. */
+static struct air_x leaving(const struct air_x *x, uint32_t limb)
+{
+    struct air_x r = x[MULMOD_R + limb], old = x[MULMOD_OLD + limb];
+    return x_add(x_sub(r, x_mul(x[MULMOD_KEEPS], old)),
+                 x_mul(x[MULMOD_SUBTRACTS], x_times(x_sub(old, r), 2)));
 }
 
 static void describe_sum(const struct air_x *x, const struct place *p)
 {
-    const struct air_x *carry = &x[MULMOD_CARRY], *later = &x[MULMOD_LATER];
+    const uint32_t words = p->words, upper = MULMOD_UPPER_OF(words);
+    const struct air_x *carry = &x[MULMOD_CARRY], *later = &x[MULMOD_LATER_OF(words)];
     struct air_x ends = x_sub(p->on, p->goes_on);
 
-    air_equal("low limb is r's", total(x, 0), x_add(x[MULMOD_R], x_times(carry[0], 1u << 16)));
-    air_equal("high limb is r's", x_add(total(x, 1), carry[0]),
-              x_add(x[MULMOD_R + 1], x_times(carry[1], 1u << 16)));
-    for (uint32_t k = 0; k < SUM_LIMBS; k++) {
-        struct air_x left = total(x, k + 2), end;
+    air_equal("low limb is r's", total(x, words, 0),
+              x_add(leaving(x, 0), x_times(carry[0], 1u << 16)));
+    air_equal("high limb is r's", x_add(total(x, words, 1), carry[0]),
+              x_add(leaving(x, 1), x_times(carry[1], 1u << 16)));
+    for (uint32_t k = 0; k < 2 * words; k++) {
+        struct air_x left = total(x, words, k + 2), end;
         if (k == 0)
             left = x_add(left, carry[1]);
-        air_equal("sum goes on", air_next(x[MULMOD_SUM + k]), x_mul(p->goes_on, left));
+        air_equal("sum goes on", air_next(x[MULMOD_SUM_OF(words) + k]), x_mul(p->goes_on, left));
         end = k == 0 ? left : x_add(left, later[k - 1]);
-        if (k < MULMOD_UPPER)
+        if (k < upper)
             end = x_sub(end, x_times(later[k], 1u << 16));
         air_zero("sum ends at zero", x_mul(ends, end));
     }
-    for (uint32_t i = 0; i < MULMOD_UPPER; i++)
+    for (uint32_t i = 0; i < upper; i++)
         air_zero("carries circle",
-                 x_mul(p->goes_on, x_sub(air_next(later[i]), later[(i + 2) % MULMOD_UPPER])));
+                 x_mul(p->goes_on, x_sub(air_next(later[i]), later[(i + 2) % upper])));
     for (uint32_t i = 0; i < 2; i++) {
-        say_carry(p->on, carry[i]);
-        say_carry(p->on, later[i]);
+        say_carry(p, carry[i]);
+        say_carry(p, later[i]);
     }
 }
 
-static void name_columns(struct air *air, struct air_x *x)
+static void name_columns(struct air *air, struct air_x *x, uint32_t words)
 {
-    static const struct {
-        uint16_t first, end;
+    const struct {
+        uint32_t first, end;
         const char *name;
-    } GROUPS[] = {{MULMOD_WORD, MULMOD_MORE, "word"},
-                  {MULMOD_MORE, MULMOD_INNER, "more"},
+    } GROUPS[] = {{MULMOD_MORE, MULMOD_INNER, "more"},
                   {MULMOD_INNER, MULMOD_FIRST_INNER, "inner"},
-                  {MULMOD_FIRST_INNER, MULMOD_TS, "first inner"},
+                  {MULMOD_FIRST_INNER, MULMOD_KEEPS, "first inner"},
+                  {MULMOD_KEEPS, MULMOD_SUBTRACTS, "keeps"},
+                  {MULMOD_SUBTRACTS, MULMOD_TS, "subtracts"},
                   {MULMOD_TS, MULMOD_POINTER, "ts"},
                   {MULMOD_POINTER, MULMOD_CHECKED, "pointer limb"},
                   {MULMOD_CHECKED, MULMOD_AT, "checked limb"},
@@ -236,209 +272,40 @@ static void name_columns(struct air *air, struct air_x *x)
                   {MULMOD_CARRY, MULMOD_EQUAL, "carry"},
                   {MULMOD_EQUAL, MULMOD_LESS, "equal above"},
                   {MULMOD_LESS, MULMOD_DISTANCE, "less in limb"},
-                  {MULMOD_DISTANCE, MULMOD_B, "distance"},
-                  {MULMOD_B, MULMOD_M, "b byte"},
-                  {MULMOD_M, MULMOD_SUM, "m byte"},
-                  {MULMOD_SUM, MULMOD_LATER, "sum"},
-                  {MULMOD_LATER, MULMOD_COLUMNS, "later carry"}};
+                  {MULMOD_DISTANCE, MULMOD_WORD, "distance"},
+                  {MULMOD_WORD, MULMOD_B_OF(words), "word"},
+                  {MULMOD_B_OF(words), MULMOD_M_OF(words), "b byte"},
+                  {MULMOD_M_OF(words), MULMOD_SUM_OF(words), "m byte"},
+                  {MULMOD_SUM_OF(words), MULMOD_LATER_OF(words), "sum"},
+                  {MULMOD_LATER_OF(words), MULMOD_COLUMNS_OF(words), "later carry"}};
     for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++)
-        air_numbered(air, x + GROUPS[i].first, GROUPS[i].name,
-                     (uint32_t)(GROUPS[i].end - GROUPS[i].first));
+        air_numbered(air, x + GROUPS[i].first, GROUPS[i].name, GROUPS[i].end - GROUPS[i].first);
+}
+
+static void describe(struct air *air, uint32_t words)
+{
+    struct air_x x[MULMOD_COLUMNS_OF(MULMOD_WIDE_WORDS)];
+    name_columns(air, x, words);
+    struct place p = describe_place(x, words);
+
+    describe_inner(x, &p);
+    describe_kind(x, &p);
+    describe_constants(x, &p);
+    describe_choice(x, words, MULMOD_B_WORD, MULMOD_B_OF(words));
+    describe_choice(x, words, MULMOD_M_WORD, MULMOD_M_OF(words));
+    describe_call(x, &p);
+    describe_memory(x, &p);
+    describe_sum(x, &p);
+    const struct number_row row = {p.word, p.followed, x[MULMOD_WORD + words - 1]};
+    say_less(&row, &x[MULMOD_EQUAL], word_at(x, MULMOD_R), word_of_bytes(&x[MULMOD_M_WORD]));
 }
 
 void prv_describe_mulmod(struct air *air)
 {
-    struct air_x x[MULMOD_COLUMNS];
-    name_columns(air, x);
-    struct place p = describe_place(x);
-
-    describe_inner(x, &p);
-    describe_constants(x, &p);
-    describe_choice(x, MULMOD_B_WORD, MULMOD_B);
-    describe_choice(x, MULMOD_M_WORD, MULMOD_M);
-    describe_call(x, &p);
-    describe_memory(x, &p);
-    describe_sum(x, &p);
-    const struct number_row row = {p.word, p.followed, x[MULMOD_WORD + MULMOD_WORDS - 1]};
-    say_less(&row, &x[MULMOD_EQUAL], word_at(x, MULMOD_R), word_of_bytes(&x[MULMOD_M_WORD]));
+    describe(air, MULMOD_WORDS);
 }
 
-/* ---- recording */
-
-static void multiply(uint32_t out[2 * MULMOD_WORDS], const uint32_t *a, const uint32_t *b)
+void prv_describe_mulmod_wide(struct air *air)
 {
-    memset(out, 0, 2 * MULMOD_WORDS * sizeof *out);
-    for (uint32_t i = 0; i < MULMOD_WORDS; i++) {
-        uint64_t carry = 0;
-        for (uint32_t k = 0; k < MULMOD_WORDS; k++) {
-            carry += (uint64_t)a[i] * b[k] + out[i + k];
-            out[i + k] = (uint32_t)carry;
-            carry >>= 32;
-        }
-        out[i + MULMOD_WORDS] = (uint32_t)carry;
-    }
+    describe(air, MULMOD_WIDE_WORDS);
 }
-
-/* from -= times m, modulo 2^(32 count) */
-static void subtract(uint32_t *from, uint32_t count, const uint32_t m[MULMOD_WORDS], uint32_t times)
-{
-    uint64_t owed = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        owed += i < MULMOD_WORDS ? (uint64_t)times * m[i] : 0;
-        uint32_t low = (uint32_t)owed;
-        owed = (owed >> 32) + (from[i] < low);
-        from[i] -= low;
-    }
-}
-
-static void halve(uint32_t *words, uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++)
-        words[i] = words[i] >> 1 | (i + 1 < count ? words[i + 1] << 31 : 0);
-}
-
-/* Less its remainder, the product is a multiple of m != 0, and is divided from the lowest word up.
- * Source: Jebelean, "An algorithm for exact division" (1993). */
-static void divide(struct prv_mulmod_call *c)
-{
-    const uint32_t *a = c->words[MULMOD_OF_A], *b = c->words[MULMOD_OF_B];
-    uint32_t product[2 * MULMOD_WORDS], m[MULMOD_WORDS], inverse = 1;
-
-    memcpy(m, c->words[MULMOD_OF_M], sizeof m);
-    td_chip_u256_mulmod(c->remainder, a, b, m);
-    multiply(product, a, b);
-    subtract(product, 2 * MULMOD_WORDS, c->remainder, 1);
-    while (m[0] % 2 == 0) {
-        halve(m, MULMOD_WORDS);
-        halve(product, 2 * MULMOD_WORDS);
-    }
-    for (uint32_t bits = 1; bits < 32; bits *= 2) /* Newton's, for 1 / m modulo 2^32 */
-        inverse *= 2 - m[0] * inverse;
-    for (uint32_t i = 0; i < 2 * MULMOD_WORDS; i++) {
-        c->quotient[i] = product[i] * inverse;
-        subtract(product + i, 2 * MULMOD_WORDS - i, m, c->quotient[i]);
-    }
-    c->rows = MULMOD_WORDS;
-    for (uint32_t i = MULMOD_WORDS; i < 2 * MULMOD_WORDS; i++)
-        c->rows = c->quotient[i] != 0 ? i + 1 : c->rows;
-}
-
-/* The operands of the call that m is about to run; false when the emulator will refuse them. */
-static bool read_operands(struct prv_mulmod_call *c, const struct rv32_machine *m)
-{
-    static const uint32_t ZERO[MULMOD_WORDS];
-    for (uint32_t i = 0; i < 4; i++)
-        c->arguments[i] = m->x[10 + i];
-    for (uint32_t k = 0; k < 4; k++) {
-        if (!prv_operand(c->words[k], m, c->arguments[ARGUMENT[k]], MULMOD_WORDS))
-            return false;
-    }
-    return memcmp(c->words[MULMOD_OF_M], ZERO, sizeof ZERO) != 0;
-}
-
-uint32_t prv_mulmod_rows(const struct rv32_machine *m)
-{
-    struct prv_mulmod_call c;
-    if (!read_operands(&c, m))
-        return 0;
-    /* With a factor below the modulus, the quotient is below the other one. */
-    uint32_t top = c.words[MULMOD_OF_M][MULMOD_WORDS - 1];
-    if (c.words[MULMOD_OF_A][MULMOD_WORDS - 1] < top ||
-        c.words[MULMOD_OF_B][MULMOD_WORDS - 1] < top)
-        return MULMOD_WORDS;
-    divide(&c);
-    return c.rows;
-}
-
-static void *start(uint32_t rows_max, struct td_arena *arena)
-{
-    struct prv_mulmod_trace *t = td_arena_get(arena, sizeof *t, 64);
-    if (t == NULL)
-        return NULL;
-    *t = (struct prv_mulmod_trace){.cap = rows_max};
-    t->calls = td_arena_get(arena, rows_max / MULMOD_WORDS * sizeof *t->calls, 64);
-    return t->calls == NULL ? NULL : t;
-}
-
-/* Work it out and keep it; false when the table is full. */
-static bool add(struct prv_mulmod_trace *t, struct prv_mulmod_call *c)
-{
-    divide(c);
-    c->row = t->row_count;
-    if (t->cap - t->row_count < c->rows)
-        return false;
-    t->calls[t->call_count++] = *c;
-    t->row_count += c->rows;
-    return true;
-}
-
-static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
-                   const struct prv_touch *touch)
-{
-    struct prv_mulmod_trace *t = trace;
-    (void)rows;
-    struct prv_mulmod_call c = {.ts = ts};
-
-    if (!read_operands(&c, m))
-        return true;
-    for (uint32_t k = 0; k < 4; k++)
-        prv_touch_words(touch, c.before[k], c.arguments[ARGUMENT[k]], MULMOD_WORDS, ts + 4 + k);
-    return add(t, &c);
-}
-
-bool prv_mulmod_product(struct prv_mulmod_trace *t, uint32_t r[MULMOD_WORDS], uint32_t ts,
-                        uint32_t place, const uint32_t a[MULMOD_WORDS],
-                        const uint32_t b[MULMOD_WORDS], const uint32_t m[MULMOD_WORDS])
-{
-    struct prv_mulmod_call c = {.ts = ts, .is_inner = true, .arguments = {place}};
-    memcpy(c.words[MULMOD_OF_A], a, sizeof c.words[0]);
-    memcpy(c.words[MULMOD_OF_B], b, sizeof c.words[0]);
-    memcpy(c.words[MULMOD_OF_M], m, sizeof c.words[0]);
-    if (!add(t, &c))
-        return false;
-    memcpy(r, c.remainder, sizeof c.remainder);
-    return true;
-}
-
-/* ---- filling */
-
-struct filling {
-    const struct prv_mulmod_trace *t;
-    uint32_t *cells;
-    size_t stride;
-};
-
-static void fill_call(void *ctx, size_t i)
-{
-    const struct filling *f = ctx;
-    prv_mulmod_fill(f->cells, f->stride, &f->t->calls[i]);
-}
-
-static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
-                 struct td_pool *pool)
-{
-    struct filling f = {trace, cells, stride};
-    (void)table;
-    td_pool_run(pool, fill_call, &f, f.t->call_count);
-}
-
-static uint32_t rows_of(const void *trace, uint32_t table)
-{
-    (void)table;
-    return ((const struct prv_mulmod_trace *)trace)->row_count;
-}
-
-static struct prv_records records_of(const void *trace, uint32_t table)
-{
-    const struct prv_mulmod_trace *t = trace;
-    (void)table;
-    return (struct prv_records){t->calls, t->call_count, sizeof *t->calls};
-}
-
-const struct call_chip PRV_CALL_MULMOD = {.row_bytes =
-                                              sizeof(struct prv_mulmod_call) / MULMOD_WORDS,
-                                          .start = start,
-                                          .record = record,
-                                          .rows = rows_of,
-                                          .records = records_of,
-                                          .fill = fill};

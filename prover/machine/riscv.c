@@ -31,6 +31,7 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
         [PRV_TABLE_P2_CALL] = {"p2 call", prv_describe_p2_call},
         [PRV_TABLE_P2] = {"poseidon2", prv_describe_p2},
         [PRV_TABLE_KECCAK] = {"keccak", prv_describe_keccak},
+        [PRV_TABLE_MULMOD_WIDE] = {"mulmod 384", prv_describe_mulmod_wide},
         [PRV_TABLE_ALU] = {PRV_ALU.name, PRV_ALU.describe},
         [PRV_TABLE_BITWISE] = {PRV_BITWISE.name, PRV_BITWISE.describe},
         [PRV_TABLE_COMPARE] = {PRV_COMPARE.name, PRV_COMPARE.describe},

@@ -30,6 +30,7 @@ enum prv_riscv_table {
     PRV_TABLE_P2_CALL,
     PRV_TABLE_P2,
     PRV_TABLE_KECCAK,
+    PRV_TABLE_MULMOD_WIDE,
     /* instructions */
     PRV_TABLE_ALU,
     PRV_TABLE_BITWISE,

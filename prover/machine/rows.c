@@ -47,6 +47,7 @@ void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32
 {
     uint32_t number = m->x[17];
     bool path = number == TD_CHIP_P2_PATH, adds = number == TD_CHIP_SECP_ADD;
+    struct rv32_modular modular;
 
     *out = (struct prv_call_use){.operand_count = 0};
     if (number == TD_CHIP_HALT) {
@@ -57,10 +58,11 @@ void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32
         out->rows[PRV_TABLE_P2] = clocks;
         add_operand(out, m, path ? TD_P2_DIGEST : TD_P2_WIDTH, true);
         add_operand(out, m, path ? clocks * TD_P2_DIGEST : m->x[12], false);
-    } else if (number == TD_CHIP_U256_MULMOD) {
-        out->rows[PRV_TABLE_MULMOD] = prv_mulmod_rows(m);
+    } else if (rv32_modular_of_call(&modular, number)) {
+        out->rows[modular.words == MULMOD_WORDS ? PRV_TABLE_MULMOD : PRV_TABLE_MULMOD_WIDE] =
+            prv_mulmod_rows(m);
         for (uint32_t i = 0; i < 4; i++)
-            add_operand(out, m, NUMBER_WORDS, i == 0);
+            add_operand(out, m, modular.words, i == 0);
     } else if (number == TD_CHIP_KECCAKF) {
         out->rows[PRV_TABLE_KECCAK] = KECCAK_ROWS;
         add_operand(out, m, KECCAK_WORDS, true);

@@ -336,7 +336,7 @@ static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint3
     struct prv_secp_trace *t = trace;
     struct prv_secp_call c = {.ts = ts, .doubles = m->x[17] == TD_CHIP_SECP_DOUBLE};
 
-    if (m->x[17] == TD_CHIP_U256_MULMOD)
+    if (m->x[17] != TD_CHIP_SECP_ADD && !c.doubles)
         return PRV_CALL_MULMOD.record(t->products, m, ts, rows, touch);
     for (uint32_t i = 0; i < 4; i++)
         c.arguments[i] = m->x[10 + i];
@@ -389,7 +389,8 @@ static struct prv_records records_of(const void *trace, uint32_t table)
 }
 
 const struct call_chip PRV_CALL_SECP = {
-    .row_bytes = (sizeof(struct prv_mulmod_call) + sizeof(struct prv_secp_call)) / NUMBER_WORDS,
+    .row_bytes =
+        (sizeof(struct prv_mulmod_call) + sizeof(struct prv_secp_call)) / NUMBER_WORDS + 1u,
     .start = start,
     .record = record,
     .rows = rows_of,

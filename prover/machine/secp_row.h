@@ -100,7 +100,8 @@ PRV_ROW_FN void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_s
         secp_word(cells + i, stride, c, i);
     PRV_ROW_ROLLED
     for (uint32_t i = 0; i < SECP_COORDINATES; i++)
-        put_less(cells, stride, SECP_LESS + LESS_COLUMNS * i, c->numbers[i], SECP_PRIME);
+        put_less(cells, stride, SECP_LESS + LESS_COLUMNS * i, c->numbers[i], SECP_PRIME,
+                 NUMBER_WORDS);
     PRV_ROW_ROLLED
     for (uint32_t i = 0; i < SECP_SUMS; i++) {
         PRV_ROW_ROLLED

@@ -7,11 +7,11 @@
 struct header {
     char magic[4];
     uint16_t version, shape;
-    uint8_t log_rows[PRV_TABLE_COUNT];
+    uint8_t log_rows[32]; /* zero behind the tables */
     uint32_t pc_in, clocks, input_bytes, line_count, kept_count;
 };
 
-_Static_assert(sizeof(struct header) == 56 && PRV_TABLE_COUNT == 28, "a new version of the format");
+_Static_assert(sizeof(struct header) == 60 && PRV_TABLE_COUNT == 29, "a new version of the format");
 _Static_assert(sizeof(struct prv_line) == 20 && sizeof(struct td_p2_digest) == 36, "no padding");
 
 static const char MAGIC[4] = {'T', 'D', 'S', 'G'};
@@ -34,7 +34,7 @@ void prv_segment_encode(uint8_t *out, const struct prv_segment *segment, uint32_
     size_t line_bytes = h.line_count * sizeof *segment->lines;
 
     memcpy(h.magic, MAGIC, sizeof h.magic);
-    memcpy(h.log_rows, segment->log_rows, sizeof h.log_rows);
+    memcpy(h.log_rows, segment->log_rows, PRV_TABLE_COUNT);
     memcpy(out, &h, sizeof h);
     memcpy(out + sizeof h, segment->lines, line_bytes);
     memcpy(out + sizeof h + line_bytes, segment->kept, h.kept_count * sizeof *segment->kept);
@@ -46,7 +46,9 @@ static const char *check_header(const struct header *h, size_t len)
 {
     if (memcmp(h->magic, MAGIC, sizeof MAGIC) != 0 || h->version != PRV_SEGMENT_VERSION)
         return "not a segment of this version";
-    if (h->shape >= PRV_CATALOGUE_COUNT || !prv_catalogue_allows(h->log_rows))
+    static const uint8_t ZERO[sizeof h->log_rows - PRV_TABLE_COUNT];
+    if (memcmp(h->log_rows + PRV_TABLE_COUNT, ZERO, sizeof ZERO) != 0 ||
+        h->shape >= PRV_CATALOGUE_COUNT || !prv_catalogue_allows(h->log_rows))
         return "its shape is impossible";
     if (h->pc_in % 4 != 0 || h->pc_in < RV32_IMAGE_BASE || h->pc_in >= RV32_RAM_BASE)
         return "it starts outside the image";

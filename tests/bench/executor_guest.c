@@ -39,9 +39,12 @@ static void count_row(const char *name, double value, double target)
 static void calls_note(const struct guest_cost *small, const struct guest_cost *large, double by)
 {
     static const char *const names[RV32_CALL_COUNT] = {
-        [TD_CHIP_P2_ABSORB] = "p2_absorb",     [TD_CHIP_P2_PATH] = "p2_path",
-        [TD_CHIP_U256_MULMOD] = "u256_mulmod", [TD_CHIP_KECCAKF] = "keccakf",
-        [TD_CHIP_SECP_ADD] = "secp_add",       [TD_CHIP_SECP_DOUBLE] = "secp_double"};
+        [TD_CHIP_U256_MULADD] = "u256_muladd", [TD_CHIP_U256_MULSUB] = "u256_mulsub",
+        [TD_CHIP_U384_MULMOD] = "u384_mulmod", [TD_CHIP_U384_MULADD] = "u384_muladd",
+        [TD_CHIP_U384_MULSUB] = "u384_mulsub", [TD_CHIP_P2_ABSORB] = "p2_absorb",
+        [TD_CHIP_P2_PATH] = "p2_path",         [TD_CHIP_U256_MULMOD] = "u256_mulmod",
+        [TD_CHIP_KECCAKF] = "keccakf",         [TD_CHIP_SECP_ADD] = "secp_add",
+        [TD_CHIP_SECP_DOUBLE] = "secp_double"};
     char text[400];
     int at = snprintf(text, sizeof text, "... %.0f clk with the calls' rows;",
                       (double)(large->clk - small->clk) / by);

@@ -38,6 +38,8 @@ static const struct unread UNREAD[] = {
     {PRV_TABLE_MULMOD, "old limb ", "more", "a row for the quotient has no memory"},
     {PRV_TABLE_MULMOD, "before, gap ", "inner", "another table's product has no memory"},
     {PRV_TABLE_MULMOD, "old limb ", "inner", "another table's product has no memory"},
+    {PRV_TABLE_MULMOD_WIDE, "before, gap ", "more", "a row for the quotient has no memory"},
+    {PRV_TABLE_MULMOD_WIDE, "old limb ", "more", "a row for the quotient has no memory"},
     {PRV_TABLE_SECP, "other's before, gap ", "double", "doubling has no other point"},
     {PRV_TABLE_P2_CALL, "address lo", NULL, "only a call's first row has its arguments"},
     {PRV_TABLE_P2_CALL, "a", NULL, "only a call's first row has its arguments"},

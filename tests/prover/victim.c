@@ -31,20 +31,26 @@ static void fill_input(uint32_t *input, uint64_t seed)
         input[WORDS + FIELDS + i] = GENERATOR[i % (POINTS / 2)] ^ (i >= POINTS / 2);
 }
 
-const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT] = {TD_CHIP_SECP_DOUBLE, TD_CHIP_SECP_ADD,
-                                                      TD_CHIP_KECCAKF,     TD_CHIP_U256_MULMOD,
-                                                      TD_CHIP_P2_PATH,     TD_CHIP_P2_ABSORB};
+const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT] = {
+    TD_CHIP_SECP_DOUBLE, TD_CHIP_SECP_ADD,    TD_CHIP_KECCAKF,     TD_CHIP_U256_MULMOD,
+    TD_CHIP_U256_MULSUB, TD_CHIP_U256_MULADD, TD_CHIP_U384_MULMOD, TD_CHIP_U384_MULSUB,
+    TD_CHIP_U384_MULADD, TD_CHIP_P2_PATH,     TD_CHIP_P2_ABSORB};
 
 /* One call, the i-th of its number. */
 static void emit_call(struct random_program *p, uint32_t number, uint32_t i)
 {
     const uint32_t fields = AT_FIELDS + 4 * (7 * i % 300), words = RV32_INPUT_BASE + 32 * (i % 29);
+    /* Every third product's modulus is short: a long quotient. */
+    const uint32_t modulus = i % 3 == 0 ? STATES + 0x500 + 4 * (i % 7) : words + 64;
     const uint32_t arguments[RV32_CALL_COUNT][4] = {
         [TD_CHIP_P2_ABSORB] = {STATES, fields, 1 + 7 * i % 50, i},
         [TD_CHIP_P2_PATH] = {STATES + 0x100, fields, i * 0x1234567u % (1u << 30), 1 + i % 32},
-        /* Every third product's modulus is short: a long quotient. */
-        [TD_CHIP_U256_MULMOD] = {STATES + 0x400, words, words + 32,
-                                 i % 3 == 0 ? STATES + 0x500 + 4 * (i % 7) : words + 64},
+        [TD_CHIP_U256_MULMOD] = {STATES + 0x400, words, words + 32, modulus},
+        [TD_CHIP_U256_MULADD] = {STATES + 0x400, words, words + 32, modulus},
+        [TD_CHIP_U256_MULSUB] = {STATES + 0x400, words, words + 32, modulus},
+        [TD_CHIP_U384_MULMOD] = {STATES + 0x440, words, words + 32, modulus},
+        [TD_CHIP_U384_MULADD] = {STATES + 0x440, words, words + 32, modulus},
+        [TD_CHIP_U384_MULSUB] = {STATES + 0x440, words, words + 32, modulus},
         [TD_CHIP_KECCAKF] = {STATES + 0x600},
         [TD_CHIP_SECP_ADD] = {AT_POINTS, AT_POINTS + 2 * POINTS},
         [TD_CHIP_SECP_DOUBLE] = {AT_POINTS},

@@ -4,10 +4,10 @@ prover_cells = declare_dependency(dependencies: prover_test, link_with: static_l
   '../lookups.c', '../run.c', '../victim.c', rv32_random_src,
   dependencies: prover_test, build_by_default: false))
 
-foreach unit : ['keccak', 'mulmod', 'poseidon2', 'secp']
+foreach unit : ['keccak', 'mulmod', 'muladd', 'poseidon2', 'secp']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', '../one_call.c', '../one_table.c',
-      dependencies: [prover_cells, criterion]),
+      dependencies: [prover_cells, criterion, dependency('libcrypto')]),
     suite: ['unit', 'prover'], env: test_env, timeout: 300)
 endforeach
 

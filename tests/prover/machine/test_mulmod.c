@@ -47,7 +47,7 @@ static struct prv_mulmod_call record(const number a, const number b, const numbe
 {
     const uint32_t *values[3] = {a, b, m};
     struct prv_mulmod_call call;
-    struct prv_mulmod_trace t = {.calls = &call, .cap = 2 * MULMOD_WORDS};
+    struct prv_mulmod_trace t = {.calls = &call, .cap = 2 * MULMOD_WORDS, .words = MULMOD_WORDS};
     struct one_call c;
 
     one_call_open(&c, TD_CHIP_U256_MULMOD, (uint32_t[]){AT(0), AT(1), AT(2), AT(3)});
@@ -76,7 +76,7 @@ TestSuite(prover_mulmod, .init = open_table, .fini = close_table);
 static void fill(const struct prv_mulmod_call *call)
 {
     memset(table.cells, 0, MULMOD_COLUMNS * table.stride * sizeof *table.cells);
-    prv_mulmod_fill(table.cells, table.stride, call);
+    prv_mulmod_fill(table.cells, table.stride, call, MULMOD_WORDS);
 }
 
 static uint32_t *cell(uint32_t row, uint32_t column)
@@ -122,7 +122,7 @@ Test(prover_mulmod, random_values_hold)
 static struct prv_mulmod_call inner(const number a, const number b, const number m)
 {
     struct prv_mulmod_call call;
-    struct prv_mulmod_trace t = {.calls = &call, .cap = 2 * MULMOD_WORDS};
+    struct prv_mulmod_trace t = {.calls = &call, .cap = 2 * MULMOD_WORDS, .words = MULMOD_WORDS};
     number r, want;
     cr_assert(prv_mulmod_product(&t, r, ONE_CALL_TS, 8, a, b, m));
     td_chip_u256_mulmod(want, a, b, m);
@@ -239,7 +239,7 @@ Test(prover_mulmod, calls_follow_each_other)
     cr_assert_eq(call.rows, 16);
     next.row = call.rows;
     fill(&call);
-    prv_mulmod_fill(table.cells, table.stride, &next);
+    prv_mulmod_fill(table.cells, table.stride, &next, MULMOD_WORDS);
     cr_assert(one_table_holds(&table), "%s", table.fault);
     *cell(call.rows, MULMOD_SUM) = 1;
     expect_refused("sum goes on");
@@ -296,8 +296,8 @@ Test(prover_mulmod, no_cell_may_change)
     next.row = call.rows;
     last.row = next.row + next.rows;
     fill(&call);
-    prv_mulmod_fill(table.cells, table.stride, &next);
-    prv_mulmod_fill(table.cells, table.stride, &last);
+    prv_mulmod_fill(table.cells, table.stride, &next, MULMOD_WORDS);
+    prv_mulmod_fill(table.cells, table.stride, &last, MULMOD_WORDS);
     cr_assert(one_table_holds(&table), "%s", table.fault);
     cr_assert_gt(call.rows, MULMOD_WORDS);
     for (uint32_t i = 0; i < (last.row + last.rows) * MULMOD_COLUMNS; i++) {

@@ -20,7 +20,7 @@ struct seen {
 static double worth(const struct seen *s, const uint64_t rows[PRV_TABLE_KINDS])
 {
     double cells = 0;
-    for (uint32_t t = PRV_TABLE_MULMOD; t <= PRV_TABLE_KECCAK; t++) {
+    for (uint32_t t = PRV_TABLE_MULMOD; t < PRV_TABLE_ALU; t++) {
         const struct air_chip *chip = &run_machine()->chips[t];
         double more = (double)(rows[t] - s->rows[t]);
         cells += more * (chip->main_count + air_bus_width(chip));
@@ -35,9 +35,11 @@ static void on_row(void *self, const struct rv32_machine *m, const struct rv32_r
     uint64_t units = rv32_call_units(m);
     (void)row;
     for (uint32_t n = 1; n < RV32_CALL_COUNT; n++) {
-        /* Quotients of more than eight words take more rows; no guest's moduli are so short. */
-        bool is_long = n == TD_CHIP_U256_MULMOD &&
-                       rows[PRV_TABLE_MULMOD] - s->rows[PRV_TABLE_MULMOD] > MULMOD_WORDS;
+        /* Quotients of more words than the modulus take more rows; no guest has them. */
+        struct rv32_modular op;
+        bool is_long = rv32_modular_of_call(&op, n);
+        const uint32_t table = op.words == MULMOD_WORDS ? PRV_TABLE_MULMOD : PRV_TABLE_MULMOD_WIDE;
+        is_long = is_long && rows[table] - s->rows[table] > op.words;
         if (m->calls[n] == s->calls[n] || is_long)
             continue;
         double factor = (double)(units - s->units) / worth(s, rows);

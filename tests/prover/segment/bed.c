@@ -59,6 +59,8 @@ void bed_emit_everything(struct bed *b, uint32_t units, uint32_t rounds)
         bed_emit_call(b, TD_CHIP_KECCAKF, (uint32_t[4]){at + 0x100});
         bed_emit_call(b, TD_CHIP_U256_MULMOD,
                       (uint32_t[4]){at + 0x200, at, at + 0x100, in + 4 * i});
+        bed_emit_call(b, TD_CHIP_U384_MULADD,
+                      (uint32_t[4]){at + 0x240, at, at + 0x100, in + 4 * i});
         bed_emit_call(b, TD_CHIP_SECP_DOUBLE, (uint32_t[4]){in + 0x140});
         bed_emit_call(b, TD_CHIP_SECP_ADD, (uint32_t[4]){at + 0x100, in + 0x140});
         bed_emit_stores(b, RV32_RAM_BASE + 0x100000 + 4 * i, 0x1234560, 20);

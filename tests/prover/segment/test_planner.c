@@ -288,6 +288,7 @@ Test(prover_planner, the_first_shape_holds_any_instruction_within_the_least_budg
         bed_emit_call(b, TD_CHIP_KECCAKF, (uint32_t[4]){at[i]});
     bed_emit_stores(b, at[3] + 28, 0, 1); /* factors above the modulus */
     bed_emit_call(b, TD_CHIP_U256_MULMOD, at);
+    bed_emit_call(b, TD_CHIP_U384_MULMOD, at);
     bed_emit_call(b, TD_CHIP_SECP_DOUBLE, (uint32_t[4]){at[3]});
     bed_emit_call(b, TD_CHIP_SECP_ADD, (uint32_t[4]){at[3], RV32_INPUT_BASE});
     bed_load(b);
