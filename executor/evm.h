@@ -1,4 +1,4 @@
-/* The EVM at Prague rules: one call tree, no recursion in C.
+/* The EVM at Osaka rules, and at Prague's in protocol version 1: one call tree, no recursion in C.
  *
  *     exec_evm_run ── runner: owns the frames (depth 1024), value transfer, creation, precompiles
  *                       │  ▲   and system contracts
@@ -9,7 +9,7 @@
  *    when the frame ends.
  * 2. Every halt other than success restores the state mark taken at the frame's start.
  * 3. Gas and native units are both charged before the work they pay for.
- * Spec: Ethereum execution specification at Prague; the EIPs are cited at their branch. */
+ * Spec: Ethereum execution specification; the EIPs are cited at their branch. */
 #pragma once
 
 #include "executor/evm/code.h"
@@ -92,7 +92,7 @@ struct exec_tracer {
     void (*leave)(void *self, const struct exec_message *msg, const struct exec_outcome *out);
 };
 
-/* What Ethereum has and this EVM lacks. */
+/* What Ethereum has and protocol version 1 lacks. */
 enum exec_missing {
     EXEC_MISSING_NONE,
     EXEC_MISSING_PRECOMPILE, /* 0x0a to 0x11: the call fails */
@@ -133,7 +133,7 @@ size_t exec_evm_arena_bytes(uint64_t gas_limit);
  * recurses; cost is bounded by gas. */
 void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exec_outcome *out);
 
-/* 0x01-0x09 (executor/precompiles.c); 0x0a-0x11 answer EXEC_PRECOMPILE. */
+/* 0x01-0x11, which every protocol version reserves (executor/precompiles.h). */
 bool exec_is_precompile(const struct td_addr *a);
 
 /* System contracts at fixed addresses (executor/system.h). */

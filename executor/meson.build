@@ -25,7 +25,7 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 executor_scalar_src = []
 executor_rest_src = []
-foreach source : executor_src + executor_native_src
+foreach source : executor_src + bn254_src + executor_native_src
   if fs.parent(source) / fs.name(source) in executor_scalar
     executor_scalar_src += source
   else

@@ -77,6 +77,8 @@ bool exec_state_has_history(const struct exec_state *s);
 /* ---- transactions: warm sets, transient storage, logs, refund and creation marks begin anew */
 
 void exec_state_tx_begin(struct exec_state *s);
+/* Protocol version - 1, which says what addresses are always warm; 0 in a new state. */
+void exec_state_set_upgrades(struct exec_state *s, uint32_t upgrades);
 /* Destroyed accounts go (EIP-6780: only those created in this transaction), their balance with
  * them; the journal is dropped: nothing before can be reverted any more. */
 void exec_state_tx_end(struct exec_state *s);

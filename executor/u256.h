@@ -68,6 +68,8 @@ void exec_u256_exp(struct exec_u256 *out, const struct exec_u256 *base,
                    const struct exec_u256 *exponent);
 /* Significant bytes, 0..32 (EXP's gas). */
 uint32_t exec_u256_byte_length(const struct exec_u256 *a);
+/* Zero bits above the highest 1; 256 for 0. */
+uint32_t exec_u256_leading_zeros(const struct exec_u256 *a);
 void exec_u256_sign_extend(struct exec_u256 *out, const struct exec_u256 *byte_index,
                            const struct exec_u256 *a);
 /* Shifts by 256 and more give 0 (sar: the sign everywhere). */

@@ -1,5 +1,6 @@
 #include "executor/call.h"
 #include "executor/evm/code.h"
+#include "executor/precompiles.h"
 #include "executor/system.h"
 
 /* ---- what a list need not name */
@@ -14,7 +15,7 @@ struct known {
 static bool is_warm_anyway(const struct known *k, const struct exec_state_account *a)
 {
     const struct td_addr *x = &a->addr;
-    if (exec_is_precompile(x) || td_addr_eq(x, &k->tx->sender) ||
+    if (exec_precompile_index(x, k->at->block->upgrades) != 0 || td_addr_eq(x, &k->tx->sender) ||
         td_addr_eq(x, &k->at->block->coinbase) || a->created_tx != 0 ||
         (!k->tx->is_create && td_addr_eq(x, &k->tx->to)) ||
         (k->has_delegate && td_addr_eq(x, &k->delegate)))

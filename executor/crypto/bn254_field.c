@@ -1,22 +1,10 @@
 #include "executor/crypto/bn254_field.h"
 
-#ifdef TD_CHIPS
-#include "executor/chips.h"
-#endif
-
 /* 2^512 mod p takes a number into Montgomery form; 2^256 mod p is 1 there. */
-static const struct bn_fp TO_FIELD = BN_FP(0xF32CFC5B538AFA89, 0xB5E71911D44501FB,
-                                           0x47AB1EFF0A417FF6, 0x06D89F71CAB8351F, 1, 0, 0, 0);
-static const struct bn_fp ONE = BN_FP(0xD35D438DC58F0D9D, 0x0A78EB28F5C70B3D, 0x666EA36F7879462C,
-                                      0x0E0A77C19A07DF2F, 1, 0, 0, 0);
-
-#ifdef TD_CHIPS
-void bn_fp_mul(struct bn_fp *out, const struct bn_fp *a, const struct bn_fp *b)
-{
-    _Static_assert(EXEC_LIMB_BITS == 32, "the machine's words");
-    td_chip_u256_mulmod(out->l, a->l, b->l, BN_P);
-}
-#endif
+static const struct bn_fp TO_FIELD =
+    BN_FP(0xF32CFC5B538AFA89, 0xB5E71911D44501FB, 0x47AB1EFF0A417FF6, 0x06D89F71CAB8351F);
+static const struct bn_fp ONE =
+    BN_FP(0xD35D438DC58F0D9D, 0x0A78EB28F5C70B3D, 0x666EA36F7879462C, 0x0E0A77C19A07DF2F);
 
 void bn_fp_one(struct bn_fp *out)
 {
@@ -72,26 +60,6 @@ void bn_fp_inv(struct bn_fp *out, const struct bn_fp *a)
 }
 
 /* ---- F_p2 */
-
-#ifdef TD_CHIPS
-
-void bn_fp2_mul(struct bn_fp2 *out, const struct bn_fp2 *a, const struct bn_fp2 *b)
-{
-    struct bn_fp v0;
-    struct bn_fp v1;
-    struct bn_fp s;
-    struct bn_fp t;
-    bn_fp_mul(&v0, &a->c[0], &b->c[0]);
-    bn_fp_mul(&v1, &a->c[1], &b->c[1]);
-    bn_fp_add_lazy(&s, &a->c[0], &a->c[1]);
-    bn_fp_add_lazy(&t, &b->c[0], &b->c[1]);
-    bn_fp_mul(&s, &s, &t);
-    bn_fp_sub(&s, &s, &v0);
-    bn_fp_sub(&out->c[1], &s, &v1);
-    bn_fp_sub(&out->c[0], &v0, &v1);
-}
-
-#else
 
 /* A product before its reduction. */
 struct wide {
@@ -155,8 +123,6 @@ void bn_fp2_mul(struct bn_fp2 *out, const struct bn_fp2 *a, const struct bn_fp2 
     wide_reduce(&out->c[0], &v0);
     wide_reduce(&out->c[1], &v2);
 }
-
-#endif
 
 /* (a0 + a1)(a0 - a1) + 2 a0 a1 i */
 void bn_fp2_sqr(struct bn_fp2 *out, const struct bn_fp2 *a)

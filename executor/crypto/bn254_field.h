@@ -2,7 +2,7 @@
  * Internal to executor/crypto/bn254_*.
  *
  * 1. An element is in Montgomery form, x * 2^256 mod p, and fully reduced (below p), so that equal
- *    values are equal limbs.  With TD_CHIPS it is x itself, and the machine multiplies modulo p.
+ *    values are equal limbs.
  * 2. p < 2^254: sums of two or three reduced elements need no carry limb, a product of two such
  *    sums stays below p * 2^256, the bound of a Montgomery reduction.
  * 3. out may be any of the inputs.  Nothing here is constant-time: precompiles have no secrets. */
@@ -23,21 +23,12 @@
 #else
 #define BN_64(w) (exec_limb)((w)&0xFFFFFFFFu), (exec_limb)((uint64_t)(w) >> 32)
 #endif
-#ifdef TD_CHIPS
-#define BN_FP(m0, m1, m2, m3, x0, x1, x2, x3)                                                      \
-    {                                                                                              \
-        {                                                                                          \
-            BN_64(x0), BN_64(x1), BN_64(x2), BN_64(x3)                                             \
-        }                                                                                          \
-    }
-#else
-#define BN_FP(m0, m1, m2, m3, x0, x1, x2, x3)                                                      \
+#define BN_FP(m0, m1, m2, m3)                                                                      \
     {                                                                                              \
         {                                                                                          \
             BN_64(m0), BN_64(m1), BN_64(m2), BN_64(m3)                                             \
         }                                                                                          \
     }
-#endif
 
 struct bn_fp {
     exec_limb l[BN_LIMBS];
@@ -135,9 +126,6 @@ static inline void bn_fp_half(struct bn_fp *out, const struct bn_fp *a)
 
 /* ---- F_p: multiplication */
 
-#ifdef TD_CHIPS
-void bn_fp_mul(struct bn_fp *out, const struct bn_fp *a, const struct bn_fp *b);
-#else
 /* -1/p modulo the limb. */
 #define BN_P_INVERSE ((exec_limb)UINT64_C(0x87D20782E4866389))
 
@@ -160,7 +148,6 @@ static inline void bn_fp_mul(struct bn_fp *out, const struct bn_fp *a, const str
     }
     bn_fp_reduce_once(out, t);
 }
-#endif
 
 static inline void bn_fp_sqr(struct bn_fp *out, const struct bn_fp *a)
 {

@@ -6,7 +6,9 @@
 #include "executor/crypto/limb.h"
 
 #define HEADER_BYTES 96u
-#define GAS_MIN 200u /* EIP-2565 */
+#define GAS_MIN 200u          /* EIP-2565 */
+#define OSAKA_GAS_MIN 500u    /* EIP-7883 */
+#define OSAKA_BYTES_MAX 1024u /* EIP-7823 */
 #define HEAD_BYTES 32u
 #define WINDOW_MAX 5u
 #define WINDOW_ENTRIES_MAX ((1u << (WINDOW_MAX - 1u)) + 1u)
@@ -154,6 +156,21 @@ uint64_t exec_modexp_gas(struct td_bytes input)
         return UINT64_MAX;
     uint64_t gas = product / 3u;
     return gas < GAS_MIN ? GAS_MIN : gas;
+}
+
+uint64_t exec_modexp_gas_osaka(struct td_bytes input)
+{
+    const struct operands in = operands_decode(input);
+    const uint64_t longest = in.base.len > in.modulus.len ? in.base.len : in.modulus.len;
+    const uint64_t e = in.exponent.len, words = (longest + 7u) / 8u;
+    if (longest > OSAKA_BYTES_MAX || e > OSAKA_BYTES_MAX)
+        return UINT64_MAX;
+    const uint64_t head_bits = head_bit_length(&in.exponent, e < HEAD_BYTES ? e : HEAD_BYTES);
+    const uint64_t iterations =
+        (e > HEAD_BYTES ? 16u * (e - HEAD_BYTES) : 0) + (head_bits > 1 ? head_bits - 1u : 0);
+    const uint64_t gas =
+        (longest <= 32u ? 16u : 2u * words * words) * (iterations > 0 ? iterations : 1u);
+    return gas < OSAKA_GAS_MIN ? OSAKA_GAS_MIN : gas;
 }
 
 /* ---- arithmetic on limbs, least significant first */

@@ -38,6 +38,9 @@ struct exec_modexp_work exec_modexp_count(struct td_bytes input);
  * Reads the header and the first 32 bytes of the exponent only. */
 uint64_t exec_modexp_gas(struct td_bytes input);
 
+/* The same by EIP-7883, at least 500; UINT64_MAX also for a size above 1,024 (EIP-7823). */
+uint64_t exec_modexp_gas_osaka(struct td_bytes input);
+
 /* Fills *out with mod size bytes that live in `arena` (empty on EXEC_MODEXP_MEMORY, the arena then
  * as before).  The caller has charged exec_modexp_gas; the work is then proportional to it.  Peak
  * use is at most 25 times mod size plus 200 bytes; all but the output is given back. */

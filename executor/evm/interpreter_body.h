@@ -392,6 +392,12 @@ op_BYTE:
     SHIFT(SHL, exec_u256_shl);
     SHIFT(SHR, exec_u256_shr);
     SHIFT(SAR, exec_u256_sar);
+op_CLZ: /* EIP-7939 */
+    if (f->vm->block->upgrades == 0)
+        goto op_undefined;
+    STEP(CLZ);
+    sp[0] = exec_u256_of(exec_u256_leading_zeros(&sp[0]));
+    NEXT(1);
 
     OUTSIDE(KECCAK256, exec_op_keccak256(f, sp));
 

@@ -1,2 +1,2 @@
 executor_src += files('code.c', 'fused.c', 'interpreter.c', 'interpreter_traced.c', 'memory.c',
-  'operations.c', 'operations_state.c', 'precompiles.c', 'runner.c', 'u256.c')
+  'operations.c', 'operations_state.c', 'precompiles.c', 'precompiles_v2.c', 'runner.c', 'u256.c')

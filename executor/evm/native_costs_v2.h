@@ -15,6 +15,23 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
     EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
 
+    EXEC_NATIVE_V2_BN254_ADD = 14000, /* mostly the inversion */
+    EXEC_NATIVE_V2_BN254_MUL = 188000,
+    EXEC_NATIVE_V2_PAIRING = 1150000,     /* the loop's squarings, the final exponentiation */
+    EXEC_NATIVE_V2_PAIRING_PAIR = 615000, /* its lines and its subgroup test */
+    EXEC_NATIVE_V2_KZG = 3300000,
+    EXEC_NATIVE_V2_G1_ADD = 30000, /* BLS12-381, as those that follow */
+    EXEC_NATIVE_V2_G2_ADD = 37000,
+    EXEC_NATIVE_V2_G1_MSM = 160000,
+    EXEC_NATIVE_V2_G1_MSM_TERM = 238000, /* four share their doublings */
+    EXEC_NATIVE_V2_G2_MSM = 390000,
+    EXEC_NATIVE_V2_G2_MSM_TERM = 550000,
+    EXEC_NATIVE_V2_BLS_PAIRING = 1800000,
+    EXEC_NATIVE_V2_BLS_PAIRING_PAIR = 800000,
+    EXEC_NATIVE_V2_G1_MAP = 158000, /* with both square roots */
+    EXEC_NATIVE_V2_G2_MAP = 450000,
+    EXEC_NATIVE_V2_P256 = 280000,
+
     EXEC_NATIVE_V2_ENTRY = 9000,     /* any entry: its hash, its node of the payload's tree */
     EXEC_NATIVE_V2_ENTRY_BYTE = 26,  /* through that hash */
     EXEC_NATIVE_V2_DECODE = 6000,    /* a transaction decoded, its signing hash */

@@ -1,7 +1,7 @@
-/* Every opcode at Prague: X(code, name, stack in, stack out, gas, native class), in code order, and
+/* Every opcode at Osaka:  X(code, name, stack in, stack out, gas, native class), in code order, and
  * U(code) for those that are undefined (INVALID, 0xfe, among them).  Gas is the part that does not
  * depend on operands; for state access it is the warm price (EIP-2929).  Source: the execution
- * specification's instruction tables; EIP-1153, 3855, 4844, 5656, 7516 for the newest. */
+ * specification's instruction tables; EIP-1153, 3855, 4844, 5656, 7516, 7939 for the newest. */
 #pragma once
 
 #include "executor/evm/native_costs.h"
@@ -35,7 +35,8 @@
     X(0x1b, SHL, 2, 1, 3, SHIFT)                                                                   \
     X(0x1c, SHR, 2, 1, 3, SHIFT)                                                                   \
     X(0x1d, SAR, 2, 1, 3, SHIFT)                                                                   \
-    U(0x1e) U(0x1f)                                                                                \
+    X(0x1e, CLZ, 1, 1, 5, SHIFT)                                                                   \
+    U(0x1f)                                                                                        \
     X(0x20, KECCAK256, 2, 1, 30, KECCAK)                                                           \
     U(0x21) U(0x22) U(0x23) U(0x24) U(0x25) U(0x26) U(0x27) U(0x28) U(0x29) U(0x2a)                \
     U(0x2b) U(0x2c) U(0x2d) U(0x2e) U(0x2f)                                                        \

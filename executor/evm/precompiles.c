@@ -7,38 +7,31 @@
 #include "executor/crypto/secp.h"
 #include "executor/crypto/sha256.h"
 #include "executor/evm/native_costs.h"
+#include "executor/evm/native_costs_v2.h"
+#include "executor/evm/precompile_call.h"
 
 #define INDEX_MAX 0x11u
+#define P256_ADDRESS 0x100u
 #define ECRECOVER_BYTES 128u
 
-uint32_t exec_precompile_index(const struct td_addr *a)
+/* The price `name` in the call's version. */
+#define PRICE(c, name) ((uint64_t)EXEC_NATIVE_IN(c, name))
+
+uint32_t exec_precompile_index(const struct td_addr *a, uint32_t upgrades)
 {
+    const uint32_t low = (uint32_t)a->b[TD_ADDR_BYTES - 2u] << 8 | a->b[TD_ADDR_BYTES - 1u];
     uint8_t high = 0;
-    if (a->b[TD_ADDR_BYTES - 1u] == 0 || a->b[TD_ADDR_BYTES - 1u] > INDEX_MAX)
+    if (low > INDEX_MAX && (low != P256_ADDRESS || upgrades == 0))
         return 0;
-    for (uint32_t i = 0; i < TD_ADDR_BYTES - 1u; i++)
+    for (uint32_t i = 0; i < TD_ADDR_BYTES - 2u; i++)
         high |= a->b[i];
-    return high == 0 ? a->b[TD_ADDR_BYTES - 1u] : 0;
+    return high != 0 ? 0 : low == P256_ADDRESS ? EXEC_PRECOMPILE_P256 : low;
 }
 
-/* One call's input and meters. */
-struct call {
-    struct td_bytes in;
-    int64_t *gas;
-    int64_t *native;
-    struct td_arena *arena;
-    struct td_bytes *out;
-};
-
-static enum exec_pre_result charge(struct call *c, uint64_t gas, uint64_t native)
+struct td_addr exec_precompile_address(uint32_t index)
 {
-    if (*c->gas < 0 || gas > (uint64_t)*c->gas)
-        return EXEC_PRE_OUT_OF_GAS;
-    if (*c->native < 0 || native > (uint64_t)*c->native)
-        return EXEC_PRE_NATIVE;
-    *c->gas -= (int64_t)gas;
-    *c->native -= (int64_t)native;
-    return EXEC_PRE_OK;
+    const uint32_t low = index == EXEC_PRECOMPILE_P256 ? P256_ADDRESS : index;
+    return (struct td_addr){{[TD_ADDR_BYTES - 2u] = (uint8_t)(low >> 8), (uint8_t)low}};
 }
 
 static uint64_t words(size_t len)
@@ -59,14 +52,6 @@ static void take(uint8_t *to, size_t len, struct td_bytes in)
     if (have > 0)
         memcpy(to, in.ptr, have);
     memset(to + have, 0, len - have);
-}
-
-/* Room for `len` bytes of output. */
-static uint8_t *give(struct call *c, size_t len)
-{
-    uint8_t *to = td_arena_get(c->arena, len, 8);
-    *c->out = td_bytes_of(to, to != NULL ? len : 0);
-    return to;
 }
 
 /* 0x01: digest, v, r, s; an unusable signature is no failure but empty output. */
@@ -148,7 +133,8 @@ static enum exec_pre_result modexp(struct call *c)
     uint64_t step = times(w.products, EXEC_NATIVE_MODEXP_STEP) + EXEC_NATIVE_MODEXP_BIT;
     uint64_t native = EXEC_NATIVE_MODEXP + times(w.products, EXEC_NATIVE_MODEXP_SETUP) +
                       times(step, w.iterations);
-    enum exec_pre_result result = charge(c, exec_modexp_gas(c->in), native);
+    const uint64_t gas = c->upgrades > 0 ? exec_modexp_gas_osaka(c->in) : exec_modexp_gas(c->in);
+    enum exec_pre_result result = charge(c, gas, native);
     if (result != EXEC_PRE_OK)
         return result;
     return exec_modexp(c->arena, c->in, c->out) == EXEC_MODEXP_OK ? EXEC_PRE_OK : EXEC_PRE_MEMORY;
@@ -158,7 +144,7 @@ static enum exec_pre_result modexp(struct call *c)
 static enum exec_pre_result bn254_add(struct call *c)
 {
     uint8_t in[2 * EXEC_BN254_G1_BYTES];
-    enum exec_pre_result result = charge(c, 150, EXEC_NATIVE_BN254_ADD);
+    enum exec_pre_result result = charge(c, 150, PRICE(c, BN254_ADD));
     if (result != EXEC_PRE_OK)
         return result;
     take(in, sizeof in, c->in);
@@ -171,7 +157,7 @@ static enum exec_pre_result bn254_add(struct call *c)
 static enum exec_pre_result bn254_mul(struct call *c)
 {
     uint8_t in[EXEC_BN254_G1_BYTES + EXEC_BN254_SCALAR_BYTES];
-    enum exec_pre_result result = charge(c, 6000, EXEC_NATIVE_BN254_MUL);
+    enum exec_pre_result result = charge(c, 6000, PRICE(c, BN254_MUL));
     if (result != EXEC_PRE_OK)
         return result;
     take(in, sizeof in, c->in);
@@ -186,7 +172,7 @@ static enum exec_pre_result bn254_pairing(struct call *c)
 {
     uint64_t pairs = c->in.len / EXEC_BN254_PAIR_BYTES;
     enum exec_pre_result result =
-        charge(c, 45000u + 34000u * pairs, EXEC_NATIVE_PAIRING + EXEC_NATIVE_PAIRING_PAIR * pairs);
+        charge(c, 45000u + 34000u * pairs, PRICE(c, PAIRING) + PRICE(c, PAIRING_PAIR) * pairs);
     bool one = false;
     if (result != EXEC_PRE_OK)
         return result;
@@ -218,19 +204,26 @@ static enum exec_pre_result blake2f(struct call *c)
     return exec_blake2f(to, c->in.ptr) ? EXEC_PRE_OK : EXEC_PRE_FAIL;
 }
 
-enum exec_pre_result exec_precompile_run(uint32_t index, struct td_bytes input, int64_t *gas,
-                                         int64_t *native, struct td_arena *arena,
+enum exec_pre_result exec_precompile_run(uint32_t index, uint32_t upgrades, struct td_bytes input,
+                                         int64_t *gas, int64_t *native, struct td_arena *arena,
                                          struct td_bytes *output)
 {
     static enum exec_pre_result (*const RUN[])(struct call *) = {
         NULL,   ecrecover, sha256,    ripemd160,     identity,
         modexp, bn254_add, bn254_mul, bn254_pairing, blake2f,
     };
-    struct call c = {.in = input, .gas = gas, .native = native, .arena = arena, .out = output};
+    struct call c = {.in = input,
+                     .gas = gas,
+                     .native = native,
+                     .arena = arena,
+                     .out = output,
+                     .index = index,
+                     .upgrades = upgrades};
     *output = (struct td_bytes){.ptr = NULL, .len = 0};
-    if (index == 0 || index >= sizeof RUN / sizeof RUN[0])
+    if (index == 0 || index > exec_precompile_count(upgrades))
         return EXEC_PRE_FAIL;
-    enum exec_pre_result result = RUN[index](&c);
+    enum exec_pre_result result =
+        index < sizeof RUN / sizeof RUN[0] ? RUN[index](&c) : exec_precompile_run_v2(&c);
     if (result != EXEC_PRE_OK)
         *output = (struct td_bytes){.ptr = NULL, .len = 0};
     return result;

@@ -155,7 +155,9 @@ static enum exec_status may_start(struct exec_vm *vm, const struct exec_message 
         vm->err = TD_E_CANCELLED;
         return EXEC_ERROR;
     }
-    if (!is_creation(msg) && exec_precompile_index(&msg->code_addr) > EXEC_PRECOMPILE_LAST)
+    const uint32_t upgrades = vm->block->upgrades;
+    if (!is_creation(msg) &&
+        exec_precompile_index(&msg->code_addr, upgrades) > exec_precompile_count(upgrades))
         vm->missing = EXEC_MISSING_PRECOMPILE;
 #else
     (void)msg;
@@ -326,7 +328,8 @@ static void run_precompile(struct exec_vm *vm, const struct exec_message *msg, u
 {
     int64_t gas = msg->gas;
     struct td_bytes output = {.ptr = NULL, .len = 0};
-    switch (exec_precompile_run(index, msg->input, &gas, &vm->native_left, vm->arena, &output)) {
+    switch (exec_precompile_run(index, vm->block->upgrades, msg->input, &gas, &vm->native_left,
+                                vm->arena, &output)) {
     case EXEC_PRE_OK:
         *out = (struct exec_outcome){.status = EXEC_SUCCESS, .gas_left = gas, .output = output};
         return;
@@ -350,7 +353,7 @@ static void run_precompile(struct exec_vm *vm, const struct exec_message *msg, u
 static bool run_builtin(struct exec_vm *vm, const struct exec_message *msg,
                         struct exec_outcome *out)
 {
-    uint32_t index = exec_precompile_index(&msg->code_addr);
+    uint32_t index = exec_precompile_index(&msg->code_addr, vm->block->upgrades);
     if (index != 0) {
         run_precompile(vm, msg, index, out);
         return true;
@@ -535,6 +538,7 @@ static void run_frames(struct exec_run *run, struct exec_frame *f, struct exec_o
 
 void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exec_outcome *out)
 {
+    exec_state_set_upgrades(vm->state, vm->block->upgrades);
     struct exec_run run; /* pending is written before it is read, and it is large */
     struct exec_message top = *msg;
     run.vm = vm;
@@ -572,5 +576,5 @@ void exec_evm_run(struct exec_vm *vm, const struct exec_message *msg, struct exe
 
 bool exec_is_precompile(const struct td_addr *a)
 {
-    return exec_precompile_index(a) != 0;
+    return exec_precompile_index(a, 0) != 0;
 }

@@ -362,6 +362,18 @@ uint32_t exec_u256_byte_length(const struct exec_u256 *a)
     return bytes + (v >> 16 == 0 ? 1u + (v >> 8 != 0) : 3u + (v >> 24 != 0));
 }
 
+uint32_t exec_u256_leading_zeros(const struct exec_u256 *a)
+{
+    const uint32_t bytes = exec_u256_byte_length(a);
+    uint32_t zeros = 256u - 8u * bytes;
+    if (bytes == 0)
+        return zeros;
+    uint32_t top = (uint8_t)(a->w[(bytes - 1u) / 8u] >> 8u * ((bytes - 1u) % 8u));
+    for (; top < 0x80u; top <<= 1)
+        zeros++;
+    return zeros;
+}
+
 void exec_u256_sign_extend(struct exec_u256 *out, const struct exec_u256 *byte_index,
                            const struct exec_u256 *a)
 {

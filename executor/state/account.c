@@ -1,4 +1,5 @@
 #include "base/core/keccak.h"
+#include "executor/precompiles.h"
 #include "executor/state/state_internal.h"
 
 static bool same_hash(const struct td_hash *a, const struct td_hash *b)
@@ -123,19 +124,21 @@ bool exec_state_is_empty(struct exec_state *s, const struct td_addr *a)
 
 /* ---- warm and cold (EIP-2929) */
 
-/* Precompile addresses 0x01 .. 0x11 are warm from the start of every transaction. */
-static bool always_warm(const struct td_addr *a)
+void exec_state_set_upgrades(struct exec_state *s, uint32_t upgrades)
 {
-    uint8_t any = 0;
-    for (uint32_t i = 0; i < TD_ADDR_BYTES - 1u; i++)
-        any |= a->b[i];
-    return any == 0 && a->b[TD_ADDR_BYTES - 1u] >= 1u && a->b[TD_ADDR_BYTES - 1u] <= 0x11u;
+    s->upgrades = upgrades;
+}
+
+/* Precompile addresses are warm from the start of every transaction. */
+static bool always_warm(const struct exec_state *s, const struct td_addr *a)
+{
+    return exec_precompile_index(a, s->upgrades) != 0;
 }
 
 bool exec_state_warm(struct exec_state *s, const struct td_addr *a)
 {
     uint32_t n;
-    if (always_warm(a))
+    if (always_warm(s, a))
         return false;
     struct account_entry *e = exec_account_need(s, a, &n);
     if (e->a.warm_tx == s->tx)
@@ -149,7 +152,7 @@ bool exec_state_warm(struct exec_state *s, const struct td_addr *a)
 bool exec_state_is_warm(const struct exec_state *s, const struct td_addr *a)
 {
     uint32_t i = find(s, a);
-    return (i != EXEC_INDEX_NONE && account_at(s, i)->a.warm_tx == s->tx) || always_warm(a);
+    return (i != EXEC_INDEX_NONE && account_at(s, i)->a.warm_tx == s->tx) || always_warm(s, a);
 }
 
 /* ---- balance and nonce */

@@ -17,7 +17,6 @@ static void print_help(FILE *to)
           "Options of statetest:\n"
           "  --filter TEXT  only cases whose name contains TEXT\n"
           "  --shard I/N    only the I-th of N parts of the files (1/1 is all of them)\n"
-          "  --protocol N   Tandem's protocol version, 1 (the default) or 2\n"
           "  --verbose      a line for each case that passed, too\n"
           "  --trace        every instruction as a line of JSON (EIP-3155); implies --verbose\n"
           "  --json         one JSON object a line: each case, then the totals\n"

@@ -308,12 +308,6 @@ static bool parse_shard(struct run *run, const char *text)
     return *end == '\0' && run->shard >= 1 && run->shard <= run->shards;
 }
 
-static bool parse_protocol(struct run *run, const char *text)
-{
-    run->runner.upgrades = strcmp(text, "2") == 0 ? 1u : 0u;
-    return run->runner.upgrades == 1 || strcmp(text, "1") == 0;
-}
-
 /* Reads options; paths are moved to the front of argv and counted.  NODE_EXIT_OK, or USAGE. */
 static int parse(struct run *run, int argc, char **argv, int *path_count)
 {
@@ -321,8 +315,7 @@ static int parse(struct run *run, int argc, char **argv, int *path_count)
     for (int i = 1; i < argc; i++) {
         const char *word = argv[i];
         const char *value = i + 1 < argc ? argv[i + 1] : NULL;
-        bool takes = strcmp(word, "--filter") == 0 || strcmp(word, "--shard") == 0 ||
-                     strcmp(word, "--protocol") == 0;
+        bool takes = strcmp(word, "--filter") == 0 || strcmp(word, "--shard") == 0;
         if (word[0] != '-') {
             argv[(*path_count)++] = argv[i];
             continue;
@@ -339,8 +332,6 @@ static int parse(struct run *run, int argc, char **argv, int *path_count)
             run->filter = value;
         else if (!takes)
             return usage(run->err, "unknown option", word);
-        else if (strcmp(word, "--protocol") == 0 && !parse_protocol(run, value))
-            return usage(run->err, "--protocol wants 1 or 2, not", value);
         else if (strcmp(word, "--shard") == 0 && !parse_shard(run, value))
             return usage(run->err, "--shard wants I/N like 1/4, not", value);
         i += takes ? 1 : 0;

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-#define NODE_STATETEST_RULES "Prague"
+#define NODE_STATETEST_RULES "Prague and Osaka"
 
 /* argv[0] is "statetest"; streams and result as node_exec_run. */
 int node_exec_statetest(FILE *out, FILE *err, int argc, char **argv);

@@ -155,6 +155,7 @@ static const struct {
     {"NONCE_MISMATCH_TOO_LOW", EXEC_TX_NONCE_TOO_LOW, EXEC_TX_NONCE_TOO_LOW},
     {"NONCE_MISMATCH_TOO_HIGH", EXEC_TX_NONCE_TOO_HIGH, EXEC_TX_NONCE_TOO_HIGH},
     {"GAS_ALLOWANCE_EXCEEDED", EXEC_TX_BLOCK_GAS, EXEC_TX_BLOCK_GAS},
+    {"GAS_LIMIT_EXCEEDS_MAXIMUM", EXEC_TX_GAS_CAP, EXEC_TX_GAS_CAP},
     {"INVALID_CHAINID", EXEC_TX_CHAIN_ID, EXEC_TX_CHAIN_ID},
     {"INVALID_SIGNATURE_VRS", EXEC_TX_BAD_SIGNATURE, EXEC_TX_BAD_SIGNATURE},
     {"TYPE_NOT_SUPPORTED", EXEC_TX_TYPE, EXEC_TX_TYPE},
@@ -209,7 +210,7 @@ struct watch {
 static void watch_enter(void *self, const struct exec_message *msg)
 {
     struct watch *w = self;
-    uint32_t index = exec_precompile_index(&msg->code_addr);
+    uint32_t index = exec_precompile_index(&msg->code_addr, 0);
     if (msg->kind != EXEC_CREATE && msg->kind != EXEC_CREATE2 && index >= ABSENT_FIRST &&
         index - ABSENT_FIRST < ABSENT_COUNT)
         w->called |= 1u << (index - ABSENT_FIRST);
@@ -413,8 +414,7 @@ static void run_case(struct node_statetest_runner *r, const struct node_statetes
     }
     prepare(r, c, &p);
     execute(r, c, &p, tracer, &x);
-    if (x.verdict == EXEC_TX_GAS_CAP || x.verdict == EXEC_TX_DATA_SIZE ||
-        x.receipt.cap != EXEC_CAP_NONE) {
+    if (x.verdict == EXEC_TX_DATA_SIZE || x.receipt.cap != EXEC_CAP_NONE) {
         o->result = NODE_STATETEST_SKIPPED;
         snprintf(r->text, NODE_STATETEST_TEXT_BYTES, "beyond a cap of protocol version 2");
         return;
@@ -425,7 +425,7 @@ static void run_case(struct node_statetest_runner *r, const struct node_statetes
     o->nanoseconds = x.nanoseconds;
     if (held)
         o->result = NODE_STATETEST_PASSED;
-    else if (calls_absent(r, c, &p, r->text, NODE_STATETEST_TEXT_BYTES))
+    else if (c->env.upgrades == 0 && calls_absent(r, c, &p, r->text, NODE_STATETEST_TEXT_BYTES))
         o->result = NODE_STATETEST_SKIPPED;
 }
 
@@ -448,14 +448,16 @@ static bool visit_entry(struct node_statetest_runner *r, const struct place *at,
     r->text[0] = '\0';
     td_arena_reset(&r->file);
     node_json_init(&j, &r->file);
-    if (strcmp(at->fork, NODE_STATETEST_FORK) != 0) {
+    const bool osaka = strcmp(at->fork, NODE_STATETEST_FORK_V2) == 0;
+    if (!osaka && strcmp(at->fork, NODE_STATETEST_FORK) != 0) {
         o.result = NODE_STATETEST_SKIPPED;
-        snprintf(r->text, NODE_STATETEST_TEXT_BYTES, "rules of %.40s; this is " NODE_STATETEST_FORK,
+        snprintf(r->text, NODE_STATETEST_TEXT_BYTES,
+                 "rules of %.40s; this is " NODE_STATETEST_FORK " or " NODE_STATETEST_FORK_V2,
                  at->fork);
         return visit->done(visit->self, &c, &o);
     }
     get_case(&c, &j, at->body, at->entry);
-    c.env.upgrades = r->upgrades;
+    c.env.upgrades = osaka ? 1u : 0u;
     if (!node_json_ok(&j))
         snprintf(r->text, NODE_STATETEST_TEXT_BYTES, "%s\n", j.error);
     else if (c.tx.len > 0 && c.tx.ptr[0] == TX_TYPE_BLOB)

@@ -9,11 +9,11 @@
  * 2. A case passes only if everything the file states about it holds: every account of `state` and
  *    no other, the root `hash`, the hash of the logs, and for `expectException` a refusal of that
  *    class which leaves the state as it was.
- * 3. A case is skipped, with the reason, for another fork than Prague, for a blob transaction (type
- *    3, which is refused here; that it is refused is checked), or when it fails and was seen
- * calling a precompile that is not part of this chain (0x0a-0x11).
- * 4. Native units and bytes have no price.  Under protocol version 2 a case is skipped too when its
- *    transaction is beyond a cap that Prague does not have.
+ * 3. A case is skipped, with the reason, for another fork than Prague and Osaka, for a blob
+ *    transaction (type 3, which is refused here; that it is refused is checked), or at Prague when
+ *    it fails and was seen calling a precompile that version 1 lacks (0x0a-0x11).
+ * 4. Native units and bytes have no price.  At Osaka a case is skipped too when its transaction is
+ *    beyond a cap that Ethereum does not have.
  *
  * Format: the Ethereum execution-spec-tests' "state test" fixtures. */
 #pragma once
@@ -23,8 +23,9 @@
 #include "executor/evm.h"
 #include "node/devtools/world.h"
 
-/* The rules implemented: the only fork whose entries are run. */
+/* The forks whose entries are run: as protocol version 1, and as version 2. */
 #define NODE_STATETEST_FORK "Prague"
+#define NODE_STATETEST_FORK_V2 "Osaka"
 
 enum node_statetest_result { NODE_STATETEST_PASSED, NODE_STATETEST_FAILED, NODE_STATETEST_SKIPPED };
 
@@ -60,7 +61,6 @@ struct node_statetest_runner {
     FILE *to;   /* writes into text; NULL before the first case */
     /* Who recovers the keys of signatures, or NULL: exec_secp_recover.  The caller may set it. */
     const struct exec_recoverer *recoverer;
-    uint32_t upgrades; /* protocol version - 1 of the rules; the caller may set it */
 };
 
 #define NODE_STATETEST_TEXT_BYTES 8192u

@@ -8,9 +8,24 @@
 
 #define CRC32_POLYNOMIAL 0xedb88320u /* IEEE 802.3, reflected */
 
-static const char *const PRECOMPILES[EXEC_PRECOMPILE_LAST] = {
-    "ECREC",     "SHA256",    "RIPEMD160",     "ID",     "MODEXP",
-    "BN254_ADD", "BN254_MUL", "BN254_PAIRING", "BLAKE2F"};
+static const char *const PRECOMPILES[EXEC_PRECOMPILE_P256] = {"ECREC",
+                                                              "SHA256",
+                                                              "RIPEMD160",
+                                                              "ID",
+                                                              "MODEXP",
+                                                              "BN254_ADD",
+                                                              "BN254_MUL",
+                                                              "BN254_PAIRING",
+                                                              "BLAKE2F",
+                                                              "KZG_POINT_EVALUATION",
+                                                              "BLS12_G1ADD",
+                                                              "BLS12_G1MSM",
+                                                              "BLS12_G2ADD",
+                                                              "BLS12_G2MSM",
+                                                              "BLS12_PAIRING_CHECK",
+                                                              "BLS12_MAP_FP_TO_G1",
+                                                              "BLS12_MAP_FP2_TO_G2",
+                                                              "P256VERIFY"};
 
 /* EIP-6122: CRC-32 of the genesis hash and, where there was a fork, its time. */
 static void put_fork_id(struct node_text *t, const struct td_hash *genesis, uint64_t fork_s)
@@ -59,6 +74,8 @@ static void config(struct node_rpc_call *c)
     uint64_t activation_s;
     if (!node_rpc_params(c, 0, 0) || !activation_time(c, &activation_s))
         return;
+    const uint32_t version = activation_s > 0 ? g->version + 1u : g->version;
+    _Static_assert(EXEC_VERSION_MAX == 2u, "a chain has had one upgrade at most");
     node_text_raw(t, "{\"current\":{\"activationTime\":");
     node_text_decimal(t, activation_s);
     node_text_key(t, "blobSchedule"); /* no blobs; clients divide by the fraction */
@@ -69,8 +86,8 @@ static void config(struct node_rpc_call *c)
     put_fork_id(t, &g->genesis_hash, activation_s);
     node_text_key(t, "precompiles");
     node_text_open(t, '{');
-    for (uint32_t i = 0; i < EXEC_PRECOMPILE_LAST; i++) {
-        const struct td_addr addr = {{[TD_ADDR_BYTES - 1u] = (uint8_t)(i + 1u)}};
+    for (uint32_t i = 0; i < exec_precompile_count(version - 1u); i++) {
+        const struct td_addr addr = exec_precompile_address(i + 1u);
         node_text_key(t, PRECOMPILES[i]);
         node_text_hex(t, addr.b, TD_ADDR_BYTES);
     }

@@ -264,7 +264,7 @@ static bool is_overridden(const struct node_rpc_overrides *o, const struct td_ad
 
 static void move_precompile(struct simulation *s, const struct node_rpc_overrides *o, uint32_t i)
 {
-    const uint32_t index = exec_precompile_index(&o->list[i].addr);
+    const uint32_t index = exec_precompile_index(&o->list[i].addr, s->evm.env.upgrades);
     const struct td_addr *to = &o->moves[i].to;
     if (index == 0)
         node_rpc_fail(s->c, NODE_RPC_SERVER,
@@ -292,7 +292,7 @@ static bool read_state_overrides(struct simulation *s, struct node_rpc_overrides
     if (!node_rpc_read_overrides(s->c, 0, v, o))
         return false;
     for (uint32_t i = 0; i < o->count && !s->c->done; i++) {
-        const uint32_t index = exec_precompile_index(&o->list[i].addr);
+        const uint32_t index = exec_precompile_index(&o->list[i].addr, s->evm.env.upgrades);
         if (is_overridden(o, &o->list[i].addr, i))
             node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
         else if (o->moves[i].given)

@@ -67,11 +67,11 @@ const char *node_rpc_missing_text(enum exec_missing missing)
     case EXEC_MISSING_NONE:
         break;
     case EXEC_MISSING_PRECOMPILE:
-        return " (this chain lacks the precompiles 0x0a to 0x11: KZG and BLS12-381)";
+        return " (protocol version 1 lacks the precompiles 0x0a to 0x11: KZG and BLS12-381)";
     case EXEC_MISSING_P256VERIFY:
-        return " (this chain lacks the precompile 0x100, P256VERIFY)";
+        return " (protocol version 1 lacks the precompile 0x100, P256VERIFY)";
     case EXEC_MISSING_CLZ:
-        return " (this chain lacks the opcode CLZ)";
+        return " (protocol version 1 lacks the opcode CLZ)";
     }
     return "";
 }

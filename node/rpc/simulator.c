@@ -75,16 +75,11 @@ static struct node_log *merge_logs(struct td_arena *arena, const struct exec_log
  * The executor, whose code is proven, has no table of precompiles to change.  It picks what to run
  * by a message's code_addr after the tracer has seen the message, so the tracer redirects that. */
 
-static struct td_addr precompile_addr(uint32_t i)
-{
-    return (struct td_addr){{[TD_ADDR_BYTES - 1u] = (uint8_t)(i + 1u)}};
-}
-
 /* Where the code of a replaced precompile's account is run from: an address nobody has a key of. */
 static struct td_addr stand_in_addr(uint32_t i)
 {
-    struct td_addr addr = precompile_addr(i);
-    memcpy(addr.b, "simulated precompile", TD_ADDR_BYTES - 1u);
+    struct td_addr addr = exec_precompile_address(i + 1u);
+    memcpy(addr.b, "simulated precompile", TD_ADDR_BYTES - 2u);
     return addr;
 }
 
@@ -92,11 +87,11 @@ static void redirect(const struct node_simulator *s, struct td_addr *code_addr)
 {
     for (uint32_t i = 0; i < NODE_SIMULATOR_PRECOMPILES; i++) {
         if (s->precompiles[i].moved && td_addr_eq(code_addr, &s->precompiles[i].to)) {
-            *code_addr = precompile_addr(i);
+            *code_addr = exec_precompile_address(i + 1u);
             return;
         }
     }
-    const uint32_t index = exec_precompile_index(code_addr);
+    const uint32_t index = exec_precompile_index(code_addr, s->env.upgrades);
     if (index != 0 && s->precompiles[index - 1u].replaced)
         *code_addr = stand_in_addr(index - 1u);
 }
@@ -177,7 +172,7 @@ enum td_error node_simulator_block(struct node_simulator *s, const struct td_has
     for (uint32_t i = 0; i < overrides->count; i++)
         apply_override(s->state, &overrides->list[i]);
     for (uint32_t i = 0; i < NODE_SIMULATOR_PRECOMPILES; i++) {
-        const struct td_addr addr = precompile_addr(i), stand_in = stand_in_addr(i);
+        const struct td_addr addr = exec_precompile_address(i + 1u), stand_in = stand_in_addr(i);
         if (s->precompiles[i].replaced)
             exec_state_set_code(s->state, &stand_in, exec_state_code(s->state, &addr));
     }

@@ -11,7 +11,7 @@
 #include "node/rpc/state.h"
 
 /* The addresses 0x01 to 0x11, which the EVM treats as precompiles. */
-#define NODE_SIMULATOR_PRECOMPILES 0x11u
+#define NODE_SIMULATOR_PRECOMPILES EXEC_PRECOMPILE_P256
 #define NODE_SIMULATOR_DEPTH 1026u /* frames open at once */
 
 /* What one block's state overrides do to a precompile. */
@@ -27,7 +27,7 @@ struct node_simulator {
     bool trace_transfers;
     bool metered; /* gas as a transaction pays it, proving and published bytes included */
     struct exec_block_env env;
-    struct node_simulator_precompile precompiles[NODE_SIMULATOR_PRECOMPILES]; /* by address - 1 */
+    struct node_simulator_precompile precompiles[NODE_SIMULATOR_PRECOMPILES]; /* by index - 1 */
     struct exec_state *state;
     /* The rest is the simulator's own. */
     struct node_rpc_worker *worker;

@@ -243,8 +243,22 @@ def wycheproof_lines(source):
         print("%s: %d signatures without a 64-byte form, all invalid" % (name, unencodable))
 
 
+def wycheproof_p256_lines(source):
+    """Number, verdict and the input of P256VERIFY, for the signatures that have such a form."""
+    with lzma.open(os.path.join(source, P256_FILE)) as f:
+        data = json.load(f)
+    for group in data["testGroups"]:
+        for case in group["tests"]:
+            pair = der_integers(bytes.fromhex(case["sig"]))
+            if pair is not None and max(pair) < 2**256:
+                digest = hashlib.sha256(bytes.fromhex(case["msg"])).hexdigest()
+                yield "%d %s %s%064x%064x%s" % (case["tcId"], case["result"], digest, *pair,
+                                                group["publicKey"]["uncompressed"][2:])
+
+
+P256_FILE = "ecdsa_secp256r1_sha256_test.json.xz"
 KINDS = {"keccak": keccak_lines, "rlp": rlp_lines, "trie": trie_lines,
-         "poseidon2": poseidon2_lines, "wycheproof": wycheproof_lines}
+         "poseidon2": poseidon2_lines, "wycheproof": wycheproof_lines, "wycheproof_p256": wycheproof_p256_lines}
 
 
 def main():
@@ -253,6 +267,8 @@ def main():
     if kind == "wycheproof":
         needed = [os.path.join(source, "ecdsa_secp256k1_sha256_%s_test.json.xz" % n)
                   for n in ("bitcoin", "p1363")]
+    if kind == "wycheproof_p256":
+        needed = [os.path.join(source, P256_FILE)]
     for path in needed:
         if kind != "keccak" and not os.path.exists(path):
             print("SKIP: %s not found" % path)

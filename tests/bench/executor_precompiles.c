@@ -28,7 +28,7 @@ static uint64_t run_precompile(void *ctx, uint64_t rounds)
         struct td_bytes output;
         td_arena_init(&arena, memory, sizeof memory);
         enum exec_pre_result result =
-            exec_precompile_run(p->index, p->input, &gas, &native, &arena, &output);
+            exec_precompile_run(p->index, 1, p->input, &gas, &native, &arena, &output);
         TD_ASSERT(result == EXEC_PRE_OK && output.len == p->output_bytes);
     }
     return bench_now_ns(BENCH_CPU) - begin;

@@ -312,11 +312,16 @@ Test(gas_v2, calls_and_estimates_keep_a_halts_reason_in_both_versions)
     }
 }
 
-Test(gas_v2, a_call_tells_what_it_missed_of_osaka)
+Test(gas_v2, a_call_tells_what_version_1_misses_of_osaka)
 {
     bed_contract(0x200, "1 .1e");
     bed_contract(0x201, "0 0 0 0 0x0b 5000 STATICCALL");
     chain_genesis(bed);
+    cr_expect(call(0x200).receipt.success);
+    for (uint32_t i = 0; i < 3; i++)
+        cr_expect_eq(call((uint32_t[]){0x200, 0x201, 0x100}[i]).missing, EXEC_MISSING_NONE);
+    as_version_1();
+    cr_expect_eq(call(0x200).receipt.status, EXEC_BAD_OPCODE);
     cr_expect_eq(call(0x200).missing, EXEC_MISSING_CLZ);
     cr_expect_eq(call(0x201).missing, EXEC_MISSING_PRECOMPILE);
     cr_expect_eq(call(0x100).missing, EXEC_MISSING_P256VERIFY);

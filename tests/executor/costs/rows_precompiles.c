@@ -25,6 +25,45 @@
     "090689d0585ff075ec9e99ad690c3395bc4b313370b38ef355acdadcd122975b"                             \
     "12c85ea5db8c6deb4aab71808dcb408fe3d1e7690c43d37b4ce6cc0166fa7daa"
 #define R_LESS_1 "30644e72e131a029b85045b68181585d2833e84879b9709143e1f593f0000000"
+#define Z16 Z8 Z8 Z8 Z8
+#define BLS_G1                                                                                     \
+    Z16 "17f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905"                                         \
+        "a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb" Z16                                     \
+        "08b3f481e3aaa0f1a09e30ed741d8ae4fcf5e095d5d00af6"                                         \
+        "00db18cb2c04b3edd03cc744a2888ae40caa232946c5e7e1"
+#define BLS_G1_TWICE                                                                               \
+    Z16 "0572cbea904d67468808c8eb50a9450c9721db3091280125"                                         \
+        "43902d0ac358a62ae28f75bb8f1c7c42c39a8c5529bf0f4e" Z16                                     \
+        "166a9d8cabc673a322fda673779d8e3822ba3ecb8670e461"                                         \
+        "f73bb9021d5fd76a4c56d9d4cd16bd1bba86881979749d28"
+#define BLS_G2                                                                                     \
+    Z16 "024aa2b2f08f0a91260805272dc51051c6e47ad4fa403b02"                                         \
+        "b4510b647ae3d1770bac0326a805bbefd48056c8c121bdb8" Z16                                     \
+        "13e02b6052719f607dacd3a088274f65596bd0d09920b61a"                                         \
+        "b5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e" Z16                                     \
+        "0ce5d527727d6e118cc9cdc6da2e351aadfd9baa8cbdd3a7"                                         \
+        "6d429a695160d12c923ac9cc3baca289e193548608b82801" Z16                                     \
+        "0606c4a02ea734cc32acd2b02bc28b99cb3e287e85a763af"                                         \
+        "267492ab572e99ab3f370d275cec1da1aaa9075ff05f79be"
+#define BLS_G2_TWICE                                                                               \
+    Z16 "1638533957d540a9d2370f17cc7ed5863bc0b995b8825e0e"                                         \
+        "e1ea1e1e4d00dbae81f14b0bf3611b78c952aacab827a053" Z16                                     \
+        "0a4edef9c1ed7f729f520e47730a124fd70662a904ba1074"                                         \
+        "728114d1031e1572c6c886f6b57ec72a6178288c47c33577" Z16                                     \
+        "0468fb440d82b0630aeb8dca2b5256789a66da69bf91009c"                                         \
+        "bfe6bd221e47aa8ae88dece9764bf3bd999d95d71e4c9899" Z16                                     \
+        "0f6d4552fa65dd2638b361543f887136a43253d9c66c4116"                                         \
+        "97003f7a13c308f5422e1aa0a59c8967acdefd8b6e36ccf3"
+#define KZG_HASH "01cf478a431837728dcec3461f4f53b8749cdc4e03496dcaed459dea82b82eb8"
+#define KZG_G1                                                                                     \
+    "97f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905"                                             \
+    "a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb"
+#define SCALAR_DENSE                                                                               \
+    "6"                                                                                            \
+    "fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+#define P256_G                                                                                     \
+    "6b17d1f2e12c4247f8bce6e563a440f277037d812deb33a0f4a13945d898c296"                             \
+    "4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5"
 
 /* Contract 0xf0's code is the input, and is copied to memory once; what lies behind it is `fill`.
  */
@@ -36,6 +75,8 @@ struct pre {
     uint32_t out, with;
     uint32_t gas; /* 0: all there is */
 };
+
+static const char REPEAT[] = ""; /* as `fill`: the input again and again */
 
 static const struct pre PRECOMPILES[] = {
     {"ecrecover, a signature", 1, 128, 4, Z_ODD W(0000001b) GX N_SECP_LESS_1, NULL, 32, 0, 0},
@@ -109,11 +150,36 @@ static const struct pre PRECOMPILES[] = {
      G1_TWICE "2aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", NULL, 64, 0, 0},
     {"bn254 pairing, none", 8, 0, 1, "", NULL, 32, 0, 0},
     {"bn254 pairing, one", 8, 192, 1, G1_TWICE G2, NULL, 32, 0, 0},
+    {"bn254 pairing, four", 8, 768, 1, G1_TWICE G2, REPEAT, 32, 0, 0},
+    {"bn254 pairing, nine", 8, 1728, 1, G1_TWICE G2, REPEAT, 32, 0, 0},
     {"bn254 pairing, not on the curve", 8, 192, 1, G1_OFF G2, NULL, 32, 0, 80000},
     {"blake2f, no rounds", 9, 213, 8, "00000000" Z_ODD, NULL, 64, 0, 0},
     {"blake2f, 12 rounds", 9, 213, 8, "0000000c" Z_ODD Z_ODD Z_ODD Z_ODD, NULL, 64, 0, 0},
     {"blake2f, 500 rounds", 9, 213, 1, "000001f4" Z_ODD Z_ODD Z_ODD Z_ODD, NULL, 64, 0, 0},
     {"blake2f, malformed", 9, 100, 16, "0000000c", NULL, 64, 0, 1000},
+    {"KZG, a wrong proof", 0x0a, 192, 1, KZG_HASH SCALAR_DENSE SCALAR_DENSE KZG_G1 KZG_G1, NULL, 64,
+     0, 60000},
+    {"BLS G1 add, a point and itself", 0x0b, 256, 2, BLS_G1 BLS_G1, NULL, 128, 0, 0},
+    {"BLS G1 add, two points", 0x0b, 256, 2, BLS_G1 BLS_G1_TWICE, NULL, 128, 0, 0},
+    {"BLS G1 MSM, one", 0x0c, 160, 1, BLS_G1 F32, NULL, 128, 0, 0},
+    {"BLS G1 MSM, five", 0x0c, 800, 1, BLS_G1 F32, REPEAT, 128, 0, 0},
+    {"BLS G1 MSM, nine", 0x0c, 1440, 1, BLS_G1 F32, REPEAT, 128, 0, 0},
+    {"BLS G2 add, a point and itself", 0x0d, 512, 2, BLS_G2 BLS_G2, NULL, 256, 0, 0},
+    {"BLS G2 add, two points", 0x0d, 512, 2, BLS_G2 BLS_G2_TWICE, NULL, 256, 0, 0},
+    {"BLS G2 MSM, one", 0x0e, 288, 1, BLS_G2 F32, NULL, 256, 0, 0},
+    {"BLS G2 MSM, five", 0x0e, 1440, 1, BLS_G2 F32, REPEAT, 256, 0, 0},
+    {"BLS pairing, one", 0x0f, 384, 1, BLS_G1 BLS_G2, NULL, 32, 0, 0},
+    {"BLS pairing, nine", 0x0f, 3456, 1, BLS_G1 BLS_G2, REPEAT, 32, 0, 0},
+    {"BLS map to G1, 1", 0x10, 64, 2, Z16 Z16 W(00000001), NULL, 128, 0, 0},
+    {"BLS map to G1, 2", 0x10, 64, 2, Z16 Z16 W(00000002), NULL, 128, 0, 0},
+    {"BLS map to G1, 5", 0x10, 64, 2, Z16 Z16 W(00000005), NULL, 128, 0, 0},
+    {"BLS map to G2, 1", 0x11, 128, 1, Z16 Z16 W(00000001), NULL, 256, 0, 0},
+    {"BLS map to G2, 2", 0x11, 128, 1, Z16 Z16 W(00000002), NULL, 256, 0, 0},
+    {"BLS map to G2, 5", 0x11, 128, 1, Z16 Z16 W(00000005), NULL, 256, 0, 0},
+    {"BLS pairing, malformed", 0x0f, 383, 8, BLS_G1, NULL, 32, 0, 1000},
+    {"P256VERIFY, no zero digit", 0x100, 160, 1, SCALAR_DENSE SCALAR_DENSE W(00000001) P256_G, NULL,
+     32, 0, 0},
+    {"P256VERIFY, malformed", 0x100, 159, 16, Z_ODD, NULL, 32, 0, 0},
 };
 #define PRE_COUNT (sizeof PRECOMPILES / sizeof PRECOMPILES[0])
 #define INPUT_BYTES_MAX 20480u
@@ -140,7 +206,10 @@ static void genesis(struct chain *c, const struct cost_row *row)
     struct td_addr a = world_addr(0xf0);
     uint8_t fill[32];
     uint32_t len = digits(bytes, p->input);
-    if (p->fill != NULL) {
+    if (p->fill == REPEAT) {
+        for (const uint32_t period = len; len < p->len; len++)
+            bytes[len] = bytes[len - period];
+    } else if (p->fill != NULL) {
         TD_ASSERT(digits(fill, p->fill) == 32);
         for (; len < p->len; len += 32u)
             memcpy(bytes + len, fill, 32);

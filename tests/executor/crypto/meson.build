@@ -1,8 +1,8 @@
 # tests of executor/crypto
 
 # Hashes, modexp and bn254 against reference.py.  What has two limb paths is built twice: as the
-# library has it, and with the guest's 32-bit limbs; bn254 a third time as a guest with chips has it,
-# with the chip's plain C.  Sources compiled into a test take -O2, as the guest's largest do.
+# library has it, and with the guest's 32-bit limbs; bn254 a third time as a guest with chips has it.
+#  Sources compiled into a test take -O2, as the guest's largest do.
 crypto_reference_py = files('reference.py')
 crypto_python = find_program('python3')
 crypto_modexp = files('../../../executor/crypto/modexp.c')
@@ -10,7 +10,7 @@ crypto_bn254 = files('../../../executor/crypto/bn254_field.c',
   '../../../executor/crypto/bn254_tower.c', '../../../executor/crypto/bn254_curve.c',
   '../../../executor/crypto/bn254_pairing.c')
 crypto_portable = {'modexp': crypto_modexp, 'bn254': crypto_bn254}
-crypto_chips = {'bn254': crypto_bn254}
+crypto_chips = {'bn254': bn254_guest_src}
 foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
   programs = [executable('test_executor_' + unit, 'test_' + unit + '.c',
     dependencies: [executor, criterion])]
@@ -20,7 +20,7 @@ foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
   endif
   if unit in crypto_chips
     programs += executable('test_executor_' + unit + '_chips', 'test_' + unit + '.c',
-      crypto_chips[unit], c_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'],
+      crypto_chips[unit], c_args: ['-O2', '-DTD_CHIPS'],
       dependencies: [executor, criterion])
   endif
   test('executor_' + unit, crypto_python,
@@ -29,6 +29,25 @@ foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
 endforeach
 test('executor_bn254_constants', files('../../../executor/crypto/gen/bn254_constants.py'),
   args: ['--check', files('../../../executor/crypto/bn254_tables.h')], suite: ['lint', 'executor'])
+test('executor_curve_tables', files('../../../executor/crypto/gen/curve_tables.py'),
+  args: ['--check', files('../../../executor/crypto/curve_tables.c')], suite: ['lint', 'executor'])
+
+# BLS12-381 against blst, P-256 against OpenSSL and Wycheproof; again with 32-bit limbs.
+crypto_curves = []
+foreach part : ['modular', 'gf', 'gf12', 'curve', 'curve_map', 'curve_tables', 'pairing', 'bls12_381', 'kzg', 'p256']
+  crypto_curves += files('../../../executor/crypto' / part + '.c')
+endforeach
+foreach variant : ['', '_portable']
+  test('executor_curves' + variant,
+    executable('test_executor_curves' + variant, 'test_bls12_381.c', 'test_p256.c', variant == '' ? [] : crypto_curves,
+      c_args: ckzg_args + (variant == '' ? [] : ['-O2', '-DTD_PORTABLE_ONLY']), link_with: ckzg_lib,
+      dependencies: [executor, dependency('libcrypto'), criterion]),
+    suite: ['unit', 'executor'], env: test_env, timeout: 300)
+endforeach
+test('executor_vectors_p256', python,
+  args: [base_vectors_py, 'wycheproof_p256', vectors_dir / '.', meson.current_build_dir(),
+    executable('test_executor_vectors_p256', 'test_vectors_p256.c', dependencies: [executor, criterion])],
+  suite: ['vectors', 'executor'], env: test_env, timeout: 120)
 
 # secp256k1 three times: as the library has it, with the guest's limbs, and along the chips' route.
 crypto_dir = meson.project_source_root() / 'executor/crypto'

@@ -77,6 +77,8 @@ Test(executor_bn254, twice_the_generator)
     cr_expect_arr_eq(data, want, 64);
 }
 
+#ifndef TD_CHIPS /* the rest is about the native implementation's parts */
+
 /* In a pairing the subgroup test would refuse these as well, so the decoder is asked itself. */
 Test(executor_bn254, decode_refuses_what_is_off_the_curve)
 {
@@ -275,3 +277,5 @@ Test(executor_bn254, field_edges)
     bn_fp2_sqr(&x, &x);
     cr_expect(bn_fp2_eq(&x, &y));
 }
+
+#endif

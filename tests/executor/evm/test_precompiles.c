@@ -23,7 +23,7 @@ static struct answer ask(uint32_t index, const void *input, size_t len, int64_t 
     int64_t native = native_limit;
     td_arena_init(&arena, memory, sizeof memory);
     a.result =
-        exec_precompile_run(index, td_bytes_of(input, len), &gas, &native, &arena, &a.output);
+        exec_precompile_run(index, 0, td_bytes_of(input, len), &gas, &native, &arena, &a.output);
     a.gas = gas_limit - gas;
     a.native = native_limit - native;
     cr_assert_geq(gas, 0);
@@ -37,10 +37,14 @@ Test(precompiles, addresses)
 {
     for (uint64_t n = 0; n < 300; n++) {
         struct td_addr a = world_addr(n);
-        cr_assert_eq(exec_precompile_index(&a), n <= 0x11 ? n : 0);
+        const uint32_t index = exec_precompile_index(&a, 1);
+        const struct td_addr back = exec_precompile_address(index);
+        cr_assert_eq(exec_precompile_index(&a, 0), n <= 0x11 ? n : 0);
+        cr_assert_eq(index, n <= 0x11 ? n : n == 0x100 ? EXEC_PRECOMPILE_P256 : 0);
+        cr_assert(index == 0 || td_addr_eq(&back, &a));
         cr_assert_eq(exec_is_precompile(&a), n >= 1 && n <= 0x11);
         a.b[0] = 1;
-        cr_assert_eq(exec_precompile_index(&a), 0);
+        cr_assert_eq(exec_precompile_index(&a, 1), 0);
     }
 }
 

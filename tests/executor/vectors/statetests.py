@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Run a part of the state tests and hold its skips against the list of cases that may be skipped.
 
-Usage: statetests.py TANDEM FOLDER LIST I/N [PROTOCOL_VERSION]
+Usage: statetests.py TANDEM FOLDER LIST I/N
 
-`tandem exec statetest` skips a case that fails after calling a precompile this chain does not have.
+`tandem exec statetest` skips a case that fails after calling a precompile that protocol version 1 lacks.
 A fault elsewhere could hide behind such a call, so exactly the cases in LIST may be skipped for it:
 one that is skipped and not listed counts as failed, and so does a listed one that passes.
 """
@@ -12,15 +12,13 @@ import subprocess
 import sys
 
 BLOB = "blob transaction (type 3)"
-CAPPED = "beyond a cap of protocol version 2"
 
 
 def main():
-    tandem, folder, list_path, shard, *version = sys.argv[1:]
-    protocol = ["--protocol", *version] if version else []
+    tandem, folder, list_path, shard = sys.argv[1:]
     with open(list_path, encoding="utf-8") as f:
         listed = {line.rstrip("\n") for line in f if line.strip() and not line.startswith("#")}
-    done = subprocess.run([tandem, "exec", "statetest", "--json", "--shard", shard, *protocol, folder],
+    done = subprocess.run([tandem, "exec", "statetest", "--json", "--shard", shard, folder],
                           stdout=subprocess.PIPE, text=True, check=False)
     passed = failed = skipped = 0
     rows = [json.loads(line) for line in done.stdout.splitlines()]
@@ -29,7 +27,7 @@ def main():
         return 1
     for row in rows[:-1]:
         name, result, reason = row["name"], row["result"], row.get("reason", "")
-        if result == "skipped" and reason not in (BLOB, CAPPED) and name not in listed:
+        if result == "skipped" and reason != BLOB and name not in listed:
             result, reason = "failed", "skipped (%s), but not in %s" % (reason, list_path)
         elif result == "passed" and name in listed:
             result, reason = "failed", "passed: take it out of %s" % list_path

@@ -85,7 +85,7 @@ static void fuzz_dispatch(const uint8_t *data, size_t len)
     struct td_bytes out[2];
     if (len < 4)
         return;
-    uint32_t index = data[0] % 20u;
+    uint32_t index = data[0];
     int64_t given = ((int64_t)data[1] << 4 | data[2] >> 4) % 3000;
     int64_t gas[2] = {given, given};
     int64_t native[2] = {INT64_C(1) << 40, (int64_t)data[3] << (data[2] & 15)};
@@ -93,8 +93,9 @@ static void fuzz_dispatch(const uint8_t *data, size_t len)
     enum exec_pre_result result[2];
     for (unsigned i = 0; i < 2; i++) {
         td_arena_init(&arena[i], memory[i], i == 0 ? sizeof memory[0] : data[1] % 128u);
-        result[i] = exec_precompile_run(index, td_bytes_of(data + 4, len - 4), &gas[i], &native[i],
-                                        &arena[i], &out[i]);
+        result[i] =
+            exec_precompile_run(index % 20u, index / 20u % 2u, td_bytes_of(data + 4, len - 4),
+                                &gas[i], &native[i], &arena[i], &out[i]);
         TD_ASSERT(gas[i] >= 0 && gas[i] <= given);
         TD_ASSERT(native[i] >= 0);
         TD_ASSERT(result[i] == EXEC_PRE_OK || out[i].len == 0);

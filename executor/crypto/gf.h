@@ -1,0 +1,65 @@
+/* The fields F_p and F_p2 = F_p[i], i^2 = -1, behind one interface, so that one implementation of
+ * curves serves both.  p is 3 modulo 4.
+ *
+ * Operands may be the same object, except where a function says otherwise.  In F_p only c[0] has a
+ * meaning. */
+#pragma once
+
+#include "executor/crypto/modular.h"
+
+struct exec_gf {
+    const struct exec_modulus *p;
+    uint32_t degree; /* 1 or 2 */
+};
+
+/* c[0] + c[1] i */
+struct exec_el {
+    union exec_residue c[2];
+};
+
+/* An element as tables hold it. */
+struct exec_el_constant {
+    struct exec_number c[2];
+};
+
+void exec_gf_load(const struct exec_gf *f, struct exec_el *out, const struct exec_el_constant *k);
+void exec_gf_one(const struct exec_gf *f, struct exec_el *out);
+bool exec_gf_is_zero(const struct exec_gf *f, const struct exec_el *a);
+
+/* out = a b; out = a^2; out = a k for k of F_p, which is no part of out */
+void exec_gf_mul(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
+                 const struct exec_el *b);
+void exec_gf_square(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a);
+void exec_gf_mul_base(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
+                      const union exec_residue *k);
+/* out += a b; out -= a b; out is neither factor */
+void exec_gf_mul_add(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
+                     const struct exec_el *b);
+void exec_gf_mul_sub(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
+                     const struct exec_el *b);
+
+/* out = k a; out += k a; k as for exec_mod_scale */
+static inline void exec_gf_scale(const struct exec_gf *f, struct exec_el *out,
+                                 const struct exec_el *a, uint32_t k)
+{
+    exec_mod_scale(f->p, &out->c[0], &a->c[0], k);
+    if (f->degree == 2)
+        exec_mod_scale(f->p, &out->c[1], &a->c[1], k);
+}
+
+static inline void exec_gf_add_scaled(const struct exec_gf *f, struct exec_el *out,
+                                      const struct exec_el *a, int32_t k)
+{
+    exec_mod_add_scaled(f->p, &out->c[0], &a->c[0], k);
+    if (f->degree == 2)
+        exec_mod_add_scaled(f->p, &out->c[1], &a->c[1], k);
+}
+
+/* a = -a; a = a^p */
+void exec_gf_negate(const struct exec_gf *f, struct exec_el *a);
+void exec_gf_conjugate(const struct exec_gf *f, struct exec_el *a);
+
+/* 1 / a; 0 for 0. */
+void exec_gf_invert(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a);
+/* False when a is no square.  out is not a. */
+bool exec_gf_sqrt(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a);
