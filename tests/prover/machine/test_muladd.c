@@ -162,6 +162,19 @@ Test(prover_muladd, results_are_canonical)
     }
 }
 
+/* Whether the row looks up a number that has more than 16 bits, whatever its constraints say. */
+static bool exceeds_u16(uint32_t row)
+{
+    (void)one_table_story(&table, row);
+    const struct td_kb *say = table.said;
+    for (uint32_t i = 0; i < table.chip.interaction_count; i++) {
+        if (table.chip.interactions[i].bus == BUS_U16 && say[0].v != 0 && say[1].v > UINT16_MAX)
+            return true;
+        say += 1 + table.chip.interactions[i].length;
+    }
+    return false;
+}
+
 Test(prover_muladd, wide_carries_have_fifteen_bits)
 {
     static const int32_t CARRIES[] = {-(1 << 14) - 1, -(1 << 14), (1 << 14) - 1, 1 << 14};
@@ -172,15 +185,12 @@ Test(prover_muladd, wide_carries_have_fifteen_bits)
         const uint32_t k = i / 4, value = put_signed(CARRIES[i % 4]);
         bool refused = false;
         fill(&call);
-        if (k == upper + 1) /* it is part of the next row's sum */
-            *cell(4, MULMOD_SUM_OF(WORDS)) = td_kb_raw_add(
-                *cell(4, MULMOD_SUM_OF(WORDS)), td_kb_raw_sub(value, *cell(3, MULMOD_CARRY + 1)));
         if (k >= upper)
             *cell(3, MULMOD_CARRY + k - upper) = value;
         for (uint32_t back = 0; k < upper && back < call.rows; back++)
             *cell(call.rows - 1 - back, MULMOD_LATER_OF(WORDS) + (k + 2 * back) % upper) = value;
         for (uint32_t row = 0; row < call.rows; row++)
-            refused |= !one_table_holds_at(&table, row) && strstr(table.fault, "in u16") != NULL;
+            refused = refused || exceeds_u16(row);
         cr_expect_eq(refused, i % 4 == 0 || i % 4 == 3, "carry %u", k);
     }
     one_table_free(&table);
