@@ -38,6 +38,9 @@ static inline void td_chip_call(enum td_chip chip, uintptr_t a, uintptr_t b, uin
     register uintptr_t a7 __asm__("a7") = (uintptr_t)chip;
     __asm__ volatile("ecall" : : "r"(a0), "r"(a1), "r"(a2), "r"(a3), "r"(a7) : "memory");
 }
+#elif defined(TD_CHIPS)
+/* Tests that compile the guest's code natively define it. */
+void td_chip_call(enum td_chip chip, uintptr_t a, uintptr_t b, uintptr_t c, uintptr_t d);
 #endif
 
 /* keccak-f[1600] on 25 lanes. */

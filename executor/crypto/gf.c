@@ -17,7 +17,7 @@ bool exec_gf_is_zero(const struct exec_gf *f, const struct exec_el *a)
     return exec_mod_is_zero(f->p, &a->c[0]) && (f->degree == 1 || exec_mod_is_zero(f->p, &a->c[1]));
 }
 
-#if defined(TD_CHIPS) && defined(__riscv)
+#ifdef TD_CHIPS
 
 /* A sum costs the machine as much as a product, so these are the schoolbook's four products. */
 

@@ -4,6 +4,7 @@
 
 #include "base/core/memory.h"
 #include "executor/crypto/limb.h"
+#include "executor/crypto/modexp_chips.h"
 
 #define HEADER_BYTES 96u
 #define GAS_MIN 200u          /* EIP-2565 */
@@ -145,7 +146,8 @@ struct exec_modexp_work exec_modexp_count(struct td_bytes input)
         iterations = add_saturating(iterations, head_bits - 1);
     if (iterations == 0)
         iterations = 1;
-    return (struct exec_modexp_work){mul_saturating(words, words), iterations};
+    return (struct exec_modexp_work){mul_saturating(words, words), iterations, in.base.len,
+                                     in.modulus.len};
 }
 
 uint64_t exec_modexp_gas(struct td_bytes input)
@@ -545,6 +547,27 @@ static bool pow_any(struct td_arena *arena, exec_limb *out, size_t n, const stru
     return bits == 0 || join_binary(arena, out, q, n, bits, in);
 }
 
+/* As pow_any; false where that has to do it. */
+static bool pow_by_chips(exec_limb *out, size_t n, const struct operands *in)
+{
+#ifdef TD_CHIPS
+    uint32_t base[EXEC_MODEXP_CHIPS_WORDS + 1u];
+    if (n > EXEC_MODEXP_CHIPS_WORDS || in->base.len > OSAKA_BYTES_MAX ||
+        in->exponent.len > OSAKA_BYTES_MAX)
+        return false;
+    const size_t words = ((size_t)in->base.len + 3u) / 4u, count = words > n ? words : n;
+    number_limbs(out, n, &in->modulus, 0);
+    number_limbs(base, count, &in->base, 0);
+    exec_modexp_chips(base, (uint32_t)count, out, (uint32_t)n, in->exponent.ptr, in->exponent.have,
+                      (size_t)in->exponent.len - in->exponent.have);
+    memcpy(out, base, n * sizeof *out);
+    return true;
+#else
+    (void)out, (void)n, (void)in;
+    return false;
+#endif
+}
+
 static void bytes_of_limbs(uint8_t *bytes, size_t len, const exec_limb *limbs, size_t n)
 {
     for (size_t i = 0; i < len && i < n * EXEC_LIMB_BYTES; i++)
@@ -573,7 +596,7 @@ enum exec_modexp_result exec_modexp(struct td_arena *arena, struct td_bytes inpu
         struct td_arena_mark scratch = td_arena_mark(arena);
         size_t n = ((size_t)in.modulus.len + EXEC_LIMB_BYTES - 1) / EXEC_LIMB_BYTES;
         exec_limb *result = TD_ARENA_NEW(arena, exec_limb, n);
-        if (result == NULL || !pow_any(arena, result, n, &in)) {
+        if (result == NULL || (!pow_by_chips(result, n, &in) && !pow_any(arena, result, n, &in))) {
             td_arena_rewind(arena, before);
             return EXEC_MODEXP_MEMORY;
         }

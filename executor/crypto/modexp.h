@@ -31,6 +31,7 @@ enum exec_modexp_result {
  * second is at least 1. */
 struct exec_modexp_work {
     uint64_t products, iterations;
+    uint64_t base_bytes, modulus_bytes; /* as the input states them */
 };
 struct exec_modexp_work exec_modexp_count(struct td_bytes input);
 

@@ -4,7 +4,7 @@
 
 static const struct exec_number ONE = {{1}};
 
-#if defined(TD_CHIPS) && defined(__riscv)
+#ifdef TD_CHIPS
 
 const union exec_residue EXEC_MOD_SMALL[EXEC_MOD_FACTOR_MAX + 1] = {
     {{0}}, {{1}}, {{2}}, {{3}}, {{4}}, {{5}}, {{6}}, {{7}}, {{8}}, {{9}}, {{10}}, {{11}}, {{12}}};

@@ -35,7 +35,7 @@ struct exec_modulus {
     enum td_chip mul, mul_add, mul_sub;
 };
 
-#if defined(TD_CHIPS) && defined(__riscv)
+#ifdef TD_CHIPS
 
 /* The numbers 0 to EXEC_MOD_FACTOR_MAX. */
 extern const union exec_residue EXEC_MOD_SMALL[EXEC_MOD_FACTOR_MAX + 1];

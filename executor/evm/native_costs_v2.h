@@ -15,7 +15,12 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_MESSAGE = 30000,     /* its leaf, its part of the tree, a log */
     EXEC_NATIVE_V2_MESSAGE_WORD = 2700, /* hashed three times, copied three times */
 
-    EXEC_NATIVE_V2_BN254_ADD = 14000, /* mostly the inversion */
+    EXEC_NATIVE_V2_MODEXP_DIGIT = 800, /* a word of base or modulus: read, a quotient's digit, */
+    EXEC_NATIVE_V2_MODEXP_SETUP = 40,  /* and that with each word of the modulus */
+    EXEC_NATIVE_V2_MODEXP_BIT = 125,   /* of the exponent; above 48 bytes of modulus also */
+    EXEC_NATIVE_V2_MODEXP_LIMB = 850,  /* for each 20 bytes of that, */
+    EXEC_NATIVE_V2_MODEXP_STEP = 180,  /* and for each pair of such limbs */
+    EXEC_NATIVE_V2_BN254_ADD = 14000,  /* mostly the inversion */
     EXEC_NATIVE_V2_BN254_MUL = 188000,
     EXEC_NATIVE_V2_PAIRING = 1150000,     /* the loop's squarings, the final exponentiation */
     EXEC_NATIVE_V2_PAIRING_PAIR = 615000, /* its lines and its subgroup test */

@@ -127,13 +127,31 @@ static uint64_t times(uint64_t a, uint64_t b)
 }
 
 /* Native units are not gas times a number: gas counts only the exponent's part of the work. */
+static uint64_t modexp_units_v1(struct exec_modexp_work w)
+{
+    uint64_t step = times(w.products, EXEC_NATIVE_MODEXP_STEP) + EXEC_NATIVE_MODEXP_BIT;
+    return EXEC_NATIVE_MODEXP + times(w.products, EXEC_NATIVE_MODEXP_SETUP) +
+           times(step, w.iterations);
+}
+
+/* The work of modexp_chips.c, for sizes up to 1,024: two divisions, and two products a bit. */
+static uint64_t modexp_units_v2(struct exec_modexp_work w)
+{
+    const uint64_t n = (w.modulus_bytes + 3u) / 4u, limbs = n <= 12u ? 0 : (n + 4u) / 5u + 1u;
+    const uint64_t digits = (w.base_bytes + 3u) / 4u + n + 10u;
+    const uint64_t bit = EXEC_NATIVE_V2_MODEXP_BIT +
+                         limbs * (EXEC_NATIVE_V2_MODEXP_LIMB + limbs * EXEC_NATIVE_V2_MODEXP_STEP);
+    return digits * (EXEC_NATIVE_V2_MODEXP_DIGIT + n * EXEC_NATIVE_V2_MODEXP_SETUP) +
+           bit * w.iterations;
+}
+
 static enum exec_pre_result modexp(struct call *c)
 {
-    struct exec_modexp_work w = exec_modexp_count(c->in);
-    uint64_t step = times(w.products, EXEC_NATIVE_MODEXP_STEP) + EXEC_NATIVE_MODEXP_BIT;
-    uint64_t native = EXEC_NATIVE_MODEXP + times(w.products, EXEC_NATIVE_MODEXP_SETUP) +
-                      times(step, w.iterations);
+    const struct exec_modexp_work w = exec_modexp_count(c->in);
     const uint64_t gas = c->upgrades > 0 ? exec_modexp_gas_osaka(c->in) : exec_modexp_gas(c->in);
+    if (gas == UINT64_MAX)
+        return EXEC_PRE_OUT_OF_GAS;
+    const uint64_t native = c->upgrades > 0 ? modexp_units_v2(w) : modexp_units_v1(w);
     enum exec_pre_result result = charge(c, gas, native);
     if (result != EXEC_PRE_OK)
         return result;

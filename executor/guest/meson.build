@@ -29,7 +29,7 @@ guest_cflags = ['-std=c17', '-march=rv32im', '-mno-div', '-mabi=ilp32', '-mcmode
   # Assertion texts are part of the image and so of the program's identity: no build folder in them.
   '-fmacro-prefix-map=' + meson.project_source_root() + '/=']
 guest_large = ['modular.c', 'gf.c', 'gf12.c', 'curve.c', 'curve_map.c', 'pairing.c', 'bls12_381.c', 'kzg.c', 'p256.c',
-  'bn254_guest.c', 'precompiles_v2.c', 'bn254_curve.c', 'bn254_pairing.c', 'bn254_tower.c', 'modexp.c', 'ripemd160.c', 'blake2f.c', 'system.c',
+  'bn254_guest.c', 'words.c', 'precompiles_v2.c', 'bn254_curve.c', 'bn254_pairing.c', 'bn254_tower.c', 'modexp.c', 'ripemd160.c', 'blake2f.c', 'system.c',
   'escape.c', 'cursor.c']
 # Loops of mem.c must not be recognised as calls of the functions they implement.
 guest_mem_cflags = ['-fno-builtin', '-fno-tree-loop-distribute-patterns']
@@ -40,9 +40,9 @@ if guest_libgcc != ''
   guest_support = files('start.S', 'mem.c')
   guest_objects = {}
   guest_variants = {'': ['-DTD_CHIPS=1'], '-soft': []}
-  guest_bn254 = {'': bn254_guest_src, '-soft': bn254_src}
+  guest_own = {'': chips_src, '-soft': bn254_src}
   foreach variant, defines : guest_variants
-    foreach source : guest_support + files('main.c', 'hello.c') + executor_src + guest_bn254[variant] + base_core_src
+    foreach source : guest_support + files('main.c', 'hello.c') + executor_src + guest_own[variant] + base_core_src
       # Paths below the source root, as file names: folders share names such as block.c.
       name = variant.underscorify() + '_' + fs.parent(source).underscorify() + '_' + fs.name(source)
       key = variant + fs.parent(source) / fs.name(source)
@@ -59,7 +59,7 @@ if guest_libgcc != ''
   foreach program, main : {'tandem-guest': files('main.c'), 'hello-guest': files('hello.c')}
     foreach variant, defines : guest_variants
       objects = []
-      foreach source : guest_support + main + executor_src + guest_bn254[variant] + base_core_src
+      foreach source : guest_support + main + executor_src + guest_own[variant] + base_core_src
         objects += guest_objects[variant + fs.parent(source) / fs.name(source)]
       endforeach
       image = program + variant + '.elf'

@@ -28,7 +28,7 @@ function freePort() {
 // has sent nothing on either side yet.
 export async function besideAnvil(http, key, run) {
   const port = await freePort();
-  const anvil = spawn(anvilPath(), ["--port", `${port}`, "--chain-id", `${CHAIN_ID}`, "--silent", "--steps-tracing", "--hardfork", "prague"]);
+  const anvil = spawn(anvilPath(), ["--port", `${port}`, "--chain-id", `${CHAIN_ID}`, "--silent", "--steps-tracing", "--hardfork", "osaka"]);
   const other = `http://127.0.0.1:${port}`;
   const account = privateKeyToAccount(key);
   let nonce = 0;

@@ -204,9 +204,13 @@ Test(node_exec, other_forks_and_blobs_are_skipped_with_the_reason)
 {
     write_case("\"Prague\"", "\"Osaka\"", false);
     cr_expect_eq(run_case_file(), NODE_EXIT_OK);
-    expect_out(
-        "SKIP transfer to a contract that logs and stores: rules of Osaka; this is Prague\n");
-    expect_out("     1  rules of Osaka; this is Prague\n0 passed, 0 failed, 1 skipped\n");
+    expect_out("1 passed, 0 failed, 0 skipped\n");
+
+    write_case("\"Prague\"", "\"Cancun\"", false);
+    cr_expect_eq(run_case_file(), NODE_EXIT_OK);
+    expect_out("SKIP transfer to a contract that logs and stores: rules of Cancun; this is Prague "
+               "or Osaka\n");
+    expect_out("     1  rules of Cancun; this is Prague or Osaka\n0 passed, 0 failed, 1 skipped\n");
 
     write_case("\"0x02f862", "\"0x03f862", false);
     cr_expect_eq(run_case_file(), NODE_EXIT_OK);

@@ -122,15 +122,11 @@ Test(rpc_version, a_call_is_bounded_by_gas_and_an_estimate_names_the_cap)
     expect_part(run("eth_estimateGas", HASHES), "exceeds the cap of 268435456 native units");
 }
 
-Test(rpc_version, a_halt_keeps_its_reason_and_what_is_missing_is_named)
+Test(rpc_version, a_halt_keeps_its_reason)
 {
     static const char *const CASES[][2] = {
         {"fe", "\"invalid opcode\""},
         {"5f56", "\"invalid jump destination\""},
-        {"60011e", "invalid opcode (this chain lacks the opcode CLZ)"},
-        /* STATICCALL with 1,000 gas, then REVERT */
-        {"5f5f5f5f600b6103e8fa5f5ffd", "reverted (this chain lacks the precompiles 0x0a to 0x11"},
-        {"5f5f5f5f6101006103e8fa5f5ffd", "reverted (this chain lacks the precompile 0x100"},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         expect_part(run("eth_call", CASES[i][0]), CASES[i][1]);

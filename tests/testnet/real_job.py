@@ -13,8 +13,8 @@ sys.dont_write_bytecode = True
 
 from campaign import ROOT, WALLETS, Journal, Network, run  # noqa: E402
 
-REQUIRED = 42  # the others need Osaka's precompiles and CLZ
-PRICED_BY_UNITS = ("bn254 pairing", "RSA-2048")  # their native units cost more than their gas on Ethereum
+REQUIRED = 52
+PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas on Ethereum
 
 
 def run_workloads(network: Network) -> list[Any]:

@@ -11,9 +11,9 @@ const [genesis, head] = [await chain.getBlock({ blockNumber: 0n }), await chain.
 const machine = process.arch === "x64" ? "amd64" : process.arch;
 // The CREATE2 deployer is in the chain's genesis, unless the signer of its keyless deployment has sent that.
 const predeployed = await chain.getTransactionCount({ address: "0x3fab184622dc19b6109349b94811493bf2a45362" }) === 0;
-// Prague, whose gas the chain has.
+// Osaka, whose gas the chain has.
 const anvil = spawn(`${modules}/@foundry-rs/anvil-linux-${machine}/bin/anvil`, [
-  "--host", "127.0.0.1", "--port", "0", "--hardfork", "prague", "--no-mining", "--order", "fifo",
+  "--host", "127.0.0.1", "--port", "0", "--hardfork", "osaka", "--no-mining", "--order", "fifo",
   ...(predeployed ? [] : ["--disable-default-create2-deployer"]),
   "--chain-id", await chain.getChainId(), "--gas-limit", genesis.gasLimit,
   "--timestamp", genesis.timestamp - 1n,

@@ -97,6 +97,8 @@ static const struct op OPS[] = {
     {.op = "SHL", .args = MAX " 131", .note = "by 131"},
     {.op = "SHR", .args = MAX " 7"},
     {.op = "SHR", .args = MAX " 131", .note = "by 131"},
+    {.op = "CLZ", .args = "1"},
+    {.op = "CLZ", .args = MIN, .note = "none"},
     {.op = "SAR", .args = MIN " 7", .note = "negative"},
     {.op = "SAR", .args = MIN " 131", .note = "negative, by 131"},
     {.op = "SAR", .args = MIN " 255", .note = "negative, by 255"},

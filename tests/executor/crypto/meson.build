@@ -10,7 +10,15 @@ crypto_bn254 = files('../../../executor/crypto/bn254_field.c',
   '../../../executor/crypto/bn254_tower.c', '../../../executor/crypto/bn254_curve.c',
   '../../../executor/crypto/bn254_pairing.c')
 crypto_portable = {'modexp': crypto_modexp, 'bn254': crypto_bn254}
-crypto_chips = {'bn254': bn254_guest_src}
+crypto_curves = []
+foreach part : ['modular', 'gf', 'gf12', 'curve', 'curve_map', 'curve_tables', 'pairing', 'bls12_381', 'kzg', 'p256']
+  crypto_curves += files('../../../executor/crypto' / part + '.c')
+endforeach
+# What a guest with chips has, with the emulator's arithmetic for its calls.
+crypto_as_guest = declare_dependency(compile_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'],
+  link_whole: static_library('crypto_as_guest', 'modular_calls.c', '../../../executor/rv32/modular.c',
+    chips_src, crypto_curves, crypto_modexp,
+    c_args: ['-O2', '-DTD_PORTABLE_ONLY', '-DTD_CHIPS'], include_directories: root, build_by_default: false))
 foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
   programs = [executable('test_executor_' + unit, 'test_' + unit + '.c',
     dependencies: [executor, criterion])]
@@ -18,10 +26,9 @@ foreach unit : ['sha256', 'ripemd160', 'blake2f', 'modexp', 'bn254']
     programs += executable('test_executor_' + unit + '_portable', 'test_' + unit + '.c',
       crypto_portable[unit], c_args: ['-O2', '-DTD_PORTABLE_ONLY'], dependencies: [executor, criterion])
   endif
-  if unit in crypto_chips
+  if unit in crypto_portable
     programs += executable('test_executor_' + unit + '_chips', 'test_' + unit + '.c',
-      crypto_chips[unit], c_args: ['-O2', '-DTD_CHIPS'],
-      dependencies: [executor, criterion])
+      dependencies: [crypto_as_guest, executor, criterion])
   endif
   test('executor_' + unit, crypto_python,
     args: [crypto_reference_py, unit, meson.current_build_dir(), programs],
@@ -32,16 +39,13 @@ test('executor_bn254_constants', files('../../../executor/crypto/gen/bn254_const
 test('executor_curve_tables', files('../../../executor/crypto/gen/curve_tables.py'),
   args: ['--check', files('../../../executor/crypto/curve_tables.c')], suite: ['lint', 'executor'])
 
-# BLS12-381 against blst, P-256 against OpenSSL and Wycheproof; again with 32-bit limbs.
-crypto_curves = []
-foreach part : ['modular', 'gf', 'gf12', 'curve', 'curve_map', 'curve_tables', 'pairing', 'bls12_381', 'kzg', 'p256']
-  crypto_curves += files('../../../executor/crypto' / part + '.c')
-endforeach
-foreach variant : ['', '_portable']
+# BLS12-381 against blst, P-256 against OpenSSL and Wycheproof; also in both forms of the guest.
+foreach variant : ['', '_portable', '_chips']
   test('executor_curves' + variant,
-    executable('test_executor_curves' + variant, 'test_bls12_381.c', 'test_p256.c', variant == '' ? [] : crypto_curves,
-      c_args: ckzg_args + (variant == '' ? [] : ['-O2', '-DTD_PORTABLE_ONLY']), link_with: ckzg_lib,
-      dependencies: [executor, dependency('libcrypto'), criterion]),
+    executable('test_executor_curves' + variant, 'test_bls12_381.c', 'test_p256.c',
+      variant == '_portable' ? crypto_curves : [], link_with: ckzg_lib,
+      c_args: ckzg_args + (variant == '_portable' ? ['-O2', '-DTD_PORTABLE_ONLY'] : []),
+      dependencies: [variant == '_chips' ? crypto_as_guest : [], executor, dependency('libcrypto'), criterion]),
     suite: ['unit', 'executor'], env: test_env, timeout: 300)
 endforeach
 test('executor_vectors_p256', python,

@@ -125,6 +125,8 @@ function pairing() {
   return tx({ to: word(8, 20), data: v.concat([p.x, p.y, q.x.c1, q.x.c0, q.y.c1, q.y.c0].map((n) => word(n))), gas: 16_000_000 });
 }
 
+// A point of G2 from a number, by the precompile that maps to it.
+const blsMap = (i) => tx({ to: word(0x11, 20), data: v.concat([word(i + 1, 64), word(7, 64)]), gas: 200_000 });
 const rsa = (i) => v.concat([word(256), word(3), word(256), noise(i, 256), "0x010001", "0xff", noise("modulus", 254), "0x01"]);
 const blocksOf = (count, each, make) => times(count, (k) => times(each, (i) => make(k * each + i)));
 const empty = (count) => times(count, () => []);
@@ -140,7 +142,8 @@ const WORKLOADS = {
   counting: ["4", () => [[tx(counting)]]],
   hashing: ["2", () => [[tx(hashing)], [tx(hashing)]]],
   calldata: ["4", () => blocksOf(8, 2, (i) => tx({ to: fresh(i), data: noise(i, 32 * 1024), gas: 4_000_000 }))],
-  pairing: ["3", () => [[pairing()]]],
+  pairing: ["3", () => [times(12, pairing)]],
+  bls: ["1", () => [times(40, blsMap)]],
   modexp: ["2", () => blocksOf(4, 2, (i) => tx({ to: word(5, 20), data: rsa(i), gas: 16_000_000 }))],
   idle: ["3", () => empty(1000)],
   idle4: ["t2", () => empty(4)],
