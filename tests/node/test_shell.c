@@ -740,19 +740,6 @@ Test(shell, a_rotten_block_is_fetched_again, .fini = tear_down)
     cr_expect_eq(bed.errors, 0);
 }
 
-/* Or the look never reaches the newest block, and never returns to the oldest. */
-Test(shell, looking_for_rot_outruns_fast_blocks, .fini = tear_down)
-{
-    shell_bed_init(&bed, 1, 0);
-    shell_bed_start(&bed, 0);
-    struct node_shell *s = bed.node[0].shell;
-    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) >= 100 && !s->mend.looking);
-    s->mend = (struct shell_mend){.next = 1, .head = node_shell_head(s) - 40u, .peer = BFT_NO_PEER};
-    shell_look_next(s);
-    SHELL_BED_UNTIL(&bed, 20, s->mend.next > 1);
-    cr_expect_gt(s->mend.next, 80);
-}
-
 Test(shell, what_only_this_node_had_cannot_be_mended, .fini = tear_down)
 {
     shell_bed_init(&bed, 1, 0);

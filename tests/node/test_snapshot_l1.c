@@ -385,7 +385,7 @@ Test(snapshot_l1, changes_beyond_the_head_travel_in_parts_of_their_own, .fini = 
 
 Test(snapshot_l1, the_search_for_an_origin_ends_after_four_hours)
 {
-    static const struct node_genesis genesis = {.timestamp_ms = 5};
+    static const struct node_genesis genesis = {.header = {.ts_ms = 5}};
     struct bft_header h = {.height = 900, .ts_ms = TD_ORIGIN_STALE_MS_MAX + 100u};
     struct node_origin_search search;
     node_origin_search_init(&search, &genesis, &h);
