@@ -48,7 +48,8 @@ foreach unit : ['prune', 'snapshot', 'snapshot_l1', 'snapshot_parts']
       'genesis_of.c', 'l1_registry.c', dependencies: [node_shell, node_wallet, criterion]),
     suite: ['shell', 'node'], timeout: 300, env: test_env)
 endforeach
-foreach unit, parts : {'guard_import': [node_cli, consensus], 'http_client': node_http, 'ports': node_home,
+foreach unit, parts : {'bridge_amount': node_bridge,
+    'guard_import': [node_cli, consensus], 'http_client': node_http, 'ports': node_home,
     'settling': node_home, 'transfer': node_wallet}
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),

@@ -301,7 +301,7 @@ class Walk:
 
     def reward(self):
         net, to = self.net, "0x" + "f2" * 20
-        # The escaping user's home has the end of her batch, which the rewards contract must be shown first.
+        # Proofs are paid in order, and only a home that has executed the escape batch can show how it ends.
         self.alice.run("rewards", "claim")
         claimed = int(self.prover.run("rewards", "claim", "--to", to)["claimed"])
         assert claimed > 0, "the prover earned nothing"
