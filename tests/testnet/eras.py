@@ -234,7 +234,8 @@ class Halt(Network):
     def evict(self):
         first, second = self.address(4), self.address(5)
         files, _ = self.signatures(range(4), "evict", first)
-        self.assertIn("more than half will do", self.tandem("n0", "validator", "evict", first, "--send", *files, code=1))
+        said = self.tandem("n0", "validator", "evict", first, "--send", *files, code=1)
+        self.assertIn("more than half will do", said)
         self.warp(SEAL_S)
         self.assertIn("too few", self.tandem("n0", "validator", "evict", first, "--send", *files[:3], code=1))
         self.tandem("n0", "validator", "evict", first, "--send", *files[:3], files[3].read_text().strip())
@@ -253,7 +254,8 @@ class Halt(Network):
         self.net("fault", "stop", "n3")
         self.tandem("n1", "validator", "restart", "--send", *files)
         self.wait("the new era's blocks", lambda: self.hash_of(self.base_block + 1) not in (None, self.dropped_hash))
-        again = self.wait("the dropped transfer", lambda: self.l2("eth_getTransactionReceipt", self.lost["transactionHash"]))
+        lost = self.lost["transactionHash"]
+        again = self.wait("the dropped transfer", lambda: self.l2("eth_getTransactionReceipt", lost))
         self.assertNotEqual(again["blockHash"], self.lost["blockHash"])
         self.assertEqual(self.l2("eth_getTransactionReceipt", self.kept["transactionHash"]), self.kept)
         self.assertEqual(len(list(self.dir.glob("n0/data/chain.db.dropped-*"))), 1)
@@ -370,7 +372,8 @@ class Escape(Network):
                           f"--ops.listen=127.0.0.1:{port + 1000}", f"--p2p.listen=127.0.0.1:{port + 22000}")
         self.wait("the user's node", lambda: self.height(7) == self.status()["last_block"])
         bridge = int(self.l1("eth_getBalance", self.contracts["bridge"], "latest"), 16)
-        self.tandem("user", "bridge", "claim", "--sender", self.key_file(self.USER), "--rpc", f"http://127.0.0.1:{port}")
+        self.tandem("user", "bridge", "claim", "--sender", self.key_file(self.USER),
+                    "--rpc", f"http://127.0.0.1:{port}")
         self.assertEqual(bridge - int(self.l1("eth_getBalance", self.contracts["bridge"], "latest"), 16), 5 * ETHER)
         self.assertIn("only answers requests", node.log.read_text())
 
