@@ -2,11 +2,13 @@
 #include "node/escape/escape.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
@@ -370,7 +372,15 @@ static pid_t start_worker(const struct node_cli *cli)
         words[count++] = names[i];
         words[count++] = cli->settings[i].value;
     }
-    return node_companion_start(&cli->config, "prover", count, (char **)(uintptr_t)words, "");
+    /* Its lines go to standard error: standard output may be JSON. */
+    const int out = fflush(stdout) == 0 ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0) : -1;
+    if (out < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+        return -1;
+    const pid_t worker =
+        node_companion_start(&cli->config, "prover", count, (char **)(uintptr_t)words, "");
+    (void)dup2(out, STDOUT_FILENO);
+    (void)close(out);
+    return worker;
 }
 
 static int open_account(struct escape *e)

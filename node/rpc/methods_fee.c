@@ -213,6 +213,10 @@ static bool read_history(struct node_rpc_call *c, struct history *h)
         h->count = HISTORY_BLOCKS_MAX;
     if (h->count > h->newest + 1u)
         h->count = h->newest + 1u;
+    /* Wallets ask for it before each transaction, also in an era's first blocks. */
+    const uint64_t earliest = c->rpc->backend.heads(c->rpc->backend.self).earliest;
+    if (earliest <= h->newest && h->count > h->newest + 1u - earliest)
+        h->count = h->newest + 1u - earliest;
     h->oldest = h->newest + 1u - h->count;
     return true;
 }
