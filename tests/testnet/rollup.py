@@ -1,4 +1,5 @@
 """A local network with its L1, driven as users drive it: for the tests of the bridge and for the exit walk."""
+import atexit
 import contextlib
 import functools
 import json
@@ -192,6 +193,7 @@ class Rollup(contextlib.ExitStack):
 
     def __enter__(self):
         super().__enter__()
+        atexit.register(self.close)  # unittest skips its clean-ups after an interrupt
         try:
             self.up()
         except BaseException:
