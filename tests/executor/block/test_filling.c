@@ -53,9 +53,9 @@ Test(filling, inflated_limits_take_only_the_gas_they_use)
 
 Test(filling, a_limit_beyond_the_gas_left_is_skipped_before_its_signature)
 {
-    bed_contract(0x100, "INVALID");
+    bed_contract(0x300, "INVALID");
     chain_genesis(bed);
-    bed_inbox(deposit(0x60, 0x100, CAP));
+    bed_inbox(deposit(0x60, 0x300, CAP));
     bed_inbox(forced(0x61, 7, 2, CAP));
     bed_send(0, 0x51, CAP);
     bed_send(1, 0x51, 21000);
@@ -75,10 +75,10 @@ Test(filling, a_limit_beyond_the_gas_left_is_skipped_before_its_signature)
 Test(filling, past_the_native_threshold_transactions_are_skipped_and_the_inbox_waits)
 {
     exec_cursor_start_v2(&bed->l.cursor, EXEC_NATIVE_TARGET_MIN, EXEC_DATA_TARGET_MIN);
-    bed_contract(0x100, "13000 l: 7 5 3 MULMOD POP 1 SWAP1 SUB DUP1 @l JUMPI"); /* 2/3 of 2^26 */
+    bed_contract(0x300, "13000 l: 7 5 3 MULMOD POP 1 SWAP1 SUB DUP1 @l JUMPI"); /* 2/3 of 2^26 */
     chain_genesis(bed);
     for (uint32_t i = 0; i < 3; i++)
-        bed_inbox(deposit(0x60, 0x100, 2000000));
+        bed_inbox(deposit(0x60, 0x300, 2000000));
     bed_send(0, 0x51, 21000);
     bed_block(false);
     cr_expect(bed_receipt(0)->success);
@@ -95,10 +95,10 @@ Test(filling, past_the_memory_threshold_transactions_are_skipped)
 {
     bed->l.params.gas_limit = 100000000;
     exec_cursor_start_v2(&bed->l.cursor, UINT64_C(1) << 30, 1u << 20);
-    bed_contract(0x100, "l: GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE @l JUMP");
+    bed_contract(0x300, "l: GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE @l JUMP");
     chain_genesis(bed);
     for (uint32_t i = 0; i < 3; i++)
-        bed_send(0, 0x100, CAP);
+        bed_send(0, 0x300, CAP);
     bed_block(false);
     cr_expect_eq(bed_receipt(1)->cap, EXEC_CAP_MEMORY);
     cr_expect_eq(bed_result(2)->verdict, EXEC_TX_BLOCK_MEMORY);
@@ -187,7 +187,7 @@ static void authorize(struct exec_authorization *a, uint32_t key)
 {
     struct td_hash digest;
     struct td_sig sig;
-    *a = (struct exec_authorization){.addr = world_addr(0x100)};
+    *a = (struct exec_authorization){.addr = world_addr(0x300)};
     exec_authorization_hash(&digest, a);
     cr_assert_eq(td_secp_sign(bed->l.secp, &bed->key[key], &digest, &sig), TD_OK);
     a->y_parity = exec_u256_of(sig.b[32] >> 7);
@@ -216,21 +216,21 @@ Test(filling, authorities_are_recovered_only_for_a_sender_who_pays)
 static void block_in_tree(uint32_t leaves)
 {
     struct exec_authorization auth[2];
-    struct td_addr a = bed_contract(0x100, "2 1 SSTORE 3 9 SSTORE 0 9 SSTORE");
+    struct td_addr a = bed_contract(0x300, "2 1 SSTORE 3 9 SSTORE 0 9 SSTORE");
     chain_put_slot(bed, &a, 1, 1);
-    bed_contract(0x101, "2 5 SSTORE");
+    bed_contract(0x301, "2 5 SSTORE");
     bed->l.params.base_fee_min = bed->l.cursor.base_fee = exec_u256_of(0);
     chain_genesis(bed);
     chain_scatter(bed, leaves);
     bed_inbox(deposit(0x60, 0x60, 50000));  /* 0: to its new sender */
-    bed_inbox(deposit(0x101, 0x61, 50000)); /* 1: from an account to a new one */
+    bed_inbox(deposit(0x301, 0x61, 50000)); /* 1: from an account to a new one */
     bed_inbox(forced(0x62, 7, 3, 50000));   /* 2: mints at a new account */
     bed_inbox(forced(0x63, 0, 4, 50000));   /* 3: mints nothing */
     pay(0, 0x51);                           /* 4: a new account */
-    pay(0, 0x101);                          /* 5: a new slot */
-    pay(0, 0x100);                          /* 6: an old slot, and one that is zero again */
+    pay(0, 0x301);                          /* 5: a new slot */
+    pay(0, 0x300);                          /* 6: an old slot, and one that is zero again */
     withdraw(1);                            /* 7 */
-    struct exec_tx tx = bed_tx(LAST_KEY, 0x100, 100000); /* 8: an empty sender */
+    struct exec_tx tx = bed_tx(LAST_KEY, 0x300, 100000); /* 8: an empty sender */
     tx.fee_cap = tx.tip_cap = exec_u256_of(0);
     authorize(&auth[0], LAST_KEY);
     authorize(&auth[1], 5);
@@ -257,7 +257,7 @@ static void expect_no_new_leaves_but_mints(void)
         cr_expect_eq(bed_receipt(FAILING[i])->status, EXEC_STATE_FULL, "entry %u", FAILING[i]);
     cr_expect_eq(bed_result(8)->verdict, EXEC_TX_STATE_FULL);
     cr_expect_null(chain_account(bed, &bed->addr[LAST_KEY]));
-    cr_expect_eq(bed_balance(0x101), UINT64_C(1000000000000000005));
+    cr_expect_eq(bed_balance(0x301), UINT64_C(1000000000000000005));
 }
 
 Test(filling, one_leaf_short_of_full_everything_runs)

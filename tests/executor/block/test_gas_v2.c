@@ -67,11 +67,11 @@ Test(gas_v2, a_transfer_takes_21000_at_both_price_bounds)
 
 Test(gas_v2, gas_is_ethereums_unless_units_and_bytes_cost_more)
 {
-    bed_contract(0x100, "1 7 SSTORE");
-    bed_contract(0x101, DEAR_LOOP("1000"));
+    bed_contract(0x300, "1 7 SSTORE");
+    bed_contract(0x301, DEAR_LOOP("1000"));
     chain_genesis(bed);
-    bed_send(0, 0x100, 100000);
-    bed_send(0, 0x101, 1000000);
+    bed_send(0, 0x300, 100000);
+    bed_send(0, 0x301, 1000000);
     bed_block(false);
     cr_expect_eq(bed_receipt(0)->gas_used, 21000 + 6 + 22100);
     cr_expect_eq(bed_receipt(0)->pubdata_bytes, 48 + 40 + 36);
@@ -94,10 +94,10 @@ Test(gas_v2, reverts_and_halts_keep_their_reason_at_the_worst_prices)
                  {"1 7 SSTORE 0 0 REVERT", EXEC_REVERT}};
     prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
     for (uint32_t i = 0; i < 4; i++)
-        bed_contract(0x100 + i, CASES[i].code);
+        bed_contract(0x300 + i, CASES[i].code);
     chain_genesis(bed);
     for (uint32_t i = 0; i < 4; i++)
-        bed_send(0, 0x100 + i, 43200);
+        bed_send(0, 0x300 + i, 43200);
     bed_block(false);
     for (uint32_t i = 0; i < 4; i++) {
         cr_expect_eq(bed_receipt(i)->status, CASES[i].status, "%s", CASES[i].code);
@@ -109,11 +109,11 @@ Test(gas_v2, reverts_and_halts_keep_their_reason_at_the_worst_prices)
 Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
 {
     prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
-    struct td_addr a = bed_contract(0x100, "1 7 SSTORE " FOREVER(DEAR));
-    struct td_addr b = bed_contract(0x101, "1 7 SSTORE " DEAR_LOOP("480"));
+    struct td_addr a = bed_contract(0x300, "1 7 SSTORE " FOREVER(DEAR));
+    struct td_addr b = bed_contract(0x301, "1 7 SSTORE " DEAR_LOOP("480"));
     chain_genesis(bed);
-    bed_send(0, 0x100, 100000);
-    bed_send(0, 0x101, 100000);
+    bed_send(0, 0x300, 100000);
+    bed_send(0, 0x301, 100000);
     bed_block(false);
     cr_expect_eq(bed_receipt(0)->status, EXEC_OUT_OF_NATIVE);
     cr_expect_eq(bed_receipt(0)->cap, EXEC_CAP_NONE);
@@ -130,12 +130,12 @@ Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
 Test(gas_v2, units_and_memory_have_caps_that_no_gas_limit_lifts)
 {
     bed->l.params.gas_limit = 2u * CAP;
-    bed_contract(0x100, FOREVER(TRANSIENTS));
-    bed_contract(0x101, FOREVER(DEAR));
+    bed_contract(0x300, FOREVER(TRANSIENTS));
+    bed_contract(0x301, FOREVER(DEAR));
     exec_cursor_start_v2(&bed->l.cursor, UINT64_C(1) << 30, 1u << 20);
     chain_genesis(bed);
-    bed_send(0, 0x100, CAP);
-    bed_send(0, 0x101, CAP);
+    bed_send(0, 0x300, CAP);
+    bed_send(0, 0x301, CAP);
     bed_block(false);
     for (uint32_t i = 0; i < 2; i++) {
         cr_expect_eq(bed_receipt(i)->status, EXEC_OUT_OF_NATIVE);
@@ -195,10 +195,10 @@ Test(gas_v2, admission_names_the_cap_and_blocks_agree)
 
 Test(gas_v2, a_deposits_gas_is_clipped_and_its_mint_stays)
 {
-    bed_contract(0x100, "INVALID");
+    bed_contract(0x300, "INVALID");
     chain_genesis(bed);
     struct exec_inbox_op op = {.sender = world_addr(0x60),
-                               .to = world_addr(0x100),
+                               .to = world_addr(0x300),
                                .value = exec_u256_of(5),
                                .gas_limit = UINT64_MAX};
     bed_inbox(op);
@@ -265,35 +265,35 @@ static void as_version_1(void)
 
 Test(gas_v2, a_call_is_bounded_by_gas_alone_and_an_estimate_names_the_cap)
 {
-    bed_contract(0x100, DEAR_LOOP("90000"));
-    bed_contract(0x101, "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
-    bed_contract(0x102, "8000 l: DUP1 SLOAD POP 1 SWAP1 SUB DUP1 @l JUMPI");
+    bed_contract(0x300, DEAR_LOOP("90000"));
+    bed_contract(0x301, "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
+    bed_contract(0x302, "8000 l: DUP1 SLOAD POP 1 SWAP1 SUB DUP1 @l JUMPI");
     chain_genesis(bed);
-    for (uint64_t to = 0x100; to <= 0x102; to++)
+    for (uint64_t to = 0x300; to <= 0x302; to++)
         cr_expect(call(to).receipt.success, "0x%lx", (unsigned long)to);
-    cr_expect_eq(estimate(0x100).cap, EXEC_CAP_NATIVE);
-    cr_expect_eq(estimate(0x101).cap, EXEC_CAP_MEMORY);
-    cr_expect_eq(estimate(0x101).verdict, EXEC_ESTIMATE_FAILED);
-    cr_expect_eq(estimate(0x102).cap, EXEC_CAP_GAS);
-    cr_expect_eq(estimate(0x102).verdict, EXEC_ESTIMATE_ALLOWANCE);
+    cr_expect_eq(estimate(0x300).cap, EXEC_CAP_NATIVE);
+    cr_expect_eq(estimate(0x301).cap, EXEC_CAP_MEMORY);
+    cr_expect_eq(estimate(0x301).verdict, EXEC_ESTIMATE_FAILED);
+    cr_expect_eq(estimate(0x302).cap, EXEC_CAP_GAS);
+    cr_expect_eq(estimate(0x302).verdict, EXEC_ESTIMATE_ALLOWANCE);
     as_version_1();
-    cr_expect(call(0x100).receipt.success);
-    cr_expect_eq(estimate(0x100).cap, EXEC_CAP_NATIVE);
+    cr_expect(call(0x300).receipt.success);
+    cr_expect_eq(estimate(0x300).cap, EXEC_CAP_NATIVE);
 }
 
 Test(gas_v2, an_estimate_holds_for_the_signed_transaction)
 {
-    bed_contract(0x100, DEAR_LOOP("1000"));
-    bed_contract(0x101, "1 7 SSTORE");
+    bed_contract(0x300, DEAR_LOOP("1000"));
+    bed_contract(0x301, "1 7 SSTORE");
     chain_genesis(bed);
     cr_expect_eq(estimate(0x51).gas, 21000);
-    cr_expect_eq(estimate(0x101).gas, 21000 + 6 + 22100);
-    cr_expect_eq(estimate(0x101).runs, 2);
-    uint64_t gas = estimate(0x100).gas;
-    struct exec_tx tx = bed_tx(0, 0x100, gas);
+    cr_expect_eq(estimate(0x301).gas, 21000 + 6 + 22100);
+    cr_expect_eq(estimate(0x301).runs, 2);
+    uint64_t gas = estimate(0x300).gas;
+    struct exec_tx tx = bed_tx(0, 0x300, gas);
     tx.fee_cap = exec_u256_of(UINT64_C(1) << 50);
     bed_add(&tx, 0);
-    bed_send(0, 0x100, gas - 1000u); /* more than the longest encoding is worth */
+    bed_send(0, 0x300, gas - 1000u); /* more than the longest encoding is worth */
     bed_block(false);
     cr_expect(bed_receipt(0)->success);
     cr_expect_not(bed_receipt(1)->success);
@@ -301,14 +301,14 @@ Test(gas_v2, an_estimate_holds_for_the_signed_transaction)
 
 Test(gas_v2, calls_and_estimates_keep_a_halts_reason_in_both_versions)
 {
-    bed_contract(0x100, "INVALID");
-    bed_contract(0x101, "3 JUMP");
+    bed_contract(0x300, "INVALID");
+    bed_contract(0x301, "3 JUMP");
     chain_genesis(bed);
     for (uint32_t round = 0; round < 2; round++, as_version_1()) {
-        cr_expect_eq(call(0x100).receipt.status, EXEC_BAD_OPCODE);
-        cr_expect_eq(estimate(0x100).verdict, EXEC_ESTIMATE_FAILED);
-        cr_expect_eq(estimate(0x100).call.receipt.status, EXEC_BAD_OPCODE);
-        cr_expect_eq(estimate(0x101).call.receipt.status, EXEC_BAD_JUMP);
+        cr_expect_eq(call(0x300).receipt.status, EXEC_BAD_OPCODE);
+        cr_expect_eq(estimate(0x300).verdict, EXEC_ESTIMATE_FAILED);
+        cr_expect_eq(estimate(0x300).call.receipt.status, EXEC_BAD_OPCODE);
+        cr_expect_eq(estimate(0x301).call.receipt.status, EXEC_BAD_JUMP);
     }
 }
 
@@ -337,8 +337,8 @@ Test(gas_v2, a_call_can_be_cancelled)
 {
     struct exec_call_result r;
     uint32_t asked = 0;
-    const struct exec_tx tx = call_of(0x100);
-    bed_contract(0x100, FOREVER("0 0 0 0 4 GAS STATICCALL POP"));
+    const struct exec_tx tx = call_of(0x300);
+    bed_contract(0x300, FOREVER("0 0 0 0 4 GAS STATICCALL POP"));
     chain_genesis(bed);
     struct exec_call_at at = *at_next();
     at.cancelled = at_the_tenth;
