@@ -191,14 +191,17 @@ Test(rpc_version, the_configuration_names_the_time_of_the_upgrade)
     snprintf(part, sizeof part, "{\"current\":{\"activationTime\":%llu,",
              (unsigned long long)w.bed.genesis->timestamp_ms / 1000u + 3u);
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), part));
+    expect_part(rpc_call(&w, 0, "eth_config", " "),
+                "\"P256VERIFY\":\"0x0000000000000000000000000000000000000100\"");
     w.heads.latest = 2;
+    cr_expect_null(strstr(rpc_call(&w, 0, "eth_config", " "), "KZG"));
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_config", " "), "\"activationTime\":0,"));
 }
 
 Test(rpc_version, the_configuration_outlasts_the_block_of_the_upgrade)
 {
     struct node_pruning p = {.genesis = w.bed.genesis, .reader = w.bed.reader};
-    char before[1024];
+    char before[2048];
     rpc_world_block(&w);
     snprintf(before, sizeof before, "%s", rpc_call(&w, 0, "eth_config", " "));
     expect_part(before, "\"forkId\"");

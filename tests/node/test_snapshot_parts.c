@@ -277,7 +277,8 @@ static void forged_certificates(void)
     uint64_t was = f.head.height;
     f.head.height = 2u * bed.genesis->epoch_length + 10u;
     cr_expect_eq(judge(&f), NODE_SNAPSHOT_BAD);
-    cr_expect_str_eq(node_snapshot_why(check), "its block is too early in the epoch");
+    cr_expect_str_eq(node_snapshot_why(check),
+                     "its block is too early in the epoch, or of an earlier era");
     f.head.height = was;
     /* A batch that never was, and everything that follows from it. */
     struct td_hash hash;
