@@ -55,7 +55,8 @@ static void edge(number out, uint32_t which)
 static struct prv_secp_call record(const uint32_t *p, const uint32_t *q)
 {
     static struct prv_mulmod_call calls[4];
-    struct prv_mulmod_trace products = {.calls = calls, .cap = 4 * 2 * MULMOD_WORDS};
+    struct prv_mulmod_trace products = {
+        .words = MULMOD_WORDS, .calls = calls, .cap = 4 * 2 * MULMOD_WORDS};
     struct prv_secp_call call;
     struct prv_secp_trace t = {.products = &products, .calls = &call, .cap = 1};
     uint32_t sum[2 * NUMBER_WORDS];

@@ -7,7 +7,7 @@
 #include "tests/prover/segment/bed.h"
 
 #define HEIGHTS 8u /* offsets */
-#define LINES 56u
+#define LINES 60u
 #define LINE_BYTES 20u
 
 static struct bed *b;
@@ -67,26 +67,27 @@ Test(prover_encoding, each_fault_is_named)
         const char *why;
     } faults[] = {
         {0, 'X', 1, "not a segment"},
-        {4, 2, 2, "not a segment"},
+        {4, PRV_SEGMENT_VERSION - 1, 2, "not a segment"},
         {6, PRV_CATALOGUE_COUNT, 2, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_PROGRAM, 16, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_NODE, PRV_ABSENT, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_ALU, 22, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_ALU, 5, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_ALU, 0x15141312, 4, "shape is impossible"}, /* ten heights */
+        {HEIGHTS + PRV_TABLE_COUNT, 12, 1, "shape is impossible"}, /* padding */
         {HEIGHTS + PRV_TABLE_ALU, PRV_ABSENT, 1, NULL},
         {HEIGHTS + PRV_TABLE_ALU_2, 12, 1, NULL},
-        {36, RV32_IMAGE_BASE + 2, 4, "outside the image"},
-        {36, RV32_IMAGE_BASE - 4, 4, "outside the image"},
-        {36, RV32_RAM_BASE, 4, "outside the image"},
-        {40, 0, 4, "clocks"},
-        {40, RV32_CLK_END - RV32_CLK_FIRST, 4, "clocks"},
-        {44, 6, 4, "input"},
-        {44, RV32_INPUT_BYTES_MAX + 4, 4, "input"},
-        {48, PRV_REGISTER_LINES - 1, 4, "do not fit"},
-        {48, UINT32_MAX, 4, "do not fit"},
+        {40, RV32_IMAGE_BASE + 2, 4, "outside the image"},
+        {40, RV32_IMAGE_BASE - 4, 4, "outside the image"},
+        {40, RV32_RAM_BASE, 4, "outside the image"},
+        {44, 0, 4, "clocks"},
+        {44, RV32_CLK_END - RV32_CLK_FIRST, 4, "clocks"},
+        {48, 6, 4, "input"},
+        {48, RV32_INPUT_BYTES_MAX + 4, 4, "input"},
+        {52, PRV_REGISTER_LINES - 1, 4, "do not fit"},
         {52, UINT32_MAX, 4, "do not fit"},
-        {48, line_count + 1, 4, "truncated"},
+        {56, UINT32_MAX, 4, "do not fit"},
+        {52, line_count + 1, 4, "truncated"},
         {LINES, 1, 4, "ascend"},
         {LINES + LINE_BYTES * PRV_REGISTER_LINES, PRV_REGISTER_LINES - 1, 4, "ascend"},
         {last_line, PRV_TREE_LINES, 4, "ascend"},
