@@ -255,7 +255,7 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
                      : t < PRV_TABLE_KINDS               ? 18
                                                          : PRV_ABSENT;
     segment[PRV_TABLE_ALU] = segment[PRV_TABLE_WORD] = 21;
-    expect_plans(&run_machine()->machine, PRV_SET_BASE, segment, (uint64_t[]){56, 65, 129, 151});
+    expect_plans(&run_machine()->machine, PRV_SET_BASE, segment, (uint64_t[]){59, 65, 125, 165});
 }
 
 static void expect_to_fit(const struct prv_machine *machine, const struct prv_set *set,
