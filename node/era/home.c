@@ -15,7 +15,7 @@
 /* `tandem rebuild` may have brought it past the start of the era. */
 static bool is_rebuilt(const struct node_era_tip *tip, const struct node_era *era)
 {
-    return tip->from_l1 && tip->cursor.epoch >= era->start.set.epoch;
+    return tip->from_l1 && tip->batches > era->batches;
 }
 
 static void make_read_only(struct node_genesis *g, const struct node_era_tip *tip)
@@ -60,8 +60,7 @@ static void look(struct node_era_home *h, bool over)
         node_era_tip_read(&tip, g, path, &ignored) != TD_OK)
         return;
     const bool rebuilt = is_rebuilt(&tip, &g->era);
-    h->behind =
-        h->behind || tip.mark.era > h->at.number || (tip.mark.era < h->at.number && !rebuilt);
+    h->behind = h->behind || tip.mark.era != h->at.number;
     h->at.ended = tip.mark.ended && !h->behind;
     h->at.proven = h->at.ended ? tip.batches : 0;
     if (h->behind || h->at.ended || rebuilt)
@@ -105,16 +104,23 @@ static enum td_error learn_era(struct node_era_home *h, const struct node_l1_at 
     return TD_OK;
 }
 
-/* Whether the database stands at a later escape batch, which L1 has but not finally. */
-static bool is_ahead(const struct node_era_copy *c, const struct node_era_tip *tip)
+/* A database from L1 may stand at a later batch than *c names.  If L1's newest block has that
+ * batch, it becomes c's. */
+static enum td_error allow_ahead(struct node_era_copy *c, const struct node_era_tip *tip,
+                                 struct store_error *error)
 {
     struct node_l1_at latest = {.rpc = c->l1.rpc};
     struct td_hash hash;
-    return tip->from_l1 && tip->batches > c->batches &&
-           l1_rpc_head(latest.rpc, L1_LATEST, &latest.head) == TD_OK &&
-           node_l1_read_batch_hash(&latest, &c->genesis->contract, tip->batches - 1u, &hash) ==
-               TD_OK &&
-           td_hash_eq(&hash, &tip->batch_hash);
+    if (!tip->from_l1 || tip->batches <= c->batches)
+        return TD_OK;
+    if (l1_rpc_head(latest.rpc, L1_LATEST, &latest.head) != TD_OK ||
+        node_l1_read_batch_hash(&latest, &c->genesis->contract, tip->batches - 1u, &hash) != TD_OK)
+        return l1_failed(&latest, error);
+    if (td_hash_eq(&hash, &tip->batch_hash)) {
+        c->l1 = latest;
+        c->batches = tip->batches;
+    }
+    return TD_OK;
 }
 
 static enum td_error move_database(struct node_era_home *h, const struct node_l1_at *l1,
@@ -124,21 +130,20 @@ static enum td_error move_database(struct node_era_home *h, const struct node_l1
     const struct node_era_mark mark = {news->number, news->ended};
     char path[NODE_PATH_BYTES], archive[NODE_PATH_BYTES];
     struct node_era_tip tip;
-    const struct node_era_copy c = {.genesis = g,
-                                    .config = &h->cli->config,
-                                    .log = h->log,
-                                    .l1 = *l1,
-                                    .source = path,
-                                    .archive = archive,
-                                    .batches = news->ended ? news->proven : g->era.batches};
+    struct node_era_copy c = {.genesis = g,
+                              .config = &h->cli->config,
+                              .log = h->log,
+                              .l1 = *l1,
+                              .source = path,
+                              .archive = archive,
+                              .batches = news->ended ? news->proven : g->era.batches};
     database_path(path, h);
     node_home_archive_path(archive, h->cli);
-    const enum td_error err = node_era_tip_read(&tip, g, path, error);
-    if (err != TD_OK)
+    enum td_error err = node_era_tip_read(&tip, g, path, error);
+    if (err != TD_OK || (!news->ended && tip.mark.era == news->number))
         return err;
-    const bool stays = news->ended ? is_ahead(&c, &tip)
-                                   : tip.mark.era == news->number || is_rebuilt(&tip, &g->era);
-    return stays ? TD_OK : node_era_swap(&c, &mark, error);
+    err = allow_ahead(&c, &tip, error);
+    return err == TD_OK ? node_era_swap(&c, &mark, error) : err;
 }
 
 enum td_error node_era_home_follow(struct node_era_home *h, struct store_error *error)

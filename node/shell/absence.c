@@ -10,6 +10,8 @@
 #define LOOK_NS INT64_C(1000000000)
 /* Peers that connect later, or read L1 later, get a signature with its next repetition. */
 #define AGAIN_NS (10 * LOOK_NS)
+/* Another validator's signature that is not repeated for so long was withdrawn. */
+#define EXPIRY_NS (6 * AGAIN_NS)
 /* Signatures that one peer may have recovered, by the second and at once. */
 #define RECOVER_RATE INT64_C(64)
 #define RECOVER_BURST INT64_C(512)
@@ -19,6 +21,7 @@
 struct charge {
     struct bft_bitmap signers;
     struct td_sig signatures[BFT_SIGNERS_MAX];
+    int64_t heard_ns[BFT_SIGNERS_MAX];
     bool wanted;  /* by this node */
     bool written; /* to data/l1 */
     int64_t sent_ns;
@@ -123,6 +126,7 @@ static bool keep(struct shell_absence *a, uint16_t member, uint16_t signer,
         return false;
     bft_bitmap_add(&c->signers, signer);
     c->signatures[signer] = *sig;
+    c->heard_ns[signer] = shell_mono(a->s);
     return true;
 }
 
@@ -146,11 +150,14 @@ static void gossip(struct shell_absence *a, uint32_t except, uint16_t member,
     p2p_flush(a->s->net);
 }
 
-static bool holds(const struct charge *c, const struct td_sig *sig)
+/* False: it is not held. */
+static bool renew(struct charge *c, const struct td_sig *sig, int64_t now_ns)
 {
     for (uint32_t i = 0; c != NULL && i < BFT_SIGNERS_MAX; i++)
-        if (bft_bitmap_has(&c->signers, i) && td_sig_eq(&c->signatures[i], sig))
+        if (bft_bitmap_has(&c->signers, i) && td_sig_eq(&c->signatures[i], sig)) {
+            c->heard_ns[i] = now_ns;
             return true;
+        }
     return false;
 }
 
@@ -159,7 +166,7 @@ static void arrived(struct shell_absence *a, uint32_t peer, const struct td_addr
 {
     struct node_shell *s = a->s;
     const uint16_t member = bft_set_find(&a->newest.set, validator);
-    if (member != BFT_NO_SIGNER && holds(a->charges[member], sig))
+    if (member != BFT_NO_SIGNER && renew(a->charges[member], sig, shell_mono(s)))
         return;
     shell_forgive(&a->recovered[peer].used, &a->recovered[peer].at_ns, RECOVER_RATE, shell_mono(s));
     if (a->recovered[peer].used >= RECOVER_BURST)
@@ -275,6 +282,24 @@ static void pursue(struct shell_absence *a, uint16_t member, uint16_t self, bool
         write_eviction(a, member, c);
 }
 
+static void expire(struct shell_absence *a, uint16_t member, uint16_t self)
+{
+    struct charge *c = a->charges[member];
+    struct bft_bitmap fresh = {{0}};
+    if (c == NULL)
+        return;
+    for (uint32_t i = 0; i < a->newest.set.count; i++)
+        if (bft_bitmap_has(&c->signers, i) &&
+            (i == self || a->looked_ns - c->heard_ns[i] < EXPIRY_NS))
+            bft_bitmap_add(&fresh, i);
+    c->signers = fresh;
+    if (c->written && bft_set_weight(&a->newest.set, &fresh) < a->newest.set.quorum) {
+        node_evictions_remove(a->s->o.archive, NODE_EVICTIONS_SIGNED,
+                              &a->newest.set.v[member].addr);
+        c->written = false;
+    }
+}
+
 /* The others' signatures go too: a later absence needs new ones. */
 static void withdraw(struct shell_absence *a, uint16_t member)
 {
@@ -324,6 +349,7 @@ void shell_absence_tick(struct node_shell *s)
     const uint16_t self = bft_set_find(&a->newest.set, &s->self);
     for (uint16_t i = 0; self != BFT_NO_SIGNER && i < a->newest.set.count; i++) {
         const uint64_t absent_ms = bft_absence_ms(&a->times, &a->newest.set.v[i].addr);
+        expire(a, i, self);
         if (bft_bitmap_has(&ordered, i) || (i != self && absent_ms > a->newest.absence_ms))
             pursue(a, i, self, bft_bitmap_has(&ordered, i));
         else if (a->charges[i] != NULL && a->charges[i]->wanted)

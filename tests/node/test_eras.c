@@ -148,6 +148,25 @@ Test(eviction, operators_need_a_quorum)
     expect_quorum_against(3, 1);
 }
 
+static uint64_t two_minutes_later(void *self)
+{
+    (void)self;
+    return shell_bed_now_ns() + UINT64_C(120000000000);
+}
+
+Test(eviction, withdrawn_signatures_do_not_add_up)
+{
+    order_eviction(2, 2);
+    const struct td_addr validator = address_of(3);
+    look_four_times();
+    for (uint32_t i = 0; i < 2; i++)
+        node_evictions_remove(archives[i], NODE_EVICTIONS_ORDERED, &validator);
+    bed.node[2].shell->o.clock.mono_ns = two_minutes_later;
+    cr_assert_eq(node_evictions_order(archives[2], &validator), 0);
+    look_four_times();
+    cr_expect_eq(evictions(2), 0);
+}
+
 Test(eviction, nothing_is_sent_on_a_chain_of_version_1)
 {
     order_eviction(1, 3);

@@ -229,6 +229,7 @@ Test(rpc_batch, messages_are_proven_alike_after_their_blocks_are_pruned)
         rpc_call(&w, 0, "eth_getBlockByNumber", "\"0x5\",false"),
         "{\"code\":4444,\"message\":\"pruned history unavailable: block 5 is pruned\"}");
     cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"0x0\"}"), "4444"));
+    cr_expect_not_null(strstr(rpc_call(&w, 0, "eth_feeHistory", "1024,\"latest\""), "oldestBlock"));
     cr_expect_eq(rpc_call(&w, 0, "eth_getLogs", "{\"fromBlock\":\"earliest\"}")[0], '[');
     expect("eth_getBlockByNumber", "\"earliest\",false", "number", "0x6");
     uint8_t memory[64];
