@@ -6,7 +6,7 @@ archive=$1
 folder=$2
 stamp=$3
 
-fresh=$folder/.unpacking
+fresh=$folder/.unpacking-${archive##*/}
 rm -rf "$fresh"
 mkdir -p "$fresh"
 tar -xf "$archive" -C "$fresh" --no-same-owner

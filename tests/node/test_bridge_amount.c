@@ -17,14 +17,10 @@ Test(bridge_amount, is_read_exactly_and_shown_as_it_reads_back)
         uint32_t decimals;
         const char *text, *units, *shown;
     } CASES[] = {
-        {6, "12.5", "12500000", "12.5 USDC"},
-        {6, "12.5 usdc", "12500000", "12.5 USDC"},
-        {6, "100USDC", "100000000", "100 USDC"},
-        {6, ".000001000", "1", "0.000001 USDC"},
-        {6, "125wei", "125", "0.000125 USDC"},
-        {6, "0", "0", "0 USDC"},
-        {0, "100.0", "100", "100 USDC"},
-        {0, LARGEST, LARGEST, LARGEST " USDC"},
+        {6, "12.5", "12500000", "12.5 USDC"},    {6, "12.5 usdc", "12500000", "12.5 USDC"},
+        {6, "100USDC", "100000000", "100 USDC"}, {6, ".000001000", "1", "0.000001 USDC"},
+        {6, "125wei", "125", "0.000125 USDC"},   {6, "0", "0", "0 USDC"},
+        {0, "100.0", "100", "100 USDC"},         {0, LARGEST, LARGEST, LARGEST " USDC"},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
         const struct bridge_asset asset = token(CASES[i].decimals);
