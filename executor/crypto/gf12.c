@@ -130,7 +130,7 @@ void exec_gf12_cyclotomic_square(const struct exec_gf12 *t, struct exec_el12 *a)
         exec_gf_mul(f, &cross[k], &a->c[k], k == 2 ? &wrapped : &a->c[k + 3u]);
     }
     for (uint32_t k = 0; k < 3u; k++) {
-        struct exec_el *even = &a->c[2u * k], *odd = &a->c[k == 2 ? 1u : 2u * k + 3u];
+        struct exec_el *even = &a->c[(size_t)2 * k], *odd = &a->c[k == 2 ? 1u : 2u * k + 3u];
         exec_gf_add_scaled(f, even, even, -3);
         exec_gf_add_scaled(f, even, &real[k], 3);
         exec_gf_scale(f, odd, odd, 2);

@@ -75,7 +75,7 @@ static void ring_mul(struct ring *r, uint32_t *a, const uint32_t *b)
 static void ring_init(struct ring *r, const uint32_t *m, uint32_t n)
 {
     const uint32_t limbs = (n + LIMB - 1u) / LIMB, count = 2u * limbs * LIMB;
-    memset(r->m, 0, (limbs + 3u > LIMBS_MAX ? LIMBS_MAX : limbs + 3u) * LIMB * sizeof *m);
+    memset(r->m, 0, sizeof *m * LIMB * (limbs + 3u > LIMBS_MAX ? LIMBS_MAX : limbs + 3u));
     memcpy(r->m, m, n * sizeof *m);
     r->call = n <= 8u ? TD_CHIP_U256_MULMOD : TD_CHIP_U384_MULMOD;
     r->limbs = n <= CALL_WORDS ? 0 : limbs;
@@ -85,7 +85,7 @@ static void ring_init(struct ring *r, const uint32_t *m, uint32_t n)
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++)
         memset(all[i], 0, (limbs + 1u) * sizeof(struct slot));
     memset(r->x, 0xff, count * sizeof *m);
-    memset(r->q, 0, (limbs + 1u) * LIMB * sizeof *m);
+    memset(r->q, 0, sizeof *m * LIMB * (limbs + 1u));
     exec_words_divide(r->q, r->x, count, m, n, r->t);
     spread(r->reciprocal, r->q, limbs + 1u);
     spread(r->modulus, r->m, limbs + 1u);

@@ -18,7 +18,7 @@ void exec_mod_from_number(const struct exec_modulus *m, union exec_residue *out,
 void exec_mod_to_number(const struct exec_modulus *m, struct exec_number *out,
                         const union exec_residue *a)
 {
-    memcpy(out->w, a->w, 4u * m->words);
+    memcpy(out->w, a->w, sizeof *a->w * m->words);
 }
 
 #else
@@ -136,7 +136,7 @@ void exec_mod_from_number(const struct exec_modulus *m, union exec_residue *out,
                           const struct exec_number *n)
 {
     union exec_residue plain = {{0}};
-    memcpy(plain.w, n->w, 4u * m->words);
+    memcpy(plain.w, n->w, sizeof *n->w * m->words);
     exec_mod_mul(m, out, &m->r_squared, &plain);
 }
 

@@ -113,7 +113,7 @@ enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_ad
     struct exec_run_start start;
     struct exec_run_writer w;
     size_t start_words;
-    uint32_t *words = malloc(run->len + 4u * BENEFICIARY_WORDS);
+    uint32_t *words = malloc(run->len + sizeof *words * BENEFICIARY_WORDS);
     enum td_error err =
         words == NULL ? TD_E_NOMEM : exec_run_get_start(&start, &start_words, old, count);
     if (err == TD_OK) {

@@ -9,7 +9,7 @@
 
 #define WORD L1_ABI_WORD
 #define VALID_FOR_DEFAULT_S 86400u
-#define VALID_FOR_MAX_S (30u * 86400u)
+#define VALID_FOR_MAX_S 2592000u /* 30 days */
 #define SIGNED_ARGUMENTS "uint64,uint256,bytes)"
 
 static const struct {
@@ -47,12 +47,13 @@ static bool read_council(struct bridge *b, struct council *c)
         !bridge_view(b, b->l1, L1_LATEST, &c->address, GOV_GETTER("members()"), list, sizeof list,
                      &len))
         return false;
-    if (len != sizeof list && len != 2u * WORD)
+    if (len != sizeof list && len != (size_t)2 * WORD)
         return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "the council does not list its members");
     c->now_s = at.head.time;
     c->members.count = (uint32_t)(len / WORD - 2u);
     for (uint32_t i = 0; i < c->members.count; i++)
-        memcpy(c->members.members[i].b, list + (i + 3u) * WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+        memcpy(c->members.members[i].b, list + ((size_t)i + 3u) * WORD - TD_ADDR_BYTES,
+               TD_ADDR_BYTES);
     return true;
 }
 

@@ -219,7 +219,7 @@ static void show_call(struct bridge *b, const json_t *call)
         bridge_say(b, "  %s  unknown function %.10s", text_of(call, "target"), data);
     if (strcmp(text_of(call, "value"), "0") != 0)
         bridge_say(b, "    with %s wei", text_of(call, "value"));
-    for (size_t at = selector, shown = 0; at < letters; at += 2u * WORD, shown++) {
+    for (size_t at = selector, shown = 0; at < letters; at += (size_t)2 * WORD, shown++) {
         if (shown == SHOWN_WORDS_MAX) {
             bridge_say(b, "    and %zu more bytes, which --json shows", (letters - at) / 2u);
             break;

@@ -10,7 +10,7 @@
 
 /* What a chunk takes of a commit's calldata besides its bytes: offset, record, two offsets, two
  * lengths, an opening, and padding. */
-#define CHUNK_OVERHEAD_BYTES (12u * L1_ABI_WORD)
+#define CHUNK_OVERHEAD_BYTES ((size_t)12 * L1_ABI_WORD)
 
 /* ---- version 1 */
 

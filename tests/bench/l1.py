@@ -89,7 +89,8 @@ class FullNode(http.server.BaseHTTPRequestHandler):
 
 
 def idle(tandem, base_port, seconds):
-    until("the contracts are deployed", lambda: (get(base_port + 1000, "/status")["l1"] or {}).get("balance_gwei"), 1200)
+    until("the contracts are deployed",
+          lambda: (get(base_port + 1000, "/status")["l1"] or {}).get("balance_gwei"), 1200)
     tandem("testnet", "fault", "l1", "mine", "96")
     until("the node reads L1", lambda: reader(base_port)["block"])
     time.sleep(30)

@@ -70,7 +70,8 @@ class Growth:
         return self.node.rpc.many("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])[-1]
 
     def receipt(self, sent):
-        receipt = wait_for("a receipt", lambda: self.node.check_alive() or self.node.rpc("eth_getTransactionReceipt", sent),
+        receipt = wait_for("a receipt",
+                           lambda: self.node.check_alive() or self.node.rpc("eth_getTransactionReceipt", sent),
                            every=0.05)
         if receipt["status"] != "0x1":
             check(False, f"transaction {sent} succeeds")
@@ -130,7 +131,8 @@ class Growth:
                     check(False, f"transfers are accepted: {answer[answer.index(b'error'):][:200]}")
         wait_for("the transfers", lambda: self.node.status()["mempool"]["txs"] == 0, every=0.02)
         nonce = int(self.node.rpc("eth_getTransactionCount", senders[-1].address, "pending"), 16)
-        wait_for("the last one", lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
+        wait_for("the last one",
+                 lambda: self.node.rpc("eth_getTransactionCount", senders[-1].address, "latest") == hex(nonce),
                  every=0.02)
         return count / (time.monotonic() - began)
 
@@ -139,7 +141,7 @@ class Growth:
         return Endpoint.bodies("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])
 
     def measure(self, leaves):
-        """Cold transfers follow a restart and go to random accounts of the whole state; warm ones stay among the senders."""
+        """Cold transfers follow a restart and go to random accounts; warm ones stay among the senders."""
         senders = self.grow(leaves)
         self.settle()
         cold = self.requests(senders, lambda: f"0x{FIRST + self.rng.randrange(0, self.grown, 4):040x}")
@@ -150,7 +152,8 @@ class Growth:
         self.node.start("settle")
         figures = Figures(int(self.node.metric("state_leaves")), self.cap.peak, start_s, *rates)
         check(figures.leaves >= leaves, f"{figures.leaves:,} leaves: peak {figures.memory >> 20} MiB, first vote after "
-                                        f"{start_s:.1f} s, {figures.warm:,.0f} transfers a second, {figures.cold:,.0f} cold")
+                                        f"{start_s:.1f} s, {figures.warm:,.0f} transfers a second, "
+                                        f"{figures.cold:,.0f} cold")
         return figures
 
     def join(self):
@@ -166,7 +169,8 @@ class Growth:
                            "storage.snapshot_blocks": 64}
         began = time.monotonic()
         joiner.start()
-        wait_for("the head", lambda: joiner.check_alive() or joiner.rpc.height() + 2 >= self.node.rpc.height(), 1800, 0.5)
+        wait_for("the head",
+                 lambda: joiner.check_alive() or joiner.rpc.height() + 2 >= self.node.rpc.height(), 1800, 0.5)
         seconds, leaves = time.monotonic() - began, int(joiner.metric("state_leaves"))
         check("fetching state" in joiner.log() and joiner.status()["oldest"] > 0,
               f"a new node is at the head of {leaves:,} leaves after {seconds:.0f} s, by snapshot")
@@ -176,7 +180,8 @@ class Growth:
             node.start()
         wait_for("the newcomer", joiner.rpc.height)
         joiner.command("validator", "join", "--stake", "1ether")
-        wait_for("its vote", lambda: any(v["self"] and v["last_vote_round"] for v in joiner.status()["validators"]), every=1)
+        wait_for("its vote",
+                 lambda: any(v["self"] and v["last_vote_round"] for v in joiner.status()["validators"]), every=1)
         say("✓ it has staked, and votes")
         self.settle()
         wait_for("older batches", lambda: self.contracts.status()["finalized"] > int(joiner.rpc(
@@ -189,7 +194,8 @@ class Growth:
         time.sleep(5)  # for its last transactions
         before = self.contracts.status()
         joiner.start("settle")
-        wait_for("its batch", lambda: joiner.check_alive() or self.contracts.status()["committed"] > before["committed"])
+        wait_for("its batch",
+                 lambda: joiner.check_alive() or self.contracts.status()["committed"] > before["committed"])
         say(f"✓ L1 has accepted batch {before['committed']} from it")
         if proof:
             joiner.start("prover", "work")
@@ -204,7 +210,8 @@ class Growth:
     def check_blocks(self):
         rpc = self.node.rpc
         blocks = rpc.many("eth_getBlockByNumber", [[hex(n), False] for n in range(rpc.height() + 1)])
-        check(all(b["parentHash"] == a["hash"] for a, b in zip(blocks, blocks[1:])), f"all {len(blocks)} blocks are kept")
+        check(all(b["parentHash"] == a["hash"] for a, b in zip(blocks, blocks[1:])),
+              f"all {len(blocks)} blocks are kept")
         slots = [hex(FIRST + self.rng.randrange(0, self.grown, 4) + 1) for _ in range(1000)]
         values = rpc.many("eth_getStorageAt", [[self.grower, slot, "latest"] for slot in slots])
         check({int(value, 16) for value in values} == {1}, "1,000 random slots have their value")

@@ -7,7 +7,8 @@ import wallet
 from nodes import check, say, wait_for
 from settlement import Contracts
 
-COUNTER = bytes.fromhex("5f543401805f555f5260205fa060205ff3")  # adds the call's value to slot 0; logs and returns the sum
+# Adds the call's value to slot 0; logs and returns the sum.
+COUNTER = bytes.fromhex("5f543401805f555f5260205fa060205ff3")
 HISTORY_CONTRACT = "0x0000F90827F1C53a10cb7A02335B175320002935"  # EIP-2935
 SAMPLES = 100
 FLAT = 1.05
@@ -36,7 +37,8 @@ def run(chain, base, blocks):
     node, *absent = (chain.add(base) for _ in range(4))
     payer, archive, window = wallet.Account(0xf00d), chain.add(base), blocks // 4
     chain.found({node: 10**6} | dict.fromkeys(absent, 1), [payer.address],
-                {"blockIntervalMs": 0, "deltaMs": 100, "epochLength": 4096, "batch.blocksMin": 1024, "batch.blocksMax": 1024})
+                {"blockIntervalMs": 0, "deltaMs": 100, "epochLength": 4096,
+                 "batch.blocksMin": 1024, "batch.blocksMax": 1024})
     archive.init()
     archive.options |= {"node.role": "follower", "storage.archive": "true", "storage.snapshot_blocks": 0}
     archive.start()
@@ -58,7 +60,8 @@ def run(chain, base, blocks):
     samples = []
     with contracts.stand_in():
         for height in range(blocks // SAMPLES, blocks + 1, blocks // SAMPLES):
-            wait_for(f"block {height}", lambda: node.check_alive() or archive.check_alive() or node.rpc.height() >= height)
+            wait_for(f"block {height}",
+                     lambda: node.check_alive() or archive.check_alive() or node.rpc.height() >= height)
             send(counter, 1)
             samples.append((height, disk(node), disk(archive)))
             if len(samples) % 10 == 0:
@@ -67,11 +70,13 @@ def run(chain, base, blocks):
     wait_for("the archive", lambda: archive.rpc.height() >= head)
     check(node.status()["oldest"] >= blocks // 2, f"the pruned node's oldest block is {node.status()['oldest']:,}")
     third, fourth = (statistics.median(size for _, size, _ in samples[at:at + SAMPLES // 4]) for at in (50, 75))
-    check(fourth <= third * FLAT, f"its disk is flat: {third / 1e6:.1f} MB in the third quarter, {fourth / 1e6:.1f} in the last")
+    check(fourth <= third * FLAT,
+          f"its disk is flat: {third / 1e6:.1f} MB in the third quarter, {fourth / 1e6:.1f} in the last")
     archive.kill()
     archive.start()
     wait_for("the archive", archive.rpc.height)
     for height, old in zip(heights, then):
-        check(answers(archive.rpc, height, payer.address, counter) == old != answers(archive.rpc, head, payer.address, counter),
+        check(answers(archive.rpc, height, payer.address, counter) == old
+              != answers(archive.rpc, head, payer.address, counter),
               f"after a restart the archive gives the state, proofs and traces of block {height} as it did then")
     return samples

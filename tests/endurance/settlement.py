@@ -7,7 +7,8 @@ from nodes import Endpoint, wait_for
 from transfer import keccak
 
 BATCH = "(" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + ")"
-BATCH_FIELDS = ("number version epoch firstBlock lastBlock firstTime lastTime inboxFrom inboxTo l2TxCount parent preState "
+BATCH_FIELDS = ("number version epoch firstBlock lastBlock firstTime lastTime inboxFrom inboxTo l2TxCount "
+                "parent preState "
                 "postState lastBlockHash inputs inboxAcc messages imports daOn daOff").split()
 RETURNS_TRUE = "0x60015f5260205ff3"
 

@@ -30,7 +30,8 @@ def sign(rpc, calls):
     """Raw transactions as hex for (account, to, value, gas, data); `to` None creates a contract."""
     unsigned = []
     for account, to, value, gas, data in calls:
-        unsigned.append([CHAIN_ID, account.nonce, 1, FEE_CAP, gas, bytes.fromhex(to[2:]) if to else b"", value, data, []])
+        unsigned.append([CHAIN_ID, account.nonce, 1, FEE_CAP, gas, bytes.fromhex(to[2:]) if to else b"",
+                         value, data, []])
         account.nonce += 1
     digests = rpc.many("web3_sha3", [["0x02" + rlp(fields).hex()] for fields in unsigned])
     raw, r = [], NONCE_POINT[0] % N

@@ -144,14 +144,16 @@ class Campaign:
         say(f"all are past block {height} after {self.recoveries[-1]:.1f} s")
 
     def calm(self):
-        wait_for("a full mesh", lambda: all(len(node.status()["peers"]) >= VALIDATORS - 1 for node in self.nodes), every=1)
+        wait_for("a full mesh",
+                 lambda: all(len(node.status()["peers"]) >= VALIDATORS - 1 for node in self.nodes), every=1)
         time.sleep(SETTLE_S)
         self.observer.calm_since = time.time()
         time.sleep(CALM_S)
         self.observer.calm_since = None
 
     def run(self, seconds):
-        faults = [(self.partition, TOLERATED), (self.kill, 1), (self.partition, VALIDATORS // 2), (self.kill, TOLERATED),
+        faults = [(self.partition, TOLERATED), (self.kill, 1), (self.partition, VALIDATORS // 2),
+                  (self.kill, TOLERATED),
                   (self.kill, VALIDATORS), (self.partition, 1), (self.kill, TOLERATED + 1)]
         end = time.monotonic() + seconds
         wait_for("the first blocks", lambda: min(self.observer.heads) > 0)
@@ -177,11 +179,13 @@ def make_hosts():
 def check_chain(nodes, observer, sent):
     top = max(observer.heads)
     wait_for("all have the last block", lambda: min(node.rpc.height() for node in nodes) >= top)
-    chains = [[block["hash"] for block in node.rpc.many("eth_getBlockByNumber", [[hex(n), False] for n in range(top + 1)])]
+    chains = [[block["hash"]
+               for block in node.rpc.many("eth_getBlockByNumber", [[hex(n), False] for n in range(top + 1)])]
               for node in nodes]
     check(all(chain == chains[0] for chain in chains) and not observer.conflicts, f"one chain of {top} blocks")
     kept = [height for height, told in list(observer.told.items()) if height <= top and chains[0][height] == told]
-    check(len(kept) == sum(height <= top for height in list(observer.told)), f"all {len(kept)} reported blocks are in it")
+    check(len(kept) == sum(height <= top for height in list(observer.told)),
+          f"all {len(kept)} reported blocks are in it")
     check(all(int(node.rpc("eth_getBalance", SINK, "latest"), 16) == sent for node in nodes),
           f"each of {sent} transfers was executed once")
     check(not any("evidence of misbehaviour" in node.log() for node in nodes), "nobody signed twice")
@@ -202,12 +206,14 @@ def campaign(args, chain):
     faults.run(args.minutes * 60)
     load.adding = False
     time.sleep(2 * load.TURN_S)
-    wait_for("the last transfers", lambda: [count for count, _ in load.progress] == [len(raw) for raw in load.raw], every=1)
+    wait_for("the last transfers",
+             lambda: [count for count, _ in load.progress] == [len(raw) for raw in load.raw], every=1)
     load.running = False
     blocks = check_chain(nodes, faults.observer, sum(map(len, load.raw)))
     simulated = json.loads(chain.command("sim", "--nodes", VALIDATORS, "--wan", args.table, "--json"))["finality_ms"]
     measured = faults.observer.finality_ms
-    print(f"{blocks} blocks, {len(faults.recoveries)} faults, recovery at most {max(faults.recoveries):.1f} s; finality",
+    print(f"{blocks} blocks, {len(faults.recoveries)} faults, recovery at most {max(faults.recoveries):.1f} s;",
+          "finality",
           ", ".join(f"p{p} {percentile(measured, p / 100):.0f} ms (simulator {simulated[f'p{p}']:.0f})"
                     for p in (50, 90, 99)), f"in {len(measured)} samples")
 

@@ -29,7 +29,8 @@ class Descriptors(unittest.TestCase):
         resource.setrlimit(resource.RLIMIT_NOFILE, (NEEDED, cls.hard))
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "net"
         cls.base, cls.home = free_base(), folder / "n0"
-        for words in (["up", "--l1", "off", "-n", "1", "--base-port", str(cls.base), "--block-interval", "50", "--detach"],
+        for words in (["up", "--l1", "off", "-n", "1", "--base-port", str(cls.base),
+                       "--block-interval", "50", "--detach"],
                       ["down"]):
             subprocess.run([BINARY, "testnet", *words, "--dir", folder], capture_output=True, timeout=120, check=True)
 

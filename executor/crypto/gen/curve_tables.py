@@ -189,7 +189,7 @@ def digits(k: int) -> str:
     while rest:
         signed.append(2 - rest % 4 if rest % 2 else 0)
         rest = (rest - signed[-1]) // 2
-    best = min(binary, signed[::-1], key=lambda form: (sum(map(abs, form)), len(form)))[1:]
+    best = min(binary, signed[::-1], key=lambda form: (sum(abs(d) for d in form), len(form)))[1:]
     rows = (", ".join(map(str, best[at:at + 22])) for at in range(0, len(best), 22))
     return f"{{{len(best)}, {{" + ",\n    ".join(rows) + "}}"
 
