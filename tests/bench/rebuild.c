@@ -58,7 +58,8 @@ static void measure(struct rebuild_bed *b, const char *name, uint64_t batches)
 int main(int argc, char **argv)
 {
     const uint64_t slots = argc > 2 ? strtoull(argv[2], NULL, 10) : 1000000u;
-    if (argc < 2 || slots < ENTRY_SLOTS || slots > (REBUILD_BED_ENTRIES / 2u - 1u) * ENTRY_SLOTS)
+    if (argc < 2 || slots < ENTRY_SLOTS ||
+        slots > (uint64_t)(REBUILD_BED_ENTRIES / 2u - 1u) * ENTRY_SLOTS)
         return 64;
     genesis_version = 2;
     struct rebuild_bed *b = rebuild_bed_new((uint32_t)slots + 1000u, argv[1]);

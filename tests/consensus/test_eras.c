@@ -295,9 +295,9 @@ Test(absence, a_late_signature_counts_and_a_replayed_one_does_not, .init = watch
         hear(&vote);
         hear(&commit);
         hear(&attest);
-        cr_expect_eq(absent_ms(0), 50000u * (pass + 1u));
+        cr_expect_eq(absent_ms(0), UINT64_C(50000) * (pass + 1u));
         for (uint32_t node = 1; node < 4; node++)
-            cr_expect_eq(absent_ms(node), 50000u * pass);
+            cr_expect_eq(absent_ms(node), UINT64_C(50000) * pass);
     }
 }
 

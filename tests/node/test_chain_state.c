@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/rng.h"
 #include "node/chain/chain_internal.h"
 #include "node/state/build.h"
 #include "node/state/state_internal.h"
@@ -36,6 +37,7 @@ struct seen {
 };
 
 static struct bed bed;
+static struct td_rng rng;
 static struct node_ledger model;
 static struct td_addr contract;
 static struct seen seen[BLOCKS + 1u];
@@ -53,7 +55,7 @@ static void set_up(void)
     cr_assert_eq(node_ledger_new(&model, &limits), TD_OK);
     cr_assert_eq(node_genesis_state(bed.genesis, &model), TD_OK);
     model.hints = false;
-    srand(7);
+    td_rng_init(&rng, 7);
 }
 
 static void commit_waiting(void)
@@ -156,9 +158,9 @@ static void expect_state(uint64_t number, bool proofs)
 static void fill_block(uint64_t number)
 {
     uint8_t range[64];
-    const struct exec_u256 from = exec_u256_of((uint64_t)rand() % 6000u);
-    const struct exec_u256 to = exec_u256_of(from.w[0] + 1u + (uint64_t)rand() % 30u);
-    const struct td_addr target = {{0x77, [19] = (uint8_t)(rand() % 32 * 8)}};
+    const struct exec_u256 from = exec_u256_of(td_rng_below(&rng, 6000));
+    const struct exec_u256 to = exec_u256_of(from.w[0] + 1u + td_rng_below(&rng, 30));
+    const struct td_addr target = {{0x77, [19] = (uint8_t)(td_rng_below(&rng, 32) * 8)}};
     exec_u256_to_be(range, &from);
     exec_u256_to_be(range + 32, &to);
     if (number == 1) {
@@ -185,7 +187,7 @@ static void run_block(void)
     waiting[waiting_count++].hash = bed.hash;
     look(&seen[number]);
     expect_state(number, true);
-    if (waiting_count == LAG_MAX || rand() % 3 == 0)
+    if (waiting_count == LAG_MAX || td_rng_below(&rng, 3) == 0)
         commit_waiting();
 }
 

@@ -133,7 +133,7 @@ static void order_eviction(uint32_t version, uint32_t operators)
 /* Signing at the remote signer, sending and writing take a look each. */
 static void look_four_times(void)
 {
-    const uint64_t enough = looks + 4u * 3u;
+    const uint64_t enough = looks + UINT64_C(4) * 3;
     SHELL_BED_UNTIL(&bed, 60, looks >= enough);
 }
 
@@ -315,7 +315,7 @@ Test(era, a_new_node_begins_with_a_snapshot_of_it)
     (void)snprintf(file, sizeof file, "%s/snapshot", bed.dir);
     for (uint32_t epoch = 0; epoch < 2; epoch++) {
         const uint32_t node = 2u + epoch;
-        snapshot_bed_make(&bed, 1, BASE + 64u * epoch + 32u, file);
+        snapshot_bed_make(&bed, 1, BASE + UINT64_C(64) * epoch + 32u, file);
         cr_assert_eq(node_snapshot_load(file, bed.node[node].database, bed.genesis, bed.secp, NULL,
                                         &height, &why),
                      TD_OK, "%s", why.text);

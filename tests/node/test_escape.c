@@ -71,7 +71,7 @@ Test(escape, it_says_until_when_it_waits)
 {
     char text[NODE_ESCAPE_TEXT_BYTES];
     struct node_escape_facts f = waiting();
-    f.chain.overdue_at = f.now + 4u * 86400u + 7200u;
+    f.chain.overdue_at = f.now + UINT64_C(4) * 86400u + 7200u;
     cr_expect_str_eq(
         node_escape_stage_text(text, NODE_ESCAPE_NOT_OVERDUE, &f),
         "waiting: request 4 is overdue at 1970-01-05 02:16:39 UTC (in 4 d 2 h), unless "

@@ -339,7 +339,7 @@ static double transfer_bytes(bool token)
     cr_assert_eq(chain_try(bed, true), TD_OK);
     for (uint32_t i = 0; i < TRANSFERS; i++)
         cr_assert(bed_receipt(i)->success);
-    return (double)bed->l.result.data_on.len / TRANSFERS;
+    return (double)bed->l.result.data_on.len / (ACCOUNTS / 2.0);
 }
 
 Test(published_bytes, of_an_ether_transfer, .fini = bed_close)
@@ -367,5 +367,5 @@ Test(published_bytes, of_an_empty_block, .fini = bed_close)
     printf("published bytes of an empty block: %zu; %.1f with the cursor of a batch of 60\n", one,
            (double)data_bytes / 60);
     cr_expect_eq(one, 1);
-    cr_expect_leq(data_bytes, 8u * 60u);
+    cr_expect_leq(data_bytes, (size_t)8 * 60);
 }

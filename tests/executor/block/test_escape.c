@@ -245,7 +245,7 @@ BED_TEST(history, a_proof_cannot_state_other_hashes)
     uint32_t *words = (uint32_t *)(uintptr_t)chain_run_words(bed, &count);
     cr_assert_eq(bed->l.result.history_depth, 3);
     cr_assert_eq(bed_replay(), TD_OK);
-    for (size_t i = count - 2u - 4u * TD_P2_DIGEST; i < count; i++) {
+    for (size_t i = count - 2u - (size_t)4 * TD_P2_DIGEST; i < count; i++) {
         words[i] ^= 1;
         cr_expect_eq(bed_replay(), TD_E_CORRUPT, "word %zu", i);
         words[i] ^= 1;
