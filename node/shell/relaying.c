@@ -8,7 +8,7 @@
  *
  * 1. Transactions travel along when they came here less than two round trips to the farthest peer
  *    ago, and at most delta: others may not have them yet.  They are framed as in a payload and
- * stand in its order.
+ *    stand in its order.
  * 2. A shard comes from the one peer that may send it: its holder, or the leader for the own one.
  *    So there is one per peer and round to look at.
  * 3. Followers hold no shard.  Validators pass theirs on to them, too, so they need a connection to

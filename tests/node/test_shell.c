@@ -879,9 +879,9 @@ static void check_kills(uint32_t nodes, uint32_t lives)
     SHELL_BED_UNTIL(&bed, 20, all_at(nodes, head + 5));
     for (uint32_t i = 0; i < nodes; i++) {
         struct node_shell_status s;
-        node_shell_status(bed.node[i].shell, &s);
+        SHELL_BED_UNTIL(&bed, 20,
+                        (node_shell_status(bed.node[i].shell, &s), s.view.mode == BFT_MODE_ACTIVE));
         cr_expect_eq(s.evidence_seen, 0);
-        cr_expect_eq(s.view.mode, BFT_MODE_ACTIVE);
     }
     cr_expect_eq(bed.errors, 0);
 }

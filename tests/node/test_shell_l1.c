@@ -157,8 +157,16 @@ static void begin(uint32_t validators, uint32_t readers)
                                                       .contract = {{0xc0}}});
     memset(views, 0, sizeof views);
     for (uint32_t i = 0; i < readers; i++) {
-        views[i] = (struct view){.shell = {&views[i], newest, is, entry, set, consumed, origin_time,
-                                           entry_time, NULL, verifier, NULL, started},
+        views[i] = (struct view){.shell = {.ctx = &views[i],
+                                           .newest = newest,
+                                           .is = is,
+                                           .entry = entry,
+                                           .set = set,
+                                           .consumed = consumed,
+                                           .origin_time = origin_time,
+                                           .entry_time = entry_time,
+                                           .verifier = verifier,
+                                           .started = started},
                                  .head = START};
         bed.node[i].l1 = &views[i].shell;
     }

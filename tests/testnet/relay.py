@@ -29,6 +29,7 @@ NODES = up.NODES = 7  # shards are worth it from 260 kB; with four it would be 7
 DATA_BYTES = 120_000
 GAS = 21_000 + 10 * DATA_BYTES  # what EIP-7623 asks for so many zeros
 BURST = 5  # 600 kB: as much as a block can publish
+FAR_MS = 150
 BURSTS_MAX = 8  # one whose transactions came too slowly is spread over blocks
 
 
@@ -47,7 +48,16 @@ class Relay(unittest.TestCase):
         stack.callback(tandem, "testnet", "down", "--dir", self.folder)
         # Blocks closer together than delta, so that a burst is younger than that when its block is made.
         tandem("testnet", "up", "--l1", "off", "-n", NODES, "--dir", self.folder, "--base-port", self.base, "--block-interval", 200,
-               "--detach")
+               "--faults", "--detach")
+        # Transactions travel with a proposal only while they may be on their way to the farthest peer.
+        for node in range(NODES - 1):
+            tandem("testnet", "fault", "link", f"n{NODES - 1}->n{node}", "--delay", f"{FAR_MS}ms", "--dir", self.folder)
+        for node in range(NODES):
+            until(f"n{node} knows of a far peer", lambda n=node: self.farthest_ms(n) >= FAR_MS)
+
+    def farthest_ms(self, node):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.base + 1000 + 10 * node}/status", timeout=10) as answer:
+            return max((peer["rtt_us"] for peer in json.load(answer)["peers"]), default=0) / 1000
 
     def rpc(self, node, calls):
         body = [{"jsonrpc": "2.0", "id": i, "method": m, "params": p} for i, (m, *p) in enumerate(calls)]

@@ -74,7 +74,7 @@ Test(prover_encoding, each_fault_is_named)
         {HEIGHTS + PRV_TABLE_ALU, 22, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_ALU, 5, 1, "shape is impossible"},
         {HEIGHTS + PRV_TABLE_ALU, 0x15141312, 4, "shape is impossible"}, /* ten heights */
-        {HEIGHTS + PRV_TABLE_COUNT, 12, 1, "shape is impossible"}, /* padding */
+        {HEIGHTS + PRV_TABLE_COUNT, 12, 1, "shape is impossible"},       /* padding */
         {HEIGHTS + PRV_TABLE_ALU, PRV_ABSENT, 1, NULL},
         {HEIGHTS + PRV_TABLE_ALU_2, 12, 1, NULL},
         {40, RV32_IMAGE_BASE + 2, 4, "outside the image"},
