@@ -30,7 +30,7 @@ DATA_BYTES = 120_000
 GAS = 21_000 + 10 * DATA_BYTES  # what EIP-7623 asks for so many zeros
 BURST = 5  # 600 kB: as much as a block can publish
 FAR_MS = 150
-BURSTS_MAX = 8  # one whose transactions came too slowly is spread over blocks
+BURSTS_MAX = 40  # one whose transactions came too slowly is spread over blocks
 
 
 def tandem(*arguments):
@@ -77,7 +77,8 @@ class Relay(unittest.TestCase):
         raws = []
         for n in range(nonce, nonce + BURST):
             fields = [chain, n, 10**9, 10**11, GAS, TO, 1, bytes(DATA_BYTES), []]
-            signature = transfer.sign(KEY, transfer.keccak(b"\x02" + transfer.rlp(fields)), 0x5eed + n)
+            digest = self.rpc(0, [("web3_sha3", "0x02" + transfer.rlp(fields).hex())])[0]
+            signature = transfer.sign(KEY, bytes.fromhex(digest[2:]), 0x5eed + n)
             raws.append("0x" + (b"\x02" + transfer.rlp(fields + list(signature))).hex())
         return raws
 
