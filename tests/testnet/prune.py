@@ -80,7 +80,7 @@ class Prune(unittest.TestCase):
             self.assertEqual(count, high - low + 1)
             self.assertGreaterEqual(count, WINDOW)
             self.assertEqual(self.row("SELECT (SELECT min(height) FROM blocks), min(height) FROM receipts"), (low, low))
-            self.assertGreaterEqual(self.row("SELECT min(number) FROM certs")[0], low)
+            self.assertGreaterEqual(self.row("SELECT min(number) FROM certs WHERE kind <= 2")[0], low)  # by height
             pages.append(self.row("PRAGMA page_count")[0])
         self.assertLessEqual(pages[-1], pages[0] * 1.05, pages)
         self.tandem("db", "check", "--home", self.home)
