@@ -121,7 +121,8 @@ static void fill_data(uint8_t *data, size_t len, const struct node_closed *c)
     data[0] = (uint8_t)c->version;
     struct td_writer w;
     uint8_t *cursor = data + len - CURSOR_BYTES;
-    memcpy(cursor, (const char[12]){"TandemState2"}, 12);
+    static const uint8_t TAG[12] = "TandemState2";
+    memcpy(cursor, TAG, sizeof TAG);
     td_writer_init(&w, cursor + CURSOR_BURNED_END - L1_ABI_WORD, L1_ABI_WORD);
     l1_abi_number(&w, c->number * 1000000000u);
 }
