@@ -22,6 +22,7 @@ GROWER = bytes.fromhex(
 FIRST, LEAVES_A_CALL, CALLS_A_ROUND, ROUNDS_AHEAD = 2**152, 600, 50, 3
 SENDERS, TRANSFERS_EACH, CLIENTS = 20_000, 3, 3
 UNSETTLED_BATCHES_MAX = 8
+BLOCKS_A_REQUEST = 10  # the hashes of ten full blocks fit one answer
 GENESIS = {"blockIntervalMs": 200, "deltaMs": 100, "epochLength": 128, "gasLimit": 2**29, "nativeTarget": 2**40,
            "dataTarget": 2**40, "batch.blocksMin": 16, "batch.blocksMax": 32, "batch.nativeMax": 2**60,
            "batch.bytesMax": 2**22}
@@ -209,7 +210,9 @@ class Growth:
 
     def check_blocks(self):
         rpc = self.node.rpc
-        blocks = rpc.many("eth_getBlockByNumber", [[hex(n), False] for n in range(rpc.height() + 1)])
+        asked = [[hex(n), False] for n in range(rpc.height() + 1)]
+        blocks = [block for at in range(0, len(asked), BLOCKS_A_REQUEST)
+                  for block in rpc.many("eth_getBlockByNumber", asked[at:at + BLOCKS_A_REQUEST])]
         check(all(b["parentHash"] == a["hash"] for a, b in zip(blocks, blocks[1:])),
               f"all {len(blocks)} blocks are kept")
         slots = [hex(FIRST + self.rng.randrange(0, self.grown, 4) + 1) for _ in range(1000)]
