@@ -22,6 +22,8 @@
  *    challenges a and g,
  *        h_j d1 d2 = m1 d2 + m2 d1         phi(next) - phi = sum h_j - S / rows
  *    and the chip's balance S is added up over all chips by the verifier: it must be zero.
+ *    The last h has no column.  The right equation, solved for it, is linear in the columns, and
+ *    stands in its place in the left one: the same statement, of the same degree.
  *    Source: Habock, "Multivariate lookups based on logarithmic derivatives" (eprint 2022/1530).
  * 4. Values of a frame from `bus` on may lie in the extension; those before never do. */
 #pragma once
@@ -34,7 +36,7 @@
 
 #define AIR_TUPLE_MAX 12u    /* entries behind the bus's number; MEM, CALL and PROG need 5 to 8 */
 #define AIR_NAME_BYTES 24u   /* of a column or constraint, NUL included */
-#define AIR_FRAME_MAX 16384u /* values of one chip: the widest has 900 columns */
+#define AIR_FRAME_MAX 16384u /* values of one chip: the widest has 2,500 columns */
 #define AIR_PUBLIC_MAX 64u   /* words that all chips may read */
 #define AIR_CHIPS_MAX 40u
 #define AIR_SAYS_MAX 256u     /* interactions of one chip */
@@ -88,7 +90,7 @@ struct air_interaction {
 struct air_chip {
     const char *name;
     uint16_t fixed_count, main_count;
-    uint16_t bus_count; /* columns in the extension: (interactions + 1) / 2 + 1, or 0 */
+    uint16_t bus_count; /* columns in the extension: (interactions + 1) / 2; phi is the last */
     uint16_t next_count, public_count, constant_count;
     uint16_t interaction_count, constraint_count;
     uint16_t tuple_max;       /* longest tuple of the whole machine, so that all share g */

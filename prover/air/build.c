@@ -13,7 +13,7 @@
 
 #define NODES_MAX (UINT32_C(1) << 17)
 #define TABLE_SLOTS (2 * NODES_MAX)
-#define COLUMNS_MAX 1024u
+#define COLUMNS_MAX 4096u
 #define DEGREE_MAX 3u
 
 enum kind {
@@ -301,13 +301,13 @@ static void say_constraints(struct air *air)
     uint32_t pairs = (air->say_count + 1) / 2;
     if (pairs == 0)
         return;
-    air->bus_count = pairs + 1;
-    struct air_x phi = node_of(air, BUS, pairs, 0, 1);
-    struct air_x step = x_sub(air_next(phi), phi);
+    air->bus_count = pairs;
+    struct air_x phi = node_of(air, BUS, pairs - 1, 0, 1);
+    struct air_x step = x_add(x_sub(air_next(phi), phi), node_of(air, SHARE, 0, 0, 0));
     for (uint32_t j = 0; j < pairs; j++) {
         const struct say *one = &air->says[2 * j], *two = one + 1;
-        struct air_x h = node_of(air, BUS, j, 0, 1), d1 = denominator(air, one);
-        struct air_x m1 = {air, one->multiplicity};
+        struct air_x h = j + 1 < pairs ? node_of(air, BUS, j, 0, 1) : step;
+        struct air_x d1 = denominator(air, one), m1 = {air, one->multiplicity};
         if (2 * j + 1 < air->say_count) {
             struct air_x d2 = denominator(air, two), m2 = {air, two->multiplicity};
             air_equal("bus pair", x_mul(x_mul(d1, d2), h), x_add(x_mul(m1, d2), x_mul(m2, d1)));
@@ -316,7 +316,6 @@ static void say_constraints(struct air *air)
         }
         step = x_sub(step, h);
     }
-    air_zero("bus sum", x_add(step, node_of(air, SHARE, 0, 0, 0)));
 }
 
 /* ---- from graph to program */

@@ -71,6 +71,6 @@ void air_say(struct air *air, uint32_t bus, struct air_x multiplicity, const str
  * out        filled; everything it points to lies in `arena`
  * tuple_max  the longest tuple of any chip of the machine
  * scratch    AIR_BUILD_BYTES, given back before returning; zeroed as it is used
- * arena      keeps the chip: about 100 KiB for the widest */
+ * arena      keeps the chip: about 350 KiB for the widest */
 void air_build(struct air_chip *out, const char *name, void (*describe)(struct air *air),
                uint32_t tuple_max, struct td_arena *scratch, struct td_arena *arena);

@@ -103,7 +103,7 @@ struct prv_ext air_bus_fill_by(enum prv_path path, const struct air_rows *rows, 
     struct prv_ext total = {{{0}}}, before = {{{0}}};
 
     TD_ASSERT(pairs > 0);
-    f.phi = bus + PRV_EXT_DEGREE * pairs * rows->stride;
+    f.phi = bus + PRV_EXT_DEGREE * (pairs - 1) * rows->stride;
     while (count / f.slice_rows > SLICES_MAX)
         f.slice_rows *= 2;
     if (count < f.slice_rows)

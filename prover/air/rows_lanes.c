@@ -325,13 +325,14 @@ LANE_INLINE struct vec_ext pair(struct vec_ext h, struct vec_ext a, struct vec_e
     return we_reduce(we_add_scaled(we_mul(left, b), a, m2));
 }
 
-static void combine_pair(const struct block *b, const uint32_t *h, const struct prv_ext *power,
-                         const uint32_t *const m[2], const uint32_t *const d[2], uint32_t *step,
-                         uint32_t *total)
+/* Coefficients of h lie `pitch` apart; it may be `step` itself. */
+static void combine_pair(const struct block *b, const uint32_t *h, size_t pitch,
+                         const struct prv_ext *power, const uint32_t *const m[2],
+                         const uint32_t *const d[2], uint32_t *step, uint32_t *total)
 {
     const struct vec_ext by = ve_set(power);
     for (uint32_t k = 0; k < b->count; k += LANES) {
-        struct vec_ext x = ve_load(h + k, b->rows->stride), sum = ve_load(total + k, b->pitch);
+        struct vec_ext x = ve_load(h + k, pitch), sum = ve_load(total + k, b->pitch);
         struct vec_ext d0 = ve_load(d[0] + k, b->pitch);
         ve_store(step + k, b->pitch, ve_sub(ve_load(step + k, b->pitch), x));
         if (m[1] == NULL) {
@@ -353,7 +354,7 @@ static void fetch(const struct block *b, const uint32_t *column)
     }
 }
 
-/* phi(next) - phi + S / rows, of which the sum of h remains to be taken. */
+/* phi(next) - phi + S / rows, which is the last h once the others are taken off. */
 static void start_step(const struct block *b, const uint32_t *phi, uint32_t *step)
 {
     uint32_t *room = b->next + b->rows->chip->next_count * b->pitch;
@@ -377,18 +378,18 @@ static void combine_buses(const struct block *b, const struct speech *speech,
 
     if (says == 0)
         return;
-    start_step(b, rows->bus + PRV_EXT_DEGREE * pairs * rows->stride, step);
+    start_step(b, rows->bus + PRV_EXT_DEGREE * (pairs - 1) * rows->stride, step);
     for (uint32_t j = 0; j < pairs; j++) {
         const uint32_t *h = rows->bus + PRV_EXT_DEGREE * j * rows->stride + b->first;
         fetch(b, h);
         const uint32_t *m[2] = {speak(b, speech, &at, d1), NULL};
         if (at.index < says)
             m[1] = speak(b, speech, &at, d2);
-        combine_pair(b, h, &powers[j], m, d, step, total);
+        if (j + 1 < pairs)
+            combine_pair(b, h, rows->stride, &powers[j], m, d, step, total);
+        else
+            combine_pair(b, step, b->pitch, &powers[j], m, d, step, total);
     }
-    for (uint32_t k = 0; k < b->count; k += LANES)
-        ve_store(total + k, b->pitch,
-                 ve_add(ve_load(total + k, b->pitch), ve_load(step + k, b->pitch)));
 }
 
 static void combine(const struct air_rows *rows, struct prv_ext alpha, uint32_t first,
@@ -483,7 +484,7 @@ static struct vec_ext divide_block(const struct air_rows *rows, uint32_t first, 
                                    struct vec_ext inverse)
 {
     uint32_t pairs = (rows->chip->interaction_count + 1u) / 2;
-    uint32_t *phi = bus + PRV_EXT_DEGREE * pairs * rows->stride + first;
+    uint32_t *phi = bus + PRV_EXT_DEGREE * (pairs - 1) * rows->stride + first;
 
     for (uint32_t j = pairs; j-- > 0;) {
         uint32_t *h = bus + PRV_EXT_DEGREE * j * rows->stride + first;

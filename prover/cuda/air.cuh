@@ -118,7 +118,7 @@ GPU_FN void fractions(const struct gpu_fractions *a, struct gpu_thread t)
         ext_store(bus + 5 * rows * j, rows, h);
         sum = ext_add(sum, h);
     }
-    ext_store(bus + 5 * rows * pairs, rows, sum);
+    ext_store(bus + 5 * rows * (pairs - 1), rows, sum);
 }
 
 /* The first row's is (x^rows - 1) / (rows (x - 1)), the last row's the same at w x. */
@@ -147,16 +147,16 @@ GPU_FN void quotient(const struct gpu_quotient *a, struct gpu_thread t)
     for (uint32_t i = 0; i < a->own_constraints; i++)
         ext_accumulate(&own, *--alpha, next_value(&r));
     struct gpu_ext total = ext_reduce(&own);
+    struct gpu_ext rest = a->share;
     GPU_ROLLED
     for (uint32_t j = 0; 2 * j < a->table.interactions; j++, bus += 5 * rows) {
         struct gpu_ext h = ext_load(bus + r.row, rows);
+        rest = ext_sub(rest, h);
+        if (2 * j + 2 >= a->table.interactions) /* the column is the running sum */
+            h = ext_add(rest, ext_load(bus + r.next, rows));
         struct fraction f = next_fraction(&r, &a->challenges, j);
         total = ext_add(total, ext_mul(*--alpha, ext_sub(ext_mul(h, f.below), f.above)));
-        total = ext_sub(total, h); /* of the running sum's constraint, whose weight is 1 */
     }
-    if (a->table.interactions > 0)
-        total = ext_add(ext_add(total, a->share),
-                        ext_sub(ext_load(bus + r.next, rows), ext_load(bus + r.row, rows)));
     ext_store(GPU_AT(uint32_t, a->out) + r.row, rows, ext_scale(total, a->factor));
 }
 
