@@ -24,7 +24,15 @@ enum td_chip {
     TD_CHIP_U384_MULMOD = 11,
     TD_CHIP_U384_MULADD = 12,
     TD_CHIP_U384_MULSUB = 13,
+    TD_CHIP_U256_MULDIV = 14,
+    TD_CHIP_SECP_ADD_XY = 15,
+    TD_CHIP_SECP_SUB_XY = 16,
 };
+
+#ifdef TD_CHIPS
+/* Operands for the modular calls, where a modulus of 0 stands for 2^256. */
+extern const uint32_t TD_CHIP_ZERO[8], TD_CHIP_ONE[8];
+#endif
 
 #if defined(TD_CHIPS) && defined(__riscv)
 /* One call: a7 is the number, a0 .. a3 the arguments; the machine writes memory only. */
@@ -62,6 +70,7 @@ void td_chip_secp_add(uint32_t p[16], const uint32_t q[16]);
 void td_chip_secp_double(uint32_t p[16]);
 
 #ifndef TD_CHIPS
-/* No call of the machine: 1 / a modulo secp256k1's prime, a below it, for the slopes in a trace. */
-void td_secp_field_invert(uint32_t out[8], const uint32_t a[8]);
+/* No call of the machine, but what any of its calls on points does to p, for operands that it
+ * accepts; also gives the slope of the line.  A doubling does not read q. */
+void td_secp_step(enum td_chip call, uint32_t p[16], const uint32_t q[16], uint32_t slope[8]);
 #endif

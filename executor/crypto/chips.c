@@ -6,6 +6,8 @@
 #include "base/core/keccak.h"
 #include "base/core/memory.h"
 
+const uint32_t TD_CHIP_ZERO[8] = {0}, TD_CHIP_ONE[8] = {1};
+
 void td_chip_p2_absorb(struct td_kb s[24], const struct td_kb *data, uint32_t count)
 {
     for (; count > TD_CHIP_ABSORB_WORDS_MAX; count -= TD_CHIP_ABSORB_WORDS_MAX) {
@@ -138,8 +140,8 @@ void td_chip_u256_mulmod(uint32_t out[8], const uint32_t a[8], const uint32_t b[
 }
 
 /* p = the third point, negated, of the line through p and (x2, ..) whose slope is num / den. */
-static void line(uint32_t p[16], const struct exec_fe *x2, const struct exec_fe *num,
-                 const struct exec_fe *den)
+static void line(uint32_t p[16], uint32_t slope[8], const struct exec_fe *x2,
+                 const struct exec_fe *num, const struct exec_fe *den)
 {
     struct exec_fe x1, y1, x3, h;
     TD_ASSERT(!exec_fe_is_zero(den));
@@ -147,6 +149,7 @@ static void line(uint32_t p[16], const struct exec_fe *x2, const struct exec_fe 
     exec_fe_from_words(&y1, p + 8);
     exec_fe_inv(&h, den);
     exec_fe_mul(&h, &h, num);
+    exec_fe_to_words(slope, &h);
     exec_fe_sqr(&x3, &h);
     exec_fe_sub(&x3, &x3, &x1);
     exec_fe_sub(&x3, &x3, x2);
@@ -157,36 +160,38 @@ static void line(uint32_t p[16], const struct exec_fe *x2, const struct exec_fe 
     exec_fe_to_words(p + 8, &y1);
 }
 
-void td_chip_secp_add(uint32_t p[16], const uint32_t q[16])
+void td_secp_step(enum td_chip call, uint32_t p[16], const uint32_t q[16], uint32_t slope[8])
 {
     struct exec_fe x1, y1, x2, num, den;
     exec_fe_from_words(&x1, p);
     exec_fe_from_words(&y1, p + 8);
-    exec_fe_from_words(&x2, q);
-    exec_fe_from_words(&num, q + 8);
-    exec_fe_sub(&num, &num, &y1);
-    exec_fe_sub(&den, &x2, &x1);
-    line(p, &x2, &num, &den);
+    if (call == TD_CHIP_SECP_DOUBLE) {
+        x2 = x1;
+        exec_fe_sqr(&num, &x1);
+        exec_fe_add(&den, &num, &num);
+        exec_fe_add(&num, &den, &num);
+        exec_fe_add(&den, &y1, &y1);
+    } else {
+        exec_fe_from_words(&x2, q);
+        exec_fe_from_words(&num, q + 8);
+        if (call == TD_CHIP_SECP_SUB_XY)
+            exec_fe_neg(&num, &num);
+        exec_fe_sub(&num, &num, &y1);
+        exec_fe_sub(&den, &x2, &x1);
+    }
+    line(p, slope, &x2, &num, &den);
+}
+
+void td_chip_secp_add(uint32_t p[16], const uint32_t q[16])
+{
+    uint32_t slope[8];
+    td_secp_step(TD_CHIP_SECP_ADD, p, q, slope);
 }
 
 void td_chip_secp_double(uint32_t p[16])
 {
-    struct exec_fe x, num, den;
-    exec_fe_from_words(&x, p);
-    exec_fe_sqr(&num, &x);
-    exec_fe_add(&den, &num, &num);
-    exec_fe_add(&num, &den, &num);
-    exec_fe_from_words(&den, p + 8);
-    exec_fe_add(&den, &den, &den);
-    line(p, &x, &num, &den);
-}
-
-void td_secp_field_invert(uint32_t out[8], const uint32_t a[8])
-{
-    struct exec_fe x, inverse;
-    exec_fe_from_words(&x, a);
-    exec_fe_inv(&inverse, &x);
-    exec_fe_to_words(out, &inverse);
+    uint32_t slope[8];
+    td_secp_step(TD_CHIP_SECP_DOUBLE, p, NULL, slope);
 }
 
 #endif

@@ -1,16 +1,13 @@
 #include "executor/rv32/calls.h"
 
 #include "executor/rv32/modular.h"
+#include "executor/rv32/points.h"
 
 enum { A0 = 10, A1 = 11, A2 = 12, A3 = 13, A7 = 17 };
 
 #define ABSORB_CHUNK (16u * TD_P2_RATE) /* a multiple of the rate: chunks meet at block ends */
 #define COORDINATE_WORDS 8u
 #define POINT_WORDS (2u * COORDINATE_WORDS)
-
-/* 2^256 - 2^32 - 977, least significant word first (SEC 2, secp256k1). */
-static const uint32_t SECP_P[COORDINATE_WORDS] = {0xFFFFFC2F, 0xFFFFFFFE, 0xFFFFFFFF, 0xFFFFFFFF,
-                                                  0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF};
 
 static bool stop(struct rv32_machine *m, enum rv32_stop why, uint32_t fault)
 {
@@ -109,7 +106,7 @@ static bool run_modular(struct rv32_machine *m)
     if (!rv32_modular_accepts(op, in[0], in[3]))
         return stop(m, RV32_STOP_CALL_MODULUS, m->x[A3]);
     rv32_modular_divide(op, out, quotient, in[1], in[2], in[0], in[3]);
-    memcpy(at[0], out, op.words * sizeof out[0]);
+    memcpy(at[0], op.kind == RV32_MODULAR_DIV ? quotient : out, op.words * sizeof out[0]);
     return true;
 }
 
@@ -125,53 +122,26 @@ static bool run_keccakf(struct rv32_machine *m)
     return true;
 }
 
-static bool coordinate_is_canonical(const uint32_t a[COORDINATE_WORDS])
+static bool run_secp(struct rv32_machine *m)
 {
-    for (uint32_t i = COORDINATE_WORDS; i-- > 0;) {
-        if (a[i] != SECP_P[i])
-            return a[i] < SECP_P[i];
+    uint32_t p[POINT_WORDS], q[POINT_WORDS], slope[COORDINATE_WORDS];
+    uint8_t *at = operand(m, m->x[A0], POINT_WORDS, true);
+    if (at == NULL)
+        return false;
+    memcpy(p, at, sizeof p);
+    for (size_t i = 0; i < 2 && m->x[A7] != TD_CHIP_SECP_DOUBLE; i++) {
+        const uint32_t words =
+            i == 0 && m->x[A7] == TD_CHIP_SECP_ADD ? POINT_WORDS : COORDINATE_WORDS;
+        const uint8_t *from =
+            operand(m, i == 0 ? m->x[A1] : rv32_points_y2_address(m), words, false);
+        if (from == NULL)
+            return false;
+        memcpy(q + COORDINATE_WORDS * i, from, sizeof slope);
     }
-    return false;
-}
-
-/* A point operand; both coordinates must be below the prime. */
-static uint8_t *point(struct rv32_machine *m, uint32_t out[POINT_WORDS], uint32_t address,
-                      bool write)
-{
-    uint8_t *at = operand(m, address, POINT_WORDS, write);
-    if (at == NULL)
-        return NULL;
-    memcpy(out, at, POINT_WORDS * sizeof out[0]);
-    if (coordinate_is_canonical(out) && coordinate_is_canonical(out + COORDINATE_WORDS))
-        return at;
-    stop(m, RV32_STOP_CALL_POINT, address);
-    return NULL;
-}
-
-static bool run_secp_add(struct rv32_machine *m)
-{
-    uint32_t p[POINT_WORDS];
-    uint32_t q[POINT_WORDS];
-    uint8_t *at = point(m, p, m->x[A0], true);
-    if (at == NULL || point(m, q, m->x[A1], false) == NULL)
-        return false;
-    if (memcmp(p, q, COORDINATE_WORDS * sizeof p[0]) == 0)
-        return stop(m, RV32_STOP_CALL_POINT, m->x[A1]);
-    td_chip_secp_add(p, q);
-    memcpy(at, p, sizeof p);
-    return true;
-}
-
-static bool run_secp_double(struct rv32_machine *m)
-{
-    static const uint32_t ZERO[COORDINATE_WORDS];
-    uint32_t p[POINT_WORDS];
-    uint8_t *at = point(m, p, m->x[A0], true);
-    if (at == NULL)
-        return false;
-    if (memcmp(p + COORDINATE_WORDS, ZERO, sizeof ZERO) == 0)
-        return stop(m, RV32_STOP_CALL_POINT, m->x[A0]);
-    td_chip_secp_double(p);
+    const enum rv32_points_fault fault = rv32_points_refused(m->x[A7], p, q);
+    if (fault != RV32_POINTS_NONE)
+        return stop(m, RV32_STOP_CALL_POINT, m->x[fault == RV32_POINTS_FIRST ? A0 : A1]);
+    td_secp_step(m->x[A7], p, q, slope);
     memcpy(at, p, sizeof p);
     return true;
 }
@@ -180,18 +150,14 @@ static const struct {
     bool (*run)(struct rv32_machine *m); /* NULL: no such call */
     uint32_t rows;                       /* 0: depends on the arguments */
 } CALLS[RV32_CALL_COUNT] = {
-    [TD_CHIP_HALT] = {run_halt, 1},
-    [TD_CHIP_P2_ABSORB] = {run_p2_absorb, 0},
-    [TD_CHIP_P2_PATH] = {run_p2_path, 0},
-    [TD_CHIP_U256_MULMOD] = {run_modular, 1},
-    [TD_CHIP_KECCAKF] = {run_keccakf, 24},
-    [TD_CHIP_SECP_ADD] = {run_secp_add, 1},
-    [TD_CHIP_SECP_DOUBLE] = {run_secp_double, 1},
-    [TD_CHIP_U256_MULADD] = {run_modular, 1},
-    [TD_CHIP_U256_MULSUB] = {run_modular, 1},
-    [TD_CHIP_U384_MULMOD] = {run_modular, 1},
-    [TD_CHIP_U384_MULADD] = {run_modular, 1},
-    [TD_CHIP_U384_MULSUB] = {run_modular, 1},
+    [TD_CHIP_HALT] = {run_halt, 1},           [TD_CHIP_P2_ABSORB] = {run_p2_absorb, 0},
+    [TD_CHIP_P2_PATH] = {run_p2_path, 0},     [TD_CHIP_U256_MULMOD] = {run_modular, 1},
+    [TD_CHIP_KECCAKF] = {run_keccakf, 24},    [TD_CHIP_SECP_ADD] = {run_secp, 1},
+    [TD_CHIP_SECP_DOUBLE] = {run_secp, 1},    [TD_CHIP_U256_MULADD] = {run_modular, 1},
+    [TD_CHIP_U256_MULSUB] = {run_modular, 1}, [TD_CHIP_U384_MULMOD] = {run_modular, 1},
+    [TD_CHIP_U384_MULADD] = {run_modular, 1}, [TD_CHIP_U384_MULSUB] = {run_modular, 1},
+    [TD_CHIP_U256_MULDIV] = {run_modular, 1}, [TD_CHIP_SECP_ADD_XY] = {run_secp, 1},
+    [TD_CHIP_SECP_SUB_XY] = {run_secp, 1},
 };
 
 static uint32_t refuse_count(struct rv32_machine *m, uint32_t count)

@@ -11,15 +11,20 @@
  * | 8  | secp_double | in-out: 16 words |              |             |             | 1            |
  * | 9  | u256_muladd | in-out: 8 words  | in: 8 words  | in: 8 words | in: 8 words | 1            |
  * | 10 | u256_mulsub | in-out: 8 words  | in: 8 words  | in: 8 words | in: 8 words | 1            |
+ * | 14 | u256_muldiv | out: 8 words     | in: 8 words  | in: 8 words | in: 8 words | 1            |
+ * | 15 | secp_add_xy | in-out: 16 words | in: 8 words  | in: 8 words |             | 1            |
+ * | 16 | secp_sub_xy | in-out: 16 words | in: 8 words  | in: 8 words |             | 1            |
  *
- * The modular calls give a1 a2, a0 + a1 a2 and a0 - a1 a2, modulo a3.  11, 12 and 13 are
- * u384_mulmod, u384_muladd and u384_mulsub: the same with 12 words.
+ * The modular calls give a1 a2, a0 + a1 a2 and a0 - a1 a2, modulo a3; a modulus of 0 stands for
+ * 2^256.  11, 12 and 13 are u384_mulmod, u384_muladd and u384_mulsub: the same with 12 words.
+ * u256_muldiv gives the lowest 256 bits of a1 a2 / a3, rounded down.  secp_add_xy and secp_sub_xy
+ * add and subtract the point with x at a1 and y at a2.
  *
  * A call traps unless
  *     p2_absorb    0 < count <= 945; data and state[15 ..] < p: the words before are only written
  *     p2_path      0 < levels <= 32, index < 2^30, all words < p
- *     modular      modulus > 0; for a subtraction also a0 < modulus
- *     secp_add     coordinates < field prime, unequal x
+ *     mulsub       a0 < modulus
+ *     secp sums    coordinates < field prime, unequal x
  *     secp_double  coordinates < field prime, y > 0
  *
  * 1. r is the number of table rows with a clk of their own: one per permutation, per tree level,

@@ -30,7 +30,7 @@
 #define RV32_CLK_END (UINT64_C(1) << 27) /* of a segment: times 4 * clk + sub stay below 2^29 */
 #define RV32_CLK_NEVER UINT64_MAX        /* as a limit: run until the guest stops */
 
-#define RV32_CALL_COUNT 14u                     /* numbers 0..13: enum td_chip */
+#define RV32_CALL_COUNT 17u                     /* numbers 0..16: enum td_chip */
 #define RV32_OUTPUT_WORDS 9u                    /* halt publishes them */
 #define RV32_PATH_LEVELS_MAX 32u                /* of the state's tree */
 #define RV32_PATH_INDEX_END (UINT32_C(1) << 30) /* surely below p, as one element of the field */
@@ -54,7 +54,7 @@
     X(RV32_STOP_CALL_STORE, "call with an output outside the writable memory")                     \
     X(RV32_STOP_CALL_COUNT, "call with a count that is zero or too large")                         \
     X(RV32_STOP_CALL_FIELD, "call with a word that is not a canonical field element")              \
-    X(RV32_STOP_CALL_MODULUS, "modular multiplication with modulus zero")                          \
+    X(RV32_STOP_CALL_MODULUS, "modular subtraction from an unreduced number")                      \
     X(RV32_STOP_CALL_POINT, "curve operation on equal x, infinity or a non-canonical coordinate")
 
 #define RV32_STOP_ENUM(name, text) name,

@@ -9,10 +9,9 @@
  *     ... beside them, a path        1 of 276                                  276
  *     ... beside them, an absorption 3 of 276                                  828
  *     keccakf                        2,187 of 137                          299,619
- *     u256_mul*, factors < modulus   8 of 242                                1,936
- *     u384_mul*, factors < modulus   12 of 304                               3,648
- *     secp_add                       8 of 182, 24 of mulmod's                7,216
- *     secp_double                    8 of 182, 32 of mulmod's                9,136
+ *     u256_mul*                      1 of 999                                  999
+ *     u384_mul*                      1 of 1,504                              1,504
+ *     secp_*                         1 of 1,486                              1,486
  *
  * The rows of the memory tree are not in it: they depend on where segments are cut. */
 #pragma once
@@ -26,25 +25,25 @@ enum rv32_weight {
     RV32_WEIGHT_P2_ABSORB = 9, /* beside its rows */
     RV32_WEIGHT_P2_PATH = 3,   /* beside its levels */
     RV32_WEIGHT_KECCAKF = 2997,
-    RV32_WEIGHT_MULMOD = 20,
-    RV32_WEIGHT_MULMOD_384 = 37,
-    RV32_WEIGHT_SECP_ADD = 73,
-    RV32_WEIGHT_SECP_DOUBLE = 92,
+    RV32_WEIGHT_MULMOD = 11,
+    RV32_WEIGHT_MULMOD_384 = 16,
+    RV32_WEIGHT_SECP = 15,
 };
 
 /* Of the calls that m has made so far, beside the instruction that makes each. */
 static inline uint64_t rv32_call_units(const struct rv32_machine *m)
 {
     const uint64_t *n = m->calls;
-    uint64_t narrow = n[TD_CHIP_U256_MULMOD] + n[TD_CHIP_U256_MULADD] + n[TD_CHIP_U256_MULSUB];
+    uint64_t narrow = n[TD_CHIP_U256_MULMOD] + n[TD_CHIP_U256_MULADD] + n[TD_CHIP_U256_MULSUB] +
+                      n[TD_CHIP_U256_MULDIV];
+    uint64_t points = n[TD_CHIP_SECP_ADD] + n[TD_CHIP_SECP_DOUBLE] + n[TD_CHIP_SECP_ADD_XY] +
+                      n[TD_CHIP_SECP_SUB_XY];
     uint64_t wide = n[TD_CHIP_U384_MULMOD] + n[TD_CHIP_U384_MULADD] + n[TD_CHIP_U384_MULSUB];
-    uint64_t others = n[TD_CHIP_HALT] + narrow + wide + 24u * n[TD_CHIP_KECCAKF] +
-                      n[TD_CHIP_SECP_ADD] + n[TD_CHIP_SECP_DOUBLE];
+    uint64_t others = n[TD_CHIP_HALT] + narrow + wide + 24u * n[TD_CHIP_KECCAKF] + points;
     return (m->call_rows - others) * RV32_WEIGHT_ROW +
            n[TD_CHIP_P2_ABSORB] * RV32_WEIGHT_P2_ABSORB + n[TD_CHIP_P2_PATH] * RV32_WEIGHT_P2_PATH +
            n[TD_CHIP_KECCAKF] * RV32_WEIGHT_KECCAKF + narrow * RV32_WEIGHT_MULMOD +
-           wide * RV32_WEIGHT_MULMOD_384 + n[TD_CHIP_SECP_ADD] * RV32_WEIGHT_SECP_ADD +
-           n[TD_CHIP_SECP_DOUBLE] * RV32_WEIGHT_SECP_DOUBLE;
+           wide * RV32_WEIGHT_MULMOD_384 + points * RV32_WEIGHT_SECP;
 }
 
 /* Of what m has executed so far; only the prover's tables tell exactly. */

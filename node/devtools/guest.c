@@ -35,6 +35,9 @@ static const char *const CALL_NAMES[RV32_CALL_COUNT] = {
     [TD_CHIP_U384_MULMOD] = "u384_mulmod",
     [TD_CHIP_U384_MULADD] = "u384_muladd",
     [TD_CHIP_U384_MULSUB] = "u384_mulsub",
+    [TD_CHIP_U256_MULDIV] = "u256_muldiv",
+    [TD_CHIP_SECP_ADD_XY] = "secp_add_xy",
+    [TD_CHIP_SECP_SUB_XY] = "secp_sub_xy",
 };
 
 struct options {

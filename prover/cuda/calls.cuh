@@ -43,12 +43,11 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
         prv_kept_fill(cells + i, stride, RECORD(prv_kept_row, i));
     else if (a->table == 2 || a->table == 6)
         permutation_fill(cells + i, stride, a, i);
-    else if (a->table == 3)
-        prv_mulmod_fill(cells, stride, RECORD(prv_mulmod_call, i), MULMOD_WORDS);
-    else if (a->table == 8)
-        prv_mulmod_fill(cells, stride, RECORD(prv_mulmod_call, i), MULMOD_WIDE_WORDS);
+    else if (a->table == 3 || a->table == 8)
+        prv_mulmod_fill(cells + i, stride, RECORD(prv_mulmod_call, i),
+                        a->table == 3 ? MULMOD_WORDS : MULMOD_WIDE_WORDS);
     else if (a->table == 4)
-        prv_secp_fill(cells + NUMBER_WORDS * i, stride, RECORD(prv_secp_call, i));
+        prv_secp_fill(cells + i, stride, RECORD(prv_secp_call, i));
     else if (a->table == 5)
         prv_p2_call_fill(cells + i, stride, RECORD(prv_p2_call_row, i));
     else if (a->table == 7)

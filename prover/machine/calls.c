@@ -21,24 +21,6 @@ void say_new_field(struct air_x on, struct word w, struct air_x top)
     say_field(on, w, top);
 }
 
-void say_less(const struct number_row *row, const struct air_x columns[LESS_COLUMNS], struct word w,
-              struct word m)
-{
-    struct air_x equal = columns[0], lo = columns[1], hi = columns[2], distance = columns[3];
-    struct air_x marked = x_add(equal, x_add(lo, hi));
-    struct air_x gap_lo = x_sub(m.lo, w.lo), gap_hi = x_sub(m.hi, w.hi);
-
-    air_boolean("less in lo", lo);
-    air_boolean("less in hi", hi);
-    air_equal("equal above", air_next(equal), x_mul(row->followed, marked));
-    air_zero("less in one limb", x_mul(row->last, x_not(marked)));
-    air_zero("lo is equal", x_mul(equal, gap_lo));
-    air_zero("hi is equal", x_mul(x_add(equal, lo), gap_hi));
-    air_equal("distance", distance,
-              x_add(x_mul(lo, x_minus(gap_lo, 1)), x_mul(hi, x_minus(gap_hi, 1))));
-    say_range(row->on, BUS_U16, distance);
-}
-
 void air_numbered(struct air *air, struct air_x *out, const char *name, uint32_t count)
 {
     size_t len = strlen(name);

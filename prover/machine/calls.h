@@ -22,20 +22,6 @@ void say_field(struct air_x on, struct word w, struct air_x top);
 /* A new word of memory that is a field element. */
 void say_new_field(struct air_x on, struct word w, struct air_x top);
 
-/* Numbers of eight words, a row each, lowest first: what a row knows of its place. */
-struct number_row {
-    struct air_x on;       /* 1 in the eight rows */
-    struct air_x followed; /* by another word of the same number */
-    struct air_x last;
-};
-
-#define NUMBER_WORDS 8u
-#define LESS_COLUMNS 4u /* equal above, less in lo, less in hi, distance */
-
-/* w < m: one limb is marked; there w is below m, and all limbs above are equal. */
-void say_less(const struct number_row *row, const struct air_x columns[LESS_COLUMNS], struct word w,
-              struct word m);
-
 /* `count` columns "name 0", "name 1", .. */
 void air_numbered(struct air *air, struct air_x *out, const char *name, uint32_t count);
 
@@ -81,22 +67,6 @@ PRV_ROW_FN void put_cell(uint32_t *cells, size_t stride, uint32_t column, uint32
 PRV_ROW_FN uint32_t put_signed(int64_t v)
 {
     return (uint32_t)(v < 0 ? v + TD_KB_P : v);
-}
-
-/* The columns of say_less, from the row of the lowest word on; w < m. */
-PRV_ROW_FN void put_less(uint32_t *cells, size_t stride, uint32_t column, const uint32_t *w,
-                         const uint32_t *m, uint32_t words)
-{
-    uint32_t top = words - 1;
-    while (top > 0 && m[top] == w[top])
-        top--;
-    bool hi = m[top] >> 16 != w[top] >> 16;
-    uint32_t shift = hi ? 16 : 0;
-    int64_t distance = (int64_t)(m[top] >> shift & UINT16_MAX) - (w[top] >> shift & UINT16_MAX) - 1;
-    put_cell(cells + top, stride, column + 1 + hi, 1);
-    put_cell(cells + top, stride, column + 3, put_signed(distance));
-    for (uint32_t i = top + 1; i < words; i++)
-        put_cell(cells + i, stride, column, 1);
 }
 
 /* w^i for w = 3^((p - 1) / 8), of order 8. */

@@ -5,7 +5,6 @@
  *     PROG    (pc, op, rd, rs1, rs2, imm lo, hi)   the program table; one row for each pc
  *     MEM     (space, address, ts, lo, hi)         the last value written: taken and put
  *     CALL    (nr, ts, rows, a0 lo, hi, .. a3 hi)  an ecall and the table that answers it
- *     PRODUCT (ts, place, i, a lo, hi, b, r, m)    word i of a b = r modulo m, for another table
  *     HALT    (ts, a0 lo, hi)                      the ecall that ends the run
  *     OUT     (index, lo, hi)                      the nine words that it publishes
  *     TREE    (side, index, value[9])              a node of the memory tree, old or new
@@ -43,12 +42,11 @@ enum prv_bus {
     BUS_P2_CALL,
     BUS_P2_START,
     BUS_P2_END,
-    BUS_PRODUCT,
     BUS_KECCAK,
     BUS_TREE,
 };
 
-#define BUS_TUPLE_MAX 11u /* CALL, PRODUCT, TREE */
+#define BUS_TUPLE_MAX 11u /* CALL, TREE */
 
 #define REGISTER_SINK 32u /* takes the writes to x0 */
 #define REGISTERS 33u

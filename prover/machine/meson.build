@@ -1,5 +1,6 @@
 prover_machine_src = files('alu.c', 'answers.c', 'bitwise.c', 'calls.c', 'compare.c', 'cpu.c',
-  'ecall.c', 'jump.c', 'keccak.c', 'lookups.c', 'memory.c', 'mul.c', 'mulmod.c', 'mulmod_record.c', 'opening.c',
+  'ecall.c', 'jump.c', 'keccak.c', 'lookups.c', 'memory.c', 'mul.c', 'mulmod.c', 'mulmod_limbs.c',
+  'mulmod_record.c', 'secp_record.c', 'opening.c',
   'permutation.c', 'poseidon2.c', 'poseidon2_call.c', 'record.c', 'riscv.c', 'rows.c', 'secp.c',
   'shift.c', 'subword.c', 'tables.c', 'tiles.c', 'trace.c', 'tree.c', 'word.c')
 prover_machine_lanes_src = files('permutation_lanes.c')

@@ -1,303 +1,194 @@
-/* The modular calls: a b = q m + r and r < m.  Where a call adds the product to what it overwrites,
- * r - old stands for r in the equation; where it subtracts, old - r.
+/* The modular calls, each in one row:  a b = q m + r  and  r < m.
  *
- * A call takes eight rows, one for each word of its operands, lowest first.  Row i adds a_i b - q_i
- * m to a running sum, takes r_i off, and shifts the sum down by one word, which must be zero by
- * then:
+ * Where a call adds the product to what it overwrites, r - old stands for r in the equation; where
+ * it subtracts, old - r.  A division writes the lower half of q in place of r.  The quotient is a
+ * witness of the row; it has twice the length of m, so any a and b will do.
  *
- *     sum = 0      2^32 sum' = sum + a_i b - q_i m - r_i      sum = 0 after the last row
+ * Soundness, for numbers of n bytes (32 or 48):
  *
- * The sum is sixteen columns of weight 2^(16 k), neither normalised nor range-checked: each holds
- * what the products left there, which is small by itself.  Only what leaves at the bottom carries:
- *
- *     t_0 - r_lo = 2^16 c_0        t_1 + c_0 - r_hi = 2^16 c_1        sum'_k = t_(k + 2), + c_1 at
- * 0
- *
- * and after the last row the columns together are zero: sum'_k + u_k = 2^16 u_(k + 1), where the
- * fifteen carries u have circled through the rows before, two of them range-checked in each.
- *
- * Where a quotient is longer than eight words (a or b above m), `more` rows follow, without memory,
- * one for each further word of q.
- *
- * Nothing wraps.  To a column of weight 2^(16 k) belong at most 32 products of bytes of weight
- * 2^(16 k) and as many of weight 2^(16 k + 8): |t_k| <= 32 * 255^2 * 257 + 2^13 < 2^29, a and q
- * having opposite signs.  A carry c is in [-2^13, 2^13), so that |t + c - r - 2^16 c'| < 2^29 +
- * 2^29
- * + 2^17 < p: zero in the field is zero.  An honest carry is at most |t| / 2^16 + 2 < 2^13.
- *
- * The wide table is the same with twelve words: 48 products, |t_k| < 48 * 255^2 * 257 + 2^14, which
- * is below 0.38 p, and carries in [-2^14, 2^14), so that 2^16 |c| < 0.51 p.  It has no inner rows.
- *
- * `inner` products are another table's: their operands come by PRODUCT, not from memory, and a0's
- * limb is their place in its list.
- *
- * Why eight rows.  In one row the call would have about 940 cells, but 290 columns and 130 in the
- * extension, more than all other tables together, in every proof and every verifier.  Eight rows
- * carry b, m, the sum and u along: 1,900 cells, a transfer has 43 calls, and 148 + 18 columns. With
- * sixteen rows the extension's would be 10, but a segment's products would outgrow the table. */
+ * 1. Bytes of a, b, m and q and limbs of r are range-checked here; limbs of old come from MEM.
+ * 2. Let t_k be the terms of a b - q m - r of weight 2^(16 k), with those of weight 2^(16 k + 8)
+ *    times 2^8.  The row states  t_k + c_(k - 1) = 2^16 c_k  for k < n, with no carry into the
+ *    first limb and none out of the last.  The terms of q m beyond are not negative, and their sum,
+ *    below 2^27, is stated to be 0.  If all this holds in the integers, so does the equation.
+ * 3. Nothing wraps in the field.  Where a limb has at most 32 products of either weight, |t_k| <=
+ *    32 * 255^2 * 257 + 2^17 < 2^29 and its carry is checked to lie in [-2^13, 2^13).  The upper
+ *    limbs of the wide table have up to 48, |t_k| < 0.38 p, and carries in [-2^14, 2^14).  Either
+ *    way |t_k + c_(k - 1) - 2^16 c_k| < 0.89 p, and honest carries are in range.
+ * 4. r < m: exactly one limb is marked; there m - r - 1 has 16 bits, and all limbs above are equal.
+ *    That fails for m = 0, which needs the flag `wraps` instead; the flag in turn needs m = 0.  The
+ *    modulus is then 2^(8 n), above any r.  So q and r are unique.
+ * 5. Operands are read at subs 0 to 2 and the result is written at sub 3: they may overlap. */
 #include "prover/machine/mulmod.h"
 
-#define CARRY_OFFSET (1u << 13)
+#define LIMBS_MAX (2 * MULMOD_WIDE_WORDS)
+#define SHORT_CARRY_TERMS 32u
 
-/* What a row knows of its place. */
-struct place {
-    uint32_t words;        /* of a number */
-    struct air_x word;     /* 1 in the rows that have a word */
-    struct air_x on;       /* 1 in these and in those for the quotient */
-    struct air_x followed; /* by another word */
-    struct air_x goes_on;  /* by another row of the same call */
-};
-
-static struct place describe_place(const struct air_x *x, uint32_t count)
+static void describe_call(const struct air_x *x, uint32_t words)
 {
-    const struct air_x *words = &x[MULMOD_WORD];
-    struct air_x more = x[MULMOD_MORE], next_more = air_next(more), last = words[count - 1];
-    struct place p = {.words = count, .word = last, .followed = words[0]};
-
-    for (uint32_t i = 0; i + 1 < count; i++) {
-        air_equal("word after word", air_next(words[i + 1]), words[i]);
-        p.word = x_add(p.word, words[i]);
-        p.followed = i == 0 ? words[0] : x_add(p.followed, words[i]);
-    }
-    p.on = x_add(p.word, more);
-    p.goes_on = x_add(p.followed, next_more);
-    air_boolean("first word", words[0]);
-    air_boolean("more", more);
-    air_boolean("one row at a time", p.on);
-    air_zero("more after the last", x_mul(next_more, x_sub(x_not(last), more)));
-    return p;
-}
-
-/* Who asks: an ecall, or another table. */
-static void describe_inner(const struct air_x *x, const struct place *p)
-{
-    struct air_x inner = x[MULMOD_INNER];
-    if (p->words != MULMOD_WORDS) {
-        air_zero("no inner rows", inner);
-        air_zero("no first inner row", x[MULMOD_FIRST_INNER]);
-        return;
-    }
-    air_boolean("inner", inner);
-    air_zero("inner rows have a word", x_mul(inner, x_not(p->word)));
-    air_zero("inner together", x_mul(p->followed, x_sub(air_next(inner), inner)));
-    air_equal("first inner", x[MULMOD_FIRST_INNER], x_mul(inner, x[MULMOD_WORD]));
-}
-
-static void describe_kind(const struct air_x *x, const struct place *p)
-{
-    struct air_x keeps = x[MULMOD_KEEPS], subtracts = x[MULMOD_SUBTRACTS];
-    air_boolean("keeps", keeps);
-    air_boolean("subtracts", subtracts);
-    air_zero("keeps a word of memory", x_mul(keeps, x_not(x_sub(p->word, x[MULMOD_INNER]))));
-    air_zero("subtracts from what it keeps", x_mul(subtracts, x_not(keeps)));
-    air_zero("keeps together", x_mul(p->followed, x_sub(air_next(keeps), keeps)));
-    air_zero("subtracts together", x_mul(p->followed, x_sub(air_next(subtracts), subtracts)));
-}
-
-/* What all rows of a call have in common. */
-static void describe_constants(const struct air_x *x, const struct place *p)
-{
-    for (uint32_t i = MULMOD_TS; i < MULMOD_CHECKED; i++)
-        air_zero("one call", x_mul(p->goes_on, x_sub(air_next(x[i]), x[i])));
-    for (uint32_t i = MULMOD_B_OF(p->words); i < MULMOD_SUM_OF(p->words); i++)
-        air_zero("b and m stay", x_mul(p->goes_on, x_sub(air_next(x[i]), x[i])));
-}
-
-static struct word word_of_bytes(const struct air_x *b)
-{
-    return (struct word){x_add(b[0], x_times(b[1], 1u << 8)), x_add(b[2], x_times(b[3], 1u << 8))};
-}
-
-/* This row's word of b or m, byte by byte. */
-static void describe_choice(const struct air_x *x, uint32_t words, uint32_t chosen, uint32_t all)
-{
-    for (uint32_t byte = 0; byte < 4; byte++) {
-        struct air_x sum = air_constant(x[0].air, 0);
-        for (uint32_t i = 0; i < words; i++)
-            sum = x_add(sum, x_mul(x[MULMOD_WORD + i], x[all + 4 * i + byte]));
-        air_equal("word of the row", x[chosen + byte], sum);
-    }
-}
-
-static void describe_call(const struct air_x *x, const struct place *p)
-{
-    struct air *air = x[0].air;
-    const uint32_t sets = p->words == MULMOD_WORDS ? TD_CHIP_U256_MULMOD : TD_CHIP_U384_MULMOD;
-    const uint32_t adds = p->words == MULMOD_WORDS ? TD_CHIP_U256_MULADD : TD_CHIP_U384_MULADD;
+    const bool narrow = words == MULMOD_WORDS;
+    const uint32_t sets = narrow ? TD_CHIP_U256_MULMOD : TD_CHIP_U384_MULMOD;
+    const uint32_t adds = narrow ? TD_CHIP_U256_MULADD : TD_CHIP_U384_MULADD;
     _Static_assert(TD_CHIP_U256_MULSUB == TD_CHIP_U256_MULADD + 1 &&
                        TD_CHIP_U384_MULSUB == TD_CHIP_U384_MULADD + 1,
                    "a subtraction follows its addition");
-    struct air_x number = x_add(x_times(x[MULMOD_KEEPS], adds - sets), x[MULMOD_SUBTRACTS]);
-    struct air_x call[BUS_TUPLE_MAX] = {x_plus(number, sets), x[MULMOD_TS], air_constant(air, 1)};
-    struct air_x checked = air_constant(air, 0);
+    struct air_x on = x[MULMOD_ON], keeps = x[MULMOD_KEEPS], subtracts = x[MULMOD_SUBTRACTS];
+    struct air_x zero = air_constant(on.air, 0), divides = narrow ? x[MULMOD_DIVIDES(words)] : zero;
+    struct air_x number = x_add(x_add(x_times(keeps, adds - sets), subtracts),
+                                x_times(divides, TD_CHIP_U256_MULDIV - sets));
+    struct air_x call[BUS_TUPLE_MAX] = {x_plus(number, sets), x[MULMOD_TS],
+                                        air_constant(on.air, 1)};
 
-    for (uint32_t i = 0; i < 8; i++) {
-        struct air_x limb = x[MULMOD_POINTER + i];
-        call[3 + i] = limb;
-        /* Aligned and below 2^30: a limb in each row. */
-        checked =
-            x_add(checked, x_mul(x[MULMOD_WORD + i], i % 2 == 0 ? x_shift_down(limb, 2) : limb));
+    air_boolean("on", on);
+    air_boolean("keeps", keeps);
+    air_boolean("subtracts", subtracts);
+    air_zero("subtracts from the kept", x_mul(subtracts, x_not(keeps)));
+    if (narrow) {
+        air_boolean("divides", divides);
+        air_zero("a division keeps none", x_mul(divides, keeps));
     }
-    air_say(air, BUS_CALL, x_sub(x[MULMOD_FIRST_INNER], x[MULMOD_WORD]), call, BUS_TUPLE_MAX);
-    air_equal("checked limb", x[MULMOD_CHECKED], checked);
-    say_range(p->word, BUS_U14, x[MULMOD_CHECKED]);
+    for (uint32_t i = 0; i < 8; i++)
+        call[3 + i] = x[MULMOD_POINTER + i];
+    air_say(on.air, BUS_CALL, x_sub(zero, on), call, BUS_TUPLE_MAX);
+    for (uint32_t i = 0; i < 8; i += 2)
+        say_pointer(on, word_at(x, MULMOD_POINTER + i));
 }
 
-void say_product(struct air_x on, struct air_x ts, struct air_x place, struct air_x index,
-                 const struct word words[4])
+/* The limbs that are written: r's, or q's in a division. */
+static const struct air_x *describe_result(const struct air_x *x, uint32_t words)
 {
-    struct air_x tuple[BUS_TUPLE_MAX] = {ts, place, index};
-    for (uint32_t i = 0; i < 4; i++) {
-        tuple[3 + 2 * i] = words[i].lo;
-        tuple[4 + 2 * i] = words[i].hi;
-    }
-    air_say(on.air, BUS_PRODUCT, on, tuple, BUS_TUPLE_MAX);
+    const struct air_x *r = &x[MULMOD_R(words)], *out = &x[MULMOD_OUT(words)];
+    struct air_x q[LIMBS_MAX];
+    if (words != MULMOD_WORDS)
+        return r;
+    x_limbs_of_bytes(q, &x[MULMOD_Q(words)], 2 * words);
+    for (uint32_t k = 0; k < 2 * words; k++)
+        air_equal("result", out[k],
+                  x_add(r[k], x_mul(x[MULMOD_DIVIDES(words)], x_sub(q[k], r[k]))));
+    return out;
 }
 
-static void describe_memory(const struct air_x *x, const struct place *p)
+static void describe_memory(const struct air_x *x, uint32_t words)
 {
-    struct word now[4] = {word_of_bytes(&x[MULMOD_A]), word_of_bytes(&x[MULMOD_B_WORD]),
-                          word_of_bytes(&x[MULMOD_M_WORD]), word_at(x, MULMOD_R)};
-    struct air_x index = x[MULMOD_WORD + 1], inner = x[MULMOD_INNER];
+    const struct air_x *result = describe_result(x, words);
+    struct air_x on = x[MULMOD_ON], read[LIMBS_MAX];
 
-    for (uint32_t i = 2; i < p->words; i++)
-        index = x_add(index, x_times(x[MULMOD_WORD + i], i));
+    say_bytes(on, &x[MULMOD_A(words)], MULMOD_R(words) - MULMOD_A(words));
+    say_limbs(on, &x[MULMOD_R(words)], 2 * words);
     for (uint32_t k = 0; k < 4; k++) {
-        struct word pointer = word_at(x, MULMOD_POINTER + 2u * MULMOD_ARGUMENT(k));
-        struct word before = k == MULMOD_OF_OUT ? word_at(x, MULMOD_OLD) : now[k];
-        say_access(x_sub(p->word, inner), SPACE_MEMORY,
-                   x_add(word_value(pointer), x_times(index, 4)), x_plus(x[MULMOD_TS], 4 + k),
-                   &x[MULMOD_AT + 2 * k], before, now[k]);
+        const bool writes = k == MULMOD_OF_OUT;
+        if (!writes)
+            x_limbs_of_bytes(read, &x[MULMOD_A(words) + 4 * words * k], 2 * words);
+        say_number(on, word_value(word_at(x, MULMOD_POINTER + 2 * MULMOD_ARGUMENT(k))),
+                   x_plus(x[MULMOD_TS], 4 + k), &x[MULMOD_AT + 2 * words * k],
+                   writes ? &x[MULMOD_OLD(words)] : read, writes ? result : read, words);
     }
-    if (p->words == MULMOD_WORDS)
-        say_product(x_sub(air_constant(x[0].air, 0), inner), x[MULMOD_TS], x[MULMOD_POINTER], index,
-                    (struct word[]){now[MULMOD_OF_A], now[MULMOD_OF_B], now[MULMOD_OF_OUT],
-                                    now[MULMOD_OF_M]});
-    for (uint32_t i = 0; i < 4; i += 2) {
-        say_pair(p->word, x[MULMOD_A + i], x[MULMOD_A + i + 1]);
-        say_pair(p->word, x[MULMOD_B_WORD + i], x[MULMOD_B_WORD + i + 1]);
-        say_pair(p->word, x[MULMOD_M_WORD + i], x[MULMOD_M_WORD + i + 1]);
-        say_pair(p->on, x[MULMOD_Q + i], x[MULMOD_Q + i + 1]);
-        say_range(p->word, BUS_U16, x[MULMOD_R + i / 2]);
-    }
-    for (uint32_t i = 0; i < 4; i++)
-        air_zero("a has eight words", x_mul(x[MULMOD_MORE], x[MULMOD_A + i]));
-    air_zero("r has eight words, lo", x_mul(x[MULMOD_MORE], x[MULMOD_R]));
-    air_zero("r has eight words, hi", x_mul(x[MULMOD_MORE], x[MULMOD_R + 1]));
 }
 
-/* t_k: the sum before the row, and the row's products of weight 2^(16 k) and 2^(16 k + 8). */
-static struct air_x total(const struct air_x *x, uint32_t words, uint32_t k)
+/* terms[j], j < 8 words: those of a b - q m of weight 2^(8 j). */
+static void describe_terms(struct air_x *terms, const struct air_x *x, uint32_t words)
 {
-    struct air_x sum = k < 2 * words ? x[MULMOD_SUM_OF(words) + k] : air_constant(x[0].air, 0);
-    for (uint32_t byte = 2 * k; byte < 2 * k + 2; byte++) {
-        for (uint32_t i = 0; i < 4; i++) {
-            if (byte < i || byte - i >= 4 * words)
-                continue;
-            struct air_x ab = x_mul(x[MULMOD_A + i], x[MULMOD_B_OF(words) + byte - i]);
-            struct air_x qm = x_mul(x[MULMOD_Q + i], x[MULMOD_M_OF(words) + byte - i]);
-            sum = x_add(sum, x_times(x_sub(ab, qm), byte % 2 == 0 ? 1 : 1u << 8));
-        }
+    const uint32_t n = 4 * words;
+    const struct air_x *q = &x[MULMOD_Q(words)], *m = &x[MULMOD_M(words)];
+    struct air_x wraps = x[MULMOD_WRAPS], zero = air_constant(wraps.air, 0);
+    struct air_x low[2 * NUMBER_BYTES_MAX], beyond = zero, top_of_m = wraps;
+
+    x_convolve(terms, &x[MULMOD_A(words)], &x[MULMOD_B(words)], n);
+    x_convolve(low, q, m, n);
+    terms[2 * n - 1] = zero;
+    for (uint32_t j = 0; j < 2 * n - 1; j++)
+        terms[j] = x_sub(terms[j], low[j]);
+    for (uint32_t i = 0; i < n; i++) {
+        terms[n + i] = x_sub(terms[n + i], x_mul(wraps, q[i]));
+        for (uint32_t j = 0; j <= i; j++)
+            terms[n + i] = x_sub(terms[n + i], x_mul(q[n + j], m[i - j]));
+        beyond = x_add(beyond, x_mul(q[n + i], top_of_m));
+        top_of_m = x_add(top_of_m, m[n - 1 - i]);
     }
-    return sum;
+    air_zero("q m is too long", beyond);
+    air_zero("only 0 wraps", x_mul(wraps, x_sub(top_of_m, wraps)));
 }
 
-static void say_carry(const struct place *p, struct air_x carry)
+/* The carry out of limb k. */
+static void say_carry(struct air_x on, struct air_x carry, uint32_t k, uint32_t words)
 {
-    if (p->words == MULMOD_WORDS) {
-        say_range(p->on, BUS_U14, x_plus(carry, CARRY_OFFSET));
+    /* q is twice as long as m, so q m has all its terms in the upper limbs too. */
+    if (4 * words <= SHORT_CARRY_TERMS || 2 * k + 2 <= SHORT_CARRY_TERMS) {
+        say_range(on, BUS_U14, x_plus(carry, CARRY_OFFSET));
         return;
     }
-    say_range(p->on, BUS_U16, x_plus(carry, 2 * CARRY_OFFSET));
-    say_range(p->on, BUS_U16, x_plus(carry, 6 * CARRY_OFFSET));
+    say_range(on, BUS_U16, x_plus(carry, 2 * CARRY_OFFSET));
+    say_range(on, BUS_U16, x_plus(carry, 6 * CARRY_OFFSET));
 }
 
-/* A limb of r, r - old or old - r. */
-static struct air_x leaving(const struct air_x *x, uint32_t limb)
+static void describe_equation(const struct air_x *x, uint32_t words)
 {
-    struct air_x r = x[MULMOD_R + limb], old = x[MULMOD_OLD + limb];
-    return x_add(x_sub(r, x_mul(x[MULMOD_KEEPS], old)),
-                 x_mul(x[MULMOD_SUBTRACTS], x_times(x_sub(old, r), 2)));
+    const struct air_x *r = &x[MULMOD_R(words)], *old = &x[MULMOD_OLD(words)];
+    struct air_x on = x[MULMOD_ON], zero = air_constant(on.air, 0), carry = zero;
+    struct air_x sign = x_not(x_times(x[MULMOD_SUBTRACTS], 2));
+    struct air_x terms[2 * NUMBER_BYTES_MAX], limbs[NUMBER_BYTES_MAX];
+
+    describe_terms(terms, x, words);
+    x_limbs_of_bytes(limbs, terms, 4 * words);
+    for (uint32_t k = 0; k < 4 * words; k++) {
+        struct air_x sum = x_add(limbs[k], carry);
+        if (k < 2 * words)
+            sum = x_sub(sum, x_mul(sign, x_sub(r[k], x_mul(x[MULMOD_KEEPS], old[k]))));
+        carry = k + 1 < 4 * words ? x[MULMOD_CARRY(words) + k] : zero;
+        air_equal("a b = q m + r", sum, x_times(carry, 1u << 16));
+        if (k + 1 < 4 * words)
+            say_carry(on, carry, k, words);
+    }
 }
 
-static void describe_sum(const struct air_x *x, const struct place *p)
+static void describe_less(const struct air_x *x, uint32_t words)
 {
-    const uint32_t words = p->words, upper = MULMOD_UPPER_OF(words);
-    const struct air_x *carry = &x[MULMOD_CARRY], *later = &x[MULMOD_LATER_OF(words)];
-    struct air_x ends = x_sub(p->on, p->goes_on);
+    struct air_x on = x[MULMOD_ON], marks = air_constant(on.air, 0), distance = marks;
+    struct air_x m[LIMBS_MAX];
 
-    air_equal("low limb is r's", total(x, words, 0),
-              x_add(leaving(x, 0), x_times(carry[0], 1u << 16)));
-    air_equal("high limb is r's", x_add(total(x, words, 1), carry[0]),
-              x_add(leaving(x, 1), x_times(carry[1], 1u << 16)));
+    x_limbs_of_bytes(m, &x[MULMOD_M(words)], 2 * words);
     for (uint32_t k = 0; k < 2 * words; k++) {
-        struct air_x left = total(x, words, k + 2), end;
-        if (k == 0)
-            left = x_add(left, carry[1]);
-        air_equal("sum goes on", air_next(x[MULMOD_SUM_OF(words) + k]), x_mul(p->goes_on, left));
-        end = k == 0 ? left : x_add(left, later[k - 1]);
-        if (k < upper)
-            end = x_sub(end, x_times(later[k], 1u << 16));
-        air_zero("sum ends at zero", x_mul(ends, end));
+        struct air_x mark = x[MULMOD_MARK(words) + k], gap = x_sub(m[k], x[MULMOD_R(words) + k]);
+        air_boolean("mark", mark);
+        if (k > 0)
+            air_zero("equal above the mark", x_mul(marks, gap));
+        marks = x_add(marks, mark);
+        distance = x_add(distance, x_mul(mark, gap));
     }
-    for (uint32_t i = 0; i < upper; i++)
-        air_zero("carries circle",
-                 x_mul(p->goes_on, x_sub(air_next(later[i]), later[(i + 2) % upper])));
-    for (uint32_t i = 0; i < 2; i++) {
-        say_carry(p, carry[i]);
-        say_carry(p, later[i]);
-    }
-}
-
-static void name_columns(struct air *air, struct air_x *x, uint32_t words)
-{
-    const struct {
-        uint32_t first, end;
-        const char *name;
-    } GROUPS[] = {{MULMOD_MORE, MULMOD_INNER, "more"},
-                  {MULMOD_INNER, MULMOD_FIRST_INNER, "inner"},
-                  {MULMOD_FIRST_INNER, MULMOD_KEEPS, "first inner"},
-                  {MULMOD_KEEPS, MULMOD_SUBTRACTS, "keeps"},
-                  {MULMOD_SUBTRACTS, MULMOD_TS, "subtracts"},
-                  {MULMOD_TS, MULMOD_POINTER, "ts"},
-                  {MULMOD_POINTER, MULMOD_CHECKED, "pointer limb"},
-                  {MULMOD_CHECKED, MULMOD_AT, "checked limb"},
-                  {MULMOD_AT, MULMOD_A, "before, gap"},
-                  {MULMOD_A, MULMOD_Q, "a byte"},
-                  {MULMOD_Q, MULMOD_B_WORD, "q byte"},
-                  {MULMOD_B_WORD, MULMOD_M_WORD, "b's word, byte"},
-                  {MULMOD_M_WORD, MULMOD_R, "m's word, byte"},
-                  {MULMOD_R, MULMOD_OLD, "r limb"},
-                  {MULMOD_OLD, MULMOD_CARRY, "old limb"},
-                  {MULMOD_CARRY, MULMOD_EQUAL, "carry"},
-                  {MULMOD_EQUAL, MULMOD_LESS, "equal above"},
-                  {MULMOD_LESS, MULMOD_DISTANCE, "less in limb"},
-                  {MULMOD_DISTANCE, MULMOD_WORD, "distance"},
-                  {MULMOD_WORD, MULMOD_B_OF(words), "word"},
-                  {MULMOD_B_OF(words), MULMOD_M_OF(words), "b byte"},
-                  {MULMOD_M_OF(words), MULMOD_SUM_OF(words), "m byte"},
-                  {MULMOD_SUM_OF(words), MULMOD_LATER_OF(words), "sum"},
-                  {MULMOD_LATER_OF(words), MULMOD_COLUMNS_OF(words), "later carry"}};
-    for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++)
-        air_numbered(air, x + GROUPS[i].first, GROUPS[i].name, GROUPS[i].end - GROUPS[i].first);
+    air_boolean("wraps", x[MULMOD_WRAPS]);
+    air_equal("one mark", x_add(marks, x[MULMOD_WRAPS]), on);
+    air_equal("distance", x[MULMOD_DISTANCE], x_sub(distance, marks));
+    say_range(on, BUS_U16, x[MULMOD_DISTANCE]);
 }
 
 static void describe(struct air *air, uint32_t words)
 {
-    struct air_x x[MULMOD_COLUMNS_OF(MULMOD_WIDE_WORDS)];
-    name_columns(air, x, words);
-    struct place p = describe_place(x, words);
+    const struct column_group groups[] = {{MULMOD_ON, "on"},
+                                          {MULMOD_KEEPS, "keeps"},
+                                          {MULMOD_SUBTRACTS, "subtracts"},
+                                          {MULMOD_WRAPS, "wraps"},
+                                          {MULMOD_TS, "ts"},
+                                          {MULMOD_POINTER, "pointer limb"},
+                                          {MULMOD_DISTANCE, "distance"},
+                                          {MULMOD_AT, "before, gap"},
+                                          {MULMOD_A(words), "a byte"},
+                                          {MULMOD_B(words), "b byte"},
+                                          {MULMOD_M(words), "m byte"},
+                                          {MULMOD_Q(words), "q byte"},
+                                          {MULMOD_R(words), "r limb"},
+                                          {MULMOD_OLD(words), "old limb"},
+                                          {MULMOD_MARK(words), "mark"},
+                                          {MULMOD_CARRY(words), "carry"},
+                                          {MULMOD_DIVIDES(words), "divides"},
+                                          {MULMOD_OUT(words), "result limb"},
+                                          {MULMOD_COLUMNS(words), NULL}};
+    struct air_x x[MULMOD_COLUMNS(MULMOD_WIDE_WORDS)];
 
-    describe_inner(x, &p);
-    describe_kind(x, &p);
-    describe_constants(x, &p);
-    describe_choice(x, words, MULMOD_B_WORD, MULMOD_B_OF(words));
-    describe_choice(x, words, MULMOD_M_WORD, MULMOD_M_OF(words));
-    describe_call(x, &p);
-    describe_memory(x, &p);
-    describe_sum(x, &p);
-    const struct number_row row = {p.word, p.followed, x[MULMOD_WORD + words - 1]};
-    say_less(&row, &x[MULMOD_EQUAL], word_at(x, MULMOD_R), word_of_bytes(&x[MULMOD_M_WORD]));
+    air_groups(air, x, groups);
+    describe_call(x, words);
+    describe_memory(x, words);
+    describe_equation(x, words);
+    describe_less(x, words);
 }
 
 void prv_describe_mulmod(struct air *air)

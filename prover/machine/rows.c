@@ -59,19 +59,21 @@ void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32
         add_operand(out, m, path ? TD_P2_DIGEST : TD_P2_WIDTH, true);
         add_operand(out, m, path ? clocks * TD_P2_DIGEST : m->x[12], false);
     } else if (rv32_modular_of_call(&modular, number)) {
-        out->rows[modular.words == MULMOD_WORDS ? PRV_TABLE_MULMOD : PRV_TABLE_MULMOD_WIDE] =
-            prv_mulmod_rows(m);
+        out->rows[modular.words == MULMOD_WORDS ? PRV_TABLE_MULMOD : PRV_TABLE_MULMOD_WIDE] = 1;
         for (uint32_t i = 0; i < 4; i++)
             add_operand(out, m, modular.words, i == 0);
     } else if (number == TD_CHIP_KECCAKF) {
         out->rows[PRV_TABLE_KECCAK] = KECCAK_ROWS;
         add_operand(out, m, KECCAK_WORDS, true);
     } else if (number == TD_CHIP_SECP_DOUBLE || adds) {
-        out->rows[PRV_TABLE_SECP] = NUMBER_WORDS;
-        out->rows[PRV_TABLE_MULMOD] = (adds ? 3 : 4) * NUMBER_WORDS;
+        out->rows[PRV_TABLE_SECP] = 1;
         add_operand(out, m, POINT_WORDS, true);
         if (adds)
             add_operand(out, m, POINT_WORDS, false);
+    } else if (number == TD_CHIP_SECP_ADD_XY || number == TD_CHIP_SECP_SUB_XY) {
+        out->rows[PRV_TABLE_SECP] = 1;
+        for (uint32_t i = 0; i < 3; i++)
+            add_operand(out, m, i == 0 ? POINT_WORDS : NUMBER_WORDS, i == 0);
     }
 }
 

@@ -1,398 +1,235 @@
-/* secp_add and secp_double: the third point on a line through two, or on a tangent, negated.
+/* Sums and doublings on secp256k1, each in one row.  With the slope h, modulo p:
  *
- *     slope run = rise      slope^2 = x1 + x2 + x3      slope (x1 - x3) = y1 + y3      mod p
+ *     h (x2 - x1) = y2 - y1   or   h 2 y1 = 3 x1^2      h^2 = x1 + x2 + x3      h (x1 - x3) = y1 +
+ * y3
  *
- * A call takes eight rows, one for each word of its numbers, lowest first.  Products are mulmod's:
- * a row says its words on PRODUCT.  What is added is compared limb by limb, a sum of numbers being
- * a few times p:
+ * A doubling has x2 = x1; a subtraction has -y2 for y2.  Points need not lie on the curve.
  *
- *     sum_lo + carry - turns p_lo = 2^16 middle      sum_hi + middle - turns p_hi = 2^16 carry'
+ * Soundness:
  *
- * with no carry into the first row nor out of the last.  Two numbers against one and p have carries
- * of -1, 0, 1; three against one and twice p, or three times p less, of -2 .. 2, in two columns. So
- * nothing wraps: limbs are below 2^16, and what is compared below 2^19.
- *
- * All limbs are in range: those of coordinates read were checked when they were written, those
- * written are checked here, and every other number is part of a product.
- *
- * run != 0, or the slope would be free: x1 and x2 (or y1 and 0) are below p and differ in a limb,
- * whose difference has an inverse; what inverses give adds up to 1.
- *
- * The point added is read at sub 1; the sum overwrites the other at sub 3, one access for both, so
- * that operands may overlap in any way. */
+ * 1. All digits are in range: bytes of x1, u and x3, limbs of y3 and the signed digits of h are
+ *    checked here, limbs of y1 and y2 come from MEM.
+ * 2. Each equation is stated in the integers, as  left - right = q p  with a quotient of 16 limbs
+ *    and a signed one on top.  p = 2^256 - 2^32 - 4 * 2^8 + 47, so q p needs no products.  The
+ * terms t_k of one weight and the carries satisfy  t_k + c_(k - 1) = 2^w c_k;  q's top limb is the
+ * last carry.
+ * 3. Nothing wraps in the field.  The last two equations have w = 16, |t_k| < 32 * 128 * 255 * 257
+ * + 2^27 < 2^29 - 2^26 and carries in [-2^13, 2^13).  The first has terms too large for that, so w
+ * = 8, -11.6 M < t_k < 3 M, and carries in [-50,000, 15,536).  Honest carries are in range.
+ * 4. All six coordinates are below p: adding 2^32 + 977 carries out of the third limb only if the
+ *    limbs above are not all 0xFFFF.  So the result is canonical.
+ * 5. The run (x2 - x1, or y1) is not 0: the sum of the squares of its digits, below 2^21, has an
+ *    inverse.  With 4 it is not 0 modulo p, so h is unique modulo p, and with it x3 and y3.  A sum
+ * of points with equal x has no row.
+ * 6. x2 and y2 are read at subs 1 and 2, and the first point is replaced at sub 3: operands may
+ *    overlap. */
 #include "prover/machine/secp.h"
 
-#include "base/core/assert.h"
-#include "base/core/memory.h"
-#include "prover/machine/secp_row.h"
+#include "executor/chips.h"
 
-/* a b = r modulo p; the last one when doubling only. */
-static const uint8_t PRODUCTS[4][3] = {{SECP_SLOPE, SECP_RUN, SECP_RISE},
-                                       {SECP_SLOPE, SECP_SLOPE, SECP_SQUARE},
-                                       {SECP_SLOPE, SECP_BACK, SECP_DROP},
-                                       {SECP_X1, SECP_X1, SECP_Y2}};
+#define TERMS (2 * SECP_BYTES)
+#define BYTE_CARRY_OFFSET 50000u
 
-/* ---- description */
+/* The columns of a row, and its six numbers in limbs. */
+struct row {
+    struct air_x x[SECP_COLUMNS];
+    struct air_x limbs[SECP_NUMBERS][SECP_LIMBS];
+    struct air_x on, doubles, adds, zero;
+};
 
-static struct word number_at(const struct air_x *x, enum prv_secp_number number)
+static const struct air_x *bytes_of(const struct row *r, enum prv_secp_number number)
 {
-    return word_at(x, SECP_NUMBER + 2 * (uint32_t)number);
+    return &r->x[SECP_BYTE + SECP_BYTES * number];
 }
 
-static struct number_row describe_place(const struct air_x *x)
+static void describe_call(const struct row *r)
 {
-    const struct air_x *words = &x[SECP_WORD];
-    struct number_row row = {.followed = words[0], .last = words[NUMBER_WORDS - 1]};
+    _Static_assert(TD_CHIP_SECP_DOUBLE == TD_CHIP_SECP_ADD + 1 &&
+                       TD_CHIP_SECP_SUB_XY == TD_CHIP_SECP_ADD_XY + 1,
+                   "as the number is made of the flags");
+    const struct air_x *x = r->x;
+    struct air_x split = x[SECP_SPLIT], negates = x[SECP_NEGATES];
+    struct air_x number =
+        x_add(x_add(r->doubles, negates), x_times(split, TD_CHIP_SECP_ADD_XY - TD_CHIP_SECP_ADD));
+    struct air_x call[BUS_TUPLE_MAX] = {x_plus(number, TD_CHIP_SECP_ADD), x[SECP_TS],
+                                        air_constant(split.air, 1)};
 
-    for (uint32_t i = 0; i + 1 < NUMBER_WORDS; i++) {
-        air_equal("word after word", air_next(words[i + 1]), words[i]);
-        row.followed = i == 0 ? words[0] : x_add(row.followed, words[i]);
+    air_boolean("on", r->on);
+    air_boolean("doubles", r->doubles);
+    air_boolean("adds", r->adds);
+    air_boolean("split", split);
+    air_boolean("negates", negates);
+    air_zero("only sums are split", x_mul(split, x_not(r->adds)));
+    air_zero("only split sums negate", x_mul(negates, x_not(split)));
+    for (uint32_t i = 0; i < 8; i++)
+        call[3 + i] = x[SECP_POINTER + i];
+    air_say(split.air, BUS_CALL, x_sub(r->zero, r->on), call, BUS_TUPLE_MAX);
+    say_pointer(r->on, word_at(x, SECP_POINTER));
+    say_pointer(r->adds, word_at(x, SECP_POINTER + 2));
+    say_pointer(split, word_at(x, SECP_POINTER + 4));
+}
+
+static void describe_memory(const struct row *r)
+{
+    const struct air_x *x = r->x, *at = &x[SECP_AT];
+    const struct air_x(*n)[SECP_LIMBS] = r->limbs;
+    struct air_x first = word_value(word_at(x, SECP_POINTER)), ts = x_plus(x[SECP_TS], 4);
+    struct air_x second = word_value(word_at(x, SECP_POINTER + 2));
+    struct air_x third = word_value(word_at(x, SECP_POINTER + 4));
+
+    air_equal("address of y2", x[SECP_Y2_ADDRESS],
+              x_add(x_mul(x_sub(r->adds, x[SECP_SPLIT]), x_plus(second, SECP_BYTES)),
+                    x_mul(x[SECP_SPLIT], third)));
+    say_number(r->on, first, x_plus(ts, 3), at, n[SECP_X1], n[SECP_X3], NUMBER_WORDS);
+    say_number(r->on, x_plus(first, SECP_BYTES), x_plus(ts, 3), at + SECP_LIMBS, n[SECP_Y1],
+               n[SECP_Y3], NUMBER_WORDS);
+    say_number(r->adds, second, x_plus(ts, 1), &x[SECP_AT + 2 * SECP_LIMBS], n[SECP_U], n[SECP_U],
+               NUMBER_WORDS);
+    say_number(r->adds, x[SECP_Y2_ADDRESS], x_plus(ts, 2), &x[SECP_AT + 3 * SECP_LIMBS], n[SECP_Y2],
+               n[SECP_Y2], NUMBER_WORDS);
+    for (uint32_t k = 0; k < SECP_LIMBS; k++) {
+        air_zero("a doubling has u = y1", x_mul(r->doubles, x_sub(n[SECP_U][k], n[SECP_Y1][k])));
+        air_zero("a doubling has no y2", x_mul(r->doubles, n[SECP_Y2][k]));
     }
-    row.on = x_add(row.followed, row.last);
-    air_boolean("first word", words[0]);
-    air_boolean("one row at a time", row.on);
-    return row;
+    say_bytes(r->on, &x[SECP_BYTE], 3 * SECP_BYTES);
+    say_limbs(r->on, n[SECP_Y3], SECP_LIMBS);
+    for (uint32_t i = SECP_SLOPE; i < SECP_SLOPE + SECP_BYTES; i += 2)
+        say_pair(r->on, x_plus(x[i], SECP_DIGIT_BIAS), x_plus(x[i + 1], SECP_DIGIT_BIAS));
 }
 
-static void describe_constants(const struct air_x *x, const struct number_row *row)
+static void describe_below_prime(const struct row *r, enum prv_secp_number number)
 {
-    air_boolean("double", x[SECP_DOUBLE]);
-    air_zero("double is on", x_mul(x[SECP_DOUBLE], x_not(row->on)));
-    for (uint32_t i = SECP_DOUBLE; i < SECP_CHECKED; i++)
-        air_zero("one call", x_mul(row->followed, x_sub(air_next(x[i]), x[i])));
-    for (uint32_t i = SECP_TURNS; i < SECP_CARRY; i++) {
-        air_zero("turns stay", x_mul(row->followed, x_sub(air_next(x[i]), x[i])));
-        air_zero("two turns at most", x_mul(x[i], x_mul(x_minus(x[i], 1), x_minus(x[i], 2))));
+    static const uint32_t COMPLEMENT[3] = {977, 0, 1}; /* limbs of 2^256 - p */
+    const struct air_x *limbs = r->limbs[number];
+    const struct air_x *own = &r->x[SECP_BELOW + SECP_BELOW_COLUMNS * number];
+    struct air_x carry = r->zero, room = air_constant(carry.air, (SECP_LIMBS - 3) * UINT16_MAX);
+
+    for (uint32_t k = 0; k < 3; k++) {
+        struct air_x sum = x_add(x_plus(limbs[k], COMPLEMENT[k]), carry);
+        carry = own[k];
+        air_boolean("carry towards p", carry);
+        say_range(r->on, BUS_U16, x_sub(sum, x_times(carry, 1u << 16)));
+    }
+    for (uint32_t k = 3; k < SECP_LIMBS; k++)
+        room = x_sub(room, limbs[k]);
+    air_equal("below p", x_mul(room, own[3]), carry);
+}
+
+/* The sum of terms[j] 2^(8 j) is a multiple of p.  Changes the terms. */
+static void describe_multiple(const struct row *r, enum prv_secp_equation equation,
+                              struct air_x terms[TERMS])
+{
+    static const char *const NAMES[SECP_EQUATIONS] = {"slope", "x of the result",
+                                                      "y of the result"};
+    const struct air_x *q = &r->x[SECP_QUOTIENT_OF(equation)];
+    const uint32_t count = SECP_CARRIES(equation);
+    const bool by_bytes = equation == SECP_OF_SLOPE;
+    struct air_x carry = r->zero;
+
+    for (size_t k = 0; k <= SECP_LIMBS; k++) {
+        terms[2 * k] = x_sub(terms[2 * k], x_times(q[k], 47));
+        terms[2 * k + 1] = x_add(terms[2 * k + 1], x_times(q[k], 4));
+        terms[2 * k + 4] = x_add(terms[2 * k + 4], q[k]);
+        if (k < SECP_LIMBS)
+            terms[2 * k + SECP_BYTES] = x_sub(terms[2 * k + SECP_BYTES], q[k]);
+    }
+    say_limbs(r->on, q, SECP_LIMBS);
+    say_range(r->on, BUS_U14, x_plus(q[SECP_LIMBS], CARRY_OFFSET));
+    if (!by_bytes)
+        x_limbs_of_bytes(terms, terms, TERMS / 2);
+    for (uint32_t k = 0; k <= count; k++) {
+        struct air_x sum = x_add(terms[k], carry);
+        carry = k < count ? r->x[SECP_CARRY_OF(equation) + k] : q[SECP_LIMBS];
+        air_equal(NAMES[equation], sum, x_times(carry, by_bytes ? 1u << 8 : 1u << 16));
+        if (k < count)
+            say_range(r->on, by_bytes ? BUS_U16 : BUS_U14,
+                      x_plus(carry, by_bytes ? BYTE_CARRY_OFFSET : CARRY_OFFSET));
     }
 }
 
-static void describe_call(const struct air_x *x, const struct number_row *row)
+static void describe_slope(const struct row *r)
 {
-    struct air *air = x[0].air;
-    struct air_x call[BUS_TUPLE_MAX] = {x_plus(x[SECP_DOUBLE], TD_CHIP_SECP_ADD), x[SECP_TS],
-                                        air_constant(air, 1)};
-    struct air_x checked[2] = {air_constant(air, 0), air_constant(air, 0)};
+    const struct air_x *x1 = bytes_of(r, SECP_X1), *u = bytes_of(r, SECP_U);
+    struct air_x run[SECP_BYTES], terms[TERMS], square[TERMS];
+    struct air_x of_y2 = x_sub(r->adds, x_times(r->x[SECP_NEGATES], 2));
+    struct air_x thrice = x_times(r->doubles, 3), of_sum = r->zero, of_doubling = r->zero;
 
-    for (uint32_t i = 0; i < 8; i++) {
-        struct air_x limb = x[SECP_POINTER + i];
-        call[3 + i] = limb;
-        /* Aligned and below 2^30: a limb in each of four rows. */
-        if (i < 4)
-            checked[i / 2] = x_add(
-                checked[i / 2], x_mul(x[SECP_WORD + i], i % 2 == 0 ? x_shift_down(limb, 2) : limb));
+    for (uint32_t i = 0; i < SECP_BYTES; i++) {
+        struct air_x difference = x_sub(u[i], x1[i]);
+        run[i] = x_add(difference, x_mul(r->doubles, x_add(u[i], x1[i])));
+        of_sum = x_add(of_sum, x_mul(difference, difference));
+        of_doubling = x_add(of_doubling, x_mul(u[i], u[i]));
     }
-    air_say(air, BUS_CALL, x_sub(air_constant(air, 0), x[SECP_WORD]), call, BUS_TUPLE_MAX);
-    air_equal("checked limb", x[SECP_CHECKED],
-              x_add(checked[0], x_mul(checked[1], x_not(x[SECP_DOUBLE]))));
-    say_range(row->on, BUS_U14, x[SECP_CHECKED]);
+    air_equal("norm of the run", r->x[SECP_NORM],
+              x_add(x_mul(r->adds, of_sum), x_mul(r->doubles, of_doubling)));
+    air_equal("the run is not 0", x_mul(r->x[SECP_NORM], r->x[SECP_NORM_INVERSE]), r->on);
+    x_convolve(terms, &r->x[SECP_SLOPE], run, SECP_BYTES);
+    x_convolve(square, x1, x1, SECP_BYTES);
+    for (uint32_t j = 0; j < TERMS - 1; j++)
+        terms[j] = x_sub(terms[j], x_mul(thrice, square[j]));
+    terms[TERMS - 1] = r->zero;
+    for (size_t k = 0; k < SECP_LIMBS; k++)
+        terms[2 * k] = x_add(terms[2 * k], x_sub(x_mul(r->adds, r->limbs[SECP_Y1][k]),
+                                                 x_mul(of_y2, r->limbs[SECP_Y2][k])));
+    describe_multiple(r, SECP_OF_SLOPE, terms);
 }
 
-static void describe_memory(const struct air_x *x, const struct number_row *row)
+static void describe_result(const struct row *r)
 {
-    struct air_x offset = x_times(x[SECP_WORD + 1], 4), ts = x[SECP_TS];
-    struct air_x adds = x_sub(row->on, x[SECP_DOUBLE]);
-    struct air_x to = word_value(word_at(x, SECP_POINTER));
-    struct air_x from = word_value(word_at(x, SECP_POINTER + 2));
+    const struct air_x *slope = &r->x[SECP_SLOPE];
+    const struct air_x(*n)[SECP_LIMBS] = r->limbs;
+    struct air_x back[SECP_BYTES], of_x[TERMS], of_y[TERMS];
 
-    for (uint32_t i = 2; i < NUMBER_WORDS; i++)
-        offset = x_add(offset, x_times(x[SECP_WORD + i], 4 * i));
-    for (uint32_t k = 0; k < 2; k++) {
-        struct air_x place = x_plus(offset, 4 * NUMBER_WORDS * k);
-        struct word sum = number_at(x, SECP_X3 + k), other = number_at(x, SECP_X2 + k);
-        say_access(row->on, SPACE_MEMORY, x_add(to, place), x_plus(ts, 4 + 3), &x[SECP_AT + 2 * k],
-                   number_at(x, SECP_X1 + k), sum);
-        say_access(adds, SPACE_MEMORY, x_add(from, place), x_plus(ts, 4 + 1),
-                   &x[SECP_AT + 4 + 2 * k], other, other);
-        say_range(row->on, BUS_U16, sum.lo);
-        say_range(row->on, BUS_U16, sum.hi);
+    for (uint32_t i = 0; i < SECP_BYTES; i++)
+        back[i] = x_sub(bytes_of(r, SECP_X1)[i], bytes_of(r, SECP_X3)[i]);
+    x_convolve(of_x, slope, slope, SECP_BYTES);
+    x_convolve(of_y, slope, back, SECP_BYTES);
+    of_x[TERMS - 1] = of_y[TERMS - 1] = r->zero;
+    for (size_t k = 0; k < SECP_LIMBS; k++) {
+        struct air_x x2 = x_add(x_mul(r->adds, n[SECP_U][k]), x_mul(r->doubles, n[SECP_X1][k]));
+        of_x[2 * k] = x_sub(of_x[2 * k], x_add(x_add(n[SECP_X1][k], x2), n[SECP_X3][k]));
+        of_y[2 * k] = x_sub(of_y[2 * k], x_add(n[SECP_Y1][k], n[SECP_Y3][k]));
     }
-}
-
-/* p's word in this row; 0 in unused ones. */
-static struct word prime_at(const struct air_x *x, const struct number_row *row)
-{
-    struct air_x all = x_times(row->on, UINT16_MAX);
-    struct air_x less =
-        x_add(x_times(x[SECP_WORD], ~SECP_PRIME[0]), x_times(x[SECP_WORD + 1], ~SECP_PRIME[1]));
-    return (struct word){x_sub(all, less), all};
-}
-
-static void describe_products(const struct air_x *x, const struct number_row *row, struct word p)
-{
-    struct air_x index = x[SECP_WORD + 1];
-    for (uint32_t i = 2; i < NUMBER_WORDS; i++)
-        index = x_add(index, x_times(x[SECP_WORD + i], i));
-    for (uint32_t k = 0; k < 4; k++) {
-        struct word words[4] = {number_at(x, PRODUCTS[k][0]), number_at(x, PRODUCTS[k][1]),
-                                number_at(x, PRODUCTS[k][2]), p};
-        say_product(k < 3 ? row->on : x[SECP_DOUBLE], x[SECP_TS], air_constant(x[0].air, 4 * k),
-                    index, words);
-    }
-}
-
-static struct air_x count(struct air_x sum, struct air_x x, int times)
-{
-    return times < 0 ? x_sub(sum, x_times(x, (uint32_t)-times))
-                     : x_add(sum, x_times(x, (uint32_t)times));
-}
-
-/* A sum's limb, 0 for lo. */
-static struct air_x sum_of(const struct air_x *x, uint32_t which, uint32_t limb)
-{
-    struct air_x adding = air_constant(x[0].air, 0), change = adding;
-    for (uint32_t i = 0; i < SECP_NUMBERS; i++) {
-        int add = SECP_TIMES[which][0][i], twice = SECP_TIMES[which][1][i];
-        adding = count(adding, x[SECP_NUMBER + 2 * i + limb], add);
-        change = count(change, x[SECP_NUMBER + 2 * i + limb], twice - add);
-    }
-    return x_add(adding, x_mul(x[SECP_DOUBLE], change));
-}
-
-/* A carry of -1, 0, 1, or the sum of two. */
-static struct air_x carry_of(const struct air_x *x, uint32_t first, uint32_t which)
-{
-    struct air_x carry = x[first + which];
-    air_zero("small carry", x_mul(carry, x_mul(x_minus(carry, 1), x_plus(carry, 1))));
-    if (which >= SECP_WIDE)
-        return carry;
-    struct air_x more = x[first + SECP_SUMS + which];
-    air_zero("small second carry", x_mul(more, x_mul(x_minus(more, 1), x_plus(more, 1))));
-    return x_add(carry, more);
-}
-
-static void describe_sum(const struct air_x *x, const struct number_row *row, struct word p,
-                         uint32_t which)
-{
-    struct air_x turns = x[SECP_TURNS + which], carry = carry_of(x, SECP_CARRY, which);
-    struct air_x middle = carry_of(x, SECP_MIDDLE, which), out = air_next(x[SECP_CARRY + which]);
-
-    if (which < SECP_WIDE)
-        out = x_add(out, air_next(x[SECP_CARRY + SECP_SUMS + which]));
-    air_zero("no carry to begin with", x_mul(carry, x_not(x_sub(row->on, x[SECP_WORD]))));
-    air_equal("sum, lo", x_sub(x_add(sum_of(x, which, 0), carry), x_mul(turns, p.lo)),
-              x_times(middle, 1u << 16));
-    air_equal("sum, hi", x_sub(x_add(sum_of(x, which, 1), middle), x_mul(turns, p.hi)),
-              x_times(out, 1u << 16));
-}
-
-/* x1 and x2, or y1 and 0, differ in a limb. */
-static void describe_apart(const struct air_x *x, const struct number_row *row)
-{
-    struct word x1 = number_at(x, SECP_X1), x2 = number_at(x, SECP_X2);
-    struct word y1 = number_at(x, SECP_Y1);
-    struct air_x twice = x[SECP_DOUBLE], apart = x[SECP_APART];
-    struct air_x lo = x_add(x_sub(x2.lo, x1.lo), x_mul(twice, y1.lo));
-    struct air_x hi = x_add(x_sub(x2.hi, x1.hi), x_mul(twice, y1.hi));
-    struct air_x shown = x_add(x_mul(lo, x[SECP_INVERSE]), x_mul(hi, x[SECP_INVERSE + 1]));
-
-    air_zero("x2 = x1, lo", x_mul(twice, x_sub(x2.lo, x1.lo)));
-    air_zero("x2 = x1, hi", x_mul(twice, x_sub(x2.hi, x1.hi)));
-    air_zero("not apart to begin with", x_mul(apart, x_not(x_sub(row->on, x[SECP_WORD]))));
-    air_equal("apart in the end", x_add(apart, shown), x_add(air_next(apart), row->last));
-}
-
-static void name_columns(struct air *air, struct air_x *x)
-{
-    static const struct {
-        uint16_t first, end;
-        const char *name;
-    } GROUPS[] = {{SECP_WORD, SECP_DOUBLE, "word"},
-                  {SECP_DOUBLE, SECP_TS, "double"},
-                  {SECP_TS, SECP_POINTER, "ts"},
-                  {SECP_POINTER, SECP_CHECKED, "pointer limb"},
-                  {SECP_CHECKED, SECP_AT, "checked limb"},
-                  {SECP_AT, SECP_AT + 4, "before, gap"},
-                  {SECP_AT + 4, SECP_NUMBER, "other's before, gap"},
-                  {SECP_NUMBER, SECP_NUMBER + 12, "coordinate limb"},
-                  {SECP_NUMBER + 12, SECP_LESS, "line's limb"},
-                  {SECP_LESS, SECP_TURNS, "less"},
-                  {SECP_TURNS, SECP_CARRY, "turns"},
-                  {SECP_CARRY, SECP_MIDDLE, "carry"},
-                  {SECP_MIDDLE, SECP_APART, "middle carry"},
-                  {SECP_APART, SECP_INVERSE, "apart"},
-                  {SECP_INVERSE, SECP_COLUMNS, "inverse"}};
-    for (size_t i = 0; i < sizeof GROUPS / sizeof GROUPS[0]; i++)
-        air_numbered(air, x + GROUPS[i].first, GROUPS[i].name,
-                     (uint32_t)(GROUPS[i].end - GROUPS[i].first));
+    describe_multiple(r, SECP_OF_X, of_x);
+    describe_multiple(r, SECP_OF_Y, of_y);
 }
 
 void prv_describe_secp(struct air *air)
 {
-    struct air_x x[SECP_COLUMNS];
-    name_columns(air, x);
-    struct number_row row = describe_place(x);
-    struct word p = prime_at(x, &row);
+    static const struct column_group GROUPS[] = {{SECP_ON, "on"},
+                                                 {SECP_DOUBLES, "doubles"},
+                                                 {SECP_SPLIT, "split"},
+                                                 {SECP_NEGATES, "negates"},
+                                                 {SECP_TS, "ts"},
+                                                 {SECP_POINTER, "pointer limb"},
+                                                 {SECP_Y2_ADDRESS, "address of y2"},
+                                                 {SECP_NORM, "norm"},
+                                                 {SECP_NORM_INVERSE, "inverse of the norm"},
+                                                 {SECP_AT, "before, gap"},
+                                                 {SECP_AT + 2 * SECP_LIMBS, "other's before, gap"},
+                                                 {SECP_BYTE, "x byte"},
+                                                 {SECP_LIMB, "y limb"},
+                                                 {SECP_SLOPE, "slope digit"},
+                                                 {SECP_BELOW, "below p"},
+                                                 {SECP_QUOTIENT, "quotient limb"},
+                                                 {SECP_CARRY, "carry"},
+                                                 {SECP_COLUMNS, NULL}};
+    struct row r;
 
-    describe_constants(x, &row);
-    describe_call(x, &row);
-    describe_memory(x, &row);
-    describe_products(x, &row, p);
-    for (uint32_t i = 0; i < SECP_SUMS; i++)
-        describe_sum(x, &row, p, i);
-    for (uint32_t i = 0; i < SECP_COORDINATES; i++)
-        say_less(&row, &x[SECP_LESS + LESS_COLUMNS * i], number_at(x, i), p);
-    describe_apart(x, &row);
-}
-
-/* ---- recording */
-
-static bool is_below_prime(const uint32_t *a)
-{
-    for (uint32_t i = NUMBER_WORDS; i-- > 0;) {
-        if (a[i] != SECP_PRIME[i])
-            return a[i] < SECP_PRIME[i];
+    air_groups(air, r.x, GROUPS);
+    r.on = r.x[SECP_ON];
+    r.doubles = r.x[SECP_DOUBLES];
+    r.adds = x_sub(r.on, r.doubles);
+    r.zero = air_constant(air, 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        x_limbs_of_bytes(r.limbs[SECP_X1 + i], bytes_of(&r, SECP_X1 + i), SECP_LIMBS);
+        for (uint32_t k = 0; k < SECP_LIMBS; k++)
+            r.limbs[SECP_Y1 + i][k] = r.x[SECP_LIMB + SECP_LIMBS * i + k];
     }
-    return false;
+    describe_call(&r);
+    describe_memory(&r);
+    for (uint32_t i = 0; i < SECP_NUMBERS; i++)
+        describe_below_prime(&r, i);
+    describe_slope(&r);
+    describe_result(&r);
 }
-
-/* Of a carry chain: the number's words, and what is left above them. */
-static int64_t add_times(uint32_t *to, const uint32_t *x, int times)
-{
-    int64_t carry = 0;
-    for (uint32_t i = 0; i < NUMBER_WORDS; i++) {
-        carry += to[i] + times * (int64_t)x[i];
-        to[i] = (uint32_t)carry;
-        carry >>= 32;
-    }
-    return carry;
-}
-
-/* The one unknown number of a sum, which counts once there. */
-static void solve(struct prv_secp_call *c, uint32_t which, enum prv_secp_number unknown)
-{
-    const int8_t *times = SECP_TIMES[which][c->doubles];
-    uint32_t *out = c->numbers[unknown];
-    int64_t over = 0;
-
-    memset(out, 0, 4 * NUMBER_WORDS);
-    for (uint32_t i = 0; i < SECP_NUMBERS; i++) {
-        if (i != (uint32_t)unknown && times[i] != 0)
-            over += add_times(out, c->numbers[i], -times[unknown] * times[i]);
-    }
-    while (over < 0)
-        over += add_times(out, SECP_PRIME, 1);
-    while (over > 0 || !is_below_prime(out))
-        over += add_times(out, SECP_PRIME, -1);
-}
-
-static bool multiply(struct prv_secp_trace *t, struct prv_secp_call *c, uint32_t k)
-{
-    uint32_t(*n)[NUMBER_WORDS] = c->numbers;
-    return prv_mulmod_product(t->products, n[PRODUCTS[k][2]], c->ts, 4 * k, n[PRODUCTS[k][0]],
-                              n[PRODUCTS[k][1]], SECP_PRIME);
-}
-
-/* Everything that follows from the operands; false when mulmod's table is full. */
-static bool work_out(struct prv_secp_trace *t, struct prv_secp_call *c)
-{
-    uint32_t inverse[NUMBER_WORDS];
-    if (c->doubles && !multiply(t, c, 3))
-        return false;
-    solve(c, 0, SECP_RISE);
-    solve(c, 2, SECP_RUN);
-    td_secp_field_invert(inverse, c->numbers[SECP_RUN]);
-    td_chip_u256_mulmod(c->numbers[SECP_SLOPE], inverse, c->numbers[SECP_RISE], SECP_PRIME);
-    if (!multiply(t, c, 0) || !multiply(t, c, 1))
-        return false;
-    solve(c, 1, SECP_X3);
-    solve(c, 3, SECP_BACK);
-    if (!multiply(t, c, 2))
-        return false;
-    solve(c, 4, SECP_Y3);
-    return true;
-}
-
-/* The operands; false when the emulator is about to refuse them. */
-static bool read_points(struct prv_secp_call *c, const struct rv32_machine *m)
-{
-    static const uint32_t ZERO[NUMBER_WORDS];
-    uint32_t(*n)[NUMBER_WORDS] = c->numbers;
-    if (!prv_operand(n[SECP_X1], m, c->arguments[0], 2 * NUMBER_WORDS) ||
-        !is_below_prime(n[SECP_X1]) || !is_below_prime(n[SECP_Y1]))
-        return false;
-    if (c->doubles) {
-        memcpy(n[SECP_X2], n[SECP_X1], sizeof n[0]);
-        return memcmp(n[SECP_Y1], ZERO, sizeof ZERO) != 0;
-    }
-    return prv_operand(n[SECP_X2], m, c->arguments[1], 2 * NUMBER_WORDS) &&
-           is_below_prime(n[SECP_X2]) && is_below_prime(n[SECP_Y2]) &&
-           memcmp(n[SECP_X1], n[SECP_X2], sizeof n[0]) != 0;
-}
-
-static void *start(uint32_t rows_max, struct td_arena *arena)
-{
-    struct prv_secp_trace *t = td_arena_get(arena, sizeof *t, 64);
-    if (t == NULL)
-        return NULL;
-    *t = (struct prv_secp_trace){.cap = rows_max / NUMBER_WORDS};
-    t->products = PRV_CALL_MULMOD.start(rows_max, arena);
-    t->calls = td_arena_get(arena, t->cap * sizeof *t->calls, 64);
-    return t->products == NULL || t->calls == NULL ? NULL : t;
-}
-
-static bool record(void *trace, const struct rv32_machine *m, uint32_t ts, uint32_t rows,
-                   const struct prv_touch *touch)
-{
-    struct prv_secp_trace *t = trace;
-    struct prv_secp_call c = {.ts = ts, .doubles = m->x[17] == TD_CHIP_SECP_DOUBLE};
-
-    if (m->x[17] != TD_CHIP_SECP_ADD && !c.doubles)
-        return PRV_CALL_MULMOD.record(t->products, m, ts, rows, touch);
-    for (uint32_t i = 0; i < 4; i++)
-        c.arguments[i] = m->x[10 + i];
-    if (!read_points(&c, m))
-        return true;
-    if (t->call_count == t->cap || !work_out(t, &c))
-        return false;
-    if (!c.doubles)
-        prv_touch_words(touch, c.before[2], c.arguments[1], 2 * NUMBER_WORDS, ts + 4 + 1);
-    prv_touch_words(touch, c.before[0], c.arguments[0], 2 * NUMBER_WORDS, ts + 4 + 3);
-    t->calls[t->call_count++] = c;
-    return true;
-}
-
-/* ---- filling */
-
-struct filling {
-    const struct prv_secp_trace *t;
-    uint32_t *cells;
-    size_t stride;
-};
-
-static void fill_call(void *ctx, size_t i)
-{
-    const struct filling *f = ctx;
-    prv_secp_fill(f->cells + NUMBER_WORDS * i, f->stride, &f->t->calls[i]);
-}
-
-static void fill(const void *trace, uint32_t table, uint32_t *cells, size_t stride,
-                 struct td_pool *pool)
-{
-    struct filling f = {trace, cells, stride};
-    if (table == 0)
-        PRV_CALL_MULMOD.fill(f.t->products, 0, cells, stride, pool);
-    else
-        td_pool_run(pool, fill_call, &f, f.t->call_count);
-}
-
-static uint32_t rows_of(const void *trace, uint32_t table)
-{
-    const struct prv_secp_trace *t = trace;
-    return table == 0 ? PRV_CALL_MULMOD.rows(t->products, 0) : NUMBER_WORDS * t->call_count;
-}
-
-static struct prv_records records_of(const void *trace, uint32_t table)
-{
-    const struct prv_secp_trace *t = trace;
-    return table == 0 ? PRV_CALL_MULMOD.records(t->products, 0)
-                      : (struct prv_records){t->calls, t->call_count, sizeof *t->calls};
-}
-
-const struct call_chip PRV_CALL_SECP = {
-    .row_bytes =
-        (sizeof(struct prv_mulmod_call) + sizeof(struct prv_secp_call)) / NUMBER_WORDS + 1u,
-    .start = start,
-    .record = record,
-    .rows = rows_of,
-    .records = records_of,
-    .fill = fill};

@@ -1,45 +1,44 @@
-/* secp_add and secp_double: the table that answers them, and what it remembers of a run.  [prover]
- */
+/* The calls on points of secp256k1: the table that answers them, and what it remembers of a run.  A
+ * call is one row.  [prover] */
 #pragma once
 
-#include "prover/machine/mulmod.h"
+#include "prover/machine/mulmod_limbs.h"
 
-#define SECP_SUMS 5u /* that hold modulo p */
-#define SECP_WIDE 2u /* of them the first, whose carries need two columns */
+#define SECP_BYTES 32u /* of a coordinate */
+#define SECP_LIMBS 16u
+#define SECP_BELOW_COLUMNS 4u /* a coordinate is below p: three carries, an inverse */
+#define SECP_DIGIT_BIAS 128   /* a digit of the slope plus this is a byte */
 
-/* Numbers of a call.  Doubling has x2 = x1, and x1^2 for y2. */
-enum prv_secp_number {
-    SECP_X1,
-    SECP_Y1,
-    SECP_X2,
-    SECP_Y2,
-    SECP_X3,
-    SECP_Y3,
-    SECP_SLOPE,
-    SECP_RUN /* x2 - x1; 2 y1 */,
-    SECP_RISE /* y2 - y1; 3 x1^2: slope run */,
-    SECP_SQUARE /* x1 + x2 + x3: slope^2 */,
-    SECP_BACK /* x1 - x3 */,
-    SECP_DROP /* y1 + y3: slope back */,
-    SECP_NUMBERS
-};
+/* The slope's equation has a carry for each byte, the others for each limb. */
+enum prv_secp_equation { SECP_OF_SLOPE, SECP_OF_X, SECP_OF_Y, SECP_EQUATIONS };
+#define SECP_CARRIES(equation) ((equation) == SECP_OF_SLOPE ? 63u : 31u)
+
+/* U is x2 in a sum and y1 in a doubling, where y2 is 0. */
+enum prv_secp_number { SECP_X1, SECP_U, SECP_X3, SECP_Y1, SECP_Y2, SECP_Y3, SECP_NUMBERS };
 
 enum prv_secp_column {
-    SECP_WORD /* which one, a flag each */,
-    SECP_DOUBLE = SECP_WORD + NUMBER_WORDS,
+    SECP_ON,
+    SECP_DOUBLES,
+    SECP_SPLIT /* y2 lies at a2, not behind x2, */,
+    SECP_NEGATES /* and counts as -y2 */,
     SECP_TS,
     SECP_POINTER /* limbs of a0 .. a3 */,
-    SECP_CHECKED = SECP_POINTER + 8 /* one of a0's and a1's */,
-    SECP_AT /* x1, y1 overwritten; x2, y2 read: the time before, the gap */,
-    SECP_NUMBER = SECP_AT + 8 /* two limbs of each */,
-    SECP_LESS = SECP_NUMBER + 2 * SECP_NUMBERS /* coordinates below p */,
-    SECP_TURNS = SECP_LESS + 6 * LESS_COLUMNS /* of each sum: multiples of p */,
-    SECP_CARRY = SECP_TURNS + SECP_SUMS /* from the word before */,
-    SECP_MIDDLE = SECP_CARRY + SECP_SUMS + SECP_WIDE /* between the limbs */,
-    SECP_APART = SECP_MIDDLE + SECP_SUMS + SECP_WIDE /* 1 once a difference was shown */,
-    SECP_INVERSE /* of a limb of the difference */,
-    SECP_COLUMNS = SECP_INVERSE + 2
+    SECP_Y2_ADDRESS = SECP_POINTER + 8,
+    SECP_NORM /* the sum of the squares of the run's digits */,
+    SECP_NORM_INVERSE,
+    SECP_AT /* each word of x1, y1, x2, y2: the time before, the gap */,
+    SECP_BYTE = SECP_AT + 4 * SECP_LIMBS /* of x1, u, x3 */,
+    SECP_LIMB = SECP_BYTE + 3 * SECP_BYTES /* of y1, y2, y3 */,
+    SECP_SLOPE = SECP_LIMB + 3 * SECP_LIMBS /* digits in [-128, 128) */,
+    SECP_BELOW = SECP_SLOPE + SECP_BYTES /* of each number */,
+    SECP_QUOTIENT = SECP_BELOW + SECP_NUMBERS * SECP_BELOW_COLUMNS /* 17 limbs an equation */,
+    SECP_CARRY = SECP_QUOTIENT + SECP_EQUATIONS * (SECP_LIMBS + 1) /* equation by equation */,
+    SECP_COLUMNS = SECP_CARRY + 63 + 2 * 31
 };
+
+#define SECP_QUOTIENT_OF(equation) (SECP_QUOTIENT + (equation) * (SECP_LIMBS + 1))
+#define SECP_CARRY_OF(equation)                                                                    \
+    (SECP_CARRY + ((equation) == SECP_OF_SLOPE ? 0 : 32 + 31 * (equation)))
 
 void prv_describe_secp(struct air *air);
 
@@ -47,17 +46,16 @@ void prv_describe_secp(struct air *air);
 
 struct prv_secp_call {
     uint32_t ts;
-    bool doubles;
+    uint32_t number; /* enum td_chip */
     uint32_t arguments[4];
     uint32_t before[4][NUMBER_WORDS]; /* x1, y1, x2, y2 */
     uint32_t numbers[SECP_NUMBERS][NUMBER_WORDS];
+    uint32_t slope[NUMBER_WORDS]; /* its digits plus SECP_DIGIT_BIAS, as bytes */
 };
 
-/* Products of all kinds, and what asks for most of them. */
 struct prv_secp_trace {
-    struct prv_mulmod_trace *products;
     struct prv_secp_call *calls;
-    uint32_t call_count, cap; /* cap: calls */
+    uint32_t call_count, cap;
 };
 
-extern const struct call_chip PRV_CALL_SECP; /* tables mulmod, secp; its trace: a prv_secp_trace */
+extern const struct call_chip PRV_CALL_SECP; /* its trace: a prv_secp_trace */

@@ -1,114 +1,124 @@
-/* The rows that a sum of points becomes; C and CUDA at once (step.h). */
+/* The row that a sum of points becomes; C and CUDA at once (step.h). */
 #pragma once
 
+#include "executor/chips.h"
 #include "prover/machine/secp.h"
 
-#define SECP_COORDINATES 6u
+#define SECP_TERMS (2 * SECP_BYTES)
+#define SECP_MINUS_INVERSE 0xCACFu /* -1 / 977 modulo 2^16 */
 
-/* 2^256 - 2^32 - 977, least significant word first (SEC 2, secp256k1). */
-PRV_ROW_TABLE uint32_t SECP_PRIME[NUMBER_WORDS] = {0xFFFFFC2F, 0xFFFFFFFE, 0xFFFFFFFF, 0xFFFFFFFF,
-                                                   0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF, 0xFFFFFFFF};
-
-/* What is 0 modulo p, and not below 0: how often each number counts, when adding and doubling. */
-/* clang-format off */
-PRV_ROW_TABLE int8_t SECP_TIMES[SECP_SUMS][2][SECP_NUMBERS] = {
-   /* x1  y1  x2  y2  x3  y3  slope  run  rise  square  back  drop */
-    {{ 0,  1,  0, -1,  0,  0,     0,   0,    1,      0,    0,    0},
-     { 0,  0,  0,  3,  0,  0,     0,   0,   -1,      0,    0,    0}},
-    {{ 1,  0,  1,  0,  1,  0,     0,   0,    0,     -1,    0,    0},
-     { 1,  0,  1,  0,  1,  0,     0,   0,    0,     -1,    0,    0}},
-    {{ 1,  0, -1,  0,  0,  0,     0,   1,    0,      0,    0,    0},
-     { 0,  2,  0,  0,  0,  0,     0,  -1,    0,      0,    0,    0}},
-    {{-1,  0,  0,  0,  1,  0,     0,   0,    0,      0,    1,    0},
-     {-1,  0,  0,  0,  1,  0,     0,   0,    0,      0,    1,    0}},
-    {{ 0,  1,  0,  0,  0,  1,     0,   0,    0,      0,    0,   -1},
-     { 0,  1,  0,  0,  0,  1,     0,   0,    0,      0,    0,   -1}},
-};
-/* clang-format on */
-
-PRV_ROW_FN int64_t limb_of(const uint32_t *words, uint32_t i)
+PRV_ROW_FN void secp_below_prime(uint32_t *cells, size_t stride, uint32_t column,
+                                 const uint32_t *number)
 {
-    return words[i / 2] >> i % 2 * 16 & UINT16_MAX;
-}
-
-PRV_ROW_FN void put_carry(uint32_t *cells, size_t stride, uint32_t first, uint32_t which,
-                          int64_t carry)
-{
-    int64_t more = carry / 2; /* of 2 and -2 half */
-    put_cell(cells, stride, first + which, put_signed(carry - more));
-    if (which < SECP_WIDE)
-        put_cell(cells, stride, first + SECP_SUMS + which, put_signed(more));
-}
-
-/* The carries of a sum that is `turns` times p; false when it is not. */
-PRV_ROW_FN bool secp_carries(uint32_t *cells, size_t stride, const struct prv_secp_call *c,
-                             uint32_t which, uint32_t turns)
-{
-    int64_t carry = 0, rest = 0;
-    PRV_ROW_ROLLED
-    for (uint32_t i = 0; i < 2 * NUMBER_WORDS; i++) {
-        put_carry(cells + i / 2, stride, i % 2 == 0 ? SECP_CARRY : SECP_MIDDLE, which, carry);
-        put_cell(cells + i / 2, stride, SECP_TURNS + which, turns);
-        carry -= turns * limb_of(SECP_PRIME, i);
-        for (uint32_t k = 0; k < SECP_NUMBERS; k++)
-            carry += SECP_TIMES[which][c->doubles][k] * limb_of(c->numbers[k], i);
-        rest |= carry & UINT16_MAX;
-        carry >>= 16;
+    int32_t carry = 0, room = 0;
+    for (uint32_t k = 0; k < 3; k++) {
+        carry = (limb_of(number, k) + (k == 0 ? 977 : k == 2) + carry) >> 16;
+        put_cell(cells, stride, column + k, (uint32_t)carry);
     }
-    return carry == 0 && rest == 0;
+    if (carry == 0)
+        return;
+    for (uint32_t k = 3; k < SECP_LIMBS; k++)
+        room += UINT16_MAX - limb_of(number, k);
+    put_cell(cells, stride, column + 3, row_inverse((uint32_t)room));
 }
 
-/* The first limb that differs. */
-PRV_ROW_FN void secp_apart(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
+/* Quotient and carries of a multiple of p, which is the sum of terms[j] 2^(8 j).  The division is
+ * exact, so it runs from the lowest limb up.  The terms are zero afterwards. */
+PRV_ROW_FN void secp_multiple(uint32_t *cells, size_t stride, uint32_t equation, int32_t *terms)
 {
-    const uint32_t *a = c->numbers[c->doubles ? SECP_Y1 : SECP_X2];
-    int64_t gap;
-    uint32_t i = 0;
+    uint32_t column = SECP_CARRY_OF(equation);
+    int32_t carry = 0;
     PRV_ROW_ROLLED
-    for (;; i++) {
-        gap = limb_of(a, i) - (c->doubles ? 0 : limb_of(c->numbers[SECP_X1], i));
-        if (gap != 0 || i == 2 * NUMBER_WORDS - 1)
-            break;
+    for (uint32_t k = 0; k < SECP_TERMS / 2; k++, terms += 2) {
+        int32_t low = terms[0] + carry, high = terms[1];
+        if (k <= SECP_LIMBS) {
+            uint32_t limb = (uint32_t)low + 256u * (uint32_t)high;
+            int32_t q = (int32_t)(limb * SECP_MINUS_INVERSE & UINT16_MAX);
+            if (k == SECP_LIMBS)
+                q -= q >> 15 << 16;
+            else
+                terms[SECP_BYTES] -= q;
+            put_cell(cells, stride, SECP_QUOTIENT_OF(equation) + k, put_signed(q));
+            low -= 47 * q;
+            high += 4 * q;
+            terms[4] += q;
+        }
+        if (equation == SECP_OF_SLOPE)
+            put_cell(cells, stride, column++, put_signed(low / 256));
+        carry = (low / 256 + high) / 256;
+        if (k + 1 < SECP_TERMS / 2)
+            put_cell(cells, stride, column++, put_signed(carry));
+        terms[0] = terms[1] = 0;
     }
-    put_cell(cells + i / 2, stride, SECP_INVERSE + i % 2, row_inverse(put_signed(gap)));
-    for (i = i / 2 + 1; i < NUMBER_WORDS; i++)
-        put_cell(cells + i, stride, SECP_APART, 1);
 }
 
-PRV_ROW_FN void secp_word(uint32_t *cells, size_t stride, const struct prv_secp_call *c, uint32_t i)
+/* Adds `factor` times a number to the terms. */
+PRV_ROW_FN void secp_add_limbs(int32_t *terms, const uint32_t *number, int32_t factor)
 {
-    uint32_t pointer = c->arguments[i / 2 % 2];
-    put_cell(cells, stride, SECP_WORD + i, 1);
-    put_cell(cells, stride, SECP_DOUBLE, c->doubles);
-    put_cell(cells, stride, SECP_TS, c->ts);
-    for (uint32_t k = 0; k < 4; k++)
-        put_word(cells, stride, SECP_POINTER + 2 * k, c->arguments[k]);
-    if (i < (c->doubles ? 2 : 4))
-        put_cell(cells, stride, SECP_CHECKED,
-                 i % 2 == 0 ? (pointer & UINT16_MAX) / 4 : pointer >> 16);
-    for (uint32_t k = 0; k < (c->doubles ? 2 : 4); k++)
-        put_access(cells, stride, SECP_AT + 2 * k, c->ts + 4 + (k < 2 ? 3 : 1), c->before[k][i]);
-    for (uint32_t k = 0; k < SECP_NUMBERS; k++)
-        put_word(cells, stride, SECP_NUMBER + 2 * k, c->numbers[k][i]);
+    PRV_ROW_ROLLED
+    for (uint32_t k = 0; k < SECP_LIMBS; k++)
+        terms[2 * (size_t)k] += factor * limb_of(number, k);
 }
 
-/* Fill the eight rows of a call; cells are zero before. */
+PRV_ROW_FN void secp_equations(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
+{
+    const bool doubles = c->number == TD_CHIP_SECP_DOUBLE;
+    int16_t x[3][SECP_BYTES], slope[SECP_BYTES], run[SECP_BYTES], back[SECP_BYTES];
+    int32_t terms[SECP_TERMS] = {0}, norm = 0;
+
+    PRV_ROW_ROLLED
+    for (uint32_t i = 0; i < 3; i++)
+        put_bytes(cells, stride, SECP_BYTE + SECP_BYTES * i, x[i], c->numbers[i], NUMBER_WORDS, 0);
+    put_bytes(cells, stride, SECP_SLOPE, slope, c->slope, NUMBER_WORDS, SECP_DIGIT_BIAS);
+    for (uint32_t i = 0; i < SECP_BYTES; i++) {
+        run[i] = (int16_t)(x[SECP_U][i] - (doubles ? 0 : x[SECP_X1][i]));
+        back[i] = (int16_t)(x[SECP_X1][i] - x[SECP_X3][i]);
+        norm += run[i] * run[i];
+    }
+    put_cell(cells, stride, SECP_NORM, (uint32_t)norm);
+    put_cell(cells, stride, SECP_NORM_INVERSE, row_inverse((uint32_t)norm));
+
+    add_products(terms, slope, run, SECP_BYTES, doubles ? 2 : 1);
+    add_products(terms, x[SECP_X1], x[SECP_X1], SECP_BYTES, doubles ? -3 : 0);
+    secp_add_limbs(terms, c->numbers[SECP_Y1], doubles ? 0 : 1);
+    secp_add_limbs(terms, c->numbers[SECP_Y2], c->number == TD_CHIP_SECP_SUB_XY ? 1 : -1);
+    secp_multiple(cells, stride, SECP_OF_SLOPE, terms);
+
+    add_products(terms, slope, slope, SECP_BYTES, 1);
+    secp_add_limbs(terms, c->numbers[SECP_X1], -1);
+    secp_add_limbs(terms, c->numbers[doubles ? SECP_X1 : SECP_U], -1);
+    secp_add_limbs(terms, c->numbers[SECP_X3], -1);
+    secp_multiple(cells, stride, SECP_OF_X, terms);
+
+    add_products(terms, slope, back, SECP_BYTES, 1);
+    secp_add_limbs(terms, c->numbers[SECP_Y1], -1);
+    secp_add_limbs(terms, c->numbers[SECP_Y3], -1);
+    secp_multiple(cells, stride, SECP_OF_Y, terms);
+}
+
+/* Cells are zero before. */
 PRV_ROW_FN void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
 {
+    const bool doubles = c->number == TD_CHIP_SECP_DOUBLE, split = c->number >= TD_CHIP_SECP_ADD_XY;
+
+    put_cell(cells, stride, SECP_ON, 1);
+    put_cell(cells, stride, SECP_DOUBLES, doubles);
+    put_cell(cells, stride, SECP_SPLIT, split);
+    put_cell(cells, stride, SECP_NEGATES, c->number == TD_CHIP_SECP_SUB_XY);
+    put_cell(cells, stride, SECP_TS, c->ts);
+    put_limbs(cells, stride, SECP_POINTER, c->arguments, 4);
+    if (!doubles)
+        put_cell(cells, stride, SECP_Y2_ADDRESS,
+                 split ? c->arguments[2] : c->arguments[1] + SECP_BYTES);
     PRV_ROW_ROLLED
-    for (uint32_t i = 0; i < NUMBER_WORDS; i++)
-        secp_word(cells + i, stride, c, i);
+    for (uint32_t k = 0; k < (doubles ? 2u : 4u); k++)
+        put_number_access(cells, stride, SECP_AT + SECP_LIMBS * k, c->ts + 4 + (k < 2 ? 3 : k - 1),
+                          c->before[k], NUMBER_WORDS);
     PRV_ROW_ROLLED
-    for (uint32_t i = 0; i < SECP_COORDINATES; i++)
-        put_less(cells, stride, SECP_LESS + LESS_COLUMNS * i, c->numbers[i], SECP_PRIME,
-                 NUMBER_WORDS);
+    for (uint32_t i = 0; i < 3; i++)
+        put_limbs(cells, stride, SECP_LIMB + SECP_LIMBS * i, c->numbers[SECP_Y1 + i], NUMBER_WORDS);
     PRV_ROW_ROLLED
-    for (uint32_t i = 0; i < SECP_SUMS; i++) {
-        PRV_ROW_ROLLED
-        for (uint32_t turns = 0; turns < 3; turns++) {
-            if (secp_carries(cells, stride, c, i, turns))
-                break;
-        }
-    }
-    secp_apart(cells, stride, c);
+    for (uint32_t i = 0; i < SECP_NUMBERS; i++)
+        secp_below_prime(cells, stride, SECP_BELOW + SECP_BELOW_COLUMNS * i, c->numbers[i]);
+    secp_equations(cells, stride, c);
 }

@@ -34,7 +34,8 @@ static void fill_input(uint32_t *input, uint64_t seed)
 const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT] = {
     TD_CHIP_SECP_DOUBLE, TD_CHIP_SECP_ADD,    TD_CHIP_KECCAKF,     TD_CHIP_U256_MULMOD,
     TD_CHIP_U256_MULSUB, TD_CHIP_U256_MULADD, TD_CHIP_U384_MULMOD, TD_CHIP_U384_MULSUB,
-    TD_CHIP_U384_MULADD, TD_CHIP_P2_PATH,     TD_CHIP_P2_ABSORB};
+    TD_CHIP_U384_MULADD, TD_CHIP_P2_PATH,     TD_CHIP_P2_ABSORB,   TD_CHIP_U256_MULDIV,
+    TD_CHIP_SECP_SUB_XY, TD_CHIP_SECP_ADD_XY};
 
 /* One call, the i-th of its number. */
 static void emit_call(struct random_program *p, uint32_t number, uint32_t i)
@@ -51,6 +52,11 @@ static void emit_call(struct random_program *p, uint32_t number, uint32_t i)
         [TD_CHIP_U384_MULMOD] = {STATES + 0x440, words, words + 32, modulus},
         [TD_CHIP_U384_MULADD] = {STATES + 0x440, words, words + 32, modulus},
         [TD_CHIP_U384_MULSUB] = {STATES + 0x440, words, words + 32, modulus},
+        /* Behind the short modulus are zeros: 2^256. */
+        [TD_CHIP_U256_MULDIV] = {STATES + 0x480, words, words + 32,
+                                 i % 2 == 0 ? STATES + 0x540 : modulus},
+        [TD_CHIP_SECP_ADD_XY] = {AT_POINTS, AT_POINTS + 2 * POINTS + 32, AT_POINTS + 2 * POINTS},
+        [TD_CHIP_SECP_SUB_XY] = {AT_POINTS, AT_POINTS + 2 * POINTS, AT_POINTS + 32},
         [TD_CHIP_KECCAKF] = {STATES + 0x600},
         [TD_CHIP_SECP_ADD] = {AT_POINTS, AT_POINTS + 2 * POINTS},
         [TD_CHIP_SECP_DOUBLE] = {AT_POINTS},

@@ -13,7 +13,7 @@ struct victim {
 #define VICTIM_INPUT_WORDS 2080u
 
 /* Every call but halt, in the order that the program makes them. */
-#define VICTIM_CALL_COUNT 11u
+#define VICTIM_CALL_COUNT 14u
 extern const enum td_chip VICTIM_CALLS[VICTIM_CALL_COUNT];
 
 /* The program, and the input that it reads.

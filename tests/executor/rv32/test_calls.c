@@ -174,8 +174,9 @@ Test(rv32_calls, mulmod)
         cr_expect_arr_eq(b.m.ram, ROWS[i].a, 32, "inputs stay");
         box_close(&b);
     }
-    open_call(&b, TD_CHIP_U256_MULMOD, RAM + 96, RAM, RAM, RAM + 64);
+    open_call(&b, TD_CHIP_U256_MULSUB, RAM, RAM, RAM, RAM + 64);
     fill(ram_words(&b, RAM), 8, 3);
+    *ram_words(&b, RAM + 64) = 1;
     expect_trap(&b, RV32_STOP_CALL_MODULUS, RAM + 64);
     /* out over a modulus, and all four in one place: inputs are read first */
     open_call(&b, TD_CHIP_U256_MULMOD, RAM, RAM, RAM, RAM);

@@ -3,7 +3,6 @@
 #include <criterion/criterion.h>
 
 #include "executor/rv32/units.h"
-#include "prover/machine/mulmod.h"
 #include "prover/machine/rows.h"
 #include "tests/prover/victim.h"
 
@@ -35,12 +34,7 @@ static void on_row(void *self, const struct rv32_machine *m, const struct rv32_r
     uint64_t units = rv32_call_units(m);
     (void)row;
     for (uint32_t n = 1; n < RV32_CALL_COUNT; n++) {
-        /* Quotients of more words than the modulus take more rows; no guest has them. */
-        struct rv32_modular op;
-        bool is_long = rv32_modular_of_call(&op, n);
-        const uint32_t table = op.words == MULMOD_WORDS ? PRV_TABLE_MULMOD : PRV_TABLE_MULMOD_WIDE;
-        is_long = is_long && rows[table] - s->rows[table] > op.words;
-        if (m->calls[n] == s->calls[n] || is_long)
+        if (m->calls[n] == s->calls[n])
             continue;
         double factor = (double)(units - s->units) / worth(s, rows);
         if (s->loosest[n] == 0 || factor < s->loosest[n])
