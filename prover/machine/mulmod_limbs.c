@@ -32,7 +32,7 @@ static void karatsuba(struct air_x *out, const struct air_x *a, const struct air
                       uint32_t count, convolver *of_halves)
 {
     const uint32_t half = count / 2;
-    struct air_x sums[2][NUMBER_BYTES_MAX / 2], middle[NUMBER_BYTES_MAX];
+    struct air_x sums[2][NUMBER_BYTES_MAX / 2] = {0}, middle[NUMBER_BYTES_MAX];
 
     for (uint32_t i = 0; i < half; i++) {
         sums[0][i] = x_add(a[i], a[half + i]);

@@ -108,13 +108,12 @@ static bool depends(const struct search *s, const struct cell_set *set, uint32_t
 
 /* ---- is it one? */
 
-/* The half of what rows say of state that they take from others, or put.  Products count as taken
- * by both sides: who has them checked goes by them, and a factor may be a hint. */
+/* The half of what rows say of state that they take from others, or put. */
 static void select_half(struct sayings *out, const struct sayings *all, bool takes)
 {
     out->count = 0;
     for (uint32_t i = 0; i < all->count; i++) {
-        bool taken = all->at[i].multiplicity > TD_KB_P / 2 || all->at[i].bus == BUS_PRODUCT;
+        bool taken = all->at[i].multiplicity > TD_KB_P / 2;
         if (taken == takes)
             out->at[out->count++] = all->at[i];
     }

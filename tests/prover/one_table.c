@@ -62,16 +62,11 @@ static bool is_lookup(uint32_t bus)
            bus == BUS_AND || bus == BUS_TOP;
 }
 
-static bool row_holds(struct one_table *t, uint32_t row)
+bool one_table_in_range(struct one_table *t, uint32_t row)
 {
     struct air_row at;
     air_row_init(&at, &t->rows, t->frame);
     air_row_load(&at, row);
-    uint32_t broken = air_row_check(&at);
-    if (broken < t->chip.own_constraints) {
-        snprintf(t->fault, sizeof t->fault, "row %u: %s", row, t->chip.constraint_names[broken]);
-        return false;
-    }
     air_row_says(&at, t->said);
     const struct td_kb *say = t->said;
     for (uint32_t i = 0; i < t->chip.interaction_count; i++) {
@@ -84,6 +79,19 @@ static bool row_holds(struct one_table *t, uint32_t row)
         say += 1 + what->length;
     }
     return true;
+}
+
+static bool row_holds(struct one_table *t, uint32_t row)
+{
+    struct air_row at;
+    air_row_init(&at, &t->rows, t->frame);
+    air_row_load(&at, row);
+    uint32_t broken = air_row_check(&at);
+    if (broken < t->chip.own_constraints) {
+        snprintf(t->fault, sizeof t->fault, "row %u: %s", row, t->chip.constraint_names[broken]);
+        return false;
+    }
+    return one_table_in_range(t, row);
 }
 
 bool one_table_holds(struct one_table *t)

@@ -25,6 +25,8 @@ void one_table_free(struct one_table *t);
 bool one_table_holds(struct one_table *t);
 /* The same for the rows that a cell of row `row` has a part in: itself and the one before. */
 bool one_table_holds_at(struct one_table *t, uint32_t row);
+/* The lookups of one row alone. */
+bool one_table_in_range(struct one_table *t, uint32_t row);
 
 /* Of all that one row says to tables that are no lookup tables. */
 uint64_t one_table_story(struct one_table *t, uint32_t row);

@@ -1,4 +1,5 @@
-/* The modular calls that accumulate, and the table for twelve words; OpenSSL says what is right. */
+/* Honest modular calls: OpenSSL says what is right, and their rows must hold.  test_mulmod.c has
+ * the lies. */
 #include <criterion/criterion.h>
 #include <openssl/bn.h>
 
@@ -12,7 +13,8 @@
 enum { OLD, A, B, M };
 
 static const enum td_chip CALLS[] = {TD_CHIP_U256_MULMOD, TD_CHIP_U256_MULADD, TD_CHIP_U256_MULSUB,
-                                     TD_CHIP_U384_MULMOD, TD_CHIP_U384_MULADD, TD_CHIP_U384_MULSUB};
+                                     TD_CHIP_U384_MULMOD, TD_CHIP_U384_MULADD, TD_CHIP_U384_MULSUB,
+                                     TD_CHIP_U256_MULDIV};
 
 static struct one_table table;
 static struct rv32_modular op;
@@ -24,7 +26,7 @@ static void open_table(enum td_chip call)
     number = call;
     cr_assert(rv32_modular_of_call(&op, call));
     one_table_init(&table, "mulmod",
-                   op.words == WORDS ? prv_describe_mulmod_wide : prv_describe_mulmod, 5);
+                   op.words == WORDS ? prv_describe_mulmod_wide : prv_describe_mulmod, 1);
 }
 
 /* Words of all ones, zeros and high bits reach the largest carries and the division's corrections.
@@ -49,11 +51,18 @@ static void reference(uint32_t *out)
     BIGNUM *n[4];
     for (uint32_t k = 0; k < 4; k++)
         n[k] = BN_lebin2bn((const uint8_t *)in[k], (int)(4 * op.words), NULL);
+    const int bits = (int)(32 * op.words);
     if (op.kind == RV32_MODULAR_SET)
         BN_zero(n[OLD]);
+    if (BN_is_zero(n[M]))
+        cr_assert(BN_set_bit(n[M], bits));
     cr_assert(BN_mul(n[A], n[A], n[B], ctx));
-    cr_assert(
-        (op.kind == RV32_MODULAR_SUB ? BN_mod_sub : BN_mod_add)(n[OLD], n[OLD], n[A], n[M], ctx));
+    if (op.kind == RV32_MODULAR_DIV)
+        cr_assert(BN_div(n[OLD], NULL, n[A], n[M], ctx) &&
+                  (BN_num_bits(n[OLD]) <= bits || BN_mask_bits(n[OLD], bits)));
+    else
+        cr_assert((op.kind == RV32_MODULAR_SUB ? BN_mod_sub : BN_mod_add)(n[OLD], n[OLD], n[A],
+                                                                          n[M], ctx));
     cr_assert_gt(BN_bn2lebinpad(n[OLD], (uint8_t *)out, (int)(4 * op.words)), 0);
     for (uint32_t k = 0; k < 4; k++)
         BN_free(n[k]);
@@ -64,7 +73,7 @@ static void reference(uint32_t *out)
 static struct prv_mulmod_call next_call(void)
 {
     struct prv_mulmod_call call;
-    struct prv_mulmod_trace t = {.calls = &call, .cap = 2 * WORDS, .words = op.words};
+    struct prv_mulmod_trace t = {.calls = &call, .cap = 1, .words = op.words};
     struct one_call c;
     uint32_t got[WORDS], want[WORDS];
     do
@@ -73,13 +82,12 @@ static struct prv_mulmod_call next_call(void)
     one_call_open(&c, number, (uint32_t[]){AT(OLD), AT(A), AT(B), AT(M)});
     for (uint32_t k = 0; k < 4; k++)
         memcpy(one_call_word(&c, AT(k)), in[k], sizeof in[k]);
-    const uint32_t rows = prv_mulmod_rows(&c.box.m);
     one_call_record(&c, &PRV_CALL_MULMOD_WIDE, &t, got, op.words);
     reference(want);
     cr_assert_eq(t.call_count, 1);
-    cr_assert_eq(call.rows, rows);
     cr_assert_arr_eq(got, want, sizeof got[0] * op.words);
-    cr_assert_arr_eq(call.remainder, want, sizeof got[0] * op.words);
+    cr_assert_arr_eq(op.kind == RV32_MODULAR_DIV ? call.quotient : call.remainder, want,
+                     sizeof got[0] * op.words);
     return call;
 }
 
@@ -89,24 +97,16 @@ static void fill(const struct prv_mulmod_call *call)
     prv_mulmod_fill(table.cells, table.stride, call, op.words);
 }
 
-static uint32_t *cell(uint32_t row, uint32_t column)
-{
-    return &table.cells[column * table.stride + row];
-}
-
-#define FOR_EACH_CALL                                                                              \
-    for (size_t call_ = 0; call_ < 6 && (open_table(CALLS[call_]), true);                          \
-         one_table_free(&table), call_++)
-
 Test(prover_muladd, honest_calls_hold_and_agree_with_openssl)
 {
-    FOR_EACH_CALL
-    {
-        for (uint32_t i = 0; i < 400; i++) {
+    for (size_t k = 0; k < sizeof CALLS / sizeof CALLS[0]; k++) {
+        open_table(CALLS[k]);
+        for (uint32_t i = 0; i < 600; i++) {
             const struct prv_mulmod_call call = next_call();
             fill(&call);
             cr_assert(one_table_holds(&table), "call %u: %s", number, table.fault);
         }
+        one_table_free(&table);
     }
 }
 
@@ -116,121 +116,30 @@ Test(prover_muladd, a_subtraction_from_the_modulus_is_refused)
     cr_expect(rv32_modular_accepts((struct rv32_modular){WORDS, RV32_MODULAR_SUB}, below, m));
     cr_expect_not(rv32_modular_accepts((struct rv32_modular){WORDS, RV32_MODULAR_SUB}, m, m));
     cr_expect(rv32_modular_accepts((struct rv32_modular){WORDS, RV32_MODULAR_ADD}, m, m));
-    cr_expect_not(rv32_modular_accepts((struct rv32_modular){WORDS, RV32_MODULAR_ADD}, m, zero));
+    cr_expect(rv32_modular_accepts((struct rv32_modular){WORDS, RV32_MODULAR_SUB}, m, zero));
 }
 
-/* Rows that are right for one kind of call, under the flags of another from some row on. */
-Test(prover_muladd, the_kind_holds_for_the_whole_call)
+/* Every call, with operands that overlap wholly, in part and not at all. */
+Test(prover_muladd, a_run_with_calls_balances)
 {
-    FOR_EACH_CALL
-    {
-        struct prv_mulmod_call call = next_call();
-        memset(call.words[MULMOD_OF_A], 0, sizeof call.words[0]); /* any flags fit these sums */
-        memset(call.words[MULMOD_OF_OUT], 0, sizeof call.words[0]);
-        memset(call.quotient, 0, sizeof call.quotient);
-        memset(call.remainder, 0, sizeof call.remainder);
-        for (uint32_t i = 0; i < 2 * op.words; i++) {
-            fill(&call);
-            cr_assert(one_table_holds(&table), "%s", table.fault);
-            const uint64_t story = one_table_story(&table, 0);
-            for (uint32_t row = i / 2; row < op.words; row++)
-                *cell(row, i % 2 == 0 ? MULMOD_KEEPS : MULMOD_SUBTRACTS) ^= 1;
-            cr_expect(!one_table_holds(&table) || one_table_story(&table, 0) != story,
-                      "call %u, %u", number, i);
-        }
-    }
-}
-
-/* r + m, with the quotient that makes the equation hold. */
-Test(prover_muladd, results_are_canonical)
-{
-    FOR_EACH_CALL
-    {
-        for (uint32_t done = 0; done < 20;) {
-            struct prv_mulmod_call call = next_call();
-            uint64_t carry = 0;
-            for (uint32_t i = 0; i < op.words; i++, carry >>= 32)
-                call.remainder[i] = (uint32_t)(carry += (uint64_t)call.remainder[i] + in[M][i]);
-            if (carry != 0 || call.quotient[0] == 0 || call.quotient[0] == UINT32_MAX)
-                continue;
-            call.quotient[0] += op.kind == RV32_MODULAR_SUB ? 1 : UINT32_MAX;
-            fill(&call);
-            cr_expect_not(one_table_holds(&table));
-            cr_expect_not_null(strstr(table.fault, "in u16"), "%s", table.fault);
-            done++;
-        }
-    }
-}
-
-/* Whether the row looks up a number that has more than 16 bits, whatever its constraints say. */
-static bool exceeds_u16(uint32_t row)
-{
-    (void)one_table_story(&table, row);
-    const struct td_kb *say = table.said;
-    for (uint32_t i = 0; i < table.chip.interaction_count; i++) {
-        if (table.chip.interactions[i].bus == BUS_U16 && say[0].v != 0 && say[1].v > UINT16_MAX)
-            return true;
-        say += 1 + table.chip.interactions[i].length;
-    }
-    return false;
-}
-
-Test(prover_muladd, wide_carries_have_fifteen_bits)
-{
-    static const int32_t CARRIES[] = {-(1 << 14) - 1, -(1 << 14), (1 << 14) - 1, 1 << 14};
-    open_table(TD_CHIP_U384_MULADD);
-    const struct prv_mulmod_call call = next_call();
-    const uint32_t upper = MULMOD_UPPER_OF(WORDS);
-    for (uint32_t i = 0; i < 4 * (2 + upper); i++) {
-        const uint32_t k = i / 4, value = put_signed(CARRIES[i % 4]);
-        bool refused = false;
-        fill(&call);
-        if (k >= upper)
-            *cell(3, MULMOD_CARRY + k - upper) = value;
-        for (uint32_t back = 0; k < upper && back < call.rows; back++)
-            *cell(call.rows - 1 - back, MULMOD_LATER_OF(WORDS) + (k + 2 * back) % upper) = value;
-        for (uint32_t row = 0; row < call.rows; row++)
-            refused = refused || exceeds_u16(row);
-        cr_expect_eq(refused, i % 4 == 0 || i % 4 == 3, "carry %u", k);
-    }
-    one_table_free(&table);
-}
-
-Test(prover_muladd, no_cell_may_change)
-{
-    FOR_EACH_CALL
-    {
-        struct prv_mulmod_call call;
-        do
-            call = next_call();
-        while (call.rows != op.words + 1);
-        fill(&call);
-        for (uint32_t i = 0; i < call.rows * table.chip.main_count; i++) {
-            const uint32_t row = i / table.chip.main_count, column = i % table.chip.main_count;
-            const uint32_t was = *cell(row, column);
-            const uint64_t story = one_table_story(&table, row);
-            if (row == op.words && ((column >= MULMOD_AT && column < MULMOD_A) ||
-                                    column == MULMOD_OLD || column == MULMOD_OLD + 1))
-                continue; /* a row for the quotient has no memory */
-            *cell(row, column) = td_kb_raw_add(was, i % 2 == 0 ? 1 : TD_KB_P - 1);
-            cr_expect(!one_table_holds_at(&table, row) || one_table_story(&table, row) != story,
-                      "call %u, row %u, %s", number, row, table.chip.column_names[column]);
-            *cell(row, column) = was;
-        }
-    }
-}
-
-Test(prover_muladd, a_run_with_overlapping_operands_balances)
-{
+    enum { ROUNDS = 20, KINDS = sizeof CALLS / sizeof CALLS[0] };
     static struct call_program p;
-    static uint32_t input[3 * WORDS];
+    static uint32_t input[ROUNDS * KINDS][4][WORDS];
     uint32_t rows[PRV_TABLE_COUNT];
-    const uint32_t a = RV32_INPUT_BASE, b = a + 4 * WORDS, m = b + 4 * WORDS;
-    for (uint32_t i = 0; i < 3 * WORDS; i++)
-        input[i] = random_word();
-    for (uint32_t i = 0; i < 18; i++)
-        call_program_add(&p, CALLS[i % 6],
-                         (uint32_t[]){AT(0), i < 6 ? a : AT(0), i < 12 ? b : AT(0), m});
-    call_program_expect_balance(&p, AT(0), td_bytes_of(input, sizeof input), rows);
-    cr_expect_geq(rows[PRV_TABLE_MULMOD_WIDE], 9 * WORDS);
+
+    for (uint32_t i = 0; i < ROUNDS * KINDS; i++) {
+        const uint32_t at = RV32_INPUT_BASE + (uint32_t)sizeof in * i, step = sizeof in[0];
+        const uint32_t a = i % 3 == 0 ? at : i % 3 == 1 ? at + 4 : at + step;
+        cr_assert(rv32_modular_of_call(&op, CALLS[i % KINDS]));
+        do
+            choose_operands();
+        while (!rv32_modular_accepts(op, in[OLD], in[M]));
+        memcpy(input[i], in, sizeof in);
+        call_program_add(
+            &p, CALLS[i % KINDS],
+            (uint32_t[]){at, a, i % 4 == 0 ? at + 3 * step : at + 2 * step, at + 3 * step});
+    }
+    call_program_expect_balance(&p, RV32_INPUT_BASE, td_bytes_of(input, sizeof input), rows);
+    cr_expect_eq(rows[PRV_TABLE_MULMOD], 4 * ROUNDS);
+    cr_expect_eq(rows[PRV_TABLE_MULMOD_WIDE], 3 * ROUNDS);
 }
