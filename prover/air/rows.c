@@ -5,6 +5,8 @@
 
 #define VECTOR_ROWS 16u /* a multiple of every path's lanes */
 #define SLICE_ROWS 1024u
+#define SHORT_SLICE_ROWS 256u /* of a short table, which may be wide */
+#define SHORT_ROWS 8192u
 #define SLICES_MAX 256u /* of one table's bus columns */
 
 /* ---- choice */
@@ -104,6 +106,8 @@ struct prv_ext air_bus_fill_by(enum prv_path path, const struct air_rows *rows, 
 
     TD_ASSERT(pairs > 0);
     f.phi = bus + PRV_EXT_DEGREE * (pairs - 1) * rows->stride;
+    if (count <= SHORT_ROWS)
+        f.slice_rows = SHORT_SLICE_ROWS;
     while (count / f.slice_rows > SLICES_MAX)
         f.slice_rows *= 2;
     if (count < f.slice_rows)

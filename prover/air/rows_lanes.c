@@ -6,7 +6,10 @@
  * An operation is done for a whole block of rows before the next one, so that interpreting costs
  * little; the block's values stay in the nearest caches.  Own constraints and all that is said lie
  * in F_p; only the buses' constraints need the extension.  Those are the same for every chip
- * (air.h, rule 3), so they are not interpreted. */
+ * (air.h, rule 3), so they are not interpreted.
+ *
+ * What is said is linear, and is computed on plain words.  For the own constraints the block is
+ * turned into Montgomery forms, so that each of their products takes one reduction. */
 #include <string.h>
 
 #include "base/core/assert.h"
@@ -15,7 +18,8 @@
 
 #define BLOCK_ROWS 128u
 #define LINE_WORDS 16u
-#define KEPT 32u /* values set aside */
+#define KEPT 32u         /* values set aside */
+#define COLUMNS_AHEAD 4u /* fetched while one is copied; they share a set of the cache */
 /* Room for 16 rows of the widest chip. */
 #define WORDS ((AIR_FRAME_MAX + KEPT + PRV_EXT_DEGREE + AIR_SELECTOR_COUNT) * 16u)
 
@@ -23,6 +27,7 @@ struct block {
     const struct air_rows *rows;
     uint32_t pitch; /* rows that fit: BLOCK_ROWS, fewer for very wide chips */
     uint32_t first, count;
+    bool montgomery; /* the values are such forms, not plain */
     /* This block's rows of every value in F_p. */
     const uint32_t *at[AIR_FRAME_MAX];
     uint32_t *kept, *flags, *next, *columns, *work; /* `pitch` words for each value */
@@ -31,11 +36,40 @@ struct block {
 
 /* ---- a block's values */
 
-static uint32_t *spread(const struct block *b, uint32_t *to, struct td_kb value)
+LANE_INLINE void scale(uint32_t *to, const uint32_t *a, uint32_t by, uint32_t count)
 {
-    for (uint32_t k = 0; k < b->pitch; k++)
-        to[k] = value.v;
+    vec s = v_set(by);
+    for (uint32_t k = 0; k < count; k += LANES)
+        v_store(to + k, w_reduce(w_scale(v_load(a + k), s)));
+}
+
+LANE_INLINE void copy(uint32_t *to, const uint32_t *from, uint32_t count)
+{
+    for (uint32_t k = 0; k < count; k += LANES)
+        v_store(to + k, v_load(from + k));
+}
+
+static uint32_t *spread(struct block *b, uint32_t *to, uint32_t place, struct td_kb value)
+{
+    const vec word = v_set(b->montgomery ? td_kb_to_mont(value) : value.v);
+    for (uint32_t k = 0; k < b->pitch; k += LANES)
+        v_store(to + k, word);
+    b->at[place] = to;
     return to + b->pitch;
+}
+
+/* Constants and public values in one of the two forms; returns where they end. */
+static uint32_t *set_constants(struct block *b, bool montgomery)
+{
+    const struct air_chip *chip = b->rows->chip;
+    uint32_t *to = b->words;
+
+    b->montgomery = montgomery;
+    for (uint32_t i = 0; i < chip->constant_count; i++)
+        to = spread(b, to, chip->frame.constant + i, chip->constants[i]);
+    for (uint32_t i = 0; i < chip->public_count; i++)
+        to = spread(b, to, chip->frame.publics + i, b->rows->publics[i]);
+    return to;
 }
 
 static void block_init(struct block *b, const struct air_rows *rows)
@@ -45,22 +79,13 @@ static void block_init(struct block *b, const struct air_rows *rows)
     uint32_t work = (uint32_t)f->size - f->work, next = chip->next_count + PRV_EXT_DEGREE;
     uint32_t columns = (uint32_t)chip->fixed_count + chip->main_count;
     uint32_t values = KEPT + AIR_SELECTOR_COUNT + next + columns + work;
-    uint32_t *to = b->words;
 
     b->rows = rows;
     values += (uint32_t)chip->constant_count + chip->public_count;
     b->pitch = BLOCK_ROWS;
     while (values * b->pitch > WORDS)
         b->pitch /= 2;
-    for (uint32_t i = 0; i < chip->constant_count; i++) {
-        b->at[f->constant + i] = to;
-        to = spread(b, to, chip->constants[i]);
-    }
-    for (uint32_t i = 0; i < chip->public_count; i++) {
-        b->at[f->publics + i] = to;
-        to = spread(b, to, rows->publics[i]);
-    }
-    b->kept = to;
+    b->kept = set_constants(b, false);
     b->flags = b->kept + KEPT * b->pitch;
     b->next = b->flags + AIR_SELECTOR_COUNT * b->pitch;
     b->columns = b->next + next * b->pitch;
@@ -95,8 +120,13 @@ static const uint32_t *flags(const struct block *b, enum air_selector selector)
 /* In place, columns a power of two apart would drive each other out of the caches. */
 static void copy_columns(const struct block *b, const uint32_t *from, uint32_t count, uint32_t *to)
 {
-    for (uint32_t i = 0; i < count; i++)
-        memcpy(to + i * b->pitch, from + i * b->rows->stride + b->first, b->count * sizeof *to);
+    const size_t stride = b->rows->stride;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint32_t *column = from + i * stride + b->first;
+        for (uint32_t k = 0; k < b->count && i + COLUMNS_AHEAD < count; k += LINE_WORDS)
+            __builtin_prefetch(column + COLUMNS_AHEAD * stride + k);
+        copy(to + i * b->pitch, column, b->count);
+    }
 }
 
 static void block_move(struct block *b, uint32_t first, uint32_t left)
@@ -128,35 +158,48 @@ static bool is_constant(const struct air_frame *f, uint32_t place)
     return place < f->fixed || (place >= f->publics && place < f->selector);
 }
 
-static void scale(uint32_t *to, const uint32_t *a, uint32_t by, uint32_t count)
+static void block_to_montgomery(struct block *b)
 {
-    vec s = v_set(by);
-    for (uint32_t k = 0; k < count; k += LANES)
-        v_store(to + k, w_reduce(w_scale(v_load(a + k), s)));
+    const struct air_chip *chip = b->rows->chip;
+    const struct air_frame *f = &chip->frame;
+    const uint32_t columns = (uint32_t)chip->fixed_count + chip->main_count;
+
+    set_constants(b, true);
+    for (uint32_t i = 0; i < columns; i++)
+        scale(b->columns + i * b->pitch, b->at[f->fixed + i], TD_KB_MONT_R2, b->count);
+    for (uint32_t i = 0; i < AIR_SELECTOR_COUNT; i++) {
+        scale(b->flags + i * b->pitch, b->at[f->selector + i], TD_KB_MONT_R2, b->count);
+        b->at[f->selector + i] = b->flags + i * b->pitch;
+    }
+    for (uint32_t i = 0; i < chip->next_count && chip->next[i] < columns; i++) {
+        scale(b->next + i * b->pitch, b->at[f->next + i], TD_KB_MONT_R2, b->count);
+        b->at[f->next + i] = b->next + i * b->pitch;
+    }
 }
 
-static void run(const struct block *b, const struct air_op *op)
+LANE_INLINE void run(const struct block *b, const struct air_op *op)
 {
     const struct air_frame *f = &b->rows->chip->frame;
-    const uint32_t *x = b->at[op->a], *y = b->at[op->b];
+    const uint32_t *x = b->at[op->a], *y = b->at[op->b], count = b->count;
     uint32_t *to = b->work + (uint32_t)(op->to - f->work) * b->pitch;
 
     if (op->code == AIR_ADD) {
-        for (uint32_t k = 0; k < b->count; k += LANES)
+        for (uint32_t k = 0; k < count; k += LANES)
             v_store(to + k, v_add(v_load(x + k), v_load(y + k)));
     } else if (op->code == AIR_SUB) {
-        for (uint32_t k = 0; k < b->count; k += LANES)
+        for (uint32_t k = 0; k < count; k += LANES)
             v_store(to + k, v_sub(v_load(x + k), v_load(y + k)));
+    } else if (b->montgomery) {
+        for (uint32_t k = 0; k < count; k += LANES)
+            v_store(to + k, v_mul(v_load(x + k), v_load(y + k)));
     } else if (is_constant(f, op->a)) {
-        scale(to, y, td_kb_to_mont((struct td_kb){.v = *x}), b->count);
+        scale(to, y, td_kb_to_mont((struct td_kb){.v = *x}), count);
     } else if (is_constant(f, op->b)) {
-        scale(to, x, td_kb_to_mont((struct td_kb){.v = *y}), b->count);
+        scale(to, x, td_kb_to_mont((struct td_kb){.v = *y}), count);
     } else {
-        vec square = v_set(TD_KB_MONT_R2);
-        for (uint32_t k = 0; k < b->count; k += LANES) {
-            vec mont = w_reduce(w_scale(v_load(x + k), square));
-            v_store(to + k, v_mul(mont, v_load(y + k)));
-        }
+        const vec square = v_set(TD_KB_MONT_R2);
+        for (uint32_t k = 0; k < count; k += LANES)
+            v_store(to + k, v_mul(v_scale(v_load(x + k), square), v_load(y + k)));
     }
 }
 
@@ -166,13 +209,14 @@ static const uint32_t *keep(const struct block *b, uint32_t place, uint32_t slot
 {
     if (place < b->rows->chip->frame.work)
         return b->at[place];
-    return memcpy(b->kept + slot * b->pitch, b->at[place], b->count * sizeof *b->kept);
+    copy(b->kept + slot * b->pitch, b->at[place], b->count);
+    return b->kept + slot * b->pitch;
 }
 
 /* ---- weighted sums */
 
-/* to = start + sum of weights[i] at[i]; without a start, to += that.  Weights are Montgomery forms;
- * coefficients of `to` lie `pitch` apart. */
+/* to = start + sum of weights[i] at[i]; without a start, to += that.  Weights or values are
+ * Montgomery forms; coefficients of `to` lie `pitch` apart. */
 LANE_INLINE void weigh(const struct block *b, uint32_t *to, const struct prv_ext *start,
                        const uint32_t *const *at, const struct prv_ext *weights, uint32_t count)
 {
@@ -397,13 +441,13 @@ static void combine(const struct air_rows *rows, struct prv_ext alpha, uint32_t 
 {
     const struct air_chip *chip = rows->chip;
     const struct prv_ext one = to_mont(prv_ext_of_u32(1));
-    struct prv_ext powers[AIR_ASSERTS_MAX], factors[AIR_SAYS_MAX], power = one;
+    struct prv_ext powers[AIR_ASSERTS_MAX], factors[AIR_SAYS_MAX], power = prv_ext_of_u32(1);
     struct speech speech;
     struct block b;
 
-    /* Montgomery forms; the last constraint has power 0. */
+    /* The last constraint has power 0.  Those of the buses are Montgomery forms. */
     for (uint32_t i = chip->constraint_count; i-- > 0; power = prv_ext_mul(power, alpha))
-        powers[i] = power;
+        powers[i] = i < chip->own_constraints ? power : to_mont(power);
     for (uint32_t i = 0; i < chip->interaction_count; i++)
         factors[i] = prv_ext_neg(i % 2 == 0 ? powers[chip->own_constraints + i / 2] : one);
     block_init(&b, rows);
@@ -411,8 +455,10 @@ static void combine(const struct air_rows *rows, struct prv_ext alpha, uint32_t 
     for (uint32_t done = 0; done < count; done += b.count) {
         _Alignas(64) uint32_t total[PRV_EXT_DEGREE * BLOCK_ROWS] = {0};
         block_move(&b, first + done, count - done);
-        combine_own(&b, powers, total);
         combine_buses(&b, &speech, powers + chip->own_constraints, total);
+        block_to_montgomery(&b);
+        combine_own(&b, powers, total);
+        set_constants(&b, false);
         for (unsigned c = 0; c < PRV_EXT_DEGREE; c++)
             memcpy(out[c] + done, total + c * b.pitch, b.count * sizeof *total);
     }

@@ -29,7 +29,8 @@ typedef __m512i vec;
 #define v_sub_64 _mm512_sub_epi64
 #define v_set_64(x) _mm512_set1_epi64((long long)(x))
 #define v_high(x) _mm512_srli_epi64((x), 32)
-#define v_join(even, odd) _mm512_mask_blend_epi32(0xAAAA, (even), (odd))
+/* The upper words of both, in turn. */
+#define v_highs(even, odd) _mm512_mask_shuffle_epi32((odd), 0x5555, (even), _MM_PERM_DDBB)
 /* Lanes of a and b in turn, of their lower or upper halves. */
 #define v_zip_low(a, b)                                                                            \
     _mm512_permutex2var_epi32(                                                                     \
@@ -53,7 +54,7 @@ typedef __m256i vec;
 #define v_sub_64 _mm256_sub_epi64
 #define v_set_64(x) _mm256_set1_epi64x((long long)(x))
 #define v_high(x) _mm256_srli_epi64((x), 32)
-#define v_join(even, odd) _mm256_blend_epi32((even), (odd), 0xAA)
+#define v_highs(even, odd) _mm256_blend_epi32(v_high(even), (odd), 0xAA)
 #else
 #define LANES 1u
 #define LANE_NAME(name) name##_plain
@@ -82,7 +83,7 @@ LANE_INLINE vec v_reduce(vec even, vec odd)
     const vec p = v_set_64(TD_KB_P), inverse = v_set_64(0u - TD_KB_MONT_NEG_INV);
     vec q_even = v_mul_64(v_mul_64(even, inverse), p);
     vec q_odd = v_mul_64(v_mul_64(odd, inverse), p);
-    vec t = v_join(v_high(v_sub_64(even, q_even)), v_sub_64(odd, q_odd));
+    vec t = v_highs(v_sub_64(even, q_even), v_sub_64(odd, q_odd));
     return v_min(t, v_add_raw(t, v_set(TD_KB_P)));
 }
 

@@ -60,3 +60,8 @@ void prv_add_products(uint32_t *sum, const uint32_t *values, const struct prv_ex
 {
     prv_sums_by(prv_path_best())->add_products(sum, values, less, weights, pitch, count);
 }
+
+void prv_butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count)
+{
+    prv_sums_by(prv_path_best())->butterflies(a, b, factors, count);
+}

@@ -28,6 +28,10 @@ void prv_mix_columns(uint32_t *sum, size_t pitch, const uint32_t *const *columns
 void prv_add_products(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
                       const uint32_t *weights, size_t pitch, uint32_t count);
 
+/* With x = factors[0] a[k] and y = factors[1] b[k]: a[k] = x + y, b[k] = factors[2] (x - y), for k
+ * < count.  The factors are Montgomery forms. */
+void prv_butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count);
+
 /* The same on a path of choice, for tests and benchmarks. */
 struct prv_sums_path {
     void (*grow)(uint32_t *weights, size_t pitch, uint32_t have, const struct prv_ext *factor);
@@ -37,6 +41,7 @@ struct prv_sums_path {
                 const uint32_t *weights, uint32_t width, uint32_t count);
     void (*add_products)(uint32_t *sum, const uint32_t *values, const struct prv_ext *less,
                          const uint32_t *weights, size_t pitch, uint32_t count);
+    void (*butterflies)(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count);
 };
 extern const struct prv_sums_path prv_sums_plain, prv_sums_avx2, prv_sums_avx512;
 const struct prv_sums_path *prv_sums_by(enum prv_path path);

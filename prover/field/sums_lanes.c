@@ -110,4 +110,14 @@ static void add_products(uint32_t *sum, const uint32_t *values, const struct prv
     }
 }
 
-const struct prv_sums_path LANE_NAME(prv_sums) = {grow, dot, mix, add_products};
+static void butterflies(uint32_t *a, uint32_t *b, const uint32_t factors[3], uint32_t count)
+{
+    const vec by_a = v_set(factors[0]), by_b = v_set(factors[1]), after = v_set(factors[2]);
+    for (uint32_t k = 0; k < count; k += LANES) {
+        const vec x = v_scale(v_load(a + k), by_a), y = v_scale(v_load(b + k), by_b);
+        v_store(a + k, v_add(x, y));
+        v_store(b + k, v_scale(v_sub(x, y), after));
+    }
+}
+
+const struct prv_sums_path LANE_NAME(prv_sums) = {grow, dot, mix, add_products, butterflies};

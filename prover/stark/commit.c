@@ -107,13 +107,25 @@ struct extension {
     const uint32_t *values, *inverse, *forward[2];
 };
 
-/* All three transforms of a column while the cache has it. */
+static bool is_constant(const uint32_t *column, size_t rows)
+{
+    return memcmp(column, column + 1, (rows - 1) * sizeof *column) == 0;
+}
+
+/* All three transforms of a column while the cache has it.  A constant column, such as any of an
+ * empty table, is its own extension. */
 static void extend(void *ctx, size_t column)
 {
     const struct extension *e = ctx;
     const uint32_t log = e->m->log_rows, at = e->first + (uint32_t)column;
     uint32_t *second = prv_matrix_at(e->m, 1, at);
-    prv_ntt_inverse(second, e->values + (column << log), log, e->inverse);
+    const uint32_t *values = e->values + (column << log);
+    if (is_constant(values, (size_t)1 << log)) {
+        memcpy(prv_matrix_at(e->m, 0, at), values, sizeof *values << log);
+        memmove(second, values, sizeof *values << log);
+        return;
+    }
+    prv_ntt_inverse(second, values, log, e->inverse);
     prv_ntt_forward(prv_matrix_at(e->m, 0, at), second, log, e->forward[0]);
     prv_ntt_forward(second, second, log, e->forward[1]);
 }
@@ -209,13 +221,20 @@ static void from_leaves(void *ctx, size_t task)
     memcpy(s->level + first, runs[0], sizeof runs[0]);
 }
 
+/* Nodes of a task; few where they come with rows, which may be wide. */
+static uint32_t node_run(const struct subtree *s)
+{
+    const uint32_t size = 1u << s->log, run = s->rows[s->log].width > 0 ? LEAF_RUN : NODE_RUN;
+    return size < run ? size : run;
+}
+
 static void from_children(void *ctx, size_t task)
 {
     const struct subtree *s = ctx;
     const uint32_t size = 1u << s->log;
-    const size_t first = task * NODE_RUN;
+    const size_t first = task * node_run(s);
     hash_nodes(s, s->level + first, s->children + first, s->children + first + size, s->log, first,
-               size < NODE_RUN ? size : NODE_RUN);
+               node_run(s));
 }
 
 static bool commit_coset(const struct prv_commitment *c, uint32_t coset, const struct prv_job *job)
@@ -234,7 +253,8 @@ static bool commit_coset(const struct prv_commitment *c, uint32_t coset, const s
     s.level = c->nodes + (root << s.log);
     td_pool_run(job->pool, from_leaves, &s, ((size_t)1 << s.log) / LEAF_RUN);
     while (s.log > 0) {
-        size_t tasks = (((size_t)1 << --s.log) + NODE_RUN - 1) / NODE_RUN;
+        s.log--;
+        const size_t tasks = ((size_t)1 << s.log) / node_run(&s);
         s.children = s.level;
         s.level = c->nodes + (root << s.log);
         td_pool_run(tasks > 1 ? job->pool : NULL, from_children, &s, tasks);

@@ -14,6 +14,7 @@
 #endif
 
 #define GROUP 16u
+#define TILE 4u /* groups */
 #define PARTS (GROUP / LANES)
 #define BLOCK_WORDS (TD_KECCAK_RATE_BYTES / 4)
 
@@ -77,29 +78,50 @@ INLINE void get_word(uint32_t out[GROUP], const struct td_rows *rows, const uint
         for (uint32_t k = 0; k < GROUP; k++)
             out[k] = index == rows->width;
     } else if (rows->row_step == 1 && count == GROUP) {
-        for (uint32_t k = 0; k < GROUP; k++)
-            out[k] = __builtin_bswap32(at[index * rows->word_step + k]);
+        const __m256i order = _mm256_broadcastsi128_si256(
+            _mm_setr_epi8(3, 2, 1, 0, 7, 6, 5, 4, 11, 10, 9, 8, 15, 14, 13, 12));
+        for (uint32_t k = 0; k < GROUP; k += 8) {
+            const void *from = at + index * rows->word_step + k;
+            _mm256_storeu_si256((void *)(out + k),
+                                _mm256_shuffle_epi8(_mm256_loadu_si256(from), order));
+        }
     } else {
         for (uint32_t k = 0; k < count; k++)
             out[k] = __builtin_bswap32(at[index * rows->word_step + k * rows->row_step]);
     }
 }
 
+/* Up to TILE groups side by side, so that several lines of a column are read together. */
+static void hash_tile(struct prv_digest *out, struct group g[TILE], const struct td_rows *rows,
+                      const uint32_t *at, uint32_t count)
+{
+    const uint32_t groups = (count + GROUP - 1) / GROUP;
+    bool last = false;
+
+    for (uint32_t k = 0; k < groups; k++)
+        begin(&g[k], 0x00);
+    for (uint32_t word = 0; !last; word += BLOCK_WORDS) {
+        last = word + BLOCK_WORDS > rows->width;
+        for (uint32_t i = 0; i < BLOCK_WORDS; i++) {
+            for (uint32_t k = 0; k < groups; k++)
+                get_word(g[k].words[i], rows, at + k * GROUP * rows->row_step, word + i,
+                         group_of(count - k * GROUP));
+        }
+        for (uint32_t k = 0; k < groups; k++)
+            absorb(&g[k], last);
+    }
+    for (uint32_t k = 0; k < groups; k++)
+        put_digests(out + k * GROUP, &g[k], group_of(count - k * GROUP));
+}
+
 static void hash_rows(struct prv_digest *out, const struct td_rows *rows, uint32_t count)
 {
-    struct group g = {.words = {{0}}};
-    for (uint32_t done = 0; done < count; done += GROUP) {
-        uint32_t many = group_of(count - done), word = 0;
-        begin(&g, 0x00);
-        for (bool last = false; !last;) {
-            last = word + BLOCK_WORDS > rows->width;
-            for (uint32_t i = 0; i < BLOCK_WORDS; i++)
-                get_word(g.words[i], rows, rows->at + done * rows->row_step, word + i, many);
-            word += BLOCK_WORDS;
-            absorb(&g, last);
-        }
-        put_digests(out + done, &g, many);
-    }
+    struct group g[TILE];
+    for (uint32_t k = 0; k < TILE && count % GROUP != 0; k++)
+        memset(g[k].words, 0, sizeof g[k].words);
+    for (uint32_t done = 0; done < count; done += TILE * GROUP)
+        hash_tile(out + done, g, rows, rows->at + done * rows->row_step,
+                  count - done < TILE * GROUP ? count - done : TILE * GROUP);
 }
 
 /* ---- nodes */

@@ -4,9 +4,13 @@
  * polynomial r0 = q0 + t q1, or r1 = q0 - t q1: the two give q0 and q1 back.  Both cosets belong to
  * the extension, so that one which is kept needs no transform here. */
 #include "prover/air/rows.h"
+#include "prover/field/sums.h"
 #include "prover/stark/cpu.h"
 
-#define CHUNK_ROWS 4096u
+/* Rows of a task: a short table, which may be wide, is shared among the threads too. */
+#define CHUNKS 64u
+#define CHUNK_ROWS_MIN 256u
+#define CHUNK_ROWS_MAX 4096u
 
 /* The tables of one height on one of the two cosets. */
 struct coset {
@@ -50,14 +54,21 @@ struct table {
     uint32_t *out; /* five columns */
 };
 
+static uint32_t chunk_rows(uint32_t rows)
+{
+    if (rows / CHUNKS < CHUNK_ROWS_MIN)
+        return rows < CHUNK_ROWS_MIN ? rows : CHUNK_ROWS_MIN;
+    return rows / CHUNKS < CHUNK_ROWS_MAX ? rows / CHUNKS : CHUNK_ROWS_MAX;
+}
+
 static void combine(void *ctx, size_t chunk)
 {
     const struct table *t = ctx;
-    uint32_t rows = UINT32_C(1) << t->rows.log_rows, first = (uint32_t)chunk * CHUNK_ROWS;
+    uint32_t rows = UINT32_C(1) << t->rows.log_rows, first = (uint32_t)chunk * chunk_rows(rows);
     uint32_t *out[PRV_EXT_DEGREE];
     for (unsigned i = 0; i < PRV_EXT_DEGREE; i++)
         out[i] = t->out + (size_t)i * rows + first;
-    air_rows_combine(&t->rows, t->alpha, first, rows < CHUNK_ROWS ? rows : CHUNK_ROWS, out);
+    air_rows_combine(&t->rows, t->alpha, first, chunk_rows(rows), out);
 }
 
 static bool combine_all(const struct prv_prover *p, uint32_t c, const struct coset *on,
@@ -91,7 +102,7 @@ static bool combine_all(const struct prv_prover *p, uint32_t c, const struct cos
                  .share = prv_ext_scale(p->sums[c], td_kb_inv((struct td_kb){.v = rows}))},
         .alpha = p->alpha,
         .out = out};
-    td_pool_run(p->job->pool, combine, &t, (rows + CHUNK_ROWS - 1) / CHUNK_ROWS);
+    td_pool_run(p->job->pool, combine, &t, rows / chunk_rows(rows));
     td_arena_rewind(p->job->arena, mark);
     return true;
 }
@@ -120,7 +131,7 @@ static bool table_on(const struct prv_prover *p, uint32_t c, const struct coset 
 
 struct halves {
     const struct prv_matrix *m;
-    uint32_t factors[2], over_t; /* 1 / 2(t - 1), 1 / 2(-t - 1), 1 / t: Montgomery forms */
+    uint32_t factors[3]; /* 1 / 2(t - 1), 1 / 2(-t - 1), 1 / t: Montgomery forms */
 };
 
 static void split(void *ctx, size_t task)
@@ -128,20 +139,15 @@ static void split(void *ctx, size_t task)
     const struct halves *h = ctx;
     const uint32_t pairs = h->m->width / 2, pair = (uint32_t)task % pairs;
     const uint32_t column = pair / PRV_EXT_DEGREE * PRV_QUOTIENT_WIDTH + pair % PRV_EXT_DEGREE;
-    const uint32_t f0 = h->factors[0], f1 = h->factors[1], over_t = h->over_t;
     uint32_t *q0 = column_of(h->m, (uint32_t)task / pairs, column);
     uint32_t *q1 = column_of(h->m, (uint32_t)task / pairs, column + PRV_EXT_DEGREE);
-    for (size_t i = 0, rows = (size_t)1 << h->m->log_rows; i < rows; i++) {
-        uint32_t a = td_kb_mont_mul(q0[i], f0), b = td_kb_mont_mul(q1[i], f1);
-        q0[i] = td_kb_raw_add(a, b);
-        q1[i] = td_kb_mont_mul(td_kb_raw_sub(a, b), over_t);
-    }
+    prv_butterflies(q0, q1, h->factors, UINT32_C(1) << h->m->log_rows);
 }
 
 static bool class_quotients(const struct prv_prover *p, const struct prv_matrix *m)
 {
     const struct td_kb t = td_kb_pow((struct td_kb){.v = TD_KB_GENERATOR}, 1u << m->log_rows);
-    struct halves halves = {.m = m, .over_t = td_kb_to_mont(td_kb_inv(t))};
+    struct halves halves = {.m = m, .factors[2] = td_kb_to_mont(td_kb_inv(t))};
 
     for (uint32_t half = 0; half < 2; half++) {
         struct td_arena_mark mark = td_arena_mark(p->job->arena);

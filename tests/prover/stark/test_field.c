@@ -255,6 +255,26 @@ Test(prover_field, products_are_added_on_every_path)
     }
 }
 
+Test(prover_field, butterflies_are_the_same_on_every_path)
+{
+    enum { COUNT = 64 };
+    const struct td_kb f = {word()}, g = {word()}, h = {word()};
+    const uint32_t factors[3] = {td_kb_to_mont(f), td_kb_to_mont(g), td_kb_to_mont(h)};
+    for (enum prv_path path = 0; path < PRV_PATH_COUNT && prv_path_usable(path); path++) {
+        uint32_t a[COUNT], b[COUNT];
+        struct td_kb x[COUNT], y[COUNT];
+        for (uint32_t k = 0; k < COUNT; k++) {
+            x[k] = td_kb_mul(f, (struct td_kb){a[k] = k < 2 ? TD_KB_P - 1 : word()});
+            y[k] = td_kb_mul(g, (struct td_kb){b[k] = k % 2 == 0 ? 0 : word()});
+        }
+        prv_sums_by(path)->butterflies(a, b, factors, COUNT);
+        for (uint32_t k = 0; k < COUNT; k++) {
+            cr_assert_eq(a[k], td_kb_add(x[k], y[k]).v, "%s", prv_path_name(path));
+            cr_assert_eq(b[k], td_kb_mul(h, td_kb_sub(x[k], y[k])).v, "%s", prv_path_name(path));
+        }
+    }
+}
+
 Test(prover_field, powers_lie_bit_reversed)
 {
     enum { LOG = 11 };
