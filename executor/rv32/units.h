@@ -8,7 +8,7 @@
  *     p2_absorb, p2_path, each row   1 of 543                                  543
  *     ... beside them, a path        1 of 276                                  276
  *     ... beside them, an absorption 3 of 276                                  828
- *     keccakf                        2,187 of 137                          299,619
+ *     keccakf                        24 of 2,523, 10 of 108                 61,632
  *     u256_mul*                      1 of 999                                  999
  *     u384_mul*                      1 of 1,504                              1,504
  *     secp_*                         1 of 1,486                              1,486
@@ -24,7 +24,7 @@ enum rv32_weight {
     RV32_WEIGHT_ROW = 6,       /* a permutation absorbed, a level walked */
     RV32_WEIGHT_P2_ABSORB = 9, /* beside its rows */
     RV32_WEIGHT_P2_PATH = 3,   /* beside its levels */
-    RV32_WEIGHT_KECCAKF = 2997,
+    RV32_WEIGHT_KECCAKF = 617,
     RV32_WEIGHT_MULMOD = 11,
     RV32_WEIGHT_MULMOD_384 = 16,
     RV32_WEIGHT_SECP = 15,

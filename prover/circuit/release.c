@@ -14,7 +14,7 @@ void prv_aggregation_params_init(struct prv_aggregation_params *out,
                                            .sets = {prv_set_get(PRV_SET_BASE),
                                                     prv_set_get(PRV_SET_RECURSION),
                                                     prv_set_get(PRV_SET_FINAL)},
-                                           .log_rows = {[PRV_LAYER_SPAN] = {19, 18, 18},
+                                           .log_rows = {[PRV_LAYER_SPAN] = {19, 19, 18},
                                                         [PRV_LAYER_LAST] = {17, 15, 16},
                                                         [PRV_LAYER_FINAL] = {15, 14, 14}}};
     for (uint32_t i = 0; i < PRV_CATALOGUE_COUNT; i++)

@@ -43,7 +43,7 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
         prv_kept_fill(cells + i, stride, RECORD(prv_kept_row, i));
     else if (a->table == 2 || a->table == 6)
         permutation_fill(cells + i, stride, a, i);
-    else if (a->table == 3 || a->table == 8)
+    else if (a->table == 3 || a->table == 9)
         prv_mulmod_fill(cells + i, stride, RECORD(prv_mulmod_call, i),
                         a->table == 3 ? MULMOD_WORDS : MULMOD_WIDE_WORDS);
     else if (a->table == 4)
@@ -51,6 +51,7 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
     else if (a->table == 5)
         prv_p2_call_fill(cells + i, stride, RECORD(prv_p2_call_row, i));
     else if (a->table == 7)
-        prv_keccak_fill(cells + i, stride, RECORD(prv_keccak_call, i / KECCAK_ROWS),
-                        i % KECCAK_ROWS);
+        prv_keccak_fill(cells + i, stride, RECORD(prv_keccak_round, i));
+    else if (a->table == 8)
+        prv_keccak_call_fill(cells + i, stride, RECORD(prv_keccak_part, i));
 }

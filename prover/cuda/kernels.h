@@ -195,8 +195,7 @@ struct gpu_expand {
     uint32_t table, count, log_rows;
 };
 
-/* The same for a table of calls, counted from mulmod's: a thread for each record, but for each
- * row of keccak's. */
+/* The same for a table of calls, counted from mulmod's: a thread for each record. */
 struct gpu_expand_calls {
     uint64_t cells, records;
     uint32_t table, threads, log_rows;

@@ -52,13 +52,8 @@ void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trac
         GPU_RUN(g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
                 .traffic_bytes = traffic);
     } else {
-        struct gpu_expand_calls a = {to.at,
-                                     room,
-                                     table - PRV_TABLE_LINE,
-                                     table == PRV_TABLE_KECCAK ? trace->rows[table]
-                                                               : records->count,
-                                     to.log_rows,
-                                     g->constants[0]};
+        struct gpu_expand_calls a = {to.at,          room,        table - PRV_TABLE_LINE,
+                                     records->count, to.log_rows, g->constants[0]};
         GPU_RUN(g, GPU_EXPAND_CALLS, a, .threads = a.threads, .traffic_bytes = traffic);
     }
 }

@@ -29,6 +29,12 @@ namespace PRV_WORD_ROW {
 namespace PRV_SUBWORD_ROW {
 #include "prover/machine/subword_row.h"
 }
+namespace PRV_ADDI_ROW {
+#include "prover/machine/addi_row.h"
+}
+namespace PRV_BRANCH_ROW {
+#include "prover/machine/branch_row.h"
+}
 namespace PRV_MUL_ROW {
 #include "prover/machine/mul_row.h"
 }
@@ -69,6 +75,10 @@ GPU_FN void expand(const struct gpu_expand *a, struct gpu_thread t)
     else if (a->table == 6)
         FILL_OF(PRV_SUBWORD)(cells, stride, &step);
     else if (a->table == 7)
+        FILL_OF(PRV_ADDI)(cells, stride, &step);
+    else if (a->table == 8)
+        FILL_OF(PRV_BRANCH)(cells, stride, &step);
+    else if (a->table == 9)
         FILL_OF(PRV_MUL)(cells, stride, &step);
 }
 

@@ -1,29 +1,24 @@
-/* add, sub, addi; lui and auipc are additions to x0.
+/* add and sub of two registers.
  *
  *     a + b = c + 2^32 k     for a subtraction   b + c = a + 2^32 k */
 #include "prover/machine/alu_row.h"
 #include "prover/machine/cpu.h"
 
 static const char *const NAMES[COLUMNS] = {
-    "add",     "sub",        "immediate", "ts",        "pc",     "rd",     "rs1",
-    "rs2",     "imm lo",     "imm hi",    "a lo",      "a hi",   "b lo",   "b hi",
-    "c lo",    "c hi",       "carry lo",  "carry hi",  "old lo", "old hi", "rs1 before",
-    "rs1 gap", "rs2 before", "rs2 gap",   "rd before", "rd gap"};
+    "add",      "sub",    "ts",     "pc",         "rd",         "rs1",      "rs2",
+    "a lo",     "a hi",   "b lo",   "b hi",       "c lo",       "c hi",     "carry lo",
+    "carry hi", "old lo", "old hi", "rs1 before", "rs2 before", "rd before"};
 
 static void describe(struct air *air)
 {
     struct air_x x[COLUMNS];
     air_mains(air, x, NAMES, COLUMNS);
-    struct word imm = word_at(x, IMM), a = word_at(x, A), b = word_at(x, B), c = word_at(x, C);
+    struct word a = word_at(x, A), b = word_at(x, B), c = word_at(x, C);
     struct air_x on = x_add(x[ADD], x[SUB]);
 
     air_boolean("add", x[ADD]);
     air_boolean("sub", x[SUB]);
     air_boolean("one of them", on);
-    air_boolean("immediate", x[IMMEDIATE]);
-    air_zero("immediate is on", x_mul(x[IMMEDIATE], x_not(on)));
-    air_zero("b is imm lo", x_mul(x[IMMEDIATE], x_sub(b.lo, imm.lo)));
-    air_zero("b is imm hi", x_mul(x[IMMEDIATE], x_sub(b.hi, imm.hi)));
 
     /* 1 for an addition, -1 for a subtraction. */
     struct air_x sign = x_not(x_times(x[SUB], 2));
@@ -35,14 +30,12 @@ static void describe(struct air *air)
     say_range(on, BUS_U16, c.lo);
     say_range(on, BUS_U16, c.hi);
 
-    struct air_x op = x_add(x_add(x_times(x[ADD], OP_ADD), x_times(x[SUB], OP_SUB)),
-                            x_times(x[IMMEDIATE], OP_IMMEDIATE));
+    struct air_x op = x_add(x_times(x[ADD], OP_ADD), x_times(x[SUB], OP_SUB));
     say_exec(on, x[PC], x[TS], x_plus(x[PC], 4), x_plus(x[TS], 4));
-    say_prog(on, x[PC], op, x[RD], x[RS1], x[RS2], imm);
-    say_access(on, SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], a, a);
-    say_access(x_sub(on, x[IMMEDIATE]), SPACE_REGISTERS, x[RS2], x_plus(x[TS], 1), &x[AT_RS2], b,
-               b);
-    say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, OLD), c);
+    say_prog(on, x[PC], op, (struct operands){.rd = x[RD], .rs1 = x[RS1], .rs2 = x[RS2]});
+    say_register(on, x[RS1], x[TS], x[AT_RS1], a, a);
+    say_register(on, x[RS2], x_plus(x[TS], 1), x[AT_RS2], b, b);
+    say_register(on, x[RD], x_plus(x[TS], 3), x[AT_RD], word_at(x, OLD), c);
 }
 
 const struct cpu_chip PRV_ALU = {"alu", COLUMNS, describe, fill};

@@ -5,12 +5,11 @@
 #include "prover/machine/cpu.h"
 
 static const char *const NAMES[COLUMNS] = {
-    "xor",         "or",        "and",      "immediate",   "ts",          "pc",
-    "rd",          "rs1",       "rs2",      "imm lo",      "imm hi",      "a lo",
-    "a hi",        "b lo",      "b hi",     "c lo",        "c hi",        "a byte 0",
-    "a byte 2",    "b byte 0",  "b byte 2", "both byte 0", "both byte 1", "both byte 2",
-    "both byte 3", "old lo",    "old hi",   "rs1 before",  "rs1 gap",     "rs2 before",
-    "rs2 gap",     "rd before", "rd gap"};
+    "xor",         "or",       "and",      "immediate",   "ts",          "pc",
+    "rd",          "rs1",      "rs2",      "imm lo",      "imm hi",      "a lo",
+    "a hi",        "b lo",     "b hi",     "c lo",        "c hi",        "a byte 0",
+    "a byte 2",    "b byte 0", "b byte 2", "both byte 0", "both byte 1", "both byte 2",
+    "both byte 3", "old lo",   "old hi",   "rs1 before",  "rs2 before",  "rd before"};
 
 /* The limb's other byte. */
 static struct air_x upper(struct air_x limb, struct air_x lower)
@@ -54,11 +53,11 @@ static void describe(struct air *air)
     struct air_x op = x_add(x_add(x_times(x[XOR], OP_XOR), x_times(x[OR], OP_OR)),
                             x_add(x_times(x[AND], OP_AND), x_times(x[IMMEDIATE], OP_IMMEDIATE)));
     say_exec(on, x[PC], x[TS], x_plus(x[PC], 4), x_plus(x[TS], 4));
-    say_prog(on, x[PC], op, x[RD], x[RS1], x[RS2], imm);
-    say_access(on, SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], a, a);
-    say_access(x_sub(on, x[IMMEDIATE]), SPACE_REGISTERS, x[RS2], x_plus(x[TS], 1), &x[AT_RS2], b,
-               b);
-    say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, OLD), c);
+    say_prog(on, x[PC], op,
+             (struct operands){.rd = x[RD], .rs1 = x[RS1], .rs2 = x[RS2], .imm = imm});
+    say_register(on, x[RS1], x[TS], x[AT_RS1], a, a);
+    say_register(x_sub(on, x[IMMEDIATE]), x[RS2], x_plus(x[TS], 1), x[AT_RS2], b, b);
+    say_register(on, x[RD], x_plus(x[TS], 3), x[AT_RD], word_at(x, OLD), c);
 }
 
 const struct cpu_chip PRV_BITWISE = {"bitwise", COLUMNS, describe, fill};

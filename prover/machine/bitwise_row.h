@@ -22,9 +22,9 @@ enum {
     BOTH = B_BYTE + 2,
     OLD = BOTH + 4,
     AT_RS1 = OLD + 2,
-    AT_RS2 = AT_RS1 + 2,
-    AT_RD = AT_RS2 + 2,
-    COLUMNS = AT_RD + 2
+    AT_RS2,
+    AT_RD,
+    COLUMNS
 };
 
 PRV_ROW_FN void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
@@ -52,8 +52,7 @@ PRV_ROW_FN void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
     for (uint32_t i = 0; i < 4; i++)
         cells[(BOTH + i) * stride] = both >> 8 * i & UINT8_MAX;
     put_word(cells, stride, OLD, s->rd_before);
-    put_access(cells, stride, AT_RS1, s->ts, s->before[0]);
-    if (!immediate)
-        put_access(cells, stride, AT_RS2, s->ts + 1, s->before[1]);
-    put_access(cells, stride, AT_RD, s->ts + 3, s->before[3]);
+    cells[AT_RS1 * stride] = s->before[0];
+    cells[AT_RS2 * stride] = s->before[1];
+    cells[AT_RD * stride] = s->before[3];
 }

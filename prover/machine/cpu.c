@@ -1,6 +1,7 @@
 #include "prover/machine/cpu.h"
 
 #include "base/core/assert.h"
+#include "prover/machine/tables.h"
 
 struct air_x x_shift_down(struct air_x x, uint32_t bits)
 {
@@ -42,10 +43,34 @@ void say_exec(struct air_x on, struct air_x pc, struct air_x ts, struct air_x ne
     air_say(on.air, BUS_EXEC, on, (struct air_x[]){next_pc, next_ts}, 2);
 }
 
-void say_prog(struct air_x on, struct air_x pc, struct air_x op, struct air_x rd, struct air_x rs1,
-              struct air_x rs2, struct word imm)
+void say_prog(struct air_x on, struct air_x pc, struct air_x op, struct operands operands)
 {
-    air_say(on.air, BUS_PROG, on, (struct air_x[]){pc, op, rd, rs1, rs2, imm.lo, imm.hi}, 7);
+    struct air_x tuple[PROG_FIXED] = {pc,
+                                      op,
+                                      operands.rd,
+                                      operands.rs1,
+                                      operands.rs2,
+                                      operands.imm.lo,
+                                      operands.imm.hi,
+                                      operands.offset};
+    for (uint32_t i = 0; i < PROG_FIXED; i++) {
+        if (tuple[i].air == NULL)
+            tuple[i] = air_constant(on.air, 0);
+    }
+    air_say(on.air, BUS_PROG, on, tuple, PROG_FIXED);
+}
+
+struct air_x say_sum(struct air_x on, struct word base, struct air_x offset)
+{
+    say_range(on, BUS_U16, x_times(base.hi, 3));
+    return x_add(word_value(base), offset);
+}
+
+void say_register(struct air_x on, struct air_x number, struct air_x ts, struct air_x then,
+                  struct word before, struct word after)
+{
+    say_move(on, SPACE_REGISTERS, number, ts, then, before, after);
+    say_range(on, BUS_U16, x_minus(x_sub(ts, then), 1));
 }
 
 void say_move(struct air_x on, enum prv_space space, struct air_x address, struct air_x ts,
@@ -78,7 +103,7 @@ void say_access(struct air_x on, enum prv_space space, struct air_x address, str
 
 struct form {
     uint16_t op;
-    bool has_imm; /* in the program table */
+    bool has_imm; /* as the immediate or the offset */
 };
 
 static const struct form FORMS[RV32_OP_COUNT] = {
@@ -109,8 +134,8 @@ static const struct form FORMS[RV32_OP_COUNT] = {
     [RV32_BGE] = {OP_BLT + OP_SIGNED + OP_NOT, true},
     [RV32_BLTU] = {OP_BLT, true},
     [RV32_BGEU] = {OP_BLT + OP_NOT, true},
-    [RV32_JAL] = {OP_JAL, true},
-    [RV32_JALR] = {OP_JALR, true},
+    [RV32_JAL] = {OP_JUMP, true},
+    [RV32_JALR] = {OP_JUMP, true},
     [RV32_LW] = {OP_LW, true},
     [RV32_SW] = {OP_SW, true},
     [RV32_LB] = {OP_LB + OP_SIGNED, true},
@@ -134,15 +159,24 @@ static bool is_branch(uint8_t op)
 void prv_decode(struct prv_step *out, const struct rv32_insn *insn, uint32_t pc)
 {
     const struct form *form = &FORMS[insn->op];
+    const uint32_t kind = form->op % OP_IMMEDIATE;
     bool store = insn->op >= RV32_SB && insn->op <= RV32_SW;
 
     *out = (struct prv_step){.pc = pc, .op = form->op};
     if (form->op == 0)
         return;
-    out->imm = form->has_imm ? (uint32_t)insn->imm : 0;
-    /* Targets are absolute: the table of jumps has no addition for them. */
-    if (insn->op == RV32_AUIPC || insn->op == RV32_JAL || is_branch(insn->op))
-        out->imm += pc;
+    int32_t imm = form->has_imm ? insn->imm : 0, offset = 0;
+    if (insn->op == RV32_JAL)
+        offset = imm + (int32_t)pc;
+    else if (is_branch(insn->op))
+        offset = imm - 4;
+    else if (insn->op == RV32_JALR || (kind >= OP_LW && kind <= OP_SH))
+        offset = imm;
+    else
+        out->imm = (uint32_t)imm + (insn->op == RV32_AUIPC ? pc : 0);
+    if (kind == OP_JUMP)
+        out->imm = pc + 4;
+    out->offset = (uint32_t)offset + (offset < 0 ? TD_KB_P : 0);
     out->rs1 = insn->rs1;
     out->rs2 = store ? 0 : insn->rs2;
     /* A store reads the register in rd's place; an ecall and a branch write none. */

@@ -2,7 +2,7 @@
  * and writes.  [prover]
  *
  *     EXEC    (pc, ts)                             where the run is: taken, and the next put
- *     PROG    (pc, op, rd, rs1, rs2, imm lo, hi)   the program table; one row for each pc
+ *     PROG    (pc, op, rd, rs1, rs2, imm lo, hi, offset)   the program table; a row for each pc
  *     MEM     (space, address, ts, lo, hi)         the last value written: taken and put
  *     CALL    (nr, ts, rows, a0 lo, hi, .. a3 hi)  an ecall and the table that answers it
  *     HALT    (ts, a0 lo, hi)                      the ecall that ends the run
@@ -12,7 +12,8 @@
  *     TOP (x, x = 0x7F00), x <= 0x7F00: the high limb of a field element
  *
  * 1. ts = 4 clk + sub; an operand's sub is its place in the row: 0 first register, 1 second, 2
- * memory, 3 the register written.  A value's time before must be smaller: the gap is range-checked.
+ * memory, 3 the register written.  A value's time before must be smaller: the gap is range-checked,
+ *    to 29 bits in memory and to 16 in registers (refresh.h).
  * 2. Words are two limbs of 16 bits, always in range: whoever puts a new word on MEM has checked
  * it.
  * 3. Register 0 is never written: the program table names register 32 where the code names x0.
@@ -42,7 +43,8 @@ enum prv_bus {
     BUS_P2_CALL,
     BUS_P2_START,
     BUS_P2_END,
-    BUS_KECCAK,
+    BUS_KECCAK_IN,
+    BUS_KECCAK_OUT,
     BUS_TREE,
 };
 
@@ -73,8 +75,24 @@ void say_pair(struct air_x on, struct air_x x, struct air_x y);
 /* Take (pc, ts) and put (next_pc, next_ts). */
 void say_exec(struct air_x on, struct air_x pc, struct air_x ts, struct air_x next_pc,
               struct air_x next_ts);
-void say_prog(struct air_x on, struct air_x pc, struct air_x op, struct air_x rd, struct air_x rs1,
-              struct air_x rs2, struct word imm);
+
+/* Of an instruction, as the program table has them; 0 where a member is left out. */
+struct operands {
+    struct air_x rd, rs1, rs2;
+    struct word imm;
+    struct air_x offset;
+};
+
+void say_prog(struct air_x on, struct air_x pc, struct air_x op, struct operands operands);
+
+/* base + offset as one element, for a base from MEM and |offset| < 2^25.  The base is checked to be
+ * below 2^32 / 3; so a result below 2^30 is the true sum, and every true sum from 2^11 to 2^30 with
+ * an offset of 12 bits is allowed. */
+struct air_x say_sum(struct air_x on, struct word base, struct air_x offset);
+
+/* An access to a register that was written at `then`, at most 2^16 before ts. */
+void say_register(struct air_x on, struct air_x number, struct air_x ts, struct air_x then,
+                  struct word before, struct word after);
 
 /* The two parts of an access: the value taken and put; and the time, which must go on.  In
  * SPACE_REGISTERS, `address` is the register's number. */
@@ -102,7 +120,7 @@ struct cpu_chip {
 };
 
 extern const struct cpu_chip PRV_ALU, PRV_BITWISE, PRV_COMPARE, PRV_SHIFT, PRV_JUMP, PRV_WORD,
-    PRV_SUBWORD, PRV_MUL;
+    PRV_SUBWORD, PRV_ADDI, PRV_BRANCH, PRV_MUL;
 
 /* The machine's other tables: tables.c, with their fixed columns; ecall.c. */
 void prv_describe_ecall(struct air *air);

@@ -9,9 +9,9 @@
 #include "prover/machine/segment.h"
 
 static const char *const ECALL_NAMES[ECALL_COLUMNS] = {
-    "on",        "halt",   "ts",        "pc",     "number",    "rows",   "a0 lo",     "a0 hi",
-    "a1 lo",     "a1 hi",  "a2 lo",     "a2 hi",  "a3 lo",     "a3 hi",  "a7 before", "a7 gap",
-    "a0 before", "a0 gap", "a1 before", "a1 gap", "a2 before", "a2 gap", "a3 before", "a3 gap"};
+    "on",        "halt",      "ts",        "pc",        "number",   "rows",  "a0 lo",
+    "a0 hi",     "a1 lo",     "a1 hi",     "a2 lo",     "a2 hi",    "a3 lo", "a3 hi",
+    "a7 before", "a0 before", "a1 before", "a2 before", "a3 before"};
 
 void prv_describe_ecall(struct air *air)
 {
@@ -29,15 +29,13 @@ void prv_describe_ecall(struct air *air)
     struct air_x next_ts = x_add(x_plus(ts, 4), x_times(x[ECALL_ROWS], 4));
     air_say(air, BUS_EXEC, x_sub(zero, on), (struct air_x[]){x[ECALL_PC], ts}, 2);
     air_say(air, BUS_EXEC, goes_on, (struct air_x[]){x_plus(x[ECALL_PC], 4), next_ts}, 2);
-    say_prog(on, x[ECALL_PC], air_constant(air, OP_ECALL), zero, zero, zero,
-             (struct word){zero, zero});
+    say_prog(on, x[ECALL_PC], air_constant(air, OP_ECALL), (struct operands){.rd = zero});
     struct word number = {x[ECALL_NUMBER], zero};
-    say_access(on, SPACE_REGISTERS, air_constant(air, 17), ts, &x[ECALL_AT_NUMBER], number, number);
+    say_register(on, air_constant(air, 17), ts, x[ECALL_AT_NUMBER], number, number);
     struct air_x call[BUS_TUPLE_MAX] = {x[ECALL_NUMBER], ts, x[ECALL_ROWS]};
     for (uint32_t i = 0; i < 4; i++) {
         struct word a = word_at(x, ECALL_ARGUMENTS + 2 * i);
-        say_access(on, SPACE_REGISTERS, air_constant(air, 10 + i), ts,
-                   &x[ECALL_AT_ARGUMENTS + 2 * i], a, a);
+        say_register(on, air_constant(air, 10 + i), ts, x[ECALL_AT_ARGUMENTS + i], a, a);
         call[3 + 2 * i] = a.lo;
         call[4 + 2 * i] = a.hi;
     }

@@ -4,49 +4,33 @@
 #include "prover/machine/step.h"
 
 enum {
-    JAL,
-    JALR,
+    ON,
     TS,
     PC,
     RD,
     RS1,
-    IMM,
-    A = IMM + 2,
-    CARRY = A + 2,
-    ODD = CARRY + 2,
-    WORD,
-    TOP,
-    NEXT,
-    LINK_LO,
+    OFFSET,
+    LINK,
+    A = LINK + 2,
+    ODD = A + 2,
     OLD,
     AT_RS1 = OLD + 2,
-    AT_RD = AT_RS1 + 2,
-    COLUMNS = AT_RD + 2
+    AT_RD,
+    COLUMNS
 };
 
 PRV_ROW_FN void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
 {
-    bool indirect = s->op == OP_JALR;
-
-    cells[JAL * stride] = !indirect;
-    cells[JALR * stride] = indirect;
+    cells[ON * stride] = 1;
     cells[TS * stride] = s->ts;
     cells[PC * stride] = s->pc;
     cells[RD * stride] = s->rd;
     cells[RS1 * stride] = s->rs1;
-    put_word(cells, stride, IMM, s->imm);
-    cells[NEXT * stride] = s->next_pc;
-    cells[LINK_LO * stride] = (s->pc + 4) & UINT16_MAX;
-    put_word(cells, stride, OLD, s->rd_before);
-    put_access(cells, stride, AT_RD, s->ts + 3, s->before[3]);
-    if (!indirect)
-        return;
-    uint32_t low = (s->a & UINT16_MAX) + (s->imm & UINT16_MAX), sum = s->a + s->imm;
+    cells[OFFSET * stride] = s->offset;
+    put_word(cells, stride, LINK, s->imm);
     put_word(cells, stride, A, s->a);
-    cells[CARRY * stride] = low >> 16;
-    cells[(CARRY + 1) * stride] = ((s->a >> 16) + (s->imm >> 16) + (low >> 16)) >> 16;
-    cells[ODD * stride] = sum & 1;
-    cells[WORD * stride] = (sum & UINT16_MAX) >> 2;
-    cells[TOP * stride] = sum >> 16;
-    put_access(cells, stride, AT_RS1, s->ts, s->before[0]);
+    cells[ODD * stride] = s->address & 1;
+    put_word(cells, stride, OLD, s->rd_before);
+    cells[AT_RS1 * stride] = s->before[0];
+    cells[AT_RD * stride] = s->before[3];
 }

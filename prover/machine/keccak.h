@@ -1,75 +1,82 @@
-/* keccakf: the table that answers it, and what it remembers of a run.  [prover] */
+/* keccakf: the two tables that answer it, and what they remember of a run.  [prover]
+ *
+ *     ecall ─CALL─▶ keccak call, 10 rows ─KECCAK_IN──▶ keccak, 24 rows: a round each
+ *                     │ MEM: five words a row ◀─KECCAK_OUT─╯
+ *
+ * A tuple on either bus is (the call's time + part, ten limbs of 16 bits); parts count from 0 to 9.
+ */
 #pragma once
 
 #include "prover/machine/calls.h"
 
-#define KECCAK_LANES 5u /* of a sheet (one x) or of a plane (one y) */
-#define KECCAK_BITS 8u  /* of each that a row has */
+#define KECCAK_SIDE 5u   /* lanes of a sheet (one x) or of a plane (one y) */
+#define KECCAK_LANES 25u /* lane x + 5 y */
+#define KECCAK_BITS 64u  /* of a lane */
 #define KECCAK_WORDS 50u
+#define KECCAK_LIMBS (2u * KECCAK_WORDS)
 #define KECCAK_ROUNDS 24u
-#define KECCAK_SPARE (2u * KECCAK_LANES)
+#define KECCAK_IOTA_BITS 7u /* bits 2^k - 1 of the first lane */
+#define KECCAK_PARTS 10u
+#define KECCAK_PART_WORDS (KECCAK_WORDS / KECCAK_PARTS)
 
-/* What a row does: one flag at most is 1. */
+/* A bit b is stored as the sign 1 - 2 b. */
 enum prv_keccak_column {
-    KECCAK_THETA /* bytes of a sheet: theta and rho */,
-    KECCAK_EFFECT /* bytes of five parities: what theta adds */,
-    KECCAK_CHI /* bytes of a plane */,
-    KECCAK_WORD /* of the state, in memory */,
-    KECCAK_CALL,
-    KECCAK_IOTA,
-    KECCAK_GOES_ON /* to the next byte of the same lanes */,
-    KECCAK_RAW /* iota changes the plane's first byte */,
-    KECCAK_TS /* the call's, and 4 more each round */,
-    KECCAK_SHEET /* the place of the sheet's bytes, in the x-th of five */,
-    KECCAK_PLACE = KECCAK_SHEET + KECCAK_LANES /* of the plane's, or the parities' */,
-    KECCAK_WORD_PLACE,
-    KECCAK_BIT /* of a byte each of five lanes */,
-    KECCAK_PARITY = KECCAK_BIT + KECCAK_LANES * KECCAK_BITS /* of these, bit by bit */,
-    KECCAK_ADDED = KECCAK_PARITY + KECCAK_BITS /* what theta adds */,
-    KECCAK_PART = KECCAK_ADDED + KECCAK_BITS /* of each byte: what rho moves to the one before */,
-    KECCAK_FIRST = KECCAK_PART + KECCAK_LANES /* the same, of byte 0 */,
-    KECCAK_MIXED = KECCAK_FIRST + KECCAK_LANES /* chi of the five bytes, whatever they are */,
-    KECCAK_REST = KECCAK_MIXED + KECCAK_LANES /* and what is missing to what the row hands on */,
-    KECCAK_COLUMNS = KECCAK_REST + KECCAK_LANES,
-
-    /* Rows without parts have other things there.  A word, and the call after the last: */
-    KECCAK_ADDRESS = KECCAK_PART,
-    KECCAK_UPPER /* half of a lane */,
-    KECCAK_BEFORE /* when it was written */,
-    KECCAK_ARGUMENTS = KECCAK_BEFORE /* of the call: the low limb of a0, both of a1 .. a3 */,
-    /* A plane: is it at one of the bytes that iota changes?  0 in one of two products, so in both's
-     * product; or that has an inverse. */
-    KECCAK_DISTANCE = KECCAK_PART,
-    /* Iota: constants of this round and later ones. */
-    KECCAK_CONSTANTS = KECCAK_PART,
+    KECCAK_ON,
+    KECCAK_TS,                                                 /* the call's */
+    KECCAK_ROUND,                                              /* a flag for each */
+    KECCAK_THETA = KECCAK_ROUND + KECCAK_ROUNDS,               /* signs of the state after theta */
+    KECCAK_PARITY = KECCAK_THETA + KECCAK_LANES * KECCAK_BITS, /* of the sheets before it */
+    KECCAK_THETA_PARITY = KECCAK_PARITY + KECCAK_SIDE * KECCAK_BITS, /* and after it */
+    KECCAK_INPUT = KECCAK_THETA_PARITY + KECCAK_SIDE * KECCAK_BITS,  /* limbs of the state */
+    KECCAK_OUTPUT = KECCAK_INPUT + KECCAK_LIMBS,
+    KECCAK_CHI = KECCAK_OUTPUT + KECCAK_LIMBS, /* signs that iota may change, before it does */
+    KECCAK_COLUMNS = KECCAK_CHI + KECCAK_IOTA_BITS,
 };
+
+enum prv_keccak_call_column {
+    KECCAK_CALL_ON,
+    KECCAK_CALL_FIRST,
+    KECCAK_CALL_LAST,
+    KECCAK_CALL_PART,
+    KECCAK_CALL_TS,
+    KECCAK_CALL_POINTER,                             /* a0, two limbs */
+    KECCAK_CALL_ARGUMENTS = KECCAK_CALL_POINTER + 2, /* a1 to a3, in the first row */
+    KECCAK_CALL_OLD = KECCAK_CALL_ARGUMENTS + 6,
+    KECCAK_CALL_NEW = KECCAK_CALL_OLD + 2 * KECCAK_PART_WORDS,
+    KECCAK_CALL_AT = KECCAK_CALL_NEW + 2 * KECCAK_PART_WORDS,
+    KECCAK_CALL_COLUMNS = KECCAK_CALL_AT + 2 * KECCAK_PART_WORDS,
+};
+
+/* From the call's time to that of its accesses: the last of its last clock. */
+#define KECCAK_ACCESS_TIME (4u * (1u + KECCAK_ROUNDS) - 1u)
 
 void prv_describe_keccak(struct air *air);
+void prv_describe_keccak_call(struct air *air);
 
-/* ---- recording and filling */
+/* A part of the state on BUS_KECCAK_IN or BUS_KECCAK_OUT. */
+void say_keccak_part(struct air_x multiplicity, enum prv_bus bus, struct air_x key,
+                     const struct air_x limbs[2 * KECCAK_PART_WORDS]);
 
-/* Rows of a call: words, the call, constants, and per round a byte of 5 sheets, parities, planes */
-#define KECCAK_ROWS (KECCAK_WORDS + 1u + KECCAK_ROUNDS * (1u + 11u * KECCAK_BITS))
+/* ---- recording and filling: a record for each row */
 
 struct prv_keccak_round {
-    uint64_t parity[KECCAK_LANES], effect[KECCAK_LANES];
-    uint64_t b[25]; /* after rho and pi */
-    uint64_t raw;   /* the first lane before iota */
+    uint64_t input[KECCAK_LANES];
+    uint64_t constant; /* iota's */
+    uint32_t ts, number;
 };
 
-/* With all that its rounds go through, so that each row can be filled by itself. */
-struct prv_keccak_call {
-    uint64_t states[KECCAK_ROUNDS + 1][25]; /* before each round, and after the last */
-    struct prv_keccak_round rounds[KECCAK_ROUNDS];
-    uint32_t constants[KECCAK_ROUNDS]; /* iota's, as its columns have them */
-    uint32_t before[KECCAK_WORDS];
-    uint32_t ts;
-    uint32_t arguments[4];
+struct prv_keccak_part {
+    uint32_t ts, number, arguments[4];
+    uint32_t input[KECCAK_PART_WORDS], output[KECCAK_PART_WORDS];
+    uint32_t before[KECCAK_PART_WORDS]; /* when each word was written */
 };
 
 struct prv_keccak_trace {
-    struct prv_keccak_call *calls;
-    uint32_t call_count, cap; /* calls */
+    struct prv_keccak_round *rounds; /* [KECCAK_ROUNDS * cap] */
+    struct prv_keccak_part *parts;   /* [KECCAK_PARTS * cap] */
+    uint32_t call_count, cap;        /* calls */
 };
 
-extern const struct call_chip PRV_CALL_KECCAK; /* its trace: a prv_keccak_trace */
+/* Its trace: a prv_keccak_trace.  Table 0 has the rounds, and at least 64 rows; table 1 the parts.
+ */
+extern const struct call_chip PRV_CALL_KECCAK;

@@ -1,4 +1,5 @@
-prover_machine_src = files('alu.c', 'answers.c', 'bitwise.c', 'calls.c', 'compare.c', 'cpu.c',
+prover_machine_src = files('addi.c', 'alu.c', 'answers.c', 'bitwise.c', 'branch.c',
+  'keccak_call.c', 'keccak_record.c', 'refresh.c', 'calls.c', 'compare.c', 'cpu.c',
   'ecall.c', 'jump.c', 'keccak.c', 'lookups.c', 'memory.c', 'mul.c', 'mulmod.c', 'mulmod_limbs.c',
   'mulmod_record.c', 'secp_record.c', 'opening.c',
   'permutation.c', 'poseidon2.c', 'poseidon2_call.c', 'record.c', 'riscv.c', 'rows.c', 'secp.c',

@@ -11,14 +11,13 @@
 #include "prover/machine/mul_row.h"
 
 static const char *const NAMES[COLUMNS] = {
-    "low",       "high",       "signed a",      "signed b",      "ts",
-    "pc",        "rd",         "rs1",           "rs2",           "a lo",
-    "a hi",      "b lo",       "b hi",          "a byte 0",      "a byte 2",
-    "b byte 0",  "b byte 2",   "r 0",           "r 1",           "c lo",
-    "c hi",      "carry 0",    "carry 1",       "carry 2",       "carry 3",
-    "top of a",  "top of b",   "a is negative", "b is negative", "old lo",
-    "old hi",    "rs1 before", "rs1 gap",       "rs2 before",    "rs2 gap",
-    "rd before", "rd gap"};
+    "low",      "high",       "signed a",      "signed b",      "ts",
+    "pc",       "rd",         "rs1",           "rs2",           "a lo",
+    "a hi",     "b lo",       "b hi",          "a byte 0",      "a byte 2",
+    "b byte 0", "b byte 2",   "r 0",           "r 1",           "c lo",
+    "c hi",     "carry 0",    "carry 1",       "carry 2",       "carry 3",
+    "top of a", "top of b",   "a is negative", "b is negative", "old lo",
+    "old hi",   "rs1 before", "rs2 before",    "rd before"};
 
 /* Sum of a_i b_(k-i). */
 static struct air_x convolve(const struct air_x *a, const struct air_x *b, uint32_t k)
@@ -62,7 +61,7 @@ static void describe(struct air *air)
 {
     struct air_x x[COLUMNS], a[4], b[4];
     air_mains(air, x, NAMES, COLUMNS);
-    struct air_x on = x_add(x[LOW], x[HIGH]), zero = air_constant(air, 0);
+    struct air_x on = x_add(x[LOW], x[HIGH]);
 
     for (uint32_t i = LOW; i <= SIGNED_B; i++)
         air_boolean(NAMES[i], x[i]);
@@ -87,12 +86,10 @@ static void describe(struct air *air)
         x_add(x_add(x_times(x[LOW], OP_MUL), x_times(x[HIGH], OP_MULH)),
               x_add(x_times(x[SIGNED_A], OP_SIGNED), x_times(x[SIGNED_B], OP_SIGNED_2)));
     say_exec(on, x[PC], x[TS], x_plus(x[PC], 4), x_plus(x[TS], 4));
-    say_prog(on, x[PC], op, x[RD], x[RS1], x[RS2], (struct word){zero, zero});
-    say_access(on, SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], word_at(x, A), word_at(x, A));
-    say_access(on, SPACE_REGISTERS, x[RS2], x_plus(x[TS], 1), &x[AT_RS2], word_at(x, B),
-               word_at(x, B));
-    say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, OLD),
-               word_at(x, C));
+    say_prog(on, x[PC], op, (struct operands){.rd = x[RD], .rs1 = x[RS1], .rs2 = x[RS2]});
+    say_register(on, x[RS1], x[TS], x[AT_RS1], word_at(x, A), word_at(x, A));
+    say_register(on, x[RS2], x_plus(x[TS], 1), x[AT_RS2], word_at(x, B), word_at(x, B));
+    say_register(on, x[RD], x_plus(x[TS], 3), x[AT_RD], word_at(x, OLD), word_at(x, C));
 }
 
 const struct cpu_chip PRV_MUL = {"mul", COLUMNS, describe, fill};

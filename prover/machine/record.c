@@ -67,8 +67,19 @@ static uint32_t touch(void *self, uint32_t address, uint32_t ts)
     return 0;
 }
 
-static uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts)
+/* The refreshes that are due before ts; the register has had `value` since its last access. */
+static void refresh(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_t value)
 {
+    struct prv_line_row *line = &r->lines[index / PRV_LINE_WORDS];
+    for (uint32_t *period = &r->periods[index]; prv_refresh_time(*period) < ts; ++*period) {
+        uint32_t before = renew(line, index % PRV_LINE_WORDS, prv_refresh_time(*period));
+        r->refreshes[REGISTERS * *period + index] = (struct prv_refresh){before, value};
+    }
+}
+
+static uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t ts, uint32_t value)
+{
+    refresh(r, index, ts, value);
     return renew(&r->lines[index / PRV_LINE_WORDS], index % PRV_LINE_WORDS, ts);
 }
 
@@ -77,12 +88,12 @@ static uint32_t touch_register(struct prv_recorder *r, uint32_t index, uint32_t 
 static void record_step(struct prv_recorder *r, struct prv_step *s, enum prv_riscv_table table,
                         const struct rv32_row *row)
 {
-    bool immediate = (s->op & OP_IMMEDIATE) != 0, store = false, writes = true;
+    bool immediate = (s->op & OP_IMMEDIATE) != 0, store = false;
     uint32_t kind = s->op % OP_IMMEDIATE;
 
     s->ts = (uint32_t)row->clk * 4;
-    s->next_pc = row->next_pc;
     s->a = row->rs1;
+    s->address = s->a + (uint32_t)row->insn.imm;
     s->b = immediate ? s->imm : row->rs2;
     s->rd_before = row->rd_before;
     s->rd_after = row->rd_after;
@@ -90,23 +101,19 @@ static void record_step(struct prv_recorder *r, struct prv_step *s, enum prv_ris
         s->rd_before = r->sink;
         s->rd_after = r->sink = r->m.x[REGISTER_SINK];
     }
-    if (kind != OP_JAL)
-        s->before[0] = touch_register(r, s->rs1, s->ts);
+    s->before[0] = touch_register(r, s->rs1, s->ts, s->a);
     if (table == PRV_TABLE_WORD || table == PRV_TABLE_SUBWORD) {
         store = kind == OP_SW || kind == OP_SB || kind == OP_SH;
-        s->address = s->a + s->imm;
         s->mem_before = row->mem_before;
         s->mem_after = row->mem_after;
         s->before[2] = touch(r, row->address, s->ts + 2);
     } else if (!immediate && table != PRV_TABLE_JUMP) {
-        s->before[1] = touch_register(r, s->rs2, s->ts + 1);
+        s->before[1] = touch_register(r, s->rs2, s->ts + 1, s->b);
     }
-    if (table == PRV_TABLE_COMPARE)
-        writes = kind == OP_SLT;
     if (store)
         s->rd_before = s->rd_after = row->rs2;
-    if (writes)
-        s->before[3] = touch_register(r, s->rd, s->ts + 3);
+    if (kind != OP_BEQ && kind != OP_BLT)
+        s->before[3] = touch_register(r, s->rd, s->ts + 3, s->rd_before);
 }
 
 static void on_row(void *self, const struct rv32_row *row)
@@ -151,10 +158,10 @@ static void on_call(void *self, const struct rv32_machine *m, uint32_t number, u
     struct prv_ecall *e = &r->ecalls[r->rows[PRV_TABLE_ECALL] - 1];
     *e =
         (struct prv_ecall){.ts = (uint32_t)m->clk * 4, .pc = m->pc, .number = number, .rows = rows};
-    e->before[0] = touch_register(r, A7, e->ts);
+    e->before[0] = touch_register(r, A7, e->ts, number);
     for (uint32_t i = 0; i < 4; i++) {
         e->arguments[i] = m->x[A0 + i];
-        e->before[i + 1] = touch_register(r, A0 + i, e->ts);
+        e->before[i + 1] = touch_register(r, A0 + i, e->ts, e->arguments[i]);
     }
     record_call(r, e);
 }
@@ -181,7 +188,8 @@ static enum td_error check_shape(struct prv_recorder *r, const struct prv_segmen
         return prv_record_fail(r, TD_E_LIMIT,
                                "the segment has %" PRIu32 " clocks, more than its shape has rows",
                                s->clocks);
-    return TD_OK;
+    return prv_record_rows(r, PRV_TABLE_REFRESH, (uint32_t)prv_refresh_rows(s->clocks)) ? TD_OK
+                                                                                        : r->error;
 }
 
 static enum td_error check_start(struct prv_recorder *r, const struct rv32_program *program,
@@ -222,12 +230,13 @@ static uint32_t call_rows_max(const struct prv_recorder *r)
 static bool log_new(struct prv_recorder *r, bool dense)
 {
     size_t lines = r->rows[PRV_TABLE_LINE], ecalls = r->capacity[PRV_TABLE_ECALL];
+    size_t refresh_bytes = r->rows[PRV_TABLE_REFRESH] * sizeof *r->refreshes;
     while (UINT32_C(1) << r->log_slots < 2 * lines)
         r->log_slots++;
     size_t bytes = lines * sizeof *r->lines + (sizeof *r->slots << r->log_slots) +
                    ecalls * sizeof *r->ecalls + call_rows_max(r) * prv_answers_row_bytes() +
                    prv_opening_bytes(r->rows[PRV_TABLE_LINE], r->capacity[PRV_TABLE_NODE]) +
-                   (1u << 20);
+                   refresh_bytes + (1u << 20);
     for (uint32_t t = PRV_TABLE_ALU; t < PRV_TABLE_KINDS; t++)
         bytes += r->capacity[t] * sizeof(struct prv_step);
     if (td_mem_arena_new(&r->log, bytes) != TD_OK)
@@ -239,6 +248,7 @@ static bool log_new(struct prv_recorder *r, bool dense)
     r->lines = td_arena_get(&r->log, lines * sizeof *r->lines, 64);
     r->slots = td_arena_get(&r->log, sizeof *r->slots << r->log_slots, 64);
     r->ecalls = td_arena_get(&r->log, ecalls * sizeof *r->ecalls, 64);
+    r->refreshes = td_arena_get(&r->log, refresh_bytes, 64);
     return prv_answers_start(&r->answers, call_rows_max(r), &r->log);
 }
 
@@ -320,6 +330,8 @@ static enum td_error run(struct prv_recorder *r, const struct prv_segment *s)
         return prv_record_fail(
             r, TD_E_MALFORMED, "the segment's last clock lies %s at pc 0x%08" PRIx32,
             stop == RV32_STOP_HALT ? "behind the halt" : "inside the call", r->m.pc);
+    for (uint32_t i = 0; i < REGISTERS; i++)
+        refresh(r, i, 4 * (uint32_t)clk_end, r->m.x[i]);
     read_final_words(r);
     return r->error;
 }

@@ -3,6 +3,7 @@
 
 #include "prover/machine/answers.h"
 #include "prover/machine/memory.h"
+#include "prover/machine/refresh.h"
 #include "prover/machine/segment.h"
 
 struct prv_ecall {
@@ -23,6 +24,8 @@ struct prv_recorder {
     struct td_arena log; /* mapped, whatever comes of it; holds all below, and a prv_opening */
     struct prv_step *steps[PRV_TABLE_KINDS];
     struct prv_ecall *ecalls;
+    struct prv_refresh *refreshes;
+    uint32_t periods[REGISTERS]; /* of each register's next refresh */
     struct prv_answers answers;
     uint32_t output_before[RV32_OUTPUT_WORDS];
     struct prv_line_row *lines; /* as the segment has them */

@@ -6,6 +6,7 @@
 #include "prover/machine/memory.h"
 #include "prover/machine/mulmod.h"
 #include "prover/machine/poseidon2.h"
+#include "prover/machine/refresh.h"
 #include "prover/machine/secp.h"
 #include "prover/machine/segment.h"
 #include "prover/machine/tables.h"
@@ -23,6 +24,7 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
         [PRV_TABLE_BYTE] = {"byte", prv_describe_byte},
         [PRV_TABLE_HALT] = {"halt", prv_describe_halt},
         [PRV_TABLE_ECALL] = {"ecall", prv_describe_ecall},
+        [PRV_TABLE_REFRESH] = {"refresh", prv_describe_refresh},
         [PRV_TABLE_LINE] = {"line", prv_describe_line},
         [PRV_TABLE_KEPT] = {"kept", prv_describe_kept},
         [PRV_TABLE_NODE] = {"node", prv_describe_node},
@@ -31,6 +33,7 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
         [PRV_TABLE_P2_CALL] = {"p2 call", prv_describe_p2_call},
         [PRV_TABLE_P2] = {"poseidon2", prv_describe_p2},
         [PRV_TABLE_KECCAK] = {"keccak", prv_describe_keccak},
+        [PRV_TABLE_KECCAK_CALL] = {"keccak call", prv_describe_keccak_call},
         [PRV_TABLE_MULMOD_WIDE] = {"mulmod 384", prv_describe_mulmod_wide},
         [PRV_TABLE_ALU] = {PRV_ALU.name, PRV_ALU.describe},
         [PRV_TABLE_BITWISE] = {PRV_BITWISE.name, PRV_BITWISE.describe},
@@ -39,10 +42,13 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
         [PRV_TABLE_JUMP] = {PRV_JUMP.name, PRV_JUMP.describe},
         [PRV_TABLE_WORD] = {PRV_WORD.name, PRV_WORD.describe},
         [PRV_TABLE_SUBWORD] = {PRV_SUBWORD.name, PRV_SUBWORD.describe},
+        [PRV_TABLE_ADDI] = {PRV_ADDI.name, PRV_ADDI.describe},
+        [PRV_TABLE_BRANCH] = {PRV_BRANCH.name, PRV_BRANCH.describe},
         [PRV_TABLE_MUL] = {PRV_MUL.name, PRV_MUL.describe},
     };
     static const char *const SECOND_NAMES[PRV_TABLE_COUNT - PRV_TABLE_KINDS] = {
-        "alu 2", "bitwise 2", "compare 2", "shift 2", "jump 2", "word 2", "subword 2"};
+        "alu 2",  "bitwise 2", "compare 2", "shift 2", "jump 2",
+        "word 2", "subword 2", "addi 2",    "branch 2"};
     for (uint32_t i = 0; i < PRV_TABLE_KINDS; i++)
         air_build(&out->chips[i], ENTRIES[i].name, ENTRIES[i].describe, BUS_TUPLE_MAX, scratch,
                   arena);
@@ -100,6 +106,7 @@ static bool load_program(struct prv_table *table, const struct rv32_program *pro
         cells[PROG_RS1 * stride] = step.rs1;
         cells[PROG_RS2 * stride] = step.rs2;
         put_word(cells, stride, PROG_IMM, step.imm);
+        cells[PROG_OFFSET * stride] = step.offset;
     }
     return cells != NULL;
 }

@@ -20,6 +20,7 @@ enum prv_riscv_table {
     PRV_TABLE_HALT,
 
     PRV_TABLE_ECALL,
+    PRV_TABLE_REFRESH,
     /* the memory tree */
     PRV_TABLE_LINE,
     PRV_TABLE_KEPT,
@@ -30,6 +31,7 @@ enum prv_riscv_table {
     PRV_TABLE_P2_CALL,
     PRV_TABLE_P2,
     PRV_TABLE_KECCAK,
+    PRV_TABLE_KECCAK_CALL,
     PRV_TABLE_MULMOD_WIDE,
     /* instructions */
     PRV_TABLE_ALU,
@@ -39,6 +41,8 @@ enum prv_riscv_table {
     PRV_TABLE_JUMP,
     PRV_TABLE_WORD,
     PRV_TABLE_SUBWORD,
+    PRV_TABLE_ADDI,
+    PRV_TABLE_BRANCH,
     PRV_TABLE_MUL,
     /* second copies: they take the rows for which the first has no room */
     PRV_TABLE_ALU_2,
@@ -48,6 +52,8 @@ enum prv_riscv_table {
     PRV_TABLE_JUMP_2,
     PRV_TABLE_WORD_2,
     PRV_TABLE_SUBWORD_2,
+    PRV_TABLE_ADDI_2,
+    PRV_TABLE_BRANCH_2,
     PRV_TABLE_COUNT,
 };
 
@@ -90,7 +96,7 @@ void prv_riscv_init(struct prv_riscv *out, struct td_arena *scratch, struct td_a
 /* Why no key can be made of this program, for people; NULL when one can.  Static storage. */
 const char *prv_riscv_refusal(const struct rv32_program *program);
 
-/* The program's fixed columns into `fixed` [PRV_TABLE_COUNT], in `arena` (6 MiB): then
+/* The program's fixed columns into `fixed` [PRV_TABLE_COUNT], in `arena` (7 MiB): then
  * prv_program_init makes the key.  TD_E_RANGE when prv_riscv_refusal has a reason, TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error
 prv_riscv_load(struct prv_table *fixed, const struct rv32_program *program, struct td_arena *arena);

@@ -3,6 +3,7 @@
 #include "base/host/mem.h"
 #include "prover/machine/keccak.h"
 #include "prover/machine/mulmod.h"
+#include "prover/machine/refresh.h"
 
 #define POINT_WORDS (2 * NUMBER_WORDS)
 
@@ -10,8 +11,8 @@ enum prv_riscv_table prv_table_of_op(unsigned op)
 {
     /* The program table, 0, stands for none. */
     static const uint8_t TABLES[RV32_OP_COUNT] = {
-        [RV32_LUI] = PRV_TABLE_ALU,       [RV32_AUIPC] = PRV_TABLE_ALU,
-        [RV32_ADDI] = PRV_TABLE_ALU,      [RV32_ADD] = PRV_TABLE_ALU,
+        [RV32_LUI] = PRV_TABLE_ADDI,      [RV32_AUIPC] = PRV_TABLE_ADDI,
+        [RV32_ADDI] = PRV_TABLE_ADDI,     [RV32_ADD] = PRV_TABLE_ALU,
         [RV32_SUB] = PRV_TABLE_ALU,       [RV32_XORI] = PRV_TABLE_BITWISE,
         [RV32_ORI] = PRV_TABLE_BITWISE,   [RV32_ANDI] = PRV_TABLE_BITWISE,
         [RV32_XOR] = PRV_TABLE_BITWISE,   [RV32_OR] = PRV_TABLE_BITWISE,
@@ -20,8 +21,8 @@ enum prv_riscv_table prv_table_of_op(unsigned op)
         [RV32_SLL] = PRV_TABLE_SHIFT,     [RV32_SRL] = PRV_TABLE_SHIFT,
         [RV32_SRA] = PRV_TABLE_SHIFT,     [RV32_SLTI] = PRV_TABLE_COMPARE,
         [RV32_SLTIU] = PRV_TABLE_COMPARE, [RV32_SLT] = PRV_TABLE_COMPARE,
-        [RV32_SLTU] = PRV_TABLE_COMPARE,  [RV32_BEQ] = PRV_TABLE_COMPARE,
-        [RV32_BNE] = PRV_TABLE_COMPARE,   [RV32_BLT] = PRV_TABLE_COMPARE,
+        [RV32_SLTU] = PRV_TABLE_COMPARE,  [RV32_BEQ] = PRV_TABLE_BRANCH,
+        [RV32_BNE] = PRV_TABLE_BRANCH,    [RV32_BLT] = PRV_TABLE_COMPARE,
         [RV32_BGE] = PRV_TABLE_COMPARE,   [RV32_BLTU] = PRV_TABLE_COMPARE,
         [RV32_BGEU] = PRV_TABLE_COMPARE,  [RV32_JAL] = PRV_TABLE_JUMP,
         [RV32_JALR] = PRV_TABLE_JUMP,     [RV32_LW] = PRV_TABLE_WORD,
@@ -63,7 +64,8 @@ void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32
         for (uint32_t i = 0; i < 4; i++)
             add_operand(out, m, modular.words, i == 0);
     } else if (number == TD_CHIP_KECCAKF) {
-        out->rows[PRV_TABLE_KECCAK] = KECCAK_ROWS;
+        out->rows[PRV_TABLE_KECCAK] = KECCAK_ROUNDS;
+        out->rows[PRV_TABLE_KECCAK_CALL] = KECCAK_PARTS;
         add_operand(out, m, KECCAK_WORDS, true);
     } else if (number == TD_CHIP_SECP_DOUBLE || adds) {
         out->rows[PRV_TABLE_SECP] = 1;
@@ -169,6 +171,7 @@ static enum td_error count_run(struct prv_riscv_count *out, struct counter *c, u
     out->stop_pc = c->m.pc;
     out->stop_fault = c->m.fault;
     out->cycles = c->m.clk;
+    c->rows[PRV_TABLE_REFRESH] = prv_refresh_rows(c->m.clk - RV32_CLK_FIRST);
     memcpy(out->output, c->m.output, sizeof out->output);
     return out->stop == RV32_STOP_HALT ? TD_OK : TD_E_MALFORMED;
 }

@@ -1,7 +1,8 @@
 /* The rows that a run adds to each table, counted without a trace.  [prover]
  *
  * Counts are by kind, [PRV_TABLE_KINDS]: a table and its second copy have one.  tree.h has the rows
- * of line, kept and node; the tables with fixed columns always have room. */
+ * of line, kept and node, refresh.h those of refresh; the tables with fixed columns always have
+ * room. */
 #pragma once
 
 #include "prover/machine/riscv.h"

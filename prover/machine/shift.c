@@ -10,12 +10,11 @@
 #include "prover/machine/shift_row.h"
 
 static const char *const NAMES[COLUMNS] = {
-    "left",       "right",      "arithmetic", "immediate",  "ts",       "pc",        "rd",
-    "rs1",        "rs2",        "imm lo",     "imm hi",     "a lo",     "a hi",      "b lo",
-    "b hi",       "c lo",       "c hi",       "a byte 0",   "a byte 2", "by 1 byte", "by 2 bytes",
-    "by 3 bytes", "bits",       "u 0",        "u 1",        "u 2",      "u 3",       "v 0",
-    "v 1",        "v 2",        "v 3",        "sign",       "fill u",   "fill v",    "old lo",
-    "old hi",     "rs1 before", "rs1 gap",    "rs2 before", "rs2 gap",  "rd before", "rd gap"};
+    "left",   "right",    "arithmetic", "immediate", "ts",         "pc",         "rd",       "rs1",
+    "rs2",    "imm lo",   "imm hi",     "a lo",      "a hi",       "b lo",       "b hi",     "c lo",
+    "c hi",   "a byte 0", "a byte 2",   "by 1 byte", "by 2 bytes", "by 3 bytes", "bits",     "u 0",
+    "u 1",    "u 2",      "u 3",        "v 0",       "v 1",        "v 2",        "v 3",      "sign",
+    "fill u", "fill v",   "old lo",     "old hi",    "rs1 before", "rs2 before", "rd before"};
 
 static void say_shift(struct air_x on, struct air_x left, struct air_x bits, struct air_x byte,
                       struct air_x u, struct air_x v)
@@ -93,12 +92,11 @@ static void describe(struct air *air)
         x_add(x_add(x_times(x[LEFT], OP_SLL), x_times(x[RIGHT], OP_SRL)),
               x_add(x_times(x[ARITHMETIC], OP_SRA), x_times(x[IMMEDIATE], OP_IMMEDIATE)));
     say_exec(on, x[PC], x[TS], x_plus(x[PC], 4), x_plus(x[TS], 4));
-    say_prog(on, x[PC], op, x[RD], x[RS1], x[RS2], imm);
-    say_access(on, SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], a, a);
-    say_access(x_sub(on, x[IMMEDIATE]), SPACE_REGISTERS, x[RS2], x_plus(x[TS], 1), &x[AT_RS2], b,
-               b);
-    say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, OLD),
-               word_at(x, C));
+    say_prog(on, x[PC], op,
+             (struct operands){.rd = x[RD], .rs1 = x[RS1], .rs2 = x[RS2], .imm = imm});
+    say_register(on, x[RS1], x[TS], x[AT_RS1], a, a);
+    say_register(x_sub(on, x[IMMEDIATE]), x[RS2], x_plus(x[TS], 1), x[AT_RS2], b, b);
+    say_register(on, x[RD], x_plus(x[TS], 3), x[AT_RD], word_at(x, OLD), word_at(x, C));
 }
 
 const struct cpu_chip PRV_SHIFT = {"shift", COLUMNS, describe, fill};

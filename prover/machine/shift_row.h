@@ -27,9 +27,9 @@ enum {
     FILL_V,
     OLD,
     AT_RS1 = OLD + 2,
-    AT_RS2 = AT_RS1 + 2,
-    AT_RD = AT_RS2 + 2,
-    COLUMNS = AT_RD + 2
+    AT_RS2,
+    AT_RD,
+    COLUMNS
 };
 
 PRV_ROW_FN void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
@@ -65,8 +65,7 @@ PRV_ROW_FN void fill(uint32_t *cells, size_t stride, const struct prv_step *s)
     cells[FILL_U * stride] = sign ? 0xFFu >> up : 0;
     cells[FILL_V * stride] = sign ? 0xFFu << (8 - up) & 0xFFu : 0;
     put_word(cells, stride, OLD, s->rd_before);
-    put_access(cells, stride, AT_RS1, s->ts, s->before[0]);
-    if (!immediate)
-        put_access(cells, stride, AT_RS2, s->ts + 1, s->before[1]);
-    put_access(cells, stride, AT_RD, s->ts + 3, s->before[3]);
+    cells[AT_RS1 * stride] = s->before[0];
+    cells[AT_RS2 * stride] = s->before[1];
+    cells[AT_RD * stride] = s->before[3];
 }

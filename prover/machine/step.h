@@ -46,8 +46,7 @@ enum prv_op {
     OP_SLT = 9,
     OP_BLT = 10,
     OP_BEQ = 11,
-    OP_JAL = 12,
-    OP_JALR = 13,
+    OP_JUMP = 12,
     OP_LW = 14,
     OP_SW = 15,
     OP_LB = 16,
@@ -67,12 +66,12 @@ enum prv_op {
 struct prv_step {
     uint32_t ts, pc;
     uint32_t op, rd, rs1, rs2, imm; /* as the program table has them */
+    uint32_t offset;                /* the same: a signed number, as an element of the field */
     uint32_t a, b;                  /* register values; b the immediate where that is the operand */
     uint32_t rd_before, rd_after;
-    uint32_t address; /* of loads and stores, unaligned part included */
+    uint32_t address; /* of loads, stores and jumps, unaligned part included */
     uint32_t mem_before, mem_after;
-    uint32_t before[4]; /* the times, by sub */
-    uint32_t next_pc;
+    uint32_t before[4]; /* the times, by sub; 0 without an access */
 };
 
 /* A table's part of the execution log: an array of steps, or of what its header says it remembers.
@@ -90,7 +89,7 @@ PRV_ROW_FN void put_word(uint32_t *cells, size_t stride, uint32_t column, uint32
     cells[(column + 1) * stride] = value >> 16;
 }
 
-/* The two columns of an access at ts with the value written at `before`. */
+/* The two columns of an access to memory at ts with the value written at `before`. */
 PRV_ROW_FN void put_access(uint32_t *cells, size_t stride, uint32_t column, uint32_t ts,
                            uint32_t before)
 {

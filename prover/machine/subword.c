@@ -1,20 +1,24 @@
 /* lb, lbu, lh, lhu, sb, sh: half a word of memory, or a byte of that half.
  *
- *     a + imm = 4 word + 2 upper + odd + 2^16 top
+ *     a + offset = word + 2 upper + odd       MEM has only words at multiples of 4
  *     half = the limb that `upper` chooses;  byte = the one of its two that `odd` chooses
  *
- * The other register is written by a load and read by a store, as in word.c. */
+ * The other register is written by a load and read by a store, as in word.c.  One pair of bytes
+ * serves both: the stored register's low limb, or 2^9 times the loaded top byte without its sign.
+ */
 #include "prover/machine/cpu.h"
 #include "prover/machine/subword_row.h"
 
 static const char *const NAMES[COLUMNS] = {
-    "load byte",   "load half",  "store byte", "store half", "signed",     "ts",
-    "pc",          "rd",         "rs1",        "imm lo",     "imm hi",     "a lo",
-    "a hi",        "carry lo",   "carry hi",   "upper",      "odd",        "memory lo",
-    "memory hi",   "new lo",     "new hi",     "half",       "first byte", "byte",
-    "stored byte", "put",        "wide",       "sign",       "extended",   "reg lo",
-    "reg hi",      "reg was lo", "reg was hi", "rs1 before", "rs1 gap",    "memory before",
-    "memory gap",  "rd before",  "rd gap"};
+    "load byte",  "load half",   "store byte", "store half",
+    "signed",     "ts",          "pc",         "rd",
+    "rs1",        "offset",      "a lo",       "a hi",
+    "upper",      "odd",         "memory lo",  "memory hi",
+    "new lo",     "new hi",      "half",       "first byte",
+    "byte",       "stored byte", "put",        "other byte",
+    "sign",       "extended",    "reg lo",     "reg hi",
+    "reg was lo", "reg was hi",  "rs1 before", "memory before",
+    "memory gap", "rd before"};
 
 /* Either a or b. */
 static struct air_x choose(struct air_x flag, struct air_x a, struct air_x b)
@@ -24,29 +28,18 @@ static struct air_x choose(struct air_x flag, struct air_x a, struct air_x b)
 
 static struct air_x describe_address(const struct air_x *x, struct air_x on)
 {
-    struct word a = word_at(x, A), imm = word_at(x, IMM);
-    struct air_x low = x_sub(x_add(a.lo, imm.lo), x_times(x[CARRY], 1u << 16));
-    struct air_x top = x_sub(x_add(x_add(a.hi, imm.hi), x[CARRY]), x_times(x[CARRY + 1], 1u << 16));
-
-    air_boolean("carry lo", x[CARRY]);
-    air_boolean("carry hi", x[CARRY + 1]);
     air_boolean("upper", x[UPPER]);
     air_boolean("odd", x[ODD]);
     air_zero("halves are even", x_mul(x[ODD], x_add(x[LOAD_HALF], x[STORE_HALF])));
-    struct air_x aligned = x_sub(x_sub(low, x_times(x[UPPER], 2)), x[ODD]);
-    say_range(on, BUS_U14, x_shift_down(aligned, 2));
-    say_range(on, BUS_U14, top);
-    return x_add(aligned, x_times(top, 1u << 16));
+    struct air_x sum = say_sum(on, word_at(x, A), x[OFFSET]);
+    return x_sub(x_sub(sum, x_times(x[UPPER], 2)), x[ODD]);
 }
 
 /* What a load writes. */
 static void describe_load(const struct air_x *x, struct air_x load)
 {
     struct air_x signed_byte = x_times(x[EXTENDED], 0xFF00);
-    air_equal("wide", x[WIDE],
-              x_add(x_mul(x[LOAD_HALF], x[HALF]), x_times(x_mul(x[LOAD_BYTE], x[BYTE]), 1u << 8)));
     air_boolean("sign", x[SIGN]);
-    say_range(load, BUS_U16, x_times(x_sub(x[WIDE], x_times(x[SIGN], 1u << 15)), 2));
     air_equal("extended", x[EXTENDED], x_mul(x[SIGN], x[SIGNED]));
     air_zero("loaded, lo",
              x_sub(x_mul(load, x[REG]), x_add(x_mul(x[LOAD_HALF], x[HALF]),
@@ -61,7 +54,6 @@ static void describe_store(const struct air_x *x, struct air_x store, struct air
 {
     struct air_x even = x_add(x[STORED], x_times(second, 1u << 8));
     struct air_x odd = x_add(x[FIRST], x_times(x[STORED], 1u << 8));
-    say_pair(store, x[STORED], x_shift_down(x_sub(x[REG], x[STORED]), 8));
     air_equal("put", x[PUT],
               x_add(x_mul(x[STORE_HALF], x[REG]), x_mul(x[STORE_BYTE], choose(x[ODD], odd, even))));
     air_zero("stored, lo", x_mul(store, x_sub(x[NEW], choose(x[UPPER], x[MEM], x[PUT]))));
@@ -85,6 +77,11 @@ static void describe(struct air *air)
     air_equal("half", x[HALF], choose(x[UPPER], x[MEM + 1], x[MEM]));
     say_pair(on, x[FIRST], second);
     air_equal("byte", x[BYTE], choose(x[ODD], second, x[FIRST]));
+    struct air_x top = x_add(x_mul(x[LOAD_HALF], second), x_mul(x[LOAD_BYTE], x[BYTE]));
+    struct air_x rest = x_times(x_sub(top, x_times(x[SIGN], 1u << 7)), 1u << 9);
+    say_pair(on, x[STORED], x[OTHER]);
+    air_equal("pair", x_add(x[STORED], x_times(x[OTHER], 1u << 8)),
+              x_add(x_mul(store, x[REG]), rest));
     describe_load(x, load);
     describe_store(x, store, second);
 
@@ -93,12 +90,11 @@ static void describe(struct air *air)
     op = x_add(op, x_times(x[SIGNED], OP_SIGNED));
     struct word a = word_at(x, A);
     say_exec(on, x[PC], x[TS], x_plus(x[PC], 4), x_plus(x[TS], 4));
-    say_prog(on, x[PC], op, x[RD], x[RS1], air_constant(air, 0), word_at(x, IMM));
-    say_access(on, SPACE_REGISTERS, x[RS1], x[TS], &x[AT_RS1], a, a);
+    say_prog(on, x[PC], op, (struct operands){.rd = x[RD], .rs1 = x[RS1], .offset = x[OFFSET]});
+    say_register(on, x[RS1], x[TS], x[AT_RS1], a, a);
     say_access(on, SPACE_MEMORY, address, x_plus(x[TS], 2), &x[AT_MEM], word_at(x, MEM),
                word_at(x, NEW));
-    say_access(on, SPACE_REGISTERS, x[RD], x_plus(x[TS], 3), &x[AT_RD], word_at(x, WAS),
-               word_at(x, REG));
+    say_register(on, x[RD], x_plus(x[TS], 3), x[AT_RD], word_at(x, WAS), word_at(x, REG));
 }
 
 const struct cpu_chip PRV_SUBWORD = {"subword", COLUMNS, describe, fill};

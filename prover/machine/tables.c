@@ -15,8 +15,8 @@ static void fixeds(struct air *air, struct air_x *out, const char *const *names,
 
 void prv_describe_program(struct air *air)
 {
-    static const char *const NAMES[PROG_FIXED] = {"pc",  "op",     "rd",    "rs1",
-                                                  "rs2", "imm lo", "imm hi"};
+    static const char *const NAMES[PROG_FIXED] = {"pc",  "op",     "rd",     "rs1",
+                                                  "rs2", "imm lo", "imm hi", "offset"};
     struct air_x x[PROG_FIXED];
     fixeds(air, x, NAMES, PROG_FIXED);
     take(air_main(air, "uses"), BUS_PROG, x, PROG_FIXED);

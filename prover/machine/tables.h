@@ -11,7 +11,8 @@ enum prv_program_column {
     PROG_RS1,
     PROG_RS2,
     PROG_IMM,
-    PROG_FIXED = PROG_IMM + 2
+    PROG_OFFSET = PROG_IMM + 2,
+    PROG_FIXED
 };
 
 /* U16_TOP: 1 for a field element's greatest high limb, 0 below, 2 above. */

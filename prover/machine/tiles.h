@@ -8,7 +8,7 @@
 #include "base/host/pool.h"
 
 #define PRV_TILE_ROWS 128u
-#define PRV_TILE_COLUMNS_MAX 512u /* mulmod 384 has 469 */
+#define PRV_TILE_COLUMNS_MAX 512u /* mulmod 384 has 469; keccak uses no tiles */
 
 /* Fill rows first .. first + count into `tile`, whose columns lie `stride` apart and are zero. */
 typedef void prv_tile_fill(const void *self, uint32_t *tile, size_t stride, uint32_t first,

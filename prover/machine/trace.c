@@ -14,7 +14,8 @@ static const struct cpu_chip *const CHIPS[PRV_TABLE_KINDS] = {
     [PRV_TABLE_ALU] = &PRV_ALU,         [PRV_TABLE_BITWISE] = &PRV_BITWISE,
     [PRV_TABLE_COMPARE] = &PRV_COMPARE, [PRV_TABLE_SHIFT] = &PRV_SHIFT,
     [PRV_TABLE_JUMP] = &PRV_JUMP,       [PRV_TABLE_WORD] = &PRV_WORD,
-    [PRV_TABLE_SUBWORD] = &PRV_SUBWORD, [PRV_TABLE_MUL] = &PRV_MUL};
+    [PRV_TABLE_SUBWORD] = &PRV_SUBWORD, [PRV_TABLE_ADDI] = &PRV_ADDI,
+    [PRV_TABLE_BRANCH] = &PRV_BRANCH,   [PRV_TABLE_MUL] = &PRV_MUL};
 
 /* ---- the tree and the public values */
 
@@ -120,10 +121,10 @@ static void fill_ecalls(uint32_t *cells, size_t stride, const struct prv_recorde
         cells[ECALL_PC * stride] = e->pc;
         cells[ECALL_NUMBER * stride] = e->number;
         cells[ECALL_ROWS * stride] = e->rows;
-        put_access(cells, stride, ECALL_AT_NUMBER, e->ts, e->before[0]);
+        cells[ECALL_AT_NUMBER * stride] = e->before[0];
         for (uint32_t k = 0; k < 4; k++) {
             put_word(cells, stride, ECALL_ARGUMENTS + 2 * k, e->arguments[k]);
-            put_access(cells, stride, ECALL_AT_ARGUMENTS + 2 * k, e->ts, e->before[k + 1]);
+            cells[(ECALL_AT_ARGUMENTS + k) * stride] = e->before[k + 1];
         }
     }
 }
@@ -153,6 +154,8 @@ static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
         fill_halt(to->columns, stride, r);
     else if (table == PRV_TABLE_ECALL)
         fill_ecalls(to->columns, stride, r);
+    else if (table == PRV_TABLE_REFRESH)
+        prv_refresh_fill(to->columns, stride, r->refreshes, r->rows[table]);
     else if (table == PRV_TABLE_LINE)
         prv_fill_tiles(to->columns, stride, width, records->count, prv_lines_fill, records->at,
                        pool);
@@ -168,7 +171,7 @@ static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
         prv_fill_tiles(to->columns, stride, width, records->count, fill_steps, &steps, pool);
 }
 
-/* For a GPU only halt and ecall; false when the arena is full. */
+/* For a GPU only halt, ecall and refresh; false when the arena is full. */
 static bool fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *r,
                         const struct prv_records *records, bool for_gpu, struct td_pool *pool,
                         struct td_arena *arena)
@@ -176,7 +179,7 @@ static bool fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++) {
         struct prv_table *table = &out->main[t];
         if (table->log_rows == PRV_ABSENT ||
-            (for_gpu && t != PRV_TABLE_HALT && t != PRV_TABLE_ECALL))
+            (for_gpu && (t < PRV_TABLE_HALT || t >= PRV_TABLE_LINE)))
             continue;
         size_t words = (size_t)r->machine->chips[t].main_count << table->log_rows;
         table->columns = td_arena_get_zeroed(arena, words * sizeof *table->columns, 64);

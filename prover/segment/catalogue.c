@@ -15,7 +15,7 @@ bool prv_catalogue_allows(const uint8_t log_rows[PRV_TABLE_COUNT])
         if (fixed != PRV_ABSENT && log_rows[t] != fixed)
             return false;
         if (log_rows[t] == PRV_ABSENT) {
-            if (t == PRV_TABLE_LINE || t == PRV_TABLE_KEPT || t == PRV_TABLE_NODE)
+            if (t >= PRV_TABLE_REFRESH && t <= PRV_TABLE_NODE)
                 return false;
             continue;
         }

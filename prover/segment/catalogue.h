@@ -15,13 +15,13 @@
 #define PRV_BUDGET_BYTES_MIN (UINT64_C(3) << 30)
 #define PRV_BUDGET_BYTES_MAX (UINT64_C(10) << 30) /* no shape needs more */
 #define PRV_AGGREGATION_CELLS                                                                      \
-    UINT64_C(173000000) /* for each segment: its leaf, a third of a join */
+    UINT64_C(138000000) /* for each segment: its leaf, a third of a join */
 
 /* log2 of each table's rows, or PRV_ABSENT. */
 extern const uint8_t PRV_CATALOGUE[PRV_CATALOGUE_COUNT][PRV_TABLE_COUNT];
 
-/* Do these heights follow rule 2, with the tables of the memory tree, and a second copy only beside
- * a first? */
+/* Do these heights follow rule 2, with refresh and the tables of the memory tree, and a second copy
+ * only beside a first? */
 bool prv_catalogue_allows(const uint8_t log_rows[PRV_TABLE_COUNT]);
 
 /* Cells of a proof with these heights, padding included: main columns, and five for each bus

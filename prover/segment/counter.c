@@ -1,6 +1,7 @@
 #include "prover/segment/counter.h"
 
 #include "base/host/mem.h"
+#include "prover/machine/refresh.h"
 #include "prover/segment/run_tree.h"
 
 #define ROWS_MAX (UINT32_C(1) << PRV_LOG_ROWS_MAX)
@@ -40,8 +41,9 @@ static void count_call(void *self, const struct rv32_machine *m, uint32_t rows)
     c->rows[PRV_TABLE_ECALL]++;
 }
 
-static void count_lines(struct prv_counter *c)
+static void count_state(struct prv_counter *c)
 {
+    c->rows[PRV_TABLE_REFRESH] = (uint32_t)prv_refresh_rows(c->m.clk - c->first_clk);
     c->rows[PRV_TABLE_LINE] = c->marked;
     c->rows[PRV_TABLE_KEPT] = prv_tree_kept_count(c->ancestors, c->marked);
 }
@@ -87,9 +89,10 @@ void prv_counter_begin(struct prv_counter *c)
     memset(c->rows, 0, sizeof c->rows);
     c->ancestors = c->marked = 0;
     c->meter.undo = c->undo_first;
+    c->first_clk = c->m.clk;
     for (uint32_t line = 0; line < PRV_REGISTER_LINES; line++)
         raise_use(c, line, RV32_WRITTEN);
-    count_lines(c);
+    count_state(c);
 }
 
 bool prv_counter_has_room(const struct prv_counter *c)
@@ -112,7 +115,7 @@ enum rv32_stop prv_counter_step(struct prv_counter *c, uint32_t clks)
             c->rows[c->tables[op]] += (uint32_t)c->meter.ops[op];
     }
     memset(c->meter.ops, 0, sizeof c->meter.ops);
-    count_lines(c);
+    count_state(c);
     return stop;
 }
 

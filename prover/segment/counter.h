@@ -31,6 +31,7 @@ struct prv_counter {
     struct td_arena memory; /* mapped; backed as it is written */
     struct rv32_meter meter;
     struct rv32_undo *undo_first;
+    uint64_t first_clk; /* of the segment */
     uint8_t *uses;      /* enum rv32_use of every node and line, by index */
     uint32_t ancestors; /* of the lines */
     uint32_t marked;    /* lines entered in `uses`; more than the rows after a rewind */

@@ -7,11 +7,12 @@
 struct header {
     char magic[4];
     uint16_t version, shape;
-    uint8_t log_rows[32]; /* zero behind the tables */
+    uint8_t log_rows[AIR_CHIPS_MAX]; /* zero behind the tables */
     uint32_t pc_in, clocks, input_bytes, line_count, kept_count;
 };
 
-_Static_assert(sizeof(struct header) == 60 && PRV_TABLE_COUNT == 29, "a new version of the format");
+_Static_assert(sizeof(struct header) == 68 && PRV_TABLE_COUNT < AIR_CHIPS_MAX,
+               "a new version of the format");
 _Static_assert(sizeof(struct prv_line) == 20 && sizeof(struct td_p2_digest) == 36, "no padding");
 
 static const char MAGIC[4] = {'T', 'D', 'S', 'G'};

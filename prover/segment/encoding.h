@@ -2,11 +2,11 @@
  *
  *     offset  what                                                   bytes
  *     0       "TDSG"                                                 4
- *     4       version, 2                                             2
+ *     4       version, 3                                             2
  *     6       the shape's number in the catalogue                    2
- *     8       log2 of each table's rows, 255 = absent; then zeros    32
- *     40      pc_in, clocks, input_bytes, lines, kept nodes          4 each
- *     60      each line: its number, its four first words            20 each
+ *     8       log2 of each table's rows, 255 = absent; then zeros    40
+ *     48      pc_in, clocks, input_bytes, lines, kept nodes          4 each
+ *     68      each line: its number, its four first words            20 each
  *             each kept node, in the order of prv_tree_kept          36 each
  *
  * 1. A segment has one encoding: the decoder refuses everything that the encoder would not write.
@@ -16,7 +16,7 @@
 
 #include "prover/machine/segment.h"
 
-#define PRV_SEGMENT_VERSION 2u
+#define PRV_SEGMENT_VERSION 3u
 
 size_t prv_segment_encoded_bytes(uint32_t line_count, uint32_t kept_count);
 

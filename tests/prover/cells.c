@@ -9,7 +9,8 @@
 struct unread {
     uint32_t table;     /* ANY: each that has such columns */
     const char *column; /* these begin so */
-    const char *where;  /* a column that begins so is not 0 on the row; NULL: see the reason */
+    /* A column that begins so is not 0 on the row; after a "!", none is.  NULL: see the reason. */
+    const char *where;
     const char *reason;
 };
 
@@ -17,21 +18,14 @@ struct unread {
 
 static const struct unread UNREAD[] = {
     {ANY, "rs2 ", "immediate", "the second operand is no register"},
-    {PRV_TABLE_COMPARE, "inverse", "equal", "0 has none"},
+    {PRV_TABLE_BRANCH, "inverse", "!differs", "0 has none"},
     {PRV_TABLE_COMPARE, "old ", "branch", "a branch writes no register"},
     {PRV_TABLE_COMPARE, "rd ", "branch", "a branch writes no register"},
-    {PRV_TABLE_JUMP, "rs1 ", "jal", "jal's target is the immediate"},
-    {PRV_TABLE_JUMP, "a ", "jal", "jal's target is the immediate"},
-    {PRV_TABLE_JUMP, "carry ", "jal", "jal's target is the immediate"},
-    {PRV_TABLE_JUMP, "odd", "jal", "jal's target is the immediate"},
-    {PRV_TABLE_JUMP, "target ", "jal", "jal's target is the immediate"},
     {PRV_TABLE_MUL, "carry 2", "low", "of the high word"},
     {PRV_TABLE_MUL, "carry 3", "low", "of the high word"},
     {PRV_TABLE_MUL, "top of ", "low", "of the high word"},
     {PRV_TABLE_SHIFT, "fill u", "left", "only signs are filled in"},
     {PRV_TABLE_SHIFT, "fill u", "right", "only signs are filled in"},
-    {PRV_TABLE_SUBWORD, "sign", "store ", "a store extends nothing"},
-    {PRV_TABLE_SUBWORD, "stored byte", "load ", "a load stores nothing"},
     {PRV_TABLE_ECALL, "rows", "halt", "nothing follows"},
     {PRV_TABLE_HALT, "address lo", NULL, "only the first row tells its address"},
     {PRV_TABLE_SECP, "other's before, gap ", "double", "doubling has no other point"},
@@ -42,23 +36,7 @@ static const struct unread UNREAD[] = {
     {PRV_TABLE_P2_CALL, "now top ", "middle", "six words, not nine"},
     {PRV_TABLE_P2_CALL, "was top ", "middle", "overwritten, so any word will do"},
     {PRV_TABLE_P2_CALL, "was top ", "digest", "overwritten, so any word will do"},
-    {PRV_TABLE_KECCAK, "part 3", "raw", "0 has no inverse"},
-    {PRV_TABLE_KECCAK, "part 4", "chi", "a plane has no parts"},
-    {PRV_TABLE_KECCAK, "first part ", "chi", "a plane has no parts"},
-    {PRV_TABLE_KECCAK, "added ", "chi", "nothing is added to a plane"},
-    {PRV_TABLE_KECCAK, "added 5", "effect", "five bits, not eight"},
-    {PRV_TABLE_KECCAK, "added 6", "effect", "five bits, not eight"},
-    {PRV_TABLE_KECCAK, "added 7", "effect", "five bits, not eight"},
-    {PRV_TABLE_KECCAK, "part 3", "word", "address, half and time, and nothing more"},
-    {PRV_TABLE_KECCAK, "part 4", "word", "address, half and time, and nothing more"},
-    {PRV_TABLE_KECCAK, "first part ", "word", "address, half and time, and nothing more"},
-    {PRV_TABLE_KECCAK, "first part 4", "call", "nine columns, not ten"},
-    {PRV_TABLE_KECCAK, "first part 3", "iota", "eight columns, not ten"},
-    {PRV_TABLE_KECCAK, "first part 4", "iota", "eight columns, not ten"},
-    {PRV_TABLE_KECCAK, "rest 4", "word", "four bytes, not five"},
-    {PRV_TABLE_KECCAK, "rest 4", "iota", "four bytes, not five"},
-    {PRV_TABLE_KECCAK, "added ", "call", "the row has no bytes"},
-    {PRV_TABLE_KECCAK, "rest ", "call", "the row has no bytes"},
+    {PRV_TABLE_KECCAK_CALL, "argument ", "!first", "only a call's first row has its arguments"},
     {PRV_TABLE_P2, "top ", NULL, "a word that the row does not have"},
     {PRV_TABLE_P2, "before, gap ", NULL, "a word that the row does not have"},
 };
@@ -71,12 +49,13 @@ static bool begins(const char *name, const char *with)
 static bool is_where(const struct victim *v, uint32_t table, uint32_t row, const char *where)
 {
     const struct air_chip *chip = &run_machine()->chips[table];
+    const bool negated = where[0] == '!';
     for (uint32_t i = 0; i < chip->main_count; i++) {
-        if (begins(chip->column_names[chip->fixed_count + i], where) &&
+        if (begins(chip->column_names[chip->fixed_count + i], where + negated) &&
             *victim_cell(v, table, i, row) != 0)
-            return true;
+            return !negated;
     }
-    return false;
+    return negated;
 }
 
 const char *cells_unread(const struct victim *v, uint32_t table, uint32_t column, uint32_t row)

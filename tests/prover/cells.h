@@ -10,7 +10,7 @@
 
 #include "tests/prover/victim.h"
 
-#define CELLS_COLUMNS_MAX 1024u
+#define CELLS_COLUMNS_MAX 4096u
 
 enum cells_change {
     CELLS_PLUS,
@@ -40,6 +40,13 @@ void cells_attack(struct cells *c, struct victim *v, uint32_t table);
 
 /* The same, only to fill c->where with rows that `alone` has. */
 void cells_find_bound(struct cells *c, struct victim *v, uint32_t table);
+
+/* Times that attacks on a table are thinned out: a row of keccak has the cells of fifty others. */
+static inline uint32_t cells_thinning(uint32_t table)
+{
+    const uint32_t columns = run_machine()->chips[table].main_count;
+    return columns > 1000 ? 20 : 1;
+}
 
 /* Bound on enough rows; or on one at least, when there are no more. */
 bool cells_is_covered(const struct cells *c, uint32_t table, uint32_t column);

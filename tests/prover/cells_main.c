@@ -9,10 +9,12 @@
  *     whole      a run with one cell changed, by the trace checker, and by prover and verifier
  *     proofs     each change of each column by prover and verifier, a table at a time
  *
+ * With TD_MUTATE_TABLES=name,name,.. only those tables are attacked.
  * A second copy of a table has the constraints of the first, and is not attacked again.
  * Closes with "N passed, N failed, N skipped": each table is a case of each part. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/core/assert.h"
@@ -55,6 +57,20 @@ static const char *name_of(uint32_t table)
     return run_machine()->chips[table].name;
 }
 
+/* The first table from `table` on that is to be attacked; or PRV_TABLE_KINDS. */
+static uint32_t chosen(uint32_t table)
+{
+    const char *names = getenv("TD_MUTATE_TABLES");
+    for (; table < PRV_TABLE_KINDS && names != NULL; table++) {
+        char list[512], name[64];
+        snprintf(list, sizeof list, ",%s,", names);
+        snprintf(name, sizeof name, ",%s,", name_of(table));
+        if (strstr(list, name) != NULL)
+            break;
+    }
+    return table;
+}
+
 /* ---- cells */
 
 static uint32_t count_covered(const struct cells *c, uint32_t table)
@@ -77,10 +93,10 @@ static void attack_cells(struct victim *v, uint32_t rows, bool must_cover)
     uint64_t mutants = 0, columns = 0;
     printf("%-10s %8s %8s %9s %9s %9s %7s\n", "table", "columns", "rows", "mutants", "unread",
            "accepted", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+    for (uint32_t t = chosen(0); t < PRV_TABLE_KINDS; t = chosen(t + 1)) {
         double start = seconds();
         uint32_t width = run_machine()->chips[t].main_count;
-        c = (struct cells){.rows = rows, .print = true};
+        c = (struct cells){.rows = rows / cells_thinning(t), .print = true};
         if (!must_cover && victim_used(v, t) == 0)
             continue;
         cells_attack(&c, v, t);
@@ -99,14 +115,14 @@ static void attack_cells(struct victim *v, uint32_t rows, bool must_cover)
 static void attack_rows(struct victim *v)
 {
     printf("\n%-10s %9s %9s %7s\n", "table", "tries", "forged", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+    for (uint32_t t = chosen(0); t < PRV_TABLE_KINDS; t = chosen(t + 1)) {
         double start = seconds();
-        uint64_t tries = FORGE_TRIES;
-        uint64_t chain = CHAIN_TRIES;
+        uint64_t tries = FORGE_TRIES / cells_thinning(t), chain = CHAIN_TRIES / cells_thinning(t);
+        const uint64_t allowed = tries + chain;
         uint32_t forged = forge(v, t, FORGE_ROWS, FORGE_MOVES, &tries, true);
         forged += forge_chains(v, t, 0, &chain, true);
-        printf("%-10s %9zu %9u %7.2f", name_of(t),
-               (size_t)(FORGE_TRIES - tries + CHAIN_TRIES - chain), forged, seconds() - start);
+        printf("%-10s %9zu %9u %7.2f", name_of(t), (size_t)(allowed - tries - chain), forged,
+               seconds() - start);
         settle(forged == 0);
     }
 }
@@ -128,7 +144,7 @@ static bool is_seen(struct victim *v, uint32_t table, bool is_say, uint32_t inde
 static void attack_holes(struct victim *v)
 {
     printf("\n%-10s %9s %9s %7s\n", "table", "planted", "seen", "s");
-    for (uint32_t t = PRV_TABLE_LINE; t < PRV_TABLE_KINDS; t++) {
+    for (uint32_t t = chosen(PRV_TABLE_LINE); t < PRV_TABLE_KINDS; t = chosen(t + 1)) {
         if (t < PRV_TABLE_ALU && t != PRV_TABLE_LINE && t != PRV_TABLE_KEPT)
             continue;
         const struct air_chip *chip = &run_machine()->chips[t];
@@ -149,12 +165,15 @@ static void attack_holes(struct victim *v)
 
 /* ---- proofs */
 
-/* Every change of one cell, bound where it stands; how many proofs of them are valid. */
+/* Every change of one cell, bound where it stands, or one of them in a very wide table; how many
+ * proofs of them are valid. */
 static uint32_t prove_column(struct alone *a, uint32_t column, uint32_t row, uint32_t *proofs)
 {
     uint32_t was = alone_cell(a, column, row), valid = 0;
     uint64_t random = column;
     for (enum cells_change change = 0; change < CELLS_SWAP; change++) {
+        if (cells_thinning(a->table) > 1 && change != column % CELLS_SWAP)
+            continue;
         uint32_t value = cells_changed(change, was, &random);
         if (value == was)
             continue;
@@ -172,7 +191,7 @@ static void prove_alone(struct victim *v)
 {
     static struct cells c;
     printf("\n%-10s %9s %9s %7s\n", "table", "proofs", "valid", "s");
-    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+    for (uint32_t t = chosen(0); t < PRV_TABLE_KINDS; t = chosen(t + 1)) {
         double start = seconds();
         uint32_t proofs = 0, valid = 0;
         struct alone a;
@@ -223,7 +242,7 @@ static void prove_runs(struct victim *v)
                                v->run.fixed, &job) == TD_OK);
     printf("\nhonest: ");
     settle(is_accepted(v, &program, &work));
-    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
+    for (uint32_t t = chosen(0); t < PRV_TABLE_KINDS; t = chosen(t + 1)) {
         uint32_t column = run_machine()->chips[t].main_count / 2;
         uint32_t *cell = victim_cell(v, t, column, 0), was = *cell;
         printf("%s: ", name_of(t));

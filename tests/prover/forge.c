@@ -6,8 +6,8 @@
 #include "base/core/assert.h"
 #include "prover/machine/tables.h"
 
-#define COLUMNS_MAX 1024u
-#define CONSTRAINTS_MAX 1024u
+#define COLUMNS_MAX 2560u
+#define CONSTRAINTS_MAX AIR_ASSERTS_MAX
 #define MOVING 2u               /* rows whose cells may change, where rows read the next */
 #define LINKS 16u               /* the same for chains: the longest call of several rows */
 #define CHECKED_MAX (LINKS + 1) /* these and the one before */

@@ -7,6 +7,7 @@
 #include "prover/machine/ecall.h"
 #include "prover/machine/memory_row.h"
 #include "prover/machine/poseidon2.h"
+#include "prover/machine/refresh.h"
 #include "tests/prover/forgery.h"
 
 /* The columns of the word table have short names; its `fill` is not used here. */
@@ -80,6 +81,8 @@ static void set_both(const struct forgery *f, uint32_t address, uint32_t word)
 {
     set_word(f, LINE_FIRST, address, word);
     set_word(f, LINE_FINAL, address, word);
+    if (address < 4 * REGISTERS)
+        forgery_put_word(f, PRV_TABLE_REFRESH, REFRESH_VALUE, address / 4, word);
 }
 
 static uint32_t *last_of(const struct forgery *f, uint32_t address)
@@ -328,10 +331,13 @@ static void load_without_a_line(struct forgery *f, uint32_t variant)
     take_from(f, ROW_POINTER, time_of(f, ROW_POINTER));
 }
 
-/* x20 is zero, and nothing else touches its line. */
+/* x20 is zero, and no instruction touches its line. */
 static void load_of_a_register(struct forgery *f, uint32_t variant)
 {
     (void)variant;
+    for (uint32_t r = 20; r < 20 + PRV_LINE_WORDS; r++)
+        forgery_clear_row(f, PRV_TABLE_REFRESH, r);
+    leave_untouched(f, forgery_line_at(f, 4 * 20));
     point_at(f, 4 * 20);
     *last_of(f, 4 * 20) = time_of(f, ROW_POINTER);
 }

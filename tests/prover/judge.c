@@ -365,13 +365,13 @@ bool judge_is_true(const struct judge *j, const struct sayings *said, const stru
         return reading == PARTNERLESS;
     if (!is_consistent(&c))
         return true;
-    /* The tables read x0 for lui and auipc, and a store's register in rd's place. */
+    /* The tables read x0 for lui, auipc and jal, and a store's register in rd's place. */
     struct isa_operands in = {.pc = c.pc};
-    bool memory = isa_loads(op) || isa_stores(op), first = op != RV32_JAL;
+    bool memory = isa_loads(op) || isa_stores(op);
     bool second = isa_reads_rs2(op) && !isa_stores(op), last = isa_stores(op) || isa_writes_rd(op);
-    if (c.count != (uint32_t)first + second + memory + last)
+    if (c.count != 1u + second + memory + last)
         return false;
-    in.a = first ? c.at[0].before : 0;
+    in.a = c.at[0].before;
     in.b = second ? c.at[1].before : isa_stores(op) ? c.at[2].before : 0;
     in.word = memory ? c.at[1].before : 0;
     isa_execute(&effect, insn, &in);
@@ -379,7 +379,7 @@ bool judge_is_true(const struct judge *j, const struct sayings *said, const stru
         return false;
     if (!effect.legal && memory)
         return false;
-    if (first && !is_access(&c.at[n++], SPACE_REGISTERS, 4u * insn->rs1, c.ts, in.a))
+    if (!is_access(&c.at[n++], SPACE_REGISTERS, 4u * insn->rs1, c.ts, in.a))
         return false;
     if (second && !is_access(&c.at[n++], SPACE_REGISTERS, 4u * insn->rs2, c.ts + 1, in.b))
         return false;

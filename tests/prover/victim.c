@@ -67,7 +67,7 @@ static void emit_call(struct random_program *p, uint32_t number, uint32_t i)
     random_emit(p, ENC_ECALL);
 }
 
-/* `small`: one permutation of keccak, which alone takes 2,187 rows. */
+/* `small`: one permutation of keccak, whose rows are the widest. */
 static void emit_calls(struct random_program *p, uint32_t count, bool small)
 {
     /* A word in the middle of zeros: a modulus. */

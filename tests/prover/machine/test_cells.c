@@ -10,10 +10,11 @@
 Test(prover_cells, every_column_is_bound)
 {
     static struct victim v;
-    static struct cells c = {.rows = 20, .print = true};
+    static struct cells c = {.print = true};
     victim_init(&v, 3, 1500, 40);
     for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
         const struct air_chip *chip = &run_machine()->chips[t];
+        c.rows = 20 / cells_thinning(t);
         cells_attack(&c, &v, t);
         cr_expect_eq(c.accepted, 0, "%s", chip->name);
         for (uint32_t i = 0; i < chip->main_count; i++)
@@ -29,7 +30,7 @@ Test(prover_cells, repairs_do_not_help)
     static struct victim v;
     victim_init(&v, 4, 1500, 10);
     for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++) {
-        uint64_t tries = 50000;
+        uint64_t tries = 50000 / cells_thinning(t);
         cr_expect_eq(forge(&v, t, 10, 4, &tries, true), 0, "%s", run_machine()->chips[t].name);
     }
     victim_free(&v);
@@ -46,9 +47,12 @@ static const struct planted PLANTED[] = {
     {PRV_TABLE_ALU, "low limb"},
     {PRV_TABLE_ALU, "carry hi"},
     {PRV_TABLE_BITWISE, "b is imm lo"},
-    {PRV_TABLE_COMPARE, "equal means zero"},
+    {PRV_TABLE_BRANCH, "equal means zero"},
+    {PRV_TABLE_ADDI, "on"},
+    {PRV_TABLE_COMPARE, "jump"},
+    {PRV_TABLE_SUBWORD, "pair"},
     {PRV_TABLE_SHIFT, "high limb"},
-    {PRV_TABLE_JUMP, "next"},
+    {PRV_TABLE_JUMP, "odd"},
     {PRV_TABLE_WORD, "memory was, lo"},
     {PRV_TABLE_SUBWORD, "extended"},
     {PRV_TABLE_MUL, "t3"},
@@ -115,7 +119,7 @@ Test(prover_cells, the_verifier_refuses_each_column_s_change)
         cells_find_bound(&c, &v, t);
         alone_init(&a, &v, t);
         cr_expect_eq(alone_prove(&a, 0, 0, alone_cell(&a, 0, 0)), PRV_VALID, "%s", chip->name);
-        for (uint32_t i = t % 8; i < chip->main_count; i += 8) {
+        for (uint32_t i = t % 8; i < chip->main_count; i += 8 * cells_thinning(t)) {
             uint32_t row = c.where[t][i], value = td_kb_raw_add(alone_cell(&a, i, row), 1);
             cr_expect_neq(alone_prove(&a, i, row, value), PRV_VALID, "%s: %s", chip->name,
                           chip->column_names[chip->fixed_count + i]);

@@ -1,54 +1,62 @@
-/* prover/machine/keccak: the table of keccakf.
- * Method: by itself, rows of honest calls must hold and hand on each byte once, rows of every lie
- * that its head comment speaks of must not, and no cell may change without being noticed.  In the
- * machine, a program that calls it must have a trace that balances. */
+/* prover/machine/keccak: the two tables of keccakf.
+ * Method: by themselves, honest calls must hold and balance their buses; permutations with other
+ * rounds, computed and handed over consistently, must not hold.  In the machine, a program that
+ * calls it must have a trace that balances.  `make mutate` changes every column. */
 #include <criterion/criterion.h>
 
 #include "base/core/keccak.h"
-#include "prover/machine/keccak.h"
+#include "prover/machine/keccak_row.h"
 #include "tests/prover/one_call.h"
 #include "tests/prover/one_table.h"
 
-#define LOG_ROWS 13u /* three calls, and rows that are not used */
-#define SAID_MAX (40u << LOG_ROWS)
+#define CALLS 12u /* more rows than one task fills */
 #define STATE RV32_RAM_BASE
+#define CALL_TIME (4u * (1u + KECCAK_ROUNDS))
 
-static struct one_table table;
-static struct prv_keccak_call calls[4];
+static struct one_table wide, narrow;
+static struct prv_keccak_round rounds[CALLS * KECCAK_ROUNDS];
+static struct prv_keccak_part parts[CALLS * KECCAK_PARTS];
 static struct prv_keccak_trace trace;
 
-static void open_table(void)
+static void open_tables(uint32_t log_rows)
 {
-    one_table_init(&table, "keccak", prv_describe_keccak, LOG_ROWS);
-    trace = (struct prv_keccak_trace){.calls = calls, .cap = 3};
+    one_table_init(&wide, "keccak", prv_describe_keccak, log_rows);
+    one_table_init(&narrow, "keccak call", prv_describe_keccak_call, log_rows);
+    trace = (struct prv_keccak_trace){rounds, parts, 0, CALLS};
 }
 
-static void close_table(void)
+static void close_tables(void)
 {
-    one_table_free(&table);
+    one_table_free(&wide);
+    one_table_free(&narrow);
 }
 
-TestSuite(prover_keccak, .init = open_table, .fini = close_table);
-
-static uint32_t *cell(uint32_t row, uint32_t column)
+static uint32_t *cell(const struct one_table *t, uint32_t row, uint32_t column)
 {
-    return &table.cells[column * table.stride + row];
+    return &t->cells[column * t->stride + row];
 }
 
-/* Record one more call, at another time than those before; `words` may be anything. */
-static void record(uint32_t address, const uint32_t words[KECCAK_WORDS])
+/* Record one more call, later than those before; its result must be that of base/core. */
+static void record(const uint32_t words[KECCAK_WORDS])
 {
+    const uint32_t index = trace.call_count, address = STATE + 4 * (index % 2);
     uint32_t result[KECCAK_WORDS];
-    uint64_t state[25];
+    uint64_t state[KECCAK_LANES];
     struct one_call c;
 
     one_call_open(&c, TD_CHIP_KECCAKF, (uint32_t[]){address, random_word(), 7, random_word()});
-    memcpy(one_call_word(&c, address), words, 4 * KECCAK_WORDS);
+    memcpy(one_call_word(&c, address), words, sizeof state);
     memcpy(state, words, sizeof state);
     one_call_record(&c, &PRV_CALL_KECCAK, &trace, result, KECCAK_WORDS);
-    calls[trace.call_count - 1].ts += 4 * (1 + KECCAK_ROUNDS) * (trace.call_count - 1);
     td_keccak_f(state);
-    cr_assert_arr_eq(result, state, sizeof state);
+    for (uint32_t n = 0; n < KECCAK_ROUNDS; n++)
+        rounds[KECCAK_ROUNDS * index + n].ts += CALL_TIME * index;
+    for (size_t n = 0; n < KECCAK_PARTS; n++) {
+        struct prv_keccak_part *part = &parts[(size_t)KECCAK_PARTS * index + n];
+        part->ts += CALL_TIME * index;
+        cr_assert_arr_eq(part->output, (char *)state + sizeof part->output * n,
+                         sizeof part->output);
+    }
 }
 
 static void record_random(void)
@@ -56,108 +64,20 @@ static void record_random(void)
     uint32_t words[KECCAK_WORDS];
     for (uint32_t i = 0; i < KECCAK_WORDS; i++)
         words[i] = random_word();
-    record(STATE + 4 * (trace.call_count % 2), words);
+    record(words);
+}
+
+static void clear(void)
+{
+    memset(wide.cells, 0, KECCAK_COLUMNS * wide.stride * sizeof *wide.cells);
+    memset(narrow.cells, 0, KECCAK_CALL_COLUMNS * narrow.stride * sizeof *narrow.cells);
 }
 
 static void fill(void)
 {
-    memset(table.cells, 0, KECCAK_COLUMNS * table.stride * sizeof *table.cells);
-    PRV_CALL_KECCAK.fill(&trace, 0, table.cells, table.stride, NULL);
-}
-
-/* ---- the table's own bus */
-
-struct said {
-    uint32_t tuple[4], multiplicity, row;
-};
-
-static int compare(const void *a, const void *b)
-{
-    return memcmp(a, b, sizeof((const struct said *)a)->tuple);
-}
-
-/* Is each byte taken as often as it is put?  In `off`, if not NULL, one that is not. */
-static bool bytes_balance(struct said *off)
-{
-    static struct said all[SAID_MAX];
-    struct air_row at;
-    size_t count = 0;
-
-    air_row_init(&at, &table.rows, table.frame);
-    for (uint32_t row = 0; row < table.stride; row++) {
-        const struct td_kb *say = table.said;
-        air_row_load(&at, row);
-        air_row_says(&at, table.said);
-        for (uint32_t i = 0; i < table.chip.interaction_count; i++) {
-            const struct air_interaction *what = &table.chip.interactions[i];
-            if (what->bus == BUS_KECCAK && say->v != 0) {
-                all[count] = (struct said){.multiplicity = say->v, .row = row};
-                memcpy(all[count++].tuple, say + 1, sizeof all->tuple);
-            }
-            say += 1 + what->length;
-        }
-    }
-    qsort(all, count, sizeof *all, compare);
-    for (size_t i = 0, first = 0; i < count; first = i) {
-        uint32_t sum = 0;
-        for (; i < count && compare(&all[first], &all[i]) == 0; i++)
-            sum = td_kb_raw_add(sum, all[i].multiplicity);
-        if (sum != 0 && off != NULL)
-            *off = all[first];
-        if (sum != 0)
-            return false;
-    }
-    return count > 0;
-}
-
-static void expect_honest(void)
-{
-    struct said off = {{0}, 0, 0};
-    fill();
-    cr_assert(one_table_holds(&table), "%s", table.fault);
-    cr_assert(bytes_balance(&off), "row %u: time %u, kind %u, place %u, byte %u", off.row,
-              off.tuple[0], off.tuple[1], off.tuple[2], off.tuple[3]);
-    trace.call_count = 0;
-}
-
-Test(prover_keccak, calls_hold)
-{
-    uint32_t zeros[KECCAK_WORDS] = {0}, ones[KECCAK_WORDS];
-    memset(ones, 0xFF, sizeof ones);
-    record(STATE, zeros);
-    record(STATE + 4, ones);
-    record_random();
-    expect_honest();
-}
-
-Test(prover_keccak, single_bits_hold)
-{
-    for (uint32_t bit = 0; bit < 1600; bit += 97) {
-        uint32_t words[KECCAK_WORDS] = {0};
-        words[bit / 32] = UINT32_C(1) << bit % 32;
-        record(STATE, words);
-        expect_honest();
-    }
-}
-
-/* ---- lies */
-
-/* Rows of the first call: 50 words, then these. */
-enum { CALL_ROW = KECCAK_WORDS, IOTA_ROWS, ROUNDS = IOTA_ROWS + KECCAK_ROUNDS };
-/* Of a round's 88: five sheets, the parities, five planes. */
-enum { EFFECT_ROWS = 40, PLANE_ROWS = 48, ROUND_ROWS = 88 };
-
-static void expect_refused(const char *why)
-{
-    cr_expect(!one_table_holds(&table), "accepted: %s", why);
-    cr_expect(strstr(table.fault, why) != NULL, "%s, but: %s", why, table.fault);
-}
-
-/* Each row holds by itself, but others lack a byte. */
-static void expect_unbalanced(const char *what)
-{
-    cr_expect(one_table_holds(&table), "%s: %s", what, table.fault);
-    cr_expect(!bytes_balance(NULL), "%s", what);
+    clear();
+    PRV_CALL_KECCAK.fill(&trace, 0, wide.cells, wide.stride, NULL);
+    PRV_CALL_KECCAK.fill(&trace, 1, narrow.cells, narrow.stride, NULL);
 }
 
 static void begin(void)
@@ -167,307 +87,222 @@ static void begin(void)
     fill();
 }
 
-static void clear_rows(uint32_t first, uint32_t count)
+/* A sum over hashes of what a table says on the two buses, by multiplicity. */
+static uint64_t balance_of(struct one_table *t)
 {
-    for (uint32_t i = 0; i < count * KECCAK_COLUMNS; i++)
-        *cell(first + i / KECCAK_COLUMNS, i % KECCAK_COLUMNS) = 0;
-}
-
-Test(prover_keccak, constants_are_the_rounds_own)
-{
-    begin();
-    for (uint32_t i = 0; i < 8; i++) { /* those of the second round in the first */
-        *cell(IOTA_ROWS, KECCAK_CONSTANTS + i) = *cell(IOTA_ROWS + 1, KECCAK_CONSTANTS + i);
-        *cell(IOTA_ROWS, KECCAK_ADDED + i) = *cell(IOTA_ROWS + 1, KECCAK_ADDED + i);
+    struct air_row at;
+    uint64_t sum = 0;
+    air_row_init(&at, &t->rows, t->frame);
+    for (uint32_t row = 0; row < t->stride; row++) {
+        const struct td_kb *say = t->said;
+        air_row_load(&at, row);
+        air_row_says(&at, t->said);
+        for (uint32_t i = 0; i < t->chip.interaction_count; i++) {
+            const struct air_interaction *what = &t->chip.interactions[i];
+            uint64_t hash = what->bus;
+            for (uint32_t k = 1; k <= what->length; k++)
+                hash = (hash ^ hash >> 29 ^ say[k].v) * UINT64_C(0x9E3779B97F4A7C15);
+            if (what->bus == BUS_KECCAK_IN || what->bus == BUS_KECCAK_OUT)
+                sum += hash * (say->v - (say->v > TD_KB_P / 2 ? (uint64_t)TD_KB_P : 0));
+            say += 1 + what->length;
+        }
     }
-    expect_refused("constants");
-    begin();
-    *cell(IOTA_ROWS + 3, KECCAK_ADDED + 2) ^= 1;
-    expect_refused("iota");
-    begin();
-    clear_rows(IOTA_ROWS + 23, 1);
-    expect_refused("constants left");
-    begin();
-    clear_rows(IOTA_ROWS, KECCAK_ROUNDS);
-    expect_refused("call has constants");
-    begin();
-    *cell(ROUNDS - 1 + ROUND_ROWS, KECCAK_CHI) = 0;
-    *cell(ROUNDS - 1 + ROUND_ROWS, KECCAK_PLACE) = 0;
-    *cell(ROUNDS - 1 + ROUND_ROWS, KECCAK_IOTA) = 1;
-    expect_refused("constants follow");
+    return sum;
 }
 
-Test(prover_keccak, iota_cannot_be_left_out)
+static bool buses_balance(void)
 {
-    for (uint32_t byte = 0; byte < 16; byte++) {
+    return balance_of(&wide) + balance_of(&narrow) == 0;
+}
+
+static void expect_refused(struct one_table *t, const char *why)
+{
+    cr_expect(!one_table_holds(t), "accepted: %s", why);
+    cr_expect(strstr(t->fault, why) != NULL, "%s, but: %s", why, t->fault);
+}
+
+Test(prover_keccak, calls_hold)
+{
+    uint32_t words[KECCAK_WORDS] = {0};
+    open_tables(9);
+    record(words);
+    words[KECCAK_WORDS - 1] = UINT32_C(1) << 31;
+    record(words);
+    memset(words, 0xFF, sizeof words);
+    record(words);
+    while (trace.call_count < CALLS)
+        record_random();
+    fill();
+    cr_expect(one_table_holds(&wide), "%s", wide.fault);
+    cr_expect(one_table_holds(&narrow), "%s", narrow.fault);
+    cr_expect(buses_balance());
+    close_tables();
+}
+
+/* ---- other rounds */
+
+/* The first call with the rounds of `order`, up to a 24, from row `first` on; memory gets what they
+ * give. */
+static void permute_by(const uint8_t *order, uint32_t first)
+{
+    struct prv_keccak_round r = rounds[0];
+    uint64_t state[KECCAK_LANES];
+
+    clear();
+    for (uint32_t row = first; *order < KECCAK_ROUNDS; order++, row++) {
+        r.number = *order;
+        r.constant = TD_KECCAK_ROUND_CONSTANTS[*order];
+        prv_keccak_fill(wide.cells + row % wide.stride, wide.stride, &r);
+        for (uint32_t i = 0; i < KECCAK_LANES; i++)
+            state[i] = keccak_output(&r, i);
+        memcpy(r.input, state, sizeof state);
+    }
+    for (size_t n = 0; n < KECCAK_PARTS; n++)
+        memcpy(parts[n].output, (char *)r.input + sizeof parts->output * n, sizeof parts->output);
+    PRV_CALL_KECCAK.fill(&trace, 1, narrow.cells, narrow.stride, NULL);
+    cr_assert(one_table_holds(&narrow) && buses_balance(), "consistent but for the order");
+}
+
+#define ROUNDS_0_TO_9 0, 1, 2, 3, 4, 5, 6, 7, 8, 9
+#define ROUNDS_12_TO_23 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23
+
+Test(prover_keccak, a_permutation_has_24_rounds_in_order)
+{
+    static const uint8_t HONEST[] = {ROUNDS_0_TO_9, 10, 11, ROUNDS_12_TO_23, 24};
+    static const uint8_t FORGED[][28] = {
+        {ROUNDS_0_TO_9, 11, ROUNDS_12_TO_23, 24},             /* one left out */
+        {ROUNDS_0_TO_9, 10, 10, 11, ROUNDS_12_TO_23, 24},     /* one twice */
+        {ROUNDS_0_TO_9, 11, 10, ROUNDS_12_TO_23, 24},         /* two swapped */
+        {ROUNDS_0_TO_9, 10, 11, 10, 11, ROUNDS_12_TO_23, 24}, /* back by two */
+        {0, 23, 24}};
+    /* From the table's start, and with the lie between its last row and its first. */
+    static const uint32_t FIRST[] = {0, 54, 53, 63};
+
+    open_tables(6);
+    begin();
+    for (size_t k = 0; k < sizeof FIRST / sizeof FIRST[0]; k++) {
+        permute_by(HONEST, FIRST[k]);
+        cr_expect(one_table_holds(&wide), "%s", wide.fault);
+        for (size_t i = 0; i < sizeof FORGED / sizeof FORGED[0]; i++) {
+            permute_by(FORGED[i], FIRST[k]);
+            expect_refused(&wide, "next round");
+        }
+    }
+    close_tables();
+}
+
+/* Two calls trade their later rounds: each row is a true round, and every flag is in its place. */
+Test(prover_keccak, rounds_stay_with_their_call)
+{
+    open_tables(6);
+    record_random();
+    record_random();
+    for (uint32_t n = 12; n < KECCAK_ROUNDS; n++) {
+        uint32_t ts = rounds[n].ts;
+        rounds[n].ts = rounds[KECCAK_ROUNDS + n].ts;
+        rounds[KECCAK_ROUNDS + n].ts = ts;
+    }
+    for (uint32_t n = 0; n < KECCAK_PARTS; n++) {
+        const struct prv_keccak_part first = parts[n];
+        memcpy(parts[n].output, parts[KECCAK_PARTS + n].output, sizeof first.output);
+        memcpy(parts[KECCAK_PARTS + n].output, first.output, sizeof first.output);
+    }
+    fill();
+    cr_expect(buses_balance());
+    expect_refused(&wide, "one call");
+
+    for (uint32_t n = 0; n < KECCAK_ROUNDS - 12; n++) {
+        const struct prv_keccak_round first = rounds[12 + n];
+        rounds[12 + n] = rounds[KECCAK_ROUNDS + 12 + n];
+        rounds[KECCAK_ROUNDS + 12 + n] = first;
+    }
+    fill();
+    cr_expect(buses_balance());
+    expect_refused(&wide, "output is next input");
+    close_tables();
+}
+
+/* ---- other steps of a round: the last one, so that no later row objects */
+
+Test(prover_keccak, every_step_of_a_round_is_checked)
+{
+    static const struct {
+        uint16_t column;
+        bool negated; /* or one more */
+        const char *why;
+    } SPOILT[] = {{KECCAK_THETA, false, "sign"},         {KECCAK_PARITY, false, "sign"},
+                  {KECCAK_THETA, true, "parity"},        {KECCAK_PARITY, true, "theta"},
+                  {KECCAK_THETA_PARITY, true, "theta"},  {KECCAK_CHI + 6, true, "chi"},
+                  {KECCAK_OUTPUT + 99, false, "output"}, {KECCAK_ON, false, "on"}};
+    open_tables(6);
+    for (size_t i = 0; i < sizeof SPOILT / sizeof SPOILT[0]; i++) {
         begin();
-        uint32_t *raw = cell(ROUNDS + PLANE_ROWS + byte, KECCAK_RAW);
-        *raw = !*raw;
-        expect_refused(*raw ? "raw is iota's" : "iota's is raw");
+        uint32_t *at = cell(&wide, KECCAK_ROUNDS - 1, SPOILT[i].column);
+        *at = SPOILT[i].negated ? td_kb_raw_sub(0, *at) : td_kb_raw_add(*at, 1);
+        expect_refused(&wide, SPOILT[i].why);
     }
+    begin();
+    rounds[KECCAK_ROUNDS - 1].constant ^= 2;
+    fill();
+    expect_refused(&wide, "output");
+    begin();
+    *cell(&wide, 0, KECCAK_INPUT + 99) ^= 1;
+    expect_refused(&wide, "row 0: input");
+    close_tables();
 }
 
-Test(prover_keccak, rows_cannot_be_left_out)
+/* ---- the call */
+
+static void clear_part(uint32_t row)
 {
-    begin();
-    clear_rows(0, 1);
-    expect_unbalanced("a word");
-    begin();
-    clear_rows(ROUNDS, 8);
-    expect_unbalanced("a sheet");
-    begin();
-    clear_rows(ROUNDS + EFFECT_ROWS, 8);
-    expect_unbalanced("an effect");
-    begin();
-    clear_rows(ROUNDS + PLANE_ROWS + 5, 1);
-    expect_unbalanced("a byte of a plane");
-    begin();
-    clear_rows(ROUNDS, KECCAK_ROUNDS * ROUND_ROWS);
-    expect_unbalanced("all rounds");
-    begin();
-    clear_rows(ROUNDS + 5, 1);
-    expect_refused("still theta");
-    begin();
-    clear_rows(20, 1);
-    expect_refused("word after word");
+    for (uint32_t i = 0; i < KECCAK_CALL_COLUMNS; i++)
+        *cell(&narrow, row, i) = 0;
 }
 
-/* Put a row of the first plane elsewhere, as a prover would. */
-static void move_plane(uint32_t row, struct td_kb here)
+Test(prover_keccak, a_call_has_all_its_parts)
 {
-    static const uint8_t RAW[] = {0, 1, 3, 7};
-    struct td_kb distance[2] = {{1}, {1}};
-    for (uint32_t i = 0; i < 4; i++) {
-        struct td_kb raw = {*cell(ROUNDS + PLANE_ROWS + RAW[i], KECCAK_PLACE)};
-        distance[i / 2] = td_kb_mul(distance[i / 2], td_kb_sub(here, raw));
-    }
-    struct td_kb both = td_kb_mul(distance[0], distance[1]);
-    *cell(row, KECCAK_PLACE) = here.v;
-    *cell(row, KECCAK_DISTANCE) = distance[0].v;
-    *cell(row, KECCAK_DISTANCE + 1) = distance[1].v;
-    *cell(row, KECCAK_DISTANCE + 2) = both.v;
-    *cell(row, KECCAK_DISTANCE + 3) = td_kb_inv(both).v;
-}
-
-/* Places are free for chi; what is there decides. */
-Test(prover_keccak, planes_elsewhere)
-{
-    static const uint32_t FACTORS[] = {TD_KB_GENERATOR, 243, TD_KB_P - 1};
-    for (uint32_t i = 0; i < 3; i++) {
+    open_tables(6);
+    for (uint32_t row = 0; row < KECCAK_PARTS; row++) {
         begin();
-        uint32_t row = ROUNDS + PLANE_ROWS + 2;
-        struct td_kb here = {*cell(row, KECCAK_PLACE)};
-        move_plane(row, td_kb_mul(here, (struct td_kb){FACTORS[i]}));
-        expect_unbalanced("a plane elsewhere");
+        clear_part(row);
+        expect_refused(&narrow, "part follows part");
     }
-}
-
-/* The last byte of a sheet needs the first one's part. */
-Test(prover_keccak, parts_of_another_byte)
-{
     begin();
-    for (uint32_t row = ROUNDS; row < ROUNDS + 8; row++)
-        *cell(row, KECCAK_FIRST + 1) += 16; /* 2^4 at least: rho by 36 */
-    *cell(ROUNDS + 7, KECCAK_REST + 1) = td_kb_raw_add(*cell(ROUNDS + 7, KECCAK_REST + 1), 16);
-    expect_refused("kept from the first");
+    clear_part(0);
+    *cell(&narrow, 1, KECCAK_CALL_FIRST) = 1;
+    expect_refused(&narrow, "first part");
     begin();
-    *cell(ROUNDS + 7, KECCAK_FIRST + 1) += 16;
-    *cell(ROUNDS + 7, KECCAK_REST + 1) = td_kb_raw_add(*cell(ROUNDS + 7, KECCAK_REST + 1), 16);
-    expect_refused("kept");
-}
-
-/* Other numbers than 0 and 1, with what follows from them put right. */
-Test(prover_keccak, bits_that_are_none)
-{
-    static const uint32_t ROWS[] = {
-        3, CALL_ROW, IOTA_ROWS, ROUNDS, ROUNDS + EFFECT_ROWS, ROUNDS + PLANE_ROWS};
+    clear_part(KECCAK_PARTS - 1);
+    *cell(&narrow, KECCAK_PARTS - 2, KECCAK_CALL_LAST) = 1;
+    expect_refused(&narrow, "last part");
     begin();
-    for (uint32_t i = 0; i < 6 * (KECCAK_PART - KECCAK_BIT); i++) {
-        uint32_t *bit = cell(ROWS[i % 6], KECCAK_BIT + i / 6), was = *bit;
-        *bit = 2;
-        expect_refused("bit");
-        *bit = was;
-    }
-    for (uint32_t i = 0; i < 12 * (KECCAK_RAW + 1); i++) {
-        uint32_t row = ROWS[i % 6], flag = i / 12, *at = cell(row, flag), was = *at;
-        *at = i % 12 < 6 ? 2 : TD_KB_P - 1;
-        cr_expect(!one_table_holds_at(&table, row) && strstr(table.fault, "flag") != NULL,
-                  "row %u, %s: %s", row, table.chip.column_names[flag], table.fault);
-        *at = was;
-    }
-}
-
-Test(prover_keccak, rows_that_are_not_used)
-{
-    for (uint32_t flag = KECCAK_THETA; flag <= KECCAK_GOES_ON; flag++) {
-        begin();
-        *cell(KECCAK_ROWS + 9, flag) = 1;
-        bool refused = !one_table_holds(&table) || !bytes_balance(NULL);
-        cr_expect(refused, "%s", table.chip.column_names[flag]);
-    }
-}
-
-/* Two sheets in one row would mix their rotations. */
-Test(prover_keccak, two_sheets_at_once)
-{
+    parts[4].number = 5;
+    fill();
+    expect_refused(&narrow, "next part");
     begin();
-    for (uint32_t i = 1; i < KECCAK_LANES; i++) {
-        *cell(ROUNDS, KECCAK_SHEET) = 5;
-        *cell(ROUNDS, KECCAK_SHEET + i) = TD_KB_P - 4;
-        expect_refused("one sheet");
-        *cell(ROUNDS, KECCAK_SHEET + i) = 0;
-    }
+    parts[KECCAK_PARTS - 1].arguments[0] += 4;
+    fill();
+    expect_refused(&narrow, "one call");
+    close_tables();
 }
 
-Test(prover_keccak, pointers)
+Test(prover_keccak, pointers_and_times_are_in_range)
 {
-    static const uint32_t BAD[] = {0x40000000, 0x80000000, STATE + TD_KB_P, UINT32_MAX - 3};
+    static const uint32_t BAD[] = {STATE + 2, 0x40000000, STATE + TD_KB_P, UINT32_MAX - 3};
+    open_tables(6);
     for (size_t i = 0; i < sizeof BAD / sizeof BAD[0]; i++) {
         begin();
-        calls[0].arguments[0] = BAD[i];
+        for (uint32_t n = 0; n < KECCAK_PARTS; n++)
+            parts[n].arguments[0] = BAD[i];
         fill();
-        for (uint32_t w = 0; w <= KECCAK_WORDS; w++) /* as an element of the field */
-            *cell(w, KECCAK_ADDRESS) = (uint32_t)((BAD[i] + (uint64_t)4 * w) % TD_KB_P);
-        expect_refused("pointer below 2^30");
+        expect_refused(&narrow, "in u14");
     }
-}
-
-/* A witness in which what is read is what the call itself wrote. */
-Test(prover_keccak, words_written_later)
-{
     begin();
-    calls[0].before[7] = ONE_CALL_TS + 4 * (1 + KECCAK_ROUNDS) - 1;
+    parts[1].before[2] = ONE_CALL_TS + KECCAK_ACCESS_TIME; /* it reads what it writes */
     fill();
-    expect_refused("in u13");
+    expect_refused(&narrow, "in u13");
+    close_tables();
 }
-
-/* All of them, one lane further. */
-Test(prover_keccak, words_out_of_place)
-{
-    begin();
-    for (uint32_t w = 0; w <= KECCAK_WORDS; w++) {
-        struct td_kb here = {.v = *cell(w, KECCAK_WORD_PLACE)};
-        *cell(w, KECCAK_WORD_PLACE) = td_kb_mul(here, (struct td_kb){.v = TD_KB_GENERATOR}).v;
-    }
-    expect_refused("all words");
-}
-
-/* ---- every statement: one cell that is wrong, and the row that must say so, in these words */
-
-enum { WORD = 3, EFFECT = ROUNDS + EFFECT_ROWS, PLANE = ROUNDS + PLANE_ROWS };
-
-static const struct {
-    uint16_t row, column, asked;
-    const char *why;
-} SPOILT[] = {
-    {PLANE, KECCAK_EFFECT, PLANE, "does one thing"},
-    {PLANE, KECCAK_SHEET, PLANE, "sheets are theta's"},
-    {IOTA_ROWS, KECCAK_PLACE, IOTA_ROWS, "no place"},
-    {PLANE, KECCAK_WORD_PLACE, PLANE, "no word's place"},
-    {IOTA_ROWS, KECCAK_RAW, IOTA_ROWS, "raw is chi's"},
-    {PLANE, KECCAK_PARITY, PLANE, "parity"},
-    {PLANE, KECCAK_MIXED, PLANE, "chi"},
-    {PLANE, KECCAK_GOES_ON, PLANE, "goes on as what"},
-    {ROUNDS + 1, KECCAK_THETA, ROUNDS, "still theta"},
-    {ROUNDS + 1, KECCAK_EFFECT, ROUNDS, "still effect"},
-    {ROUNDS + 1, KECCAK_TS, ROUNDS, "one round"},
-    {ROUNDS + 1, KECCAK_SHEET, ROUNDS, "next byte"},
-    {ROUNDS + 1, KECCAK_FIRST, ROUNDS, "kept"},
-    {ROUNDS, KECCAK_FIRST, ROUNDS - 1, "kept from the first"},
-    {EFFECT + 1, KECCAK_PLACE, EFFECT, "byte before"},
-    {ROUNDS, KECCAK_SHEET, ROUNDS - 1, "first byte"},
-    {ROUNDS + 7, KECCAK_SHEET, ROUNDS + 7, "last byte"},
-    {ROUNDS, KECCAK_PART, ROUNDS, "part"},
-    {ROUNDS, KECCAK_REST, ROUNDS, "rho"},
-    {EFFECT, KECCAK_REST, EFFECT, "effect"},
-    {EFFECT, KECCAK_PART, EFFECT, "top bit"},
-    {EFFECT, KECCAK_ADDED, EFFECT, "top bit before"},
-    {PLANE, KECCAK_REST, PLANE, "chi hands on chi"},
-    {PLANE, KECCAK_DISTANCE, PLANE, "distance"},
-    {PLANE, KECCAK_DISTANCE + 2, PLANE, "distances"},
-    {PLANE, KECCAK_RAW, PLANE, "iota's is raw"},
-    {PLANE + 2, KECCAK_RAW, PLANE + 2, "raw is iota's"},
-    {IOTA_ROWS, KECCAK_REST, IOTA_ROWS, "iota"},
-    {PLANE + 1, KECCAK_IOTA, PLANE, "constants follow"},
-    {IOTA_ROWS, KECCAK_IOTA, CALL_ROW, "call has constants"},
-    {IOTA_ROWS, KECCAK_TS, CALL_ROW, "next round"},
-    {IOTA_ROWS, KECCAK_CONSTANTS, CALL_ROW, "constants"},
-    {IOTA_ROWS + 1, KECCAK_CONSTANTS, IOTA_ROWS, "constants left"},
-    {WORD + 1, KECCAK_WORD, WORD, "word after word"},
-    {WORD + 1, KECCAK_TS, WORD, "one call"},
-    {WORD + 1, KECCAK_ADDRESS, WORD, "next address"},
-    {WORD + 1, KECCAK_UPPER, WORD, "next half"},
-    {WORD + 1, KECCAK_WORD_PLACE, WORD, "next place"},
-    {CALL_ROW, KECCAK_WORD_PLACE, CALL_ROW, "all words"},
-    {CALL_ROW, KECCAK_UPPER, CALL_ROW, "whole lanes"},
-    {CALL_ROW, KECCAK_ARGUMENTS, CALL_ROW, "pointer below 2^30"},
-    /* with tests of their own */
-    {0, 0, 0, "flag"},
-    {0, 0, 0, "bit"},
-    {0, 0, 0, "one sheet"},
-};
-
-Test(prover_keccak, every_statement_is_needed)
-{
-    begin();
-    for (size_t i = 0; i < sizeof SPOILT / sizeof SPOILT[0] - 3; i++) {
-        uint32_t column = SPOILT[i].column, *at = cell(SPOILT[i].row, column), was = *at;
-        bool bit = column < KECCAK_TS || (column >= KECCAK_BIT && column < KECCAK_PART);
-        *at = bit ? !was : was + 1;
-        cr_expect(!one_table_holds_at(&table, SPOILT[i].asked), "accepted: %s", SPOILT[i].why);
-        const char *said = strstr(table.fault, ": ");
-        cr_expect(said != NULL && strcmp(said + 2, SPOILT[i].why) == 0, "%s, but: %s",
-                  SPOILT[i].why, table.fault);
-        *at = was;
-    }
-    for (uint32_t i = 0; i < table.chip.own_constraints; i++) {
-        bool known = false;
-        for (size_t k = 0; k < sizeof SPOILT / sizeof SPOILT[0] && !known; k++)
-            known = strcmp(table.chip.constraint_names[i], SPOILT[k].why) == 0;
-        cr_expect(known, "no test spoils: %s", table.chip.constraint_names[i]);
-    }
-}
-
-/* ---- every cell */
-
-/* Columns that mean nothing in a row of that kind; 0 has no inverse. */
-static bool is_unused(uint32_t row, uint32_t column)
-{
-    bool part = column >= KECCAK_PART && column < KECCAK_MIXED;
-    bool added = column >= KECCAK_ADDED && column < KECCAK_PART;
-    if (row < CALL_ROW)
-        return (part && column > KECCAK_BEFORE) || column == KECCAK_REST + 4;
-    if (row == CALL_ROW)
-        return added || column == KECCAK_FIRST + 4 || column >= KECCAK_REST;
-    if (row < ROUNDS)
-        return column == KECCAK_FIRST + 3 || column == KECCAK_FIRST + 4 ||
-               column == KECCAK_REST + 4;
-    uint32_t at = (row - ROUNDS) % ROUND_ROWS;
-    if (at >= PLANE_ROWS)
-        return added || (part && column > KECCAK_DISTANCE + 3 - *cell(row, KECCAK_RAW));
-    return at >= EFFECT_ROWS && column >= KECCAK_ADDED + 5 && added;
-}
-
-Test(prover_keccak, no_cell_may_change)
-{
-    static const uint32_t CHANGES[] = {1, TD_KB_P - 1, 1u << 16, TD_KB_P / 2, 1u << 8};
-    begin();
-    for (uint32_t i = 0; i < (ROUNDS + ROUND_ROWS) * KECCAK_COLUMNS; i++) {
-        uint32_t row = i / KECCAK_COLUMNS, column = i % KECCAK_COLUMNS, was = *cell(row, column);
-        uint64_t story = one_table_story(&table, row);
-        if (is_unused(row, column))
-            continue;
-        for (size_t k = 0; k < sizeof CHANGES / sizeof CHANGES[0]; k++) {
-            *cell(row, column) = td_kb_raw_add(was, CHANGES[k]);
-            bool noticed =
-                !one_table_holds_at(&table, row) || one_table_story(&table, row) != story;
-            cr_expect(noticed, "row %u, %s + %u", row, table.chip.column_names[column], CHANGES[k]);
-        }
-        *cell(row, column) = was;
-    }
-}
-
-/* ---- in the machine */
 
 /* States that overlap, anywhere in memory and in the input. */
 Test(prover_keccak, a_run_with_calls_balances)
@@ -482,5 +317,6 @@ Test(prover_keccak, a_run_with_calls_balances)
         call_program_add(&p, TD_CHIP_KECCAKF, (uint32_t[]){RV32_INPUT_BASE + 36 * i, i, i, i});
     call_program_add(&p, TD_CHIP_KECCAKF, (uint32_t[]){STATE, 0, 0, 0});
     call_program_expect_balance(&p, RV32_INPUT_BASE + 144, td_bytes_of(input, sizeof input), rows);
-    cr_expect_eq(rows[PRV_TABLE_KECCAK], 6 * KECCAK_ROWS);
+    cr_expect_eq(rows[PRV_TABLE_KECCAK], 6 * KECCAK_ROUNDS);
+    cr_expect_eq(rows[PRV_TABLE_KECCAK_CALL], 6 * KECCAK_PARTS);
 }

@@ -266,7 +266,7 @@ static const struct lie LIES[] = {
     {"lw below 2^30", PRV_TABLE_WORD, true, 0x3FFFFFF8, {0}},
     {"lw at 2^30", PRV_TABLE_WORD, false, 0x3FFFFFFC, {0}},
     {"lw at 2^32 - 4", PRV_TABLE_WORD, false, 0xFFFFFFF8, {0}},
-    {"lw at p and more", PRV_TABLE_WORD, false, TD_KB_P + RV32_RAM_BASE - 1, {0}},
+    {"lw at p and more", PRV_TABLE_WORD, false, TD_KB_P + RV32_RAM_BASE, {0}},
     {"lw on a half", PRV_TABLE_WORD, false, RV32_INPUT_BASE + 2, {0}},
     {"lw on a byte", PRV_TABLE_WORD, false, RV32_INPUT_BASE + 1, {0}},
     {"a register written as it is read", PRV_TABLE_WORD, false, RV32_INPUT_BASE, {1}},
@@ -274,6 +274,12 @@ static const struct lie LIES[] = {
     {"memory written after it is read", PRV_TABLE_WORD, false, RV32_INPUT_BASE, {0, 0, 4}},
     {"a register written before the next", PRV_TABLE_WORD, false, RV32_INPUT_BASE, {0, 0, 0, 1}},
     {"a register as old as 2^29", PRV_TABLE_WORD, false, RV32_INPUT_BASE, {NEVER}},
+    {"a register as old as 2^16", PRV_TABLE_WORD, true, RV32_INPUT_BASE, {TD_KB_P - UINT16_MAX}},
+    {"a register that is older",
+     PRV_TABLE_WORD,
+     false,
+     RV32_INPUT_BASE,
+     {TD_KB_P - UINT16_MAX - 1}},
     {"memory as old as 2^29", PRV_TABLE_WORD, false, RV32_INPUT_BASE, {0, 0, NEVER}},
     {"lh", PRV_TABLE_SUBWORD, true, RV32_INPUT_BASE + 2, {0}},
     {"lh on a byte", PRV_TABLE_SUBWORD, false, RV32_INPUT_BASE + 1, {0}},
@@ -283,7 +289,8 @@ static const struct lie LIES[] = {
     {"jalr", PRV_TABLE_JUMP, true, RV32_IMAGE_BASE, {0}},
     {"jalr, odd", PRV_TABLE_JUMP, true, RV32_IMAGE_BASE + 1, {0}},
     {"jalr to a half", PRV_TABLE_JUMP, false, RV32_IMAGE_BASE + 2, {0}},
-    {"jalr to 2^29", PRV_TABLE_JUMP, false, UINT32_C(1) << 29, {0}},
+    {"jalr to p more", PRV_TABLE_JUMP, false, TD_KB_P + RV32_IMAGE_BASE, {0}},
+    {"jalr to 2 p more", PRV_TABLE_JUMP, false, 2 * TD_KB_P + RV32_IMAGE_BASE, {0}},
     {"jalr to 2^32 - 8", PRV_TABLE_JUMP, false, 0xFFFFFFF0, {0}},
 };
 
@@ -308,8 +315,7 @@ static void tell(struct prv_step *s, const struct lie *lie)
     s->ts = 400;
     s->a = lie->a;
     s->b = s->imm;
-    s->address = lie->a + s->imm;
-    s->next_pc = s->address & ~UINT32_C(1);
+    s->address = lie->a + (uint32_t)insn.imm;
     s->mem_before = s->mem_after = 0x12345678;
     s->rd_after = lie->table == PRV_TABLE_WORD   ? s->mem_before
                   : lie->table == PRV_TABLE_JUMP ? s->pc + 4
@@ -317,6 +323,17 @@ static void tell(struct prv_step *s, const struct lie *lie)
                                                  : 0x5678;
     for (uint32_t sub = 0; sub < 4; sub++)
         s->before[sub] = td_kb_raw_add(s->ts + sub - 1, lie->then[sub]);
+}
+
+/* Memory has only words below 2^30, and the program table only words, too. */
+static bool may_find_partners(const struct sayings *said)
+{
+    for (const struct saying *s = said->at; s < said->at + said->count; s++) {
+        uint32_t address = s->bus == BUS_MEM ? s->tuple[1] : s->tuple[0];
+        if (address % 4 != 0 || address >> 30 != 0)
+            return false;
+    }
+    return true;
 }
 
 Test(prover_machine, rows_of_an_altered_emulator_are_refused)
@@ -345,7 +362,8 @@ Test(prover_machine, rows_of_an_altered_emulator_are_refused)
         chip->fill(victim_cell(&v, lie->table, 0, 0),
                    (size_t)1 << v.run.trace.main[lie->table].log_rows, &step);
         enum judgement judgement = judge_rows(&v.judge, lie->table, FIRST, 1, &said);
-        cr_expect_eq(judgement == JUDGE_SAME, lie->good, "%s", lie->name);
+        cr_expect_eq(judgement == JUDGE_SAME && may_find_partners(&said), lie->good, "%s",
+                     lie->name);
     }
     victim_free(&v);
 }

@@ -37,7 +37,7 @@ static void expect_checked(const struct run *run, const struct prv_riscv_trace *
 static bool is_novel(uint32_t *seen, const struct prv_riscv_trace *trace)
 {
     uint32_t before = *seen;
-    for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
+    for (uint32_t t = 0; t < PRV_TABLE_KINDS; t++)
         *seen |= (uint32_t)(trace->rows[t] > 0) << t;
     return *seen != before;
 }

@@ -36,7 +36,7 @@
 #define MARGIN 0.99 /* of a budget: the prover's footprint may change a little */
 
 #define FIRST PRV_TABLE_ECALL /* of the tables that a shape chooses heights for */
-#define LOW PRV_HALT_LOG_ROWS /* the least height: any instruction fits */
+#define LOW 10u /* the least height: 2.6 M cells of keccak, and any instruction fits */
 #define HEIGHTS (PRV_LOG_ROWS_MAX + 1u - LOW)
 #define CODES (HEIGHTS * (HEIGHTS + 1u)) /* a height, and a second one or none */
 #define AGGREGATION ((float)PRV_AGGREGATION_CELLS)
@@ -359,12 +359,11 @@ static struct shape smallest(void)
 {
     struct shape s;
     for (uint32_t t = 0; t < PRV_TABLE_COUNT; t++)
-        s.log_rows[t] = t < FIRST              ? prv_fixed_log_rows(t)
-                        : t <= PRV_TABLE_NODE  ? 10
-                        : t < PRV_TABLE_KECCAK ? 8
-                        : t < PRV_TABLE_ALU    ? LOW
-                        : t < PRV_TABLE_KINDS  ? LOW + 1
-                                               : PRV_ABSENT;
+        s.log_rows[t] = t < FIRST             ? prv_fixed_log_rows(t)
+                        : t <= PRV_TABLE_NODE ? 10
+                        : t < PRV_TABLE_ALU   ? 8
+                        : t < PRV_TABLE_KINDS ? 13
+                                              : PRV_ABSENT;
     return s;
 }
 

@@ -7,7 +7,7 @@
 #include "tests/prover/segment/bed.h"
 
 #define HEIGHTS 8u /* offsets */
-#define LINES 60u
+#define LINES 68u
 #define LINE_BYTES 20u
 
 static struct bed *b;
@@ -77,17 +77,17 @@ Test(prover_encoding, each_fault_is_named)
         {HEIGHTS + PRV_TABLE_COUNT, 12, 1, "shape is impossible"},       /* padding */
         {HEIGHTS + PRV_TABLE_ALU, PRV_ABSENT, 1, NULL},
         {HEIGHTS + PRV_TABLE_ALU_2, 12, 1, NULL},
-        {40, RV32_IMAGE_BASE + 2, 4, "outside the image"},
-        {40, RV32_IMAGE_BASE - 4, 4, "outside the image"},
-        {40, RV32_RAM_BASE, 4, "outside the image"},
-        {44, 0, 4, "clocks"},
-        {44, RV32_CLK_END - RV32_CLK_FIRST, 4, "clocks"},
-        {48, 6, 4, "input"},
-        {48, RV32_INPUT_BYTES_MAX + 4, 4, "input"},
-        {52, PRV_REGISTER_LINES - 1, 4, "do not fit"},
-        {52, UINT32_MAX, 4, "do not fit"},
-        {56, UINT32_MAX, 4, "do not fit"},
-        {52, line_count + 1, 4, "truncated"},
+        {48, RV32_IMAGE_BASE + 2, 4, "outside the image"},
+        {48, RV32_IMAGE_BASE - 4, 4, "outside the image"},
+        {48, RV32_RAM_BASE, 4, "outside the image"},
+        {52, 0, 4, "clocks"},
+        {52, RV32_CLK_END - RV32_CLK_FIRST, 4, "clocks"},
+        {56, 6, 4, "input"},
+        {56, RV32_INPUT_BYTES_MAX + 4, 4, "input"},
+        {60, PRV_REGISTER_LINES - 1, 4, "do not fit"},
+        {60, UINT32_MAX, 4, "do not fit"},
+        {64, UINT32_MAX, 4, "do not fit"},
+        {60, line_count + 1, 4, "truncated"},
         {LINES, 1, 4, "ascend"},
         {LINES + LINE_BYTES * PRV_REGISTER_LINES, PRV_REGISTER_LINES - 1, 4, "ascend"},
         {last_line, PRV_TREE_LINES, 4, "ascend"},

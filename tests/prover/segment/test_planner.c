@@ -138,11 +138,12 @@ static void small_shapes(uint8_t shapes[3][PRV_TABLE_COUNT])
     bed_shape(shapes[1], 10);
     bed_shape(shapes[2], 11);
     shapes[0][PRV_TABLE_KECCAK] = PRV_ABSENT;
-    shapes[1][PRV_TABLE_KECCAK] = 12;
-    shapes[2][PRV_TABLE_KECCAK] = 13;
+    shapes[1][PRV_TABLE_KECCAK] = 6;
+    shapes[2][PRV_TABLE_KECCAK] = 7;
     for (uint32_t i = 0; i < 3; i++) {
-        shapes[i][PRV_TABLE_ALU] = 8;
+        shapes[i][PRV_TABLE_ALU] = 6;
         shapes[i][PRV_TABLE_ALU_2] = (uint8_t)(6 + i);
+        shapes[i][PRV_TABLE_ADDI] = (uint8_t)(7 + i);
     }
 }
 
@@ -150,7 +151,7 @@ Test(prover_planner, rows_and_public_values_are_those_of_the_traces)
 {
     uint8_t shapes[3][PRV_TABLE_COUNT];
     struct prv_table fixed[PRV_TABLE_COUNT];
-    uint32_t seen = 0;
+    uint64_t seen = 0;
     small_shapes(shapes);
     bed_emit_everything(b, 2200, 8);
     bed_load(b);
@@ -173,13 +174,13 @@ Test(prover_planner, rows_and_public_values_are_those_of_the_traces)
             cr_expect_eq(trace.rows[t], planned->rows[t], "segment %u, %s: %u, planned %u", i,
                          b->riscv.chips[t].name, trace.rows[t], planned->rows[t]);
             used += (uint64_t)trace.rows[t] * prv_table_cells(&b->riscv, t);
-            seen |= (uint32_t)(trace.rows[t] > 0) << t;
+            seen |= (uint64_t)(trace.rows[t] > 0) << t;
         }
         cr_expect_eq(planned->cells_used, used);
         td_arena_rewind(&b->arena, mark);
     }
-    cr_expect_eq(seen, (2u << PRV_TABLE_ALU_2) - (1u << PRV_TABLE_HALT), "tables with rows: %x",
-                 seen);
+    cr_expect_eq(seen, (UINT64_C(2) << PRV_TABLE_ALU_2) - (1u << PRV_TABLE_HALT),
+                 "tables with rows: %llx", (unsigned long long)seen);
 }
 
 Test(prover_planner, the_cut_is_where_most_of_the_paid_cells_are_used)
@@ -212,7 +213,7 @@ Test(prover_planner, the_last_segment_takes_the_smallest_shape_that_fits)
     bed_shape(shapes[1], 11);
     bed_shape(shapes[2], 12);
     bed_shape(shapes[3], 13);
-    bed_emit_stores(b, RV32_RAM_BASE, 0, 1500); /* 3,000 rows of alu */
+    bed_emit_stores(b, RV32_RAM_BASE, 0, 3000); /* as many rows of alu */
     bed_load(b);
     struct bed_plan plan = bed_plan(b, (struct prv_plan_options){SHAPES(shapes)});
     cr_expect_eq(plan.count, 1);
@@ -243,7 +244,8 @@ Test(prover_planner, plans_are_equal_and_within_the_budget)
 Test(prover_planner, what_has_no_plan_is_an_error)
 {
     uint8_t shapes[1][PRV_TABLE_COUNT];
-    bed_shape(shapes[0], 11); /* too low for one keccak-f */
+    bed_shape(shapes[0], 11);
+    shapes[0][PRV_TABLE_KECCAK] = PRV_ABSENT;
     bed_emit_everything(b, 10, 1);
     bed_emit_stores(b, RV32_RAM_BASE, 0, 1000);
     bed_emit_stores(b, RV32_RAM_BASE - 4, 0, 1);
@@ -284,8 +286,8 @@ Test(prover_planner, the_first_shape_holds_any_instruction_within_the_least_budg
     bed_emit_call(b, TD_CHIP_P2_ABSORB,
                   (uint32_t[4]){at[0], at[1], RV32_CALL_ROWS_MAX * TD_P2_RATE});
     bed_emit_call(b, TD_CHIP_P2_PATH, (uint32_t[4]){at[0], at[1], 0, RV32_PATH_LEVELS_MAX});
-    for (uint32_t i = 0; i < 4; i++)
-        bed_emit_call(b, TD_CHIP_KECCAKF, (uint32_t[4]){at[i]});
+    for (uint32_t i = 0; i < 44; i++) /* ten fit a segment */
+        bed_emit_call(b, TD_CHIP_KECCAKF, (uint32_t[4]){at[i % 4]});
     bed_emit_stores(b, at[3] + 28, 0, 1); /* factors above the modulus */
     bed_emit_call(b, TD_CHIP_U256_MULMOD, at);
     bed_emit_call(b, TD_CHIP_U384_MULMOD, at);
