@@ -18,7 +18,7 @@ PRV_ROW_FN uint32_t keccak_source(uint32_t lane, uint32_t ahead)
     return (x + 3 * y) % KECCAK_SIDE + KECCAK_SIDE * x;
 }
 
-PRV_ROW_FN uint64_t keccak_rotate(uint64_t lane, uint32_t by)
+PRV_ROW_FN uint64_t rotate_lane(uint64_t lane, uint32_t by)
 {
     return lane << by | lane >> 1 >> (KECCAK_BITS - 1 - by);
 }
@@ -47,7 +47,7 @@ PRV_ROW_FN uint64_t keccak_sign_lane(const struct prv_keccak_round *r, uint32_t 
 PRV_ROW_FN uint64_t keccak_moved(const struct prv_keccak_round *r, uint32_t lane, uint32_t ahead)
 {
     uint32_t from = keccak_source(lane, ahead);
-    return keccak_rotate(r->input[from] ^ keccak_added(r, from), KECCAK_RHO[from]);
+    return rotate_lane(r->input[from] ^ keccak_added(r, from), KECCAK_RHO[from]);
 }
 
 PRV_ROW_FN uint64_t keccak_output(const struct prv_keccak_round *r, uint32_t lane)
