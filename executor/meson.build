@@ -16,7 +16,7 @@ subdir('call')
 # x86-64 a load is served from a store that is still under way only if that store covers it: a word
 # stored in four pieces and loaded in two waits for all four to retire.  -fno-gcse is what gcc's manual
 # advises for computed gotos.
-executor_scalar = ['executor/evm/interpreter.c', 'executor/evm/operations.c',
+executor_scalar = ['executor/evm/interpreter.c', 'executor/evm/interpreter_v2.c', 'executor/evm/operations.c',
   'executor/evm/operations_state.c', 'executor/state/slot.c']
 executor_scalar_args = []
 if host_machine.cpu_family() == 'x86_64'

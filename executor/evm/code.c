@@ -3,12 +3,15 @@
 #define OP_JUMPDEST 0x5bu
 #define OP_PUSH1 0x60u
 #define OP_PUSH32 0x7fu
+#define OP_INVALID 0xfeu
 #define CACHE_START 32u
 
 size_t exec_code_prepared_bytes(size_t len)
 {
     return (1u + EXEC_FUSED) * (len + EXEC_CODE_PADDING) + len / 8u + 1u;
 }
+
+#if EXEC_FUSED
 
 /* A PUSH's data may run past the end of the code; the loop's condition is all that takes. */
 static void analyse(uint8_t *jumpdests, const uint8_t *code, size_t len)
@@ -24,7 +27,6 @@ static void analyse(uint8_t *jumpdests, const uint8_t *code, size_t len)
 
 bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_bytes code)
 {
-    /* Rounded up to words, so that the guest's copy and clearing stay aligned. */
     size_t padded = (code.len + EXEC_CODE_PADDING + 3u) & ~(size_t)3;
     size_t map = code.len / 8u + 1u;
     uint8_t *bytes = td_arena_get(arena, padded, 8);
@@ -35,19 +37,102 @@ bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_
         memcpy(bytes, code.ptr, code.len);
     memset(bytes + code.len, 0, padded - code.len);
     analyse(jumpdests, bytes, code.len);
-#if EXEC_FUSED
     uint8_t *ops = td_arena_get(arena, padded, 8);
     if (ops == NULL)
         return false;
     memcpy(ops, bytes, padded);
     exec_code_fuse(ops, bytes, code.len, jumpdests);
     out->ops = ops;
-#endif
     out->bytes = bytes;
     out->jumpdests = jumpdests;
     out->len = (uint32_t)code.len;
     return true;
 }
+
+#else
+
+#define STRIDE 32
+
+/* Byte k of a stride.  As signed bytes, the PUSHes are the opcodes from PUSH1 up: any other opcode
+ * takes a load, a store and a branch. */
+#define SCAN(k, behind)                                                                            \
+    at_##k : __attribute__((unused));                                                              \
+    op = from[k];                                                                                  \
+    to[k] = op;                                                                                    \
+    if (__builtin_expect(op >= push1, 0))                                                          \
+        goto push_##k;
+
+/* PUSH1 goes on within the stride; after a longer PUSH a new stride begins. */
+#define SKIP(k, behind)                                                                            \
+    push_##k : if (op == push1) goto at_##behind;                                                  \
+    op += (k) + 2 - (int)OP_PUSH1;                                                                 \
+    from += op;                                                                                    \
+    to += op;                                                                                      \
+    if (from < stop)                                                                               \
+        goto at_0;                                                                                 \
+    goto tail;
+
+/* clang-format off */
+#define EACH_BYTE(X)                                                                               \
+    X(0, 2) X(1, 3) X(2, 4) X(3, 5) X(4, 6) X(5, 7) X(6, 8) X(7, 9) \
+    X(8, 10) X(9, 11) X(10, 12) X(11, 13) X(12, 14) X(13, 15) X(14, 16) X(15, 17) \
+    X(16, 18) X(17, 19) X(18, 20) X(19, 21) X(20, 22) X(21, 23) X(22, 24) X(23, 25) \
+    X(24, 26) X(25, 27) X(26, 28) X(27, 29) X(28, 30) X(29, 31) X(30, 32) X(31, 33)
+/* clang-format on */
+
+/* Copy the opcodes of `code` to their places in `ops`, which holds zeros. */
+static void copy_opcodes(uint8_t *ops, const uint8_t *code, size_t len)
+{
+    const int8_t *from = (const int8_t *)code, *const end = from + len;
+    const int8_t *const stop = len > 2u * STRIDE ? end - 2 * STRIDE : from; /* no PUSH is cut off */
+    int8_t *to = (int8_t *)ops;
+    int32_t op, push1 = OP_PUSH1;
+    __asm__("" : "+r"(push1)); /* stays in a register */
+    if (from >= stop)
+        goto tail;
+    EACH_BYTE(SCAN)
+at_32:
+    from += STRIDE;
+    to += STRIDE;
+    if (from < stop)
+        goto at_0;
+    goto tail;
+at_33:
+    from += STRIDE + 1;
+    to += STRIDE + 1;
+    if (from < stop)
+        goto at_0;
+    goto tail;
+    EACH_BYTE(SKIP)
+tail:
+    while (from < end) {
+        *to++ = op = *from++;
+        if (op < push1)
+            continue;
+        op += 1 - push1;
+        if (op > end - from) {
+            to[-1] = (int8_t)OP_INVALID;
+            break;
+        }
+        from += op;
+        to += op;
+    }
+}
+
+bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_bytes code)
+{
+    uint8_t *ops = td_arena_get_zeroed(arena, (code.len + EXEC_CODE_PADDING + 3u) & ~(size_t)3, 8);
+    if (ops == NULL)
+        return false;
+    if (code.len > 0)
+        copy_opcodes(ops, code.ptr, code.len);
+    out->bytes = code.ptr;
+    out->ops = ops;
+    out->len = (uint32_t)code.len;
+    return true;
+}
+
+#endif
 
 static struct exec_key key_of(const void *owner, uint32_t i)
 {

@@ -1,8 +1,14 @@
-/* Code made ready to run: a copy that can be read past its end, and which bytes may be jumped to.
+/* Code made ready to run: opcodes that can be read past their end, and which may be jumped to.
  *
+ * Natively:
  *     bytes:      code ........ | 33 zero bytes (STOP, and the data of a cut-off PUSH32)
  *     jumpdests:  bit i of byte i / 8: code[i] is a JUMPDEST and no PUSH's data
- *     ops:        natively, bytes again, where sequences run as one are marked (fused.h)
+ *     ops:        bytes again, where sequences run as one are marked (fused.h)
+ *
+ * In the guest:
+ *     bytes:      the code itself, borrowed
+ *     ops:        code with zeros for each PUSH's data | 33 zero bytes; every 0x5b in it may be
+ *                 jumped to.  A PUSH whose data is cut off stands there as INVALID.
  *
  * 1. The cache is keyed by code hash and lives for one block: what it holds has been asked from the
  *    state in this block, so that the witness contains it.
@@ -23,9 +29,9 @@
 struct exec_code {
     struct td_hash hash;
     const uint8_t *bytes;
-    const uint8_t *jumpdests;
-#if EXEC_FUSED
     const uint8_t *ops;
+#if EXEC_FUSED
+    const uint8_t *jumpdests;
 #endif
     uint32_t len;
     uint64_t run; /* the last one that ran it */
@@ -42,7 +48,7 @@ struct exec_code_cache {
 /* Bytes that exec_code_prepare takes from an arena for `len` bytes of code, alignment aside. */
 size_t exec_code_prepared_bytes(size_t len);
 
-/* Copy and analyse; false when the arena has no room.  O(len). */
+/* Copy and analyse; false when the arena has no room.  O(len).  The guest borrows `code`. */
 bool exec_code_prepare(struct exec_code *out, struct td_arena *arena, struct td_bytes code);
 
 /* The cache must stay where it is afterwards. */

@@ -55,14 +55,15 @@ struct exec_frame {
     struct exec_run *run;
     struct exec_vm *vm;
     struct exec_frame *parent;
+    uint32_t upgrades; /* the block's: protocol version - 1 */
     struct exec_message msg;
     struct exec_mark mark; /* of the state, before value moved */
     struct td_arena_mark arena_mark;
     /* code */
     const uint8_t *code;
-    const uint8_t *jumpdests;
-#if EXEC_FUSED
     const uint8_t *ops;
+#if EXEC_FUSED
+    const uint8_t *jumpdests;
 #endif
     uint32_t code_len;
     uint32_t pc; /* where to go on */
@@ -164,9 +165,10 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
                                 enum exec_message_kind kind);
 enum exec_status exec_op_selfdestruct(struct exec_frame *f, struct exec_u256 *sp);
 
-/* ---- the interpreter, twice (interpreter.c, interpreter_traced.c): run until the frame stops
- * (status set) or yields. */
+/* ---- the interpreter, for each protocol version and with a tracer (interpreter*.c): run until the
+ * frame stops (status set) or yields. */
 void exec_interpret(struct exec_frame *f);
+void exec_interpret_v2(struct exec_frame *f);
 #if __STDC_HOSTED__
 void exec_interpret_traced(struct exec_frame *f);
 #endif

@@ -1,9 +1,14 @@
-/* The interpreter's source, included by interpreter.c and interpreter_traced.c, which define
- * INTERPRET (the function's name) and, the latter, EXEC_TRACE.
+/* The interpreter's source, included by interpreter*.c, which define INTERPRET (the function's
+ * name), UPGRADED (are the prices version 2's?), and EXEC_TRACE or NARROW_METERS if they want them.
  *
  * Program counter, stack pointer and both meters are locals, so that they stay in registers; SAVE
  * puts them into the frame before a call of frame.h and LOAD takes back what such a call charges.
  * Dispatch is by computed goto: one indirect jump per opcode, each with its own prediction. */
+
+#if !__STDC_HOSTED__
+#include "base/core/assert.h"
+#include "executor/evm/stack32.h"
+#endif
 
 /* Labels as values are not ISO C; both compilers have them, the guest's too. */
 #pragma GCC diagnostic push
@@ -19,14 +24,29 @@
 #define TRACE() ((void)0)
 #endif
 
-/* What ip points into. */
+/* CODE is what ip points into, DATA the data of the PUSH at ip. */
 #if EXEC_FUSED && !defined(EXEC_TRACE)
 #define FUSE 1
 #define CODE (f->ops)
-#else
+#define DATA (ip + 1)
+#elif __STDC_HOSTED__
 #define FUSE 0
 #define CODE (f->code)
+#define DATA (ip + 1)
+#else
+#define FUSE 0
+#define CODE ops
+#define DATA ((const uint8_t *)((uintptr_t)ip + to_bytes) + 1)
 #endif
+
+/* In a block of version 2 gas and units fit a register of the guest. */
+#ifdef NARROW_METERS
+#define METER int32_t
+#else
+#define METER int64_t
+#endif
+
+#define PRICE(name) (UPGRADED ? (int)EXEC_NATIVE_V2_##name : (int)EXEC_NATIVE_##name)
 
 /* Check the stack and charge what every execution of the opcode costs. */
 #define STEP(name)                                                                                 \
@@ -38,12 +58,12 @@
         if (EXEC_OUT_##name > EXEC_IN_##name && UNLIKELY(sp >= limit))                             \
             goto overflow;                                                                         \
         gas -= EXEC_GAS_##name;                                                                    \
-        native -= EXEC_NATIVE_OF_##name;                                                           \
+        native -= PRICE(OF_##name);                                                                \
         if (UNLIKELY((gas | native) < 0))                                                          \
             goto exhausted;                                                                        \
     } while (0)
 
-#define DISPATCH() goto *targets[*ip]
+#define DISPATCH() goto *table[*ip]
 #define NEXT(bytes)                                                                                \
     do {                                                                                           \
         ip += (bytes);                                                                             \
@@ -57,8 +77,8 @@
     } while (0)
 #define LOAD()                                                                                     \
     do {                                                                                           \
-        gas = f->gas;                                                                              \
-        native = f->vm->native_left;                                                               \
+        gas = (METER)f->gas;                                                                       \
+        native = (METER)f->vm->native_left;                                                        \
     } while (0)
 
 /* An opcode done by a function of frame.h. */
@@ -68,11 +88,11 @@
         STEP(name);                                                                                \
         SAVE();                                                                                    \
         enum exec_status status_ = (call);                                                         \
-        LOAD();                                                                                    \
         if (UNLIKELY(status_ != EXEC_SUCCESS)) {                                                   \
             f->status = status_;                                                                   \
-            goto stopped;                                                                          \
+            goto saved;                                                                            \
         }                                                                                          \
+        LOAD();                                                                                    \
         sp += EXEC_OUT_##name - EXEC_IN_##name;                                                    \
         NEXT(1);                                                                                   \
     }                                                                                              \
@@ -122,6 +142,17 @@
     }                                                                                              \
     while (0)
 
+/* Two operands into one, by a function of stack32.h. */
+#define IN_PLACE(name, call)                                                                       \
+    op_##name : do                                                                                 \
+    {                                                                                              \
+        STEP(name);                                                                                \
+        call;                                                                                      \
+        sp--;                                                                                      \
+        NEXT(1);                                                                                   \
+    }                                                                                              \
+    while (0)
+
 /* Push a word, or a small number. */
 #define CONTEXT(name, value)                                                                       \
     op_##name : do                                                                                 \
@@ -145,7 +176,7 @@
     op_PUSH##n : do                                                                                \
     {                                                                                              \
         STEP(PUSH##n);                                                                             \
-        push_bytes(++sp, ip + 1, (n));                                                             \
+        push_bytes(++sp, DATA, (n));                                                               \
         NEXT(1 + (n));                                                                             \
     }                                                                                              \
     while (0)
@@ -183,6 +214,28 @@
         NEXT(1);                                                                                   \
     } while (0)
 
+/* Memory for `bytes` at *offset; the common case is that it is there. */
+#define MEMORY_ANY(offset, bytes)                                                                  \
+    do {                                                                                           \
+        if (UNLIKELY(!exec_u256_is_u64(offset) || (offset)->w[0] > UINT32_MAX)) {                  \
+            gas = -1;                                                                              \
+            goto exhausted;                                                                        \
+        }                                                                                          \
+        if (UNLIKELY((offset)->w[0] + (bytes) > f->memory_len)) {                                  \
+            SAVE();                                                                                \
+            enum exec_status status_ = exec_memory_grow(f, (offset)->w[0] + (bytes));              \
+            if (UNLIKELY(status_ != EXEC_SUCCESS)) {                                               \
+                f->status = status_;                                                               \
+                goto saved;                                                                        \
+            }                                                                                      \
+            LOAD();                                                                                \
+        }                                                                                          \
+    } while (0)
+
+#if __STDC_HOSTED__
+
+#define MEMORY MEMORY_ANY
+
 /* Go to *dest, which must be a JUMPDEST. */
 #define JUMP_TO(dest)                                                                              \
     do {                                                                                           \
@@ -193,24 +246,6 @@
         if (UNLIKELY(((uint32_t)f->jumpdests[to_ / 8u] >> (to_ % 8u) & 1u) == 0))                  \
             goto bad_jump;                                                                         \
         JUMP_FOUND(to_);                                                                           \
-    } while (0)
-
-/* Memory for `bytes` at *offset; the common case is that it is there. */
-#define MEMORY(offset, bytes)                                                                      \
-    do {                                                                                           \
-        if (UNLIKELY(!exec_u256_is_u64(offset) || (offset)->w[0] > UINT32_MAX)) {                  \
-            gas = -1;                                                                              \
-            goto exhausted;                                                                        \
-        }                                                                                          \
-        if (UNLIKELY((offset)->w[0] + (bytes) > f->memory_len)) {                                  \
-            SAVE();                                                                                \
-            enum exec_status status_ = exec_memory_grow(f, (offset)->w[0] + (bytes));              \
-            LOAD();                                                                                \
-            if (UNLIKELY(status_ != EXEC_SUCCESS)) {                                               \
-                f->status = status_;                                                               \
-                goto stopped;                                                                      \
-            }                                                                                      \
-        }                                                                                          \
     } while (0)
 
 /* `n` big-endian bytes as a word.  Code is padded, so eight can be read where fewer count. */
@@ -245,6 +280,42 @@ static inline void push_addr(struct exec_u256 *out, const struct td_addr *a)
     out->w[3] = 0;
 }
 
+#else
+
+#define MEMORY(offset, bytes)                                                                      \
+    do {                                                                                           \
+        const uint32_t at_ = exec_stack32_u32_or_max(offset);                                      \
+        if (UNLIKELY(at_ >= f->memory_len || f->memory_len - at_ < (bytes)))                       \
+            MEMORY_ANY(offset, bytes);                                                             \
+    } while (0)
+
+#define JUMP_AT(number)                                                                            \
+    do {                                                                                           \
+        const uint32_t to_ = (number);                                                             \
+        if (UNLIKELY(to_ >= code_len) || UNLIKELY(ops[to_] != EXEC_OP_JUMPDEST))                   \
+            goto bad_jump;                                                                         \
+        JUMP_FOUND(to_);                                                                           \
+    } while (0)
+#define JUMP_TO(dest) JUMP_AT(exec_stack32_u32_or_max(dest))
+
+static inline __attribute__((always_inline)) void push_bytes(struct exec_u256 *out,
+                                                             const uint8_t *p, unsigned n)
+{
+    exec_limb32 *limbs = exec_limbs32(out);
+#pragma GCC unroll 8
+    for (unsigned i = n / 4u; i < 8u; i++)
+        limbs[i] = i == n / 4u && n % 4u == 1u ? p[0] : 0;
+    exec_reverse_bytes(out, p + (n % 4u == 1u), n - (n % 4u == 1u));
+}
+
+static inline __attribute__((always_inline)) void push_addr(struct exec_u256 *out,
+                                                            const struct td_addr *a)
+{
+    push_bytes(out, a->b, TD_ADDR_BYTES);
+}
+
+#endif
+
 #if FUSE
 /* A sequence that begins with `first`: it takes `in` operands, stands at most `grow` higher than
  * before, and costs as much as its parts.  If anything is short, its opcodes run one by one. */
@@ -258,8 +329,8 @@ static inline void push_addr(struct exec_u256 *out, const struct td_addr *a)
     } while (0)
 #define GAS2(a, b) (EXEC_GAS_##a + EXEC_GAS_##b)
 #define GAS3(a, b, c) (EXEC_GAS_##a + GAS2(b, c))
-#define NATIVE2(a, b) (EXEC_NATIVE_OF_##a + EXEC_NATIVE_OF_##b)
-#define NATIVE3(a, b, c) (EXEC_NATIVE_OF_##a + NATIVE2(b, c))
+#define NATIVE2(a, b) (PRICE(OF_##a) + PRICE(OF_##b))
+#define NATIVE3(a, b, c) (PRICE(OF_##a) + NATIVE2(b, c))
 
 /* The number of the PUSH2 at p. */
 static inline uint32_t pushed(const uint8_t *p)
@@ -323,13 +394,27 @@ void INTERPRET(struct exec_frame *f)
 #endif
 #undef TARGET
 #undef TARGET_UNDEFINED
+#if !__STDC_HOSTED__
+    const uint8_t *const ops = f->ops;
+#endif
+    const void *const *table = targets;
+    __asm__("" : "+r"(table)); /* in a register */
     const uint8_t *ip = CODE + f->pc;
     struct exec_u256 *sp = f->sp;
     struct exec_u256 *const stack = f->stack;
     const struct exec_u256 *limit = stack + EXEC_STACK_ITEMS;
     __asm__("" : "+r"(limit)); /* a variable: not computed again at every push */
-    int64_t gas = f->gas;
-    int64_t native = f->vm->native_left;
+#if !__STDC_HOSTED__
+    const uint32_t code_len = f->code_len;
+    uintptr_t to_bytes = (uintptr_t)f->code - (uintptr_t)ops;
+#endif
+#ifdef NARROW_METERS
+    TD_ASSERT(f->gas <= INT32_MAX && f->vm->native_left <= INT32_MAX); /* the caps of an entry */
+    if (f->vm->native_left < 0)
+        f->vm->native_left = -1;
+#endif
+    METER gas = (METER)f->gas;
+    METER native = (METER)f->vm->native_left;
     f->yielded = false;
     DISPATCH();
 
@@ -338,14 +423,35 @@ op_STOP:
     f->status = EXEC_SUCCESS;
     goto stopped;
 
+#if __STDC_HOSTED__
     BINARY(ADD, exec_u256_inline_add);
     BINARY(MUL, exec_u256_inline_mul);
     BINARY(SUB, exec_u256_inline_sub);
+    BINARY(SIGNEXTEND, exec_u256_sign_extend);
+    COMPARE(LT, exec_u256_inline_lt(&sp[0], &sp[-1]));
+    COMPARE(GT, exec_u256_inline_lt(&sp[-1], &sp[0]));
+    COMPARE(SLT, exec_u256_inline_slt(&sp[0], &sp[-1]));
+    COMPARE(SGT, exec_u256_inline_slt(&sp[-1], &sp[0]));
+    SHIFT(SHL, exec_u256_shl);
+    SHIFT(SHR, exec_u256_shr);
+    SHIFT(SAR, exec_u256_sar);
+#else
+    IN_PLACE(ADD, exec_stack32_add(sp));
+    BINARY(MUL, exec_u256_mul);
+    IN_PLACE(SUB, exec_stack32_sub(sp));
+    IN_PLACE(SIGNEXTEND, exec_stack32_sign_extend(sp));
+    COMPARE(LT, exec_stack32_less(&sp[0], &sp[-1], false));
+    COMPARE(GT, exec_stack32_less(&sp[-1], &sp[0], false));
+    COMPARE(SLT, exec_stack32_less(&sp[0], &sp[-1], true));
+    COMPARE(SGT, exec_stack32_less(&sp[-1], &sp[0], true));
+    IN_PLACE(SHL, exec_stack32_shl(sp));
+    IN_PLACE(SHR, exec_stack32_shr(sp, false));
+    IN_PLACE(SAR, exec_stack32_shr(sp, true));
+#endif
     BINARY(DIV, exec_u256_div);
     BINARY(SDIV, exec_u256_sdiv);
     BINARY(MOD, exec_u256_mod);
     BINARY(SMOD, exec_u256_smod);
-    BINARY(SIGNEXTEND, exec_u256_sign_extend);
     OUTSIDE(EXP, exec_op_exp(f, sp));
 
 op_ADDMOD:
@@ -359,10 +465,6 @@ op_MULMOD:
     sp -= 2;
     NEXT(1);
 
-    COMPARE(LT, exec_u256_inline_lt(&sp[0], &sp[-1]));
-    COMPARE(GT, exec_u256_inline_lt(&sp[-1], &sp[0]));
-    COMPARE(SLT, exec_u256_inline_slt(&sp[0], &sp[-1]));
-    COMPARE(SGT, exec_u256_inline_slt(&sp[-1], &sp[0]));
     COMPARE(EQ, exec_u256_eq(&sp[0], &sp[-1]));
     BITWISE(AND, &);
     BITWISE(OR, |);
@@ -389,11 +491,8 @@ op_BYTE:
     }
     NEXT(1);
 
-    SHIFT(SHL, exec_u256_shl);
-    SHIFT(SHR, exec_u256_shr);
-    SHIFT(SAR, exec_u256_sar);
 op_CLZ: /* EIP-7939 */
-    if (f->vm->block->upgrades == 0)
+    if (!UPGRADED)
         goto op_undefined;
     STEP(CLZ);
     sp[0] = exec_u256_of(exec_u256_leading_zeros(&sp[0]));
@@ -466,18 +565,18 @@ op_MSTORE8:
 
 op_SLOAD:
     STEP(SLOAD);
-    if (UNLIKELY(gas < EXEC_COLD_SLOT_EXTRA || native < EXEC_NATIVE_COLD_SLOT)) {
+    if (UNLIKELY(gas < EXEC_COLD_SLOT_EXTRA || native < PRICE(COLD_SLOT))) {
         SAVE();
         enum exec_status status = exec_op_sload_short(f, sp);
-        LOAD();
         if (status != EXEC_SUCCESS) {
             f->status = status;
-            goto stopped;
+            goto saved;
         }
+        LOAD();
     } else if (exec_state_sload_now(f->vm->state, &f->msg.to, &sp[0], &sp[0])) {
         /* Enough for a cold slot: one probe reads and says whether it was. */
         gas -= EXEC_COLD_SLOT_EXTRA;
-        native -= EXEC_NATIVE_COLD_SLOT;
+        native -= PRICE(COLD_SLOT);
         if (UNLIKELY(exec_state_memory_exceeded(f->vm->state)))
             goto exhausted;
     }
@@ -503,8 +602,35 @@ op_JUMPDEST:
     STEP(JUMPDEST);
     NEXT(1);
 
+#if __STDC_HOSTED__
+    PUSH(2);
+#else
+op_PUSH2: /* mostly a jump's target, which then need not go through the stack */
+    STEP(PUSH2);
+    {
+        const uint32_t number = (uint32_t)DATA[0] << 8 | DATA[1];
+        ip += 3;
+        sp++;
+        if (*ip == EXEC_OP_JUMPI) {
+            STEP(JUMPI);
+            sp -= 2;
+            if (!exec_u256_is_zero(&sp[1]))
+                JUMP_AT(number);
+            NEXT(1);
+        }
+        if (*ip == EXEC_OP_JUMP) {
+            STEP(JUMP);
+            sp--;
+            JUMP_AT(number);
+        }
+        const void *const next = table[*ip];
+        *sp = exec_u256_of(number);
+        goto *next;
+    }
+#endif
+
     /* clang-format off */
-    PUSH(1); PUSH(2); PUSH(3); PUSH(4); PUSH(5); PUSH(6); PUSH(7); PUSH(8);
+    PUSH(1); PUSH(3); PUSH(4); PUSH(5); PUSH(6); PUSH(7); PUSH(8);
     PUSH(9); PUSH(10); PUSH(11); PUSH(12); PUSH(13); PUSH(14); PUSH(15); PUSH(16);
     PUSH(17); PUSH(18); PUSH(19); PUSH(20); PUSH(21); PUSH(22); PUSH(23); PUSH(24);
     PUSH(25); PUSH(26); PUSH(27); PUSH(28); PUSH(29); PUSH(30); PUSH(31); PUSH(32);
@@ -522,11 +648,11 @@ op_JUMPDEST:
         STEP(name);                                                                                \
         SAVE();                                                                                    \
         enum exec_status status_ = (call);                                                         \
-        LOAD();                                                                                    \
         if (UNLIKELY(status_ != EXEC_SUCCESS)) {                                                   \
             f->status = status_;                                                                   \
-            goto stopped;                                                                          \
+            goto saved;                                                                            \
         }                                                                                          \
+        LOAD();                                                                                    \
         sp += EXEC_OUT_##name - EXEC_IN_##name;                                                    \
         ip++;                                                                                      \
         if (f->yielded)                                                                            \
@@ -546,22 +672,19 @@ op_RETURN:
     STEP(RETURN);
     SAVE();
     f->status = exec_op_output(f, sp);
-    LOAD();
-    goto stopped;
+    goto saved;
 op_REVERT:
     STEP(REVERT);
     SAVE();
     f->status = exec_op_output(f, sp);
-    LOAD();
     if (f->status == EXEC_SUCCESS)
         f->status = EXEC_REVERT;
-    goto stopped;
+    goto saved;
 op_SELFDESTRUCT:
     STEP(SELFDESTRUCT);
     SAVE();
     f->status = exec_op_selfdestruct(f, sp);
-    LOAD();
-    goto stopped;
+    goto saved;
 
 #if FUSE
 op_PUSH2_JUMP:
@@ -591,7 +714,7 @@ op_ADDRESS_MASK:
     NEXT(22);
 op_ADDRESS_SUB:
     FUSED_STEP(PUSH1, 1, 3, 3 * EXEC_GAS_PUSH1 + GAS3(SHL, SUB, AND),
-               3 * EXEC_NATIVE_OF_PUSH1 + NATIVE3(SHL, SUB, AND));
+               3 * PRICE(OF_PUSH1) + NATIVE3(SHL, SUB, AND));
     mask_address(sp);
     NEXT(9);
 op_POP_POP:
@@ -611,6 +734,13 @@ op_PUSH1_ADD:
 #endif
 
 op_undefined:
+#if !__STDC_HOSTED__
+    /* A PUSH that is cut off (code.h).  STOP follows, so any data will do: that of ops. */
+    if ((int8_t)f->code[ip - ops] >= EXEC_OP_PUSH1) {
+        to_bytes = 0;
+        goto *table[f->code[ip - ops]];
+    }
+#endif
     TRACE();
     f->status = EXEC_BAD_OPCODE;
     goto stopped;
@@ -627,6 +757,7 @@ exhausted:
     f->status = gas < 0 ? EXEC_OUT_OF_GAS : EXEC_OUT_OF_NATIVE;
 stopped:
     SAVE();
+saved: /* the frame has the meters */
     f->sp = sp;
     f->pc = (uint32_t)(ip - CODE);
 }

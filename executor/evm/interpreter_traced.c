@@ -6,6 +6,7 @@
 
 #define EXEC_TRACE
 #define INTERPRET exec_interpret_traced
+#define UPGRADED (f->upgrades > 0)
 #include "executor/evm/interpreter_body.h"
 
 #else

@@ -22,17 +22,21 @@ enum exec_status exec_memory_grow(struct exec_frame *f, uint64_t end)
 {
     if (end > UINT32_MAX)
         return EXEC_OUT_OF_GAS;
-    uint64_t words = exec_words(end);
-    int64_t cost = (int64_t)(EXEC_MEMORY_WORD * words + words * words / 512u);
-    uint64_t fresh = words - f->memory_len / 32u;
-    int64_t native = EXEC_NATIVE_MEMORY + (int64_t)fresh * EXEC_NATIVE_MEMORY_WORD;
-    if (32u * words > f->memory_cap) /* the return data above has to move */
-        native += (int64_t)exec_words(f->return_data.len) * EXEC_NATIVE_COPY_WORD;
+    const uint32_t words = (uint32_t)exec_words(end); /* at most 2^27 */
+    const int64_t cost = (int64_t)((uint64_t)words * words / 512u + EXEC_MEMORY_WORD * words);
+    /* Memory that gas does not pay for is never made: in version 2 it takes no units either, and
+     * the caller of this frame goes on. */
+    if (cost - f->memory_gas > f->gas && f->upgrades > 0)
+        return EXEC_OUT_OF_GAS;
+    const uint32_t fresh = words - (uint32_t)(f->memory_len / 32u);
+    int64_t native = EXEC_NATIVE_IN(f, MEMORY) + (int64_t)fresh * EXEC_NATIVE_IN(f, MEMORY_WORD);
+    if (words > f->memory_cap / 32u) /* the return data above has to move */
+        native += (int64_t)exec_words(f->return_data.len) * EXEC_NATIVE_IN(f, COPY_WORD);
     if (!exec_charge(f, cost - f->memory_gas, native))
         return exec_charge_status(f);
-    if (32u * words > SIZE_MAX)
+    if ((uint64_t)words * 32u > SIZE_MAX)
         return EXEC_ERROR;
-    size_t len = (size_t)(32u * words);
+    size_t len = (size_t)words * 32u;
     if (len > f->memory_cap) {
         /* Doubling bounds how often return data moves; near the arena's end the exact size does. */
         size_t twice = 2u * f->memory_cap;
@@ -44,7 +48,10 @@ enum exec_status exec_memory_grow(struct exec_frame *f, uint64_t end)
             return EXEC_ERROR;
         }
     }
-    memset(f->memory + f->memory_len, 0, len - f->memory_len);
+    if (fresh == 1) /* the usual case, without a call */
+        memset(TD_WORDS_OF(f->memory + f->memory_len), 0, 32);
+    else
+        memset(f->memory + f->memory_len, 0, len - f->memory_len);
     f->memory_len = len;
     f->memory_gas = cost;
     return EXEC_SUCCESS;

@@ -1,2 +1,3 @@
-executor_src += files('code.c', 'fused.c', 'interpreter.c', 'interpreter_traced.c', 'memory.c',
-  'operations.c', 'operations_state.c', 'precompiles.c', 'precompiles_v2.c', 'runner.c', 'u256.c')
+executor_src += files('code.c', 'fused.c', 'interpreter.c', 'interpreter_traced.c', 'interpreter_v2.c',
+  'memory.c', 'operations.c', 'operations_state.c', 'precompiles.c', 'precompiles_v2.c', 'runner.c', 'u256.c',
+  'u256_chips.c')

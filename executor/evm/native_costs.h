@@ -51,6 +51,17 @@ enum exec_native_cost {
     EXEC_NATIVE_CREATE = 10200, /* a frame, its address (keccak), two account writes */
     EXEC_NATIVE_SELFDESTRUCT = 3600,
 
+    /* classes that only version 2 tells apart */
+    EXEC_NATIVE_POP = EXEC_NATIVE_TINY,
+    EXEC_NATIVE_PUSH1 = EXEC_NATIVE_TINY,
+    EXEC_NATIVE_PUSH2 = EXEC_NATIVE_TINY,
+    EXEC_NATIVE_ISZERO = EXEC_NATIVE_COMPARE,
+    EXEC_NATIVE_BYTE = EXEC_NATIVE_COMPARE,
+    EXEC_NATIVE_JUMPI = EXEC_NATIVE_JUMP,
+    EXEC_NATIVE_SDIV = EXEC_NATIVE_DIV,
+    EXEC_NATIVE_CLZ = EXEC_NATIVE_SHIFT,
+    EXEC_NATIVE_WORD = EXEC_NATIVE_CONTEXT,
+
     /* parts */
     EXEC_NATIVE_COPY_WORD = 52,      /* 32 bytes copied, any alignment */
     EXEC_NATIVE_MOVE_WORD = 286,     /* and where they overlap */

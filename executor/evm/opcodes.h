@@ -5,6 +5,7 @@
 #pragma once
 
 #include "executor/evm/native_costs.h"
+#include "executor/evm/native_costs_v2.h"
 
 /* clang-format off */
 #define EXEC_OPCODES(X, U)                                                                         \
@@ -13,9 +14,9 @@
     X(0x02, MUL, 2, 1, 5, MUL)                                                                     \
     X(0x03, SUB, 2, 1, 3, ADD)                                                                     \
     X(0x04, DIV, 2, 1, 5, DIV)                                                                     \
-    X(0x05, SDIV, 2, 1, 5, DIV)                                                                    \
+    X(0x05, SDIV, 2, 1, 5, SDIV)                                                                   \
     X(0x06, MOD, 2, 1, 5, DIV)                                                                     \
-    X(0x07, SMOD, 2, 1, 5, DIV)                                                                    \
+    X(0x07, SMOD, 2, 1, 5, SDIV)                                                                   \
     X(0x08, ADDMOD, 3, 1, 8, DIV)                                                                  \
     X(0x09, MULMOD, 3, 1, 8, MULMOD)                                                               \
     X(0x0a, EXP, 2, 1, 10, EXP)                                                                    \
@@ -26,16 +27,16 @@
     X(0x12, SLT, 2, 1, 3, COMPARE)                                                                 \
     X(0x13, SGT, 2, 1, 3, COMPARE)                                                                 \
     X(0x14, EQ, 2, 1, 3, COMPARE)                                                                  \
-    X(0x15, ISZERO, 1, 1, 3, COMPARE)                                                              \
+    X(0x15, ISZERO, 1, 1, 3, ISZERO)                                                               \
     X(0x16, AND, 2, 1, 3, BITWISE)                                                                 \
     X(0x17, OR, 2, 1, 3, BITWISE)                                                                  \
     X(0x18, XOR, 2, 1, 3, BITWISE)                                                                 \
-    X(0x19, NOT, 1, 1, 3, COMPARE)                                                                 \
-    X(0x1a, BYTE, 2, 1, 3, COMPARE)                                                                \
+    X(0x19, NOT, 1, 1, 3, ISZERO)                                                                  \
+    X(0x1a, BYTE, 2, 1, 3, BYTE)                                                                   \
     X(0x1b, SHL, 2, 1, 3, SHIFT)                                                                   \
     X(0x1c, SHR, 2, 1, 3, SHIFT)                                                                   \
     X(0x1d, SAR, 2, 1, 3, SHIFT)                                                                   \
-    X(0x1e, CLZ, 1, 1, 5, SHIFT)                                                                   \
+    X(0x1e, CLZ, 1, 1, 5, CLZ)                                                                     \
     U(0x1f)                                                                                        \
     X(0x20, KECCAK256, 2, 1, 30, KECCAK)                                                           \
     U(0x21) U(0x22) U(0x23) U(0x24) U(0x25) U(0x26) U(0x27) U(0x28) U(0x29) U(0x2a)                \
@@ -44,13 +45,13 @@
     X(0x31, BALANCE, 1, 1, 100, WARM)                                                              \
     X(0x32, ORIGIN, 0, 1, 2, CONTEXT)                                                              \
     X(0x33, CALLER, 0, 1, 2, CONTEXT)                                                              \
-    X(0x34, CALLVALUE, 0, 1, 2, CONTEXT)                                                           \
+    X(0x34, CALLVALUE, 0, 1, 2, WORD)                                                              \
     X(0x35, CALLDATALOAD, 1, 1, 3, CALLDATALOAD)                                                   \
     X(0x36, CALLDATASIZE, 0, 1, 2, TINY)                                                           \
     X(0x37, CALLDATACOPY, 3, 0, 3, RANGE)                                                          \
     X(0x38, CODESIZE, 0, 1, 2, TINY)                                                               \
     X(0x39, CODECOPY, 3, 0, 3, RANGE)                                                              \
-    X(0x3a, GASPRICE, 0, 1, 2, CONTEXT)                                                            \
+    X(0x3a, GASPRICE, 0, 1, 2, WORD)                                                               \
     X(0x3b, EXTCODESIZE, 1, 1, 100, WARM)                                                          \
     X(0x3c, EXTCODECOPY, 4, 0, 100, WARM)                                                          \
     X(0x3d, RETURNDATASIZE, 0, 1, 2, TINY)                                                         \
@@ -60,22 +61,22 @@
     X(0x41, COINBASE, 0, 1, 2, CONTEXT)                                                            \
     X(0x42, TIMESTAMP, 0, 1, 2, TINY)                                                              \
     X(0x43, NUMBER, 0, 1, 2, TINY)                                                                 \
-    X(0x44, PREVRANDAO, 0, 1, 2, CONTEXT)                                                          \
+    X(0x44, PREVRANDAO, 0, 1, 2, WORD)                                                             \
     X(0x45, GASLIMIT, 0, 1, 2, TINY)                                                               \
     X(0x46, CHAINID, 0, 1, 2, TINY)                                                                \
     X(0x47, SELFBALANCE, 0, 1, 5, SELFBALANCE)                                                     \
-    X(0x48, BASEFEE, 0, 1, 2, CONTEXT)                                                             \
+    X(0x48, BASEFEE, 0, 1, 2, WORD)                                                                \
     X(0x49, BLOBHASH, 1, 1, 3, MLOAD)                                                              \
-    X(0x4a, BLOBBASEFEE, 0, 1, 2, CONTEXT)                                                         \
+    X(0x4a, BLOBBASEFEE, 0, 1, 2, WORD)                                                            \
     U(0x4b) U(0x4c) U(0x4d) U(0x4e) U(0x4f)                                                        \
-    X(0x50, POP, 1, 0, 2, TINY)                                                                    \
+    X(0x50, POP, 1, 0, 2, POP)                                                                     \
     X(0x51, MLOAD, 1, 1, 3, MLOAD)                                                                 \
     X(0x52, MSTORE, 2, 0, 3, MLOAD)                                                                \
     X(0x53, MSTORE8, 2, 0, 3, MSTORE8)                                                             \
     X(0x54, SLOAD, 1, 1, 100, SLOAD)                                                               \
     X(0x55, SSTORE, 2, 0, 0, SSTORE)                                                               \
     X(0x56, JUMP, 1, 0, 8, JUMP)                                                                   \
-    X(0x57, JUMPI, 2, 0, 10, JUMP)                                                                 \
+    X(0x57, JUMPI, 2, 0, 10, JUMPI)                                                                \
     X(0x58, PC, 0, 1, 2, TINY)                                                                     \
     X(0x59, MSIZE, 0, 1, 2, TINY)                                                                  \
     X(0x5a, GAS, 0, 1, 2, TINY)                                                                    \
@@ -84,8 +85,8 @@
     X(0x5d, TSTORE, 2, 0, 100, TSTORE)                                                             \
     X(0x5e, MCOPY, 3, 0, 3, RANGE)                                                                 \
     X(0x5f, PUSH0, 0, 1, 2, TINY)                                                                  \
-    X(0x60, PUSH1, 0, 1, 3, TINY)                                                                  \
-    X(0x61, PUSH2, 0, 1, 3, TINY)                                                                  \
+    X(0x60, PUSH1, 0, 1, 3, PUSH1)                                                                 \
+    X(0x61, PUSH2, 0, 1, 3, PUSH2)                                                                 \
     X(0x62, PUSH3, 0, 1, 3, PUSH)                                                                  \
     X(0x63, PUSH4, 0, 1, 3, PUSH)                                                                  \
     X(0x64, PUSH5, 0, 1, 3, PUSH)                                                                  \
@@ -177,7 +178,10 @@
 
 #define EXEC_OPCODE_FACTS(code, name, in, out, gas, native)                                        \
     EXEC_OP_##name = (code), EXEC_IN_##name = (in), EXEC_OUT_##name = (out),                       \
-    EXEC_GAS_##name = (gas), EXEC_NATIVE_OF_##name = EXEC_NATIVE_##native,
+    EXEC_GAS_##name = (gas), EXEC_NATIVE_OF_##name = EXEC_NATIVE_##native,                         \
+    EXEC_NATIVE_V2_OF_##name =                                                                     \
+        EXEC_NATIVE_V2_##native +                                                                  \
+        ((code) >= 0x62 && (code) <= 0x7f ? ((code)-0x5f) * EXEC_NATIVE_V2_PUSH_BYTE : 0),
 #define EXEC_OPCODE_NOTHING(code)
 enum exec_opcode_facts { EXEC_OPCODES(EXEC_OPCODE_FACTS, EXEC_OPCODE_NOTHING) };
 #undef EXEC_OPCODE_FACTS

@@ -20,9 +20,13 @@
 
 void exec_addr_of_word(struct td_addr *out, const struct exec_u256 *word)
 {
+#if __STDC_HOSTED__
     uint8_t b[32];
     exec_u256_inline_to_be32(b, word);
     memcpy(out->b, b + 12, TD_ADDR_BYTES);
+#else
+    exec_reverse_bytes(out->b, word, TD_ADDR_BYTES);
+#endif
 }
 
 void exec_word_of_addr(struct exec_u256 *out, const struct td_addr *addr)
@@ -35,7 +39,7 @@ void exec_word_of_addr(struct exec_u256 *out, const struct td_addr *addr)
 enum exec_status exec_op_exp(struct exec_frame *f, struct exec_u256 *sp)
 {
     uint32_t bytes = exec_u256_byte_length(&sp[-1]);
-    CHARGE(f, EXEC_EXP_BYTE * bytes, EXEC_NATIVE_EXP_BYTE * bytes);
+    CHARGE(f, EXEC_EXP_BYTE * bytes, (uint64_t)EXEC_NATIVE_IN(f, EXP_BYTE) * bytes);
     exec_u256_exp(&sp[-1], &sp[0], &sp[-1]);
     return EXEC_SUCCESS;
 }
@@ -46,8 +50,7 @@ enum exec_status exec_op_keccak256(struct exec_frame *f, struct exec_u256 *sp)
     struct td_hash hash;
     NEED(f, &sp[0], &sp[-1], &at, &len);
     CHARGE(f, EXEC_KECCAK_WORD * exec_words(len),
-           (uint64_t)EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) *
-               (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
+           (uint64_t)EXEC_NATIVE_IN(f, KECCAK_BLOCK) * (uint64_t)(len / TD_KECCAK_RATE_BYTES + 1u));
     td_keccak256(&hash, len > 0 ? f->memory + at : NULL, len);
     exec_u256_inline_from_be32(&sp[-1], hash.b);
     return EXEC_SUCCESS;
@@ -58,7 +61,8 @@ enum exec_status exec_op_copy(struct exec_frame *f, struct exec_u256 *sp, struct
 {
     size_t at, len;
     NEED(f, &sp[0], &sp[-2], &at, &len);
-    CHARGE(f, EXEC_COPY_WORD * exec_words(len), EXEC_NATIVE_COPY_WORD * exec_words(len));
+    CHARGE(f, EXEC_COPY_WORD * exec_words(len),
+           (uint64_t)EXEC_NATIVE_IN(f, COPY_WORD) * exec_words(len));
     if (len == 0)
         return EXEC_SUCCESS;
     uint64_t offset = exec_u256_u64_or_max(&sp[-1]);
@@ -80,7 +84,8 @@ enum exec_status exec_op_returndatacopy(struct exec_frame *f, struct exec_u256 *
         return EXEC_RETURN_DATA_RANGE;
     size_t at, count;
     NEED(f, &sp[0], &sp[-2], &at, &count);
-    CHARGE(f, EXEC_COPY_WORD * exec_words(count), EXEC_NATIVE_COPY_WORD * exec_words(count));
+    CHARGE(f, EXEC_COPY_WORD * exec_words(count),
+           (uint64_t)EXEC_NATIVE_IN(f, COPY_WORD) * exec_words(count));
     if (count > 0) /* growing memory may have moved the return data: its pointer is read here */
         memcpy(f->memory + at, f->return_data.ptr + offset, count);
     return EXEC_SUCCESS;
@@ -94,7 +99,8 @@ enum exec_status exec_op_mcopy(struct exec_frame *f, struct exec_u256 *sp)
     NEED(f, further, &sp[-2], &to, &len);
     NEED(f, &sp[0], &sp[-2], &to, &len);
     NEED(f, &sp[-1], &sp[-2], &from, &len);
-    CHARGE(f, EXEC_COPY_WORD * exec_words(len), EXEC_NATIVE_MOVE_WORD * exec_words(len));
+    CHARGE(f, EXEC_COPY_WORD * exec_words(len),
+           (uint64_t)EXEC_NATIVE_IN(f, MOVE_WORD) * exec_words(len));
     if (len > 0)
         memmove(f->memory + to, f->memory + from, len);
     return EXEC_SUCCESS;
@@ -120,7 +126,8 @@ enum exec_status exec_op_blockhash(struct exec_frame *f, struct exec_u256 *sp)
     if (b->history) {
         struct td_hash hash;
         if (!exec_charge(f, 0,
-                         EXEC_NATIVE_COLD_SLOT + (b->upgrades > 0 ? EXEC_NATIVE_V2_BLOCKHASH : 0)))
+                         EXEC_NATIVE_IN(f, COLD_SLOT) +
+                             (b->upgrades > 0 ? EXEC_NATIVE_V2_BLOCKHASH : 0)))
             return exec_charge_status(f);
         exec_system_block_hash(f->vm->state, b->number, number, &hash);
         exec_u256_inline_from_be32(&sp[0], hash.b);
@@ -152,8 +159,8 @@ enum exec_status exec_op_log(struct exec_frame *f, struct exec_u256 *sp, uint32_
         return EXEC_STATIC_WRITE;
     NEED(f, &sp[0], &sp[-1], &at, &len);
     CHARGE(f, (uint64_t)EXEC_LOG_TOPIC * topics + (uint64_t)EXEC_LOG_BYTE * len,
-           (uint64_t)EXEC_NATIVE_LOG_TOPIC * topics +
-               (uint64_t)EXEC_NATIVE_COPY_WORD * exec_words(len));
+           (uint64_t)EXEC_NATIVE_IN(f, LOG_TOPIC) * topics +
+               (uint64_t)EXEC_NATIVE_IN(f, COPY_WORD) * exec_words(len));
     log.addr = f->msg.to;
     log.topic_count = topics;
     for (uint32_t i = 0; i < topics; i++)
@@ -169,7 +176,9 @@ enum exec_status exec_op_output(struct exec_frame *f, struct exec_u256 *sp)
 {
     size_t at, len;
     NEED(f, &sp[0], &sp[-1], &at, &len);
-    CHARGE(f, 0, EXEC_NATIVE_COPY_WORD * exec_words(len)); /* into the caller's return data */
+    CHARGE(f, 0,
+           (uint64_t)EXEC_NATIVE_IN(f, COPY_WORD) *
+               exec_words(len)); /* into the caller's return data */
     if (len > 0)
         f->output = td_bytes_of(f->memory + at, len);
     return EXEC_SUCCESS;

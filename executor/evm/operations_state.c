@@ -21,7 +21,7 @@ static enum exec_status touch(struct exec_frame *f, const struct td_addr *a, int
 {
     if (exec_state_is_warm(f->vm->state, a))
         return EXEC_SUCCESS;
-    CHARGE(f, cold_gas, EXEC_NATIVE_COLD_ACCOUNT);
+    CHARGE(f, cold_gas, EXEC_NATIVE_IN(f, COLD_ACCOUNT));
     exec_state_warm(f->vm->state, a);
     return exec_memory_status(f->vm);
 }
@@ -74,7 +74,8 @@ enum exec_status exec_op_extcodecopy(struct exec_frame *f, struct exec_u256 *sp)
     struct td_bytes code = {.ptr = NULL, .len = 0};
     if (!exec_u256_is_zero(&sp[-3])) {
         uint32_t bytes = exec_state_get(f->vm->state, &a)->code_bytes;
-        CHARGE(f, 0, EXEC_NATIVE_CODE + (int64_t)exec_words(bytes) * EXEC_NATIVE_CODE_WORD);
+        CHARGE(f, 0,
+               EXEC_NATIVE_IN(f, CODE) + (int64_t)exec_words(bytes) * EXEC_NATIVE_IN(f, CODE_WORD));
         code = exec_state_code(f->vm->state, &a);
         TRY(exec_memory_status(f->vm));
     }
@@ -99,12 +100,12 @@ static enum exec_status read_slot(struct exec_frame *f, const struct exec_u256 *
 {
     struct exec_state *state = f->vm->state;
     const struct td_addr *a = &f->msg.to;
-    bool rich = f->gas >= cold_gas && f->vm->native_left >= EXEC_NATIVE_COLD_SLOT;
+    bool rich = f->gas >= cold_gas && f->vm->native_left >= EXEC_NATIVE_IN(f, COLD_SLOT);
     if (!rich && warm_unread(state, a, slot))
-        CHARGE(f, cold_gas, EXEC_NATIVE_COLD_SLOT);
+        CHARGE(f, cold_gas, EXEC_NATIVE_IN(f, COLD_SLOT));
     exec_state_sload(state, a, slot, view);
     if (rich && view->was_cold)
-        CHARGE(f, cold_gas, EXEC_NATIVE_COLD_SLOT);
+        CHARGE(f, cold_gas, EXEC_NATIVE_IN(f, COLD_SLOT));
     return EXEC_SUCCESS;
 }
 
@@ -149,7 +150,7 @@ enum exec_status exec_op_sstore(struct exec_frame *f, struct exec_u256 *sp)
     int64_t gas = EXEC_WARM, native = 0;
     if (exec_u256_eq(&view.tx_original, &view.now) && !exec_u256_eq(&view.now, value)) {
         gas = exec_u256_is_zero(&view.now) ? EXEC_SSTORE_SET : EXEC_SSTORE_RESET;
-        native = EXEC_NATIVE_SLOT_WRITE;
+        native = EXEC_NATIVE_IN(f, SLOT_WRITE);
     }
     CHARGE(f, gas, native);
     int64_t refund = sstore_refund(&view, value);
@@ -164,7 +165,7 @@ enum exec_status exec_op_tstore(struct exec_frame *f, struct exec_u256 *sp)
 {
     if (f->msg.is_static)
         return EXEC_STATIC_WRITE;
-    if (exec_state_tstore(f->vm->state, &f->msg.to, &sp[0], &sp[-1]) && f->vm->block->upgrades > 0)
+    if (exec_state_tstore(f->vm->state, &f->msg.to, &sp[0], &sp[-1]) && f->upgrades > 0)
         CHARGE(f, 0, EXEC_NATIVE_V2_TRANSIENT);
     return exec_memory_status(f->vm);
 }
@@ -192,10 +193,10 @@ static enum exec_status touch_delegate(struct exec_frame *f, const struct td_add
     struct td_addr target;
     if (exec_state_get(f->vm->state, a)->code_bytes != EXEC_DELEGATION_BYTES)
         return EXEC_SUCCESS;
-    CHARGE(f, 0, EXEC_NATIVE_CODE + EXEC_NATIVE_CODE_WORD);
+    CHARGE(f, 0, EXEC_NATIVE_IN(f, CODE) + EXEC_NATIVE_IN(f, CODE_WORD));
     if (!exec_code_delegation(&target, exec_state_code(f->vm->state, a)))
         return EXEC_SUCCESS;
-    CHARGE(f, EXEC_WARM, EXEC_NATIVE_WARM);
+    CHARGE(f, EXEC_WARM, EXEC_NATIVE_IN(f, WARM));
     return touch(f, &target, EXEC_COLD_ACCOUNT_EXTRA);
 }
 
@@ -254,7 +255,7 @@ enum exec_status exec_op_call(struct exec_frame *f, struct exec_u256 *sp,
     TRY(touch(f, &callee, EXEC_COLD_ACCOUNT_EXTRA));
     TRY(touch_delegate(f, &callee));
     if (pays)
-        CHARGE(f, EXEC_CALL_VALUE, EXEC_NATIVE_VALUE);
+        CHARGE(f, EXEC_CALL_VALUE, EXEC_NATIVE_IN(f, VALUE));
     if (kind == EXEC_CALL && pays && exec_state_is_empty(state, &callee))
         CHARGE(f, EXEC_NEW_ACCOUNT, 0);
 
@@ -292,9 +293,9 @@ enum exec_status exec_op_create(struct exec_frame *f, struct exec_u256 *sp,
         return EXEC_INITCODE_SIZE; /* EIP-3860 */
     int64_t words = (int64_t)exec_words(len);
     int64_t per_word = EXEC_INITCODE_WORD + (kind == EXEC_CREATE2 ? EXEC_KECCAK_WORD : 0);
-    int64_t native_word = EXEC_NATIVE_ANALYSE_WORD +
-                          (kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f->vm->block, HASH_WORD) : 0);
-    int64_t native = kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) : 0;
+    int64_t native_word =
+        EXEC_NATIVE_IN(f, ANALYSE_WORD) + (kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f, HASH_WORD) : 0);
+    int64_t native = kind == EXEC_CREATE2 ? EXEC_NATIVE_IN(f, KECCAK_BLOCK) : 0;
     CHARGE(f, per_word * words, native + native_word * words);
 
     const struct exec_account *self = exec_state_get(state, &f->msg.to);

@@ -62,7 +62,7 @@ static enum exec_pre_result ecrecover(struct call *c)
     struct td_hash digest;
     struct td_addr signer;
     uint8_t high = 0;
-    enum exec_pre_result result = charge(c, 3000, EXEC_NATIVE_ECRECOVER);
+    enum exec_pre_result result = charge(c, 3000, PRICE(c, ECRECOVER));
     if (result != EXEC_PRE_OK)
         return result;
     take(in, sizeof in, c->in);
@@ -86,7 +86,7 @@ static enum exec_pre_result sha256(struct call *c)
 {
     enum exec_pre_result result =
         charge(c, 60u + 12u * words(c->in.len),
-               EXEC_NATIVE_SHA256 + EXEC_NATIVE_SHA256_BLOCK * blocks(c->in.len));
+               EXEC_NATIVE_SHA256 + PRICE(c, SHA256_BLOCK) * blocks(c->in.len));
     if (result != EXEC_PRE_OK)
         return result;
     uint8_t *to = give(c, EXEC_SHA256_BYTES);
@@ -100,7 +100,7 @@ static enum exec_pre_result ripemd160(struct call *c)
 {
     enum exec_pre_result result =
         charge(c, 600u + 120u * words(c->in.len),
-               EXEC_NATIVE_RIPEMD160 + EXEC_NATIVE_RIPEMD160_BLOCK * blocks(c->in.len));
+               EXEC_NATIVE_RIPEMD160 + PRICE(c, RIPEMD160_BLOCK) * blocks(c->in.len));
     if (result != EXEC_PRE_OK)
         return result;
     uint8_t *to = give(c, 32);
@@ -115,7 +115,7 @@ static enum exec_pre_result identity(struct call *c)
 {
     *c->out = c->in;
     return charge(c, 15u + 3u * words(c->in.len),
-                  EXEC_NATIVE_IDENTITY + EXEC_NATIVE_COPY_WORD * words(c->in.len));
+                  EXEC_NATIVE_IDENTITY + PRICE(c, COPY_WORD) * words(c->in.len));
 }
 
 /* a * b, or more than any meter holds. */
@@ -213,7 +213,7 @@ static enum exec_pre_result blake2f(struct call *c)
         return EXEC_PRE_FAIL;
     uint64_t rounds = exec_blake2f_rounds(c->in.ptr);
     enum exec_pre_result result =
-        charge(c, rounds, EXEC_NATIVE_BLAKE2F + EXEC_NATIVE_BLAKE2F_ROUND * rounds);
+        charge(c, rounds, EXEC_NATIVE_BLAKE2F + PRICE(c, BLAKE2F_ROUND) * rounds);
     if (result != EXEC_PRE_OK)
         return result;
     uint8_t *to = give(c, EXEC_BLAKE2F_OUT_BYTES);

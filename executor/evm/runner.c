@@ -173,14 +173,18 @@ static void interpret(struct exec_frame *f)
         return;
     }
 #endif
-    exec_interpret(f);
+    if (f->upgrades > 0)
+        exec_interpret_v2(f);
+    else
+        exec_interpret(f);
 }
 
 /* Native cost of code the first time a run reaches it; later calls find it prepared. */
 static bool charge_code(struct exec_vm *vm, size_t len)
 {
-    vm->native_left -= EXEC_NATIVE_CODE + (int64_t)exec_words(len) *
-                                              (EXEC_NATIVE_CODE_WORD + EXEC_NATIVE_ANALYSE_WORD);
+    vm->native_left -= EXEC_NATIVE_IN(vm->block, CODE) +
+                       (int64_t)exec_words(len) * (EXEC_NATIVE_IN(vm->block, CODE_WORD) +
+                                                   EXEC_NATIVE_IN(vm->block, ANALYSE_WORD));
     return vm->native_left >= 0;
 }
 
@@ -201,7 +205,8 @@ static enum exec_status load_code(struct exec_run *run, const struct exec_messag
             at = target;
             /* Inside a run the opcode has warmed it, and charged. */
             if (msg->depth == 0) {
-                vm->native_left -= EXEC_NATIVE_COLD_ACCOUNT + EXEC_NATIVE_CODE;
+                vm->native_left -=
+                    EXEC_NATIVE_IN(vm->block, COLD_ACCOUNT) + EXEC_NATIVE_IN(vm->block, CODE);
                 if (vm->native_left < 0)
                     return EXEC_OUT_OF_NATIVE;
                 exec_state_warm(state, &at);
@@ -250,13 +255,14 @@ static struct exec_frame *open_frame(struct exec_run *run, struct exec_frame *pa
     f->run = run;
     f->vm = run->vm;
     f->parent = parent;
+    f->upgrades = run->vm->block->upgrades;
     f->msg = *msg;
     f->mark = mark;
     f->arena_mark = arena_mark;
     f->code = code->bytes;
-    f->jumpdests = code->jumpdests;
-#if EXEC_FUSED
     f->ops = code->ops;
+#if EXEC_FUSED
+    f->jumpdests = code->jumpdests;
 #endif
     f->code_len = code->len;
     f->pc = 0;
@@ -301,7 +307,7 @@ static enum exec_status prepare_creation(struct exec_vm *vm, struct exec_message
     msg->code_addr = msg->to;
     exec_state_warm(state, &msg->to); /* EIP-2929 */
     if (msg->depth > 0) {
-        vm->native_left -= EXEC_NATIVE_COLD_ACCOUNT;
+        vm->native_left -= EXEC_NATIVE_IN(vm->block, COLD_ACCOUNT);
         if (vm->native_left < 0)
             return EXEC_OUT_OF_NATIVE;
         exec_state_set_nonce(state, &msg->sender, nonce + 1u);
@@ -374,7 +380,7 @@ static struct exec_frame *start(struct exec_run *run, struct exec_frame *parent,
     struct exec_vm *vm = run->vm;
     struct exec_state *state = vm->state;
     struct td_arena_mark arena_mark = td_arena_mark(vm->arena);
-    struct exec_code code = {.len = 0};
+    struct exec_code code; /* set before a frame is opened */
     struct exec_frame *f = NULL;
     bool found = true;
     enum exec_status status = may_start(vm, msg);
@@ -433,8 +439,8 @@ static enum exec_status deposit(struct exec_frame *f)
         return EXEC_CODE_PREFIX;
     int64_t native = 0;
     if (code.len > 0)
-        native = EXEC_NATIVE_CODE + EXEC_NATIVE_IN(f->vm->block, KECCAK_BLOCK) +
-                 words * EXEC_NATIVE_IN(f->vm->block, DEPOSIT_WORD);
+        native = EXEC_NATIVE_IN(f, CODE) + EXEC_NATIVE_IN(f, KECCAK_BLOCK) +
+                 words * EXEC_NATIVE_IN(f, DEPOSIT_WORD);
     if (!exec_charge(f, (int64_t)code.len * EXEC_DEPOSIT_BYTE, native))
         return exec_charge_status(f);
     if (code.len > 0)
@@ -493,7 +499,7 @@ static bool deliver(struct exec_frame *f, enum exec_message_kind kind,
         return true;
     }
     size_t len = f->return_data.len < f->out_len ? f->return_data.len : f->out_len;
-    if (!exec_charge(f, 0, EXEC_NATIVE_COPY_WORD * (int64_t)exec_words(len))) {
+    if (!exec_charge(f, 0, EXEC_NATIVE_IN(f, COPY_WORD) * (int64_t)exec_words(len))) {
         f->status = EXEC_OUT_OF_NATIVE;
         return false;
     }

@@ -25,10 +25,12 @@ bool exec_u256_sub(struct exec_u256 *out, const struct exec_u256 *a, const struc
     return exec_u256_inline_sub(out, a, b);
 }
 
+#ifndef TD_CHIPS /* u256_chips.c */
 void exec_u256_mul(struct exec_u256 *out, const struct exec_u256 *a, const struct exec_u256 *b)
 {
     exec_u256_inline_mul(out, a, b);
 }
+#endif
 
 static void multiply_wide(exec_limb r[WIDE], const struct exec_u256 *a, const struct exec_u256 *b)
 {
@@ -61,6 +63,7 @@ bool exec_u256_mul_checked(struct exec_u256 *out, const struct exec_u256 *a,
     return high != 0;
 }
 
+#ifndef TD_CHIPS
 /* ---- division: Knuth, The Art of Computer Programming 2, 4.3.1, algorithm D, with quotient digits
  * from a reciprocal: Möller, Granlund, "Improved division by invariant integers", IEEE Transactions
  * on Computers 60 (2011).  The guest has no divide instruction and hosts have no cheap one of twice
@@ -253,6 +256,7 @@ void exec_u256_mod(struct exec_u256 *out, const struct exec_u256 *a, const struc
         divide_u256(&quotient, out, a, b);
     }
 }
+#endif
 
 static bool is_negative(const struct exec_u256 *a)
 {
@@ -293,6 +297,7 @@ void exec_u256_smod(struct exec_u256 *out, const struct exec_u256 *a, const stru
         negate(out);
 }
 
+#ifndef TD_CHIPS
 void exec_u256_addmod(struct exec_u256 *out, const struct exec_u256 *a, const struct exec_u256 *b,
                       const struct exec_u256 *m)
 {
@@ -346,6 +351,7 @@ void exec_u256_exp(struct exec_u256 *out, const struct exec_u256 *base,
     }
     *out = result;
 }
+#endif
 
 uint32_t exec_u256_byte_length(const struct exec_u256 *a)
 {

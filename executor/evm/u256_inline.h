@@ -172,18 +172,41 @@ static inline void exec_store_be64(uint8_t *p, uint64_t v)
 #endif
 }
 
-static inline void exec_u256_inline_from_be32(struct exec_u256 *out, const uint8_t p[32])
+#if !__STDC_HOSTED__
+/* `n` bytes in the opposite order.  In the guest a load and a store for each is the cheapest way;
+ * `volatile` keeps the compiler from gathering them into words. */
+static inline __attribute__((always_inline)) void exec_reverse_bytes(void *to, const void *from,
+                                                                     unsigned n)
 {
+#pragma GCC unroll 32
+    for (unsigned i = 0; i < n; i++)
+        ((volatile uint8_t *)to)[i] = ((const uint8_t *)from)[n - 1u - i];
+}
+#endif
+
+/* The two below convert between places that do not overlap. */
+static inline __attribute__((always_inline)) void exec_u256_inline_from_be32(struct exec_u256 *out,
+                                                                             const uint8_t p[32])
+{
+#if !__STDC_HOSTED__
+    exec_reverse_bytes(out, p, 32);
+#else
     out->w[3] = exec_load_be64(p);
     out->w[2] = exec_load_be64(p + 8);
     out->w[1] = exec_load_be64(p + 16);
     out->w[0] = exec_load_be64(p + 24);
+#endif
 }
 
-static inline void exec_u256_inline_to_be32(uint8_t p[32], const struct exec_u256 *a)
+static inline __attribute__((always_inline)) void
+exec_u256_inline_to_be32(uint8_t p[32], const struct exec_u256 *a)
 {
+#if !__STDC_HOSTED__
+    exec_reverse_bytes(p, a, 32);
+#else
     exec_store_be64(p, a->w[3]);
     exec_store_be64(p + 8, a->w[2]);
     exec_store_be64(p + 16, a->w[1]);
     exec_store_be64(p + 24, a->w[0]);
+#endif
 }

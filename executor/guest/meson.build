@@ -31,6 +31,7 @@ guest_cflags = ['-std=c17', '-march=rv32im', '-mno-div', '-mabi=ilp32', '-mcmode
 guest_large = ['modular.c', 'gf.c', 'gf12.c', 'curve.c', 'curve_map.c', 'pairing.c', 'bls12_381.c', 'kzg.c', 'p256.c',
   'bn254_guest.c', 'words.c', 'precompiles_v2.c', 'bn254_curve.c', 'bn254_pairing.c', 'bn254_tower.c', 'modexp.c', 'ripemd160.c', 'blake2f.c', 'system.c',
   'escape.c', 'cursor.c']
+guest_threaded = ['interpreter.c', 'interpreter_v2.c', 'code.c']
 # Loops of mem.c must not be recognised as calls of the functions they implement.
 guest_mem_cflags = ['-fno-builtin', '-fno-tree-loop-distribute-patterns']
 guest_link_flags = ['-march=rv32im', '-mabi=ilp32', '-nostdlib', '-static', '-Wl,--gc-sections',
@@ -47,6 +48,8 @@ if guest_libgcc != ''
       name = variant.underscorify() + '_' + fs.parent(source).underscorify() + '_' + fs.name(source)
       key = variant + fs.parent(source) / fs.name(source)
       extra = fs.name(source) == 'mem.c' ? guest_mem_cflags : []
+      # Merged tails of opcodes would cost each a jump.
+      extra += fs.name(source) in guest_threaded ? ['-fno-gcse', '-fno-crossjumping', '-fno-tree-tail-merge'] : []
       extra += fs.name(source) in guest_large ? ['-O2'] : []
       if not guest_objects.has_key(key)
         guest_objects += {key: custom_target('guest_' + name, input: source, output: name + '.o',

@@ -316,7 +316,7 @@ void exec_state_set_code(struct exec_state *s, const struct td_addr *a, struct t
         s->memory += EXEC_MEMORY_CODE + EXEC_MEMORY_CODE_MADE_BYTE * (uint64_t)code.len;
         td_keccak256(&h, code.ptr, code.len);
         if (find_code(s, &h, &hash) == NULL) {
-            uint8_t *copy = td_arena_get(s->arena, code.len, 1);
+            uint8_t *copy = td_arena_get(s->arena, code.len, 4);
             if (copy == NULL) {
                 exec_state_fail(s, TD_E_NOSPACE);
                 return;

@@ -1,5 +1,6 @@
 /* What protocol version 2 counts of the state: memory, published bytes, new leaves. */
 #include "executor/evm/code.h"
+#include "executor/limits.h"
 #include "executor/state/state_internal.h"
 #include "executor/witness.h"
 
@@ -32,6 +33,9 @@ _Static_assert(sizeof(struct slot_entry) + INDEXED + CLOSED + PROVEN +
                "a slot");
 _Static_assert(sizeof(struct transient_entry) + INDEXED <= EXEC_MEMORY_TRANSIENT,
                "a transient slot");
+_Static_assert(EXEC_TX_GAS_MAX / 100u * (EXEC_MEMORY_TRANSIENT + EXEC_MEMORY_UNDO_WORD) <
+                   EXEC_ENTRY_MEMORY_MAX,
+               "TSTOREs of 100 gas each run out of gas before they reach the cap");
 _Static_assert(DOUBLED(sizeof(uint64_t)) <= EXEC_MEMORY_UNDO_WORD, "a word of the journal");
 _Static_assert(DOUBLED(sizeof(struct exec_log)) <= EXEC_MEMORY_LOG, "a log");
 _Static_assert(DOUBLED(sizeof(struct exec_l1_message)) + EXEC_PUBDATA_MESSAGE_BYTES <=

@@ -364,7 +364,8 @@ bool exec_state_tstore(struct exec_state *s, const struct td_addr *a, const stru
     if (exec_u256_eq(&e->now, value))
         return false;
     if (e->serial != s->serial) {
-        exec_undo_push(s, UNDO_TRANSIENT, i, e->now.w);
+        exec_undo_push(s, exec_u256_is_zero(&e->now) ? UNDO_TRANSIENT_ZERO : UNDO_TRANSIENT, i,
+                       e->now.w);
         e->serial = s->serial;
     }
     e->now = *value;
@@ -387,6 +388,10 @@ void exec_transients_clear(struct exec_state *s)
 void exec_slot_undo(struct exec_state *s, enum undo_kind kind, uint32_t entry,
                     const uint64_t *words)
 {
+    if (kind == UNDO_TRANSIENT_ZERO) {
+        transient_at(s, entry)->now = exec_u256_of(0);
+        return;
+    }
     if (kind == UNDO_TRANSIENT) {
         struct transient_entry *e = transient_at(s, entry);
         memcpy(e->now.w, words, sizeof e->now.w);

@@ -161,9 +161,9 @@ void exec_state_tx_end(struct exec_state *s)
 /* ---- journal */
 
 static const uint8_t UNDO_WORDS[UNDO_COUNT] = {
-    [UNDO_ACCOUNT_WARM] = 0, [UNDO_BALANCE] = 4, [UNDO_NONCE] = 1,     [UNDO_CODE] = 5,
-    [UNDO_CREATE] = 3,       [UNDO_DESTROY] = 0, [UNDO_SLOT_WARM] = 0, [UNDO_SLOT] = 4,
-    [UNDO_TRANSIENT] = 4,    [UNDO_REFUND] = 1,
+    [UNDO_ACCOUNT_WARM] = 0, [UNDO_BALANCE] = 4,        [UNDO_NONCE] = 1,     [UNDO_CODE] = 5,
+    [UNDO_CREATE] = 3,       [UNDO_DESTROY] = 0,        [UNDO_SLOT_WARM] = 0, [UNDO_SLOT] = 4,
+    [UNDO_TRANSIENT] = 4,    [UNDO_TRANSIENT_ZERO] = 0, [UNDO_REFUND] = 1,
 };
 
 void exec_undo_push(struct exec_state *s, enum undo_kind kind, uint32_t entry,

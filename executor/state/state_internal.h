@@ -77,6 +77,7 @@ enum undo_kind {
     UNDO_SLOT_WARM,
     UNDO_SLOT,
     UNDO_TRANSIENT,
+    UNDO_TRANSIENT_ZERO, /* the old value was 0 and is not stored */
     UNDO_REFUND,
     UNDO_COUNT
 };

@@ -15,6 +15,9 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "limbs are cut from wo
 /* Code is packed by the chunk: 15 words of it are exactly 16 limbs. */
 #define CHUNK_WORDS 15u
 #define CHUNK_LIMBS 16u
+#define CHUNK_BYTES (4u * CHUNK_WORDS)
+/* Whole chunks and whole blocks of the sponge: what one call absorbs. */
+#define BATCH_LIMBS (CHUNK_LIMBS * TD_P2_RATE)
 
 const struct td_p2_digest EXEC_EMPTY_CODE_DIGEST = {{{0x483B6F15},
                                                      {0x74E9009A},
@@ -160,34 +163,45 @@ void exec_slot_value(struct td_p2_digest *out, const struct exec_u256 *value)
     pack_u256(out->e, value);
 }
 
+/* A chunk that is short or does not lie on a word. */
+static __attribute__((noinline)) void pack_copy(struct td_kb *out, const uint8_t *from,
+                                                uint32_t len)
+{
+    uint32_t w[CHUNK_WORDS] = {0};
+    memcpy(w, from, len);
+    pack(out, CHUNK_LIMBS, w, CHUNK_WORDS);
+}
+
 void exec_code_digest(struct td_p2_digest *out, struct td_bytes code)
 {
     TD_ASSERT(code.len <= EXEC_TREE_CODE_BYTES_MAX);
     uint32_t bytes = (uint32_t)code.len;
-    uint32_t words = (bytes + 3u) / 4u;
-    uint32_t limbs =
-        0; /* ceil(8 * bytes / 30) without dividing: 16 a chunk, the rest by counting */
-    for (uint32_t left = bytes * 8u; left > 0; left -= left < LIMB_BITS ? left : LIMB_BITS)
-        limbs++;
-    struct td_kb s[TD_P2_WIDTH], buf[TD_P2_RATE + CHUNK_LIMBS];
+    const uint32_t limbs = (8u * bytes + LIMB_BITS - 1u) / LIMB_BITS;
+    /* One element waits in front: the length at first, then the last limb of the batch before. */
+    struct td_kb s[TD_P2_WIDTH], buf[1u + BATCH_LIMBS];
     sponge_begin(s, TD_P2_RECORD, limbs + 1u);
     buf[0].v = CODE_MARK | bytes;
-    uint32_t fill = 1;
-    for (uint32_t at = 0; at < words; at += CHUNK_WORDS) {
-        uint32_t w[CHUNK_WORDS] = {0};
-        uint32_t len = bytes - 4u * at < sizeof w ? bytes - 4u * at : (uint32_t)sizeof w;
-        uint32_t n = limbs < CHUNK_LIMBS ? limbs : CHUNK_LIMBS;
-        memcpy(w, code.ptr + 4u * at, len);
-        pack(buf + fill, CHUNK_LIMBS, w, CHUNK_WORDS);
-        fill += n;
-        limbs -= n;
-        while (fill > TD_P2_RATE) {
-            td_chip_p2_absorb(s, buf, TD_P2_RATE);
-            fill -= TD_P2_RATE;
-            memmove(buf, buf + TD_P2_RATE, fill * sizeof buf[0]);
+    uint32_t fill = 1, left = limbs + 1u; /* elements not yet absorbed */
+    for (uint32_t at = 0; at < bytes; at += CHUNK_BYTES) {
+        uint32_t w[CHUNK_WORDS];
+        const uint8_t *from = code.ptr + at;
+        if (fill > BATCH_LIMBS) {
+            td_chip_p2_absorb(s, buf, BATCH_LIMBS);
+            buf[0] = buf[BATCH_LIMBS];
+            fill = 1;
+            left -= BATCH_LIMBS;
         }
+        if (bytes - at >= CHUNK_BYTES && (uintptr_t)from % 4u == 0) {
+#pragma GCC unroll 15
+            for (unsigned i = 0; i < CHUNK_WORDS; i++)
+                memcpy(&w[i], TD_WORDS_OF(from + sizeof w[i] * i), sizeof w[i]);
+            pack(buf + fill, CHUNK_LIMBS, w, CHUNK_WORDS);
+        } else {
+            pack_copy(buf + fill, from, bytes - at < CHUNK_BYTES ? bytes - at : CHUNK_BYTES);
+        }
+        fill += CHUNK_LIMBS;
     }
-    td_chip_p2_absorb(s, buf, fill);
+    td_chip_p2_absorb(s, buf, left);
     memcpy(TD_WORDS_OF(out->e), s, sizeof out->e);
 }
 

@@ -24,12 +24,13 @@ _Static_assert(EXEC_NATIVE_V2_ENTRY + EXEC_NATIVE_V2_INBOX + EXEC_NATIVE_V2_APPL
                        (EXEC_INBOX_HEADER_BYTES + EXEC_INBOX_SPEND_PREFIX_BYTES) * BYTE_UNITS <=
                    UNITS_FOR(GAS_TX, 2u * SENDER_BYTES),
                "a deposit");
-_Static_assert(EXEC_NATIVE_V2_RECOVER + EXEC_NATIVE_AUTHORIZATION + 170u * BYTE_UNITS <=
+_Static_assert(EXEC_NATIVE_V2_RECOVER + EXEC_NATIVE_V2_AUTHORIZATION + 170u * BYTE_UNITS <=
                    UNITS_FOR(GAS_AUTHORIZATION, AUTHORITY_BYTES),
                "an authorization, at most 170 bytes");
-_Static_assert(EXEC_NATIVE_ACCESS + 33u * BYTE_UNITS <= UNITS_FOR(GAS_ACCESS_SLOT, 0u),
+_Static_assert(EXEC_NATIVE_V2_ACCESS + 33u * BYTE_UNITS <= UNITS_FOR(GAS_ACCESS_SLOT, 0u),
                "an address or slot of an access list");
-_Static_assert(BYTE_UNITS + (EXEC_NATIVE_ANALYSE_WORD + 31u) / 32u <= UNITS_FOR(GAS_ZERO_BYTE, 0u),
+_Static_assert(BYTE_UNITS + (EXEC_NATIVE_V2_ANALYSE_WORD + 31u) / 32u <=
+                   UNITS_FOR(GAS_ZERO_BYTE, 0u),
                "a byte of data or init code");
 
 /* ---- amounts */
@@ -98,9 +99,12 @@ static uint64_t native_own(const struct exec_block_env *b, const struct exec_tx 
     uint64_t names = tx->access_count;
     for (uint32_t i = 0; i < tx->access_count; i++)
         names += tx->access[i].slot_count;
-    uint64_t word = tx->is_create ? EXEC_NATIVE_ANALYSE_WORD : 0u; /* other data: paid as bytes */
-    return native_base(b, tx) + (uint64_t)tx->auth_count * EXEC_NATIVE_AUTHORIZATION +
-           names * EXEC_NATIVE_ACCESS + ((uint64_t)tx->data.len + 31u) / 32u * word;
+    uint64_t word = tx->is_create ? (uint64_t)EXEC_NATIVE_IN(b, ANALYSE_WORD)
+                                  : 0u; /* other data: paid as bytes */
+    return native_base(b, tx) +
+           (uint64_t)tx->auth_count * (uint64_t)EXEC_NATIVE_IN(b, AUTHORIZATION) +
+           names * (uint64_t)EXEC_NATIVE_IN(b, ACCESS) +
+           ((uint64_t)tx->data.len + 31u) / 32u * word;
 }
 
 /* ---- validation */

@@ -71,8 +71,18 @@ uint64_t exec_tx_longest_bytes(const struct exec_tx *tx)
 
 static uint64_t zero_bytes(struct td_bytes data)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < data.len; i++)
+    size_t n = 0, i = 0;
+#if !__STDC_HOSTED__ /* the host's compiler has vectors for this */
+    typedef uint32_t __attribute__((may_alias)) word;
+    for (; i < data.len && (uintptr_t)(data.ptr + i) % 4u != 0; i++)
+        n += data.ptr[i] == 0;
+    for (; i + 4u <= data.len; i += 4u) {
+        const uint32_t w = *(const word *)(const void *)(data.ptr + i), low = 0x7f7f7f7f;
+        const uint32_t zeros = ~(((w & low) + low) | w | low); /* the top bit of each zero byte */
+        n += (zeros >> 7) * 0x01010101u >> 24;
+    }
+#endif
+    for (; i < data.len; i++)
         n += data.ptr[i] == 0;
     return n;
 }

@@ -32,6 +32,10 @@ if guest_images.has_key('tandem-guest')
     executable('test_guest_data', 'test_guest_data.c', link_with: evm_world, dependencies: guest_fixture),
     args: [guest_images['tandem-guest']], suite: ['unit', 'executor', 'once'], env: test_env, timeout: 120)
 
+  test('executor_guest_evm',
+    executable('test_guest_evm', 'test_guest_evm.c', link_with: evm_world, dependencies: guest_fixture),
+    args: [guest_images['tandem-guest']], suite: ['unit', 'executor', 'once'], env: test_env, timeout: 120)
+
   # The fuzz target of whole runs on its corpus and on changes of it, natively and in the guest.
   test('executor_run_changed',
     executable('test_run_changed', 'test_run_changed.c', 'changed_run.c', dependencies: guest_fixture),

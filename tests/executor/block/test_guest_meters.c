@@ -101,7 +101,7 @@ static const struct worst CASES[] = {
     {"units: a payload of junk", "STOP", EXEC_TX_BLOCK_NATIVE, EXEC_CAP_NONE, NULL, junk},
     {"units: signatures", "STOP", EXEC_TX_BLOCK_NATIVE, EXEC_CAP_NONE, NULL, signatures},
     {"memory: transient slots", "l: " EIGHT("GAS GAS TSTORE ") "@l JUMP", EXEC_TX_BLOCK_MEMORY,
-     EXEC_CAP_MEMORY, NULL, NULL},
+     EXEC_CAP_NONE, NULL, NULL},
     {"memory: logs", EACH(EIGHT("0 0 LOG0 ")), EXEC_TX_BLOCK_MEMORY, EXEC_CAP_NONE, NULL, NULL},
     {"memory: codes",
      "0 CALLDATALOAD 24 SHR 950 MUL 0xb00000 ADD l: 1 0 0 DUP4 EXTCODECOPY 1 ADD @l JUMP",

@@ -8,6 +8,7 @@
 #include "tests/executor/costs/ops.h"
 
 #define F8 "ffffffff"
+#define Z8 "00000000"
 #define MAX "0x" F8 F8 F8 F8 F8 F8 F8 F8
 #define MIN                                                                                        \
     "0x80000000"                                                                                   \
@@ -54,6 +55,13 @@ struct op {
 
 static const struct op OPS[] = {
     {.op = "ADD", .args = MAX " " MAX, .note = "carries"},
+    {.op = "ADD",
+     .args = "0x" F8 Z8 F8 Z8 F8 Z8 F8 Z8 " 0x" F8 Z8 F8 Z8 F8 Z8 F8 Z8,
+     .note = "every other carry"},
+    {.op = "ADD", .args = "1 1", .note = "no carry"},
+    {.op = "SUB",
+     .args = "0x" Z8 F8 Z8 F8 Z8 F8 Z8 F8 " 0x" F8 Z8 F8 Z8 F8 Z8 F8 Z8,
+     .note = "every other borrow"},
     {.op = "SUB", .args = MAX " 0", .note = "borrows"},
     {.op = "MUL", .args = MAX " " MAX},
     {.op = "DIV", .args = "3 " MAX, .note = "one limb"},
@@ -62,6 +70,9 @@ static const struct op OPS[] = {
     {.op = "DIV", .args = ONE3 " " MAX, .note = "three limbs"},
     {.op = "DIV", .args = BIT4 " " MAX, .note = "four limbs"},
     {.op = "DIV", .args = LOW4 " " KNUTH, .note = "corrected digits"},
+    {.op = "DIV", .args = "0x01" Z8 Z8 Z8 Z8 Z8 Z8 " " MAX, .note = "by 2^192"},
+    {.op = "SDIV", .args = "0x" F8 F8 Z8 Z8 Z8 Z8 Z8 Z8 " " MIN, .note = "both negative, by 2^192"},
+    {.op = "SDIV", .args = "0x01" Z8 Z8 Z8 Z8 Z8 Z8 " " MIN, .note = "negative, by 2^192"},
     {.op = "SDIV", .args = "0x" F8 F8 F8 F8 F8 F8 F8 "00000001 " MIN, .note = "negative"},
     {.op = "SDIV", .args = LOW2 " " MIN, .note = "negative, two limbs"},
     {.op = "MOD", .args = D1 " " MAX, .note = "one limb"},
@@ -83,8 +94,8 @@ static const struct op OPS[] = {
     {.op = "SIGNEXTEND", .args = MAX " 17", .note = "18 bytes"},
     {.op = "LT", .args = MAX " " MAX},
     {.op = "GT", .args = MAX " " MAX},
-    {.op = "SLT", .args = MIN " " MAX},
-    {.op = "SGT", .args = MIN " " MAX},
+    {.op = "SLT", .args = MAX " " MAX},
+    {.op = "SGT", .args = MAX " " MAX},
     {.op = "EQ", .args = MAX " " MAX},
     {.op = "ISZERO", .args = "0"},
     {.op = "AND", .args = MAX " " MAX},
@@ -248,10 +259,10 @@ static const struct op OPS[] = {
      .note = "a new leaf, 100 of them",
      .n = 100,
      .with = COST_FILL | COST_DEEP},
-    {.op = "JUMP", .args = "@t", .tail = "t:"},
-    {.op = "JUMPI", .args = "1 @t", .tail = "t:", .note = "taken"},
-    {.op = "JUMPI", .args = MIN " @t", .tail = "t:", .note = "taken, high bit"},
-    {.op = "JUMPI", .args = "0 @t", .tail = "t:", .note = "not taken"},
+    {.op = "JUMP", .args = "@t 0 OR", .tail = "t:"},
+    {.op = "JUMPI", .args = "1 @t 0 OR", .tail = "t:", .note = "taken"},
+    {.op = "JUMPI", .args = MIN " @t 0 OR", .tail = "t:", .note = "taken, high bit"},
+    {.op = "JUMPI", .args = "0 @t 0 OR", .tail = "t:", .note = "not taken"},
     {.op = "PC", .args = ""},
     {.op = "MSIZE", .args = ""},
     {.op = "GAS", .args = ""},
