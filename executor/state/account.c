@@ -44,6 +44,22 @@ struct account_entry *exec_account_need(struct exec_state *s, const struct td_ad
     return exec_account_need_hashed(s, a, &key, exec_hash_addr(&s->hash_key, &key), number);
 }
 
+/* One account is mostly named several times in a row. */
+static inline struct account_entry *need(struct exec_state *s, const struct td_addr *a,
+                                         uint32_t *number)
+{
+    const struct exec_addr_words key = exec_addr_load(a);
+    struct account_entry *e = s->recent_account;
+    if (e != NULL && exec_addr_same(&key, &e->a.addr)) {
+        *number = s->recent_account_number;
+        return e;
+    }
+    e = exec_account_need(s, a, number);
+    s->recent_account = *number == EXEC_INDEX_NONE ? NULL : e;
+    s->recent_account_number = *number;
+    return e;
+}
+
 struct account_entry *exec_account_need_hashed(struct exec_state *s, const struct td_addr *a,
                                                const struct exec_addr_words *key, uint64_t sum,
                                                uint32_t *number)
@@ -74,7 +90,8 @@ struct account_entry *exec_account_need_hashed(struct exec_state *s, const struc
 }
 
 /* What the reader says, or an empty account with the error set. */
-static void know(struct exec_state *s, struct account_entry *e, uint32_t number)
+static __attribute__((noinline)) void know(struct exec_state *s, struct account_entry *e,
+                                           uint32_t number)
 {
     struct exec_account *o = &e->a.original;
     enum td_error err = s->err;
@@ -92,7 +109,7 @@ static void know(struct exec_state *s, struct account_entry *e, uint32_t number)
 
 static struct account_entry *load(struct exec_state *s, const struct td_addr *a, uint32_t *number)
 {
-    struct account_entry *e = exec_account_need(s, a, number);
+    struct account_entry *e = need(s, a, number);
     if (__builtin_expect(!e->known, 0))
         know(s, e, *number);
     return e;
@@ -140,7 +157,7 @@ bool exec_state_warm(struct exec_state *s, const struct td_addr *a)
     uint32_t n;
     if (always_warm(s, a))
         return false;
-    struct account_entry *e = exec_account_need(s, a, &n);
+    struct account_entry *e = need(s, a, &n);
     if (e->a.warm_tx == s->tx)
         return false;
     if (n != EXEC_INDEX_NONE)
@@ -228,7 +245,7 @@ static struct code_entry *find_code(const struct exec_state *s, const struct td_
                                     uint32_t *hash)
 {
     struct exec_u256 word;
-    memcpy(&word, h->b, sizeof word);
+    memcpy(&word, TD_WORDS_OF(h->b), sizeof word);
     *hash = exec_hash_end(exec_hash_word(&s->hash_key, &word));
     uint32_t i =
         exec_index_find(&s->code_index, *hash, h, (struct exec_key){.word = h->b}, code_same);

@@ -56,7 +56,7 @@ struct exec_index {
     const void *owner;
 };
 
-/* An address as five words: the entry's copy is aligned, the caller's may not be. */
+/* An address as five words. */
 struct exec_addr_words {
     uint32_t w[5];
 };
@@ -64,12 +64,7 @@ struct exec_addr_words {
 static inline struct exec_addr_words exec_addr_load(const struct td_addr *a)
 {
     struct exec_addr_words out;
-    const void *from = a;
-    /* Without unaligned loads the second copy goes byte by byte. */
-    if (((uintptr_t)from & 3u) == 0)
-        memcpy(out.w, __builtin_assume_aligned(from, 4), sizeof out.w);
-    else
-        memcpy(out.w, from, sizeof out.w);
+    memcpy(out.w, TD_WORDS_OF(a->b), sizeof out.w);
     return out;
 }
 

@@ -96,6 +96,8 @@ struct exec_state {
     uint64_t memory, memory_max;    /* the memory meter */
     struct slot_entry *recent_slot; /* the one found last, or NULL: entries do not move */
     uint32_t recent_slot_number;
+    struct account_entry *recent_account; /* likewise */
+    uint32_t recent_account_number;
     uint32_t upgrades; /* protocol version - 1 */
     uint64_t *journal;
     uint32_t journal_count, journal_cap; /* words */

@@ -6,16 +6,12 @@
 
 static void put_key(struct td_writer *w, const struct td_p2_digest *key)
 {
-    uint64_t acc = 0;
-    uint32_t bits = 0;
-    for (unsigned i = 0; i < TD_P2_DIGEST; i++) {
-        acc |= (uint64_t)key->e[i].v << bits;
-        for (bits += 31u; bits >= 8u; bits -= 8u) {
-            td_put_u8(w, (uint8_t)acc);
-            acc >>= 8;
-        }
-    }
-    td_put_u8(w, (uint8_t)acc);
+    /* Nine elements of 31 bits as one little-endian bit stream: 35 bytes. */
+    uint32_t words[TD_P2_DIGEST];
+#pragma GCC unroll 9
+    for (unsigned i = 0; i < TD_P2_DIGEST; i++)
+        words[i] = key->e[i].v >> i | (i + 1u < TD_P2_DIGEST ? key->e[i + 1u].v << (31u - i) : 0);
+    td_put_bytes(w, words, (31u * TD_P2_DIGEST + 7u) / 8u);
 }
 
 /* Certainly no closer than 2^248: what two hashes usually are.  The difference is then as long as

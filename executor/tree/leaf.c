@@ -220,7 +220,7 @@ enum td_error exec_account_value_by(struct exec_hash_queue *q, struct td_p2_dige
     in[2].v = hi >> 28 | (account->da_off ? 1u << 4 : 0u) | account->code_bytes << 5;
     pack_u256(in + 3, &account->balance);
     pack_bytes32(in + 12, &account->code_hash);
-    memcpy(in + 21, code_digest->e, sizeof code_digest->e);
+    memcpy(TD_WORDS_OF(in + 21), TD_WORDS_OF(code_digest->e), sizeof code_digest->e);
     sponge_hash(q, out, TD_P2_RECORD, in, RECORD_LIMBS);
     return TD_OK;
 }

@@ -139,11 +139,12 @@ static enum td_error read_account(void *self, const struct td_addr *addr, struct
     if (e->da_off > 1 || e->code_bytes > EXEC_TREE_CODE_BYTES_MAX ||
         !words_are_elements(e->code_digest.e, TD_P2_DIGEST))
         return fail(w, EXEC_WITNESS_FIELD, i);
-    *out = (struct exec_account){.nonce = (uint64_t)e->nonce[1] << 32 | e->nonce[0],
-                                 .code_bytes = e->code_bytes,
-                                 .da_off = e->da_off == 1};
-    memcpy(out->balance.w, e->balance, sizeof out->balance.w);
-    memcpy(out->code_hash.b, e->code_hash, sizeof out->code_hash.b);
+    out->nonce = (uint64_t)e->nonce[1] << 32 | e->nonce[0];
+    out->code_bytes = e->code_bytes;
+    out->da_off = e->da_off == 1;
+    out->has_storage = false;
+    memcpy(TD_WORDS_OF(out->balance.w), TD_WORDS_OF(e->balance), sizeof out->balance.w);
+    memcpy(TD_WORDS_OF(out->code_hash.b), TD_WORDS_OF(e->code_hash), sizeof out->code_hash.b);
     w->account_next++;
     return TD_OK;
 }

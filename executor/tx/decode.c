@@ -14,7 +14,7 @@ static void get_u256(struct td_rlp_reader *r, struct exec_u256 *out)
 {
     struct td_wei v;
     td_rlp_get_wei(r, &v);
-    memcpy(out->w, v.limb, sizeof out->w);
+    *out = (struct exec_u256){{v.limb[0], v.limb[1], v.limb[2], v.limb[3]}};
 }
 
 /* Empty for a creation, or 20 bytes. */

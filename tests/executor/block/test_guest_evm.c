@@ -82,7 +82,7 @@ static void fill_table(uint8_t table[TABLE_WORDS][32])
         exec_u256_to_be(table[i], &edges[i]);
     for (uint32_t i = edge_count; i < TABLE_WORDS; i++) {
         for (uint32_t at = 0; at < 32; at += 4) {
-            const uint64_t r = td_rng_next(&rng);
+            const uint64_t r = td_rng_u64(&rng);
             const uint32_t limb = r % 4u == 0 ? 0 : r % 4u == 1 ? UINT32_MAX : (uint32_t)(r >> 32);
             memcpy(table[i] + at, &limb, sizeof limb);
         }
@@ -115,7 +115,7 @@ static void put_code(struct chain *c, uint32_t i)
     uint8_t code[3u + CODE_COUNT] = {0x5f, 0x35, 0x56}; /* PUSH0 CALLDATALOAD JUMP */
     const struct td_addr a = world_addr(CODES + i);
     for (uint32_t at = 3; at < 3u + i; at++) {
-        const uint64_t r = td_rng_next(&rng);
+        const uint64_t r = td_rng_u64(&rng);
         code[at] = r % 16u == 0 ? (uint8_t)(0x60u + (r >> 32) % 32u) : OTHERS[(r >> 32) % 10u];
     }
     chain_put(c, &a, 0, td_bytes_of(code, 3u + i));
