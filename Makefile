@@ -202,6 +202,10 @@ snapshot-join: build ## a new validator begins with a snapshot on a local networ
 bench: build ## figures of this machine (docs/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
 
+.PHONY: bench-gas
+bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing
+	@node tests/prover/segment/corpus.mjs --per-gas $(BUILD)/tandem $(BUILD)/bench-gas
+
 lint: ## every lint gate, one line each
 	@tools/deps.sh lint
 	@python3 tools/lint/run.py

@@ -46,6 +46,8 @@ struct ledger {
 
 /* The ledger, made at first use; lives as long as the process.  Takes about 5 s and 700 MB. */
 struct ledger *ledger_get(void);
+/* Before its first block: the chain starts at protocol version 2 instead of 1. */
+void ledger_start_v2(struct ledger *l);
 
 enum ledger_kind { LEDGER_ETHER, LEDGER_TOKEN };
 /* The payload becomes `count` transfers of that kind, count <= LEDGER_PAIRS, pairs 0 .. count - 1.

@@ -7,6 +7,7 @@
 #include "base/core/keccak.h"
 #include "base/core/rng.h"
 #include "base/host/poseidon2_vector.h"
+#include "executor/rules.h"
 #include "executor/system.h"
 #include "executor/tree/plan.h"
 #include "tests/bench/executor.h"
@@ -228,6 +229,15 @@ struct ledger *ledger_get(void)
     return the_one;
 }
 
+void ledger_start_v2(struct ledger *l)
+{
+    l->n.params.native_limit = 0;
+    l->n.params.prices = (struct exec_prices){.native_per_gas = EXEC_NATIVE_PER_GAS_DEFAULT,
+                                              .gas_per_pubdata_byte = EXEC_GAS_PER_BYTE_DEFAULT};
+    exec_cursor_start_v2(&l->n.cursor, EXEC_TARGET_MAX, EXEC_TARGET_MAX);
+    exec_batch_init(&l->n.batch, &l->n.cursor);
+}
+
 /* ---- payload */
 
 void ledger_payload(struct ledger *l, enum ledger_kind kind, uint32_t count)
@@ -299,6 +309,7 @@ void ledger_execute(struct ledger *l)
 {
     struct node_ledger *n = &l->n;
     struct bft_header h = {.epoch = n->cursor.epoch, .ts_ms = n->cursor.ts_ms + 1000u};
+    bft_header_set_version(&h, exec_cursor_version(&n->cursor));
     l->times = (struct ledger_times){0};
     l->recovered_at = 0;
     n->hints = l->hints;

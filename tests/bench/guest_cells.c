@@ -218,6 +218,7 @@ int main(int argc, char **argv)
         err = td_mem_arena_new(&arena, (size_t)64 << 20);
     TD_ASSERT(err == TD_OK);
     prv_riscv_init(&riscv, &scratch, &arena);
+    ledger_start_v2(ledger_get());
     struct tally t = {.riscv = &riscv,
                       .symbols = symbols,
                       .symbol_count = rv32_symbols_decode(symbols, SYMBOLS_MAX, &g.program)};

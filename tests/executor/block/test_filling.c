@@ -97,11 +97,11 @@ Test(filling, past_the_memory_threshold_transactions_are_skipped)
     exec_cursor_start_v2(&bed->l.cursor, UINT64_C(1) << 30, 1u << 20);
     bed_contract(0x300, "l: GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE @l JUMP");
     chain_genesis(bed);
-    for (uint32_t i = 0; i < 3; i++)
+    for (uint32_t i = 0; i < 4; i++) /* 52 MiB each */
         bed_send(0, 0x300, CAP);
     bed_block(false);
-    cr_expect_eq(bed_receipt(1)->cap, EXEC_CAP_MEMORY);
-    cr_expect_eq(bed_result(2)->verdict, EXEC_TX_BLOCK_MEMORY);
+    cr_expect_eq(bed_receipt(2)->status, EXEC_OUT_OF_GAS);
+    cr_expect_eq(bed_result(3)->verdict, EXEC_TX_BLOCK_MEMORY);
 }
 
 /* Invalid transactions are work for the prover, so they meet the threshold; nobody pays for them,

@@ -9,11 +9,13 @@
 #define LAST_KEY (CHAIN_KEYS - 1u)
 #define CAP EXEC_TX_GAS_MAX
 #define FOREVER(body) "l: " body " @l JUMP"
-/* 3,150 units for 22 gas; 3,330 for 51. */
-#define DEAR "7 5 3 MULMOD POP"
+/* Some 3,000 units for 66 gas. */
+#define DEAR "576 0 1 MCOPY"
 #define DEAR_LOOP(n) n " l: " DEAR " 1 SWAP1 SUB DUP1 @l JUMPI"
-/* 480 bytes of the memory meter for 104 gas. */
+/* 352 bytes of the memory meter for 104 gas: not enough to reach its cap. */
 #define TRANSIENTS "GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE"
+/* 18 MiB more for 640,000 gas, after put_big_codes. */
+#define BIG_CODES "240 c: 1 0 0 DUP4 0xb00000 ADD EXTCODECOPY 1 SWAP1 SUB DUP1 @c JUMPI POP "
 
 TestSuite(gas_v2, .init = bed_open_v2, .fini = bed_close);
 
@@ -21,6 +23,16 @@ static void prices(uint64_t native_per_gas, uint64_t gas_per_byte)
 {
     bed->l.params.prices.native_per_gas = native_per_gas;
     bed->l.params.prices.gas_per_pubdata_byte = gas_per_byte;
+}
+
+static void put_big_codes(void)
+{
+    static uint8_t code[EXEC_CODE_BYTES_MAX];
+    for (uint8_t i = 1; i <= 240; i++) {
+        const struct td_addr a = world_addr(0xb00000u + i);
+        code[1] = i;
+        chain_put(bed, &a, 0, td_bytes_of(code, sizeof code));
+    }
 }
 
 static void transfers_take_21000(void)
@@ -127,10 +139,21 @@ Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
     cr_expect_eq(chain_slot(bed, &a, 7).w[0] | chain_slot(bed, &b, 7).w[0], 0);
 }
 
+Test(gas_v2, transient_slots_run_out_of_gas_as_on_ethereum)
+{
+    bed_contract(0x300, FOREVER(TRANSIENTS " " TRANSIENTS));
+    chain_genesis(bed);
+    bed_send(0, 0x300, CAP);
+    bed_block(false);
+    cr_expect_eq(bed_receipt(0)->status, EXEC_OUT_OF_GAS);
+    cr_expect_eq(bed_receipt(0)->cap, EXEC_CAP_NONE);
+}
+
 Test(gas_v2, units_and_memory_have_caps_that_no_gas_limit_lifts)
 {
     bed->l.params.gas_limit = 2u * CAP;
-    bed_contract(0x300, FOREVER(TRANSIENTS));
+    put_big_codes();
+    bed_contract(0x300, BIG_CODES FOREVER(TRANSIENTS));
     bed_contract(0x301, FOREVER(DEAR));
     exec_cursor_start_v2(&bed->l.cursor, UINT64_C(1) << 30, 1u << 20);
     chain_genesis(bed);
@@ -266,7 +289,8 @@ static void as_version_1(void)
 Test(gas_v2, a_call_is_bounded_by_gas_alone_and_an_estimate_names_the_cap)
 {
     bed_contract(0x300, DEAR_LOOP("90000"));
-    bed_contract(0x301, "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
+    put_big_codes();
+    bed_contract(0x301, BIG_CODES "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
     bed_contract(0x302, "8000 l: DUP1 SLOAD POP 1 SWAP1 SUB DUP1 @l JUMPI");
     chain_genesis(bed);
     for (uint64_t to = 0x300; to <= 0x302; to++)

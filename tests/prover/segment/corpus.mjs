@@ -2,11 +2,13 @@
 // The corpus that the catalogue of shapes is chosen from (docs/segments.md, "Shapes"): witnesses of
 // real contracts and of the dearest precompiles.
 //
-//   node corpus.mjs TANDEM FOLDER [NODE_MODULES]
+//   node corpus.mjs [--per-gas] TANDEM FOLDER [NODE_MODULES]
 //
 // Writes FOLDER/NAME.json and FOLDER/NAME.witness, and prints the arguments of choose_shapes.  The
 // packages are those that tests/e2e/dapps pins.  Contracts are deployed by a first file; its post state is
 // the pre state of the others.
+//
+// With --per-gas it prints instead what swaps and a Groth16 pairing are charged, in native units a gas.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -14,9 +16,10 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const PINNED = fileURLToPath(new URL("../../e2e/dapps/node_modules", import.meta.url));
-const [tandem, folder, modules = PINNED] = process.argv.slice(2);
+const perGas = process.argv[2] === "--per-gas";
+const [tandem, folder, modules = PINNED] = process.argv.slice(perGas ? 3 : 2);
 if (!folder) {
-  console.error("usage: node corpus.mjs TANDEM FOLDER [NODE_MODULES]");
+  console.error("usage: node corpus.mjs [--per-gas] TANDEM FOLDER [NODE_MODULES]");
   process.exit(64);
 }
 const require = createRequire(resolve(modules, "index.js"));
@@ -45,7 +48,7 @@ function tx({ to, data = "0x", value = 0n, gas = 1_000_000, from = 0 }) {
   return { nonce, gasLimit: v.toHex(gas), ...fees, to, data, value: v.toHex(value), secretKey: keys[from] };
 }
 
-// Returns the post state.  Every transaction must succeed.
+// Returns the post state and the receipts.  Every transaction must succeed.
 function execute(name, blocks) {
   const [file, witness] = ["json", "witness"].map((ending) => resolve(folder, `${name}.${ending}`));
   const chain = { chainId: "0x1092", gasLimit: v.toHex(100_000_000), version: "0x2" };
@@ -54,9 +57,10 @@ function execute(name, blocks) {
   rmSync(witness, { force: true });
   const said = execFileSync(tandem, ["exec", "block", file, "--json", "--post", "--witness", witness], { maxBuffer: 2 ** 28 }).toString();
   const lines = said.trim().split("\n").map(JSON.parse);
-  const successes = lines.flatMap((line) => line.transactions ?? []).filter((r) => r.status === "success").length;
+  const receipts = lines.flatMap((line) => line.transactions ?? []);
+  const successes = receipts.filter((r) => r.status === "success").length;
   if (successes !== blocks.flat().length) throw new Error(`${file}: ${successes} of ${blocks.flat().length} succeed`);
-  return lines.at(-1).post;
+  return { post: lines.at(-1).post, receipts };
 }
 
 // ---- contracts
@@ -103,9 +107,9 @@ const counting = loop(150_000, "0x");
 const hashing = loop(4_000, "0x60405f205f52"); // mem[0] = keccak(mem[0 .. 64))
 
 mkdirSync(folder, { recursive: true });
-pre = execute("deploy", setup.map((one) => [one]));
+pre = execute("deploy", setup.map((one) => [one])).post;
 const noncesAfterSetup = [...nonces];
-console.log(`5:${resolve(folder, "deploy.witness")}`);
+if (!perGas) console.log(`5:${resolve(folder, "deploy.witness")}`);
 
 // ---- workloads
 
@@ -120,9 +124,10 @@ function swap3(i) {
   return tx(router3.call("exactInputSingle", { ...route, amountOutMinimum: 1n, recipient: me, deadline: NEVER }));
 }
 
-function pairing() {
+function pairing(pairs = 1) {
   const [p, q] = [bn254.G1.ProjectivePoint.BASE.multiply(5n).toAffine(), bn254.G2.ProjectivePoint.BASE.multiply(7n).toAffine()];
-  return tx({ to: word(8, 20), data: v.concat([p.x, p.y, q.x.c1, q.x.c0, q.y.c1, q.y.c0].map((n) => word(n))), gas: 16_000_000 });
+  const pair = v.concat([p.x, p.y, q.x.c1, q.x.c0, q.y.c1, q.y.c0].map((n) => word(n)));
+  return tx({ to: word(8, 20), data: v.concat(times(pairs, () => pair)), gas: 16_000_000 });
 }
 
 // A point of G2 from a number, by the precompile that maps to it.
@@ -142,7 +147,7 @@ const WORKLOADS = {
   counting: ["4", () => [[tx(counting)]]],
   hashing: ["2", () => [[tx(hashing)], [tx(hashing)]]],
   calldata: ["4", () => blocksOf(8, 2, (i) => tx({ to: fresh(i), data: noise(i, 32 * 1024), gas: 4_000_000 }))],
-  pairing: ["3", () => [times(12, pairing)]],
+  pairing: ["3", () => [times(12, () => pairing())]],
   bls: ["1", () => [times(40, blsMap)]],
   modexp: ["2", () => blocksOf(4, 2, (i) => tx({ to: word(5, 20), data: rsa(i), gas: 16_000_000 }))],
   idle: ["3", () => empty(1000)],
@@ -154,8 +159,32 @@ const WORKLOADS = {
   erc20x2: ["t1", () => [...empty(4), times(2, erc20), ...empty(4)]],
   swap2x1: ["t1", () => [...empty(4), [swap2(0)], ...empty(4)]],
 };
-for (const [name, [weight, make]] of Object.entries(WORKLOADS)) {
-  nonces = [...noncesAfterSetup];
-  execute(name, make());
-  console.log(`${weight}:${resolve(folder, `${name}.witness`)}`);
+const PER_GAS = {
+  "ether transfer": () => times(2, ether),
+  "ERC-20 transfer": () => times(2, erc20),
+  "Uniswap V2 swap": () => times(10, swap2),
+  "Uniswap V3 swap": () => times(10, swap3),
+  "Groth16 pairing, four pairs": () => [pairing(4)],
+};
+
+function printPerGas() {
+  console.log("| transaction | mean gas | mean native units | units a gas | of the dearest |\n| --- | --: | --: | --: | --: |");
+  for (const [name, make] of Object.entries(PER_GAS)) {
+    nonces = [...noncesAfterSetup];
+    const used = execute("per-gas", [make()]).receipts.map((r) => [Number(r.gasUsed), Number(r.nativeUsed)]);
+    const [gas, units] = [0, 1].map((k) => used.reduce((sum, one) => sum + one[k], 0) / used.length);
+    const dearest = Math.max(...used.map(([g, u]) => u / g));
+    console.log(`| ${[name, gas.toFixed(0), units.toFixed(0), (units / gas).toFixed(1), dearest.toFixed(1)].join(" | ")} |`);
+  }
 }
+
+function writeCorpus() {
+  for (const [name, [weight, make]] of Object.entries(WORKLOADS)) {
+    nonces = [...noncesAfterSetup];
+    execute(name, make());
+    console.log(`${weight}:${resolve(folder, `${name}.witness`)}`);
+  }
+}
+
+if (perGas) printPerGas();
+else writeCorpus();
