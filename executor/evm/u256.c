@@ -30,7 +30,6 @@ void exec_u256_mul(struct exec_u256 *out, const struct exec_u256 *a, const struc
 {
     exec_u256_inline_mul(out, a, b);
 }
-#endif
 
 static void multiply_wide(exec_limb r[WIDE], const struct exec_u256 *a, const struct exec_u256 *b)
 {
@@ -63,7 +62,6 @@ bool exec_u256_mul_checked(struct exec_u256 *out, const struct exec_u256 *a,
     return high != 0;
 }
 
-#ifndef TD_CHIPS
 /* ---- division: Knuth, The Art of Computer Programming 2, 4.3.1, algorithm D, with quotient digits
  * from a reciprocal: Möller, Granlund, "Improved division by invariant integers", IEEE Transactions
  * on Computers 60 (2011).  The guest has no divide instruction and hosts have no cheap one of twice
