@@ -16,6 +16,8 @@
 #include "executor/evm/opcodes.h"
 
 #define EXEC_STACK_ITEMS 1024u
+/* Version 2 pays for a frame's stack in steps of this many items; the first is part of the call. */
+#define EXEC_STACK_STEP 32u
 #define EXEC_CALL_DEPTH_MAX 1024u
 
 /* Gas that depends on operands or state; what does not is in opcodes.h.  EIP-2929, 2200, 3529,
@@ -70,6 +72,7 @@ struct exec_frame {
     /* machine */
     struct exec_u256 *stack;
     struct exec_u256 *sp;
+    uint32_t stack_items; /* that are paid for */
     int64_t gas;
     uint8_t *memory;
     size_t memory_len; /* a multiple of 32 */

@@ -19,7 +19,7 @@
 #define UNLIKELY(x) __builtin_expect(!!(x), 0)
 
 #ifdef EXEC_TRACE
-#define TRACE() trace(f, ip, sp, gas, native)
+#define TRACE() (traced ? (void)(traced = false) : trace(f, ip, sp, gas, native))
 #else
 #define TRACE() ((void)0)
 #endif
@@ -402,7 +402,7 @@ void INTERPRET(struct exec_frame *f)
     const uint8_t *ip = CODE + f->pc;
     struct exec_u256 *sp = f->sp;
     struct exec_u256 *const stack = f->stack;
-    const struct exec_u256 *limit = stack + EXEC_STACK_ITEMS;
+    const struct exec_u256 *limit = stack + f->stack_items;
     __asm__("" : "+r"(limit)); /* a variable: not computed again at every push */
 #if !__STDC_HOSTED__
     const uint32_t code_len = f->code_len;
@@ -415,6 +415,9 @@ void INTERPRET(struct exec_frame *f)
 #endif
     METER gas = (METER)f->gas;
     METER native = (METER)f->vm->native_left;
+#ifdef EXEC_TRACE
+    bool traced = false; /* the opcode at ip was reported already */
+#endif
     f->yielded = false;
     DISPATCH();
 
@@ -553,7 +556,11 @@ op_MLOAD:
 op_MSTORE:
     STEP(MSTORE);
     MEMORY(&sp[0], 32u);
-    exec_u256_inline_to_be32(f->memory + sp[0].w[0], &sp[-1]);
+    {
+        uint8_t *to = f->memory + sp[0].w[0];
+        __asm__("" : "+r"(to)); /* one address with offsets, not a sum for each byte */
+        exec_u256_inline_to_be32(to, &sp[-1]);
+    }
     sp -= 2;
     NEXT(1);
 op_MSTORE8:
@@ -748,6 +755,16 @@ underflow:
     f->status = EXEC_STACK_UNDERFLOW;
     goto stopped;
 overflow:
+    if (UPGRADED &&
+        f->stack_items < EXEC_STACK_ITEMS) { /* pay for more, and begin the opcode anew */
+        f->stack_items += EXEC_STACK_STEP;
+        limit += EXEC_STACK_STEP;
+        native -= EXEC_NATIVE_V2_STACK_STEP;
+#ifdef EXEC_TRACE
+        traced = true;
+#endif
+        DISPATCH();
+    }
     f->status = EXEC_STACK_OVERFLOW;
     goto stopped;
 bad_jump:

@@ -268,6 +268,7 @@ static struct exec_frame *open_frame(struct exec_run *run, struct exec_frame *pa
     f->pc = 0;
     f->stack = stack;
     f->sp = stack;
+    f->stack_items = f->upgrades > 0 ? EXEC_STACK_STEP : EXEC_STACK_ITEMS;
     f->gas = msg->gas;
     f->memory = memory;
     f->memory_len = 0;

@@ -1,5 +1,5 @@
 /* Native units of a run, as near as the emulator can tell: a unit is 100 cells of the proof's
- * tables, about those of an instruction.  [prover]
+ * tables, about those of two instructions.  [prover]
  *
  * Weights are made from the tables that answer a call, rounded up; test_prover_units compares them
  * with the tables as they are.  Cells are main columns and five for each of the bus.
@@ -19,6 +19,8 @@
 #include "executor/rv32/machine.h"
 
 #define RV32_UNIT_CELLS 100u
+/* The mean over the executor's instructions; the tables have 40 to 99. */
+#define RV32_INSTRUCTION_CELLS 55u
 
 enum rv32_weight {
     RV32_WEIGHT_ROW = 6,       /* a permutation absorbed, a level walked */
@@ -49,5 +51,5 @@ static inline uint64_t rv32_call_units(const struct rv32_machine *m)
 /* Of what m has executed so far; only the prover's tables tell exactly. */
 static inline uint64_t rv32_units(const struct rv32_machine *m)
 {
-    return rv32_instructions(m) + rv32_call_units(m);
+    return rv32_instructions(m) * RV32_INSTRUCTION_CELLS / RV32_UNIT_CELLS + rv32_call_units(m);
 }

@@ -148,9 +148,8 @@ static bool pushes_agree(void)
     return agree(begin(2), text, td_bytes_of(NULL, 0));
 }
 
-/* The callee asks for 4 GiB of memory: more gas and units than 32 bits hold.  Its caller goes on.
- */
-static bool huge_memory_agrees(const char *body)
+/* Whatever becomes of the callee, its caller goes on. */
+static bool callee_agrees(const char *body)
 {
     struct chain *c = begin(2);
     const struct td_addr a = world_addr(CODES);
@@ -173,6 +172,10 @@ int main(int argc, char **argv)
     static const char *const OPS[] = {
         "ADD",        "SUB", "MUL", "DIV", "SDIV", "MOD", "SMOD", "ADDMOD", "MULMOD", "EXP",
         "SIGNEXTEND", "LT",  "GT",  "SLT", "SGT",  "EQ",  "BYTE", "SHL",    "SHR",    "SAR"};
+    /* Across every step of the stack, to its limit, with and without fused opcodes. */
+    static const char *const DEEP[] = {"l: 0 @l JUMP", "l: 0 1 DUP1 @l JUMPI",
+                                       "1 l: DUP1 0 ISZERO @l JUMPI"};
+    /* 4 GiB of memory: more gas and units than 32 bits hold. */
     static const char *const HUGE[] = {"0xffffff00 MLOAD", "0xffffffff MLOAD",
                                        "0xffffff00 0 RETURN", "0xffffff00 0 KECCAK256"};
     if (argc < 2)
@@ -183,7 +186,9 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof OPS / sizeof OPS[0]; i++)
         count(opcode_agrees(OPS[i], 1) && opcode_agrees(OPS[i], 2), OPS[i]);
     for (size_t i = 0; i < sizeof HUGE / sizeof HUGE[0]; i++)
-        count(huge_memory_agrees(HUGE[i]), HUGE[i]);
+        count(callee_agrees(HUGE[i]), HUGE[i]);
+    for (size_t i = 0; i < sizeof DEEP / sizeof DEEP[0]; i++)
+        count(callee_agrees(DEEP[i]), DEEP[i]);
     count(jumps_agree(), "jump destinations");
     count(pushes_agree(), "PUSH1 to PUSH32");
     printf("%u passed, %u failed, 0 skipped\n", passed, failed);

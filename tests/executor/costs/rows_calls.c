@@ -104,6 +104,7 @@ static const char *selector(char *out, size_t cap, const char *signature, const 
     }
 
 static struct cost_row rows[] = {
+    {.name = "the stack grows by an item", .n = 256, .body = "0 SWAP1", .against = ""},
     ROW_FROM("BLOCKHASH, never read", 16, 0, "", "DUP1 NUMBER SUB BLOCKHASH POP", genesis_history),
     ROW_FROM("BLOCKHASH, never read, of version 1", 16, COST_FILL | COST_DEEP, "",
              "DUP1 NUMBER SUB BLOCKHASH POP", genesis_late),
