@@ -75,7 +75,7 @@ Test(filling, a_limit_beyond_the_gas_left_is_skipped_before_its_signature)
 Test(filling, past_the_native_threshold_transactions_are_skipped_and_the_inbox_waits)
 {
     exec_cursor_start_v2(&bed->l.cursor, EXEC_NATIVE_TARGET_MIN, EXEC_DATA_TARGET_MIN);
-    bed_contract(0x300, "13000 l: 7 5 3 MULMOD POP 1 SWAP1 SUB DUP1 @l JUMPI"); /* 2/3 of 2^26 */
+    bed_contract(0x300, "16500 l: 0 BLOCKHASH POP 1 SWAP1 SUB DUP1 @l JUMPI"); /* 2/3 of 2^26 */
     chain_genesis(bed);
     for (uint32_t i = 0; i < 3; i++)
         bed_inbox(deposit(0x60, 0x300, 2000000));
@@ -113,12 +113,12 @@ Test(filling, skipped_entries_meet_the_threshold_but_leave_the_fee_alone)
     struct exec_tx tx = bed_tx(0, 0x51, 21000);
     tx.nonce = 9;
     chain_sign(bed, &tx, 0);
-    for (uint32_t i = 0; i < 1100; i++)
+    for (uint32_t i = 0; i < 2300; i++)
         chain_add(bed, &tx);
     bed->l.hints = false;
     chain_block(bed, false);
     cr_expect_eq(bed_result(0)->verdict, EXEC_TX_NONCE_TOO_HIGH);
-    cr_expect_eq(bed_result(1099)->verdict, EXEC_TX_BLOCK_NATIVE);
+    cr_expect_eq(bed_result(2299)->verdict, EXEC_TX_BLOCK_NATIVE);
     cr_expect_eq(bed->l.result.native_charged,
                  EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH + 2u * EXEC_NATIVE_V2_CHUNK_BYTE);
     cr_expect_eq(bed->l.cursor.native_excess, 0);

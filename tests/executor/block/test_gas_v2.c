@@ -9,8 +9,8 @@
 #define LAST_KEY (CHAIN_KEYS - 1u)
 #define CAP EXEC_TX_GAS_MAX
 #define FOREVER(body) "l: " body " @l JUMP"
-/* Some 3,000 units for 66 gas. */
-#define DEAR "576 0 1 MCOPY"
+/* 2,650 units for 25 gas; 2,800 for 51. */
+#define DEAR "0 BLOCKHASH POP"
 #define DEAR_LOOP(n) n " l: " DEAR " 1 SWAP1 SUB DUP1 @l JUMPI"
 /* 352 bytes of the memory meter for 104 gas: not enough to reach its cap. */
 #define TRANSIENTS "GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE GAS GAS TSTORE"
@@ -122,7 +122,7 @@ Test(gas_v2, out_of_units_or_unpaid_bytes_undo_all_and_cost_the_limit)
 {
     prices(EXEC_NATIVE_PER_GAS_MIN, EXEC_GAS_PER_BYTE_MAX);
     struct td_addr a = bed_contract(0x300, "1 7 SSTORE " FOREVER(DEAR));
-    struct td_addr b = bed_contract(0x301, "1 7 SSTORE " DEAR_LOOP("480"));
+    struct td_addr b = bed_contract(0x301, "1 7 SSTORE " DEAR_LOOP("625"));
     chain_genesis(bed);
     bed_send(0, 0x300, 100000);
     bed_send(0, 0x301, 100000);
@@ -288,7 +288,7 @@ static void as_version_1(void)
 
 Test(gas_v2, a_call_is_bounded_by_gas_alone_and_an_estimate_names_the_cap)
 {
-    bed_contract(0x300, DEAR_LOOP("90000"));
+    bed_contract(0x300, DEAR_LOOP("100000"));
     put_big_codes();
     bed_contract(0x301, BIG_CODES "36000 l: " TRANSIENTS " 1 SWAP1 SUB DUP1 @l JUMPI");
     bed_contract(0x302, "8000 l: DUP1 SLOAD POP 1 SWAP1 SUB DUP1 @l JUMPI");

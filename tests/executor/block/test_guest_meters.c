@@ -139,7 +139,7 @@ static struct chain *block_of(const struct worst *w, uint64_t gas)
     bool of_units = w->bound == EXEC_TX_BLOCK_NATIVE;
     c->l.slopes = false; /* the image has chips */
     c->l.params.gas_limit = gas;
-    exec_cursor_start_v2(&c->l.cursor, of_units ? EXEC_NATIVE_TARGET_DEFAULT : EXEC_TARGET_MAX,
+    exec_cursor_start_v2(&c->l.cursor, of_units ? EXEC_NATIVE_TARGET_DEFAULT / 2u : EXEC_TARGET_MAX,
                          EXEC_DATA_TARGET_DEFAULT);
     chain_put(c, &c->addr[0], 1000, td_bytes_of(NULL, 0));
     chain_put(c, &program, 1, world_code(assembler, w->program));
