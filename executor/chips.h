@@ -46,6 +46,23 @@ static inline void td_chip_call(enum td_chip chip, uintptr_t a, uintptr_t b, uin
     register uintptr_t a7 __asm__("a7") = (uintptr_t)chip;
     __asm__ volatile("ecall" : : "r"(a0), "r"(a1), "r"(a2), "r"(a3), "r"(a7) : "memory");
 }
+
+/* The same for calls that read fewer arguments: the other registers stay as they are. */
+static inline void td_chip_call_3(enum td_chip chip, uintptr_t a, uintptr_t b, uintptr_t c)
+{
+    register uintptr_t a0 __asm__("a0") = a;
+    register uintptr_t a1 __asm__("a1") = b;
+    register uintptr_t a2 __asm__("a2") = c;
+    register uintptr_t a7 __asm__("a7") = (uintptr_t)chip;
+    __asm__ volatile("ecall" : : "r"(a0), "r"(a1), "r"(a2), "r"(a7) : "memory");
+}
+
+static inline void td_chip_call_1(enum td_chip chip, uintptr_t a)
+{
+    register uintptr_t a0 __asm__("a0") = a;
+    register uintptr_t a7 __asm__("a7") = (uintptr_t)chip;
+    __asm__ volatile("ecall" : : "r"(a0), "r"(a7) : "memory");
+}
 #elif defined(TD_CHIPS)
 /* Tests that compile the guest's code natively define it. */
 void td_chip_call(enum td_chip chip, uintptr_t a, uintptr_t b, uintptr_t c, uintptr_t d);

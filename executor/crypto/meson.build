@@ -5,4 +5,4 @@ chips_src = files('bn254_guest.c', 'modexp_chips.c')
 executor_src += files('modular.c', 'gf.c', 'gf12.c', 'curve.c', 'curve_map.c', 'curve_tables.c', 'pairing.c',
   'bls12_381.c', 'kzg.c', 'p256.c')
 executor_src += files('chips.c', 'secp.c', 'secp_check.c', 'secp_field.c', 'secp_hint.c',
-  'secp_jacobian.c', 'secp_point.c', 'secp_scalar.c', 'secp_tables.c')
+  'secp_jacobian.c', 'secp_point.c', 'secp_scalar.c', 'secp_sum.c', 'secp_tables.c')

@@ -2,7 +2,7 @@
 
 #include "base/core/keccak.h"
 #include "executor/chips.h"
-#include "executor/crypto/secp_point.h"
+#include "executor/crypto/secp_sum.h"
 
 /* r, s and the digest as scalars. */
 struct scalars {
@@ -20,6 +20,20 @@ static bool scalars_get(struct scalars *out, const struct td_hash *digest, const
            !exec_fe_is_zero(&out->s) && !exec_fe_geq(&out->s, &EXEC_SECP_N);
 }
 
+#if EXEC_SECP_CHIPS
+
+/* u p + v G; false when that is infinity. */
+static bool sum_get(struct exec_point *out, const struct exec_fe *u, const struct exec_point *p,
+                    const struct exec_fe *v)
+{
+    struct exec_secp_split of_p, of_g;
+    exec_sc_split(&of_p, u);
+    exec_sc_split(&of_g, v);
+    return exec_secp_sum(out, &of_g, &(struct exec_secp_term){p, &of_p, false}, 1);
+}
+
+#else
+
 static void split_put(struct exec_digits *digits, uint32_t stream, const struct exec_fe *k,
                       uint32_t width)
 {
@@ -28,25 +42,6 @@ static void split_put(struct exec_digits *digits, uint32_t stream, const struct 
     for (uint32_t i = 0; i < 2; i++)
         exec_digits_put(digits, stream + i, split.part[i], 4, width, (split.signs >> i & 1u) != 0);
 }
-
-/* ---- sums for recovery: digits' streams are u R, u lambda R, v G, v lambda G */
-
-#if EXEC_SECP_CHIPS
-
-static bool sum_get(struct exec_point *out, const struct exec_digits *digits,
-                    const struct exec_point *p)
-{
-    struct exec_point table[EXEC_SECP_TABLE], times_lambda[EXEC_SECP_TABLE];
-    const struct exec_stream streams[4] = {
-        {table, false}, {times_lambda, false}, {EXEC_SECP_G, false}, {EXEC_SECP_G, true}};
-    struct exec_walk w = {.infinite = true};
-    exec_walk_table(&w, table, times_lambda, p);
-    exec_walk_run(&w, digits, streams, 4);
-    *out = w.sum;
-    return !w.infinite;
-}
-
-#else
 
 /* Odd multiples of p as affine points of the curve scaled by *scale, without an inversion: first
  * on the curve scaled by the z of 2 p, where 2 p is affine; then all are brought to the last z. */
@@ -81,17 +76,21 @@ static void table_make(struct exec_point table[EXEC_SECP_TABLE], struct exec_fe 
     }
 }
 
-static bool sum_get(struct exec_point *out, const struct exec_digits *digits,
-                    const struct exec_point *p)
+/* The digits' streams are u p, u lambda p, v G, v lambda G. */
+static bool sum_get(struct exec_point *out, const struct exec_fe *u, const struct exec_point *p,
+                    const struct exec_fe *v)
 {
+    struct exec_digits digits = {.length = 0};
     struct exec_point table[EXEC_SECP_TABLE], t;
     const struct exec_stream streams[4] = {
         {table, false}, {table, true}, {EXEC_SECP_G, false}, {EXEC_SECP_G, true}};
     struct exec_jacobian sum = {.infinite = true};
     struct exec_fe scale, z, zz;
+    split_put(&digits, 0, u, EXEC_SECP_WIDTH);
+    split_put(&digits, 2, v, EXEC_SECP_G_WIDTH);
     table_make(table, &scale, p);
-    for (uint32_t at = digits->length; at-- > 0;) {
-        const int8_t *row = digits->at[at];
+    for (uint32_t at = digits.length; at-- > 0;) {
+        const int8_t *row = digits.at[at];
         (void)exec_jacobian_double(&sum, NULL);
         for (uint32_t i = 0; i < 4; i++) {
             if (row[i] != 0)
@@ -119,7 +118,6 @@ bool exec_secp_recover(uint8_t out_xy[64], const struct td_hash *digest, const u
     struct scalars k;
     struct exec_point p, q;
     struct exec_fe inverse;
-    struct exec_digits digits = {.length = 0};
     memset(out_xy, 0, 64);
     if (parity > 1 || !scalars_get(&k, digest, r, s) || !exec_point_lift(&p, &k.r, parity))
         return false;
@@ -127,9 +125,7 @@ bool exec_secp_recover(uint8_t out_xy[64], const struct td_hash *digest, const u
     exec_sc_mul(&k.s, &k.s, &inverse);
     exec_sc_mul(&k.z, &k.z, &inverse);
     exec_sc_neg(&k.z, &k.z);
-    split_put(&digits, 0, &k.s, EXEC_SECP_WIDTH);
-    split_put(&digits, 2, &k.z, EXEC_SECP_G_WIDTH);
-    if (!sum_get(&q, &digits, &p))
+    if (!sum_get(&q, &k.s, &p, &k.z))
         return false;
     exec_fe_to_be(out_xy, &q.x);
     exec_fe_to_be(out_xy + 32, &q.y);

@@ -1,5 +1,7 @@
 #include "executor/crypto/secp_check.h"
 
+#include "executor/crypto/secp_sum.h"
+
 bool exec_secp_claim_get(struct exec_secp_claim *out, const struct td_hash *digest,
                          const uint8_t r[32], const uint8_t s[32], uint32_t parity,
                          const uint8_t pubkey_xy[64])
@@ -57,11 +59,24 @@ static bool splits_match(const struct exec_secp_claim *claim, const struct exec_
     return true;
 }
 
-bool exec_secp_verify_hinted(const struct td_hash *digest, const uint8_t r[32], const uint8_t s[32],
-                             uint32_t parity, const uint8_t pubkey_xy[64],
-                             const struct exec_secp_hint *hint, const uint32_t *slopes)
+#if EXEC_SECP_CHIPS
+
+/* Whether b Q + c G - a R is infinity. */
+static bool sum_vanishes(const struct exec_secp_claim *claim, const struct exec_secp_hint *hint,
+                         const uint32_t *slopes)
 {
-    struct exec_secp_claim claim;
+    const struct exec_secp_term terms[2] = {{&claim->nonce, &hint->split[0], true},
+                                            {&claim->key, &hint->split[1], false}};
+    struct exec_point sum;
+    (void)slopes;
+    return hint->slope_count == 0 && !exec_secp_sum(&sum, &hint->split[2], terms, 2);
+}
+
+#else
+
+static bool sum_vanishes(const struct exec_secp_claim *claim, const struct exec_secp_hint *hint,
+                         const uint32_t *slopes)
+{
     struct exec_point table[4][EXEC_SECP_TABLE];
     struct exec_digits digits = {.length = 0};
     struct exec_walk w = {.infinite = true,
@@ -70,12 +85,21 @@ bool exec_secp_verify_hinted(const struct td_hash *digest, const uint8_t r[32], 
     const struct exec_stream streams[EXEC_SECP_STREAMS_MAX] = {
         {table[0], false},    {table[1], false},   {table[2], false},      {table[3], false},
         {EXEC_SECP_G, false}, {EXEC_SECP_G, true}, {EXEC_SECP_G64, false}, {EXEC_SECP_G64, true}};
-    if (!exec_secp_claim_get(&claim, digest, r, s, parity, pubkey_xy) ||
-        !exec_secp_claim_nonce(&claim, hint->r_y, parity) || !splits_match(&claim, hint))
-        return false;
     exec_secp_digits(&digits, hint);
-    exec_walk_table(&w, table[0], table[1], &claim.nonce);
-    exec_walk_table(&w, table[2], table[3], &claim.key);
+    exec_walk_table(&w, table[0], table[1], &claim->nonce);
+    exec_walk_table(&w, table[2], table[3], &claim->key);
     exec_walk_run(&w, &digits, streams, EXEC_SECP_STREAMS_MAX);
     return !w.failed && w.infinite && w.slopes_left == 0;
+}
+
+#endif
+
+bool exec_secp_verify_hinted(const struct td_hash *digest, const uint8_t r[32], const uint8_t s[32],
+                             uint32_t parity, const uint8_t pubkey_xy[64],
+                             const struct exec_secp_hint *hint, const uint32_t *slopes)
+{
+    struct exec_secp_claim claim;
+    return exec_secp_claim_get(&claim, digest, r, s, parity, pubkey_xy) &&
+           exec_secp_claim_nonce(&claim, hint->r_y, parity) && splits_match(&claim, hint) &&
+           sum_vanishes(&claim, hint, slopes);
 }

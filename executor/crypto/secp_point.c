@@ -1,7 +1,5 @@
 #include "executor/crypto/secp_point.h"
 
-#include "executor/chips.h"
-
 static void curve_side(struct exec_fe *out, const struct exec_fe *x)
 {
     const struct exec_fe seven = {{7}};
@@ -78,51 +76,6 @@ const struct exec_point *exec_stream_point(struct exec_point *room, const struct
 
 /* ---- walks */
 
-#if EXEC_SECP_CHIPS
-
-#if EXEC_LIMB_BITS == 32
-/* The sixteen words of a point, where they are.  The empty statement keeps gcc from taking the
- * point's address for that of x alone and warning of sixteen words there. */
-static inline uint32_t *words_of(struct exec_point *p)
-{
-    void *at = p;
-    __asm__("" : "+r"(at));
-    return at;
-}
-#endif
-
-static void chord(struct exec_walk *w, const struct exec_point *q)
-{
-#if EXEC_LIMB_BITS == 32
-    td_chip_secp_add(words_of(&w->sum), (const uint32_t *)q);
-#else
-    uint32_t p[16], other[16];
-    exec_fe_to_words(p, &w->sum.x);
-    exec_fe_to_words(p + 8, &w->sum.y);
-    exec_fe_to_words(other, &q->x);
-    exec_fe_to_words(other + 8, &q->y);
-    td_chip_secp_add(p, other);
-    exec_fe_from_words(&w->sum.x, p);
-    exec_fe_from_words(&w->sum.y, p + 8);
-#endif
-}
-
-static void tangent(struct exec_walk *w)
-{
-#if EXEC_LIMB_BITS == 32
-    td_chip_secp_double(words_of(&w->sum));
-#else
-    uint32_t p[16];
-    exec_fe_to_words(p, &w->sum.x);
-    exec_fe_to_words(p + 8, &w->sum.y);
-    td_chip_secp_double(p);
-    exec_fe_from_words(&w->sum.x, p);
-    exec_fe_from_words(&w->sum.y, p + 8);
-#endif
-}
-
-#else
-
 /* The next slope h, with h den = num; den != 0. */
 static bool slope_get(struct exec_walk *w, struct exec_fe *h, const struct exec_fe *num,
                       const struct exec_fe *den)
@@ -180,8 +133,6 @@ static void tangent(struct exec_walk *w)
         w->failed = true;
     }
 }
-
-#endif
 
 void exec_walk_double(struct exec_walk *w)
 {

@@ -5,9 +5,9 @@
  * 2. A sum is Straus's interleaving over streams of signed odd digits (wNAF): one doubling per
  *    position serves all streams.  Every exceptional case (equal points, opposite points,
  *    infinity) is handled: whoever makes a signature chooses the points.
- * 3. A walk keeps its sum affine.  Without chips the slope of every chord and tangent is read as a
- *    hint h and checked by h (x2 - x1) = y2 - y1, which has exactly one solution since x2 != x1
- *    there; so a wrong slope can only fail, never move the sum. */
+ * 3. A walk, used without chips (secp_sum.h), keeps its sum affine.  The slope of every chord and
+ * tangent is read as a hint h and checked by h (x2 - x1) = y2 - y1, which has exactly one solution
+ * since x2 != x1 there; so a wrong slope can only fail, never move the sum. */
 #pragma once
 
 #include "executor/crypto/secp_field.h"

@@ -48,15 +48,19 @@ foreach variant : ['', '_portable', '_chips']
       dependencies: [variant == '_chips' ? crypto_as_guest : [], executor, dependency('libcrypto'), criterion]),
     suite: ['unit', 'executor'], env: test_env, timeout: 300)
 endforeach
-test('executor_vectors_p256', python,
-  args: [base_vectors_py, 'wycheproof_p256', vectors_dir / '.', meson.current_build_dir(),
-    executable('test_executor_vectors_p256', 'test_vectors_p256.c', dependencies: [executor, criterion])],
-  suite: ['vectors', 'executor'], env: test_env, timeout: 120)
+foreach variant, form : {'': [], '_chips': crypto_as_guest}
+  test('executor_vectors_p256' + variant, python,
+    args: [base_vectors_py, 'wycheproof_p256', vectors_dir / '.', meson.current_build_dir(),
+      executable('test_executor_vectors_p256' + variant, 'test_vectors_p256.c',
+        dependencies: [form, executor, criterion])],
+    suite: ['vectors', 'executor'], env: test_env, timeout: 120)
+endforeach
 
 # secp256k1 three times: as the library has it, with the guest's limbs, and along the chips' route.
 crypto_dir = meson.project_source_root() / 'executor/crypto'
 secp_sources = []
-foreach part : ['chips', 'secp', 'secp_check', 'secp_field', 'secp_hint', 'secp_jacobian', 'secp_point', 'secp_scalar', 'secp_tables']
+foreach part : ['chips', 'secp', 'secp_check', 'secp_field', 'secp_hint', 'secp_jacobian', 'secp_point', 'secp_scalar', 'secp_sum',
+  'secp_tables']
   secp_sources += crypto_dir / part + '.c'
 endforeach
 secp_sources += meson.project_source_root() / 'executor/evm/u256.c'

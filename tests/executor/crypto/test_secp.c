@@ -2,6 +2,7 @@
  * boundary values, points chosen so that every exceptional case of the group law occurs inside the
  * sums, and hints with something wrong in every word. */
 #include "executor/crypto/secp_check.h"
+#include "executor/crypto/secp_sum.h"
 #include "tests/executor/crypto/secp_cases.h"
 
 static secp256k1_context *lib;
@@ -261,6 +262,34 @@ Test(executor_secp, refuses_the_multiplier_zero)
     cr_expect_not(verify(&p.sig, p.xy, &h, p.slopes));
 }
 
+/* For the key Q + G, a R = b (Q + G) + (c - b) G holds on the curve, and every digit is in range.
+ * Only the sum of c's digits, which is no longer t z, tells the lie. */
+Test(executor_secp, refuses_digits_of_another_sum)
+{
+    struct proof p = proof_make(14);
+    struct exec_fe b, c;
+    secp256k1_pubkey key;
+    uint8_t point[65] = {4}, one[32] = {[31] = 1};
+    size_t len = sizeof point;
+    memcpy(point + 1, p.xy, 64);
+    cr_assert(secp256k1_ec_pubkey_parse(lib, &key, point, len) &&
+              secp256k1_ec_pubkey_tweak_add(lib, &key, one));
+    (void)secp256k1_ec_pubkey_serialize(lib, point, &len, &key, SECP256K1_EC_UNCOMPRESSED);
+    exec_sc_join(&b, &p.hint.split[1]);
+    exec_sc_join(&c, &p.hint.split[2]);
+    exec_sc_neg(&b, &b);
+    exec_sc_add(&c, &c, &b);
+    exec_sc_split(&p.hint.split[2], &c);
+    p.hint.slope_count = 0;
+    cr_expect_not(verify(&p.sig, point + 1, &p.hint, NULL));
+    /* It is a true hint for the digest c / t. */
+    exec_fe_from_words(&b, p.hint.t);
+    exec_sc_inv(&b, &b);
+    exec_sc_mul(&c, &c, &b);
+    exec_fe_to_be(p.sig.digest.b, &c);
+    cr_expect(verify(&p.sig, point + 1, &p.hint, NULL));
+}
+
 /* The hint of one claim does not carry another: digest, r, s, parity, key. */
 Test(executor_secp, refuses_another_claim)
 {
@@ -464,6 +493,77 @@ Test(executor_secp, accepts_any_true_hint)
     exec_sc_mul(&k, &k, &t);
     exec_sc_split(&h.split[2], &k);
     cr_expect(verify(&p.sig, p.xy, &h, p.slopes));
+}
+
+/* k G by the library; false for k = 0. */
+static bool multiple_of_g(struct exec_point *out, const struct exec_fe *k)
+{
+    secp256k1_pubkey key;
+    uint8_t secret[32], point[65];
+    size_t len = sizeof point;
+    exec_fe_to_be(secret, k);
+    if (secp256k1_ec_pubkey_create(lib, &key, secret) != 1)
+        return false;
+    (void)secp256k1_ec_pubkey_serialize(lib, point, &len, &key, SECP256K1_EC_UNCOMPRESSED);
+    exec_fe_from_be(&out->x, point + 1);
+    exec_fe_from_be(&out->y, point + 33);
+    return true;
+}
+
+Test(executor_secp, multiples_of_the_generator)
+{
+    for (uint32_t i = 0; i < 2 * EXEC_SECP_G_MULTIPLES; i++) {
+        const struct exec_secp_multiple *entry = &EXEC_SECP_MULTIPLES[i % 2][i / 2];
+        struct exec_fe k = {{0}};
+        struct exec_point want;
+        k.l[i % 2 == 0 ? 0 : 2] = i / 2 + 1;
+        cr_assert(multiple_of_g(&want, &k));
+        cr_expect_arr_eq(&entry->p, &want, sizeof want, "%u", i);
+        exec_sc_mul(&k, &k, &EXEC_SECP_LAMBDA);
+        cr_assert(multiple_of_g(&want, &k));
+        cr_expect(exec_fe_eq(&entry->lambda_x, &want.x), "%u", i);
+    }
+}
+
+/* Parts of every length whose digits are extreme or carry on, and points that meet each other and
+ * the generator's multiples: the digits add up to whatever the parts hold. */
+Test(executor_secp, sums_of_any_parts, .timeout = 300)
+{
+    static const uint32_t WORDS[] = {0,          1,          0x77777777, 0x77777778, 0x88888888,
+                                     0x7F7F7F7F, 0x7F7F7F80, 0x80808080, 0x80000000, 0xFFFFFFFF};
+    const struct exec_fe logs[4] = {{{1}}, {{2}}, {{0, 0, 1}}, EXEC_SECP_LAMBDA};
+    uint32_t infinite = 0;
+    struct td_rng rng;
+    td_rng_init(&rng, 15);
+    for (uint32_t i = 0; i < 96; i++) {
+        struct exec_secp_split splits[3] = {0};
+        struct exec_secp_term terms[2];
+        struct exec_point points[2], got, want;
+        struct exec_fe total, k;
+        const uint32_t count = i % 3;
+        for (uint32_t part = 0; part < 6; part++) {
+            splits[part / 2].signs = (uint32_t)td_rng_u64(&rng);
+            for (uint64_t w = td_rng_u64(&rng) % (i % 2 == 0 ? 5 : 2); w-- > 0;)
+                splits[part / 2].part[part % 2][w] =
+                    WORDS[td_rng_u64(&rng) % (i % 2 == 0 ? 10 : 2)];
+        }
+        exec_sc_join(&total, &splits[2]);
+        for (uint32_t t = 0; t < count; t++) {
+            const struct exec_fe *log = &logs[td_rng_u64(&rng) % 4];
+            terms[t] = (struct exec_secp_term){&points[t], &splits[t], td_rng_u64(&rng) % 2 == 0};
+            cr_assert(multiple_of_g(&points[t], log));
+            exec_sc_join(&k, &splits[t]);
+            exec_sc_mul(&k, &k, log);
+            if (terms[t].subtracted)
+                exec_sc_neg(&k, &k);
+            exec_sc_add(&total, &total, &k);
+        }
+        const bool finite = multiple_of_g(&want, &total);
+        cr_assert_eq(exec_secp_sum(&got, &splits[2], terms, count), finite, "%u", i);
+        cr_assert(!finite || memcmp(&got, &want, sizeof got) == 0, "%u", i);
+        infinite += !finite;
+    }
+    cr_expect_gt(infinite, 0);
 }
 #endif
 
