@@ -51,7 +51,7 @@ void exec_curve_to_affine(const struct exec_curve *c, struct exec_point *p)
 
 void exec_curve_double(const struct exec_curve *c, struct exec_point *p, struct exec_el *rise)
 {
-    const struct exec_gf *f = &c->f;
+    const struct exec_gf field = c->f, *f = &field; /* a copy stays in registers */
     struct exec_el t, yy2, s;
     exec_gf_square(f, rise, &p->x);
     if (c->a_is_minus_3) {
@@ -74,7 +74,7 @@ void exec_curve_double(const struct exec_curve *c, struct exec_point *p, struct 
 void exec_curve_add(const struct exec_curve *c, struct exec_point *p, const struct exec_point *q,
                     struct exec_el *rise)
 {
-    const struct exec_gf *f = &c->f;
+    const struct exec_gf field = c->f, *f = &field; /* a copy stays in registers */
     struct exec_el t, u, s, run;
     if (exec_curve_is_infinity(c, q))
         return;

@@ -12,23 +12,13 @@ void exec_gf_one(const struct exec_gf *f, struct exec_el *out)
     exec_gf_load(f, out, &ONE);
 }
 
-bool exec_gf_is_zero(const struct exec_gf *f, const struct exec_el *a)
-{
-    return exec_mod_is_zero(f->p, &a->c[0]) && (f->degree == 1 || exec_mod_is_zero(f->p, &a->c[1]));
-}
-
 #ifdef TD_CHIPS
 
 /* A sum costs the machine as much as a product, so these are the schoolbook's four products. */
 
-void exec_gf_mul(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                 const struct exec_el *b)
+void exec_gf2_mul(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                  const struct exec_el *b)
 {
-    const struct exec_modulus *p = f->p;
-    if (f->degree == 1) {
-        exec_mod_mul(p, &out->c[0], &a->c[0], &b->c[0]);
-        return;
-    }
     union exec_residue spare;
     union exec_residue *imaginary = out == a || out == b ? &spare : &out->c[1];
     exec_mod_mul(p, imaginary, &a->c[0], &b->c[1]);
@@ -39,25 +29,19 @@ void exec_gf_mul(const struct exec_gf *f, struct exec_el *out, const struct exec
         out->c[1] = spare;
 }
 
-void exec_gf_mul_add(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                     const struct exec_el *b)
+void exec_gf2_mul_add(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                      const struct exec_el *b)
 {
-    const struct exec_modulus *p = f->p;
     exec_mod_mul_add(p, &out->c[0], &a->c[0], &b->c[0]);
-    if (f->degree == 1)
-        return;
     exec_mod_mul_sub(p, &out->c[0], &a->c[1], &b->c[1]);
     exec_mod_mul_add(p, &out->c[1], &a->c[0], &b->c[1]);
     exec_mod_mul_add(p, &out->c[1], &a->c[1], &b->c[0]);
 }
 
-void exec_gf_mul_sub(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                     const struct exec_el *b)
+void exec_gf2_mul_sub(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                      const struct exec_el *b)
 {
-    const struct exec_modulus *p = f->p;
     exec_mod_mul_sub(p, &out->c[0], &a->c[0], &b->c[0]);
-    if (f->degree == 1)
-        return;
     exec_mod_mul_add(p, &out->c[0], &a->c[1], &b->c[1]);
     exec_mod_mul_sub(p, &out->c[1], &a->c[0], &b->c[1]);
     exec_mod_mul_sub(p, &out->c[1], &a->c[1], &b->c[0]);
@@ -66,14 +50,9 @@ void exec_gf_mul_sub(const struct exec_gf *f, struct exec_el *out, const struct 
 #else
 
 /* Karatsuba's three products. */
-void exec_gf_mul(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                 const struct exec_el *b)
+void exec_gf2_mul(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                  const struct exec_el *b)
 {
-    const struct exec_modulus *p = f->p;
-    if (f->degree == 1) {
-        exec_mod_mul(p, &out->c[0], &a->c[0], &b->c[0]);
-        return;
-    }
     union exec_residue sum_a = a->c[0], sum_b = b->c[0], imaginary;
     exec_mod_add_scaled(p, &sum_a, &a->c[1], 1);
     exec_mod_add_scaled(p, &sum_b, &b->c[1], 1);
@@ -85,32 +64,27 @@ void exec_gf_mul(const struct exec_gf *f, struct exec_el *out, const struct exec
     exec_mod_add_scaled(p, &out->c[0], &imaginary, -1);
 }
 
-void exec_gf_mul_add(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                     const struct exec_el *b)
+void exec_gf2_mul_add(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                      const struct exec_el *b)
 {
     struct exec_el product;
-    exec_gf_mul(f, &product, a, b);
-    exec_gf_add_scaled(f, out, &product, 1);
+    exec_gf2_mul(p, &product, a, b);
+    exec_gf_add_scaled(&(struct exec_gf){p, 2}, out, &product, 1);
 }
 
-void exec_gf_mul_sub(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a,
-                     const struct exec_el *b)
+void exec_gf2_mul_sub(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a,
+                      const struct exec_el *b)
 {
     struct exec_el product;
-    exec_gf_mul(f, &product, a, b);
-    exec_gf_add_scaled(f, out, &product, -1);
+    exec_gf2_mul(p, &product, a, b);
+    exec_gf_add_scaled(&(struct exec_gf){p, 2}, out, &product, -1);
 }
 
 #endif
 
-void exec_gf_square(const struct exec_gf *f, struct exec_el *out, const struct exec_el *a)
+void exec_gf2_square(const struct exec_modulus *p, struct exec_el *out, const struct exec_el *a)
 {
-    const struct exec_modulus *p = f->p;
     union exec_residue cross;
-    if (f->degree == 1) {
-        exec_mod_mul(p, &out->c[0], &a->c[0], &a->c[0]);
-        return;
-    }
     exec_mod_mul(p, &cross, &a->c[0], &a->c[1]);
     exec_mod_mul(p, &out->c[0], &a->c[0], &a->c[0]);
     exec_mod_mul_sub(p, &out->c[0], &a->c[1], &a->c[1]);

@@ -29,13 +29,13 @@ bool exec_gf12_is_one(const struct exec_gf12 *t, const struct exec_el12 *a)
 }
 
 /* *sum = a b for the first term of a sum, else += a b. */
-static void term(const struct exec_gf *f, struct exec_el *sum, bool first, const struct exec_el *a,
-                 const struct exec_el *b)
+static inline void term(const struct exec_gf *f, struct exec_el *sum, bool first,
+                        const struct exec_el *a, const struct exec_el *b)
 {
     if (first)
-        exec_gf_mul(f, sum, a, b);
+        exec_gf2_mul(f->p, sum, a, b);
     else
-        exec_gf_mul_add(f, sum, a, b);
+        exec_gf2_mul_add(f->p, sum, a, b);
 }
 
 void exec_gf12_mul(const struct exec_gf12 *t, struct exec_el12 *a, const struct exec_el12 *b,

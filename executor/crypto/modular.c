@@ -205,6 +205,7 @@ void exec_mod_pow(const struct exec_modulus *m, union exec_residue *out,
         exec_mod_mul(m, &powers[i], &powers[i - 1], a);
     *out = powers[0];
     for (uint32_t i = 8u * m->words; i-- > 0;) {
+#pragma GCC unroll 4
         for (uint32_t k = 0; k < 4u; k++)
             exec_mod_mul(m, out, out, out);
         exec_mod_mul(m, out, out, &powers[e->w[i / 8u] >> 4u * (i % 8u) & 15u]);

@@ -214,15 +214,10 @@ void exec_fe_neg(struct exec_fe *out, const struct exec_fe *a)
 static void mod_mul(struct exec_fe *out, const struct exec_fe *a, const struct exec_fe *b,
                     const struct exec_fe *m)
 {
-#if EXEC_LIMB_BITS == 32
-    td_chip_u256_mulmod(out->l, a->l, b->l, m->l);
+#ifdef TD_CHIPS
+    td_chip_call(TD_CHIP_U256_MULMOD, (uintptr_t)out, (uintptr_t)a, (uintptr_t)b, (uintptr_t)m);
 #else
-    uint32_t w[4][8];
-    exec_fe_to_words(w[1], a);
-    exec_fe_to_words(w[2], b);
-    exec_fe_to_words(w[3], m);
-    td_chip_u256_mulmod(w[0], w[1], w[2], w[3]);
-    exec_fe_from_words(out, w[0]);
+    td_chip_u256_mulmod(out->l, a->l, b->l, m->l);
 #endif
 }
 
