@@ -7,7 +7,7 @@
 #include "prover/machine/calls.h"
 
 #define ARENA_BYTES ((size_t)1 << 28)
-#define ENTRIES_MAX 1000u
+#define ENTRIES_MAX 4096u
 
 /* ---- the mirror */
 
@@ -21,7 +21,8 @@ static void describe_mirror(struct air *air)
     for (uint32_t i = 0; i < mirrored->interaction_count; i++)
         columns += 1u + mirrored->interactions[i].length;
     TD_ASSERT(columns <= ENTRIES_MAX);
-    air_numbered(air, x, "entry", columns);
+    for (uint32_t i = 0; i < columns; i++)
+        x[i] = air_main(air, "entry");
     for (uint32_t i = 0, at = 0; i < mirrored->interaction_count; i++) {
         const struct air_interaction *say = &mirrored->interactions[i];
         air_say(air, say->bus, x_sub(air_constant(air, 0), x[at]), &x[at + 1], say->length);

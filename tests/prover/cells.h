@@ -44,8 +44,8 @@ void cells_find_bound(struct cells *c, struct victim *v, uint32_t table);
 /* Times that attacks on a table are thinned out: a row of keccak has the cells of fifty others. */
 static inline uint32_t cells_thinning(uint32_t table)
 {
-    const uint32_t columns = run_machine()->chips[table].main_count;
-    return columns > 1000 ? 20 : 1;
+    const struct air_chip *chip = &run_machine()->chips[table];
+    return chip->main_count > 1000 ? 20 : chip->interaction_count > 200 ? 4 : 1;
 }
 
 /* Bound on enough rows; or on one at least, when there are no more. */

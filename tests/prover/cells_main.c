@@ -172,7 +172,7 @@ static uint32_t prove_column(struct alone *a, uint32_t column, uint32_t row, uin
     uint32_t was = alone_cell(a, column, row), valid = 0;
     uint64_t random = column;
     for (enum cells_change change = 0; change < CELLS_SWAP; change++) {
-        if (cells_thinning(a->table) > 1 && change != column % CELLS_SWAP)
+        if (a->chips[0].main_count > 1000 && change != column % CELLS_SWAP)
             continue;
         uint32_t value = cells_changed(change, was, &random);
         if (value == was)

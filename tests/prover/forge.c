@@ -263,7 +263,7 @@ static void repair(struct search *s, uint32_t moves)
 
 static void attack_row(struct search *s, uint32_t row, uint32_t moves)
 {
-    static const uint32_t STEPS[] = {1, TD_KB_P - 1, 1u << 16};
+    static const uint32_t STEPS[] = {1, TD_KB_P - 1, 4, 1u << 16};
     uint32_t mask = (1u << s->v->run.trace.main[s->table].log_rows) - 1;
     struct sayings said;
 
