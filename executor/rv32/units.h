@@ -5,9 +5,9 @@
  * with the tables as they are.  Cells are main columns and five for each of the bus.
  *
  *     a call                         rows, columns                           cells
- *     p2_absorb, p2_path, each row   1 of 543                                  543
- *     ... beside them, a path        1 of 276                                  276
- *     ... beside them, an absorption 3 of 276                                  828
+ *     p2_absorb, p2_path, each row   1 of 538                                  538
+ *     ... beside them, a path        1 of 271                                  271
+ *     ... beside them, an absorption 3 of 271                                  813
  *     keccakf                        24 of 2,523, 10 of 108                 61,632
  *     u256_mul*                      1 of 999                                  999
  *     u384_mul*                      1 of 1,504                              1,504

@@ -15,14 +15,21 @@ struct reader {
     bool plain; /* the cells */
 };
 
+/* The thread's row; beyond every table when it has none. */
+GPU_FN uint32_t row_of(const struct gpu_table *table, struct gpu_thread t)
+{
+    return t.id < table->block_rows ? t.x * table->block_rows + t.id : UINT32_MAX;
+}
+
 /* With the selectors as they are on the trace. */
 GPU_FN struct reader reader_of(const struct gpu_table *table, struct gpu_thread t, bool plain)
 {
+    const uint32_t row = row_of(table, t);
     struct reader r = {
-        table,   GPU_AT(const struct gpu_op, table->ops),       {0, 0, 0, 0}, t.shared + t.id,
-        t.index, (t.index + 1) & ((1u << table->log_rows) - 1), plain};
+        table, GPU_AT(const struct gpu_op, table->ops),   {0, 0, 0, 0}, t.shared + t.id,
+        row,   (row + 1) & ((1u << table->log_rows) - 1), plain};
     r.slots[0] = r.row == 0 ? KB_ONE : 0;
-    r.slots[GPU_AIR_THREADS] = r.next == 0 ? KB_ONE : 0;
+    r.slots[table->block_rows] = r.next == 0 ? KB_ONE : 0;
     return r;
 }
 
@@ -31,7 +38,7 @@ GPU_FN uint32_t operand(const struct reader *r, uint32_t x)
     if (x & GPU_IMMEDIATE)
         return x - GPU_IMMEDIATE;
     if (x < GPU_COLUMN)
-        return r->slots[x * GPU_AIR_THREADS];
+        return r->slots[x * r->table->block_rows];
     const uint32_t *cells = (x & GPU_COLUMN_FIXED) != 0 ? GPU_AT(const uint32_t, r->table->fixed)
                                                         : GPU_AT(const uint32_t, r->table->main);
     uint32_t cell = cells[((size_t)(x % GPU_COLUMN) << r->table->log_rows) +
@@ -51,9 +58,9 @@ GPU_FN uint32_t next_value(struct reader *r)
             return a;
         }
         uint32_t b = operand(r, op.b);
-        r->slots[op.to * GPU_AIR_THREADS] = op.code == GPU_OP_MUL   ? kb_mul(a, b)
-                                            : op.code == GPU_OP_ADD ? kb_add(a, b)
-                                                                    : kb_sub(a, b);
+        r->slots[op.to * r->table->block_rows] = op.code == GPU_OP_MUL   ? kb_mul(a, b)
+                                                 : op.code == GPU_OP_ADD ? kb_add(a, b)
+                                                                         : kb_sub(a, b);
     }
 }
 
@@ -97,7 +104,7 @@ GPU_FN struct fraction next_fraction(struct reader *r, const struct gpu_challeng
 GPU_FN void fractions(const struct gpu_fractions *a, struct gpu_thread t)
 {
     size_t rows = (size_t)1 << a->table.log_rows;
-    if (t.index >= rows)
+    if (row_of(&a->table, t) >= rows)
         return;
     struct reader r = reader_of(&a->table, t, false);
     uint32_t *bus = GPU_AT(uint32_t, a->bus) + r.row, *below = GPU_AT(uint32_t, a->scratch) + r.row;
@@ -128,14 +135,14 @@ GPU_FN void set_selectors(const struct reader *r, const struct gpu_quotient *a)
     uint32_t here = kb_sub(x, KB_ONE), next = kb_sub(kb_mul(x, a->root), KB_ONE);
     uint32_t both = kb_mul(a->lagrange, kb_inverse(kb_mul(here, next)));
     r->slots[0] = kb_mul(both, next);
-    r->slots[GPU_AIR_THREADS] = kb_mul(both, here);
-    r->slots[2 * GPU_AIR_THREADS] = kb_sub(x, a->last_point);
+    r->slots[r->table->block_rows] = kb_mul(both, here);
+    r->slots[2 * r->table->block_rows] = kb_sub(x, a->last_point);
 }
 
 GPU_FN void quotient(const struct gpu_quotient *a, struct gpu_thread t)
 {
     size_t rows = (size_t)1 << a->table.log_rows;
-    if (t.index >= rows)
+    if (row_of(&a->table, t) >= rows)
         return;
     struct reader r = reader_of(&a->table, t, false);
     const struct gpu_ext *alpha = GPU_AT(const struct gpu_ext, a->alphas) + a->constraints;

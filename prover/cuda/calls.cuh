@@ -44,10 +44,12 @@ GPU_FN void expand_calls(const struct gpu_expand_calls *a, struct gpu_thread t)
     else if (a->table == 2 || a->table == 6)
         permutation_fill(cells + i, stride, a, i);
     else if (a->table == 3 || a->table == 9)
-        prv_mulmod_fill(cells + i, stride, RECORD(prv_mulmod_call, i),
-                        a->table == 3 ? MULMOD_WORDS : MULMOD_WIDE_WORDS);
+        prv_mulmod_fill_with(cells + i, stride, RECORD(prv_mulmod_call, i),
+                             a->table == 3 ? MULMOD_WORDS : MULMOD_WIDE_WORDS,
+                             GPU_AT(struct prv_limb_scratch, a->scratch) + i);
     else if (a->table == 4)
-        prv_secp_fill(cells + i, stride, RECORD(prv_secp_call, i));
+        prv_secp_fill_with(cells + i, stride, RECORD(prv_secp_call, i),
+                           GPU_AT(struct prv_limb_scratch, a->scratch) + i);
     else if (a->table == 5)
         prv_p2_call_fill(cells + i, stride, RECORD(prv_p2_call_row, i));
     else if (a->table == 7)

@@ -52,8 +52,9 @@ static void fill_bus(const struct prv_prover *p, const struct gpu_chip *chip)
 {
     const struct gpu_proof *w = p->self;
     struct gpu_matrix bus = gpu_columns(w, chip, PRV_BUS);
+    const struct gpu_block block = gpu_program_block(chip->air, false);
     struct gpu_fractions a = {
-        .table = {chip->says, 0, 0, chip->log_rows, chip->air->interaction_count},
+        .table = {chip->says, 0, 0, chip->log_rows, chip->air->interaction_count, block.rows},
         .bus = bus.at,
         .scratch = w->plan.scratch,
         .challenges = challenges_of(p),
@@ -61,9 +62,8 @@ static void fill_bus(const struct prv_prover *p, const struct gpu_chip *chip)
 
     a.table.fixed = evaluated(w, chip, PRV_FIXED, w->plan.twiddles, &a.scratch);
     a.table.main = evaluated(w, chip, PRV_MAIN, w->plan.twiddles, &a.scratch);
-    GPU_RUN(w->g, GPU_FRACTIONS, a, .threads = 1u << chip->log_rows,
-            .shared_words = gpu_program_shared_words(chip->air),
-            .traffic_bytes = table_bytes(chip));
+    GPU_RUN(w->g, GPU_FRACTIONS, a, .blocks = gpu_blocks_for(block, 1u << chip->log_rows),
+            .shared_words = block.shared_words, .traffic_bytes = table_bytes(chip));
     add_up(w, bus.at + gpu_bytes(bus.width - PRV_EXT_DEGREE, bus.log_rows), bus.log_rows,
            w->plan.sums + chip->index * sizeof(struct gpu_ext));
     gpu_interpolate(w->g, bus, w->plan.inverse, false);
@@ -107,22 +107,24 @@ static void on_coset(const struct prv_prover *p, const struct gpu_chip *chip, ui
         at[tree] = plan->kept[tree] != 0 ? plan->kept[tree] + gpu_bytes(column, log)
                                          : evaluated(w, chip, tree, twiddles, &room);
     }
-    struct gpu_quotient a = {
-        .table = {chip->asserts, at[PRV_FIXED], at[PRV_MAIN], log, chip->air->interaction_count},
-        .out = gpu_columns(w, chip, PRV_QUOTIENT).at + gpu_bytes(PRV_EXT_DEGREE * coset, log),
-        .bus = at[PRV_BUS],
-        .twiddles = twiddles,
-        .alphas = w->plan.alphas,
-        .own_constraints = chip->air->own_constraints,
-        .constraints = chip->air->constraint_count,
-        .root = td_kb_to_mont(prv_root_of_unity(log)),
-        .last_point = td_kb_to_mont(td_kb_inv(prv_root_of_unity(log))),
-        .lagrange = td_kb_to_mont(td_kb_mul(vanishing, share)),
-        .factor = td_kb_to_mont(td_kb_inv(vanishing)),
-        .share = gpu_ext_of(prv_ext_scale(p->sums[chip->index], share)),
-        .challenges = challenges_of(p)};
-    GPU_RUN(w->g, GPU_QUOTIENT, a, .threads = 1u << log,
-            .shared_words = gpu_program_shared_words(chip->air),
+    const struct gpu_block block = gpu_program_block(chip->air, true);
+    struct gpu_quotient a = {.table = {chip->asserts, at[PRV_FIXED], at[PRV_MAIN], log,
+                                       chip->air->interaction_count, block.rows},
+                             .out = gpu_columns(w, chip, PRV_QUOTIENT).at +
+                                    gpu_bytes(PRV_EXT_DEGREE * coset, log),
+                             .bus = at[PRV_BUS],
+                             .twiddles = twiddles,
+                             .alphas = w->plan.alphas,
+                             .own_constraints = chip->air->own_constraints,
+                             .constraints = chip->air->constraint_count,
+                             .root = td_kb_to_mont(prv_root_of_unity(log)),
+                             .last_point = td_kb_to_mont(td_kb_inv(prv_root_of_unity(log))),
+                             .lagrange = td_kb_to_mont(td_kb_mul(vanishing, share)),
+                             .factor = td_kb_to_mont(td_kb_inv(vanishing)),
+                             .share = gpu_ext_of(prv_ext_scale(p->sums[chip->index], share)),
+                             .challenges = challenges_of(p)};
+    GPU_RUN(w->g, GPU_QUOTIENT, a, .blocks = gpu_blocks_for(block, 1u << log),
+            .shared_words = block.shared_words,
             .traffic_bytes = table_bytes(chip) + gpu_bytes(PRV_EXT_DEGREE, log));
 }
 

@@ -77,7 +77,7 @@ static bool fits(struct gpu_proof *w, const struct prv_key *key, const struct pr
     struct gpu *g = w->g;
     uint64_t log_bytes = 0;
     for (const struct gpu_chip *chip = w->chips; chip < w->chips + w->chip_count; chip++) {
-        if (gpu_program_shared_words(chip->air) > GPU_SHARED_WORDS_MAX) {
+        if (gpu_program_block(chip->air, true).shared_words > GPU_SHARED_WORDS_MAX) {
             snprintf(g->text, sizeof g->text,
                      "the constraints of table %s need more shared memory than a block has",
                      chip->air->name);

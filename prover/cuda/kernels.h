@@ -136,6 +136,7 @@ struct __attribute__((aligned(16))) gpu_op {
 struct gpu_table {
     uint64_t ops, fixed, main;
     uint32_t log_rows, interactions;
+    uint32_t block_rows; /* threads of a block that have a row: as many as have room for slots */
 };
 
 struct gpu_challenges {
@@ -198,6 +199,7 @@ struct gpu_expand {
 /* The same for a table of calls, counted from mulmod's: a thread for each record. */
 struct gpu_expand_calls {
     uint64_t cells, records;
+    uint64_t scratch; /* a prv_limb_scratch for each record of mulmod or secp */
     uint32_t table, threads, log_rows;
     union gpu_round_constants constants; /* Poseidon2's */
 };

@@ -2,9 +2,18 @@
  * columns and slots.  So a new or changed chip needs no new kernel. */
 #include "prover/cuda/prove_internal.h"
 
-uint32_t gpu_program_shared_words(const struct air_chip *chip)
+#define WARP_THREADS 32u
+
+struct gpu_block gpu_program_block(const struct air_chip *chip, bool with_asserts)
 {
-    return GPU_AIR_THREADS * ((uint32_t)AIR_SELECTOR_COUNT + chip->frame.size - chip->frame.work);
+    const struct air_program *program = &chip->says;
+    uint32_t end = with_asserts ? chip->frame.size : chip->frame.work, rows = GPU_AIR_THREADS;
+    for (const struct air_op *op = program->ops; op < program->ops + program->count; op++)
+        end = op->to >= end ? op->to + 1u : end;
+    const uint32_t slots = AIR_SELECTOR_COUNT + end - chip->frame.work;
+    while (rows > WARP_THREADS && rows * slots > GPU_SHARED_WORDS_MAX)
+        rows /= 2;
+    return (struct gpu_block){rows, rows * slots};
 }
 
 static uint32_t column_of(const struct air_chip *chip, uint32_t column)

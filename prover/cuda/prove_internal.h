@@ -5,6 +5,7 @@
 
 #include "prover/cuda/device_internal.h"
 #include "prover/cuda/plan.h"
+#include "prover/machine/mulmod_limbs.h"
 #include "prover/stark/prove_internal.h"
 
 /* A chip that is there. */
@@ -35,20 +36,32 @@ static inline struct gpu_matrix gpu_columns(const struct gpu_proof *w, const str
 
 /* ---- program.c */
 
-/* Of a block that runs the chip's programs. */
-uint32_t gpu_program_shared_words(const struct air_chip *chip);
+/* A block of threads that runs what a chip says, and its constraints too if asked. */
+struct gpu_block {
+    uint32_t rows, shared_words;
+};
+
+struct gpu_block gpu_program_block(const struct air_chip *chip, bool with_asserts);
+
+static inline uint32_t gpu_blocks_for(struct gpu_block block, uint32_t rows)
+{
+    return (rows + block.rows - 1) / block.rows;
+}
 /* Translate and upload them; false when the job's arena is full. */
 TD_MUST_CHECK bool gpu_program_load(const struct prv_prover *p, struct gpu_chip *chip);
 
 /* ---- trace.c, columns.c: a tree's columns, as coefficients; the fixed ones with the main */
 
-/* What a table's records take on the device, so that the next are aligned too. */
+/* What a table's records and its scratch take on the device, so that the next are aligned too. */
 static inline uint64_t gpu_log_bytes(const struct gpu_trace *trace, uint32_t table)
 {
     if (trace->log == NULL)
         return 0;
     const struct prv_records *records = &trace->log->tables[table];
-    return ((uint64_t)records->count * records->each_bytes + 255) / 256 * 256;
+    const bool has_scratch =
+        table == PRV_TABLE_MULMOD || table == PRV_TABLE_MULMOD_WIDE || table == PRV_TABLE_SECP;
+    const uint64_t each = records->each_bytes + (has_scratch ? sizeof(struct prv_limb_scratch) : 0);
+    return (records->count * each + 255) / 256 * 256;
 }
 
 /* Its plain cells; the records go to `room`. */

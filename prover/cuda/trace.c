@@ -15,9 +15,10 @@ static bool counts(const struct gpu_proof *w, const struct gpu_chip *chip)
 
 static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip)
 {
+    const struct gpu_block block = gpu_program_block(chip->air, false);
     struct gpu_lookups a = {.table = {chip->says, gpu_columns(w, chip, PRV_FIXED).at,
                                       gpu_columns(w, chip, PRV_MAIN).at, chip->log_rows,
-                                      chip->air->interaction_count},
+                                      chip->air->interaction_count, block.rows},
                             .count = w->trace->rows[chip->index]};
     for (uint32_t bus = 0; bus < PRV_BUSES_MAX; bus++) {
         const struct prv_lookup *l = &PRV_LOOKUPS[bus];
@@ -30,8 +31,8 @@ static void count_lookups(const struct gpu_proof *w, const struct gpu_chip *chip
                                             l->base,
                                             l->shift};
     }
-    GPU_RUN(w->g, GPU_LOOKUPS, a, .threads = a.count,
-            .shared_words = gpu_program_shared_words(chip->air),
+    GPU_RUN(w->g, GPU_LOOKUPS, a, .blocks = gpu_blocks_for(block, a.count),
+            .shared_words = block.shared_words,
             .traffic_bytes = UINT64_C(4) * chip->air->main_count * a.count);
 }
 
@@ -52,8 +53,9 @@ void gpu_expand_table(struct gpu *g, struct gpu_matrix to, const struct gpu_trac
         GPU_RUN(g, GPU_EXPAND, a, .threads = a.count, .shared_words = GPU_EXPAND_SHARED,
                 .traffic_bytes = traffic);
     } else {
-        struct gpu_expand_calls a = {to.at,          room,        table - PRV_TABLE_LINE,
-                                     records->count, to.log_rows, g->constants[0]};
+        struct gpu_expand_calls a = {
+            to.at,          room,        room + bytes,   table - PRV_TABLE_LINE,
+            records->count, to.log_rows, g->constants[0]};
         GPU_RUN(g, GPU_EXPAND_CALLS, a, .threads = a.threads, .traffic_bytes = traffic);
     }
 }

@@ -84,7 +84,7 @@ GPU_FN void expand(const struct gpu_expand *a, struct gpu_thread t)
 
 GPU_FN void lookups(const struct gpu_lookups *a, struct gpu_thread t)
 {
-    if (t.index >= a->count)
+    if (row_of(&a->table, t) >= a->count)
         return;
     struct reader r = reader_of(&a->table, t, true);
     GPU_ROLLED

@@ -10,6 +10,21 @@
 #define NUMBER_BYTES_MAX 48u
 #define CARRY_OFFSET (1u << 13) /* a carry in [-2^13, 2^13) plus this has 14 bits */
 
+/* Where a row's products are worked out: on the CPU's stack, but in a GPU's global memory, because
+ * its threads have no arrays of their own.  It may hold anything before. */
+struct prv_limb_scratch {
+    int32_t terms[3 * NUMBER_BYTES_MAX];
+    int16_t bytes[5 * NUMBER_BYTES_MAX];
+};
+
+PRV_ROW_FN int32_t *cleared_terms(struct prv_limb_scratch *scratch)
+{
+    PRV_ROW_ROLLED
+    for (uint32_t i = 0; i < 3 * NUMBER_BYTES_MAX; i++)
+        scratch->terms[i] = 0;
+    return scratch->terms;
+}
+
 /* Consecutive columns "name 0", "name 1", ..., up to the first of the next group. */
 struct column_group {
     uint32_t first;

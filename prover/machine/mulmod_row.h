@@ -25,12 +25,12 @@ PRV_ROW_FN bool mulmod_less(uint32_t *cells, size_t stride, const struct prv_mul
 
 /* The bytes of the factors, and the carries. */
 PRV_ROW_FN void mulmod_equation(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c,
-                                uint32_t words, bool wraps)
+                                uint32_t words, bool wraps, struct prv_limb_scratch *scratch)
 {
     const uint32_t n = 4 * words;
     const bool keeps = c->kind == RV32_MODULAR_ADD || c->kind == RV32_MODULAR_SUB;
-    int16_t a[NUMBER_BYTES_MAX], b[NUMBER_BYTES_MAX], m[NUMBER_BYTES_MAX], q[2 * NUMBER_BYTES_MAX];
-    int32_t terms[3 * NUMBER_BYTES_MAX] = {0}, carry = 0;
+    int16_t *a = scratch->bytes, *b = a + n, *m = b + n, *q = m + n;
+    int32_t *terms = cleared_terms(scratch), carry = 0;
 
     put_bytes(cells, stride, MULMOD_A(words), a, c->words[MULMOD_OF_A], words, 0);
     put_bytes(cells, stride, MULMOD_B(words), b, c->words[MULMOD_OF_B], words, 0);
@@ -54,8 +54,9 @@ PRV_ROW_FN void mulmod_equation(uint32_t *cells, size_t stride, const struct prv
 }
 
 /* Cells are zero before. */
-PRV_ROW_FN void prv_mulmod_fill(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c,
-                                uint32_t words)
+PRV_ROW_FN void prv_mulmod_fill_with(uint32_t *cells, size_t stride,
+                                     const struct prv_mulmod_call *c, uint32_t words,
+                                     struct prv_limb_scratch *scratch)
 {
     const bool divides = c->kind == RV32_MODULAR_DIV;
 
@@ -70,9 +71,16 @@ PRV_ROW_FN void prv_mulmod_fill(uint32_t *cells, size_t stride, const struct prv
                           words);
     put_limbs(cells, stride, MULMOD_R(words), c->remainder, words);
     put_limbs(cells, stride, MULMOD_OLD(words), c->words[MULMOD_OF_OUT], words);
-    mulmod_equation(cells, stride, c, words, mulmod_less(cells, stride, c, words));
+    mulmod_equation(cells, stride, c, words, mulmod_less(cells, stride, c, words), scratch);
     if (words != MULMOD_WORDS)
         return;
     put_cell(cells, stride, MULMOD_DIVIDES(words), divides);
     put_limbs(cells, stride, MULMOD_OUT(words), divides ? c->quotient : c->remainder, words);
+}
+
+PRV_ROW_FN void prv_mulmod_fill(uint32_t *cells, size_t stride, const struct prv_mulmod_call *c,
+                                uint32_t words)
+{
+    struct prv_limb_scratch scratch;
+    prv_mulmod_fill_with(cells, stride, c, words, &scratch);
 }

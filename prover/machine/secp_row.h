@@ -60,11 +60,13 @@ PRV_ROW_FN void secp_add_limbs(int32_t *terms, const uint32_t *number, int32_t f
         terms[2 * (size_t)k] += factor * limb_of(number, k);
 }
 
-PRV_ROW_FN void secp_equations(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
+PRV_ROW_FN void secp_equations(uint32_t *cells, size_t stride, const struct prv_secp_call *c,
+                               struct prv_limb_scratch *scratch)
 {
     const bool doubles = c->number == TD_CHIP_SECP_DOUBLE;
-    int16_t x[3][SECP_BYTES], slope[SECP_BYTES], run[SECP_BYTES], back[SECP_BYTES];
-    int32_t terms[SECP_TERMS] = {0}, norm = 0;
+    int16_t(*x)[SECP_BYTES] = (int16_t(*)[SECP_BYTES])scratch->bytes;
+    int16_t *slope = x[3], *run = x[4], *back = x[5];
+    int32_t *terms = cleared_terms(scratch), norm = 0;
 
     PRV_ROW_ROLLED
     for (uint32_t i = 0; i < 3; i++)
@@ -97,7 +99,8 @@ PRV_ROW_FN void secp_equations(uint32_t *cells, size_t stride, const struct prv_
 }
 
 /* Cells are zero before. */
-PRV_ROW_FN void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
+PRV_ROW_FN void prv_secp_fill_with(uint32_t *cells, size_t stride, const struct prv_secp_call *c,
+                                   struct prv_limb_scratch *scratch)
 {
     const bool doubles = c->number == TD_CHIP_SECP_DOUBLE, split = c->number >= TD_CHIP_SECP_ADD_XY;
 
@@ -120,5 +123,11 @@ PRV_ROW_FN void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_s
     PRV_ROW_ROLLED
     for (uint32_t i = 0; i < SECP_NUMBERS; i++)
         secp_below_prime(cells, stride, SECP_BELOW + SECP_BELOW_COLUMNS * i, c->numbers[i]);
-    secp_equations(cells, stride, c);
+    secp_equations(cells, stride, c, scratch);
+}
+
+PRV_ROW_FN void prv_secp_fill(uint32_t *cells, size_t stride, const struct prv_secp_call *c)
+{
+    struct prv_limb_scratch scratch;
+    prv_secp_fill_with(cells, stride, c, &scratch);
 }

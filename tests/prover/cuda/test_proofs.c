@@ -214,7 +214,7 @@ Test(gpu_proofs, a_run_from_its_log)
 #endif
     run_everything(&run, 0, 2);
     cr_assert_eq(run_trace(&run, &trace, &log), TD_OK);
-    cr_assert(trace.rows[PRV_TABLE_ALU_2] > 0 && trace.rows[PRV_TABLE_JUMP_2] == 0);
+    cr_assert(trace.rows[PRV_TABLE_ADDI_2] > 0 && trace.rows[PRV_TABLE_JUMP_2] == 0);
     for (uint32_t c = PRV_TABLE_LINE; c < PRV_TABLE_KINDS; c++)
         cr_assert(trace.rows[c] > 0 && trace.main[c].columns == NULL, "table %u", c);
     twins_init(&t, &run_machine()->machine, set, run.fixed, run.trace.main, run.trace.publics);
@@ -244,18 +244,19 @@ Test(gpu_plan, profiles_of_8_16_and_24_gib)
 {
     uint8_t segment[PRV_TABLE_COUNT];
     cr_expect_eq(gpu_arena_bytes(16384 * MIB), 13312 * MIB);
-    expect_plans(circuit_machine(), PRV_SET_BASE, (uint8_t[]){19, 18, 18},
+    expect_plans(circuit_machine(), PRV_SET_BASE, (uint8_t[]){19, 19, 18},
                  (uint64_t[]){11, 22, 22, 22});
     expect_plans(circuit_machine(), PRV_SET_RECURSION, (uint8_t[]){17, 15, 16},
-                 (uint64_t[]){8, 33, 33, 33});
+                 (uint64_t[]){8, 32, 32, 32});
     expect_plans(circuit_machine(), PRV_SET_FINAL, (uint8_t[]){15, 14, 14},
-                 (uint64_t[]){23, 57, 100, 100});
+                 (uint64_t[]){23, 54, 96, 96});
     for (enum prv_riscv_table t = 0; t < PRV_TABLE_COUNT; t++)
-        segment[t] = prv_fixed_log_rows(t) != PRV_ABSENT ? prv_fixed_log_rows(t)
-                     : t < PRV_TABLE_KINDS               ? 18
-                                                         : PRV_ABSENT;
-    segment[PRV_TABLE_ALU] = segment[PRV_TABLE_WORD] = 21;
-    expect_plans(&run_machine()->machine, PRV_SET_BASE, segment, (uint64_t[]){59, 65, 125, 165});
+        segment[t] = prv_fixed_log_rows(t) != PRV_ABSENT          ? prv_fixed_log_rows(t)
+                     : t >= PRV_TABLE_MULMOD && t < PRV_TABLE_ALU ? 12
+                     : t < PRV_TABLE_KINDS                        ? 18
+                                                                  : PRV_ABSENT;
+    segment[PRV_TABLE_ADDI] = segment[PRV_TABLE_WORD] = 21;
+    expect_plans(&run_machine()->machine, PRV_SET_BASE, segment, (uint64_t[]){37, 64, 86, 86});
 }
 
 static void expect_to_fit(const struct prv_machine *machine, const struct prv_set *set,
