@@ -22,8 +22,9 @@
  *     a = t s, b = t r (about 65 bits a part), c = t z (128 bits, read as two times 64)
  *
  * so 66 doublings serve all eight streams.  All points stay affine: with chips each step is one
- * call; without, the slope of each chord or tangent is a hint of eight words, checked by one
- * multiplication, and the step costs three or four instead of the eleven of Jacobian formulas. */
+ * call (secp_sum.h); without, the slope of each chord or tangent is a hint of eight words, checked
+ * by one multiplication, and the step costs three or four instead of the eleven of Jacobian
+ * formulas. */
 #pragma once
 
 #include <stdbool.h>

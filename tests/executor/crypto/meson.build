@@ -49,10 +49,11 @@ foreach variant : ['', '_portable', '_chips']
     suite: ['unit', 'executor'], env: test_env, timeout: 300)
 endforeach
 foreach variant, form : {'': [], '_chips': crypto_as_guest}
+  program = executable('test_executor_vectors_p256' + variant, 'test_vectors_p256.c',
+    dependencies: [form, executor, criterion])
+  # Each unpacks the vectors in its own folder of objects, since both may run at once.
   test('executor_vectors_p256' + variant, python,
-    args: [base_vectors_py, 'wycheproof_p256', vectors_dir / '.', meson.current_build_dir(),
-      executable('test_executor_vectors_p256' + variant, 'test_vectors_p256.c',
-        dependencies: [form, executor, criterion])],
+    args: [base_vectors_py, 'wycheproof_p256', vectors_dir / '.', program.full_path() + '.p', program],
     suite: ['vectors', 'executor'], env: test_env, timeout: 120)
 endforeach
 
