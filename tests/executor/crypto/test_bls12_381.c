@@ -248,3 +248,63 @@ Test(executor_bls, point_evaluation_of_a_constant)
         }
     }
 }
+
+/* Adds the field's prime to 48 big-endian bytes. */
+static void add_prime(uint8_t *number)
+{
+    uint8_t less_one[48] = {[47] = 1};
+    blst_fp one;
+    blst_fp_from_bendian(&one, less_one);
+    blst_fp_cneg(&one, &one, true);
+    blst_bendian_from_fp(less_one, &one);
+    for (uint32_t i = 48, carry = 1; i-- > 0; carry >>= 8) {
+        carry += (uint32_t)number[i] + less_one[i];
+        number[i] = (uint8_t)carry;
+    }
+}
+
+Test(executor_bls, a_coordinate_plus_the_prime_is_refused)
+{
+    uint8_t in[2 * POINT(2)], out[POINT(2)];
+    for (uint32_t i = 0; i < 12; i++) { /* each element of a point of G1 and G2, and of infinity */
+        const uint32_t degree = i % 6 < 2 ? 1 : 2;
+        const struct point p = i < 6 ? member(degree) : (struct point){.degree = degree};
+        bool one;
+        memset(in, 0, sizeof in);
+        uint8_t *point = in + (degree == 1 ? 0 : POINT(1));
+        put_point(point, &p);
+        for (uint32_t spoilt = 0; spoilt < 2; spoilt++) {
+            cr_expect_eq(exec_bls_msm(out, point, 1, degree), !spoilt, "%u", i);
+            cr_expect_eq(exec_bls_pairing(&one, in, 1), !spoilt, "%u", i);
+            add_prime(point + (i % 6 - 2 * (degree - 1)) * ELEMENT + 16);
+        }
+    }
+}
+
+static bool evaluates(uint8_t in[EXEC_KZG_INPUT_BYTES])
+{
+    uint8_t out[EXEC_KZG_OUTPUT_BYTES];
+    blst_sha256(in, in + 96, 48);
+    in[0] = 1;
+    return exec_kzg_evaluate(out, in);
+}
+
+/* Each claim has the right versioned hash and would hold but for its encoding or subgroup. */
+Test(executor_bls, point_evaluation_refuses_other_spellings)
+{
+    uint8_t zero[EXEC_KZG_INPUT_BYTES] = {[96] = 0xc0, [144] = 0xc0}, in[EXEC_KZG_INPUT_BYTES];
+    uint8_t out[EXEC_KZG_OUTPUT_BYTES];
+    cr_assert(evaluates(zero) && exec_kzg_evaluate(out, zero));
+    for (uint32_t i = 0; i < 2; i++) {
+        memcpy(in, zero, sizeof in);
+        memcpy(in + 32 + 32 * (size_t)i, out + 32, 32); /* the group's order for z or y */
+        cr_expect_not(evaluates(in));
+        uint8_t *point = in + 96 + 48 * (size_t)i;
+        memcpy(in, zero, sizeof in);
+        add_prime(point); /* infinity with x = p */
+        cr_expect_not(evaluates(in));
+        memcpy(in, zero, sizeof in);
+        point[0] = 0x80; /* (0, 2) has order 3, so its pairings are 1 */
+        cr_expect_not(evaluates(in));
+    }
+}

@@ -3,6 +3,7 @@
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/evp.h>
+#include <openssl/obj_mac.h>
 #include <string.h>
 
 #include "executor/crypto/p256.h"
@@ -47,4 +48,32 @@ Test(executor_p256, zeros_are_no_signature_and_no_key)
         memset(in + at, 0, at == 96 ? 64 : 32);
         cr_expect_not(exec_p256_verify(in));
     }
+}
+
+/* For the digest 0, r = s = x signs for the key (x, y).  A small x leaves room for other spellings
+ * of each number, and only the curve's equation looks at y. */
+Test(executor_p256, other_spellings_and_keys_off_the_curve_are_refused)
+{
+    EC_GROUP *group = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1);
+    EC_POINT *key = EC_POINT_new(group);
+    BIGNUM *x = BN_new(), *n = BN_new();
+    uint8_t in[EXEC_P256_INPUT_BYTES] = {0};
+
+    cr_assert(BN_set_word(x, 5) && EC_POINT_set_compressed_coordinates(group, key, x, 0, NULL) &&
+              EC_POINT_get_affine_coordinates(group, key, NULL, n, NULL));
+    cr_assert_eq(BN_bn2binpad(n, in + 128, 32), 32);
+    in[63] = in[95] = in[127] = 5;
+    for (uint32_t at = 32; at <= 96; at += 32) {
+        cr_expect(exec_p256_verify(in));
+        cr_assert(BN_add(n, x, at == 96 ? EC_GROUP_get0_field(group) : EC_GROUP_get0_order(group)));
+        cr_assert_eq(BN_bn2binpad(n, in + at, 32), 32);
+        cr_expect_not(exec_p256_verify(in), "at %u", at);
+        cr_assert_eq(BN_bn2binpad(x, in + at, 32), 32);
+    }
+    in[159] ^= 1;
+    cr_expect_not(exec_p256_verify(in));
+    BN_free(x);
+    BN_free(n);
+    EC_POINT_free(key);
+    EC_GROUP_free(group);
 }
