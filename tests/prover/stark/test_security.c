@@ -77,8 +77,8 @@ Test(prover_security, list_decoding_by_hand)
     EXPECT(&s, CASES);
 }
 
-/* walk: 3 interactions, 2 constraints of its own, and for the buses 2 pairs and a sum.  allowed: 1,
- * 0, 1 and a sum.  The edge says 2. */
+/* walk: 3 interactions, 2 constraints of its own, and for the buses 2 pairs.  allowed: 1, 0 and 1.
+ * The edge says 2. */
 Test(prover_security, claims_are_read_off_the_chips)
 {
     struct sample s;
@@ -86,7 +86,7 @@ Test(prover_security, claims_are_read_off_the_chips)
     sample_walk(&s, 6, 10);
     prv_claims_of(&claims, &s.machine, prv_set_get(PRV_SET_BASE));
     cr_expect_eq((uint64_t)claims.rows, 1u << 21);
-    cr_expect_eq((uint64_t)claims.constraints, 2 + 3 + 2);
+    cr_expect_eq((uint64_t)claims.constraints, 2 + 2 + 1);
     cr_expect_eq((uint64_t)claims.said, (4u << 21) + 2);
     cr_expect_eq((uint64_t)claims.tuple, 2);
     sample_free(&s);
