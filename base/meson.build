@@ -15,9 +15,12 @@ base_host_src = files('host/checksum.c', 'host/clock.c', 'host/escape.c', 'host/
 # Each for its own instructions; the processor is asked before one is called.
 base_host_vector = []
 if host_machine.cpu_family() == 'x86_64'
+  # With 32 registers there is room for gcc to interleave Poseidon2's products, which gains 3 %.
+  base_interleave = meson.get_compiler('c').get_supported_arguments('-fschedule-insns', '-fsched-pressure')
   foreach path, flag : {'avx2': '-mavx2', 'avx512': '-mavx512f'}
     base_host_vector += static_library('base_poseidon2_' + path,
-      'host/poseidon2_vector_' + path + '.c', include_directories: root, c_args: [flag, '-O3'])
+      'host/poseidon2_vector_' + path + '.c', include_directories: root,
+      c_args: [flag, '-O3', path == 'avx512' ? base_interleave : []])
     base_host_vector += static_library('base_keccak_' + path, 'host/keccak_batch_vector.c',
       include_directories: root, c_args: ['-mno-avx512f', flag, '-O3'])
   endforeach

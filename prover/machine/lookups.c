@@ -6,6 +6,7 @@
 #include "prover/machine/tables.h"
 
 #define SAID_ROWS 256u /* read at once */
+#define SHARES_MAX 8u  /* threads that count, each into tables of its own */
 
 const struct prv_lookup PRV_LOOKUPS[PRV_BUSES_MAX] = {
     [BUS_PROG] = {PRV_TABLE_PROGRAM, 0, {1}, RV32_IMAGE_BASE, 2},
@@ -20,10 +21,10 @@ const struct prv_lookup PRV_LOOKUPS[PRV_BUSES_MAX] = {
 
 /* One interaction of `count` rows: its multiplicities, then each entry of its tuple, `step` apart.
  */
-static void count_uses(const struct prv_table *main, const struct prv_lookup *l,
+static void count_uses(const struct prv_table *counts, const struct prv_lookup *l,
                        const uint32_t *said, uint32_t step, uint32_t count)
 {
-    const struct prv_table *table = &main[l->table];
+    const struct prv_table *table = &counts[l->table];
     uint32_t *uses = table->columns + ((size_t)l->column << table->log_rows);
 
     for (uint32_t k = 0; k < count; k++) {
@@ -38,43 +39,94 @@ static void count_uses(const struct prv_table *main, const struct prv_lookup *l,
     }
 }
 
-/* said: room for SAID_ROWS rows. */
-static void count_table(const struct prv_table *main, const struct air_rows *rows, uint32_t used,
-                        uint32_t *said)
+struct counting {
+    struct air_rows rows; /* of the table at hand */
+    uint32_t used, shares;
+    uint32_t *said; /* for each share, room for SAID_ROWS rows */
+    /* The tables that count, which come before halt; those of share 0 are the trace's. */
+    struct prv_table counts[SHARES_MAX][PRV_TABLE_HALT];
+};
+
+static void count_share(void *ctx, size_t share)
 {
-    uint32_t step = rows->stride < SAID_ROWS ? (uint32_t)rows->stride : SAID_ROWS;
-    for (uint32_t first = 0; first < used; first += step) {
+    const struct counting *c = ctx;
+    const struct air_chip *chip = c->rows.chip;
+    const uint32_t step = c->rows.stride < SAID_ROWS ? (uint32_t)c->rows.stride : SAID_ROWS;
+    uint32_t *said = c->said + share * air_said_count(chip) * SAID_ROWS;
+
+    for (uint32_t first = (uint32_t)share * step; first < c->used; first += c->shares * step) {
         const uint32_t *at = said;
-        air_rows_says(rows, first, step, said);
-        for (uint32_t i = 0; i < rows->chip->interaction_count; i++) {
-            const struct air_interaction *say = &rows->chip->interactions[i];
+        air_rows_says(&c->rows, first, step, said);
+        for (uint32_t i = 0; i < chip->interaction_count; i++) {
+            const struct air_interaction *say = &chip->interactions[i];
             if (PRV_LOOKUPS[say->bus].weights[0] != 0)
-                count_uses(main, &PRV_LOOKUPS[say->bus], at, step,
-                           used - first < step ? used - first : step);
+                count_uses(c->counts[share], &PRV_LOOKUPS[say->bus], at, step,
+                           c->used - first < step ? c->used - first : step);
             at += ((size_t)1 + say->length) * step;
         }
     }
 }
 
-bool prv_lookups_count(struct prv_riscv_trace *trace, const struct prv_riscv *machine,
-                       const struct prv_table *fixed, struct td_arena *scratch)
+static bool looks_up(const struct air_chip *chip)
+{
+    for (uint32_t i = 0; i < chip->interaction_count; i++) {
+        if (PRV_LOOKUPS[chip->interactions[i].bus].weights[0] != 0)
+            return true;
+    }
+    return false;
+}
+
+static bool count_tables(struct counting *c, const struct prv_riscv_trace *trace,
+                         const struct prv_riscv *machine, const struct prv_table *fixed,
+                         struct td_pool *pool, struct td_arena *scratch)
 {
     for (uint32_t t = PRV_TABLE_HALT; t < PRV_TABLE_COUNT; t++) {
-        if (trace->rows[t] == 0)
+        if (trace->rows[t] == 0 || !looks_up(&machine->chips[t]))
             continue;
-        const struct air_rows rows = {.chip = &machine->chips[t],
-                                      .log_rows = trace->main[t].log_rows,
-                                      .stride = (size_t)1 << trace->main[t].log_rows,
-                                      .fixed = fixed[t].columns,
-                                      .main = trace->main[t].columns,
-                                      .publics = trace->publics};
+        c->used = trace->rows[t];
+        c->rows = (struct air_rows){.chip = &machine->chips[t],
+                                    .log_rows = trace->main[t].log_rows,
+                                    .stride = (size_t)1 << trace->main[t].log_rows,
+                                    .fixed = fixed[t].columns,
+                                    .main = trace->main[t].columns,
+                                    .publics = trace->publics};
+        const size_t words = (size_t)c->shares * air_said_count(c->rows.chip) * SAID_ROWS;
         struct td_arena_mark mark = td_arena_mark(scratch);
-        uint32_t *said =
-            TD_ARENA_NEW(scratch, uint32_t, (size_t)air_said_count(rows.chip) * SAID_ROWS);
-        if (said == NULL)
+        c->said = td_arena_get(scratch, words * sizeof *c->said, 64);
+        if (c->said == NULL)
             return false;
-        count_table(trace->main, &rows, trace->rows[t], said);
+        td_pool_run(pool, count_share, c, c->shares);
         td_arena_rewind(scratch, mark);
     }
+    return true;
+}
+
+bool prv_lookups_count(struct prv_riscv_trace *trace, const struct prv_riscv *machine,
+                       const struct prv_table *fixed, struct td_pool *pool,
+                       struct td_arena *scratch)
+{
+    const size_t threads = pool != NULL ? td_pool_threads(pool) + 1 : 1;
+    struct counting c = {.shares = threads < SHARES_MAX ? (uint32_t)threads : SHARES_MAX};
+    struct td_arena_mark mark = td_arena_mark(scratch);
+    size_t words[PRV_TABLE_HALT];
+
+    for (uint32_t t = 0; t < PRV_TABLE_HALT; t++) {
+        words[t] = (size_t)machine->chips[t].main_count << trace->main[t].log_rows;
+        for (uint32_t share = 0; share < c.shares; share++) {
+            struct prv_table *counts = &c.counts[share][t];
+            *counts = trace->main[t];
+            if (share > 0 && (counts->columns = TD_ARENA_NEW(scratch, uint32_t, words[t])) == NULL)
+                return false;
+        }
+    }
+    if (!count_tables(&c, trace, machine, fixed, pool, scratch))
+        return false;
+    for (uint32_t t = 0; t < PRV_TABLE_HALT; t++) {
+        for (uint32_t share = 1; share < c.shares; share++) {
+            for (size_t i = 0; i < words[t]; i++)
+                c.counts[0][t].columns[i] += c.counts[share][t].columns[i];
+        }
+    }
+    td_arena_rewind(scratch, mark);
     return true;
 }

@@ -16,4 +16,5 @@ extern const struct prv_lookup PRV_LOOKUPS[PRV_BUSES_MAX];
 /* Add what the used rows of all other tables look up to the columns of the three.  False when
  * `scratch`, which is given back, is too small. */
 TD_MUST_CHECK bool prv_lookups_count(struct prv_riscv_trace *trace, const struct prv_riscv *machine,
-                                     const struct prv_table *fixed, struct td_arena *scratch);
+                                     const struct prv_table *fixed, struct td_pool *pool,
+                                     struct td_arena *scratch);

@@ -171,6 +171,12 @@ static void fill_table(const struct prv_table *to, const struct prv_recorder *r,
         prv_fill_tiles(to->columns, stride, width, records->count, fill_steps, &steps, pool);
 }
 
+static void clear_column(void *ctx, size_t column)
+{
+    const struct prv_table *table = ctx;
+    memset(table->columns + (column << table->log_rows), 0, sizeof(uint32_t) << table->log_rows);
+}
+
 /* For a GPU only halt, ecall and refresh; false when the arena is full. */
 static bool fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *r,
                         const struct prv_records *records, bool for_gpu, struct td_pool *pool,
@@ -182,9 +188,10 @@ static bool fill_tables(struct prv_riscv_trace *out, const struct prv_recorder *
             (for_gpu && (t < PRV_TABLE_HALT || t >= PRV_TABLE_LINE)))
             continue;
         size_t words = (size_t)r->machine->chips[t].main_count << table->log_rows;
-        table->columns = td_arena_get_zeroed(arena, words * sizeof *table->columns, 64);
+        table->columns = td_arena_get(arena, words * sizeof *table->columns, 64);
         if (table->columns == NULL)
             return false;
+        td_pool_run(pool, clear_column, table, r->machine->chips[t].main_count);
         if (out->rows[t] > 0)
             fill_table(table, r, t, &records[t], pool);
     }
@@ -212,7 +219,7 @@ enum td_error prv_segment_trace(struct prv_riscv_trace *out, struct prv_riscv_lo
                 own.tables[t] = records_of(&r, &tree, out->rows, t);
         }
         if (!fill_tables(out, &r, own.tables, log != NULL, pool, arena) ||
-            (log == NULL && !prv_lookups_count(out, machine, fixed, arena)))
+            (log == NULL && !prv_lookups_count(out, machine, fixed, pool, arena)))
             prv_record_fail(&r, TD_E_NOMEM, "too little memory for the segment's tables");
     }
     own.memory = r.log;
