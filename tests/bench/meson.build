@@ -41,6 +41,26 @@ if guest_images.has_key('tandem-guest')
       '../executor/evm/world.c'),
     dependencies: [node_prove, node_exec]), timeout: 600,
     args: [guest_images['tandem-guest'], guest_images['hello-guest-soft']])
+
+  # Tandem's side of the table of peers, with the cores that a gas rate needs; then the same for GPUs.
+  bench_prover_machine = executable('bench_prover_machine', 'prover_machine.c', '../prover/run.c',
+    '../executor/rv32/random.c',
+    objects: bench_executor.extract_objects('executor_ledger.c', 'executor_token.c', 'timing.c',
+      '../executor/evm/world.c'),
+    dependencies: [node_ledger, prover])
+  benchmark('prover-peers', find_program('python3'), timeout: 900,
+    args: [files('prover_peers.py'), meson.project_build_root()],
+    depends: [tandem, bench_prover_machine, guest_images['tandem-guest'], guest_images['hello-guest-soft']])
+  benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
+    args: [files('../prover/cuda/pipes.py'), nvcc.found() ? [prover_fatbin, '--nvcc', nvcc.full_path()] : [],
+      '--transfers', bench_prover_machine, guest_images['tandem-guest']])
+
+  # A prototype, in the vector lanes of the machine that builds it.
+  benchmark('multilinear', executable('bench_multilinear', 'multilinear/main.c', 'multilinear/protocol.c',
+    'multilinear/prove.c', 'multilinear/verify.c', 'timing.c',
+    objects: bench_prover_machine.extract_objects('../prover/run.c', '../executor/rv32/random.c'),
+    c_args: meson.get_compiler('c').get_supported_arguments('-march=native'),
+    dependencies: [node_prove, node_exec, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',

@@ -24,9 +24,4 @@ if guest_images.has_key('hello-guest')
     suite: ['e2e', 'prover', 'long'], env: test_env, timeout: 400)
 endif
 
-if nvcc.found()
-  benchmark('gpu-pipes', find_program('python3'),
-    args: [files('pipes.py'), prover_fatbin, nvcc_top / 'bin'], timeout: 120)
-endif
-
 subdir('ptx')

@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """What the machine code allows at best, without a device: for how long a kernel keeps each unit of a multiprocessor busy.
-Usage: pipes.py FATBIN [FOLDER OF cuobjdump].  Part of `make bench`.
+From that follow the ceilings of whole cards, and the least number of cards for a gas rate.  Part of `make bench`.
 
 A quarter of a multiprocessor issues one instruction a cycle for a warp.  Its adder (ALU) and its multiplier (FMA) each take two
 cycles for one, and a product with an upper word takes four: the stall counts that ptxas itself puts between such instructions.
 Waiting for memory or for results is not counted, so a device can only be slower."""
+import argparse
 import collections
+import json
+import math
 import operator
 import os
 import re
@@ -17,13 +20,22 @@ ADDER = re.compile(r"IADD3|V?I(ADD)?MNMX|P?LOP3|SHF|LEA|ISETP|SEL|MOV|PRMT|SGXT"
 ARGUMENTS_AT = {"sm_80": 0x160, "sm_90": 0x210}  # in constant bank 0
 STEPS_MAX = 10**6
 
+# From NVIDIA's data sheets: architecture, multiprocessors, boost clock in Hz, bytes a second of the memory.
+CARDS = {"H200": ("sm_90", 132, 1.98e9, 4.8e12), "H100 SXM": ("sm_90", 132, 1.98e9, 3.35e12),
+         "A100 SXM 80 GB": ("sm_80", 108, 1.41e9, 2.039e12)}
+THREADS = 4 * 32  # that a multiprocessor serves at once: a warp in each quarter
+PERMUTATION, NTT_ELEMENT = "Poseidon2, a permutation", "NTT of 2^21, an element"
+# At rate 1/2 a cell is transformed three times, each in two passes that read and write it, and hashed on two cosets.
+CELL_TRANSFORMS, NTT_BYTES, CELL_PERMUTATIONS = 3, 16, 2 / 15
+TRANSFER_GAS = 21_000
+
 # As gpu_measure launches them: a kernel, the words of its arguments that branches depend on by their offsets (kernels.h), and
 # how much of the work a thread does.
 LEAVES, NTT = {24: 60, 32: 0, 40: 0}, {48: 21}
 WORK = {"a product": [("products", {}, 1024)],
         "a sum": [("additions", {}, 1024)],
-        "Poseidon2, a permutation": [("p2_leaves", LEAVES, 4)],
-        "NTT of 2^21, an element": [("ntt_low", NTT, 16), ("ntt_high", NTT, 32)]}
+        PERMUTATION: [("p2_leaves", LEAVES, 4)],
+        NTT_ELEMENT: [("ntt_low", NTT, 16), ("ntt_high", NTT, 32)]}
 
 # What counters of loops are made with, by opcode without the U of the uniform unit.
 WORDS = [(r"MOV|LDC|R2UR", lambda a: a), (r"IADD3|VIADD", lambda *terms: sum(terms)),
@@ -95,6 +107,8 @@ def cycles_of(sass, arguments):
 
 
 def show(cuobjdump, fatbin, architecture):
+    """Returns the least cycles of each piece of work."""
+    least = {}
     print(f"{architecture + ', cycles of a warp':28}{'issue':>10}{'adder':>10}{'multiplier':>12}{'at least':>10}")
     for work, kernels in WORK.items():
         total = collections.Counter()
@@ -103,18 +117,67 @@ def show(cuobjdump, fatbin, architecture):
             cycles = cycles_of(sass, {f"c[0x0][{ARGUMENTS_AT[architecture] + at:#x}]": word for at, word in arguments.items()})
             total.update({unit: count / each for unit, count in (*cycles.items(), ("least", max(cycles.values())))})
         print(f"  {work:26}{total['issue']:10.1f}{total['adder']:10.1f}{total['multiplier']:12.1f}{total['least']:10.1f}")
+        least[work] = total["least"]
+    return least
 
 
-def main(fatbin, folder=None):
-    os.environ["PATH"] += f":{folder}" if folder else ""
+def show_cards(least, transfer_cells, gas_rate):
+    """Only hashing and transforms count, so a card can only be slower.  transfer_cells may be None."""
+    print("\nceilings, not measurements: nothing has run on a device")
+    print(f"{'a second':16}{'G permutations':>16}{'G NTT elements':>16}{'G cells':>9}"
+          + (f"{'transfers':>11}{'M gas':>7}   cards for {gas_rate:,} gas a second" if transfer_cells else ""))
+    for name, (architecture, multiprocessors, clock, bandwidth) in CARDS.items():
+        cycles = multiprocessors * THREADS * clock
+        permutations = cycles / least[architecture][PERMUTATION]
+        elements = min(cycles / least[architecture][NTT_ELEMENT], bandwidth / NTT_BYTES)
+        cells = 1 / (CELL_PERMUTATIONS / permutations + CELL_TRANSFORMS / elements)
+        line = f"  {name:14}{permutations / 1e9:16.2f}{elements / 1e9:16.0f}{cells / 1e9:9.1f}"
+        if transfer_cells:
+            transfers = cells / transfer_cells
+            gas = transfers * TRANSFER_GAS
+            line += f"{transfers:11,.0f}{gas / 1e6:7.0f}   at least {math.ceil(gas_rate / gas)}"
+        print(line)
+    if transfer_cells:
+        print(f"an ether transfer has {transfer_cells / 1e6:.2f} M cells, with padding and aggregation")
+
+
+def cells_of_transfer(program, guest):
+    block = json.loads(subprocess.check_output([program, "transfers", guest]))["ether"]
+    return (block["cells"] + block["aggregation_cells"]) / block["transfers"]
+
+
+def toolkit_of(nvcc):
+    """What is on the path may be a link or a wrapper; nvcc itself knows where its toolkit is."""
+    steps = subprocess.run([nvcc, "--dryrun", "-E", "-x", "cu", os.devnull], capture_output=True, text=True, check=False)
+    top = re.search(r"#\$ TOP=(.*)", steps.stderr)
+    return os.path.join(top[1], "bin") if top else os.path.dirname(nvcc)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("fatbin", nargs="?", help="prover/cuda/kernels.fatbin of a build with CUDA")
+    parser.add_argument("folder", nargs="?", help="of cuobjdump and nvdisasm, if they are not on the path")
+    parser.add_argument("--nvcc", help="look for those two in this compiler's toolkit")
+    parser.add_argument("--transfers", nargs=2, metavar=("BENCH_PROVER_MACHINE", "GUEST"),
+                        help="count a transfer's cells with these, for the ceilings in gas")
+    parser.add_argument("--gas-rate", type=int, default=100_000_000, help="gas a second (%(default)s)")
+    args = parser.parse_args()
+    if args.gas_rate < 1:
+        parser.error("--gas-rate is 1 or more")
+    if args.fatbin is None:
+        print("SKIP: this build has no machine code for GPUs; it needs nvcc")
+        return 77
+    for folder in filter(None, [args.folder, args.nvcc and toolkit_of(args.nvcc)]):
+        os.environ["PATH"] += f":{folder}"
     cuobjdump = shutil.which("cuobjdump")
     if cuobjdump is None or shutil.which("nvdisasm") is None:
-        print("SKIP: cuobjdump and nvdisasm, which come with the CUDA toolkit, are neither beside nvcc nor on the path")
+        print("SKIP: cuobjdump and nvdisasm are neither beside nvcc nor on the path; they are the CUDA toolkit's packages "
+              "cuda-cuobjdump and cuda-nvdisasm")
         return 77
-    for architecture in ("sm_90", "sm_80"):
-        show(cuobjdump, fatbin, architecture)
+    least = {architecture: show(cuobjdump, args.fatbin, architecture) for architecture in ("sm_90", "sm_80")}
+    show_cards(least, args.transfers and cells_of_transfer(*args.transfers), args.gas_rate)
     return 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(main())
