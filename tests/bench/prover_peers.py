@@ -110,8 +110,8 @@ def print_table(rows, blocks, bits):
         print_row(title, ours, theirs, theirs and ours / theirs, sign, target)
 
     print(f"\n{'':<58}{'Tandem':>10}{'other':>10}{'ratio':>7}  target")
-    compared("cell", "ns a cell, standard segment; Plonky3's keccak AIR", "<=", 1.0)
-    compared("keccak cell", "ns a cell, keccak inside the machine; the same", "<=", 1.0)
+    compared("keccak cell", "ns a cell, keccak in the machine; Plonky3's keccak AIR", "<=", 1.0)
+    compared("cell", "ns a cell, standard segment; the same", "<=", 1.0)
     compared("keccak", "keccak permutations a second; the same", ">=", 0.7)
     compared("cycles", "cycles a second, standard segment; release 0.1", ">=", 2.6)
     for kind, title, target in (("ether", "an ether", 4.3), ("erc20", "an ERC-20", 7)):
