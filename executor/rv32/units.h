@@ -10,8 +10,8 @@
  *     ... beside them, an absorption 3 of 271                                  813
  *     keccakf                        24 of 2,523, 10 of 108                 61,632
  *     u256_mul*                      1 of 999                                  999
- *     u384_mul*                      1 of 1,504                              1,504
- *     secp_*                         1 of 1,486                              1,486
+ *     u384_mul*                      1 of 1,529                              1,529
+ *     secp_*                         1 of 1,481                              1,481
  *
  * The rows of the memory tree are not in it: they depend on where segments are cut. */
 #pragma once
