@@ -430,7 +430,7 @@ uint32_t forge_chains(struct victim *v, uint32_t table, uint32_t row, uint64_t *
     for (uint32_t i = 0; i <= s.moving; i++)
         s.rows[i] = (row + s.moving - 1 - i) & mask;
     judge_rows(&s.v->judge, table, s.rows, s.moving, &s.honest);
-    for (uint32_t cell = 0; cell < s.cells && (print || s.forgeries == 0); cell++)
+    for (uint32_t cell = 0; cell < s.cells && s.tries > 0 && (print || s.forgeries == 0); cell++)
         s.forgeries += try_chain(&s, cell, td_kb_raw_add(*cell_of(&s, cell), 1));
     *tries = s.tries;
     return s.forgeries;
