@@ -183,6 +183,8 @@ static enum td_error open_database(struct store_chain *c, const struct store_cha
     int rc = writer_settings(c, options->normal);
     if (rc == SQLITE_OK)
         rc = store_writer_prepare(c);
+    if (rc == SQLITE_OK)
+        rc = store_log_gather(&c->log, c->db);
     return rc == SQLITE_OK ? TD_OK : store_sql_fail(error, c->path, c->db, rc);
 }
 

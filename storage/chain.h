@@ -140,6 +140,10 @@ TD_MUST_CHECK enum td_error store_chain_reader_open(struct store_chain_reader **
 TD_MUST_CHECK enum td_error store_chain_reader_another(struct store_chain_reader **out,
                                                        const struct store_chain_reader *like,
                                                        struct store_error *error);
+/* Tunes a connection that looks up many rows of the state: SQLite caches at most `cache_kib`, and
+ * does not check the cells of a page that are not read.  Rows keep their checksums. */
+TD_MUST_CHECK enum td_error store_chain_reader_tune(struct store_chain_reader *r,
+                                                    uint32_t cache_kib);
 void store_chain_reader_close(struct store_chain_reader *r);
 
 /* Several reads of one state of the database; optional. */

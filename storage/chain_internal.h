@@ -133,6 +133,21 @@ int store_sql_finish(sqlite3_stmt *q);
 /* "SELECT columns, sum FROM table tail", kept prepared. */
 int store_sql_select(sqlite3 *db, sqlite3_stmt **q, enum store_table table, const char *tail);
 
+/* ---- chain_log.c */
+
+#define STORE_LOG_BYTES (96 << 10) /* SQLite's file layer takes less than 128 KiB at a time */
+struct store_log {
+    sqlite3_io_methods methods; /* first: the file's pointer to them leads here */
+    const sqlite3_io_methods *below;
+    sqlite3_int64 frame_bytes, offset; /* of the log; of `bytes` in it */
+    bool gathering;
+    int len;
+    uint8_t bytes[STORE_LOG_BYTES];
+};
+/* From now on the connection, which is in WAL mode, writes its log in large pieces.  *log is zeroed
+ * and outlives the connection.  An SQLite code. */
+int store_log_gather(struct store_log *log, sqlite3 *db);
+
 /* ---- chain_schema.c */
 
 /* Step i takes a file from version `from` + i to the next. */

@@ -1,5 +1,6 @@
 /* The chain database's readers. */
 #define _POSIX_C_SOURCE 200809L
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -108,6 +109,13 @@ static enum td_error read_error(int rc)
 {
     enum td_error err = store_sql_error(rc);
     return err == TD_E_BUSY || err == TD_E_NOMEM ? TD_E_IO : err;
+}
+
+enum td_error store_chain_reader_tune(struct store_chain_reader *r, uint32_t cache_kib)
+{
+    char sql[80];
+    snprintf(sql, sizeof sql, "PRAGMA cell_size_check = OFF; PRAGMA cache_size = -%u", cache_kib);
+    return read_error(store_sql_run(r->db, sql));
 }
 
 enum td_error store_chain_read_begin(struct store_chain_reader *r)

@@ -12,6 +12,13 @@
 #define URI_BYTES 4096u
 #define CACHE_KIB 16384
 
+/* SQLite's statistics of memory, which nobody reads, take one lock for all threads at every
+ * allocation.  They can be switched off only before its first use. */
+__attribute__((constructor)) static void configure(void)
+{
+    (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+}
+
 const char *store_path_tail(const char *path)
 {
     size_t len = strlen(path);

@@ -46,6 +46,7 @@ struct store_chain {
     bool dead;
     enum td_error failed; /* the first error since begin; stays once dead */
     struct store_error why;
+    struct store_log log;
 };
 
 /* Remember the first failure. */

@@ -127,8 +127,17 @@ static void add_logs(struct node_changes *c, const struct exec_result *r, uint32
     free(keys);
 }
 
+static int by_hash(const void *a, const void *b)
+{
+    const struct row *x = a, *y = b;
+    const int order = memcmp(x->hash.b, y->hash.b, TD_HASH_BYTES);
+    return order != 0 ? order : (x->index > y->index) - (x->index < y->index);
+}
+
+/* In the order of their table, whose pages are then visited once each. */
 static void add_txs(struct node_changes *c, const struct exec_result *r, uint32_t payload_count)
 {
+    const size_t first = c->len;
     uint32_t index = 0;
     for (uint32_t i = 0; i < payload_count; i++) {
         struct row row = {.kind = CHANGE_TX, .index = index, .hash = r->txs[i].hash};
@@ -137,6 +146,8 @@ static void add_txs(struct node_changes *c, const struct exec_result *r, uint32_
         (void)add(c, &row);
         index++;
     }
+    if (!c->failed && index > 1u)
+        qsort(c->bytes + first, index, sizeof(struct row), by_hash);
 }
 
 /* The keys of node/chain/requests.h that add_txs leaves out. */

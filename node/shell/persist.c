@@ -216,10 +216,12 @@ static void redo_done(struct node_shell *s, const struct shell_write *w)
     shell_redo_written(s);
 }
 
-/* Large changes count as several, which bounds the memory that waits for the disk. */
+/* Large changes count as several, which bounds the memory that waits for the disk.  No block
+ * stops execution alone: the next one runs while it is written. */
 static uint32_t changes_weight(const struct node_executed *e)
 {
-    return 1u + (uint32_t)(e->state_bytes / CHANGES_UNIT_BYTES);
+    const size_t weight = 1u + e->state_bytes / CHANGES_UNIT_BYTES;
+    return weight < NODE_CHANGES_MAX ? (uint32_t)weight : NODE_CHANGES_MAX - 1u;
 }
 
 static void changes_written(struct node_shell *s, const struct node_executed *e)

@@ -30,7 +30,7 @@ bool node_cache_init(struct node_state *s, size_t cache_bytes)
 {
     td_secret_random(s->secret, sizeof s->secret);
     s->secret[0] |= 1u;
-    s->bucket_bits = bits_for(cache_bytes / sizeof(struct node_page) * 2u);
+    s->bucket_bits = bits_for(cache_bytes / sizeof(struct node_page) * 4u);
     s->name_bits = bits_for(cache_bytes / 16u / sizeof *s->names);
     s->hint_bits = bits_for(cache_bytes / 32u / sizeof *s->hints);
     s->buckets = calloc((size_t)1 << s->bucket_bits, sizeof(struct node_page *));
@@ -45,8 +45,7 @@ void node_cache_free(struct node_state *s)
     while (s->oldest != NULL) {
         struct node_page *p = s->oldest;
         s->oldest = p->younger;
-        free(p->bytes);
-        free(p);
+        node_page_free(p);
     }
     free(s->buckets);
     free(s->names);
@@ -78,7 +77,7 @@ static void insert(struct node_state *s, struct node_page *p, uint64_t id)
     p->id = id;
     p->same_hash = *bucket;
     *bucket = p;
-    s->bytes += sizeof *p;
+    s->bytes += sizeof *p + p->len;
     enqueue(s, p);
 }
 
@@ -99,8 +98,7 @@ static void trim(struct node_state *s)
             link = &(*link)->same_hash;
         *link = p->same_hash;
         s->bytes -= sizeof *p + p->len;
-        free(p->bytes);
-        free(p);
+        node_page_free(p);
     }
 }
 
@@ -166,10 +164,9 @@ bool node_cache_reserve_row(struct node_page *p, size_t len)
     return bytes != NULL;
 }
 
-bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t *row, uint32_t len)
+static bool set_row(struct node_page *p, const uint8_t *row, uint32_t len)
 {
     size_t at = NODE_PAGE_HEAD_BYTES, used = 1;
-    s->bytes = s->bytes - p->len + len;
     memcpy(p->bytes, row, len);
     p->len = len;
     for (p->leaf_count = 0; at < len && used > 0 && p->leaf_count < NODE_PAGE_WIDTH; at += used) {
@@ -182,9 +179,42 @@ bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t
     return at == len;
 }
 
-static enum td_error fill(struct node_state *s, struct node_page *p, uint32_t tier,
-                          struct td_bytes row)
+bool node_cache_set_row(struct node_state *s, struct node_page *p, const uint8_t *row, uint32_t len)
 {
+    s->bytes = s->bytes - p->len + len;
+    return set_row(p, row, len);
+}
+
+struct node_page *node_page_new(uint32_t tier, uint32_t number)
+{
+    struct node_page *p = malloc(sizeof *p);
+    if (p == NULL)
+        return NULL;
+    memset(p, 0, offsetof(struct node_page, nodes));
+    p->id = node_page_id(tier, number);
+    p->known = ALL_NODES;
+    return p;
+}
+
+void node_page_free(struct node_page *p)
+{
+    free(p->bytes);
+    free(p);
+}
+
+void node_cache_adopt(struct node_state *s, struct node_page *p)
+{
+    s->stats.misses++;
+    p->used = true;
+    if (node_cache_find(s, (uint32_t)(p->id >> 32), (uint32_t)p->id) == NULL)
+        insert(s, p, p->id);
+    else
+        node_page_free(p);
+}
+
+enum td_error node_page_fill(struct node_page *p, struct td_bytes row)
+{
+    const uint64_t tier = p->id >> 32;
     if (tier > 0 && row.len == sizeof p->nodes) {
         memcpy(p->nodes, row.ptr, row.len);
         return TD_OK;
@@ -194,7 +224,7 @@ static enum td_error fill(struct node_state *s, struct node_page *p, uint32_t ti
     if (!node_cache_reserve_row(p, row.len))
         return TD_E_NOMEM;
     p->known = STORED_NODES;
-    return node_cache_set_row(s, p, row.ptr, (uint32_t)row.len) ? TD_OK : TD_E_CORRUPT;
+    return set_row(p, row.ptr, (uint32_t)row.len) ? TD_OK : TD_E_CORRUPT;
 }
 
 enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint32_t tier,
@@ -206,11 +236,9 @@ enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint
         s->stats.hits++;
         return TD_OK;
     }
-    p = malloc(sizeof *p);
+    p = node_page_new(tier, number);
     if (p == NULL)
         return TD_E_NOMEM;
-    memset(p, 0, offsetof(struct node_page, nodes));
-    p->known = ALL_NODES;
     struct td_bytes row;
     const bool beyond = (uint64_t)number << (tier + 1u) * NODE_PAGE_LEVELS >= s->leaf_count;
     enum td_error err = beyond
@@ -218,15 +246,13 @@ enum td_error node_cache_page(struct node_state *s, struct node_page **out, uint
                             : store_chain_page(node_cache_db(s), tier, number, &s->scratch, &row);
     s->stats.misses += beyond ? 0u : 1u;
     if (err == TD_OK) {
-        err = fill(s, p, tier, row);
+        err = node_page_fill(p, row);
     } else if (err == TD_E_NOTFOUND && (beyond || may_lack)) {
         node_page_blank(p->nodes, tier);
         err = TD_OK;
     }
     if (err != TD_OK) {
-        s->bytes -= p->len;
-        free(p->bytes);
-        free(p);
+        node_page_free(p);
         return err == TD_E_IO || err == TD_E_NOMEM ? err : TD_E_CORRUPT;
     }
     insert(s, p, node_page_id(tier, number));
@@ -318,6 +344,15 @@ void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct
     *out = n->key;
 }
 
+/* Whether names[count] is among those before it, which have no key yet. */
+static bool is_claimed(struct node_name *const *names, uint32_t count)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < count; i++)
+        found |= names[i] == names[count];
+    return found;
+}
+
 void node_cache_hash_expected(struct node_state *s)
 {
     static const struct exec_tree_hasher hasher = {td_p2_permute_many};
@@ -330,12 +365,16 @@ void node_cache_hash_expected(struct node_state *s)
         names[count] = name_of(s, &known, &s->expected[i], NULL);
         items[count].kind = EXEC_ITEM_ACCOUNT;
         items[count].addr = s->expected[i];
+        if (known && !is_claimed(names, count))
+            node_prefetch_want(s, &names[count]->key);
         count += known ? 0u : 1u;
     }
     if (count > 0)
         exec_items_key(keys, items, count, &hasher);
-    for (uint32_t i = 0; i < count; i++) /* where two share an entry, the later one has it */
+    for (uint32_t i = 0; i < count; i++) { /* where two share an entry, the later one has it */
         names[i]->key = keys[i];
+        node_prefetch_want(s, &keys[i]);
+    }
     s->expected_count = 0;
 }
 

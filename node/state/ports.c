@@ -15,23 +15,29 @@ static void keep(const struct node_state *s, struct node_page *p)
     p->kept_for = s->height + 1u;
 }
 
-void node_state_expect(struct node_state *s, const struct td_addr *addr)
+static void hash_expected(struct node_state *s)
 {
-    s->expected[s->expected_count++] = *addr;
-    if (s->expected_count < NODE_EXPECTED_MAX)
-        return;
     node_cache_lock(s);
     node_cache_hash_expected(s);
     (void)node_cache_unlock(s, TD_OK);
+}
+
+void node_state_expect(struct node_state *s, const struct td_addr *addr)
+{
+    s->expected[s->expected_count++] = *addr;
+    if (s->expected_count == NODE_EXPECTED_MAX)
+        hash_expected(s);
 }
 
 static enum td_error read_account(void *self, const struct td_addr *addr, struct exec_account *out)
 {
     struct node_state *s = self;
     struct exec_diff_record record;
-    node_cache_lock(s);
     if (s->expected_count > 0)
-        node_cache_hash_expected(s);
+        hash_expected(s);
+    if (s->wanted_count > 0)
+        node_prefetch_run(s);
+    node_cache_lock(s);
     enum td_error err = node_state_record(s, &record, NULL, addr, NULL);
     *out = record.account;
     if (err == TD_OK && out->code_bytes > 0) { /* the witness will ask for the digest */

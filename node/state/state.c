@@ -11,6 +11,11 @@
 #define RUN_KEYS_MAX (UINT32_C(1) << 20)
 #define CACHE_BYTES_PER_RUN_KEY 256u
 #define AT_ONCE 64u
+/* Prefetched pages take a quarter of the cache at most, so that they are there when they are used.
+ */
+#define CACHE_BYTES_PER_WANTED 16384u
+#define WANTED_MAX 32768u
+#define READER_CACHE_KIB 16384u
 
 static int by_value(const void *a, const void *b)
 {
@@ -46,7 +51,7 @@ enum td_error node_state_item_read(struct store_chain_reader *r, uint64_t *heigh
     return td_reader_finish(&in) == TD_OK ? TD_OK : TD_E_CORRUPT;
 }
 
-/* ---- the log of nodes.  Nobody else has the state yet, and nothing trims the cache. */
+/* ---- the log of nodes.  Nobody else has the state yet, and the pages that it changes stay. */
 
 struct replay {
     struct node_state *s;
@@ -90,6 +95,11 @@ static enum td_error replay_row(void *ctx, struct td_bytes key, struct td_bytes 
     if (more == NULL)
         return TD_E_NOMEM;
     r->indexes = more;
+    for (uint32_t i = 0; i < redo.entries; i++) {
+        memcpy(&e, row.ptr + i * sizeof e, sizeof e);
+        more[r->count + i] = e.index << NODE_PAGE_LEVELS;
+    }
+    node_prefetch_pages(s, 1, more + r->count, redo.entries);
     enum td_error err = TD_OK;
     for (uint32_t i = 0; i < redo.entries && err == TD_OK; i++) {
         memcpy(&e, row.ptr + i * sizeof e, sizeof e);
@@ -218,7 +228,8 @@ enum td_error node_state_open(struct node_state **out, const struct node_state_o
                               const struct exec_tree_head *head, struct store_error *error)
 {
     const size_t bytes = options->cache_bytes == 0 ? NODE_STATE_CACHE_BYTES : options->cache_bytes;
-    const size_t run_keys = bytes / CACHE_BYTES_PER_RUN_KEY;
+    const size_t run_keys = bytes / CACHE_BYTES_PER_RUN_KEY,
+                 wanted = bytes / CACHE_BYTES_PER_WANTED;
     struct node_state *s = calloc(1, sizeof *s);
     enum td_error err = TD_E_NOMEM;
     error->text[0] = '\0';
@@ -231,8 +242,13 @@ enum td_error node_state_open(struct node_state **out, const struct node_state_o
         td_mem_arena_new(&s->scratch, SCRATCH_BYTES) == TD_OK) {
         s->history = options->history;
         s->run_keys = run_keys < RUN_KEYS_MAX ? (uint32_t)run_keys : RUN_KEYS_MAX;
-        err = store_chain_reader_another(&s->db, like, error);
+        s->wanted_max = wanted < WANTED_MAX ? (uint32_t)wanted : WANTED_MAX;
+        s->wanted = malloc((s->wanted_max + 1u) * sizeof *s->wanted);
+        if (s->wanted != NULL)
+            err = store_chain_reader_another(&s->db, like, error);
     }
+    if (err == TD_OK)
+        err = store_chain_reader_tune(s->db, READER_CACHE_KIB);
     if (err == TD_OK)
         err = load(s, head);
     if (err == TD_OK) {
@@ -260,12 +276,15 @@ void node_state_close(struct node_state *s)
     if (s == NULL)
         return;
     store_chain_reader_close(s->db);
+    for (uint32_t i = 0; i < NODE_PREFETCH_THREADS; i++)
+        store_chain_reader_close(s->prefetch_db[i]);
     forget_undo(s, UINT64_MAX);
     node_cache_free(s);
     node_key_list_free(&s->draining);
     node_key_list_free(&s->filling);
     td_mem_arena_free(&s->scratch);
     pthread_mutex_destroy(&s->lock);
+    free(s->wanted);
     free(s->found);
     free(s->valued);
     free(s);

@@ -81,8 +81,8 @@ TD_MUST_CHECK enum td_error node_state_begin(struct node_state *s);
 /* After every begin, failed or not. */
 void node_state_end(struct node_state *s);
 
-/* The block is likely to touch this account: its key is hashed with others, which is many times
- * cheaper than alone. */
+/* The block is likely to touch this account: its key is hashed and its pages are read with
+ * others, which is several times cheaper than alone.  The next read of an account does that. */
 void node_state_expect(struct node_state *s, const struct td_addr *addr);
 
 struct exec_reader node_state_reader(struct node_state *s);

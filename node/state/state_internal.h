@@ -79,6 +79,14 @@ struct node_key_run {
 };
 
 #define NODE_EXPECTED_MAX 64u
+/* Reads under way at once.  More than a small machine has cores, since they wait for the disk. */
+#define NODE_PREFETCH_THREADS 4u
+
+/* An expected account whose page is not known to be in the cache. */
+struct node_wanted {
+    struct td_p2_digest key;
+    uint32_t index; /* of the leaf that probably answers for it; EXEC_TREE_NONE: not known */
+};
 
 struct node_state {
     pthread_mutex_t lock; /* of all below, and of the connection */
@@ -120,6 +128,9 @@ struct node_state {
     bool found_valued;
     struct td_addr expected[NODE_EXPECTED_MAX]; /* whose keys are not hashed yet */
     uint32_t expected_count;
+    struct node_wanted *wanted; /* [wanted_max] */
+    uint32_t wanted_count, wanted_max;
+    struct store_chain_reader *prefetch_db[NODE_PREFETCH_THREADS]; /* opened when first needed */
 };
 
 static inline uint64_t node_page_id(uint32_t tier, uint32_t number)
@@ -145,6 +156,12 @@ void node_cache_prefetch(const struct node_state *s, uint32_t level, const uint3
 /* A page beyond the last leaf is blank, and with `may_lack` so is one that the database lacks. */
 TD_MUST_CHECK enum td_error node_cache_page(struct node_state *s, struct node_page **out,
                                             uint32_t tier, uint32_t number, bool may_lack);
+/* The same in steps, for a page that is read without the lock.  An empty entry, NULL without
+ * memory; its contents from a row; and the cache takes it, unless it has that page by now. */
+struct node_page *node_page_new(uint32_t tier, uint32_t number);
+TD_MUST_CHECK enum td_error node_page_fill(struct node_page *p, struct td_bytes row);
+void node_cache_adopt(struct node_state *s, struct node_page *p);
+void node_page_free(struct node_page *p);
 /* Room in a page of leaves for a row of `len` bytes; false without memory. */
 bool node_cache_reserve_row(struct node_page *p, size_t len);
 /* Copies `row` into that room; false: it is no page of leaves. */
@@ -160,6 +177,16 @@ void node_cache_key(struct node_state *s, struct td_p2_digest *out, const struct
                     const struct exec_u256 *slot);
 void node_cache_hash_expected(struct node_state *s);
 struct node_hint *node_cache_hint(const struct node_state *s, const struct td_p2_digest *key);
+
+/* ---- prefetch.c, by the executing thread */
+
+/* Under the lock: notes the key unless its leaf is cached. */
+void node_prefetch_want(struct node_state *s, const struct td_p2_digest *key);
+/* Without the lock: brings the pages of the noted keys into the cache. */
+void node_prefetch_run(struct node_state *s);
+/* The same for the pages from tier `first` upwards above these leaves, which are sorted. */
+void node_prefetch_pages(struct node_state *s, uint32_t first, const uint32_t *leaves,
+                         uint32_t count);
 
 /* ---- read.c, under the lock */
 

@@ -1,5 +1,6 @@
 /* What the state on disk costs: reads, tree, witness and a synced commit for each block, without
- * signatures and EVM.  Times are those of a core, in all threads, and of the clock.
+ * signatures and EVM.  Times are those of a core, in all threads and in execution alone, and of the
+ * clock.
  *
  *     bench_state FILE [ACCOUNTS]     a million, unless told otherwise
  *
@@ -11,6 +12,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -40,7 +42,7 @@ static struct store_error why;
 static struct td_arena arena;
 static struct stored now;
 static struct td_p2_digest *keys;
-static double began_cpu, began_wall;
+static double began_cpu, began_wall, executing_cpu;
 
 static void must(enum td_error err)
 {
@@ -48,6 +50,13 @@ static void must(enum td_error err)
         fprintf(stderr, "bench_state: %s; %s\n", td_error_text(err), why.text);
         _exit(1);
     }
+}
+
+static double thread_us(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return 1e6 * (double)t.tv_sec + (double)t.tv_nsec / 1e3;
 }
 
 /* Prints the time since the last call, for each of `count`; what NULL: nothing. */
@@ -60,11 +69,13 @@ static void lap(const char *what, double count, const char *unit)
                        (double)(use.ru_utime.tv_usec + use.ru_stime.tv_usec);
     const double wall = (double)td_clock_mono_ns(&clock) / 1e3;
     if (what != NULL)
-        printf("| %s | %.1f %s | %.1f %s | %ld MiB |\n", what, (cpu - began_cpu) / count, unit,
-               (wall - began_wall) / count, unit, use.ru_maxrss >> 10);
+        printf("| %s | %.1f %s | %.1f %s | %.1f %s | %ld MiB |\n", what, (cpu - began_cpu) / count,
+               unit, executing_cpu / count, unit, (wall - began_wall) / count, unit,
+               use.ru_maxrss >> 10);
     fflush(stdout);
     began_cpu = cpu;
     began_wall = wall;
+    executing_cpu = 0;
 }
 
 static struct td_addr address(uint64_t number)
@@ -179,7 +190,7 @@ static uint64_t any_of(uint64_t accounts)
     return 1u + (x >> 24) % (accounts < now.accounts ? accounts : now.accounts);
 }
 
-/* among 0: new accounts instead of transfers. */
+/* Transfers from HOT_ACCOUNTS to the first `among` accounts; among 0: new accounts instead. */
 static void block(uint64_t among)
 {
     static struct td_addr touched[INSERTS];
@@ -189,6 +200,7 @@ static void block(uint64_t among)
     const struct exec_u256 wei = exec_u256_of(1);
     struct exec_witness_built built;
     struct node_state_delta *delta;
+    executing_cpu -= thread_us();
     td_arena_reset(&arena);
     must(node_state_begin(state));
     struct exec_state *s =
@@ -196,7 +208,8 @@ static void block(uint64_t among)
     exec_state_tx_begin(s);
     const uint32_t count = among == 0 ? INSERTS : 2u * TRANSFERS;
     for (uint32_t i = 0; i < count; i++) {
-        touched[i] = address(among == 0 ? ++now.accounts : any_of(among));
+        touched[i] =
+            address(among == 0 ? ++now.accounts : any_of(i % 2u == 0 ? HOT_ACCOUNTS : among));
         if (among != 0) /* new leaves are a contract's, which nobody can foresee */
             node_state_expect(state, &touched[i]);
     }
@@ -207,6 +220,7 @@ static void block(uint64_t among)
     must(node_state_stage(state, &delta, ++now.height, &built.update, s));
     node_state_apply(state, delta);
     node_state_end(state);
+    executing_cpu += thread_us();
     now.head = built.update.now;
     must(store_chain_begin(writer));
     node_state_delta_put(delta, writer);
@@ -231,7 +245,7 @@ int main(int argc, char **argv)
         fputs("usage: bench_state FILE [ACCOUNTS]\n", stderr);
         return 2;
     }
-    puts("| | core | clock | peak memory |\n| --- | --: | --: | --: |");
+    puts("| | core | executing | clock | peak memory |\n| --- | --: | --: | --: | --: |");
     fflush(stdout);
     if (access(argv[1], F_OK) != 0 && fork() == 0) {
         build(argv[1], argc > 2 ? (uint32_t)strtoul(argv[2], NULL, 10) : 1000000u);
@@ -243,7 +257,8 @@ int main(int argc, char **argv)
     open_writer(argv[1], false);
     open_state(argv[1], "opening");
     measure("a transfer among 10,000 accounts", HOT_ACCOUNTS, 5, 10);
-    measure("a transfer among all accounts", UINT64_MAX, 16, 8);
+    measure("a transfer to any account, the first 60,000", UINT64_MAX, 0, 12);
+    measure("the same after 300,000", UINT64_MAX, 48, 12);
     measure("a new leaf", 0, 1, 4);
     open_state(argv[1], "opening again");
     node_state_close(state);

@@ -219,6 +219,50 @@ Test(chain_state, a_small_cache_and_restarts_change_no_result)
     cr_expect_eq(stats.errors, 0);
 }
 
+/* Pays 200 accounts, in the model too. */
+static void pay_many(void)
+{
+    struct node_executed executed;
+    for (uint32_t i = 0; i < 200u; i++)
+        bed_transfer(&bed, 0, &(struct td_addr){{0x78, [19] = (uint8_t)i}}, 1u + i);
+    bed_block(&bed, false);
+    cr_assert_eq(node_ledger_execute_as(&model, &bed.header, bed.entries, 200, NULL), TD_OK);
+    cr_assert_eq(node_ledger_keep(&model), TD_OK);
+    cr_assert_eq(bed_execute(&bed, &executed), TD_OK, "%s", node_chain_why(bed.chain));
+    cr_assert_eq(executed.tx_count, 200);
+    bed_commit(&bed, &executed);
+    node_executed_free(&executed);
+    look(&seen[model.cursor.number]);
+    expect_state(model.cursor.number, true);
+}
+
+Test(chain_state, expected_accounts_are_read_ahead_and_change_no_result)
+{
+    struct exec_account account;
+    struct node_state_stats before, after;
+    run_to(20);
+    for (uint32_t round = 0; round < 3u; round++) {
+        reopen(round == 1u ? 1u << 20 : 0);
+        pay_many();
+    }
+    reopen(0);
+    struct node_state *s = bed.chain->state;
+    const struct exec_reader reader = node_state_reader(s);
+    cr_assert_eq(node_state_begin(s), TD_OK);
+    for (uint32_t i = 0; i < 200u; i++)
+        node_state_expect(s, &(struct td_addr){{0x78, [19] = (uint8_t)i}});
+    cr_assert_eq(reader.account(reader.self, &contract, &account), TD_OK);
+    node_state_stats(s, &before);
+    for (uint32_t i = 0; i < 200u; i++) {
+        const struct td_addr addr = {{0x78, [19] = (uint8_t)i}};
+        cr_assert_eq(reader.account(reader.self, &addr, &account), TD_OK);
+        cr_expect_eq(account.balance.w[0], UINT64_C(3) * (1u + i));
+    }
+    node_state_stats(s, &after);
+    node_state_end(s);
+    cr_expect_eq(after.misses, before.misses);
+}
+
 Test(chain_state, what_opening_redoes_is_bounded)
 {
     reopen(0);

@@ -529,3 +529,33 @@ Test(chain, packed_rows_read_back_and_bad_tokens_are_refused)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         cr_expect_not(store_unpack(&bad[i], back), "case %zu", i);
 }
+
+/* A transaction that exceeds SQLite's cache reads and rewrites its own frames in the log; and
+ * without a sync nothing but the commit hands them to the readers. */
+Test(chain_log, readers_see_every_commit_that_spills_or_is_not_synced, .init = chain_folder_make,
+     .fini = chain_folder_remove)
+{
+    static uint8_t memory[2048];
+    struct store_chain *c;
+    struct store_error e;
+    const struct store_chain_options options = {.genesis = GENESIS, .create = true, .normal = true};
+    cr_assert_eq(store_chain_open(&c, chain_path, &options, &e), TD_OK, "%s", e.text);
+    cr_assert_not_null(c->log.below);
+    cr_assert_eq(store_sql_run(c->db, "PRAGMA cache_size = 10"), SQLITE_OK);
+    struct store_chain_reader *r = chain_reader();
+    for (uint32_t count = 1; count < 400u; count *= 3u) {
+        chain_begin(c);
+        for (uint32_t i = 0; i < 2u * count; i++)
+            store_chain_put_page(c, 0, i % count, bytes_of(1, count + i, 1500));
+        chain_commit(c);
+        for (uint32_t i = 0; i < count; i++) {
+            struct td_arena room;
+            struct td_bytes row;
+            td_arena_init(&room, memory, sizeof memory);
+            cr_assert_eq(store_chain_page(r, 0, i, &room, &row), TD_OK);
+            cr_assert(td_bytes_eq(row, bytes_of(1, 2u * count + i, 1500)));
+        }
+    }
+    store_chain_reader_close(r);
+    store_chain_close(c);
+}
