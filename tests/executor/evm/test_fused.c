@@ -208,6 +208,7 @@ Test(fused, random_programs_agree_with_their_opcodes, .timeout = 120)
         td_rng_init(&r, seed);
         make(&p, &r);
         struct world *w = world_new();
+        w->block.upgrades = (uint32_t)(seed % 2u);
         world_put(w, PROGRAM, 1, 0, td_bytes_of(p.code, p.len));
         struct result full = both(w, GAS, native, seed);
         statuses[full.out.status]++;

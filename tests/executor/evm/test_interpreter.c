@@ -427,6 +427,43 @@ Test(interpreter, native_units_stop_the_run)
     world_free(w);
 }
 
+static void count_step(void *self, const struct exec_trace_step *step)
+{
+    (void)step;
+    ++*(uint32_t *)self;
+}
+
+/* Units of `count` PUSH0 in a row, which a tracer must see once each. */
+static int64_t units_of_pushes(uint32_t count, uint32_t upgrades)
+{
+    static uint8_t code[1024];
+    uint32_t steps = 0;
+    const struct exec_tracer tracer = {.self = &steps, .step = count_step};
+    struct world *w = world_new();
+    memset(code, 0, sizeof code);
+    memset(code, EXEC_OP_PUSH0, count);
+    world_put(w, 0x1000, 1, 0, td_bytes_of(code, sizeof code));
+    w->block.upgrades = upgrades;
+    world_begin(w);
+    w->vm.tracer = &tracer;
+    const int64_t before = w->vm.native_left;
+    cr_assert_eq(world_call(w, 0x1000, GAS, 0, td_bytes_of(NULL, 0)).status, EXEC_SUCCESS);
+    cr_expect_eq(steps, count + 1u);
+    const int64_t units = before - w->vm.native_left;
+    world_free(w);
+    return units;
+}
+
+Test(interpreter, version_2_pays_for_its_stack_in_steps_of_32_items)
+{
+    const int64_t none = units_of_pushes(0, 1), push = EXEC_NATIVE_V2_OF_PUSH0;
+    const int64_t step = EXEC_NATIVE_V2_STACK_STEP;
+    cr_expect_eq(units_of_pushes(32, 1) - none, 32 * push);
+    cr_expect_eq(units_of_pushes(33, 1) - none, 33 * push + step);
+    cr_expect_eq(units_of_pushes(1024, 1) - none, 1024 * push + 31 * step);
+    cr_expect_eq(units_of_pushes(33, 0) - units_of_pushes(32, 0), EXEC_NATIVE_OF_PUSH0);
+}
+
 Test(interpreter, a_failing_reader_ends_the_run)
 {
     struct world *w = world_new();
