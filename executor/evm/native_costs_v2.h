@@ -76,7 +76,7 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_MESSAGE_WORD = 650, /* hashed three times, copied three times */
 
     /* precompiled contracts */
-    EXEC_NATIVE_V2_ECRECOVER = 28000,
+    EXEC_NATIVE_V2_ECRECOVER = 20500,
     EXEC_NATIVE_V2_SHA256_BLOCK = 3800,    /* 64 bytes */
     EXEC_NATIVE_V2_RIPEMD160_BLOCK = 3900, /* 64 bytes */
     EXEC_NATIVE_V2_BLAKE2F_ROUND = 430,
@@ -85,29 +85,29 @@ enum exec_native_cost_v2 {
     EXEC_NATIVE_V2_MODEXP_BIT = 72,    /* of the exponent; above 48 bytes of modulus also */
     EXEC_NATIVE_V2_MODEXP_LIMB = 520,  /* for each 20 bytes of that, */
     EXEC_NATIVE_V2_MODEXP_STEP = 110,  /* and for each pair of such limbs */
-    EXEC_NATIVE_V2_BN254_ADD = 7500,   /* mostly the inversion */
-    EXEC_NATIVE_V2_BN254_MUL = 106000,
+    EXEC_NATIVE_V2_BN254_ADD = 6400,   /* mostly the inversion */
+    EXEC_NATIVE_V2_BN254_MUL = 85000,
     EXEC_NATIVE_V2_PAIRING = 620000,      /* the loop's squarings, the final exponentiation */
     EXEC_NATIVE_V2_PAIRING_PAIR = 345000, /* its lines and its subgroup test */
-    EXEC_NATIVE_V2_KZG = 1530000,
-    EXEC_NATIVE_V2_G1_ADD = 14500, /* BLS12-381, as those that follow */
-    EXEC_NATIVE_V2_G2_ADD = 18500,
-    EXEC_NATIVE_V2_G1_MSM = 73000,
-    EXEC_NATIVE_V2_G1_MSM_TERM = 113000, /* four share their doublings */
+    EXEC_NATIVE_V2_KZG = 1500000,
+    EXEC_NATIVE_V2_G1_ADD = 12800, /* BLS12-381, as those that follow */
+    EXEC_NATIVE_V2_G2_ADD = 17000,
+    EXEC_NATIVE_V2_G1_MSM = 62000,
+    EXEC_NATIVE_V2_G1_MSM_TERM = 94000, /* four share their doublings */
     EXEC_NATIVE_V2_G2_MSM = 176000,
     EXEC_NATIVE_V2_G2_MSM_TERM = 249000,
     EXEC_NATIVE_V2_BLS_PAIRING = 830000,
     EXEC_NATIVE_V2_BLS_PAIRING_PAIR = 373000,
-    EXEC_NATIVE_V2_G1_MAP = 75000, /* with both square roots */
-    EXEC_NATIVE_V2_G2_MAP = 209000,
-    EXEC_NATIVE_V2_P256 = 160000,
+    EXEC_NATIVE_V2_G1_MAP = 67000, /* with both square roots */
+    EXEC_NATIVE_V2_G2_MAP = 202000,
+    EXEC_NATIVE_V2_P256 = 124000,
 
     EXEC_NATIVE_V2_ENTRY = 2700,     /* any entry: its hash, its node of the payload's tree */
     EXEC_NATIVE_V2_ENTRY_BYTE = 7,   /* through that hash */
     EXEC_NATIVE_V2_DECODE = 2000,    /* a transaction decoded, its signing hash */
     EXEC_NATIVE_V2_DECODE_BYTE = 15, /* through that hash; zeros counted, or an access list read */
-    EXEC_NATIVE_V2_SENDER = 24000,   /* the dearest signature; the sender's account read */
-    EXEC_NATIVE_V2_RECOVER = 26000,  /* one authority of an EIP-7702 list, decoded */
+    EXEC_NATIVE_V2_SENDER = 18500,   /* the dearest signature; the sender's account read */
+    EXEC_NATIVE_V2_RECOVER = 19500,  /* one authority of an EIP-7702 list, decoded */
     EXEC_NATIVE_V2_INBOX = 12000,    /* an inbox entry: L1's hash of it, the running hash */
     EXEC_NATIVE_V2_INBOX_BYTE = 9,   /* through L1's hash; zeros counted */
     EXEC_NATIVE_V2_APPLY = 2500,     /* gas bought and returned; sender and callee written */

@@ -113,12 +113,12 @@ Test(filling, skipped_entries_meet_the_threshold_but_leave_the_fee_alone)
     struct exec_tx tx = bed_tx(0, 0x51, 21000);
     tx.nonce = 9;
     chain_sign(bed, &tx, 0);
-    for (uint32_t i = 0; i < 2300; i++)
+    for (uint32_t i = 0; i < 2800; i++)
         chain_add(bed, &tx);
     bed->l.hints = false;
     chain_block(bed, false);
     cr_expect_eq(bed_result(0)->verdict, EXEC_TX_NONCE_TOO_HIGH);
-    cr_expect_eq(bed_result(2299)->verdict, EXEC_TX_BLOCK_NATIVE);
+    cr_expect_eq(bed_result(2799)->verdict, EXEC_TX_BLOCK_NATIVE);
     cr_expect_eq(bed->l.result.native_charged,
                  EXEC_NATIVE_V2_BLOCK + EXEC_NATIVE_V2_BATCH + 2u * EXEC_NATIVE_V2_CHUNK_BYTE);
     cr_expect_eq(bed->l.cursor.native_excess, 0);
