@@ -104,7 +104,7 @@ static bool opcode_agrees(const char *op, uint32_t version)
              "CALLDATALOAD %s 33 MSTORE %s 97 0 KECCAK256 1 MSTORE "
              "DUP1 @j JUMPI POP DUP1 @i JUMPI 1 MLOAD 0 SSTORE",
              op, ternary ? "" : "65 MSTORE");
-    return agree(begin(version), text, td_bytes_of(table[TABLE_WORDS - words], 32u * words));
+    return agree(begin(version), text, td_bytes_of(table[TABLE_WORDS - words], (size_t)32 * words));
 }
 
 /* A code jumps to the place that its caller names.  The rest is PUSHes, JUMPDESTs and STOPs, of
