@@ -44,10 +44,14 @@ def figures_of(*command):
     return json.loads(run(*command)[0])
 
 
-def standard_segment(tandem, build, threads):
+def standard_image(tandem):
+    """Each release has its own, since their memory maps differ."""
+    return tandem.parent / "executor/guest/hello-guest-soft.elf"
+
+
+def standard_segment(tandem, threads):
     """Release 0.1 reports only seconds on the clock; they are scaled by the share of a core that it got."""
-    output, share = run(tandem, "prover", "bench", "--json", "--threads", threads, "--elf",
-                        build / "executor/guest/hello-guest-soft.elf")
+    output, share = run(tandem, "prover", "bench", "--json", "--threads", threads, "--elf", standard_image(tandem))
     proof = json.loads(output)["runs"][0]
     return {"core_seconds": proof["seconds"] * share, **proof}
 
@@ -60,7 +64,7 @@ def beside_plonky3(args):
     """Yields a row's name, Tandem's figure and the other side's, as the next two do."""
     keccak = figures_of(args.build / "tests/bench/bench_prover_machine", "keccak")
     peer = figures_of(args.plonky3, PEER_PERMUTATIONS) if args.plonky3 else None
-    standard = standard_segment(args.tandem, args.build, 1)
+    standard = standard_segment(args.tandem, 1)
     peer_ns = peer and 1e9 * peer["cpu_seconds"] / (peer["rows"] * peer["columns"])
     yield "cell", ns_per_cell(standard), peer_ns
     yield "keccak cell", 1e9 * keccak["cpu_seconds"] / keccak["cells"], peer_ns
@@ -71,9 +75,9 @@ def beside_plonky3(args):
 def one_round(args, blocks):
     standard = yield from beside_plonky3(args)
     if len(os.sched_getaffinity(0)) > 1:
-        two = standard_segment(args.tandem, args.build, 2)
+        two = standard_segment(args.tandem, 2)
         yield "two cores", two["cycles"] / two["seconds"], standard["cycles"] / standard["seconds"]
-    old = standard_segment(args.old, args.build, 1) if args.old else None
+    old = standard_segment(args.old, 1) if args.old else None
     yield "cycles", standard["cycles"] / standard["core_seconds"], old and old["cycles"] / old["core_seconds"]
     if args.no_circuits:
         segments = circuits = [standard]
@@ -135,14 +139,18 @@ def main():
     parser.add_argument("build", type=pathlib.Path, help="the build folder")
     parser.add_argument("--plonky3", metavar="PROGRAM", help="proves N permutations as `PROGRAM N`, and prints "
                         "permutations, rows, columns and cpu_seconds as a JSON object")
-    parser.add_argument("--old", metavar="TANDEM", help="release 0.1, as tools/old_release.sh builds it")
+    parser.add_argument("--old", metavar="TANDEM", type=pathlib.Path,
+                        help="release 0.1 in its build folder, as tools/old_release.sh leaves it")
     parser.add_argument("--rounds", type=int, default=1, help="of about three minutes; the table has medians")
     parser.add_argument("--no-circuits", action="store_true", help="prove no transfers and no circuits: their cells "
                         "count at the standard segment's time")
     args = parser.parse_args()
     if args.rounds < 1:
         parser.error("--rounds is 1 or more")
-    args.tandem = args.build / "tandem"
+    args.tandem = args.build.resolve() / "tandem"
+    for image in map(standard_image, filter(None, [args.tandem, args.old])):
+        if not image.exists():
+            parser.error(f"{image} is missing; build everything in that folder")
 
     security = run(args.tandem, "prover", "security")[0]
     bits = min(map(float, re.findall(r"([\d.]+) bits are proven", security)))
