@@ -58,7 +58,8 @@ class Growth:
         # One validator has the quorum alone, and only it runs: the machine executes every block once.
         absent = [chain.add(base) for _ in range(3)]
         chain.found({node: 10**4} | dict.fromkeys(absent, 1), [self.rich.address], GENESIS)
-        node.options["storage.snapshot_blocks"] = 0
+        # The cell proofs of blobs take as much time as the blocks. The newcomer keeps the default.
+        node.options |= {"storage.snapshot_blocks": 0, "l1.data": "calldata"}
         node.start()
         node.start("settle")
         self.cap, self.contracts = MemoryCap(chain), Contracts(chain.l1, node)
