@@ -258,7 +258,7 @@ Test(prover_field, products_are_added_on_every_path)
 Test(prover_field, butterflies_are_the_same_on_every_path)
 {
     enum { COUNT = 64 };
-    const struct td_kb f = {word()}, g = {word()}, h = {word()};
+    const struct td_kb f = {TD_KB_P - 2}, g = {0x12345678}, h = {0x7654321};
     const uint32_t factors[3] = {td_kb_to_mont(f), td_kb_to_mont(g), td_kb_to_mont(h)};
     for (enum prv_path path = 0; path < PRV_PATH_COUNT && prv_path_usable(path); path++) {
         uint32_t a[COUNT], b[COUNT];
