@@ -46,7 +46,7 @@ class Guest(unittest.TestCase):
         self.assertEqual(told["clk"], 1 + told["instructions"] + 1 + told["calls"]["p2_absorb"])
         self.assertEqual((told["stop"], told["calls"]["halt"]), ("halted", 1))
         # one block absorbed: RV32_WEIGHT_P2_ABSORB and RV32_WEIGHT_ROW
-        self.assertEqual(told["units"], told["instructions"] + 15 * told["calls"]["p2_absorb"])
+        self.assertEqual(told["units"], told["instructions"] * 55 // 100 + 15 * told["calls"]["p2_absorb"])
         self.assertEqual(lines["native"], f"units  {told['units']}")
 
     def test_profile_sums_to_the_run(self):
