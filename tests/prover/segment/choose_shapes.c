@@ -45,7 +45,7 @@ static const struct {
     uint32_t gib;
     float weight;
 } BUDGETS[] = {
-    {3, 3}, {4, 1}, {6, 1}, {8, 2.5f}, {10, 1.5f}}; /* 8 is prover.mem_limit unless set */
+    {3, 3}, {4, 0.5f}, {6, 0.5f}, {8, 6}, {10, 0.5f}}; /* 8 is prover.mem_limit unless set */
 #define BUDGET_COUNT (sizeof BUDGETS / sizeof BUDGETS[0])
 
 struct shape {
