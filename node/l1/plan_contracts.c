@@ -60,6 +60,7 @@ void plan_add_registry(struct plan_maker *m)
     l1_abi_number(&m->w, m->delays.refill);
     l1_abi_number(&m->w, m->delays.older_set);
     l1_abi_number(&m->w, m->delays.absence);
+    l1_abi_number(&m->w, 0); /* not closed */
     at->registry = plan_end_creation(m, "registry", false, PLAN_STANDS_ALONE);
 }
 

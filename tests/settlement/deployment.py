@@ -66,7 +66,7 @@ class Deployment:
         code = self.create("Chain", verifiers, messages, timelock, council, bridge, (600, 60, 300))
         self.at["Chain"] = chain = self.create("TransparentUpgradeableProxy", code, timelock,
                                                calldata("Chain", "initialize", me))
-        registry = self.create("Registry2", (chain, timelock, ZERO, ZERO, ETHER, 128, 60, 10, 60, 60))
+        registry = self.create("Registry2", (chain, timelock, ZERO, ZERO, ETHER, 128, 60, 10, 60, 60, False))
         self.send("VerifierHub", "add", 2, self.transact(ACCEPTS_ALL)["contractAddress"], (0,) * 9, (0,) * 9)
         self.send("VerifierHub", "transferOwnership", timelock)
         self.send("MessageHub", "enroll", CHAIN_ID, chain)

@@ -15,6 +15,7 @@ struct RegistryConfig {
     uint64 refillTime; // in which an empty allowance fills
     uint64 olderSetAge; // see `olderSet`
     uint64 absenceDelay; // for nodes: how long a member is silent before they vote to evict it
+    bool closed; // the gatekeeper owns the registry: it appoints and evicts, and there is no allowance
 }
 
 /// @title Validators with bounded joining, free leaving and eviction
@@ -22,6 +23,7 @@ struct RegistryConfig {
 /// no bound, and `seal` needs a change and works once per epoch or hour.
 interface IRegistry2 is IRegistry {
     event Admitted(address indexed validator, address indexed by, bool admitted);
+    event Appointed(address indexed validator, uint64 weight);
     event Evicted(address indexed validator, uint256 indexed set);
     /// The first `sets` sets are the previous registry's.
     event CarriedOver(address previous, uint256 sets, uint256 count, uint256 weight);
@@ -31,6 +33,8 @@ interface IRegistry2 is IRegistry {
     error AllowanceExceeded(uint256 needed, uint256 available);
     /// The gatekeeper has to admit the key, or the governor if the registry is empty.
     error NotAdmitted();
+    /// In a closed registry: the key is not appointed, or only up to a lower weight.
+    error NotAppointed(uint256 weight, uint256 appointed);
     /// The newest set has these members and weights already.
     error Unchanged();
     /// The stake is in the previous registry: unstake it there.
@@ -47,6 +51,10 @@ interface IRegistry2 is IRegistry {
     /// No eviction during a fault freeze.
     error ChainFrozen();
 
+    /// @notice Configure a clone, once, in the transaction that makes it.  It has no previous registry.
+    /// @param founder who chooses the validators that the chain starts with
+    function initialize(RegistryConfig calldata config, address founder) external;
+
     /// @notice Take over from the previous registry: its sets, and the active members of the newest one
     /// at their sealed weight.  Once, for the chain or the governor.
     function carryOver() external;
@@ -55,10 +63,16 @@ interface IRegistry2 is IRegistry {
     function sync() external;
 
     /// @notice Allow a key to register, or take that back.  For the governor and the gatekeeper.
+    /// A closed registry has `appoint` instead.
     function admit(address validator, bool admitted) external;
 
+    /// @notice In a closed registry, allow a key to register and stake up to a weight.  For the owner and the
+    /// governor.  A lower weight takes nothing away that the key has already: `evict` does that.
+    function appoint(address validator, uint64 weight) external;
+
     /// @notice Unstake an absent member of the newest set, without penalty.  It takes a quorum of that
-    /// set; or, once the chain has halted, more than half of it and of `olderSet`; or the governor.
+    /// set; or, once the chain has halted, more than half of it and of `olderSet`; or the governor; or the
+    /// owner of a closed registry.
     /// @param signatures of `absence(validator)`, 64 bytes each, ascending by signer
     function evict(address validator, bytes calldata signatures) external;
 

@@ -20,7 +20,7 @@ import {ValidatorRegistry} from "./ValidatorRegistry.sol";
 ///
 /// 1. Its balance is the sum of all `amount`s.  Carried stake stays in the previous registry.
 /// 2. After the start, weight joins only within the allowance, or into an empty registry by the
-///    governor's choice.
+///    governor's choice.  In a closed registry it joins only by appointment, and displaces nobody.
 /// 3. A carried member is active only while it is so in the previous registry, which does not report
 ///    changes: views look there, and every change first records what it finds (`sync`).
 contract Registry2 is IRegistry2 {
@@ -68,6 +68,8 @@ contract Registry2 is IRegistry2 {
     uint64 private _sealedIn; // number of epochs that the chain had at the last seal
     /// Nobody was active at some time since the last seal: only the governor's choice may register.
     bool public vacant;
+    /// As in RegistryConfig.
+    bool public closed;
     Totals private _totals;
     /// The allowance at `_levelAt`, in weight times `refillTime`.  Time 0 makes it full.
     uint192 private _level;
@@ -83,14 +85,28 @@ contract Registry2 is IRegistry2 {
     mapping(address by => mapping(address validator => bool)) public admitted;
     /// @notice Until when a key that the governor admitted into a vacant registry needs no allowance.
     mapping(address validator => uint256) public namedUntil;
+    /// @notice The most that a key may weigh in a closed registry.
+    mapping(address validator => uint256) public appointed;
     /// @inheritdoc IRegistry2
     bytes32 public transient evidenceDomain;
 
     constructor(RegistryConfig memory c) {
+        _configure(c, c.previous == address(0) ? msg.sender : address(0));
+    }
+
+    /// @inheritdoc IRegistry2
+    function initialize(RegistryConfig calldata config, address founder_) external {
+        if (stakeUnit != 0) revert Unauthorized();
+        if (config.previous != address(0)) revert BadConfig();
+        _configure(config, founder_);
+    }
+
+    function _configure(RegistryConfig memory c, address founder_) private {
+        if (c.closed && (c.gatekeeper == address(0) || c.previous != address(0))) revert BadConfig();
         if (c.stakeUnit == 0 || c.validatorsMax == 0 || c.validatorsMax > MAX) revert BadConfig();
         if (c.refillTime == 0 || c.refillTime > block.timestamp) revert BadConfig();
         (chain, governor, gatekeeper) = (IChain2(c.chain), c.governor, c.gatekeeper);
-        (previous, founder) = (ValidatorRegistry(c.previous), c.previous == address(0) ? msg.sender : address(0));
+        (previous, founder, closed) = (ValidatorRegistry(c.previous), founder_, c.closed);
         (stakeUnit, validatorsMax, unbondDelay) = (c.stakeUnit, c.validatorsMax, c.unbondDelay);
         (refillTime, olderSetAge, absenceDelay) = (c.refillTime, c.olderSetAge, c.absenceDelay);
     }
@@ -118,14 +134,15 @@ contract Registry2 is IRegistry2 {
         (address signer,,) = ECDSA.tryRecover(registration(owner), r, vs);
         if (signer != validator) revert BadPop();
         bool named = block.timestamp < namedUntil[validator];
-        if (started && !named && !_mayJoin(validator)) revert NotAdmitted();
+        if (started && !closed && !named && !_mayJoin(validator)) revert NotAdmitted();
         uint256 weight = msg.value / stakeUnit;
         bool full = _totals.count == validatorsMax;
         uint256 displaced = full ? _validators[weaker].weight : 0;
         if (weight == 0) revert TooLittle();
-        if (full && (!_isActive(weaker) || displaced >= weight)) revert Full();
+        if (started && closed) _requireAppointed(validator, weight);
+        if (full && (closed || !_isActive(weaker) || displaced >= weight)) revert Full();
         // An empty registry has no majority to protect, and a third of nothing would refuse the governor's choice.
-        if (started && !named) _draw(weight + displaced);
+        if (started && !closed && !named) _draw(weight + displaced);
         (v.owner, v.state, v.x, v.odd) = (owner, ValidatorRegistry.State.Active, x, uint256(y) & 1 != 0);
         _firstSet[validator] = setCount();
         _add(v, weight);
@@ -157,7 +174,7 @@ contract Registry2 is IRegistry2 {
 
     /// @inheritdoc IRegistry2
     function admit(address validator, bool admit_) external {
-        if (msg.sender != governor && msg.sender != gatekeeper) revert Unauthorized();
+        if (closed || (msg.sender != governor && msg.sender != gatekeeper)) revert Unauthorized();
         admitted[msg.sender][validator] = admit_;
         if (msg.sender == governor) {
             sync();
@@ -167,6 +184,23 @@ contract Registry2 is IRegistry2 {
         emit Admitted(validator, msg.sender, admit_);
     }
 
+    /// @inheritdoc IRegistry2
+    function appoint(address validator, uint64 weight) external {
+        if (!closed || !_governs()) revert Unauthorized();
+        appointed[validator] = weight;
+        emit Appointed(validator, weight);
+    }
+
+    /// Whether the sender decides on members by itself.
+    function _governs() private view returns (bool) {
+        return msg.sender == governor || (closed && msg.sender == gatekeeper);
+    }
+
+    /// Without this bound a member, or a stranger's gift, could buy the quorum at once.
+    function _requireAppointed(address validator, uint256 weight) private view {
+        if (weight > appointed[validator]) revert NotAppointed(weight, appointed[validator]);
+    }
+
     /// @inheritdoc IRegistry
     function stake(address validator) external payable {
         bool started = _enter();
@@ -174,7 +208,8 @@ contract Registry2 is IRegistry2 {
         if (!_isActive(validator)) revert Unknown();
         uint256 more = (v.amount + msg.value) / stakeUnit - v.amount / stakeUnit;
         if (more == 0) revert TooLittle();
-        if (started) _draw(more);
+        if (started && closed) _requireAppointed(validator, v.weight + more);
+        else if (started) _draw(more);
         _add(v, more);
         emit Staked(validator, msg.value);
     }
@@ -471,7 +506,7 @@ contract Registry2 is IRegistry2 {
         if (chain.status().frozen) revert ChainFrozen();
         uint256 newest = setCount() - 1;
         if (!_isActive(validator)) revert NotAMember();
-        if (msg.sender != governor) {
+        if (!_governs()) {
             if (_firstSet[validator] > newest) revert NotAMember();
             _requireAbsence(newest, absence(validator), signatures);
         }

@@ -55,12 +55,17 @@ abstract contract System is World {
         _settle(_next());
     }
 
-    function _deployNew() internal {
+    /// All contracts of a new chain, before it has validators.
+    function _buildNew() internal {
         _buildHubs();
         _buildTimelock();
         _buildCouncilAndBridge(_councilMembers());
         _buildProxy(_chainCode(GOVERNOR));
         _buildRest();
+    }
+
+    function _deployNew() internal {
+        _buildNew();
         registry = ValidatorRegistry(address(registry2));
         _found(4, 3);
         version = 2;
@@ -115,7 +120,8 @@ abstract contract System is World {
             21 * DAY,
             3 * DAY,
             21 * DAY,
-            DAY / 2
+            DAY / 2,
+            false
         );
         registry2 = Registry2(payable(create("Registry2", abi.encode(config))));
         rewards = Rewards(payable(create("Rewards", abi.encode(messages, bridge, council))));

@@ -177,8 +177,9 @@ contract JoiningTest is ValidatorsBase {
 
     /// A second registry for the running chain, with the founders' keys.
     function _another(uint64 places, address gatekeeper) private {
-        RegistryConfig memory c =
-            RegistryConfig(address(chain), GOVERNOR, address(0), gatekeeper, 1 ether, places, 60, 3 * DAY, 60, 60);
+        RegistryConfig memory c = RegistryConfig(
+            address(chain), GOVERNOR, address(0), gatekeeper, 1 ether, places, 60, 3 * DAY, 60, 60, false
+        );
         registry2 = Registry2(payable(create("Registry2", abi.encode(c))));
         registry = ValidatorRegistry(address(registry2));
         CHEATS.mockCall(address(chain), abi.encodeCall(IChain.epochs, ()), abi.encode(0));
@@ -378,7 +379,7 @@ contract LeavingTest is ValidatorsBase {
         }
         oldRegistry.seal(all);
         RegistryConfig memory c =
-            RegistryConfig(USER, GOVERNOR, address(oldRegistry), USER, 1 ether, 256, 60, 60, 60, 60);
+            RegistryConfig(USER, GOVERNOR, address(oldRegistry), USER, 1 ether, 256, 60, 60, 60, 60, false);
         registry2 = Registry2(payable(create("Registry2", abi.encode(c))));
         CHEATS.prank(USER);
         registry2.carryOver();

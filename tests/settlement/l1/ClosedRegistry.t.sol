@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// solc: unoptimized
+pragma solidity 0.8.37;
+
+import {Clones} from "@openzeppelin/contracts/proxy/Clones.sol";
+import {Batch, IChain} from "../../../settlement/contracts/chain/IChain.sol";
+import {IChain2, Setup} from "../../../settlement/contracts/chain/IChain2.sol";
+import {IRegistry} from "../../../settlement/contracts/chain/IRegistry.sol";
+import {IRegistry2, RegistryConfig} from "../../../settlement/contracts/chain/IRegistry2.sol";
+import {Registry2} from "../../../settlement/contracts/chain/Registry2.sol";
+import {ValidatorRegistry} from "../../../settlement/contracts/chain/ValidatorRegistry.sol";
+import {CHEATS, Wallet} from "./Cheats.sol";
+import {System} from "./System.sol";
+
+/// A chain of one sequencer, wallet 0, on a closed registry that is a clone and has two places.
+contract ClosedRegistryTest is System {
+    address private constant OWNER = address(0x0A11);
+
+    Registry2 private code;
+
+    function setUp() external {
+        _buildNew();
+        code = registry2;
+        registry2 = _clone();
+        registry2.initialize(_config(), address(this));
+        registry = ValidatorRegistry(address(registry2));
+        _found(1, 1);
+        version = 2;
+        chain.startWith(genesis, registry, Setup(2, INBOX_RATE));
+        CHEATS.deal(address(this), 1000 ether);
+    }
+
+    function _clone() private returns (Registry2) {
+        return Registry2(payable(Clones.clone(address(code))));
+    }
+
+    function _config() private view returns (RegistryConfig memory) {
+        return RegistryConfig(address(chain), GOVERNOR, address(0), OWNER, 1 ether, 2, 60, 3 * DAY, 60, 60, true);
+    }
+
+    function _appoint(uint256 wallet, uint64 weight) private {
+        address who = _wallet(wallet).addr;
+        CHEATS.prank(OWNER);
+        registry2.appoint(who, weight);
+    }
+
+    function _refused(uint256 wallet, uint256 weight, bytes memory reason) private {
+        (Wallet memory w, address weaker) = (_wallet(wallet), _wallet(0).addr);
+        (bytes32 r, bytes32 vs) = CHEATS.signCompact(w.privateKey, registry.registration(address(this)));
+        CHEATS.expectRevert(reason);
+        registry.register{value: weight * 1 ether}(
+            address(this), bytes32(w.publicKeyX), bytes32(w.publicKeyY), r, vs, weaker
+        );
+    }
+
+    function _notAppointed(uint256 weight, uint256 appointed) private pure returns (bytes memory) {
+        return abi.encodeWithSelector(IRegistry2.NotAppointed.selector, weight, appointed);
+    }
+
+    function test_a_registry_is_configured_once() external {
+        RegistryConfig memory c = _config();
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        registry2.initialize(c, USER);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        code.initialize(c, USER);
+        Registry2 fresh = _clone();
+        c.gatekeeper = address(0);
+        CHEATS.expectRevert(IRegistry2.BadConfig.selector);
+        fresh.initialize(c, USER);
+        (c.closed, c.previous) = (false, address(code));
+        CHEATS.expectRevert(IRegistry2.BadConfig.selector);
+        fresh.initialize(c, USER);
+        c.previous = address(0);
+        fresh.initialize(c, USER);
+        require(fresh.founder() == USER && !fresh.closed() && registry2.closed(), "configuration");
+    }
+
+    function test_a_stranger_cannot_register_appoint_or_evict() external {
+        _refused(50, 1, _notAppointed(1, 0));
+        (address stranger, address sequencer) = (_wallet(50).addr, _wallet(0).addr);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        registry2.appoint(stranger, 1);
+        CHEATS.expectRevert(abi.encodeWithSelector(IRegistry2.TooFewSigners.selector, 0, 1));
+        registry2.evict(sequencer, "");
+        CHEATS.prank(OWNER);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        registry2.admit(stranger, true);
+        CHEATS.prank(OWNER);
+        registry2.evict(sequencer, "");
+        _refused(50, 1, _notAppointed(1, 0));
+    }
+
+    function test_an_open_registry_has_no_appointments() external {
+        CHEATS.prank(GOVERNOR);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        code.appoint(USER, 1);
+    }
+
+    function test_an_appointment_replaces_the_allowance_and_bounds_the_weight() external {
+        _appoint(50, 100);
+        _refused(50, 101, _notAppointed(101, 100));
+        _join(_wallet(50), 60);
+        (address member, address sequencer) = (_wallet(50).addr, _wallet(0).addr);
+        registry2.stake{value: 40 ether}(member);
+        CHEATS.expectRevert(_notAppointed(101, 100));
+        registry2.stake{value: 1 ether}(member);
+        CHEATS.expectRevert(_notAppointed(2, 0));
+        registry2.stake{value: 1 ether}(sequencer);
+        _appoint(51, 5);
+        _refused(51, 5, abi.encodeWithSelector(IRegistry.Full.selector));
+        _appoint(51, 0);
+        _refused(51, 5, _notAppointed(5, 0));
+    }
+
+    function test_after_a_lost_key_another_starts_a_new_era() external {
+        _settle(_next());
+        address lost = _wallet(0).addr;
+        CHEATS.prank(OWNER);
+        registry2.evict(lost, "");
+        bytes memory byLostKey = _signEra(1);
+        wallets.pop();
+        _appoint(50, 1);
+        _join(_wallet(50), 1);
+        registry2.seal(_members());
+        Batch memory last = _lastProven();
+        bytes memory signature = _signEra(1);
+        CHEATS.expectRevert(IChain2.NotHalted.selector);
+        chain.startEra(last, 1, signature);
+        _wait(HALT);
+        CHEATS.expectPartialRevert(IChain.BadSignature.selector);
+        chain.startEra(last, 1, byLostKey);
+        _startEra();
+        _settle(_next());
+        require(chain.era() == 1 && chain.status().finalized == 2, "the new key settles");
+        uint256 before = address(this).balance;
+        registry2.withdraw(lost);
+        require(address(this).balance == before + 1 ether, "the stake returns");
+    }
+
+    function test_a_user_escapes_from_a_sequencer_that_disappears() external {
+        _settle(_next());
+        _ask(0);
+        _leave();
+    }
+
+    function test_a_user_escapes_from_a_sequencer_that_censors() external {
+        _ask(0);
+        _settle(_next());
+        _leave();
+    }
+
+    /// Neither the sequencer nor the registry's owner has a say.
+    function _leave() private {
+        _wait(OVERDUE);
+        Batch memory last = _lastProven();
+        bytes memory signature = _signEra(1);
+        CHEATS.expectPartialRevert(IChain2.RequestOverdue.selector);
+        chain.startEra(last, 1, signature);
+        Batch memory escaped = _escape();
+        _wait(ESCAPE_FINALITY);
+        _finalize(escaped);
+        require(escaped.inboxTo == 1 && chain.status().finalized == 2, "the request is final");
+    }
+}
