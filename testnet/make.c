@@ -360,6 +360,8 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
         fill_genesis(g, t, nodes, accounts, predeploys, secp);
         if (t->has_l1)
             settle_genesis(g, t, &contract);
+        node_profile_apply(g, t->profile);
+        g->ordering = t->ordering;
         if (t->epoch_length != 0)
             g->epoch_length = t->epoch_length;
         code = write_genesis(t, cli, err, g);

@@ -192,6 +192,10 @@ static bool read_state(struct testnet *t, const json_t *root)
         return false;
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
+    if (json_is_true(json_object_get(root, "single")))
+        t->profile = NODE_PROFILE_SINGLE;
+    if (json_is_true(json_object_get(root, "arrival")))
+        t->ordering = NODE_ORDERING_ARRIVAL;
     t->followers = (uint32_t)followers;
     t->spares = (uint32_t)spares;
     t->base_port = (uint32_t)base;
@@ -274,6 +278,10 @@ int testnet_save(const struct testnet *t)
         put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
+    if (t->profile == NODE_PROFILE_SINGLE)
+        fputs(",\"single\":true", f);
+    if (t->ordering == NODE_ORDERING_ARRIVAL)
+        fputs(",\"arrival\":true", f);
     if (!td_addr_is_zero(&t->deployer))
         put_contracts(f, t);
     fputs("}\n", f);

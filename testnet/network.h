@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "node/genesis/profile.h"
 #include "node/home/options.h"
 #include "testnet/l1_profile.h"
 
@@ -54,14 +55,16 @@ struct testnet {
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     uint64_t interval_ms;
-    uint64_t gas_limit;      /* of a new network's blocks; 0: as genesis has it */
-    uint64_t epoch_length;   /* likewise, in blocks */
-    uint32_t batch_blocks;   /* likewise, at most */
-    uint32_t lag_blocks;     /* l1.max_lag_blocks of this start; 0: the default */
-    uint64_t mem_limit;      /* prover.mem_limit, likewise */
-    bool upgrades;           /* its genesis is of version 1: set by testnet_configure */
-    struct td_addr contract; /* likewise, of its genesis; with */
-    struct td_wei backing;   /* the sum of its balances */
+    uint64_t gas_limit;          /* of a new network's blocks; 0: as genesis has it */
+    uint64_t epoch_length;       /* likewise, in blocks */
+    uint32_t batch_blocks;       /* likewise, at most */
+    enum node_profile profile;   /* likewise */
+    enum node_ordering ordering; /* likewise */
+    uint32_t lag_blocks;         /* l1.max_lag_blocks of this start; 0: the default */
+    uint64_t mem_limit;          /* prover.mem_limit, likewise */
+    bool upgrades;               /* its genesis is of version 1: set by testnet_configure */
+    struct td_addr contract;     /* likewise, of its genesis; with */
+    struct td_wei backing;       /* the sum of its balances */
     uint64_t chain_id;
     struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */

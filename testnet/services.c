@@ -115,8 +115,8 @@ static const char *obstacle(const struct testnet *t, const char *l1, FILE *progr
     char image[NODE_PATH_BYTES];
     struct testnet_l1_command command;
     const bool has_image = node_asset_find(image, NODE_ASSET_IMAGE, "tandem-guest.elf");
-    if (t->validators < VALIDATORS_MIN)
-        return "a chain on L1 starts with four validators";
+    if (t->validators < VALIDATORS_MIN && t->profile != NODE_PROFILE_SINGLE)
+        return "a chain on L1 starts with four validators, or with --profile single";
     if (node_is_installed() && !(has_image && has_contracts()))
         return "the guest image or the compiled contracts are missing: install Tandem again";
     if (strcmp(l1, TESTNET_ANVIL) == 0 && !node_anvil_provide(progress, why))

@@ -57,7 +57,7 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *memory, *profile;
+        *memory, *profile, *chain_profile, *ordering;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -81,7 +81,12 @@ static int wanted(struct up *u)
 {
     uint32_t interval;
     struct testnet *t = &u->net;
-    if (!option(&t->validators, u->nodes, NODES_DEFAULT, 1, TESTNET_NODES_MAX) ||
+    if (u->chain_profile != NULL && !node_profile_parse(&t->profile, u->chain_profile))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--profile: single or none");
+    if (u->ordering != NULL && !node_ordering_parse(&t->ordering, u->ordering))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--ordering: tip or arrival");
+    const bool single = t->profile == NODE_PROFILE_SINGLE;
+    if (!option(&t->validators, u->nodes, single ? 1u : NODES_DEFAULT, 1, TESTNET_NODES_MAX) ||
         !option(&t->followers, u->followers, 0, 0, TESTNET_NODES_MAX - t->validators) ||
         !option(&t->spares, u->spares, 0, 0, TESTNET_NODES_MAX - t->validators - t->followers))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
@@ -91,7 +96,10 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
                              TESTNET_BASE_PORT_MAX);
-    if (!option(&interval, u->interval, 1000, 0, INTERVAL_MS_MAX))
+    if (single && u->interval != NULL)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
+                             "--profile single has no --block-interval");
+    if (!option(&interval, u->interval, single ? 0 : 1000, 0, INTERVAL_MS_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--block-interval: 0 to %u milliseconds", INTERVAL_MS_MAX);
     t->interval_ms = interval;
@@ -156,6 +164,14 @@ static int settle(struct up *u)
                              "%s holds a network with the L1 profile %s\nStart anew: --fresh; or "
                              "in another folder: --dir",
                              old.dir, testnet_profile(old.l1_profile)->name);
+    if ((u->chain_profile != NULL && old.profile != u->net.profile) ||
+        (u->ordering != NULL && old.ordering != u->net.ordering))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
+                             "%s holds a network with another profile or ordering\nStart anew: "
+                             "--fresh; or in another folder: --dir",
+                             old.dir);
+    u->net.profile = old.profile;
+    u->net.ordering = old.ordering;
     u->net.l1_profile = old.l1_profile;
     u->net.validators = old.validators;
     u->net.followers = old.followers;
@@ -562,6 +578,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--dir", .value = &u->dir},
         {.name = "--base-port", .value = &u->base},
         {.name = "--block-interval", .value = &u->interval},
+        {.name = "--profile", .value = &u->chain_profile},
+        {.name = "--ordering", .value = &u->ordering},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
         {.name = "--epoch-length", .value = &u->epoch},
@@ -585,6 +603,8 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Ctrl-C.  A network\nthat the folder holds already goes on where it was; one of "
             "release 0.1 is upgraded.\n\n"
             "  -n N                 validators\n"
+            "  --profile single     one sequencer, with a block every 5 ms under load\n"
+            "  --ordering HOW       tip, or arrival: first come, first served\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"

@@ -94,6 +94,7 @@ static int run(struct command *c, FILE *err)
     int code = node_home_genesis(&c->cli, err, &c->genesis);
     if (code != NODE_EXIT_OK)
         return code;
+    node_profile_configure(&c->cli.config, &c->genesis);
     node_log_init(&c->log, &c->cli.config, node_log_sink_stream(err));
     node_home_archive_path(c->archive, &c->cli);
     node_cli_path(c->database, &c->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");

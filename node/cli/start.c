@@ -111,6 +111,7 @@ static int open_all(struct starting *s, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     s->has_genesis = true;
+    node_profile_configure(&s->cli.config, &s->genesis);
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED) && !s->genesis.development)
         return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "fault.enabled: this chain is not one for development\n"

@@ -49,6 +49,17 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "transactions held of one sender"),
     DURATION(MEMPOOL_IDLE_WAIT, "mempool", "idle_wait", "200ms", 0, SECOND,
              "at block interval 0: how long a leader waits for a transaction"),
+    CHOICE(MEMPOOL_ORDERING, "mempool", "ordering", "auto", "auto tip arrival",
+           "which transaction goes first; auto: as the genesis file says, else tip"),
+
+    DURATION(SEQUENCER_BLOCK_GAP, "sequencer", "block_gap", "0s", 0, SECOND,
+             "at block interval 0: least time between own blocks; 0s: the profile's, or none"),
+    INTEGER(SEQUENCER_GAS_PER_SECOND, "sequencer", "gas_per_second", "0", 0, TIB,
+            "at block interval 0: most gas ordered in a second; 0: the profile's, or no limit"),
+    OPTION(SEQUENCER_FOLLOWERS, "sequencer", "followers", ID, true, "", NULL, 0, 0,
+           "transport ids of nodes whose heads a sole sequencer checks before it signs"),
+    INTEGER(SEQUENCER_ACCEPT_HEAD, "sequencer", "accept_head", "0", 0, INT64_C(1) << 53,
+            "height from which a sole sequencer signs although its guard is older; 0: none"),
 
     SOCKET(RPC_HTTP, "rpc", "http", "127.0.0.1:8645", "JSON-RPC over HTTP"),
     SOCKET(RPC_WS, "rpc", "ws", "127.0.0.1:8646", "JSON-RPC over WebSocket"),
@@ -62,6 +73,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "names served besides localhost and IP addresses; \"*\": all"),
     INTEGER(RPC_MAX_BATCH_CALLS, "rpc", "max_batch_calls", "1000", 1, 100000,
             "calls in one batch request"),
+    DURATION(RPC_SYNC_TIMEOUT, "rpc", "sync_timeout", "20s", SECOND / 100, 60 * SECOND,
+             "wait of eth_sendRawTransactionSync where the call names none"),
 
     SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
     OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,

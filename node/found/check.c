@@ -77,7 +77,7 @@ int node_checked_print(const struct node_checked *c, FILE *err, const char *name
 bool node_genesis_is_draft(const struct node_genesis *g)
 {
     return g->validator_count <
-           (td_addr_is_zero(&g->deployer) ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN);
+           (td_addr_is_zero(&g->deployer) ? 1u : node_genesis_validators_min(g));
 }
 
 int node_genesis_deployable(const struct node_genesis *g, FILE *err, const char *name)
@@ -177,6 +177,10 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
     }
     fprintf(out, "chain      %s, id %" PRIu64 ", protocol version %" PRIu32 "%s\n", g->name,
             g->chain_id, g->version, g->development ? ", for development" : "");
+    if (g->profile == NODE_PROFILE_SINGLE)
+        fputs("profile    single: one sequencer, whose key alone is the quorum\n", out);
+    if (g->ordering == NODE_ORDERING_ARRIVAL)
+        fputs("ordering   arrival\n", out);
     td_addr_print(text, &g->contract);
     if (td_addr_is_zero(&g->contract))
         fputs("contract   none: this chain has no L1\n", out);

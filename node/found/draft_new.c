@@ -38,6 +38,7 @@ static const struct profile {
     uint64_t batch_ms_max;
 } PROFILES[] = {
     {"production", false, 3600, 60, 600, 600000},
+    {"single", false, 3600, 60, 600, 600000}, /* and node_profile_apply */
     {"testnet", false, 600, 30, 300, 300000},
     {"development", true, 64, 16, 64, 120000},
 };
@@ -93,7 +94,11 @@ static void apply_arguments(struct founding *f)
 {
     const struct node_draft *d = f->d;
     const bool l1_named = d->no_l1 || d->l1 != NULL;
-    const char *why;
+    const char *why, *given = word_for(d->cli, "profile");
+    const char *name = given != NULL ? given : d->profile;
+    enum node_profile profile;
+    if (name != NULL && node_profile_parse(&profile, name))
+        node_profile_apply(&f->g, profile);
     apply_flag(f, "--name", "name", d->name, "the chain's name");
     apply_flag(f, "--chain-id", "chainId", d->chain_id, "an EIP-155 id that no other chain has");
     apply_flag(f, "--fee-vault", "feeVault", d->fee_vault, "the address that receives base fees");
@@ -234,7 +239,8 @@ static int found(struct founding *f)
                              d->path);
     if (!apply_profile(f))
         return node_cli_fail(d->cli, d->err, NODE_EXIT_USAGE,
-                             "--profile is production, testnet or development, not \"%.40s\"",
+                             "--profile is single, production, testnet or development, "
+                             "not \"%.40s\"",
                              d->profile);
     apply_arguments(f);
     int code = d->l1 == NULL || d->no_l1 ? NODE_EXIT_OK : ask_chain_id(f);

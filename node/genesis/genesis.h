@@ -37,6 +37,7 @@
 #include "consensus/replica.h"
 #include "executor/genesis.h"
 #include "node/genesis/era.h"
+#include "node/genesis/profile.h"
 #include "node/genesis/report.h"
 #include "node/state/ledger.h"
 
@@ -73,7 +74,9 @@ struct node_genesis_account {
 struct node_genesis {
     uint32_t version; /* of the protocol at block 0: 1 or 2 */
     char name[64];
-    bool development; /* fault injection and published keys are allowed */
+    bool development;            /* fault injection and published keys are allowed */
+    enum node_profile profile;   /* a hint */
+    enum node_ordering ordering; /* a hint */
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
     struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */
@@ -139,6 +142,11 @@ const struct node_genesis_account *node_genesis_account(const struct node_genesi
                                                         const struct td_addr *addr);
 const struct node_genesis_validator *node_genesis_validator(const struct node_genesis *g,
                                                             const struct td_addr *addr);
+/* The fewest validators with which this chain may start on L1. */
+static inline uint32_t node_genesis_validators_min(const struct node_genesis *g)
+{
+    return g->profile == NODE_PROFILE_SINGLE ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN;
+}
 /* Whether it has host, port and transport id. */
 bool node_genesis_dialable(const struct node_genesis_validator *v);
 

@@ -223,6 +223,14 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
         top(&e, "name");
         string(&e, g->name);
     }
+    if (!canonical && g->profile == NODE_PROFILE_SINGLE) {
+        top(&e, "profile");
+        string(&e, "single");
+    }
+    if (!canonical && g->ordering == NODE_ORDERING_ARRIVAL) {
+        top(&e, "ordering");
+        string(&e, "arrival");
+    }
     top(&e, "l1");
     open(&e, "{");
     number(&e, "chainId", g->l1_chain_id);

@@ -155,6 +155,8 @@ void node_genesis_set(struct node_genesis *g, struct node_genesis_report *report
                       const char *text)
 {
     const size_t i = find(key), near = node_suggest(key, key_of, COUNT);
+    if (node_profile_set(g, report, key, text))
+        return;
     if (i == COUNT)
         node_genesis_refuse(report, TD_E_MALFORMED, "%.60s: unknown field%s%s%s", key,
                             near < COUNT ? "; did you mean " : "", near < COUNT ? key_of(near) : "",

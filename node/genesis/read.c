@@ -300,7 +300,7 @@ void node_read_genesis(struct node_reader *r, bool draft)
         "maxBlockTxs",       "maxBlockBytes", "gasLimit",    "nativeLimit",
         "txNativeMax",       "nativeTarget",  "dataTarget",  "nativePerGas",
         "gasPerPubdataByte", "baseFeeMin",    "baseFee",     "feeVault",
-        "development"};
+        "development",       "profile",       "ordering"};
     static const char *const L1_KEYS[] = {"chainId", "contract", "deployer"};
     static const char *const BATCH_KEYS[] = {"blocksMin", "blocksMax", "msMax", "nativeMax",
                                              "bytesMax"};
@@ -319,6 +319,9 @@ void node_read_genesis(struct node_reader *r, bool draft)
             read_section(r, "l1", L1_KEYS, COUNT(L1_KEYS));
         else if (i == BATCH)
             read_section(r, "batch", BATCH_KEYS, COUNT(BATCH_KEYS));
+        else if (i < COUNT(KEYS) && (strcmp(path, "profile") == 0 || strcmp(path, "ordering") == 0))
+            (void)(node_read_kind(r, path, NODE_TOKEN_STRING) &&
+                   node_profile_set(r->g, r->report, path, r->scan.text));
         else if (i < COUNT(KEYS))
             node_read_parameter(r, path);
     }

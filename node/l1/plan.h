@@ -82,6 +82,20 @@ struct node_l1_plan_input {
     struct node_l1_candidates candidates; /* they get the gift, too */
 };
 
+/* Whether the chain's registry is closed: its gatekeeper appoints and evicts the members. */
+static inline bool node_l1_is_closed(const struct node_genesis *g)
+{
+    return g->profile == NODE_PROFILE_SINGLE && g->version >= 2u;
+}
+
+/* A closed registry needs an owner, by default the account that governs. */
+static inline struct td_addr node_l1_gatekeeper(const struct node_l1_plan_input *in)
+{
+    return node_l1_is_closed(in->genesis) && td_addr_is_zero(&in->choices.gatekeeper)
+               ? in->governor
+               : in->choices.gatekeeper;
+}
+
 /* What a step does besides carrying its data: enough to price it before L1 can estimate it. */
 struct node_l1_work {
     uint32_t gas;        /* of running */

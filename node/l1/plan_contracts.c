@@ -49,18 +49,19 @@ struct td_addr plan_add_proxy(struct plan_maker *m, const char *name, const stru
 void plan_add_registry(struct plan_maker *m)
 {
     struct node_l1_addresses *at = &m->p->at;
+    const struct td_addr gatekeeper = node_l1_gatekeeper(m->in);
     plan_begin_contract(m, "Registry2", "Registry2");
     l1_abi_address(&m->w, &at->chain);
     l1_abi_address(&m->w, &at->timelock);
     l1_abi_address(&m->w, &at->previous_registry);
-    l1_abi_address(&m->w, &m->in->choices.gatekeeper);
+    l1_abi_address(&m->w, &gatekeeper);
     node_l1_put_wei(&m->w, &m->in->stake_unit);
     l1_abi_number(&m->w, m->in->genesis->validators_max);
     l1_abi_number(&m->w, m->delays.unbond);
     l1_abi_number(&m->w, m->delays.refill);
     l1_abi_number(&m->w, m->delays.older_set);
     l1_abi_number(&m->w, m->delays.absence);
-    l1_abi_number(&m->w, 0); /* not closed */
+    l1_abi_number(&m->w, node_l1_is_closed(m->in->genesis));
     at->registry = plan_end_creation(m, "registry", false, PLAN_STANDS_ALONE);
 }
 

@@ -182,8 +182,11 @@ static void print_owners(const struct quote *q, FILE *out)
         fprintf(out, "council    %s\n", address(a, &q->in->choices.council.members[i]));
     if (q->in->choices.council.count == 0)
         fputs("council    none\n", out);
-    if (!td_addr_is_zero(&q->in->choices.gatekeeper))
-        fprintf(out, "admission  %s  admits validators\n", address(a, &q->in->choices.gatekeeper));
+    const struct td_addr gatekeeper = node_l1_gatekeeper(q->in);
+    if (!td_addr_is_zero(&gatekeeper))
+        fprintf(out, "admission  %s  %s\n", address(a, &gatekeeper),
+                node_l1_is_closed(q->in->genesis) ? "appoints and evicts the sequencer"
+                                                  : "admits validators");
     for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++)
         fprintf(out, "validator  %s  stake of %s ETH, owned by %s\n", address(a, &set->v[i].addr),
                 ether(amount, stake_of(q, i)), address(b, &q->in->registrations[i].owner));

@@ -1,0 +1,28 @@
+/* A chain's profile and ordering: hints in the genesis file that choose the defaults of its nodes
+ * (docs/sequencer.md, docs/ordering.md).  Neither is in the canonical form or a rule of consensus.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+struct node_config;
+struct node_genesis;
+struct node_genesis_report;
+
+enum node_profile { NODE_PROFILE_NONE, NODE_PROFILE_SINGLE };
+enum node_ordering { NODE_ORDERING_TIP, NODE_ORDERING_ARRIVAL };
+
+/* "none" or "single"; "tip" or "arrival".  False for any other name, and *out stays. */
+bool node_profile_parse(enum node_profile *out, const char *name);
+bool node_ordering_parse(enum node_ordering *out, const char *name);
+
+/* Give a new chain the profile and its genesis parameters.  Explicit values come afterwards. */
+void node_profile_apply(struct node_genesis *g, enum node_profile profile);
+
+/* Set the key "profile" or "ordering" alone, or add a finding.  False: it is another key. */
+bool node_profile_set(struct node_genesis *g, struct node_genesis_report *report, const char *key,
+                      const char *text);
+
+/* Replace general defaults by this chain's.  A default that the file repeats counts as one, because
+ * `tandem init` writes them all; one from the environment or a flag stays. */
+void node_profile_configure(struct node_config *c, const struct node_genesis *g);
