@@ -3,21 +3,22 @@ pragma solidity 0.8.37;
 
 import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
-import {Counts, Credit, End} from "./ChainState.sol";
+import {Counts, End} from "./ChainState.sol";
 import {Chunks} from "./Chunks.sol";
 import {CommitLib} from "./CommitLib.sol";
 import {EraLib} from "./EraLib.sol";
 import {Batch, Genesis, IChain, Import, Rules, Status} from "./IChain.sol";
 import {Chunk, Delays, Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
+import {IChain3} from "./IChain3.sol";
 import {IChainBridge, IChainCouncil, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {Inbox} from "./Inbox.sol";
 import {MessageHub} from "./MessageHub.sol";
-import {ProofLib} from "./ProofLib.sol";
+import {Finality, ProofLib} from "./ProofLib.sol";
 import {VerifierHub} from "./VerifierHub.sol";
 import {Verifiers} from "./Verifiers.sol";
 
-/// @title One rollup on L1: see IChain and IChain2
+/// @title One rollup on L1: see IChain, IChain2 and IChain3
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is a timelock. This contract has the roles,
 /// the inbox and the views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
 ///
@@ -25,7 +26,7 @@ import {Verifiers} from "./Verifiers.sol";
 /// 2. A proof starts at a proven batch, never anywhere else.
 /// 3. What L1 knows of a batch is its hash; whoever proves or finalizes brings the batch along.
 /// 4. An open round belongs to the last proven batch: whatever changes that batch ends the round.
-contract Chain is Initializable, Inbox {
+contract Chain is Initializable, Inbox, IChain3 {
     /// Gas per second that buys a fifth of the default native target.
     uint64 private constant DEFAULT_INBOX_RATE = 30_000;
 
@@ -60,6 +61,11 @@ contract Chain is Initializable, Inbox {
         _state.starter = starter;
     }
 
+    /// @inheritdoc IChain3
+    function setCommittee(address[] calldata members) external {
+        CommitLib.setCommittee(_state, members, msg.sender == governor);
+    }
+
     /// @notice Begin.  Nodes compare what `Started` says with their genesis file.
     function start(Genesis calldata genesis, IRegistry registry_) external {
         startWith(genesis, registry_, Setup(1, DEFAULT_INBOX_RATE));
@@ -88,6 +94,17 @@ contract Chain is Initializable, Inbox {
         external
     {
         CommitLib.commitChunks(_state, _verifiers(), batch, signers, signatures, chunks);
+    }
+
+    /// @inheritdoc IChain3
+    function commitAttested(
+        Batch calldata batch,
+        uint256 signers,
+        bytes calldata signatures,
+        uint256 members,
+        bytes calldata attestations
+    ) external {
+        CommitLib.commitAttested(_state, _verifiers(), batch, signers, signatures, members, attestations);
     }
 
     /// @inheritdoc IChain2
@@ -119,9 +136,14 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain
     function finalize(Batch[] calldata batches, Import[][] calldata imports) external {
-        _state.requireRunning();
-        if (IChainCouncil(council).frozen()) revert CouncilFrozen();
-        ProofLib.finalize(_state, messageHub, _escapeFinality, batches, imports);
+        _finalize(batches, imports, false, msg.data[:0]);
+    }
+
+    /// @inheritdoc IChain3
+    function finalizeAttested(Batch[] calldata batches, Import[][] calldata imports, bytes calldata attestations)
+        external
+    {
+        _finalize(batches, imports, true, attestations);
     }
 
     // ---- faults
@@ -223,16 +245,17 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function proofOf(uint64 index) external view returns (Proof memory) {
-        if (index >= _state.ranges) revert UnknownProof();
-        (uint64 end, Credit storage credit) = (_state.range[index].end, _state.credits[index]);
-        uint64 time = _state.l1Time(_state.finalityTime(index, _escapeFinality));
-        bool finalized = end <= _state.counts.finalized;
-        return Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state);
+        _answer(ProofLib.proofOf(_state, _escapeFinality, index));
     }
 
     /// @inheritdoc IChain2
     function finalAt(uint64 number) external view returns (uint64) {
-        return ProofLib.finalAt(_state, _escapeFinality, number);
+        return ProofLib.finalAt(_state, _finality(), number);
+    }
+
+    /// @inheritdoc IChain3
+    function committee() external view returns (uint64, address[] memory) {
+        _answer(CommitLib.committee(_state));
     }
 
     // ---- views of validators
@@ -291,13 +314,12 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function currentEra() external view returns (Era memory) {
-        return eraOf(_state.era);
+        _answer(EraLib.eraOf(_state, _state.era));
     }
 
     /// @inheritdoc IChain2
-    function eraOf(uint64 number) public view returns (Era memory) {
-        if (number > _state.era) revert UnknownEra();
-        return _state.eras[number];
+    function eraOf(uint64 number) external view returns (Era memory) {
+        _answer(EraLib.eraOf(_state, number));
     }
 
     /// @inheritdoc IChain2
@@ -335,7 +357,7 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function rules() external view returns (Rules memory) {
-        return _state.rules;
+        _answer(EraLib.rulesOf(_state));
     }
 
     /// @inheritdoc IChain2
@@ -351,6 +373,24 @@ contract Chain is Initializable, Inbox {
     /// @inheritdoc IChain2
     function previousRegistry() external view returns (address) {
         return _state.previousRegistry;
+    }
+
+    function _finalize(Batch[] calldata batches, Import[][] calldata imports, bool attested, bytes calldata signatures)
+        private
+    {
+        ProofLib.finalize(_state, _finality(), batches, imports, attested, signatures);
+    }
+
+    /// End the call with an answer that a library has encoded. Decoding and encoding it again here would take more
+    /// code than EIP-170 leaves.
+    function _answer(bytes memory encoded) private pure {
+        assembly ("memory-safe") {
+            return(add(encoded, 32), mload(encoded))
+        }
+    }
+
+    function _finality() private view returns (Finality memory) {
+        return Finality(messageHub, IChainCouncil(council), _escapeFinality);
     }
 
     function _verifiers() private view returns (Verifiers memory) {

@@ -103,6 +103,9 @@ struct State {
     mapping(uint256 number => Era) eras;
     mapping(uint256 index => Credit) credits;
     mapping(bytes32 key => uint256) publishedAt;
+    // A validium.
+    address committeeCode;
+    uint64 committee; // its number; 0: the chain is a rollup
 }
 
 using ChainState for State global;

@@ -5,13 +5,15 @@ import {BatchLib} from "./BatchLib.sol";
 import {Certificates, Members} from "./Certificates.sol";
 import {ChainState, Counts, End, Signers, State} from "./ChainState.sol";
 import {Chunks} from "./Chunks.sol";
+import {Committees} from "./Committees.sol";
 import {Batch, IChain} from "./IChain.sol";
 import {Chunk, IChain2, Record} from "./IChain2.sol";
+import {IChain3} from "./IChain3.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {Verifiers} from "./Verifiers.sol";
 
 /// @title Chain's logic for certified batches, their data and their epochs
-/// @notice A linked library: it runs in Chain's storage. IChain and IChain2 describe the functions.
+/// @notice A linked library: it runs in Chain's storage. IChain, IChain2 and IChain3 describe the functions.
 library CommitLib {
     /// A batch takes this many requests before it may leave an overdue one.
     uint64 private constant FORCED_MAX = 64;
@@ -58,7 +60,38 @@ library CommitLib {
         if (daOn != batch.daOn) revert IChain.DaMismatch();
         emit IChain2.Recorded(batch.number, hash, records);
         _append(s, batch, hash);
-        _trackPrice(s);
+        _trackPrice(s, _bytePrice());
+    }
+
+    function commitAttested(
+        State storage s,
+        Verifiers calldata verifiers,
+        Batch calldata batch,
+        uint256 signers,
+        bytes calldata signatures,
+        uint256 members,
+        bytes calldata attestations
+    ) external {
+        _follow(s, verifiers, batch);
+        bytes32 hash = _certified(s, batch, signers, signatures);
+        Committees.requireAttested(s, hash, members, attestations);
+        emit IChain3.DataAttested(batch.number, hash, s.committee, members);
+        _append(s, batch, hash);
+        _trackPrice(s, 0);
+    }
+
+    function setCommittee(State storage s, address[] calldata members, bool byGovernor) external {
+        // The starter's role ends with the start, and from then on the mode is fixed.
+        if (s.chainId != 0 || msg.sender != s.starter) {
+            if (!byGovernor) revert IChain.Unauthorized();
+            if (s.committee == 0) revert IChain3.NotValidium();
+        }
+        Committees.set(s, members);
+    }
+
+    /// @notice The encoded answer of IChain3.committee.
+    function committee(State storage s) external view returns (bytes memory) {
+        return abi.encode(s.committee, Committees.list(s));
     }
 
     function publish(State storage s, Chunk[] calldata chunks) external {
@@ -120,14 +153,18 @@ library CommitLib {
         emit IChain.Committed(batch.number, hash, batch);
     }
 
-    /// Each commit moves the average an eighth of the way to L1's cheaper price for a byte. L2 hears of the
-    /// average when it is an eighth away from what L2 heard last.
-    function _trackPrice(State storage s) private {
-        uint256 sample = block.blobbasefee * BLOB_GAS * PRICE_SCALE / Chunks.BYTES_MAX;
+    /// L1's cheaper price for a byte, times PRICE_SCALE.
+    function _bytePrice() private view returns (uint256 sample) {
+        sample = block.blobbasefee * BLOB_GAS * PRICE_SCALE / Chunks.BYTES_MAX;
         uint256 asCalldata = block.basefee * CALLDATA_BYTE_GAS * PRICE_SCALE;
         if (asCalldata < sample) sample = asCalldata;
         if (sample > type(uint96).max) sample = type(uint96).max;
-        uint256 average = s.bytePrice == 0 ? sample : (7 * uint256(s.bytePrice) + sample) / 8;
+    }
+
+    /// Each commit moves the average an eighth of the way to what it paid for a byte. L2 hears of the average when
+    /// it is an eighth away from what L2 heard last. A rollup's average starts at its first price, a validium's at 0.
+    function _trackPrice(State storage s, uint256 sample) private {
+        uint256 average = s.bytePrice == 0 && s.committee == 0 ? sample : (7 * uint256(s.bytePrice) + sample) / 8;
         s.bytePrice = uint96(average);
         uint256 price = (average + PRICE_SCALE - 1) / PRICE_SCALE;
         uint256 announced = s.announcedPrice;

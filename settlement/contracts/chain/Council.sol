@@ -8,13 +8,14 @@ import {GenesisFiles} from "./GenesisFiles.sol";
 import {Batch, IChain} from "./IChain.sol";
 import {IChain2} from "./IChain2.sol";
 import {ICouncil} from "./ICouncil.sol";
+import {TeeFactor} from "./TeeFactor.sol";
 
 /// @title The security council of a deployment, and its table of batch versions
 /// @notice Twelve members, or none.  By themselves they can only freeze, for a limited time.
 ///
 ///     4 of 12                     freezeShort, once per cooldown
 ///     9 of 12                     freezeLong, once per cooldown; unfreeze
-///     9 of 12, sent by a proposer renew, faultFreeze, revertTo
+///     9 of 12, sent by a proposer renew, faultFreeze, revertTo, teeRevoke, teeOff
 ///     the governor (a timelock)   setMembers, setVersion
 ///
 /// Members sign an EIP-712 `Action`.  Each action that is carried out, and each change of members, uses up
@@ -27,7 +28,9 @@ contract Council is ICouncil {
         Unfreeze,
         Renew,
         FaultFreeze,
-        RevertTo
+        RevertTo,
+        TeeRevoke,
+        TeeOff
     }
 
     uint256 private constant MEMBERS = 12;
@@ -46,6 +49,8 @@ contract Council is ICouncil {
     uint32 public immutable cooldown;
     /// Where the genesis files of this deployment's chains are.  It is found from a chain's address through here.
     GenesisFiles public immutable genesisFiles = new GenesisFiles();
+    /// Of all chains of this deployment, which find it here.
+    TeeFactor public immutable teeFactor;
 
     /// The first second that is not frozen.
     uint64 public frozenUntil;
@@ -97,6 +102,7 @@ contract Council is ICouncil {
         uint64[] memory entries
     ) {
         (governor, shortFreeze, longFreeze, cooldown) = (governor_, shortFreeze_, longFreeze_, cooldown_);
+        teeFactor = new TeeFactor(governor_);
         _setMembers(members_);
         for (uint256 i = 0; i < versions_.length; ++i) {
             _setVersion(versions_[i], entries[i]);
@@ -154,6 +160,21 @@ contract Council is ICouncil {
     ) external onlyProposer {
         _act(Kind.RevertTo, address(chain), count, expiry, signers, signatures);
         chain.revertTo(count, last);
+    }
+
+    /// @notice End the admission of a TEE platform or measurement, and with it all keys that rest on it.
+    function teeRevoke(uint64 admission, uint64 expiry, uint256 signers, bytes calldata signatures)
+        external
+        onlyProposer
+    {
+        _act(Kind.TeeRevoke, address(0), admission, expiry, signers, signatures);
+        teeFactor.revoke(admission);
+    }
+
+    /// @notice Switch a chain's TEE factor off.
+    function teeOff(address chain, uint64 expiry, uint256 signers, bytes calldata signatures) external onlyProposer {
+        _act(Kind.TeeOff, chain, 0, expiry, signers, signatures);
+        teeFactor.setRequired(chain, false);
     }
 
     // ---- the governor

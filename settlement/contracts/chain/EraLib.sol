@@ -20,6 +20,8 @@ library EraLib {
         if (msg.sender != s.starter) revert IChain.Unauthorized();
         Rules calldata rules = genesis.rules;
         if (genesis.chainId == 0 || rules.epochLength == 0) revert IChain.BadGenesis();
+        // A committee checks chunks, which version 1 does not have.
+        if (s.committee != 0 && setup.version < ChainState.VERSION_2) revert IChain2.BadSetup();
         _configure(s, registry, setup);
         // Validators who took their stake and left must not sign.
         if (genesis.set < registry.oldestSet()) revert IChain.BadGenesis();
@@ -104,6 +106,17 @@ library EraLib {
         if (s.closed() && counts.finalized >= (s.escapeEnd == 0 ? counts.committed : s.escapeEnd)) return true;
         // What is final is not committed again, and everything else is signed by later sets.
         return s.finalEpoch < counts.epochs && s.signers[s.finalEpoch].set >= set;
+    }
+
+    /// @notice The encoded answer of IChain2.eraOf.
+    function eraOf(State storage s, uint64 number) external view returns (bytes memory) {
+        if (number > s.era) revert IChain2.UnknownEra();
+        return abi.encode(s.eras[number]);
+    }
+
+    /// @notice The encoded answer of IChain2.rules.
+    function rulesOf(State storage s) external view returns (bytes memory) {
+        return abi.encode(s.rules);
     }
 
     function epochEnd(State storage s, uint64 epoch) external view returns (uint64) {

@@ -192,6 +192,7 @@ interface IChain2 is IChain {
     function proofOf(uint64 index) external view returns (Proof memory);
 
     /// @notice L1 time from which a proven batch can be finalized, if no fault freeze intervenes; 0 if it is final.
+    /// While the TEE factor is on, this is the time for plain `finalize`; `proofOf` has the one with attestations.
     function finalAt(uint64 number) external view returns (uint64);
 
     /// @notice Version of the last proven batch, or of the genesis.

@@ -6,6 +6,12 @@ pragma solidity 0.8.37;
 interface IChainCouncil {
     function entryOf(uint64 version) external view returns (uint64);
     function frozen() external view returns (bool);
+    function teeFactor() external view returns (IChainTeeFactor);
+}
+
+interface IChainTeeFactor {
+    function required(address chain) external view returns (bool);
+    function requireAttested(bytes32 chainDigest, bytes32 batchHash, bytes32 r, bytes32 vs) external view;
 }
 
 interface IChainBridge {

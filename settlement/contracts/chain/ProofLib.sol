@@ -4,12 +4,21 @@ pragma solidity 0.8.37;
 import {BatchLib} from "./BatchLib.sol";
 import {Backlog, ChainState, Counts, Credit, End, Range, State} from "./ChainState.sol";
 import {Batch, IChain, Import} from "./IChain.sol";
-import {IChain2, Round} from "./IChain2.sol";
+import {IChain2, Proof, Round} from "./IChain2.sol";
+import {IChain3} from "./IChain3.sol";
+import {IChainCouncil, IChainTeeFactor} from "./IPeers.sol";
 import {MessageHub} from "./MessageHub.sol";
 import {Verifiers} from "./Verifiers.sol";
 
+/// What finalizing needs of Chain's constants.
+struct Finality {
+    MessageHub hub;
+    IChainCouncil council;
+    uint32 longDelay; // of an escape batch, and of a batch without attestation while the TEE factor is on
+}
+
 /// @title Chain's logic for proofs: accepting, contradicting, reverting and finalizing them
-/// @notice A linked library: it runs in Chain's storage. IChain and IChain2 describe the functions.
+/// @notice A linked library: it runs in Chain's storage. IChain, IChain2 and IChain3 describe the functions.
 library ProofLib {
     /// Root of the empty tree: nobody can have a use for it, and keeping it costs a third of `finalize`.
     bytes32 private constant NO_MESSAGES = 0x2733e50f526ec2fa19a22b31e8ed50f23cd1fdf94c9154ed3a7609a2f1ff981f;
@@ -206,13 +215,56 @@ library ProofLib {
 
     // ---- finalizing
 
+    /// @param attested the call is `finalizeAttested`; otherwise `attestations` is ignored
     function finalize(
         State storage s,
-        MessageHub hub,
-        uint32 escapeFinality,
+        Finality calldata f,
         Batch[] calldata batches,
-        Import[][] calldata imports
+        Import[][] calldata imports,
+        bool attested,
+        bytes calldata attestations
     ) external {
+        s.requireRunning();
+        if (f.council.frozen()) revert IChain2.CouncilFrozen();
+        if (attested) _checkAttestations(s, f.council.teeFactor(), batches, attestations);
+        _finalize(s, f, batches, imports, attested ? 0 : _unattestedDelay(f));
+    }
+
+    function _checkAttestations(
+        State storage s,
+        IChainTeeFactor factor,
+        Batch[] calldata batches,
+        bytes calldata attestations
+    ) private view {
+        if (attestations.length != 64 * batches.length) revert IChain3.AttestationCount();
+        // An attester executes from whatever state it is given. Only a flawed proof could hide a gap.
+        bytes32 state = s.finalState;
+        for (uint256 i = 0; i < batches.length; ++i) {
+            if (batches[i].preState != state) revert IChain3.PreStateMismatch(batches[i].number);
+            state = batches[i].postState;
+            bytes32 hash = BatchLib.hash(batches[i], s.chainId);
+            factor.requireAttested(s.chainDigest, hash, bytes32(attestations), bytes32(attestations[32:]));
+            attestations = attestations[64:];
+        }
+    }
+
+    /// The least time from a proof to plain `finalize`.
+    function _unattestedDelay(Finality calldata f) private view returns (uint32) {
+        return f.council.teeFactor().required(address(this)) ? f.longDelay : 0;
+    }
+
+    function _dueAt(State storage s, uint64 range, uint32 longDelay, uint32 least) private view returns (uint64) {
+        (uint64 usual, uint64 earliest) = (s.finalityTime(range, longDelay), s.range[range].time + least);
+        return usual > earliest ? usual : earliest;
+    }
+
+    function _finalize(
+        State storage s,
+        Finality calldata f,
+        Batch[] calldata batches,
+        Import[][] calldata imports,
+        uint32 least
+    ) private {
         Counts memory counts = s.counts;
         uint64 range = s.rangeFirst;
         if (batches.length == 0 || imports.length != batches.length) revert IChain.HeaderMismatch();
@@ -223,9 +275,9 @@ library ProofLib {
             if (number >= counts.proven) revert IChain.NotProven();
             if (batch.number != number || hash != s.hashes[number]) revert IChain.HeaderMismatch();
             while (s.range[range].end <= number) ++range;
-            if (s.clock() < s.finalityTime(range, escapeFinality)) revert IChain.DelayNotOver();
-            _checkImports(hub, batch.imports, imports[i]);
-            if (batch.messages != NO_MESSAGES) hub.publish(s.chainId, number, batch.messages);
+            if (s.clock() < _dueAt(s, range, f.longDelay, least)) revert IChain.DelayNotOver();
+            _checkImports(f.hub, batch.imports, imports[i]);
+            if (batch.messages != NO_MESSAGES) f.hub.publish(s.chainId, number, batch.messages);
             emit IChain.Finalized(number, hash, batch.postState, batch.messages);
         }
         Batch calldata last = batches[batches.length - 1];
@@ -248,16 +300,26 @@ library ProofLib {
         if (hash != wanted) revert IChain.UnknownImport();
     }
 
-    function finalAt(State storage s, uint32 escapeFinality, uint64 number) external view returns (uint64) {
+    /// @notice The encoded answer of IChain2.proofOf.
+    function proofOf(State storage s, uint32 longDelay, uint64 index) external view returns (bytes memory) {
+        if (index >= s.ranges) revert IChain2.UnknownProof();
+        (uint64 end, Credit storage credit) = (s.range[index].end, s.credits[index]);
+        uint64 time = s.l1Time(s.finalityTime(index, longDelay));
+        bool finalized = end <= s.counts.finalized;
+        return abi.encode(Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state));
+    }
+
+    function finalAt(State storage s, Finality calldata f, uint64 number) external view returns (uint64) {
         Counts memory counts = s.counts;
         if (number >= counts.proven) revert IChain.NotProven();
         if (number < counts.finalized) return 0;
         // Batches become final in order, so one behind an escape batch waits for it.
+        uint32 least = _unattestedDelay(f);
         uint64 latest = 0;
         uint64 end = 0;
         for (uint64 index = s.rangeFirst; end <= number; ++index) {
             end = s.range[index].end;
-            uint64 time = s.finalityTime(index, escapeFinality);
+            uint64 time = _dueAt(s, index, f.longDelay, least);
             if (end > counts.finalized && time > latest) latest = time;
         }
         return s.l1Time(latest);
