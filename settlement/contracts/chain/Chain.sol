@@ -4,7 +4,6 @@ pragma solidity 0.8.37;
 import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
 import {Counts, End} from "./ChainState.sol";
-import {Chunks} from "./Chunks.sol";
 import {CommitLib} from "./CommitLib.sol";
 import {EraLib} from "./EraLib.sol";
 import {Batch, Genesis, IChain, Import, Rules, Status} from "./IChain.sol";
@@ -20,7 +19,7 @@ import {Verifiers} from "./Verifiers.sol";
 
 /// @title One rollup on L1: see IChain, IChain2 and IChain3
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is a timelock. This contract has the roles,
-/// the inbox and the views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
+/// the inbox and most views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
 ///
 /// 1. finalized <= proven <= committed, and finalized never falls.
 /// 2. A proof starts at a proven batch, never anywhere else.
@@ -234,8 +233,8 @@ contract Chain is Initializable, Inbox, IChain3 {
     }
 
     /// @inheritdoc IChain2
-    function publishedUntil(Record calldata record) external view returns (uint256) {
-        return Chunks.publishedUntil(_state, record);
+    function publishedUntil(Record calldata) external view returns (uint256) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -244,8 +243,8 @@ contract Chain is Initializable, Inbox, IChain3 {
     }
 
     /// @inheritdoc IChain2
-    function proofOf(uint64 index) external view returns (Proof memory) {
-        _answer(ProofLib.proofOf(_state, _escapeFinality, index));
+    function proofOf(uint64) external view returns (Proof memory) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -255,7 +254,7 @@ contract Chain is Initializable, Inbox, IChain3 {
 
     /// @inheritdoc IChain3
     function committee() external view returns (uint64, address[] memory) {
-        _answer(CommitLib.committee(_state));
+        _answer();
     }
 
     // ---- views of validators
@@ -270,8 +269,8 @@ contract Chain is Initializable, Inbox, IChain3 {
     }
 
     /// @inheritdoc IChain2
-    function epochEnd(uint64 epoch) external view returns (uint64) {
-        return EraLib.epochEnd(_state, epoch);
+    function epochEnd(uint64) external view returns (uint64) {
+        _answer();
     }
 
     /// @inheritdoc IChain
@@ -304,7 +303,7 @@ contract Chain is Initializable, Inbox, IChain3 {
 
     /// @inheritdoc IChain2
     function round() external view returns (Round memory) {
-        return _state.round;
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -314,12 +313,12 @@ contract Chain is Initializable, Inbox, IChain3 {
 
     /// @inheritdoc IChain2
     function currentEra() external view returns (Era memory) {
-        _answer(EraLib.eraOf(_state, _state.era));
+        _answer();
     }
 
     /// @inheritdoc IChain2
-    function eraOf(uint64 number) external view returns (Era memory) {
-        _answer(EraLib.eraOf(_state, number));
+    function eraOf(uint64) external view returns (Era memory) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -335,12 +334,12 @@ contract Chain is Initializable, Inbox, IChain3 {
 
     /// @inheritdoc IChain2
     function overdueAt() external view returns (uint64) {
-        return _state.overdueAt(_state.proven.inboxTo, _overdueDelay);
+        _answer();
     }
 
     /// @inheritdoc IChain2
     function haltedAt() external view returns (uint64) {
-        return _state.l1Time(_state.proven.waiting + _haltDelay);
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -357,7 +356,7 @@ contract Chain is Initializable, Inbox, IChain3 {
 
     /// @inheritdoc IChain2
     function rules() external view returns (Rules memory) {
-        _answer(EraLib.rulesOf(_state));
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -381,9 +380,9 @@ contract Chain is Initializable, Inbox, IChain3 {
         ProofLib.finalize(_state, _finality(), batches, imports, attested, signatures);
     }
 
-    /// End the call with an answer that a library has encoded. Decoding and encoding it again here would take more
-    /// code than EIP-170 leaves.
-    function _answer(bytes memory encoded) private pure {
+    /// End the call with ChainViews' answer to it.
+    function _answer() private view {
+        bytes memory encoded = EraLib.answer(_state, delays(), msg.data);
         assembly ("memory-safe") {
             return(add(encoded, 32), mload(encoded))
         }

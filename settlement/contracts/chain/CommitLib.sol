@@ -89,11 +89,6 @@ library CommitLib {
         Committees.set(s, members);
     }
 
-    /// @notice The encoded answer of IChain3.committee.
-    function committee(State storage s) external view returns (bytes memory) {
-        return abi.encode(s.committee, Committees.list(s));
-    }
-
     function publish(State storage s, Chunk[] calldata chunks) external {
         Chunks.publish(s, chunks);
     }

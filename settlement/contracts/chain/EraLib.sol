@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 import {BatchLib} from "./BatchLib.sol";
 import {Certificates} from "./Certificates.sol";
 import {ChainState, Counts, State} from "./ChainState.sol";
+import {ChainViews} from "./ChainViews.sol";
 import {Batch, Genesis, IChain, Rules} from "./IChain.sol";
 import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
 import {IChainBridge, IChainPreviousRegistry, IChainRegistry} from "./IPeers.sol";
@@ -108,20 +109,8 @@ library EraLib {
         return s.finalEpoch < counts.epochs && s.signers[s.finalEpoch].set >= set;
     }
 
-    /// @notice The encoded answer of IChain2.eraOf.
-    function eraOf(State storage s, uint64 number) external view returns (bytes memory) {
-        if (number > s.era) revert IChain2.UnknownEra();
-        return abi.encode(s.eras[number]);
-    }
-
-    /// @notice The encoded answer of IChain2.rules.
-    function rulesOf(State storage s) external view returns (bytes memory) {
-        return abi.encode(s.rules);
-    }
-
-    function epochEnd(State storage s, uint64 epoch) external view returns (uint64) {
-        if (epoch < s.eras[s.era].firstEpoch) revert IChain.EpochNotOpen();
-        return s.epochEnd(epoch);
+    function answer(State storage s, Delays calldata delays, bytes calldata call) external view returns (bytes memory) {
+        return ChainViews.answer(s, delays, call);
     }
 
     /// Without epochs the old registry lets its founder register again, and in a full registry that displaces

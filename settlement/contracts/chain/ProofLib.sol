@@ -4,7 +4,7 @@ pragma solidity 0.8.37;
 import {BatchLib} from "./BatchLib.sol";
 import {Backlog, ChainState, Counts, Credit, End, Range, State} from "./ChainState.sol";
 import {Batch, IChain, Import} from "./IChain.sol";
-import {IChain2, Proof, Round} from "./IChain2.sol";
+import {IChain2, Round} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
 import {IChainCouncil, IChainTeeFactor} from "./IPeers.sol";
 import {MessageHub} from "./MessageHub.sol";
@@ -298,15 +298,6 @@ library ProofLib {
             hash = keccak256(abi.encode(hash, m));
         }
         if (hash != wanted) revert IChain.UnknownImport();
-    }
-
-    /// @notice The encoded answer of IChain2.proofOf.
-    function proofOf(State storage s, uint32 longDelay, uint64 index) external view returns (bytes memory) {
-        if (index >= s.ranges) revert IChain2.UnknownProof();
-        (uint64 end, Credit storage credit) = (s.range[index].end, s.credits[index]);
-        uint64 time = s.l1Time(s.finalityTime(index, longDelay));
-        bool finalized = end <= s.counts.finalized;
-        return abi.encode(Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state));
     }
 
     function finalAt(State storage s, Finality calldata f, uint64 number) external view returns (uint64) {
