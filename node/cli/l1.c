@@ -119,6 +119,8 @@ static const char OPTIONS[] =
     "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"
     "  --council LIST    twelve addresses with commas; none (the default); or development\n"
+    "  --data MODE       deploy: rollup (the default), or validium with\n"
+    "  --committee LIST  up to 16 addresses with commas; or development\n"
     "  --admission ADDR  deploy: validators join only when this account admits them\n"
     "  --inbox-rate GAS  of requests a second that pays no surcharge; else from the genesis\n"
     "  --back            pay the genesis balances into the bridge; until then no ether leaves\n"
@@ -189,6 +191,8 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--fund", .value = &c->gift},
         {.name = "--council", .value = &c->choices.council},
         {.name = "--admission", .value = &c->choices.admission},
+        {.name = "--data", .value = &c->choices.data},
+        {.name = "--committee", .value = &c->choices.committee},
         {.name = "--inbox-rate", .value = &c->choices.inbox_rate},
         {.name = "--back", .seen = &c->choices.back},
         {.name = "--test-token", .seen = &c->choices.test_token},

@@ -138,6 +138,15 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
          "address that this node's proofs pay; empty: the account of keystore"),
     TEXT(L1_BEACON, "l1", "beacon", "", "address of a beacon API, for reading blobs"),
 
+    TEXTS(DA_MEMBERS, "da", "members", "", "addresses of a validium's committee members"),
+    DURATION(DA_FALLBACK_AFTER, "da", "fallback_after", "2m", SECOND, HOUR,
+             "wait for the committee's signatures, then publish on L1"),
+    SOCKET(DA_LISTEN, "da", "listen", "127.0.0.1:8647", "for `tandem da serve`: JSON-RPC"),
+
+    SOCKET(TEE_ATTESTER, "tee", "attester", "", "the `tandem attest` that signs batches"),
+    SOCKET(TEE_LISTEN, "tee", "listen", "127.0.0.1:8648", "for `tandem attest`: HTTP"),
+    TEXTS(TEE_QUOTES, "tee", "quotes", "", "files with the certificates of admitted platforms"),
+
     INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
             "height from which this validator votes for protocol version 2; 0: never"),
 

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "node/l1/committee.h"
+#include "node/l1/tee.h"
 #include "settlement/client/revert.h"
 
 #define WORD L1_ABI_WORD
@@ -54,6 +56,10 @@ const char *node_l1_call_name(enum node_l1_call call)
 enum node_l1_call node_l1_call_of(const uint8_t selector[4])
 {
     enum node_l1_call call = 0;
+    if (selects(selector, NODE_L1_COMMIT_ATTESTED_SIGNATURE))
+        return NODE_L1_COMMIT;
+    if (selects(selector, NODE_L1_FINALIZE_ATTESTED_SIGNATURE))
+        return NODE_L1_FINALIZE;
     while (call < NODE_L1_CALLS && !selects(selector, CALLS[call].signature) &&
            (CALLS[call].newer == NULL || !selects(selector, CALLS[call].newer)))
         call++;

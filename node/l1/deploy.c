@@ -224,6 +224,9 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
                 "this chain\ndelays:\n",
           c->out);
     node_l1_delays_print(c->out, &delays);
+    if (choices->committee.count > 0)
+        fprintf(c->out, "a validium: its data stays with a committee of %u\n",
+                (unsigned)choices->committee.count);
     if (choices->council.count == 0)
         fputs("no council: nobody can freeze the chain without two contradicting proofs\n", c->out);
     if (node_l1_genesis_ether(&ether, c->genesis) && !td_wei_is_zero(&ether)) {

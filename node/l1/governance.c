@@ -162,6 +162,35 @@ static int read_members(struct node_l1_council *out, const struct node_cli *cli,
                          NODE_L1_COUNCIL_MEMBERS);
 }
 
+static int read_committee(struct node_l1_committee *out, const struct node_cli *cli, FILE *err,
+                          const struct node_l1_choice_flags *flags, const struct node_genesis *g)
+{
+    const bool validium = flags->data != NULL && strcmp(flags->data, "validium") == 0;
+    struct node_l1_committee published;
+    if (flags->data != NULL && !validium && strcmp(flags->data, "rollup") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data: rollup or validium");
+    if (validium != (flags->committee != NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--data validium and --committee LIST go together");
+    if (!validium)
+        return NODE_EXIT_OK;
+    if (g->version < 2)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "a validium needs a genesis of protocol version 2");
+    node_l1_dev_committee(&published);
+    *out = published;
+    const char *wrong = strcmp(flags->committee, "development") == 0
+                            ? NULL
+                            : node_l1_committee_parse(out, flags->committee);
+    for (uint32_t i = 0; wrong == NULL && i < out->count; i++)
+        if (node_genesis_exposed_on_l1(g, &out->members[i]) ||
+            (!g->development &&
+             node_l1_committee_index(&published, &out->members[i]) < published.count))
+            wrong = "a member's key is published, which is for development chains only";
+    return wrong == NULL ? NODE_EXIT_OK
+                         : node_cli_fail(cli, err, NODE_EXIT_USAGE, "--committee: %s", wrong);
+}
+
 int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli, FILE *err,
                          const struct node_l1_choice_flags *flags, const struct node_genesis *g)
 {
@@ -184,6 +213,8 @@ int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli
         node_l1_dev_council(&out->council);
     else if (flags->council != NULL && strcmp(flags->council, "none") != 0)
         code = read_members(&out->council, cli, err, flags->council, g);
+    if (code == NODE_EXIT_OK)
+        code = read_committee(&out->committee, cli, err, flags, g);
     if (code == NODE_EXIT_OK && flags->admission != NULL)
         code = node_cli_address(cli, err, "--admission", flags->admission, &out->gatekeeper);
     if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(g, &out->gatekeeper))

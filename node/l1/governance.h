@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "node/genesis/genesis.h"
+#include "node/l1/committee.h"
 
 #define NODE_L1_COUNCIL_MEMBERS 12u
 /* Gas a second that about twelve cores prove, and so one independent prover. */
@@ -51,7 +52,8 @@ void node_l1_dev_council(struct node_l1_council *out);
 /* What the operator chooses for a deployment or an upgrade. */
 struct node_l1_choices {
     struct node_l1_council council;
-    struct td_addr gatekeeper; /* admits validators; zero: joining is open */
+    struct node_l1_committee committee; /* no members: a rollup */
+    struct td_addr gatekeeper;          /* admits validators; zero: joining is open */
     uint64_t inbox_rate;
     bool back;       /* pay the genesis balances into the bridge */
     bool test_token; /* deploy one, held by the ten development accounts */
@@ -63,6 +65,8 @@ struct node_l1_choice_flags {
     const char *admission;  /* an address */
     const char *inbox_rate; /* a number */
     bool back, test_token;
+    const char *data;      /* "rollup" or "validium" */
+    const char *committee; /* "development", or addresses with commas between */
 };
 
 struct node_cli;

@@ -230,6 +230,19 @@ static void add_gifts(struct plan_maker *m)
     }
 }
 
+static void add_committee(struct plan_maker *m)
+{
+    const struct node_l1_committee *committee = &m->in->choices.committee;
+    if (committee->count == 0)
+        return;
+    plan_begin_call(m, "setCommittee(address[])");
+    l1_abi_number(&m->w, WORD);
+    node_l1_committee_put(&m->w, committee);
+    plan_end_call(
+        m, "name the committee", (struct l1_call){.to = m->p->at.chain}, true,
+        (struct node_l1_work){25000 + 1500 * committee->count, 1, 1, 61 * committee->count});
+}
+
 /* Genesis of IChain.sol and Setup of IChain2.sol.  Batches of version 1 need not bring their data,
  * which may be more than a transaction takes. */
 static void add_start(struct plan_maker *m)
@@ -282,6 +295,7 @@ enum td_error node_l1_plan_init(struct node_l1_plan *out, const struct node_l1_p
         add_validators(&m);
         if (!td_wei_is_zero(&in->gift))
             add_gifts(&m);
+        add_committee(&m);
         add_start(&m);
     }
     return plan_finish(&m);

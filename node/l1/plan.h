@@ -26,9 +26,9 @@
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
 #define NODE_L1_PAGES_MAX 6u /* settlement/contracts/Program.sol */
-/* Seventeen contracts and ten calls beside pages and parts; a registration and a gift for each
+/* Seventeen contracts and eleven calls beside pages and parts; a registration and a gift for each
  * validator, a gift for each candidate. */
-#define NODE_L1_STEPS_MAX (27u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX)
+#define NODE_L1_STEPS_MAX (28u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */

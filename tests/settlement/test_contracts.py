@@ -28,7 +28,7 @@ UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
-             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards"]
+             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor"]
 RELEASE = L1 / "release-0.1"
 CODE_BYTES_MAX = 24576  # EIP-170
 QUICK = ["quick-fibonacci", "quick-walk", "quick-circuit", "absent-fibonacci", "absent-hops"]
