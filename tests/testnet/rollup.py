@@ -23,6 +23,7 @@ FORGE = find_program(ROOT / "node_modules", "forge")
 ETHER = 10**18
 NO_TOKEN = "0x" + "00" * 20
 PATIENCE_S = 300
+PROVE_GAS = 2_000_000
 # Places in testnet.json's "services" (testnet/network.h).
 PROVER, SETTLE = 2, 5
 # Its own L1 finalizes a block after so many more.
@@ -296,4 +297,6 @@ class Rollup(contextlib.ExitStack):
         parent, last = (list(ask(self.l2, "tandem_getBatch", hex(number)).values())[:20]
                         for number in (max(status["proven"] - 1, 0), status["committed"] - 1))
         function = selector(f"proveFrom(uint64,{BATCH_TYPE},{BATCH_TYPE},address)")
-        account.send(self.l1, self.chain, function + encode(status["proven"], *parent, *last, account.address))
+        # Its gas depends on the block that takes it, so an estimate can fall short.
+        account.send(self.l1, "--gas-limit", PROVE_GAS, self.chain,
+                     function + encode(status["proven"], *parent, *last, account.address))
