@@ -4,7 +4,11 @@
 //
 // That compiler is WebAssembly, and nearly all its time goes into the IR pipeline and the optimizer. So the requested
 // files are divided among threads, and a test file with the line `// solc: unoptimized` skips both, which is about
-// ten times faster. Every thread gets all sources, so a contract's code does not depend on the division.
+// ten times faster.
+//
+// The optimizer's result depends on the numbers of the syntax tree's nodes, and so on every file in the compiler's
+// input, imported or not. Each optimized file is therefore compiled with only what it imports. Its code is then the
+// same in a full and an incremental build, which `tandem l1 verify` and CREATE2 addresses rely on.
 import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
@@ -16,7 +20,7 @@ const BYTES_PER_THREAD = 100_000;
 
 const load = async () => (await import("solc")).default;
 
-// One compiler input for each part of the requested files.
+// For each thread, its compiler inputs.
 function divide(input) {
   const selection = input.settings.outputSelection;
   const wanted = (file) => selection[file] ?? selection["*"] ?? {};
@@ -25,8 +29,9 @@ function divide(input) {
   const unoptimized = files.filter((file) => file.startsWith("tests/") && UNOPTIMIZED.test(text(file)));
   const optimized = files.filter((file) => !unoptimized.includes(file));
   const part = (names, changes) => {
+    const sources = Object.fromEntries(names.map((file) => [file, input.sources[file]]));
     const outputSelection = Object.fromEntries(names.map((file) => [file, wanted(file)]));
-    return { ...input, settings: { ...input.settings, ...changes, outputSelection } };
+    return { ...input, sources, settings: { ...input.settings, ...changes, outputSelection } };
   };
   // Libraries and interfaces cost little, whatever their length.
   const size = (file) => (file.startsWith("node_modules/") ? 0 : text(file).length);
@@ -34,37 +39,53 @@ function divide(input) {
   const count = Math.max(1, Math.min(THREADS_MAX, availableParallelism(), Math.ceil(bytes / BYTES_PER_THREAD)));
   optimized.sort((a, b) => size(b) - size(a));
   const shares = Array.from({ length: count }, (_, i) => optimized.filter((_, k) => k % count === i));
-  const parts = shares.filter((names) => names.length > 0).map((names) => part(names, {}));
-  if (unoptimized.length > 0) parts.push(part(unoptimized, { viaIR: false, optimizer: { enabled: false } }));
-  return parts.length > 0 ? parts : [input];
+  const threads = shares.filter((names) => names.length > 0).map((names) => names.map((file) => part([file], {})));
+  if (unoptimized.length > 0) threads.push([part(unoptimized, { viaIR: false, optimizer: { enabled: false } })]);
+  return threads.length > 0 ? threads : [[input]];
 }
 
-function compileInThread(input) {
+function compileInThread(inputs, sources) {
   return new Promise((resolve, reject) => {
-    new Worker(new URL(import.meta.url), { workerData: JSON.stringify(input) })
-      .once("message", (output) => resolve(JSON.parse(output)))
+    new Worker(new URL(import.meta.url), { workerData: { inputs, sources } })
+      .once("message", (outputs) => resolve(outputs.map((output) => JSON.parse(output))))
       .once("error", reject);
   });
 }
 
-// Every part reports the messages of the analysis, and names every source.
-function merge(outputs) {
+// An output numbers its own files. This gives its source maps the numbers of the whole input.
+function renumber(output, names) {
+  const ids = new Map(Object.entries(output.sources ?? {}).map(([file, { id }]) => [`${id}`, names.indexOf(file)]));
+  const entry = (text) => text.replace(/^([^:]*:[^:]*:)(\d+)/, (_, place, id) => place + (ids.get(id) ?? -1));
+  for (const { evm } of Object.values(output.contracts ?? {}).flatMap(Object.values)) {
+    for (const code of [evm?.bytecode, evm?.deployedBytecode].filter((code) => code?.sourceMap)) {
+      code.sourceMap = code.sourceMap.split(";").map(entry).join(";");
+    }
+  }
+}
+
+// Outputs repeat the messages about the files that they share.
+function merge(outputs, names) {
   const errors = new Map(outputs.flatMap((output) => output.errors ?? []).map((e) => [JSON.stringify(e), e]));
   const merged = { errors: [...errors.values()], contracts: {}, sources: {} };
   for (const output of outputs) {
+    renumber(output, names);
     Object.assign(merged.contracts, output.contracts);
     for (const [file, source] of Object.entries(output.sources ?? {})) {
-      merged.sources[file] = { ...merged.sources[file], ...source };
+      merged.sources[file] = { ...merged.sources[file], ...source, id: names.indexOf(file) };
     }
   }
   return merged;
 }
 
 if (!isMainThread) {
-  parentPort.postMessage((await load()).compile(workerData));
+  const solc = await load();
+  const { inputs, sources } = workerData;
+  const read = (file) => (file in sources ? { contents: sources[file].content } : { error: "not in the input" });
+  parentPort.postMessage(inputs.map((input) => solc.compile(JSON.stringify(input), { import: read })));
 } else if (process.argv.includes("--version")) {
   console.log(`solc, from npm\nVersion: ${(await load()).version()}`);
 } else {
-  const parts = divide(JSON.parse(readFileSync(0, "utf8")));
-  process.stdout.write(JSON.stringify(merge(await Promise.all(parts.map(compileInThread)))));
+  const input = JSON.parse(readFileSync(0, "utf8"));
+  const outputs = await Promise.all(divide(input).map((inputs) => compileInThread(inputs, input.sources)));
+  process.stdout.write(JSON.stringify(merge(outputs.flat(), Object.keys(input.sources).sort())));
 }

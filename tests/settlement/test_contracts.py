@@ -106,6 +106,17 @@ class Contracts(unittest.TestCase):
         done = run(find_program(MODULES, "forge"), "fmt", "--check")
         self.assertEqual(done.returncode, 0, done.stdout)
 
+    def test_a_file_that_is_not_imported_changes_nothing(self):
+        """The optimizer's choices depend on the ids of the syntax tree, which a storage layout shows."""
+        def compiled(*others):
+            sources = {name: {"content": "contract C { uint256 public x; }"} for name in ("b.sol", *others)}
+            wanted = {"outputSelection": {"*": {"*": ["storageLayout"]}}}
+            done = subprocess.run([ROOT / "tools/solc.mjs", "--standard-json"], text=True, capture_output=True,
+                                  input=json.dumps({"language": "Solidity", "sources": sources, "settings": wanted}))
+            return json.loads(done.stdout)["contracts"]["b.sol"]
+
+        self.assertEqual(compiled("a.sol"), compiled())
+
     def test_formats(self):
         done = run(pathlib.Path(VECTORS).with_name("l1_formats"), L1 / "formats.json")
         self.assertEqual(done.returncode, 0, done.stderr)
