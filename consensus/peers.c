@@ -242,6 +242,8 @@ void bft_start_try(struct bft_replica *r)
     }
     if (r->detached)
         return;
+    if (r->cfg.sole_waits && !r->current && r->set_cur->v[r->self].stake >= r->set_cur->quorum)
+        return; /* [P-10.9] */
     struct bft_bitmap who = {{0}};
     bool fresh = r->final_height == r->cfg.genesis.height;
     for (uint32_t i = 0; i < r->peer_high; i++) {

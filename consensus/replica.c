@@ -556,6 +556,9 @@ static enum bft_verdict dispatch(struct bft_replica *r, const struct bft_event *
         r->ready = ev->u.ready;
         r->stepping_vote = true;
         break;
+    case BFT_EV_CURRENT:
+        r->current = true;
+        break;
     case BFT_EV_SIGNER:
         bft_on_signer(r, ev->u.guard);
         break;

@@ -45,8 +45,9 @@ struct bft_config {
                                        last one's members (networks without an L1)  [P-8.1] */
     uint32_t schedule_count;        /* >= 1: [0] is the genesis set */
     bool has_l1;                    /* false: origin stays zero, its age is not checked */
-    uint64_t epoch_length;          /* heights per epoch, >= 64 */
-    uint32_t validators_max;        /* <= BFT_SIGNERS_MAX */
+    bool sole_waits; /* a member that is a quorum by itself starts after EV_CURRENT  [P-10.9] */
+    uint64_t epoch_length;   /* heights per epoch, >= 64 */
+    uint32_t validators_max; /* <= BFT_SIGNERS_MAX */
     uint32_t payload_bytes_max;
     uint32_t txs_max;
     uint32_t batch_blocks_min; /* a leader may end a batch from here on  [P-9.5] */
@@ -135,6 +136,7 @@ enum bft_event_kind {
     BFT_EV_READY,     /* this node's readiness for a protocol version changed */
     BFT_EV_SIGNER,    /* a remote signer was gained or lost; no SIGN before it is answered any more
                          [P-10.8] */
+    BFT_EV_CURRENT,   /* nobody outside the set knows more of this key than this node  [P-10.9] */
 };
 
 /* [P-16.3] Raises to versions up to `version` get this node's vote, in blocks from `from_height`

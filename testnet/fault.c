@@ -364,8 +364,8 @@ bool testnet_disk_word(const char *text)
 
 bool testnet_byz_word(const char *text)
 {
-    static const char *const words[] = {"equivocate", "withhold", "bad-root",
-                                        "bad-qc",     "amnesia",  "twin"};
+    static const char *const words[] = {"equivocate", "withhold", "bad-root", "bad-qc",
+                                        "amnesia",    "twin",     "reorder"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
         if (strcmp(text, words[i]) == 0)
             return true;

@@ -66,6 +66,9 @@ static struct node_chain *make(const struct node_chain_options *options)
     c->ledger.params = options->genesis->params;
     c->recoverer = (struct exec_recoverer){c, node_chain_recovered};
     c->ledger.recoverer = &c->recoverer;
+    /* In parts a commitment costs more, which pays only where blocks follow each other at once. */
+    if (c->genesis->block_interval_ms == 0 && (c->committer = node_committer_new()) != NULL)
+        c->ledger.kzg = (struct exec_kzg){c->committer, node_committer_hash};
     return c;
 }
 
@@ -75,6 +78,7 @@ void node_chain_close(struct node_chain *c)
         return;
     node_recovered_free(&c->recovered);
     node_key_cache_free(&c->known);
+    node_committer_free(c->committer);
     node_paranoid_free(c->paranoid);
     node_past_free(&c->past);
     node_state_close(c->state);

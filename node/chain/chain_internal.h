@@ -7,6 +7,7 @@
 #include "base/host/pool.h"
 #include "node/batch/closed.h"
 #include "node/chain/chain.h"
+#include "node/chain/committer.h"
 #include "node/chain/record.h"
 
 /* A question that was asked, and its answer. */
@@ -85,11 +86,12 @@ struct node_chain {
     struct node_recovered recovered;
     struct node_key_cache known;
     struct exec_recoverer recoverer;
-    struct node_paranoid *paranoid; /* NULL: each block runs once */
-    const char *archive;            /* as in the options */
-    bool runs;                      /* each block is collected as a run */
-    char differs[160];              /* what its second run said; empty: nothing */
-    char why[240];                  /* of the exec thread's last error */
+    struct node_committer *committer; /* NULL: closing blocks hash whole chunks */
+    struct node_paranoid *paranoid;   /* NULL: each block runs once */
+    const char *archive;              /* as in the options */
+    bool runs;                        /* each block is collected as a run */
+    char differs[160];                /* what its second run said; empty: nothing */
+    char why[240];                    /* of the exec thread's last error */
 };
 
 /* ---- a database without a state: errors as node_chain_open, whose text may be left empty */

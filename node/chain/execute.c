@@ -229,6 +229,9 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
         node_executed_free(out);
         return say(c, err, header->height, c->differs[0] != '\0' ? c->differs : text_of(err));
     }
+    if (c->committer != NULL)
+        node_committer_feed(c->committer,
+                            td_bytes_of(c->ledger.recent->chunk, c->ledger.batch.chunk_bytes));
     out->took_ns = td_clock_mono_ns(&clock) - begin;
     atomic_store_explicit(&c->executed, header->height, memory_order_release);
     return TD_OK;

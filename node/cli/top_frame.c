@@ -175,8 +175,9 @@ static void validators(struct frame *f, const json_t *s, unsigned most)
     char name[NAME_BYTES];
     line(f, PLAIN, "%s", "");
     line(f, stake < needed ? RED : BOLD,
-         "VALIDATORS  %" PRIu64 " of %" PRIu64 " online, stake %" PRIu64 ", needed %" PRIu64,
-         number(q, "online"), number(q, "count"), stake, needed);
+         "VALIDATORS  %" PRIu64 " of %" PRIu64 " online, stake %" PRIu64 ", needed %" PRIu64 "%s",
+         number(q, "online"), number(q, "count"), stake, needed,
+         json_is_true(json_object_get(q, "single_key")) ? ": the quorum is one key" : "");
     json_array_foreach(json_object_get(s, "validators"), i, v)
     {
         if (i + 1u == most && all > most) {

@@ -58,8 +58,6 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "at block interval 0: most gas ordered in a second; 0: the profile's, or no limit"),
     OPTION(SEQUENCER_FOLLOWERS, "sequencer", "followers", ID, true, "", NULL, 0, 0,
            "transport ids of nodes whose heads a sole sequencer checks before it signs"),
-    INTEGER(SEQUENCER_ACCEPT_HEAD, "sequencer", "accept_head", "0", 0, INT64_C(1) << 53,
-            "height from which a sole sequencer signs although its guard is older; 0: none"),
 
     SOCKET(RPC_HTTP, "rpc", "http", "127.0.0.1:8645", "JSON-RPC over HTTP"),
     SOCKET(RPC_WS, "rpc", "ws", "127.0.0.1:8646", "JSON-RPC over WebSocket"),

@@ -57,3 +57,38 @@ bool watch_era_news(void *ctx, struct node_l1_era_news *out)
     pthread_mutex_unlock(&w->mutex);
     return known;
 }
+
+void watch_committed_step(struct node_l1_watch *w)
+{
+    struct watch_era *e = &w->era;
+    struct node_l1_at at = {.rpc = w->config.rpc};
+    struct node_l1_status status = {0};
+    pthread_mutex_lock(&w->mutex);
+    const bool wanted = e->committed_wanted;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted || watch_now_ms(w) < e->committed_again_ms)
+        return;
+    e->committed_again_ms = watch_now_ms(w) + AGAIN_MS;
+    if (l1_rpc_head(at.rpc, L1_LATEST, &at.head) != TD_OK)
+        return;
+    const enum td_error err = node_l1_read_status(&at, &w->config.contract, &status);
+    pthread_mutex_lock(&w->mutex);
+    /* Not found: the contract is not deployed yet, unless the chain has seen it answer. */
+    if (err == TD_OK || (err == TD_E_NOTFOUND && w->chain_started == 0)) {
+        e->committed = err == TD_OK ? status.last_block : 0;
+        e->committed_known = true;
+        e->committed_wanted = false;
+    }
+    pthread_mutex_unlock(&w->mutex);
+}
+
+bool watch_committed(void *ctx, uint64_t *last_block)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    w->era.committed_wanted = true;
+    const bool known = w->era.committed_known;
+    *last_block = w->era.committed;
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}

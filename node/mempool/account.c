@@ -176,7 +176,7 @@ static void set_executable(struct node_mempool *m, struct mempool_entry *e, bool
 static void refresh(struct node_mempool *m, struct mempool_account *a)
 {
     struct exec_u256 sum = {{0}};
-    bool run = true, headed = false;
+    bool run = true, headed = false, behind_newcomer = false;
     a->next = a->nonce;
     a->overdrawn = false;
     m->heads[a->slot].entry = NULL;
@@ -186,13 +186,17 @@ static void refresh(struct node_mempool *m, struct mempool_account *a)
             struct exec_u256 with;
             bool over = exec_u256_add(&with, &sum, &e->cost) || a->overdrawn;
             bool paid = !over && exec_u256_cmp(&with, &a->balance) <= 0;
-            run = e->nonce == a->next && (e->holds > 0 || paid);
+            run = e->nonce == a->next &&
+                  (e->holds > 0 || (paid && node_mempool_covers(m, &e->fee_cap)));
             if (run) {
                 a->next++;
                 sum = with;
                 a->overdrawn = over;
             }
         }
+        behind_newcomer = behind_newcomer || e == m->arrival.newcomer;
+        if (m->options.by_arrival && e->nonce < a->next)
+            node_mempool_restamp(m, e, i == 0 ? NULL : a->tx[a->start + i - 1u], behind_newcomer);
         set_executable(m, e, e->nonce < a->next);
         if (!headed && e->executable && e->holds == 0) {
             set_head(m, a, i);
@@ -207,6 +211,8 @@ void node_mempool_account_extend(struct node_mempool *m, struct mempool_account 
 {
     a->next++;
     a->overdrawn = exec_u256_add(&a->run_cost, &a->run_cost, &e->cost) || a->overdrawn;
+    if (m->options.by_arrival)
+        node_mempool_restamp(m, e, a->count == 1 ? NULL : a->tx[a->start + a->count - 2u], true);
     set_executable(m, e, true);
     if (m->heads[a->slot].entry == NULL && e->holds == 0)
         set_head(m, a, a->count - 1u);

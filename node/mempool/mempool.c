@@ -4,6 +4,7 @@
 
 #include "base/core/assert.h"
 #include "executor/block/costs.h"
+#include "node/mempool/arrival.h"
 #include "node/mempool/mempool_internal.h"
 
 #define TTL_NS (UINT64_C(3) * 3600u * 1000000000u)
@@ -45,6 +46,8 @@ const char *node_mempool_text(enum node_mempool_verdict v)
         return "out of memory";
     case NODE_MEMPOOL_PAUSED:
         return "txpool is full: settlement on L1 is too far behind, try again later";
+    case NODE_MEMPOOL_FULL:
+        return "txpool is full";
     case NODE_MEMPOOL_GAS_CAP:
         return exec_tx_verdict_text(EXEC_TX_GAS_CAP);
     case NODE_MEMPOOL_SIZE:
@@ -133,6 +136,7 @@ struct adding {
     const struct exec_tx *tx;
     struct mempool_account *account; /* NULL: none of its transactions is here */
     struct mempool_entry *replaced;
+    uint64_t stamp; /* reserved; 0: none */
     uint64_t nonce; /* of the account */
     struct exec_u256 balance, cost;
     bool extends; /* right behind the run, and nothing beyond */
@@ -191,10 +195,11 @@ static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
     if (tx->nonce - a->nonce > m->options.per_account || tx->nonce == UINT64_MAX)
         return NODE_MEMPOOL_NONCE_FAR;
     const struct mempool_account *acc = a->account;
-    a->executable = tx->nonce <= (acc == NULL ? a->nonce : acc->next);
+    const bool covers = node_mempool_covers(m, &tx->fee_cap);
+    a->executable = covers && tx->nonce <= (acc == NULL ? a->nonce : acc->next);
     if (acc != NULL) {
         uint32_t at = node_mempool_account_position(acc, tx->nonce);
-        a->extends = at == acc->count && tx->nonce == acc->next;
+        a->extends = covers && at == acc->count && tx->nonce == acc->next;
         if (at < acc->count && acc->tx[acc->start + at]->nonce == tx->nonce)
             a->replaced = acc->tx[acc->start + at];
         else if (acc->count >= m->options.per_account)
@@ -251,12 +256,14 @@ static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
     if (!node_mempool_account_reserve(acc))
         return NODE_MEMPOOL_NOMEM;
     if (!node_mempool_make_room(m, &n))
-        return NODE_MEMPOOL_UNDERPRICED;
+        return m->options.by_arrival ? NODE_MEMPOOL_FULL : NODE_MEMPOOL_UNDERPRICED;
     if (a->replaced != NULL) {
         node_mempool_drop(m, a->replaced);
         m->stats.replaced++;
     }
-    e->arrival = ++m->arrivals;
+    e->arrival = a->stamp != 0 ? a->stamp : ++m->arrivals;
+    m->arrival.newcomer = e;
+    node_mempool_note_cap(m, &e->fee_cap);
     e->since_ns = m->now_ns;
     e->holds = node_mempool_mark_take(m, &e->hash);
     bool put = node_mempool_index_put(&m->by_hash, e);
@@ -305,9 +312,9 @@ static enum node_mempool_verdict within_caps(const struct node_mempool_options *
 }
 
 static enum node_mempool_verdict add(struct node_mempool *m, const struct exec_tx *tx,
-                                     struct td_bytes raw)
+                                     struct td_bytes raw, uint64_t stamp)
 {
-    struct adding a = {.tx = tx};
+    struct adding a = {.tx = tx, .stamp = stamp};
     if (node_mempool_index_find(&m->by_hash, tx->hash.b) != NULL)
         return NODE_MEMPOOL_KNOWN;
     enum node_mempool_verdict v = within_caps(&m->options, tx, raw);
@@ -322,15 +329,23 @@ static enum node_mempool_verdict add(struct node_mempool *m, const struct exec_t
     if (v != NODE_MEMPOOL_OK)
         free(e);
     node_mempool_flush(m, false, false);
+    m->arrival.newcomer = NULL;
     return v != NODE_MEMPOOL_OK || e->executable ? v : NODE_MEMPOOL_QUEUED;
 }
 
 enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct exec_tx *tx,
                                            struct td_bytes raw, uint64_t now_ns)
 {
+    return node_mempool_add_stamped(m, tx, raw, 0, now_ns);
+}
+
+enum node_mempool_verdict node_mempool_add_stamped(struct node_mempool *m, const struct exec_tx *tx,
+                                                   struct td_bytes raw, uint64_t stamp,
+                                                   uint64_t now_ns)
+{
     if (now_ns > m->now_ns)
         m->now_ns = now_ns;
-    enum node_mempool_verdict v = m->paused ? NODE_MEMPOOL_PAUSED : add(m, tx, raw);
+    enum node_mempool_verdict v = m->paused ? NODE_MEMPOOL_PAUSED : add(m, tx, raw, stamp);
     if (v > NODE_MEMPOOL_QUEUED)
         m->stats.refused[v]++;
     return v;
@@ -380,6 +395,7 @@ uint64_t node_mempool_nonce(const struct node_mempool *m, const struct td_addr *
     bool on = next > a->next; /* past what is known of the run */
     if (!on)
         next = a->next;
+    on = on || m->options.by_arrival; /* there, a low fee cap ends the run */
     for (uint32_t i = 0; i < a->count; i++) {
         const struct mempool_entry *e = a->tx[a->start + i];
         on = on || (e->nonce >= next && e->holds > 0);

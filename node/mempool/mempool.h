@@ -18,7 +18,8 @@
  * 4. What is in a block proposed and not yet executed is held: neither taken nor evicted nor
  *    replaced, and `pending` nonces count it.  Ordering runs up to 3 heights ahead of execution.
  * 5. One thread.  Accounts are asked of the caller's port, never cached beyond settle.
- * 6. Wei sums that overflow count as too much; nothing here asserts about transactions. */
+ * 6. Wei sums that overflow count as too much; nothing here asserts about transactions.
+ * 7. With options.by_arrival, the rules of arrival.h replace 1 and 3 where they differ. */
 #pragma once
 
 #include <stdbool.h>
@@ -43,6 +44,7 @@ struct node_mempool_options {
     uint64_t tx_native_max, native_per_gas; /* as in struct exec_prices; used with block_native */
     struct exec_u256 base_fee_min;          /* fee caps below it are refused */
     uint64_t ttl_ns; /* queued (not executable) ones are dropped after this; 0: 3 h */
+    bool by_arrival; /* order by arrival instead of by tip */
     void *accounts_self;
     /* At the newest executed block.  False: it cannot be read, and the outputs are untouched. */
     bool (*account)(void *self, const struct td_addr *addr, uint64_t *nonce,
@@ -66,6 +68,7 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_GAS_CAP,    /* version 2: gas limit above EXEC_TX_GAS_MAX */
     NODE_MEMPOOL_SIZE,       /* encoding or calldata above the version's cap, or the payload's */
     NODE_MEMPOOL_UNREADABLE, /* the sender's account cannot be read */
+    NODE_MEMPOOL_FULL,       /* by arrival: no room, whatever it pays */
     NODE_MEMPOOL_COUNT
 };
 /* geth's texts, which wallets match on; static, never NULL. */
@@ -147,6 +150,8 @@ struct node_mempool_want {
                         caller computes through `cost`; NULL: not bounded */
     uint64_t bytes;  /* sum of raw sizes and of the 4 bytes each that a payload puts in front */
     uint32_t count;
+    uint64_t gas_budget; /* not 0: nothing more is taken once this much gas is booked */
+    uint64_t now_ns;     /* by arrival: the time, for open reservations */
     void *cost_self;
     uint64_t (*cost)(void *self, uint64_t raw_bytes, uint64_t gas_limit);
 };

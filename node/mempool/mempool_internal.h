@@ -53,12 +53,15 @@ struct mempool_entry {
     struct td_addr sender;
     uint32_t raw_len, holds; /* holds: blocks under way that have it */
     bool executable, listed; /* listed: in the list of queued ones */
+    bool in_block,
+        skipped; /* for node_mempool_inversions: in the block at hand; in an earlier one */
     uint64_t nonce, gas_limit, intrinsic_gas, arrival;
     struct exec_u256 fee_cap, tip_cap, value;
     /* The rest. */
     struct exec_u256 cost, pays;
     struct mempool_account *account;
     uint64_t since_ns;   /* when it came, or became queued */
+    uint64_t ready_ns;   /* by arrival: when it became executable */
     uint32_t heap_index; /* in pay[]; MEMPOOL_NOWHERE: not there */
     struct mempool_entry *prev, *next;
     uint8_t raw[];
@@ -104,6 +107,21 @@ struct mempool_hold {
     uint32_t count;
 };
 
+/* Twice the requests that may wait for an RPC worker.  Beyond, the oldest holds nothing back. */
+#define MEMPOOL_RESERVATIONS_MAX 4096u
+struct mempool_reservation {
+    uint64_t first, since_ns;
+    bool open;
+};
+/* Of a pool that orders by arrival; else zero. */
+struct mempool_arrivals {
+    struct mempool_reservation ring[MEMPOOL_RESERVATIONS_MAX];
+    uint32_t oldest, count;
+    struct exec_u256 base_fee;
+    struct exec_u256 cap_below, cap_above; /* no fee cap lies between these; the base fee does */
+    const struct mempool_entry *newcomer;  /* while it is being added */
+};
+
 struct node_mempool {
     struct node_mempool_options options;
     bool paused;
@@ -119,6 +137,7 @@ struct node_mempool {
     struct mempool_hold holds[NODE_MEMPOOL_HOLDS_MAX]; /* oldest first */
     uint32_t hold_count;
     uint64_t now_ns, arrivals;
+    struct mempool_arrivals arrival;
     struct node_mempool_stats stats;
 };
 
@@ -163,6 +182,19 @@ struct mempool_newcomer {
 /* Evict what rule 1 of mempool.h allows until the newcomer fits; false: it cannot, and nothing
  * changed.  Accounts become dirty. */
 bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcomer *n);
+
+/* ---- arrival.c */
+
+/* The first stamp of the oldest open reservation; UINT64_MAX: there is none. */
+uint64_t node_mempool_barrier(const struct node_mempool *m, uint64_t now_ns);
+/* Whether a fee cap covers the base fee.  By tip, all do. */
+bool node_mempool_covers(const struct node_mempool *m, const struct exec_u256 *fee_cap);
+/* An entry with this fee cap is in the pool. */
+void node_mempool_note_cap(struct node_mempool *m, const struct exec_u256 *fee_cap);
+/* Rule 3 of arrival.h for an entry of the run, before it is marked executable.  `before`: its
+ * predecessor or NULL; `behind_newcomer`: it, or an entry before it, is being added. */
+void node_mempool_restamp(struct node_mempool *m, struct mempool_entry *e,
+                          const struct mempool_entry *before, bool behind_newcomer);
 
 /* ---- hold.c */
 

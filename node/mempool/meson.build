@@ -1,5 +1,5 @@
 # Transactions that wait for a block.
-node_mempool_lib = static_library('node_mempool', 'account.c', 'hold.c',
+node_mempool_lib = static_library('node_mempool', 'account.c', 'arrival.c', 'hold.c',
   'index.c', 'journal.c', 'mempool.c', 'order.c', 'take.c',
   include_directories: root, dependencies: [executor, base_host])
 node_mempool = declare_dependency(link_with: node_mempool_lib, include_directories: root,

@@ -215,8 +215,10 @@ bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcome
         count_victim(&r, n->replaced);
     if (fits(m, &r))
         return true;
+    if (m->options.by_arrival && !n->executable)
+        return false;
     struct mempool_entry *queued = choose_queued(m, n, &r);
-    if (n->executable)
+    if (n->executable && !m->options.by_arrival)
         choose_executable(m, n, &r);
     bool ok = fits(m, &r);
     put_back(m, r.spared);

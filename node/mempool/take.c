@@ -16,6 +16,8 @@ struct taking {
 static bool goes_first(const struct taking *t, const struct mempool_pick *a,
                        const struct mempool_pick *b)
 {
+    if (t->m->options.by_arrival)
+        return a->arrival < b->arrival;
     if (a->tip != b->tip)
         return a->tip > b->tip;
     if (a->tip == UINT64_MAX) { /* saturated, perhaps */
@@ -176,13 +178,19 @@ uint32_t node_mempool_take(const struct node_mempool *m, const struct node_mempo
                        .native = want->native,
                        .bytes = want->bytes};
     uint32_t taken = 0, misfits = 0;
+    const uint64_t barrier = node_mempool_barrier(m, want->now_ns);
     gather(&t);
     while (t.count > 0 && taken < want->count && t.gas >= TX_GAS_MIN && misfits < MISFITS_MAX) {
         struct mempool_pick top = m->picks[0];
         const struct mempool_entry *e = top.entry;
+        if (top.arrival >= barrier ||
+            (want->gas_budget != 0 && want->gas - t.gas >= want->gas_budget))
+            break;
         if (want->booking != NULL ? book(&t, e) : fit(&t, e)) {
             view(e, &out[taken++]);
             advance(&t, top);
+        } else if (m->options.by_arrival) {
+            break; /* else small ones could starve a large one */
         } else {
             misfits++;
             pop(&t);

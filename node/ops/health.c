@@ -132,6 +132,7 @@ void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out)
         out->stake_all += x->stake;
         out->stake += x->online ? x->stake : 0;
         out->count += x->online ? 1u : 0u;
+        out->single_key = out->single_key || x->stake >= v->quorum_stake;
         equal = equal && x->stake == v->validators[0].stake;
     }
     uint64_t each = v->validator_count > 0 ? v->validators[0].stake : 0;
@@ -217,6 +218,9 @@ bool node_ops_cause(const struct node_ops_view *v, char out[NODE_REASON_BYTES])
         (void)snprintf(
             out, NODE_REASON_BYTES,
             "this node only answers requests: its era is over, or it was rebuilt from L1");
+    else if (v->start_error != NULL)
+        (void)snprintf(out, NODE_REASON_BYTES, "the sequencer does not sign: %.150s",
+                       v->start_error);
     else if (v->head_age_ns < stopped_after(v))
         return false;
     else if (too_few(v, out))
@@ -248,6 +252,8 @@ static void consensus(const struct node_ops_view *v, struct node_component_healt
     uint64_t limit = stopped_after(v);
     if (v->core.mode == BFT_MODE_HALTED)
         say(h, NODE_NOT_READY, "halted: %s", halt_text(v->core.halt));
+    else if (v->start_error != NULL)
+        say(h, NODE_NOT_READY, "the sequencer does not sign: %.150s", v->start_error);
     else if (v->history_gone)
         say(h, NODE_NOT_READY,
             "every peer has pruned block %" PRIu64

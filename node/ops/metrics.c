@@ -1,6 +1,7 @@
 /* Prometheus text exposition format 0.0.4. */
 #include <inttypes.h>
 
+#include "base/core/hex.h"
 #include "node/ops/ops_internal.h"
 
 static void head(struct node_ops_text *t, const char *name, const char *type, const char *help)
@@ -131,6 +132,7 @@ static void network(struct node_ops_text *t, const struct node_ops_view *v)
     for (uint32_t i = 0; i < v->peer_count; i++)
         out += v->peers[i].outgoing ? 1u : 0u;
     one(t, "validators_online", "gauge", "Validators connected, this one included.", on.count);
+    one(t, "quorum_single_key", "gauge", "1: one key alone certifies blocks.", on.single_key);
     head(t, "quorum_margin", "gauge",
          "Stake online above what a quorum needs; below 0 blocks stop.");
     if (on.stake >= v->quorum_stake)
@@ -169,6 +171,7 @@ static const char *refusal_label(uint32_t verdict)
         [NODE_MEMPOOL_ACCOUNT_LIMIT] = "account_limit",
         [NODE_MEMPOOL_HELD] = "held",
         [NODE_MEMPOOL_PAUSED] = "l1_lag",
+        [NODE_MEMPOOL_FULL] = "full",
         [NODE_MEMPOOL_NOMEM] = "no_memory",
         [NODE_MEMPOOL_UNREADABLE] = "state_unreadable",
     };
@@ -188,6 +191,19 @@ static void transactions(struct node_ops_text *t, const struct node_ops_view *v)
              &(struct node_ops_counts){refused, n});
     histogram(t, "exec_seconds", "Execution of a block.", v->exec);
     one(t, "gas_used_total", "counter", "Gas of executed blocks.", v->gas_used);
+}
+
+static void inversions(struct node_ops_text *t, const struct node_ops_view *v)
+{
+    char leader[TD_ADDR_TEXT_BYTES];
+    if (!v->by_arrival || v->validator_count == 0)
+        return;
+    head(t, "order_inversions_total", "counter",
+         "Transactions that overtook one that had waited here for more than two deltas.");
+    for (uint32_t i = 0; i < v->validator_count; i++) {
+        td_addr_print(leader, &v->validators[i].addr);
+        sample(t, "order_inversions_total", "leader", leader, v->validators[i].order_inversions);
+    }
 }
 
 static void machine(struct node_ops_text *t, const struct node_ops_view *v)
@@ -334,6 +350,7 @@ void node_ops_metrics(struct node_ops_text *t, const struct node_ops_view *v)
     chain(t, v);
     network(t, v);
     transactions(t, v);
+    inversions(t, v);
     machine(t, v);
     rpc(t, v);
     if (v->settling != NULL)

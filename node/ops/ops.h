@@ -54,6 +54,7 @@ struct node_ops_validator {
     const char *name;                        /* NULL: unknown */
     uint64_t stake, last_vote_round, rtt_ns; /* rtt 0: not measured */
     uint64_t blocks_proposed, missed_slots;  /* its turns to lead since this node started */
+    uint64_t order_inversions;               /* transactions of its blocks that overtook others */
     uint32_t evidence;                       /* proofs that it signed against the rules */
     bool online, self;                       /* online: connected and heard of, or self */
 };
@@ -151,11 +152,13 @@ struct node_ops_view {
     uint32_t block_count;
 
     struct node_mempool_stats mempool;
+    bool by_arrival; /* the mempool's order */
     uint32_t mempool_max_txs;
     uint64_t mempool_max_bytes;
 
     const char *storage_error; /* NULL: none */
     const char *signer_error;  /* why this validator does not sign; NULL: it does, or is none */
+    const char *start_error;   /* why a sole sequencer does not sign yet; NULL: none */
     bool remote_signer, signer_attached;
     uint64_t signer_losses; /* attachments to the remote signer that ended */
     bool disk_known, clock_known;

@@ -17,6 +17,7 @@ struct node_ops_online {
     uint64_t stake, stake_all;
     uint32_t count, all;
     uint32_t needed; /* validators, when all stakes are equal; 0: they differ */
+    bool single_key; /* one validator is a quorum by itself */
 };
 void node_ops_online(const struct node_ops_view *v, struct node_ops_online *out);
 

@@ -23,8 +23,8 @@ static void validators(struct node_ops_text *t, const struct node_ops_view *v)
     node_ops_online(v, &on);
     node_ops_print(t,
                    ",\"quorum\":{\"online\":%" PRIu32 ",\"count\":%" PRIu32 ",\"stake\":%" PRIu64
-                   ",\"needed\":%" PRIu64 "},\"validators\":[",
-                   on.count, on.all, on.stake, v->quorum_stake);
+                   ",\"needed\":%" PRIu64 ",\"single_key\":%s},\"validators\":[",
+                   on.count, on.all, on.stake, v->quorum_stake, on.single_key ? "true" : "false");
     for (uint32_t i = 0; i < v->validator_count; i++) {
         const struct node_ops_validator *x = &v->validators[i];
         node_ops_print(t, "%s{\"address\":", i > 0 ? "," : "");
@@ -238,6 +238,7 @@ void node_ops_status(struct node_ops_text *t, const struct node_ops_view *v)
         ",\"held\":%" PRIu32 ",\"bytes\":%" PRIu64 ",\"max_txs\":%" PRIu32 "},",
         v->core.rounds_entered_qc, v->core.rounds_entered_tc, v->mempool.txs, v->mempool.executable,
         v->mempool.queued, v->mempool.held, v->mempool.bytes, v->mempool_max_txs);
+    node_ops_print(t, "\"ordering\":\"%s\",", v->by_arrival ? "arrival" : "tip");
     string(t, "cause", stopped ? cause : NULL);
     protocol(t, v);
     health(t, v);

@@ -123,4 +123,7 @@ struct node_shell_l1 {
     bool (*newest_set)(void *ctx, struct node_l1_newest *known);
     /* False: not read yet. */
     bool (*era)(void *ctx, struct node_l1_era_news *out);
+    /* The last block of the last committed batch in L1's latest block, final or not; 0 without one.
+     * Who asks has it read again.  False: not read yet.  May be NULL.  [P-10.9] */
+    bool (*committed)(void *ctx, uint64_t *last_block);
 };

@@ -48,12 +48,17 @@ struct node_rpc_backend {
     const struct node_shell_l1 *l1; /* [loop], but for op_deposit; NULL: none is read */
     const struct td_secp *secp;
     struct td_clock clock;
+    uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */
     struct node_rpc_heads (*heads)(void *self);
     /* [loop] */
     struct node_mempool *(*mempool)(void *self);
     /* [loop] Hand in a raw transaction that was decoded and recovered; gossips it when it is new.
      */
     enum node_mempool_verdict (*submit)(void *self, const struct exec_tx *tx, struct td_bytes raw);
+    /* [loop] The same under a reserved stamp (node/mempool/arrival.h).  NULL: the pool orders by
+     * tip. */
+    enum node_mempool_verdict (*submit_stamped)(void *self, const struct exec_tx *tx,
+                                                struct td_bytes raw, uint64_t stamp);
     /* [loop] */
     void (*status)(void *self, struct node_rpc_status *out);
     /* [loop] Fills out[cap], returns how many there are. */

@@ -8,6 +8,6 @@ node_rpc_lib = static_library('node_rpc',
   'methods_state.c', 'methods_tandem.c', 'methods_tx.c', 'methods_txpool.c', 'notify.c', 'params.c',
   'methods_request.c', 'methods_withdrawal.c',
   'prestate_trace.c', 'raw.c', 'recover.c', 'replay.c', 'revert.c', 'rpc.c', 'scan.c', 'simulator.c', 'stage.c',
-  'state.c', 'step_trace.c', 'text.c', 'wait.c', 'workers.c',
+  'state.c', 'stamps.c', 'step_trace.c', 'text.c', 'wait.c', 'workers.c',
   include_directories: root, dependencies: node_rpc_deps)
 node_rpc = declare_dependency(link_with: node_rpc_lib, include_directories: root, dependencies: node_rpc_deps)

@@ -78,6 +78,8 @@ static struct exec_u256 suggest_tip(struct node_rpc_call *c)
 {
     uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
     struct tip medians[TIP_BLOCKS];
+    if (c->rpc->backend.submit_stamped != NULL) /* in order of arrival a tip buys nothing */
+        return exec_u256_of(0);
     uint32_t found = 0;
     for (uint32_t i = 0; i < TIP_BLOCKS && latest > i && !c->done; i++) {
         struct td_arena_mark mark = td_arena_mark(&c->worker->arena);

@@ -125,6 +125,19 @@ static void put_standing(struct node_text *t, const struct node_shell_l1 *l1)
     node_text_close(t, '}');
 }
 
+/* Whether one key alone certifies blocks. */
+static bool has_single_key(const struct node_rpc_backend *b)
+{
+    struct node_rpc_validator list[BFT_SIGNERS_MAX];
+    const uint32_t count = b->validators(b->self, list, BFT_SIGNERS_MAX);
+    uint64_t total = 0, most = 0;
+    for (uint32_t i = 0; i < count && i < BFT_SIGNERS_MAX; i++) {
+        total += list[i].stake;
+        most = list[i].stake > most ? list[i].stake : most;
+    }
+    return most > 2u * total / 3u;
+}
+
 static void status(struct node_rpc_call *c)
 {
     const struct node_rpc_backend *b = &c->rpc->backend;
@@ -155,6 +168,8 @@ static void status(struct node_rpc_call *c)
     put_quantity(t, "in", s.peers.in);
     put_quantity(t, "out", s.peers.out);
     node_text_close(t, '}');
+    put_bool(t, "singleKeyQuorum", has_single_key(b));
+    put_name(t, "ordering", b->submit_stamped != NULL ? "arrival" : "tip");
     put_standing(t, b->l1);
     node_text_close(t, '}');
     node_rpc_answer(c);

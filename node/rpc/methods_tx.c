@@ -6,6 +6,7 @@
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
 #include "node/rpc/raw.h"
+#include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
 #define MS_NS UINT64_C(1000000)
@@ -116,20 +117,21 @@ static void send_prepare(struct node_rpc_call *c)
         read_raw(c);
 }
 
-static bool submit(struct node_rpc_call *c)
+/* `unready`: the code for a node that takes no transaction at present. */
+static bool submit(struct node_rpc_call *c, enum node_rpc_code unready)
 {
-    const struct node_rpc_backend *b = &c->rpc->backend;
     const struct send *s = c->keep;
-    enum node_mempool_verdict v = b->submit(b->self, &s->tx, s->raw);
+    enum node_mempool_verdict v = node_rpc_stamps_submit(c, &s->tx, s->raw);
+    const bool later = v == NODE_MEMPOOL_PAUSED || v == NODE_MEMPOOL_FULL;
     if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED)
-        node_rpc_fail(c, NODE_RPC_SERVER, "%s", node_mempool_text(v));
+        node_rpc_fail(c, later ? unready : NODE_RPC_SERVER, "%s", node_mempool_text(v));
     return !c->done;
 }
 
 static void send_loop(struct node_rpc_call *c)
 {
     const struct send *s = c->keep;
-    if (submit(c))
+    if (submit(c, NODE_RPC_SERVER))
         node_text_hex(&c->out, s->tx.hash.b, TD_HASH_BYTES);
     node_rpc_answer(c);
 }
@@ -170,6 +172,8 @@ static void sync_prepare(struct node_rpc_call *c)
     if (!node_rpc_params(c, 1, 2) ||
         (v != NULL && !json_is_number(v) && !node_rpc_param_u64(c, 1, &ms)))
         return;
+    if (ms == 0)
+        ms = c->rpc->backend.sync_timeout_ms;
     read_raw(c);
     if (!c->done)
         ((struct send *)c->keep)->timeout_ms = ms == 0            ? SYNC_DEFAULT_MS
@@ -186,7 +190,7 @@ static void sync_loop(struct node_rpc_call *c)
         node_rpc_fail(c, NODE_RPC_LIMIT,
                       "busy: %u calls wait for a block, use eth_sendRawTransaction",
                       NODE_RPC_WAITING_MAX);
-    if (c->done || !submit(c))
+    if (c->done || !submit(c, NODE_RPC_SYNC_UNREADY))
         return;
     uint64_t *kept = node_rpc_keep(c, sizeof *kept); /* the pool has the transaction now */
     if (kept == NULL)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/rpc/rpc_internal.h"
+#include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
 /* ---- methods */
@@ -159,8 +160,10 @@ static bool waits_on(const struct node_rpc_request *q)
 static void request_done(struct node_rpc_job *job, struct node_rpc *r)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
-    if (!q->finishing)
+    if (!q->finishing) {
         node_rpc_request_loop(q);
+        node_rpc_stamps_release(q);
+    }
     const bool more = q->finishing ? waits_on(q) : node_rpc_request_unfinished(q);
     q->finishing = true;
     if (more)
@@ -203,7 +206,9 @@ void node_rpc_request(void *port, struct node_http_request *http, enum node_http
         .conn = kind == NODE_HTTP_SOCKET_MESSAGE ? node_http_conn(http) : 0,
         .body = body,
         .after = r->requests};
+    node_rpc_stamps_reserve(q);
     if (!node_rpc_pool_add(&r->pool, &q->job, false)) {
+        node_rpc_stamps_release(q);
         free(q);
         refuse(http, 200, NODE_RPC_LIMIT, "busy: too many requests wait, try again");
         return;

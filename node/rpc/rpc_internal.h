@@ -46,6 +46,7 @@ enum node_rpc_code {
     NODE_RPC_LIMIT = -32005,
     NODE_RPC_PRUNED = 4444,    /* as geth answers; EIP-4444 */
     NODE_RPC_SYNC_TIMEOUT = 4, /* EIP-7966 */
+    NODE_RPC_SYNC_UNREADY = 5,
     /* eth_simulateV1 */
     NODE_RPC_SIM_TIMEOUT = -32016,
     NODE_RPC_SIM_NONCE_LOW = -38010,
@@ -129,6 +130,7 @@ struct node_rpc_request {
     uint64_t conn; /* of a WebSocket, otherwise 0 */
     bool gone;     /* that WebSocket closed */
     struct td_bytes body;
+    uint64_t stamp; /* of its first call (stamps.h); 0: none */
     bool finishing;
     bool parked;         /* it waits on the loop */
     struct event *timer; /* owned, or NULL */

@@ -22,6 +22,14 @@ static enum node_mempool_verdict submit(void *self, const struct exec_tx *tx, st
     return node_shell_submit(((struct run *)self)->shell, tx, raw);
 }
 
+static enum node_mempool_verdict submit_stamped(void *self, const struct exec_tx *tx,
+                                                struct td_bytes raw, uint64_t stamp)
+{
+    if (node_fault_censors(&tx->sender))
+        return NODE_MEMPOOL_OK;
+    return node_shell_submit_stamped(((struct run *)self)->shell, tx, raw, stamp);
+}
+
 static void status(void *self, struct node_rpc_status *out)
 {
     const struct run *r = self;
@@ -74,4 +82,7 @@ void run_backend(struct run *r)
                                            .submit = submit,
                                            .status = status,
                                            .validators = validators};
+    r->backend.submit_stamped = run_by_arrival(r) ? submit_stamped : NULL;
+    r->backend.sync_timeout_ms =
+        (uint64_t)node_config_number(r->o.config, NODE_OPT_RPC_SYNC_TIMEOUT) / 1000000u;
 }

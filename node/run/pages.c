@@ -75,6 +75,7 @@ static void fill_validators(const struct run *r, struct node_ops_view *v)
                                                           .stake = k->stake,
                                                           .blocks_proposed = k->slots.proposed,
                                                           .missed_slots = k->slots.missed,
+                                                          .order_inversions = k->slots.inversions,
                                                           .last_vote_round = k->last_vote_round,
                                                           .rtt_ns = k->rtt_ns,
                                                           .evidence = k->evidence,
@@ -222,6 +223,8 @@ static void fill(const struct run *r, struct node_ops_view *v)
         .storage_error = s->storage_error,
         .signer_error = s->view.mode == BFT_MODE_PASSIVE ? "signs nothing until the next epoch"
                                                          : s->signer_error,
+        .start_error = s->start_error,
+        .by_arrival = run_by_arrival(r),
         .remote_signer = s->remote_signer,
         .signer_attached = s->signer_error == NULL,
         .signer_losses = s->signer_losses,

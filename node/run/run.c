@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/core/hex.h"
 #include "base/host/secret.h"
 #include "node/codes.h"
 #include "node/exit_codes.h"
@@ -30,6 +31,27 @@ static void on_pending(void *ctx, const struct td_hash *hash)
     struct run *r = ctx;
     if (r->rpc != NULL)
         node_rpc_pending(r->rpc, hash);
+}
+
+bool run_by_arrival(const struct run *r)
+{
+    return strcmp(node_config_text(r->o.config, NODE_OPT_MEMPOOL_ORDERING), "arrival") == 0;
+}
+
+static void fill_sequencer(struct run *r, struct node_shell_options *o)
+{
+    const struct node_config *c = r->o.config;
+    o->mempool.by_arrival = run_by_arrival(r);
+    o->block_gap_ns = node_config_number(c, NODE_OPT_SEQUENCER_BLOCK_GAP);
+    o->gas_per_second = (uint64_t)node_config_number(c, NODE_OPT_SEQUENCER_GAS_PER_SECOND);
+    o->followers = r->followers;
+    o->follower_count = node_config_count(c, NODE_OPT_SEQUENCER_FOLLOWERS);
+    for (uint32_t i = 0; i < o->follower_count; i++) {
+        const char *id = node_config_item(c, NODE_OPT_SEQUENCER_FOLLOWERS, i)->text;
+        /* Checked when it was set. */
+        (void)!td_hex_decode_fixed(r->followers[i].id, sizeof r->followers[i].id, TD_HEX_EITHER, id,
+                                   strlen(id));
+    }
 }
 
 static int start_shell(struct run *r, FILE *err)
@@ -70,6 +92,7 @@ static int start_shell(struct run *r, FILE *err)
     o.mempool.max_txs = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_TXS);
     o.mempool.max_bytes = (uint64_t)node_config_number(c, NODE_OPT_MEMPOOL_MAX_BYTES);
     o.mempool.per_account = (uint32_t)node_config_number(c, NODE_OPT_MEMPOOL_PER_ACCOUNT);
+    fill_sequencer(r, &o);
     if (o.genesis->era.read_only) {
         o.net.peer_count = o.net.seed_count = 0;
         o.net.book_path = NULL;
@@ -305,6 +328,19 @@ static void claim_descriptors(struct run *r)
                                                 .field_count = 3});
 }
 
+/* By default libevent's timers go by a clock that ticks every few milliseconds. */
+static struct event_base *new_loop(const struct node_config *c)
+{
+    struct event_config *config = event_config_new();
+    if (config == NULL)
+        return NULL;
+    if (node_config_number(c, NODE_OPT_SEQUENCER_BLOCK_GAP) > 0)
+        event_config_set_flag(config, EVENT_BASE_FLAG_PRECISE_TIMER);
+    struct event_base *base = event_base_new_with_config(config);
+    event_config_free(config);
+    return base;
+}
+
 int node_run(const struct node_run_options *options, FILE *err)
 {
     struct run *r = calloc(1, sizeof *r);
@@ -315,7 +351,7 @@ int node_run(const struct node_run_options *options, FILE *err)
     r->clock = td_clock_system();
     r->started_ms = td_clock_wall_ms(&r->clock);
     claim_descriptors(r);
-    r->base = event_base_new();
+    r->base = new_loop(options->config);
     if (r->base == NULL) {
         fprintf(err, "tandem start: the system refuses descriptors\n");
         free(r);

@@ -22,6 +22,7 @@ struct run {
     struct node_rpc_port http_port, ws_port, dashboard_port;
     struct node_http *http, *ws, *ops;
     const char *rpc_hosts[NODE_OPTION_ITEMS_MAX], *ops_hosts[NODE_OPTION_ITEMS_MAX];
+    struct node_shell_follower followers[NODE_OPTION_ITEMS_MAX];
     int signal_seen;
     uint64_t started_ms;
     bool stopping, era_over;
@@ -42,6 +43,8 @@ uint32_t run_texts(const struct run *r, const char *out[NODE_OPTION_ITEMS_MAX],
 /* Carry the mempool over a restart.  Failures are logged and do not stop the node. */
 void run_mempool_save(struct run *r);
 void run_mempool_load(struct run *r);
+/* Whether the mempool orders by arrival. */
+bool run_by_arrival(const struct run *r);
 /* Fills r->backend. */
 void run_backend(struct run *r);
 /* The ops server: health, status, metrics, dashboard. */

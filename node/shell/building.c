@@ -7,7 +7,11 @@
 #include "executor/block/costs.h"
 #include "executor/inbox.h"
 #include "node/shell/gossip.h"
+#include "node/shell/pacing.h"
 #include "node/shell/pool.h"
+#ifdef TD_BYZ
+#include "node/shell/byz.h"
+#endif
 
 #define ENTRY_GAS_MIN 21000u
 
@@ -218,7 +222,8 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t v
     const struct exec_cursor cursor = cursor_expected(s, a, version, &plan.rates);
     plan.native_room = version == 1 ? native_room(params) : exec_native_threshold(&cursor);
     take_inbox(s, a, deposit_count, &plan, f);
-    if (!shell_l1_admits(s, deposit_count))
+    const uint64_t budget = rest_of(shell_pacer_budget(s), f->gas);
+    if (budget == 0 || !shell_l1_admits(s, deposit_count))
         return;
     struct node_mempool_want want = {.base_fee = cursor.base_fee,
                                      .booking = version == 1 ? NULL : &plan.rates.booking,
@@ -226,9 +231,14 @@ static void take_pool(struct node_shell *s, const struct ancestry *a, uint32_t v
                                      .native = rest_of(plan.native_room, f->native),
                                      .bytes = rest_of(g->payload_bytes_max, f->bytes),
                                      .count = g->txs_max - f->inbox,
+                                     .gas_budget = budget,
+                                     .now_ns = (uint64_t)shell_mono(s),
                                      .cost_self = &plan.costing,
                                      .cost = native_cost};
     uint32_t count = node_mempool_take(s->mempool, &want, s->taken);
+#ifdef TD_BYZ
+    byz_order(s->taken, count);
+#endif
     for (uint32_t i = 0; i < count; i++) {
         size_t more = s->taken[i].raw.len + 4u; /* framing */
         if (f->bytes + more > g->payload_bytes_max)
@@ -326,6 +336,7 @@ static void take(struct node_shell *s, const struct ancestry *a, uint32_t versio
     if (f.count == 0)
         return;
     shell_gossip_flush(s); /* voters assemble the payload from what they were sent */
+    shell_pacer_booked(s, f.gas);
     keep(s, &f, built);
 }
 
@@ -367,6 +378,11 @@ static bool make(struct node_shell *s, const struct bft_effect *fx, bool wait)
     return true;
 }
 
+bool shell_make_now(struct node_shell *s, const struct bft_effect *fx, bool wait)
+{
+    return make(s, fx, wait);
+}
+
 /* With the next block under way, a block's commit votes wait behind it for processors and disks.
  * Where rounds are short, both blocks are final sooner one after the other.  [P-17.5] */
 static bool follows_parent_closely(const struct node_shell *s, const struct bft_effect *fx)
@@ -399,7 +415,8 @@ static void make_or_wait(struct node_shell *s, const struct bft_effect *fx, bool
 
 void shell_make_payload(struct node_shell *s, const struct bft_effect *fx)
 {
-    make_or_wait(s, fx, true);
+    if (!shell_pacer_make(s, fx))
+        make_or_wait(s, fx, true);
 }
 
 void shell_make_tick(evutil_socket_t fd, short what, void *arg)

@@ -9,6 +9,7 @@
  * bad-root    another result in proposals, another state in attestations
  * bad-qc      proposals on a certificate with a forged signature, or with one too few
  * amnesia     starts without what its guard remembers, and forgets its lock at every timeout
+ * reorder     its blocks have their transactions in the order of their senders' addresses
  * twin        two processes with one key, both honest (twin.c)
  *
  * 1. It signs with its own key only, and past the sign guard.
@@ -25,6 +26,7 @@ enum byz_kind {
     BYZ_BAD_QC,
     BYZ_AMNESIA,
     BYZ_TWIN,
+    BYZ_REORDER,
 };
 
 /* BYZ_NONE for an unknown name. */
@@ -36,6 +38,8 @@ void byz_become(enum byz_kind kind);
 bool byz_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m);
 /* [loop] True: the core must not see it.  May change *m. */
 bool byz_receive(struct node_shell *s, struct bft_msg *m);
+/* [loop] May change the order of what a leader has taken from its pool. */
+void byz_order(struct node_mempool_tx *txs, uint32_t count);
 /* Whether to start as if the guard's file were empty. */
 bool byz_forgets(void);
 

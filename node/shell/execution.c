@@ -2,7 +2,9 @@
 #include <stdlib.h>
 
 #include "executor/block/costs.h"
+#include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
+#include "node/shell/pacing.h"
 #include "node/shell/pool.h"
 #include "node/shell/relaying.h"
 
@@ -89,6 +91,8 @@ static void executed(struct node_shell *s, const struct exec_job *e)
         shell_booking_note(&s->booking, x);
     remember(s, e);
     shell_pool_settle(s, &e->hash, e->hashes, e->header.tx_count, x);
+    node_mempool_set_base_fee(s->mempool, &x->base_fee_next, (uint64_t)shell_mono(s));
+    shell_pacer_executed(s, x);
     const uint32_t dropped = node_mempool_upgrade(s->mempool, bft_header_version(&e->header));
     if (dropped > 0)
         TD_LOG(s->o.log, TD_LOG_INFO, "mempool", "transactions dropped at the upgrade",
@@ -210,6 +214,7 @@ void shell_exec_next(struct node_shell *s)
     if (e->hashes != NULL)
         memcpy(e->hashes, p->hashes, p->count * sizeof *e->hashes);
     e->out = out;
+    shell_inversions_note(s, b, p);
     s->executing = true;
     node_thread_put(s->exec, &e->job);
 }
@@ -247,7 +252,8 @@ void shell_final(struct node_shell *s, const struct bft_effect *fx)
     uint64_t wall = td_clock_wall_ms(&s->o.clock);
     if (wall >= h->ts_ms && !s->view.syncing)
         node_histogram_observe(&s->stats.commit_latency, (wall - h->ts_ms) * 1000000u);
-    TD_LOG(s->o.log, TD_LOG_INFO, "consensus", "block final", TD_LOG_U64("h", h->height),
+    const enum td_log_level level = shell_pacer_logs(s) ? TD_LOG_INFO : TD_LOG_DEBUG;
+    TD_LOG(s->o.log, level, "consensus", "block final", TD_LOG_U64("h", h->height),
            TD_LOG_U64("round", h->round), TD_LOG_U64("txs", h->tx_count),
            TD_LOG_HASH("hash", &fx->u.block.hash),
            TD_LOG_I64("ms", (int64_t)wall - (int64_t)h->ts_ms));

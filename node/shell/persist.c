@@ -296,6 +296,8 @@ static void job_put(struct node_shell *s, struct shell_write *w)
 {
     bool due = w->kind == SHELL_WRITE_CHANGES;
     int64_t wait = due ? s->flushed_ns + SHELL_FLUSH_NS - shell_mono(s) : SHELL_FLUSH_NS;
+    if (due && s->pacer != NULL && s->o.block_gap_ns > 0)
+        wait = 0; /* the gap bounds the commits, and receipts wait for each */
     w->serial = ++s->chain_serial;
     w->job.next = NULL;
     *s->write_end = &w->job;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "node/shell/sole.h"
 #include "node/signer/history.h"
 
 #define WARN_EVERY_NS INT64_C(60000000000)
@@ -214,6 +215,7 @@ static void on_attached(void *ctx, const struct node_signer_answer *answer)
         r->trouble = NULL;
         TD_LOG(s->o.log, TD_LOG_INFO, "signer", "remote signer attached",
                TD_LOG_STR("host", s->o.remote->signer.host), TD_LOG_ADDR("validator", &s->self));
+        shell_sole_attached(s, &guard);
         tell_core(s, &guard);
     }
 }

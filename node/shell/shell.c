@@ -6,12 +6,15 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "node/chain/oldest.h"
+#include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
 #include "node/shell/gossip.h"
+#include "node/shell/pacing.h"
 #include "node/shell/prune.h"
 #include "node/shell/relaying.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot.h"
+#include "node/shell/sole.h"
 
 _Static_assert(P2P_PEERS_MAX <= BFT_PEERS_MAX, "every connection has a place in the core");
 
@@ -397,6 +400,8 @@ static bool make_pool(struct node_shell *s, struct node_shell_error *e)
     m.accounts_self = s;
     m.account = account;
     s->mempool = node_mempool_new(&m);
+    if (s->mempool != NULL)
+        node_mempool_set_base_fee(s->mempool, &node_chain_cursor(s->chain)->base_fee, 0);
     return s->mempool != NULL || fail(e, NODE_EXIT_INTERNAL, "no memory for the mempool");
 }
 
@@ -464,6 +469,7 @@ static void configure(struct node_shell *s)
                                             .genesis_hash = s->config.genesis_hash,
                                             .validators_max = s->config.validators_max};
     shell_era_configure(s);
+    s->config.sole_waits = true;
 }
 
 static void begin(struct node_shell *s)
@@ -473,6 +479,7 @@ static void begin(struct node_shell *s)
     bft_view_get(s->replica, &s->view);
     s->final_version = s->view.version;
     shell_step(s, &ev);
+    shell_sole_look(s);
     shell_upgrade_look(s);
     shell_exec_next(s);
     if (s->l1_timer != NULL)
@@ -500,6 +507,8 @@ struct node_shell *node_shell_new(const struct node_shell_options *options,
         listen_peers(s, error) &&
         (shell_snapshots_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot keep snapshots")) &&
         (shell_absence_new(s) || fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
+        ((shell_pacer_new(s) && shell_sole_new(s)) ||
+         fail(error, NODE_EXIT_INTERNAL, "no memory to start with")) &&
         (shell_prune_new(s) || fail(error, NODE_EXIT_INTERNAL, "cannot start pruning"))) {
         begin(s);
         return s;
@@ -544,6 +553,8 @@ void node_shell_free(struct node_shell *s)
     shell_redo_free(s);
     shell_relay_free(s);
     shell_absence_free(s);
+    shell_pacer_free(s);
+    shell_sole_free(s);
     shell_gossip_free(s);
     while (s->local_first != NULL) {
         struct shell_local *l = s->local_first;
@@ -625,6 +636,7 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
     else if (shell_disk_behind(s))
         out->storage_error = "the disk is too slow for the chain; the node waits for it";
     shell_remote_status(s, out);
+    out->start_error = shell_sole_obstacle(s);
     out->payloads_held = s->payloads.count;
     out->highest_known = s->final; /* what connected peers claim: a liar's word goes with it */
     for (uint32_t i = 0; i < BFT_PEERS_MAX; i++)

@@ -65,6 +65,10 @@ struct node_shell_source {
     void (*settle)(void *ctx, const struct td_hash *block);
 };
 
+struct node_shell_follower {
+    uint8_t id[32]; /* its transport key */
+};
+
 struct node_shell_options {
     struct event_base *base; /* borrowed, as all below */
     const struct node_genesis *genesis;
@@ -84,7 +88,11 @@ struct node_shell_options {
     /* Where blocks follow each other at once (block interval 0), how long a leader whose pool is
      * empty waits for a transaction; at most the genesis' delta, so that nobody's timer fires. */
     int64_t idle_wait_ns;
-    const struct node_shell_source *source; /* NULL: the pool */
+    const struct node_shell_source *source;      /* NULL: the pool */
+    int64_t block_gap_ns;                        /* these two: pacing.h; 0: no limit */
+    uint64_t gas_per_second;                     /* at most 2^40 */
+    const struct node_shell_follower *followers; /* these two: sole.h */
+    uint32_t follower_count;
     /* A snapshot for new nodes about every so many blocks; and who has fewer of them and is twice
      * as many behind fetches one.  0: neither. */
     uint64_t snapshot_blocks;
@@ -140,6 +148,10 @@ uint64_t node_shell_oldest(const struct node_shell *s);
 enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct exec_tx *tx,
                                             struct td_bytes raw);
 
+/* [loop] The same under a stamp that was reserved (node/mempool/arrival.h). */
+enum node_mempool_verdict node_shell_submit_stamped(struct node_shell *s, const struct exec_tx *tx,
+                                                    struct td_bytes raw, uint64_t stamp);
+
 /* [loop] Native units of the blocks above height `proven`, which never falls.  Reads a bounded
  * number of blocks a call: after a start, a long backlog takes several calls to be counted whole.
  */
@@ -182,6 +194,7 @@ struct node_shell_status {
     bool history_gone;      /* no peer has the next block any more */
     bool remote_signer;
     const char *signer_error; /* why the remote signer does not serve this node; NULL: it does */
+    const char *start_error;  /* why a sole sequencer does not sign yet (sole.h); NULL: none */
     uint64_t signer_losses;   /* attachments that ended */
     uint64_t missed_leader_slots; /* own, by rounds that timed out */
     struct node_histogram commit_latency, exec_seconds, fsync_seconds;
@@ -193,6 +206,7 @@ void node_shell_status(const struct node_shell *s, struct node_shell_status *out
 /* A validator's turns to lead, in the blocks that became final since the start of this node. */
 struct node_shell_slots {
     uint64_t proposed, missed;
+    uint64_t inversions; /* transactions of its blocks that overtook others  [P-17.7] */
 };
 
 struct node_shell_validator {

@@ -155,6 +155,7 @@ struct shell_peer {
     uint64_t serial; /* of the connection: answers to a gone one are dropped */
     struct td_addr addr;
     uint64_t final_height;
+    bool has_status;           /* it has told that height */
     uint32_t serving;          /* requests of it under way */
     uint32_t asked;            /* questions to it for payloads and transactions, unanswered */
     int64_t served, served_ns; /* bytes answered, less what time has forgiven since */
@@ -360,6 +361,8 @@ struct node_shell {
 
     struct shell_absence *absence; /* absence.c; NULL: this node evicts nobody */
     struct shell_mend mend;
+    struct shell_pacer *pacer;         /* pacing.h; NULL: none */
+    struct shell_sole *sole;           /* sole.h; NULL: this node has no key */
     struct shell_snapshots *snapshots; /* node/shell/snapshot.h; NULL: none are made or fetched */
     struct shell_relay *relay;         /* relaying.c */
     bool relay_mute;                   /* tests: a validator that passes no shard on */
@@ -589,6 +592,11 @@ void shell_slots_note(struct node_shell *s, const struct bft_header *h);
 void shell_slots_move(struct node_shell *s, const struct bft_set *left,
                       const struct bft_set *entered);
 
+/* ---- inversions.c */
+/* Final block b is executed next; `p`: its payload, or NULL. */
+void shell_inversions_note(struct node_shell *s, const struct shell_block *b,
+                           const struct shell_payload *p);
+
 /* ---- booking.c */
 void shell_booking_note(struct shell_booking *k, const struct node_executed *x);
 struct shell_rates shell_booking_rates(const struct shell_booking *k);
@@ -607,6 +615,8 @@ void shell_make_payload(struct node_shell *s, const struct bft_effect *fx);
 void shell_make_tick(evutil_socket_t fd, short what, void *arg);
 /* An entry has come, or a block has become final. */
 void shell_make_wake(struct node_shell *s, enum shell_late what);
+/* Make it at once.  False: it would be empty, and `wait` says to put it off. */
+bool shell_make_now(struct node_shell *s, const struct bft_effect *fx, bool wait);
 /* Native units that any block of version 1 has for its entries. */
 uint64_t shell_block_native(const struct exec_chain *chain);
 

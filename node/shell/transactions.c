@@ -14,7 +14,9 @@
 
 #include "base/host/keccak_batch.h"
 #include "executor/call.h"
+#include "node/mempool/arrival.h"
 #include "node/shell/gossip.h"
+#include "node/shell/pacing.h"
 
 struct tx_item {
     struct td_bytes raw; /* in the job's frame */
@@ -32,8 +34,9 @@ struct tx_job {
     uint64_t serial;
     uint8_t *frame;
     size_t len;
-    void *memory; /* the lists of all items */
-    bool known;   /* a validator sent it, and to everybody else, too */
+    void *memory;   /* the lists of all items */
+    bool known;     /* a validator sent it, and to everybody else, too */
+    uint64_t stamp; /* of the first item; 0: the pool orders by tip */
     uint32_t count;
     struct tx_item items[];
 };
@@ -156,9 +159,10 @@ void shell_tx_again(struct node_shell *s)
 
 /* `known`: to everybody, so that nothing is left to do. */
 static enum node_mempool_verdict add(struct node_shell *s, uint32_t from, bool known,
-                                     const struct exec_tx *tx, struct td_bytes raw)
+                                     const struct exec_tx *tx, struct td_bytes raw, uint64_t stamp)
 {
-    enum node_mempool_verdict v = node_mempool_add(s->mempool, tx, raw, (uint64_t)shell_mono(s));
+    enum node_mempool_verdict v =
+        node_mempool_add_stamped(s->mempool, tx, raw, stamp, (uint64_t)shell_mono(s));
     if (v != NODE_MEMPOOL_OK && v != NODE_MEMPOOL_QUEUED)
         return v;
     shell_tx_arrived(s, &tx->hash, raw);
@@ -167,6 +171,7 @@ static enum node_mempool_verdict add(struct node_shell *s, uint32_t from, bool k
         remember(s, &tx->hash);
     }
     shell_make_wake(s, SHELL_LATE_ENTRIES);
+    shell_pacer_wake(s);
     if (s->o.on_pending != NULL)
         s->o.on_pending(s->o.ctx, &tx->hash);
     return v;
@@ -175,7 +180,13 @@ static enum node_mempool_verdict add(struct node_shell *s, uint32_t from, bool k
 enum node_mempool_verdict node_shell_submit(struct node_shell *s, const struct exec_tx *tx,
                                             struct td_bytes raw)
 {
-    return add(s, P2P_NO_PEER, false, tx, raw);
+    return add(s, P2P_NO_PEER, false, tx, raw, 0);
+}
+
+enum node_mempool_verdict node_shell_submit_stamped(struct node_shell *s, const struct exec_tx *tx,
+                                                    struct td_bytes raw, uint64_t stamp)
+{
+    return add(s, P2P_NO_PEER, false, tx, raw, stamp);
 }
 
 void node_shell_announce(struct node_shell *s, struct td_bytes raw)
@@ -209,10 +220,12 @@ static void tx_done(struct node_job *job)
         if (item->good && item->funds != NODE_MEMPOOL_OK)
             node_mempool_count_refused(s->mempool, item->funds);
         else if (item->good)
-            add(s, there ? t->peer : P2P_NO_PEER, t->known, &item->tx, item->raw);
+            add(s, there ? t->peer : P2P_NO_PEER, t->known, &item->tx, item->raw,
+                t->stamp == 0 ? 0 : t->stamp + i);
         else if (item->hostile && there)
             p2p_penalize(s->net, t->peer, 10, "invalid transaction");
     }
+    node_mempool_admitted(s->mempool, t->stamp);
     tx_drop(job);
 }
 
@@ -269,6 +282,7 @@ static void recover_later(struct node_shell *s, uint32_t peer, uint8_t *frame, s
     t->frame = frame;
     t->len = len;
     t->count = count;
+    t->stamp = node_mempool_reserve(s->mempool, count, (uint64_t)shell_mono(s));
     for (uint32_t i = 0; i < count; i++) {
         t->items[i].raw = raws[i];
         t->items[i].hash = hashes[i];

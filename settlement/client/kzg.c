@@ -11,7 +11,7 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 
-#define COEFFICIENT_BYTES 31u
+#define COEFFICIENT_BYTES L1_KZG_COEFFICIENT_BYTES
 #define ELEMENTS ((size_t)FIELD_ELEMENTS_PER_BLOB)
 #define G2_SETUP_BYTES (UINT64_C(65) * 96)
 #define VERSIONED_HASH_KZG 1u
@@ -179,6 +179,37 @@ enum td_error l1_kzg_open(struct l1_chunk_record *record, struct l1_kzg_opening 
                           struct td_bytes chunk)
 {
     return describe(record, &out->commitment, &out->proof, chunk);
+}
+
+enum td_error l1_kzg_sum_add(struct l1_kzg_sum *sum, struct td_bytes more)
+{
+    const size_t first = sum->bytes / COEFFICIENT_BYTES;
+    struct polynomial p;
+    g1_t part, total;
+    _Static_assert(sizeof total == sizeof sum->point, "a point of blst");
+    if (sum->bytes % COEFFICIENT_BYTES != 0 || more.len > L1_CHUNK_BYTES - sum->bytes)
+        return TD_E_RANGE;
+    enum td_error err = polynomial_of(&p, more, 0);
+    if (err == TD_OK)
+        err = error_of(g1_lincomb_fast(&part, monomial_setup(first + p.count) + first,
+                                       p.coefficients, p.count));
+    free(p.coefficients);
+    if (err != TD_OK)
+        return err;
+    memcpy(&total, sum->point, sizeof total); /* zero is the identity */
+    blst_p1_add_or_double(&total, &total, &part);
+    memcpy(sum->point, &total, sizeof total);
+    sum->bytes += more.len;
+    return TD_OK;
+}
+
+void l1_kzg_sum_versioned_hash(struct td_hash *out, const struct l1_kzg_sum *sum)
+{
+    struct l1_kzg_point commitment;
+    g1_t total;
+    memcpy(&total, sum->point, sizeof total);
+    blst_p1_compress(commitment.b, &total);
+    versioned_hash_of(out, &commitment);
 }
 
 /* ---- blobs */

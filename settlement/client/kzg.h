@@ -17,6 +17,7 @@
 #include "base/core/types.h"
 
 #define L1_CHUNK_BYTES 126976u /* 4,096 coefficients */
+#define L1_KZG_COEFFICIENT_BYTES 31u
 #define L1_BLOB_BYTES 131072u
 #define L1_KZG_POINT_BYTES 48u
 #define L1_KZG_CELLS 128u
@@ -48,6 +49,16 @@ TD_MUST_CHECK enum td_error l1_kzg_record(struct l1_chunk_record *out, struct td
 /* The record, and a proof of its y. */
 TD_MUST_CHECK enum td_error l1_kzg_open(struct l1_chunk_record *record, struct l1_kzg_opening *out,
                                         struct td_bytes chunk);
+
+/* The commitment to the first `bytes` of a chunk, in parts.  Zeroed, it has none. */
+struct l1_kzg_sum {
+    size_t bytes;
+    uint64_t point[18]; /* of G1, as blst keeps it */
+};
+/* Add the next bytes.  TD_E_RANGE also after a part that ended within a coefficient.  After an
+ * error the sum is unchanged. */
+TD_MUST_CHECK enum td_error l1_kzg_sum_add(struct l1_kzg_sum *sum, struct td_bytes more);
+void l1_kzg_sum_versioned_hash(struct td_hash *out, const struct l1_kzg_sum *sum);
 
 /* ---- blobs */
 

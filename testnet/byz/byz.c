@@ -16,7 +16,8 @@ static const char *const NAMES[] = {[BYZ_NONE] = "",
                                     [BYZ_BAD_ROOT] = "bad-root",
                                     [BYZ_BAD_QC] = "bad-qc",
                                     [BYZ_AMNESIA] = "amnesia",
-                                    [BYZ_TWIN] = "twin"};
+                                    [BYZ_TWIN] = "twin",
+                                    [BYZ_REORDER] = "reorder"};
 
 enum byz_kind byz_kind_parse(const char *name)
 {
@@ -34,6 +35,19 @@ void byz_become(enum byz_kind kind)
 bool byz_forgets(void)
 {
     return state.kind == BYZ_AMNESIA;
+}
+
+static int by_sender(const void *a, const void *b)
+{
+    const struct node_mempool_tx *x = a, *y = b;
+    const int order = td_addr_cmp(&x->sender, &y->sender);
+    return order != 0 ? order : (x->nonce > y->nonce) - (x->nonce < y->nonce);
+}
+
+void byz_order(struct node_mempool_tx *txs, uint32_t count)
+{
+    if (state.kind == BYZ_REORDER)
+        qsort(txs, count, sizeof *txs, by_sender);
 }
 
 /* ---- speaking */
@@ -161,6 +175,7 @@ static bool lead(struct node_shell *s, const struct bft_msg *m)
     case BYZ_NONE:
     case BYZ_AMNESIA:
     case BYZ_TWIN:
+    case BYZ_REORDER:
         break;
     }
     return false;

@@ -59,6 +59,9 @@ benchmark('node', find_program('python3'), timeout: 600,
   args: [files('node.py'), tandem, meson.current_build_dir()], depends: bench_signatures)
 benchmark('l1', find_program('python3'), timeout: 900,
   args: [files('l1.py'), tandem, meson.current_build_dir()])
+benchmark('sequencer', find_program('python3'), timeout: 300,
+  args: [files('sequencer.py'), tandem, executable('bench_transfers', 'transfers.c', dependencies: testnet),
+    meson.project_source_root() / 'node_modules', meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
 
 # A new node's way to the head of a state of a million leaves; writes to /tmp.

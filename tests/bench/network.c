@@ -122,6 +122,7 @@ static void record(struct net *n, const struct bft_event *ev, const struct blob 
     case BFT_EV_PERSISTED:
     case BFT_EV_L1_HEAD:
     case BFT_EV_READY:
+    case BFT_EV_CURRENT:
     case BFT_EV_SIGNER: /* its nodes hold their keys */
         break;
     }

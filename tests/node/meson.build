@@ -5,7 +5,7 @@ foreach unit : ['commands', 'db']
 endforeach
 
 foreach unit, parts : {'config': node_config, 'keystore': node_keys, 'mempool': node_mempool,
-  'toml': node_config}
+  'toml': node_config, 'mempool_arrival': node_mempool, 'committer': node_chain}
   test('node-' + unit,
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),
     suite: ['unit', 'node'], timeout: 30, env: test_env)
@@ -20,6 +20,10 @@ test('node-shell',
   executable('test_node_shell', 'test_shell.c', 'test_shell_batches.c', 'test_shell_l1.c', 'test_shell_versions.c',
     'test_shell_disk.c',
     'test_shell_gossip.c', 'shell_bed.c', 'genesis_of.c',
+    dependencies: [node_shell, node_wallet, criterion]),
+  suite: ['shell', 'node'], timeout: 240, env: test_env)
+test('node-sequencer',
+  executable('test_node_sequencer', 'test_shell_sequencer.c', 'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
 foreach unit : ['signer', 'shell_remote']

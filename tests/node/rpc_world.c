@@ -1,5 +1,6 @@
 #define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
 #include "tests/node/rpc_world.h"
+#include "node/mempool/arrival.h"
 
 #include <criterion/criterion.h>
 #include <ftw.h>
@@ -117,6 +118,15 @@ static void leave_folder(void)
     cr_assert_eq(nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
 }
 
+bool rpc_world_by_arrival;
+
+static enum node_mempool_verdict submit_stamped(void *self, const struct exec_tx *tx,
+                                                struct td_bytes raw, uint64_t stamp)
+{
+    struct rpc_world *w = self;
+    return node_mempool_add_stamped(w->pool, tx, raw, stamp, w->clock.mono_ns);
+}
+
 static void open_node(struct rpc_world *w)
 {
     const struct node_genesis *g = w->bed.genesis;
@@ -127,6 +137,7 @@ static void open_node(struct rpc_world *w)
                                                  .block_gas = g->params.gas_limit,
                                                  .tx_native_max = g->params.prices.tx_native_max,
                                                  .base_fee_min = g->params.base_fee_min,
+                                                 .by_arrival = rpc_world_by_arrival,
                                                  .accounts_self = w,
                                                  .account = get_account};
     w->pool = node_mempool_new(&options);
@@ -144,6 +155,7 @@ static void open_node(struct rpc_world *w)
                                            .submit = submit,
                                            .status = get_status,
                                            .validators = get_validators};
+    w->backend.submit_stamped = rpc_world_by_arrival ? submit_stamped : NULL;
 }
 
 void rpc_world_open(struct rpc_world *w, struct event_base *base)

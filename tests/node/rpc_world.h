@@ -29,3 +29,6 @@ void rpc_world_block(struct rpc_world *w);
  * hash of block 1, caller. */
 extern const uint8_t RPC_CONTRACT[];
 extern const size_t RPC_CONTRACT_BYTES;
+
+/* Whether worlds opened from now on order by arrival. */
+extern bool rpc_world_by_arrival;

@@ -272,6 +272,8 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .on_block = on_block,
         .on_pending = on_pending};
     net_options(b, i, &o.net, peers);
+    if (n->tune != NULL)
+        n->tune(&o);
     n->blocks = 0;
     n->shell = node_shell_new(&o, e);
     if (n->shell == NULL)

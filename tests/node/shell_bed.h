@@ -21,7 +21,8 @@ struct shell_bed_node {
     const struct node_signer_remote *remote; /* the same, for a `follower`: its key is there */
     uint64_t version_2_height;               /* the same; 0: never ready */
     uint64_t prune;                          /* the same; 0: all blocks are kept */
-    uint64_t blocks, pending;                /* calls of on_block; newest height told */
+    void (*tune)(struct node_shell_options *o); /* the same; NULL: the options stay */
+    uint64_t blocks, pending;                   /* calls of on_block; newest height told */
 };
 
 struct shell_bed {

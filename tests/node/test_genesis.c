@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
+#include "node/config/options.h"
 #include "node/config/typed.h"
 #include "tests/node/genesis_of.h"
 
@@ -583,4 +584,63 @@ Test(typed, addresses)
         strstr(node_address_parse(&a, "0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAee"), "EIP-55"));
     cr_expect(strstr(node_address_parse(&a, "0x0000000000000000000000000000000000000000"), "zero"));
     cr_expect(strstr(node_address_parse(&a, "0x5aAeb6"), "40 hex digits"));
+}
+
+Test(genesis, profile_and_ordering_are_hints_that_survive_writing)
+{
+    static struct node_genesis plain, hinted, again;
+    struct node_genesis_error e;
+    size_t len;
+    char *text = base_text();
+    char *with_hints =
+        with(text, "\"version\"", "\"profile\":\"single\",\"ordering\":\"arrival\",\"version\"");
+    cr_assert_eq(parse(&plain, text, &e), TD_OK, "%s", e.text);
+    cr_assert_eq(parse(&hinted, with_hints, &e), TD_OK, "%s", e.text);
+    cr_expect(td_hash_eq(&plain.config_hash, &hinted.config_hash));
+    char *written = genesis_text(&hinted, &len);
+    cr_assert_eq(parse(&again, written, &e), TD_OK, "%s", e.text);
+    cr_expect(again.profile == NODE_PROFILE_SINGLE && again.ordering == NODE_ORDERING_ARRIVAL);
+    node_genesis_free(&again);
+    static const char *const WRONG[][3] = {
+        {"\"single\"", "\"Single\"", "profile: neither"},
+        {"\"arrival\"", "\"\"", "ordering: neither"},
+        {"\"arrival\"", "null", "ordering: not a string"},
+        {"\"profile\"", "\"ordering\":\"tip\",\"profile\"", "duplicate"}};
+    for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++) {
+        char *bad = with(with_hints, WRONG[i][0], WRONG[i][1]);
+        cr_expect_eq(parse(&again, bad, &e), TD_E_MALFORMED);
+        cr_expect_not_null(strstr(e.text, WRONG[i][2]), "%s", e.text);
+        free(bad);
+    }
+    node_genesis_free(&plain);
+    node_genesis_free(&hinted);
+    free(text);
+    free(with_hints);
+    free(written);
+}
+
+Test(genesis, the_profile_replaces_defaults_and_nothing_that_an_operator_chose)
+{
+    static struct node_genesis g;
+    struct node_config c;
+    struct node_config_error why;
+    node_genesis_defaults(&g);
+    node_profile_apply(&g, NODE_PROFILE_SINGLE);
+    g.ordering = NODE_ORDERING_ARRIVAL;
+    cr_expect(g.block_interval_ms == 0 && g.epoch_length == 65536 && g.batch_blocks_max == 65536);
+    node_config_init(&c);
+    cr_assert_eq(
+        node_config_file(&c, &why, "tandem.toml",
+                         td_bytes_of_text("l1.max_lag_blocks = 10800\nprover.max_lag_blocks = 7\n"
+                                          "mempool.ordering = \"tip\"\n")),
+        TD_OK, "%s", why.text);
+    cr_assert_eq(node_config_flag(&c, &why, "mempool.idle_wait", "200ms"), TD_OK);
+    node_profile_configure(&c, &g);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_L1_MAX_LAG_BLOCKS), 2160000);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_PROVER_MAX_LAG_BLOCKS), 7);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_MEMPOOL_IDLE_WAIT), 200000000);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_SEQUENCER_BLOCK_GAP), 5000000);
+    cr_expect_eq(node_config_number(&c, NODE_OPT_SEQUENCER_GAS_PER_SECOND), 30000000);
+    cr_expect_str_eq(node_config_text(&c, NODE_OPT_MEMPOOL_ORDERING), "tip");
+    node_config_reset(&c);
 }

@@ -98,6 +98,7 @@ Test(ops, metrics_that_are_promised_are_there)
         {"missed_leader_slots_total", "counter"},
         {"equivocations_seen_total", "counter"},
         {"validators_online", "gauge"},
+        {"quorum_single_key", "gauge"},
         {"quorum_margin", "gauge"},
         {"peers", "gauge"},
         {"p2p_bytes_total", "counter"},
@@ -221,7 +222,7 @@ Test(ops, metrics_leave_out_what_is_not_known)
     page("/metrics");
     exposition_parse(&x, text.data, text.len);
     cr_assert_str_empty(x.fault, "%s", x.fault);
-    cr_assert_eq(x.count, 28);
+    cr_assert_eq(x.count, 29);
     cr_assert_null(exposition_type(&x, "tandem_exec_seconds"));
     cr_assert_null(exposition_type(&x, "tandem_disk_free_bytes"));
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "executor/inbox.h"
+#include "node/mempool/arrival.h"
 #include "tests/node/rpc_fake.h"
 
 #define ERROR(code, message) "{\"code\":" code ",\"message\":\"" message "\"}"
@@ -286,6 +287,48 @@ Test(rpc_moments, a_synchronous_send_times_out_with_the_hash)
     expect(rpc_call(&w, 0, "eth_sendRawTransactionSync", "%s,\"0x5\"", raw),
            ERROR("-32000", "already known"));
     expect_part(rpc_call(&w, 0, "eth_sendRawTransactionSync", "%s,true", raw), "-32602");
+}
+
+Test(rpc_moments, a_synchronous_send_says_when_the_node_takes_nothing)
+{
+    struct td_hash hash;
+    const char *raw = next_transfer(&hash);
+    node_mempool_pause(w.pool, true);
+    expect_part(rpc_call(&w, 0, "eth_sendRawTransactionSync", "%s", raw), "{\"code\":5,");
+    expect_part(rpc_call(&w, 0, "eth_sendRawTransaction", "%s", raw), "{\"code\":-32000,");
+}
+
+/* ---- arrival order */
+
+static void open_by_arrival(void)
+{
+    rpc_world_by_arrival = true;
+    open_world();
+}
+
+TestSuite(rpc_arrival, .init = open_by_arrival, .fini = close_world);
+
+Test(rpc_arrival, a_transaction_has_its_stamp_before_a_worker_sees_it)
+{
+    struct td_hash hash;
+    struct node_mempool_tx tx;
+    struct node_http_request *q =
+        rpc_begin(&w, "eth_sendRawTransaction", "%s", next_transfer(&hash));
+    cr_expect(node_mempool_expects(w.pool, w.clock.mono_ns));
+    const uint64_t later = node_mempool_reserve(w.pool, 1, w.clock.mono_ns);
+    node_mempool_admitted(w.pool, later);
+    (void)rpc_end(&w, q);
+    cr_assert(node_mempool_find(w.pool, &hash, &tx));
+    cr_expect_lt(tx.arrival, later);
+    expect_part(rpc_call(&w, 0, "eth_sendRawTransaction", "\"0x01\""), "-32000");
+    cr_expect(!node_mempool_expects(w.pool, w.clock.mono_ns), "a refused one holds nobody back");
+}
+
+Test(rpc_arrival, no_tip_is_suggested)
+{
+    expect(rpc_call(&w, 0, "eth_maxPriorityFeePerGas", " "), "\"0x0\"");
+    expect_part(rpc_call(&w, 0, "tandem_status", " "),
+                "\"singleKeyQuorum\":false,\"ordering\":\"arrival\"");
 }
 
 /* ---- forms */

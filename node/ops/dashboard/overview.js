@@ -72,7 +72,8 @@ export const slotsText = v => make("span", v.missed_slots ? "warn" : "dim",
 function showValidators(s) {
   const q = s.quorum;
   at("quorum").textContent =
-    `Validators: ${q.online} of ${q.count} online, stake ${q.stake}, a quorum needs ${q.needed}`;
+    `Validators: ${q.online} of ${q.count} online, stake ${q.stake}, a quorum needs ${q.needed}` +
+    (q.single_key ? ". The quorum is one key" : "");
   update(at("grid"), s.validators.map(v =>
     make("div", "validator" + (v.online ? " online" : "") + (v.leader ? " leader" : ""),
       make("strong", "", link(["address", v.address], nameOf(v)), v.self && " (this node)"),

@@ -1,0 +1,33 @@
+#define _GNU_SOURCE /* memmem */
+#include "node/rpc/stamps.h"
+
+#include <string.h>
+
+#include "node/mempool/arrival.h"
+
+void node_rpc_stamps_reserve(struct node_rpc_request *q)
+{
+    /* A request that escapes the name is stamped later, on admission. */
+    static const char METHOD[] = "eth_sendRawTransaction";
+    const struct node_rpc_backend *b = &q->rpc->backend;
+    if (b->submit_stamped != NULL && q->body.len > 0 &&
+        memmem(q->body.ptr, q->body.len, METHOD, sizeof METHOD - 1u) != NULL)
+        q->stamp = node_mempool_reserve(b->mempool(b->self), q->rpc->batch_max,
+                                        td_clock_mono_ns(&b->clock));
+}
+
+void node_rpc_stamps_release(struct node_rpc_request *q)
+{
+    const struct node_rpc_backend *b = &q->rpc->backend;
+    if (q->stamp != 0)
+        node_mempool_admitted(b->mempool(b->self), q->stamp);
+}
+
+enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,
+                                                 struct td_bytes raw)
+{
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const struct node_rpc_request *q = c->request;
+    return q->stamp == 0 ? b->submit(b->self, tx, raw)
+                         : b->submit_stamped(b->self, tx, raw, q->stamp + (uint64_t)(c - q->calls));
+}

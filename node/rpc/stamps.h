@@ -1,0 +1,13 @@
+/* A request's place in the order of arrival (node/mempool/arrival.h): taken on the loop when its
+ * body is complete, before a worker parses it and recovers its senders. */
+#pragma once
+
+#include "node/rpc/rpc_internal.h"
+
+/* [loop] Reserve a stamp for each call that q may have, if it sends transactions. */
+void node_rpc_stamps_reserve(struct node_rpc_request *q);
+/* [loop] Its loop parts have run. */
+void node_rpc_stamps_release(struct node_rpc_request *q);
+/* [loop] Hand in the call's transaction under the call's stamp. */
+enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,
+                                                 struct td_bytes raw);

@@ -1,0 +1,247 @@
+#!/usr/bin/env python3
+"""One sequencer beside anvil, with the same client and the same signed transfers: `make bench` runs it.
+
+    sequencer.py TANDEM TRANSFERS NODE_MODULES [--only PART,...] [--seconds N] [--prover HOW] [--base-port PORT] [FOLDER]
+
+    latency     eth_sendRawTransactionSync at 1,000 transfers a second, timed from when each call was due
+    throughput  batches of transfers on 64 connections, until the receipt of the last one
+    anvil       the same of anvil, which keeps nothing on disk; for throughput the better of two ways to mine
+
+TRANSFERS is bench_transfers. The sequencer is that of `tandem testnet up --profile single`, with its L1 and
+`tandem settle`, and its files lie in FOLDER ("."). A figure that misses its target is marked and fails nothing."""
+import argparse
+import contextlib
+import gc
+import json
+import math
+import pathlib
+import select
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+
+sys.dont_write_bytecode = True
+from node import Net, NoFigure, percentile, row  # noqa: E402
+from peer import Anvil, find_program  # noqa: E402
+
+CHAIN_ID = 271828
+SENDERS = 256
+RATE = 1000
+CONNECTIONS = 900  # the most calls under way at that rate
+BATCH, BATCH_CONNECTIONS, BATCH_ROUNDS = 100, 64, 500
+GAS_LIMIT = 2_000_000_000  # of a block, and so of a second
+ANVIL_S = 6
+DRAIN_S = 4
+
+
+class Connection:
+    """One HTTP request at a time, without blocking for its answer."""
+
+    def __init__(self, port):
+        self.socket = socket.create_connection(("127.0.0.1", port))
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.received, self.note = b"", None
+
+    def send(self, body, note):
+        self.note = note
+        self.socket.sendall(b"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+                            b"Content-Length: %d\r\n\r\n%s" % (len(body), body))
+
+    def is_answered(self):
+        more = self.socket.recv(1 << 16)
+        if not more:
+            raise NoFigure("the server closed a connection")
+        self.received += more
+        head, parted, body = self.received.partition(b"\r\n\r\n")
+        if not parted or len(body) < int(head.lower().partition(b"content-length:")[2].split()[0]):
+            return False
+        if b'"error"' in body or b'"status":"0x1"' not in body:
+            raise NoFigure(f"no receipt: {body[max(0, body.find(b'error')):][:200].decode()}")
+        self.received = b""
+        return True
+
+
+class Client(contextlib.AbstractContextManager):
+    """Connections to one server, opened as they are needed."""
+
+    def __init__(self, port):
+        self.port, self.poll, self.all, self.idle = port, select.epoll(), {}, []
+
+    def __exit__(self, *_):
+        for connection in self.all.values():
+            connection.socket.close()
+        self.poll.close()
+
+    def busy(self):
+        return len(self.all) - len(self.idle)
+
+    def send(self, body, note):
+        if not self.idle:
+            new = Connection(self.port)
+            self.all[new.socket.fileno()] = new
+            self.poll.register(new.socket, select.EPOLLIN)
+            self.idle.append(new)
+        self.idle.pop().send(body, note)
+
+    def answered(self, timeout):
+        """The notes of the requests that end within `timeout` seconds."""
+        select.select([self.poll], [], [], max(0, timeout))  # epoll's own timeout has only milliseconds
+        done = [self.all[fd] for fd, _ in self.poll.poll(0) if self.all[fd].is_answered()]
+        self.idle += done
+        return [connection.note for connection in done]
+
+
+def call(raw, wait, number=1):
+    return b'{"jsonrpc":"2.0","id":%d,"method":"eth_sendRawTransaction%s","params":["%s"]}' % (number, b"Sync" * wait, raw)
+
+
+def batch(raws):
+    """Transfers of one sender: the receipt of the last shows that all were executed."""
+    return b"[%s]" % b",".join(call(raw, i == len(raws) - 1, i) for i, raw in enumerate(raws))
+
+
+def fund(port, raws):
+    with Client(port) as client:
+        client.send(batch(raws), None)
+        until = time.monotonic() + 20
+        while not client.answered(1):
+            if time.monotonic() > until:
+                raise NoFigure("the senders were not funded")
+
+
+def latencies(port, raws):
+    """Milliseconds from when each call was due; infinite for one without an answer."""
+    bodies, taken, sent = [call(raw, True) for raw in raws], [], 0
+    with Client(port) as client:
+        began = time.monotonic()
+        while len(taken) < len(bodies) and time.monotonic() < began + len(bodies) / RATE + DRAIN_S:
+            while sent < len(bodies) and client.busy() < CONNECTIONS and began + sent / RATE <= time.monotonic():
+                client.send(bodies[sent], began + sent / RATE)
+                sent += 1
+            may_send = sent < len(bodies) and client.busy() < CONNECTIONS
+            for due in client.answered(began + sent / RATE - time.monotonic() if may_send else 0.1):
+                taken.append(1000 * (time.monotonic() - due))
+    return taken + [math.inf] * (len(bodies) - len(taken))
+
+
+def throughput(port, raws, seconds):
+    """Transfers with a receipt for each second until the last receipt. `raws` has whole rounds of all senders."""
+    step = BATCH * SENDERS
+    bodies = [batch(raws[first + sender:first + step:SENDERS])
+              for first in range(0, len(raws) - step + 1, step) for sender in range(SENDERS)]
+    sent = done = 0
+    with Client(port) as client:
+        began = last = time.monotonic()
+        while time.monotonic() < began + seconds + DRAIN_S:
+            while sent < len(bodies) and client.busy() < BATCH_CONNECTIONS and time.monotonic() < began + seconds:
+                client.send(bodies[sent], None)
+                sent += 1
+            if done == sent:
+                break
+            if ended := client.answered(0.1):
+                done, last = done + len(ended), time.monotonic()
+    return done * BATCH / (last - began) if done else 0
+
+
+def status(args):
+    with urllib.request.urlopen(f"http://127.0.0.1:{args.base_port + 1000}/status", timeout=10) as answer:
+        return json.load(answer)
+
+
+def batches_ended(args):
+    return len(list((pathlib.Path(args.network) / "n0/data/l1/batches").iterdir()))
+
+
+def await_settlement(args):
+    until = time.monotonic() + 60
+    while not all(map(status(args).get, ("l1", "rollup"))):
+        if time.monotonic() > until:
+            raise NoFigure("`tandem settle` does not run, or the contracts are not deployed")
+        time.sleep(0.2)
+
+
+def show(name, taken, target="", good=True):
+    row(f"{name}: receipt at {RATE} a second, p99 of {len(taken)}", f"{percentile(taken, 99):.1f} ms", target, good)
+    row("... p50 / p90 / slowest", f"{percentile(taken, 50):.1f} / {percentile(taken, 90):.1f} / {max(taken):.0f}")
+
+
+def measure_sequencer(args, funding, raws, figures):
+    options = ("--profile", "single", "--gas-limit", GAS_LIMIT, "--prover", args.prover)
+    with Net(args, *options, nodes=1, l1="anvil"):
+        await_settlement(args)
+        fund(args.base_port, funding)
+        used = 0
+        if "latency" in args.only:
+            used, before, ends = args.rounds * SENDERS, status(args), batches_ended(args)
+            taken = latencies(args.base_port, raws[:used])
+            after, ends = status(args), batches_ended(args) - ends
+            figures["p99"] = percentile(taken, 99)
+            show("Tandem", taken, "<= 20 ms", figures["p99"] <= 20)
+            row("... blocks meanwhile", after["latest"] - before["latest"])
+            row("... batch ends meanwhile", ends, ">= 1", ends >= 1)
+            committed = after["l1"]["committed"] - before["l1"]["committed"]
+            row("... blocks committed to L1 meanwhile", committed, ">= 1", committed >= 1)
+        if "throughput" in args.only:
+            figures["rate"] = throughput(args.base_port, raws[used:], args.seconds / 2)
+            row("Tandem: sustained transfers a second", f"{figures['rate']:.0f}")
+
+
+def measure_anvil(args, funding, raws, figures):
+    def started(*options):
+        return Anvil(find_program(args.modules), ["--chain-id", str(CHAIN_ID), "--gas-limit", str(GAS_LIMIT), *options])
+
+    def port_of(anvil):
+        port = int(anvil.url.rsplit(":", 1)[1])
+        fund(port, funding)
+        return port
+
+    if "latency" in args.only:
+        with started() as anvil:
+            taken = latencies(port_of(anvil), raws[:ANVIL_S * RATE])
+        show(f"anvil {anvil.version}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
+    if "throughput" in args.only:
+        rates = []
+        for name, options in (("mining at once", ()), ("a block every 250 ms", ("--block-time", "0.25"))):
+            with started(*options) as anvil:
+                rates.append(throughput(port_of(anvil), raws, ANVIL_S))
+            row(f"anvil, {name}: sustained transfers a second", f"{rates[-1]:.0f}")
+        if max(rates) == 0:
+            raise NoFigure("anvil finished no batch")
+        row("Tandem's, in times anvil's better figure", f"{figures['rate'] / max(rates):.1f}", ">= 3", figures["rate"] >= 3 * max(rates))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for name in ("tandem", "transfers", "modules"):
+        parser.add_argument(name)
+    parser.add_argument("folder", nargs="?", default=".")
+    parser.add_argument("--only", type=lambda text: text.split(","), default=["latency", "throughput", "anvil"])
+    parser.add_argument("--seconds", type=int, default=20, help="of the sequencer's latency; half as many of throughput")
+    parser.add_argument("--prover", default="off", help="as in `tandem testnet up`")
+    parser.add_argument("--base-port", type=int, default=14645)
+    args = parser.parse_intermixed_args()
+    if find_program(args.modules) is None:
+        print("skipped: anvil is missing; run `make npm`")
+        return 77
+    args.rounds = -(-args.seconds * RATE // SENDERS)
+    rounds = max(args.rounds, -(-ANVIL_S * RATE // SENDERS)) + BATCH_ROUNDS * ("throughput" in args.only)
+    lines = subprocess.run([args.transfers, str(CHAIN_ID), str(SENDERS), str(rounds)], capture_output=True, check=True).stdout.split()
+    gc.disable()
+    figures = {}
+    try:
+        with tempfile.TemporaryDirectory(prefix="sequencer-", dir=args.folder) as folder:
+            args.network = str(pathlib.Path(folder).resolve())
+            measure_sequencer(args, lines[:SENDERS], lines[SENDERS:], figures)
+        if "anvil" in args.only:
+            measure_anvil(args, lines[:SENDERS], lines[SENDERS:], figures)
+    except NoFigure as why:
+        print(f"no figure: {why}")
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

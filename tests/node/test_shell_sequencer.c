@@ -1,0 +1,254 @@
+/* One sequencer with real files and sockets: its pace, its start check, and who reorders.
+ * Times are only bounded from below, which a slow machine cannot break. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/host/file.h"
+#include "node/shell/shell_internal.h"
+#include "p2p/noise.h"
+#include "tests/node/shell_bed.h"
+
+#define MS INT64_C(1000000)
+#define SECONDS 60
+#define FOLLOWER 1u
+
+static struct shell_bed bed;
+static struct node_shell_options wanted; /* of node 0: the members that `tune` copies */
+static struct node_shell_follower follower;
+
+static void tear_down(void)
+{
+    shell_bed_free(&bed);
+}
+
+TestSuite(sequencer, .fini = tear_down);
+
+static void tune(struct node_shell_options *o)
+{
+    o->block_gap_ns = wanted.block_gap_ns;
+    o->gas_per_second = wanted.gas_per_second;
+    o->idle_wait_ns = wanted.idle_wait_ns;
+    o->followers = &follower;
+    o->follower_count = wanted.follower_count;
+}
+
+static void init(void)
+{
+    const uint8_t secret[32] = {8, [31] = FOLLOWER + 1u}; /* as the bed makes it */
+    shell_bed_init_as(&bed, &(struct shell_bed_chain){.validators = 1, .version = 2});
+    bed.node[0].tune = tune;
+    wanted.block_gap_ns = 5 * MS;
+    p2p_noise_public(follower.id, secret);
+}
+
+static struct node_shell_status status(uint32_t node)
+{
+    struct node_shell_status s;
+    node_shell_status(bed.node[node].shell, &s);
+    return s;
+}
+
+static void run_to(uint64_t height)
+{
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, 0) >= height);
+}
+
+/* ---- pace */
+
+Test(sequencer, blocks_keep_their_gap_under_load)
+{
+    struct td_hash hash;
+    init();
+    wanted.block_gap_ns = 50 * MS;
+    wanted.idle_wait_ns = 100 * MS;
+    const uint64_t began = shell_bed_now_ns();
+    shell_bed_start(&bed, 0);
+    for (uint64_t nonce = 0; nonce < 8; nonce++) {
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
+        SHELL_BED_UNTIL(&bed, SECONDS, status(0).txs_executed > nonce);
+    }
+    cr_expect_geq(shell_bed_now_ns() - began, 7 * 50 * MS);
+}
+
+Test(sequencer, idle_blocks_wait)
+{
+    init();
+    wanted.idle_wait_ns = 100 * MS;
+    const uint64_t began = shell_bed_now_ns();
+    shell_bed_start(&bed, 0);
+    run_to(5);
+    cr_expect_geq(shell_bed_now_ns() - began, 5 * 100 * MS);
+}
+
+Test(sequencer, gas_is_limited_by_the_second_and_all_is_ordered)
+{
+    struct td_hash hash;
+    init();
+    wanted.gas_per_second = 20 * 21000;
+    wanted.idle_wait_ns = 100 * MS;
+    const uint64_t began = shell_bed_now_ns();
+    shell_bed_start(&bed, 0);
+    for (uint64_t nonce = 0; nonce < 41; nonce++)
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, SECONDS, status(0).txs_executed == 41);
+    cr_expect_geq(shell_bed_now_ns() - began, 1000 * MS, "20 at once, 20 a second, one on credit");
+}
+
+/* ---- the start check */
+
+static void copy(const char *from, const char *to)
+{
+    size_t len = 0;
+    uint8_t *bytes = td_file_read(from, SIZE_MAX / 2u, &len);
+    cr_assert_not_null(bytes, "%s", from);
+    const struct td_bytes whole = td_bytes_of(bytes, len);
+    cr_assert_eq(td_file_replace(to, 0600, &whole, 1), 0);
+    free(bytes);
+}
+
+/* Puts the backup in the place of a stopped node's file, or makes that backup. */
+static void backup(const char *file, bool restore)
+{
+    char other[PATH_MAX + 8];
+    (void)snprintf(other, sizeof other, "%s-wal", file);
+    if (restore)
+        (void)remove(other);
+    (void)snprintf(other, sizeof other, "%s.old", file);
+    copy(restore ? other : file, restore ? file : other);
+}
+
+/* A backup at about block 3, and a stopped sequencer whose follower is at least 40 further. */
+static void outrun_backup(void)
+{
+    init();
+    shell_bed_start(&bed, 0);
+    run_to(3);
+    shell_bed_stop(&bed, 0);
+    backup(bed.node[0].database, false);
+    backup(bed.node[0].guard, false);
+    shell_bed_start(&bed, 0);
+    const uint64_t goal = shell_bed_head(&bed, 0) + 40u;
+    shell_bed_start(&bed, FOLLOWER);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= goal);
+    shell_bed_stop(&bed, 0);
+    wanted.follower_count = 1;
+}
+
+static bool refuses(const char *why)
+{
+    const struct node_shell_status s = status(0);
+    cr_assert_eq(s.view.mode, BFT_MODE_STARTING);
+    return s.start_error != NULL && strstr(s.start_error, why) != NULL;
+}
+
+Test(sequencer, an_old_backup_signs_nothing_even_after_it_has_synced)
+{
+    struct bft_guard before, after;
+    outrun_backup();
+    backup(bed.node[0].database, true);
+    backup(bed.node[0].guard, true);
+    shell_bed_guard(&bed, 0, &before);
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("has not reported its head"));
+    SHELL_BED_UNTIL(&bed, SECONDS,
+                    refuses("old copy") && shell_bed_head(&bed, 0) >= before.vote.height + 30u);
+    shell_bed_stop(&bed, 0);
+    shell_bed_stop(&bed, FOLLOWER);
+    wanted.follower_count = 0;
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("old copy"));
+    shell_bed_stop(&bed, 0);
+    shell_bed_guard(&bed, 0, &after);
+    cr_expect(after.vote.height == before.vote.height && after.vote.round == before.vote.round);
+}
+
+Test(sequencer, with_the_current_guard_it_takes_the_blocks_from_its_follower_and_goes_on)
+{
+    struct bft_guard guard;
+    outrun_backup();
+    backup(bed.node[0].database, true);
+    shell_bed_guard(&bed, 0, &guard);
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) > guard.vote.height + 3u);
+    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
+}
+
+static bool l1_answers;
+static uint64_t l1_block;
+
+static bool committed(void *ctx, uint64_t *last_block)
+{
+    (void)ctx;
+    *last_block = l1_block;
+    return l1_answers;
+}
+
+static bool no_origin(void *ctx, uint64_t most, struct bft_origin *out)
+{
+    (void)ctx, (void)most, (void)out;
+    return false;
+}
+
+static void consumed(void *ctx, uint64_t index)
+{
+    (void)ctx, (void)index;
+}
+
+static uint64_t no_time(void *ctx, uint64_t index)
+{
+    (void)ctx, (void)index;
+    return 0;
+}
+
+Test(sequencer, it_signs_only_when_l1_has_answered_and_is_not_ahead)
+{
+    static const struct node_shell_l1 L1 = {
+        .newest = no_origin, .consumed = consumed, .entry_time = no_time, .committed = committed};
+    init();
+    bed.node[0].l1 = &L1;
+    shell_bed_start(&bed, 0);
+    cr_expect(refuses("L1 has not reported"));
+    l1_answers = true;
+    l1_block = 1;
+    SHELL_BED_UNTIL(&bed, SECONDS, refuses("L1 has block 1, and it has 0"));
+    l1_block = 0;
+    run_to(2);
+    cr_expect_null(status(0).start_error);
+}
+
+/* ---- inversions */
+
+static void by_arrival(struct node_shell_options *o)
+{
+    o->mempool.by_arrival = true;
+}
+
+static uint64_t inversions(uint32_t node)
+{
+    struct node_shell_validator leader;
+    cr_assert_eq(node_shell_validators(bed.node[node].shell, &leader, 1), 1);
+    return leader.slots.inversions;
+}
+
+Test(sequencer, a_follower_counts_who_is_passed_over_while_blocks_continue)
+{
+    struct td_hash hash;
+    init();
+    wanted.idle_wait_ns = 100 * MS;
+    bed.node[FOLLOWER].tune = by_arrival;
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= 2);
+    cr_assert_eq(shell_bed_transfer(&bed, 0, 0, 0, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).txs_executed == 1);
+    cr_expect_eq(inversions(FOLLOWER), 0);
+    cr_assert_eq(shell_bed_hide(&bed, FOLLOWER, 1, 0), NODE_MEMPOOL_OK);
+    for (uint64_t nonce = 1; inversions(FOLLOWER) == 0; nonce++) {
+        cr_assert_lt(nonce, 1000);
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
+        SHELL_BED_UNTIL(&bed, SECONDS, status(FOLLOWER).txs_executed > nonce);
+    }
+    cr_expect_eq(inversions(0), 0, "a node that orders by tip counts nothing");
+}
