@@ -17,6 +17,7 @@
 #include "node/home/home.h"
 #include "node/l1/governance.h"
 #include "testnet/accounts.h"
+#include "testnet/committee.h"
 #include "testnet/links.h"
 #include "testnet/predeploys.h"
 #include "testnet/services.h"
@@ -277,6 +278,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
         fprintf(f, "queue = \"%s\"\n", t->queue);
     if (t->upgrades)
         fputs("\n[upgrade]\nversion_2_height = 1\n", f);
+    testnet_committee_print(f, t);
     if (t->faults)
         fprintf(f, "\n[fault]\nenabled = true\n");
     if (node < testnet_keyed(t))

@@ -190,6 +190,7 @@ static bool read_state(struct testnet *t, const json_t *root)
         (links != NULL && !process(&t->links, links)) ||
         json_array_size(nodes) != validators + spares + followers)
         return false;
+    t->validium = json_is_true(json_object_get(root, "validium"));
     t->faults = json_is_true(json_object_get(root, "faults"));
     t->validators = (uint32_t)validators;
     if (json_is_true(json_object_get(root, "single")))
@@ -275,9 +276,12 @@ int testnet_save(const struct testnet *t)
     if (t->l1[0] != '\0') { /* an address without quotes: testnet/services.c saw to it */
         fprintf(f, "],\n \"l1\":\"%s\",\"l1Profile\":\"%s\",\"services\":[", t->l1,
                 testnet_profile(t->l1_profile)->name);
-        put_processes(f, t->services, TESTNET_SETTLE + testnet_count(t));
+        put_processes(f, t->services,
+                      t->validium ? TESTNET_SERVICES_MAX : TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
+    if (t->validium)
+        fputs(",\"validium\":true", f);
     if (t->profile == NODE_PROFILE_SINGLE)
         fputs(",\"single\":true", f);
     if (t->ordering == NODE_ORDERING_ARRIVAL)

@@ -42,7 +42,10 @@ enum testnet_service {
     TESTNET_HUNG,    /* a prover that was made to hang */
     TESTNET_SETTLE,  /* node 0's; node i's is i further */
 };
-#define TESTNET_SERVICES_MAX (TESTNET_SETTLE + TESTNET_NODES_MAX)
+/* A validium's committee (testnet/committee.h). */
+#define TESTNET_MEMBER (TESTNET_SETTLE + TESTNET_NODES_MAX)
+#define TESTNET_MEMBERS 4u
+#define TESTNET_SERVICES_MAX (TESTNET_MEMBER + TESTNET_MEMBERS)
 
 struct testnet_process {
     pid_t pid;      /* 0: none */
@@ -68,6 +71,7 @@ struct testnet {
     uint64_t chain_id;
     struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
+    bool validium;
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
      * next six are of this start, and not written down. */

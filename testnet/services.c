@@ -19,6 +19,7 @@
 #include "node/l1/plan.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
+#include "testnet/committee.h"
 #include "testnet/l1_node.h"
 #include "testnet/process.h"
 
@@ -45,6 +46,8 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
     static const char *const names[] = {"l1", "deploy", "prover", "gateway", "hung"};
     if (service < TESTNET_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "%s", names[service]);
+    else if (service >= TESTNET_MEMBER)
+        snprintf(out, TESTNET_SERVICE_NAME_BYTES, "da%" PRIu32, service - TESTNET_MEMBER);
     else
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "settle%" PRIu32, service - TESTNET_SETTLE);
 }
@@ -52,9 +55,10 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
 uint32_t testnet_service_find(const struct testnet *t, const char *name)
 {
     char known[TESTNET_SERVICE_NAME_BYTES];
-    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SETTLE + testnet_count(t); i++) {
+    for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SERVICES_MAX; i++) {
         testnet_service_name(known, i);
-        if (strcmp(known, name) == 0)
+        if ((i < TESTNET_SETTLE + testnet_count(t) || (t->validium && i >= TESTNET_MEMBER)) &&
+            strcmp(known, name) == 0)
             return i;
     }
     return TESTNET_SERVICES_MAX;
@@ -266,7 +270,7 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
 {
     char root[NODE_PATH_BYTES], forge[NODE_PATH_BYTES], key[NODE_PATH_BYTES];
     char(*homes)[NODE_PATH_BYTES] = calloc(testnet_keyed(t), sizeof *homes);
-    char *argv[17u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
+    char *argv[21u + TESTNET_NODES_MAX] = {"tandem", "l1",        "deploy",      "--sender",
                                            key,      "--fund",    GIFT,          "--home",
                                            homes[0], "--council", "development", "--test-token"};
     size_t n = 12;
@@ -279,6 +283,10 @@ static int start_deploy(struct testnet *t, const char *program, bool bound)
     if (testnet_owns_l1(t)) {
         testnet_backing_give(t, key);
         argv[n++] = "--back";
+    }
+    if (t->validium) {
+        argv[n++] = "--data=validium";
+        argv[n++] = "--committee=development";
     }
     if (t->upgrades) /* the deployer is the governor */
         argv[n++] = "--upgrade";
@@ -326,7 +334,8 @@ int testnet_services_start(struct testnet *t, bool bound)
     char program[NODE_PATH_BYTES];
     if (!t->has_l1)
         return 0;
-    if (testnet_own_program(program, "") != 0 || start_deploy(t, program, bound) != 0)
+    if (testnet_own_program(program, "") != 0 || start_deploy(t, program, bound) != 0 ||
+        testnet_committee_start(t, bound) != 0)
         return -1;
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (testnet_settle_start(t, i, bound) != 0)

@@ -26,6 +26,7 @@
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
 #include "testnet/commands.h"
+#include "testnet/committee.h"
 #include "testnet/fault.h"
 #include "testnet/links.h"
 #include "testnet/live.h"
@@ -57,7 +58,7 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *memory, *profile, *chain_profile, *ordering;
+        *data, *memory, *profile, *chain_profile, *ordering;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -170,6 +171,7 @@ static int settle(struct up *u)
                              "%s holds a network with another profile or ordering\nStart anew: "
                              "--fresh; or in another folder: --dir",
                              old.dir);
+    u->net.validium = old.validium;
     u->net.profile = old.profile;
     u->net.ordering = old.ordering;
     u->net.l1_profile = old.l1_profile;
@@ -210,6 +212,11 @@ static int check_ports(struct up *u)
             if (code != NODE_EXIT_OK)
                 return code;
         }
+    }
+    for (uint32_t i = 0; u->net.validium && i < TESTNET_MEMBERS; i++) {
+        const int code = check_port(u, testnet_member_port(&u->net, i), "the committee");
+        if (code != NODE_EXIT_OK)
+            return code;
     }
     return u->net.has_l1 && testnet_owns_l1(&u->net) ? check_port(u, testnet_l1_port(&u->net), "L1")
                                                      : NODE_EXIT_OK;
@@ -423,6 +430,10 @@ static void print_table(const struct up *u)
     testnet_l1_url(url, t);
     if (t->has_l1)
         fprintf(u->out, "  L1    %-38s chain id %" PRIu64 "\n", url, t->l1_chain_id);
+    for (uint32_t i = 0; t->has_l1 && t->validium && i < TESTNET_MEMBERS; i++)
+        fprintf(u->out,
+                "  da%-3" PRIu32 " http://127.0.0.1:%-21u member of the validium's committee\n", i,
+                (unsigned)testnet_member_port(t, i));
     if (t->has_l1 && t->l1_profile != TESTNET_PROFILE_DEV)
         fprintf(u->out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
                 (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
@@ -538,6 +549,8 @@ static int run(struct up *u)
         code = testnet_services_choose(&u->net, &u->cli, u->out, u->err, u->l1, u->prover,
                                        u->existing);
     if (code == NODE_EXIT_OK)
+        code = testnet_committee_choose(&u->net, &u->cli, u->err, u->data, u->existing);
+    if (code == NODE_EXIT_OK)
         code = check_ports(u);
     if (code == NODE_EXIT_OK)
         code = make_folders(u);
@@ -587,6 +600,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--l1", .value = &u->l1},
         {.name = "--l1-profile", .value = &u->profile},
         {.name = "--l1-key", .value = &u->net.l1_key},
+        {.name = "--data", .value = &u->data},
         {.name = "--prover", .value = &u->prover},
         {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
@@ -620,6 +634,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       glamsterdam: the gas prices of EIP-8037 and EIP-7976, on "
             "Hardhat\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
+            "  --data MODE          rollup, or validium with a committee of four\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"

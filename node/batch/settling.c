@@ -49,7 +49,10 @@ enum td_error node_settling_decode(struct node_settling *out, const json_t *root
     const json_t *blocks = json_object_get(root, "lastBlock");
     const char *waits = json_string_value(json_object_get(root, "waits"));
     const char *state = json_string_value(json_object_get(root, "finalState"));
+    const char *fallback = json_string_value(json_object_get(root, "dataFallback"));
     *out = (struct node_settling){.proves = false};
+    snprintf(out->data_fallback, sizeof out->data_fallback, "%s", fallback == NULL ? "" : fallback);
+    (void)number(&out->data_fallbacks, root, "dataFallbacks");
     snprintf(out->waits, sizeof out->waits, "%s", waits == NULL ? "" : waits);
     (void)number(&out->proof_block, blocks, "proof");
     (void)number(&out->safe_block, blocks, "safe");

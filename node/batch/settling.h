@@ -10,6 +10,7 @@
  *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},
  *      "transactions":[{"name":"commit 2, try 1","state":"sent","hash":"0x…"},…],      not final
  *      "client":{…},                                                          node/l1/page.h
+ *      "dataFallback":"why a validium's data goes to L1, or empty","dataFallbacks":0,   batches
  *      "waits":"text for people, or empty"}                                                    */
 #pragma once
 
@@ -48,6 +49,8 @@ struct node_settling {
     uint64_t seconds_left;            /* 0: not known */
     uint64_t day_units;               /* native units that its provers do in a day; 0: not known */
     char waits[240];
+    char data_fallback[240];
+    uint64_t data_fallbacks;
 };
 
 /* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */

@@ -1,5 +1,6 @@
 /* `tandem bridge deposit`. */
 #include "node/bridge/bridge_internal.h"
+#include "node/l1/committee.h"
 
 /* Upper bounds on the data of the bridge's two requests, for their fees. */
 #define CREATION_BYTES EXEC_INBOX_DATA_BYTES_MAX
@@ -27,6 +28,26 @@ static bool warn_if_unbacked(struct bridge *b)
                       "no ether can leave this chain until somebody pays in %s for its genesis "
                       "balances",
                       bridge_ether_print(shown, &missing));
+    return true;
+}
+
+static bool show_data_mode(struct bridge *b)
+{
+    struct node_l1_at at = {.rpc = b->l1};
+    struct node_l1_committee c;
+    while (l1_rpc_head(b->l1, L1_LATEST, &at.head) != TD_OK ||
+           node_l1_committee_read(&at, &b->chain, &c) != TD_OK)
+        if (!bridge_retry(b, b->l1))
+            return false;
+    bridge_put_text(b->result, "dataMode", c.count > 0 ? "validium" : "rollup");
+    if (c.count > 0)
+        node_cli_warn(b->cli, b->err,
+                      "this chain is a validium: its data is with a committee, not on L1\n"
+                      "Its validators and %u of the %u members together can freeze your funds, "
+                      "but not take them",
+                      (unsigned)node_l1_committee_quorum(&c), (unsigned)c.count);
+    else
+        bridge_say(b, "this chain is a rollup: its data is on L1");
     return true;
 }
 
@@ -141,7 +162,7 @@ bool bridge_deposit(struct bridge *b)
     struct deposit d;
     if (!bridge_need_contract(b) || !bridge_asset_options(b, &d.asset, &d.amount) ||
         !bridge_address_option(b, "--to", b->o->to, &d.to) ||
-        !(b->o->no_wait || bridge_need_node(b)))
+        !(b->o->no_wait || bridge_need_node(b)) || !show_data_mode(b))
         return false;
     td_addr_print(to, &d.to);
     td_addr_print(token, &d.asset.token);

@@ -15,6 +15,7 @@
 #include "node/cli/l1.h"
 #include "node/cli/prover.h"
 #include "node/cli/rebuild.h"
+#include "node/cli/services.h"
 #include "node/cli/settle.h"
 #include "node/cli/signer.h"
 #include "node/cli/snapshot.h"
@@ -78,6 +79,8 @@ static const struct {
     {"l1", "deploy|status|…", "a chain's contracts on L1: put them there, look at them",
      node_l1_run},
     {"settle", "", "take a node's batches to L1: commit, prove, finalize", node_settle_run},
+    {"da", "serve", "keep and sign a validium's data, as a committee member", node_da_run},
+    {"attest", "", "execute and sign batches inside a TDX virtual machine", node_attest_run},
     {"escape", "[--status]", "get waiting requests settled without any validator",
      node_escape_command},
     {"sim", "[OPTION]…", "run the consensus core through a simulated, faulty network", NULL},

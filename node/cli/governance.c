@@ -16,7 +16,7 @@ static const char COUNCIL[] =
     "usage: tandem council status | new ACTION | sign FILE | collect FILE OTHER… | send FILE\n\n"
     "  status   members, freezes and cooldowns\n"
     "  new      write a proposal: freeze-short, freeze-long, unfreeze, renew, fault-freeze or\n"
-    "           revert-to COUNT\n"
+    "           revert-to COUNT; for the TEE factor, tee-revoke NUMBER or tee-off\n"
     "  sign     add the sender's signature to it\n"
     "  collect  add the signatures of other copies, or signatures in hex from a wallet\n"
     "  send     carry it out on L1\n\n"
@@ -24,10 +24,13 @@ static const char COUNCIL[] =
     "  --valid-for N    seconds until it expires (86400)\n" COMMON;
 
 static const char GOV[] =
-    "usage: tandem gov list | schedule OPERATION | execute ID | cancel ID\n\n"
+    "usage: tandem gov list | tee | schedule OPERATION | execute ID | cancel ID\n\n"
     "  list      the timelock's pending operations and their calls\n"
+    "  tee       whether the TEE factor is on, and the admissions that stand\n"
     "  schedule  resume, close-era, revert-to COUNT, set-version VERSION ENTRY,\n"
-    "            disable-verifier ENTRY, set-council MEMBERS, admit VALIDATOR, evict VALIDATOR\n"
+    "            disable-verifier ENTRY, set-council MEMBERS, admit VALIDATOR, evict VALIDATOR,\n"
+    "            set-committee MEMBERS, tee-platform QUOTE, tee-measurement QUOTE|HASH,\n"
+    "            tee-revoke NUMBER, tee-on, tee-off\n"
     "            or call TARGET DATA; for a proposer\n"
     "  execute   carry an operation out after its delay; for anybody\n"
     "  cancel    withdraw it; for a proposer\n\n"
@@ -53,6 +56,7 @@ static const struct {
     [NODE_GOV_COUNCIL_COLLECT] = {"council collect", COUNCIL, "", 2, NODE_CLI_WORDS_MAX},
     [NODE_GOV_COUNCIL_SEND] = {"council send", COUNCIL, "", 1, 1},
     [NODE_GOV_LIST] = {"gov list", GOV, "", 0, 0},
+    [NODE_GOV_TEE] = {"gov tee", GOV, "", 0, 0},
     [NODE_GOV_SCHEDULE] = {"gov schedule", GOV, "--print --value", 1, 3},
     [NODE_GOV_EXECUTE] = {"gov execute", GOV, "--print --value", 1, 1},
     [NODE_GOV_CANCEL] = {"gov cancel", GOV, "--print", 1, 1},

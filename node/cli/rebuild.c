@@ -13,7 +13,7 @@ static const char USAGE[] =
     "  --contract ADDRESS  the chain, whose genesis is then read from L1\n"
     "  --genesis FILE      or its genesis; a home that has one needs neither\n"
     "  --l1.beacon URL     a beacon API, for blobs\n"
-    "  --from URL[,URL]    nodes of the chain, for chunks that L1 no longer has\n"
+    "  --from URL[,URL]    nodes of the chain, or members of its committee, for data not on L1\n"
     "  --batches N         stop after N batches, proven or only committed\n"
     "  --replace           set a database aside that does not stand on L1's batches\n\n"
     "Exit: 0 done; 66 data is missing; 69 L1 does not answer; 73 another database is there;\n"

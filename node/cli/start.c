@@ -170,7 +170,8 @@ static int run(struct starting *s, FILE *err)
         node_home_archive_path(s->archive, &s->cli);
         s->run.archive = s->archive;
         s->run.archive_runs =
-            strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0;
+            strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0 ||
+            node_config_text(&s->cli.config, NODE_OPT_TEE_ATTESTER)[0] != '\0';
     }
     s->run.name = node_config_text(&s->cli.config, NODE_OPT_NODE_NAME);
     s->run.log = &s->log;

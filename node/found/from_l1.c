@@ -211,7 +211,8 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
         .cache_bytes = (size_t)node_config_number(&cli->config, NODE_OPT_STORAGE_CACHE_BYTES),
         .batches = c->batches,
         .l1 = {c->at.rpc, c->genesis.contract, c->at.head,
-               node_config_text(&cli->config, NODE_OPT_L1_BEACON), c->nodes, c->node_count},
+               node_config_text(&cli->config, NODE_OPT_L1_BEACON), c->nodes, c->node_count,
+               &cli->config},
         .progress = tell,
         .ctx = c};
     struct node_rebuild_result result;

@@ -28,6 +28,10 @@ static const struct {
     [GOV_REVERT_TO] = {"revert-to",
                        "revertTo(address,uint64," NODE_L1_BATCH_TYPE "," SIGNED_ARGUMENTS,
                        "drop proven batches", 9},
+    [GOV_TEE_REVOKE] = {"tee-revoke", "teeRevoke(uint64," SIGNED_ARGUMENTS,
+                        "end a TEE platform's or measurement's admission, and its keys", 9},
+    [GOV_TEE_OFF] = {"tee-off", "teeOff(address," SIGNED_ARGUMENTS,
+                     "switch the chain's TEE factor off", 9},
 };
 
 struct council {
@@ -162,8 +166,10 @@ static void describe(struct bridge *b, const struct council *c, const struct gov
     gov_proposal_digest(&digest, p);
     td_addr_print(chain, &p->chain);
     bridge_say(b, "action      %s: %s", ACTIONS[p->action].name, ACTIONS[p->action].effect);
-    if (p->action >= GOV_FAULT_FREEZE)
+    if (gov_action_has_chain(p->action))
         bridge_say(b, "chain       %s", chain);
+    if (p->action == GOV_TEE_REVOKE)
+        bridge_say(b, "admission   %" PRIu64, p->count);
     if (p->action == GOV_REVERT_TO)
         bridge_say(b, "keeps       %" PRIu64 " batches", p->count);
     bridge_say(b, "valid until %s, with nonce %" PRIu64, node_era_when(when, p->expiry_s, c->now_s),
@@ -194,12 +200,14 @@ static bool read_action(struct bridge *b, struct gov_proposal *p)
     p->action = GOV_FREEZE_SHORT;
     while (p->action < GOV_ACTIONS && strcmp(cli->words[0], ACTIONS[p->action].name) != 0)
         p->action++;
-    if (p->action == GOV_ACTIONS || cli->word_count != (p->action == GOV_REVERT_TO ? 2u : 1u))
+    if (p->action == GOV_ACTIONS || cli->word_count != (gov_action_has_count(p->action) ? 2u : 1u))
         return bridge_fail(b, NODE_EXIT_USAGE,
                            "the actions are freeze-short, freeze-long, unfreeze, renew, "
-                           "fault-freeze and revert-to COUNT");
-    if (p->action >= GOV_FAULT_FREEZE)
+                           "fault-freeze, revert-to COUNT, tee-revoke NUMBER and tee-off");
+    if (gov_action_has_chain(p->action))
         p->chain = b->chain;
+    if (p->action == GOV_TEE_REVOKE)
+        return gov_number_argument(b, "NUMBER", cli->words[1], &p->count);
     td_writer_init(&w, b->calldata, sizeof b->calldata);
     return p->action != GOV_REVERT_TO ||
            (gov_number_argument(b, "COUNT", cli->words[1], &p->count) &&
@@ -302,8 +310,10 @@ static bool put_action(struct bridge *b, struct td_writer *w, const struct counc
                 ordered[count++] = p->signatures[i].sig;
             }
     l1_abi_function(w, ACTIONS[p->action].function);
-    if (p->action >= GOV_FAULT_FREEZE)
+    if (gov_action_has_chain(p->action))
         l1_abi_address(w, &p->chain);
+    if (p->action == GOV_TEE_REVOKE)
+        l1_abi_number(w, p->count);
     if (p->action == GOV_REVERT_TO && !gov_put_revert(b, w, p->count))
         return false;
     l1_abi_number(w, p->expiry_s);

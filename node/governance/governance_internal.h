@@ -25,6 +25,7 @@ bool gov_council_sign(struct bridge *b);
 bool gov_council_collect(struct bridge *b);
 bool gov_council_send(struct bridge *b);
 bool gov_list(struct bridge *b);
+bool gov_tee(struct bridge *b);
 bool gov_schedule(struct bridge *b);
 bool gov_execute(struct bridge *b);
 bool gov_cancel(struct bridge *b);
@@ -62,15 +63,27 @@ enum gov_action {
     GOV_RENEW,
     GOV_FAULT_FREEZE,
     GOV_REVERT_TO,
+    GOV_TEE_REVOKE,
+    GOV_TEE_OFF,
     GOV_ACTIONS,
 };
+
+static inline bool gov_action_has_chain(enum gov_action a)
+{
+    return a == GOV_FAULT_FREEZE || a == GOV_REVERT_TO || a == GOV_TEE_OFF;
+}
+
+static inline bool gov_action_has_count(enum gov_action a)
+{
+    return a == GOV_REVERT_TO || a == GOV_TEE_REVOKE;
+}
 
 struct gov_proposal {
     uint64_t l1_chain_id;
     struct td_addr council;
     enum gov_action action;
     struct td_addr chain; /* zero unless the action concerns one chain */
-    uint64_t count;       /* of GOV_REVERT_TO: the batches that stay */
+    uint64_t count;       /* the batches that stay, or the admission that ends */
     uint64_t nonce, expiry_s;
     uint32_t signed_count;
     struct {
@@ -88,6 +101,14 @@ bool gov_proposal_add(struct bridge *b, struct gov_proposal *p, const struct td_
                       const char *source);
 /* Sign with the session's key. */
 bool gov_proposal_sign(struct bridge *b, struct gov_proposal *p);
+
+/* ---- tee.c */
+
+/* The deployment's TeeFactor, and whether it is on for the chain. */
+bool gov_tee_factor(struct bridge *b, struct td_addr *factor, bool *required);
+/* The arguments of admitPlatform and admitMeasurement, from cli->words[1]. */
+bool gov_put_tee_platform(struct bridge *b, struct td_writer *w);
+bool gov_put_tee_measurement(struct bridge *b, struct td_writer *w);
 
 /* ---- operations.c */
 

@@ -148,8 +148,8 @@ static bool decode(struct gov_proposal *out, json_t *file)
                       json_object_set(wanted, "signatures", signatures) == 0 &&
                       json_equal(wanted, file);
     json_decref(wanted);
-    return same && (out->action == GOV_REVERT_TO || out->count == 0) &&
-           td_addr_is_zero(&out->chain) == (out->action < GOV_FAULT_FREEZE);
+    return same && (gov_action_has_count(out->action) || out->count == 0) &&
+           td_addr_is_zero(&out->chain) != gov_action_has_chain(out->action);
 }
 
 bool gov_proposal_read(struct bridge *b, struct gov_proposal *out, const char *path)

@@ -105,6 +105,7 @@ static bool open_fetch(struct rewards *r)
         .contract = b->chain,
         .head = at.head,
         .beacon = node_config_text(&b->cli->config, NODE_OPT_L1_BEACON),
+        .members = &b->cli->config,
         .nodes = &b->o->rpc,
         .node_count = b->o->rpc != NULL ? 1u : 0u};
     return node_l1_fetch_new(&r->fetch, &config) == TD_OK ||

@@ -10,6 +10,7 @@ static const struct {
     [NODE_GOV_COUNCIL_COLLECT] = {gov_council_collect, false},
     [NODE_GOV_COUNCIL_SEND] = {gov_council_send, true},
     [NODE_GOV_LIST] = {gov_list, false},
+    [NODE_GOV_TEE] = {gov_tee, false},
     [NODE_GOV_SCHEDULE] = {gov_schedule, true},
     [NODE_GOV_EXECUTE] = {gov_execute, true},
     [NODE_GOV_CANCEL] = {gov_cancel, true},

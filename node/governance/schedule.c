@@ -101,6 +101,52 @@ static bool put_members(struct bridge *b, struct call *call)
     return true;
 }
 
+/* A rollup would refuse it too, but only after the delay. */
+static bool put_committee(struct bridge *b, struct call *call)
+{
+    struct node_l1_committee now, next;
+    struct node_l1_at at;
+    const char *wrong = node_l1_committee_parse(&next, b->cli->words[1]);
+    if (wrong != NULL)
+        return bridge_fail(b, NODE_EXIT_USAGE, "MEMBERS: %s", wrong);
+    if (!gov_head(b, &at))
+        return false;
+    if (node_l1_committee_read(&at, &b->chain, &now) != TD_OK)
+        return bridge_fail(b, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(b->l1));
+    l1_abi_number(&call->w, WORD);
+    node_l1_committee_put(&call->w, &next);
+    return now.count > 0 ||
+           bridge_fail(b, NODE_EXIT_CHECK_FAILED, "this chain is a rollup, and its mode is fixed");
+}
+
+static bool aim_at_tee(struct bridge *b, struct call *call)
+{
+    bool required;
+    return gov_tee_factor(b, &call->target, &required);
+}
+
+static bool put_tee_platform(struct bridge *b, struct call *call)
+{
+    return aim_at_tee(b, call) && gov_put_tee_platform(b, &call->w);
+}
+
+static bool put_tee_measurement(struct bridge *b, struct call *call)
+{
+    return aim_at_tee(b, call) && gov_put_tee_measurement(b, &call->w);
+}
+
+static bool put_tee_revocation(struct bridge *b, struct call *call)
+{
+    return aim_at_tee(b, call) && put_numbers(b, call);
+}
+
+static bool put_tee_switch(struct bridge *b, struct call *call)
+{
+    l1_abi_address(&call->w, &b->chain);
+    l1_abi_number(&call->w, strcmp(b->cli->words[0], "tee-on") == 0);
+    return aim_at_tee(b, call);
+}
+
 static bool put_any(struct bridge *b, struct call *call)
 {
     const char *hex = b->cli->words[2];
@@ -114,7 +160,7 @@ static bool put_any(struct bridge *b, struct call *call)
 static const struct kind {
     const char *name, *arguments;
     size_t count;
-    const char *getter;   /* of the chain, for the target; NULL: the chain itself */
+    const char *getter; /* of the chain, for the target; NULL: the chain itself, or as `put` says */
     const char *function; /* NULL: `put` gives target and selector too */
     bool (*put)(struct bridge *b, struct call *call);
     bool upgraded; /* release 0.1 lacks the function */
@@ -128,6 +174,14 @@ static const struct kind {
     {"set-council", " MEMBERS", 1, "council()", "setMembers(address[])", put_members, true},
     {"admit", " VALIDATOR", 1, "registry()", "admit(address,bool)", put_admission, true},
     {"evict", " VALIDATOR", 1, "registry()", "evict(address,bytes)", put_eviction, true},
+    {"set-committee", " MEMBERS", 1, NULL, "setCommittee(address[])", put_committee, true},
+    {"tee-platform", " QUOTE", 1, NULL, "admitPlatform(bytes32,bytes32,bytes16,uint16)",
+     put_tee_platform, true},
+    {"tee-measurement", " QUOTE|HASH", 1, NULL, "admitMeasurement(bytes32)", put_tee_measurement,
+     true},
+    {"tee-revoke", " NUMBER", 1, NULL, "revoke(uint64)", put_tee_revocation, true},
+    {"tee-on", "", 0, NULL, "setRequired(address,bool)", put_tee_switch, true},
+    {"tee-off", "", 0, NULL, "setRequired(address,bool)", put_tee_switch, true},
     {"call", " TARGET DATA", 2, NULL, NULL, put_any, false},
 };
 

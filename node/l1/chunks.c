@@ -25,7 +25,7 @@ enum node_l1_carrier node_l1_cheaper_carrier(size_t length, uint64_t gas_price,
                                                                          : NODE_L1_BY_CALLDATA;
 }
 
-static void put_record(struct td_writer *w, const struct l1_chunk_record *record)
+void node_l1_put_record(struct td_writer *w, const struct l1_chunk_record *record)
 {
     l1_abi_number(w, record->length);
     l1_abi_hash(w, &record->hash);
@@ -39,7 +39,7 @@ void node_l1_record_add(struct td_hash *da_on, const struct l1_chunk_record *rec
     struct td_writer w;
     td_writer_init(&w, words, sizeof words);
     l1_abi_hash(&w, da_on);
-    put_record(&w, record);
+    node_l1_put_record(&w, record);
     td_keccak256(da_on, words, sizeof words);
 }
 
@@ -100,7 +100,7 @@ enum td_error node_l1_read_published(const struct node_l1_at *at, const struct t
     struct td_writer w;
     td_writer_init(&w, call, sizeof call);
     l1_abi_function(&w, "publishedUntil(" NODE_L1_RECORD_TYPE ")");
-    put_record(&w, record);
+    node_l1_put_record(&w, record);
     const enum td_error err = node_l1_ask(at, chain, td_bytes_of(call, w.len), word, 1);
     return err != TD_OK || l1_abi_read(until_s, td_bytes_of(word, WORD), 0) ? err : TD_E_MALFORMED;
 }
@@ -130,7 +130,7 @@ static void put_chunks(struct td_writer *w, const struct node_l1_chunk *chunks, 
     }
     for (uint32_t i = 0; i < count; i++) {
         const struct td_bytes opening = opening_of(&chunks[i]);
-        put_record(w, &chunks[i].record);
+        node_l1_put_record(w, &chunks[i].record);
         l1_abi_number(w, CHUNK_HEAD_WORDS * WORD);
         l1_abi_number(w, CHUNK_HEAD_WORDS * WORD + l1_abi_bytes_size(opening.len));
         l1_abi_bytes(w, opening);

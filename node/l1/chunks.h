@@ -9,6 +9,8 @@
  * the fees of the block that takes it. */
 #define NODE_L1_COMMIT_RESERVE_GAS 100000u
 
+#define NODE_L1_RECORD_BYTES ((size_t)4 * L1_ABI_WORD)
+
 enum node_l1_carrier {
     NODE_L1_BY_REFERENCE, /* it was published before */
     NODE_L1_BY_CALLDATA,
@@ -54,6 +56,7 @@ TD_MUST_CHECK enum td_error node_l1_read_published(const struct node_l1_at *at,
                                                    uint64_t *until_s);
 
 /* Calldata; w->err says whether there was room. */
+void node_l1_put_record(struct td_writer *w, const struct l1_chunk_record *record);
 void node_l1_put_publish(struct td_writer *w, const struct node_l1_chunk *chunks, uint32_t count);
 void node_l1_put_commit_chunks(struct td_writer *w, const struct node_archive_batch *b,
                                const struct bft_batch_cert *cert,

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "node/l1/chunks.h"
 #include "node/l1/fetch_internal.h"
+#include "settlement/client/any_method.h"
 #include "settlement/client/history.h"
 
 #define WORD ((size_t)L1_ABI_WORD)
@@ -16,15 +18,15 @@
 /* A chunk counts for seven days, and no L1 has more than a block a second. */
 #define WEEK_BLOCKS (7u * 24 * 3600)
 #define PIECE_BLOCKS 1024u
-#define RECORD_BYTES (4u * WORD)
 #define CURSOR_V2_BYTES 340u /* executor/chain.h */
 
-enum { COMMITTED, RECORDED, ESCAPED };
+enum { COMMITTED, RECORDED, ESCAPED, ATTESTED };
 #define COMMITTED_EVENT "Committed(uint64,bytes32," NODE_L1_BATCH_TYPE ")"
 static const char *const COMMIT_EVENTS[] = {
     [COMMITTED] = COMMITTED_EVENT,
     [RECORDED] = "Recorded(uint64,bytes32," NODE_L1_RECORD_TYPE "[])",
     [ESCAPED] = "Escaped(uint64,bytes32,uint64,uint64,address)",
+    [ATTESTED] = "DataAttested(uint64,bytes32,uint64,uint256)",
     NULL};
 
 enum td_error fetch_fail(struct node_l1_fetch *f, enum td_error err, const char *format, ...)
@@ -108,24 +110,31 @@ static bool read_record(struct l1_chunk_record *out, struct td_bytes words)
     return true;
 }
 
+bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words)
+{
+    const size_t count = words.len / NODE_L1_RECORD_BYTES;
+    struct l1_chunk_record *records = calloc(count + 1u, sizeof *records);
+    struct td_hash da_on = {{0}};
+    bool good = records != NULL && count > 0 && words.len % NODE_L1_RECORD_BYTES == 0;
+    for (size_t i = 0; good && i < count; i++) {
+        good = read_record(&records[i],
+                           td_bytes_of(words.ptr + i * NODE_L1_RECORD_BYTES, NODE_L1_RECORD_BYTES));
+        node_l1_record_add(&da_on, &records[i]);
+    }
+    if (!good || !td_hash_eq(&da_on, &to->batch.closed.on)) {
+        free(records);
+        return false;
+    }
+    to->records = records;
+    to->record_count = (uint32_t)count;
+    return true;
+}
+
 /* Where the list is, its length, the records. */
 static bool read_records(struct node_l1_fetched *out, struct td_bytes data)
 {
-    struct td_hash da_on = {{0}};
-    uint64_t count;
-    if (!l1_abi_read(&count, data, 1) || count == 0 ||
-        count != (data.len - 2 * WORD) / RECORD_BYTES)
-        return false;
-    out->records = calloc(count, sizeof *out->records);
-    for (size_t i = 0; i < count; i++) {
-        const struct td_bytes words =
-            td_bytes_of(data.ptr + 2 * WORD + i * RECORD_BYTES, RECORD_BYTES);
-        if (out->records == NULL || !read_record(&out->records[i], words))
-            return false;
-        node_l1_record_add(&da_on, &out->records[i]);
-    }
-    out->record_count = (uint32_t)count;
-    return td_hash_eq(&da_on, &out->batch.closed.on);
+    return data.len > 2 * WORD &&
+           node_l1_fetched_records(out, td_bytes_of(data.ptr + 2 * WORD, data.len - 2 * WORD));
 }
 
 static bool read_escape(struct node_l1_fetched *out, struct td_bytes data)
@@ -156,11 +165,13 @@ static bool read_commit(struct node_l1_fetched *out, const struct l1_scan *scan,
         return good;
     while (l1_logs_next(&again, &log)) {
         const uint32_t event = l1_scan_event(scan, &log);
-        if (log.topic_count == 3 && td_hash_eq(&log.topics[2], &out->batch.hash) &&
-            (event == RECORDED || event == ESCAPED))
+        if (log.topic_count != 3 || !td_hash_eq(&log.topics[2], &out->batch.hash))
+            continue;
+        out->attested = event == ATTESTED || (out->attested && event == COMMITTED);
+        if (event == RECORDED || event == ESCAPED)
             return event == RECORDED ? read_records(out, log.data) : read_escape(out, log.data);
     }
-    return false;
+    return out->attested;
 }
 
 /* Endpoints may have left a later commit out.  Where they no longer have the state to ask, the next
@@ -314,9 +325,43 @@ static enum td_error visit_chunk(struct node_l1_fetch *f, const struct fetch_pub
     return found ? TD_OK : TD_E_NOTFOUND;
 }
 
+static bool ask_for_records(struct l1_rpc *member, struct node_l1_fetched *to)
+{
+    char hash[TD_HASH_TEXT_BYTES], params[TD_HASH_TEXT_BYTES + 4u];
+    json_t *answer;
+    size_t len;
+    td_hash_print(hash, &to->batch.hash);
+    snprintf(params, sizeof params, "[\"%s\"]", hash);
+    if (l1_rpc_any(member, "tandem_getDataRecords", params, &answer) != TD_OK)
+        return false;
+    const json_t *hex = json_object_get(answer, "result");
+    const size_t letters = json_string_length(hex);
+    uint8_t *words = letters > 0 ? malloc(letters) : NULL;
+    const bool found = words != NULL &&
+                       td_hex_decode(words, letters, &len, TD_HEX_PREFIXED, json_string_value(hex),
+                                     letters) == TD_OK &&
+                       node_l1_fetched_records(to, td_bytes_of(words, len));
+    free(words);
+    json_decref(answer);
+    return found;
+}
+
+static enum td_error no_member_has(struct node_l1_fetch *f, const struct node_l1_fetched *batch)
+{
+    return fetch_fail(f, TD_E_NOTFOUND,
+                      "the data of batch %" PRIu64 " is with the validium's committee, and %s; "
+                      "name a member that has it with --da.members URL",
+                      batch->batch.closed.number,
+                      f->node_count == 0 ? "no member is named" : "none of those named gave it");
+}
+
 static enum td_error fetch_chunks(struct node_l1_fetch *f, struct node_l1_fetched *to)
 {
     size_t len = 0;
+    for (uint32_t i = 0; to->record_count == 0 && i < f->node_count; i++)
+        (void)ask_for_records(f->nodes[i], to);
+    if (to->record_count == 0)
+        return no_member_has(f, to);
     for (uint32_t i = 0; i < to->record_count; i++)
         len += to->records[i].length;
     uint8_t *data = malloc(len + 1u), *at = data;
@@ -325,10 +370,13 @@ static enum td_error fetch_chunks(struct node_l1_fetch *f, struct node_l1_fetche
     for (uint32_t i = 0; i < to->record_count; at += to->records[i++].length) {
         struct wanted_chunk c = {.record = &to->records[i], .out = at};
         const enum td_error err =
-            fetch_search(f, &c.record->hash, to->l1_block, true, visit_chunk, &c);
+            to->attested ? TD_E_NOTFOUND
+                         : fetch_search(f, &c.record->hash, to->l1_block, true, visit_chunk, &c);
         if (err == TD_OK || ask_nodes(f, &c))
             continue;
         free(data);
+        if (to->attested)
+            return no_member_has(f, to);
         return err != TD_E_NOTFOUND
                    ? err
                    : fetch_fail(f, err,
@@ -430,12 +478,21 @@ static enum td_error connect_sources(struct node_l1_fetch *f,
                                      const struct node_l1_fetch_config *config)
 {
     char why[160];
-    enum td_error err = config->node_count > L1_ENDPOINTS_MAX ? TD_E_RANGE : TD_OK;
+    const uint32_t members =
+        config->members != NULL ? node_config_count(config->members, NODE_OPT_DA_MEMBERS) : 0;
+    enum td_error err = config->node_count > L1_ENDPOINTS_MAX || members > NODE_L1_MEMBER_URLS_MAX
+                            ? TD_E_RANGE
+                            : TD_OK;
     if (err == TD_OK && config->beacon != NULL && config->beacon[0] != '\0')
         err = l1_beacon_new(&f->beacon, config->beacon);
-    while (err == TD_OK && f->node_count < config->node_count) {
-        const struct l1_rpc_config node = {
-            .urls = &config->nodes[f->node_count], .count = 1, .timeout_ms = NODE_TIMEOUT_MS};
+    while (err == TD_OK && f->node_count < config->node_count + members) {
+        const uint32_t i = f->node_count;
+        const char *url =
+            i < config->node_count
+                ? config->nodes[i]
+                : node_config_item(config->members, NODE_OPT_DA_MEMBERS, i - config->node_count)
+                      ->text;
+        const struct l1_rpc_config node = {.urls = &url, .count = 1, .timeout_ms = NODE_TIMEOUT_MS};
         err = l1_rpc_new(&f->nodes[f->node_count], &node, why);
         f->node_count += err == TD_OK ? 1u : 0u;
     }

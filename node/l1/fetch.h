@@ -2,6 +2,7 @@
  *
  *     version 2   each chunk: calldata in a Published event; else its blob, from the beacon API or
  *                 anvil; else tandem_getChunk of the given nodes
+ *     a validium  records and chunks from the given nodes and committee members
  *     version 1   the commit's calldata, or one of the places that node/l1/data.h describes
  *
  * 1. Everything is read as of one block, and the newest commit of a batch counts.
@@ -11,16 +12,21 @@
  * One thread at a time. */
 #pragma once
 
+#include "node/config/options.h"
 #include "node/l1/calls.h"
 #include "settlement/client/kzg.h"
+
+/* In da.members: a committee and its successor. */
+#define NODE_L1_MEMBER_URLS_MAX 32u
 
 struct node_l1_fetch_config {
     struct l1_rpc *rpc; /* borrowed */
     struct td_addr contract;
     struct l1_head head;
-    const char *beacon;       /* address of a beacon API; NULL or "": none */
-    const char *const *nodes; /* [node_count] JSON-RPC addresses of this chain's nodes */
-    uint32_t node_count;      /* at most L1_ENDPOINTS_MAX */
+    const char *beacon;                /* address of a beacon API; NULL or "": none */
+    const char *const *nodes;          /* [node_count] JSON-RPC addresses of this chain's nodes */
+    uint32_t node_count;               /* at most L1_ENDPOINTS_MAX */
+    const struct node_config *members; /* its da.members are asked after those; may be NULL */
 };
 
 /* node_l1_fetched_free releases it, after any result. */
@@ -31,7 +37,8 @@ struct node_l1_fetched {
     bool escape;                     /* then it has no data, and this round: */
     uint64_t escape_time, escape_limit;
     struct td_addr beneficiary;
-    uint32_t record_count; /* 0 in version 1 */
+    bool attested;         /* by a committee: L1 has neither records nor chunks */
+    uint32_t record_count; /* 0 in version 1; if attested, until the data is added */
     struct l1_chunk_record *records;
     uint8_t *data; /* all chunks joined */
     size_t data_len;
@@ -50,6 +57,9 @@ void node_l1_fetch_free(struct node_l1_fetch *f);
 /* Why the last call failed and what to do, for people. */
 const char *node_l1_fetch_why(const struct node_l1_fetch *f);
 void node_l1_fetched_free(struct node_l1_fetched *fetched);
+/* Gives a batch without records those in `words`, as node_l1_put_record writes them.  False, and
+ * *to is unchanged, unless they hash to its daOn. */
+bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words);
 
 /* Errors of all: TD_E_NOTFOUND: no source has it.  TD_E_CORRUPT: L1's answers contradict each
  * other.  TD_E_NOMEM.  Others: L1 does not answer, and the call may be repeated. */

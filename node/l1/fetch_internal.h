@@ -10,7 +10,7 @@ struct node_l1_fetch {
     struct td_addr contract;
     struct l1_head head;
     struct l1_beacon *beacon; /* may be NULL */
-    struct l1_rpc *nodes[L1_ENDPOINTS_MAX];
+    struct l1_rpc *nodes[L1_ENDPOINTS_MAX + NODE_L1_MEMBER_URLS_MAX];
     uint32_t node_count;
     bool no_anvil; /* the endpoints lack its method for blobs */
 

@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "node/l1/committee.h"
+#include "node/l1/tee.h"
+
 #define WORD L1_ABI_WORD
 #define COMMAND_PAGES 256u
 /* So many of the newest blocks are read again, in case of a reorg. */
@@ -145,6 +148,20 @@ static enum td_error read_backing(const struct node_l1_standing_reader *r,
     return err;
 }
 
+static enum td_error read_options(struct node_l1_standing_reader *r, struct node_l1_standing *out,
+                                  const struct node_l1_at *at, const struct td_addr *chain)
+{
+    struct node_l1_committee c = {.count = 0};
+    const enum td_error err = r->is_rollup ? TD_OK : node_l1_committee_read(at, chain, &c);
+    if (err != TD_OK)
+        return err;
+    r->is_rollup = c.count == 0 && r->chain_id != 0;
+    out->committee = c.number;
+    out->committee_members = c.count;
+    out->committee_quorum = c.count > 0 ? node_l1_committee_quorum(&c) : 0;
+    return node_l1_tee_required(at, &r->council, chain, &r->tee_factor, &out->tee_required);
+}
+
 static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct node_l1_standing *out,
                                    const struct node_l1_at *at, const struct td_addr *chain,
                                    const struct td_addr *council)
@@ -153,7 +170,7 @@ static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct nod
     struct node_l1_round round = {.time = 0};
     uint64_t until = 0;
     enum td_error err = TD_OK;
-    if (!td_addr_eq(council, &r->council)) {
+    if (!td_addr_eq(council, &r->council) || r->chain_id == 0) { /* 0 until the chain starts */
         err = node_l1_read_address(at, chain, "bridge()", &r->bridge);
         if (err == TD_OK)
             err = node_l1_read_number(at, chain, "chainId()", NULL, &r->chain_id);
@@ -172,6 +189,8 @@ static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct nod
     out->escape_time = round.time;
     out->escape_limit = round.limit;
     out->council_frozen_until = until > at->head.time ? until : 0;
+    if (err == TD_OK)
+        err = read_options(r, out, at, chain);
     return err == TD_OK ? read_backing(r, out, at) : err;
 }
 

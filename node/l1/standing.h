@@ -11,7 +11,8 @@
 
 /* Zero it first.  One for each chain and struct l1_rpc. */
 struct node_l1_standing_reader {
-    struct td_addr council, bridge;
+    struct td_addr council, bridge, tee_factor;
+    bool is_rollup; /* the mode is fixed, so a rollup is asked once */
     uint64_t chain_id;
     bool begun;          /* the members below are set */
     struct l1_scan past; /* of the timelock, before the first reading */
@@ -21,7 +22,7 @@ struct node_l1_standing_reader {
     struct node_l1_pending operations[NODE_L1_UPGRADES_MAX];
 };
 
-/* About eight requests, and at most twice `pages` for events.  Failing to read those is no error:
+/* About ten requests, and at most twice `pages` for events.  Failing to read those is no error:
  * out->upgrades_complete is then false. */
 TD_MUST_CHECK enum td_error node_l1_standing_update(struct node_l1_standing_reader *r,
                                                     struct node_l1_standing *out,

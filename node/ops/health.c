@@ -340,6 +340,9 @@ static void settlement(const struct node_ops_view *v, struct node_component_heal
         return;
     if (node_ops_settle_problem(s, problem))
         say(h, s->paused ? NODE_NOT_READY : NODE_AFFECTED, "%s", problem);
+    else if (s->data_fallback[0] != '\0')
+        say(h, NODE_AFFECTED, "the committee is absent, so data goes to L1: %.140s",
+            s->data_fallback);
     if (s->paused && s->age_ms < SETTLE_SILENT_MS)
         say(h, NODE_NOT_READY,
             "no transactions are taken until L1 catches up: of %" PRIu64 " blocks it has %" PRIu64

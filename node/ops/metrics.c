@@ -325,6 +325,10 @@ static void settlement(struct node_ops_text *t, const struct node_ops_view *v)
     char problem[NODE_REASON_BYTES];
     one(t, "l1_settle_blocked", "gauge", "1: settlement is held up; /healthz says why.",
         node_ops_settle_problem(s, problem));
+    one(t, "da_fallback", "gauge", "1: a validium's committee is absent, and data goes to L1.",
+        s->data_fallback[0] != '\0');
+    one(t, "da_fallback_batches_total", "counter", "Batches that this node sent there.",
+        s->data_fallbacks);
     one(t, "committed_height", "gauge", "Newest block that L1 has under a quorum's signatures.",
         s->committed);
     one(t, "safe_height", "gauge", "Newest block that L1 has accepted by quorum and proof.",

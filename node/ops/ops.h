@@ -113,6 +113,8 @@ struct node_ops_settling {
     double part;                      /* of its work that is done, 0 to 1 */
     uint64_t segments_done, segments; /* of that proof */
     int64_t seconds_left;             /* -1: not known yet */
+    char data_fallback[240];          /* why a validium's data goes to L1; empty: it does not */
+    uint64_t data_fallbacks;          /* batches that went there */
     char waits[240];                  /* why nothing goes on; empty: it does */
 };
 

@@ -48,6 +48,11 @@ void node_ops_standing_status(struct node_ops_text *t, const struct node_l1_stan
                        owed);
     else
         node_ops_print(t, ",\"backing\":null");
+    node_ops_print(t,
+                   ",\"data\":{\"mode\":\"%s\",\"committee\":%" PRIu64 ",\"members\":%" PRIu32
+                   ",\"quorum\":%" PRIu32 "},\"tee_factor\":%s",
+                   s->committee != 0 ? "validium" : "rollup", s->committee, s->committee_members,
+                   s->committee_quorum, truth(s->tee_required));
     put_upgrades(t, s);
     node_ops_append(t, "}", 1);
 }
@@ -85,6 +90,9 @@ void node_ops_standing_metrics(struct node_ops_text *t, const struct node_l1_sta
     gauge(t, "pending_upgrades", "Operations that the timelock has scheduled.", s->upgrade_count);
     if (!s->upgraded)
         return;
+    gauge(t, "validium", "1: the chain's data is with a committee.", s->committee != 0);
+    gauge(t, "tee_factor", "1: finality without an attestation takes the long delay.",
+          s->tee_required);
     ether(t, "bridge_balance_ether", "This chain's ether in the bridge.", s->bridge_balance);
     ether(t, "bridge_unbacked_ether", "Genesis ether that nobody has paid in.", s->backing_owed);
 }

@@ -40,6 +40,9 @@ struct node_l1_standing {
     bool upgraded; /* false: the contracts are release 0.1's, and the rest is zero */
     uint64_t era;
     bool era_closed, escape_open;
+    uint64_t committee; /* its number; 0: the chain is a rollup */
+    uint32_t committee_members, committee_quorum;
+    bool tee_required;
     uint64_t escape_time, escape_limit; /* of the open round */
     uint64_t council_frozen_until;      /* 0: no freeze is in force */
     struct td_wei backing_owed;         /* genesis ether that nobody has paid in yet */

@@ -231,8 +231,9 @@ static enum td_error put_messages_and_chunks(const struct work *w)
         if (frame.message_count > 0)
             err = put_block_messages(w, height, &frame);
     }
+    const uint32_t chunks = w->r->options->without_chunks ? 0 : f->record_count;
     td_reader_init(&in, f->data, f->data_len);
-    for (uint32_t i = 0; i < f->record_count && err == TD_OK; i++) {
+    for (uint32_t i = 0; i < chunks && err == TD_OK; i++) {
         const struct l1_chunk_record *record = &f->records[i];
         struct exec_chunk chunk = {{record->length, record->hash, record->versioned_hash, {0}},
                                    td_get_view(&in, record->length)};

@@ -113,9 +113,9 @@ enum td_error rebuild_commit(struct rebuild *r)
 static enum td_error open_database(struct rebuild *r)
 {
     const struct node_rebuild_options *o = r->options;
-    /* A power loss may take back the newest commits: L1 still has them. */
+    /* Unless it is durable, a power loss may take back the newest commits: L1 still has them. */
     const struct store_chain_options options = {
-        .genesis = o->genesis->genesis_hash, .create = true, .normal = true};
+        .genesis = o->genesis->genesis_hash, .create = true, .normal = !o->durable};
     struct store_error error = {.text = ""};
     enum td_error err = store_chain_open(&r->writer, o->database, &options, &error);
     if (err == TD_OK)
@@ -211,7 +211,7 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     if (options->source != NULL)
         r.source = *options->source;
     else
-        err = rebuild_l1_open(&r.source, &options->l1, options->chunks);
+        err = node_rebuild_l1_open(&r.source, &options->l1, options->chunks);
     if (err == TD_E_RANGE)
         (void)rebuild_fail(&r, err, "sources of data must be http:// or https://, at most %u nodes",
                            L1_ENDPOINTS_MAX);
@@ -221,7 +221,7 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     store_chain_reader_close(r.reader);
     store_chain_close(r.writer);
     if (options->source == NULL)
-        rebuild_l1_close(&r.source);
+        node_rebuild_l1_close(&r.source);
     td_mem_arena_free(&r.arena);
     return err;
 }

@@ -27,6 +27,13 @@ struct node_rebuild_source {
     const char *(*why)(void *self);
 };
 
+/* L1 as a source; it borrows `config`, and `chunks` (may be NULL) as in the options below.  Close
+ * it after any result.  Errors of node_l1_fetch_new. */
+TD_MUST_CHECK enum td_error node_rebuild_l1_open(struct node_rebuild_source *out,
+                                                 const struct node_l1_fetch_config *config,
+                                                 struct store_chain_reader *chunks);
+void node_rebuild_l1_close(struct node_rebuild_source *source);
+
 struct node_rebuild_progress {
     uint64_t batches; /* that the database has */
     uint64_t height;  /* their last block */
@@ -44,6 +51,8 @@ struct node_rebuild_options {
     const char *archive;  /* folder (node/batch/archive.h) */
     size_t cache_bytes;   /* of the state; 0: the default */
     bool drop_history;    /* an archive node's, which would have a gap; else TD_E_RANGE */
+    bool durable;         /* sync each commit, so that a power loss takes none back */
+    bool without_chunks;  /* the caller keeps them elsewhere */
     uint64_t batches;     /* how many the database is to have; at most those committed */
     struct node_l1_fetch_config l1;
     /* Another database of the chain, whose chunks are taken before `l1` is asked.  May be NULL. */

@@ -62,10 +62,3 @@ void rebuild_position_of(struct rebuild_position *out, const struct exec_cursor 
 
 TD_MUST_CHECK enum td_error rebuild_published(struct rebuild *r, struct node_l1_fetched *batch);
 TD_MUST_CHECK enum td_error rebuild_escape(struct rebuild *r, const struct node_l1_fetched *batch);
-
-/* ---- source.c: L1 as a source */
-
-TD_MUST_CHECK enum td_error rebuild_l1_open(struct node_rebuild_source *out,
-                                            const struct node_l1_fetch_config *config,
-                                            struct store_chain_reader *chunks);
-void rebuild_l1_close(struct node_rebuild_source *source);

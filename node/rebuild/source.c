@@ -86,9 +86,9 @@ static const char *why(void *self)
     return s->why != NULL ? s->why : node_l1_fetch_why(s->fetch);
 }
 
-enum td_error rebuild_l1_open(struct node_rebuild_source *out,
-                              const struct node_l1_fetch_config *config,
-                              struct store_chain_reader *chunks)
+enum td_error node_rebuild_l1_open(struct node_rebuild_source *out,
+                                   const struct node_l1_fetch_config *config,
+                                   struct store_chain_reader *chunks)
 {
     struct source *s = calloc(1, sizeof *s);
     *out = (struct node_rebuild_source){s, get_commit, get_data, get_cursor, get_entries, why};
@@ -99,7 +99,7 @@ enum td_error rebuild_l1_open(struct node_rebuild_source *out,
     return node_l1_fetch_new(&s->fetch, config);
 }
 
-void rebuild_l1_close(struct node_rebuild_source *source)
+void node_rebuild_l1_close(struct node_rebuild_source *source)
 {
     struct source *s = source->self;
     if (s != NULL)

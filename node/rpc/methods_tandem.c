@@ -111,6 +111,13 @@ static void put_standing(struct node_text *t, const struct node_shell_l1 *l1)
         put_wei(t, "bridgeBalance", &s.bridge_balance);
         put_wei(t, "unbacked", &s.backing_owed);
     }
+    put_name(t, "dataMode", s.committee != 0 ? "validium" : "rollup");
+    if (s.committee != 0) {
+        put_quantity(t, "committee", s.committee);
+        put_quantity(t, "committeeMembers", s.committee_members);
+        put_quantity(t, "committeeQuorum", s.committee_quorum);
+    }
+    put_bool(t, "teeFactor", s.tee_required);
     put_bool(t, "upgradesComplete", s.upgrades_complete);
     node_text_key(t, "upgrades");
     node_text_open(t, '[');

@@ -43,6 +43,8 @@ static void show(struct run *r, const struct node_settling *s, const json_t *sta
                                          s->seconds_left > 0 ? (int64_t)s->seconds_left : -1};
     snprintf(to->stage, sizeof to->stage, "%s", s->stage);
     snprintf(to->waits, sizeof to->waits, "%s", s->waits);
+    snprintf(to->data_fallback, sizeof to->data_fallback, "%s", s->data_fallback);
+    to->data_fallbacks = s->data_fallbacks;
     copy_list(to->stages, json_object_get(json_object_get(status, "proving"), "stages"));
     copy_list(to->transactions, json_object_get(status, "transactions"));
     node_l1_page_decode(&r->l1_page, json_object_get(status, "client"), now);

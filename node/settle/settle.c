@@ -232,6 +232,9 @@ static int read_options(struct settle *s)
         return prover_fail(&s->c, NODE_EXIT_CONFIG,
                            "l1.beneficiary: not an address, or its checksum is wrong; leave it "
                            "empty for the account of l1.keystore");
+    if (node_da_collector_new(&s->validium.collector, s->config.options) != TD_OK)
+        return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
+    settle_attest_open(s);
     const enum td_error err = settle_fetch_new(s, &fetch);
     node_l1_fetch_free(fetch);
     return err != TD_E_RANGE ? NODE_EXIT_OK
@@ -292,5 +295,7 @@ void node_settle_close(struct settle *s)
     settle_prover_close(s);
     node_l1_chunks_free(&s->committing.chunks);
     node_l1_fetch_free(s->backfill.fetch);
+    node_da_collector_free(s->validium.collector);
+    node_http_client_free(&s->tee.client.http);
     free(s);
 }

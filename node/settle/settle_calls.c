@@ -142,7 +142,8 @@ enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **ou
         .rpc = s->l1.rpc,
         .contract = s->config.genesis->contract,
         .head = s->l1.head,
-        .beacon = node_config_text(s->config.options, NODE_OPT_L1_BEACON)};
+        .beacon = node_config_text(s->config.options, NODE_OPT_L1_BEACON),
+        .members = s->config.options};
     return node_l1_fetch_new(out, &config);
 }
 
@@ -209,6 +210,10 @@ void settle_finalize(struct settle *s)
     size_t count = 0;
     if (first >= s->now.proven || !settle_offer_init(&o, s, NODE_L1_FINALIZE, first))
         return;
+    if (settle_can_finalize_attested(s, &o)) {
+        settle_offer_if(s, &o, true);
+        return;
+    }
     bool due = can_finalize(s, &o, &o.batch, 1);
     while (due && count < NODE_L1_FINALIZE_MAX && first + count < s->now.proven &&
            node_archive_batch(s->config.archive, first + count, &batches[count]) == TD_OK)

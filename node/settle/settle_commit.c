@@ -176,7 +176,8 @@ static void commit_version_2(struct settle *s, struct settle_offer *o,
                      (l1_revert_is(o->reason, "DataMissing") || l1_revert_name(o->reason) == NULL);
     turn->due = turn->due && due;
     if (!due || !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) ||
-        settle_is_publishing(s, o->batch.closed.number) || !load_chunks(s, o))
+        settle_is_publishing(s, o->batch.closed.number) || !load_chunks(s, o) ||
+        !settle_must_publish(s, o, cert))
         return;
     if (!td_hash_eq(&c->read_at, &s->l1.head.hash) &&
         !settle_find_published(s, c->chunks.list, c->chunks.count))

@@ -6,6 +6,8 @@
  *     settle_calls.c   what is said to the chain's contracts, and by whom first
  *     settle_commit.c  commits, with their data
  *     settle_chunks.c  chunks as blobs or calldata, and ahead of their commit
+ *     settle_committee.c  a validium's commits, and falling back to L1
+ *     settle_attest.c  finalizing while the TEE factor is on
  *     settle_backfill.c  data and cursors that version 1 batches lack on L1
  *     settle_rewards.c   cursors of finalized proofs, for Rewards
  *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
@@ -18,8 +20,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "node/attest/client.h"
 #include "node/batch/settling.h"
 #include "node/codes.h"
+#include "node/da/collect.h"
 #include "node/genesis/genesis.h"
 #include "node/l1/calls.h"
 #include "node/l1/chunks.h"
@@ -131,6 +135,27 @@ struct settle_carriers {
     uint64_t blobs_cancelled; /* the sender's count, as last seen */
 };
 
+struct settle_validium {
+    bool is_rollup; /* L1 has said so, and the mode is fixed */
+    struct node_da_collector *collector;
+    struct td_hash batch_hash; /* that the committee was last asked about, and since when */
+    uint64_t asked_ms;
+    bool publishes;                   /* that batch goes to L1 */
+    char fallback[SETTLE_TEXT_BYTES]; /* why the committee counts as absent; empty: it does not */
+    uint64_t fallbacks;               /* batches, since the start */
+};
+
+struct settle_tee {
+    struct td_addr factor; /* zero: not read yet */
+    bool required;         /* the factor is on, as of this block: */
+    uint64_t read_block;
+    struct node_attest_client client; /* port 0: there is no attester */
+    struct td_addr valid_key;         /* its key, once L1 has been seen to take it */
+    struct node_attestation batches[NODE_L1_FINALIZE_MAX]; /* by number, modulo their count */
+    uint64_t again_ms;                                     /* it is not asked before */
+    char trouble[SETTLE_TEXT_BYTES];                       /* and why */
+};
+
 struct settle_backfill {
     uint64_t next; /* earlier batches need nothing from this node */
     bool done;     /* that one is of version 2 */
@@ -168,6 +193,8 @@ struct settle {
     struct settle_registry registry;
     struct settle_committing committing;
     struct settle_carriers carriers;
+    struct settle_validium validium;
+    struct settle_tee tee;
     struct settle_backfill backfill;
     struct settle_rewards rewards;
     struct settle_escape *escape; /* NULL until there is an escape batch to check */
@@ -299,6 +326,19 @@ bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, co
                         const struct node_l1_chunk *chunks, uint32_t count);
 /* Whether such a transaction of this batch is in no block yet. */
 bool settle_is_publishing(struct settle *s, uint64_t number);
+
+/* ---- settle_committee.c */
+
+/* For the batch in s->committing, at this node's turn.  False: it is a validium's, and its commit
+ * is on its way or waits for the committee. */
+bool settle_must_publish(struct settle *s, struct settle_offer *o,
+                         const struct bft_batch_cert *cert);
+
+/* ---- settle_attest.c */
+
+void settle_attest_open(struct settle *s);
+/* True: the factor is on, and *o is now a `finalizeAttested` that L1 would take. */
+bool settle_can_finalize_attested(struct settle *s, struct settle_offer *o);
 
 /* ---- settle_plan.c */
 

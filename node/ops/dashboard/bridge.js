@@ -35,10 +35,18 @@ function backingOf(backing) {
     make("div", "bad", `No ether leaves until ${amount(backing.unbacked_wei)} of the genesis are paid in`)];
 }
 
+function dataOf(data) {
+  if (data.mode === "rollup") return "rollup: the data is on L1";
+  return make("span", "warn", `validium: the data is with a committee. The validators and ${count(data.quorum)} of its ` +
+    `${count(data.members)} members together can freeze funds, but not take them`);
+}
+
 function showRollup(r) {
   update(at("rollup"), [facts(
     ["Era", [count(r.era), r.era_closed && make("span", "bad", ", closed: only escape goes on until a new one starts")]],
     r.escape && ["Escape", make("span", "bad", `a round is open for requests below ${count(r.escape.limit)}`)],
+    ["Data", dataOf(r.data)],
+    ["TEE factor", r.tee_factor ? "on: finality without an attestation takes the long delay" : "off"],
     ["Backing", backingOf(r.backing)],
     ["Freezes", freezesOf(r)],
     ["Pending upgrades", upgradesOf(r)])]);

@@ -56,7 +56,7 @@ contract TeeFactor {
 
     error Unauthorized();
     /// There is no such admission, or it has ended.
-    error NotAdmitted();
+    error UnknownAdmission();
     error UnknownPlatform();
     error UnknownMeasurement(bytes32 measurement);
     error SecurityVersionTooLow();
@@ -89,7 +89,7 @@ contract TeeFactor {
 
     function revoke(uint64 number) external {
         if (msg.sender != governor && msg.sender != council) revert Unauthorized();
-        if (admissions[number].kind == Kind.Revoked) revert NotAdmitted();
+        if (admissions[number].kind == Kind.Revoked) revert UnknownAdmission();
         _revoke(number);
     }
 

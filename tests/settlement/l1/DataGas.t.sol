@@ -6,7 +6,7 @@ import {Batch, Import} from "../../../settlement/contracts/chain/IChain.sol";
 import {Chunk} from "../../../settlement/contracts/chain/IChain2.sol";
 import {Blobs} from "./Blobs.sol";
 import {CHEATS} from "./Cheats.sol";
-import {System} from "./System.sol";
+import {Validium} from "./Validium.sol";
 
 /// forge cannot start an isolated transaction with blobs or a base fee, so they are set inside it. The figures
 /// include this contract's gas, about 10,000.
@@ -22,7 +22,7 @@ contract BlobCarrier {
 
 /// What version 2's transactions cost, as Gas.t.sol measures it.
 /// forge-config: default.isolate = true
-contract DataGasTest is System {
+contract DataGasTest is Validium {
     /// All transactions of one real proof: tests/settlement/gas.txt has its parts.
     uint256 private constant PROOF_GAS = 10_340_000;
     uint256 private constant TRANSFERS = 100_000;
@@ -79,6 +79,29 @@ contract DataGasTest is System {
         (uint256 gas,) = _commitBlobs(1);
         require(_requests() == 9, "no entry");
         _report("  1 blob, kind 4", gas, 300_000);
+    }
+
+    /// The call carries only `daOn`, so its gas does not depend on the data. The dearest one has the largest
+    /// committee, and follows a published batch: it lowers the fee floor, in an entry that begins a word of times.
+    function test_commits_of_a_validium() external {
+        uint8[2] memory sizes = [4, 16];
+        for (uint256 i = 0; i < sizes.length; ++i) {
+            delete wallets;
+            delete oldRegistry;
+            delete batches;
+            _deployValidium(sizes[i]);
+            uint256 quorum = (uint256(1) << (2 * sizes[i] / 3 + 1)) - 1;
+            _baseFee = 1 gwei;
+            CHEATS.blobBaseFee(1 gwei);
+            _commitAttested(_next(), quorum);
+            _report(string.concat("validium of ", CHEATS.toString(sizes[i])), _gas(), 250_000);
+            _commitBlobs(1);
+            while (_requests() % 8 != 0) _ask(0);
+            uint64 requests = _requests();
+            _commitAttested(_next(), quorum);
+            _report("  with kind 4", _gas(), 250_000);
+            require(_requests() == requests + 1, "no entry");
+        }
     }
 
     /// One request in eight begins a word of times.

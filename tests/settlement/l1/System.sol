@@ -30,6 +30,8 @@ abstract contract System is World {
     Rewards internal rewards;
     /// What the deployment or upgrade declares to the bridge.
     uint256 internal genesisEther;
+    /// Of a new chain; with members, it is a validium.
+    address[] internal firstCommittee;
 
     event log_string(string text);
 
@@ -69,6 +71,7 @@ abstract contract System is World {
         registry = ValidatorRegistry(address(registry2));
         _found(4, 3);
         version = 2;
+        if (firstCommittee.length > 0) chain.setCommittee(firstCommittee);
         chain.startWith(genesis, registry, Setup(2, INBOX_RATE));
     }
 
