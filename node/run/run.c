@@ -12,6 +12,7 @@
 #include "node/codes.h"
 #include "node/exit_codes.h"
 #include "node/home/notify.h"
+#include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"
 
@@ -328,19 +329,6 @@ static void claim_descriptors(struct run *r)
                                                 .field_count = 3});
 }
 
-/* By default libevent's timers go by a clock that ticks every few milliseconds. */
-static struct event_base *new_loop(const struct node_config *c)
-{
-    struct event_config *config = event_config_new();
-    if (config == NULL)
-        return NULL;
-    if (node_config_number(c, NODE_OPT_SEQUENCER_BLOCK_GAP) > 0)
-        event_config_set_flag(config, EVENT_BASE_FLAG_PRECISE_TIMER);
-    struct event_base *base = event_base_new_with_config(config);
-    event_config_free(config);
-    return base;
-}
-
 int node_run(const struct node_run_options *options, FILE *err)
 {
     struct run *r = calloc(1, sizeof *r);
@@ -351,7 +339,7 @@ int node_run(const struct node_run_options *options, FILE *err)
     r->clock = td_clock_system();
     r->started_ms = td_clock_wall_ms(&r->clock);
     claim_descriptors(r);
-    r->base = new_loop(options->config);
+    r->base = run_loop_new(node_config_number(options->config, NODE_OPT_SEQUENCER_BLOCK_GAP) > 0);
     if (r->base == NULL) {
         fprintf(err, "tandem start: the system refuses descriptors\n");
         free(r);

@@ -5,7 +5,7 @@
 
     latency     eth_sendRawTransactionSync at 1,000 transfers a second, timed from when each call was due
     throughput  batches of transfers on 64 connections, until the receipt of the last one
-    anvil       the same of anvil, which keeps nothing on disk; for throughput the better of two ways to mine
+    anvil       the same of anvil, which keeps nothing on disk; each in two ways to mine
 
 TRANSFERS is bench_transfers. The sequencer is that of `tandem testnet up --profile single`, with its L1 and
 `tandem settle`, and its files lie in FOLDER ("."). A figure that misses its target is marked and fails nothing."""
@@ -14,6 +14,7 @@ import contextlib
 import gc
 import json
 import math
+import os
 import pathlib
 import select
 import socket
@@ -33,8 +34,9 @@ RATE = 1000
 CONNECTIONS = 900  # the most calls under way at that rate
 BATCH, BATCH_CONNECTIONS, BATCH_ROUNDS = 100, 64, 500
 GAS_LIMIT = 2_000_000_000  # of a block, and so of a second
-ANVIL_S = 6
-DRAIN_S = 4
+EPOCH_BLOCKS = 1024  # so that a batch ends every five seconds, and not once a minute
+ANVIL_S = 4
+DRAIN_S = 3
 
 
 class Connection:
@@ -127,7 +129,7 @@ def latencies(port, raws):
     return taken + [math.inf] * (len(bodies) - len(taken))
 
 
-def throughput(port, raws, seconds):
+def throughput(port, raws, seconds, connections=BATCH_CONNECTIONS):
     """Transfers with a receipt for each second until the last receipt. `raws` has whole rounds of all senders."""
     step = BATCH * SENDERS
     bodies = [batch(raws[first + sender:first + step:SENDERS])
@@ -136,7 +138,7 @@ def throughput(port, raws, seconds):
     with Client(port) as client:
         began = last = time.monotonic()
         while time.monotonic() < began + seconds + DRAIN_S:
-            while sent < len(bodies) and client.busy() < BATCH_CONNECTIONS and time.monotonic() < began + seconds:
+            while sent < len(bodies) and client.busy() < connections and time.monotonic() < began + seconds:
                 client.send(bodies[sent], None)
                 sent += 1
             if done == sent:
@@ -155,12 +157,20 @@ def batches_ended(args):
     return len(list((pathlib.Path(args.network) / "n0/data/l1/batches").iterdir()))
 
 
-def await_settlement(args):
+def warm_up(args, funding):
+    """Until the first batch is on L1, for which L1 and `tandem settle` load the KZG setup once."""
+    for first in range(0, len(funding), 8):  # 32 blocks; the first batch has 30
+        fund(args.base_port, funding[first:first + 8])
     until = time.monotonic() + 60
-    while not all(map(status(args).get, ("l1", "rollup"))):
+    while not (status(args)["l1"] or {}).get("committed"):
         if time.monotonic() > until:
-            raise NoFigure("`tandem settle` does not run, or the contracts are not deployed")
+            raise NoFigure("`tandem settle` commits no batch")
         time.sleep(0.2)
+    # L1 stands for other machines, so it gets only the time that is left.
+    l1 = json.loads((pathlib.Path(args.network) / "testnet.json").read_text())["services"][0]["pid"]
+    for thread in os.listdir(f"/proc/{l1}/task"):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setscheduler(int(thread), os.SCHED_IDLE, os.sched_param(0))
 
 
 def show(name, taken, target="", good=True):
@@ -169,10 +179,9 @@ def show(name, taken, target="", good=True):
 
 
 def measure_sequencer(args, funding, raws, figures):
-    options = ("--profile", "single", "--gas-limit", GAS_LIMIT, "--prover", args.prover)
+    options = ("--profile", "single", "--gas-limit", GAS_LIMIT, "--epoch-length", EPOCH_BLOCKS, "--prover", args.prover)
     with Net(args, *options, nodes=1, l1="anvil"):
-        await_settlement(args)
-        fund(args.base_port, funding)
+        warm_up(args, funding)
         used = 0
         if "latency" in args.only:
             used, before, ends = args.rounds * SENDERS, status(args), batches_ended(args)
@@ -199,14 +208,16 @@ def measure_anvil(args, funding, raws, figures):
         return port
 
     if "latency" in args.only:
-        with started() as anvil:
-            taken = latencies(port_of(anvil), raws[:ANVIL_S * RATE])
-        show(f"anvil {anvil.version}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
+        for name, options in (("mining at once", ()), ("5 ms blocks", ("--block-time", "0.005"))):
+            with started(*options) as anvil:
+                taken = latencies(port_of(anvil), raws[:ANVIL_S * RATE])
+            show(f"anvil, {name}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
     if "throughput" in args.only:
         rates = []
-        for name, options in (("mining at once", ()), ("a block every 250 ms", ("--block-time", "0.25"))):
+        # Mining at once, it would finish none of 64 concurrent batches in time.
+        for name, connections, options in (("mining at once", 1, ()), ("250 ms blocks", BATCH_CONNECTIONS, ("--block-time", "0.25"))):
             with started(*options) as anvil:
-                rates.append(throughput(port_of(anvil), raws, ANVIL_S))
+                rates.append(throughput(port_of(anvil), raws, ANVIL_S, connections))
             row(f"anvil, {name}: sustained transfers a second", f"{rates[-1]:.0f}")
         if max(rates) == 0:
             raise NoFigure("anvil finished no batch")
