@@ -52,7 +52,9 @@ static bool guard_agrees(struct node_shell *s)
 
 static bool l1_agrees(struct node_shell *s, uint64_t head)
 {
-    const struct node_shell_l1 *l1 = s->o.l1;
+    /* A lone validator of another chain, such as a developer's, starts while L1 is away. */
+    const bool asks = s->o.genesis->profile == NODE_PROFILE_SINGLE || s->o.follower_count > 0;
+    const struct node_shell_l1 *l1 = asks ? s->o.l1 : NULL;
     uint64_t committed = 0;
     if (l1 != NULL && l1->committed != NULL && !l1->committed(l1->ctx, &committed))
         (void)snprintf(s->sole->why, sizeof s->sole->why, "L1 has not reported its last block");

@@ -3,7 +3,8 @@
  * The start rule asks nobody in that case, so a restored backup would sign its heights a second
  * time.  The core therefore stays in BFT_MODE_STARTING, where it follows and syncs, until
  *
- * 1. L1, if this node reads it, has no committed block above the head;
+ * 1. L1 has no committed block above the head, if the node reads it and has the profile `single` or
+ *    followers;
  * 2. each of options.followers is connected and has reported no block above the head; and
  * 3. the sign guard has a vote for the newest final block.
  *

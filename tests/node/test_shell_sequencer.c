@@ -207,6 +207,7 @@ Test(sequencer, it_signs_only_when_l1_has_answered_and_is_not_ahead)
     static const struct node_shell_l1 L1 = {
         .newest = no_origin, .consumed = consumed, .entry_time = no_time, .committed = committed};
     init();
+    bed.genesis->profile = NODE_PROFILE_SINGLE;
     bed.node[0].l1 = &L1;
     shell_bed_start(&bed, 0);
     cr_expect(refuses("L1 has not reported"));
@@ -216,6 +217,11 @@ Test(sequencer, it_signs_only_when_l1_has_answered_and_is_not_ahead)
     l1_block = 0;
     run_to(2);
     cr_expect_null(status(0).start_error);
+    shell_bed_stop(&bed, 0);
+    bed.genesis->profile = NODE_PROFILE_NONE;
+    l1_answers = false;
+    shell_bed_start(&bed, 0);
+    cr_expect_eq(status(0).view.mode, BFT_MODE_ACTIVE, "without the profile it does not wait");
 }
 
 /* ---- inversions */

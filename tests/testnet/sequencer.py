@@ -40,12 +40,12 @@ class Network(unittest.TestCase):
         self.base = free_base()
         self.raws = iter(run(TRANSFERS, 271828, SENDERS, 200).split())
 
-    def testnet(self, command, *options):
+    def network(self, command, *options):
         return run(BINARY, "testnet", command, "--dir", self.folder, *options)
 
     def up(self, *options):
         self.stack.callback(subprocess.run, [BINARY, "testnet", "down", "--dir", self.folder], capture_output=True, check=False)
-        self.testnet("up", "--l1", "off", "--base-port", self.base, "--detach", *options)
+        self.network("up", "--l1", "off", "--base-port", self.base, "--detach", *options)
 
     def rpc(self, method, *params, node=0):
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
@@ -72,7 +72,7 @@ class OneSequencer(Network):
     def setUp(self):
         super().setUp()
         self.up("--profile", "single", "--follower", 1)
-        self.testnet("down")
+        self.network("down")
 
     def start(self, node, *options):
         with open(self.folder / f"n{node}/log", "a") as log:
@@ -115,6 +115,24 @@ class OneSequencer(Network):
         self.assertEqual((self.status()["mode"], self.status()["health"]), ("starting", "not_ready"))
         self.assertIn("tandem_equivocations_seen_total 0", self.page("/metrics", 1))
 
+    def test_a_standby_continues_with_the_guard_and_the_blocks(self):
+        old, new = self.folder / "n0", self.folder / "n1"
+        running = [self.start(0), self.start(1)]
+        receipt = self.send()
+        for process in running:
+            self.kill(process)
+        (self.folder / "guard.json").write_text(run(BINARY, "guard", "export", "--home", old))
+        run(BINARY, "db", "backup", "--home", old, self.folder / "copy.db")
+        for name in ("keys/validator.json", "password"):
+            shutil.copy(old / name, new / name)
+        for file in new.glob("data/chain.db*"):
+            shutil.rmtree(file) if file.is_dir() else file.unlink()
+        run(BINARY, "db", "restore", "--home", new, self.folder / "copy.db")
+        run(BINARY, "guard", "import", "--home", new, "--node.role=validator", self.folder / "guard.json")
+        self.start(1, "--node.role=validator", f"--signer.password_file={new / 'password'}")
+        later = self.rpc("eth_sendRawTransactionSync", next(self.raws), 60000, node=1)
+        self.assertGreater(int(later["blockNumber"], 16), int(receipt["blockNumber"], 16))
+
 
 class Reordering(Network):
     def test_a_reordering_leader_appears_in_the_metric_while_blocks_continue(self):
@@ -123,7 +141,7 @@ class Reordering(Network):
         for _ in range(SENDERS - 1):
             self.rpc("eth_sendRawTransaction", next(self.raws))
         self.send()
-        self.testnet("fault", "byz", "n1", "reorder")
+        self.network("fault", "byz", "n1", "reorder")
         liar = next(v["address"] for v in self.status()["validators"] if not v["self"])
 
         def counted():
