@@ -96,9 +96,6 @@ static int refused(struct validator_command *v, const char *name)
             "between two sets at most %" PRIu64 " × %s wei may come, and as much go\n"
             "If others used that up, try again in the next epoch; a large stake joins in steps",
             v->stakes.sealed_weight / 3u, unit);
-    else if (strcmp(name, "NotAppointed") == 0)
-        snprintf(why, sizeof why,
-                 "it is closed\nIts owner has to appoint this key with at least this weight");
     else if (strcmp(name, "TooLittle") == 0)
         snprintf(why, sizeof why, "stake counts in units of %s wei\nRaise --stake by one", unit);
     else if (strcmp(name, "KeyUsed") == 0)
