@@ -2,6 +2,7 @@
  *
  *     deposit, force   L1 transaction ─▶ confirmed on L1 ─▶ consumed on L2
  *     withdraw         L2 transaction, or a request on L1 ─▶ executed on L2
+ *     transfer         L2 transaction ─▶ finalized ─▶ a relayer delivers it on another chain
  *     claim, refund    batch closed ─▶ committed ─▶ proven ─▶ finalized ─▶ L1 transaction
  *
  * 1. A command that is interrupted continues when it is run again with the same arguments; it sends
@@ -18,6 +19,7 @@ enum node_bridge_command {
     NODE_BRIDGE_WITHDRAW,
     NODE_BRIDGE_CLAIM,
     NODE_BRIDGE_REFUND,
+    NODE_BRIDGE_TRANSFER,
     NODE_BRIDGE_FORCE,
 };
 
@@ -26,6 +28,7 @@ struct node_bridge_options {
     const char *argument;
     const char *l1, *rpc, *contract, *sender;
     const char *token, *to, *value, *data, *gas_limit, *max_fee;
+    const char *chain, *message, *valid_for, *destination_rpc;
     bool force, no_wait;
 };
 

@@ -7,6 +7,7 @@ bool bridge_deposit(struct bridge *b);
 bool bridge_withdraw(struct bridge *b);
 bool bridge_claim(struct bridge *b);
 bool bridge_refund(struct bridge *b);
+bool bridge_transfer(struct bridge *b);
 bool bridge_force(struct bridge *b);
 
 /* ---- asset.c */
@@ -35,6 +36,11 @@ bool bridge_asset_covers(struct bridge *b, const struct bridge_asset *asset, con
                          const struct td_wei *have, const struct td_wei *need);
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
+
+/* ---- withdraw.c */
+
+/* The sender's; it fails for a token that is not on L2. */
+bool bridge_balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out);
 
 /* ---- request.c: inbox entries */
 

@@ -369,10 +369,9 @@ int bridge_session(bool (*run)(struct bridge *b), bool with_key,
 int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,
                     const struct node_cli *cli, FILE *out, FILE *err)
 {
-    static bool (*const RUN[])(struct bridge *) = {[NODE_BRIDGE_DEPOSIT] = bridge_deposit,
-                                                   [NODE_BRIDGE_WITHDRAW] = bridge_withdraw,
-                                                   [NODE_BRIDGE_CLAIM] = bridge_claim,
-                                                   [NODE_BRIDGE_REFUND] = bridge_refund,
-                                                   [NODE_BRIDGE_FORCE] = bridge_force};
+    static bool (*const RUN[])(struct bridge *) = {
+        [NODE_BRIDGE_DEPOSIT] = bridge_deposit,   [NODE_BRIDGE_WITHDRAW] = bridge_withdraw,
+        [NODE_BRIDGE_CLAIM] = bridge_claim,       [NODE_BRIDGE_REFUND] = bridge_refund,
+        [NODE_BRIDGE_TRANSFER] = bridge_transfer, [NODE_BRIDGE_FORCE] = bridge_force};
     return bridge_session(RUN[command], true, options, cli, out, err);
 }

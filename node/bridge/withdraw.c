@@ -32,7 +32,7 @@ static bool make_call(struct bridge *b, struct withdrawal *x)
     return true;
 }
 
-static bool balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out)
+bool bridge_balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out)
 {
     const struct bridge_words where = {"l2Token(address)", 1, {bridge_word_of(&asset->token)}};
     const struct bridge_words balance = {"balanceOf(address)", 1, {bridge_word_of(&b->account)}};
@@ -60,7 +60,7 @@ static bool check_balance(struct bridge *b, const struct withdrawal *x)
     struct td_wei have;
     if (b->o->force && !bridge_has_node(b))
         return b->code == NODE_EXIT_OK;
-    return balance_on_l2(b, &x->asset, &have) &&
+    return bridge_balance_on_l2(b, &x->asset, &have) &&
            bridge_asset_covers(b, &x->asset, "L2", &have, &x->amount);
 }
 

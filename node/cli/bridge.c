@@ -16,13 +16,25 @@
     "Exit: 0 done, or with --no-wait only waiting is left; 1 refused or failed; 69 no answer."
 
 static const char USAGE[] =
-    "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH\n\n"
+    "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
+    "transfer\n\n"
     "  deposit   move ether (1.5ether, 20gwei) or tokens (12.5) from L1 to L2\n"
     "  withdraw  start moving them back; with --force as a request on L1\n"
     "  claim     collect on L1 what an L2 transaction withdrew; without a hash, all the sender's\n"
-    "  refund    get a failed deposit back, by its request's index or its L1 transaction\n\n"
+    "  refund    get a failed deposit back, by its request's index or its L1 transaction\n"
+    "  transfer  send ether, tokens or a message to another chain; see its --help\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether\n"
     "  --to ADDR        the recipient; else the sender, or whom the message names\n" COMMON;
+
+static const char TRANSFER_USAGE[] =
+    "usage: tandem bridge transfer AMOUNT --chain ID [--token ADDR] [--to ADDR] [--message "
+    "TEXT]\n\n"
+    "Sends ether or tokens to another chain behind the same bridge; `tandem relay` delivers "
+    "them.\n\n"
+    "  --message TEXT   or hex behind 0x, for the recipient's contract; AMOUNT may then be 0\n"
+    "  --valid-for SECONDS  after that, it comes back if it is not delivered (30 days)\n"
+    "  --destination-rpc URL  a node of that chain: wait until it is delivered\n"
+    "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait  as for `tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -39,21 +51,34 @@ static const struct {
     [NODE_BRIDGE_WITHDRAW] = {"bridge withdraw", "--token --gas-limit --max-fee --force", 1},
     [NODE_BRIDGE_CLAIM] = {"bridge claim", "--token", 0},
     [NODE_BRIDGE_REFUND] = {"bridge refund", "", 1},
+    [NODE_BRIDGE_TRANSFER] = {"bridge transfer",
+                              "--token --chain --message --valid-for --destination-rpc", 1},
     [NODE_BRIDGE_FORCE] = {"force", "--value --data --gas-limit --max-fee", 0},
 };
 
 static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_bridge_options o = {.argument = NULL};
-    struct node_cli_flag flags[] = {
-        {"--l1", NULL, &o.l1},           {"--rpc", NULL, &o.rpc},
-        {"--sender", NULL, &o.sender},   {"--contract", NULL, &o.contract},
-        {"--to", NULL, &o.to},           {"--no-wait", &o.no_wait, NULL},
-        {"--token", NULL, &o.token},     {"--force", &o.force, NULL},
-        {"--value", NULL, &o.value},     {"--data", NULL, &o.data},
-        {"--max-fee", NULL, &o.max_fee}, {"--gas-limit", NULL, &o.gas_limit}};
+    struct node_cli_flag flags[] = {{"--l1", NULL, &o.l1},
+                                    {"--rpc", NULL, &o.rpc},
+                                    {"--sender", NULL, &o.sender},
+                                    {"--contract", NULL, &o.contract},
+                                    {"--to", NULL, &o.to},
+                                    {"--no-wait", &o.no_wait, NULL},
+                                    {"--token", NULL, &o.token},
+                                    {"--force", &o.force, NULL},
+                                    {"--value", NULL, &o.value},
+                                    {"--data", NULL, &o.data},
+                                    {"--max-fee", NULL, &o.max_fee},
+                                    {"--gas-limit", NULL, &o.gas_limit},
+                                    {"--chain", NULL, &o.chain},
+                                    {"--message", NULL, &o.message},
+                                    {"--valid-for", NULL, &o.valid_for},
+                                    {"--destination-rpc", NULL, &o.destination_rpc}};
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
-                                 .usage = command == NODE_BRIDGE_FORCE ? FORCE_USAGE : USAGE,
+                                 .usage = command == NODE_BRIDGE_FORCE      ? FORCE_USAGE
+                                          : command == NODE_BRIDGE_TRANSFER ? TRANSFER_USAGE
+                                                                            : USAGE,
                                  .flags = flags,
                                  .flag_count = COMMON_FLAGS,
                                  .words_min = COMMANDS[command].words_min,

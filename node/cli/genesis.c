@@ -19,6 +19,7 @@ static const struct {
      "                    single: production with one sequencer. Add profile=single to the others\n"
      "  --name NAME       of the chain\n"
      "  --chain-id N      its EIP-155 id\n"
+     "  --factory ADDR    for a chain behind an existing bridge: see tandem chain create\n"
      "  --fee-vault ADDR  receives the base fees\n"
      "  --l1 URL          an endpoint of L1; or, without asking it, --l1-chain-id N; or --no-l1\n"
      "  --sender FILE     key of the account that will deploy on L1, unused so far; or only its\n"
@@ -60,6 +61,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--no-l1", .seen = &d.no_l1},
         {.name = "--sender", .value = &d.sender},
         {.name = "--deployer", .value = &d.deployer},
+        {.name = "--factory", .value = &d.factory},
         {.name = "--light", .seen = &d.light},
         {.name = "--genesis", .value = &d.path},
         {.name = "--csv", .value = &d.csv},

@@ -82,6 +82,20 @@ int l1_address_of(struct l1_command *c, const uint8_t secret[32], struct td_addr
                                 "not a secret key of secp256k1");
 }
 
+int l1_execute(struct l1_command *c, int code, int (*run)(struct l1_command *c))
+{
+    struct node_cli *cli = &c->prover.cli;
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = node_cli_load(cli, c->prover.err);
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = run(c);
+    l1_rpc_free(c->rpc);
+    if (c->has_genesis)
+        node_genesis_free(&c->genesis);
+    node_cli_free(cli);
+    return code;
+}
+
 /* ---- account */
 
 int l1_account(struct l1_command *c)
@@ -215,15 +229,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
     if (code == NODE_EXIT_OK && c->dry_run && COMMANDS[which].run != l1_deploy)
         code =
             node_cli_fail(cli, c->prover.err, NODE_EXIT_USAGE, "--dry-run goes with deploy only");
-    if (code == NODE_EXIT_OK && !cli->help)
-        code = node_cli_load(cli, c->prover.err);
-    if (code == NODE_EXIT_OK && !cli->help)
-        code = COMMANDS[which].run(c);
-    l1_rpc_free(c->rpc);
-    if (c->has_genesis)
-        node_genesis_free(&c->genesis);
-    node_cli_free(cli);
-    return code;
+    return l1_execute(c, code, COMMANDS[which].run);
 }
 
 int node_l1_run(FILE *out, FILE *err, int argc, char **argv)

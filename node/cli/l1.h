@@ -4,3 +4,5 @@
 #include <stdio.h>
 
 int node_l1_run(FILE *out, FILE *err, int argc, char **argv);
+/* `tandem chain`. */
+int node_chain_cli_run(FILE *out, FILE *err, int argc, char **argv);

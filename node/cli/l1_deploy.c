@@ -1,10 +1,11 @@
-/* `tandem l1 deploy`: options and registrations become the plan of node/l1/plan.h, which is quoted
- * or sent. */
+/* `tandem l1 deploy` and `tandem chain create`: options and registrations become the plan of
+ * node/l1/plan.h, which is quoted or sent. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
@@ -12,6 +13,7 @@
 #include "node/exit_codes.h"
 #include "node/found/check.h"
 #include "node/home/argument.h"
+#include "node/l1/factory.h"
 #include "node/l1/quote.h"
 
 struct deploying {
@@ -61,12 +63,47 @@ static int read_options(struct deploying *d)
         code = node_cli_amount(cli, err, "--fund", c->gift, &d->in.gift);
     if (code == NODE_EXIT_OK)
         code = node_l1_choices_read(&d->in.choices, cli, err, &c->choices, &c->genesis);
+    if (code == NODE_EXIT_OK)
+        code = node_l1_deposits_read(&d->in.deposits, cli, err, c->deposit, c->deposit_for);
     if (code != NODE_EXIT_OK || c->governor == NULL)
         return code;
     code = node_cli_address(cli, err, "--governor", c->governor, &d->in.governor);
     if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(&c->genesis, &d->in.governor))
         return fail(d, NODE_EXIT_USAGE, "--governor: this account's key is published");
     return code;
+}
+
+static int plan_in_factory(struct deploying *d)
+{
+    char text[NODE_L1_PLAN_TEXT_BYTES];
+    struct node_l1_addresses at;
+    enum node_l1_chain_stage stage;
+    enum td_error err;
+    d->in.account = d->in.governor = d->account;
+    d->in.genesis = &d->c->genesis;
+    d->in.file = &d->file;
+    for (uint32_t looks = 0;
+         (err = node_l1_factory_ask(&at, &stage, d->c->rpc, &d->in, text)) == TD_E_NOTFOUND &&
+         d->c->wait;
+         looks++) {
+        if (looks == 0)
+            say(d, "waiting for the factory");
+        sleep(1);
+    }
+    if (err != TD_OK)
+        return err != TD_E_IO ? fail(d, NODE_EXIT_CONFIG, "%s", text)
+                              : fail(d, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
+                                     l1_rpc_why(d->c->rpc));
+    const int code =
+        l1_registrations(d->c, &at.registry, d->registrations, &d->missing, &d->in.candidates);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (node_l1_genesis_file_init(&d->file, &d->c->genesis) != TD_OK)
+        return fail(d, NODE_EXIT_INTERNAL, "no memory for the genesis file");
+    d->in.registrations = d->missing == 0 ? d->registrations : NULL;
+    return node_l1_plan_chain(&d->plan, &d->in, &at, stage, text) == TD_OK
+               ? NODE_EXIT_OK
+               : fail(d, NODE_EXIT_CONFIG, "%s", text);
 }
 
 static int make_plan(struct deploying *d)
@@ -113,7 +150,13 @@ static int open_account(struct deploying *d)
     int code = node_l1_secret(&c->prover.cli, c->prover.err, c->sender, d->secret);
     if (code == NODE_EXIT_OK)
         code = l1_address_of(c, d->secret, &d->account);
-    if (code == NODE_EXIT_OK) {
+    if (code == NODE_EXIT_OK && c->by_factory) {
+        td_addr_print(text, &c->genesis.deployer);
+        if (!td_addr_eq(&d->account, &c->genesis.deployer))
+            code = fail(
+                d, NODE_EXIT_CONFIG,
+                "the chain's address belongs to l1.deployer, %s\nName its key with --sender", text);
+    } else if (code == NODE_EXIT_OK) {
         node_l1_created(&chain, &d->account, NODE_L1_CHAIN_NONCE);
         td_addr_print(text, &c->genesis.contract);
         td_addr_print(made, &chain);
@@ -129,8 +172,15 @@ static int deploy(struct deploying *d)
 {
     bool started;
     int code = l1_genesis(d->c);
+    if (code == NODE_EXIT_OK && d->c->by_factory == td_addr_is_zero(&d->c->genesis.factory))
+        return fail(d, NODE_EXIT_CONFIG,
+                    d->c->by_factory ? "the genesis file names no factory\nMake it with tandem "
+                                       "genesis new --factory ADDRESS"
+                                     : "the genesis file names a factory\nUse tandem chain create");
     if (code == NODE_EXIT_OK)
-        code = node_genesis_deployable(&d->c->genesis, d->c->prover.err, "tandem l1 deploy");
+        code =
+            node_genesis_deployable(&d->c->genesis, d->c->prover.err,
+                                    d->c->by_factory ? "tandem chain create" : "tandem l1 deploy");
     if (code == NODE_EXIT_OK)
         code = read_options(d);
     if (code != NODE_EXIT_OK)
@@ -141,14 +191,14 @@ static int deploy(struct deploying *d)
                                         d->c->rpc, &d->c->genesis};
     if (code == NODE_EXIT_OK)
         code = node_l1_deploy_check(&d->on, false, &started);
-    if (code == NODE_EXIT_OK && started) {
+    if (code == NODE_EXIT_OK && started && d->in.deposits.count == 0) {
         say(d, "the chain is on L1 already");
         return NODE_EXIT_OK;
     }
     if (code == NODE_EXIT_OK)
         code = open_account(d);
     if (code == NODE_EXIT_OK)
-        code = make_plan(d);
+        code = d->c->by_factory ? plan_in_factory(d) : make_plan(d);
     if (code != NODE_EXIT_OK)
         return code;
     if (d->c->dry_run)
@@ -176,8 +226,7 @@ int l1_deploy(struct l1_command *c)
     d->c = c;
     int code = deploy(d);
     td_secret_wipe(d->secret, sizeof d->secret);
-    if (d->plan.count > 0)
-        node_l1_plan_free(&d->plan);
+    node_l1_plan_free(&d->plan);
     node_l1_genesis_file_free(&d->file);
     l1_keys_free(&d->keys);
     free(d);

@@ -11,7 +11,9 @@ struct l1_command {
     struct prover_command prover; /* cli, out and err are everybody's */
     const char *url, *sender, *contracts, *source, *governor, *unit, *gift, *owner, *registry;
     struct node_l1_choice_flags choices;
+    const char *deposit, *deposit_for;
     bool upgrade, wait, provisional, dry_run;
+    bool by_factory;          /* the command is `tandem chain create` */
     const char *genesis_file; /* NULL: the home's */
     struct node_genesis genesis;
     bool has_genesis;
@@ -28,6 +30,8 @@ int l1_register(struct l1_command *c);
 int l1_status(struct l1_command *c);
 int l1_resubmit(struct l1_command *c);
 
+/* Run a command whose line was parsed with `code`, and release what it holds. */
+int l1_execute(struct l1_command *c, int code, int (*run)(struct l1_command *c));
 /* c->genesis, unless it is there. */
 int l1_genesis(struct l1_command *c);
 /* c->genesis, and c->rpc to an L1 that answers within half a minute and is the genesis'.  After

@@ -6,6 +6,6 @@ node_cli_lib = static_library('node_cli',
   'prover.c', 'prover_bench.c', 'prover_bench_print.c', 'prover_final.c', 'prover_post.c',
   'prover_security.c', 'rebuild.c',
   'services.c', 'settle.c', 'signer.c', 'snapshot.c', 'start.c', 'status.c', 'tar.c', 'top.c', 'top_frame.c', 'validator.c',
-  'validator_send.c', 'validator_stake.c', 'validator_era.c', 'escape.c',
+  'validator_send.c', 'validator_stake.c', 'validator_era.c', 'escape.c', 'chain.c', 'relay.c',
   include_directories: root, dependencies: node_cli_deps)
 node_cli = declare_dependency(link_with: node_cli_lib, include_directories: root, dependencies: node_cli_deps)

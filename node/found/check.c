@@ -11,17 +11,18 @@
 #include "node/config/typed.h"
 #include "node/exit_codes.h"
 #include "node/found/registration.h"
-#include "node/l1/plan.h"
+#include "node/l1/factory.h"
 
 /* ---- findings */
 
 static void review_deployment(const struct node_genesis *g, struct node_genesis_report *r)
 {
     char text[TD_ADDR_TEXT_BYTES];
-    struct td_addr contract;
+    if (!td_addr_is_zero(&g->factory))
+        node_l1_factory_review(g, r);
     if (td_addr_is_zero(&g->deployer))
         return;
-    node_l1_created(&contract, &g->deployer, NODE_L1_CHAIN_NONCE);
+    const struct td_addr contract = node_l1_chain_address(g);
     td_addr_print(text, &contract);
     if (!td_addr_eq(&contract, &g->contract))
         node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
@@ -189,6 +190,9 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
     td_addr_print(text, &g->deployer);
     if (!td_addr_is_zero(&g->deployer))
         fprintf(out, "deployer   %s\n", text);
+    td_addr_print(text, &g->factory);
+    if (!td_addr_is_zero(&g->factory))
+        fprintf(out, "factory    %s\n", text);
     td_addr_print(text, &g->params.fee_vault);
     fprintf(out, "fee vault  %s\n", text);
     const struct td_wei supply = supply_of(g);

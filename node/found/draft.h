@@ -17,7 +17,7 @@ struct node_draft {
     FILE *out, *err;
     const char *path;
     const char *profile, *name, *chain_id, *fee_vault;
-    const char *l1, *l1_chain_id, *sender, *deployer;
+    const char *l1, *l1_chain_id, *sender, *deployer, *factory;
     bool no_l1, light;
     const char *csv, *stake;
 };

@@ -12,7 +12,7 @@
 #include "node/found/draft_internal.h"
 #include "node/home/home.h"
 #include "node/l1/client.h"
-#include "node/l1/plan.h"
+#include "node/l1/factory.h"
 
 #define FUNDED 10u /* of the published accounts, on a development chain */
 
@@ -104,6 +104,7 @@ static void apply_arguments(struct founding *f)
     apply_flag(f, "--fee-vault", "feeVault", d->fee_vault, "the address that receives base fees");
     apply_flag(f, "--l1 URL", "l1.chainId", d->l1_chain_id,
                l1_named ? NULL : "an endpoint of L1; or give --l1-chain-id N, or --no-l1");
+    apply_flag(f, "--factory", "l1.factory", d->factory, NULL);
     for (size_t i = 0; i < d->cli->word_count; i++) {
         char key[64];
         const char *word = d->cli->words[i], *equals = strchr(word, '=');
@@ -120,6 +121,12 @@ static void apply_arguments(struct founding *f)
     if (d->deployer != NULL && (why = node_address_parse(&f->g.deployer, d->deployer)) != NULL)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "--deployer: \"%.60s\" %s", d->deployer,
                             why);
+    if (!td_addr_is_zero(&f->g.factory)) {
+        f->g.account_count = 0; /* those of the development profile */
+        node_l1_factory_review(&f->g, &f->mistakes);
+    }
+    if (!td_addr_is_zero(&f->g.factory) && d->no_l1)
+        node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "--no-l1 excludes --factory");
     if ((d->sender != NULL) + (d->deployer != NULL) + d->no_l1 > 1 || (d->no_l1 && d->l1 != NULL))
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED,
                             "--no-l1 excludes --l1, and only one of --no-l1, --sender and "
@@ -221,9 +228,9 @@ static int choose_deployer(struct founding *f)
             TD_ASSERT(node_key_address(&f->g.deployer, NULL, secret));
         td_secret_wipe(secret, sizeof secret);
     }
-    if (code == NODE_EXIT_OK && f->rpc != NULL)
+    if (code == NODE_EXIT_OK && f->rpc != NULL && td_addr_is_zero(&f->g.factory))
         code = check_unused(f);
-    node_l1_created(&f->g.contract, &f->g.deployer, NODE_L1_CHAIN_NONCE);
+    f->g.contract = node_l1_chain_address(&f->g);
     return code;
 }
 
@@ -245,8 +252,8 @@ static int found(struct founding *f)
     apply_arguments(f);
     int code = d->l1 == NULL || d->no_l1 ? NODE_EXIT_OK : ask_chain_id(f);
     try_reading(f);
-    if (node_genesis_report_print(&f->mistakes, d->err, "tandem genesis new", NODE_FINDING_UNSAFE) >
-        0)
+    if (node_genesis_report_print(&f->mistakes, d->err, "tandem genesis new",
+                                  NODE_FINDING_UNDEPLOYABLE) > 0)
         return NODE_EXIT_CONFIG;
     if (code == NODE_EXIT_OK && !d->no_l1)
         code = choose_deployer(f);
@@ -258,8 +265,10 @@ static int found(struct founding *f)
             "Next: send %s to the validators, who run tandem init --validator --genesis FILE\n%s",
             d->path,
             d->no_l1 ? ""
-                     : "Fund the deployer on L1 with the stakes and gas. It must send nothing "
-                       "before tandem l1 deploy.\n");
+            : !td_addr_is_zero(&f->g.factory)
+                ? "Fund the deployer on L1 with the stakes and gas for tandem chain create.\n"
+                : "Fund the deployer on L1 with the stakes and gas. It must send nothing "
+                  "before tandem l1 deploy.\n");
     return code;
 }
 

@@ -12,7 +12,7 @@
 #include "base/host/escape.h"
 #include "base/host/file.h"
 #include "node/json/json.h"
-#include "node/l1/plan.h"
+#include "node/l1/factory.h"
 
 #define FORMAT "tandem-validator"
 #define FILE_BYTES_MAX (16u << 10) /* written ones have under 2 KiB */
@@ -50,8 +50,7 @@ static void file_digest(struct td_hash *out, const struct node_registration *r)
 static void consent_digest(struct td_hash *out, const struct node_genesis *g,
                            const struct td_addr *owner)
 {
-    struct td_addr registry;
-    node_l1_created(&registry, &g->deployer, NODE_L1_REGISTRY_NONCE);
+    const struct td_addr registry = node_l1_registry_address(g);
     node_l1_registration_digest(out, g->l1_chain_id, &registry, owner);
 }
 

@@ -21,8 +21,8 @@
  * 1. configHash = keccak of the canonical form: the keys in the order above, no white space, hex in
  *    lower case without leading zeros where it is a number, alloc sorted by address, storage by
  * slot, validators by address.  transport/host/port of validators are hints for dialling and are
- * left out of it, as are names and what is for `tandem l1 deploy`: l1.deployer, and owner and
- * registration of validators.  So two files that differ in layout only are one chain.
+ * left out of it, as are names and what is for `tandem l1 deploy`: l1.deployer, l1.factory, and
+ * owner and registration of validators.  So two files that differ in layout only are one chain.
  * 2. The genesis block's header [P-2.7]: epoch = round = height = 0, tsMs = timestampMs,
  * payloadRoot = configHash, the version, everything else zero; genesis_hash is its block hash and
  * so binds every parameter, every validator and every account.  The cursor before block 1 has
@@ -80,6 +80,7 @@ struct node_genesis {
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
     struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */
+    struct td_addr factory;  /* in which it does so; zero: in a deployment of its own */
     uint64_t timestamp_ms;
     uint64_t block_interval_ms, delta_ms, epoch_length;
     uint32_t validators_max, txs_max, payload_bytes_max;

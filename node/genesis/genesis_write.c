@@ -238,6 +238,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
     hex(&e, g->contract.b, TD_ADDR_BYTES);
     if (!canonical && !td_addr_is_zero(&g->deployer))
         checked_address(&e, "deployer", &g->deployer);
+    if (!canonical && !td_addr_is_zero(&g->factory))
+        checked_address(&e, "factory", &g->factory);
     close(&e, "}");
     top_number(&e, "chainId", g->chain_id);
     top_number(&e, "timestampMs", g->timestamp_ms);

@@ -51,6 +51,7 @@ static const struct parameter PARAMETERS[] = {
     BOTH("l1.chainId", l1_chain_id, 1, NUMBER_MAX),
     OTHER("l1.contract", ADDRESS, contract),
     OTHER("l1.deployer", ADDRESS, deployer),
+    OTHER("l1.factory", ADDRESS, factory),
     BOTH("chainId", chain_id, 1, CHAIN_ID_MAX),
     BOTH("timestampMs", timestamp_ms, 0, TIMESTAMP_MS_MAX),
     BOTH("blockIntervalMs", block_interval_ms, 0, TIME_MS_MAX),
@@ -242,7 +243,8 @@ void node_read_parameters_end(struct node_reader *r)
             node_genesis_refuse(r->report, TD_E_MALFORMED,
                                 "%s: missing; a whole number in %" PRIu64 " .. %" PRIu64, p->key,
                                 p->least[v], p->most[v]);
-        } else if (!r->seen[i] && strcmp(p->key, "l1.deployer") != 0) {
+        } else if (!r->seen[i] && strcmp(p->key, "l1.deployer") != 0 &&
+                   strcmp(p->key, "l1.factory") != 0) {
             node_genesis_refuse(r->report, TD_E_MALFORMED, "%s: missing", p->key);
         }
     }

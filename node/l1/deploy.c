@@ -26,6 +26,7 @@ struct deploying {
     const struct node_l1_deployment *c;
     const struct node_l1_plan *plan;
     struct l1_sender *sender;
+    char prefix[32];              /* of the keys of a factory's chain */
     uint32_t added, mined, final; /* counts of steps */
     bool displaced;               /* the next step's nonce was used otherwise */
     uint64_t refused_ns, said_ns, receipt_ns;
@@ -44,6 +45,8 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
     struct deploying *d = ctx;
     struct l1_sender_state state;
     (void)at;
+    if (d->plan->by_factory)
+        return strncmp(key, d->prefix, strlen(d->prefix)) == 0 ? L1_NEED_YES : L1_NEED_LATER;
     if (strncmp(key, KEY_PREFIX, sizeof KEY_PREFIX - 1u) != 0)
         return L1_NEED_LATER;
     const uint64_t step = strtoull(key + sizeof KEY_PREFIX - 1u, NULL, 10);
@@ -54,8 +57,11 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
 
 static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, uint32_t step)
 {
-    snprintf(out, STORE_OUTBOX_KEY_BYTES, KEY_PREFIX "%" PRIu32 " %s", step,
-             d->plan->steps[step].name);
+    if (d->plan->by_factory) /* a later plan may lack the first step */
+        snprintf(out, STORE_OUTBOX_KEY_BYTES, "%s%s", d->prefix, d->plan->steps[step].name);
+    else
+        snprintf(out, STORE_OUTBOX_KEY_BYTES, KEY_PREFIX "%" PRIu32 " %s", step,
+                 d->plan->steps[step].name);
 }
 
 static int get(struct deploying *d, uint32_t step, struct l1_progress *now)
@@ -172,7 +178,7 @@ static void say_why(struct deploying *d)
     if (d->mined == d->plan->count && why[0] == '\0')
         fputs("all of it is in blocks; waiting until L1 cannot undo them\n", d->c->out);
     else
-        fprintf(d->c->err, "tandem l1 deploy: %s of account %s waits: %s\n",
+        fprintf(d->c->err, "tandem %s: %s of account %s waits: %s\n", d->c->cli->spec->command,
                 d->plan->steps[d->mined < d->plan->count ? d->mined : d->final].name, account,
                 why[0] != '\0' ? why : "no block has taken it yet");
     fflush(d->c->out);
@@ -202,6 +208,9 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
                         const uint8_t secret[32])
 {
     struct deploying d = {.c = c, .plan = plan};
+    char chain[TD_ADDR_TEXT_BYTES];
+    td_addr_print(chain, &plan->at.chain);
+    snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
     int code = node_l1_open(c->cli, c->err, c->rpc, secret, need, &d, &d.sender);
     if (code == NODE_EXIT_OK)
         code = send_all(&d);
@@ -227,7 +236,7 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
     if (choices->committee.count > 0)
         fprintf(c->out, "a validium: its data stays with a committee of %u\n",
                 (unsigned)choices->committee.count);
-    if (choices->council.count == 0)
+    if (choices->council.count == 0 && td_addr_is_zero(&c->genesis->factory))
         fputs("no council: nobody can freeze the chain without two contradicting proofs\n", c->out);
     if (node_l1_genesis_ether(&ether, c->genesis) && !td_wei_is_zero(&ether)) {
         node_amount_print(amount, &ether);

@@ -3,6 +3,7 @@
  *     a step gets its nonce ─▶ the next one … all in blocks, and final ─▶ does the chain say so?
  *
  * 1. A step is signed only with the nonce that the plan gives it, since addresses follow from that.
+ *    The steps of a factory's chain take any.
  * 2. Interrupted at any point, a deployment with the same plan finds its steps by their keys, and
  *    goes on.
  * Functions return an exit code (node/exit_codes.h), whose reason is on `err`. */

@@ -31,7 +31,7 @@ enum td_error node_l1_genesis_file_init(struct node_l1_genesis_file *out,
     bool good = stream != NULL;
     if (good) {
         *bare = *g;
-        bare->deployer = (struct td_addr){{0}};
+        bare->deployer = bare->factory = (struct td_addr){{0}};
         for (uint32_t i = 0; i < bare->validator_count; i++)
             bare->validators[i] =
                 (struct node_genesis_validator){.member = g->validators[i].member};

@@ -39,6 +39,15 @@ static void add_members(struct node_l1_migration *m, const struct td_addr *to,
     end_call(&w, m);
 }
 
+static void add_factory(struct node_l1_migration *m, const struct node_l1_addresses *to)
+{
+    struct td_writer w;
+    begin_call(&w, m, &to->message_hub);
+    l1_abi_function(&w, "transferOwnership(address)");
+    l1_abi_address(&w, &to->factory);
+    end_call(&w, m);
+}
+
 static void add_switch(struct node_l1_migration *m, const struct node_l1_addresses *to,
                        const struct node_l1_plan_input *in)
 {
@@ -75,11 +84,14 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
                                      const struct node_l1_plan_input *in)
 {
     struct node_l1_program there;
+    struct td_addr hub_owner;
     uint64_t entry = OLD_VERSION;
     enum td_error err;
     do
         err = node_l1_read_hub_entry(at, &to->verifier_hub, ++entry, &there);
     while (err == TD_OK && !td_addr_is_zero(&there.verifier) && !is_ours(&there, to, in));
+    if (err == TD_OK)
+        err = node_l1_read_address(at, &to->message_hub, "owner()", &hub_owner);
     if (err != TD_OK)
         return err;
     out->count = 0;
@@ -92,6 +104,8 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
                                   entry);
     if (in->choices.council.count > 0)
         add_members(out, &to->council, &in->choices.council);
+    if (td_addr_eq(&hub_owner, &to->timelock)) /* else another chain's upgrade has done it */
+        add_factory(out, to);
     add_switch(out, to, in);
     return TD_OK;
 }

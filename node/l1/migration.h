@@ -1,6 +1,7 @@
 /* The one timelock operation that takes a deployment of release 0.1 to this release's contracts:
  *
  *     add the verifier ─▶ fill the version table ─▶ set the council ─▶ declare the genesis ether
+ *     ─▶ give the message hub to the factory
  *     ─▶ upgrade the proxy, which moves its ether to the bridge and switches to Registry2
  *
  * It has no value, predecessor or salt, so the same choices give everybody the same operation.
@@ -11,7 +12,7 @@
 #include "node/l1/hub.h"
 #include "node/l1/plan.h"
 
-#define NODE_L1_MIGRATION_CALLS 6u
+#define NODE_L1_MIGRATION_CALLS 7u
 /* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
  * padding. */
 #define NODE_L1_MIGRATION_BYTES                                                                    \

@@ -1,6 +1,5 @@
 #include "node/l1/plan.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/core/assert.h"
@@ -9,8 +8,6 @@
 #include "node/l1/plan_internal.h"
 
 #define WORD ((uint64_t)L1_ABI_WORD)
-/* Calldata's floor price of a byte of text (EIP-7623), beyond the usual 16 gas. */
-#define FLOOR_BYTE_GAS 24u
 
 /* ---- what L1 computes, too */
 
@@ -42,11 +39,11 @@ bool node_l1_registration_signer(struct td_secp_signer *out, const struct td_sec
 void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr *account,
                             bool test_token)
 {
-    struct td_addr *const by_nonce[] = {&out->timelock,     &out->verifier_hub, &out->message_hub,
-                                        &out->chain_code,   &out->chain,        &out->registry,
-                                        &out->libraries[0], &out->libraries[1], &out->libraries[2],
-                                        &out->council,      &out->bridge_code,  &out->bridge,
-                                        &out->rewards,      &out->test_token};
+    struct td_addr *const by_nonce[] = {
+        &out->timelock,     &out->verifier_hub, &out->message_hub,  &out->chain_code,
+        &out->chain,        &out->registry,     &out->libraries[0], &out->libraries[1],
+        &out->libraries[2], &out->council,      &out->bridge_code,  &out->bridge,
+        &out->rewards,      &out->l2_code,      &out->factory,      &out->test_token};
     _Static_assert(NODE_L1_LIBRARIES == 3, "each has a nonce");
     memset(out, 0, sizeof *out);
     for (size_t i = 0; i < sizeof by_nonce / sizeof by_nonce[0] - (test_token ? 0u : 1u); i++)
@@ -91,6 +88,8 @@ static void add_contracts(struct plan_maker *m)
     plan_add_libraries(m);
     plan_add_council(m, m->in->genesis->version == 1 ? 2 : 1);
     plan_add_bridge(m);
+    plan_add_l2_code(m);
+    plan_add_factory(m, &foreseen.registry);
     plan_add_test_token(m);
     TD_ASSERT(m->err != TD_OK || memcmp(&foreseen, &m->p->at, sizeof foreseen) == 0);
     plan_add_verifier(m);
@@ -110,14 +109,15 @@ static void add_entry(struct plan_maker *m, const char *name, uint64_t entry)
                   (struct node_l1_work){.gas = 15000, .slots = 5});
 }
 
-static void give_away(struct plan_maker *m, const char *name, const struct td_addr *hub)
+static void give_away(struct plan_maker *m, const char *name, const struct td_addr *hub,
+                      const struct td_addr *owner)
 {
     plan_begin_call(m, "transferOwnership(address)");
-    l1_abi_address(&m->w, &m->p->at.timelock);
+    l1_abi_address(&m->w, owner);
     plan_end_call(m, name, (struct l1_call){.to = *hub}, false, (struct node_l1_work){.gas = 7500});
 }
 
-/* Hubs and bridge, before and after the hubs are the timelock's. */
+/* Hubs and bridge, before and after the hubs are the timelock's and its factory's. */
 static void add_knowledge(struct plan_maker *m)
 {
     const struct node_genesis *g = m->in->genesis;
@@ -138,146 +138,14 @@ static void add_knowledge(struct plan_maker *m)
     /* Each version has an entry of its own, so that it can be ended; the guest executes both. */
     if (g->version == 1)
         add_entry(m, "admit version 1", 1);
-    give_away(m, "verifier hub's owner", &at->verifier_hub);
-    give_away(m, "message hub's owner", &at->message_hub);
+    give_away(m, "verifier hub's owner", &at->verifier_hub, &at->timelock);
+    give_away(m, "message hub's owner", &at->message_hub, &at->factory);
     if (!m->in->choices.back || !has_ether)
         return;
     plan_begin(m);
     node_l1_put_pay_in(&m->w, g);
     plan_end_call(m, "pay in the backing", backing, true,
                   (struct node_l1_work){.gas = 15000, .slots = 1});
-}
-
-static void add_genesis_file(struct plan_maker *m)
-{
-    const struct l1_call call = {.to = m->p->at.genesis_files};
-    const struct node_l1_genesis_file *file = m->in->file;
-    for (uint32_t i = 0; i < file->count; i++) {
-        char name[32];
-        snprintf(name, sizeof name, "genesis part %u", (unsigned)i);
-        plan_begin(m);
-        node_l1_put_part(&m->w, file, i);
-        plan_end_call(m, name, call, false,
-                      (struct node_l1_work){.gas = FLOOR_BYTE_GAS * (uint32_t)m->w.len});
-    }
-    if (file->count == 0)
-        return;
-    plan_begin(m);
-    node_l1_put_listing(&m->w, file, &m->p->at.chain);
-    plan_end_call(m, "list the genesis", call, true,
-                  (struct node_l1_work){.gas = 2500 * (1 + file->count), .slots = 3 + file->count});
-}
-
-/* ---- validators */
-
-static void add_validator(struct plan_maker *m, const struct td_secp *secp, uint32_t i)
-{
-    const struct bft_validator *member = &m->in->genesis->set.v[i];
-    const struct node_l1_registration *r = &m->in->registrations[i];
-    struct l1_call call = {.to = m->p->at.registry};
-    struct td_secp_signer who;
-    struct td_hash digest;
-    char name[32];
-    node_l1_registration_digest(&digest, m->in->genesis->l1_chain_id, &call.to, &r->owner);
-    if (!node_l1_registration_signer(&who, secp, &digest, r) ||
-        !td_addr_eq(&who.addr, &member->addr) ||
-        td_wei_mul_u64(&call.value, &m->in->stake_unit, member->stake, 0) != TD_OK) {
-        snprintf(m->text, NODE_L1_PLAN_TEXT_BYTES, "validator %u: not its registration",
-                 (unsigned)i);
-        m->err = TD_E_MALFORMED;
-        return;
-    }
-    plan_begin_call(m, "register(address,bytes32,bytes32,bytes32,bytes32,address)");
-    l1_abi_address(&m->w, &r->owner);
-    td_put_bytes(&m->w, who.xy, sizeof who.xy);
-    td_put_bytes(&m->w, r->sig.b, sizeof r->sig.b);
-    l1_abi_number(&m->w, 0);
-    snprintf(name, sizeof name, "validator %u", (unsigned)i);
-    /* The first one fills more slots. */
-    plan_end_call(m, name, call, i == 1,
-                  (struct node_l1_work){.gas = 45000, .slots = i == 0 ? 4 : 3});
-}
-
-static void add_validators(struct plan_maker *m)
-{
-    const struct bft_set *set = &m->in->genesis->set;
-    struct td_secp *secp = td_secp_new();
-    if (secp == NULL)
-        m->err = TD_E_NOMEM;
-    for (uint32_t i = 0; i < set->count && m->err == TD_OK; i++)
-        add_validator(m, secp, i);
-    td_secp_free(secp);
-    plan_begin_call(m, "seal(address[])");
-    l1_abi_number(&m->w, WORD);
-    l1_abi_number(&m->w, set->count);
-    for (uint32_t i = 0; i < set->count; i++)
-        l1_abi_address(&m->w, &set->v[i].addr);
-    plan_end_call(m, "seal the validators", (struct l1_call){.to = m->p->at.registry}, true,
-                  (struct node_l1_work){40000 + 6000 * set->count, 2, 1, 61 * set->count});
-}
-
-static void add_gifts(struct plan_maker *m)
-{
-    const uint32_t members = m->in->genesis->set.count;
-    for (uint32_t i = 0; i < members + m->in->candidates.count; i++) {
-        char name[32];
-        const struct td_addr to =
-            i < members ? m->in->registrations[i].owner : m->in->candidates.accounts[i - members];
-        snprintf(name, sizeof name, "gas for validator %u", (unsigned)i);
-        plan_begin(m);
-        plan_end_call(m, name, (struct l1_call){.to = to, .value = m->in->gift}, false,
-                      PLAN_STANDS_ALONE);
-    }
-}
-
-static void add_committee(struct plan_maker *m)
-{
-    const struct node_l1_committee *committee = &m->in->choices.committee;
-    if (committee->count == 0)
-        return;
-    plan_begin_call(m, "setCommittee(address[])");
-    l1_abi_number(&m->w, WORD);
-    node_l1_committee_put(&m->w, committee);
-    plan_end_call(
-        m, "name the committee", (struct l1_call){.to = m->p->at.chain}, true,
-        (struct node_l1_work){25000 + 1500 * committee->count, 1, 1, 61 * committee->count});
-}
-
-/* Genesis of IChain.sol and Setup of IChain2.sol.  Batches of version 1 need not bring their data,
- * which may be more than a transaction takes. */
-static void add_start(struct plan_maker *m)
-{
-    const struct node_genesis *g = m->in->genesis;
-    const struct exec_chain *p = &g->params;
-    struct td_wei base_fee_min;
-    memcpy(base_fee_min.limb, p->base_fee_min.w, sizeof base_fee_min.limb);
-    plan_begin_call(m, "startWith((uint64,uint64,bytes32,bytes32,uint256,(bytes32,uint64,uint64,"
-                       "uint256,uint64,uint64,uint64,address),(uint64,uint32,uint32,uint32,uint64,"
-                       "bool)),address,(uint64,uint64))");
-    l1_abi_number(&m->w, g->chain_id);
-    l1_abi_number(&m->w, g->timestamp_ms / 1000u);
-    l1_abi_hash(&m->w, &g->genesis_hash);
-    l1_abi_hash(&m->w, &g->state_commitment);
-    l1_abi_number(&m->w, 0); /* the set sealed above */
-    l1_abi_hash(&m->w, &g->config_hash);
-    l1_abi_number(&m->w, p->gas_limit);
-    l1_abi_number(&m->w, p->native_limit);
-    node_l1_put_wei(&m->w, &base_fee_min);
-    l1_abi_number(&m->w, p->prices.native_per_gas);
-    l1_abi_number(&m->w, p->prices.gas_per_pubdata_byte);
-    l1_abi_number(&m->w, p->prices.tx_native_max);
-    l1_abi_address(&m->w, &p->fee_vault);
-    l1_abi_number(&m->w, g->epoch_length);
-    l1_abi_number(&m->w, m->delays.finality);
-    l1_abi_number(&m->w, m->delays.forced);
-    l1_abi_number(&m->w, m->delays.stall);
-    l1_abi_number(&m->w, exec_u256_u64_or_max(&g->base_fee));
-    l1_abi_number(&m->w, 0);
-    l1_abi_address(&m->w, &m->p->at.registry);
-    l1_abi_number(&m->w, g->version);
-    l1_abi_number(&m->w, m->in->choices.inbox_rate);
-    plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.chain}, true,
-                  (struct node_l1_work){.gas = 45000, .slots = 14});
 }
 
 /* ---- the plan */
@@ -290,13 +158,6 @@ enum td_error node_l1_plan_init(struct node_l1_plan *out, const struct node_l1_p
     node_l1_addresses_init(&out->at, &in->account, in->choices.test_token);
     add_contracts(&m);
     add_knowledge(&m);
-    add_genesis_file(&m);
-    if (in->registrations != NULL) {
-        add_validators(&m);
-        if (!td_wei_is_zero(&in->gift))
-            add_gifts(&m);
-        add_committee(&m);
-        add_start(&m);
-    }
+    plan_add_chain(&m);
     return plan_finish(&m);
 }

@@ -2,10 +2,14 @@
  *
  *     0 timelock  1 verifier hub  2 message hub  3 chain's code ─▶ 4 chain (proxy)  5 registry
  *     6 … 8 the chain's libraries  9 council  10 bridge's code ─▶ 11 bridge (proxy)  12 rewards
+ *     13 the L2 bridge's code  14 chain factory
  *     perhaps a test token; checks of proofs and the verifying key's pages ─▶ verifier of proofs
  *     ─▶ the hubs know chain and verifier, the bridge knows the genesis ether, the timelock owns
  * all ─▶ perhaps the backing is paid in; the genesis file is published ─▶ and listed and the
  * genesis' validators are registered ─▶ sealed ─▶ the chain is started
+ *
+ * All from the genesis file on is the chain's own part.  A further chain has only that, after a
+ * call of the factory: node_l1_plan_chain.
  *
  * 1. The account has sent nothing before.  So each contract's address is known before anything is
  *    sent, and a genesis file can name the chain's.
@@ -26,13 +30,17 @@
 #define NODE_L1_CHAIN_NONCE 4u
 #define NODE_L1_REGISTRY_NONCE 5u
 #define NODE_L1_PAGES_MAX 6u /* settlement/contracts/Program.sol */
-/* Seventeen contracts and eleven calls beside pages and parts; a registration and a gift for each
- * validator, a gift for each candidate. */
-#define NODE_L1_STEPS_MAX (28u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX)
+/* Nineteen contracts and eleven calls beside pages and parts; a registration and a gift for each
+ * validator, a gift for each candidate; deposits. */
+#define NODE_L1_STEPS_MAX                                                                          \
+    (30u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */
 void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_t nonce);
+/* The same for CREATE2 (EIP-1014). */
+void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
+                      const struct td_hash *salt, const struct td_hash *code_hash);
 
 /* Zero where a deployment has none. */
 struct node_l1_addresses {
@@ -40,6 +48,8 @@ struct node_l1_addresses {
     struct td_addr chain, chain_code, libraries[NODE_L1_LIBRARIES];
     struct td_addr registry, previous_registry;
     struct td_addr council, genesis_files, bridge, bridge_code, rewards, test_token;
+    struct td_addr l2_code, factory;
+    struct td_addr registry_code; /* what the factory clones; only where it was read from L1 */
 };
 /* Those that follow from the deploying account alone: all but the verifier. */
 void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr *account,
@@ -65,6 +75,17 @@ struct node_l1_candidates {
     struct td_addr accounts[BFT_SIGNERS_MAX];
 };
 
+/* Ether that a factory's chain gets from its creator at the start: `amount` for each account. */
+#define NODE_L1_DEPOSITS_MAX 64u
+struct node_l1_deposits {
+    struct td_wei amount; /* below 2^128 */
+    uint32_t count;
+    struct td_addr accounts[NODE_L1_DEPOSITS_MAX];
+};
+
+/* How far a factory's chain is on L1. */
+enum node_l1_chain_stage { NODE_L1_ABSENT, NODE_L1_CREATED, NODE_L1_STARTED, NODE_L1_FUNDED };
+
 struct node_l1_plan_input {
     struct td_addr account;  /* that pays */
     struct td_addr governor; /* may schedule what the timelock does */
@@ -80,6 +101,7 @@ struct node_l1_plan_input {
      * chain is not started. */
     const struct node_l1_registration *registrations;
     struct node_l1_candidates candidates; /* they get the gift, too */
+    struct node_l1_deposits deposits;
 };
 
 /* Whether the chain's registry is closed: its gatekeeper appoints and evicts the members. */
@@ -116,6 +138,7 @@ struct node_l1_step {
 struct node_l1_plan {
     struct td_arena arena; /* holds the calls */
     struct node_l1_addresses at;
+    bool by_factory; /* of a further chain, whose steps may have any nonces */
     uint32_t count;
     struct node_l1_step steps[NODE_L1_STEPS_MAX]; /* by nonce */
 };
@@ -126,6 +149,15 @@ TD_MUST_CHECK enum td_error node_l1_plan_init(struct node_l1_plan *out,
                                               const struct node_l1_plan_input *in,
                                               char text[NODE_L1_PLAN_TEXT_BYTES]);
 
+/* A chain in the factory of in->genesis, with the addresses of node_l1_factory_ask.  It leaves out
+ * what lies before `stage`.  `in` needs no contracts and no keys.  Errors as above.
+ */
+TD_MUST_CHECK enum td_error node_l1_plan_chain(struct node_l1_plan *out,
+                                               const struct node_l1_plan_input *in,
+                                               const struct node_l1_addresses *at,
+                                               enum node_l1_chain_stage stage,
+                                               char text[NODE_L1_PLAN_TEXT_BYTES]);
+
 /* The deterministic deployment proxy, which Ethereum's networks and anvil have at this address: it
  * takes a salt and init code, and does CREATE2. */
 extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
@@ -133,7 +165,8 @@ extern const struct td_addr NODE_L1_CREATE2_DEPLOYER;
 /* The contracts that a deployment of release 0.1 lacks, each a call of NODE_L1_CREATE2_DEPLOYER
  * with salt 0.  Their addresses follow from their code, whoever sends them, so L1 itself says which
  * are done.  The council has neither members nor a table yet.  `old` has timelock, hubs, chain and
- * previous_registry; `in` has genesis, stake_unit, contracts, key and choices.  Errors as above. */
+ * previous_registry, and perhaps the registry_code of an existing factory; `in` has genesis,
+ * stake_unit, contracts, key and choices.  Errors as above. */
 TD_MUST_CHECK enum td_error node_l1_plan_upgrade(struct node_l1_plan *out,
                                                  const struct node_l1_plan_input *in,
                                                  const struct node_l1_addresses *old,

@@ -102,6 +102,7 @@ void plan_add_bridge(struct plan_maker *m)
     l1_abi_address(&m->w, &at->message_hub);
     l1_abi_address(&m->w, &at->council);
     l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->l2_code);
     at->bridge_code = plan_end_creation(m, "bridge's code", false, PLAN_STANDS_ALONE);
     at->bridge = plan_add_proxy(m, "bridge", &at->bridge_code, td_bytes_of(call, w.len), 0);
     plan_begin_contract(m, "Rewards", "Rewards");
@@ -109,6 +110,33 @@ void plan_add_bridge(struct plan_maker *m)
     l1_abi_address(&m->w, &at->bridge);
     l1_abi_address(&m->w, &at->council);
     at->rewards = plan_end_creation(m, "rewards", false, PLAN_STANDS_ALONE);
+}
+
+void plan_add_l2_code(struct plan_maker *m)
+{
+    plan_begin_contract(m, "L2Code", "L2Code");
+    m->p->at.l2_code = plan_end_creation(m, "L2 bridge's code", false, PLAN_STANDS_ALONE);
+}
+
+void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    const struct node_l1_delays *d = &m->delays;
+    const uint32_t delays[] = {d->finality, d->forced,    d->stall,  d->unbond,
+                               d->refill,   d->older_set, d->absence};
+    plan_begin_contract(m, "ChainFactory", "ChainFactory");
+    const uint32_t code_bytes = (uint32_t)m->w.len;
+    l1_abi_address(&m->w, &at->chain_code);
+    l1_abi_address(&m->w, registry_code);
+    l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->message_hub);
+    l1_abi_address(&m->w, &at->bridge);
+    l1_abi_address(&m->w, &at->rewards);
+    for (size_t i = 0; i < sizeof delays / sizeof delays[0]; i++)
+        l1_abi_number(&m->w, delays[i]);
+    /* It needs the chain's code, for which the chain's proxy has waited. */
+    at->factory = plan_end_creation(m, "chain factory", false,
+                                    (struct node_l1_work){10000, 3, 1, code_bytes});
 }
 
 void plan_add_test_token(struct plan_maker *m)
@@ -201,9 +229,12 @@ enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l
     plan_add_verifier(&m);
     plan_add_libraries(&m);
     plan_add_council(&m, 0);
+    plan_add_l2_code(&m);
     plan_add_bridge(&m);
     plan_add_chain_code(&m);
     plan_add_registry(&m);
+    plan_add_factory(&m, td_addr_is_zero(&old->registry_code) ? &out->at.registry
+                                                              : &old->registry_code);
     plan_add_test_token(&m);
     return plan_finish(&m);
 }

@@ -1,5 +1,6 @@
 /* Between the parts of node/l1/plan.h: plan_steps.c writes transactions, plan_contracts.c those
- * that a deployment and an upgrade share, and plan.c the rest of a deployment.
+ * that a deployment and an upgrade share, plan_chain.c those that each chain has, and plan.c the
+ * rest of a deployment.
  *
  * The first error stays in m->err, with its text, and makes all later functions do nothing. */
 #pragma once
@@ -51,8 +52,16 @@ void plan_add_registry(struct plan_maker *m);
 void plan_add_council(struct plan_maker *m, uint32_t versions);
 /* Its code, its proxy, and Rewards. */
 void plan_add_bridge(struct plan_maker *m);
+void plan_add_l2_code(struct plan_maker *m);
+/* `registry_code`: a Registry2, of which the factory's chains get clones. */
+void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code);
 void plan_add_test_token(struct plan_maker *m);
 void plan_add_verifier(struct plan_maker *m);
 /* A TransparentUpgradeableProxy that the timelock owns. */
 struct td_addr plan_add_proxy(struct plan_maker *m, const char *name, const struct td_addr *code,
                               struct td_bytes initializer, uint32_t slots);
+
+/* ---- plan_chain.c */
+
+/* The genesis file; with registrations also validators, gifts, committee and the start. */
+void plan_add_chain(struct plan_maker *m);

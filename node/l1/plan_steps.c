@@ -37,23 +37,31 @@ const struct td_addr NODE_L1_CREATE2_DEPLOYER = {{0x4e, 0x59, 0xb4, 0x48, 0x47, 
                                                   0x57, 0x85, 0x88, 0x92, 0x0c, 0xa7, 0x8f,
                                                   0xbf, 0x26, 0xc0, 0xb4, 0x95, 0x6c}};
 
-/* Where the deployer puts what it is sent: a salt, then init code (EIP-1014). */
-static void created_by_deployer(struct td_addr *out, struct td_bytes sent)
+void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
+                      const struct td_hash *salt, const struct td_hash *code_hash)
 {
     static const uint8_t TAG = 0xff;
     struct td_keccak k;
     struct td_hash hash;
-    td_keccak256(&hash, sent.ptr + L1_ABI_WORD, sent.len - L1_ABI_WORD);
     td_keccak_init(&k);
     td_keccak_update(&k, &TAG, 1);
-    td_keccak_update(&k, NODE_L1_CREATE2_DEPLOYER.b, TD_ADDR_BYTES);
-    td_keccak_update(&k, sent.ptr, L1_ABI_WORD);
-    td_keccak_update(&k, hash.b, TD_HASH_BYTES);
+    td_keccak_update(&k, creator->b, TD_ADDR_BYTES);
+    td_keccak_update(&k, salt->b, TD_HASH_BYTES);
+    td_keccak_update(&k, code_hash->b, TD_HASH_BYTES);
     td_keccak_final(&k, &hash);
     address_of_hash(out, &hash);
 }
 
-/* What the bridge's first request creates: its sender is the bridge's alias (Inbox.sol). */
+/* Where the deployer puts what it is sent: a salt, then init code. */
+static void created_by_deployer(struct td_addr *out, struct td_bytes sent)
+{
+    struct td_hash salt, code;
+    memcpy(salt.b, sent.ptr, L1_ABI_WORD);
+    td_keccak256(&code, sent.ptr + L1_ABI_WORD, sent.len - L1_ABI_WORD);
+    node_l1_created2(out, &NODE_L1_CREATE2_DEPLOYER, &salt, &code);
+}
+
+/* What the bridge's second request creates: its sender is the bridge's alias (Inbox.sol). */
 static void l2_bridge_of(struct td_addr *out, const struct td_addr *bridge)
 {
     static const struct td_addr OFFSET = {{[0] = 0x11, [1] = 0x11, [18] = 0x11, [19] = 0x11}};
@@ -63,7 +71,7 @@ static void l2_bridge_of(struct td_addr *out, const struct td_addr *bridge)
         sum += (unsigned)bridge->b[i] + OFFSET.b[i];
         alias.b[i] = (uint8_t)sum;
     }
-    node_l1_created(out, &alias, 0);
+    node_l1_created(out, &alias, 1);
 }
 
 void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool json)
@@ -77,6 +85,7 @@ void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool 
                 {"previousRegistry", &a->previous_registry},
                 {"bridge", &a->bridge},
                 {"l2Bridge", &l2_bridge},
+                {"factory", &a->factory},
                 {"council", &a->council},
                 {"rewards", &a->rewards},
                 {"timelock", &a->timelock},
@@ -110,6 +119,7 @@ void plan_start(struct plan_maker *m, struct node_l1_plan *out, const struct nod
     node_l1_delays(&m->delays, in->genesis->development);
     snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "no memory for the contracts");
     out->count = 0;
+    out->by_factory = false;
     m->artifact = malloc(sizeof *m->artifact);
     m->err = td_mem_arena_new(&out->arena, PLAN_BYTES);
     if (m->artifact == NULL)

@@ -116,6 +116,7 @@ static enum td_error read_account(struct quote *q)
         return err;
     q->price = l1_rpc_prices(rpc, &q->head, &prices) == TD_OK ? prices.base_fee + prices.tip
                                                               : q->head.base_fee;
+    q->nonce = q->plan->by_factory ? 0 : q->nonce;
     if (q->nonce == 0)
         return TD_OK;
     err = l1_rpc_code(rpc, &q->plan->steps[0].created, &q->head, &byte, sizeof byte, &len);
@@ -174,13 +175,14 @@ static void print_owners(const struct quote *q, FILE *out)
     node_l1_delays(&delays, q->in->genesis->development);
     fprintf(out, "\naccount    %s  pays, and owns nothing afterwards unless it is named below\n",
             address(a, &q->in->account));
-    fprintf(out, "governor   %s  schedules what the timelock does, %" PRIu32 " s ahead\n",
-            address(a, &q->in->governor), delays.upgrade);
+    if (!q->plan->by_factory)
+        fprintf(out, "governor   %s  schedules what the timelock does, %" PRIu32 " s ahead\n",
+                address(a, &q->in->governor), delays.upgrade);
     fprintf(out, "timelock   %s  owns both hubs and the proxies of chain and bridge\n",
             address(a, &q->plan->at.timelock));
     for (uint32_t i = 0; i < q->in->choices.council.count; i++)
         fprintf(out, "council    %s\n", address(a, &q->in->choices.council.members[i]));
-    if (q->in->choices.council.count == 0)
+    if (q->in->choices.council.count == 0 && !q->plan->by_factory)
         fputs("council    none\n", out);
     const struct td_addr gatekeeper = node_l1_gatekeeper(q->in);
     if (!td_addr_is_zero(&gatekeeper))
@@ -265,10 +267,10 @@ static int print_json(const struct quote *q, FILE *out)
     }
     json_t *root = json_pack(
         "{s:o,s:o,s:o,s:o,s:o,s:I,s:o,s:o,s:o,s:o}", "account", json_address(&q->in->account),
-        "governor", json_address(&q->in->governor), "timelock",
-        json_address(&q->plan->steps[0].created), "validators", validators, "steps", steps, "gas",
-        (json_int_t)q->total_gas, "gasPrice", json_wei(td_wei_of_u64(q->price)), "fees",
-        json_wei(q->fees), "value", json_wei(q->value), "balance", json_wei(q->balance));
+        "governor", json_address(&q->in->governor), "timelock", json_address(&q->plan->at.timelock),
+        "validators", validators, "steps", steps, "gas", (json_int_t)q->total_gas, "gasPrice",
+        json_wei(td_wei_of_u64(q->price)), "fees", json_wei(q->fees), "value", json_wei(q->value),
+        "balance", json_wei(q->balance));
     if (root == NULL)
         return NODE_EXIT_INTERNAL;
     json_dumpf(root, out, JSON_COMPACT);

@@ -162,7 +162,7 @@ struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *prox
     struct td_hash slot;
     const int len = snprintf(text, sizeof text, "eip1967.proxy.%s", name);
     td_keccak256(&slot, text, (size_t)len);
-    slot.b[WORD - 1u]--; /* neither hash ends in zero */
+    slot.b[WORD - 1u]--; /* no such hash ends in zero */
     const struct td_hash word = read_slot(v, proxy, slot);
     return verify_address_in(&word);
 }
@@ -170,7 +170,10 @@ struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *prox
 static void read_addresses(struct verifying *v)
 {
     struct node_l1_addresses *is = &v->is;
-    is->chain_code = verify_proxy_slot(v, &is->chain, "implementation");
+    is->factory = verify_proxy_slot(v, &is->chain, "beacon");
+    v->by_factory = !td_addr_is_zero(&is->factory);
+    is->chain_code = v->by_factory ? verify_address(v, &is->factory, "implementation()")
+                                   : verify_proxy_slot(v, &is->chain, "implementation");
     is->timelock = verify_address(v, &is->chain, "governor()");
     is->verifier_hub = verify_address(v, &is->chain, "verifierHub()");
     is->message_hub = verify_address(v, &is->chain, "messageHub()");
@@ -184,6 +187,8 @@ static void read_addresses(struct verifying *v)
     is->bridge = verify_address(v, &is->chain, "bridge()");
     is->bridge_code = verify_proxy_slot(v, &is->bridge, "implementation");
     is->rewards = verify_address(v, &is->chain, "rewards()");
+    is->l2_code = verify_address(v, &is->bridge, "l2Code()");
+    verify_read_factory(v);
 }
 
 /* ---- the genesis */
@@ -326,8 +331,12 @@ static void check_owners(struct verifying *v)
         read_word(v, &is->message_hub, "chains(uint64)", &v->c->genesis->chain_id);
     verify_begin(v, "owners");
     expect_timelock(v, "the verifier hub's owner", &is->verifier_hub, "owner()");
-    expect_timelock(v, "the message hub's owner", &is->message_hub, "owner()");
-    check_proxy_owner(v, "the owner of the chain's proxy", &is->chain);
+    const struct td_addr hub_owner = verify_address(v, &is->message_hub, "owner()");
+    if (td_addr_is_zero(&is->factory) || !td_addr_eq(&hub_owner, &is->factory))
+        expect_address(v, "the message hub's owner", hub_owner, "the timelock", &is->timelock);
+    verify_factory_owners(v);
+    if (!v->by_factory)
+        check_proxy_owner(v, "the owner of the chain's proxy", &is->chain);
     expect_address(v, "the message hub's contract for this chain id", verify_address_in(&enrolled),
                    "this one,", &is->chain);
     expect_address(v, "the registry's chain", verify_address(v, &is->registry, "chain()"),
@@ -391,6 +400,7 @@ static void check_delays(struct verifying *v)
     expect_getter(v, "the timelock's delay", &v->is.timelock, "getMinDelay()", d->upgrade);
     if (v->upgraded)
         check_new_delays(v);
+    verify_factory_delays(v);
     verify_pass(v, v->c->genesis->development ? "the short ones of a development chain"
                                               : "the release's");
 }

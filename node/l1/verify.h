@@ -4,11 +4,10 @@
  *     code       runtime code of every contract, behind both proxies and in the libraries
  *     genesis    what `Started` stored: domain, state, limits, rules and the first validators
  *     verifiers  each usable entry of the hub, and the version table
- *     owners     hubs and proxies are the timelock's, and the contracts name one another
- *     roles      who may schedule and execute; the council; operations that wait
- *     delays     those of node/l1/governance.h
- *     backing    the declared genesis ether, and what is paid in
- *     history    how the contracts were created, since a constructor can leave any storage behind
+ *     owners     hubs, proxies and the factory are the timelock's, and the contracts name one
+ * another roles      who may schedule and execute; the council; operations that wait delays those
+ * of node/l1/governance.h backing    the declared genesis ether, and what is paid in history    how
+ * the contracts were created, since a constructor can leave any storage behind
  *
  * All but `history` and the list of roles need only the state of L1's newest block. */
 #pragma once

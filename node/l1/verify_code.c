@@ -95,7 +95,8 @@ static void check_new_code(struct verifying *v)
         for (uint32_t i = 0; i < NODE_L1_LIBRARIES; i++)
             (void)expect(v, &is->libraries[i], NODE_L1_LIBRARY_NAMES[i], NULL);
     }
-    (void)expect(v, &is->registry, "Registry2", NULL);
+    if (!v->by_factory)
+        (void)expect(v, &is->registry, "Registry2", NULL);
     if (!td_addr_is_zero(&is->previous_registry))
         (void)expect(v, &is->previous_registry, "ValidatorRegistry", NULL);
     (void)expect(v, &is->council, "Council", NULL);
@@ -103,12 +104,15 @@ static void check_new_code(struct verifying *v)
     check_proxy(v, &is->bridge);
     (void)expect(v, &is->bridge_code, "Bridge", NULL);
     (void)expect(v, &is->rewards, "Rewards", NULL);
+    (void)expect(v, &is->l2_code, "L2Code", NULL);
+    verify_factory_code(v);
 }
 
 void verify_check_code(struct verifying *v)
 {
     verify_begin(v, "code");
-    check_proxy(v, &v->is.chain);
+    if (!v->by_factory)
+        check_proxy(v, &v->is.chain);
     (void)expect(v, &v->is.timelock, "Timelock", NULL);
     (void)expect(v, &v->is.verifier_hub, "VerifierHub", NULL);
     (void)expect(v, &v->is.message_hub, "MessageHub", NULL);
@@ -199,7 +203,8 @@ static enum origin judge(struct verifying *v, uint32_t index)
     hash_keys(&own, &v->c->keys->pinned);
     if (td_hash_eq(&there, &own))
         return THIS_RELEASE;
-    if (v->c->genesis->version == OLD_VERSION && is_pinned(&there, OLD_KEYS))
+    /* A factory's chain may share the hub with one that was upgraded. */
+    if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_pinned(&there, OLD_KEYS))
         return RELEASE_0_1;
     verify_say(v, NODE_L1_FAILED,
                "entry %" PRIu64
@@ -225,7 +230,8 @@ static void check_version(struct verifying *v, const enum origin *origins, uint6
     if (is == RELEASE_0_1 && version != OLD_VERSION)
         verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
                    version);
-    if (entry != 0 && (version < v->c->genesis->version || version > NODE_L1_PROVEN_VERSION))
+    const uint64_t oldest = v->by_factory ? OLD_VERSION : v->c->genesis->version;
+    if (entry != 0 && (version < oldest || version > NODE_L1_PROVEN_VERSION))
         verify_say(v, NODE_L1_FAILED,
                    "the table lists version %" PRIu64 ", which this chain does not have", version);
 }

@@ -13,7 +13,7 @@
 #define GRANTS_MAX 64u
 /* A deployment creates its contracts within a dozen blocks, unless it is interrupted. */
 #define CREATION_BLOCKS_MAX 512u
-#define CONTRACTS_MAX (9u + VERIFY_ENTRIES_MAX)
+#define CONTRACTS_MAX (10u + VERIFY_ENTRIES_MAX)
 
 struct history {
     struct node_l1_search search;
@@ -291,8 +291,11 @@ static void check_creations(struct origins *o)
     want(o, &v->is.timelock, "Timelock", "Timelock");
     want(o, &v->is.verifier_hub, "VerifierHub", "VerifierHub");
     want(o, &v->is.message_hub, "MessageHub", "MessageHub");
-    want(o, &v->is.chain, PROXY, PROXY);
-    want(o, &v->is.registry, registry, registry);
+    want(o, &v->is.factory, "ChainFactory", "ChainFactory");
+    if (!v->by_factory) {
+        want(o, &v->is.chain, PROXY, PROXY);
+        want(o, &v->is.registry, registry, registry);
+    }
     want(o, &v->is.previous_registry, "ValidatorRegistry", "ValidatorRegistry");
     want(o, &v->is.council, "Council", "Council");
     want(o, &v->is.bridge, PROXY, PROXY);
@@ -329,7 +332,7 @@ static enum td_error see_implementation(struct node_l1_search *s, const struct l
     if (!node_l1_is_event(log, UPGRADED, 2))
         return TD_OK;
     const struct td_addr code = verify_address_in(&log->topics[1]);
-    const bool chain = td_addr_eq(&log->contract, &v->is.chain);
+    const bool chain = !td_addr_eq(&log->contract, &v->is.bridge);
     const char *name = chain ? "Chain" : "Bridge";
     if (!td_addr_eq(&code, chain ? &v->is.chain_code : &v->is.bridge_code) &&
         !(chain && verify_is_old_chain(v, &code)))
@@ -404,7 +407,8 @@ void verify_check_history(struct verifying *v)
     check_creations(o);
     node_l1_plan_free(&o->upgrade);
     free(o);
-    search(&h, &v->is.chain, v->at.head.number, see_implementation, UPGRADED, NULL);
+    search(&h, v->by_factory ? &v->is.factory : &v->is.chain, v->at.head.number, see_implementation,
+           UPGRADED, NULL);
     if (v->upgraded)
         search(&h, &v->is.bridge, v->at.head.number, see_implementation, UPGRADED, NULL);
     check_founding_stake(v);

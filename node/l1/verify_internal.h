@@ -16,7 +16,8 @@ struct verifying {
     struct node_l1_at at;
     enum td_error err;
     struct node_l1_addresses is;
-    bool upgraded; /* the chain's code is not release 0.1's */
+    bool upgraded;   /* the chain's code is not release 0.1's */
+    bool by_factory; /* is.factory created the chain, and is its beacon */
     struct node_l1_delays delays;
     const char *check; /* under way, with */
     uint32_t findings;
@@ -59,7 +60,7 @@ uint64_t verify_number(struct verifying *v, const struct td_addr *to, const char
 struct td_addr verify_address(struct verifying *v, const struct td_addr *to, const char *function);
 /* A view of v->code. */
 struct td_bytes verify_code_at(struct verifying *v, const struct td_addr *contract);
-/* What an ERC-1967 proxy stores as "implementation" or "admin". */
+/* What an ERC-1967 proxy stores as "implementation", "admin" or "beacon". */
 struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *proxy,
                                  const char *name);
 
@@ -75,6 +76,13 @@ bool verify_is_old_chain(struct verifying *v, const struct td_addr *code);
 void verify_note_entry(struct verifying *v, uint64_t entry);
 void verify_check_code(struct verifying *v);
 void verify_check_verifiers(struct verifying *v);
+
+/* ---- verify_factory.c.  Each adds to the check under way, if the deployment has a factory. */
+
+void verify_read_factory(struct verifying *v);
+void verify_factory_code(struct verifying *v);
+void verify_factory_owners(struct verifying *v);
+void verify_factory_delays(struct verifying *v);
 
 /* ---- verify_history.c */
 

@@ -1,5 +1,5 @@
 /* Messages that the bridge on L1 pays for (settlement/contracts/bridge/IBridge.sol): one with its
- * proof, or a list. */
+ * proof, or a list.  And the same for those that it relays to other chains (Transfer.sol). */
 #include <string.h>
 
 #include "node/rpc/batches.h"
@@ -11,7 +11,10 @@
 #define LIST_BLOCKS_MAX 20000u
 #define LIST_ITEMS_MAX 256u
 
-enum kind { OTHER, ETHER, FAILURE, TOKEN }; /* a message's first byte */
+#define TRANSFER_HEAD_BYTES 141u
+#define TRANSFER_RECIPIENT 113u /* its offset */
+
+enum kind { OTHER, ETHER, FAILURE, TOKEN, TRANSFER, INTRODUCTION }; /* a message's first byte */
 
 static enum kind kind_of(const struct node_rpc_message *m, const struct td_addr *l2_bridge)
 {
@@ -26,6 +29,45 @@ static enum kind kind_of(const struct node_rpc_message *m, const struct td_addr 
         len == 1u + 2u * TD_ADDR_BYTES + TD_WEI_BYTES && m->payload.ptr[0] == TOKEN)
         return TOKEN;
     return OTHER;
+}
+
+static enum kind transfer_kind_of(const struct node_rpc_message *m, const struct td_addr *l2_bridge)
+{
+    const size_t len = m->payload.len;
+    if (!td_addr_eq(&m->sender, l2_bridge))
+        return OTHER;
+    if (len >= TRANSFER_HEAD_BYTES && m->payload.ptr[0] == TRANSFER)
+        return TRANSFER;
+    return len == 1u && m->payload.ptr[0] == INTRODUCTION ? INTRODUCTION : OTHER;
+}
+
+static void put_amount(struct node_text *t, const char *name, struct td_reader *r)
+{
+    struct exec_u256 amount;
+    exec_u256_from_be(&amount, td_get_view(r, TD_WEI_BYTES).ptr, TD_WEI_BYTES);
+    node_text_key(t, name);
+    node_text_u256(t, &amount);
+}
+
+static void put_transfer(struct node_text *t, struct td_bytes payload)
+{
+    struct td_reader r;
+    struct td_addr token;
+    td_reader_init(&r, payload.ptr + 1, payload.len - 1u);
+    node_text_put_quantity(t, "destination", td_get_u64(&r));
+    td_get_addr(&r, &token);
+    node_text_key(t, "token");
+    if (td_addr_is_zero(&token))
+        node_text_null(t);
+    else
+        node_text_hex(t, token.b, TD_ADDR_BYTES);
+    put_amount(t, "amount", &r);
+    put_amount(t, "total", &r);
+    node_text_put_hex(t, "from", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
+    node_text_put_hex(t, "to", td_get_view(&r, TD_ADDR_BYTES).ptr, TD_ADDR_BYTES);
+    node_text_put_quantity(t, "deadline", td_get_u64(&r));
+    node_text_put_hex(t, "message", payload.ptr + TRANSFER_HEAD_BYTES,
+                      payload.len - TRANSFER_HEAD_BYTES);
 }
 
 /* Of ETHER and TOKEN, which end in recipient and amount. */
@@ -43,9 +85,12 @@ static const char *stage_of(struct node_rpc_call *c, const struct node_rpc_span 
 static void put_summary(struct node_text *t, const struct node_rpc_message *m, enum kind kind,
                         uint64_t batch, const char *stage)
 {
-    static const char *const NAMES[] = {"message", "ether", "refund", "token"};
+    static const char *const NAMES[] = {"message", "ether",    "refund",
+                                        "token",   "transfer", "introduction"};
     struct exec_u256 amount;
     node_text_put_string(t, "type", NAMES[kind]);
+    if (kind == TRANSFER)
+        put_transfer(t, m->payload);
     if (kind == FAILURE)
         node_text_put_hex(t, "entryHash", m->payload.ptr + 1, TD_HASH_BYTES);
     if (kind == TOKEN)
@@ -77,6 +122,14 @@ static void keep_l2_bridge(struct node_rpc_call *c)
         *kept = known.l2_bridge;
 }
 
+/* An empty answer would make a relayer skip what it cannot recognize yet. */
+static bool knows_l2_bridge(struct node_rpc_call *c)
+{
+    if (td_addr_is_zero(c->keep))
+        node_rpc_fail(c, NODE_RPC_SERVER, "this node has not read the bridge's address from L1");
+    return !c->done;
+}
+
 /* A quantity in the object that is argument 0; *out stays where the member is left out. */
 static bool read_member(struct node_rpc_call *c, const char *name, bool required, uint64_t *out)
 {
@@ -85,7 +138,7 @@ static bool read_member(struct node_rpc_call *c, const char *name, bool required
            node_rpc_read_u64(c, (struct node_rpc_place){0, name}, v, out);
 }
 
-/* ---- tandem_getWithdrawal */
+/* ---- tandem_getWithdrawal, tandem_getTransfer */
 
 static bool read_position(struct node_rpc_call *c, struct node_rpc_span *span, uint64_t *index)
 {
@@ -113,13 +166,13 @@ static bool read_query(struct node_rpc_call *c, struct node_rpc_span *span,
            node_rpc_span_of_tx(c, span, &q->tx);
 }
 
-static void withdrawal(struct node_rpc_call *c)
+static void answer_one(struct node_rpc_call *c, bool crossing)
 {
     struct node_text *t = &c->out;
     struct node_rpc_message_query query;
     struct node_rpc_message m;
     struct node_rpc_span span;
-    if (!read_query(c, &span, &query))
+    if (!read_query(c, &span, &query) || (crossing && !knows_l2_bridge(c)))
         return;
     const enum td_error err = node_rpc_message_find(c, &m, &span, &query);
     if (err == TD_E_NOTFOUND && query.by_tx)
@@ -128,8 +181,13 @@ static void withdrawal(struct node_rpc_call *c)
         node_rpc_answer_null(c);
     if (err != TD_OK)
         return;
+    const enum kind kind = crossing ? transfer_kind_of(&m, c->keep) : kind_of(&m, c->keep);
+    if (crossing && kind == OTHER) {
+        node_rpc_fail(c, NODE_RPC_SERVER, "this message is no transfer to another chain");
+        return;
+    }
     node_text_open(t, '{');
-    put_summary(t, &m, kind_of(&m, c->keep), span.number, stage_of(c, &span));
+    put_summary(t, &m, kind, span.number, stage_of(c, &span));
     if (query.by_tx)
         node_text_put_quantity(t, "messageCount", m.siblings);
     node_text_key(t, "proof");
@@ -144,11 +202,21 @@ static void withdrawal(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
-/* ---- tandem_getWithdrawals */
+static void withdrawal(struct node_rpc_call *c)
+{
+    answer_one(c, false);
+}
+
+static void transfer(struct node_rpc_call *c)
+{
+    answer_one(c, true);
+}
+
+/* ---- tandem_getWithdrawals, tandem_getTransfers */
 
 struct listing {
     struct node_rpc_call *c;
-    bool filters;
+    bool transfers, filters;
     struct td_addr to;
     struct node_rpc_span span;
     const char *stage;     /* of the span; NULL: not looked up yet */
@@ -157,12 +225,20 @@ struct listing {
     bool full;
 };
 
+static bool is_for(const struct node_rpc_message *m, enum kind kind, const struct td_addr *to)
+{
+    if (kind == FAILURE || kind == INTRODUCTION)
+        return false;
+    const uint8_t *recipient =
+        kind == TRANSFER ? m->payload.ptr + TRANSFER_RECIPIENT : recipient_of(m);
+    return memcmp(recipient, to->b, TD_ADDR_BYTES) == 0;
+}
+
 static void list_message(void *ctx, const struct node_rpc_message *m)
 {
     struct listing *l = ctx;
-    const enum kind kind = kind_of(m, l->c->keep);
-    if (l->full || m->index < l->index || kind == OTHER ||
-        (l->filters && (kind == FAILURE || memcmp(recipient_of(m), l->to.b, TD_ADDR_BYTES) != 0)))
+    const enum kind kind = l->transfers ? transfer_kind_of(m, l->c->keep) : kind_of(m, l->c->keep);
+    if (l->full || m->index < l->index || kind == OTHER || (l->filters && !is_for(m, kind, &l->to)))
         return;
     l->index = m->index;
     l->full = l->count++ == LIST_ITEMS_MAX;
@@ -212,16 +288,19 @@ static void list_batches(struct listing *l, const struct node_chain_point *newes
     }
 }
 
-static void withdrawals(struct node_rpc_call *c)
+static void answer_list(struct node_rpc_call *c, bool crossing)
 {
     struct node_text *t = &c->out;
-    struct listing l = {.c = c};
+    struct listing l = {.c = c, .transfers = crossing};
     struct node_chain_point newest;
-    if (!read_filter(c, &l) || !node_rpc_newest_point(c, &newest))
+    if (!read_filter(c, &l) || (crossing && !knows_l2_bridge(c)) ||
+        !node_rpc_newest_point(c, &newest))
         return;
     node_text_open(t, '{');
     node_text_put_quantity(t, "first", l.batch);
-    node_text_key(t, "withdrawals");
+    if (crossing)
+        node_text_put_quantity(t, "open", newest.batch.number);
+    node_text_key(t, crossing ? "transfers" : "withdrawals");
     node_text_open(t, '[');
     list_batches(&l, &newest);
     if (c->done)
@@ -240,8 +319,20 @@ static void withdrawals(struct node_rpc_call *c)
     node_rpc_answer(c);
 }
 
+static void withdrawals(struct node_rpc_call *c)
+{
+    answer_list(c, false);
+}
+
+static void transfers(struct node_rpc_call *c)
+{
+    answer_list(c, true);
+}
+
 const struct node_rpc_method NODE_RPC_WITHDRAWALS[] = {
     {.name = "tandem_getWithdrawal", .loop = keep_l2_bridge, .finish = withdrawal},
     {.name = "tandem_getWithdrawals", .loop = keep_l2_bridge, .finish = withdrawals},
+    {.name = "tandem_getTransfer", .loop = keep_l2_bridge, .finish = transfer},
+    {.name = "tandem_getTransfers", .loop = keep_l2_bridge, .finish = transfers},
     {.name = NULL},
 };

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The campaign of the contracts' four invariants, 10,000 runs each.
+"""The campaign of the contracts' seven invariants, 10,000 runs each.
 
     invariants.py NODE_MODULES [RUNS]
 
@@ -24,7 +24,7 @@ DEPTH = 12
 
 
 class Invariants(unittest.TestCase):
-    def test_all_four_hold(self):
+    def test_all_hold(self):
         environment = dict(os.environ, FOUNDRY_INVARIANT_RUNS=str(RUNS), FOUNDRY_INVARIANT_DEPTH=str(DEPTH))
         done = run(find_program(MODULES, "forge"), "test", "--json", "--match-test", r"^invariant_\d", env=environment)
         self.assertTrue(done.stdout.startswith("{"), done.stdout + done.stderr)
@@ -36,7 +36,7 @@ class Invariants(unittest.TestCase):
                 print(f"{name}: {counts['runs']} runs, {counts['calls']} calls, {counts['reverts']} reverts")
                 self.assertEqual((counts["runs"], counts["calls"]), (RUNS, RUNS * DEPTH), name)
                 checked |= set(re.findall(r"\d", name))
-        self.assertEqual(checked, set("1234"))
+        self.assertEqual(checked, set("1234567"))
 
 
 if __name__ == "__main__":

@@ -28,7 +28,8 @@ UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
 CONTRACTS = ["Chain", "ValidatorRegistry", "VerifierHub", "MessageHub", "Timelock", "Bridge",
-             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor"]
+             "CommitLib", "ProofLib", "EraLib", "Registry2", "Council", "Rewards", "TeeFactor",
+             "ChainFactory", "L2Code"]
 RELEASE = L1 / "release-0.1"
 CODE_BYTES_MAX = 24576  # EIP-170
 QUICK = ["quick-fibonacci", "quick-walk", "quick-circuit", "absent-fibonacci", "absent-hops"]
@@ -128,6 +129,8 @@ class Contracts(unittest.TestCase):
             logs += [line.rsplit(": ", 1) for name in sorted(results) for line in results[name]["decoded_logs"]]
         bridge = self.suites()["tests/settlement/bridge/Bridge.t.sol:BridgeTest"]["test_results"]
         logs += [line.rsplit(": ", 1) for line in bridge["test_gas_of_the_bridge()"]["decoded_logs"]]
+        chains = self.suites()["tests/settlement/bridge/Transfers.t.sol:TransfersTest"]["test_results"]
+        logs += [line.rsplit(": ", 1) for line in chains["test_gas_of_many_chains()"]["decoded_logs"]]
         rows = [("transaction", "gas"), *logs, ("", ""), ("contract", "bytes"), *((c, code_bytes(c, c)) for c in CONTRACTS)]
         self.compare("\n".join([*(f"{what:<17} {figure:>9}".rstrip() for what, figure in rows), ""]), L1 / "gas.txt")
 

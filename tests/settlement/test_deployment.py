@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`tandem l1 deploy`, `upgrade` and `verify`, and the validator commands, on a new chain and on an upgraded one.
+"""`tandem l1 deploy`, `upgrade`, `verify`, `chain create` and the validator commands, on a new and an upgraded chain.
 
     test_deployment.py TANDEM NODE_MODULES
 
@@ -33,6 +33,8 @@ PATIENCE_S = 240
 ETHER = 10**18
 GENESIS_ETHER = 100_000 * ETHER
 DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"
+CREATOR = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"  # anvil's second account
+CREATOR_KEY = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
 STRANGER = "0x" + "5a" * 20
 ACCEPT_ALL = "0x60015f5260205ff3"  # answers 1 to every call
 DELAY_S = 60  # of a development chain's timelock and unbonding
@@ -137,7 +139,7 @@ class Case(unittest.TestCase):
                           "backing: the bridge owes this chain"):
             code = self.l1("eth_getCode", at["rewards"], "latest")
             self.l1("anvil_setCode", at["rewards"], code + "00")
-            self.send(timelock, at["messageHub"], calldata("transferOwnership(address)", STRANGER))
+            self.send(timelock, at["factory"], calldata("releaseHub(address)", STRANGER))
             self.send(timelock, timelock, calldata("grantRole(bytes32,address)", 0, STRANGER))
             rules = int(self.l1("eth_getStorageAt", self.chain, hex(RULES_SLOT), "latest"), 16)
             self.l1("anvil_setStorageAt", self.chain, hex(RULES_SLOT), f"0x{rules & ~(0xffffffff << 64):064x}")
@@ -166,6 +168,50 @@ class Case(unittest.TestCase):
         (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
         self.expect(self.verify("--genesis", self.net / "renamed.json"))
 
+    def found(self, name, *values):
+        """The genesis file of a factory's chain with one sequencer, and its creator's key, which has been used."""
+        home, key = self.net / name, self.net / "creator"
+        key.touch(0o600)
+        key.write_text(CREATOR_KEY)
+        file = self.net / f"{name}.json"
+        for words in (["genesis", "new", "--profile", "development", "profile=single", "--chain-id", "77", "--l1",
+                       self.url, "--factory", self.at["factory"], "--sender", key, *values],
+                      ["init", "--validator", "--light", "--home", home, "--l1", self.url],
+                      ["genesis", "add-validator", home / "registration.json"]):
+            done = subprocess.run([TANDEM, *words, "--genesis", file], stdin=subprocess.DEVNULL, capture_output=True,
+                                  text=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return ["--genesis", file, "--sender", key]
+
+    def check_factory_chain(self):
+        first, snapshot = self.at, self.l1("evm_snapshot")
+        self.send(CREATOR, STRANGER, "0x")
+        chain = self.found("second")
+        genesis = json.loads(chain[1].read_text())
+        for change, why in (({"alloc": {STRANGER: {"balance": "1"}}}, "alloc: a factory's chain begins without"),
+                            ({"gasLimit": 9_999_999}, "gasLimit: the factory demands"),
+                            ({"baseFee": "101gwei"}, "baseFee: the factory allows")):
+            (self.net / "refused.json").write_text(json.dumps({**genesis, **change}))
+            self.assertIn(why, self.tandem("chain", "create", "--genesis", self.net / "refused.json", *chain[2:], code=78))
+        self.assertIn("Use tandem chain create", self.tandem("l1", "deploy", *chain, code=78))
+        self.assertIn("InboxRateOutOfBounds", self.tandem("chain", "create", *chain, "--inbox-rate", 4999, code=78))
+        taken = self.found("taken", f"chainId={self.chain_id}")
+        self.assertIn("AlreadyEnrolled", self.tandem("chain", "create", *taken, code=78))
+        self.assertIn("Nothing was sent", self.tandem("chain", "create", *chain, "--dry-run"))
+        self.assertEqual(self.l1("eth_getTransactionCount", CREATOR, "latest"), "0x1")
+        for _ in range(2):
+            self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
+            self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
+        self.verify(*chain[:2])
+        self.assertEqual([self.at[name].lower() for name in ("chain", "bridge")],
+                         [genesis["l1"]["contract"].lower(), first["bridge"].lower()])
+        with self.planted("code: .* is not the factory's clone", "owners: the factory's owner", options=chain[:2]):
+            code = self.l1("eth_getCode", self.at["registry"], "latest")
+            self.l1("anvil_setCode", self.at["registry"], code + "00")
+            self.send(first["timelock"], first["factory"], calldata("transferOwnership(address)", STRANGER))
+        self.at = first
+        self.l1("evm_revert", snapshot)
+
     def newcomer(self):
         home, password = self.net / "new", self.net / "n0/password"
         for words in (["init", "--genesis", self.homes[0] / "genesis.json"],
@@ -189,6 +235,7 @@ class NewChain(Case):
         self.assertIn("no ether can leave until somebody pays", said)
         self.check_backing()
         self.check_genesis_file()
+        self.check_factory_chain()
         self.check_planted_faults()
         with Endpoint(self.url, lambda method, _: method == "eth_getLogs" and error("pruned history unavailable", 4444)
                       ) as endpoint:
@@ -276,6 +323,7 @@ class UpgradedChain(Case):
         members = self.l1("eth_call", {"to": self.at["council"], "data": calldata("members()")}, "latest")
         self.assertEqual(int(members[66:130], 16), 12)
         self.check_genesis_file()
+        self.check_factory_chain()
         self.check_planted_faults()
 
     def test_another_chains_genesis_is_not_declared(self):

@@ -216,8 +216,8 @@ class Walk:
 
         def slot(number):
             return address_of(int(ask(net.l1, "eth_getStorageAt", net.bridge, number, "latest"), 16))
-        hub, timelock = (read(net.l1, net.bridge, name)[0] for name in ("messageHub()", "governor()"))
-        code = self.owner.create(net.l1, self.code["Bridge"], hub, net.contracts["council"], timelock)
+        hub, *rest = (read(net.l1, net.bridge, name)[0] for name in ("messageHub()", "governor()", "l2Code()"))
+        code = self.owner.create(net.l1, self.code["Bridge"], hub, net.contracts["council"], *rest)
         call = cast("calldata", "upgradeAndCall(address,address,bytes)", net.bridge, code, "0x")
         operation = self.governor.run("gov", "schedule", "call", slot(ADMIN), call)["id"]
         self.governor.run("gov", "execute", operation, code=1)

@@ -11,8 +11,11 @@ import {IChain2} from "../chain/IChain2.sol";
 import {IChainCouncil} from "../chain/IPeers.sol";
 import {MessageHub} from "../chain/MessageHub.sol";
 import {Entry, IBridge, Message} from "./IBridge.sol";
-import {L2Bridge, L2BridgeProxy, TOKEN_MESSAGE} from "./L2Bridge.sol";
+import {L2Bridge, TOKEN_MESSAGE} from "./L2Bridge.sol";
+import {L2Code} from "./L2Code.sol";
+import {Metadata} from "./L2Token.sol";
 import {TokenMetadata} from "./TokenMetadata.sol";
+import {Transfer, Transfers, createdBy} from "./Transfer.sol";
 
 /// @title Holds the ether and tokens of all chains: see IBridge
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is the timelock.
@@ -22,6 +25,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     struct Rollup {
         IChain2 chain;
         bool hasL2Bridge;
+        bool introduced;
         address rewards;
         uint256 genesisEther;
         uint256 unbacked;
@@ -42,23 +46,28 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     uint8 private constant SPEND = 2;
     uint8 private constant REFUNDABLE = 3;
     uint160 private constant ALIAS = uint160(0x1111000000000000000000000000000000001111);
-    /// L2 gas. tests/settlement/bridge/L2Bridge.t.sol holds both above the worst case.
-    uint64 public constant CREATION_GAS = 3_000_000;
+    /// L2 gas. Tests hold each above its worst case; the first is for either of two creations.
+    uint64 public constant CREATION_GAS = 5_000_000;
     uint64 public constant DEPOSIT_GAS = 300_000;
+    uint64 public constant RELAY_GAS = 2_500_000;
+    uint256 private constant ROOTS_MAX = 64;
 
     MessageHub public immutable messageHub;
     /// Zero in a deployment without one.
     IChainCouncil public immutable council;
     address public immutable governor;
+    L2Code public immutable l2Code;
 
     mapping(uint64 chainId => Rollup) private _rollups;
     /// @inheritdoc IBridge
     mapping(uint64 chainId => mapping(address token => uint256)) public balance;
     /// A bit for each message; the key is chain id, batch and index / 256.
     mapping(uint256 key => uint256) private _spent;
+    /// @inheritdoc IBridge
+    mapping(uint64 source => mapping(uint64 destination => mapping(address token => uint256))) public relayed;
 
-    constructor(MessageHub messageHub_, IChainCouncil council_, address governor_) {
-        (messageHub, council, governor) = (messageHub_, council_, governor_);
+    constructor(MessageHub messageHub_, IChainCouncil council_, address governor_, L2Code l2Code_) {
+        (messageHub, council, governor, l2Code) = (messageHub_, council_, governor_, l2Code_);
     }
 
     /// @notice The proxy's constructor insists on a call. There is nothing to set up.
@@ -68,11 +77,11 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
 
     /// @inheritdoc IBridge
     function declare(uint64 chainId, uint256 genesisEther_, address rewards_) external {
-        if (msg.sender != messageHub.owner()) revert WrongCaller();
+        if (msg.sender != governor && msg.sender != messageHub.owner()) revert WrongCaller();
         address chain = messageHub.chains(chainId);
         if (chain == address(0)) revert UnknownChain();
         if (address(_rollups[chainId].chain) != address(0)) revert AlreadyDeclared();
-        _rollups[chainId] = Rollup(IChain2(chain), false, rewards_, genesisEther_, genesisEther_);
+        _rollups[chainId] = Rollup(IChain2(chain), false, false, rewards_, genesisEther_, genesisEther_);
         emit Declared(chainId, genesisEther_, rewards_);
     }
 
@@ -106,17 +115,23 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     function createL2Bridge(uint64 chainId) external payable nonReentrant {
         Rollup storage rollup = _declared(chainId);
         if (rollup.hasL2Bridge) revert L2BridgeExists();
-        // No other request of the bridge can come before this one, so the alias's nonce on L2 is 0.
+        // No other request of the bridge can come before these, so the alias's nonces on L2 are 0 and 1.
         rollup.hasL2Bridge = true;
-        bytes memory data = abi.encodePacked(uint256(0), true, type(L2BridgeProxy).creationCode);
-        emit L2BridgeRequested(chainId, _request(rollup.chain, SPEND, address(0), CREATION_GAS, data));
+        bytes memory code = bytes.concat(l2Code.implementation(), abi.encode(_alias(), createdBy(l2Bridge(), 0x01)));
+        (, uint256 fee) = _create(rollup.chain, code, msg.value);
+        (uint64 index, uint256 more) = _create(rollup.chain, l2Code.proxy(), msg.value - fee);
+        emit L2BridgeRequested(chainId, index);
+        _returnChange(fee + more);
+    }
+
+    function _create(IChain2 chain, bytes memory code, uint256 budget) private returns (uint64 index, uint256 fee) {
+        return _submit(chain, SPEND, address(0), 0, CREATION_GAS, abi.encodePacked(uint256(0), true, code), budget);
     }
 
     /// @inheritdoc IBridge
     function upgradeL2Bridge(uint64 chainId, address implementation, bytes32 codehash) external payable nonReentrant {
         if (msg.sender != governor) revert WrongCaller();
-        bytes memory call = abi.encodeCall(L2Bridge.upgrade, (implementation, codehash));
-        _request(_withL2Bridge(chainId), SPEND, l2Bridge(), DEPOSIT_GAS, abi.encodePacked(uint256(0), false, call));
+        _call(chainId, 0, DEPOSIT_GAS, abi.encodeCall(L2Bridge.upgrade, (implementation, codehash)));
     }
 
     /// @inheritdoc IBridge
@@ -132,7 +147,9 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         balance[chainId][token] += amount;
         bytes memory call =
             abi.encodeCall(L2Bridge.finalizeDeposit, (token, msg.sender, to, amount, TokenMetadata.read(token)));
-        index = _request(chain, REFUNDABLE, l2Bridge(), DEPOSIT_GAS, call);
+        uint256 fee;
+        (index, fee) = _submit(chain, REFUNDABLE, l2Bridge(), 0, DEPOSIT_GAS, call, msg.value);
+        _returnChange(fee);
         emit TokenDeposited(chainId, token, msg.sender, to, amount, index);
     }
 
@@ -146,18 +163,109 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         return holds - held;
     }
 
-    /// The caller's ether pays the fee. Too little makes the chain revert with the amount that it wants.
-    function _request(IChain2 chain, uint8 kind, address to, uint64 gasLimit, bytes memory data)
-        private
-        returns (uint64 index)
-    {
-        uint256 fee = chain.entryFee(kind, gasLimit, data.length);
-        index = chain.submit{value: msg.value < fee ? msg.value : fee}(kind, to, 0, gasLimit, data);
+    /// A call of a chain's L2 bridge, at the caller's cost. `mint` is the bridge's ether, which the chain credits.
+    function _call(uint64 chainId, uint256 mint, uint64 gasLimit, bytes memory call) private returns (uint64 index) {
+        bytes memory data = abi.encodePacked(mint, false, call);
+        uint256 fee;
+        (index, fee) = _submit(_withL2Bridge(chainId), SPEND, l2Bridge(), mint, gasLimit, data, msg.value);
         _returnChange(fee);
+    }
+
+    /// `budget` of the caller's ether pays the fee. Too little makes the chain revert with the amount that it wants.
+    function _submit(
+        IChain2 chain,
+        uint8 kind,
+        address to,
+        uint256 mint,
+        uint64 gasLimit,
+        bytes memory data,
+        uint256 budget
+    ) private returns (uint64 index, uint256 fee) {
+        fee = chain.entryFee(kind, gasLimit, data.length);
+        index = chain.submit{value: mint + (budget < fee ? budget : fee)}(kind, to, mint, gasLimit, data);
     }
 
     function _returnChange(uint256 used) private {
         if (msg.value > used) _sendEther(msg.sender, msg.value - used);
+    }
+
+    // ---- between chains
+
+    /// @inheritdoc IBridge
+    function introduce(Message calldata m) external {
+        if (m.sender != l2Bridge() || m.payload.length != 1 || m.payload[0] != Transfers.INTRODUCTION) {
+            revert NotAnIntroduction();
+        }
+        _requireFinal(m);
+        _introduce(m.chainId);
+    }
+
+    function _introduce(uint64 chainId) private {
+        Rollup storage rollup = _rollups[chainId];
+        if (rollup.introduced) return;
+        if (!rollup.hasL2Bridge) revert NoL2Bridge();
+        rollup.introduced = true;
+        emit Introduced(chainId);
+    }
+
+    /// @inheritdoc IBridge
+    function announce(uint64 chainId, uint64 destination) external payable nonReentrant {
+        _requireRoute(chainId, destination);
+        uint64 index = _call(chainId, 0, DEPOSIT_GAS, abi.encodeCall(L2Bridge.announce, (destination)));
+        emit AnnouncementRequested(chainId, destination, index);
+    }
+
+    /// @inheritdoc IBridge
+    function relay(Message calldata m, uint64[] calldata batches) external payable nonReentrant {
+        if (m.sender != l2Bridge() || !Transfers.isTransfer(m.payload)) revert NotATransfer();
+        _requireFinal(m);
+        Transfer memory t = Transfers.decode(m.payload);
+        uint64 source = m.chainId;
+        _requireRoute(source, t.destination);
+        // So that a return can come back.
+        _introduce(source);
+        (uint256 total, uint256 moved) = _move(source, t);
+        Metadata memory metadata;
+        if (t.token != ETHER) {
+            // Otherwise a broken chain could fix the metadata of a token that does not exist yet.
+            if (total == 0) revert NotATransfer();
+            metadata = TokenMetadata.read(t.token);
+        }
+        bytes memory call =
+            abi.encodeCall(L2Bridge.finalizeRelay, (source, t.token, total, metadata, _roots(source, batches)));
+        uint64 index = _call(t.destination, t.token == ETHER ? moved : 0, RELAY_GAS, call);
+        emit Relayed(source, t.destination, t.token, total, moved, index);
+    }
+
+    function _requireRoute(uint64 source, uint64 destination) private view {
+        if (source == destination) revert SameChain();
+        if (!_declared(destination).introduced) revert NotIntroduced();
+    }
+
+    /// The destination's contract credits ether when the request mints it.
+    function _move(uint64 source, Transfer memory t) private returns (uint256 total, uint256 moved) {
+        _requireBacked(source);
+        _requireBacked(t.destination);
+        total = relayed[source][t.destination][t.token];
+        if (t.total > total) (total, moved) = (t.total, t.total - total);
+        relayed[source][t.destination][t.token] = total;
+        _debit(source, t.token, moved);
+        if (t.token != ETHER) balance[t.destination][t.token] += moved;
+    }
+
+    function _roots(uint64 source, uint64[] calldata batches) private view returns (bytes memory records) {
+        if (batches.length > ROOTS_MAX) revert TooManyRoots();
+        records = new bytes(batches.length * Transfers.ROOT_BYTES);
+        for (uint256 i = 0; i < batches.length; ++i) {
+            uint64 batch = batches[i];
+            bytes32 root = messageHub.roots(source, batch);
+            if (root == 0) revert RootNotFinal(batch);
+            assembly ("memory-safe") {
+                let record := add(add(records, 32), mul(i, 40))
+                mstore(record, shl(192, batch))
+                mstore(add(record, 8), root)
+            }
+        }
     }
 
     // ---- out
@@ -228,7 +336,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     }
 
     function _claim(Message calldata m, Payment memory payment, address to) private nonReentrant {
-        if (!messageHub.contains(m.chainId, m.batch, m.index, m.sender, m.payload, m.path)) revert MessageNotFinal();
+        _requireFinal(m);
         (uint256 key, uint256 bit) = _place(m.chainId, m.batch, m.index);
         if (_spent[key] & bit != 0) revert AlreadyClaimed();
         _spent[key] |= bit;
@@ -236,15 +344,29 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         _pay(m.chainId, payment.token, to, payment.amount);
     }
 
-    /// The only way out.
+    function _requireFinal(Message calldata m) private view {
+        if (!messageHub.contains(m.chainId, m.batch, m.index, m.sender, m.payload, m.path)) revert MessageNotFinal();
+    }
+
+    /// The only way out of the bridge.
     function _pay(uint64 chainId, address token, address to, uint256 amount) private {
+        _debit(chainId, token, amount);
+        if (token == ETHER) _sendEther(to, amount);
+        else if (!IERC20(token).trySafeTransfer(to, amount)) revert PaymentRefused();
+    }
+
+    /// The only way out of a chain's balance.
+    function _debit(uint64 chainId, address token, uint256 amount) private {
         if (address(council) != address(0) && council.frozen()) revert PayoutsFrozen();
-        if (token == ETHER && _declared(chainId).unbacked != 0) revert Unbacked(_rollups[chainId].unbacked);
+        if (token == ETHER) _requireBacked(chainId);
         uint256 held = balance[chainId][token];
         if (held < amount) revert InsufficientBacking(held);
         balance[chainId][token] = held - amount;
-        if (token == ETHER) _sendEther(to, amount);
-        else if (!IERC20(token).trySafeTransfer(to, amount)) revert PaymentRefused();
+    }
+
+    function _requireBacked(uint64 chainId) private view {
+        uint256 missing = _declared(chainId).unbacked;
+        if (missing != 0) revert Unbacked(missing);
     }
 
     function _sendEther(address to, uint256 amount) private {
@@ -280,21 +402,30 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
     }
 
     /// @inheritdoc IBridge
+    function introduced(uint64 chainId) external view returns (bool) {
+        return _rollups[chainId].introduced;
+    }
+
+    /// @inheritdoc IBridge
     function l2Bridge() public view returns (address) {
-        unchecked {
-            return _created(address(uint160(address(this)) + ALIAS), 0x80);
-        }
+        return createdBy(_alias(), 0x01);
+    }
+
+    /// @inheritdoc IBridge
+    function l2Gateway() external view returns (address) {
+        return createdBy(l2Bridge(), 0x02);
     }
 
     /// @inheritdoc IBridge
     function l2Token(address l1Token) external view returns (address) {
         address proxy = l2Bridge();
-        return Clones.predictDeterministicAddress(_created(proxy, 0x01), bytes32(uint256(uint160(l1Token))), proxy);
+        return Clones.predictDeterministicAddress(createdBy(proxy, 0x01), bytes32(uint256(uint160(l1Token))), proxy);
     }
 
-    /// The address of CREATE, for a nonce whose RLP is one byte.
-    function _created(address creator, bytes1 nonce) private pure returns (address) {
-        return address(uint160(uint256(keccak256(abi.encodePacked(hex"d694", creator, nonce)))));
+    function _alias() private view returns (address) {
+        unchecked {
+            return address(uint160(address(this)) + ALIAS);
+        }
     }
 
     function _place(uint64 chainId, uint64 batch, uint64 index) private pure returns (uint256 key, uint256 bit) {

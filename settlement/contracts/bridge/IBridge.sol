@@ -6,6 +6,8 @@ pragma solidity 0.8.37;
 ///     ether     0x01 | recipient 20 | amount 32                 from 0x8001
 ///     failure   0x02 | entry hash 32                            from 0x8001
 ///     token     0x03 | L1 token 20 | recipient 20 | amount 32   from the L2 bridge
+///
+/// Transfer.sol has the L2 bridge's other two.
 struct Message {
     uint64 chainId;
     uint64 batch;
@@ -35,6 +37,7 @@ struct Entry {
 /// 2. Each message pays once, and only from its own chain's balance.
 /// 3. No ether leaves a chain whose genesis balances have not been paid in.
 /// 4. A payment that the recipient or the token refuses reverts, and can be claimed again.
+/// 5. A relay conserves the sum of the chains' balances.
 interface IBridge {
     event Declared(uint64 indexed chainId, uint256 genesisEther, address rewards);
     event PaidIn(uint64 indexed chainId, address indexed payer, uint256 amount, uint256 unbacked);
@@ -47,6 +50,17 @@ interface IBridge {
         uint64 indexed chainId, uint64 indexed batch, uint64 indexed index, address token, address to, uint256 amount
     );
     event FeesReleased(uint64 indexed chainId, uint256 amount);
+    event Introduced(uint64 indexed chainId);
+    event AnnouncementRequested(uint64 indexed chainId, uint64 indexed destination, uint64 index);
+    /// `moved` went from the source's balance to the destination's; `index` is that of the destination's inbox entry.
+    event Relayed(
+        uint64 indexed source,
+        uint64 indexed destination,
+        address indexed token,
+        uint256 total,
+        uint256 moved,
+        uint64 index
+    );
 
     /// The function is for the hub's owner, the chain's contract, its rewards contract or the governor.
     error WrongCaller();
@@ -71,10 +85,18 @@ interface IBridge {
     error NothingDeposited();
     error NoL2Bridge();
     error L2BridgeExists();
+    error NotAnIntroduction();
+    /// No final message has shown that the destination's L2 bridge exists.
+    error NotIntroduced();
+    error SameChain();
+    error NotATransfer();
+    error TooManyRoots();
+    /// The source has not finalized this batch, or it has no messages.
+    error RootNotFinal(uint64 batch);
 
     // ---- backing
 
-    /// @notice For the message hub's owner, once for each enrolled chain.
+    /// @notice For the message hub's owner or the governor, once for each enrolled chain.
     /// @param genesisEther the sum of the genesis file's balances
     /// @param rewards      the contract that may take the chain's fees out
     function declare(uint64 chainId, uint256 genesisEther, address rewards) external;
@@ -90,7 +112,8 @@ interface IBridge {
 
     // ---- tokens in. The ether sent pays the request's fee; the change is returned.
 
-    /// @notice Request the creation of the L2 bridge. Anybody may, once the chain takes entries of kind 2.
+    /// @notice Request the creation of the L2 bridge and the gateway. Anybody may, once the chain takes entries of
+    /// kind 2.
     function createL2Bridge(uint64 chainId) external payable;
 
     /// @notice For the governor: give the L2 bridge new code, which somebody has deployed on L2.
@@ -117,7 +140,25 @@ interface IBridge {
     /// @notice For the depositor: refund it to another address.
     function claimFailedTo(Message calldata message, Entry calldata entry, address to) external;
 
+    // ---- between chains (IL2Bridge.sol). Anybody may call these; fee and change are as for tokens.
+
+    /// @notice Record that a chain's L2 bridge exists, by the final message that its creation sent.
+    function introduce(Message calldata message) external;
+
+    /// @notice Let a chain's L2 bridge accept transfers to an introduced destination.
+    function announce(uint64 chainId, uint64 destination) external payable;
+
+    /// @notice Move the backing of all transfers up to this one that have its source, destination and token, and tell
+    /// the destination. It may be repeated, also with an older transfer, to bring more roots.
+    /// @param batches at most 64 of the source's final batches, whose transfers can then be delivered
+    function relay(Message calldata message, uint64[] calldata batches) external payable;
+
     // ---- views
+
+    /// @notice The highest running total that a relay has shown, all of which has moved.
+    function relayed(uint64 source, uint64 destination, address token) external view returns (uint256);
+
+    function introduced(uint64 chainId) external view returns (bool);
 
     function balance(uint64 chainId, address token) external view returns (uint256);
 
@@ -133,5 +174,6 @@ interface IBridge {
 
     /// @notice Addresses on L2. They are the same on every chain.
     function l2Bridge() external view returns (address);
+    function l2Gateway() external view returns (address);
     function l2Token(address l1Token) external view returns (address);
 }

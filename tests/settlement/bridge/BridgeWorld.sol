@@ -41,10 +41,17 @@ abstract contract BridgeWorld is System {
     }
 
     /// The entry that was requested since recordLogs.
-    function _requested() internal returns (Entry memory e) {
-        Log[] memory logs = CHEATS.getRecordedLogs();
+    function _requested() internal returns (Entry memory) {
+        return _entryIn(CHEATS.getRecordedLogs(), 0);
+    }
+
+    function _entryIn(Log[] memory logs, uint256 nth) internal pure returns (Entry memory e) {
         for (uint256 i = 0; i < logs.length; ++i) {
             if (logs[i].topics[0] != keccak256("Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)")) {
+                continue;
+            }
+            if (nth != 0) {
+                --nth;
                 continue;
             }
             (e.index, e.sender) = (uint64(uint256(logs[i].topics[1])), address(uint160(uint256(logs[i].topics[2]))));
@@ -67,16 +74,27 @@ abstract contract BridgeWorld is System {
         CHEATS.etch(address(MESSENGER), createMock("Messenger").code);
         _asUser(FEE);
         bridge.createL2Bridge{value: FEE}(CHAIN_ID);
-        Entry memory e = _requested();
-        bytes memory code = new bytes(e.data.length - 33);
-        bytes memory data = e.data;
-        assembly ("memory-safe") {
-            mcopy(add(code, 32), add(data, 65), mload(code))
-        }
-        require(e.kind == 2 && bytes32(data) == 0 && data[32] == 0x01, "not a creation without value");
+        Log[] memory logs = CHEATS.getRecordedLogs();
+        _createBy(_entryIn(logs, 0));
+        require(_createBy(_entryIn(logs, 1)) == bridge.l2Bridge(), "the L2 bridge is elsewhere");
+    }
+
+    /// A quarter of the limit is left for intrinsic gas and for later prices.
+    function _createBy(Entry memory e) private returns (address created) {
+        require(e.kind == 2 && bytes32(e.data) == 0 && e.data[32] == 0x01, "not a creation without value");
+        bytes memory code = _behindPrefix(e.data);
+        uint256 gas = gasleft();
         CHEATS.prank(e.sender);
-        address created = createFrom(code);
-        require(created == bridge.l2Bridge(), "the L2 bridge is elsewhere");
+        created = createFrom(code);
+        require(gas - gasleft() < e.gasLimit * 3 / 4, "a creation needs more gas");
+    }
+
+    /// The calldata or creation code in an entry of kind 2.
+    function _behindPrefix(bytes memory data) internal pure returns (bytes memory rest) {
+        rest = new bytes(data.length - 33);
+        assembly ("memory-safe") {
+            mcopy(add(rest, 32), add(data, 65), mload(rest))
+        }
     }
 
     /// Run an entry of kind 3 with data by the executor's rules; false if it failed.

@@ -6,7 +6,7 @@ import {Entry, IBridge} from "../../../settlement/contracts/bridge/IBridge.sol";
 import {L2Bridge} from "../../../settlement/contracts/bridge/L2Bridge.sol";
 import {L2Token} from "../../../settlement/contracts/bridge/L2Token.sol";
 import {TestToken} from "../../../settlement/contracts/bridge/TestToken.sol";
-import {CHEATS, create, createFrom} from "../l1/Cheats.sol";
+import {CHEATS, create} from "../l1/Cheats.sol";
 import {BridgeWorld} from "./BridgeWorld.sol";
 
 contract L2BridgeTest is BridgeWorld {
@@ -62,10 +62,6 @@ contract L2BridgeTest is BridgeWorld {
     /// for a published byte (executor/limits.h), which is less than the EVM takes for a byte of code or of a new slot.
     function test_the_fixed_gas_limits_suffice() external {
         _deployNew();
-        bytes memory code = CHEATS.getCode("L2Bridge.sol:L2BridgeProxy");
-        uint256 gas = gasleft();
-        createFrom(code);
-        require(gas - gasleft() < bridge.CREATION_GAS() * 3 / 4, "creation");
         _createL2Bridge();
         Entry memory first = _depositToken(address(_newToken()), 100);
         first.gasLimit = bridge.DEPOSIT_GAS() * 3 / 4;

@@ -12,9 +12,11 @@ function createMock(string memory name) returns (address) {
 contract Messenger {
     address public sender;
     bytes public payload;
+    uint256 public count;
 
     function sendToL1(bytes calldata payload_) external returns (bytes32) {
         (sender, payload) = (msg.sender, payload_);
+        ++count;
         return keccak256(payload_);
     }
 }
@@ -52,6 +54,22 @@ contract Caller {
     receive() external payable {
         require(!refuses);
         _callBack();
+    }
+}
+
+/// Receives messages of the gateway, and keeps the last one. It can refuse them, and call back.
+contract Inbound is Caller {
+    bytes public sender;
+    bytes public message;
+
+    function receiveMessage(bytes32, bytes calldata sender_, bytes calldata message_)
+        external
+        payable
+        returns (bytes4)
+    {
+        (sender, message) = (sender_, message_);
+        _callBack();
+        return refuses ? bytes4(0) : this.receiveMessage.selector;
     }
 }
 

@@ -37,7 +37,7 @@ contract FormatsTest {
         uint64[] memory one = new uint64[](1);
         one[0] = 1;
         address council = create("Council", abi.encode(this, new address[](0), 1, 1, 1, one, one));
-        Bridge bridge = Bridge(payable(create("Bridge", abi.encode(_messages, council, this))));
+        Bridge bridge = Bridge(payable(create("Bridge", abi.encode(_messages, council, this, 0))));
         address code = create("Chain", abi.encode(verifiers, _messages, this, council, bridge, 4 days, 7 days, 1 days));
         CHEATS.etch(address(CHAIN), code.code);
         CHEATS.etch(address(REGISTRY), create("ValidatorRegistry", abi.encode(CHAIN, 1 ether, 0, 128)).code);

@@ -91,7 +91,7 @@ abstract contract World {
         uint64[] memory one = new uint64[](1);
         one[0] = 1;
         council = Council(create("Council", abi.encode(GOVERNOR, members, DAY / 2, 7 * DAY, 30 * DAY, one, one)));
-        address code = create("Bridge", abi.encode(messages, council, GOVERNOR));
+        address code = create("Bridge", abi.encode(messages, council, GOVERNOR, create("L2Code", "")));
         bytes memory call = abi.encodeCall(Bridge.initialize, ());
         bridge = Bridge(payable(create("TransparentUpgradeableProxy", abi.encode(code, GOVERNOR, call))));
     }

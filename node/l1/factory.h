@@ -1,0 +1,31 @@
+/* Chains that a deployment's ChainFactory creates (docs/chains.md): where they are, and what the
+ * factory demands of them.  Source: settlement/contracts/chain/ChainFactory.sol. */
+#pragma once
+
+#include "node/l1/plan.h"
+
+/* The bounds that a valid genesis file does not keep by itself. */
+#define NODE_L1_FACTORY_GAS_LIMIT_MIN 10000000u
+#define NODE_L1_FACTORY_BASE_FEE_MAX UINT64_C(100000000000) /* wei */
+#define NODE_L1_FACTORY_NATIVE_PER_GAS_MAX (UINT64_C(1) << 40)
+#define NODE_L1_FACTORY_INBOX_RATE_MIN 5000u
+
+/* Where g->deployer puts the chain's contract and its registry: through g->factory, or without one
+ * as part of a new deployment. */
+struct td_addr node_l1_chain_address(const struct node_genesis *g);
+struct td_addr node_l1_registry_address(const struct node_genesis *g);
+
+/* Add a finding for each value of the file that the factory would refuse. */
+void node_l1_factory_review(const struct node_genesis *g, struct node_genesis_report *report);
+
+/* --deposit AMOUNT --for LIST, as typed or NULL.  An exit code, whose reason is on `err`. */
+int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
+                          const char *amount, const char *list);
+
+/* Ask L1 whether in->genesis can be created in its factory, before anything is spent.  Fills what
+ * node_l1_plan_chain needs.  TD_E_RANGE: it cannot; TD_E_NOTFOUND: not yet, for lack of a factory
+ * that owns the message hub; `text` then says why and what to do.  TD_E_IO: l1_rpc_why. */
+TD_MUST_CHECK enum td_error node_l1_factory_ask(struct node_l1_addresses *out,
+                                                enum node_l1_chain_stage *stage, struct l1_rpc *rpc,
+                                                const struct node_l1_plan_input *in,
+                                                char text[NODE_L1_PLAN_TEXT_BYTES]);
