@@ -136,7 +136,11 @@ found-job: programs ## docs/found.md and docs/join.md in network namespaces: fou
 	@$(BUILD)/tandem l1 build
 	@python3 tests/found/manual.py $(BUILD)/tandem $(ARGS)
 
-.PHONY: exit-walk bridge
+.PHONY: exit-walk bridge validium
+validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs
+	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
+	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
+
 exit-walk: programs ## money gets out through nine stages, with three real proofs; logs stay in build/exit-walk
 	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
 	@python3 tests/testnet/exit_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/exit-walk

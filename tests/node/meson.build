@@ -100,6 +100,14 @@ test('node-rebuild',
   executable('test_node_rebuild', 'test_rebuild.c', 'rebuild_bed.c', 'genesis_of.c',
     dependencies: [node_rebuild, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-da',
+  executable('test_node_da', 'test_da.c', 'rebuild_bed.c', 'genesis_of.c',
+    dependencies: [node_da, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-attest',
+  executable('test_node_attest', 'test_attest.c', 'chain_bed.c', 'genesis_of.c',
+    dependencies: [node_attest, node_chain, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env + {'TANDEM_VECTORS': vectors_dir})
 test('node-chain-record',
   executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),

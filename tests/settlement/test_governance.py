@@ -3,6 +3,7 @@
 
     test_governance.py TANDEM NODE_MODULES"""
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -10,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 sys.dont_write_bytecode = True
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -24,6 +26,7 @@ TANDEM, MODULES = sys.argv[1:3]
 del sys.argv[1:]
 PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5
 REFUSED, USAGE = 1, 64
+QUOTE = pathlib.Path(os.environ.get("TANDEM_VECTORS", "")) / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 class Case(unittest.TestCase):
@@ -182,6 +185,62 @@ class Gov(Case):
         self.assertIn("Unauthorized", self.text("gov", "schedule", "resume", sender=PROPOSER).stderr)
         self.d.wait(DELAY_S)
         self.refused("Unauthorized", "gov", "execute", self.pending()[0]["id"], sender=STRANGER)
+
+
+class Tee(Case):
+    def govern(self, *operations):
+        ids = [self.tandem("gov", "schedule", *words, sender=PROPOSER)["id"] for words in operations]
+        self.d.wait(DELAY_S)
+        for operation in ids:
+            self.tandem("gov", "execute", operation, sender=STRANGER)
+
+    def shown(self):
+        shown = self.tandem("gov", "tee")
+        return shown["on"], [(entry["number"], entry["kind"]) for entry in shown["admissions"]]
+
+    def test_the_timelock_admits_and_the_council_revokes(self):
+        self.assertEqual(self.shown(), (False, []))
+        self.govern(["tee-platform", "software"], ["tee-measurement", "0x" + "ab" * 32], ["tee-on"])
+        self.assertEqual(self.shown(), (True, [(1, "platform"), (2, "measurement")]))
+        for action in (["tee-revoke", 1], ["tee-off"]):
+            self.propose(*action)
+            self.refused("NotProposer", "council", "send", self.file, sender=STRANGER)
+            self.tandem("council", "send", self.file, sender=PROPOSER)
+        self.assertEqual(self.shown(), (False, [(2, "measurement")]))
+        self.govern(["tee-revoke", 2])
+        self.assertEqual(self.shown(), (False, []))
+        self.file.write_bytes(bytes(2000))
+        self.refused("not a version 4 quote", "gov", "schedule", "tee-platform", self.file, sender=PROPOSER)
+        self.refused("is a rollup", "gov", "schedule", "set-committee", self.d.accounts[1], sender=PROPOSER)
+
+    def test_the_software_platform_is_refused_behind_a_real_timelock(self):
+        with unittest.mock.patch("deployment.DELAY_S", 21 * 86400):
+            self.d = Deployment(self.l1, self.d.keys)
+        for operation in ("tee-platform", "tee-measurement"):
+            self.refused("development chains only", "gov", "schedule", operation, "software", sender=PROPOSER,
+                         code=USAGE)
+
+    @unittest.skipUnless(QUOTE.exists(), "no tdx/tdx_prod_quote_SPR_E4.dat in the folder of -Dvectors")
+    def test_a_recorded_quote_passes_all_checks_but_the_last(self):
+        """Its report data is not ours, and nobody can change that."""
+        quote, factor = QUOTE.read_bytes(), self.tandem("gov", "tee")["teeFactor"]
+
+        def expect(error, data):
+            block = int(self.l1.request("eth_blockNumber", []), 16) - 1
+            call = {"to": factor, "data": "0x" + calldata("TeeFactor", "register", data, 1, factor, block).hex()}
+            output = self.l1.request("trace_call", [call, ["trace"], "latest"])["output"]
+            self.assertEqual(output[:10], self.d.keccak(error.encode())[:10], error)
+
+        def changed(offset):
+            return quote[:offset] + bytes([quote[offset] ^ 1]) + quote[offset + 1:]
+        expect("UnknownPlatform()", quote)
+        self.govern(["tee-platform", QUOTE])
+        expect("UnknownMeasurement(bytes32)", quote)
+        self.govern(["tee-measurement", QUOTE])
+        expect("ReportDataMismatch()", quote)
+        expect("BadQuoteSignature()", changed(568))
+        expect("AttestationKeyUnbound()", changed(1220))
+        expect("BadPlatformSignature()", changed(800))
 
 
 class Rewards(Case):

@@ -17,7 +17,7 @@ interface P256Cheats {
     function setBlockhash(uint256 number, bytes32 hash) external;
 }
 
-/// Quotes by a platform whose key is at hand. tests/settlement/test_tee.py has the one that Intel's hardware made.
+/// Quotes by a platform whose key is at hand. tests/settlement/test_governance.py has one that hardware made.
 contract TeeTest is System {
     P256Cheats private constant P256 = P256Cheats(address(CHEATS));
     uint256 private constant PLATFORM = 0x9c4;

@@ -1,0 +1,190 @@
+#!/usr/bin/env python3
+"""A validium with one sequencer and the TEE factor, on a local network whose verifier accepts everything.
+
+    validium.py TANDEM FOLDER
+
+Besides the stages of factor_stages.py it gives a member bad input, kills it, makes it rewind, and replaces the
+committee. Each command's output stays in FOLDER/logs."""
+import http.server
+import json
+import pathlib
+import shutil
+import signal
+import sys
+import threading
+
+sys.dont_write_bytecode = True
+
+import factor_stages as stages  # noqa: E402
+from factor_stages import member_home, member_url, page, slowly  # noqa: E402
+from rollup import ETHER, PROVER, SETTLE, Account, Refused, Rollup, ask, cast  # noqa: E402
+
+
+def refused(text, url, method, *params):
+    try:
+        answer = ask(url, method, *params)
+    except Refused as refusal:
+        assert text in str(refusal), refusal
+    else:
+        raise AssertionError(f"{method} answered {answer}")
+
+
+def flipped(data, byte):
+    changed = bytearray.fromhex(data[2:])
+    changed[byte] ^= 1
+    return "0x" + changed.hex()
+
+
+class Recorder(http.server.BaseHTTPRequestHandler):
+    """A member that asks for a batch's one chunk, and never signs."""
+    seen = {}
+
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.seen[request["method"]] = request["params"]
+        result = True if request["method"] == "tandem_putChunk" else {"missing": [0]}
+        body = json.dumps({"jsonrpc": "2.0", "id": request["id"], "result": result}).encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Checks:
+    def __init__(self, net):
+        self.net, self.user = net, net.accounts[1]
+        self.governor = Account(net, "governor", "0x" + (net.dir / "l1/deployer").read_text().strip())
+        self.daemon = None
+
+    def settle(self, *options):
+        self.net.stop("services", SETTLE)
+        if self.daemon is not None:
+            self.daemon.stop()
+        self.daemon = self.net.start("settle", "--home", self.net.home(0), "--prover.mode", "off", *options)
+
+    def mode(self):
+        net = self.net
+        deposit = self.user.start("bridge", "deposit", "1ether", "--no-wait")
+        assert deposit.result()["dataMode"] == "validium" and "can freeze your funds" in deposit.text()
+        shown = slowly("the node has read L1", lambda: ask(net.l2, "tandem_status")["rollup"])
+        assert (shown["dataMode"], shown["committeeQuorum"], shown["teeFactor"]) == ("validium", "0x3", False), shown
+        assert json.loads(page(net.ops + "/status"))["rollup"]["data"]["mode"] == "validium"
+        # She claims it after the escape, with a proof from the member's data.
+        self.user.run("bridge", "withdraw", "2ether")
+        return "deposit, RPC and status show the mode"
+
+    def record_offer(self):
+        """The next batch, which no real member has seen. A commit that was under way may land first."""
+        net = self.net
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.settle("--da.members", f"http://127.0.0.1:{server.server_port}", "--da.fallback_after", "1h")
+        self.daemon.says("0 of 3 data signatures")
+        self.daemon.stop()
+        server.shutdown()
+        server.server_close()
+        stages.stop_members(net, [3])
+        return Recorder.seen["tandem_attestData"], Recorder.seen["tandem_putChunk"][0]
+
+    def kill_member(self):
+        self.net.members[3].stop(signal.SIGKILL)
+        stages.start_member(self.net, 3)
+
+    def member(self):
+        """It begins without any data, as a new member does."""
+        net, url = self.net, member_url(self.net, 3)
+        (certified, records), chunk = self.record_offer()
+        number = int(certified[:66], 16)
+        shutil.rmtree(member_home(net, 3) / "data")
+        alone = net.start("da", "serve", "--home", member_home(net, 3), "--da.members", "")
+        alone.says("T4022.*no member is named")
+        refused("no member is named", url, "tandem_attestData", certified, records)
+        net.run("da", "serve", "--home", member_home(net, 3), code=83)
+        alone.stop()
+        stages.start_member(net, 3)
+        slowly("it has loaded everything", lambda: page(url + "/healthz") == "ready")
+
+        refused("offered last", url, "tandem_putChunk", chunk)
+        refused("BadSignature", url, "tandem_attestData", flipped(certified, 12 * 32), records)
+        refused("BadSignature", url, "tandem_attestData", flipped(certified, -1), records)
+        refused("daOn", url, "tandem_attestData", certified, flipped(records, 40))
+        refused("no batch", url, "tandem_attestData", "0x00", records)
+        refused("in hex", url, "tandem_attestData", 1, None)
+        assert ask(url, "tandem_attestData", certified, records) == {"missing": [0]}
+        refused("offered last", url, "tandem_putChunk", flipped(chunk, 1))
+        assert ask(url, "tandem_attestData", certified, records) == {"missing": [0]}
+        assert ask(url, "tandem_putChunk", chunk)
+
+        self.kill_member()
+        assert ask(url, "tandem_dataStatus")["batches"] == number
+        signature = ask(url, "tandem_attestData", certified, records)["signature"]
+        self.kill_member()
+        assert ask(url, "tandem_dataStatus")["batches"] == number + 1
+        assert ask(url, "tandem_getChunk", cast("keccak", chunk)) == chunk
+        assert ask(url, "tandem_attestData", certified, records)["signature"] == signature
+        assert "tandem_da_rewinds_total 0" in page(url + "/metrics")
+        self.settle()
+        return "a new member loaded the history, refused bad offers and a wrong chunk, and lost nothing in two kills"
+
+    def rewind(self):
+        """The timelock takes proven batches back, and the same ones are committed again."""
+        net = self.net
+        net.await_commit(net.height())
+        stages.next_commit(net)
+        self.daemon.stop()
+        net.mock_prove(self.user)
+        status = net.status()
+        stages.govern(net, self.governor, ["revert-to", status["finalized"] + 1])
+        self.settle()
+        slowly("they are back", lambda: net.status()["committed"] >= status["proven"])
+        assert "tandem_da_rewinds_total 1" in page(member_url(net, 0) + "/metrics")
+        assert status["finalized"] + 1 in stages.events(net, stages.ATTESTED)
+        return f"after a revert the members went back to {status['finalized']} final batches, and signed again"
+
+    def new_committee(self):
+        net = self.net
+        addresses = [ask(member_url(net, member), "tandem_dataStatus")["address"] for member in range(4)]
+        stages.govern(net, self.governor, ["set-committee", ",".join(addresses[:2])])
+        slowly("committee 2 signs", lambda: any(int(log["data"][:66], 16) == 2
+                                                for log in stages.events(net, stages.ATTESTED).values()))
+        slowly("a former member knows", lambda: "not in the committee" in page(member_url(net, 3) + "/healthz"))
+        return "the timelock replaced the committee by two of its members"
+
+    def attested(self):
+        net = self.net
+        stages.switch_tee_on(net, self.governor)
+        verified = net.run("l1", "verify", "--home", net.home(0)).text()
+        assert "is the software key" in verified and "a validium: 3 of 4" in verified, verified
+
+        def prove():
+            net.await_commit(net.height())
+            net.mock_prove(self.user)
+        line, self.daemon = stages.attested(net, self.governor, prove)
+        return line
+
+    def escape(self):
+        line = stages.escape(self.net, self.user, ETHER, mock=True, daemon=self.daemon)
+        assert line.endswith("claimed 3 ETH"), line
+        return line
+
+
+def main(tandem, folder):
+    shutil.rmtree(folder, ignore_errors=True)
+    with Rollup(tandem, folder, "--prover", "cpu", "--data", "validium", "--profile", "single",
+                "--block-interval", "100") as net:
+        net.stop("services", PROVER)
+        net.await_contracts()
+        net.mock_verifier()
+        checks = Checks(net)
+        steps = (checks.mode, lambda: stages.committee_stops(net), checks.attested, checks.member, checks.rewind,
+                 checks.new_committee, checks.escape)
+        for number, step in enumerate(steps, 1):
+            print(f"ok {number}  {step()}", flush=True)
+    print(f"{len(steps)} passed, 0 failed, 0 skipped (MOCK VERIFIER)")
+
+
+if __name__ == "__main__":
+    main(*(pathlib.Path(word).resolve() for word in sys.argv[1:]))
