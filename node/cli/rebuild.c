@@ -14,6 +14,7 @@ static const char USAGE[] =
     "  --genesis FILE      or its genesis; a home that has one needs neither\n"
     "  --l1.beacon URL     a beacon API, for blobs\n"
     "  --from URL[,URL]    nodes of the chain, or members of its committee, for data not on L1\n"
+    "  --snapshot URL      begin with the state of this member of a validium's committee\n"
     "  --batches N         stop after N batches, proven or only committed\n"
     "  --replace           set a database aside that does not stand on L1's batches\n\n"
     "Exit: 0 done; 66 data is missing; 69 L1 does not answer; 73 another database is there;\n"
@@ -49,7 +50,7 @@ int node_rebuild_run(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--from-l1", .seen = &from_l1},      {.name = "--l1", .value = &f.l1},
         {.name = "--contract", .value = &f.contract}, {.name = "--genesis", .value = &f.genesis},
         {.name = "--from", .value = &f.nodes},        {.name = "--batches", .value = &f.batches},
-        {.name = "--replace", .seen = &f.replace},
+        {.name = "--replace", .seen = &f.replace},    {.name = "--snapshot", .value = &f.snapshot},
     };
     const struct node_cli_spec spec = {.command = "rebuild",
                                        .usage = USAGE,

@@ -88,6 +88,7 @@ void node_da_member_close(struct node_da_member *m)
 {
     node_da_replica_close(&m->state);
     node_da_replica_close(&m->final);
+    node_da_snapshot_close(&m->snapshot);
     node_l1_fetched_free(&m->offered);
     td_secp_key_reset(&m->key);
     td_secp_free(m->secp);

@@ -14,7 +14,7 @@
 
 #include "base/host/log.h"
 #include "base/host/secp.h"
-#include "node/da/replica.h"
+#include "node/da/snapshot.h"
 #include "node/l1/committee.h"
 #include "settlement/client/pace.h"
 
@@ -38,6 +38,7 @@ struct node_da_member {
     int lock; /* of the folder */
     char archive[NODE_PATH_BYTES];
     struct node_da_replica state, final;
+    struct node_da_snapshot snapshot;
 
     struct l1_pace pace;
     struct node_l1_at l1;

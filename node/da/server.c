@@ -75,12 +75,15 @@ static json_t *put_chunk(struct call *c)
     return stored ? json_true() : NULL;
 }
 
-static json_t *by_hash(struct call *c, struct td_bytes (*get)(const char *, const struct td_hash *))
+static bool read_hash(struct call *c, struct td_hash *out)
 {
-    struct td_hash hash;
-    if (!node_da_fixed(hash.b, sizeof hash.b, json_array_get(c->params, 0)))
-        return fail(c, BAD_PARAMS, "expected a hash of 32 bytes in hex");
-    const struct td_bytes bytes = get(c->m->config.folder, &hash);
+    (void)fail(c, BAD_PARAMS, "expected a hash of 32 bytes in hex");
+    return node_da_fixed(out->b, sizeof out->b, json_array_get(c->params, 0));
+}
+
+/* Frees the bytes. */
+static json_t *hex_or_null(struct td_bytes bytes)
+{
     json_t *result = bytes.ptr != NULL ? node_da_hex(bytes) : json_null();
     free((void *)bytes.ptr);
     return result;
@@ -88,12 +91,41 @@ static json_t *by_hash(struct call *c, struct td_bytes (*get)(const char *, cons
 
 static json_t *get_chunk(struct call *c)
 {
-    return by_hash(c, node_da_store_chunk);
+    struct td_hash hash;
+    return read_hash(c, &hash) ? hex_or_null(node_da_store_chunk(c->m->config.folder, &hash))
+                               : NULL;
 }
 
 static json_t *get_records(struct call *c)
 {
-    return by_hash(c, node_da_store_records);
+    struct td_hash hash;
+    return read_hash(c, &hash) ? hex_or_null(node_da_store_records(c->m->config.folder, &hash))
+                               : NULL;
+}
+
+static json_t *get_snapshot(struct call *c)
+{
+    const struct node_da_snapshot *s = &c->m->snapshot;
+    const enum td_error err = node_da_snapshot_update(&c->m->snapshot, &c->m->final);
+    if (err != TD_OK)
+        return err == TD_E_NOTFOUND ? json_null() : fail(c, REFUSED, td_error_text(err));
+    return json_pack("{s:I,s:I}", "batches", (json_int_t)s->batches, "parts",
+                     (json_int_t)s->part_count);
+}
+
+static json_t *get_snapshot_part(struct call *c)
+{
+    const json_t *batches = json_array_get(c->params, 0), *part = json_array_get(c->params, 1);
+    if (!json_is_integer(batches) || !json_is_integer(part))
+        return fail(c, BAD_PARAMS, "expected the snapshot's batches and a part, both as numbers");
+    return hex_or_null(node_da_snapshot_part(&c->m->snapshot, (uint64_t)json_integer_value(batches),
+                                             (uint64_t)json_integer_value(part)));
+}
+
+static json_t *get_snapshot_code(struct call *c)
+{
+    struct td_hash hash;
+    return read_hash(c, &hash) ? hex_or_null(node_da_snapshot_code(&c->m->final, &hash)) : NULL;
 }
 
 static bool is_member(const struct node_da_member *m)
@@ -117,9 +149,14 @@ static const struct {
     const char *name;
     json_t *(*run)(struct call *c);
 } METHODS[] = {
-    {"tandem_attestData", attest_data}, {"tandem_putChunk", put_chunk},
-    {"tandem_getChunk", get_chunk},     {"tandem_getDataRecords", get_records},
+    {"tandem_attestData", attest_data},
+    {"tandem_putChunk", put_chunk},
+    {"tandem_getChunk", get_chunk},
+    {"tandem_getDataRecords", get_records},
     {"tandem_dataStatus", status},
+    {"tandem_getSnapshot", get_snapshot},
+    {"tandem_getSnapshotPart", get_snapshot_part},
+    {"tandem_getSnapshotCode", get_snapshot_code},
 };
 
 static json_t *dispatch(struct call *c, const json_t *request)

@@ -15,6 +15,7 @@
 #include "node/found/init.h"
 #include "node/l1/client.h"
 #include "node/l1/genesis_file.h"
+#include "node/rebuild/snapshot.h"
 
 #define TELL_NS UINT64_C(2000000000)
 #define FAIL(c, code, ...) node_cli_fail((c)->flags->cli, (c)->flags->err, code, __VA_ARGS__)
@@ -43,6 +44,8 @@ static int read_flags(struct context *c)
         return FAIL(c, NODE_EXIT_USAGE, "--contract: \"%.60s\" is no address", f->contract);
     if (f->batches != NULL && !node_cli_number(&c->batches, f->batches, 0, INT64_MAX))
         return FAIL(c, NODE_EXIT_USAGE, "--batches: \"%.40s\" is no whole number", f->batches);
+    if (f->snapshot != NULL)
+        c->nodes[c->node_count++] = f->snapshot;
     c->node_list = strdup(f->nodes != NULL ? f->nodes : "");
     if (c->node_list == NULL)
         return FAIL(c, NODE_EXIT_INTERNAL, "out of memory");
@@ -219,7 +222,11 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
     node_cli_path(c->database, cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
     node_home_archive_path(c->archive, cli);
     c->told_ns = td_clock_mono_ns(&c->clock);
-    enum td_error err = node_rebuild(&options, &result);
+    enum td_error err = c->flags->snapshot == NULL
+                            ? TD_OK
+                            : node_rebuild_from_snapshot(&options, c->flags->snapshot, &result);
+    if (err == TD_OK)
+        err = node_rebuild(&options, &result);
     if (err == TD_E_EXISTS && c->flags->replace) {
         const int code = set_aside(c, result.why);
         if (code != NODE_EXIT_OK)

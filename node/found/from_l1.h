@@ -10,7 +10,7 @@ struct node_from_l1 {
     struct node_cli *cli; /* parsed, not loaded; the caller frees it */
     FILE *err;            /* progress too */
     /* Flags, NULL or false when not given. */
-    const char *l1, *contract, *genesis, *nodes, *batches;
+    const char *l1, *contract, *genesis, *nodes, *batches, *snapshot;
     bool replace;
 };
 

@@ -192,6 +192,20 @@ static enum td_error find_cursor(struct exec_cursor *out, struct work *w)
     return TD_OK;
 }
 
+/* With a snapshot no diff is applied.  The cursor says which state the last batch needs, and
+ * find_cursor checks the cursor before anything is committed under the batch's name. */
+static enum td_error skip_diffs(struct work *w)
+{
+    struct rebuild *r = w->r;
+    const struct td_bytes bytes = td_bytes_of(w->frames.ptr + w->frames.len, EXEC_CURSOR_BYTES);
+    struct exec_cursor cursor;
+    if (exec_cursor_decode(&cursor, bytes) != TD_OK)
+        return false_batch(w, "its cursor is not its postState");
+    r->at.tree = (struct exec_tree_head){cursor.tree_root, cursor.leaf_count};
+    r->at.height = w->closed->last_block;
+    return w->closed->number + 1u == r->options->batches ? rebuild_snapshot_state(r) : TD_OK;
+}
+
 /* ---- rows beside the state */
 
 static enum td_error put_block_messages(const struct work *w, uint64_t height,
@@ -367,11 +381,11 @@ enum td_error rebuild_published(struct rebuild *r, struct node_l1_fetched *batch
                             w.closed->number, w.closed->version);
     enum td_error err = r->source.data(r->source.self, batch);
     err = err == TD_OK ? check_frames(&w) : rebuild_fail_source(r, err, w.closed->number);
-    if (err == TD_OK)
+    if (err == TD_OK && r->options->snapshot == NULL)
         err = rebuild_open_state(r);
     if (err == TD_OK)
         err = rebuild_begin(r);
     if (err == TD_OK)
-        err = apply_diffs(&w);
+        err = r->options->snapshot == NULL ? apply_diffs(&w) : skip_diffs(&w);
     return err == TD_OK ? finish(&w) : err;
 }

@@ -124,7 +124,10 @@ static enum td_error open_database(struct rebuild *r)
         return rebuild_fail(r, err, "%s", error.text);
     if (node_archive_open(o->archive) != TD_OK)
         return rebuild_fail(r, TD_E_IO, "cannot make the folder %.200s", o->archive);
-    return rebuild_position_read(r);
+    if (o->snapshot == NULL)
+        return rebuild_position_read(r);
+    r->at = (struct rebuild_position){.state = o->genesis->state_commitment};
+    return TD_OK;
 }
 
 /* ---- batches */
@@ -158,6 +161,10 @@ static enum td_error next_batch(struct rebuild *r)
     err = err == TD_OK ? check_link(r, &b.batch) : rebuild_fail_source(r, err, r->at.batch);
     if (err == TD_OK && r->at.in_escape && !b.escape)
         err = rebuild_fail(r, TD_E_EXISTS, "the database has escape blocks that L1 did not take");
+    if (err == TD_OK && r->options->snapshot != NULL && (b.escape || b.batch.closed.version < 2))
+        err = rebuild_fail(r, TD_E_NOTFOUND,
+                           "batch %" PRIu64 " needs the state before it; leave --snapshot out",
+                           r->at.batch);
     if (err == TD_OK)
         err = b.escape ? rebuild_escape(r, &b) : rebuild_published(r, &b);
     node_l1_fetched_free(&b);

@@ -58,6 +58,7 @@ struct node_rebuild_options {
     /* Another database of the chain, whose chunks are taken before `l1` is asked.  May be NULL. */
     struct store_chain_reader *chunks;
     const struct node_rebuild_source *source; /* NULL: `l1` */
+    struct node_rebuild_snapshot *snapshot;   /* NULL; only snapshot.h sets it */
     /* Called after each commit to the database; false stops with TD_E_CANCELLED.  May be NULL. */
     bool (*progress)(void *ctx, const struct node_rebuild_progress *p);
     void *ctx;

@@ -58,6 +58,11 @@ void rebuild_position_put(const struct rebuild_position *at, struct store_chain 
 void rebuild_position_of(struct rebuild_position *out, const struct exec_cursor *cursor,
                          const struct exec_batch *batch);
 
+/* ---- snapshot.c */
+
+/* Write the snapshot's leaves and codes as the state at r->at, between begin and commit. */
+TD_MUST_CHECK enum td_error rebuild_snapshot_state(struct rebuild *r);
+
 /* ---- one batch, which follows r->at */
 
 TD_MUST_CHECK enum td_error rebuild_published(struct rebuild *r, struct node_l1_fetched *batch);

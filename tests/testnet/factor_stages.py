@@ -132,7 +132,7 @@ def attested(net, governor, prove):
             "council and proposer switched the factor off"), daemon
 
 
-def escape(net, user, amount=ETHER // 10, mock=False, daemon=None):
+def escape(net, user, amount=ETHER // 10, mock=False, daemon=None, snapshot=False):
     """`user` is an Account with more than `amount` wei in the proven state, and ether on L1. All nodes are deleted.
     `daemon` is what `attested` returned."""
     if daemon is not None:
@@ -148,7 +148,9 @@ def escape(net, user, amount=ETHER // 10, mock=False, daemon=None):
     shutil.rmtree(user.home, ignore_errors=True)
     rebuild = ["rebuild", "--from-l1", "--home", user.home, "--l1", net.l1, "--contract", net.chain]
     assert "with the validium's committee" in net.run(*rebuild, code=66).text()
-    net.run(*rebuild, "--da.members", f"{member_url(net, 1)},{member_url(net, 0)}")
+    shutil.rmtree(user.home)
+    net.run(*rebuild, "--da.members", f"{member_url(net, 1)},{member_url(net, 0)}",
+            *(["--snapshot", member_url(net, 0)] if snapshot else []))
     user.run("bridge", "withdraw", f"{amount}wei", "--force", "--no-wait")
     net.warp(OVERDUE_S)
     command = net.start("escape", "--home", user.home, "--sender", user.file, *(["--no-worker"] if mock else []))

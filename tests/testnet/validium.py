@@ -4,9 +4,11 @@
     validium.py TANDEM FOLDER
 
 Besides the stages of factor_stages.py it gives a member bad input, kills it, makes it rewind, and replaces the
-committee. Each command's output stays in FOLDER/logs."""
+committee. Each command's output stays in FOLDER/logs. TANDEM_VECTORS may name the folder of public test data."""
+import contextlib
 import http.server
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -18,6 +20,8 @@ sys.dont_write_bytecode = True
 import factor_stages as stages  # noqa: E402
 from factor_stages import member_home, member_url, page, slowly  # noqa: E402
 from rollup import ETHER, PROVER, SETTLE, Account, Refused, Rollup, ask, cast  # noqa: E402
+
+QUOTE = pathlib.Path(os.environ.get("TANDEM_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 def refused(text, url, method, *params):
@@ -39,10 +43,13 @@ class Recorder(http.server.BaseHTTPRequestHandler):
     """A member that asks for a batch's one chunk, and never signs."""
     seen = {}
 
+    def result(self, method, params):
+        self.seen[method] = params
+        return True if method == "tandem_putChunk" else {"missing": [0]}
+
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        self.seen[request["method"]] = request["params"]
-        result = True if request["method"] == "tandem_putChunk" else {"missing": [0]}
+        result = self.result(request["method"], request["params"])
         body = json.dumps({"jsonrpc": "2.0", "id": request["id"], "result": result}).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
@@ -51,6 +58,16 @@ class Recorder(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+@contextlib.contextmanager
+def serving(handler):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}"
+        finally:
+            server.shutdown()
 
 
 class Checks:
@@ -79,13 +96,10 @@ class Checks:
     def record_offer(self):
         """The next batch, which no real member has seen. A commit that was under way may land first."""
         net = self.net
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.settle("--da.members", f"http://127.0.0.1:{server.server_port}", "--da.fallback_after", "1h")
-        self.daemon.says("0 of 3 data signatures")
-        self.daemon.stop()
-        server.shutdown()
-        server.server_close()
+        with serving(Recorder) as url:
+            self.settle("--da.members", url, "--da.fallback_after", "1h")
+            self.daemon.says("0 of 3 data signatures")
+            self.daemon.stop()
         stages.stop_members(net, [3])
         return Recorder.seen["tandem_attestData"], Recorder.seen["tandem_putChunk"][0]
 
@@ -156,8 +170,6 @@ class Checks:
     def attested(self):
         net = self.net
         stages.switch_tee_on(net, self.governor)
-        verified = net.run("l1", "verify", "--home", net.home(0)).text()
-        assert "is the software key" in verified and "a validium: 3 of 4" in verified, verified
 
         def prove():
             net.await_commit(net.height())
@@ -165,8 +177,44 @@ class Checks:
         line, self.daemon = stages.attested(net, self.governor, prove)
         return line
 
+    def snapshot(self):
+        net, honest = self.net, member_url(self.net, 0)
+
+        class Liar(Recorder):
+            def result(self, method, params):
+                result = ask(honest, method, *params)
+                return flipped(result, -2) if method == "tandem_getSnapshotPart" else result
+
+        def rebuild(home, *options, code=0):
+            return net.start("rebuild", "--from-l1", "--json", "--home", net.folder / home, "--l1", net.l1,
+                             "--contract", net.chain, *options).wait(code)
+        with serving(Liar) as liar:
+            assert "not the state that L1 has" in rebuild("quick", "--snapshot", liar, code=66).text()
+        quick, whole = rebuild("quick", "--snapshot", honest).result(), rebuild("whole", "--from", honest).result()
+        assert quick["slots"] < whole["slots"] and quick["leaves"] == whole["leaves"], (quick, whole)
+        net.run("db", "check", "--home", net.folder / "quick")
+        return "a rebuild refused a false snapshot, and took a true one"
+
+    def verify(self):
+        net = self.net
+
+        def says(text, *options, code=0):
+            said = net.run("l1", "verify", "--home", net.home(0), *options, code=code).text()
+            assert text in said, said
+            return said
+        assert "a validium: 2 of 2" in says("platform 1 is the software key")
+        if not QUOTE.exists():
+            return "verify names the software platform (SKIPPED: no recorded quote in $TANDEM_VECTORS)"
+        stages.govern(net, self.governor, ["tee-revoke", 1], ["tee-platform", QUOTE], ["tee-on"])
+        says("no certificate of platform 3", code=1)
+        says("each certified by Intel's root", "--tee.quotes", QUOTE)
+        quote, rootless = QUOTE.read_bytes(), net.folder / "rootless.dat"
+        rootless.write_bytes(quote[:quote.rindex(b"-----BEGIN")])
+        says("not certified by Intel's root", "--tee.quotes", rootless, code=1)
+        return "verify names the software platform, and checks a real one against Intel's root"
+
     def escape(self):
-        line = stages.escape(self.net, self.user, ETHER, mock=True, daemon=self.daemon)
+        line = stages.escape(self.net, self.user, ETHER, mock=True, daemon=self.daemon, snapshot=True)
         assert line.endswith("claimed 3 ETH"), line
         return line
 
@@ -180,7 +228,7 @@ def main(tandem, folder):
         net.mock_verifier()
         checks = Checks(net)
         steps = (checks.mode, lambda: stages.committee_stops(net), checks.attested, checks.member, checks.rewind,
-                 checks.new_committee, checks.escape)
+                 checks.new_committee, checks.snapshot, checks.verify, checks.escape)
         for number, step in enumerate(steps, 1):
             print(f"ok {number}  {step()}", flush=True)
     print(f"{len(steps)} passed, 0 failed, 0 skipped (MOCK VERIFIER)")
