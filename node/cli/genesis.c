@@ -26,12 +26,12 @@ static const struct {
      "                    address, --deployer ADDR. Else deployer.json is made beside the file\n"
      "  --sender-password-file F  for that key; else it is asked for\n"
      "  --light           encrypt it with 4 MiB of scrypt, for tests\n" FILE_HELP,
-     node_draft_new, 2, 11, 0, 64},
+     node_draft_new, 2, 12, 0, 64},
     {"add-account", "genesis add-account",
      "usage: tandem genesis add-account [ADDRESS AMOUNT]… [--csv FILE]\n\n"
      "Gives accounts a balance: 32ether, 1.5gwei, or a number of wei.\n\n"
      "  --csv FILE        lines of ADDRESS,AMOUNT\n" FILE_HELP,
-     node_draft_add_accounts, 12, 2, 0, NODE_CLI_WORDS_MAX},
+     node_draft_add_accounts, 13, 2, 0, NODE_CLI_WORDS_MAX},
     {"add-validator", "genesis add-validator",
      "usage: tandem genesis add-validator REGISTRATION… [--stake AMOUNT]\n\n"
      "Adds validators from the signed files that `tandem init --validator` wrote for them.\n\n"
