@@ -9,7 +9,7 @@
 #define REFILL_NS_MAX (4 * SECOND_NS)
 /* Between looks at a pool that expects an earlier transaction, or at an empty bucket. */
 #define RETRY_NS INT64_C(2000000)
-#define BOOKED_BLOCKS (2u * TD_EXEC_LAG) /* more than are ordered ahead of execution */
+#define BOOKED_BLOCKS ((uint64_t)2 * TD_EXEC_LAG) /* more than are ordered ahead of execution */
 
 struct shell_pacer {
     struct event *timer;

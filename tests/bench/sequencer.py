@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """One sequencer beside anvil, with the same client and the same signed transfers: `make bench` runs it.
 
-    sequencer.py TANDEM TRANSFERS NODE_MODULES [--only PART,...] [--seconds N] [--prover HOW] [--base-port PORT] [FOLDER]
+    sequencer.py TANDEM TRANSFERS NODE_MODULES [--only PART,...] [--seconds N] [--prover HOW] [--base-port P] [FOLDER]
 
     latency     eth_sendRawTransactionSync at 1,000 transfers a second, timed from when each call was due
     throughput  batches of transfers on 64 connections, until the receipt of the last one
@@ -97,7 +97,8 @@ class Client(contextlib.AbstractContextManager):
 
 
 def call(raw, wait, number=1):
-    return b'{"jsonrpc":"2.0","id":%d,"method":"eth_sendRawTransaction%s","params":["%s"]}' % (number, b"Sync" * wait, raw)
+    method = b"eth_sendRawTransaction" + b"Sync" * wait
+    return b'{"jsonrpc":"2.0","id":%d,"method":"%s","params":["%s"]}' % (number, method, raw)
 
 
 def batch(raws):
@@ -215,13 +216,15 @@ def measure_anvil(args, funding, raws, figures):
     if "throughput" in args.only:
         rates = []
         # Mining at once, it would finish none of 64 concurrent batches in time.
-        for name, connections, options in (("mining at once", 1, ()), ("250 ms blocks", BATCH_CONNECTIONS, ("--block-time", "0.25"))):
+        for name, connections, options in (("mining at once", 1, ()),
+                                           ("250 ms blocks", BATCH_CONNECTIONS, ("--block-time", "0.25"))):
             with started(*options) as anvil:
                 rates.append(throughput(port_of(anvil), raws, ANVIL_S, connections))
             row(f"anvil, {name}: sustained transfers a second", f"{rates[-1]:.0f}")
         if max(rates) == 0:
             raise NoFigure("anvil finished no batch")
-        row("Tandem's, in times anvil's better figure", f"{figures['rate'] / max(rates):.1f}", ">= 3", figures["rate"] >= 3 * max(rates))
+        times = figures["rate"] / max(rates)
+        row("Tandem's, in times anvil's better figure", f"{times:.1f}", ">= 3", times >= 3)
 
 
 def main():
@@ -230,7 +233,7 @@ def main():
         parser.add_argument(name)
     parser.add_argument("folder", nargs="?", default=".")
     parser.add_argument("--only", type=lambda text: text.split(","), default=["latency", "throughput", "anvil"])
-    parser.add_argument("--seconds", type=int, default=20, help="of the sequencer's latency; half as many of throughput")
+    parser.add_argument("--seconds", type=int, default=20, help="of Tandem's latency; half as many of throughput")
     parser.add_argument("--prover", default="off", help="as in `tandem testnet up`")
     parser.add_argument("--base-port", type=int, default=14645)
     args = parser.parse_intermixed_args()
@@ -239,7 +242,7 @@ def main():
         return 77
     args.rounds = -(-args.seconds * RATE // SENDERS)
     rounds = max(args.rounds, -(-ANVIL_S * RATE // SENDERS)) + BATCH_ROUNDS * ("throughput" in args.only)
-    lines = subprocess.run([args.transfers, str(CHAIN_ID), str(SENDERS), str(rounds)], capture_output=True, check=True).stdout.split()
+    lines = subprocess.check_output([args.transfers, str(CHAIN_ID), str(SENDERS), str(rounds)]).split()
     gc.disable()
     figures = {}
     try:

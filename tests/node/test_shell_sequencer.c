@@ -1,5 +1,6 @@
 /* One sequencer with real files and sockets: its pace, its start check, and who reorders.
  * Times are only bounded from below, which a slow machine cannot break. */
+#define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,15 +62,15 @@ Test(sequencer, blocks_keep_their_gap_under_load)
 {
     struct td_hash hash;
     init();
-    wanted.block_gap_ns = 50 * MS;
-    wanted.idle_wait_ns = 100 * MS;
+    wanted.block_gap_ns = 100 * MS;
     const uint64_t began = shell_bed_now_ns();
     shell_bed_start(&bed, 0);
     for (uint64_t nonce = 0; nonce < 8; nonce++) {
         cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
         SHELL_BED_UNTIL(&bed, SECONDS, status(0).txs_executed > nonce);
     }
-    cr_expect_geq(shell_bed_now_ns() - began, 7 * 50 * MS);
+    cr_expect_geq(status(0).view.final_height, 8);
+    cr_expect_geq(shell_bed_now_ns() - began, (status(0).view.final_height - 1u) * 100 * MS);
 }
 
 Test(sequencer, idle_blocks_wait)
@@ -79,14 +80,14 @@ Test(sequencer, idle_blocks_wait)
     const uint64_t began = shell_bed_now_ns();
     shell_bed_start(&bed, 0);
     run_to(5);
-    cr_expect_geq(shell_bed_now_ns() - began, 5 * 100 * MS);
+    cr_expect_geq(shell_bed_now_ns() - began, 500 * MS);
 }
 
 Test(sequencer, gas_is_limited_by_the_second_and_all_is_ordered)
 {
     struct td_hash hash;
     init();
-    wanted.gas_per_second = 20 * 21000;
+    wanted.gas_per_second = UINT64_C(20) * 21000;
     wanted.idle_wait_ns = 100 * MS;
     const uint64_t began = shell_bed_now_ns();
     shell_bed_start(&bed, 0);
@@ -133,6 +134,11 @@ static void outrun_backup(void)
     shell_bed_start(&bed, FOLLOWER);
     SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= goal);
     shell_bed_stop(&bed, 0);
+    bed.node[0].follower = true; /* without its key, to hand over the last blocks */
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= status(0).view.final_height);
+    shell_bed_stop(&bed, 0);
+    bed.node[0].follower = false;
     wanted.follower_count = 1;
 }
 

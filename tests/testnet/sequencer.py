@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One sequencer and arrival order, with real processes. Usage: sequencer.py TANDEM TRANSFERS, which is bench_transfers"""
+"""One sequencer and arrival order, with real processes. Usage: sequencer.py TANDEM BENCH_TRANSFERS"""
 import contextlib
 import json
 import os
@@ -44,12 +44,14 @@ class Network(unittest.TestCase):
         return run(BINARY, "testnet", command, "--dir", self.folder, *options)
 
     def up(self, *options):
-        self.stack.callback(subprocess.run, [BINARY, "testnet", "down", "--dir", self.folder], capture_output=True, check=False)
+        self.stack.callback(subprocess.run, [BINARY, "testnet", "down", "--dir", self.folder],
+                            capture_output=True, check=False)
         self.network("up", "--l1", "off", "--base-port", self.base, "--detach", *options)
 
     def rpc(self, method, *params, node=0):
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{self.base + 10 * node}", body, {"Content-Type": "application/json"})
+        request = urllib.request.Request(f"http://127.0.0.1:{self.base + 10 * node}", body,
+                                         {"Content-Type": "application/json"})
         with urllib.request.urlopen(request, timeout=90) as answer:
             reply = json.load(answer)
         self.assertNotIn("error", reply)
@@ -76,8 +78,8 @@ class OneSequencer(Network):
 
     def start(self, node, *options):
         with open(self.folder / f"n{node}/log", "a") as log:
-            process = subprocess.Popen([BINARY, "start", "--home", self.folder / f"n{node}", *options], stdin=subprocess.DEVNULL,
-                                       stdout=log, stderr=log)
+            process = subprocess.Popen([BINARY, "start", "--home", self.folder / f"n{node}", *options],
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self.stack.callback(self.kill, process)
         until("status", lambda: self.status(node))
         return process
@@ -146,7 +148,8 @@ class Reordering(Network):
 
         def counted():
             self.rpc("eth_sendRawTransaction", next(self.raws))
-            return int(re.search(rf'^tandem_order_inversions_total{{leader="{liar}"}} (\d+)$', self.page("/metrics"), re.M | re.I)[1])
+            sample = rf'^tandem_order_inversions_total{{leader="{liar}"}} (\d+)$'
+            return int(re.search(sample, self.page("/metrics"), re.M | re.I)[1])
 
         until("an inversion", counted)
         self.assertEqual(self.send()["status"], "0x1")
