@@ -466,6 +466,8 @@ static void run(struct verifying *v)
     check_delays(v);
     if (v->upgraded)
         check_backing(v);
+    verify_check_data(v);
+    verify_check_tee(v);
     verify_check_history(v);
 }
 

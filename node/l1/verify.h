@@ -4,10 +4,13 @@
  *     code       runtime code of every contract, behind both proxies and in the libraries
  *     genesis    what `Started` stored: domain, state, limits, rules and the first validators
  *     verifiers  each usable entry of the hub, and the version table
- *     owners     hubs, proxies and the factory are the timelock's, and the contracts name one
- * another roles      who may schedule and execute; the council; operations that wait delays those
- * of node/l1/governance.h backing    the declared genesis ether, and what is paid in history    how
- * the contracts were created, since a constructor can leave any storage behind
+ *     owners     hubs, proxies and factory are the timelock's; the contracts name one another
+ *     roles      who may schedule and execute; the council; operations that wait
+ *     delays     those of node/l1/governance.h
+ *     backing    the declared genesis ether, and what is paid in
+ *     data       rollup or validium
+ *     tee        the factor's code, and each admitted platform against Intel's root
+ *     history    how the contracts were created, since a constructor can leave any storage behind
  *
  * All but `history` and the list of roles need only the state of L1's newest block. */
 #pragma once
@@ -26,9 +29,10 @@ struct node_l1_verify {
     struct l1_rpc *rpc;
     const struct node_genesis *genesis;
     const struct l1_keys *keys;
-    const char *contracts;          /* folder of this release's artifacts */
-    const struct td_addr *governor; /* the only proposer that is expected; NULL: any */
-    uint32_t pages;                 /* of events that the search for the deployment may read */
+    const struct node_config *options; /* for tee.quotes; may be NULL */
+    const char *contracts;             /* folder of this release's artifacts */
+    const struct td_addr *governor;    /* the only proposer that is expected; NULL: any */
+    uint32_t pages;                    /* of events that the search for the deployment may read */
     /* A line for each finding of a check; if it has none, one that says what passed. */
     void (*report)(void *ctx, const char *check, enum node_l1_verdict verdict, const char *text);
     void *ctx;

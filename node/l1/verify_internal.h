@@ -84,6 +84,11 @@ void verify_factory_code(struct verifying *v);
 void verify_factory_owners(struct verifying *v);
 void verify_factory_delays(struct verifying *v);
 
+/* ---- verify_tee.c */
+
+void verify_check_data(struct verifying *v);
+void verify_check_tee(struct verifying *v);
+
 /* ---- verify_history.c */
 
 /* Sets v->has_history and the blocks, and notes the hub's entries.  If L1 does not serve that much
