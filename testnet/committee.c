@@ -57,7 +57,7 @@ static int write_config(const struct testnet *t, const char *path, uint32_t memb
     if (td_file_begin(&draft, path, 0644) != 0)
         return -1;
     testnet_l1_url(l1, t);
-    (void)fprintf(draft.stream, "[l1]\nendpoints = [\"%s\"]\nkeystore = \"key\"\n", l1);
+    (void)fprintf(draft.stream, "[l1]\nendpoints = [\"%s\"]\n", l1);
     (void)fputs("\n[rpc]\nrate_per_ip = 0\n\n[da]\nmembers = [", draft.stream);
     for (uint32_t i = 1; i < TESTNET_MEMBERS; i++)
         (void)fprintf(draft.stream, "%s\"http://127.0.0.1:%u\"", i > 1 ? ", " : "",
@@ -89,11 +89,13 @@ static int make_home(const struct testnet *t, const char *home, uint32_t member)
 int testnet_committee_start(struct testnet *t, bool bound)
 {
     char program[NODE_PATH_BYTES], home[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
-    char *argv[] = {"tandem", "da", "serve", "--home", home, NULL};
+    char key[NODE_PATH_BYTES];
+    char *argv[] = {"tandem", "da", "serve", "--home", home, "--key", key, NULL};
     const struct testnet_program p = {
         .path = program, .argv = argv, .log = log, .bound = bound, .nice = NICE};
     for (uint32_t i = 0; t->validium && i < TESTNET_MEMBERS; i++) {
         (void)snprintf(home, sizeof home, "%.4050s/l1/da%u", t->dir, (unsigned)i);
+        (void)snprintf(key, sizeof key, "%.4070s/key", home);
         testnet_service_log(log, t, TESTNET_MEMBER + i);
         if (testnet_own_program(program, "") != 0 || make_home(t, home, i) != 0 ||
             testnet_run_program(&t->services[TESTNET_MEMBER + i], &p) != 0)

@@ -62,8 +62,13 @@ def stop_members(net, members):
             net.members.pop(member).stop()
 
 
+def serve(net, member, *options):
+    home = member_home(net, member)
+    return net.start("da", "serve", "--home", home, "--key", home / "key", *options)
+
+
 def start_member(net, member):
-    command = net.start("da", "serve", "--home", member_home(net, member))
+    command = serve(net, member)
     net.__dict__.setdefault("members", {})[member] = command
     command.says("listening")
     return command

@@ -71,8 +71,8 @@ def serving(handler):
 
 
 class Checks:
-    def __init__(self, net):
-        self.net, self.user = net, net.accounts[1]
+    def __init__(self, net, sequencer):
+        self.net, self.sequencer, self.user = net, sequencer, net.accounts[1]
         self.governor = Account(net, "governor", "0x" + (net.dir / "l1/deployer").read_text().strip())
         self.daemon = None
 
@@ -113,10 +113,10 @@ class Checks:
         (certified, records), chunk = self.record_offer()
         number = int(certified[:66], 16)
         shutil.rmtree(member_home(net, 3) / "data")
-        alone = net.start("da", "serve", "--home", member_home(net, 3), "--da.members", "")
+        alone = stages.serve(net, 3, "--da.members", "")
         alone.says("T4022.*no member is named")
         refused("no member is named", url, "tandem_attestData", certified, records)
-        net.run("da", "serve", "--home", member_home(net, 3), code=83)
+        stages.serve(net, 3).wait(83)
         alone.stop()
         stages.start_member(net, 3)
         slowly("it has loaded everything", lambda: page(url + "/healthz") == "ready")
@@ -214,6 +214,7 @@ class Checks:
         return "verify names the software platform, and checks a real one against Intel's root"
 
     def escape(self):
+        self.sequencer.stop()
         line = stages.escape(self.net, self.user, ETHER, mock=True, daemon=self.daemon, snapshot=True)
         assert line.endswith("claimed 3 ETH"), line
         return line
@@ -221,12 +222,14 @@ class Checks:
 
 def main(tandem, folder):
     shutil.rmtree(folder, ignore_errors=True)
-    with Rollup(tandem, folder, "--prover", "cpu", "--data", "validium", "--profile", "single",
-                "--block-interval", "100") as net:
+    with Rollup(tandem, folder, "--prover", "cpu", "--data", "validium", "--profile", "single") as net:
         net.stop("services", PROVER)
         net.await_contracts()
         net.mock_verifier()
-        checks = Checks(net)
+        net.stop("processes", 0)
+        sequencer = net.start("start", "--home", net.home(0), "--mempool.idle_wait", "80ms")  # a batch in seconds
+        sequencer.says("node ready")
+        checks = Checks(net, sequencer)
         steps = (checks.mode, lambda: stages.committee_stops(net), checks.attested, checks.member, checks.rewind,
                  checks.new_committee, checks.snapshot, checks.verify, checks.escape)
         for number, step in enumerate(steps, 1):
