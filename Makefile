@@ -114,7 +114,7 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 	@tools/contracts.sh $(BUILD) $(UPDATE)
 
 .PHONY: invariants
-invariants: ## the contracts' four invariants, 10,000 runs each (about 10 core-minutes)
+invariants: ## the contracts' seven invariants, 10,000 runs each (about 15 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py node_modules
 
@@ -136,7 +136,7 @@ found-job: programs ## docs/found.md and docs/join.md in network namespaces: fou
 	@$(BUILD)/tandem l1 build
 	@python3 tests/found/manual.py $(BUILD)/tandem $(ARGS)
 
-.PHONY: exit-walk bridge validium
+.PHONY: exit-walk bridge validium chains-walk chains
 validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs
 	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
 	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
@@ -144,6 +144,14 @@ validium: programs ## a committee's faults, the TEE factor and an escape from on
 exit-walk: programs ## money gets out through nine stages, with three real proofs; logs stay in build/exit-walk
 	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
 	@python3 tests/testnet/exit_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/exit-walk
+
+chains-walk: programs ## two chains, a validium and a TEE, with four real proofs (ARGS=--no-proof: none); logs in build/chains-walk
+	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e
+	@python3 tests/testnet/chains_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/chains-walk
+
+chains: programs ## transfers between two chains, with a relayer that is killed again and again; no proofs
+	@tools/npm.sh chains . && tools/npm.sh chains tests/e2e
+	@python3 tests/testnet/chains.py $(BUILD)/tandem
 
 bridge: programs ## `tandem bridge` and `tandem force` under L1 reorgs and interruptions, and viem's deposit; no proofs
 	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e

@@ -11,6 +11,7 @@
 #include "node/config/typed.h"
 #include "node/keys/keystore.h"
 #include "node/l1/plan.h"
+#include "testnet/chains.h"
 #include "testnet/rpc.h"
 #include "testnet/services.h"
 
@@ -99,14 +100,16 @@ void testnet_backing_print(FILE *out, const struct testnet *t)
     fputs("Contracts on L1 (`tandem l1 verify` checks them; progress in l1/deploy.log):\n", out);
     print_contract(out, "chain", &t->contract);
     if (!td_addr_is_zero(&t->deployer)) {
-        node_l1_addresses_init(&at, &t->deployer, true);
+        testnet_contracts(&at, t);
         print_contract(out, "bridge", &at.bridge);
+        print_contract(out, "factory", &at.factory);
         print_contract(out, "test token", &at.test_token);
     }
     node_amount_print(amount, &t->backing);
     fprintf(out, "  backing     %s%s\n", amount,
-            testnet_owns_l1(t) ? ", paid into the bridge by the deployer"
-                               : " is missing, so no ether can leave: tandem l1 upgrade --back");
+            testnet_is_second(t) ? ""
+            : testnet_owns_l1(t) ? ", paid into the bridge by the deployer"
+                                 : " is missing, so no ether can leave: tandem l1 upgrade --back");
     fputs("  council     12 published keys: keccak(\"tandem development council\" | byte 0 to 11)\n"
           "Development delays:\n",
           out);

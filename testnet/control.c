@@ -18,8 +18,8 @@
 #define LOG_LINES 100u
 #define RPC_TIMEOUT_MS 1000u
 
-/* The supervisor needs the grace of nodes and of L1, and a moment. */
-#define SUPERVISOR_GRACE_MS (3u * TESTNET_GRACE_MS + 4000u)
+/* The supervisor needs the grace of a second chain, of nodes and of L1, and a moment. */
+#define SUPERVISOR_GRACE_MS (5u * TESTNET_GRACE_MS + 4000u)
 
 /* ---- down */
 

@@ -17,6 +17,7 @@
 #include "node/home/home.h"
 #include "node/l1/governance.h"
 #include "testnet/accounts.h"
+#include "testnet/chains.h"
 #include "testnet/committee.h"
 #include "testnet/links.h"
 #include "testnet/predeploys.h"
@@ -345,7 +346,7 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     struct node_genesis_validator *nodes = calloc(testnet_count(t), sizeof *nodes);
     struct node_genesis *g = calloc(1, sizeof *g);
-    struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS + TESTNET_PREDEPLOYS_MAX];
+    struct node_genesis_account accounts[TESTNET_DEV_ACCOUNTS + TESTNET_PREDEPLOYS_MAX + 1u];
     struct testnet_predeploys *predeploys = malloc(sizeof *predeploys);
     struct td_secp *secp = td_secp_new();
     struct td_addr contract;
@@ -362,6 +363,7 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
         fill_genesis(g, t, nodes, accounts, predeploys, secp);
         if (t->has_l1)
             settle_genesis(g, t, &contract);
+        testnet_chains_genesis(g, t);
         node_profile_apply(g, t->profile);
         g->ordering = t->ordering;
         if (t->epoch_length != 0)
@@ -392,11 +394,12 @@ static int remove_one(const char *path, const struct stat *st, int kind, struct 
 int testnet_remove(const struct testnet *t, const struct node_cli *cli, FILE *err)
 {
     char path[NODE_PATH_BYTES];
-    for (uint32_t i = 0; i <= TESTNET_NODES_MAX; i++) {
+    for (uint32_t i = 0; i <= TESTNET_NODES_MAX + 1u; i++) {
         if (i < TESTNET_NODES_MAX)
             testnet_path(path, t, i, NULL);
         else
-            snprintf(path, sizeof path, "%.4000s/l1", t->dir);
+            snprintf(path, sizeof path, "%.4000s/%s", t->dir,
+                     i == TESTNET_NODES_MAX ? "l1" : "chain2");
         if (nftw(path, remove_one, REMOVE_FILES, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
             return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot remove %s: %s", path,
                                  strerror(errno));

@@ -9,7 +9,7 @@ testnet_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/fo
 # A local network of real processes: `tandem testnet`.
 testnet_deps = [node_fault, node_home, node_http, node_l1, node_wallet, jansson, version_dep,
   dependency('libevent_core'), dependency('threads')]
-testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'committee.c', 'control.c', 'fault.c',
+testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'chains.c', 'committee.c', 'control.c', 'fault.c',
   'fault_apply.c', 'fault_command.c', 'fault_services.c', 'gateway.c', 'gateway_endpoint.c', 'gateway_errors.c',
   'gateway_rules.c', 'gateway_sending.c', 'l1_node.c', 'l1_profile.c',
   'links.c', 'live.c', 'load.c', 'make.c', 'network.c',

@@ -13,7 +13,7 @@
 #include "base/host/file.h"
 #include "node/exit_codes.h"
 #include "node/json/json.h"
-#include "node/l1/plan.h"
+#include "testnet/chains.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */
 #define NAME_ROOM 64u
@@ -161,6 +161,10 @@ static bool read_services(struct testnet *t, const json_t *root)
     t->deployer = (struct td_addr){{0}};
     if (deployer != NULL && td_addr_parse(&t->deployer, deployer, strlen(deployer)) != TD_OK)
         return false;
+    const char *first = json_string_value(json_object_get(root, "firstDeployer"));
+    t->two_chains = json_is_true(json_object_get(root, "twoChains"));
+    if (first != NULL && td_addr_parse(&t->first_deployer, first, strlen(first)) != TD_OK)
+        return false;
     t->l1_profile = TESTNET_PROFILE_DEV;
     if (profile != NULL && !testnet_profile_find(&t->l1_profile, profile))
         return false;
@@ -250,8 +254,13 @@ static void put_contracts(FILE *f, const struct testnet *t)
 {
     char text[TD_ADDR_TEXT_BYTES];
     struct node_l1_addresses contracts;
+    td_addr_print(text, &t->first_deployer);
+    if (testnet_is_second(t))
+        fprintf(f, ",\"firstDeployer\":\"%s\"", text);
+    if (t->two_chains)
+        fputs(",\"twoChains\":true", f);
     td_addr_print(text, &t->deployer);
-    node_l1_addresses_init(&contracts, &t->deployer, true);
+    testnet_contracts(&contracts, t);
     fprintf(f, ",\n \"deployer\":\"%s\",\"contracts\":", text);
     node_l1_addresses_write(f, &contracts, true);
 }
@@ -277,7 +286,8 @@ int testnet_save(const struct testnet *t)
         fprintf(f, "],\n \"l1\":\"%s\",\"l1Profile\":\"%s\",\"services\":[", t->l1,
                 testnet_profile(t->l1_profile)->name);
         put_processes(f, t->services,
-                      t->validium ? TESTNET_SERVICES_MAX : TESTNET_SETTLE + testnet_count(t));
+                      t->validium || t->two_chains ? TESTNET_SERVICES_MAX
+                                                   : TESTNET_SETTLE + testnet_count(t));
     }
     fputc(']', f);
     if (t->validium)

@@ -45,7 +45,10 @@ enum testnet_service {
 /* A validium's committee (testnet/committee.h). */
 #define TESTNET_MEMBER (TESTNET_SETTLE + TESTNET_NODES_MAX)
 #define TESTNET_MEMBERS 4u
-#define TESTNET_SERVICES_MAX (TESTNET_MEMBER + TESTNET_MEMBERS)
+/* With two chains (testnet/chains.h). */
+#define TESTNET_SECOND (TESTNET_MEMBER + TESTNET_MEMBERS)
+#define TESTNET_RELAYER (TESTNET_SECOND + 1u)
+#define TESTNET_SERVICES_MAX (TESTNET_RELAYER + 1u)
 
 struct testnet_process {
     pid_t pid;      /* 0: none */
@@ -72,6 +75,8 @@ struct testnet {
     struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
     bool validium;
+    bool two_chains;
+    struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
      * next six are of this start, and not written down. */

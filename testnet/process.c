@@ -182,6 +182,8 @@ uint32_t testnet_stop(const struct testnet_process *list, uint32_t count, uint32
 uint32_t testnet_stop_nodes(const struct testnet *t)
 {
     const uint32_t users = TESTNET_SERVICES_MAX - TESTNET_DEPLOY;
+    /* A second chain stops its own services and nodes. */
+    (void)testnet_stop(&t->services[TESTNET_SECOND], 1, 2u * TESTNET_GRACE_MS);
     /* A prover may be busy for longer; whoever takes its job over loses nothing. */
     (void)testnet_stop(&t->services[TESTNET_DEPLOY], users, SERVICE_GRACE_MS);
     signal_living(t->nodes, testnet_count(t), SIGCONT);

@@ -19,6 +19,7 @@
 #include "node/l1/plan.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
+#include "testnet/chains.h"
 #include "testnet/committee.h"
 #include "testnet/l1_node.h"
 #include "testnet/process.h"
@@ -46,6 +47,8 @@ void testnet_service_name(char out[TESTNET_SERVICE_NAME_BYTES], uint32_t service
     static const char *const names[] = {"l1", "deploy", "prover", "gateway", "hung"};
     if (service < TESTNET_SETTLE)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "%s", names[service]);
+    else if (service >= TESTNET_SECOND)
+        snprintf(out, TESTNET_SERVICE_NAME_BYTES, service == TESTNET_SECOND ? "chain2" : "relay");
     else if (service >= TESTNET_MEMBER)
         snprintf(out, TESTNET_SERVICE_NAME_BYTES, "da%" PRIu32, service - TESTNET_MEMBER);
     else
@@ -57,7 +60,8 @@ uint32_t testnet_service_find(const struct testnet *t, const char *name)
     char known[TESTNET_SERVICE_NAME_BYTES];
     for (uint32_t i = 0; t->l1[0] != '\0' && i < TESTNET_SERVICES_MAX; i++) {
         testnet_service_name(known, i);
-        if ((i < TESTNET_SETTLE + testnet_count(t) || (t->validium && i >= TESTNET_MEMBER)) &&
+        if ((i < TESTNET_SETTLE + testnet_count(t) ||
+             (i >= TESTNET_SECOND ? t->two_chains : t->validium && i >= TESTNET_MEMBER)) &&
             strcmp(known, name) == 0)
             return i;
     }
@@ -334,11 +338,15 @@ int testnet_services_start(struct testnet *t, bool bound)
     char program[NODE_PATH_BYTES];
     if (!t->has_l1)
         return 0;
-    if (testnet_own_program(program, "") != 0 || start_deploy(t, program, bound) != 0 ||
+    if (testnet_own_program(program, "") != 0 ||
+        (testnet_is_second(t) ? testnet_chains_create(t, GIFT, bound)
+                              : start_deploy(t, program, bound)) != 0 ||
         testnet_committee_start(t, bound) != 0)
         return -1;
     for (uint32_t i = 0; i < testnet_count(t); i++)
         if (testnet_settle_start(t, i, bound) != 0)
             return -1;
-    return t->proves ? testnet_prover_start(t, TESTNET_PROVER_HONEST, bound) : 0;
+    return t->proves && !testnet_is_second(t)
+               ? testnet_prover_start(t, TESTNET_PROVER_HONEST, bound)
+               : 0;
 }

@@ -25,6 +25,7 @@
 #include "node/home/ports.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
+#include "testnet/chains.h"
 #include "testnet/commands.h"
 #include "testnet/committee.h"
 #include "testnet/fault.h"
@@ -59,6 +60,7 @@ struct up {
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
         *data, *memory, *profile, *chain_profile, *ordering;
+    struct testnet_chain_options chains;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -172,6 +174,8 @@ static int settle(struct up *u)
                              "--fresh; or in another folder: --dir",
                              old.dir);
     u->net.validium = old.validium;
+    u->net.two_chains = old.two_chains;
+    u->net.first_deployer = old.first_deployer;
     u->net.profile = old.profile;
     u->net.ordering = old.ordering;
     u->net.l1_profile = old.l1_profile;
@@ -367,7 +371,8 @@ static int start_services(struct up *u)
     if (testnet_services_start(&u->net, !u->detach) != 0)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start what serves L1: %s",
                              strerror(errno));
-    return save(u);
+    const int code = testnet_chains_start(&u->net, &u->cli, u->err, &u->chains, !u->detach);
+    return code == NODE_EXIT_OK ? save(u) : code;
 }
 
 static bool all_above(const struct testnet_live *l, uint64_t height)
@@ -447,6 +452,7 @@ static void print_table(const struct up *u)
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
     if (t->has_l1)
         testnet_backing_print(u->out, t);
+    testnet_chains_print(u->out, t);
     fprintf(u->out, "Accounts (%u × 10000 ETH, development only — never fund):\n",
             TESTNET_DEV_ACCOUNTS);
     TD_ASSERT(secp != NULL);
@@ -457,9 +463,9 @@ static void print_table(const struct up *u)
     }
     td_secp_free(secp);
     fprintf(u->out,
-            "Chain id 271828   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
+            "Chain id %" PRIu64 "   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
             "http://127.0.0.1:%u\n",
-            (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
+            t->chain_id, (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
     fflush(u->out);
 }
 
@@ -551,6 +557,8 @@ static int run(struct up *u)
     if (code == NODE_EXIT_OK)
         code = testnet_committee_choose(&u->net, &u->cli, u->err, u->data, u->existing);
     if (code == NODE_EXIT_OK)
+        code = testnet_chains_choose(&u->net, &u->cli, u->err, &u->chains, u->existing);
+    if (code == NODE_EXIT_OK)
         code = check_ports(u);
     if (code == NODE_EXIT_OK)
         code = make_folders(u);
@@ -593,6 +601,12 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--block-interval", .value = &u->interval},
         {.name = "--profile", .value = &u->chain_profile},
         {.name = "--ordering", .value = &u->ordering},
+        {.name = "--chains", .value = &u->chains.count},
+        {.name = "--second-n", .value = &u->chains.nodes},
+        {.name = "--second-profile", .value = &u->chains.profile},
+        {.name = "--second-data", .value = &u->chains.data},
+        {.name = "--second-ordering", .value = &u->chains.ordering},
+        {.name = "--behind", .value = &u->chains.behind},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
         {.name = "--epoch-length", .value = &u->epoch},
@@ -619,6 +633,9 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  -n N                 validators\n"
             "  --profile single     one sequencer, with a block every 5 ms under load\n"
             "  --ordering HOW       tip, or arrival: first come, first served\n"
+            "  --chains 2           a second chain behind the same bridge, and a relayer; for it:\n"
+            "                       --second-n, --second-profile, --second-data, "
+            "--second-ordering\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"

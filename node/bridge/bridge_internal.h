@@ -37,6 +37,11 @@ bool bridge_asset_covers(struct bridge *b, const struct bridge_asset *asset, con
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
 
+/* ---- deposit.c */
+
+/* Say whether a chain is a rollup or a validium; `which` names it in that sentence. */
+bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const char *which);
+
 /* ---- withdraw.c */
 
 /* The sender's; it fails for a token that is not on L2. */

@@ -31,23 +31,23 @@ static bool warn_if_unbacked(struct bridge *b)
     return true;
 }
 
-static bool show_data_mode(struct bridge *b)
+bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const char *which)
 {
     struct node_l1_at at = {.rpc = b->l1};
     struct node_l1_committee c;
     while (l1_rpc_head(b->l1, L1_LATEST, &at.head) != TD_OK ||
-           node_l1_committee_read(&at, &b->chain, &c) != TD_OK)
+           node_l1_committee_read(&at, chain, &c) != TD_OK)
         if (!bridge_retry(b, b->l1))
             return false;
     bridge_put_text(b->result, "dataMode", c.count > 0 ? "validium" : "rollup");
     if (c.count > 0)
         node_cli_warn(b->cli, b->err,
-                      "this chain is a validium: its data is with a committee, not on L1\n"
+                      "%s is a validium: its data is with a committee, not on L1\n"
                       "Its validators and %u of the %u members together can freeze your funds, "
                       "but not take them",
-                      (unsigned)node_l1_committee_quorum(&c), (unsigned)c.count);
+                      which, (unsigned)node_l1_committee_quorum(&c), (unsigned)c.count);
     else
-        bridge_say(b, "this chain is a rollup: its data is on L1");
+        bridge_say(b, "%s is a rollup: its data is on L1", which);
     return true;
 }
 
@@ -162,7 +162,8 @@ bool bridge_deposit(struct bridge *b)
     struct deposit d;
     if (!bridge_need_contract(b) || !bridge_asset_options(b, &d.asset, &d.amount) ||
         !bridge_address_option(b, "--to", b->o->to, &d.to) ||
-        !(b->o->no_wait || bridge_need_node(b)) || !show_data_mode(b))
+        !(b->o->no_wait || bridge_need_node(b)) ||
+        !bridge_show_data_mode(b, &b->chain, "this chain"))
         return false;
     td_addr_print(to, &d.to);
     td_addr_print(token, &d.asset.token);

@@ -88,7 +88,7 @@ void relayer_deliver(struct relayer *r, uint32_t destination)
     struct relayer_layer *at = &r->chains[destination].at;
     const uint64_t now = relayer_now_ms(), serial = at->serial;
     uint32_t looks = 0;
-    if (!at->idle || !r->chains[destination].introduced)
+    if (!at->idle || !r->chains[destination].has_bridge)
         return;
     for (uint32_t s = 0; s < r->count; s++) {
         struct relayer_chain *source = &r->chains[s];

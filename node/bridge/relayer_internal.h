@@ -53,7 +53,7 @@ struct relayer_chain {
     /* Requests that the chain has to consume before L1 is asked for more; UINT64_MAX: not read. */
     uint64_t barrier;
     bool caught_up;
-    bool introduced, has_introduction;
+    bool has_bridge, introduced, has_introduction;
     uint64_t introduction_batch, introduction_index;
     uint32_t announced; /* bit i: chain i is a destination here */
     /* The scan of its final batches. */

@@ -114,12 +114,14 @@ static void introduce(struct relayer *r, struct relayer_chain *chain)
                       &is))
         return;
     chain->introduced = !td_wei_is_zero(&is);
+    chain->has_bridge = chain->has_bridge || chain->introduced;
     r->busy = r->busy || chain->introduced;
     if (chain->introduced ||
         !relayer_read(&r->l1, &r->bridge, &(struct bridge_words){"hasL2Bridge(uint64)", 1, {id}},
                       &is))
         return;
-    if (td_wei_is_zero(&is)) {
+    chain->has_bridge = !td_wei_is_zero(&is);
+    if (!chain->has_bridge) {
         if (fee_of(r, chain, "CREATION_GAS()", EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
             request(r, RELAYER_CREATE, chain,
                     &(struct bridge_words){"createL2Bridge(uint64)", 1, {id}}, fee))
@@ -228,10 +230,10 @@ void relayer_work_on_l1(struct relayer *r)
             continue;
         if (!chain->introduced)
             introduce(r, chain);
-        for (uint32_t k = 0; k < r->count && chain->introduced && r->l1.serial < serial_end; k++) {
+        for (uint32_t k = 0; k < r->count && chain->has_bridge && r->l1.serial < serial_end; k++) {
             if (k != i && r->chains[k].introduced && (chain->announced >> k & 1u) == 0)
                 announce(r, chain, k);
-            if (all_seen(&r->chains[k], i))
+            if (chain->introduced && all_seen(&r->chains[k], i))
                 relay_routes(r, &r->chains[k], i, serial_end);
         }
     }

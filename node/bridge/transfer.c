@@ -4,7 +4,6 @@
 
 #include "base/core/keccak.h"
 #include "node/bridge/bridge_internal.h"
-#include "node/l1/committee.h"
 #include "settlement/client/inspect.h"
 
 #define NAME "transfer"
@@ -85,8 +84,6 @@ static bool open_destination(struct bridge *b, struct transfer *t)
 static bool show_destination(struct bridge *b, const struct transfer *t)
 {
     const struct bridge_words ask = {"chains(uint64)", 1, {td_wei_of_u64(t->destination)}};
-    struct node_l1_at at = {.rpc = b->l1};
-    struct node_l1_committee committee;
     struct td_wei word;
     if (!bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "messageHub()"},
                      &word))
@@ -100,17 +97,7 @@ static bool show_destination(struct bridge *b, const struct transfer *t)
                            "UnknownChain: chain %" PRIu64
                            " is not behind this bridge\nCheck --chain",
                            t->destination);
-    while (l1_rpc_head(b->l1, L1_LATEST, &at.head) != TD_OK ||
-           node_l1_committee_read(&at, &chain, &committee) != TD_OK)
-        if (!bridge_retry(b, b->l1))
-            return false;
-    bridge_put_text(b->result, "destinationData", committee.count > 0 ? "validium" : "rollup");
-    if (committee.count > 0)
-        bridge_say(b,
-                   "chain %" PRIu64 " is a validium: its validators and its committee of %" PRIu32
-                   " together can freeze funds",
-                   t->destination, committee.count);
-    return true;
+    return bridge_show_data_mode(b, &chain, "the destination");
 }
 
 static bool check_route(struct bridge *b, const struct transfer *t)

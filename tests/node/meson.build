@@ -130,7 +130,7 @@ test('node-l1-endpoints',
     dependencies: [node_l1, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-l1-deployment',
-  executable('test_node_l1_deployment', 'test_l1_deployment.c', dependencies: [node_l1, criterion]),
+  executable('test_node_l1_deployment', 'test_l1_deployment.c', 'test_l1_factory.c', dependencies: [node_l1, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-l1-watch',
   executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [node_l1, dependency('threads'), criterion]),

@@ -192,7 +192,8 @@ class Case(unittest.TestCase):
                             ({"gasLimit": 9_999_999}, "gasLimit: the factory demands"),
                             ({"baseFee": "101gwei"}, "baseFee: the factory allows")):
             (self.net / "refused.json").write_text(json.dumps({**genesis, **change}))
-            self.assertIn(why, self.tandem("chain", "create", "--genesis", self.net / "refused.json", *chain[2:], code=78))
+            said = self.tandem("chain", "create", "--genesis", self.net / "refused.json", *chain[2:], code=78)
+            self.assertIn(why, said)
         self.assertIn("Use tandem chain create", self.tandem("l1", "deploy", *chain, code=78))
         self.assertIn("InboxRateOutOfBounds", self.tandem("chain", "create", *chain, "--inbox-rate", 4999, code=78))
         taken = self.found("taken", f"chainId={self.chain_id}")

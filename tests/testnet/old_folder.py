@@ -162,6 +162,8 @@ class OldFolder(unittest.TestCase):
 
         other, messages = "0x" + "c2" * 20, f"0x{self.read(CHAIN, 'messageHub()'):040x}"
         self.l1("anvil_setCode", other, answering("verifierHub()", self.read(CHAIN, "verifierHub()"), None))
+        factory = f"0x{self.read(messages, 'owner()'):040x}"
+        self.send(said["timelock"], factory, calldata("releaseHub(address)", int(said["timelock"], 16)))
         self.send(said["timelock"], messages, calldata("enroll(uint64,address)", 7, int(other, 16)))
         self.pass_time(0)
         self.assertEqual(self.upgrade()["next"], "chains", "a second chain on the hub has finalized nothing")

@@ -186,10 +186,10 @@ class Command:
 class Rollup(contextlib.ExitStack):
     """Four validators and anvil in `folder`, until the context ends. Batches end with each epoch, after 64 blocks."""
 
-    def __init__(self, tandem, folder, *options):
+    def __init__(self, tandem, folder, *options, base=None):
         super().__init__()
         self.tandem, self.folder, self.options = str(tandem), folder, options
-        self.dir, self.base, self.commands = folder / "net", free_base(), 0
+        self.dir, self.base, self.commands = folder / "net", base or free_base(), 0
         self.l1, self.l2, self.ops = (f"http://127.0.0.1:{self.base + offset}" for offset in (9, 0, 1000))
 
     def __enter__(self):
@@ -213,7 +213,10 @@ class Rollup(contextlib.ExitStack):
                              "--epoch-length", "64", "--faults", *self.options],
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         assert up.returncode == 0, up.stdout + up.stderr
-        self.accounts = [Account(self, i, key) for i, key in enumerate(re.findall(r"key (0x\w{64})", up.stdout)[:9])]
+        self.describe(re.findall(r"key (0x\w{64})", up.stdout)[:9])
+
+    def describe(self, keys):
+        self.accounts = [Account(self, i, key) for i, key in enumerate(keys)]
         self.described = json.loads((self.dir / "testnet.json").read_text())
         self.contracts = {name: address.lower() for name, address in self.described["contracts"].items()}
         self.chain, self.bridge, self.token = (self.contracts[name] for name in ("chain", "bridge", "testToken"))

@@ -13,21 +13,23 @@ RESERVED = collections.deque()  # sockets whose names keep other tests off this 
 RESERVED_MAX = 3
 
 
-def free_base():
+def free_base(chains=1):
     """A base port whose whole range is free: ten ports a node from each of four places, all of them below those that the
-    system gives to connections.  Other tests leave it alone, also while its nodes are down."""
-    if len(RESERVED) == RESERVED_MAX:
+    system gives to connections.  Other tests leave it alone, also while its nodes are down.  Each further chain
+    has the range 100 higher."""
+    while len(RESERVED) > RESERVED_MAX - chains:
         RESERVED.popleft().close()
-    for base in BASES:
+    for base in (base for base in BASES if base + 100 * (chains - 1) in BASES):
         with contextlib.ExitStack() as stack:
             try:
-                reservation = stack.enter_context(socket.socket(socket.AF_UNIX))
-                reservation.bind(f"\0tandem-test-ports-{base}")
-                for offset in (0, 1, 9, 1000, 22000):
-                    for node in range(NODES_MAX):
-                        s = stack.enter_context(socket.socket())
-                        s.bind(("127.0.0.1", base + offset + 10 * node))
-                RESERVED.append(reservation.dup())
+                reservations = [stack.enter_context(socket.socket(socket.AF_UNIX)) for _ in range(chains)]
+                for chain, reservation in enumerate(reservations):
+                    reservation.bind(f"\0tandem-test-ports-{base + 100 * chain}")
+                    for offset in (0, 1, 9, 1000, 22000):
+                        for node in range(NODES_MAX):
+                            s = stack.enter_context(socket.socket())
+                            s.bind(("127.0.0.1", base + 100 * chain + offset + 10 * node))
+                RESERVED.extend(reservation.dup() for reservation in reservations)
                 return base
             except OSError:
                 continue

@@ -1,0 +1,327 @@
+#define _POSIX_C_SOURCE 200809L
+#include "testnet/chains.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "base/host/file.h"
+#include "node/exit_codes.h"
+#include "node/keys/keystore.h"
+#include "node/l1/factory.h"
+#include "testnet/accounts.h"
+#include "testnet/process.h"
+#include "testnet/rpc.h"
+#include "testnet/services.h"
+
+#define NODES_BELOW 10u /* room for the first chain's ports, at least */
+#define RELAYER_PORT 7u
+#define RELAYER_NICE 5
+#define DEPOSIT "10000ether"
+/* On L1: a million ether, for the deposits too. */
+#define L1_BALANCE "0xd3c21bcecceda1000000"
+#define WAIT_STEP_NS 100000000L
+#define WAIT_STEPS 1200u
+#define LOG_LINES 5u
+#define WORDS_MAX (40u + TESTNET_NODES_MAX)
+#define WORD_BYTES (NODE_PATH_BYTES + 32u)
+
+/* ---- accounts and places */
+
+/* Published like the others: keccak("tandem development NAME"). */
+static struct td_addr account_of(struct td_hash *secret, const char *name)
+{
+    char text[64];
+    struct td_addr address;
+    td_keccak256(secret, text, (size_t)snprintf(text, sizeof text, "tandem development %s", name));
+    TD_ASSERT(node_key_address(&address, NULL, secret->b));
+    return address;
+}
+
+static uint32_t second_base(const struct testnet *t)
+{
+    return t->base_port + 10u * (testnet_count(t) > NODES_BELOW ? testnet_count(t) : NODES_BELOW);
+}
+
+/* A command line that owns its words. */
+struct words {
+    size_t count;
+    char *argv[WORDS_MAX + 1u];
+};
+
+__attribute__((format(printf, 2, 3))) static void add(struct words *w, const char *format, ...)
+{
+    char text[WORD_BYTES];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    TD_ASSERT(w->count < WORDS_MAX && (w->argv[w->count++] = strdup(text)) != NULL);
+}
+
+static void add_text(struct words *w, const char *flag, const char *value)
+{
+    if (value == NULL)
+        return;
+    add(w, "%s", flag);
+    add(w, "%s", value);
+}
+
+static void add_number(struct words *w, const char *flag, uint64_t value)
+{
+    if (value != 0)
+        add(w, "%s=%" PRIu64, flag, value);
+}
+
+/* Frees the words.  0, or -1 with errno. */
+static int start(struct testnet *t, uint32_t service, struct words *w, int nice, bool bound)
+{
+    char program[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    testnet_service_log(log, t, service);
+    const struct testnet_program p = {
+        .path = program, .argv = w->argv, .log = log, .bound = bound, .nice = nice};
+    const int failed = testnet_own_program(program, "") != 0 ||
+                       testnet_run_program(&t->services[service], &p) != 0;
+    for (size_t i = 0; i < w->count; i++)
+        free(w->argv[i]);
+    return -failed;
+}
+
+/* ---- what is wanted */
+
+static int read_first(struct testnet *t, const struct node_cli *cli, FILE *err, const char *dir)
+{
+    struct testnet *first = malloc(sizeof *first);
+    TD_ASSERT(first != NULL);
+    int code = testnet_find(first, cli, err, dir);
+    if (code == NODE_EXIT_OK && (!first->two_chains || !t->has_l1))
+        code = node_cli_fail(cli, err, NODE_EXIT_USAGE, "--behind is for `up --chains 2` to pass");
+    t->first_deployer = first->deployer;
+    free(first);
+    return code;
+}
+
+int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *err,
+                          const struct testnet_chain_options *o, bool made)
+{
+    uint64_t count = t->two_chains ? 2 : 1;
+    if (o->count != NULL && !node_cli_number(&count, o->count, 1, 2))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--chains: 1 or 2; `tandem chain create` makes more");
+    if (made && t->two_chains != (count == 2))
+        return node_cli_fail(
+            cli, err, NODE_EXIT_CONFIG,
+            "%s holds a network of %s\nStart anew: --fresh; or in another folder: --dir", t->dir,
+            t->two_chains ? "two chains" : "one chain");
+    if (count == 1 &&
+        (o->nodes != NULL || o->profile != NULL || o->data != NULL || o->ordering != NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "the options --second-… need --chains 2");
+    if (count == 2 && !(t->has_l1 && testnet_owns_l1(t)))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "two chains need the network's own L1");
+    if (o->behind == NULL && testnet_is_second(t))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%s holds the second chain of a network\nStart that network", t->dir);
+    t->two_chains = count == 2;
+    return o->behind != NULL ? read_first(t, cli, err, o->behind) : NODE_EXIT_OK;
+}
+
+/* ---- the second chain's genesis and contracts */
+
+static void place_in_factory(struct node_genesis *g, const struct testnet *t)
+{
+    struct node_l1_addresses first;
+    node_l1_addresses_init(&first, &t->first_deployer, true);
+    g->chain_id = TESTNET_SECOND_CHAIN_ID;
+    g->factory = first.factory;
+    g->deployer = t->deployer;
+    g->contract = node_l1_chain_address(g);
+}
+
+void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t)
+{
+    struct td_hash secret;
+    if (t->two_chains) {
+        g->accounts[g->account_count] = g->accounts[0];
+        g->accounts[g->account_count++].addr = account_of(&secret, "relayer");
+    }
+    if (!testnet_is_second(t))
+        return;
+    (void)snprintf(g->name, sizeof g->name, "testnet 2");
+    g->account_count = 0;
+    place_in_factory(g, t);
+}
+
+void testnet_contracts(struct node_l1_addresses *out, const struct testnet *t)
+{
+    node_l1_addresses_init(out, testnet_is_second(t) ? &t->first_deployer : &t->deployer, true);
+    if (!testnet_is_second(t))
+        return;
+    struct node_genesis *g = calloc(1, sizeof *g);
+    TD_ASSERT(g != NULL);
+    place_in_factory(g, t);
+    out->chain = g->contract;
+    out->registry = node_l1_registry_address(g);
+    free(g);
+}
+
+int testnet_chains_create(struct testnet *t, const char *gift, bool bound)
+{
+    char list[(TESTNET_DEV_ACCOUNTS + 1u) * TD_ADDR_TEXT_BYTES], path[NODE_PATH_BYTES];
+    struct words w = {.count = 0};
+    struct td_hash secret;
+    for (uint32_t i = 0; i <= TESTNET_DEV_ACCOUNTS; i++) {
+        const struct td_addr account =
+            i < TESTNET_DEV_ACCOUNTS ? node_genesis_published(i) : account_of(&secret, "relayer");
+        td_addr_print(list + (size_t)i * TD_ADDR_TEXT_BYTES, &account);
+        if (i > 0)
+            list[(size_t)i * TD_ADDR_TEXT_BYTES - 1u] = ',';
+    }
+    /* With PostgreSQL both have one prover.queue, and the link is not used. */
+    testnet_path(path, t, 0, "data/jobs.db");
+    if (t->proves && symlink("../../../n0/data/jobs.db", path) != 0 && errno != EEXIST)
+        return -1;
+    add_text(&w, "tandem", "chain");
+    add_text(&w, "create", "--wait");
+    add(&w, "--sender=%s/l1/deployer", t->dir);
+    add(&w, "--home=%s/n0", t->dir);
+    add_text(&w, "--fund", gift);
+    add_text(&w, "--deposit", DEPOSIT);
+    add_text(&w, "--for", list);
+    if (t->validium)
+        add_text(&w, "--data=validium", "--committee=development");
+    for (uint32_t i = 0; i < testnet_keyed(t); i++)
+        add(&w, "%s/n%" PRIu32, t->dir, i);
+    return start(t, TESTNET_DEPLOY, &w, RELAYER_NICE, bound);
+}
+
+/* ---- the first chain's two further services */
+
+/* Write its key, and give it ether on L1 unless it has used some. */
+static int provide(const struct testnet *t, const char *name)
+{
+    char path[NODE_PATH_BYTES], key[2u * TD_HASH_BYTES + 1u], account[TD_ADDR_TEXT_BYTES];
+    char params[TD_ADDR_TEXT_BYTES + 16u];
+    struct node_http_client l1;
+    struct td_hash secret;
+    uint64_t nonce = 0;
+    const struct td_addr address = account_of(&secret, name);
+    td_addr_print(account, &address);
+    (void)snprintf(params, sizeof params, "[\"%s\",\"latest\"]", account);
+    testnet_rpc_init_l1(&l1, t);
+    const bool funded = testnet_rpc_number(&nonce, &l1, "eth_getTransactionCount", params) &&
+                        (nonce > 0 || testnet_rpc_do(&l1, "hardhat_setBalance",
+                                                     "[\"%s\",\"" L1_BALANCE "\"]", account));
+    node_http_client_free(&l1);
+    TD_ASSERT(td_hex_encode(key, sizeof key, TD_HEX_BARE, secret.b, sizeof secret.b) == TD_OK);
+    const struct td_bytes content = td_bytes_of_text(key);
+    (void)snprintf(path, sizeof path, "%.4050s/l1/%s", t->dir, name);
+    errno = ECONNREFUSED;
+    return funded ? td_file_replace(path, 0600, &content, 1) : -1;
+}
+
+static int start_second(struct testnet *t, const struct testnet_chain_options *o, bool bound)
+{
+    char l1[TESTNET_URL_BYTES], path[NODE_PATH_BYTES];
+    struct words w = {.count = 0};
+    (void)snprintf(path, sizeof path, "%.4050s/chain2/testnet.json", t->dir);
+    const bool is_new = access(path, F_OK) != 0;
+    testnet_l1_url(l1, t);
+    add_text(&w, "tandem", "testnet");
+    add(&w, "up");
+    add(&w, "--dir=%s/chain2", t->dir);
+    add(&w, "--l1-key=%s/l1/creator", t->dir);
+    add_text(&w, "--behind", t->dir);
+    add_text(&w, "--l1", l1);
+    add_number(&w, "--base-port", second_base(t));
+    add_text(&w, "-n", o->nodes);
+    add_text(&w, "--profile", o->profile);
+    add_text(&w, "--data", o->data);
+    add_text(&w, "--ordering", o->ordering);
+    add_text(&w, "--queue", t->queue);
+    add_text(&w, "--prover",
+             !t->proves                            ? "off"
+             : strcmp(t->prover_mode, "auto") != 0 ? t->prover_mode
+                                                   : NULL);
+    add_number(&w, "--prover-memory", t->mem_limit >> 30);
+    add_number(&w, "--epoch-length", t->epoch_length);
+    add_number(&w, "--gas-limit", t->gas_limit);
+    if (is_new && (o->profile == NULL || strcmp(o->profile, "single") != 0))
+        add_number(&w, "--block-interval", t->interval_ms);
+    if (t->faults)
+        add(&w, "--faults");
+    return start(t, TESTNET_SECOND, &w, 0, bound);
+}
+
+static int start_relayer(struct testnet *t, bool bound)
+{
+    char l1[TESTNET_URL_BYTES];
+    struct words w = {.count = 0};
+    testnet_l1_url(l1, t);
+    add_text(&w, "tandem", "relay");
+    add(&w, "http://127.0.0.1:%" PRIu32, t->base_port);
+    add(&w, "http://127.0.0.1:%" PRIu32, second_base(t));
+    add_text(&w, "--l1", l1);
+    add(&w, "--l1.resubmit_after=5s");
+    add(&w, "--sender=%s/l1/relayer", t->dir);
+    add(&w, "--home=%s/l1/relay", t->dir);
+    add(&w, "--listen=127.0.0.1:%" PRIu32, t->base_port + RELAYER_PORT);
+    return start(t, TESTNET_RELAYER, &w, RELAYER_NICE, bound);
+}
+
+/* It starts its services once it has blocks. */
+static bool await_second(const struct testnet *t)
+{
+    struct testnet *second = calloc(1, sizeof *second);
+    bool ready = false;
+    TD_ASSERT(second != NULL);
+    (void)snprintf(second->dir, sizeof second->dir, "%.4050s/chain2", t->dir);
+    for (uint32_t i = 0; i < WAIT_STEPS && !ready && testnet_alive(&t->services[TESTNET_SECOND]);
+         i++) {
+        (void)nanosleep(&(struct timespec){.tv_nsec = WAIT_STEP_NS}, NULL);
+        ready = testnet_load(second) == TD_OK && testnet_alive(&second->services[TESTNET_SETTLE]);
+    }
+    free(second);
+    return ready;
+}
+
+int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *err,
+                         const struct testnet_chain_options *o, bool bound)
+{
+    char log[NODE_PATH_BYTES];
+    if (!t->two_chains)
+        return NODE_EXIT_OK;
+    if (provide(t, "creator") != 0 || provide(t, "relayer") != 0 ||
+        start_second(t, o, bound) != 0 || testnet_save(t) != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start the second chain: %s",
+                             strerror(errno));
+    if (await_second(t))
+        return start_relayer(t, bound) == 0
+                   ? NODE_EXIT_OK
+                   : node_cli_fail(cli, err, NODE_EXIT_IO, "cannot start the relayer: %s",
+                                   strerror(errno));
+    testnet_service_log(log, t, TESTNET_SECOND);
+    const int code = node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
+                                   "the second chain makes no blocks; its log (%s):", log);
+    testnet_tail(err, log, LOG_LINES, "    ");
+    return code;
+}
+
+void testnet_chains_print(FILE *out, const struct testnet *t)
+{
+    if (t->two_chains)
+        (void)fprintf(
+            out,
+            "Second chain: id %u, rpc http://127.0.0.1:%" PRIu32 ", folder %s/chain2\n"
+            "  The accounts below get their ether there by deposits.  Transfers open once both "
+            "chains have a proven batch:\n  tandem bridge transfer 1ether --chain %u; the "
+            "relayer: http://127.0.0.1:%" PRIu32 "/metrics\n",
+            TESTNET_SECOND_CHAIN_ID, second_base(t), t->dir, TESTNET_SECOND_CHAIN_ID,
+            t->base_port + RELAYER_PORT);
+}

@@ -1,0 +1,48 @@
+/* Two chains on one local L1 (`tandem testnet up --chains 2`).
+ *
+ *     DIR/chain2/        the second chain: a network like the first, which runs as one of its
+ * services DIR/l1/creator     key of the account that creates it in the first one's factory
+ *     DIR/l1/relayer     key of `tandem relay`, whose home is DIR/l1/relay
+ *
+ * 1. The second chain has no allocations.  Its creator deposits for the development accounts.
+ * 2. It has no prover of its own: its job store is the first chain's.
+ * 3. Its ports begin 100 above the first's, or behind the first's nodes if there are more than ten.
+ *    The relayer serves health and metrics at the base port + 7. */
+#pragma once
+
+#include "node/genesis/genesis.h"
+#include "node/l1/plan.h"
+#include "testnet/network.h"
+
+#define TESTNET_SECOND_CHAIN_ID 271829u
+
+/* As typed; NULL where left out. */
+struct testnet_chain_options {
+    const char *count;                             /* --chains */
+    const char *nodes, *profile, *data, *ordering; /* of the second chain */
+    const char *behind; /* for that chain itself: the first one's folder */
+};
+
+/* Set t->two_chains and t->first_deployer, once t->has_l1 is known.  `made`: the network is there,
+ * and both are fixed.  An exit code. */
+int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *err,
+                          const struct testnet_chain_options *o, bool made);
+
+static inline bool testnet_is_second(const struct testnet *t)
+{
+    return !td_addr_is_zero(&t->first_deployer);
+}
+
+/* Change a new genesis, whose accounts have room for one more. */
+void testnet_chains_genesis(struct node_genesis *g, const struct testnet *t);
+/* The contracts of the network's chain; t->deployer is not zero. */
+void testnet_contracts(struct node_l1_addresses *out, const struct testnet *t);
+
+/* For the first chain, after its own services: start the second chain and the relayer, and wait
+ * for blocks.  Nothing with one chain.  An exit code. */
+int testnet_chains_start(struct testnet *t, const struct node_cli *cli, FILE *err,
+                         const struct testnet_chain_options *o, bool bound);
+void testnet_chains_print(FILE *out, const struct testnet *t);
+
+/* For the second chain, in place of the deployment.  0, or -1 with errno. */
+int testnet_chains_create(struct testnet *t, const char *gift, bool bound);

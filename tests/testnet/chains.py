@@ -1,0 +1,223 @@
+#!/usr/bin/env python3
+"""Transfers between two chains and `tandem relay`, with real nodes and contracts. NO PROOFS: the network's own anvil
+gets a verifier that accepts everything.
+
+Usage: chains.py TANDEM"""
+import json
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+sys.dont_write_bytecode = True
+
+from rollup import (CAST, ETHER, FORGE, NO_TOKEN, ROOT, Refused, address_of, answers, ask, cast, encode,  # noqa: E402
+                    holds, read, selector)
+from two_chains import DELIVERED, FINALITY_S, RELAYER, RETURNED, compiled, two_chains  # noqa: E402
+from waiting import free_base, until  # noqa: E402
+
+sys.path.insert(0, str(ROOT / "tests/lint"))
+from counted import run_counted  # noqa: E402
+
+TANDEM = str(pathlib.Path(sys.argv.pop()).resolve())
+FRIEND = "0x" + "f1" * 20
+EPOCH = 64
+
+
+def page(url):
+    """Status and text; (0, "") while nothing listens."""
+    try:
+        with urllib.request.urlopen(url, timeout=30) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as refusal:
+        return refusal.code, refusal.read().decode()
+    except OSError:
+        return 0, ""
+
+
+def count_events(url, contract, signature):
+    wanted = {"address": contract, "fromBlock": "0x0", "topics": [cast("keccak", signature)]}
+    return len(ask(url, "eth_getLogs", wanted))
+
+
+class Transfers(unittest.TestCase):
+    def setUp(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "chains"
+        self.a, self.b = self.enterContext(two_chains(TANDEM, folder, "--prover", "off", "--profile", "single",
+                                                      "--second-profile", "single"))
+        self.a.stop("services", RELAYER)
+        self.relayer, self.ops = None, f"127.0.0.1:{self.a.base + 7}"
+        self.account = cast("wallet", "address", (self.a.dir / "l1/relayer").read_text())
+        self.random = random.Random(1)
+        for chain in (self.a, self.b):
+            chain.await_contracts()
+        self.a.mock_verifier()
+
+    def relay(self, *more, urls=None):
+        a = self.a
+        return a.start("relay", *(urls or (a.l2, self.b.l2)), "--l1", a.l1, "--sender", a.dir / "l1/relayer",
+                       "--home", a.dir / "l1/relay", "--l1.resubmit_after", "5s", *more)
+
+    def despite_kills(self, what, condition):
+        """Each relayer is killed within two seconds of its first round."""
+        def look():
+            if self.relayer is None:
+                self.relayer, self.rounds = self.relay("--listen", self.ops), self.random.randrange(1, 6)
+                until("a round", lambda: page(f"http://{self.ops}/healthz")[1] not in ("", "L1: not asked yet\n"))
+            self.rounds -= 1
+            if self.rounds == 0:
+                self.kill()
+            return condition()
+        self.a.await_l1(what, look)
+        self.kill()
+
+    def kill(self):
+        if self.relayer is not None:
+            self.assertIsNone(self.relayer.process.poll(), self.relayer.report())
+            self.relayer.stop(signal.SIGKILL)
+        self.relayer = None
+
+    def finalize(self, *chains):
+        """Everything so far. An idle sequencer would take a minute to end its epoch."""
+        for chain in chains:
+            height = chain.height()
+            while chain.height() // EPOCH == (height - 1) // EPOCH:
+                chain.start("testnet", "load", "--tps", 100, "--seconds", 1, "--dir", chain.dir).process.wait()
+            chain.await_l1("a commit", lambda: chain.status()["lastBlock"] >= height)
+            chain.mock_prove(chain.accounts[8])
+        self.a.warp(FINALITY_S)
+        for chain in chains:
+            chain.await_l1("finality", lambda: chain.status()["finalized"] == chain.status()["proven"])
+
+    def transfer(self, amount, *more, code=0):
+        return self.a.accounts[1].run("bridge", "transfer", amount, "--chain", self.b.chain_id, *more, code=code)
+
+    def connect(self):
+        a, b, user = self.a, self.b, self.a.accounts[1]
+        self.assertEqual(self.transfer("1ether", code=1)["revert"], "UnknownDestination")
+        self.assertIn("not behind this bridge", user.run("bridge", "transfer", "1ether", "--chain", 5, code=1)["error"])
+        self.assertIn("1 to 1024 bytes", self.transfer("0", "--message", "x" * 1025, code=64)["error"])
+        self.assertIn("two URLs serve chain", self.relay(urls=(a.l2, a.l2)).wait(64).text())
+        self.despite_kills("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
+        deposit = user.start("bridge", "deposit", "100", "--token", a.token)
+        deposit.wait()
+        self.finalize(a, b)
+        self.despite_kills("announcements", lambda: a.reaches_other() and b.reaches_other())
+
+    def test_transfers_arrive_once_although_the_relayer_is_killed(self):
+        a, b, user = self.a, self.b, self.a.accounts[1]
+        self.connect()
+        self.assertGreater(b.owns(NO_TOKEN, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
+        receiver = b.accounts[2].create(b.l2, compiled("TestReceiver", "TestReceiver"), b.gateway, a.chain_id,
+                                        user.address)
+        sent = [self.transfer(f"{i}ether", "--to", FRIEND) for i in (1, 2)]
+        sent.append(self.transfer("30", "--token", a.token, "--to", receiver, "--message", "hello"))
+        # An account without code takes no message.
+        late = self.transfer("4ether", "--to", FRIEND, "--message", "0x01", "--valid-for", 300)
+        shown = ask(a.l2, "tandem_getTransfer", sent[1]["l2Transaction"])
+        self.assertEqual([shown[name] for name in ("type", "destination", "token", "amount", "total", "from", "to")],
+                         ["transfer", hex(b.chain_id), None, hex(2 * ETHER), hex(3 * ETHER), user.address, FRIEND])
+        with self.assertRaisesRegex(Refused, "no transfer"):
+            ask(a.l2, "tandem_getTransfer", user.run("bridge", "withdraw", "1wei")["l2Transaction"])
+        before = b.backing(NO_TOKEN)
+        self.finalize(a)
+        self.despite_kills("deliveries", lambda: all(b.outcome(one) == DELIVERED for one in sent))
+        self.assertEqual((b.owns(NO_TOKEN, FRIEND), b.owns(a.token, user.address)), (3 * ETHER, 30 * ETHER))
+        self.assertEqual(read(b.l2, receiver, "lastMessage()")[2], int.from_bytes(b"hello".ljust(32, b"\0"), "big"))
+        self.assertEqual((a.backing(a.token), b.backing(a.token)), (70 * ETHER, 30 * ETHER))
+        self.assertAlmostEqual(b.backing(NO_TOKEN) - before, 7 * ETHER, delta=ETHER // 100)  # less rewards
+
+        relayer = self.relay("--listen", self.ops)
+        a.await_l1("the failure is logged", lambda: "MessageRefused" in relayer.text())
+        a.await_l1("and counted", lambda: 'stage="failing"} 1' in page(f"http://{self.ops}/metrics")[1])
+        relayer.stop()
+        self.assertEqual(relayer.process.returncode, 0)
+        a.warp(300)
+        self.despite_kills("the return", lambda: b.outcome(late) == RETURNED)
+        self.finalize(b)
+        (back,) = ask(b.l2, "tandem_getTransfers", {"batch": "0x0", "to": user.address})["transfers"]
+        self.assertEqual([back[name] for name in ("amount", "deadline", "message")], [hex(4 * ETHER), "0x0", "0x"])
+        back = {name: int(back[name], 16) for name in ("batch", "index")}
+        self.despite_kills("its delivery", lambda: a.outcome(back) == DELIVERED)
+        self.relay("--once").wait()
+        self.check_nothing_was_done_twice()
+        self.check_health()
+
+    def check_nothing_was_done_twice(self):
+        """On L1 two each of creations, introductions and announcements, and a relay for each of three routes."""
+        a, b = self.a, self.b
+        self.assertEqual(count_events(a.l1, a.bridge, "Relayed(uint64,uint64,address,uint256,uint256,uint64)"), 3)
+        self.assertEqual([int(ask(url, "eth_getTransactionCount", self.account, "latest"), 16)
+                          for url in (a.l1, a.l2, b.l2)], [9, 1, 4])
+        self.assertEqual(holds(b.l2, NO_TOKEN, b.l2_bridge), 0)
+
+    def check_health(self):
+        relayer = self.relay("--listen", self.ops)
+        until("it is healthy", lambda: page(f"http://{self.ops}/healthz") == (200, "ok\n"))
+        self.b.stop("processes", 0)
+        until("health shows the silent chain", lambda: page(f"http://{self.ops}/healthz")[0] == 503)
+        relayer.says(f"T4050.*chain {self.b.chain_id}")
+        self.assertIn(f'tandem_relayer_blocked{{layer="chain {self.b.chain_id}"}} 1',
+                      page(f"http://{self.ops}/metrics")[1])
+
+
+class Extremes(unittest.TestCase):
+    """The bridge's requests on a chain with the dearest prices that the factory allows. An account stands in for the
+    bridge's alias."""
+    KEY = "0x59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"  # anvil's second
+
+    def start_node(self):
+        folder, base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), free_base()
+        home, self.url = folder / "home", f"http://127.0.0.1:{base}"
+        for words in (["genesis", "new", "--profile", "development", "--no-l1", "profile=single", "gasLimit=10000000",
+                       "nativePerGas=20", "gasPerPubdataByte=100", "nativeTarget=131072", "dataTarget=1024"],
+                      ["init", "--validator", "--light", "--home", home],
+                      ["genesis", "add-validator", home / "registration.json"],
+                      ["init", "--home", home]):
+            subprocess.run([TANDEM, *words, "--genesis", folder / "genesis.json"], stdin=subprocess.DEVNULL,
+                           capture_output=True, check=True)
+        node = subprocess.Popen([TANDEM, "start", "--home", home, f"--rpc.http=127.0.0.1:{base}",
+                                 f"--rpc.ws=127.0.0.1:{base + 1}", f"--ops.listen=127.0.0.1:{base + 1000}",
+                                 f"--p2p.listen=127.0.0.1:{base + 22000}", "--storage.min_free_bytes=268435456"],
+                                stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.terminate)
+        until("the node answers", lambda: answers(self.url))
+
+    def fits(self, limit, *words):
+        """With a quarter of the limit to spare, for later prices."""
+        receipt = json.loads(cast("send", "--private-key", self.KEY, "--rpc-url", self.url, "--json",
+                                  "--gas-limit", limit, "--gas-price", "1000gwei", *words))
+        self.assertEqual(receipt["status"], "0x1")
+        self.assertLess(int(receipt["gasUsed"], 16), limit * 3 // 4)
+        return receipt["contractAddress"]
+
+    def test_the_fixed_gas_limits_suffice(self):
+        subprocess.run([TANDEM, "l1", "build", ROOT], check=True, stdin=subprocess.DEVNULL, capture_output=True)
+        source = (ROOT / "settlement/contracts/bridge/Bridge.sol").read_text()
+        creation, relay = (int(source.split(f"{name}_GAS = ")[1].split(";")[0]) for name in ("CREATION", "RELAY"))
+        self.start_node()
+        alias = cast("wallet", "address", self.KEY)
+        proxy = cast("compute-address", "--nonce", 1, alias).split()[-1]
+        template = cast("compute-address", "--nonce", 1, proxy).split()[-1]
+        self.fits(creation, "--create", compiled("L2Bridge", "L2Bridge") + encode(alias, template))
+        self.assertEqual(self.fits(creation, "--create", compiled("L2Bridge", "L2BridgeProxy")), proxy.lower())
+        full = 2**256 - 1
+        records = "".join(f"{batch:016x}" + random.Random(batch).randbytes(32).hex() for batch in range(64))
+        self.fits(relay, proxy, selector("finalizeRelay(uint64,address,uint256,(bytes32,bytes32,uint8),bytes)")
+                  + encode(7, FRIEND, full, full, full, 18, 7 * 32, 64 * 40) + records)
+        token = address_of(read(self.url, proxy, "l2Token(address)", FRIEND)[0])
+        self.assertEqual(read(self.url, token, "decimals()"), [18])
+
+
+if __name__ == "__main__":
+    if CAST is None or FORGE is None:
+        print("SKIP chains: no cast and forge for this machine among npm's packages")
+        print("0 passed, 0 failed, 1 skipped")
+        sys.exit(0)
+    sys.exit(run_counted(__name__))
