@@ -357,8 +357,11 @@ int testnet_make(struct testnet *t, const struct node_cli *cli, FILE *err)
         code = make_node(t, home, err, secp, &nodes[i], i);
         home_free(home);
     }
-    if (code == NODE_EXIT_OK && t->has_l1)
-        code = testnet_services_make(t, cli, err, t->l1_key, secp, &contract);
+    if (code == NODE_EXIT_OK && t->has_l1) {
+        struct node_cli *home = home_of(t, cli, 0); /* opening --l1-key reads options */
+        code = testnet_services_make(t, home, err, t->l1_key, secp, &contract);
+        home_free(home);
+    }
     if (code == NODE_EXIT_OK) {
         fill_genesis(g, t, nodes, accounts, predeploys, secp);
         if (t->has_l1)

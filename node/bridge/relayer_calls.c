@@ -11,6 +11,8 @@
 
 #define WORD ((uint64_t)L1_ABI_WORD)
 #define VIEW_GAS 1000000u
+/* A call may fill a slot that its estimate did not, once those ahead of it have run. */
+#define RESERVE_GAS 120000u
 #define VIEW_WORDS_MAX 8u
 #define MESSAGE_WORDS (5u + EXEC_MESSAGES_DEPTH) /* before its payload */
 #define PAYLOAD_BYTES_MAX (141u + 1024u)         /* Transfer.sol */
@@ -164,7 +166,10 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
     if (at->prefix[0] == '\0')
         snprintf(at->prefix, sizeof at->prefix, "%" PRIu64 " ", td_clock_wall_ms(&clock));
     snprintf(key, sizeof key, "%s%s %" PRIu64, at->prefix, RELAYER_ACT_NAMES[act], at->serial++);
-    if (l1_sender_add(at->sender, key, NULL, call) != TD_OK)
+    struct l1_call reserved = *call;
+    reserved.gas_limit = RESERVE_GAS;
+    reserved.gas_is_reserve = true;
+    if (l1_sender_add(at->sender, key, NULL, &reserved) != TD_OK)
         return relayer_trouble(at, "%s", l1_sender_why(at->sender));
     r->acts[act]++;
     r->busy = r->hurry = true;

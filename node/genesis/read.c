@@ -301,7 +301,7 @@ void node_read_genesis(struct node_reader *r, bool draft)
         "txNativeMax",       "nativeTarget",  "dataTarget",  "nativePerGas",
         "gasPerPubdataByte", "baseFeeMin",    "baseFee",     "feeVault",
         "development",       "profile",       "ordering"};
-    static const char *const L1_KEYS[] = {"chainId", "contract", "deployer"};
+    static const char *const L1_KEYS[] = {"chainId", "contract", "deployer", "factory"};
     static const char *const BATCH_KEYS[] = {"blocksMin", "blocksMax", "msMax", "nativeMax",
                                              "bytesMax"};
     char path[NODE_PATH_TEXT_BYTES];
