@@ -191,7 +191,10 @@ static void check_council(struct verifying *v)
     verify_say(v, NODE_L1_PASSED, "%s",
                td_hash_is_zero(&list[1]) ? "there is no council" : "the council has 12 members");
     const struct td_addr gatekeeper = verify_address(v, &v->is.registry, "gatekeeper()");
-    if (!td_addr_is_zero(&gatekeeper))
+    if (!td_addr_is_zero(&gatekeeper) && verify_number(v, &v->is.registry, "closed()", NULL) == 1)
+        verify_say(v, NODE_L1_NOTICE, "the registry is closed: %s can replace all validators",
+                   verify_name(v, &gatekeeper));
+    else if (!td_addr_is_zero(&gatekeeper))
         verify_say(v, NODE_L1_NOTICE, "validators join only if %s admits them",
                    verify_name(v, &gatekeeper));
 }
