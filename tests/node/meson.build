@@ -107,7 +107,7 @@ test('node-da',
 test('node-attest',
   executable('test_node_attest', 'test_attest.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_attest, node_chain, criterion]),
-  suite: ['unit', 'node'], timeout: 120, env: test_env + {'TANDEM_VECTORS': vectors_dir})
+  suite: ['unit', 'node'], timeout: 120, env: test_env + {'TD_VECTORS': vectors_dir})
 test('node-chain-record',
   executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),

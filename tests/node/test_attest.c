@@ -237,7 +237,7 @@ Test(certificates, the_software_platform_has_none)
 static uint8_t *read_vector(const char *name, size_t *len)
 {
     char path[4096];
-    const char *vectors = getenv("TANDEM_VECTORS");
+    const char *vectors = getenv("TD_VECTORS");
     (void)snprintf(path, sizeof path, "%s/tdx/%s", vectors != NULL ? vectors : "", name);
     return vectors != NULL ? td_file_read(path, NODE_QUOTE_BYTES_MAX, len) : NULL;
 }

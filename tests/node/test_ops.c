@@ -150,6 +150,8 @@ Test(ops, metrics_that_are_promised_are_there)
         {"pending_upgrades", "gauge"},
         {"bridge_balance_ether", "gauge"},
         {"bridge_unbacked_ether", "gauge"},
+        {"validium", "gauge"},
+        {"tee_factor", "gauge"},
         {"l1_read_height", "gauge"},
         {"l1_read_blocked", "gauge"},
         {"l1_inbox_missing", "gauge"},
@@ -607,6 +609,25 @@ Test(ops, era_backing_freezes_and_upgrades_are_in_status_and_metrics)
     expect_metric("tandem_bridge_balance_ether", "18.446744073709551616");
     fixture.standing.upgraded = false;
     expect_on("/status", 200, "\"backing\":null");
+}
+
+Test(ops, the_data_mode_a_fallback_and_the_tee_factor_are_shown)
+{
+    struct node_ops_settling s = {.data_fallback = "2 of 3 signatures", .data_fallbacks = 5};
+    expect_on("/status", 200, "\"data\":{\"mode\":\"rollup\"");
+    fixture.standing.committee = 2;
+    fixture.standing.committee_members = 4;
+    fixture.standing.committee_quorum = 3;
+    fixture.standing.tee_required = true;
+    fixture.view.settling = &s;
+    expect_on("/status", 200,
+              "\"validium\",\"committee\":2,\"members\":4,\"quorum\":3},\"tee_factor\":true");
+    expect_on("/healthz", 200, "the committee is absent, so data goes to L1: 2 of 3");
+    cr_assert_eq(page("/metrics"), 200);
+    expect_metric("tandem_validium", "1");
+    expect_metric("tandem_tee_factor", "1");
+    expect_metric("tandem_da_fallback", "1");
+    expect_metric("tandem_da_fallback_batches_total", "5");
 }
 
 Test(ops, an_old_origin_and_a_validator_without_endpoints_are_reported)

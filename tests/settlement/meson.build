@@ -38,7 +38,7 @@ test('settlement_sending', find_program('python3'),
   suite: ['settlement'], env: test_env, timeout: 300)
 test('settlement_governance', find_program('python3'),
   args: [files('test_governance.py'), tandem, meson.project_source_root() / 'node_modules'],
-  suite: ['settlement'], env: test_env + {'TANDEM_VECTORS': vectors_dir}, timeout: 300)
+  suite: ['settlement'], env: test_env + {'TD_VECTORS': vectors_dir}, timeout: 300)
 test('settlement_commands', find_program('python3'),
   args: [files('test_commands.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['settlement'], env: test_env, timeout: 400,

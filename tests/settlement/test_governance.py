@@ -26,7 +26,7 @@ TANDEM, MODULES = sys.argv[1:3]
 del sys.argv[1:]
 PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5
 REFUSED, USAGE = 1, 64
-QUOTE = pathlib.Path(os.environ.get("TANDEM_VECTORS", "")) / "tdx/tdx_prod_quote_SPR_E4.dat"
+QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")) / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 class Case(unittest.TestCase):

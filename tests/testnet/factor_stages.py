@@ -87,8 +87,8 @@ def committee_stops(net):
         return "\ntandem_da_fallback 1\n" in page(net.ops + "/metrics")
     if not events(net, ATTESTED):
         next_commit(net)
-    gas = int(ask(net.l1, "eth_getTransactionReceipt", events(net, ATTESTED).popitem()[1]["transactionHash"])["gasUsed"],
-              16)
+    commit = events(net, ATTESTED).popitem()[1]["transactionHash"]
+    gas = int(ask(net.l1, "eth_getTransactionReceipt", commit)["gasUsed"], 16)
     assert gas <= 250_000, gas
     stop_members(net, (2, 3))
     published = next_commit(net)

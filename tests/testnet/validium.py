@@ -4,7 +4,7 @@
     validium.py TANDEM FOLDER
 
 Besides the stages of factor_stages.py it gives a member bad input, kills it, makes it rewind, and replaces the
-committee. Each command's output stays in FOLDER/logs. TANDEM_VECTORS may name the folder of public test data."""
+committee. Each command's output stays in FOLDER/logs. TD_VECTORS may name the folder of public test data."""
 import contextlib
 import http.server
 import json
@@ -21,7 +21,7 @@ import factor_stages as stages  # noqa: E402
 from factor_stages import member_home, member_url, page, slowly  # noqa: E402
 from rollup import ETHER, PROVER, SETTLE, Account, Refused, Rollup, ask, cast  # noqa: E402
 
-QUOTE = pathlib.Path(os.environ.get("TANDEM_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
+QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 def refused(text, url, method, *params):
@@ -196,22 +196,30 @@ class Checks:
         return "a rebuild refused a false snapshot, and took a true one"
 
     def verify(self):
+        """The command as a whole always fails here, because of the mock verifier."""
         net = self.net
 
-        def says(text, *options, code=0):
-            said = net.run("l1", "verify", "--home", net.home(0), *options, code=code).text()
-            assert text in said, said
-            return said
-        assert "a validium: 2 of 2" in says("platform 1 is the software key")
+        def expect(good, text, *options, check="tee", home=net.home(0)):
+            checks = net.start("l1", "verify", "--json", "--home", home, "--l1", net.l1, *options).result(1)["checks"]
+            found = [line for line in checks if line["check"] == check]
+            assert all(line["good"] for line in found) == good and text in str(found), checks
+        expect(True, "platform 1 is the software key")
+        production = net.folder / "production"
+        production.mkdir()
+        genesis = json.loads((net.home(0) / "genesis.json").read_text())
+        (production / "genesis.json").write_text(json.dumps(genesis | {"development": False}))
+        assert "development chains only" in net.run("attest", "--software", "--home", production, code=78).text()
+        expect(False, "platform 1 is the software key", home=production)
+        expect(False, "is published", check="data", home=production)
         if not QUOTE.exists():
-            return "verify names the software platform (SKIPPED: no recorded quote in $TANDEM_VECTORS)"
+            return "the software platform is refused outside development (SKIPPED: no recorded quote in $TD_VECTORS)"
         stages.govern(net, self.governor, ["tee-revoke", 1], ["tee-platform", QUOTE], ["tee-on"])
-        says("no certificate of platform 3", code=1)
-        says("each certified by Intel's root", "--tee.quotes", QUOTE)
+        expect(False, "no certificate of platform 3")
+        expect(True, "each certified by Intel", "--tee.quotes", QUOTE)
         quote, rootless = QUOTE.read_bytes(), net.folder / "rootless.dat"
         rootless.write_bytes(quote[:quote.rindex(b"-----BEGIN")])
-        says("not certified by Intel's root", "--tee.quotes", rootless, code=1)
-        return "verify names the software platform, and checks a real one against Intel's root"
+        expect(False, "not certified by Intel", "--tee.quotes", rootless)
+        return "the software platform is refused outside development, and a real one is checked against Intel's root"
 
     def escape(self):
         self.sequencer.stop()
