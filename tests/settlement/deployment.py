@@ -61,7 +61,7 @@ class Deployment:
         timelock = self.create("Timelock", DELAY_S, [me], [ZERO])
         verifiers, messages = self.create("VerifierHub", me), self.create("MessageHub", me)
         council = self.create("Council", timelock, self.accounts[5:17], FREEZE_S, 2 * FREEZE_S, 10 * FREEZE_S, [2], [2])
-        bridge = self.create("Bridge", messages, council, timelock)
+        bridge = self.create("Bridge", messages, council, timelock, self.create("L2Code"))
         rewards = self.create("Rewards", messages, bridge, council)
         code = self.create("Chain", verifiers, messages, timelock, council, bridge, (600, 60, 300))
         self.at["Chain"] = chain = self.create("TransparentUpgradeableProxy", code, timelock,

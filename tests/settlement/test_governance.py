@@ -228,8 +228,8 @@ class Tee(Case):
         def expect(error, data):
             block = int(self.l1.request("eth_blockNumber", []), 16) - 1
             call = {"to": factor, "data": "0x" + calldata("TeeFactor", "register", data, 1, factor, block).hex()}
-            output = self.l1.request("trace_call", [call, ["trace"], "latest"])["output"]
-            self.assertEqual(output[:10], self.d.keccak(error.encode())[:10], error)
+            with self.assertRaisesRegex(RuntimeError, self.d.keccak(error.encode())[:10], msg=error):
+                self.l1.request("eth_call", [call, "latest"])
 
         def changed(offset):
             return quote[:offset] + bytes([quote[offset] ^ 1]) + quote[offset + 1:]
