@@ -16,7 +16,8 @@
 #include "settlement/client/revert.h"
 
 /* A batch, and a certificate of the most validators. */
-#define CERTIFIED_BYTES_MAX ((NODE_L1_BATCH_WORDS + 4u + 2u * BFT_SIGNERS_MAX) * L1_ABI_WORD)
+#define CERTIFIED_BYTES_MAX                                                                        \
+    ((NODE_L1_BATCH_WORDS + 4u + 2u * BFT_SIGNERS_MAX) * (size_t)L1_ABI_WORD)
 #define TRIAL_GAS 5000000u
 
 /* Always false. */
