@@ -13,14 +13,19 @@
 
 #define TIMEOUT_MS 10000u
 #define SENDING_NS UINT64_C(2000000000)
+/* A member that ends so long after the quorum is complete is left out for a while. */
+#define LATE_NS UINT64_C(2000000000)
+#define LEFT_OUT_NS UINT64_C(600000000000)
 
 struct peer {
     struct l1_rpc *rpc;
-    bool counted; /* its signature is in the tally */
+    bool counted;         /* its signature is in the tally */
+    uint64_t left_out_ns; /* until then it is asked only if the others are too few */
     /* Of one round; the thread has them. */
     const struct node_l1_chunks *chunks;
     const char *offer; /* the parameters of tandem_attestData */
     bool has_sig, receiving;
+    uint64_t ended_ns;
     struct td_sig sig;
     char why[100];
 };
@@ -71,6 +76,12 @@ void node_da_collector_free(struct node_da_collector *c)
 
 /* ---- one member */
 
+static uint64_t now_ns(void)
+{
+    const struct td_clock clock = td_clock_system();
+    return td_clock_mono_ns(&clock);
+}
+
 static void note(struct peer *p, const char *why)
 {
     (void)snprintf(p->why, sizeof p->why, "%s", why);
@@ -118,14 +129,13 @@ static bool put_chunk(struct peer *p, const json_t *index)
 /* True: the member has all that it asked for. */
 static bool offer_once(struct peer *p, bool may_send)
 {
-    const struct td_clock clock = td_clock_system();
     json_t *result = ask(p, "tandem_attestData", p->offer);
     const json_t *missing = json_object_get(result, "missing");
-    const uint64_t began_ns = td_clock_mono_ns(&clock);
+    const uint64_t began_ns = now_ns();
     bool all = may_send && json_array_size(missing) > 0;
     p->has_sig = node_da_fixed(p->sig.b, sizeof p->sig.b, json_object_get(result, "signature"));
     for (size_t i = 0; all && i < json_array_size(missing); i++) {
-        p->receiving = td_clock_mono_ns(&clock) - began_ns >= SENDING_NS;
+        p->receiving = now_ns() - began_ns >= SENDING_NS;
         all = !p->receiving && put_chunk(p, json_array_get(missing, i));
     }
     if (p->receiving)
@@ -136,8 +146,10 @@ static bool offer_once(struct peer *p, bool may_send)
 
 static void *offer_to(void *peer)
 {
-    if (offer_once(peer, true))
-        (void)offer_once(peer, false);
+    struct peer *p = peer;
+    if (offer_once(p, true))
+        (void)offer_once(p, false);
+    p->ended_ns = now_ns();
     return NULL;
 }
 
@@ -184,17 +196,33 @@ static void count_answer(struct node_da_collector *c, struct peer *p,
     t->signed_count++;
 }
 
-static void ask_all(struct node_da_collector *c, const struct node_da_offer *offer)
+static void leave_out_late(struct node_da_collector *c, uint32_t needed)
+{
+    for (struct peer *p = c->peers; p < c->peers + c->count; p++) {
+        uint32_t before = 0;
+        for (const struct peer *q = c->peers; q < c->peers + c->count; q++)
+            before += q->counted && q->ended_ns + LATE_NS < p->ended_ns ? 1u : 0u;
+        if (before >= needed)
+            p->left_out_ns = p->ended_ns + LEFT_OUT_NS;
+    }
+}
+
+/* Those without a signature that are left out at `time_ns`, or those that are not. */
+static void ask_all(struct node_da_collector *c, const struct node_da_offer *offer,
+                    uint64_t time_ns, bool left_out)
 {
     pthread_t threads[NODE_L1_MEMBER_URLS_MAX];
     bool started[NODE_L1_MEMBER_URLS_MAX] = {false};
     char *text = encode_offer(offer);
     for (uint32_t i = 0; i < c->count; i++) {
         struct peer *p = &c->peers[i];
-        if (p->counted)
+        if (p->counted || (p->left_out_ns > time_ns) != left_out)
             continue;
-        *p = (struct peer){
-            .rpc = p->rpc, .chunks = offer->chunks, .offer = text, .why = "no thread to ask it"};
+        *p = (struct peer){.rpc = p->rpc,
+                           .left_out_ns = p->left_out_ns,
+                           .chunks = offer->chunks,
+                           .offer = text,
+                           .why = "no thread to ask it"};
         started[i] = pthread_create(&threads[i], NULL, offer_to, p) == 0;
     }
     for (uint32_t i = 0; i < c->count; i++) {
@@ -210,6 +238,8 @@ const struct node_da_tally *node_da_collect(struct node_da_collector *c,
                                             const struct node_da_offer *offer)
 {
     struct node_da_tally *t = &c->tally;
+    const uint32_t needed = node_l1_committee_quorum(offer->committee);
+    const uint64_t began_ns = now_ns();
     if (!td_hash_eq(&c->digest, &offer->digest)) {
         c->digest = offer->digest;
         *t = (struct node_da_tally){.signed_count = 0};
@@ -217,8 +247,11 @@ const struct node_da_tally *node_da_collect(struct node_da_collector *c,
             c->peers[i].counted = false;
     }
     t->receiving = 0;
-    if (t->signed_count < node_l1_committee_quorum(offer->committee))
-        ask_all(c, offer);
+    if (t->signed_count < needed)
+        ask_all(c, offer, began_ns, false);
+    if (t->signed_count < needed)
+        ask_all(c, offer, began_ns, true);
+    leave_out_late(c, needed);
     (void)snprintf(t->why, sizeof t->why, "da.members names too few");
     for (uint32_t i = c->count; i-- > 0;)
         if (!c->peers[i].counted)

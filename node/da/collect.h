@@ -1,7 +1,8 @@
 /* Offers a batch to the members in da.members, and collects their signatures.
  *
- * 1. A round asks all who have not signed at once, each on a thread of its own.  It takes at most
- *    two seconds and two timeouts, whatever they do; chunks that are left go in the next round.
+ * 1. A round asks all who have not signed at once, each on a thread of its own.  A member gets two
+ *    seconds for chunks, and the rest in the next round.  One that holds up a complete quorum is
+ *    asked only when it is needed for the next ten minutes, and loads those batches by itself.
  * 2. An address in da.members stands for nobody: a signature counts for the member who made it. */
 #pragma once
 

@@ -153,6 +153,10 @@ static bool follow_state(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 static bool follow_final(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 {
     enum td_error err = TD_OK;
+    if (m->snapshot.making) {
+        err = node_da_snapshot_step(&m->snapshot, &m->final);
+        return err == TD_OK || refuse(why, "its snapshot: %s", td_error_text(err));
+    }
     if (m->final.batches < m->status.finalized)
         err = node_da_replica_follow(&m->final, &m->l1, m->status.finalized);
     if (err == TD_E_EXISTS)
@@ -172,8 +176,8 @@ bool node_da_member_follow(struct node_da_member *m)
     if (!good && strcmp(why, m->trouble) != 0)
         warn(m, NODE_T_DA_BEHIND, "this member cannot follow L1", why);
     memcpy(m->trouble, why, sizeof why);
-    return good &&
-           (m->state.batches < m->status.committed || m->final.batches < m->status.finalized);
+    return good && (m->snapshot.making || m->state.batches < m->status.committed ||
+                    m->final.batches < m->status.finalized);
 }
 
 /* ---- offers */

@@ -109,6 +109,8 @@ static json_t *get_snapshot(struct call *c)
     const enum td_error err = node_da_snapshot_update(&c->m->snapshot, &c->m->final);
     if (err != TD_OK)
         return err == TD_E_NOTFOUND ? json_null() : fail(c, REFUSED, td_error_text(err));
+    if (s->making)
+        return json_pack("{s:b}", "making", true);
     return json_pack("{s:I,s:I}", "batches", (json_int_t)s->batches, "parts",
                      (json_int_t)s->part_count);
 }

@@ -7,6 +7,7 @@
 #include "node/state/page.h"
 
 #define KEEP_NS (UINT64_C(3600) * 1000000000)
+#define STEP_PARTS 8u /* offers are answered between two steps */
 
 static enum td_error put_part(struct node_da_snapshot *s, struct store_chain_reader *reader,
                               struct node_leaf *leaves, uint8_t *bytes, uint32_t left)
@@ -35,11 +36,24 @@ static enum td_error put_parts(struct node_da_snapshot *s, const struct node_da_
                                                       &final->genesis->genesis_hash, &error);
     if (err == TD_OK)
         err = node_era_tip_of(&tip, final->genesis, reader, &error);
-    for (uint64_t at = 0; err == TD_OK && at < tip.cursor.leaf_count; at += EXEC_CHUNK_LEAVES)
-        err = put_part(s, reader, leaves, bytes, tip.cursor.leaf_count - (uint32_t)at);
+    for (uint32_t i = 0; err == TD_OK && i < STEP_PARTS && s->making; i++) {
+        const uint32_t left = tip.cursor.leaf_count - s->part_count * EXEC_CHUNK_LEAVES;
+        err = put_part(s, reader, leaves, bytes, left);
+        s->making = left > EXEC_CHUNK_LEAVES;
+    }
     store_chain_reader_close(reader);
     free(bytes);
     free(leaves);
+    return err;
+}
+
+enum td_error node_da_snapshot_step(struct node_da_snapshot *s, const struct node_da_replica *final)
+{
+    const struct td_clock clock = td_clock_system();
+    const enum td_error err = put_parts(s, final);
+    s->made_ns = td_clock_mono_ns(&clock);
+    if (err != TD_OK)
+        node_da_snapshot_close(s);
     return err;
 }
 
@@ -56,14 +70,12 @@ enum td_error node_da_snapshot_update(struct node_da_snapshot *s,
         return s->file != NULL ? TD_OK : TD_E_NOTFOUND;
     node_da_snapshot_close(s);
     (void)snprintf(path, sizeof path, "%.4000s/snapshot", final->store);
-    enum td_error err = node_snapshot_file_open(&s->file, path, NODE_SNAPSHOT_MAKE);
-    if (err == TD_OK)
-        err = put_parts(s, final);
-    s->batches = final->batches;
-    s->made_ns = td_clock_mono_ns(&clock);
+    const enum td_error err = node_snapshot_file_open(&s->file, path, NODE_SNAPSHOT_MAKE);
     if (err != TD_OK)
-        node_da_snapshot_close(s);
-    return err;
+        return err;
+    s->batches = final->batches;
+    s->making = true;
+    return node_da_snapshot_step(s, final);
 }
 
 void node_da_snapshot_close(struct node_da_snapshot *s)

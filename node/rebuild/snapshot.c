@@ -12,8 +12,8 @@
 #include "node/state/build.h"
 #include "settlement/client/any_method.h"
 
-/* The member may have to make the snapshot first. */
-#define TIMEOUT_MS 600000u
+#define TIMEOUT_MS 60000u
+#define MAKING_S 3600u /* that a member may take to make its snapshot */
 #define PATH_BYTES 4096u
 #define BYTES_MAX (L1_ANSWER_BYTES_MAX / 2u)
 
@@ -103,12 +103,19 @@ enum td_error rebuild_snapshot_state(struct rebuild *r)
 /* 0 if the member has no snapshot. */
 static uint64_t ask_batches(struct l1_rpc *rpc)
 {
-    json_t *answer;
-    if (l1_rpc_any(rpc, "tandem_getSnapshot", "[]", &answer) != TD_OK)
-        return 0;
-    const json_int_t batches =
-        json_integer_value(json_object_get(json_object_get(answer, "result"), "batches"));
-    json_decref(answer);
+    json_int_t batches = 0;
+    for (uint32_t waited_s = 0; waited_s < MAKING_S; waited_s++) {
+        json_t *answer;
+        if (l1_rpc_any(rpc, "tandem_getSnapshot", "[]", &answer) != TD_OK)
+            return 0;
+        const json_t *result = json_object_get(answer, "result");
+        const bool making = json_is_true(json_object_get(result, "making"));
+        batches = json_integer_value(json_object_get(result, "batches"));
+        json_decref(answer);
+        if (!making)
+            break;
+        (void)sleep(1);
+    }
     return batches > 0 ? (uint64_t)batches : 0;
 }
 

@@ -41,6 +41,9 @@ library TdxQuote {
     uint16 private constant QE_PRODUCT = 2;
     bytes8 private constant QE_ATTRIBUTES = 0x1100000000000000;
     bytes8 private constant QE_ATTRIBUTES_MASK = 0xfbffffffffffffff;
+    /// The host chooses a virtual machine's attributes, and they are not measured. Only bits 27, 28, 30, 31 and 63
+    /// may be set. Among the others are those for debugging, and 29, with which the host can migrate the key away.
+    bytes8 private constant TD_ATTRIBUTES_ALLOWED = 0x000000d800000080;
 
     /// Too short, or not a version 4 quote of TDX with a report of the quoting enclave.
     error BadQuote();
@@ -50,7 +53,7 @@ library TdxQuote {
     /// The quoting enclave's report is about another attestation key.
     error AttestationKeyUnbound();
     error BadQuoteSignature();
-    /// The host can read or change this virtual machine, or its TDX module is not Intel's production module.
+    /// The host can debug or migrate this virtual machine, or its TDX module is not Intel's production module.
     error DebugQuote();
 
     /// @notice Reverts unless the platform with the key (x, y) vouches for the quote, and debugging is off.
@@ -70,10 +73,11 @@ library TdxQuote {
         if (!_signed(quote[:SIGNED_BYTES], quote[SIGNATURE:], bytes32(quote[KEY:]), bytes32(quote[KEY + 32:]))) {
             revert BadQuoteSignature();
         }
-        // The module's signer (48 bytes) and attributes (8), then the virtual machine's eight debug bits.
-        if (bytes32(quote[SEAM_SIGNER:]) != 0 || bytes25(quote[SEAM_SIGNER + 32:TD_ATTRIBUTES + 1]) != 0) {
-            revert DebugQuote();
-        }
+        // The module's signer (48 bytes) and attributes (8), then the virtual machine's attributes.
+        if (
+            bytes32(quote[SEAM_SIGNER:]) != 0 || bytes24(quote[SEAM_SIGNER + 32:]) != 0
+                || bytes8(quote[TD_ATTRIBUTES:]) & ~TD_ATTRIBUTES_ALLOWED != 0
+        ) revert DebugQuote();
     }
 
     /// @notice keccak(MRTD, RTMR0 to RTMR3): firmware, configuration, kernel and what it loaded.

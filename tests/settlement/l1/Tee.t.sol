@@ -71,6 +71,7 @@ contract TeeTest is System {
         quote = new bytes(1222);
         _put(quote, 0, hex"040002008100000000000000939a7233f79c4ca9940a0db3957f0607");
         _put(quote, 48, abi.encodePacked(TCB_SVN));
+        _put(quote, 171, hex"50");
         _put(quote, 568, abi.encode(keccak256(abi.encode(_key, _factor, keccak256("block")))));
         _put(quote, 700, abi.encodePacked(x, y, hex"0600"));
         _put(quote, QE + 48, hex"15");
@@ -127,6 +128,7 @@ contract TeeTest is System {
 
     function test_debug_quotes() external {
         _refusedField(TdxQuote.DebugQuote.selector, 168, hex"01");
+        _refusedField(TdxQuote.DebugQuote.selector, 171, hex"20");
         _refusedField(TdxQuote.DebugQuote.selector, 112, hex"01");
         _refusedField(TdxQuote.DebugQuote.selector, 160, hex"01");
         _refusedField(TdxQuote.UnknownQuotingEnclave.selector, QE + 48, hex"17");
