@@ -57,6 +57,9 @@ contract Council is ICouncil {
     /// The first second in which a freeze of that kind is possible again.
     uint64 public nextShortFreeze;
     uint64 public nextLongFreeze;
+    /// The TEE factor has been on for some chain. It shares a slot with `frozenUntil`, so that until then
+    /// `finalize` pays nothing for the factor.
+    bool private _teeUsed;
     uint256 public nonce;
     address[] private _members;
     /// Each version that ever had an entry, at least once.
@@ -190,7 +193,18 @@ contract Council is ICouncil {
         _setVersion(version, entry);
     }
 
+    /// @notice For the TEE factor, when it is switched on.
+    function noteTeeUse() external {
+        if (msg.sender != address(teeFactor)) revert Unauthorized();
+        _teeUsed = true;
+    }
+
     // ---- views
+
+    /// @notice All that a chain asks before it finalizes.
+    function finality(address chain) external view returns (bool isFrozen, bool teeRequired) {
+        return (frozen(), _teeUsed && teeFactor.required(chain));
+    }
 
     /// @inheritdoc ICouncil
     function frozen() public view returns (bool) {

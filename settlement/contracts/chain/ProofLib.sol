@@ -10,6 +10,10 @@ import {IChainCouncil, IChainTeeFactor} from "./IPeers.sol";
 import {MessageHub} from "./MessageHub.sol";
 import {Verifiers} from "./Verifiers.sol";
 
+interface IFinalityCouncil {
+    function finality(address chain) external view returns (bool frozen, bool teeRequired);
+}
+
 /// What finalizing needs of Chain's constants.
 struct Finality {
     MessageHub hub;
@@ -225,9 +229,10 @@ library ProofLib {
         bytes calldata attestations
     ) external {
         s.requireRunning();
-        if (f.council.frozen()) revert IChain2.CouncilFrozen();
+        (bool frozen, uint32 least) = _askCouncil(f);
+        if (frozen) revert IChain2.CouncilFrozen();
         if (attested) _checkAttestations(s, f.council.teeFactor(), batches, attestations);
-        _finalize(s, f, batches, imports, attested ? 0 : _unattestedDelay(f));
+        _finalize(s, f, batches, imports, attested ? 0 : least);
     }
 
     function _checkAttestations(
@@ -248,14 +253,21 @@ library ProofLib {
         }
     }
 
-    /// The least time from a proof to plain `finalize`.
-    function _unattestedDelay(Finality calldata f) private view returns (uint32) {
-        return f.council.teeFactor().required(address(this)) ? f.longDelay : 0;
+    /// `least` is the least time from a proof to plain `finalize`.
+    function _askCouncil(Finality calldata f) private view returns (bool frozen, uint32 least) {
+        bool required;
+        (frozen, required) = IFinalityCouncil(address(f.council)).finality(address(this));
+        if (required) least = f.longDelay;
     }
 
-    function _dueAt(State storage s, uint64 range, uint32 longDelay, uint32 least) private view returns (uint64) {
-        (uint64 usual, uint64 earliest) = (s.finalityTime(range, longDelay), s.range[range].time + least);
-        return usual > earliest ? usual : earliest;
+    /// @param mayEscape false spares reading whether the range is an escape batch
+    function _dueAt(State storage s, uint64 range, bool mayEscape, uint32 longDelay, uint32 least)
+        private
+        view
+        returns (uint64)
+    {
+        uint32 usual = mayEscape && s.credits[range].escape ? longDelay : s.rules.finalityDelay;
+        return s.range[range].time + (usual > least ? usual : least);
     }
 
     function _finalize(
@@ -275,7 +287,8 @@ library ProofLib {
             if (number >= counts.proven) revert IChain.NotProven();
             if (batch.number != number || hash != s.hashes[number]) revert IChain.HeaderMismatch();
             while (s.range[range].end <= number) ++range;
-            if (s.clock() < _dueAt(s, range, f.longDelay, least)) revert IChain.DelayNotOver();
+            // An escape batch is alone in its range, and has no data.
+            if (s.clock() < _dueAt(s, range, batch.daOn == 0, f.longDelay, least)) revert IChain.DelayNotOver();
             _checkImports(f.hub, batch.imports, imports[i]);
             if (batch.messages != NO_MESSAGES) f.hub.publish(s.chainId, number, batch.messages);
             emit IChain.Finalized(number, hash, batch.postState, batch.messages);
@@ -305,12 +318,12 @@ library ProofLib {
         if (number >= counts.proven) revert IChain.NotProven();
         if (number < counts.finalized) return 0;
         // Batches become final in order, so one behind an escape batch waits for it.
-        uint32 least = _unattestedDelay(f);
+        (, uint32 least) = _askCouncil(f);
         uint64 latest = 0;
         uint64 end = 0;
         for (uint64 index = s.rangeFirst; end <= number; ++index) {
             end = s.range[index].end;
-            uint64 time = _dueAt(s, index, f.longDelay, least);
+            uint64 time = _dueAt(s, index, true, f.longDelay, least);
             if (end > counts.finalized && time > latest) latest = time;
         }
         return s.l1Time(latest);

@@ -4,6 +4,10 @@ pragma solidity 0.8.37;
 import {ECDSA} from "@openzeppelin/contracts/utils/cryptography/ECDSA.sol";
 import {TdxQuote} from "./TdxQuote.sol";
 
+interface ITeeCouncil {
+    function noteTeeUse() external;
+}
+
 /// @title Keys that were generated inside an admitted program on an admitted TDX machine
 /// @notice One contract serves all chains of a deployment; the council creates it. A chain on which the factor is on
 /// finalizes after the usual delay only with such a key's signature of each batch.
@@ -96,6 +100,7 @@ contract TeeFactor {
     function setRequired(address chain, bool on) external {
         if (msg.sender != governor && (on || msg.sender != council)) revert Unauthorized();
         required[chain] = on;
+        if (on) ITeeCouncil(council).noteTeeUse();
         emit RequiredSet(chain, on);
     }
 
