@@ -40,6 +40,20 @@ void node_mempool_admitted(struct node_mempool *m, uint64_t first)
             r->ring[ring_index(r, i)].open = false;
 }
 
+bool node_mempool_is_reserved(const struct node_mempool *m, uint64_t stamp)
+{
+    const struct mempool_arrivals *r = &m->arrival;
+    uint32_t low = 0, high = r->count; /* those before `low` begin at or below the stamp */
+    while (low < high) {
+        const uint32_t mid = low + (high - low) / 2u;
+        if (r->ring[ring_index(r, mid)].first <= stamp)
+            low = mid + 1u;
+        else
+            high = mid;
+    }
+    return low > 0 && is_open(&r->ring[ring_index(r, low - 1u)], m->now_ns);
+}
+
 uint64_t node_mempool_barrier(const struct node_mempool *m, uint64_t now_ns)
 {
     const struct mempool_arrivals *r = &m->arrival;

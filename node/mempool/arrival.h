@@ -25,7 +25,8 @@ void node_mempool_admitted(struct node_mempool *m, uint64_t first);
 /* Whether a reservation holds later transactions back. */
 bool node_mempool_expects(const struct node_mempool *m, uint64_t now_ns);
 
-/* As node_mempool_add, with a reserved stamp; 0: the next free one. */
+/* As node_mempool_add, with a reserved stamp.  If that is 0, or its reservation has expired or is
+ * admitted, the transaction gets the next free one. */
 enum node_mempool_verdict node_mempool_add_stamped(struct node_mempool *m, const struct exec_tx *tx,
                                                    struct td_bytes raw, uint64_t stamp,
                                                    uint64_t now_ns);

@@ -261,7 +261,7 @@ static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
         node_mempool_drop(m, a->replaced);
         m->stats.replaced++;
     }
-    e->arrival = a->stamp != 0 ? a->stamp : ++m->arrivals;
+    e->arrival = node_mempool_is_reserved(m, a->stamp) ? a->stamp : ++m->arrivals;
     m->arrival.newcomer = e;
     node_mempool_note_cap(m, &e->fee_cap);
     e->since_ns = m->now_ns;

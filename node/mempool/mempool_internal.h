@@ -185,6 +185,8 @@ bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcome
 
 /* ---- arrival.c */
 
+/* Whether `stamp`, which is 0 or was reserved, belongs to a reservation that is still open. */
+bool node_mempool_is_reserved(const struct node_mempool *m, uint64_t stamp);
 /* The first stamp of the oldest open reservation; UINT64_MAX: there is none. */
 uint64_t node_mempool_barrier(const struct node_mempool *m, uint64_t now_ns);
 /* Whether a fee cap covers the base fee.  By tip, all do. */

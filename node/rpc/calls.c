@@ -223,7 +223,7 @@ static void read_call(struct node_rpc_call *c, const struct node_rpc_part *part)
 
 /* ---- a request */
 
-void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *w)
+void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w)
 {
     struct node_rpc_part *parts = w->parts;
     q->allowance = NODE_RPC_ANSWER_BYTES_MAX;
@@ -255,6 +255,12 @@ void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *
         }
         read_call(c, &parts[i]);
     }
+}
+
+void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker *w)
+{
+    if (q->scan != NODE_RPC_SCAN_OK)
+        return;
     for (uint32_t i = 0; i < q->count; i++)
         if (q->calls[i].method != NULL)
             node_rpc_call_part(&q->calls[i], q->calls[i].method->prepare, w);

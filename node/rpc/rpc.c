@@ -143,10 +143,15 @@ static void request_reply(struct node_rpc *r, struct node_rpc_request *q)
 static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
-    if (q->finishing)
+    if (q->finishing) {
         node_rpc_request_finish(q, w);
-    else
-        node_rpc_request_begin(q, w);
+        return;
+    }
+    if (!q->deferred)
+        node_rpc_request_parse(q, w);
+    q->deferred = node_rpc_stamps_forfeited(q);
+    if (!q->deferred)
+        node_rpc_request_prepare(q, w);
 }
 
 static bool waits_on(const struct node_rpc_request *q)
@@ -160,6 +165,11 @@ static bool waits_on(const struct node_rpc_request *q)
 static void request_done(struct node_rpc_job *job, struct node_rpc *r)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
+    if (q->deferred) {
+        node_rpc_stamps_release(q);
+        (void)node_rpc_pool_add(&r->pool, job, true);
+        return;
+    }
     if (!q->finishing) {
         node_rpc_request_loop(q);
         node_rpc_stamps_release(q);

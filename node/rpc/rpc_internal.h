@@ -131,6 +131,7 @@ struct node_rpc_request {
     bool gone;     /* that WebSocket closed */
     struct td_bytes body;
     uint64_t stamp; /* of its first call (stamps.h); 0: none */
+    bool deferred;  /* parsed; its prepare parts wait until the loop has released the stamps */
     bool finishing;
     bool parked;         /* it waits on the loop */
     struct event *timer; /* owned, or NULL */
@@ -205,8 +206,10 @@ void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct 
 
 /* ---- a request from its text (calls.c) */
 
-/* Scans and parses, calls the prepare parts.  Fills everything of *q but what names its sender. */
-void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* Scans and parses.  Fills everything of *q but what names its sender. */
+void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* Calls the prepare parts, on any worker. */
+void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker *w);
 void node_rpc_request_loop(struct node_rpc_request *q);
 /* Does a call still want its finish part? */
 bool node_rpc_request_unfinished(const struct node_rpc_request *q);

@@ -5,10 +5,11 @@
 
 #include "node/mempool/arrival.h"
 
+static const char METHOD[] = "eth_sendRawTransaction"; /* also the start of its synchronous form */
+
 void node_rpc_stamps_reserve(struct node_rpc_request *q)
 {
     /* A request that escapes the name is stamped later, on admission. */
-    static const char METHOD[] = "eth_sendRawTransaction";
     const struct node_rpc_backend *b = &q->rpc->backend;
     if (b->submit_stamped != NULL && q->body.len > 0 &&
         memmem(q->body.ptr, q->body.len, METHOD, sizeof METHOD - 1u) != NULL)
@@ -16,11 +17,22 @@ void node_rpc_stamps_reserve(struct node_rpc_request *q)
                                         td_clock_mono_ns(&b->clock));
 }
 
+bool node_rpc_stamps_forfeited(const struct node_rpc_request *q)
+{
+    for (uint32_t i = 0; q->stamp != 0 && i < q->count; i++) {
+        const struct node_rpc_method *m = q->calls[i].method;
+        if (m != NULL && strncmp(m->name, METHOD, sizeof METHOD - 1u) != 0)
+            return true;
+    }
+    return false;
+}
+
 void node_rpc_stamps_release(struct node_rpc_request *q)
 {
     const struct node_rpc_backend *b = &q->rpc->backend;
     if (q->stamp != 0)
         node_mempool_admitted(b->mempool(b->self), q->stamp);
+    q->stamp = 0;
 }
 
 enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,

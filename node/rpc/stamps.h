@@ -6,7 +6,9 @@
 
 /* [loop] Reserve a stamp for each call that q may have, if it sends transactions. */
 void node_rpc_stamps_reserve(struct node_rpc_request *q);
-/* [loop] Its loop parts have run. */
+/* [worker] Whether the parsed request has stamps and calls another method, which may take long. */
+bool node_rpc_stamps_forfeited(const struct node_rpc_request *q);
+/* [loop] Its loop parts have run, or it has forfeited its stamps. */
 void node_rpc_stamps_release(struct node_rpc_request *q);
 /* [loop] Hand in the call's transaction under the call's stamp. */
 enum node_mempool_verdict node_rpc_stamps_submit(struct node_rpc_call *c, const struct exec_tx *tx,

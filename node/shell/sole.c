@@ -132,8 +132,8 @@ void shell_sole_look(struct node_shell *s)
         else
             warn(s);
     }
-    if (s->view.mode != BFT_MODE_ACTIVE)
-        event_add(s->sole->timer, &(struct timeval){.tv_usec = LOOK_US});
+    /* Also while active: the core starts again when it rejoins or its remote signer reconnects. */
+    event_add(s->sole->timer, &(struct timeval){.tv_usec = LOOK_US});
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *arg)

@@ -17,7 +17,7 @@
 /* Before the core starts.  False: no memory. */
 bool shell_sole_new(struct node_shell *s);
 void shell_sole_free(struct node_shell *s);
-/* Judge now, and from then on regularly while the core is not active.  Not within a step. */
+/* Judge now, and from then on regularly.  Not within a step. */
 void shell_sole_look(struct node_shell *s);
 /* A remote signer serves this node from now on, with this guard. */
 void shell_sole_attached(struct node_shell *s, const struct bft_guard *guard);

@@ -134,6 +134,20 @@ struct node_http_request *rpc_begin(struct rpc_world *w, const char *method, con
     return q;
 }
 
+struct node_http_request *rpc_begin_text(struct rpc_world *w, const char *body)
+{
+    struct node_http_request *q = calloc(1, sizeof *q);
+    cr_assert_not_null(q);
+    cr_assert_lt(snprintf(q->body, sizeof q->body, "%s", body), (int)sizeof q->body);
+    node_rpc_request(&w->port, q, NODE_HTTP_POST, "/", td_bytes_of_text(q->body));
+    return q;
+}
+
+bool rpc_is_answered(const struct node_http_request *q)
+{
+    return q->replied;
+}
+
 const char *rpc_end(struct rpc_world *w, struct node_http_request *q)
 {
     while (!q->replied)

@@ -35,6 +35,8 @@ rpc_call(struct rpc_world *w, uint64_t conn, const char *method, const char *par
  * and frees it. */
 __attribute__((format(printf, 3, 4))) struct node_http_request *
 rpc_begin(struct rpc_world *w, const char *method, const char *params, ...);
+struct node_http_request *rpc_begin_text(struct rpc_world *w, const char *body);
+bool rpc_is_answered(const struct node_http_request *q);
 const char *rpc_end(struct rpc_world *w, struct node_http_request *q);
 /* 0x and the digits; a few of them may be in use at once. */
 const char *rpc_hex(const void *data, size_t len);

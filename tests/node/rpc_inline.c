@@ -23,7 +23,8 @@ char *rpc_inline_ask(struct rpc_inline *x, struct td_bytes body, uint64_t conn, 
     static const struct node_rpc_port port;
     struct node_rpc_request q = {.rpc = x->rpc, .port = &port, .conn = conn, .body = body};
     struct node_text out;
-    node_rpc_request_begin(&q, &x->worker);
+    node_rpc_request_parse(&q, &x->worker);
+    node_rpc_request_prepare(&q, &x->worker);
     node_rpc_request_loop(&q);
     if (node_rpc_request_unfinished(&q))
         node_rpc_request_finish(&q, &x->worker);

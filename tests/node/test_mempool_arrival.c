@@ -230,6 +230,21 @@ Test(arrival, a_reservation_holds_others_back_for_a_bounded_time)
     cr_expect_str_eq(block(), "1 2");
 }
 
+Test(arrival, a_stamp_is_void_once_its_reservation_has_expired)
+{
+    const uint64_t old = node_mempool_reserve(pool, 2, now);
+    now += MS;
+    const uint64_t young = node_mempool_reserve(pool, 2, now);
+    ADD(1);
+    now += NODE_MEMPOOL_RESERVATION_NS - MS;
+    ADD(2, .stamp = old);
+    ADD(3, .stamp = young + 1u);
+    node_mempool_admitted(pool, young);
+    node_mempool_admitted(pool, node_mempool_reserve(pool, 1, now)); /* forgets both */
+    ADD(4, .stamp = old + 1u);
+    cr_expect_str_eq(block(), "3 1 2 4");
+}
+
 Test(arrival, a_gas_budget_ends_the_block_but_admits_any_first_transaction)
 {
     ADD(1, .gas = LARGE_GAS);

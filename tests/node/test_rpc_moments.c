@@ -324,6 +324,33 @@ Test(rpc_arrival, a_transaction_has_its_stamp_before_a_worker_sees_it)
     cr_expect(!node_mempool_expects(w.pool, w.clock.mono_ns), "a refused one holds nobody back");
 }
 
+Test(rpc_arrival, a_request_that_only_mentions_the_method_holds_nobody_back_while_it_runs)
+{
+    struct node_http_request *q = rpc_begin(&w, "eth_call", "{\"eth_sendRawTransaction\":0}");
+    while (node_mempool_expects(w.pool, w.clock.mono_ns))
+        cr_assert_eq(event_base_loop(w.base, EVLOOP_ONCE), 0);
+    cr_expect(!rpc_is_answered(q));
+    expect_part(rpc_end(&w, q), "\"result\":\"0x\"");
+}
+
+Test(rpc_arrival, a_transaction_among_other_calls_is_stamped_when_it_is_admitted)
+{
+    struct td_hash hash;
+    struct node_mempool_tx tx;
+    char body[1000];
+    (void)snprintf(body, sizeof body,
+                   "[{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"eth_sendRawTransaction\","
+                   "\"params\":[%s]},"
+                   "{\"jsonrpc\":\"2.0\",\"id\":2,\"method\":\"eth_call\",\"params\":[{}]}]",
+                   next_transfer(&hash));
+    struct node_http_request *q = rpc_begin_text(&w, body);
+    const uint64_t later = node_mempool_reserve(w.pool, 1, w.clock.mono_ns);
+    node_mempool_admitted(w.pool, later);
+    expect_part(rpc_end(&w, q), "\"id\":2,\"result\":\"0x\"");
+    cr_assert(node_mempool_find(w.pool, &hash, &tx));
+    cr_expect_gt(tx.arrival, later);
+}
+
 Test(rpc_arrival, no_tip_is_suggested)
 {
     expect(rpc_call(&w, 0, "eth_maxPriorityFeePerGas", " "), "\"0x0\"");

@@ -260,6 +260,42 @@ Test(shell_l1, the_next_epochs_validators_come_from_l1, .fini = tear_down)
     SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > head + 10);
 }
 
+static struct bft_view view_of(uint32_t i)
+{
+    struct node_shell_status s;
+    node_shell_status(bed.node[i].shell, &s);
+    return s.view;
+}
+
+/* From the next L1 block on, the registry has only this member of the genesis set. */
+static void leave_only(uint16_t signer)
+{
+    struct bft_set one = bed.genesis->set;
+    one.v[0] = one.v[signer];
+    one.count = 1;
+    members_len = bft_set_encode(members, sizeof members, &one);
+    td_keccak256(&members_hash, members, members_len);
+    for (uint32_t i = 0; i < SHELL_BED_NODES; i++)
+        views[i].head++;
+}
+
+/* [P-10.9] Its first start, as one of two, needed no start check. */
+Test(shell_l1, a_validator_that_rejoins_as_the_only_one_signs, .fini = tear_down)
+{
+    begin(2, 2);
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, 1);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) >= 10);
+    const uint16_t first = view_of(0).signer;
+    leave_only(view_of(1).signer);
+    SHELL_BED_UNTIL(&bed, 120, view_of(0).mode == BFT_MODE_FOLLOWER);
+    leave_only(first);
+    SHELL_BED_UNTIL(&bed, 120, view_of(0).mode != BFT_MODE_FOLLOWER);
+    const uint64_t head = shell_bed_head(&bed, 0);
+    SHELL_BED_UNTIL(&bed, 20, view_of(0).mode == BFT_MODE_ACTIVE);
+    SHELL_BED_UNTIL(&bed, 60, shell_bed_head(&bed, 0) > head + 10);
+}
+
 static bool is_pooled(uint32_t i, const struct td_hash *hash)
 {
     struct node_mempool_tx tx;
