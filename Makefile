@@ -151,7 +151,7 @@ chains-walk: programs ## two chains, a validium and a TEE, with four real proofs
 
 chains: programs ## transfers between two chains, with a relayer that is killed again and again; no proofs
 	@tools/npm.sh chains . && tools/npm.sh chains tests/e2e
-	@python3 tests/testnet/chains.py $(BUILD)/tandem
+	@python3 tests/testnet/chains.py $(ARGS) $(BUILD)/tandem
 
 bridge: programs ## `tandem bridge` and `tandem force` under L1 reorgs and interruptions, and viem's deposit; no proofs
 	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e

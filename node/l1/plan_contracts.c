@@ -7,6 +7,7 @@
 #define WORD ((uint64_t)L1_ABI_WORD)
 /* settlement/contracts/Program.sol: of the verifying key. */
 #define PAGE_BYTES 24575u
+#define FACTORY_CONSTRUCTOR_BYTES 900u /* about, for its price */
 #define TOKEN_HOLDERS 10u
 
 /* ---- the chain */
@@ -125,7 +126,7 @@ void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code)
     const uint32_t delays[] = {d->finality, d->forced,    d->stall,  d->unbond,
                                d->refill,   d->older_set, d->absence};
     plan_begin_contract(m, "ChainFactory", "ChainFactory");
-    const uint32_t code_bytes = (uint32_t)m->w.len;
+    const uint32_t code_bytes = (uint32_t)m->w.len - FACTORY_CONSTRUCTOR_BYTES;
     l1_abi_address(&m->w, &at->chain_code);
     l1_abi_address(&m->w, registry_code);
     l1_abi_address(&m->w, &at->timelock);

@@ -2,7 +2,8 @@
 """Transfers between two chains and `tandem relay`, with real nodes and contracts. NO PROOFS: the network's own anvil
 gets a verifier that accepts everything.
 
-Usage: chains.py TANDEM"""
+Usage: chains.py [--quick] TANDEM
+--quick makes one transfer, and kills no relayer."""
 import json
 import pathlib
 import random
@@ -16,8 +17,8 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 
-from rollup import (CAST, ETHER, FORGE, NO_TOKEN, ROOT, Refused, address_of, answers, ask, cast, encode,  # noqa: E402
-                    holds, read, selector)
+from rollup import (CAST, ETHER, FORGE, NO_TOKEN, ROOT, SETTLE, Refused, address_of, answers, ask, cast,  # noqa: E402
+                    encode, holds, read, selector)
 from two_chains import DELIVERED, FINALITY_S, RELAYER, RETURNED, compiled, two_chains  # noqa: E402
 from waiting import free_base, until  # noqa: E402
 
@@ -25,6 +26,7 @@ sys.path.insert(0, str(ROOT / "tests/lint"))
 from counted import run_counted  # noqa: E402
 
 TANDEM = str(pathlib.Path(sys.argv.pop()).resolve())
+QUICK = "--quick" in sys.argv
 FRIEND = "0x" + "f1" * 20
 EPOCH = 64
 
@@ -54,6 +56,9 @@ class Transfers(unittest.TestCase):
         self.relayer, self.ops = None, f"127.0.0.1:{self.a.base + 7}"
         self.account = cast("wallet", "address", (self.a.dir / "l1/relayer").read_text())
         self.random = random.Random(1)
+        for chain in (self.a, self.b):  # a blob takes anvil and the sender many seconds
+            chain.stop("services", SETTLE)
+            chain.start("settle", "--home", chain.home(0), "--l1.data", "calldata")
         for chain in (self.a, self.b):
             chain.await_contracts()
         self.a.mock_verifier()
@@ -109,7 +114,23 @@ class Transfers(unittest.TestCase):
         self.finalize(a, b)
         self.despite_kills("announcements", lambda: a.reaches_other() and b.reaches_other())
 
-    def test_transfers_arrive_once_although_the_relayer_is_killed(self):
+    def arrives(self):
+        a, b = self.a, self.b
+        relayer = self.relay("--l1.confirmations", "latest")
+        a.await_l1("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
+        self.finalize(b)
+        a.await_l1("the announcement", a.reaches_other)
+        sent = self.transfer("1ether", "--to", FRIEND)
+        self.finalize(a)
+        a.await_l1("the delivery", lambda: b.outcome(sent) == DELIVERED)
+        self.assertEqual(b.owns(NO_TOKEN, FRIEND), ETHER)
+        self.assertEqual(read(a.l1, a.bridge, "relayed(uint64,uint64,address)", a.chain_id, b.chain_id, 0), [ETHER])
+        self.assertIsNone(relayer.process.poll(), relayer.report())
+
+    def test_transfers(self):
+        (self.arrives if QUICK else self.arrive_once_although_the_relayer_is_killed)()
+
+    def arrive_once_although_the_relayer_is_killed(self):
         a, b, user = self.a, self.b, self.a.accounts[1]
         self.connect()
         self.assertGreater(b.owns(NO_TOKEN, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
