@@ -114,7 +114,7 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 	@tools/contracts.sh $(BUILD) $(UPDATE)
 
 .PHONY: invariants
-invariants: ## the contracts' seven invariants, 10,000 runs each (about 15 core-minutes)
+invariants: ## the contracts' seven invariants, 10,000 runs each (about 20 core-minutes)
 	@tools/npm.sh invariants .
 	@python3 tests/settlement/invariants.py node_modules
 
