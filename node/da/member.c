@@ -13,6 +13,7 @@
 #include "base/host/clock.h"
 #include "node/codes.h"
 #include "node/da/store.h"
+#include "node/l1/eras.h"
 #include "settlement/client/revert.h"
 
 /* A batch, and a certificate of the most validators. */
@@ -45,6 +46,18 @@ static void warn(const struct node_da_member *m, uint16_t code, const char *mess
 
 /* ---- beginning and end */
 
+/* A process that was killed between a commit's write and its sync has left it in the page cache. */
+static bool sync_log(const char *database)
+{
+    char path[NODE_PATH_BYTES + sizeof "-wal"];
+    (void)snprintf(path, sizeof path, "%s-wal", database);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return errno == ENOENT;
+    const bool synced = fsync(fd) == 0;
+    return close(fd) == 0 && synced;
+}
+
 static enum td_error open_replica(struct node_da_member *m, struct node_da_replica *r,
                                   const char *name, char why[NODE_DA_WHY_BYTES])
 {
@@ -53,6 +66,10 @@ static enum td_error open_replica(struct node_da_member *m, struct node_da_repli
                                   .store = m->config.folder,
                                   .archive = m->archive};
     (void)snprintf(r->database, sizeof r->database, "%.4000s/%s", m->config.folder, name);
+    if (!sync_log(r->database)) {
+        (void)refuse(why, "%.300s: %s", r->database, strerror(errno));
+        return TD_E_IO;
+    }
     const enum td_error err = node_da_replica_open(r);
     if (err != TD_OK)
         (void)refuse(why, "%.300s\nRemove %s, which is then made anew from the chunks", r->why,
@@ -127,12 +144,18 @@ static bool look_at_l1(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
     return true;
 }
 
-/* Go back to the final state.  If that is no further back, a reorg has taken finality back. */
+/* Go back to the final state.  To the genesis if a reorg has taken that one away too. */
 static enum td_error rewind_state(struct node_da_member *m, uint64_t most)
 {
     char text[80];
-    const bool usable = m->final.batches <= most && m->final.batches <= m->status.finalized &&
-                        !td_hash_eq(&m->final.hash, &m->state.hash);
+    struct td_hash held = {{0}};
+    if (m->final.batches > 0 && m->final.batches <= most &&
+        node_l1_read_batch_hash(&m->l1, &m->config.genesis->contract, m->final.batches - 1u,
+                                &held) != TD_OK) {
+        (void)snprintf(m->state.why, sizeof m->state.why, "L1: %.300s", l1_rpc_why(m->l1.rpc));
+        return TD_E_BUSY;
+    }
+    const bool usable = td_hash_eq(&held, &m->final.hash);
     (void)snprintf(text, sizeof text, "from %" PRIu64 " batches to %" PRIu64, m->state.batches,
                    usable ? m->final.batches : 0);
     warn(m, NODE_T_DA_REWOUND, "the member's state is rewound", text);

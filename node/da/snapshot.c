@@ -7,6 +7,7 @@
 #include "node/state/page.h"
 
 #define KEEP_NS (UINT64_C(3600) * 1000000000)
+#define RETRY_NS (UINT64_C(60) * 1000000000)
 #define STEP_PARTS 8u /* offers are answered between two steps */
 
 static enum td_error put_part(struct node_da_snapshot *s, struct store_chain_reader *reader,
@@ -23,6 +24,16 @@ static enum td_error put_part(struct node_da_snapshot *s, struct store_chain_rea
     return node_snapshot_file_put(s->file, s->part_count++, td_bytes_of(bytes, len));
 }
 
+/* A large batch is applied in parts, and the process may have been restarted between two. */
+static bool is_at_batch_end(struct store_chain_reader *reader)
+{
+    _Alignas(8) uint8_t room[512];
+    struct td_arena arena;
+    struct td_bytes position;
+    td_arena_init(&arena, room, sizeof room);
+    return store_chain_item(reader, NODE_ITEM_REBUILD, &arena, &position) == TD_E_NOTFOUND;
+}
+
 static enum td_error put_parts(struct node_da_snapshot *s, const struct node_da_replica *final)
 {
     struct node_leaf *leaves = malloc(EXEC_CHUNK_LEAVES * sizeof *leaves);
@@ -35,7 +46,8 @@ static enum td_error put_parts(struct node_da_snapshot *s, const struct node_da_
                             : store_chain_reader_open(&reader, final->database,
                                                       &final->genesis->genesis_hash, &error);
     if (err == TD_OK)
-        err = node_era_tip_of(&tip, final->genesis, reader, &error);
+        err = is_at_batch_end(reader) ? node_era_tip_of(&tip, final->genesis, reader, &error)
+                                      : TD_E_NOTFOUND;
     for (uint32_t i = 0; err == TD_OK && i < STEP_PARTS && s->making; i++) {
         const uint32_t left = tip.cursor.leaf_count - s->part_count * EXEC_CHUNK_LEAVES;
         err = put_part(s, reader, leaves, bytes, left);
@@ -51,9 +63,9 @@ enum td_error node_da_snapshot_step(struct node_da_snapshot *s, const struct nod
 {
     const struct td_clock clock = td_clock_system();
     const enum td_error err = put_parts(s, final);
-    s->made_ns = td_clock_mono_ns(&clock);
     if (err != TD_OK)
         node_da_snapshot_close(s);
+    s->made_ns = td_clock_mono_ns(&clock);
     return err;
 }
 
@@ -65,6 +77,8 @@ enum td_error node_da_snapshot_update(struct node_da_snapshot *s,
     if (s->file != NULL &&
         (s->batches == final->batches || td_clock_mono_ns(&clock) - s->made_ns < KEEP_NS))
         return TD_OK;
+    if (s->file == NULL && s->made_ns != 0 && td_clock_mono_ns(&clock) - s->made_ns < RETRY_NS)
+        return TD_E_NOTFOUND;
     /* Between two steps of following L1 the state may be in the middle of a batch. */
     if (final->batches == 0 || final->l1.self != NULL)
         return s->file != NULL ? TD_OK : TD_E_NOTFOUND;

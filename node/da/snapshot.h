@@ -14,7 +14,7 @@ struct node_da_snapshot {
     uint64_t batches;                /* it is the state after so many */
     uint32_t part_count;             /* so far */
     bool making;                     /* more parts are to come: `final` must not change meanwhile */
-    uint64_t made_ns;
+    uint64_t made_ns; /* or when making it failed: it is not tried again for a minute */
 };
 
 /* Begin one of `final` in the store's folder, unless the present one will do.  TD_E_NOTFOUND: no

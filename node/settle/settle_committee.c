@@ -7,7 +7,8 @@
 
 #include "node/settle/settle_internal.h"
 
-static void send_attested(struct settle *s, struct settle_offer *o,
+/* False: L1 would revert it. */
+static bool send_attested(struct settle *s, struct settle_offer *o,
                           const struct bft_batch_cert *cert, const struct node_l1_data_cert *data,
                           uint32_t needed)
 {
@@ -16,12 +17,13 @@ static void send_attested(struct settle *s, struct settle_offer *o,
     o->call.gas_limit = NODE_L1_COMMIT_RESERVE_GAS;
     o->call.gas_is_reserve = true;
     if (!settle_goes_through(s, o, ""))
-        return;
+        return !o->reverts;
     settle_put(s, o);
     if (s->validium.fallback[0] != '\0')
         TD_LOG(s->config.log, TD_LOG_INFO, "settle", "the committee signs again",
                TD_LOG_U64("batch", o->batch.closed.number));
     s->validium.fallback[0] = '\0';
+    return true;
 }
 
 /* True: the batch is to be published. */
@@ -74,6 +76,8 @@ bool settle_must_publish(struct settle *s, struct settle_offer *o,
     const uint32_t needed = node_l1_committee_quorum(&committee);
     if (tally->signed_count < needed)
         return give_up(s, o, tally, needed);
-    send_attested(s, o, cert, &tally->cert, needed);
-    return false;
+    if (send_attested(s, o, cert, &tally->cert, needed))
+        return false;
+    struct node_da_tally refused = {.why = "L1 refuses the commit with those of the committee"};
+    return give_up(s, o, &refused, needed);
 }

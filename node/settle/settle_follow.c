@@ -37,7 +37,8 @@ static enum settle_whose whose(const struct settle *s, const struct node_l1_at *
     }
     if (node_archive_batch(s->config.archive, number, b) != TD_OK ||
         node_l1_read(at, &s->config.genesis->contract, "batchHash(uint64)", &number, there.b, 1) !=
-            TD_OK)
+            TD_OK ||
+        td_hash_is_zero(&there)) /* an endpoint that lags, or a reorg */
         return SETTLE_UNKNOWN;
     return td_hash_eq(&there, &b->hash) ? SETTLE_OURS : SETTLE_FOREIGN;
 }
