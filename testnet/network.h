@@ -18,6 +18,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "node/genesis/profile.h"
 #include "node/home/options.h"
 #include "testnet/l1_profile.h"
 
@@ -41,7 +42,13 @@ enum testnet_service {
     TESTNET_HUNG,    /* a prover that was made to hang */
     TESTNET_SETTLE,  /* node 0's; node i's is i further */
 };
-#define TESTNET_SERVICES_MAX (TESTNET_SETTLE + TESTNET_NODES_MAX)
+/* A validium's committee (testnet/committee.h). */
+#define TESTNET_MEMBER (TESTNET_SETTLE + TESTNET_NODES_MAX)
+#define TESTNET_MEMBERS 4u
+/* With two chains (testnet/chains.h). */
+#define TESTNET_SECOND (TESTNET_MEMBER + TESTNET_MEMBERS)
+#define TESTNET_RELAYER (TESTNET_SECOND + 1u)
+#define TESTNET_SERVICES_MAX (TESTNET_RELAYER + 1u)
 
 struct testnet_process {
     pid_t pid;      /* 0: none */
@@ -54,17 +61,22 @@ struct testnet {
     uint32_t spares; /* between the two: with keys and an account on L1, not in the genesis */
     uint32_t base_port;
     uint64_t interval_ms;
-    uint64_t gas_limit;      /* of a new network's blocks; 0: as genesis has it */
-    uint64_t epoch_length;   /* likewise, in blocks */
-    uint32_t batch_blocks;   /* likewise, at most */
-    uint32_t lag_blocks;     /* l1.max_lag_blocks of this start; 0: the default */
-    uint64_t mem_limit;      /* prover.mem_limit, likewise */
-    bool upgrades;           /* its genesis is of version 1: set by testnet_configure */
-    struct td_addr contract; /* likewise, of its genesis; with */
-    struct td_wei backing;   /* the sum of its balances */
+    uint64_t gas_limit;          /* of a new network's blocks; 0: as genesis has it */
+    uint64_t epoch_length;       /* likewise, in blocks */
+    uint32_t batch_blocks;       /* likewise, at most */
+    enum node_profile profile;   /* likewise */
+    enum node_ordering ordering; /* likewise */
+    uint32_t lag_blocks;         /* l1.max_lag_blocks of this start; 0: the default */
+    uint64_t mem_limit;          /* prover.mem_limit, likewise */
+    bool upgrades;               /* its genesis is of version 1: set by testnet_configure */
+    struct td_addr contract;     /* likewise, of its genesis; with */
+    struct td_wei backing;       /* the sum of its balances */
     uint64_t chain_id;
     struct td_addr deployer; /* zero in a folder of release 0.1 */
     bool faults; /* nodes talk through testnet/links.h and take faults from DIR/nK/fault */
+    bool validium;
+    bool two_chains;
+    struct td_addr first_deployer; /* if this is the second chain of a network; else zero */
     enum testnet_profile_id l1_profile;
     /* What its L1 is: a development node, an address, or "" when it was made without one.  The
      * next six are of this start, and not written down. */

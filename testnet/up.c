@@ -25,7 +25,9 @@
 #include "node/home/ports.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
+#include "testnet/chains.h"
 #include "testnet/commands.h"
+#include "testnet/committee.h"
 #include "testnet/fault.h"
 #include "testnet/links.h"
 #include "testnet/live.h"
@@ -57,7 +59,8 @@ struct up {
     struct testnet net;
     FILE *out, *err;
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
-        *memory, *profile;
+        *data, *memory, *profile, *chain_profile, *ordering;
+    struct testnet_chain_options chains;
     bool detach, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
@@ -81,7 +84,12 @@ static int wanted(struct up *u)
 {
     uint32_t interval;
     struct testnet *t = &u->net;
-    if (!option(&t->validators, u->nodes, NODES_DEFAULT, 1, TESTNET_NODES_MAX) ||
+    if (u->chain_profile != NULL && !node_profile_parse(&t->profile, u->chain_profile))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--profile: single or none");
+    if (u->ordering != NULL && !node_ordering_parse(&t->ordering, u->ordering))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--ordering: tip or arrival");
+    const bool single = t->profile == NODE_PROFILE_SINGLE;
+    if (!option(&t->validators, u->nodes, single ? 1u : NODES_DEFAULT, 1, TESTNET_NODES_MAX) ||
         !option(&t->followers, u->followers, 0, 0, TESTNET_NODES_MAX - t->validators) ||
         !option(&t->spares, u->spares, 0, 0, TESTNET_NODES_MAX - t->validators - t->followers))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
@@ -91,7 +99,10 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
                              TESTNET_BASE_PORT_MAX);
-    if (!option(&interval, u->interval, 1000, 0, INTERVAL_MS_MAX))
+    if (single && u->interval != NULL)
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
+                             "--profile single has no --block-interval");
+    if (!option(&interval, u->interval, single ? 0 : 1000, 0, INTERVAL_MS_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--block-interval: 0 to %u milliseconds", INTERVAL_MS_MAX);
     t->interval_ms = interval;
@@ -156,6 +167,17 @@ static int settle(struct up *u)
                              "%s holds a network with the L1 profile %s\nStart anew: --fresh; or "
                              "in another folder: --dir",
                              old.dir, testnet_profile(old.l1_profile)->name);
+    if ((u->chain_profile != NULL && old.profile != u->net.profile) ||
+        (u->ordering != NULL && old.ordering != u->net.ordering))
+        return node_cli_fail(&u->cli, u->err, NODE_EXIT_CONFIG,
+                             "%s holds a network with another profile or ordering\nStart anew: "
+                             "--fresh; or in another folder: --dir",
+                             old.dir);
+    u->net.validium = old.validium;
+    u->net.two_chains = old.two_chains;
+    u->net.first_deployer = old.first_deployer;
+    u->net.profile = old.profile;
+    u->net.ordering = old.ordering;
     u->net.l1_profile = old.l1_profile;
     u->net.validators = old.validators;
     u->net.followers = old.followers;
@@ -194,6 +216,11 @@ static int check_ports(struct up *u)
             if (code != NODE_EXIT_OK)
                 return code;
         }
+    }
+    for (uint32_t i = 0; u->net.validium && i < TESTNET_MEMBERS; i++) {
+        const int code = check_port(u, testnet_member_port(&u->net, i), "the committee");
+        if (code != NODE_EXIT_OK)
+            return code;
     }
     return u->net.has_l1 && testnet_owns_l1(&u->net) ? check_port(u, testnet_l1_port(&u->net), "L1")
                                                      : NODE_EXIT_OK;
@@ -344,7 +371,8 @@ static int start_services(struct up *u)
     if (testnet_services_start(&u->net, !u->detach) != 0)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_IO, "cannot start what serves L1: %s",
                              strerror(errno));
-    return save(u);
+    const int code = testnet_chains_start(&u->net, &u->cli, u->err, &u->chains, !u->detach);
+    return code == NODE_EXIT_OK ? save(u) : code;
 }
 
 static bool all_above(const struct testnet_live *l, uint64_t height)
@@ -407,6 +435,10 @@ static void print_table(const struct up *u)
     testnet_l1_url(url, t);
     if (t->has_l1)
         fprintf(u->out, "  L1    %-38s chain id %" PRIu64 "\n", url, t->l1_chain_id);
+    for (uint32_t i = 0; t->has_l1 && t->validium && i < TESTNET_MEMBERS; i++)
+        fprintf(u->out,
+                "  da%-3" PRIu32 " http://127.0.0.1:%-21u member of the validium's committee\n", i,
+                (unsigned)testnet_member_port(t, i));
     if (t->has_l1 && t->l1_profile != TESTNET_PROFILE_DEV)
         fprintf(u->out, "  L1    http://127.0.0.1:%-21u as n0 sees it, with the profile %s\n",
                 (unsigned)testnet_gateway_port(t, 0), testnet_profile(t->l1_profile)->name);
@@ -420,6 +452,7 @@ static void print_table(const struct up *u)
                 t->l1[0] != '\0' ? " once L1 takes it" : "");
     if (t->has_l1)
         testnet_backing_print(u->out, t);
+    testnet_chains_print(u->out, t);
     fprintf(u->out, "Accounts (%u × 10000 ETH, development only — never fund):\n",
             TESTNET_DEV_ACCOUNTS);
     TD_ASSERT(secp != NULL);
@@ -430,9 +463,9 @@ static void print_table(const struct up *u)
     }
     td_secp_free(secp);
     fprintf(u->out,
-            "Chain id 271828   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
+            "Chain id %" PRIu64 "   Dashboard http://127.0.0.1:%u   Try: cast block-number -r "
             "http://127.0.0.1:%u\n",
-            (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
+            t->chain_id, (unsigned)testnet_ops_port(t, 0), (unsigned)testnet_http_port(t, 0));
     fflush(u->out);
 }
 
@@ -522,6 +555,10 @@ static int run(struct up *u)
         code = testnet_services_choose(&u->net, &u->cli, u->out, u->err, u->l1, u->prover,
                                        u->existing);
     if (code == NODE_EXIT_OK)
+        code = testnet_committee_choose(&u->net, &u->cli, u->err, u->data, u->existing);
+    if (code == NODE_EXIT_OK)
+        code = testnet_chains_choose(&u->net, &u->cli, u->err, &u->chains, u->existing);
+    if (code == NODE_EXIT_OK)
         code = check_ports(u);
     if (code == NODE_EXIT_OK)
         code = make_folders(u);
@@ -562,6 +599,14 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--dir", .value = &u->dir},
         {.name = "--base-port", .value = &u->base},
         {.name = "--block-interval", .value = &u->interval},
+        {.name = "--profile", .value = &u->chain_profile},
+        {.name = "--ordering", .value = &u->ordering},
+        {.name = "--chains", .value = &u->chains.count},
+        {.name = "--second-n", .value = &u->chains.nodes},
+        {.name = "--second-profile", .value = &u->chains.profile},
+        {.name = "--second-data", .value = &u->chains.data},
+        {.name = "--second-ordering", .value = &u->chains.ordering},
+        {.name = "--behind", .value = &u->chains.behind},
         {.name = "--follower", .value = &u->followers},
         {.name = "--spare", .value = &u->spares},
         {.name = "--epoch-length", .value = &u->epoch},
@@ -569,6 +614,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--l1", .value = &u->l1},
         {.name = "--l1-profile", .value = &u->profile},
         {.name = "--l1-key", .value = &u->net.l1_key},
+        {.name = "--data", .value = &u->data},
         {.name = "--prover", .value = &u->prover},
         {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
@@ -585,6 +631,11 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "Ctrl-C.  A network\nthat the folder holds already goes on where it was; one of "
             "release 0.1 is upgraded.\n\n"
             "  -n N                 validators\n"
+            "  --profile single     one sequencer, with a block every 5 ms under load\n"
+            "  --ordering HOW       tip, or arrival: first come, first served\n"
+            "  --chains 2           a second chain behind the same bridge, and a relayer; for it:\n"
+            "                       --second-n, --second-profile, --second-data, "
+            "--second-ordering\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"
@@ -600,6 +651,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "                       glamsterdam: the gas prices of EIP-8037 and EIP-7976, on "
             "Hardhat\n"
             "  --l1-key FILE        who deploys there: 64 hex digits; else a development account\n"
+            "  --data MODE          rollup, or validium with a committee of four\n"
             "  --prover HOW         cuda, cpu or off; of n0, with the time that nodes leave\n"
             "  --prover-memory GIB  its prover.mem_limit; less memory means more segments\n"
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"

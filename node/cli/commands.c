@@ -15,6 +15,7 @@
 #include "node/cli/l1.h"
 #include "node/cli/prover.h"
 #include "node/cli/rebuild.h"
+#include "node/cli/services.h"
 #include "node/cli/settle.h"
 #include "node/cli/signer.h"
 #include "node/cli/snapshot.h"
@@ -58,8 +59,10 @@ static const struct {
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
     {"validator", "COMMAND", "the validator key of a home: join, exit, evict, …",
      node_validator_run},
-    {"bridge", "COMMAND", "ether and tokens in and out: deposit, withdraw, claim, refund",
+    {"bridge", "COMMAND", "ether and tokens: deposit, withdraw, claim, refund, transfer",
      node_bridge_cli_run},
+    {"chain", "create", "a further chain behind an existing bridge", node_chain_cli_run},
+    {"relay", "URL URL…", "take transfers between chains to their destination", node_relay_cli_run},
     {"force", "TRANSACTION", "send a transaction through L1, past the validators", node_force_run},
     {"rewards", "show|claim", "what provers and validators have earned from fees",
      node_governance_cli_run},
@@ -78,6 +81,8 @@ static const struct {
     {"l1", "deploy|status|…", "a chain's contracts on L1: put them there, look at them",
      node_l1_run},
     {"settle", "", "take a node's batches to L1: commit, prove, finalize", node_settle_run},
+    {"da", "serve", "keep and sign a validium's data, as a committee member", node_da_run},
+    {"attest", "", "execute and sign batches inside a TDX virtual machine", node_attest_run},
     {"escape", "[--status]", "get waiting requests settled without any validator",
      node_escape_command},
     {"sim", "[OPTION]…", "run the consensus core through a simulated, faulty network", NULL},

@@ -15,21 +15,23 @@ static const struct {
     {"new", "genesis new",
      "usage: tandem genesis new --name NAME --chain-id N --fee-vault ADDR --l1 URL [KEY=VALUE]…\n\n"
      "Writes a draft for the validators. KEY=VALUE sets any other key, such as epochLength=600.\n\n"
-     "  --profile P       production (default), testnet, or development, which needs no flags\n"
+     "  --profile P       production (default), testnet, or development, which needs no flags;\n"
+     "                    single: production with one sequencer. Add profile=single to the others\n"
      "  --name NAME       of the chain\n"
      "  --chain-id N      its EIP-155 id\n"
+     "  --factory ADDR    for a chain behind an existing bridge: see tandem chain create\n"
      "  --fee-vault ADDR  receives the base fees\n"
      "  --l1 URL          an endpoint of L1; or, without asking it, --l1-chain-id N; or --no-l1\n"
      "  --sender FILE     key of the account that will deploy on L1, unused so far; or only its\n"
      "                    address, --deployer ADDR. Else deployer.json is made beside the file\n"
      "  --sender-password-file F  for that key; else it is asked for\n"
      "  --light           encrypt it with 4 MiB of scrypt, for tests\n" FILE_HELP,
-     node_draft_new, 2, 11, 0, 64},
+     node_draft_new, 2, 12, 0, 64},
     {"add-account", "genesis add-account",
      "usage: tandem genesis add-account [ADDRESS AMOUNT]… [--csv FILE]\n\n"
      "Gives accounts a balance: 32ether, 1.5gwei, or a number of wei.\n\n"
      "  --csv FILE        lines of ADDRESS,AMOUNT\n" FILE_HELP,
-     node_draft_add_accounts, 12, 2, 0, NODE_CLI_WORDS_MAX},
+     node_draft_add_accounts, 13, 2, 0, NODE_CLI_WORDS_MAX},
     {"add-validator", "genesis add-validator",
      "usage: tandem genesis add-validator REGISTRATION… [--stake AMOUNT]\n\n"
      "Adds validators from the signed files that `tandem init --validator` wrote for them.\n\n"
@@ -59,6 +61,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         {.name = "--no-l1", .seen = &d.no_l1},
         {.name = "--sender", .value = &d.sender},
         {.name = "--deployer", .value = &d.deployer},
+        {.name = "--factory", .value = &d.factory},
         {.name = "--light", .seen = &d.light},
         {.name = "--genesis", .value = &d.path},
         {.name = "--csv", .value = &d.csv},

@@ -111,6 +111,7 @@ static int open_all(struct starting *s, FILE *err)
     if (code != NODE_EXIT_OK)
         return code;
     s->has_genesis = true;
+    node_profile_configure(&s->cli.config, &s->genesis);
     if (node_config_boolean(&s->cli.config, NODE_OPT_FAULT_ENABLED) && !s->genesis.development)
         return node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
                              "fault.enabled: this chain is not one for development\n"
@@ -169,7 +170,8 @@ static int run(struct starting *s, FILE *err)
         node_home_archive_path(s->archive, &s->cli);
         s->run.archive = s->archive;
         s->run.archive_runs =
-            strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0;
+            strcmp(node_config_text(&s->cli.config, NODE_OPT_PROVER_MODE), "off") != 0 ||
+            node_config_text(&s->cli.config, NODE_OPT_TEE_ATTESTER)[0] != '\0';
     }
     s->run.name = node_config_text(&s->cli.config, NODE_OPT_NODE_NAME);
     s->run.log = &s->log;

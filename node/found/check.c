@@ -11,17 +11,18 @@
 #include "node/config/typed.h"
 #include "node/exit_codes.h"
 #include "node/found/registration.h"
-#include "node/l1/plan.h"
+#include "node/l1/factory.h"
 
 /* ---- findings */
 
 static void review_deployment(const struct node_genesis *g, struct node_genesis_report *r)
 {
     char text[TD_ADDR_TEXT_BYTES];
-    struct td_addr contract;
+    if (!td_addr_is_zero(&g->factory))
+        node_l1_factory_review(g, r);
     if (td_addr_is_zero(&g->deployer))
         return;
-    node_l1_created(&contract, &g->deployer, NODE_L1_CHAIN_NONCE);
+    const struct td_addr contract = node_l1_chain_address(g);
     td_addr_print(text, &contract);
     if (!td_addr_eq(&contract, &g->contract))
         node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
@@ -77,7 +78,7 @@ int node_checked_print(const struct node_checked *c, FILE *err, const char *name
 bool node_genesis_is_draft(const struct node_genesis *g)
 {
     return g->validator_count <
-           (td_addr_is_zero(&g->deployer) ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN);
+           (td_addr_is_zero(&g->deployer) ? 1u : node_genesis_validators_min(g));
 }
 
 int node_genesis_deployable(const struct node_genesis *g, FILE *err, const char *name)
@@ -177,6 +178,10 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
     }
     fprintf(out, "chain      %s, id %" PRIu64 ", protocol version %" PRIu32 "%s\n", g->name,
             g->chain_id, g->version, g->development ? ", for development" : "");
+    if (g->profile == NODE_PROFILE_SINGLE)
+        fputs("profile    single: one sequencer, whose key alone is the quorum\n", out);
+    if (g->ordering == NODE_ORDERING_ARRIVAL)
+        fputs("ordering   arrival\n", out);
     td_addr_print(text, &g->contract);
     if (td_addr_is_zero(&g->contract))
         fputs("contract   none: this chain has no L1\n", out);
@@ -185,6 +190,9 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
     td_addr_print(text, &g->deployer);
     if (!td_addr_is_zero(&g->deployer))
         fprintf(out, "deployer   %s\n", text);
+    td_addr_print(text, &g->factory);
+    if (!td_addr_is_zero(&g->factory))
+        fprintf(out, "factory    %s\n", text);
     td_addr_print(text, &g->params.fee_vault);
     fprintf(out, "fee vault  %s\n", text);
     const struct td_wei supply = supply_of(g);

@@ -21,8 +21,8 @@
  * 1. configHash = keccak of the canonical form: the keys in the order above, no white space, hex in
  *    lower case without leading zeros where it is a number, alloc sorted by address, storage by
  * slot, validators by address.  transport/host/port of validators are hints for dialling and are
- * left out of it, as are names and what is for `tandem l1 deploy`: l1.deployer, and owner and
- * registration of validators.  So two files that differ in layout only are one chain.
+ * left out of it, as are names and what is for `tandem l1 deploy`: l1.deployer, l1.factory, and
+ * owner and registration of validators.  So two files that differ in layout only are one chain.
  * 2. The genesis block's header [P-2.7]: epoch = round = height = 0, tsMs = timestampMs,
  * payloadRoot = configHash, the version, everything else zero; genesis_hash is its block hash and
  * so binds every parameter, every validator and every account.  The cursor before block 1 has
@@ -37,6 +37,7 @@
 #include "consensus/replica.h"
 #include "executor/genesis.h"
 #include "node/genesis/era.h"
+#include "node/genesis/profile.h"
 #include "node/genesis/report.h"
 #include "node/state/ledger.h"
 
@@ -73,10 +74,13 @@ struct node_genesis_account {
 struct node_genesis {
     uint32_t version; /* of the protocol at block 0: 1 or 2 */
     char name[64];
-    bool development; /* fault injection and published keys are allowed */
+    bool development;            /* fault injection and published keys are allowed */
+    enum node_profile profile;   /* a hint */
+    enum node_ordering ordering; /* a hint */
     uint64_t l1_chain_id, chain_id;
     struct td_addr contract;
     struct td_addr deployer; /* the account on L1 that creates `contract`; zero: not told */
+    struct td_addr factory;  /* in which it does so; zero: in a deployment of its own */
     uint64_t timestamp_ms;
     uint64_t block_interval_ms, delta_ms, epoch_length;
     uint32_t validators_max, txs_max, payload_bytes_max;
@@ -139,6 +143,11 @@ const struct node_genesis_account *node_genesis_account(const struct node_genesi
                                                         const struct td_addr *addr);
 const struct node_genesis_validator *node_genesis_validator(const struct node_genesis *g,
                                                             const struct td_addr *addr);
+/* The fewest validators with which this chain may start on L1. */
+static inline uint32_t node_genesis_validators_min(const struct node_genesis *g)
+{
+    return g->profile == NODE_PROFILE_SINGLE ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN;
+}
 /* Whether it has host, port and transport id. */
 bool node_genesis_dialable(const struct node_genesis_validator *v);
 

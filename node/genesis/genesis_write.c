@@ -223,6 +223,14 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
         top(&e, "name");
         string(&e, g->name);
     }
+    if (!canonical && g->profile == NODE_PROFILE_SINGLE) {
+        top(&e, "profile");
+        string(&e, "single");
+    }
+    if (!canonical && g->ordering == NODE_ORDERING_ARRIVAL) {
+        top(&e, "ordering");
+        string(&e, "arrival");
+    }
     top(&e, "l1");
     open(&e, "{");
     number(&e, "chainId", g->l1_chain_id);
@@ -230,6 +238,8 @@ void node_genesis_emit(const struct node_genesis *g, bool canonical,
     hex(&e, g->contract.b, TD_ADDR_BYTES);
     if (!canonical && !td_addr_is_zero(&g->deployer))
         checked_address(&e, "deployer", &g->deployer);
+    if (!canonical && !td_addr_is_zero(&g->factory))
+        checked_address(&e, "factory", &g->factory);
     close(&e, "}");
     top_number(&e, "chainId", g->chain_id);
     top_number(&e, "timestampMs", g->timestamp_ms);

@@ -40,6 +40,9 @@ struct node_l1_standing {
     bool upgraded; /* false: the contracts are release 0.1's, and the rest is zero */
     uint64_t era;
     bool era_closed, escape_open;
+    uint64_t committee; /* its number; 0: the chain is a rollup */
+    uint32_t committee_members, committee_quorum;
+    bool tee_required;
     uint64_t escape_time, escape_limit; /* of the open round */
     uint64_t council_frozen_until;      /* 0: no freeze is in force */
     struct td_wei backing_owed;         /* genesis ether that nobody has paid in yet */
@@ -123,4 +126,7 @@ struct node_shell_l1 {
     bool (*newest_set)(void *ctx, struct node_l1_newest *known);
     /* False: not read yet. */
     bool (*era)(void *ctx, struct node_l1_era_news *out);
+    /* The last block of the last committed batch in L1's latest block, final or not; 0 without one.
+     * Who asks has it read again.  False: not read yet.  May be NULL.  [P-10.9] */
+    bool (*committed)(void *ctx, uint64_t *last_block);
 };

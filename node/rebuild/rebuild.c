@@ -113,9 +113,9 @@ enum td_error rebuild_commit(struct rebuild *r)
 static enum td_error open_database(struct rebuild *r)
 {
     const struct node_rebuild_options *o = r->options;
-    /* A power loss may take back the newest commits: L1 still has them. */
+    /* Unless it is durable, a power loss may take back the newest commits: L1 still has them. */
     const struct store_chain_options options = {
-        .genesis = o->genesis->genesis_hash, .create = true, .normal = true};
+        .genesis = o->genesis->genesis_hash, .create = true, .normal = !o->durable};
     struct store_error error = {.text = ""};
     enum td_error err = store_chain_open(&r->writer, o->database, &options, &error);
     if (err == TD_OK)
@@ -124,7 +124,10 @@ static enum td_error open_database(struct rebuild *r)
         return rebuild_fail(r, err, "%s", error.text);
     if (node_archive_open(o->archive) != TD_OK)
         return rebuild_fail(r, TD_E_IO, "cannot make the folder %.200s", o->archive);
-    return rebuild_position_read(r);
+    if (o->snapshot == NULL)
+        return rebuild_position_read(r);
+    r->at = (struct rebuild_position){.state = o->genesis->state_commitment};
+    return TD_OK;
 }
 
 /* ---- batches */
@@ -158,6 +161,10 @@ static enum td_error next_batch(struct rebuild *r)
     err = err == TD_OK ? check_link(r, &b.batch) : rebuild_fail_source(r, err, r->at.batch);
     if (err == TD_OK && r->at.in_escape && !b.escape)
         err = rebuild_fail(r, TD_E_EXISTS, "the database has escape blocks that L1 did not take");
+    if (err == TD_OK && r->options->snapshot != NULL && (b.escape || b.batch.closed.version < 2))
+        err = rebuild_fail(r, TD_E_NOTFOUND,
+                           "batch %" PRIu64 " needs the state before it; leave --snapshot out",
+                           r->at.batch);
     if (err == TD_OK)
         err = b.escape ? rebuild_escape(r, &b) : rebuild_published(r, &b);
     node_l1_fetched_free(&b);
@@ -211,7 +218,7 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     if (options->source != NULL)
         r.source = *options->source;
     else
-        err = rebuild_l1_open(&r.source, &options->l1, options->chunks);
+        err = node_rebuild_l1_open(&r.source, &options->l1, options->chunks);
     if (err == TD_E_RANGE)
         (void)rebuild_fail(&r, err, "sources of data must be http:// or https://, at most %u nodes",
                            L1_ENDPOINTS_MAX);
@@ -221,7 +228,7 @@ enum td_error node_rebuild(const struct node_rebuild_options *options,
     store_chain_reader_close(r.reader);
     store_chain_close(r.writer);
     if (options->source == NULL)
-        rebuild_l1_close(&r.source);
+        node_rebuild_l1_close(&r.source);
     td_mem_arena_free(&r.arena);
     return err;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/rpc/rpc_internal.h"
+#include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
 
 /* ---- methods */
@@ -142,10 +143,15 @@ static void request_reply(struct node_rpc *r, struct node_rpc_request *q)
 static void request_work(struct node_rpc_job *job, struct node_rpc_worker *w)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
-    if (q->finishing)
+    if (q->finishing) {
         node_rpc_request_finish(q, w);
-    else
-        node_rpc_request_begin(q, w);
+        return;
+    }
+    if (!q->deferred)
+        node_rpc_request_parse(q, w);
+    q->deferred = node_rpc_stamps_forfeited(q);
+    if (!q->deferred)
+        node_rpc_request_prepare(q, w);
 }
 
 static bool waits_on(const struct node_rpc_request *q)
@@ -159,8 +165,15 @@ static bool waits_on(const struct node_rpc_request *q)
 static void request_done(struct node_rpc_job *job, struct node_rpc *r)
 {
     struct node_rpc_request *q = (struct node_rpc_request *)job;
-    if (!q->finishing)
+    if (q->deferred) {
+        node_rpc_stamps_release(q);
+        (void)node_rpc_pool_add(&r->pool, job, true);
+        return;
+    }
+    if (!q->finishing) {
         node_rpc_request_loop(q);
+        node_rpc_stamps_release(q);
+    }
     const bool more = q->finishing ? waits_on(q) : node_rpc_request_unfinished(q);
     q->finishing = true;
     if (more)
@@ -203,7 +216,9 @@ void node_rpc_request(void *port, struct node_http_request *http, enum node_http
         .conn = kind == NODE_HTTP_SOCKET_MESSAGE ? node_http_conn(http) : 0,
         .body = body,
         .after = r->requests};
+    node_rpc_stamps_reserve(q);
     if (!node_rpc_pool_add(&r->pool, &q->job, false)) {
+        node_rpc_stamps_release(q);
         free(q);
         refuse(http, 200, NODE_RPC_LIMIT, "busy: too many requests wait, try again");
         return;

@@ -46,6 +46,7 @@ enum node_rpc_code {
     NODE_RPC_LIMIT = -32005,
     NODE_RPC_PRUNED = 4444,    /* as geth answers; EIP-4444 */
     NODE_RPC_SYNC_TIMEOUT = 4, /* EIP-7966 */
+    NODE_RPC_SYNC_UNREADY = 5,
     /* eth_simulateV1 */
     NODE_RPC_SIM_TIMEOUT = -32016,
     NODE_RPC_SIM_NONCE_LOW = -38010,
@@ -129,6 +130,8 @@ struct node_rpc_request {
     uint64_t conn; /* of a WebSocket, otherwise 0 */
     bool gone;     /* that WebSocket closed */
     struct td_bytes body;
+    uint64_t stamp; /* of its first call (stamps.h); 0: none */
+    bool deferred;  /* parsed; its prepare parts wait until the loop has released the stamps */
     bool finishing;
     bool parked;         /* it waits on the loop */
     struct event *timer; /* owned, or NULL */
@@ -203,8 +206,10 @@ void node_rpc_call_part(struct node_rpc_call *c, node_rpc_part_fn *part, struct 
 
 /* ---- a request from its text (calls.c) */
 
-/* Scans and parses, calls the prepare parts.  Fills everything of *q but what names its sender. */
-void node_rpc_request_begin(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* Scans and parses.  Fills everything of *q but what names its sender. */
+void node_rpc_request_parse(struct node_rpc_request *q, struct node_rpc_worker *w);
+/* Calls the prepare parts, on any worker. */
+void node_rpc_request_prepare(struct node_rpc_request *q, struct node_rpc_worker *w);
 void node_rpc_request_loop(struct node_rpc_request *q);
 /* Does a call still want its finish part? */
 bool node_rpc_request_unfinished(const struct node_rpc_request *q);

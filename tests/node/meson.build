@@ -5,7 +5,7 @@ foreach unit : ['commands', 'db']
 endforeach
 
 foreach unit, parts : {'config': node_config, 'keystore': node_keys, 'mempool': node_mempool,
-  'toml': node_config}
+  'toml': node_config, 'mempool_arrival': node_mempool, 'committer': node_chain}
   test('node-' + unit,
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),
     suite: ['unit', 'node'], timeout: 30, env: test_env)
@@ -20,6 +20,10 @@ test('node-shell',
   executable('test_node_shell', 'test_shell.c', 'test_shell_batches.c', 'test_shell_l1.c', 'test_shell_versions.c',
     'test_shell_disk.c',
     'test_shell_gossip.c', 'shell_bed.c', 'genesis_of.c',
+    dependencies: [node_shell, node_wallet, criterion]),
+  suite: ['shell', 'node'], timeout: 240, env: test_env)
+test('node-sequencer',
+  executable('test_node_sequencer', 'test_shell_sequencer.c', 'shell_bed.c', 'genesis_of.c',
     dependencies: [node_shell, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
 foreach unit : ['signer', 'shell_remote']
@@ -96,6 +100,14 @@ test('node-rebuild',
   executable('test_node_rebuild', 'test_rebuild.c', 'rebuild_bed.c', 'genesis_of.c',
     dependencies: [node_rebuild, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-da',
+  executable('test_node_da', 'test_da.c', 'rebuild_bed.c', 'genesis_of.c',
+    dependencies: [node_da, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-attest',
+  executable('test_node_attest', 'test_attest.c', 'chain_bed.c', 'genesis_of.c',
+    dependencies: [node_attest, node_chain, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env + {'TD_VECTORS': vectors_dir})
 test('node-chain-record',
   executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
     dependencies: [node_chain, criterion]),
@@ -118,7 +130,7 @@ test('node-l1-endpoints',
     dependencies: [node_l1, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-l1-deployment',
-  executable('test_node_l1_deployment', 'test_l1_deployment.c', dependencies: [node_l1, criterion]),
+  executable('test_node_l1_deployment', 'test_l1_deployment.c', 'test_l1_factory.c', dependencies: [node_l1, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-l1-watch',
   executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [node_l1, dependency('threads'), criterion]),

@@ -3,29 +3,29 @@ pragma solidity 0.8.37;
 
 import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {Initializable} from "@openzeppelin/contracts/proxy/utils/Initializable.sol";
-import {Counts, Credit, End} from "./ChainState.sol";
-import {Chunks} from "./Chunks.sol";
+import {Counts, End} from "./ChainState.sol";
 import {CommitLib} from "./CommitLib.sol";
 import {EraLib} from "./EraLib.sol";
 import {Batch, Genesis, IChain, Import, Rules, Status} from "./IChain.sol";
 import {Chunk, Delays, Era, IChain2, Proof, Record, Round, Setup} from "./IChain2.sol";
+import {IChain3} from "./IChain3.sol";
 import {IChainBridge, IChainCouncil, IChainRegistry} from "./IPeers.sol";
 import {IRegistry} from "./IRegistry.sol";
 import {Inbox} from "./Inbox.sol";
 import {MessageHub} from "./MessageHub.sol";
-import {ProofLib} from "./ProofLib.sol";
+import {Finality, ProofLib} from "./ProofLib.sol";
 import {VerifierHub} from "./VerifierHub.sol";
 import {Verifiers} from "./Verifiers.sol";
 
-/// @title One rollup on L1: see IChain and IChain2
+/// @title One rollup on L1: see IChain, IChain2 and IChain3
 /// @notice Stands behind a TransparentUpgradeableProxy, whose admin is a timelock. This contract has the roles,
-/// the inbox and the views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
+/// the inbox and most views; the linked libraries CommitLib, ProofLib and EraLib have the rest.
 ///
 /// 1. finalized <= proven <= committed, and finalized never falls.
 /// 2. A proof starts at a proven batch, never anywhere else.
 /// 3. What L1 knows of a batch is its hash; whoever proves or finalizes brings the batch along.
 /// 4. An open round belongs to the last proven batch: whatever changes that batch ends the round.
-contract Chain is Initializable, Inbox {
+contract Chain is Initializable, Inbox, IChain3 {
     /// Gas per second that buys a fifth of the default native target.
     uint64 private constant DEFAULT_INBOX_RATE = 30_000;
 
@@ -60,6 +60,11 @@ contract Chain is Initializable, Inbox {
         _state.starter = starter;
     }
 
+    /// @inheritdoc IChain3
+    function setCommittee(address[] calldata members) external {
+        CommitLib.setCommittee(_state, members, msg.sender == governor);
+    }
+
     /// @notice Begin.  Nodes compare what `Started` says with their genesis file.
     function start(Genesis calldata genesis, IRegistry registry_) external {
         startWith(genesis, registry_, Setup(1, DEFAULT_INBOX_RATE));
@@ -88,6 +93,17 @@ contract Chain is Initializable, Inbox {
         external
     {
         CommitLib.commitChunks(_state, _verifiers(), batch, signers, signatures, chunks);
+    }
+
+    /// @inheritdoc IChain3
+    function commitAttested(
+        Batch calldata batch,
+        uint256 signers,
+        bytes calldata signatures,
+        uint256 members,
+        bytes calldata attestations
+    ) external {
+        CommitLib.commitAttested(_state, _verifiers(), batch, signers, signatures, members, attestations);
     }
 
     /// @inheritdoc IChain2
@@ -119,9 +135,14 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain
     function finalize(Batch[] calldata batches, Import[][] calldata imports) external {
-        _state.requireRunning();
-        if (IChainCouncil(council).frozen()) revert CouncilFrozen();
-        ProofLib.finalize(_state, messageHub, _escapeFinality, batches, imports);
+        _finalize(batches, imports, false, msg.data[:0]);
+    }
+
+    /// @inheritdoc IChain3
+    function finalizeAttested(Batch[] calldata batches, Import[][] calldata imports, bytes calldata attestations)
+        external
+    {
+        _finalize(batches, imports, true, attestations);
     }
 
     // ---- faults
@@ -212,8 +233,8 @@ contract Chain is Initializable, Inbox {
     }
 
     /// @inheritdoc IChain2
-    function publishedUntil(Record calldata record) external view returns (uint256) {
-        return Chunks.publishedUntil(_state, record);
+    function publishedUntil(Record calldata) external view returns (uint256) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -222,17 +243,18 @@ contract Chain is Initializable, Inbox {
     }
 
     /// @inheritdoc IChain2
-    function proofOf(uint64 index) external view returns (Proof memory) {
-        if (index >= _state.ranges) revert UnknownProof();
-        (uint64 end, Credit storage credit) = (_state.range[index].end, _state.credits[index]);
-        uint64 time = _state.l1Time(_state.finalityTime(index, _escapeFinality));
-        bool finalized = end <= _state.counts.finalized;
-        return Proof(end, time, credit.beneficiary, credit.set, credit.escape, finalized, credit.state);
+    function proofOf(uint64) external view returns (Proof memory) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
     function finalAt(uint64 number) external view returns (uint64) {
-        return ProofLib.finalAt(_state, _escapeFinality, number);
+        return ProofLib.finalAt(_state, _finality(), number);
+    }
+
+    /// @inheritdoc IChain3
+    function committee() external view returns (uint64, address[] memory) {
+        _answer();
     }
 
     // ---- views of validators
@@ -247,8 +269,8 @@ contract Chain is Initializable, Inbox {
     }
 
     /// @inheritdoc IChain2
-    function epochEnd(uint64 epoch) external view returns (uint64) {
-        return EraLib.epochEnd(_state, epoch);
+    function epochEnd(uint64) external view returns (uint64) {
+        _answer();
     }
 
     /// @inheritdoc IChain
@@ -281,7 +303,7 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function round() external view returns (Round memory) {
-        return _state.round;
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -291,13 +313,12 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function currentEra() external view returns (Era memory) {
-        return eraOf(_state.era);
+        _answer();
     }
 
     /// @inheritdoc IChain2
-    function eraOf(uint64 number) public view returns (Era memory) {
-        if (number > _state.era) revert UnknownEra();
-        return _state.eras[number];
+    function eraOf(uint64) external view returns (Era memory) {
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -313,12 +334,12 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function overdueAt() external view returns (uint64) {
-        return _state.overdueAt(_state.proven.inboxTo, _overdueDelay);
+        _answer();
     }
 
     /// @inheritdoc IChain2
     function haltedAt() external view returns (uint64) {
-        return _state.l1Time(_state.proven.waiting + _haltDelay);
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -335,7 +356,7 @@ contract Chain is Initializable, Inbox {
 
     /// @inheritdoc IChain2
     function rules() external view returns (Rules memory) {
-        return _state.rules;
+        _answer();
     }
 
     /// @inheritdoc IChain2
@@ -351,6 +372,24 @@ contract Chain is Initializable, Inbox {
     /// @inheritdoc IChain2
     function previousRegistry() external view returns (address) {
         return _state.previousRegistry;
+    }
+
+    function _finalize(Batch[] calldata batches, Import[][] calldata imports, bool attested, bytes calldata signatures)
+        private
+    {
+        ProofLib.finalize(_state, _finality(), batches, imports, attested, signatures);
+    }
+
+    /// End the call with ChainViews' answer to it.
+    function _answer() private view {
+        bytes memory encoded = EraLib.answer(_state, delays(), msg.data);
+        assembly ("memory-safe") {
+            return(add(encoded, 32), mload(encoded))
+        }
+    }
+
+    function _finality() private view returns (Finality memory) {
+        return Finality(messageHub, IChainCouncil(council), _escapeFinality);
     }
 
     function _verifiers() private view returns (Verifiers memory) {

@@ -4,6 +4,7 @@ pragma solidity 0.8.37;
 import {BatchLib} from "./BatchLib.sol";
 import {Certificates} from "./Certificates.sol";
 import {ChainState, Counts, State} from "./ChainState.sol";
+import {ChainViews} from "./ChainViews.sol";
 import {Batch, Genesis, IChain, Rules} from "./IChain.sol";
 import {Delays, Era, IChain2, Round, Setup} from "./IChain2.sol";
 import {IChainBridge, IChainPreviousRegistry, IChainRegistry} from "./IPeers.sol";
@@ -20,6 +21,8 @@ library EraLib {
         if (msg.sender != s.starter) revert IChain.Unauthorized();
         Rules calldata rules = genesis.rules;
         if (genesis.chainId == 0 || rules.epochLength == 0) revert IChain.BadGenesis();
+        // A committee checks chunks, which version 1 does not have.
+        if (s.committee != 0 && setup.version < ChainState.VERSION_2) revert IChain2.BadSetup();
         _configure(s, registry, setup);
         // Validators who took their stake and left must not sign.
         if (genesis.set < registry.oldestSet()) revert IChain.BadGenesis();
@@ -106,9 +109,8 @@ library EraLib {
         return s.finalEpoch < counts.epochs && s.signers[s.finalEpoch].set >= set;
     }
 
-    function epochEnd(State storage s, uint64 epoch) external view returns (uint64) {
-        if (epoch < s.eras[s.era].firstEpoch) revert IChain.EpochNotOpen();
-        return s.epochEnd(epoch);
+    function answer(State storage s, Delays calldata delays, bytes calldata call) external view returns (bytes memory) {
+        return ChainViews.answer(s, delays, call);
     }
 
     /// Without epochs the old registry lets its founder register again, and in a full registry that displaces
