@@ -39,7 +39,8 @@ void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
 
 /* ---- deposit.c */
 
-/* Say whether a chain is a rollup or a validium; `which` names it in that sentence. */
+/* Say whether a chain is a rollup or a validium; `which` names it in that sentence.  It fails for
+ * a factory's chain whose genesis file is not on L1. */
 bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const char *which);
 
 /* ---- withdraw.c */

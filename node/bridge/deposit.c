@@ -1,6 +1,6 @@
 /* `tandem bridge deposit`. */
 #include "node/bridge/bridge_internal.h"
-#include "node/l1/committee.h"
+#include "node/l1/factory.h"
 
 /* Upper bounds on the data of the bridge's two requests, for their fees. */
 #define CREATION_BYTES EXEC_INBOX_DATA_BYTES_MAX
@@ -31,6 +31,27 @@ static bool warn_if_unbacked(struct bridge *b)
     return true;
 }
 
+/* Its creator need not have published one. */
+static bool check_genesis_file(struct bridge *b, const struct node_l1_at *at,
+                               const struct td_addr *chain, const char *which)
+{
+    bool by_factory = false, there = true;
+    enum td_error err = node_l1_factory_created(at, chain, &by_factory);
+    if (err == TD_OK && by_factory)
+        err = node_l1_factory_has_file(at, chain, &there);
+    if (err != TD_OK)
+        node_cli_warn(b->cli, b->err, "cannot check that L1 has the genesis file of %s: %s", which,
+                      l1_rpc_why(b->l1));
+    if (err != TD_OK || there)
+        return true;
+    bridge_end(b);
+    return bridge_fail(
+        b, NODE_EXIT_CHECK_FAILED,
+        "L1 lacks the genesis file that %s was started with, so you could not escape from it\nAsk "
+        "its creator to publish it; `tandem l1 verify` checks a chain",
+        which);
+}
+
 bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const char *which)
 {
     struct node_l1_at at = {.rpc = b->l1};
@@ -39,6 +60,8 @@ bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const 
            node_l1_committee_read(&at, chain, &c) != TD_OK)
         if (!bridge_retry(b, b->l1))
             return false;
+    if (!check_genesis_file(b, &at, chain, which))
+        return false;
     bridge_put_text(b->result, "dataMode", c.count > 0 ? "validium" : "rollup");
     if (c.count > 0)
         node_cli_warn(b->cli, b->err,

@@ -198,6 +198,8 @@ static int identify(struct relayer *r, struct relayer_chain *chain)
         if (r->chains[i].id == id)
             return FAIL(r, NODE_EXIT_USAGE,
                         "two URLs serve chain %" PRIu64 "\nName each chain once", id);
+    for (uint32_t i = 0; i < r->count; i++) /* their scans have skipped transfers to this chain */
+        r->chains[i].scanning = false;
     r->bridge = bridge;
     chain->id = id;
     snprintf(chain->at.name, sizeof chain->at.name, "chain %" PRIu64, id);
@@ -227,13 +229,12 @@ static void log_trouble(struct relayer *r, struct relayer_layer *at)
                    .field_count = troubled ? 2 : 1});
 }
 
-static int look_at_all(struct relayer *r, bool *known)
+static int look_at_all(struct relayer *r)
 {
     r->l1.trouble[0] = '\0';
     int code = r->l1.sender == NULL ? open_l1(r) : NODE_EXIT_OK;
     if (r->l1.sender != NULL)
         relayer_look(r, &r->l1);
-    *known = true;
     for (uint32_t i = 0; i < r->count && code == NODE_EXIT_OK; i++) {
         struct relayer_chain *chain = &r->chains[i];
         chain->at.trouble[0] = '\0';
@@ -243,7 +244,6 @@ static int look_at_all(struct relayer *r, bool *known)
             code = open_chain(r, chain);
         if (chain->at.sender != NULL)
             relayer_look(r, &chain->at);
-        *known = *known && chain->id != 0;
     }
     return code;
 }
@@ -251,18 +251,16 @@ static int look_at_all(struct relayer *r, bool *known)
 /* *troubled: the first layer on which something stops work, or NULL. */
 static int run_round(struct relayer *r, const struct relayer_layer **troubled)
 {
-    bool known;
     r->busy = r->hurry = false;
-    const int code = look_at_all(r, &known);
+    const int code = look_at_all(r);
     if (code != NODE_EXIT_OK)
         return code;
-    /* A scan skips transfers to other chains, so it has to know all. */
-    for (uint32_t i = 0; i < r->count && known; i++)
-        relayer_scan(r, &r->chains[i]);
-    for (uint32_t i = 0; i < r->count && known; i++)
+    for (uint32_t i = 0; i < r->count; i++)
+        if (r->chains[i].id != 0)
+            relayer_scan(r, &r->chains[i]);
+    for (uint32_t i = 0; i < r->count; i++)
         relayer_deliver(r, i);
-    if (known)
-        relayer_work_on_l1(r);
+    relayer_work_on_l1(r);
     *troubled = NULL;
     for (uint32_t i = 0; i <= r->count; i++) {
         struct relayer_layer *at = i < r->count ? &r->chains[i].at : &r->l1;

@@ -27,9 +27,10 @@ struct relayer_item {
         RELAYER_ARRIVED,
         RELAYER_FINISHED,
     } stage;
-    bool sent;       /* this process has sent its delivery or return */
-    uint32_t tries;  /* to deliver it */
-    uint64_t due_ms; /* of the next one */
+    bool sent;        /* this process has sent its delivery or return */
+    uint32_t tries;   /* to deliver it */
+    uint64_t due_ms;  /* of the next one */
+    uint64_t read_ms; /* when the scan found it */
 };
 
 /* L1, or one chain. */

@@ -223,7 +223,8 @@ void relayer_work_on_l1(struct relayer *r)
 {
     const uint64_t serial_end = r->l1.serial + L1_OPEN_MAX;
     for (uint32_t i = 0; i < r->count && r->l1.idle; i++)
-        await_requests(r, i);
+        if (r->chains[i].id != 0)
+            await_requests(r, i);
     for (uint32_t i = 0; i < r->count && r->l1.idle; i++) {
         struct relayer_chain *chain = &r->chains[i];
         if (!chain->caught_up || !chain->at.up)

@@ -15,6 +15,7 @@
 
 #define PAGE_ITEMS 256u /* of tandem_getTransfers */
 #define NUMBER_BYTES 24u
+#define STUCK_MS 3600000u /* twice what a relay takes to arrive */
 #define RESCAN_MS 3600000u
 
 static void begin_scan(const struct relayer *r, struct relayer_chain *source)
@@ -26,7 +27,8 @@ static void begin_scan(const struct relayer *r, struct relayer_chain *source)
     td_keccak_init(&k);
     td_keccak_update(&k, source->genesis.b, TD_HASH_BYTES);
     for (uint32_t i = 0; i < r->count; i++)
-        td_keccak_update(&k, r->chains[i].genesis.b, TD_HASH_BYTES);
+        if (r->chains[i].id != 0)
+            td_keccak_update(&k, r->chains[i].genesis.b, TD_HASH_BYTES);
     td_keccak_update(&k, r->tokens, r->token_count * sizeof r->tokens[0]);
     td_keccak_final(&k, &hash);
     td_hash_print(text, &hash);
@@ -37,6 +39,7 @@ static void begin_scan(const struct relayer *r, struct relayer_chain *source)
         source->saved = 0;
     free(kept);
     source->batch = source->saved;
+    source->index = source->rescan_ms = source->count = 0;
     source->scanning = true;
 }
 
@@ -56,9 +59,14 @@ static void save(struct relayer_chain *source)
         (void)relayer_trouble(&source->at, "cannot write %s: %s", source->path, strerror(errno));
 }
 
-/* Transfers that keep failing must not crowd out the others, so they wait for the next full scan.
- */
-static void compact(struct relayer_chain *source)
+static bool is_stuck(const struct relayer *r, const struct relayer_item *item)
+{
+    return item->tries >= 2u || !r->chains[item->to].at.up ||
+           relayer_now_ms() - item->read_ms > STUCK_MS;
+}
+
+/* Stuck transfers must not crowd out the others, so they wait for the next full scan. */
+static void compact(const struct relayer *r, struct relayer_chain *source)
 {
     const bool full = source->count > RELAYER_ITEMS_MAX - PAGE_ITEMS;
     uint32_t kept = 0;
@@ -66,7 +74,7 @@ static void compact(struct relayer_chain *source)
         const struct relayer_item *item = &source->items[i];
         if (item->stage == RELAYER_FINISHED)
             continue;
-        if (!full || item->tries < 2u) {
+        if (!full || !is_stuck(r, item)) {
             source->items[kept++] = *item;
         } else if (source->rescan_ms == 0) {
             source->dropped_from = item->batch;
@@ -76,6 +84,9 @@ static void compact(struct relayer_chain *source)
         }
     }
     source->count = kept;
+    if (source->rescan_ms != 0)
+        (void)relayer_trouble(&source->at,
+                              "too many of its transfers are stuck; some wait for the hourly scan");
 }
 
 static bool is_wanted(const struct relayer *r, const struct td_addr *token)
@@ -104,7 +115,8 @@ static bool take(struct relayer *r, struct relayer_chain *source, const json_t *
         return false;
     while (item->to < r->count && r->chains[item->to].id != destination)
         item->to++;
-    if (item->to < r->count && &r->chains[item->to] != source && is_wanted(r, &item->token))
+    if (destination != 0 && item->to < r->count && &r->chains[item->to] != source &&
+        is_wanted(r, &item->token))
         source->items[source->count++] = *item;
     return true;
 }
@@ -122,7 +134,7 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, uint64_t 
     bool good = json_is_array(list) && json_array_size(list) <= PAGE_ITEMS;
     for (size_t i = 0; good && i < json_array_size(list); i++) {
         const json_t *entry = json_array_get(list, i);
-        struct relayer_item item = {.stage = RELAYER_UNSEEN};
+        struct relayer_item item = {.stage = RELAYER_UNSEEN, .read_ms = relayer_now_ms()};
         good = bridge_get_number(&item.batch, entry, "batch") &&
                bridge_get_number(&item.index, entry, "index");
         if (!good || item.batch >= end)
@@ -158,7 +170,7 @@ void relayer_scan(struct relayer *r, struct relayer_chain *source)
     struct node_l1_status status;
     if (!source->scanning)
         begin_scan(r, source);
-    compact(source);
+    compact(r, source);
     if (!r->l1.up || node_l1_read_status(&l1, &source->contract, &status) != TD_OK) {
         (void)relayer_trouble(&r->l1, "it does not have the contract of %s", source->at.name);
         return;

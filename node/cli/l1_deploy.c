@@ -82,6 +82,9 @@ static int plan_in_factory(struct deploying *d)
     d->in.account = d->in.governor = d->account;
     d->in.genesis = &d->c->genesis;
     d->in.file = &d->file;
+    if (d->c->choices.inbox_rate == NULL)
+        d->in.choices.inbox_rate =
+            node_l1_factory_inbox_rate(d->in.genesis, d->in.choices.inbox_rate);
     for (uint32_t looks = 0;
          (err = node_l1_factory_ask(&at, &stage, d->c->rpc, &d->in, text)) == TD_E_NOTFOUND &&
          d->c->wait;

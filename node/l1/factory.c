@@ -1,17 +1,23 @@
 #include "node/l1/factory.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "executor/statement.h"
 #include "node/exit_codes.h"
 #include "node/home/argument.h"
+#include "settlement/client/inspect.h"
 
 #define WORD ((size_t)L1_ABI_WORD)
 #define REGISTRY_NONCE 1u /* of the chain's proxy */
 #define DELAY_WORDS 7u    /* FactoryDelays */
 #define RESERVED_BYTES 18u
+/* Of Chain: tests/settlement/l1/layout.txt. */
+#define SLOT_GENESIS_STATE 9u
+#define SLOT_CHAIN_DIGEST 11u
 
 /* Keccak-256 of ChainProxy's creation code; tests/settlement/bridge/Factory.t.sol has it too. */
 static const char PROXY_HASH[] =
@@ -67,9 +73,18 @@ void node_l1_factory_review(const struct node_genesis *g, struct node_genesis_re
     refuse(r, exec_u256_u64_or_max(&g->base_fee) > NODE_L1_FACTORY_BASE_FEE_MAX,
            "baseFee: the factory allows at most 100 gwei, since it also prices forced withdrawals");
     refuse(r, p->prices.native_per_gas > NODE_L1_FACTORY_NATIVE_PER_GAS_MAX,
-           "nativePerGas: the factory allows at most 2^40");
+           "nativePerGas: the factory allows at most 200");
     refuse(r, memcmp(p->fee_vault.b, RESERVED, sizeof RESERVED) == 0,
            "feeVault: the factory refuses addresses below 0x10000");
+}
+
+uint64_t node_l1_factory_inbox_rate(const struct node_genesis *g, uint64_t wanted)
+{
+    const uint64_t provable = NODE_L1_FACTORY_INBOX_NATIVE_MAX / g->params.prices.native_per_gas;
+    const uint64_t most = provable < NODE_L1_INBOX_RATE_MAX ? provable : NODE_L1_INBOX_RATE_MAX;
+    return wanted < NODE_L1_FACTORY_INBOX_RATE_MIN ? NODE_L1_FACTORY_INBOX_RATE_MIN
+           : wanted < most                         ? wanted
+                                                   : most;
 }
 
 int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
@@ -98,6 +113,47 @@ int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *c
 }
 
 /* ---- L1 */
+
+enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct td_addr *chain,
+                                      bool *out)
+{
+    static const char NAME[] = "eip1967.proxy.beacon";
+    struct td_hash slot, beacon = {{0}};
+    td_keccak256(&slot, NAME, sizeof NAME - 1u);
+    slot.b[WORD - 1u]--; /* it does not end in zero */
+    const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &beacon);
+    *out = !td_hash_is_zero(&beacon);
+    return err;
+}
+
+static enum td_error slot_is(const struct node_l1_at *at, const struct td_addr *chain,
+                             uint8_t number, const struct td_hash *wanted, bool *out)
+{
+    struct td_hash slot = {{0}}, value = {{0}};
+    slot.b[WORD - 1u] = number;
+    const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &value);
+    *out = td_hash_eq(&value, wanted);
+    return err;
+}
+
+/* The signing domain binds the file, but the creator could have started with other values. */
+enum td_error node_l1_factory_has_file(const struct node_l1_at *at, const struct td_addr *chain,
+                                       bool *out)
+{
+    struct node_genesis *g = malloc(sizeof *g);
+    struct td_hash digest;
+    enum td_error err = g == NULL ? TD_E_NOMEM : node_l1_genesis_fetch(g, at, chain);
+    *out = false;
+    if (err == TD_OK) {
+        exec_chain_digest(&digest, &g->params);
+        err = slot_is(at, chain, SLOT_GENESIS_STATE, &g->state_commitment, out);
+        if (err == TD_OK && *out)
+            err = slot_is(at, chain, SLOT_CHAIN_DIGEST, &digest, out);
+        node_genesis_free(g);
+    }
+    free(g);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
 
 /* What the factory says of itself and of this chain. */
 struct answers {
@@ -169,10 +225,9 @@ static const char *obstacle(const struct node_l1_plan_input *in, const struct no
     /* L1's newest block may be a slot old, and is older than the one that starts the chain. */
     if (g->timestamp_ms / 1000u > now_s + 60u)
         return "GenesisInTheFuture: timestampMs is ahead of L1's time\nWait until then";
-    if (in->choices.inbox_rate < NODE_L1_FACTORY_INBOX_RATE_MIN ||
-        in->choices.inbox_rate > NODE_L1_INBOX_RATE_MAX)
-        return "InboxRateOutOfBounds: a factory's chain takes 5,000 to 32,000 gas of requests a "
-               "second\nSet --inbox-rate, or raise nativeTarget";
+    if (in->choices.inbox_rate != node_l1_factory_inbox_rate(g, in->choices.inbox_rate))
+        return "InboxRateOutOfBounds: requests a second must be 5,000 to 32,000 gas, and at most "
+               "2^20 native units\nLeave --inbox-rate out";
     return NULL;
 }
 

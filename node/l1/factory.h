@@ -7,8 +7,9 @@
 /* The bounds that a valid genesis file does not keep by itself. */
 #define NODE_L1_FACTORY_GAS_LIMIT_MIN 10000000u
 #define NODE_L1_FACTORY_BASE_FEE_MAX UINT64_C(100000000000) /* wei */
-#define NODE_L1_FACTORY_NATIVE_PER_GAS_MAX (UINT64_C(1) << 40)
+#define NODE_L1_FACTORY_NATIVE_PER_GAS_MAX 200u
 #define NODE_L1_FACTORY_INBOX_RATE_MIN 5000u
+#define NODE_L1_FACTORY_INBOX_NATIVE_MAX (1u << 20) /* that rate times nativePerGas */
 
 /* Where g->deployer puts the chain's contract and its registry: through g->factory, or without one
  * as part of a new deployment. */
@@ -17,6 +18,17 @@ struct td_addr node_l1_registry_address(const struct node_genesis *g);
 
 /* Add a finding for each value of the file that the factory would refuse. */
 void node_l1_factory_review(const struct node_genesis *g, struct node_genesis_report *report);
+
+/* The nearest inbox rate that the factory takes for a file without findings. */
+uint64_t node_l1_factory_inbox_rate(const struct node_genesis *g, uint64_t wanted);
+
+/* Whether a factory has created the chain.  Errors as in node/l1/calls.h. */
+TD_MUST_CHECK enum td_error node_l1_factory_created(const struct node_l1_at *at,
+                                                    const struct td_addr *chain, bool *out);
+/* Whether L1 has the genesis file that the chain was started with, which an escape needs.  Errors
+ * of node_l1_genesis_fetch, but for TD_E_NOTFOUND. */
+TD_MUST_CHECK enum td_error node_l1_factory_has_file(const struct node_l1_at *at,
+                                                     const struct td_addr *chain, bool *out);
 
 /* --deposit AMOUNT --for LIST, as typed or NULL.  An exit code, whose reason is on `err`. */
 int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,

@@ -5,7 +5,7 @@
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "node/l1/events.h"
-#include "settlement/client/inspect.h"
+#include "node/l1/factory.h"
 
 #define WORD L1_ABI_WORD
 #define BATCH_VERSION_WORD 1u
@@ -107,12 +107,10 @@ static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_lo
         log->data.len != WORD)
         return TD_OK;
     memcpy(chain.b, log->data.ptr + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    struct td_hash slot, beacon;
-    hash_text(&slot, "eip1967.proxy.beacon");
-    slot.b[WORD - 1u]--; /* it does not end in zero */
-    enum td_error err = l1_rpc_storage(c->latest->rpc, &chain, &slot, &c->latest->head, &beacon);
+    bool by_factory;
+    enum td_error err = node_l1_factory_created(c->latest, &chain, &by_factory);
     /* A factory's chain begins at version 2; and anybody can create one that never finalizes. */
-    if (err != TD_OK || !td_hash_is_zero(&beacon))
+    if (err != TD_OK || by_factory)
         return err;
     err = node_l1_read_address(c->latest, &chain, "verifierHub()", &hub);
     if (err == TD_OK && td_addr_eq(&hub, &c->hub))

@@ -51,7 +51,7 @@ Test(factory, a_file_is_refused_where_the_factory_would_refuse_it)
     node_genesis_defaults(&genesis);
     genesis.params.gas_limit = 10000000;
     genesis.base_fee = exec_u256_of(UINT64_C(100000000000));
-    genesis.params.prices.native_per_gas = UINT64_C(1) << 40;
+    genesis.params.prices.native_per_gas = 200;
     genesis.params.fee_vault = (struct td_addr){{[17] = 1}};
     cr_expect_str_empty(finding());
     EXPECT_FINDING(genesis.account_count = 1, "alloc");
@@ -59,6 +59,6 @@ Test(factory, a_file_is_refused_where_the_factory_would_refuse_it)
     EXPECT_FINDING(genesis.chain_id = genesis.l1_chain_id, "chainId");
     EXPECT_FINDING(genesis.params.gas_limit = 9999999, "gasLimit");
     EXPECT_FINDING(genesis.base_fee = exec_u256_of(UINT64_C(100000000001)), "baseFee");
-    EXPECT_FINDING(genesis.params.prices.native_per_gas = (UINT64_C(1) << 40) + 1u, "nativePerGas");
+    EXPECT_FINDING(genesis.params.prices.native_per_gas = 201, "nativePerGas");
     EXPECT_FINDING(genesis.params.fee_vault = ((struct td_addr){{[18] = 0xff, 0xff}}), "feeVault");
 }

@@ -183,6 +183,15 @@ class Case(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return ["--genesis", file, "--sender", key]
 
+    def check_a_deposit_needs_the_genesis_file(self, chain, sender):
+        deposit = ["bridge", "deposit", "1ether", "--contract", chain, *sender, "--gas-limit", 21000, "--no-wait"]
+        snapshot = self.l1("evm_snapshot")
+        self.l1("anvil_setStorageAt", chain, "0x9", "0x" + "11" * 32)  # the first state is not the file's
+        self.l1("evm_mine")
+        self.assertIn("L1 lacks the genesis file", self.tandem(*deposit, code=1))
+        self.l1("evm_revert", snapshot)
+        self.assertIn("this chain is a rollup", self.tandem(*deposit))
+
     def check_factory_chain(self):
         first, snapshot = self.at, self.l1("evm_snapshot")
         self.send(CREATOR, STRANGER, "0x")
@@ -203,6 +212,7 @@ class Case(unittest.TestCase):
         for _ in range(2):
             self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
             self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
+        self.check_a_deposit_needs_the_genesis_file(genesis["l1"]["contract"], chain[2:])
         self.verify(*chain[:2])
         self.assertEqual([self.at[name].lower() for name in ("chain", "bridge")],
                          [genesis["l1"]["contract"].lower(), first["bridge"].lower()])

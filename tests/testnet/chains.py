@@ -116,7 +116,8 @@ class Transfers(unittest.TestCase):
 
     def arrives(self):
         a, b = self.a, self.b
-        relayer = self.relay("--l1.confirmations", "latest")
+        # Nothing listens at the third URL, a port of this network.
+        relayer = self.relay("--l1.confirmations", "latest", urls=(a.l2, b.l2, f"http://127.0.0.1:{a.base + 6}"))
         a.await_l1("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
         self.finalize(b)
         a.await_l1("the announcement", a.reaches_other)

@@ -314,7 +314,7 @@ contract Bridge is IBridge, ReentrancyGuardTransient {
         ) revert NotThisFailure();
         address depositor = _depositor(e);
         if (depositor != address(this)) return Payment(ETHER, depositor, e.value);
-        // The bridge's only entries of this kind are token deposits, and its others carry nothing.
+        // The bridge's only entries of this kind are token deposits. A relay is never refunded: its total has moved.
         if (e.kind != REFUNDABLE) revert NothingDeposited();
         (address token, address from,, uint256 amount) = abi.decode(e.data[4:], (address, address, address, uint256));
         return Payment(token, from, amount);

@@ -92,6 +92,9 @@ contract ChainFactory is UpgradeableBeacon {
     /// An hour's worth holds the largest request; and one independent prover keeps up with the inbox.
     uint64 private constant INBOX_RATE_MIN = 5_000;
     uint64 private constant INBOX_RATE_MAX = 32_000;
+    /// The same in native units a second, which is what an escape has to prove.
+    uint256 private constant INBOX_NATIVE_MAX = 1 << 20;
+    uint64 private constant NATIVE_PER_GAS_MAX = 200;
     /// The rest is what executor/genesis.h and the nodes demand of any chain.
     uint64 private constant NATIVE_PER_GAS_MIN = 20;
     uint64 private constant GAS_PER_BYTE_MAX = 100;
@@ -117,6 +120,8 @@ contract ChainFactory is UpgradeableBeacon {
     mapping(uint64 chainId => address) public creatorOf;
 
     event ChainCreated(uint64 indexed chainId, address indexed creator, address chain, address registry);
+    /// With it, L1's events hold all of the first state, whatever file the creator has published.
+    event ChainStarted(uint64 indexed chainId, Start start);
 
     /// Zero, too large, or L1's.
     error BadChainId();
@@ -175,6 +180,7 @@ contract ChainFactory is UpgradeableBeacon {
         Rules memory rules = Rules(s.epochLength, d.finality, d.forced, d.stall, s.baseFee, false);
         Genesis memory genesis = Genesis(chainId, s.timestampMs / 1000, s.genesisHash, state, s.set, s.limits, rules);
         IChain2(chain).startWith(genesis, IRegistry(createdBy(chain, 0x01)), Setup(VERSION, s.inboxRate));
+        emit ChainStarted(chainId, s);
     }
 
     /// @notice For the timelock: take the message hub back, or give it to another factory. No chain is created here
@@ -203,7 +209,7 @@ contract ChainFactory is UpgradeableBeacon {
     function _checkBounds(Start calldata s) private view {
         Limits calldata l = s.limits;
         if (l.gasLimit < GAS_LIMIT_MIN || l.gasLimit > LIMIT_MAX) revert GasLimitOutOfBounds();
-        if (l.nativePerGas < NATIVE_PER_GAS_MIN || l.nativePerGas > LIMIT_MAX) revert PriceOutOfBounds();
+        if (l.nativePerGas < NATIVE_PER_GAS_MIN || l.nativePerGas > NATIVE_PER_GAS_MAX) revert PriceOutOfBounds();
         if (l.gasPerPubdataByte > GAS_PER_BYTE_MAX) revert PriceOutOfBounds();
         // Version 2 has its own limits on native units, and a file of that version has zeros here.
         if (l.nativeLimit != 0 || l.txNativeMax != 0) revert PriceOutOfBounds();
@@ -212,6 +218,7 @@ contract ChainFactory is UpgradeableBeacon {
         if (s.dataTarget < DATA_TARGET_MIN || s.dataTarget > LIMIT_MAX) revert TargetOutOfBounds();
         if (s.epochLength < EPOCH_MIN || s.epochLength > EPOCH_MAX) revert EpochOutOfBounds();
         if (s.inboxRate < INBOX_RATE_MIN || s.inboxRate > INBOX_RATE_MAX) revert InboxRateOutOfBounds();
+        if (s.inboxRate * l.nativePerGas > INBOX_NATIVE_MAX) revert InboxRateOutOfBounds();
         if (l.feeVault < RESERVED_END || l.feeVault == HISTORY) revert BadFeeVault();
         // An escape batch would inherit that time, and L1 would take no batch until then.
         if (s.timestampMs / 1000 > block.timestamp) revert GenesisInTheFuture();

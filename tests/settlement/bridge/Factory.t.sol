@@ -129,7 +129,7 @@ contract FactoryTest is ChainsWorld {
         _bound(6, 0, 1, ChainFactory.PriceOutOfBounds.selector);
         _bound(7, 1000, 1, ChainFactory.BaseFeeOutOfBounds.selector);
         _bound(8, 20, -1, ChainFactory.PriceOutOfBounds.selector);
-        _bound(8, 1 << 40, 1, ChainFactory.PriceOutOfBounds.selector);
+        _bound(8, 32, 1, ChainFactory.InboxRateOutOfBounds.selector);
         _bound(9, 100, 1, ChainFactory.PriceOutOfBounds.selector);
         _bound(10, 0, 1, ChainFactory.PriceOutOfBounds.selector);
         _bound(11, 0x10000, -1, ChainFactory.BadFeeVault.selector);
@@ -143,6 +143,12 @@ contract FactoryTest is ChainsWorld {
         _bound(15, 1 << 40, 1, ChainFactory.TargetOutOfBounds.selector);
         _bound(16, 5000, -1, ChainFactory.InboxRateOutOfBounds.selector);
         _bound(16, 32_000, 1, ChainFactory.InboxRateOutOfBounds.selector);
+        Start memory s = _start();
+        (s.inboxRate, s.limits.nativePerGas) = (5000, 201);
+        CHEATS.expectRevert(ChainFactory.PriceOutOfBounds.selector);
+        factory.start(ID, s, _rollup);
+        s.limits.nativePerGas = 200;
+        factory.start(ID, s, _rollup);
     }
 
     function test_code_and_hub_stay_with_the_timelock() external {
