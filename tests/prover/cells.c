@@ -174,7 +174,8 @@ static void attack_by_swap(struct attack *a)
     static struct place both;
     uint32_t *one = victim_cell(a->v, a->table, a->column, a->row), one_was = *one;
     uint32_t *two = victim_cell(a->v, a->table, a->column, a->other), two_was = *two;
-    const bool may_repeat = a->table == PRV_TABLE_KEPT || a->table == PRV_TABLE_REFRESH;
+    const bool may_repeat =
+        a->table == PRV_TABLE_KEPT || a->table == PRV_TABLE_REFRESH || a->table == PRV_TABLE_LINE;
     if (one_was == two_was || (may_repeat && rows_differ_here_alone(a)))
         return;
     stand(&both, a, a->other);
