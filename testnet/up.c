@@ -636,6 +636,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --chains 2           a second chain behind the same bridge, and a relayer; for it:\n"
             "                       --second-n, --second-profile, --second-data, "
             "--second-ordering\n"
+            "  --behind DIR         be the second chain of the network in DIR; --chains passes it\n"
             "  --follower K         and K nodes that do not sign\n"
             "  --spare K            and K that can: tandem validator join\n"
             "  --epoch-length N     blocks, when the network is made; 600 with an L1\n"

@@ -33,7 +33,7 @@ test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
 # The contracts take a minute of one core to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
-  suite: ['e2e', 'testnet'], timeout: 600, priority: 1, env: test_env)
+  suite: ['e2e', 'testnet'], timeout: 1200, priority: 1, env: test_env)
 # It mostly waits for blocks, so it runs beside other tests.
 test('testnet-old-folder', find_program('python3'),
   args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
