@@ -92,7 +92,7 @@ Test(chain_store, closed_and_opened_it_goes_on)
 
 /* ---- a disk that fails */
 
-#define FAULT_BLOCKS 3u
+#define FAULT_BLOCKS 8u
 
 static struct {
     struct bft_header header;
@@ -194,7 +194,7 @@ Test(chain_store, a_failure_at_any_operation_leaves_the_last_acknowledged_block,
                   node_chain_account_at(bed.chain, 1, &paid, &after) == TD_OK &&
                   before.balance.w[0] == 0 && after.balance.w[0] == 1);
     }
-    cr_expect_gt(cut_short, 100, "the faults hit the blocks");
+    cr_expect_gt(cut_short, 100, "only %u faults hit the blocks", cut_short);
     end();
     fault_vfs_reset();
 }
