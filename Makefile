@@ -169,7 +169,7 @@ npm-dapps:
 workloads: programs npm-dapps ## third-party contracts on the local network, their gas compared with anvil's (3 minutes)
 	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
 
-real-job: programs npm-dapps ## the same, proven and finalized on L1 (hours); run again, it goes on in build/real-job
+real-job: programs npm-dapps ## the same, proven and finalized on L1 (20 core-minutes); run again, it goes on in build/real-job
 	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
 
 large: programs ## a transaction of 2^24 gas and a block of 30 M gas, finalized on L1; goes on in build/large

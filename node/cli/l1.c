@@ -128,7 +128,7 @@ static const char OPTIONS[] =
     "  --sender FILE     keystore or hex key of the account that pays; else [l1] keystore\n"
     "  --sender-password-file F  opens that keystore\n"
     "  --contracts DIR   what forge compiled (by default those that come with this program)\n"
-    "  --source DIR      compile them first, in that checkout: a minute, with npm's packages\n"
+    "  --source DIR      compile them first, in that checkout: minutes, with npm's packages\n"
     "  --governor ADDR   who may schedule upgrades; development chains: the account that pays\n"
     "  --stake-unit AMT  the stake that weighs 1 (1ether); amounts: 32ether, 1.5gwei, or wei\n"
     "  --fund AMT        for the L1 account of each validator, and of any other HOME named\n"

@@ -76,7 +76,7 @@ static int build_contracts(struct l1_command *c, const char *root)
                              "no forge in %s/node_modules\nInstall npm's packages there: make npm",
                              root);
     FILE *progress = cli->json ? c->prover.err : c->prover.out;
-    fprintf(progress, "compiling the contracts (a minute, unless nothing changed)\n");
+    fprintf(progress, "compiling the contracts (minutes, unless nothing changed)\n");
     fflush(progress);
     pid_t pid = fork();
     if (pid == 0)
