@@ -24,6 +24,7 @@ struct RegistryConfig {
 interface IRegistry2 is IRegistry {
     event Admitted(address indexed validator, address indexed by, bool admitted);
     event Appointed(address indexed validator, uint64 weight);
+    event GatekeeperSet(address indexed gatekeeper);
     event Evicted(address indexed validator, uint256 indexed set);
     /// The first `sets` sets are the previous registry's.
     event CarriedOver(address previous, uint256 sets, uint256 count, uint256 weight);
@@ -69,6 +70,11 @@ interface IRegistry2 is IRegistry {
     /// @notice In a closed registry, allow a key to register and stake up to a weight.  For the owner and the
     /// governor.  A lower weight takes nothing away that the key has already: `evict` does that.
     function appoint(address validator, uint64 weight) external;
+
+    /// @notice Replace the gatekeeper, who in a closed registry is the owner.  For the governor and the gatekeeper.
+    /// The former one's admissions, and all appointments made in its time, lapse; members stay.  A registry without
+    /// a gatekeeper cannot get one, and none can lose it.
+    function setGatekeeper(address successor) external;
 
     /// @notice Unstake an absent member of the newest set, without penalty.  It takes a quorum of that
     /// set; or, once the chain has halted, more than half of it and of `olderSet`; or the governor; or the

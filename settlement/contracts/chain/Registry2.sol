@@ -85,8 +85,7 @@ contract Registry2 is IRegistry2 {
     mapping(address by => mapping(address validator => bool)) public admitted;
     /// @notice Until when a key that the governor admitted into a vacant registry needs no allowance.
     mapping(address validator => uint256) public namedUntil;
-    /// @notice The most that a key may weigh in a closed registry.
-    mapping(address validator => uint256) public appointed;
+    mapping(address owner => mapping(address validator => uint256)) private _appointed;
     /// @inheritdoc IRegistry2
     bytes32 public transient evidenceDomain;
 
@@ -187,8 +186,21 @@ contract Registry2 is IRegistry2 {
     /// @inheritdoc IRegistry2
     function appoint(address validator, uint64 weight) external {
         if (!closed || !_governs()) revert Unauthorized();
-        appointed[validator] = weight;
+        _appointed[gatekeeper][validator] = weight;
         emit Appointed(validator, weight);
+    }
+
+    /// @notice The most that a key may weigh in a closed registry.
+    function appointed(address validator) public view returns (uint256) {
+        return _appointed[gatekeeper][validator];
+    }
+
+    /// @inheritdoc IRegistry2
+    function setGatekeeper(address successor) external {
+        if (gatekeeper == address(0) || (msg.sender != governor && msg.sender != gatekeeper)) revert Unauthorized();
+        if (successor == address(0)) revert BadConfig();
+        gatekeeper = successor;
+        emit GatekeeperSet(successor);
     }
 
     /// Whether the sender decides on members by itself.
@@ -198,7 +210,8 @@ contract Registry2 is IRegistry2 {
 
     /// Without this bound a member, or a stranger's gift, could buy the quorum at once.
     function _requireAppointed(address validator, uint256 weight) private view {
-        if (weight > appointed[validator]) revert NotAppointed(weight, appointed[validator]);
+        uint256 most = appointed(validator);
+        if (weight > most) revert NotAppointed(weight, most);
     }
 
     /// @inheritdoc IRegistry

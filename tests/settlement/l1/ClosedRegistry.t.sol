@@ -112,6 +112,43 @@ contract ClosedRegistryTest is System {
         _refused(51, 5, _notAppointed(5, 0));
     }
 
+    function test_the_timelock_replaces_an_owner_whose_key_is_stolen() external {
+        _appoint(50, 1);
+        (address thief, address sequencer) = (_wallet(51).addr, _wallet(0).addr);
+        CHEATS.prank(OWNER);
+        registry2.setGatekeeper(thief);
+        _refused(50, 1, _notAppointed(1, 0));
+        CHEATS.prank(thief);
+        registry2.appoint(thief, 100);
+        CHEATS.prank(GOVERNOR);
+        registry2.setGatekeeper(USER);
+        _refused(51, 100, _notAppointed(100, 0));
+        bytes[3] memory calls = [
+            abi.encodeCall(registry2.appoint, (thief, 1)),
+            abi.encodeCall(registry2.evict, (sequencer, "")),
+            abi.encodeCall(registry2.setGatekeeper, (thief))
+        ];
+        for (uint256 i = 0; i < calls.length; ++i) {
+            CHEATS.prank(thief);
+            (bool done,) = address(registry2).call(calls[i]);
+            require(!done, "the former owner decides");
+        }
+        address next = _wallet(52).addr;
+        CHEATS.prank(USER);
+        registry2.appoint(next, 1);
+        _join(_wallet(52), 1);
+        require(registry2.appointed(next) == 1 && registry2.bonded(sequencer), "members");
+    }
+
+    function test_a_registry_neither_gains_nor_loses_a_gatekeeper() external {
+        CHEATS.prank(OWNER);
+        CHEATS.expectRevert(IRegistry2.BadConfig.selector);
+        registry2.setGatekeeper(address(0));
+        CHEATS.prank(GOVERNOR);
+        CHEATS.expectRevert(IRegistry.Unauthorized.selector);
+        code.setGatekeeper(USER);
+    }
+
     function test_after_a_lost_key_another_starts_a_new_era() external {
         _settle(_next());
         address lost = _wallet(0).addr;
