@@ -6,6 +6,7 @@ import {Certificates, Members} from "./Certificates.sol";
 import {ChainState, Counts, End, Signers, State} from "./ChainState.sol";
 import {Chunks} from "./Chunks.sol";
 import {Committees} from "./Committees.sol";
+import {FeeFloor} from "./FeeFloor.sol";
 import {Batch, IChain} from "./IChain.sol";
 import {Chunk, IChain2, Record} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
@@ -23,13 +24,6 @@ library CommitLib {
     uint256 private constant HEADER_NEXT_SET = 363;
     /// Sets that one call of openEpoch looks at. At up to 14,000 gas each, a call stays below 4 M gas.
     uint256 private constant SEARCH_STEPS = 256;
-
-    uint8 private constant FEE_FLOOR = 4;
-    /// The floor price of a nonzero byte of calldata (EIP-7623), which also covers its copy in the event.
-    uint256 private constant CALLDATA_BYTE_GAS = 40;
-    uint256 private constant BLOB_GAS = 131_072;
-    /// The average has eight fractional bits, so that it can follow prices of a few wei.
-    uint256 private constant PRICE_SCALE = 256;
 
     function commit(
         State storage s,
@@ -60,7 +54,8 @@ library CommitLib {
         if (daOn != batch.daOn) revert IChain.DaMismatch();
         emit IChain2.Recorded(batch.number, hash, records);
         _append(s, batch, hash);
-        _trackPrice(s, _bytePrice());
+        FeeFloor.countPublished(s);
+        FeeFloor.announce(s);
     }
 
     function commitAttested(
@@ -77,7 +72,8 @@ library CommitLib {
         Committees.requireAttested(s, hash, members, attestations);
         emit IChain3.DataAttested(batch.number, hash, s.committee, members);
         _append(s, batch, hash);
-        _trackPrice(s, 0);
+        // The next proof announces it: one entry for all its batches, and none in the cost of a commit.
+        FeeFloor.countAttested(s);
     }
 
     function setCommittee(State storage s, address[] calldata members, bool byGovernor) external {
@@ -146,27 +142,6 @@ library CommitLib {
         s.committedVersion = batch.version;
         s.counts.committed = counts.committed + 1;
         emit IChain.Committed(batch.number, hash, batch);
-    }
-
-    /// L1's cheaper price for a byte, times PRICE_SCALE.
-    function _bytePrice() private view returns (uint256 sample) {
-        sample = block.blobbasefee * BLOB_GAS * PRICE_SCALE / Chunks.BYTES_MAX;
-        uint256 asCalldata = block.basefee * CALLDATA_BYTE_GAS * PRICE_SCALE;
-        if (asCalldata < sample) sample = asCalldata;
-        if (sample > type(uint96).max) sample = type(uint96).max;
-    }
-
-    /// Each commit moves the average an eighth of the way to what it paid for a byte. L2 hears of the average when
-    /// it is an eighth away from what L2 heard last. A rollup's average starts at its first price, a validium's at 0.
-    function _trackPrice(State storage s, uint256 sample) private {
-        uint256 average = s.bytePrice == 0 && s.committee == 0 ? sample : (7 * uint256(s.bytePrice) + sample) / 8;
-        s.bytePrice = uint96(average);
-        uint256 price = (average + PRICE_SCALE - 1) / PRICE_SCALE;
-        uint256 announced = s.announcedPrice;
-        uint256 change = price > announced ? price - announced : announced - price;
-        if (change == 0 || 8 * change < announced || !s.kindsOpen) return;
-        s.announcedPrice = uint96(price);
-        s.append(FEE_FLOOR, address(this), address(0), 0, 0, abi.encode(price));
     }
 
     // ---- epochs

@@ -31,8 +31,8 @@ interface IChain3 {
     /// @notice The current committee. On a rollup its number is 0 and it has no members.
     function committee() external view returns (uint64 number, address[] memory members);
 
-    /// @notice Commit the next batch of a validium without its data. Like `commitChunks`, it may append an inbox
-    /// entry of kind 4.
+    /// @notice Commit the next batch of a validium without its data. It appends no inbox entry: when such
+    /// batches have lowered the fee floor, the next `prove` or `proveFrom` does, for up to 100,000 gas more.
     /// @param signers      with `signatures`: the validators' certificate, as in `commit`
     /// @param members      bit i for member i of the committee; more than two thirds are needed
     /// @param attestations 64 bytes (ERC-2098) for each of them, ascending: their signatures of

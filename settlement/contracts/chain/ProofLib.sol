@@ -3,6 +3,7 @@ pragma solidity 0.8.37;
 
 import {BatchLib} from "./BatchLib.sol";
 import {Backlog, ChainState, Counts, Credit, End, Range, State} from "./ChainState.sol";
+import {FeeFloor} from "./FeeFloor.sol";
 import {Batch, IChain, Import} from "./IChain.sol";
 import {IChain2, Round} from "./IChain2.sol";
 import {IChain3} from "./IChain3.sol";
@@ -61,6 +62,7 @@ library ProofLib {
         s.cancelRound();
         s.proven.waiting = s.committed.waiting = s.clock();
         _accept(s, first, last, hash, beneficiary, false);
+        if (last.version >= ChainState.VERSION_2 && s.committee != 0 && !s.closed()) FeeFloor.announce(s);
     }
 
     function settleEscape(State storage s, Verifiers calldata verifiers, Batch calldata batch, address beneficiary)

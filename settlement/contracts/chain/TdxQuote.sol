@@ -41,8 +41,9 @@ library TdxQuote {
     uint16 private constant QE_PRODUCT = 2;
     bytes8 private constant QE_ATTRIBUTES = 0x1100000000000000;
     bytes8 private constant QE_ATTRIBUTES_MASK = 0xfbffffffffffffff;
-    /// The host chooses a virtual machine's attributes, and they are not measured. Only bits 27, 28, 30, 31 and 63
-    /// may be set. Among the others are those for debugging, and 29, with which the host can migrate the key away.
+    /// The host chooses a virtual machine's attributes, and they are not measured. Only LASS (bit 27),
+    /// SEPT_VE_DISABLE (28), PKS (30), KL (31) and PERFMON (63) may be set. Among the others are those for debugging
+    /// and profiling, and MIGRATABLE (29), with which the host can take the key away. Source: Linux's asm/shared/tdx.h.
     bytes8 private constant TD_ATTRIBUTES_ALLOWED = 0x000000d800000080;
 
     /// Too short, or not a version 4 quote of TDX with a report of the quoting enclave.

@@ -24,7 +24,7 @@ contract BlobCarrier {
 /// forge-config: default.isolate = true
 contract DataGasTest is Validium {
     /// All transactions of one real proof: tests/settlement/gas.txt has its parts.
-    uint256 private constant PROOF_GAS = 10_340_000;
+    uint256 private constant PROOF_GAS = 10_230_000;
     uint256 private constant TRANSFERS = 100_000;
     uint256 private constant TRANSFER_BYTES = 24;
     uint32 private constant FULL = 126_976;
@@ -82,8 +82,7 @@ contract DataGasTest is Validium {
     }
 
     /// The call carries only `daOn`, so its gas does not depend on the data. The dearest one follows a
-    /// published batch: it lowers the fee floor, in an entry that begins a word of times. With more than eight
-    /// members, that one alone exceeds the budget.
+    /// published batch, and lowers the average price.
     function test_commits_of_a_validium() external {
         uint8[3] memory sizes = [4, 8, 16];
         for (uint256 i = 0; i < sizes.length; ++i) {
@@ -97,11 +96,8 @@ contract DataGasTest is Validium {
             _commitAttested(_next(), quorum);
             _report(string.concat("validium of ", CHEATS.toString(sizes[i])), _gas(), 250_000);
             _commitBlobs(1);
-            while (_requests() % 8 != 0) _ask(0);
-            uint64 requests = _requests();
             _commitAttested(_next(), quorum);
-            _report("  with kind 4", _gas(), sizes[i] <= 8 ? 250_000 : 275_000);
-            require(_requests() == requests + 1, "no entry");
+            _report("  after a blob", _gas(), 250_000);
         }
     }
 

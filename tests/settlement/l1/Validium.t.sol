@@ -188,6 +188,12 @@ contract ValidiumTest is Validium {
         _commit(_next());
         require(_announced() == 1000, "one published batch is an eighth of the average");
         _commitAttested(_next(), 7);
-        require(_announced() == 875, "an attested batch counts as zero");
+        chain.openEpoch(batches[2], _header(batches[2]));
+        _commitAttested(_next(), 7);
+        require(_announced() == type(uint256).max, "an attested commit pays for an entry");
+        _prove(batches[2]);
+        require(_announced() == 766, "attested batches count as zero");
+        _prove(batches[3]);
+        require(_announced() == type(uint256).max, "the same price again");
     }
 }
