@@ -8,6 +8,7 @@
 #include "base/host/clock.h"
 #include "base/host/secp.h"
 #include "node/da/wire.h"
+#include "node/json/json.h"
 #include "node/l1/fetch.h"
 #include "settlement/client/any_method.h"
 
@@ -118,7 +119,7 @@ static bool put_chunk(struct peer *p, const json_t *index)
     const json_int_t i = json_integer_value(index);
     if (!json_is_integer(index) || i < 0 || i >= p->chunks->count)
         return false;
-    char *params = text_of(json_pack("[o]", node_da_hex(p->chunks->list[i].bytes)));
+    char *params = text_of(json_pack("[o]", node_json_hex(p->chunks->list[i].bytes)));
     json_t *result = ask(p, "tandem_putChunk", params);
     const bool taken = json_is_true(result);
     json_decref(result);
@@ -169,8 +170,8 @@ static char *encode_offer(const struct node_da_offer *offer)
     const size_t first = w.len;
     for (uint32_t i = 0; i < offer->chunks->count; i++)
         node_l1_put_record(&w, &offer->chunks->list[i].record);
-    char *text = text_of(json_pack("[o,o]", node_da_hex(td_bytes_of(bytes, first)),
-                                   node_da_hex(td_bytes_of(bytes + first, w.len - first))));
+    char *text = text_of(json_pack("[o,o]", node_json_hex(td_bytes_of(bytes, first)),
+                                   node_json_hex(td_bytes_of(bytes + first, w.len - first))));
     free(bytes);
     return text;
 }

@@ -54,7 +54,8 @@ static json_t *attest_data(struct call *c)
         const enum node_da_verdict is =
             node_da_member_offer(c->m, &sig, certified, records, c->why);
         if (is == NODE_DA_SIGNED)
-            result = json_pack("{s:o}", "signature", node_da_hex(td_bytes_of(sig.b, sizeof sig.b)));
+            result =
+                json_pack("{s:o}", "signature", node_json_hex(td_bytes_of(sig.b, sizeof sig.b)));
         else if (is == NODE_DA_MISSING)
             result = missing_chunks(c->m);
     } else {
@@ -84,7 +85,7 @@ static bool read_hash(struct call *c, struct td_hash *out)
 /* Frees the bytes. */
 static json_t *hex_or_null(struct td_bytes bytes)
 {
-    json_t *result = bytes.ptr != NULL ? node_da_hex(bytes) : json_null();
+    json_t *result = bytes.ptr != NULL ? node_json_hex(bytes) : json_null();
     free((void *)bytes.ptr);
     return result;
 }

@@ -4,17 +4,6 @@
 
 #include "base/core/hex.h"
 
-json_t *node_da_hex(struct td_bytes bytes)
-{
-    const size_t size = 2u * bytes.len + sizeof "0x";
-    char *text = malloc(size);
-    json_t *hex = NULL;
-    if (text != NULL && td_hex_encode(text, size, TD_HEX_PREFIXED, bytes.ptr, bytes.len) == TD_OK)
-        hex = json_string_nocheck(text);
-    free(text);
-    return hex;
-}
-
 bool node_da_bytes(struct td_bytes *out, const json_t *hex)
 {
     const size_t letters = json_string_length(hex);

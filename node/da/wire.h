@@ -1,12 +1,10 @@
-/* Bytes as JSON-RPC carries them between nodes and committee members. */
+/* Reads bytes as JSON-RPC carries them between nodes and committee members. */
 #pragma once
 
 #include <jansson.h>
 
 #include "base/core/types.h"
 
-/* "0x…"; NULL without memory. */
-json_t *node_da_hex(struct td_bytes bytes);
 /* The caller frees out->ptr.  False, and *out is empty: no such string, or no memory. */
 bool node_da_bytes(struct td_bytes *out, const json_t *hex);
 /* Exactly `len` bytes. */

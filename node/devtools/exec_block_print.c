@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "node/json/json.h"
 
 /* ---- texts */
 
@@ -123,24 +124,13 @@ static json_t *json_u64(uint64_t v)
     return json_u256(&x);
 }
 
-static json_t *json_bytes(struct td_bytes b)
-{
-    size_t cap = 2u * b.len + 3u;
-    char *text = malloc(cap);
-    json_t *value = NULL;
-    if (text != NULL && td_hex_encode(text, cap, TD_HEX_PREFIXED, b.ptr, b.len) == TD_OK)
-        value = json_string(text);
-    free(text);
-    return value;
-}
-
 static json_t *json_log(const struct exec_log *log)
 {
     json_t *topics = json_array();
     for (uint32_t i = 0; i < log->topic_count; i++)
         json_array_append_new(topics, json_hash(&log->topic[i]));
     return json_pack("{so so so}", "address", json_addr(&log->addr), "topics", topics, "data",
-                     json_bytes(log->data));
+                     node_json_hex(log->data));
 }
 
 static void add_receipt(json_t *to, const struct exec_receipt *r)
@@ -154,7 +144,7 @@ static void add_receipt(json_t *to, const struct exec_receipt *r)
     for (uint32_t i = 0; i < r->message_count; i++)
         json_array_append_new(messages,
                               json_pack("{so so}", "sender", json_addr(&r->messages[i].sender),
-                                        "payload", json_bytes(r->messages[i].payload)));
+                                        "payload", node_json_hex(r->messages[i].payload)));
     json_object_set_new(to, "success", json_boolean(r->success));
     json_object_set_new(to, "type", json_u64(r->type));
     json_object_set_new(to, "gasUsed", json_u64(r->gas_used));
@@ -163,7 +153,7 @@ static void add_receipt(json_t *to, const struct exec_receipt *r)
     json_object_set_new(to, "pubdataBytes", json_u64(r->pubdata_bytes));
     if (!td_addr_is_zero(&r->created))
         json_object_set_new(to, "contractAddress", json_addr(&r->created));
-    json_object_set_new(to, "logsBloom", json_bytes(td_bytes_of(bloom.b, sizeof bloom.b)));
+    json_object_set_new(to, "logsBloom", node_json_hex(td_bytes_of(bloom.b, sizeof bloom.b)));
     json_object_set_new(to, "logs", logs);
     json_object_set_new(to, "messages", messages);
 }
@@ -200,7 +190,7 @@ bool node_block_print_json(FILE *out, const char *file, const struct node_ledger
     json_object_set_new(to, "file", json_string(file));
     json_object_set_new(to, "block", json_u64(l->cursor.number));
     json_object_set_new(to, "blockHash", json_hash(&r->block_hash));
-    json_object_set_new(to, "header", json_bytes(l->block.header));
+    json_object_set_new(to, "header", node_json_hex(l->block.header));
     json_object_set_new(to, "timestampMs", json_u64(l->cursor.ts_ms));
     json_object_set_new(to, "baseFee", json_u256(&r->env.base_fee));
     json_object_set_new(to, "gasUsed", json_u64(r->gas_used));
@@ -220,8 +210,8 @@ bool node_block_print_json(FILE *out, const char *file, const struct node_ledger
     json_object_set_new(to, "daCommitment", json_hash(&r->da_commitment));
     if (r->ends_batch)
         json_object_set_new(to, "batchHash", json_hash(&r->batch_hash));
-    json_object_set_new(to, "dataOn", json_bytes(r->data_on));
-    json_object_set_new(to, "dataOff", json_bytes(r->data_off));
+    json_object_set_new(to, "dataOn", node_json_hex(r->data_on));
+    json_object_set_new(to, "dataOff", node_json_hex(r->data_off));
     json_object_set_new(to, "transactions", txs);
     return dump(out, to);
 }
@@ -265,7 +255,7 @@ static json_t *json_account(const struct node_ledger *l, const struct node_ledge
             json_object_set_new(storage, name, json_u256(&s->value));
     }
     return json_pack("{so so so so}", "nonce", json_u64(a->data.nonce), "balance",
-                     json_u256(&a->data.balance), "code", json_bytes(code), "storage", storage);
+                     json_u256(&a->data.balance), "code", node_json_hex(code), "storage", storage);
 }
 
 static bool is_empty(const struct exec_account *a)

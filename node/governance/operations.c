@@ -11,6 +11,7 @@
 #include "base/core/keccak.h"
 #include "node/governance/governance_internal.h"
 #include "node/home/argument.h"
+#include "node/json/json.h"
 #include "node/l1/events.h"
 #include "node/l1/hub.h"
 
@@ -60,18 +61,6 @@ static const char *function_of(struct td_bytes data)
     return NULL;
 }
 
-/* NULL if there is no memory. */
-static json_t *hex_of(struct td_bytes bytes)
-{
-    const size_t size = 2u * bytes.len + 3u;
-    char *text = malloc(size);
-    json_t *hex = NULL;
-    if (text != NULL && td_hex_encode(text, size, TD_HEX_PREFIXED, bytes.ptr, bytes.len) == TD_OK)
-        hex = json_string(text);
-    free(text);
-    return hex;
-}
-
 static const char *text_of(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
@@ -91,7 +80,7 @@ bool gov_print_call(struct bridge *b, const struct l1_call *call)
     char to[TD_ADDR_TEXT_BYTES];
     td_addr_print(to, &call->to);
     bridge_put_text(b->result, "to", to);
-    if (json_object_set_new(b->result, "data", hex_of(call->data)) != 0)
+    if (json_object_set_new(b->result, "data", node_json_hex(call->data)) != 0)
         return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
     if (!b->cli->json)
         fprintf(b->out, "to    %s\ndata  %s\n", to, text_of(b->result, "data"));
@@ -134,7 +123,8 @@ static enum td_error note_call(struct search *s, const struct l1_log *log)
     if (index != json_array_size(calls))
         return TD_OK;
     const struct td_bytes data = td_bytes_of(words + (size_t)DATA * WORD, (size_t)len);
-    json_t *call = json_pack("{s:o,s:s?}", "data", hex_of(data), "function", function_of(data));
+    json_t *call =
+        json_pack("{s:o,s:s?}", "data", node_json_hex(data), "function", function_of(data));
     td_wei_decode(&target, words + (size_t)TARGET * WORD);
     td_wei_decode(&value, words + (size_t)VALUE * WORD);
     const struct td_addr address = bridge_address_of(&target);
@@ -142,7 +132,8 @@ static enum td_error note_call(struct search *s, const struct l1_log *log)
     bridge_put_amount(call, "value", &value);
     if (json_array_append_new(calls, call) != 0 ||
         json_object_set_new(operation, "predecessor",
-                            hex_of(td_bytes_of(words + (size_t)PREDECESSOR * WORD, WORD))) != 0)
+                            node_json_hex(td_bytes_of(words + (size_t)PREDECESSOR * WORD, WORD))) !=
+            0)
         return TD_E_NOMEM;
     return TD_OK;
 }
@@ -158,7 +149,8 @@ static enum td_error see(struct node_l1_search *search, const struct l1_log *log
     if (node_l1_is_event(log, NODE_L1_CALL_SCHEDULED, 3))
         return note_call(s, log);
     if (node_l1_is_event(log, CALL_SALT, 2) && log->data.len == WORD &&
-        json_object_set_new(operation_of(s, &log->topics[1]), "salt", hex_of(log->data)) != 0)
+        json_object_set_new(operation_of(s, &log->topics[1]), "salt", node_json_hex(log->data)) !=
+            0)
         return TD_E_NOMEM;
     /* Only its constructor gives the timelock a role in another's name. */
     if (node_l1_is_event(log, ROLE_GRANTED, 4) && names(&log->topics[2], &s->timelock) &&

@@ -185,9 +185,8 @@ bool gov_proposal_write(struct bridge *b, const struct gov_proposal *p, const ch
     bool whole = true;
     for (uint32_t i = 0; i < p->signed_count && whole; i++) {
         const struct td_sig *sig = &p->signatures[i].sig;
-        char hex[2u * sizeof sig->b + 3u];
-        whole = td_hex_encode(hex, sizeof hex, TD_HEX_PREFIXED, sig->b, sizeof sig->b) == TD_OK &&
-                json_array_append_new(signatures, json_string(hex)) == 0;
+        whole = json_array_append_new(signatures,
+                                      node_json_hex(td_bytes_of(sig->b, sizeof sig->b))) == 0;
     }
     whole = json_object_set_new(file, "signatures", signatures) == 0 && whole;
     char *text = whole ? json_dumps(file, JSON_INDENT(2)) : NULL;

@@ -326,3 +326,14 @@ void *node_json_room(struct node_json *j, size_t count, size_t size)
         node_json_fail(j, NULL, "too large for the memory set aside for one case");
     return room;
 }
+
+json_t *node_json_hex(struct td_bytes bytes)
+{
+    const size_t size = 2u * bytes.len + sizeof "0x";
+    char *text = malloc(size);
+    json_t *hex = NULL;
+    if (text != NULL && td_hex_encode(text, size, TD_HEX_PREFIXED, bytes.ptr, bytes.len) == TD_OK)
+        hex = json_string_nocheck(text);
+    free(text);
+    return hex;
+}

@@ -89,5 +89,8 @@ void node_json_text_u256(struct node_json *j, const char *text, const char *what
                          struct exec_u256 *out);
 struct td_bytes node_json_value_bytes(struct node_json *j, const json_t *value, const char *what);
 
+/* The other way: a new string "0x…", which the caller owns.  NULL: no memory. */
+json_t *node_json_hex(struct td_bytes bytes);
+
 /* `count` zeroed elements from the reader's arena, or NULL and a complaint. */
 void *node_json_room(struct node_json *j, size_t count, size_t size);
