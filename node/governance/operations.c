@@ -29,6 +29,8 @@ static const char *const FUNCTIONS[] = {
     "admit(address,bool)",
     "admitMeasurement(bytes32)",
     "admitPlatform(bytes32,bytes32,bytes16,uint16)",
+    "appoint(address,uint64)",
+    "carryOver()",
     "closeEra()",
     "declare(uint64,uint256,address)",
     "disable(uint64)",
@@ -36,11 +38,15 @@ static const char *const FUNCTIONS[] = {
     "evict(address,bytes)",
     "grantRole(bytes32,address)",
     "migrate(address,uint64)",
+    "releaseHub(address)",
+    "renounceOwnership()",
+    "renounceRole(bytes32,address)",
     "resume()",
     ("revertTo(uint64," NODE_L1_BATCH_TYPE ")"),
     "revoke(uint64)",
     "revokeRole(bytes32,address)",
     "setCommittee(address[])",
+    "setGatekeeper(address)",
     "setMembers(address[])",
     "setRequired(address,bool)",
     "setVersion(uint64,uint64)",
@@ -48,6 +54,7 @@ static const char *const FUNCTIONS[] = {
     "updateDelay(uint256)",
     "upgradeAndCall(address,address,bytes)",
     "upgradeL2Bridge(uint64,address,bytes32)",
+    "upgradeTo(address)",
 };
 
 static const char *function_of(struct td_bytes data)
