@@ -189,7 +189,7 @@ void settle_prove_batch(struct settle *s, const struct settle_graph *proof)
                     proof->first - 1u);
         return;
     }
-    if (settle_goes_through(s, &o, "NotCommitted"))
+    if (settle_reserve_for_proof(s, &o.call) && settle_goes_through(s, &o, "NotCommitted"))
         settle_put(s, &o);
 }
 

@@ -1,11 +1,33 @@
 /* A validium's commits: with the committee's signatures, or after da.fallback_after as a rollup's.
  *
  * While the committee is absent it is still asked once for each batch, but waited for only if
- * enough members are taking chunks.  Otherwise the chain would commit one batch per wait. */
+ * enough members are working on it.  Otherwise the chain would commit one batch per wait. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/settle/settle_internal.h"
+
+/* Empty on a rollup, which is asked only once.  False: L1 does not answer. */
+static bool read_committee(struct settle *s, struct node_l1_committee *out)
+{
+    *out = (struct node_l1_committee){.count = 0};
+    if (s->validium.is_rollup)
+        return true;
+    if (!settle_answered(s, node_l1_committee_read(&s->l1, &s->config.genesis->contract, out)))
+        return false;
+    s->validium.is_rollup = out->count == 0;
+    return true;
+}
+
+bool settle_reserve_for_proof(struct settle *s, struct l1_call *call)
+{
+    struct node_l1_committee committee = {.count = 0};
+    if (settle_is_upgraded(s) && !read_committee(s, &committee))
+        return false;
+    call->gas_is_reserve = committee.count > 0;
+    call->gas_limit = call->gas_is_reserve ? NODE_L1_COMMIT_RESERVE_GAS : 0;
+    return true;
+}
 
 /* False: L1 would revert it. */
 static bool send_attested(struct settle *s, struct settle_offer *o,
@@ -14,8 +36,6 @@ static bool send_attested(struct settle *s, struct settle_offer *o,
 {
     td_writer_init(&o->data, s->calldata, sizeof s->calldata);
     node_l1_put_commit_attested(&o->data, &o->batch, cert, data, needed);
-    o->call.gas_limit = NODE_L1_COMMIT_RESERVE_GAS;
-    o->call.gas_is_reserve = true;
     if (!settle_goes_through(s, o, ""))
         return !o->reverts;
     settle_put(s, o);
@@ -61,11 +81,10 @@ bool settle_must_publish(struct settle *s, struct settle_offer *o,
         v->asked_ms = settle_now_ms();
         v->publishes = false;
     }
-    if (v->is_rollup || v->publishes)
+    if (v->publishes)
         return true;
-    if (!settle_answered(s, node_l1_committee_read(&s->l1, chain, &committee)))
+    if (!read_committee(s, &committee))
         return false;
-    v->is_rollup = committee.count == 0;
     if (v->is_rollup)
         return true;
     struct node_da_offer offer = {&o->batch, cert, &s->committing.chunks, &committee, {{0}}};

@@ -333,6 +333,10 @@ bool settle_is_publishing(struct settle *s, uint64_t number);
  * is on its way or waits for the committee. */
 bool settle_must_publish(struct settle *s, struct settle_offer *o,
                          const struct bft_batch_cert *cert);
+/* A validium's `prove` may append a fee floor to the inbox, as `commitChunks` may, and a commit
+ * that lands after the estimate can make that due: add the gas for it.  False: L1 does not answer.
+ */
+bool settle_reserve_for_proof(struct settle *s, struct l1_call *call);
 
 /* ---- settle_attest.c */
 
