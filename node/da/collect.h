@@ -1,8 +1,8 @@
 /* Offers a batch to the members in da.members, and collects their signatures.
  *
- * 1. A round asks all who have not signed at once, each on a thread of its own.  A member gets two
- *    seconds for chunks, and the rest in the next round.  One that holds up a complete quorum is
- *    asked only when it is needed for the next ten minutes, and loads those batches by itself.
+ * 1. A round asks all who have not signed at once, each on a thread of its own.  It ends as soon as
+ *    a quorum has signed, and after two seconds at the latest.  Slower members are served on in the
+ *    background until the next batch is offered; what they miss they load by themselves.
  * 2. An address in da.members stands for nobody: a signature counts for the member who made it. */
 #pragma once
 
@@ -24,8 +24,9 @@ struct node_da_offer {
 struct node_da_tally {
     struct node_l1_data_cert cert;
     uint32_t signed_count;
-    uint32_t receiving; /* members that took chunks in this round, and need more */
-    char why[160];      /* what the first member without a signature answered */
+    /* Members that are being asked, have not failed at this batch, and answered the time before. */
+    uint32_t working;
+    char why[160]; /* what the first member without a signature answered */
 };
 
 struct node_da_collector;
@@ -36,6 +37,6 @@ TD_MUST_CHECK enum td_error node_da_collector_new(struct node_da_collector **out
 /* NULL is allowed. */
 void node_da_collector_free(struct node_da_collector *c);
 
-/* One round.  The result is valid until the next. */
+/* One round; it copies what it keeps of the offer.  The result is valid until the next. */
 const struct node_da_tally *node_da_collect(struct node_da_collector *c,
                                             const struct node_da_offer *offer);

@@ -54,7 +54,7 @@ static bool give_up(struct settle *s, const struct settle_offer *o,
     const uint64_t wait_ms = settle_option_ms(s, NODE_OPT_DA_FALLBACK_AFTER);
     const bool absent = v->fallback[0] != '\0';
     if (settle_now_ms() - v->asked_ms < wait_ms &&
-        (!absent || tally->signed_count + tally->receiving >= needed)) {
+        (!absent || tally->signed_count + tally->working >= needed)) {
         settle_wait(
             s, "%s: %" PRIu32 " of %" PRIu32 " data signatures, waiting up to %" PRIu64 " s; %s",
             o->name, tally->signed_count, needed, wait_ms / 1000u, tally->why);
