@@ -176,10 +176,8 @@ static bool follow_state(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 static bool follow_final(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
 {
     enum td_error err = TD_OK;
-    if (m->snapshot.making) {
-        err = node_da_snapshot_step(&m->snapshot, &m->final);
-        return err == TD_OK || refuse(why, "its snapshot: %s", td_error_text(err));
-    }
+    if (m->snapshot.making)
+        return true;
     if (m->final.batches < m->status.finalized)
         err = node_da_replica_follow(&m->final, &m->l1, m->status.finalized);
     if (err == TD_E_EXISTS)
@@ -187,20 +185,30 @@ static bool follow_final(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
     return err == TD_OK || refuse(why, "%s", m->final.why);
 }
 
+/* It needs no L1, so that a user who wants to leave gets it whatever else is wrong. */
+static void continue_snapshot(struct node_da_member *m)
+{
+    const enum td_error err =
+        m->snapshot.making ? node_da_snapshot_step(&m->snapshot, &m->final) : TD_OK;
+    if (err != TD_OK)
+        warn(m, NODE_T_DA_BEHIND, "this member cannot make its snapshot", td_error_text(err));
+}
+
 bool node_da_member_follow(struct node_da_member *m)
 {
     const struct td_clock clock = td_clock_system();
     char why[NODE_DA_WHY_BYTES] = "";
     const bool due = l1_pace_due(&m->pace, td_clock_mono_ns(&clock) / 1000000u);
+    continue_snapshot(m);
     if (!due && m->trouble[0] != '\0')
-        return false;
+        return m->snapshot.making;
     const bool good = (!due || look_at_l1(m, why)) && follow_state(m, why) &&
                       (m->state.batches < m->status.committed || follow_final(m, why));
     if (!good && strcmp(why, m->trouble) != 0)
         warn(m, NODE_T_DA_BEHIND, "this member cannot follow L1", why);
     memcpy(m->trouble, why, sizeof why);
-    return good && (m->snapshot.making || m->state.batches < m->status.committed ||
-                    m->final.batches < m->status.finalized);
+    return m->snapshot.making || (good && (m->state.batches < m->status.committed ||
+                                           m->final.batches < m->status.finalized));
 }
 
 /* ---- offers */
