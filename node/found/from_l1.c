@@ -225,7 +225,10 @@ static int fill_database(struct context *c, struct node_rebuild_progress *out)
     enum td_error err = c->flags->snapshot == NULL
                             ? TD_OK
                             : node_rebuild_from_snapshot(&options, c->flags->snapshot, &result);
-    if (err == TD_OK)
+    if (err == TD_E_UNSUPPORTED)
+        node_cli_warn(cli, c->flags->err, "going on without the snapshot: %s", result.why);
+    c->told_slots = 0;
+    if (err == TD_OK || err == TD_E_UNSUPPORTED)
         err = node_rebuild(&options, &result);
     if (err == TD_E_EXISTS && c->flags->replace) {
         const int code = set_aside(c, result.why);

@@ -162,9 +162,9 @@ static enum td_error next_batch(struct rebuild *r)
     if (err == TD_OK && r->at.in_escape && !b.escape)
         err = rebuild_fail(r, TD_E_EXISTS, "the database has escape blocks that L1 did not take");
     if (err == TD_OK && r->options->snapshot != NULL && (b.escape || b.batch.closed.version < 2))
-        err = rebuild_fail(r, TD_E_NOTFOUND,
-                           "batch %" PRIu64 " needs the state before it; leave --snapshot out",
-                           r->at.batch);
+        err = rebuild_fail(r, TD_E_UNSUPPORTED,
+                           "batch %" PRIu64 " is %s, and needs the state before it", r->at.batch,
+                           b.escape ? "an escape batch" : "of protocol version 1");
     if (err == TD_OK)
         err = b.escape ? rebuild_escape(r, &b) : rebuild_published(r, &b);
     node_l1_fetched_free(&b);

@@ -11,7 +11,8 @@
 
 /* Makes options->database, with at most options->batches; node_rebuild goes on from there.  Does
  * nothing if the database exists.  Errors as node_rebuild; TD_E_NOTFOUND also if the snapshot
- * cannot be had or used. */
+ * cannot be had or is false.  TD_E_UNSUPPORTED: no snapshot of this chain can be used, and
+ * node_rebuild has to do all of it. */
 TD_MUST_CHECK enum td_error node_rebuild_from_snapshot(const struct node_rebuild_options *options,
                                                        const char *url,
                                                        struct node_rebuild_result *out);
