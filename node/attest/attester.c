@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "base/host/clock.h"
 #include "base/host/mem.h"
 #include "base/host/secp.h"
 #include "base/host/secret.h"
@@ -52,7 +51,7 @@ struct node_attester *node_attester_new(const struct node_attester_config *confi
     if (a == NULL)
         return NULL;
     a->config = *config;
-    a->clock = td_clock_system();
+    a->clock = config->clock != NULL ? *config->clock : td_clock_system();
     a->secp = td_secp_new();
     if (a->secp == NULL || td_mem_arena_new(&a->memory, EXEC_BLOCK_ARENA_BYTES) != TD_OK) {
         td_secp_free(a->secp);
@@ -71,6 +70,12 @@ void node_attester_free(struct node_attester *a)
     td_secp_free(a->secp);
     td_secret_wipe(a, sizeof *a);
     free(a);
+}
+
+void node_attester_renew_key(struct node_attester *a)
+{
+    if (td_clock_mono_ns(&a->clock) - a->key_made_ns >= KEY_LIFE_NS)
+        make_key(a);
 }
 
 static bool refuse(char why[NODE_QUOTE_WHY_BYTES], const char *text)
@@ -266,9 +271,7 @@ static void on_request(void *ctx, struct node_http_request *q, enum node_http_ki
 
 static uint32_t on_tick(void *ctx)
 {
-    struct node_attester *a = ctx;
-    if (td_clock_mono_ns(&a->clock) - a->key_made_ns >= KEY_LIFE_NS)
-        make_key(a);
+    node_attester_renew_key(ctx);
     return TICK_MS;
 }
 

@@ -17,6 +17,7 @@
  * 3. What is signed is keccak("TandemTee1" | chain digest | batch hash). */
 #pragma once
 
+#include "base/host/clock.h"
 #include "base/host/log.h"
 #include "executor/chain.h"
 #include "node/attest/quote.h"
@@ -33,6 +34,7 @@ struct node_attester_config {
      * quotes come from the hardware. */
     const struct exec_chain *software;
     const struct td_log *log;
+    const struct td_clock *clock; /* NULL: the system's */
 };
 
 struct node_attester;
@@ -41,6 +43,10 @@ struct node_attester;
 struct node_attester *node_attester_new(const struct node_attester_config *config);
 /* NULL is allowed. */
 void node_attester_free(struct node_attester *a);
+
+/* Replace the key if it is 15 days old: L1 takes each for 30.  Tokens end with it, so a batch that
+ * is under way begins anew. */
+void node_attester_renew_key(struct node_attester *a);
 
 /* A quote that binds the key, the contract and the block.  Errors of node_quote_tsm. */
 TD_MUST_CHECK enum td_error node_attester_quote(const struct node_attester *a,
@@ -53,7 +59,6 @@ TD_MUST_CHECK enum td_error node_attester_quote(const struct node_attester *a,
 bool node_attester_answer(struct node_attester *a, struct td_writer *answer,
                           struct td_bytes request, char why[NODE_QUOTE_WHY_BYTES]);
 
-/* Until SIGINT or SIGTERM, with a new key every 15 days: L1 takes each for 30.  Errors of
- * node_http_serve. */
+/* Until SIGINT or SIGTERM; it renews the key when that is due.  Errors of node_http_serve. */
 TD_MUST_CHECK enum td_error node_attester_serve(struct node_attester *a, const char *host,
                                                 uint16_t port, char why[160]);

@@ -10,6 +10,9 @@
 #include "node/settle/settle_internal.h"
 
 #define TIMEOUT_MS 60000u
+/* Each round begins by asking for the key, so this is how long a hanging attester holds up commits.
+ */
+#define KEY_TIMEOUT_MS 2000u
 /* Runs are sent for this long in a round: commits wait meanwhile. */
 #define ROUND_MS 1000u
 #define PAUSE_MS 5000u
@@ -80,13 +83,15 @@ static uint64_t find_platform(struct settle *s, struct td_bytes quote)
     return 0;
 }
 
-static void register_key(struct settle *s)
+/* The call has the key in its name: a new key must not wait until the last one's call is final. */
+static void register_key(struct settle *s, struct td_addr key)
 {
     struct settle_tee *t = &s->tee;
-    struct settle_offer o = {.name = "TEE key", .call.to = t->factor};
-    char text[L1_REVERT_TEXT_BYTES];
+    struct settle_offer o = {.call.to = t->factor};
+    char text[L1_REVERT_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
     struct node_quote quote;
-    struct td_addr key;
+    td_addr_print(address, &key);
+    (void)snprintf(o.name, sizeof o.name, "TEE key %.18s", address);
     if (!l1_sender_may_try(s->sender, o.name))
         return;
     /* A call that is tried on a block cannot see that block's own hash. */
@@ -109,7 +114,10 @@ static bool has_key(struct settle *s)
     struct settle_tee *t = &s->tee;
     struct td_addr key;
     bool valid;
-    if (!node_attest_key(&t->client, &key))
+    t->client.http.timeout_ms = KEY_TIMEOUT_MS;
+    const bool answered = node_attest_key(&t->client, &key);
+    t->client.http.timeout_ms = TIMEOUT_MS;
+    if (!answered)
         return pause_for(s, t->client.why);
     if (td_addr_eq(&key, &t->valid_key))
         return true;
@@ -118,7 +126,7 @@ static bool has_key(struct settle *s)
     if (valid)
         t->valid_key = key;
     else
-        register_key(s);
+        register_key(s, key);
     return valid;
 }
 

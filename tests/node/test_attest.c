@@ -14,12 +14,14 @@
 #include "tests/node/chain_bed.h"
 
 #define BLOCKS 5u /* the third and the fifth end a batch */
+#define DAY_NS (UINT64_C(24) * 3600 * 1000000000)
 #define JANUARY_2025 1735689600
 #define TWENTY_YEARS_S ((time_t)20 * 365 * 24 * 3600)
 
 static struct bed bed;
 static char folder[64], why[NODE_QUOTE_WHY_BYTES];
 static struct td_log silent = {.level = TD_LOG_ERROR};
+static struct td_clock_virtual now;
 static struct node_attester *attester;
 static uint8_t answer[NODE_ATTEST_ANSWER_BYTES];
 
@@ -38,7 +40,9 @@ static void remove_folder(void)
 
 static struct node_attester *new_attester(const struct exec_chain *chain)
 {
-    return node_attester_new(&(struct node_attester_config){.software = chain, .log = &silent});
+    const struct td_clock clock = td_clock_of_virtual(&now);
+    return node_attester_new(
+        &(struct node_attester_config){.software = chain, .log = &silent, .clock = &clock});
 }
 
 static void begin(void)
@@ -144,6 +148,35 @@ Test(attester, no_block_can_be_left_out)
     node_attester_free(attester);
     attester = new_attester(&bed.genesis->params);
     cr_expect_eq(send_blocks(&b, 2, 3, 0), 0, "another attester's token");
+}
+
+/* Whether it has another key after so long. */
+static bool renews_after(uint64_t ns)
+{
+    uint8_t kept[TD_HASH_BYTES], before[TD_ADDR_BYTES];
+    memcpy(kept, answer, sizeof kept);
+    cr_assert_eq(ask(td_bytes_of_text("K")), TD_ADDR_BYTES);
+    memcpy(before, answer, sizeof before);
+    td_clock_virtual_add(&now, ns);
+    node_attester_renew_key(attester);
+    cr_assert_eq(ask(td_bytes_of_text("K")), TD_ADDR_BYTES);
+    const bool renewed = memcmp(before, answer, sizeof before) != 0;
+    memcpy(answer, kept, sizeof kept); /* the next run's token */
+    return renewed;
+}
+
+Test(attester, a_new_key_every_15_days_signs_only_what_was_executed_under_it)
+{
+    const struct node_archive_batch b = batch_of(0);
+    for (uint32_t key = 0; key < 2; key++) {
+        cr_expect_eq(send_blocks(&b, 1, 1, 0), TD_HASH_BYTES);
+        cr_expect_not(renews_after(15u * DAY_NS - 1u));
+        cr_expect_eq(send_blocks(&b, 2, 2, 0), TD_HASH_BYTES);
+        cr_expect(renews_after(1));
+        cr_expect_eq(send_blocks(&b, 3, 3, 0), 0);
+        cr_expect_not_null(strstr(why, "not executed here"), "%s", why);
+        cr_expect(signs(&b, send_blocks(&b, 1, 3, 0)), "%s", why);
+    }
 }
 
 Test(attester, signs_no_other_result_than_its_own)
