@@ -104,6 +104,13 @@ test('node-da',
   executable('test_node_da', 'test_da.c', 'rebuild_bed.c', 'genesis_of.c',
     dependencies: [node_da, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-da-collect',
+  executable('test_node_da_collect', 'test_da_collect.c', 'rpc_stub.c', dependencies: [node_settle, criterion]),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
+test('node-da-snapshot',
+  executable('test_node_da_snapshot', 'test_da_snapshot.c', 'rebuild_bed.c', 'genesis_of.c', 'rpc_stub.c',
+    dependencies: [node_da, criterion]),
+  suite: ['unit', 'node'], timeout: 240, env: test_env)
 test('node-attest',
   executable('test_node_attest', 'test_attest.c', 'chain_bed.c', 'genesis_of.c',
     dependencies: [node_attest, node_chain, criterion]),
