@@ -137,6 +137,18 @@ static void settlement(struct frame *f, const json_t *s)
          json_is_object(proving) ? text(proving, "stage") : "");
 }
 
+static void modes(struct frame *f, const json_t *s)
+{
+    const json_t *rollup = json_object_get(s, "rollup"), *data = json_object_get(rollup, "data");
+    const char *tee = yes(rollup, "tee_factor") ? "on" : "off";
+    if (strcmp(text(data, "mode"), "validium") == 0)
+        line(f, YELLOW,
+             "validium: data with a committee, %" PRIu64 " of %" PRIu64 " sign  TEE factor %s",
+             number(data, "quorum"), number(data, "members"), tee);
+    else if (json_is_object(data))
+        line(f, PLAIN, "rollup: data on L1  TEE factor %s", tee);
+}
+
 static void head(struct frame *f, const json_t *s)
 {
     const json_t *pool = json_object_get(s, "mempool"), *part;
@@ -158,6 +170,7 @@ static void head(struct frame *f, const json_t *s)
          number(s, "latest"), number(s, "safe"), number(s, "finalized"),
          span(age, number(s, "head_age_ms")), yes(s, "syncing") ? "  catching up" : "");
     settlement(f, s);
+    modes(f, s);
     line(f, PLAIN, "epoch %-10" PRIu64 " round %-8" PRIu64 " rounds by timeout %" PRIu64,
          number(s, "epoch"), number(s, "round"), number(s, "rounds_by_timeout"));
     line(f, PLAIN,

@@ -72,6 +72,24 @@ Test(top, shows_the_way_to_l1_names_and_missed_slots)
     free(text);
 }
 
+Test(top, shows_the_data_mode_and_the_tee_factor)
+{
+    static const char *const CASES[][2] = {
+        {"{\"rollup\":{\"data\":{\"mode\":\"validium\",\"members\":4,\"quorum\":3},"
+         "\"tee_factor\":true}}",
+         "\nvalidium: data with a committee, 3 of 4 sign  TEE factor on\n"},
+        {"{\"rollup\":{\"data\":{\"mode\":\"rollup\"},\"tee_factor\":false}}",
+         "\nrollup: data on L1  TEE factor off\n"}};
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        char *text = frame_of(CASES[i][0], (struct node_top_size){60, 120}, false);
+        cr_expect(strstr(text, CASES[i][1]) != NULL, "no %s in\n%s", CASES[i][1], text);
+        free(text);
+    }
+    char *text = frame_of("{\"rollup\":null}", (struct node_top_size){60, 120}, false);
+    cr_expect_null(strstr(text, "TEE"));
+    free(text);
+}
+
 Test(top, what_matters_is_there)
 {
     static const char *const PARTS[] = {"n0  active validator",
