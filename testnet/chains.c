@@ -108,6 +108,25 @@ static int read_first(struct testnet *t, const struct node_cli *cli, FILE *err, 
     return code;
 }
 
+/* The second chain's `up` would find these only when the first chain runs.  NULL, or the mistake.
+ */
+static const char *mistake_about_second(const struct testnet_chain_options *o)
+{
+    enum node_profile profile = NODE_PROFILE_NONE;
+    enum node_ordering ordering;
+    uint64_t nodes;
+    if (o->profile != NULL && !node_profile_parse(&profile, o->profile))
+        return "--second-profile: single or none";
+    if (o->ordering != NULL && !node_ordering_parse(&ordering, o->ordering))
+        return "--second-ordering: tip or arrival";
+    if (o->data != NULL && strcmp(o->data, "rollup") != 0 && strcmp(o->data, "validium") != 0)
+        return "--second-data: rollup or validium";
+    const uint64_t least = profile == NODE_PROFILE_SINGLE ? 1u : NODE_GENESIS_L1_VALIDATORS_MIN;
+    if (o->nodes != NULL && !node_cli_number(&nodes, o->nodes, least, TESTNET_NODES_MAX))
+        return "--second-n: 4 to 64 validators, or fewer with --second-profile single";
+    return NULL;
+}
+
 int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *err,
                           const struct testnet_chain_options *o, bool made)
 {
@@ -123,6 +142,9 @@ int testnet_chains_choose(struct testnet *t, const struct node_cli *cli, FILE *e
     if (count == 1 &&
         (o->nodes != NULL || o->profile != NULL || o->data != NULL || o->ordering != NULL))
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "the options --second-… need --chains 2");
+    const char *mistake = mistake_about_second(o);
+    if (mistake != NULL)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "%s", mistake);
     if (count == 2 && !(t->has_l1 && testnet_owns_l1(t)))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "two chains need the network's own L1");
     if (o->behind == NULL && testnet_is_second(t))

@@ -45,6 +45,13 @@ class Commands(unittest.TestCase):
         self.assertFalse(self.dir.exists())
         self.tandem(0, "up", "--help", text="usage: tandem testnet up")
 
+    def test_mistakes_about_the_second_chain_start_nothing(self):
+        for flag, value in (("--second-n", "2"), ("--second-n", "x"), ("--second-profile", "singel"),
+                            ("--second-data", "validum"), ("--second-ordering", "fifo")):
+            self.tandem(64, "up", "--chains", "2", "--prover", "off", "--base-port", free_base(), flag, value,
+                        text=flag + ": ")
+        self.assertFalse(self.dir.exists())
+
     def test_no_network(self):
         self.tandem(0, "down", text="no network in " + str(self.dir))
         for words in (["ps"], ["logs", "0"], ["report"], ["load", "--tps", "1"]):
