@@ -15,6 +15,7 @@
 #include "node/found/settings.h"
 #include "node/home/home.h"
 #include "node/home/ports.h"
+#include "node/l1/fetch.h"
 #include "node/rpc/rpc.h"
 #include "settlement/client/rpc.h"
 
@@ -86,7 +87,8 @@ static void check_addresses(struct rules *r)
     static const enum node_option LISTENERS[] = {NODE_OPT_P2P_LISTEN, NODE_OPT_RPC_HTTP,
                                                  NODE_OPT_RPC_WS, NODE_OPT_OPS_LISTEN};
     static const enum node_option DIALLED[] = {NODE_OPT_P2P_EXTERNAL_ADDRESS, NODE_OPT_P2P_PEERS,
-                                               NODE_OPT_P2P_SEEDS, NODE_OPT_SIGNER_REMOTE};
+                                               NODE_OPT_P2P_SEEDS, NODE_OPT_SIGNER_REMOTE,
+                                               NODE_OPT_TEE_ATTESTER};
     for (size_t i = 0; i < COUNT(LISTENERS); i++) {
         for (size_t k = 0; k < i; k++) {
             const struct node_option_info *other = node_option_info(LISTENERS[k]);
@@ -113,31 +115,39 @@ static void check_namespaces(struct rules *r)
     }
 }
 
-static void check_endpoints(struct rules *r)
+/* `noun` names the items; `twice` says what a repeated one would do. */
+static void check_urls(struct rules *r, enum node_option option, uint32_t most, const char *noun,
+                       const char *twice)
 {
-    const uint32_t count = node_config_count(r->c, NODE_OPT_L1_ENDPOINTS);
-    const int64_t quorum = node_config_number(r->c, NODE_OPT_L1_QUORUM);
-    if (count > L1_ENDPOINTS_MAX)
-        refuse(r, NODE_OPT_L1_ENDPOINTS, "%" PRIu32 " endpoints; at most %u", count,
-               L1_ENDPOINTS_MAX);
-    if (count > 0 && quorum > count)
-        refuse(r, NODE_OPT_L1_QUORUM,
-               "%" PRId64 " of %" PRIu32 " endpoints can never agree; name more, or lower it",
-               quorum, count);
-    for (uint32_t i = 0; i < count && i < L1_ENDPOINTS_MAX; i++) {
-        const char *url = node_config_item(r->c, NODE_OPT_L1_ENDPOINTS, i)->text;
+    const uint32_t count = node_config_count(r->c, option);
+    if (count > most)
+        refuse(r, option, "%" PRIu32 " %s; at most %" PRIu32, count, noun, most);
+    for (uint32_t i = 0; i < count && i < most; i++) {
+        const char *url = node_config_item(r->c, option, i)->text;
         const struct l1_rpc_config one = {.urls = &url, .count = 1, .timeout_ms = 1};
         struct l1_rpc *rpc;
         char why[160];
         if (l1_rpc_new(&rpc, &one, why) == TD_E_RANGE)
-            refuse(r, NODE_OPT_L1_ENDPOINTS, "no http:// or https:// URL: %s", why);
+            refuse(r, option, "no http:// or https:// URL: %s", why);
         l1_rpc_free(rpc);
         for (uint32_t k = 0; k < i; k++)
-            if (strcmp(url, node_config_item(r->c, NODE_OPT_L1_ENDPOINTS, k)->text) == 0)
-                refuse(r, NODE_OPT_L1_ENDPOINTS,
-                       "numbers %" PRIu32 " and %" PRIu32 " are the same, and would vote twice",
-                       k + 1u, i + 1u);
+            if (strcmp(url, node_config_item(r->c, option, k)->text) == 0)
+                refuse(r, option, "numbers %" PRIu32 " and %" PRIu32 " are the same, and %s",
+                       k + 1u, i + 1u, twice);
     }
+}
+
+static void check_endpoints(struct rules *r)
+{
+    const uint32_t count = node_config_count(r->c, NODE_OPT_L1_ENDPOINTS);
+    const int64_t quorum = node_config_number(r->c, NODE_OPT_L1_QUORUM);
+    if (count > 0 && quorum > count)
+        refuse(r, NODE_OPT_L1_QUORUM,
+               "%" PRId64 " of %" PRIu32 " endpoints can never agree; name more, or lower it",
+               quorum, count);
+    check_urls(r, NODE_OPT_L1_ENDPOINTS, L1_ENDPOINTS_MAX, "endpoints", "would vote twice");
+    check_urls(r, NODE_OPT_DA_MEMBERS, NODE_L1_MEMBER_URLS_MAX, "members",
+               "give only one signature");
 }
 
 /* It has no effect, so only what is plainly a wrong address is refused. */

@@ -30,6 +30,10 @@ class Options(Case):
             (["--rpc.namespaces=eth,ETH"], '"ETH"'),
             (["--p2p.external_address=0.0.0.0:1"], "cannot be dialled"),
             ([f"--p2p.seeds={PEER}[::]:1"], "cannot be dialled"),
+            (["--tee.attester=0.0.0.0:1"], "tee.attester: 0.0.0.0 cannot be dialled"),
+            ([f"--da.members={URL},127.0.0.1:2"], "da.members: no http"),
+            ([f"--da.members={URL},{URL}"], "da.members: numbers 1 and 2 are the same"),
+            (["--da.members=" + ",".join(f"{URL}{i}" for i in range(33))], "da.members: 33 members; at most 32"),
             (["--prover.queue=mysql://x"], "prover.queue"),
             (["--prover.mem_limit=1073741824"], "prover.mem_limit"),
             (["--signer.guard_db=data/chain.db"], "same file"),
@@ -38,6 +42,7 @@ class Options(Case):
             self.assertExit(78, "config", "check", *flags, says=says)
         self.assertExit(0, "config", "check", "--rpc.ws=127.0.0.2:8645",
                         "--rpc.namespaces=eth,net,web3,tandem,txpool,debug",
+                        f"--da.members={URL},{URL}2", "--tee.attester=127.0.0.1:1",
                         f"--l1.endpoints={URL},{URL}2", "--l1.quorum=2", "--prover.queue=postgresql://x/y")
 
     def test_rules_that_depend_on_the_chain(self):
