@@ -20,7 +20,7 @@ static const struct {
      "  --name NAME       of the chain\n"
      "  --chain-id N      its EIP-155 id\n"
      "  --factory ADDR    for a chain behind an existing bridge: see tandem chain create\n"
-     "  --fee-vault ADDR  receives the base fees\n"
+     "  --fee-vault ADDR  receives the tips\n"
      "  --l1 URL          an endpoint of L1; or, without asking it, --l1-chain-id N; or --no-l1\n"
      "  --sender FILE     key of the account that will deploy on L1, unused so far; or only its\n"
      "                    address, --deployer ADDR. Else deployer.json is made beside the file\n"

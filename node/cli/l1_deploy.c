@@ -181,9 +181,8 @@ static int deploy(struct deploying *d)
                                        "genesis new --factory ADDRESS"
                                      : "the genesis file names a factory\nUse tandem chain create");
     if (code == NODE_EXIT_OK)
-        code =
-            node_genesis_deployable(&d->c->genesis, d->c->prover.err,
-                                    d->c->by_factory ? "tandem chain create" : "tandem l1 deploy");
+        code = node_genesis_deployable(&d->c->genesis, d->c->prover.err,
+                                       node_l1_deploy_command(&d->c->genesis));
     if (code == NODE_EXIT_OK)
         code = read_options(d);
     if (code != NODE_EXIT_OK)
@@ -194,6 +193,9 @@ static int deploy(struct deploying *d)
                                         d->c->rpc, &d->c->genesis};
     if (code == NODE_EXIT_OK)
         code = node_l1_deploy_check(&d->on, false, &started);
+    const bool earlier = code == NODE_EXIT_OK && started;
+    if (earlier && d->c->choices.data != NULL)
+        code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
     if (code == NODE_EXIT_OK && started && d->in.deposits.count == 0) {
         say(d, "the chain is on L1 already");
         return NODE_EXIT_OK;
@@ -216,6 +218,9 @@ static int deploy(struct deploying *d)
                     "Collect what `tandem l1 register` writes for each and name the files here",
                     d->missing);
     code = node_l1_deploy_check(&d->on, true, &started);
+    /* An interrupted run's transactions may have been on their way, with its options. */
+    if (code == NODE_EXIT_OK && !earlier && d->c->genesis.version >= 2)
+        code = node_l1_deploy_check_data(&d->on, &d->in.choices.committee);
     if (code == NODE_EXIT_OK)
         say(d, "the chain is on L1");
     return code;

@@ -9,6 +9,7 @@
 #include "node/exit_codes.h"
 #include "node/home/assets.h"
 #include "node/l1/client.h"
+#include "node/l1/committee.h"
 #include "node/l1/probe.h"
 #include "node/l1/verify.h"
 
@@ -152,6 +153,22 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
     l1_keys_free(&keys);
 }
 
+/* Other checks say when L1 does not answer. */
+static void check_committee(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_committee committee;
+    const uint32_t named = node_config_count(&d->cli.config, NODE_OPT_DA_MEMBERS);
+    if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_committee_read(&at, &d->genesis->contract, &committee) != TD_OK ||
+        committee.count == 0 || named >= node_l1_committee_quorum(&committee))
+        return;
+    doctor_say(d, "committee", DOCTOR_WARN,
+               "da.members %s, and %" PRIu32 " members must sign: `tandem settle` will pay to "
+               "publish on L1; add the members' URLs",
+               named == 0 ? "is empty" : "is too short", node_l1_committee_quorum(&committee));
+}
+
 void doctor_check_l1(struct doctor *d)
 {
     struct l1_rpc *rpc = NULL;
@@ -167,6 +184,8 @@ void doctor_check_l1(struct doctor *d)
     }
     if (answers && doctor_has_l1(d))
         check_contracts(d, rpc);
+    if (answers && doctor_has_l1(d) && d->validator)
+        check_committee(d, rpc);
     if (doctor_has_l1(d) && !d->genesis->development && node_l1_final(&d->cli.config) == L1_LATEST)
         doctor_say(
             d, "L1 finality", DOCTOR_WARN,

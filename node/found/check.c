@@ -34,9 +34,9 @@ static void review_deployment(const struct node_genesis *g, struct node_genesis_
         td_addr_print(text, &v->member.addr);
         if (td_addr_is_zero(&v->owner))
             node_genesis_note(r, NODE_FINDING_WARNING,
-                              "validators: %s has no owner, so `tandem l1 deploy` needs its line "
+                              "validators: %s has no owner, so `%s` needs its line "
                               "from `tandem l1 register`",
-                              text);
+                              text, node_l1_deploy_command(g));
         else if (!node_registration_consents(g, v))
             node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
                               "validators: the registration of %s is not for this owner, "

@@ -13,6 +13,7 @@
 #include "node/found/draft_internal.h"
 #include "node/found/registration.h"
 #include "node/home/argument.h"
+#include "node/l1/factory.h"
 
 #define FLAGS (NODE_GENESIS_DRAFT | NODE_GENESIS_NO_STATE)
 #define FIELD_BYTES 128u /* of an address or an amount, with room for a wrong one */
@@ -189,6 +190,11 @@ int node_draft_add_accounts(const struct node_draft *d)
     const char *why = len == 0 ? NULL : td_text_begin(&csv);
     int code = why != NULL ? node_cli_fail(d->cli, d->err, NODE_EXIT_CONFIG, "%s: %s", d->csv, why)
                            : open_draft(d, &c);
+    if (code == NODE_EXIT_OK && !td_addr_is_zero(&c->genesis.factory))
+        code = node_cli_fail(d->cli, d->err, NODE_EXIT_CONFIG,
+                             "%s is of a factory's chain, which begins without accounts\nFund them "
+                             "with tandem chain create --deposit AMOUNT --for LIST",
+                             d->path);
     if (code == NODE_EXIT_OK)
         code = add_accounts(d, c, csv);
     node_checked_free(c);
@@ -254,8 +260,9 @@ int node_draft_add_validators(const struct node_draft *d)
     if (code == NODE_EXIT_OK)
         code = save_unless_refused(d, c);
     if (code == NODE_EXIT_OK && !d->cli->json && !node_genesis_is_draft(&c->genesis))
-        fprintf(d->out, "Next: send %s and its hash to the validators%s\n", d->path,
-                td_addr_is_zero(&c->genesis.contract) ? "" : ", then tandem l1 deploy");
+        fprintf(d->out, "Next: send %s and its hash to the validators%s%s\n", d->path,
+                td_addr_is_zero(&c->genesis.contract) ? "" : ", then ",
+                td_addr_is_zero(&c->genesis.contract) ? "" : node_l1_deploy_command(&c->genesis));
     node_checked_free(c);
     return code;
 }

@@ -101,7 +101,7 @@ static void apply_arguments(struct founding *f)
         node_profile_apply(&f->g, profile);
     apply_flag(f, "--name", "name", d->name, "the chain's name");
     apply_flag(f, "--chain-id", "chainId", d->chain_id, "an EIP-155 id that no other chain has");
-    apply_flag(f, "--fee-vault", "feeVault", d->fee_vault, "the address that receives base fees");
+    apply_flag(f, "--fee-vault", "feeVault", d->fee_vault, "the address that receives tips");
     apply_flag(f, "--l1 URL", "l1.chainId", d->l1_chain_id,
                l1_named ? NULL : "an endpoint of L1; or give --l1-chain-id N, or --no-l1");
     apply_flag(f, "--factory", "l1.factory", d->factory, NULL);
@@ -189,6 +189,19 @@ static int check_unused(struct founding *f)
                                       text, nonce);
 }
 
+/* Registrations are for one chain id, so a mistake found later would cost every validator's. */
+static int check_factory(struct founding *f)
+{
+    const struct node_draft *d = f->d;
+    char text[NODE_L1_PLAN_TEXT_BYTES];
+    const enum td_error err = node_l1_factory_ask_draft(f->rpc, &f->g, text);
+    if (err == TD_E_IO)
+        return node_cli_fail(d->cli, d->err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
+                             l1_rpc_why(f->rpc));
+    return err == TD_OK ? NODE_EXIT_OK
+                        : node_cli_fail(d->cli, d->err, NODE_EXIT_CONFIG, "%s", text);
+}
+
 static int make_deployer(struct founding *f)
 {
     const struct node_draft *d = f->d;
@@ -228,9 +241,9 @@ static int choose_deployer(struct founding *f)
             TD_ASSERT(node_key_address(&f->g.deployer, NULL, secret));
         td_secret_wipe(secret, sizeof secret);
     }
-    if (code == NODE_EXIT_OK && f->rpc != NULL && td_addr_is_zero(&f->g.factory))
-        code = check_unused(f);
     f->g.contract = node_l1_chain_address(&f->g);
+    if (code == NODE_EXIT_OK && f->rpc != NULL)
+        code = td_addr_is_zero(&f->g.factory) ? check_unused(f) : check_factory(f);
     return code;
 }
 

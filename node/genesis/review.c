@@ -125,10 +125,12 @@ static void review_validator(const struct node_genesis *g, struct node_genesis_r
 static void review_l1(const struct node_genesis *g, struct node_genesis_report *r)
 {
     if (g->validator_count > 0 && g->validator_count < node_genesis_validators_min(g))
-        node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
-                          "validators: a chain on L1 starts with at least %u validators, and the "
-                          "file has %" PRIu32 ", so l1.contract cannot be deployed",
-                          NODE_GENESIS_L1_VALIDATORS_MIN, g->validator_count);
+        node_genesis_note(
+            r, NODE_FINDING_UNDEPLOYABLE,
+            "validators: a chain on L1 starts with at least %u validators, and the "
+            "file has %" PRIu32
+            ", so l1.contract cannot be deployed; one sequencer needs \"profile\": \"single\"",
+            NODE_GENESIS_L1_VALIDATORS_MIN, g->validator_count);
     if (g->validators_max > 0 && g->validators_max < node_genesis_validators_min(g))
         node_genesis_note(r, NODE_FINDING_UNDEPLOYABLE,
                           "validatorsMax: %" PRIu32 " is not in %u .. %u, which a chain on L1 "

@@ -106,7 +106,8 @@ static bool put_committee(struct bridge *b, struct call *call)
 {
     struct node_l1_committee now, next;
     struct node_l1_at at;
-    const char *wrong = node_l1_committee_parse(&next, b->cli->words[1]);
+    char why[NODE_L1_COMMITTEE_WHY_BYTES];
+    const char *wrong = node_l1_committee_parse(&next, b->cli->words[1], why);
     if (wrong != NULL)
         return bridge_fail(b, NODE_EXIT_USAGE, "MEMBERS: %s", wrong);
     if (!gov_head(b, &at))

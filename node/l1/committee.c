@@ -1,5 +1,6 @@
 #include "node/l1/committee.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,6 +8,7 @@
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "node/config/typed.h"
 #include "node/keys/keystore.h"
 
 #define WORD ((size_t)L1_ABI_WORD)
@@ -25,18 +27,28 @@ uint32_t node_l1_committee_index(const struct node_l1_committee *c, const struct
     return i;
 }
 
-const char *node_l1_committee_parse(struct node_l1_committee *out, const char *text)
+const char *node_l1_committee_parse(struct node_l1_committee *out, const char *text,
+                                    char why[NODE_L1_COMMITTEE_WHY_BYTES])
 {
     *out = (struct node_l1_committee){.count = 0};
     for (const char *next = text; next != NULL;) {
         const size_t len = strcspn(next, ",");
+        char word[TD_ADDR_TEXT_BYTES + 8u];
         struct td_addr member;
         if (out->count == NODE_L1_COMMITTEE_MAX)
             return "a committee has at most 16 members";
-        if (td_addr_parse(&member, next, len) != TD_OK)
-            return "expected addresses with commas between them, each with a right checksum";
-        if (td_addr_is_zero(&member) || node_l1_committee_index(out, &member) < out->count)
-            return "an address is zero or named twice";
+        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
+                 next);
+        const char *wrong = node_address_parse(&member, word);
+        if (wrong == NULL && td_addr_is_zero(&member))
+            wrong = "is the zero address";
+        if (wrong == NULL && node_l1_committee_index(out, &member) < out->count)
+            wrong = "is named twice";
+        if (wrong != NULL) {
+            snprintf(why, NODE_L1_COMMITTEE_WHY_BYTES, "member %u, \"%s\", %s",
+                     (unsigned)out->count + 1u, word, wrong);
+            return why;
+        }
         out->members[out->count++] = member;
         next = next[len] == ',' ? next + len + 1 : NULL;
     }

@@ -24,8 +24,11 @@ static inline uint32_t node_l1_committee_quorum(const struct node_l1_committee *
 /* c->count if the account is no member. */
 uint32_t node_l1_committee_index(const struct node_l1_committee *c, const struct td_addr *account);
 
-/* Addresses with commas between them, in any order.  NULL, or what is wrong (static). */
-const char *node_l1_committee_parse(struct node_l1_committee *out, const char *text);
+/* Addresses with commas between them, in any order.  NULL, or what is wrong, which may be in `why`.
+ */
+#define NODE_L1_COMMITTEE_WHY_BYTES 200u
+const char *node_l1_committee_parse(struct node_l1_committee *out, const char *text,
+                                    char why[NODE_L1_COMMITTEE_WHY_BYTES]);
 
 /* The published key of a member of the development committee, index < NODE_L1_DEV_COMMITTEE:
  * keccak("tandem development committee" | index as one byte). */

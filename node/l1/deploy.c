@@ -204,6 +204,28 @@ static int send_all(struct deploying *d)
     return NODE_EXIT_OK;
 }
 
+/* The start fixes the data mode, and an interrupted run's would be sent in place of this one's. */
+static int check_queued_start(struct deploying *d)
+{
+    char key[STORE_OUTBOX_KEY_BYTES];
+    for (uint32_t i = 0; i < d->plan->count; i++) {
+        const struct node_l1_step *s = &d->plan->steps[i];
+        struct td_bytes queued;
+        if (strcmp(s->name, NODE_L1_START_STEP) != 0)
+            continue;
+        key_of(key, d, i);
+        const enum td_error err = l1_sender_calldata(d->sender, key, &queued);
+        if (err != TD_OK && err != TD_E_NOTFOUND)
+            return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
+        if (err == TD_OK && (queued.len != s->call.data.len ||
+                             memcmp(queued.ptr, s->call.data.ptr, queued.len) != 0))
+            return FAIL(d->c, NODE_EXIT_CONFIG,
+                        "an interrupted run has queued the start with another --data, --committee, "
+                        "--inbox-rate or genesis file\nRepeat the options of that run");
+    }
+    return NODE_EXIT_OK;
+}
+
 int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1_plan *plan,
                         const uint8_t secret[32])
 {
@@ -212,6 +234,8 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
     td_addr_print(chain, &plan->at.chain);
     snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
     int code = node_l1_open(c->cli, c->err, c->rpc, secret, need, &d, &d.sender);
+    if (code == NODE_EXIT_OK)
+        code = check_queued_start(&d);
     if (code == NODE_EXIT_OK)
         code = send_all(&d);
     l1_sender_close(d.sender);
@@ -286,4 +310,41 @@ int node_l1_deploy_check(const struct node_l1_deployment *c, bool expected, bool
                ? NODE_EXIT_OK
                : FAIL(c, NODE_EXIT_CHECK_FAILED,
                       "the contract that the genesis file names serves another chain");
+}
+
+static enum td_error read_committee(const struct node_l1_deployment *c,
+                                    struct node_l1_committee *out)
+{
+    struct node_l1_at at = {.rpc = c->rpc};
+    uint64_t epochs = 0;
+    enum td_error err = l1_rpc_head(at.rpc, L1_LATEST, &at.head);
+    if (err == TD_OK)
+        err = node_l1_read_number(&at, &c->genesis->contract, "epochs()", NULL, &epochs);
+    if (err != TD_OK || epochs == 0) /* an endpoint that lags */
+        return TD_E_IO;
+    return node_l1_committee_read(&at, &c->genesis->contract, out);
+}
+
+int node_l1_deploy_check_data(const struct node_l1_deployment *c,
+                              const struct node_l1_committee *wanted)
+{
+    const uint64_t until = now_ns() + PATIENCE_NS;
+    struct node_l1_committee there;
+    enum td_error err;
+    while ((err = read_committee(c, &there)) != TD_OK && now_ns() < until)
+        nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
+    if (err != TD_OK)
+        return FAIL(c, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(c->rpc));
+    if ((there.count == 0) != (wanted->count == 0))
+        return FAIL(c, NODE_EXIT_CHECK_FAILED,
+                    "the chain on L1 is a %s, as an earlier run chose\nThe mode is fixed: keep it, "
+                    "or found another chain",
+                    there.count == 0 ? "rollup" : "validium");
+    if (there.number == 1 &&
+        (there.count != wanted->count ||
+         memcmp(there.members, wanted->members, there.count * sizeof there.members[0]) != 0))
+        return FAIL(c, NODE_EXIT_CHECK_FAILED,
+                    "the chain on L1 has another committee, which an earlier run chose\nThe "
+                    "governor can change it: tandem gov schedule set-committee");
+    return NODE_EXIT_OK;
 }

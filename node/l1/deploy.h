@@ -25,6 +25,11 @@ struct node_l1_deployment {
  * does not have the chain. */
 int node_l1_deploy_check(const struct node_l1_deployment *d, bool expected, bool *started);
 
+/* Whether the started chain has this data mode and, unless the timelock has replaced it, this
+ * committee.  NODE_EXIT_CHECK_FAILED: an earlier run chose otherwise. */
+int node_l1_deploy_check_data(const struct node_l1_deployment *d,
+                              const struct node_l1_committee *wanted);
+
 /* Print delays, council and backing, and what follows from them. */
 void node_l1_deploy_announce(const struct node_l1_deployment *d,
                              const struct node_l1_choices *choices);

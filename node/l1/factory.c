@@ -206,10 +206,14 @@ static enum td_error ask_state(const struct node_l1_at *at, const struct node_ge
     return node_l1_read_address(at, &is->message_hub, "owner()", &out->hub_owner);
 }
 
-static const char *obstacle(const struct node_l1_plan_input *in, const struct node_l1_addresses *is,
-                            const struct answers *a, uint64_t now_s)
+#define ID_TAKEN                                                                                   \
+    "AlreadyEnrolled: another chain of this deployment has this chain id\nMake the genesis file "  \
+    "with another one"
+
+/* What only another genesis file mends. */
+static const char *misfit(const struct node_genesis *g, const struct node_l1_addresses *is,
+                          const struct answers *a)
 {
-    const struct node_genesis *g = in->genesis;
     const bool created = td_addr_eq(&a->enrolled, &is->chain);
     struct node_l1_delays delays;
     node_l1_delays(&delays, g->development);
@@ -217,11 +221,16 @@ static const char *obstacle(const struct node_l1_plan_input *in, const struct no
         return "this factory puts the chain at another address than l1.contract\nMake the genesis "
                "file with the release that deployed the factory";
     if (!created && !td_addr_is_zero(&a->enrolled))
-        return "AlreadyEnrolled: another chain of this deployment has this chain id\nMake the "
-               "genesis file with another one";
+        return ID_TAKEN;
     if (a->finality_s != delays.finality)
         return "the factory's delays are not those of this genesis\nIts \"development\" must be "
                "that of the deployment's first chain";
+    return NULL;
+}
+
+static const char *obstacle(const struct node_l1_plan_input *in, uint64_t now_s)
+{
+    const struct node_genesis *g = in->genesis;
     /* L1's newest block may be a slot old, and is older than the one that starts the chain. */
     if (g->timestamp_ms / 1000u > now_s + 60u)
         return "GenesisInTheFuture: timestampMs is ahead of L1's time\nWait until then";
@@ -254,6 +263,42 @@ static enum td_error say(char text[NODE_L1_PLAN_TEXT_BYTES], enum td_error err, 
     return err;
 }
 
+/* Sets at->head. */
+static enum td_error ask_factory(struct node_l1_at *at, const struct node_genesis *g,
+                                 struct node_l1_addresses *is, struct answers *a,
+                                 char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    if (l1_rpc_head(at->rpc, L1_LATEST, &at->head) != TD_OK)
+        return TD_E_IO;
+    enum td_error err = ask_addresses(at, g, is);
+    if (err == TD_OK)
+        err = ask_state(at, g, is, a);
+    if (err == TD_E_NOTFOUND)
+        return say(text, err,
+                   "l1.factory is no chain factory on this L1\n`tandem l1 verify` of a chain of "
+                   "the deployment prints its address");
+    if (err != TD_OK)
+        return TD_E_IO;
+    const char *why = misfit(g, is, a);
+    return why == NULL ? TD_OK : say(text, TD_E_RANGE, why);
+}
+
+enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_genesis *g,
+                                        char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_addresses is;
+    struct answers a;
+    uint64_t epochs = 0;
+    const enum td_error err = ask_factory(&at, g, &is, &a, text);
+    if (err != TD_OK || td_addr_is_zero(&a.enrolled))
+        return err;
+    /* The deployer's own chain can take a new file until it is started. */
+    if (node_l1_read_number(&at, &g->contract, "epochs()", NULL, &epochs) != TD_OK)
+        return TD_E_IO;
+    return epochs == 0 ? TD_OK : say(text, TD_E_RANGE, ID_TAKEN);
+}
+
 enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_chain_stage *stage,
                                   struct l1_rpc *rpc, const struct node_l1_plan_input *in,
                                   char text[NODE_L1_PLAN_TEXT_BYTES])
@@ -261,18 +306,10 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
     struct node_l1_at at = {.rpc = rpc};
     struct answers a;
     *stage = NODE_L1_ABSENT;
-    if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK)
-        return TD_E_IO;
-    enum td_error err = ask_addresses(&at, in->genesis, out);
-    if (err == TD_OK)
-        err = ask_state(&at, in->genesis, out, &a);
-    if (err == TD_E_NOTFOUND)
-        return say(text, err,
-                   "l1.factory is no chain factory on this L1\n`tandem l1 verify` of a chain of "
-                   "the deployment prints its address");
+    const enum td_error err = ask_factory(&at, in->genesis, out, &a, text);
     if (err != TD_OK)
-        return TD_E_IO;
-    const char *why = obstacle(in, out, &a, at.head.time);
+        return err;
+    const char *why = obstacle(in, at.head.time);
     if (why != NULL)
         return say(text, TD_E_RANGE, why);
     if (!td_addr_is_zero(&a.enrolled))

@@ -34,6 +34,18 @@ TD_MUST_CHECK enum td_error node_l1_factory_has_file(const struct node_l1_at *at
 int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
                           const char *amount, const char *list);
 
+/* The command that puts this chain on L1. */
+static inline const char *node_l1_deploy_command(const struct node_genesis *g)
+{
+    return td_addr_is_zero(&g->factory) ? "tandem l1 deploy" : "tandem chain create";
+}
+
+/* Ask L1 about a draft, before validators register for it: whether its factory is one, with its
+ * delays, and whether its id is free.  Errors as node_l1_factory_ask. */
+TD_MUST_CHECK enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc,
+                                                      const struct node_genesis *g,
+                                                      char text[NODE_L1_PLAN_TEXT_BYTES]);
+
 /* Ask L1 whether in->genesis can be created in its factory, before anything is spent.  Fills what
  * node_l1_plan_chain needs.  TD_E_RANGE: it cannot; TD_E_NOTFOUND: not yet, for lack of a factory
  * that owns the message hub; `text` then says why and what to do.  TD_E_IO: l1_rpc_why. */

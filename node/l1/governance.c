@@ -167,6 +167,7 @@ static int read_committee(struct node_l1_committee *out, const struct node_cli *
 {
     const bool validium = flags->data != NULL && strcmp(flags->data, "validium") == 0;
     struct node_l1_committee published;
+    char why[NODE_L1_COMMITTEE_WHY_BYTES];
     if (flags->data != NULL && !validium && strcmp(flags->data, "rollup") != 0)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data: rollup or validium");
     if (validium != (flags->committee != NULL))
@@ -181,7 +182,7 @@ static int read_committee(struct node_l1_committee *out, const struct node_cli *
     *out = published;
     const char *wrong = strcmp(flags->committee, "development") == 0
                             ? NULL
-                            : node_l1_committee_parse(out, flags->committee);
+                            : node_l1_committee_parse(out, flags->committee, why);
     for (uint32_t i = 0; wrong == NULL && i < out->count; i++)
         if (node_genesis_exposed_on_l1(g, &out->members[i]) ||
             (!g->development &&

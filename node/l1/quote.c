@@ -184,6 +184,14 @@ static void print_owners(const struct quote *q, FILE *out)
         fprintf(out, "council    %s\n", address(a, &q->in->choices.council.members[i]));
     if (q->in->choices.council.count == 0 && !q->plan->by_factory)
         fputs("council    none\n", out);
+    const struct node_l1_committee *committee = &q->in->choices.committee;
+    if (committee->count == 0)
+        fputs("data       rollup: on L1, for good\n", out);
+    else
+        fprintf(out, "data       validium: %" PRIu32 " of these %" PRIu32 " members must sign\n",
+                node_l1_committee_quorum(committee), committee->count);
+    for (uint32_t i = 0; i < committee->count; i++)
+        fprintf(out, "member     %s\n", address(a, &committee->members[i]));
     const struct td_addr gatekeeper = node_l1_gatekeeper(q->in);
     if (!td_addr_is_zero(&gatekeeper))
         fprintf(out, "admission  %s  %s\n", address(a, &gatekeeper),

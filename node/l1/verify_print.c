@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/exit_codes.h"
+#include "node/l1/factory.h"
 #include "node/l1/verify.h"
 
 struct printing {
@@ -51,7 +52,8 @@ int node_l1_verify_print(const struct node_l1_verify *config, const struct node_
     json_decref(p.checks);
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_CHECK_FAILED,
-                             "the chain is not on L1\n`tandem l1 deploy` puts it there");
+                             "the chain is not on L1\n`%s` puts it there",
+                             node_l1_deploy_command(c.genesis));
     if (e == TD_E_MALFORMED)
         return node_cli_fail(
             cli, err, NODE_EXIT_CONFIG,

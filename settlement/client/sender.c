@@ -96,6 +96,18 @@ enum td_error l1_sender_add(struct l1_sender *s, const char *key, const char *af
     return put_intent(s, &in, call);
 }
 
+enum td_error l1_sender_calldata(struct l1_sender *s, const char *key, struct td_bytes *out)
+{
+    struct store_intent intent;
+    struct l1_call call;
+    enum td_error err = store_outbox_find(s->store, key, &intent, &s->error);
+    if (err == TD_OK)
+        err = l1_sender_load_call(s, intent.id, &call);
+    if (err == TD_OK)
+        *out = call.data;
+    return err;
+}
+
 /* Fills the first key of this name that is unused, and *last as l1_sender_last_try does. */
 static enum td_error walk_tries(struct l1_sender *s, const char *name,
                                 char key[STORE_OUTBOX_KEY_BYTES], struct l1_progress *last)

@@ -98,6 +98,11 @@ struct l1_progress {
 TD_MUST_CHECK enum td_error l1_sender_get(struct l1_sender *s, const char *key,
                                           struct l1_progress *out);
 
+/* The calldata of an open intent, valid until the next call on `s`.  TD_E_NOTFOUND: no such key, or
+ * finished. */
+TD_MUST_CHECK enum td_error l1_sender_calldata(struct l1_sender *s, const char *key,
+                                               struct td_bytes *out);
+
 /* What may take several tries has a name, and its keys are "NAME, try 1", "NAME, try 2", ….
  * The newest try that was needed; TD_E_NOTFOUND when there is none. */
 TD_MUST_CHECK enum td_error l1_sender_last_try(struct l1_sender *s, const char *name,

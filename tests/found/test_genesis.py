@@ -63,6 +63,15 @@ class Draft(Case):
         self.assertEqual(self.read("genesis.json"), before)
         self.assertEqual(sorted(os.listdir(self.folder)), ["a.csv", "b.csv", "genesis.json"])
 
+    def test_the_draft_of_a_factorys_chain(self):
+        self.assertExit(0, "genesis", "new", "--profile", "development", "profile=single", "--factory", ALICE,
+                        "--deployer", ALICE)
+        draft = self.read("genesis.json")
+        self.assertExit(78, "genesis", "add-account", ALICE, "1ether", says="tandem chain create --deposit")
+        self.assertEqual(self.read("genesis.json"), draft)
+        self.register("v")
+        self.assertExit(0, "genesis", "add-validator", "v/registration.json", says="then tandem chain create")
+
     def test_add_validator(self):
         self.assertExit(0, *NEW, *L1)
         homes = [self.register(f"v{i}", "--address", f"127.0.0.1:{4000 + i}", "--node.name", f"Zürich {i}",

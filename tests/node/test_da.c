@@ -131,15 +131,15 @@ Test(committee, lists_are_sorted_and_checked)
                                         A ","
                                           "0x12",
                                         "0x0000000000000000000000000000000000000000"};
-    char many[17 * TD_ADDR_TEXT_BYTES];
+    char many[17 * TD_ADDR_TEXT_BYTES], why[NODE_L1_COMMITTEE_WHY_BYTES];
     struct node_l1_committee c;
     size_t len = 0;
-    cr_assert_null(node_l1_committee_parse(&c, B "," A));
+    cr_assert_null(node_l1_committee_parse(&c, B "," A, why));
     cr_expect(c.count == 2 && c.members[0].b[19] == 0xaa && node_l1_committee_quorum(&c) == 2);
     for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++)
-        cr_expect_not_null(node_l1_committee_parse(&c, WRONG[i]), "%s", WRONG[i]);
+        cr_expect_not_null(node_l1_committee_parse(&c, WRONG[i], why), "%s", WRONG[i]);
     for (unsigned i = 1; i <= 17; i++) {
         len += (size_t)snprintf(many + len, sizeof many - len, "%s0x%040u", i > 1 ? "," : "", i);
-        cr_expect_eq(node_l1_committee_parse(&c, many) == NULL, i <= 16);
+        cr_expect_eq(node_l1_committee_parse(&c, many, why) == NULL, i <= 16);
     }
 }

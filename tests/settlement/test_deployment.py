@@ -168,14 +168,15 @@ class Case(unittest.TestCase):
         (self.net / "renamed.json").write_text(json.dumps({**self.genesis, "name": "another"}))
         self.expect(self.verify("--genesis", self.net / "renamed.json"))
 
-    def found(self, name, *values):
+    def found(self, name, *values, ask_l1=True):
         """The genesis file of a factory's chain with one sequencer, and its creator's key, which has been used."""
         home, key = self.net / name, self.net / "creator"
         key.touch(0o600)
         key.write_text(CREATOR_KEY)
         file = self.net / f"{name}.json"
-        for words in (["genesis", "new", "--profile", "development", "profile=single", "--chain-id", "77", "--l1",
-                       self.url, "--factory", self.at["factory"], "--sender", key, *values],
+        for words in (["genesis", "new", "--profile", "development", "profile=single", "--chain-id", "77",
+                       *(["--l1", self.url] if ask_l1 else []), "--factory", self.at["factory"], "--sender", key,
+                       *values],
                       ["init", "--validator", "--light", "--home", home, "--l1", self.url],
                       ["genesis", "add-validator", home / "registration.json"]):
             done = subprocess.run([TANDEM, *words, "--genesis", file], stdin=subprocess.DEVNULL, capture_output=True,
@@ -192,6 +193,51 @@ class Case(unittest.TestCase):
         self.l1("evm_revert", snapshot)
         self.assertIn("this chain is a rollup", self.tandem(*deposit))
 
+    def check_refused_draft(self, why, *flags):
+        file = self.net / "draft.json"
+        self.assertIn(why, self.tandem("genesis", "new", "--profile", "development", "--l1", self.url, "--deployer",
+                                       CREATOR, "--genesis", file, *flags, code=78))
+        self.assertFalse(file.exists())
+
+    def interrupt_before_the_start(self, create):
+        """Kill the command when it has queued the last step, and asks for its gas."""
+        asked, factory = [], self.at["factory"].lower()
+
+        def hold_back(method, params):
+            if method == "eth_estimateGas" and params[0].get("to", "").lower() == factory:
+                asked.append(params[0].get("data", params[0].get("input"))[:10])
+                return 503 if asked[-1] != asked[0] else None
+            return None
+
+        with Endpoint(self.url, hold_back) as endpoint, subprocess.Popen(
+                [TANDEM, *map(str, create), "--home", self.homes[0], "--l1.endpoints", endpoint.url,
+                 "--l1.confirmations", "latest"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as command:
+            try:
+                until("the start is queued", lambda: len(set(asked)) > 1)
+            finally:
+                command.kill()
+
+    def check_a_validium_keeps_its_options(self):
+        chain = self.found("validium", "chainId=78")
+        create, validium = ["chain", "create", *chain], ["--data", "validium", "--committee"]
+        self.assertIn("`tandem chain create` puts it there",
+                      self.tandem("l1", "verify", "--contracts", CONTRACTS, *chain[:2], code=1))
+        self.assertIn(f'member 2, "{STRANGER}", is named twice',
+                      self.tandem(*create, *validium, f"{STRANGER},{STRANGER}", code=64))
+        self.assertIn('member 2, "0x12", ', self.tandem(*create, *validium, f"{STRANGER},0x12", code=64))
+        self.assertIn("data       validium: 1 of these 1", self.tandem(*create, *validium, STRANGER, "--dry-run"))
+        self.interrupt_before_the_start([*create, *validium, STRANGER])
+        self.assertIn("an interrupted run has queued the start", self.tandem(*create, code=78))
+        self.tandem(*create, *validium, STRANGER)
+        self.assertIn("on L1 already", self.tandem(*create, *validium, STRANGER))
+        self.assertIn("on L1 already", self.tandem(*create))
+        self.assertIn("is a validium", self.tandem(*create, "--data", "rollup", code=1))
+        self.assertIn("another committee", self.tandem(*create, *validium, DEPLOYER, code=1))
+        home = self.net / "validium"
+        self.tandem("init", *chain[:2], home=home)
+        self.assertIn("da.members is empty", self.tandem("doctor", home=home, code=None))
+        self.assertNotIn("da.members is empty", self.tandem("doctor", "--da.members", self.url, home=home, code=None))
+
     def check_factory_chain(self):
         first, snapshot = self.at, self.l1("evm_snapshot")
         self.send(CREATOR, STRANGER, "0x")
@@ -205,13 +251,20 @@ class Case(unittest.TestCase):
             self.assertIn(why, said)
         self.assertIn("Use tandem chain create", self.tandem("l1", "deploy", *chain, code=78))
         self.assertIn("InboxRateOutOfBounds", self.tandem("chain", "create", *chain, "--inbox-rate", 4999, code=78))
-        taken = self.found("taken", f"chainId={self.chain_id}")
+        factory = ["--factory", first["factory"]]
+        self.check_refused_draft("AlreadyEnrolled", *factory, "--chain-id", self.chain_id)
+        self.check_refused_draft("is no chain factory", "--factory", first["bridge"], "--chain-id", 77)
+        taken = self.found("taken", f"chainId={self.chain_id}", ask_l1=False)
         self.assertIn("AlreadyEnrolled", self.tandem("chain", "create", *taken, code=78))
         self.assertIn("Nothing was sent", self.tandem("chain", "create", *chain, "--dry-run"))
         self.assertEqual(self.l1("eth_getTransactionCount", CREATOR, "latest"), "0x1")
         for _ in range(2):
             self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")
             self.assertEqual(self.read(first["bridge"], "balance(uint64,address)", 77, 0), 6 * ETHER)
+        self.check_refused_draft("AlreadyEnrolled", *factory, "--chain-id", 77)
+        self.assertIn("is a rollup", self.tandem("chain", "create", *chain, "--data", "validium", "--committee",
+                                                 STRANGER, code=1))
+        self.check_a_validium_keeps_its_options()
         self.check_a_deposit_needs_the_genesis_file(genesis["l1"]["contract"], chain[2:])
         self.verify(*chain[:2])
         self.assertEqual([self.at[name].lower() for name in ("chain", "bridge")],
