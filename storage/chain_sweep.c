@@ -6,6 +6,7 @@
  *
  * Readers and the writer go on during a sweep; SQLite sees to it that nobody's view loses a page.
  */
+#include "base/host/scheduling.h"
 #include "storage/chain_writer.h"
 
 #define READERS_WAIT_MS 20
@@ -33,6 +34,7 @@ static void *sweep(void *arg)
     struct store_chain *c = arg;
     struct store_error why;
     sqlite3 *db;
+    td_schedule_as_batch();
     c->sweep_rc = SQLITE_OK;
     /* Without a connection the writer does it all. */
     if (store_sql_open(&db, c->path, SQLITE_OPEN_READWRITE, &why) == TD_OK) {

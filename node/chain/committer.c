@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/scheduling.h"
 #include "settlement/client/kzg.h"
 
 /* Shorter sums cost more for each coefficient, and a closing block waits for the one under way. */
@@ -33,6 +34,7 @@ static size_t next_step(const struct node_committer *c)
 static void *work(void *arg)
 {
     struct node_committer *c = arg;
+    td_schedule_as_batch(); /* the block that feeds it has receipts waiting */
     pthread_mutex_lock(&c->mutex);
     while (!c->stop) {
         const size_t step = next_step(c);

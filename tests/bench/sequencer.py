@@ -209,9 +209,11 @@ def measure_anvil(args, funding, raws, figures):
         return port
 
     if "latency" in args.only:
-        for name, options in (("mining at once", ()), ("5 ms blocks", ("--block-time", "0.005"))):
+        # Mining at once, it falls behind within the first seconds.
+        for name, calls, options in (("mining at once", ANVIL_S * RATE, ()),
+                                     ("5 ms blocks", args.rounds * SENDERS, ("--block-time", "0.005"))):
             with started(*options) as anvil:
-                taken = latencies(port_of(anvil), raws[:ANVIL_S * RATE])
+                taken = latencies(port_of(anvil), raws[:calls])
             show(f"anvil, {name}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
     if "throughput" in args.only:
         rates = []
@@ -233,7 +235,7 @@ def main():
         parser.add_argument(name)
     parser.add_argument("folder", nargs="?", default=".")
     parser.add_argument("--only", type=lambda text: text.split(","), default=["latency", "throughput", "anvil"])
-    parser.add_argument("--seconds", type=int, default=20, help="of Tandem's latency; half as many of throughput")
+    parser.add_argument("--seconds", type=int, default=20, help="of latency; half as many of throughput")
     parser.add_argument("--prover", default="off", help="as in `tandem testnet up`")
     parser.add_argument("--base-port", type=int, default=14645)
     args = parser.parse_intermixed_args()
