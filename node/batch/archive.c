@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/core/codec.h"
@@ -17,12 +16,10 @@
 #include "base/host/folder.h"
 #include "executor/messages.h"
 
-#define MAGIC_BLOCK UINT32_C(0x31424454) /* "TDB1" */
-#define BLOCK_HEAD_BYTES 28u
 #define PROOF_HEAD_BYTES 24u /* first batch, last batch, length */
 /* A batch of protocol version 1: members, hash, inbox hash, header.  Later ones: units too. */
 #define BATCH_BYTES (NODE_CLOSED_BYTES + 2u * TD_HASH_BYTES + BFT_HEADER_BYTES)
-#define FILE_BYTES_MAX ((size_t)1 << 30) /* a witness fits the guest's input region, 512 MiB */
+#define FILE_BYTES_MAX ((size_t)1 << 30)
 #define PATH_BYTES 4096u
 
 static const char *const KINDS[] = {"blocks", "batches", "certs", "proofs", "cursors"};
@@ -62,91 +59,12 @@ static enum td_error get(const char *dir, enum kind kind, uint64_t number, uint8
 {
     char path[PATH_BYTES];
     name_of(path, dir, kind, number, "");
-    *room = td_file_read(path, FILE_BYTES_MAX, len); /* padded: words of a run are read as such */
+    *room = td_file_read(path, FILE_BYTES_MAX, len);
     if (*room != NULL)
         return TD_OK;
     return errno == ENOENT                     ? TD_E_NOTFOUND
            : errno == EFBIG || errno == EISDIR ? TD_E_CORRUPT
                                                : TD_E_IO;
-}
-
-/* ---- blocks */
-
-static bool somebody_settles(const char *dir)
-{
-    char path[PATH_BYTES];
-    struct stat s;
-    snprintf(path, sizeof path, "%s/status.json", dir);
-    return stat(path, &s) == 0 && time(NULL) - s.st_mtime < NODE_ARCHIVE_SETTLER_SECONDS;
-}
-
-enum td_error node_archive_put_block(const char *dir, uint64_t height,
-                                     const struct node_archive_block *block)
-{
-    uint8_t head[BLOCK_HEAD_BYTES];
-    struct td_writer w;
-    td_writer_init(&w, head, sizeof head);
-    td_put_u32(&w, MAGIC_BLOCK);
-    td_put_u64(&w, block->native_used);
-    td_put_u32(&w, block->start_words);
-    td_put_u64(&w, block->run.len);
-    td_put_u32(&w, (uint32_t)block->data.len);
-    const struct td_bytes parts[] = {td_bytes_of(head, w.len), block->run, block->data};
-    enum td_error err = put(dir, BLOCKS, height, parts, 3);
-    if (err == TD_OK && height > NODE_ARCHIVE_BLOCKS && !somebody_settles(dir)) {
-        char path[PATH_BYTES];
-        name_of(path, dir, BLOCKS, height - NODE_ARCHIVE_BLOCKS, "");
-        unlink(path);
-    }
-    return err;
-}
-
-/* The head of a file of `len` bytes. */
-static bool read_head(struct node_archive_block *out, const uint8_t *head, size_t len)
-{
-    struct td_reader r;
-    td_reader_init(&r, head, len < BLOCK_HEAD_BYTES ? len : BLOCK_HEAD_BYTES);
-    bool good = td_get_u32(&r) == MAGIC_BLOCK;
-    out->native_used = td_get_u64(&r);
-    out->start_words = td_get_u32(&r);
-    uint64_t run = td_get_u64(&r), data = td_get_u32(&r);
-    out->run = (struct td_bytes){.len = run};
-    out->data = (struct td_bytes){.len = data};
-    return good && r.err == TD_OK && run % 4 == 0 && out->start_words <= run / 4 &&
-           run <= len - BLOCK_HEAD_BYTES && data == len - BLOCK_HEAD_BYTES - run;
-}
-
-enum td_error node_archive_block(const char *dir, uint64_t height, uint8_t **room,
-                                 struct node_archive_block *out)
-{
-    size_t len = 0;
-    enum td_error err = get(dir, BLOCKS, height, room, &len);
-    if (err != TD_OK)
-        return err;
-    if (read_head(out, *room, len)) {
-        out->run.ptr = *room + BLOCK_HEAD_BYTES;
-        out->data.ptr = out->run.ptr + out->run.len;
-        return TD_OK;
-    }
-    free(*room);
-    *room = NULL;
-    return TD_E_CORRUPT;
-}
-
-enum td_error node_archive_block_head(const char *dir, uint64_t height,
-                                      struct node_archive_block *out)
-{
-    char path[PATH_BYTES];
-    uint8_t head[BLOCK_HEAD_BYTES];
-    struct stat s;
-    name_of(path, dir, BLOCKS, height, "");
-    FILE *f = fopen(path, "rb");
-    if (f == NULL)
-        return errno == ENOENT ? TD_E_NOTFOUND : TD_E_IO;
-    bool good = fstat(fileno(f), &s) == 0 && fread(head, sizeof head, 1, f) == 1 &&
-                read_head(out, head, (size_t)s.st_size);
-    fclose(f);
-    return good ? TD_OK : TD_E_CORRUPT;
 }
 
 /* ---- batches */
@@ -222,19 +140,6 @@ enum td_error node_archive_cert(const char *dir, uint64_t height, uint8_t **room
     enum td_error err = get(dir, CERTS, height, room, &len);
     *cert = td_bytes_of(*room, len);
     return err;
-}
-
-void node_archive_drop(const char *dir, const struct node_archive_batch *batch)
-{
-    char path[PATH_BYTES];
-    name_of(path, dir, BLOCKS, batch->closed.last_block, "");
-    if (access(path, F_OK) != 0) /* it goes last */
-        return;
-    for (uint64_t height = batch->closed.first_block; height <= batch->closed.last_block;
-         height++) {
-        name_of(path, dir, BLOCKS, height, "");
-        unlink(path);
-    }
 }
 
 enum td_error node_archive_remove(const char *dir, const struct node_archive_batch *batch)

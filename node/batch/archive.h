@@ -1,7 +1,8 @@
 /* What L1 and provers need of executed blocks, as files: `tandem start` writes them, `tandem
  * settle` reads them and takes the blocks away once L1 is done with them.
  *
- *     DIR/blocks/HEIGHT     the block as a run of its own (executor/run.h), what it publishes
+ *     DIR/blocks/HEIGHT     the block as a run of its own (executor/run.h), what it publishes;
+ *                           or a pack of the blocks up to HEIGHT, all of one batch
  *     DIR/batches/NUMBER    a batch that has ended: its members, its last block's header, its units
  *     DIR/certs/HEIGHT      a quorum's signatures on the batch that ends there [P-9.6]
  *     DIR/cursors/NUMBER    the cursor after that batch, which hashes to its post-state
@@ -24,15 +25,25 @@
 
 #define NODE_ARCHIVE_BLOCKS (UINT64_C(1) << 18) /* three days at one a second */
 #define NODE_ARCHIVE_PROOFS UINT64_C(1024)      /* batches; 200 MiB if each has its own */
+#define NODE_ARCHIVE_PACK_BLOCKS 256u /* no pack goes on after a multiple of this height */
+#define NODE_ARCHIVE_BLOCK_HEAD_BYTES 28u
 #define NODE_ARCHIVE_CURSOR_BYTES_MAX 512u
 /* "Lately": longer than an upgrade of the contracts takes. */
-#define NODE_ARCHIVE_SETTLER_SECONDS (30 * 24 * 3600)
+#define NODE_ARCHIVE_SETTLER_SECONDS (INT64_C(30) * 24 * 3600)
 
 struct node_archive_block {
     uint64_t native_used;
     uint32_t start_words; /* of `run`, before its block's part */
     struct td_bytes run;  /* words; empty where no prover wants them */
     struct td_bytes data; /* what the block publishes */
+};
+
+/* Consecutive blocks, each as its head, run and data. */
+struct node_archive_pack {
+    uint64_t first;
+    uint32_t count;
+    uint32_t ends[NODE_ARCHIVE_PACK_BLOCKS]; /* of each block in `bytes` */
+    uint8_t *bytes;
 };
 
 struct node_archive_batch {
@@ -53,6 +64,10 @@ TD_MUST_CHECK enum td_error node_archive_open(const char *dir);
 /* TD_E_IO: the disk is full, or not there. */
 TD_MUST_CHECK enum td_error node_archive_put_block(const char *dir, uint64_t height,
                                                    const struct node_archive_block *block);
+/* pack->count is at least 1. */
+TD_MUST_CHECK enum td_error node_archive_put_pack(const char *dir,
+                                                  const struct node_archive_pack *pack);
+void node_archive_block_put_head(struct td_writer *w, const struct node_archive_block *block);
 TD_MUST_CHECK enum td_error node_archive_put_batch(const char *dir,
                                                    const struct node_archive_batch *batch);
 TD_MUST_CHECK enum td_error node_archive_put_cursor(const char *dir, uint64_t number,

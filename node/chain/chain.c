@@ -79,6 +79,7 @@ void node_chain_close(struct node_chain *c)
     node_recovered_free(&c->recovered);
     node_key_cache_free(&c->known);
     node_committer_free(c->committer);
+    node_pack_close(&c->pack);
     node_paranoid_free(c->paranoid);
     node_past_free(&c->past);
     node_state_close(c->state);
@@ -229,6 +230,18 @@ static enum td_error open_history(struct node_chain *c, const struct node_chain_
                 (unsigned long long)c->history_from);
 }
 
+static enum td_error open_pack(struct node_chain *c, const struct node_chain_options *options,
+                               struct store_chain_reader *reader, struct store_error *error)
+{
+    c->pack = (struct node_pack){.dir = c->archive, .collects = options->archive_packs};
+    const enum td_error err = node_pack_load(&c->pack, &c->ledger.cursor, reader);
+    return err == TD_OK ? TD_OK
+                        : fail(error, err,
+                               "chain database, the newest blocks' data for L1: %s.\n"
+                               "Restore a backup (tandem db restore).",
+                               td_error_text(err));
+}
+
 enum td_error node_chain_verify(struct store_chain_reader *r, struct store_error *error)
 {
     struct node_chain_point at;
@@ -277,6 +290,8 @@ enum td_error node_chain_open(struct node_chain **out, const struct node_chain_o
         err = check_block(c, reader, &arena, error);
     if (err == TD_OK)
         err = open_history(c, options, writer, reader, &arena, error);
+    if (err == TD_OK && c->archive != NULL)
+        err = open_pack(c, options, reader, error);
     td_mem_arena_free(&arena);
     if (err != TD_OK) {
         node_chain_close(c);

@@ -45,6 +45,7 @@ enum node_cert {
     NODE_CERT_UPGRADE = 6,  /* u64 ms: time of a version's first block, once pruned; by version */
     NODE_CERT_BLOCK_HASH = 16, /* recent.h */
     NODE_CERT_OPEN_CHUNK = 17,
+    NODE_CERT_OPEN_PACK = 18, /* pack.h */
 };
 
 struct node_chain;
@@ -62,6 +63,7 @@ struct node_chain_options {
     const char *guest;    /* path of its image; needed with paranoid only */
     const char *archive;  /* folder for L1 and provers (node/batch/archive.h), or NULL; borrowed */
     bool archive_runs;    /* provers, too */
+    bool archive_packs;   /* small blocks share files (pack.h) */
 };
 
 /* Open the state in the database; through `writer`, first build genesis' or convert one of version
@@ -114,6 +116,7 @@ struct node_executed {
     uint64_t took_ns;
     size_t state_bytes;   /* of `changes`, which the cache holds as well until they are written */
     uint64_t batch_first; /* first block of the batch that this one ends; 0: it ends none */
+    bool pack_full;       /* node_chain_write_pack has work to do */
     struct exec_u256 base_fee_next;
     uint32_t hash_count, sender_count; /* for the mempool */
     const struct td_hash *hashes;      /* keccak of the entries that are done with: executed, or
@@ -131,6 +134,9 @@ struct node_executed {
 TD_MUST_CHECK enum td_error
 node_chain_execute(struct node_chain *c, const struct bft_header *header, struct td_bytes payload,
                    const struct td_hash *hashes, struct node_executed *out);
+/* Between blocks: write the archive's pack if it is full, so that the next block need not. TD_E_IO.
+ */
+TD_MUST_CHECK enum td_error node_chain_write_pack(struct node_chain *c);
 /* The same for the escape block that takes `entry`, the next of the inbox in its payload form;
  * fills *header.  The round's batch has ended when out->batch_first is not 0.  Also the errors of
  * exec_escape_header. */

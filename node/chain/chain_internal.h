@@ -8,6 +8,7 @@
 #include "node/batch/closed.h"
 #include "node/chain/chain.h"
 #include "node/chain/committer.h"
+#include "node/chain/pack.h"
 #include "node/chain/record.h"
 
 /* A question that was asked, and its answer. */
@@ -89,6 +90,7 @@ struct node_chain {
     struct node_committer *committer; /* NULL: closing blocks hash whole chunks */
     struct node_paranoid *paranoid;   /* NULL: each block runs once */
     const char *archive;              /* as in the options */
+    struct node_pack pack;            /* of the archive */
     bool runs;                        /* each block is collected as a run */
     char differs[160];                /* what its second run said; empty: nothing */
     char why[240];                    /* of the exec thread's last error */
@@ -155,4 +157,7 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
                                            const struct node_record *record,
                                            const struct node_closed *closed,
                                            struct node_state_delta *delta, bool history);
+/* Room for the bytes of one more row, which the caller fills at once; NULL: no memory. */
+uint8_t *node_changes_add_cert(struct node_changes *c, enum node_cert kind, uint64_t number,
+                               size_t len);
 void node_changes_free(struct node_changes *c);

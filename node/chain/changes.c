@@ -14,13 +14,14 @@ enum change {
     CHANGE_TX,
     CHANGE_LOG,
     CHANGE_POINT,
+    CHANGE_CERT,
 };
 
 struct row {
     enum change kind;
     uint32_t len;
-    uint32_t index;      /* of a transaction or item */
-    uint64_t number;     /* log key */
+    uint32_t index;      /* of a transaction or item; a certificate's kind */
+    uint64_t number;     /* log key; a certificate's */
     struct td_hash hash; /* of a transaction */
 };
 
@@ -223,6 +224,13 @@ struct node_changes *node_changes_of_block(const struct node_ledger *l,
     return done(c);
 }
 
+uint8_t *node_changes_add_cert(struct node_changes *c, enum node_cert kind, uint64_t number,
+                               size_t len)
+{
+    return add(c, &(struct row){
+                      .kind = CHANGE_CERT, .len = (uint32_t)len, .index = kind, .number = number});
+}
+
 void node_changes_free(struct node_changes *c)
 {
     if (c == NULL)
@@ -256,6 +264,9 @@ static void put_row(const struct row *row, struct td_bytes bytes, uint64_t heigh
         break;
     case CHANGE_POINT:
         store_chain_put_point(w, height, bytes);
+        break;
+    case CHANGE_CERT:
+        store_chain_put_cert(w, row->index, row->number, bytes);
         break;
     }
 }

@@ -155,8 +155,8 @@ static enum td_error keep(struct node_chain *c, struct node_state_delta *delta)
 }
 
 /* For L1 and provers: the block, and the batch that it ends. */
-static enum td_error archive(const struct node_chain *c, const struct bft_header *h,
-                             uint32_t start_words, size_t run_words)
+static enum td_error archive(struct node_chain *c, const struct bft_header *h, uint32_t start_words,
+                             size_t run_words, struct node_executed *out)
 {
     const struct node_ledger *l = &c->ledger;
     struct node_archive_batch batch = {.hash = l->result.batch_hash,
@@ -167,7 +167,7 @@ static enum td_error archive(const struct node_chain *c, const struct bft_header
         .start_words = start_words,
         .run = td_bytes_of((const uint8_t *)l->writer.words, 4u * run_words),
         .data = l->result.data_on};
-    enum td_error err = node_archive_put_block(c->archive, h->height, &block);
+    enum td_error err = node_pack_add(&c->pack, out, &block, l->result.ends_batch);
     if (err == TD_OK && l->result.ends_batch && node_closed_of(&batch.closed, l, h)) {
         struct td_writer w;
         td_writer_init(&w, batch.header, sizeof batch.header);
@@ -205,7 +205,7 @@ static enum td_error run(struct node_chain *c, const struct bft_header *header,
     if (err == TD_OK)
         err = fill(c, header, out, &delta);
     if (err == TD_OK && c->archive != NULL)
-        err = archive(c, header, c->runs ? (uint32_t)start_words : 0, run_words);
+        err = archive(c, header, c->runs ? (uint32_t)start_words : 0, run_words, out);
     return err == TD_OK ? keep(c, delta) : err;
 }
 
@@ -235,4 +235,9 @@ enum td_error node_chain_execute(struct node_chain *c, const struct bft_header *
     out->took_ns = td_clock_mono_ns(&clock) - begin;
     atomic_store_explicit(&c->executed, header->height, memory_order_release);
     return TD_OK;
+}
+
+enum td_error node_chain_write_pack(struct node_chain *c)
+{
+    return node_pack_write_full(&c->pack);
 }

@@ -30,7 +30,8 @@ static enum td_error open_chain(struct bed *b, uint32_t cache_bytes)
                                                .paranoid = b->guest != NULL,
                                                .guest = b->guest,
                                                .archive = b->archive,
-                                               .archive_runs = b->archive != NULL};
+                                               .archive_runs = b->archive != NULL,
+                                               .archive_packs = b->packs};
     const struct store_chain_options store = store_options(b);
     enum td_error err = store_chain_open(&b->writer, b->path, &store, &b->error);
     if (err == TD_OK)
@@ -52,7 +53,7 @@ void bed_close(struct bed *b)
 void bed_init(struct bed *b, uint32_t cache_bytes)
 {
     const struct node_ledger_limits limits = {16, 256u << 20, 64u << 20};
-    *b = (struct bed){.path = b->path, .guest = b->guest, .archive = b->archive};
+    *b = (struct bed){.path = b->path, .guest = b->guest, .archive = b->archive, .packs = b->packs};
     if (b->path == NULL) {
         snprintf(b->folder, sizeof b->folder, "/tmp/td_bed_XXXXXX");
         TD_ASSERT(mkdtemp(b->folder) != NULL);

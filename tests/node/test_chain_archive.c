@@ -3,6 +3,7 @@
  * chain itself came to, and the published bytes to the hash that the batch names. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
+#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include <utime.h>
 
 #include "base/core/keccak.h"
+#include "base/host/file.h"
 #include "base/host/mem.h"
 #include "executor/run.h"
 #include "node/batch/runs.h"
@@ -42,16 +44,24 @@ static void end(void)
     cr_assert_eq(system(command), 0);
 }
 
+/* Returns whether it has filled a pack. */
+static bool execute(bool ends_batch)
+{
+    struct node_executed e;
+    bed_block(&bed, ends_batch);
+    cr_assert_eq(bed_execute(&bed, &e), TD_OK, "%s", node_chain_why(bed.chain));
+    bed_commit(&bed, &e);
+    const bool full = e.pack_full;
+    node_executed_free(&e);
+    return full;
+}
+
 static void execute_all(void)
 {
     for (uint32_t i = 1; i <= BLOCKS; i++) {
-        struct node_executed e;
         for (uint32_t k = 0; k < i; k++)
             bed_transfer(&bed, k % GENESIS_ACCOUNTS, &TARGET, i);
-        bed_block(&bed, i == 3 || i == 5);
-        cr_assert_eq(bed_execute(&bed, &e), TD_OK, "%s", node_chain_why(bed.chain));
-        bed_commit(&bed, &e);
-        node_executed_free(&e);
+        execute(i == 3 || i == 5);
     }
 }
 
@@ -312,4 +322,191 @@ Test(archive_files, what_is_executed_is_on_the_disk, .init = begin, .fini = end)
     execute_all();
     cr_expect_eq(files_synced, BLOCKS + 2u * 2u, "each of two batches has a cursor");
     cr_expect_eq(folders_synced, BLOCKS + 2u * 2u);
+}
+
+/* ---- packs */
+
+static void begin_packs(void)
+{
+    bed.packs = true;
+    begin();
+}
+
+static const char *block_path(uint64_t height)
+{
+    static char path[160];
+    snprintf(path, sizeof path, "%s/blocks/%020llu", folder, (unsigned long long)height);
+    return path;
+}
+
+static uint32_t block_files(void)
+{
+    char path[160];
+    uint32_t count = 0;
+    snprintf(path, sizeof path, "%s/blocks", folder);
+    DIR *list = opendir(path);
+    cr_assert_not_null(list);
+    for (const struct dirent *e; (e = readdir(list)) != NULL;)
+        count += e->d_name[0] != '.';
+    closedir(list);
+    return count;
+}
+
+static enum td_error find_block(uint64_t height)
+{
+    struct node_archive_block b;
+    uint8_t *room;
+    const enum td_error err = node_archive_block(folder, height, &room, &b);
+    free(room);
+    cr_expect_eq(node_archive_block_head(folder, height, &b), err);
+    return err;
+}
+
+/* Without the file that a closing node writes. */
+static void crash(void)
+{
+    const uint64_t height = node_chain_executed(bed.chain);
+    const bool was_there = access(block_path(height), F_OK) == 0;
+    bed_close(&bed);
+    cr_assert_eq(find_block(height), TD_OK, "a stopped node's archive is whole");
+    if (!was_there)
+        cr_assert_eq(unlink(block_path(height)), 0);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+}
+
+/* The archive's blocks lead from the genesis to the chain's state. */
+static void expect_whole(void)
+{
+    const uint64_t last = node_chain_executed(bed.chain);
+    struct td_hash reached = {{0}};
+    for (uint64_t next = 1; next <= last;) {
+        const bool continues = next > 1;
+        struct td_bytes run;
+        cr_assert_eq(node_runs_next(&run, folder, &next, last), TD_OK);
+        const struct exec_statement s = state(run);
+        cr_expect(!continues || td_hash_eq(&s.before, &reached));
+        reached = s.after;
+        free((void *)(uintptr_t)run.ptr);
+    }
+    const struct td_hash wanted = point_after(last);
+    cr_expect(td_hash_eq(&reached, &wanted));
+}
+
+static void small_block(bool ends_batch)
+{
+    bed_transfer(&bed, 0, &TARGET, 1);
+    cr_assert_not(execute(ends_batch));
+}
+
+TestSuite(archive_packs, .init = begin_packs, .fini = end);
+
+Test(archive_packs, a_batch_of_small_blocks_is_one_file_until_it_is_dropped)
+{
+    struct node_archive_batch batch;
+    files_synced = 0;
+    execute_all();
+    cr_expect_eq(block_files(), 2);
+    cr_expect_eq(files_synced, 2u * 3u, "a pack, a cursor and a batch each");
+    expect_run(1, BLOCKS, BLOCKS);
+    expect_run(2, 4, 4);
+    cr_assert_eq(node_archive_batch(folder, 0, &batch), TD_OK);
+    node_archive_drop(folder, &batch);
+    for (uint64_t height = 1; height <= BLOCKS + 1u; height++)
+        cr_expect_eq(find_block(height), height == 4 || height == 5 ? TD_OK : TD_E_NOTFOUND);
+}
+
+Test(archive_packs, a_crash_loses_no_block_of_the_open_pack)
+{
+    struct node_executed lost;
+    small_block(true);
+    crash();
+    small_block(false);
+    small_block(false);
+    crash();
+    small_block(false);
+    crash();
+    bed_block(&bed, true);
+    cr_assert_eq(bed_execute(&bed, &lost), TD_OK); /* in its file, but never committed */
+    node_executed_free(&lost);
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK);
+    execute(true);
+    cr_expect_eq(block_files(), 2);
+    expect_whole();
+}
+
+Test(archive_packs, a_full_pack_is_written_before_its_rows_are_replaced)
+{
+    uint32_t full = 0;
+    for (uint64_t height = 1; height <= 2u * NODE_ARCHIVE_PACK_BLOCKS + 3u; height++) {
+        const uint32_t files = block_files();
+        const bool filled = execute(false);
+        cr_assert(filled || height % NODE_ARCHIVE_PACK_BLOCKS != 0);
+        if (filled && full++ == 0) {
+            crash();
+            cr_expect_eq(block_files(), files);
+            cr_expect_eq(node_chain_write_pack(bed.chain), TD_OK);
+            cr_expect_eq(block_files(), files + 1u);
+        }
+    }
+    crash();
+    execute(true);
+    cr_expect_eq(block_files(), full + 1u);
+    expect_whole();
+}
+
+Test(archive_packs, a_large_block_has_its_own_file_behind_the_pack)
+{
+    static const uint8_t DATA[100000];
+    small_block(false);
+    small_block(false);
+    bed_call(&bed, 1, &TARGET, td_bytes_of(DATA, sizeof DATA));
+    bed_call(&bed, 2, &TARGET, td_bytes_of(DATA, sizeof DATA));
+    execute(false);
+    cr_expect_eq(block_files(), 2);
+    crash();
+    small_block(true);
+    expect_whole();
+}
+
+Test(archive_packs, a_node_that_stops_packing_keeps_what_it_had)
+{
+    small_block(false);
+    small_block(false);
+    bed.packs = false;
+    crash();
+    small_block(false);
+    small_block(true);
+    cr_expect_eq(block_files(), 3);
+    expect_whole();
+}
+
+Test(archive_packs, a_missing_row_stops_the_start)
+{
+    for (uint32_t i = 0; i < 3; i++)
+        small_block(false);
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    store_chain_drop_cert(bed.writer, NODE_CERT_OPEN_PACK, 2);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT);
+    cr_expect_not_null(strstr(bed.error.text, "Restore a backup"));
+}
+
+Test(archive_packs, a_damaged_pack_is_refused)
+{
+    const size_t table_bytes = 8u + 3u * 4u;
+    size_t len;
+    execute_all();
+    uint8_t *bytes = td_file_read(block_path(3), SIZE_MAX / 2u, &len);
+    cr_assert_not_null(bytes);
+    for (size_t i = 0; i < 2u * table_bytes; i++) {
+        const bool cuts = i >= table_bytes;
+        const struct td_bytes damaged = td_bytes_of(bytes, cuts ? i - table_bytes : len);
+        bytes[i] ^= cuts ? 0 : 0x80;
+        cr_assert_eq(td_file_replace(block_path(3), 0600, &damaged, 1), 0);
+        bytes[i] ^= cuts ? 0 : 0x80;
+        cr_expect(find_block(1) == TD_E_CORRUPT || find_block(2) == TD_E_CORRUPT ||
+                      find_block(3) == TD_E_CORRUPT,
+                  "case %zu", i);
+    }
+    free(bytes);
 }
