@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/fault/fault.h"
+#include "node/shell/early.h"
 #include "node/shell/remote.h"
 #include "node/shell/snapshot_l1.h"
 #ifdef TD_BYZ
@@ -91,14 +91,8 @@ void shell_send(struct node_shell *s, uint32_t peer, const struct bft_msg *m)
     TD_ASSERT(w.err == TD_OK);
     struct p2p_body *body = p2p_body_new(td_bytes_of(buf, w.len));
     free(buf);
-    if (body == NULL)
-        return;
-    node_fault_reached(NODE_FAULT_BEFORE_SEND);
-    if (peer == BFT_NO_PEER)
-        p2p_broadcast(s->net, P2P_NO_PEER, class_of(m->kind), key_of(m), body);
-    else
-        p2p_send(s->net, peer, class_of(m->kind), key_of(m), body);
-    p2p_body_drop(body);
+    if (body != NULL)
+        shell_frame_send(s, peer, class_of(m->kind), key_of(m), body);
 }
 
 bool shell_parity_fix(struct node_shell *s, struct bft_evidence *e)
@@ -151,7 +145,7 @@ static void send_proposal(struct node_shell *s, uint32_t peer, const struct bft_
         full.u.proposal.tx_hashes = p->hashes;
     }
     shell_block_add(s, &m->u.proposal.hash, h);
-    if (peer != BFT_NO_PEER || !shell_relay_proposal(s, &full, p))
+    if (peer != BFT_NO_PEER || shell_withholds(s) || !shell_relay_proposal(s, &full, p))
         shell_send(s, peer, &full);
 }
 

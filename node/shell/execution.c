@@ -4,6 +4,7 @@
 #include "executor/block/costs.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
+#include "node/shell/early.h"
 #include "node/shell/pacing.h"
 #include "node/shell/pool.h"
 #include "node/shell/relaying.h"
@@ -14,8 +15,8 @@ struct exec_job {
     struct td_hash hash;
     struct bft_header header;
     struct node_blob *payload;
-    struct td_hash *hashes; /* of its entries */
-    struct node_executed *out;
+    struct td_hash *hashes;    /* of its entries */
+    struct node_executed *out; /* NULL: the job is to write a pack */
     enum td_error err;
 };
 
@@ -24,8 +25,9 @@ void shell_exec_run(void *ctx, struct node_job *jobs)
     struct node_shell *s = ctx;
     for (struct node_job *j = jobs; j != NULL; j = j->next) {
         struct exec_job *e = (struct exec_job *)j;
-        e->err =
-            node_chain_execute(s->chain, &e->header, node_blob_view(e->payload), e->hashes, e->out);
+        e->err = e->out == NULL ? node_chain_write_pack(s->chain)
+                                : node_chain_execute(s->chain, &e->header,
+                                                     node_blob_view(e->payload), e->hashes, e->out);
     }
 }
 
@@ -177,7 +179,7 @@ static struct shell_block *block_next(struct node_shell *s, uint64_t height)
 void shell_exec_next(struct node_shell *s)
 {
     if (s->executing || s->chain == NULL || s->executed >= s->final || s->exit_code != 0 ||
-        s->changes_waiting >= NODE_CHANGES_MAX)
+        s->changes_waiting >= NODE_CHANGES_MAX || shell_withholds(s))
         return;
     struct shell_block *b = block_next(s, s->executed + 1u);
     if (b == NULL)
@@ -216,6 +218,16 @@ void shell_exec_next(struct node_shell *s)
     e->out = out;
     shell_inversions_note(s, b, p);
     s->executing = true;
+    node_thread_put(s->exec, &e->job);
+}
+
+/* If this fails, the next block tries again and reports why. */
+void shell_exec_write_pack(struct node_shell *s)
+{
+    struct exec_job *e = calloc(1, sizeof *e);
+    if (e == NULL)
+        return;
+    e->job.done = e->job.drop = exec_drop;
     node_thread_put(s->exec, &e->job);
 }
 

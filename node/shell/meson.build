@@ -3,7 +3,7 @@ node_shell_deps = [node_chain, node_fault, node_mempool, node_ops, node_relay, n
   dependency('libevent_core'), dependency('threads')]
 node_shell_src = files(
   'absence.c', 'era.c',
-  'inversions.c', 'pacing.c', 'sole.c',
+  'early.c', 'inversions.c', 'pacing.c', 'sole.c',
   'backlog.c', 'booking.c', 'building.c', 'effects.c', 'execution.c', 'gossip.c', 'inbound.c', 'l1_inputs.c', 'mend.c',
   'payloads.c', 'persist.c', 'prune.c', 'relaying.c', 'remote.c', 'restore.c', 'serving.c', 'shell.c', 'signing.c',
   'slots.c', 'snapshot.c', 'snapshot_l1.c',

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "node/mempool/arrival.h"
+#include "node/shell/early.h"
 
 #define SECOND_NS INT64_C(1000000000)
 /* Longer than any wait here; times the highest rate, in microseconds, it stays below 2^63. */
@@ -47,6 +48,9 @@ static int64_t try_make(struct node_shell *s, int64_t now_ns)
     const int64_t soon_ns = least(now_ns + RETRY_NS, p->idle_ns);
     if (now_ns < p->next_ns)
         return p->next_ns;
+    /* Behind a slow disk, blocks grow rather than queue. */
+    if (patient && shell_withholds(s))
+        return p->idle_ns;
     /* Further ahead of execution, the core would propose fillers as fast as the disk syncs. */
     if (patient && s->executed + 2u < p->fx.u.make.height)
         return p->idle_ns;

@@ -6,6 +6,7 @@
 #include "node/batch/archive.h"
 #include "node/chain/record.h"
 #include "node/fault/fault.h"
+#include "node/shell/early.h"
 #include "node/shell/prune.h"
 #include "node/shell/snapshot.h"
 
@@ -232,6 +233,8 @@ static void changes_written(struct node_shell *s, const struct node_executed *e)
     if (s->o.on_block != NULL)
         s->o.on_block(s->o.ctx, height);
     shell_snapshot_block(s, height);
+    if (e->pack_full)
+        shell_exec_write_pack(s);
     shell_exec_next(s);
     shell_look_next(s);
 }
@@ -275,7 +278,8 @@ static struct shell_write *write_new(struct node_shell *s, enum shell_write_kind
 void shell_write_flush(struct node_shell *s)
 {
     struct node_job *jobs = s->write_first;
-    if (jobs == NULL)
+    s->early.flush_wanted = jobs != NULL && shell_withholds(s);
+    if (jobs == NULL || s->early.flush_wanted)
         return;
     s->write_first = NULL;
     s->write_end = &s->write_first;

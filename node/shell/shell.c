@@ -8,6 +8,7 @@
 #include "node/chain/oldest.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
+#include "node/shell/early.h"
 #include "node/shell/gossip.h"
 #include "node/shell/pacing.h"
 #include "node/shell/prune.h"
@@ -95,6 +96,8 @@ static void local_event(struct node_shell *s, const struct shell_local *l)
     } else if (l->kind == BFT_EV_PAYLOAD_READY || l->kind == BFT_EV_ORIGIN_VERDICT) {
         ev.u.verdict.hash = l->u.verdict.hash;
         ev.u.verdict.valid = l->u.verdict.valid;
+    } else if (l->kind == BFT_EV_PERSISTED) {
+        ev.u.persist_id = l->u.persist_id;
     } else
         ev.u.built = l->u.built;
     step_once(s, &ev);
@@ -338,7 +341,9 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
                                              .progress = tell_migration,
                                              .progress_ctx = &migration,
                                              .archive = s->o.archive,
-                                             .archive_runs = s->o.archive_runs};
+                                             .archive_runs = s->o.archive_runs,
+                                             .archive_packs = g->block_interval_ms == 0 &&
+                                                              s->o.block_gap_ns > 0};
     if (err == TD_OK)
         err = node_chain_open(&s->chain, &chain, s->database, s->reader, &error);
     if (err != TD_OK) {
@@ -551,6 +556,7 @@ void node_shell_free(struct node_shell *s)
     shell_inbound_clear(s);
     shell_payloads_free(s);
     shell_redo_free(s);
+    shell_early_free(s);
     shell_relay_free(s);
     shell_absence_free(s);
     shell_pacer_free(s);

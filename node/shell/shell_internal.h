@@ -189,7 +189,23 @@ struct shell_local {
             bool valid;
         } verdict;
         struct bft_payload_built built;
+        uint64_t persist_id;
     } u;
+};
+
+/* A block's four frames, and a Status or an answer for each peer. */
+#define SHELL_WITHHELD_FRAMES_MAX (4u + BFT_PEERS_MAX)
+/* early.h */
+struct shell_early {
+    uint64_t id;       /* the newest PERSIST that has counted and is not durable; 0: none */
+    bool flush_wanted; /* of the chain database */
+    uint32_t frame_count;
+    struct shell_withheld {
+        uint32_t peer;
+        enum p2p_class class;
+        uint64_t peer_serial, key;
+        struct p2p_body *body;
+    } frames[SHELL_WITHHELD_FRAMES_MAX];
 };
 
 struct shell_keys {
@@ -285,6 +301,7 @@ struct node_shell {
     uint32_t redo_count;
     size_t redo_bytes;
     bool redo_new; /* differs from what the last job brought to the guard */
+    struct shell_early early;
 
     /* chain database: jobs are numbered, and end in that order */
     uint64_t chain_serial, written;            /* last made; last on disk */
@@ -547,6 +564,8 @@ struct shell_payload *shell_payload_own(struct node_shell *s, const struct td_ha
 /* ---- execution.c */
 void shell_final(struct node_shell *s, const struct bft_effect *fx);
 void shell_exec_next(struct node_shell *s);
+/* Have the archive's full pack written before the next block comes. */
+void shell_exec_write_pack(struct node_shell *s);
 void shell_exec_run(void *ctx, struct node_job *jobs);
 
 /* ---- l1_inputs.c */

@@ -22,6 +22,7 @@
 
 #include "base/core/assert.h"
 #include "node/fault/fault.h"
+#include "node/shell/early.h"
 #include "node/shell/remote.h"
 
 /* One message on its way through the guard. */
@@ -126,6 +127,7 @@ static void sign_done(struct node_job *job)
     } else if (j->last && !s->halted) { /* covers those before, whose messages leave with it */
         struct bft_event ev = {.kind = BFT_EV_PERSISTED, .peer = BFT_NO_PEER};
         ev.u.persist_id = j->id;
+        shell_early_durable(s, j->id);
         shell_step(s, &ev);
     }
     sign_drop(job);
@@ -370,6 +372,14 @@ struct node_blob *shell_encode_certificate(const struct bft_qc *qc, const struct
     return shell_encode_msg(&m);
 }
 
+static bool waits_for_database(const struct node_shell *s)
+{
+    for (const struct node_job *j = s->sign_first; j != NULL; j = j->next)
+        if (((const struct sign_job *)j)->needs > s->written)
+            return true;
+    return false;
+}
+
 void shell_persist(struct node_shell *s, const struct bft_effect *fx)
 {
     struct sign_job *j = calloc(1, sizeof *j);
@@ -407,6 +417,7 @@ void shell_persist(struct node_shell *s, const struct bft_effect *fx)
     }
     *s->sign_end = &j->job;
     s->sign_end = &j->job.next;
+    shell_early_persist(s, fx, !waits_for_database(s));
     if (!s->stepping)
         shell_sign_release(s);
 }

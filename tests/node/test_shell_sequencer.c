@@ -1,13 +1,17 @@
 /* One sequencer with real files and sockets: its pace, its start check, and who reorders.
  * Times are only bounded from below, which a slow machine cannot break. */
-#define _POSIX_C_SOURCE 200809L
+#define _GNU_SOURCE /* pthread_getname_np, syscall */
 #include <criterion/criterion.h>
+#include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "base/host/file.h"
-#include "node/shell/shell_internal.h"
+#include "node/shell/early.h"
 #include "p2p/noise.h"
 #include "tests/node/shell_bed.h"
 
@@ -19,8 +23,11 @@ static struct shell_bed bed;
 static struct node_shell_options wanted; /* of node 0: the members that `tune` copies */
 static struct node_shell_follower follower;
 
+static _Atomic enum { DISK_WORKS, DISK_HANGS, DISK_FAILS } guard_disk;
+
 static void tear_down(void)
 {
+    guard_disk = DISK_WORKS;
     shell_bed_free(&bed);
 }
 
@@ -95,6 +102,109 @@ Test(sequencer, gas_is_limited_by_the_second_and_all_is_ordered)
         cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
     SHELL_BED_UNTIL(&bed, SECONDS, status(0).txs_executed == 41);
     cr_expect_geq(shell_bed_now_ns() - began, 1000 * MS, "20 at once, 20 a second, one on credit");
+}
+
+/* ---- one write of the guard for a block */
+
+static _Atomic bool guard_waits;
+static _Atomic uint64_t guard_syncs;
+
+/* In place of the system's, for SQLite. */
+int fdatasync(int fd)
+{
+    char thread[16] = "";
+    if (pthread_getname_np(pthread_self(), thread, sizeof thread) == 0 &&
+        strcmp(thread, "signer") == 0) {
+        while (guard_disk == DISK_HANGS) {
+            guard_waits = true;
+            usleep(1000);
+        }
+        guard_waits = false;
+        guard_syncs++;
+        errno = EIO;
+        if (guard_disk == DISK_FAILS)
+            return -1;
+    }
+    return (int)syscall(SYS_fdatasync, fd);
+}
+
+Test(sequencer, a_block_takes_one_sync_of_the_guard_and_one_for_its_attestation_at_most)
+{
+    init();
+    shell_bed_start(&bed, 0);
+    run_to(2);
+    const uint64_t syncs = guard_syncs, round = status(0).view.round;
+    run_to(42);
+    const uint64_t rounds = status(0).view.round - round;
+    cr_expect_gt(guard_syncs, syncs);
+    cr_expect_leq(guard_syncs - syncs, 2u * rounds + 8u);
+}
+
+/* Until the guard's disk hangs on a proposal with a transfer.  Returns its round. */
+static uint64_t hang_in_a_round(void)
+{
+    struct node_shell *s = bed.node[0].shell;
+    struct td_hash hash;
+    for (uint64_t nonce = 0;; nonce++) {
+        cr_assert_lt(nonce, 100);
+        SHELL_BED_UNTIL(&bed, SECONDS,
+                        s->stats.txs_executed == nonce && s->written == s->chain_serial &&
+                            s->view.attested_height == s->final && s->final > 0 &&
+                            !shell_withholds(s));
+        guard_disk = DISK_HANGS;
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 0, nonce, &hash), NODE_MEMPOOL_OK);
+        SHELL_BED_UNTIL(&bed, SECONDS, guard_waits);
+        if (shell_withholds(s) && s->written < s->chain_serial)
+            return s->view.high_qc_round;
+        guard_disk = DISK_WORKS;
+    }
+}
+
+static void expect_silence_about(uint64_t round)
+{
+    const struct node_shell *s = bed.node[0].shell;
+    const uint64_t written = s->written, executed = s->executed;
+    shell_bed_start(&bed, FOLLOWER + 1u); /* it is sent a Status with the highest QC */
+    SHELL_BED_UNTIL(&bed, SECONDS, p2p_peer_count(s->net) == 2 && s->early.flush_wanted);
+    for (uint32_t turn = 0; turn < 40; turn++)
+        shell_bed_turn(&bed, 5);
+    for (uint32_t i = FOLLOWER; i <= FOLLOWER + 1u; i++)
+        cr_expect_lt(status(i).view.high_qc_round, round, "node %u", i);
+    cr_expect(s->written == written && s->executed == executed);
+}
+
+static void start_with_a_follower(void)
+{
+    init();
+    wanted.idle_wait_ns = 100 * MS;
+    shell_bed_start(&bed, 0);
+    shell_bed_start(&bed, FOLLOWER);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= 2);
+}
+
+Test(sequencer, nothing_leaves_before_the_guard_has_it)
+{
+    start_with_a_follower();
+    expect_silence_about(hang_in_a_round());
+    const uint64_t head = shell_bed_head(&bed, 0), txs = status(0).txs_executed;
+    guard_disk = DISK_WORKS;
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER + 1u) >= head + 3u);
+    cr_expect_eq(status(FOLLOWER + 1u).txs_executed, txs + 1u);
+}
+
+Test(sequencer, nothing_leaves_when_the_guard_fails)
+{
+    start_with_a_follower();
+    const uint64_t round = hang_in_a_round(), head = shell_bed_head(&bed, 0);
+    guard_disk = DISK_FAILS;
+    SHELL_BED_UNTIL(&bed, SECONDS, node_shell_exit_code(bed.node[0].shell) == NODE_EXIT_IO);
+    shell_bed_stop(&bed, 0);
+    SHELL_BED_UNTIL(&bed, SECONDS, p2p_peer_count(bed.node[FOLLOWER].shell->net) == 0);
+    cr_expect_lt(status(FOLLOWER).view.high_qc_round, round);
+    guard_disk = DISK_WORKS;
+    shell_bed_start(&bed, 0);
+    SHELL_BED_UNTIL(&bed, SECONDS, shell_bed_head(&bed, FOLLOWER) >= head + 3u);
+    cr_expect_eq(status(FOLLOWER).evidence_seen, 0);
 }
 
 /* ---- the start check */
