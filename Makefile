@@ -296,6 +296,11 @@ swarm: build ## 1000 seeds of thirty minutes: the long campaign
 soak: build ## 1000 SIGKILLs of validators at random moments: nothing final is lost
 	@python3 tests/testnet/kill.py $(BUILD)/tandem --kills 1000 --seed $(SEED)
 
+.PHONY: sequencer-soak
+sequencer-soak: test-build ## 200 SIGKILLs of one sequencer under load: every receipt stays, and L1 gets all data
+	@tools/npm.sh sequencer-soak tests/e2e
+	@python3 tests/testnet/kill_sequencer.py $(BUILD)/tandem $(BUILD)/tests/bench/bench_transfers --seed $(SEED) $(ARGS)
+
 long-life: programs ## 20 M leaves under a memory cap, a validator that joins by snapshot, 200,000 blocks pruned and archived
 	@tools/npm.sh long-life .
 	@$(BUILD)/tandem l1 build
