@@ -3,6 +3,7 @@
  *     deposit, force   L1 transaction ─▶ confirmed on L1 ─▶ consumed on L2
  *     withdraw         L2 transaction, or a request on L1 ─▶ executed on L2
  *     transfer         L2 transaction ─▶ finalized ─▶ a relayer delivers it on another chain
+ *     deliver          finalized ─▶ relay on L1 ─▶ transaction on the other chain
  *     claim, refund    batch closed ─▶ committed ─▶ proven ─▶ finalized ─▶ L1 transaction
  *
  * 1. A command that is interrupted continues when it is run again with the same arguments; it sends
@@ -20,6 +21,7 @@ enum node_bridge_command {
     NODE_BRIDGE_CLAIM,
     NODE_BRIDGE_REFUND,
     NODE_BRIDGE_TRANSFER,
+    NODE_BRIDGE_DELIVER,
     NODE_BRIDGE_FORCE,
 };
 

@@ -8,6 +8,7 @@ bool bridge_withdraw(struct bridge *b);
 bool bridge_claim(struct bridge *b);
 bool bridge_refund(struct bridge *b);
 bool bridge_transfer(struct bridge *b);
+bool bridge_deliver(struct bridge *b);
 bool bridge_force(struct bridge *b);
 
 /* ---- asset.c */
@@ -47,6 +48,13 @@ bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const 
 
 /* The sender's; it fails for a token that is not on L2. */
 bool bridge_balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out);
+
+/* ---- transfer.c */
+
+/* The node that --destination-rpc names, and its chain's id.  The caller frees *out in any case. */
+bool bridge_open_destination(struct bridge *b, struct l1_rpc **out, uint64_t *id);
+/* The contract on L1 of a chain behind this bridge; `option` is what named the chain. */
+bool bridge_find_chain(struct bridge *b, uint64_t id, const char *option, struct td_addr *out);
 
 /* ---- request.c: inbox entries */
 

@@ -289,6 +289,7 @@ static int run(struct relayer *r, bool once)
 {
     const struct td_log_field account[] = {TD_LOG_ADDR("account", &r->account)};
     const struct sigaction action = {.sa_handler = on_signal};
+    stopping = 0;
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
@@ -302,7 +303,7 @@ static int run(struct relayer *r, bool once)
         const int code = run_round(r, &troubled);
         if (code != NODE_EXIT_OK)
             return code;
-        if (once && troubled != NULL)
+        if (once && !r->busy && troubled != NULL)
             return FAIL(r, troubled->up ? NODE_EXIT_CHECK_FAILED : NODE_EXIT_UNAVAILABLE,
                         "%s: %s\nRun this again: it continues", troubled->name, troubled->trouble);
         if (once && !r->busy)

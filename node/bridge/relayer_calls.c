@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/host/clock.h"
-#include "executor/messages.h"
 #include "node/bridge/relayer_internal.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/revert.h"
@@ -14,8 +13,6 @@
 /* A call may fill a slot that its estimate did not, once those ahead of it have run. */
 #define RESERVE_GAS 120000u
 #define VIEW_WORDS_MAX 8u
-#define MESSAGE_WORDS (5u + EXEC_MESSAGES_DEPTH) /* before its payload */
-#define PAYLOAD_BYTES_MAX (141u + 1024u)         /* Transfer.sol */
 
 const char *const RELAYER_ACT_NAMES[RELAYER_ACTS] = {"create", "introduce", "announce",
                                                      "relay",  "deliver",   "return"};
@@ -90,39 +87,22 @@ bool relayer_ask(struct relayer_layer *at, json_t **result, const char *method, 
     return good;
 }
 
-bool relayer_put_message(struct relayer *r, struct td_writer *w, const char *function, bool array,
-                         struct relayer_chain *source, uint64_t batch, uint64_t index)
+bool relayer_put_message(struct relayer *r, struct td_writer *w, struct relayer_chain *source,
+                         struct bridge_message_call call)
 {
-    uint8_t payload[PAYLOAD_BYTES_MAX];
-    size_t len = 0;
     json_t *answer;
     if (!relayer_ask(&source->at, &answer, "tandem_getTransfer",
-                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", batch, index))
+                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", call.batch,
+                     call.index))
         return false;
-    const json_t *proof = json_object_get(answer, "proof");
-    bool good = bridge_get_bytes(payload, sizeof payload, &len, json_object_get(proof, "payload"));
+    call.source = source->id;
+    call.l2_bridge = r->l2_bridge;
     td_writer_init(w, r->calldata, sizeof r->calldata);
-    l1_abi_function(w, function);
-    l1_abi_number(w, array ? 2u * WORD : WORD);
-    if (array)
-        l1_abi_number(w, (2u + MESSAGE_WORDS) * WORD + l1_abi_bytes_size(len));
-    l1_abi_number(w, source->id);
-    l1_abi_number(w, batch);
-    l1_abi_number(w, index);
-    l1_abi_address(w, &r->l2_bridge);
-    l1_abi_number(w, MESSAGE_WORDS * WORD);
-    for (size_t d = 0; good && d < EXEC_MESSAGES_DEPTH; d++) {
-        struct td_hash sibling = {{0}};
-        good = bridge_get_fixed(sibling.b, TD_HASH_BYTES,
-                                json_array_get(json_object_get(proof, "path"), d));
-        l1_abi_hash(w, &sibling);
-    }
-    if (good)
-        l1_abi_bytes(w, td_bytes_of(payload, len));
+    const bool good = bridge_put_message(w, &call, answer);
     json_decref(answer);
     return good || relayer_trouble(&source->at,
                                    "the node has no proof of message %" PRIu64 " of batch %" PRIu64,
-                                   index, batch);
+                                   call.index, call.batch);
 }
 
 /* ---- transactions */
@@ -145,7 +125,7 @@ static void explain(char out[RELAYER_TEXT_BYTES], const struct l1_estimate *e)
         snprintf(out, RELAYER_TEXT_BYTES, "the account cannot pay the fee; send it ether");
     else
         snprintf(out, RELAYER_TEXT_BYTES,
-                 "it needs too much gas; raise --max-gas, or send it by hand");
+                 "it needs too much gas; raise --max-gas, or run `tandem bridge deliver`");
 }
 
 bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act act,
@@ -157,8 +137,17 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
     char key[STORE_OUTBOX_KEY_BYTES];
     struct l1_estimate e;
     refusal[0] = '\0';
-    if (!at->up || l1_rpc_estimate(at->rpc, &trial, &at->head, &e) != TD_OK)
+    if (!at->up)
         return silent(at);
+    if (l1_rpc_estimate(at->rpc, &trial, &at->head, &e) != TD_OK) {
+        if (at == &r->l1 || l1_rpc_cause(at->rpc) != L1_CAUSE_OTHER)
+            return silent(at);
+        /* The node has answered, with a failure that Ethereum lacks: the recipient has run out of
+         * native resources, for example. */
+        snprintf(refusal, RELAYER_TEXT_BYTES, "its estimate fails: %s", l1_rpc_why(at->rpc));
+        l1_rpc_wake(at->rpc);
+        return false;
+    }
     if (e.result != L1_ESTIMATE_OK || e.gas > max_gas) {
         explain(refusal, &e);
         return false;
@@ -180,6 +169,7 @@ void relayer_look(struct relayer *r, struct relayer_layer *at)
 {
     struct l1_sender_state state;
     at->idle = false;
+    at->hindered = true;
     enum td_error err = l1_sender_poll(at->sender);
     l1_sender_state(at->sender, &state);
     if (err == TD_OK && state.refused > 0) { /* somebody else was first, or the state has changed */
@@ -200,6 +190,7 @@ void relayer_look(struct relayer *r, struct relayer_layer *at)
     /* An endpoint that lags would show the account's last transaction as not made. */
     at->idle = at->up && err == TD_OK && state.looked && state.open == 0 && state.nonces == 0 &&
                at->head.number >= state.final.number;
-    r->busy = r->busy || !at->idle;
-    r->hurry = r->hurry || (!at->idle && at != &r->l1 && at->trouble[0] == '\0');
+    at->hindered = at->trouble[0] != '\0';
+    r->busy = r->busy || (!at->idle && !at->hindered);
+    r->hurry = r->hurry || (!at->idle && !at->hindered && at != &r->l1);
 }

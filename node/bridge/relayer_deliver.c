@@ -29,6 +29,7 @@ bool relayer_locate(struct relayer *r, const struct relayer_chain *source,
     item->stage = td_wei_is_zero(&root) || td_wei_cmp(&relayed, &item->total) < 0
                       ? RELAYER_UNRELAYED
                       : RELAYER_ARRIVED;
+    item->refused = item->refused && item->stage != RELAYER_ARRIVED;
     return true;
 }
 
@@ -51,17 +52,33 @@ static void report(struct relayer *r, const struct relayer_chain *source,
             .field_count = refusal != NULL ? 5 : 4});
 }
 
+/* Also after a transaction, which may revert where its estimate did not, and after no answer, of
+ * which this transfer may be the cause. */
+static void postpone(struct relayer_item *item, uint64_t now_s)
+{
+    uint64_t wait_ms = (uint64_t)RETRY_MS
+                       << (item->tries < RETRY_DOUBLINGS_MAX ? item->tries : RETRY_DOUBLINGS_MAX);
+    if (item->deadline >= now_s && item->deadline - now_s < wait_ms / 1000u)
+        wait_ms = (item->deadline - now_s + 1u) * 1000u;
+    item->due_ms = relayer_now_ms() + wait_ms;
+    item->tries++;
+}
+
 /* False: a layer has trouble. */
 static bool attempt(struct relayer *r, struct relayer_chain *source, struct relayer_item *item)
 {
     struct relayer_layer *at = &r->chains[item->to].at;
     const bool late = item->deadline != 0 && at->head.time > item->deadline;
+    const struct bridge_message_call message = {.function =
+                                                    late ? BRIDGE_SEND_BACK : BRIDGE_DELIVER,
+                                                .batch = item->batch,
+                                                .index = item->index};
     char refusal[RELAYER_TEXT_BYTES];
     struct td_writer w;
-    if (!relayer_put_message(r, &w,
-                             late ? "sendBack(" RELAYER_MESSAGE_TYPE ")"
-                                  : "deliver(" RELAYER_MESSAGE_TYPE ")",
-                             false, source, item->batch, item->index))
+    /* If this one ends the round or makes room, those behind it need another. */
+    r->busy = r->busy || item->tries == 0;
+    postpone(item, at->head.time);
+    if (!relayer_put_message(r, &w, source, message))
         return false;
     const struct l1_call call = {.to = r->l2_bridge, .data = td_bytes_of(r->calldata, w.len)};
     item->sent = relayer_send(r, at, late ? RELAYER_RETURN : RELAYER_DELIVER, &call,
@@ -70,16 +87,10 @@ static bool attempt(struct relayer *r, struct relayer_chain *source, struct rela
         return false;
     if (item->sent)
         report(r, source, item, late ? "sending a transfer back" : "delivering a transfer", NULL);
-    else if (item->tries == 0 || late)
+    else if (!item->refused || late)
         report(r, source, item, "a transfer cannot be delivered", refusal);
+    item->refused = !item->sent;
     r->failures += item->sent ? 0 : 1;
-    /* Also after a transaction, which may revert where its estimate did not. */
-    uint64_t wait_ms = (uint64_t)RETRY_MS
-                       << (item->tries < RETRY_DOUBLINGS_MAX ? item->tries : RETRY_DOUBLINGS_MAX);
-    if (!late && item->deadline != 0 && item->deadline - at->head.time < wait_ms / 1000u)
-        wait_ms = (item->deadline - at->head.time + 1u) * 1000u;
-    item->due_ms = relayer_now_ms() + wait_ms;
-    item->tries++;
     return true;
 }
 

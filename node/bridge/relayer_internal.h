@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/host/log.h"
+#include "node/bridge/message.h"
 #include "node/bridge/relayer.h"
-#include "node/bridge/session.h"
 #include "node/codes.h"
 
 /* Unfinished transfers of one source in memory; further ones are read when there is room. */
@@ -13,7 +13,6 @@
 /* A message of 141 + 1,024 bytes with its proof, and a relay's batch numbers. */
 #define RELAYER_CALLDATA_BYTES 4096u
 #define RELAYER_TEXT_BYTES 400u
-#define RELAYER_MESSAGE_TYPE "(uint64,uint64,uint64,address,bytes,bytes32[16])"
 
 /* A final transfer to one of the relayer's chains that is neither delivered nor returned. */
 struct relayer_item {
@@ -28,6 +27,7 @@ struct relayer_item {
         RELAYER_FINISHED,
     } stage;
     bool sent;        /* this process has sent its delivery or return */
+    bool refused;     /* the last attempt to relay or deliver it */
     uint32_t tries;   /* to deliver it */
     uint64_t due_ms;  /* of the next one */
     uint64_t read_ms; /* when the scan found it */
@@ -40,10 +40,16 @@ struct relayer_layer {
     struct l1_sender *sender; /* NULL until the layer has answered */
     struct l1_head head;      /* of this round */
     bool up, idle;            /* in this round: it answers; no transaction is open */
+    bool hindered;            /* in this round: it is silent, or takes no transaction */
     char prefix[24];          /* of the keys that are still wanted */
     uint64_t serial;
     char trouble[RELAYER_TEXT_BYTES], logged[RELAYER_TEXT_BYTES];
     uint64_t logged_ms;
+};
+
+/* A message of a chain. */
+struct relayer_position {
+    uint64_t batch, index;
 };
 
 struct relayer_chain {
@@ -53,16 +59,20 @@ struct relayer_chain {
     struct td_hash genesis;
     /* Requests that the chain has to consume before L1 is asked for more; UINT64_MAX: not read. */
     uint64_t barrier;
-    bool caught_up;
+    uint64_t barrier_ms; /* when it was read */
+    bool caught_up, stalled;
+    uint32_t first_source; /* whose relays to this chain go first */
     bool has_bridge, introduced, has_introduction;
     uint64_t introduction_batch, introduction_index;
     uint32_t announced; /* bit i: chain i is a destination here */
     /* The scan of its final batches. */
     bool scanning;
-    char path[NODE_PATH_BYTES]; /* of the file with `saved` */
-    uint64_t batch, index;      /* where it goes on */
+    char path[NODE_PATH_BYTES];   /* of the file with `saved` */
+    struct relayer_position next; /* where it goes on */
     uint64_t saved;
     uint64_t dropped_from, rescan_ms; /* the first batch with a dropped item, if rescan_ms != 0 */
+    bool rescanning;                  /* the hourly scan reads dropped items again */
+    struct relayer_position again;    /* where that goes on */
     uint32_t count;
     struct relayer_item items[RELAYER_ITEMS_MAX]; /* in the order of the source */
 };
@@ -94,7 +104,9 @@ struct relayer {
     uint32_t count;
     struct relayer_chain chains[NODE_RELAYER_CHAINS_MAX];
 
-    bool busy;  /* in this round something was sent, or is under way */
+    uint32_t first_destination; /* whose requests go first */
+
+    bool busy;  /* in this round work has advanced, or is under way without trouble */
     bool hurry; /* that is on a chain, which does not wait for a block of L1 */
     uint64_t acts[RELAYER_ACTS], failures;
     uint8_t calldata[RELAYER_CALLDATA_BYTES];
@@ -113,10 +125,9 @@ bool relayer_read(struct relayer_layer *at, const struct td_addr *to,
 /* A method of a chain's node.  *result, which the caller releases, is NULL for JSON's null. */
 __attribute__((format(printf, 4, 5))) bool relayer_ask(struct relayer_layer *at, json_t **result,
                                                        const char *method, const char *params, ...);
-/* Begin r->calldata with a function whose first argument is a Message, and that message.  With
- * `array`, the caller appends a second, dynamic argument. */
-bool relayer_put_message(struct relayer *r, struct td_writer *w, const char *function, bool array,
-                         struct relayer_chain *source, uint64_t batch, uint64_t index);
+/* Write a call into r->calldata.  Its source and L2 bridge are filled in here. */
+bool relayer_put_message(struct relayer *r, struct td_writer *w, struct relayer_chain *source,
+                         struct bridge_message_call call);
 /* Send a call if its estimate passes within `max_gas`.  False with refusal[0] != 0: it would fail,
  * for that reason, which is no trouble of the layer. */
 bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act act,

@@ -5,9 +5,10 @@
 
 /* With so many roots a relay stays below 300,000 gas (tests/settlement/bridge/Transfers.t.sol). */
 #define ROOTS_MAX 16u
-/* Upper bounds on the data of the bridge's requests, for their fees. */
-#define RELAY_BYTES 1024u
+/* An upper bound on the data of its request, for the fee. */
 #define ANNOUNCEMENT_BYTES 128u
+/* Four times what L1 takes to finalize a request. */
+#define STALL_MS 3600000u
 #define UNKNOWN UINT64_MAX
 
 static void note(struct relayer *r, const char *message, const struct relayer_chain *chain,
@@ -84,6 +85,7 @@ static void await_requests(struct relayer *r, uint32_t index)
                           &count))
             return;
         chain->barrier = count.limb[0];
+        chain->barrier_ms = relayer_now_ms();
     }
     if (chain->caught_up ||
         (chain->barrier > 0 && !relayer_ask(&chain->at, &last, "tandem_getRequest",
@@ -94,7 +96,13 @@ static void await_requests(struct relayer *r, uint32_t index)
     json_decref(last);
     /* The round's head may be older than the block that consumed it. */
     chain->caught_up = consumed && l1_rpc_head(chain->at.rpc, L1_LATEST, &chain->at.head) == TD_OK;
-    r->busy = true;
+    chain->stalled = !consumed && relayer_now_ms() - chain->barrier_ms > STALL_MS;
+    if (chain->stalled)
+        (void)relayer_trouble(&chain->at,
+                              "it has not consumed request %" PRIu64
+                              " for an hour; see whether it makes blocks and follows L1",
+                              chain->barrier - 1u);
+    r->busy = r->busy || (chain->at.up && !chain->stalled);
     for (uint32_t s = 0; chain->caught_up && s < r->count; s++)
         for (uint32_t i = 0; i < r->chains[s].count; i++) {
             struct relayer_item *item = &r->chains[s].items[i];
@@ -127,8 +135,11 @@ static void introduce(struct relayer *r, struct relayer_chain *chain)
                     &(struct bridge_words){"createL2Bridge(uint64)", 1, {id}}, fee))
             note(r, "creating the L2 bridge", chain, NULL);
     } else if (chain->has_introduction &&
-               relayer_put_message(r, &w, "introduce(" RELAYER_MESSAGE_TYPE ")", false, chain,
-                                   chain->introduction_batch, chain->introduction_index) &&
+               relayer_put_message(
+                   r, &w, chain,
+                   (struct bridge_message_call){.function = "introduce(" BRIDGE_MESSAGE_TYPE ")",
+                                                .batch = chain->introduction_batch,
+                                                .index = chain->introduction_index}) &&
                send(r, RELAYER_INTRODUCE, chain, &w, td_wei_of_u64(0))) {
         note(r, "introducing the L2 bridge", chain, NULL);
     }
@@ -157,8 +168,9 @@ static bool same_route(const struct relayer_item *a, const struct relayer_item *
 }
 
 /* One relay for items[first] and those after it that have its route, as far as their roots fit.
- * Returns the index behind the last of them. */
-static uint32_t relay_from(struct relayer *r, struct relayer_chain *source, uint32_t first)
+ * *behind is the index behind the last of them, or after a failure behind all. */
+static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t first,
+                       uint32_t *behind)
 {
     const struct relayer_item *last = &source->items[first];
     struct relayer_chain *destination = &r->chains[last->to];
@@ -176,17 +188,18 @@ static uint32_t relay_from(struct relayer *r, struct relayer_chain *source, uint
             batches[count++] = item->batch;
         last = item;
     }
-    if (!fee_of(r, destination, "RELAY_GAS()", RELAY_BYTES, 1, &fee) ||
-        !relayer_put_message(r, &w, "relay(" RELAYER_MESSAGE_TYPE ",uint64[])", true, source,
-                             last->batch, last->index))
-        return source->count;
-    l1_abi_number(&w, count);
-    for (uint32_t i = 0; i < count; i++)
-        l1_abi_number(&w, batches[i]);
-    if (!send(r, RELAYER_RELAY, destination, &w, fee))
-        return source->count;
+    const struct bridge_message_call call = {.function = BRIDGE_RELAY,
+                                             .batch = last->batch,
+                                             .index = last->index,
+                                             .batches = batches,
+                                             .batch_count = count};
+    *behind = source->count;
+    if (!fee_of(r, destination, "RELAY_GAS()", BRIDGE_RELAY_BYTES, 1, &fee) ||
+        !relayer_put_message(r, &w, source, call) || !send(r, RELAYER_RELAY, destination, &w, fee))
+        return false;
     note(r, "relaying transfers", source, destination);
-    return end;
+    *behind = end;
+    return true;
 }
 
 /* Whether the destination has been asked about every item on its way there. */
@@ -199,12 +212,13 @@ static bool all_seen(const struct relayer_chain *source, uint32_t destination)
 }
 
 static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32_t destination,
-                         uint64_t serial_end)
+                         bool ether, uint64_t serial_end)
 {
     bool taken[RELAYER_ITEMS_MAX] = {false};
     for (uint32_t i = 0; i < source->count && r->l1.serial < serial_end; i++) {
         struct relayer_item *item = &source->items[i];
-        if (taken[i] || item->to != destination || item->stage != RELAYER_UNRELAYED)
+        if (taken[i] || item->to != destination || item->stage != RELAYER_UNRELAYED ||
+            td_addr_is_zero(&item->token) != ether)
             continue;
         /* Another relayer may have been there since the item was seen. */
         if (!relayer_locate(r, source, item))
@@ -213,9 +227,36 @@ static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32
             r->busy = true;
             continue;
         }
-        const uint32_t end = relay_from(r, source, i);
-        for (uint32_t k = i; k < end; k++)
-            taken[k] = taken[k] || same_route(item, &source->items[k]);
+        uint32_t end;
+        const bool refused = !relay_from(r, source, i, &end) && r->l1.up && source->at.up;
+        for (uint32_t k = i; k < end; k++) {
+            struct relayer_item *other = &source->items[k];
+            if (!same_route(item, other))
+                continue;
+            r->busy = r->busy || (refused && !other->refused); /* the scan may drop it now */
+            other->refused = refused;
+            taken[k] = true;
+        }
+    }
+}
+
+/* The source that uses up the round's transactions goes last in the next one.  Anybody can make
+ * any number of tokens, so ether goes before them. */
+static void serve(struct relayer *r, uint32_t destination, uint64_t serial_end)
+{
+    struct relayer_chain *chain = &r->chains[destination];
+    for (uint32_t n = 0; n < r->count; n++) {
+        const uint32_t k = (chain->first_source + n) % r->count;
+        if (k != destination && r->chains[k].introduced && (chain->announced >> k & 1u) == 0)
+            announce(r, chain, k);
+        if (chain->introduced && all_seen(&r->chains[k], destination)) {
+            relay_routes(r, &r->chains[k], destination, true, serial_end);
+            relay_routes(r, &r->chains[k], destination, false, serial_end);
+        }
+        if (r->l1.serial >= serial_end) {
+            chain->first_source = k + 1u;
+            return;
+        }
     }
 }
 
@@ -225,17 +266,18 @@ void relayer_work_on_l1(struct relayer *r)
     for (uint32_t i = 0; i < r->count && r->l1.idle; i++)
         if (r->chains[i].id != 0)
             await_requests(r, i);
-    for (uint32_t i = 0; i < r->count && r->l1.idle; i++) {
+    for (uint32_t n = 0; n < r->count && r->l1.idle; n++) {
+        const uint32_t i = (r->first_destination + n) % r->count;
         struct relayer_chain *chain = &r->chains[i];
         if (!chain->caught_up || !chain->at.up)
             continue;
         if (!chain->introduced)
             introduce(r, chain);
-        for (uint32_t k = 0; k < r->count && chain->has_bridge && r->l1.serial < serial_end; k++) {
-            if (k != i && r->chains[k].introduced && (chain->announced >> k & 1u) == 0)
-                announce(r, chain, k);
-            if (chain->introduced && all_seen(&r->chains[k], i))
-                relay_routes(r, &r->chains[k], i, serial_end);
+        if (chain->has_bridge && r->l1.serial < serial_end)
+            serve(r, i, serial_end);
+        if (r->l1.serial >= serial_end) {
+            r->first_destination = i + 1u;
+            return;
         }
     }
 }

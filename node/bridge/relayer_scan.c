@@ -14,6 +14,10 @@
 #include "node/bridge/relayer_internal.h"
 
 #define PAGE_ITEMS 256u /* of tandem_getTransfers */
+/* A page is read while there are at most so many items.  The hourly scan leaves room for new ones.
+ */
+#define SCAN_ITEMS (RELAYER_ITEMS_MAX - PAGE_ITEMS)
+#define RESCAN_ITEMS (RELAYER_ITEMS_MAX / 2u)
 #define NUMBER_BYTES 24u
 #define STUCK_MS 3600000u /* twice what a relay takes to arrive */
 #define RESCAN_MS 3600000u
@@ -38,15 +42,18 @@ static void begin_scan(const struct relayer *r, struct relayer_chain *source)
     if (kept == NULL || !node_cli_number(&source->saved, kept, 0, INT64_MAX))
         source->saved = 0;
     free(kept);
-    source->batch = source->saved;
-    source->index = source->rescan_ms = source->count = 0;
+    source->next = (struct relayer_position){source->saved, 0};
+    source->rescan_ms = source->count = 0;
+    source->rescanning = false;
     source->scanning = true;
 }
 
 static void save(struct relayer_chain *source)
 {
     char text[NUMBER_BYTES];
-    uint64_t first = source->count > 0 ? source->items[0].batch : source->batch;
+    uint64_t first = source->count > 0 ? source->items[0].batch : source->next.batch;
+    if (source->rescanning && source->again.batch < first)
+        first = source->again.batch;
     if (source->rescan_ms != 0 && source->dropped_from < first)
         first = source->dropped_from;
     if (!source->introduced || first <= source->saved)
@@ -61,14 +68,15 @@ static void save(struct relayer_chain *source)
 
 static bool is_stuck(const struct relayer *r, const struct relayer_item *item)
 {
-    return item->tries >= 2u || !r->chains[item->to].at.up ||
+    const struct relayer_chain *destination = &r->chains[item->to];
+    return item->refused || item->tries >= 2u || destination->at.hindered || destination->stalled ||
            relayer_now_ms() - item->read_ms > STUCK_MS;
 }
 
-/* Stuck transfers must not crowd out the others, so they wait for the next full scan. */
+/* Stuck transfers must not crowd out the others, so they wait for the hourly scan. */
 static void compact(const struct relayer *r, struct relayer_chain *source)
 {
-    const bool full = source->count > RELAYER_ITEMS_MAX - PAGE_ITEMS;
+    const bool full = source->count > (source->rescanning ? RESCAN_ITEMS : SCAN_ITEMS);
     uint32_t kept = 0;
     for (uint32_t i = 0; i < source->count; i++) {
         const struct relayer_item *item = &source->items[i];
@@ -97,6 +105,29 @@ static bool is_wanted(const struct relayer *r, const struct td_addr *token)
     return wanted;
 }
 
+static bool is_before(struct relayer_position a, struct relayer_position b)
+{
+    return a.batch < b.batch || (a.batch == b.batch && a.index < b.index);
+}
+
+static struct relayer_position position_of(const struct relayer_item *item)
+{
+    return (struct relayer_position){item->batch, item->index};
+}
+
+/* The hourly scan also meets items that were kept. */
+static void insert(struct relayer_chain *source, const struct relayer_item *item)
+{
+    uint32_t at = source->count;
+    while (at > 0 && is_before(position_of(item), position_of(&source->items[at - 1u])))
+        at--;
+    if (at > 0 && !is_before(position_of(&source->items[at - 1u]), position_of(item)))
+        return;
+    memmove(&source->items[at + 1u], &source->items[at], (source->count - at) * sizeof *item);
+    source->items[at] = *item;
+    source->count++;
+}
+
 static bool take(struct relayer *r, struct relayer_chain *source, const json_t *entry,
                  struct relayer_item *item)
 {
@@ -117,18 +148,20 @@ static bool take(struct relayer *r, struct relayer_chain *source, const json_t *
         item->to++;
     if (destination != 0 && item->to < r->count && &r->chains[item->to] != source &&
         is_wanted(r, &item->token))
-        source->items[source->count++] = *item;
+        insert(source, item);
     return true;
 }
 
 /* One page, as far as it lies below batch `end`. */
-static bool read_page(struct relayer *r, struct relayer_chain *source, uint64_t end)
+static bool read_page(struct relayer *r, struct relayer_chain *source, struct relayer_position *at,
+                      uint64_t end)
 {
-    const uint64_t batch = source->batch, index = source->index;
-    uint64_t next_batch, next_index;
+    const struct relayer_position from = *at;
+    struct relayer_position after = {0, 0};
     json_t *page;
     if (!relayer_ask(&source->at, &page, "tandem_getTransfers",
-                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", batch, index))
+                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", from.batch,
+                     from.index))
         return false;
     const json_t *list = json_object_get(page, "transfers"), *next = json_object_get(page, "next");
     bool good = json_is_array(list) && json_array_size(list) <= PAGE_ITEMS;
@@ -140,28 +173,38 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, uint64_t 
         if (!good || item.batch >= end)
             break;
         good = take(r, source, entry, &item);
-        source->batch = item.batch;
-        source->index = item.index + (good ? 1u : 0u);
+        *at = (struct relayer_position){item.batch, item.index + (good ? 1u : 0u)};
     }
     /* A node that lags behind L1 has not closed all final batches. */
-    if (!bridge_get_number(&next_batch, next, "batch") ||
-        !bridge_get_number(&next_index, next, "index")) {
-        next_index = 0;
-        good = good && bridge_get_number(&next_batch, page, "open");
+    if (!bridge_get_number(&after.batch, next, "batch") ||
+        !bridge_get_number(&after.index, next, "index")) {
+        after.index = 0;
+        good = good && bridge_get_number(&after.batch, page, "open");
     }
     json_decref(page);
     if (!good)
         return relayer_trouble(&source->at, "the answer to tandem_getTransfers makes no sense");
-    if (next_batch >= end) {
-        next_batch = end;
-        next_index = 0;
+    if (after.batch >= end)
+        after = (struct relayer_position){end, 0};
+    if (is_before(*at, after))
+        *at = after;
+    r->busy = r->busy || is_before(from, *at);
+    return is_before(from, *at) ||
+           relayer_trouble(&source->at, "the node lacks batch %" PRIu64 ", which is final",
+                           from.batch);
+}
+
+/* With a position of its own, so that new transfers never wait behind the dropped ones. */
+static void rescan(struct relayer *r, struct relayer_chain *source)
+{
+    if (!source->rescanning && source->rescan_ms != 0 && relayer_now_ms() >= source->rescan_ms) {
+        source->again = (struct relayer_position){source->dropped_from, 0};
+        source->rescan_ms = 0;
+        source->rescanning = true;
     }
-    if (next_batch > source->batch || (next_batch == source->batch && next_index > source->index)) {
-        source->batch = next_batch;
-        source->index = next_index;
-    }
-    return source->batch != batch || source->index != index ||
-           relayer_trouble(&source->at, "the node lacks batch %" PRIu64 ", which is final", batch);
+    while (source->rescanning && source->count <= RESCAN_ITEMS &&
+           read_page(r, source, &source->again, source->next.batch))
+        source->rescanning = source->again.batch < source->next.batch;
 }
 
 void relayer_scan(struct relayer *r, struct relayer_chain *source)
@@ -175,14 +218,10 @@ void relayer_scan(struct relayer *r, struct relayer_chain *source)
         (void)relayer_trouble(&r->l1, "it does not have the contract of %s", source->at.name);
         return;
     }
-    if (source->rescan_ms != 0 && relayer_now_ms() >= source->rescan_ms &&
-        source->batch >= status.finalized) {
-        source->batch = source->saved;
-        source->index = source->rescan_ms = source->count = 0;
-    }
     bool going = true;
-    while (going && source->batch < status.finalized &&
-           source->count <= RELAYER_ITEMS_MAX - PAGE_ITEMS)
-        going = read_page(r, source, status.finalized);
+    while (going && source->next.batch < status.finalized && source->count <= SCAN_ITEMS)
+        going = read_page(r, source, &source->next, status.finalized);
+    if (source->next.batch >= status.finalized && source->next.index == 0)
+        rescan(r, source);
     save(source);
 }

@@ -309,6 +309,22 @@ static bool find_chain(struct bridge *b, uint64_t *l1_chain_id)
             bridge_fail(b, NODE_EXIT_CONFIG, "this chain has no contract on L1"));
 }
 
+static bool need_chain(struct bridge *b)
+{
+    char address[TD_ADDR_TEXT_BYTES];
+    uint8_t word[TD_WEI_BYTES];
+    size_t len;
+    if (!bridge_view(b, b->l1, L1_LATEST, &b->chain, &(struct bridge_words){.function = "epochs()"},
+                     word, sizeof word, &len))
+        return false;
+    td_addr_print(address, &b->chain);
+    return len == sizeof word ||
+           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                       "the chain is not on L1 yet: its contract is not at %s\nWait until its "
+                       "deployment has ended, or check the address and the endpoint",
+                       address);
+}
+
 static bool open_chain(struct bridge *b)
 {
     uint8_t word[TD_WEI_BYTES];
@@ -325,7 +341,7 @@ static bool open_chain(struct bridge *b)
                            "the L1 node serves chain %" PRIu64 ", and this rollup is on %" PRIu64
                            "\nName another: --l1 URL",
                            l1_chain_id, wanted);
-    if (!bridge_read(b, b->l1, &b->chain, &(struct bridge_words){.function = "epochs()"}, &value) ||
+    if (!need_chain(b) ||
         !bridge_view(b, b->l1, L1_LATEST, &b->chain, &(struct bridge_words){.function = "bridge()"},
                      word, sizeof word, &len))
         return false;
@@ -372,6 +388,7 @@ int node_bridge_run(enum node_bridge_command command, const struct node_bridge_o
     static bool (*const RUN[])(struct bridge *) = {
         [NODE_BRIDGE_DEPOSIT] = bridge_deposit,   [NODE_BRIDGE_WITHDRAW] = bridge_withdraw,
         [NODE_BRIDGE_CLAIM] = bridge_claim,       [NODE_BRIDGE_REFUND] = bridge_refund,
-        [NODE_BRIDGE_TRANSFER] = bridge_transfer, [NODE_BRIDGE_FORCE] = bridge_force};
+        [NODE_BRIDGE_TRANSFER] = bridge_transfer, [NODE_BRIDGE_DELIVER] = bridge_deliver,
+        [NODE_BRIDGE_FORCE] = bridge_force};
     return bridge_session(RUN[command], true, options, cli, out, err);
 }

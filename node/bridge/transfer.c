@@ -61,29 +61,34 @@ static bool read_options(struct bridge *b, struct transfer *t)
     return only_message || bridge_asset_options(b, &t->asset, &t->amount);
 }
 
-static bool open_destination(struct bridge *b, struct transfer *t)
+bool bridge_open_destination(struct bridge *b, struct l1_rpc **out, uint64_t *id)
 {
     const char *url = b->o->destination_rpc;
     const struct l1_rpc_config config = {.urls = &url, .count = 1, .timeout_ms = TIMEOUT_MS};
     char why[160];
-    uint64_t id;
-    if (url == NULL)
-        return true;
-    if (l1_rpc_new(&t->there, &config, why) != TD_OK)
+    if (l1_rpc_new(out, &config, why) != TD_OK)
         return bridge_fail(b, NODE_EXIT_USAGE, "--destination-rpc: %s", why);
-    if (l1_rpc_chain_id(t->there, &id) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_UNAVAILABLE, "--destination-rpc: no answer: %s",
-                           l1_rpc_why(t->there));
-    return id == t->destination ||
-           bridge_fail(b, NODE_EXIT_CONFIG, "--destination-rpc serves chain %" PRIu64, id);
+    return l1_rpc_chain_id(*out, id) == TD_OK ||
+           bridge_fail(b, NODE_EXIT_UNAVAILABLE, "--destination-rpc: no answer: %s",
+                       l1_rpc_why(*out));
+}
+
+static bool open_destination(struct bridge *b, struct transfer *t)
+{
+    uint64_t id = 0;
+    return b->o->destination_rpc == NULL ||
+           (bridge_open_destination(b, &t->there, &id) &&
+            (id == t->destination || bridge_fail(b, NODE_EXIT_CONFIG,
+                                                 "--destination-rpc serves chain %" PRIu64
+                                                 "\nName a node of chain %" PRIu64,
+                                                 id, t->destination)));
 }
 
 /* ---- before anything is burned */
 
-/* The user trusts the destination from here on, so its mode is shown. */
-static bool show_destination(struct bridge *b, const struct transfer *t)
+bool bridge_find_chain(struct bridge *b, uint64_t id, const char *option, struct td_addr *out)
 {
-    const struct bridge_words ask = {"chains(uint64)", 1, {td_wei_of_u64(t->destination)}};
+    const struct bridge_words ask = {"chains(uint64)", 1, {td_wei_of_u64(id)}};
     struct td_wei word;
     if (!bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "messageHub()"},
                      &word))
@@ -91,13 +96,19 @@ static bool show_destination(struct bridge *b, const struct transfer *t)
     const struct td_addr hub = bridge_address_of(&word);
     if (!bridge_read(b, b->l1, &hub, &ask, &word))
         return false;
-    const struct td_addr chain = bridge_address_of(&word);
-    if (td_addr_is_zero(&chain))
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "UnknownChain: chain %" PRIu64
-                           " is not behind this bridge\nCheck --chain",
-                           t->destination);
-    return bridge_show_data_mode(b, &chain, "the destination");
+    *out = bridge_address_of(&word);
+    return !td_addr_is_zero(out) ||
+           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                       "UnknownChain: chain %" PRIu64 " is not behind this bridge\nCheck %s", id,
+                       option);
+}
+
+/* The user trusts the destination from here on, so its mode is shown. */
+static bool show_destination(struct bridge *b, const struct transfer *t)
+{
+    struct td_addr chain;
+    return bridge_find_chain(b, t->destination, "--chain", &chain) &&
+           bridge_show_data_mode(b, &chain, "the destination");
 }
 
 static bool check_route(struct bridge *b, const struct transfer *t)
@@ -188,7 +199,7 @@ static bool look(struct bridge *b, const struct transfer *t, const char *tx,
     if (!bridge_read(b, t->there, &t->l2_bridge, &ask, &outcome))
         return false;
     if (td_wei_is_zero(&outcome) && final)
-        snprintf(awaited, BRIDGE_LINE_BYTES, "a relayer to deliver it; `tandem relay` is one");
+        snprintf(awaited, BRIDGE_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
     else if (td_wei_is_zero(&outcome))
         snprintf(awaited, BRIDGE_LINE_BYTES, "batch %" PRIu64 " to be finalized",
                  ask.words[1].limb[0]);
@@ -216,10 +227,11 @@ static bool follow(struct bridge *b, const struct transfer *t, const struct brid
         return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
                            "it was not delivered before its deadline\nIts value is on the way back "
                            "to the sender");
-    bridge_say(b, "%s",
-               bridge_is(b->result, "status", "sent")
-                   ? "a relayer delivers it once its batch is final"
-                   : "delivered");
+    bridge_say(
+        b, "%s",
+        bridge_is(b->result, "status", "sent")
+            ? "a relayer delivers it once its batch is final, and so does `tandem bridge deliver`"
+            : "delivered");
     return true;
 }
 

@@ -17,12 +17,13 @@
 
 static const char USAGE[] =
     "usage: tandem bridge deposit AMOUNT | withdraw AMOUNT | claim [HASH] | refund INDEX|HASH | "
-    "transfer\n\n"
+    "transfer | deliver\n\n"
     "  deposit   move ether (1.5ether, 20gwei) or tokens (12.5) from L1 to L2\n"
     "  withdraw  start moving them back; with --force as a request on L1\n"
     "  claim     collect on L1 what an L2 transaction withdrew; without a hash, all the sender's\n"
     "  refund    get a failed deposit back, by its request's index or its L1 transaction\n"
-    "  transfer  send ether, tokens or a message to another chain; see its --help\n\n"
+    "  transfer  send ether, tokens or a message to another chain; see its --help\n"
+    "  deliver   complete such a transfer without a relayer; see its --help\n\n"
     "  --token ADDR     an ERC-20 token, by its address on L1; else ether\n"
     "  --to ADDR        the recipient; else the sender, or whom the message names\n" COMMON;
 
@@ -35,6 +36,16 @@ static const char TRANSFER_USAGE[] =
     "  --valid-for SECONDS  after that, it comes back if it is not delivered (30 days)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered\n"
     "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait  as for `tandem bridge`";
+
+static const char DELIVER_USAGE[] =
+    "usage: tandem bridge deliver HASH --destination-rpc URL [--to ADDR]\n\n"
+    "Completes the transfer that this transaction sent: waits until it is final, relays it on L1,\n"
+    "and delivers it.  After its deadline, sends it back and delivers the return.  Steps that a\n"
+    "relayer has done are skipped; the sender pays for the others.\n\n"
+    "  --destination-rpc URL  a node of the transfer's destination; --rpc is one of its source\n"
+    "  --to ADDR        redirect the return; only the account to which it returns may\n"
+    "  --no-wait        do what is possible now; run it again to continue\n"
+    "  --sender, --l1, --rpc, --contract, --max-fee  as for `tandem bridge`";
 
 static const char FORCE_USAGE[] =
     "usage: tandem force SIGNED_TRANSACTION | --to ADDR [--value AMOUNT] [--data HEX]\n\n"
@@ -53,6 +64,7 @@ static const struct {
     [NODE_BRIDGE_REFUND] = {"bridge refund", "", 1},
     [NODE_BRIDGE_TRANSFER] = {"bridge transfer",
                               "--token --chain --message --valid-for --destination-rpc", 1},
+    [NODE_BRIDGE_DELIVER] = {"bridge deliver", "--max-fee --destination-rpc", 1},
     [NODE_BRIDGE_FORCE] = {"force", "--value --data --gas-limit --max-fee", 0},
 };
 
@@ -78,6 +90,7 @@ static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int 
     struct node_cli_spec spec = {.command = COMMANDS[command].name,
                                  .usage = command == NODE_BRIDGE_FORCE      ? FORCE_USAGE
                                           : command == NODE_BRIDGE_TRANSFER ? TRANSFER_USAGE
+                                          : command == NODE_BRIDGE_DELIVER  ? DELIVER_USAGE
                                                                             : USAGE,
                                  .flags = flags,
                                  .flag_count = COMMON_FLAGS,

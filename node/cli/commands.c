@@ -59,7 +59,7 @@ static const struct {
     {"top", "", "the same as a picture, drawn again every second", node_top_run},
     {"validator", "COMMAND", "the validator key of a home: join, exit, evict, …",
      node_validator_run},
-    {"bridge", "COMMAND", "ether and tokens: deposit, withdraw, claim, refund, transfer",
+    {"bridge", "COMMAND", "assets: deposit, withdraw, claim, refund, transfer, deliver",
      node_bridge_cli_run},
     {"chain", "create", "a further chain behind an existing bridge", node_chain_cli_run},
     {"relay", "URL URL…", "take transfers between chains to their destination", node_relay_cli_run},

@@ -43,6 +43,17 @@ test('node-eras',
 test('node-escape',
   executable('test_node_escape', 'test_escape.c', 'l1_fake.c', dependencies: [node_escape, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
+relayer_fakes = []
+foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'node_l1_open_as', 'node_l1_read_status',
+    'l1_outbox_file_find', 'l1_rpc_new', 'l1_rpc_free', 'l1_rpc_why', 'l1_rpc_cause', 'l1_rpc_wake', 'l1_rpc_chain_id',
+    'l1_rpc_head', 'l1_rpc_read', 'l1_rpc_any', 'l1_rpc_estimate', 'l1_sender_open', 'l1_sender_close', 'l1_sender_add',
+    'l1_sender_poll', 'l1_sender_state']
+  relayer_fakes += '-Wl,--wrap=' + name
+endforeach
+test('node-relayer',
+  executable('test_node_relayer', 'test_relayer.c', 'relayer_world.c', dependencies: [node_cli, criterion],
+    link_args: relayer_fakes),
+  suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-shell-parts',
   executable('test_node_shell_parts', 'test_shell_parts.c', dependencies: [node_shell, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Transfers between two chains and `tandem relay`, with real nodes and contracts. NO PROOFS: the network's own anvil
-gets a verifier that accepts everything.
+"""Transfers between two chains by `tandem relay` and by `tandem bridge deliver`, with real nodes and contracts.
+NO PROOFS: the network's own anvil gets a verifier that accepts everything.
 
 Usage: chains.py [--quick] TANDEM
 --quick makes one transfer, and kills no relayer."""
@@ -29,6 +29,8 @@ TANDEM = str(pathlib.Path(sys.argv.pop()).resolve())
 QUICK = "--quick" in sys.argv
 FRIEND = "0x" + "f1" * 20
 EPOCH = 64
+# Creation code of a recipient that asks the precompile blake2f for 2^23 rounds, and runs out of native units.
+EXHAUSTING = "0x60158060095f395ff3" "630080000060e01b5f525f5f60d55f60095afa0000"
 
 
 def page(url):
@@ -45,6 +47,10 @@ def page(url):
 def count_events(url, contract, signature):
     wanted = {"address": contract, "fromBlock": "0x0", "topics": [cast("keccak", signature)]}
     return len(ask(url, "eth_getLogs", wanted))
+
+
+def nonces(account, *urls):
+    return [int(ask(url, "eth_getTransactionCount", account, "latest"), 16) for url in urls]
 
 
 class Transfers(unittest.TestCase):
@@ -106,6 +112,7 @@ class Transfers(unittest.TestCase):
         a, b, user = self.a, self.b, self.a.accounts[1]
         self.assertEqual(self.transfer("1ether", code=1)["revert"], "UnknownDestination")
         self.assertIn("not behind this bridge", user.run("bridge", "transfer", "1ether", "--chain", 5, code=1)["error"])
+        self.assertIn("not on L1 yet", self.transfer("1ether", "--contract", FRIEND, code=1)["error"])
         self.assertIn("1 to 1024 bytes", self.transfer("0", "--message", "x" * 1025, code=64)["error"])
         self.assertIn("two URLs serve chain", self.relay(urls=(a.l2, a.l2)).wait(64).text())
         self.despite_kills("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
@@ -137,6 +144,8 @@ class Transfers(unittest.TestCase):
         self.assertGreater(b.owns(NO_TOKEN, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
         receiver = b.accounts[2].create(b.l2, compiled("TestReceiver", "TestReceiver"), b.gateway, a.chain_id,
                                         user.address)
+        # The node answers its estimate with an error that Ethereum lacks. It must not hold up those behind it.
+        self.transfer("0", "--to", b.accounts[2].create(b.l2, EXHAUSTING), "--message", "0x01")
         sent = [self.transfer(f"{i}ether", "--to", FRIEND) for i in (1, 2)]
         sent.append(self.transfer("30", "--token", a.token, "--to", receiver, "--message", "hello"))
         # An account without code takes no message.
@@ -156,7 +165,8 @@ class Transfers(unittest.TestCase):
 
         relayer = self.relay("--listen", self.ops)
         a.await_l1("the failure is logged", lambda: "MessageRefused" in relayer.text())
-        a.await_l1("and counted", lambda: 'stage="failing"} 1' in page(f"http://{self.ops}/metrics")[1])
+        relayer.says("T4051.*native")
+        a.await_l1("and counted", lambda: 'stage="failing"} 2' in page(f"http://{self.ops}/metrics")[1])
         relayer.stop()
         self.assertEqual(relayer.process.returncode, 0)
         a.warp(300)
@@ -168,15 +178,63 @@ class Transfers(unittest.TestCase):
         self.despite_kills("its delivery", lambda: a.outcome(back) == DELIVERED)
         self.relay("--once").wait()
         self.check_nothing_was_done_twice()
+        self.arrive_without_a_relayer()
         self.check_health()
 
     def check_nothing_was_done_twice(self):
         """On L1 two each of creations, introductions and announcements, and a relay for each of three routes."""
         a, b = self.a, self.b
         self.assertEqual(count_events(a.l1, a.bridge, "Relayed(uint64,uint64,address,uint256,uint256,uint64)"), 3)
-        self.assertEqual([int(ask(url, "eth_getTransactionCount", self.account, "latest"), 16)
-                          for url in (a.l1, a.l2, b.l2)], [9, 1, 4])
+        self.assertEqual(nonces(self.account, a.l1, a.l2, b.l2), [9, 1, 4])
         self.assertEqual(holds(b.l2, NO_TOKEN, b.l2_bridge), 0)
+
+    def watch(self, account, *words):
+        """A transfer whose command waits for the outcome, and its transaction."""
+        command = account.start("bridge", "transfer", *words, "--chain", self.b.chain_id,
+                                "--destination-rpc", self.b.l2)
+        return command, command.says(r"of L2, transaction (0x\w{64})")[1]
+
+    def deliver(self, account, tx, *more, code=0):
+        return account.run("bridge", "deliver", tx, "--destination-rpc", self.b.l2, *more, code=code)
+
+    def arrive_without_a_relayer(self):
+        a, b, (_, user, _, owner, payer, *_) = self.a, self.b, self.a.accounts
+        heir = "0x" + "e1" * 20
+        self.assertIn(f"serves chain {a.chain_id}",
+                      self.transfer("1ether", "--destination-rpc", a.l2, code=78)["error"])
+        returning, late = self.watch(owner, "6ether", "--to", FRIEND, "--message", "0x01", "--valid-for", 600)
+        arriving, plain = self.watch(user, "5ether", "--to", FRIEND)
+        withdrawal = payer.run("bridge", "withdraw", "1wei")["l2Transaction"]
+        for words, code, text in ((["0x12"], 64, "no transaction hash"), (["0x" + "12" * 32], 1, "has no transaction"),
+                                  ([withdrawal], 1, "sent no transfer"), ([plain, "--to", heir], 1, "only a return")):
+            self.assertIn(text, self.deliver(payer, *words, code=code)["error"])
+        self.assertIn("--destination-rpc", payer.run("bridge", "deliver", plain, code=64)["error"])
+        self.assertIn(f"names chain {b.chain_id}",
+                      payer.run("bridge", "deliver", plain, "--destination-rpc", a.l2, code=1)["error"])
+        self.assertIn("to be finalized", self.deliver(payer, plain, "--no-wait")["transfers"][0]["waitingFor"])
+
+        self.finalize(a)
+        a.await_l1("the node knows it", lambda: ask(a.l2, "tandem_getTransfer", plain)["stage"] == "finalized")
+        on_l1, on_b = nonces(payer.address, a.l1, b.l2)
+        self.assertIn("l1Transaction", self.deliver(payer, plain, "--no-wait")["transfers"][0])
+        for _ in range(2):  # continues, then finds nothing to do
+            self.assertEqual(self.deliver(payer, plain)["status"], "delivered")
+        self.assertEqual(nonces(payer.address, a.l1, b.l2), [on_l1 + 1, on_b + 1])
+        self.assertEqual((arriving.result()["status"], b.owns(NO_TOKEN, FRIEND)), ("delivered", 8 * ETHER))
+        self.assertEqual(self.deliver(payer, late, code=1)["revert"], "MessageRefused")
+
+        a.warp(600)
+        now = a.l1_time()
+        until("the deadline passes",
+              lambda: int(ask(b.l2, "eth_getBlockByNumber", "latest", False)["timestamp"], 16) > now)
+        self.assertIn("can redirect it", self.deliver(payer, late, "--to", heir, code=1)["error"])
+        self.assertEqual(self.deliver(payer, late, "--no-wait")["status"], "waiting")
+        self.assertEqual(returning.result(1)["status"], "returned")
+        self.finalize(b)
+        done = self.deliver(owner, late, "--to", heir)
+        self.assertEqual([done["status"], *(one["status"] for one in done["transfers"])],
+                         ["returned", "returned", "delivered"])
+        self.assertEqual(a.owns(NO_TOKEN, heir), 6 * ETHER)
 
     def check_health(self):
         relayer = self.relay("--listen", self.ops)
