@@ -67,6 +67,9 @@ TD_MUST_CHECK enum td_error node_archive_put_block(const char *dir, uint64_t hei
 /* pack->count is at least 1. */
 TD_MUST_CHECK enum td_error node_archive_put_pack(const char *dir,
                                                   const struct node_archive_pack *pack);
+/* Make a file end with this block, so that later blocks can be put again without replacing it.
+ * TD_E_NOTFOUND or TD_E_CORRUPT: the archive lacks the block.  TD_E_IO. */
+TD_MUST_CHECK enum td_error node_archive_split(const char *dir, uint64_t height);
 void node_archive_block_put_head(struct td_writer *w, const struct node_archive_block *block);
 TD_MUST_CHECK enum td_error node_archive_put_batch(const char *dir,
                                                    const struct node_archive_batch *batch);

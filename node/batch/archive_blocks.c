@@ -57,6 +57,8 @@ static enum td_error put(const char *dir, uint64_t first, uint64_t last,
     name_of(path, dir, last);
     if (td_file_replace(path, 0666, parts, count) != 0)
         return TD_E_IO;
+    if (first < last) /* files of an earlier execution would be found before this one */
+        remove_range(dir, first, last - 1u);
     if (first > NODE_ARCHIVE_BLOCKS && !somebody_settles(dir))
         remove_range(dir, first - NODE_ARCHIVE_BLOCKS, last - NODE_ARCHIVE_BLOCKS);
     return TD_OK;
@@ -110,6 +112,7 @@ void node_archive_drop(const char *dir, const struct node_archive_batch *batch)
 struct place {
     int fd;
     size_t offset, len;
+    uint32_t before, after; /* other blocks in that file */
 };
 
 static enum td_error read_at(int fd, uint8_t *out, size_t len, size_t offset)
@@ -141,8 +144,7 @@ static enum td_error place_in_file(struct place *at, uint64_t back)
         return err;
     td_reader_init(&r, table, len);
     if (td_get_u32(&r) != MAGIC_PACK) {
-        at->offset = 0;
-        at->len = size;
+        *at = (struct place){.fd = at->fd, .len = size};
         return back == 0 ? TD_OK : TD_E_NOTFOUND;
     }
     const uint32_t count = td_get_u32(&r);
@@ -158,6 +160,8 @@ static enum td_error place_in_file(struct place *at, uint64_t back)
     const size_t first = PACK_HEAD_BYTES + (size_t)4 * count;
     at->offset = first + start;
     at->len = end - start;
+    at->after = (uint32_t)back;
+    at->before = count - 1u - at->after;
     return r.err == TD_OK && start <= end && first + end <= size ? TD_OK : TD_E_CORRUPT;
 }
 
@@ -254,6 +258,45 @@ enum td_error node_archive_block_head(const char *dir, uint64_t height,
     if (err != TD_OK)
         return err;
     err = read_head(out, &at);
+    (void)close(at.fd);
+    return err;
+}
+
+/* ---- splitting */
+
+static enum td_error put_prefix(const char *dir, uint64_t height, const struct place *at)
+{
+    struct node_archive_pack pack = {.first = height - at->before, .count = at->before + 1u};
+    const size_t start = PACK_HEAD_BYTES + (size_t)4 * (pack.count + at->after);
+    const size_t len = at->offset + at->len - start;
+    uint8_t ends[4u * NODE_ARCHIVE_PACK_BLOCKS];
+    struct td_reader r;
+    enum td_error err = at->before >= height
+                            ? TD_E_CORRUPT
+                            : read_at(at->fd, ends, (size_t)4 * pack.count, PACK_HEAD_BYTES);
+    if (err != TD_OK)
+        return err;
+    td_reader_init(&r, ends, sizeof ends);
+    for (uint32_t i = 0; i < pack.count; i++)
+        pack.ends[i] = td_get_u32(&r);
+    pack.bytes = malloc(len + 1u);
+    err = pack.bytes == NULL ? TD_E_IO : read_at(at->fd, pack.bytes, len, start);
+    if (err == TD_OK)
+        err = node_archive_put_pack(dir, &pack);
+    free(pack.bytes);
+    return err;
+}
+
+enum td_error node_archive_split(const char *dir, uint64_t height)
+{
+    struct node_archive_block block;
+    struct place at;
+    enum td_error err = find(&at, dir, height);
+    if (err != TD_OK)
+        return err;
+    err = read_head(&block, &at);
+    if (err == TD_OK && at.after > 0)
+        err = put_prefix(dir, height, &at);
     (void)close(at.fd);
     return err;
 }

@@ -235,6 +235,9 @@ static enum td_error open_pack(struct node_chain *c, const struct node_chain_opt
 {
     c->pack = (struct node_pack){.dir = c->archive, .collects = options->archive_packs};
     const enum td_error err = node_pack_load(&c->pack, &c->ledger.cursor, reader);
+    if (err == TD_E_IO)
+        return fail(error, err, "the newest blocks' data cannot be read or written in %.130s",
+                    c->archive);
     return err == TD_OK ? TD_OK
                         : fail(error, err,
                                "chain database, the newest blocks' data for L1: %s.\n"

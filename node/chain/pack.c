@@ -142,6 +142,10 @@ static enum td_error load_rows(struct node_pack *p, const struct exec_cursor *cu
 enum td_error node_pack_load(struct node_pack *p, const struct exec_cursor *cursor,
                              struct store_chain_reader *reader)
 {
+    /* Files come first: the database may be another node's backup, without rows or witnesses. */
+    const enum td_error in_file = node_archive_split(p->dir, cursor->number);
+    if (in_file != TD_E_NOTFOUND && in_file != TD_E_CORRUPT)
+        return in_file;
     const size_t size = 2u * ROW_BYTES_MAX;
     void *memory = malloc(size);
     struct td_arena arena;

@@ -430,7 +430,6 @@ Test(archive_packs, a_crash_loses_no_block_of_the_open_pack)
     node_executed_free(&lost);
     cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK);
     execute(true);
-    cr_expect_eq(block_files(), 2);
     expect_whole();
 }
 
@@ -487,8 +486,67 @@ Test(archive_packs, a_missing_row_stops_the_start)
     cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
     store_chain_drop_cert(bed.writer, NODE_CERT_OPEN_PACK, 2);
     cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    bed_close(&bed);
+    cr_assert_eq(unlink(block_path(3)), 0);
     cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT);
     cr_expect_not_null(strstr(bed.error.text, "Restore a backup"));
+}
+
+/* The archive gets blocks 3 and 4, which end the batch, and the database stays at block 2. */
+static void run_ahead_of_the_database(void)
+{
+    small_block(false);
+    small_block(false);
+    for (uint32_t i = 0; i < 2; i++) {
+        struct node_executed e;
+        bed_block(&bed, i == 1);
+        cr_assert_eq(bed_execute(&bed, &e), TD_OK);
+        node_executed_free(&e);
+    }
+}
+
+static void catch_up(void)
+{
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK, "%s", bed.error.text);
+    execute(false);
+    execute(true);
+    expect_whole();
+}
+
+Test(archive_packs, a_backup_without_rows_replaces_no_earlier_block)
+{
+    run_ahead_of_the_database();
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    for (uint64_t height = 1; height <= 2; height++)
+        store_chain_drop_cert(bed.writer, NODE_CERT_OPEN_PACK, height);
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    catch_up();
+}
+
+Test(archive_packs, a_backup_without_witnesses_replaces_none)
+{
+    uint8_t row[8u + TD_HASH_BYTES + NODE_ARCHIVE_BLOCK_HEAD_BYTES];
+    struct td_writer w;
+    run_ahead_of_the_database();
+    cr_assert_eq(bed_reopen(&bed, CACHE_BYTES), TD_OK);
+    td_writer_init(&w, row, sizeof row);
+    td_put_u64(&w, 1);
+    td_put_hash(&w, &node_chain_cursor(bed.chain)->block_hash);
+    node_archive_block_put_head(&w, &(struct node_archive_block){.native_used = 0});
+    cr_assert_eq(store_chain_begin(bed.writer), TD_OK);
+    for (uint64_t height = 1; height <= 2; height++)
+        store_chain_put_cert(bed.writer, NODE_CERT_OPEN_PACK, height, td_bytes_of(row, w.len));
+    cr_assert_eq(store_chain_commit(bed.writer, &bed.error), TD_OK);
+    catch_up();
+}
+
+Test(archive_packs, executing_again_replaces_a_damaged_file)
+{
+    const struct td_bytes damaged = td_bytes_of_text("damaged");
+    cr_assert_eq(td_file_replace(block_path(2), 0600, &damaged, 1), 0);
+    execute_all();
+    cr_expect_eq(find_block(2), TD_OK);
+    expect_whole();
 }
 
 Test(archive_packs, a_damaged_pack_is_refused)
