@@ -46,7 +46,7 @@ class Commands(unittest.TestCase):
         self.tandem(0, "up", "--help", text="usage: tandem testnet up")
 
     def test_mistakes_about_the_second_chain_start_nothing(self):
-        for flag, value in (("--second-n", "2"), ("--second-n", "x"), ("--second-profile", "singel"),
+        for flag, value in (("--second-n", "2"), ("--second-n", "x"), ("--second-profile", "solo"),
                             ("--second-data", "validum"), ("--second-ordering", "fifo")):
             self.tandem(64, "up", "--chains", "2", "--prover", "off", "--base-port", free_base(), flag, value,
                         text=flag + ": ")
