@@ -191,7 +191,7 @@ static void continue_snapshot(struct node_da_member *m)
     const enum td_error err =
         m->snapshot.making ? node_da_snapshot_step(&m->snapshot, &m->final) : TD_OK;
     if (err != TD_OK)
-        warn(m, NODE_T_DA_BEHIND, "this member cannot make its snapshot", td_error_text(err));
+        warn(m, NODE_T_DA_NO_SNAPSHOT, "this member cannot make its snapshot", td_error_text(err));
 }
 
 bool node_da_member_follow(struct node_da_member *m)
