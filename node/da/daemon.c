@@ -46,6 +46,9 @@ static int run(struct daemon *d, const struct node_cli *cli, FILE *err, const ch
     struct node_da_collector *others;
     if (td_addr_is_zero(&d->genesis.contract))
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "this chain has no L1");
+    if (key == NULL && node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "the member's key is not named\nAdd --key FILE.");
     if (node_da_collector_new(&others, &cli->config) != TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
     node_da_collector_free(others);
