@@ -109,6 +109,11 @@ def switch_tee_on(net, governor):
     assert governor.run("gov", "tee")["on"]
 
 
+def expect_attested(net, batch):
+    sent = ask(net.l1, "eth_getTransactionByHash", events(net, FINALIZED)[batch]["transactionHash"])
+    assert sent["input"][:10] == cast("sig", f"finalizeAttested({BATCH}[],(uint64,uint64,bytes32)[][],bytes)"), sent
+
+
 def attested(net, governor, prove):
     """`prove()` gets all committed batches proven on L1, and neither moves L1's clock nor waits for finality. It is
     called once. Node 0's `tandem settle` is replaced by one that has an attester, and that one is returned as well."""
@@ -123,8 +128,7 @@ def attested(net, governor, prove):
     attester.says(f"batch attested.*batch={first}\\b", PATIENCE_S)
     net.warp(FINALITY_S)
     net.await_finality(proven)
-    sent = ask(net.l1, "eth_getTransactionByHash", events(net, FINALIZED)[first]["transactionHash"])
-    assert sent["input"][:10] == cast("sig", f"finalizeAttested({BATCH}[],(uint64,uint64,bytes32)[][],bytes)"), sent
+    expect_attested(net, first)
     attester.stop()
     action = net.folder / f"tee-off-{net.chain_id}.json"
     governor.run("council", "new", "tee-off", "--out", action)

@@ -3,8 +3,9 @@
 
     validium.py TANDEM FOLDER
 
-Besides the stages of factor_stages.py it gives a member bad input, kills it, makes it rewind, and replaces the
-committee. Each command's output stays in FOLDER/logs. TD_VECTORS may name the folder of public test data."""
+Besides the stages of factor_stages.py it gives a member bad input, kills it, makes it rewind, replaces the
+committee under a commit, and replaces the attester's key. Each command's output stays in FOLDER/logs.
+TD_VECTORS may name the folder of public test data."""
 import contextlib
 import http.server
 import json
@@ -19,7 +20,7 @@ sys.dont_write_bytecode = True
 
 import factor_stages as stages  # noqa: E402
 from factor_stages import member_home, member_url, page, slowly  # noqa: E402
-from rollup import ETHER, PROVER, SETTLE, Account, Refused, Rollup, ask, cast  # noqa: E402
+from rollup import ETHER, PROVER, SETTLE, Account, Refused, Rollup, address_of, ask, cast, encode, read  # noqa: E402
 
 QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")).resolve() / "tdx/tdx_prod_quote_SPR_E4.dat"
 
@@ -99,6 +100,7 @@ class Checks:
         with serving(Recorder) as url:
             self.settle("--da.members", url, "--da.fallback_after", "1h")
             self.daemon.says("0 of 3 data signatures")
+            slowly("the chunk is sent", lambda: "tandem_putChunk" in Recorder.seen)
             self.daemon.stop()
         stages.stop_members(net, [3])
         return Recorder.seen["tandem_attestData"], Recorder.seen["tandem_putChunk"][0]
@@ -117,6 +119,7 @@ class Checks:
         alone.says("T4022.*no member is named")
         refused("no member is named", url, "tandem_attestData", certified, records)
         stages.serve(net, 3).wait(83)
+        assert "--key FILE" in net.run("da", "serve", "--home", member_home(net, 3), code=78).text()
         alone.stop()
         stages.start_member(net, 3)
         slowly("it has loaded everything", lambda: page(url + "/healthz") == "ready")
@@ -158,14 +161,44 @@ class Checks:
         assert status["finalized"] + 1 in stages.events(net, stages.ATTESTED)
         return f"after a revert the members went back to {status['finalized']} final batches, and signed again"
 
+    def hold_commit(self):
+        """The raw transaction of a signed commit that no block has. `tandem settle` is stopped."""
+        net = self.net
+
+        def in_pool():
+            pool = [tx for sent in ask(net.l1, "txpool_content")["pending"].values() for tx in sent.values()]
+            commits = [tx for tx in pool if tx["input"].startswith(commit)]
+            if pool and not commits:  # the next commit may wait for its epoch
+                ask(net.l1, "evm_mine")
+            return commits
+        commit = cast("sig", f"commitAttested({stages.BATCH},uint256,bytes,uint256,bytes)")
+        ask(net.l1, "evm_setIntervalMining", 0)
+        sent = slowly("a commit is in the pool", in_pool)[0]["hash"]
+        self.daemon.stop()
+        raw = ask(net.l1, "eth_getRawTransactionByHash", sent)
+        ask(net.l1, "anvil_dropTransaction", sent)
+        ask(net.l1, "evm_setIntervalMining", 1)
+        return raw
+
     def new_committee(self):
+        """It changes between the signatures and the block that takes their commit, and lacks a member at first."""
         net = self.net
         addresses = [ask(member_url(net, member), "tandem_dataStatus")["address"] for member in range(4)]
+        raw = self.hold_commit()
         stages.govern(net, self.governor, ["set-committee", ",".join(addresses[:2])])
+        number = net.status()["committed"]
+        sent = ask(net.l1, "eth_sendRawTransaction", raw)
+        assert slowly("a block has it", lambda: ask(net.l1, "eth_getTransactionReceipt", sent))["status"] == "0x0"
+        stages.stop_members(net, [1])
+        self.settle()
+        net.hurry()
+        slowly("the batch goes to L1", lambda: number in stages.events(net, stages.PUBLISHED))
+        self.daemon.says("T4020.*1 of 2 signatures")
+        stages.start_member(net, 1)
         slowly("committee 2 signs", lambda: any(int(log["data"][:66], 16) == 2
                                                 for log in stages.events(net, stages.ATTESTED).values()))
         slowly("a former member knows", lambda: "not in the committee" in page(member_url(net, 3) + "/healthz"))
-        return "the timelock replaced the committee by two of its members"
+        return f"the committee was replaced under the commit of batch {number}, which went to L1; the new one signs"
 
     def attested(self):
         net = self.net
@@ -176,6 +209,39 @@ class Checks:
             net.mock_prove(self.user)
         line, self.daemon = stages.attested(net, self.governor, prove)
         return line
+
+    def attester_keys(self):
+        """The factor is off before and after. L1's clock stays, so only attestations can finalize in time."""
+        net, listen = self.net, f"127.0.0.1:{self.net.base + 6}"
+        factor = address_of(read(net.l1, net.contracts["council"], "teeFactor()")[0])
+
+        def start_attester():
+            attester = net.start("attest", "--software", "--home", net.home(0), "--tee.listen", listen)
+            key = attester.says("new key.*address=(0x[0-9a-fA-F]{40})")[1]
+            slowly("its key is registered", lambda: read(net.l1, factor, "valid(address)", key)[0])
+            return attester, key
+
+        stages.govern(net, self.governor, ["tee-on"])
+        stages.next_commit(net)
+        net.mock_prove(self.user)
+        attester, key = start_attester()
+        proven = net.status()["proven"]
+        net.await_finality(proven)
+        # The key expires: TeeFactor.keys is slot 3, and an expiry the lowest 64 bits of its word.
+        slot = cast("keccak", "0x" + encode(key, 3))
+        word = int(ask(net.l1, "eth_getStorageAt", factor, slot, "latest"), 16)
+        ask(net.l1, "anvil_setStorageAt", factor, slot, "0x" + encode(word >> 64 << 64 | 1))
+        stages.next_commit(net)
+        net.mock_prove(self.user)
+        self.daemon.says("no TEE attestation.*KeyKnown.*restart")
+        assert net.status()["finalized"] == proven
+        attester.stop()
+        attester, _ = start_attester()
+        net.await_finality(net.status()["proven"])
+        stages.expect_attested(net, proven)
+        attester.stop()
+        stages.govern(net, self.governor, ["tee-off"])
+        return "an expired key was reported; the attester's next one was registered, and finalized the same batches"
 
     def snapshot(self):
         net, honest = self.net, member_url(self.net, 0)
@@ -227,6 +293,17 @@ class Checks:
         assert line.endswith("claimed 3 ETH"), line
         return line
 
+    def snapshot_after_escape(self):
+        net, url = self.net, member_url(self.net, 0)
+        final = net.status()["finalized"]
+        slowly("the escape is final at the member", lambda: ask(url, "tandem_dataStatus")["finalBatches"] == final)
+        stages.stop_members(net, [0])  # it would keep its earlier snapshot for an hour
+        stages.start_member(net, 0)
+        rebuild = net.start("rebuild", "--from-l1", "--json", "--home", net.folder / "escaped", "--l1", net.l1,
+                            "--contract", net.chain, "--snapshot", url)
+        assert rebuild.result()["batches"] == final and "going on without the snapshot" in rebuild.text()
+        return "after the escape, a rebuild said that it cannot use a snapshot, and went on without"
+
 
 def main(tandem, folder):
     shutil.rmtree(folder, ignore_errors=True)
@@ -238,8 +315,9 @@ def main(tandem, folder):
         sequencer = net.start("start", "--home", net.home(0), "--mempool.idle_wait", "80ms")  # a batch in seconds
         sequencer.says("node ready")
         checks = Checks(net, sequencer)
-        steps = (checks.mode, lambda: stages.committee_stops(net), checks.attested, checks.member, checks.rewind,
-                 checks.new_committee, checks.snapshot, checks.verify, checks.escape)
+        steps = (checks.mode, lambda: stages.committee_stops(net), checks.attested, checks.attester_keys,
+                 checks.member, checks.rewind, checks.new_committee, checks.snapshot, checks.verify, checks.escape,
+                 checks.snapshot_after_escape)
         for number, step in enumerate(steps, 1):
             print(f"ok {number}  {step()}", flush=True)
     print(f"{len(steps)} passed, 0 failed, 0 skipped (MOCK VERIFIER)")
