@@ -204,24 +204,23 @@ static int send_all(struct deploying *d)
     return NODE_EXIT_OK;
 }
 
-/* The start fixes the data mode, and an interrupted run's would be sent in place of this one's. */
-static int check_queued_start(struct deploying *d)
+/* An interrupted run's step would be sent in place of this run's, with that run's options. */
+static int check_queued(struct deploying *d)
 {
     char key[STORE_OUTBOX_KEY_BYTES];
     for (uint32_t i = 0; i < d->plan->count; i++) {
         const struct node_l1_step *s = &d->plan->steps[i];
         struct td_bytes queued;
-        if (strcmp(s->name, NODE_L1_START_STEP) != 0)
-            continue;
         key_of(key, d, i);
         const enum td_error err = l1_sender_calldata(d->sender, key, &queued);
         if (err != TD_OK && err != TD_E_NOTFOUND)
             return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-        if (err == TD_OK && (queued.len != s->call.data.len ||
-                             memcmp(queued.ptr, s->call.data.ptr, queued.len) != 0))
-            return FAIL(d->c, NODE_EXIT_CONFIG,
-                        "an interrupted run has queued the start with another --data, --committee, "
-                        "--inbox-rate or genesis file\nRepeat the options of that run");
+        if (err == TD_OK && !td_bytes_eq(queued, s->call.data))
+            return FAIL(
+                d->c, NODE_EXIT_CONFIG,
+                "an interrupted run has queued \"%s\" with other options or another genesis "
+                "file\nRepeat the options of that run",
+                s->name);
     }
     return NODE_EXIT_OK;
 }
@@ -235,7 +234,7 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
     snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
     int code = node_l1_open(c->cli, c->err, c->rpc, secret, need, &d, &d.sender);
     if (code == NODE_EXIT_OK)
-        code = check_queued_start(&d);
+        code = check_queued(&d);
     if (code == NODE_EXIT_OK)
         code = send_all(&d);
     l1_sender_close(d.sender);

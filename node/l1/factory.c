@@ -299,6 +299,26 @@ enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_ge
     return epochs == 0 ? TD_OK : say(text, TD_E_RANGE, ID_TAKEN);
 }
 
+/* Creating a chain fixes its registry, so a later run must not ask for another. */
+static enum td_error check_registry(const struct node_l1_at *at, const struct node_l1_addresses *is,
+                                    const struct node_l1_plan_input *in,
+                                    char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    const struct td_addr wanted = node_l1_gatekeeper(in);
+    struct td_addr gatekeeper;
+    uint8_t word[WORD];
+    struct td_wei unit;
+    if (node_l1_read_address(at, &is->registry, "gatekeeper()", &gatekeeper) != TD_OK ||
+        node_l1_read(at, &is->registry, "stakeUnit()", NULL, word, 1) != TD_OK)
+        return TD_E_IO;
+    td_wei_decode(&unit, word);
+    if (td_addr_eq(&gatekeeper, &wanted) && td_wei_cmp(&unit, &in->stake_unit) == 0)
+        return TD_OK;
+    return say(text, TD_E_RANGE,
+               "an earlier run has created the chain with another --admission or --stake-unit\n"
+               "Repeat the options of that run, or take another chain id");
+}
+
 enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_chain_stage *stage,
                                   struct l1_rpc *rpc, const struct node_l1_plan_input *in,
                                   char text[NODE_L1_PLAN_TEXT_BYTES])
@@ -306,14 +326,16 @@ enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_ch
     struct node_l1_at at = {.rpc = rpc};
     struct answers a;
     *stage = NODE_L1_ABSENT;
-    const enum td_error err = ask_factory(&at, in->genesis, out, &a, text);
+    enum td_error err = ask_factory(&at, in->genesis, out, &a, text);
     if (err != TD_OK)
         return err;
     const char *why = obstacle(in, at.head.time);
     if (why != NULL)
         return say(text, TD_E_RANGE, why);
-    if (!td_addr_is_zero(&a.enrolled))
-        return ask_stage(&at, in, stage);
+    if (!td_addr_is_zero(&a.enrolled)) {
+        err = ask_stage(&at, in, stage);
+        return err == TD_OK && *stage == NODE_L1_CREATED ? check_registry(&at, out, in, text) : err;
+    }
     return td_addr_eq(&a.hub_owner, &in->genesis->factory)
                ? TD_OK
                : say(text, TD_E_NOTFOUND,

@@ -34,7 +34,6 @@
  * validator, a gift for each candidate; deposits. */
 #define NODE_L1_STEPS_MAX                                                                          \
     (30u + NODE_L1_PAGES_MAX + NODE_L1_PARTS_MAX + 3u * BFT_SIGNERS_MAX + NODE_L1_DEPOSITS_MAX)
-#define NODE_L1_START_STEP "start the chain"
 #define NODE_L1_PLAN_TEXT_BYTES NODE_L1_ARTIFACT_TEXT_BYTES
 
 /* Where what the account creates with this nonce will be. */

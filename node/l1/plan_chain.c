@@ -148,7 +148,7 @@ static void add_start(struct plan_maker *m)
     l1_abi_address(&m->w, &m->p->at.registry);
     l1_abi_number(&m->w, g->version);
     l1_abi_number(&m->w, m->in->choices.inbox_rate);
-    plan_end_call(m, NODE_L1_START_STEP, (struct l1_call){.to = m->p->at.chain}, true,
+    plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.chain}, true,
                   (struct node_l1_work){.gas = 45000, .slots = 14});
 }
 
@@ -170,7 +170,7 @@ static void add_factory_start(struct plan_maker *m)
     l1_abi_number(&m->w, (START_WORDS + 2u) * WORD);
     node_l1_committee_put(&m->w, &m->in->choices.committee);
     plan_end_call(
-        m, NODE_L1_START_STEP, (struct l1_call){.to = m->p->at.factory}, true,
+        m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
         (struct node_l1_work){70000 + 1500 * members, 14 + validium, validium, 61 * members});
 }
 

@@ -227,7 +227,10 @@ class Case(unittest.TestCase):
         self.assertIn('member 2, "0x12", ', self.tandem(*create, *validium, f"{STRANGER},0x12", code=64))
         self.assertIn("data       validium: 1 of these 1", self.tandem(*create, *validium, STRANGER, "--dry-run"))
         self.interrupt_before_the_start([*create, *validium, STRANGER])
-        self.assertIn("an interrupted run has queued the start", self.tandem(*create, code=78))
+        self.assertIn('an interrupted run has queued "start the chain"', self.tandem(*create, code=78))
+        for other in (["--admission", STRANGER], ["--stake-unit", "2ether"]):
+            self.assertIn("another --admission or --stake-unit", self.tandem(*create, *validium, STRANGER, *other,
+                                                                             code=78))
         self.tandem(*create, *validium, STRANGER)
         self.assertIn("on L1 already", self.tandem(*create, *validium, STRANGER))
         self.assertIn("on L1 already", self.tandem(*create))
