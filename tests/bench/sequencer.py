@@ -149,6 +149,11 @@ def throughput(port, raws, seconds, connections=BATCH_CONNECTIONS):
     return done * BATCH / (last - began) if done else 0
 
 
+def stolen_seconds():
+    """Processor time that a virtual machine's host has given to others."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
+
+
 def status(args):
     with urllib.request.urlopen(f"http://127.0.0.1:{args.base_port + 1000}/status", timeout=10) as answer:
         return json.load(answer)
@@ -186,10 +191,13 @@ def measure_sequencer(args, funding, raws, figures):
         used = 0
         if "latency" in args.only:
             used, before, ends = args.rounds * SENDERS, status(args), batches_ended(args)
+            stolen = stolen_seconds()
             taken = latencies(args.base_port, raws[:used])
+            stolen = (stolen_seconds() - stolen) / (used / RATE * os.cpu_count())
             after, ends = status(args), batches_ended(args) - ends
             figures["p99"] = percentile(taken, 99)
             show("Tandem", taken, "<= 20 ms", figures["p99"] <= 20)
+            row("... processor time stolen by the host meanwhile", f"{100 * stolen:.1f} %")
             row("... blocks meanwhile", after["latest"] - before["latest"])
             row("... batch ends meanwhile", ends, ">= 1", ends >= 1)
             committed = after["l1"]["committed"] - before["l1"]["committed"]
@@ -215,6 +223,7 @@ def measure_anvil(args, funding, raws, figures):
             with started(*options) as anvil:
                 taken = latencies(port_of(anvil), raws[:calls])
             show(f"anvil, {name}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
+        row(f"... p99 of its first {ANVIL_S} s", f"{percentile(taken[:ANVIL_S * RATE], 99):.1f} ms")
     if "throughput" in args.only:
         rates = []
         # Mining at once, it would finish none of 64 concurrent batches in time.

@@ -72,8 +72,8 @@ interface IRegistry2 is IRegistry {
     function appoint(address validator, uint64 weight) external;
 
     /// @notice Replace the gatekeeper, who in a closed registry is the owner.  For the governor and the gatekeeper.
-    /// The former one's admissions, and all appointments made in its time, lapse; members stay.  A registry without
-    /// a gatekeeper cannot get one, and none can lose it.
+    /// Members stay.  A gatekeeper's admissions, and all appointments made in its time, count only while it holds the
+    /// role.  A registry without a gatekeeper cannot get one, and none can lose it.
     function setGatekeeper(address successor) external;
 
     /// @notice Unstake an absent member of the newest set, without penalty.  It takes a quorum of that
