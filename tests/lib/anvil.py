@@ -1,0 +1,79 @@
+"""An L1 that a test controls, and the compiled contracts."""
+import fcntl
+import json
+
+from tests.lib import abi
+from tests.lib.paths import ANVIL, CONTRACTS, ROOT
+from tests.lib.ports import free_port
+from tests.lib.process import Process, run
+from tests.lib.rpc import Client
+
+# As on Ethereum, but a block is final after FINALITY_BLOCKS more, as on a local network's L1.
+ETHEREUM = ("--hardfork", "osaka", "--gas-limit", 60_000_000, "--slots-in-an-epoch", 4)
+FINALITY_BLOCKS = 8
+RETURNS_TRUE = "0x60015f5260205ff3"  # code that answers every call so
+NO_ANVIL = "no anvil for this machine among npm's packages (make npm)"
+NO_FOUNDRY = "no anvil, forge and cast for this machine among npm's packages (make npm)"
+
+
+def build_contracts(tandem):
+    with open(ROOT / "foundry.toml") as lock:  # another test may be at it
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        run(tandem, "l1", "build", ROOT, timeout=None)
+
+
+def artifact(source, name=None):
+    return json.loads((CONTRACTS / f"{source}.sol/{name or source}.json").read_text())
+
+
+def bytecode(source, name=None) -> str:
+    return artifact(source, name)["bytecode"]["object"]
+
+
+class L1(Client):
+    """A client of an anvil."""
+
+    def mine(self, blocks=1, seconds_apart=None):
+        self("anvil_mine", hex(blocks), *([] if seconds_apart is None else [hex(seconds_apart)]))
+
+    def hurry(self):
+        """Makes the newest block final, without moving the clock."""
+        self.mine(FINALITY_BLOCKS, 0)
+
+    def pass_time(self, seconds):
+        self("evm_increaseTime", seconds)
+        self("evm_mine")
+
+    def submit(self, sender, to, data="0x", value=0, gas=None) -> str:
+        """From any address, which is given the ether for it. Returns the hash."""
+        self("anvil_impersonateAccount", sender)
+        self("anvil_addBalance", sender, hex(value + abi.ETHER))
+        return self("eth_sendTransaction", {"from": sender, "to": to, "data": data, "value": hex(value),
+                                            **({"gas": hex(gas)} if gas else {})})
+
+    def send(self, *transaction, **options):
+        """As submit(); returns the receipt, which must be of a success."""
+        receipt = self.receipt(self.submit(*transaction, **options))
+        assert receipt["status"] == "0x1", (transaction, receipt)
+        return receipt
+
+    def status(self, chain):
+        names = ("committed", "proven", "finalized", "lastBlock", "lastTime", "consumed", "epochs", "frozen")
+        return dict(zip(names, self.read(chain, "status()")))
+
+
+class Anvil(L1):
+    """Runs until its context ends."""
+
+    def __init__(self, *options, host="127.0.0.1", port=None):
+        port = port or free_port()
+        super().__init__(f"http://{host}:{port}")
+        self.process = Process(ANVIL, "--host", host, "--port", port, "--quiet", *options)
+        self.process.until("anvil", lambda: self("eth_chainId"), ignore=OSError)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.stop(seconds=10)  # it removes its cache on disk
+        self.process.close()

@@ -1,0 +1,132 @@
+"""Mock servers on 127.0.0.1: any HTTP server, and a JSON-RPC endpoint with quirks that keeps what it was sent."""
+import collections
+import contextlib
+import json
+import ssl
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from tests.lib.rpc import Client
+
+Sent = collections.namedtuple("Sent", "nonce tip cap gas to data blobs cell_proofs")
+
+
+def rlp_item(raw, at):
+    """The content of the item at `at`, and where the next one begins."""
+    first = raw[at]
+    if first < 0x80:
+        return raw[at:at + 1], at + 1
+    short = first - (0x80 if first < 0xC0 else 0xC0)
+    begin = at + 1 + max(short - 55, 0)
+    end = begin + (short if short < 56 else int.from_bytes(raw[at + 1:begin], "big"))
+    return raw[begin:end], end
+
+
+def rlp_list(body):
+    fields, at = [], 0
+    while at < len(body):
+        field, at = rlp_item(body, at)
+        fields.append(field)
+    return fields
+
+
+def decode(text):
+    """A transaction of type 2, or of type 3 with its sidecar."""
+    outer = rlp_list(rlp_item(bytes.fromhex(text[4:]), 0)[0])
+    wrapped = text.startswith("0x03")
+    fields = rlp_list(outer[0]) if wrapped else outer
+    return Sent(*(int.from_bytes(f, "big") for f in fields[1:5]), "0x" + fields[5].hex(), fields[7],
+                len(rlp_list(fields[10])) if wrapped else 0, wrapped and len(outer) == 5)
+
+
+def error(message, code=-32000):
+    return {"error": {"code": code, "message": message}}
+
+
+def response(call, members):
+    return {**members, "jsonrpc": "2.0", "id": call["id"]}
+
+
+class Request(BaseHTTPRequestHandler):
+    """`call` is the JSON of a POST, and None for a GET."""
+    wbufsize = -1  # head and body in one packet
+
+    def reply(self, body, status=200, kind="application/json"):
+        body = body if isinstance(body, bytes) else json.dumps(body).encode()
+        self.send_response(status)
+        self.send_header("Content-Type", kind)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class Server:
+    """Calls handle(Request) until its context ends. `tls` is the files of a certificate and its key."""
+
+    def __init__(self, handle, keep_alive=False, tls=None):
+        class Handler(Request):
+            protocol_version = "HTTP/1.1" if keep_alive else "HTTP/1.0"
+
+            def do_POST(self):
+                self.call = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+                handle(self)
+
+            do_GET = do_POST
+
+        class Quiet(ThreadingHTTPServer):
+            def finish_request(self, *request):
+                with contextlib.suppress(ConnectionError):  # the client was killed, or has left
+                    super().finish_request(*request)
+
+        self.server = Quiet(("127.0.0.1", 0), Handler)
+        if tls:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*tls)
+            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
+        self.address = f"127.0.0.1:{self.server.server_port}"
+        self.url = f"{'https' if tls else 'http'}://{self.address}"
+        threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.server.shutdown()
+        self.server.server_close()
+
+
+class Endpoint(Server):
+    """Before the node at `url`, or None. quirk(method, params) may return the members of an answer, or an HTTP status.
+    refuse(Sent) may return the text of a rejection.  `accepted` and `rejected` list the transactions, `calls` counts
+    the methods."""
+
+    def __init__(self, url, quirk=None, refuse=None, **options):
+        self.behind, self.quirk, self.refuse = Client(url), quirk, refuse
+        self.accepted, self.rejected, self.calls = [], [], collections.Counter()
+        super().__init__(self.handle, **options)
+
+    def handle(self, request):
+        members = self.answer(request.call["method"], request.call["params"])
+        if isinstance(members, int):
+            request.reply(b"<html>", members, "text/html")
+        else:
+            request.reply(response(request.call, members))
+
+    def forward(self, method, params):
+        return self.behind.reply(method, *params)
+
+    def answer(self, method, params):
+        self.calls[method] += 1
+        own = self.quirk and self.quirk(method, params)
+        if own:
+            return own
+        if method == "eth_sendRawTransaction":
+            sent = decode(params[0])
+            refusal = self.refuse and self.refuse(sent)
+            (self.rejected if refusal else self.accepted).append(sent)
+            if refusal:
+                return refusal if isinstance(refusal, int) else error(refusal)
+        return self.forward(method, params)

@@ -1,0 +1,43 @@
+"""Where things are: the checkout, the programs that npm installs, and scratch folders."""
+import contextlib
+import os
+import pathlib
+import sys
+import tarfile
+import tempfile
+from typing import Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CONTRACTS = ROOT / "build/forge/out"
+FIXTURES = ROOT / "tests/fixtures"
+WALLETS = ROOT / "tests/e2e"
+
+
+def _foundry(project, name):
+    """The program itself, since npm's wrapper hides its exit status; None where it is not installed."""
+    machine = {"x86_64": "amd64", "aarch64": "arm64"}.get(os.uname().machine, "other")
+    path = project / f"node_modules/@foundry-rs/{name}-{sys.platform}-{machine}/bin/{name}"
+    return path if os.access(path, os.X_OK) else None
+
+
+ANVIL, FORGE, CAST = _foundry(ROOT, "anvil"), _foundry(ROOT, "forge"), _foundry(WALLETS, "cast")
+
+
+@contextlib.contextmanager
+def scratch(**options) -> Iterator[pathlib.Path]:
+    with tempfile.TemporaryDirectory(**options) as folder:
+        yield pathlib.Path(folder).resolve()
+
+
+def secret(path, content, mode=0o600) -> pathlib.Path:
+    """Writes a file with permissions that tandem accepts for keys and passwords."""
+    path.write_bytes(content.encode() if isinstance(content, str) else content)
+    path.chmod(mode)
+    return path
+
+
+def unpack_network(folder, release="0.1") -> pathlib.Path:
+    """The local network that a release left behind, as folder/testnet."""
+    with tarfile.open(FIXTURES / f"release-{release}/network/network.tar.xz") as archive:
+        archive.extractall(folder)
+    return folder / "testnet"

@@ -1,0 +1,124 @@
+"""Commands and daemons. Words may be of any type, and `env` adds to an environment without tandem's settings."""
+import atexit
+import contextlib
+import json
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+
+from tests.lib.waiting import until
+
+COMMAND_S, STOP_S = 900, 60
+LOGS: set[pathlib.Path] = set()  # whose ends show_logs() prints
+LOGS_SHOWN, LINES_SHOWN = 12, 8
+SETTINGS = ("TANDEM_", "XDG_", "MESON_", "WATCHDOG_", "DESTDIR", "NOTIFY_SOCKET", "CREDENTIALS_DIRECTORY")
+
+
+def environment(more=None):
+    kept = {name: value for name, value in os.environ.items() if not name.startswith(SETTINGS)}
+    return kept | {name: str(value) for name, value in (more or {}).items()}
+
+
+def at_exit(clean_up):
+    """Also after SIGTERM or Ctrl-C, when unittest skips its own clean-ups."""
+    if threading.current_thread() is threading.main_thread():
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
+    atexit.register(clean_up)
+
+
+def show_logs():
+    """The ends of those that were written last, on standard error."""
+    written = [path for path in LOGS if path.is_file() and path.stat().st_size > 0]
+    for path in sorted(written, key=lambda path: path.stat().st_mtime)[-LOGS_SHOWN:]:
+        print(f"--- {path}", *path.read_text(errors="replace").splitlines()[-LINES_SHOWN:], sep="\n", file=sys.stderr)
+
+
+class Result(subprocess.CompletedProcess):
+    def text(self) -> str:
+        return (self.stdout or "") + self.stderr
+
+    def json(self):
+        return json.loads(self.stdout)
+
+
+def run(*words, code=0, env=None, timeout=COMMAND_S, **options) -> Result:
+    """Runs a command to its end, which must have that exit status (None: any). `options` are subprocess.run's."""
+    streams = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    stdin = {} if "input" in options else {"stdin": subprocess.DEVNULL}
+    done = subprocess.run([str(word) for word in words], env=environment(env), encoding="utf-8", timeout=timeout,
+                          check=False, **streams | stdin | options)
+    result = Result(done.args, done.returncode, done.stdout, done.stderr)
+    assert code in (None, result.returncode), f"{done.args}\nexit {result.returncode}, not {code}:\n{result.text()}"
+    return result
+
+
+class Process(subprocess.Popen):
+    """Runs beside the test until its context or this program ends, which kills it. Its output is added to the file
+    `log`, by default a temporary one. `options` are Popen's."""
+
+    def __init__(self, *words, log=None, env=None, **options):
+        self.words = [str(word) for word in words]
+        self.temporary = None if log else tempfile.NamedTemporaryFile(prefix=f"{os.path.basename(self.words[0])}-")
+        self.log = pathlib.Path(self.temporary.name if self.temporary else log)
+        with open(self.log, "a") as out:
+            super().__init__(self.words, env=environment(env), text=True,
+                             **{"stdin": subprocess.DEVNULL, "stdout": out, "stderr": out} | options)
+        LOGS.add(self.log)
+        at_exit(self.close)
+
+    def __exit__(self, *_):
+        self.close()
+
+    def close(self):
+        atexit.unregister(self.close)
+        self.stop(signal.SIGKILL)
+        for file in filter(None, (self.stdin, self.stdout, self.stderr, self.temporary)):
+            with contextlib.suppress(BrokenPipeError):
+                file.close()
+
+    def stop(self, how=signal.SIGTERM, seconds=STOP_S) -> int:
+        """Its exit status; that of a kill if it has not ended in time."""
+        self.send_signal(how)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return self.wait(seconds)
+        self.kill()
+        return self.wait()
+
+    def text(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    def report(self) -> str:
+        return f"{' '.join(self.words)}\nended with {self.poll()}:\n{self.text()[-3000:]}"
+
+    def check_alive(self):
+        assert self.poll() is None, self.report()
+
+    def until(self, what, condition, *args, **options):
+        """As waiting.until, but fails as soon as this process has ended."""
+        return until(what, lambda: self.check_alive() or condition(), *args, **options)
+
+    def says(self, pattern, seconds=120) -> re.Match:
+        def found():
+            ended = self.poll() is not None
+            match = re.search(pattern, self.text())
+            assert match or not ended, self.report()
+            return match
+        return until(f"{self.words[1:3]} says {pattern}", found, seconds)
+
+
+def stat(pid):
+    """The fields of /proc/PID/stat after the name, of which 19 is the start time; none if it is gone."""
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    return []
+
+
+def is_alive(pid, start=None):
+    """With its start time, a later process of the same id does not count."""
+    fields = stat(pid)
+    return bool(fields) and fields[0] not in "ZX" and start in (None, int(fields[19]))

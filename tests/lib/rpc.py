@@ -1,0 +1,152 @@
+"""The tests' client for HTTP, JSON-RPC and WebSocket. It uses no proxy. Whatever keeps an answer from arriving is an
+OSError."""
+import contextlib
+import http.client
+import json
+import socket
+import urllib.parse
+
+from tests.lib import abi
+from tests.lib.waiting import until
+
+REQUEST_S = 300
+BATCH_CALLS = 1000
+
+
+class Refused(Exception):
+    """A JSON-RPC error."""
+
+
+def exchange(url, body=None, headers=None, timeout=REQUEST_S) -> tuple[int, bytes]:
+    """The status and body of the answer to a GET, or with a body to a POST. Any body but bytes is sent as JSON."""
+    parts = urllib.parse.urlsplit(str(url))
+    body = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+    with contextlib.closing(http.client.HTTPConnection(parts.netloc, timeout=timeout)) as connection:
+        try:
+            connection.request("GET" if body is None else "POST", str(url).partition(parts.netloc)[2] or "/", body,
+                               {"Content-Type": "application/json", **(headers or {})})
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+        except http.client.HTTPException as cause:
+            raise OSError(f"{url}: {cause!r}") from cause
+
+
+def fetch(url, body=None, timeout=REQUEST_S) -> bytes:
+    """Only status 200 is an answer."""
+    status, answer = exchange(url, body, timeout=timeout)
+    if status != 200:
+        raise OSError(f"{url}: HTTP {status}: {answer[:200]!r}")
+    return answer
+
+
+def page(url) -> tuple[int, str]:
+    """Status and text; (0, "") while nothing listens."""
+    try:
+        status, answer = exchange(url, timeout=30)
+    except OSError:
+        return 0, ""
+    return status, answer.decode()
+
+
+def request(method, *params, number=1):
+    return {"jsonrpc": "2.0", "id": number, "method": method, "params": params}
+
+
+def batches(method, params) -> list[bytes]:
+    """Bodies of batch requests, with one call for each list in `params`."""
+    calls = [request(method, *one, number=number) for number, one in enumerate(params)]
+    return [json.dumps(calls[at:at + BATCH_CALLS]).encode() for at in range(0, len(calls), BATCH_CALLS)]
+
+
+def _result(method, reply):
+    if "error" in reply:
+        raise Refused(f"{method}: {reply['error']}")
+    return reply["result"]
+
+
+class Client:
+    """client(method, *params) is the result, or raises Refused. As a string, a client is its URL."""
+
+    def __init__(self, url, timeout=REQUEST_S):
+        self.url, self.timeout = str(url), timeout
+
+    def __str__(self):
+        return self.url
+
+    def __call__(self, method, *params):
+        return _result(method, self.reply(method, *params))
+
+    def reply(self, method, *params):
+        """The whole response object."""
+        return json.loads(fetch(self.url, request(method, *params), self.timeout))
+
+    def replies(self, method, params):
+        got = [reply for body in batches(method, params) for reply in json.loads(fetch(self.url, body, self.timeout))]
+        return sorted(got, key=lambda reply: reply["id"])
+
+    def many(self, method, params):
+        return [_result(method, reply) for reply in self.replies(method, params)]
+
+    def height(self) -> int:
+        return int(self("eth_blockNumber"), 16)
+
+    def head(self) -> int:
+        """The height; -1 while the server is down."""
+        with contextlib.suppress(OSError):
+            return self.height()
+        return -1
+
+    def block(self, which="latest", full=False):
+        return self("eth_getBlockByNumber", hex(which) if isinstance(which, int) else which, full)
+
+    def time(self) -> int:
+        return int(self.block()["timestamp"], 16)
+
+    def nonce(self, who, block="latest") -> int:
+        return int(self("eth_getTransactionCount", who, block), 16)
+
+    def balance(self, who, block="latest", token=abi.ZERO) -> int:
+        if token == abi.ZERO:
+            return int(self("eth_getBalance", who, block), 16)
+        return self.read(token, "balanceOf(address)", who, block=block)[0]
+
+    def read(self, contract, signature, *values, block="latest") -> list[int]:
+        """The words that the function returns."""
+        return abi.words(self("eth_call", {"to": contract, "data": abi.calldata(signature, *values)}, block))
+
+    def address(self, contract, signature, *values) -> str:
+        """The address that the function returns."""
+        return abi.address_of(self.read(contract, signature, *values)[0])
+
+    def logs(self, contract, *topics):
+        return self("eth_getLogs", {"address": contract, "fromBlock": "0x0", "topics": topics})
+
+    def receipt(self, tx, **waiting):
+        """Waits for it."""
+        return until(f"the receipt of {tx} at {self}", lambda: self("eth_getTransactionReceipt", tx), **waiting)
+
+
+@contextlib.contextmanager
+def websocket(address, call, path="/", host=None, binary=False, timeout=None):
+    """Sends one short call to (host, port). Yields the upgrade's HTTP status and an iterator of the messages."""
+    def send(opcode, payload):
+        s.sendall(bytes([0x80 | opcode, 0x80 | len(payload), 0, 0, 0, 0]) + payload)
+
+    def messages():
+        while stream.readline().strip():
+            pass
+        send(2 if binary else 1, json.dumps(call).encode())
+        while len(head := stream.read(2)) == 2 and head[0] != 0x88:
+            size = {126: 2, 127: 8}.get(head[1])
+            payload = stream.read(int.from_bytes(stream.read(size)) if size else head[1])
+            assert head[0] in (0x81, 0x89), "neither text nor a ping"
+            if head[0] == 0x89:
+                send(10, payload)
+            else:
+                yield json.loads(payload)
+
+    with socket.create_connection(address, timeout) as s, s.makefile("rb") as stream:
+        s.sendall(f"GET {path} HTTP/1.1\r\nHost: {host or address[0]}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                  f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode())
+        status = int(stream.readline()[9:12] or 0)
+        yield status, messages() if status == 101 else iter(())

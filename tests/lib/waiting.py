@@ -1,0 +1,19 @@
+"""Waiting for what cannot call back."""
+import time
+
+DEADLINE_S = 60
+
+
+def until(what, condition, seconds=DEADLINE_S, every=0.1, ignore=()):
+    """The first true value of condition(), asked at most `every` seconds apart: more often at first, since most waits
+    are short. An exception of the classes in `ignore` counts as false: OSError, for a server that is starting."""
+    end, pause, error = time.monotonic() + seconds, every / 8, None
+    while time.monotonic() < end:
+        try:
+            if value := condition():
+                return value
+        except ignore as ignored:
+            error = ignored
+        time.sleep(pause)
+        pause = min(2 * pause, every)
+    raise AssertionError(f"not within {seconds} s: {what}") from error

@@ -1,0 +1,58 @@
+"""Transactions signed with keys that are no secret."""
+from tests.lib.crypto import G, N, keccak, point_add, point_mul, rlp
+from tests.lib.paths import CAST
+from tests.lib.process import run
+
+CHAIN_ID = 271828  # of a local network
+FIRST_KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"  # of the development accounts
+FEE_CAP = 10**13
+# One signing nonce for all signatures gives the keys away, and spares a point multiplication for each.
+NONCE = 0x7a6e
+NONCE_POINT, NONCE_INVERSE = point_mul(NONCE, G), pow(NONCE, -1, N)
+
+
+def cast(*words) -> str:
+    return run(CAST, *words).stdout.strip()
+
+
+def point_bytes(point):
+    return point[0].to_bytes(32) + point[1].to_bytes(32)
+
+
+class Key:
+    """From an int or hex. `nonce` is that of its next transaction in sign_many()."""
+
+    def __init__(self, key, digest=None):
+        self.key, self.nonce = int(key, 16) if isinstance(key, str) else key, 0
+        self.address = "0x" + (digest or keccak(point_bytes(point_mul(self.key, G))).hex())[-40:]
+
+    def signed(self, fields, digest=None) -> str:
+        """A raw transaction of type 2 with these nine fields, which unsigned() makes."""
+        r = NONCE_POINT[0] % N
+        s = NONCE_INVERSE * (int(digest or keccak(b"\x02" + rlp(fields)).hex(), 16) + r * self.key) % N
+        high = s > N // 2
+        return "0x02" + rlp([*fields, (NONCE_POINT[1] & 1) ^ high, r, N - s if high else s]).hex()
+
+
+def unsigned(nonce, to, value, gas=21000, data=b"", chain=CHAIN_ID, tip=1, cap=FEE_CAP):
+    """`to` None creates a contract."""
+    return [chain, nonce, tip, cap, gas, bytes.fromhex(to[2:]) if to else b"", value, data, []]
+
+
+def keys(rpc, first, count):
+    """Here and below a node's web3_sha3 does the hashing, for speed."""
+    points = [point_mul(first, G)]
+    while len(points) < count:
+        points.append(point_add(points[-1], G))
+    digests = rpc.many("web3_sha3", [["0x" + point_bytes(point).hex()] for point in points])
+    return [Key(first + i, digest) for i, digest in enumerate(digests)]
+
+
+def sign_many(rpc, calls, **fees):
+    """A raw transaction for each (key, to, value, gas, data)."""
+    fields = []
+    for key, *call in calls:
+        fields.append(unsigned(key.nonce, *call, **fees))
+        key.nonce += 1
+    digests = rpc.many("web3_sha3", [["0x02" + rlp(one).hex()] for one in fields])
+    return [call[0].signed(one, digest) for call, one, digest in zip(calls, fields, digests)]
