@@ -76,14 +76,16 @@ subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
 subdir('prover/cuda') # prover_cuda
-subdir('sim') # sim; before node, which links it for `tandem sim`
-subdir('node')
+subdir('sim') # sim
+foreach layer : ['common', 'chain', 'home', 'l1', 'node', 'services', 'cli']
+  subdir(layer)
+endforeach
 subdir('testnet')
-tandem = executable('tandem', 'node/main.c', dependencies: [node_cli, testnet, sim])
+tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, sim])
 # Validators that lie, for `tandem testnet fault byz`; it looks for them beside `tandem`.  Their shell
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
-  c_args: '-DTD_BYZ=1', dependencies: [node_cli, testnet])
+  c_args: '-DTD_BYZ=1', dependencies: [cli, testnet])
 # What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
 payload = [tandem, tandem_byz]
 foreach name, image : guest_images

@@ -11,7 +11,7 @@
  * 3. The parameter bounds are what makes promises of other headers true: that a deposit is never
  *    without native units, that a failed transaction pays for what it still publishes, that no fee
  *    computation wraps.  That a block fits a proof is EXEC_NATIVE_PROVEN_MAX's; who knows whether a
- *    chain is for development (node/genesis) holds it to that. */
+ *    chain is for development (chain/genesis) holds it to that. */
 #pragma once
 
 #include "executor/block/costs.h"

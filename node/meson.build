@@ -1,19 +1,11 @@
-jansson = dependency('jansson')
+# What `tandem start` runs.
 
-# Low to high, a line a layer: a folder includes only folders of earlier lines (tools/lint/layers.py).
+# Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
 foreach folder : [
-  'config', 'keys', 'json', 'http', 'state', 'mempool', 'relay', 'fault', 'prove',
-  'genesis', 'batch', 'ops',
-  'chain', 'home',
-  'attest',
-  'snapshot', 'l1', 'worker',
-  'signer', 'bridge', 'rebuild',
-  'era',
-  'shell', 'rpc', 'escape', 'governance', 'da',
-  'run', 'settle',
-  'found',
-  'devtools', 'doctor',
-  'cli',
+  'mempool', 'shards',
+  'ops', 'signer', 'rpc',
+  'shell', 'watch',
+  'run',
 ]
   subdir(folder)
 endforeach

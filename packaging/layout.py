@@ -1,4 +1,4 @@
-"""What an installation consists of. The program's side of it is node/home/assets.h."""
+"""What an installation consists of. The program's side of it is home/assets.h."""
 import dataclasses
 import json
 import pathlib

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "sim/run.h"
 #include "sim/sim.h"
 

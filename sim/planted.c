@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "sim/run.h"
 
 #ifndef TD_PLANTED

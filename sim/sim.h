@@ -6,6 +6,6 @@
 
 /* Run the command line; argv[0] is the command's own name.
  *
- * Returns an exit code of node/exit_codes.h: 0 nothing found, 1 a violation (seed, virtual time
+ * Returns an exit code of common/exit_codes.h: 0 nothing found, 1 a violation (seed, virtual time
  * and the last trace events are printed), 64 usage, 66 an input file is missing. */
 int sim_main(int argc, char **argv);

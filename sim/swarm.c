@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "sim/run.h"
 
 #define JOBS_MAX 256u

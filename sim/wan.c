@@ -8,7 +8,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "sim/run.h"
 #include "sim/wan_table.h"
 

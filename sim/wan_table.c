@@ -9,7 +9,7 @@
 
 #include "base/host/file.h"
 #include "base/host/text.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 
 #define FIELDS_MAX 64u
 #define FIELD_BYTES 64u /* longer ones are no names or numbers; other columns may have them */

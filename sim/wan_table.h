@@ -29,6 +29,6 @@ struct sim_wan_table {
     uint64_t best_bps;
 };
 
-/* Read the file at `path`.  Returns an exit code of node/exit_codes.h; errors and warnings go to
+/* Read the file at `path`.  Returns an exit code of common/exit_codes.h; errors and warnings go to
  * `err` as "program: path:line: cause". */
 int sim_wan_table_load(struct sim_wan_table *out, FILE *err, const char *program, const char *path);

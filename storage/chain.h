@@ -101,7 +101,7 @@ void store_chain_put_cert(struct store_chain *c, uint32_t kind, uint64_t number,
 void store_chain_drop_block(struct store_chain *c, uint64_t height);
 void store_chain_drop_cert(struct store_chain *c, uint32_t kind, uint64_t number);
 
-/* State, as of the block whose put_executed is in the same commit (node/state/state.h). */
+/* State, as of the block whose put_executed is in the same commit (chain/state/state.h). */
 void store_chain_put_code(struct store_chain *c, const struct td_hash *hash, struct td_bytes code);
 /* Leaves or nodes of the state tree, many to a page; what a page holds is the caller's. */
 void store_chain_put_page(struct store_chain *c, uint32_t level, uint32_t page,

@@ -10,8 +10,8 @@
  *    The relayer serves health and metrics at the base port + 7. */
 #pragma once
 
-#include "node/genesis/genesis.h"
-#include "node/l1/plan.h"
+#include "chain/genesis/genesis.h"
+#include "l1/deploy/plan.h"
 #include "testnet/network.h"
 
 #define TESTNET_SECOND_CHAIN_ID 271829u

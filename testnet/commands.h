@@ -1,5 +1,5 @@
 /* The commands of `tandem testnet`.  Each gets argv with its own name first and returns an exit
- * code of node/exit_codes.h. */
+ * code of common/exit_codes.h. */
 #pragma once
 
 #include <stdio.h>

@@ -7,8 +7,8 @@
 #include "base/core/hex.h"
 #include "base/host/file.h"
 #include "base/host/folder.h"
-#include "node/exit_codes.h"
-#include "node/l1/committee.h"
+#include "common/exit_codes.h"
+#include "l1/calls/committee.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
 

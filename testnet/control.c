@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/commands.h"
 #include "testnet/live.h"
 #include "testnet/process.h"

@@ -9,7 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
-#include "node/json/json.h"
+#include "common/json/json.h"
 #include "testnet/gateway_errors.h"
 
 _Static_assert(TESTNET_NODES_MAX <= 64, "a set of nodes is a mask of 64 bits");

@@ -5,7 +5,7 @@
  *            │                                             delays, holds and cuts what it carries
  *            ├──▶ signals to processes                     kill stop pause
  *            ├──▶ another program in their place           byz
- *            └──▶ DIR/nK/fault/{clock,disk,point}          read by the node (node/fault/fault.h)
+ *            └──▶ DIR/nK/fault/{clock,disk,point}          read by the node (common/fault/fault.h)
  *
  * 1. A fault has a number, never used twice, until it is cleared.
  * 2. Sets of nodes are bit masks: TESTNET_NODES_MAX is 64. */

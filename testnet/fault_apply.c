@@ -10,8 +10,8 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
-#include "node/exit_codes.h"
-#include "node/fault/fault.h"
+#include "common/exit_codes.h"
+#include "common/fault/fault.h"
 #include "testnet/fault.h"
 #include "testnet/process.h"
 

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/exit_codes.h"
-#include "node/fault/fault.h"
+#include "common/exit_codes.h"
+#include "common/fault/fault.h"
 #include "testnet/abuse.h"
 #include "testnet/commands.h"
 #include "testnet/fault.h"

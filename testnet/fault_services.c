@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/fault.h"
 #include "testnet/l1_node.h"
 #include "testnet/process.h"

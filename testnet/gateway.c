@@ -13,8 +13,8 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
-#include "node/exit_codes.h"
-#include "node/http/server.h"
+#include "common/exit_codes.h"
+#include "common/http/server.h"
 #include "testnet/commands.h"
 #include "testnet/gateway_endpoint.h"
 #include "testnet/l1_node.h"

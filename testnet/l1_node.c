@@ -7,7 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
-#include "node/home/npm.h"
+#include "home/npm.h"
 
 /* Of a block, as on mainnet. */
 #define GAS_LIMIT "60000000"

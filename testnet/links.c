@@ -20,7 +20,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/fault.h"
 
 /* Connections at once: two nodes keep one and may have some on their way. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/batch/settling.h"
+#include "chain/batch/settling.h"
 #include "testnet/process.h"
 #include "testnet/services.h"
 

@@ -18,7 +18,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/clock.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/rpc.h"

@@ -13,9 +13,9 @@
 #include "base/core/hex.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
-#include "node/exit_codes.h"
-#include "node/home/home.h"
-#include "node/l1/governance.h"
+#include "common/exit_codes.h"
+#include "home/home.h"
+#include "l1/deploy/governance.h"
 #include "testnet/accounts.h"
 #include "testnet/chains.h"
 #include "testnet/committee.h"
@@ -28,7 +28,7 @@
 /* So that a development network goes on where a laptop's disk is nearly full. */
 #define MIN_FREE_BYTES (256u << 20)
 
-/* A home that node/home/home.h can write to, without a command line behind it. */
+/* A home that home/home.h can write to, without a command line behind it. */
 static struct node_cli *home_of(const struct testnet *t, const struct node_cli *cli, uint32_t node)
 {
     struct node_cli *home = calloc(1, sizeof *home);

@@ -7,7 +7,7 @@ node_wallet = declare_dependency(link_with: node_wallet_lib, dependencies: [exec
 testnet_byz_src = [node_shell_src, files('byz/bad_proof.c', 'byz/byz.c', 'byz/forge.c', 'byz/main.c', 'byz/twin.c')]
 
 # A local network of real processes: `tandem testnet`.
-testnet_deps = [node_fault, node_home, node_http, node_l1, node_wallet, jansson, version_dep,
+testnet_deps = [common_fault, home, common_http, l1_deploy, node_wallet, jansson, version_dep,
   dependency('libevent_core'), dependency('threads')]
 testnet_lib = static_library('testnet', 'abuse.c', 'accounts.c', 'backing.c', 'chains.c', 'committee.c', 'control.c', 'fault.c',
   'fault_apply.c', 'fault_command.c', 'fault_services.c', 'gateway.c', 'gateway_endpoint.c', 'gateway_errors.c',

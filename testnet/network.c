@@ -11,8 +11,8 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/file.h"
-#include "node/exit_codes.h"
-#include "node/json/json.h"
+#include "common/exit_codes.h"
+#include "common/json/json.h"
 #include "testnet/chains.h"
 
 /* Left in a path of DIR for "/n63/keys/transport.key" and the like. */

@@ -18,8 +18,8 @@
 #include <stdio.h>
 #include <sys/types.h>
 
-#include "node/genesis/profile.h"
-#include "node/home/options.h"
+#include "chain/genesis/profile.h"
+#include "home/options.h"
 #include "testnet/l1_profile.h"
 
 /* Ten ports each, below the first node's ops ports. */

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "node/exit_codes.h"
-#include "node/home/assets.h"
-#include "node/home/home.h"
-#include "node/json/json.h"
+#include "common/exit_codes.h"
+#include "common/json/json.h"
+#include "home/assets.h"
+#include "home/home.h"
 
 static bool add(struct testnet_predeploys *p, const char *address, const json_t *code)
 {

@@ -3,8 +3,8 @@
  * time. */
 #pragma once
 
-#include "node/genesis/genesis.h"
-#include "node/home/options.h"
+#include "chain/genesis/genesis.h"
+#include "home/options.h"
 
 #define TESTNET_PREDEPLOYS_MAX 4u
 #define TESTNET_PREDEPLOY_BYTES_MAX 24576u /* EIP-170 */

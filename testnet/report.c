@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/commands.h"
 #include "testnet/live.h"
 

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-#include "node/http/client.h"
+#include "common/http/client.h"
 #include "testnet/network.h"
 
 /* As node/rpc takes them. */

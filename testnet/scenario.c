@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/fault/fault.h"
+#include "common/fault/fault.h"
 #include "testnet/abuse.h"
 
 static const char *const OPS[] = {"==", "!=", "<", "<=", ">", ">="};

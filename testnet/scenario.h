@@ -29,7 +29,7 @@
  * forge and validator have `what = "reorg 3"`.
  *
  * `on = "commit,prove"` makes a fault for each word, which begins after `at` when a block of L1 has
- * such a transaction (node/l1/calls.h), a reorg when that lies at its depth.  Also "proving": a
+ * such a transaction (l1/calls/calls.h), a reorg when that lies at its depth.  Also "proving": a
  * worker has taken a job; "new-set": an epoch with other validators is open.  One event begins one
  * fault, and none while another such fault lasts.  `blocks = 200` makes a fault last for so many
  * blocks of L1, `until = "prove"` until L1 has a new such transaction; with several of `for`,
@@ -52,8 +52,8 @@
  * 2. Any file ends in a scenario or in a complaint with line and column. */
 #pragma once
 
-#include "node/config/toml.h"
-#include "node/l1/calls.h"
+#include "common/config/toml.h"
+#include "l1/calls/calls.h"
 #include "testnet/fault.h"
 
 #define SCENARIO_FAULTS_MAX 256u

@@ -10,11 +10,11 @@
 #include <strings.h>
 
 #include "base/core/hex.h"
-#include "node/batch/settling.h"
-#include "node/exit_codes.h"
-#include "node/genesis/genesis.h"
-#include "node/l1/chunks.h"
-#include "node/l1/client.h"
+#include "chain/batch/settling.h"
+#include "chain/genesis/genesis.h"
+#include "common/exit_codes.h"
+#include "l1/data/chunks.h"
+#include "l1/session/client.h"
 #include "testnet/l1_node.h"
 #include "testnet/scenario_run.h"
 #include "testnet/services.h"

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "testnet/commands.h"
 
 static const struct {

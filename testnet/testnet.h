@@ -3,5 +3,5 @@
 #pragma once
 
 /* argv[0] is "testnet".  Writes to the standard streams.  Returns an exit code of
- * node/exit_codes.h. */
+ * common/exit_codes.h. */
 int testnet_main(int argc, char **argv);

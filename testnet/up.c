@@ -20,9 +20,9 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "node/exit_codes.h"
-#include "node/home/home.h"
-#include "node/home/ports.h"
+#include "common/exit_codes.h"
+#include "home/home.h"
+#include "home/ports.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
 #include "testnet/chains.h"

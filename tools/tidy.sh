@@ -3,6 +3,7 @@
 set -eu -o pipefail
 build=$1
 jobs=$2
-git ls-files --cached --others --exclude-standard 'base/*.c' 'consensus/*.c' 'node/*.c' 'sim/*.c' |
+git ls-files --cached --others --exclude-standard 'base/*.c' 'consensus/*.c' 'sim/*.c' \
+    'common/*.c' 'chain/*.c' 'home/*.c' 'l1/*.c' 'node/*.c' 'services/*.c' 'cli/*.c' |
     xargs -r -n 4 -P "$jobs" clang-tidy -p "$build" --quiet
 echo "clang-tidy: nothing to complain about"

@@ -14,4 +14,4 @@ node_ops_deps = [base_host, consensus, executor]
 node_ops_lib = static_library('node_ops',
   'fleet.c', 'health.c', 'histogram.c', 'metrics.c', 'page.c', 'standing.c', 'status.c', 'text.c', node_ops_dashboard,
   include_directories: root, dependencies: node_ops_deps)
-node_ops = declare_dependency(link_with: node_ops_lib, include_directories: root, dependencies: node_ops_deps)
+node_ops = declare_dependency(link_with: node_ops_lib, dependencies: node_ops_deps)

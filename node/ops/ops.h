@@ -18,8 +18,8 @@
 
 #include "base/core/types.h"
 #include "consensus/replica.h"
+#include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
-#include "node/ports/l1.h"
 
 /* ---- histograms: integers only until they are printed */
 
@@ -73,7 +73,7 @@ struct node_ops_block {
     const char *leader; /* NULL: unknown */
 };
 
-/* L1 as this node's client of it sees it (node/l1/page.h). */
+/* L1 as this node's client of it sees it (node/watch/page.h). */
 struct node_ops_endpoint {
     const char *name;
     struct node_ops_counts troubles; /* by reason */
@@ -122,7 +122,7 @@ struct node_ops_settling {
 enum node_upgrade {
     NODE_UPGRADE_NONE,       /* the chain has the newest version of this release */
     NODE_UPGRADE_UNSET,      /* no height is configured */
-    NODE_UPGRADE_L1_UNKNOWN, /* these four: enum node_l1_verifier of node/ports/l1.h */
+    NODE_UPGRADE_L1_UNKNOWN, /* these four: enum node_l1_verifier of l1/calls/l1.h */
     NODE_UPGRADE_L1_MISSING,
     NODE_UPGRADE_L1_DISABLED,
     NODE_UPGRADE_L1_FOREIGN,
@@ -172,7 +172,7 @@ struct node_ops_view {
     uint64_t state_leaves, state_oldest, state_cache_bytes, state_hits, state_misses, state_errors;
     uint64_t oldest;        /* block kept in full; 0: all since genesis */
     const char *prune_held; /* why it is not pruned; plain ASCII, or NULL */
-    bool read_only;         /* no validators continue its blocks (node/genesis/era.h) */
+    bool read_only;         /* no validators continue its blocks (chain/genesis/era.h) */
     bool history_gone;      /* no peer has this node's next block any more */
     uint64_t missed_leader_slots, equivocations_seen, gas_used, p2p_bytes_in, p2p_bytes_out;
     struct node_ops_counts proposals, votes;              /* by result */

@@ -7,9 +7,9 @@
 #pragma once
 
 #include "base/host/clock.h"
-#include "node/chain/chain.h"
+#include "chain/blocks/chain.h"
+#include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
-#include "node/ports/l1.h"
 
 /* Where a height stands with users: latest = final by quorum and executed here; safe and finalized
  * need L1 (0 until then: genesis). */
@@ -44,7 +44,7 @@ struct node_rpc_backend {
     const struct node_genesis *genesis;
     struct node_chain *chain;
     const char *database;           /* path, for readers */
-    const char *archive;            /* node/batch/archive.h; NULL: none */
+    const char *archive;            /* chain/batch/archive.h; NULL: none */
     const struct node_shell_l1 *l1; /* [loop], but for op_deposit; NULL: none is read */
     const struct td_secp *secp;
     struct td_clock clock;

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/json/json.h"
 #include "consensus/message.h"
-#include "node/json/json.h"
 
 static uint64_t latest(const struct node_rpc_call *c)
 {

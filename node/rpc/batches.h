@@ -1,10 +1,10 @@
-/* Batches for a call, out of the node's archive (node/batch/archive.h).
+/* Batches for a call, out of the node's archive (chain/batch/archive.h).
  *
  * 1. Users see no batch that ends above heads.latest.
  * 2. False: the call is answered, with null where the batch has not ended yet. */
 #pragma once
 
-#include "node/batch/archive.h"
+#include "chain/batch/archive.h"
 #include "node/rpc/load.h"
 
 /* Cursor and open batch after the newest block that users know. */
@@ -24,5 +24,5 @@ TD_MUST_CHECK enum td_error node_rpc_batch_cert(struct node_rpc_call *c,
                                                 const struct node_archive_batch *b,
                                                 struct bft_batch_cert *out);
 /* "closed", "certified"; and by what `tandem settle` last saw in L1's newest block
- * (node/batch/settling.h), "committed", "proven", "finalized". */
+ * (chain/batch/settling.h), "committed", "proven", "finalized". */
 const char *node_rpc_batch_stage(struct node_rpc_call *c, const struct node_archive_batch *b);

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "node/chain/requests.h"
+#include "chain/blocks/requests.h"
 
 static struct node_rpc_heads heads_of(const struct node_rpc_call *c)
 {

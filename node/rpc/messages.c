@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "node/chain/messages.h"
+#include "chain/blocks/messages.h"
 #include "node/rpc/batches.h"
 
 /* ---- batches */

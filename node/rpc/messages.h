@@ -1,8 +1,8 @@
 /* Messages to L1 and their paths in their batch's tree (executor/messages.h), made from the blocks'
- * lists (node/chain/messages.h). */
+ * lists (chain/blocks/messages.h). */
 #pragma once
 
-#include "node/batch/archive.h"
+#include "chain/batch/archive.h"
 #include "node/rpc/load.h"
 
 /* The blocks of one batch, which may still be open. */

@@ -1,9 +1,9 @@
 /* eth_config (EIP-7910).  A protocol version is a fork.  Validators vote an upgrade in and no time
  * is fixed beforehand, so `next` and `last` are null. */
 #include "base/core/codec.h"
+#include "chain/blocks/oldest.h"
 #include "executor/precompiles.h"
 #include "executor/system.h"
-#include "node/chain/oldest.h"
 #include "node/rpc/load.h"
 
 #define CRC32_POLYNOMIAL 0xedb88320u /* IEEE 802.3, reflected */

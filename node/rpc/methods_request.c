@@ -2,8 +2,8 @@
  * that the node has read from L1 and no block has consumed. */
 #include <string.h>
 
-#include "node/chain/messages.h"
-#include "node/chain/requests.h"
+#include "chain/blocks/messages.h"
+#include "chain/blocks/requests.h"
 #include "node/rpc/batches.h"
 
 #define FAILURE_MESSAGE 0x02u
@@ -89,7 +89,7 @@ static void answer_consumed(struct node_rpc_call *c, struct store_chain_reader *
     finish(c, status);
 }
 
-/* Whether `key` is one of the entry's three in node/chain/requests.h. */
+/* Whether `key` is one of the entry's three in chain/blocks/requests.h. */
 static bool is_named(const struct node_rpc_call *c, const struct td_hash *key,
                      const struct exec_inbox_op *op, struct td_bytes entry)
 {

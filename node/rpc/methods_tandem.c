@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "chain/blocks/chunks.h"
 #include "consensus/message.h"
-#include "node/chain/chunks.h"
 #include "node/rpc/batches.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/codes.h"
+#include "common/codes.h"
 #include "node/rpc/filters.h"
 
 /* Messages that the loop pushes in one turn; a block with more takes several rounds. */

@@ -1,4 +1,4 @@
-/* JSON-RPC 2.0 over node/http/server.h: parsing, batches, dispatch, subscriptions, filters.
+/* JSON-RPC 2.0 over common/http/server.h: parsing, batches, dispatch, subscriptions, filters.
  *
  *     body ─▶ bounded queue ─▶ a worker: parse (depth, size), run ─▶ the loop: what needs it, reply
  *     new block ─▶ node_rpc_block ─▶ a worker reads and formats it ─▶ eth_subscribe pushes
@@ -11,7 +11,7 @@
  * 3. Namespaces that are not enabled answer -32601, as unknown methods do. */
 #pragma once
 
-#include "node/http/server.h"
+#include "common/http/server.h"
 #include "node/rpc/backend.h"
 
 #define NODE_RPC_BATCH_DEFAULT 1000u /* as go-ethereum */

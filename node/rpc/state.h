@@ -1,6 +1,6 @@
 /* The state after one block, for a run that takes long: read under the chain's lock one value at a
  * time, so that no call keeps a block from being taken over.  Later blocks change nothing of it
- * (node/chain/chain.h, "state after earlier blocks"). */
+ * (chain/blocks/chain.h, "state after earlier blocks"). */
 #pragma once
 
 #include "node/rpc/load.h"

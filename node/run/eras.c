@@ -1,11 +1,11 @@
 #define _POSIX_C_SOURCE 200809L
 #include "node/run/eras.h"
 
-#include "node/codes.h"
-#include "node/era/home.h"
-#include "node/exit_codes.h"
-#include "node/home/notify.h"
-#include "node/l1/client.h"
+#include "common/codes.h"
+#include "common/exit_codes.h"
+#include "home/notify.h"
+#include "l1/era/home.h"
+#include "l1/session/client.h"
 #include "node/run/run_internal.h"
 
 /* Between tries to follow L1, each of which closes the node's servers. */

@@ -1,10 +1,10 @@
 /* A node through the eras of its chain: whenever L1 leaves the one it is in, it closes, brings its
- * home along (node/era/home.h), and opens again.  [P-18.5] */
+ * home along (l1/era/home.h), and opens again.  [P-18.5] */
 #pragma once
 
-#include "node/home/options.h"
-#include "node/l1/watch.h"
+#include "home/options.h"
 #include "node/run/run.h"
+#include "node/watch/watch.h"
 
 /* As node_run, with a watcher made from `watch`, whose rpc is not used; NULL: nobody reads L1.
  * options->genesis is `genesis`, whose era changes between runs. */

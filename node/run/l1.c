@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/batch/settling.h"
-#include "node/codes.h"
-#include "node/json/json.h"
+#include "chain/batch/settling.h"
+#include "common/codes.h"
+#include "common/json/json.h"
 #include "node/run/run_internal.h"
 
 #define HELD_GRACE_NS UINT64_C(10000000000)

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/codes.h"
 #include "executor/call.h"
-#include "node/codes.h"
-#include "node/era/home.h"
+#include "l1/era/home.h"
 #include "node/mempool/journal.h"
 #include "node/run/run_internal.h"
 

@@ -4,7 +4,7 @@
 #include <sys/statvfs.h>
 
 #include "base/core/hex.h"
-#include "node/codes.h"
+#include "common/codes.h"
 #include "node/run/run_internal.h"
 #include "td_version.h"
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/codes.h"
-#include "node/exit_codes.h"
+#include "common/codes.h"
+#include "common/exit_codes.h"
 #include "node/run/peers.h"
 
 #define BOOK_NAME "peers.txt"

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "node/home/options.h"
+#include "home/options.h"
 #include "node/run/run.h"
 #include "p2p/net.h"
 

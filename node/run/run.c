@@ -9,9 +9,9 @@
 
 #include "base/core/hex.h"
 #include "base/host/secret.h"
-#include "node/codes.h"
-#include "node/exit_codes.h"
-#include "node/home/notify.h"
+#include "common/codes.h"
+#include "common/exit_codes.h"
+#include "home/notify.h"
 #include "node/run/latency.h"
 #include "node/run/peers.h"
 #include "node/run/run_internal.h"

@@ -8,9 +8,9 @@
 #pragma once
 
 #include "base/host/log.h"
-#include "node/config/options.h"
-#include "node/genesis/genesis.h"
-#include "node/ports/l1.h"
+#include "chain/genesis/genesis.h"
+#include "common/config/options.h"
+#include "l1/calls/l1.h"
 #include "node/signer/home.h"
 
 struct node_run_options {
@@ -26,7 +26,7 @@ struct node_run_options {
     bool archive_runs;
     struct node_l1_era_news era; /* what the home has followed of L1 */
     uint32_t era_again_s;        /* unless 0: that has failed, and is due again after this time */
-    const char *fault_home;      /* NULL: no faults; else of node/fault/fault.h */
+    const char *fault_home;      /* NULL: no faults; else of common/fault/fault.h */
     const struct td_log *log;
     /* [loop] At SIGHUP, whose default it is to end the process; NULL: that. */
     void (*hangup)(void *ctx);
@@ -36,6 +36,6 @@ struct node_run_options {
 /* In place of an exit code: L1 has left options->era (eras.h). */
 #define NODE_RUN_ERA_OVER (-3)
 
-/* Run until told to stop; returns an exit code of node/exit_codes.h.  A complaint of at most three
- * lines goes to `err` when the node could not start. */
+/* Run until told to stop; returns an exit code of common/exit_codes.h.  A complaint of at most
+ * three lines goes to `err` when the node could not start. */
 int node_run(const struct node_run_options *options, FILE *err);

@@ -2,12 +2,12 @@
 
 #include <stdatomic.h>
 
-#include "node/fault/fault.h"
-#include "node/home/descriptors.h"
-#include "node/l1/page.h"
+#include "common/fault/fault.h"
+#include "home/descriptors.h"
 #include "node/rpc/rpc.h"
 #include "node/run/run.h"
 #include "node/shell/shell.h"
+#include "node/watch/page.h"
 
 struct run {
     struct node_run_options o;

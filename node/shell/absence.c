@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "chain/batch/evictions.h"
 #include "consensus/absence.h"
-#include "node/batch/evictions.h"
 #include "node/shell/remote.h"
 
 #define LOOK_NS INT64_C(1000000000)

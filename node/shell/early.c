@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "node/fault/fault.h"
+#include "common/fault/fault.h"
 #include "node/shell/pacing.h"
 
 void shell_early_persist(struct node_shell *s, const struct bft_effect *fx, bool ready)

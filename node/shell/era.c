@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "node/chain/era_mark.h"
+#include "chain/blocks/era_mark.h"
 #include "node/shell/shell_internal.h"
 
 static bool refuse(struct node_shell_error *error, int exit_code, const char *what, uint64_t its,

@@ -10,7 +10,7 @@
  * nobody gives, ends the process: its chain database is to be replaced. */
 #include <stdlib.h>
 
-#include "node/chain/record.h"
+#include "chain/blocks/record.h"
 #include "node/shell/shell_internal.h"
 
 /* At two for each new one a whole turn takes half as long as the chain is old. */

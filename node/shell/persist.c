@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
-#include "node/batch/archive.h"
-#include "node/chain/record.h"
-#include "node/fault/fault.h"
+#include "chain/batch/archive.h"
+#include "chain/blocks/record.h"
+#include "common/fault/fault.h"
 #include "node/shell/early.h"
 #include "node/shell/prune.h"
 #include "node/shell/snapshot.h"

@@ -1,4 +1,4 @@
-/* Pruning of this node's history (node/snapshot/prune.h), and what it does when its peers have
+/* Pruning of this node's history (chain/snapshot/prune.h), and what it does when its peers have
  * pruned what it needs.  On the loop.
  *
  *     timer ─▶ how far? ─▶ [prune thread] plan a step ─▶ [writer] part of a commit ─▶ timer
@@ -6,8 +6,8 @@
  * One step is under way at a time. */
 #pragma once
 
+#include "chain/snapshot/prune.h"
 #include "node/shell/shell_internal.h"
-#include "node/snapshot/prune.h"
 
 /* Does nothing if options.prune is 0.  False: no memory, thread or descriptor. */
 bool shell_prune_new(struct node_shell *s);

@@ -1,4 +1,4 @@
-/* Big proposals as shards (node/relay/relay.h), between the core and the sockets.
+/* Big proposals as shards (node/shards/relay.h), between the core and the sockets.
  *
  *     send_proposal ─▶ worth it? ─▶ [relay: cut, sign] ─▶ shard i to validator i
  *     shard ─▶ whose, of whom? ─▶ [relay: check, keep] ─┬─▶ own one to everybody else

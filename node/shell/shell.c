@@ -5,7 +5,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/secret.h"
-#include "node/chain/oldest.h"
+#include "chain/blocks/oldest.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
 #include "node/shell/early.h"

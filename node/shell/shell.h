@@ -35,12 +35,12 @@
 
 #include "base/host/clock.h"
 #include "base/host/log.h"
+#include "chain/blocks/chain.h"
 #include "consensus/replica.h"
-#include "node/chain/chain.h"
+#include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
 #include "node/ops/ops.h"
-#include "node/ports/l1.h"
-#include "node/relay/relay.h"
+#include "node/shards/relay.h"
 #include "p2p/net.h"
 
 struct node_shell;
@@ -99,7 +99,7 @@ struct node_shell_options {
     uint64_t prune; /* so many of the newest blocks are kept at least (prune.h); 0: all */
     const struct node_shell_l1 *l1; /* NULL: no chain on L1, or nobody here reads it */
     uint64_t version_2_height; /* ready for protocol version 2 from here on; 0: never  [P-16.3] */
-    const char *archive;       /* folder for L1 and provers (node/batch/archive.h), or NULL */
+    const char *archive;       /* folder for L1 and provers (chain/batch/archive.h), or NULL */
     bool archive_runs;         /* provers, too */
     const char *name;
     const struct td_log *log;
@@ -114,7 +114,7 @@ struct node_shell_options {
 
 struct node_shell_error {
     char text[320];
-    int exit_code; /* of node/exit_codes.h */
+    int exit_code; /* of common/exit_codes.h */
 };
 
 /* Open everything, restore, start threads, listen, begin.  NULL: *error says why. */

@@ -3,10 +3,10 @@
 
 #include <stdatomic.h>
 
+#include "chain/blocks/encode.h"
+#include "common/codes.h"
+#include "common/exit_codes.h"
 #include "consensus/sigcache.h"
-#include "node/chain/encode.h"
-#include "node/codes.h"
-#include "node/exit_codes.h"
 #include "node/shell/shell.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"

@@ -21,7 +21,7 @@
 #include <stdlib.h>
 
 #include "base/core/assert.h"
-#include "node/fault/fault.h"
+#include "common/fault/fault.h"
 #include "node/shell/early.h"
 #include "node/shell/remote.h"
 

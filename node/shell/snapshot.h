@@ -21,9 +21,9 @@
 #include <limits.h>
 #include <stdatomic.h>
 
+#include "chain/snapshot/load.h"
+#include "chain/snapshot/make.h"
 #include "node/shell/snapshot_l1.h"
-#include "node/snapshot/load.h"
-#include "node/snapshot/make.h"
 
 /* Parts under way to this node, and as many again that wait to be judged: 128 MiB if all were as
  * large as a frame, mostly a tenth of it. */

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "node/batch/archive.h"
+#include "chain/batch/archive.h"
 
 /* A set, a certificate with its decoded form, and a block's record. */
 #define ARENA_BYTES ((size_t)1 << 20)

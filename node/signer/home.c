@@ -6,7 +6,7 @@
 #include "base/core/hex.h"
 #include "base/host/file.h"
 #include "base/host/secret.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "node/signer/client.h"
 
 #define PATIENCE_S 10

@@ -2,11 +2,11 @@
  *
  * Such a home learns the validator's address from its signer and keeps it in
  * HOME/validator.address, so that the node starts, and commands work, while the signer is away.
- * Functions that take `err` return an exit code and have complained, as those of node/home/home.h.
+ * Functions that take `err` return an exit code and have complained, as those of home/home.h.
  */
 #pragma once
 
-#include "node/home/home.h"
+#include "home/home.h"
 #include "p2p/net.h"
 
 struct node_signer_remote {

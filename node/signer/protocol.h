@@ -26,7 +26,7 @@
 
 #include "consensus/guard.h"
 #include "consensus/header.h"
-#include "node/relay/relay.h"
+#include "node/shards/relay.h"
 #include "p2p/record.h"
 #include "storage/guard.h"
 
@@ -43,8 +43,8 @@ enum node_signer_request_kind {
     NODE_SIGNER_IDENTIFY = 1, /* first on every connection, and as a sign of life */
     NODE_SIGNER_ATTACH = 2,   /* become the one node that is signed for */
     NODE_SIGNER_SIGN = 3,
-    NODE_SIGNER_DISPERSE = 4,  /* the shards of an own proposal (node/relay/relay.h) */
-    NODE_SIGNER_REGISTER = 5,  /* consent to be registered on L1 (node/l1/plan.h) */
+    NODE_SIGNER_DISPERSE = 4,  /* the shards of an own proposal (node/shards/relay.h) */
+    NODE_SIGNER_REGISTER = 5,  /* consent to be registered on L1 (l1/deploy/plan.h) */
     NODE_SIGNER_ABSENT = 6,    /* [P-19.2] */
     NODE_SIGNER_START_ERA = 7, /* [P-18.1] */
 };

@@ -1,10 +1,10 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
-#include "node/exit_codes.h"
-#include "node/home/log.h"
-#include "node/home/options.h"
-#include "node/worker/prover_take.h"
+#include "common/exit_codes.h"
+#include "home/log.h"
+#include "home/options.h"
+#include "services/worker/prover_take.h"
 #include "testnet/byz/attacks.h"
 
 #define LEASE_MS 60000u

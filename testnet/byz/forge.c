@@ -10,12 +10,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/exit_codes.h"
 #include "consensus/digest.h"
-#include "node/exit_codes.h"
-#include "node/home/home.h"
-#include "node/l1/chunks.h"
-#include "node/l1/client.h"
-#include "node/l1/plan.h"
+#include "home/home.h"
+#include "l1/data/chunks.h"
+#include "l1/deploy/plan.h"
+#include "l1/session/client.h"
 #include "testnet/accounts.h"
 #include "testnet/byz/attacks.h"
 #include "testnet/rpc.h"

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/cli/start.h"
-#include "node/exit_codes.h"
+#include "cli/start.h"
+#include "common/exit_codes.h"
 #include "node/shell/byz.h"
 #include "testnet/byz/attacks.h"
 

@@ -15,8 +15,8 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
-#include "node/cli/start.h"
-#include "node/exit_codes.h"
+#include "cli/start.h"
+#include "common/exit_codes.h"
 #include "node/shell/byz.h"
 
 /* Everything of a home but the transport key, which is the twin's own: peers would take two

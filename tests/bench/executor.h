@@ -12,7 +12,7 @@
  * 3. Whatever goes wrong aborts. */
 #pragma once
 
-#include "node/state/ledger.h"
+#include "chain/state/ledger.h"
 
 #define LEDGER_LEAVES 1000000u
 #define LEDGER_PAIRS 1024u       /* senders; as many recipients */

@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 
 #include "base/core/assert.h"
-#include "node/exit_codes.h"
+#include "common/exit_codes.h"
 #include "tests/bench/timing.h"
 
 #define ELF_BYTES_MAX ((size_t)16 << 20)

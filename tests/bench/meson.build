@@ -21,7 +21,7 @@ bench_executor = executable('bench_executor',
   'executor_peer.c', 'executor_precompiles.c', 'executor_token.c', 'executor_tree.c', 'guest_runs.c',
   'timing.c',
   '../executor/evm/world.c',
-  dependencies: [node_ledger, rv32, version_dep])
+  dependencies: [chain_state, rv32, version_dep])
 bench_guest_args = []
 if guest_images.has_key('tandem-guest')
   bench_guest_args = ['--guest', guest_images['tandem-guest-soft'], guest_images['tandem-guest']]
@@ -35,11 +35,11 @@ benchmark('executor-peer', find_program('python3'), timeout: 600,
 if guest_images.has_key('tandem-guest')
   benchmark('guest-cells', executable('bench_guest_cells', 'guest_cells.c', 'guest_runs.c',
     'executor_ledger.c', 'executor_token.c', 'timing.c', '../executor/evm/world.c',
-    dependencies: [node_ledger, prover, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
+    dependencies: [chain_state, prover, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
   benchmark('prover-host', executable('bench_prover_host', 'prover_host.c',
     objects: bench_executor.extract_objects('guest_runs.c', 'executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
-    dependencies: [node_prove, node_exec]), timeout: 600,
+    dependencies: [services_worker, cli_devtools]), timeout: 600,
     args: [guest_images['tandem-guest'], guest_images['hello-guest-soft']])
 
   # Tandem's side of the table of peers, with the cores that a gas rate needs; then the same for GPUs.
@@ -47,7 +47,7 @@ if guest_images.has_key('tandem-guest')
     '../executor/rv32/random.c',
     objects: bench_executor.extract_objects('executor_ledger.c', 'executor_token.c', 'timing.c',
       '../executor/evm/world.c'),
-    dependencies: [node_ledger, prover])
+    dependencies: [chain_state, prover])
   benchmark('prover-peers', find_program('python3'), timeout: 900,
     args: [files('prover_peers.py'), meson.project_build_root()],
     depends: [tandem, bench_prover_machine, guest_images['tandem-guest'], guest_images['hello-guest-soft']])
@@ -60,7 +60,7 @@ if guest_images.has_key('tandem-guest')
     'multilinear/prove.c', 'multilinear/verify.c', 'timing.c',
     objects: bench_prover_machine.extract_objects('../prover/run.c', '../executor/rv32/random.c'),
     c_args: meson.get_compiler('c').get_supported_arguments('-march=native'),
-    dependencies: [node_prove, node_exec, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
+    dependencies: [services_worker, cli_devtools, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',
@@ -91,10 +91,10 @@ benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_
 
 # Published data into a new database, under the build folder.
 benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../node/rebuild_bed.c',
-  '../node/genesis_of.c', dependencies: [node_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
+  '../node/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
 
 # The state on disk, at a million accounts; its file stays in the build folder.
-benchmark('state', executable('bench_state', 'state.c', dependencies: node_state),
+benchmark('state', executable('bench_state', 'state.c', dependencies: chain_state),
   args: [meson.current_build_dir() / 'state.db'], timeout: 900)
 
 # The simulator's own figures.  One process each, so the speed is that of one core.
@@ -106,6 +106,6 @@ if fs.exists(wan_file)
   wan = ['sim', '--wan', wan_file, '--nodes', '100', '--block-interval', '0']
   benchmark('wan', tandem, timeout: 900, args: wan)
   benchmark('relay', executable('bench_relay', 'relay.c', '../node/relay_cut.c',
-    dependencies: node_relay), args: [wan_file], timeout: 300)
+    dependencies: node_shards), args: [wan_file], timeout: 300)
   benchmark('wan-33-dead', tandem, timeout: 900, args: wan + ['--dead', '33', '--minutes', '10'])
 endif

@@ -3,9 +3,9 @@
  *     bench_prover_host TANDEM-GUEST.elf HELLO-GUEST-SOFT.elf */
 #include "base/core/assert.h"
 #include "base/host/mem.h"
-#include "node/devtools/sample.h"
-#include "node/prove/prover.h"
+#include "cli/devtools/sample.h"
 #include "prover/segment/encoding.h"
+#include "services/worker/prover.h"
 #include "tests/bench/guest_runs.h"
 #include "tests/bench/timing.h"
 

@@ -19,10 +19,10 @@
 #include "base/host/clock.h"
 #include "base/host/mem.h"
 #include "base/host/poseidon2_vector.h"
+#include "chain/state/build.h"
+#include "chain/state/state.h"
 #include "executor/tree/chunk.h"
 #include "executor/witness.h"
-#include "node/state/build.h"
-#include "node/state/state.h"
 
 #define TRANSFERS 5000u /* a block */
 #define INSERTS 30000u

@@ -12,7 +12,7 @@ test('compat-stored',
   suite: ['unit', 'compat'], timeout: 120, env: test_env, depends: compat_images)
 test('compat-migration',
   executable('test_compat_migration', 'test_migration.c', '../storage/fault_vfs.c', c_args: compat_args,
-    dependencies: [node_chain, criterion]),
+    dependencies: [chain_blocks, criterion]),
   suite: ['faults', 'compat', 'long'], timeout: 600, env: test_env)
 test('compat-answers', find_program('python3'), args: [files('test_answers.py'), compat_fixtures / 'network', tandem],
   suite: ['unit', 'compat'], timeout: 120, env: test_env)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "node/chain/chain.h"
+#include "chain/blocks/chain.h"
 #include "tests/storage/fault_vfs.h"
 
 #define DATABASE "testnet/n0/data/chain.db"

@@ -14,10 +14,10 @@
 
 #include "base/core/hex.h"
 #include "base/host/mem.h"
+#include "chain/batch/runs.h"
+#include "chain/blocks/record.h"
+#include "chain/snapshot/load.h"
 #include "executor/rv32/machine.h"
-#include "node/batch/runs.h"
-#include "node/chain/record.h"
-#include "node/snapshot/load.h"
 
 #define DATABASE "testnet/n0/data/chain.db"
 #define ARCHIVE "testnet/n0/data/l1"

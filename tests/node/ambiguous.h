@@ -4,7 +4,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "node/state/leaf_kind.h"
+#include "chain/state/leaf_kind.h"
 
 static inline struct exec_diff_record ambiguous_record(void)
 {

@@ -1,8 +1,8 @@
 /* A chain over a database, and payloads for it. */
 #pragma once
 
-#include "node/chain/chain.h"
-#include "node/chain/record.h"
+#include "chain/blocks/chain.h"
+#include "chain/blocks/record.h"
 #include "tests/node/genesis_of.h"
 
 #define BED_ENTRIES_MAX 8192u

@@ -1,7 +1,7 @@
 /* A small chain for tests: three validators and funded accounts, keys 1, 2, 3 .. in both. */
 #pragma once
 
-#include "node/genesis/genesis.h"
+#include "chain/genesis/genesis.h"
 
 #define GENESIS_VALIDATORS 3u
 #define GENESIS_ACCOUNTS 5u

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/http/server.h"
+#include "common/http/server.h"
 
 struct state {
     struct node_http *http;

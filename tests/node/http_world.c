@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "node/http/server_internal.h"
+#include "common/http/server_internal.h"
 
 #define STEP_NS_MAX 2000000u /* two ticks */
 

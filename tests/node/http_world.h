@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/http/server.h"
+#include "common/http/server.h"
 
 #define WORLD_HELD_MAX 64u
 #define CLIENT_BYTES_MAX (256u << 10)

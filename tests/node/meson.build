@@ -1,18 +1,18 @@
 foreach unit : ['commands', 'db']
   test('node-' + unit,
-    executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [node_cli, criterion]),
+    executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [cli, criterion]),
     suite: ['unit', 'node'], timeout: 30, env: test_env)
 endforeach
 
-foreach unit, parts : {'config': node_config, 'keystore': node_keys, 'mempool': node_mempool,
-  'toml': node_config, 'mempool_arrival': node_mempool, 'committer': node_chain}
+foreach unit, parts : {'config': common_config, 'keystore': common_keys, 'mempool': node_mempool,
+  'toml': common_config, 'mempool_arrival': node_mempool, 'committer': chain_blocks}
   test('node-' + unit,
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),
     suite: ['unit', 'node'], timeout: 30, env: test_env)
 endforeach
 
 test('node-relay',
-  executable('test_node_relay', 'test_relay.c', 'relay_cut.c', dependencies: [node_relay, criterion]),
+  executable('test_node_relay', 'test_relay.c', 'relay_cut.c', dependencies: [node_shards, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
 # Whole nodes in one process: half a minute, and minutes under sanitizers, so of CI's other builds one runs it.
@@ -29,7 +29,7 @@ test('node-sequencer',
 foreach unit : ['signer', 'shell_remote']
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', 'signer_bed.c', 'shell_bed.c', 'genesis_of.c',
-      dependencies: [node_shell, node_signer_daemon, node_wallet, criterion]),
+      dependencies: [node_shell, services_signer, node_wallet, criterion]),
     suite: [unit == 'signer' ? 'unit' : 'shell', 'node'], timeout: 240, env: test_env)
 endforeach
 test('node-relaying',
@@ -38,10 +38,10 @@ test('node-relaying',
   suite: ['shell', 'node'], timeout: 240, env: test_env)
 test('node-eras',
   executable('test_node_eras', 'test_eras.c', 'l1_fake.c', 'l1_registry.c', 'shell_bed.c', 'signer_bed.c',
-    'snapshot_bed.c', 'genesis_of.c', dependencies: [node_era, node_shell, node_signer_daemon, node_wallet, criterion]),
+    'snapshot_bed.c', 'genesis_of.c', dependencies: [l1_era, node_shell, services_signer, node_wallet, criterion]),
   suite: ['shell', 'node'], timeout: 240, env: test_env)
 test('node-escape',
-  executable('test_node_escape', 'test_escape.c', 'l1_fake.c', dependencies: [node_escape, criterion]),
+  executable('test_node_escape', 'test_escape.c', 'l1_fake.c', dependencies: [services_escape, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 relayer_fakes = []
 foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'node_l1_open_as', 'node_l1_read_status',
@@ -51,7 +51,7 @@ foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'node_l1_open
   relayer_fakes += '-Wl,--wrap=' + name
 endforeach
 test('node-relayer',
-  executable('test_node_relayer', 'test_relayer.c', 'relayer_world.c', dependencies: [node_cli, criterion],
+  executable('test_node_relayer', 'test_relayer.c', 'relayer_world.c', dependencies: [cli, criterion],
     link_args: relayer_fakes),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-shell-parts',
@@ -63,9 +63,9 @@ foreach unit : ['prune', 'snapshot', 'snapshot_l1', 'snapshot_parts']
       'genesis_of.c', 'l1_registry.c', dependencies: [node_shell, node_wallet, criterion]),
     suite: ['shell', 'node'], timeout: 300, env: test_env)
 endforeach
-foreach unit, parts : {'bridge_amount': node_bridge,
-    'guard_import': [node_cli, consensus], 'http_client': node_http, 'ports': node_home,
-    'settling': node_home, 'transfer': node_wallet}
+foreach unit, parts : {'bridge_amount': cli_bridge,
+    'guard_import': [cli, consensus], 'http_client': common_http, 'ports': home,
+    'settling': home, 'transfer': node_wallet}
   test('node-' + unit.replace('_', '-'),
     executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [parts, criterion]),
     suite: ['unit', 'node'], timeout: 60, env: test_env)
@@ -73,7 +73,7 @@ endforeach
 
 test('node-genesis',
   executable('test_node_genesis', 'test_genesis.c', 'genesis_of.c',
-    dependencies: [node_genesis, jansson, criterion]),
+    dependencies: [chain_genesis, jansson, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
 chain_args = []
@@ -85,50 +85,50 @@ if guest_images.has_key('tandem-guest')
 endif
 test('node-chain',
   executable('test_node_chain', 'test_chain.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion], c_args: chain_args),
+    dependencies: [chain_blocks, criterion], c_args: chain_args),
   suite: ['unit', 'node'], timeout: 120, env: test_env, depends: chain_images)
 test('node-chain-version',
   executable('test_node_chain_version', 'test_chain_version.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion], c_args: chain_args),
+    dependencies: [chain_blocks, criterion], c_args: chain_args),
   suite: ['unit', 'node'], timeout: 240, env: test_env, depends: chain_images)
 test('node-chain-past',
   executable('test_node_chain_past', 'test_chain_past.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion]),
+    dependencies: [chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-chain-archive',
   executable('test_node_chain_archive', 'test_chain_archive.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion]),
+    dependencies: [chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-chain-store',
   executable('test_node_chain_store', 'test_chain_store.c', 'chain_bed.c', 'genesis_of.c',
-    '../storage/fault_vfs.c', dependencies: [node_chain, criterion]),
+    '../storage/fault_vfs.c', dependencies: [chain_blocks, criterion]),
   suite: ['faults', 'node', 'long'], timeout: 600, env: test_env)
 test('node-chain-state',
   executable('test_node_chain_state', 'test_chain_state.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion]),
+    dependencies: [chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 240, env: test_env)
 test('node-rebuild',
   executable('test_node_rebuild', 'test_rebuild.c', 'rebuild_bed.c', 'genesis_of.c',
-    dependencies: [node_rebuild, criterion]),
+    dependencies: [l1_rebuild, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-da',
   executable('test_node_da', 'test_da.c', 'rebuild_bed.c', 'genesis_of.c',
-    dependencies: [node_da, criterion]),
+    dependencies: [services_da, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-da-collect',
-  executable('test_node_da_collect', 'test_da_collect.c', 'rpc_stub.c', dependencies: [node_settle, criterion]),
+  executable('test_node_da_collect', 'test_da_collect.c', 'rpc_stub.c', dependencies: [services_settle, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-da-snapshot',
   executable('test_node_da_snapshot', 'test_da_snapshot.c', 'rebuild_bed.c', 'genesis_of.c', 'rpc_stub.c',
-    dependencies: [node_da, criterion]),
+    dependencies: [services_da, criterion]),
   suite: ['unit', 'node'], timeout: 240, env: test_env)
 test('node-attest',
   executable('test_node_attest', 'test_attest.c', 'chain_bed.c', 'genesis_of.c',
-    dependencies: [node_attest, node_chain, criterion]),
+    dependencies: [services_attest, chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env + {'TD_VECTORS': vectors_dir})
 test('node-chain-record',
   executable('test_node_chain_record', 'test_chain_record.c', 'genesis_of.c',
-    dependencies: [node_chain, criterion]),
+    dependencies: [chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 
 test('node-mempool-model',
@@ -141,17 +141,17 @@ test('node-ops',
     c_args: '-DTD_MONITORING="' + meson.project_source_root() / 'docs/monitoring' + '"'),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 
-test('node-l1', executable('test_node_l1', 'test_l1.c', dependencies: [node_l1, criterion]),
+test('node-l1', executable('test_node_l1', 'test_l1.c', dependencies: [cli, criterion]),
   suite: ['unit', 'node'], env: test_env)
 test('node-l1-endpoints',
   executable('test_node_l1_endpoints', 'test_l1_endpoints.c', 'test_l1_probe.c', 'l1_fake.c',
-    dependencies: [node_l1, dependency('threads'), criterion]),
+    dependencies: [cli, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-l1-deployment',
-  executable('test_node_l1_deployment', 'test_l1_deployment.c', 'test_l1_factory.c', dependencies: [node_l1, criterion]),
+  executable('test_node_l1_deployment', 'test_l1_deployment.c', 'test_l1_factory.c', dependencies: [cli, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-l1-watch',
-  executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [node_l1, dependency('threads'), criterion]),
+  executable('test_node_l1_watch', 'test_l1_watch.c', dependencies: [cli, dependency('threads'), criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 
 # The binary itself: what a shell sees.
@@ -171,13 +171,13 @@ test('node-operations', find_program('python3'), args: [files('test_operations.p
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
 test('node-daemons',
-  executable('test_node_daemons', 'test_daemons.c', 'genesis_of.c', dependencies: [node_settle, criterion],
+  executable('test_node_daemons', 'test_daemons.c', 'genesis_of.c', dependencies: [services_settle, criterion],
     c_args: guest_images.has_key('hello-guest') ? ['-DTD_GUEST="' + guest_images['hello-guest'].full_path() + '"'] : []),
   suite: ['unit', 'node'], timeout: 120, env: test_env, depends: chain_images)
-test('node-top', executable('test_node_top', 'test_top.c', dependencies: [node_cli, criterion]),
+test('node-top', executable('test_node_top', 'test_top.c', dependencies: [cli, criterion]),
   suite: ['unit', 'node'], timeout: 30, env: test_env)
 test('node-exec',
-  executable('test_node_exec', 'test_exec.c', dependencies: [node_cli, criterion],
+  executable('test_node_exec', 'test_exec.c', dependencies: [cli, criterion],
     c_args: '-DTD_CASES="' + meson.current_source_dir() + '"'),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 # The files are what their maker, which shares no code with us, still says.
@@ -190,7 +190,7 @@ sys.exit("not what transfer.py makes" if made != open(sys.argv[3], "rb").read() 
 endforeach
 
 test('node-exec-block',
-  executable('test_node_exec_block', 'test_exec_block.c', dependencies: [node_cli, criterion],
+  executable('test_node_exec_block', 'test_exec_block.c', dependencies: [cli, criterion],
     c_args: '-DTD_CASES="' + meson.current_source_dir() + '"'),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 exec_block_args = [files('exec_block.py'), tandem, files('block.json')]
@@ -203,23 +203,23 @@ test('node-exec-block-guest', find_program('python3'), args: exec_block_args,
 foreach unit : ['batch', 'bridge', 'calls', 'chain', 'debug', 'moments', 'pool', 'proof', 'run', 'simulate', 'version']
   test('node-rpc-' + unit,
     executable('test_node_rpc_' + unit, 'test_rpc_' + unit + '.c', 'rpc_fake.c', 'rpc_world.c',
-      'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_snapshot, criterion]),
+      'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, chain_snapshot, criterion]),
     suite: ['unit', 'node'], timeout: 60, env: test_env)
 endforeach
 # HTTP and WebSocket: the pure parsers, the server in one process with its clients, and a client
 # that shares no code with it.
 foreach unit : ['http_parse', 'http_peers', 'ws_frame']
   test('node-' + unit,
-    executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [node_http, criterion]),
+    executable('test_node_' + unit, 'test_' + unit + '.c', dependencies: [common_http, criterion]),
     suite: ['unit', 'node'], timeout: 60, env: test_env)
 endforeach
 foreach unit : ['http_server', 'ws_server']
   test('node-' + unit,
     executable('test_node_' + unit, 'test_' + unit + '.c', 'http_world.c',
-      dependencies: [node_http, criterion]),
+      dependencies: [common_http, criterion]),
     suite: ['unit', 'node'], timeout: 120, env: test_env)
 endforeach
-http_server = executable('http_server', 'http_server.c', dependencies: node_http)
+http_server = executable('http_server', 'http_server.c', dependencies: common_http)
 test('node-http-client', find_program('python3'), args: [files('http_client.py'), http_server],
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 
@@ -227,13 +227,13 @@ test('node-http-client', find_program('python3'), args: [files('http_client.py')
 benchmark('http', executable('bench_http', '../bench/http.c'), args: [http_server], timeout: 120)
 test('node-rpc-socket',
   executable('test_node_rpc_socket', 'test_rpc_socket.c', 'rpc_world.c', 'chain_bed.c',
-    'genesis_of.c', 'http_world.c', dependencies: [node_rpc, node_http, node_chain, criterion]),
+    'genesis_of.c', 'http_world.c', dependencies: [node_rpc, common_http, chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 60, env: test_env)
 test('node-rpc-served', find_program('python3'), args: [files('test_rpc_served.py'), tandem],
   suite: ['e2e', 'node'], timeout: 240, env: test_env)
 test('node-rpc-random',
   executable('test_node_rpc_random', 'test_rpc_random.c', 'rpc_inline.c', 'rpc_fake.c',
-    'rpc_world.c', 'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, node_chain, criterion]),
+    'rpc_world.c', 'chain_bed.c', 'genesis_of.c', dependencies: [node_rpc, chain_blocks, criterion]),
   suite: ['unit', 'node'], timeout: 120, env: test_env)
 test('node-dashboard', find_program('python3'), args: [files('test_dashboard.py'), tandem],
   suite: ['e2e', 'node', 'long'], timeout: 300, env: test_env)

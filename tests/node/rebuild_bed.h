@@ -3,7 +3,7 @@
 #pragma once
 
 #include "executor/system.h"
-#include "node/rebuild/rebuild.h"
+#include "l1/rebuild/rebuild.h"
 #include "tests/node/genesis_of.h"
 
 #define REBUILD_BED_BATCHES 256u

@@ -2,7 +2,7 @@
  * that need no curve. */
 #pragma once
 
-#include "node/relay/relay.h"
+#include "node/shards/relay.h"
 
 struct relay_cut {
     struct node_relay_plan plan;

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "node/chain/record.h"
+#include "chain/blocks/record.h"
 #include "storage/guard.h"
 #include "testnet/wallet/transfer.h"
 #include "tests/node/genesis_of.h"

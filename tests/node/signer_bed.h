@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/signer/home.h"
-#include "node/signer/server.h"
+#include "services/signer/server.h"
 #include "tests/node/shell_bed.h"
 
 struct signer_bed {

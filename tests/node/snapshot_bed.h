@@ -1,8 +1,8 @@
 /* A snapshot made of a small network's chain, for tests of its parts. */
 #pragma once
 
-#include "node/snapshot/load.h"
-#include "node/snapshot/make.h"
+#include "chain/snapshot/load.h"
+#include "chain/snapshot/make.h"
 #include "tests/node/shell_bed.h"
 
 /* Run the bed's loop until node i's database stands at the end of a batch at or above `height`,

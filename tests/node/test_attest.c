@@ -1,5 +1,5 @@
-/* node/attest: the attester on runs of a chain that was executed here, quotes from a folder that
- * stands in for the kernel's, and the certificates of a quote that Intel's hardware made. */
+/* services/attest: the attester on runs of a chain that was executed here, quotes from a folder
+ * that stands in for the kernel's, and the certificates of a quote that Intel's hardware made. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -8,9 +8,9 @@
 
 #include "base/host/file.h"
 #include "base/host/folder.h"
+#include "chain/batch/runs.h"
 #include "executor/statement.h"
-#include "node/attest/attester.h"
-#include "node/batch/runs.h"
+#include "services/attest/attester.h"
 #include "tests/node/chain_bed.h"
 
 #define BLOCKS 5u /* the third and the fifth end a batch */

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "node/bridge/bridge_internal.h"
+#include "cli/bridge/bridge_internal.h"
 
 #define LARGEST "115792089237316195423570985008687907853269984665640564039457584007913129639935"
 

@@ -1,12 +1,12 @@
-/* node/chain: blocks executed, stored, loaded and looked at.  What a block must come to is what the
- * ledger says and what the same blocks come to however often the process ends in between. */
+/* chain/blocks: blocks executed, stored, loaded and looked at.  What a block must come to is what
+ * the ledger says and what the same blocks come to however often the process ends in between. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/chain/chain_internal.h"
+#include "chain/blocks/chain_internal.h"
 #include "tests/node/chain_bed.h"
 
 #define CACHE_BYTES 4096u

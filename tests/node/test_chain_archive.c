@@ -1,4 +1,4 @@
-/* node/batch/archive.h, runs.h: what a node keeps for L1 and provers.
+/* chain/batch/archive.h, runs.h: what a node keeps for L1 and provers.
  * Method: execute blocks and read their files back; the runs made of them must execute to what the
  * chain itself came to, and the published bytes to the hash that the batch names. */
 #define _POSIX_C_SOURCE 200809L
@@ -15,9 +15,9 @@
 #include "base/core/keccak.h"
 #include "base/host/file.h"
 #include "base/host/mem.h"
+#include "chain/batch/runs.h"
+#include "chain/blocks/chain_internal.h"
 #include "executor/run.h"
-#include "node/batch/runs.h"
-#include "node/chain/chain_internal.h"
 #include "tests/node/chain_bed.h"
 
 #define CACHE_BYTES 4096u

@@ -1,5 +1,5 @@
-/* node/chain, state after earlier blocks.  Method: after each block what accounts and slots hold is
- * written down; later every one of these states must still read as it was. */
+/* chain/blocks, state after earlier blocks.  Method: after each block what accounts and slots hold
+ * is written down; later every one of these states must still read as it was. */
 #define _POSIX_C_SOURCE 200809L /* pthread_rwlock_t */
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/core/keccak.h"
-#include "node/chain/chain_internal.h"
+#include "chain/blocks/chain_internal.h"
 #include "tests/node/chain_bed.h"
 
 #define BLOCKS 40u

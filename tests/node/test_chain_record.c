@@ -1,10 +1,10 @@
-/* node/chain/record and payload: every member comes back, every other byte string is refused. */
+/* chain/blocks/record and payload: every member comes back, every other byte string is refused. */
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/core/keccak.h"
-#include "node/chain/record.h"
+#include "chain/blocks/record.h"
 #include "tests/node/genesis_of.h"
 
 /* Distinct bytes. */

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/core/rng.h"
-#include "node/chain/chain_internal.h"
-#include "node/state/build.h"
-#include "node/state/state_internal.h"
+#include "chain/blocks/chain_internal.h"
+#include "chain/state/build.h"
+#include "chain/state/state_internal.h"
 #include "tests/node/ambiguous.h"
 #include "tests/node/chain_bed.h"
 

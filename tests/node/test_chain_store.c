@@ -1,5 +1,5 @@
-/* node/chain over the database it is made for: blocks executed, committed, closed and loaded again
- * come to the same, and what is on disk is all that is needed. */
+/* chain/blocks over the database it is made for: blocks executed, committed, closed and loaded
+ * again come to the same, and what is on disk is all that is needed. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdio.h>

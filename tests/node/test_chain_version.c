@@ -1,4 +1,4 @@
-/* node/chain in protocol version 2, and across the raise to it.
+/* chain/blocks in protocol version 2, and across the raise to it.
  * Method: execute blocks, open the store again, read files back; runs out of the archive must end
  * where the chain does.  Where there is a guest image every block also runs in it (paranoid). */
 #define _XOPEN_SOURCE 700 /* mkdtemp, nftw */
@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "base/host/mem.h"
+#include "chain/batch/runs.h"
+#include "chain/blocks/chunks.h"
+#include "chain/blocks/recent.h"
 #include "executor/system.h"
-#include "node/batch/runs.h"
-#include "node/chain/chunks.h"
-#include "node/chain/recent.h"
 #include "tests/node/chain_bed.h"
 
 #define CACHE_BYTES 8192u

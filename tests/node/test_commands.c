@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/cli/commands.h"
-#include "node/exit_codes.h"
+#include "cli/commands.h"
+#include "common/exit_codes.h"
 
 static int sim_argc;
 static const char *sim_last;

@@ -1,9 +1,9 @@
-/* node/chain/committer.h against the commitment of the whole chunk. */
+/* chain/blocks/committer.h against the commitment of the whole chunk. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <time.h>
 
-#include "node/chain/committer.h"
+#include "chain/blocks/committer.h"
 #include "settlement/client/kzg.h"
 
 static uint8_t bytes[L1_CHUNK_BYTES];

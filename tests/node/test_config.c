@@ -1,4 +1,4 @@
-/* node/config: where a value comes from, what is refused and how that reads, and that what is
+/* common/config: where a value comes from, what is refused and how that reads, and that what is
  * printed is read back.  The defaults are held against what docs promise where users rely on it. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/config/options.h"
-#include "node/config/suggest.h"
+#include "common/config/options.h"
+#include "common/config/suggest.h"
 
 #define ID "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 

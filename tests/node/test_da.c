@@ -1,5 +1,5 @@
-/* node/da: a member's store and its copy of the state, on batches of a chain executed in memory.
- * tests/testnet/validium.py has the member as a process, with L1. */
+/* services/da: a member's store and its copy of the state, on batches of a chain executed in
+ * memory. tests/testnet/validium.py has the member as a process, with L1. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -8,10 +8,10 @@
 
 #include "base/core/hex.h"
 #include "base/host/file.h"
-#include "node/da/replica.h"
-#include "node/da/store.h"
-#include "node/l1/chunks.h"
-#include "node/l1/committee.h"
+#include "l1/calls/committee.h"
+#include "l1/data/chunks.h"
+#include "services/da/replica.h"
+#include "services/da/store.h"
 #include "tests/node/rebuild_bed.h"
 
 #define BATCHES 3u

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/host/secp.h"
-#include "node/da/wire.h"
-#include "node/json/json.h"
-#include "node/settle/settle_internal.h"
+#include "common/json/json.h"
+#include "services/da/wire.h"
+#include "services/settle/settle_internal.h"
 #include "tests/node/rpc_stub.h"
 
 #define MEMBERS NODE_L1_DEV_COMMITTEE

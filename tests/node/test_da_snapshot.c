@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include "base/core/keccak.h"
-#include "node/da/member.h"
-#include "node/da/store.h"
-#include "node/da/wire.h"
-#include "node/json/json.h"
-#include "node/l1/chunks.h"
-#include "node/rebuild/snapshot.h"
+#include "common/json/json.h"
+#include "l1/data/chunks.h"
+#include "l1/rebuild/snapshot.h"
+#include "services/da/member.h"
+#include "services/da/store.h"
+#include "services/da/wire.h"
 #include "tests/node/rebuild_bed.h"
 #include "tests/node/rpc_stub.h"
 

@@ -10,12 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "node/batch/settling.h"
-#include "node/exit_codes.h"
-#include "node/home/log.h"
-#include "node/prove/job.h"
-#include "node/settle/settle.h"
-#include "node/worker/worker.h"
+#include "chain/batch/settling.h"
+#include "common/exit_codes.h"
+#include "home/log.h"
+#include "services/settle/settle.h"
+#include "services/worker/job.h"
+#include "services/worker/worker.h"
 #include "tests/node/genesis_of.h"
 
 static char home[] = "/tmp/td-daemons-XXXXXX";

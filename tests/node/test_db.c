@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/cli/db.h"
-#include "node/exit_codes.h"
+#include "cli/db.h"
+#include "common/exit_codes.h"
 #include "storage/chain.h"
 
 static char home[64], data[96], database[112], copy[96], said[2048], complained[2048];

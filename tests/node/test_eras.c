@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "node/batch/evictions.h"
-#include "node/era/home.h"
-#include "node/era/swap.h"
+#include "chain/batch/evictions.h"
+#include "l1/era/home.h"
+#include "l1/era/swap.h"
 #include "node/shell/shell_internal.h"
 #include "tests/node/l1_fake.h"
 #include "tests/node/l1_registry.h"

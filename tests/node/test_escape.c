@@ -2,9 +2,9 @@
 #include <criterion/criterion.h>
 
 #include "executor/inbox.h"
-#include "node/era/when.h"
-#include "node/escape/stage.h"
-#include "node/l1/entries.h"
+#include "l1/calls/entries.h"
+#include "l1/session/when.h"
+#include "services/escape/stage.h"
 #include "tests/node/l1_fake.h"
 
 static const struct node_escape_goal GOAL = {.requests = 5};

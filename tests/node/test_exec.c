@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/devtools/exec.h"
-#include "node/exit_codes.h"
+#include "cli/devtools/exec.h"
+#include "common/exit_codes.h"
 
 #define FILE_BYTES_MAX 16384u
 #define ARGUMENTS_MAX 8

@@ -1,5 +1,5 @@
-/* node/genesis: round trip, one hash whatever the layout, and every check with a file that fails it
- * and nothing else. */
+/* chain/genesis: round trip, one hash whatever the layout, and every check with a file that fails
+ * it and nothing else. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>
@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "node/config/options.h"
-#include "node/config/typed.h"
+#include "common/config/options.h"
+#include "common/config/typed.h"
 #include "tests/node/genesis_of.h"
 
 static char *base_text(void)

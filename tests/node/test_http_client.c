@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "node/http/client.h"
+#include "common/http/client.h"
 
 /* ---- a scripted server */
 

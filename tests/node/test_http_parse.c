@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/http/http_parse.h"
+#include "common/http/http_parse.h"
 
 #define LIMIT 16u
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/http/http_peers.h"
+#include "common/http/http_peers.h"
 
 #define SECOND 1000000000u
 

@@ -1,4 +1,4 @@
-/* node/keys/keystore: the two files published with Web3 Secret Storage, a round trip, every field
+/* common/keys/keystore: the two files published with Web3 Secret Storage, a round trip, every field
  * bent in turn, and what the file system may offer in a key file's place. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "node/keys/keystore.h"
+#include "common/keys/keystore.h"
 
 #define SECRET "7a28b5ba57c53603b0b07b56bba752f7784bf506fa95edc395f5cf6c7514fe9d"
 

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "node/l1/page.h"
-#include "node/l1/plan.h"
-#include "node/l1/turn.h"
+#include "l1/deploy/plan.h"
+#include "node/watch/page.h"
+#include "services/settle/turn.h"
 
 static char folder[] = "/tmp/tandem-l1-XXXXXX", path[64];
 

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/l1/artifact.h"
-#include "node/l1/governance.h"
+#include "l1/deploy/artifact.h"
+#include "l1/deploy/governance.h"
 
 #define MINUTE 60u
 #define HOUR 3600u

@@ -1,4 +1,4 @@
-/* node/l1/watch.h on the endpoints that operators have: limited, busy, pruned, lagging.
+/* node/watch/watch.h on the endpoints that operators have: limited, busy, pruned, lagging.
  * Method: the watcher is stepped against l1_fake.h on a virtual clock; what is counted is requests,
  * and virtual seconds. */
 #define _POSIX_C_SOURCE 200809L
@@ -10,8 +10,8 @@
 
 #include "base/host/file.h"
 #include "executor/inbox.h"
-#include "node/l1/position.h"
-#include "node/l1/watch.h"
+#include "node/watch/position.h"
+#include "node/watch/watch.h"
 #include "tests/node/l1_fake.h"
 
 #define DAY_S 86400u

@@ -7,7 +7,7 @@
 
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
-#include "node/l1/factory.h"
+#include "l1/deploy/factory.h"
 
 static struct node_genesis genesis;
 

@@ -1,9 +1,9 @@
-/* node/l1/probe.h: what `tandem doctor` says of an endpoint, against l1_fake.h. */
+/* cli/verify/probe.h: what `tandem doctor` says of an endpoint, against l1_fake.h. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "node/l1/probe.h"
+#include "cli/verify/probe.h"
 #include "tests/node/l1_fake.h"
 
 #define NO_METHOD "{\"error\":{\"code\":-32601,\"message\":\"Method not found\"}}"

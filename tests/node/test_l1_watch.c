@@ -1,4 +1,4 @@
-/* node/l1/watch.h against an L1 that is a thread of this test: one block has all requests. */
+/* node/watch/watch.h against an L1 that is a thread of this test: one block has all requests. */
 #define _POSIX_C_SOURCE 200809L
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
@@ -15,7 +15,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "executor/inbox.h"
-#include "node/l1/watch.h"
+#include "node/watch/watch.h"
 
 #define HEAD 2u /* has one more request; the others are in the block before */
 

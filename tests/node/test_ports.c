@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "node/home/ports.h"
+#include "home/ports.h"
 
 /* As /proc/net/tcp and tcp6 have it (proc(5)): a listener on 8645, a connection to it, a listener
  * of IPv6 on 30645, and lines that are none. */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/host/file.h"
-#include "node/batch/archive.h"
+#include "chain/batch/archive.h"
 #include "node/shell/snapshot.h"
 #include "tests/node/l1_registry.h"
 #include "tests/node/snapshot_bed.h"

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/host/mem.h"
-#include "node/chain/chunks.h"
-#include "node/chain/messages.h"
+#include "chain/blocks/chunks.h"
+#include "chain/blocks/messages.h"
 #include "tests/node/rebuild_bed.h"
 
 static struct rebuild_bed *bed;

@@ -6,8 +6,8 @@
 
 #include "base/core/hex.h"
 #include "base/core/rng.h"
-#include "node/relay/relay.h"
-#include "node/relay/tree.h"
+#include "node/shards/relay.h"
+#include "node/shards/tree.h"
 #include "tests/node/relay_cut.h"
 
 #define NONE NODE_RELAY_NO_INDEX

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "node/bridge/relayer_internal.h"
+#include "services/relayer/relayer_internal.h"
 #include "tests/node/relayer_world.h"
 
 #define HOUR UINT64_C(3600)

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "chain/batch/archive.h"
+#include "chain/blocks/chunks.h"
+#include "chain/snapshot/prune.h"
 #include "consensus/message.h"
-#include "node/batch/archive.h"
-#include "node/chain/chunks.h"
-#include "node/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
 #define SENT 5u /* messages of batch 1 */

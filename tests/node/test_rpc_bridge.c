@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "node/batch/archive.h"
+#include "chain/batch/archive.h"
+#include "chain/snapshot/prune.h"
 #include "node/rpc/rpc_internal.h"
-#include "node/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
 #define ENTRIES_MAX 8u

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "chain/blocks/chain_internal.h"
 #include "consensus/message.h"
 #include "executor/tree.h"
-#include "node/chain/chain_internal.h"
 #include "node/rpc/rpc_internal.h"
 #include "tests/node/rpc_fake.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/snapshot/prune.h"
+#include "chain/snapshot/prune.h"
 #include "tests/node/rpc_fake.h"
 
 #define AT "0x00000000000000000000000000000000c0de0000"

@@ -1,11 +1,11 @@
-/* node/cli/settling: what `tandem settle` writes, read and said in a line. */
+/* cli/settling: what `tandem settle` writes, read and said in a line. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "node/batch/settling.h"
+#include "chain/batch/settling.h"
 
 #define COUNTS "\"committed\":3,\"proven\":1,\"finalized\":0,\"closed\":5"
 #define BLOCKS "\"lastBlock\":{\"committed\":120,\"proven\":40,\"finalized\":0,\"closed\":160}"

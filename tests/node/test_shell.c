@@ -11,8 +11,8 @@
 
 #include "base/core/keccak.h"
 #include "base/core/rng.h"
-#include "node/chain/record.h"
-#include "node/exit_codes.h"
+#include "chain/blocks/record.h"
+#include "common/exit_codes.h"
 #include "node/shell/shell_internal.h"
 #include "storage/fault.h"
 #include "tests/node/genesis_of.h"

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "chain/batch/archive.h"
+#include "chain/blocks/record.h"
 #include "executor/genesis.h"
-#include "node/batch/archive.h"
-#include "node/chain/record.h"
 #include "node/shell/shell_internal.h"
 #include "tests/node/shell_bed.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/core/rng.h"
-#include "node/chain/blob.h"
+#include "chain/blocks/blob.h"
 #include "node/shell/table.h"
 #include "node/shell/thread.h"
 

@@ -3,8 +3,8 @@
 #include <criterion/criterion.h>
 #include <stdio.h>
 
+#include "chain/blocks/oldest.h"
 #include "executor/block/costs.h"
-#include "node/chain/oldest.h"
 #include "node/shell/snapshot.h"
 #include "tests/node/shell_bed.h"
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "consensus/digest.h"
-#include "node/l1/plan.h"
+#include "l1/deploy/plan.h"
 #include "node/signer/client.h"
 #include "storage/fault.h"
 #include "tests/node/signer_bed.h"

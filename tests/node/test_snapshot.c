@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/chain/recent.h"
+#include "chain/blocks/recent.h"
 #include "node/shell/snapshot.h"
 #include "tests/node/ambiguous.h"
 #include "tests/node/snapshot_bed.h"

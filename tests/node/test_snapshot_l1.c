@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chain/batch/archive.h"
+#include "chain/snapshot/origin.h"
+#include "chain/snapshot/sets.h"
 #include "consensus/digest.h"
-#include "node/batch/archive.h"
 #include "node/shell/snapshot.h"
-#include "node/snapshot/origin.h"
-#include "node/snapshot/sets.h"
 #include "tests/node/l1_registry.h"
 #include "tests/node/snapshot_bed.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/core/rng.h"
-#include "node/snapshot/led.h"
+#include "chain/snapshot/led.h"
 #include "tests/node/genesis_of.h"
 #include "tests/node/snapshot_bed.h"
 

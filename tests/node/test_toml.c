@@ -1,11 +1,11 @@
-/* node/config/toml: what is read, what is refused and where the finger points.  Tables first; then
- * every prefix of a good file, which must end in a result or an error inside it. */
+/* common/config/toml: what is read, what is refused and where the finger points.  Tables first;
+ * then every prefix of a good file, which must end in a result or an error inside it. */
 #include <criterion/criterion.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/config/toml.h"
+#include "common/config/toml.h"
 
 static uint8_t memory[NODE_TOML_ARENA_BYTES];
 

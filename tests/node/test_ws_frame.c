@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/http/ws_frame.h"
+#include "common/http/ws_frame.h"
 
 #define LIMIT 70000u
 

@@ -67,7 +67,7 @@ class Completions(unittest.TestCase):
         self.check("fish", completions.fish(self.tree), "--no-config", "-c", FISH)
 
     def test_every_flag_of_the_sources_is_offered(self):
-        declared = {flag for folder in ("node", "testnet") for source in (ROOT / folder).rglob("*.c")
+        declared = {flag for folder in ("home", "l1", "services", "cli", "testnet") for source in (ROOT / folder).rglob("*.c")
                     for flag in re.findall(r'\.name = "(--?[a-z][a-z0-9-]*)"', source.read_text())}
         offered = {flag for command in self.tree.commands.values() for flag in command.flags}
         self.assertGreater(len(declared), 50)

@@ -18,8 +18,8 @@ from counted import run_counted  # noqa: E402
 COMPILER, *IMAGES = sys.argv[1:]
 del sys.argv[1:]
 # What `meson setup` reads without the tests.
-PARTS = ["base", "consensus", "executor", "node", "p2p", "prover", "settlement", "storage", "testnet", "sim", "packaging",
-         "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
+PARTS = ["base", "consensus", "executor", "p2p", "prover", "settlement", "storage", "testnet", "sim", "packaging",
+         "common", "chain", "home", "l1", "node", "services", "cli", "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
 
 
 class Images(unittest.TestCase):

@@ -13,14 +13,14 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "common/exit_codes.h"
 #include "consensus/digest.h"
 #include "consensus/message.h"
-#include "node/exit_codes.h"
-#include "node/home/home.h"
-#include "node/l1/chunks.h"
-#include "node/l1/client.h"
-#include "node/l1/fetch.h"
-#include "node/l1/standing.h"
+#include "home/home.h"
+#include "l1/data/chunks.h"
+#include "l1/data/fetch.h"
+#include "l1/session/client.h"
+#include "node/watch/standing.h"
 
 #define SIGNERS 3u
 #define CURSOR_BYTES 340u

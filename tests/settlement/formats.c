@@ -12,12 +12,12 @@
 #include "base/core/codec.h"
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
+#include "chain/batch/closed.h"
 #include "consensus/digest.h"
 #include "consensus/header.h"
 #include "consensus/verify.h"
 #include "executor/inbox.h"
 #include "executor/system.h"
-#include "node/batch/closed.h"
 #include "settlement/client/kzg.h"
 #include "tests/executor/block/chain.h"
 

@@ -5,7 +5,7 @@ executable('l1_vectors', 'vectors.c', '../prover/child.c', '../prover/samples.c'
 
 # What C and Solidity both hash and sign; forge tests read the file.
 test('settlement_formats',
-  executable('l1_formats', 'formats.c', dependencies: [chain_fixture, node_chain],
+  executable('l1_formats', 'formats.c', dependencies: [chain_fixture, chain_blocks],
     include_directories: root),
   args: files('l1/formats.json'), suite: ['unit', 'settlement'], env: test_env, timeout: 60)
 
@@ -44,4 +44,4 @@ test('settlement_commands', find_program('python3'),
   suite: ['settlement'], env: test_env, timeout: 400,
   depends: guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : [])
 # For test_daemon.py (`make l1-daemon`).
-executable('l1_batches', 'batches.c', dependencies: node_l1, build_by_default: false)
+executable('l1_batches', 'batches.c', dependencies: [l1_data, l1_deploy], build_by_default: false)

@@ -95,7 +95,7 @@ def bytecode(source, name):
 
 
 def fault(home, name, value):
-    """As node/fault/fault.h has them."""
+    """As common/fault/fault.h has them."""
     (home / "fault").mkdir(exist_ok=True)
     (home / "fault" / name).write_text(f"{value}\n")
 

@@ -16,31 +16,36 @@ MAY = {
     "p2p": {"base/core", "base/host", "p2p"},
     "settlement": {"base/core", "base/host", "storage", "settlement"},
     "prover": {"base/core", "base/host", "prover", "executor/shared"},
-    "node": {"base/core", "base/host", "consensus", "executor", "executor/shared", "storage", "p2p",
-             "settlement", "prover", "node", "testnet", "sim"},
-    "testnet": {"base/core", "base/host", "executor", "node", "testnet"},
-    "sim": {"base/core", "base/host", "consensus", "node", "sim"},
+    "sim": {"base/core", "base/host", "consensus", "common", "sim"},
 }
+# Above the libraries, low to high.  Each layer may include the libraries and the layers before it.
+LAYERS = ["common", "chain", "home", "l1", "node", "services", "cli"]
+LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim"}
+MAY.update({layer: LIBRARY_UNITS | set(LAYERS[:row + 1]) for row, layer in enumerate(LAYERS)})
+MAY["testnet"] = {"base/core", "base/host", "executor", "testnet", *LAYERS}
+# The one file that links the local network and the simulator, and the headers by which it does.
+MAIN = "cli/main.c"
+MAIN_MAY = {"testnet/testnet.h", "sim/sim.h"}
 # A validator that lies forges what every layer makes.
 ANYTHING = {"tests", "testnet/byz"}
 EXECUTOR_SHARED = re.compile(r"executor/(witness|guest|rv32|chips|statement)[/_.]")
 
-# Inside node/, low to high: a folder includes only folders of earlier rows.  The order is that of node/meson.build.
-NODE_ORDER = re.compile(r"^foreach folder : \[\n(.*?)^\]", re.M | re.S)
-# Headers alone, and so without a line in the build.
-NODE_LOWEST = {"ports"}
+# Inside a layer, a folder includes only folders of earlier rows of the list in the layer's meson.build.
+FOLDER_ORDER = re.compile(r"^foreach folder : \[\n(.*?)^\]", re.M | re.S)
 
+# c-kzg has a folder of the same name as the layer.
+CKZG_COMMON = r"common/(lincomb|utils)\.h$"
 # Pattern of the header, who may include it. Tests may include any.
 LIBRARIES = [
-    (re.compile(r"event2?/|event\.h$|evhttp\.h$"), {"p2p", "node", "testnet"}),
+    (re.compile(r"event2?/|event\.h$|evhttp\.h$"), {"p2p", "common", "node", "services", "cli", "testnet"}),
     (re.compile(r"sqlite3(ext)?\.h$"), {"storage"}),
     (re.compile(r"libpq-fe\.h$|postgresql/"), {"storage"}),
-    (re.compile(r"curl/"), {"settlement", "node/http"}),
-    (re.compile(r"c_?-?kzg|eip7594/|common/"), {"settlement"}),
+    (re.compile(r"curl/"), {"settlement", "common/http"}),
+    (re.compile(rf"c_?-?kzg|eip7594/|{CKZG_COMMON}"), {"settlement"}),
     (re.compile(r"secp256k1"), {"base/host"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p"}),
-    (re.compile(r"openssl/"), {"node"}),
-    (re.compile(r"isa-l(/|\.h$)"), {"node"}),
+    (re.compile(r"openssl/"), {"common", "services/attest"}),
+    (re.compile(r"isa-l(/|\.h$)"), {"node/shards"}),
     (re.compile(r"cuda|nvrtc|cublas"), {"prover/cuda"}),
 ]
 GENERATED = {"td_version.h"}
@@ -50,7 +55,7 @@ INCLUDE = re.compile(r'^[ \t]*#[ \t]*(include|include_next|import)\b[ \t]*(?:"([
 def unit_of(path):
     """The row of the table a path belongs to, or None for a path outside every module."""
     parts = path.split("/")
-    if len(parts) < 2:
+    if len(parts) < 2 or re.match(CKZG_COMMON, path):
         return None
     if parts[0] == "base":
         return "base/host" if parts[1] == "host" else "base/core"
@@ -74,28 +79,31 @@ def module_of(path):
     return parts[1] if parts[0] == "tests" and len(parts) > 2 else parts[0]
 
 
-def node_layers(tree):
-    """Folder of node/ to its row."""
-    order = NODE_ORDER.search(tree.text("node/meson.build"))
-    rows = order[1].splitlines() if order else []
-    layers = {folder: row for row, line in enumerate(rows) for folder in re.findall(r"'(\w+)'", line)}
-    return {**dict.fromkeys(NODE_LOWEST, 0), **layers}
+def folder_rows(tree):
+    """By folder, such as "node/shell", its row."""
+    rows = {}
+    for layer in LAYERS:
+        build = f"{layer}/meson.build"
+        order = FOLDER_ORDER.search(tree.text(build)) if build in tree.paths else None
+        for row, line in enumerate(order[1].splitlines() if order else []):
+            rows.update({f"{layer}/{folder}": row for folder in re.findall(r"'(\w+)'", line)})
+    return rows
 
 
-def _node_fault(path, header, layers):
-    """Files directly in node/ are main.c, above all folders, and headers of codes, below all."""
-    own, other = path.split("/")[1:-1], (header or "").split("/")[1:-1]
-    if not path.startswith("node/") or path == "node/main.c" or header is None:
+def _folder_fault(path, header, rows):
+    """Files directly in cli/ are the commands, above its folders; in the other layers they are below them."""
+    layer = path.split("/")[0]
+    if layer not in LAYERS or header is None:
         return None
-    if own and own[0] not in layers:
-        return f"node/{own[0]} has no layer in node/meson.build"
-    if header.startswith(("testnet/", "sim/")):
-        return f'"{header}": of node, only main.c links it'
-    if not header.startswith("node/") or not other or own[:1] == other[:1]:
+    own, other = ("/".join(name.split("/")[:-1][:2]) for name in (path, header))
+    if own != layer and own not in rows:
+        return f"{own} is not in the list of {layer}/meson.build"
+    if other == own or other.split("/")[0] != layer:
         return None
-    if not own or layers.get(other[0], len(layers)) >= layers[own[0]]:
-        return f'node/{own[0] if own else ""} must not include node/{other[0]}, which is not below it ("{header}")'
-    return f'"{header}" is internal to node/{other[0]}' if header.endswith("_internal.h") else None
+    rows = {**rows, layer: len(rows) if layer == "cli" else -1}
+    if rows.get(other, len(rows)) >= rows[own]:
+        return f'{own} must not include {other}, which is not below it ("{header}")'
+    return f'"{header}" is internal to {other}' if header.endswith("_internal.h") else None
 
 
 def _library_fault(unit, path, header):
@@ -119,23 +127,20 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
         if quoted is not None and header not in GENERATED:
             return f'"{header}": project headers are named from the root ("module/file.h")'
         return None if unit in ANYTHING else _library_fault(unit, path, header)
-    if header.endswith("_internal.h") and module_of(header) != module_of(path):
+    tests_a_layer = unit == "tests" and module_of(path) in LAYERS and target in MAY[module_of(path)] & set(LAYERS)
+    if header.endswith("_internal.h") and module_of(header) != module_of(path) and not tests_a_layer:
         return f'"{header}" is internal to {module_of(header)}'
-    if unit in ANYTHING:
+    if unit in ANYTHING or (path == MAIN and header in MAIN_MAY):
         return None
-    if target == "sim" and unit == "node" and header != "sim/sim.h":
-        return f'"{header}": node links the simulator by sim/sim.h alone'
-    if target == "node" and unit == "sim" and header != "node/exit_codes.h":
-        return f'"{header}": the simulator takes nothing from node but node/exit_codes.h'
-    if target == "testnet" and unit == "node" and header != "testnet/testnet.h":
-        return f'"{header}": node links the local network by testnet/testnet.h alone'
+    if target == "common" and unit == "sim" and header != "common/exit_codes.h":
+        return f'"{header}": the simulator takes nothing from common but common/exit_codes.h'
     return None if target in MAY["executor" if unit == "executor/shared" else unit] \
         else f'{unit} must not include {target} ("{header}")'
 
 
 def check(tree):
     faults = []
-    layers = node_layers(tree)
+    rows = folder_rows(tree)
     for path in tree.c_files():
         unit = unit_of(path)
         text = without_comments(tree.text(path))
@@ -144,7 +149,7 @@ def check(tree):
                 faults.append(f"{path}:1: C outside every module of the layer table")
             continue
         for match in INCLUDE.finditer(text):
-            fault = _include_fault(path, unit, *match.groups()) or _node_fault(path, match[2] or match[3], layers)
+            fault = _include_fault(path, unit, *match.groups()) or _folder_fault(path, match[2] or match[3], rows)
             if fault:
                 faults.append(f"{path}:{line_of(text, match.start())}: {fault}")
     return faults

@@ -9,7 +9,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/mem.h"
-#include "node/devtools/sample.h"
+#include "cli/devtools/sample.h"
 #include "prover/segment/encoding.h"
 #include "tests/bench/multilinear/protocol.h"
 #include "tests/bench/timing.h"

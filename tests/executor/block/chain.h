@@ -1,10 +1,10 @@
-/* A ledger (node/state/ledger.h) with keys, fees and a clock for tests.
+/* A ledger (chain/state/ledger.h) with keys, fees and a clock for tests.
  *
  * 1. Blocks are final as soon as they are made; headers are consensus' own encoding.
  * 2. Whatever goes wrong in here fails the test that uses it. */
 #pragma once
 
-#include "node/state/ledger.h"
+#include "chain/state/ledger.h"
 
 #define CHAIN_KEYS 8u
 

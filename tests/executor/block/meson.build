@@ -6,8 +6,8 @@ foreach unit : ['batch', 'genesis', 'header', 'inbox', 'messages']
 endforeach
 chain_fixture = declare_dependency(
   link_with: static_library('chain_fixture', 'chain.c', 'scatter.c', 'random.c', include_directories: root,
-    dependencies: node_ledger),
-  dependencies: node_ledger)
+    dependencies: chain_state),
+  dependencies: chain_state)
 test('executor_block',
   executable('test_executor_block', 'test_block.c', dependencies: [chain_fixture, criterion]),
   suite: ['unit', 'executor'], env: test_env, timeout: 120)
@@ -52,7 +52,7 @@ if guest_images.has_key('tandem-guest')
   test('executor_guest_costs',
     executable('test_guest_costs', 'test_guest_costs.c', '../evm/world.c',
       '../../bench/executor_ledger.c', '../../bench/executor_token.c', '../../bench/guest_runs.c',
-      '../../bench/timing.c', dependencies: [node_ledger, rv32, version_dep]),
+      '../../bench/timing.c', dependencies: [chain_state, rv32, version_dep]),
     args: [guest_images['tandem-guest-soft'], guest_images['tandem-guest']],
     suite: ['unit', 'executor', 'once'], env: test_env, timeout: 120)
 endif

@@ -12,7 +12,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/mem.h"
-#include "node/devtools/blockfile.h"
+#include "cli/devtools/blockfile.h"
 
 #define INPUT_MAX 2048u
 #define TEXT_MAX (16u * INPUT_MAX)

@@ -13,9 +13,9 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/rlp.h"
+#include "cli/devtools/statetest.h"
 #include "executor/crypto/secp.h"
 #include "executor/tx.h"
-#include "node/devtools/statetest.h"
 
 #define INPUT_MAX 2048u
 #define GAS_MAX 240000u

@@ -1,7 +1,7 @@
 # libFuzzer targets of executor/; -Dfuzz=true (clang) only.
 if get_option('fuzz')
   fuzz_executor = {
-    'blockjson': [files('fuzz_blockjson.c'), node_exec],
+    'blockjson': [files('fuzz_blockjson.c'), cli_devtools],
     'bn254': [files('fuzz_bn254.c', 'precompiles_portable.c'), executor],
     'evm': [files('fuzz_evm.c'), executor],
     'modexp': [files('fuzz_modexp.c', 'precompiles_portable.c'), executor],
@@ -10,7 +10,7 @@ if get_option('fuzz')
       [executor, dependency('libsodium')]],
     'rv32': [files('fuzz_rv32.c'), rv32],
     'secp': [files('fuzz_secp.c'), executor],
-    'statetest': [files('fuzz_statetest.c'), node_exec],
+    'statetest': [files('fuzz_statetest.c'), cli_devtools],
     'tx': [files('fuzz_tx.c'), executor],
     'u256': [files('fuzz_u256.c'), executor],
     'witness': [files('fuzz_witness.c'), executor],
@@ -22,6 +22,6 @@ if get_option('fuzz')
   # With its own copy of the executor, which takes the place of the library's.
   executable('fuzz_executor_run', 'fuzz_run.c', executor_src, bn254_src,
     files('../../executor/block/changed_run.c', '../../executor/block/chain.c', '../../executor/block/random.c'),
-    dependencies: node_ledger, include_directories: root, link_args: fuzz_link_args,
+    dependencies: chain_state, include_directories: root, link_args: fuzz_link_args,
     c_args: fuzz_quiet_args + ['-D_GNU_SOURCE=1', '-include', meson.current_source_dir() / 'arena_guards.h'])
 endif

@@ -6,7 +6,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
-#include "node/chain/record.h"
+#include "chain/blocks/record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

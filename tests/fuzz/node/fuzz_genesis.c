@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/genesis/genesis.h"
+#include "chain/genesis/genesis.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

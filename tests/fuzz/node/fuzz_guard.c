@@ -8,7 +8,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
-#include "node/home/guard_file.h"
+#include "home/guard_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

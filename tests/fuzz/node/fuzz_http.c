@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/http/http_parse.h"
+#include "common/http/http_parse.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/keys/keystore.h"
+#include "common/keys/keystore.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

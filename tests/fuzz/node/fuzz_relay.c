@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/relay/tree.h"
+#include "node/shards/tree.h"
 #include "tests/node/relay_cut.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

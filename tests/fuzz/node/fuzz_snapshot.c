@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/snapshot/check.h"
+#include "chain/snapshot/check.h"
 #include "tests/node/genesis_of.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/config/toml.h"
+#include "common/config/toml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "node/http/ws_frame.h"
+#include "common/http/ws_frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

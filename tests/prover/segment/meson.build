@@ -8,7 +8,7 @@ foreach unit : ['chain', 'encoding', 'planner']
 endforeach
 if guest_images.has_key('hello-guest')
   test('prover_program',
-    executable('test_prover_program', 'test_program.c', dependencies: [node_prove, criterion]),
+    executable('test_prover_program', 'test_program.c', dependencies: [services_worker, criterion]),
     depends: guest_images['hello-guest-soft'], suite: ['unit', 'prover'], env: guest_env, timeout: 300)
 endif
 

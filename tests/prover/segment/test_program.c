@@ -1,4 +1,4 @@
-/* node/prove: what a person is told when a program cannot be proven.
+/* services/worker: what a person is told when a program cannot be proven.
  * Method: images and inputs that fail in each documented way; the texts must name cause and way
  * out. */
 #include <criterion/criterion.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/prove/prover.h"
+#include "services/worker/prover.h"
 
 static uint8_t *elf;
 static size_t elf_bytes;

@@ -55,7 +55,7 @@ contract FactoryTest is ChainsWorld {
         require(done && keccak256(answer) == keccak256(abi.encode(1, members)), "a validium");
     }
 
-    /// tests/node/test_l1_factory.c holds the executor to this state; node/l1/factory.c pins this hash.
+    /// tests/node/test_l1_factory.c holds the executor to this state; l1/deploy/factory.c pins this hash.
     function test_the_state_and_the_proxy_are_those_that_nodes_compute() external {
         _ready();
         Start memory s;
@@ -66,7 +66,7 @@ contract FactoryTest is ChainsWorld {
         );
         bytes32 proxy = 0xa1fc83c06388af4156f39c859d40fc2e073380b374b121d1cb9991b663014fe6;
         bytes32 hash = keccak256(abi.encodePacked(hex"ff", factory, keccak256(abi.encode(this, ID)), proxy));
-        require(messages.chains(ID) == address(uint160(uint256(hash))), "update node/l1/factory.c");
+        require(messages.chains(ID) == address(uint160(uint256(hash))), "update l1/deploy/factory.c");
     }
 
     function test_a_genesis_with_an_allocation_is_refused() external {

@@ -1,0 +1,157 @@
+#include "chain/batch/runs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+
+/* Words of a run's start: words in all, blocks. */
+#define RUN_TOTAL 2u
+#define RUN_BLOCKS 3u
+
+/* Each block is kept as a run of its own: the start, then its part. */
+static size_t part_bytes(const struct node_archive_block *b)
+{
+    return b->run.len - 4u * (size_t)b->start_words;
+}
+
+static enum td_error head_of(struct node_archive_block *out, const char *archive, uint64_t height)
+{
+    enum td_error err = node_archive_block_head(archive, height, out);
+    if (err == TD_OK && out->run.len == 0)
+        return TD_E_NOTFOUND;
+    return err == TD_OK && out->start_words <= RUN_BLOCKS ? TD_E_CORRUPT : err;
+}
+
+enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t first, uint64_t last)
+{
+    *units = 0;
+    for (uint64_t height = first; height <= last; height++) {
+        struct node_archive_block b;
+        enum td_error err = head_of(&b, archive, height);
+        if (err != TD_OK)
+            return err;
+        *units += b.native_used;
+    }
+    return TD_OK;
+}
+
+/* How many blocks the run from `first` on has, and how many bytes behind its length. */
+static enum td_error measure(uint32_t *blocks, size_t *bytes, const char *archive, uint64_t first,
+                             uint64_t last)
+{
+    struct node_archive_block b;
+    enum td_error err = head_of(&b, archive, first);
+    if (err != TD_OK)
+        return err;
+    uint64_t units = b.native_used;
+    *bytes = b.run.len;
+    for (*blocks = 1; *blocks <= last - first && *blocks < EXEC_RUN_BLOCKS_MAX; ++*blocks) {
+        err = head_of(&b, archive, first + *blocks);
+        if (err != TD_OK || units + b.native_used > NODE_RUN_UNITS ||
+            *bytes + part_bytes(&b) > NODE_RUN_BYTES)
+            break;
+        units += b.native_used;
+        *bytes += part_bytes(&b);
+    }
+    return err;
+}
+
+/* The first block's start and every block's part fill out[bytes] exactly. */
+static enum td_error join(uint8_t *out, size_t bytes, const char *archive, uint64_t first,
+                          uint32_t blocks)
+{
+    for (uint32_t i = 0; i < blocks; i++) {
+        struct node_archive_block b;
+        uint8_t *room;
+        enum td_error err = node_archive_block(archive, first + i, &room, &b);
+        if (err != TD_OK)
+            return err;
+        const size_t len = i == 0 ? b.run.len : part_bytes(&b);
+        if (len <= bytes)
+            memcpy(out, b.run.ptr + b.run.len - len, len);
+        free(room);
+        if (len > bytes)
+            return TD_E_CORRUPT;
+        out += len;
+        bytes -= len;
+    }
+    return bytes == 0 ? TD_OK : TD_E_CORRUPT;
+}
+
+enum td_error node_runs_next(struct td_bytes *run, const char *archive, uint64_t *height,
+                             uint64_t last)
+{
+    uint32_t blocks;
+    size_t bytes;
+    *run = td_bytes_of(NULL, 0);
+    enum td_error err = measure(&blocks, &bytes, archive, *height, last);
+    if (err != TD_OK)
+        return err;
+    uint32_t *words = malloc(4u + bytes);
+    err =
+        words == NULL ? TD_E_NOMEM : join((uint8_t *)(words + 1), bytes, archive, *height, blocks);
+    if (err != TD_OK) {
+        free(words);
+        return err;
+    }
+    words[0] = (uint32_t)bytes;
+    words[1 + RUN_TOTAL] = (uint32_t)(bytes / 4u);
+    words[1 + RUN_BLOCKS] = blocks;
+    *run = td_bytes_of((const uint8_t *)words, 4u + bytes);
+    *height += blocks;
+    return TD_OK;
+}
+
+/* Words that a beneficiary adds to a start, at most. */
+#define BENEFICIARY_WORDS 8u
+
+enum td_error node_runs_set_beneficiary(struct td_bytes *run, const struct td_addr *beneficiary)
+{
+    const uint32_t *old = (const uint32_t *)(const void *)run->ptr + 1;
+    const size_t count = run->len / 4u - 1u;
+    struct exec_run_start start;
+    struct exec_run_writer w;
+    size_t start_words;
+    uint32_t *words = malloc(run->len + sizeof *words * BENEFICIARY_WORDS);
+    enum td_error err =
+        words == NULL ? TD_E_NOMEM : exec_run_get_start(&start, &start_words, old, count);
+    if (err == TD_OK) {
+        start.beneficiary = *beneficiary;
+        exec_run_writer_init(&w, words + 1, count + BENEFICIARY_WORDS);
+        exec_run_put_start(&w, &start);
+        TD_ASSERT(w.need <= start_words + BENEFICIARY_WORDS);
+        memcpy(words + 1 + w.need, old + start_words, 4u * (count - start_words));
+        w.need += count - start_words;
+        err = exec_run_finish(&w, old[RUN_BLOCKS]);
+        words[0] = (uint32_t)(4u * w.need);
+    }
+    free((void *)(uintptr_t)run->ptr);
+    *run = err == TD_OK ? td_bytes_of((const uint8_t *)words, 4u + words[0]) : td_bytes_of(NULL, 0);
+    if (err != TD_OK)
+        free(words);
+    return err;
+}
+
+enum td_error node_runs_cursor(const char *archive, const struct node_archive_batch *batch,
+                               uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX], size_t *len)
+{
+    _Static_assert(EXEC_CURSOR_BYTES_MAX <= NODE_ARCHIVE_CURSOR_BYTES_MAX, "any cursor fits");
+    uint64_t height = batch->closed.last_block + 1u;
+    struct exec_run_start start;
+    struct td_bytes run;
+    struct td_hash hash;
+    size_t start_words;
+    if (node_archive_cursor(archive, batch, out, len) == TD_OK)
+        return TD_OK;
+    enum td_error err = node_runs_next(&run, archive, &height, height);
+    if (err == TD_OK)
+        err = exec_run_get_start(&start, &start_words, (const uint32_t *)(const void *)run.ptr + 1,
+                                 run.len / 4u - 1u);
+    free((void *)(uintptr_t)run.ptr);
+    if (err != TD_OK)
+        return err;
+    *len = exec_cursor_encode(out, &start.cursor);
+    td_keccak256(&hash, out, *len);
+    return td_hash_eq(&hash, &batch->closed.post_state) ? TD_OK : TD_E_CORRUPT;
+}

@@ -1,0 +1,34 @@
+/* Runs for the prover out of the archive.  A run is whole blocks, at least one: it ends before the
+ * block that would take it beyond one of the bounds below.  It may cross batches and a raise of the
+ * protocol version.  Equal archives give equal runs. */
+#pragma once
+
+#include "chain/batch/archive.h"
+
+/* About 16 segments: enough that the padding of a run's last one weighs little, and few enough that
+ * planning, which is sequential, does not keep workers waiting. */
+#define NODE_RUN_UNITS UINT64_C(60000000)
+#define NODE_RUN_BYTES ((size_t)64 << 20)
+
+/* The run that begins with block *height and ends at `last` or before; *height <= last.  *run: a
+ * guest's input region, its length first (executor/run.h), which the caller frees.  *height becomes
+ * the block after it.  TD_E_NOTFOUND: a block is missing, or was kept without what provers need.
+ * TD_E_CORRUPT, TD_E_IO, TD_E_NOMEM.  After an error *run is empty and *height as it was. */
+TD_MUST_CHECK enum td_error node_runs_next(struct td_bytes *run, const char *archive,
+                                           uint64_t *height, uint64_t last);
+
+/* Native units of blocks `first` to `last`, reading 28 bytes of each.  Errors as above. */
+TD_MUST_CHECK enum td_error node_runs_units(uint64_t *units, const char *archive, uint64_t first,
+                                            uint64_t last);
+
+/* Replace a run of node_runs_next by one whose proof names this beneficiary.  TD_E_CORRUPT,
+ * TD_E_NOMEM; the run is then freed and empty. */
+TD_MUST_CHECK enum td_error node_runs_set_beneficiary(struct td_bytes *run,
+                                                      const struct td_addr *beneficiary);
+
+/* As node_archive_cursor; for a batch that release 0.1 closed, from the start of the next block's
+ * run, if that was kept. */
+TD_MUST_CHECK enum td_error node_runs_cursor(const char *archive,
+                                             const struct node_archive_batch *batch,
+                                             uint8_t out[NODE_ARCHIVE_CURSOR_BYTES_MAX],
+                                             size_t *len);

@@ -1,0 +1,62 @@
+/* What `tandem settle` says of itself in HOME/data/l1/status.json, replaced on change and every 5
+ * s:
+ *
+ *     {"committed":3,"proven":1,"finalized":1,"closed":5,      counts of batches: on L1; here
+ *      "lastBlock":{"committed":120,"proven":40,"finalized":40,"closed":160,
+ *                   "proof":40,"safe":40,"sure":40},
+ *      "finalState":"0x…","timeMs":…,"dayUnits":…,
+ *      "proving":{"batches":[1,2],"stage":"last join","part":0.42,"secondsLeft":85,    or null
+ *                 "segments":{"done":2,"total":2},
+ *                 "stages":[{"stage":"execution","jobs":2,"done":2,"running":0,"failures":0},…]},
+ *      "transactions":[{"name":"commit 2, try 1","state":"sent","hash":"0x…"},…],      not final
+ *      "client":{…},                                                          node/watch/page.h
+ *      "dataFallback":"why a validium's data goes to L1, or empty","dataFallbacks":0,   batches
+ *      "waits":"text for people, or empty"}                                                    */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "base/core/error.h"
+#include "base/core/types.h"
+
+#define NODE_SETTLING_FILE "status.json"
+/* Beside it: who makes this file asks `tandem settle` to stop waiting, which removes it. */
+#define NODE_SETTLING_RESUBMIT "resubmit"
+/* Stages that are no layer's. */
+#define NODE_SETTLING_PLANNING "planning"
+#define NODE_SETTLING_NO_WORKER "waiting for a worker"
+#define NODE_SETTLING_SENDING "sending to L1"
+
+struct node_settled {
+    uint64_t committed, proven, finalized, closed;
+};
+
+struct node_settling {
+    struct node_settled batches, last_block;
+    uint64_t proof_block; /* a proof is there up to this one, here or on L1 */
+    /* The tags safe and finalized: proven on L1, and so in its final blocks.  They never fall. */
+    uint64_t safe_block, sure_block;
+    struct td_hash final_state; /* as executed here, after the last batch that L1 has finalized */
+    uint64_t time_ms;           /* of writing, since 1970 */
+    bool proves;
+    uint64_t first, last; /* batches */
+    char stage[48];
+    uint64_t segments_done, segments; /* of this proof; while it is planned, those found so far */
+    double part;                      /* done of all, 0 to 1 */
+    uint64_t seconds_left;            /* 0: not known */
+    uint64_t day_units;               /* native units that its provers do in a day; 0: not known */
+    char waits[240];
+    char data_fallback[240];
+    uint64_t data_fallbacks;
+};
+
+/* TD_E_NOTFOUND: it has not run there.  TD_E_MALFORMED. */
+TD_MUST_CHECK enum td_error node_settling_read(struct node_settling *out, const char *path);
+/* The same of a file that is parsed; NULL is allowed. */
+TD_MUST_CHECK enum td_error node_settling_decode(struct node_settling *out, const json_t *root);
+
+/* "batch 1–2, execution, 3 of 8 segments, 42 %, 85 s left", without an end; only if s->proves. */
+void node_settling_print(const struct node_settling *s, FILE *out);

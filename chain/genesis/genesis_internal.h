@@ -1,0 +1,31 @@
+/* Shared by the files of chain/genesis only: the one order of keys that file and hash have. */
+#pragma once
+
+#include "chain/genesis/genesis.h"
+
+#define NODE_GENESIS_VERSION 2u /* the newest */
+
+/* Where text goes. */
+struct node_genesis_sink {
+    void *self;
+    void (*put)(void *self, const char *text, size_t len);
+};
+
+/* The file's text.  canonical: without white space, name and where validators are to be found; what
+ * configHash is the hash of.  Accounts, slots and validators stand in order of address and number
+ * in *g. */
+void node_genesis_emit(const struct node_genesis *g, bool canonical,
+                       const struct node_genesis_sink *sink);
+
+/* Leaves that are not of the file: the sentinel and the system's accounts (executor/genesis.h). */
+#define NODE_GENESIS_LEAVES_OWN 8u
+
+/* configHash, header, genesis hash and params' chain members. */
+void node_genesis_hash(struct node_genesis *g);
+/* What building the state once tells; after node_genesis_hash. */
+TD_MUST_CHECK enum td_error node_genesis_derive(struct node_genesis *g, enum exec_genesis *verdict);
+
+/* Whether the system writes this account itself. */
+bool node_genesis_is_system(const struct td_addr *addr);
+/* Add what is unsafe or unlikely about the values that could be read. */
+void node_genesis_review(const struct node_genesis *g, struct node_genesis_report *report);

@@ -1,0 +1,98 @@
+#include "chain/genesis/profile.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "chain/genesis/genesis.h"
+#include "common/config/options.h"
+
+#define SINGLE_EPOCH_BLOCKS 65536u
+/* A leader waits for a transaction for at most delta, so this allows one idle block a second. */
+#define SINGLE_DELTA_MS 1000u
+/* Limits that count blocks are meant for one a second, and a sequencer makes up to this many. */
+#define SINGLE_BLOCKS_PER_SECOND 200
+
+bool node_profile_parse(enum node_profile *out, const char *name)
+{
+    const bool single = strcmp(name, "single") == 0;
+    if (!single && strcmp(name, "none") != 0)
+        return false;
+    *out = single ? NODE_PROFILE_SINGLE : NODE_PROFILE_NONE;
+    return true;
+}
+
+bool node_ordering_parse(enum node_ordering *out, const char *name)
+{
+    const bool arrival = strcmp(name, "arrival") == 0;
+    if (!arrival && strcmp(name, "tip") != 0)
+        return false;
+    *out = arrival ? NODE_ORDERING_ARRIVAL : NODE_ORDERING_TIP;
+    return true;
+}
+
+void node_profile_apply(struct node_genesis *g, enum node_profile profile)
+{
+    g->profile = profile;
+    if (profile != NODE_PROFILE_SINGLE)
+        return;
+    g->block_interval_ms = 0;
+    g->delta_ms = SINGLE_DELTA_MS;
+    g->epoch_length = g->batch_blocks_max = SINGLE_EPOCH_BLOCKS;
+}
+
+bool node_profile_set(struct node_genesis *g, struct node_genesis_report *report, const char *key,
+                      const char *text)
+{
+    const bool profile = strcmp(key, "profile") == 0;
+    if (!profile && strcmp(key, "ordering") != 0)
+        return false;
+    if (profile ? !node_profile_parse(&g->profile, text) : !node_ordering_parse(&g->ordering, text))
+        node_genesis_refuse(report, TD_E_MALFORMED, "%s: neither %s", key,
+                            profile ? "\"single\" nor \"none\"" : "\"tip\" nor \"arrival\"");
+    return true;
+}
+
+/* ---- node settings */
+
+static void set(struct node_config *c, enum node_option option, const char *text)
+{
+    const struct node_option_info *info = node_option_info(option);
+    struct node_config_error error;
+    char name[80];
+    (void)snprintf(name, sizeof name, "%s.%s", info->section, info->key);
+    const enum td_error err = node_config_flag(c, &error, name, text);
+    TD_ASSERT(err == TD_OK);
+    c->values[option].origin = NODE_ORIGIN_DEFAULT;
+}
+
+static void prefer(struct node_config *c, const struct node_config *general,
+                   enum node_option option, int64_t value, const char *unit)
+{
+    char text[32];
+    (void)snprintf(text, sizeof text, "%" PRId64 "%s", value, unit);
+    if (c->values[option].origin <= NODE_ORIGIN_FILE &&
+        node_config_number(c, option) == node_config_number(general, option))
+        set(c, option, text);
+}
+
+void node_profile_configure(struct node_config *c, const struct node_genesis *g)
+{
+    static const enum node_option IN_BLOCKS[] = {
+        NODE_OPT_L1_MAX_LAG_BLOCKS, NODE_OPT_PROVER_MAX_LAG_BLOCKS, NODE_OPT_PROVER_BATCH_BLOCKS,
+        NODE_OPT_STORAGE_SNAPSHOT_BLOCKS};
+    struct node_config general;
+    if (strcmp(node_config_text(c, NODE_OPT_MEMPOOL_ORDERING), "auto") == 0)
+        set(c, NODE_OPT_MEMPOOL_ORDERING, g->ordering == NODE_ORDERING_ARRIVAL ? "arrival" : "tip");
+    if (g->profile != NODE_PROFILE_SINGLE || g->block_interval_ms != 0)
+        return;
+    node_config_init(&general);
+    for (size_t i = 0; i < sizeof IN_BLOCKS / sizeof IN_BLOCKS[0]; i++)
+        prefer(c, &general, IN_BLOCKS[i],
+               SINGLE_BLOCKS_PER_SECOND * node_config_number(&general, IN_BLOCKS[i]), "");
+    prefer(c, &general, NODE_OPT_SEQUENCER_BLOCK_GAP, 1000 / SINGLE_BLOCKS_PER_SECOND, "ms");
+    prefer(c, &general, NODE_OPT_MEMPOOL_IDLE_WAIT, SINGLE_DELTA_MS, "ms");
+    /* As much as a chain with one block a second could be made to prove. */
+    prefer(c, &general, NODE_OPT_SEQUENCER_GAS_PER_SECOND, (int64_t)g->params.gas_limit, "");
+    node_config_reset(&general);
+}

@@ -1,0 +1,11 @@
+# A chain on disk, without a network.
+
+# Low to high: a folder includes only folders of earlier lines (tools/lint/layers.py).
+foreach folder : [
+  'state',
+  'genesis', 'batch',
+  'blocks',
+  'snapshot',
+]
+  subdir(folder)
+endforeach

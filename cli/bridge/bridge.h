@@ -1,0 +1,30 @@
+/* What a user does with the bridge and the inbox (docs/bridge.md).
+ *
+ *     deposit, force   L1 transaction ─▶ confirmed on L1 ─▶ consumed on L2
+ *     withdraw         L2 transaction, or a request on L1 ─▶ executed on L2
+ *     transfer         L2 transaction ─▶ finalized ─▶ a relayer delivers it on another chain
+ *     deliver          finalized ─▶ relay on L1 ─▶ transaction on the other chain
+ *     claim, refund    batch closed ─▶ committed ─▶ proven ─▶ finalized ─▶ L1 transaction
+ *
+ * 1. A command that is interrupted continues when it is run again with the same arguments; it sends
+ *    nothing twice.  Once it has ended, the same arguments begin a new one.
+ * 2. An L1 transaction counts when its block is confirmed as [l1] confirmations says.  Until then
+ *    it is sent again if a reorg drops it.
+ * 3. Progress goes to `out`, or with --json to `err`, and `out` gets one object at the end. */
+#pragma once
+
+#include "l1/session/session.h"
+
+enum node_bridge_command {
+    NODE_BRIDGE_DEPOSIT,
+    NODE_BRIDGE_WITHDRAW,
+    NODE_BRIDGE_CLAIM,
+    NODE_BRIDGE_REFUND,
+    NODE_BRIDGE_TRANSFER,
+    NODE_BRIDGE_DELIVER,
+    NODE_BRIDGE_FORCE,
+};
+
+/* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */
+int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,
+                    const struct node_cli *cli, FILE *out, FILE *err);

@@ -1,0 +1,398 @@
+/* `tandem bridge claim`, and the way of any message from its batch to its payment. */
+#define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/core/keccak.h"
+#include "cli/bridge/bridge_internal.h"
+#include "executor/messages.h"
+#include "settlement/client/revert.h"
+
+#define MESSAGE_TYPE "(uint64,uint64,uint64,address,bytes,bytes32[16])"
+#define ENTRY_TYPE "(uint64,uint8,address,address,uint256,uint64,uint64,bytes)"
+#define MESSAGE_WORDS (5u + EXEC_MESSAGES_DEPTH) /* before its payload */
+#define ENTRY_WORDS 8u
+#define PAYLOAD_BYTES_MAX (1u + 2u * TD_ADDR_BYTES + TD_WEI_BYTES) /* a token's */
+#define METHOD "tandem_getWithdrawal"
+
+struct claim {
+    const struct bridge_entry *entry;
+    bool redirects;
+    struct td_addr to; /* if it redirects */
+    bool closed;       /* its batch is: the rest below `index` is known */
+    uint64_t batch, index;
+    struct td_addr sender;
+    uint8_t payload[PAYLOAD_BYTES_MAX];
+    size_t payload_len;
+    struct td_hash path[EXEC_MESSAGES_DEPTH];
+    json_t *report;                  /* borrowed from b->result */
+    char awaited[BRIDGE_LINE_BYTES]; /* empty: nothing */
+};
+
+/* ---- the message */
+
+static bool decode_proof(struct claim *c, const json_t *answer)
+{
+    const json_t *proof = json_object_get(answer, "proof");
+    c->closed = json_is_object(proof);
+    bool good = bridge_get_number(&c->batch, answer, "batch") &&
+                bridge_get_number(&c->index, answer, "index");
+    if (!c->closed)
+        return good;
+    for (size_t d = 0; good && d < EXEC_MESSAGES_DEPTH; d++)
+        good = bridge_get_fixed(c->path[d].b, TD_HASH_BYTES,
+                                json_array_get(json_object_get(proof, "path"), d));
+    return good && bridge_get_fixed(c->sender.b, TD_ADDR_BYTES, json_object_get(proof, "sender")) &&
+           bridge_get_bytes(c->payload, sizeof c->payload, &c->payload_len,
+                            json_object_get(proof, "payload"));
+}
+
+static bool describe(struct bridge *b, struct claim *c, const json_t *answer)
+{
+    char amount[BRIDGE_AMOUNT_BYTES], shown[TD_ADDR_TEXT_BYTES];
+    struct bridge_asset asset = {.decimals = 0};
+    struct td_addr to;
+    struct td_wei value;
+    if (c->entry != NULL) {
+        bridge_put_number(c->report, "request", c->entry->op.index);
+        return true;
+    }
+    if (!bridge_get_word(&value, answer, "amount") ||
+        !bridge_get_fixed(to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) ||
+        (bridge_is(answer, "type", "token") &&
+         !bridge_get_fixed(asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
+        return bridge_bad_answer(b, METHOD);
+    if (!bridge_asset_read(b, &asset))
+        return false;
+    bridge_asset_put(c->report, &asset, &value);
+    bridge_put_address(c->report, "to", c->redirects ? &c->to : &to);
+    td_addr_print(shown, c->redirects ? &c->to : &to);
+    bridge_say(b, "claiming %s for %s", bridge_amount_print(amount, &asset, &value), shown);
+    return true;
+}
+
+/* Asked at every look: a new era can move a withdrawal into another batch. */
+static bool fetch(struct bridge *b, struct claim *c, const char *params, bool first)
+{
+    json_t *answer;
+    if (!bridge_ask(b, &answer, NULL, METHOD, "%s", params))
+        return false;
+    if (answer == NULL)
+        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "the L2 node no longer has this message");
+    const bool good = (decode_proof(c, answer) || bridge_bad_answer(b, METHOD)) &&
+                      (!first || describe(b, c, answer));
+    json_decref(answer);
+    bridge_put_number(c->report, "batch", c->batch);
+    bridge_put_number(c->report, "index", c->index);
+    return good;
+}
+
+/* ---- the call */
+
+static void put_entry(struct td_writer *w, const struct exec_inbox_op *op)
+{
+    uint8_t value[TD_WEI_BYTES];
+    exec_u256_to_be(value, &op->value);
+    l1_abi_number(w, op->index);
+    l1_abi_number(w, op->kind);
+    l1_abi_address(w, &op->sender);
+    l1_abi_address(w, &op->to);
+    td_put_bytes(w, value, sizeof value);
+    l1_abi_number(w, op->gas_limit);
+    l1_abi_number(w, op->l1_block);
+    l1_abi_number(w, (uint64_t)ENTRY_WORDS * L1_ABI_WORD);
+    l1_abi_bytes(w, op->data);
+}
+
+static struct l1_call call_of(struct bridge *b, const struct claim *c)
+{
+    static const char *const FUNCTIONS[2][2] = {
+        {"withdraw(" MESSAGE_TYPE ")", "withdrawTo(" MESSAGE_TYPE ",address)"},
+        {"claimFailed(" MESSAGE_TYPE "," ENTRY_TYPE ")",
+         "claimFailedTo(" MESSAGE_TYPE "," ENTRY_TYPE ",address)"}};
+    const uint64_t head = (UINT64_C(1) + (c->entry != NULL) + c->redirects) * L1_ABI_WORD;
+    const uint64_t fixed = (uint64_t)MESSAGE_WORDS * L1_ABI_WORD;
+    struct td_writer w;
+    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    l1_abi_function(&w, FUNCTIONS[c->entry != NULL][c->redirects]);
+    l1_abi_number(&w, head);
+    if (c->entry != NULL)
+        l1_abi_number(&w, head + fixed + l1_abi_bytes_size(c->payload_len));
+    if (c->redirects)
+        l1_abi_address(&w, &c->to);
+    l1_abi_number(&w, b->chain_id);
+    l1_abi_number(&w, c->batch);
+    l1_abi_number(&w, c->index);
+    l1_abi_address(&w, &c->sender);
+    l1_abi_number(&w, fixed);
+    for (size_t d = 0; d < EXEC_MESSAGES_DEPTH; d++)
+        l1_abi_hash(&w, &c->path[d]);
+    l1_abi_bytes(&w, td_bytes_of(c->payload, c->payload_len));
+    if (c->entry != NULL)
+        put_entry(&w, &c->entry->op);
+    return (struct l1_call){.to = b->contract, .data = td_bytes_of(b->calldata, w.len)};
+}
+
+/* ---- what it waits for */
+
+static const char *time_text(char out[32], uint64_t seconds)
+{
+    const time_t time = (time_t)seconds;
+    struct tm parts;
+    if (gmtime_r(&time, &parts) == NULL || strftime(out, 32, "%F %T UTC", &parts) == 0)
+        snprintf(out, 32, "an unknown time");
+    return out;
+}
+
+/* The rest of a sentence about a batch that is not final. */
+static void await_batch(struct claim *c, const struct node_l1_at *at, const struct td_addr *chain,
+                        const struct node_l1_status *s)
+{
+    char when[32], rest[128];
+    uint64_t final_at;
+    if (s->frozen)
+        snprintf(rest, sizeof rest, "be finalized, which a fault freeze prevents");
+    else if (s->committed <= c->batch)
+        snprintf(rest, sizeof rest, "be committed to L1");
+    else if (s->proven <= c->batch)
+        snprintf(rest, sizeof rest, "be proven");
+    else if (node_l1_read_number(at, chain, "finalAt(uint64)", &c->batch, &final_at) == TD_OK)
+        snprintf(rest, sizeof rest, "be finalized, from %s on", time_text(when, final_at));
+    else
+        snprintf(rest, sizeof rest, "be finalized");
+    snprintf(c->awaited, sizeof c->awaited, "batch %" PRIu64 " to %s", c->batch, rest);
+}
+
+static void await_thaw(struct bridge *b, struct claim *c, const struct node_l1_at *at)
+{
+    char when[32];
+    struct td_addr council;
+    uint64_t until;
+    if (node_l1_read_address(at, &b->contract, "council()", &council) != TD_OK ||
+        node_l1_read_number(at, &council, "frozenUntil()", NULL, &until) != TD_OK)
+        until = UINT64_MAX >> 1;
+    snprintf(c->awaited, sizeof c->awaited, "the council's freeze of payouts to end, at %s",
+             time_text(when, until));
+}
+
+/* What the contracts say of the claim, all at one block. */
+static bool try_out(struct bridge *b, struct claim *c, const struct l1_call *call,
+                    struct l1_estimate *out)
+{
+    const struct l1_rpc_call trial = {.from = b->account, .to = call->to, .data = call->data};
+    struct node_l1_at at = {.rpc = b->l1};
+    struct node_l1_status status;
+    while (l1_rpc_head(b->l1, L1_LATEST, &at.head) != TD_OK ||
+           node_l1_read_status(&at, &b->chain, &status) != TD_OK ||
+           (status.finalized > c->batch && l1_rpc_estimate(b->l1, &trial, &at.head, out) != TD_OK))
+        if (!bridge_retry(b, b->l1))
+            return false;
+    if (status.finalized <= c->batch)
+        await_batch(c, &at, &b->chain, &status);
+    else if (out->result == L1_ESTIMATE_REVERTS && l1_revert_is(out->reason, "PayoutsFrozen"))
+        await_thaw(b, c, &at);
+    return true;
+}
+
+static bool is_spent(struct bridge *b, enum l1_tag tag, uint64_t batch, uint64_t index, bool *out)
+{
+    const struct bridge_words call = {
+        "spent(uint64,uint64,uint64)",
+        3,
+        {td_wei_of_u64(b->chain_id), td_wei_of_u64(batch), td_wei_of_u64(index)}};
+    uint8_t word[TD_WEI_BYTES];
+    size_t len;
+    if (!bridge_view(b, b->l1, tag, &b->contract, &call, word, sizeof word, &len))
+        return false;
+    *out = len == sizeof word && word[sizeof word - 1u] != 0;
+    return true;
+}
+
+static bool paid_by_another(struct bridge *b, struct claim *c)
+{
+    bool confirmed;
+    if (!is_spent(b, node_l1_final(&b->cli->config), c->batch, c->index, &confirmed))
+        return false;
+    if (!confirmed) {
+        snprintf(c->awaited, sizeof c->awaited, "L1 to confirm an earlier claim of it");
+        return true;
+    }
+    bridge_put_text(c->report, "status", "already claimed");
+    bridge_say(b, "it has been paid already");
+    return true;
+}
+
+/* One attempt.  It leaves c->awaited empty when the message is paid. */
+static bool attempt(struct bridge *b, struct claim *c)
+{
+    char name[41], digest[TD_HASH_TEXT_BYTES];
+    struct bridge_step step = {.name = name, .call = call_of(b, c)};
+    struct l1_estimate trial = {.result = L1_ESTIMATE_OK};
+    struct td_hash hash;
+    bool started = false;
+    if (!try_out(b, c, &step.call, &trial) || c->awaited[0] != '\0')
+        return b->code == NODE_EXIT_OK;
+    td_keccak256(&hash, step.call.data.ptr, step.call.data.len);
+    td_hash_print(digest, &hash);
+    snprintf(name, sizeof name, "%s %.8s", c->entry != NULL ? "refund" : "claim", digest + 2);
+    if (trial.result == L1_ESTIMATE_REVERTS) {
+        if (!l1_revert_is(trial.reason, "AlreadyClaimed"))
+            return bridge_refused(b, c->entry != NULL ? "the refund" : "the claim", trial.reason);
+        if (!bridge_started(b, &step, &started))
+            return false;
+        if (!started)
+            return paid_by_another(b, c);
+    }
+    if (!bridge_try(b, &step))
+        return false;
+    if (step.refused) { /* L1 has changed since the trial, and the next one says how */
+        snprintf(c->awaited, sizeof c->awaited, "L1 to accept the %s", name);
+        return true;
+    }
+    bridge_put_text(c->report, "status", "claimed");
+    bridge_put_hash(c->report, "l1Transaction", &step.tx);
+    return true;
+}
+
+bool bridge_collect(struct bridge *b, const char *params, const struct bridge_entry *entry)
+{
+    struct claim c = {.entry = entry, .redirects = b->o->to != NULL, .report = json_object()};
+    if (json_array_append_new(json_object_get(b->result, "claims"), c.report) != 0)
+        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+    bridge_put_text(c.report, "status", "unclaimed");
+    if (!bridge_address_option(b, "--to", b->o->to, &c.to))
+        return false;
+    for (bool first = true; fetch(b, &c, params, first); first = false) {
+        c.awaited[0] = '\0';
+        if (!c.closed)
+            snprintf(c.awaited, sizeof c.awaited, "batch %" PRIu64 " to end", c.batch);
+        else if (!attempt(b, &c))
+            return false;
+        if (c.awaited[0] == '\0')
+            return true;
+        if (b->o->no_wait) {
+            bridge_put_text(c.report, "status", "waiting");
+            bridge_put_text(c.report, "waitingFor", c.awaited);
+            bridge_say(b, "not yet: it waits for %s", c.awaited);
+            return true;
+        }
+        bridge_wait(b, "%s", c.awaited);
+    }
+    return false;
+}
+
+/* ---- which messages */
+
+bool bridge_list(struct bridge *b, const struct td_addr *to,
+                 bool (*visit)(struct bridge *b, const json_t *item, void *ctx), void *ctx)
+{
+    char filter[TD_ADDR_TEXT_BYTES + 2u] = "null", address[TD_ADDR_TEXT_BYTES];
+    uint64_t batch = 0, index = 0;
+    if (to != NULL) {
+        td_addr_print(address, to);
+        snprintf(filter, sizeof filter, "\"%s\"", address);
+    }
+    for (bool more = true; more;) {
+        const uint64_t batch_before = batch, index_before = index;
+        json_t *page;
+        if (!bridge_ask(b, &page, NULL, METHOD "s",
+                        "[{\"to\":%s,\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
+                        filter, batch, index))
+            return false;
+        const json_t *items = json_object_get(page, "withdrawals");
+        const json_t *next = json_object_get(page, "next");
+        for (size_t i = 0; more && i < json_array_size(items); i++)
+            more = visit(b, json_array_get(items, i), ctx);
+        more = more && bridge_get_number(&batch, next, "batch") &&
+               bridge_get_number(&index, next, "index");
+        json_decref(page);
+        if (more && (batch < batch_before || (batch == batch_before && index <= index_before)))
+            return bridge_bad_answer(b, METHOD "s");
+    }
+    return b->code == NODE_EXIT_OK;
+}
+
+/* Only the asset that was named: anybody can send anybody tokens that waste the claimant's gas. */
+static bool claim_listed(struct bridge *b, const json_t *item, void *ctx)
+{
+    const struct td_addr *wanted = ctx;
+    struct td_addr token = {{0}};
+    char params[96];
+    uint64_t batch, index;
+    bool spent;
+    if (!bridge_get_number(&batch, item, "batch") || !bridge_get_number(&index, item, "index") ||
+        (bridge_is(item, "type", "token") &&
+         !bridge_get_fixed(token.b, TD_ADDR_BYTES, json_object_get(item, "token"))))
+        return bridge_bad_answer(b, METHOD "s");
+    if (!td_addr_eq(&token, wanted) || bridge_is(item, "amount", "0x0"))
+        return true;
+    snprintf(params, sizeof params, "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
+             batch, index);
+    return is_spent(b, node_l1_final(&b->cli->config), batch, index, &spent) &&
+           (spent || bridge_collect(b, params, NULL));
+}
+
+static bool claim_all(struct bridge *b)
+{
+    char shown[TD_ADDR_TEXT_BYTES];
+    struct td_addr token = {{0}};
+    if ((b->o->token != NULL && !bridge_address_option(b, "--token", b->o->token, &token)) ||
+        !bridge_list(b, &b->account, claim_listed, &token))
+        return false;
+    td_addr_print(shown, &b->account);
+    if (json_array_size(json_object_get(b->result, "claims")) == 0)
+        bridge_say(b, "no withdrawal of %s to %s is unclaimed",
+                   b->o->token != NULL ? "this token" : "ether", shown);
+    return true;
+}
+
+static bool claim_transaction(struct bridge *b, const char *tx)
+{
+    bool any = false;
+    for (uint64_t nth = 0, count = 1; nth < count; nth++) {
+        char params[128], refusal[BRIDGE_LINE_BYTES];
+        json_t *answer;
+        snprintf(params, sizeof params, "[\"%s\",\"0x%" PRIx64 "\"]", tx, nth);
+        if (!bridge_ask(b, &answer, refusal, METHOD, "%s", params))
+            return false;
+        if (answer == NULL)
+            return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                               "%s\n`tandem bridge claim` without a hash finds the sender's "
+                               "withdrawals",
+                               refusal[0] != '\0' ? refusal
+                                                  : "the L2 node does not know this transaction");
+        const bool pays = bridge_is(answer, "type", "ether") || bridge_is(answer, "type", "token");
+        const bool good = bridge_get_number(&count, answer, "messageCount");
+        json_decref(answer);
+        if (!good)
+            return bridge_bad_answer(b, METHOD);
+        if (pays && !bridge_collect(b, params, NULL))
+            return false;
+        any = any || pays;
+    }
+    return any || bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                              "this transaction made no withdrawal\nFor a failed deposit use "
+                              "`tandem bridge refund`");
+}
+
+bool bridge_claim(struct bridge *b)
+{
+    const char *tx = b->o->argument;
+    struct td_hash hash;
+    if (tx != NULL &&
+        td_hex_decode_fixed(hash.b, TD_HASH_BYTES, TD_HEX_PREFIXED, tx, strlen(tx)) != TD_OK)
+        return bridge_fail(b, NODE_EXIT_USAGE,
+                           "\"%.80s\" is not a transaction's hash: 0x and 64 hex digits", tx);
+    if (tx != NULL && b->o->token != NULL)
+        return bridge_fail(b, NODE_EXIT_USAGE, "--token is for a claim without a hash");
+    if (!bridge_need_contract(b) || !bridge_need_node(b) ||
+        !bridge_begin(b, "claim %s %s", tx != NULL ? tx : "",
+                      b->o->token != NULL ? b->o->token : ""))
+        return false;
+    (void)json_object_set_new(b->result, "claims", json_array());
+    const bool good = tx != NULL ? claim_transaction(b, tx) : claim_all(b);
+    if (good || b->code == NODE_EXIT_CHECK_FAILED)
+        bridge_end(b);
+    return good;
+}

@@ -1,0 +1,275 @@
+/* `tandem bridge transfer`: the source's part, and watching the destination. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+#include "cli/bridge/bridge_internal.h"
+#include "settlement/client/inspect.h"
+
+#define NAME "transfer"
+#define WORD ((uint64_t)L1_ABI_WORD)
+#define MESSAGE_BYTES_MAX 1024u /* Transfer.sol */
+#define LIFETIME_DEFAULT_S (UINT64_C(30) * 86400u)
+#define LIFETIME_MAX_S (UINT64_C(3650) * 86400u)
+#define TIMEOUT_MS 15000u
+
+struct transfer {
+    struct bridge_asset asset;
+    struct td_wei amount;
+    struct td_addr to, l2_bridge;
+    uint64_t destination, lifetime_s;
+    uint8_t message[MESSAGE_BYTES_MAX];
+    size_t message_len;
+    struct l1_rpc *there; /* a node of the destination, or NULL */
+};
+
+/* ---- options */
+
+static bool read_message(struct bridge *b, struct transfer *t)
+{
+    const char *text = b->o->message;
+    if (text == NULL)
+        return true;
+    const size_t len = strlen(text);
+    const bool hex = strncmp(text, "0x", 2) == 0;
+    if (!hex && len <= sizeof t->message)
+        memcpy(t->message, text, t->message_len = len);
+    if (hex && td_hex_decode(t->message, sizeof t->message, &t->message_len, TD_HEX_PREFIXED, text,
+                             len) != TD_OK)
+        t->message_len = 0;
+    return t->message_len > 0 ||
+           bridge_fail(b, NODE_EXIT_USAGE, "--message takes 1 to %u bytes: text, or hex behind 0x",
+                       MESSAGE_BYTES_MAX);
+}
+
+static bool read_options(struct bridge *b, struct transfer *t)
+{
+    const struct node_bridge_options *o = b->o;
+    t->lifetime_s = LIFETIME_DEFAULT_S;
+    if (o->chain == NULL || !node_cli_number(&t->destination, o->chain, 1, INT64_MAX))
+        return bridge_fail(b, NODE_EXIT_USAGE, "--chain ID names the destination, by its chain id");
+    if (t->destination == b->chain_id)
+        return bridge_fail(b, NODE_EXIT_USAGE, "--chain: %" PRIu64 " is the source itself",
+                           t->destination);
+    if (o->valid_for != NULL && !node_cli_number(&t->lifetime_s, o->valid_for, 1, LIFETIME_MAX_S))
+        return bridge_fail(b, NODE_EXIT_USAGE, "--valid-for: 1 to %" PRIu64 " seconds",
+                           LIFETIME_MAX_S);
+    if (!read_message(b, t) || !bridge_address_option(b, "--to", o->to, &t->to))
+        return false;
+    const bool only_message =
+        t->message_len > 0 && o->token == NULL && strcmp(o->argument, "0") == 0;
+    return only_message || bridge_asset_options(b, &t->asset, &t->amount);
+}
+
+bool bridge_open_destination(struct bridge *b, struct l1_rpc **out, uint64_t *id)
+{
+    const char *url = b->o->destination_rpc;
+    const struct l1_rpc_config config = {.urls = &url, .count = 1, .timeout_ms = TIMEOUT_MS};
+    char why[160];
+    if (l1_rpc_new(out, &config, why) != TD_OK)
+        return bridge_fail(b, NODE_EXIT_USAGE, "--destination-rpc: %s", why);
+    return l1_rpc_chain_id(*out, id) == TD_OK ||
+           bridge_fail(b, NODE_EXIT_UNAVAILABLE, "--destination-rpc: no answer: %s",
+                       l1_rpc_why(*out));
+}
+
+static bool open_destination(struct bridge *b, struct transfer *t)
+{
+    uint64_t id = 0;
+    return b->o->destination_rpc == NULL ||
+           (bridge_open_destination(b, &t->there, &id) &&
+            (id == t->destination || bridge_fail(b, NODE_EXIT_CONFIG,
+                                                 "--destination-rpc serves chain %" PRIu64
+                                                 "\nName a node of chain %" PRIu64,
+                                                 id, t->destination)));
+}
+
+/* ---- before anything is burned */
+
+bool bridge_find_chain(struct bridge *b, uint64_t id, const char *option, struct td_addr *out)
+{
+    const struct bridge_words ask = {"chains(uint64)", 1, {td_wei_of_u64(id)}};
+    struct td_wei word;
+    if (!bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "messageHub()"},
+                     &word))
+        return false;
+    const struct td_addr hub = bridge_address_of(&word);
+    if (!bridge_read(b, b->l1, &hub, &ask, &word))
+        return false;
+    *out = bridge_address_of(&word);
+    return !td_addr_is_zero(out) ||
+           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                       "UnknownChain: chain %" PRIu64 " is not behind this bridge\nCheck %s", id,
+                       option);
+}
+
+/* The user trusts the destination from here on, so its mode is shown. */
+static bool show_destination(struct bridge *b, const struct transfer *t)
+{
+    struct td_addr chain;
+    return bridge_find_chain(b, t->destination, "--chain", &chain) &&
+           bridge_show_data_mode(b, &chain, "the destination");
+}
+
+static bool check_route(struct bridge *b, const struct transfer *t)
+{
+    const struct bridge_words ask = {"announced(uint64)", 1, {td_wei_of_u64(t->destination)}};
+    uint8_t word[TD_WEI_BYTES], reason[4];
+    struct td_writer w;
+    size_t len;
+    if (!bridge_view(b, b->l2, L1_LATEST, &t->l2_bridge, &ask, word, sizeof word, &len))
+        return false;
+    if (len == sizeof word && word[sizeof word - 1u] != 0)
+        return true;
+    /* Without an L2 bridge the call would succeed, and strand its ether. */
+    td_writer_init(&w, reason, sizeof reason);
+    l1_abi_function(&w, "UnknownDestination()");
+    return bridge_refused(b, "the " NAME, reason);
+}
+
+static void warn_of_recipient(struct bridge *b, const struct transfer *t)
+{
+    struct l1_head head;
+    uint8_t byte;
+    size_t len = 1;
+    if (t->message_len > 0 && t->there != NULL &&
+        l1_rpc_head(t->there, L1_LATEST, &head) == TD_OK &&
+        l1_rpc_code(t->there, &t->to, &head, &byte, sizeof byte, &len) == TD_OK && len == 0)
+        node_cli_warn(b->cli, b->err,
+                      "the recipient has no code, and a message needs `receiveMessage`: unless it "
+                      "gets some, the transfer comes back after its deadline");
+}
+
+static bool prepare(struct bridge *b, const struct transfer *t)
+{
+    struct td_wei have;
+    if (!show_destination(b, t) || !check_route(b, t) ||
+        !bridge_balance_on_l2(b, &t->asset, &have) ||
+        !bridge_asset_covers(b, &t->asset, "L2", &have, &t->amount)) {
+        bridge_end(b);
+        return false;
+    }
+    warn_of_recipient(b, t);
+    return true;
+}
+
+/* ---- sending */
+
+static bool make_call(struct bridge *b, struct transfer *t, struct l1_call *out)
+{
+    struct l1_head head;
+    struct td_writer w;
+    while (l1_rpc_head(b->l2, L1_LATEST, &head) != TD_OK)
+        if (!bridge_retry(b, b->l2))
+            return false;
+    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    l1_abi_function(&w, "send(uint64,address,address,uint256,bytes,uint64)");
+    l1_abi_number(&w, t->destination);
+    l1_abi_address(&w, &t->asset.token);
+    l1_abi_address(&w, &t->to);
+    bridge_put_word(&w, &t->amount);
+    l1_abi_number(&w, 6u * WORD);
+    l1_abi_number(&w, head.time + t->lifetime_s);
+    l1_abi_bytes(&w, td_bytes_of(t->message, t->message_len));
+    *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(b->calldata, w.len)};
+    if (td_addr_is_zero(&t->asset.token))
+        out->value = t->amount;
+    return true;
+}
+
+/* One look at both chains.  `awaited` stays empty once the transfer is finished. */
+static bool look(struct bridge *b, const struct transfer *t, const char *tx,
+                 char awaited[BRIDGE_LINE_BYTES])
+{
+    struct bridge_words ask = {"outcome(uint64,uint64,uint64)", 3, {td_wei_of_u64(b->chain_id)}};
+    struct td_wei outcome = {{0}};
+    json_t *answer;
+    if (!bridge_ask(b, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
+        return false;
+    const bool good = bridge_get_word(&ask.words[1], answer, "batch") &&
+                      bridge_get_word(&ask.words[2], answer, "index");
+    const bool final = bridge_is(answer, "stage", "finalized");
+    json_decref(answer);
+    if (!good)
+        return bridge_bad_answer(b, "tandem_getTransfer");
+    bridge_put_number(b->result, "batch", ask.words[1].limb[0]);
+    bridge_put_number(b->result, "index", ask.words[2].limb[0]);
+    if (t->there == NULL || b->o->no_wait)
+        return true;
+    if (!bridge_read(b, t->there, &t->l2_bridge, &ask, &outcome))
+        return false;
+    if (td_wei_is_zero(&outcome) && final)
+        snprintf(awaited, BRIDGE_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
+    else if (td_wei_is_zero(&outcome))
+        snprintf(awaited, BRIDGE_LINE_BYTES, "batch %" PRIu64 " to be finalized",
+                 ask.words[1].limb[0]);
+    else
+        bridge_put_text(b->result, "status", outcome.limb[0] == 1 ? "delivered" : "returned");
+    return true;
+}
+
+static bool follow(struct bridge *b, const struct transfer *t, const struct bridge_step *step)
+{
+    char tx[TD_HASH_TEXT_BYTES];
+    td_hash_print(tx, &step->tx);
+    bridge_put_text(b->result, "status", "sent");
+    bridge_put_hash(b->result, "l2Transaction", &step->tx);
+    for (;;) {
+        char awaited[BRIDGE_LINE_BYTES] = "";
+        if (!look(b, t, tx, awaited))
+            return false;
+        if (awaited[0] == '\0')
+            break;
+        bridge_wait(b, "%s", awaited);
+    }
+    bridge_end(b);
+    if (bridge_is(b->result, "status", "returned"))
+        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
+                           "it was not delivered before its deadline\nIts value is on the way back "
+                           "to the sender");
+    bridge_say(
+        b, "%s",
+        bridge_is(b->result, "status", "sent")
+            ? "a relayer delivers it once its batch is final, and so does `tandem bridge deliver`"
+            : "delivered");
+    return true;
+}
+
+static bool run(struct bridge *b, struct transfer *t)
+{
+    char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
+    char message[TD_HASH_TEXT_BYTES];
+    struct bridge_step step = {.name = NAME, .on_l2 = true};
+    struct td_hash digest;
+    struct td_wei word;
+    bool started;
+    if (!bridge_need_contract(b) || !read_options(b, t) || !bridge_need_node(b) ||
+        !open_destination(b, t) ||
+        !bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "l2Bridge()"},
+                     &word))
+        return false;
+    t->l2_bridge = bridge_address_of(&word);
+    td_addr_print(to, &t->to);
+    td_addr_print(token, &t->asset.token);
+    td_wei_print(amount, &t->amount);
+    td_keccak256(&digest, t->message, t->message_len);
+    td_hash_print(message, &digest);
+    if (!bridge_begin(b, NAME " %s %s %s %" PRIu64 " %s", amount, token, to, t->destination,
+                      message))
+        return false;
+    bridge_asset_put(b->result, &t->asset, &t->amount);
+    bridge_put_address(b->result, "to", &t->to);
+    bridge_put_number(b->result, "destination", t->destination);
+    bridge_say(b, "sending %s to %s on chain %" PRIu64,
+               bridge_amount_print(amount, &t->asset, &t->amount), to, t->destination);
+    return bridge_started(b, &step, &started) && (started || prepare(b, t)) &&
+           make_call(b, t, &step.call) && bridge_send(b, &step) && follow(b, t, &step);
+}
+
+bool bridge_transfer(struct bridge *b)
+{
+    struct transfer t = {.there = NULL};
+    const bool good = run(b, &t);
+    l1_rpc_free(t.there);
+    return good;
+}

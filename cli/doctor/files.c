@@ -1,0 +1,232 @@
+/* The files of a home: folders, genesis, keys and their passwords, sign guard, chain database. */
+#define _DEFAULT_SOURCE /* flock */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/core/hex.h"
+#include "base/host/secret.h"
+#include "cli/doctor/doctor_internal.h"
+#include "common/exit_codes.h"
+#include "consensus/guard.h"
+#include "node/signer/home.h"
+#include "storage/chain.h"
+
+static void check_folder(struct doctor *d)
+{
+    struct stat st;
+    char keys[NODE_PATH_BYTES];
+    const char *home = d->cli.home;
+    node_cli_home_path(keys, &d->cli, "keys");
+    if (stat(home, &st) != 0 || !S_ISDIR(st.st_mode))
+        doctor_say(d, "home", DOCTOR_FAIL, "no folder %s: tandem init --home %s", home, home);
+    else if (access(home, W_OK | X_OK) != 0)
+        doctor_say(d, "home", DOCTOR_FAIL, "%s cannot be written by this user: chown it", home);
+    else if (stat(keys, &st) == 0 && (st.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+        doctor_say(d, "home", DOCTOR_FAIL, "others can look into %s: chmod 700 %s", keys, keys);
+    else
+        doctor_say(d, "home", DOCTOR_PASS, "%s", home);
+}
+
+static void check_genesis(struct doctor *d)
+{
+    const struct node_genesis_report *r = &d->checked->report;
+    char hash[TD_HASH_TEXT_BYTES];
+    if (r->err == TD_E_NOTFOUND) {
+        doctor_say(d, "genesis", DOCTOR_FAIL,
+                   "no genesis in %s. Get the chain's file, then: tandem init --genesis FILE",
+                   d->cli.home);
+        return;
+    }
+    if (d->genesis != NULL) {
+        td_hash_print(hash, &d->genesis->genesis_hash);
+        doctor_say(d, "genesis", DOCTOR_PASS, "chain %" PRIu64 ", %" PRIu32 " validators, %s",
+                   d->genesis->chain_id, d->genesis->validator_count, hash);
+    }
+    for (uint32_t level = 0; level < NODE_FINDING_LEVELS; level++)
+        for (uint32_t i = 0; i < node_genesis_kept(r, level); i++)
+            doctor_say(d, level == NODE_FINDING_INVALID ? "genesis" : "genesis file",
+                       level == NODE_FINDING_INVALID ? DOCTOR_FAIL : DOCTOR_WARN, "%s",
+                       r->text[level][i]);
+}
+
+static void check_transport(struct doctor *d)
+{
+    uint8_t secret[32], public[32];
+    char id[65];
+    if (!doctor_result(d, "transport key", node_home_transport(&d->cli, d->err, secret)))
+        return;
+    node_transport_public(public, secret);
+    td_secret_wipe(secret, sizeof secret);
+    if (td_hex_encode(id, sizeof id, TD_HEX_BARE, public, sizeof public) == TD_OK)
+        doctor_say(d, "transport key", DOCTOR_PASS, "keys/transport.key, id %s", id);
+}
+
+/* ---- the validator */
+
+static void say_key(struct doctor *d)
+{
+    char addr[TD_ADDR_TEXT_BYTES];
+    const bool known =
+        d->genesis == NULL || node_genesis_validator(d->genesis, &d->key.addr) != NULL;
+    td_addr_print(addr, &d->key.addr);
+    doctor_say(d, "validator key", known || doctor_has_l1(d) ? DOCTOR_PASS : DOCTOR_WARN, "%s%s",
+               addr,
+               known              ? ""
+               : doctor_has_l1(d) ? " (not one of genesis' validators)"
+                                  : " (not one of genesis' validators), and without an L1 nobody "
+                                    "can join");
+}
+
+static void check_password(struct doctor *d)
+{
+    struct node_password password;
+    uint8_t secret[NODE_SECRET_BYTES];
+    const char *file = doctor_option(d, NODE_OPT_SIGNER_PASSWORD_FILE);
+    if (file[0] == '\0') {
+        doctor_say(d, "password", d->running ? DOCTOR_WARN : DOCTOR_FAIL,
+                   "[signer] password_file names none: a node without a terminal cannot open its "
+                   "key");
+        return;
+    }
+    int code = node_home_password(&d->cli, d->err, NULL, false, &password);
+    if (code == NODE_EXIT_OK && d->has_key)
+        code = node_home_unlock(&d->cli, d->err, &d->key, &password, secret);
+    td_secret_wipe(secret, sizeof secret);
+    node_password_wipe(&password);
+    if (doctor_result(d, "password", code))
+        doctor_say(d, "password", DOCTOR_PASS, "%s%s", file, d->has_key ? " opens the key" : "");
+}
+
+static void check_guard(struct doctor *d)
+{
+    char path[NODE_PATH_BYTES];
+    struct store_error why, ignored;
+    struct store_guard *store = NULL;
+    struct bft_guard record;
+    if (!d->has_key || d->genesis == NULL) {
+        doctor_say(d, "sign guard", DOCTOR_FAIL, "not looked at: key and genesis come first");
+        return;
+    }
+    const struct store_guard_identity identity = {d->key.addr, d->genesis->genesis_hash};
+    node_home_guard_path(path, &d->cli);
+    const enum td_error e = store_guard_open(&store, path, &identity, &why);
+    d->running = d->running || (d->signer && e == TD_E_BUSY);
+    if (e == TD_OK) {
+        const struct td_bytes bytes = store_guard_get(store, 0);
+        const bool good = bft_guard_decode(&record, bytes.ptr, bytes.len) == TD_OK;
+        doctor_say(d, "sign guard", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
+                   good ? "" : ": its record does not decode; do not sign");
+        store_guard_close(store);
+    } else if (e == TD_E_NOTFOUND) {
+        doctor_say(d, "sign guard", DOCTOR_FAIL,
+                   "none at %s: tandem guard import FILE brings a key's history, tandem guard new "
+                   "is for a key that never signed",
+                   path);
+    } else if (e == TD_E_BUSY) {
+        doctor_say(d, "sign guard", d->running ? DOCTOR_PASS : DOCTOR_FAIL, "%s is held by %s",
+                   path,
+                   d->running ? "the running process" : "a process that is not this home's node");
+    } else if (e == TD_E_RANGE && node_home_guard_rebind(path, &d->key.addr, &identity.genesis,
+                                                         true, &ignored) == TD_OK) {
+        doctor_say(d, "sign guard", DOCTOR_FAIL,
+                   "%s is empty and was made before this genesis: tandem init binds it", path);
+    } else {
+        doctor_say(d, "sign guard", DOCTOR_FAIL, "%s: %s", path, why.text);
+    }
+}
+
+static void check_validator(struct doctor *d)
+{
+    d->has_key =
+        doctor_result(d, "validator key", node_home_signer(&d->cli, d->err, NULL, &d->key));
+    if (d->has_key)
+        say_key(d);
+    check_password(d);
+    check_guard(d);
+}
+
+static void check_remote(struct doctor *d)
+{
+    struct node_signer_identity signer;
+    if (!doctor_result(d, "remote signer", node_signer_probe(&d->cli, d->err, &signer)))
+        return;
+    d->has_key = true;
+    d->key.addr = signer.addr;
+    const bool taken = signer.in_use && !d->running;
+    doctor_say(d, "remote signer", taken ? DOCTOR_WARN : DOCTOR_PASS, "%s",
+               taken ? "serves another node: this one would be a standby" : "accepts this node");
+    say_key(d);
+}
+
+/* ---- what the node writes */
+
+/* Whether a process has the database open for writing (storage/chain_lock.c). */
+static bool is_locked(const char *database)
+{
+    char path[NODE_PATH_BYTES + 8u];
+    snprintf(path, sizeof path, "%s.lock", database);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    if (fd >= 0)
+        close(fd);
+    return locked;
+}
+
+/* Whether `path` can be written, or made; a failure of `check` if not. */
+static bool is_writable(struct doctor *d, const char *check, const char *path)
+{
+    char folder[NODE_PATH_BYTES];
+    struct stat st;
+    snprintf(folder, sizeof folder, "%s", path);
+    char *slash = strrchr(folder, '/');
+    if (slash != NULL)
+        slash[1] = '\0';
+    const bool exists = stat(path, &st) == 0;
+    if (exists && S_ISDIR(st.st_mode))
+        errno = EISDIR;
+    else if (exists ? access(path, W_OK) == 0 : access(folder, W_OK | X_OK) == 0)
+        return true;
+    doctor_say(d, check, DOCTOR_FAIL, "%s cannot be written: %s", path, strerror(errno));
+    return false;
+}
+
+static void check_database(struct doctor *d, const char *path)
+{
+    struct td_hash genesis;
+    struct store_error why;
+    if (!is_writable(d, "database", path))
+        return;
+    if (d->running || access(path, F_OK) != 0)
+        doctor_say(d, "database", DOCTOR_PASS, "%s %s", path,
+                   d->running ? "is in use" : "will be made");
+    else if (store_chain_identity(path, &genesis, &why) != TD_OK)
+        doctor_say(d, "database", DOCTOR_FAIL, "%s", why.text);
+    else if (d->genesis != NULL && !td_hash_eq(&genesis, &d->genesis->genesis_hash))
+        doctor_say(d, "database", DOCTOR_FAIL, "%s is of another chain than genesis.json", path);
+    else
+        doctor_say(d, "database", DOCTOR_PASS, "%s", path);
+}
+
+void doctor_check_home(struct doctor *d)
+{
+    char database[NODE_PATH_BYTES], log[NODE_PATH_BYTES];
+    node_cli_path(database, &d->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    node_cli_path(log, &d->cli, NODE_OPT_LOG_FILE, "");
+    d->running = is_locked(database);
+    check_folder(d);
+    check_genesis(d);
+    check_transport(d);
+    if (d->validator && d->remote)
+        check_remote(d);
+    else if (d->validator)
+        check_validator(d);
+    if (!d->signer)
+        check_database(d, database);
+    if (doctor_option(d, NODE_OPT_LOG_FILE)[0] != '\0' && is_writable(d, "log file", log))
+        doctor_say(d, "log file", DOCTOR_PASS, "%s", log);
+}

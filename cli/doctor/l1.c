@@ -1,0 +1,196 @@
+/* L1: its endpoints, and the account that pays there. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/host/secret.h"
+#include "cli/doctor/doctor_internal.h"
+#include "cli/verify/probe.h"
+#include "cli/verify/verify.h"
+#include "common/exit_codes.h"
+#include "home/assets.h"
+#include "l1/calls/committee.h"
+#include "l1/session/client.h"
+
+#define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
+#define GWEI 1000000000u
+#define HISTORY_PAGES 64u /* of events; `tandem l1 verify` reads more */
+
+/* False: there is none, or it does not open. */
+static bool open_account(struct doctor *d, struct td_addr *account)
+{
+    uint8_t secret[NODE_SECRET_BYTES];
+    if (doctor_option(d, NODE_OPT_L1_KEYSTORE)[0] == '\0') {
+        if (d->validator && doctor_has_l1(d))
+            doctor_say(d, "L1 account", DOCTOR_WARN,
+                       "none in l1.keystore, so `tandem settle` sends nothing: tandem init "
+                       "--validator makes one");
+        return false;
+    }
+    if (doctor_option(d, NODE_OPT_L1_PASSWORD_FILE)[0] == '\0' &&
+        doctor_option(d, NODE_OPT_SIGNER_PASSWORD_FILE)[0] == '\0') {
+        doctor_say(d, "L1 account", d->running ? DOCTOR_WARN : DOCTOR_FAIL,
+                   "no password file opens l1.keystore: set l1.password_file");
+        return false;
+    }
+    const bool opened =
+        doctor_result(d, "L1 account", node_l1_secret(&d->cli, d->err, NULL, secret));
+    TD_ASSERT(!opened || node_key_address(account, NULL, secret));
+    td_secret_wipe(secret, sizeof secret);
+    return opened;
+}
+
+/* Of the newest block: money that has just been sent counts. */
+static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account)
+{
+    char addr[TD_ADDR_TEXT_BYTES];
+    struct l1_head head;
+    struct td_wei balance;
+    struct td_wei least = td_wei_of_u64(
+        (uint64_t)node_config_number(&d->cli.config, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI);
+    td_addr_print(addr, account);
+    if (l1_rpc_head(rpc, L1_LATEST, &head) != TD_OK ||
+        l1_rpc_balance(rpc, account, &head, &balance) != TD_OK) {
+        doctor_say(d, "L1 account", DOCTOR_FAIL, "%s: %s", addr, l1_rpc_why(rpc));
+        return;
+    }
+    TD_ASSERT(td_wei_mul_u64(&least, &least, LARGE_TX_GAS, 0) == TD_OK);
+    const bool enough = td_wei_cmp(&balance, &least) >= 0;
+    (void)td_wei_div_u32(&balance, GWEI);
+    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %" PRIu64 " gwei%s",
+               addr, td_wei_is_u64(&balance) ? balance.limb[0] : UINT64_MAX,
+               enough ? "" : ": too little for one transaction at l1.max_fee_gwei");
+}
+
+/* Whether a quorum answers, for the genesis' L1. */
+static bool check_quorum(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct l1_head head;
+    uint64_t id;
+    if (l1_rpc_chain_id(rpc, &id) != TD_OK || l1_rpc_head(rpc, L1_FINALIZED, &head) != TD_OK) {
+        doctor_say(d, "L1", DOCTOR_FAIL, "%s", l1_rpc_why(rpc));
+        return false;
+    }
+    if (d->genesis != NULL && d->genesis->l1_chain_id != id) {
+        doctor_say(d, "L1", DOCTOR_FAIL,
+                   "[l1] endpoints are of chain %" PRIu64 ", genesis wants %" PRIu64, id,
+                   d->genesis->l1_chain_id);
+        return false;
+    }
+    doctor_say(d, "L1", DOCTOR_PASS, "chain %" PRIu64 ", block %" PRIu64 " is final", id,
+               head.number);
+    return true;
+}
+
+static void say_probed(void *d, bool ok, const char *text)
+{
+    doctor_say(d, "L1 endpoint", ok ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
+}
+
+static void check_endpoints(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct l1_endpoint endpoints[L1_ENDPOINTS_MAX];
+    if (doctor_has_l1(d)) {
+        node_l1_probe(&(struct node_l1_probe){.config = &d->cli.config,
+                                              .chain_id = d->genesis->l1_chain_id,
+                                              .contract = d->genesis->contract,
+                                              .report = say_probed,
+                                              .ctx = d});
+        return;
+    }
+    const uint32_t count = l1_rpc_endpoints(rpc, endpoints);
+    for (uint32_t i = 0; i < count; i++)
+        if (endpoints[i].why[0] != '\0')
+            doctor_say(d, "L1 endpoint", DOCTOR_FAIL, "%s: %s", endpoints[i].name,
+                       endpoints[i].why);
+}
+
+static void say_verified(void *d, const char *check, enum node_l1_verdict verdict, const char *text)
+{
+    /* A node works without backing, and its operator need not be the one who pays. */
+    if (verdict == NODE_L1_FAILED && strcmp(check, "backing") == 0)
+        verdict = NODE_L1_NOTICE;
+    doctor_say(d, "L1 contracts",
+               verdict == NODE_L1_FAILED   ? DOCTOR_FAIL
+               : verdict == NODE_L1_NOTICE ? DOCTOR_WARN
+                                           : DOCTOR_PASS,
+               "%s: %s", check, text);
+}
+
+/* What `tandem l1 verify` checks.  Other checks say when the chain is not there.
+ */
+static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
+{
+    char contracts[NODE_PATH_BYTES];
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_status status;
+    struct node_l1_addresses found;
+    struct l1_keys keys = {.encoded.len = 0};
+    if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_read_status(&at, &d->genesis->contract, &status) != TD_OK || status.epochs == 0)
+        return;
+    if (!node_asset_find(contracts, NODE_ASSET_IMAGE, "tandem-guest.elf") ||
+        !node_asset_find(contracts, NODE_ASSET_CONTRACTS, NULL)) {
+        doctor_say(d, "L1 contracts", DOCTOR_WARN, "not verified, since %.200s is missing",
+                   contracts);
+        return;
+    }
+    const struct node_l1_verify config = {.rpc = rpc,
+                                          .genesis = d->genesis,
+                                          .keys = &keys,
+                                          .contracts = contracts,
+                                          .options = &d->cli.config,
+                                          .pages = HISTORY_PAGES,
+                                          .report = say_verified,
+                                          .ctx = d};
+    if (doctor_result(d, "L1 contracts", l1_keys_init(&keys, &d->cli, d->err))) {
+        const enum td_error err = node_l1_verify(&config, &found);
+        if (err != TD_OK && err != TD_E_MALFORMED)
+            doctor_say(d, "L1 contracts", DOCTOR_WARN, "not all verified: %s",
+                       err == TD_E_NOMEM ? td_error_text(err) : l1_rpc_why(rpc));
+    }
+    l1_keys_free(&keys);
+}
+
+/* Other checks say when L1 does not answer. */
+static void check_committee(struct doctor *d, struct l1_rpc *rpc)
+{
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_committee committee;
+    const uint32_t named = node_config_count(&d->cli.config, NODE_OPT_DA_MEMBERS);
+    if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_committee_read(&at, &d->genesis->contract, &committee) != TD_OK ||
+        committee.count == 0 || named >= node_l1_committee_quorum(&committee))
+        return;
+    doctor_say(d, "committee", DOCTOR_WARN,
+               "da.members %s, and %" PRIu32 " members must sign: `tandem settle` will pay to "
+               "publish on L1; add the members' URLs",
+               named == 0 ? "is empty" : "is too short", node_l1_committee_quorum(&committee));
+}
+
+void doctor_check_l1(struct doctor *d)
+{
+    struct l1_rpc *rpc = NULL;
+    struct td_addr account;
+    bool answers = false;
+    if (node_config_count(&d->cli.config, NODE_OPT_L1_ENDPOINTS) == 0) {
+        if (doctor_has_l1(d) && !d->validator) /* for a validator it is a rule of the options */
+            doctor_say(d, "L1", DOCTOR_WARN,
+                       "no endpoint in l1.endpoints: `safe` and `finalized` will not advance");
+    } else if (doctor_result(d, "L1", node_l1_connect(&d->cli, d->err, NULL, &rpc))) {
+        answers = check_quorum(d, rpc);
+        check_endpoints(d, rpc);
+    }
+    if (answers && doctor_has_l1(d))
+        check_contracts(d, rpc);
+    if (answers && doctor_has_l1(d) && d->validator)
+        check_committee(d, rpc);
+    if (doctor_has_l1(d) && !d->genesis->development && node_l1_final(&d->cli.config) == L1_LATEST)
+        doctor_say(
+            d, "L1 finality", DOCTOR_WARN,
+            "l1.confirmations = \"latest\": a reorg on L1 can undo what this node relied on");
+    if (open_account(d, &account) && answers)
+        check_balance(d, rpc, &account);
+    l1_rpc_free(rpc);
+}

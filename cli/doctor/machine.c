@@ -1,0 +1,121 @@
+/* The machine: limits, disk, clock, and what proving needs. */
+#define _POSIX_C_SOURCE 200809L
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+
+#include "base/host/clock.h"
+#include "base/host/log.h"
+#include "base/host/mem.h"
+#include "cli/doctor/doctor_internal.h"
+#include "common/exit_codes.h"
+#include "executor/rv32/program.h"
+#include "home/assets.h"
+#include "home/descriptors.h"
+#include "home/image.h"
+#include "services/worker/prover_device.h"
+
+/* 2026-01-01T00:00:00Z.  A clock before this program existed is wrong. */
+#define CLOCK_LEAST_MS UINT64_C(1767225600000)
+#define BLOCK_BYTES (UINT64_C(4) << 30) /* of address space, for a block (chain/blocks/chain.c) */
+#define GUEST "tandem-guest.elf"
+
+static uint64_t number_of(const struct doctor *d, enum node_option option)
+{
+    return (uint64_t)node_config_number(&d->cli.config, option);
+}
+
+static void check_files(struct doctor *d)
+{
+    const struct node_descriptors budget = node_descriptors_plan(&d->cli.config);
+    if (budget.allowed >= budget.needed)
+        doctor_say(d, "open files", DOCTOR_PASS, "%" PRIu64 " needed at most", budget.needed);
+    else
+        doctor_say(d, "open files", DOCTOR_FAIL,
+                   "%" PRIu64 " allowed, %" PRIu64 " needed: ulimit -n, or lower rpc.max_conns",
+                   budget.allowed, budget.needed);
+}
+
+static void check_address_space(struct doctor *d)
+{
+    struct td_arena arena;
+    const uint64_t want = number_of(d, NODE_OPT_STORAGE_CACHE_BYTES) + BLOCK_BYTES;
+    if (td_mem_arena_new(&arena, (size_t)want) != TD_OK)
+        doctor_say(d, "address space", DOCTOR_FAIL,
+                   "%" PRIu64 " MiB cannot be reserved: ulimit -v, or lower storage.cache_bytes",
+                   want >> 20);
+    td_mem_arena_free(&arena);
+}
+
+static void check_disk(struct doctor *d)
+{
+    struct statvfs v;
+    char path[NODE_PATH_BYTES];
+    const uint64_t want = number_of(d, NODE_OPT_STORAGE_MIN_FREE_BYTES);
+    node_cli_path(path, &d->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    char *slash = strrchr(path, '/');
+    if (slash != NULL && slash != path)
+        *slash = '\0';
+    if (statvfs(path, &v) != 0 && statvfs(d->cli.home, &v) != 0) {
+        doctor_say(d, "disk", DOCTOR_FAIL, "%s: %s", path, strerror(errno));
+        return;
+    }
+    const uint64_t left = (uint64_t)v.f_bavail * (uint64_t)v.f_frsize;
+    doctor_say(d, "disk", left >= want ? DOCTOR_PASS : DOCTOR_FAIL,
+               "%" PRIu64 " MiB free%s (storage.min_free_bytes: %" PRIu64 " MiB)", left >> 20,
+               left >= want ? "" : ", too little: make room", want >> 20);
+}
+
+static void check_clock(struct doctor *d)
+{
+    const struct td_clock clock = td_clock_system();
+    char text[TD_TIMESTAMP_TEXT_BYTES];
+    const uint64_t now = td_clock_wall_ms(&clock);
+    td_timestamp_print(text, now);
+    if (now < CLOCK_LEAST_MS)
+        doctor_say(d, "clock", DOCTOR_FAIL, "%s is in the past: set it, and run a time service",
+                   text);
+    else if (d->genesis != NULL && now < d->genesis->timestamp_ms)
+        doctor_say(d, "clock", DOCTOR_FAIL, "%s is before genesis: wait, or set it right", text);
+    else
+        doctor_say(d, "clock", DOCTOR_PASS, "%s", text);
+}
+
+/* Provers run it, and every node of a chain with an L1 compares the hub's entry with it. */
+static void check_image(struct doctor *d)
+{
+    char path[NODE_PATH_BYTES];
+    size_t len;
+    if (!doctor_has_l1(d) && strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
+        return;
+    uint8_t *image = node_image_read(d->err, "doctor", NULL, GUEST, &len);
+    (void)node_asset_find(path, NODE_ASSET_IMAGE, GUEST);
+    if (doctor_result(d, "guest image", image == NULL ? NODE_EXIT_NO_INPUT : NODE_EXIT_OK)) {
+        struct rv32_program program;
+        const bool whole = rv32_program_decode(&program, td_bytes_of(image, len)) == RV32_LOADED;
+        doctor_say(d, "guest image", whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
+                   whole ? "" : " is damaged: install or build Tandem again");
+    }
+    free(image);
+}
+
+static void check_prover(struct doctor *d)
+{
+    char text[560];
+    const bool good = prover_devices_check(&d->cli.config, text, sizeof text);
+    doctor_say(d, "prover", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s", text);
+}
+
+void doctor_check_machine(struct doctor *d)
+{
+    check_clock(d);
+    if (d->signer)
+        return;
+    check_files(d);
+    check_address_space(d);
+    check_disk(d);
+    check_image(d);
+    check_prover(d);
+}

@@ -1,0 +1,32 @@
+/* `tandem genesis`: the founder's file, from a draft to the one that all nodes start with.
+ *
+ *     new ─▶ draft ─▶ validators: tandem init --validator ─▶ registrations ─▶ add-validator ─▶
+ * final ╰─ add-account
+ *
+ * 1. A command reports all its mistakes at once, and then changes nothing.
+ * 2. The file is replaced atomically, and only by one that reads back without an unsafe finding.
+ *
+ * Each function returns an exit code, has complained on `err`, and describes the chain on `out`. */
+#pragma once
+
+#include "home/options.h"
+
+/* The flags of `tandem genesis`, NULL or false when not given.  Its words are in cli->words. */
+struct node_draft {
+    const struct node_cli *cli; /* loaded */
+    FILE *out, *err;
+    const char *path;
+    const char *profile, *name, *chain_id, *fee_vault;
+    const char *l1, *l1_chain_id, *sender, *deployer, *factory;
+    bool no_l1, light;
+    const char *csv, *stake;
+};
+
+/* Words: KEY=VALUE.  Unless one is named, it makes the deployer's key beside the file. */
+int node_draft_new(const struct node_draft *d);
+/* Words: ADDRESS AMOUNT, repeated. */
+int node_draft_add_accounts(const struct node_draft *d);
+/* Words: files of cli/found/registration.h.  A validator that is there already is updated. */
+int node_draft_add_validators(const struct node_draft *d);
+/* Fails for all but warnings.  Changes nothing. */
+int node_draft_check(const struct node_draft *d);

@@ -1,0 +1,16 @@
+/* Writing options into a tandem.toml, whose other lines and comments stay as they are. */
+#pragma once
+
+#include "home/options.h"
+
+/* The file of a new home: every default under a comment.  NUL-terminated; the caller frees it. */
+char *node_settings_template(void);
+
+/* Make *text, a malloc'ed configuration file that parses, set `option` as `wanted` has it.  Each
+ * edit is parsed back and kept only if it changes that option and no other.  False, and *text is
+ * unchanged, when the file's layout allows none, as with an inline table. */
+bool node_settings_put(char **text, const struct node_config *wanted, enum node_option option);
+
+/* Whether both have the same value for `option`, wherever it came from. */
+bool node_config_same(const struct node_config *a, const struct node_config *b,
+                      enum node_option option);

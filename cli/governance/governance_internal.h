@@ -1,0 +1,119 @@
+/* What the commands of governance.h share.  Failures are reported as in l1/session/session.h. */
+#pragma once
+
+#include "cli/governance/governance.h"
+#include "l1/deploy/governance.h"
+#include "l1/session/session.h"
+#include "l1/session/when.h"
+
+/* A call whose arguments are words: GOV_CALL("owed(address)", word). */
+#define GOV_CALL(name, ...)                                                                        \
+    (&(struct bridge_words){.function = (name),                                                    \
+                            .count =                                                               \
+                                sizeof((struct td_wei[]){__VA_ARGS__}) / sizeof(struct td_wei),    \
+                            .words = {__VA_ARGS__}})
+#define GOV_GETTER(name) (&(struct bridge_words){.function = (name)})
+
+static inline const struct node_gov_options *gov_options(const struct bridge *b)
+{
+    return (const struct node_gov_options *)b->o; /* `session` is the first member */
+}
+
+bool gov_council_status(struct bridge *b);
+bool gov_council_new(struct bridge *b);
+bool gov_council_sign(struct bridge *b);
+bool gov_council_collect(struct bridge *b);
+bool gov_council_send(struct bridge *b);
+bool gov_list(struct bridge *b);
+bool gov_tee(struct bridge *b);
+bool gov_schedule(struct bridge *b);
+bool gov_execute(struct bridge *b);
+bool gov_cancel(struct bridge *b);
+bool gov_rewards_show(struct bridge *b);
+bool gov_rewards_claim(struct bridge *b);
+
+/* ---- contracts.c: questions to L1's newest block */
+
+bool gov_head(struct bridge *b, struct node_l1_at *out);
+bool gov_l1_chain_id(struct bridge *b, uint64_t *out);
+/* A number above 2^64 - 1 reads as that. */
+bool gov_number(struct bridge *b, const struct td_addr *to, const struct bridge_words *call,
+                uint64_t *out);
+/* The address that a getter of the chain's contract returns. */
+bool gov_contract(struct bridge *b, const char *getter, struct td_addr *out);
+/* Exactly `count` words. */
+bool gov_words(struct bridge *b, const struct td_addr *to, const struct bridge_words *call,
+               uint8_t *out, size_t count);
+/* Write the arguments of revertTo: `count`, and the last batch that stays.  Fails unless there are
+ * proven batches behind it and none of them is final. */
+bool gov_put_revert(struct bridge *b, struct td_writer *w, uint64_t count);
+/* A decimal argument from 0 to INT64_MAX; `name` is for the complaint. */
+bool gov_number_argument(struct bridge *b, const char *name, const char *text, uint64_t *out);
+
+/* ---- proposal.c: an action of the council and its signatures
+ *
+ * The file is EIP-712 typed data, as wallets take it, with one more member: "signatures", an array
+ * of 64-byte signatures (ERC-2098) in hex. */
+
+/* Council.Kind. */
+enum gov_action {
+    GOV_FREEZE_SHORT,
+    GOV_FREEZE_LONG,
+    GOV_UNFREEZE,
+    GOV_RENEW,
+    GOV_FAULT_FREEZE,
+    GOV_REVERT_TO,
+    GOV_TEE_REVOKE,
+    GOV_TEE_OFF,
+    GOV_ACTIONS,
+};
+
+static inline bool gov_action_has_chain(enum gov_action a)
+{
+    return a == GOV_FAULT_FREEZE || a == GOV_REVERT_TO || a == GOV_TEE_OFF;
+}
+
+static inline bool gov_action_has_count(enum gov_action a)
+{
+    return a == GOV_REVERT_TO || a == GOV_TEE_REVOKE;
+}
+
+struct gov_proposal {
+    uint64_t l1_chain_id;
+    struct td_addr council;
+    enum gov_action action;
+    struct td_addr chain; /* zero unless the action concerns one chain */
+    uint64_t count;       /* the batches that stay, or the admission that ends */
+    uint64_t nonce, expiry_s;
+    uint32_t signed_count;
+    struct {
+        struct td_addr signer; /* recovered; no two are the same */
+        struct td_sig sig;
+    } signatures[NODE_L1_COUNCIL_MEMBERS];
+};
+
+/* Computed here, so that an endpoint cannot choose what a member signs. */
+void gov_proposal_digest(struct td_hash *out, const struct gov_proposal *p);
+bool gov_proposal_read(struct bridge *b, struct gov_proposal *out, const char *path);
+bool gov_proposal_write(struct bridge *b, const struct gov_proposal *p, const char *path);
+/* Does nothing if the signer has signed already.  `source` is for the complaint. */
+bool gov_proposal_add(struct bridge *b, struct gov_proposal *p, const struct td_sig *sig,
+                      const char *source);
+/* Sign with the session's key. */
+bool gov_proposal_sign(struct bridge *b, struct gov_proposal *p);
+
+/* ---- tee.c */
+
+/* The deployment's TeeFactor, and whether it is on for the chain. */
+bool gov_tee_factor(struct bridge *b, struct td_addr *factor, bool *required);
+/* The arguments of admitPlatform and admitMeasurement, from cli->words[1]. */
+bool gov_put_tee_platform(struct bridge *b, struct td_writer *w);
+bool gov_put_tee_measurement(struct bridge *b, struct td_writer *w);
+
+/* ---- operations.c */
+
+/* The timelock's time for an operation: 0 if it is unknown, NODE_L1_EXECUTED if it is done. */
+bool gov_operation_time(struct bridge *b, const struct td_addr *timelock, const struct td_hash *id,
+                        uint64_t *out);
+/* Print calldata for another wallet, in place of sending it. */
+bool gov_print_call(struct bridge *b, const struct l1_call *call);

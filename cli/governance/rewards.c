@@ -1,0 +1,361 @@
+/* `tandem rewards` (settlement/contracts/chain/Rewards.sol).
+ *
+ *     finalized proof ─ distribute ─▶ a set's pot ─ collect ─▶ owed ─ claim ─▶ paid
+ *                           ╰──────── the prover's part ────────╯ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/governance/governance_internal.h"
+#include "consensus/validators.h"
+#include "home/home.h"
+#include "l1/calls/events.h"
+#include "l1/data/fetch.h"
+#include "settlement/client/revert.h"
+
+#define WORD L1_ABI_WORD
+/* A set's code [P-1.5]: a count, then address, key and weight of each member. */
+#define SET_HEAD_BYTES 2u
+#define SET_ENTRY_BYTES 61u
+/* Each distribution is a transaction, and most pay others. */
+#define PROOFS_DEFAULT 32u
+
+struct rewards {
+    struct bridge *b;
+    struct td_addr contract, registry, account;
+    struct td_wei chain_id;
+    json_t *owned;               /* by validator: whether `account` owns its stake */
+    struct node_l1_fetch *fetch; /* made when a cursor is first needed */
+};
+
+/* IChain2's Proof. */
+enum { END, FINAL_AT, BENEFICIARY, SET, ESCAPE, FINALIZED, STATE, PROOF_WORDS };
+struct proof {
+    uint64_t index, end, finalized;
+    struct td_hash state;
+};
+
+static bool open_rewards(struct rewards *r, struct bridge *b, const struct td_addr *account)
+{
+    *r = (struct rewards){.b = b,
+                          .account = *account,
+                          .chain_id = td_wei_of_u64(b->chain_id),
+                          .owned = json_object()};
+    return bridge_need_contract(b) && gov_contract(b, "rewards()", &r->contract) &&
+           gov_contract(b, "registry()", &r->registry);
+}
+
+static void close_rewards(struct rewards *r)
+{
+    json_decref(r->owned);
+    node_l1_fetch_free(r->fetch);
+}
+
+static bool read_owed(struct rewards *r, struct td_wei *out)
+{
+    return bridge_read(r->b, r->b->l1, &r->contract,
+                       GOV_CALL("owed(address)", bridge_word_of(&r->account)), out);
+}
+
+/* ---- proofs */
+
+static bool read_proof(struct rewards *r, struct proof *out, uint64_t index)
+{
+    uint8_t words[PROOF_WORDS * WORD];
+    const struct td_bytes all = td_bytes_of(words, sizeof words);
+    out->index = index;
+    if (!gov_words(r->b, &r->b->chain, GOV_CALL("proofOf(uint64)", td_wei_of_u64(index)), words,
+                   PROOF_WORDS))
+        return false;
+    memcpy(out->state.b, words + (size_t)STATE * WORD, WORD);
+    return (l1_abi_read(&out->end, all, END) && l1_abi_read(&out->finalized, all, FINALIZED)) ||
+           bridge_fail(r->b, NODE_EXIT_CHECK_FAILED, "L1's answer to proofOf is malformed");
+}
+
+/* The finalized proofs from *next on are not distributed yet; there are *count of them. */
+static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *count)
+{
+    uint8_t range[2u * WORD];
+    uint64_t high = 0;
+    if (!gov_number(r->b, &r->contract, GOV_CALL("nextProof(uint64)", r->chain_id), next) ||
+        !gov_words(r->b, &r->b->chain, GOV_GETTER("proofs()"), range, 2))
+        return false;
+    (void)l1_abi_read(&high, td_bytes_of(range, sizeof range), 1);
+    uint64_t low = *next;
+    while (low < high) {
+        struct proof proof;
+        if (!read_proof(r, &proof, low + (high - low) / 2u))
+            return false;
+        if (proof.finalized != 0)
+            low = proof.index + 1u;
+        else
+            high = proof.index;
+    }
+    *count = low - *next;
+    return true;
+}
+
+static bool open_fetch(struct rewards *r)
+{
+    struct bridge *b = r->b;
+    struct node_l1_at at;
+    if (!gov_head(b, &at))
+        return false;
+    const struct node_l1_fetch_config config = {
+        .rpc = b->l1,
+        .contract = b->chain,
+        .head = at.head,
+        .beacon = node_config_text(&b->cli->config, NODE_OPT_L1_BEACON),
+        .members = &b->cli->config,
+        .nodes = &b->o->rpc,
+        .node_count = b->o->rpc != NULL ? 1u : 0u};
+    return node_l1_fetch_new(&r->fetch, &config) == TD_OK ||
+           bridge_fail(b, NODE_EXIT_CONFIG, "--rpc and l1.beacon must be http:// or https:// URLs");
+}
+
+/* An escape batch publishes nothing, so only a home that has executed it knows its cursor. */
+static bool archived_cursor(struct rewards *r, struct node_l1_fetched *out,
+                            const struct proof *proof)
+{
+    char archive[NODE_PATH_BYTES];
+    node_home_archive_path(archive, r->b->cli);
+    return node_archive_batch(archive, proof->end - 1u, &out->batch) == TD_OK &&
+           td_hash_eq(&out->batch.closed.post_state, &proof->state) &&
+           node_archive_cursor(archive, &out->batch, out->cursor, &out->cursor_len) == TD_OK;
+}
+
+static bool put_distribute(struct rewards *r, struct td_writer *w, const struct proof *proof)
+{
+    struct node_l1_fetched batch = {.escape = false};
+    enum td_error err = TD_OK;
+    if (!archived_cursor(r, &batch, proof)) {
+        if (r->fetch == NULL && !open_fetch(r))
+            return false;
+        err = node_l1_fetch_commit(r->fetch, proof->end - 1u, &batch);
+        if (err == TD_OK)
+            err = node_l1_fetch_cursor(r->fetch, &batch);
+    }
+    if (err == TD_OK)
+        node_l1_put_distribute(w, r->b->chain_id, td_bytes_of(batch.cursor, batch.cursor_len));
+    node_l1_fetched_free(&batch);
+    return err == TD_OK || bridge_fail(r->b, NODE_EXIT_UNAVAILABLE,
+                                       "cannot distribute proof %" PRIu64 ": %s\n"
+                                       "Use a home that has executed its batches: --home DIR",
+                                       proof->index, node_l1_fetch_why(r->fetch));
+}
+
+/* At most `limit` of those that are finalized now. */
+static bool distribute(struct rewards *r, uint64_t limit)
+{
+    struct bridge *b = r->b;
+    uint64_t next, count;
+    if (!read_undistributed(r, &next, &count))
+        return false;
+    const uint64_t end = next + (count < limit ? count : limit);
+    if (count > limit)
+        bridge_say(b, "%" PRIu64 " finalized proofs are left for another run (see --proofs)",
+                   count - limit);
+    for (; next < end; next++) {
+        char name[48];
+        struct bridge_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+        struct td_writer w;
+        struct proof proof;
+        snprintf(name, sizeof name, "distribution of proof %" PRIu64, next);
+        td_writer_init(&w, b->calldata, sizeof b->calldata);
+        if (!read_proof(r, &proof, next) || !put_distribute(r, &w, &proof))
+            return false;
+        step.call.data = td_bytes_of(b->calldata, w.len);
+        if (!bridge_try(b, &step))
+            return false;
+        /* With these two, somebody else was quicker. */
+        if (step.refused && !l1_revert_is(step.reason, "NoFinalProof|BadCursor"))
+            return bridge_refused(b, name, step.reason);
+    }
+    return true;
+}
+
+/* ---- validators' shares */
+
+static bool owns(struct rewards *r, const struct td_addr *validator, bool *out)
+{
+    char key[TD_ADDR_TEXT_BYTES];
+    struct td_wei word;
+    td_addr_print(key, validator);
+    const json_t *known = json_object_get(r->owned, key);
+    *out = json_is_true(known);
+    if (known != NULL)
+        return true;
+    if (!bridge_read(r->b, r->b->l1, &r->registry,
+                     GOV_CALL("ownerOf(address)", bridge_word_of(validator)), &word))
+        return false;
+    const struct td_addr owner = bridge_address_of(&word);
+    *out = td_addr_eq(&owner, &r->account);
+    (void)json_object_set_new(r->owned, key, json_boolean(*out));
+    return true;
+}
+
+static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *count, uint64_t set)
+{
+    uint8_t words[2u * WORD];
+    struct node_l1_at at;
+    struct td_addr address;
+    size_t len;
+    if (!gov_words(r->b, &r->registry, GOV_CALL("sets(uint256)", td_wei_of_u64(set)), words, 2) ||
+        !gov_head(r->b, &at))
+        return false;
+    memcpy(address.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    while (l1_rpc_code(r->b->l1, &address, &at.head, code, cap, &len) != TD_OK)
+        if (!bridge_retry(r->b, r->b->l1))
+            return false;
+    *count = len < SET_HEAD_BYTES ? 0 : (len - SET_HEAD_BYTES) / SET_ENTRY_BYTES;
+    return true;
+}
+
+static bool collect(struct rewards *r, uint64_t set, size_t member)
+{
+    char name[48];
+    struct bridge_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+    struct td_writer w;
+    snprintf(name, sizeof name, "share %zu of set %" PRIu64, member, set);
+    td_writer_init(&w, r->b->calldata, sizeof r->b->calldata);
+    bridge_put_call(&w, GOV_CALL("collect(uint64,uint256,uint256)", r->chain_id, td_wei_of_u64(set),
+                                 td_wei_of_u64(member)));
+    step.call.data = td_bytes_of(r->b->calldata, w.len);
+    return bridge_try(r->b, &step) && (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
+                                       bridge_refused(r->b, name, step.reason));
+}
+
+static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool collecting)
+{
+    uint8_t code[SET_HEAD_BYTES + BFT_SIGNERS_MAX * SET_ENTRY_BYTES];
+    const struct td_wei number = td_wei_of_u64(set);
+    struct td_wei amount;
+    size_t count = 0;
+    if (!bridge_read(r->b, r->b->l1, &r->contract,
+                     GOV_CALL("earned(uint64,uint256)", r->chain_id, number), &amount) ||
+        (!td_wei_is_zero(&amount) && !read_members(r, code, sizeof code, &count, set)))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        struct td_addr validator;
+        bool own;
+        memcpy(validator.b, code + SET_HEAD_BYTES + i * SET_ENTRY_BYTES, TD_ADDR_BYTES);
+        if (!owns(r, &validator, &own))
+            return false;
+        if (!own)
+            continue;
+        if (!bridge_read(
+                r->b, r->b->l1, &r->contract,
+                GOV_CALL("share(uint64,uint256,uint256)", r->chain_id, number, td_wei_of_u64(i)),
+                &amount))
+            return false;
+        if (td_wei_add(sum, sum, &amount) != TD_OK)
+            return bridge_fail(r->b, NODE_EXIT_CHECK_FAILED, "L1 reports impossible shares");
+        if (collecting && !td_wei_is_zero(&amount) && !collect(r, set, i))
+            return false;
+    }
+    return true;
+}
+
+/* The uncollected shares of the validators that the account owns.  One request for each set that
+ * was ever sealed, and a few more for each that has earned something. */
+static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
+{
+    uint64_t sets;
+    *sum = td_wei_of_u64(0);
+    if (!gov_number(r->b, &r->registry, GOV_GETTER("setCount()"), &sets))
+        return false;
+    for (uint64_t set = 0; set < sets; set++)
+        if (!visit_set(r, sum, set, collecting))
+            return false;
+    return true;
+}
+
+/* ---- the commands */
+
+bool gov_rewards_show(struct bridge *b)
+{
+    char text[BRIDGE_AMOUNT_BYTES];
+    const char *named = b->cli->word_count > 0 ? b->cli->words[0] : NULL;
+    struct td_wei owed, shares;
+    struct td_addr account;
+    struct rewards r;
+    uint64_t next, count;
+    if ((named == NULL && !bridge_load_key(b)) ||
+        !bridge_address_option(b, "ADDRESS", named, &account))
+        return false;
+    const bool good = open_rewards(&r, b, &account) && read_owed(&r, &owed) &&
+                      visit_shares(&r, &shares, false) && read_undistributed(&r, &next, &count);
+    close_rewards(&r);
+    if (!good)
+        return false;
+    td_addr_print(text, &account);
+    bridge_say(b, "account        %s", text);
+    bridge_say(b, "owed           %s", bridge_ether_print(text, &owed));
+    bridge_say(b, "uncollected    %s, of its validators' sets", bridge_ether_print(text, &shares));
+    bridge_say(b, "undistributed  %" PRIu64 " finalized proofs, which may add to both", count);
+    bridge_put_address(b->result, "account", &account);
+    bridge_put_amount(b->result, "owed", &owed);
+    bridge_put_amount(b->result, "uncollected", &shares);
+    bridge_put_number(b->result, "undistributedProofs", count);
+    return true;
+}
+
+/* What the confirmed transaction paid, by its event. */
+static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_hash *tx)
+{
+    struct l1_receipt receipt;
+    struct l1_logs logs;
+    struct l1_log log;
+    while (l1_rpc_receipt(r->b->l1, tx, &receipt, &logs) != TD_OK)
+        if (!bridge_retry(r->b, r->b->l1))
+            return false;
+    while (l1_logs_next(&logs, &log))
+        if (td_addr_eq(&log.contract, &r->contract) && log.data.len == (size_t)2 * WORD &&
+            node_l1_is_event(&log, "Claimed(address,address,uint256)", 2))
+            td_wei_decode(out, log.data.ptr + WORD);
+    l1_logs_free(&logs);
+    return true;
+}
+
+static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
+{
+    struct bridge *b = r->b;
+    char text[BRIDGE_AMOUNT_BYTES], address[TD_ADDR_TEXT_BYTES];
+    struct bridge_step step = {.name = "claim", .call.to = r->contract};
+    struct td_wei amount = td_wei_of_u64(0), shares;
+    struct td_writer w;
+    bool started;
+    td_addr_print(address, to);
+    if (!bridge_begin(b, "rewards claim %s", address) || !bridge_started(b, &step, &started))
+        return false;
+    /* A proof that cannot be distributed fails the command, but must not hold back what is owed. */
+    const bool distributed = started || distribute(r, proofs);
+    if (!started && (!visit_shares(r, &shares, true) || !read_owed(r, &amount)))
+        return false;
+    if (started || !td_wei_is_zero(&amount)) {
+        td_writer_init(&w, b->calldata, sizeof b->calldata);
+        bridge_put_call(&w, GOV_CALL("claim(address)", bridge_word_of(to)));
+        step.call.data = td_bytes_of(b->calldata, w.len);
+        if (!bridge_send(b, &step) || !read_claimed(r, &amount, &step.tx))
+            return false;
+        bridge_say(b, "paid %s to %s", bridge_ether_print(text, &amount), address);
+    } else {
+        bridge_say(b, "nothing is owed to this account");
+    }
+    bridge_end(b);
+    bridge_put_amount(b->result, "claimed", &amount);
+    return distributed;
+}
+
+bool gov_rewards_claim(struct bridge *b)
+{
+    const char *limit = gov_options(b)->proofs;
+    uint64_t proofs = PROOFS_DEFAULT;
+    struct rewards r;
+    struct td_addr to;
+    if (!bridge_address_option(b, "--to", b->o->to, &to) ||
+        (limit != NULL && !gov_number_argument(b, "--proofs", limit, &proofs)))
+        return false;
+    const bool good = open_rewards(&r, b, &b->account) && claim(&r, &to, proofs);
+    close_rewards(&r);
+    return good;
+}

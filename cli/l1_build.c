@@ -1,0 +1,127 @@
+/* The contracts, compiled by forge as the checkout's foundry.toml says.  Offline: compiler and
+ * libraries are npm's. */
+#define _GNU_SOURCE /* environ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/l1_internal.h"
+#include "common/exit_codes.h"
+#include "home/assets.h"
+#include "home/npm.h"
+
+/* What is deployed; the proxy is a library's, which nothing else names. */
+#define SOURCES "settlement/contracts"
+#define PROXY                                                                                      \
+    "node_modules/@openzeppelin/contracts/proxy/transparent/TransparentUpgradeableProxy.sol"
+
+#define LOOK_NS 50000000L
+
+static volatile sig_atomic_t told_to_stop;
+static void on_signal(int number)
+{
+    told_to_stop = number;
+}
+
+static _Noreturn void become(const char *forge, const char *root)
+{
+    char name[] = "forge", build[] = "build", sources[] = SOURCES, proxy[] = PROXY;
+    char *const argv[] = {name, build, sources, proxy, NULL};
+    int out = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    if (setpgid(0, 0) != 0 || prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || out < 0 ||
+        dup2(out, 1) < 0 || chdir(root) != 0)
+        _exit(126);
+    /* The user's settings for their own Foundry projects would override our foundry.toml. */
+    char **kept = environ;
+    for (char **entry = environ; *entry != NULL; entry++)
+        if (strncmp(*entry, "FOUNDRY_", 8) != 0 && strncmp(*entry, "DAPP_", 5) != 0)
+            *kept++ = *entry;
+    *kept = NULL;
+    execve(forge, argv, environ);
+    _exit(127);
+}
+
+/* Until forge ends.  It has children of its own: its whole group gets what this process is told. */
+static int await(pid_t pid)
+{
+    struct sigaction action = {.sa_handler = on_signal}, interrupt, terminate;
+    int status = -1;
+    pid_t ended;
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, &interrupt);
+    sigaction(SIGTERM, &action, &terminate);
+    while ((ended = waitpid(pid, &status, WNOHANG)) == 0 || (ended < 0 && errno == EINTR)) {
+        if (told_to_stop != 0)
+            kill(-pid, SIGTERM);
+        nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
+    }
+    sigaction(SIGINT, &interrupt, NULL);
+    sigaction(SIGTERM, &terminate, NULL);
+    if (told_to_stop != 0)
+        raise(told_to_stop);
+    return status;
+}
+
+static int build_contracts(struct l1_command *c, const char *root)
+{
+    struct node_cli *cli = &c->prover.cli;
+    char forge[NODE_PATH_BYTES];
+    if (!node_npm_program(forge, root, "forge"))
+        return node_cli_fail(cli, c->prover.err, NODE_EXIT_NO_INPUT,
+                             "no forge in %s/node_modules\nInstall npm's packages there: make npm",
+                             root);
+    FILE *progress = cli->json ? c->prover.err : c->prover.out;
+    fprintf(progress, "compiling the contracts (minutes, unless nothing changed)\n");
+    fflush(progress);
+    pid_t pid = fork();
+    if (pid == 0)
+        become(forge, root);
+    int status = pid < 0 ? -1 : await(pid);
+    return status == 0 ? NODE_EXIT_OK
+                       : node_cli_fail(cli, c->prover.err, NODE_EXIT_CHECK_FAILED,
+                                       "forge could not compile the contracts of %s", root);
+}
+
+int l1_find_contracts(struct l1_command *c, char out[NODE_PATH_BYTES])
+{
+    int code = c->source != NULL ? build_contracts(c, c->source) : NODE_EXIT_OK;
+    if (c->contracts != NULL) {
+        snprintf(out, NODE_PATH_BYTES, "%s", c->contracts);
+    } else if (c->source != NULL) {
+        snprintf(out, NODE_PATH_BYTES, "%s/build/forge/out", c->source);
+    } else {
+        (void)node_asset_find(out, NODE_ASSET_CONTRACTS, NULL);
+    }
+    if (code == NODE_EXIT_OK && access(out, R_OK) != 0)
+        code = node_cli_fail(
+            &c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,
+            "no compiled contracts in %.200s\n%s; or name their folder with --contracts", out,
+            node_is_installed() ? "Install Tandem again" : "Compile them: tandem l1 build");
+    return code;
+}
+
+int l1_build(struct l1_command *c)
+{
+    char root[NODE_PATH_BYTES];
+    if (c->prover.cli.word_count > 0)
+        return build_contracts(c, c->prover.cli.words[0]);
+    if (node_is_installed()) {
+        int code = l1_find_contracts(c, root);
+        if (code == NODE_EXIT_OK)
+            fprintf(c->prover.out,
+                    "the contracts are compiled already, in %s\n`tandem l1 build DIR` compiles "
+                    "those of a checkout\n",
+                    root);
+        return code;
+    }
+    return node_npm_root(root)
+               ? build_contracts(c, root)
+               : node_cli_fail(&c->prover.cli, c->prover.err, NODE_EXIT_NO_INPUT,
+                               "neither here nor beside this program is a checkout with npm's "
+                               "packages\nInstall them: make npm");
+}

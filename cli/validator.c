@@ -1,0 +1,252 @@
+#include "cli/validator.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "cli/ask.h"
+#include "cli/validator_internal.h"
+#include "common/exit_codes.h"
+
+struct info {
+    struct validator_command *v;
+    struct node_ask ask;
+    json_t *result;
+};
+
+/* The validator's row of /status: the one that says it is the node itself. */
+static const json_t *own_row(const json_t *status)
+{
+    const json_t *v;
+    size_t i;
+    json_array_foreach(json_object_get(status, "validators"), i, v)
+    {
+        if (json_is_true(json_object_get(v, "self")))
+            return v;
+    }
+    return NULL;
+}
+
+static void copy(json_t *to, const char *name, const json_t *from, const char *key)
+{
+    json_t *v = json_object_get(from, key);
+    if (v != NULL)
+        (void)json_object_set(to, name, v);
+}
+
+static void fill_running(struct info *n, const json_t *status)
+{
+    const json_t *row = own_row(status);
+    (void)json_object_set_new(n->result, "running", json_true());
+    copy(n->result, "mode", status, "mode");
+    copy(n->result, "epoch", status, "epoch");
+    copy(n->result, "round", status, "round");
+    copy(n->result, "latest", status, "latest");
+    (void)json_object_set_new(n->result, "inSet", json_boolean(row != NULL));
+    copy(n->result, "stake", row, "stake");
+    copy(n->result, "lastVoteRound", row, "last_vote_round");
+    copy(n->result, "leads", row, "leader");
+    copy(n->result, "cause", status, "cause");
+}
+
+static void fill(struct info *n)
+{
+    const struct node_genesis *g = &n->v->l1.genesis;
+    char address[TD_ADDR_TEXT_BYTES];
+    uint32_t at = g->validator_count;
+    td_addr_print(address, &n->v->key.addr);
+    for (uint32_t i = 0; i < g->validator_count; i++)
+        if (td_addr_eq(&g->validators[i].member.addr, &n->v->key.addr))
+            at = i;
+    (void)json_object_set_new(n->result, "address", json_string(address));
+    (void)json_object_set_new(n->result, "key", json_string(n->v->key.path));
+    (void)json_object_set_new(n->result, "inGenesis", json_boolean(at < g->validator_count));
+    if (at < g->validator_count)
+        (void)json_object_set_new(n->result, "stake",
+                                  json_integer((json_int_t)g->validators[at].member.stake));
+    json_t *status = node_ask_status(&n->ask);
+    if (status != NULL)
+        fill_running(n, status);
+    else
+        (void)json_object_set_new(n->result, "running", json_false());
+    json_decref(status);
+}
+
+static void put_text(struct info *n, const char *name, const char *text)
+{
+    (void)json_object_set_new(n->result, name, json_string(text));
+}
+
+static void put_number(struct info *n, const char *name, uint64_t number)
+{
+    (void)json_object_set_new(n->result, name,
+                              number == NODE_STAKE_NEVER ? json_null()
+                                                         : json_integer((json_int_t)number));
+}
+
+static void fill_registry(struct info *n)
+{
+    static const char *const STATES[] = {"unknown", "active", "leaving", "gone", "slashed"};
+    const struct node_stake *own = &n->v->own;
+    char text[VALIDATOR_TEXT_BYTES];
+    struct node_allowance allowance;
+    enum td_error err = validator_read(n->v);
+    if (err != TD_OK) {
+        put_text(n, "l1Trouble", validator_trouble(n->v, err));
+        return;
+    }
+    put_text(n, "l1State", STATES[own->state]);
+    td_wei_print(text, &n->v->stakes.unit);
+    put_text(n, "l1StakeUnit", text);
+    put_number(n, "l1Epoch", n->v->stakes.epochs - 1u);
+    if (node_stakes_allowance(&n->v->stakes, &allowance) == TD_OK)
+        put_number(n, "l1Allowance", allowance.available);
+    if (!td_wei_is_zero(&own->previous.amount)) {
+        td_wei_print(text, &own->previous.amount);
+        put_text(n, "l1OldStake", text);
+    }
+    if (own->state != NODE_STAKE_UNKNOWN) {
+        td_addr_print(text, &own->owner);
+        put_text(n, "l1Owner", text);
+        td_wei_print(text, &own->amount);
+        put_text(n, "l1Stake", text);
+        put_number(n, "l1Weight", own->weight);
+        put_number(n, "l1FirstSet", own->first_set);
+        put_number(n, "l1FirstEpoch", own->first_epoch);
+    }
+    (void)json_object_set_new(n->result, "l1Signs", json_boolean(own->signs));
+    validator_outlook(n->v, text);
+    put_text(n, "outlook", text);
+}
+
+static void print(const struct info *n, FILE *out)
+{
+    const char *key;
+    json_t *value;
+    if (n->v->l1.prover.cli.json) {
+        json_dumpf(n->result, out, JSON_COMPACT);
+        fputc('\n', out);
+        return;
+    }
+    json_object_foreach(n->result, key, value)
+    {
+        char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
+        if (!json_is_null(value))
+            fprintf(out, "%-14s %s\n", key,
+                    json_is_string(value) ? json_string_value(value)
+                    : text == NULL        ? "?"
+                                          : text);
+        free(text);
+    }
+}
+
+static int run_info(struct validator_command *v)
+{
+    struct l1_command *c = &v->l1;
+    struct node_cli *cli = &c->prover.cli;
+    struct info n = {.v = v};
+    int code = node_signer_key(cli, c->prover.err, &v->key);
+    if (code == NODE_EXIT_OK)
+        code = node_home_genesis(cli, c->prover.err, &c->genesis);
+    c->has_genesis = code == NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK &&
+        (c->url != NULL || node_config_count(&cli->config, NODE_OPT_L1_ENDPOINTS) > 0))
+        code = node_l1_connect(cli, c->prover.err, c->url, &c->rpc);
+    if (code == NODE_EXIT_OK)
+        code = node_ask_init(&n.ask, cli, c->prover.err);
+    if (code != NODE_EXIT_OK)
+        return code;
+    n.result = json_object();
+    fill(&n);
+    if (c->rpc != NULL)
+        fill_registry(&n);
+    print(&n, c->prover.out);
+    node_ask_reset(&n.ask);
+    json_decref(n.result);
+    return NODE_EXIT_OK;
+}
+
+/* ---- dispatch */
+
+static const char USAGE[] =
+    "usage: tandem validator info [--json] | join --stake AMOUNT | exit | slash | evict | "
+    "restart\n\n"
+    "  info    the validator key of this home: what the running node and L1 say of it\n"
+    "  join    register it on L1, or raise its stake to AMOUNT (32ether, 1.5gwei, or wei)\n"
+    "  exit    leave the set; run again after the unbonding delay, it pays the stake back\n"
+    "  slash   send the evidence of equivocation that this node holds to L1\n"
+    "  evict ADDRESS   sign that a member is absent; the running node passes that on\n"
+    "  restart         sign a new era for a halted chain, which drops its unproven blocks\n\n"
+    "  --out FILE      evict, restart: also write the signature there\n"
+    "  --yes           restart: do not ask\n"
+    "  --send SIG…     evict, restart: send these signatures, or files of them, to L1\n"
+    "  --sender FILE   keystore or hex key that pays and owns the stake; else [l1] keystore\n"
+    "  --sender-password-file F  opens that keystore\n"
+    "  --replace ADDR  join, where all places are taken: a validator with less stake\n"
+    "  --l1 URL        a node of L1; else [l1] endpoints\n\n"
+    "Interrupted, each goes on when it is run again.\n"
+    "Exit: 0 done, or only waiting is left; 1 refused; 69 L1 does not answer.";
+
+static const struct {
+    const char *name, *command;
+    int (*run)(struct validator_command *v);
+    size_t first_flag, flag_count; /* of dispatch's */
+} COMMANDS[] = {
+    {"info", "validator info", run_info, 3, 1},
+    {"join", "validator join", validator_join, 3, 4},
+    {"exit", "validator exit", validator_exit, 3, 2},
+    {"slash", "validator slash", validator_slash, 3, 2},
+    {"evict", "validator evict", validator_evict, 1, 4},
+    {"restart", "validator restart", validator_restart, 0, 5},
+};
+
+static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
+{
+    struct validator_command *v = calloc(1, sizeof *v);
+    if (v == NULL)
+        return NODE_EXIT_INTERNAL;
+    struct node_cli *cli = &v->l1.prover.cli;
+    const struct node_cli_flag flags[] = {
+        {.name = "--yes", .seen = &v->yes},           {.name = "--send", .seen = &v->send},
+        {.name = "--out", .value = &v->out_file},     {.name = "--l1", .value = &v->l1.url},
+        {.name = "--sender", .value = &v->l1.sender}, {.name = "--stake", .value = &v->stake},
+        {.name = "--replace", .value = &v->replace},
+    };
+    const struct node_cli_spec spec = {.command = COMMANDS[which].command,
+                                       .usage = USAGE,
+                                       .flags = flags + COMMANDS[which].first_flag,
+                                       .flag_count = COMMANDS[which].flag_count,
+                                       .words_max =
+                                           COMMANDS[which].first_flag < 3 ? NODE_CLI_WORDS_MAX : 0};
+    v->l1.prover.out = out;
+    v->l1.prover.err = err;
+    int code = node_cli_parse(cli, &spec, out, err, argc, argv);
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = node_cli_load(cli, err);
+    if (code == NODE_EXIT_OK && !cli->help)
+        code = COMMANDS[which].run(v);
+    l1_sender_close(v->sender);
+    l1_rpc_free(v->l1.rpc);
+    if (v->l1.has_genesis)
+        node_genesis_free(&v->l1.genesis);
+    node_cli_free(cli);
+    free(v);
+    return code;
+}
+
+int node_validator_run(FILE *out, FILE *err, int argc, char **argv)
+{
+    const char *word = argc < 2 ? "" : argv[1];
+    if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
+        fprintf(out, "%s\n", USAGE);
+        return NODE_EXIT_OK;
+    }
+    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++)
+        if (strcmp(word, COMMANDS[i].name) == 0)
+            return dispatch(i, out, err, argc - 1, argv + 1);
+    if (word[0] != '\0')
+        fprintf(err, "tandem validator: unknown subcommand \"%.32s\"\n", word);
+    fprintf(err, "%.*s\n", (int)strcspn(USAGE, "\n"), USAGE);
+    return NODE_EXIT_USAGE;
+}

@@ -1,0 +1,7 @@
+/* `tandem validator info`: the validator of this home, from its files and from the running node. */
+#pragma once
+
+#include <stdio.h>
+
+/* argv[0] is "validator".  Returns an exit code of common/exit_codes.h. */
+int node_validator_run(FILE *out, FILE *err, int argc, char **argv);

@@ -1,0 +1,54 @@
+/* `tandem validator`: what its parts share.  validator.c options and `info`, validator_stake.c the
+ * commands that change the registry, validator_send.c one call on its way there.
+ *
+ * 1. A command first sees to its end what an interrupted one had signed, then looks at L1, and
+ * sends what is still missing: running it again is always right.
+ * 2. The sender's file is another than `tandem settle`'s.  Where both use one account and pick the
+ * same nonce, the one that loses takes the next (settlement/client/sender.h, 4).
+ *
+ * Functions return exit codes, and have complained. */
+#pragma once
+
+#include "cli/l1_internal.h"
+#include "home/home.h"
+#include "l1/calls/stake.h"
+#include "node/signer/home.h"
+#include "settlement/client/revert.h"
+
+struct validator_command {
+    struct l1_command l1; /* options, streams, genesis, L1's nodes */
+    const char *stake, *replace, *out_file;
+    bool send, yes;
+    char refusal_text[L1_REVERT_TEXT_BYTES]; /* of the last refusal, with what to do */
+    struct node_key_file key;
+    struct node_stakes stakes;
+    struct node_stake own; /* of that key */
+    struct l1_sender *sender;
+    char intent[STORE_OUTBOX_KEY_BYTES]; /* the only one that may get a nonce */
+};
+
+#define VALIDATOR_FAIL(v, code, ...)                                                               \
+    node_cli_fail(&(v)->l1.prover.cli, (v)->l1.prover.err, code, __VA_ARGS__)
+#define VALIDATOR_TEXT_BYTES 256u
+
+int validator_join(struct validator_command *v);
+int validator_exit(struct validator_command *v);
+int validator_slash(struct validator_command *v);
+int validator_evict(struct validator_command *v);
+int validator_restart(struct validator_command *v);
+/* Seal a set if the registry has changed. */
+int validator_seal(struct validator_command *v);
+
+/* Fill v->stakes and v->own anew; errors as in l1/calls/stake.h, without a complaint. */
+TD_MUST_CHECK enum td_error validator_read(struct validator_command *v);
+/* Such an error, for people. */
+const char *validator_trouble(const struct validator_command *v, enum td_error err);
+/* What comes next for v->own, for people. */
+void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES]);
+
+/* Genesis, L1's nodes and v->sender, with nothing left on its way. */
+int validator_open(struct validator_command *v);
+/* Send, and wait until it is confirmed.  *refusal: NULL when it is; else the name of the registry's
+ * error, which is no failure here. */
+int validator_send(struct validator_command *v, const char **refusal, const char *what,
+                   const struct l1_call *call);

@@ -1,0 +1,375 @@
+#define _POSIX_C_SOURCE 200809L
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/core/hex.h"
+#include "chain/blocks/chain.h"
+#include "cli/validator_internal.h"
+#include "common/exit_codes.h"
+#include "home/argument.h"
+#include "l1/calls/calls.h"
+#include "settlement/client/abi.h"
+
+#define WORD L1_ABI_WORD
+#define OLD_MEMBERS_MIN 4u   /* of a set that release 0.1's registry seals */
+#define EVIDENCE_BYTES 2048u /* two attestations take 680 [P-14.17] */
+
+/* ---- where a key stands */
+
+enum td_error validator_read(struct validator_command *v)
+{
+    enum td_error err = node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract);
+    return err == TD_OK ? node_stakes_get(&v->stakes, &v->own, &v->key.addr) : err;
+}
+
+const char *validator_trouble(const struct validator_command *v, enum td_error err)
+{
+    return err == TD_E_NOTFOUND    ? "the chain is not on L1 yet: see `tandem l1 status`"
+           : err == TD_E_MALFORMED ? "what L1 says is no registry's answer"
+                                   : l1_rpc_why(v->l1.rpc);
+}
+
+static int check(struct validator_command *v, enum td_error err)
+{
+    return err == TD_OK ? NODE_EXIT_OK
+                        : VALIDATOR_FAIL(v, NODE_EXIT_UNAVAILABLE, "%s", validator_trouble(v, err));
+}
+
+void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES])
+{
+    const struct node_stake *own = &v->own;
+    const time_t free_at = (time_t)(own->left_s + v->stakes.unbond_s);
+    const char *text = "";
+    char date[32] = "";
+    struct tm parts;
+    switch (own->state) {
+    case NODE_STAKE_UNKNOWN:
+        text = "not registered: tandem validator join --stake AMOUNT";
+        break;
+    case NODE_STAKE_ACTIVE:
+        text =
+            own->signs ? "signs"
+            : own->first_set == NODE_STAKE_NEVER
+                ? "waits for the next set, sealed once an epoch or hour; signs in the epoch after"
+                : "sealed; signs from the next epoch on, or the one after if this one ends soon";
+        break;
+    case NODE_STAKE_LEAVING:
+        text = own->signs || (own->first_set != NODE_STAKE_NEVER && own->left_set == v->stakes.sets)
+                   ? "leaving: keep the node running until an epoch begins without it; locked at "
+                     "least until "
+                   : "has left: `tandem validator exit` pays out once its batches are finalized, "
+                     "not before ";
+        if (gmtime_r(&free_at, &parts) != NULL)
+            strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", &parts);
+        break;
+    case NODE_STAKE_GONE:
+        text = "has left, and the stake is paid out";
+        break;
+    case NODE_STAKE_SLASHED:
+        text = "slashed: the stake is lost";
+        break;
+    }
+    if (own->previous.state == NODE_STAKE_ACTIVE && own->state != NODE_STAKE_ACTIVE)
+        snprintf(out, VALIDATOR_TEXT_BYTES,
+                 "is in no set to come, and has stake in the previous registry: `tandem validator "
+                 "exit` begins to unbond it");
+    else
+        snprintf(out, VALIDATOR_TEXT_BYTES, "%s%s", text, date);
+}
+
+/* ---- calls */
+
+static int refused(struct validator_command *v, const char *name)
+{
+    char why[400], unit[TD_WEI_TEXT_BYTES], owner[TD_ADDR_TEXT_BYTES];
+    struct node_allowance allowance;
+    td_wei_print(unit, &v->stakes.unit);
+    td_addr_print(owner, &v->own.owner);
+    if (strcmp(name, "AllowanceExceeded") == 0 &&
+        node_stakes_allowance(&v->stakes, &allowance) == TD_OK)
+        node_allowance_print(why, &allowance, &v->stakes.unit);
+    else if (strcmp(name, "Churn") == 0)
+        snprintf(
+            why, sizeof why,
+            "between two sets at most %" PRIu64 " × %s wei may come, and as much go\n"
+            "If others used that up, try again in the next epoch; a large stake joins in steps",
+            v->stakes.sealed_weight / 3u, unit);
+    else if (strcmp(name, "TooLittle") == 0)
+        snprintf(why, sizeof why, "stake counts in units of %s wei\nRaise --stake by one", unit);
+    else if (strcmp(name, "KeyUsed") == 0)
+        snprintf(why, sizeof why,
+                 "this key was a validator's before, and a key serves once\nJoin with a new one, "
+                 "in a home of its own");
+    else if (strcmp(name, "Full") == 0)
+        snprintf(
+            why, sizeof why,
+            "all places are taken\nName a validator with less stake than yours: --replace ADDRESS");
+    else if (strcmp(name, "Unauthorized") == 0)
+        snprintf(why, sizeof why, "the stake belongs to %s\nName that account's key: --sender FILE",
+                 owner);
+    else
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s)",
+                              v->refusal_text);
+    return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the registry refuses (%s): %s", name, why);
+}
+
+static struct l1_call call_of(const struct validator_command *v, const struct td_writer *w,
+                              struct td_wei value)
+{
+    return (struct l1_call){
+        .to = v->stakes.registry, .value = value, .data = td_bytes_of(w->ptr, w->len)};
+}
+
+/* A function whose argument is the validator. */
+static int send_own(struct validator_command *v, const char **refusal,
+                    const struct node_stake_part *part, const char *name, struct td_wei value)
+{
+    char function[32];
+    uint8_t data[4u + WORD];
+    struct td_writer w;
+    snprintf(function, sizeof function, "%s(address)", name);
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, function);
+    l1_abi_address(&w, &v->key.addr);
+    struct l1_call call = call_of(v, &w, value);
+    call.to = part->registry;
+    return validator_send(v, refusal, name, &call);
+}
+
+/* If there is news.  A refusal is no failure: anybody may seal later. */
+int validator_seal(struct validator_command *v)
+{
+    uint8_t data[4u + (2u + BFT_SIGNERS_MAX) * WORD];
+    struct node_members members;
+    struct td_writer w;
+    const char *refusal;
+    bool changed = false;
+    enum td_error err = node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract);
+    if (err == TD_OK)
+        err = node_stakes_active(&v->stakes, &members, &changed);
+    if (err == TD_OK && members.count == 0)
+        fputs("no validator is left: the last set signs on until the era is closed, which anybody "
+              "may do after the unbonding delay\n",
+              v->l1.prover.out);
+    if (err != TD_OK || !changed || members.count == 0)
+        return check(v, err);
+    td_writer_init(&w, data, sizeof data);
+    node_l1_put_seal(&w, members.list, members.count);
+    struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
+    int code = validator_send(v, &refusal, "seal", &call);
+    if (refusal != NULL)
+        fprintf(v->l1.prover.out, "seal: not now (%s); `tandem settle` does it when it can\n",
+                refusal);
+    return code;
+}
+
+static int begin(struct validator_command *v)
+{
+    int code = node_signer_key(&v->l1.prover.cli, v->l1.prover.err, &v->key);
+    if (code == NODE_EXIT_OK)
+        code = validator_open(v);
+    return code == NODE_EXIT_OK ? check(v, validator_read(v)) : code;
+}
+
+static int end(struct validator_command *v)
+{
+    char text[VALIDATOR_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
+    int code = validator_seal(v);
+    if (code == NODE_EXIT_OK)
+        code = check(v, validator_read(v));
+    if (code != NODE_EXIT_OK)
+        return code;
+    validator_outlook(v, text);
+    td_addr_print(address, &v->key.addr);
+    fprintf(v->l1.prover.out, "%s %s\n", address, text);
+    return NODE_EXIT_OK;
+}
+
+/* ---- join */
+
+static int send_register(struct validator_command *v, const char **refusal, struct td_wei stake,
+                         const struct td_addr *weaker)
+{
+    struct node_l1_registration r = {.owner = *l1_sender_account(v->sender)};
+    uint8_t data[4u + 6u * WORD];
+    struct td_secp_signer who;
+    struct td_hash digest;
+    struct td_writer w;
+    node_l1_registration_digest(&digest, v->l1.genesis.l1_chain_id, &v->stakes.registry, &r.owner);
+    int code = l1_sign(&v->l1, &v->l1.prover.cli, &v->stakes.registry, &r);
+    if (code != NODE_EXIT_OK)
+        return code;
+    struct td_secp *secp = td_secp_new();
+    bool good = secp != NULL && node_l1_registration_signer(&who, secp, &digest, &r);
+    td_secp_free(secp);
+    if (!good)
+        return VALIDATOR_FAIL(v, NODE_EXIT_INTERNAL, "no memory or no randomness");
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, "register(address,bytes32,bytes32,bytes32,bytes32,address)");
+    l1_abi_address(&w, &r.owner);
+    td_put_bytes(&w, who.xy, sizeof who.xy);
+    td_put_bytes(&w, r.sig.b, sizeof r.sig.b);
+    l1_abi_address(&w, weaker);
+    const struct l1_call call = call_of(v, &w, stake);
+    return validator_send(v, refusal, "register", &call);
+}
+
+/* L1's nodes do not try out a call whose value is not there. */
+static int check_funds(struct validator_command *v, const struct td_wei *value)
+{
+    char account[TD_ADDR_TEXT_BYTES], has[TD_WEI_TEXT_BYTES];
+    struct td_wei balance;
+    enum td_error err =
+        l1_rpc_balance(v->l1.rpc, l1_sender_account(v->sender), &v->stakes.at, &balance);
+    if (err != TD_OK || td_wei_cmp(&balance, value) > 0)
+        return check(v, err);
+    td_addr_print(account, l1_sender_account(v->sender));
+    td_wei_print(has, &balance);
+    return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
+                          "%s has %s wei, too little for stake and gas\nSend it ether on L1, or "
+                          "name another account: --sender FILE",
+                          account, has);
+}
+
+/* Weight that never signs brings the chain nearer to a halt. */
+static int check_home(struct validator_command *v)
+{
+    const struct node_cli *cli = &v->l1.prover.cli;
+    char guard[NODE_PATH_BYTES];
+    node_home_guard_path(guard, cli);
+    if (strcmp(node_config_text(&cli->config, NODE_OPT_NODE_ROLE), "follower") != 0 &&
+        (node_signer_is_remote(cli) || access(guard, F_OK) == 0))
+        return NODE_EXIT_OK;
+    return VALIDATOR_FAIL(v, NODE_EXIT_CONFIG,
+                          "the node of this home would not sign\nIt needs node.role = "
+                          "\"validator\" and a sign guard: see `tandem doctor`");
+}
+
+int validator_join(struct validator_command *v)
+{
+    struct td_wei stake, more;
+    struct td_addr weaker = {{0}};
+    const char *refusal = NULL;
+    const struct node_cli *cli = &v->l1.prover.cli;
+    int code = node_cli_amount(cli, v->l1.prover.err, "--stake", v->stake, &stake);
+    if (code == NODE_EXIT_OK && td_wei_is_zero(&stake))
+        return VALIDATOR_FAIL(v, NODE_EXIT_USAGE,
+                              "--stake is zero; name an amount such as 32ether");
+    if (code == NODE_EXIT_OK && v->replace != NULL)
+        code = node_cli_address(cli, v->l1.prover.err, "--replace", v->replace, &weaker);
+    if (code == NODE_EXIT_OK)
+        code = check_home(v);
+    if (code == NODE_EXIT_OK)
+        code = begin(v);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (v->own.state != NODE_STAKE_UNKNOWN && v->own.state != NODE_STAKE_ACTIVE)
+        return refused(v, "KeyUsed");
+    if (td_wei_sub(&more, &stake, &v->own.amount) != TD_OK || td_wei_is_zero(&more))
+        return end(v); /* it has as much */
+    code = check_funds(v, &more);
+    if (code == NODE_EXIT_OK)
+        code = v->own.state == NODE_STAKE_ACTIVE
+                   ? send_own(v, &refusal, &v->own.present, "stake", more)
+                   : send_register(v, &refusal, more, &weaker);
+    return code != NODE_EXIT_OK ? code : refusal != NULL ? refused(v, refusal) : end(v);
+}
+
+/* ---- exit */
+
+/* The next step for the stake in one registry. */
+static int leave(struct validator_command *v, const struct node_stake_part *part)
+{
+    const char *refusal = NULL;
+    int code = NODE_EXIT_OK;
+    /* A carried member leaves by unstaking in the previous registry. */
+    if (part->state == NODE_STAKE_ACTIVE && !(v->own.carried && part == &v->own.present))
+        code = send_own(v, &refusal, part, "unstake", td_wei_of_u64(0));
+    else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
+        code = send_own(v, &refusal, part, "withdraw", td_wei_of_u64(0));
+    if (refusal != NULL && strcmp(refusal, "Locked") != 0)
+        return refused(v, refusal);
+    if (refusal != NULL)
+        fputs("withdraw: not now (Locked)\n", v->l1.prover.out);
+    return code;
+}
+
+int validator_exit(struct validator_command *v)
+{
+    struct node_allowance allowance;
+    int code = begin(v);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (v->own.state == NODE_STAKE_UNKNOWN && v->own.previous.state == NODE_STAKE_UNKNOWN)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED, "the key in %s is not registered",
+                              v->key.path);
+    /* That registry would allow it, and then seal no set: the key would have to sign on. */
+    if (v->own.state == NODE_STAKE_ACTIVE && v->stakes.active_count <= OLD_MEMBERS_MIN &&
+        node_stakes_allowance(&v->stakes, &allowance) == TD_E_NOTFOUND)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
+                              "a set of release 0.1 needs %u validators, and fewer would be left\n"
+                              "Have another one join first, or wait for `tandem l1 upgrade`",
+                              OLD_MEMBERS_MIN);
+    code = leave(v, &v->own.previous);
+    if (code == NODE_EXIT_OK)
+        code = leave(v, &v->own.present);
+    return code == NODE_EXIT_OK ? end(v) : code;
+}
+
+/* ---- slash */
+
+static int send_evidence(struct validator_command *v, struct store_chain_reader *db,
+                         uint64_t number)
+{
+    uint8_t room[EVIDENCE_BYTES], data[4u + 3u * WORD + EVIDENCE_BYTES];
+    char what[32];
+    const char *refusal;
+    struct td_arena arena;
+    struct td_bytes message;
+    struct td_writer w;
+    snprintf(what, sizeof what, "evidence %" PRIu64, number);
+    td_arena_init(&arena, room, sizeof room);
+    if (store_chain_cert(db, NODE_CERT_EVIDENCE, number, &arena, &message) != TD_OK ||
+        message.len == 0)
+        return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read\nOther nodes have it, too",
+                              what);
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, "slash(bytes)");
+    l1_abi_number(&w, WORD);
+    l1_abi_bytes(&w, td_bytes_of(message.ptr + 1, message.len - 1u)); /* behind its kind */
+    const struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
+    int code = validator_send(v, &refusal, what, &call);
+    if (refusal != NULL)
+        fprintf(v->l1.prover.out, "%s: not sent (%s)\n", what, refusal);
+    return code;
+}
+
+int validator_slash(struct validator_command *v)
+{
+    char path[NODE_PATH_BYTES];
+    struct store_chain_reader *db;
+    struct store_error why;
+    uint64_t number = 0;
+    int code = validator_open(v);
+    if (code == NODE_EXIT_OK)
+        code = check(v, node_stakes_read(&v->stakes, v->l1.rpc, &v->l1.genesis.contract));
+    if (code != NODE_EXIT_OK)
+        return code;
+    node_cli_path(path, &v->l1.prover.cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
+    if (store_chain_reader_open(&db, path, &v->l1.genesis.genesis_hash, &why) != TD_OK)
+        return VALIDATOR_FAIL(v, NODE_EXIT_NO_INPUT, "%s", why.text);
+    enum td_error err = store_chain_cert_last(db, NODE_CERT_EVIDENCE, INT64_MAX, &number);
+    const bool any = err == TD_OK;
+    while (err == TD_OK && code == NODE_EXIT_OK && number > 0) {
+        code = send_evidence(v, db, number);
+        err = store_chain_cert_last(db, NODE_CERT_EVIDENCE, number - 1u, &number);
+    }
+    store_chain_reader_close(db);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return VALIDATOR_FAIL(v, NODE_EXIT_IO, "%s: %s", path, td_error_text(err));
+    if (!any)
+        fputs("this node holds no evidence\n", v->l1.prover.out);
+    return code == NODE_EXIT_OK && any ? validator_seal(v) : code;
+}

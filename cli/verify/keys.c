@@ -1,0 +1,71 @@
+#include "cli/verify/keys.h"
+
+#include <stdlib.h>
+
+#include "base/core/keccak.h"
+#include "base/host/mem.h"
+#include "common/exit_codes.h"
+#include "home/image.h"
+#include "prover/stark/contract.h"
+#include "services/worker/aggregator.h"
+
+#define KEY_BYTES ((size_t)64 << 20)
+
+/* Nothing is proven with them: no further thread, and no GPU. */
+struct programs {
+    struct node_prover guest;
+    struct node_aggregator aggregator;
+};
+
+static enum td_error take_keys(struct l1_keys *out, struct programs *p)
+{
+    enum td_error err = node_aggregator_init(&p->aggregator, &p->guest);
+    if (err != TD_OK)
+        return err;
+    out->pinned.whitelist = p->aggregator.circuits.whitelist;
+    out->pinned.program = p->aggregator.program;
+    err = td_mem_arena_new(&out->arena, KEY_BYTES);
+    if (err == TD_OK)
+        err = prv_contract_encode(&out->encoded, &p->aggregator.circuits.keys[PRV_CIRCUIT_FINAL],
+                                  &out->arena);
+    if (err == TD_OK)
+        td_keccak256(&out->pinned.key_hash, out->encoded.ptr, out->encoded.len);
+    node_aggregator_free(&p->aggregator);
+    return err;
+}
+
+int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
+{
+    const uint64_t memory = (uint64_t)node_config_number(&cli->config, NODE_OPT_PROVER_MEM_LIMIT);
+    char text[NODE_PROVER_TEXT_BYTES] = "no memory for the verifying key";
+    size_t len;
+    uint8_t *elf = node_image_read(err, cli->spec->command, NULL, "tandem-guest.elf", &len);
+    if (elf == NULL)
+        return NODE_EXIT_NO_INPUT;
+    struct programs *p = calloc(1, sizeof *p);
+    enum td_error e = p == NULL ? TD_E_NOMEM
+                                : node_prover_init(&p->guest, td_bytes_of(elf, len),
+                                                   prv_set_get(PRV_SET_BASE), 0, memory, text);
+    if (e == TD_OK) {
+        e = take_keys(out, p);
+        snprintf(text, sizeof text, "the verifying key for L1: %s", td_error_text(e));
+        node_prover_free(&p->guest);
+    }
+    free(p);
+    free(elf);
+    return e == TD_OK ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", text);
+}
+
+void l1_keys_free(struct l1_keys *k)
+{
+    td_mem_arena_free(&k->arena);
+}
+
+bool l1_keys_of_node(void *cli, struct node_l1_keys *out)
+{
+    struct l1_keys keys = {.encoded.len = 0};
+    const bool made = l1_keys_init(&keys, cli, stderr) == NODE_EXIT_OK;
+    *out = keys.pinned;
+    l1_keys_free(&keys);
+    return made;
+}

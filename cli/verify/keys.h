@@ -1,0 +1,21 @@
+/* This program's keys as L1 holds them: what `tandem l1 deploy` and `upgrade` put there, and what a
+ * node compares the hub's entry with. */
+#pragma once
+
+#include "home/options.h"
+#include "l1/deploy/hub.h"
+
+struct l1_keys {
+    struct node_l1_keys pinned;
+    struct td_bytes encoded; /* the final verifying key as prv_contract_encode has it; in `arena` */
+    struct td_arena arena;
+};
+
+/* Takes a second: it commits to the guest's program.  An exit code, whose reason is on `err`.  The
+ * caller zeroes *out before, and calls l1_keys_free whatever the result. */
+int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err);
+void l1_keys_free(struct l1_keys *k);
+
+/* `keys` of struct node_l1_watch_config, with a struct node_cli; a reason goes to standard error.
+ */
+bool l1_keys_of_node(void *cli, struct node_l1_keys *out);

@@ -1,0 +1,488 @@
+#include "cli/verify/verify.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/eip712.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "cli/verify/verify_internal.h"
+#include "common/config/typed.h"
+#include "executor/statement.h"
+#include "settlement/client/inspect.h"
+
+#define WORD VERIFY_WORD
+#define CALL_GAS 5000000u
+#define TEXT_BYTES 800u
+
+/* Slots of Chain, which no release moves (tests/settlement/l1/layout.txt). */
+enum { SLOT_INBOX = 0, SLOT_RULES = 6, SLOT_GENESIS_STATE = 9, SLOT_CHAIN_DIGEST = 11 };
+
+/* ---- reporting */
+
+void verify_begin(struct verifying *v, const char *check)
+{
+    v->check = check;
+    v->findings = 0;
+}
+
+__attribute__((format(printf, 3, 0))) static void
+report(struct verifying *v, enum node_l1_verdict is, const char *format, va_list args)
+{
+    char text[TEXT_BYTES];
+    vsnprintf(text, sizeof text, format, args);
+    if (v->err == TD_OK)
+        v->c->report(v->c->ctx, v->check, is, text);
+}
+
+void verify_say(struct verifying *v, enum node_l1_verdict is, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    report(v, is, format, args);
+    va_end(args);
+    v->findings += is != NODE_L1_PASSED ? 1u : 0u;
+}
+
+void verify_pass(struct verifying *v, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    if (v->findings == 0)
+        report(v, NODE_L1_PASSED, format, args);
+    va_end(args);
+}
+
+const char *verify_name(struct verifying *v, const struct td_addr *address)
+{
+    char *text = v->names[v->name_count++ % (sizeof v->names / sizeof v->names[0])];
+    td_addr_print(text, address);
+    return text;
+}
+
+/* ---- reading */
+
+struct td_addr verify_address_in(const struct td_hash *word)
+{
+    struct td_addr out;
+    memcpy(out.b, word->b + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    return out;
+}
+
+struct td_hash verify_word_of(const struct td_addr *address)
+{
+    struct td_hash out = {{0}};
+    memcpy(out.b + WORD - TD_ADDR_BYTES, address->b, TD_ADDR_BYTES);
+    return out;
+}
+
+static struct td_hash word_of_number(uint64_t number)
+{
+    struct td_hash out;
+    const struct td_wei wide = td_wei_of_u64(number);
+    td_wei_encode(out.b, &wide);
+    return out;
+}
+
+/* The field of `bytes` <= 8 bytes that lies `offset` bytes above a word's lowest. */
+static uint64_t field(const struct td_hash *word, size_t offset, size_t bytes)
+{
+    uint64_t value = 0;
+    for (size_t i = WORD - offset - bytes; i < WORD - offset; i++)
+        value = value << 8 | word->b[i];
+    return value;
+}
+
+void verify_call(struct verifying *v, struct td_hash *out, size_t words, const struct td_addr *to,
+                 const char *function, const struct td_hash *arguments, size_t count)
+{
+    uint8_t data[4u + 2u * WORD];
+    struct td_writer w;
+    size_t len = 0;
+    td_writer_init(&w, data, sizeof data);
+    l1_abi_function(&w, function);
+    for (size_t i = 0; i < count; i++)
+        l1_abi_hash(&w, &arguments[i]);
+    const struct l1_rpc_call call = {.to = *to, .gas = CALL_GAS, .data = td_bytes_of(data, w.len)};
+    memset(out, 0, words * WORD);
+    if (v->err != TD_OK)
+        return;
+    const enum td_error err =
+        l1_rpc_read(v->at.rpc, &call, &v->at.head, (uint8_t *)out, words * WORD, &len);
+    v->err = err == TD_E_NOTFOUND || err == TD_E_NOSPACE ? TD_OK : err;
+}
+
+static struct td_hash read_word(struct verifying *v, const struct td_addr *to, const char *function,
+                                const uint64_t *argument)
+{
+    const struct td_hash given = word_of_number(argument != NULL ? *argument : 0);
+    struct td_hash word;
+    verify_call(v, &word, 1, to, function, &given, argument != NULL ? 1 : 0);
+    return word;
+}
+
+uint64_t verify_number(struct verifying *v, const struct td_addr *to, const char *function,
+                       const uint64_t *argument)
+{
+    const struct td_hash word = read_word(v, to, function, argument);
+    uint64_t number;
+    return l1_abi_read(&number, td_bytes_of(word.b, WORD), 0) ? number : UINT64_MAX;
+}
+
+struct td_addr verify_address(struct verifying *v, const struct td_addr *to, const char *function)
+{
+    const struct td_hash word = read_word(v, to, function, NULL);
+    return verify_address_in(&word);
+}
+
+struct td_bytes verify_code_at(struct verifying *v, const struct td_addr *contract)
+{
+    size_t len = 0;
+    if (v->err == TD_OK)
+        v->err = l1_rpc_code(v->at.rpc, contract, &v->at.head, v->code, sizeof v->code, &len);
+    if (v->err == TD_E_NOSPACE) /* no code of ours */
+        v->err = TD_OK;
+    return td_bytes_of(v->code, len);
+}
+
+static struct td_hash read_slot(struct verifying *v, const struct td_addr *contract,
+                                struct td_hash slot)
+{
+    struct td_hash word = {{0}};
+    if (v->err == TD_OK)
+        v->err = l1_rpc_storage(v->at.rpc, contract, &slot, &v->at.head, &word);
+    return word;
+}
+
+struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *proxy, const char *name)
+{
+    char text[64];
+    struct td_hash slot;
+    const int len = snprintf(text, sizeof text, "eip1967.proxy.%s", name);
+    td_keccak256(&slot, text, (size_t)len);
+    slot.b[WORD - 1u]--; /* no such hash ends in zero */
+    const struct td_hash word = read_slot(v, proxy, slot);
+    return verify_address_in(&word);
+}
+
+static void read_addresses(struct verifying *v)
+{
+    struct node_l1_addresses *is = &v->is;
+    is->factory = verify_proxy_slot(v, &is->chain, "beacon");
+    v->by_factory = !td_addr_is_zero(&is->factory);
+    is->chain_code = v->by_factory ? verify_address(v, &is->factory, "implementation()")
+                                   : verify_proxy_slot(v, &is->chain, "implementation");
+    is->timelock = verify_address(v, &is->chain, "governor()");
+    is->verifier_hub = verify_address(v, &is->chain, "verifierHub()");
+    is->message_hub = verify_address(v, &is->chain, "messageHub()");
+    is->registry = verify_address(v, &is->chain, "registry()");
+    v->upgraded = !verify_is_old_chain(v, &is->chain_code);
+    if (!v->upgraded)
+        return;
+    is->previous_registry = verify_address(v, &is->chain, "previousRegistry()");
+    is->council = verify_address(v, &is->chain, "council()");
+    is->genesis_files = verify_address(v, &is->council, "genesisFiles()");
+    is->bridge = verify_address(v, &is->chain, "bridge()");
+    is->bridge_code = verify_proxy_slot(v, &is->bridge, "implementation");
+    is->rewards = verify_address(v, &is->chain, "rewards()");
+    is->l2_code = verify_address(v, &is->bridge, "l2Code()");
+    verify_read_factory(v);
+}
+
+/* ---- the genesis */
+
+static void expect_number(struct verifying *v, const char *what, uint64_t is, uint64_t wanted)
+{
+    if (is != wanted)
+        verify_say(v, NODE_L1_FAILED, "%s is %" PRIu64 " on L1, and should be %" PRIu64, what, is,
+                   wanted);
+}
+
+static void expect_hash(struct verifying *v, const char *what, struct td_hash is,
+                        const struct td_hash *wanted)
+{
+    if (!td_hash_eq(&is, wanted))
+        verify_say(v, NODE_L1_FAILED, "the chain was started with %s than the genesis file's",
+                   what);
+}
+
+static void check_first_set(struct verifying *v)
+{
+    const struct bft_set *wanted = &v->c->genesis->set;
+    struct td_hash set[2];
+    const struct td_hash number = read_word(v, &v->is.chain, "setOf(uint64)", &(uint64_t){0});
+    verify_call(v, set, 2, &v->is.registry, "sets(uint256)", &number, 1);
+    const struct td_addr where = verify_address_in(&set[0]);
+    const struct td_bytes code = verify_code_at(v, &where);
+    struct td_hash there, own;
+    td_keccak256(&there, code.ptr, code.len);
+    bft_set_registry_hash(&own, wanted);
+    expect_hash(v, "other validators", there, &own);
+}
+
+static void check_genesis_file(struct verifying *v)
+{
+    struct node_l1_genesis_file file;
+    struct node_genesis *other = malloc(sizeof *other);
+    bool listed = false;
+    enum td_error err = node_l1_genesis_file_init(&file, v->c->genesis);
+    if (err == TD_OK && other == NULL)
+        err = TD_E_NOMEM;
+    if (err == TD_OK)
+        err = node_l1_read_listed(&v->at, &v->is.genesis_files, &file, &v->is.chain, &listed);
+    /* A copy under another name serves as well. */
+    if (err == TD_OK && !listed && node_l1_genesis_fetch(other, &v->at, &v->is.chain) == TD_OK) {
+        node_genesis_free(other);
+        listed = true;
+    }
+    v->err = err == TD_E_NOTFOUND ? TD_OK : err;
+    if (!listed)
+        verify_say(v, NODE_L1_NOTICE,
+                   "the genesis file is not on L1, so a rebuild from L1 needs a copy of it");
+    node_l1_genesis_file_free(&file);
+    free(other);
+}
+
+/* The event itself may be pruned; the contract keeps what it said. */
+static void check_genesis(struct verifying *v)
+{
+    const struct node_genesis *g = v->c->genesis;
+    const struct td_addr *chain = &v->is.chain;
+    const struct td_hash inbox = read_slot(v, chain, word_of_number(SLOT_INBOX));
+    const struct td_hash rules = read_slot(v, chain, word_of_number(SLOT_RULES));
+    struct td_hash wanted;
+    verify_begin(v, "genesis");
+    td_eip712_domain_tandem(&wanted, g->l1_chain_id, chain, g->chain_id, &g->genesis_hash);
+    expect_hash(v, "another genesis block",
+                v->upgraded ? read_word(v, chain, "domainOf(uint64)", &(uint64_t){0})
+                            : read_word(v, chain, "domainSeparator()", NULL),
+                &wanted);
+    expect_hash(v, "another state", read_slot(v, chain, word_of_number(SLOT_GENESIS_STATE)),
+                &g->state_commitment);
+    exec_chain_digest(&wanted, &g->params);
+    expect_hash(v, "other limits", read_slot(v, chain, word_of_number(SLOT_CHAIN_DIGEST)), &wanted);
+    expect_number(v, "the price of a request's gas", field(&inbox, 8, 8),
+                  exec_u256_u64_or_max(&g->base_fee));
+    expect_number(v, "the epoch length", field(&rules, 0, 8), g->epoch_length);
+    expect_number(v, "the registry's validatorsMax",
+                  verify_number(v, &v->is.registry, "validatorsMax()", NULL), g->validators_max);
+    check_first_set(v);
+    if (v->upgraded && verify_number(v, chain, "provenVersion()", NULL) < g->version)
+        verify_say(v, NODE_L1_FAILED, "the chain was started below the genesis file's version");
+    if (v->upgraded && v->err == TD_OK)
+        check_genesis_file(v);
+    verify_pass(v, "the chain was started with this file's block, state, limits and validators");
+}
+
+/* ---- owners */
+
+static void expect_address(struct verifying *v, const char *what, struct td_addr is,
+                           const char *whose, const struct td_addr *wanted)
+{
+    if (!td_addr_eq(&is, wanted))
+        verify_say(v, NODE_L1_FAILED, "%s is %s, and should be %s %s", what, verify_name(v, &is),
+                   whose, verify_name(v, wanted));
+}
+
+static void expect_timelock(struct verifying *v, const char *what, const struct td_addr *contract,
+                            const char *function)
+{
+    expect_address(v, what, verify_address(v, contract, function), "the timelock", &v->is.timelock);
+}
+
+static void check_proxy_owner(struct verifying *v, const char *what, const struct td_addr *proxy)
+{
+    struct td_addr admin;
+    node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
+    expect_timelock(v, what, &admin, "owner()");
+}
+
+static void check_new_owners(struct verifying *v)
+{
+    const struct node_l1_addresses *is = &v->is;
+    check_proxy_owner(v, "the owner of the bridge's proxy", &is->bridge);
+    expect_timelock(v, "the bridge's governor", &is->bridge, "governor()");
+    expect_timelock(v, "the council's governor", &is->council, "governor()");
+    expect_timelock(v, "the registry's governor", &is->registry, "governor()");
+    expect_address(v, "the registry's predecessor", verify_address(v, &is->registry, "previous()"),
+                   "the chain's", &is->previous_registry);
+    expect_address(v, "the bridge's council", verify_address(v, &is->bridge, "council()"),
+                   "the chain's", &is->council);
+    expect_address(v, "the bridge's message hub", verify_address(v, &is->bridge, "messageHub()"),
+                   "the chain's", &is->message_hub);
+    expect_address(v, "the council of Rewards", verify_address(v, &is->rewards, "council()"),
+                   "the chain's", &is->council);
+    expect_address(v, "the message hub of Rewards", verify_address(v, &is->rewards, "messageHub()"),
+                   "the chain's", &is->message_hub);
+    expect_address(v, "the bridge of Rewards", verify_address(v, &is->rewards, "bridge()"),
+                   "the chain's", &is->bridge);
+    if (!td_addr_is_zero(&is->previous_registry))
+        expect_address(v, "the previous registry's chain",
+                       verify_address(v, &is->previous_registry, "chain()"), "this one,",
+                       &is->chain);
+}
+
+static void check_owners(struct verifying *v)
+{
+    const struct node_l1_addresses *is = &v->is;
+    const struct td_hash enrolled =
+        read_word(v, &is->message_hub, "chains(uint64)", &v->c->genesis->chain_id);
+    verify_begin(v, "owners");
+    expect_timelock(v, "the verifier hub's owner", &is->verifier_hub, "owner()");
+    const struct td_addr hub_owner = verify_address(v, &is->message_hub, "owner()");
+    if (td_addr_is_zero(&is->factory) || !td_addr_eq(&hub_owner, &is->factory))
+        expect_address(v, "the message hub's owner", hub_owner, "the timelock", &is->timelock);
+    verify_factory_owners(v);
+    if (!v->by_factory)
+        check_proxy_owner(v, "the owner of the chain's proxy", &is->chain);
+    expect_address(v, "the message hub's contract for this chain id", verify_address_in(&enrolled),
+                   "this one,", &is->chain);
+    expect_address(v, "the registry's chain", verify_address(v, &is->registry, "chain()"),
+                   "this one,", &is->chain);
+    if (v->upgraded)
+        check_new_owners(v);
+    verify_pass(v, "the timelock %s owns and governs everything", verify_name(v, &is->timelock));
+}
+
+/* ---- delays */
+
+static void expect_delay(struct verifying *v, const char *what, uint64_t is, uint32_t wanted)
+{
+    if (is != wanted)
+        verify_say(v, NODE_L1_FAILED, "%s is %" PRIu64 " s on L1, and should be %" PRIu32 " s",
+                   what, is, wanted);
+}
+
+static void expect_getter(struct verifying *v, const char *what, const struct td_addr *contract,
+                          const char *function, uint32_t wanted)
+{
+    expect_delay(v, what, verify_number(v, contract, function, NULL), wanted);
+}
+
+static void check_new_delays(struct verifying *v)
+{
+    const struct node_l1_addresses *is = &v->is;
+    const struct node_l1_delays *d = &v->delays;
+    const uint64_t rate = verify_number(v, &is->chain, "inboxRate()", NULL);
+    struct td_hash own[3];
+    verify_call(v, own, 3, &is->chain, "delays()", NULL, 0);
+    expect_delay(v, "the delay until a request is overdue", field(&own[0], 0, 8), d->overdue);
+    expect_delay(v, "the finality delay of an escape", field(&own[1], 0, 8), d->escape_finality);
+    expect_delay(v, "the delay until the chain counts as halted", field(&own[2], 0, 8), d->halt);
+    expect_getter(v, "the allowance's refill time", &is->registry, "refillTime()", d->refill);
+    expect_getter(v, "the absence delay", &is->registry, "absenceDelay()", d->absence);
+    expect_getter(v, "the older set's age", &is->registry, "olderSetAge()", d->older_set);
+    expect_getter(v, "the short freeze", &is->council, "shortFreeze()", d->short_freeze);
+    expect_getter(v, "the long freeze", &is->council, "longFreeze()", d->long_freeze);
+    expect_getter(v, "the council's cooldown", &is->council, "cooldown()", d->cooldown);
+    if (!td_addr_is_zero(&is->previous_registry))
+        expect_getter(v, "the previous registry's unbonding delay", &is->previous_registry,
+                      "unbondDelay()", d->unbond);
+    if (rate != node_l1_inbox_rate(v->c->genesis))
+        verify_say(v, NODE_L1_NOTICE,
+                   "the inbox takes %" PRIu64 " gas a second without surcharge, not the default of "
+                   "%" PRIu64 ": one independent prover has to sustain that",
+                   rate, node_l1_inbox_rate(v->c->genesis));
+}
+
+static void check_delays(struct verifying *v)
+{
+    const struct node_l1_delays *d = &v->delays;
+    const struct td_hash rules = read_slot(v, &v->is.chain, word_of_number(SLOT_RULES));
+    verify_begin(v, "delays");
+    expect_delay(v, "the finality delay", field(&rules, 8, 4), d->finality);
+    expect_delay(v, "the forced-inclusion delay", field(&rules, 12, 4), d->forced);
+    expect_delay(v, "the stall delay", field(&rules, 16, 4), d->stall);
+    expect_getter(v, "the unbonding delay", &v->is.registry, "unbondDelay()", d->unbond);
+    expect_getter(v, "the timelock's floor", &v->is.timelock, "floor()", d->upgrade);
+    expect_getter(v, "the timelock's delay", &v->is.timelock, "getMinDelay()", d->upgrade);
+    if (v->upgraded)
+        check_new_delays(v);
+    verify_factory_delays(v);
+    verify_pass(v, v->c->genesis->development ? "the short ones of a development chain"
+                                              : "the release's");
+}
+
+/* ---- backing */
+
+static struct td_wei wei_in(struct td_hash word)
+{
+    struct td_wei out;
+    td_wei_decode(&out, word.b);
+    return out;
+}
+
+static void check_backing(struct verifying *v)
+{
+    const struct node_genesis *g = v->c->genesis;
+    const struct td_addr *bridge = &v->is.bridge;
+    const struct td_hash ether_of_chain[2] = {word_of_number(g->chain_id), word_of_number(0)};
+    const struct td_wei declared =
+        wei_in(read_word(v, bridge, "genesisEther(uint64)", &g->chain_id));
+    const struct td_wei missing = wei_in(read_word(v, bridge, "unbacked(uint64)", &g->chain_id));
+    char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES];
+    struct td_hash word;
+    struct td_wei sum, held = {{0}};
+    verify_begin(v, "backing");
+    verify_call(v, &word, 1, bridge, "balance(uint64,address)", ether_of_chain, 2);
+    const struct td_wei credited = wei_in(word);
+    if (v->err == TD_OK)
+        v->err = l1_rpc_balance(v->at.rpc, bridge, &v->at.head, &held);
+    const bool fits = node_l1_genesis_ether(&sum, g);
+    node_amount_print(a, &declared);
+    node_amount_print(b, &sum);
+    if (!fits || td_wei_cmp(&declared, &sum) != 0)
+        verify_say(v, NODE_L1_FAILED, "%s of genesis balances are declared, and the file has %s", a,
+                   fits ? b : "more than 2^256 wei");
+    node_amount_print(b, &missing);
+    if (!td_wei_is_zero(&missing))
+        verify_say(v, NODE_L1_FAILED,
+                   "%s of the genesis balances of %s are not paid in, so no ether can leave, "
+                   "deposits included\nPay it: tandem l1 upgrade --back",
+                   b, a);
+    node_amount_print(a, &credited);
+    node_amount_print(b, &held);
+    if (td_wei_cmp(&held, &credited) < 0)
+        verify_say(v, NODE_L1_FAILED, "the bridge owes this chain %s, and holds only %s", a, b);
+    verify_pass(v, "the genesis balances are paid in, and the bridge holds %s for this chain", a);
+}
+
+/* ---- all of it */
+
+static void run(struct verifying *v)
+{
+    v->err = l1_rpc_head(v->at.rpc, L1_LATEST, &v->at.head);
+    if (verify_number(v, &v->is.chain, "epochs()", NULL) == 0 && v->err == TD_OK)
+        v->err = TD_E_NOTFOUND;
+    read_addresses(v);
+    verify_check_code(v);
+    check_genesis(v);
+    verify_find_history(v);
+    verify_check_verifiers(v);
+    check_owners(v);
+    verify_check_roles(v);
+    check_delays(v);
+    if (v->upgraded)
+        check_backing(v);
+    verify_check_data(v);
+    verify_check_tee(v);
+    verify_check_history(v);
+}
+
+enum td_error node_l1_verify(const struct node_l1_verify *config, struct node_l1_addresses *found)
+{
+    struct verifying *v = calloc(1, sizeof *v);
+    if (v == NULL)
+        return TD_E_NOMEM;
+    v->c = config;
+    v->at.rpc = config->rpc;
+    v->is.chain = config->genesis->contract;
+    node_l1_delays(&v->delays, config->genesis->development);
+    run(v);
+    *found = v->is;
+    const enum td_error err = v->err;
+    free(v);
+    return err;
+}

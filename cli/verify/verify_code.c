@@ -1,0 +1,265 @@
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "cli/verify/verify_internal.h"
+
+#define OLD_VERSION 1u
+/* Entries that are looked at even when no history names them. */
+#define ENTRIES_PROBED 4u
+
+/* Release 0.1, as tests/fixtures/release-0.1/network has it.  Its other contracts are unchanged.
+ * Keccak-256 of Chain's runtime code with bytes of 1, 2 and 3 in place of the addresses of verifier
+ * hub, message hub and governor; and of its hub entry as hash_keys has it. */
+static const char OLD_CHAIN[] = "21ed1e5c50a033459e985b07581eb14057965bcafb0f418161acb3fea81586d5";
+static const char OLD_KEYS[] = "57278ab6495adb76adafff481cca3a20b9ed7b96a983827d913116a8dd9424b8";
+
+/* FinalVerifier's immutable variables, in their order. */
+enum { KEY_HASH, HEADER_CHECK, QUERY_CHECK, FIRST_PAGE };
+
+static bool is_pinned(const struct td_hash *hash, const char *pin)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    td_hash_print(text, hash);
+    return strcmp(text + 2, pin) == 0;
+}
+
+/* ---- code */
+
+bool verify_load(struct verifying *v, const char *source, const char *name,
+                 enum node_l1_code_kind kind)
+{
+    char text[NODE_L1_ARTIFACT_TEXT_BYTES];
+    if (v->err == TD_OK &&
+        node_l1_artifact_load(&v->artifact, v->c->contracts, source, name, kind, text) != TD_OK) {
+        verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
+        v->err = TD_E_MALFORMED;
+    }
+    return v->err == TD_OK;
+}
+
+bool verify_is(struct verifying *v, const struct td_addr *contract, const char *source,
+               const char *name, struct node_l1_filling *filling)
+{
+    struct node_l1_filling unused;
+    return verify_load(v, source, name, NODE_L1_RUNTIME_CODE) &&
+           node_l1_artifact_matches(&v->artifact, filling != NULL ? filling : &unused,
+                                    verify_code_at(v, contract));
+}
+
+bool verify_is_old_chain(struct verifying *v, const struct td_addr *code)
+{
+    const struct td_addr *const known[] = {&v->is.verifier_hub, &v->is.message_hub,
+                                           &v->is.timelock};
+    const size_t len = verify_code_at(v, code).len;
+    struct td_hash hash;
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
+        for (size_t at = 0; at + TD_ADDR_BYTES <= len; at++)
+            if (memcmp(v->code + at, known[i]->b, TD_ADDR_BYTES) == 0)
+                memset(v->code + at, (int)i + 1, TD_ADDR_BYTES);
+    td_keccak256(&hash, v->code, len);
+    return is_pinned(&hash, OLD_CHAIN);
+}
+
+static bool expect(struct verifying *v, const struct td_addr *contract, const char *name,
+                   struct node_l1_filling *filling)
+{
+    const bool same = verify_is(v, contract, name, name, filling);
+    if (!same)
+        verify_say(v, NODE_L1_FAILED, "%s does not have this release's code of %s",
+                   verify_name(v, contract), name);
+    return same;
+}
+
+/* The admin that counts is the one in its code. */
+static void check_proxy(struct verifying *v, const struct td_addr *proxy)
+{
+    struct node_l1_filling filling;
+    struct td_addr admin;
+    node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
+    const struct td_hash wanted = verify_word_of(&admin);
+    if (expect(v, proxy, "TransparentUpgradeableProxy", &filling) &&
+        !td_hash_eq(&filling.immutables[0], &wanted))
+        verify_say(v, NODE_L1_FAILED, "the proxy %s obeys another admin than the one it created",
+                   verify_name(v, proxy));
+    (void)expect(v, &admin, "ProxyAdmin", NULL);
+}
+
+static void check_new_code(struct verifying *v)
+{
+    struct node_l1_addresses *is = &v->is;
+    struct node_l1_filling chain;
+    if (expect(v, &is->chain_code, "Chain", &chain)) {
+        memcpy(is->libraries, chain.libraries, sizeof is->libraries);
+        for (uint32_t i = 0; i < NODE_L1_LIBRARIES; i++)
+            (void)expect(v, &is->libraries[i], NODE_L1_LIBRARY_NAMES[i], NULL);
+    }
+    if (!v->by_factory)
+        (void)expect(v, &is->registry, "Registry2", NULL);
+    if (!td_addr_is_zero(&is->previous_registry))
+        (void)expect(v, &is->previous_registry, "ValidatorRegistry", NULL);
+    (void)expect(v, &is->council, "Council", NULL);
+    (void)expect(v, &is->genesis_files, "GenesisFiles", NULL);
+    check_proxy(v, &is->bridge);
+    (void)expect(v, &is->bridge_code, "Bridge", NULL);
+    (void)expect(v, &is->rewards, "Rewards", NULL);
+    (void)expect(v, &is->l2_code, "L2Code", NULL);
+    verify_factory_code(v);
+}
+
+void verify_check_code(struct verifying *v)
+{
+    verify_begin(v, "code");
+    if (!v->by_factory)
+        check_proxy(v, &v->is.chain);
+    (void)expect(v, &v->is.timelock, "Timelock", NULL);
+    (void)expect(v, &v->is.verifier_hub, "VerifierHub", NULL);
+    (void)expect(v, &v->is.message_hub, "MessageHub", NULL);
+    if (v->upgraded) {
+        check_new_code(v);
+    } else {
+        (void)expect(v, &v->is.registry, "ValidatorRegistry", NULL);
+        verify_say(v, NODE_L1_NOTICE,
+                   "the contracts are those of release 0.1: no ether can leave, and version 2 "
+                   "cannot be activated\nUpgrade them: tandem l1 upgrade");
+    }
+    verify_pass(v, "all contracts and libraries are this release's");
+}
+
+/* ---- verifiers */
+
+void verify_note_entry(struct verifying *v, uint64_t entry)
+{
+    for (uint32_t i = 0; i < v->entry_count; i++)
+        if (v->entries[i] == entry)
+            return;
+    if (v->entry_count < VERIFY_ENTRIES_MAX)
+        v->entries[v->entry_count++] = entry;
+    else
+        verify_say(v, NODE_L1_FAILED, "the hub has too many entries to check entry %" PRIu64,
+                   entry);
+}
+
+static void hash_keys(struct td_hash *out, const struct node_l1_keys *keys)
+{
+    uint8_t bytes[sizeof(uint32_t) * 2u * TD_P2_DIGEST + TD_HASH_BYTES];
+    struct td_writer w;
+    td_writer_init(&w, bytes, sizeof bytes);
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        td_put_u32(&w, keys->whitelist.e[i].v);
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        td_put_u32(&w, keys->program.e[i].v);
+    td_put_bytes(&w, keys->key_hash.b, TD_HASH_BYTES);
+    td_keccak256(out, bytes, w.len);
+}
+
+/* Whether it is a FinalVerifier with the true checks, whose pages hold the key that it names.  What
+ * the contract says of itself proves nothing. */
+static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, struct td_hash *out)
+{
+    struct node_l1_filling f;
+    struct td_keccak k;
+    if (!verify_is(v, verifier, "ProofVerifier", "FinalVerifier", &f))
+        return false;
+    td_keccak_init(&k);
+    for (uint32_t i = 0; i < NODE_L1_PAGES_MAX; i++) {
+        const struct td_addr page = verify_address_in(&f.immutables[FIRST_PAGE + i]);
+        const size_t len = td_addr_is_zero(&page) ? 0 : verify_code_at(v, &page).len;
+        if (len > 0)
+            td_keccak_update(&k, v->code + 1, len - 1u);
+    }
+    td_keccak_final(&k, out);
+    const struct td_addr header = verify_address_in(&f.immutables[HEADER_CHECK]);
+    const struct td_addr query = verify_address_in(&f.immutables[QUERY_CHECK]);
+    return td_hash_eq(out, &f.immutables[KEY_HASH]) &&
+           verify_is(v, &header, "Header", "HeaderCheck", NULL) &&
+           verify_is(v, &query, "Query", "QueryCheck", NULL);
+}
+
+enum origin { ABSENT, FOREIGN, RELEASE_0_1, THIS_RELEASE };
+
+static enum origin judge(struct verifying *v, uint32_t index)
+{
+    const uint64_t entry = v->entries[index];
+    struct node_l1_program p = {.disabled = true};
+    struct td_hash there, own;
+    if (v->err != TD_OK)
+        return ABSENT;
+    const enum td_error err = node_l1_read_hub_entry(&v->at, &v->is.verifier_hub, entry, &p);
+    v->err = err == TD_E_NOTFOUND ? TD_OK : err; /* no hub: the check of code has said so */
+    if (p.disabled || td_addr_is_zero(&p.verifier))
+        return ABSENT;
+    struct node_l1_keys keys = {.whitelist = p.whitelist, .program = p.exec_key};
+    if (!read_key_hash(v, &p.verifier, &keys.key_hash)) {
+        verify_say(v, NODE_L1_FAILED,
+                   "entry %" PRIu64 " of the hub is %s, which is not this release's verifier and "
+                   "may accept anything",
+                   entry, verify_name(v, &p.verifier));
+        return FOREIGN;
+    }
+    v->verifiers[index] = p.verifier;
+    hash_keys(&there, &keys);
+    hash_keys(&own, &v->c->keys->pinned);
+    if (td_hash_eq(&there, &own))
+        return THIS_RELEASE;
+    /* A factory's chain may share the hub with one that was upgraded. */
+    if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_pinned(&there, OLD_KEYS))
+        return RELEASE_0_1;
+    verify_say(v, NODE_L1_FAILED,
+               "entry %" PRIu64
+               " of the hub has other keys than this program, so it accepts proofs "
+               "of another one\nCompare `tandem prover keys` of the build that deployed it",
+               entry);
+    return FOREIGN;
+}
+
+static void check_version(struct verifying *v, const enum origin *origins, uint64_t version,
+                          uint64_t entry)
+{
+    enum origin is = ABSENT;
+    for (uint32_t i = 0; i < v->entry_count; i++) {
+        if (entry == 0 || v->entries[i] != entry)
+            continue;
+        is = origins[i];
+        if (version == NODE_L1_PROVEN_VERSION)
+            v->is.verifier = v->verifiers[i];
+    }
+    if (is == ABSENT && version == NODE_L1_PROVEN_VERSION)
+        verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has no usable verifier", version);
+    if (is == RELEASE_0_1 && version != OLD_VERSION)
+        verify_say(v, NODE_L1_FAILED, "version %" PRIu64 " has the verifier of release 0.1",
+                   version);
+    const uint64_t oldest = v->by_factory ? OLD_VERSION : v->c->genesis->version;
+    if (entry != 0 && (version < oldest || version > NODE_L1_PROVEN_VERSION))
+        verify_say(v, NODE_L1_FAILED,
+                   "the table lists version %" PRIu64 ", which this chain does not have", version);
+}
+
+void verify_check_verifiers(struct verifying *v)
+{
+    struct td_hash list[2u + VERIFY_ENTRIES_MAX] = {{{0}}}; /* offset, count, versions */
+    uint64_t versions[1u + VERIFY_ENTRIES_MAX] = {NODE_L1_PROVEN_VERSION}, count = 1;
+    uint64_t entries[1u + VERIFY_ENTRIES_MAX] = {0}, listed = 0;
+    enum origin origins[VERIFY_ENTRIES_MAX] = {ABSENT};
+    verify_begin(v, "verifiers");
+    for (uint64_t entry = 0; entry <= ENTRIES_PROBED; entry++)
+        verify_note_entry(v, entry);
+    if (v->upgraded)
+        verify_call(v, list, 2u + VERIFY_ENTRIES_MAX, &v->is.council, "versions()", NULL, 0);
+    const struct td_bytes words = td_bytes_of(list, sizeof list);
+    if (v->upgraded && (!l1_abi_read(&listed, words, 1) || listed == 0))
+        verify_say(v, NODE_L1_FAILED, "the version table is empty, or too long to check");
+    for (uint64_t i = 0; i < listed && i < VERIFY_ENTRIES_MAX; i++)
+        if (l1_abi_read(&versions[count], words, 2u + i) && versions[count] != versions[0])
+            count++;
+    for (uint64_t i = 0; v->upgraded && i < count; i++) {
+        entries[i] = verify_number(v, &v->is.council, "entryOf(uint64)", &versions[i]);
+        verify_note_entry(v, entries[i]);
+    }
+    for (uint32_t i = 0; i < v->entry_count; i++)
+        origins[i] = judge(v, i);
+    for (uint64_t i = 0; v->upgraded && i < count; i++)
+        check_version(v, origins, versions[i], entries[i]);
+    verify_pass(v, "every usable entry of the hub has a release's verifier and keys");
+}

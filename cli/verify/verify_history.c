@@ -1,0 +1,420 @@
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "cli/verify/verify_internal.h"
+#include "l1/calls/events.h"
+#include "settlement/client/inspect.h"
+
+#define WORD VERIFY_WORD
+#define ROLE_GRANTED "RoleGranted(bytes32,address,address)"
+#define GRANTS_MAX 64u
+/* A deployment creates its contracts within a dozen blocks, unless it is interrupted. */
+#define CREATION_BLOCKS_MAX 512u
+#define CONTRACTS_MAX (10u + VERIFY_ENTRIES_MAX)
+
+struct history {
+    struct node_l1_search search;
+    struct verifying *v;
+    /* Of the check under way. */
+    uint32_t grant_count, proposers;
+    struct td_hash grants[GRANTS_MAX][2]; /* role, account */
+    struct td_wei staked;
+};
+
+static struct td_hash role_named(const char *name)
+{
+    struct td_hash role;
+    td_keccak256(&role, name, strlen(name));
+    return role;
+}
+
+/* A failure to read the past ends only the checks that need it. */
+static bool has_past(struct verifying *v, enum td_error err)
+{
+    if (err == TD_OK || v->err != TD_OK)
+        return v->err == TD_OK;
+    const char *check = v->check;
+    v->check = "history";
+    verify_say(v, NODE_L1_NOTICE,
+               "not checked, nor who has roles in the timelock: %s\nRun `tandem l1 verify` with an "
+               "endpoint that serves old blocks and wide ranges of events",
+               err == TD_E_NOSPACE ? "the deployment is too far back" : l1_rpc_why(v->at.rpc));
+    v->check = check;
+    v->has_history = false;
+    return false;
+}
+
+/* The events of one kind or two, from the deployment up to block `last`. */
+static void search(struct history *h, const struct td_addr *contract, uint64_t last,
+                   enum td_error (*see)(struct node_l1_search *s, const struct l1_log *log),
+                   const char *event, const char *other)
+{
+    struct verifying *v = h->v;
+    const char *const events[] = {event, other, NULL};
+    struct node_l1_at at = v->at;
+    at.head.number = last;
+    h->search = (struct node_l1_search){
+        .see = see, .events = events, .since = v->first_block, .pages = v->c->pages};
+    if (v->has_history && v->err == TD_OK)
+        (void)has_past(v, node_l1_search_back(&at, contract, &h->search));
+    h->search.events = NULL;
+}
+
+/* ---- the deployment's blocks */
+
+/* A timelock's constructor makes it its own admin. */
+static enum td_error see_first_grant(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct verifying *v = ((struct history *)s)->v;
+    const struct td_hash timelock = verify_word_of(&v->is.timelock);
+    if (!s->done && node_l1_is_event(log, ROLE_GRANTED, 4) && td_hash_is_zero(&log->topics[1]) &&
+        td_hash_eq(&log->topics[2], &timelock)) {
+        v->first_block = log->block;
+        s->done = true;
+    }
+    return TD_OK;
+}
+
+static const char VERSION_ADDED[] = "VersionAdded(uint64,address,uint32[9],uint32[9])";
+
+static enum td_error see_entry(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct verifying *v = ((struct history *)s)->v;
+    uint64_t entry;
+    if (!node_l1_is_event(log, VERSION_ADDED, 2) ||
+        !l1_abi_read(&entry, td_bytes_of(log->topics[1].b, WORD), 0))
+        return TD_OK;
+    verify_note_entry(v, entry);
+    v->verifier_block = log->block < v->verifier_block ? log->block : v->verifier_block;
+    return TD_OK;
+}
+
+void verify_find_history(struct verifying *v)
+{
+    struct history h = {.v = v};
+    verify_begin(v, "history");
+    v->has_history = true;
+    v->verifier_block = v->at.head.number;
+    search(&h, &v->is.timelock, v->at.head.number, see_first_grant, ROLE_GRANTED, NULL);
+    if (v->has_history && !h.search.done) {
+        l1_rpc_fail(v->at.rpc, L1_CAUSE_PRUNED,
+                    "the endpoint has no event of the timelock's start");
+        (void)has_past(v, TD_E_BUSY);
+    }
+    search(&h, &v->is.verifier_hub, v->at.head.number, see_entry, VERSION_ADDED, NULL);
+}
+
+/* ---- roles */
+
+static bool has_role(struct verifying *v, struct td_hash role, const struct td_addr *account)
+{
+    const struct td_hash arguments[2] = {role, verify_word_of(account)};
+    struct td_hash answer;
+    verify_call(v, &answer, 1, &v->is.timelock, "hasRole(bytes32,address)", arguments, 2);
+    return !td_hash_is_zero(&answer);
+}
+
+static void check_grant(struct history *h, const struct td_hash *role, const struct td_addr *who)
+{
+    struct verifying *v = h->v;
+    const struct td_hash proposer = role_named("PROPOSER_ROLE");
+    const struct td_hash canceller = role_named("CANCELLER_ROLE");
+    if (!has_role(v, *role, who))
+        return;
+    if (td_hash_is_zero(role) && !td_addr_eq(who, &v->is.timelock))
+        verify_say(v, NODE_L1_FAILED, "%s can grant the timelock's roles without any delay",
+                   verify_name(v, who));
+    if (td_hash_eq(role, &canceller) && !has_role(v, proposer, who))
+        verify_say(v, NODE_L1_NOTICE, "%s can cancel the timelock's operations",
+                   verify_name(v, who));
+    if (!td_hash_eq(role, &proposer))
+        return;
+    h->proposers++;
+    if (v->c->governor != NULL && !td_addr_eq(who, v->c->governor))
+        verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and is not the governor %s",
+                   verify_name(v, who), verify_name(v, v->c->governor));
+    else if (node_genesis_exposed_on_l1(v->c->genesis, who))
+        verify_say(v, NODE_L1_FAILED, "%s can schedule upgrades, and its key is published",
+                   verify_name(v, who));
+    else
+        verify_say(v, NODE_L1_PASSED, "%s can schedule upgrades", verify_name(v, who));
+}
+
+static void check_operation(struct verifying *v, const struct td_hash *id)
+{
+    char text[TD_HASH_TEXT_BYTES];
+    struct td_hash word;
+    uint64_t due_s = UINT64_MAX;
+    verify_call(v, &word, 1, &v->is.timelock, "getTimestamp(bytes32)", id, 1);
+    td_hash_print(text, id);
+    if (!l1_abi_read(&due_s, td_bytes_of(word.b, WORD), 0) || due_s > NODE_L1_EXECUTED)
+        verify_say(v, NODE_L1_NOTICE,
+                   "the timelock's operation %s may change all of this in %" PRIu64 " s", text,
+                   due_s > v->at.head.time ? due_s - v->at.head.time : 0);
+}
+
+static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct history *h = (struct history *)s;
+    if (node_l1_is_event(log, NODE_L1_CALL_SCHEDULED, 3) && td_hash_is_zero(&log->topics[2]))
+        check_operation(h->v, &log->topics[1]);
+    if (!node_l1_is_event(log, ROLE_GRANTED, 4))
+        return TD_OK;
+    for (uint32_t i = 0; i < h->grant_count; i++)
+        if (memcmp(h->grants[i], &log->topics[1], sizeof h->grants[i]) == 0)
+            return TD_OK;
+    if (h->grant_count < GRANTS_MAX) /* beyond that a grant may be reported twice */
+        memcpy(h->grants[h->grant_count++], &log->topics[1], sizeof h->grants[0]);
+    const struct td_addr who = verify_address_in(&log->topics[2]);
+    check_grant(h, &log->topics[1], &who);
+    return TD_OK;
+}
+
+static void check_council(struct verifying *v)
+{
+    struct td_hash list[2u + NODE_L1_COUNCIL_MEMBERS]; /* offset, count, members */
+    struct node_l1_council published;
+    node_l1_dev_council(&published);
+    verify_call(v, list, 2u + NODE_L1_COUNCIL_MEMBERS, &v->is.council, "members()", NULL, 0);
+    for (uint32_t i = 0; i < NODE_L1_COUNCIL_MEMBERS && !v->c->genesis->development; i++) {
+        const struct td_addr member = verify_address_in(&list[2u + i]);
+        bool known = node_genesis_exposed_on_l1(v->c->genesis, &member);
+        for (uint32_t k = 0; k < published.count; k++)
+            known = known || td_addr_eq(&member, &published.members[k]);
+        if (known)
+            verify_say(v, NODE_L1_FAILED, "the key of the council's member %s is published",
+                       verify_name(v, &member));
+    }
+    verify_say(v, NODE_L1_PASSED, "%s",
+               td_hash_is_zero(&list[1]) ? "there is no council" : "the council has 12 members");
+    const struct td_addr gatekeeper = verify_address(v, &v->is.registry, "gatekeeper()");
+    if (!td_addr_is_zero(&gatekeeper) && verify_number(v, &v->is.registry, "closed()", NULL) == 1)
+        verify_say(v, NODE_L1_NOTICE, "the registry is closed: %s can replace all validators",
+                   verify_name(v, &gatekeeper));
+    else if (!td_addr_is_zero(&gatekeeper))
+        verify_say(v, NODE_L1_NOTICE, "validators join only if %s admits them",
+                   verify_name(v, &gatekeeper));
+}
+
+void verify_check_roles(struct verifying *v)
+{
+    struct history h = {.v = v};
+    verify_begin(v, "roles");
+    if (!has_role(v, role_named("EXECUTOR_ROLE"), &(struct td_addr){{0}}))
+        verify_say(v, NODE_L1_FAILED, "not everybody can execute the timelock's operations");
+    if (v->c->governor != NULL && !has_role(v, role_named("PROPOSER_ROLE"), v->c->governor))
+        verify_say(v, NODE_L1_FAILED, "the governor %s cannot schedule upgrades",
+                   verify_name(v, v->c->governor));
+    search(&h, &v->is.timelock, v->at.head.number, see_timelock, ROLE_GRANTED,
+           NODE_L1_CALL_SCHEDULED);
+    if (v->has_history && h.proposers == 0)
+        verify_say(v, NODE_L1_NOTICE, "nobody can schedule upgrades");
+    if (v->upgraded)
+        check_council(v);
+}
+
+/* ---- how the contracts with storage were created */
+
+struct origins {
+    struct verifying *v;
+    uint32_t count, open;
+    struct {
+        struct td_addr address;
+        const char *source, *name;
+        bool seen;
+    } contracts[CONTRACTS_MAX];
+    struct node_l1_plan upgrade; /* what `tandem l1 upgrade` would create */
+};
+
+static void want(struct origins *o, const struct td_addr *address, const char *source,
+                 const char *name)
+{
+    for (uint32_t i = 0; i < o->count; i++)
+        if (td_addr_eq(&o->contracts[i].address, address))
+            return;
+    /* An address from CREATE2 is a hash of the creation code. */
+    for (uint32_t i = 0; i < o->upgrade.count; i++)
+        if (td_addr_eq(&o->upgrade.steps[i].created, address))
+            return;
+    if (td_addr_is_zero(address))
+        return;
+    o->contracts[o->count].address = *address;
+    o->contracts[o->count].source = source;
+    o->contracts[o->count++].name = name;
+    o->open++;
+}
+
+static void see_creation(void *ctx, const struct l1_creation *c)
+{
+    struct origins *o = ctx;
+    struct verifying *v = o->v;
+    struct td_addr created;
+    node_l1_created(&created, &c->from, c->nonce);
+    for (uint32_t i = 0; i < o->count; i++) {
+        if (o->contracts[i].seen || !td_addr_eq(&o->contracts[i].address, &created) ||
+            !verify_load(v, o->contracts[i].source, o->contracts[i].name, NODE_L1_CREATION_CODE))
+            continue;
+        o->contracts[i].seen = true;
+        o->open--;
+        if (c->code.len < v->artifact.len ||
+            memcmp(c->code.ptr, v->artifact.code, v->artifact.len) != 0)
+            verify_say(v, NODE_L1_FAILED,
+                       "%s at %s was created by another constructor, which may have left anything "
+                       "in its storage",
+                       o->contracts[i].name, verify_name(v, &created));
+    }
+}
+
+static void plan_upgrade(struct origins *o)
+{
+    struct verifying *v = o->v;
+    const bool migrated = !td_addr_is_zero(&v->is.previous_registry);
+    struct node_l1_plan_input in = {
+        .genesis = v->c->genesis, .contracts = v->c->contracts, .key = v->c->keys->encoded};
+    struct node_l1_addresses old = v->is;
+    char text[NODE_L1_PLAN_TEXT_BYTES];
+    struct td_hash unit;
+    old.previous_registry = migrated ? v->is.previous_registry : v->is.registry;
+    verify_call(v, &unit, 1, &old.previous_registry, "stakeUnit()", NULL, 0);
+    td_wei_decode(&in.stake_unit, unit.b);
+    if (node_l1_plan_upgrade(&o->upgrade, &in, &old, text) != TD_OK) {
+        verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
+        v->err = TD_E_MALFORMED;
+    }
+}
+
+static void check_creations(struct origins *o)
+{
+    static const char PROXY[] = "TransparentUpgradeableProxy";
+    struct verifying *v = o->v;
+    const char *registry = v->upgraded ? "Registry2" : "ValidatorRegistry";
+    want(o, &v->is.timelock, "Timelock", "Timelock");
+    want(o, &v->is.verifier_hub, "VerifierHub", "VerifierHub");
+    want(o, &v->is.message_hub, "MessageHub", "MessageHub");
+    want(o, &v->is.factory, "ChainFactory", "ChainFactory");
+    if (!v->by_factory) {
+        want(o, &v->is.chain, PROXY, PROXY);
+        want(o, &v->is.registry, registry, registry);
+    }
+    want(o, &v->is.previous_registry, "ValidatorRegistry", "ValidatorRegistry");
+    want(o, &v->is.council, "Council", "Council");
+    want(o, &v->is.bridge, PROXY, PROXY);
+    want(o, &v->is.rewards, "Rewards", "Rewards");
+    for (uint32_t i = 0; i < v->entry_count; i++)
+        want(o, &v->verifiers[i], "ProofVerifier", "FinalVerifier");
+    /* From both ends, since an interrupted deployment has a gap between them. */
+    const uint64_t blocks = v->verifier_block - v->first_block + 1u;
+    for (uint64_t i = 0; i < blocks && o->open > 0; i++) {
+        const uint64_t block = i % 2u == 0 ? v->first_block + i / 2u : v->verifier_block - i / 2u;
+        if (!has_past(v, i == CREATION_BLOCKS_MAX
+                             ? TD_E_NOSPACE
+                             : l1_rpc_creations(v->at.rpc, block, see_creation, o)))
+            return;
+    }
+    for (uint32_t i = 0; i < o->count; i++)
+        if (!o->contracts[i].seen)
+            verify_say(v, NODE_L1_FAILED,
+                       "%s at %s was not created by `tandem l1 deploy` or `upgrade`, so its "
+                       "constructor may have left anything in its storage",
+                       o->contracts[i].name, verify_name(v, &o->contracts[i].address));
+}
+
+/* ---- what happened before the start */
+
+static const char UPGRADED[] = "Upgraded(address)";
+static const char STAKED[] = "Staked(address,uint256)";
+static const char EPOCH_OPENED[] = "EpochOpened(uint64,uint256)";
+
+/* Other code, however briefly, could write any storage. */
+static enum td_error see_implementation(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct verifying *v = ((struct history *)s)->v;
+    if (!node_l1_is_event(log, UPGRADED, 2))
+        return TD_OK;
+    const struct td_addr code = verify_address_in(&log->topics[1]);
+    const bool chain = !td_addr_eq(&log->contract, &v->is.bridge);
+    const char *name = chain ? "Chain" : "Bridge";
+    if (!td_addr_eq(&code, chain ? &v->is.chain_code : &v->is.bridge_code) &&
+        !(chain && verify_is_old_chain(v, &code)))
+        verify_say(v, NODE_L1_FAILED,
+                   "from block %" PRIu64 " on, the proxy of %s ran other code, at %s", log->block,
+                   name, verify_name(v, &code));
+    return TD_OK;
+}
+
+struct start {
+    struct history history;
+    uint64_t block, index; /* of the event that opened epoch 0 */
+};
+
+static enum td_error see_start(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct start *start = (struct start *)s;
+    if (node_l1_is_event(log, EPOCH_OPENED, 2) && td_hash_is_zero(&log->topics[1])) {
+        start->block = log->block;
+        start->index = log->index;
+        s->done = true;
+    }
+    return TD_OK;
+}
+
+static enum td_error see_stake(struct node_l1_search *s, const struct l1_log *log)
+{
+    struct start *start = (struct start *)s;
+    struct td_wei amount;
+    if (!node_l1_is_event(log, STAKED, 2) || log->data.len != WORD ||
+        (log->block == start->block && log->index > start->index))
+        return TD_OK;
+    td_wei_decode(&amount, log->data.ptr);
+    return td_wei_add(&start->history.staked, &start->history.staked, &amount);
+}
+
+/* Before the start no allowance bounds the founder, so further stake would take the next set. */
+static void check_founding_stake(struct verifying *v)
+{
+    const struct bft_set *set = &v->c->genesis->set;
+    const struct td_addr *registry =
+        td_addr_is_zero(&v->is.previous_registry) ? &v->is.registry : &v->is.previous_registry;
+    struct start start = {.history.v = v};
+    struct td_hash word;
+    struct td_wei unit, limit;
+    uint64_t weight = 0;
+    search(&start.history, &v->is.chain, v->at.head.number, see_start, EPOCH_OPENED, NULL);
+    search(&start.history, registry, start.block, see_stake, STAKED, NULL);
+    verify_call(v, &word, 1, registry, "stakeUnit()", NULL, 0);
+    td_wei_decode(&unit, word.b);
+    for (uint32_t i = 0; i < set->count; i++)
+        weight += set->v[i].stake;
+    if (v->has_history && (td_wei_mul_u64(&limit, &unit, weight + 1u, 0) != TD_OK ||
+                           td_wei_cmp(&start.history.staked, &limit) >= 0))
+        verify_say(v, NODE_L1_FAILED,
+                   "before the start, more was staked than the genesis file's validators weigh");
+}
+
+void verify_check_history(struct verifying *v)
+{
+    struct history h = {.v = v};
+    if (!v->has_history || v->err != TD_OK)
+        return;
+    verify_begin(v, "history");
+    struct origins *o = calloc(1, sizeof *o);
+    if (o == NULL) {
+        v->err = TD_E_NOMEM;
+        return;
+    }
+    o->v = v;
+    plan_upgrade(o);
+    check_creations(o);
+    node_l1_plan_free(&o->upgrade);
+    free(o);
+    search(&h, v->by_factory ? &v->is.factory : &v->is.chain, v->at.head.number, see_implementation,
+           UPGRADED, NULL);
+    if (v->upgraded)
+        search(&h, &v->is.bridge, v->at.head.number, see_implementation, UPGRADED, NULL);
+    check_founding_stake(v);
+    verify_pass(v, "the release's constructors created the contracts, from block %" PRIu64 " on",
+                v->first_block);
+}

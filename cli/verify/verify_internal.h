@@ -1,0 +1,98 @@
+/* Between the parts of cli/verify/verify.h: verify.c reads L1 and runs the checks of its state,
+ * verify_code.c those of code and verifiers, verify_history.c those that need past blocks.
+ *
+ * The first error of L1 stays in v->err.  All answers are zero from then on, and nothing more is
+ * reported.  A call that reverts answers zero too, which the comparison then reports. */
+#pragma once
+
+#include "cli/verify/verify.h"
+
+#define VERIFY_WORD ((size_t)L1_ABI_WORD)
+#define VERIFY_PROXY_ADMIN_NONCE 1u
+#define VERIFY_ENTRIES_MAX 64u
+
+struct verifying {
+    const struct node_l1_verify *c;
+    struct node_l1_at at;
+    enum td_error err;
+    struct node_l1_addresses is;
+    bool upgraded;   /* the chain's code is not release 0.1's */
+    bool by_factory; /* is.factory created the chain, and is its beacon */
+    struct node_l1_delays delays;
+    const char *check; /* under way, with */
+    uint32_t findings;
+    /* The hub's entries that the table or an event names, and their verifiers if they are usable.
+     */
+    uint32_t entry_count;
+    uint64_t entries[VERIFY_ENTRIES_MAX];
+    struct td_addr verifiers[VERIFY_ENTRIES_MAX];
+    /* History: the blocks that created the timelock and first added a verifier. */
+    bool has_history;
+    uint64_t first_block, verifier_block;
+    struct node_l1_artifact artifact;
+    uint8_t code[NODE_L1_CODE_BYTES_MAX];
+    char names[4][TD_ADDR_TEXT_BYTES];
+    uint32_t name_count;
+};
+
+/* ---- reporting */
+
+void verify_begin(struct verifying *v, const char *check);
+__attribute__((format(printf, 3, 4))) void verify_say(struct verifying *v, enum node_l1_verdict is,
+                                                      const char *format, ...);
+/* Reported only if the check had no finding. */
+__attribute__((format(printf, 2, 3))) void verify_pass(struct verifying *v, const char *format,
+                                                       ...);
+/* For one message: it lasts for four calls. */
+const char *verify_name(struct verifying *v, const struct td_addr *address);
+
+/* ---- reading */
+
+struct td_addr verify_address_in(const struct td_hash *word);
+struct td_hash verify_word_of(const struct td_addr *address);
+/* A function with `count` <= 2 arguments, whose answer has at most `words` words.  The rest of
+ * *out is zero. */
+void verify_call(struct verifying *v, struct td_hash *out, size_t words, const struct td_addr *to,
+                 const char *function, const struct td_hash *arguments, size_t count);
+/* With one number as argument, or none.  UINT64_MAX for a larger answer. */
+uint64_t verify_number(struct verifying *v, const struct td_addr *to, const char *function,
+                       const uint64_t *argument);
+struct td_addr verify_address(struct verifying *v, const struct td_addr *to, const char *function);
+/* A view of v->code. */
+struct td_bytes verify_code_at(struct verifying *v, const struct td_addr *contract);
+/* What an ERC-1967 proxy stores as "implementation", "admin" or "beacon". */
+struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *proxy,
+                                 const char *name);
+
+/* ---- verify_code.c */
+
+/* Into v->artifact. */
+bool verify_load(struct verifying *v, const char *source, const char *name,
+                 enum node_l1_code_kind kind);
+/* Whether it has this release's runtime code; `filling` may be NULL. */
+bool verify_is(struct verifying *v, const struct td_addr *contract, const char *source,
+               const char *name, struct node_l1_filling *filling);
+bool verify_is_old_chain(struct verifying *v, const struct td_addr *code);
+void verify_note_entry(struct verifying *v, uint64_t entry);
+void verify_check_code(struct verifying *v);
+void verify_check_verifiers(struct verifying *v);
+
+/* ---- verify_factory.c.  Each adds to the check under way, if the deployment has a factory. */
+
+void verify_read_factory(struct verifying *v);
+void verify_factory_code(struct verifying *v);
+void verify_factory_owners(struct verifying *v);
+void verify_factory_delays(struct verifying *v);
+
+/* ---- verify_tee.c */
+
+void verify_check_data(struct verifying *v);
+void verify_check_tee(struct verifying *v);
+
+/* ---- verify_history.c */
+
+/* Sets v->has_history and the blocks, and notes the hub's entries.  If L1 does not serve that much
+ * history, it says so once, and the other two check only what they can without. */
+void verify_find_history(struct verifying *v);
+void verify_check_roles(struct verifying *v);
+void verify_check_history(struct verifying *v);

@@ -1,0 +1,114 @@
+/* The two options of a chain: where its data is, and the TEE factor with the platforms that it
+ * trusts.  L1 cannot check a platform's certificates, so that is done here. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "base/host/file.h"
+#include "cli/verify/verify_internal.h"
+#include "l1/calls/tee.h"
+#include "services/attest/quote.h"
+
+#define FILE_BYTES_MAX (1u << 20)
+
+void verify_check_data(struct verifying *v)
+{
+    struct node_l1_committee c = {.count = 0}, published;
+    verify_begin(v, "data");
+    if (v->err == TD_OK && v->upgraded)
+        v->err = node_l1_committee_read(&v->at, &v->is.chain, &c);
+    node_l1_dev_committee(&published);
+    for (uint32_t i = 0; i < c.count && !v->c->genesis->development; i++)
+        if (node_l1_committee_index(&published, &c.members[i]) < published.count ||
+            node_genesis_exposed_on_l1(v->c->genesis, &c.members[i]))
+            verify_say(v, NODE_L1_FAILED, "the key of committee member %s is published",
+                       verify_name(v, &c.members[i]));
+    if (c.count > 0)
+        verify_say(v, NODE_L1_NOTICE,
+                   "a validium: %" PRIu32 " of %" PRIu32 " committee members sign in place of "
+                   "publication; together with the validators they can freeze all funds",
+                   node_l1_committee_quorum(&c), c.count);
+    verify_pass(v, "a rollup: each batch's data is on L1");
+}
+
+/* Whether a file in tee.quotes is about this key; a chain that does not hold is reported. */
+static bool find_certificate(struct verifying *v, const struct node_l1_admission *a)
+{
+    const struct node_config *o = v->c->options;
+    char why[NODE_QUOTE_WHY_BYTES] = "";
+    bool named = false;
+    for (uint32_t i = 0; o != NULL && i < node_config_count(o, NODE_OPT_TEE_QUOTES); i++) {
+        const char *path = node_config_item(o, NODE_OPT_TEE_QUOTES, i)->text;
+        char wrong[NODE_QUOTE_WHY_BYTES];
+        struct node_p256_key key;
+        size_t len;
+        uint8_t *file = td_file_read(path, FILE_BYTES_MAX, &len);
+        if (file == NULL)
+            (void)snprintf(wrong, sizeof wrong, "%s", strerror(errno));
+        const enum td_error err =
+            file == NULL ? TD_E_MALFORMED
+                         : node_quote_platform(&key, td_bytes_of(file, len), time(NULL), wrong);
+        free(file);
+        if (err == TD_E_MALFORMED) {
+            verify_say(v, NODE_L1_FAILED, "tee.quotes: %.200s: %s", path, wrong);
+        } else if (memcmp(key.xy, a->xy, sizeof key.xy) == 0) {
+            if (err == TD_OK)
+                return true;
+            named = true;
+            memcpy(why, wrong, sizeof why);
+        }
+    }
+    if (named)
+        verify_say(v, NODE_L1_FAILED, "platform %" PRIu64 " is not certified by Intel's root: %s",
+                   a->number, why);
+    return named;
+}
+
+static void check_platform(struct verifying *v, const struct node_l1_admission *a, bool required)
+{
+    struct node_p256_key software;
+    if (node_quote_software_key(&software) && memcmp(software.xy, a->xy, sizeof a->xy) == 0)
+        verify_say(v, v->c->genesis->development ? NODE_L1_NOTICE : NODE_L1_FAILED,
+                   "platform %" PRIu64 " is the software key, with which anybody can attest; it is "
+                   "for development chains only",
+                   a->number);
+    else if (!find_certificate(v, a))
+        verify_say(v, required ? NODE_L1_FAILED : NODE_L1_NOTICE,
+                   "there is no certificate of platform %" PRIu64
+                   "\nGet a quote from its operator, and add --tee.quotes FILE",
+                   a->number);
+}
+
+void verify_check_tee(struct verifying *v)
+{
+    struct node_l1_admission a = {.number = 0};
+    struct td_addr factor = {{0}};
+    uint32_t platforms = 0;
+    bool required = false;
+    if (!v->upgraded)
+        return;
+    verify_begin(v, "tee");
+    if (v->err == TD_OK)
+        v->err = node_l1_tee_required(&v->at, &v->is.council, &v->is.chain, &factor, &required);
+    const struct td_addr governor = verify_address(v, &factor, "governor()");
+    const struct td_addr council = verify_address(v, &factor, "council()");
+    if (!verify_is(v, &factor, "TeeFactor", "TeeFactor", NULL) ||
+        !td_addr_eq(&governor, &v->is.timelock) || !td_addr_eq(&council, &v->is.council)) {
+        verify_say(v, NODE_L1_FAILED,
+                   "%s is not this release's TeeFactor under the chain's timelock and council",
+                   verify_name(v, &factor));
+        return;
+    }
+    while (v->err == TD_OK && (v->err = node_l1_tee_next(&v->at, &factor, &a)) == TD_OK &&
+           a.number != 0) {
+        if (a.kind != NODE_L1_PLATFORM)
+            continue;
+        check_platform(v, &a, required);
+        platforms++;
+    }
+    verify_pass(v, "the TEE factor is %s; %" PRIu32 " platforms are admitted%s",
+                required ? "on" : "off", platforms,
+                platforms > 0 ? ", each certified by Intel's root" : "");
+}

@@ -1,0 +1,175 @@
+#include "common/config/options.h"
+
+#include "base/core/assert.h"
+#include "base/core/limits.h"
+
+#define SECOND INT64_C(1000000000)
+#define HOUR (3600 * SECOND)
+#define MIB (INT64_C(1) << 20)
+#define GIB (INT64_C(1) << 30)
+#define TIB (INT64_C(1) << 40)
+
+#define OPTION(id, section, key, kind, list, initial, choices, least, most, summary)               \
+    [NODE_OPT_##                                                                                   \
+        id] = {section, key, NODE_OPTION_##kind, list, initial, choices, least, most, summary}
+#define TEXT(id, section, key, initial, summary)                                                   \
+    OPTION(id, section, key, TEXT, false, initial, NULL, 0, 0, summary)
+#define TEXTS(id, section, key, initial, summary)                                                  \
+    OPTION(id, section, key, TEXT, true, initial, NULL, 0, 0, summary)
+#define CHOICE(id, section, key, initial, choices, summary)                                        \
+    OPTION(id, section, key, CHOICE, false, initial, choices, 0, 0, summary)
+#define SOCKET(id, section, key, initial, summary)                                                 \
+    OPTION(id, section, key, SOCKET, false, initial, NULL, 0, 0, summary)
+#define INTEGER(id, section, key, initial, least, most, summary)                                   \
+    OPTION(id, section, key, INTEGER, false, initial, NULL, least, most, summary)
+#define DURATION(id, section, key, initial, least, most, summary)                                  \
+    OPTION(id, section, key, DURATION, false, initial, NULL, least, most, summary)
+#define BOOLEAN(id, section, key, initial, summary)                                                \
+    OPTION(id, section, key, BOOLEAN, false, initial, NULL, 0, 1, summary)
+
+static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
+    TEXT(NODE_NAME, "node", "name", "", "shown to peers and on the dashboard"),
+    TEXT(NODE_HOME, "node", "home", "", "folder of keys, data and logs; empty: ~/.tandem"),
+    CHOICE(NODE_ROLE, "node", "role", "validator", "validator follower", "whether it signs"),
+
+    SOCKET(P2P_LISTEN, "p2p", "listen", "127.0.0.1:30645", "where peers connect to"),
+    SOCKET(P2P_EXTERNAL_ADDRESS, "p2p", "external_address", "",
+           "the address that peers are told to dial; empty: p2p.listen"),
+    OPTION(P2P_PEERS, "p2p", "peers", PEER, true, "", NULL, 0, 0, "first peers to dial"),
+    OPTION(P2P_SEEDS, "p2p", "seeds", PEER, true, "", NULL, 0, 0,
+           "nodes that are asked for the validators' addresses"),
+    INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", TD_PEERS_MIN, 4096, "connections at once"),
+    DURATION(P2P_HANDSHAKE_TIMEOUT, "p2p", "handshake_timeout", "5s", SECOND / 10, 60 * SECOND,
+             "until a stranger has shown its key"),
+
+    INTEGER(MEMPOOL_MAX_TXS, "mempool", "max_txs", "65536", 1, 10000000, "transactions held"),
+    INTEGER(MEMPOOL_MAX_BYTES, "mempool", "max_bytes", "134217728", MIB, 64 * GIB,
+            "bytes of transactions held"),
+    INTEGER(MEMPOOL_PER_ACCOUNT, "mempool", "per_account", "64", 1, 65536,
+            "transactions held of one sender"),
+    DURATION(MEMPOOL_IDLE_WAIT, "mempool", "idle_wait", "200ms", 0, SECOND,
+             "at block interval 0: how long a leader waits for a transaction"),
+    CHOICE(MEMPOOL_ORDERING, "mempool", "ordering", "auto", "auto tip arrival",
+           "which transaction goes first; auto: as the genesis file says, else tip"),
+
+    DURATION(SEQUENCER_BLOCK_GAP, "sequencer", "block_gap", "0s", 0, SECOND,
+             "at block interval 0: least time between own blocks; 0s: the profile's, or none"),
+    INTEGER(SEQUENCER_GAS_PER_SECOND, "sequencer", "gas_per_second", "0", 0, TIB,
+            "at block interval 0: most gas ordered in a second; 0: the profile's, or no limit"),
+    OPTION(SEQUENCER_FOLLOWERS, "sequencer", "followers", ID, true, "", NULL, 0, 0,
+           "transport ids of nodes whose heads a sole sequencer checks before it signs"),
+
+    SOCKET(RPC_HTTP, "rpc", "http", "127.0.0.1:8645", "JSON-RPC over HTTP"),
+    SOCKET(RPC_WS, "rpc", "ws", "127.0.0.1:8646", "JSON-RPC over WebSocket"),
+    TEXTS(RPC_NAMESPACES, "rpc", "namespaces", "eth,net,web3,tandem", "methods served"),
+    INTEGER(RPC_MAX_BODY_BYTES, "rpc", "max_body_bytes", "2097152", 1024, GIB,
+            "of one request, batches included"),
+    INTEGER(RPC_MAX_CONNS, "rpc", "max_conns", "1024", 1, 1000000, "connections at once"),
+    INTEGER(RPC_RATE_PER_IP, "rpc", "rate_per_ip", "1000", 0, 10000000,
+            "requests a second from one address; 0: no limit"),
+    OPTION(RPC_ALLOWED_HOSTS, "rpc", "allowed_hosts", HOST, true, "", NULL, 0, 0,
+           "names served besides localhost and IP addresses; \"*\": all"),
+    INTEGER(RPC_MAX_BATCH_CALLS, "rpc", "max_batch_calls", "1000", 1, 100000,
+            "calls in one batch request"),
+    DURATION(RPC_SYNC_TIMEOUT, "rpc", "sync_timeout", "20s", SECOND / 100, 60 * SECOND,
+             "wait of eth_sendRawTransactionSync where the call names none"),
+
+    SOCKET(OPS_LISTEN, "ops", "listen", "127.0.0.1:9645", "health, metrics and dashboard"),
+    OPTION(OPS_ALLOWED_HOSTS, "ops", "allowed_hosts", HOST, true, "", NULL, 0, 0,
+           "names served besides localhost and IP addresses; \"*\": all"),
+    BOOLEAN(OPS_METRICS, "ops", "metrics", "true", "serve /metrics"),
+    BOOLEAN(OPS_DASHBOARD, "ops", "dashboard", "true", "serve the dashboard"),
+    OPTION(OPS_VALIDATOR_NAMES, "ops", "validator_names", LABEL, true, "", NULL, 0, 0,
+           "\"0xADDRESS=NAME\" for the dashboard and top; else the genesis file's names"),
+
+    TEXT(STORAGE_PATH, "storage", "path", "", "chain database; empty: HOME/data/chain.db"),
+    CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
+           "sync of the chain database; the sign guard is always full"),
+    INTEGER(STORAGE_MIN_FREE_BYTES, "storage", "min_free_bytes", "2147483648", 0, 64 * TIB,
+            "free disk under which the node is not ready"),
+    INTEGER(STORAGE_SNAPSHOT_BLOCKS, "storage", "snapshot_blocks", "1024", 0, 1000000000,
+            "blocks between snapshots for new nodes; 0: none"),
+    INTEGER(STORAGE_PRUNE, "storage", "prune", "0", 0, INT64_C(1) << 53,
+            "newest blocks kept at least; 0: keep all"),
+    INTEGER(STORAGE_CACHE_BYTES, "storage", "cache_bytes", "268435456", INT64_C(1) << 20, TIB,
+            "memory for the state; the rest is read from disk"),
+    BOOLEAN(STORAGE_ARCHIVE, "storage", "archive", "false",
+            "keep the state of every block from now on"),
+    BOOLEAN(STORAGE_DROP_ARCHIVE, "storage", "drop_archive", "false",
+            "without storage.archive: delete a state history, and start"),
+
+    CHOICE(PROVER_MODE, "prover", "mode", "auto", "auto cuda cpu off", "what proves"),
+    OPTION(PROVER_DEVICES, "prover", "devices", INTEGER, true, "0", NULL, 0, 255, "GPUs used"),
+    INTEGER(PROVER_IN_FLIGHT, "prover", "in_flight", "4", 1, 32, "proofs under way for each GPU"),
+    INTEGER(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
+            "bytes one worker may hold"),
+    INTEGER(PROVER_BATCH_BLOCKS, "prover", "batch_blocks", "300", 1, 100000,
+            "most blocks settled together"),
+    TEXT(PROVER_QUEUE, "prover", "queue", "sqlite", "\"sqlite\" or a postgresql:// address"),
+    BOOLEAN(PROVER_SELF_VERIFY, "prover", "self_verify", "true", "check every finished proof"),
+    INTEGER(PROVER_RETRIES, "prover", "retries", "3", 0, 100, "of a failed job"),
+    DURATION(PROVER_TAKEOVER_AFTER, "prover", "takeover_after", "10m", 0, 24 * HOUR,
+             "left to each validator before this one to prove a batch"),
+    INTEGER(PROVER_MAX_LAG_BLOCKS, "prover", "max_lag_blocks", "86400", 0, 100000000,
+            "unproven blocks at which no transactions are taken; 0: no limit"),
+    /* A day of five million units a second. */
+    INTEGER(PROVER_MAX_LAG_UNITS, "prover", "max_lag_units", "432000000000", 0, INT64_C(1) << 53,
+            "unproven native units at which no transactions are taken; 0: no limit"),
+
+    TEXTS(L1_ENDPOINTS, "l1", "endpoints", "", "JSON-RPC addresses of L1"),
+    INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),
+    CHOICE(L1_CONFIRMATIONS, "l1", "confirmations", "finalized", "finalized safe latest",
+           "which L1 blocks count"),
+    INTEGER(L1_MAX_FEE_GWEI, "l1", "max_fee_gwei", "200", 1, 1000000,
+            "most paid per gas; new transactions wait above half of it"),
+    DURATION(L1_RESUBMIT_AFTER, "l1", "resubmit_after", "36s", SECOND, HOUR,
+             "until a transaction's fee is raised"),
+    INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,
+            "uncommitted blocks at which no transactions are taken; 0: no limit"),
+    TEXT(L1_CONTRACT, "l1", "contract", "", "address of the chain's contract"),
+    TEXT(L1_KEYSTORE, "l1", "keystore", "", "key file of the account that pays for L1"),
+    TEXT(L1_PASSWORD_FILE, "l1", "password_file", "",
+         "file whose first line opens it; empty: the signer's"),
+    CHOICE(L1_DATA, "l1", "data", "auto", "auto blobs calldata",
+           "how batch data reaches L1; auto: the cheaper way"),
+    TEXT(L1_BENEFICIARY, "l1", "beneficiary", "",
+         "address that this node's proofs pay; empty: the account of keystore"),
+    TEXT(L1_BEACON, "l1", "beacon", "", "address of a beacon API, for reading blobs"),
+
+    TEXTS(DA_MEMBERS, "da", "members", "", "addresses of a validium's committee members"),
+    DURATION(DA_FALLBACK_AFTER, "da", "fallback_after", "2m", SECOND, HOUR,
+             "wait for the committee's signatures, then publish on L1"),
+    SOCKET(DA_LISTEN, "da", "listen", "127.0.0.1:8647", "for `tandem da serve`: JSON-RPC"),
+
+    SOCKET(TEE_ATTESTER, "tee", "attester", "", "the `tandem attest` that signs batches"),
+    SOCKET(TEE_LISTEN, "tee", "listen", "127.0.0.1:8648", "for `tandem attest`: HTTP"),
+    TEXTS(TEE_QUOTES, "tee", "quotes", "", "files with the certificates of admitted platforms"),
+
+    INTEGER(UPGRADE_VERSION_2_HEIGHT, "upgrade", "version_2_height", "0", 0, INT64_C(1) << 53,
+            "height from which this validator votes for protocol version 2; 0: never"),
+
+    TEXT(SIGNER_KEYSTORE, "signer", "keystore", "", "key file; empty: the only one in HOME/keys"),
+    TEXT(SIGNER_PASSWORD_FILE, "signer", "password_file", "", "file whose first line opens it"),
+    TEXT(SIGNER_GUARD_DB, "signer", "guard_db", "", "sign guard; empty: HOME/guard.db"),
+    OPTION(SIGNER_REMOTE, "signer", "remote", PEER, false, "", NULL, 0, 0,
+           "the `tandem signer` that holds the key; empty: the key is in this home"),
+    SOCKET(SIGNER_LISTEN, "signer", "listen", "127.0.0.1:30646",
+           "for `tandem signer`: where nodes connect to"),
+    OPTION(SIGNER_NODES, "signer", "nodes", ID, true, "", NULL, 0, 0,
+           "for `tandem signer`: transport ids of the nodes that it signs for"),
+
+    CHOICE(LOG_LEVEL, "log", "level", "info", "debug info warn error", "least level written"),
+    CHOICE(LOG_FORMAT, "log", "format", "text", "text json", "form of a line"),
+    TEXT(LOG_FILE, "log", "file", "", "empty: standard error"),
+    INTEGER(LOG_ROTATE_BYTES, "log", "rotate_bytes", "104857600", 0, TIB,
+            "size at which the file is rotated; 0: never"),
+
+    BOOLEAN(FAULT_ENABLED, "fault", "enabled", "false",
+            "fault injection; refused outside development chains"),
+};
+
+const struct node_option_info *node_option_info(enum node_option option)
+{
+    TD_ASSERT(option < NODE_OPTIONS_COUNT);
+    return &OPTIONS[option];
+}

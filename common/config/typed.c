@@ -1,0 +1,96 @@
+#define _POSIX_C_SOURCE 200809L /* strcasecmp */
+#include "common/config/typed.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#define ETHER_DIGITS 18u
+#define DIGITS "0123456789"
+
+static const char NO_AMOUNT[] = "is not an amount such as 32ether, 1.5gwei or 1000 (wei)";
+static const char TOO_LARGE[] = "is more than 2^256 - 1 wei";
+
+/* The unit's power of ten, or -1. */
+static int unit_digits(const char *unit)
+{
+    static const struct {
+        const char *name;
+        int digits;
+    } UNITS[] = {{"", 0}, {"wei", 0}, {"gwei", 9}, {"ether", ETHER_DIGITS}, {"eth", ETHER_DIGITS}};
+    for (size_t i = 0; i < sizeof UNITS / sizeof UNITS[0]; i++)
+        if (strcasecmp(unit, UNITS[i].name) == 0)
+            return UNITS[i].digits;
+    return -1;
+}
+
+static const char *parse_hex(struct td_wei *v, const char *digits)
+{
+    if (digits[0] == '\0' || digits[strspn(digits, DIGITS "abcdefABCDEF")] != '\0')
+        return NO_AMOUNT;
+    for (const char *at = digits; *at != '\0'; at++) {
+        const int digit = *at <= '9' ? *at - '0' : (*at | 0x20) - 'a' + 10;
+        if (td_wei_mul_u64(v, v, 16, (uint64_t)digit) != TD_OK)
+            return TOO_LARGE;
+    }
+    return NULL;
+}
+
+static const char *parse_decimal(struct td_wei *v, const char *text)
+{
+    const size_t whole = strspn(text, DIGITS);
+    const bool point = text[whole] == '.';
+    const char *fraction = text + whole + (point ? 1 : 0);
+    const size_t places = point ? strspn(fraction, DIGITS) : 0;
+    const char *unit = fraction + places;
+    const int scale = unit_digits(unit[0] == ' ' && unit[1] != '\0' ? unit + 1 : unit);
+    if (scale < 0 || (point ? places : whole) == 0)
+        return NO_AMOUNT;
+    if (point && unit[0] == '\0')
+        return "has a fraction and no unit: add ether or gwei";
+    if (places > (size_t)scale && strspn(fraction + scale, "0") < places - (size_t)scale)
+        return "is not a whole number of wei";
+    for (size_t i = 0; i < whole + (size_t)scale; i++) {
+        const int digit = i < whole ? text[i] : i - whole < places ? fraction[i - whole] : '0';
+        if (td_wei_mul_u64(v, v, 10, (uint64_t)(digit - '0')) != TD_OK)
+            return TOO_LARGE;
+    }
+    return NULL;
+}
+
+const char *node_amount_parse(struct td_wei *out, const char *text)
+{
+    struct td_wei v = td_wei_of_u64(0);
+    const char *why =
+        strncmp(text, "0x", 2) == 0 ? parse_hex(&v, text + 2) : parse_decimal(&v, text);
+    *out = why == NULL ? v : td_wei_of_u64(0);
+    return why;
+}
+
+void node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount)
+{
+    char whole[TD_WEI_TEXT_BYTES], fraction[24];
+    struct td_wei ether = *amount;
+    const uint32_t low = td_wei_div_u32(&ether, 1000000000u);
+    const uint32_t high = td_wei_div_u32(&ether, 1000000000u);
+    if (td_wei_is_zero(&ether) && high < 1000u) {
+        td_wei_print(whole, amount);
+        snprintf(out, NODE_AMOUNT_TEXT_BYTES, "%swei", whole);
+        return;
+    }
+    td_wei_print(whole, &ether);
+    int len = snprintf(fraction, sizeof fraction, ".%09u%09u", (unsigned)high, (unsigned)low);
+    while (fraction[len - 1] == '0')
+        len--;
+    snprintf(out, NODE_AMOUNT_TEXT_BYTES, "%.60s%.*sether", whole, len == 1 ? 0 : len, fraction);
+}
+
+const char *node_address_parse(struct td_addr *out, const char *text)
+{
+    const enum td_error err = td_addr_parse(out, text, strlen(text));
+    if (err == TD_E_CORRUPT)
+        return "fails its EIP-55 checksum, so it is mistyped: copy it again from its source";
+    if (err != TD_OK)
+        return "is not an address: 0x and 40 hex digits";
+    return td_addr_is_zero(out) ? "is the zero address, which nobody controls" : NULL;
+}

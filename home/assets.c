@@ -1,0 +1,72 @@
+#define _POSIX_C_SOURCE 200809L
+#include "home/assets.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/host/folder.h"
+
+/* A folder, counted from the one that holds the program or from the one above that. */
+struct place {
+    bool above;
+    const char *folder;
+};
+
+static const struct {
+    struct place installed, built, also_built;
+} PLACES[] = {
+    [NODE_ASSET_IMAGE] = {{true, "/lib/tandem"}, {false, ""}, {false, "/executor/guest"}},
+    [NODE_ASSET_CONTRACTS] = {{true, "/share/tandem/contracts"}, {false, "/forge/out"}, {0}},
+    [NODE_ASSET_SCENARIO] = {{true, "/share/tandem/scenarios"}, {true, "/testnet/scenarios"}, {0}},
+    [NODE_ASSET_ANVIL_PIN] = {{true, "/share/tandem/anvil"}, {0}, {0}},
+    [NODE_ASSET_PREDEPLOYS] = {{true, "/share/tandem"}, {false, ""}, {0}},
+};
+
+static void drop_last_name(char *path)
+{
+    char *slash = strrchr(path, '/');
+    if (slash != NULL)
+        *slash = '\0';
+}
+
+static bool look(char out[NODE_PATH_BYTES], struct place place, const char *name)
+{
+    char from[NODE_PATH_BYTES];
+    out[0] = '\0';
+    if (place.folder == NULL || !td_program_path(from, sizeof from, NULL))
+        return false;
+    drop_last_name(from);
+    if (place.above)
+        drop_last_name(from);
+    int len = snprintf(out, NODE_PATH_BYTES, "%s%s%s%s", from, place.folder,
+                       name != NULL ? "/" : "", name != NULL ? name : "");
+    return len > 0 && (size_t)len < NODE_PATH_BYTES && access(out, R_OK) == 0;
+}
+
+bool node_is_installed(void)
+{
+    char path[NODE_PATH_BYTES];
+    /* A build folder may lie inside a prefix, which is then not its own. */
+    return look(path, (struct place){true, "/share/tandem"}, NULL) &&
+           !look(path, (struct place){false, ""}, "build.ninja");
+}
+
+bool node_asset_find(char out[NODE_PATH_BYTES], enum node_asset kind, const char *name)
+{
+    if (node_is_installed())
+        return look(out, PLACES[kind].installed, name);
+    /* The first place once more, to name it. */
+    return look(out, PLACES[kind].built, name) || look(out, PLACES[kind].also_built, name) ||
+           look(out, PLACES[kind].built, name);
+}
+
+const char *node_asset_resolve(char buffer[NODE_PATH_BYTES], enum node_asset kind, const char *word,
+                               const char *suffix)
+{
+    char name[NODE_PATH_BYTES];
+    if (word[0] == '\0' || strchr(word, '/') != NULL || access(word, F_OK) == 0)
+        return word;
+    snprintf(name, sizeof name, "%s%s", word, suffix);
+    return node_asset_find(buffer, kind, word) || node_asset_find(buffer, kind, name) ? buffer
+                                                                                      : word;
+}

@@ -1,0 +1,110 @@
+#define _POSIX_C_SOURCE 200809L
+#include "home/companion.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/host/folder.h"
+#include "common/codes.h"
+#include "common/exit_codes.h"
+#include "home/log.h"
+#include "home/options.h"
+
+#define RESTART_S 10
+
+/* fork, with SIGTERM for the child when this process dies. */
+static pid_t fork_bound(void)
+{
+    const pid_t parent = getpid(), child = fork();
+    if (child == 0 && (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent))
+        _exit(NODE_EXIT_INTERNAL);
+    return child;
+}
+
+static pid_t launch(const char *program, char **argv, const sigset_t *blocked)
+{
+    const pid_t child = fork_bound();
+    if (child != 0)
+        return child;
+    sigprocmask(SIG_UNBLOCK, blocked, NULL);
+    unsetenv("NOTIFY_SOCKET");                    /* the service manager listens to the caller */
+    if (freopen("/dev/null", "r", stdin) != NULL) /* and a terminal's prompt is the caller's */
+        execv(program, argv);
+    _exit(NODE_EXIT_INTERNAL);
+}
+
+static void log_exit(struct td_log *log, const char *command, int status)
+{
+    const int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+    const struct td_log_field fields[] = {TD_LOG_STR("command", command),
+                                          TD_LOG_U64("exit", (uint64_t)code)};
+    td_log_put(log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                           .mod = "node",
+                                           .msg = "the process beside this node has ended",
+                                           .code = NODE_T_COMPANION,
+                                           .hint = "its last lines say why; it restarts in 10 s",
+                                           .fields = fields,
+                                           .field_count = 2});
+}
+
+static _Noreturn void supervise(const struct node_config *options, const char *program, char **argv)
+{
+    const struct timespec pause = {.tv_sec = RESTART_S};
+    struct td_log log;
+    sigset_t signals;
+    node_log_init(&log, options, node_log_sink_stream(stderr));
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
+    for (pid_t child = launch(program, argv, &signals);;) {
+        int status;
+        const int number = sigtimedwait(&signals, NULL, child > 0 ? NULL : &pause);
+        if (number == SIGINT || number == SIGTERM) {
+            node_companion_stop(child);
+            _exit(NODE_EXIT_OK);
+        }
+        if (child <= 0 && number < 0) {
+            child = launch(program, argv, &signals);
+        } else if (child > 0 && waitpid(child, &status, WNOHANG) == child) {
+            log_exit(&log, argv[1], status);
+            child = 0;
+        }
+    }
+}
+
+pid_t node_companion_start(const struct node_config *options, const char *command, int argc,
+                           char **argv, const char *omit)
+{
+    char program[NODE_PATH_BYTES];
+    char **words = calloc((size_t)argc + 2u, sizeof *words);
+    size_t count = 2;
+    pid_t supervisor = -1;
+    if (words != NULL && td_program_path(program, sizeof program, NULL)) {
+        words[0] = program;
+        words[1] = (char *)command; /* execv does not write to it */
+        for (int i = 1; i < argc; i++)
+            if (strcmp(argv[i], omit) != 0)
+                words[count++] = argv[i];
+        fflush(NULL);
+        supervisor = fork_bound();
+    }
+    if (supervisor == 0)
+        supervise(options, program, words);
+    free(words);
+    return supervisor;
+}
+
+void node_companion_stop(pid_t supervisor)
+{
+    if (supervisor <= 0 || kill(supervisor, SIGTERM) != 0)
+        return;
+    while (waitpid(supervisor, NULL, 0) < 0 && errno == EINTR)
+        continue;
+}

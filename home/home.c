@@ -1,0 +1,395 @@
+#define _POSIX_C_SOURCE 200809L
+#include "home/home.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/host/file.h"
+#include "base/host/folder.h"
+#include "base/host/secret.h"
+#include "common/exit_codes.h"
+#include "consensus/guard.h"
+#include "p2p/net.h"
+
+#define TRANSPORT_TEXT_BYTES 64u
+
+/* ---- folders and files */
+
+int node_home_folder(const struct node_cli *cli, FILE *err, const char *path, bool *made)
+{
+    if (td_folder_make(path, made) == 0)
+        return NODE_EXIT_OK;
+    if (errno == ENOTDIR)
+        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
+                             "%s, or a part of that path, is there and is no folder; move it away",
+                             path);
+    return node_cli_fail(cli, err, errno == EIO ? NODE_EXIT_IO : NODE_EXIT_CANT_CREATE,
+                         "cannot create the folder %s: %s", path, strerror(errno));
+}
+
+enum td_error node_home_write(const char *path, const char *text, size_t len, unsigned mode)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, (mode_t)mode);
+    if (fd < 0)
+        return errno == EEXIST ? TD_E_EXISTS : TD_E_IO;
+    bool good = td_file_write_all(fd, text, len) && fsync(fd) == 0;
+    int kept = errno;
+    if (close(fd) != 0 && good) {
+        kept = errno;
+        good = false;
+    }
+    if (good && td_folder_sync(path) != 0) {
+        kept = errno;
+        good = false;
+    }
+    if (!good)
+        unlink(path);
+    errno = kept;
+    return good ? TD_OK : TD_E_IO;
+}
+
+/* What a validator signs says that the block is on its disk.  [P-10.1] */
+int node_home_options(const struct node_cli *cli, FILE *err)
+{
+    const struct node_config *c = &cli->config;
+    const char *external = node_config_text(c, NODE_OPT_P2P_EXTERNAL_ADDRESS);
+    char host[P2P_HOST_BYTES_MAX + 1u];
+    uint16_t port;
+    if (external[0] != '\0' &&
+        (!p2p_socket_parse(external, host, &port) || p2p_host_scope(host) == P2P_SCOPE_NONE))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "p2p.external_address = \"%.140s\" is no address that peers can dial\n"
+                             "Name this node's public address, or leave it empty if it has none",
+                             external);
+    if (node_config_text(c, NODE_OPT_SIGNER_REMOTE)[0] != '\0' &&
+        strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "signer.remote is set, but a follower signs nothing\n"
+                             "Remove it, or set node.role = \"validator\"");
+    if (node_config_boolean(c, NODE_OPT_STORAGE_ARCHIVE) &&
+        node_config_number(c, NODE_OPT_STORAGE_PRUNE) != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "storage.archive needs the blocks that storage.prune would remove\n"
+                             "Set storage.prune = 0, or storage.archive = false");
+    if (node_config_number(c, NODE_OPT_STORAGE_SYNCHRONOUS) == 0 ||
+        strcmp(node_config_text(c, NODE_OPT_NODE_ROLE), "validator") != 0)
+        return NODE_EXIT_OK;
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "storage.synchronous = \"normal\" is for followers: a power loss may take "
+                         "back blocks that a validator voted for\n"
+                         "Take \"full\", or node.role = \"follower\"");
+}
+
+static int load_era(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+{
+    char path[NODE_PATH_BYTES], why[200];
+    node_cli_home_path(path, cli, NODE_ERA_FILE);
+    if (node_era_load(&g->era, path, &g->genesis_hash, why) != TD_E_MALFORMED)
+        return NODE_EXIT_OK;
+    node_genesis_free(g);
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "%s: %s\nRemove it; `tandem start` reads the era from L1 again", path,
+                         why);
+}
+
+int node_home_genesis(const struct node_cli *cli, FILE *err, struct node_genesis *g)
+{
+    char path[NODE_PATH_BYTES];
+    struct node_genesis_error why;
+    node_cli_home_path(path, cli, "genesis.json");
+    enum td_error e = node_genesis_load(g, path, &why);
+    if (e == TD_OK)
+        return load_era(cli, err, g);
+    if (e == TD_E_NOTFOUND)
+        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "no genesis at %s\nGet the chain's file, then: tandem init --home %s "
+                             "--genesis FILE",
+                             path, cli->home);
+    return node_cli_fail(cli, err, e == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_CONFIG, "%s", why.text);
+}
+
+/* ---- keys */
+
+bool node_key_name_good(const char *name)
+{
+    size_t len = strlen(name);
+    if (len == 0 || len > NODE_KEY_NAME_MAX || name[0] == '.' || name[0] == '-')
+        return false;
+    return strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.") == len;
+}
+
+void node_home_key_path(char out[NODE_PATH_BYTES], const struct node_cli *cli, const char *name)
+{
+    char file[sizeof "keys/.json" + NODE_KEY_NAME_MAX];
+    snprintf(file, sizeof file, "keys/%.*s.json", (int)NODE_KEY_NAME_MAX, name);
+    node_cli_home_path(out, cli, file);
+}
+
+void node_home_key_look(struct node_key_file *out, const char *path)
+{
+    char text[NODE_KEYSTORE_BYTES_MAX];
+    size_t len = 0;
+    const char *base = strrchr(path, '/');
+    memset(out, 0, sizeof *out);
+    snprintf(out->path, sizeof out->path, "%s", path);
+    base = base == NULL ? path : base + 1;
+    size_t name = strlen(base);
+    if (name > 5 && strcmp(base + name - 5, ".json") == 0)
+        name -= 5;
+    snprintf(out->name, sizeof out->name, "%.*s", (int)name, base);
+    out->status = node_keystore_read(text, &len, &out->error, path);
+    if (out->status == TD_OK) {
+        out->status = node_keystore_address(&out->addr, &out->error, td_bytes_of(text, len));
+        out->unnamed = out->status == TD_E_NOTFOUND;
+        out->status = out->unnamed ? TD_E_MALFORMED : out->status;
+    }
+    td_secret_wipe(text, sizeof text);
+    out->readable = out->status == TD_OK;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct node_key_file *x = a, *y = b;
+    return strcmp(x->name, y->name);
+}
+
+size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, size_t cap)
+{
+    char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES], name[NODE_KEY_NAME_MAX + 1u];
+    size_t count = 0;
+    node_cli_home_path(folder, cli, "keys");
+    DIR *d = opendir(folder);
+    struct dirent *e;
+    while (d != NULL && count < cap && (e = readdir(d)) != NULL) {
+        size_t len = strlen(e->d_name);
+        if (len <= 5 || len - 5 > NODE_KEY_NAME_MAX || strcmp(e->d_name + len - 5, ".json") != 0)
+            continue;
+        snprintf(name, sizeof name, "%.*s", (int)(len - 5), e->d_name);
+        if (!node_key_name_good(name))
+            continue;
+        node_home_key_path(path, cli, name);
+        node_home_key_look(&files[count++], path);
+    }
+    if (d != NULL)
+        closedir(d);
+    if (count > 1)
+        qsort(files, count, sizeof *files, by_name);
+    return count;
+}
+
+/* What to exit with when a key file is not as it must be. */
+static int key_problem(const struct node_cli *cli, FILE *err, const struct node_key_file *f)
+{
+    if (f->status == TD_E_NOTFOUND)
+        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "no key at %s\n`tandem keys list` shows what there is", f->path);
+    return node_cli_fail(cli, err,
+                         f->status == TD_E_RANGE ? NODE_EXIT_KEY_ACCESS
+                         : f->status == TD_E_IO  ? NODE_EXIT_IO
+                                                 : NODE_EXIT_CONFIG,
+                         "%s: %s", f->path, f->error.text);
+}
+
+static int only_key(const struct node_cli *cli, FILE *err, struct node_key_file *out)
+{
+    struct node_key_file *files = calloc(NODE_KEYS_MAX, sizeof *files);
+    TD_ASSERT(files != NULL);
+    size_t count = node_home_keys(cli, files, NODE_KEYS_MAX);
+    int code = NODE_EXIT_OK;
+    if (count == 1)
+        *out = files[0];
+    else if (count == 0 && node_config_text(&cli->config, NODE_OPT_SIGNER_REMOTE)[0] != '\0')
+        code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "the validator key is at the remote signer that signer.remote names\n"
+                             "Run this in the signer's home");
+    else if (count == 0)
+        code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "no key in %s/keys\nMake one: tandem keys new --home %s", cli->home,
+                             cli->home);
+    else
+        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%zu keys in %s/keys, and none is named\nName the signer's: "
+                             "[signer] keystore = \"keys/%s.json\"",
+                             count, cli->home, files[0].name);
+    free(files);
+    return code;
+}
+
+/* Make sure that file->addr is known: a keystore that names no address has to be opened for it. */
+static int identify(const struct node_cli *cli, FILE *err, struct node_key_file *file,
+                    const char *password_file)
+{
+    uint8_t secret[NODE_SECRET_BYTES];
+    if (!file->unnamed)
+        return file->readable ? NODE_EXIT_OK : key_problem(cli, err, file);
+    int code = node_home_key_open(cli, err, file->path, password_file, secret);
+    file->readable = code == NODE_EXIT_OK && node_key_address(&file->addr, NULL, secret);
+    if (file->readable)
+        file->status = TD_OK;
+    td_secret_wipe(secret, sizeof secret);
+    return code;
+}
+
+int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
+                     struct node_key_file *out)
+{
+    char path[NODE_PATH_BYTES];
+    int code = NODE_EXIT_OK;
+    if (name != NULL && !node_key_name_good(name))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "\"%.64s\" is no name of a key: letters, digits, - _ .", name);
+    if (name != NULL) {
+        node_home_key_path(path, cli, name);
+        node_home_key_look(out, path);
+    } else if (node_config_text(&cli->config, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0') {
+        node_cli_path(path, cli, NODE_OPT_SIGNER_KEYSTORE, "");
+        node_home_key_look(out, path);
+    } else {
+        code = only_key(cli, err, out);
+    }
+    return code != NODE_EXIT_OK ? code : identify(cli, err, out, NULL);
+}
+
+int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file *out)
+{
+    char path[NODE_PATH_BYTES];
+    node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
+    node_home_key_look(out, path);
+    node_cli_path(path, cli, NODE_OPT_L1_PASSWORD_FILE, "");
+    bool own = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
+    return identify(cli, err, out, own ? path : NULL);
+}
+
+int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_key_file *file,
+                     const struct node_password *password, uint8_t secret[NODE_SECRET_BYTES])
+{
+    char text[NODE_KEYSTORE_BYTES_MAX];
+    size_t len = 0;
+    struct node_key_file now = *file;
+    struct td_addr named;
+    memset(secret, 0, NODE_SECRET_BYTES);
+    now.status = node_keystore_read(text, &len, &now.error, file->path);
+    if (now.status == TD_OK)
+        now.status = node_keystore_decode(secret, &named, &now.error, td_bytes_of(text, len),
+                                          td_bytes_of(password->text, password->len));
+    if (now.status == TD_E_SIGNATURE)
+        return node_cli_fail(
+            cli, err, NODE_EXIT_KEY_ACCESS,
+            "%s: %s\nName the file whose first line opens it: --signer.password_file F", file->path,
+            now.error.text);
+    if (now.status != TD_OK)
+        return key_problem(cli, err, &now);
+    /* A file whose address is not its key's would have its guard looked up under the wrong name. */
+    if (node_key_address(&named, NULL, secret) &&
+        (td_addr_eq(&named, &file->addr) || (file->unnamed && !file->readable)))
+        return NODE_EXIT_OK;
+    td_secret_wipe(secret, NODE_SECRET_BYTES);
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "%s: the address it names is not its key's\nImport the key anew: tandem "
+                         "keys import",
+                         file->path);
+}
+
+/* ---- transport key */
+
+int node_home_transport_new(const struct node_cli *cli, FILE *err, bool *made)
+{
+    char path[NODE_PATH_BYTES], text[TRANSPORT_TEXT_BYTES + 2u];
+    uint8_t secret[32];
+    struct node_keystore_error why;
+    node_cli_home_path(path, cli, "keys/transport.key");
+    td_secret_random(secret, sizeof secret);
+    TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_BARE, secret, sizeof secret) == TD_OK);
+    text[TRANSPORT_TEXT_BYTES] = '\n';
+    enum td_error e = node_keystore_write(path, text, TRANSPORT_TEXT_BYTES + 1u, &why);
+    td_secret_wipe(text, sizeof text);
+    td_secret_wipe(secret, sizeof secret);
+    *made = e == TD_OK;
+    if (e == TD_OK || e == TD_E_EXISTS)
+        return NODE_EXIT_OK;
+    return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
+}
+
+int node_home_transport(const struct node_cli *cli, FILE *err, uint8_t secret[32])
+{
+    char path[NODE_PATH_BYTES], text[NODE_KEYSTORE_BYTES_MAX];
+    size_t len = 0;
+    struct node_keystore_error why;
+    node_cli_home_path(path, cli, "keys/transport.key");
+    enum td_error e = node_keystore_read(text, &len, &why, path);
+    bool good = e == TD_OK && node_key_hex_decode(secret, &why, td_bytes_of(text, len)) == TD_OK;
+    td_secret_wipe(text, sizeof text);
+    if (good)
+        return NODE_EXIT_OK;
+    memset(secret, 0, 32);
+    if (e == TD_E_NOTFOUND)
+        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "no transport key at %s\nMake one: tandem init --home %s", path,
+                             cli->home);
+    if (e == TD_OK)
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "%s: %s\nFor a new id, move it away and run: tandem init --home %s",
+                             path, why.text, cli->home);
+    return node_cli_fail(cli, err, e == TD_E_RANGE ? NODE_EXIT_KEY_ACCESS : NODE_EXIT_IO, "%s: %s",
+                         path, why.text);
+}
+
+void node_transport_public(uint8_t out[32], const uint8_t secret[32])
+{
+    p2p_noise_public(out, secret);
+}
+
+/* ---- sign guard */
+
+void node_home_archive_path(char out[NODE_PATH_BYTES], const struct node_cli *cli)
+{
+    snprintf(out, NODE_PATH_BYTES, "%.4000s/data/l1", cli->home);
+}
+
+void node_home_guard_path(char out[NODE_PATH_BYTES], const struct node_cli *cli)
+{
+    node_cli_path(out, cli, NODE_OPT_SIGNER_GUARD_DB, "guard.db");
+}
+
+enum td_error node_home_guard_new(const char *path, const struct td_addr *validator,
+                                  const struct td_hash *genesis, struct store_error *error)
+{
+    uint8_t record[BFT_GUARD_BYTES_MAX];
+    struct bft_guard empty;
+    struct store_guard_identity identity = {.validator = *validator, .genesis = *genesis};
+    bft_guard_init(&empty);
+    size_t len = bft_guard_encode(record, sizeof record, &empty);
+    TD_ASSERT(len > 0);
+    struct store_guard_item item = {.slot = 0, .bytes = td_bytes_of(record, len)};
+    return store_guard_create(path, &identity, &item, 1, error);
+}
+
+enum td_error node_home_guard_rebind(const char *path, const struct td_addr *validator,
+                                     const struct td_hash *genesis, bool dry,
+                                     struct store_error *error)
+{
+    uint8_t record[BFT_GUARD_BYTES_MAX];
+    struct bft_guard empty;
+    const struct store_guard_identity identity = {.validator = *validator, .genesis = *genesis};
+    bft_guard_init(&empty);
+    const size_t len = bft_guard_encode(record, sizeof record, &empty);
+    return store_guard_rebind(path, &identity, td_bytes_of(record, len), dry, error);
+}
+
+int node_guard_exit(enum td_error e)
+{
+    if (e == TD_E_NOTFOUND)
+        return NODE_EXIT_NO_INPUT;
+    if (e == TD_E_BUSY)
+        return NODE_EXIT_RUNNING;
+    if (e == TD_E_CORRUPT)
+        return NODE_EXIT_CORRUPT;
+    return e == TD_E_RANGE || e == TD_E_UNSUPPORTED ? NODE_EXIT_SAFETY_HALT : NODE_EXIT_IO;
+}

@@ -1,0 +1,63 @@
+#define _POSIX_C_SOURCE 200809L
+#include "home/image.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/host/file.h"
+#include "executor/rv32/program.h"
+#include "home/assets.h"
+
+#define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
+
+uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t head, size_t max,
+                        size_t *len)
+{
+    uint8_t *bytes = td_file_read(path, max, len);
+    if (bytes == NULL && errno == EFBIG)
+        fprintf(err, "tandem %s: %s is too large: at most %zu bytes\n", command, path, max);
+    else if (bytes == NULL)
+        fprintf(err, "tandem %s: cannot %s %s: %s\n", command,
+                errno == EISDIR || errno == EIO ? "read" : "open", path, strerror(errno));
+    if (bytes == NULL || head == 0)
+        return bytes;
+    uint8_t *more = realloc(bytes, head + *len + TD_FILE_PADDING_BYTES);
+    if (more == NULL) {
+        fprintf(err, "tandem %s: no memory for %s (%zu bytes)\n", command, path, *len);
+        free(bytes);
+        return NULL;
+    }
+    memmove(more + head, more, *len + TD_FILE_PADDING_BYTES);
+    memset(more, 0, head);
+    return more;
+}
+
+uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
+                         size_t *len)
+{
+    char own[NODE_PATH_BYTES];
+    *len = 0;
+    if (path == NULL && !node_asset_find(own, NODE_ASSET_IMAGE, name)) {
+        const char *why = strerror(errno);
+        fprintf(err, "tandem %s: no guest image at %s: %s\n%s or name one with --elf FILE.\n",
+                command, own, why,
+                node_is_installed()
+                    ? "Install Tandem again,"
+                    : "Build it (needs riscv64-unknown-elf-gcc, see tools/deps.sh)");
+        return NULL;
+    }
+    path = path == NULL ? own : node_asset_resolve(own, NODE_ASSET_IMAGE, path, ".elf");
+    return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
+}
+
+uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)
+{
+    uint8_t *input = node_file_read(err, command, path, 4, RV32_INPUT_BYTES_MAX - 4, len);
+    uint32_t word = (uint32_t)*len;
+    if (input == NULL)
+        return NULL;
+    memcpy(input, &word, sizeof word);
+    *len = (4 + *len + 3) & ~(size_t)3;
+    return input;
+}

@@ -1,0 +1,150 @@
+/* The chain's contract on L1 as C sees it (settlement/contracts/chain/IChain.sol): what it says,
+ * and the calldata of what is said to it. */
+#pragma once
+
+#include "chain/batch/archive.h"
+#include "consensus/validators.h"
+#include "settlement/client/abi.h"
+#include "settlement/client/proof.h"
+
+#define NODE_L1_BATCH_WORDS 20u
+/* Its type in signatures. */
+#define NODE_L1_BATCH_TYPE                                                                         \
+    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
+    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
+#define NODE_L1_RECORD_TYPE "(uint32,bytes32,bytes32,bytes32)"
+#define NODE_L1_CHUNKS_TYPE "(uint32,bytes32,bytes32,bytes32,bytes,bytes)[]"
+#define NODE_L1_PUBLISH_SIGNATURE "publish(" NODE_L1_CHUNKS_TYPE ")"
+#define NODE_L1_COMMIT_CHUNKS_SIGNATURE                                                            \
+    "commitChunks(" NODE_L1_BATCH_TYPE ",uint256,bytes," NODE_L1_CHUNKS_TYPE ")"
+/* This release's proofs end in a batch of this version. */
+#define NODE_L1_PROVEN_VERSION 2u
+/* Where a Batch has these, in words. */
+#define NODE_L1_BATCH_LAST_BLOCK 4u
+#define NODE_L1_BATCH_POST_STATE 12u
+/* Batches finalized at once: their members are calldata. */
+#define NODE_L1_FINALIZE_MAX 16u
+
+/* The transactions that settle a chain. */
+enum node_l1_call {
+    NODE_L1_COMMIT,
+    NODE_L1_EPOCH,
+    NODE_L1_HEADER,
+    NODE_L1_PART,
+    NODE_L1_FINISH,
+    NODE_L1_PROVE,
+    NODE_L1_FINALIZE,
+    NODE_L1_SEAL,
+    NODE_L1_DROP,
+    NODE_L1_PUBLISH,
+    NODE_L1_REWARD,
+    NODE_L1_CALLS
+};
+/* "commit", "epoch", … */
+const char *node_l1_call_name(enum node_l1_call call);
+/* By the first four bytes of calldata; NODE_L1_CALLS: none of them. */
+enum node_l1_call node_l1_call_of(const uint8_t selector[4]);
+/* The same of what a contract reverts with: "BadProof".  People get l1_revert_text. */
+#define NODE_L1_ERROR_BYTES 40u
+const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4]);
+
+/* ---- reading.  TD_E_NOTFOUND: reverted, or no such contract; other errors: l1_rpc_why. */
+
+struct node_l1_at {
+    struct l1_rpc *rpc;
+    struct l1_head head;
+};
+
+/* What a call returns: exactly `words` words. */
+TD_MUST_CHECK enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
+                                        struct td_bytes calldata, uint8_t *out, size_t words);
+/* The same for a function without arguments, or with one number. */
+TD_MUST_CHECK enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
+                                         const char *function, const uint64_t *argument,
+                                         uint8_t *out, size_t words);
+TD_MUST_CHECK enum td_error node_l1_read_number(const struct node_l1_at *at,
+                                                const struct td_addr *to, const char *function,
+                                                const uint64_t *argument, uint64_t *out);
+TD_MUST_CHECK enum td_error node_l1_read_address(const struct node_l1_at *at,
+                                                 const struct td_addr *to, const char *function,
+                                                 struct td_addr *out);
+
+/* status(): counts of batches, the end of the last committed one, epochs that are open. */
+struct node_l1_status {
+    uint64_t committed, proven, finalized, last_block, last_time, consumed, epochs, frozen;
+};
+TD_MUST_CHECK enum td_error node_l1_read_status(const struct node_l1_at *at,
+                                                const struct td_addr *chain,
+                                                struct node_l1_status *out);
+
+/* The chain's Council; zero, and TD_OK, if its contract is release 0.1's or is not there. */
+TD_MUST_CHECK enum td_error node_l1_read_council(const struct node_l1_at *at,
+                                                 const struct td_addr *chain, struct td_addr *out);
+
+/* The first members of IChain2's Era. */
+struct node_l1_era_state {
+    uint64_t number, closed, batches, last_block, first_epoch;
+};
+TD_MUST_CHECK enum td_error node_l1_read_era_state(const struct node_l1_at *at,
+                                                   const struct td_addr *chain,
+                                                   struct node_l1_era_state *out);
+
+/* IChain2's Round; time 0: none is open. */
+struct node_l1_round {
+    uint64_t time, limit, due;
+};
+TD_MUST_CHECK enum td_error node_l1_read_round(const struct node_l1_at *at,
+                                               const struct td_addr *chain,
+                                               struct node_l1_round *out);
+
+/* Who signs in an epoch that is open. */
+TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,
+                                                 const struct td_addr *chain, uint64_t epoch,
+                                                 struct bft_set *out);
+
+/* An entry of the chain's hub: what verifies one version's batches.  All zero: there is none. */
+struct node_l1_program {
+    struct td_addr verifier;
+    bool disabled;
+    struct td_p2_digest whitelist, exec_key;
+};
+TD_MUST_CHECK enum td_error node_l1_read_hub_entry(const struct node_l1_at *at,
+                                                   const struct td_addr *hub, uint64_t entry,
+                                                   struct node_l1_program *out);
+/* The one that the council's table names.  The contracts of release 0.1 have no table, and take
+ * version 1 alone, whatever their hub holds. */
+TD_MUST_CHECK enum td_error node_l1_read_entry(const struct node_l1_at *at,
+                                               const struct td_addr *chain, uint64_t version,
+                                               struct node_l1_program *out);
+/* That of NODE_L1_PROVEN_VERSION. */
+TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
+                                                 const struct td_addr *chain,
+                                                 struct node_l1_program *out);
+
+/* ---- calldata; w->err says whether there was room */
+
+/* The Batch that `words` begin with, as `Committed` has it.  Leaves hash, header and units zero. */
+bool node_l1_batch_decode(struct node_archive_batch *out, struct td_bytes words);
+/* The first three arguments of both commits, and the offset of the fourth, which comes next. */
+void node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
+                           const struct bft_batch_cert *cert);
+/* `commit`, for version 1.  With what the batch's blocks in `archive` published (NULL: without);
+ * errors of node_archive_block. */
+TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
+                                               const struct node_archive_batch *b,
+                                               const struct bft_batch_cert *cert);
+/* The NODE_L1_BATCH_WORDS of a Batch. */
+void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b);
+void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
+void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
+/* `parent`: the batch before the proof's first one; NULL if that is batch 0. */
+void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
+                            const struct node_archive_batch *last,
+                            const struct td_addr *beneficiary);
+void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
+                          size_t count);
+void node_l1_put_drop(struct td_writer *w);
+/* For the registry. */
+void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count);
+/* For Rewards. */
+void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor);

@@ -1,0 +1,345 @@
+#include "l1/deploy/factory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "common/exit_codes.h"
+#include "executor/statement.h"
+#include "home/argument.h"
+#include "settlement/client/inspect.h"
+
+#define WORD ((size_t)L1_ABI_WORD)
+#define REGISTRY_NONCE 1u /* of the chain's proxy */
+#define DELAY_WORDS 7u    /* FactoryDelays */
+#define RESERVED_BYTES 18u
+/* Of Chain: tests/settlement/l1/layout.txt. */
+#define SLOT_GENESIS_STATE 9u
+#define SLOT_CHAIN_DIGEST 11u
+
+/* Keccak-256 of ChainProxy's creation code; tests/settlement/bridge/Factory.t.sol has it too. */
+static const char PROXY_HASH[] =
+    "0xa1fc83c06388af4156f39c859d40fc2e073380b374b121d1cb9991b663014fe6";
+
+struct td_addr node_l1_chain_address(const struct node_genesis *g)
+{
+    uint8_t words[2u * WORD];
+    struct td_writer w;
+    struct td_hash salt, code;
+    struct td_addr out;
+    if (td_addr_is_zero(&g->factory)) {
+        node_l1_created(&out, &g->deployer, NODE_L1_CHAIN_NONCE);
+        return out;
+    }
+    td_writer_init(&w, words, sizeof words);
+    l1_abi_address(&w, &g->deployer);
+    l1_abi_number(&w, g->chain_id);
+    td_keccak256(&salt, words, w.len);
+    TD_ASSERT(td_hex_decode_fixed(code.b, sizeof code.b, TD_HEX_PREFIXED, PROXY_HASH,
+                                  sizeof PROXY_HASH - 1u) == TD_OK);
+    node_l1_created2(&out, &g->factory, &salt, &code);
+    return out;
+}
+
+struct td_addr node_l1_registry_address(const struct node_genesis *g)
+{
+    struct td_addr out;
+    const struct td_addr chain = node_l1_chain_address(g);
+    if (td_addr_is_zero(&g->factory))
+        node_l1_created(&out, &g->deployer, NODE_L1_REGISTRY_NONCE);
+    else
+        node_l1_created(&out, &chain, REGISTRY_NONCE);
+    return out;
+}
+
+static void refuse(struct node_genesis_report *report, bool wrong, const char *text)
+{
+    if (wrong)
+        node_genesis_note(report, NODE_FINDING_UNDEPLOYABLE, "%s", text);
+}
+
+void node_l1_factory_review(const struct node_genesis *g, struct node_genesis_report *r)
+{
+    static const uint8_t RESERVED[RESERVED_BYTES];
+    const struct exec_chain *p = &g->params;
+    refuse(r, g->account_count > 0,
+           "alloc: a factory's chain begins without accounts; fund them by deposits");
+    refuse(r, g->version != NODE_L1_PROVEN_VERSION, "version: a factory's chain has version 2");
+    refuse(r, g->chain_id == g->l1_chain_id, "chainId: the factory refuses L1's own id");
+    refuse(r, p->gas_limit < NODE_L1_FACTORY_GAS_LIMIT_MIN,
+           "gasLimit: the factory demands at least 10,000,000, for the bridge's requests");
+    refuse(r, exec_u256_u64_or_max(&g->base_fee) > NODE_L1_FACTORY_BASE_FEE_MAX,
+           "baseFee: the factory allows at most 100 gwei, since it also prices forced withdrawals");
+    refuse(r, p->prices.native_per_gas > NODE_L1_FACTORY_NATIVE_PER_GAS_MAX,
+           "nativePerGas: the factory allows at most 200");
+    refuse(r, memcmp(p->fee_vault.b, RESERVED, sizeof RESERVED) == 0,
+           "feeVault: the factory refuses addresses below 0x10000");
+}
+
+uint64_t node_l1_factory_inbox_rate(const struct node_genesis *g, uint64_t wanted)
+{
+    const uint64_t provable = NODE_L1_FACTORY_INBOX_NATIVE_MAX / g->params.prices.native_per_gas;
+    const uint64_t most = provable < NODE_L1_INBOX_RATE_MAX ? provable : NODE_L1_INBOX_RATE_MAX;
+    return wanted < NODE_L1_FACTORY_INBOX_RATE_MIN ? NODE_L1_FACTORY_INBOX_RATE_MIN
+           : wanted < most                         ? wanted
+                                                   : most;
+}
+
+int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *cli, FILE *err,
+                          const char *amount, const char *list)
+{
+    out->count = 0;
+    if ((amount == NULL) != (list == NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--deposit AMOUNT and --for LIST go together");
+    int code = amount == NULL ? NODE_EXIT_OK
+                              : node_cli_amount(cli, err, "--deposit", amount, &out->amount);
+    if (code == NODE_EXIT_OK && (out->amount.limb[2] | out->amount.limb[3]) != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--deposit: no account has so much ether");
+    for (const char *next = list; next != NULL && code == NODE_EXIT_OK; out->count++) {
+        char word[2u * TD_ADDR_TEXT_BYTES];
+        const size_t len = strcspn(next, ",");
+        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
+                 next);
+        if (out->count == NODE_L1_DEPOSITS_MAX)
+            return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: at most %u addresses",
+                                 NODE_L1_DEPOSITS_MAX);
+        code = node_cli_address(cli, err, "--for", word, &out->accounts[out->count]);
+        next = next[len] == ',' ? next + len + 1 : NULL;
+    }
+    return code;
+}
+
+/* ---- L1 */
+
+enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct td_addr *chain,
+                                      bool *out)
+{
+    static const char NAME[] = "eip1967.proxy.beacon";
+    struct td_hash slot, beacon = {{0}};
+    td_keccak256(&slot, NAME, sizeof NAME - 1u);
+    slot.b[WORD - 1u]--; /* it does not end in zero */
+    const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &beacon);
+    *out = !td_hash_is_zero(&beacon);
+    return err;
+}
+
+static enum td_error slot_is(const struct node_l1_at *at, const struct td_addr *chain,
+                             uint8_t number, const struct td_hash *wanted, bool *out)
+{
+    struct td_hash slot = {{0}}, value = {{0}};
+    slot.b[WORD - 1u] = number;
+    const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &value);
+    *out = td_hash_eq(&value, wanted);
+    return err;
+}
+
+/* The signing domain binds the file, but the creator could have started with other values. */
+enum td_error node_l1_factory_has_file(const struct node_l1_at *at, const struct td_addr *chain,
+                                       bool *out)
+{
+    struct node_genesis *g = malloc(sizeof *g);
+    struct td_hash digest;
+    enum td_error err = g == NULL ? TD_E_NOMEM : node_l1_genesis_fetch(g, at, chain);
+    *out = false;
+    if (err == TD_OK) {
+        exec_chain_digest(&digest, &g->params);
+        err = slot_is(at, chain, SLOT_GENESIS_STATE, &g->state_commitment, out);
+        if (err == TD_OK && *out)
+            err = slot_is(at, chain, SLOT_CHAIN_DIGEST, &digest, out);
+        node_genesis_free(g);
+    }
+    free(g);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+/* What the factory says of itself and of this chain. */
+struct answers {
+    struct td_addr hub_owner, enrolled;
+    uint64_t finality_s;
+};
+
+static enum td_error ask_addresses(const struct node_l1_at *at, const struct node_genesis *g,
+                                   struct node_l1_addresses *out)
+{
+    uint8_t call[4u + 2u * WORD], words[2u * WORD];
+    struct td_writer w;
+    td_writer_init(&w, call, sizeof call);
+    l1_abi_function(&w, "addressesOf(address,uint64)");
+    l1_abi_address(&w, &g->deployer);
+    l1_abi_number(&w, g->chain_id);
+    enum td_error err = node_l1_ask(at, &g->factory, td_bytes_of(call, w.len), words, 2);
+    if (err != TD_OK)
+        return err;
+    *out = (struct node_l1_addresses){.factory = g->factory};
+    memcpy(out->chain.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    memcpy(out->registry.b, words + 2u * WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    const struct {
+        const struct td_addr *contract;
+        const char *function;
+        struct td_addr *answer;
+    } questions[] = {{&g->factory, "governor()", &out->timelock},
+                     {&g->factory, "messageHub()", &out->message_hub},
+                     {&g->factory, "bridge()", &out->bridge},
+                     {&out->bridge, "council()", &out->council},
+                     {&out->council, "genesisFiles()", &out->genesis_files}};
+    for (size_t i = 0; i < sizeof questions / sizeof questions[0] && err == TD_OK; i++)
+        err = node_l1_read_address(at, questions[i].contract, questions[i].function,
+                                   questions[i].answer);
+    return err;
+}
+
+static enum td_error ask_state(const struct node_l1_at *at, const struct node_genesis *g,
+                               const struct node_l1_addresses *is, struct answers *out)
+{
+    uint8_t words[DELAY_WORDS * WORD];
+    enum td_error err = node_l1_read(at, &g->factory, "delays()", NULL, words, DELAY_WORDS);
+    if (err == TD_OK && !l1_abi_read(&out->finality_s, td_bytes_of(words, WORD), 0))
+        err = TD_E_NOTFOUND;
+    if (err == TD_OK)
+        err = node_l1_read(at, &is->message_hub, "chains(uint64)", &g->chain_id, words, 1);
+    if (err != TD_OK)
+        return err;
+    memcpy(out->enrolled.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    return node_l1_read_address(at, &is->message_hub, "owner()", &out->hub_owner);
+}
+
+#define ID_TAKEN                                                                                   \
+    "AlreadyEnrolled: another chain of this deployment has this chain id\nMake the genesis file "  \
+    "with another one"
+
+/* What only another genesis file mends. */
+static const char *misfit(const struct node_genesis *g, const struct node_l1_addresses *is,
+                          const struct answers *a)
+{
+    const bool created = td_addr_eq(&a->enrolled, &is->chain);
+    struct node_l1_delays delays;
+    node_l1_delays(&delays, g->development);
+    if (!td_addr_eq(&is->chain, &g->contract))
+        return "this factory puts the chain at another address than l1.contract\nMake the genesis "
+               "file with the release that deployed the factory";
+    if (!created && !td_addr_is_zero(&a->enrolled))
+        return ID_TAKEN;
+    if (a->finality_s != delays.finality)
+        return "the factory's delays are not those of this genesis\nIts \"development\" must be "
+               "that of the deployment's first chain";
+    return NULL;
+}
+
+static const char *obstacle(const struct node_l1_plan_input *in, uint64_t now_s)
+{
+    const struct node_genesis *g = in->genesis;
+    /* L1's newest block may be a slot old, and is older than the one that starts the chain. */
+    if (g->timestamp_ms / 1000u > now_s + 60u)
+        return "GenesisInTheFuture: timestampMs is ahead of L1's time\nWait until then";
+    if (in->choices.inbox_rate != node_l1_factory_inbox_rate(g, in->choices.inbox_rate))
+        return "InboxRateOutOfBounds: requests a second must be 5,000 to 32,000 gas, and at most "
+               "2^20 native units\nLeave --inbox-rate out";
+    return NULL;
+}
+
+/* Anybody can add requests, so their count may overstate the deposits, but never repeats one. */
+static enum td_error ask_stage(const struct node_l1_at *at, const struct node_l1_plan_input *in,
+                               enum node_l1_chain_stage *out)
+{
+    uint8_t origin[3u * WORD];
+    uint64_t epochs = 0, requests = 0;
+    enum td_error err = node_l1_read_number(at, &in->genesis->contract, "epochs()", NULL, &epochs);
+    if (err == TD_OK && epochs > 0)
+        err = node_l1_read(at, &in->genesis->contract, "origin()", NULL, origin, 3);
+    if (err == TD_OK && epochs > 0)
+        (void)l1_abi_read(&requests, td_bytes_of(origin, sizeof origin), 0);
+    *out = epochs == 0                     ? NODE_L1_CREATED
+           : requests < in->deposits.count ? NODE_L1_STARTED
+                                           : NODE_L1_FUNDED;
+    return err == TD_OK ? TD_OK : TD_E_IO;
+}
+
+static enum td_error say(char text[NODE_L1_PLAN_TEXT_BYTES], enum td_error err, const char *why)
+{
+    snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "%s", why);
+    return err;
+}
+
+/* Sets at->head. */
+static enum td_error ask_factory(struct node_l1_at *at, const struct node_genesis *g,
+                                 struct node_l1_addresses *is, struct answers *a,
+                                 char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    if (l1_rpc_head(at->rpc, L1_LATEST, &at->head) != TD_OK)
+        return TD_E_IO;
+    enum td_error err = ask_addresses(at, g, is);
+    if (err == TD_OK)
+        err = ask_state(at, g, is, a);
+    if (err == TD_E_NOTFOUND)
+        return say(text, err,
+                   "l1.factory is no chain factory on this L1\n`tandem l1 verify` of a chain of "
+                   "the deployment prints its address");
+    if (err != TD_OK)
+        return TD_E_IO;
+    const char *why = misfit(g, is, a);
+    return why == NULL ? TD_OK : say(text, TD_E_RANGE, why);
+}
+
+enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_genesis *g,
+                                        char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct node_l1_at at = {.rpc = rpc};
+    struct node_l1_addresses is;
+    struct answers a;
+    uint64_t epochs = 0;
+    const enum td_error err = ask_factory(&at, g, &is, &a, text);
+    if (err != TD_OK || td_addr_is_zero(&a.enrolled))
+        return err;
+    /* The deployer's own chain can take a new file until it is started. */
+    if (node_l1_read_number(&at, &g->contract, "epochs()", NULL, &epochs) != TD_OK)
+        return TD_E_IO;
+    return epochs == 0 ? TD_OK : say(text, TD_E_RANGE, ID_TAKEN);
+}
+
+/* Creating a chain fixes its registry, so a later run must not ask for another. */
+static enum td_error check_registry(const struct node_l1_at *at, const struct node_l1_addresses *is,
+                                    const struct node_l1_plan_input *in,
+                                    char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    const struct td_addr wanted = node_l1_gatekeeper(in);
+    struct td_addr gatekeeper;
+    uint8_t word[WORD];
+    struct td_wei unit;
+    if (node_l1_read_address(at, &is->registry, "gatekeeper()", &gatekeeper) != TD_OK ||
+        node_l1_read(at, &is->registry, "stakeUnit()", NULL, word, 1) != TD_OK)
+        return TD_E_IO;
+    td_wei_decode(&unit, word);
+    if (td_addr_eq(&gatekeeper, &wanted) && td_wei_cmp(&unit, &in->stake_unit) == 0)
+        return TD_OK;
+    return say(text, TD_E_RANGE,
+               "an earlier run has created the chain with another --admission or --stake-unit\n"
+               "Repeat the options of that run, or take another chain id");
+}
+
+enum td_error node_l1_factory_ask(struct node_l1_addresses *out, enum node_l1_chain_stage *stage,
+                                  struct l1_rpc *rpc, const struct node_l1_plan_input *in,
+                                  char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct node_l1_at at = {.rpc = rpc};
+    struct answers a;
+    *stage = NODE_L1_ABSENT;
+    enum td_error err = ask_factory(&at, in->genesis, out, &a, text);
+    if (err != TD_OK)
+        return err;
+    const char *why = obstacle(in, at.head.time);
+    if (why != NULL)
+        return say(text, TD_E_RANGE, why);
+    if (!td_addr_is_zero(&a.enrolled)) {
+        err = ask_stage(&at, in, stage);
+        return err == TD_OK && *stage == NODE_L1_CREATED ? check_registry(&at, out, in, text) : err;
+    }
+    return td_addr_eq(&a.hub_owner, &in->genesis->factory)
+               ? TD_OK
+               : say(text, TD_E_NOTFOUND,
+                     "the factory does not own the message hub, so it creates no chains\nAsk the "
+                     "deployment's governor; an upgrade of release 0.1 may still wait in the "
+                     "timelock");
+}

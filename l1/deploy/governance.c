@@ -1,0 +1,225 @@
+#include "l1/deploy/governance.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "common/exit_codes.h"
+#include "common/keys/keystore.h"
+#include "executor/rules.h"
+#include "home/argument.h"
+
+#define MINUTE_S 60u
+#define HOUR_S 3600u
+#define DAY_S 86400u
+#define INBOX_SHARE 5u
+#define INBOX_RATE_CHOICE_MAX 1000000000u
+
+void node_l1_delays(struct node_l1_delays *out, bool development)
+{
+    static const struct node_l1_delays PRODUCTION = {.finality = 12u * HOUR_S,
+                                                     .forced = DAY_S,
+                                                     .stall = 3u * DAY_S,
+                                                     .unbond = 21u * DAY_S,
+                                                     .upgrade = 21u * DAY_S,
+                                                     .overdue = 4u * DAY_S,
+                                                     .escape_finality = 7u * DAY_S,
+                                                     .halt = DAY_S,
+                                                     .refill = 3u * DAY_S,
+                                                     .absence = 12u * HOUR_S,
+                                                     .older_set = 21u * DAY_S,
+                                                     .short_freeze = 12u * HOUR_S,
+                                                     .long_freeze = 7u * DAY_S,
+                                                     .cooldown = 30u * DAY_S};
+    static const struct node_l1_delays DEVELOPMENT = {.finality = 10,
+                                                      .forced = DAY_S,
+                                                      .stall = HOUR_S,
+                                                      .unbond = MINUTE_S,
+                                                      .upgrade = MINUTE_S,
+                                                      .overdue = 10u * MINUTE_S,
+                                                      .escape_finality = MINUTE_S,
+                                                      .halt = 5u * MINUTE_S,
+                                                      .refill = 10,
+                                                      .absence = 30u * MINUTE_S,
+                                                      .older_set = 30u * MINUTE_S,
+                                                      .short_freeze = 30,
+                                                      .long_freeze = 5u * MINUTE_S,
+                                                      .cooldown = 5u * MINUTE_S};
+    *out = development ? DEVELOPMENT : PRODUCTION;
+}
+
+static void print_delay(FILE *out, const char *before, uint32_t seconds)
+{
+    if (seconds % DAY_S == 0)
+        fprintf(out, "%s %" PRIu32 " d", before, seconds / DAY_S);
+    else if (seconds % HOUR_S == 0)
+        fprintf(out, "%s %" PRIu32 " h", before, seconds / HOUR_S);
+    else if (seconds % MINUTE_S == 0)
+        fprintf(out, "%s %" PRIu32 " min", before, seconds / MINUTE_S);
+    else
+        fprintf(out, "%s %" PRIu32 " s", before, seconds);
+}
+
+void node_l1_delays_print(FILE *out, const struct node_l1_delays *d)
+{
+    print_delay(out, "  settlement  finality", d->finality);
+    print_delay(out, ", escape finality", d->escape_finality);
+    print_delay(out, ", overdue", d->overdue);
+    print_delay(out, ", halt", d->halt);
+    print_delay(out, "\n  validators  allowance refill", d->refill);
+    print_delay(out, ", unbonding", d->unbond);
+    print_delay(out, ", absence", d->absence);
+    print_delay(out, ", older set", d->older_set);
+    print_delay(out, "\n  governance  upgrade", d->upgrade);
+    print_delay(out, ", short freeze", d->short_freeze);
+    print_delay(out, ", long freeze", d->long_freeze);
+    print_delay(out, ", cooldown", d->cooldown);
+    fputc('\n', out);
+}
+
+uint64_t node_l1_inbox_rate(const struct node_genesis *g)
+{
+    /* A chain of version 1 gets its limit as its target (exec_cursor_upgrade). */
+    const uint64_t target = g->version == 1 ? g->params.native_limit : g->native_target;
+    const uint64_t gas = target / INBOX_SHARE / exec_chain_prices(&g->params, 2).native_per_gas;
+    uint64_t scaled;
+    if (g->block_interval_ms == 0 || __builtin_mul_overflow(gas, UINT64_C(1000), &scaled))
+        return NODE_L1_INBOX_RATE_MAX;
+    const uint64_t rate = scaled / g->block_interval_ms;
+    return rate < 1 ? 1 : rate < NODE_L1_INBOX_RATE_MAX ? rate : NODE_L1_INBOX_RATE_MAX;
+}
+
+bool node_l1_genesis_ether(struct td_wei *out, const struct node_genesis *g)
+{
+    *out = td_wei_of_u64(0);
+    for (uint32_t i = 0; i < g->account_count; i++) {
+        struct td_wei balance;
+        memcpy(balance.limb, g->accounts[i].balance.w, sizeof balance.limb);
+        if (td_wei_add(out, out, &balance) != TD_OK)
+            return false;
+    }
+    return true;
+}
+
+/* ---- the council */
+
+void node_l1_dev_council_key(uint8_t secret[32], uint32_t index)
+{
+    char text[] = "tandem development council";
+    struct td_hash hash;
+    TD_ASSERT(index < NODE_L1_COUNCIL_MEMBERS);
+    text[sizeof text - 1u] = (char)index;
+    td_keccak256(&hash, text, sizeof text);
+    memcpy(secret, hash.b, TD_HASH_BYTES);
+}
+
+void node_l1_dev_council(struct node_l1_council *out)
+{
+    for (out->count = 0; out->count < NODE_L1_COUNCIL_MEMBERS; out->count++) {
+        uint8_t secret[32];
+        node_l1_dev_council_key(secret, out->count);
+        TD_ASSERT(node_key_address(&out->members[out->count], NULL, secret));
+    }
+}
+
+static bool is_member(const struct node_l1_council *council, const struct td_addr *who)
+{
+    for (uint32_t i = 0; i < council->count; i++)
+        if (td_addr_eq(&council->members[i], who))
+            return true;
+    return false;
+}
+
+static int read_members(struct node_l1_council *out, const struct node_cli *cli, FILE *err,
+                        const char *text, const struct node_genesis *g)
+{
+    struct node_l1_council published;
+    node_l1_dev_council(&published);
+    for (const char *next = text; next != NULL && out->count < NODE_L1_COUNCIL_MEMBERS;) {
+        char word[2u * TD_ADDR_TEXT_BYTES];
+        struct td_addr *member = &out->members[out->count];
+        const size_t len = strcspn(next, ",");
+        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
+                 next);
+        const int code = node_cli_address(cli, err, "--council", word, member);
+        if (code != NODE_EXIT_OK)
+            return code;
+        if (td_addr_is_zero(member) || is_member(out, member))
+            return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--council: %s is zero or named twice",
+                                 word);
+        if (node_genesis_exposed_on_l1(g, member) ||
+            (!g->development && is_member(&published, member)))
+            return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--council: the key of %s is published",
+                                 word);
+        next = next[len] == ',' ? next + len + 1 : NULL;
+        if (++out->count == NODE_L1_COUNCIL_MEMBERS && next == NULL)
+            return NODE_EXIT_OK;
+    }
+    return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                         "--council takes %u addresses with commas between them, or \"none\"",
+                         NODE_L1_COUNCIL_MEMBERS);
+}
+
+static int read_committee(struct node_l1_committee *out, const struct node_cli *cli, FILE *err,
+                          const struct node_l1_choice_flags *flags, const struct node_genesis *g)
+{
+    const bool validium = flags->data != NULL && strcmp(flags->data, "validium") == 0;
+    struct node_l1_committee published;
+    char why[NODE_L1_COMMITTEE_WHY_BYTES];
+    if (flags->data != NULL && !validium && strcmp(flags->data, "rollup") != 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--data: rollup or validium");
+    if (validium != (flags->committee != NULL))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--data validium and --committee LIST go together");
+    if (!validium)
+        return NODE_EXIT_OK;
+    if (g->version < 2)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "a validium needs a genesis of protocol version 2");
+    node_l1_dev_committee(&published);
+    *out = published;
+    const char *wrong = strcmp(flags->committee, "development") == 0
+                            ? NULL
+                            : node_l1_committee_parse(out, flags->committee, why);
+    for (uint32_t i = 0; wrong == NULL && i < out->count; i++)
+        if (node_genesis_exposed_on_l1(g, &out->members[i]) ||
+            (!g->development &&
+             node_l1_committee_index(&published, &out->members[i]) < published.count))
+            wrong = "a member's key is published, which is for development chains only";
+    return wrong == NULL ? NODE_EXIT_OK
+                         : node_cli_fail(cli, err, NODE_EXIT_USAGE, "--committee: %s", wrong);
+}
+
+int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli, FILE *err,
+                         const struct node_l1_choice_flags *flags, const struct node_genesis *g)
+{
+    const bool published = flags->council != NULL && strcmp(flags->council, "development") == 0;
+    struct td_wei ether;
+    int code = NODE_EXIT_OK;
+    *out = (struct node_l1_choices){
+        .inbox_rate = node_l1_inbox_rate(g), .back = flags->back, .test_token = flags->test_token};
+    if (!node_l1_genesis_ether(&ether, g))
+        return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                             "the genesis balances add up to more than 2^256 wei");
+    if ((published || flags->test_token) && !g->development)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "%s is for development chains only",
+                             published ? "--council development" : "--test-token");
+    if (flags->inbox_rate != NULL &&
+        !node_cli_number(&out->inbox_rate, flags->inbox_rate, 1, INBOX_RATE_CHOICE_MAX))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--inbox-rate: 1 to %u gas a second",
+                             INBOX_RATE_CHOICE_MAX);
+    if (published)
+        node_l1_dev_council(&out->council);
+    else if (flags->council != NULL && strcmp(flags->council, "none") != 0)
+        code = read_members(&out->council, cli, err, flags->council, g);
+    if (code == NODE_EXIT_OK)
+        code = read_committee(&out->committee, cli, err, flags, g);
+    if (code == NODE_EXIT_OK && flags->admission != NULL)
+        code = node_cli_address(cli, err, "--admission", flags->admission, &out->gatekeeper);
+    if (code == NODE_EXIT_OK && node_genesis_exposed_on_l1(g, &out->gatekeeper))
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                             "--admission: this account's key is published");
+    return code;
+}

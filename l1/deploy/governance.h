@@ -1,0 +1,75 @@
+/* What a deployment fixes beside its genesis file: delays, the inbox's rate, the backing it
+ * declares and the council.  Deployment, upgrade and verification take them from here
+ * (docs/verify.md). */
+#pragma once
+
+#include <stdio.h>
+
+#include "chain/genesis/genesis.h"
+#include "l1/calls/committee.h"
+
+#define NODE_L1_COUNCIL_MEMBERS 12u
+/* Gas a second that about twelve cores prove, and so one independent prover. */
+#define NODE_L1_INBOX_RATE_MAX 32000u
+
+/* Seconds. */
+struct node_l1_delays {
+    uint32_t finality; /* from proof to finalize */
+    uint32_t forced;  /* from a request to the batch that has to take it; [P-7.6] counts on a day */
+    uint32_t stall;   /* without a new proof, before unproven batches may be dropped */
+    uint32_t unbond;  /* from unstake to withdraw */
+    uint32_t upgrade; /* of the timelock */
+    uint32_t overdue; /* from a request until it justifies an escape */
+    uint32_t escape_finality;
+    uint32_t halt;      /* without a proof, until a new era may start */
+    uint32_t refill;    /* of the registry's allowance */
+    uint32_t absence;   /* of a validator, until the others vote to evict it */
+    uint32_t older_set; /* age of the second set in an eviction on a halted chain */
+    uint32_t short_freeze, long_freeze, cooldown; /* of the council */
+};
+/* Short ones for a development chain. */
+void node_l1_delays(struct node_l1_delays *out, bool development);
+/* All of them for people, on lines that begin with two spaces. */
+void node_l1_delays_print(FILE *out, const struct node_l1_delays *delays);
+
+/* Weight of inbox entries a second that pays no surcharge: the gas that buys a fifth of the native
+ * target, from 1 to NODE_L1_INBOX_RATE_MAX. */
+uint64_t node_l1_inbox_rate(const struct node_genesis *g);
+
+/* The sum of the genesis balances.  False if it exceeds 256 bits. */
+bool node_l1_genesis_ether(struct td_wei *out, const struct node_genesis *g);
+
+struct node_l1_council {
+    uint32_t count; /* 0 or NODE_L1_COUNCIL_MEMBERS */
+    struct td_addr members[NODE_L1_COUNCIL_MEMBERS];
+};
+
+/* The published key of a member of the development council, index < NODE_L1_COUNCIL_MEMBERS:
+ * keccak("tandem development council" | index as one byte). */
+void node_l1_dev_council_key(uint8_t secret[32], uint32_t index);
+void node_l1_dev_council(struct node_l1_council *out);
+
+/* What the operator chooses for a deployment or an upgrade. */
+struct node_l1_choices {
+    struct node_l1_council council;
+    struct node_l1_committee committee; /* no members: a rollup */
+    struct td_addr gatekeeper;          /* admits validators; zero: joining is open */
+    uint64_t inbox_rate;
+    bool back;       /* pay the genesis balances into the bridge */
+    bool test_token; /* deploy one, held by the ten development accounts */
+};
+
+/* The same as typed; NULL: not given. */
+struct node_l1_choice_flags {
+    const char *council;    /* "none", "development", or twelve addresses with commas between */
+    const char *admission;  /* an address */
+    const char *inbox_rate; /* a number */
+    bool back, test_token;
+    const char *data;      /* "rollup" or "validium" */
+    const char *committee; /* "development", or addresses with commas between */
+};
+
+struct node_cli;
+/* An exit code, whose reason is on `err`. */
+int node_l1_choices_read(struct node_l1_choices *out, const struct node_cli *cli, FILE *err,
+                         const struct node_l1_choice_flags *flags, const struct node_genesis *g);

@@ -1,0 +1,49 @@
+/* The one timelock operation that takes a deployment of release 0.1 to this release's contracts:
+ *
+ *     add the verifier ─▶ fill the version table ─▶ set the council ─▶ declare the genesis ether
+ *     ─▶ give the message hub to the factory
+ *     ─▶ upgrade the proxy, which moves its ether to the bridge and switches to Registry2
+ *
+ * It has no value, predecessor or salt, so the same choices give everybody the same operation.
+ * Source: scheduleBatch of OpenZeppelin's TimelockController.  Errors of reading are those of
+ * l1/calls/calls.h. */
+#pragma once
+
+#include "l1/deploy/hub.h"
+#include "l1/deploy/plan.h"
+
+#define NODE_L1_MIGRATION_CALLS 7u
+/* Of scheduleBatch: nine words, and for each call a target, a value, an offset, a length and
+ * padding. */
+#define NODE_L1_MIGRATION_BYTES                                                                    \
+    (4u + 9u * L1_ABI_WORD + NODE_L1_MIGRATION_CALLS * (5u * L1_ABI_WORD + NODE_L1_OPERATION_BYTES))
+
+struct node_l1_migration {
+    uint32_t count;
+    struct node_l1_operation calls[NODE_L1_MIGRATION_CALLS];
+};
+
+/* With the contracts of node_l1_plan_upgrade at `to`.  The verifier goes into the hub's first free
+ * entry from 2 on, unless one before it is that verifier already. */
+TD_MUST_CHECK enum td_error node_l1_migration_init(struct node_l1_migration *out,
+                                                   const struct node_l1_at *at,
+                                                   const struct node_l1_addresses *to,
+                                                   const struct node_l1_plan_input *in);
+
+/* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
+TD_MUST_CHECK enum td_error node_l1_migration_due(const struct node_l1_migration *m,
+                                                  const struct node_l1_at *at,
+                                                  const struct td_addr *timelock, uint64_t *out);
+
+/* Look for a scheduled operation with other choices that installs the same code, in the timelock's
+ * events from block `since` on.  If there is one, *m becomes it and *due_s is its time; else both
+ * stay. */
+TD_MUST_CHECK enum td_error node_l1_migration_find(struct node_l1_migration *m, uint64_t *due_s,
+                                                   const struct node_l1_at *at,
+                                                   const struct node_l1_addresses *to,
+                                                   uint64_t since);
+
+/* Calldata for the timelock.  Anybody may execute. */
+void node_l1_migration_put_schedule(struct td_writer *w, const struct node_l1_migration *m,
+                                    uint64_t delay_s);
+void node_l1_migration_put_execute(struct td_writer *w, const struct node_l1_migration *m);

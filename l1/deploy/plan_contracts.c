@@ -1,0 +1,267 @@
+#include <stdio.h>
+
+#include "base/core/assert.h"
+#include "base/core/keccak.h"
+#include "l1/deploy/plan_internal.h"
+
+#define WORD ((uint64_t)L1_ABI_WORD)
+/* settlement/contracts/Program.sol: of the verifying key. */
+#define PAGE_BYTES 24575u
+#define FACTORY_CONSTRUCTOR_BYTES 900u /* about, for its price */
+#define TOKEN_HOLDERS 10u
+
+/* ---- the chain */
+
+void plan_add_libraries(struct plan_maker *m)
+{
+    for (uint32_t i = 0; i < NODE_L1_LIBRARIES; i++) {
+        const char *name = NODE_L1_LIBRARY_NAMES[i];
+        plan_begin_contract(m, name, name);
+        m->p->at.libraries[i] = plan_end_creation(m, name, false, PLAN_STANDS_ALONE);
+    }
+}
+
+void plan_add_chain_code(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    plan_begin_contract(m, "Chain", "Chain");
+    l1_abi_address(&m->w, &at->verifier_hub);
+    l1_abi_address(&m->w, &at->message_hub);
+    l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->council);
+    l1_abi_address(&m->w, &at->bridge);
+    l1_abi_number(&m->w, m->delays.overdue);
+    l1_abi_number(&m->w, m->delays.escape_finality);
+    l1_abi_number(&m->w, m->delays.halt);
+    at->chain_code = plan_end_creation(m, "chain's code", false, PLAN_STANDS_ALONE);
+}
+
+struct td_addr plan_add_proxy(struct plan_maker *m, const char *name, const struct td_addr *code,
+                              struct td_bytes initializer, uint32_t slots)
+{
+    plan_begin_contract(m, "TransparentUpgradeableProxy", "TransparentUpgradeableProxy");
+    l1_abi_address(&m->w, code);
+    l1_abi_address(&m->w, &m->p->at.timelock);
+    l1_abi_number(&m->w, 3u * WORD);
+    l1_abi_bytes(&m->w, initializer);
+    return plan_end_creation(m, name, true, (struct node_l1_work){20000, 4u + slots, 2, 2330});
+}
+
+void plan_add_registry(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    const struct td_addr gatekeeper = node_l1_gatekeeper(m->in);
+    plan_begin_contract(m, "Registry2", "Registry2");
+    l1_abi_address(&m->w, &at->chain);
+    l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->previous_registry);
+    l1_abi_address(&m->w, &gatekeeper);
+    node_l1_put_wei(&m->w, &m->in->stake_unit);
+    l1_abi_number(&m->w, m->in->genesis->validators_max);
+    l1_abi_number(&m->w, m->delays.unbond);
+    l1_abi_number(&m->w, m->delays.refill);
+    l1_abi_number(&m->w, m->delays.older_set);
+    l1_abi_number(&m->w, m->delays.absence);
+    l1_abi_number(&m->w, node_l1_is_closed(m->in->genesis));
+    at->registry = plan_end_creation(m, "registry", false, PLAN_STANDS_ALONE);
+}
+
+/* ---- what chains share */
+
+void plan_add_council(struct plan_maker *m, uint32_t versions)
+{
+    const struct node_l1_council *council = &m->in->choices.council;
+    const uint32_t members = versions > 0 ? council->count : 0;
+    plan_begin_contract(m, "Council", "Council");
+    l1_abi_address(&m->w, &m->p->at.timelock);
+    l1_abi_number(&m->w, 7u * WORD);
+    l1_abi_number(&m->w, m->delays.short_freeze);
+    l1_abi_number(&m->w, m->delays.long_freeze);
+    l1_abi_number(&m->w, m->delays.cooldown);
+    l1_abi_number(&m->w, (8u + members) * WORD);
+    l1_abi_number(&m->w, (9u + members + versions) * WORD);
+    l1_abi_number(&m->w, members);
+    for (uint32_t i = 0; i < members; i++)
+        l1_abi_address(&m->w, &council->members[i]);
+    for (uint32_t array = 0; array < 2; array++) { /* the versions, then their entries */
+        l1_abi_number(&m->w, versions);
+        for (uint32_t i = 0; i < versions; i++)
+            l1_abi_number(&m->w, NODE_L1_PROVEN_VERSION - i);
+    }
+    m->p->at.council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
+    node_l1_created(&m->p->at.genesis_files, &m->p->at.council, 1);
+}
+
+void plan_add_bridge(struct plan_maker *m)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    uint8_t call[4];
+    struct td_writer w;
+    td_writer_init(&w, call, sizeof call);
+    l1_abi_function(&w, "initialize()");
+    plan_begin_contract(m, "Bridge", "Bridge");
+    l1_abi_address(&m->w, &at->message_hub);
+    l1_abi_address(&m->w, &at->council);
+    l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->l2_code);
+    at->bridge_code = plan_end_creation(m, "bridge's code", false, PLAN_STANDS_ALONE);
+    at->bridge = plan_add_proxy(m, "bridge", &at->bridge_code, td_bytes_of(call, w.len), 0);
+    plan_begin_contract(m, "Rewards", "Rewards");
+    l1_abi_address(&m->w, &at->message_hub);
+    l1_abi_address(&m->w, &at->bridge);
+    l1_abi_address(&m->w, &at->council);
+    at->rewards = plan_end_creation(m, "rewards", false, PLAN_STANDS_ALONE);
+}
+
+void plan_add_l2_code(struct plan_maker *m)
+{
+    plan_begin_contract(m, "L2Code", "L2Code");
+    m->p->at.l2_code = plan_end_creation(m, "L2 bridge's code", false, PLAN_STANDS_ALONE);
+}
+
+void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code)
+{
+    struct node_l1_addresses *at = &m->p->at;
+    const struct node_l1_delays *d = &m->delays;
+    const uint32_t delays[] = {d->finality, d->forced,    d->stall,  d->unbond,
+                               d->refill,   d->older_set, d->absence};
+    plan_begin_contract(m, "ChainFactory", "ChainFactory");
+    const uint32_t code_bytes = (uint32_t)m->w.len - FACTORY_CONSTRUCTOR_BYTES;
+    l1_abi_address(&m->w, &at->chain_code);
+    l1_abi_address(&m->w, registry_code);
+    l1_abi_address(&m->w, &at->timelock);
+    l1_abi_address(&m->w, &at->message_hub);
+    l1_abi_address(&m->w, &at->bridge);
+    l1_abi_address(&m->w, &at->rewards);
+    for (size_t i = 0; i < sizeof delays / sizeof delays[0]; i++)
+        l1_abi_number(&m->w, delays[i]);
+    /* It needs the chain's code, for which the chain's proxy has waited. */
+    at->factory = plan_end_creation(m, "chain factory", false,
+                                    (struct node_l1_work){10000, 3, 1, code_bytes});
+}
+
+void plan_add_test_token(struct plan_maker *m)
+{
+    if (!m->in->choices.test_token)
+        return;
+    plan_begin_contract(m, "TestToken", "TestToken");
+    l1_abi_number(&m->w, WORD);
+    l1_abi_number(&m->w, TOKEN_HOLDERS);
+    for (uint32_t i = 0; i < TOKEN_HOLDERS; i++) {
+        const struct td_addr holder = node_genesis_published(i);
+        l1_abi_address(&m->w, &holder);
+    }
+    m->p->at.test_token = plan_end_creation(m, "test token", false, PLAN_STANDS_ALONE);
+}
+
+/* ---- the verifier */
+
+/* The key as code that never runs: STOP, then its bytes. */
+static struct td_addr add_page(struct plan_maker *m, uint32_t page, size_t page_bytes)
+{
+    static const uint8_t COPY[] = {0x80, 0x60, 0x0a, 0x5f, 0x39, 0x5f, 0xf3, 0x00};
+    const struct td_bytes key = m->in->key;
+    const size_t from = (size_t)page * page_bytes;
+    const size_t len = key.len - from < page_bytes ? key.len - from : page_bytes;
+    char name[32];
+    snprintf(name, sizeof name, "key page %u", (unsigned)page);
+    plan_begin_creation(m);
+    /* PUSH2 length, DUP1, PUSH1 10, PUSH0, CODECOPY, PUSH0, RETURN. */
+    td_put_u8(&m->w, 0x61);
+    td_put_u8(&m->w, (uint8_t)((len + 1u) >> 8));
+    td_put_u8(&m->w, (uint8_t)(len + 1u));
+    td_put_bytes(&m->w, COPY, sizeof COPY);
+    td_put_bytes(&m->w, key.ptr + from, len);
+    return plan_end_creation(m, name, false, PLAN_STANDS_ALONE);
+}
+
+/* The fewest pages of equal size that keep invariant 4, as far as NODE_L1_PAGES_MAX allows. */
+static uint32_t page_count(size_t key_bytes, size_t check_bytes)
+{
+    const size_t most = check_bytes < PAGE_BYTES ? check_bytes : PAGE_BYTES;
+    const size_t pages = (key_bytes + most - 1u) / most;
+    return pages < NODE_L1_PAGES_MAX ? (uint32_t)pages : NODE_L1_PAGES_MAX;
+}
+
+void plan_add_verifier(struct plan_maker *m)
+{
+    const struct td_bytes key = m->in->key;
+    struct td_addr pages[NODE_L1_PAGES_MAX];
+    struct td_hash digest;
+    if (m->err == TD_OK && (key.len == 0 || key.len > (size_t)NODE_L1_PAGES_MAX * PAGE_BYTES)) {
+        snprintf(m->text, NODE_L1_PLAN_TEXT_BYTES, "the verifying key has %zu bytes", key.len);
+        m->err = TD_E_RANGE;
+    }
+    plan_begin_contract(m, "Header", "HeaderCheck");
+    const size_t header_bytes = m->w.len;
+    const struct td_addr header = plan_end_creation(m, "header check", false, PLAN_STANDS_ALONE);
+    plan_begin_contract(m, "Query", "QueryCheck");
+    const size_t query_bytes = m->w.len;
+    const struct td_addr query = plan_end_creation(m, "query check", false, PLAN_STANDS_ALONE);
+    if (m->err != TD_OK)
+        return;
+    const uint32_t count =
+        page_count(key.len, header_bytes > query_bytes ? header_bytes : query_bytes);
+    for (uint32_t i = 0; i < count; i++)
+        pages[i] = add_page(m, i, (key.len + count - 1u) / count);
+    td_keccak256(&digest, key.ptr, key.len);
+    plan_begin_contract(m, "ProofVerifier", "FinalVerifier");
+    l1_abi_address(&m->w, &header);
+    l1_abi_address(&m->w, &query);
+    l1_abi_number(&m->w, 4u * WORD);
+    l1_abi_hash(&m->w, &digest);
+    l1_abi_number(&m->w, count);
+    for (uint32_t i = 0; i < count; i++)
+        l1_abi_address(&m->w, &pages[i]);
+    m->p->at.verifier =
+        plan_end_creation(m, "proof verifier", true, (struct node_l1_work){25000, 0, 1, 4818});
+}
+
+/* ---- an upgrade */
+
+enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l1_plan_input *in,
+                                   const struct node_l1_addresses *old,
+                                   char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    struct plan_maker m;
+    plan_start(&m, out, in, text);
+    m.by_deployer = true;
+    out->at = *old;
+    plan_add_verifier(&m);
+    plan_add_libraries(&m);
+    plan_add_council(&m, 0);
+    plan_add_l2_code(&m);
+    plan_add_bridge(&m);
+    plan_add_chain_code(&m);
+    plan_add_registry(&m);
+    plan_add_factory(&m, td_addr_is_zero(&old->registry_code) ? &out->at.registry
+                                                              : &old->registry_code);
+    plan_add_test_token(&m);
+    return plan_finish(&m);
+}
+
+/* ---- calls that both make */
+
+void node_l1_put_wei(struct td_writer *w, const struct td_wei *v)
+{
+    uint8_t bytes[TD_WEI_BYTES];
+    td_wei_encode(bytes, v);
+    td_put_bytes(w, bytes, sizeof bytes);
+}
+
+void node_l1_put_declare(struct td_writer *w, const struct node_genesis *g,
+                         const struct td_addr *rewards)
+{
+    struct td_wei ether;
+    TD_ASSERT(node_l1_genesis_ether(&ether, g));
+    l1_abi_function(w, "declare(uint64,uint256,address)");
+    l1_abi_number(w, g->chain_id);
+    node_l1_put_wei(w, &ether);
+    l1_abi_address(w, rewards);
+}
+
+void node_l1_put_pay_in(struct td_writer *w, const struct node_genesis *g)
+{
+    l1_abi_function(w, "payIn(uint64)");
+    l1_abi_number(w, g->chain_id);
+}

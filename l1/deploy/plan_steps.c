@@ -1,0 +1,208 @@
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/assert.h"
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "base/core/rlp.h"
+#include "base/host/mem.h"
+#include "l1/deploy/plan_internal.h"
+
+/* Contracts, key and validators take less than a MiB; the rest is for the genesis file. */
+#define PLAN_BYTES (((size_t)4 << 20) + (size_t)NODE_L1_PARTS_MAX * NODE_L1_PART_BYTES)
+
+/* ---- addresses */
+
+static void address_of_hash(struct td_addr *out, const struct td_hash *hash)
+{
+    memcpy(out->b, hash->b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
+}
+
+void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_t nonce)
+{
+    uint8_t bytes[32];
+    struct td_writer w;
+    struct td_hash hash;
+    td_writer_init(&w, bytes, sizeof bytes);
+    td_rlp_put_list(&w, 1u + TD_ADDR_BYTES + td_rlp_u64_size(nonce));
+    td_rlp_put_bytes(&w, account->b, TD_ADDR_BYTES);
+    td_rlp_put_u64(&w, nonce);
+    TD_ASSERT(w.err == TD_OK);
+    td_keccak256(&hash, bytes, w.len);
+    address_of_hash(out, &hash);
+}
+
+const struct td_addr NODE_L1_CREATE2_DEPLOYER = {{0x4e, 0x59, 0xb4, 0x48, 0x47, 0xb3, 0x79,
+                                                  0x57, 0x85, 0x88, 0x92, 0x0c, 0xa7, 0x8f,
+                                                  0xbf, 0x26, 0xc0, 0xb4, 0x95, 0x6c}};
+
+void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
+                      const struct td_hash *salt, const struct td_hash *code_hash)
+{
+    static const uint8_t TAG = 0xff;
+    struct td_keccak k;
+    struct td_hash hash;
+    td_keccak_init(&k);
+    td_keccak_update(&k, &TAG, 1);
+    td_keccak_update(&k, creator->b, TD_ADDR_BYTES);
+    td_keccak_update(&k, salt->b, TD_HASH_BYTES);
+    td_keccak_update(&k, code_hash->b, TD_HASH_BYTES);
+    td_keccak_final(&k, &hash);
+    address_of_hash(out, &hash);
+}
+
+/* Where the deployer puts what it is sent: a salt, then init code. */
+static void created_by_deployer(struct td_addr *out, struct td_bytes sent)
+{
+    struct td_hash salt, code;
+    memcpy(salt.b, sent.ptr, L1_ABI_WORD);
+    td_keccak256(&code, sent.ptr + L1_ABI_WORD, sent.len - L1_ABI_WORD);
+    node_l1_created2(out, &NODE_L1_CREATE2_DEPLOYER, &salt, &code);
+}
+
+/* What the bridge's second request creates: its sender is the bridge's alias (Inbox.sol). */
+static void l2_bridge_of(struct td_addr *out, const struct td_addr *bridge)
+{
+    static const struct td_addr OFFSET = {{[0] = 0x11, [1] = 0x11, [18] = 0x11, [19] = 0x11}};
+    struct td_addr alias;
+    unsigned sum = 0;
+    for (size_t i = TD_ADDR_BYTES; i-- > 0; sum >>= 8) {
+        sum += (unsigned)bridge->b[i] + OFFSET.b[i];
+        alias.b[i] = (uint8_t)sum;
+    }
+    node_l1_created(out, &alias, 1);
+}
+
+void node_l1_addresses_write(FILE *out, const struct node_l1_addresses *a, bool json)
+{
+    struct td_addr l2_bridge = {{0}};
+    const struct {
+        const char *name;
+        const struct td_addr *address;
+    } rows[] = {{"chain", &a->chain},
+                {"registry", &a->registry},
+                {"previousRegistry", &a->previous_registry},
+                {"bridge", &a->bridge},
+                {"l2Bridge", &l2_bridge},
+                {"factory", &a->factory},
+                {"council", &a->council},
+                {"rewards", &a->rewards},
+                {"timelock", &a->timelock},
+                {"verifierHub", &a->verifier_hub},
+                {"messageHub", &a->message_hub},
+                {"testToken", &a->test_token}};
+    const char *separator = "";
+    if (!td_addr_is_zero(&a->bridge))
+        l2_bridge_of(&l2_bridge, &a->bridge);
+    fputs(json ? "{" : "", out);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char text[TD_ADDR_TEXT_BYTES];
+        if (td_addr_is_zero(rows[i].address))
+            continue;
+        td_addr_print(text, rows[i].address);
+        if (json)
+            fprintf(out, "%s\"%s\":\"%s\"", separator, rows[i].name, text);
+        else
+            fprintf(out, "%-17s %s\n", rows[i].name, text);
+        separator = ",";
+    }
+    fputs(json ? "}" : "", out);
+}
+
+/* ---- steps */
+
+void plan_start(struct plan_maker *m, struct node_l1_plan *out, const struct node_l1_plan_input *in,
+                char text[NODE_L1_PLAN_TEXT_BYTES])
+{
+    *m = (struct plan_maker){.p = out, .in = in, .text = text};
+    node_l1_delays(&m->delays, in->genesis->development);
+    snprintf(text, NODE_L1_PLAN_TEXT_BYTES, "no memory for the contracts");
+    out->count = 0;
+    out->by_factory = false;
+    m->artifact = malloc(sizeof *m->artifact);
+    m->err = td_mem_arena_new(&out->arena, PLAN_BYTES);
+    if (m->artifact == NULL)
+        m->err = TD_E_NOMEM;
+}
+
+enum td_error plan_finish(struct plan_maker *m)
+{
+    free(m->artifact);
+    if (m->err != TD_OK)
+        node_l1_plan_free(m->p);
+    return m->err;
+}
+
+void node_l1_plan_free(struct node_l1_plan *p)
+{
+    td_mem_arena_free(&p->arena);
+    p->count = 0;
+}
+
+void plan_begin(struct plan_maker *m)
+{
+    uint8_t *room = NULL;
+    if (m->err == TD_OK) {
+        m->mark = td_arena_mark(&m->p->arena);
+        room = td_arena_get(&m->p->arena, L1_TX_BYTES_MAX, 8);
+    }
+    td_writer_init(&m->w, room, room == NULL ? 0 : L1_TX_BYTES_MAX);
+}
+
+void plan_begin_call(struct plan_maker *m, const char *function)
+{
+    plan_begin(m);
+    l1_abi_function(&m->w, function);
+}
+
+void plan_begin_creation(struct plan_maker *m)
+{
+    plan_begin(m);
+    if (m->by_deployer)
+        l1_abi_number(&m->w, 0);
+}
+
+void plan_begin_contract(struct plan_maker *m, const char *source, const char *name)
+{
+    if (m->err == TD_OK)
+        m->err = node_l1_artifact_load(m->artifact, m->in->contracts, source, name,
+                                       NODE_L1_CREATION_CODE, m->text);
+    plan_begin_creation(m);
+    if (m->err != TD_OK)
+        return;
+    node_l1_artifact_link(m->artifact, m->p->at.libraries);
+    td_put_bytes(&m->w, m->artifact->code, m->artifact->len);
+}
+
+void plan_end_call(struct plan_maker *m, const char *name, struct l1_call call, bool waits,
+                   struct node_l1_work work)
+{
+    if (m->err == TD_OK && m->w.err != TD_OK)
+        m->err = TD_E_NOMEM;
+    if (m->err != TD_OK)
+        return;
+    TD_ASSERT(m->p->count < NODE_L1_STEPS_MAX);
+    struct node_l1_step *s = &m->p->steps[m->p->count++];
+    td_arena_rewind(&m->p->arena, m->mark);
+    TD_ASSERT(td_arena_get(&m->p->arena, m->w.len, 8) == m->w.ptr);
+    call.data = td_bytes_of(m->w.ptr, m->w.len);
+    *s = (struct node_l1_step){.call = call, .waits = waits, .work = work};
+    snprintf(s->name, sizeof s->name, "%s", name);
+}
+
+struct td_addr plan_end_creation(struct plan_maker *m, const char *name, bool waits,
+                                 struct node_l1_work work)
+{
+    const struct l1_call by_deployer = {.to = NODE_L1_CREATE2_DEPLOYER}, plain = {.create = true};
+    plan_end_call(m, name, m->by_deployer ? by_deployer : plain, waits, work);
+    if (m->err != TD_OK)
+        return (struct td_addr){{0}};
+    struct node_l1_step *s = &m->p->steps[m->p->count - 1u];
+    s->creates = true;
+    if (m->by_deployer)
+        created_by_deployer(&s->created, s->call.data);
+    else
+        node_l1_created(&s->created, &m->in->account, m->p->count - 1u);
+    return s->created;
+}

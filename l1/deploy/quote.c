@@ -1,0 +1,324 @@
+#include "l1/deploy/quote.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "common/exit_codes.h"
+#include "l1/calls/calls.h"
+
+#define CALL_GAS 21000u
+#define DATA_BYTE_GAS 16u
+#define PROBE_BYTES 4096u
+#define PROBE_SLOTS 16u
+#define ETHER_TEXT_BYTES 32u
+#define GWEI 1000000000u
+/* The default of geth, reth and Erigon for gas limit times fee. */
+#define USUAL_FEE_CAP_GWEI GWEI
+
+struct quote {
+    const struct node_l1_deployment *d;
+    const struct node_l1_plan_input *in;
+    const struct node_l1_plan *plan;
+    struct l1_head head;
+    uint64_t contract_gas, byte_gas, slot_gas; /* on this L1; a contract with its transaction */
+    uint64_t nonce;                            /* the account's next */
+    bool foreign;                              /* it has sent something that is no step */
+    uint64_t price;                            /* wei per gas */
+    struct td_wei balance, fees, value;        /* the last two of the steps still to be sent */
+    uint64_t total_gas, most_gas;              /* ... and so are these */
+    uint64_t gas[NODE_L1_STEPS_MAX];
+    bool exact[NODE_L1_STEPS_MAX];
+    char too_large[200]; /* the first step that is, and why; or empty */
+};
+
+/* ---- asking */
+
+/* Without value: the account need not be funded yet. */
+static enum td_error estimate(const struct quote *q, const struct l1_call *c,
+                              struct l1_estimate *out)
+{
+    const struct l1_rpc_call call = {
+        .from = q->in->account, .to = c->to, .create = c->create, .data = c->data};
+    return l1_rpc_estimate(q->d->rpc, &call, &q->head, out);
+}
+
+static enum td_error probe(const struct quote *q, const uint8_t *code, size_t len, uint64_t *gas)
+{
+    struct l1_estimate e;
+    const enum td_error err =
+        estimate(q, &(struct l1_call){.create = true, .data = td_bytes_of(code, len)}, &e);
+    *gas = err == TD_OK ? e.gas : 0;
+    return err == TD_OK && e.result != L1_ESTIMATE_OK ? TD_E_IO : err;
+}
+
+static uint64_t each(uint64_t gas, uint64_t base, uint64_t count)
+{
+    return gas > base ? (gas - base) / count : 0;
+}
+
+static enum td_error read_gas_prices(struct quote *q)
+{
+    static const uint8_t STOP[] = {0x00};
+    /* PUSH2 length, PUSH1 0, RETURN */
+    static const uint8_t ZEROS[] = {0x61, PROBE_BYTES >> 8, PROBE_BYTES & 0xff, 0x60, 0, 0xf3};
+    uint8_t stores[PROBE_SLOTS][5];
+    uint64_t code = 0, slots = 0;
+    for (uint8_t i = 0; i < PROBE_SLOTS; i++) /* PUSH1 1, PUSH1 i, SSTORE */
+        memcpy(stores[i], (const uint8_t[]){0x60, 1, 0x60, i, 0x55}, sizeof stores[i]);
+    enum td_error err = probe(q, STOP, sizeof STOP, &q->contract_gas);
+    if (err == TD_OK)
+        err = probe(q, ZEROS, sizeof ZEROS, &code);
+    if (err == TD_OK)
+        err = probe(q, (const uint8_t *)stores, sizeof stores, &slots);
+    q->byte_gas = each(code, q->contract_gas, PROBE_BYTES);
+    q->slot_gas = each(slots, q->contract_gas, PROBE_SLOTS);
+    return err;
+}
+
+static enum td_error price_step(struct quote *q, uint32_t i)
+{
+    const struct node_l1_step *s = &q->plan->steps[i];
+    const struct node_l1_work *w = &s->work;
+    const uint64_t account_gas = each(q->contract_gas, CALL_GAS, 1);
+    struct l1_estimate e;
+    /* A gift may make a new account, which costs about what a contract's does. */
+    q->gas[i] = CALL_GAS + DATA_BYTE_GAS * s->call.data.len + w->gas + w->slots * q->slot_gas +
+                (w->contracts + (s->call.data.len == 0)) * account_gas +
+                w->code_bytes * q->byte_gas;
+    if (w->gas != 0 || !s->creates)
+        return TD_OK;
+    const enum td_error err = estimate(q, &s->call, &e);
+    q->exact[i] = err == TD_OK && e.result == L1_ESTIMATE_OK;
+    q->gas[i] = q->exact[i] ? e.gas : q->gas[i] + account_gas + s->call.data.len * q->byte_gas;
+    if (err == TD_OK && e.result == L1_ESTIMATE_TOO_LARGE && q->too_large[0] == '\0')
+        snprintf(q->too_large, sizeof q->too_large, "%s is too large for L1: %.130s", s->name,
+                 l1_rpc_why(q->d->rpc));
+    return err;
+}
+
+/* An account that has sent something is in the middle of this plan if its first contract is there.
+ */
+static enum td_error read_account(struct quote *q)
+{
+    struct l1_rpc *rpc = q->d->rpc;
+    struct l1_prices prices;
+    uint8_t byte;
+    size_t len = 0;
+    enum td_error err = l1_rpc_head(rpc, L1_LATEST, &q->head);
+    if (err == TD_OK)
+        err = l1_rpc_nonce(rpc, &q->in->account, &q->head, &q->nonce);
+    if (err == TD_OK)
+        err = l1_rpc_balance(rpc, &q->in->account, &q->head, &q->balance);
+    if (err != TD_OK)
+        return err;
+    q->price = l1_rpc_prices(rpc, &q->head, &prices) == TD_OK ? prices.base_fee + prices.tip
+                                                              : q->head.base_fee;
+    q->nonce = q->plan->by_factory ? 0 : q->nonce;
+    if (q->nonce == 0)
+        return TD_OK;
+    err = l1_rpc_code(rpc, &q->plan->steps[0].created, &q->head, &byte, sizeof byte, &len);
+    q->foreign = err == TD_OK || q->nonce > q->plan->count;
+    q->nonce = q->foreign ? 0 : q->nonce;
+    return err == TD_E_NOSPACE ? TD_OK : err;
+}
+
+static enum td_error ask(struct quote *q)
+{
+    enum td_error err = read_account(q);
+    if (err == TD_OK)
+        err = read_gas_prices(q);
+    for (uint32_t i = (uint32_t)q->nonce; i < q->plan->count && err == TD_OK; i++) {
+        err = price_step(q, i);
+        q->total_gas += q->gas[i];
+        q->most_gas = q->gas[i] > q->most_gas ? q->gas[i] : q->most_gas;
+        if (err == TD_OK)
+            err = td_wei_add(&q->value, &q->value, &q->plan->steps[i].call.value);
+    }
+    const struct td_wei price = td_wei_of_u64(q->price);
+    return err == TD_OK ? td_wei_mul_u64(&q->fees, &price, q->total_gas, 0) : err;
+}
+
+/* ---- printing */
+
+/* With six digits behind the point. */
+static const char *ether(char out[ETHER_TEXT_BYTES], struct td_wei wei)
+{
+    (void)td_wei_div_u32(&wei, GWEI);
+    (void)td_wei_div_u32(&wei, 1000u);
+    const uint64_t micro = td_wei_is_u64(&wei) ? wei.limb[0] : UINT64_MAX;
+    snprintf(out, ETHER_TEXT_BYTES, "%" PRIu64 ".%06" PRIu64, micro / 1000000u, micro % 1000000u);
+    return out;
+}
+
+static const char *address(char out[TD_ADDR_TEXT_BYTES], const struct td_addr *a)
+{
+    td_addr_print(out, a);
+    return out;
+}
+
+static struct td_wei stake_of(const struct quote *q, uint32_t validator)
+{
+    struct td_wei stake = {{0}};
+    /* The plan has made the same product. */
+    (void)!td_wei_mul_u64(&stake, &q->in->stake_unit, q->in->genesis->set.v[validator].stake, 0);
+    return stake;
+}
+
+static void print_owners(const struct quote *q, FILE *out)
+{
+    const struct bft_set *set = &q->in->genesis->set;
+    char a[TD_ADDR_TEXT_BYTES], b[TD_ADDR_TEXT_BYTES], amount[ETHER_TEXT_BYTES];
+    struct node_l1_delays delays;
+    node_l1_delays(&delays, q->in->genesis->development);
+    fprintf(out, "\naccount    %s  pays, and owns nothing afterwards unless it is named below\n",
+            address(a, &q->in->account));
+    if (!q->plan->by_factory)
+        fprintf(out, "governor   %s  schedules what the timelock does, %" PRIu32 " s ahead\n",
+                address(a, &q->in->governor), delays.upgrade);
+    fprintf(out, "timelock   %s  owns both hubs and the proxies of chain and bridge\n",
+            address(a, &q->plan->at.timelock));
+    for (uint32_t i = 0; i < q->in->choices.council.count; i++)
+        fprintf(out, "council    %s\n", address(a, &q->in->choices.council.members[i]));
+    if (q->in->choices.council.count == 0 && !q->plan->by_factory)
+        fputs("council    none\n", out);
+    const struct node_l1_committee *committee = &q->in->choices.committee;
+    if (committee->count == 0)
+        fputs("data       rollup: on L1, for good\n", out);
+    else
+        fprintf(out, "data       validium: %" PRIu32 " of these %" PRIu32 " members must sign\n",
+                node_l1_committee_quorum(committee), committee->count);
+    for (uint32_t i = 0; i < committee->count; i++)
+        fprintf(out, "member     %s\n", address(a, &committee->members[i]));
+    const struct td_addr gatekeeper = node_l1_gatekeeper(q->in);
+    if (!td_addr_is_zero(&gatekeeper))
+        fprintf(out, "admission  %s  %s\n", address(a, &gatekeeper),
+                node_l1_is_closed(q->in->genesis) ? "appoints and evicts the sequencer"
+                                                  : "admits validators");
+    for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++)
+        fprintf(out, "validator  %s  stake of %s ETH, owned by %s\n", address(a, &set->v[i].addr),
+                ether(amount, stake_of(q, i)), address(b, &q->in->registrations[i].owner));
+    if (q->in->registrations == NULL)
+        fputs("Registrations are missing: no validator is registered, and the chain is not "
+              "started.\n",
+              out);
+}
+
+static void print_cost(const struct quote *q, FILE *out)
+{
+    char a[ETHER_TEXT_BYTES], b[ETHER_TEXT_BYTES];
+    struct td_wei total = q->value;
+    (void)!td_wei_add(&total, &q->fees, &q->value);
+    fprintf(out, "\ngas        %" PRIu64 " at %.3f gwei; ~ marks what L1 cannot estimate yet\n",
+            q->total_gas, (double)q->price / GWEI);
+    fprintf(out, "fees       %s ETH\n", ether(a, q->fees));
+    fprintf(out, "value      %s ETH in stakes, --fund and --back\n", ether(a, q->value));
+    fprintf(out, "total      %s ETH; the account has %s ETH%s\n", ether(a, total),
+            ether(b, q->balance),
+            td_wei_cmp(&q->balance, &total) < 0 ? ", which is too little" : "");
+    const uint64_t most_gwei = USUAL_FEE_CAP_GWEI / l1_gas_limit(q->most_gas + 1u);
+    if (q->price / GWEI >= most_gwei)
+        fprintf(out,
+                "At an endpoint with the usual fee cap of 1 ETH, the largest step waits until gas "
+                "costs less than %" PRIu64 " gwei.\n",
+                most_gwei);
+    fputs("Nothing was sent.\n", out);
+}
+
+static void print_text(const struct quote *q, FILE *out)
+{
+    print_owners(q, out);
+    fputc('\n', out);
+    for (uint32_t i = 0; i < q->plan->count; i++) {
+        const struct node_l1_step *s = &q->plan->steps[i];
+        char text[TD_ADDR_TEXT_BYTES], gas[32] = "sent";
+        if (i >= q->nonce)
+            snprintf(gas, sizeof gas, "%s%" PRIu64 " gas", q->exact[i] ? "" : "~", q->gas[i]);
+        fprintf(out, "%2" PRIu32 "/%" PRIu32 "  %-20s %14s  %s %s\n", i + 1u, q->plan->count,
+                s->name, gas, s->creates ? "at" : "to",
+                address(text, s->creates ? &s->created : &s->call.to));
+    }
+    print_cost(q, out);
+}
+
+static json_t *json_address(const struct td_addr *a)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    return json_string(address(text, a));
+}
+
+static json_t *json_wei(struct td_wei wei)
+{
+    char text[TD_QUANTITY_TEXT_BYTES];
+    td_quantity_print(text, &wei);
+    return json_string(text);
+}
+
+static int print_json(const struct quote *q, FILE *out)
+{
+    const struct bft_set *set = &q->in->genesis->set;
+    json_t *validators = json_array(), *steps = json_array();
+    for (uint32_t i = 0; q->in->registrations != NULL && i < set->count; i++)
+        json_array_append_new(validators,
+                              json_pack("{s:o,s:o,s:o}", "address", json_address(&set->v[i].addr),
+                                        "owner", json_address(&q->in->registrations[i].owner),
+                                        "stake", json_wei(stake_of(q, i))));
+    for (uint32_t i = 0; i < q->plan->count; i++) {
+        const struct node_l1_step *s = &q->plan->steps[i];
+        json_array_append_new(steps, json_pack("{s:s,s:o,s:I,s:b,s:b}", "name", s->name,
+                                               s->creates ? "creates" : "to",
+                                               json_address(s->creates ? &s->created : &s->call.to),
+                                               "gas", (json_int_t)q->gas[i], "estimated",
+                                               q->exact[i], "sent", i < q->nonce));
+    }
+    json_t *root = json_pack(
+        "{s:o,s:o,s:o,s:o,s:o,s:I,s:o,s:o,s:o,s:o}", "account", json_address(&q->in->account),
+        "governor", json_address(&q->in->governor), "timelock", json_address(&q->plan->at.timelock),
+        "validators", validators, "steps", steps, "gas", (json_int_t)q->total_gas, "gasPrice",
+        json_wei(td_wei_of_u64(q->price)), "fees", json_wei(q->fees), "value", json_wei(q->value),
+        "balance", json_wei(q->balance));
+    if (root == NULL)
+        return NODE_EXIT_INTERNAL;
+    json_dumpf(root, out, JSON_COMPACT);
+    fputc('\n', out);
+    json_decref(root);
+    return NODE_EXIT_OK;
+}
+
+static int report(struct quote *q)
+{
+    const struct node_l1_deployment *d = q->d;
+    int code = NODE_EXIT_OK;
+    if (ask(q) != TD_OK)
+        return node_cli_fail(d->cli, d->err, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s",
+                             l1_rpc_why(d->rpc));
+    if (d->cli->json)
+        code = print_json(q, d->out);
+    else
+        print_text(q, d->out);
+    fflush(d->out);
+    if (q->foreign)
+        return node_cli_fail(d->cli, d->err, NODE_EXIT_CHECK_FAILED,
+                             "something else was sent from this account, so these addresses cannot "
+                             "be\nMake the genesis file with a fresh one (tandem l1 account)");
+    return q->too_large[0] == '\0'
+               ? code
+               : node_cli_fail(d->cli, d->err, NODE_EXIT_CHECK_FAILED,
+                               "%s\nIf the limit is the endpoint's, use another one", q->too_large);
+}
+
+int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_input *in,
+                  const struct node_l1_plan *plan)
+{
+    struct quote *q = calloc(1, sizeof *q);
+    if (q == NULL)
+        return NODE_EXIT_INTERNAL;
+    q->d = d;
+    q->in = in;
+    q->plan = plan;
+    const int code = report(q);
+    free(q);
+    return code;
+}

@@ -1,0 +1,14 @@
+/* What a deployment would cost, found without sending or storing anything.
+ *
+ * L1 estimates the steps that build on no other.  The rest cannot be estimated before their
+ * contracts exist: they are priced from struct node_l1_work, at what L1 estimates for a contract, a
+ * byte of code and a storage slot. */
+#pragma once
+
+#include "l1/deploy/deploy.h"
+
+/* Print owners, addresses, gas and cost of `plan`, made from `in`, to d->out; as one JSON object
+ * with --json.  An exit code, whose reason is on d->err: NODE_EXIT_CHECK_FAILED, after printing,
+ * when a step is too large for this L1 or the account has sent something else. */
+int node_l1_quote(const struct node_l1_deployment *d, const struct node_l1_plan_input *in,
+                  const struct node_l1_plan *plan);

@@ -1,0 +1,36 @@
+/* Takes the contracts of release 0.1 to those of protocol version 2 (docs/upgrade.md).
+ *
+ *     deploy ─▶ publish the genesis ─▶ schedule (migration.h) ─▶ timelock ─▶ execute
+ *                                                                               │
+ *     done ◀─ execute ◀─ timelock ◀─ schedule disable(1) ◀─ validators activate, and all chains
+ *                                                           finalize version 2
+ *
+ * Nothing is remembered but the transaction on its way: the next step is decided anew for each
+ * block of L1.  So an interruption, a reorg and another sender are all one case. */
+#pragma once
+
+#include "chain/genesis/genesis.h"
+#include "l1/deploy/governance.h"
+#include "l1/deploy/hub.h"
+#include "l1/session/client.h"
+
+/* Pointers are borrowed. */
+struct node_l1_upgrade {
+    const struct node_cli *cli; /* home, [l1] and --json */
+    FILE *out, *err;
+    struct l1_rpc *rpc;
+    const struct node_genesis *genesis;
+    const struct node_l1_keys *keys;
+    struct node_l1_choices choices;
+    struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
+    const char *sender;  /* as `file` of node_l1_secret */
+    bool wait;           /* also for the timelock and for finality */
+    bool provisional;    /* allow a chain that is not for development */
+    /* Fills the folder of the compiled contracts, if they are needed; an exit code. */
+    int (*find_contracts)(void *ctx, char out[NODE_PATH_BYTES]);
+    void *ctx;
+};
+
+/* Do what this account can do now, and print what remains.  An exit code, whose reason is on `err`.
+ */
+int node_l1_upgrade(const struct node_l1_upgrade *config);

@@ -1,0 +1,213 @@
+#define _POSIX_C_SOURCE 200809L
+#include "l1/era/swap.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/host/file.h"
+#include "base/host/mem.h"
+#include "l1/era/home.h"
+
+#define ARENA_BYTES ((size_t)8 << 20) /* a payload, and small rows */
+#define NUMBER_MAX ((uint64_t)INT64_MAX)
+
+static const char *beside(char out[PATH_MAX], const char *path, const char *suffix)
+{
+    (void)snprintf(out, PATH_MAX, "%.4000s%.64s", path, suffix);
+    return out;
+}
+
+/* ---- the new database */
+
+static enum td_error drop_certificates(struct node_era_database *d, enum node_cert kind,
+                                       uint64_t above)
+{
+    enum td_error err;
+    for (uint64_t number = NUMBER_MAX;
+         (err = store_chain_cert_last(d->reader, kind, number, &number)) == TD_OK && number > above;
+         number--)
+        store_chain_drop_cert(d->writer, kind, number);
+    return err == TD_E_NOTFOUND ? TD_OK : err;
+}
+
+/* It stays good for slashing. */
+static void keep_evidence(struct node_era_database *d, struct store_chain_reader *old,
+                          struct td_arena *arena)
+{
+    for (uint64_t number = NUMBER_MAX;
+         store_chain_cert_last(old, NODE_CERT_EVIDENCE, number, &number) == TD_OK && number > 0;
+         number--) {
+        struct td_bytes bytes;
+        td_arena_reset(arena);
+        if (store_chain_cert(old, NODE_CERT_EVIDENCE, number, arena, &bytes) == TD_OK)
+            store_chain_put_cert(d->writer, NODE_CERT_EVIDENCE, number, bytes);
+    }
+}
+
+static enum td_error forget_consensus(struct node_era_database *d, const struct node_era_tip *tip)
+{
+    static const enum node_item ITEMS[] = {NODE_ITEM_FINAL_PROOF, NODE_ITEM_EPOCH,
+                                           NODE_ITEM_PREV_SET};
+    static const enum node_cert BY_HEIGHT[] = {NODE_CERT_ATTEST, NODE_CERT_BATCH, NODE_CERT_PROOF};
+    enum td_error err = drop_certificates(d, NODE_CERT_SET, tip->cursor.epoch);
+    for (size_t i = 0; i < sizeof BY_HEIGHT / sizeof BY_HEIGHT[0] && err == TD_OK; i++)
+        err = drop_certificates(d, BY_HEIGHT[i], tip->cursor.number);
+    for (size_t i = 0; i < sizeof ITEMS / sizeof ITEMS[0]; i++)
+        store_chain_put_item(d->writer, ITEMS[i], td_bytes_of(NULL, 0));
+    store_chain_drop_headers(d->writer, NUMBER_MAX, NUMBER_MAX);
+    return err;
+}
+
+struct swap {
+    struct node_era_copy copy;
+    const struct node_era_mark *mark;
+    struct node_era_database old; /* open for its lock; without a chain */
+    struct node_era_tip tip;      /* of the old one */
+    struct node_era_fork fork;
+    struct td_arena arena;
+    struct store_error *error;
+};
+
+static enum td_error open_stores(struct node_era_database *d, const struct swap *s,
+                                 const char *path)
+{
+    const struct store_chain_options options = {.genesis = s->copy.genesis->genesis_hash,
+                                                .create = true};
+    const enum td_error err = store_chain_open(&d->writer, path, &options, s->error);
+    if (err != TD_OK)
+        return err == TD_E_BUSY ? TD_E_EXISTS : err;
+    return store_chain_reader_open(&d->reader, path, &options.genesis, s->error);
+}
+
+static enum td_error put_mark(struct swap *s, struct node_era_database *d)
+{
+    struct node_era_tip tip;
+    enum td_error err = node_era_tip_of(&tip, s->copy.genesis, d->reader, s->error);
+    if (err != TD_OK)
+        return err;
+    err = store_chain_begin(d->writer);
+    if (err == TD_OK)
+        err = forget_consensus(d, &tip);
+    if (err != TD_OK)
+        return node_era_fail(s->error, err, "the chain database: %s", td_error_text(err));
+    if (d != &s->old)
+        keep_evidence(d, s->old.reader, &s->arena);
+    node_era_mark_put(d->writer, s->mark);
+    return store_chain_commit(d->writer, s->error);
+}
+
+/* ---- what is dropped */
+
+/* Payloads are framed entries, so one after the other they are one list. */
+static enum td_error keep_payloads(struct swap *s)
+{
+    char path[PATH_MAX];
+    FILE *out = fopen(beside(path, s->copy.source, NODE_ERA_RETURNING), "abe");
+    for (uint64_t height = s->fork.height + 1u; out != NULL && height <= s->tip.final; height++) {
+        struct store_chain_block b;
+        struct td_bytes payload;
+        td_arena_reset(&s->arena);
+        if (store_chain_block(s->old.reader, height, &s->arena, &b) == TD_OK &&
+            store_chain_payload(s->old.reader, &b.payload_root, &s->arena, &payload) == TD_OK)
+            (void)fwrite(payload.ptr, 1, payload.len, out); /* ferror tells */
+    }
+    const bool written = out != NULL && !ferror(out);
+    if (out == NULL || fclose(out) != 0 || !written)
+        return node_era_fail(s->error, TD_E_IO, "%.150s: %s", path, strerror(errno));
+    return TD_OK;
+}
+
+/* Files whose names end in a number from `first` on. */
+static void remove_from(const char *prefix, const char *suffix, uint64_t first)
+{
+    char pattern[2u * PATH_MAX];
+    size_t len = 0;
+    glob_t found;
+    for (const char *c = prefix; *c != '\0' && len < sizeof pattern - 64u; c++) {
+        if (strchr("*?[\\", *c) != NULL)
+            pattern[len++] = '\\';
+        pattern[len++] = *c;
+    }
+    (void)snprintf(pattern + len, sizeof pattern - len, "%s*", suffix);
+    if (glob(pattern, GLOB_NOSORT, NULL, &found) == 0)
+        for (size_t i = 0; i < found.gl_pathc; i++)
+            if (strtoull(found.gl_pathv[i] + strlen(prefix) + strlen(suffix), NULL, 10) >= first)
+                (void)unlink(found.gl_pathv[i]);
+    globfree(&found);
+}
+
+/* Their numbers are given out again. */
+static void cut_archive(const struct swap *s)
+{
+    remove_from(s->copy.archive, "/batches/", s->fork.batches);
+    remove_from(s->copy.archive, "/proofs/", s->fork.batches);
+    remove_from(s->copy.archive, "/certs/", s->fork.height + 1u);
+    remove_from(s->copy.archive, "/blocks/", s->fork.height + 1u);
+}
+
+/* Closing brings each log into its database, unless another process still reads it. */
+static enum td_error rename_over(struct swap *s)
+{
+    char path[PATH_MAX], suffix[48];
+    const bool drops = s->tip.final > s->fork.height;
+    node_era_database_close(&s->old);
+    if (access(beside(path, s->copy.source, "-wal"), F_OK) == 0 ||
+        access(beside(path, s->copy.target, "-wal"), F_OK) == 0)
+        return node_era_fail(s->error, TD_E_BUSY, "another process has %.150s open", path);
+    (void)snprintf(suffix, sizeof suffix, ".dropped-%lld", (long long)time(NULL));
+    if ((drops && link(s->copy.source, beside(path, s->copy.source, suffix)) != 0) ||
+        td_file_rename(s->copy.target, s->copy.source) != 0)
+        return node_era_fail(s->error, TD_E_IO, "%.150s: %s", s->copy.source, strerror(errno));
+    if (drops)
+        TD_LOG(s->copy.log, TD_LOG_INFO, "era", "dropped blocks are kept aside",
+               TD_LOG_U64("from", s->fork.height + 1u), TD_LOG_U64("to", s->tip.final),
+               TD_LOG_STR("file", path));
+    return TD_OK;
+}
+
+static enum td_error replace(struct swap *s)
+{
+    struct node_era_database next = {.writer = NULL};
+    char path[PATH_MAX];
+    enum td_error err = node_era_copy_make(&s->copy, s->error);
+    if (err == TD_OK)
+        err = open_stores(&next, s, s->copy.target);
+    if (err == TD_OK)
+        err = put_mark(s, &next);
+    node_era_database_close(&next);
+    if (err == TD_OK && s->tip.final > s->fork.height)
+        err = keep_payloads(s);
+    (void)unlink(beside(path, s->copy.source, ".past"));
+    return err == TD_OK ? rename_over(s) : err;
+}
+
+enum td_error node_era_swap(const struct node_era_copy *c, const struct node_era_mark *mark,
+                            struct store_error *error)
+{
+    struct swap s = {.copy = *c, .mark = mark, .error = error};
+    char target[PATH_MAX];
+    s.copy.target = beside(target, c->source, ".next");
+    if (td_mem_arena_new(&s.arena, ARENA_BYTES) != TD_OK)
+        return node_era_fail(error, TD_E_NOMEM, "out of memory");
+    enum td_error err = open_stores(&s.old, &s, c->source);
+    if (err == TD_OK)
+        err = node_era_tip_of(&s.tip, c->genesis, s.old.reader, error);
+    if (err == TD_OK)
+        err = node_era_fork_find(&s.fork, c, error);
+    if (err == TD_OK) {
+        cut_archive(&s);
+        remove_from(c->source, ".snapshot-", 0); /* no other era can check them */
+        const bool there =
+            s.tip.exists && s.fork.batches == c->batches && s.fork.height == s.tip.final;
+        err = there ? put_mark(&s, &s.old) : replace(&s);
+    }
+    node_era_database_close(&s.old);
+    td_mem_arena_free(&s.arena);
+    return err;
+}

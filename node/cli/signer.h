@@ -1,7 +1,0 @@
-/* `tandem signer`: the validator key of a home, for a node elsewhere (node/signer/daemon.h). */
-#pragma once
-
-#include <stdio.h>
-
-/* argv[0] is "signer".  Returns an exit code of node/exit_codes.h. */
-int node_signer_run(FILE *out, FILE *err, int argc, char **argv);

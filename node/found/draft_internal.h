@@ -1,8 +1,0 @@
-/* Shared by draft.c, which changes a genesis file, and draft_new.c, which begins one. */
-#pragma once
-
-#include "node/found/check.h"
-#include "node/found/draft.h"
-
-/* Write `g` to d->path if it reads back without an unsafe finding; describe it. */
-int node_draft_save(const struct node_draft *d, const struct node_genesis *g);

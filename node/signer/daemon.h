@@ -1,8 +1,0 @@
-/* `tandem signer` as a process: the key and guard of a home, served until SIGINT or SIGTERM. */
-#pragma once
-
-#include "node/home/options.h"
-
-/* `cli` is loaded.  Returns an exit code of node/exit_codes.h; what keeps the signer from starting
- * goes to `err`, and so does its log unless log.file is set. */
-int node_signer_daemon(const struct node_cli *cli, FILE *err);

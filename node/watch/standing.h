@@ -1,0 +1,35 @@
+/* Reads what status pages show of a chain's contracts: era, freezes, backing, and the timelock's
+ * pending operations (struct node_l1_standing).
+ *
+ * The timelock keeps no list, so operations are found in its events: new ones at each reading, old
+ * ones a few pages at a time, back to its deployment.  Errors as in l1/calls/calls.h. */
+#pragma once
+
+#include "l1/calls/calls.h"
+#include "l1/calls/l1.h"
+#include "settlement/client/scan.h"
+
+/* Zero it first.  One for each chain and struct l1_rpc. */
+struct node_l1_standing_reader {
+    struct td_addr council, bridge, tee_factor;
+    bool is_rollup; /* the mode is fixed, so a rollup is asked once */
+    uint64_t chain_id;
+    bool begun;          /* the members below are set */
+    struct l1_scan past; /* of the timelock, before the first reading */
+    uint64_t recent;     /* its events from this block on are read next time */
+    bool overflowed;
+    uint32_t operation_count;
+    struct node_l1_pending operations[NODE_L1_UPGRADES_MAX];
+};
+
+/* About ten requests, and at most twice `pages` for events.  Failing to read those is no error:
+ * out->upgrades_complete is then false. */
+TD_MUST_CHECK enum td_error node_l1_standing_update(struct node_l1_standing_reader *r,
+                                                    struct node_l1_standing *out,
+                                                    const struct node_l1_at *at,
+                                                    const struct td_addr *chain, uint32_t pages);
+
+/* One reading with a few hundred pages, for commands. */
+TD_MUST_CHECK enum td_error node_l1_standing_read(const struct node_l1_at *at,
+                                                  const struct td_addr *chain,
+                                                  struct node_l1_standing *out);

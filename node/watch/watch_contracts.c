@@ -1,0 +1,293 @@
+/* What the watcher reads from the chain's other contracts: validator sets, addresses, the hub. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+#include "node/watch/watch_internal.h"
+
+#define WORD L1_ABI_WORD
+/* Older sets that one lookup reads: other work waits meanwhile. */
+#define OLDER_SETS_MAX 32u
+#define CONTRACTS_SECONDS 600u /* an upgrade may name others */
+#define RETRY_MS 4000u
+/* Between readings of the standing: 4,300 requests a day; on an L1 with blocks under FAST_BLOCK_MS.
+ */
+#define STANDING_MS 180000u
+#define STANDING_FAST_MS 4000u
+#define FAST_BLOCK_MS 3000u
+#define STANDING_PAGES 8u
+
+/* A word that a function without arguments, or with one number, returns. */
+static enum td_error read_word(const struct node_l1_at *at, const struct td_addr *to,
+                               const char *function, const uint64_t *argument, uint8_t out[WORD])
+{
+    uint8_t call[4 + WORD], answer[3 * WORD];
+    struct td_writer writer;
+    size_t len = 0;
+    td_writer_init(&writer, call, sizeof call);
+    l1_abi_function(&writer, function);
+    if (argument != NULL)
+        l1_abi_number(&writer, *argument);
+    const struct l1_rpc_call ask = {
+        .to = *to, .gas = WATCH_CALL_GAS, .data = td_bytes_of(call, writer.len)};
+    enum td_error err = l1_rpc_read(at->rpc, &ask, &at->head, answer, sizeof answer, &len);
+    if (err == TD_OK && len < WORD)
+        err = TD_E_NOTFOUND;
+    if (err == TD_OK)
+        memcpy(out, answer, WORD);
+    return err;
+}
+
+static enum td_error read_address(const struct node_l1_at *at, const struct td_addr *to,
+                                  const char *function, const uint64_t *argument,
+                                  struct td_addr *out)
+{
+    uint8_t word[WORD];
+    enum td_error err = read_word(at, to, function, argument, word);
+    if (err == TD_OK)
+        memcpy(out->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    return err;
+}
+
+/* The final head, or the latest one while the endpoints lack the state of the final one. */
+static enum td_error readable_head(struct node_l1_watch *w, struct node_l1_at *out)
+{
+    *out = (struct node_l1_at){.rpc = w->config.rpc, .head = w->inputs.head};
+    return w->origin_failures == 0 ? TD_OK : l1_rpc_head(out->rpc, L1_LATEST, &out->head);
+}
+
+/* ---- validators */
+
+static enum td_error read_set(const struct node_l1_at *at, const struct watch_sealed *sealed,
+                              struct watch_members *m)
+{
+    enum td_error err =
+        l1_rpc_code(at->rpc, &sealed->code, &at->head, m->bytes, sizeof m->bytes, &m->len);
+    td_keccak256(&m->hash, m->bytes, m->len);
+    if (err != TD_OK || m->len > 0)
+        return err;
+    l1_rpc_fail(at->rpc, L1_CAUSE_BEHIND, "eth_getCode: a sealed set is empty");
+    return TD_E_BUSY;
+}
+
+static void keep_set(struct node_l1_watch *w, enum node_l1_asker asker,
+                     const struct watch_members *m)
+{
+    pthread_mutex_lock(&w->mutex);
+    w->sets[asker * WATCH_SETS + w->next_set[asker]++ % WATCH_SETS] = *m;
+    if (td_hash_eq(&w->wanted_set[asker], &m->hash))
+        w->wanted_set[asker] = (struct td_hash){{0}};
+    pthread_mutex_unlock(&w->mutex);
+}
+
+static const struct watch_sealed *sealed_as(const struct node_l1_watch *w,
+                                            const struct td_hash *hash)
+{
+    for (size_t i = w->sealed_count; i-- > 0;)
+        if (td_hash_eq(&w->sealed[i].hash, hash))
+            return &w->sealed[i];
+    return NULL;
+}
+
+/* `number` is next to those that are known, above or below. */
+static enum td_error learn_set(struct node_l1_watch *w, const struct node_l1_at *at,
+                               const struct td_addr *registry, uint64_t number,
+                               struct watch_members *m)
+{
+    struct watch_sealed *more = realloc(w->sealed, (w->sealed_count + 1) * sizeof *more);
+    if (more == NULL)
+        return TD_E_NOMEM;
+    w->sealed = more;
+    struct watch_sealed *set = &more[w->sealed_count];
+    enum td_error err = read_address(at, registry, "sets(uint256)", &number, &set->code);
+    if (err == TD_OK)
+        err = read_set(at, set, m);
+    if (err == TD_OK) {
+        set->hash = m->hash;
+        w->sealed_count++;
+        w->sealed_from = number < w->sealed_from ? number : w->sealed_from;
+    }
+    return err;
+}
+
+/* The registry writes each set down as a contract's code.  Which hash is where is learnt once, from
+ * the newest set back as far as needed.  A registry that replaces another answers for its sets too.
+ */
+static enum td_error learn_sets(struct node_l1_watch *w, const struct node_l1_at *at,
+                                const struct td_hash *wanted, struct watch_members *m)
+{
+    uint8_t word[WORD];
+    struct td_addr registry;
+    uint64_t count = 0;
+    enum td_error err = read_address(at, &w->config.contract, "registry()", NULL, &registry);
+    if (err == TD_OK)
+        err = read_word(at, &registry, "setCount()", NULL, word);
+    if (err == TD_OK && !l1_abi_read(&count, td_bytes_of(word, WORD), 0))
+        err = TD_E_MALFORMED;
+    if (err == TD_OK && w->sealed_count == 0)
+        w->sealed_from = count;
+    while (err == TD_OK && w->sealed_from + w->sealed_count < count)
+        err = learn_set(w, at, &registry, w->sealed_from + w->sealed_count, m);
+    for (uint32_t i = 0;
+         i < OLDER_SETS_MAX && err == TD_OK && w->sealed_from > 0 && sealed_as(w, wanted) == NULL;
+         i++)
+        err = learn_set(w, at, &registry, w->sealed_from - 1u, m);
+    return err;
+}
+
+/* A set is checked by its hash, so any block may serve it; but what a block that is not final says
+ * about the list is not kept. */
+static enum td_error find_set(struct node_l1_watch *w, enum node_l1_asker asker,
+                              const struct td_hash *wanted, struct watch_members *m)
+{
+    struct node_l1_at at;
+    const size_t known = w->sealed_count;
+    const uint64_t known_from = w->sealed_from;
+    if (sealed_as(w, wanted) == NULL && w->sealed_at == w->inputs.head.number)
+        return TD_OK;
+    enum td_error err = readable_head(w, &at);
+    if (err == TD_OK && sealed_as(w, wanted) == NULL)
+        err = learn_sets(w, &at, wanted, m);
+    const struct watch_sealed *sealed = sealed_as(w, wanted);
+    if (err == TD_OK && sealed != NULL)
+        err = read_set(&at, sealed, m);
+    if (err == TD_OK && sealed != NULL)
+        keep_set(w, asker, m);
+    if (at.head.number != w->inputs.head.number) {
+        w->sealed_count = known;
+        w->sealed_from = known_from;
+        w->contracts_ms = watch_now_ms(w) + RETRY_MS;
+    } else if (err == TD_OK && sealed == NULL && w->sealed_from == 0) {
+        w->sealed_at = at.head.number;
+    }
+    return err;
+}
+
+/* One try: who still wants it asks again. */
+static void answer_set(struct node_l1_watch *w, enum node_l1_asker asker)
+{
+    pthread_mutex_lock(&w->mutex);
+    const struct td_hash wanted = w->wanted_set[asker];
+    w->wanted_set[asker] = (struct td_hash){{0}};
+    pthread_mutex_unlock(&w->mutex);
+    enum td_error err = TD_OK;
+    if (!td_hash_is_zero(&wanted)) {
+        struct watch_members *m = malloc(sizeof *m);
+        err = m == NULL ? TD_E_NOMEM : find_set(w, asker, &wanted, m);
+        free(m);
+    }
+    if (err != TD_OK)
+        w->contracts_ms = watch_now_ms(w) + RETRY_MS;
+    if (asker == NODE_L1_FOR_SELF)
+        watch_outcome(w, WATCH_SET, err);
+}
+
+/* ---- addresses */
+
+/* Those that release 0.1 does not have. */
+static enum td_error read_peers(const struct node_l1_at *at, const struct td_addr *chain,
+                                struct node_l1_contracts *c)
+{
+    enum td_error err = node_l1_read_council(at, chain, &c->council);
+    if (err != TD_OK || td_addr_is_zero(&c->council))
+        return err;
+    err = read_address(at, chain, "bridge()", NULL, &c->bridge);
+    if (err == TD_OK)
+        err = read_address(at, chain, "rewards()", NULL, &c->rewards);
+    return err == TD_OK ? read_address(at, &c->bridge, "l2Bridge()", NULL, &c->l2_bridge) : err;
+}
+
+static void read_contracts(struct node_l1_watch *w)
+{
+    static const char *const FUNCTIONS[] = {"registry()", "verifierHub()", "messageHub()",
+                                            "governor()"};
+    struct node_l1_contracts c = {.registry = {{0}}};
+    struct node_l1_at at;
+    struct td_addr *const to[] = {&c.registry, &c.verifier_hub, &c.message_hub, &c.timelock};
+    if (w->inputs.head.time < w->contracts_due || readable_head(w, &at) != TD_OK)
+        return;
+    for (size_t i = 0; i < sizeof to / sizeof to[0]; i++)
+        if (read_address(&at, &w->config.contract, FUNCTIONS[i], NULL, to[i]) != TD_OK ||
+            td_addr_is_zero(&c.registry))
+            return;
+    if (read_peers(&at, &w->config.contract, &c) != TD_OK)
+        return;
+    w->contracts_due = w->inputs.head.time + CONTRACTS_SECONDS;
+    pthread_mutex_lock(&w->mutex);
+    w->contracts = c;
+    pthread_mutex_unlock(&w->mutex);
+}
+
+static void read_standing(struct node_l1_watch *w)
+{
+    const bool fast = w->pace.block_ms > 0 && w->pace.block_ms < FAST_BLOCK_MS;
+    struct node_l1_at at = {.rpc = w->config.rpc};
+    struct node_l1_standing standing;
+    pthread_mutex_lock(&w->mutex);
+    const bool wanted = w->standing_wanted;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted || (w->standing_tried &&
+                    watch_now_ms(w) - w->standing_ms < (fast ? STANDING_FAST_MS : STANDING_MS)))
+        return;
+    w->standing_tried = true;
+    w->standing_ms = watch_now_ms(w);
+    if (l1_rpc_head(at.rpc, L1_LATEST, &at.head) != TD_OK ||
+        node_l1_standing_update(&w->standing_reader, &standing, &at, &w->config.contract,
+                                STANDING_PAGES) != TD_OK)
+        return;
+    pthread_mutex_lock(&w->mutex);
+    w->standing = standing;
+    w->standing_wanted = false;
+    if (standing.upgraded && td_addr_is_zero(&w->contracts.council))
+        w->contracts_due = 0;
+    pthread_mutex_unlock(&w->mutex);
+}
+
+/* ---- the hub */
+
+static enum td_error judge_entry(struct node_l1_watch *w, enum node_l1_verifier *out)
+{
+    const struct node_l1_at at = {.rpc = w->config.rpc, .head = w->inputs.head};
+    struct node_l1_program entry;
+    enum td_error err = node_l1_read_program(&at, &w->config.contract, &entry);
+    *out = NODE_L1_VERIFIER_MISSING;
+    if (err != TD_OK || td_addr_is_zero(&entry.verifier))
+        return err == TD_E_NOTFOUND ? TD_OK : err;
+    if (!w->keys_asked)
+        w->has_keys = w->config.keys(w->config.keys_ctx, &w->keys);
+    w->keys_asked = true;
+    *out = NODE_L1_VERIFIER_FOREIGN;
+    return w->has_keys ? node_l1_judge_entry(&at, &entry, &w->keys, out) : TD_OK;
+}
+
+static void read_verifier(struct node_l1_watch *w)
+{
+    enum node_l1_verifier is;
+    pthread_mutex_lock(&w->mutex);
+    const bool wanted = w->verifier_wanted;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted || w->judged_at == w->inputs.head.number || w->origin_failures > 0)
+        return;
+    if (judge_entry(w, &is) != TD_OK) {
+        w->contracts_ms = watch_now_ms(w) + RETRY_MS;
+        return;
+    }
+    w->judged_at = w->inputs.head.number;
+    pthread_mutex_lock(&w->mutex);
+    w->verifier = is;
+    w->verifier_wanted = false;
+    pthread_mutex_unlock(&w->mutex);
+}
+
+void watch_contracts_step(struct node_l1_watch *w, bool moved)
+{
+    if (moved && w->started > 0)
+        read_contracts(w);
+    if (w->started > 0)
+        read_standing(w);
+    if (watch_now_ms(w) < w->contracts_ms)
+        return;
+    answer_set(w, NODE_L1_FOR_SELF);
+    answer_set(w, NODE_L1_FOR_PEER);
+    read_verifier(w);
+}

@@ -1,0 +1,94 @@
+#include "l1/calls/eras.h"
+#include "node/watch/watch_internal.h"
+
+#define AGAIN_MS 2000u
+
+void watch_era_step(struct node_l1_watch *w)
+{
+    struct watch_era *e = &w->era;
+    const struct node_l1_at at = {w->config.rpc, w->inputs.head};
+    struct node_l1_era_news state;
+    pthread_mutex_lock(&w->mutex);
+    const bool era_wanted = e->era_wanted, set_wanted = e->set_wanted;
+    const struct td_addr registry = w->contracts.registry;
+    pthread_mutex_unlock(&w->mutex);
+    if (!(era_wanted || set_wanted) || w->started == 0 || w->origin_failures > 0 ||
+        e->read_at == at.head.number || watch_now_ms(w) < e->again_ms)
+        return;
+    e->again_ms = watch_now_ms(w) + AGAIN_MS;
+    struct node_l1_newest newest = e->newest;
+    enum td_error err = node_l1_read_era_news(&at, &w->config.contract, &state);
+    if (err == TD_OK && set_wanted && !td_addr_is_zero(&registry))
+        err = node_l1_read_newest(&at, &registry, &newest);
+    /* Release 0.1's contracts have no eras. */
+    watch_outcome(w, WATCH_ERA, err == TD_E_NOTFOUND ? TD_OK : err);
+    if (err == TD_OK || err == TD_E_NOTFOUND)
+        e->read_at = at.head.number;
+    if (err != TD_OK)
+        return;
+    pthread_mutex_lock(&w->mutex);
+    e->known = true;
+    e->state = state;
+    e->newest = newest;
+    pthread_mutex_unlock(&w->mutex);
+}
+
+bool watch_era_newest_set(void *ctx, struct node_l1_newest *known)
+{
+    struct node_l1_watch *w = ctx;
+    const struct node_l1_newest *newest = &w->era.newest;
+    pthread_mutex_lock(&w->mutex);
+    w->era.set_wanted = true;
+    const bool news =
+        newest->set.count > 0 && (known->set.count == 0 || known->number != newest->number);
+    if (news)
+        *known = *newest;
+    pthread_mutex_unlock(&w->mutex);
+    return news;
+}
+
+bool watch_era_news(void *ctx, struct node_l1_era_news *out)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    w->era.era_wanted = true;
+    const bool known = w->era.known;
+    *out = w->era.state;
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}
+
+void watch_committed_step(struct node_l1_watch *w)
+{
+    struct watch_era *e = &w->era;
+    struct node_l1_at at = {.rpc = w->config.rpc};
+    struct node_l1_status status = {0};
+    pthread_mutex_lock(&w->mutex);
+    const bool wanted = e->committed_wanted;
+    pthread_mutex_unlock(&w->mutex);
+    if (!wanted || watch_now_ms(w) < e->committed_again_ms)
+        return;
+    e->committed_again_ms = watch_now_ms(w) + AGAIN_MS;
+    if (l1_rpc_head(at.rpc, L1_LATEST, &at.head) != TD_OK)
+        return;
+    const enum td_error err = node_l1_read_status(&at, &w->config.contract, &status);
+    pthread_mutex_lock(&w->mutex);
+    /* Not found: the contract is not deployed yet, unless the chain has seen it answer. */
+    if (err == TD_OK || (err == TD_E_NOTFOUND && w->chain_started == 0)) {
+        e->committed = err == TD_OK ? status.last_block : 0;
+        e->committed_known = true;
+        e->committed_wanted = false;
+    }
+    pthread_mutex_unlock(&w->mutex);
+}
+
+bool watch_committed(void *ctx, uint64_t *last_block)
+{
+    struct node_l1_watch *w = ctx;
+    pthread_mutex_lock(&w->mutex);
+    w->era.committed_wanted = true;
+    const bool known = w->era.committed_known;
+    *last_block = w->era.committed;
+    pthread_mutex_unlock(&w->mutex);
+    return known;
+}

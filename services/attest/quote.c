@@ -1,0 +1,201 @@
+#include "services/attest/quote.h"
+
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
+#include <openssl/evp.h>
+#include <openssl/obj_mac.h>
+#include <openssl/param_build.h>
+#include <openssl/sha.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+
+/* Offsets in a quote, */
+enum {
+    VENDOR = 12,
+    TCB_SVN = 48,
+    MRTD = 184,
+    RTMRS = 376,
+    REPORT_DATA = 568,
+    SIGNED_BYTES = 632,
+    SIGNATURE = 636,
+    KEY = 700,
+    CERTIFICATION_TYPE = 764,
+    QE_REPORT = 770,
+    QE_SIGNATURE = 1154,
+    AUTH_LENGTH = 1218,
+    AUTH = 1220,
+};
+/* and in the quoting enclave's report. */
+enum { QE_ATTRIBUTES = 48, QE_SIGNER = 128, QE_PRODUCT = 256, QE_SVN = 258, QE_DATA = 320 };
+#define MRTD_BYTES 48u
+#define QE_REPORT_BYTES ((size_t)QE_SIGNATURE - QE_REPORT)
+#define DER_BYTES_MAX 80u
+
+static const uint8_t HEADER[] = {4, 0, 2, 0, 0x81, 0, 0, 0};
+static const uint8_t INTEL[] = {0x93, 0x9a, 0x72, 0x33, 0xf7, 0x9c, 0x4c, 0xa9,
+                                0x94, 0x0a, 0x0d, 0xb3, 0x95, 0x7f, 0x06, 0x07};
+static const uint8_t INTEL_QE_SIGNER[] = {
+    0xdc, 0x9e, 0x2a, 0x7c, 0x6f, 0x94, 0x8f, 0x17, 0x47, 0x4e, 0x34, 0xa7, 0xfc, 0x43, 0xed, 0x03,
+    0x0f, 0x7c, 0x15, 0x63, 0xf1, 0xba, 0xbd, 0xdf, 0x63, 0x40, 0xc8, 0x2e, 0x0e, 0x54, 0xa8, 0xc5};
+/* Its SHA-256 is the software platform's secret; the text itself is that platform's MRTD. */
+static const char SOFTWARE[] = "tandem software platform";
+
+static uint16_t get_u16(const uint8_t *at)
+{
+    return (uint16_t)(at[0] | at[1] << 8);
+}
+
+static void put_u16(uint8_t *at, uint32_t v)
+{
+    at[0] = (uint8_t)v;
+    at[1] = (uint8_t)(v >> 8);
+}
+
+bool node_quote_read(struct node_quote_fields *out, struct td_bytes quote)
+{
+    const uint8_t *q = quote.ptr;
+    struct td_keccak k;
+    if (quote.len < AUTH || memcmp(q, HEADER, sizeof HEADER) != 0)
+        return false;
+    out->checked_len = (size_t)AUTH + get_u16(q + AUTH_LENGTH);
+    out->qe_svn = get_u16(q + QE_REPORT + QE_SVN);
+    memcpy(out->tcb_svn, q + TCB_SVN, sizeof out->tcb_svn);
+    memcpy(out->data, q + REPORT_DATA, sizeof out->data);
+    td_keccak_init(&k);
+    td_keccak_update(&k, q + MRTD, MRTD_BYTES);
+    td_keccak_update(&k, q + RTMRS, REPORT_DATA - RTMRS);
+    td_keccak_final(&k, &out->measurement);
+    return out->checked_len <= quote.len;
+}
+
+/* ---- P-256 */
+
+/* NULL unless the point is on the curve.  `secret` may be NULL. */
+static EVP_PKEY *key_new(const struct node_p256_key *key, const BIGNUM *secret)
+{
+    uint8_t point[1 + sizeof key->xy] = {POINT_CONVERSION_UNCOMPRESSED};
+    OSSL_PARAM_BLD *list = OSSL_PARAM_BLD_new();
+    EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
+    OSSL_PARAM *params = NULL;
+    EVP_PKEY *out = NULL;
+    memcpy(point + 1, key->xy, sizeof key->xy);
+    if (list != NULL &&
+        OSSL_PARAM_BLD_push_utf8_string(list, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) &&
+        OSSL_PARAM_BLD_push_octet_string(list, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof point) &&
+        (secret == NULL || OSSL_PARAM_BLD_push_BN(list, OSSL_PKEY_PARAM_PRIV_KEY, secret)))
+        params = OSSL_PARAM_BLD_to_param(list);
+    if (params != NULL && ctx != NULL && EVP_PKEY_fromdata_init(ctx) == 1)
+        (void)EVP_PKEY_fromdata(ctx, &out, EVP_PKEY_KEYPAIR, params);
+    OSSL_PARAM_free(params);
+    OSSL_PARAM_BLD_free(list);
+    EVP_PKEY_CTX_free(ctx);
+    return out;
+}
+
+/* The length of the DER form of r and s; 0 without memory. */
+static size_t signature_encode(uint8_t out[DER_BYTES_MAX], const uint8_t rs[64])
+{
+    ECDSA_SIG *sig = ECDSA_SIG_new();
+    BIGNUM *r = BN_bin2bn(rs, 32, NULL), *s = BN_bin2bn(rs + 32, 32, NULL);
+    int len = 0;
+    if (sig != NULL && ECDSA_SIG_set0(sig, r, s) == 1) {
+        len = i2d_ECDSA_SIG(sig, &out);
+    } else {
+        BN_free(r);
+        BN_free(s);
+    }
+    ECDSA_SIG_free(sig);
+    return len > 0 ? (size_t)len : 0;
+}
+
+bool node_quote_is_from(struct td_bytes quote, const struct node_p256_key *platform)
+{
+    uint8_t der[DER_BYTES_MAX];
+    if (quote.len < AUTH)
+        return false;
+    const size_t len = signature_encode(der, quote.ptr + QE_SIGNATURE);
+    EVP_PKEY *key = key_new(platform, NULL);
+    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    const bool good = key != NULL && ctx != NULL &&
+                      EVP_DigestVerifyInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
+                      EVP_DigestVerify(ctx, der, len, quote.ptr + QE_REPORT, QE_REPORT_BYTES) == 1;
+    EVP_MD_CTX_free(ctx);
+    EVP_PKEY_free(key);
+    return good;
+}
+
+static bool sign(uint8_t rs[64], EVP_PKEY *key, const uint8_t *message, size_t len)
+{
+    uint8_t der[DER_BYTES_MAX];
+    const uint8_t *at = der;
+    size_t der_len = sizeof der;
+    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    ECDSA_SIG *sig = NULL;
+    if (ctx != NULL && EVP_DigestSignInit(ctx, NULL, EVP_sha256(), NULL, key) == 1 &&
+        EVP_DigestSign(ctx, der, &der_len, message, len) == 1)
+        sig = d2i_ECDSA_SIG(NULL, &at, (long)der_len);
+    const bool good = sig != NULL && BN_bn2binpad(ECDSA_SIG_get0_r(sig), rs, 32) == 32 &&
+                      BN_bn2binpad(ECDSA_SIG_get0_s(sig), rs + 32, 32) == 32;
+    ECDSA_SIG_free(sig);
+    EVP_MD_CTX_free(ctx);
+    return good;
+}
+
+/* ---- the software platform */
+
+static EVP_PKEY *software_new(struct node_p256_key *out)
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH], point[1 + sizeof out->xy];
+    SHA256((const uint8_t *)SOFTWARE, sizeof SOFTWARE - 1u, hash);
+    BIGNUM *secret = BN_bin2bn(hash, sizeof hash, NULL);
+    EC_GROUP *curve = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1);
+    EC_POINT *p = curve != NULL ? EC_POINT_new(curve) : NULL;
+    EVP_PKEY *key = NULL;
+    if (secret != NULL && p != NULL && EC_POINT_mul(curve, p, secret, NULL, NULL, NULL) == 1 &&
+        EC_POINT_point2oct(curve, p, POINT_CONVERSION_UNCOMPRESSED, point, sizeof point, NULL) ==
+            sizeof point) {
+        memcpy(out->xy, point + 1, sizeof out->xy);
+        key = key_new(out, secret);
+    }
+    EC_POINT_free(p);
+    EC_GROUP_free(curve);
+    BN_free(secret);
+    return key;
+}
+
+bool node_quote_software_key(struct node_p256_key *out)
+{
+    EVP_PKEY *key = software_new(out);
+    const bool made = key != NULL;
+    EVP_PKEY_free(key);
+    return made;
+}
+
+/* One key serves as the platform's and as the attestation key. */
+bool node_quote_software(struct node_quote *out, const uint8_t data[NODE_QUOTE_DATA_BYTES])
+{
+    uint8_t *q = out->bytes, *report = q + QE_REPORT;
+    struct node_p256_key platform;
+    EVP_PKEY *key = software_new(&platform);
+    if (key == NULL)
+        return false;
+    out->len = AUTH;
+    memset(q, 0, out->len);
+    memcpy(q, HEADER, sizeof HEADER);
+    memcpy(q + VENDOR, INTEL, sizeof INTEL);
+    memcpy(q + MRTD, SOFTWARE, sizeof SOFTWARE);
+    memcpy(q + REPORT_DATA, data, NODE_QUOTE_DATA_BYTES);
+    put_u16(q + SIGNED_BYTES, AUTH - SIGNATURE);
+    memcpy(q + KEY, platform.xy, sizeof platform.xy);
+    put_u16(q + CERTIFICATION_TYPE, 6);
+    put_u16(q + CERTIFICATION_TYPE + 2, AUTH - QE_REPORT);
+    report[QE_ATTRIBUTES] = 0x11;
+    memcpy(report + QE_SIGNER, INTEL_QE_SIGNER, sizeof INTEL_QE_SIGNER);
+    put_u16(report + QE_PRODUCT, 2);
+    SHA256(platform.xy, sizeof platform.xy, report + QE_DATA);
+    const bool good = sign(q + SIGNATURE, key, q, SIGNED_BYTES) &&
+                      sign(q + QE_SIGNATURE, key, report, QE_REPORT_BYTES);
+    EVP_PKEY_free(key);
+    return good;
+}

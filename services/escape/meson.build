@@ -1,0 +1,6 @@
+# Escape batches: making and proving one, and `tandem escape`.
+services_escape_deps = [l1_era, services_worker]
+services_escape_lib = static_library('services_escape',
+  'batch.c', 'escape.c', 'proof.c', 'stage.c',
+  include_directories: root, dependencies: services_escape_deps)
+services_escape = declare_dependency(link_with: services_escape_lib, dependencies: services_escape_deps)

@@ -1,0 +1,6 @@
+# `tandem relay`: delivers transfers between chains.
+services_relayer_deps = [common_http, l1_session]
+services_relayer_lib = static_library('services_relayer',
+  'relayer.c', 'relayer_calls.c', 'relayer_deliver.c', 'relayer_l1.c', 'relayer_ops.c', 'relayer_scan.c',
+  include_directories: root, dependencies: services_relayer_deps)
+services_relayer = declare_dependency(link_with: services_relayer_lib, dependencies: services_relayer_deps)

@@ -1,0 +1,122 @@
+/* The relayer's work at a destination. */
+#include "services/relayer/relayer_internal.h"
+
+/* A failed delivery is tried again after this time, then after twice as long, up to an hour. */
+#define RETRY_MS 4000u
+#define RETRY_DOUBLINGS_MAX 10u
+/* Items that a round asks one destination about, so that the others get their turn. */
+#define LOOKS_MAX 256u
+
+bool relayer_locate(struct relayer *r, const struct relayer_chain *source,
+                    struct relayer_item *item)
+{
+    struct relayer_layer *at = &r->chains[item->to].at;
+    const struct td_wei id = td_wei_of_u64(source->id), batch = td_wei_of_u64(item->batch);
+    const struct bridge_words asks[] = {
+        {"outcome(uint64,uint64,uint64)", 3, {id, batch, td_wei_of_u64(item->index)}},
+        {"roots(uint64,uint64)", 2, {id, batch}},
+        {"relayed(uint64,address)", 2, {id, bridge_word_of(&item->token)}}};
+    struct td_wei outcome, root, relayed;
+    if (!relayer_read(at, &r->l2_bridge, &asks[0], &outcome))
+        return false;
+    if (!td_wei_is_zero(&outcome))
+        item->stage = RELAYER_FINISHED;
+    if (item->stage >= RELAYER_ARRIVED)
+        return true;
+    if (!relayer_read(at, &r->l2_bridge, &asks[1], &root) ||
+        !relayer_read(at, &r->l2_bridge, &asks[2], &relayed))
+        return false;
+    item->stage = td_wei_is_zero(&root) || td_wei_cmp(&relayed, &item->total) < 0
+                      ? RELAYER_UNRELAYED
+                      : RELAYER_ARRIVED;
+    item->refused = item->refused && item->stage != RELAYER_ARRIVED;
+    return true;
+}
+
+static void report(struct relayer *r, const struct relayer_chain *source,
+                   const struct relayer_item *item, const char *message, const char *refusal)
+{
+    const struct td_log_field fields[] = {
+        TD_LOG_U64("source", source->id), TD_LOG_U64("destination", r->chains[item->to].id),
+        TD_LOG_U64("batch", item->batch), TD_LOG_U64("index", item->index),
+        TD_LOG_STR("reason", refusal != NULL ? refusal : "")};
+    td_log_put(
+        &r->log,
+        &(struct td_log_event){
+            .level = refusal != NULL ? TD_LOG_WARN : TD_LOG_INFO,
+            .mod = "relay",
+            .msg = message,
+            .code = refusal != NULL ? NODE_T_DELIVERY_FAILS : 0,
+            .hint = refusal != NULL ? "it is tried again, and sent back after its deadline" : NULL,
+            .fields = fields,
+            .field_count = refusal != NULL ? 5 : 4});
+}
+
+/* Also after a transaction, which may revert where its estimate did not, and after no answer, of
+ * which this transfer may be the cause. */
+static void postpone(struct relayer_item *item, uint64_t now_s)
+{
+    uint64_t wait_ms = (uint64_t)RETRY_MS
+                       << (item->tries < RETRY_DOUBLINGS_MAX ? item->tries : RETRY_DOUBLINGS_MAX);
+    if (item->deadline >= now_s && item->deadline - now_s < wait_ms / 1000u)
+        wait_ms = (item->deadline - now_s + 1u) * 1000u;
+    item->due_ms = relayer_now_ms() + wait_ms;
+    item->tries++;
+}
+
+/* False: a layer has trouble. */
+static bool attempt(struct relayer *r, struct relayer_chain *source, struct relayer_item *item)
+{
+    struct relayer_layer *at = &r->chains[item->to].at;
+    const bool late = item->deadline != 0 && at->head.time > item->deadline;
+    const struct bridge_message_call message = {.function =
+                                                    late ? BRIDGE_SEND_BACK : BRIDGE_DELIVER,
+                                                .batch = item->batch,
+                                                .index = item->index};
+    char refusal[RELAYER_TEXT_BYTES];
+    struct td_writer w;
+    /* If this one ends the round or makes room, those behind it need another. */
+    r->busy = r->busy || item->tries == 0;
+    postpone(item, at->head.time);
+    if (!relayer_put_message(r, &w, source, message))
+        return false;
+    const struct l1_call call = {.to = r->l2_bridge, .data = td_bytes_of(r->calldata, w.len)};
+    item->sent = relayer_send(r, at, late ? RELAYER_RETURN : RELAYER_DELIVER, &call,
+                              late ? UINT64_MAX : r->max_gas, refusal);
+    if (!item->sent && refusal[0] == '\0')
+        return false;
+    if (item->sent)
+        report(r, source, item, late ? "sending a transfer back" : "delivering a transfer", NULL);
+    else if (!item->refused || late)
+        report(r, source, item, "a transfer cannot be delivered", refusal);
+    item->refused = !item->sent;
+    r->failures += item->sent ? 0 : 1;
+    return true;
+}
+
+void relayer_deliver(struct relayer *r, uint32_t destination)
+{
+    struct relayer_layer *at = &r->chains[destination].at;
+    const uint64_t now = relayer_now_ms(), serial = at->serial;
+    uint32_t looks = 0;
+    if (!at->idle || !r->chains[destination].has_bridge)
+        return;
+    for (uint32_t s = 0; s < r->count; s++) {
+        struct relayer_chain *source = &r->chains[s];
+        for (uint32_t i = 0; i < source->count && source->at.up && at->up; i++) {
+            struct relayer_item *item = &source->items[i];
+            if (item->to != destination || item->stage == RELAYER_UNRELAYED ||
+                item->stage == RELAYER_FINISHED || (!item->sent && now < item->due_ms))
+                continue;
+            if (looks++ == LOOKS_MAX || at->serial - serial == L1_OPEN_MAX) {
+                r->busy = r->hurry = true;
+                return;
+            }
+            if (!relayer_locate(r, source, item))
+                return;
+            item->sent = false;
+            if (item->stage == RELAYER_ARRIVED && now >= item->due_ms && !attempt(r, source, item))
+                break;
+        }
+    }
+}

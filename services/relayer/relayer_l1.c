@@ -1,0 +1,283 @@
+/* The relayer's work on L1: connecting chains, and relays. */
+#include <inttypes.h>
+
+#include "services/relayer/relayer_internal.h"
+
+/* With so many roots a relay stays below 300,000 gas (tests/settlement/bridge/Transfers.t.sol). */
+#define ROOTS_MAX 16u
+/* An upper bound on the data of its request, for the fee. */
+#define ANNOUNCEMENT_BYTES 128u
+/* Four times what L1 takes to finalize a request. */
+#define STALL_MS 3600000u
+#define UNKNOWN UINT64_MAX
+
+static void note(struct relayer *r, const char *message, const struct relayer_chain *chain,
+                 const struct relayer_chain *destination)
+{
+    const struct td_log_field fields[] = {
+        TD_LOG_U64("chain", chain->id),
+        TD_LOG_U64("destination", destination != NULL ? destination->id : 0)};
+    td_log_put(&r->log, &(struct td_log_event){.level = TD_LOG_INFO,
+                                               .mod = "relay",
+                                               .msg = message,
+                                               .fields = fields,
+                                               .field_count = destination != NULL ? 2 : 1});
+}
+
+/* ---- requests */
+
+/* Twice the price of `count` requests with the gas limit that the bridge's function `gas` returns,
+ * within --max-fee.  The bridge returns the change. */
+static bool fee_of(struct relayer *r, const struct relayer_chain *on, const char *gas,
+                   uint64_t bytes, uint64_t count, struct td_wei *out)
+{
+    struct bridge_words call = {"entryFee(uint8,uint64,uint256)",
+                                3,
+                                {td_wei_of_u64(EXEC_INBOX_SPEND), {{0}}, td_wei_of_u64(bytes)}};
+    char shown[BRIDGE_AMOUNT_BYTES];
+    struct td_wei fee;
+    if (!relayer_read(&r->l1, &r->bridge, &(struct bridge_words){.function = gas},
+                      &call.words[1]) ||
+        !relayer_read(&r->l1, &on->contract, &call, &fee))
+        return false;
+    if (td_wei_mul_u64(&fee, &fee, count, 0) != TD_OK || td_wei_cmp(&fee, &r->max_fee) > 0)
+        return relayer_trouble(&r->l1, "a request of %s costs %s; wait, or raise --max-fee",
+                               on->at.name, bridge_ether_print(shown, &fee));
+    if (td_wei_mul_u64(out, &fee, 2, 0) != TD_OK || td_wei_cmp(out, &r->max_fee) > 0)
+        *out = r->max_fee;
+    return true;
+}
+
+/* Send what `w` holds to the bridge.  It makes a request of the chain `on`, or concerns it. */
+static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *on,
+                 const struct td_writer *w, struct td_wei value)
+{
+    const struct l1_call call = {
+        .to = r->bridge, .value = value, .data = td_bytes_of(r->calldata, w->len)};
+    char refusal[RELAYER_TEXT_BYTES];
+    if (relayer_send(r, &r->l1, act, &call, UINT64_MAX, refusal)) {
+        on->barrier = UNKNOWN;
+        return true;
+    }
+    return refusal[0] != '\0' && relayer_trouble(&r->l1, "%s for %s is refused: %s",
+                                                 RELAYER_ACT_NAMES[act], on->at.name, refusal);
+}
+
+static bool request(struct relayer *r, enum relayer_act act, struct relayer_chain *on,
+                    const struct bridge_words *call, struct td_wei fee)
+{
+    struct td_writer w;
+    td_writer_init(&w, r->calldata, sizeof r->calldata);
+    bridge_put_call(&w, call);
+    return send(r, act, on, &w, fee);
+}
+
+/* The count of requests is read once, with all of the account's transactions final, so that other
+ * people's deposits cannot keep the relayer waiting. */
+static void await_requests(struct relayer *r, uint32_t index)
+{
+    struct relayer_chain *chain = &r->chains[index];
+    struct td_wei count;
+    json_t *last = NULL;
+    if (chain->barrier == UNKNOWN) {
+        chain->caught_up = false;
+        if (!relayer_read(&r->l1, &chain->contract, &(struct bridge_words){.function = "origin()"},
+                          &count))
+            return;
+        chain->barrier = count.limb[0];
+        chain->barrier_ms = relayer_now_ms();
+    }
+    if (chain->caught_up ||
+        (chain->barrier > 0 && !relayer_ask(&chain->at, &last, "tandem_getRequest",
+                                            "[\"0x%" PRIx64 "\"]", chain->barrier - 1u)))
+        return;
+    const bool consumed =
+        chain->barrier == 0 || (last != NULL && !bridge_is(last, "status", "waiting"));
+    json_decref(last);
+    /* The round's head may be older than the block that consumed it. */
+    chain->caught_up = consumed && l1_rpc_head(chain->at.rpc, L1_LATEST, &chain->at.head) == TD_OK;
+    chain->stalled = !consumed && relayer_now_ms() - chain->barrier_ms > STALL_MS;
+    if (chain->stalled)
+        (void)relayer_trouble(&chain->at,
+                              "it has not consumed request %" PRIu64
+                              " for an hour; see whether it makes blocks and follows L1",
+                              chain->barrier - 1u);
+    r->busy = r->busy || (chain->at.up && !chain->stalled);
+    for (uint32_t s = 0; chain->caught_up && s < r->count; s++)
+        for (uint32_t i = 0; i < r->chains[s].count; i++) {
+            struct relayer_item *item = &r->chains[s].items[i];
+            if (item->to == index && item->stage == RELAYER_UNRELAYED)
+                item->stage = RELAYER_UNSEEN;
+        }
+}
+
+/* ---- connecting */
+
+static void introduce(struct relayer *r, struct relayer_chain *chain)
+{
+    const struct td_wei id = td_wei_of_u64(chain->id);
+    struct td_wei is, fee;
+    struct td_writer w;
+    if (!relayer_read(&r->l1, &r->bridge, &(struct bridge_words){"introduced(uint64)", 1, {id}},
+                      &is))
+        return;
+    chain->introduced = !td_wei_is_zero(&is);
+    chain->has_bridge = chain->has_bridge || chain->introduced;
+    r->busy = r->busy || chain->introduced;
+    if (chain->introduced ||
+        !relayer_read(&r->l1, &r->bridge, &(struct bridge_words){"hasL2Bridge(uint64)", 1, {id}},
+                      &is))
+        return;
+    chain->has_bridge = !td_wei_is_zero(&is);
+    if (!chain->has_bridge) {
+        if (fee_of(r, chain, "CREATION_GAS()", EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
+            request(r, RELAYER_CREATE, chain,
+                    &(struct bridge_words){"createL2Bridge(uint64)", 1, {id}}, fee))
+            note(r, "creating the L2 bridge", chain, NULL);
+    } else if (chain->has_introduction &&
+               relayer_put_message(
+                   r, &w, chain,
+                   (struct bridge_message_call){.function = "introduce(" BRIDGE_MESSAGE_TYPE ")",
+                                                .batch = chain->introduction_batch,
+                                                .index = chain->introduction_index}) &&
+               send(r, RELAYER_INTRODUCE, chain, &w, td_wei_of_u64(0))) {
+        note(r, "introducing the L2 bridge", chain, NULL);
+    }
+}
+
+static void announce(struct relayer *r, struct relayer_chain *on, uint32_t index)
+{
+    const struct td_wei id = td_wei_of_u64(r->chains[index].id);
+    const struct bridge_words call = {"announce(uint64,uint64)", 2, {td_wei_of_u64(on->id), id}};
+    struct td_wei is, fee;
+    if (!relayer_read(&on->at, &r->l2_bridge, &(struct bridge_words){"announced(uint64)", 1, {id}},
+                      &is))
+        return;
+    if (!td_wei_is_zero(&is))
+        on->announced |= 1u << index;
+    else if (fee_of(r, on, "DEPOSIT_GAS()", ANNOUNCEMENT_BYTES, 1, &fee) &&
+             request(r, RELAYER_ANNOUNCE, on, &call, fee))
+        note(r, "announcing a destination", on, &r->chains[index]);
+}
+
+/* ---- relays */
+
+static bool same_route(const struct relayer_item *a, const struct relayer_item *b)
+{
+    return b->stage == RELAYER_UNRELAYED && a->to == b->to && td_addr_eq(&a->token, &b->token);
+}
+
+/* One relay for items[first] and those after it that have its route, as far as their roots fit.
+ * *behind is the index behind the last of them, or after a failure behind all. */
+static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t first,
+                       uint32_t *behind)
+{
+    const struct relayer_item *last = &source->items[first];
+    struct relayer_chain *destination = &r->chains[last->to];
+    uint64_t batches[ROOTS_MAX] = {last->batch};
+    uint32_t count = 1, end = first + 1u;
+    struct td_writer w;
+    struct td_wei fee;
+    for (; end < source->count; end++) {
+        const struct relayer_item *item = &source->items[end];
+        if (!same_route(last, item))
+            continue;
+        if (item->batch != last->batch && count == ROOTS_MAX)
+            break;
+        if (item->batch != last->batch)
+            batches[count++] = item->batch;
+        last = item;
+    }
+    const struct bridge_message_call call = {.function = BRIDGE_RELAY,
+                                             .batch = last->batch,
+                                             .index = last->index,
+                                             .batches = batches,
+                                             .batch_count = count};
+    *behind = source->count;
+    if (!fee_of(r, destination, "RELAY_GAS()", BRIDGE_RELAY_BYTES, 1, &fee) ||
+        !relayer_put_message(r, &w, source, call) || !send(r, RELAYER_RELAY, destination, &w, fee))
+        return false;
+    note(r, "relaying transfers", source, destination);
+    *behind = end;
+    return true;
+}
+
+/* Whether the destination has been asked about every item on its way there. */
+static bool all_seen(const struct relayer_chain *source, uint32_t destination)
+{
+    for (uint32_t i = 0; i < source->count; i++)
+        if (source->items[i].to == destination && source->items[i].stage == RELAYER_UNSEEN)
+            return false;
+    return true;
+}
+
+static void relay_routes(struct relayer *r, struct relayer_chain *source, uint32_t destination,
+                         bool ether, uint64_t serial_end)
+{
+    bool taken[RELAYER_ITEMS_MAX] = {false};
+    for (uint32_t i = 0; i < source->count && r->l1.serial < serial_end; i++) {
+        struct relayer_item *item = &source->items[i];
+        if (taken[i] || item->to != destination || item->stage != RELAYER_UNRELAYED ||
+            td_addr_is_zero(&item->token) != ether)
+            continue;
+        /* Another relayer may have been there since the item was seen. */
+        if (!relayer_locate(r, source, item))
+            return;
+        if (item->stage != RELAYER_UNRELAYED) {
+            r->busy = true;
+            continue;
+        }
+        uint32_t end;
+        const bool refused = !relay_from(r, source, i, &end) && r->l1.up && source->at.up;
+        for (uint32_t k = i; k < end; k++) {
+            struct relayer_item *other = &source->items[k];
+            if (!same_route(item, other))
+                continue;
+            r->busy = r->busy || (refused && !other->refused); /* the scan may drop it now */
+            other->refused = refused;
+            taken[k] = true;
+        }
+    }
+}
+
+/* The source that uses up the round's transactions goes last in the next one.  Anybody can make
+ * any number of tokens, so ether goes before them. */
+static void serve(struct relayer *r, uint32_t destination, uint64_t serial_end)
+{
+    struct relayer_chain *chain = &r->chains[destination];
+    for (uint32_t n = 0; n < r->count; n++) {
+        const uint32_t k = (chain->first_source + n) % r->count;
+        if (k != destination && r->chains[k].introduced && (chain->announced >> k & 1u) == 0)
+            announce(r, chain, k);
+        if (chain->introduced && all_seen(&r->chains[k], destination)) {
+            relay_routes(r, &r->chains[k], destination, true, serial_end);
+            relay_routes(r, &r->chains[k], destination, false, serial_end);
+        }
+        if (r->l1.serial >= serial_end) {
+            chain->first_source = k + 1u;
+            return;
+        }
+    }
+}
+
+void relayer_work_on_l1(struct relayer *r)
+{
+    const uint64_t serial_end = r->l1.serial + L1_OPEN_MAX;
+    for (uint32_t i = 0; i < r->count && r->l1.idle; i++)
+        if (r->chains[i].id != 0)
+            await_requests(r, i);
+    for (uint32_t n = 0; n < r->count && r->l1.idle; n++) {
+        const uint32_t i = (r->first_destination + n) % r->count;
+        struct relayer_chain *chain = &r->chains[i];
+        if (!chain->caught_up || !chain->at.up)
+            continue;
+        if (!chain->introduced)
+            introduce(r, chain);
+        if (chain->has_bridge && r->l1.serial < serial_end)
+            serve(r, i, serial_end);
+        if (r->l1.serial >= serial_end) {
+            r->first_destination = i + 1u;
+            return;
+        }
+    }
+}

@@ -1,0 +1,301 @@
+#define _POSIX_C_SOURCE 200809L
+/* `tandem settle`: a process beside `tandem start`, so that neither L1 nor proofs can hold up
+ * blocks.
+ *
+ *     look at L1 ─▶ commit the next batch ─▶ open its epoch ─▶ prove ─▶ finalize ─▶ status.json
+ *          ▲                                                                     │
+ *          ╰──────────────────────────── a second later ◀────────────────────────╯
+ *
+ * Nothing is remembered but what is on its way (the sender's file) and what is being proven (the
+ * job store): each round looks at what L1 has, and does what comes next. */
+#include "services/settle/settle.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/core/hex.h"
+#include "common/exit_codes.h"
+#include "services/settle/settle_internal.h"
+
+/* An obstacle that lasts is logged again after this time. */
+#define REPEAT_MS 300000u
+
+uint64_t settle_now_ms(void)
+{
+    return prover_now_ns() / 1000000u;
+}
+
+uint64_t settle_option_ms(const struct settle *s, enum node_option option)
+{
+    return (uint64_t)node_config_number(s->config.options, option) / 1000000u;
+}
+
+void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *name)
+{
+    snprintf(out, NODE_PATH_BYTES, "%.4000s/%.32s", s->config.archive, name);
+}
+
+void settle_wait(struct settle *s, const char *format, ...)
+{
+    va_list args;
+    if (s->waits[0] != '\0')
+        return;
+    va_start(args, format);
+    vsnprintf(s->waits, sizeof s->waits, format, args);
+    va_end(args);
+}
+
+void settle_obstruct(struct settle *s, enum l1_obstacle by, const char *format, ...)
+{
+    va_list args;
+    if (s->obstacle != L1_OBSTACLE_NONE)
+        return;
+    s->obstacle = by;
+    va_start(args, format);
+    vsnprintf(s->waits, sizeof s->waits, format, args);
+    va_end(args);
+}
+
+void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why)
+{
+    const struct td_log_field field = TD_LOG_STR("why", why);
+    td_log_put(s->config.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                     .mod = "settle",
+                                                     .msg = message,
+                                                     .code = code,
+                                                     .fields = &field,
+                                                     .field_count = 1});
+}
+
+static int stop(const struct settle *s, int code, const char *why)
+{
+    settle_warn(s, NODE_T_SETTLE_STOPS, "settlement stops", why);
+    return code;
+}
+
+bool settle_answered(struct settle *s, enum td_error err)
+{
+    char *text = s->view.trouble;
+    if (err == TD_E_NOTFOUND)
+        snprintf(text, SETTLE_TEXT_BYTES, "there is no contract of this chain on L1 yet");
+    else if (err != TD_OK)
+        snprintf(text, SETTLE_TEXT_BYTES, "L1: %.200s",
+                 err == TD_E_MALFORMED ? "its answers do not fit together" : l1_rpc_why(s->l1.rpc));
+    if (err != TD_OK)
+        settle_wait(s, "%s", text);
+    return err == TD_OK;
+}
+
+static void log_rejection(void *self, const char *key, const char *text)
+{
+    char why[SETTLE_TEXT_BYTES];
+    snprintf(why, sizeof why, "%.60s: %.170s", key, text);
+    settle_warn(self, NODE_T_TX_REJECTED, "L1 rejects a transaction", why);
+}
+
+static void log_waits(struct settle *s)
+{
+    static const struct {
+        uint16_t code;
+        const char *message;
+    } KINDS[L1_OBSTACLES] = {
+        [L1_OBSTACLE_NONE] = {NODE_T_SETTLE_WAITS, "settlement waits"},
+        [L1_OBSTACLE_ENDPOINT] = {NODE_T_SEND_UNANSWERED, "cannot send: L1 does not answer"},
+        [L1_OBSTACLE_FUNDS] = {NODE_T_SEND_FUNDS, "cannot send: insufficient funds"},
+        [L1_OBSTACLE_FEE_CAP] = {NODE_T_SEND_FEE_CAP, "cannot send: fee cap exceeded"},
+        [L1_OBSTACLE_MAX_FEE] = {NODE_T_SEND_MAX_FEE, "cannot send: gas price too high"},
+        [L1_OBSTACLE_TOO_LARGE] = {NODE_T_SEND_TOO_LARGE, "cannot send: transaction too large"},
+        [L1_OBSTACLE_REJECTED] = {NODE_T_SEND_REJECTED, "cannot send: pools reject it"},
+        [L1_OBSTACLE_REVERTS] = {NODE_T_SEND_REVERTS, "cannot send: the call reverts"},
+        [L1_OBSTACLE_UNMINED] = {NODE_T_SEND_UNMINED, "no block takes a transaction"}};
+    const uint64_t now = settle_now_ms();
+    /* An endpoint's words carry numbers that change with every block. */
+    const bool news = s->obstacle == L1_OBSTACLE_NONE
+                          ? strcmp(s->waits, s->said) != 0
+                          : s->obstacle != s->obstacle_said || now - s->said_ms >= REPEAT_MS;
+    if (news && s->waits[0] != '\0') {
+        settle_warn(s, KINDS[s->obstacle].code, KINDS[s->obstacle].message, s->waits);
+        s->said_ms = now;
+    }
+    memcpy(s->said, s->waits, sizeof s->said);
+    s->obstacle_said = s->obstacle;
+}
+
+/* ---- the loop */
+
+/* A fault freeze stops proofs and finality, a closed era new batches. */
+static void act(struct settle *s, enum settle_whose committed)
+{
+    const bool frozen = s->now.frozen != 0;
+    if (!frozen)
+        settle_finalize(s);
+    if (settle_is_upgraded(s))
+        settle_reward(s);
+    if (committed == SETTLE_FOREIGN) {
+        if (!frozen)
+            settle_drop(s);
+        return;
+    }
+    if (s->era.closed == 0) {
+        settle_open_epoch(s);
+        settle_commit(s);
+    }
+    if (settle_is_upgraded(s) && committed == SETTLE_OURS)
+        settle_backfill(s);
+    if (s->programs != NULL && committed == SETTLE_OURS)
+        settle_prove(s);
+}
+
+/* An exit code: after a fault of the disk the sender's file may not say what was sent. */
+static int send_due(struct settle *s)
+{
+    struct l1_sender_state state;
+    if (!s->view.has_head)
+        return NODE_EXIT_OK;
+    enum td_error err = s->hurry ? l1_sender_resubmit(s->sender) : TD_OK;
+    if (err == TD_OK)
+        err = l1_sender_follow(s->sender, &s->view.head);
+    if (err != TD_OK && err != TD_E_BUSY)
+        return stop(s, err == TD_E_CORRUPT ? NODE_EXIT_CORRUPT : NODE_EXIT_IO,
+                    l1_sender_why(s->sender));
+    l1_sender_state(s->sender, &state);
+    if (state.obstacle != L1_OBSTACLE_NONE)
+        settle_obstruct(s, state.obstacle, "%s%s",
+                        state.obstacle == L1_OBSTACLE_ENDPOINT ? "L1: " : "",
+                        l1_sender_why(s->sender));
+    return NODE_EXIT_OK;
+}
+
+static int round_of(struct settle *s)
+{
+    char resubmit[NODE_PATH_BYTES];
+    settle_path(resubmit, s, NODE_SETTLING_RESUBMIT);
+    s->waits[0] = '\0';
+    s->obstacle = L1_OBSTACLE_NONE;
+    bool running = settle_follow(s);
+    s->hurry = running && s->sender != NULL && unlink(resubmit) == 0;
+    if (s->programs != NULL)
+        settle_tend_jobs(s);
+    if (!running)
+        return s->sender != NULL ? send_due(s) : NODE_EXIT_OK;
+    const enum settle_whose committed = s->view.committed;
+    if (committed == SETTLE_FOREIGN)
+        settle_wait(s,
+                    "batch %" PRIu64 " on L1 is not this chain's: a quorum signed another one. "
+                    "Unproven, it is dropped when its time is over",
+                    s->now.committed - 1);
+    settle_escape(s);
+    if (s->config.account == NULL)
+        return NODE_EXIT_OK;
+    if (s->sender == NULL && !s->view.polled)
+        return NODE_EXIT_OK;
+    if (s->sender == NULL) {
+        char why[SETTLE_TEXT_BYTES] = "";
+        int code = s->config.account(s->config.account_ctx, settle_need, s, &s->sender, why);
+        if (code == NODE_EXIT_UNAVAILABLE) {
+            memcpy(s->view.trouble, why, sizeof why);
+            settle_wait(s, "%s", why);
+        }
+        if (code != NODE_EXIT_OK)
+            return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
+        l1_sender_on_rejection(s->sender, log_rejection, s);
+    }
+    act(s, committed);
+    if (settle_is_upgraded(s) && s->now.frozen == 0)
+        settle_evict(s);
+    settle_seal(s);
+    return send_due(s);
+}
+
+int node_settle_step(struct settle *s)
+{
+    int code = round_of(s);
+    if (code != NODE_EXIT_OK)
+        return code;
+    settle_write_status(s);
+    log_waits(s);
+    return NODE_EXIT_OK;
+}
+
+/* ---- beginning and end */
+
+static int read_options(struct settle *s)
+{
+    const char *beneficiary = node_config_text(s->config.options, NODE_OPT_L1_BENEFICIARY);
+    struct node_l1_fetch *fetch;
+    if (beneficiary[0] != '\0' &&
+        (td_addr_parse(&s->beneficiary, beneficiary, strlen(beneficiary)) != TD_OK ||
+         td_addr_is_zero(&s->beneficiary)))
+        return prover_fail(&s->c, NODE_EXIT_CONFIG,
+                           "l1.beneficiary: not an address, or its checksum is wrong; leave it "
+                           "empty for the account of l1.keystore");
+    if (node_da_collector_new(&s->validium.collector, s->config.options) != TD_OK)
+        return prover_fail(&s->c, NODE_EXIT_CONFIG, NODE_DA_MEMBERS_RULE);
+    settle_attest_open(s);
+    const enum td_error err = settle_fetch_new(s, &fetch);
+    node_l1_fetch_free(fetch);
+    return err != TD_E_RANGE ? NODE_EXIT_OK
+                             : prover_fail(&s->c, NODE_EXIT_CONFIG,
+                                           "l1.beacon: not an http:// or https:// address");
+}
+
+static int begin(struct settle *s)
+{
+    char path[NODE_PATH_BYTES];
+    const int code = read_options(s);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (node_archive_open(s->config.archive) != TD_OK)
+        return prover_fail(&s->c, NODE_EXIT_CANT_CREATE, "%s cannot be made", s->config.archive);
+    settle_path(path, s, NODE_SETTLING_FILE);
+    if (node_settling_read(&s->told, path) != TD_OK)
+        s->told = (struct node_settling){.final_state = s->config.genesis->state_commitment};
+    if (s->config.account == NULL) {
+        td_log_put(s->config.log, &(struct td_log_event){
+                                      .level = TD_LOG_INFO,
+                                      .mod = "settle",
+                                      .msg = "no [l1] keystore: L1 is watched, nothing is sent"});
+        return NODE_EXIT_OK;
+    }
+    bool proves = strcmp(node_config_text(s->config.options, NODE_OPT_PROVER_MODE), "off") != 0;
+    return proves ? settle_prover_open(s) : NODE_EXIT_OK;
+}
+
+int node_settle_open(struct settle **out, const struct node_settle_config *config)
+{
+    struct settle *s = calloc(1, sizeof *s);
+    *out = NULL;
+    if (s == NULL)
+        return NODE_EXIT_INTERNAL;
+    s->config = *config;
+    s->l1.rpc = config->rpc;
+    s->c.config = (struct node_worker_config){.options = config->options,
+                                              .home = config->home,
+                                              .log = config->log,
+                                              .err = config->err,
+                                              .command = "settle"};
+    int code = begin(s);
+    s->c.serving = true;
+    if (code == NODE_EXIT_OK)
+        *out = s;
+    else
+        node_settle_close(s);
+    return code;
+}
+
+void node_settle_close(struct settle *s)
+{
+    if (s == NULL)
+        return;
+    settle_escape_close(s);
+    l1_sender_close(s->sender);
+    settle_prover_close(s);
+    node_l1_chunks_free(&s->committing.chunks);
+    node_l1_fetch_free(s->backfill.fetch);
+    node_da_collector_free(s->validium.collector);
+    node_http_client_free(&s->tee.client.http);
+    free(s);
+}

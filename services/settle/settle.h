@@ -1,0 +1,45 @@
+/* The settlement daemon as a library: takes a node's batches to L1 (docs/settlement.md, "Client").
+ * The caller owns the clock's pace and the signals: it opens, steps once a second, and closes.
+ * Functions that return int return an exit code (common/exit_codes.h). */
+#pragma once
+
+#include <stdio.h>
+
+#include "base/host/log.h"
+#include "chain/genesis/genesis.h"
+#include "common/config/options.h"
+#include "settlement/client/sender.h"
+
+#define SETTLE_TEXT_BYTES 240u
+
+/* Opens the sender of the account that pays; `need` and `need_ctx` as in struct l1_sender_config.
+ * NODE_EXIT_UNAVAILABLE: L1 does not answer, and a later step tries again.  Fills `why` on failure.
+ */
+typedef int (*node_settle_account)(
+    void *ctx, enum l1_need (*need)(void *, const char *, const struct l1_head *), void *need_ctx,
+    struct l1_sender **out, char why[SETTLE_TEXT_BYTES]);
+
+/* Pointers are borrowed until node_settle_close. */
+struct node_settle_config {
+    const struct node_config *options; /* the sections [l1] and [prover] */
+    const char *home;                  /* of the job store */
+    const char *archive;               /* the folder of chain/batch/archive.h */
+    const char *database; /* the node's, only read; NULL: escape batches are not checked */
+    const struct node_genesis *genesis;
+    const struct td_log *log;
+    FILE *err; /* gets the reason when node_settle_open fails */
+    struct l1_rpc *rpc;
+    struct td_addr validator;    /* whose turn this node takes; zero: nobody's */
+    node_settle_account account; /* NULL: L1 is watched, and nothing is sent or proven */
+    void *account_ctx;
+};
+
+struct settle;
+
+/* *out is NULL unless the result is NODE_EXIT_OK. */
+int node_settle_open(struct settle **out, const struct node_settle_config *config);
+/* Look at L1, do what is due, and write status.json.  After a result other than NODE_EXIT_OK, whose
+ * reason is logged, only node_settle_close may follow. */
+int node_settle_step(struct settle *s);
+/* NULL is allowed. */
+void node_settle_close(struct settle *s);

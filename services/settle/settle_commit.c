@@ -1,0 +1,219 @@
+/* Commits of batches.  Version 2's contract insists on the data; version 1's takes it if it fits.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "consensus/message.h"
+#include "l1/data/data.h"
+#include "services/settle/settle_internal.h"
+
+/* What a chunk takes of a commit's calldata besides its bytes: offset, record, two offsets, two
+ * lengths, an opening, and padding. */
+#define CHUNK_OVERHEAD_BYTES ((size_t)12 * L1_ABI_WORD)
+
+/* ---- version 1 */
+
+/* Put a piece on its way.  TD_OK: it is in a block.  TD_E_BUSY: not yet.
+ * TD_E_LIMIT: it has to be smaller.  Others as l1_sender_try. */
+static enum td_error publish_piece(struct settle *s, const struct node_l1_data *data, size_t from)
+{
+    uint8_t room[L1_TX_BYTES_MAX];
+    struct l1_progress is;
+    struct l1_call call;
+    char name[56];
+    const int len =
+        snprintf(name, sizeof name, "data %" PRIu64 ".%zu", s->pieces_batch, from / s->piece_bytes);
+    if (s->piece_bytes != NODE_L1_PIECE_BYTES)
+        snprintf(name + len, sizeof name - (size_t)len, " by %zu", s->piece_bytes);
+    enum td_error err = l1_sender_last_try(s->sender, name, &is);
+    if (err != TD_OK && err != TD_E_NOTFOUND)
+        return err;
+    if (err == TD_OK && (is.success || is.outcome == L1_DONE))
+        return TD_OK;
+    if (err == TD_OK && !is.cancelled && is.stage < L1_STAGE_MINED)
+        return TD_E_BUSY;
+    node_l1_data_piece(data, &call, room, &s->config.genesis->contract, from, s->piece_bytes);
+    if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && settle_is_too_large(s, name, &call))
+        return TD_E_LIMIT;
+    err = l1_sender_try(s->sender, name, &call);
+    return err == TD_OK || err == TD_E_EXISTS || err == TD_E_LIMIT ? TD_E_BUSY : err;
+}
+
+/* True: each piece is in a block.  One that only has a nonce may yet be cancelled. */
+static bool publish(struct settle *s, const struct node_archive_batch *b)
+{
+    struct node_l1_data data;
+    bool all = true;
+    if (s->piece_bytes == 0 || s->pieces_batch != b->closed.number)
+        s->piece_bytes = NODE_L1_PIECE_BYTES;
+    s->pieces_batch = b->closed.number;
+    enum td_error err = node_l1_data_read(&data, s->config.archive, b);
+    for (size_t from = 0; from < data.len && err == TD_OK; from += s->piece_bytes) {
+        err = publish_piece(s, &data, from);
+        all = all && err == TD_OK;
+        err = err == TD_E_BUSY ? TD_OK : err;
+    }
+    free(data.bytes);
+    if (err == TD_E_LIMIT)
+        s->piece_bytes /= 2;
+    else if (err != TD_OK)
+        settle_wait(s, "data of batch %" PRIu64 ": %s", b->closed.number, td_error_text(err));
+    return err == TD_OK && all;
+}
+
+/* Whether the commit can carry the data that it was built with. */
+static bool carries_data(struct settle *s, struct settle_offer *o)
+{
+    o->call.data = td_bytes_of(o->data.ptr, o->data.len);
+    return o->data.err == TD_OK && o->data.len <= L1_TX_BYTES_MAX - L1_TX_OVERHEAD_BYTES &&
+           (o->data.len <= NODE_L1_PIECE_BYTES_MIN || !settle_is_too_large(s, o->name, &o->call));
+}
+
+/* Data that one transaction cannot carry goes ahead in pieces. */
+static void commit_large(struct settle *s, struct settle_offer *o,
+                         const struct bft_batch_cert *cert)
+{
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    bool due = node_l1_put_commit(&o->data, NULL, &o->batch, cert) == TD_OK &&
+               settle_goes_through(s, o, "EpochNotOpen");
+    if (!due || (settle_is_my_turn(s, &s->turns[o->kind], &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) &&
+                 publish(s, &o->batch)))
+        settle_offer_if(s, o, due);
+}
+
+static void commit_version_1(struct settle *s, struct settle_offer *o,
+                             const struct bft_batch_cert *cert)
+{
+    if (node_l1_put_commit(&o->data, s->config.archive, &o->batch, cert) != TD_OK)
+        settle_wait(s, "%s: its blocks are not all here; another node has to send it", o->name);
+    else if (!carries_data(s, o))
+        commit_large(s, o, cert);
+    else
+        settle_offer_if(s, o, settle_goes_through(s, o, "EpochNotOpen"));
+}
+
+/* ---- version 2 */
+
+static bool load_chunks(struct settle *s, const struct settle_offer *o)
+{
+    struct settle_committing *c = &s->committing;
+    if (td_hash_eq(&c->batch_hash, &o->batch.hash))
+        return true;
+    node_l1_chunks_free(&c->chunks);
+    *c = (struct settle_committing){.publishes = false};
+    const enum td_error err = node_l1_chunks_read(&c->chunks, s->config.archive, &o->batch);
+    if (err == TD_OK)
+        c->batch_hash = o->batch.hash;
+    else
+        settle_wait(s, "%s: its data here is incomplete (%s); another node has to send it", o->name,
+                    td_error_text(err));
+    return err == TD_OK;
+}
+
+/* A validator whose turn came earlier keeps it for as long as its chunks arrive. */
+static bool is_left_to_others(struct settle *s, const struct settle_offer *o)
+{
+    struct settle_committing *c = &s->committing;
+    struct node_turn *turn = &s->turns[NODE_L1_COMMIT];
+    uint32_t published = 0;
+    for (uint32_t i = 0; i < c->chunks.count; i++)
+        published += c->chunks.list[i].carrier == NODE_L1_BY_REFERENCE;
+    if (c->publishes || published <= c->published)
+        return false;
+    c->published = published;
+    turn->due = false;
+    return !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER);
+}
+
+/* How many chunks from the first on have to be published ahead; the commit carries the rest. */
+static uint32_t count_ahead(struct settle *s, size_t bare_bytes)
+{
+    const struct node_l1_chunks *all = &s->committing.chunks;
+    size_t bytes = bare_bytes + L1_TX_OVERHEAD_BYTES + (size_t)all->count * CHUNK_OVERHEAD_BYTES;
+    uint32_t ahead = all->count, blobs = 0;
+    for (; ahead > 0; ahead--) {
+        const struct node_l1_chunk *chunk = &all->list[ahead - 1];
+        blobs += chunk->carrier == NODE_L1_BY_BLOB;
+        bytes += chunk->carrier == NODE_L1_BY_CALLDATA ? chunk->bytes.len : 0;
+        if (chunk->carrier != NODE_L1_BY_REFERENCE &&
+            (s->committing.carries_nothing || blobs > settle_blobs_max(s) ||
+             bytes > L1_TX_BYTES_MAX))
+            break;
+    }
+    return ahead;
+}
+
+static void send_commit(struct settle *s, struct settle_offer *o, const struct bft_batch_cert *cert)
+{
+    struct settle_committing *c = &s->committing;
+    if (!settle_open_chunks(s, c->chunks.list, c->chunks.count))
+        return;
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    node_l1_put_commit_chunks(&o->data, &o->batch, cert, c->chunks.list, c->chunks.count);
+    o->call.gas_limit = NODE_L1_COMMIT_RESERVE_GAS;
+    o->call.gas_is_reserve = true;
+    settle_send_chunks(s, o, c->chunks.list, c->chunks.count, "DataMissing|DataStale");
+    c->carries_nothing = c->carries_nothing || o->too_large;
+    if (!l1_revert_is(o->reason, "DataMissing|DataStale")) /* by a reorg, or by time */
+        return;
+    for (uint32_t i = 0; i < c->chunks.count; i++)
+        c->chunks.list[i].carrier = NODE_L1_BY_CALLDATA;
+    c->read_at = (struct td_hash){{0}};
+}
+
+/* The contract looks at the data last.  So a commit without any shows whether this one is due, and
+ * only the node whose turn it is computes commitments. */
+static void commit_version_2(struct settle *s, struct settle_offer *o,
+                             const struct bft_batch_cert *cert)
+{
+    struct settle_committing *c = &s->committing;
+    struct node_turn *turn = &s->turns[NODE_L1_COMMIT];
+    node_l1_put_commit_chunks(&o->data, &o->batch, cert, NULL, 0);
+    const size_t bare_bytes = o->data.len;
+    /* Some endpoints drop the reason of a revert: then only the whole commit can tell. */
+    const bool due = !settle_goes_through(s, o, "EpochNotOpen|DataMissing") && o->reverts &&
+                     (l1_revert_is(o->reason, "DataMissing") || l1_revert_name(o->reason) == NULL);
+    turn->due = turn->due && due;
+    if (!due || !settle_is_my_turn(s, turn, &o->batch, NODE_OPT_L1_RESUBMIT_AFTER) ||
+        settle_is_publishing(s, o->batch.closed.number) || !load_chunks(s, o) ||
+        !settle_must_publish(s, o, cert))
+        return;
+    if (!td_hash_eq(&c->read_at, &s->l1.head.hash) &&
+        !settle_find_published(s, c->chunks.list, c->chunks.count))
+        return;
+    c->read_at = s->l1.head.hash;
+    if (is_left_to_others(s, o) || !settle_choose_carriers(s, c->chunks.list, c->chunks.count))
+        return;
+    c->publishes = true;
+    const uint32_t ahead = count_ahead(s, bare_bytes);
+    if (ahead > 0)
+        settle_publish(s, &o->batch, c->chunks.list, ahead);
+    else
+        send_commit(s, o, cert);
+}
+
+void settle_commit(struct settle *s)
+{
+    uint8_t memory[BFT_DECODE_ARENA_BYTES], *room;
+    struct td_arena arena;
+    struct td_bytes cert;
+    struct bft_msg m;
+    struct settle_offer o;
+    if (!settle_offer_init(&o, s, NODE_L1_COMMIT, s->now.committed) ||
+        node_archive_cert(s->config.archive, o.batch.closed.last_block, &room, &cert) != TD_OK)
+        return;
+    td_arena_init(&arena, memory, sizeof memory);
+    if (bft_msg_decode(&m, &arena, cert.ptr, cert.len) != TD_OK || m.kind != BFT_MSG_BATCH_CERT ||
+        !td_hash_eq(&m.u.batch_cert.batch_hash, &o.batch.hash))
+        settle_wait(s, "%s: its certificate here is damaged; another node has to send it", o.name);
+    else if (o.batch.closed.version == 1)
+        commit_version_1(s, &o, &m.u.batch_cert);
+    else if (settle_is_upgraded(s))
+        commit_version_2(s, &o, &m.u.batch_cert);
+    else
+        settle_wait(
+            s, "%s: the contracts take no batch of protocol version 2; run `tandem l1 upgrade`",
+            o.name);
+    free(room);
+}

@@ -1,0 +1,102 @@
+/* A validium's commits: with the committee's signatures, or after da.fallback_after as a rollup's.
+ *
+ * While the committee is absent it is still asked once for each batch, but waited for only if
+ * enough members are working on it.  Otherwise the chain would commit one batch per wait. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "services/settle/settle_internal.h"
+
+/* Empty on a rollup, which is asked only once.  False: L1 does not answer. */
+static bool read_committee(struct settle *s, struct node_l1_committee *out)
+{
+    *out = (struct node_l1_committee){.count = 0};
+    if (s->validium.is_rollup)
+        return true;
+    if (!settle_answered(s, node_l1_committee_read(&s->l1, &s->config.genesis->contract, out)))
+        return false;
+    s->validium.is_rollup = out->count == 0;
+    return true;
+}
+
+bool settle_reserve_for_proof(struct settle *s, struct l1_call *call)
+{
+    struct node_l1_committee committee = {.count = 0};
+    if (settle_is_upgraded(s) && !read_committee(s, &committee))
+        return false;
+    call->gas_is_reserve = committee.count > 0;
+    call->gas_limit = call->gas_is_reserve ? NODE_L1_COMMIT_RESERVE_GAS : 0;
+    return true;
+}
+
+/* False: L1 would revert it. */
+static bool send_attested(struct settle *s, struct settle_offer *o,
+                          const struct bft_batch_cert *cert, const struct node_l1_data_cert *data,
+                          uint32_t needed)
+{
+    td_writer_init(&o->data, s->calldata, sizeof s->calldata);
+    node_l1_put_commit_attested(&o->data, &o->batch, cert, data, needed);
+    if (!settle_goes_through(s, o, ""))
+        return !o->reverts;
+    settle_put(s, o);
+    if (s->validium.fallback[0] != '\0')
+        TD_LOG(s->config.log, TD_LOG_INFO, "settle", "the committee signs again",
+               TD_LOG_U64("batch", o->batch.closed.number));
+    s->validium.fallback[0] = '\0';
+    return true;
+}
+
+/* True: the batch is to be published. */
+static bool give_up(struct settle *s, const struct settle_offer *o,
+                    const struct node_da_tally *tally, uint32_t needed)
+{
+    struct settle_validium *v = &s->validium;
+    const uint64_t wait_ms = settle_option_ms(s, NODE_OPT_DA_FALLBACK_AFTER);
+    const bool absent = v->fallback[0] != '\0';
+    if (settle_now_ms() - v->asked_ms < wait_ms &&
+        (!absent || tally->signed_count + tally->working >= needed)) {
+        settle_wait(
+            s, "%s: %" PRIu32 " of %" PRIu32 " data signatures, waiting up to %" PRIu64 " s; %s",
+            o->name, tally->signed_count, needed, wait_ms / 1000u, tally->why);
+        return false;
+    }
+    (void)snprintf(v->fallback, sizeof v->fallback, "%" PRIu32 " of %" PRIu32 " signatures; %s",
+                   tally->signed_count, needed, tally->why);
+    if (!absent)
+        settle_warn(s, NODE_T_DA_FALLBACK, "the committee has not signed: data goes to L1",
+                    v->fallback);
+    v->publishes = true;
+    v->fallbacks++;
+    return true;
+}
+
+bool settle_must_publish(struct settle *s, struct settle_offer *o,
+                         const struct bft_batch_cert *cert)
+{
+    const struct td_addr *chain = &s->config.genesis->contract;
+    struct settle_validium *v = &s->validium;
+    struct node_l1_committee committee;
+    if (!td_hash_eq(&v->batch_hash, &o->batch.hash)) {
+        v->batch_hash = o->batch.hash;
+        v->asked_ms = settle_now_ms();
+        v->publishes = false;
+    }
+    if (v->publishes)
+        return true;
+    if (!read_committee(s, &committee))
+        return false;
+    if (v->is_rollup)
+        return true;
+    struct node_da_offer offer = {&o->batch, cert, &s->committing.chunks, &committee, {{0}}};
+    if (!settle_answered(s, node_l1_committee_digest(&offer.digest, &s->l1, chain, committee.number,
+                                                     &o->batch.hash)))
+        return false;
+    const struct node_da_tally *tally = node_da_collect(v->collector, &offer);
+    const uint32_t needed = node_l1_committee_quorum(&committee);
+    if (tally->signed_count < needed)
+        return give_up(s, o, tally, needed);
+    if (send_attested(s, o, cert, &tally->cert, needed))
+        return false;
+    struct node_da_tally refused = {.why = "L1 refuses the commit with those of the committee"};
+    return give_up(s, o, &refused, needed);
+}

@@ -1,0 +1,205 @@
+/* How far L1 is.  An idle round costs a request for the head about once per block, and one for the
+ * contract's status when the head has moved; the rest is asked for every few blocks. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "services/settle/settle_internal.h"
+
+/* Blocks between two requests for what changes seldom: on a local chain, and on one with blocks of
+ * more than FAST_BLOCK_MS. */
+#define STALE_BLOCKS_FAST 4u
+#define STALE_BLOCKS 8u
+#define FAST_BLOCK_MS 3000u
+/* ... and between comparisons of an unchanged last batch. */
+#define COMPARE_BLOCKS 32u
+/* A lower head is that of an endpoint that lags, until it has lasted this long. */
+#define LAG_MS 30000u
+/* Batches whose blocks are removed at one look at finality. */
+#define FORGET_MAX 1024u
+
+bool settle_is_stale(const struct settle *s, uint64_t block)
+{
+    return block == 0 ||
+           s->l1.head.number - block >=
+               (s->view.pace.block_ms < FAST_BLOCK_MS ? STALE_BLOCKS_FAST : STALE_BLOCKS);
+}
+
+/* Are L1's first `count` batches this chain's?  The last one's hash covers all; fills *b with it.
+ */
+static enum settle_whose whose(const struct settle *s, const struct node_l1_at *at, uint64_t count,
+                               struct node_archive_batch *b)
+{
+    const uint64_t number = count - 1;
+    struct td_hash there;
+    if (count == 0) {
+        b->closed = (struct node_closed){.post_state = s->config.genesis->state_commitment};
+        return SETTLE_OURS;
+    }
+    if (node_archive_batch(s->config.archive, number, b) != TD_OK ||
+        node_l1_read(at, &s->config.genesis->contract, "batchHash(uint64)", &number, there.b, 1) !=
+            TD_OK ||
+        td_hash_is_zero(&there)) /* an endpoint that lags, or a reorg */
+        return SETTLE_UNKNOWN;
+    return td_hash_eq(&there, &b->hash) ? SETTLE_OURS : SETTLE_FOREIGN;
+}
+
+static void raise_to(uint64_t *height, uint64_t to)
+{
+    *height = to > *height ? to : *height;
+}
+
+/* Users are told only of batches that this node has executed to the same hash. */
+static void follow(struct settle *s)
+{
+    struct node_settling *t = &s->told;
+    struct settle_view *v = &s->view;
+    struct node_archive_batch b;
+    if (s->now.proven != t->batches.proven && whose(s, &s->l1, s->now.proven, &b) == SETTLE_OURS) {
+        t->batches.proven = s->now.proven;
+        t->last_block.proven = b.closed.last_block;
+        raise_to(&t->safe_block, b.closed.last_block);
+    }
+    if (s->now.finalized != t->batches.finalized &&
+        whose(s, &s->l1, s->now.finalized, &b) == SETTLE_OURS) {
+        t->batches.finalized = s->now.finalized;
+        t->last_block.finalized = b.closed.last_block;
+        t->final_state = b.closed.post_state;
+    }
+    if (v->committed == SETTLE_UNKNOWN || s->l1.head.number - v->compared_block >= COMPARE_BLOCKS ||
+        (v->committed == SETTLE_FOREIGN && s->era.number > 0 &&
+         settle_is_stale(s, v->compared_block))) {
+        v->committed = whose(s, &s->l1, s->now.committed, &b);
+        v->compared_block = s->l1.head.number;
+    }
+    if (v->committed != SETTLE_FOREIGN) {
+        t->batches.committed = s->now.committed;
+        t->last_block.committed = s->now.last_block;
+    }
+    if (t->batches.proven == s->now.proven)
+        l1_checkpoints_put(&v->counts, &s->l1.head, s->now.proven, s->now.finalized);
+}
+
+/* The counts in L1's finalized block: from its state, or else as they were read before it. */
+static void read_final_counts(struct settle *s)
+{
+    struct settle_view *v = &s->view;
+    struct node_l1_at at = {.rpc = s->l1.rpc};
+    struct node_archive_batch b;
+    struct node_l1_status sure;
+    struct l1_checkpoint seen;
+    if (l1_rpc_head(at.rpc, L1_FINALIZED, &at.head) != TD_OK ||
+        td_hash_eq(&at.head.hash, &v->final_read))
+        return;
+    if (node_l1_read_status(&at, &s->config.genesis->contract, &sure) == TD_OK) {
+        if (sure.proven != v->sure_proven && whose(s, &at, sure.proven, &b) != SETTLE_OURS)
+            return;
+        v->final_read = at.head.hash;
+        v->sure_proven = sure.proven;
+        v->sure_finalized = sure.finalized;
+    } else if (l1_checkpoints_take(&v->counts, &seen, at.rpc, at.head.number) == TD_OK) {
+        raise_to(&v->sure_proven, seen.values[0]);
+        raise_to(&v->sure_finalized, seen.values[1]);
+    }
+}
+
+/* What L1 has finalized: users are told of it, and its blocks are forgotten here. */
+static void follow_finality(struct settle *s)
+{
+    struct settle_view *v = &s->view;
+    struct node_archive_batch b;
+    v->final_block = s->l1.head.number;
+    read_final_counts(s);
+    if (v->sure_proven > 0 &&
+        node_archive_batch(s->config.archive, v->sure_proven - 1, &b) == TD_OK) {
+        raise_to(&s->told.sure_block, b.closed.last_block);
+        raise_to(&s->told.safe_block, b.closed.last_block);
+    }
+    const bool backfills = settle_is_upgraded(s) && s->config.account != NULL && !s->backfill.done;
+    const uint64_t end =
+        backfills && s->backfill.next < v->sure_finalized ? s->backfill.next : v->sure_finalized;
+    for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < end; i++)
+        if (node_archive_batch(s->config.archive, s->forgotten++, &b) == TD_OK)
+            node_archive_drop(s->config.archive, &b);
+}
+
+/* The council tells upgraded contracts from release 0.1's. */
+static enum td_error read_era(struct settle *s, const struct node_l1_at *at)
+{
+    const struct td_addr *chain = &s->config.genesis->contract;
+    struct node_l1_era_state era = {.number = 0};
+    struct node_l1_round round = {.time = 0};
+    struct td_addr council = s->council;
+    enum td_error err = settle_is_upgraded(s) ? TD_OK : node_l1_read_council(at, chain, &council);
+    if (err == TD_OK && !td_addr_is_zero(&council))
+        err = node_l1_read_era_state(at, chain, &era);
+    if (err == TD_OK && !td_addr_is_zero(&council) && s->programs != NULL)
+        err = node_l1_read_round(at, chain, &round);
+    if (err == TD_E_NOTFOUND) /* a reorg took the upgrade back */
+        s->council = (struct td_addr){{0}};
+    if (err != TD_OK)
+        return err;
+    if (era.number != s->era.number || !td_addr_eq(&council, &s->council)) {
+        s->signers.count = 0;
+        s->registry = (struct settle_registry){.known = false};
+        s->view.committed = SETTLE_UNKNOWN;
+    }
+    s->council = council;
+    s->era = era;
+    s->round = round;
+    s->view.era_block = at->head.number;
+    return TD_OK;
+}
+
+static void poll_head(struct settle *s)
+{
+    struct settle_view *v = &s->view;
+    struct node_l1_at at = {.rpc = s->l1.rpc};
+    struct node_l1_status now;
+    v->trouble[0] = '\0';
+    v->has_head = settle_answered(s, l1_rpc_head(at.rpc, L1_LATEST, &at.head));
+    const bool moved = l1_pace_seen(&v->pace, settle_now_ms(), v->has_head ? &at.head : NULL);
+    if (v->has_head && (moved || !v->has_status || settle_now_ms() - v->pace.moved_ms >= LAG_MS))
+        v->head = at.head;
+    v->has_status = v->has_status && v->has_head && td_hash_eq(&v->head.hash, &s->l1.head.hash);
+    if (!v->has_head || v->has_status)
+        return;
+    at.head = v->head;
+    v->has_status =
+        settle_answered(s, node_l1_read_status(&at, &s->config.genesis->contract, &now));
+    const bool changed = v->has_status && memcmp(&now, &s->now, sizeof now) != 0;
+    if (v->has_status && (changed || settle_is_stale(s, v->era_block)))
+        v->has_status = settle_answered(s, read_era(s, &at));
+    if (!v->has_status)
+        return;
+    if (changed)
+        v->committed = SETTLE_UNKNOWN;
+    s->l1 = at;
+    s->now = now;
+}
+
+bool settle_follow(struct settle *s)
+{
+    struct settle_view *v = &s->view;
+    v->polled = l1_pace_due(&v->pace, settle_now_ms());
+    if (v->polled)
+        poll_head(s);
+    else if (v->trouble[0] != '\0')
+        settle_wait(s, "%s", v->trouble);
+    if (!v->has_status)
+        return false;
+    if (s->now.epochs == 0)
+        settle_wait(s, "the chain's contract on L1 was not started yet");
+    else if (s->now.frozen != 0)
+        settle_wait(s, "the chain is frozen on L1 until its timelock resumes it");
+    else if (s->era.closed != 0)
+        settle_wait(s,
+                    "era %" PRIu64 " is closed on L1: `tandem validator restart` begins the next",
+                    s->era.number);
+    if (s->now.epochs == 0 || (s->now.frozen != 0 && !settle_is_upgraded(s)))
+        return false;
+    if (v->polled)
+        follow(s);
+    if (v->polled && settle_is_stale(s, v->final_block))
+        follow_finality(s);
+    return true;
+}

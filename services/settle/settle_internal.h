@@ -1,0 +1,386 @@
+/* `tandem settle`: what its parts share.
+ *
+ *     settle.c         the round, and what it waits for
+ *     settle_follow.c  how far L1 is
+ *     settle_trial.c   what a call would do there
+ *     settle_calls.c   what is said to the chain's contracts, and by whom first
+ *     settle_commit.c  commits, with their data
+ *     settle_chunks.c  chunks as blobs or calldata, and ahead of their commit
+ *     settle_committee.c  a validium's commits, and falling back to L1
+ *     settle_attest.c  finalizing while the TEE factor is on
+ *     settle_backfill.c  data and cursors that version 1 batches lack on L1
+ *     settle_rewards.c   cursors of finalized proofs, for Rewards
+ *     settle_plan.c    which batches a proof covers; their jobs, made by a thread of its own
+ *     settle_prove.c   from committed batches to a proof that L1 has accepted
+ *     settle_evict.c   evictions that the node has collected
+ *     settle_escape.c  checking escape batches
+ *     settle_status.c  status.json (chain/batch/settling.h) */
+#pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "chain/batch/settling.h"
+#include "chain/genesis/genesis.h"
+#include "common/codes.h"
+#include "l1/calls/calls.h"
+#include "l1/calls/stake.h"
+#include "l1/data/chunks.h"
+#include "l1/data/fetch.h"
+#include "l1/session/client.h"
+#include "services/attest/client.h"
+#include "services/da/collect.h"
+#include "services/settle/settle.h"
+#include "services/settle/turn.h"
+#include "services/worker/prover_outlook.h"
+#include "services/worker/prover_programs.h"
+#include "settlement/client/checkpoints.h"
+#include "settlement/client/pace.h"
+#include "settlement/client/revert.h"
+
+/* The jobs of one proof. */
+struct settle_graph {
+    uint64_t first, last; /* batches */
+    uint64_t job;         /* the last; 0: there is no such proof */
+    struct td_hash claim; /* as struct prover_adding has it */
+    struct td_addr beneficiary;
+    struct td_hash last_hash; /* of the last batch: a new era may put another in its place */
+};
+
+/* The making of one graph.  Planning emulates every block, which would hold up commits. */
+struct settle_planning {
+    bool wanted;  /* graph.first and .last are chosen; outlives the process */
+    bool running; /* the thread has the members below, up to `ended` */
+    struct settle_graph graph;
+    uint64_t last_batch; /* before graph.last where witnesses are missing */
+    struct td_hash last_hash;
+    bool store_failed;
+    char text[NODE_PROVER_TEXT_BYTES]; /* why graph.job is 0 */
+    pthread_t thread;
+    atomic_bool ended, stop;
+    _Atomic uint64_t segments; /* so far */
+};
+
+/* The three graphs outlive the process, in DIR/proving. */
+struct settle_proving {
+    struct settle_graph current; /* from where L1 stands; outlook and proof are of this one */
+    struct settle_graph next;    /* from where that ends, begun early behind a backlog */
+    struct settle_graph done;    /* the one before: it tells the pace, and a reorg may ask for it */
+    bool next_tried;             /* once for each current one */
+    struct settle_planning planning; /* of what becomes `next` */
+    uint64_t range_units;            /* most in a proof of several batches, by the provers' pace */
+    uint64_t again_ms;               /* no new graph and no new connection before */
+    char trouble[SETTLE_TEXT_BYTES]; /* and why */
+    struct node_turn turn, undone;
+    struct prover_outlook outlook;
+    struct l1_proof proof;        /* zeroed until the job is done */
+    struct node_l1_program entry; /* of the verifier hub */
+    struct td_hash entry_at;      /* the block where that was read */
+};
+
+/* Whether the batches that L1 has are this chain's. */
+enum settle_whose { SETTLE_UNKNOWN, SETTLE_OURS, SETTLE_FOREIGN };
+
+/* What is remembered of L1, so that it is asked for more only when its head has moved. */
+struct settle_view {
+    struct l1_pace pace;
+    bool polled;     /* in this round */
+    bool has_head;   /* the last poll was answered; with `head` */
+    bool has_status; /* ... and struct settle's `l1` and `now` are current */
+    struct l1_head head;
+    char trouble[SETTLE_TEXT_BYTES]; /* of a request since that poll */
+    enum settle_whose committed;
+    uint64_t compared_block, final_block; /* of the last comparison; of the last look at finality */
+    uint64_t era_block;                   /* of the last look at council, era and round */
+    struct td_hash final_read;            /* the finalized block whose status is known */
+    uint64_t sure_proven, sure_finalized; /* counts of batches there */
+    struct l1_checkpoints counts;         /* those two, for endpoints without state there */
+};
+
+/* Trials of one round: a finalize of each length, and the other calls. */
+#define SETTLE_TRIALS (NODE_L1_FINALIZE_MAX + 16u)
+struct settle_trial {
+    struct td_hash call, at; /* hash of target and data; of the block */
+    uint64_t block;
+    bool answered;
+    struct l1_estimate estimate;
+    char why[120]; /* unless it succeeded */
+};
+
+struct settle_registry {
+    bool known;     /* `stakes` */
+    bool searching; /* for newcomers */
+    bool unsealed;  /* it has changes that are in no set: `members` */
+    uint64_t checked_block, thorough_block;
+    struct node_stakes stakes;
+    struct node_members members;
+    struct node_stakes_search search;
+};
+
+/* The version 2 batch that this node last set out to commit. */
+struct settle_committing {
+    struct td_hash batch_hash; /* zero: none */
+    struct node_l1_chunks chunks;
+    struct td_hash read_at; /* the block where L1 was asked which of them it has */
+    uint32_t published;     /* by others, when this node last stood back */
+    bool publishes;         /* this node has begun to send */
+    bool carries_nothing;   /* a commit with chunks was too large */
+};
+
+/* What the endpoints have refused lately. */
+struct settle_carriers {
+    uint32_t blob_refusals;
+    size_t calldata_refused; /* bytes of a chunk; 0: none was */
+    uint64_t refused_ms;
+    uint64_t blobs_cancelled; /* the sender's count, as last seen */
+};
+
+struct settle_validium {
+    bool is_rollup; /* L1 has said so, and the mode is fixed */
+    struct node_da_collector *collector;
+    struct td_hash batch_hash; /* that the committee was last asked about, and since when */
+    uint64_t asked_ms;
+    bool publishes;                   /* that batch goes to L1 */
+    char fallback[SETTLE_TEXT_BYTES]; /* why the committee counts as absent; empty: it does not */
+    uint64_t fallbacks;               /* batches, since the start */
+};
+
+struct settle_tee {
+    struct td_addr factor; /* zero: not read yet */
+    bool required;         /* the factor is on, as of this block: */
+    uint64_t read_block;
+    struct node_attest_client client; /* port 0: there is no attester */
+    struct td_addr valid_key;         /* its key, once L1 has been seen to take it */
+    struct node_attestation batches[NODE_L1_FINALIZE_MAX]; /* by number, modulo their count */
+    uint64_t again_ms;                                     /* it is not asked before */
+    char trouble[SETTLE_TEXT_BYTES];                       /* and why */
+};
+
+struct settle_backfill {
+    uint64_t next; /* earlier batches need nothing from this node */
+    bool done;     /* that one is of version 2 */
+    bool warned;
+    struct node_l1_fetch *fetch; /* may be NULL; knows the first fetch_count batches */
+    uint64_t fetch_count;
+};
+
+struct settle_rewards {
+    struct td_addr contract; /* zero: not read yet */
+    uint64_t settled;        /* count of finalized batches at which nothing was left to do */
+    uint64_t read_block,
+        proof;     /* the index of the proof that is paid next, and where it was read */
+    bool given_up; /* its cursor was not found */
+    struct node_archive_batch last; /* its last batch, and the cursor after that */
+    uint8_t cursor[NODE_ARCHIVE_CURSOR_BYTES_MAX];
+    size_t cursor_len; /* 0: it is not final, or not known */
+};
+
+struct settle {
+    struct node_settle_config config;
+    struct node_worker c;     /* programs and job store; it proves nothing */
+    struct l1_sender *sender; /* NULL until L1 has answered once */
+
+    struct node_l1_at l1;      /* its newest block */
+    struct node_l1_status now; /* there */
+    struct td_addr council;    /* zero: the contracts are release 0.1's, and so are these two: */
+    struct node_l1_era_state era;
+    struct node_l1_round round; /* read only where this node proves */
+    struct bft_set signers;     /* of the epoch last asked about; count 0: none was */
+    struct node_turn turns[NODE_L1_CALLS];
+    struct settle_view view;
+    struct settle_trial trials[SETTLE_TRIALS];
+    uint32_t trial_next; /* to be replaced */
+    struct settle_registry registry;
+    struct settle_committing committing;
+    struct settle_carriers carriers;
+    struct settle_validium validium;
+    struct settle_tee tee;
+    struct settle_backfill backfill;
+    struct settle_rewards rewards;
+    struct settle_escape *escape; /* NULL until there is an escape batch to check */
+    struct node_turn evicting;
+    struct td_addr beneficiary; /* of l1.beneficiary; zero: the sender's account */
+    uint64_t pieces_batch;      /* of version 1, whose data is being published, */
+    size_t piece_bytes;         /* in pieces of this size; 0: none is */
+    bool hurry;                 /* this round it is our turn, whatever for: `tandem l1 resubmit` */
+    uint64_t forgotten;         /* batches whose blocks the archive no longer has */
+    uint8_t calldata[L1_TX_BYTES_MAX];
+
+    struct node_settling told;
+    char waits[SETTLE_TEXT_BYTES], said[SETTLE_TEXT_BYTES];
+    enum l1_obstacle obstacle, obstacle_said; /* what kind `waits` is; what was logged */
+    uint64_t said_ms, written_ms;
+    struct td_hash written; /* of status.json, without its time */
+
+    struct prover_programs *programs; /* NULL: this node proves nothing */
+    struct store_jobs *jobs;          /* NULL while it is away */
+    struct settle_proving proving;
+};
+
+static inline bool settle_is_upgraded(const struct settle *s)
+{
+    return !td_addr_is_zero(&s->council);
+}
+
+uint64_t settle_now_ms(void);
+/* A duration of the configuration. */
+uint64_t settle_option_ms(const struct settle *s, enum node_option option);
+/* A file beside the archive's folders. */
+void settle_path(char out[NODE_PATH_BYTES], const struct settle *s, const char *name);
+
+/* Why something does not go on; the first reason of a round counts, and is logged once. */
+void settle_wait(struct settle *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* A reason that keeps transactions from L1: it goes before the others, and has a code of its own.
+ */
+void settle_obstruct(struct settle *s, enum l1_obstacle by, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* A warning with a code of common/codes.h. */
+void settle_warn(const struct settle *s, uint16_t code, const char *message, const char *why);
+/* Whether a question to L1 was answered; if not, that is such a reason until the next poll. */
+bool settle_answered(struct settle *s, enum td_error err);
+
+/* ---- settle_follow.c */
+
+/* Poll L1's head if that is due, and read more if it has moved.  True: there is a running chain,
+ * and s->l1, s->now, s->view.committed and s->told say how it stands. */
+bool settle_follow(struct settle *s);
+/* Whether what was last asked at this block is due again, of the things that change seldom. */
+bool settle_is_stale(const struct settle *s, uint64_t block);
+
+/* ---- settle_trial.c */
+
+/* What the call would do after s->l1.head; L1 is asked once per block.  While it reverts with an
+ * error that only time ends, more seldom.  Valid until the next trial; NULL, after settle_obstruct,
+ * without an answer. */
+const struct settle_trial *settle_try(struct settle *s, const char *name,
+                                      const struct l1_call *call);
+
+/* ---- settle_calls.c */
+
+/* struct l1_sender_config's. */
+enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at);
+/* Work on batch `b` is due: is it ours yet?  services/settle/turn.h. */
+bool settle_is_my_turn(struct settle *s, struct node_turn *turn, const struct node_archive_batch *b,
+                       enum node_option each);
+
+/* A call being built, about a batch. */
+struct settle_offer {
+    enum node_l1_call kind;
+    char name[48];
+    bool has_batch;
+    struct node_archive_batch batch;
+    struct l1_call call;
+    struct td_writer data; /* becomes the call's, unless it is zeroed */
+    /* What settle_goes_through found. */
+    bool answered, too_large, reverts;
+    uint8_t reason[4]; /* zeros unless it reverts */
+};
+
+/* For the chain's contract.  False: the batch has not ended here, or the call is on its way. */
+bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_call kind,
+                       uint64_t number);
+/* Whether L1 would take it; if not, that is a reason to wait.  `usual`: errors, separated by '|',
+ * that only say "not yet" and are no news. */
+bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *usual);
+/* Whether L1 or the endpoints would take the call only if it were smaller. */
+bool settle_is_too_large(struct settle *s, const char *name, const struct l1_call *call);
+/* Give it to the sender. */
+void settle_put(struct settle *s, const struct settle_offer *o);
+/* The same if it is `due`, at this node's turn. */
+void settle_offer_if(struct settle *s, const struct settle_offer *o, bool due);
+/* Any call, without taking turns, unless one of this name is on its way or L1 would refuse it. */
+void settle_send(struct settle *s, const char *name, const struct l1_call *call, const char *usual);
+/* A reader of batches as of s->l1.head. */
+TD_MUST_CHECK enum td_error settle_fetch_new(const struct settle *s, struct node_l1_fetch **out);
+
+/* Each puts its call on the way if L1 would take it and it is this node's turn. */
+void settle_open_epoch(struct settle *s);
+void settle_prove_batch(struct settle *s, const struct settle_graph *proof);
+void settle_finalize(struct settle *s);
+void settle_drop(struct settle *s);
+void settle_seal(struct settle *s);
+/* So do these, each of a file of its name. */
+void settle_commit(struct settle *s);
+void settle_backfill(struct settle *s);
+void settle_reward(struct settle *s);
+
+/* ---- settle_chunks.c.  Those that return bool say with false that it has to be tried again. */
+
+/* Mark the chunks that L1 has, and will take for a while, as carried by reference. */
+bool settle_find_published(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+/* Blob or calldata for each of the others, by l1.data, the prices and what the endpoints take. */
+bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+/* Compute the openings that those carried by blob lack. */
+bool settle_open_chunks(struct settle *s, struct node_l1_chunk *chunks, uint32_t count);
+uint32_t settle_blobs_max(const struct settle *s);
+/* Whether a full chunk would still be sent as a blob. */
+bool settle_still_wants_blobs(const struct settle *s);
+/* Send a call that names these chunks, at most L1_BLOBS_MAX of them by blob, with its sidecar. */
+bool settle_send_chunks(struct settle *s, struct settle_offer *o,
+                        const struct node_l1_chunk *chunks, uint32_t count, const char *usual);
+/* `publish` those not carried by reference, in as many transactions as they need, all at once. */
+void settle_publish(struct settle *s, const struct node_archive_batch *b,
+                    struct node_l1_chunk *chunks, uint32_t count);
+/* The same in one transaction, named "data NUMBER.PART". */
+bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, const char *part,
+                        const struct node_l1_chunk *chunks, uint32_t count);
+/* Whether such a transaction of this batch is in no block yet. */
+bool settle_is_publishing(struct settle *s, uint64_t number);
+
+/* ---- settle_committee.c */
+
+/* For the batch in s->committing, at this node's turn.  False: it is a validium's, and its commit
+ * is on its way or waits for the committee. */
+bool settle_must_publish(struct settle *s, struct settle_offer *o,
+                         const struct bft_batch_cert *cert);
+/* A validium's `prove` may append a fee floor to the inbox, as `commitChunks` may, and a commit
+ * that lands after the estimate can make that due: add the gas for it.  False: L1 does not answer.
+ */
+bool settle_reserve_for_proof(struct settle *s, struct l1_call *call);
+
+/* ---- settle_attest.c */
+
+void settle_attest_open(struct settle *s);
+/* True: the factor is on, and *o is now a `finalizeAttested` that L1 would take. */
+bool settle_can_finalize_attested(struct settle *s, struct settle_offer *o);
+
+/* ---- settle_plan.c */
+
+/* Choose the batches of a proof that begins with `from`: s->proving.planning is wanted then. False,
+ * after settle_wait, while none of the committed ones is of protocol version 2, or they leave out a
+ * request that an open escape round demands. */
+bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from);
+/* Native units of these batches; those of version 1 count for none. */
+uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last);
+/* Start the wanted planning, or see whether it has ended: then true, once. */
+bool settle_plan_step(struct settle *s);
+/* End the thread; what is wanted stays so. */
+void settle_plan_stop(struct settle *s);
+
+/* ---- settle_prove.c */
+
+/* Native units that this node's provers do in a day, by their last proof; 0: it proves nothing. */
+uint64_t settle_prover_day_units(const struct settle *s);
+/* Programs and job store; an exit code. */
+int settle_prover_open(struct settle *s);
+void settle_prover_close(struct settle *s);
+/* Look after the jobs; needs no L1. */
+void settle_tend_jobs(struct settle *s);
+/* Begin a proof when there is something to prove, send it when it is done. */
+void settle_prove(struct settle *s);
+
+/* ---- settle_evict.c */
+
+void settle_evict(struct settle *s);
+
+/* ---- settle_escape.c */
+
+/* Check escape batches that are not final, and answer a false one.  Needs no sender to check. */
+void settle_escape(struct settle *s);
+/* The proof of a fault that is being sent, or NULL. */
+const struct l1_proof *settle_escape_proof(const struct settle *s);
+void settle_escape_close(struct settle *s);
+
+/* ---- settle_status.c */
+
+void settle_write_status(struct settle *s);

@@ -1,0 +1,184 @@
+/* Which batches a proof covers, and their jobs.  A thread with a connection of its own reads the
+ * runs from the archive, one at a time, and adds each job as soon as it is planned. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "chain/batch/runs.h"
+#include "common/exit_codes.h"
+#include "services/settle/settle_internal.h"
+#include "services/worker/prover_batch.h"
+
+/* ---- the range */
+
+uint64_t settle_plan_units(const struct settle *s, uint64_t first, uint64_t last)
+{
+    struct node_archive_batch b;
+    uint64_t units = 0;
+    for (; first <= last && node_archive_batch(s->config.archive, first, &b) == TD_OK; first++)
+        units += b.native_used;
+    return units;
+}
+
+/* L1 picks the verifier by the last batch's version, and this release has only version 2's: so its
+ * first proof takes all batches of version 1 along, however many they are.  While an escape round
+ * is open, L1 takes only a proof that consumes what was overdue. */
+bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
+{
+    const uint64_t blocks_max =
+        (uint64_t)node_config_number(s->config.options, NODE_OPT_PROVER_BATCH_BLOCKS);
+    struct node_archive_batch last = *from, next;
+    uint64_t units = from->native_used;
+    if (node_archive_batch(s->config.archive, s->now.committed - 1, &next) == TD_OK &&
+        next.closed.version == 1)
+        last = next; /* nothing to look for */
+    while (last.closed.number + 1 < s->now.committed &&
+           node_archive_batch(s->config.archive, last.closed.number + 1, &next) == TD_OK &&
+           (last.closed.version == 1 || last.closed.inbox_to < s->round.due ||
+            (next.closed.last_block - from->closed.first_block < blocks_max &&
+             units + next.native_used <= s->proving.range_units))) {
+        units += next.native_used;
+        last = next;
+    }
+    if (last.closed.version == 1) {
+        settle_wait(s, "this release proves nothing until a batch of protocol version 2 is "
+                       "committed: see `tandem l1 upgrade`, or keep a node of release 0.1 proving");
+        return false;
+    }
+    if (last.closed.inbox_to < s->round.due) {
+        settle_wait(s,
+                    "an escape round is open: L1 takes no proof until a committed batch has "
+                    "consumed request %" PRIu64,
+                    s->round.due - 1u);
+        return false;
+    }
+    struct settle_graph *graph = &s->proving.planning.graph;
+    *graph = (struct settle_graph){
+        .first = from->closed.number, .last = last.closed.number, .last_hash = last.hash};
+    if (settle_is_upgraded(s))
+        graph->beneficiary =
+            td_addr_is_zero(&s->beneficiary) ? *l1_sender_account(s->sender) : s->beneficiary;
+    s->proving.planning.wanted = true;
+    return true;
+}
+
+/* ---- the thread */
+
+/* The range's blocks, up to the last batch that has witnesses for all of its own: found before any
+ * job is added.  p->last_batch is that batch. */
+static enum td_error find_blocks(struct settle *s, uint64_t *first, uint64_t *last)
+{
+    struct settle_planning *p = &s->proving.planning;
+    struct node_archive_batch b;
+    enum td_error err = TD_OK;
+    uint64_t number = p->graph.first, units;
+    bool provable = false;
+    for (; number <= p->graph.last; number++) {
+        err = node_archive_batch(s->config.archive, number, &b);
+        if (err == TD_OK)
+            err = node_runs_units(&units, s->config.archive, b.closed.first_block,
+                                  b.closed.last_block);
+        if (err != TD_OK)
+            break;
+        *first = number == p->graph.first ? b.closed.first_block : *first;
+        *last = b.closed.last_block;
+        p->last_batch = number;
+        p->last_hash = b.hash;
+        provable = b.closed.version > 1;
+    }
+    snprintf(p->text, sizeof p->text,
+             "no witnesses of batch %" PRIu64
+             " (%s); were its blocks executed with prover.mode on?  "
+             "Another node has to prove it",
+             number, td_error_text(err));
+    return provable ? TD_OK : TD_E_NOTFOUND;
+}
+
+static enum td_error add_runs(struct settle *s, struct prover_adding *adding)
+{
+    struct settle_planning *p = &s->proving.planning;
+    uint64_t height = 0, last = 0;
+    enum td_error err = find_blocks(s, &height, &last);
+    while (err == TD_OK && height <= last) {
+        struct td_bytes run;
+        err = node_runs_next(&run, s->config.archive, &height, last);
+        if (err == TD_OK)
+            err = node_runs_set_beneficiary(&run, &p->graph.beneficiary);
+        if (err != TD_OK) {
+            snprintf(p->text, sizeof p->text, "the witnesses from block %" PRIu64 " on: %s", height,
+                     td_error_text(err));
+            return err;
+        }
+        err = node_graph_add_run(&adding->graph, run, p->text);
+        free((void *)(uintptr_t)run.ptr);
+        p->segments = adding->graph.segments;
+    }
+    return err;
+}
+
+/* Nothing will need these jobs.  Those that another graph shares stay. */
+static void drop_unfinished(const struct prover_adding *adding)
+{
+    struct store_error error;
+    for (uint32_t i = 0; i < adding->graph.open_count; i++) {
+        if (store_jobs_drop(adding->jobs, adding->graph.open[i].id, &error) == TD_E_BUSY)
+            break;
+    }
+}
+
+static void *plan(void *self)
+{
+    struct settle *s = self;
+    struct settle_planning *p = &s->proving.planning;
+    struct prover_adding adding;
+    struct store_jobs *jobs;
+    uint64_t final = 0;
+    p->store_failed = prover_store_open(&s->c, true, &jobs) != NODE_EXIT_OK;
+    snprintf(p->text, sizeof p->text, "it cannot be opened; `tandem prover list` says why");
+    if (!p->store_failed) {
+        prover_adding_init(&adding, &s->c, s->programs, jobs);
+        adding.stop = &p->stop;
+        if (add_runs(s, &adding) == TD_OK &&
+            node_graph_finish(&adding.graph, &final, p->text) == TD_OK) {
+            p->graph.job = final;
+            p->graph.claim = adding.claim;
+        } else if (adding.store_err == TD_OK && !p->stop) {
+            drop_unfinished(&adding);
+        }
+        p->store_failed = adding.store_err != TD_OK;
+        store_jobs_close(jobs);
+    }
+    p->ended = true;
+    return NULL;
+}
+
+bool settle_plan_step(struct settle *s)
+{
+    struct settle_planning *p = &s->proving.planning;
+    if (p->running && p->ended) {
+        pthread_join(p->thread, NULL);
+        p->running = false;
+        if (p->graph.job != 0) {
+            p->graph.last = p->last_batch;
+            p->graph.last_hash = p->last_hash;
+        }
+        return true;
+    }
+    if (p->running)
+        return false;
+    p->graph.job = 0;
+    p->segments = 0;
+    p->store_failed = false;
+    p->ended = false;
+    snprintf(p->text, sizeof p->text, "no thread to plan it");
+    p->running = pthread_create(&p->thread, NULL, plan, s) == 0;
+    return !p->running;
+}
+
+void settle_plan_stop(struct settle *s)
+{
+    struct settle_planning *p = &s->proving.planning;
+    p->stop = true;
+    if (p->running)
+        pthread_join(p->thread, NULL);
+    p->running = false;
+}

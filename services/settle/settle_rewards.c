@@ -1,0 +1,98 @@
+/* Shows Rewards the cursor of each finalized proof, so that its fees are shared out. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "services/settle/settle_internal.h"
+
+#define WORD L1_ABI_WORD
+/* IChain2's Proof. */
+#define PROOF_WORDS 7u
+#define PROOF_END 0u
+#define PROOF_FINALIZED 5u
+/* Payments that wait never hold up settlement; status shows the freeze or the missing backing. */
+#define PAYOUTS_WAIT "PayoutsFrozen|Unbacked|InsufficientBacking"
+
+/* *end: the number behind the last batch of the proof that is paid next; 0 if none is final. */
+static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint64_t *end)
+{
+    const struct td_addr *chain = &s->config.genesis->contract;
+    uint8_t words[PROOF_WORDS * WORD];
+    const struct td_bytes answer = td_bytes_of(words, sizeof words);
+    uint64_t count = 0, finalized = 0;
+    enum td_error err = TD_OK;
+    *end = 0;
+    if (td_addr_is_zero(&r->contract))
+        err = node_l1_read_address(&s->l1, chain, "rewards()", &r->contract);
+    if (err == TD_OK)
+        err = node_l1_read_number(&s->l1, &r->contract, "nextProof(uint64)",
+                                  &s->config.genesis->chain_id, &r->proof);
+    if (err == TD_OK)
+        err = node_l1_read(&s->l1, chain, "proofs()", NULL, words, 2);
+    if (err != TD_OK || !l1_abi_read(&count, answer, 1) || r->proof >= count)
+        return err;
+    err = node_l1_read(&s->l1, chain, "proofOf(uint64)", &r->proof, words, PROOF_WORDS);
+    if (err == TD_OK && l1_abi_read(&finalized, answer, PROOF_FINALIZED) && finalized != 0 &&
+        !l1_abi_read(end, answer, PROOF_END))
+        err = TD_E_MALFORMED;
+    return err;
+}
+
+/* From the archive, or from the batch's data on L1 where that was pruned or never here. */
+static void find_cursor(struct settle *s, struct settle_rewards *r, uint64_t number)
+{
+    struct node_l1_fetched fetched = {.escape = false};
+    struct node_l1_fetch *fetch = NULL;
+    if (node_archive_batch(s->config.archive, number, &r->last) == TD_OK &&
+        node_archive_cursor(s->config.archive, &r->last, r->cursor, &r->cursor_len) == TD_OK)
+        return;
+    r->cursor_len = 0;
+    if (number >= s->told.batches.finalized || settle_fetch_new(s, &fetch) != TD_OK)
+        return; /* the node has not executed it yet */
+    if (node_l1_fetch_commit(fetch, number, &fetched) == TD_OK &&
+        node_l1_fetch_cursor(fetch, &fetched) == TD_OK) {
+        r->last = fetched.batch;
+        r->cursor_len = fetched.cursor_len;
+        memcpy(r->cursor, fetched.cursor, sizeof r->cursor);
+    } else {
+        settle_warn(s, NODE_T_REWARD_WAITS, "a proof's fees cannot be shared out from here",
+                    node_l1_fetch_why(fetch));
+        r->given_up = true;
+    }
+    node_l1_fetched_free(&fetched);
+    node_l1_fetch_free(fetch);
+}
+
+static void look(struct settle *s, struct settle_rewards *r)
+{
+    const uint64_t before = r->proof;
+    uint64_t end;
+    r->read_block = s->l1.head.number;
+    if (!settle_answered(s, read_next(s, r, &end)))
+        return;
+    if (r->proof != before || end == 0) {
+        r->cursor_len = 0;
+        r->given_up = false;
+    }
+    if (end != 0 && r->cursor_len == 0 && !r->given_up)
+        find_cursor(s, r, end - 1u);
+    if (end == 0 || r->given_up)
+        r->settled = s->now.finalized;
+}
+
+void settle_reward(struct settle *s)
+{
+    struct settle_rewards *r = &s->rewards;
+    if (r->settled == s->now.finalized)
+        return;
+    if (s->hurry || settle_is_stale(s, r->read_block))
+        look(s, r);
+    struct settle_offer o = {.kind = NODE_L1_REWARD, .batch = r->last, .call.to = r->contract};
+    snprintf(o.name, sizeof o.name, "%s %" PRIu64, node_l1_call_name(o.kind), r->proof);
+    if (r->cursor_len == 0 || !l1_sender_may_try(s->sender, o.name))
+        return;
+    td_writer_init(&o.data, s->calldata, sizeof s->calldata);
+    node_l1_put_distribute(&o.data, s->config.genesis->chain_id,
+                           td_bytes_of(r->cursor, r->cursor_len));
+    /* The last two: somebody else was first. */
+    settle_offer_if(s, &o, settle_goes_through(s, &o, PAYOUTS_WAIT "|NoFinalProof|BadCursor"));
+}

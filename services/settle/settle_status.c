@@ -1,0 +1,209 @@
+/* status.json, as chain/batch/settling.h describes it. */
+#include <errno.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "base/core/keccak.h"
+#include "base/host/file.h"
+#include "node/watch/page.h"
+#include "services/settle/settle_internal.h"
+#include "services/worker/job.h"
+
+#define SHOWN 12u /* transactions */
+/* An unchanged status is written again after this time, to show that the process lives. */
+#define REWRITE_MS 5000u
+
+static json_t *counts(const struct node_settled *c)
+{
+    return json_pack("{s:I,s:I,s:I,s:I}", "committed", (json_int_t)c->committed, "proven",
+                     (json_int_t)c->proven, "finalized", (json_int_t)c->finalized, "closed",
+                     (json_int_t)c->closed);
+}
+
+/* Texts of others may be cut in the middle of a letter, or be no UTF-8 at all. */
+static json_t *text_of(const char *text)
+{
+    char plain[SETTLE_TEXT_BYTES];
+    json_t *whole = json_string(text);
+    if (whole != NULL)
+        return whole;
+    snprintf(plain, sizeof plain, "%s", text);
+    for (char *at = plain; *at != '\0'; at++)
+        *at = (unsigned char)*at < 0x80 ? *at : '?';
+    return json_string(plain);
+}
+
+struct tally {
+    int jobs, done, running, failures;
+};
+
+static struct tally count_kind(const struct settle_proving *p, enum node_job_kind kind)
+{
+    struct tally t = {0};
+    for (size_t i = 0; i < p->outlook.count; i++) {
+        const struct store_job *job = &p->outlook.lines[i].job;
+        if (!p->outlook.lines[i].marked || node_job_kind_of(job->kind) != kind)
+            continue;
+        t.jobs++;
+        t.done += job->state == STORE_JOB_DONE;
+        t.running += job->state == STORE_JOB_LEASED;
+        t.failures += (int)job->failures;
+    }
+    return t;
+}
+
+/* For each kind: how many of its jobs there are, are done, are worked on, and have failed. */
+static json_t *stages(const struct settle_proving *p)
+{
+    static const enum node_job_kind KINDS[] = {NODE_JOB_SEGMENT, NODE_JOB_JOIN, NODE_JOB_LAST,
+                                               NODE_JOB_FINAL};
+    json_t *list = json_array();
+    for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++) {
+        const struct tally t = count_kind(p, KINDS[i]);
+        if (t.jobs > 0)
+            json_array_append_new(list,
+                                  json_pack("{s:s,s:i,s:i,s:i,s:i}", "stage",
+                                            node_job_stage(KINDS[i]), "jobs", t.jobs, "done",
+                                            t.done, "running", t.running, "failures", t.failures));
+    }
+    return list;
+}
+
+static json_t *progress(const struct settle_proving *p, const struct settle_graph *graph,
+                        const char *stage, struct tally segments, double part, double left)
+{
+    return json_pack("{s:[I,I],s:s,s:f,s:I,s:{s:i,s:i},s:o}", "batches", (json_int_t)graph->first,
+                     (json_int_t)graph->last, "stage", stage, "part", part, "secondsLeft",
+                     (json_int_t)left, "segments", "done", segments.done, "total", segments.jobs,
+                     "stages", stages(p));
+}
+
+static json_t *proving(const struct settle_proving *p)
+{
+    const char *stage = p->proof.bytes != NULL ? NODE_SETTLING_SENDING : NODE_SETTLING_NO_WORKER;
+    const uint64_t now = prover_now_ms();
+    double spent = 0, left = p->outlook.seconds_left;
+    if (p->current.job == 0 && p->planning.running)
+        return progress(p, &p->planning.graph, NODE_SETTLING_PLANNING,
+                        (struct tally){.jobs = (int)p->planning.segments}, 0, -1);
+    if (p->current.job == 0 || p->outlook.count == 0)
+        return json_null();
+    for (size_t i = p->outlook.count; i-- > 0;) {
+        const struct store_job *job = &p->outlook.lines[i].job;
+        if (p->outlook.lines[i].marked && job->state == STORE_JOB_LEASED &&
+            job->lease_end_ms >= now)
+            stage = node_job_stage(node_job_kind_of(job->kind));
+        if (job->id == p->current.job && now > job->added_ms)
+            spent = (double)(now - job->added_ms) / 1000;
+    }
+    return progress(p, &p->current, stage, count_kind(p, NODE_JOB_SEGMENT),
+                    left < 0 || spent <= 0 ? 0.0 : spent / (spent + left), left);
+}
+
+static const char *state_of(const struct l1_progress *is)
+{
+    static const char *const STAGES[] = {"waiting", "refused", "sent", "in a block", "finished"};
+    if (is->cancelled)
+        return "cancelled";
+    if (is->stage == L1_STAGE_SENT && is->verdict > L1_TX_OUTBID)
+        return is->verdict == L1_TX_NO_ANSWER ? "signed" : "rejected";
+    return is->stage == L1_STAGE_MINED && !is->success ? "reverted" : STAGES[is->stage];
+}
+
+static json_t *transactions(struct l1_sender *sender)
+{
+    struct store_intent open[SHOWN];
+    json_t *list = json_array();
+    size_t count = 0;
+    if (sender == NULL || l1_sender_list(sender, open, SHOWN, &count) != TD_OK)
+        return list;
+    for (size_t i = 0; i < count; i++) {
+        char hash[TD_HASH_TEXT_BYTES];
+        struct l1_progress is;
+        if (l1_sender_get(sender, open[i].key, &is) != TD_OK)
+            continue;
+        td_hash_print(hash, &is.tx);
+        json_array_append_new(list, json_pack("{s:s,s:s,s:s?}", "name", open[i].key, "state",
+                                              state_of(&is), "hash",
+                                              is.stage >= L1_STAGE_SENT ? hash : NULL));
+    }
+    return list;
+}
+
+/* What is so here, whatever L1 has.  A node that began with a snapshot lacks the first batches. */
+static void look_here(struct settle *s)
+{
+    struct node_settling *t = &s->told;
+    struct node_archive_batch b;
+    if (t->batches.closed < t->batches.committed) {
+        t->batches.closed = t->batches.committed;
+        t->last_block.closed = t->last_block.committed;
+    }
+    /* A new era takes batches away, and may put others in their place. */
+    if (t->batches.closed > t->batches.committed) {
+        const bool kept =
+            node_archive_batch(s->config.archive, t->batches.closed - 1u, &b) == TD_OK;
+        t->batches.closed = kept ? t->batches.closed : t->batches.committed;
+        t->last_block.closed = kept ? b.closed.last_block : t->last_block.committed;
+    }
+    for (; node_archive_batch(s->config.archive, t->batches.closed, &b) == TD_OK;
+         t->batches.closed++)
+        t->last_block.closed = b.closed.last_block;
+    bool in_hand = s->proving.proof.bytes != NULL &&
+                   node_archive_batch(s->config.archive, s->proving.current.last, &b) == TD_OK;
+    t->proof_block = in_hand ? b.closed.last_block : t->last_block.proven;
+}
+
+#define FORMAT (JSON_COMPACT | JSON_REAL_PRECISION(3))
+
+static bool is_news(struct settle *s, const json_t *root)
+{
+    const struct td_hash before = s->written;
+    char *text = json_dumps(root, FORMAT);
+    if (text == NULL)
+        return true;
+    td_keccak256(&s->written, text, strlen(text));
+    free(text);
+    return !td_hash_eq(&before, &s->written) || settle_now_ms() - s->written_ms >= REWRITE_MS;
+}
+
+static void write_file(struct settle *s, json_t *root)
+{
+    char path[NODE_PATH_BYTES];
+    json_object_set_new(root, "timeMs", json_integer((json_int_t)prover_now_ms()));
+    settle_path(path, s, NODE_SETTLING_FILE);
+    char *text = json_dumps(root, FORMAT);
+    struct td_bytes whole = td_bytes_of_text(text != NULL ? text : "");
+    s->written_ms = settle_now_ms();
+    if (text == NULL || td_file_replace(path, 0666, &whole, 1) != 0) {
+        settle_wait(s, "cannot write %.150s: %s", path, strerror(errno));
+        s->written = (struct td_hash){{0}};
+    }
+    free(text);
+}
+
+void settle_write_status(struct settle *s)
+{
+    const struct node_settling *t = &s->told;
+    char state[TD_HASH_TEXT_BYTES];
+    look_here(s);
+    td_hash_print(state, &t->final_state);
+    json_t *root = counts(&t->batches), *blocks = counts(&t->last_block);
+    json_object_set_new(blocks, "proof", json_integer((json_int_t)t->proof_block));
+    json_object_set_new(blocks, "safe", json_integer((json_int_t)t->safe_block));
+    json_object_set_new(blocks, "sure", json_integer((json_int_t)t->sure_block));
+    json_object_set_new(root, "lastBlock", blocks);
+    json_object_set_new(root, "finalState", json_string(state));
+    json_object_set_new(root, "proving", proving(&s->proving));
+    json_object_set_new(root, "dayUnits", json_integer((json_int_t)settle_prover_day_units(s)));
+    json_object_set_new(root, "transactions", transactions(s->sender));
+    json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
+    json_object_set_new(root, "dataFallback", text_of(s->validium.fallback));
+    json_object_set_new(root, "dataFallbacks", json_integer((json_int_t)s->validium.fallbacks));
+    json_object_set_new(root, "waits", text_of(s->waits));
+    if (is_news(s, root))
+        write_file(s, root);
+    json_decref(root);
+}

@@ -1,0 +1,202 @@
+#define _POSIX_C_SOURCE 200809L
+#include "services/worker/prover_batch.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/core/keccak.h"
+#include "base/host/mem.h"
+#include "common/exit_codes.h"
+#include "home/image.h"
+#include "services/worker/prover_take.h"
+
+/* ---- adding */
+
+/* The same work is the same job: its key covers what it reads, and whose proofs. */
+static enum td_error add_job(void *self, uint64_t *id, const struct node_job *job,
+                             struct td_bytes input, const uint64_t *needs,
+                             char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct prover_adding *a = self;
+    struct store_error error;
+    struct td_keccak sponge;
+    struct td_hash key;
+    if (a->stop != NULL && *a->stop) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "told to stop");
+        return TD_E_CANCELLED;
+    }
+    td_keccak256(&a->claim, input.ptr, input.len);
+    td_keccak_init(&sponge);
+    td_keccak_update(&sponge, a->claim.b, sizeof a->claim.b);
+    for (uint32_t i = 0; i < job->need_count; i++)
+        td_keccak_update(&sponge, &needs[i], sizeof needs[i]);
+    td_keccak_final(&sponge, &key);
+    enum td_error err = store_jobs_add_after(a->jobs, &key, job->kind, input, needs,
+                                             job->need_count, prover_now_ms(), id, &error);
+    if (err != TD_OK && err != TD_E_EXISTS) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
+        return a->store_err = err;
+    }
+    char children[PRV_JOIN_CHILDREN * 21u + 4u] = "";
+    size_t len = 0;
+    for (uint32_t i = 0; i < job->need_count; i++)
+        len += (size_t)snprintf(children + len, sizeof children - len, "%s %" PRIu64,
+                                i == 0 ? " of" : "", needs[i]);
+    prover_tell(a->c, a->c->config.out, "job added", "job %" PRIu64 "  %s%s%s", *id,
+                node_job_stage(node_job_kind_of(job->kind)), children,
+                err == TD_E_EXISTS ? " (it was there already)" : "");
+    return TD_OK;
+}
+
+void prover_adding_init(struct prover_adding *out, struct node_worker *c,
+                        const struct prover_programs *programs, struct store_jobs *jobs)
+{
+    *out = (struct prover_adding){.c = c, .jobs = jobs};
+    node_graph_init(&out->graph, &programs->aggregator, (struct node_graph_sink){add_job, out},
+                    programs->aggregator.prover->memory_bytes);
+}
+
+uint32_t prover_batch_need_count(const struct store_job *job)
+{
+    enum node_job_kind kind = node_job_kind_of(job->kind);
+    return kind == NODE_JOB_JOIN ? 2 : kind == NODE_JOB_LAST || kind == NODE_JOB_FINAL;
+}
+
+/* ---- `tandem prover batch` */
+
+/* All witnesses are executed before any job is added, so that a mistake leaves none behind. */
+static int check_runs(struct node_worker *c, const struct prover_programs *programs,
+                      const char *const *paths, size_t count)
+{
+    struct exec_statement before = {0}, run;
+    char text[NODE_PROVER_TEXT_BYTES];
+    for (size_t i = 0; i < count; i++, before = run) {
+        const char *path = paths[i];
+        size_t len;
+        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", path, &len);
+        if (witness == NULL)
+            return NODE_EXIT_NO_INPUT;
+        enum td_error err =
+            node_run_statement(&run, &programs->aggregator, td_bytes_of(witness, len), text);
+        free(witness);
+        if (err != TD_OK)
+            return prover_fail(c, NODE_EXIT_CHECK_FAILED, "%s: %s", path, text);
+        if (i > 0 &&
+            !(td_hash_eq(&run.chain, &before.chain) && td_hash_eq(&run.before, &before.after)))
+            return prover_fail(c, NODE_EXIT_CHECK_FAILED,
+                               "%s does not begin where the one before it ends", path);
+    }
+    return NODE_EXIT_OK;
+}
+
+static int add_runs(struct prover_adding *a, const char *const *paths, size_t count)
+{
+    struct node_worker *c = a->c;
+    char text[NODE_PROVER_TEXT_BYTES];
+    enum td_error err = TD_OK;
+    uint64_t final = 0;
+    for (size_t i = 0; i < count && err == TD_OK; i++) {
+        size_t len;
+        uint8_t *witness = node_guest_input_read(c->config.err, "prover batch", paths[i], &len);
+        if (witness == NULL)
+            return NODE_EXIT_NO_INPUT;
+        err = node_graph_add_run(&a->graph, td_bytes_of(witness, len), text);
+        free(witness);
+    }
+    if (err == TD_OK)
+        err = node_graph_finish(&a->graph, &final, text);
+    if (a->store_err != TD_OK) {
+        struct store_error error;
+        snprintf(error.text, sizeof error.text, "%.199s", text);
+        return prover_store_failed(c, err, &error);
+    }
+    if (err != TD_OK)
+        return prover_fail(c, NODE_EXIT_PROVER, "%s", text);
+    fprintf(c->config.out,
+            "`tandem prover work` proves them; then `tandem prover get %" PRIu64
+            " --out FILE` is the proof for L1\n",
+            final);
+    return NODE_EXIT_OK;
+}
+
+int prover_batch(struct node_worker *c, const char *const *paths, size_t count)
+{
+    struct prover_programs *programs;
+    struct store_jobs *jobs = NULL;
+    struct prover_adding adding;
+    int code = prover_programs_open(c, &programs);
+    if (code == NODE_EXIT_OK)
+        code = prover_store_open(c, true, &jobs);
+    if (code == NODE_EXIT_OK)
+        code = check_runs(c, programs, paths, count);
+    if (code == NODE_EXIT_OK) {
+        prover_adding_init(&adding, c, programs, jobs);
+        code = add_runs(&adding, paths, count);
+    }
+    store_jobs_close(jobs);
+    prover_programs_close(programs);
+    return code;
+}
+
+/* ---- a worker's side */
+
+struct children {
+    struct store_job jobs[PRV_JOIN_CHILDREN];
+    struct td_bytes proofs[PRV_JOIN_CHILDREN];
+    struct td_arena memory;
+};
+
+static enum td_error fetch_children(struct children *out, struct node_worker *c,
+                                    struct store_jobs *jobs, uint64_t id, uint32_t need_count,
+                                    char text[NODE_PROVER_TEXT_BYTES])
+{
+    uint64_t ids[PRV_JOIN_CHILDREN + 1];
+    struct store_error error;
+    size_t count = 0;
+    enum td_error err = store_jobs_needs(jobs, id, ids, PRV_JOIN_CHILDREN + 1, &count, &error);
+    if (err != TD_OK) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "%s", error.text);
+        return err;
+    }
+    if (count != need_count) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "it needs %zu jobs and speaks of %" PRIu32, count,
+                 need_count);
+        return TD_E_MALFORMED;
+    }
+    if (td_mem_arena_new(&out->memory, count * PROVER_CIRCUIT_PROOF_BYTES_MAX + 64) != TD_OK) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES, "no memory for the proofs");
+        return TD_E_NOMEM;
+    }
+    for (size_t i = 0; i < count && err == TD_OK; i++)
+        err = prover_fetch(&out->proofs[i], &out->jobs[i], c, jobs, ids[i], &out->memory, text);
+    return err;
+}
+
+enum td_error prover_batch_prove(struct node_proof *out, struct node_worker *c,
+                                 struct prover_programs *programs, struct store_jobs *jobs,
+                                 const struct store_job *job, struct td_bytes input,
+                                 const struct node_prover_watch *watch,
+                                 char text[NODE_PROVER_TEXT_BYTES])
+{
+    struct children children = {.memory = {0}};
+    struct node_job claim;
+    struct td_bytes segment;
+    uint32_t bad = 0;
+
+    *out = (struct node_proof){0};
+    if (!node_job_decode(&claim, &segment, &programs->aggregator, job->kind, input)) {
+        snprintf(text, NODE_PROVER_TEXT_BYTES,
+                 "this job is for other programs than this worker's (`tandem prover keys`)");
+        return TD_E_RANGE;
+    }
+    enum td_error err = fetch_children(&children, c, jobs, job->id, claim.need_count, text);
+    if (err == TD_OK)
+        err = node_job_prove(out, &bad, &programs->aggregator, &claim, segment, children.proofs,
+                             &(struct node_job_watch){.step = *watch}, text);
+    if (err == TD_E_SIGNATURE)
+        err = prover_reject(c, jobs, &children.jobs[bad], text, text);
+    td_mem_arena_free(&children.memory);
+    return err;
+}

@@ -1,0 +1,262 @@
+#define _POSIX_C_SOURCE 200809L
+#include "services/worker/prover_device.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/codes.h"
+#include "common/exit_codes.h"
+#include "home/notify.h"
+#include "prover/cuda/driver.h"
+
+#define WORKERS_MAX 64u /* eight devices, each eight times */
+#define RESTARTS_MAX 3u /* in a row; then the CPU proves until an hour is over */
+#define MINUTE_NS UINT64_C(60000000000)
+#define HOUR_NS (60 * MINUTE_NS)
+#define PROBE_BYTES (UINT64_C(1) << 20) /* the doctor takes nothing from a worker that runs */
+
+static bool mode_is(const struct node_config *config, const char *mode)
+{
+    return strcmp(node_config_text(config, NODE_OPT_PROVER_MODE), mode) == 0;
+}
+
+static uint32_t listed_count(const struct node_config *config)
+{
+    bool wanted = mode_is(config, "auto") || mode_is(config, "cuda");
+    return wanted ? node_config_count(config, NODE_OPT_PROVER_DEVICES) : 0;
+}
+
+static uint32_t listed(const struct node_config *config, uint32_t index)
+{
+    return (uint32_t)node_config_item(config, NODE_OPT_PROVER_DEVICES, index)->number;
+}
+
+static const char *why_none(const struct node_config *config)
+{
+    return mode_is(config, "cpu")   ? "prover.mode is cpu"
+           : mode_is(config, "off") ? "prover.mode is off"
+                                    : "prover.devices is empty";
+}
+
+/* ---- one process */
+
+/* It may be busy, or in a reset: it counts as unusable, and a later process tries again. */
+static void still_lost(struct node_worker *c)
+{
+    prover_tell(c, c->device_news, "device chosen",
+                "proving on the CPU until GPU %" PRIu32 " is back: %s", c->gpu.ordinal,
+                c->gpu.text);
+    c->gpu.port = (struct gpu_port){0};
+    snprintf(c->gpu.port.name, sizeof c->gpu.port.name, "GPU %" PRIu32, c->gpu.ordinal);
+    c->gpu.lost = c->has_gpu = true;
+    c->replaceable_ns += MINUTE_NS;
+}
+
+static int choose(struct node_worker *c)
+{
+    const struct node_config *config = c->config.options;
+    uint64_t ordinal = c->config.device,
+             limit = (uint64_t)node_config_number(config, NODE_OPT_PROVER_MEM_LIMIT);
+    uint32_t count = c->config.has_device || c->device_entry > 0 ? 1 : listed_count(config);
+    bool demanded = c->config.has_device || mode_is(config, "cuda");
+    enum td_error err = TD_E_NOTFOUND;
+
+    c->chosen = true;
+    for (uint32_t i = 0; i < count && !c->has_gpu; i++) {
+        if (!c->config.has_device)
+            ordinal = listed(config, c->device_entry > 0 ? c->device_entry - 1 : i);
+        err = gpu_open(&c->gpu, gpu_driver_open, (uint32_t)ordinal, limit);
+        c->has_gpu = err == TD_OK;
+    }
+    const char *why = count > 0 ? c->gpu.text : why_none(config);
+    if (c->has_gpu)
+        prover_tell(c, c->device_news, "device chosen",
+                    "proving on GPU %" PRIu64 ": %s, %" PRIu64 " MiB", ordinal, c->gpu.port.name,
+                    c->gpu.port.arena_bytes >> 20);
+    else if (c->successor || (c->device_entry > 0 && err == TD_E_IO && !demanded))
+        still_lost(c);
+    else if (!demanded)
+        prover_tell(c, c->device_news, "device chosen", "proving on the CPU: %s", why);
+    else
+        return prover_fail(
+            c, NODE_EXIT_PROVER,
+            "GPU %" PRIu64
+            " cannot be used: %s\nWith prover.mode auto and no --device, the CPU takes over.",
+            ordinal, why);
+    return NODE_EXIT_OK;
+}
+
+static void on_gpu_trouble(void *worker, const char *text)
+{
+    const struct node_worker *c = worker;
+    if (c->serving)
+        prover_warn(c, NODE_T_GPU_TROUBLE, "the GPU had trouble with a proof", 0, text);
+    else
+        fprintf(c->config.err, "%s\n", text);
+}
+
+int prover_device_attach(struct node_worker *c, struct node_prover *prover)
+{
+    int code = c->proves && !c->chosen ? choose(c) : NODE_EXIT_OK;
+    prover->gpu = c->has_gpu ? &c->gpu : NULL;
+    prover->gpu_log = on_gpu_trouble;
+    prover->gpu_log_ctx = c;
+    return code;
+}
+
+uint32_t prover_in_flight(const struct node_worker *c)
+{
+    return c->has_gpu ? (uint32_t)node_config_number(c->config.options, NODE_OPT_PROVER_IN_FLIGHT)
+                      : 1;
+}
+
+bool prover_devices_check(const struct node_config *config, char *text, size_t cap)
+{
+    uint32_t count = listed_count(config), usable = 0;
+    size_t len = (size_t)snprintf(text, cap, "%s", count == 0 ? why_none(config) : "");
+    for (uint32_t i = 0; i < count; i++) {
+        struct gpu g;
+        bool good = gpu_open(&g, gpu_driver_open, listed(config, i), PROBE_BYTES) == TD_OK;
+        usable += good;
+        if (len < cap)
+            len += (size_t)snprintf(text + len, cap - len, "%sGPU %" PRIu32 ": %s",
+                                    i == 0 ? "" : "; ", g.ordinal, good ? g.port.name : g.text);
+        gpu_close(&g);
+    }
+    bool good = !mode_is(config, "cuda") || (count > 0 && usable == count);
+    if (len < cap && (!good || usable == 0))
+        snprintf(text + len, cap - len, "; %s",
+                 good ? "proofs are made on the CPU"
+                      : "correct prover.devices, or set prover.mode to auto");
+    return good;
+}
+
+/* ---- a process for each device */
+
+struct child {
+    pid_t pid; /* 0: none */
+    uint32_t restarts;
+    uint64_t born_ns;
+};
+
+struct family {
+    struct node_worker *c;
+    struct child children[WORKERS_MAX];
+    uint32_t count;
+    sigset_t signals, before;
+};
+
+/* The life of a child; it ends with its parent, however that ends. */
+static _Noreturn void work_as(struct family *f, uint32_t index, pid_t parent)
+{
+    struct node_worker *c = f->c;
+    char name[STORE_JOB_TEXT_BYTES];
+    sigprocmask(SIG_SETMASK, &f->before, NULL);
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        _exit(NODE_EXIT_INTERNAL);
+    node_notify_inherit();
+    c->device_entry = index + 1;
+    c->successor = f->children[index].born_ns != 0;
+    c->replaceable_ns =
+        prover_now_ns() + (f->children[index].restarts < RESTARTS_MAX ? 0 : HOUR_NS);
+    if (c->config.name != NULL && f->count > 1) {
+        snprintf(name, sizeof name, "%.60s/%" PRIu32, c->config.name, index);
+        c->config.name = name;
+    }
+    int code = prover_work(c);
+    fflush(NULL);
+    _exit(code); /* the driver's handlers at exit would wait for a device that hangs */
+}
+
+static int spawn(struct family *f, uint32_t index)
+{
+    pid_t parent = getpid();
+    fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0)
+        work_as(f, index, parent);
+    if (pid < 0)
+        return prover_fail(f->c, NODE_EXIT_PROVER, "no process for a worker: %s", strerror(errno));
+    f->children[index].pid = pid;
+    f->children[index].born_ns = prover_now_ns();
+    return NODE_EXIT_OK;
+}
+
+static int code_of(int status)
+{
+    if (WIFEXITED(status))
+        return WEXITSTATUS(status) == PROVER_WORK_AGAIN ? NODE_EXIT_OK : WEXITSTATUS(status);
+    return WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT ? NODE_EXIT_OK
+                                                                     : NODE_EXIT_PROVER;
+}
+
+/* Until a signal, or the end of a child that does not ask to be replaced. */
+static int supervise(struct family *f)
+{
+    int number, status, code = NODE_EXIT_OK;
+    while (code == NODE_EXIT_OK && sigwait(&f->signals, &number) == 0 && number == SIGCHLD) {
+        for (uint32_t i = 0; i < f->count && code == NODE_EXIT_OK; i++) {
+            struct child *child = &f->children[i];
+            if (waitpid(child->pid, &status, WNOHANG) != child->pid)
+                continue;
+            child->pid = 0;
+            if (!WIFEXITED(status) || WEXITSTATUS(status) != PROVER_WORK_AGAIN)
+                return code_of(status);
+            child->restarts =
+                prover_now_ns() - child->born_ns > 2 * HOUR_NS ? 0 : child->restarts + 1;
+            prover_warn(f->c, NODE_T_GPU_LOST,
+                        "a new process takes the place of the one that lost its GPU", 0,
+                        "its state is spoilt");
+            code = spawn(f, i);
+        }
+    }
+    return code;
+}
+
+/* When one ends all do, so that whatever restarts the service sees it.  The first failure counts.
+ */
+static int end_all(const struct family *f, int code)
+{
+    int status;
+    for (uint32_t i = 0; i < f->count; i++) {
+        if (f->children[i].pid > 0)
+            kill(f->children[i].pid, SIGTERM);
+    }
+    for (uint32_t i = 0; i < f->count; i++) {
+        pid_t pid = f->children[i].pid;
+        if (pid > 0 && waitpid(pid, &status, 0) == pid && code == NODE_EXIT_OK)
+            code = code_of(status);
+    }
+    return code;
+}
+
+int prover_work_on_devices(struct node_worker *c)
+{
+    struct family f = {.c = c, .count = c->config.has_device ? 1 : listed_count(c->config.options)};
+    int code = NODE_EXIT_OK;
+
+    c->proves = true;
+    c->device_news = c->config.out;
+    if (f.count == 0 || !gpu_driver_is_there())
+        return prover_work(c);
+    if (f.count > WORKERS_MAX)
+        return prover_fail(c, NODE_EXIT_CONFIG, "prover.devices has more than %u entries",
+                           WORKERS_MAX);
+    sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP}, NULL);
+    sigemptyset(&f.signals);
+    sigaddset(&f.signals, SIGINT);
+    sigaddset(&f.signals, SIGTERM);
+    sigaddset(&f.signals, SIGCHLD);
+    sigprocmask(SIG_BLOCK, &f.signals, &f.before);
+    for (uint32_t i = 0; i < f.count && code == NODE_EXIT_OK; i++)
+        code = spawn(&f, i);
+    code = end_all(&f, code == NODE_EXIT_OK ? supervise(&f) : code);
+    sigprocmask(SIG_SETMASK, &f.before, NULL);
+    return code;
+}

@@ -1,0 +1,299 @@
+#include "services/worker/prover_outlook.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/exit_codes.h"
+#include "services/worker/job.h"
+
+#define PAGE 64u
+#define FAILURES_SHOWN 16u
+
+/* In millions of cells at set B.  Only their proportions count: the pace is measured. */
+static double work_of(const struct store_job *job)
+{
+    const double circuit = 130;
+    return node_job_kind_of(job->kind) == NODE_JOB_SEGMENT
+               ? circuit + (job->kind >> NODE_JOB_KIND_BITS)
+               : circuit;
+}
+
+/* ---- gathering */
+
+static enum td_error read_jobs(struct prover_outlook *o, struct store_jobs *jobs,
+                               struct store_error *error)
+{
+    struct store_job page[PAGE];
+    size_t count = PAGE;
+    while (count == PAGE) {
+        uint64_t after = o->count == 0 ? 0 : o->lines[o->count - 1].job.id;
+        enum td_error err = store_jobs_list(jobs, after, page, PAGE, &count, error);
+        if (err != TD_OK)
+            return err;
+        struct prover_line *more = realloc(o->lines, (o->count + count + 1) * sizeof *o->lines);
+        if (more == NULL) {
+            snprintf(error->text, sizeof error->text, "no memory for the list of jobs");
+            return TD_E_NOMEM;
+        }
+        o->lines = more;
+        for (size_t i = 0; i < count; i++)
+            o->lines[o->count++] =
+                (struct prover_line){.job = page[i], .stuck = page[i].state == STORE_JOB_FAILED};
+    }
+    return TD_OK;
+}
+
+static int compare_id(const void *id, const void *line)
+{
+    uint64_t a = *(const uint64_t *)id, b = ((const struct prover_line *)line)->job.id;
+    return a < b ? -1 : a > b;
+}
+
+/* Of a page of jobs from `at` on: the store may be a network away. */
+static enum td_error read_needs(struct prover_outlook *o, size_t at, struct store_jobs *jobs,
+                                struct store_error *error)
+{
+    struct store_job_need needs[PAGE * PROVER_NEEDS_MAX];
+    size_t count, end = o->count - at < PAGE ? o->count : at + PAGE;
+    enum td_error err = store_jobs_list_needs(jobs, o->lines[at].job.id, o->lines[end - 1].job.id,
+                                              needs, sizeof needs / sizeof needs[0], &count, error);
+    for (size_t i = 0; i < count; i++) {
+        struct prover_line *line = bsearch(&needs[i].job, o->lines, end, sizeof *line, compare_id);
+        const struct prover_line *need =
+            bsearch(&needs[i].child, o->lines, end, sizeof *need, compare_id);
+        if (line == NULL || need == NULL || need >= line || line->need_count == PROVER_NEEDS_MAX)
+            continue;
+        line->needs[line->need_count++] = (uint32_t)(need - o->lines);
+        line->open_needs += need->job.state != STORE_JOB_DONE;
+        line->stuck = line->stuck || (line->job.state != STORE_JOB_DONE && need->stuck);
+    }
+    return err;
+}
+
+/* ---- time */
+
+/* Seconds for a unit of work, from what is done; negative when that is nothing. */
+static double pace_of(const struct prover_outlook *o)
+{
+    double seconds = 0, work = 0;
+    for (size_t i = 0; i < o->count; i++) {
+        const struct store_job *job = &o->lines[i].job;
+        if (job->state != STORE_JOB_DONE || job->taken_ms == 0 || job->changed_ms < job->taken_ms)
+            continue;
+        seconds += (double)(job->changed_ms - job->taken_ms) / 1000;
+        work += work_of(job);
+    }
+    return work == 0 ? -1 : seconds / work;
+}
+
+/* The longest chain of jobs that wait for one another, or all work over all workers: whichever is
+ * more. */
+static double time_left(const struct prover_outlook *o, bool only_marked, uint64_t now_ms)
+{
+    double pace = pace_of(o), all = 0, longest = 0;
+    double *ends = calloc(o->count + 1, sizeof *ends);
+    for (size_t i = 0; i < o->count && ends != NULL; i++) {
+        const struct prover_line *line = &o->lines[i];
+        if (line->job.state == STORE_JOB_DONE || line->stuck || (only_marked && !line->marked))
+            continue;
+        double own = pace * work_of(&line->job);
+        if (line->job.state == STORE_JOB_LEASED && now_ms > line->job.taken_ms)
+            own -= (double)(now_ms - line->job.taken_ms) / 1000;
+        own = own < 0 ? 0 : own;
+        for (uint32_t k = 0; k < line->need_count; k++)
+            ends[i] = ends[line->needs[k]] > ends[i] ? ends[line->needs[k]] : ends[i];
+        ends[i] += own;
+        all += own;
+        longest = ends[i] > longest ? ends[i] : longest;
+    }
+    free(ends);
+    all /= o->workers > 1 ? o->workers : 1;
+    return pace < 0 ? -1 : all > longest ? all : longest;
+}
+
+enum td_error prover_outlook_get(struct prover_outlook *out, struct store_jobs *jobs,
+                                 uint64_t now_ms, struct store_error *error)
+{
+    *out = (struct prover_outlook){.lines = NULL};
+    enum td_error err = read_jobs(out, jobs, error);
+    for (size_t i = 0; i < out->count && err == TD_OK; i++) {
+        const struct prover_line *line = &out->lines[i];
+        if (i % PAGE == 0)
+            err = read_needs(out, i, jobs, error);
+        out->done += line->job.state == STORE_JOB_DONE;
+        out->failed += line->job.state == STORE_JOB_FAILED;
+        out->workers += line->job.state == STORE_JOB_LEASED && line->job.lease_end_ms >= now_ms;
+        out->stuck += line->stuck;
+    }
+    if (err == TD_OK)
+        out->seconds_left = time_left(out, false, now_ms);
+    return err;
+}
+
+void prover_outlook_free(struct prover_outlook *o)
+{
+    free(o->lines);
+    *o = (struct prover_outlook){.lines = NULL};
+}
+
+void prover_outlook_mark(struct prover_outlook *o, uint64_t id, uint64_t now_ms)
+{
+    for (size_t i = o->count; i-- > 0;) {
+        struct prover_line *line = &o->lines[i];
+        line->marked = line->marked || line->job.id == id;
+        for (uint32_t k = 0; line->marked && k < line->need_count; k++)
+            o->lines[line->needs[k]].marked = true;
+    }
+    o->seconds_left = time_left(o, true, now_ms);
+}
+
+/* ---- printing */
+
+static void print_time(FILE *to, double seconds)
+{
+    if (seconds < 100)
+        fprintf(to, "%.0f s", seconds);
+    else if (seconds < 6000)
+        fprintf(to, "%.0f min", seconds / 60);
+    else
+        fprintf(to, "%.1f h", seconds / 3600);
+}
+
+void prover_outlook_print(FILE *to, const struct prover_outlook *o)
+{
+    if (o->done == o->count) {
+        fprintf(to, "all done: %zu job%s", o->count, o->count == 1 ? "" : "s");
+        return;
+    }
+    fprintf(to, "%" PRIu32 " of %zu jobs proven", o->done, o->count);
+    if (o->done + o->stuck < o->count) {
+        if (o->workers == 0)
+            fputs(", nobody works on the others (`tandem prover work`)", to);
+        else
+            fprintf(to, ", %" PRIu32 " worker%s", o->workers, o->workers == 1 ? "" : "s");
+        if (o->seconds_left >= 0) {
+            fputs(", about ", to);
+            print_time(to, o->seconds_left);
+            fputs(o->workers == 0 ? " of work left" : " left", to);
+        }
+    }
+    if (o->failed > 0)
+        fprintf(to, "; %" PRIu32 " failed%s: see why, then `tandem prover retry ID`", o->failed,
+                o->stuck > o->failed ? " and hold up others" : "");
+}
+
+static void print_waiting(FILE *to, const struct prover_outlook *o, const struct prover_line *line,
+                          uint64_t now_ms)
+{
+    if (line->open_needs == 0 && line->job.ready_ms > now_ms) {
+        fputs("tried again in ", to);
+        print_time(to, (double)(line->job.ready_ms - now_ms) / 1000);
+        return;
+    }
+    if (line->open_needs == 0)
+        fputs("for a worker", to);
+    const char *before = line->open_needs > 1 ? "for jobs" : "for job";
+    for (uint32_t i = 0; i < line->need_count; i++) {
+        const struct store_job *need = &o->lines[line->needs[i]].job;
+        if (need->state == STORE_JOB_DONE)
+            continue;
+        fprintf(to, "%s %" PRIu64 "%s", before, need->id,
+                need->state == STORE_JOB_FAILED ? " (failed)" : "");
+        before = ",";
+    }
+}
+
+static void print_job(FILE *to, const struct prover_outlook *o, const struct prover_line *line,
+                      uint64_t now_ms)
+{
+    static const char *const STATES[STORE_JOB_STATES] = {"waiting", "proving", "done", "failed"};
+    const struct store_job *job = &line->job;
+    char what[64];
+    int len = snprintf(what, sizeof what, "%s%s", node_job_stage(node_job_kind_of(job->kind)),
+                       line->need_count == 0 ? "" : " of");
+    for (uint32_t i = 0; i < line->need_count && (size_t)len < sizeof what; i++)
+        len += snprintf(what + len, sizeof what - (size_t)len, " %" PRIu64,
+                        o->lines[line->needs[i]].job.id);
+    fprintf(to, "%6" PRIu64 "  %-18s  %-8s  ", job->id, what, STATES[job->state]);
+    if (job->state == STORE_JOB_WAITING) {
+        print_waiting(to, o, line, now_ms);
+    } else if (job->state == STORE_JOB_FAILED) {
+        fputs(job->reason, to);
+    } else {
+        uint64_t until = job->state == STORE_JOB_DONE ? job->changed_ms : now_ms;
+        if (job->taken_ms != 0) { /* stores of older versions do not say */
+            fputs(job->state == STORE_JOB_DONE ? "in " : "for ", to);
+            print_time(to, until > job->taken_ms ? (double)(until - job->taken_ms) / 1000 : 0);
+            fputs(", ", to);
+        }
+        if (job->attempt > 1)
+            fprintf(to, "attempt %" PRIu32 ", ", job->attempt);
+        fprintf(to, "by %s", job->worker);
+    }
+    fputc('\n', to);
+}
+
+static enum td_error print_failures(FILE *to, struct store_jobs *jobs, const struct store_job *job,
+                                    struct store_error *error)
+{
+    struct store_job_failure failures[FAILURES_SHOWN];
+    size_t count = 0;
+    enum td_error err = TD_OK;
+    if (job->failures > 0)
+        err = store_jobs_failures(jobs, job->id, failures, FAILURES_SHOWN, &count, error);
+    for (size_t i = 0; i < count; i++) {
+        uint32_t all = 0;
+        for (size_t k = 0; k < count; k++)
+            all += strcmp(failures[k].worker, failures[i].worker) == 0 ? failures[k].count : 0;
+        fprintf(to, "%38s%" PRIu32 " x %s, by %s%s\n", "", failures[i].count,
+                store_fault_text(failures[i].fault), failures[i].worker,
+                all >= STORE_JOB_WORKER_FAILURES ? ", who gets it no more" : "");
+    }
+    if (count > 0 && job->state == STORE_JOB_WAITING)
+        fprintf(to, "%38slatest: %s\n", "", job->reason);
+    return err;
+}
+
+/* *count: of its jobs. */
+static enum td_error list(size_t *count, FILE *to, struct store_jobs *jobs, const char *heading,
+                          struct store_error *error)
+{
+    struct prover_outlook o;
+    uint64_t now_ms = prover_now_ms();
+    enum td_error err = prover_outlook_get(&o, jobs, now_ms, error);
+    if (err == TD_OK && o.count > 0)
+        fputs(heading, to);
+    for (size_t i = 0; i < o.count && err == TD_OK; i++) {
+        print_job(to, &o, &o.lines[i], now_ms);
+        err = print_failures(to, jobs, &o.lines[i].job, error);
+    }
+    if (err == TD_OK && o.count > 0) {
+        prover_outlook_print(to, &o);
+        fputc('\n', to);
+    }
+    *count = o.count;
+    prover_outlook_free(&o);
+    return err;
+}
+
+int prover_list(struct node_worker *c)
+{
+    struct store_jobs *jobs;
+    struct store_error error;
+    size_t count, old_count = 0;
+    int code = prover_store_open(c, false, &jobs);
+    if (code != NODE_EXIT_OK)
+        return code;
+    struct store_jobs *old = prover_store_open_old(c);
+    if (old != NULL && list(&old_count, c->config.out, old,
+                            "of release 0.1, for its workers alone:\n", &error) != TD_OK)
+        fprintf(c->config.err, "%s\n", error.text);
+    store_jobs_close(old);
+    enum td_error err =
+        list(&count, c->config.out, jobs, old_count > 0 ? "of this release:\n" : "", &error);
+    if (err == TD_OK && count + old_count == 0)
+        fputs("no jobs: `tandem prover add` and `tandem prover batch` make some\n", c->config.out);
+    store_jobs_close(jobs);
+    return err == TD_OK ? NODE_EXIT_OK : prover_store_failed(c, err, &error);
+}

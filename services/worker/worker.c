@@ -1,0 +1,124 @@
+#define _POSIX_C_SOURCE 200809L
+#include "services/worker/worker.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/codes.h"
+#include "common/exit_codes.h"
+#include "home/home.h"
+#include "home/image.h"
+#include "services/worker/prover_device.h"
+
+/* A path and a reason. */
+#define REPORT_BYTES (NODE_PATH_BYTES + 512u)
+
+uint64_t prover_now_ns(void)
+{
+    struct td_clock clock = td_clock_system();
+    return td_clock_mono_ns(&clock);
+}
+
+uint64_t prover_now_ms(void)
+{
+    struct td_clock clock = td_clock_system();
+    return td_clock_wall_ms(&clock);
+}
+
+/* ---- reports */
+
+void prover_warn(const struct node_worker *c, uint16_t code, const char *message, uint64_t job,
+                 const char *why)
+{
+    const struct td_log_field fields[] = {TD_LOG_STR("why", why), TD_LOG_U64("job", job)};
+    td_log_put(c->config.log, &(struct td_log_event){.level = TD_LOG_WARN,
+                                                     .mod = "prover",
+                                                     .msg = message,
+                                                     .code = code,
+                                                     .fields = fields,
+                                                     .field_count = job != 0 ? 2 : 1});
+}
+
+int prover_fail(const struct node_worker *c, int code, const char *format, ...)
+{
+    char text[REPORT_BYTES];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (c->serving)
+        prover_warn(c, NODE_T_PROVER_FAILED, "proving cannot go on", 0, text);
+    else
+        fprintf(c->config.err, "tandem %s: %s\n", c->config.command, text);
+    return code;
+}
+
+void prover_tell(const struct node_worker *c, FILE *to, const char *message, const char *format,
+                 ...)
+{
+    char text[512];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (to != NULL) {
+        fprintf(to, "%s\n", text);
+        fflush(to);
+    }
+    if (to == NULL || (c->serving && c->config.log->format == TD_LOG_JSON))
+        TD_LOG(c->config.log, TD_LOG_INFO, "prover", message, TD_LOG_STR("what", text));
+}
+
+/* ---- the image */
+
+size_t prover_pool_threads(const struct node_worker *c)
+{
+    return (c->config.threads != 0 ? c->config.threads : (size_t)sysconf(_SC_NPROCESSORS_ONLN)) - 1;
+}
+
+int prover_load_image(struct node_worker *c, struct node_prover *out, uint8_t **elf, size_t *len,
+                      const char *path)
+{
+    char text[NODE_PROVER_TEXT_BYTES];
+    uint64_t memory = (uint64_t)node_config_number(c->config.options, NODE_OPT_PROVER_MEM_LIMIT);
+    *elf = node_image_read(c->config.err, "prover", path, "tandem-guest.elf", len);
+    if (*elf == NULL)
+        return NODE_EXIT_NO_INPUT;
+    enum td_error err = node_prover_init(out, td_bytes_of(*elf, *len), prv_set_get(PRV_SET_BASE),
+                                         prover_pool_threads(c), memory, text);
+    if (err == TD_OK)
+        return prover_device_attach(c, out);
+    free(*elf);
+    *elf = NULL;
+    return prover_fail(c, err == TD_E_NOMEM ? NODE_EXIT_PROVER : NODE_EXIT_CONFIG, "%s: %s",
+                       path == NULL ? "the guest image" : path, text);
+}
+
+int prover_load(struct node_worker *c)
+{
+    int code = prover_load_image(c, &c->prover, &c->elf, &c->elf_bytes, c->config.elf_path);
+    c->loaded = c->elf != NULL;
+    return code;
+}
+
+void prover_close(struct node_worker *c)
+{
+    if (c->loaded)
+        node_prover_free(&c->prover);
+    free(c->elf);
+    c->loaded = false;
+    c->elf = NULL;
+    gpu_close(&c->gpu);
+}
+
+int prover_write_new(struct node_worker *c, const char *path, const void *bytes, size_t len)
+{
+    if (node_home_write(path, bytes, len, 0644) == TD_OK)
+        return NODE_EXIT_OK;
+    bool written = errno == ENOSPC || errno == EDQUOT || errno == EFBIG || errno == EIO;
+    return prover_fail(c, written ? NODE_EXIT_IO : NODE_EXIT_CANT_CREATE, "%s: %s", path,
+                       strerror(errno));
+}
