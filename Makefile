@@ -134,7 +134,7 @@ found-job: programs ## docs/found.md and docs/join.md in network namespaces: fou
 	@tools/deps.sh namespaces
 	@tools/npm.sh "found-job" .
 	@$(BUILD)/tandem l1 build
-	@python3 tests/found/manual.py $(BUILD)/tandem $(ARGS)
+	@python3 tests/cli/manual.py $(BUILD)/tandem $(ARGS)
 
 .PHONY: exit-walk bridge validium chains-walk chains
 validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs

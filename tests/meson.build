@@ -5,8 +5,9 @@ if criterion.found()
   subdir('compat')
   subdir('consensus')
   subdir('executor')
-  subdir('found')
-  subdir('node')
+  foreach layer : ['common', 'chain', 'home', 'l1', 'node', 'services', 'cli']
+    subdir(layer)
+  endforeach
   subdir('p2p')
   subdir('packaging')
   subdir('prover')

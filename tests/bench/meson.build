@@ -86,12 +86,12 @@ benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current
 
 # A new node's way to the head of a state of a million leaves; writes to /tmp.
 benchmark('snapshot', executable('bench_snapshot', 'snapshot.c', '../node/shell_bed.c',
-  '../node/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),
+  '../chain/genesis_of.c', dependencies: [node_shell, node_wallet], include_directories: root),
   timeout: 900)
 
 # Published data into a new database, under the build folder.
-benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../node/rebuild_bed.c',
-  '../node/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
+benchmark('rebuild', executable('bench_rebuild', 'rebuild.c', 'timing.c', '../l1/rebuild_bed.c',
+  '../chain/genesis_of.c', dependencies: [l1_rebuild, version_dep]), args: [meson.current_build_dir()], timeout: 900)
 
 # The state on disk, at a million accounts; its file stays in the build folder.
 benchmark('state', executable('bench_state', 'state.c', dependencies: chain_state),

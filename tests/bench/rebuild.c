@@ -13,7 +13,7 @@
 
 #include "base/core/assert.h"
 #include "tests/bench/timing.h"
-#include "tests/node/rebuild_bed.h"
+#include "tests/l1/rebuild_bed.h"
 
 #define ENTRY_SLOTS 600u
 #define BATCH_BLOCKS 60u

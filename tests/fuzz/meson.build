@@ -1,5 +1,8 @@
 # Targets are built with -Dfuzz=true (clang) only; `make fuzz` runs them.
 subdir('base')
+subdir('chain')
+subdir('cli')
+subdir('common')
 subdir('consensus')
 subdir('executor')
 subdir('node')

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "node/rpc/rpc.h"
-#include "tests/node/chain_bed.h"
+#include "tests/chain/chain_bed.h"
 
 struct rpc_world {
     struct bed bed;

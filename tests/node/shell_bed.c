@@ -12,7 +12,7 @@
 #include "chain/blocks/record.h"
 #include "storage/guard.h"
 #include "testnet/wallet/transfer.h"
-#include "tests/node/genesis_of.h"
+#include "tests/chain/genesis_of.h"
 
 #define CACHE_BYTES (1u << 20)
 

@@ -9,7 +9,7 @@
 #include "l1/era/home.h"
 #include "l1/era/swap.h"
 #include "node/shell/shell_internal.h"
-#include "tests/node/l1_fake.h"
+#include "tests/l1/l1_fake.h"
 #include "tests/node/l1_registry.h"
 #include "tests/node/signer_bed.h"
 #include "tests/node/snapshot_bed.h"

@@ -1,4 +1,4 @@
-/* node/l1: what is to be sent to an L1 that is gone, as the operator's pages have it; where
+/* node/watch: what is to be sent to an L1 that is gone, as the operator's pages have it; where
  * contracts will be. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>

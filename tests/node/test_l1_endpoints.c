@@ -12,7 +12,7 @@
 #include "executor/inbox.h"
 #include "node/watch/position.h"
 #include "node/watch/watch.h"
-#include "tests/node/l1_fake.h"
+#include "tests/l1/l1_fake.h"
 
 #define DAY_S 86400u
 #define YEAR_BLOCKS (365u * DAY_S / 12u)

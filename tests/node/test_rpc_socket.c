@@ -1,7 +1,7 @@
 /* JSON-RPC behind the real server: one call over HTTP, a subscription over a WebSocket, and what
  * namespaces that are not served answer. */
 #define _POSIX_C_SOURCE 200809L
-#include "tests/node/http_world.h"
+#include "tests/common/http_world.h"
 #include "tests/node/rpc_world.h"
 
 static struct world net;

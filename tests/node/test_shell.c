@@ -15,7 +15,7 @@
 #include "common/exit_codes.h"
 #include "node/shell/shell_internal.h"
 #include "storage/fault.h"
-#include "tests/node/genesis_of.h"
+#include "tests/chain/genesis_of.h"
 #include "tests/node/shell_bed.h"
 
 static struct shell_bed bed;

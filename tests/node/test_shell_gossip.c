@@ -5,7 +5,7 @@
 
 #include "node/mempool/mempool_internal.h"
 #include "node/shell/gossip.h"
-#include "tests/node/genesis_of.h"
+#include "tests/chain/genesis_of.h"
 #include "tests/node/shell_bed.h"
 
 #define TRANSFERS 600u /* more than a bundle holds */

@@ -8,7 +8,7 @@
 
 #include "chain/blocks/recent.h"
 #include "node/shell/snapshot.h"
-#include "tests/node/ambiguous.h"
+#include "tests/chain/ambiguous.h"
 #include "tests/node/snapshot_bed.h"
 
 static struct shell_bed bed;

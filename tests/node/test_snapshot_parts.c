@@ -7,7 +7,7 @@
 
 #include "base/core/rng.h"
 #include "chain/snapshot/led.h"
-#include "tests/node/genesis_of.h"
+#include "tests/chain/genesis_of.h"
 #include "tests/node/snapshot_bed.h"
 
 #define PARTS_MAX 16u

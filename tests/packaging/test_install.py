@@ -118,7 +118,7 @@ class Moved(unittest.TestCase):
 
     def test_guest_images_are_found_by_default_and_by_name(self):
         for name, more, image in (("w", [], []), ("soft", ["--soft"], ["--elf", "tandem-guest-soft.elf"])):
-            self.tandem("exec", "block", "--witness", name, *more, ROOT / "tests/node/block.json")
+            self.tandem("exec", "block", "--witness", name, *more, ROOT / "tests/cli/block.json")
             self.assertIn("instructions", self.tandem("guest", "run", name, *image).stdout)
 
     def test_contracts_are_the_installed_ones_even_inside_a_checkout(self):

@@ -149,7 +149,7 @@ class Fleet(unittest.TestCase):
         target, address, rules = self.exporter(), f"127.0.0.1:{free_port()}", MONITORING / "alerts-fleet.yml"
         subprocess.run(["promtool", "check", "metrics"], input=fetch(f"http://{target}/metrics"), text=True, check=True)
         subprocess.run(["promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml")], check=True)
-        subprocess.run(["promtool", "test", "rules", MONITORING.parents[1] / "tests/node/alerts_l1.yml"], check=True)
+        subprocess.run(["promtool", "test", "rules", MONITORING.parents[1] / "tests/services/alerts_l1.yml"], check=True)
         (self.path / "config").write_text(json.dumps({
             "global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
             "scrape_configs": [{"job_name": "fleet", "static_configs": [{"targets": [target]}]}]}))

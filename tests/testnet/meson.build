@@ -44,3 +44,5 @@ test('testnet-l1-gateway', find_program('python3'),
 test('testnet-l1', find_program('python3'),
   args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
+test('testnet-transfer', executable('test_testnet_transfer', 'test_transfer.c', dependencies: [node_wallet, criterion]),
+  suite: ['unit', 'testnet'], timeout: 60, env: test_env)

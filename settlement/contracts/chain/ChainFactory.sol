@@ -79,7 +79,7 @@ contract ChainProxy is BeaconProxy {
 /// 3. Within the bounds, every request of the bridge and every forced withdrawal has enough gas at a bearable price.
 contract ChainFactory is UpgradeableBeacon {
     /// Root (nine field elements) and leaf count of the state tree with only the system contracts.
-    /// tests/node/test_l1_factory.c compares it with the executor's.
+    /// tests/l1/test_l1_factory.c compares it with the executor's.
     bytes private constant EMPTY_TREE =
         hex"6b90fc6938081679066a9b8a10eb66ae7082061405035ad27526c7af4894ef6b20bc4c9f00000005";
     uint64 private constant VERSION = 2;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/core/assert.h"
-#include "tests/node/chain_bed.h"
+#include "tests/chain/chain_bed.h"
 #include "tests/node/rpc_inline.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);

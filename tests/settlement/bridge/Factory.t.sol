@@ -55,7 +55,7 @@ contract FactoryTest is ChainsWorld {
         require(done && keccak256(answer) == keccak256(abi.encode(1, members)), "a validium");
     }
 
-    /// tests/node/test_l1_factory.c holds the executor to this state; l1/deploy/factory.c pins this hash.
+    /// tests/l1/test_l1_factory.c holds the executor to this state; l1/deploy/factory.c pins this hash.
     function test_the_state_and_the_proxy_are_those_that_nodes_compute() external {
         _ready();
         Start memory s;

@@ -1,0 +1,34 @@
+chain_fixtures_deps = [chain_blocks]
+chain_fixtures = declare_dependency(dependencies: chain_fixtures_deps, link_with: static_library('chain_fixtures',
+  'chain_bed.c', 'genesis_of.c',
+  dependencies: [chain_fixtures_deps, criterion]))
+
+chain_args = []
+chain_images = []
+if guest_images.has_key('tandem-guest')
+  chain_images = [guest_images['tandem-guest'], guest_images['hello-guest']]
+  chain_args = ['-DTD_GUEST="' + guest_images['tandem-guest'].full_path() + '"',
+    '-DTD_OTHER_GUEST="' + guest_images['hello-guest'].full_path() + '"']
+endif
+
+# By name: further sources, dependencies, suite, and the timeout in seconds.
+foreach name, row : {
+  'chain': [[], [chain_fixtures], 'unit', 120],
+  'chain_archive': [[], [chain_fixtures], 'unit', 60],
+  'chain_past': [[], [chain_fixtures], 'unit', 60],
+  'chain_record': [[], [chain_fixtures], 'unit', 30],
+  'chain_state': [[], [chain_fixtures], 'unit', 240],
+  'chain_version': [[], [chain_fixtures], 'unit', 240],
+  'committer': [[], [chain_blocks], 'unit', 30],
+  'genesis': [[], [chain_fixtures], 'unit', 60],
+  'settling': [[], [home], 'unit', 60],
+}
+  test('chain-' + name.replace('chain_', ''),
+    executable('test_chain_' + name, 'test_' + name + '.c', row[0], dependencies: [row[1], criterion],
+      c_args: chain_args),
+    suite: [row[2], 'chain'], timeout: row[3], env: test_env, depends: chain_images)
+endforeach
+test('chain-store',
+  executable('test_chain_store', 'test_chain_store.c', '../storage/fault_vfs.c',
+    dependencies: [chain_fixtures, criterion]),
+  suite: ['faults', 'chain', 'long'], timeout: 600, env: test_env)
