@@ -1,4 +1,4 @@
-# Thin front for meson.  `make help` lists the targets; docs/testing.md explains them.
+# Thin front for meson.  `make help` lists the targets; docs/internals/testing.md explains them.
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := build
@@ -130,7 +130,7 @@ main-job-hardhat: programs ## the same with Hardhat's node as L1
 npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
 	@tools/hardhat.sh Hardhat
 
-found-job: programs ## docs/found.md and docs/join.md in network namespaces: four validators found a chain, one joins, one leaves
+found-job: programs ## docs/operate/found.md and docs/operate/join.md in network namespaces: four validators found a chain, one joins, one leaves
 	@tools/deps.sh namespaces
 	@tools/npm.sh "found-job" .
 	@$(BUILD)/tandem l1 build
@@ -157,10 +157,10 @@ bridge: programs ## `tandem bridge` and `tandem force` under L1 reorgs and inter
 	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e
 	@python3 tests/testnet/bridge.py $(BUILD)/tandem
 
-tutorial-deps: programs ## what docs/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
+tutorial-deps: programs ## what docs/start/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
 	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
 
-tutorial: tutorial-deps ## the commands of docs/tutorial.md, with one proof; ARGS=--no-proof leaves it out
+tutorial: tutorial-deps ## the commands of docs/start/tutorial.md, with one proof; ARGS=--no-proof leaves it out
 	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
 
 npm-dapps:
@@ -211,7 +211,7 @@ snapshot-join: build ## a new validator begins with a snapshot on a local networ
 	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
 	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem node_modules
 
-bench: build ## figures of this machine (docs/benchmarks.md records them)
+bench: build ## figures of this machine (docs/reference/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
 
 .PHONY: bench-gas

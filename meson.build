@@ -4,7 +4,7 @@ project('tandem', 'c',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])
 
-# docs/style.md explains the choice; warning_level=3 adds -Wall -Wextra -Wpedantic.
+# docs/internals/style.md explains the choice; warning_level=3 adds -Wall -Wextra -Wpedantic.
 add_project_arguments('-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wvla', '-Wformat=2', '-Wundef', language: 'c')
 

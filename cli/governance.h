@@ -1,4 +1,4 @@
-/* `tandem council`, `tandem gov` and `tandem rewards` (docs/governance.md). */
+/* `tandem council`, `tandem gov` and `tandem rewards` (docs/use/governance.md). */
 #pragma once
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #define _POSIX_C_SOURCE 200809L
 /* `tandem prover verify --onchain`: a final proof to the contract that verifies it
- * (docs/settlement.md), the header first, then its parts, then the end. */
+ * (docs/internals/settlement.md), the header first, then its parts, then the end. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

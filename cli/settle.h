@@ -1,4 +1,4 @@
-/* `tandem settle`: takes a node's batches to L1 (docs/settlement.md, "Client"). */
+/* `tandem settle`: takes a node's batches to L1 (docs/internals/settlement.md, "Client"). */
 #pragma once
 
 #include <stdio.h>

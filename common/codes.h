@@ -1,12 +1,12 @@
 /* Codes of the node's warnings and errors, printed as Tnnnn (base/host/log.h).  An operator looks
- * them up in docs/codes.md and monitors alarm on them, so a number keeps its meaning for ever and
- * stands for one message: a new message takes a new number.
+ * them up in docs/reference/codes.md and monitors alarm on them, so a number keeps its meaning for
+ * ever and stands for one message: a new message takes a new number.
  *
  *     10nn  why the node stops        12nn  disk         2nnn  peers (p2p/net_internal.h)
  *     11nn  what consensus reports    13nn  execution    3nnn  wallets
  *     4nnn  settlement                5nnn  proving      6nnn  the remote signer
  *
- * The lint gate `codes` holds code, this list and docs/codes.md together. */
+ * The lint gate `codes` holds code, this list and docs/reference/codes.md together. */
 #pragma once
 
 enum node_code {

@@ -1,4 +1,4 @@
-/* What a batch of protocol version 2 publishes, and how L1 is bound to it (docs/data.md).
+/* What a batch of protocol version 2 publishes, and how L1 is bound to it (docs/internals/data.md).
  *
  *     data    0x02 | a frame for each block | the cursor after the last (exec_cursor_encode)
  *     frame   varint 2 * bytes of the diff + (1 with messages) | diff (executor/tree/diff.h) |

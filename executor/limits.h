@@ -1,4 +1,4 @@
-/* The numbers of protocol version 2.  executor/rules.h applies them; docs/executor.md explains.
+/* The numbers of protocol version 2 (docs/internals/executor.md); executor/rules.h applies them.
  *
  *     meter                  a block starts no entry at or above    one entry may use
  *     native units           exec_native_threshold                  EXEC_ENTRY_NATIVE_MAX

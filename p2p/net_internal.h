@@ -267,8 +267,8 @@ static inline uint64_t p2p_wall_s(const struct p2p_net *net)
     return td_clock_wall_ms(&net->clock) / 1000u;
 }
 
-/* Codes of warnings; docs/codes.md names cause and remedy.  Consecutive: warned_ns is indexed by
- * the lowest four bits. */
+/* Codes of warnings; docs/reference/codes.md names cause and remedy.  Consecutive: warned_ns is
+ * indexed by the lowest four bits. */
 enum p2p_code {
     P2P_T_ACCEPT = 2001,
     P2P_T_CHAIN = 2002,

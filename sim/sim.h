@@ -1,5 +1,5 @@
 /* `tandem sim`: the production consensus core and sign guard under virtual time, a faulty network
- * and a checker that looks after every event.  docs/testing.md describes its use.
+ * and a checker that looks after every event.  docs/internals/testing.md describes its use.
  *
  *   seed ─▶ network, faults, Byzantine actors ─▶ bft_step ×N ─▶ checker ─▶ verdict, state hash */
 #pragma once

@@ -6,7 +6,7 @@
  *
  * 1. Keys come in a fixed order: ts level mod msg code node hint, then the event's own fields.
  *    Absent code, node and hint are left out.
- * 2. Every WARN and ERROR has a code, printed Tnnnn; docs/codes.md lists them.
+ * 2. Every WARN and ERROR has a code, printed Tnnnn; docs/reference/codes.md lists them.
  * 3. mod, msg and keys are the program's own literals.  Values may hold bytes from anywhere: they
  *    are escaped so that a line stays one line without control characters and JSON stays valid.
  *    In text, \xNN for what is not printable, quotes around values with spaces, quotes or "=".

@@ -1,8 +1,8 @@
 /* The genesis file: everything that must be equal on all nodes of a chain.
  *
  * JSON, strict, read as a stream: an unknown or repeated key, a missing one, a number out of range
- * are findings (report.h) with the path of the key ("validators[2].stake").  docs/genesis.md has
- * every key.
+ * are findings (report.h) with the path of the key ("validators[2].stake").
+ * docs/reference/genesis.md has every key.
  *
  *     {"version":2,"name":"devnet","l1":{"chainId":31337,"contract":"0x.."},"chainId":271828,
  *      "timestampMs":N, "blockIntervalMs":1000,"deltaMs":250,"epochLength":N,"validatorsMax":128,

@@ -1,4 +1,4 @@
-/* The keys of a genesis file that have one value, with their bounds (docs/genesis.md). */
+/* The keys of a genesis file that have one value, with their bounds (docs/reference/genesis.md). */
 #include <inttypes.h>
 #include <stddef.h>
 #include <string.h>

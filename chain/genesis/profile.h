@@ -1,5 +1,6 @@
 /* A chain's profile and ordering: hints in the genesis file that choose the defaults of its nodes
- * (docs/sequencer.md, docs/ordering.md).  Neither is in the canonical form or a rule of consensus.
+ * (docs/operate/sequencer.md, docs/use/ordering.md).  Neither is in the canonical form or a rule of
+ * consensus.
  */
 #pragma once
 

@@ -1,4 +1,5 @@
-/* The chain's state in the chain database, behind a cache of a given size (docs/state.md).
+/* The chain's state in the chain database, behind a cache of a given size
+ * (docs/internals/state.md).
  *
  *     address ─hash─▶ key ─index of keys─▶ leaf number ─▶ page of leaves ─▶ pages of nodes ─▶ root
  *

@@ -1,4 +1,4 @@
-/* What a user does with the bridge and the inbox (docs/bridge.md).
+/* What a user does with the bridge and the inbox (docs/use/bridge.md).
  *
  *     deposit, force   L1 transaction ─▶ confirmed on L1 ─▶ consumed on L2
  *     withdraw         L2 transaction, or a request on L1 ─▶ executed on L2

@@ -1,5 +1,5 @@
 /* Blocks as a person writes them: a JSON document of a chain, the state it begins with, and the
- * blocks that come (docs/executor.md, "Blocks from JSON", has the format and an example).
+ * blocks that come (docs/internals/executor.md, "Blocks from JSON", has the format and an example).
  *
  *     document ──open──▶ chain, start, pre ──genesis──▶ ledger
  *         └── blocks[i] ──payload──▶ header, ledger's payload ──(execute)──▶ check: `expect`

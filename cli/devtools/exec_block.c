@@ -29,7 +29,8 @@ static int refuse(struct run *r, int code)
 {
     fprintf(r->err, "tandem exec block: %s: %s\n", r->file, r->j.error);
     if (code == NODE_EXIT_CHECK_FAILED)
-        fprintf(r->err, "docs/executor.md, \"Blocks from JSON\", describes the format.\n");
+        fprintf(r->err,
+                "docs/internals/executor.md, \"Blocks from JSON\", describes the format.\n");
     return code;
 }
 

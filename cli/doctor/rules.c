@@ -20,7 +20,7 @@
 #include "settlement/client/rpc.h"
 
 #define COUNT(list) (sizeof(list) / sizeof(list)[0])
-#define PROVER_BYTES_MIN (INT64_C(3) << 30) /* docs/hardware.md */
+#define PROVER_BYTES_MIN (INT64_C(3) << 30) /* docs/operate/hardware.md */
 
 struct rules {
     const struct node_cli *cli;

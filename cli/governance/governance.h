@@ -1,4 +1,4 @@
-/* The commands for a deployment's council, its timelock and its rewards (docs/governance.md).
+/* The commands for a deployment's council, its timelock and its rewards (docs/use/governance.md).
  * They find the chain, report and send as those of l1/session/session.h do: an interrupted command
  * continues when it is run again. */
 #pragma once

@@ -1,6 +1,6 @@
 /* Tries on each endpoint of [l1] what `tandem start` and `tandem settle` will need of it
- * (docs/l1-endpoints.md).  Nothing is signed or sent.  Takes about 15 requests an endpoint; one
- * that does not answer costs a single timeout. */
+ * (docs/operate/l1-endpoints.md).  Nothing is signed or sent.  Takes about 15 requests an endpoint;
+ * one that does not answer costs a single timeout. */
 #pragma once
 
 #include "base/core/types.h"

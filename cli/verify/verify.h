@@ -1,5 +1,5 @@
-/* Whether the contracts on L1 are this release's, set up as the genesis file says (docs/verify.md).
- * A deployer chooses all of that, and nothing on L1 checks it.
+/* Whether the contracts on L1 are this release's, set up as the genesis file says
+ * (docs/use/verify.md). A deployer chooses all of that, and nothing on L1 checks it.
  *
  *     code       runtime code of every contract, behind both proxies and in the libraries
  *     genesis    what `Started` stored: domain, state, limits, rules and the first validators

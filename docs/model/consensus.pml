@@ -3,7 +3,7 @@
  *
  * What it is: every interleaving of proposals, votes, commit votes and timeouts of the honest
  * validators over rounds 1..R, against a network that loses, delays and reorders without limit.
- * docs/model/README.md says what is left out and why; the rules are those of docs/protocol.md.
+ * docs/model/README.md says what is left out and why; the rules are those of docs/internals/protocol.md.
  *
  * Four ideas keep the search exhaustive:
  *   1. Messages are facts. A signature, once made, stays available to everyone and is read at any

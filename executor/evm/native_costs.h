@@ -4,9 +4,9 @@
  *
  * Where these numbers come from: tests/executor/costs runs every operation in the guest, counts the
  * rows that it takes of each of the proof's tables (executor/rv32/units.h), and refuses a price
- * below that; docs/native_costs.md has prices, figures and their ratio.  A price is the worst
- * figure and about a fifth more, because the figures depend on the compiler and on what else a
- * block does.
+ * below that; docs/reference/native_costs.md has prices, figures and their ratio.  A price is the
+ * worst figure and about a fifth more, because the figures depend on the compiler and on what else
+ * a block does.
  *
  * 1. Part of the program version: a changed table is a new program.
  * 2. Every loop whose length the input chooses has a cost per step here.

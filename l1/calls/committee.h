@@ -1,5 +1,6 @@
-/* The data committee of a validium on L1 (IChain3.sol, docs/validium.md): who is in it, what its
- * members sign, and the commit that carries their signatures.  Errors as in l1/calls/calls.h. */
+/* The data committee of a validium on L1 (IChain3.sol, docs/operate/validium.md): who is in it,
+ * what its members sign, and the commit that carries their signatures.  Errors as in
+ * l1/calls/calls.h. */
 #pragma once
 
 #include "l1/calls/calls.h"

@@ -1,4 +1,4 @@
-/* The TEE factor on L1 (TeeFactor.sol, docs/tee.md).  Errors as in l1/calls/calls.h. */
+/* The TEE factor on L1 (TeeFactor.sol, docs/operate/tee.md).  Errors as in l1/calls/calls.h. */
 #pragma once
 
 #include "l1/calls/calls.h"

@@ -1,5 +1,5 @@
-/* Chains that a deployment's ChainFactory creates (docs/chains.md): where they are, and what the
- * factory demands of them.  Source: settlement/contracts/chain/ChainFactory.sol. */
+/* Chains that a deployment's ChainFactory creates (docs/use/chains.md): where they are, and what
+ * the factory demands of them.  Source: settlement/contracts/chain/ChainFactory.sol. */
 #pragma once
 
 #include "l1/deploy/plan.h"

@@ -1,6 +1,6 @@
 /* What a deployment fixes beside its genesis file: delays, the inbox's rate, the backing it
  * declares and the council.  Deployment, upgrade and verification take them from here
- * (docs/verify.md). */
+ * (docs/use/verify.md). */
 #pragma once
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The verifier hub as C sees it (settlement/contracts/chain/VerifierHub.sol): whether an entry
  * takes this release's proofs, which versions the hub's chains have finalized, and the operations
- * of the timelock that owns it.  docs/upgrade.md says how they follow one another.
+ * of the timelock that owns it.  docs/operate/upgrade.md says how they follow one another.
  *
  * Errors of reading are those of l1/calls/calls.h. */
 #pragma once

@@ -395,12 +395,13 @@ static enum td_error next_after_upgrade(struct upgrading *u)
         return err;
     u->verifier = entry.verifier;
     if (is != NODE_L1_VERIFIER_USABLE)
-        return next_is(u, STEP_FAIL, "%s",
-                       is == NODE_L1_VERIFIER_FOREIGN
-                           ? "the verifier of version 2 has other keys than this program\nRun the "
-                             "build, with its tandem-guest.elf, whose `tandem prover keys` L1 pins"
-                           : "the governor has ended version 2's verifier\nThe timelock has to add "
-                             "another and name it in the version table: see docs/governance.md");
+        return next_is(
+            u, STEP_FAIL, "%s",
+            is == NODE_L1_VERIFIER_FOREIGN
+                ? "the verifier of version 2 has other keys than this program\nRun the "
+                  "build, with its tandem-guest.elf, whose `tandem prover keys` L1 pins"
+                : "the governor has ended version 2's verifier\nThe timelock has to add "
+                  "another and name it in the version table: see docs/use/governance.md");
     err = next_of_backing(u);
     return err != TD_OK || u->step.kind == STEP_SEND ? err : next_with_entry(u);
 }

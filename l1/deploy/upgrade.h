@@ -1,4 +1,4 @@
-/* Takes the contracts of release 0.1 to those of protocol version 2 (docs/upgrade.md).
+/* Takes the contracts of release 0.1 to those of protocol version 2 (docs/operate/upgrade.md).
  *
  *     deploy ─▶ publish the genesis ─▶ schedule (migration.h) ─▶ timelock ─▶ execute
  *                                                                               │

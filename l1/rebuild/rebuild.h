@@ -1,4 +1,4 @@
-/* Makes a chain database from what L1 holds (docs/rebuild.md).
+/* Makes a chain database from what L1 holds (docs/operate/rebuild.md).
  *
  *     genesis ─▶ for each batch:  its data ─▶ diffs, messages, cursor ─┬─▶ postState ─▶ commit
  *                                 escape: its entries ─▶ executed ─────┘

@@ -1,4 +1,4 @@
-/* First come, first served (docs/ordering.md): what a pool with options.by_arrival does besides
+/* First come, first served (docs/use/ordering.md): what a pool with options.by_arrival does besides
  * mempool.h.  In a pool that orders by tip these functions do nothing and return 0 or false.
  *
  *     bytes arrive ─▶ reserve ─▶ recovery, elsewhere ─▶ add_stamped ─▶ admitted

@@ -154,7 +154,7 @@ static void get_pending_nonce(struct node_rpc_call *c)
     node_rpc_answer_quantity(c, pool > k->nonce ? pool : k->nonce);
 }
 
-/* ---- proofs: docs/rpc.md has the encoding */
+/* ---- proofs: docs/reference/rpc.md has the encoding */
 
 static void digest_bytes(uint8_t *out, const struct td_p2_digest *d)
 {

@@ -50,7 +50,7 @@ static uint32_t follow(struct node_era_home *home, uint32_t waited_s)
         return 0;
     const struct td_log_field why = TD_LOG_STR("why", error.text);
     warn(home->log, NODE_T_ERA_BEHIND, "this node cannot follow L1 into its era",
-         "it tries again; see docs/escape.md", &why);
+         "it tries again; see docs/use/escape.md", &why);
     return waited_s == 0 ? AGAIN_FIRST_S : waited_s < AGAIN_MOST_S ? 2u * waited_s : waited_s;
 }
 

@@ -191,7 +191,7 @@ static void do_halt(struct node_shell *s, enum bft_halt_reason reason)
         return;
     }
     shell_stop(s, NODE_EXIT_SAFETY_HALT, WHY[reason].code, WHY[reason].text,
-               "do not restart: see docs/troubleshooting.md, \"Safety halt\"");
+               "do not restart: see docs/operate/troubleshooting.md, \"Safety halt\"");
 }
 
 static void do_sign(struct node_shell *s, const struct bft_effect *fx)

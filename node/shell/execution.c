@@ -117,7 +117,7 @@ static void cannot_execute(struct node_shell *s, enum td_error err)
         shell_no_memory(s);
     else if (err == TD_E_LIMIT)
         shell_stop(s, NODE_EXIT_CONFIG, NODE_T_STATE_FULL, "the state tree is full",
-                   "only protocol version 1 lets it fill; see docs/state.md");
+                   "only protocol version 1 lets it fill; see docs/internals/state.md");
     else
         shell_stop(s, err == TD_E_IO ? NODE_EXIT_IO : NODE_EXIT_DIVERGENCE, NODE_T_EXECUTE,
                    "a final block cannot be executed here",

@@ -109,7 +109,7 @@ static void give_up(struct node_shell *s)
     shell_stop(s, NODE_EXIT_CORRUPT, NODE_T_ROTTEN,
                "the chain database is damaged, and no peer can mend it",
                "look at the disk; then restore a backup or let the node sync anew: "
-               "docs/troubleshooting.md, \"Damaged database\"");
+               "docs/operate/troubleshooting.md, \"Damaged database\"");
 }
 
 static void ask(struct node_shell *s)

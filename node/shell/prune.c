@@ -211,7 +211,7 @@ void shell_history_answered(struct node_shell *s, uint32_t peer, const struct bf
                                       .msg = "every peer has pruned the next block",
                                       .code = NODE_T_HISTORY_GONE,
                                       .hint = "add a peer that has it, or start from a snapshot: "
-                                              "docs/pruning.md",
+                                              "docs/operate/pruning.md",
                                       .fields = &field,
                                       .field_count = 1});
 }

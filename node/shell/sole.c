@@ -115,7 +115,7 @@ static void warn(struct node_shell *s)
                                       .mod = "consensus",
                                       .msg = "the sole sequencer does not sign yet",
                                       .code = NODE_T_START_REFUSED,
-                                      .hint = "see docs/sequencer.md, \"The start check\"",
+                                      .hint = "see docs/operate/sequencer.md, \"The start check\"",
                                       .fields = &why,
                                       .field_count = 1});
 }

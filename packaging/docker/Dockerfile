@@ -1,4 +1,4 @@
-# The Debian package as an image; docs/containers.md explains it.
+# The Debian package as an image; docs/operate/containers.md explains it.
 #
 #     make deb
 #     docker build -t tandem -f packaging/docker/Dockerfile build/deb

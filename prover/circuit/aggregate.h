@@ -1,5 +1,5 @@
 /* Aggregation: circuits that turn the proofs of any number of segments into the one proof that L1
- * verifies (docs/aggregation.md).  [prover]
+ * verifies (docs/internals/aggregation.md).  [prover]
  *
  *     segment ─B─▶ leaf ─B─▶ join of 2 to 4 ─B─▶ … ─B─▶ last ─S─▶ final ─F─▶ L1
  *

@@ -1,7 +1,7 @@
 /* The four circuits of the aggregation, written over witnesses that nobody has checked: whatever a
  * prover may choose is a member here, and a wrong choice gives rows that break constraints.
- * aggregate.h has the checked interface; docs/aggregation.md says what each circuit enforces.
- * [prover]
+ * aggregate.h has the checked interface; docs/internals/aggregation.md says what each circuit
+ * enforces. [prover]
  *
  * `chain`, `before` and `after` are the nine pack30 limbs of a hash.  The circuits only hash and
  * compare them, so they need no range check: limbs that no hash has give digests that no statement

@@ -1,6 +1,6 @@
 /* What leaves and joins prove: that a program leads from one point of a chain's execution to
  * another.  These functions compute natively what the circuits hash, so that the claim of a job is
- * known before it is proven (docs/aggregation.md).  [prover]
+ * known before it is proven (docs/internals/aggregation.md).  [prover]
  *
  *     span digest     sponge(SPAN; W 9 | program 9 | pack30(chain) | from 9 | to 9)
  *     chain point     sponge(CHAIN_POINT; pack30(point))                      between two runs

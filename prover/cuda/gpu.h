@@ -1,4 +1,4 @@
-/* Proving on a GPU: the same bytes as prv_prove.  docs/gpu.md.  [prover]
+/* Proving on a GPU: the same bytes as prv_prove.  docs/operate/gpu.md.  [prover]
  *
  *     trace ─▶ plan ─▶ device ─▶ proof ─▶ verified on the CPU ─▶ TD_OK
  *               │        ▲  └──── fault ────┴─ refused ─▶ counted

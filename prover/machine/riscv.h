@@ -1,5 +1,5 @@
-/* The proof machine: its tables and a program's key.  docs/machine.md describes it; segment.h makes
- * a trace, rows.h counts one.  [prover]
+/* The proof machine: its tables and a program's key.  docs/internals/machine.md describes it;
+ * segment.h makes a trace, rows.h counts one.  [prover]
  *
  *     ELF ─rv32_program_decode─▶ rv32_program ─prv_riscv_load─▶ fixed columns ─▶ key
  *

@@ -30,7 +30,8 @@ void prv_call_use(struct prv_call_use *out, const struct rv32_machine *m, uint32
 /* Rows that a shape has for a kind: both copies together. */
 uint32_t prv_table_capacity(const uint8_t log_rows[PRV_TABLE_COUNT], enum prv_riscv_table kind);
 
-/* Cells of a row, as docs/benchmarks.md counts them: main columns and five for each bus column. */
+/* Cells of a row, as docs/reference/benchmarks.md counts them: main columns and five for each bus
+ * column. */
 uint32_t prv_table_cells(const struct prv_riscv *machine, enum prv_riscv_table table);
 
 /* ---- a whole run as if it were one segment, of any length */

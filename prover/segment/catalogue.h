@@ -1,5 +1,6 @@
 /* The shapes that segments may have.  A shape gives every table of the machine a height, or leaves
- * it out; aggregation has one leaf circuit for each.  docs/segments.md, "Shapes".  [prover]
+ * it out; aggregation has one leaf circuit for each.  docs/internals/segments.md, "Shapes".
+ * [prover]
  *
  * 1. Shapes are in order of their cells, the smallest first.
  * 2. A shape has at most PRV_HEIGHTS_MAX distinct heights, none above 2^21.  The program, u16 and

@@ -1,5 +1,5 @@
 /* The planner: runs a guest and cuts the run into segments, one at a time.  It is not trusted; a
- * wrong plan has no proof.  docs/segments.md, "Planning".  [prover]
+ * wrong plan has no proof.  docs/internals/segments.md, "Planning".  [prover]
  *
  *     run ahead, counting rows, until no shape fits ─▶ choose the best cut ─▶ undo what lies
  *     beyond it ─▶ update the memory tree ─▶ the segment, encoded

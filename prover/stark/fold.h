@@ -23,7 +23,8 @@
  *
  * Within a group a row's value is a polynomial's, which a circuit evaluates five terms at a time.
  * With powers throughout, the chance to deceive would grow with the number of columns;
- * so it does with a group's size and the groups' logarithm (docs/prover.md, "Security"). */
+ * so it does with a group's size and the groups' logarithm (docs/internals/prover.md, "Security").
+ */
 struct prv_weights {
     const struct prv_ext *challenges; /* [set->batches]: b, c0, .., the last */
     uint32_t batches, size, in_group, group;

@@ -1,7 +1,7 @@
 /* The parameter sets of proofs: constants of the verifier, never read from a proof.  [prover]
  *
  * `tandem prover security` derives each set's proven bits from the machine's chips; CI refuses
- * fewer than 128.  The meaning of each number is in docs/prover.md, "Security". */
+ * fewer than 128.  The meaning of each number is in docs/internals/prover.md, "Security". */
 #pragma once
 
 #include <stdbool.h>

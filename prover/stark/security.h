@@ -7,7 +7,7 @@
  *    choice of the analysis, not of the protocol: the best one counts.
  * 2. A round's proof of work counts towards its bits and is shown apart.
  * 3. Floating point: a tool for people and CI, never part of a verifier.
- * Formulas and sources: docs/prover.md, "Security". */
+ * Formulas and sources: docs/internals/prover.md, "Security". */
 #pragma once
 
 #include "prover/stark/machine.h"

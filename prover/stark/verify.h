@@ -11,7 +11,7 @@
  *     44      count of public values    1 word, then they
  *             log height per chip       1 word each, 255 = absent
  *             the transcript's items; then, part by part, the opened rows and siblings that answer
- *             the part's queries (docs/prover.md, "Proof file")
+ *             the part's queries (docs/internals/prover.md, "Proof file")
  *
  * Words are little-endian, in set F big-endian; elements are below p.
  *

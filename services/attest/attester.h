@@ -1,6 +1,6 @@
 /* The attester: executes the provers' runs natively and signs each batch that it has executed from
- * its first block to its last (docs/tee.md).  It keeps no chain state, and its key exists only in
- * its memory.
+ * its first block to its last (docs/operate/tee.md).  It keeps no chain state, and its key exists
+ * only in its memory.
  *
  * A request is the body of a POST.  A refusal has status 400 and a line of text.
  *

@@ -1,4 +1,4 @@
-/* A member of a validium's data committee (docs/validium.md).
+/* A member of a validium's data committee (docs/operate/validium.md).
  *
  *     offer ─▶ certified, and next on L1? ─▶ chunks to disk ─▶ applied to the state ─▶ signature
  *

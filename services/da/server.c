@@ -1,4 +1,4 @@
-/* A committee member's HTTP port.  docs/validium.md lists the methods. */
+/* A committee member's HTTP port.  docs/operate/validium.md lists the methods. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* `tandem escape` as a library: takes waiting requests into finalized batches without any validator
- * (docs/escape.md). */
+ * (docs/use/escape.md). */
 #pragma once
 
 #include "base/host/log.h"

@@ -1,5 +1,5 @@
 /* `tandem relay`: connects chains behind one bridge, and takes their transfers to the destination
- * (docs/chains.md).
+ * (docs/use/chains.md).
  *
  *     on L1   create L2 bridges ─▶ introduce ─▶ announce;  relay each route's final transfers
  *     on L2   deliver what was relayed, or send it back after its deadline

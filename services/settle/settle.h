@@ -1,6 +1,6 @@
-/* The settlement daemon as a library: takes a node's batches to L1 (docs/settlement.md, "Client").
- * The caller owns the clock's pace and the signals: it opens, steps once a second, and closes.
- * Functions that return int return an exit code (common/exit_codes.h). */
+/* The settlement daemon as a library: takes a node's batches to L1 (docs/internals/settlement.md,
+ * "Client"). The caller owns the clock's pace and the signals: it opens, steps once a second, and
+ * closes. Functions that return int return an exit code (common/exit_codes.h). */
 #pragma once
 
 #include <stdio.h>

@@ -11,7 +11,7 @@
 #include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
-#define PUBLICS_AT 48u           /* in a proof: docs/prover.md */
+#define PUBLICS_AT 48u           /* in a proof: docs/internals/prover.md */
 #define CONTEXT_BYTES_MAX 32768u /* ten times set F's */
 #define READ_GAS 100000u
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows docs/found.md and docs/join.md, with the commands taken from those pages, on machines that are network
+"""Follows docs/operate/found.md and docs/operate/join.md, with the commands taken from those pages, on machines that are network
 namespaces.  Four validators found a chain with an L1, a fifth joins, and one leaves.
 
     founder   v1   v3   v4 ── signer   v5   nat ── v2 (private network, one forwarded port)
@@ -59,7 +59,7 @@ def wait_for(what, look):
 
 def commands(page, heading):
     """The lines of each sh block under that heading."""
-    section = (ROOT / "docs" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    section = (ROOT / "docs/operate" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return [block.splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
 
 

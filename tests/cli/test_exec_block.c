@@ -1,7 +1,7 @@
-/* `tandem exec block`: what it reports about the example of docs/executor.md (block.json), about
- * every kind of field, and about each way in which a document, a block or the command line can be
- * bad.  Method: as test_exec.c: replace one text of a good document, run the command into memory
- * streams, look for the complaint and the exit code. */
+/* `tandem exec block`: what it reports about the example of docs/internals/executor.md
+ * (block.json), about every kind of field, and about each way in which a document, a block or the
+ * command line can be bad.  Method: as test_exec.c: replace one text of a good document, run the
+ * command into memory streams, look for the complaint and the exit code. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>

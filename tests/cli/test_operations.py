@@ -15,8 +15,8 @@ sys.path.insert(0, str(ROOT / "tests" / "lint"))
 from counted import run_counted  # noqa: E402
 
 BINARY = sys.argv.pop()
-PAGES = ["README.md", "docs/codes.md", "docs/operations.md",
-         *("docs/" + name for name in re.findall(r"\]\(([\w-]+\.md)\)", (ROOT / "docs/operations.md").read_text()))]
+PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
+         *("docs/operate/" + name for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
 OPTION_ROW = re.compile(r"^\| `([a-z0-9_]+\.[a-z0-9_]+)` \| `([^`]*)` \| (.+) \|$", re.M)
 # `tandem …` between back ticks or alone on a line of a code block.
 COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z][^`\n#]*)", re.M)
@@ -42,7 +42,7 @@ def commands():
 
 class Operations(unittest.TestCase):
     def test_table_of_options_is_what_the_program_says(self):
-        rows = OPTION_ROW.findall((ROOT / "docs/configuration.md").read_text())
+        rows = OPTION_ROW.findall((ROOT / "docs/reference/configuration.md").read_text())
         table = {name: tomllib.loads(f"x = {value}")["x"] for name, value, _ in rows}
         self.assertEqual(len(rows), len(table))
         self.assertEqual(table, defaults())

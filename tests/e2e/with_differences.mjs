@@ -1,5 +1,5 @@
 // The same transactions and the same questions on Tandem and on anvil, compared value by value. Where anvil departs from
-// go-ethereum, the case states go-ethereum's answer; docs/rpc.md lists those cases.
+// go-ethereum, the case states go-ethereum's answer; docs/reference/rpc.md lists those cases.
 import assert from "node:assert/strict";
 import { encodeFunctionData, fromRlp, getContractAddress, keccak256, pad, toHex, toRlp } from "viem";
 import { besideAnvil } from "./anvil.mjs";

@@ -1,4 +1,4 @@
-// Every method that wallets and explorers ask for (docs/rpc.md), against anvil's answers to the same
+// Every method that wallets and explorers ask for (docs/reference/rpc.md), against anvil's answers to the same
 // questions: members of the same names and kinds.
 import assert from "node:assert/strict";
 import { encodeFunctionData, pad } from "viem";
@@ -8,7 +8,7 @@ import { compile, rpc, steps } from "./common.mjs";
 // The ninth account of a development network and of anvil; nothing else here uses it.
 const KEY = "0xdbda1821b80551c9d65939329250298aa3472ba22feea921c0cf5d620ea67b97";
 
-// Of blobs, withdrawals, beacon chain and requests, which Tandem has not (docs/rpc.md, Blocks).
+// Of blobs, withdrawals, beacon chain and requests, which Tandem has not (docs/reference/rpc.md, Blocks).
 const ABSENT = new Set(["blobGasUsed", "excessBlobGas", "parentBeaconBlockRoot", "requestsHash", "withdrawals",
   "withdrawalsRoot", "baseFeePerBlobGas", "blobGasUsedRatio", "blobGasPrice"]);
 

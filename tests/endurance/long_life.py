@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Years of a node's life in short: a large state under a memory cap, a newcomer, pruning and an archive.
 
-Batches go to L1 with their data. One proof is real, the newcomer's; docs/testing.md says what stands in for the others.
+Batches go to L1 with their data. One proof is real, the newcomer's; docs/internals/testing.md says what stands in for the others.
 The last line has the figures. Times are marked MISS when they miss their target, but never fail the run."""
 import argparse
 import pathlib

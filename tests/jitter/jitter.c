@@ -1,6 +1,7 @@
 /* A library to preload that makes a machine uneven: now and then a sync takes long, a thread wakes
  * late, an event loop stands still.  Load alone slows all threads alike and keeps their order; this
- * changes it, and shows code and tests that count on one.  docs/testing.md, "Uneven machines".
+ * changes it, and shows code and tests that count on one.  docs/internals/testing.md, "Uneven
+ * machines".
  *
  * JITTER_ODDS: one sync in so many is held up; wake-ups and turns of a loop, which are more, half
  * and a quarter as often.  JITTER_MS: the longest delay.  There is no seed: threads do not replay.

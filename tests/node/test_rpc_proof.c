@@ -1,5 +1,5 @@
-/* What is proven and signed: proofs are checked as docs/rpc.md says a client would, certificates
- * come back as they were stored; and what bounds a query of logs. */
+/* What is proven and signed: proofs are checked as docs/reference/rpc.md says a client would,
+ * certificates come back as they were stored; and what bounds a query of logs. */
 #define _POSIX_C_SOURCE 200809L
 #include <criterion/criterion.h>
 #include <jansson.h>

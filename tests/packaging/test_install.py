@@ -25,7 +25,7 @@ EXPECTED = ["bin/tandem", "bin/tandem-byz", "lib/tandem/tandem-guest.elf", "lib/
             "share/tandem/contracts/TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
             "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
             "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",
-            "share/doc/tandem/docs/troubleshooting.md"]
+            "share/doc/tandem/docs/operate/troubleshooting.md"]
 # Leaves a note of its call, and an anvil that only says who ran.
 NPM = """#!/bin/sh
 PATH=/usr/bin:/bin

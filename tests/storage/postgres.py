@@ -29,7 +29,7 @@ def skip(reason):
 
 class Server:
     """A context manager.  Where no server can be had, the whole test program is skipped.
-    With `tls` it is set up as docs/fleet.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
+    With `tls` it is set up as docs/operate/fleet.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
     no password, which children of this process find in a password file."""
 
     def __init__(self, tls=False):

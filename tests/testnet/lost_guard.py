@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A validator that lost its sign guard, as docs/troubleshooting.md says to bring it back: with an empty guard it follows, signs nothing
+"""A validator that lost its sign guard, as docs/operate/troubleshooting.md says to bring it back: with an empty guard it follows, signs nothing
 and says so, until the next epoch; then it signs again and is ready. Real processes, epochs of 64 blocks. Usage: lost_guard.py TANDEM"""
 import contextlib
 import json

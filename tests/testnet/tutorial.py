@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`make tutorial`: the sh blocks of docs/tutorial.md, run in one bash as a reader would, but on free ports. Each text
+"""`make tutorial`: the sh blocks of docs/start/tutorial.md, run in one bash as a reader would, but on free ports. Each text
 block must match what the sh block before it printed. --no-proof starts no prover and leaves out what needs one.
 Usage: tutorial.py [--no-proof] TANDEM"""
 import argparse
@@ -22,7 +22,7 @@ MARK = "--- end of block ---"
 
 def blocks(binary, proof):
     """(commands, expected lines) of the page, without the first, which `make tutorial` has as its prerequisite."""
-    first, *rest = BLOCK.findall((ROOT / "docs/tutorial.md").read_text())
+    first, *rest = BLOCK.findall((ROOT / "docs/start/tutorial.md").read_text())
     assert first[0] == "make tutorial-deps\n", first
     port = str(free_base())
     for commands, expected in rest:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as docs/upgrade.md
+"""`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as docs/operate/upgrade.md
 tells operators to.  No block is lost, a new node replays the chain from genesis to the same hashes, and one proof
 takes all batches of version 1 and the first of version 2 to L1.  --no-proof: without that proof."""
 import argparse

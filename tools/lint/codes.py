@@ -1,14 +1,14 @@
 """Every code an operator may see is explained, and nothing is explained that cannot be seen. A log
 code is an enum constant X_T_NAME = nnnn, named at one place that logs it and described in one entry
-of docs/codes.md (`- **T1001** …`, or a table row); no log call writes a bare number, and none from WARN on lacks a code.
+of docs/reference/codes.md (`- **T1001** …`, or a table row); no log call writes a bare number, and none from WARN on lacks a code.
 Exit codes are NODE_EXIT_NAME = n, one entry each (`- **70** …`) and one line of the manual page."""
 import re
 
 from tree import code_only, line_of
 
-TITLE = "log and exit codes: unique, used once, explained in docs/codes.md"
+TITLE = "log and exit codes: unique, used once, explained in docs/reference/codes.md"
 
-PAGE = "docs/codes.md"
+PAGE = "docs/reference/codes.md"
 MANUAL = "docs/tandem.1"
 DECLARED = re.compile(r"\b([A-Z0-9]+_T_[A-Z0-9_]+)\s*=\s*(\d+)\b")
 USED = re.compile(r"\b[A-Z0-9]+_T_[A-Z0-9_]+\b")

@@ -1,4 +1,4 @@
-"""Which folder may include which, and which library's headers belong where (docs/style.md)."""
+"""Which folder may include which, and which library's headers belong where (docs/internals/style.md)."""
 import re
 
 from tree import line_of, without_comments

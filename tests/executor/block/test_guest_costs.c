@@ -1,6 +1,7 @@
 /* What one more transfer costs the proven program stays within the figures that step 2 was given
- * (docs/benchmarks.md has the measured ones): 2.15 M and 2.28 M instructions for ether and for an
- * ERC-20 token without chips, 60,000 and 90,000 with them; an empty block, 6,000 with them.
+ * (docs/reference/benchmarks.md has the measured ones): 2.15 M and 2.28 M instructions for ether
+ * and for an ERC-20 token without chips, 60,000 and 90,000 with them; an empty block, 6,000 with
+ * them.
  *
  *     test_guest_costs SOFT.elf CHIPS.elf
  *

@@ -36,7 +36,7 @@ def run(*words, **env):
 
 
 def table_of(joined, segment, transfers_per_second):
-    """For docs/benchmarks.md, from two outputs of `prover bench --json`."""
+    """For docs/reference/benchmarks.md, from two outputs of `prover bench --json`."""
     device, one = joined["device"], segment["runs"][0]
     rows = [("M cycles a second, standard segment", segment["cycles_per_second"] / 1e6, "≥ 22"),
             ("with a join for each", one["cycles"] / (one["seconds"] + joined["join"]["seconds"]) / 1e6, "≥ 16; aim 60"),

@@ -1,5 +1,5 @@
 /* Chooses the catalogue of shapes from a corpus and prints prover/segment/shapes.c
- * (docs/segments.md, "Shapes"; `make shapes`).
+ * (docs/internals/segments.md, "Shapes"; `make shapes`).
  *
  *     choose_shapes (IMAGE.elf [t]WEIGHT:INPUT...)...
  *

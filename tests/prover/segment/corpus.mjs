@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The corpus that the catalogue of shapes is chosen from (docs/segments.md, "Shapes"): witnesses of
+// The corpus that the catalogue of shapes is chosen from (docs/internals/segments.md, "Shapes"): witnesses of
 // real contracts and of the dearest precompiles.
 //
 //   node corpus.mjs [--per-gas] TANDEM FOLDER [NODE_MODULES]
