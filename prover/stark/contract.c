@@ -228,6 +228,18 @@ static bool is_secure(const struct prv_key *key)
     return security.bits >= PRV_SECURITY_BITS || key->set->id != PRV_SET_FINAL;
 }
 
+/* What the contracts take for granted (settlement/contracts/Program.sol and Header.sol), where
+ * prv_verify reads the set and the machine.  They never evaluate an edge's own constraints. */
+static bool contracts_check_all(const struct prv_key *key)
+{
+    enum { HEIGHTS = 4, GROUP = 64, BATCHES = 8, CHIPS_MAX = 32 };
+    const struct prv_set *set = key->set;
+    const struct air_chip *edge = key->machine->edge;
+    return set->keccak && !set->whole && set->heights == HEIGHTS && set->group == GROUP &&
+           set->batches == BATCHES && key->machine->chip_count <= CHIPS_MAX &&
+           (edge == NULL || edge->own_constraints == 0);
+}
+
 static uint32_t longest_program(const struct prv_machine *machine)
 {
     uint32_t count = machine->edge != NULL ? machine->edge->says.count : 0;
@@ -243,7 +255,7 @@ enum td_error prv_contract_encode(struct td_bytes *out, const struct prv_key *ke
 {
     struct writer w = {0};
     *out = (struct td_bytes){.ptr = NULL, .len = 0};
-    if (!key->set->keccak || !buses_always_hold(key) || !is_secure(key))
+    if (!contracts_check_all(key) || !buses_always_hold(key) || !is_secure(key))
         return TD_E_RANGE;
     w.merged = TD_ARENA_NEW(arena, uint32_t, longest_program(key->machine));
     if (w.merged == NULL)

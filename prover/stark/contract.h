@@ -29,7 +29,8 @@
 #include "prover/stark/machine.h"
 
 /* Fill *out with bytes in `arena`.  TD_E_NOMEM; TD_E_RANGE when the machine does not fit: numbers
- * above their field, or so many interactions that heights the set allows could wrap a bus's count,
- * which the contract does not check for itself. */
+ * above their field, more than 32 chips, or a set of another structure than F's or under 128 bits.
+ * Also where the contract would check less than prv_verify: an edge with constraints of its own, or
+ * so many interactions that heights the set allows could wrap a bus's count. */
 TD_MUST_CHECK enum td_error prv_contract_encode(struct td_bytes *out, const struct prv_key *key,
                                                 struct td_arena *arena);

@@ -38,13 +38,19 @@ struct radius {
 };
 
 /* Columns are tested through their quotients by x - z, and so have degree up to `rows`: a rate that
- * is a little larger, most so for the lowest table. */
+ * is a little larger, most so for the lowest table.
+ *
+ * So unique decoding still leaves a list.  Two such polynomials agree on at most rate * n of the n
+ * points.  If each differs from a word on at most (1 - rate) n / 2 points, those sets have exactly
+ * that size and are disjoint, and at most 2 / (1 - rate) of them fit into the domain. */
 static struct radius radius_of(double rate, uint32_t gap)
 {
     double root = sqrt(rate), above = sqrt(rate * (1 + ldexp(1, -(int)PRV_LOG_ROWS_MIN)));
     if (gap == 0)
-        return (struct radius){
-            .agreement = (1 + rate) / 2, .list = 2, .line = (1 - rate) / 2, .constant = 1};
+        return (struct radius){.agreement = (1 + rate) / 2,
+                               .list = floor(2 / (1 - rate)),
+                               .line = (1 - rate) / 2,
+                               .constant = 1};
     double agreement = root * (1 + 1.0 / gap), radius = 1 - agreement, m = gap + 0.5;
     return (struct radius){.agreement = agreement,
                            .list = 1 / (2 * (agreement - above) * above),

@@ -1,4 +1,4 @@
-foreach unit : ['air', 'attacks', 'field', 'grind', 'leaves', 'security', 'shapes', 'stark']
+foreach unit : ['air', 'attacks', 'contract', 'field', 'grind', 'leaves', 'security', 'shapes', 'stark']
   test('prover_' + unit,
     executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: prover_tests),
     suite: ['unit', 'prover'], env: test_env, timeout: 300)

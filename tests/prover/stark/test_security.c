@@ -54,6 +54,20 @@ Test(prover_security, unique_decoding_by_hand)
     cr_expect(fabs(s.bits - 119.9434) < 0.001, "%.4f", s.bits);
 }
 
+/* With one constraint, that round's error is the list size over the field's. */
+Test(prover_security, unique_decoding_leaves_a_list_of_4_at_rate_one_half_and_of_2_below)
+{
+    const struct prv_claims claims = {.rows = 1 << 16, .constraints = 1, .said = 1};
+    for (uint8_t log_blowup = 1; log_blowup <= 8; log_blowup++) {
+        const struct prv_set set = {.log_blowup = log_blowup, .group = 64, .batches = 8};
+        const struct expected CASES[] = {
+            {PRV_ROUND_CONSTRAINTS, 154.9434 - (log_blowup == 1 ? 2 : 1)}};
+        struct prv_security s;
+        prv_security_at(&s, &claims, &set, 0);
+        EXPECT(&s, CASES);
+    }
+}
+
 Test(prover_security, list_decoding_by_hand)
 {
     const struct prv_set set = {
