@@ -71,12 +71,12 @@ static const struct {
 static int dispatch(enum node_bridge_command command, FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_bridge_options o = {.argument = NULL};
-    struct node_cli_flag flags[] = {{"--l1", NULL, &o.l1},
-                                    {"--rpc", NULL, &o.rpc},
-                                    {"--sender", NULL, &o.sender},
-                                    {"--contract", NULL, &o.contract},
+    struct node_cli_flag flags[] = {{"--l1", NULL, &o.session.l1},
+                                    {"--rpc", NULL, &o.session.rpc},
+                                    {"--sender", NULL, &o.session.sender},
+                                    {"--contract", NULL, &o.session.contract},
                                     {"--to", NULL, &o.to},
-                                    {"--no-wait", &o.no_wait, NULL},
+                                    {"--no-wait", &o.session.no_wait, NULL},
                                     {"--token", NULL, &o.token},
                                     {"--force", &o.force, NULL},
                                     {"--value", NULL, &o.value},

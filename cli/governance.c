@@ -67,13 +67,13 @@ static const struct {
 static int dispatch(enum node_gov_command command, FILE *out, FILE *err, int argc, char **argv)
 {
     struct node_gov_options o = {.print = false};
-    struct node_bridge_options *s = &o.session;
+    struct session_options *s = &o.session;
     struct node_cli_flag flags[] = {
         {"--l1", NULL, &s->l1},         {"--rpc", NULL, &s->rpc},
         {"--sender", NULL, &s->sender}, {"--contract", NULL, &s->contract},
         {"--out", NULL, &o.out},        {"--valid-for", NULL, &o.valid_for},
-        {"--print", &o.print, NULL},    {"--value", NULL, &s->value},
-        {"--to", NULL, &s->to},         {"--proofs", NULL, &o.proofs}};
+        {"--print", &o.print, NULL},    {"--value", NULL, &o.value},
+        {"--to", NULL, &o.to},          {"--proofs", NULL, &o.proofs}};
     struct node_cli_spec spec = {
         COMMANDS[command].name, COMMANDS[command].usage,     flags,
         COMMON_FLAGS,           COMMANDS[command].words_min, COMMANDS[command].words_max};

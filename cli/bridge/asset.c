@@ -37,19 +37,13 @@ const char *bridge_amount_parse(struct td_wei *out, const struct bridge_asset *a
     return NULL;
 }
 
-const char *bridge_ether_print(char out[BRIDGE_AMOUNT_BYTES], const struct td_wei *amount)
-{
-    node_amount_print(out, amount);
-    return out;
-}
-
 const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct bridge_asset *asset,
                                 const struct td_wei *amount)
 {
     char digits[TD_WEI_TEXT_BYTES];
     size_t at = 0;
     if (td_addr_is_zero(&asset->token))
-        return bridge_ether_print(out, amount);
+        return session_ether_print(out, amount);
     td_wei_print(digits, amount);
     const size_t len = strlen(digits);
     for (size_t place = len > asset->decimals ? len : asset->decimals + 1u; place-- > 0;) {
@@ -77,50 +71,51 @@ static void take_symbol(char out[BRIDGE_SYMBOL_BYTES], const uint8_t *answer, si
         snprintf(out, BRIDGE_SYMBOL_BYTES, "tokens");
 }
 
-bool bridge_asset_read(struct bridge *b, struct bridge_asset *out)
+bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out)
 {
     uint8_t answer[3u * L1_ABI_WORD];
     uint64_t decimals;
     size_t len;
     if (td_addr_is_zero(&out->token))
         return true;
-    if (!bridge_view(b, b->l1, L1_LATEST, &out->token,
-                     &(struct bridge_words){.function = "decimals()"}, answer, L1_ABI_WORD, &len))
+    if (!session_view(s, s->l1, L1_LATEST, &out->token,
+                      &(struct session_words){.function = "decimals()"}, answer, L1_ABI_WORD, &len))
         return false;
     const bool known =
         len == L1_ABI_WORD && l1_abi_read(&decimals, td_bytes_of(answer, len), 0) && decimals < 256;
     out->decimals = known ? (uint32_t)decimals : DECIMALS_DEFAULT;
-    if (!bridge_view(b, b->l1, L1_LATEST, &out->token,
-                     &(struct bridge_words){.function = "symbol()"}, answer, sizeof answer, &len))
+    if (!session_view(s, s->l1, L1_LATEST, &out->token,
+                      &(struct session_words){.function = "symbol()"}, answer, sizeof answer, &len))
         return false;
     take_symbol(out->symbol, answer, len);
     return true;
 }
 
-bool bridge_asset_options(struct bridge *b, struct bridge_asset *asset, struct td_wei *amount)
+bool bridge_asset_options(struct l1_session *s, struct bridge_asset *asset, struct td_wei *amount)
 {
     *asset = (struct bridge_asset){.decimals = 0};
-    if (b->o->token != NULL && (!bridge_address_option(b, "--token", b->o->token, &asset->token) ||
-                                !bridge_asset_read(b, asset)))
+    if (bridge_options(s)->token != NULL &&
+        (!session_address_option(s, "--token", bridge_options(s)->token, &asset->token) ||
+         !bridge_asset_read(s, asset)))
         return false;
-    const char *why = bridge_amount_parse(amount, asset, b->o->argument);
+    const char *why = bridge_amount_parse(amount, asset, bridge_options(s)->argument);
     if (why == NULL && td_wei_is_zero(amount))
         why = "is zero";
-    return why == NULL ||
-           bridge_fail(b, NODE_EXIT_USAGE, "the amount \"%.80s\" %s", b->o->argument, why);
+    return why == NULL || session_fail(s, NODE_EXIT_USAGE, "the amount \"%.80s\" %s",
+                                       bridge_options(s)->argument, why);
 }
 
-bool bridge_asset_covers(struct bridge *b, const struct bridge_asset *asset, const char *where,
+bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset, const char *where,
                          const struct td_wei *have, const struct td_wei *need)
 {
     char account[TD_ADDR_TEXT_BYTES], had[BRIDGE_AMOUNT_BYTES], needed[BRIDGE_AMOUNT_BYTES];
-    td_addr_print(account, &b->account);
+    td_addr_print(account, &s->account);
     if (td_wei_cmp(have, need) >= 0)
         return true;
-    bridge_end(b);
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "%s has %s on %s, less than %s", account,
-                       bridge_amount_print(had, asset, have), where,
-                       bridge_amount_print(needed, asset, need));
+    session_end(s);
+    return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s has %s on %s, less than %s", account,
+                        bridge_amount_print(had, asset, have), where,
+                        bridge_amount_print(needed, asset, need));
 }
 
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset, const struct td_wei *amount)
@@ -128,6 +123,6 @@ void bridge_asset_put(json_t *object, const struct bridge_asset *asset, const st
     if (td_addr_is_zero(&asset->token))
         (void)json_object_set_new(object, "token", json_null());
     else
-        bridge_put_address(object, "token", &asset->token);
-    bridge_put_amount(object, "amount", amount);
+        session_put_address(object, "token", &asset->token);
+    session_put_amount(object, "amount", amount);
 }

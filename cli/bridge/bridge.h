@@ -25,6 +25,15 @@ enum node_bridge_command {
     NODE_BRIDGE_FORCE,
 };
 
+/* As typed; NULL where left out. */
+struct node_bridge_options {
+    struct session_options session;
+    const char *argument;
+    const char *token, *to, *value, *data, *gas_limit, *max_fee;
+    const char *chain, *message, *valid_for, *destination_rpc;
+    bool force;
+};
+
 /* `cli` is loaded.  Returns an exit code (common/exit_codes.h), whose reason is on `err`. */
 int node_bridge_run(enum node_bridge_command command, const struct node_bridge_options *options,
                     const struct node_cli *cli, FILE *out, FILE *err);

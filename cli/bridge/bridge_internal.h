@@ -1,19 +1,26 @@
 /* What the commands of bridge.h share, beyond session.h and by its rules. */
 #pragma once
 
-#include "l1/session/session.h"
+#include "cli/bridge/bridge.h"
 
-bool bridge_deposit(struct bridge *b);
-bool bridge_withdraw(struct bridge *b);
-bool bridge_claim(struct bridge *b);
-bool bridge_refund(struct bridge *b);
-bool bridge_transfer(struct bridge *b);
-bool bridge_deliver(struct bridge *b);
-bool bridge_force(struct bridge *b);
+static inline const struct node_bridge_options *bridge_options(const struct l1_session *s)
+{
+    return (const struct node_bridge_options *)s->o; /* `session` is the first member */
+}
+
+bool bridge_deposit(struct l1_session *s);
+bool bridge_withdraw(struct l1_session *s);
+bool bridge_claim(struct l1_session *s);
+bool bridge_refund(struct l1_session *s);
+bool bridge_transfer(struct l1_session *s);
+bool bridge_deliver(struct l1_session *s);
+bool bridge_force(struct l1_session *s);
 
 /* ---- asset.c */
 
 #define BRIDGE_SYMBOL_BYTES 17u
+/* 78 digits or 255 decimals, a point, and a symbol. */
+#define BRIDGE_AMOUNT_BYTES 288u
 
 struct bridge_asset {
     struct td_addr token; /* on L1; zero: ether */
@@ -22,9 +29,9 @@ struct bridge_asset {
 };
 
 /* Decimals and symbol of out->token, from L1. */
-bool bridge_asset_read(struct bridge *b, struct bridge_asset *out);
+bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out);
 /* --token, and the command's argument as an amount of it above zero. */
-bool bridge_asset_options(struct bridge *b, struct bridge_asset *asset, struct td_wei *amount);
+bool bridge_asset_options(struct l1_session *s, struct bridge_asset *asset, struct td_wei *amount);
 /* Ether as in common/config/typed.h.  A token in whole tokens, "12.5" or "12.5 TEST", or in its
  * smallest unit, "125wei".  Exact.  NULL, or a static phrase that says what is wrong. */
 const char *bridge_amount_parse(struct td_wei *out, const struct bridge_asset *asset,
@@ -33,7 +40,7 @@ const char *bridge_amount_parse(struct td_wei *out, const struct bridge_asset *a
 const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct bridge_asset *asset,
                                 const struct td_wei *amount);
 /* Fails if `have`, the sender's balance `where`, is below `need`. */
-bool bridge_asset_covers(struct bridge *b, const struct bridge_asset *asset, const char *where,
+bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset, const char *where,
                          const struct td_wei *have, const struct td_wei *need);
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
@@ -42,19 +49,20 @@ void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
 
 /* Say whether a chain is a rollup or a validium; `which` names it in that sentence.  It fails for
  * a factory's chain whose genesis file is not on L1. */
-bool bridge_show_data_mode(struct bridge *b, const struct td_addr *chain, const char *which);
+bool bridge_show_data_mode(struct l1_session *s, const struct td_addr *chain, const char *which);
 
 /* ---- withdraw.c */
 
 /* The sender's; it fails for a token that is not on L2. */
-bool bridge_balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out);
+bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
+                          struct td_wei *out);
 
 /* ---- transfer.c */
 
 /* The node that --destination-rpc names, and its chain's id.  The caller frees *out in any case. */
-bool bridge_open_destination(struct bridge *b, struct l1_rpc **out, uint64_t *id);
+bool bridge_open_destination(struct l1_session *s, struct l1_rpc **out, uint64_t *id);
 /* The contract on L1 of a chain behind this bridge; `option` is what named the chain. */
-bool bridge_find_chain(struct bridge *b, uint64_t id, const char *option, struct td_addr *out);
+bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, struct td_addr *out);
 
 /* ---- request.c: inbox entries */
 
@@ -66,31 +74,31 @@ struct bridge_entry {
 
 /* The ether to send for an entry's fee: some more than it costs now, within --max-fee.  The
  * contracts return the change. */
-bool bridge_fee(struct bridge *b, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
+bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
                 struct td_wei *out);
 /* --gas-limit, or the L2 node's estimate of the call.  `mints`: its value comes with the entry. */
-bool bridge_l2_gas(struct bridge *b, const struct l1_call *call, bool mints, uint64_t *out);
+bool bridge_l2_gas(struct l1_session *s, const struct l1_call *call, bool mints, uint64_t *out);
 /* Chain.submit of op's kind, to, value, gas limit and data; then bridge_follow. */
-bool bridge_submit(struct bridge *b, const char *name, const struct exec_inbox_op *op);
+bool bridge_submit(struct l1_session *s, const char *name, const struct exec_inbox_op *op);
 /* The same for a call on L2 that spends the sender's balance there (kind 2).  `started` as
- * bridge_started says. */
-bool bridge_submit_call(struct bridge *b, const char *name, const struct l1_call *call,
+ * session_started says. */
+bool bridge_submit_call(struct l1_session *s, const char *name, const struct l1_call *call,
                         bool started);
-/* Follow the entry that the confirmed transaction made until L2 has consumed it, fill b->result,
+/* Follow the entry that the confirmed transaction made until L2 has consumed it, fill s->result,
  * and end the command.  It fails if the entry did. */
-bool bridge_follow(struct bridge *b, const struct td_hash *l1_tx);
+bool bridge_follow(struct l1_session *s, const struct td_hash *l1_tx);
 /* Entry `nth` of those that an L1 transaction made; *found is false if there is no such. */
-bool bridge_entry_of(struct bridge *b, const struct td_hash *l1_tx, uint32_t nth,
+bool bridge_entry_of(struct l1_session *s, const struct td_hash *l1_tx, uint32_t nth,
                      struct bridge_entry *out, bool *found);
 /* tandem_getRequest's answer once L2 has consumed the entry; with --no-wait NULL until then. */
-bool bridge_await_entry(struct bridge *b, const struct bridge_entry *entry, json_t **answer);
+bool bridge_await_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer);
 
 /* ---- claim.c */
 
 /* Visit tandem_getWithdrawals' items, from the first batch on, until `visit` returns false.
  * `to` may be NULL. */
-bool bridge_list(struct bridge *b, const struct td_addr *to,
-                 bool (*visit)(struct bridge *b, const json_t *item, void *ctx), void *ctx);
+bool bridge_list(struct l1_session *s, const struct td_addr *to,
+                 bool (*visit)(struct l1_session *s, const json_t *item, void *ctx), void *ctx);
 /* Wait for the message that these parameters of tandem_getWithdrawal name, have it paid, and add
- * the outcome to b->result.  `entry`: the failed deposit that it reports, or NULL. */
-bool bridge_collect(struct bridge *b, const char *params, const struct bridge_entry *entry);
+ * the outcome to s->result.  `entry`: the failed deposit that it reports, or NULL. */
+bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry);

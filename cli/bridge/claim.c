@@ -26,8 +26,8 @@ struct claim {
     uint8_t payload[PAYLOAD_BYTES_MAX];
     size_t payload_len;
     struct td_hash path[EXEC_MESSAGES_DEPTH];
-    json_t *report;                  /* borrowed from b->result */
-    char awaited[BRIDGE_LINE_BYTES]; /* empty: nothing */
+    json_t *report;                   /* borrowed from s->result */
+    char awaited[SESSION_LINE_BYTES]; /* empty: nothing */
 };
 
 /* ---- the message */
@@ -36,55 +36,56 @@ static bool decode_proof(struct claim *c, const json_t *answer)
 {
     const json_t *proof = json_object_get(answer, "proof");
     c->closed = json_is_object(proof);
-    bool good = bridge_get_number(&c->batch, answer, "batch") &&
-                bridge_get_number(&c->index, answer, "index");
+    bool good = session_get_number(&c->batch, answer, "batch") &&
+                session_get_number(&c->index, answer, "index");
     if (!c->closed)
         return good;
     for (size_t d = 0; good && d < EXEC_MESSAGES_DEPTH; d++)
-        good = bridge_get_fixed(c->path[d].b, TD_HASH_BYTES,
-                                json_array_get(json_object_get(proof, "path"), d));
-    return good && bridge_get_fixed(c->sender.b, TD_ADDR_BYTES, json_object_get(proof, "sender")) &&
-           bridge_get_bytes(c->payload, sizeof c->payload, &c->payload_len,
-                            json_object_get(proof, "payload"));
+        good = session_get_fixed(c->path[d].b, TD_HASH_BYTES,
+                                 json_array_get(json_object_get(proof, "path"), d));
+    return good &&
+           session_get_fixed(c->sender.b, TD_ADDR_BYTES, json_object_get(proof, "sender")) &&
+           session_get_bytes(c->payload, sizeof c->payload, &c->payload_len,
+                             json_object_get(proof, "payload"));
 }
 
-static bool describe(struct bridge *b, struct claim *c, const json_t *answer)
+static bool describe(struct l1_session *s, struct claim *c, const json_t *answer)
 {
     char amount[BRIDGE_AMOUNT_BYTES], shown[TD_ADDR_TEXT_BYTES];
     struct bridge_asset asset = {.decimals = 0};
     struct td_addr to;
     struct td_wei value;
     if (c->entry != NULL) {
-        bridge_put_number(c->report, "request", c->entry->op.index);
+        session_put_number(c->report, "request", c->entry->op.index);
         return true;
     }
-    if (!bridge_get_word(&value, answer, "amount") ||
-        !bridge_get_fixed(to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) ||
-        (bridge_is(answer, "type", "token") &&
-         !bridge_get_fixed(asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
-        return bridge_bad_answer(b, METHOD);
-    if (!bridge_asset_read(b, &asset))
+    if (!session_get_word(&value, answer, "amount") ||
+        !session_get_fixed(to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) ||
+        (session_is(answer, "type", "token") &&
+         !session_get_fixed(asset.token.b, TD_ADDR_BYTES, json_object_get(answer, "token"))))
+        return session_bad_answer(s, METHOD);
+    if (!bridge_asset_read(s, &asset))
         return false;
     bridge_asset_put(c->report, &asset, &value);
-    bridge_put_address(c->report, "to", c->redirects ? &c->to : &to);
+    session_put_address(c->report, "to", c->redirects ? &c->to : &to);
     td_addr_print(shown, c->redirects ? &c->to : &to);
-    bridge_say(b, "claiming %s for %s", bridge_amount_print(amount, &asset, &value), shown);
+    session_say(s, "claiming %s for %s", bridge_amount_print(amount, &asset, &value), shown);
     return true;
 }
 
 /* Asked at every look: a new era can move a withdrawal into another batch. */
-static bool fetch(struct bridge *b, struct claim *c, const char *params, bool first)
+static bool fetch(struct l1_session *s, struct claim *c, const char *params, bool first)
 {
     json_t *answer;
-    if (!bridge_ask(b, &answer, NULL, METHOD, "%s", params))
+    if (!session_ask(s, &answer, NULL, METHOD, "%s", params))
         return false;
     if (answer == NULL)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "the L2 node no longer has this message");
-    const bool good = (decode_proof(c, answer) || bridge_bad_answer(b, METHOD)) &&
-                      (!first || describe(b, c, answer));
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "the L2 node no longer has this message");
+    const bool good = (decode_proof(c, answer) || session_bad_answer(s, METHOD)) &&
+                      (!first || describe(s, c, answer));
     json_decref(answer);
-    bridge_put_number(c->report, "batch", c->batch);
-    bridge_put_number(c->report, "index", c->index);
+    session_put_number(c->report, "batch", c->batch);
+    session_put_number(c->report, "index", c->index);
     return good;
 }
 
@@ -105,7 +106,7 @@ static void put_entry(struct td_writer *w, const struct exec_inbox_op *op)
     l1_abi_bytes(w, op->data);
 }
 
-static struct l1_call call_of(struct bridge *b, const struct claim *c)
+static struct l1_call call_of(struct l1_session *s, const struct claim *c)
 {
     static const char *const FUNCTIONS[2][2] = {
         {"withdraw(" MESSAGE_TYPE ")", "withdrawTo(" MESSAGE_TYPE ",address)"},
@@ -114,14 +115,14 @@ static struct l1_call call_of(struct bridge *b, const struct claim *c)
     const uint64_t head = (UINT64_C(1) + (c->entry != NULL) + c->redirects) * L1_ABI_WORD;
     const uint64_t fixed = (uint64_t)MESSAGE_WORDS * L1_ABI_WORD;
     struct td_writer w;
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     l1_abi_function(&w, FUNCTIONS[c->entry != NULL][c->redirects]);
     l1_abi_number(&w, head);
     if (c->entry != NULL)
         l1_abi_number(&w, head + fixed + l1_abi_bytes_size(c->payload_len));
     if (c->redirects)
         l1_abi_address(&w, &c->to);
-    l1_abi_number(&w, b->chain_id);
+    l1_abi_number(&w, s->chain_id);
     l1_abi_number(&w, c->batch);
     l1_abi_number(&w, c->index);
     l1_abi_address(&w, &c->sender);
@@ -131,7 +132,7 @@ static struct l1_call call_of(struct bridge *b, const struct claim *c)
     l1_abi_bytes(&w, td_bytes_of(c->payload, c->payload_len));
     if (c->entry != NULL)
         put_entry(&w, &c->entry->op);
-    return (struct l1_call){.to = b->contract, .data = td_bytes_of(b->calldata, w.len)};
+    return (struct l1_call){.to = s->contract, .data = td_bytes_of(s->calldata, w.len)};
 }
 
 /* ---- what it waits for */
@@ -164,12 +165,12 @@ static void await_batch(struct claim *c, const struct node_l1_at *at, const stru
     snprintf(c->awaited, sizeof c->awaited, "batch %" PRIu64 " to %s", c->batch, rest);
 }
 
-static void await_thaw(struct bridge *b, struct claim *c, const struct node_l1_at *at)
+static void await_thaw(struct l1_session *s, struct claim *c, const struct node_l1_at *at)
 {
     char when[32];
     struct td_addr council;
     uint64_t until;
-    if (node_l1_read_address(at, &b->contract, "council()", &council) != TD_OK ||
+    if (node_l1_read_address(at, &s->contract, "council()", &council) != TD_OK ||
         node_l1_read_number(at, &council, "frozenUntil()", NULL, &until) != TD_OK)
         until = UINT64_MAX >> 1;
     snprintf(c->awaited, sizeof c->awaited, "the council's freeze of payouts to end, at %s",
@@ -177,115 +178,117 @@ static void await_thaw(struct bridge *b, struct claim *c, const struct node_l1_a
 }
 
 /* What the contracts say of the claim, all at one block. */
-static bool try_out(struct bridge *b, struct claim *c, const struct l1_call *call,
+static bool try_out(struct l1_session *s, struct claim *c, const struct l1_call *call,
                     struct l1_estimate *out)
 {
-    const struct l1_rpc_call trial = {.from = b->account, .to = call->to, .data = call->data};
-    struct node_l1_at at = {.rpc = b->l1};
+    const struct l1_rpc_call trial = {.from = s->account, .to = call->to, .data = call->data};
+    struct node_l1_at at = {.rpc = s->l1};
     struct node_l1_status status;
-    while (l1_rpc_head(b->l1, L1_LATEST, &at.head) != TD_OK ||
-           node_l1_read_status(&at, &b->chain, &status) != TD_OK ||
-           (status.finalized > c->batch && l1_rpc_estimate(b->l1, &trial, &at.head, out) != TD_OK))
-        if (!bridge_retry(b, b->l1))
+    while (l1_rpc_head(s->l1, L1_LATEST, &at.head) != TD_OK ||
+           node_l1_read_status(&at, &s->chain, &status) != TD_OK ||
+           (status.finalized > c->batch && l1_rpc_estimate(s->l1, &trial, &at.head, out) != TD_OK))
+        if (!session_retry(s, s->l1))
             return false;
     if (status.finalized <= c->batch)
-        await_batch(c, &at, &b->chain, &status);
+        await_batch(c, &at, &s->chain, &status);
     else if (out->result == L1_ESTIMATE_REVERTS && l1_revert_is(out->reason, "PayoutsFrozen"))
-        await_thaw(b, c, &at);
+        await_thaw(s, c, &at);
     return true;
 }
 
-static bool is_spent(struct bridge *b, enum l1_tag tag, uint64_t batch, uint64_t index, bool *out)
+static bool is_spent(struct l1_session *s, enum l1_tag tag, uint64_t batch, uint64_t index,
+                     bool *out)
 {
-    const struct bridge_words call = {
+    const struct session_words call = {
         "spent(uint64,uint64,uint64)",
         3,
-        {td_wei_of_u64(b->chain_id), td_wei_of_u64(batch), td_wei_of_u64(index)}};
+        {td_wei_of_u64(s->chain_id), td_wei_of_u64(batch), td_wei_of_u64(index)}};
     uint8_t word[TD_WEI_BYTES];
     size_t len;
-    if (!bridge_view(b, b->l1, tag, &b->contract, &call, word, sizeof word, &len))
+    if (!session_view(s, s->l1, tag, &s->contract, &call, word, sizeof word, &len))
         return false;
     *out = len == sizeof word && word[sizeof word - 1u] != 0;
     return true;
 }
 
-static bool paid_by_another(struct bridge *b, struct claim *c)
+static bool paid_by_another(struct l1_session *s, struct claim *c)
 {
     bool confirmed;
-    if (!is_spent(b, node_l1_final(&b->cli->config), c->batch, c->index, &confirmed))
+    if (!is_spent(s, node_l1_final(&s->cli->config), c->batch, c->index, &confirmed))
         return false;
     if (!confirmed) {
         snprintf(c->awaited, sizeof c->awaited, "L1 to confirm an earlier claim of it");
         return true;
     }
-    bridge_put_text(c->report, "status", "already claimed");
-    bridge_say(b, "it has been paid already");
+    session_put_text(c->report, "status", "already claimed");
+    session_say(s, "it has been paid already");
     return true;
 }
 
 /* One attempt.  It leaves c->awaited empty when the message is paid. */
-static bool attempt(struct bridge *b, struct claim *c)
+static bool attempt(struct l1_session *s, struct claim *c)
 {
     char name[41], digest[TD_HASH_TEXT_BYTES];
-    struct bridge_step step = {.name = name, .call = call_of(b, c)};
+    struct session_step step = {.name = name, .call = call_of(s, c)};
     struct l1_estimate trial = {.result = L1_ESTIMATE_OK};
     struct td_hash hash;
     bool started = false;
-    if (!try_out(b, c, &step.call, &trial) || c->awaited[0] != '\0')
-        return b->code == NODE_EXIT_OK;
+    if (!try_out(s, c, &step.call, &trial) || c->awaited[0] != '\0')
+        return s->code == NODE_EXIT_OK;
     td_keccak256(&hash, step.call.data.ptr, step.call.data.len);
     td_hash_print(digest, &hash);
     snprintf(name, sizeof name, "%s %.8s", c->entry != NULL ? "refund" : "claim", digest + 2);
     if (trial.result == L1_ESTIMATE_REVERTS) {
         if (!l1_revert_is(trial.reason, "AlreadyClaimed"))
-            return bridge_refused(b, c->entry != NULL ? "the refund" : "the claim", trial.reason);
-        if (!bridge_started(b, &step, &started))
+            return session_refused(s, c->entry != NULL ? "the refund" : "the claim", trial.reason);
+        if (!session_started(s, &step, &started))
             return false;
         if (!started)
-            return paid_by_another(b, c);
+            return paid_by_another(s, c);
     }
-    if (!bridge_try(b, &step))
+    if (!session_try(s, &step))
         return false;
     if (step.refused) { /* L1 has changed since the trial, and the next one says how */
         snprintf(c->awaited, sizeof c->awaited, "L1 to accept the %s", name);
         return true;
     }
-    bridge_put_text(c->report, "status", "claimed");
-    bridge_put_hash(c->report, "l1Transaction", &step.tx);
+    session_put_text(c->report, "status", "claimed");
+    session_put_hash(c->report, "l1Transaction", &step.tx);
     return true;
 }
 
-bool bridge_collect(struct bridge *b, const char *params, const struct bridge_entry *entry)
+bool bridge_collect(struct l1_session *s, const char *params, const struct bridge_entry *entry)
 {
-    struct claim c = {.entry = entry, .redirects = b->o->to != NULL, .report = json_object()};
-    if (json_array_append_new(json_object_get(b->result, "claims"), c.report) != 0)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
-    bridge_put_text(c.report, "status", "unclaimed");
-    if (!bridge_address_option(b, "--to", b->o->to, &c.to))
+    struct claim c = {
+        .entry = entry, .redirects = bridge_options(s)->to != NULL, .report = json_object()};
+    if (json_array_append_new(json_object_get(s->result, "claims"), c.report) != 0)
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    session_put_text(c.report, "status", "unclaimed");
+    if (!session_address_option(s, "--to", bridge_options(s)->to, &c.to))
         return false;
-    for (bool first = true; fetch(b, &c, params, first); first = false) {
+    for (bool first = true; fetch(s, &c, params, first); first = false) {
         c.awaited[0] = '\0';
         if (!c.closed)
             snprintf(c.awaited, sizeof c.awaited, "batch %" PRIu64 " to end", c.batch);
-        else if (!attempt(b, &c))
+        else if (!attempt(s, &c))
             return false;
         if (c.awaited[0] == '\0')
             return true;
-        if (b->o->no_wait) {
-            bridge_put_text(c.report, "status", "waiting");
-            bridge_put_text(c.report, "waitingFor", c.awaited);
-            bridge_say(b, "not yet: it waits for %s", c.awaited);
+        if (s->o->no_wait) {
+            session_put_text(c.report, "status", "waiting");
+            session_put_text(c.report, "waitingFor", c.awaited);
+            session_say(s, "not yet: it waits for %s", c.awaited);
             return true;
         }
-        bridge_wait(b, "%s", c.awaited);
+        session_wait(s, "%s", c.awaited);
     }
     return false;
 }
 
 /* ---- which messages */
 
-bool bridge_list(struct bridge *b, const struct td_addr *to,
-                 bool (*visit)(struct bridge *b, const json_t *item, void *ctx), void *ctx)
+bool bridge_list(struct l1_session *s, const struct td_addr *to,
+                 bool (*visit)(struct l1_session *s, const json_t *item, void *ctx), void *ctx)
 {
     char filter[TD_ADDR_TEXT_BYTES + 2u] = "null", address[TD_ADDR_TEXT_BYTES];
     uint64_t batch = 0, index = 0;
@@ -296,103 +299,105 @@ bool bridge_list(struct bridge *b, const struct td_addr *to,
     for (bool more = true; more;) {
         const uint64_t batch_before = batch, index_before = index;
         json_t *page;
-        if (!bridge_ask(b, &page, NULL, METHOD "s",
-                        "[{\"to\":%s,\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
-                        filter, batch, index))
+        if (!session_ask(s, &page, NULL, METHOD "s",
+                         "[{\"to\":%s,\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
+                         filter, batch, index))
             return false;
         const json_t *items = json_object_get(page, "withdrawals");
         const json_t *next = json_object_get(page, "next");
         for (size_t i = 0; more && i < json_array_size(items); i++)
-            more = visit(b, json_array_get(items, i), ctx);
-        more = more && bridge_get_number(&batch, next, "batch") &&
-               bridge_get_number(&index, next, "index");
+            more = visit(s, json_array_get(items, i), ctx);
+        more = more && session_get_number(&batch, next, "batch") &&
+               session_get_number(&index, next, "index");
         json_decref(page);
         if (more && (batch < batch_before || (batch == batch_before && index <= index_before)))
-            return bridge_bad_answer(b, METHOD "s");
+            return session_bad_answer(s, METHOD "s");
     }
-    return b->code == NODE_EXIT_OK;
+    return s->code == NODE_EXIT_OK;
 }
 
 /* Only the asset that was named: anybody can send anybody tokens that waste the claimant's gas. */
-static bool claim_listed(struct bridge *b, const json_t *item, void *ctx)
+static bool claim_listed(struct l1_session *s, const json_t *item, void *ctx)
 {
     const struct td_addr *wanted = ctx;
     struct td_addr token = {{0}};
     char params[96];
     uint64_t batch, index;
     bool spent;
-    if (!bridge_get_number(&batch, item, "batch") || !bridge_get_number(&index, item, "index") ||
-        (bridge_is(item, "type", "token") &&
-         !bridge_get_fixed(token.b, TD_ADDR_BYTES, json_object_get(item, "token"))))
-        return bridge_bad_answer(b, METHOD "s");
-    if (!td_addr_eq(&token, wanted) || bridge_is(item, "amount", "0x0"))
+    if (!session_get_number(&batch, item, "batch") || !session_get_number(&index, item, "index") ||
+        (session_is(item, "type", "token") &&
+         !session_get_fixed(token.b, TD_ADDR_BYTES, json_object_get(item, "token"))))
+        return session_bad_answer(s, METHOD "s");
+    if (!td_addr_eq(&token, wanted) || session_is(item, "amount", "0x0"))
         return true;
     snprintf(params, sizeof params, "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]",
              batch, index);
-    return is_spent(b, node_l1_final(&b->cli->config), batch, index, &spent) &&
-           (spent || bridge_collect(b, params, NULL));
+    return is_spent(s, node_l1_final(&s->cli->config), batch, index, &spent) &&
+           (spent || bridge_collect(s, params, NULL));
 }
 
-static bool claim_all(struct bridge *b)
+static bool claim_all(struct l1_session *s)
 {
     char shown[TD_ADDR_TEXT_BYTES];
     struct td_addr token = {{0}};
-    if ((b->o->token != NULL && !bridge_address_option(b, "--token", b->o->token, &token)) ||
-        !bridge_list(b, &b->account, claim_listed, &token))
+    if ((bridge_options(s)->token != NULL &&
+         !session_address_option(s, "--token", bridge_options(s)->token, &token)) ||
+        !bridge_list(s, &s->account, claim_listed, &token))
         return false;
-    td_addr_print(shown, &b->account);
-    if (json_array_size(json_object_get(b->result, "claims")) == 0)
-        bridge_say(b, "no withdrawal of %s to %s is unclaimed",
-                   b->o->token != NULL ? "this token" : "ether", shown);
+    td_addr_print(shown, &s->account);
+    if (json_array_size(json_object_get(s->result, "claims")) == 0)
+        session_say(s, "no withdrawal of %s to %s is unclaimed",
+                    bridge_options(s)->token != NULL ? "this token" : "ether", shown);
     return true;
 }
 
-static bool claim_transaction(struct bridge *b, const char *tx)
+static bool claim_transaction(struct l1_session *s, const char *tx)
 {
     bool any = false;
     for (uint64_t nth = 0, count = 1; nth < count; nth++) {
-        char params[128], refusal[BRIDGE_LINE_BYTES];
+        char params[128], refusal[SESSION_LINE_BYTES];
         json_t *answer;
         snprintf(params, sizeof params, "[\"%s\",\"0x%" PRIx64 "\"]", tx, nth);
-        if (!bridge_ask(b, &answer, refusal, METHOD, "%s", params))
+        if (!session_ask(s, &answer, refusal, METHOD, "%s", params))
             return false;
         if (answer == NULL)
-            return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                               "%s\n`tandem bridge claim` without a hash finds the sender's "
-                               "withdrawals",
-                               refusal[0] != '\0' ? refusal
-                                                  : "the L2 node does not know this transaction");
-        const bool pays = bridge_is(answer, "type", "ether") || bridge_is(answer, "type", "token");
-        const bool good = bridge_get_number(&count, answer, "messageCount");
+            return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "%s\n`tandem bridge claim` without a hash finds the sender's "
+                                "withdrawals",
+                                refusal[0] != '\0' ? refusal
+                                                   : "the L2 node does not know this transaction");
+        const bool pays =
+            session_is(answer, "type", "ether") || session_is(answer, "type", "token");
+        const bool good = session_get_number(&count, answer, "messageCount");
         json_decref(answer);
         if (!good)
-            return bridge_bad_answer(b, METHOD);
-        if (pays && !bridge_collect(b, params, NULL))
+            return session_bad_answer(s, METHOD);
+        if (pays && !bridge_collect(s, params, NULL))
             return false;
         any = any || pays;
     }
-    return any || bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                              "this transaction made no withdrawal\nFor a failed deposit use "
-                              "`tandem bridge refund`");
+    return any || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                               "this transaction made no withdrawal\nFor a failed deposit use "
+                               "`tandem bridge refund`");
 }
 
-bool bridge_claim(struct bridge *b)
+bool bridge_claim(struct l1_session *s)
 {
-    const char *tx = b->o->argument;
+    const char *tx = bridge_options(s)->argument;
     struct td_hash hash;
     if (tx != NULL &&
         td_hex_decode_fixed(hash.b, TD_HASH_BYTES, TD_HEX_PREFIXED, tx, strlen(tx)) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "\"%.80s\" is not a transaction's hash: 0x and 64 hex digits", tx);
-    if (tx != NULL && b->o->token != NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE, "--token is for a claim without a hash");
-    if (!bridge_need_contract(b) || !bridge_need_node(b) ||
-        !bridge_begin(b, "claim %s %s", tx != NULL ? tx : "",
-                      b->o->token != NULL ? b->o->token : ""))
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "\"%.80s\" is not a transaction's hash: 0x and 64 hex digits", tx);
+    if (tx != NULL && bridge_options(s)->token != NULL)
+        return session_fail(s, NODE_EXIT_USAGE, "--token is for a claim without a hash");
+    if (!session_need_contract(s) || !session_need_node(s) ||
+        !session_begin(s, "claim %s %s", tx != NULL ? tx : "",
+                       bridge_options(s)->token != NULL ? bridge_options(s)->token : ""))
         return false;
-    (void)json_object_set_new(b->result, "claims", json_array());
-    const bool good = tx != NULL ? claim_transaction(b, tx) : claim_all(b);
-    if (good || b->code == NODE_EXIT_CHECK_FAILED)
-        bridge_end(b);
+    (void)json_object_set_new(s->result, "claims", json_array());
+    const bool good = tx != NULL ? claim_transaction(s, tx) : claim_all(s);
+    if (good || s->code == NODE_EXIT_CHECK_FAILED)
+        session_end(s);
     return good;
 }

@@ -39,30 +39,30 @@ struct crossing {
 
 enum action { AWAIT_FINALITY, RELAY, DELIVER, SEND_BACK, DELIVERED, RETURNED };
 
-static void use(struct bridge *b, const struct side *side)
+static void use(struct l1_session *s, const struct side *side)
 {
-    b->l2 = side->rpc;
-    b->chain_id = side->id;
-    b->chain = side->contract;
+    s->l2 = side->rpc;
+    s->chain_id = side->id;
+    s->chain = side->contract;
 }
 
 static bool read_crossing(struct crossing *c, const json_t *answer)
 {
     const json_t *token = json_object_get(answer, "token");
     c->answer = answer;
-    return bridge_get_number(&c->batch, answer, "batch") &&
-           bridge_get_number(&c->index, answer, "index") &&
-           bridge_get_number(&c->deadline, answer, "deadline") &&
-           bridge_get_word(&c->total, answer, "total") &&
-           bridge_get_fixed(c->from.b, TD_ADDR_BYTES, json_object_get(answer, "from")) &&
-           bridge_get_fixed(c->to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) &&
-           (json_is_null(token) || bridge_get_fixed(c->token.b, TD_ADDR_BYTES, token));
+    return session_get_number(&c->batch, answer, "batch") &&
+           session_get_number(&c->index, answer, "index") &&
+           session_get_number(&c->deadline, answer, "deadline") &&
+           session_get_word(&c->total, answer, "total") &&
+           session_get_fixed(c->from.b, TD_ADDR_BYTES, json_object_get(answer, "from")) &&
+           session_get_fixed(c->to.b, TD_ADDR_BYTES, json_object_get(answer, "to")) &&
+           (json_is_null(token) || session_get_fixed(c->token.b, TD_ADDR_BYTES, token));
 }
 
-static bool read_head(struct bridge *b, struct l1_rpc *rpc, struct l1_head *out)
+static bool read_head(struct l1_session *s, struct l1_rpc *rpc, struct l1_head *out)
 {
     while (l1_rpc_head(rpc, L1_LATEST, out) != TD_OK)
-        if (!bridge_retry(b, rpc))
+        if (!session_retry(s, rpc))
             return false;
     return true;
 }
@@ -70,36 +70,37 @@ static bool read_head(struct bridge *b, struct l1_rpc *rpc, struct l1_head *out)
 /* ---- one step */
 
 /* --to must never end in a payment to another address. */
-static bool may_redirect(struct bridge *b, const struct crossing *c, bool late)
+static bool may_redirect(struct l1_session *s, const struct crossing *c, bool late)
 {
     const struct td_addr *owner = c->deadline == 0 ? &c->to : &c->from;
     char address[TD_ADDR_TEXT_BYTES];
     td_addr_print(address, owner);
     if (c->deadline != 0 && !late)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "--to redirects only a return, and this transfer's deadline has not "
-                           "passed\nLeave out --to, or wait for the deadline");
-    return td_addr_eq(owner, &b->account) ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "only %s, to which it returns, can redirect it\nGive its key as --sender; a "
-                       "contract must call `deliverTo` itself",
-                       address);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "--to redirects only a return, and this transfer's deadline has not "
+                            "passed\nLeave out --to, or wait for the deadline");
+    return td_addr_eq(owner, &s->account) ||
+           session_fail(
+               s, NODE_EXIT_CHECK_FAILED,
+               "only %s, to which it returns, can redirect it\nGive its key as --sender; a "
+               "contract must call `deliverTo` itself",
+               address);
 }
 
-static bool choose(struct bridge *b, const struct route *r, const struct crossing *c,
+static bool choose(struct l1_session *s, const struct route *r, const struct crossing *c,
                    enum action *out)
 {
     const struct td_wei id = td_wei_of_u64(r->source.id), batch = td_wei_of_u64(c->batch);
-    const struct bridge_words asks[] = {
+    const struct session_words asks[] = {
         {"outcome(uint64,uint64,uint64)", 3, {id, batch, td_wei_of_u64(c->index)}},
         {"roots(uint64,uint64)", 2, {id, batch}},
-        {"relayed(uint64,address)", 2, {id, bridge_word_of(&c->token)}}};
+        {"relayed(uint64,address)", 2, {id, session_word_of(&c->token)}}};
     struct td_wei words[3];
     struct l1_head head;
     for (size_t i = 0; i < 3; i++)
-        if (!bridge_read(b, r->destination.rpc, &r->l2_bridge, &asks[i], &words[i]))
+        if (!session_read(s, r->destination.rpc, &r->l2_bridge, &asks[i], &words[i]))
             return false;
-    if (!read_head(b, r->destination.rpc, &head))
+    if (!read_head(s, r->destination.rpc, &head))
         return false;
     const bool late = c->deadline != 0 && head.time > c->deadline;
     if (!td_wei_is_zero(&words[0])) {
@@ -109,21 +110,21 @@ static bool choose(struct bridge *b, const struct route *r, const struct crossin
     if (!td_wei_is_zero(&words[1]) && td_wei_cmp(&words[2], &c->total) >= 0)
         *out = late ? SEND_BACK : DELIVER;
     else
-        *out = bridge_is(c->answer, "stage", "finalized") ? RELAY : AWAIT_FINALITY;
-    return r->redirect == NULL || may_redirect(b, c, late);
+        *out = session_is(c->answer, "stage", "finalized") ? RELAY : AWAIT_FINALITY;
+    return r->redirect == NULL || may_redirect(s, c, late);
 }
 
-static bool relay_fee(struct bridge *b, struct td_wei *out)
+static bool relay_fee(struct l1_session *s, struct td_wei *out)
 {
     struct td_wei gas;
-    return bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "RELAY_GAS()"},
-                       &gas) &&
-           bridge_fee(b, EXEC_INBOX_SPEND, gas.limb[0], BRIDGE_RELAY_BYTES, out);
+    return session_read(s, s->l1, &s->contract, &(struct session_words){.function = "RELAY_GAS()"},
+                        &gas) &&
+           bridge_fee(s, EXEC_INBOX_SPEND, gas.limb[0], BRIDGE_RELAY_BYTES, out);
 }
 
 /* RELAY, DELIVER or SEND_BACK, with the destination in use.  A refusal is no failure. */
-static bool perform(struct bridge *b, const struct route *r, const struct crossing *c,
-                    enum action action, struct bridge_step *step)
+static bool perform(struct l1_session *s, const struct route *r, const struct crossing *c,
+                    enum action action, struct session_step *step)
 {
     const bool redirects = action == DELIVER && r->redirect != NULL;
     const struct bridge_message_call call = {.function = action == RELAY       ? BRIDGE_RELAY
@@ -141,45 +142,45 @@ static bool perform(struct bridge *b, const struct route *r, const struct crossi
     bool started = false;
     step->on_l2 = action != RELAY;
     if (action == RELAY &&
-        (!bridge_started(b, step, &started) || (!started && !relay_fee(b, &step->call.value))))
+        (!session_started(s, step, &started) || (!started && !relay_fee(s, &step->call.value))))
         return false;
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     if (!bridge_put_message(&w, &call, c->answer))
-        return bridge_bad_answer(b, "tandem_getTransfer");
-    step->call.to = action == RELAY ? b->contract : r->l2_bridge;
-    step->call.data = td_bytes_of(b->calldata, w.len);
-    if (!bridge_try(b, step))
+        return session_bad_answer(s, "tandem_getTransfer");
+    step->call.to = action == RELAY ? s->contract : r->l2_bridge;
+    step->call.data = td_bytes_of(s->calldata, w.len);
+    if (!session_try(s, step))
         return false;
     if (!step->refused)
-        bridge_put_hash(c->report, action == RELAY ? "l1Transaction" : "l2Transaction", &step->tx);
+        session_put_hash(c->report, action == RELAY ? "l1Transaction" : "l2Transaction", &step->tx);
     return true;
 }
 
 /* Do all that is possible now.  *action is, before and after, the last one that was chosen. */
-static bool advance(struct bridge *b, const struct route *r, const struct crossing *c,
+static bool advance(struct l1_session *s, const struct route *r, const struct crossing *c,
                     enum action *action)
 {
     static const char *const NAMES[] = {
         [RELAY] = "relay", [DELIVER] = "delivery", [SEND_BACK] = "return"};
     char name[41], what[48];
-    struct bridge_step step = {.refused = false};
-    use(b, &r->destination);
+    struct session_step step = {.refused = false};
+    use(s, &r->destination);
     for (;;) {
         const enum action last = *action;
-        if (!choose(b, r, c, action))
+        if (!choose(s, r, c, action))
             return false;
         /* A refusal after which another step is due has only lost a race. */
         if (*action == last && step.refused) {
-            bridge_end(b);
-            return bridge_refused(b, what, step.reason);
+            session_end(s);
+            return session_refused(s, what, step.reason);
         }
         if (*action == last || *action < RELAY || *action > SEND_BACK)
             return true;
         snprintf(name, sizeof name, "%s of %s %" PRIu64 "/%" PRIu64, NAMES[*action],
                  r->back ? "return" : "transfer", c->batch, c->index);
         snprintf(what, sizeof what, "the %s", name);
-        step = (struct bridge_step){.name = name};
-        if (!perform(b, r, c, *action, &step))
+        step = (struct session_step){.name = name};
+        if (!perform(s, r, c, *action, &step))
             return false;
     }
 }
@@ -187,7 +188,7 @@ static bool advance(struct bridge *b, const struct route *r, const struct crossi
 /* ---- one transfer */
 
 /* The transaction that sent it back, from the newest block to the deadline. */
-static bool find_return(struct bridge *b, const struct route *r, const struct crossing *c,
+static bool find_return(struct l1_session *s, const struct route *r, const struct crossing *c,
                         struct td_hash *out)
 {
     static const char EVENT[] = "TransferReturned(uint64,uint64,uint64)";
@@ -197,99 +198,99 @@ static bool find_return(struct bridge *b, const struct route *r, const struct cr
     td_keccak256(&event, EVENT, sizeof EVENT - 1u);
     td_hash_print(topic, &event);
     td_addr_print(address, &r->l2_bridge);
-    if (!read_head(b, r->destination.rpc, &head))
+    if (!read_head(s, r->destination.rpc, &head))
         return false;
     for (uint64_t end = head.number + 1u; end > 0;) {
         const uint64_t first = end > LOG_BLOCKS ? end - LOG_BLOCKS : 0;
         json_t *logs;
-        if (!bridge_ask(b, &logs, NULL, "eth_getLogs",
-                        "[{\"address\":\"%s\",\"fromBlock\":\"0x%" PRIx64
-                        "\",\"toBlock\":\"0x%" PRIx64 "\",\"topics\":[\"%s\",\"0x%064" PRIx64
-                        "\",\"0x%064" PRIx64 "\",\"0x%064" PRIx64 "\"]}]",
-                        address, first, end - 1u, topic, r->source.id, c->batch, c->index))
+        if (!session_ask(s, &logs, NULL, "eth_getLogs",
+                         "[{\"address\":\"%s\",\"fromBlock\":\"0x%" PRIx64
+                         "\",\"toBlock\":\"0x%" PRIx64 "\",\"topics\":[\"%s\",\"0x%064" PRIx64
+                         "\",\"0x%064" PRIx64 "\",\"0x%064" PRIx64 "\"]}]",
+                         address, first, end - 1u, topic, r->source.id, c->batch, c->index))
             return false;
-        const bool found = bridge_get_fixed(
+        const bool found = session_get_fixed(
             out->b, TD_HASH_BYTES, json_object_get(json_array_get(logs, 0), "transactionHash"));
         json_decref(logs);
         if (found)
             return true;
         end = first;
     }
-    return bridge_fail(b, NODE_EXIT_UNAVAILABLE,
-                       "it was sent back, but the destination's node has no log of that\nName a "
-                       "node that keeps all blocks: --destination-rpc URL");
+    return session_fail(s, NODE_EXIT_UNAVAILABLE,
+                        "it was sent back, but the destination's node has no log of that\nName a "
+                        "node that keeps all blocks: --destination-rpc URL");
 }
 
 /* Returns false when the command ends, with or without a failure. */
-static bool await(struct bridge *b, const struct route *r, const struct crossing *c,
+static bool await(struct l1_session *s, const struct route *r, const struct crossing *c,
                   enum action action)
 {
-    char awaited[BRIDGE_LINE_BYTES];
+    char awaited[SESSION_LINE_BYTES];
     if (action == AWAIT_FINALITY)
         snprintf(awaited, sizeof awaited, "batch %" PRIu64 " of chain %" PRIu64 " to be finalized",
                  c->batch, r->source.id);
     else
         snprintf(awaited, sizeof awaited, "the %s to reach chain %" PRIu64,
                  action == RELAY ? "relay" : "transaction", r->destination.id);
-    if (!b->o->no_wait) {
-        bridge_wait(b, "%s", awaited);
+    if (!s->o->no_wait) {
+        session_wait(s, "%s", awaited);
         return true;
     }
-    bridge_put_text(b->result, "status", "waiting");
-    bridge_put_text(c->report, "waitingFor", awaited);
-    bridge_say(b, "not yet: it waits for %s", awaited);
+    session_put_text(s->result, "status", "waiting");
+    session_put_text(c->report, "waitingFor", awaited);
+    session_say(s, "not yet: it waits for %s", awaited);
     return false;
 }
 
-static bool deliver_all(struct bridge *b, const struct route *r, const struct td_hash *tx,
+static bool deliver_all(struct l1_session *s, const struct route *r, const struct td_hash *tx,
                         const struct td_addr *returns_to);
 
-static bool conclude(struct bridge *b, const struct route *r, const struct crossing *c,
+static bool conclude(struct l1_session *s, const struct route *r, const struct crossing *c,
                      enum action action)
 {
     const struct route home = {r->destination, r->source, r->l2_bridge, r->redirect, !r->back};
     const bool own = json_object_get(c->report, "l2Transaction") != NULL;
     struct td_hash tx;
-    bridge_put_text(c->report, "status", action == DELIVERED ? "delivered" : "returned");
+    session_put_text(c->report, "status", action == DELIVERED ? "delivered" : "returned");
     if (action == DELIVERED) {
-        bridge_say(b, "%s on chain %" PRIu64, own ? "delivered" : "it is delivered already",
-                   r->destination.id);
+        session_say(s, "%s on chain %" PRIu64, own ? "delivered" : "it is delivered already",
+                    r->destination.id);
         if (!own && r->redirect != NULL)
-            node_cli_warn(b->cli, b->err, "it was delivered earlier, so --to changes nothing");
+            node_cli_warn(s->cli, s->err, "it was delivered earlier, so --to changes nothing");
         return true;
     }
-    bridge_put_text(b->result, "status", "returned");
-    bridge_say(b, "it was not delivered before its deadline, and goes back to chain %" PRIu64,
-               r->source.id);
+    session_put_text(s->result, "status", "returned");
+    session_say(s, "it was not delivered before its deadline, and goes back to chain %" PRIu64,
+                r->source.id);
     /* A message without value ends here. */
-    return bridge_is(c->answer, "amount", "0x0") ||
-           (find_return(b, r, c, &tx) && deliver_all(b, &home, &tx, &c->from));
+    return session_is(c->answer, "amount", "0x0") ||
+           (find_return(s, r, c, &tx) && deliver_all(s, &home, &tx, &c->from));
 }
 
-static bool ask_transfer(struct bridge *b, const struct route *r, const char *tx, uint64_t nth,
-                         json_t **answer, char refusal[BRIDGE_LINE_BYTES])
+static bool ask_transfer(struct l1_session *s, const struct route *r, const char *tx, uint64_t nth,
+                         json_t **answer, char refusal[SESSION_LINE_BYTES])
 {
-    use(b, &r->source);
-    return bridge_ask(b, answer, refusal, "tandem_getTransfer", "[\"%s\",\"0x%" PRIx64 "\"]", tx,
-                      nth);
+    use(s, &r->source);
+    return session_ask(s, answer, refusal, "tandem_getTransfer", "[\"%s\",\"0x%" PRIx64 "\"]", tx,
+                       nth);
 }
 
-static bool deliver_one(struct bridge *b, const struct route *r, const char *tx, uint64_t nth)
+static bool deliver_one(struct l1_session *s, const struct route *r, const char *tx, uint64_t nth)
 {
     struct crossing c = {.report = json_object()};
     enum action action = AWAIT_FINALITY;
-    bool good = json_array_append_new(json_object_get(b->result, "transfers"), c.report) == 0 ||
-                bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+    bool good = json_array_append_new(json_object_get(s->result, "transfers"), c.report) == 0 ||
+                session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     while (good && action < DELIVERED) {
         json_t *answer;
-        if (!ask_transfer(b, r, tx, nth, &answer, NULL))
+        if (!ask_transfer(s, r, tx, nth, &answer, NULL))
             return false;
-        good = read_crossing(&c, answer) || bridge_bad_answer(b, "tandem_getTransfer");
-        bridge_put_number(c.report, "source", r->source.id);
-        bridge_put_number(c.report, "batch", c.batch);
-        bridge_put_number(c.report, "index", c.index);
-        good = good && advance(b, r, &c, &action) &&
-               (action < DELIVERED ? await(b, r, &c, action) : conclude(b, r, &c, action));
+        good = read_crossing(&c, answer) || session_bad_answer(s, "tandem_getTransfer");
+        session_put_number(c.report, "source", r->source.id);
+        session_put_number(c.report, "batch", c.batch);
+        session_put_number(c.report, "index", c.index);
+        good = good && advance(s, r, &c, &action) &&
+               (action < DELIVERED ? await(s, r, &c, action) : conclude(s, r, &c, action));
         json_decref(answer);
     }
     return good;
@@ -297,37 +298,38 @@ static bool deliver_one(struct bridge *b, const struct route *r, const char *tx,
 
 /* ---- one transaction */
 
-static bool count_messages(struct bridge *b, const struct route *r, const char *tx, uint64_t *out)
+static bool count_messages(struct l1_session *s, const struct route *r, const char *tx,
+                           uint64_t *out)
 {
     json_t *first;
-    use(b, &r->source);
-    if (!bridge_ask(b, &first, NULL, "tandem_getWithdrawal", "[\"%s\"]", tx))
+    use(s, &r->source);
+    if (!session_ask(s, &first, NULL, "tandem_getWithdrawal", "[\"%s\"]", tx))
         return false;
-    const bool known = bridge_get_number(out, first, "messageCount");
+    const bool known = session_get_number(out, first, "messageCount");
     json_decref(first);
-    return known || bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                                "chain %" PRIu64 " has no transaction %s\nName the one that sent "
-                                "the transfer, and a node of its chain: --rpc URL",
-                                r->source.id, tx);
+    return known || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                 "chain %" PRIu64 " has no transaction %s\nName the one that sent "
+                                 "the transfer, and a node of its chain: --rpc URL",
+                                 r->source.id, tx);
 }
 
 /* Its transfers on this route; with `returns_to` only the returns to that account. */
-static bool deliver_all(struct bridge *b, const struct route *r, const struct td_hash *tx,
+static bool deliver_all(struct l1_session *s, const struct route *r, const struct td_hash *tx,
                         const struct td_addr *returns_to)
 {
-    char hash[TD_HASH_TEXT_BYTES], why[BRIDGE_LINE_BYTES] = "";
+    char hash[TD_HASH_TEXT_BYTES], why[SESSION_LINE_BYTES] = "";
     uint64_t count;
     bool any = false;
     td_hash_print(hash, tx);
-    if (!count_messages(b, r, hash, &count))
+    if (!count_messages(s, r, hash, &count))
         return false;
     for (uint64_t nth = 0; nth < count; nth++) {
         struct crossing c = {.answer = NULL};
         uint64_t destination = 0;
         json_t *answer;
-        if (!ask_transfer(b, r, hash, nth, &answer, why))
+        if (!ask_transfer(s, r, hash, nth, &answer, why))
             return false;
-        const bool wanted = bridge_get_number(&destination, answer, "destination") &&
+        const bool wanted = session_get_number(&destination, answer, "destination") &&
                             destination == r->destination.id &&
                             (returns_to == NULL || (read_crossing(&c, answer) && c.deadline == 0 &&
                                                     td_addr_eq(&c.to, returns_to)));
@@ -335,60 +337,60 @@ static bool deliver_all(struct bridge *b, const struct route *r, const struct td
         if (why[0] == '\0')
             snprintf(why, sizeof why, "It names chain %" PRIu64 ": check --destination-rpc",
                      destination);
-        if (wanted && !deliver_one(b, r, hash, nth))
+        if (wanted && !deliver_one(s, r, hash, nth))
             return false;
         any = any || wanted;
     }
-    return any || bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                              "the transaction sent no transfer to chain %" PRIu64 "\n%s",
-                              r->destination.id, why);
+    return any || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                               "the transaction sent no transfer to chain %" PRIu64 "\n%s",
+                               r->destination.id, why);
 }
 
-static bool run(struct bridge *b, struct route *r)
+static bool run(struct l1_session *s, struct route *r)
 {
-    const struct node_bridge_options *o = b->o;
+    const struct node_bridge_options *o = bridge_options(s);
     char hash[TD_HASH_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES] = "";
     struct td_hash tx;
     struct td_addr to;
     struct td_wei word;
     if (td_hex_decode_fixed(tx.b, TD_HASH_BYTES, TD_HEX_PREFIXED, o->argument,
                             strlen(o->argument)) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "\"%.80s\" is no transaction hash: 0x and 64 hex digits", o->argument);
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "\"%.80s\" is no transaction hash: 0x and 64 hex digits", o->argument);
     if (o->destination_rpc == NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "no node of the destination is named\nAdd --destination-rpc URL");
-    if (!bridge_address_option(b, "--to", o->to, &to) || !bridge_need_contract(b) ||
-        !bridge_need_node(b) ||
-        !bridge_open_destination(b, &r->destination.rpc, &r->destination.id) ||
-        !bridge_find_chain(b, r->destination.id, "--destination-rpc", &r->destination.contract) ||
-        !bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "l2Bridge()"},
-                     &word))
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "no node of the destination is named\nAdd --destination-rpc URL");
+    if (!session_address_option(s, "--to", o->to, &to) || !session_need_contract(s) ||
+        !session_need_node(s) ||
+        !bridge_open_destination(s, &r->destination.rpc, &r->destination.id) ||
+        !bridge_find_chain(s, r->destination.id, "--destination-rpc", &r->destination.contract) ||
+        !session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
+                      &word))
         return false;
-    r->l2_bridge = bridge_address_of(&word);
+    r->l2_bridge = session_address_of(&word);
     td_hash_print(hash, &tx);
     if (o->to != NULL)
         td_addr_print(address, &to);
-    if (!bridge_begin(b, "deliver %s %" PRIu64 " %s", hash, r->destination.id, address))
+    if (!session_begin(s, "deliver %s %" PRIu64 " %s", hash, r->destination.id, address))
         return false;
-    (void)json_object_set_new(b->result, "transfers", json_array());
+    (void)json_object_set_new(s->result, "transfers", json_array());
     const struct route named = {r->source, r->destination, r->l2_bridge, o->to != NULL ? &to : NULL,
                                 false};
-    const bool done = deliver_all(b, &named, &tx, NULL);
-    if (done && json_object_get(b->result, "status") == NULL)
-        bridge_put_text(b->result, "status", "delivered");
-    if (!done && b->code != NODE_EXIT_OK)
-        (void)json_object_del(b->result, "status");
+    const bool done = deliver_all(s, &named, &tx, NULL);
+    if (done && json_object_get(s->result, "status") == NULL)
+        session_put_text(s->result, "status", "delivered");
+    if (!done && s->code != NODE_EXIT_OK)
+        (void)json_object_del(s->result, "status");
     if (done)
-        bridge_end(b);
+        session_end(s);
     return done;
 }
 
-bool bridge_deliver(struct bridge *b)
+bool bridge_deliver(struct l1_session *s)
 {
-    struct route r = {.source = {b->l2, b->chain_id, b->chain}};
-    const bool good = run(b, &r);
-    use(b, &r.source);
+    struct route r = {.source = {s->l2, s->chain_id, s->chain}};
+    const bool good = run(s, &r);
+    use(s, &r.source);
     l1_rpc_free(r.destination.rpc);
     return good;
 }

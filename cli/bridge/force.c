@@ -9,62 +9,63 @@
 #define NAME "request"
 #define RELEASE_01_ARGUMENTS UINT64_C(4)
 
-static bool read_hex(struct bridge *b, const char *name, const char *text,
+static bool read_hex(struct l1_session *s, const char *name, const char *text,
                      uint8_t out[EXEC_INBOX_DATA_BYTES_MAX], size_t *len)
 {
     const enum td_error err =
         td_hex_decode(out, EXEC_INBOX_DATA_BYTES_MAX, len, TD_HEX_EITHER, text, strlen(text));
     if (err == TD_E_NOSPACE)
-        return bridge_fail(b, NODE_EXIT_USAGE, "%s is longer than the %u bytes of a request", name,
-                           EXEC_INBOX_DATA_BYTES_MAX);
+        return session_fail(s, NODE_EXIT_USAGE, "%s is longer than the %u bytes of a request", name,
+                            EXEC_INBOX_DATA_BYTES_MAX);
     return err == TD_OK ||
-           bridge_fail(b, NODE_EXIT_USAGE, "%s is not an even number of hex digits", name);
+           session_fail(s, NODE_EXIT_USAGE, "%s is not an even number of hex digits", name);
 }
 
 /* L2 would consume anything else without effect, and keep the fee. */
-static bool check_transaction(struct bridge *b, struct td_bytes raw)
+static bool check_transaction(struct l1_session *s, struct td_bytes raw)
 {
     struct td_arena arena;
     struct exec_tx tx;
     if (td_mem_arena_new(&arena, EXEC_TX_ARENA_BYTES(raw.len)) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
-    const enum exec_tx_verdict verdict = exec_tx_decode(&tx, &arena, raw, b->chain_id);
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    const enum exec_tx_verdict verdict = exec_tx_decode(&tx, &arena, raw, s->chain_id);
     td_mem_arena_free(&arena);
     return verdict == EXEC_TX_OK ||
-           bridge_fail(b, NODE_EXIT_USAGE,
-                       "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
-                       "or a wallet's eth_signTransaction",
-                       exec_tx_verdict_text(verdict));
+           session_fail(
+               s, NODE_EXIT_USAGE,
+               "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
+               "or a wallet's eth_signTransaction",
+               exec_tx_verdict_text(verdict));
 }
 
 /* Release 0.1's contract has only `request`, and takes no fee for this kind. */
-static bool force_on_old_contract(struct bridge *b, struct td_bytes raw)
+static bool force_on_old_contract(struct l1_session *s, struct td_bytes raw)
 {
-    const struct bridge_words words = {"request(uint8,address,uint64,bytes)",
-                                       RELEASE_01_ARGUMENTS,
-                                       {td_wei_of_u64(EXEC_INBOX_RAW), td_wei_of_u64(0),
-                                        td_wei_of_u64(0),
-                                        td_wei_of_u64(RELEASE_01_ARGUMENTS * L1_ABI_WORD)}};
-    struct bridge_step step = {.name = NAME, .call.to = b->chain};
+    const struct session_words words = {"request(uint8,address,uint64,bytes)",
+                                        RELEASE_01_ARGUMENTS,
+                                        {td_wei_of_u64(EXEC_INBOX_RAW), td_wei_of_u64(0),
+                                         td_wei_of_u64(0),
+                                         td_wei_of_u64(RELEASE_01_ARGUMENTS * L1_ABI_WORD)}};
+    struct session_step step = {.name = NAME, .call.to = s->chain};
     struct td_writer w;
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
-    bridge_put_call(&w, &words);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    session_put_call(&w, &words);
     l1_abi_bytes(&w, raw);
-    step.call.data = td_bytes_of(b->calldata, w.len);
-    return bridge_send(b, &step) && bridge_follow(b, &step.tx);
+    step.call.data = td_bytes_of(s->calldata, w.len);
+    return session_send(s, &step) && bridge_follow(s, &step.tx);
 }
 
 /* That contract does not tell its chain's id. */
-static bool learn_chain_id(struct bridge *b)
+static bool learn_chain_id(struct l1_session *s)
 {
     json_t *id;
-    if (b->chain_id != 0)
+    if (s->chain_id != 0)
         return true;
-    if (!bridge_need_node(b) || !bridge_ask(b, &id, NULL, "eth_chainId", "[]"))
+    if (!session_need_node(s) || !session_ask(s, &id, NULL, "eth_chainId", "[]"))
         return false;
-    const bool good = bridge_get_number(&b->chain_id, id, NULL);
+    const bool good = session_get_number(&s->chain_id, id, NULL);
     json_decref(id);
-    return good || bridge_bad_answer(b, "eth_chainId");
+    return good || session_bad_answer(s, "eth_chainId");
 }
 
 static const char *hash_text(char out[TD_HASH_TEXT_BYTES], struct td_bytes bytes)
@@ -75,47 +76,53 @@ static const char *hash_text(char out[TD_HASH_TEXT_BYTES], struct td_bytes bytes
     return out;
 }
 
-static bool force_signed(struct bridge *b)
+static bool force_signed(struct l1_session *s)
 {
     uint8_t raw[EXEC_INBOX_DATA_BYTES_MAX];
     char hash[TD_HASH_TEXT_BYTES];
     struct exec_inbox_op op = {.kind = EXEC_INBOX_RAW, .data.ptr = raw};
-    if (!read_hex(b, "the transaction", b->o->argument, raw, &op.data.len) || !learn_chain_id(b) ||
-        !check_transaction(b, op.data) || !bridge_begin(b, "force %s", hash_text(hash, op.data)))
+    if (!read_hex(s, "the transaction", bridge_options(s)->argument, raw, &op.data.len) ||
+        !learn_chain_id(s) || !check_transaction(s, op.data) ||
+        !session_begin(s, "force %s", hash_text(hash, op.data)))
         return false;
-    bridge_say(b, "forcing transaction %s", hash);
-    return td_addr_is_zero(&b->contract) ? force_on_old_contract(b, op.data)
-                                         : bridge_submit(b, NAME, &op);
+    session_say(s, "forcing transaction %s", hash);
+    return td_addr_is_zero(&s->contract) ? force_on_old_contract(s, op.data)
+                                         : bridge_submit(s, NAME, &op);
 }
 
-static bool force_call(struct bridge *b)
+static bool force_call(struct l1_session *s)
 {
     uint8_t data[EXEC_INBOX_DATA_BYTES_MAX];
     char to[TD_ADDR_TEXT_BYTES], value[BRIDGE_AMOUNT_BYTES], hash[TD_HASH_TEXT_BYTES];
     struct l1_call call = {.data.ptr = data};
-    const char *why = b->o->value != NULL ? node_amount_parse(&call.value, b->o->value) : NULL;
+    const char *why = bridge_options(s)->value != NULL
+                          ? node_amount_parse(&call.value, bridge_options(s)->value)
+                          : NULL;
     bool started;
     if (why != NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE, "--value \"%.80s\" %s", b->o->value, why);
-    if (!bridge_need_contract(b) || !bridge_address_option(b, "--to", b->o->to, &call.to) ||
-        (b->o->data != NULL && !read_hex(b, "--data", b->o->data, data, &call.data.len)))
+        return session_fail(s, NODE_EXIT_USAGE, "--value \"%.80s\" %s", bridge_options(s)->value,
+                            why);
+    if (!session_need_contract(s) ||
+        !session_address_option(s, "--to", bridge_options(s)->to, &call.to) ||
+        (bridge_options(s)->data != NULL &&
+         !read_hex(s, "--data", bridge_options(s)->data, data, &call.data.len)))
         return false;
     td_addr_print(to, &call.to);
-    if (!bridge_begin(b, "force %s %s %s", to, bridge_ether_print(value, &call.value),
-                      hash_text(hash, call.data)))
+    if (!session_begin(s, "force %s %s %s", to, session_ether_print(value, &call.value),
+                       hash_text(hash, call.data)))
         return false;
-    bridge_say(b, "forcing a call of %s with %s from the sender's balance on L2", to, value);
-    return bridge_started(b, &(struct bridge_step){.name = NAME}, &started) &&
-           bridge_submit_call(b, NAME, &call, started);
+    session_say(s, "forcing a call of %s with %s from the sender's balance on L2", to, value);
+    return session_started(s, &(struct session_step){.name = NAME}, &started) &&
+           bridge_submit_call(s, NAME, &call, started);
 }
 
-bool bridge_force(struct bridge *b)
+bool bridge_force(struct l1_session *s)
 {
-    const struct node_bridge_options *o = b->o;
+    const struct node_bridge_options *o = bridge_options(s);
     if (o->argument == NULL
             ? o->to == NULL
             : o->to != NULL || o->value != NULL || o->data != NULL || o->gas_limit != NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "name either a signed transaction, or a call with --to ADDRESS");
-    return o->argument != NULL ? force_signed(b) : force_call(b);
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "name either a signed transaction, or a call with --to ADDRESS");
+    return o->argument != NULL ? force_signed(s) : force_call(s);
 }

@@ -15,11 +15,12 @@
 /* Of a Requested event: kind, to, value, gas limit, L1 block, and the offset and length of data. */
 #define EVENT_WORDS 7u
 
-bool bridge_fee(struct bridge *b, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
+bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
                 struct td_wei *out)
 {
-    const char *text = b->o->max_fee != NULL ? b->o->max_fee : MAX_FEE_DEFAULT;
-    const struct bridge_words call = {
+    const char *text =
+        bridge_options(s)->max_fee != NULL ? bridge_options(s)->max_fee : MAX_FEE_DEFAULT;
+    const struct session_words call = {
         "entryFee(uint8,uint64,uint256)",
         3,
         {td_wei_of_u64(kind), td_wei_of_u64(gas_limit), td_wei_of_u64(data_bytes)}};
@@ -27,14 +28,14 @@ bool bridge_fee(struct bridge *b, uint8_t kind, uint64_t gas_limit, size_t data_
     struct td_wei fee, most;
     const char *why = node_amount_parse(&most, text);
     if (why != NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
-    if (!bridge_read(b, b->l1, &b->chain, &call, &fee))
+        return session_fail(s, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
+    if (!session_read(s, s->l1, &s->chain, &call, &fee))
         return false;
     if (td_wei_cmp(&fee, &most) > 0)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "the request costs %s now, more than --max-fee %s\nThe price falls as "
-                           "the inbox drains: wait, or raise --max-fee",
-                           bridge_ether_print(shown, &fee), text);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the request costs %s now, more than --max-fee %s\nThe price falls as "
+                            "the inbox drains: wait, or raise --max-fee",
+                            session_ether_print(shown, &fee), text);
     /* Twice the price, and room for a surcharge that begins before the transaction is mined. */
     if (td_wei_mul_u64(out, &fee, 2, UINT64_C(1000000000) * (gas_limit + 16u * data_bytes)) !=
             TD_OK ||
@@ -45,54 +46,54 @@ bool bridge_fee(struct bridge *b, uint8_t kind, uint64_t gas_limit, size_t data_
 
 /* ---- gas on L2 */
 
-static bool estimate(struct bridge *b, const struct l1_call *call, bool mints, uint64_t *out)
+static bool estimate(struct l1_session *s, const struct l1_call *call, bool mints, uint64_t *out)
 {
     char from[TD_ADDR_TEXT_BYTES], to[TD_ADDR_TEXT_BYTES], value[TD_QUANTITY_TEXT_BYTES];
-    char refusal[BRIDGE_LINE_BYTES], rich[200] = "{}", data[2u * EXEC_INBOX_DATA_BYTES_MAX + 3u];
+    char refusal[SESSION_LINE_BYTES], rich[200] = "{}", data[2u * EXEC_INBOX_DATA_BYTES_MAX + 3u];
     json_t *gas;
-    td_addr_print(from, &b->account);
+    td_addr_print(from, &s->account);
     td_addr_print(to, &call->to);
     td_quantity_print(value, &call->value);
     if (td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call->data.ptr, call->data.len) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE, "the data is too long for a request");
+        return session_fail(s, NODE_EXIT_USAGE, "the data is too long for a request");
     if (mints)
         snprintf(rich, sizeof rich, "{\"%s\":{\"balance\":\"%s\"}}", from, value);
-    if (!bridge_ask(
-            b, &gas, refusal, "eth_estimateGas",
+    if (!session_ask(
+            s, &gas, refusal, "eth_estimateGas",
             "[{\"from\":\"%s\",\"to\":\"%s\",\"value\":\"%s\",\"data\":\"%s\"},\"latest\",%s]",
             from, to, value, data, rich))
         return false;
-    const bool good = bridge_get_number(out, gas, NULL) && *out <= GAS_MAX * 2u;
+    const bool good = session_get_number(out, gas, NULL) && *out <= GAS_MAX * 2u;
     json_decref(gas);
     if (refusal[0] != '\0')
-        return bridge_fail(
-            b, NODE_EXIT_CHECK_FAILED,
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
             "the call would fail on L2: %s\nTo send it all the same, add --gas-limit", refusal);
     /* The entry runs minutes later, on another state. */
     if (*out > TRANSFER_GAS)
         *out = *out + *out / 2u < GAS_MAX ? *out + *out / 2u : GAS_MAX;
-    return good || bridge_bad_answer(b, "eth_estimateGas");
+    return good || session_bad_answer(s, "eth_estimateGas");
 }
 
-bool bridge_l2_gas(struct bridge *b, const struct l1_call *call, bool mints, uint64_t *out)
+bool bridge_l2_gas(struct l1_session *s, const struct l1_call *call, bool mints, uint64_t *out)
 {
-    if (b->o->gas_limit != NULL)
-        return node_cli_number(out, b->o->gas_limit, TRANSFER_GAS, GAS_MAX) ||
-               bridge_fail(b, NODE_EXIT_USAGE, "--gas-limit takes a number from %u to %" PRIu64,
-                           TRANSFER_GAS, GAS_MAX);
-    if (bridge_has_node(b))
-        return estimate(b, call, mints, out);
+    if (bridge_options(s)->gas_limit != NULL)
+        return node_cli_number(out, bridge_options(s)->gas_limit, TRANSFER_GAS, GAS_MAX) ||
+               session_fail(s, NODE_EXIT_USAGE, "--gas-limit takes a number from %u to %" PRIu64,
+                            TRANSFER_GAS, GAS_MAX);
+    if (session_has_node(s))
+        return estimate(s, call, mints, out);
     *out = GAS_UNESTIMATED;
-    if (b->code == NODE_EXIT_OK)
-        node_cli_warn(b->cli, b->err,
+    if (s->code == NODE_EXIT_OK)
+        node_cli_warn(s->cli, s->err,
                       "no L2 node answers, so the call gets %u gas; --gas-limit sets another limit",
                       GAS_UNESTIMATED);
-    return b->code == NODE_EXIT_OK;
+    return s->code == NODE_EXIT_OK;
 }
 
 /* ---- entries */
 
-static bool decode_event(struct bridge *b, struct bridge_entry *out, const struct l1_log *log)
+static bool decode_event(struct l1_session *s, struct bridge_entry *out, const struct l1_log *log)
 {
     static const char EVENT[] =
         "Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)";
@@ -100,7 +101,7 @@ static bool decode_event(struct bridge *b, struct bridge_entry *out, const struc
     struct td_hash event;
     uint64_t kind, len;
     td_keccak256(&event, EVENT, sizeof EVENT - 1u);
-    if (!td_addr_eq(&log->contract, &b->chain) || log->topic_count != 3 ||
+    if (!td_addr_eq(&log->contract, &s->chain) || log->topic_count != 3 ||
         !td_hash_eq(&log->topics[0], &event) || log->data.len < (size_t)EVENT_WORDS * L1_ABI_WORD ||
         !l1_abi_read(&op->index, td_bytes_of(log->topics[1].b, TD_HASH_BYTES), 0) ||
         !l1_abi_read(&kind, log->data, 0) || !l1_abi_read(&op->gas_limit, log->data, 3) ||
@@ -113,11 +114,11 @@ static bool decode_event(struct bridge *b, struct bridge_entry *out, const struc
     exec_u256_from_be(&op->value, log->data.ptr + (size_t)2 * L1_ABI_WORD, L1_ABI_WORD);
     memcpy(out->data, log->data.ptr + (size_t)EVENT_WORDS * L1_ABI_WORD, len);
     op->data = td_bytes_of(out->data, len);
-    exec_inbox_hash(&out->hash, op, b->chain_id);
+    exec_inbox_hash(&out->hash, op, s->chain_id);
     return true;
 }
 
-bool bridge_entry_of(struct bridge *b, const struct td_hash *l1_tx, uint32_t nth,
+bool bridge_entry_of(struct l1_session *s, const struct td_hash *l1_tx, uint32_t nth,
                      struct bridge_entry *out, bool *found)
 {
     struct l1_receipt receipt;
@@ -125,33 +126,33 @@ bool bridge_entry_of(struct bridge *b, const struct td_hash *l1_tx, uint32_t nth
     struct l1_log log;
     enum td_error err;
     *found = false;
-    while ((err = l1_rpc_receipt(b->l1, l1_tx, &receipt, &logs)) != TD_OK && err != TD_E_NOTFOUND)
-        if (!bridge_retry(b, b->l1))
+    while ((err = l1_rpc_receipt(s->l1, l1_tx, &receipt, &logs)) != TD_OK && err != TD_E_NOTFOUND)
+        if (!session_retry(s, s->l1))
             return false;
     while (err == TD_OK && !*found && l1_logs_next(&logs, &log))
-        *found = decode_event(b, out, &log) && nth-- == 0;
+        *found = decode_event(s, out, &log) && nth-- == 0;
     l1_logs_free(&logs);
     return true;
 }
 
 /* One look.  *answer is NULL while the entry is not consumed, and `reason` says why. */
-static bool look_at_entry(struct bridge *b, const struct bridge_entry *entry, json_t **answer,
-                          char reason[BRIDGE_LINE_BYTES])
+static bool look_at_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer,
+                          char reason[SESSION_LINE_BYTES])
 {
     struct td_hash hash;
-    if (!bridge_ask(b, answer, NULL, "tandem_getRequest", "[\"0x%" PRIx64 "\"]", entry->op.index))
+    if (!session_ask(s, answer, NULL, "tandem_getRequest", "[\"0x%" PRIx64 "\"]", entry->op.index))
         return false;
     if (*answer == NULL) {
-        snprintf(reason, BRIDGE_LINE_BYTES, "the L2 node to see block %" PRIu64 " of L1 as final",
+        snprintf(reason, SESSION_LINE_BYTES, "the L2 node to see block %" PRIu64 " of L1 as final",
                  entry->op.l1_block);
         return true;
     }
-    if (bridge_get_fixed(hash.b, TD_HASH_BYTES, json_object_get(*answer, "hash")) &&
+    if (session_get_fixed(hash.b, TD_HASH_BYTES, json_object_get(*answer, "hash")) &&
         !td_hash_eq(&hash, &entry->hash))
-        snprintf(reason, BRIDGE_LINE_BYTES, "L1 and L2 to agree on request %" PRIu64,
+        snprintf(reason, SESSION_LINE_BYTES, "L1 and L2 to agree on request %" PRIu64,
                  entry->op.index);
-    else if (bridge_is(*answer, "status", "waiting"))
-        snprintf(reason, BRIDGE_LINE_BYTES,
+    else if (session_is(*answer, "status", "waiting"))
+        snprintf(reason, SESSION_LINE_BYTES,
                  "the validators to include request %" PRIu64
                  "; if they do not, see `tandem escape --status`",
                  entry->op.index);
@@ -162,124 +163,125 @@ static bool look_at_entry(struct bridge *b, const struct bridge_entry *entry, js
     return true;
 }
 
-bool bridge_await_entry(struct bridge *b, const struct bridge_entry *entry, json_t **answer)
+bool bridge_await_entry(struct l1_session *s, const struct bridge_entry *entry, json_t **answer)
 {
-    char reason[BRIDGE_LINE_BYTES];
-    while (look_at_entry(b, entry, answer, reason)) {
-        if (*answer != NULL || b->o->no_wait)
+    char reason[SESSION_LINE_BYTES];
+    while (look_at_entry(s, entry, answer, reason)) {
+        if (*answer != NULL || s->o->no_wait)
             return true;
-        bridge_wait(b, "%s", reason);
+        session_wait(s, "%s", reason);
     }
     return false;
 }
 
-static bool report_outcome(struct bridge *b, const struct bridge_entry *entry, const json_t *answer)
+static bool report_outcome(struct l1_session *s, const struct bridge_entry *entry,
+                           const json_t *answer)
 {
     const char *status = json_string_value(json_object_get(answer, "status"));
     uint64_t height;
     if (status == NULL)
-        return bridge_bad_answer(b, "tandem_getRequest");
-    bridge_end(b);
-    bridge_put_text(b->result, "status", status);
-    if (!bridge_get_number(&height, answer, "blockNumber")) {
-        bridge_say(b, "L2 has consumed it, in a block that this node does not keep");
+        return session_bad_answer(s, "tandem_getRequest");
+    session_end(s);
+    session_put_text(s->result, "status", status);
+    if (!session_get_number(&height, answer, "blockNumber")) {
+        session_say(s, "L2 has consumed it, in a block that this node does not keep");
         return true;
     }
-    bridge_put_number(b->result, "l2Block", height);
+    session_put_number(s->result, "l2Block", height);
     if (strcmp(status, "executed") == 0) {
-        bridge_say(b, "executed in block %" PRIu64 " of L2", height);
+        session_say(s, "executed in block %" PRIu64 " of L2", height);
         return true;
     }
     if (json_is_true(json_object_get(answer, "refundable")))
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "it failed in block %" PRIu64 " of L2, and nothing was minted\n"
-                           "Get it back on L1: tandem bridge refund %" PRIu64,
-                           height, entry->op.index);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "it failed in block %" PRIu64 " of L2, and nothing was minted\n"
+                            "Get it back on L1: tandem bridge refund %" PRIu64,
+                            height, entry->op.index);
     if (strcmp(status, "skipped") == 0)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "block %" PRIu64 " of L2 skipped the transaction as invalid\nCheck its "
-                           "nonce, fee cap and the account's balance; it may also have run before",
-                           height);
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "it failed in block %" PRIu64
-                       " of L2\nAny ether that came with it is in the "
-                       "sender's account on L2",
-                       height);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "block %" PRIu64 " of L2 skipped the transaction as invalid\nCheck its "
+                            "nonce, fee cap and the account's balance; it may also have run before",
+                            height);
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "it failed in block %" PRIu64
+                        " of L2\nAny ether that came with it is in the "
+                        "sender's account on L2",
+                        height);
 }
 
-static void report_entry(struct bridge *b, const struct bridge_entry *entry,
+static void report_entry(struct l1_session *s, const struct bridge_entry *entry,
                          const struct td_hash *l1_tx)
 {
     char text[TD_HASH_TEXT_BYTES];
     struct td_hash l2_tx = entry->hash;
     if (entry->op.kind == EXEC_INBOX_RAW)
         td_keccak256(&l2_tx, entry->op.data.ptr, entry->op.data.len);
-    bridge_put_text(b->result, "status", "waiting");
-    bridge_put_hash(b->result, "l1Transaction", l1_tx);
-    bridge_put_number(b->result, "request", entry->op.index);
-    bridge_put_hash(b->result, "l2Transaction", &l2_tx);
+    session_put_text(s->result, "status", "waiting");
+    session_put_hash(s->result, "l1Transaction", l1_tx);
+    session_put_number(s->result, "request", entry->op.index);
+    session_put_hash(s->result, "l2Transaction", &l2_tx);
     td_hash_print(text, &l2_tx);
-    bridge_say(b, "it is request %" PRIu64 ", and transaction %s on L2", entry->op.index, text);
+    session_say(s, "it is request %" PRIu64 ", and transaction %s on L2", entry->op.index, text);
 }
 
 /* The receipt is read at every look: where [l1] confirmations is weaker than the nodes' own, a
  * reorg can still give the entry another index. */
-bool bridge_follow(struct bridge *b, const struct td_hash *l1_tx)
+bool bridge_follow(struct l1_session *s, const struct td_hash *l1_tx)
 {
     struct bridge_entry entry;
     for (struct td_hash reported = {{0}};;) {
-        char reason[BRIDGE_LINE_BYTES] = "L1 to show the transaction's receipt";
+        char reason[SESSION_LINE_BYTES] = "L1 to show the transaction's receipt";
         json_t *answer = NULL;
         bool found;
-        if (!bridge_entry_of(b, l1_tx, 0, &entry, &found))
+        if (!bridge_entry_of(s, l1_tx, 0, &entry, &found))
             return false;
         if (found && !td_hash_eq(&reported, &entry.hash)) {
             reported = entry.hash;
-            report_entry(b, &entry, l1_tx);
+            report_entry(s, &entry, l1_tx);
         }
-        if (found && b->o->no_wait) {
-            bridge_end(b);
+        if (found && s->o->no_wait) {
+            session_end(s);
             return true;
         }
-        if (found && !bridge_has_node(b))
+        if (found && !session_has_node(s))
             snprintf(reason, sizeof reason, "an L2 node to answer; --no-wait does without one");
-        else if (found && !look_at_entry(b, &entry, &answer, reason))
+        else if (found && !look_at_entry(s, &entry, &answer, reason))
             return false;
         if (answer != NULL) {
-            const bool good = report_outcome(b, &entry, answer);
+            const bool good = report_outcome(s, &entry, answer);
             json_decref(answer);
             return good;
         }
-        if (b->code != NODE_EXIT_OK)
+        if (s->code != NODE_EXIT_OK)
             return false;
-        bridge_wait(b, "%s", reason);
+        session_wait(s, "%s", reason);
     }
 }
 
-bool bridge_submit(struct bridge *b, const char *name, const struct exec_inbox_op *op)
+bool bridge_submit(struct l1_session *s, const char *name, const struct exec_inbox_op *op)
 {
     uint8_t mint_bytes[TD_WEI_BYTES];
-    struct bridge_step step = {.name = name, .call.to = b->chain};
+    struct session_step step = {.name = name, .call.to = s->chain};
     struct td_wei mint, fee = td_wei_of_u64(0);
     struct td_writer w;
     exec_u256_to_be(mint_bytes, &op->value);
     td_wei_decode(&mint, mint_bytes);
-    if (!bridge_fee(b, op->kind, op->gas_limit, op->data.len, &fee))
+    if (!bridge_fee(s, op->kind, op->gas_limit, op->data.len, &fee))
         return false;
     if (td_wei_add(&step.call.value, &mint, &fee) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE, "no account has so much ether");
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
-    bridge_put_call(&w, &(struct bridge_words){"submit(uint8,address,uint256,uint64,bytes)",
-                                               5,
-                                               {td_wei_of_u64(op->kind), bridge_word_of(&op->to),
-                                                mint, td_wei_of_u64(op->gas_limit),
-                                                td_wei_of_u64(UINT64_C(5) * L1_ABI_WORD)}});
+        return session_fail(s, NODE_EXIT_USAGE, "no account has so much ether");
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
+    session_put_call(&w, &(struct session_words){"submit(uint8,address,uint256,uint64,bytes)",
+                                                 5,
+                                                 {td_wei_of_u64(op->kind), session_word_of(&op->to),
+                                                  mint, td_wei_of_u64(op->gas_limit),
+                                                  td_wei_of_u64(UINT64_C(5) * L1_ABI_WORD)}});
     l1_abi_bytes(&w, op->data);
-    step.call.data = td_bytes_of(b->calldata, w.len);
-    return bridge_send(b, &step) && bridge_follow(b, &step.tx);
+    step.call.data = td_bytes_of(s->calldata, w.len);
+    return session_send(s, &step) && bridge_follow(s, &step.tx);
 }
 
-bool bridge_submit_call(struct bridge *b, const char *name, const struct l1_call *call,
+bool bridge_submit_call(struct l1_session *s, const char *name, const struct l1_call *call,
                         bool started)
 {
     uint8_t data[EXEC_INBOX_DATA_BYTES_MAX];
@@ -287,12 +289,12 @@ bool bridge_submit_call(struct bridge *b, const char *name, const struct l1_call
         .kind = EXEC_INBOX_SPEND, .to = call->to, .gas_limit = GAS_UNESTIMATED};
     struct td_writer w;
     td_writer_init(&w, data, sizeof data);
-    bridge_put_word(&w, &call->value);
+    session_put_word(&w, &call->value);
     td_put_u8(&w, 0); /* no creation */
     if (call->data.len > 0)
         td_put_bytes(&w, call->data.ptr, call->data.len);
     if (w.err != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE, "the data is too long for a request");
+        return session_fail(s, NODE_EXIT_USAGE, "the data is too long for a request");
     op.data = td_bytes_of(data, w.len);
-    return (started || bridge_l2_gas(b, call, false, &op.gas_limit)) && bridge_submit(b, name, &op);
+    return (started || bridge_l2_gas(s, call, false, &op.gas_limit)) && bridge_submit(s, name, &op);
 }

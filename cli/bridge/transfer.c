@@ -25,9 +25,9 @@ struct transfer {
 
 /* ---- options */
 
-static bool read_message(struct bridge *b, struct transfer *t)
+static bool read_message(struct l1_session *s, struct transfer *t)
 {
-    const char *text = b->o->message;
+    const char *text = bridge_options(s)->message;
     if (text == NULL)
         return true;
     const size_t len = strlen(text);
@@ -38,96 +38,97 @@ static bool read_message(struct bridge *b, struct transfer *t)
                              len) != TD_OK)
         t->message_len = 0;
     return t->message_len > 0 ||
-           bridge_fail(b, NODE_EXIT_USAGE, "--message takes 1 to %u bytes: text, or hex behind 0x",
-                       MESSAGE_BYTES_MAX);
+           session_fail(s, NODE_EXIT_USAGE, "--message takes 1 to %u bytes: text, or hex behind 0x",
+                        MESSAGE_BYTES_MAX);
 }
 
-static bool read_options(struct bridge *b, struct transfer *t)
+static bool read_options(struct l1_session *s, struct transfer *t)
 {
-    const struct node_bridge_options *o = b->o;
+    const struct node_bridge_options *o = bridge_options(s);
     t->lifetime_s = LIFETIME_DEFAULT_S;
     if (o->chain == NULL || !node_cli_number(&t->destination, o->chain, 1, INT64_MAX))
-        return bridge_fail(b, NODE_EXIT_USAGE, "--chain ID names the destination, by its chain id");
-    if (t->destination == b->chain_id)
-        return bridge_fail(b, NODE_EXIT_USAGE, "--chain: %" PRIu64 " is the source itself",
-                           t->destination);
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "--chain ID names the destination, by its chain id");
+    if (t->destination == s->chain_id)
+        return session_fail(s, NODE_EXIT_USAGE, "--chain: %" PRIu64 " is the source itself",
+                            t->destination);
     if (o->valid_for != NULL && !node_cli_number(&t->lifetime_s, o->valid_for, 1, LIFETIME_MAX_S))
-        return bridge_fail(b, NODE_EXIT_USAGE, "--valid-for: 1 to %" PRIu64 " seconds",
-                           LIFETIME_MAX_S);
-    if (!read_message(b, t) || !bridge_address_option(b, "--to", o->to, &t->to))
+        return session_fail(s, NODE_EXIT_USAGE, "--valid-for: 1 to %" PRIu64 " seconds",
+                            LIFETIME_MAX_S);
+    if (!read_message(s, t) || !session_address_option(s, "--to", o->to, &t->to))
         return false;
     const bool only_message =
         t->message_len > 0 && o->token == NULL && strcmp(o->argument, "0") == 0;
-    return only_message || bridge_asset_options(b, &t->asset, &t->amount);
+    return only_message || bridge_asset_options(s, &t->asset, &t->amount);
 }
 
-bool bridge_open_destination(struct bridge *b, struct l1_rpc **out, uint64_t *id)
+bool bridge_open_destination(struct l1_session *s, struct l1_rpc **out, uint64_t *id)
 {
-    const char *url = b->o->destination_rpc;
+    const char *url = bridge_options(s)->destination_rpc;
     const struct l1_rpc_config config = {.urls = &url, .count = 1, .timeout_ms = TIMEOUT_MS};
     char why[160];
     if (l1_rpc_new(out, &config, why) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE, "--destination-rpc: %s", why);
+        return session_fail(s, NODE_EXIT_USAGE, "--destination-rpc: %s", why);
     return l1_rpc_chain_id(*out, id) == TD_OK ||
-           bridge_fail(b, NODE_EXIT_UNAVAILABLE, "--destination-rpc: no answer: %s",
-                       l1_rpc_why(*out));
+           session_fail(s, NODE_EXIT_UNAVAILABLE, "--destination-rpc: no answer: %s",
+                        l1_rpc_why(*out));
 }
 
-static bool open_destination(struct bridge *b, struct transfer *t)
+static bool open_destination(struct l1_session *s, struct transfer *t)
 {
     uint64_t id = 0;
-    return b->o->destination_rpc == NULL ||
-           (bridge_open_destination(b, &t->there, &id) &&
-            (id == t->destination || bridge_fail(b, NODE_EXIT_CONFIG,
-                                                 "--destination-rpc serves chain %" PRIu64
-                                                 "\nName a node of chain %" PRIu64,
-                                                 id, t->destination)));
+    return bridge_options(s)->destination_rpc == NULL ||
+           (bridge_open_destination(s, &t->there, &id) &&
+            (id == t->destination || session_fail(s, NODE_EXIT_CONFIG,
+                                                  "--destination-rpc serves chain %" PRIu64
+                                                  "\nName a node of chain %" PRIu64,
+                                                  id, t->destination)));
 }
 
 /* ---- before anything is burned */
 
-bool bridge_find_chain(struct bridge *b, uint64_t id, const char *option, struct td_addr *out)
+bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, struct td_addr *out)
 {
-    const struct bridge_words ask = {"chains(uint64)", 1, {td_wei_of_u64(id)}};
+    const struct session_words ask = {"chains(uint64)", 1, {td_wei_of_u64(id)}};
     struct td_wei word;
-    if (!bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "messageHub()"},
-                     &word))
+    if (!session_read(s, s->l1, &s->contract, &(struct session_words){.function = "messageHub()"},
+                      &word))
         return false;
-    const struct td_addr hub = bridge_address_of(&word);
-    if (!bridge_read(b, b->l1, &hub, &ask, &word))
+    const struct td_addr hub = session_address_of(&word);
+    if (!session_read(s, s->l1, &hub, &ask, &word))
         return false;
-    *out = bridge_address_of(&word);
+    *out = session_address_of(&word);
     return !td_addr_is_zero(out) ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "UnknownChain: chain %" PRIu64 " is not behind this bridge\nCheck %s", id,
-                       option);
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "UnknownChain: chain %" PRIu64 " is not behind this bridge\nCheck %s", id,
+                        option);
 }
 
 /* The user trusts the destination from here on, so its mode is shown. */
-static bool show_destination(struct bridge *b, const struct transfer *t)
+static bool show_destination(struct l1_session *s, const struct transfer *t)
 {
     struct td_addr chain;
-    return bridge_find_chain(b, t->destination, "--chain", &chain) &&
-           bridge_show_data_mode(b, &chain, "the destination");
+    return bridge_find_chain(s, t->destination, "--chain", &chain) &&
+           bridge_show_data_mode(s, &chain, "the destination");
 }
 
-static bool check_route(struct bridge *b, const struct transfer *t)
+static bool check_route(struct l1_session *s, const struct transfer *t)
 {
-    const struct bridge_words ask = {"announced(uint64)", 1, {td_wei_of_u64(t->destination)}};
+    const struct session_words ask = {"announced(uint64)", 1, {td_wei_of_u64(t->destination)}};
     uint8_t word[TD_WEI_BYTES], reason[4];
     struct td_writer w;
     size_t len;
-    if (!bridge_view(b, b->l2, L1_LATEST, &t->l2_bridge, &ask, word, sizeof word, &len))
+    if (!session_view(s, s->l2, L1_LATEST, &t->l2_bridge, &ask, word, sizeof word, &len))
         return false;
     if (len == sizeof word && word[sizeof word - 1u] != 0)
         return true;
     /* Without an L2 bridge the call would succeed, and strand its ether. */
     td_writer_init(&w, reason, sizeof reason);
     l1_abi_function(&w, "UnknownDestination()");
-    return bridge_refused(b, "the " NAME, reason);
+    return session_refused(s, "the " NAME, reason);
 }
 
-static void warn_of_recipient(struct bridge *b, const struct transfer *t)
+static void warn_of_recipient(struct l1_session *s, const struct transfer *t)
 {
     struct l1_head head;
     uint8_t byte;
@@ -135,141 +136,142 @@ static void warn_of_recipient(struct bridge *b, const struct transfer *t)
     if (t->message_len > 0 && t->there != NULL &&
         l1_rpc_head(t->there, L1_LATEST, &head) == TD_OK &&
         l1_rpc_code(t->there, &t->to, &head, &byte, sizeof byte, &len) == TD_OK && len == 0)
-        node_cli_warn(b->cli, b->err,
+        node_cli_warn(s->cli, s->err,
                       "the recipient has no code, and a message needs `receiveMessage`: unless it "
                       "gets some, the transfer comes back after its deadline");
 }
 
-static bool prepare(struct bridge *b, const struct transfer *t)
+static bool prepare(struct l1_session *s, const struct transfer *t)
 {
     struct td_wei have;
-    if (!show_destination(b, t) || !check_route(b, t) ||
-        !bridge_balance_on_l2(b, &t->asset, &have) ||
-        !bridge_asset_covers(b, &t->asset, "L2", &have, &t->amount)) {
-        bridge_end(b);
+    if (!show_destination(s, t) || !check_route(s, t) ||
+        !bridge_balance_on_l2(s, &t->asset, &have) ||
+        !bridge_asset_covers(s, &t->asset, "L2", &have, &t->amount)) {
+        session_end(s);
         return false;
     }
-    warn_of_recipient(b, t);
+    warn_of_recipient(s, t);
     return true;
 }
 
 /* ---- sending */
 
-static bool make_call(struct bridge *b, struct transfer *t, struct l1_call *out)
+static bool make_call(struct l1_session *s, struct transfer *t, struct l1_call *out)
 {
     struct l1_head head;
     struct td_writer w;
-    while (l1_rpc_head(b->l2, L1_LATEST, &head) != TD_OK)
-        if (!bridge_retry(b, b->l2))
+    while (l1_rpc_head(s->l2, L1_LATEST, &head) != TD_OK)
+        if (!session_retry(s, s->l2))
             return false;
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     l1_abi_function(&w, "send(uint64,address,address,uint256,bytes,uint64)");
     l1_abi_number(&w, t->destination);
     l1_abi_address(&w, &t->asset.token);
     l1_abi_address(&w, &t->to);
-    bridge_put_word(&w, &t->amount);
+    session_put_word(&w, &t->amount);
     l1_abi_number(&w, 6u * WORD);
     l1_abi_number(&w, head.time + t->lifetime_s);
     l1_abi_bytes(&w, td_bytes_of(t->message, t->message_len));
-    *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(b->calldata, w.len)};
+    *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(s->calldata, w.len)};
     if (td_addr_is_zero(&t->asset.token))
         out->value = t->amount;
     return true;
 }
 
 /* One look at both chains.  `awaited` stays empty once the transfer is finished. */
-static bool look(struct bridge *b, const struct transfer *t, const char *tx,
-                 char awaited[BRIDGE_LINE_BYTES])
+static bool look(struct l1_session *s, const struct transfer *t, const char *tx,
+                 char awaited[SESSION_LINE_BYTES])
 {
-    struct bridge_words ask = {"outcome(uint64,uint64,uint64)", 3, {td_wei_of_u64(b->chain_id)}};
+    struct session_words ask = {"outcome(uint64,uint64,uint64)", 3, {td_wei_of_u64(s->chain_id)}};
     struct td_wei outcome = {{0}};
     json_t *answer;
-    if (!bridge_ask(b, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
+    if (!session_ask(s, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
         return false;
-    const bool good = bridge_get_word(&ask.words[1], answer, "batch") &&
-                      bridge_get_word(&ask.words[2], answer, "index");
-    const bool final = bridge_is(answer, "stage", "finalized");
+    const bool good = session_get_word(&ask.words[1], answer, "batch") &&
+                      session_get_word(&ask.words[2], answer, "index");
+    const bool final = session_is(answer, "stage", "finalized");
     json_decref(answer);
     if (!good)
-        return bridge_bad_answer(b, "tandem_getTransfer");
-    bridge_put_number(b->result, "batch", ask.words[1].limb[0]);
-    bridge_put_number(b->result, "index", ask.words[2].limb[0]);
-    if (t->there == NULL || b->o->no_wait)
+        return session_bad_answer(s, "tandem_getTransfer");
+    session_put_number(s->result, "batch", ask.words[1].limb[0]);
+    session_put_number(s->result, "index", ask.words[2].limb[0]);
+    if (t->there == NULL || s->o->no_wait)
         return true;
-    if (!bridge_read(b, t->there, &t->l2_bridge, &ask, &outcome))
+    if (!session_read(s, t->there, &t->l2_bridge, &ask, &outcome))
         return false;
     if (td_wei_is_zero(&outcome) && final)
-        snprintf(awaited, BRIDGE_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
+        snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
     else if (td_wei_is_zero(&outcome))
-        snprintf(awaited, BRIDGE_LINE_BYTES, "batch %" PRIu64 " to be finalized",
+        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be finalized",
                  ask.words[1].limb[0]);
     else
-        bridge_put_text(b->result, "status", outcome.limb[0] == 1 ? "delivered" : "returned");
+        session_put_text(s->result, "status", outcome.limb[0] == 1 ? "delivered" : "returned");
     return true;
 }
 
-static bool follow(struct bridge *b, const struct transfer *t, const struct bridge_step *step)
+static bool follow(struct l1_session *s, const struct transfer *t, const struct session_step *step)
 {
     char tx[TD_HASH_TEXT_BYTES];
     td_hash_print(tx, &step->tx);
-    bridge_put_text(b->result, "status", "sent");
-    bridge_put_hash(b->result, "l2Transaction", &step->tx);
+    session_put_text(s->result, "status", "sent");
+    session_put_hash(s->result, "l2Transaction", &step->tx);
     for (;;) {
-        char awaited[BRIDGE_LINE_BYTES] = "";
-        if (!look(b, t, tx, awaited))
+        char awaited[SESSION_LINE_BYTES] = "";
+        if (!look(s, t, tx, awaited))
             return false;
         if (awaited[0] == '\0')
             break;
-        bridge_wait(b, "%s", awaited);
+        session_wait(s, "%s", awaited);
     }
-    bridge_end(b);
-    if (bridge_is(b->result, "status", "returned"))
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "it was not delivered before its deadline\nIts value is on the way back "
-                           "to the sender");
-    bridge_say(
-        b, "%s",
-        bridge_is(b->result, "status", "sent")
+    session_end(s);
+    if (session_is(s->result, "status", "returned"))
+        return session_fail(
+            s, NODE_EXIT_CHECK_FAILED,
+            "it was not delivered before its deadline\nIts value is on the way back "
+            "to the sender");
+    session_say(
+        s, "%s",
+        session_is(s->result, "status", "sent")
             ? "a relayer delivers it once its batch is final, and so does `tandem bridge deliver`"
             : "delivered");
     return true;
 }
 
-static bool run(struct bridge *b, struct transfer *t)
+static bool run(struct l1_session *s, struct transfer *t)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
     char message[TD_HASH_TEXT_BYTES];
-    struct bridge_step step = {.name = NAME, .on_l2 = true};
+    struct session_step step = {.name = NAME, .on_l2 = true};
     struct td_hash digest;
     struct td_wei word;
     bool started;
-    if (!bridge_need_contract(b) || !read_options(b, t) || !bridge_need_node(b) ||
-        !open_destination(b, t) ||
-        !bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "l2Bridge()"},
-                     &word))
+    if (!session_need_contract(s) || !read_options(s, t) || !session_need_node(s) ||
+        !open_destination(s, t) ||
+        !session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
+                      &word))
         return false;
-    t->l2_bridge = bridge_address_of(&word);
+    t->l2_bridge = session_address_of(&word);
     td_addr_print(to, &t->to);
     td_addr_print(token, &t->asset.token);
     td_wei_print(amount, &t->amount);
     td_keccak256(&digest, t->message, t->message_len);
     td_hash_print(message, &digest);
-    if (!bridge_begin(b, NAME " %s %s %s %" PRIu64 " %s", amount, token, to, t->destination,
-                      message))
+    if (!session_begin(s, NAME " %s %s %s %" PRIu64 " %s", amount, token, to, t->destination,
+                       message))
         return false;
-    bridge_asset_put(b->result, &t->asset, &t->amount);
-    bridge_put_address(b->result, "to", &t->to);
-    bridge_put_number(b->result, "destination", t->destination);
-    bridge_say(b, "sending %s to %s on chain %" PRIu64,
-               bridge_amount_print(amount, &t->asset, &t->amount), to, t->destination);
-    return bridge_started(b, &step, &started) && (started || prepare(b, t)) &&
-           make_call(b, t, &step.call) && bridge_send(b, &step) && follow(b, t, &step);
+    bridge_asset_put(s->result, &t->asset, &t->amount);
+    session_put_address(s->result, "to", &t->to);
+    session_put_number(s->result, "destination", t->destination);
+    session_say(s, "sending %s to %s on chain %" PRIu64,
+                bridge_amount_print(amount, &t->asset, &t->amount), to, t->destination);
+    return session_started(s, &step, &started) && (started || prepare(s, t)) &&
+           make_call(s, t, &step.call) && session_send(s, &step) && follow(s, t, &step);
 }
 
-bool bridge_transfer(struct bridge *b)
+bool bridge_transfer(struct l1_session *s)
 {
     struct transfer t = {.there = NULL};
-    const bool good = run(b, &t);
+    const bool good = run(s, &t);
     l1_rpc_free(t.there);
     return good;
 }

@@ -11,94 +11,95 @@ struct withdrawal {
     struct l1_call call; /* on L2 */
 };
 
-static bool make_call(struct bridge *b, struct withdrawal *x)
+static bool make_call(struct l1_session *s, struct withdrawal *x)
 {
-    const struct td_wei to = bridge_word_of(&x->to), token = bridge_word_of(&x->asset.token);
+    const struct td_wei to = session_word_of(&x->to), token = session_word_of(&x->asset.token);
     struct td_writer w;
     struct td_wei word;
     td_writer_init(&w, x->data, sizeof x->data);
     if (td_addr_is_zero(&x->asset.token)) {
-        bridge_put_call(&w, &(struct bridge_words){"withdraw(address)", 1, {to}});
+        session_put_call(&w, &(struct session_words){"withdraw(address)", 1, {to}});
         x->call = (struct l1_call){.to = {{[18] = 0x80, 0x01}}, .value = x->amount};
     } else {
-        if (!bridge_read(b, b->l1, &b->contract, &(struct bridge_words){.function = "l2Bridge()"},
-                         &word))
+        if (!session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
+                          &word))
             return false;
-        bridge_put_call(&w, &(struct bridge_words){
-                                "withdraw(address,address,uint256)", 3, {token, to, x->amount}});
-        x->call = (struct l1_call){.to = bridge_address_of(&word)};
+        session_put_call(&w, &(struct session_words){
+                                 "withdraw(address,address,uint256)", 3, {token, to, x->amount}});
+        x->call = (struct l1_call){.to = session_address_of(&word)};
     }
     x->call.data = td_bytes_of(x->data, w.len);
     return true;
 }
 
-bool bridge_balance_on_l2(struct bridge *b, const struct bridge_asset *asset, struct td_wei *out)
+bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
+                          struct td_wei *out)
 {
-    const struct bridge_words where = {"l2Token(address)", 1, {bridge_word_of(&asset->token)}};
-    const struct bridge_words balance = {"balanceOf(address)", 1, {bridge_word_of(&b->account)}};
+    const struct session_words where = {"l2Token(address)", 1, {session_word_of(&asset->token)}};
+    const struct session_words balance = {"balanceOf(address)", 1, {session_word_of(&s->account)}};
     uint8_t word[TD_WEI_BYTES];
     size_t len;
     if (td_addr_is_zero(&asset->token))
-        return bridge_balance(b, b->l2, out);
-    if (!bridge_read(b, b->l1, &b->contract, &where, out))
+        return session_balance(s, s->l2, out);
+    if (!session_read(s, s->l1, &s->contract, &where, out))
         return false;
-    const struct td_addr l2_token = bridge_address_of(out);
-    if (!bridge_view(b, b->l2, L1_LATEST, &l2_token, &balance, word, sizeof word, &len))
+    const struct td_addr l2_token = session_address_of(out);
+    if (!session_view(s, s->l2, L1_LATEST, &l2_token, &balance, word, sizeof word, &len))
         return false;
     if (len == sizeof word) {
         td_wei_decode(out, word);
         return true;
     }
-    bridge_end(b);
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "no deposit has brought this token to L2\n--token takes its address on L1");
+    session_end(s);
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "no deposit has brought this token to L2\n--token takes its address on L1");
 }
 
 /* Without a node a forced withdrawal goes unchecked; one that fails only costs its fee. */
-static bool check_balance(struct bridge *b, const struct withdrawal *x)
+static bool check_balance(struct l1_session *s, const struct withdrawal *x)
 {
     struct td_wei have;
-    if (b->o->force && !bridge_has_node(b))
-        return b->code == NODE_EXIT_OK;
-    return bridge_balance_on_l2(b, &x->asset, &have) &&
-           bridge_asset_covers(b, &x->asset, "L2", &have, &x->amount);
+    if (bridge_options(s)->force && !session_has_node(s))
+        return s->code == NODE_EXIT_OK;
+    return bridge_balance_on_l2(s, &x->asset, &have) &&
+           bridge_asset_covers(s, &x->asset, "L2", &have, &x->amount);
 }
 
-static bool send_on_l2(struct bridge *b, const struct withdrawal *x)
+static bool send_on_l2(struct l1_session *s, const struct withdrawal *x)
 {
-    struct bridge_step step = {.name = NAME, .on_l2 = true, .call = x->call};
-    if (!bridge_send(b, &step))
+    struct session_step step = {.name = NAME, .on_l2 = true, .call = x->call};
+    if (!session_send(s, &step))
         return false;
-    bridge_end(b);
-    bridge_put_text(b->result, "status", "executed");
-    bridge_put_hash(b->result, "l2Transaction", &step.tx);
-    bridge_put_number(b->result, "l2Block", step.block);
+    session_end(s);
+    session_put_text(s->result, "status", "executed");
+    session_put_hash(s->result, "l2Transaction", &step.tx);
+    session_put_number(s->result, "l2Block", step.block);
     return true;
 }
 
-bool bridge_withdraw(struct bridge *b)
+bool bridge_withdraw(struct l1_session *s)
 {
     char amount[BRIDGE_AMOUNT_BYTES], to[TD_ADDR_TEXT_BYTES], token[TD_ADDR_TEXT_BYTES];
-    const bool force = b->o->force;
+    const bool force = bridge_options(s)->force;
     struct withdrawal x;
     bool started;
-    if (!bridge_need_contract(b) || !bridge_asset_options(b, &x.asset, &x.amount) ||
-        !bridge_address_option(b, "--to", b->o->to, &x.to) || !(force || bridge_need_node(b)) ||
-        !make_call(b, &x))
+    if (!session_need_contract(s) || !bridge_asset_options(s, &x.asset, &x.amount) ||
+        !session_address_option(s, "--to", bridge_options(s)->to, &x.to) ||
+        !(force || session_need_node(s)) || !make_call(s, &x))
         return false;
     td_addr_print(to, &x.to);
     td_addr_print(token, &x.asset.token);
     td_wei_print(amount, &x.amount);
-    if (!bridge_begin(b, "withdraw %s %s %s %d", amount, token, to, force))
+    if (!session_begin(s, "withdraw %s %s %s %d", amount, token, to, force))
         return false;
-    bridge_asset_put(b->result, &x.asset, &x.amount);
-    bridge_put_address(b->result, "to", &x.to);
-    bridge_say(b, "withdrawing %s to %s", bridge_amount_print(amount, &x.asset, &x.amount), to);
-    if (!bridge_started(b, &(struct bridge_step){.name = NAME, .on_l2 = !force}, &started) ||
-        !(started || check_balance(b, &x)) ||
-        !(force ? bridge_submit_call(b, NAME, &x.call, started) : send_on_l2(b, &x)))
+    bridge_asset_put(s->result, &x.asset, &x.amount);
+    session_put_address(s->result, "to", &x.to);
+    session_say(s, "withdrawing %s to %s", bridge_amount_print(amount, &x.asset, &x.amount), to);
+    if (!session_started(s, &(struct session_step){.name = NAME, .on_l2 = !force}, &started) ||
+        !(started || check_balance(s, &x)) ||
+        !(force ? bridge_submit_call(s, NAME, &x.call, started) : send_on_l2(s, &x)))
         return false;
-    bridge_say(b, "Collect it on L1: tandem bridge claim %s",
-               json_string_value(json_object_get(b->result, "l2Transaction")));
+    session_say(s, "Collect it on L1: tandem bridge claim %s",
+                json_string_value(json_object_get(s->result, "l2Transaction")));
     return true;
 }

@@ -40,19 +40,19 @@ struct council {
     uint64_t l1_chain_id, nonce, now_s;
 };
 
-static bool read_council(struct bridge *b, struct council *c)
+static bool read_council(struct l1_session *s, struct council *c)
 {
     uint8_t list[(2u + NODE_L1_COUNCIL_MEMBERS) * WORD];
     struct node_l1_at at;
     size_t len;
-    if (!bridge_need_contract(b) || !gov_contract(b, "council()", &c->address) ||
-        !gov_l1_chain_id(b, &c->l1_chain_id) || !gov_head(b, &at) ||
-        !gov_number(b, &c->address, GOV_GETTER("nonce()"), &c->nonce) ||
-        !bridge_view(b, b->l1, L1_LATEST, &c->address, GOV_GETTER("members()"), list, sizeof list,
-                     &len))
+    if (!session_need_contract(s) || !gov_contract(s, "council()", &c->address) ||
+        !gov_l1_chain_id(s, &c->l1_chain_id) || !gov_head(s, &at) ||
+        !gov_number(s, &c->address, GOV_GETTER("nonce()"), &c->nonce) ||
+        !session_view(s, s->l1, L1_LATEST, &c->address, GOV_GETTER("members()"), list, sizeof list,
+                      &len))
         return false;
     if (len != sizeof list && len != (size_t)2 * WORD)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "the council does not list its members");
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "the council does not list its members");
     c->now_s = at.head.time;
     c->members.count = (uint32_t)(len / WORD - 2u);
     for (uint32_t i = 0; i < c->members.count; i++)
@@ -61,12 +61,12 @@ static bool read_council(struct bridge *b, struct council *c)
     return true;
 }
 
-static bool need_members(struct bridge *b, const struct council *c)
+static bool need_members(struct l1_session *s, const struct council *c)
 {
     return c->members.count != 0 ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "this deployment has no council\n"
-                       "The timelock can name one: `tandem gov schedule set-council`");
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "this deployment has no council\n"
+                        "The timelock can name one: `tandem gov schedule set-council`");
 }
 
 /* c->members.count if it is none. */
@@ -80,224 +80,225 @@ static uint32_t member_index(const struct council *c, const struct td_addr *acco
 
 /* ---- status */
 
-static bool show_time(struct bridge *b, const struct council *c, const char *getter,
+static bool show_time(struct l1_session *s, const struct council *c, const char *getter,
                       const char *key, const char *before, const char *after)
 {
     char when[NODE_ERA_WHEN_BYTES];
     uint64_t time;
-    if (!gov_number(b, &c->address, GOV_GETTER(getter), &time))
+    if (!gov_number(s, &c->address, GOV_GETTER(getter), &time))
         return false;
-    bridge_put_number(b->result, key, time > c->now_s ? time : 0);
+    session_put_number(s->result, key, time > c->now_s ? time : 0);
     if (time > c->now_s)
-        bridge_say(b, "%s %s", before, node_era_when(when, time, c->now_s));
+        session_say(s, "%s %s", before, node_era_when(when, time, c->now_s));
     else
-        bridge_say(b, "%s", after);
+        session_say(s, "%s", after);
     return true;
 }
 
-bool gov_council_status(struct bridge *b)
+bool gov_council_status(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
     uint8_t status[8u * WORD];
     struct council c;
-    if (!read_council(b, &c) || !gov_words(b, &b->chain, GOV_GETTER("status()"), status, 8))
+    if (!read_council(s, &c) || !gov_words(s, &s->chain, GOV_GETTER("status()"), status, 8))
         return false;
     const bool fault = status[sizeof status - 1u] != 0;
     json_t *members = json_array();
     td_addr_print(address, &c.address);
-    bridge_say(b, "council       %s, %" PRIu32 " members, nonce %" PRIu64, address, c.members.count,
-               c.nonce);
+    session_say(s, "council       %s, %" PRIu32 " members, nonce %" PRIu64, address,
+                c.members.count, c.nonce);
     for (uint32_t i = 0; i < c.members.count; i++) {
         td_addr_print(address, &c.members.members[i]);
-        bridge_say(b, "  member %2" PRIu32 "   %s", i, address);
+        session_say(s, "  member %2" PRIu32 "   %s", i, address);
         (void)json_array_append_new(members, json_string(address));
     }
-    bridge_put_address(b->result, "council", &c.address);
-    bridge_put_number(b->result, "nonce", c.nonce);
-    (void)json_object_set_new(b->result, "members", members);
-    (void)json_object_set_new(b->result, "faultFrozen", json_boolean(fault));
-    bridge_say(b, "fault freeze  %s", fault ? "yes, until the timelock resumes the chain" : "none");
-    return show_time(b, &c, "frozenUntil()", "frozenUntil", "freeze        until",
+    session_put_address(s->result, "council", &c.address);
+    session_put_number(s->result, "nonce", c.nonce);
+    (void)json_object_set_new(s->result, "members", members);
+    (void)json_object_set_new(s->result, "faultFrozen", json_boolean(fault));
+    session_say(s, "fault freeze  %s",
+                fault ? "yes, until the timelock resumes the chain" : "none");
+    return show_time(s, &c, "frozenUntil()", "frozenUntil", "freeze        until",
                      "freeze        none") &&
-           show_time(b, &c, "nextShortFreeze()", "nextShortFreeze", "freeze-short  possible from",
+           show_time(s, &c, "nextShortFreeze()", "nextShortFreeze", "freeze-short  possible from",
                      "freeze-short  possible now") &&
-           show_time(b, &c, "nextLongFreeze()", "nextLongFreeze", "freeze-long   possible from",
+           show_time(s, &c, "nextLongFreeze()", "nextLongFreeze", "freeze-long   possible from",
                      "freeze-long   possible now");
 }
 
 /* ---- proposals */
 
 /* Whether the council would still take these signatures, if there are enough. */
-static bool check(struct bridge *b, const struct council *c, const struct gov_proposal *p)
+static bool check(struct l1_session *s, const struct council *c, const struct gov_proposal *p)
 {
     char text[NODE_ERA_WHEN_BYTES];
-    if (!need_members(b, c))
+    if (!need_members(s, c))
         return false;
     if (p->l1_chain_id != c->l1_chain_id || !td_addr_eq(&p->council, &c->address) ||
-        (!td_addr_is_zero(&p->chain) && !td_addr_eq(&p->chain, &b->chain)))
-        return bridge_fail(b, NODE_EXIT_CONFIG,
-                           "the proposal is for another L1, council or chain\n"
-                           "Check --l1 and --contract");
+        (!td_addr_is_zero(&p->chain) && !td_addr_eq(&p->chain, &s->chain)))
+        return session_fail(s, NODE_EXIT_CONFIG,
+                            "the proposal is for another L1, council or chain\n"
+                            "Check --l1 and --contract");
     if (p->nonce != c->nonce)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "the proposal has nonce %" PRIu64 ", and the council is at %" PRIu64
-                           "\nIt was sent or overtaken; begin again with `tandem council new`",
-                           p->nonce, c->nonce);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the proposal has nonce %" PRIu64 ", and the council is at %" PRIu64
+                            "\nIt was sent or overtaken; begin again with `tandem council new`",
+                            p->nonce, c->nonce);
     if (c->now_s > p->expiry_s)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "the proposal expired at %s\nBegin again with `tandem council new`",
-                           node_era_when(text, p->expiry_s, c->now_s));
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "the proposal expired at %s\nBegin again with `tandem council new`",
+                            node_era_when(text, p->expiry_s, c->now_s));
     for (uint32_t i = 0; i < p->signed_count; i++) {
         if (member_index(c, &p->signatures[i].signer) < c->members.count)
             continue;
         td_addr_print(text, &p->signatures[i].signer);
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "%s is no member, or its signature is for another proposal\n"
-                           "`tandem council status` lists the members",
-                           text);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "%s is no member, or its signature is for another proposal\n"
+                            "`tandem council status` lists the members",
+                            text);
     }
     return true;
 }
 
-static void describe(struct bridge *b, const struct council *c, const struct gov_proposal *p)
+static void describe(struct l1_session *s, const struct council *c, const struct gov_proposal *p)
 {
     char when[NODE_ERA_WHEN_BYTES], chain[TD_ADDR_TEXT_BYTES];
     struct td_hash digest;
     gov_proposal_digest(&digest, p);
     td_addr_print(chain, &p->chain);
-    bridge_say(b, "action      %s: %s", ACTIONS[p->action].name, ACTIONS[p->action].effect);
+    session_say(s, "action      %s: %s", ACTIONS[p->action].name, ACTIONS[p->action].effect);
     if (gov_action_has_chain(p->action))
-        bridge_say(b, "chain       %s", chain);
+        session_say(s, "chain       %s", chain);
     if (p->action == GOV_TEE_REVOKE)
-        bridge_say(b, "admission   %" PRIu64, p->count);
+        session_say(s, "admission   %" PRIu64, p->count);
     if (p->action == GOV_REVERT_TO)
-        bridge_say(b, "keeps       %" PRIu64 " batches", p->count);
-    bridge_say(b, "valid until %s, with nonce %" PRIu64, node_era_when(when, p->expiry_s, c->now_s),
-               p->nonce);
-    bridge_say(b, "signatures  %" PRIu32 " of the %" PRIu32 " it needs%s", p->signed_count,
-               ACTIONS[p->action].needed,
-               p->action >= GOV_RENEW ? "; a proposer of the timelock must send it" : "");
-    bridge_put_text(b->result, "action", ACTIONS[p->action].name);
-    bridge_put_hash(b->result, "digest", &digest);
-    bridge_put_number(b->result, "expiry", p->expiry_s);
-    bridge_put_number(b->result, "signatures", p->signed_count);
-    bridge_put_number(b->result, "needed", ACTIONS[p->action].needed);
+        session_say(s, "keeps       %" PRIu64 " batches", p->count);
+    session_say(s, "valid until %s, with nonce %" PRIu64,
+                node_era_when(when, p->expiry_s, c->now_s), p->nonce);
+    session_say(s, "signatures  %" PRIu32 " of the %" PRIu32 " it needs%s", p->signed_count,
+                ACTIONS[p->action].needed,
+                p->action >= GOV_RENEW ? "; a proposer of the timelock must send it" : "");
+    session_put_text(s->result, "action", ACTIONS[p->action].name);
+    session_put_hash(s->result, "digest", &digest);
+    session_put_number(s->result, "expiry", p->expiry_s);
+    session_put_number(s->result, "signatures", p->signed_count);
+    session_put_number(s->result, "needed", ACTIONS[p->action].needed);
 }
 
-static bool store(struct bridge *b, const struct council *c, const struct gov_proposal *p,
+static bool store(struct l1_session *s, const struct council *c, const struct gov_proposal *p,
                   const char *path)
 {
-    if (!check(b, c, p) || !gov_proposal_write(b, p, path))
+    if (!check(s, c, p) || !gov_proposal_write(s, p, path))
         return false;
-    describe(b, c, p);
+    describe(s, c, p);
     return true;
 }
 
-static bool read_action(struct bridge *b, struct gov_proposal *p)
+static bool read_action(struct l1_session *s, struct gov_proposal *p)
 {
-    const struct node_cli *cli = b->cli;
+    const struct node_cli *cli = s->cli;
     struct td_writer w;
     p->action = GOV_FREEZE_SHORT;
     while (p->action < GOV_ACTIONS && strcmp(cli->words[0], ACTIONS[p->action].name) != 0)
         p->action++;
     if (p->action == GOV_ACTIONS || cli->word_count != (gov_action_has_count(p->action) ? 2u : 1u))
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "the actions are freeze-short, freeze-long, unfreeze, renew, "
-                           "fault-freeze, revert-to COUNT, tee-revoke NUMBER and tee-off");
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "the actions are freeze-short, freeze-long, unfreeze, renew, "
+                            "fault-freeze, revert-to COUNT, tee-revoke NUMBER and tee-off");
     if (gov_action_has_chain(p->action))
-        p->chain = b->chain;
+        p->chain = s->chain;
     if (p->action == GOV_TEE_REVOKE)
-        return gov_number_argument(b, "NUMBER", cli->words[1], &p->count);
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+        return gov_number_argument(s, "NUMBER", cli->words[1], &p->count);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     return p->action != GOV_REVERT_TO ||
-           (gov_number_argument(b, "COUNT", cli->words[1], &p->count) &&
-            gov_put_revert(b, &w, p->count));
+           (gov_number_argument(s, "COUNT", cli->words[1], &p->count) &&
+            gov_put_revert(s, &w, p->count));
 }
 
-bool gov_council_new(struct bridge *b)
+bool gov_council_new(struct l1_session *s)
 {
-    const struct node_gov_options *o = gov_options(b);
+    const struct node_gov_options *o = gov_options(s);
     struct gov_proposal p = {.signed_count = 0};
     uint64_t valid_for_s = VALID_FOR_DEFAULT_S;
     struct council c;
     if (o->out == NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE, "name the proposal's file: --out FILE");
+        return session_fail(s, NODE_EXIT_USAGE, "name the proposal's file: --out FILE");
     if (access(o->out, F_OK) == 0)
-        return bridge_fail(b, NODE_EXIT_USAGE, "%s exists\nName a new file", o->out);
+        return session_fail(s, NODE_EXIT_USAGE, "%s exists\nName a new file", o->out);
     if (o->valid_for != NULL && !node_cli_number(&valid_for_s, o->valid_for, 1, VALID_FOR_MAX_S))
-        return bridge_fail(b, NODE_EXIT_USAGE, "--valid-for: 1 to %u seconds", VALID_FOR_MAX_S);
-    if (!read_action(b, &p) || !read_council(b, &c))
+        return session_fail(s, NODE_EXIT_USAGE, "--valid-for: 1 to %u seconds", VALID_FOR_MAX_S);
+    if (!read_action(s, &p) || !read_council(s, &c))
         return false;
     p.l1_chain_id = c.l1_chain_id;
     p.council = c.address;
     p.nonce = c.nonce;
     p.expiry_s = c.now_s + valid_for_s;
-    return store(b, &c, &p, o->out);
+    return store(s, &c, &p, o->out);
 }
 
-bool gov_council_sign(struct bridge *b)
+bool gov_council_sign(struct l1_session *s)
 {
     struct gov_proposal p;
     struct council c;
-    return gov_proposal_read(b, &p, b->cli->words[0]) && read_council(b, &c) && check(b, &c, &p) &&
-           gov_proposal_sign(b, &p) && store(b, &c, &p, b->cli->words[0]);
+    return gov_proposal_read(s, &p, s->cli->words[0]) && read_council(s, &c) && check(s, &c, &p) &&
+           gov_proposal_sign(s, &p) && store(s, &c, &p, s->cli->words[0]);
 }
 
 /* 64 bytes, or r, s and v as wallets print them. */
-static bool add_typed(struct bridge *b, struct gov_proposal *p, const char *text)
+static bool add_typed(struct l1_session *s, struct gov_proposal *p, const char *text)
 {
     uint8_t bytes[65];
     struct td_sig sig;
     size_t len;
     if (td_hex_decode(bytes, sizeof bytes, &len, TD_HEX_PREFIXED, text, strlen(text)) != TD_OK ||
         len < sizeof sig.b)
-        return bridge_fail(b, NODE_EXIT_USAGE, "%.20s…: a signature has 64 or 65 bytes", text);
+        return session_fail(s, NODE_EXIT_USAGE, "%.20s…: a signature has 64 or 65 bytes", text);
     if (len == sizeof bytes) {
         const uint32_t parity = bytes[64] >= 27u ? bytes[64] - 27u : bytes[64];
         if (parity > 1u || bytes[32] >= 0x80u)
-            return bridge_fail(b, NODE_EXIT_USAGE, "%.20s…: its v or s is out of range", text);
+            return session_fail(s, NODE_EXIT_USAGE, "%.20s…: its v or s is out of range", text);
         bytes[32] |= (uint8_t)(parity << 7);
     }
     memcpy(sig.b, bytes, sizeof sig.b);
-    return gov_proposal_add(b, p, &sig, text);
+    return gov_proposal_add(s, p, &sig, text);
 }
 
-static bool add_file(struct bridge *b, struct gov_proposal *p, const char *path)
+static bool add_file(struct l1_session *s, struct gov_proposal *p, const char *path)
 {
     struct gov_proposal other;
     struct td_hash own, its;
-    if (!gov_proposal_read(b, &other, path))
+    if (!gov_proposal_read(s, &other, path))
         return false;
     gov_proposal_digest(&own, p);
     gov_proposal_digest(&its, &other);
     if (!td_hash_eq(&own, &its))
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "%s is another proposal\nAll members must sign copies of one file",
-                           path);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "%s is another proposal\nAll members must sign copies of one file",
+                            path);
     for (uint32_t i = 0; i < other.signed_count; i++)
-        if (!gov_proposal_add(b, p, &other.signatures[i].sig, path))
+        if (!gov_proposal_add(s, p, &other.signatures[i].sig, path))
             return false;
     return true;
 }
 
-bool gov_council_collect(struct bridge *b)
+bool gov_council_collect(struct l1_session *s)
 {
     struct gov_proposal p;
     struct council c;
-    if (!gov_proposal_read(b, &p, b->cli->words[0]) || !read_council(b, &c))
+    if (!gov_proposal_read(s, &p, s->cli->words[0]) || !read_council(s, &c))
         return false;
-    for (size_t i = 1; i < b->cli->word_count; i++) {
-        const char *word = b->cli->words[i];
+    for (size_t i = 1; i < s->cli->word_count; i++) {
+        const char *word = s->cli->words[i];
         const bool typed = strncmp(word, "0x", 2) == 0 && access(word, F_OK) != 0;
-        if (!(typed ? add_typed(b, &p, word) : add_file(b, &p, word)))
+        if (!(typed ? add_typed(s, &p, word) : add_file(s, &p, word)))
             return false;
     }
-    return store(b, &c, &p, b->cli->words[0]);
+    return store(s, &c, &p, s->cli->words[0]);
 }
 
 /* ---- sending */
 
-static bool put_action(struct bridge *b, struct td_writer *w, const struct council *c,
+static bool put_action(struct l1_session *s, struct td_writer *w, const struct council *c,
                        const struct gov_proposal *p)
 {
     struct td_sig ordered[NODE_L1_COUNCIL_MEMBERS];
@@ -314,7 +315,7 @@ static bool put_action(struct bridge *b, struct td_writer *w, const struct counc
         l1_abi_address(w, &p->chain);
     if (p->action == GOV_TEE_REVOKE)
         l1_abi_number(w, p->count);
-    if (p->action == GOV_REVERT_TO && !gov_put_revert(b, w, p->count))
+    if (p->action == GOV_REVERT_TO && !gov_put_revert(s, w, p->count))
         return false;
     l1_abi_number(w, p->expiry_s);
     l1_abi_number(w, signers);
@@ -323,7 +324,7 @@ static bool put_action(struct bridge *b, struct td_writer *w, const struct counc
     return true;
 }
 
-bool gov_council_send(struct bridge *b)
+bool gov_council_send(struct l1_session *s)
 {
     char digest_text[TD_HASH_TEXT_BYTES];
     struct gov_proposal p;
@@ -331,25 +332,25 @@ bool gov_council_send(struct bridge *b)
     struct td_writer w;
     struct council c;
     bool started;
-    if (!gov_proposal_read(b, &p, b->cli->words[0]) || !read_council(b, &c))
+    if (!gov_proposal_read(s, &p, s->cli->words[0]) || !read_council(s, &c))
         return false;
-    struct bridge_step step = {.name = ACTIONS[p.action].name, .call.to = c.address};
+    struct session_step step = {.name = ACTIONS[p.action].name, .call.to = c.address};
     gov_proposal_digest(&digest, &p);
     td_hash_print(digest_text, &digest);
-    if (!bridge_begin(b, "council %s", digest_text) || !bridge_started(b, &step, &started))
+    if (!session_begin(s, "council %s", digest_text) || !session_started(s, &step, &started))
         return false;
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     /* A transaction that is under way may have used up the nonce, or dropped the batches. */
-    if ((!started && !check(b, &c, &p)) ||
-        ((!started || p.action != GOV_REVERT_TO) && !put_action(b, &w, &c, &p))) {
-        bridge_end(b);
+    if ((!started && !check(s, &c, &p)) ||
+        ((!started || p.action != GOV_REVERT_TO) && !put_action(s, &w, &c, &p))) {
+        session_end(s);
         return false;
     }
-    describe(b, &c, &p);
-    step.call.data = td_bytes_of(b->calldata, w.len);
-    if (!bridge_send(b, &step))
+    describe(s, &c, &p);
+    step.call.data = td_bytes_of(s->calldata, w.len);
+    if (!session_send(s, &step))
         return false;
-    bridge_end(b);
-    bridge_put_hash(b->result, "l1Transaction", &step.tx);
+    session_end(s);
+    session_put_hash(s->result, "l1Transaction", &step.tx);
     return true;
 }

@@ -23,8 +23,8 @@ enum node_gov_command {
 
 /* As typed; NULL where left out.  The arguments are cli->words. */
 struct node_gov_options {
-    struct node_bridge_options session; /* l1, rpc, contract, sender, to and value */
-    const char *out, *valid_for, *proofs;
+    struct session_options session;
+    const char *to, *value, *out, *valid_for, *proofs;
     bool print;
 };
 

@@ -8,47 +8,47 @@
 
 /* A call whose arguments are words: GOV_CALL("owed(address)", word). */
 #define GOV_CALL(name, ...)                                                                        \
-    (&(struct bridge_words){.function = (name),                                                    \
-                            .count =                                                               \
-                                sizeof((struct td_wei[]){__VA_ARGS__}) / sizeof(struct td_wei),    \
-                            .words = {__VA_ARGS__}})
-#define GOV_GETTER(name) (&(struct bridge_words){.function = (name)})
+    (&(struct session_words){.function = (name),                                                   \
+                             .count =                                                              \
+                                 sizeof((struct td_wei[]){__VA_ARGS__}) / sizeof(struct td_wei),   \
+                             .words = {__VA_ARGS__}})
+#define GOV_GETTER(name) (&(struct session_words){.function = (name)})
 
-static inline const struct node_gov_options *gov_options(const struct bridge *b)
+static inline const struct node_gov_options *gov_options(const struct l1_session *s)
 {
-    return (const struct node_gov_options *)b->o; /* `session` is the first member */
+    return (const struct node_gov_options *)s->o; /* `session` is the first member */
 }
 
-bool gov_council_status(struct bridge *b);
-bool gov_council_new(struct bridge *b);
-bool gov_council_sign(struct bridge *b);
-bool gov_council_collect(struct bridge *b);
-bool gov_council_send(struct bridge *b);
-bool gov_list(struct bridge *b);
-bool gov_tee(struct bridge *b);
-bool gov_schedule(struct bridge *b);
-bool gov_execute(struct bridge *b);
-bool gov_cancel(struct bridge *b);
-bool gov_rewards_show(struct bridge *b);
-bool gov_rewards_claim(struct bridge *b);
+bool gov_council_status(struct l1_session *s);
+bool gov_council_new(struct l1_session *s);
+bool gov_council_sign(struct l1_session *s);
+bool gov_council_collect(struct l1_session *s);
+bool gov_council_send(struct l1_session *s);
+bool gov_list(struct l1_session *s);
+bool gov_tee(struct l1_session *s);
+bool gov_schedule(struct l1_session *s);
+bool gov_execute(struct l1_session *s);
+bool gov_cancel(struct l1_session *s);
+bool gov_rewards_show(struct l1_session *s);
+bool gov_rewards_claim(struct l1_session *s);
 
 /* ---- contracts.c: questions to L1's newest block */
 
-bool gov_head(struct bridge *b, struct node_l1_at *out);
-bool gov_l1_chain_id(struct bridge *b, uint64_t *out);
+bool gov_head(struct l1_session *s, struct node_l1_at *out);
+bool gov_l1_chain_id(struct l1_session *s, uint64_t *out);
 /* A number above 2^64 - 1 reads as that. */
-bool gov_number(struct bridge *b, const struct td_addr *to, const struct bridge_words *call,
+bool gov_number(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
                 uint64_t *out);
 /* The address that a getter of the chain's contract returns. */
-bool gov_contract(struct bridge *b, const char *getter, struct td_addr *out);
+bool gov_contract(struct l1_session *s, const char *getter, struct td_addr *out);
 /* Exactly `count` words. */
-bool gov_words(struct bridge *b, const struct td_addr *to, const struct bridge_words *call,
+bool gov_words(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
                uint8_t *out, size_t count);
 /* Write the arguments of revertTo: `count`, and the last batch that stays.  Fails unless there are
  * proven batches behind it and none of them is final. */
-bool gov_put_revert(struct bridge *b, struct td_writer *w, uint64_t count);
+bool gov_put_revert(struct l1_session *s, struct td_writer *w, uint64_t count);
 /* A decimal argument from 0 to INT64_MAX; `name` is for the complaint. */
-bool gov_number_argument(struct bridge *b, const char *name, const char *text, uint64_t *out);
+bool gov_number_argument(struct l1_session *s, const char *name, const char *text, uint64_t *out);
 
 /* ---- proposal.c: an action of the council and its signatures
  *
@@ -94,26 +94,26 @@ struct gov_proposal {
 
 /* Computed here, so that an endpoint cannot choose what a member signs. */
 void gov_proposal_digest(struct td_hash *out, const struct gov_proposal *p);
-bool gov_proposal_read(struct bridge *b, struct gov_proposal *out, const char *path);
-bool gov_proposal_write(struct bridge *b, const struct gov_proposal *p, const char *path);
+bool gov_proposal_read(struct l1_session *s, struct gov_proposal *out, const char *path);
+bool gov_proposal_write(struct l1_session *s, const struct gov_proposal *p, const char *path);
 /* Does nothing if the signer has signed already.  `source` is for the complaint. */
-bool gov_proposal_add(struct bridge *b, struct gov_proposal *p, const struct td_sig *sig,
+bool gov_proposal_add(struct l1_session *s, struct gov_proposal *p, const struct td_sig *sig,
                       const char *source);
 /* Sign with the session's key. */
-bool gov_proposal_sign(struct bridge *b, struct gov_proposal *p);
+bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p);
 
 /* ---- tee.c */
 
 /* The deployment's TeeFactor, and whether it is on for the chain. */
-bool gov_tee_factor(struct bridge *b, struct td_addr *factor, bool *required);
+bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required);
 /* The arguments of admitPlatform and admitMeasurement, from cli->words[1]. */
-bool gov_put_tee_platform(struct bridge *b, struct td_writer *w);
-bool gov_put_tee_measurement(struct bridge *b, struct td_writer *w);
+bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w);
+bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
 
 /* ---- operations.c */
 
 /* The timelock's time for an operation: 0 if it is unknown, NODE_L1_EXECUTED if it is done. */
-bool gov_operation_time(struct bridge *b, const struct td_addr *timelock, const struct td_hash *id,
-                        uint64_t *out);
+bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
+                        const struct td_hash *id, uint64_t *out);
 /* Print calldata for another wallet, in place of sending it. */
-bool gov_print_call(struct bridge *b, const struct l1_call *call);
+bool gov_print_call(struct l1_session *s, const struct l1_call *call);

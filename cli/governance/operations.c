@@ -74,23 +74,23 @@ static const char *text_of(const json_t *object, const char *name)
     return text != NULL ? text : "";
 }
 
-bool gov_operation_time(struct bridge *b, const struct td_addr *timelock, const struct td_hash *id,
-                        uint64_t *out)
+bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
+                        const struct td_hash *id, uint64_t *out)
 {
     struct td_wei word;
     td_wei_decode(&word, id->b);
-    return gov_number(b, timelock, GOV_CALL("getTimestamp(bytes32)", word), out);
+    return gov_number(s, timelock, GOV_CALL("getTimestamp(bytes32)", word), out);
 }
 
-bool gov_print_call(struct bridge *b, const struct l1_call *call)
+bool gov_print_call(struct l1_session *s, const struct l1_call *call)
 {
     char to[TD_ADDR_TEXT_BYTES];
     td_addr_print(to, &call->to);
-    bridge_put_text(b->result, "to", to);
-    if (json_object_set_new(b->result, "data", node_json_hex(call->data)) != 0)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
-    if (!b->cli->json)
-        fprintf(b->out, "to    %s\ndata  %s\n", to, text_of(b->result, "data"));
+    session_put_text(s->result, "to", to);
+    if (json_object_set_new(s->result, "data", node_json_hex(call->data)) != 0)
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    if (!s->cli->json)
+        fprintf(s->out, "to    %s\ndata  %s\n", to, text_of(s->result, "data"));
     return true;
 }
 
@@ -111,7 +111,7 @@ static json_t *operation_of(struct search *s, const struct td_hash *id)
     if (operation != NULL)
         return operation;
     operation = json_pack("{s:s,s:[]}", "id", key, "calls");
-    bridge_put_hash(operation, "salt", &ZERO);
+    session_put_hash(operation, "salt", &ZERO);
     return json_object_set_new(s->operations, key, operation) == 0 ? operation : NULL;
 }
 
@@ -134,9 +134,9 @@ static enum td_error note_call(struct search *s, const struct l1_log *log)
         json_pack("{s:o,s:s?}", "data", node_json_hex(data), "function", function_of(data));
     td_wei_decode(&target, words + (size_t)TARGET * WORD);
     td_wei_decode(&value, words + (size_t)VALUE * WORD);
-    const struct td_addr address = bridge_address_of(&target);
-    bridge_put_address(call, "target", &address);
-    bridge_put_amount(call, "value", &value);
+    const struct td_addr address = session_address_of(&target);
+    session_put_address(call, "target", &address);
+    session_put_amount(call, "value", &value);
     if (json_array_append_new(calls, call) != 0 ||
         json_object_set_new(operation, "predecessor",
                             node_json_hex(td_bytes_of(words + (size_t)PREDECESSOR * WORD, WORD))) !=
@@ -167,101 +167,102 @@ static enum td_error see(struct node_l1_search *search, const struct l1_log *log
 }
 
 /* Adds the operation to `pending`, behind those that are ready no later, if it is pending. */
-static bool keep_pending(struct bridge *b, json_t *pending, json_t *operation,
+static bool keep_pending(struct l1_session *s, json_t *pending, json_t *operation,
                          const struct td_addr *timelock, uint64_t now_s)
 {
     struct td_hash id;
     uint64_t time = 0;
     size_t place = 0;
-    if (bridge_get_fixed(id.b, sizeof id.b, json_object_get(operation, "id")) &&
-        !gov_operation_time(b, timelock, &id, &time))
+    if (session_get_fixed(id.b, sizeof id.b, json_object_get(operation, "id")) &&
+        !gov_operation_time(s, timelock, &id, &time))
         return false;
     if (time <= NODE_L1_EXECUTED)
         return true;
     time = time < INT64_MAX ? time : INT64_MAX;
-    bridge_put_number(operation, "readyAt", time);
+    session_put_number(operation, "readyAt", time);
     (void)json_object_set_new(operation, "ready", json_boolean(time <= now_s));
     while (place < json_array_size(pending) &&
            json_integer_value(json_object_get(json_array_get(pending, place), "readyAt")) <=
                (json_int_t)time)
         place++;
     return json_array_insert(pending, place, operation) == 0 ||
-           bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+           session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
 }
 
 /* Appends to the array `pending`. */
-static bool find_pending(struct bridge *b, json_t *pending, const struct td_addr *timelock,
+static bool find_pending(struct l1_session *s, json_t *pending, const struct td_addr *timelock,
                          const struct node_l1_at *at)
 {
     static const char *const EVENTS[] = {NODE_L1_CALL_SCHEDULED, CALL_SALT, ROLE_GRANTED, NULL};
-    struct search s = {.search = {.see = see, .events = EVENTS},
-                       .timelock = *timelock,
-                       .operations = json_object()};
-    const enum td_error err = node_l1_search_back(at, timelock, &s.search);
-    bool good =
-        err == TD_OK || bridge_fail(b, NODE_EXIT_UNAVAILABLE,
-                                    "cannot read the timelock's events: %s\n"
-                                    "Use an endpoint that serves events back to the deployment",
-                                    err == TD_E_MALFORMED || err == TD_E_NOMEM ? td_error_text(err)
-                                                                               : l1_rpc_why(b->l1));
-    for (void *i = json_object_iter(s.operations); good && i != NULL;
-         i = json_object_iter_next(s.operations, i))
-        good = keep_pending(b, pending, json_object_iter_value(i), timelock, at->head.time);
-    json_decref(s.operations);
+    struct search found = {.search = {.see = see, .events = EVENTS},
+                           .timelock = *timelock,
+                           .operations = json_object()};
+    const enum td_error err = node_l1_search_back(at, timelock, &found.search);
+    bool good = err == TD_OK ||
+                session_fail(s, NODE_EXIT_UNAVAILABLE,
+                             "cannot read the timelock's events: %s\n"
+                             "Use an endpoint that serves events back to the deployment",
+                             err == TD_E_MALFORMED || err == TD_E_NOMEM ? td_error_text(err)
+                                                                        : l1_rpc_why(s->l1));
+    for (void *i = json_object_iter(found.operations); good && i != NULL;
+         i = json_object_iter_next(found.operations, i))
+        good = keep_pending(s, pending, json_object_iter_value(i), timelock, at->head.time);
+    json_decref(found.operations);
     return good;
 }
 
 /* ---- list */
 
-static void show_call(struct bridge *b, const json_t *call)
+static void show_call(struct l1_session *s, const json_t *call)
 {
     const char *function = text_of(call, "function"), *data = text_of(call, "data");
     const size_t letters = strlen(data), selector = letters < 10u ? letters : 10u;
     if (function[0] != '\0')
-        bridge_say(b, "  %s  %.*s", text_of(call, "target"), (int)strcspn(function, "("), function);
+        session_say(s, "  %s  %.*s", text_of(call, "target"), (int)strcspn(function, "("),
+                    function);
     else
-        bridge_say(b, "  %s  unknown function %.10s", text_of(call, "target"), data);
+        session_say(s, "  %s  unknown function %.10s", text_of(call, "target"), data);
     if (strcmp(text_of(call, "value"), "0") != 0)
-        bridge_say(b, "    with %s wei", text_of(call, "value"));
+        session_say(s, "    with %s wei", text_of(call, "value"));
     for (size_t at = selector, shown = 0; at < letters; at += (size_t)2 * WORD, shown++) {
         if (shown == SHOWN_WORDS_MAX) {
-            bridge_say(b, "    and %zu more bytes, which --json shows", (letters - at) / 2u);
+            session_say(s, "    and %zu more bytes, which --json shows", (letters - at) / 2u);
             break;
         }
-        bridge_say(b, "    %.64s", data + at);
+        session_say(s, "    %.64s", data + at);
     }
 }
 
-static void show(struct bridge *b, const json_t *operation, uint64_t now_s)
+static void show(struct l1_session *s, const json_t *operation, uint64_t now_s)
 {
     char when[NODE_ERA_WHEN_BYTES];
     const uint64_t time = (uint64_t)json_integer_value(json_object_get(operation, "readyAt"));
     const json_t *calls = json_object_get(operation, "calls");
-    bridge_say(b, "%s  %s %s", text_of(operation, "id"), time <= now_s ? "ready since" : "ready at",
-               node_era_when(when, time, now_s));
+    session_say(s, "%s  %s %s", text_of(operation, "id"),
+                time <= now_s ? "ready since" : "ready at", node_era_when(when, time, now_s));
     for (size_t i = 0; i < json_array_size(calls); i++)
-        show_call(b, json_array_get(calls, i));
+        show_call(s, json_array_get(calls, i));
 }
 
-bool gov_list(struct bridge *b)
+bool gov_list(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
     struct td_addr timelock;
     struct node_l1_at at;
     uint64_t delay_s;
     json_t *pending = json_array();
-    const bool good = gov_contract(b, "governor()", &timelock) && gov_head(b, &at) &&
-                      gov_number(b, &timelock, GOV_GETTER("getMinDelay()"), &delay_s) &&
-                      find_pending(b, pending, &timelock, &at);
+    const bool good = gov_contract(s, "governor()", &timelock) && gov_head(s, &at) &&
+                      gov_number(s, &timelock, GOV_GETTER("getMinDelay()"), &delay_s) &&
+                      find_pending(s, pending, &timelock, &at);
     if (good) {
         td_addr_print(address, &timelock);
-        bridge_say(b, "timelock %s, delay %" PRIu64 " s, %zu pending", address, delay_s,
-                   json_array_size(pending));
+        session_say(s, "timelock %s, delay %" PRIu64 " s, %zu pending", address, delay_s,
+                    json_array_size(pending));
         for (size_t i = 0; i < json_array_size(pending); i++)
-            show(b, json_array_get(pending, i), at.head.time);
-        bridge_put_text(b->result, "timelock", address);
-        bridge_put_number(b->result, "delay", delay_s);
-        (void)json_object_set(b->result, "operations", pending);
+            show(s, json_array_get(pending, i), at.head.time);
+        session_put_text(s->result, "timelock", address);
+        session_put_number(s->result, "delay", delay_s);
+        (void)json_object_set(s->result, "operations", pending);
     }
     json_decref(pending);
     return good;
@@ -296,7 +297,7 @@ static void put_value(struct td_writer *w, const json_t *call)
     const char *text = text_of(call, "value");
     struct td_wei value;
     if (td_wei_parse(&value, text, strlen(text)) == TD_OK)
-        bridge_put_word(w, &value);
+        session_put_word(w, &value);
 }
 
 static void put_data(struct td_writer *w, const json_t *call)
@@ -345,7 +346,7 @@ static void put_batch(struct td_writer *w, const json_t *operation)
 
 /* Events do not say whether one call was scheduled alone or as a batch.  The id is the hash of the
  * right form's arguments, which also checks what the endpoint has sent. */
-static bool put_execute(struct bridge *b, struct td_writer *w, uint8_t *room,
+static bool put_execute(struct l1_session *s, struct td_writer *w, uint8_t *room,
                         const json_t *operation)
 {
     for (int batch = 0; batch < 2 && json_array_size(json_object_get(operation, "calls")) > 0;
@@ -359,17 +360,17 @@ static bool put_execute(struct bridge *b, struct td_writer *w, uint8_t *room,
         if (w->err == TD_OK && strcmp(id, text_of(operation, "id")) == 0)
             return true;
     }
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "the timelock's events do not add up to this operation\n"
-                       "Try another endpoint");
+    return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "the timelock's events do not add up to this operation\n"
+                        "Try another endpoint");
 }
 
 /* ---- execute and cancel */
 
 /* The one whose id begins with the command's argument; NULL after a complaint. */
-static const json_t *choose(struct bridge *b, const json_t *pending)
+static const json_t *choose(struct l1_session *s, const json_t *pending)
 {
-    const char *word = b->cli->words[0];
+    const char *word = s->cli->words[0];
     const json_t *chosen = NULL;
     size_t matches = 0;
     for (size_t i = 0; i < json_array_size(pending); i++)
@@ -379,56 +380,57 @@ static const json_t *choose(struct bridge *b, const json_t *pending)
         }
     if (matches == 1)
         return chosen;
-    (void)bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                      "%s pending operation has the id %.66s\n`tandem gov list` shows them",
-                      matches == 0 ? "no" : "more than one", word);
+    (void)session_fail(s, NODE_EXIT_CHECK_FAILED,
+                       "%s pending operation has the id %.66s\n`tandem gov list` shows them",
+                       matches == 0 ? "no" : "more than one", word);
     return NULL;
 }
 
-static bool put_call(struct bridge *b, struct td_writer *w, uint8_t *room,
+static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
                      const struct td_addr *timelock, bool execute)
 {
     char when[NODE_ERA_WHEN_BYTES];
     struct node_l1_at at;
     json_t *pending = json_array();
     const json_t *operation = NULL;
-    if (gov_head(b, &at) && find_pending(b, pending, timelock, &at))
-        operation = choose(b, pending);
+    if (gov_head(s, &at) && find_pending(s, pending, timelock, &at))
+        operation = choose(s, pending);
     bool good = operation != NULL;
     if (good) {
         const uint64_t time = (uint64_t)json_integer_value(json_object_get(operation, "readyAt"));
-        show(b, operation, at.head.time);
-        bridge_put_text(b->result, "id", text_of(operation, "id"));
+        show(s, operation, at.head.time);
+        session_put_text(s->result, "id", text_of(operation, "id"));
         if (!execute) {
             l1_abi_function(w, "cancel(bytes32)");
             put_hex(w, 0, operation, "id");
-        } else if (time > at.head.time && !gov_options(b)->print) {
-            good = bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                               "the delay is not over\nRun this again from %s",
-                               node_era_when(when, time, at.head.time));
+        } else if (time > at.head.time && !gov_options(s)->print) {
+            good = session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                "the delay is not over\nRun this again from %s",
+                                node_era_when(when, time, at.head.time));
         } else {
-            good = put_execute(b, w, room, operation);
+            good = put_execute(s, w, room, operation);
         }
     }
     json_decref(pending);
     return good;
 }
 
-static bool act(struct bridge *b, uint8_t *room, bool execute)
+static bool act(struct l1_session *s, uint8_t *room, bool execute)
 {
-    struct bridge_step step = {.name = execute ? "execution" : "cancellation"};
-    const bool print = gov_options(b)->print;
-    const char *id = b->cli->words[0];
+    struct session_step step = {.name = execute ? "execution" : "cancellation"};
+    const bool print = gov_options(s)->print;
+    const char *id = s->cli->words[0];
     bool started = false;
     struct td_writer w;
     if (strlen(id) < ID_LETTERS_MIN)
-        return bridge_fail(b, NODE_EXIT_USAGE, "ID: 0x and at least the first 8 digits");
-    if (b->o->value != NULL)
-        b->code = node_cli_amount(b->cli, b->err, "--value", b->o->value, &step.call.value);
-    if (b->code != NODE_EXIT_OK || !gov_contract(b, "governor()", &step.call.to))
+        return session_fail(s, NODE_EXIT_USAGE, "ID: 0x and at least the first 8 digits");
+    if (gov_options(s)->value != NULL)
+        s->code =
+            node_cli_amount(s->cli, s->err, "--value", gov_options(s)->value, &step.call.value);
+    if (s->code != NODE_EXIT_OK || !gov_contract(s, "governor()", &step.call.to))
         return false;
     if (!print &&
-        (!bridge_begin(b, "gov %s %.66s", step.name, id) || !bridge_started(b, &step, &started)))
+        (!session_begin(s, "gov %s %.66s", step.name, id) || !session_started(s, &step, &started)))
         return false;
     td_writer_init(&w, room, L1_TX_BYTES_MAX);
     if (started) {
@@ -436,35 +438,35 @@ static bool act(struct bridge *b, uint8_t *room, bool execute)
          * the next try must be refused: the timelock would accept an empty call. */
         l1_abi_function(&w, "cancel(bytes32)");
         l1_abi_number(&w, 0);
-    } else if (!put_call(b, &w, room, &step.call.to, execute)) {
-        bridge_end(b);
+    } else if (!put_call(s, &w, room, &step.call.to, execute)) {
+        session_end(s);
         return false;
     }
     step.call.data = td_bytes_of(room, w.len);
     if (print)
-        return gov_print_call(b, &step.call);
-    if (!bridge_send(b, &step))
+        return gov_print_call(s, &step.call);
+    if (!session_send(s, &step))
         return false;
-    bridge_end(b);
-    bridge_put_hash(b->result, "l1Transaction", &step.tx);
+    session_end(s);
+    session_put_hash(s->result, "l1Transaction", &step.tx);
     return true;
 }
 
-static bool act_with_room(struct bridge *b, bool execute)
+static bool act_with_room(struct l1_session *s, bool execute)
 {
     uint8_t *room = malloc(L1_TX_BYTES_MAX);
     const bool good =
-        room != NULL ? act(b, room, execute) : bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+        room != NULL ? act(s, room, execute) : session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     free(room);
     return good;
 }
 
-bool gov_execute(struct bridge *b)
+bool gov_execute(struct l1_session *s)
 {
-    return act_with_room(b, true);
+    return act_with_room(s, true);
 }
 
-bool gov_cancel(struct bridge *b)
+bool gov_cancel(struct l1_session *s)
 {
-    return act_with_room(b, false);
+    return act_with_room(s, false);
 }

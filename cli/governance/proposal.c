@@ -54,48 +54,48 @@ void gov_proposal_digest(struct td_hash *out, const struct gov_proposal *p)
 
 /* ---- signatures */
 
-bool gov_proposal_add(struct bridge *b, struct gov_proposal *p, const struct td_sig *sig,
+bool gov_proposal_add(struct l1_session *s, struct gov_proposal *p, const struct td_sig *sig,
                       const char *source)
 {
     struct td_secp *secp = td_secp_new();
     struct td_hash digest;
     struct td_addr signer;
     if (secp == NULL)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     gov_proposal_digest(&digest, p);
     const enum td_error err = td_secp_recover(secp, &signer, NULL, &digest, sig);
     td_secp_free(secp);
     if (err != TD_OK)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "%s: not a valid signature", source);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s: not a valid signature", source);
     for (uint32_t i = 0; i < p->signed_count; i++)
         if (td_addr_eq(&p->signatures[i].signer, &signer))
             return true;
     if (p->signed_count == NODE_L1_COUNCIL_MEMBERS)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                           "%s: more signers than the council has members", source);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED,
+                            "%s: more signers than the council has members", source);
     p->signatures[p->signed_count].signer = signer;
     p->signatures[p->signed_count++].sig = *sig;
     return true;
 }
 
-bool gov_proposal_sign(struct bridge *b, struct gov_proposal *p)
+bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p)
 {
     struct td_secp *secp = td_secp_new();
     struct td_secp_key key;
     struct td_hash digest;
     struct td_sig sig;
     gov_proposal_digest(&digest, p);
-    const bool good = secp != NULL && td_secp_key_init(secp, &key, b->secret) == TD_OK &&
+    const bool good = secp != NULL && td_secp_key_init(secp, &key, s->secret) == TD_OK &&
                       td_secp_sign(secp, &key, &digest, &sig) == TD_OK;
     td_secp_key_reset(&key);
     td_secp_free(secp);
-    return good ? gov_proposal_add(b, p, &sig, "the own signature")
-                : bridge_fail(b, NODE_EXIT_INTERNAL, "cannot sign");
+    return good ? gov_proposal_add(s, p, &sig, "the own signature")
+                : session_fail(s, NODE_EXIT_INTERNAL, "cannot sign");
 }
 
 /* ---- the file */
 
-/* "Name(uint8 a,address b)" as [{"name":"a","type":"uint8"}, …]. */
+/* "Name(uint8 a,address s)" as [{"name":"a","type":"uint8"}, …]. */
 static json_t *fields_of(const char *type)
 {
     json_t *fields = json_array();
@@ -152,34 +152,34 @@ static bool decode(struct gov_proposal *out, json_t *file)
            td_addr_is_zero(&out->chain) != gov_action_has_chain(out->action);
 }
 
-bool gov_proposal_read(struct bridge *b, struct gov_proposal *out, const char *path)
+bool gov_proposal_read(struct l1_session *s, struct gov_proposal *out, const char *path)
 {
     json_error_t error;
     FILE *probe = fopen(path, "re");
     if (probe == NULL)
-        return bridge_fail(b, NODE_EXIT_NO_INPUT, "cannot read %s: %s", path, strerror(errno));
+        return session_fail(s, NODE_EXIT_NO_INPUT, "cannot read %s: %s", path, strerror(errno));
     fclose(probe);
     json_t *file = node_json_load_file(path, JSON_REJECT_DUPLICATES, &error);
     if (file == NULL)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "%s:%d: %s", path, error.line, error.text);
-    bool good =
-        decode(out, file) || bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                                         "%s is not a proposal for the council, or it was changed\n"
-                                         "Use the file that `tandem council new` wrote",
-                                         path);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s:%d: %s", path, error.line, error.text);
+    bool good = decode(out, file) ||
+                session_fail(s, NODE_EXIT_CHECK_FAILED,
+                             "%s is not a proposal for the council, or it was changed\n"
+                             "Use the file that `tandem council new` wrote",
+                             path);
     const json_t *signatures = json_object_get(file, "signatures");
     for (size_t i = 0; good && i < json_array_size(signatures); i++) {
         struct td_sig sig;
-        good = bridge_get_fixed(sig.b, sizeof sig.b, json_array_get(signatures, i))
-                   ? gov_proposal_add(b, out, &sig, path)
-                   : bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                                 "%s: signature %zu is not 64 bytes in hex", path, i + 1u);
+        good = session_get_fixed(sig.b, sizeof sig.b, json_array_get(signatures, i))
+                   ? gov_proposal_add(s, out, &sig, path)
+                   : session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                  "%s: signature %zu is not 64 bytes in hex", path, i + 1u);
     }
     json_decref(file);
     return good;
 }
 
-bool gov_proposal_write(struct bridge *b, const struct gov_proposal *p, const char *path)
+bool gov_proposal_write(struct l1_session *s, const struct gov_proposal *p, const char *path)
 {
     json_t *file = typed_data(p), *signatures = json_array();
     bool whole = true;
@@ -192,10 +192,10 @@ bool gov_proposal_write(struct bridge *b, const struct gov_proposal *p, const ch
     char *text = whole ? json_dumps(file, JSON_INDENT(2)) : NULL;
     json_decref(file);
     if (text == NULL)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory");
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     const struct td_bytes parts[] = {td_bytes_of_text(text), td_bytes_of_text("\n")};
     const bool good = td_file_replace(path, 0644, parts, 2) == 0 ||
-                      bridge_fail(b, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));
+                      session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", path, strerror(errno));
     free(text);
     return good;
 }

@@ -20,7 +20,7 @@
 #define PROOFS_DEFAULT 32u
 
 struct rewards {
-    struct bridge *b;
+    struct l1_session *s;
     struct td_addr contract, registry, account;
     struct td_wei chain_id;
     json_t *owned;               /* by validator: whether `account` owns its stake */
@@ -34,14 +34,14 @@ struct proof {
     struct td_hash state;
 };
 
-static bool open_rewards(struct rewards *r, struct bridge *b, const struct td_addr *account)
+static bool open_rewards(struct rewards *r, struct l1_session *s, const struct td_addr *account)
 {
-    *r = (struct rewards){.b = b,
+    *r = (struct rewards){.s = s,
                           .account = *account,
-                          .chain_id = td_wei_of_u64(b->chain_id),
+                          .chain_id = td_wei_of_u64(s->chain_id),
                           .owned = json_object()};
-    return bridge_need_contract(b) && gov_contract(b, "rewards()", &r->contract) &&
-           gov_contract(b, "registry()", &r->registry);
+    return session_need_contract(s) && gov_contract(s, "rewards()", &r->contract) &&
+           gov_contract(s, "registry()", &r->registry);
 }
 
 static void close_rewards(struct rewards *r)
@@ -52,8 +52,8 @@ static void close_rewards(struct rewards *r)
 
 static bool read_owed(struct rewards *r, struct td_wei *out)
 {
-    return bridge_read(r->b, r->b->l1, &r->contract,
-                       GOV_CALL("owed(address)", bridge_word_of(&r->account)), out);
+    return session_read(r->s, r->s->l1, &r->contract,
+                        GOV_CALL("owed(address)", session_word_of(&r->account)), out);
 }
 
 /* ---- proofs */
@@ -63,12 +63,12 @@ static bool read_proof(struct rewards *r, struct proof *out, uint64_t index)
     uint8_t words[PROOF_WORDS * WORD];
     const struct td_bytes all = td_bytes_of(words, sizeof words);
     out->index = index;
-    if (!gov_words(r->b, &r->b->chain, GOV_CALL("proofOf(uint64)", td_wei_of_u64(index)), words,
+    if (!gov_words(r->s, &r->s->chain, GOV_CALL("proofOf(uint64)", td_wei_of_u64(index)), words,
                    PROOF_WORDS))
         return false;
     memcpy(out->state.b, words + (size_t)STATE * WORD, WORD);
     return (l1_abi_read(&out->end, all, END) && l1_abi_read(&out->finalized, all, FINALIZED)) ||
-           bridge_fail(r->b, NODE_EXIT_CHECK_FAILED, "L1's answer to proofOf is malformed");
+           session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1's answer to proofOf is malformed");
 }
 
 /* The finalized proofs from *next on are not distributed yet; there are *count of them. */
@@ -76,8 +76,8 @@ static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *coun
 {
     uint8_t range[2u * WORD];
     uint64_t high = 0;
-    if (!gov_number(r->b, &r->contract, GOV_CALL("nextProof(uint64)", r->chain_id), next) ||
-        !gov_words(r->b, &r->b->chain, GOV_GETTER("proofs()"), range, 2))
+    if (!gov_number(r->s, &r->contract, GOV_CALL("nextProof(uint64)", r->chain_id), next) ||
+        !gov_words(r->s, &r->s->chain, GOV_GETTER("proofs()"), range, 2))
         return false;
     (void)l1_abi_read(&high, td_bytes_of(range, sizeof range), 1);
     uint64_t low = *next;
@@ -96,20 +96,21 @@ static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *coun
 
 static bool open_fetch(struct rewards *r)
 {
-    struct bridge *b = r->b;
+    struct l1_session *s = r->s;
     struct node_l1_at at;
-    if (!gov_head(b, &at))
+    if (!gov_head(s, &at))
         return false;
     const struct node_l1_fetch_config config = {
-        .rpc = b->l1,
-        .contract = b->chain,
+        .rpc = s->l1,
+        .contract = s->chain,
         .head = at.head,
-        .beacon = node_config_text(&b->cli->config, NODE_OPT_L1_BEACON),
-        .members = &b->cli->config,
-        .nodes = &b->o->rpc,
-        .node_count = b->o->rpc != NULL ? 1u : 0u};
+        .beacon = node_config_text(&s->cli->config, NODE_OPT_L1_BEACON),
+        .members = &s->cli->config,
+        .nodes = &s->o->rpc,
+        .node_count = s->o->rpc != NULL ? 1u : 0u};
     return node_l1_fetch_new(&r->fetch, &config) == TD_OK ||
-           bridge_fail(b, NODE_EXIT_CONFIG, "--rpc and l1.beacon must be http:// or https:// URLs");
+           session_fail(s, NODE_EXIT_CONFIG,
+                        "--rpc and l1.beacon must be http:// or https:// URLs");
 }
 
 /* An escape batch publishes nothing, so only a home that has executed it knows its cursor. */
@@ -117,7 +118,7 @@ static bool archived_cursor(struct rewards *r, struct node_l1_fetched *out,
                             const struct proof *proof)
 {
     char archive[NODE_PATH_BYTES];
-    node_home_archive_path(archive, r->b->cli);
+    node_home_archive_path(archive, r->s->cli);
     return node_archive_batch(archive, proof->end - 1u, &out->batch) == TD_OK &&
            td_hash_eq(&out->batch.closed.post_state, &proof->state) &&
            node_archive_cursor(archive, &out->batch, out->cursor, &out->cursor_len) == TD_OK;
@@ -135,40 +136,40 @@ static bool put_distribute(struct rewards *r, struct td_writer *w, const struct 
             err = node_l1_fetch_cursor(r->fetch, &batch);
     }
     if (err == TD_OK)
-        node_l1_put_distribute(w, r->b->chain_id, td_bytes_of(batch.cursor, batch.cursor_len));
+        node_l1_put_distribute(w, r->s->chain_id, td_bytes_of(batch.cursor, batch.cursor_len));
     node_l1_fetched_free(&batch);
-    return err == TD_OK || bridge_fail(r->b, NODE_EXIT_UNAVAILABLE,
-                                       "cannot distribute proof %" PRIu64 ": %s\n"
-                                       "Use a home that has executed its batches: --home DIR",
-                                       proof->index, node_l1_fetch_why(r->fetch));
+    return err == TD_OK || session_fail(r->s, NODE_EXIT_UNAVAILABLE,
+                                        "cannot distribute proof %" PRIu64 ": %s\n"
+                                        "Use a home that has executed its batches: --home DIR",
+                                        proof->index, node_l1_fetch_why(r->fetch));
 }
 
 /* At most `limit` of those that are finalized now. */
 static bool distribute(struct rewards *r, uint64_t limit)
 {
-    struct bridge *b = r->b;
+    struct l1_session *s = r->s;
     uint64_t next, count;
     if (!read_undistributed(r, &next, &count))
         return false;
     const uint64_t end = next + (count < limit ? count : limit);
     if (count > limit)
-        bridge_say(b, "%" PRIu64 " finalized proofs are left for another run (see --proofs)",
-                   count - limit);
+        session_say(s, "%" PRIu64 " finalized proofs are left for another run (see --proofs)",
+                    count - limit);
     for (; next < end; next++) {
         char name[48];
-        struct bridge_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+        struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
         struct td_writer w;
         struct proof proof;
         snprintf(name, sizeof name, "distribution of proof %" PRIu64, next);
-        td_writer_init(&w, b->calldata, sizeof b->calldata);
+        td_writer_init(&w, s->calldata, sizeof s->calldata);
         if (!read_proof(r, &proof, next) || !put_distribute(r, &w, &proof))
             return false;
-        step.call.data = td_bytes_of(b->calldata, w.len);
-        if (!bridge_try(b, &step))
+        step.call.data = td_bytes_of(s->calldata, w.len);
+        if (!session_try(s, &step))
             return false;
         /* With these two, somebody else was quicker. */
         if (step.refused && !l1_revert_is(step.reason, "NoFinalProof|BadCursor"))
-            return bridge_refused(b, name, step.reason);
+            return session_refused(s, name, step.reason);
     }
     return true;
 }
@@ -184,10 +185,10 @@ static bool owns(struct rewards *r, const struct td_addr *validator, bool *out)
     *out = json_is_true(known);
     if (known != NULL)
         return true;
-    if (!bridge_read(r->b, r->b->l1, &r->registry,
-                     GOV_CALL("ownerOf(address)", bridge_word_of(validator)), &word))
+    if (!session_read(r->s, r->s->l1, &r->registry,
+                      GOV_CALL("ownerOf(address)", session_word_of(validator)), &word))
         return false;
-    const struct td_addr owner = bridge_address_of(&word);
+    const struct td_addr owner = session_address_of(&word);
     *out = td_addr_eq(&owner, &r->account);
     (void)json_object_set_new(r->owned, key, json_boolean(*out));
     return true;
@@ -199,12 +200,12 @@ static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *c
     struct node_l1_at at;
     struct td_addr address;
     size_t len;
-    if (!gov_words(r->b, &r->registry, GOV_CALL("sets(uint256)", td_wei_of_u64(set)), words, 2) ||
-        !gov_head(r->b, &at))
+    if (!gov_words(r->s, &r->registry, GOV_CALL("sets(uint256)", td_wei_of_u64(set)), words, 2) ||
+        !gov_head(r->s, &at))
         return false;
     memcpy(address.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    while (l1_rpc_code(r->b->l1, &address, &at.head, code, cap, &len) != TD_OK)
-        if (!bridge_retry(r->b, r->b->l1))
+    while (l1_rpc_code(r->s->l1, &address, &at.head, code, cap, &len) != TD_OK)
+        if (!session_retry(r->s, r->s->l1))
             return false;
     *count = len < SET_HEAD_BYTES ? 0 : (len - SET_HEAD_BYTES) / SET_ENTRY_BYTES;
     return true;
@@ -213,15 +214,15 @@ static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *c
 static bool collect(struct rewards *r, uint64_t set, size_t member)
 {
     char name[48];
-    struct bridge_step step = {.name = name, .preparatory = true, .call.to = r->contract};
+    struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
     struct td_writer w;
     snprintf(name, sizeof name, "share %zu of set %" PRIu64, member, set);
-    td_writer_init(&w, r->b->calldata, sizeof r->b->calldata);
-    bridge_put_call(&w, GOV_CALL("collect(uint64,uint256,uint256)", r->chain_id, td_wei_of_u64(set),
-                                 td_wei_of_u64(member)));
-    step.call.data = td_bytes_of(r->b->calldata, w.len);
-    return bridge_try(r->b, &step) && (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
-                                       bridge_refused(r->b, name, step.reason));
+    td_writer_init(&w, r->s->calldata, sizeof r->s->calldata);
+    session_put_call(&w, GOV_CALL("collect(uint64,uint256,uint256)", r->chain_id,
+                                  td_wei_of_u64(set), td_wei_of_u64(member)));
+    step.call.data = td_bytes_of(r->s->calldata, w.len);
+    return session_try(r->s, &step) && (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
+                                        session_refused(r->s, name, step.reason));
 }
 
 static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool collecting)
@@ -230,8 +231,8 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
     const struct td_wei number = td_wei_of_u64(set);
     struct td_wei amount;
     size_t count = 0;
-    if (!bridge_read(r->b, r->b->l1, &r->contract,
-                     GOV_CALL("earned(uint64,uint256)", r->chain_id, number), &amount) ||
+    if (!session_read(r->s, r->s->l1, &r->contract,
+                      GOV_CALL("earned(uint64,uint256)", r->chain_id, number), &amount) ||
         (!td_wei_is_zero(&amount) && !read_members(r, code, sizeof code, &count, set)))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -242,13 +243,13 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
             return false;
         if (!own)
             continue;
-        if (!bridge_read(
-                r->b, r->b->l1, &r->contract,
+        if (!session_read(
+                r->s, r->s->l1, &r->contract,
                 GOV_CALL("share(uint64,uint256,uint256)", r->chain_id, number, td_wei_of_u64(i)),
                 &amount))
             return false;
         if (td_wei_add(sum, sum, &amount) != TD_OK)
-            return bridge_fail(r->b, NODE_EXIT_CHECK_FAILED, "L1 reports impossible shares");
+            return session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1 reports impossible shares");
         if (collecting && !td_wei_is_zero(&amount) && !collect(r, set, i))
             return false;
     }
@@ -261,7 +262,7 @@ static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
 {
     uint64_t sets;
     *sum = td_wei_of_u64(0);
-    if (!gov_number(r->b, &r->registry, GOV_GETTER("setCount()"), &sets))
+    if (!gov_number(r->s, &r->registry, GOV_GETTER("setCount()"), &sets))
         return false;
     for (uint64_t set = 0; set < sets; set++)
         if (!visit_set(r, sum, set, collecting))
@@ -271,31 +272,32 @@ static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
 
 /* ---- the commands */
 
-bool gov_rewards_show(struct bridge *b)
+bool gov_rewards_show(struct l1_session *s)
 {
-    char text[BRIDGE_AMOUNT_BYTES];
-    const char *named = b->cli->word_count > 0 ? b->cli->words[0] : NULL;
+    char text[NODE_AMOUNT_TEXT_BYTES];
+    const char *named = s->cli->word_count > 0 ? s->cli->words[0] : NULL;
     struct td_wei owed, shares;
     struct td_addr account;
     struct rewards r;
     uint64_t next, count;
-    if ((named == NULL && !bridge_load_key(b)) ||
-        !bridge_address_option(b, "ADDRESS", named, &account))
+    if ((named == NULL && !session_load_key(s)) ||
+        !session_address_option(s, "ADDRESS", named, &account))
         return false;
-    const bool good = open_rewards(&r, b, &account) && read_owed(&r, &owed) &&
+    const bool good = open_rewards(&r, s, &account) && read_owed(&r, &owed) &&
                       visit_shares(&r, &shares, false) && read_undistributed(&r, &next, &count);
     close_rewards(&r);
     if (!good)
         return false;
     td_addr_print(text, &account);
-    bridge_say(b, "account        %s", text);
-    bridge_say(b, "owed           %s", bridge_ether_print(text, &owed));
-    bridge_say(b, "uncollected    %s, of its validators' sets", bridge_ether_print(text, &shares));
-    bridge_say(b, "undistributed  %" PRIu64 " finalized proofs, which may add to both", count);
-    bridge_put_address(b->result, "account", &account);
-    bridge_put_amount(b->result, "owed", &owed);
-    bridge_put_amount(b->result, "uncollected", &shares);
-    bridge_put_number(b->result, "undistributedProofs", count);
+    session_say(s, "account        %s", text);
+    session_say(s, "owed           %s", session_ether_print(text, &owed));
+    session_say(s, "uncollected    %s, of its validators' sets",
+                session_ether_print(text, &shares));
+    session_say(s, "undistributed  %" PRIu64 " finalized proofs, which may add to both", count);
+    session_put_address(s->result, "account", &account);
+    session_put_amount(s->result, "owed", &owed);
+    session_put_amount(s->result, "uncollected", &shares);
+    session_put_number(s->result, "undistributedProofs", count);
     return true;
 }
 
@@ -305,8 +307,8 @@ static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_
     struct l1_receipt receipt;
     struct l1_logs logs;
     struct l1_log log;
-    while (l1_rpc_receipt(r->b->l1, tx, &receipt, &logs) != TD_OK)
-        if (!bridge_retry(r->b, r->b->l1))
+    while (l1_rpc_receipt(r->s->l1, tx, &receipt, &logs) != TD_OK)
+        if (!session_retry(r->s, r->s->l1))
             return false;
     while (l1_logs_next(&logs, &log))
         if (td_addr_eq(&log.contract, &r->contract) && log.data.len == (size_t)2 * WORD &&
@@ -318,44 +320,44 @@ static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_
 
 static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
 {
-    struct bridge *b = r->b;
-    char text[BRIDGE_AMOUNT_BYTES], address[TD_ADDR_TEXT_BYTES];
-    struct bridge_step step = {.name = "claim", .call.to = r->contract};
+    struct l1_session *s = r->s;
+    char text[NODE_AMOUNT_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES];
+    struct session_step step = {.name = "claim", .call.to = r->contract};
     struct td_wei amount = td_wei_of_u64(0), shares;
     struct td_writer w;
     bool started;
     td_addr_print(address, to);
-    if (!bridge_begin(b, "rewards claim %s", address) || !bridge_started(b, &step, &started))
+    if (!session_begin(s, "rewards claim %s", address) || !session_started(s, &step, &started))
         return false;
     /* A proof that cannot be distributed fails the command, but must not hold back what is owed. */
     const bool distributed = started || distribute(r, proofs);
     if (!started && (!visit_shares(r, &shares, true) || !read_owed(r, &amount)))
         return false;
     if (started || !td_wei_is_zero(&amount)) {
-        td_writer_init(&w, b->calldata, sizeof b->calldata);
-        bridge_put_call(&w, GOV_CALL("claim(address)", bridge_word_of(to)));
-        step.call.data = td_bytes_of(b->calldata, w.len);
-        if (!bridge_send(b, &step) || !read_claimed(r, &amount, &step.tx))
+        td_writer_init(&w, s->calldata, sizeof s->calldata);
+        session_put_call(&w, GOV_CALL("claim(address)", session_word_of(to)));
+        step.call.data = td_bytes_of(s->calldata, w.len);
+        if (!session_send(s, &step) || !read_claimed(r, &amount, &step.tx))
             return false;
-        bridge_say(b, "paid %s to %s", bridge_ether_print(text, &amount), address);
+        session_say(s, "paid %s to %s", session_ether_print(text, &amount), address);
     } else {
-        bridge_say(b, "nothing is owed to this account");
+        session_say(s, "nothing is owed to this account");
     }
-    bridge_end(b);
-    bridge_put_amount(b->result, "claimed", &amount);
+    session_end(s);
+    session_put_amount(s->result, "claimed", &amount);
     return distributed;
 }
 
-bool gov_rewards_claim(struct bridge *b)
+bool gov_rewards_claim(struct l1_session *s)
 {
-    const char *limit = gov_options(b)->proofs;
+    const char *limit = gov_options(s)->proofs;
     uint64_t proofs = PROOFS_DEFAULT;
     struct rewards r;
     struct td_addr to;
-    if (!bridge_address_option(b, "--to", b->o->to, &to) ||
-        (limit != NULL && !gov_number_argument(b, "--proofs", limit, &proofs)))
+    if (!session_address_option(s, "--to", gov_options(s)->to, &to) ||
+        (limit != NULL && !gov_number_argument(s, "--proofs", limit, &proofs)))
         return false;
-    const bool good = open_rewards(&r, b, &b->account) && claim(&r, &to, proofs);
+    const bool good = open_rewards(&r, s, &s->account) && claim(&r, &to, proofs);
     close_rewards(&r);
     return good;
 }

@@ -1,7 +1,7 @@
 #include "cli/governance/governance_internal.h"
 
 static const struct {
-    bool (*run)(struct bridge *b);
+    bool (*run)(struct l1_session *s);
     bool with_key;
 } COMMANDS[NODE_GOV_COMMANDS] = {
     [NODE_GOV_COUNCIL_STATUS] = {gov_council_status, false},
@@ -21,6 +21,6 @@ static const struct {
 int node_gov_run(enum node_gov_command command, const struct node_gov_options *options,
                  const struct node_cli *cli, FILE *out, FILE *err)
 {
-    return bridge_session(COMMANDS[command].run, COMMANDS[command].with_key && !options->print,
-                          &options->session, cli, out, err);
+    return session_run(COMMANDS[command].run, COMMANDS[command].with_key && !options->print,
+                       &options->session, cli, out, err);
 }

@@ -10,7 +10,7 @@
 #include "settlement/client/submit.h"
 
 #define WORD L1_ABI_WORD
-/* With the arguments of `schedule`, this fits struct bridge's calldata. */
+/* With the arguments of `schedule`, this fits struct l1_session's calldata. */
 #define DATA_BYTES_MAX (16u << 10)
 /* How often one call can have been executed before; each time costs a request. */
 #define REPEATS_MAX 10000u
@@ -24,61 +24,61 @@ struct call {
 
 /* ---- the arguments of each kind of call, from cli->words[1] on */
 
-static bool put_nothing(struct bridge *b, struct call *call)
+static bool put_nothing(struct l1_session *s, struct call *call)
 {
-    (void)b;
+    (void)s;
     (void)call;
     return true;
 }
 
-static bool put_numbers(struct bridge *b, struct call *call)
+static bool put_numbers(struct l1_session *s, struct call *call)
 {
-    for (size_t i = 1; i < b->cli->word_count; i++) {
+    for (size_t i = 1; i < s->cli->word_count; i++) {
         uint64_t number;
-        if (!gov_number_argument(b, b->cli->words[0], b->cli->words[i], &number))
+        if (!gov_number_argument(s, s->cli->words[0], s->cli->words[i], &number))
             return false;
         l1_abi_number(&call->w, number);
     }
     return true;
 }
 
-static bool put_revert(struct bridge *b, struct call *call)
+static bool put_revert(struct l1_session *s, struct call *call)
 {
     uint64_t count;
-    return gov_number_argument(b, "COUNT", b->cli->words[1], &count) &&
-           gov_put_revert(b, &call->w, count);
+    return gov_number_argument(s, "COUNT", s->cli->words[1], &count) &&
+           gov_put_revert(s, &call->w, count);
 }
 
-static bool put_validator(struct bridge *b, struct call *call)
+static bool put_validator(struct l1_session *s, struct call *call)
 {
     struct td_addr validator;
-    if (!bridge_address_option(b, "VALIDATOR", b->cli->words[1], &validator))
+    if (!session_address_option(s, "VALIDATOR", s->cli->words[1], &validator))
         return false;
     l1_abi_address(&call->w, &validator);
     return true;
 }
 
-static bool put_admission(struct bridge *b, struct call *call)
+static bool put_admission(struct l1_session *s, struct call *call)
 {
-    const bool good = put_validator(b, call);
+    const bool good = put_validator(s, call);
     l1_abi_number(&call->w, 1);
     return good;
 }
 
 /* The governor needs no signatures. */
-static bool put_eviction(struct bridge *b, struct call *call)
+static bool put_eviction(struct l1_session *s, struct call *call)
 {
-    const bool good = put_validator(b, call);
+    const bool good = put_validator(s, call);
     l1_abi_number(&call->w, (uint64_t)2 * WORD);
     l1_abi_number(&call->w, 0);
     return good;
 }
 
 /* The council would refuse a wrong list too, but only after the delay. */
-static bool put_members(struct bridge *b, struct call *call)
+static bool put_members(struct l1_session *s, struct call *call)
 {
     struct td_addr members[NODE_L1_COUNCIL_MEMBERS];
-    const char *next = b->cli->words[1];
+    const char *next = s->cli->words[1];
     const uint32_t count = strcmp(next, "none") == 0 ? 0 : NODE_L1_COUNCIL_MEMBERS;
     l1_abi_number(&call->w, WORD);
     l1_abi_number(&call->w, count);
@@ -86,15 +86,15 @@ static bool put_members(struct bridge *b, struct call *call)
         char word[2u * TD_ADDR_TEXT_BYTES];
         const size_t len = strcspn(next, ",");
         if ((next[len] == '\0') != (i + 1u == count) || len >= sizeof word)
-            return bridge_fail(b, NODE_EXIT_USAGE,
-                               "MEMBERS: %u addresses with commas between them, or \"none\"",
-                               NODE_L1_COUNCIL_MEMBERS);
+            return session_fail(s, NODE_EXIT_USAGE,
+                                "MEMBERS: %u addresses with commas between them, or \"none\"",
+                                NODE_L1_COUNCIL_MEMBERS);
         snprintf(word, sizeof word, "%.*s", (int)len, next);
-        if (!bridge_address_option(b, "MEMBERS", word, &members[i]))
+        if (!session_address_option(s, "MEMBERS", word, &members[i]))
             return false;
         for (uint32_t k = 0; k < i; k++)
             if (td_addr_eq(&members[k], &members[i]))
-                return bridge_fail(b, NODE_EXIT_USAGE, "MEMBERS: %s is named twice", word);
+                return session_fail(s, NODE_EXIT_USAGE, "MEMBERS: %s is named twice", word);
         l1_abi_address(&call->w, &members[i]);
         next += len + 1u;
     }
@@ -102,60 +102,60 @@ static bool put_members(struct bridge *b, struct call *call)
 }
 
 /* A rollup would refuse it too, but only after the delay. */
-static bool put_committee(struct bridge *b, struct call *call)
+static bool put_committee(struct l1_session *s, struct call *call)
 {
     struct node_l1_committee now, next;
     struct node_l1_at at;
     char why[NODE_L1_COMMITTEE_WHY_BYTES];
-    const char *wrong = node_l1_committee_parse(&next, b->cli->words[1], why);
+    const char *wrong = node_l1_committee_parse(&next, s->cli->words[1], why);
     if (wrong != NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE, "MEMBERS: %s", wrong);
-    if (!gov_head(b, &at))
+        return session_fail(s, NODE_EXIT_USAGE, "MEMBERS: %s", wrong);
+    if (!gov_head(s, &at))
         return false;
-    if (node_l1_committee_read(&at, &b->chain, &now) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(b->l1));
+    if (node_l1_committee_read(&at, &s->chain, &now) != TD_OK)
+        return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
     l1_abi_number(&call->w, WORD);
     node_l1_committee_put(&call->w, &next);
     return now.count > 0 ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED, "this chain is a rollup, and its mode is fixed");
+           session_fail(s, NODE_EXIT_CHECK_FAILED, "this chain is a rollup, and its mode is fixed");
 }
 
-static bool aim_at_tee(struct bridge *b, struct call *call)
+static bool aim_at_tee(struct l1_session *s, struct call *call)
 {
     bool required;
-    return gov_tee_factor(b, &call->target, &required);
+    return gov_tee_factor(s, &call->target, &required);
 }
 
-static bool put_tee_platform(struct bridge *b, struct call *call)
+static bool put_tee_platform(struct l1_session *s, struct call *call)
 {
-    return aim_at_tee(b, call) && gov_put_tee_platform(b, &call->w);
+    return aim_at_tee(s, call) && gov_put_tee_platform(s, &call->w);
 }
 
-static bool put_tee_measurement(struct bridge *b, struct call *call)
+static bool put_tee_measurement(struct l1_session *s, struct call *call)
 {
-    return aim_at_tee(b, call) && gov_put_tee_measurement(b, &call->w);
+    return aim_at_tee(s, call) && gov_put_tee_measurement(s, &call->w);
 }
 
-static bool put_tee_revocation(struct bridge *b, struct call *call)
+static bool put_tee_revocation(struct l1_session *s, struct call *call)
 {
-    return aim_at_tee(b, call) && put_numbers(b, call);
+    return aim_at_tee(s, call) && put_numbers(s, call);
 }
 
-static bool put_tee_switch(struct bridge *b, struct call *call)
+static bool put_tee_switch(struct l1_session *s, struct call *call)
 {
-    l1_abi_address(&call->w, &b->chain);
-    l1_abi_number(&call->w, strcmp(b->cli->words[0], "tee-on") == 0);
-    return aim_at_tee(b, call);
+    l1_abi_address(&call->w, &s->chain);
+    l1_abi_number(&call->w, strcmp(s->cli->words[0], "tee-on") == 0);
+    return aim_at_tee(s, call);
 }
 
-static bool put_any(struct bridge *b, struct call *call)
+static bool put_any(struct l1_session *s, struct call *call)
 {
-    const char *hex = b->cli->words[2];
+    const char *hex = s->cli->words[2];
     if (td_hex_decode(call->data, sizeof call->data, &call->w.len, TD_HEX_PREFIXED, hex,
                       strlen(hex)) != TD_OK)
-        return bridge_fail(b, NODE_EXIT_USAGE, "DATA: 0x and at most %u bytes in hex",
-                           DATA_BYTES_MAX);
-    return bridge_address_option(b, "TARGET", b->cli->words[1], &call->target);
+        return session_fail(s, NODE_EXIT_USAGE, "DATA: 0x and at most %u bytes in hex",
+                            DATA_BYTES_MAX);
+    return session_address_option(s, "TARGET", s->cli->words[1], &call->target);
 }
 
 static const struct kind {
@@ -163,7 +163,7 @@ static const struct kind {
     size_t count;
     const char *getter; /* of the chain, for the target; NULL: the chain itself, or as `put` says */
     const char *function; /* NULL: `put` gives target and selector too */
-    bool (*put)(struct bridge *b, struct call *call);
+    bool (*put)(struct l1_session *s, struct call *call);
     bool upgraded; /* release 0.1 lacks the function */
 } KINDS[] = {
     {"resume", "", 0, NULL, "resume()", put_nothing, false},
@@ -186,29 +186,30 @@ static const struct kind {
     {"call", " TARGET DATA", 2, NULL, NULL, put_any, false},
 };
 
-static bool read_call(struct bridge *b, struct call *call)
+static bool read_call(struct l1_session *s, struct call *call)
 {
-    const struct node_cli *cli = b->cli;
+    const struct node_cli *cli = s->cli;
     const struct kind *kind = NULL;
     for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++)
         if (strcmp(cli->words[0], KINDS[i].name) == 0)
             kind = &KINDS[i];
     if (kind == NULL)
-        return bridge_fail(b, NODE_EXIT_USAGE,
-                           "unknown operation \"%.40s\"\n`tandem gov --help` lists them",
-                           cli->words[0]);
-    if (cli->word_count != 1u + kind->count || (b->o->value != NULL && kind->function != NULL))
-        return bridge_fail(b, NODE_EXIT_USAGE, "usage: tandem gov schedule %s%s", kind->name,
-                           kind->arguments);
-    if (b->o->value != NULL)
-        b->code = node_cli_amount(cli, b->err, "--value", b->o->value, &call->value);
-    call->target = b->chain;
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "unknown operation \"%.40s\"\n`tandem gov --help` lists them",
+                            cli->words[0]);
+    if (cli->word_count != 1u + kind->count ||
+        (gov_options(s)->value != NULL && kind->function != NULL))
+        return session_fail(s, NODE_EXIT_USAGE, "usage: tandem gov schedule %s%s", kind->name,
+                            kind->arguments);
+    if (gov_options(s)->value != NULL)
+        s->code = node_cli_amount(cli, s->err, "--value", gov_options(s)->value, &call->value);
+    call->target = s->chain;
     td_writer_init(&call->w, call->data, sizeof call->data);
     if (kind->function != NULL)
         l1_abi_function(&call->w, kind->function);
-    return b->code == NODE_EXIT_OK && (!kind->upgraded || bridge_need_contract(b)) &&
-           (kind->getter == NULL || gov_contract(b, kind->getter, &call->target)) &&
-           kind->put(b, call);
+    return s->code == NODE_EXIT_OK && (!kind->upgraded || session_need_contract(s)) &&
+           (kind->getter == NULL || gov_contract(s, kind->getter, &call->target)) &&
+           kind->put(s, call);
 }
 
 /* ---- the operation */
@@ -218,7 +219,7 @@ static void put_operation(struct td_writer *w, const struct call *call, uint64_t
                           const uint64_t *delay_s)
 {
     l1_abi_address(w, &call->target);
-    bridge_put_word(w, &call->value);
+    session_put_word(w, &call->value);
     l1_abi_number(w, (uint64_t)(delay_s != NULL ? 6 : 5) * WORD);
     l1_abi_number(w, 0);
     l1_abi_number(w, salt);
@@ -234,73 +235,73 @@ struct slot {
 
 /* An id can be executed only once, so the salt counts the call's earlier executions.  Whoever
  * repeats the command thus finds the same operation. */
-static bool find_slot(struct bridge *b, struct slot *out, const struct td_addr *timelock,
+static bool find_slot(struct l1_session *s, struct slot *out, const struct td_addr *timelock,
                       const struct call *call)
 {
     for (out->salt = 0; out->salt < REPEATS_MAX; out->salt++) {
         struct td_writer w;
-        td_writer_init(&w, b->calldata, sizeof b->calldata);
+        td_writer_init(&w, s->calldata, sizeof s->calldata);
         put_operation(&w, call, out->salt, NULL);
-        td_keccak256(&out->id, b->calldata, w.len);
-        if (!gov_operation_time(b, timelock, &out->id, &out->ready_s))
+        td_keccak256(&out->id, s->calldata, w.len);
+        if (!gov_operation_time(s, timelock, &out->id, &out->ready_s))
             return false;
         if (out->ready_s != NODE_L1_EXECUTED)
             return true;
     }
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "the timelock reports every salt as used");
+    return session_fail(s, NODE_EXIT_CHECK_FAILED, "the timelock reports every salt as used");
 }
 
 /* A call that fails now may well succeed after the delay, so this only warns. */
-static void try_call(struct bridge *b, const struct node_l1_at *at, const struct td_addr *timelock,
-                     const struct call *call)
+static void try_call(struct l1_session *s, const struct node_l1_at *at,
+                     const struct td_addr *timelock, const struct call *call)
 {
     const struct l1_rpc_call question = {
         .from = *timelock, .to = call->target, .data = td_bytes_of(call->data, call->w.len)};
     char text[L1_REVERT_TEXT_BYTES];
     struct l1_estimate estimate;
     if (td_wei_is_zero(&call->value) &&
-        l1_rpc_estimate(b->l1, &question, &at->head, &estimate) == TD_OK &&
+        l1_rpc_estimate(s->l1, &question, &at->head, &estimate) == TD_OK &&
         estimate.result == L1_ESTIMATE_REVERTS)
-        node_cli_warn(b->cli, b->err, "if it were executed now, it would be refused\n%s",
+        node_cli_warn(s->cli, s->err, "if it were executed now, it would be refused\n%s",
                       l1_revert_text(text, estimate.reason));
 }
 
-bool gov_schedule(struct bridge *b)
+bool gov_schedule(struct l1_session *s)
 {
     char id[TD_HASH_TEXT_BYTES], when[NODE_ERA_WHEN_BYTES];
-    struct bridge_step step = {.name = "scheduling"};
+    struct session_step step = {.name = "scheduling"};
     struct call call = {.value = {{0}}};
     struct node_l1_at at;
     struct td_writer w;
     struct slot slot;
     uint64_t delay_s;
     bool started;
-    if (!read_call(b, &call) || !gov_contract(b, "governor()", &step.call.to) ||
-        !gov_number(b, &step.call.to, GOV_GETTER("getMinDelay()"), &delay_s) ||
-        !find_slot(b, &slot, &step.call.to, &call) || !gov_head(b, &at))
+    if (!read_call(s, &call) || !gov_contract(s, "governor()", &step.call.to) ||
+        !gov_number(s, &step.call.to, GOV_GETTER("getMinDelay()"), &delay_s) ||
+        !find_slot(s, &slot, &step.call.to, &call) || !gov_head(s, &at))
         return false;
-    try_call(b, &at, &step.call.to, &call);
-    td_writer_init(&w, b->calldata, sizeof b->calldata);
+    try_call(s, &at, &step.call.to, &call);
+    td_writer_init(&w, s->calldata, sizeof s->calldata);
     l1_abi_function(&w, "schedule(address,uint256,bytes,bytes32,bytes32,uint256)");
     put_operation(&w, &call, slot.salt, &delay_s);
-    step.call.data = td_bytes_of(b->calldata, w.len);
+    step.call.data = td_bytes_of(s->calldata, w.len);
     td_hash_print(id, &slot.id);
-    bridge_put_text(b->result, "id", id);
-    if (gov_options(b)->print) {
-        bridge_say(b, "id    %s", id);
-        return gov_print_call(b, &step.call);
+    session_put_text(s->result, "id", id);
+    if (gov_options(s)->print) {
+        session_say(s, "id    %s", id);
+        return gov_print_call(s, &step.call);
     }
-    if (!bridge_begin(b, "gov schedule %s", id) || !bridge_started(b, &step, &started))
+    if (!session_begin(s, "gov schedule %s", id) || !session_started(s, &step, &started))
         return false;
     if ((started || slot.ready_s == 0) &&
-        (!bridge_send(b, &step) || !gov_operation_time(b, &step.call.to, &slot.id, &slot.ready_s) ||
-         !gov_head(b, &at)))
+        (!session_send(s, &step) ||
+         !gov_operation_time(s, &step.call.to, &slot.id, &slot.ready_s) || !gov_head(s, &at)))
         return false;
-    bridge_end(b);
+    session_end(s);
     if (slot.ready_s == 0)
-        return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "%s was scheduled and then cancelled", id);
-    bridge_put_number(b->result, "readyAt", slot.ready_s);
-    bridge_say(b, "%s is ready at %s", id, node_era_when(when, slot.ready_s, at.head.time));
-    bridge_say(b, "Anybody can then run: tandem gov execute %.18s", id);
+        return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s was scheduled and then cancelled", id);
+    session_put_number(s->result, "readyAt", slot.ready_s);
+    session_say(s, "%s is ready at %s", id, node_era_when(when, slot.ready_s, at.head.time));
+    session_say(s, "Anybody can then run: tandem gov execute %.18s", id);
     return true;
 }

@@ -10,25 +10,25 @@
 #include "l1/calls/tee.h"
 #include "services/attest/quote.h"
 
-static bool l1_failed(struct bridge *b)
+static bool l1_failed(struct l1_session *s)
 {
-    return bridge_fail(b, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(b->l1));
+    return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
 }
 
-bool gov_tee_factor(struct bridge *b, struct td_addr *factor, bool *required)
+bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required)
 {
     struct td_addr council;
     struct node_l1_at at;
     *factor = (struct td_addr){{0}};
-    if (!bridge_need_contract(b) || !gov_contract(b, "council()", &council) || !gov_head(b, &at))
+    if (!session_need_contract(s) || !gov_contract(s, "council()", &council) || !gov_head(s, &at))
         return false;
-    if (node_l1_tee_required(&at, &council, &b->chain, factor, required) != TD_OK)
-        return l1_failed(b);
+    if (node_l1_tee_required(&at, &council, &s->chain, factor, required) != TD_OK)
+        return l1_failed(s);
     return !td_addr_is_zero(factor) ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED, "this deployment has no TEE factor");
+           session_fail(s, NODE_EXIT_CHECK_FAILED, "this deployment has no TEE factor");
 }
 
-bool gov_tee(struct bridge *b)
+bool gov_tee(struct l1_session *s)
 {
     struct node_l1_admission a = {.number = 0};
     struct node_p256_key software;
@@ -36,13 +36,13 @@ bool gov_tee(struct bridge *b)
     struct td_addr factor;
     enum td_error err;
     bool required;
-    if (!gov_tee_factor(b, &factor, &required) || !gov_head(b, &at))
+    if (!gov_tee_factor(s, &factor, &required) || !gov_head(s, &at))
         return false;
     json_t *list = json_array();
-    bridge_put_address(b->result, "teeFactor", &factor);
-    (void)json_object_set_new(b->result, "on", json_boolean(required));
-    (void)json_object_set_new(b->result, "admissions", list);
-    bridge_say(b, "the TEE factor is %s for this chain", required ? "on" : "off");
+    session_put_address(s->result, "teeFactor", &factor);
+    (void)json_object_set_new(s->result, "on", json_boolean(required));
+    (void)json_object_set_new(s->result, "admissions", list);
+    session_say(s, "the TEE factor is %s for this chain", required ? "on" : "off");
     while ((err = node_l1_tee_next(&at, &factor, &a)) == TD_OK && a.number != 0) {
         const bool platform = a.kind == NODE_L1_PLATFORM;
         const char *kind = platform ? "platform" : "measurement";
@@ -50,64 +50,64 @@ bool gov_tee(struct bridge *b)
         if (!node_quote_software_key(&software) || memcmp(software.xy, a.xy, sizeof a.xy) != 0)
             TD_ASSERT(td_hex_encode(text, sizeof text, TD_HEX_PREFIXED, a.xy,
                                     platform ? sizeof a.xy : TD_HASH_BYTES) == TD_OK);
-        bridge_say(b, "%4" PRIu64 "  %-11s  %s", a.number, kind, text);
+        session_say(s, "%4" PRIu64 "  %-11s  %s", a.number, kind, text);
         (void)json_array_append_new(list, json_pack("{s:I,s:s,s:s}", "number", (json_int_t)a.number,
                                                     "kind", kind, "value", text));
     }
-    return err == TD_OK || l1_failed(b);
+    return err == TD_OK || l1_failed(s);
 }
 
 /* ---- admissions */
 
 /* All chains of a deployment share the factor, so the timelock tells, and no chain's genesis. */
-static bool need_development(struct bridge *b)
+static bool need_development(struct l1_session *s)
 {
     struct node_l1_delays delays;
     struct td_addr timelock;
     uint64_t delay_s;
     node_l1_delays(&delays, false);
-    return gov_contract(b, "governor()", &timelock) &&
-           gov_number(b, &timelock, GOV_GETTER("floor()"), &delay_s) &&
+    return gov_contract(s, "governor()", &timelock) &&
+           gov_number(s, &timelock, GOV_GETTER("floor()"), &delay_s) &&
            (delay_s < delays.upgrade ||
-            bridge_fail(b, NODE_EXIT_USAGE,
-                        "the software platform is for development chains only: its key is "
-                        "published"));
+            session_fail(s, NODE_EXIT_USAGE,
+                         "the software platform is for development chains only: its key is "
+                         "published"));
 }
 
 /* Of the command's argument: "software", or a file whose certificates lead to Intel's root. */
-static bool read_quote(struct bridge *b, struct node_quote_fields *fields,
+static bool read_quote(struct l1_session *s, struct node_quote_fields *fields,
                        struct node_p256_key *platform)
 {
     static const uint8_t NO_DATA[NODE_QUOTE_DATA_BYTES];
-    const char *path = b->cli->words[1];
+    const char *path = s->cli->words[1];
     char why[NODE_QUOTE_WHY_BYTES] = "not a version 4 quote of Intel TDX";
     struct node_quote quote;
     size_t len;
     if (strcmp(path, "software") == 0)
-        return need_development(b) &&
+        return need_development(s) &&
                ((node_quote_software(&quote, NO_DATA) && node_quote_software_key(platform) &&
                  node_quote_read(fields, td_bytes_of(quote.bytes, quote.len))) ||
-                bridge_fail(b, NODE_EXIT_INTERNAL, "out of memory"));
+                session_fail(s, NODE_EXIT_INTERNAL, "out of memory"));
     uint8_t *bytes = td_file_read(path, NODE_QUOTE_BYTES_MAX, &len);
     if (bytes == NULL)
-        return bridge_fail(b, NODE_EXIT_NO_INPUT, "%.200s: %s", path, strerror(errno));
+        return session_fail(s, NODE_EXIT_NO_INPUT, "%.200s: %s", path, strerror(errno));
     const struct td_bytes file = td_bytes_of(bytes, len);
     const bool certified = node_quote_read(fields, file) &&
                            node_quote_platform(platform, file, time(NULL), why) == TD_OK;
     const bool good = certified && node_quote_is_from(file, platform);
     free(bytes);
     return good ||
-           bridge_fail(b, NODE_EXIT_CHECK_FAILED,
-                       "%.200s: %s\nMake a quote on the machine: tandem attest --quote FILE", path,
-                       certified ? "the certified key did not sign it" : why);
+           session_fail(s, NODE_EXIT_CHECK_FAILED,
+                        "%.200s: %s\nMake a quote on the machine: tandem attest --quote FILE", path,
+                        certified ? "the certified key did not sign it" : why);
 }
 
-bool gov_put_tee_platform(struct bridge *b, struct td_writer *w)
+bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
 {
     struct node_quote_fields fields;
     struct node_p256_key platform;
     struct td_hash tcb_svn = {{0}};
-    if (!read_quote(b, &fields, &platform))
+    if (!read_quote(s, &fields, &platform))
         return false;
     memcpy(tcb_svn.b, fields.tcb_svn, sizeof fields.tcb_svn);
     td_put_bytes(w, platform.xy, sizeof platform.xy);
@@ -116,14 +116,14 @@ bool gov_put_tee_platform(struct bridge *b, struct td_writer *w)
     return true;
 }
 
-bool gov_put_tee_measurement(struct bridge *b, struct td_writer *w)
+bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w)
 {
-    const char *word = b->cli->words[1];
+    const char *word = s->cli->words[1];
     struct node_quote_fields fields;
     struct node_p256_key platform;
     if (td_hex_decode_fixed(fields.measurement.b, TD_HASH_BYTES, TD_HEX_PREFIXED, word,
                             strlen(word)) != TD_OK &&
-        !read_quote(b, &fields, &platform))
+        !read_quote(s, &fields, &platform))
         return false;
     l1_abi_hash(w, &fields.measurement);
     return true;

@@ -12,7 +12,7 @@ bool bridge_put_message(struct td_writer *w, const struct bridge_message_call *c
     const json_t *proof = json_object_get(transfer, "proof");
     uint8_t payload[PAYLOAD_BYTES_MAX];
     size_t len = 0;
-    if (!bridge_get_bytes(payload, sizeof payload, &len, json_object_get(proof, "payload")))
+    if (!session_get_bytes(payload, sizeof payload, &len, json_object_get(proof, "payload")))
         return false;
     l1_abi_function(w, call->function);
     l1_abi_number(w, call->to != NULL || call->batches != NULL ? 2u * WORD : WORD);
@@ -27,8 +27,8 @@ bool bridge_put_message(struct td_writer *w, const struct bridge_message_call *c
     l1_abi_number(w, MESSAGE_WORDS * WORD);
     for (size_t d = 0; d < EXEC_MESSAGES_DEPTH; d++) {
         struct td_hash sibling;
-        if (!bridge_get_fixed(sibling.b, TD_HASH_BYTES,
-                              json_array_get(json_object_get(proof, "path"), d)))
+        if (!session_get_fixed(sibling.b, TD_HASH_BYTES,
+                               json_array_get(json_object_get(proof, "path"), d)))
             return false;
         l1_abi_hash(w, &sibling);
     }

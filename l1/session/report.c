@@ -20,25 +20,25 @@ static uint64_t now_ns(void)
     return td_clock_mono_ns(&clock);
 }
 
-bool bridge_fail(struct bridge *b, int code, const char *format, ...)
+bool session_fail(struct l1_session *s, int code, const char *format, ...)
 {
-    char text[3u * BRIDGE_LINE_BYTES];
+    char text[3u * SESSION_LINE_BYTES];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    b->code = node_cli_fail(b->cli, b->err, code, "%s", text);
-    bridge_put_text(b->result, "error", text);
+    s->code = node_cli_fail(s->cli, s->err, code, "%s", text);
+    session_put_text(s->result, "error", text);
     return false;
 }
 
-bool bridge_refused(struct bridge *b, const char *what, const uint8_t reason[4])
+bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[4])
 {
     char text[L1_REVERT_TEXT_BYTES];
     if (l1_revert_name(reason) != NULL)
-        bridge_put_text(b->result, "revert", l1_revert_name(reason));
-    return bridge_fail(b, NODE_EXIT_CHECK_FAILED, "%s is refused\n%s", what,
-                       l1_revert_text(text, reason));
+        session_put_text(s->result, "revert", l1_revert_name(reason));
+    return session_fail(s, NODE_EXIT_CHECK_FAILED, "%s is refused\n%s", what,
+                        l1_revert_text(text, reason));
 }
 
 static void print_line(FILE *to, const char *prefix, const char *text)
@@ -49,70 +49,76 @@ static void print_line(FILE *to, const char *prefix, const char *text)
     fflush(to);
 }
 
-void bridge_say(struct bridge *b, const char *format, ...)
+void session_say(struct l1_session *s, const char *format, ...)
 {
-    char text[2u * BRIDGE_LINE_BYTES];
+    char text[2u * SESSION_LINE_BYTES];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    print_line(b->cli->json ? b->err : b->out, "", text);
+    print_line(s->cli->json ? s->err : s->out, "", text);
 }
 
-void bridge_wait(struct bridge *b, const char *format, ...)
+void session_wait(struct l1_session *s, const char *format, ...)
 {
     const uint64_t now = now_ns();
-    char text[BRIDGE_LINE_BYTES];
+    char text[SESSION_LINE_BYTES];
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    const bool changed = strcmp(text, b->waiting) != 0;
+    const bool changed = strcmp(text, s->waiting) != 0;
     if (changed) {
-        memcpy(b->waiting, text, sizeof text);
-        b->waiting_since_ns = now;
+        memcpy(s->waiting, text, sizeof text);
+        s->waiting_since_ns = now;
     }
-    if (changed || now - b->waiting_said_ns >= REPEAT_NS) {
-        b->waiting_said_ns = now;
-        print_line(b->err, "waiting for ", text);
+    if (changed || now - s->waiting_said_ns >= REPEAT_NS) {
+        s->waiting_said_ns = now;
+        print_line(s->err, "waiting for ", text);
     }
-    uint64_t pause = (now - b->waiting_since_ns) / 20u;
+    uint64_t pause = (now - s->waiting_since_ns) / 20u;
     pause = pause < PAUSE_MIN_NS ? PAUSE_MIN_NS : pause > PAUSE_MAX_NS ? PAUSE_MAX_NS : pause;
     nanosleep(&(struct timespec){(time_t)(pause / SECOND_NS), (long)(pause % SECOND_NS)}, NULL);
 }
 
-uint64_t bridge_waited_s(const struct bridge *b)
+uint64_t session_waited_s(const struct l1_session *s)
 {
-    return (now_ns() - b->waiting_since_ns) / SECOND_NS;
+    return (now_ns() - s->waiting_since_ns) / SECOND_NS;
 }
 
-void bridge_put_text(json_t *object, const char *name, const char *text)
+const char *session_ether_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount)
+{
+    node_amount_print(out, amount);
+    return out;
+}
+
+void session_put_text(json_t *object, const char *name, const char *text)
 {
     (void)json_object_set_new(object, name, json_string(text));
 }
 
-void bridge_put_number(json_t *object, const char *name, uint64_t v)
+void session_put_number(json_t *object, const char *name, uint64_t v)
 {
     (void)json_object_set_new(object, name, json_integer((json_int_t)v));
 }
 
-void bridge_put_address(json_t *object, const char *name, const struct td_addr *v)
+void session_put_address(json_t *object, const char *name, const struct td_addr *v)
 {
     char text[TD_ADDR_TEXT_BYTES];
     td_addr_print(text, v);
-    bridge_put_text(object, name, text);
+    session_put_text(object, name, text);
 }
 
-void bridge_put_hash(json_t *object, const char *name, const struct td_hash *v)
+void session_put_hash(json_t *object, const char *name, const struct td_hash *v)
 {
     char text[TD_HASH_TEXT_BYTES];
     td_hash_print(text, v);
-    bridge_put_text(object, name, text);
+    session_put_text(object, name, text);
 }
 
-void bridge_put_amount(json_t *object, const char *name, const struct td_wei *v)
+void session_put_amount(json_t *object, const char *name, const struct td_wei *v)
 {
     char text[TD_WEI_TEXT_BYTES];
     td_wei_print(text, v);
-    bridge_put_text(object, name, text);
+    session_put_text(object, name, text);
 }

@@ -30,20 +30,20 @@
 
 /* ---- the journal */
 
-static bool new_run(struct bridge *b)
+static bool new_run(struct l1_session *s)
 {
     uint64_t random;
     if (getrandom(&random, sizeof random, 0) != sizeof random)
-        return bridge_fail(b, NODE_EXIT_INTERNAL, "no randomness: %s", strerror(errno));
-    snprintf(b->run, sizeof b->run, "%016" PRIx64, random);
-    const struct td_bytes content = td_bytes_of(b->run, RUN_LETTERS);
-    return td_file_replace(b->journal, 0600, &content, 1) == 0 ||
-           bridge_fail(b, NODE_EXIT_IO, "cannot write %s: %s", b->journal, strerror(errno));
+        return session_fail(s, NODE_EXIT_INTERNAL, "no randomness: %s", strerror(errno));
+    snprintf(s->run, sizeof s->run, "%016" PRIx64, random);
+    const struct td_bytes content = td_bytes_of(s->run, RUN_LETTERS);
+    return td_file_replace(s->journal, 0600, &content, 1) == 0 ||
+           session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", s->journal, strerror(errno));
 }
 
-bool bridge_begin(struct bridge *b, const char *format, ...)
+bool session_begin(struct l1_session *s, const char *format, ...)
 {
-    char text[2u * BRIDGE_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
+    char text[2u * SESSION_LINE_BYTES] = "", name[TD_HASH_TEXT_BYTES + 16u];
     struct td_keccak k;
     struct td_hash hash;
     size_t len;
@@ -52,235 +52,236 @@ bool bridge_begin(struct bridge *b, const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     td_keccak_init(&k);
-    td_keccak_update(&k, b->chain.b, TD_ADDR_BYTES);
-    td_keccak_update(&k, b->account.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, s->chain.b, TD_ADDR_BYTES);
+    td_keccak_update(&k, s->account.b, TD_ADDR_BYTES);
     td_keccak_update(&k, text, strlen(text));
     td_keccak_final(&k, &hash);
     td_hash_print(text, &hash);
-    node_cli_home_path(b->journal, b->cli, "bridge");
-    b->code = node_home_folder(b->cli, b->err, b->journal, NULL);
-    if (b->code != NODE_EXIT_OK)
+    node_cli_home_path(s->journal, s->cli, "bridge");
+    s->code = node_home_folder(s->cli, s->err, s->journal, NULL);
+    if (s->code != NODE_EXIT_OK)
         return false;
     snprintf(name, sizeof name, "bridge/%.32s.run", text + 2);
-    node_cli_home_path(b->journal, b->cli, name);
-    uint8_t *kept = td_file_read(b->journal, RUN_LETTERS, &len);
+    node_cli_home_path(s->journal, s->cli, name);
+    uint8_t *kept = td_file_read(s->journal, RUN_LETTERS, &len);
     if (kept == NULL && errno == ENOENT)
-        return new_run(b);
+        return new_run(s);
     const bool good = kept != NULL && strspn((const char *)kept, "0123456789abcdef") == RUN_LETTERS;
     if (good)
-        memcpy(b->run, kept, RUN_LETTERS);
+        memcpy(s->run, kept, RUN_LETTERS);
     free(kept);
-    return good || bridge_fail(b, NODE_EXIT_CORRUPT,
-                               "%s cannot be read\nSee whether this command has sent its "
-                               "transaction already, then remove the file",
-                               b->journal);
+    return good || session_fail(s, NODE_EXIT_CORRUPT,
+                                "%s cannot be read\nSee whether this command has sent its "
+                                "transaction already, then remove the file",
+                                s->journal);
 }
 
-void bridge_end(struct bridge *b)
+void session_end(struct l1_session *s)
 {
-    if (b->run[0] != '\0' && unlink(b->journal) != 0 && errno != ENOENT)
-        node_cli_warn(b->cli, b->err, "cannot remove %s: %s\nRemove it before repeating this",
-                      b->journal, strerror(errno));
+    if (s->run[0] != '\0' && unlink(s->journal) != 0 && errno != ENOENT)
+        node_cli_warn(s->cli, s->err, "cannot remove %s: %s\nRemove it before repeating this",
+                      s->journal, strerror(errno));
 }
 
 /* ---- one step */
 
 struct sending {
-    struct bridge *b;
+    struct l1_session *s;
     struct l1_sender *sender;
     const char *layer;
-    char key[60];                    /* what its tries' keys begin with */
-    char trouble[BRIDGE_LINE_BYTES]; /* of the sender's last step; empty: none */
+    char key[60];                     /* what its tries' keys begin with */
+    char trouble[SESSION_LINE_BYTES]; /* of the sender's last step; empty: none */
 };
 
 /* What another command left unsigned must not happen behind this one's back. */
 static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
 {
-    const struct sending *s = ctx;
-    const size_t len = strlen(s->key);
+    const struct sending *x = ctx;
+    const size_t len = strlen(x->key);
     (void)at;
-    return strncmp(key, s->key, len) == 0 && key[len] == ',' ? L1_NEED_YES : L1_NEED_NO;
+    return strncmp(key, x->key, len) == 0 && key[len] == ',' ? L1_NEED_YES : L1_NEED_NO;
 }
 
 /* A block of L2 is final when it is shown. */
-static bool open_l2(struct sending *s)
+static bool open_l2(struct sending *x)
 {
-    struct bridge *b = s->b;
+    struct l1_session *s = x->s;
     char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES];
-    const struct store_outbox_owner owner = {.account = b->account, .chain_id = b->chain_id};
+    const struct store_outbox_owner owner = {.account = s->account, .chain_id = s->chain_id};
     struct l1_sender_config config = {
-        .rpc = b->l2,
+        .rpc = s->l2,
         .path = path,
-        .chain_id = b->chain_id,
+        .chain_id = s->chain_id,
         .final = L1_LATEST,
         .outbox = {.max_fee = L2_MAX_FEE, .resubmit_ms = L2_RESUBMIT_MS},
         .need = need,
         .ctx = s};
     struct store_error error;
     enum td_error err;
-    node_cli_home_path(folder, b->cli, "bridge");
-    while ((err = l1_outbox_file_find(path, sizeof path, b->l2, folder, "", &owner, &error)) ==
+    node_cli_home_path(folder, s->cli, "bridge");
+    while ((err = l1_outbox_file_find(path, sizeof path, s->l2, folder, "", &owner, &error)) ==
            TD_E_BUSY)
-        if (!bridge_retry(b, b->l2))
+        if (!session_retry(s, s->l2))
             return false;
-    memcpy(config.secret, b->secret, sizeof config.secret);
+    memcpy(config.secret, s->secret, sizeof config.secret);
     if (err == TD_OK)
-        err = l1_sender_open(&s->sender, &config, &error);
+        err = l1_sender_open(&x->sender, &config, &error);
     td_secret_wipe(config.secret, sizeof config.secret);
     return err == TD_OK ||
-           bridge_fail(b, err == TD_E_BUSY ? NODE_EXIT_RUNNING : NODE_EXIT_IO, "%s", error.text);
+           session_fail(s, err == TD_E_BUSY ? NODE_EXIT_RUNNING : NODE_EXIT_IO, "%s", error.text);
 }
 
-static bool open_sender(struct sending *s, struct bridge *b, const struct bridge_step *step)
+static bool open_sender(struct sending *x, struct l1_session *s, const struct session_step *step)
 {
-    *s = (struct sending){.b = b, .layer = step->on_l2 ? "L2" : "L1"};
-    snprintf(s->key, sizeof s->key, "%s %.40s", b->run, step->name);
+    *x = (struct sending){.s = s, .layer = step->on_l2 ? "L2" : "L1"};
+    snprintf(x->key, sizeof x->key, "%s %.40s", s->run, step->name);
     if (step->on_l2)
-        return open_l2(s);
+        return open_l2(x);
     const int code =
-        node_l1_open_as(b->cli, b->err, b->l1, "-bridge", b->secret, need, s, &s->sender);
+        node_l1_open_as(s->cli, s->err, s->l1, "-bridge", s->secret, need, x, &x->sender);
     if (code != NODE_EXIT_OK)
-        b->code = code;
+        s->code = code;
     return code == NODE_EXIT_OK;
 }
 
-static bool broken(struct sending *s)
+static bool broken(struct sending *x)
 {
-    return bridge_fail(s->b, NODE_EXIT_IO, "%s", l1_sender_why(s->sender));
+    return session_fail(x->s, NODE_EXIT_IO, "%s", l1_sender_why(x->sender));
 }
 
-bool bridge_started(struct bridge *b, const struct bridge_step *step, bool *started)
+bool session_started(struct l1_session *s, const struct session_step *step, bool *started)
 {
     struct l1_progress p;
-    struct sending s;
-    if (!open_sender(&s, b, step))
+    struct sending x;
+    if (!open_sender(&x, s, step))
         return false;
-    const enum td_error err = l1_sender_last_try(s.sender, s.key, &p);
+    const enum td_error err = l1_sender_last_try(x.sender, x.key, &p);
     *started = err == TD_OK && (p.stage == L1_STAGE_SENT || p.stage == L1_STAGE_MINED ||
                                 p.outcome == L1_DONE || p.outcome == L1_UNKNOWN);
-    const bool good = err == TD_OK || err == TD_E_NOTFOUND || broken(&s);
-    l1_sender_close(s.sender);
+    const bool good = err == TD_OK || err == TD_E_NOTFOUND || broken(&x);
+    l1_sender_close(x.sender);
     if (*started)
-        bridge_say(b, "%s: continuing an earlier run, which has sent it", step->name);
+        session_say(s, "%s: continuing an earlier run, which has sent it", step->name);
     return good;
 }
 
 /* Lookups overwrite the sender's text, and a poll that takes no step leaves it alone. */
-static enum td_error poll_sender(struct sending *s)
+static enum td_error poll_sender(struct sending *x)
 {
-    char before[BRIDGE_LINE_BYTES];
-    snprintf(before, sizeof before, "%s", l1_sender_why(s->sender));
-    const enum td_error err = l1_sender_poll(s->sender);
-    if (strncmp(before, l1_sender_why(s->sender), sizeof before - 1u) != 0)
-        snprintf(s->trouble, sizeof s->trouble, "%s", l1_sender_why(s->sender));
+    char before[SESSION_LINE_BYTES];
+    snprintf(before, sizeof before, "%s", l1_sender_why(x->sender));
+    const enum td_error err = l1_sender_poll(x->sender);
+    if (strncmp(before, l1_sender_why(x->sender), sizeof before - 1u) != 0)
+        snprintf(x->trouble, sizeof x->trouble, "%s", l1_sender_why(x->sender));
     return err;
 }
 
-static void wait_for(struct sending *s, const struct bridge_step *step, const struct l1_progress *p)
+static void wait_for(struct sending *x, const struct session_step *step,
+                     const struct l1_progress *p)
 {
     char tx[TD_HASH_TEXT_BYTES];
     td_hash_print(tx, &p->tx);
-    if (s->trouble[0] != '\0')
-        bridge_wait(s->b, "%s: %s", s->layer, s->trouble);
+    if (x->trouble[0] != '\0')
+        session_wait(x->s, "%s: %s", x->layer, x->trouble);
     else if (p->stage == L1_STAGE_MINED)
-        bridge_wait(s->b, "%s to confirm block %" PRIu64 ", which has the %s", s->layer, p->block,
-                    step->name);
+        session_wait(x->s, "%s to confirm block %" PRIu64 ", which has the %s", x->layer, p->block,
+                     step->name);
     else if (p->stage == L1_STAGE_SENT)
-        bridge_wait(s->b, "a block of %s to take the %s, %s", s->layer, step->name, tx);
+        session_wait(x->s, "a block of %s to take the %s, %s", x->layer, step->name, tx);
     else
-        bridge_wait(s->b, "%s to accept the %s", s->layer, step->name);
+        session_wait(x->s, "%s to accept the %s", x->layer, step->name);
 }
 
-static bool fail_for_good(struct sending *s, const struct bridge_step *step,
+static bool fail_for_good(struct sending *x, const struct session_step *step,
                           const struct l1_progress *p)
 {
     char tx[TD_HASH_TEXT_BYTES];
     td_hash_print(tx, &p->tx);
-    bridge_end(s->b);
+    session_end(x->s);
     if (p->outcome == L1_UNKNOWN)
-        return bridge_fail(s->b, NODE_EXIT_UNAVAILABLE,
-                           "%s has no receipt of the %s\nSee whether it has happened before "
-                           "running this again, which would send a new one",
-                           s->layer, step->name);
+        return session_fail(x->s, NODE_EXIT_UNAVAILABLE,
+                            "%s has no receipt of the %s\nSee whether it has happened before "
+                            "running this again, which would send a new one",
+                            x->layer, step->name);
     if (p->too_large)
-        return bridge_fail(s->b, NODE_EXIT_CHECK_FAILED, "the %s is too large for %s: %s",
-                           step->name, s->layer, s->trouble);
-    return bridge_fail(s->b, NODE_EXIT_CHECK_FAILED, "%s reverted the %s %u times, last in %s",
-                       s->layer, step->name, TRIES_MAX, tx);
+        return session_fail(x->s, NODE_EXIT_CHECK_FAILED, "the %s is too large for %s: %s",
+                            step->name, x->layer, x->trouble);
+    return session_fail(x->s, NODE_EXIT_CHECK_FAILED, "%s reverted the %s %u times, last in %s",
+                        x->layer, step->name, TRIES_MAX, tx);
 }
 
-static bool is_done(const struct bridge_step *step, const struct l1_progress *p)
+static bool is_done(const struct session_step *step, const struct l1_progress *p)
 {
     return p->outcome == L1_DONE || (step->preparatory && p->stage == L1_STAGE_MINED && p->success);
 }
 
 /* A new try follows only one that is final: a reorg could otherwise make both succeed.  A refusal
  * counts only once all earlier transactions are final, since it may depend on one of them. */
-static bool drive(struct sending *s, struct bridge_step *step, struct l1_progress *p)
+static bool drive(struct sending *x, struct session_step *step, struct l1_progress *p)
 {
     char account[TD_ADDR_TEXT_BYTES];
     bool premature = false;
     for (uint32_t tries = 0;;) {
         struct l1_sender_state state;
-        enum td_error err = l1_sender_last_try(s->sender, s->key, p);
+        enum td_error err = l1_sender_last_try(x->sender, x->key, p);
         if (err == TD_E_NOTFOUND || (err == TD_OK && p->stage == L1_STAGE_FINISHED &&
                                      p->outcome != L1_DONE && p->outcome != L1_UNKNOWN)) {
             if (tries++ == TRIES_MAX)
-                return fail_for_good(s, step, p);
-            err = l1_sender_try(s->sender, s->key, &step->call);
+                return fail_for_good(x, step, p);
+            err = l1_sender_try(x->sender, x->key, &step->call);
         }
         if (err == TD_OK)
-            err = poll_sender(s);
-        if ((err != TD_OK && err != TD_E_BUSY) || l1_sender_last_try(s->sender, s->key, p) != TD_OK)
-            return broken(s);
-        l1_sender_state(s->sender, &state);
+            err = poll_sender(x);
+        if ((err != TD_OK && err != TD_E_BUSY) || l1_sender_last_try(x->sender, x->key, p) != TD_OK)
+            return broken(x);
+        l1_sender_state(x->sender, &state);
         if (is_done(step, p))
             return true;
         if (p->outcome == L1_UNKNOWN || p->too_large)
-            return fail_for_good(s, step, p);
+            return fail_for_good(x, step, p);
         if (p->stage == L1_STAGE_REFUSED && state.nonces == 0 && !premature)
             return true;
-        if (premature && state.nonces == 0 && l1_sender_resubmit(s->sender) != TD_OK)
-            return broken(s);
+        if (premature && state.nonces == 0 && l1_sender_resubmit(x->sender) != TD_OK)
+            return broken(x);
         premature = p->stage == L1_STAGE_REFUSED && state.nonces > 0;
         if (state.poor) {
-            td_addr_print(account, &s->b->account);
-            return bridge_fail(
-                s->b, NODE_EXIT_CHECK_FAILED,
+            td_addr_print(account, &x->s->account);
+            return session_fail(
+                x->s, NODE_EXIT_CHECK_FAILED,
                 "%s cannot pay for the %s and its gas\nSend it ether on %s, then run "
                 "this again",
-                account, step->name, s->layer);
+                account, step->name, x->layer);
         }
-        wait_for(s, step, p);
+        wait_for(x, step, p);
     }
 }
 
-bool bridge_try(struct bridge *b, struct bridge_step *step)
+bool session_try(struct l1_session *s, struct session_step *step)
 {
     char tx[TD_HASH_TEXT_BYTES];
     struct l1_progress p = {.stage = L1_STAGE_WAITING};
-    struct sending s;
-    const bool good = open_sender(&s, b, step) && drive(&s, step, &p);
-    l1_sender_close(s.sender);
+    struct sending x;
+    const bool good = open_sender(&x, s, step) && drive(&x, step, &p);
+    l1_sender_close(x.sender);
     step->refused = p.stage == L1_STAGE_REFUSED;
     memcpy(step->reason, p.reason, sizeof step->reason);
     step->tx = p.tx;
     step->block = p.block;
     td_hash_print(tx, &p.tx);
     if (good && !step->refused)
-        bridge_say(b, "%s: in block %" PRIu64 " of %s, transaction %s", step->name, p.block,
-                   s.layer, tx);
+        session_say(s, "%s: in block %" PRIu64 " of %s, transaction %s", step->name, p.block,
+                    x.layer, tx);
     return good;
 }
 
-bool bridge_send(struct bridge *b, struct bridge_step *step)
+bool session_send(struct l1_session *s, struct session_step *step)
 {
     char what[64];
-    if (!bridge_try(b, step))
+    if (!session_try(s, step))
         return false;
     if (!step->refused)
         return true;
-    bridge_end(b);
+    session_end(s);
     snprintf(what, sizeof what, "the %s", step->name);
-    return bridge_refused(b, what, step->reason);
+    return session_refused(s, what, step->reason);
 }

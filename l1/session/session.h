@@ -1,31 +1,29 @@
 /* One run of a command that acts on a chain's contracts: the chain and the account, questions to
  * both layers, reports, and transactions that survive an interruption.  A function that returns
- * bool has, when it returns false, complained and set b->code; the command then ends. */
+ * bool has, when it returns false, complained and set s->code; the command then ends. */
 #pragma once
 
 #include <jansson.h>
 
 #include "base/core/hex.h"
+#include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "executor/inbox.h"
 #include "l1/calls/calls.h"
 #include "l1/session/client.h"
 
 /* An entry's data, and a claim's proof around it. */
-#define BRIDGE_CALLDATA_BYTES (EXEC_INBOX_DATA_BYTES_MAX + 2048u)
-#define BRIDGE_LINE_BYTES 320u
+#define SESSION_CALLDATA_BYTES (EXEC_INBOX_DATA_BYTES_MAX + 2048u)
+#define SESSION_LINE_BYTES 320u
 
-/* As typed; NULL where left out. */
-struct node_bridge_options {
-    const char *argument;
+/* As typed; NULL where left out.  A command may make this the first member of its own options. */
+struct session_options {
     const char *l1, *rpc, *contract, *sender;
-    const char *token, *to, *value, *data, *gas_limit, *max_fee;
-    const char *chain, *message, *valid_for, *destination_rpc;
-    bool force, no_wait;
+    bool no_wait;
 };
 
-struct bridge {
-    const struct node_bridge_options *o;
+struct l1_session {
+    const struct session_options *o;
     const struct node_cli *cli;
     FILE *out, *err;
     int code;
@@ -41,99 +39,99 @@ struct bridge {
     char journal[NODE_PATH_BYTES]; /* the file that holds `run` while the command is unfinished */
     char run[17];                  /* names this command's transactions in the outbox */
 
-    char waiting[BRIDGE_LINE_BYTES]; /* what was last said to be waited for */
+    char waiting[SESSION_LINE_BYTES]; /* what was last said to be waited for */
     uint64_t waiting_since_ns, waiting_said_ns;
 
-    uint8_t calldata[BRIDGE_CALLDATA_BYTES]; /* of the transaction being sent */
+    uint8_t calldata[SESSION_CALLDATA_BYTES]; /* of the transaction being sent */
 };
 
-/* Connect, find the chain, call `run` and print its result.  Without `with_key`, b->account is
- * zero until bridge_load_key.  Returns the exit code. */
-int bridge_session(bool (*run)(struct bridge *b), bool with_key,
-                   const struct node_bridge_options *options, const struct node_cli *cli, FILE *out,
-                   FILE *err);
-bool bridge_load_key(struct bridge *b);
+/* Connect, find the chain, call `run` and print its result.  Without `with_key`, s->account is
+ * zero until session_load_key.  Returns the exit code. */
+int session_run(bool (*run)(struct l1_session *s), bool with_key,
+                const struct session_options *options, const struct node_cli *cli, FILE *out,
+                FILE *err);
+bool session_load_key(struct l1_session *s);
 
 /* ---- report.c */
 
 /* Always false. */
-__attribute__((format(printf, 3, 4))) bool bridge_fail(struct bridge *b, int code,
-                                                       const char *format, ...);
+__attribute__((format(printf, 3, 4))) bool session_fail(struct l1_session *s, int code,
+                                                        const char *format, ...);
 /* A contract's error by name, with what to do.  Always false. */
-bool bridge_refused(struct bridge *b, const char *what, const uint8_t reason[4]);
+bool session_refused(struct l1_session *s, const char *what, const uint8_t reason[4]);
 /* A line of progress. */
-__attribute__((format(printf, 2, 3))) void bridge_say(struct bridge *b, const char *format, ...);
+__attribute__((format(printf, 2, 3))) void session_say(struct l1_session *s, const char *format,
+                                                       ...);
 /* Say what is waited for, if that is new or was said a while ago, and pause. */
-__attribute__((format(printf, 2, 3))) void bridge_wait(struct bridge *b, const char *format, ...);
-/* Seconds since bridge_wait's text last changed. */
-uint64_t bridge_waited_s(const struct bridge *b);
+__attribute__((format(printf, 2, 3))) void session_wait(struct l1_session *s, const char *format,
+                                                        ...);
+/* Seconds since session_wait's text last changed. */
+uint64_t session_waited_s(const struct l1_session *s);
 
-void bridge_put_text(json_t *object, const char *name, const char *text);
-void bridge_put_number(json_t *object, const char *name, uint64_t v);
-void bridge_put_address(json_t *object, const char *name, const struct td_addr *v);
-void bridge_put_hash(json_t *object, const char *name, const struct td_hash *v);
+/* Returns `out`. */
+const char *session_ether_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount);
+
+void session_put_text(json_t *object, const char *name, const char *text);
+void session_put_number(json_t *object, const char *name, uint64_t v);
+void session_put_address(json_t *object, const char *name, const struct td_addr *v);
+void session_put_hash(json_t *object, const char *name, const struct td_hash *v);
 /* In decimal, as a string. */
-void bridge_put_amount(json_t *object, const char *name, const struct td_wei *v);
+void session_put_amount(json_t *object, const char *name, const struct td_wei *v);
 
 /* ---- session.c: questions.  An endpoint that does not answer is waited for, within limits. */
 
 /* A call of a function whose arguments are words, and then perhaps bytes. */
-struct bridge_words {
+struct session_words {
     const char *function;
     size_t count;
     struct td_wei words[5];
 };
 
-struct td_wei bridge_word_of(const struct td_addr *address);
-struct td_addr bridge_address_of(const struct td_wei *word);
-void bridge_put_word(struct td_writer *w, const struct td_wei *word);
-void bridge_put_call(struct td_writer *w, const struct bridge_words *call);
+struct td_wei session_word_of(const struct td_addr *address);
+struct td_addr session_address_of(const struct td_wei *word);
+void session_put_word(struct td_writer *w, const struct td_wei *word);
+void session_put_call(struct td_writer *w, const struct session_words *call);
 
 /* False: `rpc` has failed for too long.  True: it was waited for, so ask again. */
-bool bridge_retry(struct bridge *b, struct l1_rpc *rpc);
+bool session_retry(struct l1_session *s, struct l1_rpc *rpc);
 /* What a view function returns at the block `tag`: at most `cap` bytes; *len is 0 if it reverts or
  * returns more. */
-bool bridge_view(struct bridge *b, struct l1_rpc *rpc, enum l1_tag tag, const struct td_addr *to,
-                 const struct bridge_words *call, uint8_t *out, size_t cap, size_t *len);
+bool session_view(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
+                  const struct td_addr *to, const struct session_words *call, uint8_t *out,
+                  size_t cap, size_t *len);
 /* The one word that it returns at the newest block; anything else is a failure. */
-bool bridge_read(struct bridge *b, struct l1_rpc *rpc, const struct td_addr *to,
-                 const struct bridge_words *call, struct td_wei *out);
-bool bridge_balance(struct bridge *b, struct l1_rpc *rpc, struct td_wei *out);
+bool session_read(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *to,
+                  const struct session_words *call, struct td_wei *out);
+bool session_balance(struct l1_session *s, struct l1_rpc *rpc, struct td_wei *out);
 
 /* A method of the L2 node.  *result, which the caller releases, is NULL for JSON's null.  If
  * `refusal` is given, an error of the method is no failure: its message is there, else "". */
-__attribute__((format(printf, 5, 6))) bool bridge_ask(struct bridge *b, json_t **result,
-                                                      char refusal[BRIDGE_LINE_BYTES],
-                                                      const char *method, const char *params, ...);
-/* Whether the L2 node answers now.  False with b->code set: it serves another chain. */
-bool bridge_has_node(struct bridge *b);
+__attribute__((format(printf, 5, 6))) bool session_ask(struct l1_session *s, json_t **result,
+                                                       char refusal[SESSION_LINE_BYTES],
+                                                       const char *method, const char *params, ...);
+/* Whether the L2 node answers now.  False with s->code set: it serves another chain. */
+bool session_has_node(struct l1_session *s);
 /* The same as a demand. */
-bool bridge_need_node(struct bridge *b);
+bool session_need_node(struct l1_session *s);
 /* L1 has the contracts of protocol version 2. */
-bool bridge_need_contract(struct bridge *b);
+bool session_need_contract(struct l1_session *s);
 
 /* Members of the node's answers; false, without a complaint, if missing or malformed.  A NULL name
  * stands for `object` itself. */
-bool bridge_get_word(struct td_wei *out, const json_t *object, const char *name);
-bool bridge_get_number(uint64_t *out, const json_t *object, const char *name);
-bool bridge_get_bytes(void *out, size_t cap, size_t *len, const json_t *value);
-bool bridge_get_fixed(void *out, size_t len, const json_t *value);
-bool bridge_is(const json_t *object, const char *name, const char *text);
-bool bridge_bad_answer(struct bridge *b, const char *method);
+bool session_get_word(struct td_wei *out, const json_t *object, const char *name);
+bool session_get_number(uint64_t *out, const json_t *object, const char *name);
+bool session_get_bytes(void *out, size_t cap, size_t *len, const json_t *value);
+bool session_get_fixed(void *out, size_t len, const json_t *value);
+bool session_is(const json_t *object, const char *name, const char *text);
+bool session_bad_answer(struct l1_session *s, const char *method);
 
 /* An address option; *out is the sender's own where `text` is NULL. */
-bool bridge_address_option(struct bridge *b, const char *name, const char *text,
-                           struct td_addr *out);
-
-/* ---- asset.c */
-
-/* 78 digits or 255 decimals, a point, and a symbol. */
-#define BRIDGE_AMOUNT_BYTES 288u
-const char *bridge_ether_print(char out[BRIDGE_AMOUNT_BYTES], const struct td_wei *amount);
+bool session_address_option(struct l1_session *s, const char *name, const char *text,
+                            struct td_addr *out);
 
 /* ---- send.c: transactions that survive an interruption */
 
-struct bridge_step {
+struct session_step {
     const char *name; /* unique in the command, at most 40 bytes */
     bool on_l2;
     bool preparatory; /* a later step follows in nonce order: a block suffices, confirmed or not */
@@ -146,12 +144,13 @@ struct bridge_step {
 };
 
 /* Continue the unfinished command that has this description, or begin one. */
-__attribute__((format(printf, 2, 3))) bool bridge_begin(struct bridge *b, const char *format, ...);
+__attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
+                                                         ...);
 /* Nothing is left to continue. */
-void bridge_end(struct bridge *b);
+void session_end(struct l1_session *s);
 /* Whether an earlier run has signed the step; its preconditions then need not hold any more. */
-bool bridge_started(struct bridge *b, const struct bridge_step *step, bool *started);
+bool session_started(struct l1_session *s, const struct session_step *step, bool *started);
 /* Send it, unless that has happened, and wait.  A refusal by the contract is no failure. */
-bool bridge_try(struct bridge *b, struct bridge_step *step);
+bool session_try(struct l1_session *s, struct session_step *step);
 /* The same where a refusal ends the command. */
-bool bridge_send(struct bridge *b, struct bridge_step *step);
+bool session_send(struct l1_session *s, struct session_step *step);

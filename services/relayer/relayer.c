@@ -162,24 +162,24 @@ static bool ask_identity(struct relayer *r, struct relayer_chain *chain, struct 
         relayer_ask(&chain->at, &block, "eth_getBlockByNumber", "[\"0x0\",false]");
     const bool named =
         answered &&
-        bridge_get_fixed(chain->contract.b, TD_ADDR_BYTES, json_object_get(contracts, "chain")) &&
-        bridge_get_fixed(chain->genesis.b, TD_HASH_BYTES, json_object_get(block, "hash"));
+        session_get_fixed(chain->contract.b, TD_ADDR_BYTES, json_object_get(contracts, "chain")) &&
+        session_get_fixed(chain->genesis.b, TD_HASH_BYTES, json_object_get(block, "hash"));
     json_decref(contracts);
     json_decref(block);
     chain->at.up = false;
     if (!named)
         return relayer_trouble(&chain->at, "the node names no contract on L1");
-    if (!relayer_read(&r->l1, &chain->contract, &(struct bridge_words){.function = "bridge()"},
+    if (!relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "bridge()"},
                       &word) ||
-        !relayer_read(&r->l1, &chain->contract, &(struct bridge_words){.function = "chainId()"},
+        !relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "chainId()"},
                       &number) ||
         td_wei_is_zero(&number))
         return relayer_trouble(&chain->at, "its chain is not started on this L1, or not upgraded");
-    *bridge = bridge_address_of(&word);
+    *bridge = session_address_of(&word);
     *id = number.limb[0];
-    if (!relayer_read(&r->l1, bridge, &(struct bridge_words){.function = "l2Bridge()"}, &word))
+    if (!relayer_read(&r->l1, bridge, &(struct session_words){.function = "l2Bridge()"}, &word))
         return false;
-    r->l2_bridge = bridge_address_of(&word);
+    r->l2_bridge = session_address_of(&word);
     return true;
 }
 

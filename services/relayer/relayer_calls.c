@@ -42,13 +42,13 @@ static bool silent(struct relayer_layer *at)
 }
 
 bool relayer_read(struct relayer_layer *at, const struct td_addr *to,
-                  const struct bridge_words *call, struct td_wei *out)
+                  const struct session_words *call, struct td_wei *out)
 {
     uint8_t data[4u + sizeof call->words], answer[VIEW_WORDS_MAX * WORD];
     struct td_writer w;
     size_t len = 0;
     td_writer_init(&w, data, sizeof data);
-    bridge_put_call(&w, call);
+    session_put_call(&w, call);
     const struct l1_rpc_call question = {
         .to = *to, .gas = VIEW_GAS, .data = td_bytes_of(data, w.len)};
     if (!at->up)

@@ -12,10 +12,10 @@ bool relayer_locate(struct relayer *r, const struct relayer_chain *source,
 {
     struct relayer_layer *at = &r->chains[item->to].at;
     const struct td_wei id = td_wei_of_u64(source->id), batch = td_wei_of_u64(item->batch);
-    const struct bridge_words asks[] = {
+    const struct session_words asks[] = {
         {"outcome(uint64,uint64,uint64)", 3, {id, batch, td_wei_of_u64(item->index)}},
         {"roots(uint64,uint64)", 2, {id, batch}},
-        {"relayed(uint64,address)", 2, {id, bridge_word_of(&item->token)}}};
+        {"relayed(uint64,address)", 2, {id, session_word_of(&item->token)}}};
     struct td_wei outcome, root, relayed;
     if (!relayer_read(at, &r->l2_bridge, &asks[0], &outcome))
         return false;

@@ -121,7 +121,7 @@ __attribute__((format(printf, 2, 3))) bool relayer_trouble(struct relayer_layer 
                                                            const char *format, ...);
 /* The first word that a view returns at the layer's head. */
 bool relayer_read(struct relayer_layer *at, const struct td_addr *to,
-                  const struct bridge_words *call, struct td_wei *out);
+                  const struct session_words *call, struct td_wei *out);
 /* A method of a chain's node.  *result, which the caller releases, is NULL for JSON's null. */
 __attribute__((format(printf, 4, 5))) bool relayer_ask(struct relayer_layer *at, json_t **result,
                                                        const char *method, const char *params, ...);

@@ -31,18 +31,18 @@ static void note(struct relayer *r, const char *message, const struct relayer_ch
 static bool fee_of(struct relayer *r, const struct relayer_chain *on, const char *gas,
                    uint64_t bytes, uint64_t count, struct td_wei *out)
 {
-    struct bridge_words call = {"entryFee(uint8,uint64,uint256)",
-                                3,
-                                {td_wei_of_u64(EXEC_INBOX_SPEND), {{0}}, td_wei_of_u64(bytes)}};
-    char shown[BRIDGE_AMOUNT_BYTES];
+    struct session_words call = {"entryFee(uint8,uint64,uint256)",
+                                 3,
+                                 {td_wei_of_u64(EXEC_INBOX_SPEND), {{0}}, td_wei_of_u64(bytes)}};
+    char shown[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei fee;
-    if (!relayer_read(&r->l1, &r->bridge, &(struct bridge_words){.function = gas},
+    if (!relayer_read(&r->l1, &r->bridge, &(struct session_words){.function = gas},
                       &call.words[1]) ||
         !relayer_read(&r->l1, &on->contract, &call, &fee))
         return false;
     if (td_wei_mul_u64(&fee, &fee, count, 0) != TD_OK || td_wei_cmp(&fee, &r->max_fee) > 0)
         return relayer_trouble(&r->l1, "a request of %s costs %s; wait, or raise --max-fee",
-                               on->at.name, bridge_ether_print(shown, &fee));
+                               on->at.name, session_ether_print(shown, &fee));
     if (td_wei_mul_u64(out, &fee, 2, 0) != TD_OK || td_wei_cmp(out, &r->max_fee) > 0)
         *out = r->max_fee;
     return true;
@@ -64,11 +64,11 @@ static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *
 }
 
 static bool request(struct relayer *r, enum relayer_act act, struct relayer_chain *on,
-                    const struct bridge_words *call, struct td_wei fee)
+                    const struct session_words *call, struct td_wei fee)
 {
     struct td_writer w;
     td_writer_init(&w, r->calldata, sizeof r->calldata);
-    bridge_put_call(&w, call);
+    session_put_call(&w, call);
     return send(r, act, on, &w, fee);
 }
 
@@ -81,7 +81,7 @@ static void await_requests(struct relayer *r, uint32_t index)
     json_t *last = NULL;
     if (chain->barrier == UNKNOWN) {
         chain->caught_up = false;
-        if (!relayer_read(&r->l1, &chain->contract, &(struct bridge_words){.function = "origin()"},
+        if (!relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "origin()"},
                           &count))
             return;
         chain->barrier = count.limb[0];
@@ -92,7 +92,7 @@ static void await_requests(struct relayer *r, uint32_t index)
                                             "[\"0x%" PRIx64 "\"]", chain->barrier - 1u)))
         return;
     const bool consumed =
-        chain->barrier == 0 || (last != NULL && !bridge_is(last, "status", "waiting"));
+        chain->barrier == 0 || (last != NULL && !session_is(last, "status", "waiting"));
     json_decref(last);
     /* The round's head may be older than the block that consumed it. */
     chain->caught_up = consumed && l1_rpc_head(chain->at.rpc, L1_LATEST, &chain->at.head) == TD_OK;
@@ -118,21 +118,21 @@ static void introduce(struct relayer *r, struct relayer_chain *chain)
     const struct td_wei id = td_wei_of_u64(chain->id);
     struct td_wei is, fee;
     struct td_writer w;
-    if (!relayer_read(&r->l1, &r->bridge, &(struct bridge_words){"introduced(uint64)", 1, {id}},
+    if (!relayer_read(&r->l1, &r->bridge, &(struct session_words){"introduced(uint64)", 1, {id}},
                       &is))
         return;
     chain->introduced = !td_wei_is_zero(&is);
     chain->has_bridge = chain->has_bridge || chain->introduced;
     r->busy = r->busy || chain->introduced;
     if (chain->introduced ||
-        !relayer_read(&r->l1, &r->bridge, &(struct bridge_words){"hasL2Bridge(uint64)", 1, {id}},
+        !relayer_read(&r->l1, &r->bridge, &(struct session_words){"hasL2Bridge(uint64)", 1, {id}},
                       &is))
         return;
     chain->has_bridge = !td_wei_is_zero(&is);
     if (!chain->has_bridge) {
         if (fee_of(r, chain, "CREATION_GAS()", EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
             request(r, RELAYER_CREATE, chain,
-                    &(struct bridge_words){"createL2Bridge(uint64)", 1, {id}}, fee))
+                    &(struct session_words){"createL2Bridge(uint64)", 1, {id}}, fee))
             note(r, "creating the L2 bridge", chain, NULL);
     } else if (chain->has_introduction &&
                relayer_put_message(
@@ -148,9 +148,9 @@ static void introduce(struct relayer *r, struct relayer_chain *chain)
 static void announce(struct relayer *r, struct relayer_chain *on, uint32_t index)
 {
     const struct td_wei id = td_wei_of_u64(r->chains[index].id);
-    const struct bridge_words call = {"announce(uint64,uint64)", 2, {td_wei_of_u64(on->id), id}};
+    const struct session_words call = {"announce(uint64,uint64)", 2, {td_wei_of_u64(on->id), id}};
     struct td_wei is, fee;
-    if (!relayer_read(&on->at, &r->l2_bridge, &(struct bridge_words){"announced(uint64)", 1, {id}},
+    if (!relayer_read(&on->at, &r->l2_bridge, &(struct session_words){"announced(uint64)", 1, {id}},
                       &is))
         return;
     if (!td_wei_is_zero(&is))

@@ -132,17 +132,17 @@ static bool take(struct relayer *r, struct relayer_chain *source, const json_t *
                  struct relayer_item *item)
 {
     uint64_t destination;
-    if (bridge_is(entry, "type", "introduction")) {
+    if (session_is(entry, "type", "introduction")) {
         source->has_introduction = true;
         source->introduction_batch = item->batch;
         source->introduction_index = item->index;
         return true;
     }
     const json_t *token = json_object_get(entry, "token");
-    if (!bridge_get_number(&destination, entry, "destination") ||
-        !bridge_get_number(&item->deadline, entry, "deadline") ||
-        !bridge_get_word(&item->total, entry, "total") ||
-        !(json_is_null(token) || bridge_get_fixed(item->token.b, TD_ADDR_BYTES, token)))
+    if (!session_get_number(&destination, entry, "destination") ||
+        !session_get_number(&item->deadline, entry, "deadline") ||
+        !session_get_word(&item->total, entry, "total") ||
+        !(json_is_null(token) || session_get_fixed(item->token.b, TD_ADDR_BYTES, token)))
         return false;
     while (item->to < r->count && r->chains[item->to].id != destination)
         item->to++;
@@ -168,18 +168,18 @@ static bool read_page(struct relayer *r, struct relayer_chain *source, struct re
     for (size_t i = 0; good && i < json_array_size(list); i++) {
         const json_t *entry = json_array_get(list, i);
         struct relayer_item item = {.stage = RELAYER_UNSEEN, .read_ms = relayer_now_ms()};
-        good = bridge_get_number(&item.batch, entry, "batch") &&
-               bridge_get_number(&item.index, entry, "index");
+        good = session_get_number(&item.batch, entry, "batch") &&
+               session_get_number(&item.index, entry, "index");
         if (!good || item.batch >= end)
             break;
         good = take(r, source, entry, &item);
         *at = (struct relayer_position){item.batch, item.index + (good ? 1u : 0u)};
     }
     /* A node that lags behind L1 has not closed all final batches. */
-    if (!bridge_get_number(&after.batch, next, "batch") ||
-        !bridge_get_number(&after.index, next, "index")) {
+    if (!session_get_number(&after.batch, next, "batch") ||
+        !session_get_number(&after.index, next, "index")) {
         after.index = 0;
-        good = good && bridge_get_number(&after.batch, page, "open");
+        good = good && session_get_number(&after.batch, page, "open");
     }
     json_decref(page);
     if (!good)

@@ -312,8 +312,8 @@ static json_t *list_transfers(uint32_t source, const char *params)
 {
     json_t *asked = json_loads(params, 0, NULL), *list = json_array();
     uint64_t batch, index;
-    TD_ASSERT(bridge_get_number(&batch, json_array_get(asked, 0), "batch") &&
-              bridge_get_number(&index, json_array_get(asked, 0), "index"));
+    TD_ASSERT(session_get_number(&batch, json_array_get(asked, 0), "batch") &&
+              session_get_number(&index, json_array_get(asked, 0), "index"));
     json_decref(asked);
     world.first_batch = source == 1 && batch < world.first_batch ? batch : world.first_batch;
     while (batch < w.finalized[source] && json_array_size(list) < PAGE_ITEMS) {
