@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/reference/native_costs.md: its table of prices, and the tables of what operations cost.
+"""prices.md: its table of prices, and the tables of what operations cost.
 
     doc.py check DOC HEADER...            1 when the document's prices are not the headers'
     doc.py write DOC HEADER... < TABLES   put the prices, and the output of test_native_costs --print, in

@@ -1,5 +1,5 @@
 # What operations cost the proof machine against what they are charged; needs the guest image.
-native_costs_doc = files('../../../docs/reference/native_costs.md')
+native_costs_doc = files('prices.md')
 if guest_images.has_key('tandem-guest')
   costs = declare_dependency(dependencies: [chain_fixture, prover], link_with: [evm_world,
     static_library('costs', 'cost.c', 'rows_ops.c', 'rows_calls.c', 'rows_precompiles.c',
