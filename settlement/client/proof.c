@@ -8,16 +8,20 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
-#include "settlement/client/abi.h"
 
 #define WORD L1_ABI_WORD
 #define PUBLICS_AT 48u           /* in a proof: docs/internals/prover.md */
 #define CONTEXT_BYTES_MAX 32768u /* ten times set F's */
 #define READ_GAS 100000u
 
+struct l1_proof_context {
+    struct abi_verifier_header_proven_event event;
+    struct td_wei room[CONTEXT_BYTES_MAX / WORD];
+};
+
 static size_t calldata_bytes(const struct l1_proof *p)
 {
-    return p->ends[p->parts] + CONTEXT_BYTES_MAX + 8 * WORD;
+    return p->ends[p->parts] + sizeof(struct l1_proof_context) + (size_t)16 * WORD;
 }
 
 enum td_error l1_proof_init(struct l1_proof *p, const struct td_addr *verifier,
@@ -64,28 +68,19 @@ const char *l1_proof_name(const struct l1_proof *p, char out[L1_PROOF_NAME_BYTES
     return out + len;
 }
 
-/* The context is kept as its event has it: an offset word, then the struct. */
 struct l1_call l1_proof_call(struct l1_proof *p, uint32_t piece)
 {
     struct td_writer w;
     TD_ASSERT(piece == 0 || p->context != NULL);
     td_writer_init(&w, p->calldata, calldata_bytes(p));
-    if (piece == 0) {
-        l1_abi_function(&w, L1_PROOF_HEADER);
-        l1_abi_number(&w, WORD);
-        l1_abi_bytes(&w, td_bytes_of(p->bytes, p->ends[0]));
-    } else if (piece <= p->parts) {
-        size_t from = p->ends[piece - 1];
-        l1_abi_function(&w, L1_PROOF_PART);
-        l1_abi_number(&w, 3 * WORD);
-        l1_abi_number(&w, piece - 1);
-        l1_abi_number(&w, 2 * WORD + p->context_len);
-        td_put_bytes(&w, p->context + WORD, p->context_len - WORD);
-        l1_abi_bytes(&w, td_bytes_of(p->bytes + from, p->ends[piece] - from));
-    } else {
-        l1_abi_function(&w, L1_PROOF_FINISH);
-        td_put_bytes(&w, p->context, p->context_len);
-    }
+    if (piece == 0)
+        abi_verifier_prove_header(&w, td_bytes_of(p->bytes, p->ends[0]));
+    else if (piece <= p->parts)
+        abi_verifier_prove_part(
+            &w, p->context->event.context, td_wei_of_u64(piece - 1),
+            td_bytes_of(p->bytes + p->ends[piece - 1], p->ends[piece] - p->ends[piece - 1]));
+    else
+        abi_verifier_prove_finish(&w, p->context->event.context);
     TD_ASSERT(w.err == TD_OK);
     return (struct l1_call){.to = p->verifier, .data = td_bytes_of(w.ptr, w.len)};
 }
@@ -93,42 +88,30 @@ struct l1_call l1_proof_call(struct l1_proof *p, uint32_t piece)
 /* ---- what the contract has */
 
 static enum td_error look_up(const struct l1_proof *p, struct l1_rpc *rpc, const struct l1_head *at,
-                             const char *mapping, const struct td_hash *key, uint8_t out[WORD])
+                             struct l1_view view)
 {
-    uint8_t data[4 + WORD];
-    struct td_writer w;
-    size_t len = 0;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, mapping);
-    l1_abi_hash(&w, key);
-    const struct l1_rpc_call call = {
-        .to = p->verifier, .gas = READ_GAS, .data = td_bytes_of(data, sizeof data)};
-    enum td_error err = l1_rpc_read(rpc, &call, at, out, WORD, &len);
-    if (err != TD_OK && err != TD_E_NOTFOUND && err != TD_E_NOSPACE)
-        return TD_E_BUSY;
-    return err == TD_OK && len == WORD ? TD_OK : TD_E_NOTFOUND;
+    const enum td_error err = l1_view_read(rpc, at, &p->verifier, READ_GAS, view);
+    return err == TD_OK ? TD_OK : l1_view_rejected(err) ? TD_E_NOTFOUND : TD_E_BUSY;
 }
 
 /* A bit for each piece that need not be sent.  Without its context a header is of no use to us. */
 static enum td_error read_done(const struct l1_proof *p, struct l1_rpc *rpc,
                                const struct l1_head *at, uint64_t *done)
 {
-    uint8_t word[WORD];
-    struct td_hash id;
+    struct td_wei progress;
+    bool proven = false;
     *done = p->done;
     if (td_hash_eq(&p->read_at, &at->hash))
         return TD_OK;
-    enum td_error err = look_up(p, rpc, at, "proven(bytes32)", &p->statement, word);
-    *done = err == TD_OK && word[WORD - 1] != 0 ? UINT64_MAX : 0;
+    enum td_error err = look_up(p, rpc, at, abi_verifier_proven(p->statement, &proven));
+    *done = err == TD_OK && proven ? UINT64_MAX : 0;
     if (err != TD_OK || *done != 0 || p->context == NULL)
         return err;
-    td_keccak256(&id, p->context, p->context_len);
-    err = look_up(p, rpc, at, "progress(bytes32)", &id, word);
+    err = look_up(p, rpc, at, abi_verifier_progress(p->context->event.id, &progress));
     if (err != TD_OK)
         return err;
-    *done = word[0] >> 7;
-    for (uint32_t i = 0; i < p->parts; i++)
-        *done |= ((uint64_t)word[WORD - 1 - i / 8] >> i % 8 & 1u) << (i + 1);
+    /* The contract has the header in its highest bit, and the parts in the lowest. */
+    *done = progress.limb[3] >> 63 | (progress.limb[0] & ((UINT64_C(1) << p->parts) - 1)) << 1;
     return TD_OK;
 }
 
@@ -169,13 +152,15 @@ static enum td_error read_context(struct l1_proof *p, struct l1_rpc *rpc, struct
     err = l1_rpc_receipt(rpc, &now.tx, &receipt, &logs);
     if (err != TD_OK)
         return err == TD_E_NOTFOUND ? TD_OK : TD_E_BUSY;
-    if (!l1_logs_next(&logs, &log) || log.data.len <= WORD || log.data.len > CONTEXT_BYTES_MAX) {
-        err = TD_E_NOTFOUND;
-    } else if ((p->context = malloc(log.data.len)) == NULL) {
+    struct l1_proof_context *c = malloc(sizeof *c);
+    if (c == NULL) {
         err = TD_E_NOMEM;
+    } else if (!l1_logs_next(&logs, &log) ||
+               !abi_verifier_header_proven_event(&c->event, &log, L1_ABI_ROOM(c->room))) {
+        free(c);
+        err = TD_E_NOTFOUND;
     } else {
-        memcpy(p->context, log.data.ptr, log.data.len);
-        p->context_len = log.data.len;
+        p->context = c;
         p->read_at = (struct td_hash){{0}};
     }
     l1_logs_free(&logs);

@@ -7,6 +7,7 @@
  * 2. A piece's name in the sender is "proof ID PIECE"; ID covers contract and proof. */
 #pragma once
 
+#include "settlement/bindings.h"
 #include "settlement/client/sender.h"
 
 /* Set F has two. */
@@ -28,10 +29,10 @@ struct l1_proof {
     uint32_t parts;
     size_t ends[1 + L1_PROOF_PARTS_MAX]; /* of header and parts in `bytes` */
     char id[17];
-    uint8_t *bytes, *context, *calldata; /* owned; context: NULL until the header is in a block */
-    size_t context_len;
-    struct td_hash read_at; /* the block of which `done` is known; zero: none */
-    uint64_t done;          /* a bit for each piece that the contract has */
+    uint8_t *bytes, *calldata;        /* owned */
+    struct l1_proof_context *context; /* owned; NULL until the header is in a block */
+    struct td_hash read_at;           /* the block of which `done` is known; zero: none */
+    uint64_t done;                    /* a bit for each piece that the contract has */
 };
 
 /* Copies a proof of set F that the caller has verified; header_bytes and ends[parts] as

@@ -4,16 +4,26 @@
 #include <string.h>
 
 #include "base/core/keccak.h"
+#include "settlement/bindings.h"
 
 struct revert {
     const char *name, *signature, *advice;
 };
 
 static const struct revert REVERTS[] = {
-#define REVERT(name, types, advice) {#name, #name types, advice},
+#define REVERT(name, advice) {#name, ABI_ERROR_##name, advice},
 #include "settlement/client/reverts.def"
 #undef REVERT
 };
+
+/* The enum refuses a name that stands twice. */
+#define REVERT(name, advice)                                                                       \
+    enum { LISTED_##name };                                                                        \
+    _Static_assert(sizeof(#name ": " advice) <= L1_REVERT_TEXT_BYTES, "shorten this advice");
+#include "settlement/client/reverts.def"
+#undef REVERT
+_Static_assert(sizeof REVERTS / sizeof REVERTS[0] == ABI_ERROR_COUNT,
+               "add the contracts' new errors to settlement/client/reverts.def");
 
 static const struct revert *find(const uint8_t selector[4])
 {

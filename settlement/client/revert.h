@@ -1,5 +1,5 @@
 /* The errors that Tandem's contracts revert with, by selector: their names, what they mean and what
- * to do.  reverts.def is the table; tests/settlement/test_reverts.py keeps it complete. */
+ * to do.  reverts.def is the table; the build fails unless it is complete. */
 #pragma once
 
 #include <stdbool.h>

@@ -20,8 +20,6 @@ test('settlement_kzg',
   executable('test_settlement_kzg', 'test_kzg.c', dependencies: [l1, criterion],
     c_args: ckzg_args + ['-DTRUSTED_SETUP="' + ckzg_dir / 'c-kzg/trusted_setup.txt' + '"']),
   suite: ['unit', 'settlement'], env: test_env, timeout: 120)
-test('settlement_reverts', find_program('python3'),
-  args: [files('test_reverts.py'), meson.project_build_root() / 'forge/out'], suite: ['unit', 'settlement'])
 test('settlement_submit',
   executable('test_settlement_submit', 'test_submit.c', dependencies: [l1, criterion]),
   suite: ['unit', 'settlement'], env: test_env)
