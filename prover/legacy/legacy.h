@@ -4,7 +4,7 @@
  *                                        image ─prv_legacy_key_of_image─┘
  *
  * The verifier reads constraints as data, so that release's RISC-V machine and circuit machine are
- * stored, not built; docs/internals/prover.md, "Proofs of release 0.1", has the format.
+ * stored, not built; docs/internals/version-1.md has the format.
  *
  * 1. The stored data is checked against the key ids that the release printed, on every opening.
  * 2. Nothing is proven with these machines.

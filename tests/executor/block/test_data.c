@@ -286,7 +286,7 @@ BED_TEST(statement, a_beneficiary_changes_the_chain_digest_and_nothing_else)
     cr_expect(td_hash_eq(&want, &words[0]));
 }
 
-/* ---- the figures of docs/internals/data.md */
+/* ---- the figures of docs/reference/benchmarks.md */
 
 #define ACCOUNTS 2000u
 #define TRANSFERS (ACCOUNTS / 2u)
