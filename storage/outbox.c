@@ -274,6 +274,20 @@ enum td_error store_outbox_summarize(struct store_outbox_summary *out, const cha
     return err;
 }
 
+bool store_outbox_has_prefix(const char *path, const char *prefix)
+{
+    struct store_error ignored;
+    sqlite3 *db;
+    int64_t count = 0;
+    char *sql = sqlite3_mprintf("SELECT count(*) FROM intents WHERE instr(key, %Q) = 1", prefix);
+    if (sql != NULL && store_sql_open(&db, path, SQLITE_OPEN_READWRITE, &ignored) == TD_OK) {
+        (void)store_sql_number(db, sql, &count);
+        sqlite3_close(db);
+    }
+    sqlite3_free(sql);
+    return count > 0;
+}
+
 /* ---- intents */
 
 static int read_intent(sqlite3_stmt *q, struct store_intent *out)

@@ -70,6 +70,9 @@ struct store_outbox_summary {
 TD_MUST_CHECK enum td_error store_outbox_summarize(struct store_outbox_summary *out,
                                                    const char *path, struct store_error *error);
 
+/* Whether a key begins with `prefix`; without locking, and false if the file cannot be read. */
+bool store_outbox_has_prefix(const char *path, const char *prefix);
+
 struct store_outbox;
 
 /* Open and lock the file, made when there is none.  TD_E_BUSY: another process has it.  TD_E_RANGE:

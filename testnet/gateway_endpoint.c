@@ -199,6 +199,13 @@ static json_t *answer_account(struct gateway_call *c)
     return refusal != NULL ? refusal : gateway_call_forward(c);
 }
 
+/* A backend that lags still has the pool. */
+static json_t *answer_nonce(struct gateway_call *c)
+{
+    const char *tag = json_string_value(json_array_get(c->params, 1));
+    return tag != NULL && strcmp(tag, "pending") == 0 ? gateway_call_forward(c) : answer_account(c);
+}
+
 static json_t *answer_storage(struct gateway_call *c)
 {
     json_t *refusal = refuse_state(c, 2);
@@ -285,7 +292,7 @@ static const struct {
     {"eth_feeHistory", answer_fee_history},
     {"eth_getBalance", answer_account},
     {"eth_getCode", answer_account},
-    {"eth_getTransactionCount", answer_account},
+    {"eth_getTransactionCount", answer_nonce},
     {"eth_createAccessList", answer_account},
     {"eth_getStorageAt", answer_storage},
     {"eth_getProof", answer_storage},

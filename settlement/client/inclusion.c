@@ -14,8 +14,8 @@ enum { OWN, PARENT, TRANSACTIONS };
 void l1_inclusions_put(struct l1_inclusions *in, const struct l1_head *before, uint64_t from,
                        const struct l1_head *after, uint64_t to)
 {
-    in->steps[in->next] =
-        (struct l1_nonce_step){from, to, before->number, after->number, before->hash, after->hash};
+    in->steps[in->next] = (struct l1_nonce_step){
+        from, to, before->number, after->number, before->hash, after->hash, false};
     in->next = (in->next + 1u) % L1_SLOTS_MAX;
 }
 
@@ -82,6 +82,36 @@ static const struct l1_nonce_step *step_of(const struct l1_inclusions *in, uint6
             return s;
     }
     return NULL;
+}
+
+bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
+                           const struct td_addr *account, uint64_t nonce,
+                           const struct l1_head *head)
+{
+    const struct l1_nonce_step *known = step_of(in, nonce);
+    if (known != NULL && known->after_block - known->before_block <= L1_INCLUSION_BLOCKS_MAX)
+        return known->recovered;
+    /* Back in doubling strides until the nonce is unused, then by bisection. */
+    struct l1_head before = {.number = 0}, after = *head, probe;
+    struct td_wei balance;
+    bool bounded = false;
+    for (uint64_t stride = 1, next; !bounded || after.number - before.number > 1; stride *= 2) {
+        const uint64_t back = bounded                 ? (after.number - before.number) / 2
+                              : stride < after.number ? stride
+                                                      : after.number;
+        if (back == 0 || l1_rpc_block(rpc, after.number - back, &probe) != TD_OK ||
+            probe.number != after.number - back ||
+            l1_rpc_nonce(rpc, account, &probe, &next) != TD_OK)
+            return false;
+        *(next > nonce ? &after : &before) = probe;
+        bounded = bounded || next <= nonce;
+    }
+    /* Some endpoints answer with an empty account where they have dropped the state. */
+    if (l1_rpc_balance(rpc, account, &before, &balance) != TD_OK || td_wei_is_zero(&balance))
+        return false;
+    struct l1_nonce_step *step = &in->steps[in->next];
+    l1_inclusions_put(in, &before, nonce, &after, nonce + 1u);
+    return step->recovered = true;
 }
 
 enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc, uint64_t nonce,

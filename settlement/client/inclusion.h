@@ -19,11 +19,19 @@ struct l1_inclusions {
         uint64_t from, to; /* the nonces from .. to - 1 were used */
         uint64_t before_block, after_block;
         struct td_hash before, after;
+        bool recovered;
     } steps[L1_SLOTS_MAX];
 };
 
 void l1_inclusions_put(struct l1_inclusions *in, const struct l1_head *before, uint64_t from,
                        const struct l1_head *after, uint64_t to);
+
+/* For a nonce that was used while no heads were followed, as before a restart: search the state
+ * below `head` for its block, in about 4 log2(age) requests.  True: the step comes from such a
+ * search.  Nothing is added where the endpoints have dropped that state. */
+bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
+                           const struct td_addr *account, uint64_t nonce,
+                           const struct l1_head *head);
 
 enum l1_inclusion {
     L1_INCLUSION_UNKNOWN, /* the blocks are not known, or not served */

@@ -217,6 +217,14 @@ bool l1_outbox_is_sending(const struct l1_outbox *o, uint64_t nonce)
     return false;
 }
 
+bool l1_outbox_is_behind(const struct l1_outbox *o, uint64_t nonce)
+{
+    for (uint32_t i = 0; i < o->slot_count; i++)
+        if (o->slots[i].nonce >= nonce)
+            return o->slots[i].nonce > nonce;
+    return false;
+}
+
 bool l1_outbox_has_room(const struct l1_outbox *o)
 {
     return o->intent_count < L1_INTENTS_MAX;
@@ -332,10 +340,8 @@ static void look_at_slots(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox
  * filled when it has been there as long as a transaction of ours may wait. */
 static void look_for_hole(struct l1_outbox *o, uint64_t now_ms, struct l1_outbox_actions *out)
 {
-    uint64_t hole = o->look.nonce;
-    for (uint32_t i = 0; i < o->slot_count; i++)
-        hole += o->slots[i].nonce == hole;
-    bool above = o->slot_count > 0 && o->slots[o->slot_count - 1].nonce > hole;
+    const uint64_t hole = o->look.nonce;
+    const bool above = !o->look.held && l1_outbox_is_behind(o, hole);
     if (!above || !o->has_hole || o->hole != hole) {
         o->has_hole = above;
         o->hole = hole;
@@ -649,7 +655,8 @@ static void on_need(struct l1_outbox *o, const struct l1_outbox_event *e,
     } else if (e->u.need.answer == L1_NEED_YES && l1_outbox_has_nonce(o, what->blobs)) {
         TD_ASSERT(e->u.need.gas > 0);
         o->intents[i].has_nonce = true;
-        open_slot(o, l1_outbox_next_nonce(o), what, limit_for(o, e->u.need.gas), out);
+        open_slot(o, most_of(l1_outbox_next_nonce(o), e->u.need.nonce), what,
+                  limit_for(o, e->u.need.gas), out);
     }
 }
 

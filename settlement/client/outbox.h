@@ -23,12 +23,13 @@
  *     and starts anew from its disk, which holds all that matters.
  *  4. No fee is above max_fee, a first one not above half of it.  A variant that follows one which
  *     an endpoint accepted satisfies the pools' rules for replacement.
- *  5. Nonces are used without gaps.  Where a reorg leaves one (a stranger's transaction vanished),
- * an empty transfer to the account itself fills it.
+ *  5. A new nonce is the lowest above ours that no other program is using.  Where that program's
+ *     transaction vanishes and the gap lasts, an empty transfer to the account itself fills it.
  *  6. A variant that every endpoint rejects for its fee or gas limit is estimated and signed again,
  *     at most once per look.  If no variant can pass, and the owner allows it, an empty transfer
  *     replaces the call so that later nonces go on.  Rejected variants stay on disk, since an
  *     endpoint that did not answer may have one.
+ *  7. A nonce that another program's transaction holds (L1_TX_HELD) is never outbid or cancelled.
  *
  * Final means what the looks call so.  Where they call the newest block final, a reorg can undo
  * what was finished; the outbox then goes on from there, and does not repeat it.
@@ -57,6 +58,7 @@
 /* What endpoints say to a transaction, from the best answer to the worst. */
 enum l1_verdict {
     L1_TX_ACCEPTED,    /* now or before */
+    L1_TX_HELD,        /* the sender's own finding: another program's transaction has the nonce */
     L1_TX_NONCE_USED,  /* by a transaction in a block */
     L1_TX_OUTBID,      /* the pool keeps another transaction with this nonce */
     L1_TX_UNDERPRICED, /* below the base fee or the pool's minimum */
@@ -116,6 +118,7 @@ struct l1_outbox_look {
     uint64_t base_fee;    /* of the next block, wei per gas */
     uint64_t tip;         /* that gets a transaction in now */
     uint64_t blob_fee;    /* as base_fee, for blob gas */
+    bool held;            /* where l1_outbox_is_behind: another program is using `nonce` */
 };
 
 struct l1_outbox_event {
@@ -127,7 +130,8 @@ struct l1_outbox_event {
         struct {
             uint64_t intent;
             enum l1_need answer;
-            uint64_t gas; /* YES: the estimate, > 0 */
+            uint64_t gas;   /* YES: the estimate, > 0 */
+            uint64_t nonce; /* YES: lower ones are in use */
         } need;
         struct {
             uint64_t nonce;
@@ -252,7 +256,7 @@ struct l1_outbox {
         bool has_nonce;
     } intents[L1_INTENTS_MAX];          /* by id */
     struct l1_slot slots[L1_SLOTS_MAX]; /* by nonce */
-    uint64_t hole, hole_ms;             /* lowest unused nonce below ours, and since when */
+    uint64_t hole, hole_ms; /* the account's next nonce, if unused below ours; since when */
     bool has_hole;
     uint64_t lower_ms; /* since when looks have shown less to be final than before */
     bool lower;
@@ -301,5 +305,8 @@ uint64_t l1_gas_limit(uint64_t estimate);
  * nonce is this. */
 bool l1_outbox_is_sending(const struct l1_outbox *o, uint64_t nonce);
 
-/* The nonce that the next intent would get. */
+/* Whether `nonce` is not ours, and a higher one is. */
+bool l1_outbox_is_behind(const struct l1_outbox *o, uint64_t nonce);
+
+/* The nonce that the next intent would get if no other program used the account. */
 uint64_t l1_outbox_next_nonce(const struct l1_outbox *o);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/core/assert.h"
 #include "base/host/clock.h"
@@ -175,6 +176,7 @@ static enum td_error restore_tx(struct l1_sender *s, const struct store_outbox_t
     enum td_error err = tx->gas == 0 ? l1_sender_load_call(s, tx->intent, &call) : TD_OK;
     if (err != TD_OK && err != TD_E_NOTFOUND)
         return err;
+    (void)l1_nonce_lock(s->locks, tx->nonce); /* if it is taken, the pools decide */
     return err == TD_OK && l1_outbox_restore(&s->outbox, tx->nonce, tx->intent, tx->variant + 1,
                                              &fees, call.gas_limit, tx->cancels)
                ? TD_OK
@@ -244,6 +246,8 @@ static enum td_error set_up(struct l1_sender *s, struct store_error *error)
     err = store_outbox_open(&s->store, s->config.path, &owner, error);
     if (err != TD_OK)
         return err;
+    /* Without the file, which another user may own, the pools still keep processes apart. */
+    s->locks = s->config.locks != NULL ? l1_nonce_locks_open(s->config.locks) : -1;
     s->view =
         (struct l1_account){.rpc = s->config.rpc, .address = s->account, .tag = s->config.final};
     l1_outbox_init(&s->outbox, &s->config.outbox);
@@ -261,9 +265,10 @@ enum td_error l1_sender_open(struct l1_sender **out, const struct l1_sender_conf
     if (s == NULL)
         return TD_E_NOMEM;
     s->config = *config;
+    s->locks = -1;
     s->clock = td_clock_system();
     enum td_error err = set_up(s, error);
-    s->config.path = NULL; /* the caller's */
+    s->config.path = s->config.locks = NULL; /* the caller's */
     td_secret_wipe(s->config.secret, sizeof s->config.secret);
     if (err == TD_OK)
         *out = s;
@@ -280,6 +285,8 @@ void l1_sender_close(struct l1_sender *s)
     td_secp_free(s->secp);
     td_mem_arena_free(&s->room);
     store_outbox_close(s->store);
+    if (s->locks >= 0)
+        close(s->locks);
     free(s->prague.sidecar);
     free(s);
 }
@@ -319,6 +326,7 @@ enum td_error l1_sender_get(struct l1_sender *s, const char *key, struct l1_prog
     out->cancelled = mined ? slot->cancelled : slot->cancels;
     out->block = mined ? slot->mined_block : 0;
     out->verdict = slot->verdict;
+    out->nonce_used = slot->state == L1_SLOT_TAKEN;
     err = store_outbox_txs(s->store, slot->nonce, mined ? slot->variant : slot->variants - 1, &tx,
                            1, &count, &s->error);
     if (err == TD_OK && count == 1)
@@ -347,7 +355,7 @@ void l1_sender_state(const struct l1_sender *s, struct l1_sender_state *out)
     out->fee = s->view.look.base_fee + s->view.look.tip;
     out->blob_fee = s->view.look.blob_fee;
     out->blobs_too_dear = s->state.looked && l1_outbox_blobs_too_dear(&s->outbox);
-    out->next_nonce = l1_outbox_next_nonce(&s->outbox);
+    out->next_nonce = s->free_nonce != 0 ? s->free_nonce : l1_outbox_next_nonce(&s->outbox);
     out->has_balance = s->view.has_balance;
     out->balance = s->view.balance;
 }

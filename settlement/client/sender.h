@@ -12,8 +12,9 @@
  * can only be estimated once another is in a block comes `after` that one.
  * 3. After an error other than TD_E_BUSY the file may not say what was sent: close, and open anew
  * in a new process.
- * 4. One account serves one sender.  Whoever uses its key beside it costs time, not money: a nonce
- * that was taken is given up when that is final.
+ * 4. Other programs may use the account (nonces.h).  A new transaction queues behind theirs, and
+ * nothing is sent while one of theirs has its nonce.  A nonce that they took is given up when that
+ * is final, and the call gets another.
  *
  * Threads: one at a time.  Calls take as long as L1's nodes; the node's event loop is no place. */
 #pragma once
@@ -25,6 +26,7 @@
 struct l1_sender_config {
     struct l1_rpc *rpc; /* borrowed */
     const char *path;   /* of the file, made when there is none */
+    const char *locks;  /* the account's file of nonce locks; NULL: none */
     uint8_t secret[32]; /* of the account; the caller wipes its copy */
     uint64_t chain_id;  /* L1's; checked at the first look */
     enum l1_tag final;  /* which blocks end an intent */
@@ -92,6 +94,7 @@ struct l1_progress {
     bool blobs;          /* not FINISHED: the call has some */
     bool too_large;      /* REFUSED: for its gas or bytes, not by the contract */
     bool cancelled;      /* SENT, MINED: an empty transfer has taken its place */
+    bool nonce_used;     /* SENT: by a transaction in a block that is not known to be this one */
     enum l1_verdict verdict; /* SENT: what endpoints last said to it */
 };
 /* TD_E_NOTFOUND: no such key, or finished long ago. */
@@ -150,6 +153,8 @@ struct l1_sender_state {
     struct l1_outbox_counts counts;
     uint64_t finished[L1_OUTCOMES]; /* since opening, by outcome */
     uint64_t next_nonce;            /* that an intent would get */
+    bool behind;                    /* another program's transaction must go first ... */
+    uint64_t behind_nonce;          /* ... which has this nonce */
     bool has_balance;
     struct td_wei balance;
     enum l1_obstacle obstacle; /* at the last step; l1_sender_why has it in words */

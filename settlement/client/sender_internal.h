@@ -3,6 +3,7 @@
 
 #include "base/host/clock.h"
 #include "settlement/client/account.h"
+#include "settlement/client/nonces.h"
 #include "settlement/client/pace.h"
 #include "settlement/client/sender.h"
 
@@ -19,6 +20,8 @@ struct l1_sender {
     struct td_clock clock;
     struct store_outbox *store;
     struct store_error error;
+    int locks;           /* nonces.h */
+    uint64_t free_nonce; /* while the owner is asked about it; else 0 */
     struct td_secp *secp;
     struct td_secp_key key;
     struct td_addr account;

@@ -132,6 +132,7 @@ static enum td_error keep(struct l1_sender *s, const struct l1_outbox_action *a)
                                  .gas = a->gas,
                                  .cancels = a->cancels};
     struct l1_call call;
+    (void)l1_nonce_lock(s->locks, tx.nonce); /* news only for a filler */
     enum td_error err = sign(s, &tx, false, &bytes, &tx.hash, &call);
     return err == TD_OK ? store_outbox_put_tx(s->store, &tx, &s->error) : err;
 }
@@ -172,20 +173,54 @@ static enum td_error submit_in_either_form(struct l1_sender *s, const struct sto
     return err;
 }
 
+/* What was signed for a nonce, the oldest first. */
+struct variants {
+    size_t count;
+    struct store_outbox_tx txs[L1_VARIANTS_MAX];
+    struct td_hash hashes[L1_VARIANTS_MAX];
+};
+
+static enum td_error load_variants(struct l1_sender *s, uint64_t nonce, struct variants *v)
+{
+    const enum td_error err =
+        store_outbox_txs(s->store, nonce, 0, v->txs, L1_VARIANTS_MAX, &v->count, &s->error);
+    while (v->count > 0 && v->txs[v->count - 1].nonce != nonce)
+        v->count--;
+    for (size_t i = 0; i < v->count; i++)
+        v->hashes[i] = v->txs[i].hash;
+    return err;
+}
+
+/* False, with the verdict, if the pools' transaction with this nonce is or may be another's. */
+static bool may_replace(struct l1_sender *s, const struct variants *v, bool occupied,
+                        enum l1_verdict *verdict)
+{
+    bool foreign;
+    const enum td_error err = l1_pool_is_foreign(s->config.rpc, &s->account, v->txs[0].nonce,
+                                                 occupied, v->hashes, v->count, &foreign);
+    if (err != TD_OK || foreign)
+        *verdict = err != TD_OK ? L1_TX_NO_ANSWER : L1_TX_HELD;
+    return err == TD_OK && !foreign;
+}
+
+/* The pools are asked right before each submission, since a wallet may send at any time. */
 static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_action *a,
                                   const char *key, struct l1_outbox_event *answer)
 {
-    struct store_outbox_tx tx;
-    size_t count;
-    enum td_error err = store_outbox_txs(s->store, a->nonce, a->variant, &tx, 1, &count, &s->error);
-    if (err == TD_OK && (count == 0 || tx.nonce != a->nonce || tx.variant != a->variant))
+    struct variants v;
+    enum td_error err = load_variants(s, a->nonce, &v);
+    if (err == TD_OK && (v.count == 0 || v.txs[v.count - 1].variant != a->variant))
         err = l1_sender_say(s, TD_E_CORRUPT, "a transaction that was signed is not on disk");
-    if (err == TD_OK)
-        err = submit_in_either_form(s, &tx, answer);
+    if (err == TD_OK && may_replace(s, &v, false, &answer->u.sent.verdict))
+        err = submit_in_either_form(s, &v.txs[v.count - 1], answer);
     if (err != TD_OK)
         return err;
+    char why[200];
+    snprintf(why, sizeof why, "%s", l1_rpc_why(s->config.rpc));
+    if (answer->u.sent.verdict == L1_TX_OUTBID)
+        (void)may_replace(s, &v, true, &answer->u.sent.verdict);
     const enum l1_verdict verdict = answer->u.sent.verdict;
-    const char *name = key[0] != '\0' ? key : "an empty transfer", *why = l1_rpc_why(s->config.rpc);
+    const char *name = key[0] != '\0' ? key : "an empty transfer";
     if (verdict == L1_TX_NO_ANSWER)
         obstruct(s, L1_OBSTACLE_ENDPOINT, "cannot send %s: %s", name, why);
     else if (verdict > L1_TX_NONCE_USED)
@@ -254,6 +289,31 @@ static bool admit(struct l1_sender *s, uint64_t intent, const char *key, size_t 
     return false;
 }
 
+static enum l1_need ask_owner(struct l1_sender *s, const char *key)
+{
+    return s->config.need == NULL ? L1_NEED_YES : s->config.need(s->config.ctx, key, &s->view.head);
+}
+
+/* Lock the lowest nonce that nobody is using.  If that skips some, the owner is asked again: a
+ * deployment's addresses depend on its nonces. */
+static enum l1_need take_nonce(struct l1_sender *s, const char *key, uint64_t *nonce)
+{
+    const uint64_t next = l1_outbox_next_nonce(&s->outbox);
+    if (l1_pool_nonce(s->config.rpc, &s->account, nonce) != TD_OK) {
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "no nonce for %s: %s", key, l1_rpc_why(s->config.rpc));
+        return L1_NEED_LATER;
+    }
+    *nonce = *nonce > next ? *nonce : next;
+    while (!l1_nonce_lock(s->locks, *nonce))
+        ++*nonce;
+    s->free_nonce = *nonce;
+    const enum l1_need need = *nonce == next ? L1_NEED_YES : ask_owner(s, key);
+    s->free_nonce = 0;
+    if (need != L1_NEED_YES)
+        l1_nonce_unlock(s->locks, *nonce);
+    return need;
+}
+
 static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_action *a,
                                const char *key, struct l1_outbox_event *answer)
 {
@@ -262,8 +322,7 @@ static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_actio
     const struct refused *r = l1_sender_find_refused(s, a->intent);
     answer->kind = L1_EV_NEED;
     answer->u.need.intent = a->intent;
-    answer->u.need.answer =
-        s->config.need == NULL ? L1_NEED_YES : s->config.need(s->config.ctx, key, &s->view.head);
+    answer->u.need.answer = ask_owner(s, key);
     if (answer->u.need.answer != L1_NEED_YES)
         return TD_OK;
     answer->u.need.answer = L1_NEED_LATER;
@@ -280,7 +339,7 @@ static enum td_error is_needed(struct l1_sender *s, const struct l1_outbox_actio
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no gas estimate for %s: %s", key,
                  l1_rpc_why(s->config.rpc));
     } else if (admit(s, a->intent, key, call.data.len, &e)) {
-        answer->u.need.answer = L1_NEED_YES;
+        answer->u.need.answer = take_nonce(s, key, &answer->u.need.nonce);
         answer->u.need.gas = e.gas;
     }
     return TD_OK;
@@ -304,26 +363,24 @@ static enum td_error estimate_again(struct l1_sender *s, const struct l1_outbox_
 
 /* No variant of a final nonce has a receipt: the blocks are asked.  True: there is an answer. */
 static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a,
-                           const struct store_outbox_tx *txs, size_t count,
-                           struct l1_outbox_event *answer)
+                           const struct variants *v, struct l1_outbox_event *answer)
 {
-    struct td_hash hashes[L1_VARIANTS_MAX];
     const struct l1_slot *slot = l1_outbox_slot(&s->outbox, a->intent);
     enum l1_inclusion is;
     size_t which = 0;
     uint64_t block = 0;
-    for (size_t i = 0; i < count; i++)
-        hashes[i] = txs[i].hash;
     s->receipt = (struct l1_receipt){.block = 0};
     s->receipt_tx = (struct td_hash){{0}};
-    if (l1_inclusions_find(&s->view.inclusions, s->config.rpc, a->nonce, hashes, count, &is, &which,
-                           &block) != TD_OK) {
+    const bool recovered = l1_inclusions_recover(&s->view.inclusions, s->config.rpc, &s->account,
+                                                 a->nonce, &s->view.head);
+    if (l1_inclusions_find(&s->view.inclusions, s->config.rpc, a->nonce, v->hashes, v->count, &is,
+                           &which, &block) != TD_OK) {
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ", and no block: %s",
                  a->nonce, l1_rpc_why(s->config.rpc));
         return false;
     }
     answer->u.found.foreign = is == L1_INCLUSION_ABSENT;
-    if (is != L1_INCLUSION_FOUND || slot == NULL)
+    if (is != L1_INCLUSION_FOUND || slot == NULL || recovered)
         return true;
     if (slot->state != L1_SLOT_MINED || slot->mined_block != block) {
         obstruct(s, L1_OBSTACLE_ENDPOINT,
@@ -333,11 +390,11 @@ static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a
         return false;
     }
     s->receipt.block = answer->u.found.block = block; /* the receipt that was seen still holds */
-    s->receipt_tx = hashes[which];
+    s->receipt_tx = v->hashes[which];
     answer->u.found.ours = true;
     answer->u.found.success = slot->success;
-    answer->u.found.variant = txs[which].variant;
-    answer->u.found.cancels = txs[which].cancels;
+    answer->u.found.variant = v->txs[which].variant;
+    answer->u.found.cancels = v->txs[which].cancels;
     return true;
 }
 
@@ -345,17 +402,14 @@ static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a
 static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a, bool *found,
                           struct l1_outbox_event *answer)
 {
-    struct store_outbox_tx txs[L1_VARIANTS_MAX];
-    size_t count;
-    enum td_error err =
-        store_outbox_txs(s->store, a->nonce, 0, txs, L1_VARIANTS_MAX, &count, &s->error);
-    while (count > 0 && txs[count - 1].nonce != a->nonce)
-        count--;
+    struct variants v;
+    enum td_error err = load_variants(s, a->nonce, &v);
+    const struct store_outbox_tx *txs = v.txs;
+    size_t count = v.count;
     answer->kind = L1_EV_FOUND;
     answer->u.found.nonce = a->nonce;
     *found = false;
     bool unanswered = false;
-    const size_t variants = count;
     while (err == TD_OK && count-- > 0) {
         enum td_error seen = l1_rpc_receipt(s->config.rpc, &txs[count].hash, &s->receipt, NULL);
         if (seen == TD_E_NOTFOUND)
@@ -379,8 +433,7 @@ static enum td_error find(struct l1_sender *s, const struct l1_outbox_action *a,
     if (unanswered)
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ": %s", a->nonce,
                  l1_rpc_why(s->config.rpc));
-    *found =
-        err == TD_OK && !unanswered && (!a->final || find_in_blocks(s, a, txs, variants, answer));
+    *found = err == TD_OK && !unanswered && (!a->final || find_in_blocks(s, a, &v, answer));
     return err;
 }
 
@@ -388,6 +441,7 @@ static enum td_error finish(struct l1_sender *s, const struct l1_outbox_action *
 {
     struct store_intent in = {.id = a->intent, .outcome = (uint32_t)a->outcome};
     if (a->has_nonce) {
+        l1_nonce_unlock(s->locks, a->nonce);
         in.tx = s->receipt_tx;
         in.block = s->receipt.block;
         in.gas = s->receipt.gas_used;
@@ -428,6 +482,7 @@ static enum td_error act(struct l1_sender *s, const struct l1_outbox_action *a, 
     case L1_DO_FINISH:
         return finish(s, a);
     case L1_DO_FREE:
+        l1_nonce_unlock(s->locks, a->nonce);
         return store_outbox_free(s->store, a->nonce, &s->error);
     }
     return TD_OK;
@@ -504,8 +559,11 @@ static void watch_pending(struct l1_sender *s)
     if (is && look->block >= s->pending.since_block + UNMINED_BLOCKS &&
         l1_sender_now_ms(s) - s->pending.since_ms >= patience_ms)
         obstruct(s, L1_OBSTACLE_UNMINED,
-                 "no block of L1 has taken nonce %" PRIu64 " since block %" PRIu64, look->nonce,
-                 s->pending.since_block);
+                 "no block of L1 has taken nonce %" PRIu64 " since block %" PRIu64 "%s",
+                 look->nonce, s->pending.since_block,
+                 s->state.behind
+                     ? ", which another program has sent: speed it up or cancel it there"
+                     : "");
 }
 
 /* What holds up the transactions that are in no block after a step, and those without a nonce. */
@@ -513,10 +571,16 @@ static void find_obstacles(struct l1_sender *s)
 {
     const struct l1_outbox *o = &s->outbox;
     bool rejected = false, waiting = false, by_cap;
+    s->state.behind = l1_outbox_is_behind(o, o->look.nonce) && (o->look.held || !o->has_hole);
+    s->state.behind_nonce = o->look.nonce;
     for (uint32_t i = 0; i < o->slot_count; i++) {
         const struct l1_slot *slot = &o->slots[i];
         if (slot->nonce < o->look.nonce)
             continue;
+        if (slot->verdict == L1_TX_HELD && !s->state.behind) {
+            s->state.behind = true;
+            s->state.behind_nonce = slot->nonce;
+        }
         const bool refused = slot->verdict > L1_TX_OUTBID && slot->verdict != L1_TX_NO_ANSWER;
         rejected = rejected || refused;
         if (l1_outbox_priced_out(o, slot, &by_cap))
@@ -550,6 +614,14 @@ static enum td_error unanswered(struct l1_sender *s, enum td_error err)
     return s->last = err == TD_E_CANCELLED ? err : TD_E_BUSY;
 }
 
+/* Whether another program is using the account's next nonce; without an answer, it may be. */
+static bool is_held(struct l1_sender *s, uint64_t nonce)
+{
+    uint64_t pending;
+    return l1_nonce_is_locked(s->locks, nonce) ||
+           l1_pool_nonce(s->config.rpc, &s->account, &pending) != TD_OK || pending > nonce;
+}
+
 static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
 {
     /* A lower head is that of an endpoint that lags, unless it lasts. */
@@ -567,6 +639,8 @@ static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)
     s->state.head = head;
     s->state.looked = true;
     s->state.looked_ms = l1_sender_now_ms(s);
+    s->view.look.held =
+        l1_outbox_is_behind(&s->outbox, s->view.look.nonce) && is_held(s, s->view.look.nonce);
     err = renew_anchor(s);
     if (err == TD_OK)
         err = l1_sender_run(s, &(struct l1_outbox_event){.kind = L1_EV_LOOK,
