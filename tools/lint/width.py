@@ -1,12 +1,21 @@
-"""Lines of Markdown have at most 120 columns. Table rows are exempt, because they cannot wrap."""
+"""Lines of Markdown have at most 120 columns. Table rows are exempt, because they cannot wrap: a row that continues
+the one above it after an empty first cell is rendered as a row of its own."""
+import re
+
 from tree import Tree
 
-TITLE = "no line of *.md over 120 columns"
+TITLE = "no line of *.md over 120 columns, and no table row continued in the next"
 COLUMNS_MAX = 120
 
 
 def check(tree: Tree) -> list[str]:
-    return [f"{path}:{number}: {len(line)} columns; wrap it at {COLUMNS_MAX}"
-            for path in tree.paths if path.endswith(".md")
-            for number, line in enumerate((tree.root / path).read_text(encoding="utf-8").splitlines(), 1)
-            if len(line) > COLUMNS_MAX and not line.lstrip().startswith("|")]
+    faults = []
+    for path in tree.markdown():
+        in_table = False
+        for number, line in enumerate(tree.text(path).splitlines(), 1):
+            if in_table and re.match(r" *\| *\|", line):
+                faults.append(f"{path}:{number}: the first cell is empty; join the row with the one above")
+            in_table = line.lstrip().startswith("|")
+            if len(line) > COLUMNS_MAX and not in_table:
+                faults.append(f"{path}:{number}: {len(line)} columns; wrap it at {COLUMNS_MAX}")
+    return faults
