@@ -1,0 +1,49 @@
+# The manual as a site that works from a folder, without a server or a network: `make docs`.
+site_name: Tandem
+site_dir: build/manual/html
+strict: true
+use_directory_urls: false
+hooks: [packaging/manual.py]
+extra:
+  generated: !ENV [MANUAL_GENERATED, build/manual]
+  generator: false
+theme:
+  name: material
+  custom_dir: packaging/theme
+  font: false
+  features: [navigation.tabs, navigation.sections]
+markdown_extensions:
+  - sane_lists
+  - pymdownx.superfences
+  - pymdownx.highlight
+  - toc: {permalink: true, toc_depth: 3, slugify: !!python/name:pymdownx.slugs.uslugify }
+plugins:
+  - search: {separator: '[\s\-.,:=/()`]+'}
+nav:
+  - Home: index.md
+  - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
+  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md]
+  - Operate:
+      - operate/operations.md
+      - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,
+                 operate/systemd.md, operate/containers.md, operate/proxy.md]
+      - Take part in a chain: [operate/follow.md, operate/found.md, operate/sequencer.md, operate/join.md,
+                               operate/validators.md]
+      - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/proving.md, operate/fleet.md,
+                           operate/gpu.md, operate/validium.md, operate/tee.md]
+      - Keep it running: [operate/watch.md, operate/dashboard.md, monitoring/README.md, operate/backup.md,
+                          operate/rebuild.md, operate/pruning.md, operate/move.md, operate/upgrade.md,
+                          operate/troubleshooting.md]
+  - Reference:
+      - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
+                     reference/rpc.md, reference/codes.md]
+      - Costs and limits: [reference/limits.md, reference/native_costs.md, reference/benchmarks.md]
+      - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]
+  - Internals:
+      - internals/architecture.md
+      - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-eras.md, model/README.md]
+      - Execution: [internals/executor.md, internals/state.md, internals/data.md]
+      - Proofs and L1: [internals/prover.md, internals/machine.md, internals/segments.md, internals/aggregation.md,
+                        internals/settlement.md]
+      - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]
+  - Decisions: adr/
