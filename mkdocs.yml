@@ -16,7 +16,7 @@ markdown_extensions:
   - sane_lists
   - pymdownx.superfences
   - pymdownx.highlight
-  - toc: {permalink: true, toc_depth: 3, slugify: !!python/name:pymdownx.slugs.uslugify }
+  - toc: {permalink: true, toc_depth: 3, slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}}
 plugins:
   - search: {separator: '[\s\-.,:=/()`]+'}
 nav:
@@ -37,12 +37,13 @@ nav:
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
                      reference/rpc.md, reference/codes.md]
-      - Costs and limits: [reference/limits.md, reference/native_costs.md, reference/benchmarks.md]
+      - Costs and limits: [reference/limits.md, reference/native_costs.md, tests/executor/costs/prices.md,
+                           reference/benchmarks.md]
       - Background: [reference/threat-model.md, reference/glossary.md, CHANGELOG.md, SECURITY.md]
   - Internals:
       - internals/architecture.md
       - Consensus: [internals/protocol.md, internals/protocol-messages.md, internals/protocol-eras.md, model/README.md]
-      - Execution: [internals/executor.md, internals/state.md, internals/data.md]
+      - Execution: [internals/executor.md, internals/state.md, internals/data.md, internals/version-1.md]
       - Proofs and L1: [internals/prover.md, internals/machine.md, internals/segments.md, internals/aggregation.md,
                         internals/settlement.md]
       - Development: [CONTRIBUTING.md, internals/testing.md, internals/style.md]

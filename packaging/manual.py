@@ -11,7 +11,6 @@ from typing import Any
 
 from mkdocs.structure.files import File
 
-ROOT_PAGES = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
 LINK = re.compile(r"(?<=\]\()(?![a-z]+:)[^)#\s]+")
 CODE = re.compile(r"(^ *```.*?^ *```$|`[^`\n]*`)", re.M | re.S)
 ITEM = re.compile(r"(?:[-*]|\d+\.) +")
@@ -23,8 +22,8 @@ def repository(config: Any) -> pathlib.Path:
     return pathlib.Path(config["docs_dir"]).parent
 
 
-def on_config(config: Any) -> None:
-    """An entry of the navigation that ends with a slash stands for the pages of that folder."""
+def on_files(files: Any, config: Any) -> None:
+    """An entry of the navigation may also be a generated page, a path in the repository, or a folder of pages."""
     def expand(entry: Any) -> Any:
         if isinstance(entry, dict):
             return {title: expand(below) for title, below in entry.items()}
@@ -32,15 +31,13 @@ def on_config(config: Any) -> None:
             return [expand(below) for below in entry]
         if entry.endswith("/"):
             return [entry + page.name for page in sorted(pathlib.Path(config["docs_dir"], entry).glob("*.md"))]
+        for folder in (pathlib.Path(config["extra"]["generated"]).absolute(), repository(config)):
+            if entry not in files and (folder / entry).is_file():
+                files.append(File(entry, str(folder), config["site_dir"], False))
         return entry
+
     config["nav"] = expand(config["nav"])
-
-
-def on_files(files: Any, config: Any) -> None:
-    generated = pathlib.Path(config["extra"]["generated"]).absolute()
-    for folder, names in ((repository(config), ROOT_PAGES), (generated, generated.glob("reference/*.md"))):
-        for name in names:
-            files.append(File(str((folder / name).relative_to(folder)), str(folder), config["site_dir"], False))
+    config["theme"].static_templates.clear()  # the sitemap and the page for 404 need a server
     for unused in [file for file in files if re.search(r"\.(map|dot)$|/lunr/", file.src_uri)]:
         files.remove(unused)
 
@@ -76,9 +73,10 @@ def four_space_lists(text: str) -> str:
 def on_page_markdown(markdown: str, page: Any, config: Any, files: Any) -> str:
     """A linked file that is no page comes along as text, which a browser shows instead of saving it."""
     here = posixpath.dirname(page.file.src_uri)
+    top = "" if (repository(config) / page.file.src_uri).is_file() else "docs"
 
     def in_site(link: re.Match[str]) -> str:
-        path = posixpath.normpath(posixpath.join("" if page.file.src_uri in ROOT_PAGES else "docs", here, link[0]))
+        path = posixpath.normpath(posixpath.join(top, here, link[0]))
         target = "index.md" if path == "README.md" else path.removeprefix("docs/")
         source = repository(config) / path
         if source.is_file() and source.suffix not in (".md", ".svg", ".png"):
