@@ -3,6 +3,9 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
+# For tests.lib.
+export PYTHONPATH := $(CURDIR)
+export PYTHONDONTWRITEBYTECODE := 1
 
 BUILD ?= build
 PREFIX ?= /usr/local
@@ -116,7 +119,7 @@ contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE
 .PHONY: invariants
 invariants: ## the contracts' seven invariants, 10,000 runs each (about 20 core-minutes)
 	@tools/npm.sh invariants .
-	@python3 tests/settlement/invariants.py node_modules
+	@python3 tests/settlement/invariants.py
 
 final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
 	@tools/final.sh $(BUILD)
@@ -192,24 +195,24 @@ l1-daemon: programs ## settle on anvil: blobs, calldata, reorgs, freezes, reward
 	@tools/npm.sh l1-daemon . && $(BUILD)/tandem l1 build
 	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
 	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
-	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches node_modules $(ARGS)
+	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches $(ARGS)
 
 l1-commands: programs ## settle, deploy, upgrade, verify and join, also behind limited L1 endpoints (3 minutes)
 	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build
-	@python3 tests/settlement/test_commands.py $(BUILD)/tandem node_modules --all
-	@python3 tests/settlement/test_deployment.py $(BUILD)/tandem node_modules
+	@python3 tests/settlement/test_commands.py $(BUILD)/tandem --all
+	@python3 tests/settlement/test_deployment.py $(BUILD)/tandem
 
 validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
 	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
-	@python3 tests/testnet/validators.py $(BUILD)/tandem node_modules
+	@python3 tests/testnet/validators.py $(BUILD)/tandem
 
 eras: programs ## halt, eviction, escape and new eras on local networks with an L1; PROVE=1: with a real proof (10 minutes)
 	@tools/npm.sh eras . && tools/npm.sh eras tests/e2e
-	@python3 tests/testnet/eras.py $(BUILD)/tandem node_modules $(if $(PROVE),--prove)
+	@python3 tests/testnet/eras.py $(BUILD)/tandem $(if $(PROVE),--prove)
 
 snapshot-join: build ## a new validator begins with a snapshot on a local network with an L1 (up to 6 minutes)
 	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
-	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem node_modules
+	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
 
 bench: build ## figures of this machine (docs/reference/benchmarks.md records them)
 	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
@@ -304,7 +307,7 @@ sequencer-soak: test-build ## 200 SIGKILLs of one sequencer under load: every re
 long-life: programs ## 20 M leaves under a memory cap, a validator that joins by snapshot, 200,000 blocks pruned and archived
 	@tools/npm.sh long-life .
 	@$(BUILD)/tandem l1 build
-	@python3 tests/endurance/long_life.py $(BUILD)/tandem node_modules $(ARGS)
+	@python3 tests/endurance/long_life.py $(BUILD)/tandem $(ARGS)
 
 wan: programs ## ten validators in network namespaces with the delays of six regions: 30 minutes of load, partitions and kills
 	@tools/deps.sh namespaces

@@ -53,6 +53,8 @@ endif
 test_env = {
   'ASAN_OPTIONS': 'abort_on_error=1:detect_leaks=1',
   'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1',
+  'PYTHONPATH': meson.project_source_root(),  # for tests.lib
+  'PYTHONDONTWRITEBYTECODE': '1',
 }
 
 # Optional parts.  An nvcc before 11.8 knows no sm_90, and counts as none.

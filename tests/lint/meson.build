@@ -7,5 +7,6 @@ foreach gate : lint_gates
     suite: 'lint', timeout: 120)
 endforeach
 foreach unit : ['test_gates', 'test_tools']
-  test(unit, python, args: files(unit + '.py'), suite: 'lint', timeout: 180)
+  test(unit, python, args: files(unit + '.py'), suite: 'lint', timeout: 180,
+    env: test_env + {'PYTHONPATH': '@0@:@0@/tools/lint'.format(meson.project_source_root())})
 endforeach
