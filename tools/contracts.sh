@@ -8,4 +8,4 @@ tools/npm.sh contracts . || status=$?
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
 ninja -C "$1" tests/settlement/l1_vectors tests/settlement/l1_formats
-python3 tests/settlement/test_contracts.py "${@:2}" "$1/tests/settlement/l1_vectors" node_modules
+python3 -m tests.settlement.test_contracts "${@:2}" "$1/tests/settlement/l1_vectors"

@@ -7,4 +7,4 @@ status=0
 tools/npm.sh final . || status=$?
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
-python3 tests/settlement/test_final.py "$1/tandem" node_modules
+python3 -m tests.settlement.test_final "$1/tandem"

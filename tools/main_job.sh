@@ -10,4 +10,4 @@ if [ "$status" -eq 0 ] && [ "${2:-}" = --hardhat ]; then
 fi
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
-python3 tests/testnet/main_job.py "${@:2}" "$1/tandem"
+python3 -m tests.testnet.main_job "${@:2}" "$1/tandem"

@@ -15,53 +15,13 @@ import subprocess
 import sys
 import tarfile
 
+from tests.lib.crypto import sponge_256
+
 MASK = 2**64 - 1
 SKIP = 77
 
 
-# ---- Keccak, written from the definition: bit offsets and constants are derived, not listed
-
-def keccak_f(lanes):
-    """lanes[x][y]; rotation offsets from the (x, y) walk, iota constants from the LFSR."""
-    lfsr = 1
-    for _ in range(24):
-        column = [lanes[x][0] ^ lanes[x][1] ^ lanes[x][2] ^ lanes[x][3] ^ lanes[x][4]
-                  for x in range(5)]
-        for x in range(5):
-            d = column[(x + 4) % 5] ^ rotate(column[(x + 1) % 5], 1)
-            for y in range(5):
-                lanes[x][y] ^= d
-        x, y, current = 1, 0, lanes[1][0]
-        for t in range(24):
-            x, y = y, (2 * x + 3 * y) % 5
-            current, lanes[x][y] = lanes[x][y], rotate(current, (t + 1) * (t + 2) // 2 % 64)
-        for y in range(5):
-            row = [lanes[x][y] for x in range(5)]
-            for x in range(5):
-                lanes[x][y] = row[x] ^ (~row[(x + 1) % 5] & MASK & row[(x + 2) % 5])
-        for j in range(7):
-            if lfsr & 1:
-                lanes[0][0] ^= 1 << ((1 << j) - 1)
-            lfsr = (lfsr << 1) ^ (0x171 if lfsr & 0x80 else 0)
-
-
-def rotate(v, n):
-    return ((v << n) | (v >> (64 - n))) & MASK
-
-
-def sponge_256(data, suffix):
-    rate = 136
-    lanes = [[0] * 5 for _ in range(5)]
-    padded = bytearray(data) + bytes([suffix])
-    padded += bytes(-len(padded) % rate)
-    padded[-1] |= 0x80
-    for block in range(0, len(padded), rate):
-        for i in range(rate // 8):
-            word = padded[block + 8 * i:block + 8 * i + 8]
-            lanes[i % 5][i // 5] ^= int.from_bytes(word, "little")
-        keccak_f(lanes)
-    return b"".join(lanes[i][0].to_bytes(8, "little") for i in range(4))
-
+# ---- Keccak
 
 def keccak_lines(_source):
     lengths = list(range(0, 300)) + [407, 408, 409, 1000]

@@ -9,10 +9,11 @@ import datetime
 import pathlib
 import re
 import signal
-import socket
 import subprocess
 import tempfile
 import time
+
+from tests.lib.ports import free_port
 
 REPLICAS = 4
 WARM_UP_S = 1
@@ -24,12 +25,6 @@ THREADS = "repnworker = 1\nclinworker = 1\nrepburst = 1000\ncliburst = 1000\n"
 
 class Failed(Exception):
     """The peer gave no figure; the text says why."""
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [s.getsockname()[1] for s in sockets]
 
 
 def listening(port):
@@ -72,7 +67,7 @@ class HotStuff:
         """Commands a second, and their sorted latencies in milliseconds. `verifiers` counts threads."""
         with contextlib.ExitStack() as stack:
             folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-            ports = free_ports(2 * REPLICAS)
+            ports = [free_port() for _ in range(2 * REPLICAS)]
             self.configure(folder, block, verifiers, ports)
 
             def start(name, *words, errors=subprocess.DEVNULL):

@@ -28,7 +28,7 @@ if guest_images.has_key('tandem-guest')
 endif
 benchmark('executor', bench_executor, args: bench_guest_args, timeout: 600)
 # Beside a second EVM, where `make npm` has installed one; says so and passes where not.
-benchmark('executor-peer', find_program('python3'), timeout: 600,
+benchmark('executor-peer', find_program('python3'), timeout: 600, env: test_env,
   args: [files('peer.py'), bench_executor, meson.project_source_root() / 'node_modules'])
 
 # Cells of a transfer, by what the guest does.
@@ -75,13 +75,13 @@ benchmark('p2p', executable('bench_p2p', 'p2p.c', dependencies: [p2p, dependency
   include_directories: root), timeout: 120)
 
 # Four validators as processes; writes to the disk under the build folder.
-benchmark('node', find_program('python3'), timeout: 600,
+benchmark('node', find_program('python3'), timeout: 600, env: test_env,
   args: [files('node.py'), tandem, meson.current_build_dir()], depends: bench_signatures)
-benchmark('l1', find_program('python3'), timeout: 900,
+benchmark('l1', find_program('python3'), timeout: 900, env: test_env,
   args: [files('l1.py'), tandem, meson.current_build_dir()])
-benchmark('sequencer', find_program('python3'), timeout: 300,
+benchmark('sequencer', find_program('python3'), timeout: 300, env: test_env,
   args: [files('sequencer.py'), tandem, executable('bench_transfers', 'transfers.c', dependencies: testnet),
-    meson.project_source_root() / 'node_modules', meson.current_build_dir()])
+    meson.current_build_dir()])
 benchmark('ordering', tandem, args: ['bench', 'ordering', '--dir', meson.current_build_dir()], timeout: 120)
 
 # A new node's way to the head of a state of a million leaves; writes to /tmp.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Four validators of `tandem testnet` on this machine, measured from outside: rhythm, finality, signed transfers, an idle node.
 
-    node.py TANDEM [--only PART,...] [--rhythm SECONDS] [--seconds SECONDS] [--base-port PORT] [FOLDER]
+    node.py TANDEM [--only PART,...] [--rhythm SECONDS] [--seconds SECONDS] [FOLDER]
 
     rhythm      an idle node; block times and latency at 200 transfers a second, for --rhythm seconds
     finality    from proposal to final without a block interval
@@ -19,82 +19,49 @@ import json
 import os
 import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import time
 
-sys.dont_write_bytecode = True
+from tests.bench.figures import NoFigure, percentile, row, started
+from tests.lib.process import run, stat
+
 FINAL = re.compile(r"^(\S+Z) INFO consensus block final .* txs=(\d+) .* ms=(-?\d+)$", re.M)
 
 
-class NoFigure(Exception):
-    """A part cannot measure; the text says why."""
+def offer(net, tps, seconds, accounts=10):
+    """What `testnet load` reports; None if nothing was included. Falling behind is printed as a figure."""
+    said = net.testnet("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json", code=None).stdout
+    if not said.strip():
+        row(f"{tps} tx/s: the load did not start", "no figure", "a figure", False)
+        return None
+    told = json.loads(said)
+    if told["included"] < told["sent"] or told["sent"] == 0:
+        row(f"{tps} tx/s for {seconds} s: included of those sent", f"{told['included']} / {told['sent']}", "all", False)
+        row("... included for each second of load", f"{told['included'] / seconds:.0f}")
+    return told if told["included"] > 0 else None
 
 
-class Net:
-    """A network that runs until the block is left."""
-
-    def __init__(self, args, *options, nodes=4, l1="off"):
-        self.binary, self.folder = args.tandem, args.network
-        self.options = ("--l1", l1, "-n", nodes, "--base-port", args.base_port, *options)
-
-    def tandem(self, *words):
-        command = [self.binary, "testnet", words[0], "--dir", self.folder, *map(str, words[1:])]
-        return subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-
-    def __enter__(self):
-        up = self.tandem("up", "--detach", "--fresh", *self.options)
-        if up.returncode != 0:
-            self.__exit__()
-            raise NoFigure(f"the network did not start: {up.stderr.strip()}")
-        time.sleep(2)
-        return self
-
-    def __exit__(self, *_):
-        self.tandem("down")
-
-    def load(self, tps, seconds, accounts=10):
-        """What `testnet load` reports; None if nothing was included. Falling behind is printed as a figure."""
-        said = self.tandem("load", "--tps", tps, "--seconds", seconds, "--accounts", accounts, "--json").stdout
-        if not said.strip():
-            row(f"{tps} tx/s: the load did not start", "no figure", "a figure", False)
-            return None
-        told = json.loads(said)
-        if told["included"] < told["sent"] or told["sent"] == 0:
-            row(f"{tps} tx/s for {seconds} s: included of those sent", f"{told['included']} / {told['sent']}", "all", False)
-            row("... included for each second of load", f"{told['included'] / seconds:.0f}")
-        return told if told["included"] > 0 else None
-
-    def finals(self):
-        """Of node 0: when it was told, transactions, milliseconds from the proposal's stamp; one each block."""
-        text = (pathlib.Path(self.folder) / "n0" / "log").read_text()
-        return [(datetime.datetime.fromisoformat(at).timestamp(), int(txs), int(ms)) for at, txs, ms in FINAL.findall(text)]
-
-    def processes(self, word="start"):
-        for pid in filter(str.isdigit, os.listdir("/proc")):
-            with contextlib.suppress(OSError):
-                words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
-                if word in words and any(w.startswith(f"{self.folder}/") for w in words):
-                    yield pid
+def finals(net):
+    """Of node 0: when it was told, transactions, milliseconds from the proposal's stamp; one each block."""
+    text = net.log()
+    return [(datetime.datetime.fromisoformat(at).timestamp(), int(txs), int(ms)) for at, txs, ms in FINAL.findall(text)]
 
 
-def percentile(values, percent):
-    return sorted(values)[min(len(values) - 1, len(values) * percent // 100)]
-
-
-def row(name, value, target="", good=True):
-    print(f"{name:<68}{value:>16}  {target:<14}{'' if not target else 'ok' if good else 'MISS'}", flush=True)
+def processes(net, word="start"):
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            words = pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")
+            if word in words and any(w.startswith(f"{net.dir}/") for w in words):
+                yield pid
 
 
 def cpu_s(pid):
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+    fields = stat(pid)
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def off_their_second(name, net, began, ended):
     """How far the time between two final blocks at node 0 is from a second. A stall at either end counts."""
-    times = [at for at, _, _ in net.finals() if began <= at <= ended]
+    times = [at for at, _, _ in finals(net) if began <= at <= ended]
     gaps = [b - a for a, b in zip(times, times[1:])]
     gaps += [gap for gap in ([times[0] - began, ended - times[-1]] if times else [ended - began]) if gap > 1]
     off = [1000 * abs(gap - 1) for gap in gaps]
@@ -103,22 +70,22 @@ def off_their_second(name, net, began, ended):
 
 
 def many(args):
-    with Net(args, nodes=32) as net:
-        net.load(32, 1, 64)  # funds the accounts
+    with started(args, nodes=32) as net:
+        offer(net, 32, 1, 64)  # funds the accounts
         began = time.time()
-        net.load(200, args.rhythm, 64)
+        offer(net, 200, args.rhythm, 64)
         off_their_second("32 validators at 200 tx/s", net, began, time.time())
 
 
 def proving(args):
-    with Net(args, "--prover", "cpu", "--prover-memory", 3, l1="anvil") as net:
-        net.load(20, 4)
-        provers = list(net.processes("work"))
+    with started(args, "--prover", "cpu", "--prover-memory", 3, l1="anvil") as net:
+        offer(net, 20, 4)
+        provers = list(processes(net, "work"))
         until = time.monotonic() + 60
         while sum(map(cpu_s, provers)) < 1 and time.monotonic() < until:
             time.sleep(0.5)
         before, began = sum(map(cpu_s, provers)), time.time()
-        net.load(2, args.rhythm)
+        offer(net, 2, args.rhythm)
         cores = (sum(map(cpu_s, provers)) - before) / (time.time() - began)
         off_their_second("while the prover works", net, began, time.time())
         row("... cores that the prover used meanwhile", f"{cores:.1f}", ">= 0.5", cores >= 0.5)
@@ -126,18 +93,18 @@ def proving(args):
 
 def recovery_us(args):
     program = pathlib.Path(args.tandem).parent / "tests/bench/bench_signatures"
-    said = subprocess.run([program], capture_output=True, text=True, check=True).stdout
+    said = run(program).stdout
     return float(re.search(r"libsecp256k1 +recovery +([\d.]+)", said)[1])
 
 
 def cpu(args):
     """All threads of a node, user and system time, with its share of the load generator's polling."""
     for nodes, name in ((4, "one of four nodes, the costliest"), (1, "a lone node that gets all over RPC")):
-        with Net(args, "--block-interval", 250, "--gas-limit", 200000000, nodes=nodes) as net:
-            net.load(1000, 1, 200)  # funds the accounts
-            pids = list(net.processes())
+        with started(args, "--block-interval", 250, "--gas-limit", 200000000, nodes=nodes) as net:
+            offer(net, 1000, 1, 200)  # funds the accounts
+            pids = list(processes(net))
             recovery, before = recovery_us(args), [cpu_s(p) for p in pids]
-            load = net.load(3500, args.seconds, 200)
+            load = offer(net, 3500, args.seconds, 200)
             used = max(cpu_s(p) - b for p, b in zip(pids, before))
             recovery = min(recovery, recovery_us(args))
         if load is not None:
@@ -148,8 +115,8 @@ def cpu(args):
 
 def rhythm(args):
     seconds = args.rhythm
-    with Net(args) as net:
-        pids = list(net.processes())
+    with started(args) as net:
+        pids = list(processes(net))
         before, began = [cpu_s(p) for p in pids], time.monotonic()
         time.sleep(10)
         share = max((cpu_s(p) - b) / (time.monotonic() - began) for p, b in zip(pids, before))
@@ -157,8 +124,8 @@ def rhythm(args):
         resident = max(int(re.search(r"VmRSS:\s+(\d+)", s)[1]) for s in status) / 1024
         row("idle node at 1 s blocks: resident", f"{resident:.1f} MiB", "< 60 MiB", resident < 60)
         row("... of a core", f"{100 * share:.1f} %", "< 2 %", share < 0.02)
-        load = net.load(200, seconds)
-        times = [t for t, _, _ in net.finals()]
+        load = offer(net, 200, seconds)
+        times = [t for t, _, _ in finals(net)]
     if load is None or len(times) < 2:
         return
     told = load["latencyMs"]
@@ -170,9 +137,9 @@ def rhythm(args):
 
 
 def finality(args, tps):
-    with Net(args, "--block-interval", 0) as net:
-        net.load(tps, 8)
-        took = [ms for _, txs, ms in net.finals() if txs > 0]
+    with started(args, "--block-interval", 0) as net:
+        offer(net, tps, 8)
+        took = [ms for _, txs, ms in finals(net) if txs > 0]
     if not took:
         return
     p50 = percentile(took, 50)
@@ -181,8 +148,8 @@ def finality(args, tps):
 
 
 def transfers(args, tps):
-    with Net(args, "--block-interval", 250, "--gas-limit", 200000000) as net:
-        load = net.load(tps, args.seconds, 200)
+    with started(args, "--block-interval", 250, "--gas-limit", 200000000) as net:
+        load = offer(net, tps, args.seconds, 200)
     if load is None:
         return
     # Sustained means that all are included, and that they do not pile up.
@@ -208,17 +175,14 @@ def main():
     parser.add_argument("--only", default="rhythm,finality,transfers,cpu,many")
     parser.add_argument("--rhythm", type=int, default=30)
     parser.add_argument("--seconds", type=int, default=20)
-    parser.add_argument("--base-port", type=int, default=26645)
     args = parser.parse_intermixed_args()
     if not set(args.only.split(",")) <= set(PARTS):
         parser.error(f"--only takes some of {', '.join(PARTS)}")
-    with tempfile.TemporaryDirectory(dir=args.folder) as folder:
-        args.network = os.path.join(os.path.abspath(folder), "net")
-        for name in args.only.split(","):
-            try:
-                PARTS[name](args)
-            except (NoFigure, OSError, ValueError, subprocess.CalledProcessError) as error:  # a node may have ended
-                row(f"{name}: {error}", "no figure", "a figure", False)
+    for name in args.only.split(","):
+        try:
+            PARTS[name](args)
+        except (NoFigure, OSError, ValueError, IndexError, AssertionError) as error:  # a node may have ended
+            row(f"{name}: {error}", "no figure", "a figure", False)
 
 
 if __name__ == "__main__":

@@ -11,12 +11,10 @@ import argparse
 import collections
 import json
 import statistics
-import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-
-import hotstuff  # noqa: E402
+from tests.bench import hotstuff
+from tests.lib.process import run
 
 MEMORY = "/dev/shm"
 LOW_RATE = 100
@@ -39,8 +37,7 @@ def show(name, run):
 
 def ours(args, folder, option, value):
     command = [args.tandem, "bench", "ordering", "--json", "--dir", folder, "--seconds", args.seconds, option, value]
-    done = subprocess.run(list(map(str, command)), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                          check=False)
+    done = run(*command, code=None)
     if done.returncode != 0:
         raise NoFigure((done.stderr or done.stdout).strip())
     told = json.loads(done.stdout)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """One sequencer beside anvil, with the same client and the same signed transfers: `make bench` runs it.
 
-    sequencer.py TANDEM TRANSFERS NODE_MODULES [--only PART,...] [--seconds N] [--prover HOW] [--base-port P] [FOLDER]
+    sequencer.py TANDEM TRANSFERS [--only PART,...] [--seconds N] [--prover HOW] [FOLDER]
 
     latency     eth_sendRawTransactionSync at 1,000 transfers a second, timed from when each call was due
     throughput  batches of transfers on 64 connections, until the receipt of the last one
@@ -12,7 +12,6 @@ TRANSFERS is bench_transfers. The sequencer is that of `tandem testnet up --prof
 import argparse
 import contextlib
 import gc
-import json
 import math
 import os
 import pathlib
@@ -20,15 +19,13 @@ import select
 import socket
 import subprocess
 import sys
-import tempfile
 import time
-import urllib.request
 
-sys.dont_write_bytecode = True
-from node import Net, NoFigure, percentile, row  # noqa: E402
-from peer import Anvil, find_program  # noqa: E402
+from tests.bench.figures import NoFigure, percentile, row, started
+from tests.lib.anvil import Anvil
+from tests.lib.paths import ANVIL
+from tests.lib.wallet import CHAIN_ID
 
-CHAIN_ID = 271828
 SENDERS = 256
 RATE = 1000
 CONNECTIONS = 900  # the most calls under way at that rate
@@ -66,7 +63,7 @@ class Connection:
         return True
 
 
-class Client(contextlib.AbstractContextManager):
+class Pool(contextlib.AbstractContextManager):
     """Connections to one server, opened as they are needed."""
 
     def __init__(self, port):
@@ -107,7 +104,7 @@ def batch(raws):
 
 
 def fund(port, raws):
-    with Client(port) as client:
+    with Pool(port) as client:
         client.send(batch(raws), None)
         until = time.monotonic() + 20
         while not client.answered(1):
@@ -118,7 +115,7 @@ def fund(port, raws):
 def latencies(port, raws):
     """Milliseconds from when each call was due; infinite for one without an answer."""
     bodies, taken, sent = [call(raw, True) for raw in raws], [], 0
-    with Client(port) as client:
+    with Pool(port) as client:
         began = time.monotonic()
         while len(taken) < len(bodies) and time.monotonic() < began + len(bodies) / RATE + DRAIN_S:
             while sent < len(bodies) and client.busy() < CONNECTIONS and began + sent / RATE <= time.monotonic():
@@ -136,7 +133,7 @@ def throughput(port, raws, seconds, connections=BATCH_CONNECTIONS):
     bodies = [batch(raws[first + sender:first + step:SENDERS])
               for first in range(0, len(raws) - step + 1, step) for sender in range(SENDERS)]
     sent = done = 0
-    with Client(port) as client:
+    with Pool(port) as client:
         began = last = time.monotonic()
         while time.monotonic() < began + seconds + DRAIN_S:
             while sent < len(bodies) and client.busy() < connections and time.monotonic() < began + seconds:
@@ -154,26 +151,21 @@ def stolen_seconds():
     return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
 
 
-def status(args):
-    with urllib.request.urlopen(f"http://127.0.0.1:{args.base_port + 1000}/status", timeout=10) as answer:
-        return json.load(answer)
+def batches_ended(net):
+    return len(list((net.home() / "data/l1/batches").iterdir()))
 
 
-def batches_ended(args):
-    return len(list((pathlib.Path(args.network) / "n0/data/l1/batches").iterdir()))
-
-
-def warm_up(args, funding):
+def warm_up(net, funding):
     """Until the first batch is on L1, for which L1 and `tandem settle` load the KZG setup once."""
     for first in range(0, len(funding), 8):  # 32 blocks; the first batch has 30
-        fund(args.base_port, funding[first:first + 8])
+        fund(net.base, funding[first:first + 8])
     until = time.monotonic() + 60
-    while not (status(args)["l1"] or {}).get("committed"):
+    while not (net.node_status()["l1"] or {}).get("committed"):
         if time.monotonic() > until:
             raise NoFigure("`tandem settle` commits no batch")
         time.sleep(0.2)
     # L1 stands for other machines, so it gets only the time that is left.
-    l1 = json.loads((pathlib.Path(args.network) / "testnet.json").read_text())["services"][0]["pid"]
+    l1 = net.pids("services")[0]
     for thread in os.listdir(f"/proc/{l1}/task"):
         with contextlib.suppress(ProcessLookupError):
             os.sched_setscheduler(int(thread), os.SCHED_IDLE, os.sched_param(0))
@@ -186,15 +178,15 @@ def show(name, taken, target="", good=True):
 
 def measure_sequencer(args, funding, raws, figures):
     options = ("--profile", "single", "--gas-limit", GAS_LIMIT, "--epoch-length", EPOCH_BLOCKS, "--prover", args.prover)
-    with Net(args, *options, nodes=1, l1="anvil"):
-        warm_up(args, funding)
+    with started(args, *options, nodes=1, l1="anvil") as net:
+        warm_up(net, funding)
         used = 0
         if "latency" in args.only:
-            used, before, ends = args.rounds * SENDERS, status(args), batches_ended(args)
+            used, before, ends = args.rounds * SENDERS, net.node_status(), batches_ended(net)
             stolen = stolen_seconds()
-            taken = latencies(args.base_port, raws[:used])
+            taken = latencies(net.base, raws[:used])
             stolen = (stolen_seconds() - stolen) / (used / RATE * os.cpu_count())
-            after, ends = status(args), batches_ended(args) - ends
+            after, ends = net.node_status(), batches_ended(net) - ends
             figures["p99"] = percentile(taken, 99)
             show("Tandem", taken, "<= 20 ms", figures["p99"] <= 20)
             row("... processor time stolen by the host meanwhile", f"{100 * stolen:.1f} %")
@@ -203,13 +195,13 @@ def measure_sequencer(args, funding, raws, figures):
             committed = after["l1"]["committed"] - before["l1"]["committed"]
             row("... blocks committed to L1 meanwhile", committed, ">= 1", committed >= 1)
         if "throughput" in args.only:
-            figures["rate"] = throughput(args.base_port, raws[used:], args.seconds / 2)
+            figures["rate"] = throughput(net.base, raws[used:], args.seconds / 2)
             row("Tandem: sustained transfers a second", f"{figures['rate']:.0f}")
 
 
 def measure_anvil(args, funding, raws, figures):
-    def started(*options):
-        return Anvil(find_program(args.modules), ["--chain-id", str(CHAIN_ID), "--gas-limit", str(GAS_LIMIT), *options])
+    def start(*options):
+        return Anvil("--chain-id", CHAIN_ID, "--gas-limit", GAS_LIMIT, *options)
 
     def port_of(anvil):
         port = int(anvil.url.rsplit(":", 1)[1])
@@ -220,7 +212,7 @@ def measure_anvil(args, funding, raws, figures):
         # Mining at once, it falls behind within the first seconds.
         for name, calls, options in (("mining at once", ANVIL_S * RATE, ()),
                                      ("5 ms blocks", args.rounds * SENDERS, ("--block-time", "0.005"))):
-            with started(*options) as anvil:
+            with start(*options) as anvil:
                 taken = latencies(port_of(anvil), raws[:calls])
             show(f"anvil, {name}", taken, "> Tandem's", percentile(taken, 99) > figures["p99"])
         row(f"... p99 of its first {ANVIL_S} s", f"{percentile(taken[:ANVIL_S * RATE], 99):.1f} ms")
@@ -229,7 +221,7 @@ def measure_anvil(args, funding, raws, figures):
         # Mining at once, it would finish none of 64 concurrent batches in time.
         for name, connections, options in (("mining at once", 1, ()),
                                            ("250 ms blocks", BATCH_CONNECTIONS, ("--block-time", "0.25"))):
-            with started(*options) as anvil:
+            with start(*options) as anvil:
                 rates.append(throughput(port_of(anvil), raws, ANVIL_S, connections))
             row(f"anvil, {name}: sustained transfers a second", f"{rates[-1]:.0f}")
         if max(rates) == 0:
@@ -240,15 +232,14 @@ def measure_anvil(args, funding, raws, figures):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    for name in ("tandem", "transfers", "modules"):
+    for name in ("tandem", "transfers"):
         parser.add_argument(name)
     parser.add_argument("folder", nargs="?", default=".")
     parser.add_argument("--only", type=lambda text: text.split(","), default=["latency", "throughput", "anvil"])
     parser.add_argument("--seconds", type=int, default=20, help="of latency; half as many of throughput")
     parser.add_argument("--prover", default="off", help="as in `tandem testnet up`")
-    parser.add_argument("--base-port", type=int, default=14645)
     args = parser.parse_intermixed_args()
-    if find_program(args.modules) is None:
+    if ANVIL is None:
         print("skipped: anvil is missing; run `make npm`")
         return 77
     args.rounds = -(-args.seconds * RATE // SENDERS)
@@ -257,9 +248,7 @@ def main():
     gc.disable()
     figures = {}
     try:
-        with tempfile.TemporaryDirectory(prefix="sequencer-", dir=args.folder) as folder:
-            args.network = str(pathlib.Path(folder).resolve())
-            measure_sequencer(args, lines[:SENDERS], lines[SENDERS:], figures)
+        measure_sequencer(args, lines[:SENDERS], lines[SENDERS:], figures)
         if "anvil" in args.only:
             measure_anvil(args, lines[:SENDERS], lines[SENDERS:], figures)
     except NoFigure as why:

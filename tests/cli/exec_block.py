@@ -3,31 +3,19 @@
 Usage: exec_block.py TANDEM BLOCK.json [GUEST.elf SOFT.elf]"""
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "lint"), str(HERE.parent / "base")]
-
-from counted import run_counted  # noqa: E402
-from vectors import sponge_256  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.crypto import keccak
+from tests.lib.process import run
 
 TANDEM, FILE, *IMAGES = sys.argv[1:]
-del sys.argv[1:]
 
 
-def keccak(data):
-    return sponge_256(data, 0x01)
-
-
-def run(*words):
-    done = subprocess.run([TANDEM, *map(str, words)], capture_output=True, text=True, timeout=60,
-                          check=False)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+def tandem(*words):
+    return run(TANDEM, *words, timeout=60).stdout
 
 
 def unhex(text):
@@ -52,14 +40,14 @@ class Block(unittest.TestCase):
         for image, soft in zip(IMAGES, [[], ["--soft"]]):
             with tempfile.TemporaryDirectory() as folder:
                 witness = pathlib.Path(folder) / "w.bin"
-                said = run("exec", "block", FILE, "--witness", witness, *soft)
+                said = tandem("exec", "block", FILE, "--witness", witness, *soft)
                 words = [x for x in said.splitlines() if x.startswith("statement")][0].split()[1:]
-                guest = run("guest", "run", witness, "--elf", image)
+                guest = tandem("guest", "run", witness, "--elf", image)
                 self.assertEqual(guest.splitlines()[0].split()[1:], words)
                 self.assertIn(f"tandem guest run {witness}", said)
 
     def test_hashes_are_those_of_what_is_shown(self):
-        *blocks, last = [json.loads(x) for x in run("exec", "block", FILE, "--json").splitlines()]
+        *blocks, last = [json.loads(x) for x in tandem("exec", "block", FILE, "--json").splitlines()]
         self.assertEqual(last["differences"], "0x0")
         parent = None
         for block in blocks:

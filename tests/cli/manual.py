@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Follows docs/operate/found.md and docs/operate/join.md, with the commands taken from those pages, on machines that are network
-namespaces.  Four validators found a chain with an L1, a fifth joins, and one leaves.
+"""Follows docs/operate/found.md and docs/operate/join.md, with the commands taken from those pages, on machines
+that are network namespaces.  Four validators found a chain with an L1, a fifth joins, and one leaves.
 
     founder   v1   v3   v4 ── signer   v5   nat ── v2 (private network, one forwarded port)
        ╰──────┴────┴────┴───────┴──────┴─────┴──── bridge, with anvil as l1.test
@@ -19,13 +19,18 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from tests.lib.abi import ETHER
+from tests.lib.anvil import NO_ANVIL, Anvil
+from tests.lib.counted import check, say
+from tests.lib.paths import ANVIL, ROOT
+from tests.lib.process import enter_namespaces
+from tests.lib.rpc import Client
+from tests.lib.waiting import until
+
 PUBLIC, PRIVATE = "10.77.0.", "192.168.77."
 HOSTS = {"l1": 1, "founder": 10, "v1": 11, "nat": 12, "v3": 13, "v4": 14, "v5": 15, "signer": 20}
-L1, PASSWORD, ETHER = "http://l1.test:8545", "correct horse", 10**18
+L1, PASSWORD = "http://l1.test:8545", "correct horse"
 FEE_VAULT, TREASURY, GOVERNOR = ("0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed",
                                  "0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359",
                                  "0xdbF03B407c01E7cD3CBea99509d93f8DDDC8C6FB")
@@ -37,41 +42,20 @@ NAT = f"""table ip nat {{
     chain in {{ type nat hook prerouting priority -100; iifname "eth0" tcp dport 30645 dnat to {PRIVATE}2; }}
     chain out {{ type nat hook postrouting priority 100; oifname "eth0" masquerade; }}
 }}"""
-BEGIN = time.monotonic()
-
-
-def say(text):
-    print(f"{time.monotonic() - BEGIN:5.0f} s  {text}", flush=True)
-
-
-def check(holds, what):
-    if not holds:
-        sys.exit(f"FAILED: {what}")
-    say(f"✓ {what}")
 
 
 def wait_for(what, look):
-    deadline = time.monotonic() + PATIENCE_S
-    while not (held := look()) and time.monotonic() < deadline:
-        time.sleep(2)
-    check(held, what)
+    check(until(what, look, PATIENCE_S, 0.5), what)
+
+
+def fund(address, ether):
+    Client(L1)("anvil_setBalance", address, hex(ether * ETHER))
 
 
 def commands(page, heading):
     """The lines of each sh block under that heading."""
     section = (ROOT / "docs/operate" / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return [block.splitlines() for block in re.findall(r"^```sh\n(.*?)^```", section, re.S | re.M)]
-
-
-def l1(method, *params):
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    request = urllib.request.Request(L1, body, {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=30) as r:
-        return json.load(r)["result"]
-
-
-def fund(address, ether):
-    l1("anvil_setBalance", address, hex(ether * ETHER))
 
 
 class Machine:
@@ -162,22 +146,6 @@ def make_network(folder):
     return m
 
 
-def start_l1(folder):
-    places = [ROOT / base / "node_modules/.bin/anvil" for base in (".", "tests/e2e")]
-    anvil = next((p for p in places if p.exists()), None) or sys.exit("no anvil: make npm")
-    with open(folder / "anvil.log", "w") as log:
-        subprocess.Popen([anvil, "--host", PUBLIC + "1", "--quiet", "--hardfork", "osaka", "--block-time", "1",
-                          "--gas-limit", "60000000", "--slots-in-an-epoch", "2", "--no-request-size-limit",
-                          "--cache-path", folder / "anvil"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-    def answers():
-        try:
-            return l1("eth_chainId")
-        except OSError:
-            return None
-    wait_for("L1 answers", answers)
-
-
 def send_genesis(founder, *machines):
     for machine in machines:
         shutil.copy(founder.folder / "genesis.json", machine.folder)
@@ -255,23 +223,19 @@ def main():
     parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the machines' files and logs")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
-    if not args.inside:
-        env = {k: v for k, v in os.environ.items() if not k.lower().endswith("_proxy")}
-        env["PATH"] = f"{args.tandem.resolve().parent}:{env['PATH']}:/usr/sbin:/sbin"
-        os.execvpe("unshare", ["unshare", *([] if os.getuid() == 0 else ["--map-root-user"]), "--net", "--mount",
-                               "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv,
-                               "--inside"], env)
-    if os.getpid() != 1:
-        sys.exit("--inside is for the namespaces that this program makes")
+    if ANVIL is None:
+        sys.exit(NO_ANVIL)
+    enter_namespaces(args.inside, args.tandem.resolve().parent)
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
         folder = (args.keep or pathlib.Path(scratch) / "machines").resolve()
         folder.mkdir()
         try:
             machines = make_network(folder)
-            start_l1(folder)
+            Anvil("--hardfork", "osaka", "--block-time", 1, "--gas-limit", 60_000_000, "--slots-in-an-epoch", 2,
+                  "--no-request-size-limit", "--cache-path", folder / "anvil", host=PUBLIC + "1", port=8545)
             found(machines)
             join_and_leave(machines)
-        except SystemExit:
+        except (SystemExit, AssertionError):
             for log in sorted(folder.glob("*/log")):
                 print(f"--- {log.parent.name}", *log.read_text().splitlines()[-12:], sep="\n")
             raise

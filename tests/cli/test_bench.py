@@ -3,22 +3,18 @@
 mistake is told before anything starts. No verdict on speed. Usage: test_bench.py TANDEM"""
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.process import run
 
 BINARY = sys.argv.pop()
 
 
 def bench(*arguments):
-    return subprocess.run([BINARY, "bench", *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                          timeout=110, check=False)
+    return run(BINARY, "bench", *arguments, code=None, timeout=110)
 
 
 class Bench(unittest.TestCase):

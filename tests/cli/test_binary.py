@@ -2,21 +2,17 @@
 """The built `tandem` as a shell sees it: exit codes, streams, a full disk. Usage: test_binary.py TANDEM"""
 import json
 import pathlib
-import subprocess
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.process import run
 
 BINARY = sys.argv.pop()
 
 
-def tandem(*arguments, stdout=subprocess.PIPE):
-    return subprocess.run([BINARY, *arguments], stdin=subprocess.DEVNULL, stdout=stdout,
-                          stderr=subprocess.PIPE, text=True, timeout=30, check=False)
+def tandem(*arguments, **streams):
+    return run(BINARY, *arguments, code=None, timeout=30, **streams)
 
 
 class Binary(unittest.TestCase):

@@ -4,9 +4,9 @@ import json
 import shutil
 import sys
 
-sys.dont_write_bytecode = True
-
-from common import ALICE, BINARY, INPUTS, MISTYPED, Case, free_ports, run_counted  # noqa: E402
+from tests.cli.common import ALICE, BINARY, INPUTS, MISTYPED, Case
+from tests.lib import ports
+from tests.lib.counted import run_counted
 
 URL, PEER = "http://127.0.0.1:1", "ab" * 32 + "@"
 
@@ -83,7 +83,7 @@ class Doctor(Case):
         file = self.read("genesis.json")
         file["validators"][0]["host"] = ""
         self.assertExit(0, "init", "--home", "f", "--genesis", self.write("bare.json", file), "--node.role=follower",
-                        "--prover.mode=off", "--storage.min_free_bytes=0", *free_ports())
+                        "--prover.mode=off", "--storage.min_free_bytes=0", *ports.flags(ports.listening()))
         self.assertEqual(list(self.failed(home="f")), ["peers"])
         self.rows(0, f"--p2p.seeds={PEER}127.0.0.1:1", home="f")
 

@@ -4,13 +4,13 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import sys
 
-sys.dont_write_bytecode = True
-
-from common import (ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, ZERO, Case, free_ports,  # noqa: E402
-                    run_counted)
+from tests.cli.common import ALICE, BINARY, BOB, INPUTS, MISTYPED, NEW, PUBLISHED, Case
+from tests.lib.abi import ZERO
+from tests.lib.counted import run_counted
+from tests.lib.ports import flags, listening
+from tests.lib.process import Process
 
 L1 = ["--l1-chain-id", "11155111", "--deployer", ALICE]
 
@@ -153,15 +153,16 @@ class Inputs(Case):
     def test_a_home_of_release_0_1_keeps_starting(self):
         for name, known in json.loads((INPUTS / "hashes-0.1.json").read_text()).items():
             with self.subTest(name):
-                ports = free_ports()
-                self.assertExit(0, "init", "--home", name, "--node.role=follower", "--storage.min_free_bytes=0", *ports)
+                servers = listening()
+                self.assertExit(0, "init", "--home", name, "--node.role=follower", "--storage.min_free_bytes=0",
+                                *flags(servers))
                 # Nobody runs these validators, so their addresses, which are only hints, are left out.
                 file = json.loads((INPUTS / name).read_text())
                 file["validators"] = [v | {"host": ""} for v in file["validators"]]
                 self.write(f"{name}/genesis.json", file)
                 self.assertEqual(self.json("init", "--home", name, "--genesis", INPUTS / name)["genesis"], known)
-                self.start(name, ports[3].split("=")[1], blocks=0).terminate()
-                self.assertIn("T1091", (self.folder / "node.log").read_text())
+                with self.start(name, servers["ops.listen"], blocks=0) as node:
+                    self.assertIn("T1091", node.text())
 
     def test_a_started_chain_is_not_edited(self):
         (self.folder / "data").mkdir()
@@ -172,8 +173,7 @@ class Inputs(Case):
 
 class Sizes(Case):
     def peak_mib(self, code, path):
-        with subprocess.Popen([BINARY, "genesis", "check", path], env=self.env, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL) as child:
+        with Process(BINARY, "genesis", "check", path, env=self.env) as child:
             _, status, usage = os.wait4(child.pid, 0)
             child.returncode = os.waitstatus_to_exitcode(status)
         self.assertEqual(child.returncode, code)

@@ -4,11 +4,10 @@ amounts that other commands take.  Usage: test_init.py TANDEM"""
 import pathlib
 import shutil
 import sys
-import time
 
-sys.dont_write_bytecode = True
-
-from common import ALICE, BOB, INPUTS, MISTYPED, NEW, ZERO, Case, run_counted  # noqa: E402
+from tests.cli.common import ALICE, BOB, INPUTS, MISTYPED, NEW, Case
+from tests.lib.abi import ZERO
+from tests.lib.counted import run_counted
 
 
 class Init(Case):
@@ -184,11 +183,8 @@ class Settle(Case):
         self.assertExit(78, "start", "--home", "v", "--settle", says="l1.endpoints")
         # Without its keystore, settle ends at once; the node goes on.
         node = self.start("v", ops, "--settle", f"--l1.endpoints=http://{ops}", "--l1.keystore=none", blocks=3)
-        for _ in range(600):
-            if "T1092" in (self.folder / "node.log").read_text():
-                break
-            time.sleep(0.1)
-        self.assertRegex((self.folder / "node.log").read_text(), r"(?s)tandem settle: .*T1092")
+        node.says("T1092")
+        self.assertRegex(node.text(), r"(?s)tandem settle: .*T1092")
         family = self.family(node.pid)
         self.assertNotEqual(family, [])
         node.terminate()

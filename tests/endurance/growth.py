@@ -7,9 +7,11 @@ import shutil
 import threading
 import time
 
-import wallet
-from nodes import Endpoint, check, fetch, say, wait_for
-from settlement import Contracts
+from tests.endurance.nodes import wait_for
+from tests.endurance.settlement import Contracts
+from tests.lib import wallet
+from tests.lib.counted import check, say
+from tests.lib.rpc import batches, fetch
 
 MEMORY_CAP = 2**30
 GROWER = bytes.fromhex(
@@ -53,7 +55,7 @@ class MemoryCap(threading.Thread):
 
 class Growth:
     def __init__(self, chain, base):
-        self.chain, self.base, self.rich = chain, base, wallet.Account(0xf00d)
+        self.chain, self.base, self.rich = chain, base, wallet.Key(0xf00d)
         self.node = node = chain.add(base)
         # One validator has the quorum alone, and only it runs: the machine executes every block once.
         absent = [chain.add(base) for _ in range(3)]
@@ -69,7 +71,8 @@ class Growth:
         self.grower = self.receipt(self.send([(self.rich, None, 0, 10**6, code)]))["contractAddress"]
 
     def send(self, calls):
-        return self.node.rpc.many("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])[-1]
+        rpc = self.node.rpc
+        return rpc.many("eth_sendRawTransaction", [[raw] for raw in wallet.sign_many(rpc, calls)])[-1]
 
     def receipt(self, sent):
         receipt = wait_for("a receipt",
@@ -87,7 +90,7 @@ class Growth:
     def grow(self, leaves):
         """Returns new funded accounts, whose leaves lie between all the others."""
         self.sender_sets += 1
-        senders = wallet.accounts(self.node.rpc, self.sender_sets << 32, SENDERS)
+        senders = wallet.keys(self.node.rpc, self.sender_sets << 32, SENDERS)
         rounds = max(1, -((self.leaves + SENDERS - leaves) // (LEAVES_A_CALL * CALLS_A_ROUND)))
         flying, reported = collections.deque(), time.monotonic()
         for number in range(rounds):
@@ -140,7 +143,7 @@ class Growth:
 
     def requests(self, senders, recipient):
         calls = [(sender, recipient(), 1, 21000, b"") for _ in range(TRANSFERS_EACH) for sender in senders]
-        return Endpoint.bodies("eth_sendRawTransaction", [[raw] for raw in wallet.sign(self.node.rpc, calls)])
+        return batches("eth_sendRawTransaction", [[raw] for raw in wallet.sign_many(self.node.rpc, calls)])
 
     def measure(self, leaves):
         """Cold transfers follow a restart and go to random accounts; warm ones stay among the senders."""

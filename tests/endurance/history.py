@@ -3,9 +3,10 @@ import contextlib
 import os
 import statistics
 
-import wallet
-from nodes import check, say, wait_for
-from settlement import Contracts
+from tests.endurance.nodes import wait_for
+from tests.endurance.settlement import Contracts
+from tests.lib import wallet
+from tests.lib.counted import check, say
 
 # Adds the call's value to slot 0; logs and returns the sum.
 COUNTER = bytes.fromhex("5f543401805f555f5260205fa060205ff3")
@@ -35,7 +36,7 @@ def answers(rpc, height, account, counter):
 def run(chain, base, blocks):
     """Returns (height, bytes of the pruned node, bytes of the archive) at a hundred heights."""
     node, *absent = (chain.add(base) for _ in range(4))
-    payer, archive, window = wallet.Account(0xf00d), chain.add(base), blocks // 4
+    payer, archive, window = wallet.Key(0xf00d), chain.add(base), blocks // 4
     chain.found({node: 10**6} | dict.fromkeys(absent, 1), [payer.address],
                 {"blockIntervalMs": 0, "deltaMs": 100, "epochLength": 4096,
                  "batch.blocksMin": 1024, "batch.blocksMax": 1024})
@@ -46,7 +47,7 @@ def run(chain, base, blocks):
     contracts = Contracts(chain.l1, node)
 
     def send(to, value, data=b""):
-        return node.rpc("eth_sendRawTransactionSync", *wallet.sign(node.rpc, [(payer, to, value, 200_000, data)]))
+        return node.rpc("eth_sendRawTransactionSync", *wallet.sign_many(node.rpc, [(payer, to, value, 200_000, data)]))
 
     counter = send(None, 0, bytes.fromhex(f"60{len(COUNTER):02x}8060095f395ff3") + COUNTER)["contractAddress"]
     heights = [1, int(send(counter, 1)["blockNumber"], 16)]

@@ -1,23 +1,19 @@
 #!/usr/bin/env python3
 """Years of a node's life in short: a large state under a memory cap, a newcomer, pruning and an archive.
 
-Batches go to L1 with their data. One proof is real, the newcomer's; docs/internals/testing.md says what stands in for the others.
-The last line has the figures. Times are marked MISS when they miss their target, but never fail the run."""
+Batches go to L1 with their data. One proof is real, the newcomer's; docs/internals/testing.md says what stands in for
+the others. The last line has the figures. Times are marked MISS when they miss their target, but never fail the run."""
 import argparse
 import pathlib
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / part) for part in ("bench", "node", "testnet")]
-
-import growth  # noqa: E402
-import history  # noqa: E402
-from nodes import Chain  # noqa: E402
-from peer import find_program  # noqa: E402
-from settlement import anvil  # noqa: E402
-from waiting import free_base  # noqa: E402
+from tests.endurance import growth, history
+from tests.endurance.nodes import Chain
+from tests.endurance.settlement import anvil
+from tests.lib.anvil import NO_ANVIL
+from tests.lib.paths import ANVIL
+from tests.lib.ports import free_base
 
 START_S_MAX, RATE_SHARE_MIN, JOIN_S_MAX = 5, 0.7, 180
 
@@ -46,20 +42,20 @@ def age(args, chain, base):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n\n")[0])
     parser.add_argument("tandem", type=lambda path: pathlib.Path(path).resolve())
-    parser.add_argument("modules", help="npm's folder with anvil")
     parser.add_argument("--leaves", type=int, default=20_000_000, help="0 leaves the large state out")
     parser.add_argument("--blocks", type=int, default=200_000, help="0 leaves pruning and the archive out")
     parser.add_argument("--no-proof", action="store_true")
     parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the homes and logs")
     args = parser.parse_args()
-    program = find_program(args.modules) or sys.exit("no anvil for this machine among npm's packages")
+    if ANVIL is None:
+        sys.exit(NO_ANVIL)
     figures = []
     with tempfile.TemporaryDirectory() as scratch:
         folder = (args.keep or pathlib.Path(scratch) / "chains").resolve()
         folder.mkdir()
         for name, part in [("growth", grow)] * (args.leaves > 0) + [("history", age)] * (args.blocks > 0):
             base = free_base()
-            with anvil(program, base + 9) as l1, Chain(args.tandem, folder / name, l1) as chain:
+            with anvil(base + 9) as l1, Chain(args.tandem, folder / name, l1) as chain:
                 figures += part(args, chain, base)
     print("; ".join(figures))
 

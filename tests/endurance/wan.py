@@ -4,23 +4,22 @@
 They must make one chain, lose no block that any of them has reported, and include every transaction. Finality in the
 calm between faults is printed beside the simulator's. Needs ip, /dev/net/tun, and root or user namespaces."""
 import argparse
+import contextlib
 import json
-import os
 import pathlib
 import random
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "node"))
-
-import router  # noqa: E402
-import wallet  # noqa: E402
-from nodes import Chain, check, percentile, say, wait_for  # noqa: E402
+from tests.endurance import router
+from tests.endurance.nodes import Chain, percentile, wait_for
+from tests.lib import wallet
+from tests.lib.counted import check, say, skip_unless
+from tests.lib.process import enter_namespaces
+from tests.lib.rpc import request, websocket
 
 VALIDATORS, TOLERATED = 10, 3
 CONTROL = "10.79.0."  # RPC and metrics, without delay or faults
@@ -39,24 +38,12 @@ class Observer:
             threading.Thread(target=self.follow, args=(index, node), daemon=True).start()
 
     def follow(self, index, node):
-        request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["newHeads"]}).encode()
         while True:
-            try:
-                with socket.create_connection(node.ws) as s, s.makefile("rb") as stream:
-                    s.sendall(f"GET / HTTP/1.1\r\nHost: {node.ws[0]}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                              f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode())
-                    while stream.readline().strip():
-                        pass
-                    s.sendall(bytes([0x81, 0x80 | len(request), 0, 0, 0, 0]) + request)
-                    while len(head := stream.read(2)) == 2:
-                        size = {126: 2, 127: 8}.get(head[1])
-                        body = stream.read(int.from_bytes(stream.read(size)) if size else head[1])
-                        if head[0] == 0x89:
-                            s.sendall(bytes([0x8a, 0x80 | len(body), 0, 0, 0, 0]) + body)
-                        elif head[0] == 0x81 and "params" in (message := json.loads(body)):
+            with contextlib.suppress(OSError, json.JSONDecodeError):  # killed, perhaps in mid-frame
+                with websocket(node.ws, request("eth_subscribe", "newHeads")) as (_, messages):
+                    for message in messages:
+                        if "params" in message:
                             self.note(index, message["params"]["result"])
-            except (OSError, json.JSONDecodeError):  # killed, perhaps in mid-frame
-                pass
             time.sleep(0.2)
 
     def note(self, index, block):
@@ -80,14 +67,14 @@ class Load(threading.Thread):
 
     def turn(self, index):
         rpc, sender, raw = self.nodes[index].rpc, self.senders[index], self.raw[index]
-        first, included = len(raw), int(rpc("eth_getTransactionCount", sender.address, "latest"), 16)
+        first, included = len(raw), rpc.nonce(sender.address)
         if included != self.progress[index][0]:
             self.progress[index] = (included, time.monotonic())
         elif time.monotonic() > self.progress[index][1] + self.STALLED_S:
             first, self.progress[index] = included, (included, time.monotonic())
         sender.nonce = len(raw)
-        raw += wallet.sign(rpc, [(sender, SINK, 1, 21000, b"")] * self.each * self.adding)
-        rpc.answers("eth_sendRawTransaction", [[tx] for tx in raw[first:]])
+        raw += wallet.sign_many(rpc, [(sender, SINK, 1, 21000, b"")] * self.each * self.adding)
+        rpc.replies("eth_sendRawTransaction", [[tx] for tx in raw[first:]])
 
     def run(self):
         while self.running:
@@ -186,7 +173,7 @@ def check_chain(nodes, observer, sent):
     kept = [height for height, told in list(observer.told.items()) if height <= top and chains[0][height] == told]
     check(len(kept) == sum(height <= top for height in list(observer.told)),
           f"all {len(kept)} reported blocks are in it")
-    check(all(int(node.rpc("eth_getBalance", SINK, "latest"), 16) == sent for node in nodes),
+    check(all(node.rpc.balance(SINK) == sent for node in nodes),
           f"each of {sent} transfers was executed once")
     check(not any("evidence of misbehaviour" in node.log() for node in nodes), "nobody signed twice")
     return top
@@ -197,7 +184,7 @@ def campaign(args, chain):
     network = router.Router(names, router.read_links(args.table, VALIDATORS))
     nodes = [chain.add(8645, f"{CONTROL}{index + 1}", router.address(index), ("nsenter", f"--net=/run/netns/{name}"))
              for index, name in enumerate(names)]
-    senders = [wallet.Account(0x10ad + index) for index in range(VALIDATORS)]
+    senders = [wallet.Key(0x10ad + index) for index in range(VALIDATORS)]
     chain.found(dict.fromkeys(nodes, 1), [sender.address for sender in senders], {"epochLength": 600})
     for node in nodes:
         node.start()
@@ -228,15 +215,8 @@ def main():
     parser.add_argument("--keep", type=pathlib.Path, help="a new folder for the homes and logs")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
-    if not args.table.exists():
-        print(f"SKIP wan: no table of round-trip times at {args.table}\n0 passed, 0 failed, 1 skipped")
-        return
-    if not args.inside:
-        os.execvpe("unshare", ["unshare", *([] if os.getuid() == 0 else ["--map-root-user"]), "--net", "--mount",
-                               "--pid", "--fork", "--kill-child", "--mount-proc", sys.executable, *sys.argv,
-                               "--inside"], os.environ | {"PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"})
-    if os.getpid() != 1:
-        sys.exit("--inside is for the namespaces that this program makes")
+    skip_unless(args.table.exists(), f"wan: no table of round-trip times at {args.table}")
+    enter_namespaces(args.inside)
     with tempfile.TemporaryDirectory() as scratch:
         with Chain(args.tandem, (args.keep or pathlib.Path(scratch) / "chain").resolve()) as chain:
             campaign(args, chain)

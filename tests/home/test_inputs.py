@@ -1,58 +1,40 @@
 #!/usr/bin/env python3
 """Files and secrets as editors, spreadsheets and other tools write them: each gives the result of a clean file, or a
 message that names the cause. Usage: test_inputs.py TANDEM"""
-import contextlib
-import http.client
 import json
 import os
 import pathlib
 import resource
-import socket
-import subprocess
 import sys
-import tempfile
 import threading
-import time
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "lint"))
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import FIXTURES, ROOT, scratch, secret
+from tests.lib.ports import flags, listening
+from tests.lib.process import Process, run
+from tests.lib.rpc import exchange, request
 
 BINARY = os.path.abspath(sys.argv.pop())
-INPUTS = TESTS / "fixtures/inputs"
+INPUTS = FIXTURES / "inputs"
 GENESIS = INPUTS / "genesis.json"
 KEY = "4c0883a69102937d6231471b5dbb6204fe5129617082792ae468d01a3f362318"
 ADDRESS = "0x2c7536E3605D9C16a7a3D7b1898e529396a65c23"
 ID = "ea04383aac70df7f7697c0d30578ec231107de672899ca98afdb23e45c6aed64"
 BOM = "\ufeff"
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith("TANDEM_") and k != "CREDENTIALS_DIRECTORY"}
-
-
-def free_address():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{probe.getsockname()[1]}"
 
 
 class Case(unittest.TestCase):
     def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        self.folder = self.enterContext(scratch())
         self.home = self.folder / "home"
         self.count = 0
 
     def file(self, content, mode=0o600):
         """A new file of a text, of bytes or of a fixture's content."""
         self.count += 1
-        path = self.folder / f"file{self.count}"
         content = content.read_bytes() if isinstance(content, pathlib.Path) else content
-        path.write_bytes(content.encode() if isinstance(content, str) else content)
-        path.chmod(mode)
-        return path
+        return secret(self.folder / f"file{self.count}", content, mode)
 
     def pipe(self, text):
         """What a shell's <(…) is."""
@@ -60,14 +42,12 @@ class Case(unittest.TestCase):
         os.write(write, text.encode())
         os.close(write)
         os.set_inheritable(read, True)
-        self.stack.callback(os.close, read)
+        self.addCleanup(os.close, read)
         return f"/dev/fd/{read}"
 
     def tandem(self, *arguments, code=0, says="", env=None, text=""):
-        done = subprocess.run([BINARY, *map(str, arguments)], input=text, capture_output=True, encoding="utf-8",
-                              env={**ENVIRONMENT, "TANDEM_HOME": str(self.home), **(env or {})}, timeout=60,
-                              close_fds=False, check=False)
-        self.assertEqual(done.returncode, code, (arguments, done.stdout, done.stderr))
+        done = run(BINARY, *arguments, code=code, input=text, env={"TANDEM_HOME": self.home, **(env or {})},
+                   timeout=60, close_fds=False)
         self.assertIn(says, done.stderr if code else done.stdout)
         return done
 
@@ -123,29 +103,19 @@ class Configuration(Case):
 
     def test_a_running_node_escapes_its_name_and_refuses_dense_requests(self):
         self.init()
-        flags = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
-                 "--storage.min_free_bytes=0", "--storage.cache_bytes=1048576",
-                 *(f"--{name}={free_address()}" for name in ("ops.listen", "p2p.listen", "rpc.http", "rpc.ws"))]
-        log = self.folder / "log"
-        with log.open("w") as sink, subprocess.Popen([BINARY, "start", *flags, "--log.format=json"], stdout=sink,
-                                                     stderr=sink, env=ENVIRONMENT) as node:
-            try:
-                while subprocess.run([BINARY, "status", *flags], capture_output=True, check=False).returncode != 0:
-                    self.assertIsNone(node.poll(), log.read_text())
-                    time.sleep(0.1)
-                outputs = [self.tandem(*words.split(), *flags).stdout for words in ("status", "top", "config show")]
-                body = b'{"jsonrpc":"2.0","id":1,"method":"eth_call","params":[' + b"{}," * 600_000 + b"{}]}"
-                rpc = http.client.HTTPConnection(flags[-2].split("=")[1])
-                rpc.request("POST", "/", body, {"Content-Type": "application/json"})
-                self.assertIn("tiny values", json.load(rpc.getresponse())["error"]["message"])
-                rpc.close()
-            finally:
-                node.terminate()
+        servers = listening()
+        options = ["--config", INPUTS / "name.toml", "--home", self.home, "--node.role=follower",
+                   "--storage.min_free_bytes=0", "--storage.cache_bytes=1048576", *flags(servers)]
+        node = self.enterContext(Process(BINARY, "start", *options, "--log.format=json"))
+        node.until("its status", lambda: run(BINARY, "status", *options, code=None).returncode == 0)
+        outputs = [self.tandem(*words.split(), *options).stdout for words in ("status", "top", "config show")]
+        body = json.dumps(request("eth_call", *[{}] * 600_001), separators=(",", ":")).encode()
+        self.assertIn("tiny values", json.loads(exchange(f"http://{servers['rpc.http']}", body)[1])["error"]["message"])
         self.assertIn("Zürich\\nhealth ready\\u001b[31m", outputs[0])
         for output in outputs:
             self.assertNotIn("\x1b", output)
             self.assertNotIn("\nhealth ready", output)
-        self.assertEqual(json.loads(log.read_text().splitlines()[0])["node"], "Zürich\nhealth ready\x1b[31m")
+        self.assertEqual(json.loads(node.text().splitlines()[0])["node"], "Zürich\nhealth ready\x1b[31m")
 
 
 class Keys(Case):
@@ -250,7 +220,7 @@ class Keys(Case):
 
 class Sizes(Case):
     def test_a_file_past_its_limit_is_refused_and_not_cut(self):
-        scenario = (TESTS.parent / "testnet/scenarios/delay.toml").read_text()
+        scenario = (ROOT / "testnet/scenarios/delay.toml").read_text()
         toml = "#\n" * (128 << 10)
         self.tandem("config", "check", "--config", self.file(toml))
         self.tandem("config", "check", "--config", self.file(toml + "#"), code=78, says="256 KiB")
@@ -269,8 +239,7 @@ class Sizes(Case):
             path = self.file(b"[")
             with path.open("ab") as file:
                 file.writelines([b"{}," * 100_000] * (count // 100_000) + [b"{}]"])
-            done = subprocess.run([BINARY, *command, path], capture_output=True, check=False,
-                                  env={**ENVIRONMENT, "TANDEM_HOME": str(self.home)})
+            done = run(BINARY, *command, path, code=None, env={"TANDEM_HOME": self.home}, errors="replace")
             self.assertIn(done.returncode, (1, 66, 78), done.stderr)
             self.assertLess(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss, 500 << 10, command)
             path.unlink()

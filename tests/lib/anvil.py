@@ -1,9 +1,10 @@
 """An L1 that a test controls, and the compiled contracts."""
 import fcntl
 import json
+import pathlib
 
 from tests.lib import abi
-from tests.lib.paths import ANVIL, CONTRACTS, ROOT
+from tests.lib.paths import ANVIL, CONTRACTS, FORGE, ROOT
 from tests.lib.ports import free_port
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client
@@ -28,6 +29,12 @@ def artifact(source, name=None):
 
 def bytecode(source, name=None) -> str:
     return artifact(source, name)["bytecode"]["object"]
+
+
+def compile_contract(source, name) -> str:
+    """The bytecode of a contract that `tandem l1 build` leaves out."""
+    run(FORGE, "build", "--quiet", source, cwd=ROOT)
+    return bytecode(pathlib.Path(source).stem, name)
 
 
 class L1(Client):

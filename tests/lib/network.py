@@ -118,10 +118,12 @@ class Network(contextlib.ExitStack):
         build_contracts(self.tandem)  # not while blocks are made, which would all have to be proven
         self.up("--epoch-length", 64, "--faults", *options)
 
-    def make_homes(self, *options):
-        """For start_node(), without an L1."""
+    def make_homes(self, *options, how=signal.SIGTERM):
+        """For start_node(), without an L1. The first processes end by that signal."""
         self.up("--l1", "off", *options)
-        self.testnet("down")
+        for pid in self.pids():
+            os.kill(pid, how)
+        until("the first processes end", lambda: not any(map(is_alive, self.pids())))
 
     def supervise(self, *options) -> Process:
         """In the foreground, from its first blocks on. It ends with this process, also when that is killed."""

@@ -40,7 +40,7 @@ def show_logs():
 
 class Result(subprocess.CompletedProcess):
     def text(self) -> str:
-        return (self.stdout or "") + self.stderr
+        return (self.stdout or "") + (self.stderr or "")
 
     def json(self):
         return json.loads(self.stdout)
@@ -122,3 +122,15 @@ def is_alive(pid, start=None):
     """With its start time, a later process of the same id does not count."""
     fields = stat(pid)
     return bool(fields) and fields[0] not in "ZX" and start in (None, int(fields[19]))
+
+
+def enter_namespaces(inside, *programs):
+    """Runs this program again, with --inside, as process 1 of a network and mounts of its own. All that it starts ends
+    with it. The folders `programs` come first in PATH."""
+    if not inside:
+        env = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        env["PATH"] = ":".join(map(str, [*programs, env["PATH"], "/usr/sbin", "/sbin"]))
+        os.execvpe("unshare", ["unshare", *([] if os.getuid() == 0 else ["--map-root-user"]), "--net", "--mount",
+                               "--pid", "--fork", "--kill-child", "--mount-proc", *sys.orig_argv, "--inside"], env)
+    if os.getpid() != 1:
+        sys.exit("--inside is for the namespaces that this program makes")

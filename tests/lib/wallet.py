@@ -39,6 +39,17 @@ def unsigned(nonce, to, value, gas=21000, data=b"", chain=CHAIN_ID, tip=1, cap=F
     return [chain, nonce, tip, cap, gas, bytes.fromhex(to[2:]) if to else b"", value, data, []]
 
 
+def pay(rpc, to, value) -> str:
+    """From the first development account, with the node's nonce and estimate. Returns the hash."""
+    key = Key(FIRST_KEY)
+    gas = int(rpc("eth_estimateGas", {"from": key.address, "to": to, "value": hex(value)}), 16)
+    raw = key.signed(unsigned(rpc.nonce(key.address, "pending"), to, value, 2 * gas, chain=int(rpc("eth_chainId"), 16),
+                              tip=10**9, cap=10**11))
+    sent = rpc("eth_sendRawTransaction", raw)
+    assert sent == "0x" + keccak(bytes.fromhex(raw[2:])).hex(), sent
+    return sent
+
+
 def keys(rpc, first, count):
     """Here and below a node's web3_sha3 does the hashing, for speed."""
     points = [point_mul(first, G)]

@@ -9,10 +9,9 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+from tests.lib.counted import run_counted
 
-from counted import run_counted  # noqa: E402
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 
 UNTYPED = "def twice(x):\n    return 2 * x\n"
 UNUSED = "import os\n"

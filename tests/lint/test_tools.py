@@ -9,13 +9,11 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-TOOLS = REPOSITORY / "tools"
-sys.path[:0] = [str(TOOLS), str(REPOSITORY / "tests" / "lint")]
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT
+from tools import run_tests
 
-import run_tests  # noqa: E402
-from counted import run_counted  # noqa: E402
+TOOLS = ROOT / "tools"
 
 
 def criterion(planned, *lines, passing=0, failing=0, crashing=0):
@@ -198,7 +196,7 @@ class WholeCheck(unittest.TestCase):
     def run_with(self, failing, dying="none"):
         root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, root)
-        shutil.copytree(REPOSITORY / ".ci", root / ".ci")
+        shutil.copytree(ROOT / ".ci", root / ".ci")
         for name in ("make", "meson", "ninja", "python3"):
             (root / name).write_text(f"""#!/bin/sh
                 seq 500

@@ -2,42 +2,27 @@
 """The dashboard in Chromium, on a local network without an L1 whose fourth validator is down. What only an L1 or an
 attacker would bring is put in by a proxy that serves the pages below a prefix; `make main-job` has a real L1.
 Usage: test_dashboard.py TANDEM. With SCREENSHOTS=DIR in the environment, every page is saved there."""
-import http.server
 import json
 import os
 import pathlib
 import shutil
-import socket
-import subprocess
 import sys
-import tempfile
-import threading
 import unittest
-import urllib.error
-import urllib.request
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
+from tests.lib.browser import SCREENS, Browser
+from tests.lib.counted import run_counted
+from tests.lib.endpoint import Server
+from tests.lib.network import Network
+from tests.lib.ports import free_port
+from tests.lib.process import Process, run
+from tests.lib.rpc import Client, exchange, fetch, request
+from tests.lib.waiting import until
 
-from browser import SCREENS, Browser  # noqa: E402
-from counted import run_counted  # noqa: E402
-from waiting import free_base, until  # noqa: E402
-
-TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+TANDEM = sys.argv.pop()
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
 MARKUP = '<img src=x onerror="window.broken=1"></script>'
 PREFIX = "/a/b"
 STEPS = ["final", "committed", "proven", "on L1", "finalized"]
-
-
-def fetch(url, body=None):
-    with urllib.request.urlopen(url, body and json.dumps(body).encode(), timeout=30) as answer:
-        return answer.read()
-
-
-def ask(url, method, *params):
-    return json.loads(fetch(url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}))
 
 
 def batch(number):
@@ -50,82 +35,57 @@ def batch(number):
                             "certificate": {"signatures": [{}] * 3}} or None
 
 
-class Proxy(http.server.BaseHTTPRequestHandler):
-    """server.status and server.results replace members of /status, and of a method's result (None: all of it)."""
+class Proxy(Server):
+    """`status` and `results` replace members of /status, and of a method's result (None: all of it)."""
 
-    def log_message(self, *_):
-        pass
+    def __init__(self, ops):
+        self.ops, self.status, self.results = ops, {}, {}
+        super().__init__(self.handle)
 
-    def reply(self, body, kind):
-        self.send_response(200)
-        self.send_header("Content-Type", kind)
-        self.end_headers()
-        self.wfile.write(body)
-
-    def do_GET(self):
-        if self.path == PREFIX + "/":
-            self.reply(fetch(self.server.ops), "text/html")
-        elif self.path == PREFIX + "/status" and self.server.status is not None:
-            status = {**json.loads(fetch(self.server.ops + "status")), **self.server.status}
-            self.reply(json.dumps(status).encode(), "application/json")
+    def handle(self, request):
+        if request.call is not None:
+            assert request.path == PREFIX + "/rpc"
+            request.reply(list(map(self.change, request.call, json.loads(fetch(self.ops + "rpc", request.call)))))
+        elif request.path == PREFIX + "/":
+            request.reply(fetch(self.ops), kind="text/html")
+        elif request.path == PREFIX + "/status" and self.status is not None:
+            request.reply({**json.loads(fetch(self.ops + "status")), **self.status})
         else:
-            self.send_error(502)
+            request.send_error(502)
 
-    def do_POST(self):
-        assert self.path == PREFIX + "/rpc"
-        calls = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        answers = json.loads(fetch(self.server.ops + "rpc", calls))
-        for call, answer in zip(calls, answers):
-            if call["method"] == "tandem_getBatch":
-                which = call["params"][0]
-                number = (29 if which == "latest" else int(which, 16) if isinstance(which, str)
-                          else (int(which["blockNumber"], 16) - 1) // 2)
-                answer.pop("error")
-                answer["result"] = batch(number)
-            elif call["method"] in self.server.results:
-                change = self.server.results[call["method"]]
-                answer["result"] = change and {**answer["result"], **change}
-        self.reply(json.dumps(answers).encode(), "application/json")
+    def change(self, call, answer):
+        if call["method"] == "tandem_getBatch":
+            which = call["params"][0]
+            number = (29 if which == "latest" else int(which, 16) if isinstance(which, str)
+                      else (int(which["blockNumber"], 16) - 1) // 2)
+            answer.pop("error")
+            answer["result"] = batch(number)
+        elif call["method"] in self.results:
+            change = self.results[call["method"]]
+            answer["result"] = change and {**answer["result"], **change}
+        return answer
 
 
 @unittest.skipUnless(shutil.which("chromium"), "no chromium here (make deps-all)")
 class Dashboard(unittest.TestCase):
     @classmethod
-    def tandem(cls, *words):
-        return subprocess.run([TANDEM, *map(str, words)], env={**os.environ, "TANDEM_TESTNET": str(cls.dir / "net")},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120, check=True).stdout
-
-    @classmethod
-    def status(cls):
-        try:
-            return json.loads(fetch(cls.ops + "status"))
-        except OSError:
-            return {"latest": 0}
-
-    @classmethod
     def setUpClass(cls):
-        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        base = free_base()
-        cls.rpc, cls.ops = f"http://127.0.0.1:{base}", f"http://127.0.0.1:{base + 1000}/"
-        cls.addClassCleanup(cls.tandem, "testnet", "down")
-        cls.tandem("testnet", "up", "--l1", "off", "--detach", "--base-port", base, "--block-interval", 250)
-        cls.tandem("testnet", "load", "--tps", 300, "--seconds", 1)
-        blocks = [ask(cls.rpc, "eth_getBlockByNumber", hex(n), True)["result"]
-                  for n in range(1, cls.status()["latest"] + 1)]
+        cls.net = net = cls.enterClassContext(Network(TANDEM))
+        cls.dir, cls.rpc, cls.ops = net.folder, net.l2, net.ops + "/"
+        net.up("--l1", "off", "--block-interval", 250)
+        net.testnet("load", "--tps", 300, "--seconds", 1)
+        blocks = [cls.rpc.block(n, True) for n in range(1, net.height() + 1)]
         cls.block = max(blocks, key=lambda block: len(block["transactions"]))
         cls.tx, cls.height = cls.block["transactions"][0], int(cls.block["number"], 16)
-        cls.down = json.loads(cls.tandem("validator", "info", "--json", "--home", cls.dir / "net/n3"))["address"]
+        cls.down = run(TANDEM, "validator", "info", "--json", "--home", net.home(3)).json()["address"]
         options = cls.dir / "net/n0/tandem.toml"
         options.write_text(options.read_text().replace(
             "[ops]\n", f"[ops]\nallowed_hosts = ['node.test']\nvalidator_names = ['{cls.down}={MARKUP}']\n"))
-        cls.tandem("testnet", "fault", "restart", "n0")
-        until("n0 again", lambda: cls.status()["latest"] >= cls.height)
-        cls.tandem("testnet", "fault", "stop", "n3")
-        cls.proxy = cls.enterClassContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
-        cls.proxy.ops, cls.proxied = cls.ops, f"http://127.0.0.1:{cls.proxy.server_port}{PREFIX}/"
-        cls.proxy.handle_error = lambda *_: None  # a page that is left drops its requests
-        threading.Thread(target=cls.proxy.serve_forever).start()
-        cls.addClassCleanup(cls.proxy.shutdown)
+        net.testnet("fault", "restart", "n0")
+        until("n0 again", lambda: net.node_status().get("latest", 0) >= cls.height)
+        net.testnet("fault", "stop", "n3")
+        cls.proxy = cls.enterClassContext(Proxy(cls.ops))
+        cls.proxied = f"{cls.proxy.url}{PREFIX}/"
         cls.browser = cls.enterClassContext(Browser())
 
     def setUp(self):
@@ -157,7 +117,7 @@ class Dashboard(unittest.TestCase):
 
     def test_validators_have_names_and_only_the_stopped_one_keeps_missing_slots(self):
         def missed():
-            return {v["address"]: v["missed_slots"] for v in self.status()["validators"]}
+            return {v["address"]: v["missed_slots"] for v in self.net.node_status()["validators"]}
         before = missed()
         until("missed slots", lambda: missed()[self.down.lower()] >= before[self.down.lower()] + 2)
         after = missed()
@@ -167,7 +127,7 @@ class Dashboard(unittest.TestCase):
         self.assertEqual(sorted(self.browser.texts(".validator .name")), [MARKUP, "n0", "n1", "n2"])
         self.assertRegex(self.browser.texts(".validator:not(.online)")[0], r"missed [1-9]\d* of \d+ slots")
         self.look("overview")
-        self.assertRegex(self.tandem("top", "--home", self.dir / "net/n0"), r"<img src=x.* away .* missed [1-9]")
+        self.assertRegex(run(TANDEM, "top", "--home", self.net.home()).stdout, r"<img src=x.* away .* missed [1-9]")
 
     def test_links_lead_from_block_to_transaction_to_address_and_back(self):
         browser, count = self.browser, len(self.block["transactions"])
@@ -187,7 +147,7 @@ class Dashboard(unittest.TestCase):
         browser.shows("no news of L1")
         browser.click("dd a", self.tx["from"])
         browser.shows("Transactions in blocks")
-        wei = int(ask(self.rpc, "eth_getBalance", self.tx["from"], "latest")["result"], 16)
+        wei = self.rpc.balance(self.tx["from"])
         self.assertEqual(self.facts()["Balance"], f"{wei // 10**18:,}.{wei % 10**18:018}".rstrip("0") + " ETH")
         self.assertTrue(all(self.tx["from"][:10] in row for row in browser.texts("#page tbody tr") or [""]))
         self.look("address")
@@ -276,25 +236,22 @@ class Dashboard(unittest.TestCase):
         self.assertIn("HTTP 502", self.browser.shows("cannot reach the node"))
 
     def test_the_ops_port_offers_lookups_only(self):
-        self.assertEqual(ask(self.ops + "rpc", "eth_getBlockByHash", self.block["hash"], True)["result"], self.block)
+        self.assertEqual(Client(self.ops + "rpc")("eth_getBlockByHash", self.block["hash"], True), self.block)
         for method in ("eth_sendRawTransaction", "eth_call", "eth_getLogs"):
-            self.assertEqual(ask(self.ops + "rpc", method)["error"]["code"], -32601)
-            self.assertEqual(ask(self.rpc, method)["error"]["code"], -32602)
-        with self.assertRaisesRegex(urllib.error.HTTPError, "405"):
-            ask(self.ops, "eth_getCode")
+            self.assertEqual(Client(self.ops + "rpc").reply(method)["error"]["code"], -32601)
+            self.assertEqual(self.rpc.reply(method)["error"]["code"], -32602)
+        self.assertEqual(exchange(self.ops, request("eth_getCode"))[0], 405)
 
     @unittest.skipUnless(NGINX, "no nginx here (make deps-all)")
     def test_behind_nginx_by_name_and_below_a_prefix_nothing_else_is_loaded(self):
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            port = free.getsockname()[1]
+        port = free_port()
         paths = "".join(f"{kind}_temp_path {self.dir}; "
                         for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.dir / "nginx.conf").write_text(
             f"daemon off; master_process off; pid {self.dir}/pid; events {{}} http {{ access_log off; {paths}"
             f"server {{ listen 127.0.0.1:{port}; location /n0/ {{ proxy_pass {self.ops}; "
             "proxy_set_header Host $host; } } }")
-        nginx = self.enterContext(subprocess.Popen([NGINX, "-e", "stderr", "-c", self.dir / "nginx.conf"]))
-        self.addCleanup(nginx.terminate)
+        self.enterContext(Process(NGINX, "-e", "stderr", "-c", self.dir / "nginx.conf"))
         until("nginx", (self.dir / "pid").exists)
         self.browser.open("about:blank")
         self.browser.requests.clear()

@@ -1,65 +1,34 @@
 #!/usr/bin/env python3
 """A home folder from outside: init, keys, guard, config, doctor, status; their exit codes and that nothing is
 ever replaced. Usage: test_home.py TANDEM"""
-import contextlib
 import json
 import os
-import pathlib
 import socket
-import subprocess
 import sys
-import tempfile
-import threading
 import unittest
-from http.server import BaseHTTPRequestHandler, HTTPServer
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
-
-import transfer  # noqa: E402
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.crypto import keccak
+from tests.lib.endpoint import Endpoint, Server
+from tests.lib.home import ADDRESS, GENESIS, KEY
+from tests.lib.paths import scratch, secret
+from tests.lib.ports import flags, free_address, listening
+from tests.lib.process import run
 
 BINARY = sys.argv.pop()
 
-# The key 1 of secp256k1: its point is the curve's generator.
-KEY = "0x" + "00" * 31 + "01"
-POINT = "0x0279be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798"
-ADDRESS = "0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf"
-GENESIS = {
-    "version": 1, "name": "t", "l1": {"chainId": 31337, "contract": "0x" + "00" * 20}, "chainId": 271828,
-    "timestampMs": 1767225600000, "blockIntervalMs": 1000, "deltaMs": 250, "epochLength": 3600,
-    "validatorsMax": 128, "maxBlockTxs": 16384, "maxBlockBytes": 2097152, "gasLimit": 30000000,
-    "nativeLimit": 40000000, "txNativeMax": 2200000, "nativePerGas": 100, "gasPerPubdataByte": 16,
-    "baseFeeMin": "0x7", "baseFee": "0x3b9aca00", "feeVault": "0xfeee" + "00" * 18,
-    "batch": {"blocksMin": 16, "blocksMax": 64, "msMax": 120000, "nativeMax": 2000000000, "bytesMax": 700000},
-    "validators": [{"address": ADDRESS, "key": POINT, "stake": 1}],
-    "development": True, "alloc": {},
-}
 
-
-def tandem(*arguments, home=None, text=None, env=None):
-    clean = {k: v for k, v in os.environ.items() if not k.startswith("TANDEM_")}
-    where = ["--home", str(home)] if home else []
-    return subprocess.run([BINARY, *map(str, arguments), *where], input=text or "", capture_output=True, text=True,
-                          timeout=60, check=False, env={**clean, **(env or {})})
-
-
-def secret(folder, name, content, mode=0o600):
-    path = folder / name
-    path.write_text(content)
-    path.chmod(mode)
-    return path
+def tandem(*arguments, home=None, text="", env=None):
+    return run(BINARY, *arguments, *(["--home", home] if home else []), input=text, env=env, code=None, timeout=60)
 
 
 class Home(unittest.TestCase):
     def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        self.folder = self.enterContext(scratch())
         self.home = self.folder / "home"
         self.genesis = self.folder / "g.json"
         self.genesis.write_text(json.dumps(GENESIS))
-        self.password = secret(self.folder, "password", "open\n")
+        self.password = secret(self.folder / "password", "open\n")
 
     def expect(self, code, done, text=""):
         self.assertEqual(done.returncode, code, (done.stdout, done.stderr))
@@ -136,7 +105,7 @@ class Home(unittest.TestCase):
         self.expect(66, tandem("keys", "new", "--password-file", "/none", home=self.home))
         self.password.chmod(0o644)
         self.expect(77, self.key(), "chmod 600")
-        empty = secret(self.folder, "empty", "\n")
+        empty = secret(self.folder / "empty", "\n")
         self.expect(78, tandem("keys", "new", "--password-file", empty, home=self.home), "1 to 1024")
 
     def test_names(self):
@@ -146,14 +115,14 @@ class Home(unittest.TestCase):
 
     def test_import_and_export(self):
         self.init()
-        source = secret(self.folder, "raw", KEY + "\n")
+        source = secret(self.folder / "raw", KEY + "\n")
         done = tandem("keys", "import", "v", source, "--light", "--password-file", self.password, home=self.home)
         self.expect(0, done, ADDRESS)
         self.assertIn("guard import", done.stderr)
         self.assertFalse((self.home / "guard.db").exists())
         raw = ["keys", "export", "v", "--unsafe-raw", "--password-file"]
         self.assertEqual(tandem(*raw, self.password, home=self.home).stdout, KEY + "\n")
-        wrong = secret(self.folder, "wrong", "shut\n")
+        wrong = secret(self.folder / "wrong", "shut\n")
         self.expect(77, tandem(*raw, wrong, home=self.home), "wrong password")
         stored = tandem("keys", "export", "v", home=self.home).stdout
         self.assertEqual(json.loads(stored)["address"], ADDRESS[2:].lower())
@@ -178,7 +147,7 @@ class Home(unittest.TestCase):
 
     def test_import_refuses_what_is_no_key(self):
         for content in ("", "0x12", "zz" * 32, "00" * 32, "f" * 64, "{", "{}", KEY + "0" * 5000):
-            source = secret(self.folder, "raw", content)
+            source = secret(self.folder / "raw", content)
             done = tandem("keys", "import", "v", source, "--password-file", self.password, home=self.home)
             self.expect(78, done)
             self.assertFalse((self.home / "keys/v.json").exists(), content)
@@ -196,7 +165,7 @@ class Home(unittest.TestCase):
 
     def test_guard_moves_with_its_key(self):
         self.init()
-        source = secret(self.folder, "raw", KEY)
+        source = secret(self.folder / "raw", KEY)
         for home, guard in ((self.home, ["--new-guard"]), (self.folder / "b", [])):
             self.expect(0, tandem("init", "--genesis", self.genesis, home=home))
             self.expect(0, tandem("keys", "import", "v", source, "--light", "--password-file", self.password, *guard,
@@ -216,7 +185,7 @@ class Home(unittest.TestCase):
         record = bytearray.fromhex(told["slots"]["0"][2:])[:-32]
         record[8 + 1] = 1
         record[136:144] = record[144:152] = round_.to_bytes(8, "big")
-        return {**told, "slots": {"0": "0x" + (bytes(record) + transfer.keccak(bytes(record))).hex()}}
+        return {**told, "slots": {"0": "0x" + (bytes(record) + keccak(bytes(record))).hex()}}
 
     def test_import_never_lowers(self):
         self.init()
@@ -317,18 +286,10 @@ class Home(unittest.TestCase):
 
     # ---- doctor, status
 
-    def doctor(self, code, *flags):
-        done = self.expect(code, tandem("doctor", "--json", "--storage.min_free_bytes=0", *self.ports(), *flags,
+    def doctor(self, code, *more):
+        done = self.expect(code, tandem("doctor", "--json", "--storage.min_free_bytes=0", *flags(listening()), *more,
                                         "--signer.password_file", self.password, home=self.home))
         return {row["check"]: row for row in json.loads(done.stdout)}
-
-    def ports(self):
-        flags = []
-        for option in ("p2p.listen", "rpc.http", "rpc.ws", "ops.listen"):
-            with socket.socket() as s:
-                s.bind(("127.0.0.1", 0))
-                flags.append(f"--{option}=127.0.0.1:{s.getsockname()[1]}")
-        return flags
 
     def test_doctor_says_what_is_missing(self):
         self.assertFalse(self.doctor(1)["home"]["good"])
@@ -346,24 +307,13 @@ class Home(unittest.TestCase):
         self.expect(0, self.key())
         chain, balance = ["0x7a69"], ["0xde0b6b3a7640000" + "0" * 3]
 
-        class L1(BaseHTTPRequestHandler):
-            def do_POST(self):  # noqa: N802
-                question = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-                head = {"number": "0x10", "timestamp": "0x1", "baseFeePerGas": "0x7", "hash": "0x" + "11" * 32,
-                        "parentHash": "0x" + "22" * 32}
-                result = {"eth_chainId": chain[0], "eth_getBlockByNumber": head, "eth_getBalance": balance[0]}
-                body = json.dumps({"id": question["id"], "result": result[question["method"]]}).encode()
-                self.send_response(200)
-                self.end_headers()
-                self.wfile.write(body)
+        def answer(method, _):
+            head = {"number": "0x10", "timestamp": "0x1", "baseFeePerGas": "0x7", "hash": "0x" + "11" * 32,
+                    "parentHash": "0x" + "22" * 32}
+            results = {"eth_chainId": chain[0], "eth_getBlockByNumber": head, "eth_getBalance": balance[0]}
+            return {"result": results[method]}
 
-            def log_message(self, *_):
-                pass
-
-        server = self.stack.enter_context(HTTPServer(("127.0.0.1", 0), L1))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.stack.callback(server.shutdown)
-        url, gone = f"http://127.0.0.1:{server.server_port}", "http://127.0.0.1:1"
+        url, gone = self.enterContext(Endpoint(None, answer)).url, "http://127.0.0.1:1"
         rows = self.doctor(0, f"--l1.endpoints={url}", "--l1.keystore=keys/validator.json")
         self.assertEqual(rows["L1"]["text"], "chain 31337, block 16 is final")
         self.assertRegex(rows["L1 account"]["text"], r"^0x\w{40} has 4096000000000 gwei$")
@@ -385,39 +335,21 @@ class Home(unittest.TestCase):
             self.assertIn(f"✗ port http     127.0.0.1:{port} is held by process {os.getpid()} (", done.stdout)
 
     def test_status_without_a_node_is_69(self):
-        flag = self.ports()[3]
+        flag = f"--ops.listen={free_address()}"
         self.expect(69, tandem("status", flag, home=self.home), "tandem start")
 
     def test_status_prints_lists_by_line_and_cuts_long_ones(self):
         told = {"mode": "active", "quorum": {"online": 3}, "affected": [], "cause": None,
                 "validators": [{"address": "0xaa", "name": None, "online": True}, {"address": "0xbb", "online": False}],
                 "blocks": [{"height": 100 - n} for n in range(32)]}
-        with answering(json.dumps(told).encode()) as port:
-            lines = self.expect(0, tandem("status", f"--ops.listen=127.0.0.1:{port}", home=self.home)).stdout.splitlines()
+        with Server(lambda request: request.reply(told)) as ops:
+            lines = self.expect(0, tandem("status", f"--ops.listen={ops.address}", home=self.home)).stdout.splitlines()
         lines = [line.split() for line in lines]
         for line in (["quorum.online", "3"], ["affected", "none"], ["cause", "null"],
                      ["validators", "address=0xaa", "online=true"], ["address=0xbb", "online=false"],
                      ["blocks", "height=100"], ["height=85"], ["and", "16", "more:", "--json"]):
             self.assertIn(line, lines)
         self.assertNotIn(["height=84"], lines)
-
-
-@contextlib.contextmanager
-def answering(body):
-    """An ops port that answers one request with `body`."""
-    def serve():
-        peer, _ = listener.accept()
-        with peer:
-            while b"\r\n\r\n" not in peer.recv(4096):
-                pass
-            peer.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
-
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        listener.settimeout(30)
-        thread = threading.Thread(target=serve)
-        thread.start()
-        yield listener.getsockname()[1]
-        thread.join()
 
 
 if __name__ == "__main__":

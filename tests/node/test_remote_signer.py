@@ -5,30 +5,23 @@ so every block needs the remote key. Usage: test_remote_signer.py TANDEM
 With OLD=PATH in the environment, the other validator runs that binary: release 0.1 (tools/old_release.sh)."""
 import json
 import os
-import pathlib
 import re
-import socket
-import subprocess
 import sys
-import tempfile
 import unittest
-import urllib.error
-import urllib.request
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
-
-from counted import run_counted  # noqa: E402
-from waiting import DEADLINE_S, until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.home import ADDRESS, GENESIS
+from tests.lib.paths import scratch, secret
+from tests.lib.ports import flags, free_address, listening
+from tests.lib.process import Process, run
+from tests.lib.rpc import page
+from tests.lib.waiting import until
 
 BINARY = sys.argv[-1]
 
-import test_home as home_test  # noqa: E402  (it takes BINARY from sys.argv)
-
 SECOND = {"address": "0x2B5AD5c4795c026514f8317c7a215E218DcCD6cF", "stake": 1,
           "key": "0x02c6047f9441ed7d6d3045406e95c07cd85c778e4b8cef3ca7abac09b95c709ee5"}
-GENESIS = {**home_test.GENESIS, "blockIntervalMs": 100, "validators": [SECOND, *home_test.GENESIS["validators"]]}
+TWO = {**GENESIS, "blockIntervalMs": 100, "validators": [SECOND, *GENESIS["validators"]]}
 REGISTER = ("l1", "register", "--registry", "0x" + "11" * 20, "--owner", SECOND["address"])
 
 
@@ -40,41 +33,26 @@ class Home:
         self.options = {"log.file": "logs/t.log", "storage.min_free_bytes": 0}
         self.id = re.search(r"\b[0-9a-f]{64}\b", self.run(0, "init", "--genesis", case.folder / "g.json", bare=True))[0]
         (self.path / "tandem.toml").write_text("")  # release 0.1 refuses the newer options
-        for option in ("p2p.listen", "rpc.http", "rpc.ws", "ops.listen"):
-            self.options[option] = case.free_address()
+        self.options |= listening()
         if key:
-            password = home_test.secret(self.path, "password", "open\n")
-            raw = home_test.secret(self.path, "raw", f"0x{key:064x}\n")
+            password = secret(self.path / "password", "open\n")
+            raw = secret(self.path / "raw", f"0x{key:064x}\n")
             self.options["signer.password_file"] = "password"
             self.run(0, "keys", "import", "validator", raw, "--light", "--password-file", password)
             self.run(0, "guard", "new")
 
-    def flags(self):
-        return [f"--{name}={value}" for name, value in self.options.items()]
-
     def run(self, code, *arguments, bare=False):
-        done = home_test.tandem(*arguments, *([] if bare else self.flags()), home=self.path)
-        self.case.assertEqual(done.returncode, code, (arguments, done.stdout, done.stderr))
+        done = run(BINARY, *arguments, *([] if bare else flags(self.options)), "--home", self.path, code=code)
         return done.stdout if code == 0 else done.stdout + done.stderr
 
     def start(self, command="start", binary=BINARY):
-        self.process = subprocess.Popen([binary, command, "--home", str(self.path), *self.flags()],
-                                        stdin=subprocess.DEVNULL)
-        self.case.addCleanup(self.process.wait, DEADLINE_S)
-        self.case.addCleanup(self.process.kill)
+        self.process = self.case.enterContext(Process(binary, command, "--home", self.path, *flags(self.options)))
 
     def stop(self):
-        self.process.terminate()
-        self.case.assertEqual(self.process.wait(DEADLINE_S), 0)
+        self.case.assertEqual(self.process.stop(), 0)
 
     def page(self, path):
-        try:
-            with urllib.request.urlopen(f"http://{self.options['ops.listen']}{path}", timeout=10) as reply:
-                return reply.read().decode()
-        except urllib.error.HTTPError as refusal:
-            return refusal.read().decode()
-        except OSError:
-            return ""
+        return page(f"http://{self.options['ops.listen']}{path}")[1]
 
     def log(self):
         path = self.path / "logs/t.log"
@@ -90,21 +68,11 @@ class Home:
 
 class RemoteSigner(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-        (self.folder / "g.json").write_text(json.dumps(GENESIS))
+        self.folder = self.enterContext(scratch())
+        (self.folder / "g.json").write_text(json.dumps(TWO))
         self.signer, self.node = Home(self, "signer", key=1), Home(self, "node")
-        self.signer.options.update({"signer.listen": self.free_address(), "signer.nodes": self.node.id})
+        self.signer.options.update({"signer.listen": free_address(), "signer.nodes": self.node.id})
         self.node.options["signer.remote"] = f"{self.signer.id}@{self.signer.options['signer.listen']}"
-
-    def free_address(self):
-        """Bound until the test ends, so that no other test is given the port; servers reuse the address."""
-        holder = socket.socket()
-        self.addCleanup(holder.close)
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        return f"127.0.0.1:{holder.getsockname()[1]}"
 
     def test_the_signer_is_killed_and_the_node_replaced(self):
         signer, node, fresh, other = self.signer, self.node, Home(self, "fresh"), Home(self, "other", key=2)
@@ -132,7 +100,7 @@ class RemoteSigner(unittest.TestCase):
 
         fresh.stop()
         del fresh.options["p2p.seeds"]
-        fresh.options["p2p.listen"] = self.free_address()
+        fresh.options["p2p.listen"] = free_address()
         fresh.options["p2p.external_address"] = node.options["p2p.listen"]  # nobody listens: only its book helps
         fresh.start()
         fresh.grow()
@@ -150,7 +118,8 @@ class RemoteSigner(unittest.TestCase):
         self.assertIn(f"id={signer.id}", signer.log())
         self.assertEqual(node.run(0, *REGISTER), signer.run(0, *REGISTER))
         self.assertIn("registration signed", signer.log())
-        self.assertRegex(home_test.tandem("doctor", *node.flags(), home=node.path).stdout, "✓ remote signer")
+        self.assertRegex(run(BINARY, "doctor", *flags(node.options), "--home", node.path, code=None).stdout,
+                         "✓ remote signer")
         self.assertIn("another process", signer.run(83, "signer"))
 
         stranger = Home(self, "stranger")
@@ -159,14 +128,14 @@ class RemoteSigner(unittest.TestCase):
         self.assertRegex(signer.log(), f"T6001.* node={stranger.id}")
 
         signer.stop()
-        self.assertEqual(json.loads(node.run(0, "validator", "info", "--json"))["address"], home_test.ADDRESS)
+        self.assertEqual(json.loads(node.run(0, "validator", "info", "--json"))["address"], ADDRESS)
         self.assertIn("signer's home", node.run(78, "guard", "new"))
         self.assertIn("signer's home", node.run(66, "keys", "export"))
 
-        password = home_test.secret(node.path, "password", "open\n")
-        raw = home_test.secret(node.path, "raw", f"0x{3:064x}\n")
+        password = secret(node.path / "password", "open\n")
+        raw = secret(node.path / "raw", f"0x{3:064x}\n")
         node.run(0, "keys", "import", "account", raw, "--light", "--password-file", password)
-        node.options.update({"l1.endpoints": f"http://{self.free_address()}", "l1.keystore": "keys/account.json",
+        node.options.update({"l1.endpoints": f"http://{free_address()}", "l1.keystore": "keys/account.json",
                              "l1.password_file": "password", "prover.mode": "off"})
         node.start("settle")
         until("settle at work", (node.path / "data/l1/status.json").exists)

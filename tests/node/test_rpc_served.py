@@ -1,171 +1,123 @@
 #!/usr/bin/env python3
 """JSON-RPC of a real node: host names, paths, batches, binary frames, the mempool over a restart, and nginx with the
 configuration of docs/operate/proxy.md. Usage: test_rpc_served.py TANDEM"""
-import contextlib
-import http.client
 import json
 import os
-import pathlib
 import re
 import shutil
 import socket
-import subprocess
 import sys
-import tempfile
 import unittest
 import zlib
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
-
-from counted import run_counted  # noqa: E402
-from transfer import keccak, rlp, sign  # noqa: E402
-from waiting import DEADLINE_S, until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.home import ADDRESS, GENESIS, KEY
+from tests.lib.paths import ROOT, scratch, secret
+from tests.lib.ports import SERVERS, free_port
+from tests.lib.process import Process, run
+from tests.lib.rpc import Client, exchange, request, websocket
+from tests.lib.waiting import DEADLINE_S
+from tests.lib.wallet import CHAIN_ID, Key, unsigned
 
 BINARY = sys.argv[-1]
 
-import test_home as home_test  # noqa: E402  (it takes BINARY from sys.argv)
-
 NGINX = shutil.which("nginx", path=os.environ["PATH"] + ":/usr/sbin")
-CALL = {"jsonrpc": "2.0", "id": 1, "method": "eth_chainId"}
-CHAIN_ID = home_test.GENESIS["chainId"]
-GENESIS = {
-    **{key: value for key, value in home_test.GENESIS.items() if key not in ("nativeLimit", "txNativeMax")},
+CALL = request("eth_chainId")
+FUNDED = {
+    **{key: value for key, value in GENESIS.items() if key not in ("nativeLimit", "txNativeMax")},
     "version": 2, "nativeTarget": 40000000, "dataTarget": 100000, "blockIntervalMs": 200,
-    "alloc": {home_test.ADDRESS: {"balance": hex(10**22), "nonce": 0, "code": "0x", "storage": {}}},
+    "alloc": {ADDRESS: {"balance": hex(10**22), "nonce": 0, "code": "0x", "storage": {}}},
 }
 
 
-def free_ports(*names):
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in names]
-        return {name: s.getsockname()[1] for name, s in zip(names, sockets)}
-
-
 def transfer(nonce):
-    fields = [CHAIN_ID, nonce, 1, 10**11, 21000, b"\xe0" * 20, 1, b"", []]
-    signature = sign(int(home_test.KEY, 16), keccak(b"\x02" + rlp(fields)), 1000 + nonce)
-    return "0x02" + rlp(fields + list(signature)).hex()
+    return Key(KEY).signed(unsigned(nonce, "0x" + "e0" * 20, 1, cap=10**11))
 
 
-def request(port, path="/", body=None, host="localhost"):
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=DEADLINE_S)) as connection:
-        connection.request("POST" if body else "GET", path, body and json.dumps(body), {"Host": host})
-        reply = connection.getresponse()
-        return reply.status, reply.read().decode()
+def over_http(port, path="/", body=None, host="localhost"):
+    status, answer = exchange(f"http://127.0.0.1:{port}{path}", body, {"Host": host})
+    return status, answer.decode()
 
 
 def over_websocket(port, host, call, replies=1):
     """Sends `call` in a binary frame; returns the status of the upgrade and the first messages."""
-    with socket.create_connection(("127.0.0.1", port), DEADLINE_S) as s, s.makefile("rb") as stream:
-        s.sendall(f"GET /v1/key HTTP/1.1\r\nHost: {host}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                  f"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode())
-        status = int(stream.readline().split()[1])
-        if status != 101:
-            return status, []
-        while stream.readline().strip():
-            pass
-        text = json.dumps(call).encode()
-        s.sendall(bytes([0x82, 0x80 | len(text), 0, 0, 0, 0]) + text)
-        messages = []
-        for _ in range(replies):
-            kind, length = stream.read(2)
-            assert kind == 0x81, kind
-            messages.append(json.loads(stream.read(length if length < 126 else int.from_bytes(stream.read(2), "big"))))
-        return status, messages
+    with websocket(("127.0.0.1", port), call, "/v1/key", host, binary=True, timeout=DEADLINE_S) as (status, messages):
+        return status, [next(messages) for _ in range(replies if status == 101 else 0)]
 
 
 class Served(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        self.folder = self.enterContext(scratch())
         self.home = self.folder / "home"
-        (self.folder / "g.json").write_text(json.dumps(GENESIS))
+        (self.folder / "g.json").write_text(json.dumps(FUNDED))
         self.run_ok("init", "--genesis", self.folder / "g.json")
-        self.ports = free_ports("p2p.listen", "rpc.http", "rpc.ws", "ops.listen", "nginx")
+        self.ports = {name: free_port() for name in (*SERVERS, "nginx")}
+        self.rpc = Client(f"http://127.0.0.1:{self.ports['rpc.http']}")
 
     def run_ok(self, *arguments):
-        done = home_test.tandem(*arguments, home=self.home)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        run(BINARY, *arguments, "--home", self.home)
 
     def make_validator(self):
-        password = home_test.secret(self.home, "password", "a-password\n")
-        self.run_ok("keys", "import", "validator", home_test.secret(self.folder, "raw", home_test.KEY), "--light",
+        password = secret(self.home / "password", "a-password\n")
+        self.run_ok("keys", "import", "validator", secret(self.folder / "raw", KEY), "--light",
                     "--password-file", password)
         self.run_ok("guard", "new")
         return "--node.role=validator", "--signer.password_file=password"
-
-    def spawn(self, *command):
-        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-        self.addCleanup(self.stop, process)
-        return process
-
-    def stop(self, process):
-        process.terminate()
-        return process.wait(DEADLINE_S)
 
     def await_port(self, process, name):
         def listens():
             with socket.socket() as s:
                 return s.connect_ex(("127.0.0.1", self.ports[name])) == 0
-        until(name, lambda: process.poll() is not None or listens())
-        self.assertIsNone(process.poll())
+        process.until(name, listens)
 
     def start(self, *flags):
         """Without flags a follower, which gets no blocks."""
         ports = [f"--{option}=127.0.0.1:{port}" for option, port in self.ports.items() if option != "nginx"]
         role = [] if "--node.role=validator" in flags else ["--node.role=follower"]
-        node = self.spawn(BINARY, "start", "--home", self.home, "--log.file=logs/t.log", "--storage.min_free_bytes=0",
-                          *role, *ports, *flags)
+        node = self.enterContext(Process(BINARY, "start", "--home", self.home, "--log.file=logs/t.log",
+                                         "--storage.min_free_bytes=0", *role, *ports, *flags))
         self.await_port(node, "ops.listen")
         return node
-
-    def rpc(self, method, *params):
-        answer = json.loads(request(self.ports["rpc.http"], body={**CALL, "method": method, "params": params})[1])
-        self.assertNotIn("error", answer)
-        return answer["result"]
 
     def known(self, hashes):
         return [self.rpc("eth_getTransactionByHash", one) is not None for one in hashes]
 
     def test_names_are_refused_until_they_are_allowed(self):
         def statuses(host):
-            return (request(self.ports["rpc.http"], "/rpc/v1?key=1", CALL, host)[0],
+            return (over_http(self.ports["rpc.http"], "/rpc/v1?key=1", CALL, host)[0],
                     over_websocket(self.ports["rpc.ws"], host, CALL)[0],
-                    request(self.ports["ops.listen"], "/metrics", host=host)[0])
+                    over_http(self.ports["ops.listen"], "/metrics", host=host)[0])
         node = self.start()
         self.assertEqual(statuses("localhost"), (200, 101, 200))
         self.assertEqual(statuses("node_1"), (403, 403, 403))
-        self.assertIn("allowed_hosts", request(self.ports["rpc.http"], "/", CALL, "node_1")[1])
-        self.stop(node)
+        self.assertIn("allowed_hosts", over_http(self.ports["rpc.http"], "/", CALL, "node_1")[1])
+        node.stop()
         self.start("--rpc.allowed_hosts=node_1,*.example.org", "--ops.allowed_hosts=node_1")
         self.assertEqual(statuses("node_1:80"), (200, 101, 200))
         self.assertEqual(statuses("rpc.example.org"), (200, 101, 403))
         self.assertEqual(statuses("node_2"), (403, 403, 403))
-        done = home_test.tandem("config", "show", "--rpc.allowed_hosts=https://node:80", home=self.home)
+        done = run(BINARY, "config", "show", "--rpc.allowed_hosts=https://node:80", "--home", self.home, code=None)
         self.assertIn("without scheme or port", done.stderr)
 
     def test_the_batch_limit_is_an_option(self):
         self.start("--rpc.max_batch_calls=1500")
-        self.assertEqual(len(json.loads(request(self.ports["rpc.http"], body=[CALL] * 1500)[1])), 1500)
-        self.assertIn("more than 1500 calls", request(self.ports["rpc.http"], body=[CALL] * 1501)[1])
-        genesis = bytes.fromhex(self.rpc("eth_getBlockByNumber", "0x0", False)["hash"][2:])
+        self.assertEqual(len(json.loads(over_http(self.ports["rpc.http"], body=[CALL] * 1500)[1])), 1500)
+        self.assertIn("more than 1500 calls", over_http(self.ports["rpc.http"], body=[CALL] * 1501)[1])
+        genesis = bytes.fromhex(self.rpc.block("0x0")["hash"][2:])
         self.assertEqual(self.rpc("eth_config")["current"]["forkId"], f"0x{zlib.crc32(genesis):08x}")
 
     def test_transactions_outlive_a_restart_and_are_validated_again(self):
         node = self.start()
         hashes = [self.rpc("eth_sendRawTransaction", transfer(nonce)) for nonce in (0, 1, 3)]
-        self.assertEqual(self.stop(node), 0)
+        self.assertEqual(node.stop(), 0)
         journal = self.home / "data/chain.db.mempool"
         saved = journal.read_bytes()
         validator = self.make_validator()
         node = self.start(*validator)
         self.assertEqual(self.rpc("eth_sendRawTransactionSync", transfer(2))["gasUsed"], hex(21000))
         for one in hashes:
-            self.assertEqual(until("a receipt", lambda: self.rpc("eth_getTransactionReceipt", one))["status"], "0x1")
-        self.stop(node)
+            self.assertEqual(self.rpc.receipt(one)["status"], "0x1")
+        node.stop()
         self.assertFalse(journal.exists())
         journal.write_bytes(saved)
         self.start(*validator)
@@ -175,7 +127,7 @@ class Served(unittest.TestCase):
     def test_a_damaged_journal_costs_its_damaged_lines(self):
         node = self.start()
         hashes = [self.rpc("eth_sendRawTransaction", transfer(nonce)) for nonce in range(3)]
-        self.stop(node)
+        node.stop()
         journal, log = self.home / "data/chain.db.mempool", self.home / "logs/t.log"
         head, first, second, third = journal.read_bytes().splitlines(keepends=True)
         for content, kept in ((head + first + second.replace(b"e0e0", b"e0e1") + third, [True, False, True]),
@@ -187,14 +139,14 @@ class Served(unittest.TestCase):
             node = self.start()
             self.assertEqual(self.known(hashes), kept)
             self.assertIn("T3502", log.read_text())
-            self.stop(node)
+            node.stop()
         journal.write_bytes(head + first + second + third)
         self.start("--mempool.max_txs=2")
         self.assertEqual(self.known(hashes), [True, True, False])
 
     @unittest.skipIf(NGINX is None, "no nginx (Debian: apt-get install nginx)")
     def test_nginx_as_the_manual_configures_it(self):
-        page = (TESTS.parent / "docs/operate/proxy.md").read_text()
+        page = (ROOT / "docs/operate/proxy.md").read_text()
         toml, site = (re.search(f"```{language}\n(.*?)```", page, re.S)[1] for language in ("toml", "nginx"))
         (self.home / "tandem.toml").write_text(toml)
         self.start(*self.make_validator())
@@ -206,14 +158,15 @@ class Served(unittest.TestCase):
                         for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.folder / "nginx.conf").write_text(f"daemon off; master_process off; pid {self.folder}/pid; events {{}}\n"
                                                 f"http {{ access_log off; {paths}\n{site} }}")
-        self.await_port(self.spawn(NGINX, "-e", "stderr", "-p", self.folder, "-c", self.folder / "nginx.conf"), "nginx")
-        status, text = request(proxy, "/v1/key", [CALL] * 1000, "rpc.example.org")
+        nginx = self.enterContext(Process(NGINX, "-e", "stderr", "-p", self.folder, "-c", self.folder / "nginx.conf"))
+        self.await_port(nginx, "nginx")
+        status, text = over_http(proxy, "/v1/key", [CALL] * 1000, "rpc.example.org")
         self.assertEqual((status, [one["result"] for one in json.loads(text)]), (200, [hex(CHAIN_ID)] * 1000))
-        subscribe = {**CALL, "method": "eth_subscribe", "params": ["newHeads"]}
+        subscribe = request("eth_subscribe", "newHeads")
         _, (answer, head) = over_websocket(proxy, "rpc.example.org", subscribe, replies=2)
         self.assertEqual(head["params"]["subscription"], answer["result"])
-        self.assertIn("# TYPE tandem_", request(proxy, "/metrics", host="metrics.example.org")[1])
-        self.assertEqual(request(proxy, "/", CALL, "other.example.org")[0], 403)
+        self.assertIn("# TYPE tandem_", over_http(proxy, "/metrics", host="metrics.example.org")[1])
+        self.assertEqual(over_http(proxy, "/", CALL, "other.example.org")[0], 403)
 
 
 if __name__ == "__main__":

@@ -2,76 +2,52 @@
 """One validator alone, as its operator sees it: it makes blocks, rotates its log, says what stops it; `top`, `validator
 info` and `debug bundle` tell of it. Usage: test_running.py TANDEM"""
 import json
-import pathlib
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tarfile
-import tempfile
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
-
-from counted import run_counted  # noqa: E402
-from waiting import DEADLINE_S, until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.endpoint import response
+from tests.lib.home import ADDRESS, GENESIS, KEY
+from tests.lib.paths import scratch, secret
+from tests.lib.ports import flags, free_address, listening
+from tests.lib.process import Process, run
+from tests.lib.rpc import Client, fetch
+from tests.lib.waiting import until
 
 BINARY = sys.argv[-1]
-
-import test_home as home_test  # noqa: E402  (it takes BINARY from sys.argv)
 
 
 class Running(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
-        self.init(home_test.GENESIS, "home")
+        self.folder = self.enterContext(scratch())
+        self.init(GENESIS, "home")
 
     def init(self, genesis, name):
         self.home = self.folder / name
         (self.folder / "g.json").write_text(json.dumps(genesis))
         self.run_ok("init", "--genesis", self.folder / "g.json")
-        self.password = home_test.secret(self.home, "password", "a-password-nobody-may-see\n")
-        raw = home_test.secret(self.folder, "raw", home_test.KEY + "\n")
+        self.password = secret(self.home / "password", "a-password-nobody-may-see\n")
+        raw = secret(self.folder / "raw", KEY + "\n")
         self.run_ok("keys", "import", "validator", raw, "--light", "--password-file", self.password)
         self.run_ok("guard", "new")
-        self.flags = ["--signer.password_file=password", "--log.file=logs/t.log", "--storage.min_free_bytes=0"]
-        for option in ("p2p.listen", "rpc.http", "rpc.ws", "ops.listen"):
-            with socket.socket() as s:
-                s.bind(("127.0.0.1", 0))
-                self.flags.append(f"--{option}=127.0.0.1:{s.getsockname()[1]}")
+        self.servers = listening()
+        self.flags = ["--signer.password_file=password", "--log.file=logs/t.log", "--storage.min_free_bytes=0",
+                      *flags(self.servers)]
 
     def run_ok(self, *arguments):
-        done = home_test.tandem(*arguments, home=self.home)
-        self.assertEqual(done.returncode, 0, (arguments, done.stdout, done.stderr))
-        return done.stdout
+        return run(BINARY, *arguments, "--home", self.home).stdout
 
     def start(self, *more):
-        node = subprocess.Popen([BINARY, "start", "--home", str(self.home), *self.flags, *more],
-                                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(self.stop, node)
-        return node
-
-    def stop(self, node):
-        if node.poll() is None:
-            node.send_signal(signal.SIGTERM)
-        _, told = node.communicate(timeout=DEADLINE_S)
-        return told
+        return self.enterContext(Process(BINARY, "start", "--home", self.home, *self.flags, *more,
+                                         stdout=subprocess.DEVNULL))
 
     def status(self):
-        done = home_test.tandem("status", "--json", *self.flags, home=self.home)
+        done = run(BINARY, "status", "--json", *self.flags, "--home", self.home, code=None)
         return json.loads(done.stdout) if done.returncode == 0 else {"latest": -1}
-
-    def ask(self, method, *params):
-        port = next(flag for flag in self.flags if flag.startswith("--rpc.http")).rsplit(":", 1)[1]
-        call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}", call, timeout=10) as reply:
-            return json.load(reply)
 
     def log(self):
         path = self.home / "logs/t.log"
@@ -85,26 +61,22 @@ class Running(unittest.TestCase):
         log.rename(self.home / "logs/mine")
         node.send_signal(signal.SIGHUP)
         until("a new log", lambda: "log file opened again" in self.log())
-        self.assertEqual(self.stop(node), "", "nothing on standard error")
-        self.assertEqual(node.returncode, 0)
+        self.assertEqual((node.stop(), node.text()), (0, ""), "nothing on standard error")
         # started again it still knows the state after its first block
         self.start()
         until("an answer", lambda: self.status()["latest"] >= 3)
-        self.assertEqual(self.ask("eth_getBalance", home_test.ADDRESS, "0x1"), {"jsonrpc": "2.0", "id": 1, "result": "0x0"})
+        reply = Client(f"http://{self.servers['rpc.http']}").reply("eth_getBalance", ADDRESS, "0x1")
+        self.assertEqual(reply, response({"id": 1}, {"result": "0x0"}))
 
     def test_a_day_of_unproven_work_closes_the_mempool(self):
         def paused(day_units):
             none = {"committed": 0, "proven": 0, "finalized": 0, "closed": 0}
             (self.home / "data/l1/status.json").write_text(
                 json.dumps({**none, "lastBlock": none, "proving": None, "dayUnits": day_units}))
-            port = next(flag for flag in self.flags if flag.startswith("--ops.listen")).rsplit(":", 1)[1]
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as reply:
-                return b"\ntandem_mempool_paused 1" in reply.read()
+            return b"\ntandem_mempool_paused 1" in fetch(f"http://{self.servers['ops.listen']}/metrics")
 
-        self.init({**home_test.GENESIS, "l1": {"chainId": 31337, "contract": "0x" + "11" * 20}}, "with-l1")
-        silent = self.enterContext(socket.socket())
-        silent.bind(("127.0.0.1", 0))
-        self.start(f"--l1.endpoints=http://127.0.0.1:{silent.getsockname()[1]}")
+        self.init({**GENESIS, "l1": {"chainId": 31337, "contract": "0x" + "11" * 20}}, "with-l1")
+        self.start(f"--l1.endpoints=http://{free_address()}")
         until("two blocks", lambda: self.status()["latest"] >= 2)
         until("backpressure", lambda: paused(1))
         until("its end", lambda: not paused(10**12))
@@ -117,7 +89,7 @@ class Running(unittest.TestCase):
         self.assertIn("VALIDATORS  1 of 1 online, stake 1, needed 1", top)
         self.assertNotIn("\033", top)
         info = json.loads(self.run_ok("validator", "info", "--json", *self.flags))
-        self.assertEqual((info["address"], info["running"], info["inSet"]), (home_test.ADDRESS, True, True))
+        self.assertEqual((info["address"], info["running"], info["inSet"]), (ADDRESS, True, True))
         archive = self.folder / "b.tar"
         self.run_ok("debug", "bundle", "--out", archive, *self.flags,
                     "--l1.endpoints=https://me:pass@l1.example/v3/0123456789abcdef0123")
@@ -129,16 +101,16 @@ class Running(unittest.TestCase):
         self.assertIn("INFO consensus block final", files["log.txt"])
         stored = json.loads((self.home / "keys/validator.json").read_text())["crypto"]["ciphertext"]
         transport = (self.home / "keys/transport.key").read_text().strip()
-        for secret in (home_test.KEY[2:], "a-password-nobody", stored, transport, "me:pass", "0123456789abcdef0123"):
+        for hidden in (KEY[2:], "a-password-nobody", stored, transport, "me:pass", "0123456789abcdef0123"):
             for name, content in files.items():
-                self.assertNotIn(secret, content, name)
-        again = home_test.tandem("debug", "bundle", "--out", archive, *self.flags, home=self.home)
+                self.assertNotIn(hidden, content, name)
+        again = run(BINARY, "debug", "bundle", "--out", archive, *self.flags, "--home", self.home, code=None)
         self.assertEqual(again.returncode, 73, "an archive that is there stays")
 
     def test_a_new_guard_on_an_old_chain_is_no_silence(self):
         node = self.start()
         until("two blocks", lambda: self.status()["latest"] >= 2)
-        self.stop(node)
+        node.stop()
         self.assertNotIn("T1114", self.log())
         for path in self.home.glob("guard.db*"):
             path.unlink()

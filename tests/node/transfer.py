@@ -7,64 +7,9 @@ its fee cap is below the base fee. Gas, fees, logs, signature and roots are work
 their definitions.
 """
 import json
-import pathlib
 import sys
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "base"))
-from vectors import sponge_256  # noqa: E402
-
-P = 2**256 - 2**32 - 977
-N = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141
-G = (0x79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798,
-     0x483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8)
-
-
-def keccak(data):
-    return sponge_256(data, 0x01)
-
-
-def point_add(a, b):
-    if a is None or b is None:
-        return a or b
-    if a[0] == b[0] and (a[1] + b[1]) % P == 0:
-        return None
-    slope = (3 * a[0] * a[0] * pow(2 * a[1], -1, P) if a == b
-             else (b[1] - a[1]) * pow(b[0] - a[0], -1, P))
-    x = (slope * slope - a[0] - b[0]) % P
-    return x, (slope * (a[0] - x) - a[1]) % P
-
-
-def point_mul(k, p):
-    sum_ = None
-    while k:
-        if k & 1:
-            sum_ = point_add(sum_, p)
-        p, k = point_add(p, p), k >> 1
-    return sum_
-
-
-def sign(key, digest, nonce):
-    """(y parity, r, s); the nonce need not be secret for a key that is public."""
-    r_point = point_mul(nonce, G)
-    r, parity = r_point[0] % N, r_point[1] & 1
-    s = pow(nonce, -1, N) * (int.from_bytes(digest, "big") + r * key) % N
-    return (parity ^ 1, r, N - s) if s > N // 2 else (parity, r, s)
-
-
-def rlp(v):
-    if isinstance(v, int):
-        v = v.to_bytes((v.bit_length() + 7) // 8, "big")
-    if isinstance(v, list):
-        body, base = b"".join(rlp(item) for item in v), 0xc0
-    elif len(v) == 1 and v[0] < 0x80:
-        return v
-    else:
-        body, base = v, 0x80
-    if len(body) < 56:
-        return bytes([base + len(body)]) + body
-    size = len(body).to_bytes((len(body).bit_length() + 7) // 8, "big")
-    return bytes([base + 55 + len(size)]) + size + body
+from tests.lib.crypto import G, keccak, point_mul, rlp, sign
 
 
 def path(nibbles, leaf):

@@ -1,6 +1,7 @@
 """Blocks to prove: transfers of ether from one account."""
 import json
-import subprocess
+
+from tests.lib.process import run
 
 SENDER = "0x7e5f4552091a69125d5dfcb7b8c2659029395bdf"  # of secret key 1
 
@@ -20,8 +21,7 @@ def write_witness(tandem, path, transfers):
     """What `tandem prover` takes; returns the statement's words."""
     block = path.with_suffix(".json")
     block.write_text(json.dumps(chain(transfers)))
-    said = subprocess.run([tandem, "exec", "block", block, "--witness", path], capture_output=True, text=True,
-                          check=True).stdout
+    said = run(tandem, "exec", "block", block, "--witness", path).stdout
     assert said.count("success") == transfers, said
     return [line for line in said.splitlines() if line.startswith("statement")][0].split()[1:]
 
@@ -30,7 +30,6 @@ def write_runs(tandem, path, blocks, transfers=1):
     """A run for each block, of so many transfers: what `tandem prover batch` takes."""
     block = path.with_suffix(".json")
     block.write_text(json.dumps(chain(transfers, blocks)))
-    said = subprocess.run([tandem, "exec", "block", block, "--each", "--witness", path], capture_output=True, text=True,
-                          check=True).stdout
+    said = run(tandem, "exec", "block", block, "--each", "--witness", path).stdout
     assert said.count("success") == blocks * transfers, said
     return [path.with_name(f"{path.name}.{i + 1}") for i in range(blocks)]

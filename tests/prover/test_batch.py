@@ -6,31 +6,23 @@ import sqlite3
 import subprocess
 import sys
 import tarfile
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "prover")]
-
-from blocks import write_runs  # noqa: E402
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import FIXTURES, scratch
+from tests.lib.process import Process, run
+from tests.prover.blocks import write_runs
 
 TANDEM, BAD_WORKER = sys.argv[1:]
-del sys.argv[1:]
 
 
 class Batch(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name)
+        self.path = self.enterContext(scratch())
         (self.path / "data").mkdir()
 
     def prover(self, *words, code=0):
-        done = subprocess.run([TANDEM, "prover", *map(str, words), "--home", self.path], capture_output=True, text=True,
-                              timeout=300, check=False)
-        self.assertEqual(done.returncode, code, done.stderr)
+        done = run(TANDEM, "prover", *words, "--home", self.path, code=code, timeout=300)
         return done.stdout if code == 0 else done.stderr
 
     def sql(self, statements, file="jobs.db"):
@@ -57,7 +49,7 @@ class Batch(unittest.TestCase):
         self.assertIn("prover.mem_limit", self.prover("batch", run, f"--prover.mem_limit={64 << 20}", code=84))
 
     def test_the_store_of_release_0_1_is_read_and_left_alone(self):
-        with tarfile.open(TESTS / "fixtures/release-0.1/network/network.tar.xz") as fixture:
+        with tarfile.open(FIXTURES / "release-0.1/network/network.tar.xz") as fixture:
             for member in fixture:
                 if member.name.startswith("testnet/n0/data/proofs.db"):
                     (self.path / "data" / pathlib.Path(member.name).name).write_bytes(fixture.extractfile(member).read())
@@ -74,7 +66,7 @@ class Batch(unittest.TestCase):
         self.assertIn("other public values", self.prover("get", 6, "--out", self.path / "other", code=66))
 
     def test_a_proof_of_a_circuit_is_no_run_of_an_image(self):
-        proofs = TESTS / "fixtures/release-0.1/proofs"
+        proofs = FIXTURES / "release-0.1/proofs"
         proof = bytearray((proofs / "final.proof").read_bytes())
         proof[11] ^= 1  # of the key's id: no longer that release's
         (self.path / "proof").write_bytes(proof)
@@ -98,13 +90,10 @@ class Batch(unittest.TestCase):
     def test_a_join_takes_no_bad_proof(self):
         """Job 1 is done, with what is no proof: the worker that needs it sends it back."""
         self.prover("batch", *write_runs(TANDEM, self.path / "run", 1))
-        subprocess.run([BAD_WORKER, self.path / "data" / "jobs.db", "liar", self.path / "run.1"], check=True,
-                       stdout=subprocess.DEVNULL)
-        worker = subprocess.Popen([TANDEM, "prover", "work", "--home", self.path], stderr=subprocess.PIPE, text=True)
-        said = worker.stderr.readline()
-        worker.terminate()
-        worker.wait(60)
-        worker.stderr.close()
+        run(BAD_WORKER, self.path / "data" / "jobs.db", "liar", self.path / "run.1")
+        with Process(TANDEM, "prover", "work", "--home", self.path, stderr=subprocess.PIPE) as worker:
+            said = worker.stderr.readline()
+            worker.stop()
         self.assertIn("job 2, attempt 1: job 1: bad proof from worker liar", said)
         listed = self.prover("list")
         self.assertIn("1 x bad proof, by liar", listed)

@@ -2,24 +2,19 @@
 """A block of five transfers, executed and proven: the proof shows the statement that the native executor works out, and
 no other.  Usage: test_block.py TANDEM GUEST_ELF"""
 import pathlib
-import subprocess
 import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "prover")]
-
-from blocks import write_witness  # noqa: E402
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.process import run
+from tests.prover.blocks import write_witness
 
 TANDEM, GUEST = sys.argv[1:]
-del sys.argv[1:]
 
 
-def run(*words):
-    return subprocess.run([TANDEM, *map(str, words)], capture_output=True, text=True, timeout=600, check=False)
+def tandem(*words):
+    return run(TANDEM, *words, code=None, timeout=600)
 
 
 class Block(unittest.TestCase):
@@ -28,10 +23,10 @@ class Block(unittest.TestCase):
             path = pathlib.Path(folder)
             statement = "0x" + "".join(write_witness(TANDEM, path / "witness", 5))
 
-            made = run("prover", "run", path / "witness", "--elf", GUEST, "--out", path / "proof")
+            made = tandem("prover", "run", path / "witness", "--elf", GUEST, "--out", path / "proof")
             self.assertEqual(made.returncode, 0, made.stderr)
             self.assertIn(f"output {statement}\n", made.stdout)
-            self.assertEqual(run("prover", "verify", path / "proof", "--elf", GUEST).stdout, f"valid; output {statement}\n")
+            self.assertEqual(tandem("prover", "verify", path / "proof", "--elf", GUEST).stdout, f"valid; output {statement}\n")
 
             proof = bytearray((path / "proof").read_bytes())
             self.assertIn(", 1 segment\n", made.stdout)
@@ -40,7 +35,7 @@ class Block(unittest.TestCase):
                 other = bytearray(proof)
                 other[first + 4 * word] ^= 1
                 (path / "other").write_bytes(other)
-                refused = run("prover", "verify", path / "other", "--elf", GUEST)
+                refused = tandem("prover", "verify", path / "other", "--elf", GUEST)
                 self.assertEqual((refused.returncode, refused.stdout), (1, ""), f"public value {word}")
 
 

@@ -2,19 +2,14 @@
 """`tandem prover` as a shell sees it: one real proof of the hello guest, then everything one does with proofs.
 Usage: test_cli.py TANDEM HELLO_ELF OTHER_ELF"""
 import json
-import pathlib
-import subprocess
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
+from tests.lib.counted import run_counted
+from tests.lib.paths import FIXTURES, scratch
+from tests.lib.process import run
 
-from counted import run_counted  # noqa: E402
-
-OLD = TESTS / "fixtures/release-0.1/proofs"
+OLD = FIXTURES / "release-0.1/proofs"
 OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
@@ -23,22 +18,14 @@ TANDEM = sys.argv.pop()
 class Prover(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(cls.folder.cleanup)
-        cls.path = pathlib.Path(cls.folder.name)
+        cls.path = cls.enterClassContext(scratch())
         (cls.path / "input").write_bytes(b"hello, proof")
         cls.proof = cls.path / "proof"
         cls.made = cls.prover("run", cls.path / "input", "--elf", HELLO_ELF, "--out", cls.proof)
 
     @classmethod
-    def command(cls, *arguments):
-        home = ["--home", cls.path / "home"]
-        return [str(w) for w in (TANDEM, "prover", *arguments, *home)]
-
-    @classmethod
     def prover(cls, *arguments):
-        return subprocess.run(cls.command(*arguments), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=300, check=False)
+        return run(TANDEM, "prover", *arguments, "--home", cls.path / "home", code=None, timeout=300)
 
     def refused(self, code, text, *arguments):
         done = self.prover(*arguments)
@@ -48,8 +35,7 @@ class Prover(unittest.TestCase):
 
     def test_a_proof_shows_what_the_emulator_gives(self):
         self.assertEqual(self.made.returncode, 0, self.made.stderr)
-        told = json.loads(subprocess.run([TANDEM, "guest", "run", self.path / "input", "--elf", HELLO_ELF, "--json"],
-                                         capture_output=True, check=True).stdout)
+        told = json.loads(run(TANDEM, "guest", "run", self.path / "input", "--elf", HELLO_ELF, "--json").stdout)
         output = "0x" + "".join(f"{word:08x}" for word in told["output"])
         self.assertIn(f"output {output}\n", self.made.stdout)
         done = self.prover("verify", self.proof, "--elf", HELLO_ELF)
@@ -116,7 +102,7 @@ class Prover(unittest.TestCase):
             self.assertIn(f"set {name}, ", done.stdout)
 
     def test_mistakes_are_explained(self):
-        bare = subprocess.run([TANDEM, "prover"], capture_output=True, text=True, check=False)
+        bare = run(TANDEM, "prover", code=None)
         self.assertEqual(bare.returncode, 64)
         self.assertIn("a subcommand is missing", bare.stderr)
         self.refused(64, "INPUT", "run")

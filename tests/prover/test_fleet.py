@@ -3,40 +3,29 @@
 the server crashes, a job vanishes, and every job is done once.
 Usage: test_fleet.py [--all] TANDEM HELLO_ELF.  Without --all (`make fleet`), only what takes a single proof."""
 import json
-import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import unittest
 import urllib.parse
-import urllib.request
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet"), str(TESTS / "storage")]
-
-from counted import run_counted  # noqa: E402
-from postgres import PASSWORD, Server, free_port  # noqa: E402
-from waiting import until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.ports import free_address
+from tests.lib.postgres import PASSWORD, Postgres
+from tests.lib.process import Process, run
+from tests.lib.rpc import fetch
+from tests.lib.waiting import until
 
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
-SERVER = Server(tls=True)
-MONITORING = TESTS.parent / "docs" / "monitoring"
-
-
-def fetch(url):
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=60) as page:
-        return page.read().decode()
+SERVER = Postgres(tls=True)
+MONITORING = ROOT / "docs" / "monitoring"
 
 
 class Fleet(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name)
+        self.path = self.enterContext(scratch())
         self.queue = SERVER.queue
         SERVER.sql("DROP SCHEMA IF EXISTS tandem_jobs CASCADE")
 
@@ -45,8 +34,7 @@ class Fleet(unittest.TestCase):
                                  "--prover.queue", self.queue)]
 
     def prover(self, *words, code=0):
-        done = subprocess.run(self.command("operator", *words), capture_output=True, text=True, timeout=120, check=False)
-        self.assertEqual(done.returncode, code, done.stderr)
+        done = run(*self.command("operator", *words), code=code, timeout=120)
         self.assertNotIn(PASSWORD, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -54,11 +42,7 @@ class Fleet(unittest.TestCase):
         return self.spawn(name, self.command(name, *words))
 
     def spawn(self, name, command):
-        with open(self.path / f"{name}.log", "w", encoding="utf-8") as log:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        return self.enterContext(Process(*command, log=self.path / f"{name}.log"))
 
     def worker(self, name):
         return self.start(name, "work", "--name", name, "--lease", 4, "--threads", 1, "--prover.mode=cpu")
@@ -83,7 +67,7 @@ class Fleet(unittest.TestCase):
         return {w["name"]: w["job"] for w in self.status()["workers"]["list"] if w["state"] == "proving"}
 
     def exporter(self):
-        address = f"127.0.0.1:{free_port()}"
+        address = free_address()
         self.start("exporter", "fleet", "serve", "--ops.listen", address)
         until("metrics are served", lambda: "/metrics" in self.log("exporter"))
         return address
@@ -146,10 +130,10 @@ class Fleet(unittest.TestCase):
         self.add(1)
         SERVER.sql("INSERT INTO tandem_jobs.workers(name, alive) VALUES ('a', 1e15);"
                    "INSERT INTO tandem_jobs.history VALUES (9, 1, 'a', 0, 1e15, 7000)")
-        target, address, rules = self.exporter(), f"127.0.0.1:{free_port()}", MONITORING / "alerts-fleet.yml"
-        subprocess.run(["promtool", "check", "metrics"], input=fetch(f"http://{target}/metrics"), text=True, check=True)
-        subprocess.run(["promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml")], check=True)
-        subprocess.run(["promtool", "test", "rules", MONITORING.parents[1] / "tests/services/alerts_l1.yml"], check=True)
+        target, address, rules = self.exporter(), free_address(), MONITORING / "alerts-fleet.yml"
+        run("promtool", "check", "metrics", input=fetch(f"http://{target}/metrics").decode())
+        run("promtool", "check", "rules", "--lint-fatal", *MONITORING.glob("*.yml"))
+        run("promtool", "test", "rules", MONITORING.parents[1] / "tests/services/alerts_l1.yml")
         (self.path / "config").write_text(json.dumps({
             "global": {"scrape_interval": "2s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
             "scrape_configs": [{"job_name": "fleet", "static_configs": [{"targets": [target]}]}]}))
@@ -202,7 +186,7 @@ class Fleet(unittest.TestCase):
         address = self.exporter()
 
         def metrics():
-            return dict(line.split() for line in fetch(f"http://{address}/metrics").splitlines() if line[0] != "#")
+            return dict(line.split() for line in fetch(f"http://{address}/metrics").decode().splitlines() if line[0] != "#")
 
         self.worker("a")
         until("the first job is taken", lambda: self.holders() == {"a": 1})

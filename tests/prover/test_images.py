@@ -9,14 +9,10 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-SOURCES = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(SOURCES / "tests" / "lint")]
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT
 
 COMPILER, *IMAGES = sys.argv[1:]
-del sys.argv[1:]
 # What `meson setup` reads without the tests.
 PARTS = ["base", "consensus", "executor", "p2p", "prover", "settlement", "storage", "testnet", "sim", "packaging",
          "common", "chain", "home", "l1", "node", "services", "cli", "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
@@ -33,7 +29,7 @@ class Images(unittest.TestCase):
             copy = pathlib.Path(folder).resolve() / "elsewhere"
             for part in PARTS:
                 (copy / part).parent.mkdir(parents=True, exist_ok=True)
-                (shutil.copytree if (SOURCES / part).is_dir() else shutil.copy)(SOURCES / part, copy / part)
+                (shutil.copytree if (ROOT / part).is_dir() else shutil.copy)(ROOT / part, copy / part)
             other = next((c for c in ("clang", "gcc") if c != COMPILER and shutil.which(c)), COMPILER)
             self.run_quietly("meson", "setup", "out", "-Dtests=disabled", "-Dcuda=disabled", "-Dbuildtype=debug",
                              cwd=copy, env={**os.environ, "CC": other})

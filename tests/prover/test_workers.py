@@ -13,18 +13,15 @@ import tempfile
 import termios
 import unittest
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet")]
-
-from counted import run_counted  # noqa: E402
-from waiting import until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import scratch
+from tests.lib.process import Process, run
+from tests.lib.waiting import until
 
 BAD_WORKER = sys.argv.pop()
 OTHER_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
 TANDEM = sys.argv.pop()
-os.environ["TANDEM_PROVER_MODE"] = "cpu"  # one process, slow enough to be caught at work
 INPUT = b"hello, workers"
 
 
@@ -34,26 +31,23 @@ def proof_of(given):
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder)
         (path / "input").write_bytes(given)
-        subprocess.run([TANDEM, "prover", "run", path / "input", "--elf", HELLO_ELF, "--out", path / "proof", "--home", path],
-                       stdin=subprocess.DEVNULL, capture_output=True, timeout=300, check=True)
+        run(TANDEM, "prover", "run", path / "input", "--elf", HELLO_ELF, "--out", path / "proof", "--home", path,
+            "--prover.mode=cpu", timeout=300)
         return (path / "proof").read_bytes()
 
 
 class Workers(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name)
+        self.path = self.enterContext(scratch())
         self.home = self.path / "home"
         (self.home / "data").mkdir(parents=True)
         (self.path / "input").write_bytes(INPUT)
 
     def command(self, *words):
-        return [str(w) for w in (TANDEM, "prover", *words, "--home", self.home)]
+        return [TANDEM, "prover", *words, "--home", self.home]
 
     def prover(self, *words):
-        return subprocess.run(self.command(*words), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=300, check=False)
+        return run(*self.command(*words), code=None, timeout=300)
 
     def add(self, elf=HELLO_ELF):
         self.assertEqual(self.prover("add", self.path / "input", "--elf", elf).stdout, "job 1\n")
@@ -61,13 +55,10 @@ class Workers(unittest.TestCase):
     def job(self):
         return self.prover("list").stdout
 
-    def worker(self, *options):
-        worker = subprocess.Popen(self.command("work", "--elf", HELLO_ELF, *options), stdin=subprocess.DEVNULL,
-                                  stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(worker.stderr.close)
-        self.addCleanup(worker.wait)
-        self.addCleanup(worker.kill)
-        return worker
+    def worker(self, *options, stderr=subprocess.PIPE):
+        """One process, slow enough to be caught at work."""
+        return self.enterContext(Process(*self.command("work", "--elf", HELLO_ELF, "--prover.mode=cpu", *options),
+                                         stderr=stderr))
 
     def lease_runs_out(self):
         """A minute later, as far as the store can tell."""
@@ -132,11 +123,8 @@ class Workers(unittest.TestCase):
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)
         termios.tcflow(terminal, termios.TCOOFF)
-        worker = subprocess.Popen(self.command("work", "--elf", HELLO_ELF, "--name", "sleeper", "--lease", 1),
-                                  stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=terminal)
         self.addCleanup(os.close, terminal)
-        self.addCleanup(worker.wait)
-        self.addCleanup(worker.kill)
+        self.worker("--name", "sleeper", "--lease", 1, stderr=terminal)
         until("a worker takes the job", lambda: "proving" in self.job())
         self.worker("--name", "next")
         until("the next one takes it", lambda: "by next" in self.job(), 240)
@@ -144,8 +132,7 @@ class Workers(unittest.TestCase):
 
     def hand_in(self, name, proof):
         """Leave this file as the next job's proof."""
-        return subprocess.run([BAD_WORKER, self.home / "data" / "jobs.db", name, proof], check=False,
-                              stdout=subprocess.DEVNULL).returncode
+        return run(BAD_WORKER, self.home / "data" / "jobs.db", name, proof, code=None).returncode
 
     def pause_ends(self):
         with sqlite3.connect(self.home / "data" / "jobs.db") as db:
@@ -202,8 +189,7 @@ class Workers(unittest.TestCase):
         self.assertIn("another program", self.job())
 
     def test_a_full_disk(self):
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=700k", "tmpfs", self.home / "data"],
-                                 capture_output=True, text=True, check=False)
+        mounted = run("mount", "-t", "tmpfs", "-o", "size=700k", "tmpfs", self.home / "data", code=None)
         if mounted.returncode != 0:
             self.skipTest(f"no small file system here: {mounted.stderr.strip()}")
         self.addCleanup(subprocess.run, ["umount", "-l", self.home / "data"], check=True)
@@ -211,7 +197,7 @@ class Workers(unittest.TestCase):
         worker = self.worker()
         self.assertEqual(worker.wait(240), 74)
         self.assertIn("full", worker.stderr.read())
-        subprocess.run(["mount", "-o", "remount,size=64m", self.home / "data"], check=True)
+        run("mount", "-o", "remount,size=64m", self.home / "data")
         self.lease_runs_out()
         self.handed_in()
 

@@ -1,32 +1,28 @@
 #!/usr/bin/env python3
 """The campaign of the contracts' seven invariants, 10,000 runs each.
 
-    invariants.py NODE_MODULES [RUNS]
+    invariants.py [RUNS]
 
 `make invariants` runs it. A forge test counts if its name begins with invariant_ and the numbers that it checks."""
 import json
-import os
-import pathlib
 import re
 import sys
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("settlement", "lint", "bench")]
+from tests.lib.anvil import NO_FOUNDRY
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.paths import FORGE, ROOT
+from tests.lib.process import run
 
-from chain import run  # noqa: E402
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-
-MODULES, RUNS = sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 10_000
+RUNS = int(sys.argv[1]) if len(sys.argv) > 1 else 10_000
 DEPTH = 12
 
 
 class Invariants(unittest.TestCase):
     def test_all_hold(self):
-        environment = dict(os.environ, FOUNDRY_INVARIANT_RUNS=str(RUNS), FOUNDRY_INVARIANT_DEPTH=str(DEPTH))
-        done = run(find_program(MODULES, "forge"), "test", "--json", "--match-test", r"^invariant_\d", env=environment)
+        environment = dict(FOUNDRY_INVARIANT_RUNS=str(RUNS), FOUNDRY_INVARIANT_DEPTH=str(DEPTH))
+        done = run(FORGE, "test", "--json", "--match-test", r"^invariant_\d", env=environment, cwd=ROOT,
+                   code=None, timeout=None)
         self.assertTrue(done.stdout.startswith("{"), done.stdout + done.stderr)
         checked = set()
         for suite in json.loads(done.stdout).values():
@@ -40,8 +36,5 @@ class Invariants(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if find_program(MODULES, "forge") is None:
-        print("SKIP invariants: no forge for this machine among npm's packages")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -29,16 +29,16 @@ test('settlement_rpc',
   suite: ['unit', 'settlement'], env: test_env, timeout: 60)
 l1_drive = executable('l1_drive', 'drive.c', dependencies: l1)
 test('settlement_client', find_program('python3'),
-  args: [files('test_client.py'), l1_drive, meson.project_source_root() / 'node_modules'],
+  args: [files('test_client.py'), l1_drive],
   suite: ['settlement'], env: test_env, timeout: 300)
 test('settlement_sending', find_program('python3'),
-  args: [files('test_sending.py'), l1_drive, meson.project_source_root() / 'node_modules'],
+  args: [files('test_sending.py'), l1_drive],
   suite: ['settlement'], env: test_env, timeout: 300)
 test('settlement_governance', find_program('python3'),
-  args: [files('test_governance.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('test_governance.py'), tandem],
   suite: ['settlement'], env: test_env + {'TD_VECTORS': vectors_dir}, timeout: 300)
 test('settlement_commands', find_program('python3'),
-  args: [files('test_commands.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('test_commands.py'), tandem],
   suite: ['settlement'], env: test_env, timeout: 400,
   depends: guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : [])
 # For test_daemon.py (`make l1-daemon`).

@@ -1,183 +1,49 @@
 #!/usr/bin/env python3
 """The client of L1 against a real Ethereum node that is made to misbehave, and against false ones.
 
-    test_client.py L1_DRIVE NODE_MODULES
+    test_client.py L1_DRIVE
 
-The contract takes a word once, and reverts on it ever after.  Blocks come when a test asks for them.  Each test ends with what
-counts: the word was taken by exactly one transaction of ours."""
-import contextlib
+Chain and contract are drive.py's.  Each test ends with what counts: the word was taken by exactly one transaction of ours."""
 import json
-import os
-import pathlib
 import shutil
-import signal
-import ssl
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
-import urllib.request
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+from tests.lib.abi import GWEI
+from tests.lib.anvil import NO_ANVIL
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Server, error, response
+from tests.lib.paths import ANVIL
+from tests.lib.process import run
+from tests.lib.rpc import fetch
+from tests.lib.waiting import until
+from tests.settlement.drive import DRIVE, FINAL, Case, Chain, Drive, data
 
-from counted import run_counted  # noqa: E402
-from peer import Anvil, find_program  # noqa: E402
-from waiting import until  # noqa: E402
-
-DRIVE, MODULES = sys.argv[1:]
-del sys.argv[1:]
-CHAIN = ["--hardfork", "osaka", "--no-mining", "--gas-limit", "60000000", "--enable-tx-gas-limit",
-         "--slots-in-an-epoch", "4"]
-FINAL = 10  # blocks after which a transaction is final for sure
-BUSY, GWEI = 10, 10**9
-# k = calldataload(0); if (sload(k)) revert; sstore(k, 1); log1(k)
-ONCE = "5f35805460105780600190555f5fa1005b5f5ffd"
+BUSY = 10
 
 
-class Chain(Anvil):
-    def __init__(self):
-        super().__init__(find_program(MODULES), CHAIN)
-
-    def __enter__(self):
-        super().__enter__()
-        self.other, self.sender = self.request("eth_accounts", [])[:2]
-        code = f"0x60{len(ONCE) // 2:02x}8060095f395ff3{ONCE}"  # copies what follows, and returns it
-        made = self.request("eth_sendTransaction", [{"from": self.other, "data": code}])
-        self.mine(FINAL)
-        self.contract = self.request("eth_getTransactionReceipt", [made])["contractAddress"]
-        assert self.request("eth_getCode", [self.contract, "latest"]) == "0x" + ONCE
-        return self
-
-    def mine(self, blocks=1):
-        self.request("anvil_mine", [hex(blocks)])
-
-    def dear(self):
-        """Two blocks that take nobody's transactions."""
-        for _ in range(2):
-            self.request("anvil_setNextBlockBaseFeePerGas", [hex(60 * GWEI)])
-            self.mine()
-
-    def transactions(self):
-        """Of our account, in blocks."""
-        head = int(self.request("eth_blockNumber", []), 16)
-        blocks = (self.request("eth_getBlockByNumber", [hex(i), True]) for i in range(head + 1))
-        return [t for b in blocks for t in b["transactions"] if t["from"] == self.sender]
-
-    def pending(self):
-        pool = self.request("txpool_content", [])["pending"]
-        mine = {k.lower(): v for k, v in pool.items()}.get(self.sender.lower(), {})
-        return [mine[nonce] for nonce in sorted(mine, key=int)]
-
-    def takes(self, word):
-        """Transactions with this word that were not reverted, and all of them."""
-        sent = [t["hash"] for t in self.transactions() if t["input"] == data(word)]
-        good = [h for h in sent if self.request("eth_getTransactionReceipt", [h])["status"] == "0x1"]
-        return len(good), len(sent)
-
-
-def data(word):
-    return "0x" + word.to_bytes(32, "big").hex()
-
-
-class Drive:
-    """The client as a process."""
-
-    def __init__(self, urls, path, quorum=0, options=(), **environment):
-        self.log = tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen([DRIVE, ",".join(urls), str(quorum), str(path), *map(str, options)],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self.log, text=True,
-                                        env={**os.environ, **environment})
-        self.said = self.process.stdout.readline().strip()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        with contextlib.suppress(BrokenPipeError):
-            self.process.stdin.close()
-        if self.process.wait(20) not in (0, -signal.SIGKILL):
-            raise AssertionError(f"the client ended with {self.process.returncode}")
-        self.process.stdout.close()
-        self.log.close()
-
-    def ask(self, *words):
-        """An answer; None when the process died."""
-        try:
-            self.process.stdin.write(" ".join(map(str, words)) + "\n")
-            self.process.stdin.flush()
-        except BrokenPipeError:
-            return None
-        return self.process.stdout.readline().strip() or None
-
-    def step(self):
-        answer = self.ask("step")
-        return None if answer is None else int(answer.split()[0])
-
-    def get(self, key):
-        return self.ask("get", key).split()
-
-    def add(self, chain, key, word, after="-", *more):
-        return int(self.ask("add", key, after, chain.contract, data(word), 100000, *more).split()[0])
-
-    def json(self, what):
-        return json.loads(self.ask(what))
-
-
-class Proxy:
+class Proxy(Server):
     """An endpoint before a node: `mode` says what it does to answers."""
 
     def __init__(self, url, mode="honest", tls=None):
-        proxy = self
-
-        class Handler(BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_POST(self):  # noqa: N802
-                body = self.rfile.read(int(self.headers["Content-Length"]))
-                proxy.answer(self, body)
-
-            def log_message(self, *_):
-                pass
-
-        self.url_behind, self.mode = url, mode
-        self.release = threading.Event()
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.daemon_threads = True
-        if tls:
-            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-            context.load_cert_chain(*tls)
-            self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        scheme = "https" if tls else "http"
-        self.url = f"{scheme}://127.0.0.1:{self.server.server_port}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def __enter__(self):
-        return self
+        self.behind, self.mode, self.release = url, mode, threading.Event()
+        super().__init__(self.answer, keep_alive=True, tls=tls)
 
     def __exit__(self, *_):
         self.release.set()
-        self.server.shutdown()
-        self.server.server_close()
+        super().__exit__()
 
-    def forward(self, body):
-        request = urllib.request.Request(self.url_behind, body, {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            return answer.read()
-
-    def answer(self, to, body):
-        question = json.loads(body)
+    def answer(self, to):
+        question = to.call
         if self.mode == "hang":
             self.release.wait(30)
             return
         if self.mode == "down":
             to.close_connection = True
             return
-        reply, status = self.forward(body), 200
+        reply, status = fetch(self.behind, question), 200
         if self.mode == "garbage":
             reply = b"<html>" + b"[" * 100000
         elif self.mode == "busy":
@@ -185,27 +51,21 @@ class Proxy:
         elif self.mode == "picky" and question["method"] == "eth_getLogs":
             span = question["params"][0]
             if int(span["toBlock"], 16) - int(span["fromBlock"], 16) >= 3:
-                error = {"code": -32005, "message": "query exceeds max block range 3"}
-                reply = json.dumps({"jsonrpc": "2.0", "id": question["id"], "error": error}).encode()
+                reply = response(question, error("query exceeds max block range 3", -32005))
         elif self.mode == "lie":
             reply = self.lie(question, json.loads(reply))
         elif self.mode == "behind" and question["method"] == "eth_getBlockByNumber" and question["params"][0] == "latest":
             head = json.loads(reply)["result"]["number"]
             question["params"][0] = hex(int(head, 16) - 2)
-            reply = self.forward(json.dumps(question).encode())
-        to.send_response(status)
-        if self.mode == "huge":
-            to.send_header("Content-Length", str(1 << 40))
-            to.end_headers()
-            try:
-                while not self.release.is_set():
-                    to.wfile.write(bytes(1 << 20))
-            except OSError:
-                to.close_connection = True
+            reply = fetch(self.behind, question)
+        if self.mode != "huge":
+            to.reply(reply, status)
             return
-        to.send_header("Content-Length", str(len(reply)))
+        to.send_response(status)
+        to.send_header("Content-Length", str(1 << 40))
         to.end_headers()
-        to.wfile.write(reply)
+        while not self.release.is_set():
+            to.wfile.write(bytes(1 << 20))
 
     @staticmethod
     def lie(question, reply):
@@ -217,28 +77,8 @@ class Proxy:
         elif question["method"] == "eth_getTransactionReceipt":
             reply["result"] = None
         elif question["method"] == "eth_sendRawTransaction":
-            reply = {"jsonrpc": "2.0", "id": question["id"], "result": "0x" + "00" * 32}
-        return json.dumps(reply).encode()
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.path = pathlib.Path(folder.name) / "l1.db"
-
-    def finish(self, chain, drive, *keys):
-        """Blocks and steps until all have an end; false when the client dies on the way."""
-        end = time.monotonic() + 60
-        while time.monotonic() < end:
-            if drive.step() is None:
-                return False
-            ends = [drive.get(key) for key in keys]
-            if all(end[0] == "finished" for end in ends):
-                return True
-            chain.mine(2)
-            time.sleep(0.02)
-        self.fail(f"no end: {ends} {drive.ask('state')}")
+            reply = response(question, {"result": "0x" + "00" * 32})
+        return reply
 
 
 class Client(Case):
@@ -257,7 +97,7 @@ class Client(Case):
             self.assertEqual(drive.step(), 0)
             stage, outcome, _, sent, block, gas = drive.get("one")
             self.assertEqual((stage, outcome), ("finished", "done"))
-            receipt = chain.request("eth_getTransactionReceipt", [sent])
+            receipt = chain("eth_getTransactionReceipt", sent)
             self.assertEqual((int(receipt["blockNumber"], 16), int(receipt["gasUsed"], 16)), (int(block), int(gas)))
             self.assertEqual(chain.takes(7), (1, 1))
 
@@ -291,7 +131,7 @@ class Client(Case):
 
     def test_somebody_else_was_first(self):
         with Chain() as chain, Drive([chain.url], self.path) as drive:
-            chain.request("eth_sendTransaction", [{"from": chain.other, "to": chain.contract, "data": data(5)}])
+            chain("eth_sendTransaction", {"from": chain.other, "to": chain.contract, "data": data(5)})
             chain.mine()
             drive.add(chain, "five", 5)
             drive.step()
@@ -307,8 +147,8 @@ class Client(Case):
             drive.add(chain, "five", 5)
             drive.add(chain, "six", 6, "five")
             drive.step()
-            chain.request("eth_sendTransaction", [{"from": chain.other, "to": chain.contract, "data": data(5),
-                                                   "maxPriorityFeePerGas": hex(50 * GWEI), "maxFeePerGas": hex(99 * GWEI)}])
+            chain("eth_sendTransaction", {"from": chain.other, "to": chain.contract, "data": data(5),
+                                          "maxPriorityFeePerGas": hex(50 * GWEI), "maxFeePerGas": hex(99 * GWEI)})
             self.assertTrue(self.finish(chain, drive, "five", "six"))
             self.assertEqual((drive.get("five")[1], drive.get("six")[1]), ("reverted", "blocked"))
 
@@ -348,9 +188,9 @@ class Client(Case):
                 drive.step()
                 before = drive.get("one")
                 self.assertEqual(before[0], "mined")
-                chain.request("anvil_reorg", [depth, []])
+                chain("anvil_reorg", depth, [])
                 for pending in chain.pending():
-                    chain.request("anvil_dropTransaction", [pending["hash"]])
+                    chain("anvil_dropTransaction", pending["hash"])
                 self.assertEqual(chain.transactions(), [])
                 drive.step()
                 self.assertEqual(drive.get("one")[0], "sent")
@@ -360,13 +200,13 @@ class Client(Case):
 
     def test_snapshot_and_revert(self):
         with Chain() as chain, Drive([chain.url], self.path) as drive:
-            snapshot = chain.request("evm_snapshot", [])
+            snapshot = chain("evm_snapshot")
             drive.add(chain, "one", 1)
             drive.step()
             chain.mine(3)
             drive.step()
             self.assertEqual(drive.get("one")[0], "mined")
-            self.assertTrue(chain.request("evm_revert", [snapshot]))
+            self.assertTrue(chain("evm_revert", snapshot))
             self.assertTrue(self.finish(chain, drive, "one"))
             self.assertEqual(chain.takes(1), (1, 1))
 
@@ -376,7 +216,7 @@ class Client(Case):
             drive.step()
             sent = drive.get("one")[3]
             self.assertEqual([t["hash"] for t in chain.pending()], [sent])
-            chain.request("anvil_dropTransaction", [sent])
+            chain("anvil_dropTransaction", sent)
             chain.mine(2)
             time.sleep(0.4)
             drive.step()
@@ -390,8 +230,8 @@ class Client(Case):
             drive.add(chain, "two", 2)
             drive.step()
             stolen = chain.pending()[0]
-            chain.request("anvil_dropTransaction", [stolen["hash"]])
-            chain.request("eth_sendTransaction", [{"from": chain.sender, "to": chain.other, "nonce": stolen["nonce"]}])
+            chain("anvil_dropTransaction", stolen["hash"])
+            chain("eth_sendTransaction", {"from": chain.sender, "to": chain.other, "nonce": stolen["nonce"]})
             self.assertTrue(self.finish(chain, drive, "one", "two"))
             self.assertEqual((chain.takes(1), chain.takes(2)), ((1, 1), (1, 1)))
             self.assertEqual(drive.json("state")["stolen"], 1)
@@ -410,7 +250,7 @@ class Client(Case):
             raised = chain.pending()[0]
             self.assertEqual((raised["nonce"], raised["input"]), (first["nonce"], first["input"]))
             self.assertEqual(int(raised["maxFeePerGas"], 16), 100 * GWEI)
-            chain.request("anvil_setNextBlockBaseFeePerGas", [hex(GWEI)])
+            chain("anvil_setNextBlockBaseFeePerGas", hex(GWEI))
             self.assertTrue(self.finish(chain, drive, "one", "two"))
             self.assertEqual((chain.takes(1), chain.takes(2)), ((1, 1), (1, 1)))
 
@@ -419,9 +259,9 @@ class Events(Case):
     def emit(self, chain, *words):
         """One block with an event for each word."""
         for word in words:
-            chain.request("eth_sendTransaction", [{"from": chain.other, "to": chain.contract, "data": data(word)}])
+            chain("eth_sendTransaction", {"from": chain.other, "to": chain.contract, "data": data(word)})
         chain.mine()
-        return int(chain.request("eth_blockNumber", []), 16)
+        return chain.height()
 
     def read(self, drive):
         """Events as "block:word", the position after them, and how the last step ended."""
@@ -460,12 +300,12 @@ class Events(Case):
 
     def test_what_was_final_is_no_more(self):
         with Chain() as chain, Drive([chain.url], self.path) as drive:
-            snapshot = chain.request("evm_snapshot", [])
+            snapshot = chain("evm_snapshot")
             self.emit(chain, 1)
             chain.mine(FINAL)
             drive.ask("watch", chain.contract, 0)
             self.assertEqual(self.read(drive)[2], 0)
-            chain.request("evm_revert", [snapshot])
+            chain("evm_revert", snapshot)
             self.emit(chain, 2)
             chain.mine(2 * FINAL)
             self.assertEqual(self.read(drive), ([], None, 5))
@@ -517,18 +357,15 @@ class Endpoints(Case):
     def test_settings(self):
         for urls, quorum, part in ((["ftp://user:secret@x"], 0, "not an address"), (["http://x"], 2, "cannot agree")):
             with self.subTest(part):
-                done = subprocess.run([DRIVE, ",".join(urls), str(quorum), self.path], capture_output=True, text=True,
-                                      check=False)
-                self.assertEqual(done.returncode, 1)
+                done = run(DRIVE, ",".join(urls), quorum, self.path, code=1)
                 self.assertIn(part, done.stdout)
                 self.assertNotIn("secret", done.stdout)
 
     @unittest.skipIf(shutil.which("openssl") is None, "no openssl to make a certificate with")
     def test_tls(self):
         key, certificate = (str(self.path.with_name(name)) for name in ("key", "certificate"))
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
-                        "-keyout", key, "-out", certificate, "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1"],
-                       check=True, capture_output=True)
+        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
+            "-keyout", key, "-out", certificate, "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1")
         with Chain() as chain, Proxy(chain.url, tls=(certificate, key)) as proxy:
             with Drive([proxy.url], self.path) as drive:
                 self.assertIn("certificate", drive.ask("head latest"), "signed by nobody that we know")
@@ -537,8 +374,5 @@ class Endpoints(Case):
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None:
-        print("SKIP settlement client: no anvil for this machine among npm's packages (`make npm`)")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL, NO_ANVIL)
     sys.exit(run_counted(__name__))

@@ -1,32 +1,23 @@
 #!/usr/bin/env python3
 """The commands that send to L1, behind limited endpoints, in the homes that release 0.1 left behind.
 
-    test_commands.py TANDEM NODE_MODULES [--all]
+    test_commands.py TANDEM [--all]
 
 The L1 is an anvil, fresh or with that network's contracts.  --all adds the cases that take longer."""
 import json
-import pathlib
 import sqlite3
-import subprocess
 import sys
-import tarfile
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+from tests.lib.abi import encode
+from tests.lib.anvil import ETHEREUM, NO_ANVIL, Anvil
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Endpoint, error
+from tests.lib.paths import ANVIL, CONTRACTS, scratch, unpack_network
+from tests.lib.process import Process, run
 
-from counted import run_counted  # noqa: E402
-from endpoint import Endpoint, error  # noqa: E402
-from peer import Anvil, find_program  # noqa: E402
-from waiting import until  # noqa: E402
-
-TANDEM, MODULES = sys.argv[1:3]
+TANDEM = sys.argv[1]
 ALL = "--all" in sys.argv
-del sys.argv[1:]
-CONTRACTS = ROOT / "build/forge/out"
-OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
 PATIENCE_S = 90
 PRUNED = error("pruned history unavailable", 4444)
 STATUS, COMMIT, COUNCIL = "0x200d2ed2", "0xfeb4b3f8", "0xe2c6d41c"
@@ -38,14 +29,11 @@ def without_block_0(method, params):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with tarfile.open(ROOT / "tests/fixtures/release-0.1/network/network.tar.xz") as archive:
-            archive.extractall(folder)
-        self.net = folder / "testnet"
+        self.net = unpack_network(self.enterContext(scratch()))
         self.home = self.net / "n3"  # its outbox has two transactions that are not final
 
     def start_l1(self, *options):
-        self.l1 = self.enterContext(Anvil(find_program(MODULES), OPTIONS + [str(o) for o in options]))
+        self.l1 = self.enterContext(Anvil(*ETHEREUM, *options))
 
     def start_own_l1(self, *options):
         self.start_l1("--load-state", self.net / "l1/state.json", *options)
@@ -58,38 +46,27 @@ class Settling(Case):
     def settle(self, quirk=None, refuse=None):
         self.endpoint = self.enterContext(Endpoint(self.l1.url, quirk, refuse))
         (self.home / "data/l1/status.json").unlink()
-        with open(self.home / "settle.log", "w") as log:
-            self.process = subprocess.Popen(
-                [TANDEM, "settle", "--home", self.home, "--l1.endpoints", self.endpoint.url, "--prover.mode", "off",
-                 "--l1.resubmit_after", "1s"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.process = self.enterContext(Process(TANDEM, "settle", "--home", self.home, "--prover.mode", "off",
+                                                 "--l1.endpoints", self.endpoint.url, "--l1.resubmit_after", "1s"))
         self.addCleanup(self.stop)
 
     def stop(self):
-        self.process.terminate()
-        self.assertEqual(self.process.wait(30), 0, self.log())
-
-    def log(self):
-        return (self.home / "settle.log").read_text()
+        self.assertEqual(self.process.stop(seconds=30), 0, self.process.text())
 
     def status(self):
         path = self.home / "data/l1/status.json"
         return json.loads(path.read_text()) if path.exists() else {"client": {}, "transactions": [], "waits": ""}
 
     def wait(self, what, condition, blocks=0):
-        def look():
-            self.assertIsNone(self.process.poll(), self.log())
-            self.l1.request("anvil_mine", [hex(blocks), "0x0"])
-            return condition()
-
-        return until(what, look, PATIENCE_S)
+        return self.process.until(what, lambda: self.l1.mine(blocks, 0) or condition(), PATIENCE_S)
 
 
 class Outbox(Settling):
     def test_an_outbox_of_release_0_1_is_found_without_block_0_or_old_state(self):
         def quirk(method, params):
             if method in ("eth_call", "eth_getTransactionCount"):
-                block = self.l1.request("eth_getBlockByHash", [params[1]["blockHash"], False])
-                if int(self.l1.request("eth_blockNumber", []), 16) - int(block["number"], 16) > 6:
+                block = self.l1("eth_getBlockByHash", params[1]["blockHash"], False)
+                if self.l1.height() - int(block["number"], 16) > 6:
                     return error("missing trie node 12 (path ) state 0x12 is not available")
             return without_block_0(method, params)
 
@@ -104,13 +81,13 @@ class Outbox(Settling):
     def test_other_l1s_of_the_same_chain_id_get_outboxes_of_their_own(self):
         def quirk(method, params):
             if method == "eth_call" and params[0]["data"] == STATUS:  # started, without batches
-                return {"result": "0x" + "".join(f"{v:064x}" for v in (0, 0, 0, 0, 0, 0, 1, 0))}
+                return {"result": "0x" + encode(0, 0, 0, 0, 0, 0, 1, 0).hex()}
             return without_block_0(method, params)
 
         chains = []
         for start in (1000, 2000):
             self.start_l1("--no-mining", "--timestamp", start)
-            self.l1.request("anvil_mine", [hex(200)])
+            self.l1("anvil_mine", hex(200))
             chains.append(self.l1)
         for self.l1, files in zip(chains + chains[:1], (2, 3, 3)):
             self.settle(quirk)
@@ -153,8 +130,8 @@ class Settle(Settling):
         self.wait("more rounds", lambda: len(heads) >= 4)
         self.assertEqual(sum(calls.values()) - len(heads), others, "the head has not moved")
         for _ in range(10):
-            self.l1.request("anvil_mine", ["0x1", "0x0"])
-            head = int(self.l1.request("eth_blockNumber", []), 16)
+            self.l1("anvil_mine", "0x1", "0x0")
+            head = self.l1.height()
             self.wait("it has seen the block", lambda: self.status()["client"]["head"] == head)
         self.assertLessEqual(sum(calls.values()) - len(heads) - others, 3 * 10, calls)
 
@@ -167,7 +144,7 @@ class Settle(Settling):
             return b"\x01" + b"".join(f[len(f) - int.from_bytes(f[24:28], "big"):] for f in files)
 
         def digest():
-            return bytes.fromhex(self.l1.request("web3_sha3", ["0x" + published().hex()])[2:])
+            return bytes.fromhex(self.l1("web3_sha3", "0x" + published().hex())[2:])
 
         before, block, more = digest(), blocks[0].read_bytes(), bytes(range(1, 251)) * 560
         size = int.from_bytes(block[24:28], "big") + len(more)
@@ -182,7 +159,7 @@ class Settle(Settling):
     @staticmethod
     def lacks_batch_1(method, params):
         if method == "eth_call" and params[0]["data"] == STATUS:
-            return {"result": "0x" + "".join(f"{v:064x}" for v in (1, 1, 1, 30, 0, 0, 1, 0))}
+            return {"result": "0x" + encode(1, 1, 1, 30, 0, 0, 1, 0).hex()}
         if method == "eth_call" and params[0]["data"] == COUNCIL:  # release 0.1 has none
             return error("execution reverted", 3)
         return method == "eth_estimateGas" and params[0]["data"].startswith(COMMIT) and {"result": hex(150_000)}
@@ -213,7 +190,7 @@ class Settle(Settling):
                 rebuilt[offset:offset + len(tx.data) - 40] = tx.data[40:]
         self.assertEqual(rebuilt, whole)
         self.assertEqual({len(tx.data) - 40 for tx in self.endpoint.rejected}, {60 << 10})
-        self.assertRegex(self.log(), "T1410.*oversized data")
+        self.assertRegex(self.process.text(), "T1410.*oversized data")
 
     def test_a_rejection_shows_in_log_and_status(self):
         self.start_own_l1("--no-mining")
@@ -225,7 +202,7 @@ class Settle(Settling):
         self.assertEqual([tx["state"] for tx in status["transactions"]], ["rejected"])
         self.assertIn("insufficient funds", status["client"]["rejection"])
         self.assertGreater(status["client"]["rejected"], 0)
-        self.wait("the log", lambda: "T1412" in self.log())
+        self.wait("the log", lambda: "T1412" in self.process.text())
         self.endpoint.refuse = None
         self.wait("it is sent", lambda: self.endpoint.accepted and "rejection" not in self.status()["client"], blocks=1)
 
@@ -233,10 +210,8 @@ class Settle(Settling):
 @unittest.skipUnless(CONTRACTS.exists(), "the contracts are not compiled (`tandem l1 build`)")
 class Commands(Case):
     def tandem(self, url, *words):
-        return subprocess.run(
-            [TANDEM, *words, "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
-             "--l1.confirmations", "latest"],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        return run(TANDEM, *words, "--home", self.home, "--l1", url, "--sender", self.net / "l1/deployer",
+                   "--l1.confirmations", "latest", code=None, timeout=PATIENCE_S)
 
     def deploy(self, url, *more):
         homes = (self.net / f"n{i}" for i in range(4))
@@ -244,10 +219,10 @@ class Commands(Case):
 
     def check_limits(self):
         """Of the transactions after the fixture's; returns how many there are."""
-        blocks = range(105, int(self.l1.request("eth_blockNumber", []), 16) + 1)
-        sent = [tx for n in blocks for tx in self.l1.request("eth_getBlockByNumber", [hex(n), True])["transactions"]]
+        blocks = range(105, self.l1.height() + 1)
+        sent = [tx for n in blocks for tx in self.l1.block(n, True)["transactions"]]
         for tx in sent:
-            receipt = self.l1.request("eth_getTransactionReceipt", [tx["hash"]])
+            receipt = self.l1("eth_getTransactionReceipt", tx["hash"])
             self.assertEqual(receipt["status"], "0x1")
             self.assertLessEqual(int(tx["gas"], 16), 1.3 * int(receipt["gasUsed"], 16), tx["input"][:10])
         return len(sent)
@@ -259,7 +234,7 @@ class Commands(Case):
                 done = self.tandem(endpoint.url, "l1", "upgrade", "--contracts", CONTRACTS, "--json")
                 self.assertEqual(done.returncode, 0, done.stderr)
                 self.assertEqual(json.loads(done.stdout)["next"], step)
-                self.l1.request("anvil_mine", ["0x2", hex(100)])
+                self.l1("anvil_mine", "0x2", hex(100))
         self.assertEqual(self.check_limits(), len(endpoint.accepted))
 
     def test_a_newcomer_is_found_in_narrow_ranges_after_its_event_was_left_out(self):
@@ -274,14 +249,12 @@ class Commands(Case):
             return len(served) == 1 and {"result": []}
 
         self.start_own_l1()
-        self.l1.request("anvil_mine", [hex(200), "0x0"])
+        self.l1("anvil_mine", hex(200), "0x0")
         genesis, self.home = self.home / "genesis.json", self.net / "new"
         password = ["--signer.password_file", self.net / "n0/password"]
         new_key = ["keys", "new", "validator", "--light", "--password-file", password[1]]
         for words in (["init", "--genesis", genesis], new_key):
-            made = subprocess.run([TANDEM, *words, "--home", self.home], stdin=subprocess.DEVNULL, capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(made.returncode, 0, made.stderr)
+            run(TANDEM, *words, "--home", self.home)
         with Endpoint(self.l1.url, quirk) as endpoint:
             done = self.tandem(endpoint.url, "validator", "join", "--stake", str(10**18), *password)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -307,7 +280,7 @@ class Commands(Case):
         self.assertEqual(len(hashes), len(quote["steps"]))
         limits, total = {tx.nonce: tx.gas for tx in endpoint.accepted}, 0
         for nonce, step in enumerate(quote["steps"]):
-            receipt = self.l1.request("eth_getTransactionReceipt", ["0x" + hashes[nonce][0].hex()])
+            receipt = self.l1("eth_getTransactionReceipt", "0x" + hashes[nonce][0].hex())
             used = int(receipt["gasUsed"], 16)
             total += used
             with self.subTest(step["name"]):
@@ -330,17 +303,14 @@ class Commands(Case):
             self.assertEqual(dry.returncode, 1)
             self.assertIn("chain's code is too large for L1", dry.stderr)
             account = next(line.split()[1] for line in dry.stdout.splitlines() if line.startswith("account"))
-            self.l1.request("eth_sendTransaction", [{"from": account, "to": account}])
+            self.l1("eth_sendTransaction", {"from": account, "to": account})
             done = self.deploy(endpoint.url)
         self.assertEqual((done.returncode, endpoint.accepted), (1, []))
         self.assertIn("something else was sent from this account", done.stderr)
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None:
-        print("SKIP settlement commands: no anvil for this machine among npm's packages (`make npm`)")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL, NO_ANVIL)
     if not ALL:
         del Settle, Commands
     sys.exit(run_counted(__name__))

@@ -1,29 +1,24 @@
 #!/usr/bin/env python3
 """The L1 contracts: forge's tests on proofs made now, then whole proofs on a chain of anvil's.
 
-    test_contracts.py [--update] L1_VECTORS NODE_MODULES
+    test_contracts.py [--update] L1_VECTORS
 
 `make contracts` runs it.  What each transaction costs must be what tests/settlement/gas.txt says;
 --update writes it."""
 import hashlib
 import json
-import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("settlement", "lint", "bench")]
+from tests.lib.anvil import NO_FOUNDRY, artifact
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.paths import ANVIL, FORGE, ROOT, scratch
+from tests.lib.process import run
+from tests.settlement.chain import CHECKS, Chain, Verifier, numbers
 
-from chain import CHECKS, Chain, Verifier, artifact, numbers, run  # noqa: E402
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-
-MODULES = sys.argv.pop()
-VECTORS = sys.argv.pop()
+VECTORS = pathlib.Path(sys.argv.pop()).resolve()
 UPDATE = "--update" in sys.argv[1:]
 GAS = ROOT / "tests/settlement/gas.txt"
 L1 = ROOT / "tests/settlement/l1"
@@ -75,14 +70,9 @@ class Contracts(unittest.TestCase):
     def setUpClass(cls):
         forge = ROOT / "build/forge"  # foundry.toml: what tests may read
         forge.mkdir(parents=True, exist_ok=True)
-        folder = tempfile.TemporaryDirectory(dir=forge)
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = pathlib.Path(folder.name)
-        made = run(VECTORS, cls.folder, *QUICK, *PROOFS)
-        if made.returncode != 0:
-            raise AssertionError(made.stderr)
-        cls.environment = dict(os.environ, L1_VECTORS=str(cls.folder))
-        cls.tests = run(find_program(MODULES, "forge"), "test", "--json", "-vv", env=cls.environment)
+        cls.folder = cls.enterClassContext(scratch(dir=forge))
+        run(VECTORS, cls.folder, *QUICK, *PROOFS, timeout=None)
+        cls.tests = run(FORGE, "test", "--json", "-vv", env={"L1_VECTORS": cls.folder}, cwd=ROOT, code=None, timeout=None)
 
     def suites(self):
         try:
@@ -104,8 +94,7 @@ class Contracts(unittest.TestCase):
                     self.assertEqual(result["status"], "Success", result["reason"])
 
     def test_format(self):
-        done = run(find_program(MODULES, "forge"), "fmt", "--check")
-        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertEqual((done := run(FORGE, "fmt", "--check", cwd=ROOT, code=None)).returncode, 0, done.stdout)
 
     def test_a_file_that_is_not_imported_changes_nothing(self):
         """The optimizer's choices depend on the ids of the syntax tree, which a storage layout shows."""
@@ -119,7 +108,7 @@ class Contracts(unittest.TestCase):
         self.assertEqual(compiled("a.sol"), compiled())
 
     def test_formats(self):
-        done = run(pathlib.Path(VECTORS).with_name("l1_formats"), L1 / "formats.json")
+        done = run(VECTORS.with_name("l1_formats"), L1 / "formats.json", code=None)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_gas_of_a_chain(self):
@@ -160,7 +149,7 @@ class Contracts(unittest.TestCase):
 
     def test_proofs_on_a_chain(self):
         proofs = [Proof(self.folder, name) for name in PROOFS]
-        with Chain(MODULES) as chain:
+        with Chain() as chain:
             checks = chain.checks()
             verifiers = [Verifier(chain, checks, proof.name, proof.key) for proof in proofs]
             for verifier, proof, other in zip(verifiers, proofs, proofs[1:] + proofs[:1]):
@@ -200,8 +189,5 @@ class Contracts(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None or find_program(MODULES, "forge") is None:
-        print("SKIP contracts: no forge and anvil for this machine among npm's packages")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL and FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

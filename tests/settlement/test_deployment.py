@@ -1,95 +1,59 @@
 #!/usr/bin/env python3
 """`tandem l1 deploy`, `upgrade`, `verify`, `chain create` and the validator commands, on a new and an upgraded chain.
 
-    test_deployment.py TANDEM NODE_MODULES
+    test_deployment.py TANDEM
 
 The L1 is an anvil, fresh or with the contracts of release 0.1 (tests/fixtures).  No node runs.  Each fault is planted
 in a snapshot of that L1, and `verify` has to name it."""
 import contextlib
 import json
-import pathlib
 import shutil
-import subprocess
 import sys
-import tarfile
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "node", "testnet")]
+from tests.lib.abi import ETHER, calldata, topic
+from tests.lib.anvil import ETHEREUM, RETURNS_TRUE, Anvil
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Endpoint, error
+from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret, unpack_network
+from tests.lib.process import Process, run
 
-from counted import run_counted  # noqa: E402
-from endpoint import Endpoint, error  # noqa: E402
-from peer import Anvil, find_program  # noqa: E402
-from transfer import keccak  # noqa: E402
-from waiting import until  # noqa: E402
-
-TANDEM, MODULES = sys.argv[1:3]
-del sys.argv[1:3]
-CONTRACTS = ROOT / "build/forge/out"
-OPTIONS = ["--hardfork", "osaka", "--gas-limit", "60000000", "--slots-in-an-epoch", "4"]
+TANDEM = sys.argv[1]
 PATIENCE_S = 240
-ETHER = 10**18
 GENESIS_ETHER = 100_000 * ETHER
 DEPLOYER = "0xa0Ee7A142d267C1f36714E4a8F75612F20a79720"
 CREATOR = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8"  # anvil's second account
 CREATOR_KEY = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"
 STRANGER = "0x" + "5a" * 20
-ACCEPT_ALL = "0x60015f5260205ff3"  # answers 1 to every call
 DELAY_S = 60  # of a development chain's timelock and unbonding
 RULES_SLOT = 6  # tests/settlement/l1/layout.txt
 
 
-def calldata(signature, *words):
-    numbers = (int(word, 16) if isinstance(word, str) else word for word in words)
-    return "0x" + keccak(signature.encode())[:4].hex() + "".join(f"{number:064x}" for number in numbers)
-
-
-def role(name):
-    return "0x" + keccak(name.encode()).hex()
-
-
 class Case(unittest.TestCase):
     def setUp(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with tarfile.open(ROOT / "tests/fixtures/release-0.1/network/network.tar.xz") as archive:
-            archive.extractall(folder)
-        self.net = folder / "testnet"
+        self.net = unpack_network(self.enterContext(scratch()))
         self.homes = [self.net / f"n{i}" for i in range(4)]
         self.genesis = json.loads((self.homes[0] / "genesis.json").read_text())
         self.chain, self.chain_id = self.genesis["l1"]["contract"], self.genesis["chainId"]
 
     def start_l1(self, *options):
-        self.anvil = self.enterContext(Anvil(find_program(MODULES), OPTIONS + [str(o) for o in options]))
-        self.url = self.anvil.url
+        self.l1 = self.enterContext(Anvil(*ETHEREUM, *options))
+        self.url = self.l1.url
         self.l1("anvil_setBalance", DEPLOYER, hex(2 * GENESIS_ETHER))
         self.pass_time(0)
-
-    def l1(self, method, *params):
-        return self.anvil.request(method, list(params))
 
     def pass_time(self, seconds):
         self.l1("evm_increaseTime", seconds)
         self.l1("anvil_mine", "0x9", "0x0")
 
     def read(self, contract, signature, *words):
-        return int(self.l1("eth_call", {"to": contract, "data": calldata(signature, *words)}, "latest")[:66], 16)
-
-    def send(self, sender, to, data, value=0):
-        self.l1("anvil_impersonateAccount", sender)
-        self.l1("anvil_addBalance", sender, hex(value + ETHER))
-        tx = self.l1("eth_sendTransaction", {"from": sender, "to": to, "data": data, "value": hex(value)})
-        self.assertEqual(until("a receipt", lambda: self.l1("eth_getTransactionReceipt", tx))["status"], "0x1")
+        return self.l1.read(contract, signature, *words)[0]
 
     def tandem(self, *words, code=0, home=0):
         home = self.homes[home] if isinstance(home, int) else home
-        done = subprocess.run(
-            [TANDEM, *map(str, words), "--home", home, "--l1.endpoints", self.url, "--l1.confirmations", "latest"],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        if code is not None:
-            self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return json.loads(done.stdout) if "--json" in words else done.stdout + done.stderr
+        done = run(TANDEM, *words, "--home", home, "--l1.endpoints", self.url, "--l1.confirmations", "latest",
+                   code=code, timeout=PATIENCE_S)
+        return done.json() if "--json" in words else done.text()
 
     def deploy(self, *more, contracts=CONTRACTS, code=0):
         return self.tandem("l1", "deploy", "--contracts", contracts, "--sender", self.net / "l1/deployer",
@@ -124,30 +88,30 @@ class Case(unittest.TestCase):
     def check_planted_faults(self):
         at, timelock = self.at, self.at["timelock"]
         with self.planted("verifiers: entry 77 .* may accept anything", "verifiers: the table lists version 3"):
-            self.l1("anvil_setCode", STRANGER, ACCEPT_ALL)
-            self.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
-                                                            *[1] * 18))
-            self.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 3, 77))
-        verifier = f"0x{self.read(at['verifierHub'], 'programOf(uint64)', 2):040x}"
+            self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
+            self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 77, STRANGER,
+                                                               *[1] * 18))
+            self.l1.send(timelock, at["council"], calldata("setVersion(uint64,uint64)", 3, 77))
+        verifier = self.l1.address(at["verifierHub"], "programOf(uint64)", 2)
         with self.planted("verifiers: entry 3 of the hub has other keys"):
-            self.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier,
-                                                            *[1] * 18))
+            self.l1.send(timelock, at["verifierHub"], calldata("add(uint64,address,uint32[9],uint32[9])", 3, verifier,
+                                                               *[1] * 18))
         with self.planted(*["verifiers: entry [12] .* may accept anything"] * self.entries_with_our_checks):
-            self.l1("anvil_setCode", f"0x{self.read(verifier, 'queryCheck()'):040x}", ACCEPT_ALL)
+            self.l1("anvil_setCode", self.l1.address(verifier, "queryCheck()"), RETURNS_TRUE)
         with self.planted("code: .* Rewards", "owners: the message hub's owner is 0x5[aA]5",
                           "roles: 0x5[aA]5.* without any delay", "delays: the finality delay is 0 s",
                           "backing: the bridge owes this chain"):
             code = self.l1("eth_getCode", at["rewards"], "latest")
             self.l1("anvil_setCode", at["rewards"], code + "00")
-            self.send(timelock, at["factory"], calldata("releaseHub(address)", STRANGER))
-            self.send(timelock, timelock, calldata("grantRole(bytes32,address)", 0, STRANGER))
+            self.l1.send(timelock, at["factory"], calldata("releaseHub(address)", STRANGER))
+            self.l1.send(timelock, timelock, calldata("grantRole(bytes32,address)", 0, STRANGER))
             rules = int(self.l1("eth_getStorageAt", self.chain, hex(RULES_SLOT), "latest"), 16)
             self.l1("anvil_setStorageAt", self.chain, hex(RULES_SLOT), f"0x{rules & ~(0xffffffff << 64):064x}")
             self.l1("anvil_setBalance", at["bridge"], hex(ETHER))
         with self.planted("genesis: .* another state", "roles: 0x5[aA]5.* is not the governor",
                           options=("--governor", DEPLOYER)):
             self.l1("anvil_setStorageAt", self.chain, "0x9", "0x" + "11" * 32)
-            self.send(timelock, timelock, calldata("grantRole(bytes32,address)", role("PROPOSER_ROLE"), STRANGER))
+            self.l1.send(timelock, timelock, calldata("grantRole(bytes32,address)", topic("PROPOSER_ROLE"), STRANGER))
 
     def check_backing(self):
         self.expect(self.verify(code=1), "backing: 100000ether of the genesis balances .* not paid in")
@@ -157,8 +121,8 @@ class Case(unittest.TestCase):
 
     def check_genesis_file(self):
         """It is this chain's, without the validators' hosts."""
-        files = f"0x{self.read(self.at['council'], 'genesisFiles()'):040x}"
-        (log,) = self.l1("eth_getLogs", {"address": files, "fromBlock": "0x0"})
+        files = self.l1.address(self.at["council"], "genesisFiles()")
+        (log,) = self.l1.logs(files)
         data = bytes.fromhex(log["data"][2:])
         text = data[64:][:int.from_bytes(data[32:64], "big")]
         self.assertNotIn(b"127.0.0.1", text)
@@ -170,18 +134,14 @@ class Case(unittest.TestCase):
 
     def found(self, name, *values, ask_l1=True):
         """The genesis file of a factory's chain with one sequencer, and its creator's key, which has been used."""
-        home, key = self.net / name, self.net / "creator"
-        key.touch(0o600)
-        key.write_text(CREATOR_KEY)
+        home, key = self.net / name, secret(self.net / "creator", CREATOR_KEY)
         file = self.net / f"{name}.json"
         for words in (["genesis", "new", "--profile", "development", "profile=single", "--chain-id", "77",
                        *(["--l1", self.url] if ask_l1 else []), "--factory", self.at["factory"], "--sender", key,
                        *values],
                       ["init", "--validator", "--light", "--home", home, "--l1", self.url],
                       ["genesis", "add-validator", home / "registration.json"]):
-            done = subprocess.run([TANDEM, *words, "--genesis", file], stdin=subprocess.DEVNULL, capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            run(TANDEM, *words, "--genesis", file)
         return ["--genesis", file, "--sender", key]
 
     def check_a_deposit_needs_the_genesis_file(self, chain, sender):
@@ -209,13 +169,10 @@ class Case(unittest.TestCase):
                 return 503 if asked[-1] != asked[0] else None
             return None
 
-        with Endpoint(self.url, hold_back) as endpoint, subprocess.Popen(
-                [TANDEM, *map(str, create), "--home", self.homes[0], "--l1.endpoints", endpoint.url,
-                 "--l1.confirmations", "latest"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as command:
-            try:
-                until("the start is queued", lambda: len(set(asked)) > 1)
-            finally:
-                command.kill()
+        with Endpoint(self.url, hold_back) as endpoint, Process(
+                TANDEM, *create, "--home", self.homes[0], "--l1.endpoints", endpoint.url,
+                "--l1.confirmations", "latest") as command:
+            command.until("the start is queued", lambda: len(set(asked)) > 1)
 
     def check_a_validium_keeps_its_options(self):
         chain = self.found("validium", "chainId=78")
@@ -243,7 +200,7 @@ class Case(unittest.TestCase):
 
     def check_factory_chain(self):
         first, snapshot = self.at, self.l1("evm_snapshot")
-        self.send(CREATOR, STRANGER, "0x")
+        self.l1.send(CREATOR, STRANGER, "0x")
         chain = self.found("second")
         genesis = json.loads(chain[1].read_text())
         for change, why in (({"alloc": {STRANGER: {"balance": "1"}}}, "alloc: a factory's chain begins without"),
@@ -275,7 +232,7 @@ class Case(unittest.TestCase):
         with self.planted("code: .* is not the factory's clone", "owners: the factory's owner", options=chain[:2]):
             code = self.l1("eth_getCode", self.at["registry"], "latest")
             self.l1("anvil_setCode", self.at["registry"], code + "00")
-            self.send(first["timelock"], first["factory"], calldata("transferOwnership(address)", STRANGER))
+            self.l1.send(first["timelock"], first["factory"], calldata("transferOwnership(address)", STRANGER))
         self.at = first
         self.l1("evm_revert", snapshot)
 
@@ -283,7 +240,7 @@ class Case(unittest.TestCase):
         home, password = self.net / "new", self.net / "n0/password"
         for words in (["init", "--genesis", self.homes[0] / "genesis.json"],
                       ["keys", "new", "validator", "--light", "--password-file", password]):
-            subprocess.run([TANDEM, *words, "--home", home], stdin=subprocess.DEVNULL, capture_output=True, check=True)
+            run(TANDEM, *words, "--home", home)
         return lambda *words, code=0: self.tandem("validator", *words, "--sender", self.net / "l1/deployer",
                                                   "--signer.password_file", password, home=home, code=code)
 
@@ -325,14 +282,14 @@ class NewChain(Case):
         def before_the_start(tx):
             if not staked and self.genesis["timestampMs"] // 1000 == int.from_bytes(tx.data[36:68], "big"):
                 staked.append(tx)
-                self.send(DEPLOYER, registry, calldata("stake(address)", self.genesis["validators"][0]["address"]),
-                          50 * ETHER)
+                self.l1.send(DEPLOYER, registry, calldata("stake(address)", self.genesis["validators"][0]["address"]),
+                             50 * ETHER)
                 self.l1("anvil_setNonce", DEPLOYER, hex(tx.nonce))
 
         with Endpoint(self.url, None, before_the_start) as endpoint:
             self.url = endpoint.url
             self.deploy("--back", contracts=contracts)
-        self.url = self.anvil.url
+        self.url = self.l1.url
         self.expect(self.verify(code=1), "history: FinalVerifier .* another constructor", "history: before the start")
 
     def test_a_production_chain(self):
@@ -354,7 +311,7 @@ class NewChain(Case):
         validator = self.newcomer()
         self.assertIn("NotAdmitted: the key needs admission", validator("join", "--stake", "1ether", code=1))
         key = self.info(self.net / "new")["address"]
-        self.send(STRANGER, self.at["registry"], calldata("admit(address,bool)", key, 1))
+        self.l1.send(STRANGER, self.at["registry"], calldata("admit(address,bool)", key, 1))
         self.assertRegex(validator("join", "--stake", "2ether", code=1),
                          "AllowanceExceeded.*has 1ether now.*refills in 10 seconds")
         self.assertIn("seal: done", validator("join", "--stake", "1ether"))
@@ -373,10 +330,10 @@ class UpgradedChain(Case):
         self.start_old_l1()
         self.expect(self.verify(), "code: the contracts are those of release 0.1")
         with self.planted("verifiers: entry 9 .* may accept anything"):
-            self.l1("anvil_setCode", STRANGER, ACCEPT_ALL)
-            self.send(self.at["timelock"], self.at["verifierHub"],
-                      calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER, *[1] * 18))
-        held = int(self.l1("eth_getBalance", self.chain, "latest"), 16)
+            self.l1("anvil_setCode", STRANGER, RETURNS_TRUE)
+            self.l1.send(self.at["timelock"], self.at["verifierHub"],
+                         calldata("add(uint64,address,uint32[9],uint32[9])", 9, STRANGER, *[1] * 18))
+        held = self.l1.balance(self.chain)
         self.assertEqual(self.upgrade("--council", "development")["next"], "timelock")
         self.expect(self.verify(), "code: .* release 0.1", "roles: the timelock's operation")
         sent = self.l1("eth_blockNumber")
@@ -386,7 +343,7 @@ class UpgradedChain(Case):
         self.assertEqual(self.upgrade()["next"], "activate")
         self.check_backing()
         self.assertGreater(held, 0)
-        self.assertEqual(int(self.l1("eth_getBalance", self.at["bridge"], "latest"), 16), held + GENESIS_ETHER)
+        self.assertEqual(self.l1.balance(self.at["bridge"]), held + GENESIS_ETHER)
         members = self.l1("eth_call", {"to": self.at["council"], "data": calldata("members()")}, "latest")
         self.assertEqual(int(members[66:130], 16), 12)
         self.check_genesis_file()
@@ -415,14 +372,11 @@ class UpgradedChain(Case):
         self.assertIn("Locked", self.tandem("validator", "exit", home=1))
         self.pass_time(DELAY_S)
         owner = self.info(1)["l1Owner"]
-        before = int(self.l1("eth_getBalance", owner, "latest"), 16)
+        before = self.l1.balance(owner)
         self.assertIn("paid out", self.tandem("validator", "exit", home=1))
-        self.assertGreater(int(self.l1("eth_getBalance", owner, "latest"), 16), before + ETHER * 9 // 10)
+        self.assertGreater(self.l1.balance(owner), before + ETHER * 9 // 10)
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None or not CONTRACTS.exists():
-        print("SKIP deployment: it needs anvil (`make npm`) and the compiled contracts (`tandem l1 build`)")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL and CONTRACTS.exists(), "it needs anvil (make npm) and `tandem l1 build`")
     sys.exit(run_counted(__name__))

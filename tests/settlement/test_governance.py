@@ -1,60 +1,54 @@
 #!/usr/bin/env python3
 """`tandem council`, `tandem gov` and `tandem rewards` against the contracts on an anvil.
 
-    test_governance.py TANDEM NODE_MODULES"""
+    test_governance.py TANDEM"""
 import json
 import os
 import pathlib
 import shutil
-import signal
-import subprocess
 import sys
-import tempfile
 import unittest
 import unittest.mock
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "testnet")]
+from tests.lib.abi import ETHER
+from tests.lib.anvil import Anvil
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.paths import ANVIL, CONTRACTS, scratch, secret
+from tests.lib.process import Process, run
+from tests.lib.rpc import Refused
+from tests.lib.waiting import until
+from tests.settlement.deployment import CHAIN_ID, DELAY_S, FREEZE_S, Deployment, call_of
 
-from counted import run_counted  # noqa: E402
-from deployment import CHAIN_ID, DELAY_S, ETHER, FREEZE_S, Deployment, calldata  # noqa: E402
-from peer import Anvil, find_program  # noqa: E402
-from waiting import until  # noqa: E402
-
-TANDEM, MODULES = sys.argv[1:3]
-del sys.argv[1:]
+TANDEM = sys.argv[1]
 PROPOSER, STRANGER, PROVER, MEMBER = 0, 17, 18, 5
 REFUSED, USAGE = 1, 64
 QUOTE = pathlib.Path(os.environ.get("TD_VECTORS", "")) / "tdx/tdx_prod_quote_SPR_E4.dat"
 
 
 class Case(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        accounts = cls.enterClassContext(scratch()) / "accounts.json"
+        cls.l1 = cls.enterClassContext(Anvil("--hardfork", "osaka", "--accounts", 19, "--config-out", accounts))
+        keys = until("anvil's keys", lambda: json.loads(accounts.read_text()), ignore=(OSError, ValueError))
+        cls.d = Deployment(cls.l1, keys["private_keys"])
+
     def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        accounts = self.folder / "accounts.json"
-        options = ["--hardfork", "osaka", "--accounts", "19", "--config-out", str(accounts)]
-        self.l1 = self.enterContext(Anvil(find_program(MODULES), options))
-        keys = until("anvil's keys", lambda: accounts.exists() and accounts.read_text().endswith("}") and
-                     json.loads(accounts.read_text())["private_keys"])
-        self.d = Deployment(self.l1, keys)
+        self.folder = self.enterContext(scratch())
         self.file = self.folder / "proposal.json"
+        self.addCleanup(self.l1, "evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_revert", self.l1("evm_snapshot"))
+        self.addCleanup(self.d.batches.clear)
 
     def command(self, words, sender):
         flags = ["--home", self.folder / "home", "--l1", self.l1.url, "--contract", self.d.at["Chain"],
                  "--l1.confirmations", "latest"]
         if sender is not None:
-            key = self.folder / f"{sender}.key"
-            key.touch(0o600)
-            key.write_text(self.d.keys[sender][2:])
-            flags += ["--sender", key]
-        return [str(word) for word in (TANDEM, *words, *flags)]
+            flags += ["--sender", secret(self.folder / f"{sender}.key", self.d.keys[sender][2:])]
+        return [TANDEM, *words, *flags]
 
     def text(self, *words, sender=None, code=0):
-        done = subprocess.run(self.command(words, sender), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=60, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done
+        return run(*self.command(words, sender), code=code, timeout=60)
 
     def tandem(self, *words, **options):
         return json.loads(self.text(*words, "--json", **options).stdout)
@@ -87,7 +81,7 @@ class Council(Case):
         self.assertEqual([status["frozenUntil"], status["nonce"]], [*self.d.read("Council", "frozenUntil"), 1])
         self.assertEqual((self.d.read("Council", "frozen"), len(status["members"])), ([1], 12))
         self.refused("sent or overtaken", "council", "send", self.file, sender=STRANGER)
-        self.d.wait(FREEZE_S)
+        self.l1.pass_time(FREEZE_S)
         self.assertEqual(self.tandem("council", "status")["frozenUntil"], 0)
         self.propose("freeze-short", members=4)
         self.refused("CoolingDown", "council", "send", self.file, sender=STRANGER)
@@ -121,7 +115,7 @@ class Council(Case):
         for changed in (good.replace("Tandem Council", "Other"), good.replace('"count": 0', '"count": 1'), good[:-9]):
             other.write_text(changed)
             self.refused("other.json", "council", "sign", other, sender=MEMBER + 1)
-        self.d.wait(101)
+        self.l1.pass_time(101)
         self.refused("expired", "council", "sign", self.file, sender=MEMBER + 1)
         self.assertEqual(self.file.read_text(), good)
 
@@ -136,10 +130,10 @@ class Gov(Case):
         self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER), first)
         (listed,) = self.pending()
         self.assertEqual((listed["id"], listed["readyAt"], listed["ready"]), (first["id"], first["readyAt"], False))
-        self.assertEqual(listed["calls"][0]["data"], "0x" + calldata("Council", "setVersion", 3, 2).hex())
+        self.assertEqual(listed["calls"][0]["data"], "0x" + call_of("Council", "setVersion", 3, 2).hex())
         self.assertIn("setVersion", self.text("gov", "list").stdout)
         self.refused("the delay is not over", "gov", "execute", first["id"], sender=STRANGER)
-        self.d.wait(DELAY_S)
+        self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", first["id"][:10], sender=STRANGER)
         self.assertEqual((self.d.read("Council", "entryOf", 3), self.pending()), ([2], []))
         self.refused("no pending operation", "gov", "execute", first["id"], sender=STRANGER)
@@ -148,7 +142,7 @@ class Gov(Case):
         self.tandem("gov", "cancel", again, sender=PROPOSER)
         self.assertEqual((again == first["id"], self.pending()), (False, []))
         self.assertEqual(self.tandem("gov", "schedule", "set-version", 3, 2, sender=PROPOSER)["id"], again)
-        self.d.wait(DELAY_S)
+        self.l1.pass_time(DELAY_S)
         self.tandem("gov", "execute", again, sender=STRANGER)
 
     def test_each_named_operation_and_batches_of_other_tools(self):
@@ -158,14 +152,14 @@ class Gov(Case):
         self.tandem("council", "send", self.file, sender=PROPOSER)
         for operation in (["revert-to", 0], ["resume"], ["close-era"], ["disable-verifier", 2], ["evict", accounts[1]],
                           ["admit", accounts[9]], ["set-council", ",".join(accounts[1:13])],
-                          ["call", d.at["Council"], "0x" + calldata("Council", "setVersion", 9, 9).hex()]):
+                          ["call", d.at["Council"], "0x" + call_of("Council", "setVersion", 9, 9).hex()]):
             printed = self.tandem("gov", "schedule", *operation, "--print")
             d.transact(bytes.fromhex(printed["data"][2:]), printed["to"])
-            d.wait(1)
+            self.l1.pass_time(1)
         for versions in ([5], [6, 7]):
-            calls = [calldata("Council", "setVersion", version, 4) for version in versions]
+            calls = [call_of("Council", "setVersion", version, 4) for version in versions]
             d.send("Timelock", "scheduleBatch", [d.at["Council"]] * len(calls), [0] * len(calls), calls, 0, 99, DELAY_S)
-        d.wait(DELAY_S)
+        self.l1.pass_time(DELAY_S)
         for operation in self.pending():
             self.tandem("gov", "execute", operation["id"], sender=STRANGER)
         self.assertEqual([d.read("Council", "entryOf", version)[0] for version in (5, 6, 7, 9)], [4, 4, 4, 9])
@@ -183,14 +177,14 @@ class Gov(Case):
                                ("DATA", ["call", self.d.accounts[1], "0x123"])):
             self.refused(why, "gov", "schedule", *operation, sender=PROPOSER, code=USAGE)
         self.assertIn("Unauthorized", self.text("gov", "schedule", "resume", sender=PROPOSER).stderr)
-        self.d.wait(DELAY_S)
+        self.l1.pass_time(DELAY_S)
         self.refused("Unauthorized", "gov", "execute", self.pending()[0]["id"], sender=STRANGER)
 
 
 class Tee(Case):
     def govern(self, *operations):
         ids = [self.tandem("gov", "schedule", *words, sender=PROPOSER)["id"] for words in operations]
-        self.d.wait(DELAY_S)
+        self.l1.pass_time(DELAY_S)
         for operation in ids:
             self.tandem("gov", "execute", operation, sender=STRANGER)
 
@@ -214,7 +208,7 @@ class Tee(Case):
         self.refused("is a rollup", "gov", "schedule", "set-committee", self.d.accounts[1], sender=PROPOSER)
 
     def test_the_software_platform_is_refused_behind_a_real_timelock(self):
-        with unittest.mock.patch("deployment.DELAY_S", 21 * 86400):
+        with unittest.mock.patch(f"{Deployment.__module__}.DELAY_S", 21 * 86400):
             self.d = Deployment(self.l1, self.d.keys)
         for operation in ("tee-platform", "tee-measurement"):
             self.refused("development chains only", "gov", "schedule", operation, "software", sender=PROPOSER,
@@ -226,10 +220,10 @@ class Tee(Case):
         quote, factor = QUOTE.read_bytes(), self.tandem("gov", "tee")["teeFactor"]
 
         def expect(error, data):
-            block = int(self.l1.request("eth_blockNumber", []), 16) - 1
-            call = {"to": factor, "data": "0x" + calldata("TeeFactor", "register", data, 1, factor, block).hex()}
-            with self.assertRaisesRegex(RuntimeError, self.d.keccak(error.encode())[:10], msg=error):
-                self.l1.request("eth_call", [call, "latest"])
+            block = self.l1.height() - 1
+            call = {"to": factor, "data": "0x" + call_of("TeeFactor", "register", data, 1, factor, block).hex()}
+            with self.assertRaisesRegex(Refused, self.d.keccak(error.encode())[:10], msg=error):
+                self.l1("eth_call", call, "latest")
 
         def changed(offset):
             return quote[:offset] + bytes([quote[offset] ^ 1]) + quote[offset + 1:]
@@ -244,9 +238,6 @@ class Tee(Case):
 
 
 class Rewards(Case):
-    def balance(self, account):
-        return int(self.l1.request("eth_getBalance", [account, "latest"]), 16)
-
     def shown(self, account):
         shown = self.tandem("rewards", "show", self.d.accounts[account])
         return int(shown["owed"]), int(shown["uncollected"]), shown["undistributedProofs"]
@@ -263,7 +254,7 @@ class Rewards(Case):
         self.assertEqual(self.tandem("rewards", "claim", "--proofs", 1, sender=STRANGER)["claimed"], "0")
         self.assertEqual((self.shown(PROVER), self.shown(3)), ((4 * ETHER // 10, 0, 1), (0, ETHER // 10, 1)))
         claimed = self.tandem("rewards", "claim", "--to", recipient, sender=PROVER)["claimed"]
-        self.assertEqual((int(claimed), self.balance(recipient)), (12 * ETHER // 10,) * 2)
+        self.assertEqual((int(claimed), self.l1.balance(recipient)), (12 * ETHER // 10,) * 2)
         self.assertEqual(int(self.tandem("rewards", "claim", sender=4)["claimed"]), 9 * ETHER // 10)
         self.assertEqual((self.shown(4), self.shown(3)), ((0, 0, 0), (0, 3 * ETHER // 10, 0)))
 
@@ -273,21 +264,14 @@ class Rewards(Case):
         d.prove_batch(2 * ETHER, d.accounts[PROVER])
         d.finalize(0)
         self.tandem("rewards", "claim", sender=STRANGER)
-        self.l1.request("evm_setAutomine", [False])
-        with subprocess.Popen(self.command(["rewards", "claim"], PROVER), stdin=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL) as first:
-            try:
-                until("its transaction", lambda: self.l1.request("txpool_status", [])["pending"] != "0x0")
-            finally:
-                first.send_signal(signal.SIGKILL)
-        self.l1.request("evm_mine", [])
+        self.l1("evm_setAutomine", False)
+        with Process(*self.command(["rewards", "claim"], PROVER)) as first:
+            first.until("its transaction", lambda: self.l1("txpool_status")["pending"] != "0x0")
+        self.l1("evm_mine")
         self.assertEqual(int(self.tandem("rewards", "claim", sender=PROVER)["claimed"]), ETHER)
-        self.assertEqual(self.l1.request("eth_getTransactionCount", [d.accounts[PROVER], "pending"]), "0x1")
+        self.assertEqual(self.l1("eth_getTransactionCount", d.accounts[PROVER], "pending"), "0x1")
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None or not (ROOT / "build/forge/out/Rewards.sol").exists():
-        print("SKIP governance: it needs anvil and the compiled contracts (make npm, tandem l1 build)")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL and (CONTRACTS / "Rewards.sol").exists(), "it needs anvil (make npm) and `tandem l1 build`")
     sys.exit(run_counted(__name__))

@@ -1,18 +1,20 @@
 #!/usr/bin/env python3
 """The sender behind endpoints that are honest but limited, pruned or lagging.
 
-    test_sending.py L1_DRIVE NODE_MODULES
+    test_sending.py L1_DRIVE
 
-Chain, contract and client are those of test_client.py."""
+Chain, contract and client are those of drive.py."""
 import sqlite3
 import sys
 
-sys.dont_write_bytecode = True
+from tests.lib.abi import ETHER, GWEI
+from tests.lib.anvil import NO_ANVIL
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Endpoint, error
+from tests.lib.paths import ANVIL
+from tests.lib.waiting import until
+from tests.settlement.drive import FINAL, Case, Chain, Drive, data
 
-from endpoint import Endpoint, error  # noqa: E402
-from test_client import FINAL, GWEI, MODULES, Case, Chain, Drive, data, find_program, run_counted, until  # noqa: E402
-
-ETHER = 10**18
 NO_STATE = error("historical state 0x12 is not available")
 
 
@@ -30,7 +32,7 @@ class Sending(Case):
         self.assertEqual(self.drive.ask("add", key, "-", self.chain.other, "0x" + "ab" * size, 0), "0")
 
     def base_fee(self, gwei):
-        self.chain.request("anvil_setNextBlockBaseFeePerGas", [hex(gwei * GWEI)])
+        self.chain("anvil_setNextBlockBaseFeePerGas", hex(gwei * GWEI))
         self.chain.mine()
 
     def lands(self, key):
@@ -170,7 +172,7 @@ class Sending(Case):
 
     def only_recent_state(self, method, params):
         if method in ("eth_getTransactionCount", "eth_getBalance", "eth_call"):
-            head = self.chain.request("eth_getBlockByNumber", ["latest", False])
+            head = self.chain.block("latest")
             return params[1] != {"blockHash": head["hash"]} and NO_STATE
 
     def test_no_state_at_the_finalized_block(self):
@@ -180,14 +182,14 @@ class Sending(Case):
         self.drive.add(self.chain, "two", 2)
         self.drive.step()
         stolen = self.chain.pending()[0]
-        self.chain.request("anvil_dropTransaction", [stolen["hash"]])
-        self.chain.request("eth_sendTransaction",
-                           [{"from": self.chain.sender, "to": self.chain.other, "nonce": stolen["nonce"]}])
+        self.chain("anvil_dropTransaction", stolen["hash"])
+        self.chain("eth_sendTransaction",
+                   {"from": self.chain.sender, "to": self.chain.other, "nonce": stolen["nonce"]})
         self.lands("two")
         self.assertEqual((self.chain.takes(1), self.chain.takes(2)), ((1, 1), (1, 1)))
 
     def test_more_transactions_than_the_outbox_holds_while_finality_stalls(self):
-        final = self.chain.request("eth_getBlockByNumber", ["finalized", False])
+        final = self.chain.block("finalized")
 
         def quirk(method, params):
             if params[:1] == ["finalized"]:
@@ -200,7 +202,7 @@ class Sending(Case):
         for _ in range(24):
             self.drive.step()
             self.chain.mine(6)
-        self.assertEqual(int(self.chain.request("eth_getTransactionCount", [self.chain.sender, "latest"]), 16), 140)
+        self.assertEqual(self.chain.nonce(self.chain.sender), 140)
         self.assertEqual(self.drive.get("139")[0], "mined", "only as many as need room count as final")
 
     @staticmethod
@@ -254,8 +256,5 @@ class Sending(Case):
 
 
 if __name__ == "__main__":
-    if find_program(MODULES) is None:
-        print("SKIP settlement sending: no anvil for this machine among npm's packages (`make npm`)")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(ANVIL, NO_ANVIL)
     sys.exit(run_counted(__name__))

@@ -28,7 +28,7 @@ test('storage_jobs',
   suite: ['unit', 'storage'], env: test_env, timeout: 120)
 if libpq.found()
   test('storage_jobs_postgres', find_program('python3'),
-    args: [files('postgres.py'), executable('test_storage_jobs_postgres', 'test_jobs_postgres.c',
+    args: [files('../lib/postgres.py'), executable('test_storage_jobs_postgres', 'test_jobs_postgres.c',
       link_whole: jobs_rules, dependencies: [storage, libpq, criterion])],
     suite: ['unit', 'storage'], env: test_env, timeout: 240)
 else

@@ -29,7 +29,7 @@ void fixture_make(void)
 {
     char sql[64];
     const char *server = getenv("TD_TEST_POSTGRES");
-    cr_assert_not_null(server, "run this through tests/storage/postgres.py");
+    cr_assert_not_null(server, "run this through tests/lib/postgres.py");
     snprintf(url, sizeof url, "%s/postgres", server);
     admin = PQconnectdb(url);
     snprintf(sql, sizeof sql, "CREATE DATABASE test%ld", (long)getpid());

@@ -4,25 +4,23 @@ No proofs are made: a mock verifier on the test's own anvil accepts every batch.
 Usage: bridge.py TANDEM"""
 import contextlib
 import json
-import pathlib
 import re
 import shutil
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "node")]
+from tests.lib.abi import ETHER, calldata, word
+from tests.lib.anvil import NO_FOUNDRY, compile_contract
+from tests.lib.browser import Browser
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.network import Network
+from tests.lib.paths import CAST, FORGE, WALLETS
+from tests.lib.process import run
+from tests.lib.waiting import until
+from tests.lib.wallet import cast
 
-from browser import Browser  # noqa: E402
-from counted import run_counted  # noqa: E402
-from rollup import CAST, ETHER, FORGE, NO_TOKEN, PATIENCE_S, Rollup, ask, bytecode, cast, holds, read  # noqa: E402
-from waiting import until  # noqa: E402
-
-TANDEM = pathlib.Path(sys.argv.pop()).resolve()
+TANDEM = sys.argv.pop()
 MOCKS = "tests/settlement/bridge/Mocks.sol"
 
 
@@ -33,8 +31,8 @@ def stranger(byte):
 class Bridge(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.net = net = cls.enterClassContext(Rollup(TANDEM, folder, "--prover", "off", "--block-interval", "250"))
+        cls.net = net = cls.enterClassContext(Network(TANDEM))
+        net.up_with_l1("--prover", "off", "--block-interval", 250)
         net.await_contracts()
         net.mock_verifier()
 
@@ -46,24 +44,22 @@ class Bridge(unittest.TestCase):
         self.net.await_finality(batches)
 
     def requests_of(self, account):
-        topic = "0x" + account.address[2:].rjust(64, "0")
-        wanted = {"address": self.net.chain, "fromBlock": "0x0", "topics": [None, None, topic]}
-        return ask(self.net.l1, "eth_getLogs", wanted)
+        return self.net.l1.logs(self.net.chain, None, None, "0x" + word(account.address).hex())
 
     @contextlib.contextmanager
     def l1_by_hand(self):
         """No block comes by itself, so that nothing becomes final behind the test's back."""
-        ask(self.net.l1, "evm_setIntervalMining", 0)
+        self.net.l1("evm_setIntervalMining", 0)
         try:
             yield
         finally:
-            ask(self.net.l1, "evm_setIntervalMining", 1)
+            self.net.l1("evm_setIntervalMining", 1)
 
     def mine(self, command, what):
         """Put the command's transaction of this name into a block; returns its hash."""
         tx = command.says(rf"to take the {what}[^,\n]*, (0x\w{{64}})")[1]
         l1 = self.net.l1
-        until("a block has it", lambda: ask(l1, "evm_mine") and ask(l1, "eth_getTransactionReceipt", tx))
+        until("a block has it", lambda: l1("evm_mine") and l1("eth_getTransactionReceipt", tx))
         return tx
 
     def start_and_reorg(self, account, *words):
@@ -72,8 +68,8 @@ class Bridge(unittest.TestCase):
             command = account.start(*words)
             tx = self.mine(command, words[1])
             command.says("L1 to confirm block")
-            ask(self.net.l1, "anvil_reorg", 1, [])
-            self.assertIsNone(ask(self.net.l1, "eth_getTransactionReceipt", tx))
+            self.net.l1("anvil_reorg", 1, [])
+            self.assertIsNone(self.net.l1("eth_getTransactionReceipt", tx))
         return command
 
     def test_ether_survives_reorgs_under_its_deposit_and_its_claim(self):
@@ -81,19 +77,20 @@ class Bridge(unittest.TestCase):
         deposit = self.start_and_reorg(user, "bridge", "deposit", "1.5 ether", "--to", to)
         other.run("bridge", "deposit", "1gwei", "--no-wait")
         self.assertEqual(deposit.result()["status"], "executed")
-        self.assertEqual((holds(net.l2, NO_TOKEN, to), len(self.requests_of(user))), (3 * ETHER // 2, 1))
+        self.assertEqual((net.l2.balance(to), len(self.requests_of(user))), (3 * ETHER // 2, 1))
 
         tx = user.run("bridge", "withdraw", "2ether", "--to", to)["l2Transaction"]
         self.assertRegex(user.run("bridge", "claim", tx, "--no-wait")["claims"][0]["waitingFor"], r"batch \d+ to ")
         self.finalize()
         claim = self.start_and_reorg(other, "bridge", "claim", tx)
         self.assertEqual(claim.result()["claims"][0]["status"], "claimed")
-        self.assertEqual(holds(net.l1, NO_TOKEN, to), 2 * ETHER)
+        self.assertEqual(net.l1.balance(to), 2 * ETHER)
         self.assertEqual(user.run("bridge", "claim", tx)["claims"][0]["status"], "already claimed")
 
     def test_an_interrupted_token_deposit_happens_once_and_goes_back_by_force(self):
         net, user = self.net, self.net.accounts[3]
-        before, words = holds(net.l1, net.token, user.address), ("bridge", "deposit", "12.5 TEST", "--token", net.token)
+        before = net.l1.balance(user.address, token=net.token)
+        words = ("bridge", "deposit", "12.5 TEST", "--token", net.token)
         with self.l1_by_hand():
             for step in ("creation", "approval", "deposit"):
                 deposit = user.start(*words)
@@ -102,9 +99,10 @@ class Bridge(unittest.TestCase):
                 self.mine(deposit, step)
         done = user.run(*words)
         self.assertEqual(done["status"], "executed")
-        self.assertEqual(before - holds(net.l1, net.token, user.address), 25 * ETHER // 2)
+        self.assertEqual(before - net.l1.balance(user.address, token=net.token), 25 * ETHER // 2)
         user.run(*words)
-        self.assertEqual(holds(net.l2, done["l2Token"], user.address), 25 * ETHER, "once ended, the words start anew")
+        self.assertEqual(net.l2.balance(user.address, token=done["l2Token"]), 25 * ETHER,
+                         "once ended, the words start anew")
         self.assertEqual(cast("call", done["l2Token"], "symbol()(string)", "--rpc-url", net.l2), '"TEST"')
 
         user.run("bridge", "withdraw", "20", "--token", net.token, "--force")
@@ -114,7 +112,7 @@ class Bridge(unittest.TestCase):
         self.assertEqual(user.run("bridge", "claim")["claims"], [])
         claims = user.run("bridge", "claim", "--token", net.token, "--to", stranger(0xa2))["claims"]
         self.assertEqual([claim["amount"] for claim in claims], [str(20 * ETHER), "7"])
-        self.assertEqual(holds(net.l1, net.token, stranger(0xa2)), 20 * ETHER + 7)
+        self.assertEqual(net.l1.balance(stranger(0xa2), token=net.token), 20 * ETHER + 7)
 
     def look_at_dashboard(self, user):
         if shutil.which("chromium") is None:
@@ -128,9 +126,9 @@ class Bridge(unittest.TestCase):
 
     def test_a_contracts_failed_deposit_is_refunded_and_a_refusal_is_named(self):
         net, user = self.net, self.net.accounts[4]
-        depositor = user.create(net.l1, bytecode(MOCKS, "Caller"))
-        fee = read(net.l1, net.chain, "entryFee(uint8,uint64,uint256)", 0, 50000, 1)[0]
-        call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, stranger(0xa3), ETHER, 50000, "0x01")
+        depositor = user.create(net.l1, compile_contract(MOCKS, "Caller"))
+        fee = net.l1.read(net.chain, "entryFee(uint8,uint64,uint256)", 0, 50000, 1)[0]
+        call = calldata("submit(uint8,address,uint256,uint64,bytes)", 0, stranger(0xa3), ETHER, 50000, b"\x01")
         sent = user.send(net.l1, "--value", ETHER + fee, depositor, "run(address,bytes)", net.chain, call)
         index = str(int(sent["logs"][0]["topics"][1], 16))
         refund = user.start("bridge", "refund", sent["transactionHash"])
@@ -141,7 +139,7 @@ class Bridge(unittest.TestCase):
         self.assertEqual(user.run("bridge", "refund", index, "--to", user.address, code=1)["revert"], "NotTheRecipient")
         user.send(net.l1, depositor, "refuse(bool)", "false")
         self.assertEqual(user.run("bridge", "refund", index)["claims"][0]["status"], "claimed")
-        self.assertEqual(holds(net.l1, NO_TOKEN, depositor), ETHER)
+        self.assertEqual(net.l1.balance(depositor), ETHER)
 
     def test_fault_15_a_wallet_finds_the_receipt_of_what_it_forced(self):
         net, signer, payer = self.net, self.net.accounts[5], self.net.accounts[6]
@@ -153,18 +151,15 @@ class Bridge(unittest.TestCase):
         payer.run("bridge", "claim", cast("keccak", raw), code=1)
         self.assertEqual(again.result(1)["status"], "skipped")
         signer.run("force", "--to", stranger(0xa4), "--value", "1gwei")
-        self.assertEqual(holds(net.l2, NO_TOKEN, stranger(0xa4)), 10**9 + 9)
+        self.assertEqual(net.l2.balance(stranger(0xa4)), 10**9 + 9)
         self.assertIn("nothing to refund", payer.run("bridge", "refund", str(done["request"]), code=1)["error"])
 
     def test_viem_deposits_unchanged(self):
         net, to = self.net, stranger(0xa5)
-        done = subprocess.run(["node", "deposit_viem.mjs", net.l1, net.l2, net.chain, net.accounts[7].key, to],
-                              cwd=ROOT / "tests/e2e", capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        told = json.loads(done.stdout)
+        told = run("node", "deposit_viem.mjs", net.l1, net.l2, net.chain, net.accounts[7].key, to, cwd=WALLETS).json()
         self.assertEqual((told["l1"], told["l2"]), ("success", "success"))
-        fee = read(net.l1, net.chain, "requestFee(uint64)", told["gas"])[0]
-        self.assertEqual(holds(net.l2, NO_TOKEN, to), ETHER - fee)
+        fee = net.l1.read(net.chain, "requestFee(uint64)", told["gas"])[0]
+        self.assertEqual(net.l2.balance(to), ETHER - fee)
 
     def test_mistakes_are_explained_and_send_nothing(self):
         net, user = self.net, self.net.accounts[8]
@@ -187,14 +182,11 @@ class Bridge(unittest.TestCase):
             (64, "either a signed transaction", "force"),
         ]:
             with self.subTest(words):
-                self.assertRegex(user.start(*words).wait(code).text(), re.escape(reason))
-        for url in (net.l1, net.l2):
-            self.assertEqual(ask(url, "eth_getTransactionCount", user.address, "pending"), "0x0")
+                self.assertRegex(user.start(*words).finish(code).text(), re.escape(reason))
+        for rpc in (net.l1, net.l2):
+            self.assertEqual(rpc("eth_getTransactionCount", user.address, "pending"), "0x0")
 
 
 if __name__ == "__main__":
-    if CAST is None or FORGE is None:
-        print("SKIP bridge: no cast and forge for this machine among npm's packages")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(CAST and FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -5,27 +5,23 @@ NO PROOFS: the network's own anvil gets a verifier that accepts everything.
 Usage: chains.py [--quick] TANDEM
 --quick makes one transfer, and kills no relayer."""
 import json
-import pathlib
 import random
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
-import urllib.error
-import urllib.request
 
-sys.dont_write_bytecode = True
+from tests.lib.abi import ETHER, ZERO, calldata, encode, topic
+from tests.lib.anvil import NO_FOUNDRY, build_contracts, bytecode
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.network import FINALITY_S, RELAYER, SETTLE, Network
+from tests.lib.paths import CAST, FORGE, ROOT
+from tests.lib.process import run
+from tests.lib.rpc import Refused, page
+from tests.lib.waiting import until
+from tests.lib.wallet import Key, cast
+from tests.testnet.two_chains import DELIVERED, RETURNED, two_chains
 
-from rollup import (CAST, ETHER, FORGE, NO_TOKEN, ROOT, SETTLE, Refused, address_of, answers, ask, cast,  # noqa: E402
-                    encode, holds, read, selector)
-from two_chains import DELIVERED, FINALITY_S, RELAYER, RETURNED, compiled, two_chains  # noqa: E402
-from waiting import free_base, until  # noqa: E402
-
-sys.path.insert(0, str(ROOT / "tests/lint"))
-from counted import run_counted  # noqa: E402
-
-TANDEM = str(pathlib.Path(sys.argv.pop()).resolve())
+TANDEM = sys.argv.pop()
 QUICK = "--quick" in sys.argv
 FRIEND = "0x" + "f1" * 20
 EPOCH = 64
@@ -33,34 +29,17 @@ EPOCH = 64
 EXHAUSTING = "0x60158060095f395ff3" "630080000060e01b5f525f5f60d55f60095afa0000"
 
 
-def page(url):
-    """Status and text; (0, "") while nothing listens."""
-    try:
-        with urllib.request.urlopen(url, timeout=30) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as refusal:
-        return refusal.code, refusal.read().decode()
-    except OSError:
-        return 0, ""
-
-
-def count_events(url, contract, signature):
-    wanted = {"address": contract, "fromBlock": "0x0", "topics": [cast("keccak", signature)]}
-    return len(ask(url, "eth_getLogs", wanted))
-
-
-def nonces(account, *urls):
-    return [int(ask(url, "eth_getTransactionCount", account, "latest"), 16) for url in urls]
+def nonces(account, *clients):
+    return [rpc.nonce(account) for rpc in clients]
 
 
 class Transfers(unittest.TestCase):
     def setUp(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "chains"
-        self.a, self.b = self.enterContext(two_chains(TANDEM, folder, "--prover", "off", "--profile", "single",
+        self.a, self.b = self.enterContext(two_chains(TANDEM, None, "--prover", "off", "--profile", "single",
                                                       "--second-profile", "single"))
         self.a.stop("services", RELAYER)
         self.relayer, self.ops = None, f"127.0.0.1:{self.a.base + 7}"
-        self.account = cast("wallet", "address", (self.a.dir / "l1/relayer").read_text())
+        self.account = Key((self.a.dir / "l1/relayer").read_text()).address
         self.random = random.Random(1)
         for chain in (self.a, self.b):  # a blob takes anvil and the sender many seconds
             chain.stop("services", SETTLE)
@@ -89,7 +68,7 @@ class Transfers(unittest.TestCase):
 
     def kill(self):
         if self.relayer is not None:
-            self.assertIsNone(self.relayer.process.poll(), self.relayer.report())
+            self.relayer.check_alive()
             self.relayer.stop(signal.SIGKILL)
         self.relayer = None
 
@@ -98,7 +77,7 @@ class Transfers(unittest.TestCase):
         for chain in chains:
             height = chain.height()
             while chain.height() // EPOCH == (height - 1) // EPOCH:
-                chain.start("testnet", "load", "--tps", 100, "--seconds", 1, "--dir", chain.dir).process.wait()
+                chain.start("testnet", "load", "--tps", 100, "--seconds", 1, "--dir", chain.dir).wait()
             chain.await_l1("a commit", lambda: chain.status()["lastBlock"] >= height)
             chain.mock_prove(chain.accounts[8])
         self.a.warp(FINALITY_S)
@@ -114,10 +93,10 @@ class Transfers(unittest.TestCase):
         self.assertIn("not behind this bridge", user.run("bridge", "transfer", "1ether", "--chain", 5, code=1)["error"])
         self.assertIn("not on L1 yet", self.transfer("1ether", "--contract", FRIEND, code=1)["error"])
         self.assertIn("1 to 1024 bytes", self.transfer("0", "--message", "x" * 1025, code=64)["error"])
-        self.assertIn("two URLs serve chain", self.relay(urls=(a.l2, a.l2)).wait(64).text())
+        self.assertIn("two URLs serve chain", self.relay(urls=(a.l2, a.l2)).finish(64).text())
         self.despite_kills("both L2 bridges", lambda: a.has_l2_bridge() and b.has_l2_bridge())
         deposit = user.start("bridge", "deposit", "100", "--token", a.token)
-        deposit.wait()
+        deposit.finish()
         self.finalize(a, b)
         self.despite_kills("announcements", lambda: a.reaches_other() and b.reaches_other())
 
@@ -131,9 +110,9 @@ class Transfers(unittest.TestCase):
         sent = self.transfer("1ether", "--to", FRIEND)
         self.finalize(a)
         a.await_l1("the delivery", lambda: b.outcome(sent) == DELIVERED)
-        self.assertEqual(b.owns(NO_TOKEN, FRIEND), ETHER)
-        self.assertEqual(read(a.l1, a.bridge, "relayed(uint64,uint64,address)", a.chain_id, b.chain_id, 0), [ETHER])
-        self.assertIsNone(relayer.process.poll(), relayer.report())
+        self.assertEqual(b.owns(ZERO, FRIEND), ETHER)
+        self.assertEqual(a.l1.read(a.bridge, "relayed(uint64,uint64,address)", a.chain_id, b.chain_id, 0), [ETHER])
+        relayer.check_alive()
 
     def test_transfers(self):
         (self.arrives if QUICK else self.arrive_once_although_the_relayer_is_killed)()
@@ -141,8 +120,8 @@ class Transfers(unittest.TestCase):
     def arrive_once_although_the_relayer_is_killed(self):
         a, b, user = self.a, self.b, self.a.accounts[1]
         self.connect()
-        self.assertGreater(b.owns(NO_TOKEN, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
-        receiver = b.accounts[2].create(b.l2, compiled("TestReceiver", "TestReceiver"), b.gateway, a.chain_id,
+        self.assertGreater(b.owns(ZERO, b.accounts[7].address), 9999 * ETHER, "funded by a deposit")
+        receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id,
                                         user.address)
         # The node answers its estimate with an error that Ethereum lacks. It must not hold up those behind it.
         self.transfer("0", "--to", b.accounts[2].create(b.l2, EXHAUSTING), "--message", "0x01")
@@ -150,33 +129,33 @@ class Transfers(unittest.TestCase):
         sent.append(self.transfer("30", "--token", a.token, "--to", receiver, "--message", "hello"))
         # An account without code takes no message.
         late = self.transfer("4ether", "--to", FRIEND, "--message", "0x01", "--valid-for", 300)
-        shown = ask(a.l2, "tandem_getTransfer", sent[1]["l2Transaction"])
+        shown = a.l2("tandem_getTransfer", sent[1]["l2Transaction"])
         self.assertEqual([shown[name] for name in ("type", "destination", "token", "amount", "total", "from", "to")],
                          ["transfer", hex(b.chain_id), None, hex(2 * ETHER), hex(3 * ETHER), user.address, FRIEND])
         with self.assertRaisesRegex(Refused, "no transfer"):
-            ask(a.l2, "tandem_getTransfer", user.run("bridge", "withdraw", "1wei")["l2Transaction"])
-        before = b.backing(NO_TOKEN)
+            a.l2("tandem_getTransfer", user.run("bridge", "withdraw", "1wei")["l2Transaction"])
+        before = b.backing(ZERO)
         self.finalize(a)
         self.despite_kills("deliveries", lambda: all(b.outcome(one) == DELIVERED for one in sent))
-        self.assertEqual((b.owns(NO_TOKEN, FRIEND), b.owns(a.token, user.address)), (3 * ETHER, 30 * ETHER))
-        self.assertEqual(read(b.l2, receiver, "lastMessage()")[2], int.from_bytes(b"hello".ljust(32, b"\0"), "big"))
+        self.assertEqual((b.owns(ZERO, FRIEND), b.owns(a.token, user.address)), (3 * ETHER, 30 * ETHER))
+        self.assertEqual(b.l2.read(receiver, "lastMessage()")[2], int.from_bytes(b"hello".ljust(32, b"\0"), "big"))
         self.assertEqual((a.backing(a.token), b.backing(a.token)), (70 * ETHER, 30 * ETHER))
-        self.assertAlmostEqual(b.backing(NO_TOKEN) - before, 7 * ETHER, delta=ETHER // 100)  # less rewards
+        self.assertAlmostEqual(b.backing(ZERO) - before, 7 * ETHER, delta=ETHER // 100)  # less rewards
 
         relayer = self.relay("--listen", self.ops)
         a.await_l1("the failure is logged", lambda: "MessageRefused" in relayer.text())
         relayer.says("T4051.*native")
         a.await_l1("and counted", lambda: 'stage="failing"} 2' in page(f"http://{self.ops}/metrics")[1])
         relayer.stop()
-        self.assertEqual(relayer.process.returncode, 0)
+        self.assertEqual(relayer.returncode, 0)
         a.warp(300)
         self.despite_kills("the return", lambda: b.outcome(late) == RETURNED)
         self.finalize(b)
-        (back,) = ask(b.l2, "tandem_getTransfers", {"batch": "0x0", "to": user.address})["transfers"]
+        (back,) = b.l2("tandem_getTransfers", {"batch": "0x0", "to": user.address})["transfers"]
         self.assertEqual([back[name] for name in ("amount", "deadline", "message")], [hex(4 * ETHER), "0x0", "0x"])
         back = {name: int(back[name], 16) for name in ("batch", "index")}
         self.despite_kills("its delivery", lambda: a.outcome(back) == DELIVERED)
-        self.relay("--once").wait()
+        self.relay("--once").finish()
         self.check_nothing_was_done_twice()
         self.arrive_without_a_relayer()
         self.check_health()
@@ -184,9 +163,9 @@ class Transfers(unittest.TestCase):
     def check_nothing_was_done_twice(self):
         """On L1 two each of creations, introductions and announcements, and a relay for each of three routes."""
         a, b = self.a, self.b
-        self.assertEqual(count_events(a.l1, a.bridge, "Relayed(uint64,uint64,address,uint256,uint256,uint64)"), 3)
+        self.assertEqual(len(a.l1.logs(a.bridge, topic("Relayed(uint64,uint64,address,uint256,uint256,uint64)"))), 3)
         self.assertEqual(nonces(self.account, a.l1, a.l2, b.l2), [9, 1, 4])
-        self.assertEqual(holds(b.l2, NO_TOKEN, b.l2_bridge), 0)
+        self.assertEqual(b.l2.balance(b.l2_bridge), 0)
 
     def watch(self, account, *words):
         """A transfer whose command waits for the outcome, and its transaction."""
@@ -214,19 +193,18 @@ class Transfers(unittest.TestCase):
         self.assertIn("to be finalized", self.deliver(payer, plain, "--no-wait")["transfers"][0]["waitingFor"])
 
         self.finalize(a)
-        a.await_l1("the node knows it", lambda: ask(a.l2, "tandem_getTransfer", plain)["stage"] == "finalized")
+        a.await_l1("the node knows it", lambda: a.l2("tandem_getTransfer", plain)["stage"] == "finalized")
         on_l1, on_b = nonces(payer.address, a.l1, b.l2)
         self.assertIn("l1Transaction", self.deliver(payer, plain, "--no-wait")["transfers"][0])
         for _ in range(2):  # continues, then finds nothing to do
             self.assertEqual(self.deliver(payer, plain)["status"], "delivered")
         self.assertEqual(nonces(payer.address, a.l1, b.l2), [on_l1 + 1, on_b + 1])
-        self.assertEqual((arriving.result()["status"], b.owns(NO_TOKEN, FRIEND)), ("delivered", 8 * ETHER))
+        self.assertEqual((arriving.result()["status"], b.owns(ZERO, FRIEND)), ("delivered", 8 * ETHER))
         self.assertEqual(self.deliver(payer, late, code=1)["revert"], "MessageRefused")
 
         a.warp(600)
-        now = a.l1_time()
-        until("the deadline passes",
-              lambda: int(ask(b.l2, "eth_getBlockByNumber", "latest", False)["timestamp"], 16) > now)
+        now = a.l1.time()
+        until("the deadline passes", lambda: b.l2.time() > now)
         self.assertIn("can redirect it", self.deliver(payer, late, "--to", heir, code=1)["error"])
         self.assertEqual(self.deliver(payer, late, "--no-wait")["status"], "waiting")
         self.assertEqual(returning.result(1)["status"], "returned")
@@ -234,7 +212,7 @@ class Transfers(unittest.TestCase):
         done = self.deliver(owner, late, "--to", heir)
         self.assertEqual([done["status"], *(one["status"] for one in done["transfers"])],
                          ["returned", "returned", "delivered"])
-        self.assertEqual(a.owns(NO_TOKEN, heir), 6 * ETHER)
+        self.assertEqual(a.owns(ZERO, heir), 6 * ETHER)
 
     def check_health(self):
         relayer = self.relay("--listen", self.ops)
@@ -252,52 +230,43 @@ class Extremes(unittest.TestCase):
     KEY = "0x59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d"  # anvil's second
 
     def start_node(self):
-        folder, base = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), free_base()
-        home, self.url = folder / "home", f"http://127.0.0.1:{base}"
+        net = self.enterContext(Network(TANDEM, name=""))
+        home, self.rpc = net.home(), net.l2
         for words in (["genesis", "new", "--profile", "development", "--no-l1", "profile=single", "gasLimit=10000000",
                        "nativePerGas=20", "gasPerPubdataByte=100", "nativeTarget=131072", "dataTarget=1024"],
                       ["init", "--validator", "--light", "--home", home],
                       ["genesis", "add-validator", home / "registration.json"],
                       ["init", "--home", home]):
-            subprocess.run([TANDEM, *words, "--genesis", folder / "genesis.json"], stdin=subprocess.DEVNULL,
-                           capture_output=True, check=True)
-        node = subprocess.Popen([TANDEM, "start", "--home", home, f"--rpc.http=127.0.0.1:{base}",
-                                 f"--rpc.ws=127.0.0.1:{base + 1}", f"--ops.listen=127.0.0.1:{base + 1000}",
-                                 f"--p2p.listen=127.0.0.1:{base + 22000}", "--storage.min_free_bytes=268435456"],
-                                stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(node.wait)
-        self.addCleanup(node.terminate)
-        until("the node answers", lambda: answers(self.url))
+            run(TANDEM, *words, "--genesis", net.folder / "genesis.json")
+        node = net.start_node(0, *net.listening(0), "--storage.min_free_bytes=268435456")
+        node.until("the node answers", lambda: net.head() >= 0)
 
     def fits(self, limit, *words):
         """With a quarter of the limit to spare, for later prices."""
-        receipt = json.loads(cast("send", "--private-key", self.KEY, "--rpc-url", self.url, "--json",
+        receipt = json.loads(cast("send", "--private-key", self.KEY, "--rpc-url", self.rpc, "--json",
                                   "--gas-limit", limit, "--gas-price", "1000gwei", *words))
         self.assertEqual(receipt["status"], "0x1")
         self.assertLess(int(receipt["gasUsed"], 16), limit * 3 // 4)
         return receipt["contractAddress"]
 
     def test_the_fixed_gas_limits_suffice(self):
-        subprocess.run([TANDEM, "l1", "build", ROOT], check=True, stdin=subprocess.DEVNULL, capture_output=True)
+        build_contracts(TANDEM)
         source = (ROOT / "settlement/contracts/bridge/Bridge.sol").read_text()
         creation, relay = (int(source.split(f"{name}_GAS = ")[1].split(";")[0]) for name in ("CREATION", "RELAY"))
         self.start_node()
-        alias = cast("wallet", "address", self.KEY)
+        alias = Key(self.KEY).address
         proxy = cast("compute-address", "--nonce", 1, alias).split()[-1]
         template = cast("compute-address", "--nonce", 1, proxy).split()[-1]
-        self.fits(creation, "--create", compiled("L2Bridge", "L2Bridge") + encode(alias, template))
-        self.assertEqual(self.fits(creation, "--create", compiled("L2Bridge", "L2BridgeProxy")), proxy.lower())
+        self.fits(creation, "--create", bytecode("L2Bridge") + encode(alias, template).hex())
+        self.assertEqual(self.fits(creation, "--create", bytecode("L2Bridge", "L2BridgeProxy")), proxy.lower())
         full = 2**256 - 1
         records = "".join(f"{batch:016x}" + random.Random(batch).randbytes(32).hex() for batch in range(64))
-        self.fits(relay, proxy, selector("finalizeRelay(uint64,address,uint256,(bytes32,bytes32,uint8),bytes)")
-                  + encode(7, FRIEND, full, full, full, 18, 7 * 32, 64 * 40) + records)
-        token = address_of(read(self.url, proxy, "l2Token(address)", FRIEND)[0])
-        self.assertEqual(read(self.url, token, "decimals()"), [18])
+        self.fits(relay, proxy, calldata("finalizeRelay(uint64,address,uint256,(bytes32,bytes32,uint8),bytes)")
+                  + encode(7, FRIEND, full, full, full, 18, 7 * 32, 64 * 40).hex() + records)
+        token = self.rpc.address(proxy, "l2Token(address)", FRIEND)
+        self.assertEqual(self.rpc.read(token, "decimals()"), [18])
 
 
 if __name__ == "__main__":
-    if CAST is None or FORGE is None:
-        print("SKIP chains: no cast and forge for this machine among npm's packages")
-        print("0 passed, 0 failed, 1 skipped")
-        sys.exit(0)
+    skip_unless(CAST and FORGE, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -14,23 +14,19 @@ import shutil
 import sys
 import time
 
-sys.dont_write_bytecode = True
-
-import factor_stages  # noqa: E402
-from rollup import CAST, ETHER, FORGE, NO_TOKEN, PROVER, SETTLE, Account, ask, holds, read  # noqa: E402
-from two_chains import DELIVERED, FINALITY_S, compiled, two_chains  # noqa: E402
-from waiting import until  # noqa: E402
+from tests.lib.abi import ETHER, ZERO
+from tests.lib.anvil import NO_FOUNDRY, bytecode
+from tests.lib.counted import expect
+from tests.lib.network import FINALITY_S, PROVER, SETTLE, Account
+from tests.lib.paths import CAST, FORGE
+from tests.testnet import factor_stages
+from tests.testnet.two_chains import DELIVERED, two_chains
 
 MOCK = "--no-proof" in sys.argv
-PROOF_S = 3600
 FRIEND = "0x" + "f1" * 20
 MESSAGE = "hello from the rollup"
 # What `tandem testnet up` deposits on the second chain: for ten accounts and the relayer.
 DEPOSITS = 11 * 10_000 * ETHER
-
-
-def expect(got, wanted, what):
-    assert got == wanted, f"{what}: {got!r}, expected {wanted!r}"
 
 
 def whole(units):
@@ -40,24 +36,25 @@ def whole(units):
 class Walk:
     def __init__(self, a, b):
         self.a, self.b, self.began, self.stages = a, b, time.monotonic(), 0
-        self.governor = Account(b, "governor", "0x" + (a.dir / "l1/deployer").read_text().strip())
-        self.held = {(chain, token): 0 for chain in (a, b) for token in (NO_TOKEN, a.token)}
+        self.governor = Account(b, "governor", a.keys[9])
+        self.held = {(chain, token): 0 for chain in (a, b) for token in (ZERO, a.token)}
         self.daemons = {}
 
     def passed(self, text):
         """Base fees that went to the rewards contract have left the bridge too."""
-        a, b, block = self.a, self.b, ask(self.a.l1, "eth_blockNumber")
+        a, b, block = self.a, self.b, self.a.l1("eth_blockNumber")
         wanted = dict(self.held)
         for chain in (a, b):
-            (fees,) = read(a.l1, a.contracts["rewards"], "burned(uint64)", chain.chain_id, block=block)
-            wanted[chain, NO_TOKEN] -= fees
+            (fees,) = a.l1.read(a.contracts["rewards"], "burned(uint64)", chain.chain_id, block=block)
+            wanted[chain, ZERO] -= fees
         for (chain, token), amount in wanted.items():
             expect(chain.backing(token, block), amount, f"chain {chain.chain_id}'s balance of {token}")
-        for token in (NO_TOKEN, a.token):
-            expect(holds(a.l1, token, a.bridge, block), wanted[a, token] + wanted[b, token], f"the bridge's {token}")
+        for token in (ZERO, a.token):
+            expect(a.l1.balance(a.bridge, block, token=token), wanted[a, token] + wanted[b, token],
+                   f"the bridge's {token}")
         self.stages += 1
         print(f"ok {self.stages} {time.monotonic() - self.began:5.0f} s  {text}; the bridge holds "
-              + " and ".join(f"{whole(wanted[chain, NO_TOKEN])} ETH, {whole(wanted[chain, a.token])} TEST ({name})"
+              + " and ".join(f"{whole(wanted[chain, ZERO])} ETH, {whole(wanted[chain, a.token])} TEST ({name})"
                              for chain, name in ((a, "rollup"), (b, "validium"))), flush=True)
 
     # ---- proofs
@@ -78,15 +75,7 @@ class Walk:
             return
         daemon = self.settle(chain, "--prover.mode", "cpu", "--prover.takeover_after", "0s")
         worker = self.a.start("prover", "work", "--home", self.a.home(0), "--prover.mode", "cpu")
-
-        def proven():
-            time.sleep(1)
-            for command in (daemon, worker):
-                assert command.process.poll() is None, command.report()
-            return chain.status()["proven"] >= batches
-        until("the proof is on L1", proven, PROOF_S)
-        worker.stop()
-        daemon.stop()
+        chain.await_proof(batches, daemon, worker)
 
     def finalize(self, chain):
         self.prove(chain)
@@ -108,10 +97,10 @@ class Walk:
         if MOCK:
             print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
             a.mock_verifier()
-        self.held[a, NO_TOKEN] = read(a.l1, a.bridge, "genesisEther(uint64)", a.chain_id)[0]
-        self.held[b, NO_TOKEN] = DEPOSITS
-        expect([len(ask(chain.l2, "tandem_validators")) for chain in (a, b)], [4, 1], "validators")
-        expect([read(a.l1, chain.chain, "committee()")[0] for chain in (a, b)], [0, 1], "committees")
+        self.held[a, ZERO] = a.l1.read(a.bridge, "genesisEther(uint64)", a.chain_id)[0]
+        self.held[b, ZERO] = DEPOSITS
+        expect([len(chain.l2("tandem_validators")) for chain in (a, b)], [4, 1], "validators")
+        expect([a.l1.read(chain.chain, "committee()")[0] for chain in (a, b)], [0, 1], "committees")
         self.passed("a stranger created a validium with one sequencer behind the bridge of a rollup of four validators")
 
     def deposit(self):
@@ -125,7 +114,7 @@ class Walk:
 
     def transfer(self):
         a, b, user = self.a, self.b, self.a.accounts[1]
-        receiver = b.accounts[2].create(b.l2, compiled("TestReceiver", "TestReceiver"), b.gateway, a.chain_id,
+        receiver = b.accounts[2].create(b.l2, bytecode("TestReceiver"), b.gateway, a.chain_id,
                                         user.address)
         sent = user.run("bridge", "transfer", "60", "--token", a.token, "--chain", b.chain_id, "--to", receiver,
                         "--message", MESSAGE)
@@ -133,7 +122,7 @@ class Walk:
         self.finalize(a)
         a.await_l1("the delivery", lambda: b.outcome(sent) == DELIVERED)
         expect((a.owns(a.token, user.address), b.owns(a.token, user.address)), (40 * ETHER, 60 * ETHER), "her tokens")
-        kept = read(b.l2, receiver, "lastMessage()")[2].to_bytes(32, "big")
+        kept = b.l2.read(receiver, "lastMessage()")[2].to_bytes(32, "big")
         expect(kept.rstrip(b"\0").decode(), MESSAGE, "the message")
         self.held[a, a.token] -= 60 * ETHER
         self.held[b, a.token] += 60 * ETHER
@@ -154,20 +143,20 @@ class Walk:
         b = self.b
         claims = b.accounts[1].run("bridge", "claim", self.withdrawal["l2Transaction"])["claims"]
         expect([claim["status"] for claim in claims], ["claimed"], "claims")
-        expect(holds(b.l1, b.token, FRIEND), 25 * ETHER, "what the recipient has")
+        expect(b.l1.balance(FRIEND, token=b.token), 25 * ETHER, "what the recipient has")
         self.held[b, b.token] -= 25 * ETHER
         self.passed("25 of those TEST were withdrawn from the validium to L1")
 
     def escape(self):
         b = self.b
         text = factor_stages.escape(b, b.accounts[3], ETHER, mock=MOCK, daemon=self.daemons[b])
-        self.held[b, NO_TOKEN] -= ETHER
+        self.held[b, ZERO] -= ETHER
         self.passed(text)
 
 
 def main(tandem, folder):
     if CAST is None or FORGE is None:
-        sys.exit("chains walk: no cast and forge for this machine among npm's packages")
+        sys.exit(f"chains walk: {NO_FOUNDRY}")
     if folder.exists() and any(folder.iterdir()) and not (folder / "logs").is_dir():
         sys.exit(f"chains walk: {folder} is not the folder of an earlier walk, which would be replaced")
     shutil.rmtree(folder, ignore_errors=True)

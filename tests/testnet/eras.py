@@ -5,142 +5,61 @@ halt    two offline newcomers halt it; operators evict them and start an era; a 
 escape  all validators are deleted; a user rebuilds, escapes and claims; a new validator starts an era
 
 L1's verifier is replaced by one that accepts everything.  With --prove, the last escape batch has a real proof.
-Usage: eras.py TANDEM NODE_MODULES [--prove] [halt|escape]"""
+Usage: eras.py TANDEM [--prove] [halt|escape]"""
+import functools
 import json
-import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
-import time
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench")]
+from tests.lib.abi import BATCH, ETHER, calldata, topic, word, words
+from tests.lib.anvil import NO_FOUNDRY, RETURNS_TRUE
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.network import ESCAPE_FINALITY_S, OVERDUE_S, PROOF_S, SEAL_S, Network
+from tests.lib.paths import ANVIL, CAST, FORGE
+from tests.lib.process import run
+from tests.lib.waiting import until
+from tests.lib.wallet import cast
 
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-from waiting import free_base, until  # noqa: E402
-
-BINARY, MODULES, *CHOICES = sys.argv[1:]
-del sys.argv[1:]
+BINARY, *CHOICES = sys.argv[1:]
 PROVE = "--prove" in CHOICES
 PARTS = set(CHOICES) - {"--prove"} or {"halt", "escape"}
-CAST = find_program(ROOT / "tests/e2e/node_modules", "cast")
-ETHER = 10**18
-PATIENCE_S, PROOF_S = 180, 1500
+PATIENCE_S = 180
 EPOCH = 64
-HALT_S, OVERDUE_S, ESCAPE_FINALITY_S, SEAL_S = 300, 600, 60, 3600
-ACCEPT_ALL = "0x600160005260206000f3"
-BATCH = "(" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + ")"
 LAST_BLOCK, INBOX_TO, POST_STATE = 4, 8, 12  # words of a Batch
 
 
-def word(value):
-    return f"{value if isinstance(value, int) else int(value, 16):064x}"
-
-
-def words(data):
-    return [int(data[i:i + 64], 16) for i in range(2, len(data), 64)]
-
-
-def ask(port, method, *params):
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{port}", body, {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=30) as answer:
-        said = json.load(answer)
-    assert "result" in said, (method, said)
-    return said["result"]
-
-
-class Network(unittest.TestCase):
+class Case(unittest.TestCase):
     def up(self, spare):
-        if CAST is None or any(find_program(MODULES, name) is None for name in ("anvil", "forge")):
-            self.skipTest("no anvil, forge and cast for this machine among npm's packages (make eras)")
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "net"
-        self.base = free_base()
-        self.run_program(BINARY, "l1", "build", ROOT)
-        self.addCleanup(self.down)
-        said = self.net("up", "--base-port", self.base, "--l1", "anvil", "--prover", "off", "--block-interval", 250,
-                        "--epoch-length", EPOCH, "--spare", spare, "--faults", "--detach")
-        self.keys = re.findall(r" key (0x[0-9a-f]{64})", said)
-        self.accounts = self.l1("eth_accounts")
+        self.net = net = self.enterContext(Network(BINARY))
+        net.up_with_l1("--l1", "anvil", "--prover", "off", "--block-interval", 250, "--spare", spare)
+        self.dir, self.l1, self.l2, self.contracts = net.dir, net.l1, net.l2, net.contracts
+        self.accounts, self.status = net.accounts, functools.partial(net.l1.status, net.chain)
         self.wait("the contracts", lambda: self.l2("tandem_l1Contracts")["registry"])
-        self.contracts = self.l2("tandem_l1Contracts")
-        self.verifier = f"0x{self.read('verifierHub', 'programOf(uint64)', 2)[0]:040x}"
-        self.verifier_code = self.l1("eth_getCode", self.verifier, "latest")
-        self.l1("anvil_setCode", self.verifier, ACCEPT_ALL)
-
-    def down(self):
-        subprocess.run([BINARY, "testnet", "down", "--dir", self.dir], capture_output=True, timeout=120, check=False)
-
-    def run_program(self, *args, code=0):
-        done = subprocess.run(list(map(str, args)), capture_output=True, stdin=subprocess.DEVNULL, text=True,
-                              timeout=PATIENCE_S, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return (done.stdout + done.stderr).strip()
-
-    def net(self, *args):
-        return self.run_program(BINARY, "testnet", *args, "--dir", self.dir)
+        self.verifier, self.verifier_code = net.mock_verifier()
 
     def tandem(self, home, *args, code=0):
-        return self.run_program(BINARY, *args, "--home", self.dir / home, code=code)
+        return run(BINARY, *args, "--home", self.dir / home, code=code, timeout=PATIENCE_S).text()
 
     def start(self, home, *args):
-        """A command that runs until the test ends it; its output is in process.log."""
-        log = self.dir / f"{home}-{args[0]}-{time.monotonic_ns()}.log"
-        with log.open("w") as out:
-            process = subprocess.Popen([BINARY, *map(str, args), "--home", self.dir / home], stdout=out, stderr=out,
-                                       stdin=subprocess.DEVNULL)
-        process.log = log
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
-        return process
+        return self.net.start(*args, "--home", self.dir / home)
 
     def wait(self, what, condition, seconds=PATIENCE_S):
-        def holds():
-            time.sleep(0.3)
-            try:
-                return condition()
-            except OSError:  # a node opens its files again
-                return False
         print("…", what, flush=True)
-        return until(what, holds, seconds)
+        return until(what, condition, seconds, 0.4, OSError)  # a node opens its files again
 
     # ---- L1
 
-    def l1(self, method, *params):
-        return ask(self.base + 9, method, *params)
-
-    def keccak(self, text):
-        return self.l1("web3_sha3", "0x" + text.encode().hex())
-
-    def calldata(self, function, *values):
-        return self.keccak(function)[:10] + "".join(map(word, values))
-
-    def call(self, address, function, *values):
-        return self.l1("eth_call", {"to": address, "data": self.calldata(function, *values)}, "latest")
-
     def read(self, contract, function, *values):
-        return words(self.call(self.contracts[contract], function, *values))
+        return self.l1.read(self.contracts[contract], function, *values)
 
     def send(self, contract, function, *values, sender=None):
-        tx = self.l1("eth_sendTransaction", {"from": sender or self.accounts[8], "to": self.contracts[contract],
-                                             "data": self.calldata(function, *values)})
-        receipt = until(function, lambda: self.l1("eth_getTransactionReceipt", tx))
-        self.assertEqual(receipt["status"], "0x1", function)
-
-    def status(self):
-        names = ("committed", "proven", "finalized", "last_block", "last_time", "consumed", "epochs", "frozen")
-        return dict(zip(names, self.read("chain", "status()")))
+        self.l1.send(sender or self.accounts[8].address, self.contracts[contract], calldata(function, *values))
 
     def batch(self, number):
-        topics = [self.keccak(f"Committed(uint64,bytes32,{BATCH})"), "0x" + word(number)]
-        logs = self.l1("eth_getLogs", {"address": self.contracts["chain"], "fromBlock": "0x0", "topics": topics})
-        return words(logs[-1]["data"])
+        topics = topic(f"Committed(uint64,bytes32,{BATCH})"), "0x" + word(number).hex()
+        return words(self.l1.logs(self.contracts["chain"], *topics)[-1]["data"])
 
     def prove_committed(self):
         """Returns the last batch."""
@@ -154,20 +73,12 @@ class Network(unittest.TestCase):
         """Leaves no request outside the proven batches: the first commit makes one for the fee floor."""
         def ready():
             status = self.status()
-            return status["last_block"] >= int(receipt["blockNumber"], 16) and status["consumed"] == self.requests()
+            return status["lastBlock"] >= int(receipt["blockNumber"], 16) and status["consumed"] == self.requests()
         self.wait("its batch on L1", ready)
         return self.prove_committed()
 
     def requests(self):
         return self.read("chain", "origin()")[0]
-
-    def warp(self, seconds):
-        """L1's clock, and the nodes' with it."""
-        self.l1("evm_increaseTime", seconds)
-        self.l1("evm_mine")
-        ahead_s = int(self.l1("eth_getBlockByNumber", "latest", False)["timestamp"], 16) - int(time.time())
-        for folder in self.dir.glob("n*/fault"):
-            (folder / "clock").write_text(f"{ahead_s * 1000}\n")
 
     def members(self):
         code = self.read("registry", "sets(uint256)", self.read("registry", "setCount()")[0] - 1)[0]
@@ -175,29 +86,18 @@ class Network(unittest.TestCase):
 
     # ---- L2
 
-    def l2(self, method, *params, node=0):
-        return ask(self.base + 10 * node, method, *params)
-
-    def height(self, node=0):
-        return int(self.l2("eth_blockNumber", node=node), 16)
-
     def hash_of(self, height, node=0):
-        return (self.l2("eth_getBlockByNumber", hex(height), False, node=node) or {}).get("hash")
+        return (self.net.rpc(node).block(height) or {}).get("hash")
 
     def transfer(self, account, node=0):
-        tx = self.run_program(CAST, "send", "--async", "--rpc-url", f"http://127.0.0.1:{self.base + 10 * node}",
-                              "--private-key", self.keys[account], "--value", 1, self.accounts[0])
-        return self.wait("a transfer", lambda: self.l2("eth_getTransactionReceipt", tx, node=node))
-
-    def key_file(self, account):
-        path = self.dir / f"account-{account}"
-        path.write_text(self.keys[account])
-        path.chmod(0o600)
-        return path
+        rpc = self.net.rpc(node)
+        tx = cast("send", "--async", "--rpc-url", rpc, "--private-key", self.accounts[account].key, "--value", 1,
+                  self.accounts[0].address)
+        return rpc.receipt(tx, seconds=PATIENCE_S, ignore=OSError)
 
     def force_withdrawal(self, account, amount):
-        self.run_program(BINARY, "bridge", "withdraw", amount, "--force", "--no-wait", "--sender",
-                         self.key_file(account), "--l1", f"http://127.0.0.1:{self.base + 9}", "--home", self.dir / "n0")
+        self.tandem("n0", "bridge", "withdraw", amount, "--force", "--no-wait", "--sender", self.accounts[account].file,
+                    "--l1", self.l1)
 
     def address(self, node):
         return json.loads(self.tandem(f"n{node}", "validator", "info", "--json"))["address"]
@@ -210,7 +110,7 @@ class Network(unittest.TestCase):
 
 
 @unittest.skipUnless("halt" in PARTS, "not chosen")
-class Halt(Network):
+class Halt(Case):
     def test_a_halted_chain_gets_a_new_era(self):
         self.up(spare=2)
         self.halt()
@@ -220,15 +120,15 @@ class Halt(Network):
         self.answer_false_escape()
 
     def halt(self):
-        self.net("fault", "kill", "n4,n5")
+        self.net.testnet("fault", "kill", "n4,n5")
         self.kept = self.transfer(1)
         self.base_block = self.prove_with(self.kept)[LAST_BLOCK]
         self.lost = self.transfer(2)
         self.assertIn("does not count as halted", self.tandem("n0", "validator", "restart", "--yes", code=1))
         for node in (4, 5):
             self.tandem(f"n{node}", "validator", "join", "--stake", ETHER)
-            self.warp(10)
-        self.wait("the halt", lambda: "4 of 6 online" in self.net("logs", 0))
+            self.net.warp(10)
+        self.wait("the halt", lambda: "4 of 6 online" in self.net.testnet("logs", 0).text())
         self.dropped_hash = self.hash_of(self.base_block + 1)
 
     def evict(self):
@@ -236,14 +136,14 @@ class Halt(Network):
         files, _ = self.signatures(range(4), "evict", first)
         said = self.tandem("n0", "validator", "evict", first, "--send", *files, code=1)
         self.assertIn("more than half will do", said)
-        self.warp(SEAL_S)
+        self.net.warp(SEAL_S)
         self.assertIn("too few", self.tandem("n0", "validator", "evict", first, "--send", *files[:3], code=1))
         self.tandem("n0", "validator", "evict", first, "--send", *files[:3], files[3].read_text().strip())
         self.wait("a set of five", lambda: self.members() == 5)
         self.assertIn("must be made again", self.tandem("n0", "validator", "evict", second, "--send", *files, code=1))
         self.signatures(range(4), "evict", second)
         self.wait("an eviction that nobody sends by hand", lambda: self.read("registry", "active()")[0] == 4)
-        self.warp(SEAL_S)
+        self.net.warp(SEAL_S)
         self.wait("a set of four", lambda: self.members() == 4)
 
     def restart(self):
@@ -251,7 +151,7 @@ class Halt(Network):
         files, said = self.signatures(range(3), "restart", "--yes")
         self.assertIn(f"after block {self.base_block},", said)
         self.assertIn("too few", self.tandem("n0", "validator", "restart", "--send", *files[:2], code=1))
-        self.net("fault", "stop", "n3")
+        self.net.testnet("fault", "stop", "n3")
         self.tandem("n1", "validator", "restart", "--send", *files)
         self.wait("the new era's blocks", lambda: self.hash_of(self.base_block + 1) not in (None, self.dropped_hash))
         lost = self.lost["transactionHash"]
@@ -259,24 +159,24 @@ class Halt(Network):
         self.assertNotEqual(again["blockHash"], self.lost["blockHash"])
         self.assertEqual(self.l2("eth_getTransactionReceipt", self.kept["transactionHash"]), self.kept)
         self.assertEqual(len(list(self.dir.glob("n0/data/chain.db.dropped-*"))), 1)
-        self.wait("its second epoch on L1", lambda: self.status()["last_block"] > self.base_block + EPOCH)
+        self.wait("its second epoch on L1", lambda: self.status()["lastBlock"] > self.base_block + EPOCH)
 
     def join_later(self):
         """n3 slept through the start; then the quorum needs it, and n0 after a restart."""
-        self.net("fault", "restart", "n3")
-        self.net("fault", "kill", "n0")
-        self.net("fault", "restart", "n0")
-        self.net("fault", "stop", "n2")
-        height = self.height(1) + 8
-        self.wait("blocks with n0 and n3", lambda: min(self.height(0), self.height(3)) > height)
+        self.net.testnet("fault", "restart", "n3")
+        self.net.testnet("fault", "kill", "n0")
+        self.net.testnet("fault", "restart", "n0")
+        self.net.testnet("fault", "stop", "n2")
+        height = self.net.height(1) + 8
+        self.wait("blocks with n0 and n3", lambda: min(self.net.height(0), self.net.height(3)) > height)
         self.assertEqual(self.hash_of(height, 3), self.hash_of(height, 0))
         self.assertIn("no evidence", self.tandem("n1", "validator", "slash"))
         self.prove_committed()
 
     def answer_false_escape(self):
-        self.net("fault", "stop", "n3")
+        self.net.testnet("fault", "stop", "n3")
         self.force_withdrawal(3, "1ether")
-        self.warp(OVERDUE_S)
+        self.net.warp(OVERDUE_S)
         self.assertIn("tandem escape", self.tandem("n0", "validator", "restart", "--yes", code=1))
         self.send("chain", "escape()")
         opened, limit, _ = self.read("chain", "round()")
@@ -287,13 +187,13 @@ class Halt(Network):
         false = [number, 2, parent[2], first, first + count - 1, opened, opened, parent[INBOX_TO], limit, 0,
                  self.read("chain", "batchHash(uint64)", number - 1)[0], parent[POST_STATE], 0xbad, 0xbad, inputs,
                  self.read("chain", "accumulator(uint64)", limit)[0], 0xbad, 0, 0, 0]
-        self.send("chain", f"settleEscape({BATCH},address)", *false, self.accounts[8])
+        self.send("chain", f"settleEscape({BATCH},address)", *false, self.accounts[8].address)
         self.wait("a daemon's proveFault", lambda: self.status()["frozen"])
         self.assertIn("a fault has frozen", self.tandem("n0", "escape", "--status"))
 
 
 @unittest.skipUnless("escape" in PARTS, "not chosen")
-class Escape(Network):
+class Escape(Case):
     USER = 3
 
     def test_a_user_leaves_without_validators(self):
@@ -308,25 +208,22 @@ class Escape(Network):
         self.prove_with(self.transfer(self.USER))
         self.wait("an unproven batch", lambda: self.status()["committed"] > self.status()["proven"])
         self.old = [self.address(node) for node in range(4)]
-        self.net("fault", "kill", "n0,n1,n2,n3,n4")
+        self.net.testnet("fault", "kill", "n0,n1,n2,n3,n4")
         self.force_withdrawal(self.USER, "3ether")
         for node in range(4):
             shutil.rmtree(self.dir / f"n{node}")
         shutil.rmtree(self.dir / "n4/data", ignore_errors=True)
-        self.l1_url = f"http://127.0.0.1:{self.base + 9}"
-        self.tandem("user", "rebuild", "--from-l1", "--l1", self.l1_url, "--contract", self.contracts["chain"])
+        self.tandem("user", "rebuild", "--from-l1", "--l1", self.l1, "--contract", self.contracts["chain"])
 
     def escape(self, *more):
-        return self.start("user", "escape", "--sender", self.key_file(self.USER), *more)
+        return self.start("user", "escape", "--sender", self.accounts[self.USER].file, *more)
 
     def stage(self):
         return json.loads(self.tandem("user", "escape", "--status", "--json"))["stage"]
 
     def says(self, process, text, seconds=PATIENCE_S):
-        def said():
-            self.assertIn(process.poll(), (None, 0), process.log.read_text())
-            return text in process.log.read_text()
-        self.wait(f"escape says: {text}", said, seconds)
+        print("… escape says:", text, flush=True)
+        process.says(re.escape(text), seconds)
 
     def escape_through_kill_and_reorg(self):
         self.assertEqual(self.stage(), "not_overdue")
@@ -334,10 +231,10 @@ class Escape(Network):
         self.l1("anvil_setCode", self.verifier, self.verifier_code)
         first = self.escape("--no-worker")
         self.says(first, "is overdue at")
-        self.warp(OVERDUE_S)
+        self.net.warp(OVERDUE_S)
         self.says(first, "proving: 0 of")
         first.kill()
-        self.l1("anvil_setCode", self.verifier, ACCEPT_ALL)
+        self.l1("anvil_setCode", self.verifier, RETURNS_TRUE)
         proven = self.status()["proven"]
         before = self.l1("evm_snapshot")
         self.second = self.escape("--no-worker")
@@ -350,51 +247,48 @@ class Escape(Network):
         self.assertNotIn("waiting", self.tandem("user", "prover", "list"), "the killed process left its jobs")
 
     def finish(self, process):
-        self.warp(ESCAPE_FINALITY_S)
+        self.net.warp(ESCAPE_FINALITY_S)
         self.says(process, "to claim")
         self.assertEqual(process.wait(60), 0)
         self.assertEqual(self.stage(), "done")
 
     def escape_again(self):
         """In a closed era nobody waits until a request is overdue."""
-        self.run_program(BINARY, "bridge", "withdraw", "2ether", "--force", "--no-wait", "--sender",
-                         self.key_file(self.USER), "--home", self.dir / "user")
+        self.tandem("user", "bridge", "withdraw", "2ether", "--force", "--no-wait",
+                    "--sender", self.accounts[self.USER].file)
         if PROVE:
             self.l1("anvil_setCode", self.verifier, self.verifier_code)
         process = self.escape() if PROVE else self.escape("--no-worker")
         self.says(process, "is proven, and can be finalized at", PROOF_S if PROVE else PATIENCE_S)
         self.finish(process)
-        print(process.log.read_text())
+        print(process.text())
 
     def claim(self):
-        port = self.base + 70
-        node = self.start("user", "start", f"--rpc.http=127.0.0.1:{port}", f"--rpc.ws=127.0.0.1:{port + 1}",
-                          f"--ops.listen=127.0.0.1:{port + 1000}", f"--p2p.listen=127.0.0.1:{port + 22000}")
-        self.wait("the user's node", lambda: self.height(7) == self.status()["last_block"])
-        bridge = int(self.l1("eth_getBalance", self.contracts["bridge"], "latest"), 16)
-        self.tandem("user", "bridge", "claim", "--sender", self.key_file(self.USER),
-                    "--rpc", f"http://127.0.0.1:{port}")
-        self.assertEqual(bridge - int(self.l1("eth_getBalance", self.contracts["bridge"], "latest"), 16), 5 * ETHER)
-        self.assertIn("only answers requests", node.log.read_text())
+        node = self.start("user", "start", *self.net.listening(7))
+        self.wait("the user's node", lambda: self.net.height(7) == self.status()["lastBlock"])
+        bridge = self.l1.balance(self.contracts["bridge"])
+        self.tandem("user", "bridge", "claim", "--sender", self.accounts[self.USER].file,
+                    "--rpc", self.net.rpc(7))
+        self.assertEqual(bridge - self.l1.balance(self.contracts["bridge"]), 5 * ETHER)
+        self.assertIn("only answers requests", node.text())
 
     def start_era(self):
         timelock = self.contracts["timelock"]
         self.tandem("n4", "validator", "join", "--stake", ETHER)
-        self.l1("anvil_impersonateAccount", timelock)
-        self.l1("anvil_setBalance", timelock, hex(ETHER))
         for validator in self.old:
             self.send("registry", "evict(address,bytes)", validator, 64, 0, sender=timelock)
-        self.warp(SEAL_S)
+        self.net.warp(SEAL_S)
         self.send("registry", "seal(address[])", 32, 1, self.address(4))
         files, _ = self.signatures([4], "restart", "--yes")
         self.tandem("n4", "validator", "restart", "--send", *files)
-        base = self.status()["last_block"]
-        self.net("fault", "restart", "n4")
-        self.wait("blocks of the new validator", lambda: self.height(4) > base + 3)
+        base = self.status()["lastBlock"]
+        self.net.testnet("fault", "restart", "n4")
+        self.wait("blocks of the new validator", lambda: self.net.height(4) > base + 3)
         block = int(self.transfer(self.USER, node=4)["blockNumber"], 16)
-        self.wait("their batch on L1", lambda: self.status()["last_block"] >= block)
+        self.wait("their batch on L1", lambda: self.status()["lastBlock"] >= block)
         self.wait("the user's node in the era", lambda: (self.dir / "user/era.json").exists())
 
 
 if __name__ == "__main__":
+    skip_unless(ANVIL and FORGE and CAST, NO_FOUNDRY)
     sys.exit(run_counted(__name__))

@@ -13,16 +13,18 @@ import shutil
 import sys
 import time
 
-sys.dont_write_bytecode = True
-
-from rollup import (CAST, ETHER, FORGE, NO_TOKEN, PATIENCE_S, PROVER, SETTLE, Account, Rollup, address_of,  # noqa: E402
-                    answers, ask, bytecode, cast, fault, holds, read)
-from waiting import until  # noqa: E402
+from tests.lib.abi import ETHER, ZERO, address_of, topic
+from tests.lib.anvil import NO_FOUNDRY, compile_contract
+from tests.lib.counted import expect
+from tests.lib.network import (ESCAPE_FINALITY_S, FINALITY_S, OVERDUE_S, PATIENCE_S, PROOF_S, PROVER, SEAL_S, SETTLE,
+                               UPGRADE_S, Account, Network)
+from tests.lib.paths import CAST, FORGE
+from tests.lib.waiting import until
+from tests.lib.wallet import cast
 
 MOCK = "--mock-verifier" in sys.argv
-PROOF_S = 3600
-# The development delays that `tandem testnet up` prints, and the registry's pause between two sets.
-FINALITY_S, REFILL_S, ESCAPE_FINALITY_S, UPGRADE_S, LONG_FREEZE_S, OVERDUE_S, SEAL_S = 10, 10, 60, 60, 300, 600, 3600
+# The development delays that `tandem testnet up` prints.
+REFILL_S, LONG_FREEZE_S = 10, 300
 # ERC-1967.
 IMPLEMENTATION = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc"
 ADMIN = "0xb53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103"
@@ -30,10 +32,6 @@ SOURCES = {"Bridge": "settlement/contracts/bridge/Bridge.sol", "Caller": "tests/
            "Pool": "tests/settlement/bridge/Pool.sol"}
 CENSORED_BLOCKS = 10
 FRIEND = "0x" + "f1" * 20
-
-
-def expect(got, wanted, what):
-    assert got == wanted, f"{what}: {got!r}, expected {wanted!r}"
 
 
 def ether(wei):
@@ -45,9 +43,9 @@ class Walk:
         self.net, self.code, self.began, self.stages = net, code, time.monotonic(), 0
         self.maker, self.owner, self.censored, self.prover, self.staker = net.accounts[1:6]
         # Alice has nothing on L2 but what she deposits.
-        self.alice = Account(net, "alice", cast("keccak", "exit walk"))
-        self.governor = Account(net, "governor", "0x" + (net.dir / "l1/deployer").read_text().strip())
-        self.held = {NO_TOKEN: 0, net.token: 0}
+        self.alice = Account(net, "alice", topic("exit walk"))
+        self.governor = Account(net, "governor", net.keys[9])
+        self.held = {ZERO: 0, net.token: 0}
 
     # ---- the books
 
@@ -56,22 +54,22 @@ class Walk:
 
     def passed(self, text):
         """Base fees that went to the rewards contract have left the bridge too."""
-        net, block = self.net, ask(self.net.l1, "eth_blockNumber")
-        fees = read(net.l1, net.contracts["rewards"], "burned(uint64)", net.chain_id, block=block)[0]
-        wanted = {NO_TOKEN: self.held[NO_TOKEN] - fees, net.token: self.held[net.token]}
+        net, block = self.net, self.net.l1("eth_blockNumber")
+        fees = net.l1.read(net.contracts["rewards"], "burned(uint64)", net.chain_id, block=block)[0]
+        wanted = {ZERO: self.held[ZERO] - fees, net.token: self.held[net.token]}
         for token, amount in wanted.items():
-            expect(holds(net.l1, token, net.bridge, block), amount, f"what the bridge holds of {token}")
-            expect(read(net.l1, net.bridge, "balance(uint64,address)", net.chain_id, token, block=block)[0], amount,
+            expect(net.l1.balance(net.bridge, block, token=token), amount, f"what the bridge holds of {token}")
+            expect(net.l1.read(net.bridge, "balance(uint64,address)", net.chain_id, token, block=block)[0], amount,
                    f"the chain's balance of {token}")
         self.stages += 1
         print(f"ok {self.stages} {time.monotonic() - self.began:5.0f} s  {text}; "
-              f"the bridge holds {ether(wanted[NO_TOKEN])} ETH and {ether(wanted[net.token])} TEST", flush=True)
+              f"the bridge holds {ether(wanted[ZERO])} ETH and {ether(wanted[net.token])} TEST", flush=True)
 
     def collect(self, payer, recipient, token, amount, *words):
-        before = holds(self.net.l1, token, recipient)
+        before = self.net.l1.balance(recipient, token=token)
         claims = payer.run("bridge", *words)["claims"]
         expect([claim["status"] for claim in claims], ["claimed"], "claims")
-        expect(holds(self.net.l1, token, recipient) - before, amount, f"what {recipient} received")
+        expect(self.net.l1.balance(recipient, token=token) - before, amount, f"what {recipient} received")
         self.count(token, -amount)
 
     # ---- proofs
@@ -86,15 +84,7 @@ class Walk:
             daemon = net.start("settle", "--home", home, "--prover.mode", "cpu", "--prover.takeover_after", "0s",
                                "--l1.beneficiary", self.prover.address)
             worker = net.start("prover", "work", "--home", home, "--prover.mode", "cpu")
-
-            def proven():
-                time.sleep(1)
-                for command in (daemon, worker):
-                    assert command.process.poll() is None, command.report()
-                return net.status()["proven"] >= batches
-            until("the proof is on L1", proven, PROOF_S)
-            worker.stop()
-            daemon.stop()
+            net.await_proof(batches, daemon, worker)
         net.warp(FINALITY_S)
         net.await_finality(batches)
 
@@ -109,14 +99,14 @@ class Walk:
         if MOCK:
             print("MOCK VERIFIER: this run makes and checks no proof", flush=True)
             net.mock_verifier()
-        self.count(NO_TOKEN, read(net.l1, net.bridge, "genesisEther(uint64)", net.chain_id)[0])
+        self.count(ZERO, net.l1.read(net.bridge, "genesisEther(uint64)", net.chain_id)[0])
         self.maker.send(net.l1, self.alice.address, "--value", 20 * ETHER)
 
     def deposit(self):
         net = self.net
         commands = [self.alice.start("bridge", "deposit", "10ether"),
                     self.maker.start("bridge", "deposit", "1000", "--token", net.token)]
-        self.count(NO_TOKEN, 10 * ETHER)
+        self.count(ZERO, 10 * ETHER)
         self.count(net.token, 1000 * ETHER)
         return commands
 
@@ -127,25 +117,25 @@ class Walk:
         call = cast("calldata", "submit(uint8,address,uint256,uint64,bytes)", 0, FRIEND, 2 * ETHER, 50000, "0x01")
         self.failed = self.owner.send(net.l1, "--value", 3 * ETHER, self.depositor, "run(address,bytes)", net.chain,
                                       call)
-        self.count(NO_TOKEN, 2 * ETHER)
+        self.count(ZERO, 2 * ETHER)
 
     def get_censored(self):
         net = self.net
         for node in range(4):
-            fault(net.home(node), "censor", self.censored.address)
+            net.fault(net.home(node), "censor", self.censored.address)
         self.signed = cast("mktx", "--private-key", self.censored.key, "--rpc-url", net.l2, FRIEND, "--value", ETHER)
         for node in range(4):
-            self.forced = ask(f"http://127.0.0.1:{net.base + 10 * node}", "eth_sendRawTransaction", self.signed)
+            self.forced = net.rpc(node)("eth_sendRawTransaction", self.signed)
         height = net.height() + CENSORED_BLOCKS
         until("more blocks", lambda: net.height() >= height)
-        expect(ask(net.l2, "eth_getTransactionReceipt", self.forced), None, "the censored transaction's receipt")
+        expect(net.l2("eth_getTransactionReceipt", self.forced), None, "the censored transaction's receipt")
 
     def swap_and_withdraw(self, l2_token):
         net, alice = self.net, self.alice
         pool = self.maker.create(net.l2, self.code["Pool"], l2_token, value=9 * ETHER)
         self.maker.send(net.l2, l2_token, "transfer(address,uint256)", pool, 1000 * ETHER)
         alice.send(net.l2, pool, "swap()", "--value", ETHER)
-        expect(holds(net.l2, l2_token, alice.address), 100 * ETHER, "what the swap bought")
+        expect(net.l2.balance(alice.address, token=l2_token), 100 * ETHER, "what the swap bought")
         self.withdrawals = [alice.run("bridge", "withdraw", *words, "--to", FRIEND)["l2Transaction"]
                             for words in (["60", "--token", net.token], ["2ether"], ["1ether"])]
 
@@ -160,18 +150,18 @@ class Walk:
         self.swap_and_withdraw(results[1]["l2Token"])
         self.prove(net.home(0), net.height())
         self.collect(self.alice, FRIEND, net.token, 60 * ETHER, "claim", self.withdrawals[0])
-        self.collect(self.alice, FRIEND, NO_TOKEN, 2 * ETHER, "claim", self.withdrawals[1])
+        self.collect(self.alice, FRIEND, ZERO, 2 * ETHER, "claim", self.withdrawals[1])
         self.passed("deposited 10 ETH and 1,000 TEST, swapped 1 ETH, withdrew and claimed 2 ETH and 60 TEST")
 
     def refund(self):
-        self.collect(self.owner, self.depositor, NO_TOKEN, 2 * ETHER, "refund", self.failed["transactionHash"])
+        self.collect(self.owner, self.depositor, ZERO, 2 * ETHER, "refund", self.failed["transactionHash"])
         self.passed("a contract's deposit of 2 ETH failed on L2 and was refunded")
 
     def force(self):
         net = self.net
-        receipt = ask(net.l2, "eth_getTransactionReceipt", self.forced)
-        expect((receipt["status"], holds(net.l2, NO_TOKEN, FRIEND)), ("0x1", ETHER), "the forced transfer")
-        batch = ask(net.l2, "tandem_getBatch", {"blockNumber": receipt["blockNumber"]})
+        receipt = net.l2("eth_getTransactionReceipt", self.forced)
+        expect((receipt["status"], net.l2.balance(FRIEND)), ("0x1", ETHER), "the forced transfer")
+        batch = net.l2("tandem_getBatch", {"blockNumber": receipt["blockNumber"]})
         assert int(batch["number"], 16) < net.status()["finalized"], "its batch is not final"
         self.passed("all validators censored an account, which forced its transfer through L1")
 
@@ -186,42 +176,36 @@ class Walk:
             net.run("validator", "evict", absent, "--home", net.home(node))
 
         def gone():
-            time.sleep(1)
-            return absent.lower() not in [member["address"] for member in ask(net.l2, "tandem_validators")]
-        until("an epoch without it", gone, 2 * PATIENCE_S)
-        expect(read(net.l1, net.contracts["registry"], "active()")[0], 3, "active validators")
+            return absent.lower() not in [member["address"] for member in net.l2("tandem_validators")]
+        until("an epoch without it", gone, PATIENCE_S, 1)
+        expect(net.l1.read(net.contracts["registry"], "active()")[0], 3, "active validators")
         self.passed("an offline validator was evicted, and the other three go on")
 
     def freeze(self):
-        net, action = self.net, self.net.folder / "freeze.json"
-        self.owner.run("council", "new", "freeze-long", "--out", action)
-        for member in range(9):
-            key = cast("keccak", "0x" + b"tandem development council".hex() + f"{member:02x}")
-            Account(net, f"council{member}", key).run("council", "sign", action)
-        self.owner.run("council", "send", action)
+        net = self.net
+        net.council_sends(self.owner, "freeze-long")
         waiting = self.alice.run("bridge", "claim", self.withdrawals[2], "--no-wait")["claims"][0]
         assert "the council's freeze" in waiting.get("waitingFor", ""), waiting
-        until("status shows the freeze", lambda: self.rollup()["council_freeze_until"], PATIENCE_S)
+        until("status shows the freeze", lambda: self.rollup()["council_freeze_until"], PATIENCE_S, 1)
         net.warp(LONG_FREEZE_S)
-        self.collect(self.alice, FRIEND, NO_TOKEN, ETHER, "claim", self.withdrawals[2])
+        self.collect(self.alice, FRIEND, ZERO, ETHER, "claim", self.withdrawals[2])
         self.passed("nine council members froze a claim of 1 ETH, which was paid when the freeze had expired")
 
     def rollup(self):
-        self.net.hurry()
-        time.sleep(1)
-        return self.net.node_status(1)["rollup"]
+        self.net.l1.hurry()
+        return self.net.start("status", "--json", "--home", self.net.home(1)).result()["rollup"]
 
     def upgrade(self):
         net = self.net
 
         def slot(number):
-            return address_of(int(ask(net.l1, "eth_getStorageAt", net.bridge, number, "latest"), 16))
-        hub, *rest = (read(net.l1, net.bridge, name)[0] for name in ("messageHub()", "governor()", "l2Code()"))
+            return address_of(int(net.l1("eth_getStorageAt", net.bridge, number, "latest"), 16))
+        hub, *rest = (net.l1.read(net.bridge, name)[0] for name in ("messageHub()", "governor()", "l2Code()"))
         code = self.owner.create(net.l1, self.code["Bridge"], hub, net.contracts["council"], *rest)
         call = cast("calldata", "upgradeAndCall(address,address,bytes)", net.bridge, code, "0x")
         operation = self.governor.run("gov", "schedule", "call", slot(ADMIN), call)["id"]
         self.governor.run("gov", "execute", operation, code=1)
-        until("status shows it", lambda: operation in [shown["id"] for shown in self.rollup()["upgrades"]], PATIENCE_S)
+        until("status shows it", lambda: operation in [one["id"] for one in self.rollup()["upgrades"]], PATIENCE_S, 1)
         assert slot(IMPLEMENTATION) != code, "it did not wait"
         net.warp(UPGRADE_S)
         self.governor.run("gov", "execute", operation)
@@ -229,12 +213,6 @@ class Walk:
         self.passed("new code for the bridge was refused early, and passed the timelock after its delay")
 
     # ---- stages 7 to 9
-
-    def ports(self, place):
-        """Options for a node at ports that the deleted ones have left."""
-        port = self.net.base + 10 * place
-        return [f"--rpc.http=127.0.0.1:{port}", f"--rpc.ws=127.0.0.1:{port + 1}",
-                f"--ops.listen=127.0.0.1:{port + 1000}", f"--p2p.listen=127.0.0.1:{port + 22000}"]
 
     def escape(self):
         net, alice = self.net, self.alice
@@ -251,15 +229,15 @@ class Walk:
         escape = net.start("escape", "--home", alice.home, "--sender", alice.file, *(["--no-worker"] if MOCK else []))
         escape.says("is proven, and can be finalized", PROOF_S)
         net.warp(ESCAPE_FINALITY_S)
-        escape.wait()
+        escape.finish()
         expect(net.status()["finalized"], proven + 1, "finalized batches")
-        node = net.start("start", "--home", alice.home, *self.ports(0))
+        node = net.start("start", "--home", alice.home, *net.listening(0))
         node.says("node ready")
-        before = holds(net.l1, NO_TOKEN, alice.address)
+        before = net.l1.balance(alice.address)
         self.collect(alice, alice.address, net.token, 40 * ETHER, "claim", "--token", net.token)
         expect([claim["amount"] for claim in alice.run("bridge", "claim")["claims"]], [str(5 * ETHER)], "her claims")
-        assert holds(net.l1, NO_TOKEN, alice.address) > before + 499 * ETHER // 100, "5 ETH less gas did not arrive"
-        self.count(NO_TOKEN, -5 * ETHER)
+        assert net.l1.balance(alice.address) > before + 499 * ETHER // 100, "5 ETH less gas did not arrive"
+        self.count(ZERO, -5 * ETHER)
         node.stop()
         self.passed("all validators and their homes were deleted; a user rebuilt from L1, escaped, "
                     "and claimed 5 ETH and 40 TEST")
@@ -278,7 +256,7 @@ class Walk:
         for place, home in enumerate(homes):
             made = net.start("init", "--validator", "--light", "--json", "--home", home,
                              "--genesis", self.alice.home / "genesis.json", "--l1", net.l1,
-                             "--l1.resubmit_after", "5s", "--fault.enabled", "true", *self.ports(place),
+                             "--l1.resubmit_after", "5s", "--fault.enabled", "true", *net.listening(place),
                              *(f"--p2p.peers={peer}" for peer in peers)).result()
             peers.append(f"{made['transport']}@127.0.0.1:{net.base + 10 * place + 22000}")
             self.staker.send(net.l1, made["l1Account"], "--value", 10 * ETHER)
@@ -292,11 +270,11 @@ class Walk:
             net.set_clock(home)
             net.start("start", "--home", home, "--prover.mode", "cpu")
         net.start("settle", "--home", homes[1], "--prover.mode", "off")
-        until("blocks of the new era", lambda: answers(net.l2) and net.height() > base, PATIENCE_S)
+        until("blocks of the new era", lambda: net.head() > base, PATIENCE_S)
         tx = self.maker.run("bridge", "withdraw", "3ether", "--to", FRIEND)["l2Transaction"]
         self.prove(homes[0], net.height())
-        self.collect(self.maker, FRIEND, NO_TOKEN, 3 * ETHER, "claim", tx)
-        expect(read(net.l1, net.chain, "era()")[0], 1, "the era")
+        self.collect(self.maker, FRIEND, ZERO, 3 * ETHER, "claim", tx)
+        expect(net.l1.read(net.chain, "era()")[0], 1, "the era")
         self.passed("two new validators started era 1, whose first batch was proven and paid a withdrawal of 3 ETH")
 
     def reward(self):
@@ -305,19 +283,20 @@ class Walk:
         self.alice.run("rewards", "claim")
         claimed = int(self.prover.run("rewards", "claim", "--to", to)["claimed"])
         assert claimed > 0, "the prover earned nothing"
-        expect(holds(net.l1, NO_TOKEN, to), claimed, "the reward")
-        assert read(net.l1, net.contracts["rewards"], "burned(uint64)", net.chain_id)[0] > 0, "no base fee was paid out"
+        expect(net.l1.balance(to), claimed, "the reward")
+        assert net.l1.read(net.contracts["rewards"], "burned(uint64)", net.chain_id)[0] > 0, "no base fee was paid out"
         self.passed(f"the prover collected its reward of {claimed:,} wei")
 
 
 def main(tandem, folder):
     if CAST is None or FORGE is None:
-        sys.exit("exit walk: no cast and forge for this machine among npm's packages")
+        sys.exit(f"exit walk: {NO_FOUNDRY}")
     if folder.exists() and any(folder.iterdir()) and not (folder / "logs").is_dir():
         sys.exit(f"exit walk: {folder} is not the folder of an earlier walk, which would be replaced")
     shutil.rmtree(folder, ignore_errors=True)
-    code = {name: bytecode(source, name) for name, source in SOURCES.items()}
-    with Rollup(tandem, folder, "--prover", "cpu", *(["--block-interval", "250"] if MOCK else [])) as net:
+    code = {name: compile_contract(source, name) for name, source in SOURCES.items()}
+    with Network(tandem, folder) as net:
+        net.up_with_l1("--prover", "cpu", *(["--block-interval", 250] if MOCK else []))
         walk = Walk(net, code)
         walk.prepare()
         for stage in (walk.in_and_out, walk.refund, walk.force, walk.evict, walk.freeze, walk.upgrade, walk.escape,

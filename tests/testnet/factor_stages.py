@@ -1,52 +1,35 @@
 """Stages on a local validium: the committee stops, a batch is attested, and a user escapes with one member's data.
 
-`net` is a rollup.Rollup of that chain, whose node 0 keeps witnesses (it runs with a prover mode). Call the stages in
+`net` is a Network of that chain, whose node 0 keeps witnesses (it runs with a prover mode). Call the stages in
 the order of this file. Each returns a line that says what it has shown."""
 import shutil
-import time
-import urllib.error
-import urllib.request
 
-from rollup import ETHER, NO_TOKEN, PATIENCE_S, SETTLE, Account, ask, cast, holds, is_alive, read
-from waiting import until
+from tests.lib.abi import BATCH, ETHER, calldata, topic
+from tests.lib.network import ESCAPE_FINALITY_S, FINALITY_S, MEMBER, OVERDUE_S, PATIENCE_S, PROOF_S, SETTLE, UPGRADE_S
+from tests.lib.rpc import Client
+from tests.lib.waiting import until
 
-# The first of the four members in testnet.json's "services" (testnet/network.h).
-MEMBER, MEMBERS = SETTLE + 64, 4
-# The development delays that `tandem testnet up` prints.
-FINALITY_S, LONG_FINALITY_S, UPGRADE_S, OVERDUE_S = 10, 60, 60, 600
-BATCH = "(" + ",".join(["uint64"] * 10 + ["bytes32"] * 10) + ")"
+MEMBERS = 4
 ATTESTED = "DataAttested(uint64,bytes32,uint64,uint256)"
 PUBLISHED = "Recorded(uint64,bytes32,(uint32,bytes32,bytes32,bytes32)[])"
 FINALIZED = "Finalized(uint64,bytes32,bytes32,bytes32)"
 
 
-def member_url(net, member):
-    return f"http://127.0.0.1:{net.base + 2 + member}"
+def member_rpc(net, member):
+    return Client(f"http://127.0.0.1:{net.base + 2 + member}")
 
 
 def member_home(net, member):
     return net.dir / f"l1/da{member}"
 
 
-def page(url):
-    try:
-        with urllib.request.urlopen(url, timeout=30) as answer:
-            return answer.read().decode()
-    except urllib.error.HTTPError as refusal:
-        return refusal.read().decode()
-
-
 def slowly(what, condition):
-    def look():
-        time.sleep(0.5)
-        return condition()
-    return until(what, look, PATIENCE_S)
+    return until(what, condition, PATIENCE_S, 0.5)
 
 
 def events(net, signature):
     """By batch number."""
-    wanted = {"address": net.chain, "fromBlock": "0x0", "topics": [cast("keccak", signature)]}
-    return {int(log["topics"][1], 16): log for log in ask(net.l1, "eth_getLogs", wanted)}
+    return {int(log["topics"][1], 16): log for log in net.l1.logs(net.chain, topic(signature))}
 
 
 def next_commit(net):
@@ -84,17 +67,17 @@ def govern(net, governor, *operations):
 def committee_stops(net):
     """Two members stop and come back. `tandem settle` of node 0 must be running."""
     def fallback():
-        return "\ntandem_da_fallback 1\n" in page(net.ops + "/metrics")
+        return "\ntandem_da_fallback 1\n" in net.page("/metrics")[1]
     if not events(net, ATTESTED):
         next_commit(net)
     commit = events(net, ATTESTED).popitem()[1]["transactionHash"]
-    gas = int(ask(net.l1, "eth_getTransactionReceipt", commit)["gasUsed"], 16)
+    gas = int(net.l1("eth_getTransactionReceipt", commit)["gasUsed"], 16)
     assert gas <= 250_000, gas
     stop_members(net, (2, 3))
     published = next_commit(net)
     assert published in events(net, PUBLISHED), "a commit with two of four members"
     slowly("the metrics show the fallback", fallback)
-    slowly("health shows it", lambda: "the committee is absent" in page(net.ops + "/healthz"))
+    slowly("health shows it", lambda: "the committee is absent" in net.page("/healthz")[1])
     for member in (2, 3):
         start_member(net, member)
     slowly("the committee signs again", lambda: max(events(net, ATTESTED)) > published)
@@ -110,8 +93,8 @@ def switch_tee_on(net, governor):
 
 
 def expect_attested(net, batch):
-    sent = ask(net.l1, "eth_getTransactionByHash", events(net, FINALIZED)[batch]["transactionHash"])
-    assert sent["input"][:10] == cast("sig", f"finalizeAttested({BATCH}[],(uint64,uint64,bytes32)[][],bytes)"), sent
+    sent = net.l1("eth_getTransactionByHash", events(net, FINALIZED)[batch]["transactionHash"])
+    assert sent["input"][:10] == calldata(f"finalizeAttested({BATCH}[],(uint64,uint64,bytes32)[][],bytes)"), sent
 
 
 def attested(net, governor, prove):
@@ -130,12 +113,7 @@ def attested(net, governor, prove):
     net.await_finality(proven)
     expect_attested(net, first)
     attester.stop()
-    action = net.folder / f"tee-off-{net.chain_id}.json"
-    governor.run("council", "new", "tee-off", "--out", action)
-    for member in range(9):
-        key = cast("keccak", "0x" + b"tandem development council".hex() + f"{member:02x}")
-        Account(net, f"council{member}", key).run("council", "sign", action)
-    governor.run("council", "send", action)
+    net.council_sends(governor, "tee-off")
     assert not governor.run("gov", "tee")["on"]
     return (f"batches {first} to {proven - 1} were finalized with attestations of the software platform; "
             "council and proposer switched the factor off"), daemon
@@ -147,33 +125,31 @@ def escape(net, user, amount=ETHER // 10, mock=False, daemon=None, snapshot=Fals
     if daemon is not None:
         daemon.stop()
     proven = net.status()["proven"]
-    slowly("member 0 has every batch", lambda: ask(member_url(net, 0), "tandem_dataStatus")["batches"] >= proven)
-    for node, process in enumerate(net.described["processes"]):
+    slowly("member 0 has every batch", lambda: member_rpc(net, 0)("tandem_dataStatus")["batches"] >= proven)
+    for node in range(len(net.pids())):
         net.stop("processes", node)
         net.stop("services", SETTLE + node)
-        assert not is_alive(process)
+        assert not net.is_running("processes", node)
         shutil.rmtree(net.home(node))
     stop_members(net, range(1, MEMBERS))
     shutil.rmtree(user.home, ignore_errors=True)
     rebuild = ["rebuild", "--from-l1", "--home", user.home, "--l1", net.l1, "--contract", net.chain]
     assert "with the validium's committee" in net.run(*rebuild, code=66).text()
     shutil.rmtree(user.home)
-    net.run(*rebuild, "--da.members", f"{member_url(net, 1)},{member_url(net, 0)}",
-            *(["--snapshot", member_url(net, 0)] if snapshot else []))
+    net.run(*rebuild, "--da.members", f"{member_rpc(net, 1)},{member_rpc(net, 0)}",
+            *(["--snapshot", member_rpc(net, 0)] if snapshot else []))
     user.run("bridge", "withdraw", f"{amount}wei", "--force", "--no-wait")
     net.warp(OVERDUE_S)
     command = net.start("escape", "--home", user.home, "--sender", user.file, *(["--no-worker"] if mock else []))
-    command.says("is proven, and can be finalized", 3600)
-    net.warp(LONG_FINALITY_S)
-    command.wait()
-    node = net.start("start", "--home", user.home, f"--rpc.http=127.0.0.1:{net.base}",
-                     f"--rpc.ws=127.0.0.1:{net.base + 1}", f"--ops.listen=127.0.0.1:{net.base + 1000}",
-                     f"--p2p.listen=127.0.0.1:{net.base + 22000}")
+    command.says("is proven, and can be finalized", PROOF_S)
+    net.warp(ESCAPE_FINALITY_S)
+    command.finish()
+    node = net.start("start", "--home", user.home, *net.listening(0))
     node.says("node ready")
-    before = holds(net.l1, NO_TOKEN, net.bridge)
+    before = net.l1.balance(net.bridge)
     claimed = [int(claim["amount"]) for claim in user.run("bridge", "claim")["claims"] if claim["status"] == "claimed"]
-    assert amount in claimed and before - holds(net.l1, NO_TOKEN, net.bridge) == sum(claimed), claimed
-    assert read(net.l1, net.chain, "currentEra()")[1] == 1, "the era is open"
+    assert amount in claimed and before - net.l1.balance(net.bridge) == sum(claimed), claimed
+    assert net.l1.read(net.chain, "currentEra()")[1] == 1, "the era is open"
     node.stop()
     return (f"the sequencer and three members disappeared; a user rebuilt {proven} batches from the fourth, escaped, "
             f"and claimed {sum(claimed) / ETHER:g} ETH")

@@ -3,34 +3,21 @@
 batches; each test has an empty PostgreSQL database and a new `tandem settle` of n0.  Nothing is proven.
 Usage: job_store.py TANDEM"""
 import json
-import os
-import pathlib
 import signal
-import subprocess
 import sys
-import tempfile
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "storage")]
-
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-from postgres import Server  # noqa: E402
-from waiting import free_base, until  # noqa: E402
+from tests.lib.anvil import NO_ANVIL
+from tests.lib.counted import run_counted
+from tests.lib.network import PROVER, SETTLE, Network
+from tests.lib.paths import ANVIL
+from tests.lib.postgres import Postgres
+from tests.lib.process import Process, run
+from tests.lib.waiting import until
 
 TANDEM = sys.argv.pop()
-SERVER = Server(tls=True)
-PROVER, SETTLE = 2, 5  # places among testnet.json's services
+SERVER = Postgres(tls=True)
 EXECUTION, FOR_L1 = 5, 4  # kinds of jobs, in the low byte
-
-
-def tandem(*words):
-    done = subprocess.run([TANDEM, *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 def sql(statement):
@@ -45,22 +32,19 @@ def last_jobs():
     return sql("SELECT to_regclass('jobs')") and sql(f"SELECT id FROM jobs WHERE kind = {FOR_L1} ORDER BY id").split()
 
 
-@unittest.skipIf(find_program(ROOT / "node_modules", "anvil") is None, "no anvil among npm's packages (make npm)")
-class Network(unittest.TestCase):
+@unittest.skipUnless(ANVIL, NO_ANVIL)
+class Case(unittest.TestCase):
     OPTIONS = []
 
     @classmethod
     def setUpClass(cls):
-        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        cls.home = cls.dir / "n0"
-        cls.base = free_base()
-        tandem("testnet", "up", "--dir", cls.dir, "--base-port", cls.base, "--queue", SERVER.queue, "--detach", *cls.OPTIONS)
-        cls.addClassCleanup(tandem, "testnet", "down", "--dir", cls.dir)
-        services = json.loads((cls.dir / "testnet.json").read_text())["services"]
-        os.kill(services[PROVER]["pid"], signal.SIGKILL)
+        cls.net = cls.enterClassContext(Network(TANDEM))
+        cls.dir, cls.home = cls.net.dir, cls.net.home()
+        cls.net.up("--queue", SERVER.queue, *cls.OPTIONS)
+        cls.net.stop("services", PROVER, signal.SIGKILL)
         (cls.memory,) = until("a batch is to be proven", lambda: list(cls.home.glob("data/*/proving")), 400)
         cls.prepare()
-        os.kill(services[SETTLE]["pid"], signal.SIGKILL)
+        cls.net.stop("services", SETTLE, signal.SIGKILL)
 
     @classmethod
     def prepare(cls):
@@ -71,11 +55,9 @@ class Network(unittest.TestCase):
         self.memory.unlink(missing_ok=True)
 
     def start(self, *words):
-        with open(self.dir / f"{words[0]}.log", "w", encoding="utf-8") as log:
-            process = subprocess.Popen([TANDEM, *words, "--home", self.home], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        log = self.dir / f"{words[0]}.log"
+        log.write_text("")
+        return self.enterContext(Process(TANDEM, *words, "--home", self.home, log=log))
 
     @classmethod
     def status(cls):
@@ -88,13 +70,13 @@ class Network(unittest.TestCase):
     def soon(self, what, condition):
         """Without the pauses that follow a failure."""
         def hurried():
-            tandem("l1", "resubmit", "--home", self.home)
+            run(TANDEM, "l1", "resubmit", "--home", self.home)
             self.rounds(1)
             return condition()
         until(what, hurried, 20)
 
 
-class JobStore(Network):
+class JobStore(Case):
     def setUp(self):
         super().setUp()
         self.settle = self.start("settle")
@@ -158,27 +140,21 @@ class JobStore(Network):
         self.soon("it is there again", lambda: sql(f"SELECT id FROM jobs WHERE kind & 255 = {EXECUTION}"))
 
 
-class Backlog(Network):
+class Backlog(Case):
     OPTIONS = ["--block-interval", 100]
 
     @classmethod
     def prepare(cls):
-        tandem("testnet", "load", "--dir", cls.dir, "--tps", 110, "--accounts", 300, "--seconds", 45)
+        cls.net.testnet("load", "--tps", 110, "--accounts", 300, "--seconds", 45)
         until("four batches are committed", lambda: cls.status()["committed"] >= 4, 400)
-
-    def anvil(self, method, *params):
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{self.base + 9}", body, {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            return json.load(answer)["result"]
 
     def l1_has_proven(self, count):
         """As if anybody's proofs had been accepted: the second of Chain.sol's Counts, the first of which is known."""
-        contract = json.loads(tandem("status", "--json", "--home", self.home))["l1"]["contract"]
-        words = [int(self.anvil("eth_getStorageAt", contract, hex(slot), "latest"), 16) for slot in range(32)]
+        contract = run(TANDEM, "status", "--json", "--home", self.home).json()["l1"]["contract"]
+        words = [int(self.net.l1("eth_getStorageAt", contract, hex(slot), "latest"), 16) for slot in range(32)]
         (slot,) = [i for i, word in enumerate(words) if 4 <= word % 2**64 < 100 and 0 < word >> 192 < 100]
         word = words[slot] & ~(2**128 - 2**64) | count << 64
-        self.anvil("anvil_setStorageAt", contract, hex(slot), f"0x{word:064x}")
+        self.net.l1("anvil_setStorageAt", contract, hex(slot), f"0x{word:064x}")
 
     def begin(self, blocks, proofs):
         self.settle = self.start("settle", f"--prover.batch_blocks={blocks}")
@@ -292,7 +268,7 @@ class Backlog(Network):
         self.stop()
         old = sql(f"SELECT encode(input, 'hex') FROM jobs WHERE id = {first}")
         other = "00000000" + sql(f"SELECT encode(bytes, 'hex') FROM artefacts WHERE hash = '\\x{old}'")[8:]
-        new = self.anvil("web3_sha3", "0x" + other)[2:]
+        new = self.net.l1("web3_sha3", "0x" + other)[2:]
         sql(f"INSERT INTO artefacts VALUES ('\\x{new}', '\\x{other}'); UPDATE jobs SET input = '\\x{new}' WHERE id = {first}")
         self.memory.write_text(self.memory.read_text().replace(old, new))
         self.start("settle", "--prover.batch_blocks=1")

@@ -5,20 +5,19 @@ signed twice, and the data that reaches L1 rebuilds the chain.
 Usage: kill_sequencer.py TANDEM BENCH_TRANSFERS [--kills 200] [--seed 1]"""
 import argparse
 import concurrent.futures
-import http.client
 import pathlib
 import random
 import signal
-import subprocess
-import sys
-import tempfile
 import threading
 import time
 
-sys.dont_write_bytecode = True
-
-from rollup import CAST, FORGE, PATIENCE_S, SETTLE, Refused, Rollup, answers, ask  # noqa: E402
-from waiting import until  # noqa: E402
+from tests.lib.anvil import NO_FOUNDRY
+from tests.lib.counted import skip_unless
+from tests.lib.network import PATIENCE_S, SETTLE, Network
+from tests.lib.paths import CAST, FORGE
+from tests.lib.process import run
+from tests.lib.rpc import Refused
+from tests.lib.waiting import until
 
 SENDERS = 4
 TRANSFERS_PER_KILL = 150  # of each sender: more than fit into the longest life
@@ -28,8 +27,8 @@ EPOCH = 600  # more than two packs of the archive
 class Sender:
     """One transfer at a time, each until it has a receipt."""
 
-    def __init__(self, url, raws):
-        self.url, self.raws, self.receipts = url, raws, []
+    def __init__(self, rpc, raws):
+        self.rpc, self.raws, self.receipts = rpc, raws, []
 
     def run(self, stop):
         for raw in self.raws:
@@ -41,23 +40,22 @@ class Sender:
 
     def send(self, raw):
         try:
-            self.receipts.append(ask(self.url, "eth_sendRawTransactionSync", raw, 2000))
+            self.receipts.append(self.rpc("eth_sendRawTransactionSync", raw, 2000))
         except Refused as refusal:
             return "nonce too low" in str(refusal)  # executed, but the answer went with the process
-        except (OSError, http.client.HTTPException):
+        except OSError:
             return False
         return True
 
 
-def check_receipts(url, receipts):
+def check_receipts(rpc, receipts):
     for receipt in receipts:
-        assert ask(url, "eth_getTransactionReceipt", receipt["transactionHash"]) == receipt, receipt
+        assert rpc("eth_getTransactionReceipt", receipt["transactionHash"]) == receipt, receipt
 
 
 def start(net):
     sequencer = net.start("start", "--home", net.home(0), "--rpc.rate_per_ip", 100000)
-    until("the sequencer answers", lambda: sequencer.process.poll() is not None or answers(net.l2))
-    assert sequencer.process.poll() is None, sequencer.report()
+    sequencer.until("the sequencer answers", lambda: net.head() >= 0)
     return sequencer
 
 
@@ -67,7 +65,7 @@ def kill_repeatedly(net, sequencer, senders, given):
         height = net.height()
         until(f"the chain goes on after block {height}", lambda: net.height() > height)
         time.sleep(rng.uniform(0, 0.4))
-        assert sequencer.process.poll() is None, sequencer.report()
+        sequencer.check_alive()
         sequencer.stop(signal.SIGKILL)
         newest = [receipt for sender in senders for receipt in sender.receipts[-3:]]
         sequencer = start(net)
@@ -84,8 +82,7 @@ def check_l1(net):
 
 
 def campaign(net, given):
-    raws = subprocess.check_output([given.transfers, str(net.chain_id), str(SENDERS),
-                                    str(given.kills * TRANSFERS_PER_KILL)], text=True).split()
+    raws = run(given.transfers, net.chain_id, SENDERS, given.kills * TRANSFERS_PER_KILL).stdout.split()
     net.await_contracts()
     net.stop("services", SETTLE)
     net.stop("processes", 0)
@@ -106,10 +103,10 @@ def campaign(net, given):
     receipts = [receipt for sender in senders for receipt in sender.receipts]
     assert len(receipts) >= given.kills, "the sequencer was not under load"
     check_receipts(net.l2, receipts)
-    follower, height = f"http://127.0.0.1:{net.base + 10}", net.height()
-    until("the follower has every block", lambda: int(ask(follower, "eth_blockNumber"), 16) >= height, PATIENCE_S)
+    follower, height = net.rpc(1), net.height()
+    until("the follower has every block", lambda: follower.height() >= height, PATIENCE_S)
     check_receipts(follower, [sender.receipts[-1] for sender in senders])
-    assert "evidence of misbehaviour" not in (net.home(1) / "log").read_text()
+    assert "evidence of misbehaviour" not in net.log(1)
     print(f"{given.kills} kills, {len(receipts)} receipts held, {check_l1(net)} blocks rebuilt from L1")
 
 
@@ -120,13 +117,9 @@ def main():
     parser.add_argument("--kills", type=int, default=200)
     parser.add_argument("--seed", type=int, default=1)
     given = parser.parse_args()
-    if CAST is None or FORGE is None:
-        print("SKIP sequencer-soak: no cast and forge for this machine among npm's packages")
-        print("0 passed, 0 failed, 1 skipped")
-        return
-    with tempfile.TemporaryDirectory() as folder, Rollup(
-            given.tandem, pathlib.Path(folder), "--profile", "single", "--follower", "1", "--prover", "off",
-            "--epoch-length", str(EPOCH)) as net:
+    skip_unless(CAST and FORGE, NO_FOUNDRY)
+    with Network(given.tandem) as net:
+        net.up_with_l1("--profile", "single", "--follower", 1, "--prover", "off", "--epoch-length", EPOCH)
         campaign(net, given)
     print("1 passed, 0 failed, 0 skipped")
 

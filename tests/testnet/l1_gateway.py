@@ -1,84 +1,55 @@
 #!/usr/bin/env python3
 """`tandem testnet gateway` and `tandem testnet fault l1` in front of a real anvil, without nodes.
-Usage: l1_gateway.py TANDEM NODE_MODULES"""
+Usage: l1_gateway.py TANDEM"""
 import json
-import pathlib
-import subprocess
 import sys
-import tempfile
 import unittest
-import urllib.error
-import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[1] / part) for part in ("lint", "bench")]
+from tests.lib.abi import GWEI
+from tests.lib.anvil import NO_ANVIL, Anvil
+from tests.lib.counted import run_counted
+from tests.lib.network import Network
+from tests.lib.paths import ANVIL
+from tests.lib.process import stat
+from tests.lib.rpc import Client, exchange, request
+from tests.lib.waiting import until
 
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-from waiting import free_base, until  # noqa: E402
-
-MODULES, TANDEM = pathlib.Path(sys.argv.pop()), sys.argv.pop()
-ANVIL = find_program(MODULES, "anvil")
+TANDEM = sys.argv.pop()
 SENDER = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
-GWEI = 10**9
-LOCAL = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def post(port, method, *params):
-    """HTTP status and JSON body; (0, None) when nothing listens."""
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{port}", body, {"Content-Type": "application/json"})
-    try:
-        with LOCAL.open(request, timeout=30) as answer:
-            return answer.status, json.load(answer)
-    except urllib.error.HTTPError as error:
-        return error.code, json.load(error) if "json" in error.headers["Content-Type"] else None
-    except urllib.error.URLError:
-        return 0, None
-
-
-@unittest.skipUnless(ANVIL, "no anvil here (make npm)")
+@unittest.skipUnless(ANVIL, NO_ANVIL)
 class Gateway(unittest.TestCase):
-    @classmethod
-    def start(cls, *words):
-        child = subprocess.Popen([str(word) for word in words], stdin=subprocess.DEVNULL)
-        cls.addClassCleanup(child.wait)
-        cls.addClassCleanup(child.kill)
-        return child
-
     @classmethod
     def describe(cls, gateway):
         none = {"pid": 0, "start": 0}
-        (cls.dir / "testnet.json").write_text(json.dumps({
-            "version": 1, "validators": 1, "followers": 0, "basePort": cls.base, "intervalMs": 1000, "faults": True,
+        (cls.net.dir / "testnet.json").write_text(json.dumps({
+            "version": 1, "validators": 1, "followers": 0, "basePort": cls.net.base, "intervalMs": 1000, "faults": True,
             "supervisor": none, "processes": [none], "l1": "anvil", "services": [none] * 3 + [gateway or none]}))
 
     @classmethod
     def setUpClass(cls):
-        cls.dir, cls.base = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())), free_base()
-        cls.door, cls.l1 = cls.base + 8, cls.base + 9
-        cls.start(ANVIL, "--quiet", "--port", cls.l1, "--hardfork", "osaka", "--no-mining", "--slots-in-an-epoch", 4)
+        cls.net = net = cls.enterClassContext(Network(TANDEM, name=""))
+        cls.door = Client(f"http://127.0.0.1:{net.base + 8}")
+        net.enter_context(Anvil("--hardfork", "osaka", "--no-mining", "--slots-in-an-epoch", 4, port=net.base + 9))
         cls.describe(None)
-        pid = cls.start(TANDEM, "testnet", "gateway", "--dir", cls.dir).pid
-        until("the gateway", lambda: post(cls.door, "eth_chainId")[0] == 200)
-        stat = pathlib.Path(f"/proc/{pid}/stat").read_text()
-        cls.describe({"pid": pid, "start": int(stat.rsplit(")", 1)[1].split()[19])})
+        gateway = net.start("testnet", "gateway", "--dir", net.dir)
+        gateway.until("the gateway", lambda: cls.door("eth_chainId"), ignore=OSError)
+        cls.describe({"pid": gateway.pid, "start": int(stat(gateway.pid)[19])})
 
     def fault(self, *words):
-        done = subprocess.run([TANDEM, "testnet", "fault", *words, "--dir", self.dir], capture_output=True, text=True,
-                              timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.net.testnet("fault", *words)
 
     def tearDown(self):
         self.fault("clear", "--all")
 
     def ask(self, method, *params):
         """The result, or the error's message."""
-        body = post(self.door, method, *params)[1]
+        body = json.loads(exchange(self.door, request(method, *params))[1])
         return body["error"]["message"] if "error" in body else body["result"]
 
     def number(self, tag):
-        return int(self.ask("eth_getBlockByNumber", tag, False)["number"], 16)
+        return int(self.door.block(tag)["number"], 16)
 
     def signed(self, nonce, gas, gwei):
         return self.ask("eth_signTransaction", {
@@ -87,7 +58,7 @@ class Gateway(unittest.TestCase):
 
     def test_a_log_limit_comes_with_its_http_status_and_ends_when_cleared(self):
         def status():
-            return post(self.door, "eth_getLogs", {"fromBlock": "0x0", "toBlock": "0xa"})[0]
+            return exchange(self.door, request("eth_getLogs", {"fromBlock": "0x0", "toBlock": "0xa"}))[0]
         self.fault("l1", "mine", "10")
         self.fault("l1", "log-range", "10")
         until("Alchemy's status", lambda: status() == 400)

@@ -2,14 +2,14 @@
 """`make large`: a transaction that uses 2^24 gas and a block of 30 M gas, proven and finalized on the local
 network's L1.  Run again with the same folder, it goes on where it was.  --no-proof: until both are committed."""
 import argparse
-import json
 import pathlib
 import sys
 
-sys.dont_write_bytecode = True
-
-from campaign import PATIENCE_S, WALLETS, Journal, Network, ask, run  # noqa: E402
-from waiting import until  # noqa: E402
+from tests.lib.network import PATIENCE_S, Network
+from tests.lib.paths import WALLETS
+from tests.lib.process import run
+from tests.lib.waiting import until
+from tests.testnet.journal import Journal
 
 
 def main() -> None:
@@ -22,11 +22,12 @@ def main() -> None:
     options = parser.parse_args()
     network = Network(options.tandem, options.folder)
     journal, light = Journal(network), ["--light"] if options.light else []
-    with network.up(*(["--prover", "off"] if options.no_proof else [])):
+    with network:
+        network.supervise("--l1", "anvil", *(["--prover", "off"] if options.no_proof else []))
         if "block" not in journal.facts:
-            journal.note(**json.loads(run("node", WALLETS / "large.mjs", network.url(), *light)))
-        receipt = ask(network.url(), "eth_getTransactionReceipt", journal.facts["transaction"])
-        block = network.block(journal.facts["block"])
+            journal.note(**run("node", WALLETS / "large.mjs", network.l2, *light, timeout=None).json())
+        receipt = network.l2("eth_getTransactionReceipt", journal.facts["transaction"])
+        block = network.l2.block(journal.facts["block"])
         gas = int(receipt["gasUsed"], 16), int(block["gasUsed"], 16)
         if receipt["status"] != "0x1" or gas != (1 << 24, 30_000_000):
             sys.exit(f"not what this campaign is about: status {receipt['status']}, gas {gas}")

@@ -7,32 +7,25 @@ Usage: main_job.py [--postgres|--hardhat] TANDEM.  With --postgres (`make fleet`
 own; with --hardhat (`make main-job-hardhat`) L1 is Hardhat's node."""
 import contextlib
 import hashlib
-import json
-import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "tests" / part) for part in ("lint", "bench", "node", "storage")]
+from tests.lib.abi import calldata
+from tests.lib.browser import Browser
+from tests.lib.counted import run_counted
+from tests.lib.network import Network
+from tests.lib.paths import WALLETS
+from tests.lib.postgres import Postgres
+from tests.lib.process import run
+from tests.lib.waiting import until
+from tests.lib.wallet import cast
 
-from browser import Browser  # noqa: E402
-from counted import run_counted  # noqa: E402
-from peer import find_program  # noqa: E402
-from postgres import Server  # noqa: E402
-from waiting import free_base, until  # noqa: E402
-
-TANDEM = pathlib.Path(sys.argv.pop()).resolve()
-SERVER = Server(tls=True) if "--postgres" in sys.argv else None
+TANDEM = sys.argv.pop()
+SERVER = Postgres(tls=True) if "--postgres" in sys.argv else None
 L1_NODE = "hardhat" if "--hardhat" in sys.argv else "anvil"
-WALLETS = ROOT / "tests/e2e"
-CAST = find_program(WALLETS / "node_modules", "cast")
 PATIENCE_S = 1500
 TO = "0x" + "d1" * 20
 RECIPIENT = "0x" + "d2" * 20
@@ -42,42 +35,21 @@ MEMORY_GIB = 3
 SEGMENT_UNITS_MAX = (MEMORY_GIB << 30) // 10 // 100
 
 
-def run(*words):
-    done = subprocess.run([str(w) for w in words], stdin=subprocess.DEVNULL, capture_output=True, text=True, cwd=WALLETS,
-                          timeout=300, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout.strip()
-
-
-def ask(url, method, *params):
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    with urllib.request.urlopen(urllib.request.Request(url, body, {"Content-Type": "application/json"}), timeout=30) as answer:
-        return json.load(answer)["result"]
-
-
 class MainJob(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        base, began = free_base(), time.monotonic()
-        cls.l2, cls.l1, cls.ops = (f"http://127.0.0.1:{base + offset}" for offset in (0, 9, 1000))
-        with open(cls.dir / "screen", "w") as screen:
-            up = subprocess.Popen([TANDEM, "testnet", "up", "-n", "4", "--dir", cls.dir, "--base-port", str(base),
-                                   "--prover-memory", str(MEMORY_GIB), "--l1", L1_NODE,
-                                   *(["--queue", SERVER.queue] if SERVER else [])],
-                                  stdin=subprocess.DEVNULL, stdout=screen, stderr=screen)
-        cls.addClassCleanup(up.wait)
-        cls.addClassCleanup(up.terminate)
-        keys = until("accounts", lambda: re.findall(r"key (0x\w+)", cls.screen()))
+        cls.net, began = cls.enterClassContext(Network(TANDEM)), time.monotonic()
+        cls.dir, cls.l2, cls.l1 = cls.net.dir, cls.net.l2, cls.net.l1
+        cls.net.supervise("-n", 4, "--prover-memory", MEMORY_GIB, "--l1", L1_NODE,
+                          *(["--queue", SERVER.queue] if SERVER else []))
+        keys = cls.net.keys
         print(f"first final block after {time.monotonic() - began:.1f} s")
-        (cls.dir / "key").touch(0o600)
-        (cls.dir / "key").write_text(keys[2][2:])
         # By a wallet, since the contracts are not on L1 yet: it must be in the first batch.
-        cls.withdrawal = run(CAST, "send", SYSTEM_BRIDGE, "withdraw(address)", RECIPIENT, "--value", "2ether",
-                             "--private-key", keys[2], "-r", cls.l2, "--async")
-        cls.sent = [cls.withdrawal, run(CAST, "send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
-                    json.loads(run("node", "multicall.mjs", cls.l2, keys[1], SEGMENT_UNITS_MAX))["hash"]]
-        cls.receipts = receipts = [until("a receipt", lambda: ask(cls.l2, "eth_getTransactionReceipt", tx)) for tx in cls.sent]
+        cls.withdrawal = cast("send", SYSTEM_BRIDGE, "withdraw(address)", RECIPIENT, "--value", "2ether",
+                              "--private-key", keys[2], "-r", cls.l2, "--async")
+        cls.sent = [cls.withdrawal, cast("send", TO, "--value", 3, "--private-key", keys[0], "-r", cls.l2, "--async"),
+                    run("node", "multicall.mjs", cls.l2, keys[1], SEGMENT_UNITS_MAX, cwd=WALLETS).json()["hash"]]
+        cls.receipts = receipts = [cls.l2.receipt(tx) for tx in cls.sent]
         cls.height = max(int(receipt["blockNumber"], 16) for receipt in receipts)
         for stage in ("committed", "proven", "on L1", "finalized"):
             cls.wait_for(stage)
@@ -86,91 +58,86 @@ class MainJob(unittest.TestCase):
         cls.print_rhythm()
 
     @classmethod
-    def screen(cls):
-        return (cls.dir / "screen").read_text()
-
-    @classmethod
     def wait_for(cls, stage):
         def reached():
-            screen = cls.screen()
-            assert " ended: " not in screen, screen[-2000:]
+            screen = cls.net.screen()
             return any(int(height) >= cls.height for height in re.findall(stage + r" (\d+)", screen[-1000:]))
         until(stage, reached, PATIENCE_S)
 
     @classmethod
     def status(cls, node=0):
-        return json.loads(run(TANDEM, "status", "--json", "--home", cls.dir / f"n{node}"))
+        return run(TANDEM, "status", "--json", "--home", cls.dir / f"n{node}").json()
 
     @classmethod
     def print_rhythm(cls):
-        blocks = [ask(cls.l2, "eth_getBlockByNumber", hex(n), False) for n in range(2, cls.status()["latest"])]
+        blocks = [cls.l2.block(n) for n in range(2, cls.status()["latest"])]
         times = [int(block["tandem"]["timestampMs"], 16) for block in blocks]
         off = sorted(abs(b - a - 1000) for a, b in zip(times, times[1:]))
         print(f"{len(off)} block intervals: p99 {off[len(off) * 99 // 100]} ms, at most {off[-1]} ms off their second")
 
     def bridge(self, *words):
-        return json.loads(run(TANDEM, "bridge", *words, "--sender", self.dir / "key", "--home", self.dir / "n1", "--json"))
+        return run(TANDEM, "bridge", *words, "--sender", self.net.accounts[2].file, "--home", self.dir / "n1", "--json").json()
 
     def test_a_withdrawal_is_claimed_and_a_deposit_arrives(self):
-        bridge = ask(self.l2, "tandem_l1Contracts")["bridge"]
-        before = int(ask(self.l1, "eth_getBalance", bridge, "latest"), 16)
+        bridge = self.l2("tandem_l1Contracts")["bridge"]
+        before = self.l1.balance(bridge)
         self.assertEqual(self.bridge("claim", self.withdrawal)["claims"][0]["status"], "claimed")
         self.assertEqual(self.bridge("deposit", "0.5ether", "--to", RECIPIENT)["status"], "executed")
-        self.assertEqual([int(ask(url, "eth_getBalance", RECIPIENT, "latest"), 16) for url in (self.l1, self.l2)],
+        self.assertEqual([rpc.balance(RECIPIENT) for rpc in (self.l1, self.l2)],
                          [2 * 10**18, 10**18 // 2])
         # Base fees leave the bridge too, as rewards.
-        self.assertAlmostEqual(before - int(ask(self.l1, "eth_getBalance", bridge, "latest"), 16), 15 * 10**17, delta=10**17)
+        self.assertAlmostEqual(before - self.l1.balance(bridge), 15 * 10**17, delta=10**17)
 
     def test_l1_has_the_state_that_every_node_shows(self):
         for node in range(4):
             def agreed():
                 l1 = self.status(node)["l1"]
                 # Not `cast call`: it sends both `input` and `data`, which Hardhat refuses.
-                call = {"to": l1["contract"], "data": run(CAST, "sig", "finalState()")}
-                return l1["final_state"] == ask(self.l1, "eth_call", call, "latest") and l1
+                call = {"to": l1["contract"], "data": calldata("finalState()")}
+                return l1["final_state"] == self.l1("eth_call", call, "latest") and l1
             l1 = until(f"n{node} and L1 agree", agreed)
-            self.assertEqual(ask(self.l2, "eth_getBlockByNumber", hex(l1["final_block"]), False)["stateRoot"], l1["final_state"])
-            self.assertEqual(ask(self.l2, "eth_getBalance", TO, hex(l1["final_block"])), "0x3")
+            self.assertEqual(self.l2.block(l1["final_block"])["stateRoot"], l1["final_state"])
+            self.assertEqual(self.l2("eth_getBalance", TO, hex(l1["final_block"])), "0x3")
 
     def test_the_jobs_went_through_the_queue_that_was_named(self):
         self.assertEqual((self.dir / "n0/data/jobs.db").exists(), SERVER is None)
         if SERVER:
-            proof = ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]
+            proof = self.l2("tandem_getBatchProof", "0x0")["proof"][2:]
             self.assertIn(hashlib.sha256(bytes.fromhex(proof)).hexdigest(), SERVER.sql(
                 "SELECT sha256(bytes) FROM tandem_jobs.jobs JOIN tandem_jobs.artefacts ON hash = proof"))
-            self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0"), r"join of( \d+){2,4} +done")
+            self.assertRegex(run(TANDEM, "prover", "list", "--home", self.dir / "n0").stdout, r"join of( \d+){2,4} +done")
 
     def test_l1_is_the_node_that_was_named(self):
-        self.assertIn(L1_NODE, ask(self.l1, "web3_clientVersion").lower())
+        self.assertIn(L1_NODE, self.l1("web3_clientVersion").lower())
 
     def test_wallets_are_told(self):
         for tx in self.sent:
-            self.assertEqual(ask(self.l2, "tandem_getFinality", tx)["stage"], "finalized")
-        self.assertEqual(ask(self.l2, "tandem_getBatch", "0x0")["stage"], "finalized")
-        (self.dir / "proof").write_bytes(bytes.fromhex(ask(self.l2, "tandem_getBatchProof", "0x0")["proof"][2:]))
-        self.assertIn("valid", run(TANDEM, "prover", "verify", self.dir / "proof"))
+            self.assertEqual(self.l2("tandem_getFinality", tx)["stage"], "finalized")
+        self.assertEqual(self.l2("tandem_getBatch", "0x0")["stage"], "finalized")
+        (self.dir / "proof").write_bytes(bytes.fromhex(self.l2("tandem_getBatchProof", "0x0")["proof"][2:]))
+        self.assertIn("valid", run(TANDEM, "prover", "verify", self.dir / "proof").stdout)
 
     def test_the_call_took_more_than_one_segment(self):
         call = self.receipts[-1]
         self.assertEqual(call["status"], "0x1")
         self.assertGreaterEqual(int(call["tandem"]["nativeUsed"], 16), SEGMENT_UNITS_MAX * 9 // 10)
-        self.assertGreater(max(map(int, re.findall(r"(\d+) of \1 segments", self.screen())), default=0), 1)
+        self.assertGreater(max(map(int, re.findall(r"(\d+) of \1 segments", self.net.screen())), default=0), 1)
 
     def test_the_live_line_showed_segments_and_time_left(self):
-        self.assertRegex(self.screen(), r"proving batch [\d–]+, [\w ]+, \d+ of \d+ segments, \d+ %, \d+ (s|min) left")
+        self.assertRegex(self.net.screen(), r"proving batch [\d–]+, [\w ]+, \d+ of \d+ segments, \d+ %, \d+ (s|min) left")
 
     def test_resubmit_is_heard(self):
-        self.assertIn("is sent now", run(TANDEM, "l1", "resubmit", "--home", self.dir / "n1"))
+        self.assertIn("is sent now", run(TANDEM, "l1", "resubmit", "--home", self.dir / "n1").stdout)
 
     def test_the_dashboard_shows_it(self):
         if shutil.which("chromium") is None:
             self.skipTest("no chromium here (make deps-all)")
         before = self.status()["l1"]["final_state"]
         browser = self.enterContext(Browser())
-        browser.open(f"{self.ops}/#/tx/{self.sent[-1]}")
+        browser.open(f"{self.net.ops}/#/tx/{self.sent[-1]}")
         until("all steps", lambda: len(browser.texts(".steps .done")) == 5)
         browser.click('dd a[href*="batch"]')
-        batch = ask(self.l2, "tandem_getBatch", {"blockNumber": self.receipts[-1]["blockNumber"]})
+        batch = self.l2("tandem_getBatch", {"blockNumber": self.receipts[-1]["blockNumber"]})
         browser.shows(batch["postState"])
         browser.click("nav a", "Overview")
         browser.shows("of 4 online")

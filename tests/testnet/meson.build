@@ -32,17 +32,17 @@ test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'long'], timeout: 600, env: test_env)
 # The contracts take a minute of one core to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
-  args: [files('l1_build.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('l1_build.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 1200, priority: 1, env: test_env)
 # It mostly waits for blocks, so it runs beside other tests.
 test('testnet-old-folder', find_program('python3'),
   args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
   suite: ['e2e', 'testnet', 'long'], timeout: 900, priority: 1, env: test_env)
 test('testnet-l1-gateway', find_program('python3'),
-  args: [files('l1_gateway.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('l1_gateway.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 120, env: test_env)
 test('testnet-l1', find_program('python3'),
-  args: [files('l1.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('l1.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 600, env: test_env)
 test('testnet-transfer', executable('test_testnet_transfer', 'test_transfer.c', dependencies: [node_wallet, criterion]),
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)

@@ -5,26 +5,18 @@ killed, started again and stopped in order. Any report of any process is a failu
 Usage: races.py TANDEM [--seconds 60]"""
 import argparse
 import contextlib
-import json
 import os
 import pathlib
 import re
 import signal
-import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
-
-import waiting  # noqa: E402
-from counted import run_counted  # noqa: E402
-from waiting import NODES, free_base  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.network import NODES, Network
+from tests.lib.waiting import until
 
 DEADLINE_S = 180  # a busy machine, and everything ten times slower
 WHO = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266"
@@ -42,89 +34,35 @@ CALLS = [
 ]
 PAGES = ["/", "/status", "/metrics", "/healthz", "/readyz"]
 
-
-def options():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("tandem")
-    parser.add_argument("--seconds", type=int, default=60)
-    given = parser.parse_args()
-    del sys.argv[1:]
-    return given
-
-
-GIVEN = options()
-
-
-def until(what, condition):
-    waiting.until(what, condition, DEADLINE_S)
+PARSER = argparse.ArgumentParser()
+PARSER.add_argument("tandem")
+PARSER.add_argument("--seconds", type=int, default=60)
+GIVEN = PARSER.parse_args()
 
 
 class Races(unittest.TestCase):
     def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.dir = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
-        self.base = free_base()
+        self.net = self.enterContext(Network(GIVEN.tandem))
         self.nodes = {}
         self.answers = 0
         self.over = threading.Event()
-        os.environ["TSAN_OPTIONS"] = f"log_path={self.dir}/report second_deadlock_stack=1 history_size=4 exitcode=66"
-
-    def tandem(self, *words):
-        return [GIVEN.tandem, "testnet", *map(str, words), "--dir", str(self.dir / "net")]
-
-    def run_tandem(self, *words):
-        done = subprocess.run(self.tandem(*words), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              timeout=DEADLINE_S, check=False)
-        return done.returncode, done.stdout + done.stderr
-
-    def get(self, port, path, body=None):
-        request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, {"Content-Type": "application/json"})
-        try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
-                self.answers += 1
-                return json.load(answer) if body else answer.read()
-        except (OSError, ValueError):  # killed just now
-            return None
-
-    def rpc(self, node, *call):
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": call[0], "params": call[1:]}).encode()
-        told = self.get(self.base + 10 * node, "/", body)
-        return told.get("result") if told else None
-
-    def head(self, node):
-        return int(self.rpc(node, "eth_blockNumber") or "-1", 16)
+        os.environ["TSAN_OPTIONS"] = f"log_path={self.net.folder}/report second_deadlock_stack=1 history_size=4 exitcode=66"
 
     def ask(self, node):
         while not self.over.is_set():
             for call in CALLS:
-                self.rpc(node, *call)
-            for page in PAGES:
-                self.get(self.base + 1000 + 10 * node, page)
+                with contextlib.suppress(OSError, ValueError):  # killed just now
+                    self.net.rpc(node).reply(*call)
+                    self.answers += 1
+            self.answers += sum(self.net.page(path, node)[0] == 200 for path in PAGES)
 
     def start(self, node):
-        home = self.dir / "net" / f"n{node}"
-        log = self.stack.enter_context((home / "log").open("ab"))
-        self.nodes[node] = subprocess.Popen([GIVEN.tandem, "start", "--home", str(home)], stdin=subprocess.DEVNULL,
-                                            stdout=log, stderr=log)
-        self.stack.callback(self.nodes[node].wait)
-        self.stack.callback(self.nodes[node].kill)
-
-    def make(self):
-        """A network whose first processes are killed: those that follow are this test's own children."""
-        code, said = self.run_tandem("up", "--l1", "off", "-n", NODES, "--base-port", self.base, "--block-interval", 500, "--detach")
-        self.stack.callback(self.run_tandem, "down")
-        self.assertEqual(code, 0, said)
-        pids = [p["pid"] for p in json.loads((self.dir / "net/testnet.json").read_text())["processes"]]
-        for pid in pids:
-            os.kill(pid, signal.SIGKILL)
-        for pid in pids:
-            until("the first lives end", lambda p=pid: not pathlib.Path(f"/proc/{p}").exists())
+        self.nodes[node] = self.net.start_node(node)
 
     def reports(self):
         """Every report once, by its summary, with how often it came."""
         seen = {}
-        for path in sorted(self.dir.glob("report*")):
+        for path in sorted(self.net.folder.glob("report*")):
             for text in path.read_text(errors="replace").split("==================\n"):
                 summary = re.search(r"^SUMMARY: (.*)", text, re.M)
                 if summary:
@@ -134,14 +72,11 @@ class Races(unittest.TestCase):
     def test_no_process_reports_a_race(self):
         # Without instrumentation nothing would ever be reported.
         self.assertIn(b"__tsan_init", pathlib.Path(GIVEN.tandem).read_bytes(), "not built with -Db_sanitize=thread")
-        self.make()
+        self.net.make_homes("-n", NODES, "--block-interval", 500, how=signal.SIGKILL)
         for node in range(NODES):
             self.start(node)
-        until("the first blocks", lambda: min(map(self.head, range(NODES))) >= 2)
-        load = subprocess.Popen(self.tandem("load", "--tps", 50, "--seconds", 36000), stdin=subprocess.DEVNULL,
-                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.stack.callback(load.wait)
-        self.stack.callback(load.kill)
+        until("the first blocks", lambda: min(map(self.net.head, range(NODES))) >= 2, DEADLINE_S)
+        self.net.start("testnet", "load", "--tps", 50, "--seconds", 36000, "--dir", self.net.dir)
         asking = [threading.Thread(target=self.ask, args=(node,), daemon=True) for node in range(NODES)]
         for thread in asking:
             thread.start()
@@ -151,11 +86,11 @@ class Races(unittest.TestCase):
             self.nodes[node].send_signal(signal.SIGTERM if turn % 2 else signal.SIGKILL)
             code = self.nodes[node].wait(timeout=DEADLINE_S)
             self.assertIn(code, (0, 66, -signal.SIGKILL), f"n{node} ended by itself")
-            until("three go on", lambda n=node, h=self.head((node + 1) % NODES): self.head((n + 1) % NODES) > h)
+            until("three go on", lambda n=node, h=self.net.head((node + 1) % NODES): self.net.head((n + 1) % NODES) > h, DEADLINE_S)
             self.start(node)
-            until(f"n{node} goes on", lambda n=node, h=self.head((node + 1) % NODES): self.head(n) > h)
+            until(f"n{node} goes on", lambda n=node, h=self.net.head((node + 1) % NODES): self.net.head(n) > h, DEADLINE_S)
             turn += 1
-        top = max(map(self.head, range(NODES)))
+        top = max(map(self.net.head, range(NODES)))
         for node in self.nodes.values():  # in the middle of answers
             node.send_signal(signal.SIGTERM)
         codes = [node.wait(timeout=DEADLINE_S) for node in self.nodes.values()]

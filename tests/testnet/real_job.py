@@ -5,13 +5,13 @@ workloads, and compares each one's gas with what the same signed transaction use
 import argparse
 import json
 import pathlib
-import subprocess
 import sys
 from typing import Any
 
-sys.dont_write_bytecode = True
-
-from campaign import ROOT, WALLETS, Journal, Network, run  # noqa: E402
+from tests.lib.network import Network
+from tests.lib.paths import ROOT, WALLETS
+from tests.lib.process import run
+from tests.testnet.journal import Journal
 
 REQUIRED = 52
 PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas on Ethereum
@@ -20,7 +20,8 @@ PRICED_BY_UNITS = ("KZG", "BLS")  # their native units cost more than their gas 
 def run_workloads(network: Network) -> list[Any]:
     path = network.dir / "workloads.json"
     path.unlink(missing_ok=True)
-    subprocess.run(["node", WALLETS / "dapps/dapps.mjs", network.url(), "--json", path], check=False)
+    run("node", WALLETS / "dapps/dapps.mjs", network.l2, "--json", path, code=None, timeout=None, stdout=None,
+        stderr=None)
     results: list[Any] = json.loads(path.read_text())
     failed = [result["name"] for result in results[:REQUIRED] if not result["ok"]]
     if failed or len(results) < REQUIRED:
@@ -29,7 +30,7 @@ def run_workloads(network: Network) -> list[Any]:
 
 
 def compare_with_anvil(network: Network, results: list[Any]) -> None:
-    there = json.loads(run("node", WALLETS / "dapps/replay.mjs", network.url(), ROOT / "node_modules"))
+    there = run("node", WALLETS / "dapps/replay.mjs", network.l2, ROOT / "node_modules", timeout=None).json()
     sent = [result for result in results if result["ok"] and "hash" in result]
     others = [result for result in sent if there[result["hash"]] != result["gas"]]
     for result in others:
@@ -47,11 +48,13 @@ def main() -> None:
     options = parser.parse_args()
     network = Network(options.tandem, options.folder)
     if options.no_proof:
-        with network.up("--fresh", "--prover", "off"):
+        with network:
+            network.supervise("--l1", "anvil", "--fresh", "--prover", "off")
             compare_with_anvil(network, run_workloads(network))
         return
     journal = Journal(network)
-    with network.up():
+    with network:
+        network.supervise("--l1", "anvil")
         if "height" not in journal.facts:
             results = run_workloads(network)
             journal.note(height=network.height(), ran=sum(result["ok"] for result in results), of=len(results))

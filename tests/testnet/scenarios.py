@@ -3,22 +3,18 @@
 what the commands around them refuse. Names are files of testnet/scenarios."""
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import time
 import unittest
 import xml.etree.ElementTree
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "lint"))
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.process import run
 
-from counted import run_counted  # noqa: E402
-
-SCENARIOS = TESTS.parent / "testnet" / "scenarios"
+SCENARIOS = ROOT / "testnet/scenarios"
 BINARY, *NAMES = sys.argv[1:]
-del sys.argv[1:]
 SHORT = ["kill_all", "split_2_2", "disk_full", "byz_equivocate"]
 EVERY = sorted(path.stem for path in SCENARIOS.glob("*.toml"))
 GROUPS = {"all": EVERY, "l1": [name for name in EVERY if name.startswith("l1_")]}
@@ -26,8 +22,7 @@ CHOSEN = [name for word in NAMES for name in GROUPS.get(word, [word])] or SHORT
 
 
 def tandem(*words, timeout=300):
-    return subprocess.run([BINARY, *map(str, words)], capture_output=True, stdin=subprocess.DEVNULL, text=True,
-                          timeout=timeout, check=False)
+    return run(BINARY, *words, code=None, timeout=timeout)
 
 
 class Scenarios(unittest.TestCase):
@@ -36,7 +31,7 @@ class Scenarios(unittest.TestCase):
 
 def add(name):
     def case(self):
-        if name == "l1_repriced" and not (TESTS / "hardhat/node_modules/hardhat").exists():
+        if name == "l1_repriced" and not (ROOT / "tests/hardhat/node_modules/hardhat").exists():
             self.skipTest("no Hardhat here (make npm-hardhat)")
         with tempfile.TemporaryDirectory() as folder:
             junit = pathlib.Path(folder) / "out.xml"
@@ -62,9 +57,7 @@ for chosen in CHOSEN:
 @unittest.skipIf(NAMES, "scenarios were named")
 class Refusals(unittest.TestCase):
     def setUp(self):
-        self.folder = tempfile.TemporaryDirectory()
-        self.addCleanup(self.folder.cleanup)
-        self.dir = pathlib.Path(self.folder.name)
+        self.dir = self.enterContext(scratch())
 
     def refused(self, code, text, *words):
         done = tandem(*words)
@@ -91,13 +84,11 @@ class Refusals(unittest.TestCase):
         told["development"] = False
         genesis.write_text(json.dumps(told))
         self.refused(78, "fault.enabled", "start", "--home", net / "n0")
-        liar = subprocess.run([f"{BINARY}-byz", "equivocate", "--home", net / "n0"], capture_output=True, text=True,
-                              timeout=60, check=False)
-        self.assertEqual((liar.returncode, "fault.enabled" in liar.stderr), (78, True), liar.stderr)
+        self.assertIn("fault.enabled", run(f"{BINARY}-byz", "equivocate", "--home", net / "n0", code=78, timeout=60).stderr)
 
     def test_only_the_other_binary_can_lie(self):
         for path, there in ((BINARY, False), (f"{BINARY}-byz", True)):
-            names = subprocess.run(["nm", path], capture_output=True, text=True, timeout=60, check=True).stdout
+            names = run("nm", path).stdout
             self.assertIn(" bft_guard_admit\n", names)
             self.assertEqual(" byz_send\n" in names, there, path)
 

@@ -1,129 +1,78 @@
 #!/usr/bin/env python3
 """One sequencer and arrival order, with real processes. Usage: sequencer.py TANDEM BENCH_TRANSFERS"""
-import contextlib
-import json
-import os
-import pathlib
 import re
 import shutil
-import subprocess
+import signal
 import sys
-import tempfile
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(TESTS / "lint"), str(TESTS / "testnet"), str(TESTS / "node")]
+from tests.lib.counted import run_counted
+from tests.lib.network import Network
+from tests.lib.process import run
+from tests.lib.waiting import until
+from tests.lib.wallet import CHAIN_ID
 
 TRANSFERS = sys.argv.pop()
 BINARY = sys.argv.pop()
-sys.argv.append(BINARY)  # for up.py, which takes it on import
-
-from counted import run_counted  # noqa: E402
-from up import free_base, until  # noqa: E402
 
 SENDERS = 8
 
 
-def run(*words):
-    clean = {k: v for k, v in os.environ.items() if not k.startswith("TANDEM_")}
-    return subprocess.run(list(map(str, words)), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120,
-                          check=True, env=clean).stdout
-
-
-class Network(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self):
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
-        self.base = free_base()
-        self.raws = iter(run(TRANSFERS, 271828, SENDERS, 200).split())
-
-    def network(self, command, *options):
-        return run(BINARY, "testnet", command, "--dir", self.folder, *options)
-
-    def up(self, *options):
-        self.stack.callback(subprocess.run, [BINARY, "testnet", "down", "--dir", self.folder],
-                            capture_output=True, check=False)
-        self.network("up", "--l1", "off", "--base-port", self.base, "--detach", *options)
-
-    def rpc(self, method, *params, node=0):
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        request = urllib.request.Request(f"http://127.0.0.1:{self.base + 10 * node}", body,
-                                         {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=90) as answer:
-            reply = json.load(answer)
-        self.assertNotIn("error", reply)
-        return reply["result"]
+        self.net = net = self.enterContext(Network(BINARY))
+        self.folder, self.rpc, self.status = net.dir, net.l2, net.node_status
+        self.raws = iter(run(TRANSFERS, CHAIN_ID, SENDERS, 200).stdout.split())
 
     def send(self):
         return self.rpc("eth_sendRawTransactionSync", next(self.raws), 60000)
 
-    def page(self, path, node=0):
-        with contextlib.suppress(OSError):
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.base + 1000 + 10 * node}{path}", timeout=10) as answer:
-                return answer.read().decode()
-        return "{}"
 
-    def status(self, node=0):
-        return json.loads(self.page("/status", node))
-
-
-class OneSequencer(Network):
+class OneSequencer(Case):
     def setUp(self):
         super().setUp()
-        self.up("--profile", "single", "--follower", 1)
-        self.network("down")
+        self.net.make_homes("--profile", "single", "--follower", 1)
 
     def start(self, node, *options):
-        with open(self.folder / f"n{node}/log", "a") as log:
-            process = subprocess.Popen([BINARY, "start", "--home", self.folder / f"n{node}", *options],
-                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.stack.callback(self.kill, process)
-        until("status", lambda: self.status(node))
+        process = self.net.start_node(node, *options)
+        process.until("status", lambda: self.status(node))
         return process
-
-    @staticmethod
-    def kill(process):
-        process.kill()
-        process.wait()
 
     def test_a_receipt_survives_a_kill_right_after_the_answer(self):
         sequencer = self.start(0)
         self.assertTrue(self.status()["quorum"]["single_key"])
         self.assertTrue(self.rpc("tandem_status")["singleKeyQuorum"])
-        self.assertIn("tandem_quorum_single_key 1", self.page("/metrics"))
+        self.assertIn("tandem_quorum_single_key 1", self.net.page("/metrics")[1])
         for _ in range(3):
             receipt = self.send()
-            self.kill(sequencer)
+            sequencer.stop(signal.SIGKILL)
             sequencer = self.start(0)
             self.assertEqual(self.rpc("eth_getTransactionReceipt", receipt["transactionHash"]), receipt)
 
     def test_an_old_copy_of_the_home_does_not_sign(self):
         shutil.copytree(self.folder / "n0", self.folder / "backup")
-        identity = json.loads(run(BINARY, "init", "--json", "--home", self.folder / "n1"))["transport"]
+        identity = run(BINARY, "init", "--json", "--home", self.folder / "n1").json()["transport"]
         option = f"--sequencer.followers={identity}"
         sequencer = self.start(0, option)
         self.assertIn("has not reported its head", self.status()["cause"])
         self.start(1)
         height = max(int(self.send()["blockNumber"], 16) for _ in range(4))
         until("the follower", lambda: self.status(1)["latest"] >= height)
-        self.kill(sequencer)
+        sequencer.stop(signal.SIGKILL)
         shutil.rmtree(self.folder / "n0")
         (self.folder / "backup").rename(self.folder / "n0")
         self.start(0, option)
         until("the refusal", lambda: "old copy" in self.status()["cause"])
         self.assertEqual((self.status()["mode"], self.status()["health"]), ("starting", "not_ready"))
-        self.assertIn("tandem_equivocations_seen_total 0", self.page("/metrics", 1))
+        self.assertIn("tandem_equivocations_seen_total 0", self.net.page("/metrics", 1)[1])
 
     def test_a_standby_continues_with_the_guard_and_the_blocks(self):
         old, new = self.folder / "n0", self.folder / "n1"
         running = [self.start(0), self.start(1)]
         receipt = self.send()
         for process in running:
-            self.kill(process)
-        (self.folder / "guard.json").write_text(run(BINARY, "guard", "export", "--home", old))
+            process.stop(signal.SIGKILL)
+        (self.folder / "guard.json").write_text(run(BINARY, "guard", "export", "--home", old).stdout)
         run(BINARY, "db", "backup", "--home", old, self.folder / "copy.db")
         for name in ("keys/validator.json", "password"):
             shutil.copy(old / name, new / name)
@@ -132,24 +81,24 @@ class OneSequencer(Network):
         run(BINARY, "db", "restore", "--home", new, self.folder / "copy.db")
         run(BINARY, "guard", "import", "--home", new, "--node.role=validator", self.folder / "guard.json")
         self.start(1, "--node.role=validator", f"--signer.password_file={new / 'password'}")
-        later = self.rpc("eth_sendRawTransactionSync", next(self.raws), 60000, node=1)
+        later = self.net.rpc(1)("eth_sendRawTransactionSync", next(self.raws), 60000)
         self.assertGreater(int(later["blockNumber"], 16), int(receipt["blockNumber"], 16))
 
 
-class Reordering(Network):
+class Reordering(Case):
     def test_a_reordering_leader_appears_in_the_metric_while_blocks_continue(self):
-        self.up("-n", 2, "--ordering", "arrival", "--faults")
+        self.net.up("--l1", "off", "-n", 2, "--ordering", "arrival", "--faults")
         self.assertEqual(self.rpc("eth_maxPriorityFeePerGas"), "0x0")
         for _ in range(SENDERS - 1):
             self.rpc("eth_sendRawTransaction", next(self.raws))
         self.send()
-        self.network("fault", "byz", "n1", "reorder")
+        self.net.testnet("fault", "byz", "n1", "reorder")
         liar = next(v["address"] for v in self.status()["validators"] if not v["self"])
 
         def counted():
             self.rpc("eth_sendRawTransaction", next(self.raws))
             sample = rf'^tandem_order_inversions_total{{leader="{liar}"}} (\d+)$'
-            return int(re.search(sample, self.page("/metrics"), re.M | re.I)[1])
+            return int(re.search(sample, self.net.page("/metrics")[1], re.M | re.I)[1])
 
         until("an inversion", counted)
         self.assertEqual(self.send()["status"], "0x1")

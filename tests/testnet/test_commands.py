@@ -1,37 +1,26 @@
 #!/usr/bin/env python3
 """`tandem testnet` as far as no node has to run: mistakes, empty folders, a port in use, what `up` writes.
 Usage: test_commands.py TANDEM"""
-import contextlib
 import json
 import os
-import pathlib
 import socket
-import subprocess
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lint"))
-
-from counted import run_counted  # noqa: E402
-from waiting import free_base  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import scratch
+from tests.lib.ports import free_base
+from tests.lib.process import run
 
 BINARY = sys.argv.pop()
 
 
 class Commands(unittest.TestCase):
     def setUp(self):
-        stack = contextlib.ExitStack()
-        self.addCleanup(stack.close)
-        self.dir = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory())) / "net"
+        self.dir = self.enterContext(scratch()) / "net"
 
-    def tandem(self, code, *words, text="", env=None):
-        clean = {k: v for k, v in os.environ.items() if not k.startswith("TANDEM_")}
-        done = subprocess.run([BINARY, "testnet", *map(str, words)], capture_output=True, text=True, timeout=60,
-                              stdin=subprocess.DEVNULL, env={**clean, "TANDEM_TESTNET": str(self.dir), **(env or {})},
-                              check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+    def tandem(self, code, *words, text=""):
+        done = run(BINARY, "testnet", *words, code=code, env={"TANDEM_TESTNET": self.dir}, timeout=60)
         self.assertIn(text, done.stdout if code == 0 else done.stderr)
         return done
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""`make tutorial`: the sh blocks of docs/start/tutorial.md, run in one bash as a reader would, but on free ports. Each text
-block must match what the sh block before it printed. --no-proof starts no prover and leaves out what needs one.
-Usage: tutorial.py [--no-proof] TANDEM"""
+"""`make tutorial`: the sh blocks of docs/start/tutorial.md, run in one bash as a reader would, but on free ports.
+Each text block must match what the sh block before it printed. --no-proof starts no prover and leaves out what needs
+one. Usage: tutorial.py [--no-proof] TANDEM"""
 import argparse
 import os
 import pathlib
@@ -11,11 +11,10 @@ import subprocess
 import sys
 import tempfile
 
-sys.dont_write_bytecode = True
+from tests.lib.paths import ROOT
+from tests.lib.ports import free_base
+from tests.lib.process import run
 
-from waiting import free_base  # noqa: E402
-
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 BLOCK = re.compile(r"^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?", re.M | re.S)
 MARK = "--- end of block ---"
 
@@ -33,7 +32,7 @@ def blocks(binary, proof):
             yield commands.replace("testnet up", "testnet up --prover off"), expected.splitlines()
 
 
-def run(binary, script, seconds):
+def follow(binary, script, seconds):
     """What the script printed, up to its end or the deadline."""
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile("w+") as log:
         env = {k: v for k, v in os.environ.items() if not k.startswith(("TANDEM_", "FOUNDRY_", "ETH_"))}
@@ -48,7 +47,7 @@ def run(binary, script, seconds):
                 if shell.poll() is None:
                     os.killpg(shell.pid, signal.SIGKILL)
                 for network in pathlib.Path(folder).glob("*/.testnet"):
-                    subprocess.run([binary, "testnet", "down", "--dir", network], capture_output=True, check=False)
+                    run(binary, "testnet", "down", "--dir", network, code=None)
         log.seek(0)
         return log.read()
 
@@ -62,7 +61,7 @@ def main():
     binary = options.tandem.resolve()
     steps = list(blocks(binary, not options.no_proof))
     script = "".join(f"{commands}echo '{MARK}'\n" for commands, _ in steps)
-    outputs = run(binary, script, 300 if options.no_proof else 2400).split(MARK + "\n")
+    outputs = follow(binary, script, 300 if options.no_proof else 2400).split(MARK + "\n")
     failed = 0
     for index, (commands, expected) in enumerate(steps):
         output = outputs[index] if index < len(outputs) else ""

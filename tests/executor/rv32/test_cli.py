@@ -7,7 +7,7 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
+from tests.lib.process import run
 
 ASSERT_ELF = sys.argv.pop()
 HELLO_ELF = sys.argv.pop()
@@ -26,8 +26,7 @@ class Guest(unittest.TestCase):
         return str(path)
 
     def guest(self, *arguments, stdout=subprocess.PIPE):
-        return subprocess.run([TANDEM, "guest", *arguments], stdin=subprocess.DEVNULL, stdout=stdout,
-                              stderr=subprocess.PIPE, text=True, timeout=60, check=False)
+        return run(TANDEM, "guest", *arguments, code=None, stdout=stdout, timeout=60)
 
     def refused(self, code, text, *arguments):
         done = self.guest(*arguments)

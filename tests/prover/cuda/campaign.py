@@ -12,10 +12,7 @@ import sys
 import tempfile
 import time
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-
-import blocks  # noqa: E402
+from tests.prover import blocks
 
 TRANSFERS = [1, 2, 3, 4, 5, 7, 9, 12, 17, 40]  # of the ten blocks
 BATCH_RUNS = 64

@@ -2,32 +2,28 @@
 """prover.mode, prover.devices and --device as a shell sees them, with the stand-in for NVIDIA's driver, which has
 devices 0 and 1. A whole proof through it takes minutes: campaign.py. Usage: test_devices.py TANDEM HELLO_ELF STANDIN"""
 import json
-import os
 import pathlib
 import signal
 import subprocess
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lint"))
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import scratch
+from tests.lib.process import Process, run
 
 STANDIN, HELLO_ELF, TANDEM = (pathlib.Path(sys.argv.pop()).resolve() for _ in range(3))
-ENV = dict(os.environ, LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20))
+ENV = dict(LD_LIBRARY_PATH=str(STANDIN.parent), TD_STANDIN_FREE=str(512 << 20))
 
 
 class Devices(unittest.TestCase):
     def setUp(self):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.home = self.enterContext(scratch())
         self.input = self.home / "input"
         self.input.write_bytes(b"hello, device")
 
     def tandem(self, *words):
-        return subprocess.run([TANDEM, *words, "--home", self.home], env=ENV, capture_output=True, text=True,
-                              timeout=200, check=False)
+        return run(TANDEM, *words, "--home", self.home, code=None, env=ENV, timeout=200)
 
     def doctor(self, *flags):
         row, = (r for r in json.loads(self.tandem("doctor", "--json", *flags).stdout) if r["check"] == "prover")
@@ -60,10 +56,9 @@ class Devices(unittest.TestCase):
     def test_a_worker_for_each_device_and_none_is_left_behind(self):
         self.need_kernels()
         for stop, code in ((signal.SIGTERM, 0), (signal.SIGKILL, -signal.SIGKILL)):
-            work = subprocess.Popen([TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home,
-                                     "--prover.devices=0,1,7", f"--prover.mem_limit={64 << 20}"],
-                                    env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-            self.addCleanup(work.kill)
+            work = self.enterContext(Process(TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home,
+                                             "--prover.devices=0,1,7", f"--prover.mem_limit={64 << 20}",
+                                             env=ENV, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
             said = sorted(work.stdout.readline().split(":")[0] for _ in range(6))
             work.send_signal(stop)
             errors = work.communicate(timeout=60)[1]  # until the last child has closed its pipes
@@ -76,10 +71,10 @@ class Devices(unittest.TestCase):
         self.need_kernels()
         self.tandem("prover", "add", self.input, "--elf", HELLO_ELF)
         env = dict(ENV, TD_STANDIN_FREE=str(1 << 30), TD_STANDIN_FAULT="60", TD_STANDIN_GONE=self.home / "gone")
-        work = self.enterContext(subprocess.Popen(
-            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
-             "--prover.mode=cuda"], env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
-        self.addCleanup(work.terminate)
+        work = self.enterContext(Process(
+            "timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
+            "--prover.mode=cuda", env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        self.addCleanup(work.stop)
         self.assertIn("proving on GPU 0", work.stdout.readline())
         if gone:
             (self.home / "gone").touch()
@@ -100,10 +95,10 @@ class Devices(unittest.TestCase):
         self.need_kernels()
         gone = self.home / "gone"
         gone.touch()
-        work = self.enterContext(subprocess.Popen(
-            ["timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w"],
-            env=dict(ENV, TD_STANDIN_GONE=gone), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
-        self.addCleanup(work.terminate)
+        work = self.enterContext(Process(
+            "timeout", "200", TANDEM, "prover", "work", "--elf", HELLO_ELF, "--home", self.home, "--name", "w",
+            env=dict(ENV, TD_STANDIN_GONE=gone), stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+        self.addCleanup(work.stop)
 
         def workers_after(*news):
             for expected in (*news, "waiting for a job"):

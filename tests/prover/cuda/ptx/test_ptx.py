@@ -9,13 +9,11 @@ import sys
 import tempfile
 import unittest
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parents[2] / "lint"))
+from instructions import HANDLERS, Unsupported
+from tests.lib.counted import run_counted
+from translate import translate
 
-from counted import run_counted  # noqa: E402
-from instructions import HANDLERS, Unsupported  # noqa: E402
-from translate import translate  # noqa: E402
+HERE = pathlib.Path(__file__).resolve().parent
 
 NVCC, *CC = sys.argv[1:]
 THREADS, ARENA_BYTES, SHARED_BYTES = 64, 1024, 256

@@ -8,18 +8,13 @@ import pathlib
 import pwd
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 
+from tests.lib.ports import free_port
+
 USER, PASSWORD = "alice", "open-sesame"
-
-
-def free_port():
-    with socket.socket() as s:
-        s.bind(("127.0.0.1", 0))
-        return s.getsockname()[1]
 
 
 def skip(reason):
@@ -27,7 +22,7 @@ def skip(reason):
     sys.exit(77)
 
 
-class Server:
+class Postgres:
     """A context manager.  Where no server can be had, the whole test program is skipped.
     With `tls` it is set up as docs/operate/fleet.md recommends: it takes nothing but TLS, and `queue` is an address that verifies it and has
     no password, which children of this process find in a password file."""
@@ -124,7 +119,7 @@ class Server:
 
 
 if __name__ == "__main__":
-    with Server() as server:
+    with Postgres() as server:
         status = subprocess.run(sys.argv[1:], env={**os.environ, "TD_TEST_POSTGRES": server.url}, check=False).returncode
         if "deadlock detected" in (server.folder / "log").read_text(errors="replace"):
             sys.exit("the server found a deadlock")

@@ -1,0 +1,31 @@
+"""What the benchmarks of a local network share."""
+import contextlib
+import time
+
+from tests.lib.network import Network
+from tests.lib.paths import scratch
+from tests.lib.ports import free_base
+
+
+class NoFigure(Exception):
+    """A part cannot measure; the text says why."""
+
+
+@contextlib.contextmanager
+def started(args, *options, nodes=4, l1="off"):
+    """A new network, with its files in args.folder."""
+    with scratch(dir=args.folder) as folder, Network(args.tandem, folder, base=free_base(1 + nodes // 10)) as net:
+        try:
+            net.up("--l1", l1, "-n", nodes, *options)
+        except AssertionError as failure:
+            raise NoFigure(f"the network did not start: {failure}") from None
+        time.sleep(2)
+        yield net
+
+
+def percentile(values, percent):
+    return sorted(values)[min(len(values) - 1, len(values) * percent // 100)]
+
+
+def row(name, value, target="", good=True):
+    print(f"{name:<68}{value:>16}  {target:<14}{'' if not target else 'ok' if good else 'MISS'}", flush=True)
