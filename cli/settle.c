@@ -40,22 +40,6 @@ static void on_signal(int number)
     told_to_stop = 1;
 }
 
-static int open_account(void *self,
-                        enum l1_need (*need)(void *, const char *, const struct l1_head *),
-                        void *need_ctx, struct l1_sender **out, char why[SETTLE_TEXT_BYTES])
-{
-    struct command *c = self;
-    memset(why, 0, SETTLE_TEXT_BYTES);
-    FILE *complaint = fmemopen(why, SETTLE_TEXT_BYTES - 1u, "w");
-    if (complaint == NULL)
-        return NODE_EXIT_INTERNAL;
-    int code =
-        node_l1_open_daemon(&c->cli, complaint, c->config.rpc, c->secret, need, need_ctx, out);
-    fclose(complaint);
-    why[strcspn(why, "\n")] = '\0';
-    return code;
-}
-
 static int read_keys(struct command *c, FILE *err)
 {
     struct node_key_file file;
@@ -65,8 +49,8 @@ static int read_keys(struct command *c, FILE *err)
             return code;
         c->config.validator = file.addr;
     }
-    c->config.account = open_account;
-    c->config.account_ctx = c;
+    c->config.cli = &c->cli;
+    c->config.secret = c->secret;
     return node_l1_secret(&c->cli, err, NULL, c->secret);
 }
 

@@ -226,7 +226,7 @@ static int dispatch(size_t which, FILE *out, FILE *err, int argc, char **argv)
         code = node_cli_load(cli, err);
     if (code == NODE_EXIT_OK && !cli->help)
         code = COMMANDS[which].run(v);
-    l1_sender_close(v->sender);
+    l1_txmgr_close(&v->txmgr);
     l1_rpc_free(v->l1.rpc);
     if (v->l1.has_genesis)
         node_genesis_free(&v->l1.genesis);

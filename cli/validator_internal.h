@@ -1,10 +1,8 @@
 /* `tandem validator`: what its parts share.  validator.c options and `info`, validator_stake.c the
  * commands that change the registry, validator_send.c one call on its way there.
  *
- * 1. A command first sees to its end what an interrupted one had signed, then looks at L1, and
+ * A command first sees to its end what an interrupted one had signed, then looks at L1, and
  * sends what is still missing: running it again is always right.
- * 2. The sender's file is another than `tandem settle`'s.  Where both use one account and pick the
- * same nonce, the one that loses takes the next (settlement/client/sender.h, 4).
  *
  * Functions return exit codes, and have complained. */
 #pragma once
@@ -12,6 +10,7 @@
 #include "cli/l1_internal.h"
 #include "home/home.h"
 #include "l1/calls/stake.h"
+#include "l1/session/txmgr.h"
 #include "node/signer/home.h"
 #include "settlement/client/revert.h"
 
@@ -23,8 +22,7 @@ struct validator_command {
     struct node_key_file key;
     struct node_stakes stakes;
     struct node_stake own; /* of that key */
-    struct l1_sender *sender;
-    char intent[STORE_OUTBOX_KEY_BYTES]; /* the only one that may get a nonce */
+    struct l1_txmgr txmgr;
 };
 
 #define VALIDATOR_FAIL(v, code, ...)                                                               \
@@ -46,7 +44,7 @@ const char *validator_trouble(const struct validator_command *v, enum td_error e
 /* What comes next for v->own, for people. */
 void validator_outlook(const struct validator_command *v, char out[VALIDATOR_TEXT_BYTES]);
 
-/* Genesis, L1's nodes and v->sender, with nothing left on its way. */
+/* Genesis, L1's nodes and v->txmgr, with nothing left on its way. */
 int validator_open(struct validator_command *v);
 /* Send, and wait until it is confirmed.  *refusal: NULL when it is; else the name of the registry's
  * error, which is no failure here. */

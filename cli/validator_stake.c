@@ -192,7 +192,7 @@ static int end(struct validator_command *v)
 static int send_register(struct validator_command *v, const char **refusal, struct td_wei stake,
                          const struct td_addr *weaker)
 {
-    struct node_l1_registration r = {.owner = *l1_sender_account(v->sender)};
+    struct node_l1_registration r = {.owner = *l1_sender_account(v->txmgr.sender)};
     uint8_t data[4u + 6u * WORD];
     struct td_secp_signer who;
     struct td_hash digest;
@@ -222,10 +222,10 @@ static int check_funds(struct validator_command *v, const struct td_wei *value)
     char account[TD_ADDR_TEXT_BYTES], has[TD_WEI_TEXT_BYTES];
     struct td_wei balance;
     enum td_error err =
-        l1_rpc_balance(v->l1.rpc, l1_sender_account(v->sender), &v->stakes.at, &balance);
+        l1_rpc_balance(v->l1.rpc, l1_sender_account(v->txmgr.sender), &v->stakes.at, &balance);
     if (err != TD_OK || td_wei_cmp(&balance, value) > 0)
         return check(v, err);
-    td_addr_print(account, l1_sender_account(v->sender));
+    td_addr_print(account, l1_sender_account(v->txmgr.sender));
     td_wei_print(has, &balance);
     return VALIDATOR_FAIL(v, NODE_EXIT_CHECK_FAILED,
                           "%s has %s wei, too little for stake and gas\nSend it ether on L1, or "

@@ -8,16 +8,11 @@
 
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
-#include "base/host/clock.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/calls/calls.h"
-#include "settlement/client/revert.h"
+#include "l1/session/txmgr.h"
 
-#define LOOK_NS 200000000L
-#define SAY_NS (30 * UINT64_C(1000000000))
-/* An endpoint may lag or rest: only what is wrong for so long is. */
-#define PATIENCE_NS (30 * UINT64_C(1000000000))
 #define KEY_PREFIX "deploy "
 
 #define FAIL(config, ...) node_cli_fail((config)->cli, (config)->err, __VA_ARGS__)
@@ -25,18 +20,11 @@
 struct deploying {
     const struct node_l1_deployment *c;
     const struct node_l1_plan *plan;
-    struct l1_sender *sender;
-    char prefix[32];              /* of the keys of a factory's chain */
-    uint32_t added, mined, final; /* counts of steps */
-    bool displaced;               /* the next step's nonce was used otherwise */
-    uint64_t refused_ns, said_ns, receipt_ns;
+    struct l1_txmgr txmgr;
+    char prefix[32]; /* of the keys */
+    uint32_t told;   /* steps that are in a block and printed */
+    bool displaced;  /* the next step's nonce was used otherwise */
 };
-
-static uint64_t now_ns(void)
-{
-    const struct td_clock clock = td_clock_system();
-    return td_clock_mono_ns(&clock);
-}
 
 /* ---- sending */
 
@@ -45,12 +33,12 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
     struct deploying *d = ctx;
     struct l1_sender_state state;
     (void)at;
-    if (d->plan->by_factory)
-        return strncmp(key, d->prefix, strlen(d->prefix)) == 0 ? L1_NEED_YES : L1_NEED_LATER;
-    if (strncmp(key, KEY_PREFIX, sizeof KEY_PREFIX - 1u) != 0)
+    if (strncmp(key, d->prefix, strlen(d->prefix)) != 0)
         return L1_NEED_LATER;
+    if (d->plan->by_factory)
+        return L1_NEED_YES;
     const uint64_t step = strtoull(key + sizeof KEY_PREFIX - 1u, NULL, 10);
-    l1_sender_state(d->sender, &state);
+    l1_sender_state(d->txmgr.sender, &state);
     d->displaced = d->displaced || state.next_nonce > step;
     return state.next_nonce == step ? L1_NEED_YES : L1_NEED_LATER;
 }
@@ -64,36 +52,6 @@ static void key_of(char out[STORE_OUTBOX_KEY_BYTES], const struct deploying *d, 
                  d->plan->steps[step].name);
 }
 
-static int get(struct deploying *d, uint32_t step, struct l1_progress *now)
-{
-    char key[STORE_OUTBOX_KEY_BYTES];
-    key_of(key, d, step);
-    return l1_sender_get(d->sender, key, now) == TD_OK
-               ? NODE_EXIT_OK
-               : FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-}
-
-/* Hand over what can have its nonce now. */
-static int add(struct deploying *d)
-{
-    char key[STORE_OUTBOX_KEY_BYTES], before[STORE_OUTBOX_KEY_BYTES];
-    struct l1_progress last = {.stage = L1_STAGE_SENT};
-    if (d->added == d->plan->count)
-        return NODE_EXIT_OK;
-    const struct node_l1_step *s = &d->plan->steps[d->added];
-    int code = d->added == 0 ? NODE_EXIT_OK : get(d, d->added - 1u, &last);
-    if (code != NODE_EXIT_OK || last.stage < L1_STAGE_SENT)
-        return code;
-    key_of(key, d, d->added);
-    if (s->waits)
-        key_of(before, d, d->added - 1u);
-    enum td_error err = l1_sender_add(d->sender, key, s->waits ? before : NULL, &s->call);
-    if (err != TD_OK && err != TD_E_EXISTS)
-        return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-    d->added++;
-    return NODE_EXIT_OK;
-}
-
 static int misplaced(const struct deploying *d, const struct node_l1_step *s)
 {
     return FAIL(d->c, NODE_EXIT_CHECK_FAILED,
@@ -103,105 +61,83 @@ static int misplaced(const struct deploying *d, const struct node_l1_step *s)
                 s->name);
 }
 
-/* One that is in a block; is it what the plan says? */
-static int tell(struct deploying *d, uint32_t step, const struct l1_progress *now)
+static int await(struct deploying *d, uint32_t step, enum l1_stage goal, struct l1_progress *now)
 {
-    const struct node_l1_step *s = &d->plan->steps[step];
+    char key[STORE_OUTBOX_KEY_BYTES];
+    int code;
+    key_of(key, d, step);
+    do
+        code = l1_txmgr_await(&d->txmgr, key, d->plan->steps[step].name, goal, now);
+    while (code == L1_TXMGR_AGAIN && !d->displaced);
+    return code == L1_TXMGR_AGAIN ? misplaced(d, &d->plan->steps[step]) : code;
+}
+
+/* Wait until a block has the next step; is it what the plan says? */
+static int tell(struct deploying *d)
+{
+    const struct node_l1_step *s = &d->plan->steps[d->told];
     char text[TD_ADDR_TEXT_BYTES] = "";
-    struct l1_receipt receipt = {.gas_used = now->gas, .created = s->created};
+    struct l1_progress now;
+    const int code = await(d, d->told, L1_STAGE_MINED, &now);
+    if (code != NODE_EXIT_OK)
+        return code;
+    struct l1_receipt receipt = {.gas_used = now.gas, .created = s->created};
     /* Where its receipt is pruned, later steps and the last check tell whether it worked. */
-    if (now->stage == L1_STAGE_MINED ? !now->success
-                                     : now->outcome != L1_DONE && now->outcome != L1_UNKNOWN)
+    if (now.stage == L1_STAGE_MINED ? !now.success
+                                    : now.outcome != L1_DONE && now.outcome != L1_UNKNOWN)
         return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 reverted it", s->name);
-    if (now->stage == L1_STAGE_MINED && now_ns() < d->receipt_ns)
-        return NODE_EXIT_UNAVAILABLE;
-    /* Of a final step an endpoint may have pruned the receipt. */
-    if (l1_rpc_receipt(d->c->rpc, &now->tx, &receipt, NULL) != TD_OK &&
-        now->stage == L1_STAGE_MINED) {
-        d->receipt_ns = now_ns() + 5 * LOOK_NS;
-        return NODE_EXIT_UNAVAILABLE; /* a node that lags: at a later look */
-    }
+    /* An endpoint may lag, and may have pruned the receipt of a final step. */
+    if (l1_rpc_receipt(d->c->rpc, &now.tx, &receipt, NULL) != TD_OK && now.stage == L1_STAGE_MINED)
+        return l1_txmgr_pause(&d->txmgr, s->name, &now);
     if (s->creates && !td_addr_eq(&receipt.created, &s->created))
         return misplaced(d, s);
     if (s->creates)
         td_addr_print(text, &s->created);
-    fprintf(d->c->out, "%2" PRIu32 "/%" PRIu32 "  %-20s %9" PRIu64 " gas  %s\n", step + 1u,
+    fprintf(d->c->out, "%2" PRIu32 "/%" PRIu32 "  %-20s %9" PRIu64 " gas  %s\n", ++d->told,
             d->plan->count, s->name, receipt.gas_used, text);
     fflush(d->c->out);
     return NODE_EXIT_OK;
 }
 
-static int look(struct deploying *d)
+static int tell_until(struct deploying *d, uint32_t count)
 {
-    char reason[L1_REVERT_TEXT_BYTES];
-    struct l1_progress now;
-    uint64_t clock = now_ns();
-    while (d->mined < d->added) {
-        int code = get(d, d->mined, &now);
-        if (code == NODE_EXIT_OK && now.stage == L1_STAGE_REFUSED) {
-            d->refused_ns = d->refused_ns == 0 ? clock : d->refused_ns;
-            if (clock - d->refused_ns > PATIENCE_NS && now.too_large)
-                return FAIL(d->c, NODE_EXIT_CHECK_FAILED,
-                            "%s\nIf the limit is the endpoint's, run this again with another one",
-                            l1_sender_why(d->sender));
-            if (clock - d->refused_ns > PATIENCE_NS)
-                return FAIL(d->c, NODE_EXIT_CHECK_FAILED, "%s: L1 would revert it (%s)",
-                            d->plan->steps[d->mined].name, l1_revert_text(reason, now.reason));
-        }
-        if (code != NODE_EXIT_OK || now.stage < L1_STAGE_MINED)
-            return code;
-        code = tell(d, d->mined, &now);
-        if (code != NODE_EXIT_OK)
-            return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : code;
-        d->refused_ns = 0;
-        d->said_ns = clock;
-        d->mined++;
-    }
-    while (d->final < d->mined) {
-        int code = get(d, d->final, &now);
-        if (code != NODE_EXIT_OK || now.stage != L1_STAGE_FINISHED)
-            return code;
-        d->final++;
-    }
-    return NODE_EXIT_OK;
+    int code = NODE_EXIT_OK;
+    while (d->told < count && (code == NODE_EXIT_OK || code == L1_TXMGR_AGAIN))
+        code = tell(d);
+    return code;
 }
 
-/* Every half minute without progress: why. */
-static void say_why(struct deploying *d)
+/* Returns once it has its nonce. */
+static int add(struct deploying *d, uint32_t step)
 {
-    const char *why = l1_sender_why(d->sender);
-    char account[TD_ADDR_TEXT_BYTES];
-    if (now_ns() - d->said_ns < SAY_NS)
-        return;
-    d->said_ns = now_ns();
-    td_addr_print(account, l1_sender_account(d->sender));
-    if (d->mined == d->plan->count && why[0] == '\0')
-        fputs("all of it is in blocks; waiting until L1 cannot undo them\n", d->c->out);
-    else
-        fprintf(d->c->err, "tandem %s: %s of account %s waits: %s\n", d->c->cli->spec->command,
-                d->plan->steps[d->mined < d->plan->count ? d->mined : d->final].name, account,
-                why[0] != '\0' ? why : "no block has taken it yet");
-    fflush(d->c->out);
+    char key[STORE_OUTBOX_KEY_BYTES], before[STORE_OUTBOX_KEY_BYTES];
+    const struct node_l1_step *s = &d->plan->steps[step];
+    struct l1_progress now;
+    const int code = tell_until(d, s->waits             ? step
+                                   : step < L1_OPEN_MAX ? 0
+                                                        : step + 1u - L1_OPEN_MAX);
+    if (code != NODE_EXIT_OK)
+        return code;
+    key_of(key, d, step);
+    if (s->waits)
+        key_of(before, d, step - 1u);
+    enum td_error err = l1_sender_add(d->txmgr.sender, key, s->waits ? before : NULL, &s->call);
+    return err == TD_OK || err == TD_E_EXISTS
+               ? await(d, step, L1_STAGE_SENT, &now)
+               : FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
 }
 
 static int send_all(struct deploying *d)
 {
-    d->said_ns = now_ns();
-    while (d->final < d->plan->count) {
-        uint32_t before = d->added;
-        int code = add(d);
-        enum td_error err = code == NODE_EXIT_OK ? l1_sender_poll(d->sender) : TD_OK;
-        if (err != TD_OK && err != TD_E_BUSY)
-            code = FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
-        if (code == NODE_EXIT_OK)
-            code = d->displaced ? misplaced(d, &d->plan->steps[d->added - 1u]) : look(d);
-        if (code != NODE_EXIT_OK)
-            return code;
-        say_why(d);
-        if (d->added == before)
-            nanosleep(&(struct timespec){.tv_nsec = LOOK_NS}, NULL);
-    }
-    return NODE_EXIT_OK;
+    struct l1_progress now;
+    int code = NODE_EXIT_OK;
+    for (uint32_t i = 0; i < d->plan->count && code == NODE_EXIT_OK; i++)
+        code = add(d, i);
+    if (code == NODE_EXIT_OK)
+        code = tell_until(d, d->plan->count);
+    for (uint32_t i = 0; i < d->plan->count && code == NODE_EXIT_OK; i++)
+        code = await(d, i, L1_STAGE_FINISHED, &now);
+    return code;
 }
 
 /* An interrupted run's step would be sent in place of this run's, with that run's options. */
@@ -212,9 +148,9 @@ static int check_queued(struct deploying *d)
         const struct node_l1_step *s = &d->plan->steps[i];
         struct td_bytes queued;
         key_of(key, d, i);
-        const enum td_error err = l1_sender_calldata(d->sender, key, &queued);
+        const enum td_error err = l1_sender_calldata(d->txmgr.sender, key, &queued);
         if (err != TD_OK && err != TD_E_NOTFOUND)
-            return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->sender));
+            return FAIL(d->c, NODE_EXIT_IO, "%s", l1_sender_why(d->txmgr.sender));
         if (err == TD_OK && !td_bytes_eq(queued, s->call.data))
             return FAIL(
                 d->c, NODE_EXIT_CONFIG,
@@ -228,16 +164,25 @@ static int check_queued(struct deploying *d)
 int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1_plan *plan,
                         const uint8_t secret[32])
 {
-    struct deploying d = {.c = c, .plan = plan};
+    struct deploying d = {.c = c, .plan = plan, .prefix = KEY_PREFIX};
     char chain[TD_ADDR_TEXT_BYTES];
     td_addr_print(chain, &plan->at.chain);
-    snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
-    int code = node_l1_open(c->cli, c->err, c->rpc, secret, need, &d, &d.sender);
+    if (plan->by_factory)
+        snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
+    const struct l1_txmgr_config config = {.cli = c->cli,
+                                           .err = c->err,
+                                           .rpc = c->rpc,
+                                           .secret = secret,
+                                           .old_prefix = d.prefix,
+                                           .waits_for_funds = true,
+                                           .need = need,
+                                           .ctx = &d};
+    int code = l1_txmgr_open(&d.txmgr, &config);
     if (code == NODE_EXIT_OK)
         code = check_queued(&d);
     if (code == NODE_EXIT_OK)
         code = send_all(&d);
-    l1_sender_close(d.sender);
+    l1_txmgr_close(&d.txmgr);
     return code;
 }
 
@@ -291,11 +236,11 @@ static enum td_error read_domain(const struct node_l1_deployment *c, struct td_h
 int node_l1_deploy_check(const struct node_l1_deployment *c, bool expected, bool *started)
 {
     const struct node_genesis *g = c->genesis;
-    const uint64_t until = now_ns() + PATIENCE_NS;
+    const uint64_t until = l1_now_s() + L1_PATIENCE_S;
     struct td_hash there, domain;
     enum td_error err;
     while ((err = read_domain(c, &there)) != TD_OK && (err != TD_E_NOTFOUND || expected) &&
-           now_ns() < until)
+           l1_now_s() < until)
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
     *started = err == TD_OK;
     if (err == TD_E_NOTFOUND)
@@ -327,10 +272,10 @@ static enum td_error read_committee(const struct node_l1_deployment *c,
 int node_l1_deploy_check_data(const struct node_l1_deployment *c,
                               const struct node_l1_committee *wanted)
 {
-    const uint64_t until = now_ns() + PATIENCE_NS;
+    const uint64_t until = l1_now_s() + L1_PATIENCE_S;
     struct node_l1_committee there;
     enum td_error err;
-    while ((err = read_committee(c, &there)) != TD_OK && now_ns() < until)
+    while ((err = read_committee(c, &there)) != TD_OK && l1_now_s() < until)
         nanosleep(&(struct timespec){.tv_sec = 1}, NULL);
     if (err != TD_OK)
         return FAIL(c, NODE_EXIT_UNAVAILABLE, "L1 does not answer: %s", l1_rpc_why(c->rpc));

@@ -12,12 +12,11 @@
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/host/clock.h"
-#include "base/host/secret.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "l1/deploy/migration.h"
+#include "l1/session/txmgr.h"
 #include "settlement/client/pace.h"
-#include "settlement/client/revert.h"
 
 #define OLD_VERSION 1u
 #define CODE_BYTES_MAX 24576u /* EIP-170 */
@@ -25,8 +24,6 @@
 /* Between looks at a timelock that has longer than FAR_S to go. */
 #define SLOW_LOOK_S 30
 #define FAR_S 600u
-/* Endpoints may lag or rest: only what is wrong for so long is. */
-#define PATIENCE_NS (30 * UINT64_C(1000000000))
 #define TEXT_BYTES 400u
 #define CALLDATA_BYTES (4u + 2u * L1_ABI_WORD + NODE_L1_PART_BYTES) /* a part is the longest */
 
@@ -57,13 +54,13 @@ struct upgrading {
     struct node_l1_plan_input in;
     struct node_l1_genesis_file file;
     struct node_l1_migration migration;
-    struct td_wei unbacked;   /* genesis ether that the bridge lacks */
-    struct l1_sender *sender; /* NULL until something may have to be sent */
+    struct td_wei unbacked; /* genesis ether that the bridge lacks */
+    struct l1_txmgr txmgr;  /* closed until something may have to be sent */
     struct node_l1_at latest;
     struct td_addr hub, timelock, verifier;
     struct step step;
     char said[TEXT_BYTES], tried[56];
-    uint64_t troubled_ns; /* since when L1 or the sender does not go on; 0: they do */
+    uint64_t stuck_s; /* since when L1 is silent or does not show a step's effect; 0: it is not */
     uint8_t calldata[CALLDATA_BYTES], code[CODE_BYTES_MAX];
     struct td_writer w; /* to `calldata` */
 };
@@ -88,17 +85,6 @@ static enum td_error next_is_exit(struct upgrading *u, int code)
 
 /* ---- the account */
 
-/* What an earlier run left waiting is sent only if it is still the next step. */
-static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
-{
-    const struct step *step = &((const struct upgrading *)ctx)->step;
-    const size_t len = strlen(step->name);
-    (void)at;
-    return step->kind == STEP_SEND && strncmp(key, step->name, len) == 0 && key[len] == ','
-               ? L1_NEED_YES
-               : L1_NEED_NO;
-}
-
 static bool has_account(const struct upgrading *u)
 {
     return u->c->sender != NULL ||
@@ -107,15 +93,12 @@ static bool has_account(const struct upgrading *u)
 
 static int open_sender(struct upgrading *u)
 {
-    const struct node_cli *cli = u->c->cli;
-    uint8_t secret[32];
-    if (u->sender != NULL)
-        return NODE_EXIT_OK;
-    int code = node_l1_secret(cli, u->c->err, u->c->sender, secret);
-    if (code == NODE_EXIT_OK)
-        code = node_l1_open_as(cli, u->c->err, u->c->rpc, "-upgrade", secret, need, u, &u->sender);
-    td_secret_wipe(secret, sizeof secret);
-    return code;
+    const struct l1_txmgr_config config = {.cli = u->c->cli,
+                                           .err = u->c->err,
+                                           .role = L1_ROLE_UPGRADE,
+                                           .rpc = u->c->rpc,
+                                           .key_file = u->c->sender};
+    return u->txmgr.sender != NULL ? NODE_EXIT_OK : l1_txmgr_open(&u->txmgr, &config);
 }
 
 /* ---- what comes next */
@@ -141,9 +124,9 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
         return next_is_exit(u, code);
     enum td_error err =
         node_l1_read_number(&u->latest, &u->timelock, "getMinDelay()", NULL, &delay_s);
-    if (err == TD_OK && u->sender != NULL)
-        err =
-            node_l1_read_may_schedule(&u->latest, &u->timelock, l1_sender_account(u->sender), &may);
+    if (err == TD_OK && u->txmgr.sender != NULL)
+        err = node_l1_read_may_schedule(&u->latest, &u->timelock,
+                                        l1_sender_account(u->txmgr.sender), &may);
     if (err != TD_OK)
         return err;
     if (op != NULL)
@@ -451,63 +434,39 @@ static uint64_t now_ns(void)
     return td_clock_mono_ns(&clock);
 }
 
-/* True at the end of each PATIENCE_NS of uninterrupted trouble. */
+/* True at the end of each L1_PATIENCE_S of being stuck. */
 static bool out_of_patience(struct upgrading *u)
 {
-    const uint64_t now = now_ns();
-    if (u->troubled_ns != 0 && now - u->troubled_ns < PATIENCE_NS)
+    if (u->stuck_s != 0 && l1_now_s() - u->stuck_s < L1_PATIENCE_S)
         return false;
-    const bool over = u->troubled_ns != 0;
-    u->troubled_ns = now;
+    const bool over = u->stuck_s != 0;
+    u->stuck_s = l1_now_s();
     return over;
 }
 
-/* The step's transaction has made no progress for a while. */
-static int explain(struct upgrading *u)
-{
-    const struct node_cli *cli = u->c->cli;
-    char account[TD_ADDR_TEXT_BYTES], reason[L1_REVERT_TEXT_BYTES];
-    struct l1_sender_state state;
-    struct l1_progress is = {.stage = L1_STAGE_WAITING};
-    (void)!l1_sender_last_try(u->sender, u->step.name, &is);
-    l1_sender_state(u->sender, &state);
-    td_addr_print(account, l1_sender_account(u->sender));
-    if (state.poor)
-        return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED,
-                             "the account %s cannot pay\nSend it ether and run this again",
-                             account);
-    if (is.too_large)
-        return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED, "%s",
-                             l1_sender_why(u->sender));
-    if (is.stage == L1_STAGE_REFUSED)
-        return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED, "%s: L1 would revert it (%s)",
-                             u->step.name, l1_revert_text(reason, is.reason));
-    if (is.stage == L1_STAGE_FINISHED)
-        return node_cli_fail(cli, u->c->err, NODE_EXIT_CHECK_FAILED,
-                             "%s: L1 took the transaction without that effect\nRun this again",
-                             u->step.name);
-    fprintf(u->c->err, "tandem l1 upgrade: %s waits: %s\n", u->step.name,
-            l1_sender_why(u->sender)[0] != '\0' ? l1_sender_why(u->sender)
-                                                : "no block has taken it yet");
-    return NODE_EXIT_OK;
-}
-
+/* One round.  The step is over when L1 shows its effect, whoever has sent it. */
 static int send_step(struct upgrading *u)
 {
-    enum td_error err = TD_OK;
+    const char *name = u->step.name;
+    struct l1_progress now;
     int code = open_sender(u);
-    if (code != NODE_EXIT_OK)
-        return code;
-    if (strcmp(u->tried, u->step.name) != 0) {
-        memcpy(u->tried, u->step.name, sizeof u->tried);
-        u->troubled_ns = 0;
-        err = l1_sender_try(u->sender, u->step.name, &u->step.call);
+    if (code == NODE_EXIT_OK && strcmp(u->tried, name) != 0) {
+        memcpy(u->tried, name, sizeof u->tried);
+        u->stuck_s = 0;
+        const enum td_error err = l1_sender_try(u->txmgr.sender, name, &u->step.call);
+        if (err != TD_OK && err != TD_E_EXISTS)
+            return node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_IO, "%s",
+                                 l1_sender_why(u->txmgr.sender));
     }
-    if (err == TD_OK || err == TD_E_EXISTS)
-        err = l1_sender_poll(u->sender);
-    if (err != TD_OK && err != TD_E_BUSY)
-        return node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_IO, "%s", l1_sender_why(u->sender));
-    return out_of_patience(u) ? explain(u) : NODE_EXIT_OK;
+    if (code == NODE_EXIT_OK)
+        code = l1_txmgr_await(&u->txmgr, name, name, L1_STAGE_FINISHED, &now);
+    if (code == L1_TXMGR_AGAIN)
+        u->stuck_s = 0;
+    return code == NODE_EXIT_OK && out_of_patience(u)
+               ? node_cli_fail(u->c->cli, u->c->err, NODE_EXIT_CHECK_FAILED,
+                               "%s: L1 took the transaction without that effect\nRun this again",
+                               name)
+               : code;
 }
 
 static int bear_silence(struct upgrading *u, enum td_error err)
@@ -557,7 +516,9 @@ static int advance(struct upgrading *u)
         else if (step->kind == STEP_SEND)
             code = send_step(u);
         else
-            u->troubled_ns = 0;
+            u->stuck_s = 0;
+        if (code == L1_TXMGR_AGAIN) /* it has paused */
+            continue;
         if (code != NODE_EXIT_OK)
             return code;
         if (step->kind == STEP_TIMELOCK && step->due_s > u->latest.head.time + FAR_S)
@@ -632,7 +593,7 @@ int node_l1_upgrade(const struct node_l1_upgrade *config)
                                    "no memory for the genesis file");
     if (code == NODE_EXIT_OK)
         code = report(u);
-    l1_sender_close(u->sender);
+    l1_txmgr_close(&u->txmgr);
     node_l1_genesis_file_free(&u->file);
     if (u->plan.count > 0)
         node_l1_plan_free(&u->plan);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/host/secret.h"
+#include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "home/home.h"
 #include "l1/session/session.h"
@@ -14,9 +15,9 @@
 
 #define TIMEOUT_MS 15000u
 #define VIEW_GAS 1000000u
-/* For how long an endpoint may be silent: at first, and once a command is under way. */
-#define PATIENCE_S 10u
-#define PATIENCE_RUNNING_S 3600u
+/* For how long an endpoint may be silent before a command is under way: its address may be wrong.
+ */
+#define FIRST_ANSWER_S 10u
 
 /* ---- words */
 
@@ -116,9 +117,9 @@ static bool silent(struct l1_session *s, struct l1_rpc *rpc)
 
 bool session_retry(struct l1_session *s, struct l1_rpc *rpc)
 {
-    session_wait(s, "%s to answer", rpc == s->l1 ? "L1" : "the L2 node");
+    const uint64_t waited_s = session_wait(s, "%s to answer", rpc == s->l1 ? "L1" : "the L2 node");
     const bool running = s->run[0] != '\0' && !s->o->no_wait;
-    return session_waited_s(s) < (running ? PATIENCE_RUNNING_S : PATIENCE_S) || silent(s, rpc);
+    return waited_s < (running ? L1_STALL_S : FIRST_ANSWER_S) || silent(s, rpc);
 }
 
 bool session_view(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
@@ -262,23 +263,14 @@ static bool connect_both(struct l1_session *s)
 
 bool session_load_key(struct l1_session *s)
 {
-    struct td_secp_key key;
-    struct td_secp_pub pub;
     if (s->o->sender == NULL && node_config_text(&s->cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return session_fail(s, NODE_EXIT_USAGE,
                             "no account is named\nAdd --sender FILE, a keystore or a hex key");
     s->code = node_l1_secret(s->cli, s->err, s->o->sender, s->secret);
     if (s->code != NODE_EXIT_OK)
         return false;
-    struct td_secp *secp = td_secp_new();
-    const bool good = secp != NULL && td_secp_key_init(secp, &key, s->secret) == TD_OK;
-    if (good) {
-        td_secp_key_pub(secp, &pub, &key);
-        td_secp_pub_addr(secp, &s->account, &pub);
-        td_secp_key_reset(&key);
-    }
-    td_secp_free(secp);
-    return good || session_fail(s, NODE_EXIT_CONFIG, "not a secret key of secp256k1");
+    return node_key_address(&s->account, NULL, s->secret) ||
+           session_fail(s, NODE_EXIT_CONFIG, "not a secret key of secp256k1");
 }
 
 /* By --contract, else by the home's genesis, else by the L2 node.  *l1_chain_id 0: not known. */
@@ -366,6 +358,7 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     if (s == NULL)
         return node_cli_fail(cli, err, NODE_EXIT_INTERNAL, "out of memory");
     s->o = options;
+    s->journal_lock = -1;
     s->cli = cli;
     s->out = out;
     s->err = err;
@@ -378,6 +371,8 @@ int session_run(bool (*run)(struct l1_session *s), bool with_key,
     }
     const int code = s->code;
     td_secret_wipe(s->secret, sizeof s->secret);
+    if (s->journal_lock >= 0)
+        close(s->journal_lock);
     json_decref(s->result);
     l1_rpc_free(s->l1);
     l1_rpc_free(s->l2);

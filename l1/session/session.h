@@ -10,11 +10,11 @@
 #include "common/exit_codes.h"
 #include "executor/inbox.h"
 #include "l1/calls/calls.h"
-#include "l1/session/client.h"
+#include "l1/session/txmgr.h"
 
 /* An entry's data, and a claim's proof around it. */
 #define SESSION_CALLDATA_BYTES (EXEC_INBOX_DATA_BYTES_MAX + 2048u)
-#define SESSION_LINE_BYTES 320u
+#define SESSION_LINE_BYTES L1_LINE_BYTES
 
 /* As typed; NULL where left out.  A command may make this the first member of its own options. */
 struct session_options {
@@ -38,9 +38,8 @@ struct l1_session {
 
     char journal[NODE_PATH_BYTES]; /* the file that holds `run` while the command is unfinished */
     char run[17];                  /* names this command's transactions in the outbox */
-
-    char waiting[SESSION_LINE_BYTES]; /* what was last said to be waited for */
-    uint64_t waiting_since_ns, waiting_said_ns;
+    int journal_lock;              /* a descriptor of `journal`; -1: none */
+    struct l1_waiting waiting;
 
     uint8_t calldata[SESSION_CALLDATA_BYTES]; /* of the transaction being sent */
 };
@@ -62,11 +61,9 @@ bool session_refused(struct l1_session *s, const char *what, const uint8_t reaso
 /* A line of progress. */
 __attribute__((format(printf, 2, 3))) void session_say(struct l1_session *s, const char *format,
                                                        ...);
-/* Say what is waited for, if that is new or was said a while ago, and pause. */
-__attribute__((format(printf, 2, 3))) void session_wait(struct l1_session *s, const char *format,
-                                                        ...);
-/* Seconds since session_wait's text last changed. */
-uint64_t session_waited_s(const struct l1_session *s);
+/* As l1_wait, on s->err. */
+__attribute__((format(printf, 2, 3))) uint64_t session_wait(struct l1_session *s,
+                                                            const char *format, ...);
 
 /* Returns `out`. */
 const char *session_ether_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount);
@@ -143,7 +140,8 @@ struct session_step {
     uint64_t block;
 };
 
-/* Continue the unfinished command that has this description, or begin one. */
+/* Continue the unfinished command that has this description, or begin one.  It fails while another
+ * process runs that command. */
 __attribute__((format(printf, 2, 3))) bool session_begin(struct l1_session *s, const char *format,
                                                          ...);
 /* Nothing is left to continue. */

@@ -11,14 +11,13 @@
 #include <unistd.h>
 
 #include "base/core/hex.h"
-#include "base/host/secret.h"
 #include "common/exit_codes.h"
 #include "home/companion.h"
 #include "home/home.h"
 #include "home/log.h"
 #include "l1/calls/entries.h"
 #include "l1/era/home.h"
-#include "l1/session/client.h"
+#include "l1/session/txmgr.h"
 #include "services/escape/batch.h"
 #include "services/escape/proof.h"
 #include "services/escape/stage.h"
@@ -41,7 +40,7 @@ struct escape {
     struct node_genesis genesis;
     struct td_log log;
     struct node_l1_at l1;
-    struct l1_sender *sender;
+    struct l1_txmgr txmgr;
     struct node_escape_goal goal;
     struct node_escape_facts facts, final_facts;
     struct td_hash acted_at; /* the block of L1 */
@@ -91,7 +90,7 @@ static enum l1_need need(void *ctx, const char *key, const struct l1_head *at)
     struct l1_progress is;
     if (strncmp(key, "proof ", 6) == 0)
         return l1_proof_need(&e->proof, e->l1.rpc, key, at, L1_NEED_NO);
-    if (l1_sender_get(e->sender, key, &is) != TD_OK)
+    if (l1_sender_get(e->txmgr.sender, key, &is) != TD_OK)
         return L1_NEED_LATER;
     return is.stage == L1_STAGE_REFUSED ? L1_NEED_NO : L1_NEED_YES;
 }
@@ -109,18 +108,18 @@ static int send(struct escape *e, const char *name, const struct td_writer *w, b
 {
     const struct l1_call call = {.to = e->genesis.contract, .data = td_bytes_of(w->ptr, w->len)};
     const struct l1_rpc_call trial = {
-        .from = *l1_sender_account(e->sender), .to = call.to, .data = call.data};
+        .from = *l1_sender_account(e->txmgr.sender), .to = call.to, .data = call.data};
     char why[L1_REVERT_TEXT_BYTES];
     struct l1_estimate estimate;
-    if (!l1_sender_may_try(e->sender, name))
+    if (!l1_sender_may_try(e->txmgr.sender, name))
         return GO_ON;
     if (l1_rpc_estimate(e->l1.rpc, &trial, &e->l1.head, &estimate) != TD_OK)
         return wait_for_l1(e);
     if (estimate.result != L1_ESTIMATE_REVERTS) {
         say(e, &e->progress, "sending %s", name);
-        return l1_sender_try(e->sender, name, &call) == TD_OK
+        return l1_sender_try(e->txmgr.sender, name, &call) == TD_OK
                    ? GO_ON
-                   : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->sender));
+                   : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->txmgr.sender));
     }
     if (unproven != NULL && l1_revert_is(estimate.reason, "BadProof"))
         *unproven = true;
@@ -132,13 +131,13 @@ static int send(struct escape *e, const char *name, const struct td_writer *w, b
 
 static int follow_sender(struct escape *e)
 {
-    struct l1_sender_state state;
-    const enum td_error err = l1_sender_follow(e->sender, &e->l1.head);
-    if (err != TD_OK && err != TD_E_BUSY)
-        return FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->sender));
-    l1_sender_state(e->sender, &state);
-    if (state.obstacle != L1_OBSTACLE_NONE)
-        say(e, &e->trouble, "waiting: %s", l1_sender_why(e->sender));
+    const int code = l1_txmgr_step(&e->txmgr, &e->l1.head);
+    if (code != NODE_EXIT_OK)
+        return code;
+    if (e->txmgr.error[0] != '\0')
+        say(e, &e->trouble, "waiting: %s", e->txmgr.error);
+    else if (e->txmgr.state.behind)
+        say(e, &e->trouble, "waiting for another transaction of the account to go first");
     return GO_ON;
 }
 
@@ -179,10 +178,10 @@ static int prove(struct escape *e)
         return GO_ON;
     }
     say(e, &e->progress, "sending the proof to L1's verifier");
-    err = l1_proof_step(&e->proof, e->l1.rpc, e->sender, &e->l1.head, &accepted);
+    err = l1_proof_step(&e->proof, e->l1.rpc, e->txmgr.sender, &e->l1.head, &accepted);
     if (err == TD_E_BUSY || err == TD_E_NOTFOUND)
         return wait_for_l1(e);
-    return err == TD_OK ? GO_ON : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->sender));
+    return err == TD_OK ? GO_ON : FAIL(e, NODE_EXIT_IO, "%s", l1_sender_why(e->txmgr.sender));
 }
 
 /* L1 is asked first: after a kill it may have the proof already. */
@@ -221,7 +220,7 @@ static int finalize(struct escape *e)
     char name[NAME_BYTES];
     size_t count = 0;
     (void)snprintf(name, sizeof name, "finalize from batch %" PRIu64, status->finalized);
-    if (!l1_sender_may_try(e->sender, name))
+    if (!l1_sender_may_try(e->txmgr.sender, name))
         return GO_ON;
     for (uint64_t number = status->finalized;
          number < status->proven && count < NODE_L1_FINALIZE_MAX; number++) {
@@ -385,14 +384,16 @@ static pid_t start_worker(const struct node_cli *cli)
 
 static int open_account(struct escape *e)
 {
-    uint8_t secret[32];
-    int code = node_l1_secret(e->o.cli, e->o.err, e->o.sender, secret);
-    if (code == NODE_EXIT_OK)
-        code =
-            node_l1_open_as(e->o.cli, e->o.err, e->l1.rpc, "-escape", secret, need, e, &e->sender);
-    td_secret_wipe(secret, sizeof secret);
+    const struct l1_txmgr_config config = {.cli = e->o.cli,
+                                           .err = e->o.err,
+                                           .role = L1_ROLE_ESCAPE,
+                                           .rpc = e->l1.rpc,
+                                           .key_file = e->o.sender,
+                                           .need = need,
+                                           .ctx = e};
+    const int code = l1_txmgr_open(&e->txmgr, &config);
     if (code == NODE_EXIT_OK && td_addr_is_zero(&e->o.beneficiary))
-        e->o.beneficiary = *l1_sender_account(e->sender);
+        e->o.beneficiary = *l1_sender_account(e->txmgr.sender);
     return code;
 }
 
@@ -418,7 +419,7 @@ static int work(struct escape *e)
         print_status(e);
     l1_proof_free(&e->proof);
     node_escape_proof_close(&e->proving);
-    l1_sender_close(e->sender);
+    l1_txmgr_close(&e->txmgr);
     return code;
 }
 

@@ -12,15 +12,12 @@
 #include "home/home.h"
 #include "home/log.h"
 #include "services/relayer/relayer_internal.h"
-#include "settlement/client/outbox_file.h"
 
 #define TIMEOUT_MS 10000u
 #define MAX_GAS_DEFAULT 2000000u
 #define MAX_GAS_MIN 300000u
 #define MAX_GAS_MAX (1u << 24)
 #define MAX_FEE_DEFAULT "0.05ether"
-#define L2_MAX_FEE UINT64_C(10000000000000) /* wei per gas */
-#define L2_RESUBMIT_MS 20000u
 /* Between rounds while deliveries are under way; otherwise a block of L1, within bounds. */
 #define HURRY_NS 250000000L
 #define PAUSE_MAX_S 12u
@@ -105,49 +102,23 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
 
 /* ---- layers.  Each function returns an exit code: what cannot pass by itself ends the process. */
 
-/* HOME/relay/ACCOUNT-ID.db.  A block of L2 is final when it is shown. */
-static int open_chain(struct relayer *r, struct relayer_chain *chain)
+/* `id`: the chain's, or 0 for L1. */
+static int open_layer(struct relayer *r, struct relayer_layer *at, uint64_t id)
 {
-    char folder[NODE_PATH_BYTES], path[NODE_PATH_BYTES];
-    const struct store_outbox_owner owner = {.account = r->account, .chain_id = chain->id};
-    struct l1_sender_config config = {
-        .rpc = chain->at.rpc,
-        .path = path,
-        .chain_id = chain->id,
-        .final = L1_LATEST,
-        .outbox = {.max_fee = L2_MAX_FEE, .resubmit_ms = L2_RESUBMIT_MS},
-        .need = relayer_need,
-        .ctx = &chain->at};
-    struct store_error error;
-    char suffix[24];
-    node_cli_home_path(folder, r->cli, "relay");
-    snprintf(suffix, sizeof suffix, "-%" PRIu64, chain->id);
-    enum td_error err =
-        l1_outbox_file_find(path, sizeof path, chain->at.rpc, folder, suffix, &owner, &error);
-    if (err == TD_E_BUSY) {
-        (void)relayer_trouble(&chain->at, "%s", error.text);
-        return NODE_EXIT_OK;
-    }
-    memcpy(config.secret, r->secret, sizeof config.secret);
-    if (err == TD_OK)
-        err = l1_sender_open(&chain->at.sender, &config, &error);
-    td_secret_wipe(config.secret, sizeof config.secret);
-    return err == TD_OK
+    const struct l1_txmgr_config config = {.cli = r->cli,
+                                           .err = r->err,
+                                           .role = L1_ROLE_RELAY,
+                                           .rpc = at->rpc,
+                                           .l2_chain_id = id,
+                                           .secret = r->secret,
+                                           .need = relayer_need,
+                                           .ctx = at};
+    const int code = l1_txmgr_open(&at->txmgr, &config);
+    if (code == NODE_EXIT_UNAVAILABLE)
+        (void)relayer_trouble(at, "no answer: %s", at->txmgr.error);
+    return code == NODE_EXIT_OK || code == NODE_EXIT_UNAVAILABLE
                ? NODE_EXIT_OK
-               : FAIL(r, err == TD_E_BUSY ? NODE_EXIT_RUNNING : NODE_EXIT_IO, "%s", error.text);
-}
-
-static int open_l1(struct relayer *r)
-{
-    uint64_t id;
-    if (l1_rpc_chain_id(r->l1.rpc, &id) != TD_OK) {
-        (void)relayer_trouble(&r->l1, "no answer: %s", l1_rpc_why(r->l1.rpc));
-        return NODE_EXIT_OK;
-    }
-    const int code = node_l1_open_as(r->cli, r->err, r->l1.rpc, "-relay", r->secret, relayer_need,
-                                     &r->l1, &r->l1.sender);
-    return code == NODE_EXIT_UNAVAILABLE && !relayer_trouble(&r->l1, "no answer") ? NODE_EXIT_OK
-                                                                                  : code;
+               : FAIL(r, code, "%s", at->txmgr.error);
 }
 
 /* Ask the node which chain it serves, and L1 about that chain.  False: not known yet. */
@@ -232,17 +203,17 @@ static void log_trouble(struct relayer *r, struct relayer_layer *at)
 static int look_at_all(struct relayer *r)
 {
     r->l1.trouble[0] = '\0';
-    int code = r->l1.sender == NULL ? open_l1(r) : NODE_EXIT_OK;
-    if (r->l1.sender != NULL)
+    int code = r->l1.txmgr.sender == NULL ? open_layer(r, &r->l1, 0) : NODE_EXIT_OK;
+    if (r->l1.txmgr.sender != NULL)
         relayer_look(r, &r->l1);
     for (uint32_t i = 0; i < r->count && code == NODE_EXIT_OK; i++) {
         struct relayer_chain *chain = &r->chains[i];
         chain->at.trouble[0] = '\0';
         if (chain->id == 0 && r->l1.up)
             code = identify(r, chain);
-        if (code == NODE_EXIT_OK && chain->id != 0 && chain->at.sender == NULL)
-            code = open_chain(r, chain);
-        if (chain->at.sender != NULL)
+        if (code == NODE_EXIT_OK && chain->id != 0 && chain->at.txmgr.sender == NULL)
+            code = open_layer(r, &chain->at, chain->id);
+        if (chain->at.txmgr.sender != NULL)
             relayer_look(r, &chain->at);
     }
     return code;
@@ -273,10 +244,8 @@ static int run_round(struct relayer *r, const struct relayer_layer **troubled)
 
 static void pause_round(const struct relayer *r)
 {
-    struct l1_sender_state s = {.looked = false};
+    const struct l1_sender_state s = r->l1.txmgr.state;
     uint64_t seconds = 1;
-    if (r->l1.sender != NULL)
-        l1_sender_state(r->l1.sender, &s);
     if (s.looked && s.head.number > s.final.number && s.head.time > s.final.time)
         seconds = (s.head.time - s.final.time) / (s.head.number - s.final.number);
     seconds = seconds < 1u ? 1u : seconds > PAUSE_MAX_S ? PAUSE_MAX_S : seconds;
@@ -327,8 +296,8 @@ int node_relayer_run(const struct node_relayer_options *options, const struct no
         code = run(r, options->once);
     relayer_ops_stop(r);
     for (uint32_t i = 0; i <= r->count; i++) {
-        const struct relayer_layer *at = i < r->count ? &r->chains[i].at : &r->l1;
-        l1_sender_close(at->sender);
+        struct relayer_layer *at = i < r->count ? &r->chains[i].at : &r->l1;
+        l1_txmgr_close(&at->txmgr);
         l1_rpc_free(at->rpc);
     }
     td_secret_wipe(r->secret, sizeof r->secret);

@@ -158,8 +158,8 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
     struct l1_call reserved = *call;
     reserved.gas_limit = RESERVE_GAS;
     reserved.gas_is_reserve = true;
-    if (l1_sender_add(at->sender, key, NULL, &reserved) != TD_OK)
-        return relayer_trouble(at, "%s", l1_sender_why(at->sender));
+    if (l1_sender_add(at->txmgr.sender, key, NULL, &reserved) != TD_OK)
+        return relayer_trouble(at, "%s", l1_sender_why(at->txmgr.sender));
     r->acts[act]++;
     r->busy = r->hurry = true;
     return true;
@@ -167,29 +167,27 @@ bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act 
 
 void relayer_look(struct relayer *r, struct relayer_layer *at)
 {
-    struct l1_sender_state state;
+    const struct l1_sender_state *state = &at->txmgr.state;
     at->idle = false;
     at->hindered = true;
-    enum td_error err = l1_sender_poll(at->sender);
-    l1_sender_state(at->sender, &state);
-    if (err == TD_OK && state.refused > 0) { /* somebody else was first, or the state has changed */
+    bool good = l1_txmgr_step(&at->txmgr, NULL) == NODE_EXIT_OK;
+    if (good && state->refused > 0) { /* somebody else was first, or the state has changed */
         at->prefix[0] = '\0';
-        err = l1_sender_resubmit(at->sender);
+        good = l1_sender_resubmit(at->txmgr.sender) == TD_OK;
     }
-    if (err != TD_OK && err != TD_E_BUSY) {
+    if (!good) {
         /* The file may not say what was sent: it is read again, as after a restart. */
-        (void)relayer_trouble(at, "%s", l1_sender_why(at->sender));
-        l1_sender_close(at->sender);
-        at->sender = NULL;
+        (void)relayer_trouble(at, "%s", l1_sender_why(at->txmgr.sender));
+        l1_txmgr_close(&at->txmgr);
         at->up = false;
         return;
     }
     at->up = l1_rpc_head(at->rpc, L1_LATEST, &at->head) == TD_OK || silent(at);
-    if (state.obstacle != L1_OBSTACLE_NONE)
-        (void)relayer_trouble(at, "%s", l1_sender_why(at->sender));
+    if (state->obstacle != L1_OBSTACLE_NONE)
+        (void)relayer_trouble(at, "%s", at->txmgr.error);
     /* An endpoint that lags would show the account's last transaction as not made. */
-    at->idle = at->up && err == TD_OK && state.looked && state.open == 0 && state.nonces == 0 &&
-               at->head.number >= state.final.number;
+    at->idle = at->up && state->obstacle != L1_OBSTACLE_ENDPOINT && state->looked &&
+               state->open == 0 && state->nonces == 0 && at->head.number >= state->final.number;
     at->hindered = at->trouble[0] != '\0';
     r->busy = r->busy || (!at->idle && !at->hindered);
     r->hurry = r->hurry || (!at->idle && !at->hindered && at != &r->l1);

@@ -37,11 +37,11 @@ struct relayer_item {
 struct relayer_layer {
     char name[32]; /* "L1", "chain 7" */
     struct l1_rpc *rpc;
-    struct l1_sender *sender; /* NULL until the layer has answered */
-    struct l1_head head;      /* of this round */
-    bool up, idle;            /* in this round: it answers; no transaction is open */
-    bool hindered;            /* in this round: it is silent, or takes no transaction */
-    char prefix[24];          /* of the keys that are still wanted */
+    struct l1_txmgr txmgr; /* closed until the layer has answered */
+    struct l1_head head;   /* of this round */
+    bool up, idle;         /* in this round: it answers; no transaction is open */
+    bool hindered;         /* in this round: it is silent, or takes no transaction */
+    char prefix[24];       /* of the keys that are still wanted */
     uint64_t serial;
     char trouble[RELAYER_TEXT_BYTES], logged[RELAYER_TEXT_BYTES];
     uint64_t logged_ms;

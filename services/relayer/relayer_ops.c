@@ -154,8 +154,8 @@ static void put_metrics(FILE *f, const struct relayer *r)
     for (uint32_t i = 0; i <= r->count; i++) {
         struct l1_sender_state state = {.has_balance = false};
         char wei[TD_WEI_TEXT_BYTES];
-        if (layer_of(r, i)->sender != NULL)
-            l1_sender_state(layer_of(r, i)->sender, &state);
+        if (layer_of(r, i)->txmgr.sender != NULL)
+            l1_sender_state(layer_of(r, i)->txmgr.sender, &state);
         td_wei_print(wei, &state.balance);
         if (state.has_balance)
             fprintf(f, "tandem_relayer_balance_wei{layer=\"%s\"} %s\n", layer_of(r, i)->name, wei);

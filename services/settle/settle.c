@@ -152,20 +152,17 @@ static void act(struct settle *s, enum settle_whose committed)
 /* An exit code: after a fault of the disk the sender's file may not say what was sent. */
 static int send_due(struct settle *s)
 {
-    struct l1_sender_state state;
+    const struct l1_sender_state *state = &s->txmgr.state;
     if (!s->view.has_head)
         return NODE_EXIT_OK;
-    enum td_error err = s->hurry ? l1_sender_resubmit(s->sender) : TD_OK;
-    if (err == TD_OK)
-        err = l1_sender_follow(s->sender, &s->view.head);
-    if (err != TD_OK && err != TD_E_BUSY)
-        return stop(s, err == TD_E_CORRUPT ? NODE_EXIT_CORRUPT : NODE_EXIT_IO,
-                    l1_sender_why(s->sender));
-    l1_sender_state(s->sender, &state);
-    if (state.obstacle != L1_OBSTACLE_NONE)
-        settle_obstruct(s, state.obstacle, "%s%s",
-                        state.obstacle == L1_OBSTACLE_ENDPOINT ? "L1: " : "",
-                        l1_sender_why(s->sender));
+    if (s->hurry && l1_sender_resubmit(s->txmgr.sender) != TD_OK)
+        return stop(s, NODE_EXIT_IO, l1_sender_why(s->txmgr.sender));
+    const int code = l1_txmgr_step(&s->txmgr, &s->view.head);
+    if (code != NODE_EXIT_OK)
+        return stop(s, code, s->txmgr.error);
+    if (state->obstacle != L1_OBSTACLE_NONE)
+        settle_obstruct(s, state->obstacle, "%s%s",
+                        state->obstacle == L1_OBSTACLE_ENDPOINT ? "L1: " : "", s->txmgr.error);
     return NODE_EXIT_OK;
 }
 
@@ -176,11 +173,11 @@ static int round_of(struct settle *s)
     s->waits[0] = '\0';
     s->obstacle = L1_OBSTACLE_NONE;
     bool running = settle_follow(s);
-    s->hurry = running && s->sender != NULL && unlink(resubmit) == 0;
+    s->hurry = running && s->txmgr.sender != NULL && unlink(resubmit) == 0;
     if (s->programs != NULL)
         settle_tend_jobs(s);
     if (!running)
-        return s->sender != NULL ? send_due(s) : NODE_EXIT_OK;
+        return s->txmgr.sender != NULL ? send_due(s) : NODE_EXIT_OK;
     const enum settle_whose committed = s->view.committed;
     if (committed == SETTLE_FOREIGN)
         settle_wait(s,
@@ -188,20 +185,27 @@ static int round_of(struct settle *s)
                     "Unproven, it is dropped when its time is over",
                     s->now.committed - 1);
     settle_escape(s);
-    if (s->config.account == NULL)
+    if (s->config.secret == NULL)
         return NODE_EXIT_OK;
-    if (s->sender == NULL && !s->view.polled)
+    if (s->txmgr.sender == NULL && !s->view.polled)
         return NODE_EXIT_OK;
-    if (s->sender == NULL) {
-        char why[SETTLE_TEXT_BYTES] = "";
-        int code = s->config.account(s->config.account_ctx, settle_need, s, &s->sender, why);
+    if (s->txmgr.sender == NULL) {
+        const struct l1_txmgr_config config = {.cli = s->config.cli,
+                                               .err = s->config.err,
+                                               .role = L1_ROLE_SETTLE,
+                                               .rpc = s->l1.rpc,
+                                               .secret = s->config.secret,
+                                               .need = settle_need,
+                                               .ctx = s};
+        const int code = l1_txmgr_open(&s->txmgr, &config);
+        const char *why = s->txmgr.error;
         if (code == NODE_EXIT_UNAVAILABLE) {
-            memcpy(s->view.trouble, why, sizeof why);
+            snprintf(s->view.trouble, SETTLE_TEXT_BYTES, "%.239s", why);
             settle_wait(s, "%s", why);
         }
         if (code != NODE_EXIT_OK)
             return code == NODE_EXIT_UNAVAILABLE ? NODE_EXIT_OK : stop(s, code, why);
-        l1_sender_on_rejection(s->sender, log_rejection, s);
+        l1_sender_on_rejection(s->txmgr.sender, log_rejection, s);
     }
     act(s, committed);
     if (settle_is_upgraded(s) && s->now.frozen == 0)
@@ -253,7 +257,7 @@ static int begin(struct settle *s)
     settle_path(path, s, NODE_SETTLING_FILE);
     if (node_settling_read(&s->told, path) != TD_OK)
         s->told = (struct node_settling){.final_state = s->config.genesis->state_commitment};
-    if (s->config.account == NULL) {
+    if (s->config.secret == NULL) {
         td_log_put(s->config.log, &(struct td_log_event){
                                       .level = TD_LOG_INFO,
                                       .mod = "settle",
@@ -291,7 +295,7 @@ void node_settle_close(struct settle *s)
     if (s == NULL)
         return;
     settle_escape_close(s);
-    l1_sender_close(s->sender);
+    l1_txmgr_close(&s->txmgr);
     settle_prover_close(s);
     node_l1_chunks_free(&s->committing.chunks);
     node_l1_fetch_free(s->backfill.fetch);

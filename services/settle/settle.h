@@ -8,16 +8,9 @@
 #include "base/host/log.h"
 #include "chain/genesis/genesis.h"
 #include "common/config/options.h"
-#include "settlement/client/sender.h"
+#include "l1/session/txmgr.h"
 
 #define SETTLE_TEXT_BYTES 240u
-
-/* Opens the sender of the account that pays; `need` and `need_ctx` as in struct l1_sender_config.
- * NODE_EXIT_UNAVAILABLE: L1 does not answer, and a later step tries again.  Fills `why` on failure.
- */
-typedef int (*node_settle_account)(
-    void *ctx, enum l1_need (*need)(void *, const char *, const struct l1_head *), void *need_ctx,
-    struct l1_sender **out, char why[SETTLE_TEXT_BYTES]);
 
 /* Pointers are borrowed until node_settle_close. */
 struct node_settle_config {
@@ -29,9 +22,9 @@ struct node_settle_config {
     const struct td_log *log;
     FILE *err; /* gets the reason when node_settle_open fails */
     struct l1_rpc *rpc;
-    struct td_addr validator;    /* whose turn this node takes; zero: nobody's */
-    node_settle_account account; /* NULL: L1 is watched, and nothing is sent or proven */
-    void *account_ctx;
+    struct td_addr validator;   /* whose turn this node takes; zero: nobody's */
+    const struct node_cli *cli; /* for the outbox */
+    const uint8_t *secret;      /* [32], of the account; NULL: nothing is sent or proven */
 };
 
 struct settle;

@@ -92,7 +92,7 @@ static void register_key(struct settle *s, struct td_addr key)
     struct node_quote quote;
     td_addr_print(address, &key);
     (void)snprintf(o.name, sizeof o.name, "TEE key %.18s", address);
-    if (!l1_sender_may_try(s->sender, o.name))
+    if (!l1_sender_may_try(s->txmgr.sender, o.name))
         return;
     /* A call that is tried on a block cannot see that block's own hash. */
     if (!node_attest_quote(&t->client, &key, &quote, &t->factor, &s->l1.head.parent)) {

@@ -23,7 +23,7 @@ enum l1_need settle_need(void *ctx, const char *key, const struct l1_head *at)
         return l1_proof_need(&s->proving.proof, s->l1.rpc, key, at,
                              fault != NULL ? l1_proof_need(fault, s->l1.rpc, key, at, L1_NEED_NO)
                                            : L1_NEED_NO);
-    if (l1_sender_get(s->sender, key, &is) != TD_OK)
+    if (l1_sender_get(s->txmgr.sender, key, &is) != TD_OK)
         return L1_NEED_LATER;
     return is.stage == L1_STAGE_REFUSED || (is.blobs && !settle_still_wants_blobs(s)) ? L1_NEED_NO
                                                                                       : L1_NEED_YES;
@@ -61,7 +61,7 @@ bool settle_offer_init(struct settle_offer *o, struct settle *s, enum node_l1_ca
     if (err != TD_OK && err != TD_E_NOTFOUND)
         settle_wait(s, "batch %" PRIu64 ": %s in %.150s", number, td_error_text(err),
                     s->config.archive);
-    return err == TD_OK && l1_sender_may_try(s->sender, o->name);
+    return err == TD_OK && l1_sender_may_try(s->txmgr.sender, o->name);
 }
 
 bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *usual)
@@ -82,7 +82,7 @@ bool settle_goes_through(struct settle *s, struct settle_offer *o, const char *u
     if (t == NULL)
         return false;
     const enum l1_verdict limit =
-        l1_sender_admits(s->sender, t->estimate.gas + 1, o->call.data.len);
+        l1_sender_admits(s->txmgr.sender, t->estimate.gas + 1, o->call.data.len);
     if (o->reverts) {
         memcpy(o->reason, t->estimate.reason, sizeof o->reason);
         if (!l1_revert_is(o->reason, usual))
@@ -108,16 +108,16 @@ bool settle_is_too_large(struct settle *s, const char *name, const struct l1_cal
     return t != NULL &&
            (t->estimate.result == L1_ESTIMATE_TOO_LARGE ||
             (t->estimate.result == L1_ESTIMATE_OK &&
-             l1_sender_admits(s->sender, t->estimate.gas, call->data.len) != L1_TX_ACCEPTED));
+             l1_sender_admits(s->txmgr.sender, t->estimate.gas, call->data.len) != L1_TX_ACCEPTED));
 }
 
 void settle_put(struct settle *s, const struct settle_offer *o)
 {
-    if (l1_sender_try(s->sender, o->name, &o->call) == TD_OK)
+    if (l1_sender_try(s->txmgr.sender, o->name, &o->call) == TD_OK)
         TD_LOG(s->config.log, TD_LOG_INFO, "settle", "call is on its way",
                TD_LOG_STR("call", o->name), TD_LOG_U64("blobs", o->call.blob_count));
     else
-        settle_wait(s, "%s: %.180s", o->name, l1_sender_why(s->sender));
+        settle_wait(s, "%s: %.180s", o->name, l1_sender_why(s->txmgr.sender));
 }
 
 void settle_offer_if(struct settle *s, const struct settle_offer *o, bool due)
@@ -132,7 +132,7 @@ void settle_send(struct settle *s, const char *name, const struct l1_call *call,
 {
     struct settle_offer o = {.call = *call};
     snprintf(o.name, sizeof o.name, "%s", name);
-    if (l1_sender_may_try(s->sender, o.name) && settle_goes_through(s, &o, usual))
+    if (l1_sender_may_try(s->txmgr.sender, o.name) && settle_goes_through(s, &o, usual))
         settle_put(s, &o);
 }
 
@@ -161,11 +161,11 @@ void settle_open_epoch(struct settle *s)
         return;
     (void)settle_offer_init(&o, s, NODE_L1_EPOCH, s->now.committed - 1);
     const size_t len = strlen(o.name);
-    for (uint32_t step = 2; l1_sender_last_try(s->sender, o.name, &is) == TD_OK &&
+    for (uint32_t step = 2; l1_sender_last_try(s->txmgr.sender, o.name, &is) == TD_OK &&
                             (is.success || is.outcome == L1_DONE);
          step++)
         snprintf(o.name + len, sizeof o.name - len, " step %" PRIu32, step);
-    if (!o.has_batch || !l1_sender_may_try(s->sender, o.name))
+    if (!o.has_batch || !l1_sender_may_try(s->txmgr.sender, o.name))
         return;
     node_l1_put_epoch(&o.data, &o.batch);
     settle_offer_if(s, &o, settle_goes_through(s, &o, ""));

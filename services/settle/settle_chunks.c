@@ -62,7 +62,7 @@ bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint
 {
     struct settle_carriers *c = &s->carriers;
     struct l1_sender_state l1;
-    l1_sender_state(s->sender, &l1);
+    l1_sender_state(s->txmgr.sender, &l1);
     if (s->hurry || settle_now_ms() - c->refused_ms >= REFUSED_MS)
         *c = (struct settle_carriers){.blobs_cancelled = c->blobs_cancelled};
     if (l1.counts.blobs_cancelled != c->blobs_cancelled)
@@ -77,7 +77,7 @@ bool settle_choose_carriers(struct settle *s, struct node_l1_chunk *chunks, uint
 bool settle_still_wants_blobs(const struct settle *s)
 {
     struct l1_sender_state l1;
-    l1_sender_state(s->sender, &l1);
+    l1_sender_state(s->txmgr.sender, &l1);
     return carrier_of(s, &l1, L1_CHUNK_BYTES) == NODE_L1_BY_BLOB;
 }
 
@@ -171,12 +171,12 @@ bool settle_is_publishing(struct settle *s, uint64_t number)
     char prefix[32];
     size_t count = 0;
     const size_t len = (size_t)snprintf(prefix, sizeof prefix, "data %" PRIu64 ".", number);
-    if (l1_sender_list(s->sender, open, L1_INTENTS_MAX, &count) != TD_OK)
+    if (l1_sender_list(s->txmgr.sender, open, L1_INTENTS_MAX, &count) != TD_OK)
         return true;
     for (size_t i = 0; i < count; i++) {
         struct l1_progress is;
         if (strncmp(open[i].key, prefix, len) == 0 &&
-            l1_sender_get(s->sender, open[i].key, &is) == TD_OK && is.stage < L1_STAGE_MINED)
+            l1_sender_get(s->txmgr.sender, open[i].key, &is) == TD_OK && is.stage < L1_STAGE_MINED)
             return true;
     }
     return false;
@@ -189,7 +189,8 @@ bool settle_publish_one(struct settle *s, const struct node_archive_batch *b, co
     snprintf(o.name, sizeof o.name, "data %" PRIu64 ".%s", b->closed.number, part);
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
     node_l1_put_publish(&o.data, chunks, count);
-    return !l1_sender_may_try(s->sender, o.name) || settle_send_chunks(s, &o, chunks, count, "");
+    return !l1_sender_may_try(s->txmgr.sender, o.name) ||
+           settle_send_chunks(s, &o, chunks, count, "");
 }
 
 /* A transaction is named after its first chunk's hash: a batch of another era may have the number.

@@ -26,7 +26,7 @@ static enum td_error publish_piece(struct settle *s, const struct node_l1_data *
         snprintf(name, sizeof name, "data %" PRIu64 ".%zu", s->pieces_batch, from / s->piece_bytes);
     if (s->piece_bytes != NODE_L1_PIECE_BYTES)
         snprintf(name + len, sizeof name - (size_t)len, " by %zu", s->piece_bytes);
-    enum td_error err = l1_sender_last_try(s->sender, name, &is);
+    enum td_error err = l1_sender_last_try(s->txmgr.sender, name, &is);
     if (err != TD_OK && err != TD_E_NOTFOUND)
         return err;
     if (err == TD_OK && (is.success || is.outcome == L1_DONE))
@@ -36,7 +36,7 @@ static enum td_error publish_piece(struct settle *s, const struct node_l1_data *
     node_l1_data_piece(data, &call, room, &s->config.genesis->contract, from, s->piece_bytes);
     if (s->piece_bytes > NODE_L1_PIECE_BYTES_MIN && settle_is_too_large(s, name, &call))
         return TD_E_LIMIT;
-    err = l1_sender_try(s->sender, name, &call);
+    err = l1_sender_try(s->txmgr.sender, name, &call);
     return err == TD_OK || err == TD_E_EXISTS || err == TD_E_LIMIT ? TD_E_BUSY : err;
 }
 

@@ -175,7 +175,7 @@ static bool send_proof(struct settle *s, struct settle_escape *e)
     if (err == TD_OK && e->proof.bytes == NULL)
         err = node_escape_proof_poll(&e->proving, &s->l1, &s->config.genesis->contract, &e->proof);
     if (err == TD_OK &&
-        l1_proof_step(&e->proof, s->l1.rpc, s->sender, &s->l1.head, &accepted) != TD_OK)
+        l1_proof_step(&e->proof, s->l1.rpc, s->txmgr.sender, &s->l1.head, &accepted) != TD_OK)
         settle_wait(s, "the proof of a fault cannot be sent yet");
     return err == TD_OK || err == TD_E_BUSY;
 }
@@ -190,7 +190,7 @@ static void answer(struct settle *s, struct settle_escape *e, uint64_t end)
     s->waits[0] = '\0'; /* nothing is more urgent */
     settle_wait(s, "escape batch %" PRIu64 " on L1 is false; %.150s", e->next,
                 e->proves ? e->proving.text : "this node does not prove, so another must");
-    if (s->sender == NULL)
+    if (s->txmgr.sender == NULL)
         return;
     (void)snprintf(name, sizeof name, "proveFault %" PRIu64, e->next);
     td_writer_init(&w, s->calldata, sizeof s->calldata);

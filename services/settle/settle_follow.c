@@ -114,7 +114,7 @@ static void follow_finality(struct settle *s)
         raise_to(&s->told.sure_block, b.closed.last_block);
         raise_to(&s->told.safe_block, b.closed.last_block);
     }
-    const bool backfills = settle_is_upgraded(s) && s->config.account != NULL && !s->backfill.done;
+    const bool backfills = settle_is_upgraded(s) && s->config.secret != NULL && !s->backfill.done;
     const uint64_t end =
         backfills && s->backfill.next < v->sure_finalized ? s->backfill.next : v->sure_finalized;
     for (uint32_t i = 0; i < FORGET_MAX && s->forgotten < end; i++)

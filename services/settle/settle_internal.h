@@ -177,8 +177,8 @@ struct settle_rewards {
 
 struct settle {
     struct node_settle_config config;
-    struct node_worker c;     /* programs and job store; it proves nothing */
-    struct l1_sender *sender; /* NULL until L1 has answered once */
+    struct node_worker c;  /* programs and job store; it proves nothing */
+    struct l1_txmgr txmgr; /* closed until L1 has answered once */
 
     struct node_l1_at l1;      /* its newest block */
     struct node_l1_status now; /* there */

@@ -56,7 +56,7 @@ bool settle_plan_choose(struct settle *s, const struct node_archive_batch *from)
         .first = from->closed.number, .last = last.closed.number, .last_hash = last.hash};
     if (settle_is_upgraded(s))
         graph->beneficiary =
-            td_addr_is_zero(&s->beneficiary) ? *l1_sender_account(s->sender) : s->beneficiary;
+            td_addr_is_zero(&s->beneficiary) ? *l1_sender_account(s->txmgr.sender) : s->beneficiary;
     s->proving.planning.wanted = true;
     return true;
 }

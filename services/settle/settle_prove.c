@@ -470,9 +470,9 @@ static void post(struct settle *s)
         return;
     }
     enum td_error err =
-        l1_proof_step(&s->proving.proof, s->l1.rpc, s->sender, &s->l1.head, &proven);
+        l1_proof_step(&s->proving.proof, s->l1.rpc, s->txmgr.sender, &s->l1.head, &proven);
     if (err != TD_OK && err != TD_E_BUSY && err != TD_E_NOTFOUND)
-        settle_wait(s, "%.200s", l1_sender_why(s->sender));
+        settle_wait(s, "%.200s", l1_sender_why(s->txmgr.sender));
     else if (settle_answered(s, err) && proven)
         settle_prove_batch(s, &s->proving.current);
 }

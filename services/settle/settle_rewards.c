@@ -88,7 +88,7 @@ void settle_reward(struct settle *s)
         look(s, r);
     struct settle_offer o = {.kind = NODE_L1_REWARD, .batch = r->last, .call.to = r->contract};
     snprintf(o.name, sizeof o.name, "%s %" PRIu64, node_l1_call_name(o.kind), r->proof);
-    if (r->cursor_len == 0 || !l1_sender_may_try(s->sender, o.name))
+    if (r->cursor_len == 0 || !l1_sender_may_try(s->txmgr.sender, o.name))
         return;
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
     node_l1_put_distribute(&o.data, s->config.genesis->chain_id,

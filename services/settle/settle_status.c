@@ -198,8 +198,8 @@ void settle_write_status(struct settle *s)
     json_object_set_new(root, "finalState", json_string(state));
     json_object_set_new(root, "proving", proving(&s->proving));
     json_object_set_new(root, "dayUnits", json_integer((json_int_t)settle_prover_day_units(s)));
-    json_object_set_new(root, "transactions", transactions(s->sender));
-    json_object_set_new(root, "client", node_l1_page_encode(s->sender, s->l1.rpc));
+    json_object_set_new(root, "transactions", transactions(s->txmgr.sender));
+    json_object_set_new(root, "client", node_l1_page_encode(s->txmgr.sender, s->l1.rpc));
     json_object_set_new(root, "dataFallback", text_of(s->validium.fallback));
     json_object_set_new(root, "dataFallbacks", json_integer((json_int_t)s->validium.fallbacks));
     json_object_set_new(root, "waits", text_of(s->waits));

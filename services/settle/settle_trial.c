@@ -20,7 +20,7 @@ static bool holds(const struct settle *s, const struct settle_trial *t)
 const struct settle_trial *settle_try(struct settle *s, const char *name,
                                       const struct l1_call *call)
 {
-    const struct l1_rpc_call request = {.from = *l1_sender_account(s->sender),
+    const struct l1_rpc_call request = {.from = *l1_sender_account(s->txmgr.sender),
                                         .to = call->to,
                                         .data = call->data,
                                         .blob_count = call->blob_count,

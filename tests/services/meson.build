@@ -17,9 +17,9 @@ test('services-daemons',
   suite: ['unit', 'services'], timeout: 120, env: test_env, depends: chain_images)
 
 relayer_fakes = []
-foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'node_l1_open_as', 'node_l1_read_status',
-    'l1_outbox_file_find', 'l1_rpc_new', 'l1_rpc_free', 'l1_rpc_why', 'l1_rpc_cause', 'l1_rpc_wake', 'l1_rpc_chain_id',
-    'l1_rpc_head', 'l1_rpc_read', 'l1_rpc_any', 'l1_rpc_estimate', 'l1_sender_open', 'l1_sender_close', 'l1_sender_add',
+foreach name : ['td_clock_system', 'nanosleep', 'node_l1_connect', 'l1_txmgr_open', 'node_l1_read_status',
+    'l1_rpc_new', 'l1_rpc_free', 'l1_rpc_why', 'l1_rpc_cause', 'l1_rpc_wake', 'l1_rpc_chain_id',
+    'l1_rpc_head', 'l1_rpc_read', 'l1_rpc_any', 'l1_rpc_estimate', 'l1_sender_close', 'l1_sender_add',
     'l1_sender_poll', 'l1_sender_state']
   relayer_fakes += '-Wl,--wrap=' + name
 endforeach

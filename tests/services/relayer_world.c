@@ -31,9 +31,8 @@
 FAKE(td_clock_system);
 FAKE(nanosleep);
 FAKE(node_l1_connect);
-FAKE(node_l1_open_as);
+FAKE(l1_txmgr_open);
 FAKE(node_l1_read_status);
-FAKE(l1_outbox_file_find);
 FAKE(l1_rpc_new);
 FAKE(l1_rpc_free);
 FAKE(l1_rpc_why);
@@ -44,7 +43,6 @@ FAKE(l1_rpc_head);
 FAKE(l1_rpc_read);
 FAKE(l1_rpc_any);
 FAKE(l1_rpc_estimate);
-FAKE(l1_sender_open);
 FAKE(l1_sender_close);
 FAKE(l1_sender_add);
 FAKE(l1_sender_poll);
@@ -360,31 +358,9 @@ enum td_error fake_l1_rpc_any(struct l1_rpc *r, const char *method, const char *
 
 /* ---- senders */
 
-enum td_error fake_l1_outbox_file_find(char *path, size_t cap, struct l1_rpc *rpc,
-                                       const char *folder, const char *suffix,
-                                       const struct store_outbox_owner *owner,
-                                       struct store_error *error)
+int fake_l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *config)
 {
-    (void)rpc, (void)owner, (void)error;
-    snprintf(path, cap, "%s/%s", folder, suffix);
-    return TD_OK;
-}
-
-enum td_error fake_l1_sender_open(struct l1_sender **out, const struct l1_sender_config *config,
-                                  struct store_error *error)
-{
-    (void)error;
-    *out = &w.senders[config->rpc->layer];
-    return TD_OK;
-}
-
-int fake_node_l1_open_as(const struct node_cli *cli, FILE *err, struct l1_rpc *rpc,
-                         const char *suffix, const uint8_t secret[32],
-                         enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at),
-                         void *ctx, struct l1_sender **out)
-{
-    (void)cli, (void)err, (void)rpc, (void)suffix, (void)secret, (void)need, (void)ctx;
-    *out = &w.senders[0];
+    *m = (struct l1_txmgr){.config = *config, .sender = &w.senders[config->rpc->layer]};
     return 0;
 }
 
