@@ -54,9 +54,9 @@ static enum td_error read_chain(struct l1_command *c, struct status *s)
     if (err == TD_OK)
         err = read_hub(chain, s);
     if (err == TD_OK)
-        err = node_l1_read(&s->at, chain, "finalState()", NULL, s->state.b, 1);
+        err = node_l1_view(&s->at, chain, abi_chain_final_state(&s->state));
     if (err == TD_OK && s->chain.epochs > 0)
-        err = node_l1_read_number(&s->at, chain, "setOf(uint64)", &epoch, &s->set);
+        err = node_l1_view(&s->at, chain, abi_chain_set_of_u64(epoch, &s->set));
     return err;
 }
 

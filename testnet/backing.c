@@ -45,7 +45,7 @@ static bool is_paid(const struct testnet *t)
     const char *const urls[] = {url};
     struct node_l1_at at;
     struct td_addr bridge;
-    struct td_hash declared, unbacked;
+    struct td_wei declared, unbacked;
     testnet_l1_url(url, t);
     if (l1_rpc_new(&at.rpc,
                    &(struct l1_rpc_config){.urls = urls, .count = 1, .timeout_ms = TIMEOUT_MS},
@@ -53,10 +53,10 @@ static bool is_paid(const struct testnet *t)
         return false;
     const bool paid =
         l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
-        node_l1_read_address(&at, &t->contract, "bridge()", &bridge) == TD_OK &&
-        node_l1_read(&at, &bridge, "genesisEther(uint64)", &t->chain_id, declared.b, 1) == TD_OK &&
-        node_l1_read(&at, &bridge, "unbacked(uint64)", &t->chain_id, unbacked.b, 1) == TD_OK &&
-        !td_hash_is_zero(&declared) && td_hash_is_zero(&unbacked);
+        node_l1_view(&at, &t->contract, abi_chain_bridge(&bridge)) == TD_OK &&
+        node_l1_view(&at, &bridge, abi_bridge_genesis_ether(t->chain_id, &declared)) == TD_OK &&
+        node_l1_view(&at, &bridge, abi_bridge_unbacked(t->chain_id, &unbacked)) == TD_OK &&
+        !td_wei_is_zero(&declared) && td_wei_is_zero(&unbacked);
     l1_rpc_free(at.rpc);
     return paid;
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "chain/batch/settling.h"
 #include "chain/genesis/genesis.h"
@@ -22,10 +23,8 @@
 #define UNFINAL 8u /* blocks of L1: two epochs of four slots */
 #define DEPOSIT_BLOCKS 5u
 #define DEPOSITOR "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266" /* anvil's first account */
-#define REQUEST "0x7a7b2eaf" /* request(uint8,address,uint64,bytes) */
 #define GWEI UINT64_C(1000000000)
 #define GAS_PERCENT_TOLD 130u /* a transaction above it is named */
-#define DIGITS (2u * L1_ABI_WORD)
 
 #define NOTE(text, ...)                                                                            \
     ((text)[0] == '\0' ? (void)snprintf(text, sizeof(text), __VA_ARGS__) : (void)0)
@@ -79,58 +78,67 @@ static json_t *block_of(struct node_http_client *c, uint64_t number, bool whole)
     return testnet_rpc_call(c, "eth_getBlockByNumber", params);
 }
 
-/* Word i of calldata in hex, of a call that the contract took. */
-static const char *word_of(const char *input, uint64_t i)
+static void compare_state(struct scenario_run *r, uint64_t height, const struct td_hash *state)
 {
-    return input + 10 + i * DIGITS;
-}
-
-static uint64_t number_of(const char *input, uint64_t i)
-{
-    char digits[17] = "";
-    memcpy(digits, word_of(input, i) + DIGITS - 16, 16);
-    return strtoull(digits, NULL, 16);
-}
-
-static void compare_state(struct scenario_run *r, uint64_t height, const char *digits)
-{
+    char text[TD_HASH_TEXT_BYTES];
+    td_hash_print(text, state);
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {
         json_t *block = scenario_honest(r, i) && r->nodes[i].answers
                             ? block_of(&r->nodes[i].rpc, height, false)
                             : NULL;
         const char *root = json_string_value(json_object_get(block, "stateRoot"));
         r->l1.compared += root != NULL;
-        if (root != NULL && strncmp(root + 2, digits, DIGITS) != 0)
+        if (root != NULL && strcmp(root, text) != 0)
             NOTE(r->l1.bad_state, "L1 accepted another than n%" PRIu32 " has at %" PRIu64, i,
                  height);
         json_decref(block);
     }
 }
 
-static void check_accepted(struct scenario_run *r, enum node_l1_call call, const char *input,
-                           uint64_t block)
+static void check_proven(struct scenario_run *r, struct td_bytes input)
+{
+    struct abi_chain_prove_args one;
+    struct abi_chain_prove_from_args range;
+    if (abi_chain_prove_from_decode(&range, input)) {
+        one.batch = range.last;
+    } else if (!abi_chain_prove_decode(&one, input)) {
+        NOTE(r->l1.bad_state, "L1 accepted a proof whose call does not decode");
+        return;
+    }
+    r->l1.proven_block =
+        one.batch.last_block > r->l1.proven_block ? one.batch.last_block : r->l1.proven_block;
+    compare_state(r, one.batch.last_block, &one.batch.post_state);
+}
+
+static void check_finalized(struct scenario_run *r, struct td_bytes input, uint64_t block)
 {
     struct scenario_l1 *l = &r->l1;
     struct node_l1_at then = {.rpc = l->at.rpc};
-    char text[TD_HASH_TEXT_BYTES];
+    struct abi_batch room[2u * NODE_L1_FINALIZE_MAX]; /* the second half for the imports */
+    struct abi_chain_finalize_args call;
     struct node_l1_status status;
     struct td_hash state;
-    if (call == NODE_L1_PROVE) {
-        /* proveFrom has a number and the parent before the batch. */
-        const uint64_t at =
-            strlen(input) > 10u + NODE_L1_BATCH_WORDS * DIGITS ? 1u + NODE_L1_BATCH_WORDS : 0;
-        uint64_t height = number_of(input, at + NODE_L1_BATCH_LAST_BLOCK);
-        l->proven_block = height > l->proven_block ? height : l->proven_block;
-        compare_state(r, height, word_of(input, at + NODE_L1_BATCH_POST_STATE));
-    }
-    if (call != NODE_L1_FINALIZE || l1_rpc_block(then.rpc, block, &then.head) != TD_OK ||
+    if (!abi_chain_finalize_decode(&call, input, L1_ABI_ROOM(room)) || call.batches.count == 0 ||
+        l1_rpc_block(then.rpc, block, &then.head) != TD_OK ||
         node_l1_read_status(&then, &l->contract, &status) != TD_OK ||
-        node_l1_read(&then, &l->contract, "finalState()", NULL, state.b, 1) != TD_OK)
+        node_l1_view(&then, &l->contract, abi_chain_final_state(&state)) != TD_OK)
         return;
-    uint64_t last = 3 + (number_of(input, 2) - 1) * NODE_L1_BATCH_WORDS;
-    td_hash_print(text, &state);
-    if (number_of(input, last) + 1 == status.finalized) /* no later one in this block */
-        compare_state(r, number_of(input, last + NODE_L1_BATCH_LAST_BLOCK), text + 2);
+    const struct abi_batch *last = &call.batches.items[call.batches.count - 1u];
+    if (last->number + 1 == status.finalized) /* no later one in this block */
+        compare_state(r, last->last_block, &state);
+}
+
+static void check_accepted(struct scenario_run *r, enum node_l1_call call, const char *hex,
+                           uint64_t block)
+{
+    uint8_t input[(NODE_L1_BATCH_WORDS + 4u) * NODE_L1_FINALIZE_MAX * L1_ABI_WORD];
+    size_t len = 0;
+    if (td_hex_decode(input, sizeof input, &len, TD_HEX_PREFIXED, hex, strlen(hex)) != TD_OK)
+        len = 0;
+    if (call == NODE_L1_PROVE)
+        check_proven(r, td_bytes_of(input, len));
+    if (call == NODE_L1_FINALIZE)
+        check_finalized(r, td_bytes_of(input, len), block);
 }
 
 static void read_tags(struct scenario_run *r, uint32_t node)
@@ -269,13 +277,18 @@ static void look_at_prover(struct scenario_run *r)
 
 static void deposit(struct scenario_l1 *l)
 {
-    char to[TD_ADDR_TEXT_BYTES];
+    uint8_t call[L1_ABI_SELECTOR + 5u * L1_ABI_WORD];
+    char to[TD_ADDR_TEXT_BYTES], data[2u * sizeof call + sizeof "0x"];
+    struct td_writer w;
+    td_writer_init(&w, call, sizeof call);
+    abi_chain_request(&w, 0, (struct td_addr){{[17] = 0xd0, 0xd0, 0xd0}}, 50000,
+                      td_bytes_of(NULL, 0));
+    TD_ASSERT(td_hex_encode(data, sizeof data, TD_HEX_PREFIXED, call, w.len) == TD_OK);
     td_addr_print(to, &l->contract);
     (void)testnet_rpc_do(&l->anvil, "eth_sendTransaction",
                          "[{\"from\":\"" DEPOSITOR "\",\"to\":\"%s\",\"gas\":\"0x40000\","
-                         "\"value\":\"0xde0b6b3a7640000\",\"data\":\"" REQUEST
-                         "%064x%064x%064x%064x%064x\"}]",
-                         to, 0u, 0xd0d0d0u, 50000u, 4 * L1_ABI_WORD, 0u);
+                         "\"value\":\"0xde0b6b3a7640000\",\"data\":\"%s\"}]",
+                         to, data);
 }
 
 void scenario_l1_look(struct scenario_run *r)
@@ -290,7 +303,7 @@ void scenario_l1_look(struct scenario_run *r)
     if (l->status.finalized > l->status.proven || l->status.proven > l->status.committed)
         NOTE(l->bad_state, "more batches are final than proven, or proven than committed");
     const uint64_t epoch = l->status.epochs - 1;
-    if (node_l1_read_number(&l->at, &l->contract, "setOf(uint64)", &epoch, &l->set) == TD_OK &&
+    if (node_l1_view(&l->at, &l->contract, abi_chain_set_of_u64(epoch, &l->set)) == TD_OK &&
         l->set > set)
         l->events[SCENARIO_NEW_SET].fresh = true;
     check_tags(r);

@@ -58,36 +58,39 @@ const char *bridge_amount_print(char out[BRIDGE_AMOUNT_BYTES], const struct brid
     return out;
 }
 
-/* From a string or a bytes32; what is not short, plain ASCII is not shown. */
-static void take_symbol(char out[BRIDGE_SYMBOL_BYTES], const uint8_t *answer, size_t len)
+/* What is not short, plain ASCII is not shown. */
+static void take_symbol(char out[BRIDGE_SYMBOL_BYTES], struct td_bytes text)
 {
-    const uint8_t *text = len == L1_ABI_WORD ? answer : answer + (size_t)2 * L1_ABI_WORD;
     size_t n = 0;
-    if (len == L1_ABI_WORD || len == (size_t)3 * L1_ABI_WORD)
-        for (; n < BRIDGE_SYMBOL_BYTES - 1u && text[n] > ' ' && text[n] < 0x7f; n++)
-            out[n] = (char)text[n];
+    for (; n < text.len && n < BRIDGE_SYMBOL_BYTES - 1u && text.ptr[n] > ' ' && text.ptr[n] < 0x7f;
+         n++)
+        out[n] = (char)text.ptr[n];
     out[n] = '\0';
-    if (n == 0 || text[n] != 0)
+    if (n == 0 || (n < text.len && text.ptr[n] != 0))
         snprintf(out, BRIDGE_SYMBOL_BYTES, "tokens");
 }
 
 bool bridge_asset_read(struct l1_session *s, struct bridge_asset *out)
 {
-    uint8_t answer[3u * L1_ABI_WORD];
-    uint64_t decimals;
-    size_t len;
+    struct td_hash word;
+    struct td_bytes symbol;
+    uint8_t decimals;
+    bool known;
     if (td_addr_is_zero(&out->token))
         return true;
-    if (!session_view(s, s->l1, L1_LATEST, &out->token,
-                      &(struct session_words){.function = "decimals()"}, answer, L1_ABI_WORD, &len))
+    if (!session_try_call(s, s->l1, L1_LATEST, &out->token, abi_erc20_decimals(&decimals), &known))
         return false;
-    const bool known =
-        len == L1_ABI_WORD && l1_abi_read(&decimals, td_bytes_of(answer, len), 0) && decimals < 256;
-    out->decimals = known ? (uint32_t)decimals : DECIMALS_DEFAULT;
-    if (!session_view(s, s->l1, L1_LATEST, &out->token,
-                      &(struct session_words){.function = "symbol()"}, answer, sizeof answer, &len))
+    out->decimals = known ? decimals : DECIMALS_DEFAULT;
+    if (!session_try_call(s, s->l1, L1_LATEST, &out->token,
+                          abi_erc20_symbol(&symbol, L1_ABI_ROOM(word.b)), &known))
         return false;
-    take_symbol(out->symbol, answer, len);
+    if (!known) {
+        if (!session_try_call(s, s->l1, L1_LATEST, &out->token, abi_early_token_symbol(&word),
+                              &known))
+            return false;
+        symbol = td_bytes_of(word.b, known ? sizeof word.b : 0);
+    }
+    take_symbol(out->symbol, symbol);
     return true;
 }
 

@@ -6,26 +6,18 @@
 
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
-#include "executor/messages.h"
+#include "l1/session/message.h"
 #include "settlement/client/revert.h"
 
-#define MESSAGE_TYPE "(uint64,uint64,uint64,address,bytes,bytes32[16])"
-#define ENTRY_TYPE "(uint64,uint8,address,address,uint256,uint64,uint64,bytes)"
-#define MESSAGE_WORDS (5u + EXEC_MESSAGES_DEPTH) /* before its payload */
-#define ENTRY_WORDS 8u
-#define PAYLOAD_BYTES_MAX (1u + 2u * TD_ADDR_BYTES + TD_WEI_BYTES) /* a token's */
 #define METHOD "tandem_getWithdrawal"
 
 struct claim {
     const struct bridge_entry *entry;
     bool redirects;
     struct td_addr to; /* if it redirects */
-    bool closed;       /* its batch is: the rest below `index` is known */
+    bool closed;       /* its batch is: `message` is known */
     uint64_t batch, index;
-    struct td_addr sender;
-    uint8_t payload[PAYLOAD_BYTES_MAX];
-    size_t payload_len;
-    struct td_hash path[EXEC_MESSAGES_DEPTH];
+    struct bridge_message message;
     json_t *report;                   /* borrowed from s->result */
     char awaited[SESSION_LINE_BYTES]; /* empty: nothing */
 };
@@ -36,17 +28,11 @@ static bool decode_proof(struct claim *c, const json_t *answer)
 {
     const json_t *proof = json_object_get(answer, "proof");
     c->closed = json_is_object(proof);
-    bool good = session_get_number(&c->batch, answer, "batch") &&
-                session_get_number(&c->index, answer, "index");
-    if (!c->closed)
-        return good;
-    for (size_t d = 0; good && d < EXEC_MESSAGES_DEPTH; d++)
-        good = session_get_fixed(c->path[d].b, TD_HASH_BYTES,
-                                 json_array_get(json_object_get(proof, "path"), d));
-    return good &&
-           session_get_fixed(c->sender.b, TD_ADDR_BYTES, json_object_get(proof, "sender")) &&
-           session_get_bytes(c->payload, sizeof c->payload, &c->payload_len,
-                             json_object_get(proof, "payload"));
+    return session_get_number(&c->batch, answer, "batch") &&
+           session_get_number(&c->index, answer, "index") &&
+           (!c->closed || (bridge_message_read(&c->message, answer) &&
+                           session_get_fixed(c->message.abi.sender.b, TD_ADDR_BYTES,
+                                             json_object_get(proof, "sender"))));
 }
 
 static bool describe(struct l1_session *s, struct claim *c, const json_t *answer)
@@ -91,47 +77,35 @@ static bool fetch(struct l1_session *s, struct claim *c, const char *params, boo
 
 /* ---- the call */
 
-static void put_entry(struct td_writer *w, const struct exec_inbox_op *op)
+static struct abi_entry entry_to_abi(const struct exec_inbox_op *op)
 {
-    uint8_t value[TD_WEI_BYTES];
-    exec_u256_to_be(value, &op->value);
-    l1_abi_number(w, op->index);
-    l1_abi_number(w, op->kind);
-    l1_abi_address(w, &op->sender);
-    l1_abi_address(w, &op->to);
-    td_put_bytes(w, value, sizeof value);
-    l1_abi_number(w, op->gas_limit);
-    l1_abi_number(w, op->l1_block);
-    l1_abi_number(w, (uint64_t)ENTRY_WORDS * L1_ABI_WORD);
-    l1_abi_bytes(w, op->data);
+    struct abi_entry entry = {.index = op->index,
+                              .kind = op->kind,
+                              .sender = op->sender,
+                              .to = op->to,
+                              .gas_limit = op->gas_limit,
+                              .l1_block = op->l1_block,
+                              .data = op->data};
+    memcpy(entry.value.limb, op->value.w, sizeof entry.value.limb);
+    return entry;
 }
 
 static struct l1_call call_of(struct l1_session *s, const struct claim *c)
 {
-    static const char *const FUNCTIONS[2][2] = {
-        {"withdraw(" MESSAGE_TYPE ")", "withdrawTo(" MESSAGE_TYPE ",address)"},
-        {"claimFailed(" MESSAGE_TYPE "," ENTRY_TYPE ")",
-         "claimFailedTo(" MESSAGE_TYPE "," ENTRY_TYPE ",address)"}};
-    const uint64_t head = (UINT64_C(1) + (c->entry != NULL) + c->redirects) * L1_ABI_WORD;
-    const uint64_t fixed = (uint64_t)MESSAGE_WORDS * L1_ABI_WORD;
+    struct abi_message m = c->message.abi;
     struct td_writer w;
+    m.chain_id = s->chain_id;
+    m.batch = c->batch;
+    m.index = c->index;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    l1_abi_function(&w, FUNCTIONS[c->entry != NULL][c->redirects]);
-    l1_abi_number(&w, head);
-    if (c->entry != NULL)
-        l1_abi_number(&w, head + fixed + l1_abi_bytes_size(c->payload_len));
-    if (c->redirects)
-        l1_abi_address(&w, &c->to);
-    l1_abi_number(&w, s->chain_id);
-    l1_abi_number(&w, c->batch);
-    l1_abi_number(&w, c->index);
-    l1_abi_address(&w, &c->sender);
-    l1_abi_number(&w, fixed);
-    for (size_t d = 0; d < EXEC_MESSAGES_DEPTH; d++)
-        l1_abi_hash(&w, &c->path[d]);
-    l1_abi_bytes(&w, td_bytes_of(c->payload, c->payload_len));
-    if (c->entry != NULL)
-        put_entry(&w, &c->entry->op);
+    if (c->entry != NULL && c->redirects)
+        abi_bridge_claim_failed_to(&w, m, entry_to_abi(&c->entry->op), c->to);
+    else if (c->entry != NULL)
+        abi_bridge_claim_failed(&w, m, entry_to_abi(&c->entry->op));
+    else if (c->redirects)
+        abi_bridge_withdraw_to(&w, m, c->to);
+    else
+        abi_bridge_withdraw(&w, m);
     return (struct l1_call){.to = s->contract, .data = td_bytes_of(s->calldata, w.len)};
 }
 
@@ -158,7 +132,7 @@ static void await_batch(struct claim *c, const struct node_l1_at *at, const stru
         snprintf(rest, sizeof rest, "be committed to L1");
     else if (s->proven <= c->batch)
         snprintf(rest, sizeof rest, "be proven");
-    else if (node_l1_read_number(at, chain, "finalAt(uint64)", &c->batch, &final_at) == TD_OK)
+    else if (node_l1_view(at, chain, abi_chain_final_at(c->batch, &final_at)) == TD_OK)
         snprintf(rest, sizeof rest, "be finalized, from %s on", time_text(when, final_at));
     else
         snprintf(rest, sizeof rest, "be finalized");
@@ -170,8 +144,8 @@ static void await_thaw(struct l1_session *s, struct claim *c, const struct node_
     char when[32];
     struct td_addr council;
     uint64_t until;
-    if (node_l1_read_address(at, &s->contract, "council()", &council) != TD_OK ||
-        node_l1_read_number(at, &council, "frozenUntil()", NULL, &until) != TD_OK)
+    if (node_l1_view(at, &s->contract, abi_bridge_council(&council)) != TD_OK ||
+        node_l1_view(at, &council, abi_council_frozen_until(&until)) != TD_OK)
         until = UINT64_MAX >> 1;
     snprintf(c->awaited, sizeof c->awaited, "the council's freeze of payouts to end, at %s",
              time_text(when, until));
@@ -199,16 +173,10 @@ static bool try_out(struct l1_session *s, struct claim *c, const struct l1_call 
 static bool is_spent(struct l1_session *s, enum l1_tag tag, uint64_t batch, uint64_t index,
                      bool *out)
 {
-    const struct session_words call = {
-        "spent(uint64,uint64,uint64)",
-        3,
-        {td_wei_of_u64(s->chain_id), td_wei_of_u64(batch), td_wei_of_u64(index)}};
-    uint8_t word[TD_WEI_BYTES];
-    size_t len;
-    if (!session_view(s, s->l1, tag, &s->contract, &call, word, sizeof word, &len))
-        return false;
-    *out = len == sizeof word && word[sizeof word - 1u] != 0;
-    return true;
+    bool answered;
+    *out = false;
+    return session_try_call(s, s->l1, tag, &s->contract,
+                            abi_bridge_spent(s->chain_id, batch, index, out), &answered);
 }
 
 static bool paid_by_another(struct l1_session *s, struct claim *c)

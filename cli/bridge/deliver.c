@@ -7,11 +7,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
 #include "l1/session/message.h"
 
-#define DELIVER_TO "deliverTo(" BRIDGE_MESSAGE_TYPE ",address)"
 #define LOG_BLOCKS 10000u /* the most that a node serves at once */
 #define OUTCOME_DELIVERED 1u
 
@@ -90,24 +88,24 @@ static bool may_redirect(struct l1_session *s, const struct crossing *c, bool la
 static bool choose(struct l1_session *s, const struct route *r, const struct crossing *c,
                    enum action *out)
 {
-    const struct td_wei id = td_wei_of_u64(r->source.id), batch = td_wei_of_u64(c->batch);
-    const struct session_words asks[] = {
-        {"outcome(uint64,uint64,uint64)", 3, {id, batch, td_wei_of_u64(c->index)}},
-        {"roots(uint64,uint64)", 2, {id, batch}},
-        {"relayed(uint64,address)", 2, {id, session_word_of(&c->token)}}};
-    struct td_wei words[3];
+    struct l1_rpc *there = r->destination.rpc;
+    const uint64_t id = r->source.id;
+    uint8_t outcome;
+    struct td_hash root;
+    struct td_wei relayed;
     struct l1_head head;
-    for (size_t i = 0; i < 3; i++)
-        if (!session_read(s, r->destination.rpc, &r->l2_bridge, &asks[i], &words[i]))
-            return false;
-    if (!read_head(s, r->destination.rpc, &head))
+    if (!session_call(s, there, &r->l2_bridge,
+                      abi_l2_bridge_outcome(id, c->batch, c->index, &outcome)) ||
+        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_roots(id, c->batch, &root)) ||
+        !session_call(s, there, &r->l2_bridge, abi_l2_bridge_relayed(id, c->token, &relayed)) ||
+        !read_head(s, there, &head))
         return false;
     const bool late = c->deadline != 0 && head.time > c->deadline;
-    if (!td_wei_is_zero(&words[0])) {
-        *out = words[0].limb[0] == OUTCOME_DELIVERED ? DELIVERED : RETURNED;
+    if (outcome != 0) {
+        *out = outcome == OUTCOME_DELIVERED ? DELIVERED : RETURNED;
         return true;
     }
-    if (!td_wei_is_zero(&words[1]) && td_wei_cmp(&words[2], &c->total) >= 0)
+    if (!td_hash_is_zero(&root) && td_wei_cmp(&relayed, &c->total) >= 0)
         *out = late ? SEND_BACK : DELIVER;
     else
         *out = session_is(c->answer, "stage", "finalized") ? RELAY : AWAIT_FINALITY;
@@ -116,28 +114,19 @@ static bool choose(struct l1_session *s, const struct route *r, const struct cro
 
 static bool relay_fee(struct l1_session *s, struct td_wei *out)
 {
-    struct td_wei gas;
-    return session_read(s, s->l1, &s->contract, &(struct session_words){.function = "RELAY_GAS()"},
-                        &gas) &&
-           bridge_fee(s, EXEC_INBOX_SPEND, gas.limb[0], BRIDGE_RELAY_BYTES, out);
+    uint64_t gas;
+    return session_call(s, s->l1, &s->contract, abi_bridge_relay_gas(&gas)) &&
+           bridge_fee(s, EXEC_INBOX_SPEND, gas, BRIDGE_RELAY_BYTES, out);
 }
 
 /* RELAY, DELIVER or SEND_BACK, with the destination in use.  A refusal is no failure. */
 static bool perform(struct l1_session *s, const struct route *r, const struct crossing *c,
                     enum action action, struct session_step *step)
 {
-    const bool redirects = action == DELIVER && r->redirect != NULL;
-    const struct bridge_message_call call = {.function = action == RELAY       ? BRIDGE_RELAY
-                                                         : action == SEND_BACK ? BRIDGE_SEND_BACK
-                                                         : redirects           ? DELIVER_TO
-                                                                               : BRIDGE_DELIVER,
-                                             .source = r->source.id,
-                                             .batch = c->batch,
-                                             .index = c->index,
-                                             .l2_bridge = r->l2_bridge,
-                                             .to = redirects ? r->redirect : NULL,
-                                             .batches = action == RELAY ? &c->batch : NULL,
-                                             .batch_count = 1};
+    struct bridge_message m = {.abi = {.chain_id = r->source.id,
+                                       .batch = c->batch,
+                                       .index = c->index,
+                                       .sender = r->l2_bridge}};
     struct td_writer w;
     bool started = false;
     step->on_l2 = action != RELAY;
@@ -145,8 +134,16 @@ static bool perform(struct l1_session *s, const struct route *r, const struct cr
         (!session_started(s, step, &started) || (!started && !relay_fee(s, &step->call.value))))
         return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    if (!bridge_put_message(&w, &call, c->answer))
+    if (!bridge_message_read(&m, c->answer))
         return session_bad_answer(s, "tandem_getTransfer");
+    if (action == RELAY)
+        abi_bridge_relay(&w, m.abi, &c->batch, 1);
+    else if (action == SEND_BACK)
+        abi_l2_bridge_send_back(&w, m.abi);
+    else if (r->redirect != NULL)
+        abi_l2_bridge_deliver_to(&w, m.abi, *r->redirect);
+    else
+        abi_l2_bridge_deliver(&w, m.abi);
     step->call.to = action == RELAY ? s->contract : r->l2_bridge;
     step->call.data = td_bytes_of(s->calldata, w.len);
     if (!session_try(s, step))
@@ -191,11 +188,9 @@ static bool advance(struct l1_session *s, const struct route *r, const struct cr
 static bool find_return(struct l1_session *s, const struct route *r, const struct crossing *c,
                         struct td_hash *out)
 {
-    static const char EVENT[] = "TransferReturned(uint64,uint64,uint64)";
     char address[TD_ADDR_TEXT_BYTES], topic[TD_HASH_TEXT_BYTES];
-    struct td_hash event;
+    const struct td_hash event = l1_abi_id(&ABI_L2_BRIDGE_TRANSFER_RETURNED_EVENT);
     struct l1_head head;
-    td_keccak256(&event, EVENT, sizeof EVENT - 1u);
     td_hash_print(topic, &event);
     td_addr_print(address, &r->l2_bridge);
     if (!read_head(s, r->destination.rpc, &head))
@@ -352,7 +347,6 @@ static bool run(struct l1_session *s, struct route *r)
     char hash[TD_HASH_TEXT_BYTES], address[TD_ADDR_TEXT_BYTES] = "";
     struct td_hash tx;
     struct td_addr to;
-    struct td_wei word;
     if (td_hex_decode_fixed(tx.b, TD_HASH_BYTES, TD_HEX_PREFIXED, o->argument,
                             strlen(o->argument)) != TD_OK)
         return session_fail(s, NODE_EXIT_USAGE,
@@ -364,10 +358,8 @@ static bool run(struct l1_session *s, struct route *r)
         !session_need_node(s) ||
         !bridge_open_destination(s, &r->destination.rpc, &r->destination.id) ||
         !bridge_find_chain(s, r->destination.id, "--destination-rpc", &r->destination.contract) ||
-        !session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
-                      &word))
+        !session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&r->l2_bridge)))
         return false;
-    r->l2_bridge = session_address_of(&word);
     td_hash_print(hash, &tx);
     if (o->to != NULL)
         td_addr_print(address, &to);

@@ -18,10 +18,9 @@ struct deposit {
 /* Deposits are accepted all the same, but the depositor should know. */
 static bool warn_if_unbacked(struct l1_session *s)
 {
-    const struct session_words call = {"unbacked(uint64)", 1, {td_wei_of_u64(s->chain_id)}};
     char shown[BRIDGE_AMOUNT_BYTES];
     struct td_wei missing;
-    if (!session_read(s, s->l1, &s->contract, &call, &missing))
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_unbacked(s->chain_id, &missing)))
         return false;
     if (!td_wei_is_zero(&missing))
         node_cli_warn(s->cli, s->err,
@@ -90,40 +89,42 @@ static bool deposit_ether(struct l1_session *s, const struct deposit *d)
     return bridge_submit(s, "deposit", &op);
 }
 
-static struct l1_call call_of(struct l1_session *s, const struct td_addr *to,
-                              const struct session_words *words)
+static struct td_writer calldata(struct l1_session *s)
 {
-    struct td_writer w;
-    td_writer_init(&w, s->calldata, sizeof s->calldata);
-    session_put_call(&w, words);
-    return (struct l1_call){.to = *to, .data = td_bytes_of(s->calldata, w.len)};
+    return (struct td_writer){.ptr = s->calldata, .cap = sizeof s->calldata};
+}
+
+static struct l1_call call_of(const struct td_addr *to, const struct td_writer *w)
+{
+    return (struct l1_call){.to = *to, .data = td_bytes_of(w->ptr, w->len)};
 }
 
 /* The fee of one of the bridge's own requests, whose gas limit its function `gas` returns. */
-static bool fee_of(struct l1_session *s, uint8_t kind, const char *gas, size_t bytes,
-                   struct td_wei *out)
+static bool fee_of(struct l1_session *s, uint8_t kind, struct l1_view (*gas)(uint64_t *out),
+                   size_t bytes, struct td_wei *out)
 {
-    struct td_wei limit;
-    return session_read(s, s->l1, &s->contract, &(struct session_words){.function = gas}, &limit) &&
-           bridge_fee(s, kind, limit.limb[0], bytes, out);
+    uint64_t limit;
+    return session_call(s, s->l1, &s->contract, gas(&limit)) &&
+           bridge_fee(s, kind, limit, bytes, out);
 }
 
 /* The first depositor of any token pays for the L2 bridge. */
 static bool create_l2_bridge(struct l1_session *s)
 {
-    const struct session_words exists = {"hasL2Bridge(uint64)", 1, {td_wei_of_u64(s->chain_id)}};
-    const struct session_words create = {"createL2Bridge(uint64)", 1, {td_wei_of_u64(s->chain_id)}};
     struct session_step step = {.name = "creation of the L2 bridge", .preparatory = true};
-    struct td_wei has;
-    if (!session_read(s, s->l1, &s->contract, &exists, &has))
+    struct td_writer w = calldata(s);
+    bool has;
+    const struct l1_view exists = abi_bridge_has_l2_bridge(s->chain_id, &has);
+    if (!session_call(s, s->l1, &s->contract, exists))
         return false;
-    if (!td_wei_is_zero(&has))
+    if (has)
         return true;
-    step.call = call_of(s, &s->contract, &create);
-    if (!fee_of(s, EXEC_INBOX_SPEND, "CREATION_GAS()", CREATION_BYTES, &step.call.value) ||
-        !session_try(s, &step) || !session_read(s, s->l1, &s->contract, &exists, &has))
+    abi_bridge_create_l2_bridge(&w, s->chain_id);
+    step.call = call_of(&s->contract, &w);
+    if (!fee_of(s, EXEC_INBOX_SPEND, abi_bridge_creation_gas, CREATION_BYTES, &step.call.value) ||
+        !session_try(s, &step) || !session_call(s, s->l1, &s->contract, exists))
         return false;
-    if (!step.refused || !td_wei_is_zero(&has)) /* somebody else may have been first */
+    if (!step.refused || has) /* somebody else may have been first */
         return true;
     session_end(s);
     return session_refused(s, "the creation of the L2 bridge", step.reason);
@@ -132,23 +133,20 @@ static bool create_l2_bridge(struct l1_session *s)
 static bool approve(struct l1_session *s, const struct deposit *d, const char *name,
                     struct td_wei amount)
 {
-    const struct session_words words = {
-        "approve(address,uint256)", 2, {session_word_of(&s->contract), amount}};
+    struct td_writer w = calldata(s);
+    abi_erc20_approve(&w, s->contract, amount);
     struct session_step step = {
-        .name = name, .preparatory = true, .call = call_of(s, &d->asset.token, &words)};
+        .name = name, .preparatory = true, .call = call_of(&d->asset.token, &w)};
     return session_send(s, &step);
 }
 
 static bool prepare_token(struct l1_session *s, const struct deposit *d)
 {
-    const struct td_wei owner = session_word_of(&s->account);
-    const struct session_words balance = {"balanceOf(address)", 1, {owner}};
-    const struct session_words allowance = {
-        "allowance(address,address)", 2, {owner, session_word_of(&s->contract)}};
     struct td_wei have, allowed;
-    if (!session_read(s, s->l1, &d->asset.token, &balance, &have) ||
+    if (!session_call(s, s->l1, &d->asset.token, abi_erc20_balance_of(s->account, &have)) ||
         !bridge_asset_covers(s, &d->asset, "L1", &have, &d->amount) || !create_l2_bridge(s) ||
-        !session_read(s, s->l1, &d->asset.token, &allowance, &allowed))
+        !session_call(s, s->l1, &d->asset.token,
+                      abi_erc20_allowance(s->account, s->contract, &allowed)))
         return false;
     if (td_wei_cmp(&allowed, &d->amount) >= 0)
         return true;
@@ -159,24 +157,20 @@ static bool prepare_token(struct l1_session *s, const struct deposit *d)
 
 static bool deposit_token(struct l1_session *s, const struct deposit *d)
 {
-    const struct session_words where = {"l2Token(address)", 1, {session_word_of(&d->asset.token)}};
-    const struct session_words words = {"depositToken(uint64,address,address,uint256)",
-                                        4,
-                                        {td_wei_of_u64(s->chain_id),
-                                         session_word_of(&d->asset.token), session_word_of(&d->to),
-                                         d->amount}};
     char shown[TD_ADDR_TEXT_BYTES];
     struct session_step step = {.name = "deposit"};
-    struct td_wei word;
+    struct td_writer w = calldata(s);
+    struct td_addr l2_token;
     if ((!d->started && !prepare_token(s, d)) ||
-        !session_read(s, s->l1, &s->contract, &where, &word))
+        !session_call(s, s->l1, &s->contract, abi_bridge_l2_token(d->asset.token, &l2_token)))
         return false;
-    const struct td_addr l2_token = session_address_of(&word);
     session_put_address(s->result, "l2Token", &l2_token);
     td_addr_print(shown, &l2_token);
     session_say(s, "the token's address on L2 is %s", shown);
-    step.call = call_of(s, &s->contract, &words);
-    return fee_of(s, EXEC_INBOX_REFUNDABLE, "DEPOSIT_GAS()", DEPOSIT_BYTES, &step.call.value) &&
+    abi_bridge_deposit_token(&w, s->chain_id, d->asset.token, d->to, d->amount);
+    step.call = call_of(&s->contract, &w);
+    return fee_of(s, EXEC_INBOX_REFUNDABLE, abi_bridge_deposit_gas, DEPOSIT_BYTES,
+                  &step.call.value) &&
            session_send(s, &step) && bridge_follow(s, &step.tx);
 }
 

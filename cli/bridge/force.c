@@ -7,7 +7,6 @@
 #include "common/config/typed.h"
 
 #define NAME "request"
-#define RELEASE_01_ARGUMENTS UINT64_C(4)
 
 static bool read_hex(struct l1_session *s, const char *name, const char *text,
                      uint8_t out[EXEC_INBOX_DATA_BYTES_MAX], size_t *len)
@@ -41,16 +40,10 @@ static bool check_transaction(struct l1_session *s, struct td_bytes raw)
 /* Release 0.1's contract has only `request`, and takes no fee for this kind. */
 static bool force_on_old_contract(struct l1_session *s, struct td_bytes raw)
 {
-    const struct session_words words = {"request(uint8,address,uint64,bytes)",
-                                        RELEASE_01_ARGUMENTS,
-                                        {td_wei_of_u64(EXEC_INBOX_RAW), td_wei_of_u64(0),
-                                         td_wei_of_u64(0),
-                                         td_wei_of_u64(RELEASE_01_ARGUMENTS * L1_ABI_WORD)}};
     struct session_step step = {.name = NAME, .call.to = s->chain};
     struct td_writer w;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    session_put_call(&w, &words);
-    l1_abi_bytes(&w, raw);
+    abi_chain_request(&w, EXEC_INBOX_RAW, (struct td_addr){{0}}, 0, raw);
     step.call.data = td_bytes_of(s->calldata, w.len);
     return session_send(s, &step) && bridge_follow(s, &step.tx);
 }

@@ -12,24 +12,19 @@
 /* Where no node can estimate: several times what a withdrawal or a token transfer takes. */
 #define GAS_UNESTIMATED 300000u
 #define GAS_MAX (UINT64_C(1) << 24)
-/* Of a Requested event: kind, to, value, gas limit, L1 block, and the offset and length of data. */
-#define EVENT_WORDS 7u
 
 bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t data_bytes,
                 struct td_wei *out)
 {
     const char *text =
         bridge_options(s)->max_fee != NULL ? bridge_options(s)->max_fee : MAX_FEE_DEFAULT;
-    const struct session_words call = {
-        "entryFee(uint8,uint64,uint256)",
-        3,
-        {td_wei_of_u64(kind), td_wei_of_u64(gas_limit), td_wei_of_u64(data_bytes)}};
     char shown[BRIDGE_AMOUNT_BYTES];
     struct td_wei fee, most;
     const char *why = node_amount_parse(&most, text);
     if (why != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
-    if (!session_read(s, s->l1, &s->chain, &call, &fee))
+    if (!session_call(s, s->l1, &s->chain,
+                      abi_chain_entry_fee(kind, gas_limit, td_wei_of_u64(data_bytes), &fee)))
         return false;
     if (td_wei_cmp(&fee, &most) > 0)
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
@@ -95,26 +90,20 @@ bool bridge_l2_gas(struct l1_session *s, const struct l1_call *call, bool mints,
 
 static bool decode_event(struct l1_session *s, struct bridge_entry *out, const struct l1_log *log)
 {
-    static const char EVENT[] =
-        "Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)";
-    struct exec_inbox_op *op = &out->op;
-    struct td_hash event;
-    uint64_t kind, len;
-    td_keccak256(&event, EVENT, sizeof EVENT - 1u);
-    if (!td_addr_eq(&log->contract, &s->chain) || log->topic_count != 3 ||
-        !td_hash_eq(&log->topics[0], &event) || log->data.len < (size_t)EVENT_WORDS * L1_ABI_WORD ||
-        !l1_abi_read(&op->index, td_bytes_of(log->topics[1].b, TD_HASH_BYTES), 0) ||
-        !l1_abi_read(&kind, log->data, 0) || !l1_abi_read(&op->gas_limit, log->data, 3) ||
-        !l1_abi_read(&op->l1_block, log->data, 4) || !l1_abi_read(&len, log->data, 6) ||
-        len > sizeof out->data || len > log->data.len - (size_t)EVENT_WORDS * L1_ABI_WORD)
+    struct abi_chain_requested_event e;
+    if (!td_addr_eq(&log->contract, &s->chain) || !abi_chain_requested_event(&e, log) ||
+        e.data.len > sizeof out->data)
         return false;
-    op->kind = (uint8_t)kind;
-    memcpy(op->sender.b, log->topics[2].b + L1_ABI_WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    memcpy(op->to.b, log->data.ptr + (size_t)2 * L1_ABI_WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    exec_u256_from_be(&op->value, log->data.ptr + (size_t)2 * L1_ABI_WORD, L1_ABI_WORD);
-    memcpy(out->data, log->data.ptr + (size_t)EVENT_WORDS * L1_ABI_WORD, len);
-    op->data = td_bytes_of(out->data, len);
-    exec_inbox_hash(&out->hash, op, s->chain_id);
+    out->op = (struct exec_inbox_op){.index = e.index,
+                                     .kind = e.kind,
+                                     .sender = e.sender,
+                                     .to = e.to,
+                                     .gas_limit = e.gas_limit,
+                                     .l1_block = e.l1_block,
+                                     .data = td_bytes_of(out->data, e.data.len)};
+    memcpy(out->op.value.w, e.value.limb, sizeof e.value.limb);
+    memcpy(out->data, e.data.ptr, e.data.len);
+    exec_inbox_hash(&out->hash, &out->op, s->chain_id);
     return true;
 }
 
@@ -271,12 +260,7 @@ bool bridge_submit(struct l1_session *s, const char *name, const struct exec_inb
     if (td_wei_add(&step.call.value, &mint, &fee) != TD_OK)
         return session_fail(s, NODE_EXIT_USAGE, "no account has so much ether");
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    session_put_call(&w, &(struct session_words){"submit(uint8,address,uint256,uint64,bytes)",
-                                                 5,
-                                                 {td_wei_of_u64(op->kind), session_word_of(&op->to),
-                                                  mint, td_wei_of_u64(op->gas_limit),
-                                                  td_wei_of_u64(UINT64_C(5) * L1_ABI_WORD)}});
-    l1_abi_bytes(&w, op->data);
+    abi_chain_submit(&w, op->kind, op->to, mint, op->gas_limit, op->data);
     step.call.data = td_bytes_of(s->calldata, w.len);
     return session_send(s, &step) && bridge_follow(s, &step.tx);
 }
@@ -289,7 +273,7 @@ bool bridge_submit_call(struct l1_session *s, const char *name, const struct l1_
         .kind = EXEC_INBOX_SPEND, .to = call->to, .gas_limit = GAS_UNESTIMATED};
     struct td_writer w;
     td_writer_init(&w, data, sizeof data);
-    session_put_word(&w, &call->value);
+    td_wei_encode(td_put_space(&w, TD_WEI_BYTES), &call->value);
     td_put_u8(&w, 0); /* no creation */
     if (call->data.len > 0)
         td_put_bytes(&w, call->data.ptr, call->data.len);

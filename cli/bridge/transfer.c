@@ -7,7 +7,6 @@
 #include "settlement/client/inspect.h"
 
 #define NAME "transfer"
-#define WORD ((uint64_t)L1_ABI_WORD)
 #define MESSAGE_BYTES_MAX 1024u /* Transfer.sol */
 #define LIFETIME_DEFAULT_S (UINT64_C(30) * 86400u)
 #define LIFETIME_MAX_S (UINT64_C(3650) * 86400u)
@@ -89,15 +88,10 @@ static bool open_destination(struct l1_session *s, struct transfer *t)
 
 bool bridge_find_chain(struct l1_session *s, uint64_t id, const char *option, struct td_addr *out)
 {
-    const struct session_words ask = {"chains(uint64)", 1, {td_wei_of_u64(id)}};
-    struct td_wei word;
-    if (!session_read(s, s->l1, &s->contract, &(struct session_words){.function = "messageHub()"},
-                      &word))
+    struct td_addr hub;
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_message_hub(&hub)) ||
+        !session_call(s, s->l1, &hub, abi_message_hub_chains(id, out)))
         return false;
-    const struct td_addr hub = session_address_of(&word);
-    if (!session_read(s, s->l1, &hub, &ask, &word))
-        return false;
-    *out = session_address_of(&word);
     return !td_addr_is_zero(out) ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "UnknownChain: chain %" PRIu64 " is not behind this bridge\nCheck %s", id,
@@ -114,18 +108,14 @@ static bool show_destination(struct l1_session *s, const struct transfer *t)
 
 static bool check_route(struct l1_session *s, const struct transfer *t)
 {
-    const struct session_words ask = {"announced(uint64)", 1, {td_wei_of_u64(t->destination)}};
-    uint8_t word[TD_WEI_BYTES], reason[4];
-    struct td_writer w;
-    size_t len;
-    if (!session_view(s, s->l2, L1_LATEST, &t->l2_bridge, &ask, word, sizeof word, &len))
+    bool announced = false, answered;
+    struct td_hash reason;
+    if (!session_try_call(s, s->l2, L1_LATEST, &t->l2_bridge,
+                          abi_l2_bridge_announced(t->destination, &announced), &answered))
         return false;
-    if (len == sizeof word && word[sizeof word - 1u] != 0)
-        return true;
     /* Without an L2 bridge the call would succeed, and strand its ether. */
-    td_writer_init(&w, reason, sizeof reason);
-    l1_abi_function(&w, "UnknownDestination()");
-    return session_refused(s, "the " NAME, reason);
+    td_keccak256(&reason, ABI_ERROR_UnknownDestination, sizeof ABI_ERROR_UnknownDestination - 1u);
+    return announced || session_refused(s, "the " NAME, reason.b);
 }
 
 static void warn_of_recipient(struct l1_session *s, const struct transfer *t)
@@ -164,14 +154,8 @@ static bool make_call(struct l1_session *s, struct transfer *t, struct l1_call *
         if (!session_retry(s, s->l2))
             return false;
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    l1_abi_function(&w, "send(uint64,address,address,uint256,bytes,uint64)");
-    l1_abi_number(&w, t->destination);
-    l1_abi_address(&w, &t->asset.token);
-    l1_abi_address(&w, &t->to);
-    session_put_word(&w, &t->amount);
-    l1_abi_number(&w, 6u * WORD);
-    l1_abi_number(&w, head.time + t->lifetime_s);
-    l1_abi_bytes(&w, td_bytes_of(t->message, t->message_len));
+    abi_l2_bridge_send(&w, t->destination, t->asset.token, t->to, t->amount,
+                       td_bytes_of(t->message, t->message_len), head.time + t->lifetime_s);
     *out = (struct l1_call){.to = t->l2_bridge, .data = td_bytes_of(s->calldata, w.len)};
     if (td_addr_is_zero(&t->asset.token))
         out->value = t->amount;
@@ -182,30 +166,30 @@ static bool make_call(struct l1_session *s, struct transfer *t, struct l1_call *
 static bool look(struct l1_session *s, const struct transfer *t, const char *tx,
                  char awaited[SESSION_LINE_BYTES])
 {
-    struct session_words ask = {"outcome(uint64,uint64,uint64)", 3, {td_wei_of_u64(s->chain_id)}};
-    struct td_wei outcome = {{0}};
+    uint64_t batch, index = 0;
+    uint8_t outcome;
     json_t *answer;
     if (!session_ask(s, &answer, NULL, "tandem_getTransfer", "[\"%s\"]", tx))
         return false;
-    const bool good = session_get_word(&ask.words[1], answer, "batch") &&
-                      session_get_word(&ask.words[2], answer, "index");
+    const bool good =
+        session_get_number(&batch, answer, "batch") && session_get_number(&index, answer, "index");
     const bool final = session_is(answer, "stage", "finalized");
     json_decref(answer);
     if (!good)
         return session_bad_answer(s, "tandem_getTransfer");
-    session_put_number(s->result, "batch", ask.words[1].limb[0]);
-    session_put_number(s->result, "index", ask.words[2].limb[0]);
+    session_put_number(s->result, "batch", batch);
+    session_put_number(s->result, "index", index);
     if (t->there == NULL || s->o->no_wait)
         return true;
-    if (!session_read(s, t->there, &t->l2_bridge, &ask, &outcome))
+    if (!session_call(s, t->there, &t->l2_bridge,
+                      abi_l2_bridge_outcome(s->chain_id, batch, index, &outcome)))
         return false;
-    if (td_wei_is_zero(&outcome) && final)
+    if (outcome == 0 && final)
         snprintf(awaited, SESSION_LINE_BYTES, "a relayer, or `tandem bridge deliver %s`", tx);
-    else if (td_wei_is_zero(&outcome))
-        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be finalized",
-                 ask.words[1].limb[0]);
+    else if (outcome == 0)
+        snprintf(awaited, SESSION_LINE_BYTES, "batch %" PRIu64 " to be finalized", batch);
     else
-        session_put_text(s->result, "status", outcome.limb[0] == 1 ? "delivered" : "returned");
+        session_put_text(s->result, "status", outcome == 1 ? "delivered" : "returned");
     return true;
 }
 
@@ -243,14 +227,11 @@ static bool run(struct l1_session *s, struct transfer *t)
     char message[TD_HASH_TEXT_BYTES];
     struct session_step step = {.name = NAME, .on_l2 = true};
     struct td_hash digest;
-    struct td_wei word;
     bool started;
     if (!session_need_contract(s) || !read_options(s, t) || !session_need_node(s) ||
         !open_destination(s, t) ||
-        !session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
-                      &word))
+        !session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&t->l2_bridge)))
         return false;
-    t->l2_bridge = session_address_of(&word);
     td_addr_print(to, &t->to);
     td_addr_print(token, &t->asset.token);
     td_wei_print(amount, &t->amount);

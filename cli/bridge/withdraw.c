@@ -13,20 +13,16 @@ struct withdrawal {
 
 static bool make_call(struct l1_session *s, struct withdrawal *x)
 {
-    const struct td_wei to = session_word_of(&x->to), token = session_word_of(&x->asset.token);
     struct td_writer w;
-    struct td_wei word;
     td_writer_init(&w, x->data, sizeof x->data);
     if (td_addr_is_zero(&x->asset.token)) {
-        session_put_call(&w, &(struct session_words){"withdraw(address)", 1, {to}});
+        abi_l2_system_withdraw(&w, x->to);
         x->call = (struct l1_call){.to = {{[18] = 0x80, 0x01}}, .value = x->amount};
     } else {
-        if (!session_read(s, s->l1, &s->contract, &(struct session_words){.function = "l2Bridge()"},
-                          &word))
+        abi_l2_bridge_withdraw(&w, x->asset.token, x->to, x->amount);
+        x->call = (struct l1_call){.create = false};
+        if (!session_call(s, s->l1, &s->contract, abi_bridge_l2_bridge(&x->call.to)))
             return false;
-        session_put_call(&w, &(struct session_words){
-                                 "withdraw(address,address,uint256)", 3, {token, to, x->amount}});
-        x->call = (struct l1_call){.to = session_address_of(&word)};
     }
     x->call.data = td_bytes_of(x->data, w.len);
     return true;
@@ -35,21 +31,16 @@ static bool make_call(struct l1_session *s, struct withdrawal *x)
 bool bridge_balance_on_l2(struct l1_session *s, const struct bridge_asset *asset,
                           struct td_wei *out)
 {
-    const struct session_words where = {"l2Token(address)", 1, {session_word_of(&asset->token)}};
-    const struct session_words balance = {"balanceOf(address)", 1, {session_word_of(&s->account)}};
-    uint8_t word[TD_WEI_BYTES];
-    size_t len;
+    struct td_addr l2_token;
+    bool answered;
     if (td_addr_is_zero(&asset->token))
         return session_balance(s, s->l2, out);
-    if (!session_read(s, s->l1, &s->contract, &where, out))
+    if (!session_call(s, s->l1, &s->contract, abi_bridge_l2_token(asset->token, &l2_token)) ||
+        !session_try_call(s, s->l2, L1_LATEST, &l2_token, abi_erc20_balance_of(s->account, out),
+                          &answered))
         return false;
-    const struct td_addr l2_token = session_address_of(out);
-    if (!session_view(s, s->l2, L1_LATEST, &l2_token, &balance, word, sizeof word, &len))
-        return false;
-    if (len == sizeof word) {
-        td_wei_decode(out, word);
+    if (answered)
         return true;
-    }
     session_end(s);
     return session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "no deposit has brought this token to L2\n--token takes its address on L1");

@@ -61,7 +61,7 @@ static int read_l1(struct session *s)
                     "the chain's contracts are not on L1, or are those of release 0.1\n"
                     "See `tandem l1 status` and `tandem l1 upgrade`");
     if (err == TD_OK)
-        err = node_l1_read_address(&s->l1, chain, "registry()", &s->registry);
+        err = node_l1_view(&s->l1, chain, abi_chain_registry(&s->registry));
     if (err == TD_OK)
         err = node_l1_read_newest(&s->l1, &s->registry, &s->newest);
     return err == TD_OK ? NODE_EXIT_OK : l1_failed(s);
@@ -76,7 +76,7 @@ static int about_absence(struct session *s, const struct td_addr *validator)
     if (bft_set_find(&s->newest.set, validator) == BFT_NO_SIGNER)
         return FAIL(s, NODE_EXIT_CHECK_FAILED, "%s is not in the newest set, number %" PRIu64, name,
                     s->newest.number);
-    if (node_l1_read_number(&s->l1, &s->registry, "olderSet()", NULL, &older) != TD_OK ||
+    if (node_l1_view(&s->l1, &s->registry, abi_registry_older_set_u64(&older)) != TD_OK ||
         node_l1_read_set(&s->l1, &s->registry, older, 0, &s->older) != TD_OK)
         return l1_failed(s);
     s->request = (struct node_signer_request){.kind = NODE_SIGNER_ABSENT,

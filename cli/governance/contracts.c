@@ -20,38 +20,7 @@ bool gov_l1_chain_id(struct l1_session *s, uint64_t *out)
     return true;
 }
 
-bool gov_number(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
-                uint64_t *out)
-{
-    struct td_wei word;
-    if (!session_read(s, s->l1, to, call, &word))
-        return false;
-    *out = td_wei_is_u64(&word) ? word.limb[0] : UINT64_MAX;
-    return true;
-}
-
-bool gov_contract(struct l1_session *s, const char *getter, struct td_addr *out)
-{
-    struct td_wei word;
-    if (!session_read(s, s->l1, &s->chain, GOV_GETTER(getter), &word))
-        return false;
-    *out = session_address_of(&word);
-    return true;
-}
-
-bool gov_words(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
-               uint8_t *out, size_t count)
-{
-    size_t len;
-    if (!session_view(s, s->l1, L1_LATEST, to, call, out, count * L1_ABI_WORD, &len))
-        return false;
-    return len == count * L1_ABI_WORD ||
-           session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "L1 does not answer %s\nCheck the chain's address and the endpoint",
-                        call->function);
-}
-
-bool gov_put_revert(struct l1_session *s, struct td_writer *w, uint64_t count)
+bool gov_last_kept(struct l1_session *s, struct abi_batch *out, uint64_t count)
 {
     struct exec_chain chain = {.chain_id = s->chain_id, .contract = s->chain};
     struct node_l1_committed last = {.block = 0};
@@ -71,8 +40,7 @@ bool gov_put_revert(struct l1_session *s, struct td_writer *w, uint64_t count)
                             "cannot read batch %" PRIu64 " from L1's events: %s\n"
                             "Use an endpoint that serves them",
                             count - 1u, l1_rpc_why(s->l1));
-    l1_abi_number(w, count);
-    node_l1_put_batch(w, &last.batch);
+    *out = node_l1_batch_to_abi(&last.batch);
     return true;
 }
 

@@ -5,33 +5,27 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
 
-#define WORD L1_ABI_WORD
 #define VALID_FOR_DEFAULT_S 86400u
 #define VALID_FOR_MAX_S 2592000u /* 30 days */
-#define SIGNED_ARGUMENTS "uint64,uint256,bytes)"
 
 static const struct {
-    const char *name, *function, *effect;
+    const char *name, *effect;
     uint32_t needed;
 } ACTIONS[GOV_ACTIONS] = {
-    [GOV_FREEZE_SHORT] = {"freeze-short", "freezeShort(" SIGNED_ARGUMENTS,
-                          "stop finalization and payouts for the short period", 4},
-    [GOV_FREEZE_LONG] = {"freeze-long", "freezeLong(" SIGNED_ARGUMENTS,
-                         "stop finalization and payouts for the long period", 9},
-    [GOV_UNFREEZE] = {"unfreeze", "unfreeze(" SIGNED_ARGUMENTS, "end the council's freeze", 9},
-    [GOV_RENEW] = {"renew", "renew(" SIGNED_ARGUMENTS,
-                   "extend the council's freeze by the long period", 9},
-    [GOV_FAULT_FREEZE] = {"fault-freeze", "faultFreeze(address," SIGNED_ARGUMENTS,
-                          "freeze the chain until the timelock resumes it", 9},
+    [GOV_FREEZE_SHORT] = {"freeze-short", "stop finalization and payouts for the short period", 4},
+    [GOV_FREEZE_LONG] = {"freeze-long", "stop finalization and payouts for the long period", 9},
+    [GOV_UNFREEZE] = {"unfreeze", "end the council's freeze", 9},
+    [GOV_RENEW] = {"renew", "extend the council's freeze by the long period", 9},
+    [GOV_FAULT_FREEZE] = {"fault-freeze", "freeze the chain until the timelock resumes it", 9},
     [GOV_REVERT_TO] = {"revert-to",
-                       "revertTo(address,uint64," NODE_L1_BATCH_TYPE "," SIGNED_ARGUMENTS,
+
                        "drop proven batches", 9},
-    [GOV_TEE_REVOKE] = {"tee-revoke", "teeRevoke(uint64," SIGNED_ARGUMENTS,
+    [GOV_TEE_REVOKE] = {"tee-revoke",
                         "end a TEE platform's or measurement's admission, and its keys", 9},
-    [GOV_TEE_OFF] = {"tee-off", "teeOff(address," SIGNED_ARGUMENTS,
-                     "switch the chain's TEE factor off", 9},
+    [GOV_TEE_OFF] = {"tee-off", "switch the chain's TEE factor off", 9},
 };
 
 struct council {
@@ -42,22 +36,19 @@ struct council {
 
 static bool read_council(struct l1_session *s, struct council *c)
 {
-    uint8_t list[(2u + NODE_L1_COUNCIL_MEMBERS) * WORD];
+    struct abi_address_list list;
     struct node_l1_at at;
-    size_t len;
-    if (!session_need_contract(s) || !gov_contract(s, "council()", &c->address) ||
+    bool listed;
+    if (!session_need_contract(s) || !gov_call(s, &s->chain, abi_chain_council(&c->address)) ||
         !gov_l1_chain_id(s, &c->l1_chain_id) || !gov_head(s, &at) ||
-        !gov_number(s, &c->address, GOV_GETTER("nonce()"), &c->nonce) ||
-        !session_view(s, s->l1, L1_LATEST, &c->address, GOV_GETTER("members()"), list, sizeof list,
-                      &len))
+        !gov_call(s, &c->address, abi_council_nonce_u64(&c->nonce)) ||
+        !session_try_call(s, s->l1, L1_LATEST, &c->address,
+                          abi_council_members(&list, L1_ABI_ROOM(c->members.members)), &listed))
         return false;
-    if (len != sizeof list && len != (size_t)2 * WORD)
+    if (!listed || (list.count != 0 && list.count != NODE_L1_COUNCIL_MEMBERS))
         return session_fail(s, NODE_EXIT_CHECK_FAILED, "the council does not list its members");
     c->now_s = at.head.time;
-    c->members.count = (uint32_t)(len / WORD - 2u);
-    for (uint32_t i = 0; i < c->members.count; i++)
-        memcpy(c->members.members[i].b, list + ((size_t)i + 3u) * WORD - TD_ADDR_BYTES,
-               TD_ADDR_BYTES);
+    c->members.count = (uint32_t)list.count;
     return true;
 }
 
@@ -80,12 +71,13 @@ static uint32_t member_index(const struct council *c, const struct td_addr *acco
 
 /* ---- status */
 
-static bool show_time(struct l1_session *s, const struct council *c, const char *getter,
-                      const char *key, const char *before, const char *after)
+static bool show_time(struct l1_session *s, const struct council *c,
+                      struct l1_view (*getter)(uint64_t *out), const char *key, const char *before,
+                      const char *after)
 {
     char when[NODE_ERA_WHEN_BYTES];
     uint64_t time;
-    if (!gov_number(s, &c->address, GOV_GETTER(getter), &time))
+    if (!gov_call(s, &c->address, getter(&time)))
         return false;
     session_put_number(s->result, key, time > c->now_s ? time : 0);
     if (time > c->now_s)
@@ -98,11 +90,11 @@ static bool show_time(struct l1_session *s, const struct council *c, const char 
 bool gov_council_status(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
-    uint8_t status[8u * WORD];
+    struct abi_status status;
     struct council c;
-    if (!read_council(s, &c) || !gov_words(s, &s->chain, GOV_GETTER("status()"), status, 8))
+    if (!read_council(s, &c) || !gov_call(s, &s->chain, abi_chain_status(&status)))
         return false;
-    const bool fault = status[sizeof status - 1u] != 0;
+    const bool fault = status.frozen;
     json_t *members = json_array();
     td_addr_print(address, &c.address);
     session_say(s, "council       %s, %" PRIu32 " members, nonce %" PRIu64, address,
@@ -118,12 +110,12 @@ bool gov_council_status(struct l1_session *s)
     (void)json_object_set_new(s->result, "faultFrozen", json_boolean(fault));
     session_say(s, "fault freeze  %s",
                 fault ? "yes, until the timelock resumes the chain" : "none");
-    return show_time(s, &c, "frozenUntil()", "frozenUntil", "freeze        until",
+    return show_time(s, &c, abi_council_frozen_until, "frozenUntil", "freeze        until",
                      "freeze        none") &&
-           show_time(s, &c, "nextShortFreeze()", "nextShortFreeze", "freeze-short  possible from",
-                     "freeze-short  possible now") &&
-           show_time(s, &c, "nextLongFreeze()", "nextLongFreeze", "freeze-long   possible from",
-                     "freeze-long   possible now");
+           show_time(s, &c, abi_council_next_short_freeze, "nextShortFreeze",
+                     "freeze-short  possible from", "freeze-short  possible now") &&
+           show_time(s, &c, abi_council_next_long_freeze, "nextLongFreeze",
+                     "freeze-long   possible from", "freeze-long   possible now");
 }
 
 /* ---- proposals */
@@ -197,7 +189,7 @@ static bool store(struct l1_session *s, const struct council *c, const struct go
 static bool read_action(struct l1_session *s, struct gov_proposal *p)
 {
     const struct node_cli *cli = s->cli;
-    struct td_writer w;
+    struct abi_batch last;
     p->action = GOV_FREEZE_SHORT;
     while (p->action < GOV_ACTIONS && strcmp(cli->words[0], ACTIONS[p->action].name) != 0)
         p->action++;
@@ -209,10 +201,9 @@ static bool read_action(struct l1_session *s, struct gov_proposal *p)
         p->chain = s->chain;
     if (p->action == GOV_TEE_REVOKE)
         return gov_number_argument(s, "NUMBER", cli->words[1], &p->count);
-    td_writer_init(&w, s->calldata, sizeof s->calldata);
     return p->action != GOV_REVERT_TO ||
            (gov_number_argument(s, "COUNT", cli->words[1], &p->count) &&
-            gov_put_revert(s, &w, p->count));
+            gov_last_kept(s, &last, p->count));
 }
 
 bool gov_council_new(struct l1_session *s)
@@ -302,25 +293,46 @@ static bool put_action(struct l1_session *s, struct td_writer *w, const struct c
                        const struct gov_proposal *p)
 {
     struct td_sig ordered[NODE_L1_COUNCIL_MEMBERS];
-    uint64_t signers = 0;
+    struct td_wei signers = {{0}};
+    struct abi_batch last;
     size_t count = 0;
     for (uint32_t member = 0; member < c->members.count; member++)
         for (uint32_t i = 0; i < p->signed_count; i++)
             if (member_index(c, &p->signatures[i].signer) == member) {
-                signers |= UINT64_C(1) << member;
+                signers.limb[0] |= UINT64_C(1) << member;
                 ordered[count++] = p->signatures[i].sig;
             }
-    l1_abi_function(w, ACTIONS[p->action].function);
-    if (gov_action_has_chain(p->action))
-        l1_abi_address(w, &p->chain);
-    if (p->action == GOV_TEE_REVOKE)
-        l1_abi_number(w, p->count);
-    if (p->action == GOV_REVERT_TO && !gov_put_revert(s, w, p->count))
-        return false;
-    l1_abi_number(w, p->expiry_s);
-    l1_abi_number(w, signers);
-    l1_abi_number(w, w->len - 4u + WORD); /* the signatures follow this word */
-    l1_abi_bytes(w, td_bytes_of(ordered, count * sizeof ordered[0]));
+    const struct td_bytes sigs = node_l1_signatures(ordered, count);
+    switch (p->action) {
+    case GOV_FREEZE_SHORT:
+        abi_council_freeze_short(w, p->expiry_s, signers, sigs);
+        break;
+    case GOV_FREEZE_LONG:
+        abi_council_freeze_long(w, p->expiry_s, signers, sigs);
+        break;
+    case GOV_UNFREEZE:
+        abi_council_unfreeze(w, p->expiry_s, signers, sigs);
+        break;
+    case GOV_RENEW:
+        abi_council_renew(w, p->expiry_s, signers, sigs);
+        break;
+    case GOV_FAULT_FREEZE:
+        abi_council_fault_freeze(w, p->chain, p->expiry_s, signers, sigs);
+        break;
+    case GOV_REVERT_TO:
+        if (!gov_last_kept(s, &last, p->count))
+            return false;
+        abi_council_revert_to(w, p->chain, p->count, last, p->expiry_s, signers, sigs);
+        break;
+    case GOV_TEE_REVOKE:
+        abi_council_tee_revoke(w, p->count, p->expiry_s, signers, sigs);
+        break;
+    case GOV_TEE_OFF:
+        abi_council_tee_off(w, p->chain, p->expiry_s, signers, sigs);
+        break;
+    case GOV_ACTIONS:
+        TD_ASSERT(p->action < GOV_ACTIONS);
+    }
     return true;
 }
 

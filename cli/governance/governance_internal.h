@@ -3,16 +3,8 @@
 
 #include "cli/governance/governance.h"
 #include "l1/deploy/governance.h"
-#include "l1/session/session.h"
+#include "l1/session/views.h"
 #include "l1/session/when.h"
-
-/* A call whose arguments are words: GOV_CALL("owed(address)", word). */
-#define GOV_CALL(name, ...)                                                                        \
-    (&(struct session_words){.function = (name),                                                   \
-                             .count =                                                              \
-                                 sizeof((struct td_wei[]){__VA_ARGS__}) / sizeof(struct td_wei),   \
-                             .words = {__VA_ARGS__}})
-#define GOV_GETTER(name) (&(struct session_words){.function = (name)})
 
 static inline const struct node_gov_options *gov_options(const struct l1_session *s)
 {
@@ -36,17 +28,13 @@ bool gov_rewards_claim(struct l1_session *s);
 
 bool gov_head(struct l1_session *s, struct node_l1_at *out);
 bool gov_l1_chain_id(struct l1_session *s, uint64_t *out);
-/* A number above 2^64 - 1 reads as that. */
-bool gov_number(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
-                uint64_t *out);
-/* The address that a getter of the chain's contract returns. */
-bool gov_contract(struct l1_session *s, const char *getter, struct td_addr *out);
-/* Exactly `count` words. */
-bool gov_words(struct l1_session *s, const struct td_addr *to, const struct session_words *call,
-               uint8_t *out, size_t count);
-/* Write the arguments of revertTo: `count`, and the last batch that stays.  Fails unless there are
- * proven batches behind it and none of them is final. */
-bool gov_put_revert(struct l1_session *s, struct td_writer *w, uint64_t count);
+static inline bool gov_call(struct l1_session *s, const struct td_addr *to, struct l1_view view)
+{
+    return session_call(s, s->l1, to, view);
+}
+/* For revertTo: the last of the `count` batches that stay.  Fails unless there are proven batches
+ * behind it and none of them is final. */
+bool gov_last_kept(struct l1_session *s, struct abi_batch *out, uint64_t count);
 /* A decimal argument from 0 to INT64_MAX; `name` is for the complaint. */
 bool gov_number_argument(struct l1_session *s, const char *name, const char *text, uint64_t *out);
 
@@ -106,7 +94,7 @@ bool gov_proposal_sign(struct l1_session *s, struct gov_proposal *p);
 
 /* The deployment's TeeFactor, and whether it is on for the chain. */
 bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required);
-/* The arguments of admitPlatform and admitMeasurement, from cli->words[1]. */
+/* Calldata of admitPlatform and admitMeasurement, from cli->words[1]. */
 bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w);
 bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
 

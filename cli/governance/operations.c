@@ -8,7 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/core/keccak.h"
 #include "cli/governance/governance_internal.h"
 #include "common/json/json.h"
 #include "home/argument.h"
@@ -16,55 +15,50 @@
 #include "l1/deploy/hub.h"
 
 #define WORD L1_ABI_WORD
-#define CALL_SALT "CallSalt(bytes32,bytes32)"
-#define ROLE_GRANTED "RoleGranted(bytes32,address,address)"
 /* "0x" and four bytes. */
 #define ID_LETTERS_MIN 10u
 /* More arguments than this are shown by --json only. */
 #define SHOWN_WORDS_MAX 24u
 
 /* What the timelock of a deployment has a right to call. */
-static const char *const FUNCTIONS[] = {
-    "add(uint64,address,uint32[9],uint32[9])",
-    "admit(address,bool)",
-    "admitMeasurement(bytes32)",
-    "admitPlatform(bytes32,bytes32,bytes16,uint16)",
-    "appoint(address,uint64)",
-    "carryOver()",
-    "closeEra()",
-    "declare(uint64,uint256,address)",
-    "disable(uint64)",
-    "enroll(uint64,address)",
-    "evict(address,bytes)",
-    "grantRole(bytes32,address)",
-    "migrate(address,uint64)",
-    "releaseHub(address)",
-    "renounceOwnership()",
-    "renounceRole(bytes32,address)",
-    "resume()",
-    ("revertTo(uint64," NODE_L1_BATCH_TYPE ")"),
-    "revoke(uint64)",
-    "revokeRole(bytes32,address)",
-    "setCommittee(address[])",
-    "setGatekeeper(address)",
-    "setMembers(address[])",
-    "setRequired(address,bool)",
-    "setVersion(uint64,uint64)",
-    "transferOwnership(address)",
-    "updateDelay(uint256)",
-    "upgradeAndCall(address,address,bytes)",
-    "upgradeL2Bridge(uint64,address,bytes32)",
-    "upgradeTo(address)",
+static const struct l1_abi_entry *const FUNCTIONS[] = {
+    &ABI_BRIDGE_DECLARE,
+    &ABI_BRIDGE_UPGRADE_L2_BRIDGE,
+    &ABI_CHAIN_CLOSE_ERA,
+    &ABI_CHAIN_MIGRATE,
+    &ABI_CHAIN_RESUME,
+    &ABI_CHAIN_REVERT_TO,
+    &ABI_CHAIN_SET_COMMITTEE,
+    &ABI_COUNCIL_SET_MEMBERS,
+    &ABI_COUNCIL_SET_VERSION,
+    &ABI_FACTORY_RELEASE_HUB,
+    &ABI_FACTORY_UPGRADE_TO,
+    &ABI_MESSAGE_HUB_ENROLL,
+    &ABI_MESSAGE_HUB_RENOUNCE_OWNERSHIP,
+    &ABI_MESSAGE_HUB_TRANSFER_OWNERSHIP,
+    &ABI_PROXY_ADMIN_UPGRADE_AND_CALL,
+    &ABI_REGISTRY_ADMIT,
+    &ABI_REGISTRY_APPOINT,
+    &ABI_REGISTRY_CARRY_OVER,
+    &ABI_REGISTRY_EVICT,
+    &ABI_REGISTRY_SET_GATEKEEPER,
+    &ABI_TEE_ADMIT_MEASUREMENT,
+    &ABI_TEE_ADMIT_PLATFORM,
+    &ABI_TEE_REVOKE,
+    &ABI_TEE_SET_REQUIRED,
+    &ABI_TIMELOCK_GRANT_ROLE,
+    &ABI_TIMELOCK_RENOUNCE_ROLE,
+    &ABI_TIMELOCK_REVOKE_ROLE,
+    &ABI_TIMELOCK_UPDATE_DELAY,
+    &ABI_VERIFIER_HUB_ADD,
+    &ABI_VERIFIER_HUB_DISABLE,
 };
 
 static const char *function_of(struct td_bytes data)
 {
-    for (size_t i = 0; data.len >= 4 && i < sizeof FUNCTIONS / sizeof FUNCTIONS[0]; i++) {
-        struct td_hash hash;
-        td_keccak256(&hash, FUNCTIONS[i], strlen(FUNCTIONS[i]));
-        if (memcmp(hash.b, data.ptr, 4) == 0)
-            return FUNCTIONS[i];
-    }
+    for (size_t i = 0; i < sizeof FUNCTIONS / sizeof FUNCTIONS[0]; i++)
+        if (l1_abi_is_call(FUNCTIONS[i], data))
+            return FUNCTIONS[i]->signature;
     return NULL;
 }
 
@@ -77,9 +71,10 @@ static const char *text_of(const json_t *object, const char *name)
 bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
                         const struct td_hash *id, uint64_t *out)
 {
-    struct td_wei word;
-    td_wei_decode(&word, id->b);
-    return gov_number(s, timelock, GOV_CALL("getTimestamp(bytes32)", word), out);
+    struct td_wei time = {{0}};
+    const bool good = gov_call(s, timelock, abi_timelock_get_timestamp(*id, &time));
+    *out = l1_abi_u64(time); /* a proposer may choose any delay */
+    return good;
 }
 
 bool gov_print_call(struct l1_session *s, const struct l1_call *call)
@@ -117,51 +112,34 @@ static json_t *operation_of(struct search *s, const struct td_hash *id)
 
 static enum td_error note_call(struct search *s, const struct l1_log *log)
 {
-    enum { TARGET, VALUE, OFFSET, PREDECESSOR, DELAY, LENGTH, DATA };
-    const uint8_t *words = log->data.ptr;
-    struct td_wei target, value;
-    uint64_t index, len;
-    if (!l1_abi_read(&index, td_bytes_of(log->topics[2].b, WORD), 0) ||
-        !l1_abi_read(&len, log->data, LENGTH) || len > log->data.len - (size_t)DATA * WORD)
+    struct abi_timelock_call_scheduled_event e;
+    if (!abi_timelock_call_scheduled_event(&e, log))
         return TD_E_MALFORMED;
-    json_t *operation = operation_of(s, &log->topics[1]);
+    json_t *operation = operation_of(s, &e.id);
     json_t *calls = json_object_get(operation, "calls");
     /* An operation that was cancelled and scheduled again repeats its events. */
-    if (index != json_array_size(calls))
+    if (l1_abi_u64(e.index) != json_array_size(calls))
         return TD_OK;
-    const struct td_bytes data = td_bytes_of(words + (size_t)DATA * WORD, (size_t)len);
     json_t *call =
-        json_pack("{s:o,s:s?}", "data", node_json_hex(data), "function", function_of(data));
-    td_wei_decode(&target, words + (size_t)TARGET * WORD);
-    td_wei_decode(&value, words + (size_t)VALUE * WORD);
-    const struct td_addr address = session_address_of(&target);
-    session_put_address(call, "target", &address);
-    session_put_amount(call, "value", &value);
-    if (json_array_append_new(calls, call) != 0 ||
-        json_object_set_new(operation, "predecessor",
-                            node_json_hex(td_bytes_of(words + (size_t)PREDECESSOR * WORD, WORD))) !=
-            0)
-        return TD_E_NOMEM;
-    return TD_OK;
-}
-
-static bool names(const struct td_hash *topic, const struct td_addr *address)
-{
-    return memcmp(topic->b + WORD - TD_ADDR_BYTES, address->b, TD_ADDR_BYTES) == 0;
+        json_pack("{s:o,s:s?}", "data", node_json_hex(e.data), "function", function_of(e.data));
+    session_put_address(call, "target", &e.target);
+    session_put_amount(call, "value", &e.value);
+    session_put_hash(operation, "predecessor", &e.predecessor);
+    return json_array_append_new(calls, call) == 0 ? TD_OK : TD_E_NOMEM;
 }
 
 static enum td_error see(struct node_l1_search *search, const struct l1_log *log)
 {
     struct search *s = (struct search *)search;
-    if (node_l1_is_event(log, NODE_L1_CALL_SCHEDULED, 3))
+    struct abi_timelock_call_salt_event salt;
+    struct abi_timelock_role_granted_event grant;
+    if (l1_abi_is_event(&ABI_TIMELOCK_CALL_SCHEDULED_EVENT, log))
         return note_call(s, log);
-    if (node_l1_is_event(log, CALL_SALT, 2) && log->data.len == WORD &&
-        json_object_set_new(operation_of(s, &log->topics[1]), "salt", node_json_hex(log->data)) !=
-            0)
-        return TD_E_NOMEM;
+    if (abi_timelock_call_salt_event(&salt, log))
+        session_put_hash(operation_of(s, &salt.id), "salt", &salt.salt);
     /* Only its constructor gives the timelock a role in another's name. */
-    if (node_l1_is_event(log, ROLE_GRANTED, 4) && names(&log->topics[2], &s->timelock) &&
-        !names(&log->topics[3], &s->timelock))
+    if (abi_timelock_role_granted_event(&grant, log) && td_addr_eq(&grant.account, &s->timelock) &&
+        !td_addr_eq(&grant.sender, &s->timelock))
         search->done = true;
     return TD_OK;
 }
@@ -193,7 +171,9 @@ static bool keep_pending(struct l1_session *s, json_t *pending, json_t *operatio
 static bool find_pending(struct l1_session *s, json_t *pending, const struct td_addr *timelock,
                          const struct node_l1_at *at)
 {
-    static const char *const EVENTS[] = {NODE_L1_CALL_SCHEDULED, CALL_SALT, ROLE_GRANTED, NULL};
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
+                                                        &ABI_TIMELOCK_CALL_SALT_EVENT,
+                                                        &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL};
     struct search found = {.search = {.see = see, .events = EVENTS},
                            .timelock = *timelock,
                            .operations = json_object()};
@@ -251,8 +231,8 @@ bool gov_list(struct l1_session *s)
     struct node_l1_at at;
     uint64_t delay_s;
     json_t *pending = json_array();
-    const bool good = gov_contract(s, "governor()", &timelock) && gov_head(s, &at) &&
-                      gov_number(s, &timelock, GOV_GETTER("getMinDelay()"), &delay_s) &&
+    const bool good = gov_call(s, &s->chain, abi_chain_governor(&timelock)) && gov_head(s, &at) &&
+                      gov_call(s, &timelock, abi_timelock_get_min_delay_u64(&delay_s)) &&
                       find_pending(s, pending, &timelock, &at);
     if (good) {
         td_addr_print(address, &timelock);
@@ -270,78 +250,41 @@ bool gov_list(struct l1_session *s)
 
 /* ---- calldata */
 
-static size_t data_bytes(const json_t *call)
+/* A member that this file wrote. */
+static struct td_hash hash_of(const json_t *operation, const char *name)
 {
-    return strlen(text_of(call, "data")) / 2u - 1u;
+    struct td_hash hash = {{0}};
+    (void)session_get_fixed(hash.b, sizeof hash.b, json_object_get(operation, name));
+    return hash;
 }
 
-/* A member that this file wrote in hex, behind `zeros` zeros. */
-static void put_hex(struct td_writer *w, size_t zeros, const json_t *object, const char *name)
-{
-    const char *text = text_of(object, name);
-    uint8_t byte;
-    for (size_t i = 0; i < zeros; i++)
-        td_put_u8(w, 0);
-    for (size_t i = 2; text[0] != '\0' && text[i] != '\0'; i += 2)
-        if (td_hex_decode_fixed(&byte, 1, TD_HEX_BARE, text + i, 2) == TD_OK)
-            td_put_u8(w, byte);
-}
+/* A call takes four words of `executeBatch`, and its data. */
+#define CALLS_MAX (L1_TX_BYTES_MAX / (4u * WORD))
 
-static void put_target(struct td_writer *w, const json_t *call)
-{
-    put_hex(w, WORD - TD_ADDR_BYTES, call, "target");
-}
+struct calls {
+    size_t count;
+    struct td_addr targets[CALLS_MAX];
+    struct td_wei values[CALLS_MAX];
+    struct td_bytes payloads[CALLS_MAX]; /* in `data` */
+    uint8_t data[L1_TX_BYTES_MAX];
+};
 
-static void put_value(struct td_writer *w, const json_t *call)
+/* False: there are none, or more than a transaction takes. */
+static bool read_calls(struct calls *out, const json_t *calls)
 {
-    const char *text = text_of(call, "value");
-    struct td_wei value;
-    if (td_wei_parse(&value, text, strlen(text)) == TD_OK)
-        session_put_word(w, &value);
-}
-
-static void put_data(struct td_writer *w, const json_t *call)
-{
-    l1_abi_number(w, data_bytes(call));
-    put_hex(w, 0, call, "data");
-    for (size_t i = data_bytes(call); i % WORD != 0; i++)
-        td_put_u8(w, 0);
-}
-
-static void put_single(struct td_writer *w, const json_t *operation)
-{
-    const json_t *call = json_array_get(json_object_get(operation, "calls"), 0);
-    l1_abi_function(w, "execute(address,uint256,bytes,bytes32,bytes32)");
-    put_target(w, call);
-    put_value(w, call);
-    l1_abi_number(w, (uint64_t)5 * WORD);
-    put_hex(w, 0, operation, "predecessor");
-    put_hex(w, 0, operation, "salt");
-    put_data(w, call);
-}
-
-static void put_batch(struct td_writer *w, const json_t *operation)
-{
-    const json_t *calls = json_object_get(operation, "calls");
-    const size_t count = json_array_size(calls);
-    l1_abi_function(w, "executeBatch(address[],uint256[],bytes[],bytes32,bytes32)");
-    for (size_t list = 0; list < 3; list++)
-        l1_abi_number(w, (5u + list * (1u + count)) * WORD);
-    put_hex(w, 0, operation, "predecessor");
-    put_hex(w, 0, operation, "salt");
-    l1_abi_number(w, count);
-    for (size_t i = 0; i < count; i++)
-        put_target(w, json_array_get(calls, i));
-    l1_abi_number(w, count);
-    for (size_t i = 0; i < count; i++)
-        put_value(w, json_array_get(calls, i));
-    l1_abi_number(w, count);
-    for (size_t i = 0, offset = count * WORD; i < count; i++) {
-        l1_abi_number(w, offset);
-        offset += l1_abi_bytes_size(data_bytes(json_array_get(calls, i)));
+    out->count = json_array_size(calls);
+    bool good = out->count > 0 && out->count <= CALLS_MAX;
+    for (size_t i = 0, used = 0; good && i < out->count; used += out->payloads[i++].len) {
+        const json_t *call = json_array_get(calls, i);
+        const char *value = text_of(call, "value");
+        out->payloads[i] = td_bytes_of(out->data + used, 0);
+        good =
+            session_get_fixed(out->targets[i].b, TD_ADDR_BYTES, json_object_get(call, "target")) &&
+            td_wei_parse(&out->values[i], value, strlen(value)) == TD_OK &&
+            session_get_bytes(out->data + used, sizeof out->data - used, &out->payloads[i].len,
+                              json_object_get(call, "data"));
     }
-    for (size_t i = 0; i < count; i++)
-        put_data(w, json_array_get(calls, i));
+    return good;
 }
 
 /* Events do not say whether one call was scheduled alone or as a batch.  The id is the hash of the
@@ -349,20 +292,27 @@ static void put_batch(struct td_writer *w, const json_t *operation)
 static bool put_execute(struct l1_session *s, struct td_writer *w, uint8_t *room,
                         const json_t *operation)
 {
-    for (int batch = 0; batch < 2 && json_array_size(json_object_get(operation, "calls")) > 0;
-         batch++) {
-        char id[TD_HASH_TEXT_BYTES];
-        struct td_hash hash;
+    const struct td_hash predecessor = hash_of(operation, "predecessor"),
+                         salt = hash_of(operation, "salt"), wanted = hash_of(operation, "id");
+    struct calls *c = malloc(sizeof *c);
+    if (c == NULL)
+        return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    const bool whole = read_calls(c, json_object_get(operation, "calls"));
+    bool found = false;
+    for (int batch = 0; batch < 2 && whole && !found; batch++) {
         td_writer_init(w, room, L1_TX_BYTES_MAX);
-        (batch != 0 ? put_batch : put_single)(w, operation);
-        td_keccak256(&hash, room + 4, w->len - 4u);
-        td_hash_print(id, &hash);
-        if (w->err == TD_OK && strcmp(id, text_of(operation, "id")) == 0)
-            return true;
+        if (batch == 0)
+            abi_timelock_execute(w, c->targets[0], c->values[0], c->payloads[0], predecessor, salt);
+        else
+            abi_timelock_execute_batch(w, c->targets, c->count, c->values, c->count, c->payloads,
+                                       c->count, predecessor, salt);
+        const struct td_hash id = node_l1_operation_id(w);
+        found = w->err == TD_OK && td_hash_eq(&id, &wanted);
     }
-    return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "the timelock's events do not add up to this operation\n"
-                        "Try another endpoint");
+    free(c);
+    return found || session_fail(s, NODE_EXIT_CHECK_FAILED,
+                                 "the timelock's events do not add up to this operation\n"
+                                 "Try another endpoint");
 }
 
 /* ---- execute and cancel */
@@ -401,8 +351,7 @@ static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
         show(s, operation, at.head.time);
         session_put_text(s->result, "id", text_of(operation, "id"));
         if (!execute) {
-            l1_abi_function(w, "cancel(bytes32)");
-            put_hex(w, 0, operation, "id");
+            abi_timelock_cancel(w, hash_of(operation, "id"));
         } else if (time > at.head.time && !gov_options(s)->print) {
             good = session_fail(s, NODE_EXIT_CHECK_FAILED,
                                 "the delay is not over\nRun this again from %s",
@@ -427,7 +376,7 @@ static bool act(struct l1_session *s, uint8_t *room, bool execute)
     if (gov_options(s)->value != NULL)
         s->code =
             node_cli_amount(s->cli, s->err, "--value", gov_options(s)->value, &step.call.value);
-    if (s->code != NODE_EXIT_OK || !gov_contract(s, "governor()", &step.call.to))
+    if (s->code != NODE_EXIT_OK || !gov_call(s, &s->chain, abi_chain_governor(&step.call.to)))
         return false;
     if (!print &&
         (!session_begin(s, "gov %s %.66s", step.name, id) || !session_started(s, &step, &started)))
@@ -436,8 +385,7 @@ static bool act(struct l1_session *s, uint8_t *room, bool execute)
     if (started) {
         /* The outbox has the call, and the operation may be gone.  Should that transaction revert,
          * the next try must be refused: the timelock would accept an empty call. */
-        l1_abi_function(&w, "cancel(bytes32)");
-        l1_abi_number(&w, 0);
+        abi_timelock_cancel(&w, (struct td_hash){{0}});
     } else if (!put_call(s, &w, room, &step.call.to, execute)) {
         session_end(s);
         return false;

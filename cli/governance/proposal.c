@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
+#include "base/core/eip712.h"
 #include "base/host/file.h"
 #include "base/host/secp.h"
 #include "cli/governance/governance_internal.h"
@@ -16,40 +16,24 @@
 
 /* ---- the digest.  Source: EIP-712. */
 
-static void put_text_hash(struct td_writer *w, const char *text)
-{
-    struct td_hash hash;
-    td_keccak256(&hash, text, strlen(text));
-    l1_abi_hash(w, &hash);
-}
-
 void gov_proposal_digest(struct td_hash *out, const struct gov_proposal *p)
 {
-    uint8_t bytes[6u * L1_ABI_WORD];
-    struct td_hash domain, message;
-    struct td_writer w;
-    td_writer_init(&w, bytes, sizeof bytes);
-    put_text_hash(&w, DOMAIN_TYPE);
-    put_text_hash(&w, DOMAIN_NAME);
-    put_text_hash(&w, DOMAIN_VERSION);
-    l1_abi_number(&w, p->l1_chain_id);
-    l1_abi_address(&w, &p->council);
-    td_keccak256(&domain, bytes, w.len);
-
-    td_writer_init(&w, bytes, sizeof bytes);
-    put_text_hash(&w, ACTION_TYPE);
-    l1_abi_number(&w, p->action);
-    l1_abi_address(&w, &p->chain);
-    l1_abi_number(&w, p->count);
-    l1_abi_number(&w, p->nonce);
-    l1_abi_number(&w, p->expiry_s);
-    td_keccak256(&message, bytes, w.len);
-
-    td_writer_init(&w, bytes, sizeof bytes);
-    td_put_bytes(&w, "\x19\x01", 2);
-    l1_abi_hash(&w, &domain);
-    l1_abi_hash(&w, &message);
-    td_keccak256(out, bytes, w.len);
+    struct td_hash domain, type, message;
+    struct td_eip712_struct action;
+    td_eip712_domain_hash(&domain, &(struct td_eip712_domain){.name = DOMAIN_NAME,
+                                                              .version = DOMAIN_VERSION,
+                                                              .has_chain_id = true,
+                                                              .chain_id = p->l1_chain_id,
+                                                              .verifying_contract = &p->council});
+    td_eip712_typehash(&type, ACTION_TYPE);
+    td_eip712_struct_init(&action, &type);
+    td_eip712_put_u64(&action, p->action);
+    td_eip712_put_addr(&action, &p->chain);
+    td_eip712_put_u64(&action, p->count);
+    td_eip712_put_u64(&action, p->nonce);
+    td_eip712_put_u64(&action, p->expiry_s);
+    td_eip712_struct_final(&action, &message);
+    td_eip712_digest(out, &domain, &message);
 }
 
 /* ---- signatures */

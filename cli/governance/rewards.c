@@ -8,11 +8,9 @@
 #include "cli/governance/governance_internal.h"
 #include "consensus/validators.h"
 #include "home/home.h"
-#include "l1/calls/events.h"
 #include "l1/data/fetch.h"
 #include "settlement/client/revert.h"
 
-#define WORD L1_ABI_WORD
 /* A set's code [P-1.5]: a count, then address, key and weight of each member. */
 #define SET_HEAD_BYTES 2u
 #define SET_ENTRY_BYTES 61u
@@ -22,26 +20,15 @@
 struct rewards {
     struct l1_session *s;
     struct td_addr contract, registry, account;
-    struct td_wei chain_id;
     json_t *owned;               /* by validator: whether `account` owns its stake */
     struct node_l1_fetch *fetch; /* made when a cursor is first needed */
 };
 
-/* IChain2's Proof. */
-enum { END, FINAL_AT, BENEFICIARY, SET, ESCAPE, FINALIZED, STATE, PROOF_WORDS };
-struct proof {
-    uint64_t index, end, finalized;
-    struct td_hash state;
-};
-
 static bool open_rewards(struct rewards *r, struct l1_session *s, const struct td_addr *account)
 {
-    *r = (struct rewards){.s = s,
-                          .account = *account,
-                          .chain_id = td_wei_of_u64(s->chain_id),
-                          .owned = json_object()};
-    return session_need_contract(s) && gov_contract(s, "rewards()", &r->contract) &&
-           gov_contract(s, "registry()", &r->registry);
+    *r = (struct rewards){.s = s, .account = *account, .owned = json_object()};
+    return session_need_contract(s) && gov_call(s, &s->chain, abi_chain_rewards(&r->contract)) &&
+           gov_call(s, &s->chain, abi_chain_registry(&r->registry));
 }
 
 static void close_rewards(struct rewards *r)
@@ -52,43 +39,33 @@ static void close_rewards(struct rewards *r)
 
 static bool read_owed(struct rewards *r, struct td_wei *out)
 {
-    return session_read(r->s, r->s->l1, &r->contract,
-                        GOV_CALL("owed(address)", session_word_of(&r->account)), out);
+    return gov_call(r->s, &r->contract, abi_rewards_owed(r->account, out));
 }
 
 /* ---- proofs */
 
-static bool read_proof(struct rewards *r, struct proof *out, uint64_t index)
+static bool read_proof(struct rewards *r, struct abi_proof *out, uint64_t index)
 {
-    uint8_t words[PROOF_WORDS * WORD];
-    const struct td_bytes all = td_bytes_of(words, sizeof words);
-    out->index = index;
-    if (!gov_words(r->s, &r->s->chain, GOV_CALL("proofOf(uint64)", td_wei_of_u64(index)), words,
-                   PROOF_WORDS))
-        return false;
-    memcpy(out->state.b, words + (size_t)STATE * WORD, WORD);
-    return (l1_abi_read(&out->end, all, END) && l1_abi_read(&out->finalized, all, FINALIZED)) ||
-           session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1's answer to proofOf is malformed");
+    return gov_call(r->s, &r->s->chain, abi_chain_proof_of(index, out));
 }
 
 /* The finalized proofs from *next on are not distributed yet; there are *count of them. */
 static bool read_undistributed(struct rewards *r, uint64_t *next, uint64_t *count)
 {
-    uint8_t range[2u * WORD];
-    uint64_t high = 0;
-    if (!gov_number(r->s, &r->contract, GOV_CALL("nextProof(uint64)", r->chain_id), next) ||
-        !gov_words(r->s, &r->s->chain, GOV_GETTER("proofs()"), range, 2))
+    struct abi_chain_proofs_result proofs;
+    if (!gov_call(r->s, &r->contract, abi_rewards_next_proof(r->s->chain_id, next)) ||
+        !gov_call(r->s, &r->s->chain, abi_chain_proofs(&proofs)))
         return false;
-    (void)l1_abi_read(&high, td_bytes_of(range, sizeof range), 1);
-    uint64_t low = *next;
+    uint64_t low = *next, high = proofs.count;
     while (low < high) {
-        struct proof proof;
-        if (!read_proof(r, &proof, low + (high - low) / 2u))
+        const uint64_t middle = low + (high - low) / 2u;
+        struct abi_proof proof;
+        if (!read_proof(r, &proof, middle))
             return false;
-        if (proof.finalized != 0)
-            low = proof.index + 1u;
+        if (proof.finalized)
+            low = middle + 1u;
         else
-            high = proof.index;
+            high = middle;
     }
     *count = low - *next;
     return true;
@@ -115,7 +92,7 @@ static bool open_fetch(struct rewards *r)
 
 /* An escape batch publishes nothing, so only a home that has executed it knows its cursor. */
 static bool archived_cursor(struct rewards *r, struct node_l1_fetched *out,
-                            const struct proof *proof)
+                            const struct abi_proof *proof)
 {
     char archive[NODE_PATH_BYTES];
     node_home_archive_path(archive, r->s->cli);
@@ -124,7 +101,8 @@ static bool archived_cursor(struct rewards *r, struct node_l1_fetched *out,
            node_archive_cursor(archive, &out->batch, out->cursor, &out->cursor_len) == TD_OK;
 }
 
-static bool put_distribute(struct rewards *r, struct td_writer *w, const struct proof *proof)
+static bool put_distribute(struct rewards *r, struct td_writer *w, const struct abi_proof *proof,
+                           uint64_t index)
 {
     struct node_l1_fetched batch = {.escape = false};
     enum td_error err = TD_OK;
@@ -136,12 +114,12 @@ static bool put_distribute(struct rewards *r, struct td_writer *w, const struct 
             err = node_l1_fetch_cursor(r->fetch, &batch);
     }
     if (err == TD_OK)
-        node_l1_put_distribute(w, r->s->chain_id, td_bytes_of(batch.cursor, batch.cursor_len));
+        abi_rewards_distribute(w, r->s->chain_id, td_bytes_of(batch.cursor, batch.cursor_len));
     node_l1_fetched_free(&batch);
     return err == TD_OK || session_fail(r->s, NODE_EXIT_UNAVAILABLE,
                                         "cannot distribute proof %" PRIu64 ": %s\n"
                                         "Use a home that has executed its batches: --home DIR",
-                                        proof->index, node_l1_fetch_why(r->fetch));
+                                        index, node_l1_fetch_why(r->fetch));
 }
 
 /* At most `limit` of those that are finalized now. */
@@ -159,10 +137,10 @@ static bool distribute(struct rewards *r, uint64_t limit)
         char name[48];
         struct session_step step = {.name = name, .preparatory = true, .call.to = r->contract};
         struct td_writer w;
-        struct proof proof;
+        struct abi_proof proof;
         snprintf(name, sizeof name, "distribution of proof %" PRIu64, next);
         td_writer_init(&w, s->calldata, sizeof s->calldata);
-        if (!read_proof(r, &proof, next) || !put_distribute(r, &w, &proof))
+        if (!read_proof(r, &proof, next) || !put_distribute(r, &w, &proof, next))
             return false;
         step.call.data = td_bytes_of(s->calldata, w.len);
         if (!session_try(s, &step))
@@ -179,16 +157,14 @@ static bool distribute(struct rewards *r, uint64_t limit)
 static bool owns(struct rewards *r, const struct td_addr *validator, bool *out)
 {
     char key[TD_ADDR_TEXT_BYTES];
-    struct td_wei word;
+    struct td_addr owner;
     td_addr_print(key, validator);
     const json_t *known = json_object_get(r->owned, key);
     *out = json_is_true(known);
     if (known != NULL)
         return true;
-    if (!session_read(r->s, r->s->l1, &r->registry,
-                      GOV_CALL("ownerOf(address)", session_word_of(validator)), &word))
+    if (!gov_call(r->s, &r->registry, abi_registry_owner_of(*validator, &owner)))
         return false;
-    const struct td_addr owner = session_address_of(&word);
     *out = td_addr_eq(&owner, &r->account);
     (void)json_object_set_new(r->owned, key, json_boolean(*out));
     return true;
@@ -196,15 +172,13 @@ static bool owns(struct rewards *r, const struct td_addr *validator, bool *out)
 
 static bool read_members(struct rewards *r, uint8_t *code, size_t cap, size_t *count, uint64_t set)
 {
-    uint8_t words[2u * WORD];
+    struct abi_registry_sets_result sealed;
     struct node_l1_at at;
-    struct td_addr address;
     size_t len;
-    if (!gov_words(r->s, &r->registry, GOV_CALL("sets(uint256)", td_wei_of_u64(set)), words, 2) ||
+    if (!gov_call(r->s, &r->registry, abi_registry_sets(td_wei_of_u64(set), &sealed)) ||
         !gov_head(r->s, &at))
         return false;
-    memcpy(address.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    while (l1_rpc_code(r->s->l1, &address, &at.head, code, cap, &len) != TD_OK)
+    while (l1_rpc_code(r->s->l1, &sealed.code, &at.head, code, cap, &len) != TD_OK)
         if (!session_retry(r->s, r->s->l1))
             return false;
     *count = len < SET_HEAD_BYTES ? 0 : (len - SET_HEAD_BYTES) / SET_ENTRY_BYTES;
@@ -218,8 +192,7 @@ static bool collect(struct rewards *r, uint64_t set, size_t member)
     struct td_writer w;
     snprintf(name, sizeof name, "share %zu of set %" PRIu64, member, set);
     td_writer_init(&w, r->s->calldata, sizeof r->s->calldata);
-    session_put_call(&w, GOV_CALL("collect(uint64,uint256,uint256)", r->chain_id,
-                                  td_wei_of_u64(set), td_wei_of_u64(member)));
+    abi_rewards_collect(&w, r->s->chain_id, td_wei_of_u64(set), td_wei_of_u64(member));
     step.call.data = td_bytes_of(r->s->calldata, w.len);
     return session_try(r->s, &step) && (!step.refused || l1_revert_is(step.reason, "NothingOwed") ||
                                         session_refused(r->s, name, step.reason));
@@ -231,8 +204,7 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
     const struct td_wei number = td_wei_of_u64(set);
     struct td_wei amount;
     size_t count = 0;
-    if (!session_read(r->s, r->s->l1, &r->contract,
-                      GOV_CALL("earned(uint64,uint256)", r->chain_id, number), &amount) ||
+    if (!gov_call(r->s, &r->contract, abi_rewards_earned(r->s->chain_id, number, &amount)) ||
         (!td_wei_is_zero(&amount) && !read_members(r, code, sizeof code, &count, set)))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -243,10 +215,8 @@ static bool visit_set(struct rewards *r, struct td_wei *sum, uint64_t set, bool 
             return false;
         if (!own)
             continue;
-        if (!session_read(
-                r->s, r->s->l1, &r->contract,
-                GOV_CALL("share(uint64,uint256,uint256)", r->chain_id, number, td_wei_of_u64(i)),
-                &amount))
+        if (!gov_call(r->s, &r->contract,
+                      abi_rewards_share(r->s->chain_id, number, td_wei_of_u64(i), &amount)))
             return false;
         if (td_wei_add(sum, sum, &amount) != TD_OK)
             return session_fail(r->s, NODE_EXIT_CHECK_FAILED, "L1 reports impossible shares");
@@ -262,7 +232,7 @@ static bool visit_shares(struct rewards *r, struct td_wei *sum, bool collecting)
 {
     uint64_t sets;
     *sum = td_wei_of_u64(0);
-    if (!gov_number(r->s, &r->registry, GOV_GETTER("setCount()"), &sets))
+    if (!gov_call(r->s, &r->registry, abi_registry_set_count_u64(&sets)))
         return false;
     for (uint64_t set = 0; set < sets; set++)
         if (!visit_set(r, sum, set, collecting))
@@ -307,13 +277,13 @@ static bool read_claimed(struct rewards *r, struct td_wei *out, const struct td_
     struct l1_receipt receipt;
     struct l1_logs logs;
     struct l1_log log;
+    struct abi_rewards_claimed_event claimed;
     while (l1_rpc_receipt(r->s->l1, tx, &receipt, &logs) != TD_OK)
         if (!session_retry(r->s, r->s->l1))
             return false;
     while (l1_logs_next(&logs, &log))
-        if (td_addr_eq(&log.contract, &r->contract) && log.data.len == (size_t)2 * WORD &&
-            node_l1_is_event(&log, "Claimed(address,address,uint256)", 2))
-            td_wei_decode(out, log.data.ptr + WORD);
+        if (td_addr_eq(&log.contract, &r->contract) && abi_rewards_claimed_event(&claimed, &log))
+            *out = claimed.amount;
     l1_logs_free(&logs);
     return true;
 }
@@ -335,7 +305,7 @@ static bool claim(struct rewards *r, const struct td_addr *to, uint64_t proofs)
         return false;
     if (started || !td_wei_is_zero(&amount)) {
         td_writer_init(&w, s->calldata, sizeof s->calldata);
-        session_put_call(&w, GOV_CALL("claim(address)", session_word_of(to)));
+        abi_rewards_claim(&w, *to);
         step.call.data = td_bytes_of(s->calldata, w.len);
         if (!session_send(s, &step) || !read_claimed(r, &amount, &step.tx))
             return false;

@@ -2,14 +2,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
 #include "cli/governance/governance_internal.h"
 #include "home/argument.h"
 #include "l1/deploy/hub.h"
 #include "settlement/client/revert.h"
 #include "settlement/client/submit.h"
 
-#define WORD L1_ABI_WORD
 /* With the arguments of `schedule`, this fits struct l1_session's calldata. */
 #define DATA_BYTES_MAX (16u << 10)
 /* How often one call can have been executed before; each time costs a request. */
@@ -22,31 +20,54 @@ struct call {
     uint8_t data[DATA_BYTES_MAX];
 };
 
-/* ---- the arguments of each kind of call, from cli->words[1] on */
+/* ---- each kind of call, with its arguments from cli->words[1] on */
 
-static bool put_nothing(struct l1_session *s, struct call *call)
+static bool number(struct l1_session *s, size_t word, uint64_t *out)
+{
+    return gov_number_argument(s, s->cli->words[0], s->cli->words[word], out);
+}
+
+static bool put_resume(struct l1_session *s, struct call *call)
 {
     (void)s;
-    (void)call;
+    abi_chain_resume(&call->w);
     return true;
 }
 
-static bool put_numbers(struct l1_session *s, struct call *call)
+static bool put_close_era(struct l1_session *s, struct call *call)
 {
-    for (size_t i = 1; i < s->cli->word_count; i++) {
-        uint64_t number;
-        if (!gov_number_argument(s, s->cli->words[0], s->cli->words[i], &number))
-            return false;
-        l1_abi_number(&call->w, number);
-    }
+    (void)s;
+    abi_chain_close_era(&call->w);
+    return true;
+}
+
+static bool put_version(struct l1_session *s, struct call *call)
+{
+    uint64_t version, entry;
+    if (!number(s, 1, &version) || !number(s, 2, &entry))
+        return false;
+    abi_council_set_version(&call->w, version, entry);
+    return true;
+}
+
+static bool put_disable(struct l1_session *s, struct call *call)
+{
+    uint64_t entry;
+    if (!number(s, 1, &entry))
+        return false;
+    abi_verifier_hub_disable(&call->w, entry);
     return true;
 }
 
 static bool put_revert(struct l1_session *s, struct call *call)
 {
+    struct abi_batch last;
     uint64_t count;
-    return gov_number_argument(s, "COUNT", s->cli->words[1], &count) &&
-           gov_put_revert(s, &call->w, count);
+    if (!gov_number_argument(s, "COUNT", s->cli->words[1], &count) ||
+        !gov_last_kept(s, &last, count))
+        return false;
+    abi_chain_revert_to(&call->w, count, last);
+    return true;
 }
 
 static bool put_validator(struct l1_session *s, struct call *call)
@@ -54,24 +75,11 @@ static bool put_validator(struct l1_session *s, struct call *call)
     struct td_addr validator;
     if (!session_address_option(s, "VALIDATOR", s->cli->words[1], &validator))
         return false;
-    l1_abi_address(&call->w, &validator);
+    if (strcmp(s->cli->words[0], "admit") == 0)
+        abi_registry_admit(&call->w, validator, true);
+    else /* the governor needs no signatures */
+        abi_registry_evict(&call->w, validator, td_bytes_of(NULL, 0));
     return true;
-}
-
-static bool put_admission(struct l1_session *s, struct call *call)
-{
-    const bool good = put_validator(s, call);
-    l1_abi_number(&call->w, 1);
-    return good;
-}
-
-/* The governor needs no signatures. */
-static bool put_eviction(struct l1_session *s, struct call *call)
-{
-    const bool good = put_validator(s, call);
-    l1_abi_number(&call->w, (uint64_t)2 * WORD);
-    l1_abi_number(&call->w, 0);
-    return good;
 }
 
 /* The council would refuse a wrong list too, but only after the delay. */
@@ -80,8 +88,6 @@ static bool put_members(struct l1_session *s, struct call *call)
     struct td_addr members[NODE_L1_COUNCIL_MEMBERS];
     const char *next = s->cli->words[1];
     const uint32_t count = strcmp(next, "none") == 0 ? 0 : NODE_L1_COUNCIL_MEMBERS;
-    l1_abi_number(&call->w, WORD);
-    l1_abi_number(&call->w, count);
     for (uint32_t i = 0; i < count; i++) {
         char word[2u * TD_ADDR_TEXT_BYTES];
         const size_t len = strcspn(next, ",");
@@ -95,9 +101,9 @@ static bool put_members(struct l1_session *s, struct call *call)
         for (uint32_t k = 0; k < i; k++)
             if (td_addr_eq(&members[k], &members[i]))
                 return session_fail(s, NODE_EXIT_USAGE, "MEMBERS: %s is named twice", word);
-        l1_abi_address(&call->w, &members[i]);
         next += len + 1u;
     }
+    abi_council_set_members(&call->w, members, count);
     return true;
 }
 
@@ -114,8 +120,7 @@ static bool put_committee(struct l1_session *s, struct call *call)
         return false;
     if (node_l1_committee_read(&at, &s->chain, &now) != TD_OK)
         return session_fail(s, NODE_EXIT_UNAVAILABLE, "L1: %s", l1_rpc_why(s->l1));
-    l1_abi_number(&call->w, WORD);
-    node_l1_committee_put(&call->w, &next);
+    abi_chain_set_committee(&call->w, next.members, next.count);
     return now.count > 0 ||
            session_fail(s, NODE_EXIT_CHECK_FAILED, "this chain is a rollup, and its mode is fixed");
 }
@@ -138,13 +143,16 @@ static bool put_tee_measurement(struct l1_session *s, struct call *call)
 
 static bool put_tee_revocation(struct l1_session *s, struct call *call)
 {
-    return aim_at_tee(s, call) && put_numbers(s, call);
+    uint64_t admission;
+    if (!aim_at_tee(s, call) || !number(s, 1, &admission))
+        return false;
+    abi_tee_revoke(&call->w, admission);
+    return true;
 }
 
 static bool put_tee_switch(struct l1_session *s, struct call *call)
 {
-    l1_abi_address(&call->w, &s->chain);
-    l1_abi_number(&call->w, strcmp(s->cli->words[0], "tee-on") == 0);
+    abi_tee_set_required(&call->w, s->chain, strcmp(s->cli->words[0], "tee-on") == 0);
     return aim_at_tee(s, call);
 }
 
@@ -161,29 +169,26 @@ static bool put_any(struct l1_session *s, struct call *call)
 static const struct kind {
     const char *name, *arguments;
     size_t count;
-    const char *getter; /* of the chain, for the target; NULL: the chain itself, or as `put` says */
-    const char *function; /* NULL: `put` gives target and selector too */
+    /* Of the chain, for the target; NULL: the chain itself, or as `put` says. */
+    struct l1_view (*getter)(struct td_addr *out);
     bool (*put)(struct l1_session *s, struct call *call);
     bool upgraded; /* release 0.1 lacks the function */
 } KINDS[] = {
-    {"resume", "", 0, NULL, "resume()", put_nothing, false},
-    {"close-era", "", 0, NULL, "closeEra()", put_nothing, true},
-    {"revert-to", " COUNT", 1, NULL, "revertTo(uint64," NODE_L1_BATCH_TYPE ")", put_revert, true},
-    {"set-version", " VERSION ENTRY", 2, "council()", "setVersion(uint64,uint64)", put_numbers,
-     true},
-    {"disable-verifier", " ENTRY", 1, "verifierHub()", "disable(uint64)", put_numbers, false},
-    {"set-council", " MEMBERS", 1, "council()", "setMembers(address[])", put_members, true},
-    {"admit", " VALIDATOR", 1, "registry()", "admit(address,bool)", put_admission, true},
-    {"evict", " VALIDATOR", 1, "registry()", "evict(address,bytes)", put_eviction, true},
-    {"set-committee", " MEMBERS", 1, NULL, "setCommittee(address[])", put_committee, true},
-    {"tee-platform", " QUOTE", 1, NULL, "admitPlatform(bytes32,bytes32,bytes16,uint16)",
-     put_tee_platform, true},
-    {"tee-measurement", " QUOTE|HASH", 1, NULL, "admitMeasurement(bytes32)", put_tee_measurement,
-     true},
-    {"tee-revoke", " NUMBER", 1, NULL, "revoke(uint64)", put_tee_revocation, true},
-    {"tee-on", "", 0, NULL, "setRequired(address,bool)", put_tee_switch, true},
-    {"tee-off", "", 0, NULL, "setRequired(address,bool)", put_tee_switch, true},
-    {"call", " TARGET DATA", 2, NULL, NULL, put_any, false},
+    {"resume", "", 0, NULL, put_resume, false},
+    {"close-era", "", 0, NULL, put_close_era, true},
+    {"revert-to", " COUNT", 1, NULL, put_revert, true},
+    {"set-version", " VERSION ENTRY", 2, abi_chain_council, put_version, true},
+    {"disable-verifier", " ENTRY", 1, abi_chain_verifier_hub, put_disable, false},
+    {"set-council", " MEMBERS", 1, abi_chain_council, put_members, true},
+    {"admit", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
+    {"evict", " VALIDATOR", 1, abi_chain_registry, put_validator, true},
+    {"set-committee", " MEMBERS", 1, NULL, put_committee, true},
+    {"tee-platform", " QUOTE", 1, NULL, put_tee_platform, true},
+    {"tee-measurement", " QUOTE|HASH", 1, NULL, put_tee_measurement, true},
+    {"tee-revoke", " NUMBER", 1, NULL, put_tee_revocation, true},
+    {"tee-on", "", 0, NULL, put_tee_switch, true},
+    {"tee-off", "", 0, NULL, put_tee_switch, true},
+    {"call", " TARGET DATA", 2, NULL, put_any, false},
 };
 
 static bool read_call(struct l1_session *s, struct call *call)
@@ -198,35 +203,21 @@ static bool read_call(struct l1_session *s, struct call *call)
                             "unknown operation \"%.40s\"\n`tandem gov --help` lists them",
                             cli->words[0]);
     if (cli->word_count != 1u + kind->count ||
-        (gov_options(s)->value != NULL && kind->function != NULL))
+        (gov_options(s)->value != NULL && kind->put != put_any))
         return session_fail(s, NODE_EXIT_USAGE, "usage: tandem gov schedule %s%s", kind->name,
                             kind->arguments);
     if (gov_options(s)->value != NULL)
         s->code = node_cli_amount(cli, s->err, "--value", gov_options(s)->value, &call->value);
     call->target = s->chain;
     td_writer_init(&call->w, call->data, sizeof call->data);
-    if (kind->function != NULL)
-        l1_abi_function(&call->w, kind->function);
     return s->code == NODE_EXIT_OK && (!kind->upgraded || session_need_contract(s)) &&
-           (kind->getter == NULL || gov_contract(s, kind->getter, &call->target)) &&
+           (kind->getter == NULL || gov_call(s, &s->chain, kind->getter(&call->target))) &&
            kind->put(s, call);
 }
 
 /* ---- the operation */
 
-/* Target, value, data, no predecessor, salt; then the delay, unless it is NULL. */
-static void put_operation(struct td_writer *w, const struct call *call, uint64_t salt,
-                          const uint64_t *delay_s)
-{
-    l1_abi_address(w, &call->target);
-    session_put_word(w, &call->value);
-    l1_abi_number(w, (uint64_t)(delay_s != NULL ? 6 : 5) * WORD);
-    l1_abi_number(w, 0);
-    l1_abi_number(w, salt);
-    if (delay_s != NULL)
-        l1_abi_number(w, *delay_s);
-    l1_abi_bytes(w, td_bytes_of(call->data, call->w.len));
-}
+static const struct td_hash NO_PREDECESSOR;
 
 struct slot {
     uint64_t salt, ready_s; /* ready_s is 0 unless the operation is pending */
@@ -241,8 +232,9 @@ static bool find_slot(struct l1_session *s, struct slot *out, const struct td_ad
     for (out->salt = 0; out->salt < REPEATS_MAX; out->salt++) {
         struct td_writer w;
         td_writer_init(&w, s->calldata, sizeof s->calldata);
-        put_operation(&w, call, out->salt, NULL);
-        td_keccak256(&out->id, s->calldata, w.len);
+        abi_timelock_execute(&w, call->target, call->value, td_bytes_of(call->data, call->w.len),
+                             NO_PREDECESSOR, l1_abi_word_of_u64(out->salt));
+        out->id = node_l1_operation_id(&w);
         if (!gov_operation_time(s, timelock, &out->id, &out->ready_s))
             return false;
         if (out->ready_s != NODE_L1_EXECUTED)
@@ -276,14 +268,14 @@ bool gov_schedule(struct l1_session *s)
     struct slot slot;
     uint64_t delay_s;
     bool started;
-    if (!read_call(s, &call) || !gov_contract(s, "governor()", &step.call.to) ||
-        !gov_number(s, &step.call.to, GOV_GETTER("getMinDelay()"), &delay_s) ||
+    if (!read_call(s, &call) || !gov_call(s, &s->chain, abi_chain_governor(&step.call.to)) ||
+        !gov_call(s, &step.call.to, abi_timelock_get_min_delay_u64(&delay_s)) ||
         !find_slot(s, &slot, &step.call.to, &call) || !gov_head(s, &at))
         return false;
     try_call(s, &at, &step.call.to, &call);
     td_writer_init(&w, s->calldata, sizeof s->calldata);
-    l1_abi_function(&w, "schedule(address,uint256,bytes,bytes32,bytes32,uint256)");
-    put_operation(&w, &call, slot.salt, &delay_s);
+    abi_timelock_schedule(&w, call.target, call.value, td_bytes_of(call.data, call.w.len),
+                          NO_PREDECESSOR, l1_abi_word_of_u64(slot.salt), td_wei_of_u64(delay_s));
     step.call.data = td_bytes_of(s->calldata, w.len);
     td_hash_print(id, &slot.id);
     session_put_text(s->result, "id", id);

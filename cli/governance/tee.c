@@ -20,7 +20,8 @@ bool gov_tee_factor(struct l1_session *s, struct td_addr *factor, bool *required
     struct td_addr council;
     struct node_l1_at at;
     *factor = (struct td_addr){{0}};
-    if (!session_need_contract(s) || !gov_contract(s, "council()", &council) || !gov_head(s, &at))
+    if (!session_need_contract(s) || !gov_call(s, &s->chain, abi_chain_council(&council)) ||
+        !gov_head(s, &at))
         return false;
     if (node_l1_tee_required(&at, &council, &s->chain, factor, required) != TD_OK)
         return l1_failed(s);
@@ -66,8 +67,8 @@ static bool need_development(struct l1_session *s)
     struct td_addr timelock;
     uint64_t delay_s;
     node_l1_delays(&delays, false);
-    return gov_contract(s, "governor()", &timelock) &&
-           gov_number(s, &timelock, GOV_GETTER("floor()"), &delay_s) &&
+    return gov_call(s, &s->chain, abi_chain_governor(&timelock)) &&
+           gov_call(s, &timelock, abi_timelock_floor_u64(&delay_s)) &&
            (delay_s < delays.upgrade ||
             session_fail(s, NODE_EXIT_USAGE,
                          "the software platform is for development chains only: its key is "
@@ -106,13 +107,13 @@ bool gov_put_tee_platform(struct l1_session *s, struct td_writer *w)
 {
     struct node_quote_fields fields;
     struct node_p256_key platform;
-    struct td_hash tcb_svn = {{0}};
+    struct abi_bytes16 tcb_svn;
+    struct td_hash key[2];
     if (!read_quote(s, &fields, &platform))
         return false;
-    memcpy(tcb_svn.b, fields.tcb_svn, sizeof fields.tcb_svn);
-    td_put_bytes(w, platform.xy, sizeof platform.xy);
-    l1_abi_hash(w, &tcb_svn);
-    l1_abi_number(w, fields.qe_svn);
+    memcpy(tcb_svn.b, fields.tcb_svn, sizeof tcb_svn.b);
+    memcpy(key, platform.xy, sizeof key);
+    abi_tee_admit_platform(w, key[0], key[1], tcb_svn, fields.qe_svn);
     return true;
 }
 
@@ -125,6 +126,6 @@ bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w)
                             strlen(word)) != TD_OK &&
         !read_quote(s, &fields, &platform))
         return false;
-    l1_abi_hash(w, &fields.measurement);
+    abi_tee_admit_measurement(w, fields.measurement);
     return true;
 }

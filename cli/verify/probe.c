@@ -89,19 +89,14 @@ static bool try_heads(struct trial *t)
 
 static void try_state(struct trial *t)
 {
-    uint8_t selector[4], answer[3 * L1_ABI_WORD];
-    struct td_writer w;
-    size_t len = 0;
+    struct abi_chain_origin_result origin;
     char what[96];
-    td_writer_init(&w, selector, sizeof selector);
-    l1_abi_function(&w, "origin()");
-    const struct l1_rpc_call call = {
-        .to = t->probe->contract, .gas = CALL_GAS, .data = td_bytes_of(selector, sizeof selector)};
-    enum td_error err = l1_rpc_read(t->rpc, &call, &t->final, answer, sizeof answer, &len);
+    const enum td_error err =
+        l1_view_read(t->rpc, &t->final, &t->probe->contract, CALL_GAS, abi_chain_origin(&origin));
     (void)snprintf(what, sizeof what, "state at the finalized block, %" PRIu64 " behind its head",
                    t->latest.number > t->final.number ? t->latest.number - t->final.number : 0);
-    if (serves(t, what, err == TD_E_NOTFOUND ? TD_OK : err))
-        t->contract_missing = len == 0 && !td_addr_is_zero(&t->probe->contract);
+    if (serves(t, what, l1_view_rejected(err) ? TD_OK : err))
+        t->contract_missing = err == TD_E_NOTFOUND && !td_addr_is_zero(&t->probe->contract);
 }
 
 static enum td_error ask_logs(struct trial *t, uint64_t last, uint32_t blocks)

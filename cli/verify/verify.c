@@ -13,8 +13,7 @@
 #include "executor/statement.h"
 #include "settlement/client/inspect.h"
 
-#define WORD VERIFY_WORD
-#define CALL_GAS 5000000u
+#define WORD ((size_t)L1_ABI_WORD)
 #define TEXT_BYTES 800u
 
 /* Slots of Chain, which no release moves (tests/settlement/l1/layout.txt). */
@@ -64,28 +63,6 @@ const char *verify_name(struct verifying *v, const struct td_addr *address)
 
 /* ---- reading */
 
-struct td_addr verify_address_in(const struct td_hash *word)
-{
-    struct td_addr out;
-    memcpy(out.b, word->b + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return out;
-}
-
-struct td_hash verify_word_of(const struct td_addr *address)
-{
-    struct td_hash out = {{0}};
-    memcpy(out.b + WORD - TD_ADDR_BYTES, address->b, TD_ADDR_BYTES);
-    return out;
-}
-
-static struct td_hash word_of_number(uint64_t number)
-{
-    struct td_hash out;
-    const struct td_wei wide = td_wei_of_u64(number);
-    td_wei_encode(out.b, &wide);
-    return out;
-}
-
 /* The field of `bytes` <= 8 bytes that lies `offset` bytes above a word's lowest. */
 static uint64_t field(const struct td_hash *word, size_t offset, size_t bytes)
 {
@@ -95,46 +72,27 @@ static uint64_t field(const struct td_hash *word, size_t offset, size_t bytes)
     return value;
 }
 
-void verify_call(struct verifying *v, struct td_hash *out, size_t words, const struct td_addr *to,
-                 const char *function, const struct td_hash *arguments, size_t count)
+void verify_view(struct verifying *v, const struct td_addr *to, struct l1_view view)
 {
-    uint8_t data[4u + 2u * WORD];
-    struct td_writer w;
-    size_t len = 0;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    for (size_t i = 0; i < count; i++)
-        l1_abi_hash(&w, &arguments[i]);
-    const struct l1_rpc_call call = {.to = *to, .gas = CALL_GAS, .data = td_bytes_of(data, w.len)};
-    memset(out, 0, words * WORD);
-    if (v->err != TD_OK)
-        return;
-    const enum td_error err =
-        l1_rpc_read(v->at.rpc, &call, &v->at.head, (uint8_t *)out, words * WORD, &len);
-    v->err = err == TD_E_NOTFOUND || err == TD_E_NOSPACE ? TD_OK : err;
+    memset(view.out, 0, view.result->size);
+    const enum td_error err = v->err == TD_OK ? node_l1_view(&v->at, to, view) : v->err;
+    v->err = err == TD_E_NOTFOUND && v->err == TD_OK ? TD_OK : err;
 }
 
-static struct td_hash read_word(struct verifying *v, const struct td_addr *to, const char *function,
-                                const uint64_t *argument)
+uint64_t verify_number(struct verifying *v, const struct td_addr *to,
+                       struct l1_view (*getter)(uint64_t *out))
 {
-    const struct td_hash given = word_of_number(argument != NULL ? *argument : 0);
-    struct td_hash word;
-    verify_call(v, &word, 1, to, function, &given, argument != NULL ? 1 : 0);
-    return word;
-}
-
-uint64_t verify_number(struct verifying *v, const struct td_addr *to, const char *function,
-                       const uint64_t *argument)
-{
-    const struct td_hash word = read_word(v, to, function, argument);
     uint64_t number;
-    return l1_abi_read(&number, td_bytes_of(word.b, WORD), 0) ? number : UINT64_MAX;
+    verify_view(v, to, getter(&number));
+    return number;
 }
 
-struct td_addr verify_address(struct verifying *v, const struct td_addr *to, const char *function)
+struct td_addr verify_address(struct verifying *v, const struct td_addr *to,
+                              struct l1_view (*getter)(struct td_addr *out))
 {
-    const struct td_hash word = read_word(v, to, function, NULL);
-    return verify_address_in(&word);
+    struct td_addr address;
+    verify_view(v, to, getter(&address));
+    return address;
 }
 
 struct td_bytes verify_code_at(struct verifying *v, const struct td_addr *contract)
@@ -164,7 +122,7 @@ struct td_addr verify_proxy_slot(struct verifying *v, const struct td_addr *prox
     td_keccak256(&slot, text, (size_t)len);
     slot.b[WORD - 1u]--; /* no such hash ends in zero */
     const struct td_hash word = read_slot(v, proxy, slot);
-    return verify_address_in(&word);
+    return l1_abi_addr_of_word(&word);
 }
 
 static void read_addresses(struct verifying *v)
@@ -172,22 +130,22 @@ static void read_addresses(struct verifying *v)
     struct node_l1_addresses *is = &v->is;
     is->factory = verify_proxy_slot(v, &is->chain, "beacon");
     v->by_factory = !td_addr_is_zero(&is->factory);
-    is->chain_code = v->by_factory ? verify_address(v, &is->factory, "implementation()")
+    is->chain_code = v->by_factory ? verify_address(v, &is->factory, abi_factory_implementation)
                                    : verify_proxy_slot(v, &is->chain, "implementation");
-    is->timelock = verify_address(v, &is->chain, "governor()");
-    is->verifier_hub = verify_address(v, &is->chain, "verifierHub()");
-    is->message_hub = verify_address(v, &is->chain, "messageHub()");
-    is->registry = verify_address(v, &is->chain, "registry()");
+    is->timelock = verify_address(v, &is->chain, abi_chain_governor);
+    is->verifier_hub = verify_address(v, &is->chain, abi_chain_verifier_hub);
+    is->message_hub = verify_address(v, &is->chain, abi_chain_message_hub);
+    is->registry = verify_address(v, &is->chain, abi_chain_registry);
     v->upgraded = !verify_is_old_chain(v, &is->chain_code);
     if (!v->upgraded)
         return;
-    is->previous_registry = verify_address(v, &is->chain, "previousRegistry()");
-    is->council = verify_address(v, &is->chain, "council()");
-    is->genesis_files = verify_address(v, &is->council, "genesisFiles()");
-    is->bridge = verify_address(v, &is->chain, "bridge()");
+    is->previous_registry = verify_address(v, &is->chain, abi_chain_previous_registry);
+    is->council = verify_address(v, &is->chain, abi_chain_council);
+    is->genesis_files = verify_address(v, &is->council, abi_council_genesis_files);
+    is->bridge = verify_address(v, &is->chain, abi_chain_bridge);
     is->bridge_code = verify_proxy_slot(v, &is->bridge, "implementation");
-    is->rewards = verify_address(v, &is->chain, "rewards()");
-    is->l2_code = verify_address(v, &is->bridge, "l2Code()");
+    is->rewards = verify_address(v, &is->chain, abi_chain_rewards);
+    is->l2_code = verify_address(v, &is->bridge, abi_bridge_l2_code);
     verify_read_factory(v);
 }
 
@@ -211,11 +169,11 @@ static void expect_hash(struct verifying *v, const char *what, struct td_hash is
 static void check_first_set(struct verifying *v)
 {
     const struct bft_set *wanted = &v->c->genesis->set;
-    struct td_hash set[2];
-    const struct td_hash number = read_word(v, &v->is.chain, "setOf(uint64)", &(uint64_t){0});
-    verify_call(v, set, 2, &v->is.registry, "sets(uint256)", &number, 1);
-    const struct td_addr where = verify_address_in(&set[0]);
-    const struct td_bytes code = verify_code_at(v, &where);
+    struct abi_registry_sets_result set;
+    struct td_wei number;
+    verify_view(v, &v->is.chain, abi_chain_set_of(0, &number));
+    verify_view(v, &v->is.registry, abi_registry_sets(number, &set));
+    const struct td_bytes code = verify_code_at(v, &set.code);
     struct td_hash there, own;
     td_keccak256(&there, code.ptr, code.len);
     bft_set_registry_hash(&own, wanted);
@@ -250,26 +208,28 @@ static void check_genesis(struct verifying *v)
 {
     const struct node_genesis *g = v->c->genesis;
     const struct td_addr *chain = &v->is.chain;
-    const struct td_hash inbox = read_slot(v, chain, word_of_number(SLOT_INBOX));
-    const struct td_hash rules = read_slot(v, chain, word_of_number(SLOT_RULES));
-    struct td_hash wanted;
+    const struct td_hash inbox = read_slot(v, chain, l1_abi_word_of_u64(SLOT_INBOX));
+    const struct td_hash rules = read_slot(v, chain, l1_abi_word_of_u64(SLOT_RULES));
+    struct td_hash domain, wanted;
     verify_begin(v, "genesis");
     td_eip712_domain_tandem(&wanted, g->l1_chain_id, chain, g->chain_id, &g->genesis_hash);
-    expect_hash(v, "another genesis block",
-                v->upgraded ? read_word(v, chain, "domainOf(uint64)", &(uint64_t){0})
-                            : read_word(v, chain, "domainSeparator()", NULL),
-                &wanted);
-    expect_hash(v, "another state", read_slot(v, chain, word_of_number(SLOT_GENESIS_STATE)),
+    verify_view(v, chain,
+                v->upgraded ? abi_chain_domain_of(0, &domain)
+                            : abi_chain_domain_separator(&domain));
+    expect_hash(v, "another genesis block", domain, &wanted);
+    expect_hash(v, "another state", read_slot(v, chain, l1_abi_word_of_u64(SLOT_GENESIS_STATE)),
                 &g->state_commitment);
     exec_chain_digest(&wanted, &g->params);
-    expect_hash(v, "other limits", read_slot(v, chain, word_of_number(SLOT_CHAIN_DIGEST)), &wanted);
+    expect_hash(v, "other limits", read_slot(v, chain, l1_abi_word_of_u64(SLOT_CHAIN_DIGEST)),
+                &wanted);
     expect_number(v, "the price of a request's gas", field(&inbox, 8, 8),
                   exec_u256_u64_or_max(&g->base_fee));
     expect_number(v, "the epoch length", field(&rules, 0, 8), g->epoch_length);
     expect_number(v, "the registry's validatorsMax",
-                  verify_number(v, &v->is.registry, "validatorsMax()", NULL), g->validators_max);
+                  verify_number(v, &v->is.registry, abi_registry_validators_max),
+                  g->validators_max);
     check_first_set(v);
-    if (v->upgraded && verify_number(v, chain, "provenVersion()", NULL) < g->version)
+    if (v->upgraded && verify_number(v, chain, abi_chain_proven_version) < g->version)
         verify_say(v, NODE_L1_FAILED, "the chain was started below the genesis file's version");
     if (v->upgraded && v->err == TD_OK)
         check_genesis_file(v);
@@ -287,59 +247,63 @@ static void expect_address(struct verifying *v, const char *what, struct td_addr
 }
 
 static void expect_timelock(struct verifying *v, const char *what, const struct td_addr *contract,
-                            const char *function)
+                            struct l1_view (*getter)(struct td_addr *out))
 {
-    expect_address(v, what, verify_address(v, contract, function), "the timelock", &v->is.timelock);
+    expect_address(v, what, verify_address(v, contract, getter), "the timelock", &v->is.timelock);
 }
 
 static void check_proxy_owner(struct verifying *v, const char *what, const struct td_addr *proxy)
 {
     struct td_addr admin;
     node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
-    expect_timelock(v, what, &admin, "owner()");
+    expect_timelock(v, what, &admin, abi_proxy_admin_owner);
 }
 
 static void check_new_owners(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
     check_proxy_owner(v, "the owner of the bridge's proxy", &is->bridge);
-    expect_timelock(v, "the bridge's governor", &is->bridge, "governor()");
-    expect_timelock(v, "the council's governor", &is->council, "governor()");
-    expect_timelock(v, "the registry's governor", &is->registry, "governor()");
-    expect_address(v, "the registry's predecessor", verify_address(v, &is->registry, "previous()"),
-                   "the chain's", &is->previous_registry);
-    expect_address(v, "the bridge's council", verify_address(v, &is->bridge, "council()"),
+    expect_timelock(v, "the bridge's governor", &is->bridge, abi_bridge_governor);
+    expect_timelock(v, "the council's governor", &is->council, abi_council_governor);
+    expect_timelock(v, "the registry's governor", &is->registry, abi_registry_governor);
+    expect_address(v, "the registry's predecessor",
+                   verify_address(v, &is->registry, abi_registry_previous), "the chain's",
+                   &is->previous_registry);
+    expect_address(v, "the bridge's council", verify_address(v, &is->bridge, abi_bridge_council),
                    "the chain's", &is->council);
-    expect_address(v, "the bridge's message hub", verify_address(v, &is->bridge, "messageHub()"),
-                   "the chain's", &is->message_hub);
-    expect_address(v, "the council of Rewards", verify_address(v, &is->rewards, "council()"),
-                   "the chain's", &is->council);
-    expect_address(v, "the message hub of Rewards", verify_address(v, &is->rewards, "messageHub()"),
-                   "the chain's", &is->message_hub);
-    expect_address(v, "the bridge of Rewards", verify_address(v, &is->rewards, "bridge()"),
+    expect_address(v, "the bridge's message hub",
+                   verify_address(v, &is->bridge, abi_bridge_message_hub), "the chain's",
+                   &is->message_hub);
+    expect_address(v, "the council of Rewards",
+                   verify_address(v, &is->rewards, abi_rewards_council), "the chain's",
+                   &is->council);
+    expect_address(v, "the message hub of Rewards",
+                   verify_address(v, &is->rewards, abi_rewards_message_hub), "the chain's",
+                   &is->message_hub);
+    expect_address(v, "the bridge of Rewards", verify_address(v, &is->rewards, abi_rewards_bridge),
                    "the chain's", &is->bridge);
     if (!td_addr_is_zero(&is->previous_registry))
         expect_address(v, "the previous registry's chain",
-                       verify_address(v, &is->previous_registry, "chain()"), "this one,",
+                       verify_address(v, &is->previous_registry, abi_registry_chain), "this one,",
                        &is->chain);
 }
 
 static void check_owners(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
-    const struct td_hash enrolled =
-        read_word(v, &is->message_hub, "chains(uint64)", &v->c->genesis->chain_id);
+    struct td_addr enrolled;
+    verify_view(v, &is->message_hub, abi_message_hub_chains(v->c->genesis->chain_id, &enrolled));
     verify_begin(v, "owners");
-    expect_timelock(v, "the verifier hub's owner", &is->verifier_hub, "owner()");
-    const struct td_addr hub_owner = verify_address(v, &is->message_hub, "owner()");
+    expect_timelock(v, "the verifier hub's owner", &is->verifier_hub, abi_verifier_hub_owner);
+    const struct td_addr hub_owner = verify_address(v, &is->message_hub, abi_message_hub_owner);
     if (td_addr_is_zero(&is->factory) || !td_addr_eq(&hub_owner, &is->factory))
         expect_address(v, "the message hub's owner", hub_owner, "the timelock", &is->timelock);
     verify_factory_owners(v);
     if (!v->by_factory)
         check_proxy_owner(v, "the owner of the chain's proxy", &is->chain);
-    expect_address(v, "the message hub's contract for this chain id", verify_address_in(&enrolled),
-                   "this one,", &is->chain);
-    expect_address(v, "the registry's chain", verify_address(v, &is->registry, "chain()"),
+    expect_address(v, "the message hub's contract for this chain id", enrolled, "this one,",
+                   &is->chain);
+    expect_address(v, "the registry's chain", verify_address(v, &is->registry, abi_registry_chain),
                    "this one,", &is->chain);
     if (v->upgraded)
         check_new_owners(v);
@@ -356,30 +320,36 @@ static void expect_delay(struct verifying *v, const char *what, uint64_t is, uin
 }
 
 static void expect_getter(struct verifying *v, const char *what, const struct td_addr *contract,
-                          const char *function, uint32_t wanted)
+                          struct l1_view (*getter)(uint64_t *out), uint32_t wanted)
 {
-    expect_delay(v, what, verify_number(v, contract, function, NULL), wanted);
+    expect_delay(v, what, verify_number(v, contract, getter), wanted);
 }
 
 static void check_new_delays(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
     const struct node_l1_delays *d = &v->delays;
-    const uint64_t rate = verify_number(v, &is->chain, "inboxRate()", NULL);
-    struct td_hash own[3];
-    verify_call(v, own, 3, &is->chain, "delays()", NULL, 0);
-    expect_delay(v, "the delay until a request is overdue", field(&own[0], 0, 8), d->overdue);
-    expect_delay(v, "the finality delay of an escape", field(&own[1], 0, 8), d->escape_finality);
-    expect_delay(v, "the delay until the chain counts as halted", field(&own[2], 0, 8), d->halt);
-    expect_getter(v, "the allowance's refill time", &is->registry, "refillTime()", d->refill);
-    expect_getter(v, "the absence delay", &is->registry, "absenceDelay()", d->absence);
-    expect_getter(v, "the older set's age", &is->registry, "olderSetAge()", d->older_set);
-    expect_getter(v, "the short freeze", &is->council, "shortFreeze()", d->short_freeze);
-    expect_getter(v, "the long freeze", &is->council, "longFreeze()", d->long_freeze);
-    expect_getter(v, "the council's cooldown", &is->council, "cooldown()", d->cooldown);
+    const uint64_t rate = verify_number(v, &is->chain, abi_chain_inbox_rate);
+    struct abi_delays own;
+    uint32_t short_freeze, long_freeze, cooldown;
+    verify_view(v, &is->chain, abi_chain_delays(&own));
+    verify_view(v, &is->council, abi_council_short_freeze(&short_freeze));
+    verify_view(v, &is->council, abi_council_long_freeze(&long_freeze));
+    verify_view(v, &is->council, abi_council_cooldown(&cooldown));
+    expect_delay(v, "the delay until a request is overdue", own.overdue, d->overdue);
+    expect_delay(v, "the finality delay of an escape", own.escape_finality, d->escape_finality);
+    expect_delay(v, "the delay until the chain counts as halted", own.halt, d->halt);
+    expect_getter(v, "the allowance's refill time", &is->registry, abi_registry_refill_time,
+                  d->refill);
+    expect_getter(v, "the absence delay", &is->registry, abi_registry_absence_delay, d->absence);
+    expect_getter(v, "the older set's age", &is->registry, abi_registry_older_set_age,
+                  d->older_set);
+    expect_delay(v, "the short freeze", short_freeze, d->short_freeze);
+    expect_delay(v, "the long freeze", long_freeze, d->long_freeze);
+    expect_delay(v, "the council's cooldown", cooldown, d->cooldown);
     if (!td_addr_is_zero(&is->previous_registry))
         expect_getter(v, "the previous registry's unbonding delay", &is->previous_registry,
-                      "unbondDelay()", d->unbond);
+                      abi_registry_unbond_delay, d->unbond);
     if (rate != node_l1_inbox_rate(v->c->genesis))
         verify_say(v, NODE_L1_NOTICE,
                    "the inbox takes %" PRIu64 " gas a second without surcharge, not the default of "
@@ -390,14 +360,15 @@ static void check_new_delays(struct verifying *v)
 static void check_delays(struct verifying *v)
 {
     const struct node_l1_delays *d = &v->delays;
-    const struct td_hash rules = read_slot(v, &v->is.chain, word_of_number(SLOT_RULES));
+    const struct td_hash rules = read_slot(v, &v->is.chain, l1_abi_word_of_u64(SLOT_RULES));
     verify_begin(v, "delays");
     expect_delay(v, "the finality delay", field(&rules, 8, 4), d->finality);
     expect_delay(v, "the forced-inclusion delay", field(&rules, 12, 4), d->forced);
     expect_delay(v, "the stall delay", field(&rules, 16, 4), d->stall);
-    expect_getter(v, "the unbonding delay", &v->is.registry, "unbondDelay()", d->unbond);
-    expect_getter(v, "the timelock's floor", &v->is.timelock, "floor()", d->upgrade);
-    expect_getter(v, "the timelock's delay", &v->is.timelock, "getMinDelay()", d->upgrade);
+    expect_getter(v, "the unbonding delay", &v->is.registry, abi_registry_unbond_delay, d->unbond);
+    expect_getter(v, "the timelock's floor", &v->is.timelock, abi_timelock_floor_u64, d->upgrade);
+    expect_getter(v, "the timelock's delay", &v->is.timelock, abi_timelock_get_min_delay_u64,
+                  d->upgrade);
     if (v->upgraded)
         check_new_delays(v);
     verify_factory_delays(v);
@@ -407,27 +378,16 @@ static void check_delays(struct verifying *v)
 
 /* ---- backing */
 
-static struct td_wei wei_in(struct td_hash word)
-{
-    struct td_wei out;
-    td_wei_decode(&out, word.b);
-    return out;
-}
-
 static void check_backing(struct verifying *v)
 {
     const struct node_genesis *g = v->c->genesis;
     const struct td_addr *bridge = &v->is.bridge;
-    const struct td_hash ether_of_chain[2] = {word_of_number(g->chain_id), word_of_number(0)};
-    const struct td_wei declared =
-        wei_in(read_word(v, bridge, "genesisEther(uint64)", &g->chain_id));
-    const struct td_wei missing = wei_in(read_word(v, bridge, "unbacked(uint64)", &g->chain_id));
     char a[NODE_AMOUNT_TEXT_BYTES], b[NODE_AMOUNT_TEXT_BYTES];
-    struct td_hash word;
-    struct td_wei sum, held = {{0}};
+    struct td_wei declared, missing, credited, sum, held = {{0}};
     verify_begin(v, "backing");
-    verify_call(v, &word, 1, bridge, "balance(uint64,address)", ether_of_chain, 2);
-    const struct td_wei credited = wei_in(word);
+    verify_view(v, bridge, abi_bridge_genesis_ether(g->chain_id, &declared));
+    verify_view(v, bridge, abi_bridge_unbacked(g->chain_id, &missing));
+    verify_view(v, bridge, abi_bridge_balance(g->chain_id, (struct td_addr){{0}}, &credited));
     if (v->err == TD_OK)
         v->err = l1_rpc_balance(v->at.rpc, bridge, &v->at.head, &held);
     const bool fits = node_l1_genesis_ether(&sum, g);
@@ -454,7 +414,7 @@ static void check_backing(struct verifying *v)
 static void run(struct verifying *v)
 {
     v->err = l1_rpc_head(v->at.rpc, L1_LATEST, &v->at.head);
-    if (verify_number(v, &v->is.chain, "epochs()", NULL) == 0 && v->err == TD_OK)
+    if (verify_number(v, &v->is.chain, abi_chain_epochs) == 0 && v->err == TD_OK)
         v->err = TD_E_NOTFOUND;
     read_addresses(v);
     verify_check_code(v);

@@ -78,7 +78,7 @@ static void check_proxy(struct verifying *v, const struct td_addr *proxy)
     struct node_l1_filling filling;
     struct td_addr admin;
     node_l1_created(&admin, proxy, VERIFY_PROXY_ADMIN_NONCE);
-    const struct td_hash wanted = verify_word_of(&admin);
+    const struct td_hash wanted = l1_abi_word_of_addr(&admin);
     if (expect(v, proxy, "TransparentUpgradeableProxy", &filling) &&
         !td_hash_eq(&filling.immutables[0], &wanted))
         verify_say(v, NODE_L1_FAILED, "the proxy %s obeys another admin than the one it created",
@@ -164,14 +164,14 @@ static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, s
         return false;
     td_keccak_init(&k);
     for (uint32_t i = 0; i < NODE_L1_PAGES_MAX; i++) {
-        const struct td_addr page = verify_address_in(&f.immutables[FIRST_PAGE + i]);
+        const struct td_addr page = l1_abi_addr_of_word(&f.immutables[FIRST_PAGE + i]);
         const size_t len = td_addr_is_zero(&page) ? 0 : verify_code_at(v, &page).len;
         if (len > 0)
             td_keccak_update(&k, v->code + 1, len - 1u);
     }
     td_keccak_final(&k, out);
-    const struct td_addr header = verify_address_in(&f.immutables[HEADER_CHECK]);
-    const struct td_addr query = verify_address_in(&f.immutables[QUERY_CHECK]);
+    const struct td_addr header = l1_abi_addr_of_word(&f.immutables[HEADER_CHECK]);
+    const struct td_addr query = l1_abi_addr_of_word(&f.immutables[QUERY_CHECK]);
     return td_hash_eq(out, &f.immutables[KEY_HASH]) &&
            verify_is(v, &header, "Header", "HeaderCheck", NULL) &&
            verify_is(v, &query, "Query", "QueryCheck", NULL);
@@ -238,23 +238,23 @@ static void check_version(struct verifying *v, const enum origin *origins, uint6
 
 void verify_check_verifiers(struct verifying *v)
 {
-    struct td_hash list[2u + VERIFY_ENTRIES_MAX] = {{{0}}}; /* offset, count, versions */
+    uint64_t room[VERIFY_ENTRIES_MAX];
+    struct abi_uint64_list listed = {.count = 0};
     uint64_t versions[1u + VERIFY_ENTRIES_MAX] = {NODE_L1_PROVEN_VERSION}, count = 1;
-    uint64_t entries[1u + VERIFY_ENTRIES_MAX] = {0}, listed = 0;
+    uint64_t entries[1u + VERIFY_ENTRIES_MAX] = {0};
     enum origin origins[VERIFY_ENTRIES_MAX] = {ABSENT};
     verify_begin(v, "verifiers");
     for (uint64_t entry = 0; entry <= ENTRIES_PROBED; entry++)
         verify_note_entry(v, entry);
     if (v->upgraded)
-        verify_call(v, list, 2u + VERIFY_ENTRIES_MAX, &v->is.council, "versions()", NULL, 0);
-    const struct td_bytes words = td_bytes_of(list, sizeof list);
-    if (v->upgraded && (!l1_abi_read(&listed, words, 1) || listed == 0))
+        verify_view(v, &v->is.council, abi_council_versions(&listed, L1_ABI_ROOM(room)));
+    if (v->upgraded && listed.count == 0)
         verify_say(v, NODE_L1_FAILED, "the version table is empty, or too long to check");
-    for (uint64_t i = 0; i < listed && i < VERIFY_ENTRIES_MAX; i++)
-        if (l1_abi_read(&versions[count], words, 2u + i) && versions[count] != versions[0])
-            count++;
+    for (size_t i = 0; i < listed.count; i++)
+        if (listed.items[i] != versions[0])
+            versions[count++] = listed.items[i];
     for (uint64_t i = 0; v->upgraded && i < count; i++) {
-        entries[i] = verify_number(v, &v->is.council, "entryOf(uint64)", &versions[i]);
+        verify_view(v, &v->is.council, abi_council_entry_of(versions[i], &entries[i]));
         verify_note_entry(v, entries[i]);
     }
     for (uint32_t i = 0; i < v->entry_count; i++)

@@ -4,8 +4,6 @@
 #include "base/core/hex.h"
 #include "cli/verify/verify_internal.h"
 
-#define DELAYS 7u /* FactoryDelays of ChainFactory.sol */
-
 /* ERC-1167, before and behind the address. */
 static const uint8_t CLONE_HEAD[] = {0x36, 0x3d, 0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0x36, 0x3d, 0x73};
 static const uint8_t CLONE_TAIL[] = {0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90, 0x3d,
@@ -14,12 +12,12 @@ static const uint8_t CLONE_TAIL[] = {0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90, 0
 void verify_read_factory(struct verifying *v)
 {
     struct node_l1_addresses *is = &v->is;
-    const struct td_addr owner = verify_address(v, &is->message_hub, "owner()");
+    const struct td_addr owner = verify_address(v, &is->message_hub, abi_message_hub_owner);
     /* An owner that is no factory is a finding of the owners' check. */
     if (!v->by_factory && verify_is(v, &owner, "ChainFactory", "ChainFactory", NULL))
         is->factory = owner;
     if (!td_addr_is_zero(&is->factory))
-        is->registry_code = verify_address(v, &is->factory, "registryCode()");
+        is->registry_code = verify_address(v, &is->factory, abi_factory_registry_code);
 }
 
 static void expect(struct verifying *v, bool good, const struct td_addr *contract, const char *text)
@@ -41,16 +39,16 @@ static bool is_clone(struct verifying *v, const struct td_addr *clone, const str
 static void check_created(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
-    const struct td_wei id = td_wei_of_u64(v->c->genesis->chain_id);
-    struct td_hash arguments[2], addresses[2];
-    td_wei_encode(arguments[1].b, &id);
-    verify_call(v, &arguments[0], 1, &is->factory, "creatorOf(uint64)", &arguments[1], 1);
-    verify_call(v, addresses, 2, &is->factory, "addressesOf(address,uint64)", arguments, 2);
-    const struct td_addr chain = verify_address_in(&addresses[0]);
-    const struct td_addr registry = verify_address_in(&addresses[1]);
-    expect(v, td_addr_eq(&chain, &is->chain), &is->chain,
+    const uint64_t id = v->c->genesis->chain_id;
+    struct abi_factory_addresses_of_result own;
+    struct td_addr creator;
+    verify_view(v, &is->factory, abi_factory_creator_of(id, &creator));
+    verify_view(v, &is->factory, abi_factory_addresses_of(creator, id, &own));
+    expect(v, td_addr_eq(&own.chain, &is->chain), &is->chain,
            "is not what the factory created for this chain id");
-    expect(v, td_addr_eq(&registry, &is->registry) && is_clone(v, &registry, &is->registry_code),
+    expect(v,
+           td_addr_eq(&own.registry, &is->registry) &&
+               is_clone(v, &own.registry, &is->registry_code),
            &is->registry, "is not the factory's clone of Registry2");
 }
 
@@ -59,7 +57,7 @@ void verify_factory_code(struct verifying *v)
     const struct node_l1_addresses *is = &v->is;
     if (td_addr_is_zero(&is->factory))
         return;
-    const struct td_addr code = verify_address(v, &is->factory, "implementation()");
+    const struct td_addr code = verify_address(v, &is->factory, abi_factory_implementation);
     expect(v, verify_is(v, &is->factory, "ChainFactory", "ChainFactory", NULL), &is->factory,
            "does not have this release's code of ChainFactory");
     expect(v, verify_is(v, &is->registry_code, "Registry2", "Registry2", NULL), &is->registry_code,
@@ -74,36 +72,33 @@ void verify_factory_code(struct verifying *v)
 void verify_factory_owners(struct verifying *v)
 {
     const struct node_l1_addresses *is = &v->is;
+    struct td_addr there;
     const struct {
-        const char *function;
+        struct l1_view view;
         const struct td_addr *wanted;
-    } links[] = {{"owner()", &is->timelock},
-                 {"governor()", &is->timelock},
-                 {"messageHub()", &is->message_hub},
-                 {"bridge()", &is->bridge},
-                 {"rewards()", &is->rewards}};
+    } links[] = {{abi_factory_owner(&there), &is->timelock},
+                 {abi_factory_governor(&there), &is->timelock},
+                 {abi_factory_message_hub(&there), &is->message_hub},
+                 {abi_factory_bridge(&there), &is->bridge},
+                 {abi_factory_rewards(&there), &is->rewards}};
     for (size_t i = 0; !td_addr_is_zero(&is->factory) && i < sizeof links / sizeof links[0]; i++) {
-        const struct td_addr there = verify_address(v, &is->factory, links[i].function);
+        verify_view(v, &is->factory, links[i].view);
         if (!td_addr_eq(&there, links[i].wanted))
             verify_say(v, NODE_L1_FAILED, "the factory's %s is %s, and should be %s",
-                       links[i].function, verify_name(v, &there), verify_name(v, links[i].wanted));
+                       links[i].view.function->signature, verify_name(v, &there),
+                       verify_name(v, links[i].wanted));
     }
 }
 
 void verify_factory_delays(struct verifying *v)
 {
     const struct node_l1_delays *d = &v->delays;
-    const uint32_t wanted[DELAYS] = {d->finality, d->forced,    d->stall,  d->unbond,
-                                     d->refill,   d->older_set, d->absence};
-    struct td_hash words[DELAYS];
-    bool same = true;
+    const struct abi_factory_delays_result wanted = {
+        d->finality, d->forced, d->stall, d->unbond, d->refill, d->older_set, d->absence};
+    struct abi_factory_delays_result is;
     if (td_addr_is_zero(&v->is.factory))
         return;
-    verify_call(v, words, DELAYS, &v->is.factory, "delays()", NULL, 0);
-    for (size_t i = 0; i < DELAYS; i++) {
-        uint64_t seconds;
-        same = same && l1_abi_read(&seconds, td_bytes_of(words, sizeof words), i) &&
-               seconds == wanted[i];
-    }
-    expect(v, same, &v->is.factory, "gives its chains other delays than the release's");
+    verify_view(v, &v->is.factory, abi_factory_delays(&is));
+    expect(v, memcmp(&is, &wanted, sizeof is) == 0, &v->is.factory,
+           "gives its chains other delays than the release's");
 }

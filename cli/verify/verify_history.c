@@ -8,8 +8,6 @@
 #include "l1/calls/events.h"
 #include "settlement/client/inspect.h"
 
-#define WORD VERIFY_WORD
-#define ROLE_GRANTED "RoleGranted(bytes32,address,address)"
 #define GRANTS_MAX 64u
 /* A deployment creates its contracts within a dozen blocks, unless it is interrupted. */
 #define CREATION_BLOCKS_MAX 512u
@@ -20,7 +18,7 @@ struct history {
     struct verifying *v;
     /* Of the check under way. */
     uint32_t grant_count, proposers;
-    struct td_hash grants[GRANTS_MAX][2]; /* role, account */
+    struct abi_timelock_role_granted_event grants[GRANTS_MAX];
     struct td_wei staked;
 };
 
@@ -50,10 +48,10 @@ static bool has_past(struct verifying *v, enum td_error err)
 /* The events of one kind or two, from the deployment up to block `last`. */
 static void search(struct history *h, const struct td_addr *contract, uint64_t last,
                    enum td_error (*see)(struct node_l1_search *s, const struct l1_log *log),
-                   const char *event, const char *other)
+                   const struct l1_abi_entry *event, const struct l1_abi_entry *other)
 {
     struct verifying *v = h->v;
-    const char *const events[] = {event, other, NULL};
+    const struct l1_abi_entry *const events[] = {event, other, NULL};
     struct node_l1_at at = v->at;
     at.head.number = last;
     h->search = (struct node_l1_search){
@@ -69,25 +67,22 @@ static void search(struct history *h, const struct td_addr *contract, uint64_t l
 static enum td_error see_first_grant(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
-    const struct td_hash timelock = verify_word_of(&v->is.timelock);
-    if (!s->done && node_l1_is_event(log, ROLE_GRANTED, 4) && td_hash_is_zero(&log->topics[1]) &&
-        td_hash_eq(&log->topics[2], &timelock)) {
+    struct abi_timelock_role_granted_event e;
+    if (!s->done && abi_timelock_role_granted_event(&e, log) && td_hash_is_zero(&e.role) &&
+        td_addr_eq(&e.account, &v->is.timelock)) {
         v->first_block = log->block;
         s->done = true;
     }
     return TD_OK;
 }
 
-static const char VERSION_ADDED[] = "VersionAdded(uint64,address,uint32[9],uint32[9])";
-
 static enum td_error see_entry(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
-    uint64_t entry;
-    if (!node_l1_is_event(log, VERSION_ADDED, 2) ||
-        !l1_abi_read(&entry, td_bytes_of(log->topics[1].b, WORD), 0))
+    struct abi_verifier_hub_version_added_event e;
+    if (!abi_verifier_hub_version_added_event(&e, log))
         return TD_OK;
-    verify_note_entry(v, entry);
+    verify_note_entry(v, e.version);
     v->verifier_block = log->block < v->verifier_block ? log->block : v->verifier_block;
     return TD_OK;
 }
@@ -98,23 +93,24 @@ void verify_find_history(struct verifying *v)
     verify_begin(v, "history");
     v->has_history = true;
     v->verifier_block = v->at.head.number;
-    search(&h, &v->is.timelock, v->at.head.number, see_first_grant, ROLE_GRANTED, NULL);
+    search(&h, &v->is.timelock, v->at.head.number, see_first_grant,
+           &ABI_TIMELOCK_ROLE_GRANTED_EVENT, NULL);
     if (v->has_history && !h.search.done) {
         l1_rpc_fail(v->at.rpc, L1_CAUSE_PRUNED,
                     "the endpoint has no event of the timelock's start");
         (void)has_past(v, TD_E_BUSY);
     }
-    search(&h, &v->is.verifier_hub, v->at.head.number, see_entry, VERSION_ADDED, NULL);
+    search(&h, &v->is.verifier_hub, v->at.head.number, see_entry,
+           &ABI_VERIFIER_HUB_VERSION_ADDED_EVENT, NULL);
 }
 
 /* ---- roles */
 
 static bool has_role(struct verifying *v, struct td_hash role, const struct td_addr *account)
 {
-    const struct td_hash arguments[2] = {role, verify_word_of(account)};
-    struct td_hash answer;
-    verify_call(v, &answer, 1, &v->is.timelock, "hasRole(bytes32,address)", arguments, 2);
-    return !td_hash_is_zero(&answer);
+    bool has;
+    verify_view(v, &v->is.timelock, abi_timelock_has_role(role, *account, &has));
+    return has;
 }
 
 static void check_grant(struct history *h, const struct td_hash *role, const struct td_addr *who)
@@ -146,11 +142,10 @@ static void check_grant(struct history *h, const struct td_hash *role, const str
 static void check_operation(struct verifying *v, const struct td_hash *id)
 {
     char text[TD_HASH_TEXT_BYTES];
-    struct td_hash word;
-    uint64_t due_s = UINT64_MAX;
-    verify_call(v, &word, 1, &v->is.timelock, "getTimestamp(bytes32)", id, 1);
+    uint64_t due_s;
+    verify_view(v, &v->is.timelock, abi_timelock_get_timestamp_u64(*id, &due_s));
     td_hash_print(text, id);
-    if (!l1_abi_read(&due_s, td_bytes_of(word.b, WORD), 0) || due_s > NODE_L1_EXECUTED)
+    if (due_s > NODE_L1_EXECUTED)
         verify_say(v, NODE_L1_NOTICE,
                    "the timelock's operation %s may change all of this in %" PRIu64 " s", text,
                    due_s > v->at.head.time ? due_s - v->at.head.time : 0);
@@ -159,28 +154,32 @@ static void check_operation(struct verifying *v, const struct td_hash *id)
 static enum td_error see_timelock(struct node_l1_search *s, const struct l1_log *log)
 {
     struct history *h = (struct history *)s;
-    if (node_l1_is_event(log, NODE_L1_CALL_SCHEDULED, 3) && td_hash_is_zero(&log->topics[2]))
-        check_operation(h->v, &log->topics[1]);
-    if (!node_l1_is_event(log, ROLE_GRANTED, 4))
+    struct abi_timelock_call_scheduled_event call;
+    struct abi_timelock_role_granted_event e;
+    if (abi_timelock_call_scheduled_event(&call, log) && td_wei_is_zero(&call.index))
+        check_operation(h->v, &call.id);
+    if (!abi_timelock_role_granted_event(&e, log))
         return TD_OK;
     for (uint32_t i = 0; i < h->grant_count; i++)
-        if (memcmp(h->grants[i], &log->topics[1], sizeof h->grants[i]) == 0)
+        if (td_hash_eq(&h->grants[i].role, &e.role) &&
+            td_addr_eq(&h->grants[i].account, &e.account))
             return TD_OK;
     if (h->grant_count < GRANTS_MAX) /* beyond that a grant may be reported twice */
-        memcpy(h->grants[h->grant_count++], &log->topics[1], sizeof h->grants[0]);
-    const struct td_addr who = verify_address_in(&log->topics[2]);
-    check_grant(h, &log->topics[1], &who);
+        h->grants[h->grant_count++] = e;
+    check_grant(h, &e.role, &e.account);
     return TD_OK;
 }
 
 static void check_council(struct verifying *v)
 {
-    struct td_hash list[2u + NODE_L1_COUNCIL_MEMBERS]; /* offset, count, members */
+    struct td_addr room[NODE_L1_COUNCIL_MEMBERS];
+    struct abi_address_list members;
+    bool closed = false;
     struct node_l1_council published;
     node_l1_dev_council(&published);
-    verify_call(v, list, 2u + NODE_L1_COUNCIL_MEMBERS, &v->is.council, "members()", NULL, 0);
-    for (uint32_t i = 0; i < NODE_L1_COUNCIL_MEMBERS && !v->c->genesis->development; i++) {
-        const struct td_addr member = verify_address_in(&list[2u + i]);
+    verify_view(v, &v->is.council, abi_council_members(&members, L1_ABI_ROOM(room)));
+    for (size_t i = 0; i < members.count && !v->c->genesis->development; i++) {
+        const struct td_addr member = members.items[i];
         bool known = node_genesis_exposed_on_l1(v->c->genesis, &member);
         for (uint32_t k = 0; k < published.count; k++)
             known = known || td_addr_eq(&member, &published.members[k]);
@@ -189,9 +188,11 @@ static void check_council(struct verifying *v)
                        verify_name(v, &member));
     }
     verify_say(v, NODE_L1_PASSED, "%s",
-               td_hash_is_zero(&list[1]) ? "there is no council" : "the council has 12 members");
-    const struct td_addr gatekeeper = verify_address(v, &v->is.registry, "gatekeeper()");
-    if (!td_addr_is_zero(&gatekeeper) && verify_number(v, &v->is.registry, "closed()", NULL) == 1)
+               members.count == 0 ? "there is no council" : "the council has 12 members");
+    const struct td_addr gatekeeper = verify_address(v, &v->is.registry, abi_registry_gatekeeper);
+    if (!td_addr_is_zero(&gatekeeper))
+        verify_view(v, &v->is.registry, abi_registry_closed(&closed));
+    if (closed)
         verify_say(v, NODE_L1_NOTICE, "the registry is closed: %s can replace all validators",
                    verify_name(v, &gatekeeper));
     else if (!td_addr_is_zero(&gatekeeper))
@@ -208,8 +209,8 @@ void verify_check_roles(struct verifying *v)
     if (v->c->governor != NULL && !has_role(v, role_named("PROPOSER_ROLE"), v->c->governor))
         verify_say(v, NODE_L1_FAILED, "the governor %s cannot schedule upgrades",
                    verify_name(v, v->c->governor));
-    search(&h, &v->is.timelock, v->at.head.number, see_timelock, ROLE_GRANTED,
-           NODE_L1_CALL_SCHEDULED);
+    search(&h, &v->is.timelock, v->at.head.number, see_timelock, &ABI_TIMELOCK_ROLE_GRANTED_EVENT,
+           &ABI_TIMELOCK_CALL_SCHEDULED_EVENT);
     if (v->has_history && h.proposers == 0)
         verify_say(v, NODE_L1_NOTICE, "nobody can schedule upgrades");
     if (v->upgraded)
@@ -276,10 +277,8 @@ static void plan_upgrade(struct origins *o)
         .genesis = v->c->genesis, .contracts = v->c->contracts, .key = v->c->keys->encoded};
     struct node_l1_addresses old = v->is;
     char text[NODE_L1_PLAN_TEXT_BYTES];
-    struct td_hash unit;
     old.previous_registry = migrated ? v->is.previous_registry : v->is.registry;
-    verify_call(v, &unit, 1, &old.previous_registry, "stakeUnit()", NULL, 0);
-    td_wei_decode(&in.stake_unit, unit.b);
+    verify_view(v, &old.previous_registry, abi_registry_stake_unit(&in.stake_unit));
     if (node_l1_plan_upgrade(&o->upgrade, &in, &old, text) != TD_OK) {
         verify_say(v, NODE_L1_FAILED, "nothing to compare with: %s", text);
         v->err = TD_E_MALFORMED;
@@ -324,17 +323,14 @@ static void check_creations(struct origins *o)
 
 /* ---- what happened before the start */
 
-static const char UPGRADED[] = "Upgraded(address)";
-static const char STAKED[] = "Staked(address,uint256)";
-static const char EPOCH_OPENED[] = "EpochOpened(uint64,uint256)";
-
 /* Other code, however briefly, could write any storage. */
 static enum td_error see_implementation(struct node_l1_search *s, const struct l1_log *log)
 {
     struct verifying *v = ((struct history *)s)->v;
-    if (!node_l1_is_event(log, UPGRADED, 2))
+    struct abi_proxy_upgraded_event e; /* the factory, as a beacon, has the same */
+    if (!abi_proxy_upgraded_event(&e, log))
         return TD_OK;
-    const struct td_addr code = verify_address_in(&log->topics[1]);
+    const struct td_addr code = e.implementation;
     const bool chain = !td_addr_eq(&log->contract, &v->is.bridge);
     const char *name = chain ? "Chain" : "Bridge";
     if (!td_addr_eq(&code, chain ? &v->is.chain_code : &v->is.bridge_code) &&
@@ -353,7 +349,8 @@ struct start {
 static enum td_error see_start(struct node_l1_search *s, const struct l1_log *log)
 {
     struct start *start = (struct start *)s;
-    if (node_l1_is_event(log, EPOCH_OPENED, 2) && td_hash_is_zero(&log->topics[1])) {
+    struct abi_chain_epoch_opened_event e;
+    if (abi_chain_epoch_opened_event(&e, log) && e.epoch == 0) {
         start->block = log->block;
         start->index = log->index;
         s->done = true;
@@ -364,12 +361,11 @@ static enum td_error see_start(struct node_l1_search *s, const struct l1_log *lo
 static enum td_error see_stake(struct node_l1_search *s, const struct l1_log *log)
 {
     struct start *start = (struct start *)s;
-    struct td_wei amount;
-    if (!node_l1_is_event(log, STAKED, 2) || log->data.len != WORD ||
+    struct abi_registry_staked_event e;
+    if (!abi_registry_staked_event(&e, log) ||
         (log->block == start->block && log->index > start->index))
         return TD_OK;
-    td_wei_decode(&amount, log->data.ptr);
-    return td_wei_add(&start->history.staked, &start->history.staked, &amount);
+    return td_wei_add(&start->history.staked, &start->history.staked, &e.amount);
 }
 
 /* Before the start no allowance bounds the founder, so further stake would take the next set. */
@@ -379,13 +375,12 @@ static void check_founding_stake(struct verifying *v)
     const struct td_addr *registry =
         td_addr_is_zero(&v->is.previous_registry) ? &v->is.registry : &v->is.previous_registry;
     struct start start = {.history.v = v};
-    struct td_hash word;
     struct td_wei unit, limit;
     uint64_t weight = 0;
-    search(&start.history, &v->is.chain, v->at.head.number, see_start, EPOCH_OPENED, NULL);
-    search(&start.history, registry, start.block, see_stake, STAKED, NULL);
-    verify_call(v, &word, 1, registry, "stakeUnit()", NULL, 0);
-    td_wei_decode(&unit, word.b);
+    search(&start.history, &v->is.chain, v->at.head.number, see_start,
+           &ABI_CHAIN_EPOCH_OPENED_EVENT, NULL);
+    search(&start.history, registry, start.block, see_stake, &ABI_REGISTRY_STAKED_EVENT, NULL);
+    verify_view(v, registry, abi_registry_stake_unit(&unit));
     for (uint32_t i = 0; i < set->count; i++)
         weight += set->v[i].stake;
     if (v->has_history && (td_wei_mul_u64(&limit, &unit, weight + 1u, 0) != TD_OK ||
@@ -411,9 +406,10 @@ void verify_check_history(struct verifying *v)
     node_l1_plan_free(&o->upgrade);
     free(o);
     search(&h, v->by_factory ? &v->is.factory : &v->is.chain, v->at.head.number, see_implementation,
-           UPGRADED, NULL);
+           &ABI_PROXY_UPGRADED_EVENT, NULL);
     if (v->upgraded)
-        search(&h, &v->is.bridge, v->at.head.number, see_implementation, UPGRADED, NULL);
+        search(&h, &v->is.bridge, v->at.head.number, see_implementation, &ABI_PROXY_UPGRADED_EVENT,
+               NULL);
     check_founding_stake(v);
     verify_pass(v, "the release's constructors created the contracts, from block %" PRIu64 " on",
                 v->first_block);

@@ -7,7 +7,6 @@
 
 #include "cli/verify/verify.h"
 
-#define VERIFY_WORD ((size_t)L1_ABI_WORD)
 #define VERIFY_PROXY_ADMIN_NONCE 1u
 #define VERIFY_ENTRIES_MAX 64u
 
@@ -48,16 +47,12 @@ const char *verify_name(struct verifying *v, const struct td_addr *address);
 
 /* ---- reading */
 
-struct td_addr verify_address_in(const struct td_hash *word);
-struct td_hash verify_word_of(const struct td_addr *address);
-/* A function with `count` <= 2 arguments, whose answer has at most `words` words.  The rest of
- * *out is zero. */
-void verify_call(struct verifying *v, struct td_hash *out, size_t words, const struct td_addr *to,
-                 const char *function, const struct td_hash *arguments, size_t count);
-/* With one number as argument, or none.  UINT64_MAX for a larger answer. */
-uint64_t verify_number(struct verifying *v, const struct td_addr *to, const char *function,
-                       const uint64_t *argument);
-struct td_addr verify_address(struct verifying *v, const struct td_addr *to, const char *function);
+/* A number that is too large for its type reads as the largest. */
+void verify_view(struct verifying *v, const struct td_addr *to, struct l1_view view);
+uint64_t verify_number(struct verifying *v, const struct td_addr *to,
+                       struct l1_view (*getter)(uint64_t *out));
+struct td_addr verify_address(struct verifying *v, const struct td_addr *to,
+                              struct l1_view (*getter)(struct td_addr *out));
 /* A view of v->code. */
 struct td_bytes verify_code_at(struct verifying *v, const struct td_addr *contract);
 /* What an ERC-1967 proxy stores as "implementation", "admin" or "beacon". */

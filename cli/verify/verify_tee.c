@@ -92,8 +92,8 @@ void verify_check_tee(struct verifying *v)
     verify_begin(v, "tee");
     if (v->err == TD_OK)
         v->err = node_l1_tee_required(&v->at, &v->is.council, &v->is.chain, &factor, &required);
-    const struct td_addr governor = verify_address(v, &factor, "governor()");
-    const struct td_addr council = verify_address(v, &factor, "council()");
+    const struct td_addr governor = verify_address(v, &factor, abi_tee_governor);
+    const struct td_addr council = verify_address(v, &factor, abi_tee_council);
     if (!verify_is(v, &factor, "TeeFactor", "TeeFactor", NULL) ||
         !td_addr_eq(&governor, &v->is.timelock) || !td_addr_eq(&council, &v->is.council)) {
         verify_say(v, NODE_L1_FAILED,

@@ -4,49 +4,32 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
-#include "l1/calls/committee.h"
-#include "l1/calls/tee.h"
+#include "base/core/assert.h"
+#include "l1/calls/eras.h"
 #include "settlement/client/revert.h"
 
 #define WORD L1_ABI_WORD
-#define BATCH_WORDS NODE_L1_BATCH_WORDS
-#define BATCH NODE_L1_BATCH_TYPE
-#define IMPORT "(uint64,uint64,bytes32)"
-#define STATUS_WORDS 8u
-#define PROGRAM_WORDS (2u + 2u * TD_P2_DIGEST)
-#define ERA_WORDS 15u
 #define READ_GAS 5000000u /* a registry with 256 carried members takes 4 million to count them */
 
 /* ---- names */
 
 static const struct {
-    const char *name, *signature;
-    const char *newer; /* what does the same for protocol version 2; may be NULL */
+    const char *name;
+    const struct l1_abi_entry *functions[3];
 } CALLS[NODE_L1_CALLS] = {
-    [NODE_L1_COMMIT] = {.name = "commit",
-                        .signature = "commit(" BATCH ",uint256,bytes,bytes)",
-                        .newer = NODE_L1_COMMIT_CHUNKS_SIGNATURE},
-    [NODE_L1_EPOCH] = {.name = "epoch", .signature = "openEpoch(" BATCH ",bytes)"},
-    [NODE_L1_HEADER] = {.name = "header", .signature = L1_PROOF_HEADER},
-    [NODE_L1_PART] = {.name = "part", .signature = L1_PROOF_PART},
-    [NODE_L1_FINISH] = {.name = "finish", .signature = L1_PROOF_FINISH},
-    [NODE_L1_PROVE] = {.name = "prove",
-                       .signature = "prove(" BATCH ")",
-                       .newer = "proveFrom(uint64," BATCH "," BATCH ",address)"},
-    [NODE_L1_FINALIZE] = {.name = "finalize", .signature = "finalize(" BATCH "[]," IMPORT "[][])"},
-    [NODE_L1_SEAL] = {.name = "seal", .signature = "seal(address[])"},
-    [NODE_L1_DROP] = {.name = "drop", .signature = "dropUnproven()"},
-    [NODE_L1_PUBLISH] = {.name = "data", .signature = NODE_L1_PUBLISH_SIGNATURE},
-    [NODE_L1_REWARD] = {.name = "reward", .signature = "distribute(uint64,bytes)"},
+    [NODE_L1_COMMIT] = {"commit",
+                        {&ABI_CHAIN_COMMIT, &ABI_CHAIN_COMMIT_CHUNKS, &ABI_CHAIN_COMMIT_ATTESTED}},
+    [NODE_L1_EPOCH] = {"epoch", {&ABI_CHAIN_OPEN_EPOCH}},
+    [NODE_L1_HEADER] = {"header", {&ABI_VERIFIER_PROVE_HEADER}},
+    [NODE_L1_PART] = {"part", {&ABI_VERIFIER_PROVE_PART}},
+    [NODE_L1_FINISH] = {"finish", {&ABI_VERIFIER_PROVE_FINISH}},
+    [NODE_L1_PROVE] = {"prove", {&ABI_CHAIN_PROVE, &ABI_CHAIN_PROVE_FROM}},
+    [NODE_L1_FINALIZE] = {"finalize", {&ABI_CHAIN_FINALIZE, &ABI_CHAIN_FINALIZE_ATTESTED}},
+    [NODE_L1_SEAL] = {"seal", {&ABI_REGISTRY_SEAL}},
+    [NODE_L1_DROP] = {"drop", {&ABI_CHAIN_DROP_UNPROVEN}},
+    [NODE_L1_PUBLISH] = {"data", {&ABI_CHAIN_PUBLISH}},
+    [NODE_L1_REWARD] = {"reward", {&ABI_REWARDS_DISTRIBUTE}},
 };
-
-static bool selects(const uint8_t selector[4], const char *signature)
-{
-    struct td_hash hash;
-    td_keccak256(&hash, signature, strlen(signature));
-    return memcmp(hash.b, selector, 4) == 0;
-}
 
 const char *node_l1_call_name(enum node_l1_call call)
 {
@@ -55,15 +38,11 @@ const char *node_l1_call_name(enum node_l1_call call)
 
 enum node_l1_call node_l1_call_of(const uint8_t selector[4])
 {
-    enum node_l1_call call = 0;
-    if (selects(selector, NODE_L1_COMMIT_ATTESTED_SIGNATURE))
-        return NODE_L1_COMMIT;
-    if (selects(selector, NODE_L1_FINALIZE_ATTESTED_SIGNATURE))
-        return NODE_L1_FINALIZE;
-    while (call < NODE_L1_CALLS && !selects(selector, CALLS[call].signature) &&
-           (CALLS[call].newer == NULL || !selects(selector, CALLS[call].newer)))
-        call++;
-    return call;
+    for (enum node_l1_call call = 0; call < NODE_L1_CALLS; call++)
+        for (size_t i = 0; i < 3 && CALLS[call].functions[i] != NULL; i++)
+            if (l1_abi_is_call(CALLS[call].functions[i], td_bytes_of(selector, L1_ABI_SELECTOR)))
+                return call;
+    return NODE_L1_CALLS;
 }
 
 const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reason[4])
@@ -78,6 +57,19 @@ const char *node_l1_error_text(char out[NODE_L1_ERROR_BYTES], const uint8_t reas
 }
 
 /* ---- reading */
+
+enum td_error node_l1_view_strict(const struct node_l1_at *at, const struct td_addr *to,
+                                  struct l1_view view)
+{
+    return l1_view_read(at->rpc, &at->head, to, READ_GAS, view);
+}
+
+enum td_error node_l1_view(const struct node_l1_at *at, const struct td_addr *to,
+                           struct l1_view view)
+{
+    const enum td_error err = node_l1_view_strict(at, to, view);
+    return l1_view_rejected(err) ? TD_E_NOTFOUND : err;
+}
 
 enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
                           struct td_bytes calldata, uint8_t *out, size_t words)
@@ -132,13 +124,11 @@ enum td_error node_l1_read_address(const struct node_l1_at *at, const struct td_
 enum td_error node_l1_read_status(const struct node_l1_at *at, const struct td_addr *chain,
                                   struct node_l1_status *out)
 {
-    uint8_t words[STATUS_WORDS * WORD];
-    uint64_t *const to[STATUS_WORDS] = {&out->committed,  &out->proven,    &out->finalized,
-                                        &out->last_block, &out->last_time, &out->consumed,
-                                        &out->epochs,     &out->frozen};
-    enum td_error err = node_l1_read(at, chain, "status()", NULL, words, STATUS_WORDS);
-    for (size_t i = 0; i < STATUS_WORDS && err == TD_OK; i++)
-        err = number_at(to[i], words, i);
+    struct abi_status s;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_status(&s));
+    if (err == TD_OK)
+        *out = (struct node_l1_status){s.committed, s.proven,   s.finalized, s.last_block,
+                                       s.last_time, s.consumed, s.epochs,    s.frozen};
     return err;
 }
 
@@ -146,68 +136,55 @@ enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_
                                    struct td_addr *out)
 {
     *out = (struct td_addr){{0}};
-    const enum td_error err = node_l1_read_address(at, chain, "council()", out);
+    const enum td_error err = node_l1_view(at, chain, abi_chain_council(out));
     return err == TD_E_NOTFOUND ? TD_OK : err;
 }
 
 enum td_error node_l1_read_era_state(const struct node_l1_at *at, const struct td_addr *chain,
                                      struct node_l1_era_state *out)
 {
-    uint8_t words[ERA_WORDS * WORD];
-    uint64_t *const to[] = {&out->number, &out->closed, &out->batches, &out->last_block,
-                            &out->first_epoch};
-    enum td_error err = node_l1_read(at, chain, "currentEra()", NULL, words, ERA_WORDS);
-    for (size_t i = 0; i < sizeof to / sizeof to[0] && err == TD_OK; i++)
-        err = number_at(to[i], words, i);
+    struct abi_era e;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_current_era(&e));
+    if (err == TD_OK)
+        *out =
+            (struct node_l1_era_state){e.number, e.closed, e.batches, e.last_block, e.first_epoch};
     return err;
 }
 
 enum td_error node_l1_read_round(const struct node_l1_at *at, const struct td_addr *chain,
                                  struct node_l1_round *out)
 {
-    uint8_t words[3 * WORD];
-    uint64_t *const to[] = {&out->time, &out->limit, &out->due};
-    enum td_error err = node_l1_read(at, chain, "round()", NULL, words, 3);
-    for (size_t i = 0; i < 3 && err == TD_OK; i++)
-        err = number_at(to[i], words, i);
+    struct abi_round r;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_round(&r));
+    if (err == TD_OK)
+        *out = (struct node_l1_round){r.time, r.limit, r.due};
     return err;
 }
 
 enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_addr *chain,
                                    uint64_t epoch, struct bft_set *out)
 {
-    uint8_t words[2 * WORD], members[BFT_SET_BYTES_MAX];
-    struct td_addr registry, code;
+    struct td_addr registry;
     uint64_t set;
-    size_t len;
-    enum td_error err = node_l1_read_address(at, chain, "registry()", &registry);
+    enum td_error err = node_l1_view(at, chain, abi_chain_registry(&registry));
     if (err == TD_OK)
-        err = node_l1_read_number(at, chain, "setOf(uint64)", &epoch, &set);
-    if (err == TD_OK)
-        err = node_l1_read(at, &registry, "sets(uint256)", &set, words, 2);
-    if (err != TD_OK)
-        return err;
-    address_at(&code, words);
-    err = l1_rpc_code(at->rpc, &code, &at->head, members, sizeof members, &len);
-    return err == TD_OK ? bft_set_decode(out, epoch, members, len, BFT_SIGNERS_MAX) : err;
+        err = node_l1_view(at, chain, abi_chain_set_of_u64(epoch, &set));
+    return err == TD_OK ? node_l1_read_set(at, &registry, set, epoch, out) : err;
 }
 
 enum td_error node_l1_read_hub_entry(const struct node_l1_at *at, const struct td_addr *hub,
                                      uint64_t entry, struct node_l1_program *out)
 {
-    uint8_t words[PROGRAM_WORDS * WORD];
-    enum td_error err = node_l1_read(at, hub, "programOf(uint64)", &entry, words, PROGRAM_WORDS);
+    struct abi_verifier_hub_program p;
+    const enum td_error err = node_l1_view(at, hub, abi_verifier_hub_program_of(entry, &p));
     if (err != TD_OK)
         return err;
-    address_at(&out->verifier, words);
-    out->disabled = words[2 * WORD - 1] != 0;
-    for (size_t i = 0; i < 2u * TD_P2_DIGEST && err == TD_OK; i++) {
-        uint64_t element = 0;
-        err = number_at(&element, words, 2 + i);
-        (i < TD_P2_DIGEST ? &out->whitelist : &out->exec_key)->e[i % TD_P2_DIGEST].v =
-            (uint32_t)element;
+    *out = (struct node_l1_program){.verifier = p.verifier, .disabled = p.disabled};
+    for (size_t i = 0; i < TD_P2_DIGEST; i++) {
+        out->whitelist.e[i].v = p.whitelist.items[i];
+        out->exec_key.e[i].v = p.program.items[i];
     }
-    return err;
+    return TD_OK;
 }
 
 enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_addr *chain,
@@ -215,11 +192,11 @@ enum td_error node_l1_read_entry(const struct node_l1_at *at, const struct td_ad
 {
     struct td_addr hub, council;
     uint64_t entry = version == 1 ? 1 : 0; /* without a table */
-    enum td_error err = node_l1_read_address(at, chain, "verifierHub()", &hub);
+    enum td_error err = node_l1_view(at, chain, abi_chain_verifier_hub(&hub));
     if (err == TD_OK)
         err = node_l1_read_council(at, chain, &council);
     if (err == TD_OK && !td_addr_is_zero(&council))
-        err = node_l1_read_number(at, &council, "entryOf(uint64)", &version, &entry);
+        err = node_l1_view(at, &council, abi_council_entry_of(version, &entry));
     *out = (struct node_l1_program){.disabled = false};
     return err == TD_OK && entry != 0 ? node_l1_read_hub_entry(at, &hub, entry, out) : err;
 }
@@ -232,53 +209,45 @@ enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_
 
 /* ---- calldata */
 
-void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b)
+/* The contract's name and the archive's of each member, except the version and inboxAcc. */
+#define BATCH_MEMBERS(X)                                                                           \
+    X(number, number)                                                                              \
+    X(epoch, epoch) X(first_block, first_block) X(last_block, last_block)                          \
+        X(first_time, first_time) X(last_time, last_time) X(inbox_from, inbox_from)                \
+            X(inbox_to, inbox_to) X(l2_tx_count, tx_count) X(parent, parent)                       \
+                X(pre_state, pre_state) X(post_state, post_state)                                  \
+                    X(last_block_hash, last_block_hash) X(inputs, inputs) X(messages, messages)    \
+                        X(imports, imports) X(da_on, on) X(da_off, off)
+
+struct abi_batch node_l1_batch_to_abi(const struct node_archive_batch *b)
 {
-    const struct node_closed *c = &b->closed;
-    const uint64_t numbers[] = {c->number,     c->version,    c->epoch,     c->first_block,
-                                c->last_block, c->first_time, c->last_time, c->inbox_from,
-                                c->inbox_to,   c->tx_count};
-    const struct td_hash *const hashes[] = {
-        &c->parent, &c->pre_state, &c->post_state, &c->last_block_hash,
-        &c->inputs, &b->inbox_acc, &c->messages,   &c->imports,
-        &c->on,     &c->off};
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-        l1_abi_number(w, numbers[i]);
-    for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++)
-        l1_abi_hash(w, hashes[i]);
+#define X(theirs, ours) .theirs = b->closed.ours,
+    return (struct abi_batch){
+        .version = b->closed.version, .inbox_acc = b->inbox_acc, BATCH_MEMBERS(X)};
+#undef X
 }
 
-bool node_l1_batch_decode(struct node_archive_batch *out, struct td_bytes words)
+bool node_l1_batch_from_abi(struct node_archive_batch *out, const struct abi_batch *b)
 {
-    struct node_closed *c = &out->closed;
-    uint64_t version = 0;
-    uint64_t *const numbers[] = {&c->number,     &version,       &c->epoch,     &c->first_block,
-                                 &c->last_block, &c->first_time, &c->last_time, &c->inbox_from,
-                                 &c->inbox_to,   &c->tx_count};
-    struct td_hash *const hashes[] = {
-        &c->parent, &c->pre_state,   &c->post_state, &c->last_block_hash,
-        &c->inputs, &out->inbox_acc, &c->messages,   &c->imports,
-        &c->on,     &c->off};
-    const size_t count = sizeof numbers / sizeof numbers[0];
-    *out = (struct node_archive_batch){.native_used = 0};
-    bool good = words.len >= (size_t)BATCH_WORDS * WORD;
-    for (size_t i = 0; i < count && good; i++) {
-        good = l1_abi_read(numbers[i], words, i);
-        memcpy(hashes[i]->b, words.ptr + (count + i) * WORD, WORD);
-    }
-    c->version = (uint32_t)version;
-    return good && version == c->version;
+#define X(theirs, ours) .ours = b->theirs,
+    *out = (struct node_archive_batch){
+        .closed = {.version = (uint32_t)b->version, BATCH_MEMBERS(X)}, .inbox_acc = b->inbox_acc};
+#undef X
+    return b->version <= UINT32_MAX;
 }
 
-/* As `bytes`: the version, then each block's part. */
+struct td_wei node_l1_signers(const struct bft_bitmap *signers)
+{
+    struct td_wei out;
+    _Static_assert(sizeof out.limb == sizeof signers->word, "a bit for each signer");
+    memcpy(out.limb, signers->word, sizeof out.limb);
+    return out;
+}
+
+/* The version, then each block's part. */
 static enum td_error put_published(struct td_writer *w, const char *archive,
                                    const struct node_closed *batch)
 {
-    struct td_writer length = *w;
-    l1_abi_number(w, 0);
-    if (archive == NULL)
-        return TD_OK;
-    size_t from = w->len;
     td_put_u8(w, EXEC_DATA_VERSION);
     for (uint64_t height = batch->first_block; height <= batch->last_block; height++) {
         struct node_archive_block block;
@@ -289,50 +258,36 @@ static enum td_error put_published(struct td_writer *w, const char *archive,
         td_put_bytes(w, block.data.ptr, block.data.len);
         free(room);
     }
-    l1_abi_number(&length, w->len - from);
-    while (w->err == TD_OK && (w->len - from) % WORD != 0)
-        td_put_u8(w, 0);
     return TD_OK;
-}
-
-void node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
-                           const struct bft_batch_cert *cert)
-{
-    uint8_t signers[WORD] = {0};
-    const struct td_bytes sigs =
-        td_bytes_of((const uint8_t *)cert->sigs, cert->sig_count * sizeof *cert->sigs);
-    for (uint32_t i = 0; i < BFT_SIGNERS_MAX; i++) {
-        if (bft_bitmap_has(&cert->signers, i))
-            signers[WORD - 1 - i / 8] |= (uint8_t)(1u << i % 8);
-    }
-    node_l1_put_batch(w, b);
-    td_put_bytes(w, signers, sizeof signers);
-    l1_abi_number(w, (BATCH_WORDS + 3) * WORD);
-    l1_abi_number(w, (BATCH_WORDS + 3) * WORD + l1_abi_bytes_size(sigs.len));
-    l1_abi_bytes(w, sigs);
 }
 
 enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
                                  const struct node_archive_batch *b,
                                  const struct bft_batch_cert *cert)
 {
-    l1_abi_function(w, CALLS[NODE_L1_COMMIT].signature);
-    node_l1_put_certified(w, b, cert);
-    return put_published(w, archive, &b->closed);
+    /* Data that overflows this overflows `w` too. */
+    uint8_t *room = malloc(w->cap + 1u);
+    struct td_writer data;
+    if (room == NULL)
+        return TD_E_NOMEM;
+    td_writer_init(&data, room, w->cap);
+    const enum td_error err = archive != NULL ? put_published(&data, archive, &b->closed) : TD_OK;
+    abi_chain_commit(w, node_l1_batch_to_abi(b), node_l1_signers(&cert->signers),
+                     node_l1_signatures(cert->sigs, cert->sig_count), td_bytes_of(room, data.len));
+    w->err = data.err != TD_OK ? data.err : w->err;
+    free(room);
+    return err;
 }
 
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last)
 {
-    l1_abi_function(w, CALLS[NODE_L1_EPOCH].signature);
-    node_l1_put_batch(w, last);
-    l1_abi_number(w, (BATCH_WORDS + 1) * WORD);
-    l1_abi_bytes(w, td_bytes_of(last->header, sizeof last->header));
+    abi_chain_open_epoch(w, node_l1_batch_to_abi(last),
+                         td_bytes_of(last->header, sizeof last->header));
 }
 
 void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b)
 {
-    l1_abi_function(w, CALLS[NODE_L1_PROVE].signature);
-    node_l1_put_batch(w, b);
+    abi_chain_prove(w, node_l1_batch_to_abi(b));
 }
 
 void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
@@ -340,47 +295,43 @@ void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch
                             const struct td_addr *beneficiary)
 {
     static const struct node_archive_batch NONE;
-    l1_abi_function(w, CALLS[NODE_L1_PROVE].newer);
-    l1_abi_number(w, parent != NULL ? parent->closed.number + 1u : 0);
-    node_l1_put_batch(w, parent != NULL ? parent : &NONE);
-    node_l1_put_batch(w, last);
-    l1_abi_address(w, beneficiary);
+    abi_chain_prove_from(w, parent != NULL ? parent->closed.number + 1u : 0,
+                         node_l1_batch_to_abi(parent != NULL ? parent : &NONE),
+                         node_l1_batch_to_abi(last), *beneficiary);
 }
 
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
                           size_t count)
 {
-    l1_abi_function(w, CALLS[NODE_L1_FINALIZE].signature);
-    l1_abi_number(w, 2 * WORD);
-    l1_abi_number(w, (3 + count * BATCH_WORDS) * WORD);
-    l1_abi_number(w, count);
+    node_l1_put_finalize_attested(w, batches, NULL, count);
+}
+
+void node_l1_put_finalize_attested(struct td_writer *w, const struct node_archive_batch *batches,
+                                   const struct td_sig *attestations, size_t count)
+{
+    static const struct abi_import_list NO_IMPORTS[NODE_L1_FINALIZE_MAX];
+    struct abi_batch list[NODE_L1_FINALIZE_MAX];
+    TD_ASSERT(count <= NODE_L1_FINALIZE_MAX);
     for (size_t i = 0; i < count; i++)
-        node_l1_put_batch(w, &batches[i]);
-    l1_abi_number(w, count); /* of lists of imports, each empty */
-    for (size_t i = 0; i < count; i++)
-        l1_abi_number(w, (count + i) * WORD);
-    for (size_t i = 0; i < count; i++)
-        l1_abi_number(w, 0);
+        list[i] = node_l1_batch_to_abi(&batches[i]);
+    if (attestations == NULL)
+        abi_chain_finalize(w, list, count, NO_IMPORTS, count);
+    else
+        abi_chain_finalize_attested(w, list, count, NO_IMPORTS, count,
+                                    node_l1_signatures(attestations, count));
 }
 
 void node_l1_put_drop(struct td_writer *w)
 {
-    l1_abi_function(w, CALLS[NODE_L1_DROP].signature);
+    abi_chain_drop_unproven(w);
 }
 
 void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count)
 {
-    l1_abi_function(w, CALLS[NODE_L1_SEAL].signature);
-    l1_abi_number(w, WORD);
-    l1_abi_number(w, count);
-    for (uint32_t i = 0; i < count; i++)
-        l1_abi_address(w, &members[i]);
+    abi_registry_seal(w, members, count);
 }
 
 void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor)
 {
-    l1_abi_function(w, CALLS[NODE_L1_REWARD].signature);
-    l1_abi_number(w, chain_id);
-    l1_abi_number(w, 2 * WORD);
-    l1_abi_bytes(w, cursor);
+    abi_rewards_distribute(w, chain_id, cursor);
 }

@@ -4,24 +4,11 @@
 
 #include "chain/batch/archive.h"
 #include "consensus/validators.h"
-#include "settlement/client/abi.h"
 #include "settlement/client/proof.h"
 
 #define NODE_L1_BATCH_WORDS 20u
-/* Its type in signatures. */
-#define NODE_L1_BATCH_TYPE                                                                         \
-    "(uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,uint64,bytes32,bytes32,"      \
-    "bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32,bytes32)"
-#define NODE_L1_RECORD_TYPE "(uint32,bytes32,bytes32,bytes32)"
-#define NODE_L1_CHUNKS_TYPE "(uint32,bytes32,bytes32,bytes32,bytes,bytes)[]"
-#define NODE_L1_PUBLISH_SIGNATURE "publish(" NODE_L1_CHUNKS_TYPE ")"
-#define NODE_L1_COMMIT_CHUNKS_SIGNATURE                                                            \
-    "commitChunks(" NODE_L1_BATCH_TYPE ",uint256,bytes," NODE_L1_CHUNKS_TYPE ")"
 /* This release's proofs end in a batch of this version. */
 #define NODE_L1_PROVEN_VERSION 2u
-/* Where a Batch has these, in words. */
-#define NODE_L1_BATCH_LAST_BLOCK 4u
-#define NODE_L1_BATCH_POST_STATE 12u
 /* Batches finalized at once: their members are calldata. */
 #define NODE_L1_FINALIZE_MAX 16u
 
@@ -54,6 +41,13 @@ struct node_l1_at {
     struct l1_rpc *rpc;
     struct l1_head head;
 };
+
+/* node_l1_view(at, chain, abi_chain_epochs(&epochs)) */
+TD_MUST_CHECK enum td_error node_l1_view(const struct node_l1_at *at, const struct td_addr *to,
+                                         struct l1_view view);
+/* The same, but an answer that does not decode is l1_view_read's error, not TD_E_NOTFOUND. */
+TD_MUST_CHECK enum td_error node_l1_view_strict(const struct node_l1_at *at,
+                                                const struct td_addr *to, struct l1_view view);
 
 /* What a call returns: exactly `words` words. */
 TD_MUST_CHECK enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
@@ -123,18 +117,24 @@ TD_MUST_CHECK enum td_error node_l1_read_program(const struct node_l1_at *at,
 
 /* ---- calldata; w->err says whether there was room */
 
-/* The Batch that `words` begin with, as `Committed` has it.  Leaves hash, header and units zero. */
-bool node_l1_batch_decode(struct node_archive_batch *out, struct td_bytes words);
-/* The first three arguments of both commits, and the offset of the fourth, which comes next. */
-void node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
-                           const struct bft_batch_cert *cert);
+/* Between the archive's form of a batch and the contract's.  The way back leaves hash, header and
+ * units zero; false: the version is out of range. */
+struct abi_batch node_l1_batch_to_abi(const struct node_archive_batch *b);
+bool node_l1_batch_from_abi(struct node_archive_batch *out, const struct abi_batch *b);
+/* A certificate's `signers` and `signatures`. */
+struct td_wei node_l1_signers(const struct bft_bitmap *signers);
+static inline struct td_bytes node_l1_signatures(const struct td_sig *sigs, size_t count)
+{
+    return td_bytes_of(sigs, count * sizeof *sigs);
+}
+/* At most NODE_L1_FINALIZE_MAX batches, with one attestation each unless `attestations` is NULL. */
+void node_l1_put_finalize_attested(struct td_writer *w, const struct node_archive_batch *batches,
+                                   const struct td_sig *attestations, size_t count);
 /* `commit`, for version 1.  With what the batch's blocks in `archive` published (NULL: without);
- * errors of node_archive_block. */
+ * errors of node_archive_block, and TD_E_NOMEM. */
 TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *archive,
                                                const struct node_archive_batch *b,
                                                const struct bft_batch_cert *cert);
-/* The NODE_L1_BATCH_WORDS of a Batch. */
-void node_l1_put_batch(struct td_writer *w, const struct node_archive_batch *b);
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
 void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
 /* `parent`: the batch before the proof's first one; NULL if that is batch 0. */

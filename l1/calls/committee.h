@@ -7,8 +7,6 @@
 
 #define NODE_L1_COMMITTEE_MAX 16u /* Committees.sol */
 #define NODE_L1_DEV_COMMITTEE 4u
-#define NODE_L1_COMMIT_ATTESTED_SIGNATURE                                                          \
-    "commitAttested(" NODE_L1_BATCH_TYPE ",uint256,bytes,uint256,bytes)"
 
 struct node_l1_committee {
     uint64_t number;                               /* on L1, from 1; 0 before it is there */
@@ -47,9 +45,6 @@ TD_MUST_CHECK enum td_error node_l1_committee_digest(struct td_hash *out,
                                                      const struct td_hash *batch_hash);
 
 /* ---- calldata; w->err says whether there was room */
-
-/* An address[] without its offset. */
-void node_l1_committee_put(struct td_writer *w, const struct node_l1_committee *c);
 
 /* Signatures by index in the committee. */
 struct node_l1_data_cert {

@@ -1,8 +1,5 @@
 #include "l1/calls/events.h"
 
-#include <string.h>
-
-#include "base/core/keccak.h"
 #include "settlement/client/scan.h"
 
 enum td_error node_l1_search_back(const struct node_l1_at *at, const struct td_addr *contract,
@@ -24,11 +21,4 @@ enum td_error node_l1_search_back(const struct node_l1_at *at, const struct td_a
         l1_logs_free(&events);
     }
     return err;
-}
-
-bool node_l1_is_event(const struct l1_log *log, const char *signature, uint32_t topics)
-{
-    struct td_hash hash;
-    td_keccak256(&hash, signature, strlen(signature));
-    return log->topic_count == topics && td_hash_eq(&log->topics[0], &hash);
 }

@@ -6,9 +6,10 @@
 struct node_l1_search {
     /* Each event of a page, in order; sets `done` when no earlier page is needed. */
     enum td_error (*see)(struct node_l1_search *s, const struct l1_log *log);
-    const char *const *events; /* as l1_scan_init takes them; `see` may get others too */
-    uint64_t since;            /* the earliest block that is read */
-    uint32_t pages;            /* the most that are read; 0: any number */
+    const struct l1_abi_entry *const
+        *events;    /* as l1_scan_init takes them; `see` may get others too */
+    uint64_t since; /* the earliest block that is read */
+    uint32_t pages; /* the most that are read; 0: any number */
     bool done;
 };
 
@@ -17,6 +18,3 @@ struct node_l1_search {
 TD_MUST_CHECK enum td_error node_l1_search_back(const struct node_l1_at *at,
                                                 const struct td_addr *contract,
                                                 struct node_l1_search *s);
-
-/* Whether it has this signature, and `topics` topics with that one. */
-bool node_l1_is_event(const struct l1_log *log, const char *signature, uint32_t topics);

@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/core/keccak.h"
 #include "common/config/typed.h"
-#include "settlement/client/abi.h"
+#include "settlement/bindings.h"
 
-#define WORD L1_ABI_WORD
 /* `active` asks the previous registry about each carried member, at 14,000 gas each. */
 #define ASK_GAS 5000000u
 /* Blocks of the first pass over events; each further one has PASS_FACTOR times as many. */
@@ -19,50 +17,20 @@
 #define MEMBER_BYTES 61u
 #define HOUR_S UINT64_C(3600)
 
-/* Words of validatorOf's answer. */
-enum { OWNER, WEIGHT, STATE, ODD, X, AMOUNT, LEFT_AT, LEFT_SET, WORDS_MAX };
-
 /* Questions one after the other: the first error stays, and all answers from then on are zero. */
 struct asking {
     const struct node_stakes *s;
     enum td_error err;
-    uint8_t answer[WORDS_MAX * WORD];
-    size_t len;
 };
 
-/* With one of the two arguments, or none. */
-static void ask(struct asking *a, const struct td_addr *to, const char *function, const uint64_t *n,
-                const struct td_addr *who)
+static void ask(struct asking *a, const struct td_addr *to, struct l1_view view)
 {
-    uint8_t data[4u + WORD];
-    struct td_writer w;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    if (n != NULL)
-        l1_abi_number(&w, *n);
-    else if (who != NULL)
-        l1_abi_address(&w, who);
-    const struct l1_rpc_call call = {.to = *to, .gas = ASK_GAS, .data = td_bytes_of(data, w.len)};
-    memset(a->answer, 0, sizeof a->answer);
     if (a->err == TD_OK)
-        a->err = l1_rpc_read(a->s->rpc, &call, &a->s->at, a->answer, sizeof a->answer, &a->len);
-    if (a->err == TD_OK && a->len == 0) /* an account without code */
-        a->err = TD_E_NOTFOUND;
-}
-
-static uint64_t number(struct asking *a, size_t word)
-{
-    uint64_t v = 0;
-    if (a->err == TD_OK && !l1_abi_read(&v, td_bytes_of(a->answer, a->len), word))
+        a->err = l1_view_read(a->s->rpc, &a->s->at, to, ASK_GAS, view);
+    if (a->err == TD_E_RANGE)
         a->err = TD_E_MALFORMED;
-    return a->err == TD_OK ? v : 0;
-}
-
-static struct td_addr address(const uint8_t word[WORD])
-{
-    struct td_addr out;
-    memcpy(out.b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return out;
+    if (a->err != TD_OK)
+        memset(view.out, 0, view.result->size);
 }
 
 enum td_error node_stakes_read(struct node_stakes *out, struct l1_rpc *rpc,
@@ -70,23 +38,20 @@ enum td_error node_stakes_read(struct node_stakes *out, struct l1_rpc *rpc,
 {
     *out = (struct node_stakes){.rpc = rpc, .chain = *chain};
     struct asking a = {.s = out, .err = l1_rpc_head(rpc, L1_LATEST, &out->at)};
-    ask(&a, chain, "epochs()", NULL, NULL);
-    out->epochs = number(&a, 0);
+    struct abi_registry_active_result active;
+    struct abi_registry_sets_result sealed;
+    ask(&a, chain, abi_chain_epochs(&out->epochs));
     if (a.err == TD_OK && out->epochs == 0)
         return TD_E_NOTFOUND;
-    ask(&a, chain, "registry()", NULL, NULL);
-    out->registry = address(a.answer);
-    ask(&a, &out->registry, "stakeUnit()", NULL, NULL);
-    td_wei_decode(&out->unit, a.answer);
-    ask(&a, &out->registry, "unbondDelay()", NULL, NULL);
-    out->unbond_s = number(&a, 0);
-    ask(&a, &out->registry, "active()", NULL, NULL);
-    out->active_count = number(&a, 0);
-    out->active_weight = number(&a, 1);
-    ask(&a, &out->registry, "setCount()", NULL, NULL);
-    out->sets = number(&a, 0);
-    ask(&a, &out->registry, "sets(uint256)", &(uint64_t){out->sets - 1u}, NULL);
-    out->sealed_weight = number(&a, 1);
+    ask(&a, chain, abi_chain_registry(&out->registry));
+    ask(&a, &out->registry, abi_registry_stake_unit(&out->unit));
+    ask(&a, &out->registry, abi_registry_unbond_delay(&out->unbond_s));
+    ask(&a, &out->registry, abi_registry_active(&active));
+    ask(&a, &out->registry, abi_registry_set_count_u64(&out->sets));
+    ask(&a, &out->registry, abi_registry_sets(td_wei_of_u64(out->sets - 1u), &sealed));
+    out->active_count = l1_abi_u64(active.count);
+    out->active_weight = l1_abi_u64(active.weight);
+    out->sealed_weight = sealed.weight;
     return a.err == TD_OK && out->active_count > BFT_SIGNERS_MAX ? TD_E_MALFORMED : a.err;
 }
 
@@ -96,10 +61,10 @@ static void members_of(struct asking *a, struct node_members *out, uint64_t set)
 {
     uint8_t code[COUNT_BYTES + MEMBER_BYTES * BFT_SIGNERS_MAX];
     size_t len = 0;
-    ask(a, &a->s->registry, "sets(uint256)", &set, NULL);
-    const struct td_addr where = address(a->answer);
+    struct abi_registry_sets_result sealed;
+    ask(a, &a->s->registry, abi_registry_sets(td_wei_of_u64(set), &sealed));
     if (a->err == TD_OK)
-        a->err = l1_rpc_code(a->s->rpc, &where, &a->s->at, code, sizeof code, &len);
+        a->err = l1_rpc_code(a->s->rpc, &sealed.code, &a->s->at, code, sizeof code, &len);
     out->count = 0;
     for (size_t at = COUNT_BYTES; a->err == TD_OK && at + MEMBER_BYTES <= len; at += MEMBER_BYTES)
         memcpy(out->list[out->count++].b, code + at, TD_ADDR_BYTES);
@@ -122,8 +87,9 @@ static bool in_set(struct asking *a, uint64_t set, const struct td_addr *who)
 
 static uint64_t set_of(struct asking *a, uint64_t epoch)
 {
-    ask(a, &a->s->chain, "setOf(uint64)", &epoch, NULL);
-    return number(a, 0);
+    uint64_t set;
+    ask(a, &a->s->chain, abi_chain_set_of_u64(epoch, &set));
+    return set;
 }
 
 /* A key is registered once, so its sets follow each other, and epochs never go back to an older
@@ -157,20 +123,20 @@ static void find_beginning(struct asking *a, struct node_stake *v, const struct 
 static struct node_stake read_stake(struct asking *a, const struct td_addr *registry,
                                     const struct td_addr *validator)
 {
-    ask(a, registry, "validatorOf(address)", NULL, validator);
-    uint64_t state = number(a, STATE);
-    if (state > NODE_STAKE_SLASHED) {
+    struct abi_validator_registry_validator is;
+    ask(a, registry, abi_registry_validator_of(*validator, &is));
+    if (is.state > NODE_STAKE_SLASHED) {
         a->err = TD_E_MALFORMED;
-        state = NODE_STAKE_UNKNOWN;
+        is.state = NODE_STAKE_UNKNOWN;
     }
-    struct node_stake v = {.state = (enum node_stake_state)state,
-                           .owner = address(a->answer + OWNER * WORD),
-                           .weight = number(a, WEIGHT),
-                           .left_s = number(a, LEFT_AT),
-                           .left_set = number(a, LEFT_SET),
+    struct node_stake v = {.state = (enum node_stake_state)is.state,
+                           .owner = is.owner,
+                           .amount = is.amount,
+                           .weight = is.weight,
+                           .left_s = is.left_at,
+                           .left_set = is.left_set,
                            .first_set = NODE_STAKE_NEVER,
                            .first_epoch = NODE_STAKE_NEVER};
-    td_wei_decode(&v.amount, a->answer + AMOUNT * WORD);
     v.present = (struct node_stake_part){*registry, v.state, v.amount};
     return v;
 }
@@ -178,19 +144,18 @@ static struct node_stake read_stake(struct asking *a, const struct td_addr *regi
 static void add_previous(struct asking *a, struct node_stake *v, const struct td_addr *validator)
 {
     const struct node_stake_part present = v->present;
-    ask(a, &present.registry, "previous()", NULL, NULL);
-    const struct td_addr previous = address(a->answer);
+    struct td_addr previous;
+    ask(a, &present.registry, abi_registry_previous(&previous));
     if (a->err == TD_E_NOTFOUND) /* release 0.1 */
         a->err = TD_OK;
     if (a->err != TD_OK || td_addr_is_zero(&previous))
         return;
     const struct node_stake old = read_stake(a, &previous, validator);
-    ask(a, &present.registry, "carried(address)", NULL, validator);
     if (v->state == NODE_STAKE_UNKNOWN && old.state > NODE_STAKE_ACTIVE) {
         *v = old;
         v->left_set = old.left_set < a->s->sets ? old.left_set : a->s->sets;
     }
-    v->carried = number(a, 0) != 0;
+    ask(a, &present.registry, abi_registry_carried(*validator, &v->carried));
     v->present = present;
     v->previous = old.present;
     if (!v->carried)
@@ -221,11 +186,11 @@ enum td_error node_stakes_get(const struct node_stakes *s, struct node_stake *ou
 enum td_error node_stakes_allowance(const struct node_stakes *s, struct node_allowance *out)
 {
     struct asking a = {.s = s};
-    ask(&a, &s->registry, "allowance()", NULL, NULL);
-    out->available = number(&a, 0);
-    out->capacity = number(&a, 1);
-    ask(&a, &s->registry, "refillTime()", NULL, NULL);
-    out->refill_s = number(&a, 0);
+    struct abi_registry_allowance_result is;
+    ask(&a, &s->registry, abi_registry_allowance(&is));
+    ask(&a, &s->registry, abi_registry_refill_time(&out->refill_s));
+    out->available = l1_abi_u64(is.available);
+    out->capacity = l1_abi_u64(is.capacity);
     return a.err;
 }
 
@@ -260,8 +225,7 @@ static void add_if_active(struct asking *a, struct node_members *m, struct td_ad
 {
     if (m->count == a->s->active_count || has(m, &who))
         return;
-    ask(a, &a->s->registry, "validatorOf(address)", NULL, &who);
-    if (number(a, STATE) != NODE_STAKE_ACTIVE)
+    if (read_stake(a, &a->s->registry, &who).state != NODE_STAKE_ACTIVE)
         return;
     uint32_t i = m->count++;
     for (; i > 0 && memcmp(m->list[i - 1u].b, who.b, TD_ADDR_BYTES) > 0; i--)
@@ -272,9 +236,8 @@ static void add_if_active(struct asking *a, struct node_members *m, struct td_ad
 /* Reads one range of the pass.  TD_E_MALFORMED: all of L1 was read, and the search begins anew. */
 static void add_newcomers(struct asking *a, struct node_stakes_search *p, struct node_members *m)
 {
-    static const char EVENT[] = "Registered(address,address,bytes32,bytes32)";
     const struct node_stakes *s = a->s;
-    struct td_hash topic;
+    struct abi_registry_registered_event registered;
     struct l1_logs events;
     struct l1_log log;
     if (p->range.blocks == 0)
@@ -284,14 +247,13 @@ static void add_newcomers(struct asking *a, struct node_stakes_search *p, struct
         p->end = s->at.number + 1u;
         p->stop = p->end > p->depth ? p->end - p->depth : 0;
     }
-    td_keccak256(&topic, EVENT, sizeof EVENT - 1u);
     const uint32_t blocks = l1_range_next(&p->range, p->end - p->stop);
     const enum td_error err =
         l1_rpc_logs(s->rpc, &s->registry, p->end - blocks, p->end - 1u, &events);
     const bool pruned = err != TD_OK && l1_rpc_cause(s->rpc) == L1_CAUSE_PRUNED;
     while (err == TD_OK && l1_logs_next(&events, &log))
-        if (log.topic_count == 3 && td_hash_eq(&log.topics[0], &topic))
-            add_if_active(a, m, address(log.topics[1].b));
+        if (abi_registry_registered_event(&registered, &log))
+            add_if_active(a, m, registered.validator);
     l1_logs_free(&events);
     if (err == TD_OK) {
         l1_range_served(&p->range, blocks);

@@ -3,9 +3,6 @@
 
 #include "l1/calls/calls.h"
 
-#define NODE_L1_FINALIZE_ATTESTED_SIGNATURE                                                        \
-    "finalizeAttested(" NODE_L1_BATCH_TYPE "[],(uint64,uint64,bytes32)[][],bytes)"
-
 /* The council's factor, and whether it is on for the chain.  A zero *factor is read first, and
  * stays zero where the contracts have none. */
 TD_MUST_CHECK enum td_error node_l1_tee_required(const struct node_l1_at *at,
@@ -36,6 +33,3 @@ TD_MUST_CHECK enum td_error node_l1_tee_next(const struct node_l1_at *at,
 
 void node_l1_put_tee_register(struct td_writer *w, struct td_bytes quote, uint64_t platform,
                               const struct td_addr *key, uint64_t block);
-/* sigs[count], one for each batch. */
-void node_l1_put_finalize_attested(struct td_writer *w, const struct node_archive_batch *batches,
-                                   const struct td_sig *sigs, size_t count);

@@ -5,10 +5,6 @@
 #include "base/core/keccak.h"
 #include "l1/data/data.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
-#define RECORD_WORDS 4u
-#define CHUNK_HEAD_WORDS (RECORD_WORDS + 2u)
-
 /* Osaka's prices.  They only steer the choice of a carrier; gas limits are estimated. */
 #define BYTE_GAS 25.0       /* calldata, its copy in the event, memory and hash */
 #define BYTE_FLOOR_GAS 40.0 /* EIP-7623, which counts instead of all execution */
@@ -25,20 +21,22 @@ enum node_l1_carrier node_l1_cheaper_carrier(size_t length, uint64_t gas_price,
                                                                          : NODE_L1_BY_CALLDATA;
 }
 
+static struct abi_record record_to_abi(const struct l1_chunk_record *r)
+{
+    return (struct abi_record){r->length, r->hash, r->versioned_hash, r->y};
+}
+
 void node_l1_put_record(struct td_writer *w, const struct l1_chunk_record *record)
 {
-    l1_abi_number(w, record->length);
-    l1_abi_hash(w, &record->hash);
-    l1_abi_hash(w, &record->versioned_hash);
-    l1_abi_hash(w, &record->y);
+    abi_record_encode(w, record_to_abi(record));
 }
 
 void node_l1_record_add(struct td_hash *da_on, const struct l1_chunk_record *record)
 {
-    uint8_t words[(1 + RECORD_WORDS) * WORD];
+    uint8_t words[TD_HASH_BYTES + NODE_L1_RECORD_BYTES];
     struct td_writer w;
     td_writer_init(&w, words, sizeof words);
-    l1_abi_hash(&w, da_on);
+    td_put_hash(&w, da_on);
     node_l1_put_record(&w, record);
     td_keccak256(da_on, words, sizeof words);
 }
@@ -96,60 +94,58 @@ struct node_l1_chunk node_l1_chunk_plain(struct td_bytes bytes)
 enum td_error node_l1_read_published(const struct node_l1_at *at, const struct td_addr *chain,
                                      const struct l1_chunk_record *record, uint64_t *until_s)
 {
-    uint8_t call[4 + RECORD_WORDS * WORD], word[WORD];
-    struct td_writer w;
-    td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "publishedUntil(" NODE_L1_RECORD_TYPE ")");
-    node_l1_put_record(&w, record);
-    const enum td_error err = node_l1_ask(at, chain, td_bytes_of(call, w.len), word, 1);
-    return err != TD_OK || l1_abi_read(until_s, td_bytes_of(word, WORD), 0) ? err : TD_E_MALFORMED;
+    const enum td_error err = node_l1_view_strict(
+        at, chain, abi_chain_published_until_u64(record_to_abi(record), until_s));
+    return err == TD_E_RANGE ? TD_E_MALFORMED : err;
 }
 
 /* ---- calldata */
 
-static struct td_bytes opening_of(const struct node_l1_chunk *chunk)
+/* The caller frees it.  NULL, and an error in `w`: no memory. */
+static struct abi_chunk *chunks_to_abi(struct td_writer *w, const struct node_l1_chunk *chunks,
+                                       uint32_t count)
 {
-    return td_bytes_of((const uint8_t *)&chunk->opening,
-                       chunk->carrier == NODE_L1_BY_BLOB ? sizeof chunk->opening : 0);
-}
-
-static struct td_bytes calldata_of(const struct node_l1_chunk *chunk)
-{
-    return td_bytes_of(chunk->bytes.ptr,
-                       chunk->carrier == NODE_L1_BY_CALLDATA ? chunk->bytes.len : 0);
-}
-
-static void put_chunks(struct td_writer *w, const struct node_l1_chunk *chunks, uint32_t count)
-{
-    size_t offset = count * WORD;
-    l1_abi_number(w, count);
-    for (uint32_t i = 0; i < count; i++) {
-        l1_abi_number(w, offset);
-        offset += CHUNK_HEAD_WORDS * WORD + l1_abi_bytes_size(opening_of(&chunks[i]).len) +
-                  l1_abi_bytes_size(calldata_of(&chunks[i]).len);
+    struct abi_chunk *list = calloc(count + 1u, sizeof *list);
+    if (list == NULL)
+        w->err = TD_E_NOSPACE;
+    for (uint32_t i = 0; list != NULL && i < count; i++) {
+        const struct node_l1_chunk *c = &chunks[i];
+        list[i] = (struct abi_chunk){.length = c->record.length,
+                                     .hash = c->record.hash,
+                                     .versioned_hash = c->record.versioned_hash,
+                                     .y = c->record.y};
+        if (c->carrier == NODE_L1_BY_BLOB)
+            list[i].opening = td_bytes_of(&c->opening, sizeof c->opening);
+        if (c->carrier == NODE_L1_BY_CALLDATA)
+            list[i].data = c->bytes;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct td_bytes opening = opening_of(&chunks[i]);
-        node_l1_put_record(w, &chunks[i].record);
-        l1_abi_number(w, CHUNK_HEAD_WORDS * WORD);
-        l1_abi_number(w, CHUNK_HEAD_WORDS * WORD + l1_abi_bytes_size(opening.len));
-        l1_abi_bytes(w, opening);
-        l1_abi_bytes(w, calldata_of(&chunks[i]));
-    }
+    return list;
 }
 
 void node_l1_put_publish(struct td_writer *w, const struct node_l1_chunk *chunks, uint32_t count)
 {
-    l1_abi_function(w, NODE_L1_PUBLISH_SIGNATURE);
-    l1_abi_number(w, WORD);
-    put_chunks(w, chunks, count);
+    struct abi_chunk *list = chunks_to_abi(w, chunks, count);
+    if (list != NULL)
+        abi_chain_publish(w, list, count);
+    free(list);
 }
 
 void node_l1_put_commit_chunks(struct td_writer *w, const struct node_archive_batch *b,
                                const struct bft_batch_cert *cert,
                                const struct node_l1_chunk *chunks, uint32_t count)
 {
-    l1_abi_function(w, NODE_L1_COMMIT_CHUNKS_SIGNATURE);
-    node_l1_put_certified(w, b, cert);
-    put_chunks(w, chunks, count);
+    struct abi_chunk *list = chunks_to_abi(w, chunks, count);
+    if (list != NULL)
+        abi_chain_commit_chunks(w, node_l1_batch_to_abi(b), node_l1_signers(&cert->signers),
+                                node_l1_signatures(cert->sigs, cert->sig_count), list, count);
+    free(list);
+}
+
+struct td_bytes node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
+                                      const struct bft_batch_cert *cert)
+{
+    const size_t from = w->len + L1_ABI_SELECTOR;
+    node_l1_put_commit_chunks(w, b, cert, NULL, 0);
+    return w->err == TD_OK ? td_bytes_of(w->ptr + from, w->len - L1_ABI_WORD - from)
+                           : td_bytes_of(NULL, 0);
 }

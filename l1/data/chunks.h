@@ -61,3 +61,7 @@ void node_l1_put_publish(struct td_writer *w, const struct node_l1_chunk *chunks
 void node_l1_put_commit_chunks(struct td_writer *w, const struct node_archive_batch *b,
                                const struct bft_batch_cert *cert,
                                const struct node_l1_chunk *chunks, uint32_t count);
+/* A batch and its certificate, as a committee member takes them: the arguments of `commitChunks` up
+ * to the count of its chunks.  Returns their place in `w`, where they take two more words. */
+struct td_bytes node_l1_put_certified(struct td_writer *w, const struct node_archive_batch *b,
+                                      const struct bft_batch_cert *cert);

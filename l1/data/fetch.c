@@ -13,21 +13,15 @@
 #include "settlement/client/any_method.h"
 #include "settlement/client/history.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
 #define NODE_TIMEOUT_MS 10000u
 /* A chunk counts for seven days, and no L1 has more than a block a second. */
 #define WEEK_BLOCKS (7u * 24 * 3600)
 #define PIECE_BLOCKS 1024u
 #define CURSOR_V2_BYTES 340u /* executor/chain.h */
 
-enum { COMMITTED, RECORDED, ESCAPED, ATTESTED };
-#define COMMITTED_EVENT "Committed(uint64,bytes32," NODE_L1_BATCH_TYPE ")"
-static const char *const COMMIT_EVENTS[] = {
-    [COMMITTED] = COMMITTED_EVENT,
-    [RECORDED] = "Recorded(uint64,bytes32," NODE_L1_RECORD_TYPE "[])",
-    [ESCAPED] = "Escaped(uint64,bytes32,uint64,uint64,address)",
-    [ATTESTED] = "DataAttested(uint64,bytes32,uint64,uint256)",
-    NULL};
+static const struct l1_abi_entry *const COMMIT_EVENTS[] = {
+    &ABI_CHAIN_COMMITTED_EVENT, &ABI_CHAIN_RECORDED_EVENT, &ABI_CHAIN_ESCAPED_EVENT,
+    &ABI_CHAIN_DATA_ATTESTED_EVENT, NULL};
 
 enum td_error fetch_fail(struct node_l1_fetch *f, enum td_error err, const char *format, ...)
 {
@@ -50,17 +44,7 @@ static enum td_error out_of_memory(struct node_l1_fetch *f)
     return fetch_fail(f, TD_E_NOMEM, "out of memory");
 }
 
-static void hash_at(struct td_hash *out, struct td_bytes words, size_t i)
-{
-    memcpy(out->b, words.ptr + i * WORD, WORD);
-}
-
 /* ---- commits */
-
-static bool number_of(uint64_t *out, const struct l1_log *log)
-{
-    return log->topic_count == 3 && l1_abi_read(out, td_bytes_of(log->topics[1].b, WORD), 0);
-}
 
 static enum td_error begin_commits(struct node_l1_fetch *f)
 {
@@ -82,7 +66,7 @@ static enum td_error find_commit(struct node_l1_fetch *f, uint64_t wanted)
     while (err == TD_OK && f->commit_blocks[wanted] == 0) {
         struct l1_logs events;
         struct l1_log log;
-        uint64_t number;
+        struct abi_chain_committed_event e;
         if (f->commits.end == 0)
             return fetch_fail(f, TD_E_NOTFOUND,
                               "the commit of batch %" PRIu64 " is not among the endpoints' logs; "
@@ -90,35 +74,23 @@ static enum td_error find_commit(struct node_l1_fetch *f, uint64_t wanted)
                               wanted);
         err = fetch_answered(f, l1_scan_page(&f->commits, true, &events));
         while (l1_logs_next(&events, &log))
-            if (l1_scan_event(&f->commits, &log) == COMMITTED && number_of(&number, &log) &&
-                number < f->batch_count && log.block > f->commit_blocks[number])
-                f->commit_blocks[number] = log.block;
+            if (abi_chain_committed_event(&e, &log) && e.number < f->batch_count &&
+                log.block > f->commit_blocks[e.number])
+                f->commit_blocks[e.number] = log.block;
         l1_logs_free(&events);
     }
     return err;
 }
 
-static bool read_record(struct l1_chunk_record *out, struct td_bytes words)
+static bool take_records(struct node_l1_fetched *to, const struct abi_record *list, size_t count)
 {
-    uint64_t length;
-    if (!l1_abi_read(&length, words, 0) || length == 0 || length > L1_CHUNK_BYTES)
-        return false;
-    out->length = (uint32_t)length;
-    hash_at(&out->hash, words, 1);
-    hash_at(&out->versioned_hash, words, 2);
-    hash_at(&out->y, words, 3);
-    return true;
-}
-
-bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words)
-{
-    const size_t count = words.len / NODE_L1_RECORD_BYTES;
     struct l1_chunk_record *records = calloc(count + 1u, sizeof *records);
     struct td_hash da_on = {{0}};
-    bool good = records != NULL && count > 0 && words.len % NODE_L1_RECORD_BYTES == 0;
+    bool good = records != NULL && count > 0;
     for (size_t i = 0; good && i < count; i++) {
-        good = read_record(&records[i],
-                           td_bytes_of(words.ptr + i * NODE_L1_RECORD_BYTES, NODE_L1_RECORD_BYTES));
+        const struct abi_record *r = &list[i];
+        records[i] = (struct l1_chunk_record){r->length, r->hash, r->versioned_hash, r->y};
+        good = r->length > 0 && r->length <= L1_CHUNK_BYTES;
         node_l1_record_add(&da_on, &records[i]);
     }
     if (!good || !td_hash_eq(&da_on, &to->batch.closed.on)) {
@@ -130,46 +102,65 @@ bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words)
     return true;
 }
 
-/* Where the list is, its length, the records. */
-static bool read_records(struct node_l1_fetched *out, struct td_bytes data)
+bool node_l1_fetched_records(struct node_l1_fetched *to, struct td_bytes words)
 {
-    return data.len > 2 * WORD &&
-           node_l1_fetched_records(out, td_bytes_of(data.ptr + 2 * WORD, data.len - 2 * WORD));
+    const size_t count = words.len / NODE_L1_RECORD_BYTES;
+    struct abi_record *list = calloc(count + 1u, sizeof *list);
+    bool good = list != NULL && words.len % NODE_L1_RECORD_BYTES == 0;
+    for (size_t i = 0; good && i < count; i++)
+        good = abi_record_decode(
+            &list[i], td_bytes_of(words.ptr + i * NODE_L1_RECORD_BYTES, NODE_L1_RECORD_BYTES));
+    good = good && take_records(to, list, count);
+    free(list);
+    return good;
 }
 
-static bool read_escape(struct node_l1_fetched *out, struct td_bytes data)
+/* Whether it is the batch's Recorded event.  *good: and its records are the batch's. */
+static bool read_records(struct node_l1_fetched *out, const struct l1_log *log, bool *good)
 {
-    out->escape = data.len == 3 * WORD && l1_abi_read(&out->escape_time, data, 0) &&
-                  l1_abi_read(&out->escape_limit, data, 1);
-    if (out->escape)
-        memcpy(out->beneficiary.b, data.ptr + 3 * WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return out->escape;
+    struct abi_chain_recorded_event e;
+    const struct l1_abi_room room = {malloc(log->data.len + 1u), log->data.len};
+    const bool found = room.ptr != NULL && abi_chain_recorded_event(&e, log, room) &&
+                       td_hash_eq(&e.hash, &out->batch.hash);
+    if (found)
+        *good = take_records(out, e.records.items, e.records.count);
+    free(room.ptr);
+    return found;
 }
 
 /* One block may commit a number twice: the last commit counts, with the events of its hash. */
-static bool read_commit(struct node_l1_fetched *out, const struct l1_scan *scan,
-                        struct l1_logs events, uint64_t wanted)
+static bool read_commit(struct node_l1_fetched *out, struct l1_logs events, uint64_t wanted)
 {
     struct l1_logs again = events;
     struct l1_log log;
-    uint64_t number;
+    struct abi_chain_committed_event commit;
+    struct abi_chain_escaped_event escape;
+    struct abi_chain_data_attested_event attested;
     bool good = false;
     while (l1_logs_next(&events, &log)) {
-        if (l1_scan_event(scan, &log) != COMMITTED || !number_of(&number, &log) || number != wanted)
+        if (!abi_chain_committed_event(&commit, &log) || commit.number != wanted)
             continue;
-        good = node_l1_batch_decode(&out->batch, log.data) && out->batch.closed.number == wanted;
-        out->batch.hash = log.topics[2];
+        good = node_l1_batch_from_abi(&out->batch, &commit.batch) && commit.batch.number == wanted;
+        out->batch.hash = commit.hash;
         out->tx = log.tx;
     }
     if (!good || out->batch.closed.version == 1)
         return good;
     while (l1_logs_next(&again, &log)) {
-        const uint32_t event = l1_scan_event(scan, &log);
-        if (log.topic_count != 3 || !td_hash_eq(&log.topics[2], &out->batch.hash))
-            continue;
-        out->attested = event == ATTESTED || (out->attested && event == COMMITTED);
-        if (event == RECORDED || event == ESCAPED)
-            return event == RECORDED ? read_records(out, log.data) : read_escape(out, log.data);
+        if (abi_chain_data_attested_event(&attested, &log) &&
+            td_hash_eq(&attested.hash, &out->batch.hash)) {
+            out->attested = true;
+        } else if (abi_chain_escaped_event(&escape, &log) &&
+                   td_hash_eq(&escape.hash, &out->batch.hash)) {
+            out->attested = false;
+            out->escape_time = escape.time;
+            out->escape_limit = escape.limit;
+            out->beneficiary = escape.beneficiary;
+            return out->escape = true;
+        } else if (read_records(out, &log, &good)) {
+            out->attested = false;
+            return good;
+        }
     }
     return out->attested;
 }
@@ -179,8 +170,8 @@ static bool read_commit(struct node_l1_fetched *out, const struct l1_scan *scan,
 static bool is_held(struct node_l1_fetch *f, const struct node_archive_batch *b)
 {
     struct td_hash held;
-    return node_l1_read(&(struct node_l1_at){f->rpc, f->head}, &f->contract, "batchHash(uint64)",
-                        &b->closed.number, held.b, 1) != TD_OK ||
+    return node_l1_view(&(struct node_l1_at){f->rpc, f->head}, &f->contract,
+                        abi_chain_batch_hash(b->closed.number, &held)) != TD_OK ||
            td_hash_eq(&held, &b->hash);
 }
 
@@ -197,7 +188,7 @@ enum td_error node_l1_fetch_commit(struct node_l1_fetch *f, uint64_t number,
     scan.from = out->l1_block = f->commit_blocks[number];
     scan.end = scan.from + 1u;
     err = fetch_answered(f, l1_scan_page(&scan, false, &events));
-    if (err == TD_OK && (!read_commit(out, &scan, events, number) || !is_held(f, &out->batch)))
+    if (err == TD_OK && (!read_commit(out, events, number) || !is_held(f, &out->batch)))
         err = fetch_fail(f, TD_E_CORRUPT,
                          "the events of batch %" PRIu64 " in block %" PRIu64
                          " are not those of the batch that L1 holds; try another endpoint",
@@ -208,18 +199,13 @@ enum td_error node_l1_fetch_commit(struct node_l1_fetch *f, uint64_t number,
 
 /* ---- published chunks */
 
-/* versionedHash, y, length, where the data is, its length, the data. */
 static bool read_published(struct fetch_published *out, const struct l1_log *log)
 {
-    uint64_t length, len;
-    if (log->topic_count != 2 || !l1_abi_read(&length, log->data, 2) || length > L1_CHUNK_BYTES ||
-        !l1_abi_read(&len, log->data, 4) || len > log->data.len - 5 * WORD)
+    struct abi_chain_published_event e;
+    if (!abi_chain_published_event(&e, log) || e.length > L1_CHUNK_BYTES)
         return false;
-    *out = (struct fetch_published){.record = {.length = (uint32_t)length, .hash = log->topics[1]},
-                                    .data = td_bytes_of(log->data.ptr + 5 * WORD, len),
-                                    .block = log->block};
-    hash_at(&out->record.versioned_hash, log->data, 0);
-    hash_at(&out->record.y, log->data, 1);
+    *out = (struct fetch_published){
+        .record = {e.length, e.hash, e.versioned_hash, e.y}, .data = e.data, .block = log->block};
     return true;
 }
 
@@ -234,7 +220,7 @@ static enum td_error search_in(struct node_l1_fetch *f, struct l1_scan *scan, bo
         const enum td_error asked = fetch_answered(f, l1_scan_page(scan, backward, &events));
         err = asked == TD_OK ? err : asked;
         while (err == TD_E_NOTFOUND && l1_logs_next(&events, &log))
-            if (l1_scan_event(scan, &log) == 0 && read_published(&event, &log) &&
+            if (read_published(&event, &log) &&
                 td_hash_eq(&event.record.hash, &scan->filter.first_argument))
                 err = visit(f, &event, ctx);
         l1_logs_free(&events);
@@ -406,10 +392,9 @@ static enum td_error fetch_from_earlier_commits(struct node_l1_fetch *f, struct 
 {
     struct l1_scan scan = f->commits;
     struct node_l1_fetched earlier = *to;
-    struct td_writer w;
+    struct abi_chain_committed_event e;
     enum td_error err = TD_E_NOTFOUND;
-    td_writer_init(&w, scan.filter.first_argument.b, TD_HASH_BYTES);
-    l1_abi_number(&w, to->batch.closed.number);
+    scan.filter.first_argument = l1_abi_word_of_u64(to->batch.closed.number);
     scan.end = to->l1_block + 1u;
     while (err == TD_E_NOTFOUND && scan.end > 0) {
         struct l1_logs events;
@@ -419,7 +404,7 @@ static enum td_error fetch_from_earlier_commits(struct node_l1_fetch *f, struct 
         while (err == TD_E_NOTFOUND && l1_logs_next(&events, &log)) {
             earlier.l1_block = log.block;
             earlier.tx = log.tx;
-            if (log.topic_count == 3 && td_hash_eq(&log.topics[2], &to->batch.hash) &&
+            if (abi_chain_committed_event(&e, &log) && td_hash_eq(&e.hash, &to->batch.hash) &&
                 !td_hash_eq(&log.tx, &to->tx))
                 err = fetch_v1_data(f, &earlier, PIECE_BLOCKS);
         }
@@ -502,9 +487,8 @@ static enum td_error connect_sources(struct node_l1_fetch *f,
 enum td_error node_l1_fetch_new(struct node_l1_fetch **out,
                                 const struct node_l1_fetch_config *config)
 {
-    static const char *const COMMITS[] = {COMMITTED_EVENT, NULL};
-    static const char *const PUBLISHED[] = {"Published(bytes32,bytes32,bytes32,uint32,bytes)",
-                                            NULL};
+    static const struct l1_abi_entry *const COMMITS[] = {&ABI_CHAIN_COMMITTED_EVENT, NULL};
+    static const struct l1_abi_entry *const PUBLISHED[] = {&ABI_CHAIN_PUBLISHED_EVENT, NULL};
     struct node_l1_fetch *f = calloc(1, sizeof *f);
     *out = NULL;
     if (f == NULL)

@@ -8,7 +8,6 @@
 #include "l1/data/fetch_internal.h"
 #include "settlement/client/history.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
 /* Far above any batch; it bounds what a false piece or index can make a reader allocate. */
 #define DATA_BYTES_MAX ((size_t)1 << 30)
 
@@ -57,7 +56,7 @@ static enum td_error from_commit(struct node_l1_fetch *f, struct node_l1_fetched
     struct joined data = {.len = 0};
     struct l1_sent_list list;
     struct l1_sent tx;
-    uint64_t at, len;
+    struct abi_chain_commit_args commit;
     enum td_error err = fetch_answered(f, l1_rpc_sent(f->rpc, &to->tx, &list));
     if (err == TD_OK && !l1_sent_next(&list, &tx))
         err = TD_E_NOTFOUND;
@@ -65,10 +64,9 @@ static enum td_error from_commit(struct node_l1_fetch *f, struct node_l1_fetched
         const size_t skipped = tx.data.len < 4 ? tx.data.len : 4;
         const struct td_bytes words = td_bytes_of(tx.data.ptr + skipped, tx.data.len - skipped);
         *sender = tx.from;
-        err = l1_abi_read(&at, words, NODE_L1_BATCH_WORDS + 2u) && at < words.len &&
-                      l1_abi_read(&len, td_bytes_of(words.ptr + at, words.len - at), 0) &&
-                      len <= words.len - at - WORD
-                  ? append(f, &data, td_bytes_of(words.ptr + at + WORD, len))
+        /* Whatever the selector: a contract may have passed the arguments on. */
+        err = l1_abi_decode(ABI_CHAIN_COMMIT.inputs, &commit, words, L1_ABI_NO_ROOM) == TD_OK
+                  ? append(f, &data, commit.data)
                   : TD_E_NOTFOUND;
     }
     free(list.bytes);

@@ -11,9 +11,7 @@
 #include "home/argument.h"
 #include "settlement/client/inspect.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
 #define REGISTRY_NONCE 1u /* of the chain's proxy */
-#define DELAY_WORDS 7u    /* FactoryDelays */
 #define RESERVED_BYTES 18u
 /* Of Chain: tests/settlement/l1/layout.txt. */
 #define SLOT_GENESIS_STATE 9u
@@ -25,18 +23,15 @@ static const char PROXY_HASH[] =
 
 struct td_addr node_l1_chain_address(const struct node_genesis *g)
 {
-    uint8_t words[2u * WORD];
-    struct td_writer w;
+    const struct td_hash words[] = {l1_abi_word_of_addr(&g->deployer),
+                                    l1_abi_word_of_u64(g->chain_id)};
     struct td_hash salt, code;
     struct td_addr out;
     if (td_addr_is_zero(&g->factory)) {
         node_l1_created(&out, &g->deployer, NODE_L1_CHAIN_NONCE);
         return out;
     }
-    td_writer_init(&w, words, sizeof words);
-    l1_abi_address(&w, &g->deployer);
-    l1_abi_number(&w, g->chain_id);
-    td_keccak256(&salt, words, w.len);
+    td_keccak256(&salt, words, sizeof words);
     TD_ASSERT(td_hex_decode_fixed(code.b, sizeof code.b, TD_HEX_PREFIXED, PROXY_HASH,
                                   sizeof PROXY_HASH - 1u) == TD_OK);
     node_l1_created2(&out, &g->factory, &salt, &code);
@@ -120,7 +115,7 @@ enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct 
     static const char NAME[] = "eip1967.proxy.beacon";
     struct td_hash slot, beacon = {{0}};
     td_keccak256(&slot, NAME, sizeof NAME - 1u);
-    slot.b[WORD - 1u]--; /* it does not end in zero */
+    slot.b[TD_HASH_BYTES - 1u]--; /* it does not end in zero */
     const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &beacon);
     *out = !td_hash_is_zero(&beacon);
     return err;
@@ -129,8 +124,7 @@ enum td_error node_l1_factory_created(const struct node_l1_at *at, const struct 
 static enum td_error slot_is(const struct node_l1_at *at, const struct td_addr *chain,
                              uint8_t number, const struct td_hash *wanted, bool *out)
 {
-    struct td_hash slot = {{0}}, value = {{0}};
-    slot.b[WORD - 1u] = number;
+    struct td_hash slot = l1_abi_word_of_u64(number), value = {{0}};
     const enum td_error err = l1_rpc_storage(at->rpc, chain, &slot, &at->head, &value);
     *out = td_hash_eq(&value, wanted);
     return err;
@@ -158,52 +152,41 @@ enum td_error node_l1_factory_has_file(const struct node_l1_at *at, const struct
 /* What the factory says of itself and of this chain. */
 struct answers {
     struct td_addr hub_owner, enrolled;
-    uint64_t finality_s;
+    struct abi_factory_delays_result delays;
 };
 
 static enum td_error ask_addresses(const struct node_l1_at *at, const struct node_genesis *g,
                                    struct node_l1_addresses *out)
 {
-    uint8_t call[4u + 2u * WORD], words[2u * WORD];
-    struct td_writer w;
-    td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "addressesOf(address,uint64)");
-    l1_abi_address(&w, &g->deployer);
-    l1_abi_number(&w, g->chain_id);
-    enum td_error err = node_l1_ask(at, &g->factory, td_bytes_of(call, w.len), words, 2);
+    struct abi_factory_addresses_of_result own;
+    enum td_error err =
+        node_l1_view(at, &g->factory, abi_factory_addresses_of(g->deployer, g->chain_id, &own));
     if (err != TD_OK)
         return err;
-    *out = (struct node_l1_addresses){.factory = g->factory};
-    memcpy(out->chain.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    memcpy(out->registry.b, words + 2u * WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    *out = (struct node_l1_addresses){
+        .factory = g->factory, .chain = own.chain, .registry = own.registry};
     const struct {
         const struct td_addr *contract;
-        const char *function;
-        struct td_addr *answer;
-    } questions[] = {{&g->factory, "governor()", &out->timelock},
-                     {&g->factory, "messageHub()", &out->message_hub},
-                     {&g->factory, "bridge()", &out->bridge},
-                     {&out->bridge, "council()", &out->council},
-                     {&out->council, "genesisFiles()", &out->genesis_files}};
+        struct l1_view view;
+    } questions[] = {{&g->factory, abi_factory_governor(&out->timelock)},
+                     {&g->factory, abi_factory_message_hub(&out->message_hub)},
+                     {&g->factory, abi_factory_bridge(&out->bridge)},
+                     {&out->bridge, abi_bridge_council(&out->council)},
+                     {&out->council, abi_council_genesis_files(&out->genesis_files)}};
     for (size_t i = 0; i < sizeof questions / sizeof questions[0] && err == TD_OK; i++)
-        err = node_l1_read_address(at, questions[i].contract, questions[i].function,
-                                   questions[i].answer);
+        err = node_l1_view(at, questions[i].contract, questions[i].view);
     return err;
 }
 
 static enum td_error ask_state(const struct node_l1_at *at, const struct node_genesis *g,
                                const struct node_l1_addresses *is, struct answers *out)
 {
-    uint8_t words[DELAY_WORDS * WORD];
-    enum td_error err = node_l1_read(at, &g->factory, "delays()", NULL, words, DELAY_WORDS);
-    if (err == TD_OK && !l1_abi_read(&out->finality_s, td_bytes_of(words, WORD), 0))
-        err = TD_E_NOTFOUND;
+    enum td_error err = node_l1_view(at, &g->factory, abi_factory_delays(&out->delays));
     if (err == TD_OK)
-        err = node_l1_read(at, &is->message_hub, "chains(uint64)", &g->chain_id, words, 1);
-    if (err != TD_OK)
-        return err;
-    memcpy(out->enrolled.b, words + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return node_l1_read_address(at, &is->message_hub, "owner()", &out->hub_owner);
+        err =
+            node_l1_view(at, &is->message_hub, abi_message_hub_chains(g->chain_id, &out->enrolled));
+    return err == TD_OK ? node_l1_view(at, &is->message_hub, abi_message_hub_owner(&out->hub_owner))
+                        : err;
 }
 
 #define ID_TAKEN                                                                                   \
@@ -222,7 +205,7 @@ static const char *misfit(const struct node_genesis *g, const struct node_l1_add
                "file with the release that deployed the factory";
     if (!created && !td_addr_is_zero(&a->enrolled))
         return ID_TAKEN;
-    if (a->finality_s != delays.finality)
+    if (a->delays.finality != delays.finality)
         return "the factory's delays are not those of this genesis\nIts \"development\" must be "
                "that of the deployment's first chain";
     return NULL;
@@ -244,16 +227,14 @@ static const char *obstacle(const struct node_l1_plan_input *in, uint64_t now_s)
 static enum td_error ask_stage(const struct node_l1_at *at, const struct node_l1_plan_input *in,
                                enum node_l1_chain_stage *out)
 {
-    uint8_t origin[3u * WORD];
-    uint64_t epochs = 0, requests = 0;
-    enum td_error err = node_l1_read_number(at, &in->genesis->contract, "epochs()", NULL, &epochs);
+    struct abi_chain_origin_result origin = {.deposit_count = 0};
+    uint64_t epochs = 0;
+    enum td_error err = node_l1_view(at, &in->genesis->contract, abi_chain_epochs(&epochs));
     if (err == TD_OK && epochs > 0)
-        err = node_l1_read(at, &in->genesis->contract, "origin()", NULL, origin, 3);
-    if (err == TD_OK && epochs > 0)
-        (void)l1_abi_read(&requests, td_bytes_of(origin, sizeof origin), 0);
-    *out = epochs == 0                     ? NODE_L1_CREATED
-           : requests < in->deposits.count ? NODE_L1_STARTED
-                                           : NODE_L1_FUNDED;
+        err = node_l1_view(at, &in->genesis->contract, abi_chain_origin(&origin));
+    *out = epochs == 0                                 ? NODE_L1_CREATED
+           : origin.deposit_count < in->deposits.count ? NODE_L1_STARTED
+                                                       : NODE_L1_FUNDED;
     return err == TD_OK ? TD_OK : TD_E_IO;
 }
 
@@ -294,7 +275,7 @@ enum td_error node_l1_factory_ask_draft(struct l1_rpc *rpc, const struct node_ge
     if (err != TD_OK || td_addr_is_zero(&a.enrolled))
         return err;
     /* The deployer's own chain can take a new file until it is started. */
-    if (node_l1_read_number(&at, &g->contract, "epochs()", NULL, &epochs) != TD_OK)
+    if (node_l1_view(&at, &g->contract, abi_chain_epochs(&epochs)) != TD_OK)
         return TD_E_IO;
     return epochs == 0 ? TD_OK : say(text, TD_E_RANGE, ID_TAKEN);
 }
@@ -306,12 +287,10 @@ static enum td_error check_registry(const struct node_l1_at *at, const struct no
 {
     const struct td_addr wanted = node_l1_gatekeeper(in);
     struct td_addr gatekeeper;
-    uint8_t word[WORD];
     struct td_wei unit;
-    if (node_l1_read_address(at, &is->registry, "gatekeeper()", &gatekeeper) != TD_OK ||
-        node_l1_read(at, &is->registry, "stakeUnit()", NULL, word, 1) != TD_OK)
+    if (node_l1_view(at, &is->registry, abi_registry_gatekeeper(&gatekeeper)) != TD_OK ||
+        node_l1_view(at, &is->registry, abi_registry_stake_unit(&unit)) != TD_OK)
         return TD_E_IO;
-    td_wei_decode(&unit, word);
     if (td_addr_eq(&gatekeeper, &wanted) && td_wei_cmp(&unit, &in->stake_unit) == 0)
         return TD_OK;
     return say(text, TD_E_RANGE,

@@ -9,10 +9,7 @@
 #include "base/core/eip712.h"
 #include "base/core/keccak.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
-#define SELECTOR_BYTES 4u
-#define LISTING_BYTES (SELECTOR_BYTES + (3u + NODE_L1_PARTS_MAX) * WORD)
-#define READ_GAS 2000000u
+#define LISTING_BYTES (L1_ABI_SELECTOR + (3u + NODE_L1_PARTS_MAX) * L1_ABI_WORD)
 
 /* ---- publishing */
 
@@ -58,40 +55,21 @@ void node_l1_genesis_file_free(struct node_l1_genesis_file *f)
 
 void node_l1_put_part(struct td_writer *w, const struct node_l1_genesis_file *f, uint32_t part)
 {
-    l1_abi_function(w, "publish(bytes)");
-    l1_abi_number(w, WORD);
-    l1_abi_bytes(w, part_of(f, part));
+    abi_files_publish(w, part_of(f, part));
 }
 
 void node_l1_put_listing(struct td_writer *w, const struct node_l1_genesis_file *f,
                          const struct td_addr *chain)
 {
-    l1_abi_function(w, "list(address,bytes32[])");
-    l1_abi_address(w, chain);
-    l1_abi_number(w, 2u * WORD);
-    l1_abi_number(w, f->count);
-    for (uint32_t i = 0; i < f->count; i++)
-        l1_abi_hash(w, &f->parts[i]);
+    abi_files_list(w, *chain, f->parts, f->count);
 }
 
 /* ---- reading */
 
-static enum td_error read_by_word(const struct node_l1_at *at, const struct td_addr *files,
-                                  const char *function, const struct td_hash *key, uint64_t *out)
-{
-    uint8_t data[SELECTOR_BYTES + WORD], word[WORD];
-    struct td_writer w;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    l1_abi_hash(&w, key);
-    const enum td_error err = node_l1_ask(at, files, td_bytes_of(data, w.len), word, 1);
-    return err == TD_OK && !l1_abi_read(out, td_bytes_of(word, WORD), 0) ? TD_E_NOTFOUND : err;
-}
-
 enum td_error node_l1_read_part_block(const struct node_l1_at *at, const struct td_addr *files,
                                       const struct td_hash *part, uint64_t *out)
 {
-    return read_by_word(at, files, "publishedIn(bytes32)", part, out);
+    return node_l1_view(at, files, abi_files_published_in_u64(*part, out));
 }
 
 enum td_error node_l1_read_listed(const struct node_l1_at *at, const struct td_addr *files,
@@ -101,30 +79,26 @@ enum td_error node_l1_read_listed(const struct node_l1_at *at, const struct td_a
     uint8_t data[LISTING_BYTES];
     struct td_writer w;
     struct td_hash key;
-    uint64_t listed = 0;
+    *out = false;
     td_writer_init(&w, data, sizeof data);
     node_l1_put_listing(&w, f, chain);
     TD_ASSERT(w.err == TD_OK);
-    td_keccak256(&key, data + SELECTOR_BYTES, w.len - SELECTOR_BYTES);
-    const enum td_error err = read_by_word(at, files, "listed(bytes32)", &key, &listed);
-    *out = listed != 0;
-    return err;
+    td_keccak256(&key, data + L1_ABI_SELECTOR, w.len - L1_ABI_SELECTOR);
+    return node_l1_view(at, files, abi_files_listed(key, out));
 }
 
 enum td_error node_l1_read_first_domain(const struct node_l1_at *at, const struct td_addr *chain,
                                         struct td_hash *out)
 {
-    const enum td_error err =
-        node_l1_read(at, chain, "domainOf(uint64)", &(uint64_t){0}, out->b, 1);
-    return err == TD_E_NOTFOUND ? node_l1_read(at, chain, "domainSeparator()", NULL, out->b, 1)
-                                : err;
+    const enum td_error err = node_l1_view(at, chain, abi_chain_domain_of(0, out));
+    return err == TD_E_NOTFOUND ? node_l1_view(at, chain, abi_chain_domain_separator(out)) : err;
 }
 
 struct fetching {
     const struct node_l1_at *at;
     struct td_addr chain, files;
     struct td_hash domain;
-    uint8_t listing[LISTING_BYTES]; /* as partsOf returns it: offset, count, hashes */
+    struct td_hash parts[NODE_L1_PARTS_MAX];
     size_t len;
     uint8_t text[(size_t)NODE_L1_PARTS_MAX * NODE_L1_PART_BYTES];
 };
@@ -134,17 +108,17 @@ static enum td_error fetch_part(struct fetching *f, const struct td_hash *part)
 {
     struct l1_logs events = {.bytes = NULL};
     struct l1_log log;
-    uint64_t block = 0, len = 0;
+    struct abi_files_part_event e;
+    uint64_t block = 0;
     bool found = false;
     enum td_error err = node_l1_read_part_block(f->at, &f->files, part, &block);
     if (err == TD_OK)
         err = l1_rpc_logs(f->at->rpc, &f->files, block, block, &events);
     while (err == TD_OK && !found && l1_logs_next(&events, &log))
-        found = log.topic_count == 2 && td_hash_eq(&log.topics[1], part) &&
-                l1_abi_read(&len, log.data, 1) && len <= log.data.len - 2u * WORD;
-    if (found && len <= NODE_L1_PART_BYTES) {
-        memcpy(f->text + f->len, log.data.ptr + 2u * WORD, len);
-        f->len += len;
+        found = abi_files_part_event(&e, &log) && td_hash_eq(&e.hash, part);
+    if (found && e.data.len <= NODE_L1_PART_BYTES) {
+        memcpy(f->text + f->len, e.data.ptr, e.data.len);
+        f->len += e.data.len;
     } else if (found) {
         err = TD_E_MALFORMED;
     } else if (err == TD_OK) {
@@ -160,26 +134,17 @@ static enum td_error fetch_part(struct fetching *f, const struct td_hash *part)
 /* TD_E_MALFORMED: it is not this chain's genesis. */
 static enum td_error fetch_file(struct fetching *f, struct node_genesis *out, uint64_t file)
 {
-    uint8_t data[SELECTOR_BYTES + 2u * WORD];
-    struct td_writer w;
+    struct abi_bytes32_list parts;
     struct node_genesis_error why;
     struct td_hash hash;
-    size_t len = 0;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, "partsOf(address,uint256)");
-    l1_abi_address(&w, &f->chain);
-    l1_abi_number(&w, file);
-    const struct l1_rpc_call call = {
-        .to = f->files, .gas = READ_GAS, .data = td_bytes_of(data, w.len)};
-    enum td_error err = l1_rpc_read(f->at->rpc, &call, &f->at->head, f->listing,
-                                    (2u + NODE_L1_PARTS_MAX) * WORD, &len);
-    if (err == TD_E_NOSPACE || err == TD_E_NOTFOUND) /* too many parts to return */
+    enum td_error err = node_l1_view(
+        f->at, &f->files,
+        abi_files_parts_of(f->chain, td_wei_of_u64(file), &parts, L1_ABI_ROOM(f->parts)));
+    if (err == TD_E_NOTFOUND) /* too many parts to return */
         return TD_E_MALFORMED;
     f->len = 0;
-    for (size_t at = 2u * WORD; err == TD_OK && at + WORD <= len; at += WORD) {
-        memcpy(hash.b, f->listing + at, WORD);
-        err = fetch_part(f, &hash);
-    }
+    for (size_t i = 0; err == TD_OK && i < parts.count; i++)
+        err = fetch_part(f, &parts.items[i]);
     if (err != TD_OK)
         return err;
     err = node_genesis_parse(out, td_bytes_of(f->text, f->len), &why);
@@ -196,17 +161,15 @@ static enum td_error fetch_file(struct fetching *f, struct node_genesis *out, ui
 static enum td_error fetch(struct fetching *f, struct node_genesis *out)
 {
     struct td_addr council;
-    struct td_hash chain = {{0}};
     uint64_t count = 0;
     enum td_error trouble = TD_E_NOTFOUND;
-    memcpy(chain.b + WORD - TD_ADDR_BYTES, f->chain.b, TD_ADDR_BYTES);
-    enum td_error err = node_l1_read_address(f->at, &f->chain, "council()", &council);
+    enum td_error err = node_l1_view(f->at, &f->chain, abi_chain_council(&council));
     if (err == TD_OK)
-        err = node_l1_read_address(f->at, &council, "genesisFiles()", &f->files);
+        err = node_l1_view(f->at, &council, abi_council_genesis_files(&f->files));
     if (err == TD_OK)
         err = node_l1_read_first_domain(f->at, &f->chain, &f->domain);
     if (err == TD_OK)
-        err = read_by_word(f->at, &f->files, "fileCount(address)", &chain, &count);
+        err = node_l1_view(f->at, &f->files, abi_files_file_count_u64(f->chain, &count));
     /* A stranger's file must not hide a later one, whatever goes wrong with it. */
     for (uint64_t file = 0; err == TD_OK && file < count; file++) {
         const enum td_error tried = fetch_file(f, out, file);

@@ -7,14 +7,6 @@
 #include "l1/calls/events.h"
 #include "l1/deploy/factory.h"
 
-#define WORD L1_ABI_WORD
-#define BATCH_VERSION_WORD 1u
-
-static void hash_text(struct td_hash *out, const char *text)
-{
-    td_keccak256(out, text, strlen(text));
-}
-
 enum td_error node_l1_judge_entry(const struct node_l1_at *at, const struct node_l1_program *entry,
                                   const struct node_l1_keys *own, enum node_l1_verifier *out)
 {
@@ -22,7 +14,7 @@ enum td_error node_l1_judge_entry(const struct node_l1_at *at, const struct node
     *out = entry->disabled ? NODE_L1_VERIFIER_DISABLED : NODE_L1_VERIFIER_MISSING;
     if (entry->disabled || td_addr_is_zero(&entry->verifier))
         return TD_OK;
-    enum td_error err = node_l1_read(at, &entry->verifier, "programHash()", NULL, key_hash.b, 1);
+    enum td_error err = node_l1_view(at, &entry->verifier, abi_verifier_program_hash(&key_hash));
     const bool same = err == TD_OK && td_hash_eq(&key_hash, &own->key_hash) &&
                       memcmp(&entry->whitelist, &own->whitelist, sizeof own->whitelist) == 0 &&
                       memcmp(&entry->exec_key, &own->program, sizeof own->program) == 0;
@@ -42,23 +34,25 @@ static enum td_error search_back(const struct node_l1_at *at, const struct td_ad
 
 struct commit_search {
     struct node_l1_search search;
-    struct td_hash event, batch_hash;
+    struct td_hash batch_hash;
     uint64_t version;
 };
 
 static enum td_error see_commit(struct node_l1_search *s, const struct l1_log *log)
 {
     struct commit_search *c = (struct commit_search *)s;
-    if (log->topic_count == 3 && td_hash_eq(&log->topics[0], &c->event) &&
-        td_hash_eq(&log->topics[2], &c->batch_hash))
-        s->done = l1_abi_read(&c->version, log->data, BATCH_VERSION_WORD);
+    struct abi_chain_committed_event e;
+    if (abi_chain_committed_event(&e, log) && td_hash_eq(&e.hash, &c->batch_hash)) {
+        c->version = e.batch.version;
+        s->done = true;
+    }
     return TD_OK;
 }
 
 enum td_error node_l1_read_final_version(const struct node_l1_at *at, const struct td_addr *chain,
                                          uint64_t *out)
 {
-    static const char *const EVENTS[] = {"Committed(uint64,bytes32," NODE_L1_BATCH_TYPE ")", NULL};
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_COMMITTED_EVENT, NULL};
     struct commit_search c = {.search = {.see = see_commit, .events = EVENTS}};
     struct node_l1_status status;
     *out = 0;
@@ -66,8 +60,7 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
     if (err != TD_OK || status.finalized == 0)
         return err;
     const uint64_t last = status.finalized - 1u;
-    hash_text(&c.event, EVENTS[0]);
-    err = node_l1_read(at, chain, "batchHash(uint64)", &last, c.batch_hash.b, 1);
+    err = node_l1_view(at, chain, abi_chain_batch_hash(last, &c.batch_hash));
     if (err == TD_OK)
         err = search_back(at, chain, &c.search);
     *out = c.version;
@@ -77,7 +70,6 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
 struct chain_search {
     struct node_l1_search search;
     const struct node_l1_at *latest, *final;
-    struct td_hash enrolled, owned; /* events */
     struct td_addr hub, behind;
     uint64_t version;
 };
@@ -98,21 +90,22 @@ static enum td_error check_chain(struct chain_search *c, const struct td_addr *c
 static enum td_error see_enrollment(struct node_l1_search *s, const struct l1_log *log)
 {
     struct chain_search *c = (struct chain_search *)s;
-    struct td_addr chain, hub;
+    struct abi_message_hub_ownership_transferred_event owned;
+    struct abi_message_hub_enrolled_event enrolled;
+    struct td_addr hub;
     /* A contract gets its first owner when it is created: nothing is older. */
-    if (log->topic_count == 3 && td_hash_eq(&log->topics[0], &c->owned) &&
-        td_hash_is_zero(&log->topics[1]))
+    if (abi_message_hub_ownership_transferred_event(&owned, log) &&
+        td_addr_is_zero(&owned.previous_owner))
         s->done = true;
-    if (log->topic_count != 2 || !td_hash_eq(&log->topics[0], &c->enrolled) ||
-        log->data.len != WORD)
+    if (!abi_message_hub_enrolled_event(&enrolled, log))
         return TD_OK;
-    memcpy(chain.b, log->data.ptr + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
+    const struct td_addr chain = enrolled.chain;
     bool by_factory;
     enum td_error err = node_l1_factory_created(c->latest, &chain, &by_factory);
     /* A factory's chain begins at version 2; and anybody can create one that never finalizes. */
     if (err != TD_OK || by_factory)
         return err;
-    err = node_l1_read_address(c->latest, &chain, "verifierHub()", &hub);
+    err = node_l1_view(c->latest, &chain, abi_chain_verifier_hub(&hub));
     if (err == TD_OK && td_addr_eq(&hub, &c->hub))
         return check_chain(c, &chain);
     return err == TD_E_NOTFOUND ? TD_OK : err;
@@ -122,20 +115,18 @@ enum td_error node_l1_find_chain_behind(const struct node_l1_at *latest,
                                         const struct node_l1_at *final, const struct td_addr *chain,
                                         uint64_t version, struct td_addr *out)
 {
-    static const char *const EVENTS[] = {"Enrolled(uint64,address)",
-                                         "OwnershipTransferred(address,address)", NULL};
+    static const struct l1_abi_entry *const EVENTS[] = {
+        &ABI_MESSAGE_HUB_ENROLLED_EVENT, &ABI_MESSAGE_HUB_OWNERSHIP_TRANSFERRED_EVENT, NULL};
     struct chain_search c = {.search = {.see = see_enrollment, .events = EVENTS},
                              .latest = latest,
                              .final = final,
                              .version = version};
     struct td_addr messages;
-    hash_text(&c.enrolled, EVENTS[0]);
-    hash_text(&c.owned, EVENTS[1]);
     enum td_error err = check_chain(&c, chain); /* it may spare the long way back */
     if (err == TD_OK)
-        err = node_l1_read_address(latest, chain, "verifierHub()", &c.hub);
+        err = node_l1_view(latest, chain, abi_chain_verifier_hub(&c.hub));
     if (err == TD_OK)
-        err = node_l1_read_address(latest, chain, "messageHub()", &messages);
+        err = node_l1_view(latest, chain, abi_chain_message_hub(&messages));
     if (err == TD_OK)
         err = search_back(latest, &messages, &c.search);
     *out = c.behind;
@@ -144,10 +135,12 @@ enum td_error node_l1_find_chain_behind(const struct node_l1_at *latest,
 
 /* ---- the timelock */
 
-static void put_digest(struct td_writer *w, const struct td_p2_digest *d)
+static struct abi_uint32_x9 digest_to_abi(const struct td_p2_digest *d)
 {
+    struct abi_uint32_x9 out;
     for (unsigned i = 0; i < TD_P2_DIGEST; i++)
-        l1_abi_number(w, d->e[i].v);
+        out.items[i] = d->e[i].v;
+    return out;
 }
 
 void node_l1_operation_add(struct node_l1_operation *out, const struct td_addr *hub,
@@ -156,11 +149,7 @@ void node_l1_operation_add(struct node_l1_operation *out, const struct td_addr *
 {
     struct td_writer w;
     td_writer_init(&w, out->data, sizeof out->data);
-    l1_abi_function(&w, "add(uint64,address,uint32[9],uint32[9])");
-    l1_abi_number(&w, version);
-    l1_abi_address(&w, verifier);
-    put_digest(&w, whitelist);
-    put_digest(&w, program);
+    abi_verifier_hub_add(&w, version, *verifier, digest_to_abi(whitelist), digest_to_abi(program));
     TD_ASSERT(w.err == TD_OK);
     out->target = *hub;
     out->len = w.len;
@@ -171,8 +160,7 @@ void node_l1_operation_disable(struct node_l1_operation *out, const struct td_ad
 {
     struct td_writer w;
     td_writer_init(&w, out->data, sizeof out->data);
-    l1_abi_function(&w, "disable(uint64)");
-    l1_abi_number(&w, version);
+    abi_verifier_hub_disable(&w, version);
     out->target = *hub;
     out->len = w.len;
 }
@@ -182,34 +170,17 @@ void node_l1_operation_set_version(struct node_l1_operation *out, const struct t
 {
     struct td_writer w;
     td_writer_init(&w, out->data, sizeof out->data);
-    l1_abi_function(&w, "setVersion(uint64,uint64)");
-    l1_abi_number(&w, version);
-    l1_abi_number(&w, entry);
+    abi_council_set_version(&w, version, entry);
     out->target = *council;
     out->len = w.len;
 }
 
-/* Target, value, data, predecessor, salt; then the delay, unless it is NULL. */
-static void put_arguments(struct td_writer *w, const struct node_l1_operation *op,
-                          const uint64_t *delay_s)
+struct td_hash node_l1_operation_id(const struct td_writer *w)
 {
-    l1_abi_address(w, &op->target);
-    l1_abi_number(w, 0);
-    l1_abi_number(w, (delay_s != NULL ? 6u : 5u) * (uint64_t)WORD);
-    l1_abi_number(w, 0);
-    l1_abi_number(w, 0);
-    if (delay_s != NULL)
-        l1_abi_number(w, *delay_s);
-    l1_abi_bytes(w, td_bytes_of(op->data, op->len));
-}
-
-static enum td_error ask_number(const struct node_l1_at *at, const struct td_addr *to,
-                                const struct td_writer *call, uint64_t *out)
-{
-    uint8_t word[WORD];
-    TD_ASSERT(call->err == TD_OK);
-    enum td_error err = node_l1_ask(at, to, td_bytes_of(call->ptr, call->len), word, 1);
-    return err == TD_OK && !l1_abi_read(out, td_bytes_of(word, WORD), 0) ? TD_E_NOTFOUND : err;
+    struct td_hash id;
+    TD_ASSERT(w->len >= L1_ABI_SELECTOR);
+    td_keccak256(&id, w->ptr + L1_ABI_SELECTOR, w->len - L1_ABI_SELECTOR);
+    return id;
 }
 
 enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr *timelock,
@@ -217,49 +188,38 @@ enum td_error node_l1_read_due(const struct node_l1_at *at, const struct td_addr
 {
     uint8_t room[NODE_L1_TIMELOCK_CALL_BYTES];
     struct td_writer w;
-    struct td_hash id;
     td_writer_init(&w, room, sizeof room);
-    put_arguments(&w, op, NULL);
-    td_keccak256(&id, room, w.len);
+    node_l1_put_execute(&w, op);
+    const struct td_hash id = node_l1_operation_id(&w);
     return node_l1_read_timestamp(at, timelock, &id, out);
 }
 
 enum td_error node_l1_read_timestamp(const struct node_l1_at *at, const struct td_addr *timelock,
                                      const struct td_hash *id, uint64_t *out)
 {
-    uint8_t room[4u + WORD];
-    struct td_writer w;
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "getTimestamp(bytes32)");
-    l1_abi_hash(&w, id);
-    return ask_number(at, timelock, &w, out);
+    return node_l1_view(at, timelock, abi_timelock_get_timestamp_u64(*id, out));
 }
 
 enum td_error node_l1_read_may_schedule(const struct node_l1_at *at, const struct td_addr *timelock,
                                         const struct td_addr *account, bool *out)
 {
-    uint8_t room[4u + 2u * WORD];
-    struct td_writer w;
+    static const char ROLE[] = "PROPOSER_ROLE";
     struct td_hash role;
-    uint64_t has = 0;
-    hash_text(&role, "PROPOSER_ROLE");
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "hasRole(bytes32,address)");
-    l1_abi_hash(&w, &role);
-    l1_abi_address(&w, account);
-    enum td_error err = ask_number(at, timelock, &w, &has);
-    *out = has != 0;
-    return err;
+    td_keccak256(&role, ROLE, sizeof ROLE - 1u);
+    *out = false;
+    return node_l1_view(at, timelock, abi_timelock_has_role(role, *account, out));
 }
 
 void node_l1_put_schedule(struct td_writer *w, const struct node_l1_operation *op, uint64_t delay_s)
 {
-    l1_abi_function(w, "schedule(address,uint256,bytes,bytes32,bytes32,uint256)");
-    put_arguments(w, op, &delay_s);
+    static const struct td_hash NONE;
+    abi_timelock_schedule(w, op->target, td_wei_of_u64(0), td_bytes_of(op->data, op->len), NONE,
+                          NONE, td_wei_of_u64(delay_s));
 }
 
 void node_l1_put_execute(struct td_writer *w, const struct node_l1_operation *op)
 {
-    l1_abi_function(w, "execute(address,uint256,bytes,bytes32,bytes32)");
-    put_arguments(w, op, NULL);
+    static const struct td_hash NONE;
+    abi_timelock_execute(w, op->target, td_wei_of_u64(0), td_bytes_of(op->data, op->len), NONE,
+                         NONE);
 }

@@ -60,9 +60,10 @@ void node_l1_operation_disable(struct node_l1_operation *out, const struct td_ad
 void node_l1_operation_set_version(struct node_l1_operation *out, const struct td_addr *council,
                                    uint64_t version, uint64_t entry);
 
-#define NODE_L1_CALL_SCHEDULED                                                                     \
-    "CallScheduled(bytes32,uint256,address,uint256,bytes,bytes32,uint256)"
 #define NODE_L1_EXECUTED 1u /* in place of an operation's time */
+
+/* An operation's id: the hash of the arguments of the `execute` or `executeBatch` in `w`. */
+struct td_hash node_l1_operation_id(const struct td_writer *w);
 
 /* L1's time, in seconds, from which it may be executed; 0: it is not scheduled. */
 TD_MUST_CHECK enum td_error node_l1_read_due(const struct node_l1_at *at,

@@ -3,11 +3,8 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "base/core/keccak.h"
 #include "l1/calls/events.h"
 
-#define WORD ((size_t)L1_ABI_WORD)
-#define SELECTOR_BYTES 4u
 #define OLD_VERSION 1u
 #define PROXY_ADMIN_NONCE 1u /* a proxy creates its admin */
 
@@ -31,11 +28,7 @@ static void add_members(struct node_l1_migration *m, const struct td_addr *to,
 {
     struct td_writer w;
     begin_call(&w, m, to);
-    l1_abi_function(&w, "setMembers(address[])");
-    l1_abi_number(&w, WORD);
-    l1_abi_number(&w, council->count);
-    for (uint32_t i = 0; i < council->count; i++)
-        l1_abi_address(&w, &council->members[i]);
+    abi_council_set_members(&w, council->members, council->count);
     end_call(&w, m);
 }
 
@@ -43,31 +36,25 @@ static void add_factory(struct node_l1_migration *m, const struct node_l1_addres
 {
     struct td_writer w;
     begin_call(&w, m, &to->message_hub);
-    l1_abi_function(&w, "transferOwnership(address)");
-    l1_abi_address(&w, &to->factory);
+    abi_message_hub_transfer_ownership(&w, to->factory);
     end_call(&w, m);
 }
 
 static void add_switch(struct node_l1_migration *m, const struct node_l1_addresses *to,
                        const struct node_l1_plan_input *in)
 {
-    uint8_t migrate[SELECTOR_BYTES + 2u * WORD];
+    uint8_t migrate[L1_ABI_SELECTOR + 2u * L1_ABI_WORD];
     struct td_writer w;
     struct td_addr admin;
     begin_call(&w, m, &to->bridge);
     node_l1_put_declare(&w, in->genesis, &to->rewards);
     end_call(&w, m);
     td_writer_init(&w, migrate, sizeof migrate);
-    l1_abi_function(&w, "migrate(address,uint64)");
-    l1_abi_address(&w, &to->registry);
-    l1_abi_number(&w, in->choices.inbox_rate);
+    abi_chain_migrate(&w, to->registry, in->choices.inbox_rate);
     node_l1_created(&admin, &to->chain, PROXY_ADMIN_NONCE);
     begin_call(&w, m, &admin);
-    l1_abi_function(&w, "upgradeAndCall(address,address,bytes)");
-    l1_abi_address(&w, &to->chain);
-    l1_abi_address(&w, &to->chain_code);
-    l1_abi_number(&w, 3u * WORD);
-    l1_abi_bytes(&w, td_bytes_of(migrate, sizeof migrate));
+    abi_proxy_admin_upgrade_and_call(&w, to->chain, to->chain_code,
+                                     td_bytes_of(migrate, sizeof migrate));
     end_call(&w, m);
 }
 
@@ -91,7 +78,7 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
         err = node_l1_read_hub_entry(at, &to->verifier_hub, ++entry, &there);
     while (err == TD_OK && !td_addr_is_zero(&there.verifier) && !is_ours(&there, to, in));
     if (err == TD_OK)
-        err = node_l1_read_address(at, &to->message_hub, "owner()", &hub_owner);
+        err = node_l1_view(at, &to->message_hub, abi_message_hub_owner(&hub_owner));
     if (err != TD_OK)
         return err;
     out->count = 0;
@@ -112,44 +99,35 @@ enum td_error node_l1_migration_init(struct node_l1_migration *out, const struct
 
 /* ---- the timelock */
 
-/* Targets, values, payloads, predecessor, salt; then the delay, unless it is NULL. */
-static void put_arguments(struct td_writer *w, const struct node_l1_migration *m,
+/* Without values, predecessor or salt.  `delay_s` NULL: the execution. */
+static void put_operation(struct td_writer *w, const struct node_l1_migration *m,
                           const uint64_t *delay_s)
 {
-    const size_t head = (delay_s != NULL ? 6u : 5u) * WORD, array = (1u + m->count) * WORD;
-    size_t offset = m->count * WORD;
-    for (size_t i = 0; i < 3; i++)
-        l1_abi_number(w, head + i * array);
-    l1_abi_number(w, 0);
-    l1_abi_number(w, 0);
-    if (delay_s != NULL)
-        l1_abi_number(w, *delay_s);
-    l1_abi_number(w, m->count);
-    for (uint32_t i = 0; i < m->count; i++)
-        l1_abi_address(w, &m->calls[i].target);
-    l1_abi_number(w, m->count);
-    for (uint32_t i = 0; i < m->count; i++)
-        l1_abi_number(w, 0);
-    l1_abi_number(w, m->count);
-    for (uint32_t i = 0; i < m->count; i++) {
-        l1_abi_number(w, offset);
-        offset += l1_abi_bytes_size(m->calls[i].len);
+    static const struct td_wei VALUES[NODE_L1_MIGRATION_CALLS];
+    static const struct td_hash NONE;
+    struct td_addr targets[NODE_L1_MIGRATION_CALLS];
+    struct td_bytes payloads[NODE_L1_MIGRATION_CALLS];
+    const uint32_t n = m->count;
+    for (uint32_t i = 0; i < n; i++) {
+        targets[i] = m->calls[i].target;
+        payloads[i] = td_bytes_of(m->calls[i].data, m->calls[i].len);
     }
-    for (uint32_t i = 0; i < m->count; i++)
-        l1_abi_bytes(w, td_bytes_of(m->calls[i].data, m->calls[i].len));
+    if (delay_s != NULL)
+        abi_timelock_schedule_batch(w, targets, n, VALUES, n, payloads, n, NONE, NONE,
+                                    td_wei_of_u64(*delay_s));
+    else
+        abi_timelock_execute_batch(w, targets, n, VALUES, n, payloads, n, NONE, NONE);
 }
 
 void node_l1_migration_put_schedule(struct td_writer *w, const struct node_l1_migration *m,
                                     uint64_t delay_s)
 {
-    l1_abi_function(w, "scheduleBatch(address[],uint256[],bytes[],bytes32,bytes32,uint256)");
-    put_arguments(w, m, &delay_s);
+    put_operation(w, m, &delay_s);
 }
 
 void node_l1_migration_put_execute(struct td_writer *w, const struct node_l1_migration *m)
 {
-    l1_abi_function(w, "executeBatch(address[],uint256[],bytes[],bytes32,bytes32)");
-    put_arguments(w, m, NULL);
+    put_operation(w, m, NULL);
 }
 
 enum td_error node_l1_migration_due(const struct node_l1_migration *m, const struct node_l1_at *at,
@@ -157,11 +135,10 @@ enum td_error node_l1_migration_due(const struct node_l1_migration *m, const str
 {
     uint8_t room[NODE_L1_MIGRATION_BYTES];
     struct td_writer w;
-    struct td_hash id;
     td_writer_init(&w, room, sizeof room);
-    put_arguments(&w, m, NULL);
+    put_operation(&w, m, NULL);
     TD_ASSERT(w.err == TD_OK);
-    td_keccak256(&id, room, w.len);
+    const struct td_hash id = node_l1_operation_id(&w);
     return node_l1_read_timestamp(at, timelock, &id, out);
 }
 
@@ -177,32 +154,27 @@ struct finding {
 
 static bool installs(const struct node_l1_operation *call, const struct node_l1_addresses *to)
 {
-    uint8_t start[SELECTOR_BYTES + 2u * WORD];
-    struct td_writer w;
-    td_writer_init(&w, start, sizeof start);
-    l1_abi_function(&w, "upgradeAndCall(address,address,bytes)");
-    l1_abi_address(&w, &to->chain);
-    l1_abi_address(&w, &to->chain_code);
-    return call->len >= sizeof start && memcmp(call->data, start, sizeof start) == 0;
+    struct abi_proxy_admin_upgrade_and_call_args is;
+    return abi_proxy_admin_upgrade_and_call_decode(&is, td_bytes_of(call->data, call->len)) &&
+           td_addr_eq(&is.proxy, &to->chain) && td_addr_eq(&is.implementation, &to->chain_code);
 }
 
 /* An operation's events follow one another, and its id vouches for what is read from them. */
 static enum td_error see_call(struct node_l1_search *s, const struct l1_log *log)
 {
-    enum { TARGET, VALUE, OFFSET, PREDECESSOR, DELAY, LENGTH, DATA };
     struct finding *f = (struct finding *)s;
-    uint64_t len, due_s = 0;
-    if (!node_l1_is_event(log, NODE_L1_CALL_SCHEDULED, 3))
+    struct abi_timelock_call_scheduled_event e;
+    uint64_t due_s = 0;
+    if (!abi_timelock_call_scheduled_event(&e, log))
         return TD_OK;
-    if (td_hash_is_zero(&log->topics[2]))
+    if (td_wei_is_zero(&e.index))
         f->seen.count = 0;
-    if (f->seen.count == NODE_L1_MIGRATION_CALLS || !l1_abi_read(&len, log->data, LENGTH) ||
-        len > NODE_L1_OPERATION_BYTES || len > log->data.len - DATA * WORD)
+    if (f->seen.count == NODE_L1_MIGRATION_CALLS || e.data.len > NODE_L1_OPERATION_BYTES)
         return TD_OK;
     struct node_l1_operation *call = &f->seen.calls[f->seen.count++];
-    memcpy(call->target.b, log->data.ptr + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    memcpy(call->data, log->data.ptr + DATA * WORD, len);
-    call->len = len;
+    call->target = e.target;
+    call->len = e.data.len;
+    memcpy(call->data, e.data.ptr, e.data.len);
     if (!installs(call, f->to))
         return TD_OK;
     const enum td_error err = node_l1_migration_due(&f->seen, f->at, &f->to->timelock, &due_s);
@@ -218,7 +190,7 @@ enum td_error node_l1_migration_find(struct node_l1_migration *m, uint64_t *due_
                                      const struct node_l1_at *at,
                                      const struct node_l1_addresses *to, uint64_t since)
 {
-    static const char *const EVENTS[] = {NODE_L1_CALL_SCHEDULED, NULL};
+    static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT, NULL};
     struct finding f = {.search = {.see = see_call, .events = EVENTS, .since = since},
                         .at = at,
                         .to = to,

@@ -7,8 +7,6 @@
 #include "l1/deploy/hub.h"
 #include "l1/deploy/plan_internal.h"
 
-#define WORD ((uint64_t)L1_ABI_WORD)
-
 /* ---- what L1 computes, too */
 
 void node_l1_registration_digest(struct td_hash *out, uint64_t l1_chain_id,
@@ -55,20 +53,16 @@ void node_l1_addresses_init(struct node_l1_addresses *out, const struct td_addr 
 
 static void add_hubs(struct plan_maker *m)
 {
+    static const struct td_addr ANYONE;
     plan_begin_contract(m, "Timelock", "Timelock");
-    l1_abi_number(&m->w, m->delays.upgrade);
-    l1_abi_number(&m->w, 3u * WORD); /* proposers */
-    l1_abi_number(&m->w, 5u * WORD); /* executors: */
-    l1_abi_number(&m->w, 1);
-    l1_abi_address(&m->w, &m->in->governor);
-    l1_abi_number(&m->w, 1);
-    l1_abi_number(&m->w, 0); /* anyone */
+    abi_timelock_constructor(&m->w, td_wei_of_u64(m->delays.upgrade), &m->in->governor, 1, &ANYONE,
+                             1);
     (void)plan_end_creation(m, "timelock", false, PLAN_STANDS_ALONE);
     plan_begin_contract(m, "VerifierHub", "VerifierHub");
-    l1_abi_address(&m->w, &m->in->account); /* for now */
+    abi_verifier_hub_constructor(&m->w, m->in->account); /* for now */
     (void)plan_end_creation(m, "verifier hub", false, PLAN_STANDS_ALONE);
     plan_begin_contract(m, "MessageHub", "MessageHub");
-    l1_abi_address(&m->w, &m->in->account);
+    abi_message_hub_constructor(&m->w, m->in->account);
     (void)plan_end_creation(m, "message hub", false, PLAN_STANDS_ALONE);
 }
 
@@ -76,11 +70,10 @@ static void add_hubs(struct plan_maker *m)
 static void add_contracts(struct plan_maker *m)
 {
     const struct node_l1_addresses foreseen = m->p->at;
-    uint8_t call[4u + WORD];
+    uint8_t call[L1_ABI_SELECTOR + L1_ABI_WORD];
     struct td_writer w;
     td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "initialize(address)");
-    l1_abi_address(&w, &m->in->account);
+    abi_chain_initialize(&w, m->in->account);
     add_hubs(m);
     plan_add_chain_code(m);
     m->p->at.chain = plan_add_proxy(m, "chain", &foreseen.chain_code, td_bytes_of(call, w.len), 1);
@@ -112,8 +105,8 @@ static void add_entry(struct plan_maker *m, const char *name, uint64_t entry)
 static void give_away(struct plan_maker *m, const char *name, const struct td_addr *hub,
                       const struct td_addr *owner)
 {
-    plan_begin_call(m, "transferOwnership(address)");
-    l1_abi_address(&m->w, owner);
+    plan_begin(m);
+    abi_message_hub_transfer_ownership(&m->w, *owner); /* both hubs are Ownable */
     plan_end_call(m, name, (struct l1_call){.to = *hub}, false, (struct node_l1_work){.gas = 7500});
 }
 
@@ -125,9 +118,8 @@ static void add_knowledge(struct plan_maker *m)
     struct l1_call backing = {.to = at->bridge};
     TD_ASSERT(node_l1_genesis_ether(&backing.value, g));
     const uint32_t has_ether = td_wei_is_zero(&backing.value) ? 0 : 1;
-    plan_begin_call(m, "enroll(uint64,address)");
-    l1_abi_number(&m->w, g->chain_id);
-    l1_abi_address(&m->w, &at->chain);
+    plan_begin(m);
+    abi_message_hub_enroll(&m->w, g->chain_id, at->chain);
     plan_end_call(m, "enroll the chain", (struct l1_call){.to = at->message_hub}, false,
                   (struct node_l1_work){.gas = 5000, .slots = 1});
     add_entry(m, "add the verifier", NODE_L1_PROVEN_VERSION);
@@ -143,7 +135,7 @@ static void add_knowledge(struct plan_maker *m)
     if (!m->in->choices.back || !has_ether)
         return;
     plan_begin(m);
-    node_l1_put_pay_in(&m->w, g);
+    abi_bridge_pay_in(&m->w, g->chain_id);
     plan_end_call(m, "pay in the backing", backing, true,
                   (struct node_l1_work){.gas = 15000, .slots = 1});
 }

@@ -174,8 +174,9 @@ TD_MUST_CHECK enum td_error node_l1_plan_upgrade(struct node_l1_plan *out,
 
 void node_l1_plan_free(struct node_l1_plan *p);
 
-/* A uint256; and calldata of the bridge, for a genesis that node_l1_choices_read accepts. */
-void node_l1_put_wei(struct td_writer *w, const struct td_wei *v);
+/* Calldata of the bridge, for a genesis that node_l1_choices_read accepts. */
 void node_l1_put_declare(struct td_writer *w, const struct node_genesis *g,
                          const struct td_addr *rewards);
-void node_l1_put_pay_in(struct td_writer *w, const struct node_genesis *g);
+/* Calldata of the registry; `who` has signed `r`. */
+void node_l1_put_register(struct td_writer *w, const struct node_l1_registration *r,
+                          const struct td_secp_signer *who, const struct td_addr *weaker);

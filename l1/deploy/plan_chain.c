@@ -3,16 +3,14 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "executor/inbox.h"
 #include "l1/deploy/plan_internal.h"
 
-#define WORD ((uint64_t)L1_ABI_WORD)
 /* Calldata's floor price of a byte of text (EIP-7623), beyond the usual 16 gas. */
 #define FLOOR_BYTE_GAS 24u
-#define LIMITS_TYPE "(bytes32,uint64,uint64,uint256,uint64,uint64,uint64,address)"
 #define DEPOSIT_GAS UINT64_C(21000) /* on L2 */
 /* Every eighth request fills a further slot, which an estimate misses while others are ahead. */
 #define RESERVE_GAS 120000u
-#define START_WORDS 17u /* Start of ChainFactory.sol */
 
 static void add_genesis_file(struct plan_maker *m)
 {
@@ -53,11 +51,8 @@ static void add_validator(struct plan_maker *m, const struct td_secp *secp, uint
         m->err = TD_E_MALFORMED;
         return;
     }
-    plan_begin_call(m, "register(address,bytes32,bytes32,bytes32,bytes32,address)");
-    l1_abi_address(&m->w, &r->owner);
-    td_put_bytes(&m->w, who.xy, sizeof who.xy);
-    td_put_bytes(&m->w, r->sig.b, sizeof r->sig.b);
-    l1_abi_number(&m->w, 0);
+    plan_begin(m);
+    node_l1_put_register(&m->w, r, &who, &(struct td_addr){{0}});
     snprintf(name, sizeof name, "validator %u", (unsigned)i);
     /* The first one fills more slots. */
     plan_end_call(m, name, call, i == 1,
@@ -67,17 +62,17 @@ static void add_validator(struct plan_maker *m, const struct td_secp *secp, uint
 static void add_validators(struct plan_maker *m)
 {
     const struct bft_set *set = &m->in->genesis->set;
+    struct td_addr members[BFT_SIGNERS_MAX];
     struct td_secp *secp = td_secp_new();
     if (secp == NULL)
         m->err = TD_E_NOMEM;
     for (uint32_t i = 0; i < set->count && m->err == TD_OK; i++)
         add_validator(m, secp, i);
     td_secp_free(secp);
-    plan_begin_call(m, "seal(address[])");
-    l1_abi_number(&m->w, WORD);
-    l1_abi_number(&m->w, set->count);
     for (uint32_t i = 0; i < set->count; i++)
-        l1_abi_address(&m->w, &set->v[i].addr);
+        members[i] = set->v[i].addr;
+    plan_begin(m);
+    abi_registry_seal(&m->w, members, set->count);
     plan_end_call(m, "seal the validators", (struct l1_call){.to = m->p->at.registry}, true,
                   (struct node_l1_work){40000 + 6000 * set->count, 2, 1, 61 * set->count});
 }
@@ -101,74 +96,66 @@ static void add_committee(struct plan_maker *m)
     const struct node_l1_committee *committee = &m->in->choices.committee;
     if (committee->count == 0)
         return;
-    plan_begin_call(m, "setCommittee(address[])");
-    l1_abi_number(&m->w, WORD);
-    node_l1_committee_put(&m->w, committee);
+    plan_begin(m);
+    abi_chain_set_committee(&m->w, committee->members, committee->count);
     plan_end_call(
         m, "name the committee", (struct l1_call){.to = m->p->at.chain}, true,
         (struct node_l1_work){25000 + 1500 * committee->count, 1, 1, 61 * committee->count});
 }
 
-/* What both ways to start have in common, in this order. */
-static void put_state_and_limits(struct td_writer *w, const struct node_genesis *g)
+static struct abi_limits limits_of(const struct node_genesis *g)
 {
     const struct exec_chain *p = &g->params;
-    struct td_wei base_fee_min;
-    memcpy(base_fee_min.limb, p->base_fee_min.w, sizeof base_fee_min.limb);
-    l1_abi_hash(w, &g->genesis_hash);
-    l1_abi_hash(w, &g->state_commitment);
-    l1_abi_number(w, 0); /* the set sealed above */
-    l1_abi_hash(w, &g->config_hash);
-    l1_abi_number(w, p->gas_limit);
-    l1_abi_number(w, p->native_limit);
-    node_l1_put_wei(w, &base_fee_min);
-    l1_abi_number(w, p->prices.native_per_gas);
-    l1_abi_number(w, p->prices.gas_per_pubdata_byte);
-    l1_abi_number(w, p->prices.tx_native_max);
-    l1_abi_address(w, &p->fee_vault);
+    struct abi_limits limits = {.config_hash = g->config_hash,
+                                .gas_limit = p->gas_limit,
+                                .native_limit = p->native_limit,
+                                .native_per_gas = p->prices.native_per_gas,
+                                .gas_per_pubdata_byte = p->prices.gas_per_pubdata_byte,
+                                .tx_native_max = p->prices.tx_native_max,
+                                .fee_vault = p->fee_vault};
+    memcpy(limits.base_fee_min.limb, p->base_fee_min.w, sizeof limits.base_fee_min.limb);
+    return limits;
 }
 
-/* Genesis of IChain.sol and Setup of IChain2.sol.  Batches of version 1 need not bring their data,
- * which may be more than a transaction takes. */
+/* With set 0, sealed above.  Batches of version 1 need not bring their data, which may be more than
+ * a transaction takes. */
 static void add_start(struct plan_maker *m)
 {
     const struct node_genesis *g = m->in->genesis;
-    plan_begin_call(m, "startWith((uint64,uint64,bytes32,bytes32,uint256,(bytes32,uint64,uint64,"
-                       "uint256,uint64,uint64,uint64,address),(uint64,uint32,uint32,uint32,uint64,"
-                       "bool)),address,(uint64,uint64))");
-    l1_abi_number(&m->w, g->chain_id);
-    l1_abi_number(&m->w, g->timestamp_ms / 1000u);
-    put_state_and_limits(&m->w, g);
-    l1_abi_number(&m->w, g->epoch_length);
-    l1_abi_number(&m->w, m->delays.finality);
-    l1_abi_number(&m->w, m->delays.forced);
-    l1_abi_number(&m->w, m->delays.stall);
-    l1_abi_number(&m->w, exec_u256_u64_or_max(&g->base_fee));
-    l1_abi_number(&m->w, 0);
-    l1_abi_address(&m->w, &m->p->at.registry);
-    l1_abi_number(&m->w, g->version);
-    l1_abi_number(&m->w, m->in->choices.inbox_rate);
+    const struct abi_genesis genesis = {.chain_id = g->chain_id,
+                                        .time = g->timestamp_ms / 1000u,
+                                        .genesis_hash = g->genesis_hash,
+                                        .state = g->state_commitment,
+                                        .limits = limits_of(g),
+                                        .rules = {.epoch_length = g->epoch_length,
+                                                  .finality_delay = m->delays.finality,
+                                                  .forced_delay = m->delays.forced,
+                                                  .stall_delay = m->delays.stall,
+                                                  .gas_price = exec_u256_u64_or_max(&g->base_fee),
+                                                  .publishes = false}};
+    plan_begin(m);
+    abi_chain_start_with(
+        &m->w, genesis, m->p->at.registry,
+        (struct abi_setup){.version = g->version, .inbox_rate = m->in->choices.inbox_rate});
     plan_end_call(m, "start the chain", (struct l1_call){.to = m->p->at.chain}, true,
                   (struct node_l1_work){.gas = 45000, .slots = 14});
 }
 
-/* Start of ChainFactory.sol, and the committee. */
 static void add_factory_start(struct plan_maker *m)
 {
     const struct node_genesis *g = m->in->genesis;
     const uint32_t members = m->in->choices.committee.count, validium = members > 0 ? 1u : 0u;
-    plan_begin_call(m, "start(uint64,(uint64,bytes32,bytes32,uint256," LIMITS_TYPE
-                       ",uint64,uint64,uint64,uint64,uint64),address[])");
-    l1_abi_number(&m->w, g->chain_id);
-    l1_abi_number(&m->w, g->timestamp_ms);
-    put_state_and_limits(&m->w, g);
-    l1_abi_number(&m->w, g->epoch_length);
-    l1_abi_number(&m->w, exec_u256_u64_or_max(&g->base_fee));
-    l1_abi_number(&m->w, g->native_target);
-    l1_abi_number(&m->w, g->data_target);
-    l1_abi_number(&m->w, m->in->choices.inbox_rate);
-    l1_abi_number(&m->w, (START_WORDS + 2u) * WORD);
-    node_l1_committee_put(&m->w, &m->in->choices.committee);
+    const struct abi_start start = {.timestamp_ms = g->timestamp_ms,
+                                    .genesis_hash = g->genesis_hash,
+                                    .state = g->state_commitment,
+                                    .limits = limits_of(g),
+                                    .epoch_length = g->epoch_length,
+                                    .base_fee = exec_u256_u64_or_max(&g->base_fee),
+                                    .native_target = g->native_target,
+                                    .data_target = g->data_target,
+                                    .inbox_rate = m->in->choices.inbox_rate};
+    plan_begin(m);
+    abi_factory_start(&m->w, g->chain_id, start, m->in->choices.committee.members, members);
     plan_end_call(
         m, "start the chain", (struct l1_call){.to = m->p->at.factory}, true,
         (struct node_l1_work){70000 + 1500 * members, 14 + validium, validium, 61 * members});
@@ -195,13 +182,12 @@ void plan_add_chain(struct plan_maker *m)
 static void add_creation(struct plan_maker *m)
 {
     const struct node_genesis *g = m->in->genesis;
-    const struct td_addr gatekeeper = node_l1_gatekeeper(m->in);
-    plan_begin_call(m, "create(uint64,(address,bool,uint64,uint256))");
-    l1_abi_number(&m->w, g->chain_id);
-    l1_abi_address(&m->w, &gatekeeper);
-    l1_abi_number(&m->w, node_l1_is_closed(g));
-    l1_abi_number(&m->w, g->validators_max);
-    node_l1_put_wei(&m->w, &m->in->stake_unit);
+    const struct abi_admission admission = {.gatekeeper = node_l1_gatekeeper(m->in),
+                                            .closed = node_l1_is_closed(g),
+                                            .validators_max = g->validators_max,
+                                            .stake_unit = m->in->stake_unit};
+    plan_begin(m);
+    abi_factory_create(&m->w, g->chain_id, admission);
     plan_end_call(m, "create the chain", (struct l1_call){.to = m->p->at.factory}, false,
                   (struct node_l1_work){70000, 13, 2, 430});
 }
@@ -216,13 +202,9 @@ static void add_deposits(struct plan_maker *m)
     for (uint32_t i = 0; i < d->count; i++) {
         char name[32];
         snprintf(name, sizeof name, "deposit %u", (unsigned)i);
-        plan_begin_call(m, "submit(uint8,address,uint256,uint64,bytes)");
-        l1_abi_number(&m->w, 0); /* the kind of a plain call */
-        l1_abi_address(&m->w, &d->accounts[i]);
-        node_l1_put_wei(&m->w, &d->amount);
-        l1_abi_number(&m->w, DEPOSIT_GAS);
-        l1_abi_number(&m->w, 5u * WORD);
-        l1_abi_number(&m->w, 0);
+        plan_begin(m);
+        abi_chain_submit(&m->w, EXEC_INBOX_CALL, d->accounts[i], d->amount, DEPOSIT_GAS,
+                         td_bytes_of(NULL, 0));
         plan_end_call(m, name, call, i == 0 && m->p->count > 0,
                       (struct node_l1_work){.gas = 70000, .slots = 1});
     }

@@ -1,10 +1,10 @@
 #include <stdio.h>
+#include <string.h>
 
 #include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "l1/deploy/plan_internal.h"
 
-#define WORD ((uint64_t)L1_ABI_WORD)
 /* settlement/contracts/Program.sol: of the verifying key. */
 #define PAGE_BYTES 24575u
 #define FACTORY_CONSTRUCTOR_BYTES 900u /* about, for its price */
@@ -25,14 +25,9 @@ void plan_add_chain_code(struct plan_maker *m)
 {
     struct node_l1_addresses *at = &m->p->at;
     plan_begin_contract(m, "Chain", "Chain");
-    l1_abi_address(&m->w, &at->verifier_hub);
-    l1_abi_address(&m->w, &at->message_hub);
-    l1_abi_address(&m->w, &at->timelock);
-    l1_abi_address(&m->w, &at->council);
-    l1_abi_address(&m->w, &at->bridge);
-    l1_abi_number(&m->w, m->delays.overdue);
-    l1_abi_number(&m->w, m->delays.escape_finality);
-    l1_abi_number(&m->w, m->delays.halt);
+    abi_chain_constructor(
+        &m->w, at->verifier_hub, at->message_hub, at->timelock, at->council, at->bridge,
+        (struct abi_delays){m->delays.overdue, m->delays.escape_finality, m->delays.halt});
     at->chain_code = plan_end_creation(m, "chain's code", false, PLAN_STANDS_ALONE);
 }
 
@@ -40,29 +35,26 @@ struct td_addr plan_add_proxy(struct plan_maker *m, const char *name, const stru
                               struct td_bytes initializer, uint32_t slots)
 {
     plan_begin_contract(m, "TransparentUpgradeableProxy", "TransparentUpgradeableProxy");
-    l1_abi_address(&m->w, code);
-    l1_abi_address(&m->w, &m->p->at.timelock);
-    l1_abi_number(&m->w, 3u * WORD);
-    l1_abi_bytes(&m->w, initializer);
+    abi_proxy_constructor(&m->w, *code, m->p->at.timelock, initializer);
     return plan_end_creation(m, name, true, (struct node_l1_work){20000, 4u + slots, 2, 2330});
 }
 
 void plan_add_registry(struct plan_maker *m)
 {
     struct node_l1_addresses *at = &m->p->at;
-    const struct td_addr gatekeeper = node_l1_gatekeeper(m->in);
+    const struct abi_registry_config config = {.chain = at->chain,
+                                               .governor = at->timelock,
+                                               .previous = at->previous_registry,
+                                               .gatekeeper = node_l1_gatekeeper(m->in),
+                                               .stake_unit = m->in->stake_unit,
+                                               .validators_max = m->in->genesis->validators_max,
+                                               .unbond_delay = m->delays.unbond,
+                                               .refill_time = m->delays.refill,
+                                               .older_set_age = m->delays.older_set,
+                                               .absence_delay = m->delays.absence,
+                                               .closed = node_l1_is_closed(m->in->genesis)};
     plan_begin_contract(m, "Registry2", "Registry2");
-    l1_abi_address(&m->w, &at->chain);
-    l1_abi_address(&m->w, &at->timelock);
-    l1_abi_address(&m->w, &at->previous_registry);
-    l1_abi_address(&m->w, &gatekeeper);
-    node_l1_put_wei(&m->w, &m->in->stake_unit);
-    l1_abi_number(&m->w, m->in->genesis->validators_max);
-    l1_abi_number(&m->w, m->delays.unbond);
-    l1_abi_number(&m->w, m->delays.refill);
-    l1_abi_number(&m->w, m->delays.older_set);
-    l1_abi_number(&m->w, m->delays.absence);
-    l1_abi_number(&m->w, node_l1_is_closed(m->in->genesis));
+    abi_registry_constructor(&m->w, config);
     at->registry = plan_end_creation(m, "registry", false, PLAN_STANDS_ALONE);
 }
 
@@ -70,24 +62,14 @@ void plan_add_registry(struct plan_maker *m)
 
 void plan_add_council(struct plan_maker *m, uint32_t versions)
 {
+    static const uint64_t TABLE[] = {NODE_L1_PROVEN_VERSION, NODE_L1_PROVEN_VERSION - 1u};
     const struct node_l1_council *council = &m->in->choices.council;
     const uint32_t members = versions > 0 ? council->count : 0;
     plan_begin_contract(m, "Council", "Council");
-    l1_abi_address(&m->w, &m->p->at.timelock);
-    l1_abi_number(&m->w, 7u * WORD);
-    l1_abi_number(&m->w, m->delays.short_freeze);
-    l1_abi_number(&m->w, m->delays.long_freeze);
-    l1_abi_number(&m->w, m->delays.cooldown);
-    l1_abi_number(&m->w, (8u + members) * WORD);
-    l1_abi_number(&m->w, (9u + members + versions) * WORD);
-    l1_abi_number(&m->w, members);
-    for (uint32_t i = 0; i < members; i++)
-        l1_abi_address(&m->w, &council->members[i]);
-    for (uint32_t array = 0; array < 2; array++) { /* the versions, then their entries */
-        l1_abi_number(&m->w, versions);
-        for (uint32_t i = 0; i < versions; i++)
-            l1_abi_number(&m->w, NODE_L1_PROVEN_VERSION - i);
-    }
+    TD_ASSERT(versions <= sizeof TABLE / sizeof TABLE[0]);
+    abi_council_constructor(&m->w, m->p->at.timelock, council->members, members,
+                            m->delays.short_freeze, m->delays.long_freeze, m->delays.cooldown,
+                            TABLE, versions, TABLE, versions);
     m->p->at.council = plan_end_creation(m, "council", false, PLAN_STANDS_ALONE);
     node_l1_created(&m->p->at.genesis_files, &m->p->at.council, 1);
 }
@@ -98,18 +80,13 @@ void plan_add_bridge(struct plan_maker *m)
     uint8_t call[4];
     struct td_writer w;
     td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "initialize()");
+    abi_bridge_initialize(&w);
     plan_begin_contract(m, "Bridge", "Bridge");
-    l1_abi_address(&m->w, &at->message_hub);
-    l1_abi_address(&m->w, &at->council);
-    l1_abi_address(&m->w, &at->timelock);
-    l1_abi_address(&m->w, &at->l2_code);
+    abi_bridge_constructor(&m->w, at->message_hub, at->council, at->timelock, at->l2_code);
     at->bridge_code = plan_end_creation(m, "bridge's code", false, PLAN_STANDS_ALONE);
     at->bridge = plan_add_proxy(m, "bridge", &at->bridge_code, td_bytes_of(call, w.len), 0);
     plan_begin_contract(m, "Rewards", "Rewards");
-    l1_abi_address(&m->w, &at->message_hub);
-    l1_abi_address(&m->w, &at->bridge);
-    l1_abi_address(&m->w, &at->council);
+    abi_rewards_constructor(&m->w, at->message_hub, at->bridge, at->council);
     at->rewards = plan_end_creation(m, "rewards", false, PLAN_STANDS_ALONE);
 }
 
@@ -122,19 +99,13 @@ void plan_add_l2_code(struct plan_maker *m)
 void plan_add_factory(struct plan_maker *m, const struct td_addr *registry_code)
 {
     struct node_l1_addresses *at = &m->p->at;
-    const struct node_l1_delays *d = &m->delays;
-    const uint32_t delays[] = {d->finality, d->forced,    d->stall,  d->unbond,
-                               d->refill,   d->older_set, d->absence};
     plan_begin_contract(m, "ChainFactory", "ChainFactory");
     const uint32_t code_bytes = (uint32_t)m->w.len - FACTORY_CONSTRUCTOR_BYTES;
-    l1_abi_address(&m->w, &at->chain_code);
-    l1_abi_address(&m->w, registry_code);
-    l1_abi_address(&m->w, &at->timelock);
-    l1_abi_address(&m->w, &at->message_hub);
-    l1_abi_address(&m->w, &at->bridge);
-    l1_abi_address(&m->w, &at->rewards);
-    for (size_t i = 0; i < sizeof delays / sizeof delays[0]; i++)
-        l1_abi_number(&m->w, delays[i]);
+    const struct node_l1_delays *d = &m->delays;
+    abi_factory_constructor(&m->w, at->chain_code, *registry_code, at->timelock, at->message_hub,
+                            at->bridge, at->rewards,
+                            (struct abi_factory_delays){d->finality, d->forced, d->stall, d->unbond,
+                                                        d->refill, d->older_set, d->absence});
     /* It needs the chain's code, for which the chain's proxy has waited. */
     at->factory = plan_end_creation(m, "chain factory", false,
                                     (struct node_l1_work){10000, 3, 1, code_bytes});
@@ -144,13 +115,11 @@ void plan_add_test_token(struct plan_maker *m)
 {
     if (!m->in->choices.test_token)
         return;
+    struct td_addr holders[TOKEN_HOLDERS];
+    for (uint32_t i = 0; i < TOKEN_HOLDERS; i++)
+        holders[i] = node_genesis_published(i);
     plan_begin_contract(m, "TestToken", "TestToken");
-    l1_abi_number(&m->w, WORD);
-    l1_abi_number(&m->w, TOKEN_HOLDERS);
-    for (uint32_t i = 0; i < TOKEN_HOLDERS; i++) {
-        const struct td_addr holder = node_genesis_published(i);
-        l1_abi_address(&m->w, &holder);
-    }
+    abi_test_token_constructor(&m->w, holders, TOKEN_HOLDERS);
     m->p->at.test_token = plan_end_creation(m, "test token", false, PLAN_STANDS_ALONE);
 }
 
@@ -206,13 +175,7 @@ void plan_add_verifier(struct plan_maker *m)
         pages[i] = add_page(m, i, (key.len + count - 1u) / count);
     td_keccak256(&digest, key.ptr, key.len);
     plan_begin_contract(m, "ProofVerifier", "FinalVerifier");
-    l1_abi_address(&m->w, &header);
-    l1_abi_address(&m->w, &query);
-    l1_abi_number(&m->w, 4u * WORD);
-    l1_abi_hash(&m->w, &digest);
-    l1_abi_number(&m->w, count);
-    for (uint32_t i = 0; i < count; i++)
-        l1_abi_address(&m->w, &pages[i]);
+    abi_verifier_constructor(&m->w, header, query, pages, count, digest);
     m->p->at.verifier =
         plan_end_creation(m, "proof verifier", true, (struct node_l1_work){25000, 0, 1, 4818});
 }
@@ -242,26 +205,19 @@ enum td_error node_l1_plan_upgrade(struct node_l1_plan *out, const struct node_l
 
 /* ---- calls that both make */
 
-void node_l1_put_wei(struct td_writer *w, const struct td_wei *v)
-{
-    uint8_t bytes[TD_WEI_BYTES];
-    td_wei_encode(bytes, v);
-    td_put_bytes(w, bytes, sizeof bytes);
-}
-
 void node_l1_put_declare(struct td_writer *w, const struct node_genesis *g,
                          const struct td_addr *rewards)
 {
     struct td_wei ether;
     TD_ASSERT(node_l1_genesis_ether(&ether, g));
-    l1_abi_function(w, "declare(uint64,uint256,address)");
-    l1_abi_number(w, g->chain_id);
-    node_l1_put_wei(w, &ether);
-    l1_abi_address(w, rewards);
+    abi_bridge_declare(w, g->chain_id, ether, *rewards);
 }
 
-void node_l1_put_pay_in(struct td_writer *w, const struct node_genesis *g)
+void node_l1_put_register(struct td_writer *w, const struct node_l1_registration *r,
+                          const struct td_secp_signer *who, const struct td_addr *weaker)
 {
-    l1_abi_function(w, "payIn(uint64)");
-    l1_abi_number(w, g->chain_id);
+    struct td_hash key[2], sig[2];
+    memcpy(key, who->xy, sizeof key);
+    memcpy(sig, r->sig.b, sizeof sig);
+    abi_registry_register(w, r->owner, key[0], key[1], sig[0], sig[1], *weaker);
 }

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "l1/deploy/plan.h"
-#include "settlement/client/abi.h"
 
 struct plan_maker {
     struct node_l1_plan *p;
@@ -27,9 +26,7 @@ enum td_error plan_finish(struct plan_maker *m);
 
 /* Begin a transaction, whose data is written to m->w until it is ended. */
 void plan_begin(struct plan_maker *m);
-/* The same with a function's selector, with the salt if the deployer needs one, and with that and a
- * contract's linked code. */
-void plan_begin_call(struct plan_maker *m, const char *function);
+/* The same with the salt if the deployer needs one, and with that and a contract's linked code. */
 void plan_begin_creation(struct plan_maker *m);
 void plan_begin_contract(struct plan_maker *m, const char *source, const char *name);
 

@@ -14,11 +14,6 @@
 
 /* ---- addresses */
 
-static void address_of_hash(struct td_addr *out, const struct td_hash *hash)
-{
-    memcpy(out->b, hash->b + TD_HASH_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
-}
-
 void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_t nonce)
 {
     uint8_t bytes[32];
@@ -30,7 +25,7 @@ void node_l1_created(struct td_addr *out, const struct td_addr *account, uint64_
     td_rlp_put_u64(&w, nonce);
     TD_ASSERT(w.err == TD_OK);
     td_keccak256(&hash, bytes, w.len);
-    address_of_hash(out, &hash);
+    *out = l1_abi_addr_of_word(&hash);
 }
 
 const struct td_addr NODE_L1_CREATE2_DEPLOYER = {{0x4e, 0x59, 0xb4, 0x48, 0x47, 0xb3, 0x79,
@@ -49,7 +44,7 @@ void node_l1_created2(struct td_addr *out, const struct td_addr *creator,
     td_keccak_update(&k, salt->b, TD_HASH_BYTES);
     td_keccak_update(&k, code_hash->b, TD_HASH_BYTES);
     td_keccak_final(&k, &hash);
-    address_of_hash(out, &hash);
+    *out = l1_abi_addr_of_word(&hash);
 }
 
 /* Where the deployer puts what it is sent: a salt, then init code. */
@@ -150,17 +145,11 @@ void plan_begin(struct plan_maker *m)
     td_writer_init(&m->w, room, room == NULL ? 0 : L1_TX_BYTES_MAX);
 }
 
-void plan_begin_call(struct plan_maker *m, const char *function)
-{
-    plan_begin(m);
-    l1_abi_function(&m->w, function);
-}
-
 void plan_begin_creation(struct plan_maker *m)
 {
     plan_begin(m);
     if (m->by_deployer)
-        l1_abi_number(&m->w, 0);
+        td_put_hash(&m->w, &(struct td_hash){{0}});
 }
 
 void plan_begin_contract(struct plan_maker *m, const char *source, const char *name)

@@ -123,7 +123,7 @@ static enum td_error next_is_schedule(struct upgrading *u, const struct node_l1_
     if (code != NODE_EXIT_OK)
         return next_is_exit(u, code);
     enum td_error err =
-        node_l1_read_number(&u->latest, &u->timelock, "getMinDelay()", NULL, &delay_s);
+        node_l1_view(&u->latest, &u->timelock, abi_timelock_get_min_delay_u64(&delay_s));
     if (err == TD_OK && u->txmgr.sender != NULL)
         err = node_l1_read_may_schedule(&u->latest, &u->timelock,
                                         l1_sender_account(u->txmgr.sender), &may);
@@ -191,17 +191,15 @@ static enum td_error next_is_deployment(struct upgrading *u, const struct node_l
 
 static enum td_error read_old(struct upgrading *u, struct node_l1_addresses *old)
 {
-    uint8_t unit[TD_WEI_BYTES];
     *old = (struct node_l1_addresses){
         .timelock = u->timelock, .verifier_hub = u->hub, .chain = u->c->genesis->contract};
     enum td_error err =
-        node_l1_read_address(&u->latest, &old->chain, "messageHub()", &old->message_hub);
+        node_l1_view(&u->latest, &old->chain, abi_chain_message_hub(&old->message_hub));
     if (err == TD_OK)
-        err = node_l1_read_address(&u->latest, &old->chain, "registry()", &old->previous_registry);
+        err = node_l1_view(&u->latest, &old->chain, abi_chain_registry(&old->previous_registry));
     if (err == TD_OK)
-        err = node_l1_read(&u->latest, &old->previous_registry, "stakeUnit()", NULL, unit, 1);
-    if (err == TD_OK)
-        td_wei_decode(&u->in.stake_unit, unit);
+        err = node_l1_view(&u->latest, &old->previous_registry,
+                           abi_registry_stake_unit(&u->in.stake_unit));
     return err;
 }
 
@@ -278,19 +276,17 @@ static enum td_error next_of_backing(struct upgrading *u)
 {
     const struct node_genesis *g = u->c->genesis;
     char amount[NODE_AMOUNT_TEXT_BYTES], text[TEXT_BYTES];
-    uint8_t word[TD_WEI_BYTES];
     struct td_addr bridge;
-    enum td_error err = node_l1_read_address(&u->latest, &g->contract, "bridge()", &bridge);
+    enum td_error err = node_l1_view(&u->latest, &g->contract, abi_chain_bridge(&bridge));
     if (err == TD_OK)
-        err = node_l1_read(&u->latest, &bridge, "unbacked(uint64)", &g->chain_id, word, 1);
+        err = node_l1_view(&u->latest, &bridge, abi_bridge_unbacked(g->chain_id, &u->unbacked));
     if (err != TD_OK)
         return err;
-    td_wei_decode(&u->unbacked, word);
     if (!u->c->choices.back || td_wei_is_zero(&u->unbacked))
         return TD_OK;
     node_amount_print(amount, &u->unbacked);
     snprintf(text, sizeof text, "paying the backing of %s into the bridge", amount);
-    node_l1_put_pay_in(&u->w, g);
+    abi_bridge_pay_in(&u->w, g->chain_id);
     err = next_is_call(u, &bridge, "pay in", text);
     u->step.call.value = u->unbacked;
     return err;
@@ -325,9 +321,9 @@ static enum td_error read_ending(struct upgrading *u, struct node_l1_operation *
     uint64_t entries[NODE_L1_PROVEN_VERSION + 1u] = {0};
     struct td_addr council;
     enum td_error err =
-        node_l1_read_address(&u->latest, &u->c->genesis->contract, "council()", &council);
+        node_l1_view(&u->latest, &u->c->genesis->contract, abi_chain_council(&council));
     for (uint64_t v = OLD_VERSION; v <= NODE_L1_PROVEN_VERSION && err == TD_OK; v++)
-        err = node_l1_read_number(&u->latest, &council, "entryOf(uint64)", &v, &entries[v]);
+        err = node_l1_view(&u->latest, &council, abi_council_entry_of(v, &entries[v]));
     if (err == TD_OK && entries[OLD_VERSION] == entries[NODE_L1_PROVEN_VERSION])
         node_l1_operation_set_version(op, &council, OLD_VERSION, 0);
     else
@@ -402,9 +398,9 @@ static enum td_error decide(struct upgrading *u)
     if (err == TD_E_NOTFOUND || (err == TD_OK && status.epochs == 0))
         return next_is(u, STEP_FAIL, "the chain is not on L1\n`tandem l1 deploy` puts it there");
     if (err == TD_OK)
-        err = node_l1_read_address(&u->latest, &g->contract, "verifierHub()", &u->hub);
+        err = node_l1_view(&u->latest, &g->contract, abi_chain_verifier_hub(&u->hub));
     if (err == TD_OK)
-        err = node_l1_read_address(&u->latest, &u->hub, "owner()", &u->timelock);
+        err = node_l1_view(&u->latest, &u->hub, abi_verifier_hub_owner(&u->timelock));
     if (err == TD_OK)
         err = node_l1_read_first_domain(&u->latest, &g->contract, &there);
     if (err == TD_OK)

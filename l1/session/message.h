@@ -25,3 +25,13 @@ struct bridge_message_call {
  * than 2,048 bytes, and 32 more for each batch. */
 bool bridge_put_message(struct td_writer *w, const struct bridge_message_call *call,
                         const json_t *transfer);
+
+/* A message, with the bytes that its payload borrows. */
+struct bridge_message {
+    struct abi_message abi;
+    uint8_t payload[141u + 1024u]; /* the longest, a transfer's (Transfer.sol) */
+};
+
+/* Fills the payload and path from the "proof" in an answer of tandem_getTransfer or
+ * tandem_getWithdrawal.  False: it has no well-formed one. */
+bool bridge_message_read(struct bridge_message *out, const json_t *answer);

@@ -10,10 +10,7 @@
 
 static void source_hash(struct td_hash *out, const struct td_hash *l1_block, uint64_t log_index)
 {
-    struct td_hash words[2] = {*l1_block};
-    struct td_writer w;
-    td_writer_init(&w, words[1].b, TD_HASH_BYTES);
-    l1_abi_number(&w, log_index);
+    struct td_hash words[2] = {*l1_block, l1_abi_word_of_u64(log_index)};
     td_keccak256(out, words, sizeof words);
     words[0] = (struct td_hash){{0}};
     words[1] = *out;

@@ -5,33 +5,23 @@
 #include "l1/calls/committee.h"
 #include "l1/calls/tee.h"
 
-#define WORD L1_ABI_WORD
 #define COMMAND_PAGES 256u
 /* So many of the newest blocks are read again, in case of a reorg. */
 #define REORG_BLOCKS 64u
 /* What getTimestamp says of an executed operation; of an unknown or cancelled one it says 0. */
 #define OPERATION_DONE 1u
 
-enum { SCHEDULED, DELAY_CHANGED };
-static const char *const EVENTS[] = {
-    [SCHEDULED] = "CallScheduled(bytes32,uint256,address,uint256,bytes,bytes32,uint256)",
-    [DELAY_CHANGED] = "MinDelayChange(uint256,uint256)",
-    NULL};
+static const struct l1_abi_entry *const EVENTS[] = {&ABI_TIMELOCK_CALL_SCHEDULED_EVENT,
+                                                    &ABI_TIMELOCK_MIN_DELAY_CHANGE_EVENT, NULL};
 
 /* ---- the timelock */
 
 static enum td_error read_ready_time(const struct node_l1_at *at, const struct td_addr *timelock,
                                      struct node_l1_pending *operation)
 {
-    uint8_t call[4 + WORD], word[WORD];
-    struct td_writer w;
-    td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "getTimestamp(bytes32)");
-    l1_abi_hash(&w, &operation->id);
-    const enum td_error err = node_l1_ask(at, timelock, td_bytes_of(call, w.len), word, 1);
-    if (err == TD_OK && !l1_abi_read(&operation->ready_time, td_bytes_of(word, WORD), 0))
-        operation->ready_time = UINT64_MAX;
-    return err;
+    const enum td_error err = node_l1_view_strict(
+        at, timelock, abi_timelock_get_timestamp_u64(operation->id, &operation->ready_time));
+    return err == TD_E_RANGE ? TD_OK : err; /* never */
 }
 
 static enum td_error note_operation(struct node_l1_standing_reader *r, const struct node_l1_at *at,
@@ -58,14 +48,14 @@ static enum td_error read_page(struct node_l1_standing_reader *r, const struct n
     const uint64_t from = scan->from, end = scan->end;
     struct l1_logs events;
     struct l1_log log;
-    uint64_t old_delay;
+    struct abi_timelock_call_scheduled_event scheduled;
+    struct abi_timelock_min_delay_change_event change;
     enum td_error err = l1_scan_page(scan, backward, &events);
     while (err == TD_OK && l1_logs_next(&events, &log)) {
-        const uint32_t event = l1_scan_event(scan, &log);
-        if (event == SCHEDULED && log.topic_count == 3)
-            err = note_operation(r, at, &log.topics[1]);
-        else if (backward && event == DELAY_CHANGED && l1_abi_read(&old_delay, log.data, 0) &&
-                 old_delay == 0)
+        if (abi_timelock_call_scheduled_event(&scheduled, &log))
+            err = note_operation(r, at, &scheduled.id);
+        else if (backward && abi_timelock_min_delay_change_event(&change, &log) &&
+                 td_wei_is_zero(&change.old_duration))
             scan->from = scan->end; /* the constructor's event */
     }
     l1_logs_free(&events);
@@ -103,7 +93,7 @@ static bool find_operations(struct node_l1_standing_reader *r, const struct node
     struct td_addr timelock;
     enum td_error err = drop_ended(r, at);
     if (err == TD_OK && !r->begun) {
-        if (node_l1_read_address(at, chain, "governor()", &timelock) != TD_OK)
+        if (node_l1_view(at, chain, abi_chain_governor(&timelock)) != TD_OK)
             return false;
         l1_scan_init(&r->past, at->rpc, &timelock, EVENTS);
         r->recent = r->past.end = reorg_floor(end);
@@ -132,20 +122,12 @@ static bool find_operations(struct node_l1_standing_reader *r, const struct node
 static enum td_error read_backing(const struct node_l1_standing_reader *r,
                                   struct node_l1_standing *out, const struct node_l1_at *at)
 {
-    uint8_t call[4 + 2 * WORD], owed[WORD], balance[WORD];
-    struct td_writer w;
-    td_writer_init(&w, call, sizeof call);
-    l1_abi_function(&w, "balance(uint64,address)");
-    l1_abi_number(&w, r->chain_id);
-    l1_abi_number(&w, 0); /* ether */
-    enum td_error err = node_l1_read(at, &r->bridge, "unbacked(uint64)", &r->chain_id, owed, 1);
-    if (err == TD_OK)
-        err = node_l1_ask(at, &r->bridge, td_bytes_of(call, w.len), balance, 1);
-    if (err == TD_OK) {
-        td_wei_decode(&out->backing_owed, owed);
-        td_wei_decode(&out->bridge_balance, balance);
-    }
-    return err;
+    static const struct td_addr ETHER;
+    const enum td_error err =
+        node_l1_view(at, &r->bridge, abi_bridge_unbacked(r->chain_id, &out->backing_owed));
+    return err == TD_OK ? node_l1_view(at, &r->bridge,
+                                       abi_bridge_balance(r->chain_id, ETHER, &out->bridge_balance))
+                        : err;
 }
 
 static enum td_error read_options(struct node_l1_standing_reader *r, struct node_l1_standing *out,
@@ -166,25 +148,25 @@ static enum td_error read_upgraded(struct node_l1_standing_reader *r, struct nod
                                    const struct node_l1_at *at, const struct td_addr *chain,
                                    const struct td_addr *council)
 {
-    struct node_l1_era_state era = {.number = 0};
-    struct node_l1_round round = {.time = 0};
+    struct abi_era era = {.number = 0};
+    struct abi_round round = {.time = 0};
     uint64_t until = 0;
     enum td_error err = TD_OK;
     if (!td_addr_eq(council, &r->council) || r->chain_id == 0) { /* 0 until the chain starts */
-        err = node_l1_read_address(at, chain, "bridge()", &r->bridge);
+        err = node_l1_view(at, chain, abi_chain_bridge(&r->bridge));
         if (err == TD_OK)
-            err = node_l1_read_number(at, chain, "chainId()", NULL, &r->chain_id);
+            err = node_l1_view(at, chain, abi_chain_chain_id(&r->chain_id));
         if (err == TD_OK)
             r->council = *council;
     }
     if (err == TD_OK)
-        err = node_l1_read_era_state(at, chain, &era);
+        err = node_l1_view(at, chain, abi_chain_current_era(&era));
     if (err == TD_OK)
-        err = node_l1_read_round(at, chain, &round);
+        err = node_l1_view(at, chain, abi_chain_round(&round));
     if (err == TD_OK)
-        err = node_l1_read_number(at, council, "frozenUntil()", NULL, &until);
+        err = node_l1_view(at, council, abi_council_frozen_until(&until));
     out->era = era.number;
-    out->era_closed = era.closed != 0;
+    out->era_closed = era.closed;
     out->escape_open = round.time != 0;
     out->escape_time = round.time;
     out->escape_limit = round.limit;

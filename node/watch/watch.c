@@ -10,7 +10,6 @@
 #include "common/codes.h"
 #include "node/watch/watch_internal.h"
 
-#define WORD L1_ABI_WORD
 /* Blocks between two heads whose origins are read as well, since another node may name them.  Where
  * the head jumps further, as with Ethereum's epochs, it does so for all nodes alike. */
 #define BETWEEN_MAX 8u
@@ -36,16 +35,11 @@ static bool may_be_silent(struct node_l1_watch *w, uint64_t number)
 enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *at,
                                 struct bft_origin *out)
 {
-    uint8_t call[4], answer[3 * WORD];
-    struct td_writer writer;
-    size_t len = 0;
-    td_writer_init(&writer, call, sizeof call);
-    l1_abi_function(&writer, "origin()");
-    const struct l1_rpc_call ask = {
-        .to = w->config.contract, .gas = WATCH_CALL_GAS, .data = td_bytes_of(call, sizeof call)};
-    enum td_error err = l1_rpc_read(w->config.rpc, &ask, at, answer, sizeof answer, &len);
+    struct abi_chain_origin_result origin;
+    const enum td_error err = l1_view_read(w->config.rpc, at, &w->config.contract, WATCH_CALL_GAS,
+                                           abi_chain_origin(&origin));
     *out = (struct bft_origin){.number = at->number, .hash = at->hash};
-    const bool silent = err == TD_E_NOTFOUND || (err == TD_OK && len == 0);
+    const bool silent = err == TD_E_NOTFOUND;
     w->silent = silent;
     if (silent && may_be_silent(w, at->number))
         return TD_OK;
@@ -55,14 +49,12 @@ enum td_error watch_read_origin(struct node_l1_watch *w, const struct l1_head *a
         return TD_E_BUSY;
     }
     if (err != TD_OK)
-        return err;
-    if (len != sizeof answer ||
-        !l1_abi_read(&out->deposit_count, td_bytes_of(answer, sizeof answer), 0))
-        return TD_E_MALFORMED;
+        return err == TD_E_RANGE ? TD_E_MALFORMED : err;
     if ((w->started == 0 || at->number < w->started) && at->number <= w->inputs.head.number)
         w->started = at->number;
-    memcpy(out->priority_hash.b, answer + WORD, WORD);
-    memcpy(out->registry_set_hash.b, answer + 2 * WORD, WORD);
+    out->deposit_count = origin.deposit_count;
+    out->priority_hash = origin.priority_hash;
+    out->registry_set_hash = origin.registry_set_hash;
     return TD_OK;
 }
 

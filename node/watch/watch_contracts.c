@@ -5,7 +5,6 @@
 #include "base/core/keccak.h"
 #include "node/watch/watch_internal.h"
 
-#define WORD L1_ABI_WORD
 /* Older sets that one lookup reads: other work waits meanwhile. */
 #define OLDER_SETS_MAX 32u
 #define CONTRACTS_SECONDS 600u /* an upgrade may name others */
@@ -17,36 +16,12 @@
 #define FAST_BLOCK_MS 3000u
 #define STANDING_PAGES 8u
 
-/* A word that a function without arguments, or with one number, returns. */
-static enum td_error read_word(const struct node_l1_at *at, const struct td_addr *to,
-                               const char *function, const uint64_t *argument, uint8_t out[WORD])
+static enum td_error read_view(const struct node_l1_at *at, const struct td_addr *to,
+                               struct l1_view view)
 {
-    uint8_t call[4 + WORD], answer[3 * WORD];
-    struct td_writer writer;
-    size_t len = 0;
-    td_writer_init(&writer, call, sizeof call);
-    l1_abi_function(&writer, function);
-    if (argument != NULL)
-        l1_abi_number(&writer, *argument);
-    const struct l1_rpc_call ask = {
-        .to = *to, .gas = WATCH_CALL_GAS, .data = td_bytes_of(call, writer.len)};
-    enum td_error err = l1_rpc_read(at->rpc, &ask, &at->head, answer, sizeof answer, &len);
-    if (err == TD_OK && len < WORD)
-        err = TD_E_NOTFOUND;
-    if (err == TD_OK)
-        memcpy(out, answer, WORD);
-    return err;
-}
-
-static enum td_error read_address(const struct node_l1_at *at, const struct td_addr *to,
-                                  const char *function, const uint64_t *argument,
-                                  struct td_addr *out)
-{
-    uint8_t word[WORD];
-    enum td_error err = read_word(at, to, function, argument, word);
-    if (err == TD_OK)
-        memcpy(out->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return err;
+    view.may_be_longer = true;
+    const enum td_error err = l1_view_read(at->rpc, &at->head, to, WATCH_CALL_GAS, view);
+    return err == TD_E_RANGE ? TD_E_MALFORMED : err;
 }
 
 /* The final head, or the latest one while the endpoints lack the state of the final one. */
@@ -99,7 +74,9 @@ static enum td_error learn_set(struct node_l1_watch *w, const struct node_l1_at 
         return TD_E_NOMEM;
     w->sealed = more;
     struct watch_sealed *set = &more[w->sealed_count];
-    enum td_error err = read_address(at, registry, "sets(uint256)", &number, &set->code);
+    struct abi_registry_sets_result is = {.weight = 0};
+    enum td_error err = read_view(at, registry, abi_registry_sets(td_wei_of_u64(number), &is));
+    set->code = is.code;
     if (err == TD_OK)
         err = read_set(at, set, m);
     if (err == TD_OK) {
@@ -116,14 +93,11 @@ static enum td_error learn_set(struct node_l1_watch *w, const struct node_l1_at 
 static enum td_error learn_sets(struct node_l1_watch *w, const struct node_l1_at *at,
                                 const struct td_hash *wanted, struct watch_members *m)
 {
-    uint8_t word[WORD];
     struct td_addr registry;
     uint64_t count = 0;
-    enum td_error err = read_address(at, &w->config.contract, "registry()", NULL, &registry);
+    enum td_error err = read_view(at, &w->config.contract, abi_chain_registry(&registry));
     if (err == TD_OK)
-        err = read_word(at, &registry, "setCount()", NULL, word);
-    if (err == TD_OK && !l1_abi_read(&count, td_bytes_of(word, WORD), 0))
-        err = TD_E_MALFORMED;
+        err = read_view(at, &registry, abi_registry_set_count_u64(&count));
     if (err == TD_OK && w->sealed_count == 0)
         w->sealed_from = count;
     while (err == TD_OK && w->sealed_from + w->sealed_count < count)
@@ -191,24 +165,23 @@ static enum td_error read_peers(const struct node_l1_at *at, const struct td_add
     enum td_error err = node_l1_read_council(at, chain, &c->council);
     if (err != TD_OK || td_addr_is_zero(&c->council))
         return err;
-    err = read_address(at, chain, "bridge()", NULL, &c->bridge);
+    err = read_view(at, chain, abi_chain_bridge(&c->bridge));
     if (err == TD_OK)
-        err = read_address(at, chain, "rewards()", NULL, &c->rewards);
-    return err == TD_OK ? read_address(at, &c->bridge, "l2Bridge()", NULL, &c->l2_bridge) : err;
+        err = read_view(at, chain, abi_chain_rewards(&c->rewards));
+    return err == TD_OK ? read_view(at, &c->bridge, abi_bridge_l2_bridge(&c->l2_bridge)) : err;
 }
 
 static void read_contracts(struct node_l1_watch *w)
 {
-    static const char *const FUNCTIONS[] = {"registry()", "verifierHub()", "messageHub()",
-                                            "governor()"};
     struct node_l1_contracts c = {.registry = {{0}}};
     struct node_l1_at at;
-    struct td_addr *const to[] = {&c.registry, &c.verifier_hub, &c.message_hub, &c.timelock};
+    const struct l1_view views[] = {
+        abi_chain_registry(&c.registry), abi_chain_verifier_hub(&c.verifier_hub),
+        abi_chain_message_hub(&c.message_hub), abi_chain_governor(&c.timelock)};
     if (w->inputs.head.time < w->contracts_due || readable_head(w, &at) != TD_OK)
         return;
-    for (size_t i = 0; i < sizeof to / sizeof to[0]; i++)
-        if (read_address(&at, &w->config.contract, FUNCTIONS[i], NULL, to[i]) != TD_OK ||
-            td_addr_is_zero(&c.registry))
+    for (size_t i = 0; i < sizeof views / sizeof views[0]; i++)
+        if (read_view(&at, &w->config.contract, views[i]) != TD_OK || td_addr_is_zero(&c.registry))
             return;
     if (read_peers(&at, &w->config.contract, &c) != TD_OK)
         return;

@@ -74,18 +74,18 @@ static char *text_of(json_t *params)
 static char *encode_offer(const struct node_da_offer *offer)
 {
     const size_t size =
-        (NODE_L1_BATCH_WORDS + 4u + 2u * (size_t)offer->cert->sig_count) * L1_ABI_WORD +
+        (NODE_L1_BATCH_WORDS + 6u + 2u * (size_t)offer->cert->sig_count) * L1_ABI_WORD +
         offer->chunks->count * NODE_L1_RECORD_BYTES;
     uint8_t *bytes = malloc(size);
     struct td_writer w;
     if (bytes == NULL)
         return NULL;
     td_writer_init(&w, bytes, size);
-    node_l1_put_certified(&w, offer->batch, offer->cert);
+    const struct td_bytes certified = node_l1_put_certified(&w, offer->batch, offer->cert);
     const size_t first = w.len;
     for (uint32_t i = 0; i < offer->chunks->count; i++)
         node_l1_put_record(&w, &offer->chunks->list[i].record);
-    char *text = text_of(json_pack("[o,o]", node_json_hex(td_bytes_of(bytes, first)),
+    char *text = text_of(json_pack("[o,o]", node_json_hex(certified),
                                    node_json_hex(td_bytes_of(bytes + first, w.len - first))));
     free(bytes);
     return text;

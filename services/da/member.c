@@ -218,7 +218,9 @@ static bool read_offer(const struct node_da_member *m, struct node_l1_fetched *o
                        char why[NODE_DA_WHY_BYTES])
 {
     struct node_archive_batch *b = &out->batch;
-    if (certified.len > CERTIFIED_BYTES_MAX || !node_l1_batch_decode(b, certified))
+    struct abi_batch batch;
+    if (certified.len > CERTIFIED_BYTES_MAX || !abi_batch_decode(&batch, certified) ||
+        !node_l1_batch_from_abi(b, &batch))
         return refuse(why, "the first parameter is no batch with a certificate");
     node_closed_hash(&b->hash, &b->closed, &m->config.genesis->params, &b->inbox_acc);
     return node_l1_fetched_records(out, records) ||
@@ -235,9 +237,10 @@ static bool is_certified(const struct node_da_member *m, struct td_bytes certifi
     struct td_writer w;
     bool reverted;
     td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, NODE_L1_COMMIT_CHUNKS_SIGNATURE);
+    const struct td_hash id = l1_abi_id(&ABI_CHAIN_COMMIT_CHUNKS), no_chunks = {{0}};
+    td_put_bytes(&w, id.b, L1_ABI_SELECTOR);
     td_put_bytes(&w, certified.ptr, certified.len);
-    l1_abi_number(&w, 0);
+    td_put_hash(&w, &no_chunks);
     const struct l1_rpc_call call = {
         .to = m->config.genesis->contract, .gas = TRIAL_GAS, .data = td_bytes_of(data, w.len)};
     if (l1_rpc_try(m->l1.rpc, &call, &m->l1.head, &reverted, reason) != TD_OK)

@@ -207,7 +207,8 @@ static bool get_member(struct decoder *d, const struct l1_abi_type *type, void *
                        struct td_bytes tuple, size_t head)
 {
     size_t at = head;
-    return head <= tuple.len && (type->words > 0 || get_size(&at, behind(tuple, head), tuple.len)) &&
+    return head <= tuple.len &&
+           (type->words > 0 || get_size(&at, behind(tuple, head), tuple.len)) &&
            get(d, type, out, behind(tuple, at));
 }
 
@@ -340,7 +341,7 @@ struct l1_view l1_view_of(const struct l1_abi_entry *function, const void *argum
 
 enum td_error l1_view_decode(const struct l1_view *view, struct td_bytes result)
 {
-    if (view->result->words > 0 && result.len != head_bytes(view->result))
+    if (view->result->words > 0 && result.len > head_bytes(view->result) && !view->may_be_longer)
         result.len = 0;
     return decode((struct decoder){.room = view->room, .copies = true}, view->result, view->out,
                   result, !view->several);

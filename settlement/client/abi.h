@@ -98,7 +98,8 @@ bool l1_abi_decode_event(const struct l1_abi_entry *event, void *out, const stru
 struct l1_view {
     const struct l1_abi_entry *function;
     const struct l1_abi_type *result;
-    bool several; /* `result` is the tuple of several results */
+    bool several;       /* `result` is the tuple of several results */
+    bool may_be_longer; /* the caller sets it to ignore bytes behind a static result */
     void *out;
     struct l1_abi_room room;
     size_t len;

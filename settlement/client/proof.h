@@ -14,14 +14,6 @@
 #define L1_PROOF_PARTS_MAX 32u
 #define L1_PROOF_NAME_BYTES 48u
 
-/* settlement/contracts/Context.sol, as the ABI writes it. */
-#define L1_PROOF_CONTEXT                                                                           \
-    "(bytes32,uint256,uint256[4],uint256,uint256[8],uint256[4],uint256[4],uint256[],uint256[]"     \
-    ",uint256[])"
-#define L1_PROOF_HEADER "proveHeader(bytes)"
-#define L1_PROOF_PART "provePart(" L1_PROOF_CONTEXT ",uint256,bytes)"
-#define L1_PROOF_FINISH "proveFinish(" L1_PROOF_CONTEXT ")"
-
 /* Pieces are numbered: 0 the header, 1 .. parts, then the finish. */
 struct l1_proof {
     struct td_addr verifier;

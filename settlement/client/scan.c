@@ -1,28 +1,16 @@
 #include "settlement/client/scan.h"
 
-#include <string.h>
-
 #include "base/core/assert.h"
-#include "base/core/keccak.h"
 
 void l1_scan_init(struct l1_scan *s, struct l1_rpc *rpc, const struct td_addr *contract,
-                  const char *const *events)
+                  const struct l1_abi_entry *const *events)
 {
     *s = (struct l1_scan){.rpc = rpc, .contract = *contract};
     for (; *events != NULL; events++) {
         TD_ASSERT(s->filter.event_count < L1_FILTER_EVENTS);
-        td_keccak256(&s->filter.events[s->filter.event_count++], *events, strlen(*events));
+        s->filter.events[s->filter.event_count++] = l1_abi_id(*events);
     }
     l1_range_init(&s->range);
-}
-
-uint32_t l1_scan_event(const struct l1_scan *s, const struct l1_log *log)
-{
-    uint32_t i = 0;
-    while (i < s->filter.event_count &&
-           (log->topic_count == 0 || !td_hash_eq(&log->topics[0], &s->filter.events[i])))
-        i++;
-    return i;
 }
 
 enum td_error l1_scan_page(struct l1_scan *s, bool backward, struct l1_logs *out)

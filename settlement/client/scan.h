@@ -2,8 +2,8 @@
  * pages as wide as the endpoints allow (range.h). */
 #pragma once
 
+#include "settlement/client/abi.h"
 #include "settlement/client/range.h"
-#include "settlement/client/rpc.h"
 
 struct l1_scan {
     struct l1_rpc *rpc; /* borrowed */
@@ -13,12 +13,9 @@ struct l1_scan {
     uint64_t from, end; /* blocks from .. end - 1 are still to be read; the caller sets them */
 };
 
-/* `events`: up to L1_FILTER_EVENTS signatures, then NULL.  No block is to be read yet. */
+/* `events`: up to L1_FILTER_EVENTS, then NULL.  No block is to be read yet. */
 void l1_scan_init(struct l1_scan *s, struct l1_rpc *rpc, const struct td_addr *contract,
-                  const char *const *events);
-
-/* Which of the scan's events this is; filter.event_count if none. */
-uint32_t l1_scan_event(const struct l1_scan *s, const struct l1_log *log);
+                  const struct l1_abi_entry *const *events);
 
 /* Read the oldest page, or with `backward` the newest, and take it off the stretch, which must not
  * be empty.  Its events are in ascending order.  Errors as l1_rpc_logs; *out is then empty. */

@@ -122,8 +122,8 @@ static void sign_batch(const struct td_addr *writer)
     td_writer_init(&w, room, sizeof room);
     node_l1_put_record(&w, &b->records[0]);
     const struct td_bytes records = td_bytes_of(room, w.len);
-    node_l1_put_certified(&w, &b->batch, &(struct bft_batch_cert){.sig_count = 1, .sigs = &SIG});
-    const struct td_bytes certified = td_bytes_of(room + records.len, w.len - records.len);
+    const struct td_bytes certified = node_l1_put_certified(
+        &w, &b->batch, &(struct bft_batch_cert){.sig_count = 1, .sigs = &SIG});
     cr_assert_eq(node_da_member_offer(&member, &sig, certified, records, why), NODE_DA_MISSING,
                  "%s", why);
     cr_assert(node_da_member_put(&member, td_bytes_of(b->data, b->data_len), why), "%s", why);
