@@ -142,8 +142,7 @@ static const char OPTIONS[] =
     "  --registry ADDR   as `tandem l1 account` names it to who deploys\n"
     "  --owner ADDR      whose the stake is\n"
     "  --wait            upgrade: also wait for the timelock, and until L1 cannot undo it\n"
-    "  --provisional     upgrade: also a chain that is not for development, to a version 2 that\n"
-    "                    may still change\n"
+    "  --provisional     accepted for older scripts; it has no effect\n"
     "  --dry-run         deploy: print owners, addresses and cost, and send nothing\n"
     "  --upgrade         deploy: then go on as `tandem l1 upgrade --wait`\n\n"
     "Exit: 0 done; 1 the contracts do not say what they should; 66 no such file; 69 L1 does not "
@@ -213,7 +212,7 @@ static int dispatch(struct l1_command *c, size_t which, int argc, char **argv)
         {.name = "--registry", .value = &c->registry},
         {.name = "--owner", .value = &c->owner},
         {.name = "--wait", .seen = &c->wait},
-        {.name = "--provisional", .seen = &c->provisional},
+        {.name = "--provisional", .seen = &(bool){false}},
         {.name = "--dry-run", .seen = &c->dry_run},
         {.name = "--upgrade", .seen = &c->upgrade},
     };

@@ -35,7 +35,6 @@ int l1_upgrade(struct l1_command *c)
                                                          .key = keys.encoded,
                                                          .sender = c->sender,
                                                          .wait = c->wait,
-                                                         .provisional = c->provisional,
                                                          .find_contracts = find_contracts,
                                                          .ctx = c});
     l1_keys_free(&keys);

@@ -195,10 +195,7 @@ void node_l1_deploy_announce(const struct node_l1_deployment *c,
     struct node_l1_delays delays;
     struct td_wei ether;
     node_l1_delays(&delays, c->genesis->development);
-    fputs(c->genesis->development
-              ? "a development chain, with short delays:\n"
-              : "protocol version 2 may change until the next release: later builds may not run "
-                "this chain\ndelays:\n",
+    fputs(c->genesis->development ? "a development chain, with short delays:\n" : "delays:\n",
           c->out);
     node_l1_delays_print(c->out, &delays);
     if (choices->committee.count > 0)

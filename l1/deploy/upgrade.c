@@ -408,11 +408,6 @@ static enum td_error decide(struct upgrading *u)
     if (err != TD_OK)
         return err;
     const bool upgraded = !td_addr_is_zero(&council);
-    if (!upgraded && !g->development && !u->c->provisional)
-        return next_is(u, STEP_FAIL,
-                       "protocol version 2 may change until the next release: later builds may not "
-                       "run this chain\n"
-                       "Wait for that release; for a chain that need not last, add --provisional");
     /* The file's balances are declared for good, so it must be this chain's. */
     td_eip712_domain_tandem(&domain, g->l1_chain_id, &g->contract, g->chain_id, &g->genesis_hash);
     if (!td_hash_eq(&there, &domain))

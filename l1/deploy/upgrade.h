@@ -25,7 +25,6 @@ struct node_l1_upgrade {
     struct td_bytes key; /* the verifying key, as prv_contract_encode has it */
     const char *sender;  /* as `file` of node_l1_secret */
     bool wait;           /* also for the timelock and for finality */
-    bool provisional;    /* allow a chain that is not for development */
     /* Fills the folder of the compiled contracts, if they are needed; an exit code. */
     int (*find_contracts)(void *ctx, char out[NODE_PATH_BYTES]);
     void *ctx;

@@ -36,7 +36,7 @@ test('testnet-l1-build', find_program('python3'),
   suite: ['e2e', 'testnet'], timeout: 1200, priority: 1, env: test_env)
 # It mostly waits for blocks, so it runs beside other tests.
 test('testnet-old-folder', find_program('python3'),
-  args: [files('old_folder.py'), tandem, meson.project_source_root() / 'node_modules'],
+  args: [files('old_folder.py'), tandem],
   suite: ['e2e', 'testnet', 'long'], timeout: 900, priority: 1, env: test_env)
 test('testnet-l1-gateway', find_program('python3'),
   args: [files('l1_gateway.py'), tandem],

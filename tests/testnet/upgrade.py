@@ -1,80 +1,63 @@
 #!/usr/bin/env python3
-"""`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as docs/operate/upgrade.md
-tells operators to.  No block is lost, a new node replays the chain from genesis to the same hashes, and one proof
-takes all batches of version 1 and the first of version 2 to L1.  --no-proof: without that proof."""
+"""`make upgrade`: a running network of release 0.1 with unproven batches is upgraded node by node, as
+docs/operate/upgrade.md tells operators to. No block is lost, a new node replays the chain from genesis to the same
+hashes, and one proof takes all batches of version 1 and the first of version 2 to L1. --no-proof: without that
+proof."""
 import argparse
-import contextlib
-import json
 import pathlib
 import shutil
-import subprocess
-import sys
 import tempfile
 from typing import Any
 
-sys.dont_write_bytecode = True
-
-from campaign import PATIENCE_S, PROVER, ROOT, SETTLE, Network, ask, cast, run, stop  # noqa: E402
-from waiting import NODES, until  # noqa: E402
+from tests.lib.counted import check, expect
+from tests.lib.network import NODES, PATIENCE_S, PROVER, SETTLE, Network
+from tests.lib.paths import ROOT
+from tests.lib.process import Process, run
+from tests.lib.waiting import until
+from tests.lib.wallet import cast
 
 KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"  # the first development account
 PAYEE = "0x" + "d1" * 20
 EPOCH = 64  # and so the longest batch
 
 
-def check(condition: object, what: str) -> None:
-    if not condition:
-        sys.exit(f"not so: {what}")
-    print(f"ok {what}", flush=True)
-
-
 class Upgrade:
-    def __init__(self, network: Network, new: pathlib.Path, stack: contextlib.ExitStack) -> None:
-        self.network, self.new, self.stack = network, new, stack
-        self.nodes = network.pids("processes")
+    def __init__(self, network: Network, new: pathlib.Path) -> None:
+        self.network, self.new = network, new
+        self.nodes: dict[int, Process] = {}  # that run the new release
         self.seen: dict[int, tuple[str, str]] = {}  # hash and state of each block, as first shown by any node
         self.sent: list[str] = []
 
-    def spawn(self, log: str, *words: object) -> int:
-        with open(self.network.dir / f"{log}.log", "a") as out:
-            process = subprocess.Popen([str(word) for word in (self.new, *words)], stdin=subprocess.DEVNULL,
-                                       stdout=out, stderr=out)
-        self.stack.callback(process.wait)
-        self.stack.callback(process.terminate)
-        return process.pid
-
-    def height(self, node: int) -> int:
-        with contextlib.suppress(OSError):
-            return self.network.height(node)
-        return -1
+    def spawn(self, log: str, *words: object) -> Process:
+        return self.network.enter_context(Process(self.new, *words, log=self.network.dir / f"{log}.log"))
 
     def compare(self, node: int) -> None:
         for height in range(self.network.height(node) + 1):
-            block = self.network.block(height, node)
+            block = self.network.rpc(node).block(height)
             shown = block["hash"], block["stateRoot"]
-            if self.seen.setdefault(height, shown) != shown:
-                sys.exit(f"block {height} of n{node} is {shown}, and was {self.seen[height]}")
+            expect(shown, self.seen.setdefault(height, shown), f"block {height} of n{node}")
 
     def transfer(self, node: int) -> Any:
         """Through that node, until all have it."""
-        tx = cast("send", PAYEE, "--value", 1, "--private-key", KEY, "-r", self.network.url(node), "--async")
+        tx = cast("send", PAYEE, "--value", 1, "--private-key", KEY, "-r", self.network.rpc(node), "--async")
         self.sent.append(tx)
-        return [until("a receipt", lambda: ask(self.network.url(i), "eth_getTransactionReceipt", tx))
-                for i in range(NODES)][0]
+        return [self.network.rpc(i).receipt(tx) for i in range(NODES)][0]
 
     def restart(self, node: int, *options: object) -> None:
         self.compare(node)
-        stop(self.nodes[node])
+        self.network.stop("processes", node)
+        if node in self.nodes:
+            self.nodes[node].stop()
         self.nodes[node] = self.spawn(f"n{node}", "start", "--home", self.network.home(node), *options)
         head = self.network.height((node + 1) % NODES)
-        until(f"n{node} is back", lambda: self.height(node) > head + 2)
+        until(f"n{node} is back", lambda: self.network.head(node) > head + 2)
         self.transfer(node)
 
     def protocol(self, node: int) -> Any:
-        return json.loads(run(self.new, "status", "--json", "--home", self.network.home(node)))["protocol"]
+        return run(self.new, "status", "--json", "--home", self.network.home(node)).json()["protocol"]
 
-    def l1(self, *words: object) -> Any:
-        return json.loads(run(self.new, "l1", *words, "--json", "--home", self.network.home()))
+    def l1(self, *words: object, code: int = 0) -> Any:
+        return run(self.new, "l1", *words, "--json", "--home", self.network.home(), code=code).json()
 
     def l1_upgrade(self) -> Any:
         return self.l1("upgrade", "--wait", "--source", ROOT, "--sender", self.network.dir / "l1/deployer")
@@ -83,7 +66,7 @@ class Upgrade:
         self.transfer(0)
         until("a batch on L1", lambda: self.network.reached("committed"), PATIENCE_S)
         for node in reversed(range(NODES)):
-            stop(self.network.pids("services")[SETTLE + node])
+            self.network.stop("services", SETTLE + node)
             self.restart(node)
             self.spawn(f"settle{node}", "settle", "--home", self.network.home(node))
             check(self.protocol(node)["version"] == 1, f"n{node} runs the new release on version 1")
@@ -92,8 +75,7 @@ class Upgrade:
         """Returns the height of a block of version 2."""
         said = self.l1_upgrade()
         check(said["next"] == "activate", f"L1 takes version 2, with the verifier {said['verifier']}")
-        checks = json.loads(subprocess.run([self.new, "l1", "verify", "--json", "--home", self.network.home()],
-                                           capture_output=True, text=True, check=False).stdout)["checks"]
+        checks = self.l1("verify", code=1)["checks"]
         check([c["check"] for c in checks if not c["good"]] == ["backing"], "verify misses only the backing")
         status = self.l1("status")
         check(status["committed"] >= 2 and status["proven"] == 0, f"{status['committed']} batches wait for a proof")
@@ -112,18 +94,17 @@ class Upgrade:
         return height
 
     def replay(self) -> None:
-        home, port = self.network.dir / "replay", self.network.base + 10 * NODES
+        home = self.network.dir / "replay"
         run(self.new, "init", "--home", home, "--genesis", self.network.home() / "genesis.json")
-        listening = {"rpc.http": port, "rpc.ws": port + 1, "ops.listen": port + 1000, "p2p.listen": port + 22000}
-        pid = self.spawn("replay", "start", "--home", home, "--node.role=follower", "--storage.snapshot_blocks=0",
-                         "--storage.min_free_bytes=0", *(f"--{key}=127.0.0.1:{at}" for key, at in listening.items()))
+        follower = self.spawn("replay", "start", "--home", home, "--node.role=follower", "--storage.snapshot_blocks=0",
+                              "--storage.min_free_bytes=0", *self.network.listening(NODES))
         head = self.network.height()
-        until("the new node has caught up", lambda: self.height(NODES) >= head, PATIENCE_S)
+        until("the new node has caught up", lambda: self.network.head(NODES) >= head, PATIENCE_S)
         for node in range(NODES + 1):
             self.compare(node)
-        paid = int(ask(self.network.url(NODES), "eth_getBalance", PAYEE, "latest"), 16)
+        paid = self.network.rpc(NODES).balance(PAYEE)
         check(paid == len(self.sent), f"replay from genesis gives the same {head} blocks, with all {paid} transfers")
-        stop(pid)
+        follower.stop()
 
     def prove(self, height: int) -> None:
         self.spawn("prover", "prover", "work", "--home", self.network.home())
@@ -141,11 +122,10 @@ def main() -> None:
     options = parser.parse_args()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="tandem-upgrade-"))
     print(f"the network and its logs are in {folder}, which stays after a failure", flush=True)
-    network = Network(options.old, folder)
-    with contextlib.ExitStack() as stack:
-        network.detach(stack, "--epoch-length", EPOCH)
-        stop(network.pids("services")[PROVER])
-        upgrade = Upgrade(network, options.new.resolve(), stack)
+    with Network(options.old, folder) as network:
+        network.up("--l1", "anvil", "--epoch-length", EPOCH)
+        network.stop("services", PROVER)
+        upgrade = Upgrade(network, options.new.resolve())
         upgrade.install()
         height = upgrade.activate()
         upgrade.replay()
