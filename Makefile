@@ -35,7 +35,9 @@ ROUNDS ?= 5
 OLD ?=
 # Options of the script behind `make upgrade`, `make large` and `make throughput`, such as --no-proof.
 ARGS ?=
-MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS)
+# The guest image that programs prove with: released, compiled (from the sources), or a file.
+GUEST ?= released
+MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST)
 
 .PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
 	gpu gpu-emulated planted twins mutate coverage model soak main-job validators eras l1-commands l1-daemon fleet jitter clean \
@@ -50,6 +52,7 @@ deps: ## install what building and testing needs and the machine lacks (apt-get)
 
 deps-run:
 	@tools/deps.sh run
+	@tools/deps.sh guest | sed '/everything is here/d' || echo "deps: going on with the released guest image alone"
 
 deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and coverage
 	@tools/deps.sh all
@@ -182,6 +185,11 @@ large: programs ## a transaction of 2^24 gas and a block of 30 M gas, finalized 
 upgrade: programs ## a running network of release 0.1 (OLD=PATH, or built from git), upgraded node by node, then proven
 	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
 	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
+
+.PHONY: upgrade-stored
+upgrade-stored: programs ## a stored network of release 0.2 goes on to a real proof on L1, and its withdrawal is claimed
+	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
+	@python3 tests/compat/go_on.py $(BUILD)/tandem
 
 throughput: programs npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
 	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem

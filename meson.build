@@ -1,5 +1,5 @@
 project('tandem', 'c',
-  version: '0.1.0',
+  version: '0.3.0-dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0',
   default_options: ['c_std=c17', 'warning_level=3', 'buildtype=release', 'b_ndebug=false'])
@@ -34,9 +34,13 @@ elif get_option('b_sanitize') == 'address,undefined' and meson.get_compiler('c')
 endif
 
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
+guest_manifest = files('executor/guest/released/version-2.txt')
+guest_release = import('keyval').load(guest_manifest[0])
 version_header = vcs_tag(
   command: ['git', 'describe', '--always', '--dirty', '--abbrev=12'],
-  input: 'tools/td_version.h.in', output: 'td_version.h', fallback: 'unknown')
+  input: configure_file(input: 'tools/td_version.h.in', output: 'td_version.h.in',
+    configuration: guest_release + {'VERSION': meson.project_version(), 'VCS_TAG': '@VCS_TAG@'}),
+  output: 'td_version.h', fallback: 'unknown')
 version_dep = declare_dependency(sources: version_header, include_directories: root)
 
 vectors_dir = meson.project_source_root() / get_option('vectors')
@@ -88,10 +92,16 @@ tandem = executable('tandem', 'cli/main.c', dependencies: [cli, testnet, sim])
 # takes the place of the library's.
 tandem_byz = executable('tandem-byz', testnet_byz_src,
   c_args: '-DTD_BYZ=1', dependencies: [cli, testnet])
+# What `tandem guest` and `tandem prover` take by default.
+guest_default = custom_target('top-tandem-guest.elf', input: guest_used, output: 'tandem-guest.elf',
+  build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
+# `make testnet` builds these alone.
+programs = [tandem, tandem_byz, guest_default] + guest_checks
+alias_target('programs', programs)
 # What `make install` and `make deb` take from the build; packaging/layout.py says where it goes.
-payload = [tandem, tandem_byz]
+payload = programs
 foreach name, image : guest_images
-  payload += image
+  payload += name == 'tandem-guest' ? [] : [image]
 endforeach
 alias_target('payload', payload)
 meson.add_install_script('packaging/install.py', 'install')
@@ -100,21 +110,8 @@ if get_option('tests').allowed()
 endif
 
 # The documented path is build/tandem-sim-planted, wherever the target lives.
-shown = {'tandem-sim-planted': tandem_sim_planted}
-if guest_images.has_key('tandem-guest')
-  # What `tandem guest` and `tandem prover` take by default.
-  foreach name : ['tandem-guest']
-    shown += {name + '.elf': guest_images[name]}
-  endforeach
-endif
-# `make testnet` builds these alone.
-programs = [tandem, tandem_byz]
-foreach name, target : shown
-  copy = custom_target('top-' + name, input: target, output: name, build_by_default: true,
-    command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
-  programs += name.endswith('.elf') ? [copy] : []
-endforeach
-alias_target('programs', programs)
+custom_target('top-tandem-sim-planted', input: tandem_sim_planted, output: 'tandem-sim-planted',
+  build_by_default: true, command: ['cp', '-f', '@INPUT@', '@OUTPUT@'])
 
 summary({
   'compiler': meson.get_compiler('c').get_id() + ' ' + meson.get_compiler('c').version(),
@@ -126,5 +123,6 @@ summary({
   'fuzz targets': get_option('fuzz'),
   'test vectors': fs.is_dir(vectors_dir) ? vectors_dir : 'not found; their tests skip',
   'CUDA': nvcc.found() ? nvcc.full_path() : 'no',
+  'guest image': get_option('guest'),
   'PostgreSQL queue': libpq.found(),
 }, section: 'Parts', bool_yn: true)

@@ -5,9 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
+#include "base/core/hex.h"
 #include "base/host/file.h"
+#include "executor/crypto/sha256.h"
 #include "executor/rv32/program.h"
 #include "home/assets.h"
+#include "td_version.h"
 
 #define IMAGE_FILE_BYTES_MAX ((size_t)128 << 20) /* symbols and debugging information included */
 
@@ -42,13 +46,26 @@ uint8_t *node_image_read(FILE *err, const char *command, const char *path, const
         const char *why = strerror(errno);
         fprintf(err, "tandem %s: no guest image at %s: %s\n%s or name one with --elf FILE.\n",
                 command, own, why,
-                node_is_installed()
-                    ? "Install Tandem again,"
-                    : "Build it (needs riscv64-unknown-elf-gcc, see tools/deps.sh)");
+                node_is_installed() ? "Install Tandem again," : "Build it with `make programs`,");
         return NULL;
     }
     path = path == NULL ? own : node_asset_resolve(own, NODE_ASSET_IMAGE, path, ".elf");
     return node_file_read(err, command, path, 0, IMAGE_FILE_BYTES_MAX, len);
+}
+
+bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], const uint8_t *image, size_t len)
+{
+    uint8_t hash[EXEC_SHA256_BYTES];
+    char hex[2u * sizeof hash + 1u], path[NODE_PATH_BYTES];
+    exec_sha256(hash, image, len);
+    TD_ASSERT(td_hex_encode(hex, sizeof hex, TD_HEX_BARE, hash, sizeof hash) == TD_OK);
+    (void)node_asset_find(path, NODE_ASSET_IMAGE, "tandem-guest.elf");
+    snprintf(text, NODE_IMAGE_TEXT_BYTES,
+             "%.200s is not the guest image of release " TD_GUEST_RELEASE
+             ", and L1 takes proofs of one image only\n"
+             "Unless your chain pins this one, build or install Tandem again without GUEST",
+             path);
+    return strcmp(hex, TD_GUEST_SHA256) == 0;
 }
 
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len)

@@ -16,6 +16,12 @@ uint8_t *node_file_read(FILE *err, const char *command, const char *path, size_t
 uint8_t *node_image_read(FILE *err, const char *command, const char *path, const char *name,
                          size_t *len);
 
+#define NODE_IMAGE_TEXT_BYTES 512u
+
+/* Whether `image`, the program's own tandem-guest.elf, has the bytes of the release's.  If not,
+ * `text` says so and what to do, in two lines. */
+bool node_image_is_released(char text[NODE_IMAGE_TEXT_BYTES], const uint8_t *image, size_t len);
+
 /* A file as a guest finds it in its input region: its length, its bytes, zeros up to a word; *len:
  * all of that.  As above. */
 uint8_t *node_guest_input_read(FILE *err, const char *command, const char *path, size_t *len);

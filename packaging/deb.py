@@ -55,7 +55,8 @@ def make(build: pathlib.Path, contracts: pathlib.Path, folder: pathlib.Path) -> 
         root = scratch / "root"
         layout.write(root, content)
         fields = {
-            "VERSION": json.loads(output(build / "tandem", "version", "--json"))["version"],
+            # With a tilde, dpkg sorts a development build before its release.
+            "VERSION": json.loads(output(build / "tandem", "version", "--json"))["version"].replace("-", "~"),
             "ARCHITECTURE": output("dpkg", "--print-architecture"),
             "MAINTAINER": f"{os.environ.get('DEBFULLNAME', 'Local build')} "
                           f"<{os.environ.get('DEBEMAIL', 'root@localhost')}>",

@@ -9,7 +9,8 @@ import completions
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 HERE = ROOT / "packaging"
 PROGRAMS = ("tandem", "tandem-byz")
-IMAGES = ("tandem-guest.elf", "tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
+# For trying the prover out; built only where there is a cross compiler.
+SAMPLE_IMAGES = ("tandem-guest-soft.elf", "hello-guest.elf", "hello-guest-soft.elf")
 CONTRACTS = ROOT / "build/forge/out"  # foundry.toml names it, whatever the build folder is
 # Deployed, but not among this project's sources.
 LIBRARY_CONTRACTS = ("TransparentUpgradeableProxy.sol", "ProxyAdmin.sol")
@@ -83,7 +84,8 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) 
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
-        "lib/tandem": {name: built(build / "executor/guest" / name) for name in IMAGES},
+        "lib/tandem": {"tandem-guest.elf": built(build / "tandem-guest.elf"),
+                       **copies(build / "executor/guest", *SAMPLE_IMAGES)},
         "lib/systemd/system": units(prefix),
         "lib/sysusers.d": {"tandem.conf": built(HERE / "systemd/sysusers.conf")},
         "lib/tmpfiles.d": {"tandem.conf": built(HERE / "systemd/tmpfiles.conf")},

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|lint|test|all|fleet|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|all|fleet|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
+#   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  both, and what `make test` needs
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
@@ -39,9 +40,10 @@ libpq-dev|has_library libpq
 libevent-dev|has_library libevent_core
 libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
-npm|has_command npm
-gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
-TEST='libcriterion-dev|has_library criterion
+npm|has_command npm'
+GUEST='gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
+TEST=$GUEST'
+libcriterion-dev|has_library criterion
 postgresql|has_postgres
 openssl|has_command openssl
 spin|has_command spin
@@ -61,13 +63,14 @@ qemu-user|has_command qemu-riscv32'
 
 case "${1:-test}" in
     run) wanted=$RUN ;;
+    guest) wanted=$GUEST ;;
     lint) wanted=$LINT ;;
     test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
     packaging) wanted=$'debootstrap|has_command debootstrap' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|lint|test|all|fleet|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|all|fleet|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {

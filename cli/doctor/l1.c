@@ -144,7 +144,7 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
                                           .pages = HISTORY_PAGES,
                                           .report = say_verified,
                                           .ctx = d};
-    if (doctor_result(d, "L1 contracts", l1_keys_init(&keys, &d->cli, d->err))) {
+    if (doctor_result(d, "L1 contracts", l1_keys_init_quietly(&keys, &d->cli, d->err))) {
         const enum td_error err = node_l1_verify(&config, &found);
         if (err != TD_OK && err != TD_E_MALFORMED)
             doctor_say(d, "L1 contracts", DOCTOR_WARN, "not all verified: %s",

@@ -86,7 +86,7 @@ static void check_clock(struct doctor *d)
 /* Provers run it, and every node of a chain with an L1 compares the hub's entry with it. */
 static void check_image(struct doctor *d)
 {
-    char path[NODE_PATH_BYTES];
+    char path[NODE_PATH_BYTES], text[NODE_IMAGE_TEXT_BYTES];
     size_t len;
     if (!doctor_has_l1(d) && strcmp(doctor_option(d, NODE_OPT_PROVER_MODE), "off") == 0)
         return;
@@ -95,8 +95,11 @@ static void check_image(struct doctor *d)
     if (doctor_result(d, "guest image", image == NULL ? NODE_EXIT_NO_INPUT : NODE_EXIT_OK)) {
         struct rv32_program program;
         const bool whole = rv32_program_decode(&program, td_bytes_of(image, len)) == RV32_LOADED;
-        doctor_say(d, "guest image", whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
-                   whole ? "" : " is damaged: install or build Tandem again");
+        if (whole && !node_image_is_released(text, image, len))
+            doctor_say(d, "guest image", DOCTOR_WARN, "%s", text);
+        else
+            doctor_say(d, "guest image", whole ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
+                       whole ? "" : " is damaged: install or build Tandem again");
     }
     free(image);
 }

@@ -34,14 +34,17 @@ static enum td_error take_keys(struct l1_keys *out, struct programs *p)
     return err;
 }
 
-int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
+static int init(struct l1_keys *out, const struct node_cli *cli, FILE *err, bool warn)
 {
     const uint64_t memory = (uint64_t)node_config_number(&cli->config, NODE_OPT_PROVER_MEM_LIMIT);
     char text[NODE_PROVER_TEXT_BYTES] = "no memory for the verifying key";
+    char warning[NODE_IMAGE_TEXT_BYTES];
     size_t len;
     uint8_t *elf = node_image_read(err, cli->spec->command, NULL, "tandem-guest.elf", &len);
     if (elf == NULL)
         return NODE_EXIT_NO_INPUT;
+    if (warn && !node_image_is_released(warning, elf, len))
+        fprintf(err, "tandem %s: warning: %s\n", cli->spec->command, warning);
     struct programs *p = calloc(1, sizeof *p);
     enum td_error e = p == NULL ? TD_E_NOMEM
                                 : node_prover_init(&p->guest, td_bytes_of(elf, len),
@@ -56,6 +59,16 @@ int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
     return e == TD_OK ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", text);
 }
 
+int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err)
+{
+    return init(out, cli, err, true);
+}
+
+int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err)
+{
+    return init(out, cli, err, false);
+}
+
 void l1_keys_free(struct l1_keys *k)
 {
     td_mem_arena_free(&k->arena);
@@ -64,7 +77,7 @@ void l1_keys_free(struct l1_keys *k)
 bool l1_keys_of_node(void *cli, struct node_l1_keys *out)
 {
     struct l1_keys keys = {.encoded.len = 0};
-    const bool made = l1_keys_init(&keys, cli, stderr) == NODE_EXIT_OK;
+    const bool made = l1_keys_init_quietly(&keys, cli, stderr) == NODE_EXIT_OK;
     *out = keys.pinned;
     l1_keys_free(&keys);
     return made;

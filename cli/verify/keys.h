@@ -12,8 +12,10 @@ struct l1_keys {
 };
 
 /* Takes a second: it commits to the guest's program.  An exit code, whose reason is on `err`.  The
- * caller zeroes *out before, and calls l1_keys_free whatever the result. */
+ * caller zeroes *out before, and calls l1_keys_free whatever the result.  It first warns of a
+ * guest image that is not the release's, unless quietly. */
 int l1_keys_init(struct l1_keys *out, const struct node_cli *cli, FILE *err);
+int l1_keys_init_quietly(struct l1_keys *out, const struct node_cli *cli, FILE *err);
 void l1_keys_free(struct l1_keys *k);
 
 /* `keys` of struct node_l1_watch_config, with a struct node_cli; a reason goes to standard error.

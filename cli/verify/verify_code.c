@@ -4,6 +4,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "cli/verify/verify_internal.h"
+#include "td_version.h"
 
 #define OLD_VERSION 1u
 /* Entries that are looked at even when no history names them. */
@@ -177,6 +178,22 @@ static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, s
            verify_is(v, &query, "Query", "QueryCheck", NULL);
 }
 
+/* Which one an entry with the keys `there` is for, and on a second line what to do. */
+static const char *other_program(const struct node_l1_keys *there, const struct node_l1_keys *own)
+{
+    char program[sizeof TD_GUEST_PROGRAM] = "0x";
+    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+        snprintf(program + 2u + 8u * i, 9, "%08" PRIx32, there->program.e[i].v);
+    if (!td_p2_digest_eq(&there->whitelist, &own->whitelist) ||
+        !td_hash_eq(&there->key_hash, &own->key_hash))
+        return "another one\nCompare `tandem prover keys` of the build that deployed it";
+    if (strcmp(program, TD_GUEST_PROGRAM) == 0)
+        return "the guest image of release " TD_GUEST_RELEASE
+               ", not of the one in use\nBuild or install Tandem again without GUEST";
+    return "a guest image that no release has\nIf you trust its deployer, get their "
+           "tandem-guest.elf, and build or install Tandem with GUEST=FILE";
+}
+
 enum origin { ABSENT, FOREIGN, RELEASE_0_1, THIS_RELEASE };
 
 static enum origin judge(struct verifying *v, uint32_t index)
@@ -207,10 +224,9 @@ static enum origin judge(struct verifying *v, uint32_t index)
     if ((v->c->genesis->version == OLD_VERSION || v->by_factory) && is_pinned(&there, OLD_KEYS))
         return RELEASE_0_1;
     verify_say(v, NODE_L1_FAILED,
-               "entry %" PRIu64
-               " of the hub has other keys than this program, so it accepts proofs "
-               "of another one\nCompare `tandem prover keys` of the build that deployed it",
-               entry);
+               "entry %" PRIu64 " of the hub has other keys than this program, so it accepts "
+               "proofs of %s",
+               entry, other_program(&keys, &v->c->keys->pinned));
     return FOREIGN;
 }
 

@@ -1,6 +1,6 @@
 foreach unit : ['bridge_amount', 'commands', 'db', 'exec', 'exec_block', 'guard_import', 'top']
   test('cli-' + unit.replace('_', '-'),
-    executable('test_cli_' + unit, 'test_' + unit + '.c', dependencies: [cli, criterion],
+    executable('test_cli_' + unit, 'test_' + unit + '.c', dependencies: [cli, criterion, version_dep],
       c_args: '-DTD_CASES="' + meson.current_source_dir() + '"'),
     suite: ['unit', 'cli'], timeout: 60, env: test_env)
 endforeach

@@ -8,6 +8,7 @@
 
 #include "cli/commands.h"
 #include "common/exit_codes.h"
+#include "td_version.h"
 
 static int sim_argc;
 static const char *sim_last;
@@ -53,11 +54,11 @@ static const struct {
     {{"--help"}, NODE_EXIT_OK, "version", NULL},
     {{"-h"}, NODE_EXIT_OK, "sim", NULL},
     {{NULL}, NODE_EXIT_USAGE, NULL, "usage: tandem COMMAND"},
-    {{"version"}, NODE_EXIT_OK, "tandem 0.1.0 (", NULL},
-    {{"--version"}, NODE_EXIT_OK, "tandem 0.1.0 (", NULL},
+    {{"version"}, NODE_EXIT_OK, "tandem " TD_VERSION " (", NULL},
+    {{"--version"}, NODE_EXIT_OK, "tandem " TD_VERSION " (", NULL},
     {{"version", "--json"},
      NODE_EXIT_OK,
-     "{\"name\":\"tandem\",\"version\":\"0.1.0\",\"commit\":\"",
+     "{\"name\":\"tandem\",\"version\":\"" TD_VERSION "\",\"commit\":\"",
      NULL},
     {{"version", "--jsn"}, NODE_EXIT_USAGE, NULL, "unexpected argument \"--jsn\""},
     {{"version", "--json", "x"}, NODE_EXIT_USAGE, NULL, "unexpected argument \"x\""},

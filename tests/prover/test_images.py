@@ -32,7 +32,7 @@ class Images(unittest.TestCase):
                 (shutil.copytree if (ROOT / part).is_dir() else shutil.copy)(ROOT / part, copy / part)
             other = next((c for c in ("clang", "gcc") if c != COMPILER and shutil.which(c)), COMPILER)
             self.run_quietly("meson", "setup", "out", "-Dtests=disabled", "-Dcuda=disabled", "-Dbuildtype=debug",
-                             cwd=copy, env={**os.environ, "CC": other})
+                             "-Dguest=compiled", cwd=copy, env={**os.environ, "CC": other})
             names = [pathlib.Path(image).name for image in IMAGES]
             self.run_quietly("ninja", "-C", "out", "-j", str(os.cpu_count()), *names, cwd=copy)
             for image, name in zip(IMAGES, names):
