@@ -2,9 +2,9 @@
 subdir('lint')
 if criterion.found()
   subdir('base')
-  subdir('compat')
   subdir('consensus')
   subdir('executor')
+  subdir('compat')
   foreach layer : ['common', 'chain', 'home', 'l1', 'node', 'services', 'cli']
     subdir(layer)
   endforeach

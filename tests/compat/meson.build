@@ -1,18 +1,31 @@
-# What release 0.1 stored, opened by this one.
+# What releases stored, opened by this one.
 compat_fixtures = meson.project_source_root() / 'tests/fixtures/release-0.1'
-compat_args = ['-DTD_FIXTURES="' + compat_fixtures + '"']
-compat_images = []
-if guest_images.has_key('tandem-guest')
-  compat_images = [guest_images['tandem-guest']]
-  compat_args += '-DTD_GUEST="' + guest_images['tandem-guest'].full_path() + '"'
-endif
+compat_args = ['-DTD_FIXTURES="' + compat_fixtures + '"', '-DTD_GUEST="' + guest_released.full_path() + '"']
 test('compat-stored',
   executable('test_compat_stored', 'test_stored.c', c_args: compat_args,
     dependencies: [node_shell, jansson, criterion]),
-  suite: ['unit', 'compat'], timeout: 120, env: test_env, depends: compat_images)
+  suite: ['unit', 'compat'], timeout: 120, env: test_env, depends: guest_released)
 test('compat-migration',
   executable('test_compat_migration', 'test_migration.c', '../storage/fault_vfs.c', c_args: compat_args,
     dependencies: [chain_blocks, criterion]),
   suite: ['faults', 'compat', 'long'], timeout: 600, env: test_env)
-test('compat-answers', find_program('python3'), args: [files('test_answers.py'), compat_fixtures / 'network', tandem],
+test('compat-answers', find_program('python3'), args: [files('test_answers.py'), tandem],
   suite: ['unit', 'compat'], timeout: 120, env: test_env)
+
+compat_blocks = custom_target('compat-blocks', input: '../fixtures/release-0.2/blocks.xz', output: 'blocks',
+  command: [find_program('python3'), '-c', 'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())',
+    '@INPUT@', '@OUTPUT@'], build_by_default: true)
+test('compat-blocks', executable('test_compat_blocks', 'test_blocks.c', dependencies: [chain_fixture, criterion]),
+  suite: ['unit', 'compat'], timeout: 120, env: test_env + {'TD_BLOCKS': compat_blocks.full_path()},
+  depends: compat_blocks)
+# These may have to wait until the contracts are compiled.
+compat_other_image = guest_images.has_key('tandem-guest-soft') ? [guest_images['tandem-guest-soft']] : []
+foreach name, args : {
+  'guest': [files('test_guest.py'), tandem, guest_released, compat_other_image],
+  'layouts': [files('test_layouts.py'), tandem],
+  'rollup': [files('test_networks.py'), 'rollup', tandem],
+  'validium': [files('test_networks.py'), 'validium', tandem],
+}
+  test('compat-' + name, find_program('python3'), args: args, depends: guest_default,
+    suite: ['e2e', 'compat'], timeout: 900, env: test_env)
+endforeach

@@ -254,7 +254,6 @@ Test(release_0_1, a_node_starts_from_its_snapshot_and_comes_to_the_same_state)
     start_from_snapshot();
 }
 
-#ifdef TD_GUEST
 static void load_guest(struct rv32_program *out)
 {
     const size_t most = (size_t)16 << 20;
@@ -332,4 +331,3 @@ Test(without_l1, the_witness_of_a_transaction_out_of_native_units_runs_in_the_gu
     } while (block.receipt_count == 0 || block.receipts[0].status != EXEC_OUT_OF_NATIVE);
     expect_runs(height);
 }
-#endif
