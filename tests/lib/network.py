@@ -43,10 +43,10 @@ class Command(Process):
 
     def finish(self, code=0, seconds=PATIENCE_S) -> "Command":
         """L1 makes blocks faster meanwhile, so that the command need not wait for their finality."""
-        end = time.monotonic() + seconds
-        while self.poll() is None and time.monotonic() < end:
+        began = time.monotonic()
+        while self.poll() is None and (waited := time.monotonic() - began) < seconds:
             try:
-                self.wait(1.5)
+                self.wait(0.5 if waited < 5 else 1.5)  # blocks cost anvil time
             except subprocess.TimeoutExpired:
                 self.net.l1.hurry()
         assert self.poll() == code, self.report()
@@ -86,9 +86,9 @@ class Network(contextlib.ExitStack):
 
     def __init__(self, tandem, folder=None, name="net", base=None):
         super().__init__()
-        at_exit(self.close)
         self.tandem = pathlib.Path(tandem).resolve()
         self.folder = pathlib.Path(folder or self.enter_context(scratch())).resolve()
+        at_exit(self.close)  # after the scratch folder's own clean-up is registered, so that it runs before that
         self.dir, self.base, self.commands = self.folder / name, base or ports.free_base(), 0
         self.l1, self.l2 = L1(f"http://127.0.0.1:{self.base + 9}"), self.rpc(0)
         self.ops = f"http://127.0.0.1:{self.base + 1000}"
