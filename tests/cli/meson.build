@@ -19,7 +19,7 @@ foreach kind : ['transfer', 'refused']
 import subprocess, sys
 made = subprocess.run([sys.executable, *sys.argv[1:3]], capture_output=True, check=True).stdout
 sys.exit("not what transfer.py makes" if made != open(sys.argv[3], "rb").read() else 0)
-''', files('../node/transfer.py'), kind, files(kind + '.json')], suite: ['unit', 'cli'], timeout: 60, env: test_env)
+''', files('transfer.py'), kind, files(kind + '.json')], suite: ['unit', 'cli'], timeout: 60, env: test_env)
 endforeach
 
 exec_block_args = [files('exec_block.py'), tandem, files('block.json')]
