@@ -1,19 +1,20 @@
 # One executable per tests/<module>/test_<x>.c, suite ['unit', <module>], `env: test_env`.
 subdir('lint')
 if criterion.found()
+  # gold links the test programs in a fraction of the default linker's time.
+  criterion = declare_dependency(dependencies: criterion,
+    link_args: meson.get_compiler('c').get_supported_link_arguments('-fuse-ld=gold'))
   subdir('base')
   subdir('consensus')
   subdir('executor')
-  subdir('compat')
-  foreach layer : ['common', 'chain', 'home', 'l1', 'node', 'services', 'cli']
-    subdir(layer)
-  endforeach
-  subdir('p2p')
-  subdir('packaging')
   subdir('prover')
-  subdir('settlement')
-  subdir('storage')
-  subdir('testnet')
+  # The tests above compute in inline functions.  The others spend their time in the libraries, and
+  # optimizing their assertions would take longer than running them.
+  criterion = declare_dependency(dependencies: criterion, compile_args: '-O0')
+  foreach folder : ['p2p', 'storage', 'settlement', 'common', 'chain', 'home', 'l1', 'node', 'services', 'cli',
+    'testnet', 'compat', 'packaging']
+    subdir(folder)
+  endforeach
 endif
 subdir('jitter')
 subdir('sim')
