@@ -39,13 +39,39 @@ ARGS ?=
 GUEST ?= released
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST)
 
-.PHONY: help test-build test-long deps deps-run programs deps-all npm build test testnet e2e contracts final scenarios bench lint tidy format fuzz mutants tsan sim sim-check swarm \
-	gpu gpu-emulated planted twins mutate coverage model soak main-job validators eras l1-commands l1-daemon fleet jitter clean \
-	npm-dapps npm-hardhat main-job-hardhat lint-new shapes keys keys-recompute worst-cases workloads real-job large upgrade throughput \
-	tutorial tutorial-deps payload install uninstall deb installed-job found-job long-life wan
+# No target is a file.
+.PHONY: $(shell sed -nE 's/^([a-z0-9-]+):.*/\1/p' Makefile)
+
+##@ Run and install
+
+testnet: programs ## a local network with four validators, an L1 and a prover, until Ctrl-C
+	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
+	@$(BUILD)/tandem testnet up -n 4
+
+test: test-build ## the tests for every change
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --no-suite long
+
+build: ## release build into build/ (the default target)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@ninja -C $(BUILD) -j $(JOBS)
+	@tools/predeploys.py $(BUILD)
+
+install: payload ## programs, contracts, units and manual into PREFIX (/usr/local), below DESTDIR
+	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
+
+uninstall: ## remove them from PREFIX again; home folders stay
+	@python3 packaging/install.py uninstall --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
+
+deb: payload ## the same as a Debian package, in build/deb
+	@python3 packaging/deb.py --build $(BUILD)
+
+clean: ## remove every build folder the Makefile makes
+	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-ci-asan
 
 help: ## this list
-	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):[^#]*## /  make \1\t/' | expand -t 20
+	@sed -nE 's/^##@ (.*)/\n\1/p; s/^([a-z0-9-]+):[^#]*## /  make \1\t/p' Makefile | expand -t 24 | tail -n +2
+
+##@ Set up
 
 deps: ## install what building and testing needs and the machine lacks (apt-get)
 	@tools/deps.sh
@@ -57,30 +83,22 @@ deps-run:
 deps-all: ## the same, plus clang, clang-tidy and gcovr for fuzz, tidy and coverage
 	@tools/deps.sh all
 
-npm: ## what package-lock.json names, from npm: a second EVM for `make bench`, tools for `make contracts`
+npm: ## forge, anvil, solc and a second EVM, as package-lock.json names them
 	@rm -f node_modules/.package-lock.json && tools/npm.sh "development tools" .
 
-build: ## release build into build/ (the default target)
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
-	@ninja -C $(BUILD) -j $(JOBS)
-	@tools/predeploys.py $(BUILD)
+npm-hardhat: ## Hardhat, as another local L1; needs Node.js 22
+	@tools/hardhat.sh Hardhat
+
+npm-dapps:
+	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
+
+tutorial-deps: programs ## what the tutorial uses: tandem, forge, cast, anvil and solc
+	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
 
 programs: deps-run ## tandem and what it runs, without the tests
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) programs
 	@tools/predeploys.py $(BUILD)
-
-test-build: deps
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
-	@tools/predeploys.py $(BUILD)
-	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
-
-test: test-build ## the tests for every change (the long campaigns are targets of their own); ends with "N passed, N failed, N skipped"
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --no-suite long
-
-test-long: test-build ## the slowest tests, which `make test` leaves out and CI runs
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --suite long
 
 # Everything that an installation has: packaging/layout.py.
 payload: deps-run
@@ -90,144 +108,16 @@ payload: deps-run
 	@tools/npm.sh "compiler of the contracts" . | sed '/ passed, /d; s/^SKIP /no /'
 	@$(BUILD)/tandem l1 build .
 
-install: payload ## programs, images, contracts, units, manual and completions into PREFIX (/usr/local), below DESTDIR
-	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
-
-uninstall: ## remove them from PREFIX again; home folders stay
-	@python3 packaging/install.py uninstall --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
-
-deb: payload ## the same as a Debian package, in build/deb
-	@python3 packaging/deb.py --build $(BUILD)
-
-installed-job: deb ## the main job without a checkout: the package in a clean Debian 12 root (as root), and `make install`
-	@tools/deps.sh packaging
-	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
-
-testnet: programs ## a local network: four validators, an L1, a prover, ten funded accounts, until Ctrl-C
-	@tools/npm.sh "L1 of the network" . | sed '/ passed, /d' || true
-	@$(BUILD)/tandem testnet up -n 4
-
-e2e: programs ## ethers, viem, web3.js and cast (from npm) against a local network of their own
-	@tools/e2e.sh $(BUILD)
-
-fleet: deps build ## provers on PostgreSQL: killed at work, watched by Prometheus, faults of the store, the main job
-	@python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
-	@tools/main_job.sh $(BUILD) --postgres
-	@python3 tests/testnet/job_store.py $(BUILD)/tandem
-
-contracts: deps ## the L1 contracts, with forge, solc and anvil from npm; UPDATE=--update takes new gas figures over
+test-build: deps
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@tools/contracts.sh $(BUILD) $(UPDATE)
+	@ninja -C $(BUILD) -j $(JOBS)
+	@tools/predeploys.py $(BUILD)
+	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 
-.PHONY: invariants
-invariants: ## the contracts' seven invariants, 10,000 runs each (about 20 core-minutes)
-	@tools/npm.sh invariants .
-	@python3 tests/settlement/invariants.py
+##@ Change the code
 
-final: deps build ## a block of transfers, executed, proven and accepted by the contract on a local L1 (6 minutes)
-	@tools/final.sh $(BUILD)
-
-main-job: programs ## `make testnet` until a transfer and a contract call of several segments are finalized on L1
-	@tools/main_job.sh $(BUILD)
-
-main-job-hardhat: programs ## the same with Hardhat's node as L1
-	@tools/main_job.sh $(BUILD) --hardhat
-
-npm-hardhat: ## Hardhat, for `testnet up --l1 hardhat` and `--l1-profile glamsterdam`; needs Node.js 22
-	@tools/hardhat.sh Hardhat
-
-found-job: programs ## docs/operate/found.md and docs/operate/join.md in network namespaces: four validators found a chain, one joins, one leaves
-	@tools/deps.sh namespaces
-	@tools/npm.sh "found-job" .
-	@$(BUILD)/tandem l1 build
-	@python3 tests/cli/manual.py $(BUILD)/tandem $(ARGS)
-
-.PHONY: exit-walk bridge validium chains-walk chains
-validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs
-	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
-	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
-
-exit-walk: programs ## money gets out through nine stages, with three real proofs; logs stay in build/exit-walk
-	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
-	@python3 tests/testnet/exit_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/exit-walk
-
-chains-walk: programs ## two chains, a validium and a TEE, with four real proofs (ARGS=--no-proof: none); logs in build/chains-walk
-	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e
-	@python3 tests/testnet/chains_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/chains-walk
-
-chains: programs ## transfers between two chains, with a relayer that is killed again and again; no proofs
-	@tools/npm.sh chains . && tools/npm.sh chains tests/e2e
-	@python3 tests/testnet/chains.py $(ARGS) $(BUILD)/tandem
-
-bridge: programs ## `tandem bridge` and `tandem force` under L1 reorgs and interruptions, and viem's deposit; no proofs
-	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e
-	@python3 tests/testnet/bridge.py $(BUILD)/tandem
-
-tutorial-deps: programs ## what docs/start/tutorial.md uses: tandem, and forge, cast, anvil and solc from npm
-	@tools/npm.sh tutorial . && tools/npm.sh tutorial tests/e2e
-
-tutorial: tutorial-deps ## the commands of docs/start/tutorial.md, with one proof; ARGS=--no-proof leaves it out
-	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
-
-npm-dapps:
-	@for folder in . tests/e2e tests/e2e/dapps; do tools/npm.sh "real workloads" $$folder; done
-
-workloads: programs npm-dapps ## third-party contracts on the local network, their gas compared with anvil's (3 minutes)
-	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
-
-real-job: programs npm-dapps ## the same, proven and finalized on L1 (20 core-minutes); run again, it goes on in build/real-job
-	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
-
-large: programs ## a transaction of 2^24 gas and a block of 30 M gas, finalized on L1; goes on in build/large
-	@tools/npm.sh large . && tools/npm.sh large tests/e2e
-	@python3 tests/testnet/large.py $(ARGS) $(BUILD)/tandem $(BUILD)/large
-
-upgrade: programs ## a running network of release 0.1 (OLD=PATH, or built from git), upgraded node by node, then proven
-	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
-	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
-
-.PHONY: upgrade-stored
-upgrade-stored: programs ## a stored network of release 0.2 goes on to a real proof on L1, and its withdrawal is claimed
-	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
-	@python3 tests/compat/go_on.py $(BUILD)/tandem
-
-throughput: programs npm-dapps ## transfers and Uniswap V2 swaps a second that the local network takes, with its L1
-	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
-
-scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1 (50 minutes), or names of files
-	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
-	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
-	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
-
-l1-daemon: programs ## settle on anvil: blobs, calldata, reorgs, freezes, rewards, one real proof (10 minutes); ARGS names tests
-	@tools/npm.sh l1-daemon . && $(BUILD)/tandem l1 build
-	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
-	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches $(ARGS)
-
-l1-commands: programs ## settle, deploy, upgrade, verify and join, also behind limited L1 endpoints (3 minutes)
-	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build
-	@python3 tests/settlement/test_commands.py $(BUILD)/tandem --all
-	@python3 tests/settlement/test_deployment.py $(BUILD)/tandem
-
-validators: build ## validators join, leave and are slashed on a local network with an L1 (up to 8 minutes)
-	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
-	@python3 tests/testnet/validators.py $(BUILD)/tandem
-
-eras: programs ## halt, eviction, escape and new eras on local networks with an L1; PROVE=1: with a real proof (10 minutes)
-	@tools/npm.sh eras . && tools/npm.sh eras tests/e2e
-	@python3 tests/testnet/eras.py $(BUILD)/tandem $(if $(PROVE),--prove)
-
-snapshot-join: build ## a new validator begins with a snapshot on a local network with an L1 (up to 6 minutes)
-	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
-	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
-
-bench: build ## figures of this machine (docs/reference/benchmarks.md records them)
-	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
-
-.PHONY: bench-gas
-bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing
-	@node tests/prover/segment/corpus.mjs --per-gas $(BUILD)/tandem $(BUILD)/bench-gas
+format: ## clang-format over every C file
+	@git ls-files --cached --others --exclude-standard '*.c' '*.h' '*.cu' '*.cuh' | xargs -r clang-format -i
 
 lint: ## every lint gate, one line each
 	@tools/deps.sh lint
@@ -240,22 +130,147 @@ lint-new: deps-all ## the linters and mypy over the files that release 0.1 did n
 	@python3 tests/lint/test_new_code.py
 	@python3 tools/lint/new_code.py --build $(BUILD) --jobs $(JOBS)
 
-shapes: deps build npm-dapps ## choose the catalogue of segment shapes anew from a corpus (minutes); then `make keys`
-	@tests/prover/segment/shapes.sh $(BUILD)
-
-keys: deps ## write the circuits' fixed roots anew, after a change of machine, catalogue or circuits
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@meson compile -C $(BUILD) keys
-
-keys-recompute: deps ## compute every circuit's fixed root and compare it with the checked-in one (minutes)
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@meson compile -C $(BUILD) keys-recompute
-
 tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 	@tools/tidy.sh $(BUILD) $(JOBS)
 
-format: ## clang-format over every C file
-	@git ls-files --cached --others --exclude-standard '*.c' '*.h' '*.cu' '*.cuh' | xargs -r clang-format -i
+test-long: test-build ## the slowest tests, which `make test` leaves out and CI runs
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --suite long
+
+contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@tools/contracts.sh $(BUILD) $(UPDATE)
+
+sim-check: build ## 100 seeds of ten minutes: the check for every change
+	$(BUILD)/tandem sim --seed $(SEED) --swarm 100 --nodes 7 --minutes 10 -j $(JOBS)
+
+keys: deps ## write the circuits' fixed roots, after a change of machine or circuits
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@meson compile -C $(BUILD) keys
+
+shapes: deps build npm-dapps ## choose the catalogue of segment shapes anew from a corpus (minutes); then `make keys`
+	@tests/prover/segment/shapes.sh $(BUILD)
+
+##@ Test as users do
+
+e2e: programs ## ethers, viem, web3.js and cast (from npm) against a local network of their own
+	@tools/e2e.sh $(BUILD)
+
+tutorial: tutorial-deps ## the tutorial's commands, with one proof (ARGS=--no-proof: none)
+	@python3 tests/testnet/tutorial.py $(ARGS) $(BUILD)/tandem
+
+main-job: programs ## `make testnet` until a transfer and a large call are finalized on L1
+	@tools/main_job.sh $(BUILD)
+
+main-job-hardhat: programs ## the same with Hardhat's node as L1
+	@tools/main_job.sh $(BUILD) --hardhat
+
+workloads: programs npm-dapps ## third-party contracts, their gas compared with anvil's (3 minutes)
+	@python3 tests/testnet/real_job.py --no-proof $(BUILD)/tandem $(BUILD)/workloads
+
+real-job: programs npm-dapps ## the same, finalized on L1 (20 core-minutes); resumes in build/real-job
+	@python3 tests/testnet/real_job.py $(BUILD)/tandem $(BUILD)/real-job
+
+large: programs ## a 2^24-gas transaction and a 30 M block, finalized; resumes in build/large
+	@tools/npm.sh large . && tools/npm.sh large tests/e2e
+	@python3 tests/testnet/large.py $(ARGS) $(BUILD)/tandem $(BUILD)/large
+
+bridge: programs ## bridge commands under L1 reorgs and interruptions; no proofs
+	@tools/npm.sh bridge . && tools/npm.sh bridge tests/e2e
+	@python3 tests/testnet/bridge.py $(BUILD)/tandem
+
+exit-walk: programs ## every way out for money, with three proofs; logs in build/exit-walk
+	@tools/npm.sh exit-walk . && tools/npm.sh exit-walk tests/e2e
+	@python3 tests/testnet/exit_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/exit-walk
+
+chains: programs ## transfers between two chains, with a relayer that is killed; no proofs
+	@tools/npm.sh chains . && tools/npm.sh chains tests/e2e
+	@python3 tests/testnet/chains.py $(ARGS) $(BUILD)/tandem
+
+chains-walk: programs ## two chains, a validium and a TEE, with four proofs (ARGS=--no-proof: none)
+	@tools/npm.sh chains-walk . && tools/npm.sh chains-walk tests/e2e
+	@python3 tests/testnet/chains_walk.py $(ARGS) $(BUILD)/tandem $(BUILD)/chains-walk
+
+validium: programs ## a committee's faults, the TEE factor and an escape from one member; no proofs
+	@tools/npm.sh validium . && tools/npm.sh validium tests/e2e
+	@python3 tests/testnet/validium.py $(BUILD)/tandem $(BUILD)/validium
+
+found-job: programs ## the manual's founding, joining and leaving, in network namespaces
+	@tools/deps.sh namespaces
+	@tools/npm.sh "found-job" .
+	@$(BUILD)/tandem l1 build
+	@python3 tests/cli/manual.py $(BUILD)/tandem $(ARGS)
+
+installed-job: deb ## the main job from the package, in a clean Debian 12 root (as root)
+	@tools/deps.sh packaging
+	@python3 tests/packaging/installed_job.py $(BUILD)/deb/tandem_*.deb $(ARGS)
+
+upgrade: programs ## a running network of release 0.1 (OLD=PATH, or from git), upgraded and proven
+	@tools/npm.sh upgrade . && tools/npm.sh upgrade tests/e2e
+	@old=$(or $(OLD),$$(tools/old_release.sh)); python3 tests/testnet/upgrade.py $(ARGS) "$$old" $(BUILD)/tandem
+
+upgrade-stored: programs ## a stored network of release 0.2, up to a proof on L1 and a withdrawal
+	@tools/npm.sh upgrade-stored . && tools/npm.sh upgrade-stored tests/e2e
+	@python3 tests/compat/go_on.py $(BUILD)/tandem
+
+##@ Test consensus and the node
+
+sim: build ## one simulated network: seven validators, ten minutes
+	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
+
+swarm: build ## 1000 seeds of thirty minutes: the long campaign
+	$(BUILD)/tandem sim --seed $(SEED) --swarm 1000 --nodes 7 --minutes 30 -j $(JOBS)
+
+planted: build ## every planted bug until the simulator finds it
+	$(BUILD)/tandem-sim-planted --planted
+
+twins: build ## twin validators: a sample of the enumeration
+	$(BUILD)/tandem sim --twins
+
+model: build ## the Promela model: spin proves the rules and refutes the broken variant
+	@python3 tools/run_tests.py --build $(BUILD) --suite model
+
+coverage: deps-all ## branch coverage of consensus/ by the tests; fails under 95 %
+	@tools/configure.sh build-cov -Dbuildtype=debug -Db_coverage=true -Dtests=enabled \
+		-Dvectors=$(VECTORS)
+	@ninja -C build-cov -j $(JOBS)
+	@tools/coverage.sh build-cov $(JOBS)
+
+scenarios: programs ## faults on real processes: SCENARIOS=all (an hour), l1, or names of files
+	@tools/npm.sh "L1 of the scenarios" . | sed '/ passed, /d' || true
+	@$(if $(filter all l1 l1_repriced,$(SCENARIOS)),tools/hardhat.sh "repriced L1" | sed '/ passed/d' || true)
+	@python3 tests/testnet/scenarios.py $(BUILD)/tandem $(SCENARIOS)
+
+soak: build ## 1000 SIGKILLs of validators at random moments: nothing final is lost
+	@python3 tests/testnet/kill.py $(BUILD)/tandem --kills 1000 --seed $(SEED)
+
+sequencer-soak: test-build ## 200 SIGKILLs of one sequencer under load: every receipt stays
+	@tools/npm.sh sequencer-soak tests/e2e
+	@python3 tests/testnet/kill_sequencer.py $(BUILD)/tandem $(BUILD)/tests/bench/bench_transfers --seed $(SEED) $(ARGS)
+
+wan: programs ## ten validators with the delays of six regions, under faults (30 minutes)
+	@tools/deps.sh namespaces
+	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
+
+long-life: programs ## 20 M leaves, a join by snapshot, 200,000 blocks pruned and archived
+	@tools/npm.sh long-life .
+	@$(BUILD)/tandem l1 build
+	@python3 tests/endurance/long_life.py $(BUILD)/tandem $(ARGS)
+
+snapshot-join: build ## a new validator begins with a snapshot, with an L1 (6 minutes)
+	@tools/npm.sh snapshot-join . && tools/npm.sh snapshot-join tests/e2e
+	@python3 tests/testnet/snapshot_l1.py $(BUILD)/tandem
+
+tsan: deps ## four validators under ThreadSanitizer
+	@tools/configure.sh build-tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Dtests=disabled
+	@ninja -C build-tsan -j $(JOBS) tandem
+	@python3 tests/testnet/races.py build-tsan/tandem --seconds $(TSAN_SECONDS)
+
+jitter: deps ## SUITES of tests, ROUNDS times, with syncs and threads delayed at random
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS)
+	@for round in $$(seq $(ROUNDS)); do echo "round $$round of $(ROUNDS)"; \
+		LD_PRELOAD=$(abspath $(BUILD))/tests/jitter/libjitter.so python3 tools/run_tests.py --build $(BUILD) \
+		--jobs $(JOBS) --timeout-multiplier 4 $(addprefix --suite ,$(SUITES)); done
 
 fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions each
 	@CC=clang tools/configure.sh build-fuzz -Dbuildtype=debugoptimized -Dfuzz=true \
@@ -263,69 +278,40 @@ fuzz: deps-all ## every libFuzzer target under ASan+UBSan, FUZZ_RUNS executions 
 	@ninja -C build-fuzz -j $(JOBS)
 	@tools/fuzz.sh build-fuzz $(FUZZ_RUNS)
 
-worst-cases: deps ## each meter of version 2 at its worst, in the guest
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) worst-cases
+##@ Test settlement
 
-mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: none is accepted
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS) tests/prover/stark/mutants
-	@$(BUILD)/tests/prover/stark/mutants B $(MUTANTS)
-	@$(BUILD)/tests/prover/stark/mutants F $(MUTANTS)
+invariants: ## the contracts' seven invariants, 10,000 runs each (about 20 core-minutes)
+	@tools/npm.sh invariants .
+	@python3 tests/settlement/invariants.py
 
-gpu: deps ## on a machine with a GPU (DEVICE=0): kernels and ten blocks byte-equal to the CPU's, compute-sanitizer, figures
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
-	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels blocks final figures sanitizer) --device $(DEVICE)
+l1-commands: programs ## deploy, upgrade, verify and join, also behind limited endpoints
+	@tools/npm.sh l1-commands . && $(BUILD)/tandem l1 build
+	@python3 tests/settlement/test_commands.py $(BUILD)/tandem --all
+	@python3 tests/settlement/test_deployment.py $(BUILD)/tandem
 
-gpu-emulated: deps ## without a GPU: nvcc's PTX on the host, the kernels at full heights, one block (minutes); more with PARTS
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
-	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/ptx/test_prover_ptx
-	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels block) --emulated
+l1-daemon: programs ## settle on anvil, with one proof (10 minutes); ARGS names tests
+	@tools/npm.sh l1-daemon . && $(BUILD)/tandem l1 build
+	@tools/deps.sh && tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) tests/settlement/l1_batches
+	@python3 tests/settlement/test_daemon.py $(BUILD)/tandem $(BUILD)/tests/settlement/l1_batches $(ARGS)
 
-tsan: deps ## four validators under ThreadSanitizer: loaded, asked, killed; fails on any report
-	@tools/configure.sh build-tsan -Dbuildtype=debugoptimized -Db_sanitize=thread -Dtests=disabled
-	@ninja -C build-tsan -j $(JOBS) tandem
-	@python3 tests/testnet/races.py build-tsan/tandem --seconds $(TSAN_SECONDS)
+validators: build ## validators join, leave and are slashed (8 minutes)
+	@tools/npm.sh validators . && tools/npm.sh validators tests/e2e
+	@python3 tests/testnet/validators.py $(BUILD)/tandem
 
-jitter: deps ## SUITES of tests, ROUNDS times, with syncs and threads held up at random: finds what fails only now and then
-	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
-	@ninja -C $(BUILD) -j $(JOBS)
-	@for round in $$(seq $(ROUNDS)); do echo "round $$round of $(ROUNDS)"; \
-		LD_PRELOAD=$(abspath $(BUILD))/tests/jitter/libjitter.so python3 tools/run_tests.py --build $(BUILD) \
-		--jobs $(JOBS) --timeout-multiplier 4 $(addprefix --suite ,$(SUITES)); done
+eras: programs ## halt, eviction, escape and new eras; PROVE=1 adds a proof (10 minutes)
+	@tools/npm.sh eras . && tools/npm.sh eras tests/e2e
+	@python3 tests/testnet/eras.py $(BUILD)/tandem $(if $(PROVE),--prove)
 
-sim: build ## one simulated network: seven validators, ten minutes
-	$(BUILD)/tandem sim --seed $(SEED) --nodes 7 --minutes 10
+final: deps build ## a block of transfers, proven and accepted by the contract (6 minutes)
+	@tools/final.sh $(BUILD)
 
-sim-check: build ## 100 seeds of ten minutes: the check for every change
-	$(BUILD)/tandem sim --seed $(SEED) --swarm 100 --nodes 7 --minutes 10 -j $(JOBS)
+##@ Test the prover
 
-swarm: build ## 1000 seeds of thirty minutes: the long campaign
-	$(BUILD)/tandem sim --seed $(SEED) --swarm 1000 --nodes 7 --minutes 30 -j $(JOBS)
-
-soak: build ## 1000 SIGKILLs of validators at random moments: nothing final is lost
-	@python3 tests/testnet/kill.py $(BUILD)/tandem --kills 1000 --seed $(SEED)
-
-.PHONY: sequencer-soak
-sequencer-soak: test-build ## 200 SIGKILLs of one sequencer under load: every receipt stays, and L1 gets all data
-	@tools/npm.sh sequencer-soak tests/e2e
-	@python3 tests/testnet/kill_sequencer.py $(BUILD)/tandem $(BUILD)/tests/bench/bench_transfers --seed $(SEED) $(ARGS)
-
-long-life: programs ## 20 M leaves under a memory cap, a validator that joins by snapshot, 200,000 blocks pruned and archived
-	@tools/npm.sh long-life .
-	@$(BUILD)/tandem l1 build
-	@python3 tests/endurance/long_life.py $(BUILD)/tandem $(ARGS)
-
-wan: programs ## ten validators in network namespaces with the delays of six regions: 30 minutes of load, partitions and kills
-	@tools/deps.sh namespaces
-	@python3 tests/endurance/wan.py $(BUILD)/tandem $(VECTORS)/wan_six_regions.csv --seed $(SEED) $(ARGS)
-
-planted: build ## every planted bug until the simulator finds it
-	$(BUILD)/tandem-sim-planted --planted
-
-twins: build ## twin validators: a sample of the enumeration
-	$(BUILD)/tandem sim --twins
+fleet: deps build ## provers on PostgreSQL: kills, faults of the store, Prometheus
+	@python3 tests/prover/test_fleet.py --all $(BUILD)/tandem $(BUILD)/executor/guest/hello-guest-soft.elf
+	@tools/main_job.sh $(BUILD) --postgres
+	@python3 tests/testnet/job_store.py $(BUILD)/tandem
 
 mutate: deps-all ## attacks on the proof machine's tables: every column changed, repaired, proven (minutes)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
@@ -335,14 +321,37 @@ mutate: deps-all ## attacks on the proof machine's tables: every column changed,
 	@$(BUILD)/tests/prover/machine/mutate $(BUILD)/executor/guest/hello-guest.elf \
 		$(BUILD)/executor/guest/hello-guest-soft.elf
 
-coverage: deps-all ## branch coverage of consensus/ by the tests; fails under 95 %
-	@tools/configure.sh build-cov -Dbuildtype=debug -Db_coverage=true -Dtests=enabled \
-		-Dvectors=$(VECTORS)
-	@ninja -C build-cov -j $(JOBS)
-	@tools/coverage.sh build-cov $(JOBS)
+mutants: build ## MUTANTS changed proofs under the parameters of sets B and F: none is accepted
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) tests/prover/stark/mutants
+	@$(BUILD)/tests/prover/stark/mutants B $(MUTANTS)
+	@$(BUILD)/tests/prover/stark/mutants F $(MUTANTS)
 
-model: build ## the Promela model: spin proves the rules and refutes the broken variant
-	@python3 tools/run_tests.py --build $(BUILD) --suite model
+keys-recompute: deps ## compare every circuit's fixed root with the checked-in one (minutes)
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@meson compile -C $(BUILD) keys-recompute
 
-clean: ## remove every build folder the Makefile makes
-	rm -rf build build-nodejs build-fuzz build-tsan build-cov build-ci-asan
+worst-cases: deps ## each meter of version 2 at its worst, in the guest
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled
+	@ninja -C $(BUILD) -j $(JOBS) worst-cases
+
+gpu: deps ## on a GPU (DEVICE=0): byte-equal proofs, compute-sanitizer, figures
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
+	@ninja -C $(BUILD) -j $(JOBS)
+	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels blocks final figures sanitizer) --device $(DEVICE)
+
+gpu-emulated: deps ## without a GPU: nvcc's PTX on the host (minutes); more with PARTS
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled -Dcuda=enabled
+	@ninja -C $(BUILD) -j $(JOBS) all tests/prover/cuda/ptx/test_prover_ptx
+	@python3 tests/prover/cuda/campaign.py $(BUILD) $(or $(PARTS),kernels block) --emulated
+
+##@ Measure
+
+bench: build ## figures of this machine (docs/reference/benchmarks.md records them)
+	@meson test -C $(BUILD) --benchmark --verbose --num-processes 1
+
+bench-gas: deps build npm-dapps ## native units a gas of transfers, Uniswap swaps and a Groth16 pairing
+	@node tests/prover/segment/corpus.mjs --per-gas $(BUILD)/tandem $(BUILD)/bench-gas
+
+throughput: programs npm-dapps ## transfers and swaps a second that the local network takes, with its L1
+	@python3 tests/testnet/throughput.py $(ARGS) $(BUILD)/tandem
