@@ -41,5 +41,8 @@ test('settlement_commands', find_program('python3'),
   args: [files('test_commands.py'), tandem],
   suite: ['settlement'], env: test_env, timeout: 400,
   depends: guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : [])
-# For test_daemon.py (`make l1-daemon`).
-executable('l1_batches', 'batches.c', dependencies: [l1_data, l1_deploy], build_by_default: false)
+# Also for test_daemon.py (`make l1-daemon`).
+l1_batches = executable('l1_batches', 'batches.c', dependencies: [l1_data, l1_deploy, node_watch])
+test('settlement_shared_account', find_program('python3'),
+  args: [files('test_shared_account.py'), tandem, l1_batches],
+  suite: ['settlement'], env: test_env, timeout: 400)

@@ -236,6 +236,60 @@ class Sending(Case):
         self.drive.add(self.chain, "one", 1)
         self.assertEqual((self.drive.ask("step"), len(self.endpoint.accepted)), ("0", 1))
 
+    def pay(self):
+        """As a wallet with the same key; it offers more than the sender at first, and less after a few raises."""
+        return self.chain("eth_sendTransaction", {"from": self.chain.sender, "to": self.chain.other, "nonce": "0x0",
+                                                  "maxFeePerGas": hex(GWEI), "maxPriorityFeePerGas": hex(GWEI)})
+
+    def assert_payment_outlasts_raises(self, payment):
+        self.chain("evm_setBlockGasLimit", hex(20_000))  # blocks take nothing
+        for _ in range(8):
+            self.chain.mine(2)
+            self.drive.step()
+            self.drive.ask("resubmit")
+        self.chain("evm_setBlockGasLimit", hex(60_000_000))
+        self.assertIn("another program", self.drive.ask("step"))
+        self.assertEqual(self.chain.pending()[0]["hash"], payment)
+        self.lands("one")
+        self.assertEqual([tx["input"] for tx in self.chain.transactions()], ["0x", data(1)])
+        self.assertEqual(self.chain.transactions()[0]["hash"], payment)
+
+    def test_a_waiting_payment_is_neither_replaced_nor_taken_for_a_gap(self):
+        payment = self.pay()
+        self.connect().add(self.chain, "one", 1)
+        self.drive.step()
+        self.assert_payment_outlasts_raises(payment)
+
+    def test_a_payment_between_signing_and_sending(self):
+        payments = []
+
+        def quirk(_, params):
+            if params[1:] == ["pending"] and not payments:
+                payments.append(self.pay())
+                return {"result": "0x0"}
+
+        self.connect(quirk).add(self.chain, "one", 1)
+        self.drive.step()
+        self.assert_payment_outlasts_raises(payments[0])
+
+    def test_a_payment_that_has_replaced_ours_is_not_outbid(self):
+        self.connect().add(self.chain, "one", 1)
+        self.drive.step()
+        self.assert_payment_outlasts_raises(self.pay())
+
+    def test_a_failing_endpoint_is_no_empty_pool(self):
+        self.connect(lambda _, params: params[1:] == ["pending"] and error("internal error")).add(self.chain, "one", 1)
+        self.assertIn("no nonce for one", self.drive.ask("step"))
+        self.assertEqual(self.endpoint.accepted, [])
+
+    def test_the_gap_of_a_dropped_payment_is_filled(self):
+        payment = self.pay()
+        self.connect().add(self.chain, "one", 1)
+        self.drive.step()
+        self.chain("anvil_dropTransaction", payment)
+        self.lands("one")
+        self.assertEqual([tx["to"] for tx in self.chain.transactions()], [self.chain.sender, self.chain.contract])
+
     def test_receipts_that_come_late(self):
         late = [3]
 

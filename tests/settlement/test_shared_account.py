@@ -1,0 +1,157 @@
+#!/usr/bin/env python3
+"""Commands, `tandem settle` and a wallet that send from one account, and commands that are interrupted.
+
+    test_shared_account.py TANDEM L1_BATCHES [TEST...]
+
+The chain is that of test_daemon.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
+import os
+import sys
+import unittest
+
+from tests.lib.abi import BATCH, ETHER, GWEI, calldata, word
+from tests.lib.anvil import ETHEREUM, Anvil
+from tests.lib.counted import run_counted, skip_unless
+from tests.lib.endpoint import Endpoint
+from tests.lib.paths import ANVIL, CONTRACTS
+from tests.lib.process import Process, run
+from tests.lib.waiting import until
+from tests.lib.wallet import CHAIN_ID
+from tests.settlement.test_daemon import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
+
+SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
+EARLIER = os.environ.get("EARLIER", TANDEM)
+RUNNING = 83
+
+
+class SharedAccount(Case):
+    def start(self, *words, home=None, tandem=TANDEM):
+        return self.enterContext(Process(tandem, *words, "--home", home or self.home, "--l1", self.endpoint.url,
+                                         "--l1.confirmations", "latest", "--l1.resubmit_after", "1s"))
+
+    def deposit(self, amount, **options):
+        return self.start("bridge", "deposit", f"{amount}gwei", "--no-wait", "--contract", CHAIN, "--sender",
+                          self.net / "l1/deployer", **options)
+
+    def finish(self, *commands):
+        until("their end", lambda: all(command.poll() is not None for command in commands) or self.mine(), 120)
+        for command in commands:
+            self.assertEqual(command.returncode, 0, command.report())
+
+    def pool(self, account):
+        pending = {key.lower(): sent for key, sent in self.l1("txpool_content")["pending"].items()}
+        return {tx["hash"] for tx in pending.get(account, {}).values()}
+
+    def requests(self):
+        return self.l1.read(CHAIN, "origin()")[0]
+
+    def pay(self, tip, nonce=None):
+        """As a wallet, for as little as the next block takes."""
+        self.l1("anvil_impersonateAccount", DEPLOYER)
+        return self.l1("eth_sendTransaction", {
+            "from": DEPLOYER, "to": STRANGER, "value": "0x1", "maxPriorityFeePerGas": hex(tip),
+            "maxFeePerGas": hex(int(self.l1.block()["baseFeePerGas"], 16) * 6 // 5 + tip),
+            "nonce": hex(self.l1.nonce(DEPLOYER, "pending") if nonce is None else nonce)})
+
+    def assert_nothing_replaced(self):
+        """Of one account: a nonce had one call, and none was an empty transfer."""
+        calls = {(tx.nonce, tx.to, tx.data) for tx in self.endpoint.accepted}
+        self.assertEqual(len(calls), len({nonce for nonce, _, _ in calls}))
+        self.assertFalse({SETTLE, DEPLOYER} & {to for _, to, _ in calls})
+
+    def test_deposits_queue_behind_a_waiting_payment_and_each_other(self):
+        before, payment = self.requests(), self.pay(tip=1)
+        first = self.deposit(1)
+        first.says("waiting for another transaction of 0x.*, with nonce")
+        same, second, elsewhere = self.deposit(1), self.deposit(2), self.deposit(3, home=self.net / "other")
+        second.says("waiting for another command")
+        self.assertEqual(same.wait(60), RUNNING, same.report())
+        elsewhere.says("waiting for another transaction")
+        self.assertEqual(len(self.pool(DEPLOYER)), 3)
+        self.finish(first, second, elsewhere)
+        self.assertEqual((self.l1.receipt(payment)["status"], self.requests()), ("0x1", before + 3))
+        self.assert_nothing_replaced()
+
+    def test_a_deposit_whose_nonce_a_wallet_takes_happens_once(self):
+        for stopped in (False, True):
+            with self.subTest(stopped=stopped):
+                before, nonce, deposit = self.requests(), self.l1.nonce(DEPLOYER), self.deposit(1)
+                deposit.says("to take the deposit")
+                if stopped:
+                    deposit.close()
+                payment = self.pay(50 * GWEI, nonce)
+                self.l1.mine(20 if stopped else 1)
+                self.finish(self.deposit(1) if stopped else deposit)
+                self.assertEqual((self.l1.receipt(payment)["status"], self.requests()), ("0x1", before + 1))
+
+    def earn(self):
+        """Batch 3 is final, and settle's account has proven it."""
+        bridge, rewards = self.peer("bridge"), self.peer("rewards")
+        self.add(400)
+        self.committed()
+        first = self.l1.status(CHAIN)["proven"]
+        parent, last = (run(BATCHES, "calls", self.net, n).stdout.split()[1][8:] for n in (first - 1, 3))
+        self.send(calldata(f"proveFrom(uint64,{BATCH},{BATCH},address)", first) + parent + last + word(SETTLE).hex())
+        missing, = self.l1.read(bridge, "unbacked(uint64)", CHAIN_ID)
+        self.send(calldata("payIn(uint64)", CHAIN_ID), to=bridge, value=missing)
+        self.wait("the reward", lambda: self.l1.read(rewards, "owed(address)", SETTLE)[0])
+        return self.l1.read(rewards, "owed(address)", SETTLE)[0]
+
+    def test_rewards_claim_beside_a_busy_settle(self):
+        """Settle has signed for nonces that are in no pool yet, and goes on sending while the claim waits."""
+        self.settle("--l1.data", "calldata")
+        owed, recipient = self.earn(), "0x" + "12" * 20
+        self.endpoint.refuse = lambda tx: len(tx.data) > CHUNK and "txpool is full"
+        self.add(2 * CHUNK + 400)
+        self.wait("a nonce of settle's is in no pool", lambda: self.endpoint.rejected)
+        claim = self.start("rewards", "claim", "--to", recipient)
+        claim.says("waiting for another transaction")
+        self.endpoint.refuse = None
+        self.add(400)
+        self.finish(claim)
+        self.committed()
+        self.assertGreaterEqual(self.l1.balance(recipient), owed)  # and its validator's share
+        self.assert_nothing_replaced()
+        self.assertNotIn("another process", self.process.text())
+
+    def interrupt_and_continue(self, suffix, *words):
+        """The first run leaves a transaction in the outbox alone, which has the suffix of release 0.2."""
+        words += ("--sender", self.net / "l1/deployer")
+        with self.start(*words, tandem=EARLIER) as command:
+            sent = min(command.until("its transaction", lambda: self.pool(DEPLOYER)))
+        self.l1("anvil_dropAllTransactions")
+        for path in () if suffix else (self.home / "l1").glob("*-bridge.db*"):
+            path.rename(str(path).replace("-bridge.db", ".db"))
+        outbox, = (self.home / "l1").glob(f"*-{'?' * 8}{suffix}.db")
+        self.l1("evm_setAutomine", True)
+        self.addCleanup(self.l1, "evm_setAutomine", False)
+        self.finish(self.start(*words))
+        self.assertEqual((self.l1.receipt(sent)["status"], list(outbox.parent.glob("*.db"))), ("0x1", [outbox]))
+        first = self.endpoint.accepted[0]
+        self.assertEqual({tx.nonce for tx in self.endpoint.accepted if tx.data == first.data}, {first.nonce})
+
+    def another_l1(self, *options):
+        self.l1 = self.enterContext(Anvil(*ETHEREUM, "--no-mining", *options))
+        self.endpoint = self.enterContext(Endpoint(self.l1.url))
+
+    def test_an_interrupted_deposit(self):
+        self.interrupt_and_continue("-bridge", "bridge", "deposit", "1gwei", "--no-wait")
+
+    def test_an_interrupted_join(self):
+        genesis, self.home, password = self.home / "genesis.json", self.net / "new", self.net / "n0/password"
+        run(TANDEM, "init", "--genesis", genesis, "--home", self.home)
+        run(TANDEM, "keys", "new", "validator", "--light", "--password-file", password, "--home", self.home)
+        self.interrupt_and_continue("-stake", "validator", "join", "--stake", "1ether", "--signer.password_file", password)
+
+    def test_an_interrupted_upgrade(self):
+        self.another_l1("--load-state", self.net / "l1/state.json")
+        self.interrupt_and_continue("-upgrade", "l1", "upgrade", "--contracts", CONTRACTS)
+
+    def test_an_interrupted_deployment_continues_in_settles_file(self):
+        self.another_l1()
+        self.interrupt_and_continue("", "l1", "deploy", "--contracts", CONTRACTS, *(self.net / f"n{i}" for i in range(4)))
+
+
+if __name__ == "__main__":
+    skip_unless(ANVIL and CONTRACTS.exists(), "it needs anvil and the compiled contracts (tandem l1 build)")
+    unittest.defaultTestLoader.testNamePatterns = [f"*{name}*" for name in CHOSEN] or None
+    sys.exit(run_counted(__name__))
