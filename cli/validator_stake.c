@@ -124,15 +124,13 @@ static struct l1_call call_of(const struct validator_command *v, const struct td
 
 /* A function whose argument is the validator. */
 static int send_own(struct validator_command *v, const char **refusal,
-                    const struct node_stake_part *part, const char *name, struct td_wei value)
+                    const struct node_stake_part *part, const char *name,
+                    void (*put)(struct td_writer *, struct td_addr), struct td_wei value)
 {
-    char function[32];
     uint8_t data[4u + WORD];
     struct td_writer w;
-    snprintf(function, sizeof function, "%s(address)", name);
     td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    l1_abi_address(&w, &v->key.addr);
+    put(&w, v->key.addr);
     struct l1_call call = call_of(v, &w, value);
     call.to = part->registry;
     return validator_send(v, refusal, name, &call);
@@ -207,11 +205,10 @@ static int send_register(struct validator_command *v, const char **refusal, stru
     if (!good)
         return VALIDATOR_FAIL(v, NODE_EXIT_INTERNAL, "no memory or no randomness");
     td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, "register(address,bytes32,bytes32,bytes32,bytes32,address)");
-    l1_abi_address(&w, &r.owner);
-    td_put_bytes(&w, who.xy, sizeof who.xy);
-    td_put_bytes(&w, r.sig.b, sizeof r.sig.b);
-    l1_abi_address(&w, weaker);
+    struct td_hash xy[2], signature[2];
+    memcpy(xy, who.xy, sizeof xy);
+    memcpy(signature, r.sig.b, sizeof signature);
+    abi_registry_register(&w, r.owner, xy[0], xy[1], signature[0], signature[1], *weaker);
     const struct l1_call call = call_of(v, &w, stake);
     return validator_send(v, refusal, "register", &call);
 }
@@ -272,7 +269,7 @@ int validator_join(struct validator_command *v)
     code = check_funds(v, &more);
     if (code == NODE_EXIT_OK)
         code = v->own.state == NODE_STAKE_ACTIVE
-                   ? send_own(v, &refusal, &v->own.present, "stake", more)
+                   ? send_own(v, &refusal, &v->own.present, "stake", abi_registry_stake, more)
                    : send_register(v, &refusal, more, &weaker);
     return code != NODE_EXIT_OK ? code : refusal != NULL ? refused(v, refusal) : end(v);
 }
@@ -286,9 +283,9 @@ static int leave(struct validator_command *v, const struct node_stake_part *part
     int code = NODE_EXIT_OK;
     /* A carried member leaves by unstaking in the previous registry. */
     if (part->state == NODE_STAKE_ACTIVE && !(v->own.carried && part == &v->own.present))
-        code = send_own(v, &refusal, part, "unstake", td_wei_of_u64(0));
+        code = send_own(v, &refusal, part, "unstake", abi_registry_unstake, td_wei_of_u64(0));
     else if (part->state == NODE_STAKE_LEAVING && !td_wei_is_zero(&part->amount))
-        code = send_own(v, &refusal, part, "withdraw", td_wei_of_u64(0));
+        code = send_own(v, &refusal, part, "withdraw", abi_registry_withdraw, td_wei_of_u64(0));
     if (refusal != NULL && strcmp(refusal, "Locked") != 0)
         return refused(v, refusal);
     if (refusal != NULL)
@@ -336,9 +333,7 @@ static int send_evidence(struct validator_command *v, struct store_chain_reader 
         return VALIDATOR_FAIL(v, NODE_EXIT_CORRUPT, "%s cannot be read\nOther nodes have it, too",
                               what);
     td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, "slash(bytes)");
-    l1_abi_number(&w, WORD);
-    l1_abi_bytes(&w, td_bytes_of(message.ptr + 1, message.len - 1u)); /* behind its kind */
+    abi_registry_slash(&w, td_bytes_of(message.ptr + 1, message.len - 1u)); /* behind its kind */
     const struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
     int code = validator_send(v, &refusal, what, &call);
     if (refusal != NULL)

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "cli/bridge/bridge.h"
-#include "l1/session/views.h"
 
 static inline const struct node_bridge_options *bridge_options(const struct l1_session *s)
 {

@@ -3,7 +3,7 @@
 
 #include "cli/governance/governance.h"
 #include "l1/deploy/governance.h"
-#include "l1/session/views.h"
+#include "l1/session/session.h"
 #include "l1/session/when.h"
 
 static inline const struct node_gov_options *gov_options(const struct l1_session *s)

@@ -221,7 +221,7 @@ static enum td_error read_domain(const struct node_l1_deployment *c, struct td_h
     enum td_error err = l1_rpc_head(at.rpc, L1_LATEST, &at.head);
     if (err != TD_OK)
         return TD_E_IO;
-    err = node_l1_read_number(&at, &c->genesis->contract, "epochs()", NULL, &epochs);
+    err = node_l1_view(&at, &c->genesis->contract, abi_chain_epochs(&epochs));
     if (err != TD_OK || epochs == 0)
         return err == TD_OK ? TD_E_NOTFOUND : err;
     *out = (struct td_hash){{0}};
@@ -260,7 +260,7 @@ static enum td_error read_committee(const struct node_l1_deployment *c,
     uint64_t epochs = 0;
     enum td_error err = l1_rpc_head(at.rpc, L1_LATEST, &at.head);
     if (err == TD_OK)
-        err = node_l1_read_number(&at, &c->genesis->contract, "epochs()", NULL, &epochs);
+        err = node_l1_view(&at, &c->genesis->contract, abi_chain_epochs(&epochs));
     if (err != TD_OK || epochs == 0) /* an endpoint that lags */
         return TD_E_IO;
     return node_l1_committee_read(&at, &c->genesis->contract, out);

@@ -19,39 +19,7 @@
  */
 #define FIRST_ANSWER_S 10u
 
-/* ---- words */
-
-struct td_wei session_word_of(const struct td_addr *address)
-{
-    uint8_t bytes[TD_WEI_BYTES] = {0};
-    struct td_wei word;
-    memcpy(bytes + TD_WEI_BYTES - TD_ADDR_BYTES, address->b, TD_ADDR_BYTES);
-    td_wei_decode(&word, bytes);
-    return word;
-}
-
-struct td_addr session_address_of(const struct td_wei *word)
-{
-    uint8_t bytes[TD_WEI_BYTES];
-    struct td_addr address;
-    td_wei_encode(bytes, word);
-    memcpy(address.b, bytes + TD_WEI_BYTES - TD_ADDR_BYTES, TD_ADDR_BYTES);
-    return address;
-}
-
-void session_put_word(struct td_writer *w, const struct td_wei *word)
-{
-    uint8_t bytes[TD_WEI_BYTES];
-    td_wei_encode(bytes, word);
-    td_put_bytes(w, bytes, sizeof bytes);
-}
-
-void session_put_call(struct td_writer *w, const struct session_words *call)
-{
-    l1_abi_function(w, call->function);
-    for (size_t i = 0; i < call->count; i++)
-        session_put_word(w, &call->words[i]);
-}
+/* ---- answers */
 
 bool session_get_word(struct td_wei *out, const json_t *object, const char *name)
 {
@@ -122,45 +90,32 @@ bool session_retry(struct l1_session *s, struct l1_rpc *rpc)
     return waited_s < (running ? L1_STALL_S : FIRST_ANSWER_S) || silent(s, rpc);
 }
 
-bool session_view(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
-                  const struct td_addr *to, const struct session_words *call, uint8_t *out,
-                  size_t cap, size_t *len)
+bool session_try_call(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
+                      const struct td_addr *to, struct l1_view view, bool *answered)
 {
-    uint8_t data[4u + sizeof call->words];
-    struct td_writer w;
-    td_writer_init(&w, data, sizeof data);
-    session_put_call(&w, call);
-    const struct l1_rpc_call question = {
-        .to = *to, .gas = VIEW_GAS, .data = td_bytes_of(data, w.len)};
     do {
         struct l1_head head;
         if (l1_rpc_head(rpc, tag, &head) != TD_OK)
             continue;
-        const enum td_error err = l1_rpc_read(rpc, &question, &head, out, cap, len);
-        if (err == TD_E_NOTFOUND || err == TD_E_NOSPACE)
-            *len = 0;
-        if (err == TD_OK || err == TD_E_NOTFOUND || err == TD_E_NOSPACE)
+        const enum td_error err = l1_view_read(rpc, &head, to, VIEW_GAS, view);
+        *answered = err == TD_OK;
+        if (err == TD_OK || l1_view_rejected(err))
             return true;
     } while (session_retry(s, rpc));
     return false;
 }
 
-bool session_read(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *to,
-                  const struct session_words *call, struct td_wei *out)
+bool session_call(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *to,
+                  struct l1_view view)
 {
     char address[TD_ADDR_TEXT_BYTES];
-    uint8_t word[TD_WEI_BYTES];
-    size_t len;
-    if (!session_view(s, rpc, L1_LATEST, to, call, word, sizeof word, &len))
-        return false;
-    if (len == sizeof word) {
-        td_wei_decode(out, word);
-        return true;
-    }
+    bool answered;
     td_addr_print(address, to);
-    return session_fail(s, NODE_EXIT_CHECK_FAILED,
-                        "%s on %s does not answer %s\nCheck the address and the endpoint", address,
-                        rpc == s->l1 ? "L1" : "L2", call->function);
+    return session_try_call(s, rpc, L1_LATEST, to, view, &answered) &&
+           (answered ||
+            session_fail(s, NODE_EXIT_CHECK_FAILED,
+                         "%s on %s does not answer %s\nCheck the address and the endpoint", address,
+                         rpc == s->l1 ? "L1" : "L2", view.function->signature));
 }
 
 bool session_balance(struct l1_session *s, struct l1_rpc *rpc, struct td_wei *out)
@@ -306,13 +261,12 @@ static bool find_chain(struct l1_session *s, uint64_t *l1_chain_id)
 static bool need_chain(struct l1_session *s)
 {
     char address[TD_ADDR_TEXT_BYTES];
-    uint8_t word[TD_WEI_BYTES];
-    size_t len;
-    if (!session_view(s, s->l1, L1_LATEST, &s->chain,
-                      &(struct session_words){.function = "epochs()"}, word, sizeof word, &len))
+    uint64_t epochs;
+    bool answered;
+    if (!session_try_call(s, s->l1, L1_LATEST, &s->chain, abi_chain_epochs(&epochs), &answered))
         return false;
     td_addr_print(address, &s->chain);
-    return len == sizeof word ||
+    return answered ||
            session_fail(s, NODE_EXIT_CHECK_FAILED,
                         "the chain is not on L1 yet: its contract is not at %s\nWait until its "
                         "deployment has ended, or check the address and the endpoint",
@@ -321,10 +275,9 @@ static bool need_chain(struct l1_session *s)
 
 static bool open_chain(struct l1_session *s)
 {
-    uint8_t word[TD_WEI_BYTES];
-    struct td_wei value;
     uint64_t wanted, l1_chain_id;
-    size_t len;
+    struct td_addr bridge;
+    bool upgraded;
     if (!find_chain(s, &wanted))
         return false;
     while (l1_rpc_chain_id(s->l1, &l1_chain_id) != TD_OK)
@@ -336,18 +289,11 @@ static bool open_chain(struct l1_session *s)
                             "\nName another: --l1 URL",
                             l1_chain_id, wanted);
     if (!need_chain(s) ||
-        !session_view(s, s->l1, L1_LATEST, &s->chain,
-                      &(struct session_words){.function = "bridge()"}, word, sizeof word, &len))
+        !session_try_call(s, s->l1, L1_LATEST, &s->chain, abi_chain_bridge(&bridge), &upgraded))
         return false;
-    if (len != sizeof word)
-        return true;
-    td_wei_decode(&value, word);
-    s->contract = session_address_of(&value);
-    if (!session_read(s, s->l1, &s->chain, &(struct session_words){.function = "chainId()"},
-                      &value))
-        return false;
-    s->chain_id = value.limb[0];
-    return true;
+    if (upgraded)
+        s->contract = bridge;
+    return !upgraded || session_call(s, s->l1, &s->chain, abi_chain_chain_id(&s->chain_id));
 }
 
 int session_run(bool (*run)(struct l1_session *s), bool with_key,

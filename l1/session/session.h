@@ -77,28 +77,15 @@ void session_put_amount(json_t *object, const char *name, const struct td_wei *v
 
 /* ---- session.c: questions.  An endpoint that does not answer is waited for, within limits. */
 
-/* A call of a function whose arguments are words, and then perhaps bytes. */
-struct session_words {
-    const char *function;
-    size_t count;
-    struct td_wei words[5];
-};
-
-struct td_wei session_word_of(const struct td_addr *address);
-struct td_addr session_address_of(const struct td_wei *word);
-void session_put_word(struct td_writer *w, const struct td_wei *word);
-void session_put_call(struct td_writer *w, const struct session_words *call);
-
 /* False: `rpc` has failed for too long.  True: it was waited for, so ask again. */
 bool session_retry(struct l1_session *s, struct l1_rpc *rpc);
-/* What a view function returns at the block `tag`: at most `cap` bytes; *len is 0 if it reverts or
- * returns more. */
-bool session_view(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
-                  const struct td_addr *to, const struct session_words *call, uint8_t *out,
-                  size_t cap, size_t *len);
-/* The one word that it returns at the newest block; anything else is a failure. */
-bool session_read(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *to,
-                  const struct session_words *call, struct td_wei *out);
+/* Call a view at the block `tag`.  *answered is false if it reverts or its result does not decode.
+ */
+bool session_try_call(struct l1_session *s, struct l1_rpc *rpc, enum l1_tag tag,
+                      const struct td_addr *to, struct l1_view view, bool *answered);
+/* At the newest block; anything but an answer is a failure. */
+bool session_call(struct l1_session *s, struct l1_rpc *rpc, const struct td_addr *to,
+                  struct l1_view view);
 bool session_balance(struct l1_session *s, struct l1_rpc *rpc, struct td_wei *out);
 
 /* A method of the L2 node.  *result, which the caller releases, is NULL for JSON's null.  If

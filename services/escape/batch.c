@@ -38,8 +38,7 @@ static enum td_error is_there(bool *there, struct node_archive_batch *out,
         return TD_OK;
     if ((c->batches > 0 &&
          node_l1_read_batch_hash(&c->l1, chain, c->batches - 1u, &parent) != TD_OK) ||
-        node_l1_read(&c->l1, chain, "accumulator(uint64)", &out->closed.inbox_to, entries.b, 1) !=
-            TD_OK)
+        node_l1_view(&c->l1, chain, abi_chain_accumulator(out->closed.inbox_to, &entries)) != TD_OK)
         return l1_failed(c, error);
     *there = td_hash_eq(&parent, &out->closed.parent) && td_hash_eq(&entries, &out->inbox_acc);
     return TD_OK;

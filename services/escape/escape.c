@@ -148,7 +148,7 @@ static int open_round(struct escape *e)
     char name[NAME_BYTES];
     struct td_writer w = calldata(e);
     (void)snprintf(name, sizeof name, "escape for batch %" PRIu64, e->facts.chain.status.proven);
-    l1_abi_function(&w, "escape()");
+    abi_chain_escape(&w);
     return send(e, name, &w, NULL);
 }
 
@@ -226,8 +226,7 @@ static int finalize(struct escape *e)
          number < status->proven && count < NODE_L1_FINALIZE_MAX; number++) {
         struct node_l1_committed committed;
         uint64_t at;
-        if (node_l1_read_number(&e->l1, &e->genesis.contract, "finalAt(uint64)", &number, &at) !=
-            TD_OK)
+        if (node_l1_view(&e->l1, &e->genesis.contract, abi_chain_final_at(number, &at)) != TD_OK)
             return wait_for_l1(e);
         if (at > e->l1.head.time)
             break;

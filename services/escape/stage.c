@@ -106,8 +106,8 @@ enum td_error node_escape_facts_read(struct node_escape_facts *f, const struct n
     else if (err == TD_OK && (!same || status->finalized != f->chain.status.finalized))
         err = consumed_by(&now.final_requests, l1, chain, status->finalized);
     if (err == TD_OK && status->finalized < status->proven)
-        err = node_l1_read_number(l1, &chain->contract, "finalAt(uint64)", &status->finalized,
-                                  &now.final_at);
+        err = node_l1_view(l1, &chain->contract,
+                           abi_chain_final_at(status->finalized, &now.final_at));
     if (err == TD_OK)
         *f = now;
     return err;

@@ -125,7 +125,6 @@ static int open_layer(struct relayer *r, struct relayer_layer *at, uint64_t id)
 static bool ask_identity(struct relayer *r, struct relayer_chain *chain, struct td_addr *bridge,
                          uint64_t *id)
 {
-    struct td_wei word = {{0}}, number = {{0}};
     json_t *contracts = NULL, *block = NULL;
     chain->at.up = true;
     const bool answered =
@@ -140,18 +139,10 @@ static bool ask_identity(struct relayer *r, struct relayer_chain *chain, struct 
     chain->at.up = false;
     if (!named)
         return relayer_trouble(&chain->at, "the node names no contract on L1");
-    if (!relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "bridge()"},
-                      &word) ||
-        !relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "chainId()"},
-                      &number) ||
-        td_wei_is_zero(&number))
+    if (!relayer_read(&r->l1, &chain->contract, abi_chain_bridge(bridge)) ||
+        !relayer_read(&r->l1, &chain->contract, abi_chain_chain_id(id)) || *id == 0)
         return relayer_trouble(&chain->at, "its chain is not started on this L1, or not upgraded");
-    *bridge = session_address_of(&word);
-    *id = number.limb[0];
-    if (!relayer_read(&r->l1, bridge, &(struct session_words){.function = "l2Bridge()"}, &word))
-        return false;
-    r->l2_bridge = session_address_of(&word);
-    return true;
+    return relayer_read(&r->l1, bridge, abi_bridge_l2_bridge(&r->l2_bridge));
 }
 
 static int identify(struct relayer *r, struct relayer_chain *chain)

@@ -8,11 +8,9 @@
 #include "settlement/client/any_method.h"
 #include "settlement/client/revert.h"
 
-#define WORD ((uint64_t)L1_ABI_WORD)
 #define VIEW_GAS 1000000u
 /* A call may fill a slot that its estimate did not, once those ahead of it have run. */
 #define RESERVE_GAS 120000u
-#define VIEW_WORDS_MAX 8u
 
 const char *const RELAYER_ACT_NAMES[RELAYER_ACTS] = {"create", "introduce", "announce",
                                                      "relay",  "deliver",   "return"};
@@ -41,26 +39,15 @@ static bool silent(struct relayer_layer *at)
     return relayer_trouble(at, "no answer: %s", l1_rpc_why(at->rpc));
 }
 
-bool relayer_read(struct relayer_layer *at, const struct td_addr *to,
-                  const struct session_words *call, struct td_wei *out)
+bool relayer_read(struct relayer_layer *at, const struct td_addr *to, struct l1_view view)
 {
-    uint8_t data[4u + sizeof call->words], answer[VIEW_WORDS_MAX * WORD];
-    struct td_writer w;
-    size_t len = 0;
-    td_writer_init(&w, data, sizeof data);
-    session_put_call(&w, call);
-    const struct l1_rpc_call question = {
-        .to = *to, .gas = VIEW_GAS, .data = td_bytes_of(data, w.len)};
     if (!at->up)
         return false;
-    const enum td_error err =
-        l1_rpc_read(at->rpc, &question, &at->head, answer, sizeof answer, &len);
-    if (err != TD_OK && err != TD_E_NOTFOUND)
-        return silent(at);
-    if (err != TD_OK || len < WORD)
-        return relayer_trouble(at, "no contract answers %s yet", call->function);
-    td_wei_decode(out, answer);
-    return true;
+    view.may_be_longer = true;
+    const enum td_error err = l1_view_read(at->rpc, &at->head, to, VIEW_GAS, view);
+    if (l1_view_rejected(err))
+        return relayer_trouble(at, "no contract answers %s yet", view.function->signature);
+    return err == TD_OK || silent(at);
 }
 
 bool relayer_ask(struct relayer_layer *at, json_t **result, const char *method, const char *params,
@@ -87,22 +74,27 @@ bool relayer_ask(struct relayer_layer *at, json_t **result, const char *method, 
     return good;
 }
 
-bool relayer_put_message(struct relayer *r, struct td_writer *w, struct relayer_chain *source,
-                         struct bridge_message_call call)
+struct td_writer relayer_calldata(struct relayer *r)
+{
+    struct td_writer w;
+    td_writer_init(&w, r->calldata, sizeof r->calldata);
+    return w;
+}
+
+bool relayer_get_message(struct relayer *r, struct bridge_message *out,
+                         struct relayer_chain *source, uint64_t batch, uint64_t index)
 {
     json_t *answer;
     if (!relayer_ask(&source->at, &answer, "tandem_getTransfer",
-                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", call.batch,
-                     call.index))
+                     "[{\"batch\":\"0x%" PRIx64 "\",\"index\":\"0x%" PRIx64 "\"}]", batch, index))
         return false;
-    call.source = source->id;
-    call.l2_bridge = r->l2_bridge;
-    td_writer_init(w, r->calldata, sizeof r->calldata);
-    const bool good = bridge_put_message(w, &call, answer);
+    out->abi = (struct abi_message){
+        .chain_id = source->id, .batch = batch, .index = index, .sender = r->l2_bridge};
+    const bool good = bridge_message_read(out, answer);
     json_decref(answer);
     return good || relayer_trouble(&source->at,
                                    "the node has no proof of message %" PRIu64 " of batch %" PRIu64,
-                                   call.index, call.batch);
+                                   index, batch);
 }
 
 /* ---- transactions */

@@ -11,22 +11,20 @@ bool relayer_locate(struct relayer *r, const struct relayer_chain *source,
                     struct relayer_item *item)
 {
     struct relayer_layer *at = &r->chains[item->to].at;
-    const struct td_wei id = td_wei_of_u64(source->id), batch = td_wei_of_u64(item->batch);
-    const struct session_words asks[] = {
-        {"outcome(uint64,uint64,uint64)", 3, {id, batch, td_wei_of_u64(item->index)}},
-        {"roots(uint64,uint64)", 2, {id, batch}},
-        {"relayed(uint64,address)", 2, {id, session_word_of(&item->token)}}};
-    struct td_wei outcome, root, relayed;
-    if (!relayer_read(at, &r->l2_bridge, &asks[0], &outcome))
+    struct td_wei relayed;
+    struct td_hash root;
+    uint8_t outcome;
+    if (!relayer_read(at, &r->l2_bridge,
+                      abi_l2_bridge_outcome(source->id, item->batch, item->index, &outcome)))
         return false;
-    if (!td_wei_is_zero(&outcome))
+    if (outcome != 0)
         item->stage = RELAYER_FINISHED;
     if (item->stage >= RELAYER_ARRIVED)
         return true;
-    if (!relayer_read(at, &r->l2_bridge, &asks[1], &root) ||
-        !relayer_read(at, &r->l2_bridge, &asks[2], &relayed))
+    if (!relayer_read(at, &r->l2_bridge, abi_l2_bridge_roots(source->id, item->batch, &root)) ||
+        !relayer_read(at, &r->l2_bridge, abi_l2_bridge_relayed(source->id, item->token, &relayed)))
         return false;
-    item->stage = td_wei_is_zero(&root) || td_wei_cmp(&relayed, &item->total) < 0
+    item->stage = td_hash_is_zero(&root) || td_wei_cmp(&relayed, &item->total) < 0
                       ? RELAYER_UNRELAYED
                       : RELAYER_ARRIVED;
     item->refused = item->refused && item->stage != RELAYER_ARRIVED;
@@ -69,17 +67,15 @@ static bool attempt(struct relayer *r, struct relayer_chain *source, struct rela
 {
     struct relayer_layer *at = &r->chains[item->to].at;
     const bool late = item->deadline != 0 && at->head.time > item->deadline;
-    const struct bridge_message_call message = {.function =
-                                                    late ? BRIDGE_SEND_BACK : BRIDGE_DELIVER,
-                                                .batch = item->batch,
-                                                .index = item->index};
+    struct bridge_message message;
     char refusal[RELAYER_TEXT_BYTES];
-    struct td_writer w;
+    struct td_writer w = relayer_calldata(r);
     /* If this one ends the round or makes room, those behind it need another. */
     r->busy = r->busy || item->tries == 0;
     postpone(item, at->head.time);
-    if (!relayer_put_message(r, &w, source, message))
+    if (!relayer_get_message(r, &message, source, item->batch, item->index))
         return false;
+    (late ? abi_l2_bridge_send_back : abi_l2_bridge_deliver)(&w, message.abi);
     const struct l1_call call = {.to = r->l2_bridge, .data = td_bytes_of(r->calldata, w.len)};
     item->sent = relayer_send(r, at, late ? RELAYER_RETURN : RELAYER_DELIVER, &call,
                               late ? UINT64_MAX : r->max_gas, refusal);

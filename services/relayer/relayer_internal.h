@@ -119,15 +119,16 @@ uint64_t relayer_now_ms(void);
 /* What stops work on a layer in this round; the first one counts.  Always false. */
 __attribute__((format(printf, 2, 3))) bool relayer_trouble(struct relayer_layer *at,
                                                            const char *format, ...);
-/* The first word that a view returns at the layer's head. */
-bool relayer_read(struct relayer_layer *at, const struct td_addr *to,
-                  const struct session_words *call, struct td_wei *out);
+/* Call a view at the layer's head. */
+bool relayer_read(struct relayer_layer *at, const struct td_addr *to, struct l1_view view);
 /* A method of a chain's node.  *result, which the caller releases, is NULL for JSON's null. */
 __attribute__((format(printf, 4, 5))) bool relayer_ask(struct relayer_layer *at, json_t **result,
                                                        const char *method, const char *params, ...);
-/* Write a call into r->calldata.  Its source and L2 bridge are filled in here. */
-bool relayer_put_message(struct relayer *r, struct td_writer *w, struct relayer_chain *source,
-                         struct bridge_message_call call);
+/* A message of `source` with its proof. */
+bool relayer_get_message(struct relayer *r, struct bridge_message *out,
+                         struct relayer_chain *source, uint64_t batch, uint64_t index);
+/* An empty writer into r->calldata. */
+struct td_writer relayer_calldata(struct relayer *r);
 /* Send a call if its estimate passes within `max_gas`.  False with refusal[0] != 0: it would fail,
  * for that reason, which is no trouble of the layer. */
 bool relayer_send(struct relayer *r, struct relayer_layer *at, enum relayer_act act,

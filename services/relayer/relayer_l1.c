@@ -26,19 +26,18 @@ static void note(struct relayer *r, const char *message, const struct relayer_ch
 
 /* ---- requests */
 
-/* Twice the price of `count` requests with the gas limit that the bridge's function `gas` returns,
+/* Twice the price of `count` requests with the gas limit that the bridge's view `gas_of` returns,
  * within --max-fee.  The bridge returns the change. */
-static bool fee_of(struct relayer *r, const struct relayer_chain *on, const char *gas,
-                   uint64_t bytes, uint64_t count, struct td_wei *out)
+static bool fee_of(struct relayer *r, const struct relayer_chain *on,
+                   struct l1_view (*gas_of)(uint64_t *), uint64_t bytes, uint64_t count,
+                   struct td_wei *out)
 {
-    struct session_words call = {"entryFee(uint8,uint64,uint256)",
-                                 3,
-                                 {td_wei_of_u64(EXEC_INBOX_SPEND), {{0}}, td_wei_of_u64(bytes)}};
     char shown[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei fee;
-    if (!relayer_read(&r->l1, &r->bridge, &(struct session_words){.function = gas},
-                      &call.words[1]) ||
-        !relayer_read(&r->l1, &on->contract, &call, &fee))
+    uint64_t gas;
+    if (!relayer_read(&r->l1, &r->bridge, gas_of(&gas)) ||
+        !relayer_read(&r->l1, &on->contract,
+                      abi_chain_entry_fee(EXEC_INBOX_SPEND, gas, td_wei_of_u64(bytes), &fee)))
         return false;
     if (td_wei_mul_u64(&fee, &fee, count, 0) != TD_OK || td_wei_cmp(&fee, &r->max_fee) > 0)
         return relayer_trouble(&r->l1, "a request of %s costs %s; wait, or raise --max-fee",
@@ -63,28 +62,18 @@ static bool send(struct relayer *r, enum relayer_act act, struct relayer_chain *
                                                  RELAYER_ACT_NAMES[act], on->at.name, refusal);
 }
 
-static bool request(struct relayer *r, enum relayer_act act, struct relayer_chain *on,
-                    const struct session_words *call, struct td_wei fee)
-{
-    struct td_writer w;
-    td_writer_init(&w, r->calldata, sizeof r->calldata);
-    session_put_call(&w, call);
-    return send(r, act, on, &w, fee);
-}
-
 /* The count of requests is read once, with all of the account's transactions final, so that other
  * people's deposits cannot keep the relayer waiting. */
 static void await_requests(struct relayer *r, uint32_t index)
 {
     struct relayer_chain *chain = &r->chains[index];
-    struct td_wei count;
+    struct abi_chain_origin_result origin;
     json_t *last = NULL;
     if (chain->barrier == UNKNOWN) {
         chain->caught_up = false;
-        if (!relayer_read(&r->l1, &chain->contract, &(struct session_words){.function = "origin()"},
-                          &count))
+        if (!relayer_read(&r->l1, &chain->contract, abi_chain_origin(&origin)))
             return;
-        chain->barrier = count.limb[0];
+        chain->barrier = origin.deposit_count;
         chain->barrier_ms = relayer_now_ms();
     }
     if (chain->caught_up ||
@@ -115,48 +104,43 @@ static void await_requests(struct relayer *r, uint32_t index)
 
 static void introduce(struct relayer *r, struct relayer_chain *chain)
 {
-    const struct td_wei id = td_wei_of_u64(chain->id);
-    struct td_wei is, fee;
-    struct td_writer w;
-    if (!relayer_read(&r->l1, &r->bridge, &(struct session_words){"introduced(uint64)", 1, {id}},
-                      &is))
+    struct td_writer w = relayer_calldata(r);
+    struct bridge_message message;
+    struct td_wei fee;
+    if (!relayer_read(&r->l1, &r->bridge, abi_bridge_introduced(chain->id, &chain->introduced)))
         return;
-    chain->introduced = !td_wei_is_zero(&is);
     chain->has_bridge = chain->has_bridge || chain->introduced;
     r->busy = r->busy || chain->introduced;
     if (chain->introduced ||
-        !relayer_read(&r->l1, &r->bridge, &(struct session_words){"hasL2Bridge(uint64)", 1, {id}},
-                      &is))
+        !relayer_read(&r->l1, &r->bridge, abi_bridge_has_l2_bridge(chain->id, &chain->has_bridge)))
         return;
-    chain->has_bridge = !td_wei_is_zero(&is);
     if (!chain->has_bridge) {
-        if (fee_of(r, chain, "CREATION_GAS()", EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
-            request(r, RELAYER_CREATE, chain,
-                    &(struct session_words){"createL2Bridge(uint64)", 1, {id}}, fee))
+        abi_bridge_create_l2_bridge(&w, chain->id);
+        if (fee_of(r, chain, abi_bridge_creation_gas, EXEC_INBOX_DATA_BYTES_MAX, 2, &fee) &&
+            send(r, RELAYER_CREATE, chain, &w, fee))
             note(r, "creating the L2 bridge", chain, NULL);
     } else if (chain->has_introduction &&
-               relayer_put_message(
-                   r, &w, chain,
-                   (struct bridge_message_call){.function = "introduce(" BRIDGE_MESSAGE_TYPE ")",
-                                                .batch = chain->introduction_batch,
-                                                .index = chain->introduction_index}) &&
-               send(r, RELAYER_INTRODUCE, chain, &w, td_wei_of_u64(0))) {
-        note(r, "introducing the L2 bridge", chain, NULL);
+               relayer_get_message(r, &message, chain, chain->introduction_batch,
+                                   chain->introduction_index)) {
+        abi_bridge_introduce(&w, message.abi);
+        if (send(r, RELAYER_INTRODUCE, chain, &w, td_wei_of_u64(0)))
+            note(r, "introducing the L2 bridge", chain, NULL);
     }
 }
 
 static void announce(struct relayer *r, struct relayer_chain *on, uint32_t index)
 {
-    const struct td_wei id = td_wei_of_u64(r->chains[index].id);
-    const struct session_words call = {"announce(uint64,uint64)", 2, {td_wei_of_u64(on->id), id}};
-    struct td_wei is, fee;
-    if (!relayer_read(&on->at, &r->l2_bridge, &(struct session_words){"announced(uint64)", 1, {id}},
-                      &is))
+    struct td_writer w = relayer_calldata(r);
+    struct td_wei fee;
+    bool announced;
+    if (!relayer_read(&on->at, &r->l2_bridge,
+                      abi_l2_bridge_announced(r->chains[index].id, &announced)))
         return;
-    if (!td_wei_is_zero(&is))
+    abi_bridge_announce(&w, on->id, r->chains[index].id);
+    if (announced)
         on->announced |= 1u << index;
-    else if (fee_of(r, on, "DEPOSIT_GAS()", ANNOUNCEMENT_BYTES, 1, &fee) &&
-             request(r, RELAYER_ANNOUNCE, on, &call, fee))
+    else if (fee_of(r, on, abi_bridge_deposit_gas, ANNOUNCEMENT_BYTES, 1, &fee) &&
+             send(r, RELAYER_ANNOUNCE, on, &w, fee))
         note(r, "announcing a destination", on, &r->chains[index]);
 }
 
@@ -176,7 +160,8 @@ static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t
     struct relayer_chain *destination = &r->chains[last->to];
     uint64_t batches[ROOTS_MAX] = {last->batch};
     uint32_t count = 1, end = first + 1u;
-    struct td_writer w;
+    struct td_writer w = relayer_calldata(r);
+    struct bridge_message message;
     struct td_wei fee;
     for (; end < source->count; end++) {
         const struct relayer_item *item = &source->items[end];
@@ -188,14 +173,12 @@ static bool relay_from(struct relayer *r, struct relayer_chain *source, uint32_t
             batches[count++] = item->batch;
         last = item;
     }
-    const struct bridge_message_call call = {.function = BRIDGE_RELAY,
-                                             .batch = last->batch,
-                                             .index = last->index,
-                                             .batches = batches,
-                                             .batch_count = count};
     *behind = source->count;
-    if (!fee_of(r, destination, "RELAY_GAS()", BRIDGE_RELAY_BYTES, 1, &fee) ||
-        !relayer_put_message(r, &w, source, call) || !send(r, RELAYER_RELAY, destination, &w, fee))
+    if (!fee_of(r, destination, abi_bridge_relay_gas, BRIDGE_RELAY_BYTES, 1, &fee) ||
+        !relayer_get_message(r, &message, source, last->batch, last->index))
+        return false;
+    abi_bridge_relay(&w, message.abi, batches, count);
+    if (!send(r, RELAYER_RELAY, destination, &w, fee))
         return false;
     note(r, "relaying transfers", source, destination);
     *behind = end;

@@ -47,8 +47,8 @@ static bool is_late(struct settle *s)
     struct node_l1_delays d;
     uint64_t plain;
     node_l1_delays(&d, s->config.genesis->development);
-    return node_l1_read_number(&s->l1, &s->config.genesis->contract, "finalAt(uint64)",
-                               &s->now.finalized, &plain) == TD_OK &&
+    return node_l1_view(&s->l1, &s->config.genesis->contract,
+                        abi_chain_final_at(s->now.finalized, &plain)) == TD_OK &&
            s->l1.head.time + d.escape_finality > plain + 2u * (uint64_t)d.finality;
 }
 

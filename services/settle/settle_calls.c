@@ -236,14 +236,13 @@ void settle_drop(struct settle *s)
 static enum td_error is_unchanged(struct settle *s, bool *same)
 {
     const struct node_stakes *last = &s->registry.stakes;
-    uint8_t words[2 * L1_ABI_WORD];
-    uint64_t count = 0, weight = 0, sets = last->sets;
-    enum td_error err = node_l1_read(&s->l1, &last->registry, "active()", NULL, words, 2);
+    struct abi_registry_active_result active;
+    uint64_t sets = last->sets;
+    enum td_error err = node_l1_view(&s->l1, &last->registry, abi_registry_active(&active));
     if (err == TD_OK && s->registry.unsealed)
-        err = node_l1_read_number(&s->l1, &last->registry, "setCount()", NULL, &sets);
-    *same = err == TD_OK && l1_abi_read(&count, td_bytes_of(words, sizeof words), 0) &&
-            l1_abi_read(&weight, td_bytes_of(words, sizeof words), 1) &&
-            count == last->active_count && weight == last->active_weight && sets == last->sets;
+        err = node_l1_view(&s->l1, &last->registry, abi_registry_set_count_u64(&sets));
+    *same = err == TD_OK && l1_abi_u64(active.count) == last->active_count &&
+            l1_abi_u64(active.weight) == last->active_weight && sets == last->sets;
     return err;
 }
 

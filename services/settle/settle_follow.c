@@ -36,7 +36,7 @@ static enum settle_whose whose(const struct settle *s, const struct node_l1_at *
         return SETTLE_OURS;
     }
     if (node_archive_batch(s->config.archive, number, b) != TD_OK ||
-        node_l1_read(at, &s->config.genesis->contract, "batchHash(uint64)", &number, there.b, 1) !=
+        node_l1_view(at, &s->config.genesis->contract, abi_chain_batch_hash(number, &there)) !=
             TD_OK ||
         td_hash_is_zero(&there)) /* an endpoint that lags, or a reorg */
         return SETTLE_UNKNOWN;

@@ -4,11 +4,6 @@
 
 #include "services/settle/settle_internal.h"
 
-#define WORD L1_ABI_WORD
-/* IChain2's Proof. */
-#define PROOF_WORDS 7u
-#define PROOF_END 0u
-#define PROOF_FINALIZED 5u
 /* Payments that wait never hold up settlement; status shows the freeze or the missing backing. */
 #define PAYOUTS_WAIT "PayoutsFrozen|Unbacked|InsufficientBacking"
 
@@ -16,24 +11,22 @@
 static enum td_error read_next(struct settle *s, struct settle_rewards *r, uint64_t *end)
 {
     const struct td_addr *chain = &s->config.genesis->contract;
-    uint8_t words[PROOF_WORDS * WORD];
-    const struct td_bytes answer = td_bytes_of(words, sizeof words);
-    uint64_t count = 0, finalized = 0;
+    struct abi_chain_proofs_result proofs;
+    struct abi_proof proof;
     enum td_error err = TD_OK;
     *end = 0;
     if (td_addr_is_zero(&r->contract))
-        err = node_l1_read_address(&s->l1, chain, "rewards()", &r->contract);
+        err = node_l1_view(&s->l1, chain, abi_chain_rewards(&r->contract));
     if (err == TD_OK)
-        err = node_l1_read_number(&s->l1, &r->contract, "nextProof(uint64)",
-                                  &s->config.genesis->chain_id, &r->proof);
+        err = node_l1_view(&s->l1, &r->contract,
+                           abi_rewards_next_proof(s->config.genesis->chain_id, &r->proof));
     if (err == TD_OK)
-        err = node_l1_read(&s->l1, chain, "proofs()", NULL, words, 2);
-    if (err != TD_OK || !l1_abi_read(&count, answer, 1) || r->proof >= count)
+        err = node_l1_view(&s->l1, chain, abi_chain_proofs(&proofs));
+    if (err != TD_OK || r->proof >= proofs.count)
         return err;
-    err = node_l1_read(&s->l1, chain, "proofOf(uint64)", &r->proof, words, PROOF_WORDS);
-    if (err == TD_OK && l1_abi_read(&finalized, answer, PROOF_FINALIZED) && finalized != 0 &&
-        !l1_abi_read(end, answer, PROOF_END))
-        err = TD_E_MALFORMED;
+    err = node_l1_view(&s->l1, chain, abi_chain_proof_of(r->proof, &proof));
+    if (err == TD_OK && proof.finalized)
+        *end = proof.end;
     return err;
 }
 

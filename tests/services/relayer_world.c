@@ -125,11 +125,11 @@ static bool passes(uint32_t layer, const uint8_t *data)
     const struct route *route = &w.arrived[t->source][t->destination];
     const bool late = t->deadline != 0 && world.now_s > t->deadline;
     if (layer == 0)
-        return is_call(data, BRIDGE_RELAY) && t->behaviour != WORLD_UNBACKED;
+        return is_call(data, ABI_BRIDGE_RELAY.signature) && t->behaviour != WORLD_UNBACKED;
     return layer == t->destination && t->outcome == WORLD_OPEN && route->roots[t->batch] &&
            route->relayed[t->token] >= t->total &&
-           (late ? is_call(data, BRIDGE_SEND_BACK)
-                 : is_call(data, BRIDGE_DELIVER) && t->behaviour == WORLD_ACCEPTS);
+           (late ? is_call(data, ABI_L2_BRIDGE_SEND_BACK.signature)
+                 : is_call(data, ABI_L2_BRIDGE_DELIVER.signature) && t->behaviour == WORLD_ACCEPTS);
 }
 
 static void relay(const struct world_transfer *t, const uint8_t *data)
@@ -159,7 +159,8 @@ static void execute(uint32_t layer, const uint8_t *data)
     } else if (layer == 0) {
         relay(t, data);
     } else {
-        t->outcome = is_call(data, BRIDGE_DELIVER) ? WORLD_DELIVERED : WORLD_RETURNED;
+        t->outcome =
+            is_call(data, ABI_L2_BRIDGE_DELIVER.signature) ? WORLD_DELIVERED : WORLD_RETURNED;
         t->finished_s = world.now_s;
     }
 }
@@ -175,7 +176,9 @@ static uint64_t view(uint32_t layer, const struct td_addr *to, const uint8_t *da
         return w.arrived[word_at(data, 0)][layer].relayed[word_at(data, 1)];
     if (is_call(data, "origin()"))
         return w.requests[chain];
-    /* Any other is an address, a fee, or a yes: the chains are connected. */
+    if (is_call(data, "introduced(uint64)") || is_call(data, "announced(uint64)"))
+        return 1; /* the chains are connected */
+    /* Any other is an address or a fee. */
     return is_call(data, "chainId()") ? chain : BRIDGE;
 }
 
@@ -275,8 +278,9 @@ enum td_error fake_l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
 {
     const struct td_wei word = td_wei_of_u64(view(r->layer, &call->to, call->data.ptr));
     (void)at, (void)cap;
+    *len = is_call(call->data.ptr, "origin()") ? 3u * TD_WEI_BYTES : TD_WEI_BYTES;
+    memset(out, 0, *len);
     td_wei_encode(out, &word);
-    *len = TD_WEI_BYTES;
     return reach(r);
 }
 
@@ -291,7 +295,7 @@ enum td_error fake_l1_rpc_estimate(struct l1_rpc *r, const struct l1_rpc_call *c
                                    const struct l1_head *at, struct l1_estimate *out)
 {
     const struct world_transfer *t = message_of(call->data.ptr);
-    const bool delivers = is_call(call->data.ptr, BRIDGE_DELIVER);
+    const bool delivers = is_call(call->data.ptr, ABI_L2_BRIDGE_DELIVER.signature);
     (void)at;
     if (delivers && (t->behaviour == WORLD_EXHAUSTS || t->behaviour == WORLD_HANGS))
         return fail(r, t->behaviour == WORLD_HANGS ? L1_CAUSE_UNREACHABLE : L1_CAUSE_OTHER);
