@@ -9,12 +9,14 @@
  *
  * A request that is missing is searched from both ends: forward from where reading stopped, if that
  * is known, and backward from the head, never past the contract's deployment.  Where the endpoints
- * keep old state, the count at older blocks bisects the range. */
+ * keep old state, the count at older blocks bisects the range.  watch_internal.h draws the states.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/core/assert.h"
 #include "base/core/keccak.h"
 #include "common/codes.h"
 #include "l1/calls/entries.h"
@@ -136,11 +138,12 @@ static bool take(void *ctx, struct l1_logs *events, const struct l1_position *af
 
 /* ---- the search */
 
+/* A new lower bound; next_state says whether it is read at once. */
 static void seek(struct node_l1_watch *w, uint64_t block)
 {
     w->inputs.config.position = (struct l1_position){.next = block};
     w->inputs.in_parts = false;
-    w->search.forward = true;
+    w->search.state = WATCH_SEARCH_FORWARD;
 }
 
 static uint64_t floor_of(const struct node_l1_watch *w)
@@ -165,15 +168,14 @@ static enum td_error try_stored(struct node_l1_watch *w, uint64_t wanted)
     return TD_OK;
 }
 
-/* Every second search goes another way: without state, for which some endpoints answer as if it
- * were empty when they lack it, and by index in the first block, which a silently cut list never
- * gets through. */
+/* Leaves IDLE.  Every second search goes another way: without state, for which some endpoints
+ * answer as if it were empty when they lack it, and by index in the first block, which a silently
+ * cut list never gets through. */
 static void begin_search(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     const bool other_way = s->full % 2u == 1;
     uint64_t floor = s->full % DOUBT_EVERY == DOUBT_AFTER ? 0 : w->settled.next;
-    s->open = true;
     s->top = w->counted_at.number;
     s->end = s->top + 1u;
     s->recent = s->turn = s->steps = 0;
@@ -182,8 +184,8 @@ static void begin_search(struct node_l1_watch *w)
     if (s->confined)
         floor = s->end - RECENT_BLOCKS;
     seek(w, floor);
-    s->forward = floor > 0;
-    w->inputs.in_parts = s->forward && other_way && !s->confined;
+    s->state = floor > 0 ? WATCH_SEARCH_FORWARD : WATCH_SEARCH_BACKWARD;
+    w->inputs.in_parts = floor > 0 && other_way && !s->confined;
 }
 
 static bool is_deployment(const struct node_l1_watch *w, const struct l1_log *log)
@@ -240,7 +242,7 @@ static enum td_error scan_crowded(struct node_l1_watch *w)
     return err;
 }
 
-static enum td_error scan_back(struct node_l1_watch *w)
+static enum td_error read_backward(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     const uint64_t blocks = l1_range_next(&w->inputs.range, s->end - floor_of(w));
@@ -273,7 +275,7 @@ static bool passes(const struct node_l1_watch *w, enum td_error err)
 
 /* Blocks at the position may be pruned while those of the request are not: after a failure the
  * search goes on from the other end. */
-static enum td_error read_forward(struct node_l1_watch *w)
+static enum td_error step_forward(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     const uint64_t from = floor_of(w);
@@ -283,7 +285,8 @@ static enum td_error read_forward(struct node_l1_watch *w)
         s->turn--; /* the same again, narrower */
     if (err == TD_OK || w->gap || l1_rpc_cause(w->config.rpc) == L1_CAUSE_BUSY)
         return err;
-    s->forward = w->inputs.in_parts = false;
+    s->state = WATCH_SEARCH_BACKWARD;
+    w->inputs.in_parts = false;
     if (passes(w, err))
         return err;
     l1_range_init(&w->inputs.range);
@@ -296,7 +299,8 @@ static void bisect(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     const uint64_t half = (s->end - floor_of(w)) / 2u, back = s->top + 1u - s->end;
-    const uint64_t number = s->end - 1u - (s->forward ? half : min_of(half, back));
+    const uint64_t number =
+        s->end - 1u - (s->state == WATCH_SEARCH_BACKWARD ? min_of(half, back) : half);
     struct bft_origin origin;
     struct l1_head block;
     s->bisects = l1_rpc_block(w->config.rpc, number, &block) == TD_OK &&
@@ -308,21 +312,66 @@ static void bisect(struct node_l1_watch *w)
         seek(w, number + 1u);
 }
 
+static uint64_t pages_left(const struct node_l1_watch *w)
+{
+    return (w->search.end - floor_of(w)) / w->inputs.range.blocks;
+}
+
+/* Once the newest page is behind, a turn may go to the recent blocks or to bisection instead of the
+ * next page.  True: this one did. */
+static bool take_shortcut(struct node_l1_watch *w, uint32_t turn)
+{
+    const struct watch_search *s = &w->search;
+    if (s->end > s->top)
+        return false;
+    if (turn % ROUND_STEPS == ROUND_STEPS - 1u)
+        scan_recent(w);
+    else if (s->bisects && pages_left(w) >= BISECT_PAGES)
+        bisect(w);
+    else
+        return false;
+    return true;
+}
+
+static enum td_error step_both_ends(struct node_l1_watch *w, uint32_t turn)
+{
+    if (take_shortcut(w, turn))
+        return TD_OK;
+    return turn % 2u == 0 ? step_forward(w) : read_backward(w);
+}
+
+static enum td_error step_backward(struct node_l1_watch *w, uint32_t turn)
+{
+    return take_shortcut(w, turn) ? TD_OK : read_backward(w);
+}
+
+/* Between FORWARD and BOTH_ENDS.  A request that was just located has turn 0. */
+static enum watch_search_state next_state(const struct node_l1_watch *w)
+{
+    const struct watch_search *s = &w->search;
+    if (s->state == WATCH_SEARCH_IDLE || s->state == WATCH_SEARCH_BACKWARD)
+        return s->state;
+    const bool near = s->turn == 0 || pages_left(w) == 0 || w->inputs.in_parts;
+    return near ? WATCH_SEARCH_FORWARD : WATCH_SEARCH_BOTH_ENDS;
+}
+
 static enum td_error search_step(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
-    const uint64_t pages = (s->end - floor_of(w)) / w->inputs.range.blocks;
+    s->state = next_state(w);
     const uint32_t turn = s->turn++;
-    const bool left_top = s->end <= s->top;
     s->steps++;
-    if (s->forward && (turn == 0 || pages == 0 || w->inputs.in_parts))
-        return read_forward(w);
-    if (turn % ROUND_STEPS == ROUND_STEPS - 1u && left_top)
-        scan_recent(w);
-    else if (s->bisects && pages >= BISECT_PAGES && left_top)
-        bisect(w);
-    else
-        return s->forward && turn % 2u == 0 ? read_forward(w) : scan_back(w);
+    switch (s->state) {
+    case WATCH_SEARCH_FORWARD:
+        return step_forward(w);
+    case WATCH_SEARCH_BOTH_ENDS:
+        return step_both_ends(w, turn);
+    case WATCH_SEARCH_BACKWARD:
+        return step_backward(w, turn);
+    case WATCH_SEARCH_IDLE:
+        break;
+    }
+    TD_ASSERT(!"an idle search takes no step");
     return TD_OK;
 }
 
@@ -343,7 +392,7 @@ static void say_missing(struct node_l1_watch *w, const char *how)
 static void end_search(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
-    s->open = false;
+    s->state = WATCH_SEARCH_IDLE;
     if (!s->confined && s->full++ > 0)
         s->full_ms =
             watch_now_ms(w) + min_of((uint64_t)s->steps * RETRY_STEP_MS, RETRY_SEARCH_MOST_MS);
@@ -370,13 +419,13 @@ static bool search(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
     enum td_error err = try_stored(w, s->wanted);
-    if (err == TD_OK && !s->open)
+    if (err == TD_OK && s->state == WATCH_SEARCH_IDLE)
         begin_search(w);
     w->gap = false;
     if (err == TD_OK && floor_of(w) < s->end)
         err = search_step(w);
     if (next_index(w) != s->wanted) {
-        go_on(w, err == TD_OK && s->forward);
+        go_on(w, err == TD_OK && s->state != WATCH_SEARCH_BACKWARD);
         return true;
     }
     if (err == TD_OK && floor_of(w) < s->end) {
@@ -438,7 +487,7 @@ bool watch_inbox_step(struct node_l1_watch *w)
     if (next >= w->count) {
         if (!w->count_silent)
             w->settled = (struct l1_position){w->counted_at.number + 1u, w->counted_at.hash};
-        s->open = false;
+        s->state = WATCH_SEARCH_IDLE;
         if (due)
             test_logs(w);
         return false;

@@ -55,6 +55,26 @@ struct watch_problem {
     uint64_t since_ms;
 };
 
+/* Where the search for a missing request reads.  Each state has its function in watch_inbox.c.
+ *
+ *            lower bound known                       a page read in vain, more are left
+ *     IDLE ───────────────────────────────▶ FORWARD ────────────────────────────────────▶ BOTH_ENDS
+ *      │                                     ▲   │  ◀────────────────────────────────────   │   ▲
+ *      │                            located  │   │ read fails    located, or last page      │   │
+ *      │     no lower bound                  │   ▼                                          │   │
+ *      ╰──────────────────────────────────▶ BACKWARD ◀───────────── read fails ─────────────╯   │
+ *                                               ╰────── bisection gives a lower bound ──────────╯
+ *
+ * Located: a page has the request, an earlier one or the deployment.  Every state returns to IDLE
+ * when the request is found, when the bounds meet, or after an error that will not pass.  A request
+ * found in a whole page leads straight to FORWARD, for the next one. */
+enum watch_search_state {
+    WATCH_SEARCH_IDLE,      /* nothing is missing, or the next search is not due */
+    WATCH_SEARCH_FORWARD,   /* at the lower bound; in parts where a block is crowded */
+    WATCH_SEARCH_BOTH_ENDS, /* at the lower and the upper bound in turns */
+    WATCH_SEARCH_BACKWARD,  /* at the upper bound: the lower one is unknown, or pruned */
+};
+
 /* The search for the next request, in blocks inputs.config.position.next .. end - 1.  Unlike
  * `settled`, these bounds rest on answers that may be incomplete. */
 struct watch_search {
@@ -65,10 +85,9 @@ struct watch_search {
     uint64_t again_ms; /* no request before this */
     uint64_t full_ms;  /* no full search before this */
 
-    bool open; /* the rest is of a search under way */
-    bool confined;
-    bool forward; /* reading from the position on is worth trying */
-    bool bisects; /* the endpoints serve old state, as far as is known */
+    enum watch_search_state state; /* unless idle, the rest is of the search under way */
+    bool confined;                 /* to the newest blocks */
+    bool bisects;                  /* the endpoints serve old state, as far as is known */
     uint64_t end;
     uint64_t top;    /* the head when it began */
     uint64_t recent; /* blocks below that which were read again in this round */
