@@ -239,12 +239,12 @@ static void check_forced_transaction(void)
     cr_expect(json_is_null(answer));
 }
 
-Test(rpc_bridge, fault_15_a_forced_transaction_has_its_receipt_under_both_hashes)
+Test(rpc_bridge, a_forced_transaction_has_its_receipt_under_both_hashes)
 {
     check_forced_transaction();
 }
 
-Test(rpc_bridge, fault_15_also_after_the_upgrade_to_version_2)
+Test(rpc_bridge, a_forced_transaction_has_both_receipts_after_the_upgrade)
 {
     block(true);
     w.bed.raise = true;

@@ -358,7 +358,7 @@ class UpgradedChain(Case):
         self.assertEqual(self.l1("eth_blockNumber"), before)
 
     def test_carried_stake_leaves(self):
-        """Fault 11: release 0.1 holds on to the last four validators."""
+        """Release 0.1 holds on to the last four validators."""
         self.start_old_l1()
         self.assertIn("needs 4 validators", self.tandem("validator", "exit", code=1))
         self.upgrade()

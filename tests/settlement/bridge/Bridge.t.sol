@@ -222,7 +222,7 @@ contract BridgeTest is BridgeWorld {
         require(FRIEND.balance == 1 ether && bridge.balance(CHAIN_ID, ETHER) == before + 99 ether, "paid");
     }
 
-    function test_fault_12_genesis_ether_does_not_take_deposits_out() external {
+    function test_genesis_ether_does_not_take_deposits_out() external {
         genesisEther = 100 ether;
         _deployNew();
         _ask(5 ether);
@@ -230,7 +230,7 @@ contract BridgeTest is BridgeWorld {
         _needsBacking(_finalMessages()[0]);
     }
 
-    function test_fault_12_upgraded_and_a_withdrawal_of_version_1_pays() external {
+    function test_a_withdrawal_of_version_1_needs_backing_after_the_upgrade() external {
         genesisEther = 100 ether;
         _deployOld();
         _ask(5 ether);
@@ -253,7 +253,7 @@ contract BridgeTest is BridgeWorld {
 
     // ---- refunds
 
-    function test_fault_2_a_contracts_failed_deposit_is_refunded_once() external onBoth {
+    function test_a_contracts_failed_deposit_is_refunded_once() external onBoth {
         (Caller depositor, Entry memory e) = _contractDeposit(0, 3 ether);
         require(e.kind == 3 && e.sender != address(depositor), "refundable, from the alias");
         _fail(e);

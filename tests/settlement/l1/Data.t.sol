@@ -42,7 +42,7 @@ contract DataTest is System {
         if (b.lastBlock == _epochEnd(b.epoch)) chain.openEpoch(b, _header(b));
     }
 
-    function test_fault_3_nobody_commits_without_the_data() external onBoth {
+    function test_nobody_commits_without_the_data() external onBoth {
         Batch memory b = _next();
         (uint256 signers, bytes memory signatures) = (_quorum(), _certificate(b, _quorum()));
         bytes memory missing = _error(IChain2.DataMissing.selector, 0);

@@ -50,7 +50,7 @@ contract RequestsTest is System {
 
     // ---- prices
 
-    function test_fault_5_free_requests_cannot_fill_blocks() external onBoth {
+    function test_free_requests_cannot_fill_blocks() external onBoth {
         for (uint256 i = 0; i < 7; ++i) {
             chain.request(1, address(0), 0, "transaction");
         }

@@ -162,8 +162,8 @@ contract RewardsTest is System {
         rewards.distribute(CHAIN_ID, _cursor(2 ether));
     }
 
-    /// Fault 12: fees paid with genesis ether must not drain deposits.
-    function test_fault_12_fees_wait_for_the_backing() external {
+    /// Fees paid with genesis ether must not drain deposits.
+    function test_fees_wait_for_the_backing() external {
         genesisEther = 5 ether;
         _deployNew();
         _prepare();

@@ -30,7 +30,7 @@ contract SettlementTest is System {
     // ---- the set search
 
     /// Release 0.1's registry seals equal sets, so an upgraded chain may inherit any number of them.
-    function test_fault_1_the_search_advances_over_equal_sets() external {
+    function test_the_search_advances_over_equal_sets() external {
         _build(4, 3);
         for (uint256 i = 0; i < 5; ++i) {
             registry.seal(_members());
@@ -39,7 +39,7 @@ contract SettlementTest is System {
         }
     }
 
-    function test_fault_1_a_long_search_resumes() external {
+    function test_a_long_search_resumes() external {
         _deployOld();
         address[] memory members = _members();
         for (uint256 i = 0; i < 300; ++i) {
@@ -56,7 +56,7 @@ contract SettlementTest is System {
     }
 
     /// Registry2 refuses equal sets, but a staker can still make many that differ.
-    function test_fault_1_many_sets_do_not_halt_settlement() external onBoth {
+    function test_many_sets_do_not_halt_settlement() external onBoth {
         address[] memory members = _members();
         CHEATS.deal(address(this), 300 ether);
         for (uint256 i = 0; i < 260; ++i) {
@@ -79,7 +79,7 @@ contract SettlementTest is System {
 
     // ---- the version table
 
-    function test_fault_6_a_repaired_verifier_proves_certified_batches() external onBoth {
+    function test_a_repaired_verifier_proves_certified_batches() external onBoth {
         Batch memory b = _commitMany(2);
         _tell(provenPoint, _point(b));
         CHEATS.prank(GOVERNOR);
@@ -127,7 +127,7 @@ contract SettlementTest is System {
 
     // ---- proveFrom
 
-    function test_fault_10_a_short_proof_does_not_void_a_long_one() external onBoth {
+    function test_a_short_proof_does_not_void_a_long_one() external onBoth {
         uint64 first = chain.status().proven;
         Batch memory last = _commitMany(4);
         _prove(batches[first]);
@@ -183,7 +183,7 @@ contract SettlementTest is System {
         require(chain.status().committed == first.number && chain.batchHash(first.number) == 0, "not dropped");
     }
 
-    function test_fault_13_a_proof_undoes_a_drop() external onBoth {
+    function test_a_proof_undoes_a_drop() external onBoth {
         (Batch memory first, Batch memory last) = _dropped();
         require(chain.provable(last.number) == _hash(last) && chain.provable(last.number + 1) == 0, "provable");
         CHEATS.expectRevert(IChain.BadProof.selector);
@@ -206,7 +206,7 @@ contract SettlementTest is System {
     }
 
     /// The stranger also commits the first batch again and drops once more.
-    function test_fault_13_the_same_batch_again_keeps_the_backlog() external onBoth {
+    function test_the_same_batch_again_keeps_the_backlog() external onBoth {
         (Batch memory first, Batch memory last) = _dropped();
         chain.commitChunks(first, _quorum(), _certificate(first, _quorum()), _chunks(first.number));
         _wait(3 * DAY);

@@ -130,8 +130,8 @@ contract JoiningTest is ValidatorsBase {
         _refused(51, 1, address(0), _exceeds(1, 0));
     }
 
-    /// Fault 4: with 2.2 times the honest stake, a newcomer had the quorum in four hours.
-    function test_fault_4_buying_the_quorum_takes_a_week() external onBoth {
+    /// A newcomer with unlimited funds, who stakes all that the limit on growth allows.
+    function test_buying_the_quorum_takes_a_week() external onBoth {
         _fund();
         _join(_wallet(50), 4);
         (address buyer, uint256 begin) = (_wallet(50).addr, time);
@@ -145,8 +145,8 @@ contract JoiningTest is ValidatorsBase {
         require(time - begin < 9 * DAY, "joining is stuck");
     }
 
-    /// Fault 4: two offline newcomers halted four validators for good.
-    function test_fault_4_offline_newcomers_go_before_they_are_a_third() external onBoth {
+    /// Two offline newcomers at once would halt four validators for good.
+    function test_offline_newcomers_go_before_they_are_a_third() external onBoth {
         _join(_wallet(50), 3);
         _refused(51, 3, address(0), _exceeds(3, 1));
         registry2.seal(_active());
@@ -264,8 +264,8 @@ contract JoiningTest is ValidatorsBase {
 }
 
 contract LeavingTest is ValidatorsBase {
-    /// Fault 11: stake above a third, even by a gift, could not leave.
-    function test_fault_11_a_large_stake_leaves() external onBoth {
+    /// Stake above a third, which a gift can bring about, must not be locked in.
+    function test_a_large_stake_leaves() external onBoth {
         address large = _wallet(0).addr;
         CHEATS.deal(USER, 4 ether);
         CHEATS.prank(USER);
@@ -283,8 +283,7 @@ contract LeavingTest is ValidatorsBase {
         require(address(this).balance == before + 7 ether, "not all of it");
     }
 
-    /// Fault 11: nor could the last four validators.
-    function test_fault_11_all_validators_leave() external onBoth {
+    function test_all_validators_leave() external onBoth {
         for (uint256 i = 1; i < 4; ++i) {
             _holder().unstake(_wallet(i).addr);
         }
@@ -459,8 +458,8 @@ contract EvictionTest is ValidatorsBase {
         registry2.evict(target, stale);
     }
 
-    /// Fault 4, where nobody evicted in time.
-    function test_fault_4_a_halted_chain_evicts_with_a_majority_and_restarts() external onBoth {
+    /// Offline newcomers have reached a third, because nobody evicted them in time.
+    function test_a_halted_chain_evicts_with_a_majority_and_restarts() external onBoth {
         _join(_wallet(50), 3);
         _wait(3 * DAY);
         _join(_wallet(51), 3);
