@@ -54,13 +54,6 @@ if guest_images.has_key('tandem-guest')
   benchmark('gpu-ceilings', find_program('python3'), timeout: 300,
     args: [files('../prover/cuda/pipes.py'), nvcc.found() ? [prover_fatbin, '--nvcc', nvcc.full_path()] : [],
       '--transfers', bench_prover_machine, guest_images['tandem-guest']])
-
-  # A prototype, in the vector lanes of the machine that builds it.
-  benchmark('multilinear', executable('bench_multilinear', 'multilinear/main.c', 'multilinear/protocol.c',
-    'multilinear/prove.c', 'multilinear/verify.c', 'timing.c',
-    objects: bench_prover_machine.extract_objects('../prover/run.c', '../executor/rv32/random.c'),
-    c_args: meson.get_compiler('c').get_supported_arguments('-march=native'),
-    dependencies: [services_worker, cli_devtools, version_dep]), args: [guest_images['tandem-guest']], timeout: 300)
 endif
 
 benchmark('prover', executable('bench_prover', 'prover.c', 'timing.c',
