@@ -35,62 +35,70 @@ typedef int (*run_fn)(FILE *out, FILE *err, int argc, char **argv);
 
 static int run_version(FILE *out, FILE *err, int argc, char **argv);
 
-/* A command without a function is the caller's (struct node_commands), or help. */
+enum group { START, USE, OPERATE, SERVE, GOVERN, DEVELOP, ABOUT };
+
+static const char *const GROUPS[] = {
+    [START] = "Get started",
+    [USE] = "Use a chain",
+    [OPERATE] = "Operate a node",
+    [SERVE] = "Run a service",
+    [GOVERN] = "Launch and govern a chain",
+    [DEVELOP] = "Develop Tandem",
+    [ABOUT] = "About this program",
+};
+
+/* In the order of the help, whose lines fit 80 columns.  A command without a function is the
+ * caller's (struct node_commands), or help. */
 static const struct {
+    enum group group;
     const char *name;
-    const char *arguments;
     const char *summary;
     run_fn run;
 } COMMANDS[] = {
-    {"init", "[--genesis F]", "make a home folder: options, keys, genesis", node_init_run},
-    {"genesis", "new|check|…", "make and check the genesis file of a new chain", node_genesis_run},
-    {"keys", "new|list|…", "make, list, import, export the keys of a home", node_keys_run},
-    {"guard", "show|…", "what the validator key signed: show, export, import", node_guard_run},
-    {"config", "check|show|…", "the options a node would run with, and their defaults",
-     node_config_run},
-    {"doctor", "", "check keys, machine, ports, L1, and a running node", node_doctor_run},
-    {"start", "", "run the node of a home folder until it is told to stop", node_start_run},
-    {"signer", "", "hold the validator key for a node on another machine", node_signer_run},
-    {"db", "check|backup|…", "check, back up or restore the chain database", node_db_run},
-    {"snapshot", "make|load F", "a file of the chain's state, and a new node out of one",
-     node_snapshot_run},
-    {"rebuild", "--from-l1", "make a node's home from what L1 holds", node_rebuild_run},
-    {"status", "[--watch]", "ask a running node how it is", node_status_run},
-    {"top", "", "the same as a picture, drawn again every second", node_top_run},
-    {"validator", "COMMAND", "the validator key of a home: join, exit, evict, …",
+    {START, "testnet", "run a local network with an L1 and funded accounts", NULL},
+    {START, "init", "create a home folder with options, keys and genesis", node_init_run},
+    {START, "start", "run the node of a home folder", node_start_run},
+    {START, "status", "show the state of a running node", node_status_run},
+    {START, "doctor", "check keys, machine, ports, L1 and a running node", node_doctor_run},
+    {USE, "bridge", "deposit, withdraw, claim, refund and transfer assets", node_bridge_cli_run},
+    {USE, "force", "send a transaction through L1, past the validators", node_force_run},
+    {USE, "escape", "settle waiting requests without any validator", node_escape_command},
+    {OPERATE, "config", "check and show the options, or print their defaults", node_config_run},
+    {OPERATE, "keys", "create, list, import and export keys", node_keys_run},
+    {OPERATE, "validator", "join or leave the validator set; slash, evict, restart",
      node_validator_run},
-    {"bridge", "COMMAND", "assets: deposit, withdraw, claim, refund, transfer, deliver",
-     node_bridge_cli_run},
-    {"chain", "create", "a further chain behind an existing bridge", node_chain_cli_run},
-    {"relay", "URL URL…", "take transfers between chains to their destination", node_relay_cli_run},
-    {"force", "TRANSACTION", "send a transaction through L1, past the validators", node_force_run},
-    {"rewards", "show|claim", "what provers and validators have earned from fees",
+    {OPERATE, "rewards", "show and claim the fees that provers and validators earn",
      node_governance_cli_run},
-    {"council", "sign|send|…", "the security council's freezes: propose, sign, send",
+    {OPERATE, "guard", "show, export and import the slashing-protection database", node_guard_run},
+    {OPERATE, "top", "watch a running node in the terminal", node_top_run},
+    {OPERATE, "db", "check, back up or restore the chain database", node_db_run},
+    {OPERATE, "snapshot", "write the chain's state to a file, or start a node from one",
+     node_snapshot_run},
+    {OPERATE, "rebuild", "rebuild a node's home from L1", node_rebuild_run},
+    {OPERATE, "debug", "write an archive for a bug report, without keys and passwords",
+     node_debug_run},
+    {SERVE, "settle", "commit, prove and finalize a node's batches on L1", node_settle_run},
+    {SERVE, "prover", "make and verify proofs, or work on a queue of them", node_prover_run},
+    {SERVE, "signer", "hold the validator key for a node on another machine", node_signer_run},
+    {SERVE, "relay", "deliver transfers between chains", node_relay_cli_run},
+    {SERVE, "da", "store and sign a validium's data as a committee member", node_da_run},
+    {SERVE, "attest", "execute and sign batches inside a TDX virtual machine", node_attest_run},
+    {GOVERN, "genesis", "create and check the genesis file of a new chain", node_genesis_run},
+    {GOVERN, "l1", "deploy, upgrade, verify and inspect the contracts on L1", node_l1_run},
+    {GOVERN, "chain", "create another chain behind an existing bridge", node_chain_cli_run},
+    {GOVERN, "gov", "list, schedule, execute and cancel the timelock's operations",
      node_governance_cli_run},
-    {"gov", "list|…", "the timelock's operations: list, schedule, execute, cancel",
+    {GOVERN, "council", "propose, sign and send the security council's actions",
      node_governance_cli_run},
-    {"debug", "bundle", "an archive for a bug report, without keys and passwords", node_debug_run},
-    {"testnet", "up|down|…", "a local network of several nodes, with funded accounts", NULL},
-    {"bench", "ordering", "how fast validators of its own put payloads in order", node_bench_run},
-    {"exec", "KIND FILE…", "run blocks or Ethereum state tests from JSON on the executor",
+    {DEVELOP, "exec", "run blocks or Ethereum state tests from JSON on the executor",
      node_exec_run},
-    {"guest", "run WITNESS", "run a guest image in the proof machine's emulator", node_guest_run},
-    {"prover", "run|verify|…", "prove guest programs, verify proofs, work on a queue of them",
-     node_prover_run},
-    {"l1", "deploy|status|…", "a chain's contracts on L1: put them there, look at them",
-     node_l1_run},
-    {"settle", "", "take a node's batches to L1: commit, prove, finalize", node_settle_run},
-    {"da", "serve", "keep and sign a validium's data, as a committee member", node_da_run},
-    {"attest", "", "execute and sign batches inside a TDX virtual machine", node_attest_run},
-    {"escape", "[--status]", "get waiting requests settled without any validator",
-     node_escape_command},
-    {"sim", "[OPTION]…", "run the consensus core through a simulated, faulty network", NULL},
-    {"version", "[--json]", "print version and commit", run_version},
-    {"help", "", "print this text", NULL},
+    {DEVELOP, "guest", "run a guest image in the proof machine's emulator", node_guest_run},
+    {DEVELOP, "sim", "run the consensus core in a simulated, faulty network", NULL},
+    {DEVELOP, "bench", "measure the throughput and latency of ordering", node_bench_run},
+    {ABOUT, "version", "print the version and commit", run_version},
+    {ABOUT, "help", "list the commands", NULL},
 };
 
-#define ARGUMENTS_LETTERS 13 /* of the longest */
 #define COMMANDS_COUNT (sizeof COMMANDS / sizeof COMMANDS[0])
 
 static const char *command_name(size_t index)
@@ -113,34 +121,32 @@ static int finish(FILE *out, FILE *err)
     return NODE_EXIT_IO;
 }
 
-/* Letters of UTF-8 text: printf pads by bytes, and an ellipsis has three. */
-static int letters(const char *text)
-{
-    int n = 0;
-    for (; *text != '\0'; text++)
-        n += ((unsigned char)*text & 0xC0u) != 0x80u ? 1 : 0;
-    return n;
-}
-
 static void print_help(FILE *to)
 {
-    fprintf(to, "usage: tandem COMMAND [OPTION]…\n\n");
-    for (size_t i = 0; i < COMMANDS_COUNT; i++)
-        fprintf(to, "  %-9s %s%*s  %s\n", COMMANDS[i].name, COMMANDS[i].arguments,
-                ARGUMENTS_LETTERS - letters(COMMANDS[i].arguments), "", COMMANDS[i].summary);
-    fprintf(to, "\nResults go to standard output, logs to standard error.  `tandem COMMAND --help` "
-                "says more;\n"
-                "every command takes --home DIR (~/.tandem), --config FILE, --log-level L, "
-                "--log-format F,\n"
-                "--json, --no-color, -v and --section.key=VALUE.\n");
+    fputs("usage: tandem COMMAND [OPTION]…\n", to);
+    for (size_t i = 0; i < COMMANDS_COUNT; i++) {
+        if (i == 0 || COMMANDS[i].group != COMMANDS[i - 1u].group)
+            fprintf(to, "\n%s:\n", GROUPS[COMMANDS[i].group]);
+        fprintf(to, "  %-10s %s\n", COMMANDS[i].name, COMMANDS[i].summary);
+    }
+    fputs("\n`tandem COMMAND --help` says more.  Results go to standard output, logs to\n"
+          "standard error.  Commands that use a home folder take --home DIR (~/.tandem),\n"
+          "--config FILE, --log-level L, --log-format F, --json, --no-color, -v and\n"
+          "--section.key=VALUE.\n",
+          to);
 }
 
 static int run_version(FILE *out, FILE *err, int argc, char **argv)
 {
+    static const char usage[] = "usage: tandem version [--json]\n";
+    if (argc == 2 && strcmp(argv[1], "--help") == 0) {
+        fputs(usage, out);
+        return NODE_EXIT_OK;
+    }
     bool json = argc == 2 && strcmp(argv[1], "--json") == 0;
     if (argc > 1 && !json) {
-        fprintf(err, "tandem version: unexpected argument \"%s\"\nusage: tandem version [--json]\n",
-                argv[argc > 2 ? 2 : 1]);
+        fprintf(err, "tandem version: unexpected argument \"%s\"\n%s", argv[argc > 2 ? 2 : 1],
+                usage);
         return NODE_EXIT_USAGE;
     }
     if (json)

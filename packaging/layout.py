@@ -5,6 +5,7 @@ import pathlib
 
 import commands
 import completions
+import reference
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 HERE = ROOT / "packaging"
@@ -65,11 +66,14 @@ def units(prefix: str) -> dict[str, File]:
             for source in sorted((HERE / "systemd").glob("*.service.in"))}
 
 
-def shell_completions(program: pathlib.Path, scenarios: list[str], prefix: str) -> dict[str, File]:
+def shell_help(program: pathlib.Path, scenarios: list[str], prefix: str) -> dict[str, File]:
+    """The manual page and the completions."""
     tree = commands.read_tree(program)
+    manual = reference.manual(program, tree)
     tree.commands["tandem testnet run"].words.extend(scenarios)
     zsh_folder = "vendor-completions" if prefix == "/usr" else "site-functions"  # as Debian's zsh searches
-    return {"bash-completion/completions/tandem": File(completions.bash(tree).encode()),
+    return {"man/man1/tandem.1": File(manual.encode()),
+            "bash-completion/completions/tandem": File(completions.bash(tree).encode()),
             f"zsh/{zsh_folder}/_tandem": File(completions.zsh(tree).encode()),
             "fish/vendor_completions.d/tandem.fish": File(completions.fish(tree).encode())}
 
@@ -94,9 +98,8 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) 
         "share/tandem/anvil": anvil_pin(),
         "share/tandem/scenarios": scenarios,
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
-        "share/man/man1": copies(ROOT / "docs", "tandem.1"),
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
-        "share": shell_completions(build / "tandem", [name.removesuffix(".toml") for name in scenarios], prefix),
+        "share": shell_help(build / "tandem", [name.removesuffix(".toml") for name in scenarios], prefix),
     }
     return {f"{folder}/{name}": file for folder, content in folders.items() for name, file in content.items()}
 

@@ -63,12 +63,19 @@ struct guest {
     double seconds;
 };
 
+#define USAGE "usage: tandem guest run WITNESS [--elf FILE] [--clk-limit N] [--profile] [--json]\n"
+
+static const char HELP[] =
+    USAGE "\nRuns the program that is proven on a block's witness, without proving it.\n\n"
+          "  --elf FILE     another guest image\n"
+          "  --clk-limit N  stop after this many cycles\n"
+          "  --profile      print where the cycles went\n"
+          "  --json         print the outcome for programs\n";
+
 static int usage(FILE *err, const char *what, const char *word)
 {
-    fprintf(err,
-            "tandem guest: %s%s%s%s\n"
-            "usage: tandem guest run WITNESS [--elf FILE] [--clk-limit N] [--profile] [--json]\n",
-            what, word == NULL ? "" : " \"", word == NULL ? "" : word, word == NULL ? "" : "\"");
+    fprintf(err, "tandem guest: %s%s%s%s\n" USAGE, what, word == NULL ? "" : " \"",
+            word == NULL ? "" : word, word == NULL ? "" : "\"");
     return NODE_EXIT_USAGE;
 }
 
@@ -342,6 +349,10 @@ int node_guest_run(FILE *out, FILE *err, int argc, char **argv)
 {
     struct options o;
     struct guest g = {.elf = NULL};
+    if (strcmp(argv[argc - 1], "--help") == 0) {
+        fputs(HELP, out);
+        return NODE_EXIT_OK;
+    }
     int code = parse(&o, err, argc, argv);
     if (code == NODE_EXIT_OK)
         code = load_image(&g, err, o.elf);

@@ -471,11 +471,10 @@ void node_config_print_commented(const struct node_config *c, FILE *out)
 {
     for (size_t i = 0; i < NODE_OPTIONS_COUNT; i++) {
         const struct node_option_info *o = node_option_info((enum node_option)i);
+        char expected[160];
+        node_option_expected(expected, sizeof expected, o);
         print_section(out, i);
-        fprintf(out, "# %s", o->summary);
-        if (o->choices != NULL)
-            fprintf(out, ": %s", o->choices);
-        fputc('\n', out);
+        fprintf(out, "# %s\n# expects %s\n", o->summary, expected);
         print_option(out, c, i, false);
     }
 }

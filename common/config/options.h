@@ -198,5 +198,6 @@ const struct node_option_item *node_config_item(const struct node_config *c,
  * not read back. */
 void node_config_print(const struct node_config *c, FILE *out, bool origins);
 
-/* The same without origins, each option under a comment that says what it is. */
+/* The same without origins, each option under two comments: its meaning, and what it expects.
+ * packaging/reference.py reads them. */
 void node_config_print_commented(const struct node_config *c, FILE *out);

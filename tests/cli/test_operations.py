@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The operator's manual tells the truth: its table of options is `tandem config defaults`, every command in it exists with
-the flags it is given, and the manual page has every command of `tandem help`. Usage: test_operations.py TANDEM"""
+"""The operator's manual tells the truth: every command in it exists with the flags it is given.
+Usage: test_operations.py TANDEM"""
 import pathlib
 import re
 import subprocess
@@ -17,7 +17,6 @@ from counted import run_counted  # noqa: E402
 BINARY = sys.argv.pop()
 PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
          *("docs/operate/" + name for name in re.findall(r"\]\(([\w./-]+\.md)\)", (ROOT / "docs/operate/operations.md").read_text()))]
-OPTION_ROW = re.compile(r"^\| `([a-z0-9_]+\.[a-z0-9_]+)` \| `([^`]*)` \| (.+) \|$", re.M)
 # `tandem …` between back ticks or alone on a line of a code block.
 COMMAND = re.compile(r"(?:^ *(?:\$ )?|`|tandem )(?:build/)?(?<!-u )tandem ([a-z][^`\n#]*)", re.M)
 FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
@@ -41,13 +40,6 @@ def commands():
 
 
 class Operations(unittest.TestCase):
-    def test_table_of_options_is_what_the_program_says(self):
-        rows = OPTION_ROW.findall((ROOT / "docs/reference/configuration.md").read_text())
-        table = {name: tomllib.loads(f"x = {value}")["x"] for name, value, _ in rows}
-        self.assertEqual(len(rows), len(table))
-        self.assertEqual(table, defaults())
-        self.assertEqual([name for name, _, _ in rows], list(defaults()), "in the program's order")
-
     def test_commands_and_their_flags_exist(self):
         told = commands()
         self.assertGreater(len(told), 30)
@@ -65,14 +57,6 @@ class Operations(unittest.TestCase):
                         continue
                     known = flag.lstrip("-") in defaults() if "." in flag else flag in usage.stdout
                     self.assertTrue(known, f"{flag} is not in the help")
-
-    def test_manual_page_has_every_command(self):
-        listed = re.findall(r"^  ([a-z]+) ", tandem("help").stdout, re.M)
-        manual = (ROOT / "docs/tandem.1").read_text()
-        self.assertGreater(len(listed), 10)
-        for name in listed:
-            with self.subTest(name=name):
-                self.assertTrue(re.search(rf"^\.TP\n\.B {name}\b", manual, re.M), "not in docs/tandem.1")
 
 
 if __name__ == "__main__":

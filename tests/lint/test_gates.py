@@ -53,7 +53,7 @@ CLEAN = {
     "node/log.c": 'void f(void)\n{\n    stop(s, NODE_T_DISK, "disk");\n    td_log_put(l, &(struct td_log_event){.level'
                   ' = TD_LOG_WARN, .code = NODE_T_CLOCK});\n    TD_LOG(l, TD_LOG_INFO, "node", "fine");\n}\n',
     "docs/reference/codes.md": "# Codes\n\n| 0 | done |\n| 64 | usage |\n\n| T1201 | disk |\n\n- **T1202** clock\n",
-    "docs/tandem.1": "0\tsuccess\n64\tusage\n",
+    "packaging/tandem.1.in": "0\tsuccess\n64\tusage\n",
     ".clang-format": (REPOSITORY / ".clang-format").read_text(),
     "package-lock.json": '{"packages": {"node_modules/x": {"version": "1.0.0"}}}\n',
 }
@@ -169,7 +169,7 @@ PLANTED = {
     "row_twice": ("codes", "docs/reference/codes.md", "| 0 | a |\n| 64 | b |\n| T1201 | c |\n| T1202 | d |\n| T1202 | e |\n"),
     "exit_code_without_row": ("codes", "docs/reference/codes.md", "| 0 | a |\n| T1201 | c |\n| T1202 | d |\n"),
     "exit_row_without_code": ("codes", "docs/reference/codes.md", "| 0 | a |\n| 64 | b |\n| 65 | x |\n| T1201 | c |\n| T1202 | d |\n"),
-    "exit_code_not_in_manual": ("codes", "docs/tandem.1", "0\tsuccess\n"),
+    "exit_code_not_in_manual": ("codes", "packaging/tandem.1.in", "0\tsuccess\n"),
     "bare_number_in_event": ("codes", "node/bad.c", "struct td_log_event e = {.level = TD_LOG_WARN, .code = 1201};\n"),
     "bare_number_behind_cast": ("codes", "node/bad.c", "struct td_log_event e = {.code = (uint16_t)(1201u + i)};\n"),
     "bare_number_in_stop": ("codes", "node/bad.c", 'void g(void)\n{\n    shell_stop(s, 70, 1201, "x", "y");\n}\n'),

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Each shell completes real commands and flags, and the scripts know every flag of the sources.
+"""Each shell completes real commands and flags, and the scripts and the reference know every flag of the sources.
 Usage: test_completions.py TANDEM"""
 import pathlib
 import re
 import shutil
 import sys
 import tempfile
+import tomllib
 import unittest
 
 sys.dont_write_bytecode = True
@@ -13,6 +14,7 @@ sys.dont_write_bytecode = True
 from prefix import ROOT, run  # noqa: E402
 import commands  # noqa: E402
 import completions  # noqa: E402
+import reference  # noqa: E402
 from counted import run_counted  # noqa: E402
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
@@ -30,7 +32,7 @@ CASES = [
     ("tandem testnet fault kill n1 --", {"--at-failpoint"}, {"--faults"}),
     ("tandem start --home h --rpc.h", {"--rpc.http"}, {"--rpc.ws"}),
     ("tandem db check --", {"--database"}, {"--rpc.http"}),
-    ("tandem guest run --", {"--elf"}, {"--help"}),
+    ("tandem guest run --", {"--elf", "--help"}, {"--home"}),
 ]
 BASH = """source "$0"; read -ra COMP_WORDS <<<"$1"; [[ $1 == *" " ]] && COMP_WORDS+=("")
 COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tandem; printf '%s\\n' "${COMPREPLY[@]}" """
@@ -45,6 +47,7 @@ class Completions(unittest.TestCase):
     def setUpClass(cls):
         cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.tree = commands.read_tree(TANDEM)
+        cls.pages = reference.pages(TANDEM)
 
     def check(self, shell, script, *call):
         if shutil.which(shell) is None:
@@ -72,6 +75,28 @@ class Completions(unittest.TestCase):
         offered = {flag for command in self.tree.commands.values() for flag in command.flags}
         self.assertGreater(len(declared), 50)
         self.assertEqual(declared - offered, set(), "flags that no --help names")
+        told = set(commands.FLAG.findall(self.pages["commands.md"]))
+        self.assertEqual(declared - told, set(), "flags that the reference lacks")
+
+    def test_help_fits_a_terminal_and_begins_with_a_users_commands(self):
+        lines = run(TANDEM, "--help").stdout.splitlines()
+        self.assertEqual([line for line in lines if len(line) > 80], [])
+        self.assertEqual(self.tree.commands["tandem"].words[:3], ["testnet", "init", "start"])
+
+    def test_reference_and_manual_page_have_every_command(self):
+        manual = reference.manual(TANDEM, self.tree)
+        names = [f"tandem {name}" for name in self.tree.commands["tandem"].words]
+        self.assertEqual(re.findall(r"^### (.*)", self.pages["commands.md"], re.M), names)
+        self.assertEqual(re.findall(r"^\.TP 2\n\.B (.*)", manual, re.M), names)
+        for text in "usage: tandem bridge deliver HASH", "usage: tandem keys import NAME", "tandem prover retry JOB":
+            self.assertEqual((self.pages["commands.md"].count(text), manual.count(text)), (1, 1), text)
+
+    def test_reference_has_every_option_with_its_default_in_order(self):
+        told = tomllib.loads(run(TANDEM, "config", "defaults").stdout)
+        rows = re.findall(r"^\| `([\w.]+)` \| `([^`]*)` \| .+ \| (.+) \|$", self.pages["options.md"], re.M)
+        self.assertEqual([(name, tomllib.loads(f"x = {value}")["x"]) for name, value, _ in rows],
+                         [(f"{section}.{key}", value) for section in told for key, value in told[section].items()])
+        self.assertIn(("l1.quorum", "0", "a whole number from 0 to 16"), rows)
 
 
 if __name__ == "__main__":

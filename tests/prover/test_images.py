@@ -15,7 +15,7 @@ from tests.lib.paths import ROOT
 COMPILER, *IMAGES = sys.argv[1:]
 # What `meson setup` reads without the tests.
 PARTS = ["base", "consensus", "executor", "p2p", "prover", "settlement", "storage", "testnet", "sim", "packaging",
-         "common", "chain", "home", "l1", "node", "services", "cli", "tools", "docs/tandem.1", "meson.build", "meson_options.txt"]
+         "common", "chain", "home", "l1", "node", "services", "cli", "tools", "meson.build", "meson_options.txt"]
 
 
 class Images(unittest.TestCase):

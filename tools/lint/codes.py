@@ -9,7 +9,7 @@ from tree import code_only, line_of
 TITLE = "log and exit codes: unique, used once, explained in docs/reference/codes.md"
 
 PAGE = "docs/reference/codes.md"
-MANUAL = "docs/tandem.1"
+MANUAL = "packaging/tandem.1.in"
 DECLARED = re.compile(r"\b([A-Z0-9]+_T_[A-Z0-9_]+)\s*=\s*(\d+)\b")
 USED = re.compile(r"\b[A-Z0-9]+_T_[A-Z0-9_]+\b")
 EXIT = re.compile(r"\bNODE_EXIT_[A-Z0-9_]+\s*=\s*(\d+)\b")
