@@ -78,12 +78,13 @@ subdir('base') # base_core, base_host
 subdir('consensus') # consensus, consensus_src
 subdir('p2p') # p2p
 subdir('storage') # storage
-subdir('settlement') # l1
 subdir('executor') # executor, executor_src
 subdir('prover') # prover, prover_test
 subdir('prover/cuda') # prover_cuda
 subdir('sim') # sim
-foreach layer : ['common', 'chain', 'home', 'l1', 'node', 'services', 'cli']
+subdir('common')
+subdir('settlement') # l1
+foreach layer : ['chain', 'home', 'l1', 'node', 'services', 'cli']
   subdir(layer)
 endforeach
 subdir('testnet')

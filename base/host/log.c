@@ -312,7 +312,7 @@ void td_timestamp_print(char out[TD_TIMESTAMP_TEXT_BYTES], uint64_t wall_ms)
 
 /* ---- URLs */
 
-#define PATH_SEGMENT_BYTES_MAX 15u /* a longer one is taken for an access key */
+#define DATABASE_BYTES_MAX 15u /* a longer name is taken for an access key */
 
 struct text {
     char *out;
@@ -348,12 +348,19 @@ static size_t authority_begin(struct td_bytes v)
     return 0;
 }
 
+static bool is_public(struct td_bytes url, const uint8_t *segment, size_t len)
+{
+    if (url.len >= 8 && memcmp(url.ptr, "postgres", 8) == 0)
+        return len <= DATABASE_BYTES_MAX;
+    return len == 0 || (len == 2 && segment[0] == 'v' && segment[1] >= '0' && segment[1] <= '9');
+}
+
 static void put_path(struct text *t, struct td_bytes url, size_t at, size_t end)
 {
     while (at < end) {
         size_t next = find(td_bytes_of(url.ptr, end), at + 1, "/");
         text_put(t, "/", 1);
-        if (next - at - 1 > PATH_SEGMENT_BYTES_MAX)
+        if (!is_public(url, url.ptr + at + 1, next - at - 1))
             text_put(t, "***", 3);
         else
             text_put(t, url.ptr + at + 1, next - at - 1);

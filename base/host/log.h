@@ -14,8 +14,9 @@
  * 4. Text shortens hashes to eight digits and ".."; JSON has them whole.
  * 5. A line never exceeds TD_LOG_LINE_BYTES_MAX, newline included; fields that do not fit are
  *    dropped whole from the first that does not fit on, and the line ends in cut=true.
- * 6. In a URL the user and password, the query, and any path segment longer than 15 bytes (where
- *    endpoints put access keys) are replaced by "***".
+ * 6. In a URL the user and password, the query, and each path segment (where endpoints put access
+ *    keys of any length) are replaced by "***".  A version such as "v3" stays, and so does a
+ *    PostgreSQL database's name of up to 15 bytes.
  * 7. A logger is read-only after init and may be shared by threads if its sink may. */
 #pragma once
 

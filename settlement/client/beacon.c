@@ -1,63 +1,44 @@
 #include "settlement/client/beacon.h"
 
-#include <curl/curl.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/core/hex.h"
 #include "base/host/json_cost.h"
-#include "settlement/client/rpc_internal.h"
+#include "common/http/client.h"
+#include "common/http/redact.h"
 
-#define URL_BYTES 1024u
-#define TIMEOUT_S 60L
+#define TIMEOUT_MS 60000u
 /* 128 blobs in hex, with their proofs. */
 #define BODY_BYTES_MAX ((size_t)40 << 20)
-#define HTTP_OK 200L
 
 struct l1_beacon {
-    CURL *easy;
-    char url[URL_BYTES], why[160];
-    struct l1_buffer body;
-    uint64_t genesis_s, slot_s; /* slot_s 0: not asked yet */
+    struct node_http_client http;
+    char why[160];
+    uint64_t genesis_s, slot_ms; /* slot_ms 0: not asked yet */
     uint8_t blob[L1_BLOB_BYTES];
 };
 
-static size_t on_body(char *bytes, size_t size, size_t count, void *self)
-{
-    struct l1_beacon *b = self;
-    return l1_buffer_put(&b->body, bytes, size * count, BODY_BYTES_MAX) ? size * count : 0;
-}
-
 enum td_error l1_beacon_new(struct l1_beacon **out, const char *url)
 {
-    size_t len = strlen(url);
-    *out = NULL;
-    if (len >= URL_BYTES || (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0))
-        return TD_E_RANGE;
-    struct l1_beacon *b = calloc(1, sizeof *b);
-    if (b == NULL)
-        return TD_E_NOMEM;
-    memcpy(b->url, url, url[len - 1] == '/' ? len - 1 : len);
-    b->easy = curl_easy_init();
-    if (b->easy == NULL || !l1_http_set_up(b->easy, url) ||
-        curl_easy_setopt(b->easy, CURLOPT_TIMEOUT, TIMEOUT_S) != CURLE_OK ||
-        curl_easy_setopt(b->easy, CURLOPT_WRITEFUNCTION, on_body) != CURLE_OK ||
-        curl_easy_setopt(b->easy, CURLOPT_WRITEDATA, b) != CURLE_OK) {
-        l1_beacon_free(b);
-        return TD_E_NOMEM;
+    *out = calloc(1, sizeof **out);
+    const enum td_error err =
+        *out == NULL ? TD_E_NOMEM
+                     : node_http_client_open(&(*out)->http, url, TIMEOUT_MS, BODY_BYTES_MAX);
+    if (err != TD_OK) {
+        l1_beacon_free(*out);
+        *out = NULL;
     }
-    *out = b;
-    return TD_OK;
+    return err;
 }
 
 void l1_beacon_free(struct l1_beacon *b)
 {
-    if (b == NULL)
-        return;
-    curl_easy_cleanup(b->easy);
-    free(b->body.ptr);
+    if (b != NULL)
+        node_http_client_free(&b->http);
     free(b);
 }
 
@@ -66,42 +47,55 @@ const char *l1_beacon_why(const struct l1_beacon *b)
     return b->why;
 }
 
-/* The answer's JSON, which the caller releases.  TD_E_NOTFOUND: the server refused. */
+/* The answer's JSON, which the caller releases, also after an error.  TD_E_NOTFOUND: the server
+ * refused. */
 static enum td_error get(struct l1_beacon *b, const char *path, json_t **out)
 {
-    char url[URL_BYTES + 160];
-    long status = 0;
-    *out = NULL;
-    b->body.len = 0;
-    snprintf(url, sizeof url, "%s%s", b->url, path);
-    CURLcode code = curl_easy_setopt(b->easy, CURLOPT_URL, url);
-    if (code == CURLE_OK)
-        code = curl_easy_perform(b->easy);
-    if (code != CURLE_OK) {
-        snprintf(b->why, sizeof b->why, "%s", curl_easy_strerror(code));
-        return TD_E_IO;
-    }
-    curl_easy_getinfo(b->easy, CURLINFO_RESPONSE_CODE, &status);
+    const struct node_http_client *http = &b->http;
+    const enum td_error err = node_http_get_retrying(&b->http, path);
     const int shown = (int)strcspn(path, "?");
-    if (status != HTTP_OK) {
-        snprintf(b->why, sizeof b->why, "%.*s: HTTP status %ld", shown, path, status);
+    *out = NULL;
+    if (err != TD_OK) {
+        snprintf(b->why, sizeof b->why, "%s", http->why);
+        return err;
+    }
+    if (td_json_affordable(td_bytes_of(http->body, http->body_len)))
+        *out = json_loadb(http->body, http->body_len, 0, NULL);
+    if (http->status != 200) {
+        char message[80];
+        const char *text = json_string_value(json_object_get(*out, "message"));
+        node_http_redact(message, sizeof message, http->secrets, text != NULL ? text : "");
+        snprintf(b->why, sizeof b->why, "%.*s: HTTP status %d%s%s", shown, path, http->status,
+                 text != NULL ? ": " : "", message);
         return TD_E_NOTFOUND;
     }
-    if (b->body.len > 0 && td_json_affordable(td_bytes_of(b->body.ptr, b->body.len)))
-        *out = json_loadb((const char *)b->body.ptr, b->body.len, 0, NULL);
     snprintf(b->why, sizeof b->why, "%.*s: not what was asked for", shown, path);
     return *out != NULL ? TD_OK : TD_E_IO;
 }
 
-static enum td_error get_number(struct l1_beacon *b, const char *path, const char *name,
-                                uint64_t *out)
+/* 0 without one. */
+static uint64_t number_in(const json_t *root, const char *name)
 {
-    json_t *root;
-    const enum td_error err = get(b, path, &root);
     const char *text = json_string_value(json_object_get(json_object_get(root, "data"), name));
-    *out = text != NULL ? strtoull(text, NULL, 10) : 0;
-    json_decref(root);
-    return err == TD_OK && *out > 0 ? TD_OK : TD_E_IO;
+    return text != NULL ? strtoull(text, NULL, 10) : 0;
+}
+
+/* The consensus specification replaces SECONDS_PER_SLOT by SLOT_DURATION_MS; a client may have
+ * either. */
+static enum td_error read_clock(struct l1_beacon *b)
+{
+    json_t *genesis, *spec = NULL;
+    enum td_error err = get(b, "/eth/v1/beacon/genesis", &genesis);
+    b->genesis_s = number_in(genesis, "genesis_time");
+    if (err == TD_OK && b->genesis_s > 0)
+        err = get(b, "/eth/v1/config/spec", &spec);
+    if (err == TD_OK)
+        b->slot_ms = number_in(spec, "SLOT_DURATION_MS");
+    if (err == TD_OK && b->slot_ms == 0)
+        b->slot_ms = number_in(spec, "SECONDS_PER_SLOT") * 1000u;
+    json_decref(genesis);
+    json_decref(spec);
+    return b->slot_ms > 0 ? TD_OK : err == TD_E_BUSY ? err : TD_E_IO;
 }
 
 /* The list has blobs, or sidecars with a blob each. */
@@ -127,15 +121,15 @@ enum td_error l1_beacon_find(struct l1_beacon *b, uint64_t time_s,
 {
     char path[160], hash[TD_HASH_TEXT_BYTES];
     json_t *root;
-    if (b->slot_s == 0 &&
-        (get_number(b, "/eth/v1/beacon/genesis", "genesis_time", &b->genesis_s) != TD_OK ||
-         get_number(b, "/eth/v1/config/spec", "SECONDS_PER_SLOT", &b->slot_s) != TD_OK))
-        return TD_E_IO;
-    const uint64_t slot = time_s > b->genesis_s ? (time_s - b->genesis_s) / b->slot_s : 0;
+    enum td_error err = b->slot_ms == 0 ? read_clock(b) : TD_OK;
+    if (err != TD_OK)
+        return err;
+    const uint64_t slot = time_s > b->genesis_s ? (time_s - b->genesis_s) * 1000u / b->slot_ms : 0;
     td_hash_print(hash, versioned_hash);
     snprintf(path, sizeof path, "/eth/v1/beacon/blobs/%" PRIu64 "?versioned_hashes=%s", slot, hash);
-    enum td_error err = get(b, path, &root);
+    err = get(b, path, &root);
     if (err == TD_E_NOTFOUND) { /* a client from before Fulu */
+        json_decref(root);
         snprintf(path, sizeof path, "/eth/v1/beacon/blob_sidecars/%" PRIu64, slot);
         err = get(b, path, &root);
     }

@@ -1,7 +1,5 @@
-#define _POSIX_C_SOURCE 200809L
 #include "settlement/client/rpc.h"
 
-#include <curl/curl.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -9,19 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/checksum.h"
 #include "base/host/clock.h"
 #include "base/host/json_cost.h"
 #include "base/host/log.h"
+#include "common/http/client.h"
+#include "common/http/redact.h"
 #include "settlement/client/rpc_internal.h"
 
-#define REST_FIRST_MS 500u
-#define REST_MOST_MS 30000u
 #define GRACE_MS 500u
 #define POLL_MS 200
-#define RETRY_AFTER_MOST_S 300
 /* Failures in a row after which a rest is no longer taken for the fault of single requests. */
 #define OWN_FAILURES_MAX 3u
 #define BEHIND_RETRIES 2u
@@ -29,24 +25,19 @@
 #define REFUSAL_BYTES 400u
 
 struct endpoint {
-    CURL *easy;
-    char *url;
+    struct node_http_client http; /* first: the group hands this back */
     struct l1_endpoint seen;
-    uint32_t failures; /* in a row */
-    uint64_t failed;   /* the last of them, as l1_rpc.question has it */
-    uint64_t rest_until_ms;
-    char error[CURL_ERROR_SIZE];
+    uint64_t failed; /* its last failure, as l1_rpc.question has it */
     /* the question under way */
     bool tried;                /* in any attempt */
     bool wanted, asked, ended; /* in this one */
-    struct l1_buffer body, answer;
-    bool has_answer, too_long;
+    struct l1_buffer answer;
+    bool has_answer;
 };
 
 struct l1_rpc {
     struct td_clock clock;
-    CURLM *multi;
-    struct curl_slist *headers;
+    struct node_http_group *group;
     uint32_t count, quorum, timeout_ms;
     uint64_t id;
     uint64_t question; /* a checksum of the one under way */
@@ -132,25 +123,6 @@ static uint64_t now_ms(const struct l1_rpc *r)
 
 /* ---- setting up */
 
-static size_t on_body(char *bytes, size_t one, size_t len, void *ctx)
-{
-    struct endpoint *e = ctx;
-    (void)one; /* 1 */
-    if (l1_buffer_put(&e->body, bytes, len, L1_ANSWER_BYTES_MAX))
-        return len;
-    e->too_long = true;
-    return 0;
-}
-
-/* A proxy from the environment is for the outside. */
-static bool is_loopback(const char *url)
-{
-    const char *host = strstr(url, "://");
-    return host != NULL &&
-           (strncmp(host + 3, "127.", 4) == 0 || strncmp(host + 3, "[::1]", 5) == 0 ||
-            strncmp(host + 3, "localhost", 9) == 0);
-}
-
 /* Two keys at one provider look alike once redacted, and metrics need labels that differ. */
 static void name_endpoint(struct l1_rpc *r, struct endpoint *e, const char *url)
 {
@@ -159,42 +131,6 @@ static void name_endpoint(struct l1_rpc *r, struct endpoint *e, const char *url)
     for (const struct endpoint *other = r->endpoints; other < e; other++)
         if (strcmp(other->seen.name, e->seen.name) == 0)
             snprintf(e->seen.name + len, 16, " #%d", (int)(e - r->endpoints) + 1);
-}
-
-bool l1_http_set_up(void *easy, const char *url)
-{
-    const char *authorities = getenv("SSL_CERT_FILE");
-    CURLcode c = curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    c |= curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    c |= curl_easy_setopt(easy, CURLOPT_USERAGENT, "tandem");
-    if (is_loopback(url))
-        c |= curl_easy_setopt(easy, CURLOPT_PROXY, "");
-    if (authorities != NULL)
-        c |= curl_easy_setopt(easy, CURLOPT_CAINFO, authorities);
-    return c == CURLE_OK;
-}
-
-static bool set_up(struct l1_rpc *r, struct endpoint *e, const char *url)
-{
-    name_endpoint(r, e, url);
-    e->url = strdup(url);
-    e->easy = curl_easy_init();
-    if (e->url == NULL || e->easy == NULL)
-        return false;
-    CURLcode c = curl_easy_setopt(e->easy, CURLOPT_URL, e->url);
-    c |= curl_easy_setopt(e->easy, CURLOPT_POST, 1L);
-    c |= curl_easy_setopt(e->easy, CURLOPT_HTTPHEADER, r->headers);
-    c |= curl_easy_setopt(e->easy, CURLOPT_TIMEOUT_MS, (long)r->timeout_ms);
-    c |= curl_easy_setopt(e->easy, CURLOPT_ERRORBUFFER, e->error);
-    c |= curl_easy_setopt(e->easy, CURLOPT_WRITEFUNCTION, on_body);
-    c |= curl_easy_setopt(e->easy, CURLOPT_WRITEDATA, e);
-    c |= curl_easy_setopt(e->easy, CURLOPT_PRIVATE, e);
-    return c == CURLE_OK && l1_http_set_up(e->easy, url);
-}
-
-static bool is_url(const char *url)
-{
-    return strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
 }
 
 enum td_error l1_rpc_new(struct l1_rpc **out, const struct l1_rpc_config *config, char why[160])
@@ -207,35 +143,27 @@ enum td_error l1_rpc_new(struct l1_rpc **out, const struct l1_rpc_config *config
                  config->quorum, config->count, L1_ENDPOINTS_MAX);
         return TD_E_RANGE;
     }
-    for (uint32_t i = 0; i < config->count; i++)
-        if (!is_url(config->urls[i])) {
-            char name[80];
-            td_url_redact(name, sizeof name, td_bytes_of_text(config->urls[i]));
-            snprintf(why, 160, "not an address such as https://example.org: %s", name);
-            return TD_E_RANGE;
-        }
     struct l1_rpc *r = calloc(1, sizeof *r);
-    if (r == NULL || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        free(r);
+    if (r == NULL)
         return TD_E_NOMEM;
-    }
     r->clock = td_clock_system();
-    r->multi = curl_multi_init();
-    r->headers = curl_slist_append(NULL, "Content-Type: application/json");
-    if (r->headers != NULL) /* else a long request waits a second for "100 Continue" */
-        curl_slist_append(r->headers, "Expect:");
+    r->group = node_http_group_new();
     r->count = config->count;
     r->quorum = config->quorum == 0 ? config->count / 2 + 1 : config->quorum;
     r->timeout_ms = config->timeout_ms;
-    bool good = r->multi != NULL && r->headers != NULL;
-    for (uint32_t i = 0; i < r->count && good; i++)
-        good = set_up(r, &r->endpoints[i], config->urls[i]);
-    if (!good) {
-        l1_rpc_free(r);
-        return TD_E_NOMEM;
+    enum td_error err = r->group != NULL ? TD_OK : TD_E_NOMEM;
+    for (uint32_t i = 0; i < r->count && err == TD_OK; i++) {
+        struct endpoint *e = &r->endpoints[i];
+        name_endpoint(r, e, config->urls[i]);
+        err = node_http_client_open(&e->http, config->urls[i], r->timeout_ms, L1_ANSWER_BYTES_MAX);
+        if (err == TD_E_RANGE)
+            snprintf(why, 160, "not an address such as https://example.org: %.80s", e->seen.name);
     }
-    *out = r;
-    return TD_OK;
+    if (err == TD_OK)
+        *out = r;
+    else
+        l1_rpc_free(r);
+    return err;
 }
 
 void l1_rpc_free(struct l1_rpc *r)
@@ -243,36 +171,31 @@ void l1_rpc_free(struct l1_rpc *r)
     if (r == NULL)
         return;
     for (uint32_t i = 0; i < r->count; i++) {
-        struct endpoint *e = &r->endpoints[i];
-        curl_easy_cleanup(e->easy);
-        free(e->url);
-        free(e->body.ptr);
-        free(e->answer.ptr);
+        node_http_client_free(&r->endpoints[i].http);
+        free(r->endpoints[i].answer.ptr);
     }
-    curl_multi_cleanup(r->multi);
-    curl_slist_free_all(r->headers);
-    curl_global_cleanup();
+    node_http_group_free(r->group);
     free(r);
 }
 
 void l1_rpc_stop(struct l1_rpc *r)
 {
     atomic_store(&r->stopping, true);
-    curl_multi_wakeup(r->multi);
+    node_http_group_wake(r->group);
 }
 
 void l1_rpc_wake(struct l1_rpc *r)
 {
     for (uint32_t i = 0; i < r->count; i++)
         if (r->endpoints[i].seen.cause != L1_CAUSE_BUSY)
-            r->endpoints[i].rest_until_ms = 0;
+            r->endpoints[i].http.resume_ms = 0;
 }
 
 uint32_t l1_rpc_endpoints(struct l1_rpc *r, struct l1_endpoint out[L1_ENDPOINTS_MAX])
 {
     for (uint32_t i = 0; i < r->count; i++) {
         out[i] = r->endpoints[i].seen;
-        out[i].resting = now_ms(r) < r->endpoints[i].rest_until_ms;
+        out[i].resting = now_ms(r) < r->endpoints[i].http.resume_ms;
     }
     return r->count;
 }
@@ -286,9 +209,6 @@ trouble(struct endpoint *e, enum l1_trouble what, enum l1_cause cause, const cha
     va_start(args, format);
     vsnprintf(e->seen.why, sizeof e->seen.why, format, args);
     va_end(args);
-    for (char *at = e->seen.why; *at != '\0'; at++) /* it ends up on terminals */
-        if (*at < ' ' || *at > '~')
-            *at = ' ';
     e->seen.troubles[what]++;
     e->seen.cause = cause;
 }
@@ -296,14 +216,8 @@ trouble(struct endpoint *e, enum l1_trouble what, enum l1_cause cause, const cha
 /* Leave it alone for a while, and for `asked_s` seconds at least. */
 static void rest(struct l1_rpc *r, struct endpoint *e, int64_t asked_s)
 {
-    uint64_t ms = (uint64_t)REST_FIRST_MS << (e->failures < 10 ? e->failures : 10);
-    ms = ms < REST_MOST_MS ? ms : REST_MOST_MS;
-    asked_s = asked_s < RETRY_AFTER_MOST_S ? asked_s : RETRY_AFTER_MOST_S;
-    if (asked_s > 0 && (uint64_t)asked_s * 1000u > ms)
-        ms = (uint64_t)asked_s * 1000u;
-    e->failures++;
+    node_http_back_off(&e->http, asked_s);
     e->failed = r->question;
-    e->rest_until_ms = now_ms(r) + ms;
 }
 
 /* Seconds that the endpoint asks for: HTTP's Retry-After, or Infura's member of the error. */
@@ -311,9 +225,7 @@ static int64_t retry_after(const struct endpoint *e, const json_t *error)
 {
     const json_t *data = json_object_get(error, "data"), *rate = json_object_get(data, "rate");
     const json_t *backoff = json_object_get(rate != NULL ? rate : data, "backoff_seconds");
-    curl_off_t seconds = 0;
-    curl_easy_getinfo(e->easy, CURLINFO_RETRY_AFTER, &seconds);
-    return seconds > 0 ? seconds : json_integer_value(backoff);
+    return e->http.retry_after_s > 0 ? e->http.retry_after_s : json_integer_value(backoff);
 }
 
 static bool is_of_logs(const struct l1_question *q)
@@ -322,7 +234,8 @@ static bool is_of_logs(const struct l1_question *q)
 }
 
 /* Gateways in front of a node refuse with JSON of their own, or with plain text. */
-static void refusal_text(char out[REFUSAL_BYTES], const struct endpoint *e, const json_t *root)
+static void refusal_text(char out[REFUSAL_BYTES], const struct endpoint *e, const json_t *root,
+                         const char *secrets)
 {
     const json_t *error = json_object_get(root, "error");
     const json_t *holder = json_is_object(error) ? error : root;
@@ -330,21 +243,38 @@ static void refusal_text(char out[REFUSAL_BYTES], const struct endpoint *e, cons
     const char *data = json_string_value(json_object_get(holder, "data"));
     if (message == NULL)
         message = json_string_value(error);
-    if (message != NULL)
-        snprintf(out, REFUSAL_BYTES, "%s%s%s", message, data != NULL ? ": " : "",
-                 data != NULL ? data : "");
-    else if (root == NULL && e->body.len > 0 && e->body.ptr[0] != '<')
-        snprintf(out, REFUSAL_BYTES, "%.*s", (int)e->body.len, (const char *)e->body.ptr);
-    else
-        out[0] = '\0';
+    if (root == NULL && e->http.body[0] != '<')
+        message = e->http.body;
+    node_http_redact(out, REFUSAL_BYTES - 2u, secrets, message != NULL ? message : "");
+    if (message != NULL && data != NULL) {
+        const size_t len = strlen(out) + 2u;
+        out[len - 2u] = ':';
+        out[len - 1u] = ' ';
+        node_http_redact(out + len, REFUSAL_BYTES - len, secrets, data);
+    }
+}
+
+/* Readers hand the texts of an error on to the user.  What a call returned stays whole. */
+static void redact_error(const struct endpoint *e, json_t *error)
+{
+    char redacted[REFUSAL_BYTES];
+    const char *key, *returned;
+    json_t *value;
+    (void)l1_revert_data(error, &returned);
+    json_object_foreach(error, key, value)
+    {
+        if (json_is_string(value) && (returned == NULL || strcmp(key, "data") != 0) &&
+            node_http_redact(redacted, sizeof redacted, e->http.secrets, json_string_value(value)))
+            json_string_set(value, redacted);
+    }
 }
 
 static void read_refusal(struct l1_rpc *r, struct endpoint *e, const struct l1_question *q,
                          long status, const json_t *root)
 {
     char text[REFUSAL_BYTES];
-    const json_t *error = json_object_get(root, "error");
-    refusal_text(text, e, root);
+    json_t *error = json_object_get(root, "error");
+    refusal_text(text, e, root, NULL);
     const int64_t wait_s = retry_after(e, error);
     enum l1_cause cause =
         l1_cause_of(&(struct l1_refusal){.status = status,
@@ -353,6 +283,8 @@ static void read_refusal(struct l1_rpc *r, struct endpoint *e, const struct l1_q
                                          .of_logs = is_of_logs(q)});
     if (cause == L1_CAUSE_OTHER && wait_s > 0)
         cause = L1_CAUSE_BUSY;
+    refusal_text(text, e, root, e->http.secrets);
+    redact_error(e, error);
     /* An error of the node itself may be the answer: a revert, a refused transaction. */
     const bool from_node =
         json_is_object(error) && cause != L1_CAUSE_BUSY && cause != L1_CAUSE_DENIED;
@@ -376,7 +308,7 @@ static void read_refusal(struct l1_rpc *r, struct endpoint *e, const struct l1_q
 static void read_answer(struct l1_rpc *r, struct endpoint *e, const struct l1_question *q,
                         long status)
 {
-    const struct td_bytes body = td_bytes_of(e->body.ptr, e->body.len);
+    const struct td_bytes body = td_bytes_of(e->http.body, e->http.body_len);
     json_t *root = td_json_affordable(body)
                        ? json_loadb((const char *)body.ptr, body.len, JSON_ALLOW_NUL, NULL)
                        : NULL;
@@ -394,30 +326,31 @@ static void read_answer(struct l1_rpc *r, struct endpoint *e, const struct l1_qu
         rest(r, e, 0);
     }
     if (e->has_answer) {
-        e->failures = 0;
+        e->http.failures = 0;
         e->seen.cause = L1_CAUSE_NONE;
     }
     json_decref(root);
 }
 
-static void on_end(struct l1_rpc *r, struct endpoint *e, CURLcode code, const struct l1_question *q)
+static void on_end(struct l1_rpc *r, struct endpoint *e, const struct l1_question *q)
 {
-    long status = 0;
     e->ended = true;
-    curl_easy_getinfo(e->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (code == CURLE_OK) {
-        read_answer(r, e, q, status);
+    switch (e->http.outcome) {
+    case NODE_HTTP_ANSWERED:
+        read_answer(r, e, q, e->http.status);
         return;
-    }
-    if (e->too_long)
+    case NODE_HTTP_TOO_LARGE:
         trouble(e, L1_TROUBLE_TOO_LONG, L1_CAUSE_TOO_LARGE, "%s: an answer of more than %u MiB",
                 q->method, L1_ANSWER_BYTES_MAX >> 20);
-    else if (code == CURLE_OPERATION_TIMEDOUT)
+        break;
+    case NODE_HTTP_TIMED_OUT:
         trouble(e, L1_TROUBLE_LATE, is_of_logs(q) ? L1_CAUSE_TOO_LARGE : L1_CAUSE_UNREACHABLE,
                 "%s: no answer in %" PRIu32 " s", q->method, r->timeout_ms / 1000);
-    else
-        trouble(e, L1_TROUBLE_UNREACHABLE, L1_CAUSE_UNREACHABLE, "%.120s",
-                e->error[0] != '\0' ? e->error : curl_easy_strerror(code));
+        break;
+    case NODE_HTTP_FAILED:
+        trouble(e, L1_TROUBLE_UNREACHABLE, L1_CAUSE_UNREACHABLE, "%s", e->http.why);
+        break;
+    }
     if (!is_of_logs(q) || e->seen.cause != L1_CAUSE_TOO_LARGE)
         rest(r, e, 0);
 }
@@ -449,41 +382,24 @@ static struct endpoint *winner(struct l1_rpc *r, uint32_t *votes)
     return best;
 }
 
-static uint32_t begin(struct l1_rpc *r, const char *request)
+static uint32_t begin(struct l1_rpc *r, const struct l1_question *q, const char *request)
 {
     uint32_t asked = 0;
     for (uint32_t i = 0; i < r->count; i++) {
         struct endpoint *e = &r->endpoints[i];
-        e->asked = e->wanted && now_ms(r) >= e->rest_until_ms;
+        e->asked = e->wanted && now_ms(r) >= e->http.resume_ms;
         if (!e->asked)
             continue;
         e->tried = true;
-        e->ended = e->too_long = false;
-        e->body.len = e->answer.len = 0;
-        e->error[0] = '\0';
-        curl_easy_setopt(e->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(request));
-        curl_easy_setopt(e->easy, CURLOPT_POSTFIELDS, request);
-        TD_ASSERT(curl_multi_add_handle(r->multi, e->easy) == CURLM_OK);
+        e->ended = false;
+        e->answer.len = 0;
         e->seen.asked++;
-        asked++;
+        if (node_http_group_post(r->group, &e->http, td_bytes_of_text(request)))
+            asked++;
+        else
+            on_end(r, e, q);
     }
     return asked;
-}
-
-static uint32_t take_ended(struct l1_rpc *r, const struct l1_question *q)
-{
-    CURLMsg *m;
-    int left;
-    uint32_t ended = 0;
-    while ((m = curl_multi_info_read(r->multi, &left)) != NULL) {
-        struct endpoint *e = NULL;
-        if (m->msg != CURLMSG_DONE)
-            continue;
-        curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE, &e);
-        on_end(r, e, m->data.result, q);
-        ended++;
-    }
-    return ended;
 }
 
 /* Whether those still missing can be done without. */
@@ -501,15 +417,15 @@ static void wait_for_answers(struct l1_rpc *r, const struct l1_question *q, uint
 {
     uint64_t begun = now_ms(r), until = UINT64_MAX;
     while (asked > 0 && now_ms(r) < until && !atomic_load(&r->stopping)) {
-        int running;
-        if (curl_multi_perform(r->multi, &running) != CURLM_OK)
+        struct node_http_client *ended;
+        if (!node_http_group_wait(r->group, &ended, POLL_MS))
             break;
-        uint32_t ended = take_ended(r, q);
-        asked -= ended;
-        if (ended > 0 && until == UINT64_MAX && enough(r, vote))
+        if (ended == NULL)
+            continue;
+        on_end(r, (struct endpoint *)ended, q);
+        asked--;
+        if (until == UINT64_MAX && enough(r, vote))
             until = 2 * now_ms(r) - begun + GRACE_MS;
-        if (ended == 0)
-            curl_multi_poll(r->multi, NULL, 0, POLL_MS, NULL);
     }
 }
 
@@ -519,7 +435,7 @@ static void clean_up(struct l1_rpc *r, const struct l1_question *q)
         struct endpoint *e = &r->endpoints[i];
         if (!e->asked)
             continue;
-        curl_multi_remove_handle(r->multi, e->easy);
+        node_http_group_cancel(r->group, &e->http);
         if (!e->ended && !atomic_load(&r->stopping)) {
             trouble(e, L1_TROUBLE_LATE, L1_CAUSE_UNREACHABLE, "%s: the others were faster by far",
                     q->method);
@@ -537,9 +453,9 @@ static uint64_t plan_retry(struct l1_rpc *r, bool also_behind)
         /* It may have failed at one request only, which its caller can do without. */
         const bool excused =
             !e->tried && e->failed != r->question &&
-            e->failures <= (e->seen.cause == L1_CAUSE_UNREACHABLE ? 1 : OWN_FAILURES_MAX);
+            e->http.failures <= (e->seen.cause == L1_CAUSE_UNREACHABLE ? 1 : OWN_FAILURES_MAX);
         const bool busy = e->seen.cause == L1_CAUSE_BUSY || excused;
-        const uint64_t at = busy ? e->rest_until_ms : now_ms(r) + BEHIND_WAIT_MS;
+        const uint64_t at = busy ? e->http.resume_ms : now_ms(r) + BEHIND_WAIT_MS;
         e->wanted = !e->has_answer && (busy || (also_behind && e->seen.cause == L1_CAUSE_BEHIND));
         if (e->wanted && at < first)
             first = at;
@@ -578,13 +494,14 @@ static enum td_error ask_all(struct l1_rpc *r, const struct l1_question *q, bool
     r->question = td_checksum(td_bytes_of_text(strstr(request, "\"method\"")));
     const uint64_t deadline = now_ms(r) + r->timeout_ms;
     for (uint32_t retries = 0; !atomic_load(&r->stopping); retries++) {
-        wait_for_answers(r, q, begin(r, request), vote);
+        wait_for_answers(r, q, begin(r, q, request), vote);
         clean_up(r, q);
         const uint64_t at = plan_retry(r, vote && retries < BEHIND_RETRIES);
         if (enough(r, vote) || at > deadline)
             break;
+        struct node_http_client *none;
         for (uint64_t now; (now = now_ms(r)) < at && !atomic_load(&r->stopping);)
-            curl_multi_poll(r->multi, NULL, 0, (int)(at - now), NULL);
+            node_http_group_wait(r->group, &none, (int)(at - now));
     }
     explain(r);
     free(request);

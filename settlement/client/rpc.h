@@ -1,5 +1,5 @@
 /* Questions to L1 through several nodes at once, of which some may hang, lie or talk nonsense.
- * JSON-RPC over HTTP and TLS (libcurl).
+ * JSON-RPC over common/http/client.h.
  *
  *                        ╭─▶ node A ── {number, hash, …} ──╮
  *     question ──to all──┼─▶ node B ── {number, hash, …} ──┼──▶ `quorum` answers alike? ──▶ answer
@@ -9,15 +9,14 @@
  * not matter.  With a quorum of 1 the first answer counts: that node is trusted.
  * 2. Each wait and each answer is bounded.  Once the quorum has spoken, the others get as long
  * again, and half a second.
- * 3. An endpoint that fails is left alone for a while: half a second, then twice as long each time,
- * up to half a minute.  One that is outvoted is asked on, and counted.
- * 4. Names of endpoints are without credentials.
+ * 3. An endpoint that fails is left alone for the HTTP client's backoff.  One that is outvoted is
+ * asked on, and counted.
+ * 4. Names of endpoints, and the texts of their errors, are without credentials.
  * 5. Where the quorum fails for a rate limit, the request waits and is repeated, for as long as one
  * answer may take; Retry-After is obeyed.  A block that an endpoint does not have yet is asked for
  * twice more, since a load balancer may pick another backend.  Requests are never batched.
  *
- * Threads: one at a time, except l1_rpc_stop.  SSL_CERT_FILE names other certificate authorities
- * than the system's, as with OpenSSL's own programs. */
+ * Threads: one at a time, except l1_rpc_stop. */
 #pragma once
 
 #include <stdbool.h>

@@ -56,8 +56,6 @@ TD_MUST_CHECK enum td_error l1_rpc_ask_at(struct l1_rpc *r, const char *method, 
 /* Whether a JSON-RPC error says that the code failed, and not that the node did.  *hex is then what
  * the code returned, "0x…" inside `error`, or NULL. */
 bool l1_revert_data(const json_t *error, const char **hex);
-/* Protocols, proxy and certificate authorities of a libcurl handle for this address. */
-bool l1_http_set_up(void *easy, const char *url);
 void l1_rpc_say(struct l1_rpc *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 uint32_t l1_rpc_quorum(const struct l1_rpc *r);
 uint32_t l1_rpc_count(const struct l1_rpc *r);

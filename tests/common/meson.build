@@ -8,7 +8,7 @@ foreach name, row : {
   'config': [[], [common_config], 'unit', 30],
   'toml': [[], [common_config], 'unit', 30],
   'keystore': [[], [common_keys], 'unit', 30],
-  'http_client': [[], [common_http], 'unit', 60],
+  'http_client': [[], [l1], 'unit', 60],
   'http_parse': [[], [common_http], 'unit', 60],
   'http_peers': [[], [common_http], 'unit', 60],
   'ws_frame': [[], [common_http], 'unit', 60],

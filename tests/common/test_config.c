@@ -253,7 +253,7 @@ Test(config, credentials_and_access_keys_are_not_printed)
                  TD_OK);
     char *text = printed(true);
     cr_expect_null(strstr(text, "secret"));
-    cr_expect_not_null(strstr(text, "\"https://***@host/v2/x\", \"http://h/a/***\""));
+    cr_expect_not_null(strstr(text, "\"https://***@host/v2/***\", \"http://h/***/***\""));
     cr_expect_not_null(strstr(text, "\"postgresql://***@db\""));
     free(text);
 }

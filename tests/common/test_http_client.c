@@ -1,42 +1,47 @@
 /* The HTTP client against a server that answers from a script: what is read, what is refused, that
- * every wait ends.
+ * every wait ends; and that its users for L1 and beacon APIs retry and hide keys.
  * Method: a thread accepts on 127.0.0.1, reads a request and writes the scripted bytes. */
 #define _POSIX_C_SOURCE 200809L
 #include <arpa/inet.h>
 #include <criterion/criterion.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/http/client.h"
+#include "common/http/redact.h"
+#include "settlement/client/any_method.h"
+#include "settlement/client/beacon.h"
 
 /* ---- a scripted server */
 
 struct server {
     int fd;
     uint16_t port;
-    const char *answers[3]; /* one per request; NULL: silence until the client goes away */
+    const char *answers[6]; /* one per request; NULL: silence until the client goes away */
     size_t answer_count;
     bool close_each; /* after each answer */
     uint32_t connections;
+    char requests[6][4096];
     pthread_t thread;
 };
 
 /* Up to the end of a head and what its Content-Length promises. */
-static bool read_request(int fd)
+static bool read_request(int fd, char text[4096])
 {
-    char text[4096] = "";
     size_t len = 0;
+    text[0] = '\0';
     for (;;) {
         const char *end = strstr(text, "\r\n\r\n");
         const char *says = strstr(text, "Content-Length: ");
         size_t body = says == NULL ? 0 : (size_t)atoi(says + 16);
         if (end != NULL && len >= (size_t)(end - text) + 4u + body)
             return true;
-        ssize_t n = read(fd, text + len, sizeof text - 1u - len);
+        ssize_t n = read(fd, text + len, 4095u - len);
         if (n <= 0)
             return false;
         len += (size_t)n;
@@ -51,9 +56,11 @@ static void *serve(void *arg)
     for (size_t i = 0; i < s->answer_count;) {
         if (fd < 0) {
             fd = accept(s->fd, NULL, NULL);
+            if (fd < 0) /* stopped */
+                break;
             s->connections++;
         }
-        if (!read_request(fd)) {
+        if (!read_request(fd, s->requests[i])) {
             close(fd);
             fd = -1;
             continue;
@@ -91,6 +98,7 @@ static void start(struct server *s)
 
 static void stop(struct server *s)
 {
+    shutdown(s->fd, SHUT_RDWR);
     pthread_join(s->thread, NULL);
     close(s->fd);
 }
@@ -167,4 +175,137 @@ Test(http_client, nobody_there)
     cr_expect_eq(node_http_get(&c, "/"), TD_E_IO);
     cr_expect_str_eq(c.why, "Connection refused");
     node_http_client_free(&c);
+}
+
+/* ---- outside services */
+
+#define ANSWER(status, body) "HTTP/1.1 " #status " -\r\n\r\n" body
+#define GENESIS ANSWER(200, "{\"data\":{\"genesis_time\":\"1000\"}}")
+#define SPEC(name, value) ANSWER(200, "{\"data\":{\"" name "\":\"" value "\"}}")
+
+/* Starts it, with a connection for each answer.  The URL is valid until the next call. */
+static const char *start_at(struct server *s, const char *userinfo, const char *rest)
+{
+    static char url[128];
+    while (s->answer_count < 6 && s->answers[s->answer_count] != NULL)
+        s->answer_count++;
+    s->close_each = true;
+    start(s);
+    snprintf(url, sizeof url, "http://%s127.0.0.1:%u%s", userinfo, s->port, rest);
+    return url;
+}
+
+static void expect_in(const char *text, const char *part)
+{
+    cr_expect_not_null(strstr(text, part), "no \"%s\" in: %s", part, text);
+}
+
+Test(http_client, credentials_of_any_length_are_hidden_in_foreign_text)
+{
+    static const char *const CASES[][3] = {
+        {"http://h/v3/abc", "invalid key /v3/abc.", "invalid key /v3/***."},
+        {"http://h/v3/abc", "no route %2Fv3%2FABC", "no route %2Fv3%2F***"},
+        {"http://h/eth", "h: method eth_call", "h: method eth_call"},
+        {"http://me:pw@h:1/?key=k1&k2=", "me:pw, key=k1 or k2", "***:***, key=*** or ***"},
+        {"http://h?key=a%2Bb%3Dc", "a+b=c or a%2Bb%3Dc", "***=*** or ***"},
+        {"http://h/0123456789abcdef", "id_0123456789.. x89abcdef", "id_***.. x***"},
+        {"http://h/0123456789abcdef", "is it cut? 0123456789abcdef 0123456789abcdef",
+         "is it cut? *** ***"},
+        {"http://h", "\x1b[2J\n", " [2J "},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {
+        char out[32], *secrets = node_http_secrets(CASES[i][0]);
+        node_http_redact(out, sizeof out, secrets, CASES[i][1]);
+        cr_expect_str_eq(out, CASES[i][2]);
+        free(secrets);
+    }
+}
+
+Test(http_client, a_proxy_is_used_for_the_outside_only)
+{
+    struct server proxy = {.answers = {ANSWER(200, "proxy"), ANSWER(200, "proxy")}};
+    struct server local = {.answers = {ANSWER(200, "local")}};
+    struct node_http_client c;
+    setenv("http_proxy", start_at(&proxy, "", ""), 1);
+    setenv("no_proxy", "none.invalid", 1);
+    const char *const cases[][2] = {{start_at(&local, "me:pw@", ""), "local"},
+                                    {"http://localhost.invalid", "proxy"}};
+    for (size_t i = 0; i < 2; i++) {
+        cr_assert_eq(node_http_client_open(&c, cases[i][0], 10000, 1u << 20), TD_OK);
+        cr_expect_eq(node_http_get(&c, "/"), TD_OK, "%s", c.why);
+        cr_expect_str_eq(c.body, cases[i][1]);
+        node_http_client_free(&c);
+    }
+    stop(&proxy);
+    stop(&local);
+}
+
+Test(http_client, an_l1_endpoint_that_repeats_its_key)
+{
+    struct server s = {
+        .answers = {ANSWER(200, "{\"error\":{\"code\":1,\"message\":\"not for abc\"}}"),
+                    ANSWER(401, "{\"message\":\"no key\",\"data\":\"/v3/abc\"}")}};
+    const char *url = start_at(&s, "", "/v3/abc");
+    struct l1_rpc *rpc;
+    char why[160];
+    json_t *answer;
+    uint64_t chain;
+    cr_assert_eq(l1_rpc_new(&rpc, &(struct l1_rpc_config){&url, 1, 1, 10000}, why), TD_OK);
+    cr_assert_eq(l1_rpc_any(rpc, "m", "[]", &answer), TD_OK);
+    cr_expect_str_eq(
+        json_string_value(json_object_get(json_object_get(answer, "error"), "message")),
+        "not for ***");
+    cr_expect_eq(l1_rpc_chain_id(rpc, &chain), TD_E_IO);
+    expect_in(l1_rpc_why(rpc), "/v3/***: eth_chainId: HTTP status 401: no key: /v3/***");
+    json_decref(answer);
+    l1_rpc_free(rpc);
+    stop(&s);
+    expect_in(s.requests[0], "POST /v3/abc HTTP");
+}
+
+static bool take_none(void *ctx, const uint8_t blob[L1_BLOB_BYTES])
+{
+    (void)ctx;
+    (void)blob;
+    return false;
+}
+
+/* Asks twice if `err` is TD_E_BUSY, for the block of 120 s after the genesis. */
+static void expect_of_beacon(struct server *s, const char *url, enum td_error err, const char *why)
+{
+    struct l1_beacon *b;
+    cr_assert_eq(l1_beacon_new(&b, url), TD_OK);
+    for (int i = 0; i < (err == TD_E_BUSY ? 2 : 1); i++) {
+        cr_expect_eq(l1_beacon_find(b, 1120, &(struct td_hash){{0}}, take_none, NULL), err);
+        expect_in(l1_beacon_why(b), why);
+    }
+    l1_beacon_free(b);
+    stop(s);
+}
+
+Test(http_client, a_beacon_api_gets_its_keys_and_they_are_not_shown)
+{
+    struct server s = {.answers = {GENESIS, SPEC("SLOT_DURATION_MS", "6000"), ANSWER(404, ""),
+                                   ANSWER(401, "{\"message\":\"pw, abc, def\"}")}};
+    expect_of_beacon(&s, start_at(&s, "me:pw@", "/abc/?key=def"), TD_E_NOTFOUND,
+                     "/blob_sidecars/20: HTTP status 401: ***, ***, ***");
+    expect_in(s.requests[0], "GET /abc/eth/v1/beacon/genesis?key=def HTTP");
+    expect_in(s.requests[0], "Authorization: Basic bWU6cHc=");
+    expect_in(s.requests[2], "GET /abc/eth/v1/beacon/blobs/20?versioned_hashes=0x00");
+    expect_in(s.requests[2], "00&key=def HTTP");
+}
+
+Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_429_and_503)
+{
+    struct server s = {.answers = {"", GENESIS, SPEC("SECONDS_PER_SLOT", "12"), ANSWER(429, ""),
+                                   ANSWER(503, ""), ANSWER(200, "{\"data\":[]}")}};
+    expect_of_beacon(&s, start_at(&s, "", ""), TD_E_NOTFOUND, "does not have the blob");
+    expect_in(s.requests[5], "GET /eth/v1/beacon/blobs/10?");
+}
+
+Test(http_client, a_beacon_api_is_left_alone_for_as_long_as_it_says)
+{
+    struct server s = {.answers = {"HTTP/1.1 429 -\r\nRetry-After: 200\r\n\r\n", GENESIS}};
+    expect_of_beacon(&s, start_at(&s, "", ""), TD_E_BUSY, "HTTP status 429");
+    cr_expect_eq(s.connections, 1);
 }

@@ -14,7 +14,7 @@ MAY = {
     "executor": {"base/core", "executor", "executor/shared"},
     "storage": {"base/core", "base/host", "storage"},
     "p2p": {"base/core", "base/host", "p2p"},
-    "settlement": {"base/core", "base/host", "storage", "settlement"},
+    "settlement": {"base/core", "base/host", "storage", "common", "settlement"},
     "prover": {"base/core", "base/host", "prover", "executor/shared"},
     "sim": {"base/core", "base/host", "consensus", "common", "sim"},
 }
@@ -22,6 +22,7 @@ MAY = {
 LAYERS = ["common", "chain", "home", "l1", "node", "services", "cli"]
 LIBRARY_UNITS = {*MAY, "executor/shared"} - {"sim"}
 MAY.update({layer: LIBRARY_UNITS | set(LAYERS[:row + 1]) for row, layer in enumerate(LAYERS)})
+MAY["common"] -= {"settlement"}  # which takes its HTTP client from there
 MAY["testnet"] = {"base/core", "base/host", "executor", "testnet", *LAYERS}
 # The one file that links the local network and the simulator, and the headers by which it does.
 MAIN = "cli/main.c"
@@ -40,7 +41,7 @@ LIBRARIES = [
     (re.compile(r"event2?/|event\.h$|evhttp\.h$"), {"p2p", "common", "node", "services", "cli", "testnet"}),
     (re.compile(r"sqlite3(ext)?\.h$"), {"storage"}),
     (re.compile(r"libpq-fe\.h$|postgresql/"), {"storage"}),
-    (re.compile(r"curl/"), {"settlement", "common/http"}),
+    (re.compile(r"curl/"), {"common/http"}),
     (re.compile(rf"c_?-?kzg|eip7594/|{CKZG_COMMON}"), {"settlement"}),
     (re.compile(r"secp256k1"), {"base/host"}),
     (re.compile(r"sodium(\.h$|/)"), {"base/host", "p2p"}),
@@ -134,6 +135,8 @@ def _include_fault(path, unit, kind, quoted, angled, computed):
         return None
     if target == "common" and unit == "sim" and header != "common/exit_codes.h":
         return f'"{header}": the simulator takes nothing from common but common/exit_codes.h'
+    if target == "common" and unit == "settlement" and not header.startswith("common/http/"):
+        return f'"{header}": settlement takes nothing from common but common/http'
     return None if target in MAY["executor" if unit == "executor/shared" else unit] \
         else f'{unit} must not include {target} ("{header}")'
 
