@@ -56,6 +56,13 @@ build: ## release build into build/ (the default target)
 	@ninja -C $(BUILD) -j $(JOBS)
 	@tools/predeploys.py $(BUILD)
 
+docs: deps-run ## the manual as a site, in build/manual/html
+	@tools/deps.sh docs
+	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
+	@ninja -C $(BUILD) -j $(JOBS) tandem
+	@python3 packaging/reference.py $(BUILD)/tandem $(BUILD)/manual/reference
+	@MANUAL_GENERATED=$(BUILD)/manual mkdocs build --site-dir $(abspath $(BUILD))/manual/html
+
 install: payload ## programs, contracts, units and manual into PREFIX (/usr/local), below DESTDIR
 	@python3 packaging/install.py install --build $(BUILD) --prefix "$(PREFIX)" --destdir "$(DESTDIR)"
 
@@ -101,7 +108,7 @@ programs: deps-run ## tandem and what it runs, without the tests
 	@tools/predeploys.py $(BUILD)
 
 # Everything that an installation has: packaging/layout.py.
-payload: deps-run
+payload: docs
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
 	@ninja -C $(BUILD) -j $(JOBS) payload
 	@tools/predeploys.py --required $(BUILD)
@@ -115,6 +122,12 @@ test-build: deps
 	@tools/npm.sh "tests with an L1" . | sed '/ passed, /d' || true
 
 ##@ Change the code
+
+diagrams: ## draw docs/images/*.svg from their Graphviz sources
+	@tools/deps.sh diagrams
+	@for source in docs/images/*.dot; do dot -Tsvg -Gfontname=Helvetica -Gfontsize=12 -Gstyle=rounded -Gcolor=gray \
+		-Granksep=0.3 -Nfontname=Helvetica -Nfontsize=12 -Nshape=box -Nstyle=rounded,filled -Nfillcolor='#e3e8fb' \
+		-Efontname=Helvetica -Efontsize=11 -Earrowsize=0.7 $$source | tr '\n' ' ' >$${source%.dot}.svg; done
 
 format: ## clang-format over every C file
 	@git ls-files --cached --others --exclude-standard '*.c' '*.h' '*.cu' '*.cuh' | xargs -r clang-format -i

@@ -47,12 +47,14 @@ def main() -> int:
     parser.add_argument("--destdir", default=os.environ.get("DESTDIR", ""), help="a staging folder above the prefix")
     parser.add_argument("--build", type=pathlib.Path, default=os.environ.get("MESON_BUILD_ROOT", "build"))
     parser.add_argument("--contracts", type=pathlib.Path, default=layout.CONTRACTS, help="forge's output")
+    parser.add_argument("--manual", type=pathlib.Path, help="the output of `make docs`; BUILD/manual")
     options = parser.parse_args()
     prefix = os.path.abspath(os.path.expanduser(options.prefix or "/"))
     base = pathlib.Path(os.path.expanduser(options.destdir) + prefix).absolute()
     try:
         if options.action == "install":
-            install(base, layout.files(options.build, prefix, options.contracts))
+            manual = options.manual or options.build / "manual"
+            install(base, layout.files(options.build, prefix, options.contracts, manual))
             print(f"installed in {base}")
             if not options.destdir and str(base / "bin") not in os.get_exec_path():
                 print(f"{base / 'bin'} is not in PATH; add it, or link to {base / 'bin/tandem'}")

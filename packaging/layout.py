@@ -83,8 +83,9 @@ def copies(folder: pathlib.Path, *patterns: str) -> dict[str, File]:
             for pattern in patterns for path in sorted(folder.glob(pattern)) if path.is_file()}
 
 
-def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) -> dict[str, File]:
+def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path, manual: pathlib.Path) -> dict[str, File]:
     """By path below the prefix. Only the units name the prefix."""
+    built(manual / "html/index.html")
     scenarios = copies(ROOT / "testnet/scenarios", "*.toml")
     folders = {
         "bin": {name: built(build / name, 0o755) for name in PROGRAMS},
@@ -99,6 +100,8 @@ def files(build: pathlib.Path, prefix: str, compiled: pathlib.Path = CONTRACTS) 
         "share/tandem/scenarios": scenarios,
         "share/tandem/monitoring": copies(ROOT / "docs/monitoring", "*.yml", "*.json"),
         "share/doc/tandem": copies(ROOT, "README.md", "CHANGELOG.md", "LICENSE", "docs/**/*.md", "packaging/docker/*"),
+        "share/doc/tandem/docs": copies(ROOT / "docs", "images/*.svg", "images/*.png") | copies(manual, "reference/*"),
+        "share/doc/tandem/html": copies(manual / "html", "**/*"),
         "share": shell_help(build / "tandem", [name.removesuffix(".toml") for name in scenarios], prefix),
     }
     return {f"{folder}/{name}": file for folder, content in folders.items() for name, file in content.items()}

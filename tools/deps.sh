@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|all|fleet|packaging|namespaces]   (default: test)
+# Install what is missing, and say what.  Usage: tools/deps.sh [run|guest|lint|test|all|docs|diagrams|fleet|packaging|namespaces]   (default: test)
 #   run   what the programs are built and run with: `make testnet`, `make install`
 #   guest the cross compiler, without which `make install` has only the released guest image
 #   lint  what `make lint` runs        test  both, and what `make test` needs
 #   all   test plus clang, its sanitizer runtimes, clang-tidy and gcovr (fuzz, tidy, coverage, CI), and
 #         qemu-user (one more check of the emulator)
 #   fleet test plus Prometheus, which `make fleet` uses if it is there; Debian starts it as a service
+#   docs  mkdocs, for `make docs` and `make install`        diagrams  Graphviz
 #   packaging  debootstrap, for `make installed-job`
 #   namespaces  ip and nft, for `make found-job`
 # Every requirement is probed by what it provides, so tools that did not come from a package count.
@@ -16,6 +17,7 @@ has_library() { has_command pkg-config && pkg-config --exists "$1"; }
 has_libc() { echo '#include <stdio.h>' | cc -E -x c - >/dev/null 2>&1; }
 has_header() { echo "#include <$1>" | cc -E -x c - >/dev/null 2>&1; }
 has_postgres() { has_command initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; }
+has_theme() { mkdocs build --help 2>&1 | grep -q "$1"; }
 has_sanitizers() {
     has_command clang && echo 'int main(void){return 0;}' |
         clang -fsanitize=address,undefined -x c - -o /dev/null >/dev/null 2>&1
@@ -42,7 +44,9 @@ libcurl4-openssl-dev|has_library libcurl
 libisal-dev|has_library libisal
 npm|has_command npm'
 GUEST='gcc-riscv64-unknown-elf|has_command riscv64-unknown-elf-gcc'
-TEST=$GUEST'
+DOCS='mkdocs|has_command mkdocs
+mkdocs-material|has_theme material'
+TEST=$GUEST$'\n'$DOCS'
 libcriterion-dev|has_library criterion
 postgresql|has_postgres
 openssl|has_command openssl
@@ -67,10 +71,12 @@ case "${1:-test}" in
     lint) wanted=$LINT ;;
     test) wanted=$LINT$'\n'$RUN$'\n'$TEST ;;
     fleet) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\nprometheus|has_command promtool' ;;
+    docs) wanted=$DOCS ;;
+    diagrams) wanted='graphviz|has_command dot' ;;
     packaging) wanted=$'debootstrap|has_command debootstrap' ;;
     namespaces) wanted=$'iproute2|has_command ip\nnftables|has_command nft || has_command /usr/sbin/nft' ;;
     all) wanted=$LINT$'\n'$RUN$'\n'$TEST$'\n'$ALL ;;
-    *) echo "usage: tools/deps.sh [run|guest|lint|test|all|fleet|packaging|namespaces]" >&2; exit 64 ;;
+    *) echo "usage: tools/deps.sh [run|guest|lint|test|all|docs|diagrams|fleet|packaging|namespaces]" >&2; exit 64 ;;
 esac
 
 missing() {

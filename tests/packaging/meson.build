@@ -1,3 +1,5 @@
+test('packaging-manual', find_program('python3'), args: files('test_manual.py'), suite: ['e2e', 'packaging'],
+  timeout: 240, env: test_env)
 # Installations of this build in temporary prefixes; `make installed-job` takes them through to L1.
 if guest_images.has_key('tandem-guest')
   foreach unit : ['install', 'completions', 'services']

@@ -24,18 +24,18 @@ def run(*words, cwd=None, code=0, timeout=120, **environment):
     return done
 
 
-def stand_in_contracts(folder):
-    """Forge's output in outline, so that no test here needs a compiler."""
+def stand_ins(folder):
+    """Options that name the output of forge and of mkdocs in outline, so that no test here needs to build them."""
     for name in ("Chain.sol/Chain.json", "TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
-                 "Chain.t.sol/ChainTest.json"):
+                 "Chain.t.sol/ChainTest.json", "html/index.html", "html/search/index.js", "reference/commands.md"):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text('{"bytecode": {"object": "0x00"}}')
-    return folder
+    return "--contracts", folder, "--manual", folder
 
 
 def install(build, scratch, *options, action="install", code=0):
     return run(sys.executable, ROOT / "packaging/install.py", action, "--build", build,
-               "--contracts", stand_in_contracts(scratch / "forge"), *options, code=code)
+               *stand_ins(scratch / "built"), *options, code=code)
 
 
 def dockerfile():

@@ -12,7 +12,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 
-from prefix import ROOT, install, run, stand_in_contracts  # noqa: E402
+from prefix import ROOT, install, run, stand_ins  # noqa: E402
 from counted import run_counted  # noqa: E402
 from waiting import free_base  # noqa: E402
 
@@ -25,7 +25,8 @@ EXPECTED = ["bin/tandem", "bin/tandem-byz", "lib/tandem/tandem-guest.elf", "lib/
             "share/tandem/contracts/TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
             "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
             "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",
-            "share/doc/tandem/docs/operate/troubleshooting.md"]
+            "share/doc/tandem/docs/operate/troubleshooting.md", "share/doc/tandem/docs/reference/commands.md",
+            "share/doc/tandem/html/index.html", "share/doc/tandem/html/search/index.js"]
 # Leaves a note of its call, and an anvil that only says who ran.
 NPM = """#!/bin/sh
 PATH=/usr/bin:/bin
@@ -76,7 +77,7 @@ class Layout(unittest.TestCase):
     @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "no dpkg-shlibdeps here (Debian: dpkg-dev)")
     def test_the_package_has_the_files_and_names_its_libraries(self):
         package = run(sys.executable, ROOT / "packaging/deb.py", "--build", BUILD, "--out", self.dir,
-                      "--contracts", stand_in_contracts(self.dir / "forge")).stdout.strip()
+                      *stand_ins(self.dir / "built")).stdout.strip()
         listing = run("dpkg-deb", "--contents", package).stdout
         for name in [*EXPECTED, "share/man/man1/tandem.1.gz", "share/zsh/vendor-completions/_tandem"]:
             self.assertRegex(listing, rf"root/root .* \./usr/{name}\n")
