@@ -74,7 +74,7 @@ class Network(unittest.TestCase):
         self.assertGreater(int(receipt["blockNumber"], 16), chain.expected["head"])
 
     def check_commits(self, chain):
-        committed = chain.await_commit(chain.expected["head"] + 1)
+        committed = chain.await_commit(chain.expected["l1"]["lastBlock"] + 1)
         if "member" in chain.expected:
             member = Client(f"http://127.0.0.1:{chain.base + 2}")
             self.assertEqual(member("tandem_dataStatus")["address"], chain.expected["member"]["address"])
