@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "l1/session/waiting.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -19,9 +20,16 @@ uint64_t l1_now_s(void)
 
 void l1_print_line(FILE *to, const char *prefix, const char *text)
 {
-    (void)fputs(prefix, to);
-    td_text_print(to, td_bytes_of_text(text));
-    (void)fputc('\n', to);
+    /* Standard error has no buffer, and a reader should not see half a line. */
+    char *line = NULL;
+    size_t len = 0;
+    FILE *whole = open_memstream(&line, &len), *out = whole != NULL ? whole : to;
+    (void)fputs(prefix, out);
+    td_text_print(out, td_bytes_of_text(text));
+    (void)fputc('\n', out);
+    if (whole != NULL && fclose(whole) == 0)
+        (void)fwrite(line, 1, len, to);
+    free(line);
     (void)fflush(to);
 }
 

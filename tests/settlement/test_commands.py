@@ -48,10 +48,10 @@ class Settling(Case):
         (self.home / "data/l1/status.json").unlink()
         self.process = self.enterContext(Process(TANDEM, "settle", "--home", self.home, "--prover.mode", "off",
                                                  "--l1.endpoints", self.endpoint.url, "--l1.resubmit_after", "1s"))
-        self.addCleanup(self.stop)
+        self.addCleanup(self.stop, self.process)
 
-    def stop(self):
-        self.assertEqual(self.process.stop(seconds=30), 0, self.process.text())
+    def stop(self, process):
+        self.assertEqual(process.stop(seconds=30), 0, process.text())
 
     def status(self):
         path = self.home / "data/l1/status.json"
@@ -93,7 +93,7 @@ class Outbox(Settling):
             self.settle(quirk)
             self.wait("it has read its account", lambda: "balanceGwei" in self.status()["client"])
             self.assertEqual((len(self.outboxes()), self.status()["client"]["nonces"]), (files, 0))
-            self.stop()
+            self.stop(self.process)
 
 
 class Settle(Settling):

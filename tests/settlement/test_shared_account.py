@@ -8,17 +8,18 @@ import os
 import sys
 import unittest
 
-from tests.lib.abi import BATCH, ETHER, GWEI, calldata, word
+from tests.lib.abi import BATCH, GWEI, calldata, word
 from tests.lib.anvil import ETHEREUM, Anvil
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.endpoint import Endpoint
-from tests.lib.paths import ANVIL, CONTRACTS
+from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
 from tests.settlement.test_daemon import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
+OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"
 EARLIER = os.environ.get("EARLIER", TANDEM)
 RUNNING = 83
 
@@ -114,7 +115,8 @@ class SharedAccount(Case):
         self.assertNotIn("another process", self.process.text())
 
     def interrupt_and_continue(self, suffix, *words):
-        """The first run leaves a transaction in the outbox alone, which has the suffix of release 0.2."""
+        """The first run leaves a transaction in the outbox alone, which has the suffix of release 0.2.
+        Returns what the second one prints."""
         words += ("--sender", self.net / "l1/deployer")
         with self.start(*words, tandem=EARLIER) as command:
             sent = min(command.until("its transaction", lambda: self.pool(DEPLOYER)))
@@ -124,10 +126,11 @@ class SharedAccount(Case):
         outbox, = (self.home / "l1").glob(f"*-{'?' * 8}{suffix}.db")
         self.l1("evm_setAutomine", True)
         self.addCleanup(self.l1, "evm_setAutomine", False)
-        self.finish(self.start(*words))
+        self.finish(command := self.start(*words))
         self.assertEqual((self.l1.receipt(sent)["status"], list(outbox.parent.glob("*.db"))), ("0x1", [outbox]))
         first = self.endpoint.accepted[0]
         self.assertEqual({tx.nonce for tx in self.endpoint.accepted if tx.data == first.data}, {first.nonce})
+        return command.text()
 
     def another_l1(self, *options):
         self.l1 = self.enterContext(Anvil(*ETHEREUM, "--no-mining", *options))
@@ -140,15 +143,26 @@ class SharedAccount(Case):
         genesis, self.home, password = self.home / "genesis.json", self.net / "new", self.net / "n0/password"
         run(TANDEM, "init", "--genesis", genesis, "--home", self.home)
         run(TANDEM, "keys", "new", "validator", "--light", "--password-file", password, "--home", self.home)
-        self.interrupt_and_continue("-stake", "validator", "join", "--stake", "1ether", "--signer.password_file", password)
+        self.interrupt_and_continue("-stake", "validator", "join", "--stake", "1ether",
+                                    "--signer.password_file", password)
 
     def test_an_interrupted_upgrade(self):
         self.another_l1("--load-state", self.net / "l1/state.json")
         self.interrupt_and_continue("-upgrade", "l1", "upgrade", "--contracts", CONTRACTS)
 
+    def test_an_interrupted_proof_continues_in_settles_file(self):
+        self.another_l1("--load-state", self.net / "l1/state.json")
+        fresh = "0x" + "7e" * 20  # the chain's verifier has this proof already
+        self.l1("anvil_setCode", fresh, self.l1("eth_getCode", OLD_VERIFIER, "latest"))
+        self.l1.mine()
+        said = self.interrupt_and_continue("", "prover", "verify", FIXTURES / "release-0.1/proofs/final.proof",
+                                           "--onchain", "--verifier", fresh)
+        self.assertRegex(said, r"(?s)header .* gas\n.*part 0 .* gas\n.*finish .* gas\naccepted")
+
     def test_an_interrupted_deployment_continues_in_settles_file(self):
         self.another_l1()
-        self.interrupt_and_continue("", "l1", "deploy", "--contracts", CONTRACTS, *(self.net / f"n{i}" for i in range(4)))
+        homes = (self.net / f"n{i}" for i in range(4))
+        self.interrupt_and_continue("", "l1", "deploy", "--contracts", CONTRACTS, *homes)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,7 @@ No proofs are made: a mock verifier on the test's own anvil accepts every batch.
 Usage: bridge.py TANDEM"""
 import contextlib
 import json
+import os
 import re
 import shutil
 import signal
@@ -153,6 +154,19 @@ class Bridge(unittest.TestCase):
         signer.run("force", "--to", stranger(0xa4), "--value", "1gwei")
         self.assertEqual(net.l2.balance(stranger(0xa4)), 10**9 + 9)
         self.assertIn("nothing to refund", payer.run("bridge", "refund", str(done["request"]), code=1)["error"])
+
+    def test_a_withdrawal_queues_behind_a_payment_that_waits_on_l2(self):
+        net, user = self.net, self.net.accounts[8]
+        with contextlib.ExitStack() as halt:
+            for pid in net.pids()[2:4]:
+                os.kill(pid, signal.SIGSTOP)
+                halt.callback(os.kill, pid, signal.SIGCONT)
+            payment = cast("send", "--async", "--private-key", user.key, "-r", net.l2, stranger(0xa5), "--value", 7,
+                           "--priority-gas-price", 0)
+            withdrawal = user.start("bridge", "withdraw", "1gwei")
+            withdrawal.says("waiting for another transaction")
+        self.assertEqual(net.l2.receipt(withdrawal.result()["l2Transaction"])["status"], "0x1")
+        self.assertEqual(net.l2.receipt(payment)["status"], "0x1")
 
     def test_viem_deposits_unchanged(self):
         net, to = self.net, stranger(0xa5)
