@@ -1,18 +1,14 @@
 #!/usr/bin/env python3
 """The operator's manual tells the truth: every command in it exists with the flags it is given.
 Usage: test_operations.py TANDEM"""
-import pathlib
 import re
-import subprocess
 import sys
 import tomllib
 import unittest
 
-sys.dont_write_bytecode = True
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests" / "lint"))
-
-from counted import run_counted  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT
+from tests.lib.process import run
 
 BINARY = sys.argv.pop()
 PAGES = ["README.md", "docs/reference/codes.md", "docs/operate/operations.md",
@@ -23,8 +19,7 @@ FLAG = re.compile(r"--?[a-z][a-z0-9_.-]*")
 
 
 def tandem(*arguments):
-    return subprocess.run([BINARY, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30,
-                          check=False)
+    return run(BINARY, *arguments, code=None, timeout=30)
 
 
 def defaults():

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Every lint gate bites. Method: a clean miniature tree passes all gates; then one violation at a
 time is planted in a copy, and the named gate must fail on it, at the planted file, while the clean
-tree's files stay unblamed."""
+tree's files stay unblamed.
+Usage: PYTHONPATH=.:tools/lint test_gates.py"""
 import contextlib
 import io
 import pathlib
@@ -11,13 +12,10 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(REPOSITORY / "tools" / "lint"), str(REPOSITORY / "tests" / "lint")]
-
-import run  # noqa: E402
-from counted import run_counted  # noqa: E402
-from tree import Skip, Tree  # noqa: E402
+import run
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT
+from tree import Skip, Tree
 
 CLEAN = {
     "base/core/types.h": "#pragma once\n#include <stdint.h>\n\nstruct td_hash {\n    uint8_t bytes[32];\n};\n",
@@ -45,6 +43,7 @@ CLEAN = {
         '\nTest(votes, direct)\n{\n    cr_expect(bft_votes() == 1);\n}\n\nTest(votes, by_helper)\n{\n'
         '    holds();\n}\n\nTest(votes, aborts, .signal = 6)\n{\n    bft_votes();\n}\n',
     "tests/lint/test_tool.py": "class T:\n    def test_it(self):\n        self.assertTrue(1)\n",
+    "tests/lib/rpc.py": 'REQUEST = {"jsonrpc": "2.0"}\n',
     "docs/internals/protocol.md": "# Protocol\n\n## Votes\n\n[P-4.2] A vote counts once.\n\nSee [P-4.2].\n",
     "docs/style.md": "# Style\n\nCitations look like [P-x.y]. See [the protocol](internals/protocol.md#votes).\n",
     "README.md": "# Tandem\n\nRead [the style](docs/style.md) or [below](#more) and `[no](link.md)`.\n\n## More\n",
@@ -54,12 +53,18 @@ CLEAN = {
                   ' = TD_LOG_WARN, .code = NODE_T_CLOCK});\n    TD_LOG(l, TD_LOG_INFO, "node", "fine");\n}\n',
     "docs/reference/codes.md": "# Codes\n\n| 0 | done |\n| 64 | usage |\n\n| T1201 | disk |\n\n- **T1202** clock\n",
     "packaging/tandem.1.in": "0\tsuccess\n64\tusage\n",
-    ".clang-format": (REPOSITORY / ".clang-format").read_text(),
+    ".clang-format": (ROOT / ".clang-format").read_text(),
     "package-lock.json": '{"packages": {"node_modules/x": {"version": "1.0.0"}}}\n',
 }
 
 # gate, planted file, its text (None: append to the clean file what follows)
 PLANTED = {
+    "path_insert": ("harness", "tests/cli/bad.py", 'import sys\nsys.path.insert(0, "..")\n'),
+    "path_slice": ("harness", "tools/bad.py", 'import sys\nsys.path[:0] = [".."]\n'),
+    "site_folder": ("harness", "tests/lib/bad.py", 'import site\nsite.addsitedir("..")\n'),
+    "another_client": ("harness", "tests/cli/bad.py", 'BODY = {"jsonrpc": "2.0", "method": "eth_chainId"}\n'),
+    "helper_of_a_test": ("harness", "tests/cli/bad.py", "from tests.lint.test_tool import T\n"),
+    "neighbouring_test": ("harness", "tests/lint/bad.py", "import test_tool\n"),
     # layers: upward, sideways, to the binary, foreign headers, internals, and ways round the table
     "consensus_includes_storage": ("layers", "consensus/bad.c", '#include "storage/blocks.h"\n'),
     "consensus_includes_base_host": ("layers", "consensus/bad.c", '#include "base/host/log.h"\n'),
@@ -205,7 +210,7 @@ class Gates(unittest.TestCase):
         self.assertEqual(set(run.GATES), {gate for gate, _, _ in PLANTED.values()})
 
     def test_suite_runs_every_gate(self):
-        listed = re.search(r"^lint_gates = \[(.*)\]", (REPOSITORY / "tests/lint/meson.build").read_text(), re.M)
+        listed = re.search(r"^lint_gates = \[(.*)\]", (ROOT / "tests/lint/meson.build").read_text(), re.M)
         self.assertEqual(re.findall(r"'(\w+)'", listed[1]), run.GATES)
 
     def test_generated_file_may_be_long(self):
@@ -255,6 +260,7 @@ for gate_name in run.GATES:
 for case_name, (gate_name, planted_path, planted_text) in PLANTED.items():
     setattr(Gates, f"test_{gate_name}_refuses_{case_name}",
             planted_case(gate_name, planted_path, planted_text))
+
 
 if __name__ == "__main__":
     sys.exit(run_counted(__name__))

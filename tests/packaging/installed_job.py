@@ -5,23 +5,21 @@ package  in a clean Debian 12 root from debootstrap, by the Dockerfile's command
 source   `make install` in a clone of this repository's HEAD, which is then deleted; the prefix is moved.
 
 Usage: installed_job.py PACKAGE.deb [package|source]"""
-import json
 import os
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
-import urllib.request
 
-sys.dont_write_bytecode = True
-
-from prefix import ROOT, clean_environment, dockerfile, run  # noqa: E402
-from counted import run_counted  # noqa: E402
-from waiting import free_base, until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.ports import free_base
+from tests.lib.process import Process, run
+from tests.lib.rpc import Client
+from tests.lib.waiting import until
+from tests.packaging.prefix import dockerfile
 
 PACKAGE = pathlib.Path(sys.argv[1]).resolve()
 PARTS = sys.argv[2:] or ["package", "source"]
@@ -29,41 +27,34 @@ PATIENCE_S = 3600
 CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt"
 
 
-def transactions_end(port):
+def transactions_end(rpc):
     """The newest block that has a transaction."""
-    def ask(method, *params):
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}", body, timeout=30) as answer:
-            return int(json.load(answer)["result"], 16)
-    return next(height for height in range(ask("eth_blockNumber"), 0, -1)
-                if ask("eth_getBlockTransactionCountByNumber", hex(height)))
+    return next(height for height in range(rpc.height(), 0, -1)
+                if int(rpc("eth_getBlockTransactionCountByNumber", hex(height)), 16))
 
 
 class InstalledJob(unittest.TestCase):
     def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tandem-installed-")))
+        self.dir = self.enterContext(scratch(prefix="tandem-installed-"))
 
     def main_job(self, tandem, cwd, **environment):
-        port, began, screen = free_base(), time.monotonic(), self.dir / "screen"
-        with open(screen, "w") as output:
-            up = subprocess.Popen([*tandem, "testnet", "up", "--base-port", str(port)], cwd=cwd, stdout=output,
-                                  stderr=output, stdin=subprocess.DEVNULL, env=clean_environment(**environment))
+        port, began = free_base(), time.monotonic()
+        up = Process(*tandem, "testnet", "up", "--base-port", port, cwd=cwd, env=environment)
 
         def shown(pattern):
-            text = screen.read_text()
+            text = up.text()
             assert up.poll() is None and " ended: " not in text and "no L1" not in text, text[-3000:]
             return re.findall(pattern, text)
         try:
             until("accounts", lambda: shown(r"key 0x\w+"), PATIENCE_S)
             self.assertTrue(shown(r"fetching anvil [\d.]+ with npm into .*/\.cache/tandem/"))
-            run(*tandem, "testnet", "load", "--tps", 4, "--seconds", 2, cwd=cwd, **environment)
-            height = transactions_end(port)
+            run(*tandem, "testnet", "load", "--tps", 4, "--seconds", 2, cwd=cwd, env=environment)
+            height = transactions_end(Client(f"http://127.0.0.1:{port}"))
             until("on L1", lambda: any(int(block) >= height for block in shown(r"on L1 (\d+)")), PATIENCE_S)
             print(f"block {height} on L1 after {time.monotonic() - began:.0f} s", flush=True)
-            print(run(*tandem, "l1", "status", "--home", ".testnet/n0", cwd=cwd, **environment).stdout, flush=True)
+            print(run(*tandem, "l1", "status", "--home", ".testnet/n0", cwd=cwd, env=environment).stdout, flush=True)
         finally:
-            up.terminate()
-            up.wait()
+            up.stop()
 
     @unittest.skipUnless("package" in PARTS, "not asked for")
     @unittest.skipUnless(os.geteuid() == 0, "debootstrap needs root")
@@ -102,7 +93,7 @@ class InstalledJob(unittest.TestCase):
         clone, home = self.dir / "clone", self.dir / "user"
         run("git", "clone", "--quiet", f"file://{ROOT}", clone)
         # With a base folder, ccache shares objects between checkouts.
-        run("make", "install", f"PREFIX={self.dir}/first", cwd=clone, timeout=PATIENCE_S, CCACHE_BASEDIR=clone)
+        run("make", "install", f"PREFIX={self.dir}/first", cwd=clone, timeout=PATIENCE_S, env={"CCACHE_BASEDIR": clone})
         shutil.rmtree(clone)
         (self.dir / "first").rename(self.dir / "prefix")
         home.mkdir()

@@ -1,27 +1,10 @@
 """What the tests of packaging/ share: an installation of the build, and the container files' content."""
 import json
-import os
-import pathlib
 import re
-import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT / "packaging"), str(ROOT / "tests/lint"), str(ROOT / "tests/testnet")]
-
-
-def clean_environment(**more):
-    kept = {name: value for name, value in os.environ.items()
-            if not name.startswith(("TANDEM_", "XDG_", "MESON_", "WATCHDOG_"))
-            and name not in ("DESTDIR", "NOTIFY_SOCKET", "CREDENTIALS_DIRECTORY")}
-    return {**kept, **{name: str(value) for name, value in more.items()}}
-
-
-def run(*words, cwd=None, code=0, timeout=120, **environment):
-    done = subprocess.run([str(word) for word in words], cwd=cwd, env=clean_environment(**environment),
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout, check=False)
-    assert code is None or done.returncode == code, (words, done.returncode, done.stdout, done.stderr)
-    return done
+from tests.lib.paths import ROOT
+from tests.lib.process import run
 
 
 def stand_ins(folder):

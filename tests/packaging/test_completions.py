@@ -1,21 +1,19 @@
 #!/usr/bin/env python3
 """Each shell completes real commands and flags, and the scripts and the reference know every flag of the sources.
-Usage: test_completions.py TANDEM"""
+Usage: PYTHONPATH=.:packaging test_completions.py TANDEM"""
 import pathlib
 import re
 import shutil
 import sys
-import tempfile
 import tomllib
 import unittest
 
-sys.dont_write_bytecode = True
-
-from prefix import ROOT, run  # noqa: E402
-import commands  # noqa: E402
-import completions  # noqa: E402
-import reference  # noqa: E402
-from counted import run_counted  # noqa: E402
+import commands
+import completions
+import reference
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.process import run
 
 TANDEM = pathlib.Path(sys.argv.pop()).resolve()
 # A line up to the cursor, what must be offered, what must not.
@@ -45,7 +43,7 @@ FISH = "source $argv[1]; complete -C $argv[2]"
 class Completions(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.dir = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.dir = cls.enterClassContext(scratch())
         cls.tree = commands.read_tree(TANDEM)
         cls.pages = reference.pages(TANDEM)
 
@@ -56,7 +54,7 @@ class Completions(unittest.TestCase):
         path.write_text(script)
         for line, wanted, unwanted in CASES:
             with self.subTest(line=line):
-                done = run(shell, *call, path, line, cwd=self.dir, HOME=self.dir)
+                done = run(shell, *call, path, line, cwd=self.dir, env={"HOME": self.dir})
                 offered = set(done.stdout.split())
                 self.assertEqual((wanted - offered, unwanted & offered, done.stderr), (set(), set(), ""))
 
@@ -70,7 +68,8 @@ class Completions(unittest.TestCase):
         self.check("fish", completions.fish(self.tree), "--no-config", "-c", FISH)
 
     def test_every_flag_of_the_sources_is_offered(self):
-        declared = {flag for folder in ("home", "l1", "services", "cli", "testnet") for source in (ROOT / folder).rglob("*.c")
+        declared = {flag for folder in ("home", "l1", "services", "cli", "testnet")
+                    for source in (ROOT / folder).rglob("*.c")
                     for flag in re.findall(r'\.name = "(--?[a-z][a-z0-9-]*)"', source.read_text())}
         offered = {flag for command in self.tree.commands.values() for flag in command.flags}
         self.assertGreater(len(declared), 50)

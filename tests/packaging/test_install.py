@@ -7,14 +7,13 @@ import pathlib
 import shutil
 import stat
 import sys
-import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-
-from prefix import ROOT, install, run, stand_ins  # noqa: E402
-from counted import run_counted  # noqa: E402
-from waiting import free_base  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.ports import free_base
+from tests.lib.process import run
+from tests.packaging.prefix import install, stand_ins
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 LOCKED = json.loads((ROOT / "package-lock.json").read_text())["packages"]
@@ -47,7 +46,7 @@ def files_below(folder):
 
 class Layout(unittest.TestCase):
     def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.dir = self.enterContext(scratch())
 
     def test_a_staged_installation_is_whole_and_uninstall_takes_only_its_own(self):
         where = ("--prefix", "/opt/t", "--destdir", self.dir / "stage")
@@ -89,7 +88,7 @@ class Moved(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        top = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())).resolve()
+        top = cls.enterClassContext(scratch())
         install(BUILD, top, "--prefix", top / "first")
         cls.prefix = (top / "first").rename(top / "some where")
         (top / "current").symlink_to(cls.prefix)
@@ -98,12 +97,12 @@ class Moved(unittest.TestCase):
         cls.program.symlink_to("../current/bin/tandem")
 
     def setUp(self):
-        self.home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.home = self.enterContext(scratch())
         (self.home / "bin").mkdir()
 
     def tandem(self, *words, code=0, cwd=None, **environment):
-        return run(self.program, *words, cwd=cwd or self.home, code=code, HOME=self.home, PATH=self.home / "bin",
-                   **environment)
+        return run(self.program, *words, cwd=cwd or self.home, code=code,
+                   env={"HOME": self.home, "PATH": self.home / "bin", **environment})
 
     def npm(self, code):
         (self.home / "bin/npm").write_text(NPM % code)

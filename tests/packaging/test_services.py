@@ -10,26 +10,21 @@ import shlex
 import shutil
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True
-
-from prefix import ROOT, clean_environment, dockerfile, install, run  # noqa: E402
-from counted import run_counted  # noqa: E402
-from waiting import DEADLINE_S, until  # noqa: E402
+from tests.lib.counted import run_counted
+from tests.lib.paths import ROOT, scratch
+from tests.lib.ports import free_address
+from tests.lib.process import Process, run
+from tests.lib.waiting import DEADLINE_S, until
+from tests.packaging.prefix import dockerfile, install
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 HOME = "/var/lib/tandem"
 PASSWORDS = {"password": "of the validator\n", "l1-password": "of the account\n"}
 SILENCE_S = 2.5  # more than two turns of any loop that feeds a watchdog
-
-
-def free_address():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return f"127.0.0.1:{listener.getsockname()[1]}"
 
 
 class Service:
@@ -39,16 +34,8 @@ class Service:
         address = address or str(test.dir / f"notify-{len(list(test.dir.glob('notify-*')))}")
         self.socket = test.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         self.socket.bind(re.sub("^@", "\0", address))
-        self.output = test.enterContext(tempfile.TemporaryFile("w+"))
-        self.process = subprocess.Popen(
-            command, cwd="/", stdin=subprocess.DEVNULL, stdout=self.output, stderr=self.output,
-            env=clean_environment(HOME=test.home, NOTIFY_SOCKET=address, WATCHDOG_USEC=400000, **environment))
-        test.addCleanup(self.process.wait)
-        test.addCleanup(self.process.kill)
-
-    def said(self):
-        self.output.seek(0)
-        return self.output.read()
+        environment |= {"HOME": test.home, "NOTIFY_SOCKET": address, "WATCHDOG_USEC": 400000}
+        self.process = test.enterContext(Process(*command, cwd="/", env=environment))
 
     def next(self, seconds):
         self.socket.settimeout(seconds)
@@ -61,20 +48,20 @@ class Service:
             ended = self.process.poll() is not None
             while (told := self.next(0.1)) not in (None, message):
                 pass
-            assert told or not ended, self.said()
+            assert told or not ended, self.process.text()
             return told
         until(message, heard)
 
     def stop(self):
         self.process.terminate()
         self.expect("STOPPING=1")
-        assert self.process.wait(DEADLINE_S) == 0, self.said()
+        assert self.process.wait(DEADLINE_S) == 0, self.process.text()
 
 
 class Services(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        top = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        top = cls.enterClassContext(scratch())
         cls.prefix, cls.template = top / "a prefix", top / "home"
         install(BUILD, top, "--prefix", cls.prefix)
         cls.program, cls.units = cls.prefix / "bin/tandem", cls.prefix / "lib/systemd/system"
@@ -91,7 +78,7 @@ class Services(unittest.TestCase):
             "--password-file", cls.store / "tandem.l1-password", *home)
 
     def setUp(self):
-        self.dir = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.dir = self.enterContext(scratch())
         self.home = shutil.copytree(self.template, self.dir / "home")
         self.configure()
 
@@ -113,7 +100,7 @@ class Services(unittest.TestCase):
                 shutil.copy(self.store / source, credentials / name)
         command = [word.replace(HOME, str(self.home)) for word in shlex.split(dict(settings)["ExecStart"])]
         service = Service(self, command, CREDENTIALS_DIRECTORY=credentials, **more)
-        self.assertEqual(service.next(DEADLINE_S), "READY=1", service.said())
+        self.assertEqual(service.next(DEADLINE_S), "READY=1", service.process.text())
         return service
 
     def height(self):
@@ -161,7 +148,7 @@ class Services(unittest.TestCase):
         for command in ("start", "settle"):
             service = Service(self, [self.program, command, "--home", self.home])
             self.assertNotEqual(service.process.wait(DEADLINE_S), 0)
-            self.assertIn("password", service.said())
+            self.assertIn("password", service.process.text())
             self.assertIsNone(service.next(0.01))
 
     def test_credentials_override_the_file_and_yield_to_flags(self):
@@ -170,7 +157,8 @@ class Services(unittest.TestCase):
         (self.home / "tandem.toml").write_text('[signer]\npassword_file = "mine"\n')
 
         def shown(*flags):
-            done = run(self.program, "config", "show", "--home", self.home, *flags, CREDENTIALS_DIRECTORY=self.dir)
+            done = run(self.program, "config", "show", "--home", self.home, *flags,
+                       env={"CREDENTIALS_DIRECTORY": self.dir})
             self.assertNotIn("hush", done.stdout + done.stderr)
             return done.stdout + done.stderr
         self.assertIn("db.example/jobs", shown())
@@ -179,9 +167,10 @@ class Services(unittest.TestCase):
 
     def test_the_command_line_of_the_unit_of_release_0_1_finds_its_home(self):
         def keys():
-            return run(self.program, "keys", "list", "--config", self.home / "tandem.toml", HOME=self.home).stdout
+            return run(self.program, "keys", "list", "--config", self.home / "tandem.toml",
+                       env={"HOME": self.home}).stdout
         self.assertIn("validator", keys())
-        run(self.program, "init", HOME=self.home)
+        run(self.program, "init", env={"HOME": self.home})
         self.assertNotIn("validator", keys(), "a ~/.tandem that exists stays the home")
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "no systemd-analyze here")
@@ -208,11 +197,11 @@ class Services(unittest.TestCase):
         commands = [json.loads(line) for line in re.findall(r"command: (.*)", compose)]
         self.assertEqual(commands, [image["CMD"][0], ["settle"], ["prover", "work"]])
         check = [here(word) for word in json.loads(re.search(r"test: (.*)", compose)[1])[1:]]
-        self.assertNotEqual(run(*check, code=None, **environment).returncode, 0)
+        self.assertNotEqual(run(*check, code=None, env=environment).returncode, 0)
         services = [Service(self, image["ENTRYPOINT"][0] + command, **environment) for command in commands]
         for service in services:
             service.expect("READY=1")
-        until("a healthy node", lambda: run(*check, code=None, **environment).returncode == 0)
+        until("a healthy node", lambda: run(*check, code=None, env=environment).returncode == 0)
         for service in services:
             service.stop()
 

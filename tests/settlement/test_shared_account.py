@@ -3,7 +3,7 @@
 
     test_shared_account.py TANDEM L1_BATCHES [TEST...]
 
-The chain is that of test_daemon.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
+The chain is that of upgraded.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
 import os
 import sys
 import unittest
@@ -16,7 +16,7 @@ from tests.lib.paths import ANVIL, CONTRACTS, FIXTURES
 from tests.lib.process import Process, run
 from tests.lib.waiting import until
 from tests.lib.wallet import CHAIN_ID
-from tests.settlement.test_daemon import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
+from tests.settlement.upgraded import BATCHES, CHAIN, CHOSEN, CHUNK, DEPLOYER, STRANGER, TANDEM, Case
 
 SETTLE = "0xf1e941b6d98637aa432c2d9157c2cfe25639a921"  # the home's l1.keystore
 OLD_VERIFIER = "0x82dc47734901ee7d4f4232f398752cb9dd5daccc"
