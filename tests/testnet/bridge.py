@@ -142,7 +142,7 @@ class Bridge(unittest.TestCase):
         self.assertEqual(user.run("bridge", "refund", index)["claims"][0]["status"], "claimed")
         self.assertEqual(net.l1.balance(depositor), ETHER)
 
-    def test_fault_15_a_wallet_finds_the_receipt_of_what_it_forced(self):
+    def test_a_wallet_finds_the_receipt_of_what_it_forced(self):
         net, signer, payer = self.net, self.net.accounts[5], self.net.accounts[6]
         raw = cast("mktx", "--private-key", signer.key, "--rpc-url", net.l2, stranger(0xa4), "--value", 9)
         done = payer.run("force", raw)
