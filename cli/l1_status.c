@@ -19,7 +19,7 @@
 
 struct status {
     struct node_l1_at at;
-    struct node_l1_status chain;
+    struct abi_status chain;
     struct node_l1_program program;           /* the hub's newest entry */
     bool usable[NODE_L1_PROVEN_VERSION + 1u]; /* by version */
     struct td_hash state;

@@ -154,7 +154,7 @@ int validator_seal(struct validator_command *v)
     if (err != TD_OK || !changed || members.count == 0)
         return check(v, err);
     td_writer_init(&w, data, sizeof data);
-    node_l1_put_seal(&w, members.list, members.count);
+    abi_registry_seal(&w, members.list, members.count);
     struct l1_call call = call_of(v, &w, td_wei_of_u64(0));
     int code = validator_send(v, &refusal, "seal", &call);
     if (refusal != NULL)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
-#include "base/core/keccak.h"
+#include "l1/calls/calls.h"
 #include "testnet/rpc.h"
 
 #define INVALID_REQUEST (-32600)
@@ -221,8 +221,7 @@ static json_t *answer_estimate(struct gateway_call *c)
 static bool asks_origin(const json_t *call)
 {
     char selector[TD_HASH_TEXT_BYTES];
-    struct td_hash hash;
-    td_keccak256(&hash, "origin()", 8);
+    const struct td_hash hash = l1_abi_id(&ABI_CHAIN_ORIGIN);
     td_hash_print(selector, &hash);
     return strncmp(gateway_text(call, "data"), selector, 10) == 0 ||
            strncmp(gateway_text(call, "input"), selector, 10) == 0;

@@ -116,7 +116,7 @@ static void check_finalized(struct scenario_run *r, struct td_bytes input, uint6
     struct node_l1_at then = {.rpc = l->at.rpc};
     struct abi_batch room[2u * NODE_L1_FINALIZE_MAX]; /* the second half for the imports */
     struct abi_chain_finalize_args call;
-    struct node_l1_status status;
+    struct abi_status status;
     struct td_hash state;
     if (!abi_chain_finalize_decode(&call, input, L1_ABI_ROOM(room)) || call.batches.count == 0 ||
         l1_rpc_block(then.rpc, block, &then.head) != TD_OK ||
@@ -377,7 +377,7 @@ static uint64_t logged(const struct scenario_run *r, const struct scenario_expec
 
 int64_t scenario_l1_metric(const struct scenario_run *r, const struct scenario_expect *e)
 {
-    const struct node_l1_status *s = &r->l1.status;
+    const struct abi_status *s = &r->l1.status;
     const struct {
         const char *name;
         uint64_t value;

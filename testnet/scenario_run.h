@@ -59,7 +59,7 @@ struct scenario_l1 {
     struct node_http_client anvil;
     struct node_l1_at at;
     struct td_addr contract;
-    struct node_l1_status status;
+    struct abi_status status;
     uint64_t scanned, set, reverted;
     uint64_t calls[NODE_L1_CALLS];    /* that succeeded */
     uint64_t gas_percent, proof_gwei; /* the metrics of these names */

@@ -116,7 +116,7 @@ def revise(abis: dict[str, list[Any]], before: list[Line]) -> list[Line]:
             if "components" in item:
                 name = re.sub(r"^struct |\.|\[.*", "", item["internalType"])
                 kind = add(Line("struct", name, parameters(item["components"]))) + kind.removeprefix("tuple")
-            words.append(" ".join(filter(None, [kind, item.get("indexed") and "indexed", named and item["name"]])))
+            words.append(f"{kind}{' indexed' if item.get('indexed') else ''} {item['name'] if named else ''}".strip())
         return tuple(words)
 
     for contract, abi in sorted(abis.items()):
@@ -164,9 +164,9 @@ class Generator:
         self.types: dict[str, Type] = {}
         self.header = ["#pragma once", '#include "settlement/client/abi.h"']
         self.source = ['#include "settlement/bindings.h"']
-        for line in lines:
-            if line.kind in ("function", "view", "event"):
-                self.entry(line)
+        table = [f'{{"{" ".join(line.key)}", {self.entry(line)}}}' for line in lines
+                 if line.kind in ("function", "view", "event")]
+        self.source.append(f"const struct l1_abi_binding ABI_BINDINGS[] = {{{', '.join(table)}, {{NULL, NULL}}}};")
         errors = [line for line in lines if line.kind == "error"]
         for line in errors:
             types = ",".join(self.type_of(parameter.split()[0]).canonical for parameter in line.inputs)
@@ -240,7 +240,8 @@ class Generator:
         return self.describe(whole, "TUPLE", len(members), [
             f"{{&T_{t.name}, offsetof({c}, {member}), {str(indexed).lower()}}}" for t, member, indexed in members])
 
-    def entry(self, line: Line) -> None:
+    def entry(self, line: Line) -> str:
+        """Returns its address in C."""
         name = snake(line.label) + ("_event" if line.kind == "event" else "")
         own = line.name.split(".")[1]
         inputs = self.record(name if line.kind == "event" else f"{name}_args", line.inputs) if line.inputs else None
@@ -254,7 +255,7 @@ class Generator:
             if inputs:
                 self.define(f"bool abi_{name}({inputs.c} *out, const struct l1_log *log{room})",
                             f"return l1_abi_decode_event({entry}, out, log, {given});")
-            return
+            return entry
         members = self.members(line.inputs)
         formals = [f"const {t.item.c} *{member}, size_t {member}_count" if t.item else f"{t.c} {member}"
                    for t, member, _ in members]
@@ -262,12 +263,13 @@ class Generator:
         arguments = f"&({inputs.c}){{{values}}}" if inputs else "NULL"
         if line.kind == "view" and line.outputs and (not inputs or 0 < inputs.words <= VIEW_WORDS_MAX):
             self.view(name, line.outputs, formals, f"{entry}, {arguments}")
-            return
+            return entry
         self.define(f"void abi_{name}({', '.join(['struct td_writer *w', *formals])})",
                     f"l1_abi_encode_call(w, {entry}, {arguments});")
         if inputs and own != "constructor":
             self.define(f"bool abi_{name}_decode({inputs.c} *out, struct td_bytes calldata{room})",
                         f"return l1_abi_decode_call({entry}, out, calldata, {given});")
+        return entry
 
     def view(self, name: str, outputs: tuple[str, ...], formals: list[str], call: str) -> None:
         several = len(outputs) > 1

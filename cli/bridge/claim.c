@@ -122,7 +122,7 @@ static const char *time_text(char out[32], uint64_t seconds)
 
 /* The rest of a sentence about a batch that is not final. */
 static void await_batch(struct claim *c, const struct node_l1_at *at, const struct td_addr *chain,
-                        const struct node_l1_status *s)
+                        const struct abi_status *s)
 {
     char when[32], rest[128];
     uint64_t final_at;
@@ -157,7 +157,7 @@ static bool try_out(struct l1_session *s, struct claim *c, const struct l1_call 
 {
     const struct l1_rpc_call trial = {.from = s->account, .to = call->to, .data = call->data};
     struct node_l1_at at = {.rpc = s->l1};
-    struct node_l1_status status;
+    struct abi_status status;
     while (l1_rpc_head(s->l1, L1_LATEST, &at.head) != TD_OK ||
            node_l1_read_status(&at, &s->chain, &status) != TD_OK ||
            (status.finalized > c->batch && l1_rpc_estimate(s->l1, &trial, &at.head, out) != TD_OK))

@@ -124,7 +124,7 @@ static void check_contracts(struct doctor *d, struct l1_rpc *rpc)
 {
     char contracts[NODE_PATH_BYTES];
     struct node_l1_at at = {.rpc = rpc};
-    struct node_l1_status status;
+    struct abi_status status;
     struct node_l1_addresses found;
     struct l1_keys keys = {.encoded.len = 0};
     if (l1_rpc_head(rpc, L1_LATEST, &at.head) != TD_OK ||

@@ -192,7 +192,7 @@ static int sign_absence(struct session *s, const struct td_addr *validator)
 
 static int tell_loss(const struct session *s)
 {
-    const struct node_l1_status *l1 = &s->chain.status;
+    const struct abi_status *l1 = &s->chain.status;
     char path[NODE_PATH_BYTES];
     struct node_l1_committed last;
     struct store_error ignored;

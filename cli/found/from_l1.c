@@ -141,7 +141,7 @@ static int make_home(struct context *c, struct node_init *init)
 
 static int count_batches(struct context *c)
 {
-    struct node_l1_status status;
+    struct abi_status status;
     const enum td_error err = node_l1_read_status(&c->at, &c->genesis.contract, &status);
     if (err == TD_E_NOTFOUND)
         return FAIL(c, NODE_EXIT_CONFIG, "L1 has no chain at the genesis' contract address");

@@ -24,7 +24,7 @@ bool gov_last_kept(struct l1_session *s, struct abi_batch *out, uint64_t count)
 {
     struct exec_chain chain = {.chain_id = s->chain_id, .contract = s->chain};
     struct node_l1_committed last = {.block = 0};
-    struct node_l1_status status;
+    struct abi_status status;
     struct node_l1_at at;
     if (!session_need_contract(s) || !gov_l1_chain_id(s, &chain.l1_chain_id) || !gov_head(s, &at))
         return false;

@@ -8,7 +8,6 @@
 #include "l1/calls/eras.h"
 #include "settlement/client/revert.h"
 
-#define WORD L1_ABI_WORD
 #define READ_GAS 5000000u /* a registry with 256 carried members takes 4 million to count them */
 
 /* ---- names */
@@ -71,64 +70,13 @@ enum td_error node_l1_view(const struct node_l1_at *at, const struct td_addr *to
     return l1_view_rejected(err) ? TD_E_NOTFOUND : err;
 }
 
-enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
-                          struct td_bytes calldata, uint8_t *out, size_t words)
-{
-    const struct l1_rpc_call call = {.to = *to, .gas = READ_GAS, .data = calldata};
-    size_t len = 0;
-    enum td_error err = l1_rpc_read(at->rpc, &call, &at->head, out, words * WORD, &len);
-    return err == TD_E_NOSPACE || (err == TD_OK && len != words * WORD) ? TD_E_NOTFOUND : err;
-}
-
-enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
-                           const char *function, const uint64_t *argument, uint8_t *out,
-                           size_t words)
-{
-    uint8_t data[4 + WORD];
-    struct td_writer w;
-    td_writer_init(&w, data, sizeof data);
-    l1_abi_function(&w, function);
-    if (argument != NULL)
-        l1_abi_number(&w, *argument);
-    return node_l1_ask(at, to, td_bytes_of(data, w.len), out, words);
-}
-
-static enum td_error number_at(uint64_t *out, const uint8_t *words, size_t i)
-{
-    return l1_abi_read(out, td_bytes_of(words + i * WORD, WORD), 0) ? TD_OK : TD_E_NOTFOUND;
-}
-
-static void address_at(struct td_addr *out, const uint8_t word[WORD])
-{
-    memcpy(out->b, word + WORD - TD_ADDR_BYTES, TD_ADDR_BYTES);
-}
-
-enum td_error node_l1_read_number(const struct node_l1_at *at, const struct td_addr *to,
-                                  const char *function, const uint64_t *argument, uint64_t *out)
-{
-    uint8_t word[WORD];
-    enum td_error err = node_l1_read(at, to, function, argument, word, 1);
-    return err == TD_OK ? number_at(out, word, 0) : err;
-}
-
-enum td_error node_l1_read_address(const struct node_l1_at *at, const struct td_addr *to,
-                                   const char *function, struct td_addr *out)
-{
-    uint8_t word[WORD];
-    enum td_error err = node_l1_read(at, to, function, NULL, word, 1);
-    if (err == TD_OK)
-        address_at(out, word);
-    return err;
-}
-
 enum td_error node_l1_read_status(const struct node_l1_at *at, const struct td_addr *chain,
-                                  struct node_l1_status *out)
+                                  struct abi_status *out)
 {
     struct abi_status s;
     const enum td_error err = node_l1_view(at, chain, abi_chain_status(&s));
     if (err == TD_OK)
-        *out = (struct node_l1_status){s.committed, s.proven,   s.finalized, s.last_block,
-                                       s.last_time, s.consumed, s.epochs,    s.frozen};
+        *out = s;
     return err;
 }
 
@@ -138,27 +86,6 @@ enum td_error node_l1_read_council(const struct node_l1_at *at, const struct td_
     *out = (struct td_addr){{0}};
     const enum td_error err = node_l1_view(at, chain, abi_chain_council(out));
     return err == TD_E_NOTFOUND ? TD_OK : err;
-}
-
-enum td_error node_l1_read_era_state(const struct node_l1_at *at, const struct td_addr *chain,
-                                     struct node_l1_era_state *out)
-{
-    struct abi_era e;
-    const enum td_error err = node_l1_view(at, chain, abi_chain_current_era(&e));
-    if (err == TD_OK)
-        *out =
-            (struct node_l1_era_state){e.number, e.closed, e.batches, e.last_block, e.first_epoch};
-    return err;
-}
-
-enum td_error node_l1_read_round(const struct node_l1_at *at, const struct td_addr *chain,
-                                 struct node_l1_round *out)
-{
-    struct abi_round r;
-    const enum td_error err = node_l1_view(at, chain, abi_chain_round(&r));
-    if (err == TD_OK)
-        *out = (struct node_l1_round){r.time, r.limit, r.due};
-    return err;
 }
 
 enum td_error node_l1_read_signers(const struct node_l1_at *at, const struct td_addr *chain,
@@ -212,12 +139,13 @@ enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_
 /* The contract's name and the archive's of each member, except the version and inboxAcc. */
 #define BATCH_MEMBERS(X)                                                                           \
     X(number, number)                                                                              \
-    X(epoch, epoch) X(first_block, first_block) X(last_block, last_block)                          \
-        X(first_time, first_time) X(last_time, last_time) X(inbox_from, inbox_from)                \
-            X(inbox_to, inbox_to) X(l2_tx_count, tx_count) X(parent, parent)                       \
-                X(pre_state, pre_state) X(post_state, post_state)                                  \
-                    X(last_block_hash, last_block_hash) X(inputs, inputs) X(messages, messages)    \
-                        X(imports, imports) X(da_on, on) X(da_off, off)
+    X(epoch, epoch)                                                                                \
+    X(first_block, first_block)                                                                    \
+    X(last_block, last_block) X(first_time, first_time) X(last_time, last_time)                    \
+        X(inbox_from, inbox_from) X(inbox_to, inbox_to) X(l2_tx_count, tx_count) X(parent, parent) \
+            X(pre_state, pre_state) X(post_state, post_state) X(last_block_hash, last_block_hash)  \
+                X(inputs, inputs) X(messages, messages) X(imports, imports) X(da_on, on)           \
+                    X(da_off, off)
 
 struct abi_batch node_l1_batch_to_abi(const struct node_archive_batch *b)
 {
@@ -285,11 +213,6 @@ void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *las
                          td_bytes_of(last->header, sizeof last->header));
 }
 
-void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b)
-{
-    abi_chain_prove(w, node_l1_batch_to_abi(b));
-}
-
 void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
                             const struct node_archive_batch *last,
                             const struct td_addr *beneficiary)
@@ -319,19 +242,4 @@ void node_l1_put_finalize_attested(struct td_writer *w, const struct node_archiv
     else
         abi_chain_finalize_attested(w, list, count, NO_IMPORTS, count,
                                     node_l1_signatures(attestations, count));
-}
-
-void node_l1_put_drop(struct td_writer *w)
-{
-    abi_chain_drop_unproven(w);
-}
-
-void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count)
-{
-    abi_registry_seal(w, members, count);
-}
-
-void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor)
-{
-    abi_rewards_distribute(w, chain_id, cursor);
 }

@@ -49,47 +49,14 @@ TD_MUST_CHECK enum td_error node_l1_view(const struct node_l1_at *at, const stru
 TD_MUST_CHECK enum td_error node_l1_view_strict(const struct node_l1_at *at,
                                                 const struct td_addr *to, struct l1_view view);
 
-/* What a call returns: exactly `words` words. */
-TD_MUST_CHECK enum td_error node_l1_ask(const struct node_l1_at *at, const struct td_addr *to,
-                                        struct td_bytes calldata, uint8_t *out, size_t words);
-/* The same for a function without arguments, or with one number. */
-TD_MUST_CHECK enum td_error node_l1_read(const struct node_l1_at *at, const struct td_addr *to,
-                                         const char *function, const uint64_t *argument,
-                                         uint8_t *out, size_t words);
-TD_MUST_CHECK enum td_error node_l1_read_number(const struct node_l1_at *at,
-                                                const struct td_addr *to, const char *function,
-                                                const uint64_t *argument, uint64_t *out);
-TD_MUST_CHECK enum td_error node_l1_read_address(const struct node_l1_at *at,
-                                                 const struct td_addr *to, const char *function,
-                                                 struct td_addr *out);
-
-/* status(): counts of batches, the end of the last committed one, epochs that are open. */
-struct node_l1_status {
-    uint64_t committed, proven, finalized, last_block, last_time, consumed, epochs, frozen;
-};
+/* *out changes only with TD_OK. */
 TD_MUST_CHECK enum td_error node_l1_read_status(const struct node_l1_at *at,
                                                 const struct td_addr *chain,
-                                                struct node_l1_status *out);
+                                                struct abi_status *out);
 
 /* The chain's Council; zero, and TD_OK, if its contract is release 0.1's or is not there. */
 TD_MUST_CHECK enum td_error node_l1_read_council(const struct node_l1_at *at,
                                                  const struct td_addr *chain, struct td_addr *out);
-
-/* The first members of IChain2's Era. */
-struct node_l1_era_state {
-    uint64_t number, closed, batches, last_block, first_epoch;
-};
-TD_MUST_CHECK enum td_error node_l1_read_era_state(const struct node_l1_at *at,
-                                                   const struct td_addr *chain,
-                                                   struct node_l1_era_state *out);
-
-/* IChain2's Round; time 0: none is open. */
-struct node_l1_round {
-    uint64_t time, limit, due;
-};
-TD_MUST_CHECK enum td_error node_l1_read_round(const struct node_l1_at *at,
-                                               const struct td_addr *chain,
-                                               struct node_l1_round *out);
 
 /* Who signs in an epoch that is open. */
 TD_MUST_CHECK enum td_error node_l1_read_signers(const struct node_l1_at *at,
@@ -136,15 +103,9 @@ TD_MUST_CHECK enum td_error node_l1_put_commit(struct td_writer *w, const char *
                                                const struct node_archive_batch *b,
                                                const struct bft_batch_cert *cert);
 void node_l1_put_epoch(struct td_writer *w, const struct node_archive_batch *last);
-void node_l1_put_prove(struct td_writer *w, const struct node_archive_batch *b);
 /* `parent`: the batch before the proof's first one; NULL if that is batch 0. */
 void node_l1_put_prove_from(struct td_writer *w, const struct node_archive_batch *parent,
                             const struct node_archive_batch *last,
                             const struct td_addr *beneficiary);
 void node_l1_put_finalize(struct td_writer *w, const struct node_archive_batch *batches,
                           size_t count);
-void node_l1_put_drop(struct td_writer *w);
-/* For the registry. */
-void node_l1_put_seal(struct td_writer *w, const struct td_addr *members, uint32_t count);
-/* For Rewards. */
-void node_l1_put_distribute(struct td_writer *w, uint64_t chain_id, struct td_bytes cursor);

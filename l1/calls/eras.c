@@ -6,7 +6,7 @@ enum td_error node_l1_read_era_news(const struct node_l1_at *at, const struct td
                                     struct node_l1_era_news *out)
 {
     struct abi_era e;
-    struct node_l1_status status;
+    struct abi_status status;
     enum td_error err = node_l1_view(at, chain, abi_chain_current_era(&e));
     if (err != TD_OK)
         return err;

@@ -30,7 +30,7 @@ TD_MUST_CHECK enum td_error node_l1_read_batch_hash(const struct node_l1_at *at,
 
 /* Everything that decides about an escape or a restart, at one block.  Times are L1's seconds. */
 struct node_l1_exit {
-    struct node_l1_status status;
+    struct abi_status status;
     uint64_t era;
     bool closed;
     uint64_t requests;          /* ever made */

@@ -43,9 +43,3 @@ enum td_error node_l1_tee_next(const struct node_l1_at *at, const struct td_addr
     out->number = 0;
     return err;
 }
-
-void node_l1_put_tee_register(struct td_writer *w, struct td_bytes quote, uint64_t platform,
-                              const struct td_addr *key, uint64_t block)
-{
-    abi_tee_register(w, quote, platform, *key, td_wei_of_u64(block));
-}

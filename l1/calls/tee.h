@@ -28,8 +28,3 @@ struct node_l1_admission {
 TD_MUST_CHECK enum td_error node_l1_tee_next(const struct node_l1_at *at,
                                              const struct td_addr *factor,
                                              struct node_l1_admission *out);
-
-/* ---- calldata; w->err says whether there was room */
-
-void node_l1_put_tee_register(struct td_writer *w, struct td_bytes quote, uint64_t platform,
-                              const struct td_addr *key, uint64_t block);

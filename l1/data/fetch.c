@@ -48,7 +48,7 @@ static enum td_error out_of_memory(struct node_l1_fetch *f)
 
 static enum td_error begin_commits(struct node_l1_fetch *f)
 {
-    struct node_l1_status status;
+    struct abi_status status;
     const enum td_error err = fetch_answered(
         f, node_l1_read_status(&(struct node_l1_at){f->rpc, f->head}, &f->contract, &status));
     if (err != TD_OK)

@@ -54,7 +54,7 @@ enum td_error node_l1_read_final_version(const struct node_l1_at *at, const stru
 {
     static const struct l1_abi_entry *const EVENTS[] = {&ABI_CHAIN_COMMITTED_EVENT, NULL};
     struct commit_search c = {.search = {.see = see_commit, .events = EVENTS}};
-    struct node_l1_status status;
+    struct abi_status status;
     *out = 0;
     enum td_error err = node_l1_read_status(at, chain, &status);
     if (err != TD_OK || status.finalized == 0)

@@ -295,7 +295,7 @@ static enum td_error next_of_backing(struct upgrading *u)
 static enum td_error next_is_activation(struct upgrading *u, const struct td_addr *behind)
 {
     char address[TD_ADDR_TEXT_BYTES];
-    struct node_l1_status status;
+    struct abi_status status;
     td_addr_print(address, behind);
     if (!td_addr_eq(behind, &u->c->genesis->contract))
         return next_is(u, STEP_CHAINS,
@@ -389,7 +389,7 @@ static enum td_error next_after_upgrade(struct upgrading *u)
 static enum td_error decide(struct upgrading *u)
 {
     const struct node_genesis *g = u->c->genesis;
-    struct node_l1_status status;
+    struct abi_status status;
     struct td_hash there, domain;
     struct td_addr council;
     u->step = (struct step){.kind = STEP_FAIL, .code = NODE_EXIT_CHECK_FAILED};

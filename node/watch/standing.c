@@ -180,7 +180,7 @@ enum td_error node_l1_standing_update(struct node_l1_standing_reader *r,
                                       struct node_l1_standing *out, const struct node_l1_at *at,
                                       const struct td_addr *chain, uint32_t pages)
 {
-    struct node_l1_status status;
+    struct abi_status status;
     struct td_addr council;
     *out = (struct node_l1_standing){.block = at->head.number, .time = at->head.time};
     enum td_error err = node_l1_read_status(at, chain, &status);

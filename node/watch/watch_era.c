@@ -62,7 +62,7 @@ void watch_committed_step(struct node_l1_watch *w)
 {
     struct watch_era *e = &w->era;
     struct node_l1_at at = {.rpc = w->config.rpc};
-    struct node_l1_status status = {0};
+    struct abi_status status = {0};
     pthread_mutex_lock(&w->mutex);
     const bool wanted = e->committed_wanted;
     pthread_mutex_unlock(&w->mutex);

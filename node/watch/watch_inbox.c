@@ -17,12 +17,10 @@
 #include <string.h>
 
 #include "base/core/assert.h"
-#include "base/core/keccak.h"
 #include "common/codes.h"
 #include "l1/calls/entries.h"
 #include "node/watch/watch_internal.h"
 
-#define WORD L1_ABI_WORD
 /* Without a request to read, eth_getLogs is still tried every so many blocks: an endpoint that
  * refuses it should be noticed before a deposit waits for it. */
 #define TEST_BLOCKS 4u
@@ -76,10 +74,13 @@ uint64_t watch_inbox_missing(struct node_l1_watch *w)
 
 /* ---- events */
 
-static bool index_of(const struct node_l1_watch *w, const struct l1_log *log, uint64_t *out)
+static bool index_of(const struct l1_log *log, uint64_t *out)
 {
-    return log->topic_count == 3 && td_hash_eq(&log->topics[0], &w->requested) &&
-           l1_abi_read(out, td_bytes_of(log->topics[1].b, WORD), 0);
+    struct abi_chain_requested_event e;
+    if (!abi_chain_requested_event(&e, log))
+        return false;
+    *out = e.index;
+    return true;
 }
 
 static bool entry_of(struct watch_entry *out, uint64_t index, const struct l1_log *log)
@@ -117,7 +118,7 @@ static bool take(void *ctx, struct l1_logs *events, const struct l1_position *af
     uint64_t index;
     (void)after;
     while (l1_logs_next(events, &log)) {
-        if (!index_of(w, &log, &index) || index < next_index(w))
+        if (!index_of(&log, &index) || index < next_index(w))
             continue;
         w->gap = index > next_index(w);
         if (w->gap ||
@@ -188,11 +189,11 @@ static void begin_search(struct node_l1_watch *w)
     w->inputs.in_parts = floor > 0 && other_way && !s->confined;
 }
 
-static bool is_deployment(const struct node_l1_watch *w, const struct l1_log *log)
+/* The proxy's constructor emits it. */
+static bool is_deployment(const struct l1_log *log)
 {
-    uint64_t version;
-    return log->topic_count == 1 && td_hash_eq(&log->topics[0], &w->first_event) &&
-           l1_abi_read(&version, log->data, 0) && version == 1;
+    struct abi_chain_initialized_event e;
+    return abi_chain_initialized_event(&e, log) && e.version == 1;
 }
 
 /* Narrows the search by the events of blocks from .. end - 1.  Where those have the request, an
@@ -213,7 +214,7 @@ static enum td_error scan(struct node_l1_watch *w, uint64_t from, uint64_t end)
         s->end = from;
     while (l1_logs_next(&events, &log)) {
         uint64_t index = UINT64_MAX;
-        const bool earlier = index_of(w, &log, &index) ? index < s->wanted : is_deployment(w, &log);
+        const bool earlier = index_of(&log, &index) ? index < s->wanted : is_deployment(&log);
         if (index == s->wanted || (earlier && log.block > floor_of(w))) {
             seek(w, log.block);
             s->end = end;
@@ -231,7 +232,7 @@ static enum td_error scan_crowded(struct node_l1_watch *w)
     struct l1_logs events;
     struct l1_log log;
     enum td_error err = l1_rpc_logs_numbered(w->config.rpc, &w->config.contract, s->end - 1u,
-                                             &w->requested, s->wanted, 1, &events);
+                                             &w->inputs.config.numbered, s->wanted, 1, &events);
     if (err == TD_OK && l1_logs_next(&events, &log)) {
         seek(w, s->end - 1u);
         w->inputs.in_parts = true;
@@ -459,7 +460,7 @@ static void test_logs(struct node_l1_watch *w)
     if (w->logs_tested > 0 && head < w->logs_tested + TEST_BLOCKS)
         return;
     enum td_error err = l1_rpc_logs_numbered(w->config.rpc, &w->config.contract, head,
-                                             &w->requested, w->count, 1, &events);
+                                             &w->inputs.config.numbered, w->count, 1, &events);
     l1_logs_free(&events);
     watch_outcome(w, WATCH_INBOX, err);
     if (err == TD_OK) {
@@ -528,20 +529,16 @@ void watch_inbox_store(struct node_l1_watch *w, bool now)
 
 void watch_inbox_init(struct node_l1_watch *w)
 {
-    static const char REQUESTED[] =
-        "Requested(uint64,address,uint8,address,uint256,uint64,uint64,bytes)";
-    static const char INITIALIZED[] = "Initialized(uint64)"; /* by the proxy's constructor */
-    td_keccak256(&w->requested, REQUESTED, sizeof REQUESTED - 1u);
-    td_keccak256(&w->first_event, INITIALIZED, sizeof INITIALIZED - 1u);
+    const struct td_hash requested = l1_abi_id(&ABI_CHAIN_REQUESTED_EVENT);
     /* The contract's other events carry whole chunks of data. */
-    const struct l1_log_filter filter = {.event_count = 2,
-                                         .events = {w->requested, w->first_event}};
+    const struct l1_log_filter filter = {
+        .event_count = 2, .events = {requested, l1_abi_id(&ABI_CHAIN_INITIALIZED_EVENT)}};
     l1_inputs_init(&w->inputs, &(struct l1_inputs_config){.rpc = w->config.rpc,
                                                           .final = w->config.final,
                                                           .contract = w->config.contract,
                                                           .filter = filter,
                                                           .take = take,
-                                                          .numbered = w->requested,
+                                                          .numbered = requested,
                                                           .next_number = next_index,
                                                           .ctx = w});
     if (w->path[0] != '\0')

@@ -127,7 +127,6 @@ struct node_l1_watch {
     uint64_t logs_tested; /* the head at the last eth_getLogs that worked */
     bool gap;             /* the last page had a later request than the next one */
     struct watch_search search;
-    struct td_hash requested, first_event;
 
     /* The registry's sets from number sealed_from on, in no order. */
     struct watch_sealed *sealed;

@@ -122,7 +122,7 @@ static bool look_at_l1(struct node_da_member *m, char why[NODE_DA_WHY_BYTES])
     const struct td_clock clock = td_clock_system();
     struct node_l1_at at = {.rpc = m->l1.rpc};
     struct node_l1_committee committee;
-    struct node_l1_status status;
+    struct abi_status status;
     enum td_error err = l1_rpc_head(at.rpc, L1_LATEST, &at.head);
     (void)l1_pace_seen(&m->pace, td_clock_mono_ns(&clock) / 1000000u,
                        err == TD_OK ? &at.head : NULL);

@@ -42,7 +42,7 @@ struct node_da_member {
 
     struct l1_pace pace;
     struct node_l1_at l1;
-    struct node_l1_status status; /* at l1.head, like the committee */
+    struct abi_status status; /* at l1.head, like the committee */
     struct node_l1_committee committee;
     char trouble[NODE_DA_WHY_BYTES]; /* why it cannot follow L1; empty: it can */
 

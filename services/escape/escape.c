@@ -215,7 +215,7 @@ static int settle_round(struct escape *e)
 
 static int finalize(struct escape *e)
 {
-    const struct node_l1_status *status = &e->facts.chain.status;
+    const struct abi_status *status = &e->facts.chain.status;
     struct node_archive_batch batches[NODE_L1_FINALIZE_MAX];
     char name[NAME_BYTES];
     size_t count = 0;

@@ -91,7 +91,7 @@ enum td_error node_escape_facts_read(struct node_escape_facts *f, const struct n
                                      const struct exec_chain *chain)
 {
     struct node_escape_facts now = *f;
-    const struct node_l1_status *status = &now.chain.status;
+    const struct abi_status *status = &now.chain.status;
     now.now = l1->head.time;
     now.final_at = 0;
     enum td_error err = node_l1_read_exit(l1, &chain->contract, &now.chain);

@@ -210,7 +210,7 @@ static void rescan(struct relayer *r, struct relayer_chain *source)
 void relayer_scan(struct relayer *r, struct relayer_chain *source)
 {
     const struct node_l1_at l1 = {r->l1.rpc, r->l1.head};
-    struct node_l1_status status;
+    struct abi_status status;
     if (!source->scanning)
         begin_scan(r, source);
     compact(r, source);

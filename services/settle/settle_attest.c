@@ -101,7 +101,8 @@ static void register_key(struct settle *s, struct td_addr key)
     }
     const struct td_bytes bytes = td_bytes_of(quote.bytes, quote.len);
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
-    node_l1_put_tee_register(&o.data, bytes, find_platform(s, bytes), &key, s->l1.head.number - 1u);
+    abi_tee_register(&o.data, bytes, find_platform(s, bytes), key,
+                     td_wei_of_u64(s->l1.head.number - 1u));
     if (settle_goes_through(s, &o, ""))
         settle_put(s, &o);
     else if (o.reverts)

@@ -179,7 +179,7 @@ void settle_prove_batch(struct settle *s, const struct settle_graph *proof)
     if (!settle_offer_init(&o, s, NODE_L1_PROVE, proof->last))
         return;
     if (proof->first == s->now.proven && td_addr_is_zero(&proof->beneficiary)) {
-        node_l1_put_prove(&o.data, &o.batch);
+        abi_chain_prove(&o.data, node_l1_batch_to_abi(&o.batch));
     } else if (proof->first == 0) {
         node_l1_put_prove_from(&o.data, NULL, &o.batch, &proof->beneficiary);
     } else if (node_archive_batch(s->config.archive, proof->first - 1u, &parent) == TD_OK) {
@@ -228,7 +228,7 @@ void settle_drop(struct settle *s)
     struct settle_offer o;
     if (s->now.committed == s->now.proven || !settle_offer_init(&o, s, NODE_L1_DROP, s->now.proven))
         return;
-    node_l1_put_drop(&o.data);
+    abi_chain_drop_unproven(&o.data);
     settle_offer_if(s, &o, settle_goes_through(s, &o, "DelayNotOver"));
 }
 
@@ -282,6 +282,6 @@ void settle_seal(struct settle *s)
     if (!r->known)
         return;
     o.call.to = r->stakes.registry;
-    node_l1_put_seal(&o.data, r->members.list, r->members.count);
+    abi_registry_seal(&o.data, r->members.list, r->members.count);
     settle_offer_if(s, &o, r->unsealed && settle_goes_through(s, &o, "TooEarly|Unchanged"));
 }

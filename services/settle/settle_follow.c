@@ -85,7 +85,7 @@ static void read_final_counts(struct settle *s)
     struct settle_view *v = &s->view;
     struct node_l1_at at = {.rpc = s->l1.rpc};
     struct node_archive_batch b;
-    struct node_l1_status sure;
+    struct abi_status sure;
     struct l1_checkpoint seen;
     if (l1_rpc_head(at.rpc, L1_FINALIZED, &at.head) != TD_OK ||
         td_hash_eq(&at.head.hash, &v->final_read))
@@ -126,14 +126,14 @@ static void follow_finality(struct settle *s)
 static enum td_error read_era(struct settle *s, const struct node_l1_at *at)
 {
     const struct td_addr *chain = &s->config.genesis->contract;
-    struct node_l1_era_state era = {.number = 0};
-    struct node_l1_round round = {.time = 0};
+    struct abi_era era = {.number = 0};
+    struct abi_round round = {.time = 0};
     struct td_addr council = s->council;
     enum td_error err = settle_is_upgraded(s) ? TD_OK : node_l1_read_council(at, chain, &council);
     if (err == TD_OK && !td_addr_is_zero(&council))
-        err = node_l1_read_era_state(at, chain, &era);
+        err = node_l1_view(at, chain, abi_chain_current_era(&era));
     if (err == TD_OK && !td_addr_is_zero(&council) && s->programs != NULL)
-        err = node_l1_read_round(at, chain, &round);
+        err = node_l1_view(at, chain, abi_chain_round(&round));
     if (err == TD_E_NOTFOUND) /* a reorg took the upgrade back */
         s->council = (struct td_addr){{0}};
     if (err != TD_OK)
@@ -154,7 +154,7 @@ static void poll_head(struct settle *s)
 {
     struct settle_view *v = &s->view;
     struct node_l1_at at = {.rpc = s->l1.rpc};
-    struct node_l1_status now;
+    struct abi_status now;
     v->trouble[0] = '\0';
     v->has_head = settle_answered(s, l1_rpc_head(at.rpc, L1_LATEST, &at.head));
     const bool moved = l1_pace_seen(&v->pace, settle_now_ms(), v->has_head ? &at.head : NULL);
@@ -166,7 +166,8 @@ static void poll_head(struct settle *s)
     at.head = v->head;
     v->has_status =
         settle_answered(s, node_l1_read_status(&at, &s->config.genesis->contract, &now));
-    const bool changed = v->has_status && memcmp(&now, &s->now, sizeof now) != 0;
+    const size_t unpadded = offsetof(struct abi_status, frozen) + sizeof now.frozen;
+    const bool changed = v->has_status && memcmp(&now, &s->now, unpadded) != 0;
     if (v->has_status && (changed || settle_is_stale(s, v->era_block)))
         v->has_status = settle_answered(s, read_era(s, &at));
     if (!v->has_status)

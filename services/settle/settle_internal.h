@@ -180,12 +180,12 @@ struct settle {
     struct node_worker c;  /* programs and job store; it proves nothing */
     struct l1_txmgr txmgr; /* closed until L1 has answered once */
 
-    struct node_l1_at l1;      /* its newest block */
-    struct node_l1_status now; /* there */
-    struct td_addr council;    /* zero: the contracts are release 0.1's, and so are these two: */
-    struct node_l1_era_state era;
-    struct node_l1_round round; /* read only where this node proves */
-    struct bft_set signers;     /* of the epoch last asked about; count 0: none was */
+    struct node_l1_at l1;   /* its newest block */
+    struct abi_status now;  /* there */
+    struct td_addr council; /* zero: the contracts are release 0.1's, and so are these two: */
+    struct abi_era era;
+    struct abi_round round; /* read only where this node proves */
+    struct bft_set signers; /* of the epoch last asked about; count 0: none was */
     struct node_turn turns[NODE_L1_CALLS];
     struct settle_view view;
     struct settle_trial trials[SETTLE_TRIALS];

@@ -84,7 +84,7 @@ void settle_reward(struct settle *s)
     if (r->cursor_len == 0 || !l1_sender_may_try(s->txmgr.sender, o.name))
         return;
     td_writer_init(&o.data, s->calldata, sizeof s->calldata);
-    node_l1_put_distribute(&o.data, s->config.genesis->chain_id,
+    abi_rewards_distribute(&o.data, s->config.genesis->chain_id,
                            td_bytes_of(r->cursor, r->cursor_len));
     /* The last two: somebody else was first. */
     settle_offer_if(s, &o, settle_goes_through(s, &o, PAYOUTS_WAIT "|NoFinalProof|BadCursor"));

@@ -59,6 +59,12 @@ struct l1_abi_entry {
     const struct l1_abi_type *inputs; /* a tuple; NULL: none */
 };
 
+/* All of them, for tests: "function Chain.commit", "event Chain.Committed", ..., then NULL. */
+extern const struct l1_abi_binding {
+    const char *name;
+    const struct l1_abi_entry *entry;
+} ABI_BINDINGS[];
+
 /* An event's first topic; a function's selector is its first four bytes. */
 struct td_hash l1_abi_id(const struct l1_abi_entry *entry);
 /* By the selector; by the first topic and the number of topics. */
@@ -133,21 +139,3 @@ static inline uint64_t l1_abi_u64(struct td_wei v)
 {
     return td_wei_is_u64(&v) ? v.limb[0] : UINT64_MAX;
 }
-
-/* ---- by hand */
-
-/* The first four bytes: which function. */
-void l1_abi_function(struct td_writer *w, const char *signature);
-void l1_abi_number(struct td_writer *w, uint64_t v);
-void l1_abi_hash(struct td_writer *w, const struct td_hash *h);
-void l1_abi_address(struct td_writer *w, const struct td_addr *a);
-/* Length, bytes, zeros up to a word: l1_abi_bytes_size in all. */
-void l1_abi_bytes(struct td_writer *w, struct td_bytes bytes);
-
-static inline size_t l1_abi_bytes_size(size_t len)
-{
-    return L1_ABI_WORD + (len + L1_ABI_WORD - 1u) / L1_ABI_WORD * L1_ABI_WORD;
-}
-
-/* Word i of what a call returned, as a number; false when it is longer. */
-bool l1_abi_read(uint64_t *out, struct td_bytes words, size_t i);

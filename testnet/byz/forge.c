@@ -40,7 +40,7 @@ static struct {
     struct td_addr beneficiary; /* of the proofs: n0's account on L1 */
     struct node_http_client anvil;
     struct node_l1_at l1;
-    struct node_l1_status now;
+    struct abi_status now;
     struct bft_set set;
     struct td_writer call;
     uint8_t calldata[L1_TX_BYTES_MAX], tx[2 * L1_TX_BYTES_MAX];
@@ -236,13 +236,13 @@ static void forge_factors(void)
     struct node_archive_batch b = batch_with_proof(), next = batch_of(b.closed.number + 1),
                               other = b;
     const struct node_archive_batch oldest = batch_of(f.now.proven);
-    const struct node_l1_status before = f.now;
+    const struct abi_status before = f.now;
     commit_up_to(next.closed.number + 1);
     put_prove(&next);
     send_call("a quorum for one batch, the proof of another", "BadProof");
 
     let_unproven_expire();
-    node_l1_put_drop(new_call());
+    abi_chain_drop_unproven(new_call());
     send_call("unproven batches are dropped", "");
     commit_up_to(b.closed.number);
     put_commit(&b, b.closed.epoch, 0);

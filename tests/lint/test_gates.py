@@ -36,6 +36,8 @@ CLEAN = {
     "chain/meson.build": "foreach folder : [\n  'state',\n  'genesis', 'batch',\n  'blocks',\n]\n",
     "cli/meson.build": "foreach folder : [\n  'doctor',\n]\n",
     "cli/db.c": '#include "cli/db_internal.h"\n#include "cli/doctor/doctor.h"\n#include "common/codes.h"\n',
+    "settlement/abi/contracts.abi": "error BadProof()\n",
+    "cli/claim.c": '#define USUAL "BadProof|BadProof"\n#define TYPE "Register(address owner)" /* "f()" */\n',
     "testnet/up.c": '#include "common/exit_codes.h"\n',
     "tests/consensus/test_votes.c":
         '#include <criterion/criterion.h>\n#include <sqlite3.h>\n\n#include "consensus/votes.h"\n#include'
@@ -109,6 +111,12 @@ PLANTED = {
     "include_computed": ("layers", "consensus/bad.c", "#include HEADER\n"),
     "include_next": ("layers", "consensus/bad.c", "#include_next <stdint.h>\n"),
     "module_without_a_row": ("layers", "extra/bad.c", "int x;\n"),
+    # signatures
+    "getter_by_hand": ("signatures", "l1/bad.h", '#define F "epochs()"\n'),
+    "event_by_hand": ("signatures", "cli/bad.c", 'char e[] = "Staked(address,uint256)";\n'),
+    "struct_by_hand": ("signatures", "services/bad.h", 'char f[] = "prove((uint64,bytes32))";\n'),
+    "unknown_error": ("signatures", "cli/bad.c", 'int f(void) { return l1_revert_is(r, "Gone"); }\n'),
+    "unknown_error_in_a_list": ("signatures", "cli/bad.c", '#define USUAL "BadProof|Gone"\n'),
     # purity
     "heap": ("purity", "consensus/bad.c", "void *f(void) { return malloc(3); }\n"),
     "heap_by_pointer": ("purity", "consensus/bad.c", "void *(*f)(unsigned long) = calloc;\n"),

@@ -285,9 +285,9 @@ enum td_error fake_l1_rpc_read(struct l1_rpc *r, const struct l1_rpc_call *call,
 }
 
 enum td_error fake_node_l1_read_status(const struct node_l1_at *at, const struct td_addr *chain,
-                                       struct node_l1_status *out)
+                                       struct abi_status *out)
 {
-    *out = (struct node_l1_status){.finalized = w.finalized[chain->b[TD_ADDR_BYTES - 1u]]};
+    *out = (struct abi_status){.finalized = w.finalized[chain->b[TD_ADDR_BYTES - 1u]]};
     return reach(at->rpc);
 }
 

@@ -124,7 +124,8 @@ static void fill_data(uint8_t *data, size_t len, const struct node_closed *c)
     static const uint8_t TAG[12] = "TandemState2";
     memcpy(cursor, TAG, sizeof TAG);
     td_writer_init(&w, cursor + CURSOR_BURNED_END - L1_ABI_WORD, L1_ABI_WORD);
-    l1_abi_number(&w, c->number * 1000000000u);
+    const struct td_hash burned = l1_abi_word_of_u64(c->number * 1000000000u);
+    td_put_hash(&w, &burned);
 }
 
 static void hash_data(struct node_closed *c, const uint8_t *data, size_t len)
@@ -195,7 +196,7 @@ static void print_calls(uint64_t number)
          "no such batch");
     print_hex(td_bytes_of(room, w.len));
     td_writer_init(&w, room, sizeof room);
-    node_l1_put_prove(&w, &b);
+    abi_chain_prove(&w, node_l1_batch_to_abi(&b));
     print_hex(td_bytes_of(room, w.len));
     free(cert_room);
 }

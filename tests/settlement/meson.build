@@ -16,6 +16,11 @@ test('settlement_outbox',
 test('settlement_tx',
   executable('test_settlement_tx', 'test_tx.c', dependencies: [l1, executor, criterion]),
   suite: ['unit', 'settlement'], env: test_env)
+test('settlement_abi', executable('test_settlement_abi', 'test_abi.c', dependencies: [l1, criterion]),
+  suite: ['unit', 'settlement'], env: test_env)
+test('settlement_bindings', find_program('python3'),
+  args: [files('test_bindings.py'), executable('abi_drive', 'abi_drive.c', dependencies: l1)],
+  suite: ['settlement'], env: test_env, timeout: 120)
 test('settlement_kzg',
   executable('test_settlement_kzg', 'test_kzg.c', dependencies: [l1, criterion],
     c_args: ckzg_args + ['-DTRUSTED_SETUP="' + ckzg_dir / 'c-kzg/trusted_setup.txt' + '"']),

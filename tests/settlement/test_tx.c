@@ -7,7 +7,6 @@
 #include "base/core/keccak.h"
 #include "base/core/rlp.h"
 #include "executor/tx.h"
-#include "settlement/client/abi.h"
 #include "settlement/client/tx.h"
 
 static const uint8_t SECRET[32] = {1, 2, 3}, DATA[] = {0, 1, 2, 3};
@@ -166,28 +165,3 @@ Test(l1_tx, refuses_what_no_node_takes)
 }
 
 /* ---- calldata */
-
-Test(l1_abi, a_call_as_solidity_writes_it)
-{
-    static const uint8_t WANT[] = {0xa9, 0x05, 0x9c, 0xbb}; /* transfer(address,uint256) */
-    const struct td_addr to = {{9, 8, 7}};
-    struct td_writer w;
-    uint64_t number;
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_function(&w, "transfer(address,uint256)");
-    l1_abi_address(&w, &to);
-    l1_abi_number(&w, UINT64_C(0x0102030405060708));
-    l1_abi_bytes(&w, td_bytes_of("abc", 3));
-    cr_assert(w.err == TD_OK && w.len == 4 + 4 * 32);
-    cr_assert_eq(memcmp(room, WANT, 4), 0);
-    cr_assert(room[4 + 11] == 0 && room[4 + 12] == 9);
-    cr_assert_eq(memcmp(room + 4 + 96, "abc\0", 4), 0);
-    const struct td_bytes words = td_bytes_of(room + 4 + 32, w.len - 4 - 32);
-    cr_assert(l1_abi_read(&number, words, 0) && number == UINT64_C(0x0102030405060708));
-    cr_assert(l1_abi_read(&number, words, 1) && number == 3);
-    cr_expect_not(l1_abi_read(&number, words, 2), "abc is no number of 64 bits");
-    cr_expect_not(l1_abi_read(&number, words, 3), "there is no such word");
-    td_writer_init(&w, room, sizeof room);
-    l1_abi_bytes(&w, td_bytes_of(room, 32));
-    cr_assert_eq(w.len, 64, "no word of zeros behind a whole one");
-}
