@@ -249,14 +249,25 @@ enum td_error node_config_file(struct node_config *c, struct node_config_error *
 
 /* ---- environment and flags */
 
+/* A URL whose scheme was forgotten has its key all the same. */
+static bool is_url(const struct node_option_info *o, const char *text)
+{
+    return strstr(text, "://") != NULL || o == node_option_info(NODE_OPT_L1_ENDPOINTS) ||
+           o == node_option_info(NODE_OPT_L1_BEACON) || o == node_option_info(NODE_OPT_DA_MEMBERS);
+}
+
 static enum td_error apply_text(struct node_config *c, struct node_config_error *error,
                                 size_t option, const char *name, const char *text,
                                 enum node_option_origin origin)
 {
-    char why[WHY_BYTES], shown[160];
+    char why[WHY_BYTES], shown[160], redacted[160];
     struct node_option_value v = {0};
     if (!set_text(&v, node_option_info((enum node_option)option), text, why)) {
         node_option_clear(&v);
+        if (is_url(node_option_info((enum node_option)option), text)) {
+            (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(text));
+            text = redacted;
+        }
         return fail(error, "%s: \"%s\": expected %s", name,
                     td_text_printable(shown, sizeof shown, text), why);
     }
@@ -393,10 +404,10 @@ static void print_piece(void *out, const char *bytes, size_t len)
     fwrite(bytes, 1, len, out);
 }
 
-static void print_text(FILE *out, const char *text)
+static void print_text(FILE *out, const struct node_option_info *o, const char *text)
 {
     char redacted[NODE_OPTION_TEXT_MAX + 16u];
-    if (strstr(text, "://") != NULL) {
+    if (is_url(o, text)) {
         (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(text));
         text = redacted;
     } else if (strstr(text, "password=") != NULL) { /* libpq's other form, given by mistake */
@@ -415,7 +426,7 @@ static void print_item(FILE *out, const struct node_option_info *o,
     else if (o->kind == NODE_OPTION_BOOLEAN)
         fputs(item->number ? "true" : "false", out);
     else
-        print_text(out, item->text);
+        print_text(out, o, item->text);
 }
 
 static void print_origin(FILE *out, const struct node_config *c, size_t option)

@@ -248,7 +248,7 @@ Test(config, origins_name_file_variable_and_flag)
 Test(config, credentials_and_access_keys_are_not_printed)
 {
     cr_assert_eq(file("[l1]\nendpoints = [\"https://user:secret@host/v2/x\", "
-                      "\"http://h/a/secret7890123456\"]\n"
+                      "\"http://h/a/secret7890123456\", \"no-scheme/secret\"]\n"
                       "[prover]\nqueue = \"postgresql://u:secret@db\"\n"),
                  TD_OK);
     char *text = printed(true);
@@ -256,6 +256,8 @@ Test(config, credentials_and_access_keys_are_not_printed)
     cr_expect_not_null(strstr(text, "\"https://***@host/v2/***\", \"http://h/***/***\""));
     cr_expect_not_null(strstr(text, "\"postgresql://***@db\""));
     free(text);
+    cr_expect_eq(node_config_flag(&c, &e, "tee.attester", "http://h/secret"), TD_E_MALFORMED);
+    cr_expect_not_null(strstr(e.text, "\"http://h/***\": expected"), "%s", e.text);
 }
 
 /* ---- suggestions */
