@@ -182,7 +182,7 @@ static bool read_key_hash(struct verifying *v, const struct td_addr *verifier, s
 static const char *other_program(const struct node_l1_keys *there, const struct node_l1_keys *own)
 {
     char program[sizeof TD_GUEST_PROGRAM] = "0x";
-    for (uint32_t i = 0; i < TD_P2_DIGEST; i++)
+    for (size_t i = 0; i < TD_P2_DIGEST; i++)
         snprintf(program + 2u + 8u * i, 9, "%08" PRIx32, there->program.e[i].v);
     if (!td_p2_digest_eq(&there->whitelist, &own->whitelist) ||
         !td_hash_eq(&there->key_hash, &own->key_hash))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`make upgrade-stored`: a stored network of release 0.2 goes on with this build. A worker does the jobs that the release
+"""`make upgrade-stored`: a stored network of release 0.2 goes on with this build. A worker does the jobs that it
 left, the release's verifier on L1 accepts the proof, and the pending withdrawal is claimed. Usage: go_on.py TANDEM"""
 import sys
 

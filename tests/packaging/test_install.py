@@ -81,6 +81,8 @@ class Layout(unittest.TestCase):
         for name in [*EXPECTED, "share/man/man1/tandem.1.gz", "share/zsh/vendor-completions/_tandem"]:
             self.assertRegex(listing, rf"root/root .* \./usr/{name}\n")
         self.assertRegex(run("dpkg-deb", "--field", package, "Depends").stdout, "libc6.*libsecp256k1")
+        # dpkg takes a hyphen for the start of a revision, and would sort 0.3.0-dev after 0.3.0.
+        self.assertRegex(run("dpkg-deb", "--field", package, "Version").stdout, r"^\d+\.\d+\.\d+(~dev)?$")
 
 
 class Moved(unittest.TestCase):
