@@ -350,7 +350,7 @@ static enum td_error step_backward(struct node_l1_watch *w, uint32_t turn)
 static enum watch_search_state next_state(const struct node_l1_watch *w)
 {
     const struct watch_search *s = &w->search;
-    if (s->state == WATCH_SEARCH_IDLE || s->state == WATCH_SEARCH_BACKWARD)
+    if (s->state == WATCH_SEARCH_BACKWARD)
         return s->state;
     const bool near = s->turn == 0 || pages_left(w) == 0 || w->inputs.in_parts;
     return near ? WATCH_SEARCH_FORWARD : WATCH_SEARCH_BOTH_ENDS;
@@ -359,6 +359,7 @@ static enum watch_search_state next_state(const struct node_l1_watch *w)
 static enum td_error search_step(struct node_l1_watch *w)
 {
     struct watch_search *s = &w->search;
+    TD_ASSERT(s->state != WATCH_SEARCH_IDLE);
     s->state = next_state(w);
     const uint32_t turn = s->turn++;
     s->steps++;
@@ -372,7 +373,6 @@ static enum td_error search_step(struct node_l1_watch *w)
     case WATCH_SEARCH_IDLE:
         break;
     }
-    TD_ASSERT(!"an idle search takes no step");
     return TD_OK;
 }
 
