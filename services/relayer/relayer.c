@@ -89,7 +89,7 @@ static int configure(struct relayer *r, const struct node_relayer_options *o)
     /* A node's [l1] keystore belongs to its `tandem settle`. */
     if (code == NODE_EXIT_OK && o->sender == NULL)
         return FAIL(r, NODE_EXIT_USAGE,
-                    "no account is named\nAdd --sender FILE, a key that nothing else sends from");
+                    "no account is named\nAdd --sender FILE, a keystore or a hex key");
     if (code == NODE_EXIT_OK)
         code = node_l1_secret(r->cli, r->err, o->sender, r->secret);
     if (code == NODE_EXIT_OK && !node_key_address(&r->account, NULL, r->secret))

@@ -3,8 +3,8 @@
  *     a wallet, a process of another home    its transaction is in the endpoints' pools
  *     a process of this home                 it locks byte N of a shared file while it uses nonce N
  *
- * The locks also cover what is signed and in no pool yet.  Nobody waits for one, and they end with
- * their process.  A pool does not show a transaction that is queued behind a missing nonce.
+ * The locks also cover what is signed and in no pool yet.  Taking one never blocks, and they end
+ * with their process.  A pool does not show a transaction that is queued behind a missing nonce.
  * Threads and errors as in rpc.h. */
 #pragma once
 

@@ -553,10 +553,11 @@ static bool cancel(struct l1_outbox *o, struct l1_slot *s, struct l1_outbox_acti
 }
 
 /* Whether the account's next transaction has blobs that no pool will take.  After a reorg a pool
- * may hold a later one without blobs, and then refuses the blobs for as long as it does. */
-static bool are_blobs_stuck(const struct l1_outbox *o, const struct l1_slot *s, uint64_t now_ms)
+ * may hold a later one without blobs, ours or another program's, and then refuses the blobs for as
+ * long as it does. */
+static bool are_blobs_stuck(const struct l1_outbox *o, const struct l1_slot *s, bool mixed,
+                            uint64_t now_ms)
 {
-    bool mixed = false;
     for (uint32_t i = 0; i < o->slot_count; i++)
         mixed = mixed || (o->slots[i].nonce > s->nonce && !o->slots[i].blobs);
     return s->blobs && s->nonce == o->look.nonce &&
@@ -583,7 +584,8 @@ static void on_sent(struct l1_outbox *o, const struct l1_outbox_event *e,
         s->block = o->look.block;
     }
     learn(o, s, e);
-    if (s->variants < L1_VARIANTS_MAX && are_blobs_stuck(o, s, e->now_ms) && cancel(o, s, out))
+    if (s->variants < L1_VARIANTS_MAX && are_blobs_stuck(o, s, e->u.sent.conflict, e->now_ms) &&
+        cancel(o, s, out))
         return;
     if (v < L1_TX_FUNDS || v == L1_TX_NO_ANSWER || s->revised || s->variants == L1_VARIANTS_MAX)
         return;

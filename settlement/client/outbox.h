@@ -147,6 +147,7 @@ struct l1_outbox_event {
             enum l1_verdict verdict;
             uint64_t bytes;   /* of the call's data */
             uint64_t cap_wei; /* FEE_CAP: as the endpoint states it; 0: it does not */
+            bool conflict;    /* POOL_FULL: it has the account's transactions of another type */
         } sent;
         struct {
             uint64_t nonce;

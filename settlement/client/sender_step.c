@@ -232,6 +232,7 @@ static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_ac
         s->told(s->told_ctx, name, why);
     answer->kind = L1_EV_SENT;
     answer->u.sent.nonce = a->nonce;
+    answer->u.sent.conflict = verdict == L1_TX_POOL_FULL && l1_is_type_conflict(why);
     return TD_OK;
 }
 
@@ -294,8 +295,9 @@ static enum l1_need ask_owner(struct l1_sender *s, const char *key)
     return s->config.need == NULL ? L1_NEED_YES : s->config.need(s->config.ctx, key, &s->view.head);
 }
 
-/* Lock the lowest nonce that nobody is using.  If that skips some, the owner is asked again: a
- * deployment's addresses depend on its nonces. */
+/* Lock the nonce after the pools' and ours.  One that another process has locked is in no pool yet,
+ * and is waited for: a transaction queued behind the gap could keep that process's blobs out.  If
+ * nonces are skipped, the owner is asked again, since a deployment's addresses depend on them. */
 static enum l1_need take_nonce(struct l1_sender *s, const char *key, uint64_t *nonce)
 {
     const uint64_t next = l1_outbox_next_nonce(&s->outbox);
@@ -304,8 +306,11 @@ static enum l1_need take_nonce(struct l1_sender *s, const char *key, uint64_t *n
         return L1_NEED_LATER;
     }
     *nonce = *nonce > next ? *nonce : next;
-    while (!l1_nonce_lock(s->locks, *nonce))
-        ++*nonce;
+    if (!l1_nonce_lock(s->locks, *nonce)) {
+        s->state.behind = true;
+        s->state.behind_nonce = *nonce;
+        return L1_NEED_LATER;
+    }
     s->free_nonce = *nonce;
     const enum l1_need need = *nonce == next ? L1_NEED_YES : ask_owner(s, key);
     s->free_nonce = 0;
@@ -548,7 +553,7 @@ static enum l1_obstacle obstacle_of(enum l1_verdict v)
 static void watch_pending(struct l1_sender *s)
 {
     const struct l1_outbox_look *look = &s->outbox.look;
-    const bool is = l1_outbox_next_nonce(&s->outbox) > look->nonce;
+    const bool is = s->state.behind || l1_outbox_next_nonce(&s->outbox) > look->nonce;
     if (!s->pending.is || s->pending.nonce != look->nonce) {
         s->pending.nonce = look->nonce;
         s->pending.since_ms = l1_sender_now_ms(s);
@@ -571,8 +576,10 @@ static void find_obstacles(struct l1_sender *s)
 {
     const struct l1_outbox *o = &s->outbox;
     bool rejected = false, waiting = false, by_cap;
-    s->state.behind = l1_outbox_is_behind(o, o->look.nonce) && (o->look.held || !o->has_hole);
-    s->state.behind_nonce = o->look.nonce;
+    if (l1_outbox_is_behind(o, o->look.nonce) && (o->look.held || !o->has_hole)) {
+        s->state.behind = true;
+        s->state.behind_nonce = o->look.nonce;
+    }
     for (uint32_t i = 0; i < o->slot_count; i++) {
         const struct l1_slot *slot = &o->slots[i];
         if (slot->nonce < o->look.nonce)
@@ -604,7 +611,7 @@ static void begin_step(struct l1_sender *s)
 {
     s->error.text[0] = s->obstacle[0] = '\0';
     s->state.obstacle = L1_OBSTACLE_NONE;
-    s->state.poor = s->changed = false;
+    s->state.poor = s->state.behind = s->changed = false;
     s->stepped_ms = l1_sender_now_ms(s);
 }
 

@@ -51,6 +51,7 @@ static const char GAS_HIGH[] =
     "block gas limit|gas limit too high|intrinsic gas too high|gas limit reached|"
     "gas limit exceeded|max transaction gas limit|gas limit cap|transaction gas cap";
 static const char OVERSIZED[] = "oversized|too large|too big|rlp too long|size exceeded";
+static const char TYPE_CONFLICT[] = "already reserved|type conflict|conflicting type";
 
 /* The first row that matches counts. */
 static const struct {
@@ -71,7 +72,8 @@ static const struct {
                         "gas price too low|too low for the next block"},
     {L1_TX_POOL_FULL, "pool is full|account limit|spammer|nonce too high|nonce gap|too distant|"
                       "too far in future|lower nonce exists|in-flight transaction limit|"
-                      "gapped-nonce|already reserved|type conflict|conflicting type"},
+                      "gapped-nonce"},
+    {L1_TX_POOL_FULL, TYPE_CONFLICT},
 };
 
 /* "… configured cap (1.00 ether)" of geth and Erigon, "… (1000000000000000000 wei)" of reth. */
@@ -96,6 +98,11 @@ static uint64_t stated_cap(const char *message)
     for (; decimals < ETHER_DIGITS && wei <= UINT64_MAX / 10; decimals++)
         wei *= 10;
     return decimals == ETHER_DIGITS ? wei : 0;
+}
+
+bool l1_is_type_conflict(const char *message)
+{
+    return mentions(message, TYPE_CONFLICT);
 }
 
 enum l1_verdict l1_verdict_of(const char *message, uint64_t *cap_wei)

@@ -31,5 +31,8 @@ TD_MUST_CHECK enum td_error l1_rpc_estimate(struct l1_rpc *r, const struct l1_rp
  * *cap_wei, with L1_TX_FEE_CAP: the highest cap that was stated; else 0. */
 enum l1_verdict l1_rpc_submit(struct l1_rpc *r, struct td_bytes transaction, uint64_t *cap_wei);
 
+/* Whether a rejection says that the pool has the account's transactions of another type. */
+bool l1_is_type_conflict(const char *message);
+
 /* The meaning of an error message of eth_sendRawTransaction; *cap_wei as above. */
 enum l1_verdict l1_verdict_of(const char *message, uint64_t *cap_wei);

@@ -418,3 +418,15 @@ Test(l1_outbox, after_a_reorg_blobs_do_not_wait_for_a_pool_that_holds_a_later_pl
     reject(52000, L1_TX_POOL_FULL, 0);
     cr_assert(cancels());
 }
+
+Test(l1_outbox, blobs_do_not_wait_for_a_pool_that_holds_another_programs_plain_transaction)
+{
+    const struct l1_outbox_event conflict = {
+        .kind = L1_EV_SENT,
+        .now_ms = 21000,
+        .u.sent = {.nonce = 7, .verdict = L1_TX_POOL_FULL, .conflict = true}};
+    blobs_signed();
+    reject(1000, L1_TX_POOL_FULL, 0);
+    l1_outbox_step(&box, &conflict, &did);
+    cr_assert(cancels());
+}

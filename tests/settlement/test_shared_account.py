@@ -106,6 +106,7 @@ class SharedAccount(Case):
         self.wait("a nonce of settle's is in no pool", lambda: self.endpoint.rejected)
         claim = self.start("rewards", "claim", "--to", recipient)
         claim.says("waiting for another transaction")
+        self.assertLess(max(tx.nonce for tx in self.endpoint.accepted), self.endpoint.rejected[0].nonce)
         self.endpoint.refuse = None
         self.add(400)
         self.finish(claim)
