@@ -12,8 +12,8 @@ static bool put_text(struct l1_buffer *out, const char *text)
 
 static bool read_any(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    char *text =
-        json_dumps(error != NULL ? error : result, JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS);
+    char *text = json_dumps(error != NULL ? json_object_get(error, L1_REDACTED) : result,
+                            JSON_ENCODE_ANY | JSON_COMPACT | JSON_SORT_KEYS);
     const bool good = put_text(out, error != NULL ? "{\"error\":" : "{\"result\":") &&
                       put_text(out, text) && put_text(out, "}");
     free(text);

@@ -19,6 +19,7 @@ struct l1_beacon {
     struct node_http_client http;
     char why[160];
     uint64_t genesis_s, slot_ms; /* slot_ms 0: not asked yet */
+    bool only_sidecars;          /* a gateway answers the other route with 502 to 504 */
     uint8_t blob[L1_BLOB_BYTES];
 };
 
@@ -120,18 +121,24 @@ enum td_error l1_beacon_find(struct l1_beacon *b, uint64_t time_s,
                              bool (*take)(void *ctx, const uint8_t blob[L1_BLOB_BYTES]), void *ctx)
 {
     char path[160], hash[TD_HASH_TEXT_BYTES];
-    json_t *root;
+    json_t *root = NULL;
+    const uint64_t resume_ms = b->http.resume_ms;
     enum td_error err = b->slot_ms == 0 ? read_clock(b) : TD_OK;
     if (err != TD_OK)
         return err;
     const uint64_t slot = time_s > b->genesis_s ? (time_s - b->genesis_s) * 1000u / b->slot_ms : 0;
     td_hash_print(hash, versioned_hash);
     snprintf(path, sizeof path, "/eth/v1/beacon/blobs/%" PRIu64 "?versioned_hashes=%s", slot, hash);
-    err = get(b, path, &root);
-    if (err == TD_E_NOTFOUND) { /* a client from before Fulu */
+    err = b->only_sidecars ? TD_E_NOTFOUND : get(b, path, &root);
+    const bool outage = err == TD_E_BUSY && b->http.status >= 502 && b->http.resume_ms != resume_ms;
+    if (outage) /* perhaps of that route alone; if not, the other one fails at its first try */
+        b->http.resume_ms = 0;
+    if (err == TD_E_NOTFOUND || outage) { /* a client from before Fulu */
         json_decref(root);
         snprintf(path, sizeof path, "/eth/v1/beacon/blob_sidecars/%" PRIu64, slot);
         err = get(b, path, &root);
+        err = outage && err == TD_E_NOTFOUND ? TD_E_BUSY : err;
+        b->only_sidecars = err == TD_OK && (outage || b->only_sidecars);
     }
     if (err == TD_OK && !offer_all(b, json_object_get(root, "data"), take, ctx))
         err = TD_E_NOTFOUND;

@@ -254,19 +254,22 @@ static void refusal_text(char out[REFUSAL_BYTES], const struct endpoint *e, cons
     }
 }
 
-/* Readers hand the texts of an error on to the user.  What a call returned stays whole. */
+/* Adds the copy of an error that readers may show.  What a call returned stays whole. */
 static void redact_error(const struct endpoint *e, json_t *error)
 {
+    json_object_del(error, L1_REDACTED);
+    json_t *copy = json_deep_copy(error);
     char redacted[REFUSAL_BYTES];
     const char *key, *returned;
     json_t *value;
     (void)l1_revert_data(error, &returned);
-    json_object_foreach(error, key, value)
+    json_object_foreach(copy, key, value)
     {
         if (json_is_string(value) && (returned == NULL || strcmp(key, "data") != 0) &&
             node_http_redact(redacted, sizeof redacted, e->http.secrets, json_string_value(value)))
             json_string_set(value, redacted);
     }
+    json_object_set_new(error, L1_REDACTED, copy);
 }
 
 static void read_refusal(struct l1_rpc *r, struct endpoint *e, const struct l1_question *q,

@@ -13,6 +13,11 @@ struct l1_buffer {
 /* False when `limit` would be passed, or without memory. */
 bool l1_buffer_put(struct l1_buffer *b, const void *bytes, size_t len, size_t limit);
 
+/* A member of the `error` that a reader gets: its copy without the URL's credentials, and the only
+ * part that may be shown.  The meaning is read from the original, as a word of the URL's path may
+ * be a word of the message too. */
+#define L1_REDACTED "redacted"
+
 /* Write down what matters of an answer: nodes agree where these bytes are equal.  One of `result`
  * and `error` is not NULL.  False: that is no answer. */
 typedef bool (*l1_reader)(struct l1_buffer *out, const json_t *result, const json_t *error);

@@ -146,6 +146,7 @@ bool l1_read_sent(struct l1_buffer *out, const json_t *result, const json_t *err
     if (error != NULL) {
         error_text(a.text, error);
         a.rank = l1_verdict_of(a.text, &cap_wei);
+        error_text(a.text, json_object_get(error, L1_REDACTED));
     }
     a.number = UINT64_MAX - cap_wei;
     return l1_buffer_put(out, &a, sizeof a, sizeof a);
@@ -161,16 +162,18 @@ static void read_reason(uint8_t out[4], const char *hex)
 static bool read_failure(struct answer *a, const json_t *error)
 {
     const char *hex;
+    char text[TEXT_BYTES];
     const bool failed = l1_revert_data(error, &hex);
-    error_text(a->text, error);
+    error_text(text, error);
+    error_text(a->text, json_object_get(error, L1_REDACTED));
     read_reason(a->reason, hex);
     a->rank = L1_ESTIMATE_REVERTS;
-    if (failed && mentions(a->text, "revert")) /* the rest is a contract's own text */
+    if (failed && mentions(text, "revert")) /* the rest is a contract's own text */
         return true;
-    if (mentions(a->text, FUNDS))
+    if (mentions(text, FUNDS))
         a->rank = L1_ESTIMATE_FUNDS;
-    else if (mentions(a->text, "gas required exceeds|out of gas|intrinsic gas|floor data gas") ||
-             mentions(a->text, GAS_HIGH) || mentions(a->text, OVERSIZED))
+    else if (mentions(text, "gas required exceeds|out of gas|intrinsic gas|floor data gas") ||
+             mentions(text, GAS_HIGH) || mentions(text, OVERSIZED))
         a->rank = L1_ESTIMATE_TOO_LARGE;
     return failed || a->rank != L1_ESTIMATE_REVERTS;
 }

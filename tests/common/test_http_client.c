@@ -16,6 +16,7 @@
 #include "common/http/redact.h"
 #include "settlement/client/any_method.h"
 #include "settlement/client/beacon.h"
+#include "settlement/client/submit.h"
 
 /* ---- a scripted server */
 
@@ -263,6 +264,29 @@ Test(http_client, an_l1_endpoint_that_repeats_its_key)
     expect_in(s.requests[0], "POST /v3/abc HTTP");
 }
 
+Test(http_client, an_error_is_classified_before_the_words_of_the_path_are_hidden)
+{
+    struct server s = {
+        .answers = {ANSWER(200, "{\"error\":{\"code\":-32015,\"message\":\"VM execution error.\","
+                                "\"data\":\"Reverted 0x01020304\"}}"),
+                    ANSWER(200, "{\"error\":{\"code\":1,\"message\":\"insufficient funds\"}}")}};
+    const char *url = start_at(&s, "", "/execution/funds");
+    struct l1_rpc *rpc;
+    char why[160];
+    bool reverted = false;
+    uint8_t reason[4];
+    uint64_t cap_wei;
+    cr_assert_eq(l1_rpc_new(&rpc, &(struct l1_rpc_config){&url, 1, 1, 10000}, why), TD_OK);
+    cr_expect_eq(
+        l1_rpc_try(rpc, &(struct l1_rpc_call){.gas = 1}, &(struct l1_head){0}, &reverted, reason),
+        TD_OK);
+    cr_expect(reverted && reason[3] == 4);
+    cr_expect_eq(l1_rpc_submit(rpc, td_bytes_of("x", 1), &cap_wei), L1_TX_FUNDS);
+    expect_in(l1_rpc_why(rpc), "insufficient ***");
+    l1_rpc_free(rpc);
+    stop(&s);
+}
+
 static bool take_none(void *ctx, const uint8_t blob[L1_BLOB_BYTES])
 {
     (void)ctx;
@@ -301,6 +325,21 @@ Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_429_and_50
                                    ANSWER(503, ""), ANSWER(200, "{\"data\":[]}")}};
     expect_of_beacon(&s, start_at(&s, "", ""), TD_E_NOTFOUND, "does not have the blob");
     expect_in(s.requests[5], "GET /eth/v1/beacon/blobs/10?");
+}
+
+Test(http_client, a_gateway_that_serves_only_sidecars_is_asked_for_those)
+{
+    struct server s = {.answers = {GENESIS, SPEC("SECONDS_PER_SLOT", "12"),
+                                   "HTTP/1.1 503 -\r\nRetry-After: 200\r\n\r\n",
+                                   ANSWER(200, "{\"data\":[]}"), ANSWER(200, "{\"data\":[]}")}};
+    struct l1_beacon *b;
+    cr_assert_eq(l1_beacon_new(&b, start_at(&s, "", "")), TD_OK);
+    for (int i = 0; i < 2; i++)
+        cr_expect_eq(l1_beacon_find(b, 1120, &(struct td_hash){{0}}, take_none, NULL),
+                     TD_E_NOTFOUND);
+    l1_beacon_free(b);
+    stop(&s);
+    expect_in(s.requests[4], "GET /eth/v1/beacon/blob_sidecars/10 ");
 }
 
 Test(http_client, a_beacon_api_is_left_alone_for_as_long_as_it_says)
