@@ -236,10 +236,10 @@ class Sending(Case):
         self.drive.add(self.chain, "one", 1)
         self.assertEqual((self.drive.ask("step"), len(self.endpoint.accepted)), ("0", 1))
 
-    def pay(self):
-        """As a wallet with the same key; it offers more than the sender at first, and less after a few raises."""
+    def pay(self, fee=2 * GWEI // 5):
+        """As a wallet with the same key; by default for less than the sender's first offer, which is 0.63 gwei."""
         return self.chain("eth_sendTransaction", {"from": self.chain.sender, "to": self.chain.other, "nonce": "0x0",
-                                                  "maxFeePerGas": hex(GWEI), "maxPriorityFeePerGas": hex(GWEI)})
+                                                  "maxFeePerGas": hex(fee), "maxPriorityFeePerGas": hex(fee)})
 
     def assert_payment_outlasts_raises(self, payment):
         self.chain("evm_setBlockGasLimit", hex(20_000))  # blocks take nothing
@@ -275,7 +275,7 @@ class Sending(Case):
     def test_a_payment_that_has_replaced_ours_is_not_outbid(self):
         self.connect().add(self.chain, "one", 1)
         self.drive.step()
-        self.assert_payment_outlasts_raises(self.pay())
+        self.assert_payment_outlasts_raises(self.pay(GWEI))
 
     def test_a_failing_endpoint_is_no_empty_pool(self):
         self.connect(lambda _, params: params[1:] == ["pending"] and error("internal error")).add(self.chain, "one", 1)
