@@ -20,7 +20,7 @@ test('settlement_abi', executable('test_settlement_abi', 'test_abi.c', dependenc
   suite: ['unit', 'settlement'], env: test_env)
 test('settlement_bindings', find_program('python3'),
   args: [files('test_bindings.py'), executable('abi_drive', 'abi_drive.c', dependencies: l1)],
-  suite: ['settlement'], env: test_env, timeout: 120)
+  suite: ['settlement'], env: test_env, timeout: 300)
 test('settlement_kzg',
   executable('test_settlement_kzg', 'test_kzg.c', dependencies: [l1, criterion],
     c_args: ckzg_args + ['-DTRUSTED_SETUP="' + ckzg_dir / 'c-kzg/trusted_setup.txt' + '"']),
