@@ -10,9 +10,9 @@ COLUMNS_MAX = 120
 
 def check(tree: Tree) -> list[str]:
     faults = []
-    for path in tree.markdown():
+    for path in (path for path in tree.paths if path.endswith(".md")):
         in_table = False
-        for number, line in enumerate(tree.text(path).splitlines(), 1):
+        for number, line in enumerate((tree.root / path).read_text(encoding="utf-8").splitlines(), 1):
             if in_table and re.match(r" *\| *\|", line):
                 faults.append(f"{path}:{number}: the first cell is empty; join the row with the one above")
             in_table = line.lstrip().startswith("|")
