@@ -31,9 +31,9 @@ nav:
                                operate/validators.md]
       - Settle and prove: [operate/l1-endpoints.md, operate/l1-sending.md, operate/proving.md, operate/fleet.md,
                            operate/gpu.md, operate/validium.md, operate/tee.md]
-      - Keep it running: [operate/watch.md, operate/dashboard.md, monitoring/README.md, operate/backup.md,
-                          operate/rebuild.md, operate/pruning.md, operate/move.md, operate/upgrade.md,
-                          operate/troubleshooting.md]
+      - Keep it running: [operate/watch.md, operate/dashboard.md, {Metrics and alerts: monitoring/README.md},
+                          operate/backup.md, operate/rebuild.md, operate/pruning.md, operate/move.md,
+                          operate/upgrade.md, operate/troubleshooting.md]
   - Reference:
       - Interfaces: [reference/commands.md, reference/options.md, reference/configuration.md, reference/genesis.md,
                      reference/rpc.md, reference/codes.md]
