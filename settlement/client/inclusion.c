@@ -29,6 +29,29 @@ static bool put_hash(struct l1_buffer *out, const json_t *value)
            l1_buffer_put(out, hash.b, sizeof hash.b, L1_ANSWER_BYTES_MAX);
 }
 
+/* A sender and a nonce, in the size of a hash. */
+static struct td_hash sender_key(const struct td_addr *account, uint64_t nonce)
+{
+    struct td_hash key = {{0}};
+    memcpy(key.b, account->b, TD_ADDR_BYTES);
+    memcpy(key.b + TD_ADDR_BYTES, &nonce, sizeof nonce);
+    return key;
+}
+
+/* Of a full transaction; nothing for one of a type that lacks either. */
+static bool put_sender_key(struct l1_buffer *out, const json_t *tx)
+{
+    const char *from = json_string_value(json_object_get(tx, "from"));
+    const char *text = json_string_value(json_object_get(tx, "nonce"));
+    struct td_addr account;
+    struct td_wei nonce;
+    if (from == NULL || td_addr_parse(&account, from, strlen(from)) != TD_OK || text == NULL ||
+        td_quantity_parse(&nonce, text, strlen(text)) != TD_OK || !td_wei_is_u64(&nonce))
+        return true;
+    const struct td_hash key = sender_key(&account, nonce.limb[0]);
+    return l1_buffer_put(out, key.b, sizeof key.b, L1_ANSWER_BYTES_MAX);
+}
+
 /* null: nothing is written. */
 static bool read_hashes(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
@@ -37,18 +60,23 @@ static bool read_hashes(struct l1_buffer *out, const json_t *result, const json_
         return error == NULL && l1_buffer_put(out, NULL, 0, L1_ANSWER_BYTES_MAX);
     bool good = json_is_array(list) && put_hash(out, json_object_get(result, "hash")) &&
                 put_hash(out, json_object_get(result, "parentHash"));
-    for (size_t i = 0; good && i < json_array_size(list); i++)
-        good = put_hash(out, json_array_get(list, i));
+    for (size_t i = 0; good && i < json_array_size(list); i++) {
+        const json_t *tx = json_array_get(list, i);
+        good = json_is_object(tx) ? put_sender_key(out, tx) : put_hash(out, tx);
+    }
     return good;
 }
 
-/* *which: the first of hashes[count] that the block has, or `count`. */
-static enum td_error search_block(struct l1_rpc *rpc, uint64_t number, const struct td_hash *hashes,
-                                  size_t count, size_t *which, struct td_hash link[TRANSACTIONS])
+/* *which: the first of hashes[count] that the block has, or `count`.  `full`: they are sender keys.
+ */
+static enum td_error search_block(struct l1_rpc *rpc, uint64_t number, bool full,
+                                  const struct td_hash *hashes, size_t count, size_t *which,
+                                  struct td_hash link[TRANSACTIONS])
 {
     char params[48];
     struct l1_buffer answer;
-    (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",false]", number);
+    (void)snprintf(params, sizeof params, "[\"0x%" PRIx64 "\",%s]", number,
+                   full ? "true" : "false");
     enum td_error err = l1_rpc_ask(
         rpc, &(struct l1_question){"eth_getBlockByNumber", params, read_hashes}, &answer);
     if (err == TD_OK && answer.len == 0)
@@ -69,7 +97,7 @@ enum td_error l1_rpc_block_has(struct l1_rpc *rpc, uint64_t number, const struct
 {
     struct td_hash link[TRANSACTIONS];
     size_t which;
-    const enum td_error err = search_block(rpc, number, tx, 1, &which, link);
+    const enum td_error err = search_block(rpc, number, false, tx, 1, &which, link);
     *out = which == 0;
     return err;
 }
@@ -94,8 +122,11 @@ bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
     /* Back in doubling strides until the nonce is unused, then by bisection. */
     struct l1_head before = {.number = 0}, after = *head, probe;
     struct td_wei balance;
+    uint64_t next;
     bool bounded = false;
-    for (uint64_t stride = 1, next; !bounded || after.number - before.number > 1; stride *= 2) {
+    if (l1_rpc_nonce(rpc, account, head, &next) != TD_OK || next <= nonce)
+        return false;
+    for (uint64_t stride = 1; !bounded || after.number - before.number > 1; stride *= 2) {
         const uint64_t back = bounded                 ? (after.number - before.number) / 2
                               : stride < after.number ? stride
                                                       : after.number;
@@ -114,7 +145,30 @@ bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
     return step->recovered = true;
 }
 
-enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc, uint64_t nonce,
+/* The nonces that led to the step may be wrong: a backend may answer from another fork, from its
+ * own head, or with an empty account.  So one of its blocks must show the transaction itself. */
+static enum td_error confirm_absence(const struct l1_nonce_step *s, struct l1_rpc *rpc,
+                                     const struct td_hash *key, enum l1_inclusion *out)
+{
+    struct td_hash link[TRANSACTIONS] = {[PARENT] = s->after};
+    for (uint64_t block = s->after_block; block > s->before_block; block--) {
+        const struct td_hash expected = link[PARENT];
+        size_t which;
+        enum td_error err = search_block(rpc, block, true, key, 1, &which, link);
+        if (err == TD_E_LIMIT) /* too large to read in full: only its parent is learned */
+            err = search_block(rpc, block, false, key, 1, &which, link);
+        if (err != TD_OK || !td_hash_eq(&link[OWN], &expected))
+            return l1_rpc_cause(rpc) == L1_CAUSE_PRUNED ? TD_OK : err;
+        if (which == 0) {
+            *out = L1_INCLUSION_ABSENT;
+            break;
+        }
+    }
+    return TD_OK;
+}
+
+enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc,
+                                 const struct td_addr *account, uint64_t nonce,
                                  const struct td_hash *hashes, size_t count, enum l1_inclusion *out,
                                  size_t *which, uint64_t *block)
 {
@@ -126,7 +180,7 @@ enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *
     struct td_hash expected = s->after;
     for (*block = s->after_block; *block > s->before_block; --*block) {
         struct td_hash link[TRANSACTIONS];
-        const enum td_error err = search_block(rpc, *block, hashes, count, which, link);
+        const enum td_error err = search_block(rpc, *block, false, hashes, count, which, link);
         if (err != TD_OK)
             return l1_rpc_cause(rpc) == L1_CAUSE_PRUNED ? TD_OK : err;
         if (*which < count)
@@ -135,7 +189,6 @@ enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *
             return TD_OK;
         expected = link[PARENT];
     }
-    if (td_hash_eq(&expected, &s->before))
-        *out = L1_INCLUSION_ABSENT;
-    return TD_OK;
+    const struct td_hash key = sender_key(account, nonce);
+    return td_hash_eq(&expected, &s->before) ? confirm_absence(s, rpc, &key, out) : TD_OK;
 }

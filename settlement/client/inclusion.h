@@ -28,7 +28,7 @@ void l1_inclusions_put(struct l1_inclusions *in, const struct l1_head *before, u
 
 /* For a nonce that was used while no heads were followed, as before a restart: search the state
  * below `head` for its block, in about 4 log2(age) requests.  True: the step comes from such a
- * search.  Nothing is added where the endpoints have dropped that state. */
+ * search.  Nothing is added if `head` has not used the nonce, or that state is dropped. */
 bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
                            const struct td_addr *account, uint64_t nonce,
                            const struct l1_head *head);
@@ -36,14 +36,15 @@ bool l1_inclusions_recover(struct l1_inclusions *in, struct l1_rpc *rpc,
 enum l1_inclusion {
     L1_INCLUSION_UNKNOWN, /* the blocks are not known, or not served */
     L1_INCLUSION_FOUND,
-    L1_INCLUSION_ABSENT, /* another transaction used the nonce */
+    L1_INCLUSION_ABSENT, /* a block has another transaction of the account with the nonce */
 };
 
 /* Look for hashes[count] where `nonce` was used.  FOUND: *which of them, in *block.  Errors of
  * rpc.h: ask again later. */
 TD_MUST_CHECK enum td_error l1_inclusions_find(const struct l1_inclusions *in, struct l1_rpc *rpc,
-                                               uint64_t nonce, const struct td_hash *hashes,
-                                               size_t count, enum l1_inclusion *out, size_t *which,
+                                               const struct td_addr *account, uint64_t nonce,
+                                               const struct td_hash *hashes, size_t count,
+                                               enum l1_inclusion *out, size_t *which,
                                                uint64_t *block);
 
 /* Whether block `number` has this transaction.  TD_E_NOTFOUND: there is no such block. */

@@ -12,9 +12,12 @@
 
 /* ---- pools */
 
+/* The answer of an endpoint that does not serve the tag `pending`. */
+#define NOT_SERVED UINT64_MAX
+
 static bool read_pending(struct l1_buffer *out, const json_t *result, const json_t *error)
 {
-    const uint64_t none = 0;
+    const uint64_t none = NOT_SERVED;
     const char *text = json_string_value(json_object_get(error, "message"));
     if (text == NULL)
         return l1_readers[L1_READ_NUMBER](out, result, error);
@@ -50,56 +53,75 @@ static enum td_error ask_numbers(struct l1_rpc *r, const struct l1_question *q,
     return err == TD_OK && count < l1_rpc_quorum(r) ? TD_E_IO : err;
 }
 
+/* *blind: how many do not serve the tag; they report 0. */
 static enum td_error ask_pending(struct l1_rpc *r, const struct td_addr *account,
-                                 uint64_t out[L1_ENDPOINTS_MAX])
+                                 uint64_t out[L1_ENDPOINTS_MAX], uint32_t *blind)
 {
     char address[TD_ADDR_TEXT_BYTES], params[TD_ADDR_TEXT_BYTES + 16u];
     td_addr_print(address, account);
     (void)snprintf(params, sizeof params, "[\"%s\",\"pending\"]", address);
-    return ask_numbers(r, &(struct l1_question){"eth_getTransactionCount", params, read_pending},
-                       out);
+    const enum td_error err =
+        ask_numbers(r, &(struct l1_question){"eth_getTransactionCount", params, read_pending}, out);
+    *blind = 0;
+    for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++) {
+        *blind += out[i] == NOT_SERVED;
+        out[i] = out[i] == NOT_SERVED ? 0 : out[i];
+    }
+    return err;
 }
 
-static bool quorum_reaches(struct l1_rpc *r, const uint64_t nonces[L1_ENDPOINTS_MAX],
-                           uint64_t least)
+/* Bit i: endpoint i reports at least this. */
+static uint32_t reaching(struct l1_rpc *r, const uint64_t numbers[L1_ENDPOINTS_MAX], uint64_t least)
 {
-    uint32_t count = 0;
+    uint32_t set = 0;
     for (uint32_t i = 0; i < l1_rpc_count(r); i++)
-        count += nonces[i] >= least;
-    return count >= l1_rpc_quorum(r);
+        set |= (numbers[i] >= least ? 1u : 0u) << i;
+    return set;
 }
 
+/* A false nonce would cost a filler for each one skipped, so this takes the full quorum. */
 enum td_error l1_pool_nonce(struct l1_rpc *r, const struct td_addr *account, uint64_t *out)
 {
     uint64_t nonces[L1_ENDPOINTS_MAX];
-    const enum td_error err = ask_pending(r, account, nonces);
+    uint32_t blind;
+    const enum td_error err = ask_pending(r, account, nonces, &blind);
     *out = 0;
     for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++)
-        if (nonces[i] > *out && quorum_reaches(r, nonces, nonces[i]))
+        if (nonces[i] > *out &&
+            (uint32_t)__builtin_popcount(reaching(r, nonces, nonces[i])) >= l1_rpc_quorum(r))
             *out = nonces[i];
     return err;
 }
 
+/* Blind endpoints have no vote, but it takes no fewer than could stop sending by their silence. */
+static bool are_enough(struct l1_rpc *r, uint32_t set, uint32_t blind)
+{
+    const uint32_t votes = (uint32_t)__builtin_popcount(set), all = l1_rpc_count(r);
+    return votes >= l1_rpc_quorum(r) || (votes == all - blind && votes > all - l1_rpc_quorum(r));
+}
+
 enum td_error l1_pool_is_foreign(struct l1_rpc *r, const struct td_addr *account, uint64_t nonce,
                                  bool occupied, const struct td_hash *ours, size_t count,
-                                 bool *foreign)
+                                 bool *foreign, uint32_t *showing)
 {
     uint64_t nonces[L1_ENDPOINTS_MAX], known[L1_ENDPOINTS_MAX];
+    uint32_t blind = 0;
     memset(nonces, 0xff, sizeof nonces);
-    enum td_error err = occupied ? TD_OK : ask_pending(r, account, nonces);
-    while (err == TD_OK && quorum_reaches(r, nonces, nonce + 1u) && count-- > 0) {
+    enum td_error err = occupied ? TD_OK : ask_pending(r, account, nonces, &blind);
+    *showing = reaching(r, nonces, nonce + 1u);
+    while (err == TD_OK && *showing != 0 && count-- > 0) {
         char hash[TD_HASH_TEXT_BYTES], params[TD_HASH_TEXT_BYTES + 4u];
         td_hash_print(hash, &ours[count]);
         (void)snprintf(params, sizeof params, "[\"%s\"]", hash);
         err = ask_numbers(r, &(struct l1_question){"eth_getTransactionByHash", params, read_known},
                           known);
         /* An endpoint that is still indexing says so of every hash that its pool lacks. */
-        if (err == TD_E_IO && l1_rpc_cause(r) == L1_CAUSE_BEHIND)
+        if (err == TD_E_IO &&
+            (l1_rpc_cause(r) == L1_CAUSE_BEHIND || !are_enough(r, *showing, blind)))
             err = TD_OK;
-        for (uint32_t i = 0; i < L1_ENDPOINTS_MAX; i++)
-            nonces[i] = known[i] != 0 ? 0 : nonces[i];
+        *showing &= ~reaching(r, known, 1);
     }
-    *foreign = quorum_reaches(r, nonces, nonce + 1u);
+    *foreign = are_enough(r, *showing, blind);
     return err;
 }
 

@@ -15,12 +15,13 @@
 TD_MUST_CHECK enum td_error l1_pool_nonce(struct l1_rpc *r, const struct td_addr *account,
                                           uint64_t *out);
 
-/* *foreign: a quorum of pools holds a transaction with this nonce that is none of ours[count].
+/* Bit i of *showing: endpoint i holds a transaction with this nonce that is none of ours[count].
+ * *foreign: a quorum does; or all that serve `pending` do, and the others are no quorum.
  * `occupied`: they are known to hold one. */
 TD_MUST_CHECK enum td_error l1_pool_is_foreign(struct l1_rpc *r, const struct td_addr *account,
                                                uint64_t nonce, bool occupied,
                                                const struct td_hash *ours, size_t count,
-                                               bool *foreign);
+                                               bool *foreign, uint32_t *showing);
 
 /* The lock file, created if missing; the caller closes it.  -1 on failure. */
 int l1_nonce_locks_open(const char *path);

@@ -29,6 +29,7 @@ struct endpoint {
     struct l1_endpoint seen;
     uint64_t failed; /* its last failure, as l1_rpc.question has it */
     /* the question under way */
+    bool excluded;             /* l1_rpc_exclude */
     bool tried;                /* in any attempt */
     bool wanted, asked, ended; /* in this one */
     struct l1_buffer answer;
@@ -189,6 +190,12 @@ void l1_rpc_wake(struct l1_rpc *r)
     for (uint32_t i = 0; i < r->count; i++)
         if (r->endpoints[i].seen.cause != L1_CAUSE_BUSY)
             r->endpoints[i].http.resume_ms = 0;
+}
+
+void l1_rpc_exclude(struct l1_rpc *r, uint32_t endpoints)
+{
+    for (uint32_t i = 0; i < r->count; i++)
+        r->endpoints[i].excluded = (endpoints >> i & 1u) != 0;
 }
 
 uint32_t l1_rpc_endpoints(struct l1_rpc *r, struct l1_endpoint out[L1_ENDPOINTS_MAX])
@@ -459,7 +466,8 @@ static uint64_t plan_retry(struct l1_rpc *r, bool also_behind)
             e->http.failures <= (e->seen.cause == L1_CAUSE_UNREACHABLE ? 1 : OWN_FAILURES_MAX);
         const bool busy = e->seen.cause == L1_CAUSE_BUSY || excused;
         const uint64_t at = busy ? e->http.resume_ms : now_ms(r) + BEHIND_WAIT_MS;
-        e->wanted = !e->has_answer && (busy || (also_behind && e->seen.cause == L1_CAUSE_BEHIND));
+        e->wanted = !e->has_answer && !e->excluded &&
+                    (busy || (also_behind && e->seen.cause == L1_CAUSE_BEHIND));
         if (e->wanted && at < first)
             first = at;
     }
@@ -472,7 +480,8 @@ static void explain(struct l1_rpc *r)
     const struct endpoint *worst = NULL;
     for (uint32_t i = 0; i < r->count; i++) {
         const struct endpoint *e = &r->endpoints[i];
-        if (!e->has_answer && (worst == NULL || (e->tried && e->seen.cause == L1_CAUSE_TOO_LARGE)))
+        if (!e->has_answer && !e->excluded &&
+            (worst == NULL || (e->tried && e->seen.cause == L1_CAUSE_TOO_LARGE)))
             worst = e;
     }
     r->cause = L1_CAUSE_NONE;
@@ -491,7 +500,7 @@ static enum td_error ask_all(struct l1_rpc *r, const struct l1_question *q, bool
              "{\"jsonrpc\":\"2.0\",\"id\":%" PRIu64 ",\"method\":\"%s\",\"params\":%s}", ++r->id,
              q->method, q->params);
     for (uint32_t i = 0; i < r->count; i++) {
-        r->endpoints[i].wanted = true;
+        r->endpoints[i].wanted = !r->endpoints[i].excluded;
         r->endpoints[i].has_answer = r->endpoints[i].tried = false;
     }
     r->question = td_checksum(td_bytes_of_text(strstr(request, "\"method\"")));

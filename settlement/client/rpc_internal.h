@@ -62,5 +62,7 @@ TD_MUST_CHECK enum td_error l1_rpc_ask_at(struct l1_rpc *r, const char *method, 
  * the code returned, "0x…" inside `error`, or NULL. */
 bool l1_revert_data(const json_t *error, const char **hex);
 void l1_rpc_say(struct l1_rpc *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Until the next call, endpoint i gets no request if bit i is set.  The quorum stays as it is. */
+void l1_rpc_exclude(struct l1_rpc *r, uint32_t endpoints);
 uint32_t l1_rpc_quorum(const struct l1_rpc *r);
 uint32_t l1_rpc_count(const struct l1_rpc *r);

@@ -38,6 +38,10 @@ struct l1_sender {
         bool is; /* a transaction with this nonce is the next, and in no block */
         uint64_t nonce, since_ms, since_block;
     } pending;
+    struct {
+        bool is; /* the account's next nonce was found locked, and in no pool */
+        uint64_t nonce, since_ms;
+    } locked;
     char obstacle[sizeof(struct store_error)];
     struct l1_sender_state state;
     struct l1_receipt receipt; /* of the last nonce that was found out, and its transaction */

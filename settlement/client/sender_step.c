@@ -23,6 +23,9 @@
 /* The account's next transaction is reported when it has waited for so many blocks, and for a third
  * longer than resubmit_ms. */
 #define UNMINED_BLOCKS 4u
+/* Times resubmit_ms for which settle honours a lock on the account's next nonce while no pool has
+ * it.  More than outbox.c takes to cancel blobs. */
+#define LOCK_PATIENCE 3u
 #define ANCHOR_MS 3600000u
 
 /* The first one of a step counts. */
@@ -191,13 +194,14 @@ static enum td_error load_variants(struct l1_sender *s, uint64_t nonce, struct v
     return err;
 }
 
-/* False, with the verdict, if the pools' transaction with this nonce is or may be another's. */
+/* False, with the verdict, if the pools' transaction with this nonce is or may be another's.
+ * *showing as in l1_pool_is_foreign. */
 static bool may_replace(struct l1_sender *s, const struct variants *v, bool occupied,
-                        enum l1_verdict *verdict)
+                        uint32_t *showing, enum l1_verdict *verdict)
 {
     bool foreign;
     const enum td_error err = l1_pool_is_foreign(s->config.rpc, &s->account, v->txs[0].nonce,
-                                                 occupied, v->hashes, v->count, &foreign);
+                                                 occupied, v->hashes, v->count, &foreign, showing);
     if (err != TD_OK || foreign)
         *verdict = err != TD_OK ? L1_TX_NO_ANSWER : L1_TX_HELD;
     return err == TD_OK && !foreign;
@@ -211,14 +215,18 @@ static enum td_error send_variant(struct l1_sender *s, const struct l1_outbox_ac
     enum td_error err = load_variants(s, a->nonce, &v);
     if (err == TD_OK && (v.count == 0 || v.txs[v.count - 1].variant != a->variant))
         err = l1_sender_say(s, TD_E_CORRUPT, "a transaction that was signed is not on disk");
-    if (err == TD_OK && may_replace(s, &v, false, &answer->u.sent.verdict))
+    uint32_t showing;
+    if (err == TD_OK && may_replace(s, &v, false, &showing, &answer->u.sent.verdict)) {
+        l1_rpc_exclude(s->config.rpc, showing);
         err = submit_in_either_form(s, &v.txs[v.count - 1], answer);
+        l1_rpc_exclude(s->config.rpc, 0);
+    }
     if (err != TD_OK)
         return err;
     char why[200];
     snprintf(why, sizeof why, "%s", l1_rpc_why(s->config.rpc));
     if (answer->u.sent.verdict == L1_TX_OUTBID)
-        (void)may_replace(s, &v, true, &answer->u.sent.verdict);
+        (void)may_replace(s, &v, true, &showing, &answer->u.sent.verdict);
     const enum l1_verdict verdict = answer->u.sent.verdict;
     const char *name = key[0] != '\0' ? key : "an empty transfer";
     if (verdict == L1_TX_NO_ANSWER)
@@ -295,18 +303,40 @@ static enum l1_need ask_owner(struct l1_sender *s, const char *key)
     return s->config.need == NULL ? L1_NEED_YES : s->config.need(s->config.ctx, key, &s->view.head);
 }
 
+static bool read_pool_nonce(struct l1_sender *s, uint64_t *out)
+{
+    if (l1_pool_nonce(s->config.rpc, &s->account, out) != TD_OK)
+        return false;
+    s->locked.is = s->locked.is && *out <= s->locked.nonce;
+    return true;
+}
+
+/* Whether to go on waiting for a nonce that another process has locked and no pool has.  That
+ * process may be suspended, or rejected for good, and copes with losing the nonce. */
+static bool honours_lock(struct l1_sender *s, uint64_t nonce)
+{
+    const uint64_t now_ms = l1_sender_now_ms(s);
+    if (!s->config.outbox.may_cancel || nonce != s->outbox.look.nonce)
+        return true;
+    if (!s->locked.is || s->locked.nonce != nonce)
+        s->locked.since_ms = now_ms;
+    s->locked.is = true;
+    s->locked.nonce = nonce;
+    return now_ms - s->locked.since_ms < LOCK_PATIENCE * s->config.outbox.resubmit_ms;
+}
+
 /* Lock the nonce after the pools' and ours.  One that another process has locked is in no pool yet,
  * and is waited for: a transaction queued behind the gap could keep that process's blobs out.  If
  * nonces are skipped, the owner is asked again, since a deployment's addresses depend on them. */
 static enum l1_need take_nonce(struct l1_sender *s, const char *key, uint64_t *nonce)
 {
     const uint64_t next = l1_outbox_next_nonce(&s->outbox);
-    if (l1_pool_nonce(s->config.rpc, &s->account, nonce) != TD_OK) {
+    if (!read_pool_nonce(s, nonce)) {
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no nonce for %s: %s", key, l1_rpc_why(s->config.rpc));
         return L1_NEED_LATER;
     }
     *nonce = *nonce > next ? *nonce : next;
-    if (!l1_nonce_lock(s->locks, *nonce)) {
+    if (!l1_nonce_lock(s->locks, *nonce) && honours_lock(s, *nonce)) {
         s->state.behind = true;
         s->state.behind_nonce = *nonce;
         return L1_NEED_LATER;
@@ -376,10 +406,15 @@ static bool find_in_blocks(struct l1_sender *s, const struct l1_outbox_action *a
     uint64_t block = 0;
     s->receipt = (struct l1_receipt){.block = 0};
     s->receipt_tx = (struct td_hash){{0}};
+    if (s->view.look.nonce <= a->nonce) {
+        obstruct(s, L1_OBSTACLE_ENDPOINT, "the endpoints are back at a block before nonce %" PRIu64,
+                 a->nonce);
+        return false;
+    }
     const bool recovered = l1_inclusions_recover(&s->view.inclusions, s->config.rpc, &s->account,
                                                  a->nonce, &s->view.head);
-    if (l1_inclusions_find(&s->view.inclusions, s->config.rpc, a->nonce, v->hashes, v->count, &is,
-                           &which, &block) != TD_OK) {
+    if (l1_inclusions_find(&s->view.inclusions, s->config.rpc, &s->account, a->nonce, v->hashes,
+                           v->count, &is, &which, &block) != TD_OK) {
         obstruct(s, L1_OBSTACLE_ENDPOINT, "no receipt for nonce %" PRIu64 ", and no block: %s",
                  a->nonce, l1_rpc_why(s->config.rpc));
         return false;
@@ -625,8 +660,8 @@ static enum td_error unanswered(struct l1_sender *s, enum td_error err)
 static bool is_held(struct l1_sender *s, uint64_t nonce)
 {
     uint64_t pending;
-    return l1_nonce_is_locked(s->locks, nonce) ||
-           l1_pool_nonce(s->config.rpc, &s->account, &pending) != TD_OK || pending > nonce;
+    return !read_pool_nonce(s, &pending) || pending > nonce ||
+           (l1_nonce_is_locked(s->locks, nonce) && honours_lock(s, nonce));
 }
 
 static enum td_error step_at(struct l1_sender *s, const struct l1_head *newest)

@@ -8,7 +8,7 @@
  *     spoil       the next page is not taken      resubmit
  *
  * L1_DIE_AT=N in the environment: SIGKILL to itself before the N-th action.
- * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config. */
+ * L1_MAY_CANCEL: as may_cancel of struct l1_outbox_config.  L1_LOCKS: the file of nonce locks. */
 #define _POSIX_C_SOURCE 200809L
 #include <inttypes.h>
 #include <signal.h>
@@ -273,6 +273,7 @@ int main(int argc, char **argv)
     struct l1_sender_config config = {
         .rpc = rpc,
         .path = argv[3],
+        .locks = getenv("L1_LOCKS"),
         .chain_id = 31337,
         .final = L1_FINALIZED,
         .outbox = {.max_fee = (argc > 5 ? strtoull(argv[5], NULL, 10) : 200) * 1000000000u,

@@ -4,6 +4,7 @@
     test_sending.py L1_DRIVE
 
 Chain, contract and client are those of drive.py."""
+import fcntl
 import sqlite3
 import sys
 
@@ -289,6 +290,95 @@ class Sending(Case):
         self.chain("anvil_dropTransaction", payment)
         self.lands("one")
         self.assertEqual([tx["to"] for tx in self.chain.transactions()], [self.chain.sender, self.chain.contract])
+
+    def test_a_pool_that_shows_a_payment_gets_nothing(self):
+        """The other endpoint lacks the payment, or does not serve `pending`."""
+        payment = self.pay()
+        for number, pending in enumerate(({"result": "0x0"}, error("method not found", -32601))):
+            def quirk(method, params):
+                return {"result": data(0)} if method == "eth_sendRawTransaction" else "pending" in params and pending
+
+            with self.subTest(pending), Endpoint(self.chain.url) as shows, Endpoint(self.chain.url, quirk) as other, \
+                    Drive([shows.url, other.url], self.path.with_name(f"{number}.db"), options=(1,)) as drive:
+                drive.add(self.chain, "one", 1)
+                drive.step()
+                drive.ask("resubmit")
+                self.assertEqual([e.calls["eth_sendRawTransaction"] for e in (shows, other)], [0, (2, 0)[number]])
+                self.assertEqual(self.chain.pending()[0]["hash"], payment)
+
+    def test_one_endpoint_that_invents_a_payment_stops_nothing(self):
+        def says(answer):
+            return self.enterContext(Endpoint(self.chain.url, lambda _, params: "pending" in params and answer))
+
+        for number, pending in enumerate((None, error("method not found", -32601))):
+            urls = [says(answer).url for answer in ({"result": "0x9"}, pending, pending)]
+            with self.subTest(pending), Drive(urls, self.path) as self.drive:
+                self.drive.add(self.chain, str(number), number)
+                self.lands(str(number))
+        self.assertEqual(self.chain.nonce(self.chain.sender), 2)
+
+    def lock(self, nonce):
+        """As a command that is suspended; returns the file."""
+        file = self.enterContext(self.path.with_name("nonces").open("w"))
+        fcntl.lockf(file, fcntl.LOCK_EX, 1, nonce)
+        return file.name
+
+    def test_only_settle_takes_a_locked_nonce_that_reaches_no_pool(self):
+        locks = self.lock(0)
+        with Drive([self.chain.url], self.path.with_name("command.db"), options=(1,), L1_LOCKS=locks) as command:
+            command.add(self.chain, "two", 2)
+            self.connect(L1_LOCKS=locks, L1_MAY_CANCEL="1").add(self.chain, "one", 1)
+            self.drive.step()
+            self.assertEqual(self.drive.get("one")[0], "waiting")
+            for _ in range(8):
+                command.step()
+            self.assertEqual(command.get("two")[0], "waiting")
+        self.lands("one")
+
+    def test_settle_fills_a_locked_gap(self):
+        payment = self.pay()
+        self.connect(L1_LOCKS=self.lock(0), L1_MAY_CANCEL="1").add(self.chain, "one", 1)
+        self.drive.step()
+        self.chain("anvil_dropTransaction", payment)
+        self.lands("one")
+
+    def test_blobs_that_a_queued_plain_transaction_keeps_out_are_cancelled(self):
+        self.connect(refuse=lambda tx: tx.blobs and "address already reserved", L1_MAY_CANCEL="1")
+        self.chain("eth_sendTransaction", {"from": self.chain.sender, "to": self.chain.other, "nonce": "0x1"})
+        self.endpoint.quirk = lambda method, _: method == "eth_estimateGas" and {"result": hex(50_000)}
+        self.drive.add(self.chain, "blobs", 1, "-", "blob")
+        self.assertTrue(self.finish(self.chain, self.drive, "blobs"))
+        self.assertEqual((self.drive.get("blobs")[1], self.chain.nonce(self.chain.sender)), ("cancelled", 2))
+
+    def interrupt(self):
+        """The process ends before its transaction is final.  Returns the last block without it."""
+        before = self.chain.block("latest")
+        with Drive([self.chain.url], self.path) as drive:
+            drive.add(self.chain, "one", 1)
+            drive.step()
+        self.chain.mine(FINAL)
+        return before
+
+    def test_a_head_from_before_our_transaction_is_no_sign_of_another(self):
+        before = self.interrupt()
+        self.connect(lambda method, _: method == "eth_getTransactionReceipt" and error("internal error")).step()
+        self.endpoint.quirk = lambda method, params: self.no_index(method, params) or (
+            params[:1] in (["latest"], ["finalized"]) and {"result": before})
+        height = self.chain.height()
+        until("the head is believed", lambda: self.drive.step() == 0 and self.drive.json("state")["head"] < height, 20)
+        self.assertEqual(self.drive.json("state")["stolen"], 0)
+        self.endpoint.quirk = None
+        self.lands("one")
+
+    def test_an_old_nonce_for_a_new_block_is_no_sign_of_another_transaction(self):
+        self.interrupt()
+        wrong = {"blockHash": self.chain.block(self.chain.height() - 1)["hash"]}
+        self.connect(lambda method, params: self.no_index(method, params) or (
+            method == "eth_getTransactionCount" and params[1] == wrong and {"result": "0x0"}))
+        self.drive.step()
+        self.assertEqual(self.drive.json("state")["stolen"], 0)
+        self.endpoint.quirk = None
+        self.lands("one")
 
     def test_receipts_that_come_late(self):
         late = [3]
