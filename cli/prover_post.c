@@ -126,6 +126,7 @@ static int open_account(struct posting *p)
     const int code = node_l1_connect(&c->cli, c->err, c->l1, &p->rpc);
     const struct l1_txmgr_config config = {.cli = &c->cli,
                                            .err = c->err,
+                                           .role = L1_ROLE_PROOF,
                                            .rpc = p->rpc,
                                            .key_file = c->sender,
                                            .old_prefix = prefix,

@@ -274,12 +274,13 @@ enum td_error store_outbox_summarize(struct store_outbox_summary *out, const cha
     return err;
 }
 
-bool store_outbox_has_prefix(const char *path, const char *prefix)
+bool store_outbox_has_prefix(const char *path, const char *prefix, bool open_only)
 {
     struct store_error ignored;
     sqlite3 *db;
     int64_t count = 0;
-    char *sql = sqlite3_mprintf("SELECT count(*) FROM intents WHERE instr(key, %Q) = 1", prefix);
+    char *sql = sqlite3_mprintf("SELECT count(*) FROM intents WHERE instr(key, %Q) = 1%s", prefix,
+                                open_only ? " AND outcome = 0" : "");
     if (sql != NULL && store_sql_open(&db, path, SQLITE_OPEN_READWRITE, &ignored) == TD_OK) {
         (void)store_sql_number(db, sql, &count);
         sqlite3_close(db);

@@ -70,8 +70,9 @@ struct store_outbox_summary {
 TD_MUST_CHECK enum td_error store_outbox_summarize(struct store_outbox_summary *out,
                                                    const char *path, struct store_error *error);
 
-/* Whether a key begins with `prefix`; without locking, and false if the file cannot be read. */
-bool store_outbox_has_prefix(const char *path, const char *prefix);
+/* Whether the key of an intent, or with `open_only` of an open one, begins with `prefix`; without
+ * locking, and false if the file cannot be read. */
+bool store_outbox_has_prefix(const char *path, const char *prefix, bool open_only);
 
 struct store_outbox;
 

@@ -171,6 +171,7 @@ int node_l1_deploy_send(const struct node_l1_deployment *c, const struct node_l1
         snprintf(d.prefix, sizeof d.prefix, "chain %.18s ", chain);
     const struct l1_txmgr_config config = {.cli = c->cli,
                                            .err = c->err,
+                                           .role = L1_ROLE_DEPLOY,
                                            .rpc = c->rpc,
                                            .secret = secret,
                                            .old_prefix = d.prefix,

@@ -15,6 +15,7 @@
 
 #include "base/core/keccak.h"
 #include "base/host/file.h"
+#include "base/host/folder.h"
 #include "home/home.h"
 #include "l1/session/session.h"
 
@@ -23,15 +24,25 @@
 
 /* ---- the journal */
 
+/* Unlike rename, link keeps a journal that the same command in another process has just made. */
 static bool new_run(struct l1_session *s)
 {
+    char run[RUN_LETTERS + 1u], draft[sizeof s->journal + sizeof run];
     uint64_t random;
     if (getrandom(&random, sizeof random, 0) != sizeof random)
         return session_fail(s, NODE_EXIT_INTERNAL, "no randomness: %s", strerror(errno));
-    snprintf(s->run, sizeof s->run, "%016" PRIx64, random);
-    const struct td_bytes content = td_bytes_of(s->run, RUN_LETTERS);
-    return td_file_replace(s->journal, 0600, &content, 1) == 0 ||
-           session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", s->journal, strerror(errno));
+    snprintf(run, sizeof run, "%016" PRIx64, random);
+    snprintf(draft, sizeof draft, "%s.%s", s->journal, run);
+    const struct td_bytes content = td_bytes_of(run, RUN_LETTERS);
+    /* A file system without hard links says EPERM. */
+    const bool made = td_file_replace(draft, 0600, &content, 1) == 0 &&
+                      (link(draft, s->journal) == 0 || errno == EEXIST ||
+                       (errno == EPERM && rename(draft, s->journal) == 0));
+    const int cause = errno;
+    (void)unlink(draft);
+    return (made && td_folder_sync(s->journal) == 0) ||
+           session_fail(s, NODE_EXIT_IO, "cannot write %s: %s", s->journal,
+                        strerror(made ? errno : cause));
 }
 
 bool session_begin(struct l1_session *s, const char *format, ...)

@@ -26,6 +26,8 @@ static const struct {
 } ROLES[] = {
     [L1_ROLE_COMMAND] = {"-bridge", "bridge", .queues = true},
     [L1_ROLE_VALIDATOR] = {"-stake", .queues = true},
+    [L1_ROLE_DEPLOY] = {"-deploy", .queues = true},
+    [L1_ROLE_PROOF] = {"-proof", .queues = true},
     [L1_ROLE_UPGRADE] = {.suffix = "-upgrade"},
     [L1_ROLE_ESCAPE] = {.suffix = "-escape"},
     [L1_ROLE_RELAY] = {"-relay", "relay", .daemon = true},
@@ -130,7 +132,7 @@ static int open_outbox(struct l1_txmgr *m, struct l1_sender_config config)
     if (code == NODE_EXIT_OK && c->old_prefix != NULL)
         code = find_outbox(m, path, folder, "", &owner);
     const bool old = code == NODE_EXIT_OK && c->old_prefix != NULL &&
-                     store_outbox_has_prefix(path, c->old_prefix);
+                     store_outbox_has_prefix(path, c->old_prefix, c->role == L1_ROLE_PROOF);
     if (code == NODE_EXIT_OK && !old)
         code = find_outbox(m, path, folder, suffix, &owner);
     config.path = path;
@@ -287,6 +289,8 @@ static int try_again(struct l1_txmgr *m, const char *name, const char *what,
     struct l1_progress last = {.stage = L1_STAGE_FINISHED};
     enum td_error err = l1_sender_last_try(m->sender, name, &last);
     td_hash_print(tx, &last.tx);
+    if (last.stage != L1_STAGE_FINISHED && *tries == 0)
+        *tries = 1; /* begun by the caller, or by an earlier run */
     if (last.stage != L1_STAGE_FINISHED || last.outcome == L1_DONE || last.outcome == L1_UNKNOWN)
         return NODE_EXIT_OK;
     if (++*tries > TRIES_MAX)

@@ -23,6 +23,8 @@
 enum l1_role {
     L1_ROLE_COMMAND, /* any without a role of its own; on L2 too */
     L1_ROLE_VALIDATOR,
+    L1_ROLE_DEPLOY, /* of the contracts, or of a chain */
+    L1_ROLE_PROOF,
     L1_ROLE_UPGRADE,
     L1_ROLE_ESCAPE,
     L1_ROLE_RELAY, /* on L2 too */
@@ -39,7 +41,7 @@ struct l1_txmgr_config {
     const uint8_t *secret; /* [32]; NULL: node_l1_secret of `key_file` */
     const char *key_file;
     /* Up to release 0.2 the command used settle's file: it does so still if a key there begins with
-     * this.  May be NULL. */
+     * this; for L1_ROLE_PROOF, whose progress L1 tells, an unfinished one.  May be NULL. */
     const char *old_prefix;
     bool waits_for_funds; /* else an account that cannot pay is NODE_EXIT_CHECK_FAILED */
     /* As in struct l1_sender_config.  NULL: only tries of the name that is sent or awaited. */
@@ -60,8 +62,8 @@ struct l1_txmgr {
 };
 
 /* Overwrites *m.  NODE_EXIT_UNAVAILABLE: the chain does not answer or lags behind the file, for
- * which a command waits L1_PATIENCE_S.  NODE_EXIT_RUNNING: another process has the role; those of
- * L1_ROLE_COMMAND and L1_ROLE_VALIDATOR wait for their turn. */
+ * which a command waits L1_PATIENCE_S.  NODE_EXIT_RUNNING: another process has the role; those up
+ * to L1_ROLE_PROOF wait for their turn. */
 int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *config);
 /* A zeroed or closed one is allowed. */
 void l1_txmgr_close(struct l1_txmgr *m);

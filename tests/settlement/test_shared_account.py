@@ -5,6 +5,7 @@
 
 The chain is that of upgraded.py. With $EARLIER, that binary of release 0.2 makes the interrupted runs."""
 import os
+import re
 import sys
 import unittest
 
@@ -122,8 +123,8 @@ class SharedAccount(Case):
         with self.start(*words, tandem=EARLIER) as command:
             sent = min(command.until("its transaction", lambda: self.pool(DEPLOYER)))
         self.l1("anvil_dropAllTransactions")
-        for path in () if suffix else (self.home / "l1").glob("*-bridge.db*"):
-            path.rename(str(path).replace("-bridge.db", ".db"))
+        for path in () if suffix else (self.home / "l1").glob("*.db*"):
+            path.rename(path.with_name(re.sub(r"-(deploy|proof)\.db", ".db", path.name)))
         outbox, = (self.home / "l1").glob(f"*-{'?' * 8}{suffix}.db")
         self.l1("evm_setAutomine", True)
         self.addCleanup(self.l1, "evm_setAutomine", False)
@@ -140,25 +141,60 @@ class SharedAccount(Case):
     def test_an_interrupted_deposit(self):
         self.interrupt_and_continue("-bridge", "bridge", "deposit", "1gwei", "--no-wait")
 
-    def test_an_interrupted_join(self):
+    def test_a_journal_that_appears_meanwhile_is_not_replaced(self):
+        """A dangling link looks like no file at first, and like another process's file when one is created."""
+        with self.deposit(1) as first:
+            first.says("to take the deposit")
+        journal, = (self.home / "bridge").glob("*.run")
+        journal.unlink()
+        journal.symlink_to("missing")
+        second = self.deposit(1)
+        second.says("cannot be read|waiting for")
+        self.assertEqual((journal.is_symlink(), list(journal.parent.iterdir())), (True, [journal]))
+
+    def test_what_was_rejected_and_abandoned_holds_up_no_deposit(self):
+        self.endpoint.refuse = lambda tx: tx.to != CHAIN and len(tx.data) > 1000 and "oversized data"
+        with self.start(*self.verify(), "--sender", self.net / "l1/deployer") as command:
+            command.until("a rejection", lambda: self.endpoint.rejected or self.mine())
+        rejections, deposit = len(self.endpoint.rejected), self.deposit(1)
+        deposit.says("waiting for")
+        self.assertEqual(len(self.endpoint.rejected), rejections)
+        self.finish(deposit)
+
+    def join(self):
         genesis, self.home, password = self.home / "genesis.json", self.net / "new", self.net / "n0/password"
         run(TANDEM, "init", "--genesis", genesis, "--home", self.home)
         run(TANDEM, "keys", "new", "validator", "--light", "--password-file", password, "--home", self.home)
-        self.interrupt_and_continue("-stake", "validator", "join", "--stake", "1ether",
-                                    "--signer.password_file", password)
+        return "validator", "join", "--stake", "1ether", "--signer.password_file", password
+
+    def test_an_interrupted_join(self):
+        self.interrupt_and_continue("-stake", *self.join())
+
+    def test_a_join_that_reverts_is_tried_three_times(self):
+        self.endpoint.quirk = lambda method, _: method == "eth_estimateGas" and {"result": hex(50_000)}
+        command = self.start(*self.join(), "--sender", self.net / "l1/deployer")
+        until("its end", lambda: command.poll() is not None or self.mine(), 120)
+        self.assertIn("3 times", command.text())
+        self.assertEqual(len({tx.nonce for tx in self.endpoint.accepted}), 3)
 
     def test_an_interrupted_upgrade(self):
         self.another_l1("--load-state", self.net / "l1/state.json")
         self.interrupt_and_continue("-upgrade", "l1", "upgrade", "--contracts", CONTRACTS)
 
-    def test_an_interrupted_proof_continues_in_settles_file(self):
-        self.another_l1("--load-state", self.net / "l1/state.json")
+    def verify(self):
         fresh = "0x" + "7e" * 20  # the chain's verifier has this proof already
         self.l1("anvil_setCode", fresh, self.l1("eth_getCode", OLD_VERIFIER, "latest"))
         self.l1.mine()
-        said = self.interrupt_and_continue("", "prover", "verify", FIXTURES / "release-0.1/proofs/final.proof",
-                                           "--onchain", "--verifier", fresh)
+        return "prover", "verify", FIXTURES / "release-0.1/proofs/final.proof", "--onchain", "--verifier", fresh
+
+    def test_an_interrupted_proof_continues_in_settles_file(self):
+        """Once it is finished, the command leaves that file alone."""
+        self.another_l1("--load-state", self.net / "l1/state.json")
+        said = self.interrupt_and_continue("", *(words := self.verify()))
         self.assertRegex(said, r"(?s)header .* gas\n.*part 0 .* gas\n.*finish .* gas\naccepted")
+        sent = len(self.endpoint.accepted)
+        self.finish(self.start(*words, "--sender", self.net / "l1/deployer"))
+        self.assertEqual((len(self.endpoint.accepted), len(list((self.home / "l1").glob("*-proof.db")))), (sent, 1))
 
     def test_an_interrupted_deployment_continues_in_settles_file(self):
         self.another_l1()
