@@ -137,15 +137,15 @@ enum td_error node_l1_read_program(const struct node_l1_at *at, const struct td_
 /* ---- calldata */
 
 /* The contract's name and the archive's of each member, except the version and inboxAcc. */
-#define BATCH_MEMBERS(X)                                                                           \
-    X(number, number)                                                                              \
-    X(epoch, epoch)                                                                                \
-    X(first_block, first_block)                                                                    \
-    X(last_block, last_block) X(first_time, first_time) X(last_time, last_time)                    \
-        X(inbox_from, inbox_from) X(inbox_to, inbox_to) X(l2_tx_count, tx_count) X(parent, parent) \
-            X(pre_state, pre_state) X(post_state, post_state) X(last_block_hash, last_block_hash)  \
-                X(inputs, inputs) X(messages, messages) X(imports, imports) X(da_on, on)           \
-                    X(da_off, off)
+/* clang-format off */
+#define BATCH_MEMBERS(X) \
+    X(number, number) X(epoch, epoch) X(first_block, first_block) \
+    X(last_block, last_block) X(first_time, first_time) X(last_time, last_time) \
+    X(inbox_from, inbox_from) X(inbox_to, inbox_to) X(l2_tx_count, tx_count) \
+    X(parent, parent) X(pre_state, pre_state) X(post_state, post_state) \
+    X(last_block_hash, last_block_hash) X(inputs, inputs) X(messages, messages) \
+    X(imports, imports) X(da_on, on) X(da_off, off)
+/* clang-format on */
 
 struct abi_batch node_l1_batch_to_abi(const struct node_archive_batch *b)
 {
