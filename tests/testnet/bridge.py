@@ -156,12 +156,12 @@ class Bridge(unittest.TestCase):
         self.assertIn("nothing to refund", payer.run("bridge", "refund", str(done["request"]), code=1)["error"])
 
     def test_a_withdrawal_queues_behind_a_payment_that_waits_on_l2(self):
-        net, user = self.net, self.net.accounts[8]
+        net, user = self.net, self.net.accounts[9]
         with contextlib.ExitStack() as halt:
             for pid in net.pids()[2:4]:
                 os.kill(pid, signal.SIGSTOP)
                 halt.callback(os.kill, pid, signal.SIGCONT)
-            payment = cast("send", "--async", "--private-key", user.key, "-r", net.l2, stranger(0xa5), "--value", 7,
+            payment = cast("send", "--async", "--private-key", user.key, "-r", net.l2, stranger(0xa7), "--value", 7,
                            "--priority-gas-price", 0)
             withdrawal = user.start("bridge", "withdraw", "1gwei")
             withdrawal.says("waiting for another transaction")
