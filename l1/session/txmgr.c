@@ -159,6 +159,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
         .rpc = c->rpc,
         .chain_id = c->l2_chain_id,
         .final = L1_LATEST,
+        .daemon = ROLES[c->role].daemon,
         .outbox = {L2_MAX_FEE, L2_RESUBMIT_MS, .may_cancel = c->role == L1_ROLE_SETTLE},
         .need = c->need != NULL ? c->need : need_awaited,
         .ctx = c->need != NULL ? c->ctx : m};

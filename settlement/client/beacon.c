@@ -137,11 +137,14 @@ enum td_error l1_beacon_find(struct l1_beacon *b, uint64_t time_s,
         json_decref(root);
         snprintf(path, sizeof path, "/eth/v1/beacon/blob_sidecars/%" PRIu64, slot);
         err = get(b, path, &root);
-        err = outage && err == TD_E_NOTFOUND ? TD_E_BUSY : err;
-        b->only_sidecars = err == TD_OK && (outage || b->only_sidecars);
     }
     if (err == TD_OK && !offer_all(b, json_object_get(root, "data"), take, ctx))
         err = TD_E_NOTFOUND;
+    b->only_sidecars = err == TD_OK && (outage || b->only_sidecars);
+    if (outage && err == TD_E_NOTFOUND) { /* the route that failed may have it */
+        snprintf(b->why, sizeof b->why, "its route for blobs is unavailable; try again later");
+        err = TD_E_BUSY;
+    }
     json_decref(root);
     return err;
 }

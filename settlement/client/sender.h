@@ -30,6 +30,7 @@ struct l1_sender_config {
     uint8_t secret[32]; /* of the account; the caller wipes its copy */
     uint64_t chain_id;  /* L1's; checked at the first look */
     enum l1_tag final;  /* which blocks end an intent */
+    bool daemon;        /* it waits only so long for a nonce that is locked and in no pool */
     struct l1_outbox_config outbox;
     /* `key` is about to be sent.  Look at L1 as it is `at` this block.  NULL: always needed. */
     enum l1_need (*need)(void *ctx, const char *key, const struct l1_head *at);

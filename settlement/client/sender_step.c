@@ -316,7 +316,7 @@ static bool read_pool_nonce(struct l1_sender *s, uint64_t *out)
 static bool honours_lock(struct l1_sender *s, uint64_t nonce)
 {
     const uint64_t now_ms = l1_sender_now_ms(s);
-    if (!s->config.outbox.may_cancel || nonce != s->outbox.look.nonce)
+    if (!s->config.daemon || nonce != s->outbox.look.nonce)
         return true;
     if (!s->locked.is || s->locked.nonce != nonce)
         s->locked.since_ms = now_ms;

@@ -313,6 +313,9 @@ static enum td_error ask_estimate(struct l1_rpc *r, const struct l1_rpc_call *ca
     return TD_OK;
 }
 
+/* For a call without an estimate: the most that a transaction may have, EIP-7825. */
+#define TRIAL_GAS (UINT64_C(1) << 24)
+
 /* For endpoints that take no block here, or have not got this one.  Their own head may be older
  * than the contract, so the estimate is tried at the block that is meant. */
 static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rpc_call *call,
@@ -321,9 +324,16 @@ static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rp
     struct l1_rpc_call trial = *call;
     bool reverted = false;
     enum td_error err = ask_estimate(r, call, "]", out);
-    trial.gas = out->gas;
+    trial.gas = out->result == L1_ESTIMATE_OK ? out->gas : TRIAL_GAS;
     if (err == TD_OK && out->result == L1_ESTIMATE_OK && call->blob_count == 0)
         err = l1_rpc_try(r, &trial, at, &reverted, out->reason);
+    if (err == TD_OK && out->result == L1_ESTIMATE_REVERTS && call->blob_count == 0) {
+        err = l1_rpc_try(r, &trial, at, &reverted, out->reason);
+        if (err == TD_OK && !reverted) {
+            l1_rpc_say(r, "eth_estimateGas: the endpoints answer from another block");
+            return TD_E_IO;
+        }
+    }
     if (reverted)
         out->result = L1_ESTIMATE_REVERTS;
     return err == TD_E_LIMIT ? TD_E_IO : err;

@@ -327,7 +327,7 @@ Test(http_client, a_beacon_api_is_asked_again_after_a_lost_connection_429_and_50
     expect_in(s.requests[5], "GET /eth/v1/beacon/blobs/10?");
 }
 
-Test(http_client, a_gateway_that_serves_only_sidecars_is_asked_for_those)
+Test(http_client, sidecars_are_tried_in_an_outage_and_their_absence_is_no_answer)
 {
     struct server s = {.answers = {GENESIS, SPEC("SECONDS_PER_SLOT", "12"),
                                    "HTTP/1.1 503 -\r\nRetry-After: 200\r\n\r\n",
@@ -336,10 +336,11 @@ Test(http_client, a_gateway_that_serves_only_sidecars_is_asked_for_those)
     cr_assert_eq(l1_beacon_new(&b, start_at(&s, "", "")), TD_OK);
     for (int i = 0; i < 2; i++)
         cr_expect_eq(l1_beacon_find(b, 1120, &(struct td_hash){{0}}, take_none, NULL),
-                     TD_E_NOTFOUND);
+                     i == 0 ? TD_E_BUSY : TD_E_NOTFOUND);
     l1_beacon_free(b);
     stop(&s);
-    expect_in(s.requests[4], "GET /eth/v1/beacon/blob_sidecars/10 ");
+    expect_in(s.requests[3], "GET /eth/v1/beacon/blob_sidecars/10 ");
+    expect_in(s.requests[4], "GET /eth/v1/beacon/blobs/10?");
 }
 
 Test(http_client, a_beacon_api_is_left_alone_for_as_long_as_it_says)

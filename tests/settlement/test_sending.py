@@ -161,6 +161,15 @@ class Sending(Case):
         self.drive.step()
         self.assertEqual(self.endpoint.accepted, [])
 
+    def test_a_revert_from_an_older_block_is_not_believed(self):
+        def quirk(method, params):
+            if method == "eth_estimateGas":
+                return error("header not found") if len(params) > 1 else error("execution reverted", 3)
+
+        self.connect(quirk).add(self.chain, "one", 1)
+        self.drive.ask("step")
+        self.assertEqual(self.drive.get("one")[0], "waiting")
+
     def test_estimates_that_differ_and_one_that_lies(self):
         def says(gas):
             return Endpoint(self.chain.url, lambda method, _: method == "eth_estimateGas" and {"result": hex(gas)})
@@ -323,11 +332,11 @@ class Sending(Case):
         fcntl.lockf(file, fcntl.LOCK_EX, 1, nonce)
         return file.name
 
-    def test_only_settle_takes_a_locked_nonce_that_reaches_no_pool(self):
+    def test_only_a_daemon_takes_a_locked_nonce_that_reaches_no_pool(self):
         locks = self.lock(0)
         with Drive([self.chain.url], self.path.with_name("command.db"), options=(1,), L1_LOCKS=locks) as command:
             command.add(self.chain, "two", 2)
-            self.connect(L1_LOCKS=locks, L1_MAY_CANCEL="1").add(self.chain, "one", 1)
+            self.connect(L1_LOCKS=locks, L1_DAEMON="1").add(self.chain, "one", 1)
             self.drive.step()
             self.assertEqual(self.drive.get("one")[0], "waiting")
             for _ in range(8):
@@ -335,9 +344,9 @@ class Sending(Case):
             self.assertEqual(command.get("two")[0], "waiting")
         self.lands("one")
 
-    def test_settle_fills_a_locked_gap(self):
+    def test_a_daemon_fills_a_locked_gap(self):
         payment = self.pay()
-        self.connect(L1_LOCKS=self.lock(0), L1_MAY_CANCEL="1").add(self.chain, "one", 1)
+        self.connect(L1_LOCKS=self.lock(0), L1_DAEMON="1").add(self.chain, "one", 1)
         self.drive.step()
         self.chain("anvil_dropTransaction", payment)
         self.lands("one")
