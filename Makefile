@@ -35,6 +35,8 @@ ROUNDS ?= 5
 OLD ?=
 # Options of the script behind `make upgrade`, `make large` and `make throughput`, such as --no-proof.
 ARGS ?=
+# What `make test` leaves to `make test-long`.
+LONG_SUITES := long once shell e2e
 # The guest image that programs prove with: released, compiled (from the sources), or a file.
 GUEST ?= released
 MESON_OPTIONS := -Dbuildtype=release -Dwerror=$(WERROR) -Dvectors=$(VECTORS) -Dguest=$(GUEST)
@@ -49,7 +51,7 @@ testnet: programs ## a local network with four validators, an L1 and a prover, u
 	@$(BUILD)/tandem testnet up -n 4
 
 test: test-build ## the tests for every change
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --no-suite long
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) $(addprefix --no-suite ,$(LONG_SUITES))
 
 build: ## release build into build/ (the default target)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
@@ -146,8 +148,9 @@ lint-new: deps-all ## the linters and mypy over the files that release 0.1 did n
 tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 	@tools/tidy.sh $(BUILD) $(JOBS)
 
-test-long: test-build ## the slowest tests, which `make test` leaves out and CI runs
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --suite long
+test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
+	@$(BUILD)/tandem l1 build || true # on all cores, before tests wait for it; one of them reports a failure
+	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) $(addprefix --suite ,$(LONG_SUITES))
 
 contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -23,7 +23,7 @@
 /* The account's next transaction is reported when it has waited for so many blocks, and for a third
  * longer than resubmit_ms. */
 #define UNMINED_BLOCKS 4u
-/* Times resubmit_ms for which settle honours a lock on the account's next nonce while no pool has
+/* Times resubmit_ms for which a daemon honours a lock on the account's next nonce while no pool has
  * it.  More than outbox.c takes to cancel blobs. */
 #define LOCK_PATIENCE 3u
 #define ANCHOR_MS 3600000u

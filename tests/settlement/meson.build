@@ -20,7 +20,7 @@ test('settlement_abi', executable('test_settlement_abi', 'test_abi.c', dependenc
   suite: ['unit', 'settlement'], env: test_env)
 test('settlement_bindings', find_program('python3'),
   args: [files('test_bindings.py'), executable('abi_drive', 'abi_drive.c', dependencies: l1)],
-  suite: ['settlement'], env: test_env, timeout: 300)
+  suite: ['e2e', 'settlement'], env: test_env, timeout: 300)
 test('settlement_kzg',
   executable('test_settlement_kzg', 'test_kzg.c', dependencies: [l1, criterion],
     c_args: ckzg_args + ['-DTRUSTED_SETUP="' + ckzg_dir / 'c-kzg/trusted_setup.txt' + '"']),
@@ -35,19 +35,19 @@ test('settlement_rpc',
 l1_drive = executable('l1_drive', 'drive.c', dependencies: l1)
 test('settlement_client', find_program('python3'),
   args: [files('test_client.py'), l1_drive],
-  suite: ['settlement'], env: test_env, timeout: 300)
+  suite: ['e2e', 'settlement'], env: test_env, timeout: 300)
 test('settlement_sending', find_program('python3'),
   args: [files('test_sending.py'), l1_drive],
-  suite: ['settlement'], env: test_env, timeout: 300)
+  suite: ['e2e', 'settlement'], env: test_env, timeout: 300)
 test('settlement_governance', find_program('python3'),
   args: [files('test_governance.py'), tandem],
-  suite: ['settlement'], env: test_env + {'TD_VECTORS': vectors_dir}, timeout: 300)
+  suite: ['e2e', 'settlement'], env: test_env + {'TD_VECTORS': vectors_dir}, timeout: 300)
 test('settlement_commands', find_program('python3'),
   args: [files('test_commands.py'), tandem],
-  suite: ['settlement'], env: test_env, timeout: 400,
+  suite: ['e2e', 'settlement'], env: test_env, timeout: 400,
   depends: guest_images.has_key('tandem-guest') ? [guest_images['tandem-guest']] : [])
 # Also for test_daemon.py (`make l1-daemon`).
 l1_batches = executable('l1_batches', 'batches.c', dependencies: [l1_data, l1_deploy, node_watch])
 test('settlement_shared_account', find_program('python3'),
   args: [files('test_shared_account.py'), tandem, l1_batches],
-  suite: ['settlement'], env: test_env, timeout: 400)
+  suite: ['e2e', 'settlement'], env: test_env, timeout: 400)

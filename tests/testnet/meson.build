@@ -10,7 +10,7 @@ test('testnet-commands', find_program('python3'), args: [files('test_commands.py
   suite: ['unit', 'testnet'], timeout: 60, env: test_env)
 # Real processes on ports of its own: four nodes, a transfer, a kill, a restart, one chain.
 test('testnet-up', find_program('python3'), args: [files('up.py'), tandem],
-  suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
+  suite: ['smoke', 'testnet'], timeout: 240, priority: 1, env: test_env)
 test('testnet-lost-guard', find_program('python3'), args: [files('lost_guard.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 240, env: test_env)
 test('testnet-sequencer', find_program('python3'), depends: tandem_byz,
@@ -30,7 +30,7 @@ test('testnet-scenarios', find_program('python3'), args: [files('scenarios.py'),
 # The same with SIGKILL at random moments; `make soak` does it a thousand times.
 test('testnet-kill', find_program('python3'), args: [files('kill.py'), tandem],
   suite: ['e2e', 'testnet', 'long'], timeout: 600, env: test_env)
-# The contracts take a minute of one core to compile, once: early and beside other tests.
+# The contracts take minutes to compile, once: early and beside other tests.
 test('testnet-l1-build', find_program('python3'),
   args: [files('l1_build.py'), tandem],
   suite: ['e2e', 'testnet'], timeout: 1200, priority: 1, env: test_env)
