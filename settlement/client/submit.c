@@ -317,7 +317,8 @@ static enum td_error ask_estimate(struct l1_rpc *r, const struct l1_rpc_call *ca
 #define TRIAL_GAS (UINT64_C(1) << 24)
 
 /* For endpoints that take no block here, or have not got this one.  Their own head may be older
- * than the contract, so the estimate is tried at the block that is meant. */
+ * than the contract, so the estimate is tried at the block that is meant.  Not one with blobs,
+ * whose hashes eth_call may lack. */
 static enum td_error estimate_at_their_head(struct l1_rpc *r, const struct l1_rpc_call *call,
                                             const struct l1_head *at, struct l1_estimate *out)
 {

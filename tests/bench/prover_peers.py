@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The prover beside Plonky3 and beside release 0.1: the table of docs/reference/benchmarks.md, which has the method.
+"""The prover beside Plonky3, by the method of docs/reference/benchmarks.md, and beside a build of release 0.1.
 
 The sides run in turns, on one thread unless a row says otherwise, and are timed in CPU seconds.  Rows of a peer that
 is not given are skipped.  A missed target fails nothing."""
