@@ -156,7 +156,7 @@ class Bridge(unittest.TestCase):
         self.assertIn("nothing to refund", payer.run("bridge", "refund", str(done["request"]), code=1)["error"])
 
     def test_a_withdrawal_queues_behind_a_payment_that_waits_on_l2(self):
-        net, user = self.net, self.net.accounts[9]
+        net, user = self.net, self.net.accounts[0]
         with contextlib.ExitStack() as halt:
             for pid in net.pids()[2:4]:
                 os.kill(pid, signal.SIGSTOP)
