@@ -18,7 +18,24 @@ const UNOPTIMIZED = /^\/\/ solc: unoptimized$/m;
 const THREADS_MAX = 4;
 const BYTES_PER_THREAD = 100_000;
 
-const load = async () => (await import("solc")).default;
+// The compiler looks up a function in its table for each call that may throw. In V8 that lookup leaves JavaScript and
+// is a third of the time, so its results are kept.
+function cacheTableLookups() {
+  const { prototype } = WebAssembly.Table;
+  const { get, set } = prototype;
+  prototype.get = function (index) {
+    return ((this.cached ??= new Array(this.length))[index] ??= get.call(this, index));
+  };
+  prototype.set = function (index, value) {
+    set.call(this, index, value);
+    if (this.cached) this.cached[index] = undefined;
+  };
+}
+
+async function load() {
+  cacheTableLookups();
+  return (await import("solc")).default;
+}
 
 // For each thread, its compiler inputs.
 function divide(input) {
