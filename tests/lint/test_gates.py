@@ -134,6 +134,8 @@ PLANTED = {
     "pure_top_level_of_base": ("purity", "base/bad.c", "void *f(void) { return malloc(3); }\n"),
     # format, spelling
     "badly_formatted": ("format", "consensus/bad.c", "int  f( void ){return 1;}\n"),
+    "badly_formatted_after_a_long_table": (
+        "format", "consensus/bad.c", "/* clang-format off */\n" + "int  a;\n" * 200 + "/* clang-format on */\nint  b;\n"),
     "misspelt_comment": ("spelling", "consensus/bad.c", "/* We re" + "cieve it. */\n"),
     "misspelt_prose": ("spelling", "docs/bad.md", "# Bad\n\nThis is oc" + "cured.\n"),
     # citations

@@ -48,7 +48,11 @@ def is_shell(path: pathlib.Path) -> bool:
 def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[str, list[list[str]]]:
     """By tool, the command lines that must all succeed."""
     python = [name for name in files if name.endswith(".py")]
-    typed = [name for name in python if not name.startswith("tests/")]
+    # By folder: mypy takes seconds to start, and refuses two modules of one name.
+    typed: dict[str, list[str]] = {}
+    for name in python:
+        if not name.startswith("tests/"):
+            typed.setdefault(os.path.dirname(name), []).append(name)
     scripts = [name for name in files if name.endswith((".js", ".mjs"))]
     shell = [name for name in files if is_shell(root / name)]
     solidity = [name for name in files if name.endswith(".sol")]
@@ -63,7 +67,8 @@ def commands(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> dict[
         "clang-tidy": [["clang-tidy", "-p", str(build), "--quiet", "--checks=-clang-analyzer-*", "--header-filter=.",
                         f"--line-filter={own_lines}", name] for name in c_files if root / name in built],
         "flake8": [["flake8", "--max-line-length=120", *python]] if python else [],
-        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", name] for name in typed],
+        "mypy": [["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={os.devnull}", *names]
+                 for names in typed.values()],
         "eslint": [[*eslint, *scripts]] if scripts else [],
         "shellcheck": [["shellcheck", "--external-sources", *shell]] if shell else [],
         "forge-fmt": [[forge, "fmt", "--check", *solidity]] if solidity else [],
