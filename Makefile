@@ -13,6 +13,8 @@ DESTDIR ?=
 JOBS ?= $(shell nproc)
 # Many tests wait for blocks, so a few more run at once than there are cores.
 TEST_JOBS ?= $(shell expr $(JOBS) + 2)
+# A test's timeout is for a core of its own, and only there to end a hang.
+RUN_TESTS := python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) --timeout-multiplier 4
 # In CI a warning is an error; elsewhere a newer compiler's new warning must not stop a user.
 WERROR ?= $(if $(CI),true,false)
 VECTORS ?= ../shared/vectors
@@ -51,7 +53,7 @@ testnet: programs ## a local network with four validators, an L1 and a prover, u
 	@$(BUILD)/tandem testnet up -n 4
 
 test: test-build ## the tests for every change
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) $(addprefix --no-suite ,$(LONG_SUITES))
+	@$(RUN_TESTS) $(addprefix --no-suite ,$(LONG_SUITES))
 
 build: ## release build into build/ (the default target)
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS)
@@ -150,7 +152,7 @@ tidy: deps-all build ## clang-tidy: bugprone, cert, analyzer (slow)
 
 test-long: test-build ## whole nodes, L1 and the slowest tests, which `make test` leaves out
 	@$(BUILD)/tandem l1 build || true # on all cores, before tests wait for it; one of them reports a failure
-	@python3 tools/run_tests.py --build $(BUILD) --jobs $(TEST_JOBS) $(addprefix --suite ,$(LONG_SUITES))
+	@$(RUN_TESTS) $(addprefix --suite ,$(LONG_SUITES))
 
 contracts: deps ## the contracts' tests; UPDATE=--update accepts new gas figures
 	@tools/configure.sh $(BUILD) $(MESON_OPTIONS) -Dtests=enabled

@@ -33,6 +33,9 @@ elif get_option('b_sanitize') == 'address,undefined' and meson.get_compiler('c')
     '-fsanitize-ignorelist=' + meson.project_source_root() / 'tests/unsanitized.txt', language: 'c')
 endif
 
+# With sanitizers, -O2 compiles four times slower than -O0.  Only these parts repay that in the tests.
+compute_args = get_option('optimize_compute') ? ['-O2'] : []
+
 # td_version.h: TD_VERSION and TD_COMMIT.  A simulator failure is reported as seed + commit.
 guest_manifest = files('executor/guest/released/version-2.txt')
 guest_release = import('keyval').load(guest_manifest[0])

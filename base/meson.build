@@ -5,7 +5,7 @@ base_core_src = files(
   'core/keccak.c', 'core/keccak_x86.c', 'core/payload.c', 'core/poseidon2.c',
   'core/poseidon2_words.c', 'core/poseidon2_x86.c', 'core/rlp.c', 'core/trie.c', 'core/types.c')
 base_core_lib = static_library('base_core', base_core_src, include_directories: root,
-  c_args: fuzz_quiet_args)
+  c_args: compute_args + fuzz_quiet_args)
 base_core = declare_dependency(link_with: base_core_lib, include_directories: root)
 
 base_host_deps = [dependency('libsecp256k1'), dependency('libsodium'), dependency('threads')]
@@ -30,5 +30,5 @@ if host_machine.cpu_family() == 'x86_64'
   endforeach
 endif
 base_host_lib = static_library('base_host', base_host_src, include_directories: root,
-  dependencies: [base_core] + base_host_deps, link_with: base_host_vector)
+  dependencies: [base_core] + base_host_deps, link_with: base_host_vector, c_args: compute_args)
 base_host = declare_dependency(link_with: base_host_lib, dependencies: [base_core] + base_host_deps)

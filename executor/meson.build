@@ -16,8 +16,8 @@ subdir('call')
 # x86-64 a load is served from a store that is still under way only if that store covers it: a word
 # stored in four pieces and loaded in two waits for all four to retire.  -fno-gcse is what gcc's manual
 # advises for computed gotos.
-executor_scalar = ['executor/evm/interpreter.c', 'executor/evm/interpreter_v2.c', 'executor/evm/operations.c',
-  'executor/evm/operations_state.c', 'executor/state/slot.c']
+executor_scalar = ['executor/evm/interpreter.c', 'executor/evm/interpreter_v2.c', 'executor/evm/interpreter_traced.c',
+  'executor/evm/operations.c', 'executor/evm/operations_state.c', 'executor/state/slot.c']
 executor_scalar_args = []
 if host_machine.cpu_family() == 'x86_64'
   executor_scalar_args = meson.get_compiler('c').get_supported_arguments('-mgeneral-regs-only',
@@ -32,11 +32,12 @@ foreach source : executor_src + bn254_src + executor_native_src
     executor_rest_src += source
   endif
 endforeach
+# Without compute_args: with sanitizers, clang takes half a minute to optimize each interpreter.
 executor_scalar_lib = static_library('executor_scalar', executor_scalar_src,
   include_directories: root, dependencies: [base_core],
   c_args: executor_scalar_args + fuzz_quiet_args)
 executor_lib = static_library('executor', executor_rest_src, include_directories: root,
-  dependencies: [base_core], c_args: fuzz_quiet_args,
+  dependencies: [base_core], c_args: compute_args + fuzz_quiet_args,
   objects: executor_scalar_lib.extract_all_objects(recursive: false))
 executor = declare_dependency(link_with: executor_lib, dependencies: [base_core],
   include_directories: root)

@@ -44,7 +44,7 @@ foreach source : prover_verify_src + prover_src
   endif
 endforeach
 prover_lib = static_library('prover', prover_common_src, 'stark/params.c',
-  include_directories: root, dependencies: [base_host, rv32], link_with: prover_kernels)
+  include_directories: root, dependencies: [base_host, rv32], link_with: prover_kernels, c_args: compute_args)
 prover = declare_dependency(link_with: prover_lib, dependencies: [base_host, rv32, prover_math])
 
 # The same with the worthless parameter set of tests; never linked into a program.

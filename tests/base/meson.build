@@ -18,7 +18,7 @@ if host_machine.cpu_family() == 'x86_64'
   test('base_poseidon2_avx512_emulated',
     executable('test_base_poseidon2_avx512_emulated', 'test_poseidon2_avx512_emulated.c',
       include_directories: include_directories('emulated'), dependencies: [base_host, criterion],
-      override_options: 'optimization=0'),
+      c_args: '-O0'),
     suite: ['unit', 'base'], env: test_env, timeout: 60)
 endif
 

@@ -72,7 +72,7 @@ foreach variant, defines : secp_variants
     test('executor_' + unit + variant,
       executable('test_executor_' + unit + variant, 'test_' + unit + '.c', secp_sources,
         include_directories: root, c_args: ['-O2', defines], dependencies: [base_host, criterion]),
-      suite: ['unit', 'executor'], env: test_env, timeout: 600)
+      suite: ['unit', 'executor'] + (unit + variant == 'secp_via_chips' ? ['long'] : []), env: test_env, timeout: 600)
   endforeach
 endforeach
 test('executor_chips',
@@ -82,7 +82,7 @@ test('executor_chips',
 test('executor_vectors_secp', python,
   args: [base_vectors_py, 'wycheproof', vectors_dir / '.', meson.current_build_dir(),
     executable('test_executor_vectors_secp', 'test_vectors_secp.c', secp_sources,
-      include_directories: root, dependencies: [base_host, criterion])],
+      include_directories: root, c_args: compute_args, dependencies: [base_host, criterion])],
   suite: ['vectors', 'executor'], env: test_env, timeout: 300)
 test('executor_secp_tables', files('../../../executor/crypto/gen/secp_tables.py'),
   args: ['--check', crypto_dir / 'secp_tables.c'], suite: ['lint', 'executor'])

@@ -2,7 +2,7 @@
 foreach u : [['u256', []], ['u256_portable', ['-DTD_PORTABLE_ONLY']]]
   test('executor_' + u[0],
     executable('test_executor_' + u[0], 'test_u256.c', '../../../executor/evm/u256.c',
-      c_args: u[1], dependencies: [base_core, criterion]),
+      c_args: compute_args + u[1], dependencies: [base_core, criterion]),
     suite: ['unit', 'executor'], env: test_env, timeout: 180)
 endforeach
 

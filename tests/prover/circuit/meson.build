@@ -1,7 +1,7 @@
 test('prover_circuit',
   executable('test_prover_circuit', 'test_circuit.c', 'test_verify.c', 'test_aggregate.c', 'test_segments.c',
     'toy.c', '../child.c', '../mutate.c', '../run.c', rv32_random_src, dependencies: [prover_tests, executor]),
-  suite: ['unit', 'prover'], env: test_env, timeout: 600)
+  suite: ['unit', 'prover', 'long'], env: test_env, timeout: 600)
 
 circuit_keys = executable('circuit_keys', 'keygen.c', dependencies: prover, build_by_default: false)
 test('prover_circuit_keys', circuit_keys, args: 'check', suite: ['unit', 'prover'], env: test_env, timeout: 600)

@@ -1,5 +1,5 @@
 gpu_emulator = static_library('gpu_emulator', 'emulator.c', 'kernels.c', include_directories: root,
-  build_by_default: false)
+  c_args: compute_args, build_by_default: false)
 # In a folder of its own, where nothing but LD_LIBRARY_PATH finds it.
 gpu_standin = shared_library('cuda', 'libcuda.c', soversion: '1', link_with: gpu_emulator,
   dependencies: prover_test, override_options: 'b_lundef=false')
@@ -16,7 +16,7 @@ test('prover_cuda',
   executable('test_prover_cuda', 'test_faults.c', 'test_kernels.c', 'test_proofs.c', 'twins.c',
     c_args: gpu_test_args, link_with: gpu_emulator,
     dependencies: [prover_cuda, prover_cells, prover_tests]),
-  depends: gpu_standin, suite: ['unit', 'prover'], env: test_env, timeout: 300)
+  depends: gpu_standin, suite: ['unit', 'prover', 'long'], env: test_env, timeout: 300)
 
 if guest_images.has_key('hello-guest')
   test('prover_devices', find_program('python3'),

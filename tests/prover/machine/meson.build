@@ -2,7 +2,7 @@
 prover_cells = declare_dependency(dependencies: prover_test, link_with: static_library('prover_cells',
   '../alone.c', '../cells.c', '../forge.c', '../forgeries.c', '../forgery.c', '../isa.c', '../judge.c',
   '../lookups.c', '../run.c', '../victim.c', rv32_random_src,
-  dependencies: prover_test, build_by_default: false))
+  dependencies: prover_test, c_args: compute_args, build_by_default: false))
 
 foreach unit : ['keccak', 'mulmod', 'muladd', 'poseidon2', 'secp']
   test('prover_' + unit,

@@ -1,6 +1,7 @@
 foreach unit : ['air', 'attacks', 'contract', 'field', 'grind', 'leaves', 'security', 'shapes', 'stark']
   test('prover_' + unit,
-    executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: prover_tests),
+    executable('test_prover_' + unit, 'test_' + unit + '.c', dependencies: prover_tests,
+      c_args: unit == 'leaves' ? compute_args : []),
     suite: ['unit', 'prover'], env: test_env, timeout: 300)
 endforeach
 
