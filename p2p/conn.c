@@ -311,13 +311,26 @@ static bool identity_free(struct p2p_conn *c)
     return loser != c;
 }
 
-/* The peer that gives way to a static one: the worst, and among equals the newest. */
+/* A validator can sign records for any number of transport keys: only one connection is owed. */
+static bool is_owed_room(const struct p2p_conn *c, const struct td_addr *validator)
+{
+    if (c->is_static || !p2p_is_fellow(c->net, validator))
+        return c->is_static;
+    for (uint32_t i = 0; i < P2P_PEERS_MAX; i++) {
+        const struct p2p_conn *p = c->net->peers[i];
+        if (p != NULL && td_addr_eq(&p->info.validator, validator))
+            return p == c;
+    }
+    return true;
+}
+
+/* The peer that gives way to one that is owed room: the worst, and among equals the newest. */
 static struct p2p_conn *displaceable(const struct p2p_net *net)
 {
     struct p2p_conn *worst = NULL;
     for (uint32_t i = 0; i < P2P_PEERS_MAX; i++) {
         struct p2p_conn *p = net->peers[i];
-        if (p == NULL || p->is_static || p->doomed)
+        if (p == NULL || p->doomed || is_owed_room(p, &p->info.validator))
             continue;
         if (worst == NULL || p->info.score < worst->info.score ||
             (p->info.score == worst->info.score && p->info.since_ns >= worst->info.since_ns))
@@ -326,22 +339,24 @@ static struct p2p_conn *displaceable(const struct p2p_net *net)
     return worst;
 }
 
-static bool room_for(struct p2p_conn *c)
+static bool room_for(struct p2p_conn *c, const struct td_addr *validator)
 {
     struct p2p_net *net = c->net;
     p2p_net_reap(net);
     if (net->peer_count < net->options.max_peers)
         return true;
-    struct p2p_conn *out = c->is_static ? displaceable(net) : NULL;
-    if (out == NULL) {
-        net->stats.refused_full++;
-        c->quiet = true;
-        p2p_conn_doom(c, "no room for another peer");
-        return false;
+    const bool owed = is_owed_room(c, validator);
+    struct p2p_conn *out = owed ? displaceable(net) : NULL;
+    if (out != NULL) {
+        p2p_conn_doom(out, "gives way to a static peer or a validator");
+        p2p_net_reap(net);
     }
-    p2p_conn_doom(out, "gives way to a static peer");
-    p2p_net_reap(net);
-    return true;
+    if (owed && net->peer_count < P2P_PEERS_MAX)
+        return true;
+    net->stats.refused_full++;
+    c->quiet = true;
+    p2p_conn_doom(c, "no room for another peer");
+    return false;
 }
 
 static void come_up(struct p2p_conn *c, const struct p2p_record *record)
@@ -351,7 +366,7 @@ static void come_up(struct p2p_conn *c, const struct p2p_record *record)
     uint32_t id = 0;
     while (net->peers[id] != NULL)
         id++;
-    TD_ASSERT(id < P2P_PEERS_MAX && net->peer_count < net->options.max_peers);
+    TD_ASSERT(id < P2P_PEERS_MAX);
     if (!c->outgoing)
         net->stranger_count--;
     c->state = P2P_UP;
@@ -379,7 +394,7 @@ static void hello_take(struct p2p_conn *c, struct td_bytes body)
 {
     struct p2p_hello h;
     enum td_error err = p2p_hello_decode(&h, body);
-    if (hello_good(c, &h, err) && identity_free(c) && room_for(c))
+    if (hello_good(c, &h, err) && identity_free(c) && room_for(c, &h.record.validator))
         come_up(c, &h.record);
 }
 

@@ -227,6 +227,11 @@ bool p2p_is_member(const struct p2p_net *net, const struct td_addr *validator)
     return net->options.is_member == NULL || net->options.is_member(net->events.ctx, validator);
 }
 
+bool p2p_is_fellow(const struct p2p_net *net, const struct td_addr *validator)
+{
+    return p2p_is_member(net, &net->options.self.validator) && p2p_is_member(net, validator);
+}
+
 static bool is_lost(const struct p2p_net *net, const struct p2p_learnt *l)
 {
     const uint64_t now_s = p2p_wall_s(net), unseen_s = now_s > l->seen_s ? now_s - l->seen_s : 0;
@@ -273,8 +278,11 @@ static uint32_t dial_learnt(struct p2p_net *net, bool members, uint32_t busy, ui
     const uint32_t from = randombytes_uniform(P2P_LEARNT_MAX);
     for (uint32_t i = 0; i < P2P_LEARNT_MAX; i++) {
         struct p2p_learnt *l = &net->learnt[(from + i) % P2P_LEARNT_MAX];
-        if (busy >= most || net->peer_count + busy >= net->options.max_peers)
+        if (busy >= most)
             break;
+        if (net->peer_count + busy >= net->options.max_peers &&
+            !(l->used && p2p_is_fellow(net, &l->record.validator)))
+            continue;
         if (!l->used || !l->dialable || p2p_is_member(net, &l->record.validator) != members ||
             !due(net, &l->dial, now_ns) || dialled_statically(net, &l->record))
             continue;

@@ -24,7 +24,9 @@
  *    dialled until they have answered once, and again whenever few peers are left.
  * 9. An address is dialled, passed on and kept in the address book only where it can lead to its
  *    owner: an unspecified one never, a loopback one only between nodes that met over loopback.
- * 10. A name is resolved anew for every attempt, off the loop (p2p/resolve.h). */
+ * 10. A name is resolved anew for every attempt, off the loop (p2p/resolve.h).
+ * 11. At max_peers, static peers and, on a validator, one connection of each other validator
+ *     displace the rest, and then exceed it, up to P2P_PEERS_MAX. */
 #pragma once
 
 #include <event2/event.h>
@@ -68,7 +70,7 @@ struct p2p_net_options {
     struct p2p_record self; /* this node's own signed record; goes into its Hello */
     char listen_host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t listen_port;                /* 0: the system chooses (tests); p2p_net_port tells */
-    uint32_t max_peers;                  /* <= P2P_PEERS_MAX */
+    uint32_t max_peers;                  /* <= P2P_PEERS_MAX; see 11 */
     int64_t handshake_ns;                /* from accept or connect to Hello */
     uint32_t per_ip;                     /* handshakes in flight from one address; 0: 8 */
     const struct p2p_static_peer *peers; /* copied */

@@ -338,6 +338,8 @@ void p2p_conn_send_reset(struct p2p_conn *c);
 enum td_error p2p_dial_init(struct p2p_net *net, const struct p2p_net_options *options,
                             char why[160]);
 bool p2p_is_member(const struct p2p_net *net, const struct td_addr *validator);
+/* Whether this node and `validator` are both members: votes travel directly between them. */
+bool p2p_is_fellow(const struct p2p_net *net, const struct td_addr *validator);
 void p2p_dial_tick(struct p2p_net *net, uint64_t now_ns);
 /* The connection of `c->dial` ended. */
 void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns);

@@ -307,9 +307,42 @@ Test(net, peer_exchange_finds_the_third)
     cr_assert_eq(p2p_peer_count(nodes[0].net), 3);
 }
 
+static bool is_node_0_2_or_3(void *ctx, const struct td_addr *validator)
+{
+    (void)ctx;
+    return td_addr_eq(validator, &nodes[0].options.self.validator) ||
+           td_addr_eq(validator, &nodes[2].options.self.validator) ||
+           td_addr_eq(validator, &nodes[3].options.self.validator);
+}
+
+static bool is_nobody(void *ctx, const struct td_addr *validator)
+{
+    (void)ctx;
+    (void)validator;
+    return false;
+}
+
+Test(net, validators_connect_to_each_other_whatever_max_peers_says)
+{
+    for (uint32_t i = 0; i < 4; i++)
+        node_prepare(i);
+    nodes[0].options.max_peers = 1;
+    nodes[0].options.is_member = is_node_0_2_or_3;
+    node_start(0);
+    for (uint32_t i = 1; i < 4; i++) {
+        node_knows(i, 0, true, 0);
+        node_start(i);
+        UNTIL(p2p_net_find(nodes[0].net, nodes[i].options.self.transport) != NULL);
+    }
+    UNTIL(stats_of(0).refused_full > 0); /* node 1 gave way, and tries again */
+    cr_assert_eq(p2p_peer_count(nodes[0].net), 2);
+    cr_assert_null(p2p_net_find(nodes[0].net, nodes[1].options.self.transport));
+}
+
 Test(net, static_peers_have_room_before_strangers)
 {
     node_prepare(0);
+    nodes[0].options.is_member = is_nobody;
     nodes[0].options.max_peers = 2;
     node_prepare(3);
     node_start(3);
