@@ -1,5 +1,6 @@
 #include "home/argument.h"
 
+#include "base/host/quantity.h"
 #include "common/exit_codes.h"
 
 static int verdict(const struct node_cli *cli, FILE *err, const char *name, const char *text,
@@ -21,5 +22,34 @@ int node_cli_address(const struct node_cli *cli, FILE *err, const char *name, co
 int node_cli_amount(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                     struct td_wei *out)
 {
-    return verdict(cli, err, name, text, node_amount_parse(out, text == NULL ? "" : text));
+    const int code =
+        verdict(cli, err, name, text, node_amount_parse(out, text == NULL ? "" : text));
+    if (code == NODE_EXIT_OK && node_amount_is_bare_dust(out, text))
+        node_cli_warn(cli, err, "%s: %s without a unit is %s wei; for ether, write %sether", name,
+                      text, text, text);
+    return code;
+}
+
+bool node_cli_duration(uint64_t *out, const char *text, int64_t unit_ns, uint64_t least,
+                       uint64_t most)
+{
+    int64_t ns;
+    if (!node_cli_number(out, text, 0, UINT64_MAX)) {
+        if (!td_duration_parse(&ns, text) || ns % unit_ns != 0)
+            return false;
+        *out = (uint64_t)(ns / unit_ns);
+    }
+    return *out >= least && *out <= most;
+}
+
+bool node_cli_size(uint64_t *out, const char *text, int64_t unit_bytes, uint64_t least,
+                   uint64_t most)
+{
+    int64_t bytes;
+    if (!node_cli_number(out, text, 0, UINT64_MAX)) {
+        if (!td_size_parse(&bytes, text))
+            return false;
+        *out = (uint64_t)(bytes / unit_bytes);
+    }
+    return *out >= least && *out <= most;
 }

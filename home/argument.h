@@ -1,6 +1,6 @@
-/* Addresses and amounts on a command line (common/config/typed.h).  `name` is the flag or argument
- * that the complaint names.  Both return NODE_EXIT_OK, or NODE_EXIT_USAGE after a complaint on
- * `err`; a NULL `text` is a missing argument. */
+/* Addresses, amounts and quantities on a command line (common/config/typed.h).  `name` is the flag
+ * or argument that the complaint names.  The first two return NODE_EXIT_OK, or NODE_EXIT_USAGE
+ * after a complaint on `err`; a NULL `text` is a missing argument. */
 #pragma once
 
 #include "common/config/typed.h"
@@ -8,5 +8,14 @@
 
 int node_cli_address(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                      struct td_addr *out);
+/* Warns on `err` of a bare number that is dust. */
 int node_cli_amount(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                     struct td_wei *out);
+
+/* A number least .. most of the flag's own unit, which is `unit_ns` or `unit_bytes` long: bare, or
+ * with any unit of base/host/quantity.h.  A duration must be a whole number of them; a size is
+ * rounded down. */
+bool node_cli_duration(uint64_t *out, const char *text, int64_t unit_ns, uint64_t least,
+                       uint64_t most);
+bool node_cli_size(uint64_t *out, const char *text, int64_t unit_bytes, uint64_t least,
+                   uint64_t most);

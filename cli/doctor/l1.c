@@ -8,14 +8,15 @@
 #include "cli/doctor/doctor_internal.h"
 #include "cli/verify/probe.h"
 #include "cli/verify/verify.h"
+#include "common/config/typed.h"
 #include "common/exit_codes.h"
 #include "home/assets.h"
 #include "l1/calls/committee.h"
 #include "l1/session/client.h"
 
-#define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
 #define GWEI 1000000000u
-#define HISTORY_PAGES 64u /* of events; `tandem l1 verify` reads more */
+#define LARGE_TX_GAS 16000000u /* two pieces of a batch's data */
+#define HISTORY_PAGES 64u      /* of events; `tandem l1 verify` reads more */
 
 /* False: there is none, or it does not open. */
 static bool open_account(struct doctor *d, struct td_addr *account)
@@ -44,11 +45,11 @@ static bool open_account(struct doctor *d, struct td_addr *account)
 /* Of the newest block: money that has just been sent counts. */
 static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_addr *account)
 {
-    char addr[TD_ADDR_TEXT_BYTES];
+    char addr[TD_ADDR_TEXT_BYTES], has[NODE_AMOUNT_TEXT_BYTES];
     struct l1_head head;
     struct td_wei balance;
-    struct td_wei least = td_wei_of_u64(
-        (uint64_t)node_config_number(&d->cli.config, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI);
+    struct td_wei least =
+        td_wei_of_u64((uint64_t)node_config_number(&d->cli.config, NODE_OPT_L1_MAX_FEE));
     td_addr_print(addr, account);
     if (l1_rpc_head(rpc, L1_LATEST, &head) != TD_OK ||
         l1_rpc_balance(rpc, account, &head, &balance) != TD_OK) {
@@ -57,9 +58,12 @@ static void check_balance(struct doctor *d, struct l1_rpc *rpc, const struct td_
     }
     TD_ASSERT(td_wei_mul_u64(&least, &least, LARGE_TX_GAS, 0) == TD_OK);
     const bool enough = td_wei_cmp(&balance, &least) >= 0;
+    node_amount_print(has, &balance);
     (void)td_wei_div_u32(&balance, GWEI);
-    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %" PRIu64 " gwei%s",
-               addr, td_wei_is_u64(&balance) ? balance.limb[0] : UINT64_MAX,
+    if (d->cli.json) /* programs read the number from this text */
+        snprintf(has, sizeof has, "%" PRIu64 " gwei",
+                 td_wei_is_u64(&balance) ? balance.limb[0] : UINT64_MAX);
+    doctor_say(d, "L1 account", enough ? DOCTOR_PASS : DOCTOR_FAIL, "%s has %s%s", addr, has,
                enough ? "" : ": too little for one transaction at l1.max_fee_gwei");
 }
 

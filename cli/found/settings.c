@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/host/escape.h"
+#include "base/host/quantity.h"
 
 struct edit {
     char **text;
@@ -63,6 +64,9 @@ static void print_value(FILE *out, const struct node_config *c, enum node_option
         fputs(i == 0 ? "" : ", ", out);
         if (o->kind == NODE_OPTION_BOOLEAN) {
             fputs(v->items[i].number != 0 ? "true" : "false", out);
+        } else if (o->kind == NODE_OPTION_GWEI) {
+            char gwei[TD_GWEI_TEXT_BYTES];
+            fputs(td_gwei_print(gwei, (uint64_t)v->items[i].number), out);
         } else if (v->items[i].text == NULL) {
             fprintf(out, "%" PRId64, v->items[i].number);
         } else {

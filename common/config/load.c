@@ -7,7 +7,9 @@
 
 #include "base/core/assert.h"
 #include "base/host/escape.h"
+#include "base/host/list.h"
 #include "base/host/log.h"
+#include "base/host/quantity.h"
 #include "base/host/text.h"
 #include "common/config/options_internal.h"
 #include "common/config/suggest.h"
@@ -76,34 +78,38 @@ static const char *suggestion(char out[NAME_BYTES + 24u], const char *name,
 static bool set_text(struct node_option_value *v, const struct node_option_info *o,
                      const char *text, char why[WHY_BYTES])
 {
-    char item[NODE_OPTION_TEXT_MAX + 1u];
+    char item[NODE_OPTION_TEXT_MAX + 8u]; /* what is too long stays so */
     if (!o->list)
         return node_option_add_text(v, o, text, why, WHY_BYTES);
-    if (td_text_trim(td_bytes_of_text(text)).len == 0)
-        return true;
-    while (*text != '\0') {
-        size_t len = strcspn(text, ",");
-        if (len > NODE_OPTION_TEXT_MAX || td_text_trim(td_bytes_of(text, len)).len == 0 ||
-            v->count == NODE_OPTION_ITEMS_MAX) {
+    const bool spaced = o->kind == NODE_OPTION_TEXT || o->kind == NODE_OPTION_LABEL;
+    while (td_list_next(item, sizeof item, &text, spaced ? TD_LIST_TEXTS : TD_LIST_WORDS)) {
+        if (item[0] == '\0' || v->count == NODE_OPTION_ITEMS_MAX) {
             node_option_expected(why, WHY_BYTES, o);
             return false;
         }
-        memcpy(item, text, len);
-        item[len] = '\0';
         if (!node_option_add_text(v, o, item, why, WHY_BYTES))
             return false;
-        text += len;
-        if (*text == ',' && *++text == '\0') { /* nothing behind the last comma */
-            node_option_expected(why, WHY_BYTES, o);
-            return false;
-        }
     }
     return true;
+}
+
+/* A size or a price is a number, or a string with a unit. */
+static bool add_quantity(struct node_option_value *v, const struct node_option_info *o,
+                         const struct node_toml_value *t, char why[WHY_BYTES])
+{
+    char text[TD_GWEI_TEXT_BYTES] = "";
+    if (t->type == NODE_TOML_INTEGER)
+        snprintf(text, sizeof text, "%" PRId64, t->integer);
+    else if (t->type == NODE_TOML_FLOAT && t->integer > 0 && o->kind == NODE_OPTION_GWEI)
+        return node_option_add_number(v, o, t->integer, why, WHY_BYTES);
+    return node_option_add_text(v, o, t->type == NODE_TOML_STRING ? t->text : text, why, WHY_BYTES);
 }
 
 static bool add_toml(struct node_option_value *v, const struct node_option_info *o,
                      const struct node_toml_value *t, char why[WHY_BYTES])
 {
+    if (o->kind == NODE_OPTION_BYTES || o->kind == NODE_OPTION_GWEI)
+        return add_quantity(v, o, t, why);
     bool number = o->kind == NODE_OPTION_INTEGER;
     enum node_toml_type want = number                           ? NODE_TOML_INTEGER
                                : o->kind == NODE_OPTION_BOOLEAN ? NODE_TOML_BOOLEAN
@@ -421,8 +427,11 @@ static void print_text(FILE *out, const struct node_option_info *o, const char *
 static void print_item(FILE *out, const struct node_option_info *o,
                        const struct node_option_item *item)
 {
-    if (o->kind == NODE_OPTION_INTEGER)
+    char gwei[TD_GWEI_TEXT_BYTES];
+    if (o->kind == NODE_OPTION_INTEGER || o->kind == NODE_OPTION_BYTES)
         fprintf(out, "%" PRId64, item->number);
+    else if (o->kind == NODE_OPTION_GWEI)
+        fputs(td_gwei_print(gwei, (uint64_t)item->number), out);
     else if (o->kind == NODE_OPTION_BOOLEAN)
         fputs(item->number ? "true" : "false", out);
     else

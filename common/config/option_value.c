@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "base/core/hex.h"
+#include "base/host/quantity.h"
 #include "base/host/text.h"
 #include "common/config/options_internal.h"
 
@@ -125,52 +126,6 @@ static const char *peer_fault(char *text)
     return socket_fault(text + 65);
 }
 
-/* One "1.5s" at *text, which moves past it. */
-static bool duration_part(const char **text, int64_t *out)
-{
-    static const struct {
-        const char *unit;
-        int64_t ns;
-    } units[] = {{"ms", 1000000},
-                 {"min", INT64_C(60000000000)},
-                 {"s", INT64_C(1000000000)},
-                 {"m", INT64_C(60000000000)},
-                 {"h", INT64_C(3600000000000)}};
-    const char *at = *text;
-    size_t len = strspn(at, "0123456789");
-    size_t decimals = at[len] == '.' ? strspn(at + len + 1, "0123456789") : 0;
-    if (len == 0 || len > 12 || (at[0] == '0' && len > 1) || decimals > 6)
-        return false;
-    const char *unit = at + len + (decimals > 0 ? decimals + 1u : 0);
-    unit += strspn(unit, " ");
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strncmp(unit, units[i].unit, strlen(units[i].unit)) != 0)
-            continue;
-        int64_t fraction = 0, step = units[i].ns;
-        for (size_t k = 1; k <= decimals; k++) {
-            step /= 10;
-            fraction += (at[len + k] - '0') * step;
-        }
-        *text = unit + strlen(units[i].unit);
-        return !__builtin_mul_overflow(strtoll(at, NULL, 10), units[i].ns, out) &&
-               !__builtin_add_overflow(*out, fraction, out);
-    }
-    return false;
-}
-
-/* "250ms", "1.5s", "1m30s". */
-static bool duration(const char *text, int64_t *out)
-{
-    *out = 0;
-    do {
-        int64_t part;
-        if (!duration_part(&text, &part) || __builtin_add_overflow(*out, part, out))
-            return false;
-        text += strspn(text, " ");
-    } while (*text != '\0');
-    return true;
-}
-
 static bool integer(const char *text, int64_t *out)
 {
     size_t sign = text[0] == '-';
@@ -205,14 +160,25 @@ static const char *const FORMS[] = {
 void node_option_expected(char *out, size_t size, const struct node_option_info *o)
 {
     const char *list = o->list ? "a list, each item " : "";
+    char least[TD_GWEI_TEXT_BYTES], most[TD_GWEI_TEXT_BYTES];
     switch (o->kind) {
+    case NODE_OPTION_BYTES:
+        snprintf(out, size,
+                 "%sa size like 4096, \"256MiB\", \"1 GB\", from %" PRId64 " to %" PRId64 " bytes",
+                 list, o->least, o->most);
+        return;
+    case NODE_OPTION_GWEI:
+        snprintf(out, size, "%sa number of gwei from %s to %s", list,
+                 td_gwei_print(least, (uint64_t)o->least), td_gwei_print(most, (uint64_t)o->most));
+        return;
     case NODE_OPTION_INTEGER:
         snprintf(out, size, "%sa whole number from %" PRId64 " to %" PRId64, list, o->least,
                  o->most);
         return;
     case NODE_OPTION_DURATION:
         snprintf(out, size,
-                 "%sa time like \"250ms\", \"5s\", \"2m\", from %" PRId64 " ms to %" PRId64 " s",
+                 "%sa time like \"250ms\", \"5s\", \"2m\", \"1d\", from %" PRId64 " ms to %" PRId64
+                 " s",
                  list, o->least / 1000000, o->most / 1000000000);
         return;
     case NODE_OPTION_BOOLEAN:
@@ -271,7 +237,11 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
     const bool unset = text[0] == '\0' && !o->list && o->initial[0] == '\0';
     switch (o->kind) {
     case NODE_OPTION_INTEGER:
-        if (integer(text, &number))
+    case NODE_OPTION_BYTES:
+    case NODE_OPTION_GWEI:
+        if (o->kind == NODE_OPTION_BYTES  ? td_size_parse(&number, text)
+            : o->kind == NODE_OPTION_GWEI ? td_gwei_parse(&number, text)
+                                          : integer(text, &number))
             return node_option_add_number(v, o, number, why, size);
         good = false;
         break;
@@ -282,7 +252,7 @@ bool node_option_add_text(struct node_option_value *v, const struct node_option_
         good = false;
         break;
     case NODE_OPTION_DURATION:
-        good = duration(text, &number) && number >= o->least && number <= o->most;
+        good = td_duration_parse(&number, text) && number >= o->least && number <= o->most;
         break;
     case NODE_OPTION_CHOICE:
         for (char *c = text; *c != '\0'; c++)

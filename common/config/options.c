@@ -1,10 +1,10 @@
 #include "common/config/options.h"
 
 #include "base/core/assert.h"
-#include "base/core/limits.h"
 
 #define SECOND INT64_C(1000000000)
 #define HOUR (3600 * SECOND)
+#define WEI_PER_GWEI INT64_C(1000000000)
 #define MIB (INT64_C(1) << 20)
 #define GIB (INT64_C(1) << 30)
 #define TIB (INT64_C(1) << 40)
@@ -24,6 +24,10 @@
     OPTION(id, section, key, INTEGER, false, initial, NULL, least, most, summary)
 #define DURATION(id, section, key, initial, least, most, summary)                                  \
     OPTION(id, section, key, DURATION, false, initial, NULL, least, most, summary)
+#define BYTES(id, section, key, initial, least, most, summary)                                     \
+    OPTION(id, section, key, BYTES, false, initial, NULL, least, most, summary)
+#define GWEI(id, section, key, initial, least, most, summary)                                      \
+    OPTION(id, section, key, GWEI, false, initial, NULL, least, most, summary)
 #define BOOLEAN(id, section, key, initial, summary)                                                \
     OPTION(id, section, key, BOOLEAN, false, initial, NULL, 0, 1, summary)
 
@@ -40,15 +44,16 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "peers that are always kept; `tandem init` prints the id"),
     OPTION(P2P_SEEDS, "p2p", "seeds", PEER, true, "", NULL, 0, 0,
            "nodes that are asked for the validators' addresses"),
-    INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", TD_PEERS_MIN, 4096,
-            "connections at once; more than 512 counts as 512"),
+    INTEGER(P2P_MAX_PEERS, "p2p", "max_peers", "192", 1, 4096,
+            "connections at once, at most 512; configured peers and a validator's fellow "
+            "validators get one even beyond it"),
     DURATION(P2P_HANDSHAKE_TIMEOUT, "p2p", "handshake_timeout", "5s", SECOND / 10, 60 * SECOND,
              "time for an incoming connection to complete its handshake"),
 
     INTEGER(MEMPOOL_MAX_TXS, "mempool", "max_txs", "65536", 1, 10000000,
             "pending transactions held; a full mempool evicts some"),
-    INTEGER(MEMPOOL_MAX_BYTES, "mempool", "max_bytes", "134217728", MIB, 64 * GIB,
-            "bytes of transactions held"),
+    BYTES(MEMPOOL_MAX_BYTES, "mempool", "max_bytes", "134217728", MIB, 64 * GIB,
+          "bytes of transactions held"),
     INTEGER(MEMPOOL_PER_ACCOUNT, "mempool", "per_account", "64", 1, 65536,
             "transactions held of one sender"),
     DURATION(MEMPOOL_IDLE_WAIT, "mempool", "idle_wait", "200ms", 0, SECOND,
@@ -68,8 +73,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     TEXTS(RPC_NAMESPACES, "rpc", "namespaces", "eth,net,web3,tandem",
           "methods served; also txpool (this node's mempool) and debug (a trace takes as long as "
           "its block took)"),
-    INTEGER(RPC_MAX_BODY_BYTES, "rpc", "max_body_bytes", "2097152", 1024, GIB,
-            "size of one request or batch"),
+    BYTES(RPC_MAX_BODY_BYTES, "rpc", "max_body_bytes", "2097152", 1024, GIB,
+          "size of one request or batch"),
     INTEGER(RPC_MAX_CONNS, "rpc", "max_conns", "1024", 1, 1000000,
             "connections for HTTP, and again for WebSocket; a remote address gets a quarter"),
     INTEGER(RPC_RATE_PER_IP, "rpc", "rate_per_ip", "1000", 0, 10000000,
@@ -93,15 +98,15 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     CHOICE(STORAGE_SYNCHRONOUS, "storage", "synchronous", "full", "full normal",
            "normal, for followers only, may lose the newest blocks in a power cut; the sign guard "
            "is always full"),
-    INTEGER(STORAGE_MIN_FREE_BYTES, "storage", "min_free_bytes", "2147483648", 0, 64 * TIB,
-            "below this much free disk the node stops writing and signing"),
+    BYTES(STORAGE_MIN_FREE_BYTES, "storage", "min_free_bytes", "2147483648", 0, 64 * TIB,
+          "below this much free disk the node stops writing and signing"),
     INTEGER(STORAGE_SNAPSHOT_BLOCKS, "storage", "snapshot_blocks", "1024", 0, 1000000000,
             "blocks between snapshots; a node twice that far behind fetches one; 0: neither make "
             "nor fetch them"),
     INTEGER(STORAGE_PRUNE, "storage", "prune", "0", 0, INT64_C(1) << 53,
             "newest blocks kept at least; 0: keep all"),
-    INTEGER(STORAGE_CACHE_BYTES, "storage", "cache_bytes", "268435456", INT64_C(1) << 20, TIB,
-            "memory for the state; the rest is read from disk"),
+    BYTES(STORAGE_CACHE_BYTES, "storage", "cache_bytes", "268435456", INT64_C(1) << 20, TIB,
+          "memory for the state; the rest is read from disk"),
     BOOLEAN(STORAGE_ARCHIVE, "storage", "archive", "false",
             "keep the state of every block from now on"),
     BOOLEAN(STORAGE_DROP_ARCHIVE, "storage", "drop_archive", "false",
@@ -114,9 +119,9 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(
         PROVER_IN_FLIGHT, "prover", "in_flight", "4", 1, 32,
         "concurrent proofs for each GPU; each needs a core and 0.5 GiB beyond prover.mem_limit"),
-    INTEGER(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
-            "a worker's memory, on the host and again on its GPU; proofs need 3 GiB; `tandem "
-            "settle` plans segments for its own value"),
+    BYTES(PROVER_MEM_LIMIT, "prover", "mem_limit", "8589934592", 64 * MIB, 64 * TIB,
+          "a worker's memory, on the host and again on its GPU; proofs need 3 GiB; `tandem "
+          "settle` plans segments for its own value"),
     INTEGER(PROVER_BATCH_BLOCKS, "prover", "batch_blocks", "300", 1, 100000,
             "most blocks in one proof of several batches"),
     TEXT(PROVER_QUEUE, "prover", "queue", "sqlite",
@@ -138,8 +143,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
     INTEGER(L1_QUORUM, "l1", "quorum", "0", 0, 16, "endpoints that must agree; 0: more than half"),
     CHOICE(L1_CONFIRMATIONS, "l1", "confirmations", "finalized", "finalized safe latest",
            "which L1 blocks count; latest is for development only"),
-    INTEGER(L1_MAX_FEE_GWEI, "l1", "max_fee_gwei", "200", 1, 1000000,
-            "most paid per gas; new transactions wait above half of it"),
+    GWEI(L1_MAX_FEE, "l1", "max_fee_gwei", "200", WEI_PER_GWEI / 1000, 1000000 * WEI_PER_GWEI,
+         "most paid per gas; new transactions wait above half of it"),
     DURATION(L1_RESUBMIT_AFTER, "l1", "resubmit_after", "36s", SECOND, HOUR,
              "until a transaction that no block takes is sent again, or its fee raised"),
     INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,
@@ -190,8 +195,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "form of a line; json: one object each"),
     TEXT(LOG_FILE, "log", "file", "",
          "appended to, and reopened on SIGHUP, for logrotate; empty: standard error"),
-    INTEGER(LOG_ROTATE_BYTES, "log", "rotate_bytes", "104857600", 0, TIB,
-            "size at which the file is rotated, keeping FILE.1 to FILE.5; 0: never"),
+    BYTES(LOG_ROTATE_BYTES, "log", "rotate_bytes", "104857600", 0, TIB,
+          "size at which the file is rotated, keeping FILE.1 to FILE.5; 0: never"),
 
     BOOLEAN(FAULT_ENABLED, "fault", "enabled", "false",
             "fault injection; refused outside development chains"),

@@ -75,7 +75,7 @@ enum node_option {
     NODE_OPT_L1_ENDPOINTS,
     NODE_OPT_L1_QUORUM,
     NODE_OPT_L1_CONFIRMATIONS,
-    NODE_OPT_L1_MAX_FEE_GWEI,
+    NODE_OPT_L1_MAX_FEE,
     NODE_OPT_L1_RESUBMIT_AFTER,
     NODE_OPT_L1_MAX_LAG_BLOCKS,
     NODE_OPT_L1_CONTRACT,
@@ -113,7 +113,9 @@ enum node_option_kind {
     NODE_OPTION_ID,       /* a transport id: 64 hex digits */
     NODE_OPTION_HOST,     /* a host name without a port, "*.suffix" or "*" */
     NODE_OPTION_LABEL,    /* "0xADDRESS=NAME": 42 characters, "=", and at least one more */
-    NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1h"; held in nanoseconds */
+    NODE_OPTION_DURATION, /* "250ms", "5s", "2m", "1d"; held in nanoseconds */
+    NODE_OPTION_BYTES,    /* 4096, "256MiB", "1 GB" */
+    NODE_OPTION_GWEI,     /* 200, 0.5; held in wei */
     NODE_OPTION_INTEGER,
     NODE_OPTION_BOOLEAN,
 };
@@ -132,14 +134,15 @@ struct node_option_info {
     bool list;
     const char *initial; /* as a variable would say it; a list's items are parted by commas */
     const char *choices; /* of CHOICE: words parted by spaces */
-    int64_t least, most; /* INTEGER; DURATION: nanoseconds */
+    int64_t least, most; /* of an item's number */
     const char *summary; /* for `config show` and the manual */
 };
 
 /* One item of a value. */
 struct node_option_item {
-    char *text;     /* every kind but INTEGER and BOOLEAN; malloc'ed */
-    int64_t number; /* INTEGER, DURATION in ns, BOOLEAN 0 or 1, CHOICE its index */
+    char *text; /* every kind but INTEGER, BYTES, GWEI and BOOLEAN; malloc'ed */
+    int64_t
+        number; /* INTEGER, BYTES, DURATION in ns, GWEI in wei, BOOLEAN 0 or 1, CHOICE its index */
 };
 
 struct node_option_value {

@@ -358,7 +358,8 @@ static bool digits(struct parser *p, int64_t base, bool negative, int64_t *out)
             continue;
         }
         if (d < 0 || d >= base)
-            return bad(p, "not a digit of a number; a time or an address is written in quotes");
+            return bad(
+                p, "not a digit of a number; a time, a size or an address is written in quotes");
         if (__builtin_mul_overflow(n, base, &n) ||
             __builtin_add_overflow(n, negative ? -(int64_t)d : (int64_t)d, &n))
             return bad(p, "the number needs more than 64 bits");
@@ -403,8 +404,10 @@ static bool float_or_date(struct parser *p, struct node_toml_value *v)
     size_t len = node_toml_date_length(rest);
     v->type = NODE_TOML_DATE;
     if (len == 0) {
-        len = node_toml_float_length(rest, &whole, &v->integer);
+        len = node_toml_float_length(rest, 0, &whole, &v->integer);
         v->type = whole ? NODE_TOML_INTEGER : NODE_TOML_FLOAT;
+        if (!whole)
+            (void)node_toml_float_length(rest, 9, &whole, &v->integer);
     }
     if (len == 0 || (len < rest.len && !ends_word(p->at[len])))
         return false;

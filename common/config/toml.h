@@ -48,7 +48,7 @@ struct node_toml_value {
     enum node_toml_type type;
     uint32_t line, column;
     const char *text; /* STRING: NUL-terminated UTF-8 without a NUL inside */
-    int64_t integer;
+    int64_t integer;  /* FLOAT: its billionths if they are whole and fit, else 0 */
     bool boolean;
     const struct node_toml_value *items; /* ARRAY: [item_count] of one type */
     uint32_t item_count;

@@ -59,13 +59,14 @@ static bool read_exponent(int64_t *out, struct td_bytes text, size_t *i)
     return true;
 }
 
-size_t node_toml_float_length(struct td_bytes text, bool *whole, int64_t *value)
+size_t node_toml_float_length(struct td_bytes text, int places, bool *whole, int64_t *value)
 {
     struct decimal d = {0};
     int64_t exponent = 0;
     const bool negative = at(text, 0) == '-';
     size_t i = negative || at(text, 0) == '+';
     *whole = false;
+    *value = 0;
     if (text.len >= i + 3u &&
         (memcmp(text.ptr + i, "inf", 3) == 0 || memcmp(text.ptr + i, "nan", 3) == 0))
         return i + 3u;
@@ -86,7 +87,7 @@ size_t node_toml_float_length(struct td_bytes text, bool *whole, int64_t *value)
     }
     if (i == integer_end)
         return 0;
-    d.zeros += exponent - (d.count - integer_digits);
+    d.zeros += exponent + places - (d.count - integer_digits);
     const bool fraction = d.digits != 0 && d.zeros < 0;
     scale(&d);
     *whole = !fraction && !d.overflow;

@@ -6,9 +6,9 @@
 
 #include "base/core/types.h"
 
-/* *whole: the float is exactly an integer of 64 bits, which is then in *value.  The arithmetic is
- * decimal, so nothing is rounded. */
-size_t node_toml_float_length(struct td_bytes text, bool *whole, int64_t *value);
+/* *whole: the float times 10^places is exactly an integer of 64 bits, which is then in *value.  The
+ * arithmetic is decimal, so nothing is rounded. */
+size_t node_toml_float_length(struct td_bytes text, int places, bool *whole, int64_t *value);
 
 /* By shape only: no option takes a date, so the calendar is not checked. */
 size_t node_toml_date_length(struct td_bytes text);

@@ -67,7 +67,13 @@ const char *node_amount_parse(struct td_wei *out, const char *text)
     return why;
 }
 
-void node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount)
+bool node_amount_is_bare_dust(const struct td_wei *amount, const char *text)
+{
+    return text[strspn(text, DIGITS)] == '\0' && !td_wei_is_zero(amount) && td_wei_is_u64(amount) &&
+           amount->limb[0] < 1000000000u;
+}
+
+const char *node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount)
 {
     char whole[TD_WEI_TEXT_BYTES], fraction[24];
     struct td_wei ether = *amount;
@@ -76,13 +82,14 @@ void node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *am
     if (td_wei_is_zero(&ether) && high < 1000u) {
         td_wei_print(whole, amount);
         snprintf(out, NODE_AMOUNT_TEXT_BYTES, "%swei", whole);
-        return;
+        return out;
     }
     td_wei_print(whole, &ether);
     int len = snprintf(fraction, sizeof fraction, ".%09u%09u", (unsigned)high, (unsigned)low);
     while (fraction[len - 1] == '0')
         len--;
     snprintf(out, NODE_AMOUNT_TEXT_BYTES, "%.60s%.*sether", whole, len == 1 ? 0 : len, fraction);
+    return out;
 }
 
 const char *node_address_parse(struct td_addr *out, const char *text)

@@ -12,8 +12,12 @@
  * "32ether", "1.5 gwei", "1000".  Without a unit it is wei, and may be hex: "0x3e8".  The result is
  * exact: a fraction of a wei is refused, never rounded. */
 const char *node_amount_parse(struct td_wei *out, const char *text);
-/* In ether from 0.000001 ether on, else in wei: "1.5ether", "7wei".  It parses back. */
-void node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount);
+/* In ether from 0.000001 ether on, else in wei: "1.5ether", "7wei".  It parses back.  Returns
+ * `out`.  All text for people shows ether this way; JSON and metrics have wei. */
+const char *node_amount_print(char out[NODE_AMOUNT_TEXT_BYTES], const struct td_wei *amount);
+/* Whether `text`, which parsed to `amount`, is a bare number so small that its writer may have
+ * meant ether: above zero and below one gwei.  It still means wei; the caller warns. */
+bool node_amount_is_bare_dust(const struct td_wei *amount, const char *text);
 
 /* "0x" and 40 hex digits.  Mixed case must match the checksum of EIP-55; letters of one case carry
  * none.  The zero address is refused. */

@@ -169,8 +169,7 @@ int l1_txmgr_open(struct l1_txmgr *m, const struct l1_txmgr_config *c)
     m->progress_s = l1_now_s();
     if (code == NODE_EXIT_OK && c->l2_chain_id == 0) {
         config.final = node_l1_final(options);
-        config.outbox.max_fee =
-            (uint64_t)node_config_number(options, NODE_OPT_L1_MAX_FEE_GWEI) * GWEI;
+        config.outbox.max_fee = (uint64_t)node_config_number(options, NODE_OPT_L1_MAX_FEE);
         config.outbox.resubmit_ms =
             (uint64_t)node_config_number(options, NODE_OPT_L1_RESUBMIT_AFTER) / 1000000u;
         if (l1_rpc_chain_id(c->rpc, &config.chain_id) != TD_OK)

@@ -114,7 +114,8 @@ Test(config, addresses_peers_and_times)
         {"p2p.peers", "h:1", false},
         {"p2p.peers", ID "0@h:1", false},
         {"p2p.peers", ID "@h", false},
-        {"p2p.peers", ID "@h:1,", false},
+        {"p2p.peers", ID "@h:1,", true},
+        {"p2p.peers", ID "@h:1,," ID "@h:2", false},
         {"p2p.peers", "," ID "@h:1", false},
         {"p2p.handshake_timeout", "100ms", true},
         {"p2p.handshake_timeout", "60s", true},
@@ -124,9 +125,9 @@ Test(config, addresses_peers_and_times)
         {"p2p.handshake_timeout", "99ms", false},
         {"p2p.handshake_timeout", "61s", false},
         {"p2p.handshake_timeout", "5", false},
-        {"p2p.handshake_timeout", "5sec", false},
+        {"p2p.handshake_timeout", "5lightyears", false},
         {"p2p.handshake_timeout", "-5s", false},
-        {"p2p.handshake_timeout", "05s", false},
+        {"p2p.handshake_timeout", "1M", false},
         {"p2p.handshake_timeout", "999999999999h", false},
         {"log.level", "warn", true},
         {"log.level", "war", false},
@@ -151,6 +152,63 @@ Test(config, addresses_peers_and_times)
     cr_expect_eq(node_config_number(&c, NODE_OPT_LOG_LEVEL), 2, "warn");
 }
 
+Test(config, sizes_prices_and_days_have_their_values)
+{
+    static const struct {
+        enum node_option option;
+        const char *toml;
+        int64_t want; /* -1: refused */
+    } cases[] = {
+        {NODE_OPT_STORAGE_CACHE_BYTES, "268435456", 256 << 20},
+        {NODE_OPT_STORAGE_CACHE_BYTES, "\"256MiB\"", 256 << 20},
+        {NODE_OPT_STORAGE_CACHE_BYTES, "\"256m\"", 256 << 20},
+        {NODE_OPT_STORAGE_CACHE_BYTES, "\"1 GB\"", 1000000000},
+        {NODE_OPT_STORAGE_CACHE_BYTES, "2e9", 2000000000},
+        {NODE_OPT_STORAGE_CACHE_BYTES, "\"1KiB\"", -1},
+        {NODE_OPT_PROVER_MEM_LIMIT, "\"1.5Ti\"", INT64_C(3) << 39},
+        {NODE_OPT_LOG_ROTATE_BYTES, "\"1.1KiB\"", 1126},
+        {NODE_OPT_LOG_ROTATE_BYTES, "\"1.000\"", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "\"1,5GB\"", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "\"GB\"", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "\"16777216TiB\"", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "0.5", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "-1", -1},
+        {NODE_OPT_LOG_ROTATE_BYTES, "true", -1},
+        {NODE_OPT_L1_MAX_FEE, "200", INT64_C(200000000000)},
+        {NODE_OPT_L1_MAX_FEE, "0.5", 500000000},
+        {NODE_OPT_L1_MAX_FEE, "25e-3", 25000000},
+        {NODE_OPT_L1_MAX_FEE, "\"1.5 Gwei\"", 1500000000},
+        {NODE_OPT_L1_MAX_FEE, "1.0000000001", -1},
+        {NODE_OPT_L1_MAX_FEE, "\"1.0000000001\"", -1},
+        {NODE_OPT_L1_MAX_FEE, "\"1ether\"", -1},
+        {NODE_OPT_L1_MAX_FEE, "nan", -1},
+        {NODE_OPT_L1_MAX_FEE, "0", -1},
+        {NODE_OPT_PROVER_TAKEOVER_AFTER, "\"1d\"", INT64_C(86400000000000)},
+        {NODE_OPT_PROVER_TAKEOVER_AFTER, "\"0.5 days 1h\"", INT64_C(46800000000000)},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct node_option_info *o = node_option_info(cases[i].option);
+        char text[128];
+        snprintf(text, sizeof text, "%s.%s = %s", o->section, o->key, cases[i].toml);
+        cr_expect_eq(file(text) == TD_OK ? node_config_number(&c, cases[i].option) : -1,
+                     cases[i].want, "%s", text);
+    }
+}
+
+Test(config, a_list_may_have_spaces_lines_and_a_last_comma)
+{
+    static const char *const lists[] = {"a;x,b c", " a;x , b c ,", "a;x\r\n\r\nb c\r\n",
+                                        "a;x,\nb c,\n"};
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        cr_assert_eq(node_config_flag(&c, &e, "tee.quotes", lists[i]), TD_OK, "%s", e.text);
+        cr_assert_eq(node_config_count(&c, NODE_OPT_TEE_QUOTES), 2);
+        cr_expect_str_eq(node_config_item(&c, NODE_OPT_TEE_QUOTES, 0)->text, "a;x");
+        cr_expect_str_eq(node_config_item(&c, NODE_OPT_TEE_QUOTES, 1)->text, "b c");
+    }
+    cr_assert_eq(node_config_flag(&c, &e, "prover.devices", "0 1; 2 ,3"), TD_OK);
+    cr_expect_eq(node_config_count(&c, NODE_OPT_PROVER_DEVICES), 4);
+}
+
 Test(config, refusals_of_a_file_name_the_place_and_the_cure)
 {
     static const struct {
@@ -164,9 +222,8 @@ Test(config, refusals_of_a_file_name_the_place_and_the_cure)
         {"[p2p]\nzzzzzzzzzzzz = 1\n", "t.toml:2:1: unknown option \"p2p.zzzzzzzzzzzz\"\n"},
         {"[[p2p]]\n", "t.toml:1:1: [[p2p]] is written [p2p], once"},
         {"[p2p]\nmax_peers = \"192\"\n",
-         "t.toml:2:13: p2p.max_peers: expected a whole number from 192 to 4096"},
-        {"[p2p]\nmax_peers = 191\n",
-         "t.toml:2:13: p2p.max_peers: expected a whole number from 192"},
+         "t.toml:2:13: p2p.max_peers: expected a whole number from 1 to 4096"},
+        {"[p2p]\nmax_peers = 0\n", "t.toml:2:13: p2p.max_peers: expected a whole number from 1 "},
         {"[p2p]\npeers = \"a\"\n", "t.toml:2:9: p2p.peers: expected a list, each item a peer"},
         {"[p2p]\npeers = [\n\"" ID "@h:1\",\n\"b\"]\n", "t.toml:4:1: p2p.peers: expected a list"},
         {"[ops]\nmetrics = 1\n", "t.toml:2:11: ops.metrics: expected true or false"},
@@ -191,7 +248,7 @@ Test(config, unknown_variables_warn_and_unknown_flags_are_refused)
     cr_expect_str_eq(e.text, "ignored, as no option has this variable: TANDEM_P2P_LISTN (did you "
                              "mean TANDEM_P2P_LISTEN?), TANDEM_PORT");
     cr_expect_eq(environment("TANDEM_P2P_MAX_PEERS=many"), TD_E_MALFORMED);
-    cr_expect_str_eq(e.text, "TANDEM_P2P_MAX_PEERS: \"many\": expected a whole number from 192 to "
+    cr_expect_str_eq(e.text, "TANDEM_P2P_MAX_PEERS: \"many\": expected a whole number from 1 to "
                              "4096");
     cr_expect_eq(environment("TANDEM_HOME=/x"), TD_OK);
     cr_expect_eq(environment("OTHER_P2P_LISTN=x"), TD_OK);
@@ -216,7 +273,8 @@ static char *printed(bool origins)
 Test(config, what_is_printed_reads_back_to_the_same)
 {
     cr_assert_eq(file("[node]\nname = \"a\\\"b\\\\c\\u0001\"\n[p2p]\npeers = [\"" ID "@h:1\"]\n"
-                      "handshake_timeout = \"2s\"\n[prover]\ndevices = [3, 4]\n"),
+                      "handshake_timeout = \"2s\"\n[prover]\ndevices = [3, 4]\n"
+                      "mem_limit = \"4GiB\"\n[l1]\nmax_fee_gwei = 0.25\n"),
                  TD_OK, "%s", e.text);
     char *first = printed(false);
     node_config_reset(&c);
@@ -224,6 +282,8 @@ Test(config, what_is_printed_reads_back_to_the_same)
     cr_assert_eq(file(first), TD_OK, "%s", e.text);
     char *second = printed(false);
     cr_expect_str_eq(first, second);
+    cr_expect_not_null(strstr(first, "mem_limit = 4294967296\n"));
+    cr_expect_not_null(strstr(first, "max_fee_gwei = 0.25\n"));
     cr_expect_str_eq(node_config_text(&c, NODE_OPT_NODE_NAME), "a\"b\\c\x01");
     cr_expect_eq(node_config_number(&c, NODE_OPT_P2P_HANDSHAKE_TIMEOUT), INT64_C(2000000000));
     for (size_t i = 0; i < NODE_OPTIONS_COUNT; i++)
@@ -241,6 +301,7 @@ Test(config, origins_name_file_variable_and_flag)
     cr_expect_not_null(strstr(text, "level = \"warn\"  # t.toml:2:3\n"));
     cr_expect_not_null(strstr(text, "listen = \"a:1\"  # TANDEM_OPS_LISTEN in the environment\n"));
     cr_expect_not_null(strstr(text, "http = \"b:2\"  # --rpc.http\n"));
+    cr_expect_not_null(strstr(text, "max_fee_gwei = 200  # default\n"));
     cr_expect_not_null(strstr(text, "max_peers = 192  # default\n"));
     free(text);
 }

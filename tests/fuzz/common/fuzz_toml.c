@@ -4,15 +4,33 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/list.h"
+#include "base/host/quantity.h"
 #include "common/config/toml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
+/* What options make of a string. */
+static void check_text(const char *text)
+{
+    char item[16], gwei[TD_GWEI_TEXT_BYTES];
+    int64_t n, again;
+    TD_ASSERT(!td_duration_parse(&n, text) || n >= 0);
+    TD_ASSERT(!td_size_parse(&n, text) || n >= 0);
+    if (td_gwei_parse(&n, text))
+        TD_ASSERT(td_gwei_parse(&again, td_gwei_print(gwei, (uint64_t)n)) && again == n);
+    for (const char *before = text; td_list_next(item, sizeof item, &text, TD_LIST_WORDS);
+         before = text)
+        TD_ASSERT(text > before && strpbrk(item, ", \n") == NULL);
+}
+
 static void check_value(const struct node_toml_value *v, uint32_t depth)
 {
     TD_ASSERT(v->line > 0 && v->column > 0 && depth < 2);
-    if (v->type == NODE_TOML_STRING)
+    if (v->type == NODE_TOML_STRING) {
         TD_ASSERT(v->text != NULL && strlen(v->text) <= NODE_TOML_BYTES_MAX);
+        check_text(v->text);
+    }
     for (uint32_t i = 0; v->type == NODE_TOML_ARRAY && i < v->item_count; i++) {
         TD_ASSERT(v->items[i].type == v->items[0].type);
         check_value(&v->items[i], depth + 1);
