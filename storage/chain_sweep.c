@@ -5,6 +5,10 @@
  *     commit: log is long ─▶ [sweep: most of it] ─▶ commit: the rest ─▶ the log starts over
  *
  * Readers and the writer go on during a sweep; SQLite sees to it that nobody's view loses a page.
+ *
+ * A sweep begins only after a commit has added to the log, and no other checkpoint runs until it
+ * ends.  So no commit can restart the log under it, which SQLite up to 3.51.2 would not survive
+ * (see jobs_sqlite.c).
  */
 #include "base/host/scheduling.h"
 #include "storage/chain_writer.h"

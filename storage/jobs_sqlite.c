@@ -12,6 +12,7 @@
 
 #define POLL_MS 500u
 #define SQL_BYTES_MAX 1024u
+#define CHECKPOINT_PAGES 1000  /* SQLite's own default */
 #define APPLICATION 1415858786 /* "TdJb", shown by file(1) */
 #define TEXT_OF(x) #x
 #define TEXT(x) TEXT_OF(x)
@@ -62,11 +63,49 @@ static const struct store_migration MIGRATIONS[STORE_JOBS_VERSION] = {
 struct file {
     struct store_jobs jobs;
     sqlite3 *db;
+    bool checkpoint_due;
 };
 
 static sqlite3 *db_of(struct store_jobs *jobs)
 {
     return ((struct file *)jobs)->db;
+}
+
+/* ---- checkpoints
+ *
+ * In SQLite up to 3.51.2, a checkpoint that begins while another connection's commit restarts the
+ * log can mark pages as copied that never were, which corrupts the file (the "WAL-reset bug").  So
+ * there are no automatic checkpoints here, and ours run under the write lock: one at a time, and
+ * never beside a commit.  SQLITE_CHECKPOINT_FULL would not do, since it goes on without that lock
+ * when it cannot get it.  The checkpoint on close is safe: SQLite makes it only with an exclusive
+ * lock on the file, when no other connection is left. */
+
+/* Takes the place of SQLite's hook, which makes the automatic checkpoints. */
+static int on_commit(void *ctx, sqlite3 *db, const char *name, int pages)
+{
+    (void)db, (void)name;
+    ((struct file *)ctx)->checkpoint_due = pages >= CHECKPOINT_PAGES;
+    return SQLITE_OK;
+}
+
+/* A connection cannot checkpoint inside its own transaction, so a second one does.  If another
+ * writer has the lock, or anything fails, the next commit of any process tries again. */
+static void checkpoint(struct file *file)
+{
+    struct store_error ignored;
+    sqlite3 *copier;
+    file->checkpoint_due = false;
+    sqlite3_busy_timeout(file->db, 0);
+    const int rc = store_sql_run(file->db, "BEGIN IMMEDIATE");
+    sqlite3_busy_timeout(file->db, STORE_BUSY_TIMEOUT_MS);
+    if (rc != SQLITE_OK)
+        return;
+    if (store_sql_open(&copier, sqlite3_db_filename(file->db, "main"), SQLITE_OPEN_READWRITE,
+                       &ignored) == TD_OK) {
+        (void)sqlite3_wal_checkpoint_v2(copier, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+        sqlite3_close(copier);
+    }
+    (void)store_sql_run(file->db, "ROLLBACK");
 }
 
 /* ---- statements */
@@ -119,7 +158,8 @@ static void read_row(sqlite3_stmt *q, struct store_cell row[STORE_VALUES_MAX])
 
 static size_t file_query(struct store_call *call, const struct store_jobs_query *query)
 {
-    sqlite3 *db = db_of(call->jobs);
+    struct file *file = (struct file *)call->jobs;
+    sqlite3 *db = file->db;
     const struct store_value *values = query->values;
     sqlite3_stmt *q = NULL;
     size_t count = 0;
@@ -139,6 +179,8 @@ static size_t file_query(struct store_call *call, const struct store_jobs_query 
     if (rc != SQLITE_DONE)
         call->err = store_sql_fail(call->error, call->jobs->name, db, rc);
     sqlite3_finalize(q);
+    if (file->checkpoint_due && sqlite3_get_autocommit(db) != 0)
+        checkpoint(file);
     return count;
 }
 
@@ -223,6 +265,7 @@ enum td_error store_jobs_open(struct store_jobs **out, const char *path, bool cr
     enum td_error err = store_sql_open(&file->db, path, flags, error);
     if (err == TD_OK) {
         sqlite3_limit(file->db, SQLITE_LIMIT_LENGTH, (int)(STORE_JOB_BYTES_MAX + (1u << 20)));
+        sqlite3_wal_hook(file->db, on_commit, file);
         int rc = identify(file->db, create);
         if (rc == SQLITE_NOTADB)
             err = store_fail(error, TD_E_RANGE, path, "not a job store");

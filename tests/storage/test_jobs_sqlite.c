@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/host/checksum.h"
 #include "base/host/mem.h"
@@ -68,6 +69,61 @@ Test(storage_jobs_sqlite, files_of_others_and_damage)
     fputs("this is no database, but long enough to look like something", f);
     fclose(f);
     cr_assert_neq(fixture_open(&jobs, true, &e), TD_OK);
+}
+
+/* ---- checkpoints, seen through the locks of all connections in this process */
+
+enum { WRITE_LOCK, CHECKPOINT_LOCK }; /* their offsets in SQLite's WAL index */
+
+static sqlite3_io_methods watching;
+static const sqlite3_io_methods *watched;
+static bool write_locked;
+static unsigned checkpoints, unguarded;
+
+static int watch_lock(sqlite3_file *file, int offset, int count, int flags)
+{
+    const int rc = watched->xShmLock(file, offset, count, flags);
+    const bool taken = (flags & SQLITE_SHM_LOCK) != 0;
+    if (rc == SQLITE_OK && offset == WRITE_LOCK)
+        write_locked = taken;
+    if (rc == SQLITE_OK && offset == CHECKPOINT_LOCK && count == 1 && taken) {
+        checkpoints++;
+        unguarded += write_locked ? 0u : 1u;
+    }
+    return rc;
+}
+
+static int watch_connection(sqlite3 *db, char **error, const void *api)
+{
+    sqlite3_file *file;
+    (void)error, (void)api;
+    cr_assert_eq(sqlite3_file_control(db, "main", SQLITE_FCNTL_FILE_POINTER, &file), SQLITE_OK);
+    watched = file->pMethods;
+    watching = *watched;
+    watching.xShmLock = watch_lock;
+    file->pMethods = &watching;
+    return SQLITE_OK;
+}
+
+Test(storage_jobs_sqlite, no_commit_can_run_beside_a_checkpoint_and_the_log_stays_short)
+{
+    static char input[1 << 20];
+    struct stat log;
+    cr_assert_eq(sqlite3_auto_extension((void (*)(void))watch_connection), SQLITE_OK);
+    struct store_jobs *jobs[2] = {open_jobs(), open_jobs()};
+    memset(input, 'x', sizeof input - 1u);
+    for (unsigned i = 0; i < 14; i++) {
+        input[0] = (char)('a' + i);
+        add(jobs[i % 2u], input, 0);
+    }
+    cr_expect_geq(checkpoints, 3);
+    cr_assert_eq(stat(chain_folder_file("jobs.db-wal"), &log), 0);
+    cr_expect_lt(log.st_size, 6 << 20);
+    store_jobs_close(jobs[0]);
+    cr_expect_eq(unguarded, 0);
+    cr_expect_eq(get(jobs[1], 14).id, 14);
+    store_jobs_close(jobs[1]);
+    sqlite3_reset_auto_extension();
 }
 
 static void put_old(const char *table, int id, const char *text, const char *summed)
