@@ -193,6 +193,28 @@ void p2p_conn_start(struct p2p_conn *c)
         p2p_conn_write(c);
 }
 
+static bool is_unexpected(const struct p2p_conn *c)
+{
+    return c->dial != NULL && c->dial->expects &&
+           memcmp(c->info.transport, c->dial->expected, P2P_NOISE_KEY_BYTES) != 0;
+}
+
+/* The operator can correct an entry of p2p.peers, and is reminded.  One of the genesis file stays,
+ * so it is reported once. */
+static bool refuse_unexpected(struct p2p_conn *c)
+{
+    struct p2p_dial *d = c->dial;
+    if (d->is_static && !(d->is_hint && d->warned))
+        p2p_warn(c->net, P2P_T_IDENTITY, "a static peer answers with another key",
+                 d->is_hint ? "nothing to do if that validator of genesis.json has left or moved"
+                            : "ask its operator for the id, and correct p2p.peers",
+                 d->host, d->port, "another transport key");
+    d->warned = d->warned || d->is_static; /* its handshake did not fail */
+    memcpy(d->refused, c->info.transport, sizeof d->refused);
+    p2p_conn_doom(c, "another transport key than expected");
+    return false;
+}
+
 /* Whether the key at the other end may be talked to. */
 static bool key_welcome(struct p2p_conn *c)
 {
@@ -205,22 +227,18 @@ static bool key_welcome(struct p2p_conn *c)
         p2p_conn_doom(c, "this node itself");
         return false;
     }
-    if (c->dial != NULL && c->dial->expects && memcmp(key, c->dial->expected, 32) != 0) {
-        if (c->is_static)
-            p2p_warn(net, P2P_T_IDENTITY, "a static peer answers with another key",
-                     "compare the id in [p2p] peers with what that node shows", c->dial->host,
-                     c->dial->port, "another transport key");
-        p2p_conn_doom(c, "another transport key than expected");
-        return false;
-    }
-    c->is_static = c->is_static || p2p_is_static(net, key);
+    const bool unexpected = is_unexpected(c);
+    if (unexpected &&
+        (td_addr_is_zero(&c->dial->validator) || memcmp(key, c->dial->refused, 32) == 0))
+        return refuse_unexpected(c);
+    c->is_static = (c->is_static && !unexpected) || p2p_is_static(net, key);
     if (p2p_marks_banned(net->marks, key, p2p_now(net))) {
         c->quiet = true;
         net->stats.banned++;
         p2p_conn_doom(c, "banned");
         return false;
     }
-    if (c->dial != NULL) {
+    if (c->dial != NULL && !unexpected) {
         c->dial->has_key = true;
         memcpy(c->dial->key, key, 32);
     }
@@ -289,6 +307,21 @@ static bool hello_good(struct p2p_conn *c, const struct p2p_hello *h, enum td_er
              c->info.port, why);
     p2p_conn_doom(c, why);
     return false;
+}
+
+/* A validator of the genesis file may have replaced its transport key; its verified record says so.
+ */
+static bool key_vouched_for(struct p2p_conn *c, const struct p2p_record *record)
+{
+    struct p2p_dial *d = c->dial;
+    if (!is_unexpected(c))
+        return true;
+    if (td_addr_is_zero(&d->validator) || !td_addr_eq(&record->validator, &d->validator))
+        return refuse_unexpected(c);
+    memcpy(d->expected, record->transport, sizeof d->expected);
+    memcpy(d->key, record->transport, sizeof d->key);
+    c->is_static = true;
+    return true;
 }
 
 /* Whether `c` may be the connection of its identity; the older one may end for it. */
@@ -394,7 +427,8 @@ static void hello_take(struct p2p_conn *c, struct td_bytes body)
 {
     struct p2p_hello h;
     enum td_error err = p2p_hello_decode(&h, body);
-    if (hello_good(c, &h, err) && identity_free(c) && room_for(c, &h.record.validator))
+    if (hello_good(c, &h, err) && key_vouched_for(c, &h.record) && identity_free(c) &&
+        room_for(c, &h.record.validator))
         come_up(c, &h.record);
 }
 

@@ -26,6 +26,7 @@ static bool dials_init(struct p2p_dial *out, const struct p2p_static_peer *list,
             return false;
         }
         d->is_hint = p->hint;
+        d->validator = p->validator;
         memcpy(d->host, p->host, sizeof d->host);
         d->port = p->port;
         d->expects = d->has_key = memcmp(p->transport, anybody, sizeof anybody) != 0;
@@ -107,8 +108,9 @@ void p2p_dial_ended(struct p2p_conn *c, uint64_t now_ns)
     } else if (c->state < P2P_SHAKE && d->failures >= 10u) { /* for about a minute */
         d->warned = true;
         p2p_warn(net, P2P_T_UNREACHABLE, "a static peer cannot be reached; still trying",
-                 "check that it runs, its address in [p2p] peers, and the firewall", d->host,
-                 d->port, c->state == P2P_LOOKUP ? "its name is not found" : "no connection");
+                 "check that it runs, its address in p2p.peers or genesis.json, and the firewall",
+                 d->host, d->port,
+                 c->state == P2P_LOOKUP ? "its name is not found" : "no connection");
     }
 }
 

@@ -54,6 +54,7 @@ struct p2p_static_peer {
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
     bool hint; /* may be out of date: while it fails, the peer's newest record is tried too */
+    struct td_addr validator; /* of a hint, or zero: whose signed record may replace `transport` */
 };
 
 /* Read "host:port", where an IPv6 host stands in brackets; and "id@host:port".  False: the text has

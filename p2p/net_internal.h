@@ -156,6 +156,8 @@ struct p2p_dial {
     bool expects;                    /* `expected` is who must answer */
     bool has_key;                    /* `key` is who is expected, or answered last */
     uint8_t expected[32], key[32];
+    struct td_addr validator; /* unless zero, it may answer with another key than `expected` */
+    uint8_t refused[32];      /* the other key that answered last and was not that validator's */
     char host[P2P_HOST_BYTES_MAX + 1u];
     uint16_t port;
     bool has_ip;

@@ -46,7 +46,8 @@ static void add_hints(const struct node_genesis *g, const uint8_t self[32],
             listed(out, *count, v->transport))
             continue;
         struct p2p_static_peer *peer = &out[(*count)++];
-        *peer = (struct p2p_static_peer){.port = v->port, .hint = true};
+        *peer =
+            (struct p2p_static_peer){.port = v->port, .hint = true, .validator = v->member.addr};
         memcpy(peer->transport, v->transport, 32);
         snprintf(peer->host, sizeof peer->host, "%s", v->host);
     }

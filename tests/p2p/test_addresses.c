@@ -12,7 +12,7 @@
 
 static char folder[64], book[96];
 static struct td_log watched;
-static uint32_t damage_reports, write_reports, seed_reports;
+static uint32_t damage_reports, write_reports, seed_reports, key_reports;
 
 static void count_line(void *ctx, const char *line, size_t len)
 {
@@ -20,6 +20,7 @@ static void count_line(void *ctx, const char *line, size_t len)
     damage_reports += memmem(line, len, "T2012", 5) != NULL;
     write_reports += memmem(line, len, "T2013", 5) != NULL;
     seed_reports += memmem(line, len, "T2011", 5) != NULL;
+    key_reports += memmem(line, len, "T2004", 5) != NULL || memmem(line, len, "T2010", 5) != NULL;
 }
 
 static void set_up(void)
@@ -512,6 +513,43 @@ Test(addresses, a_stale_hint_gives_way_to_the_validators_own_record)
 {
     stale_address(true);
     UNTIL(nodes[2].ups == 2);
+}
+
+/* Node 1's genesis file has this validator, with transport key 7, at node 0's address. */
+static void stale_key(uint32_t validator)
+{
+    struct p2p_record listed;
+    record_of(&listed, validator, 1, 1);
+    node_prepare(0);
+    node_start(0);
+    node_prepare(1);
+    node_knows(1, 7, true, p2p_net_port(nodes[0].net));
+    nodes[1].peers[0].hint = true;
+    nodes[1].peers[0].validator = listed.validator;
+    nodes[1].options.log = &watched;
+    record_at(&nodes[1].options.self, 1, P2P_NO_HOST, 2, 1); /* so that node 0 does not dial it */
+    node_start(1);
+}
+
+Test(addresses, a_validator_of_the_genesis_may_replace_its_transport_key)
+{
+    stale_key(0);
+    UNTIL(nodes[1].ups == 1);
+    cr_expect(p2p_is_static(nodes[1].net, nodes[0].net->self_key));
+    cr_expect_eq(key_reports, 0);
+}
+
+Test(addresses, another_node_at_a_hints_address_is_refused_and_reported_once)
+{
+    stale_key(7);
+    for (uint32_t failures = 1; failures <= 5; failures++) {
+        UNTIL(nodes[1].net->fixed[0].failures >= failures);
+        shift_ns += 60u * P2P_SECOND_NS; /* past the backoff, and the pause between warnings */
+    }
+    cr_expect_eq(nodes[1].ups, 0);
+    cr_expect_leq(nodes[0].ups, 1, "it is greeted once, not at each attempt");
+    cr_expect_not(p2p_is_static(nodes[1].net, nodes[0].net->self_key));
+    cr_expect_eq(key_reports, 1);
 }
 
 Test(addresses, an_address_that_the_operator_gave_is_the_only_one_tried)
