@@ -142,12 +142,13 @@ static int needs(const struct testnet *t, const struct testnet_fault *f, const s
                  (f->kind == TESTNET_FAULT_KILL && f->word[0] != '\0');
     if ((links || files) && (!t->faults || (links && !testnet_alive(&t->links))))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
-                             "this network runs without faults of links, clocks and disks\nStart "
-                             "it with them: tandem testnet up --faults");
+                             "this network runs without faults of links, clocks and disks\nStop "
+                             "it, and start it with them: tandem testnet up --faults --dir %s",
+                             t->dir);
     if (f->kind >= TESTNET_FAULT_L1 && !testnet_alive(&t->services[TESTNET_GATEWAY]))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "this needs a running network with faults and an L1 of its own\nStart "
-                             "one: tandem testnet up --faults --l1 anvil");
+                             "one: tandem testnet up --faults --l1 anvil --dir DIR");
     bool lies = f->kind == TESTNET_FAULT_BYZ || f->kind == TESTNET_FAULT_FORGE ||
                 strcmp(f->word, "bad-proof") == 0;
     if (lies && !testnet_has_byz())

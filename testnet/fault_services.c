@@ -143,14 +143,15 @@ int testnet_service_fault_begin(struct testnet *t, const struct testnet_fault *f
     if ((is(f, "reorg") || f->kind == TESTNET_FAULT_FORGE) && !testnet_l1_is(t, TESTNET_ANVIL))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "%s needs a reorg, and Hardhat's node has none\nUse anvil: tandem "
-                             "testnet up --fresh --faults --l1 anvil",
-                             f->word);
+                             "testnet up --fresh --faults --l1 anvil --dir %s",
+                             f->word, t->dir);
     if (is(f, "reprice") && t->l1_profile == TESTNET_PROFILE_GLAMSTERDAM)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "this L1 has those prices already");
     if (is(f, "reprice") && !testnet_l1_is(t, TESTNET_ANVIL))
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
                              "reprice needs anvil's tracer\nHardhat has the prices itself: tandem "
-                             "testnet up --fresh --l1-profile glamsterdam");
+                             "testnet up --fresh --l1-profile glamsterdam --dir %s",
+                             t->dir);
     if (is(f, "mine"))
         return mine(t, f->amount, cli, err);
     if (f->kind == TESTNET_FAULT_L1)

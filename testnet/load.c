@@ -440,9 +440,10 @@ static int ask_chain(struct load *l, struct node_http_client *c)
              to);
     if (!testnet_rpc_number(&l->chain_id, c, "eth_chainId", "[]") ||
         !testnet_rpc_number(&l->gas_limit, c, "eth_estimateGas", params))
-        return node_cli_fail(&l->cli, l->err, NODE_EXIT_UNAVAILABLE,
-                             "n0 does not answer: %s\nStart the network: tandem testnet up",
-                             c->why);
+        return node_cli_fail(
+            &l->cli, l->err, NODE_EXIT_UNAVAILABLE,
+            "n0 does not answer: %s\nStart the network: tandem testnet up --dir %s", c->why,
+            l->net.dir);
     l->gas_limit += l->gas_limit / 10u; /* in version 1, published bytes may cost more later */
     json_t *block = testnet_rpc_call(c, "eth_getBlockByNumber", "[\"latest\",false]");
     note_base_fee(l, block);

@@ -233,14 +233,14 @@ int testnet_find(struct testnet *t, const struct node_cli *cli, FILE *err, const
     if (e == TD_OK)
         return NODE_EXIT_OK;
     if (e == TD_E_NOTFOUND)
-        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "no network in %s\nStart one: tandem testnet up; or name its folder "
-                             "with --dir",
-                             t->dir);
+        return node_cli_fail(
+            cli, err, NODE_EXIT_NO_INPUT,
+            "no network in %s\nStart one: tandem testnet up --dir %s; or name another folder",
+            t->dir, t->dir);
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                          "%s/testnet.json is damaged\nStop its nodes by hand, then start anew: "
-                         "tandem testnet up --fresh",
-                         t->dir);
+                         "tandem testnet up --fresh --dir %s",
+                         t->dir, t->dir);
 }
 
 static void put_processes(FILE *f, const struct testnet_process *list, uint32_t count)

@@ -124,7 +124,8 @@ static int report(struct report *r, const struct node_cli *cli, FILE *out, FILE 
     }
     if (first == UINT32_MAX)
         return node_cli_fail(cli, err, NODE_EXIT_UNAVAILABLE,
-                             "no node answers\nStart the network: tandem testnet up");
+                             "no node answers\nStart the network: tandem testnet up --dir %s",
+                             r->net.dir);
     r->count = (uint32_t)(least + 1u < BLOCKS_MAX ? least + 1u : BLOCKS_MAX);
     r->from = least + 1u - r->count;
     for (uint32_t i = 0; i < testnet_count(&r->net); i++) {

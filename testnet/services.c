@@ -186,7 +186,9 @@ int testnet_services_choose(struct testnet *t, const struct node_cli *cli, FILE 
     if (why != NULL)
         fprintf(out, "– no L1: %s\n", why);
     if (why == text && !made)
-        fputs("  after that, `tandem testnet up --fresh` makes a network with an L1\n", out);
+        fprintf(out,
+                "  after that, `tandem testnet up --fresh --dir %s` makes a network with an L1\n",
+                t->dir);
     t->has_l1 = !off && why == NULL;
     t->proves = t->has_l1 && (prover == NULL || strcmp(prover, "off") != 0);
     t->prover_mode = prover != NULL ? prover : "auto";

@@ -1,7 +1,7 @@
 /* `tandem testnet up`.
  *
  *     prepare ──▶ ports ──▶ folders ──▶ spawn ──▶ wait for blocks ──▶ table ──┬─▶ live line … stop
- *                                                                   --detach └─▶ leave them running
+ *                                                                   --detach └─▶ wait for contracts
  *
  * 1. Whatever ends this process ends the nodes: Ctrl-C and SIGTERM by asking them, a kill by the
  *    kernel's signal to children whose parent died.  Not with --detach.
@@ -23,6 +23,9 @@
 #include "common/exit_codes.h"
 #include "home/home.h"
 #include "home/ports.h"
+#include "l1/calls/calls.h"
+#include "l1/deploy/plan.h"
+#include "l1/session/client.h"
 #include "testnet/accounts.h"
 #include "testnet/backing.h"
 #include "testnet/chains.h"
@@ -48,6 +51,8 @@
 /* The first blocks come within ten seconds on an idle machine; a loaded one gets six times that. */
 #define FIRST_BLOCK_MS 60000u
 #define WAIT_STEP_MS 100
+/* Compiling the contracts takes minutes.  Another's L1 may make blocks only when it is told to. */
+#define CONTRACTS_MS 900000u
 #define PROGRESS_NS UINT64_C(2000000000)
 #define LINE_MS 2000     /* without a terminal */
 #define TERMINAL_MS 1000 /* with one */
@@ -61,10 +66,11 @@ struct up {
     const char *dir, *nodes, *followers, *spares, *epoch, *base, *interval, *gas, *l1, *prover,
         *data, *memory, *profile, *chain_profile, *ordering;
     struct testnet_chain_options chains;
-    bool detach, fresh, existing, faults;
+    bool detach, no_wait, fresh, existing, faults;
     int signals; /* signalfd */
     bool stop;   /* asked to */
     bool reaped[TESTNET_NODES_MAX], service_reaped[TESTNET_SERVICES_MAX];
+    bool deploy_failed;
     uint32_t living;
     bool terminal;
 };
@@ -143,9 +149,10 @@ static int settle(struct up *u)
     memcpy(old.dir, u->net.dir, sizeof old.dir);
     enum td_error e = testnet_load(&old);
     if (e == TD_OK && any_alive(&old))
-        return node_cli_fail(&u->cli, u->err, NODE_EXIT_RUNNING,
-                             "the network in %s runs already\nStop it: tandem testnet down",
-                             old.dir);
+        return node_cli_fail(
+            &u->cli, u->err, NODE_EXIT_RUNNING,
+            "the network in %s runs already\nStop it: tandem testnet down --dir %s", old.dir,
+            old.dir);
     if (u->fresh)
         return testnet_remove(&u->net, &u->cli, u->err);
     if (e == TD_E_NOTFOUND)
@@ -153,7 +160,8 @@ static int settle(struct up *u)
     if (e != TD_OK)
         return node_cli_fail(
             &u->cli, u->err, NODE_EXIT_CONFIG,
-            "%s/testnet.json cannot be read\nStart anew: tandem testnet up --fresh", old.dir);
+            "%s/testnet.json cannot be read\nStart anew: tandem testnet up --fresh --dir %s",
+            old.dir, old.dir);
     if ((u->nodes != NULL && old.validators != u->net.validators) ||
         (u->followers != NULL && old.followers != u->net.followers) ||
         (u->spares != NULL && old.spares != u->net.spares) ||
@@ -292,6 +300,7 @@ static void reap_services(struct up *u)
         if (u->service_reaped[i] || pid <= 0 || waitpid(pid, &status, WNOHANG) != pid)
             continue;
         u->service_reaped[i] = true;
+        u->deploy_failed = u->deploy_failed || (i == TESTNET_DEPLOY && status != 0);
         if (u->stop || (i == TESTNET_DEPLOY && status == 0))
             continue;
         testnet_end_text(text, status);
@@ -409,6 +418,70 @@ static int wait_blocks(struct up *u, struct testnet_live *l)
         }
     }
     return u->stop ? NODE_EXIT_OK : NODE_EXIT_UNAVAILABLE;
+}
+
+/* Whether L1 takes requests for the chain.  Its deployment then still waits for L1's finality. */
+static bool is_started(const struct testnet *t)
+{
+    char url[TESTNET_URL_BYTES], why[160];
+    struct node_l1_addresses contracts;
+    struct node_l1_at at = {.rpc = NULL};
+    uint64_t epochs = 0;
+    testnet_l1_url(url, t);
+    testnet_contracts(&contracts, t);
+    const bool read = node_l1_rpc_new(&at.rpc, NULL, url, why) == TD_OK &&
+                      l1_rpc_head(at.rpc, L1_LATEST, &at.head) == TD_OK &&
+                      node_l1_view(&at, &contracts.chain, abi_chain_epochs(&epochs)) == TD_OK;
+    l1_rpc_free(at.rpc);
+    return read && epochs > 0;
+}
+
+/* For the contracts of `t`, this network or its second chain: whoever gets the prompt back may
+ * deposit.  A chain of release 0.1 has a bridge only when its upgrade has ended. */
+static int wait_deployment(struct up *u, const struct testnet *t)
+{
+    const struct td_clock clock = td_clock_system();
+    const uint64_t begin = td_clock_mono_ns(&clock);
+    char log[NODE_PATH_BYTES];
+    testnet_service_log(log, t, TESTNET_DEPLOY);
+    for (uint64_t told = begin; !u->stop && testnet_alive(&t->services[TESTNET_DEPLOY]);) {
+        const uint64_t now = td_clock_mono_ns(&clock);
+        if (u->service_reaped[TESTNET_L1])
+            return node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
+                                 "L1 ended before the contracts were there");
+        if (now - begin > CONTRACTS_MS * UINT64_C(1000000)) {
+            node_cli_warn(&u->cli, u->err, "the contracts are not on L1 yet; progress is in %s",
+                          log);
+            break;
+        }
+        if (now - told >= PROGRESS_NS) {
+            told = now;
+            if (!t->upgrades && is_started(t))
+                break;
+            fputs("… contracts: ", u->out);
+            testnet_last_line(u->out, log);
+            fputc('\n', u->out);
+            fflush(u->out);
+        }
+        wait_signals(u, WAIT_STEP_MS);
+    }
+    reap_services(u);
+    /* A network that has run before may well have its contracts. */
+    return u->deploy_failed && !u->existing
+               ? node_cli_fail(&u->cli, u->err, NODE_EXIT_UNAVAILABLE,
+                               "the contracts did not get to L1; %s says why", log)
+               : NODE_EXIT_OK;
+}
+
+static int wait_contracts(struct up *u)
+{
+    struct testnet second;
+    int code = wait_deployment(u, &u->net);
+    memset(&second, 0, sizeof second);
+    snprintf(second.dir, sizeof second.dir, "%.4050s/chain2", u->net.dir);
+    if (code == NODE_EXIT_OK && u->net.two_chains && testnet_load(&second) == TD_OK)
+        code = wait_deployment(u, &second);
+    return code;
 }
 
 /* ---- what the person sees */
@@ -576,6 +649,8 @@ static int run(struct up *u)
         code = start_services(u);
     if (code == NODE_EXIT_OK && !u->stop)
         print_table(u);
+    if (code == NODE_EXIT_OK && u->detach && !u->no_wait)
+        code = wait_contracts(u);
     if (code == NODE_EXIT_OK && !u->stop && u->detach) {
         memset(&u->net.supervisor, 0, sizeof u->net.supervisor);
         code = save(u);
@@ -619,6 +694,7 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
         {.name = "--prover-memory", .value = &u->memory},
         {.name = "--queue", .value = &u->net.queue},
         {.name = "--detach", .seen = &u->detach},
+        {.name = "--no-wait", .seen = &u->no_wait},
         {.name = "--fresh", .seen = &u->fresh},
         {.name = "--faults", .seen = &u->faults},
     };
@@ -658,7 +734,9 @@ int testnet_up(FILE *out, FILE *err, int argc, char **argv)
             "  --queue URL          its jobs on PostgreSQL, so that other machines can help\n"
             "  --base-port P        node i: HTTP P+10i, WS P+1+10i, ops P+1000+10i, p2p "
             "P+22000+10i\n"
-            "  --detach             leave it running; `tandem testnet down` stops it\n"
+            "  --detach             return once the contracts are on L1; `tandem testnet down` "
+            "stops it\n"
+            "  --no-wait            with --detach: return at the first blocks\n"
             "  --faults             links pass through a proxy, and nodes take faults: `tandem "
             "testnet fault`\n"
             "  --fresh              remove the network that the folder holds first",

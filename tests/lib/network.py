@@ -105,10 +105,12 @@ class Network(contextlib.ExitStack):
     def testnet(self, *words, code=0) -> Result:
         return run(self.tandem, "testnet", *words, "--dir", self.dir, code=code, cwd=ROOT)
 
-    def up(self, *options) -> str:
-        """Without a supervisor, so that its processes can be replaced. Returns what was printed."""
+    def up(self, *options, waits=False) -> str:
+        """Without a supervisor, so that its processes can be replaced. Unless it `waits`, the contracts are still
+        to come. Returns what was printed."""
         self.callback(self.testnet, "down", code=None)
-        screen = self.testnet("up", "--detach", "--base-port", self.base, *options).stdout
+        screen = self.testnet("up", "--detach", "--base-port", self.base, *([] if waits else ["--no-wait"]),
+                              *options).stdout
         (self.folder / "screen").write_text(screen)
         self.keys = re.findall(r"key (0x\w{64})", screen)
         return screen

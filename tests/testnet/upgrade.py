@@ -123,7 +123,7 @@ def main() -> None:
     folder = pathlib.Path(tempfile.mkdtemp(prefix="tandem-upgrade-"))
     print(f"the network and its logs are in {folder}, which stays after a failure", flush=True)
     with Network(options.old, folder) as network:
-        network.up("--l1", "anvil", "--epoch-length", EPOCH)
+        network.up("--l1", "anvil", "--epoch-length", EPOCH, waits=True)  # release 0.1 has no --no-wait
         network.stop("services", PROVER)
         upgrade = Upgrade(network, options.new.resolve())
         upgrade.install()
