@@ -2,7 +2,6 @@
 #include "cli/db.h"
 
 #include <inttypes.h>
-#include <limits.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "base/core/hex.h"
 #include "chain/snapshot/load.h"
 #include "common/exit_codes.h"
+#include "home/options.h"
 #include "storage/chain.h"
 
 #define DATABASE_IN_HOME "data/chain.db"
@@ -19,28 +19,29 @@ struct options {
     const char *home, *database, *file;
     bool has_genesis;
     struct td_hash genesis;
-    char path[PATH_MAX];
+    char path[NODE_PATH_BYTES];
 };
 
 static void print_help(FILE *to)
 {
-    fputs("usage: tandem db check [OPTION]…\n"
-          "       tandem db backup [OPTION]… FILE\n"
-          "       tandem db restore [OPTION]… FILE\n"
-          "\n"
-          "  check    every row against its checksum, and the database's own structure\n"
-          "  backup   write a copy to FILE, which must not be there; the node may run\n"
-          "  restore  check the copy FILE and put it in place; the node must not run, and an old\n"
-          "           database must have been moved away\n"
-          "\n"
-          "  --home DIR       the node's home (~/.tandem); the database is DIR/" DATABASE_IN_HOME
-          "\n"
-          "  --database FILE  the database itself\n"
-          "  --genesis HASH   refuse a database of any other chain\n"
-          "\n"
-          "Exit: 0 done; 64 usage; 66 no such file; 73 FILE is there already; 74 input or output\n"
-          "failed; 78 another genesis or version; 82 damaged; 83 a node is running.\n",
-          to);
+    fputs(
+        "usage: tandem db check [OPTION]…\n"
+        "       tandem db backup [OPTION]… FILE\n"
+        "       tandem db restore [OPTION]… FILE\n"
+        "\n"
+        "  check    every row against its checksum, and the database's own structure\n"
+        "  backup   write a copy to FILE, which must not be there; the node may run\n"
+        "  restore  check the copy FILE and put it in place; the node must not run, and an old\n"
+        "           database must have been moved away\n"
+        "\n"
+        "  --home DIR       the node's home (~/.tandem), with its storage.path or " DATABASE_IN_HOME
+        "\n"
+        "  --database FILE  the database itself\n"
+        "  --genesis HASH   refuse a database of any other chain\n"
+        "\n"
+        "Exit: 0 done; 64 usage; 66 no such file; 73 FILE is there already; 74 input or output\n"
+        "failed; 78 another genesis or version; 82 damaged; 83 a node is running.\n",
+        to);
 }
 
 static int usage(FILE *err, const char *what, const char *word)
@@ -88,20 +89,23 @@ static int parse_options(struct options *o, FILE *err, int argc, char **argv, bo
     return NODE_EXIT_OK;
 }
 
-/* The database's path: as given, or in the home folder. */
+/* The database's path: as given, or the one that `tandem start` would open. */
 static int find_database(struct options *o, FILE *err)
 {
-    const char *user = getenv("HOME");
-    int len;
+    static const struct node_cli_spec SPEC = {.command = "db", .usage = ""};
+    char *words[] = {"db", "--home", (char *)o->home};
+    struct node_cli cli;
     if (o->database != NULL)
-        len = snprintf(o->path, sizeof o->path, "%s", o->database);
-    else if (o->home != NULL)
-        len = snprintf(o->path, sizeof o->path, "%s/" DATABASE_IN_HOME, o->home);
-    else if (user != NULL && user[0] != '\0')
-        len = snprintf(o->path, sizeof o->path, "%s/.tandem/" DATABASE_IN_HOME, user);
-    else
-        return usage(err, "--home or --database is needed: HOME is not set", NULL);
-    return (size_t)len < sizeof o->path ? NODE_EXIT_OK : usage(err, "the path is too long", NULL);
+        return (size_t)snprintf(o->path, sizeof o->path, "%s", o->database) < sizeof o->path
+                   ? NODE_EXIT_OK
+                   : usage(err, "the path is too long", NULL);
+    int code = node_cli_parse(&cli, &SPEC, err, err, o->home != NULL ? 3 : 1, words);
+    if (code == NODE_EXIT_OK)
+        code = node_cli_load(&cli, err);
+    if (code == NODE_EXIT_OK)
+        node_cli_path(o->path, &cli, NODE_OPT_STORAGE_PATH, DATABASE_IN_HOME);
+    node_cli_free(&cli);
+    return code;
 }
 
 static int report(FILE *err, enum td_error e, const struct store_error *error)

@@ -48,15 +48,7 @@ static int open_guard(struct context *c, FILE *err, struct store_guard **out)
 {
     struct store_error why;
     enum td_error e = store_guard_open(out, c->path, &c->identity, &why);
-    if (e == TD_OK)
-        return NODE_EXIT_OK;
-    if (e == TD_E_NOTFOUND)
-        return node_cli_fail(&c->cli, err, NODE_EXIT_NO_INPUT,
-                             "no sign guard at %s\n`tandem guard import FILE` brings a key's "
-                             "history; `tandem guard new` is for a key without one",
-                             c->path);
-    return node_cli_fail(&c->cli, err, node_guard_exit(e), "%s: %s%s", c->path, why.text,
-                         e == TD_E_BUSY ? "\nThe node holds it while it runs" : "");
+    return e == TD_OK ? NODE_EXIT_OK : node_home_guard_fail(&c->cli, err, e, &why);
 }
 
 static int record_of(struct context *c, FILE *err, const struct store_guard *g,
@@ -66,9 +58,8 @@ static int record_of(struct context *c, FILE *err, const struct store_guard *g,
     enum td_error e = bft_guard_decode(out, bytes.ptr, bytes.len);
     return e == TD_OK ? NODE_EXIT_OK
                       : node_cli_fail(&c->cli, err, NODE_EXIT_CORRUPT,
-                                      "%s: its record does not decode: %s\nDo not sign with this "
-                                      "key until that is understood",
-                                      c->path, td_error_text(e));
+                                      "%s: its record does not decode: %s%s", c->path,
+                                      td_error_text(e), node_guard_advice(TD_E_CORRUPT));
 }
 
 static int begin(struct context *c, const struct node_cli_spec *spec, FILE *out, FILE *err,
@@ -97,7 +88,8 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_spec spec = {
         .command = "guard new",
         .usage = "usage: tandem guard new [--key NAME]\n\n"
-                 "An empty guard, for an imported key that has never signed anywhere.",
+                 "An empty guard, for a key that has never signed.  For one that has, first read\n"
+                 "docs/operate/troubleshooting.md, \"Lost sign guard\".",
         .flags = flags,
         .flag_count = 1};
     struct context c;

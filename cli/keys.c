@@ -9,8 +9,6 @@
 #include "common/exit_codes.h"
 #include "home/home.h"
 
-#define DEFAULT_NAME "validator"
-
 /* What the four commands ask for; each fills its own part. */
 struct flags {
     const char *password_file, *source_password_file;
@@ -82,7 +80,7 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     const struct node_cli_spec spec = {
         .command = "keys new",
         .usage = "usage: tandem keys new [NAME] [--password-file F] [--no-guard] [--light]\n\n"
-                 "Draws a validator key, writes HOME/keys/NAME.json (default: " DEFAULT_NAME
+                 "Draws a validator key, writes HOME/keys/NAME.json (default: " NODE_KEY_VALIDATOR
                  ") and the sign guard.\n\n"
                  "  --password-file F  its first line encrypts the key; else it is asked for\n"
                  "  --no-guard         a key that does not sign blocks here; needs no genesis\n"
@@ -93,7 +91,7 @@ static int run_new(FILE *out, FILE *err, int argc, char **argv)
     };
     struct node_cli cli;
     int code = begin(&cli, &spec, out, err, argc, argv);
-    const char *name = cli.word_count > 0 ? cli.words[0] : DEFAULT_NAME;
+    const char *name = cli.word_count > 0 ? cli.words[0] : NODE_KEY_VALIDATOR;
     if (code == NODE_EXIT_OK && !cli.help)
         code = check_name(&cli, err, name);
     if (code == NODE_EXIT_OK && !cli.help)
@@ -139,7 +137,7 @@ static int run_list(FILE *out, FILE *err, int argc, char **argv)
         }
         fputs(cli.json ? "]\n" : "", out);
         if (count == 0 && !cli.json)
-            fprintf(err, "no keys in %s/keys\nMake one: tandem keys new\n", cli.home);
+            (void)node_home_signer(&cli, err, NULL, files); /* which says what to do */
         free(files);
     }
     node_cli_free(&cli);
@@ -168,9 +166,12 @@ static int import_key(const struct node_cli *cli, FILE *out, FILE *err, const st
     if (code == NODE_EXIT_OK)
         code = finish_key(cli, out, err, f, cli->words[0], secret, f->new_guard);
     td_secret_wipe(secret, sizeof secret);
-    if (code == NODE_EXIT_OK && !f->new_guard)
-        fprintf(err, "This key has no sign guard here.  If it has ever signed, bring its history: "
-                     "tandem guard import FILE\nIf it never has: tandem guard new\n");
+    if (code == NODE_EXIT_OK && !node_home_has_guard(cli))
+        node_cli_warn(
+            cli, err,
+            "to sign blocks, this key needs a sign guard\nBring its history: tandem guard import "
+            "FILE --home %s\nIf it has never signed: tandem guard new --home %s",
+            cli->home, cli->home);
     return code;
 }
 

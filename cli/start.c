@@ -155,11 +155,8 @@ static int run(struct starting *s, FILE *err)
 {
     node_home_guard_path(s->guard, &s->cli);
     node_cli_path(s->database, &s->cli, NODE_OPT_STORAGE_PATH, "data/chain.db");
-    if (s->has_key && access(s->guard, F_OK) != 0 && errno == ENOENT)
-        return node_cli_fail(&s->cli, err, NODE_EXIT_NO_INPUT,
-                             "no sign guard at %s\n`tandem guard import FILE` brings the key's "
-                             "history; `tandem guard new` is for a key without one",
-                             s->guard);
+    if (s->has_key && !node_home_has_guard(&s->cli))
+        return node_home_guard_fail(&s->cli, err, TD_E_NOTFOUND, NULL);
     s->run.config = &s->cli.config;
     s->run.genesis = &s->genesis;
     s->run.secp = s->secp;
@@ -201,7 +198,8 @@ int node_start_run(FILE *out, FILE *err, int argc, char **argv)
     if (code == NODE_EXIT_OK && settle &&
         node_config_count(&s->cli.config, NODE_OPT_L1_ENDPOINTS) == 0)
         code = node_cli_fail(&s->cli, err, NODE_EXIT_CONFIG,
-                             "--settle needs l1.endpoints: tandem init --l1 URL");
+                             "--settle needs l1.endpoints: tandem init --l1 URL --home %s",
+                             s->cli.home);
     if (code == NODE_EXIT_OK && settle &&
         (settling = node_companion_start(&s->cli.config, "settle", argc, argv, flag.name)) < 0)
         code = node_cli_fail(&s->cli, err, NODE_EXIT_INTERNAL, "--settle: %s", strerror(errno));

@@ -189,7 +189,8 @@ static int key_problem(const struct node_cli *cli, FILE *err, const struct node_
 {
     if (f->status == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "no key at %s\n`tandem keys list` shows what there is", f->path);
+                             "no key at %s\nCorrect the name, or put the key's backup there",
+                             f->path);
     return node_cli_fail(cli, err,
                          f->status == TD_E_RANGE ? NODE_EXIT_KEY_ACCESS
                          : f->status == TD_E_IO  ? NODE_EXIT_IO
@@ -197,27 +198,80 @@ static int key_problem(const struct node_cli *cli, FILE *err, const struct node_
                          "%s: %s", f->path, f->error.text);
 }
 
-static int only_key(const struct node_cli *cli, FILE *err, struct node_key_file *out)
+/* A new key would be another validator, and the old one must not sign in two places. */
+static int key_lost(const struct node_cli *cli, FILE *err, const char *path)
+{
+    return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                         "no key at %s, but the sign guard of one is here\nUnless the validator "
+                         "has moved to another machine, put the key's backup there, with mode "
+                         "0600\nWithout a backup, see docs/operate/troubleshooting.md, \"Lost "
+                         "validator key\"",
+                         path);
+}
+
+static int no_key(const struct node_cli *cli, FILE *err)
+{
+    char path[NODE_PATH_BYTES];
+    node_home_key_path(path, cli, NODE_KEY_VALIDATOR);
+    if (node_config_text(&cli->config, NODE_OPT_SIGNER_REMOTE)[0] != '\0')
+        return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                             "the validator key is at the remote signer that signer.remote names\n"
+                             "Run this in the signer's home");
+    if (node_home_has_guard(cli))
+        return key_lost(cli, err, path);
+    return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
+                         "no key in %s/keys\nFor a new validator: tandem init --validator --home "
+                         "%s\nFor one that exists, see docs/operate/move.md",
+                         cli->home, cli->home);
+}
+
+/* Only the guard knows which of them has signed here. */
+static int several_keys(const struct node_cli *cli, FILE *err, const struct node_key_file *files,
+                        size_t count)
+{
+    static const struct td_hash ANY;
+    char guard[NODE_PATH_BYTES];
+    struct store_error ignored;
+    const char *name = "NAME";
+    node_home_guard_path(guard, cli);
+    for (size_t i = 0; i < count; i++) {
+        const enum td_error e = node_home_guard_rebind(guard, &files[i].addr, &ANY, true, &ignored);
+        if (e == TD_OK || e == TD_E_EXISTS)
+            name = files[i].name;
+    }
+    return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                         "%zu keys in %s/keys, and none is named\nName the validator's: tandem "
+                         "init --signer.keystore keys/%s.json --home %s",
+                         count, cli->home, name, cli->home);
+}
+
+static bool is_l1_keystore(const struct node_cli *cli, const char *file)
+{
+    char path[NODE_PATH_BYTES];
+    struct stat a, b;
+    node_cli_path(path, cli, NODE_OPT_L1_KEYSTORE, "");
+    return stat(path, &a) == 0 && stat(file, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+static int default_key(const struct node_cli *cli, FILE *err, struct node_key_file *out)
 {
     struct node_key_file *files = calloc(NODE_KEYS_MAX, sizeof *files);
     TD_ASSERT(files != NULL);
-    size_t count = node_home_keys(cli, files, NODE_KEYS_MAX);
-    int code = NODE_EXIT_OK;
-    if (count == 1)
-        *out = files[0];
-    else if (count == 0 && node_config_text(&cli->config, NODE_OPT_SIGNER_REMOTE)[0] != '\0')
-        code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "the validator key is at the remote signer that signer.remote names\n"
-                             "Run this in the signer's home");
-    else if (count == 0)
-        code = node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "no key in %s/keys\nMake one: tandem keys new --home %s", cli->home,
-                             cli->home);
-    else
-        code = node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "%zu keys in %s/keys, and none is named\nName the signer's: "
-                             "[signer] keystore = \"keys/%s.json\"",
-                             count, cli->home, files[0].name);
+    const size_t count = node_home_keys(cli, files, NODE_KEYS_MAX);
+    size_t candidates = 0;
+    for (size_t i = 0; i < count; i++) {
+        const bool usual = strcmp(files[i].name, NODE_KEY_VALIDATOR) == 0;
+        if (!usual && count > 1 && is_l1_keystore(cli, files[i].path))
+            continue;
+        *out = files[i];
+        candidates = usual ? 1 : candidates + 1;
+        if (usual)
+            break;
+    }
+    const int code = candidates == 1   ? NODE_EXIT_OK
+                     : candidates == 0 ? no_key(cli, err)
+                                       : several_keys(cli, err, files, count);
     free(files);
     return code;
 }
@@ -251,8 +305,10 @@ int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
     } else if (node_config_text(&cli->config, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0') {
         node_cli_path(path, cli, NODE_OPT_SIGNER_KEYSTORE, "");
         node_home_key_look(out, path);
+        if (out->status == TD_E_NOTFOUND && node_home_has_guard(cli))
+            code = key_lost(cli, err, path);
     } else {
-        code = only_key(cli, err, out);
+        code = default_key(cli, err, out);
     }
     return code != NODE_EXIT_OK ? code : identify(cli, err, out, NULL);
 }
@@ -292,8 +348,8 @@ int node_home_unlock(const struct node_cli *cli, FILE *err, const struct node_ke
         return NODE_EXIT_OK;
     td_secret_wipe(secret, NODE_SECRET_BYTES);
     return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                         "%s: the address it names is not its key's\nImport the key anew: tandem "
-                         "keys import",
+                         "%s: the address it names is not its key's: the file is damaged\nMove it "
+                         "away, and put the key's backup there",
                          file->path);
 }
 
@@ -331,8 +387,9 @@ int node_home_transport(const struct node_cli *cli, FILE *err, uint8_t secret[32
     memset(secret, 0, 32);
     if (e == TD_E_NOTFOUND)
         return node_cli_fail(cli, err, NODE_EXIT_NO_INPUT,
-                             "no transport key at %s\nMake one: tandem init --home %s", path,
-                             cli->home);
+                             "no transport key at %s\nMake one: tandem init --home %s\nThat is a "
+                             "new id: see docs/operate/join.md, \"Rotate keys\"",
+                             path, cli->home);
     if (e == TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
                              "%s: %s\nFor a new id, move it away and run: tandem init --home %s",
@@ -358,6 +415,13 @@ void node_home_guard_path(char out[NODE_PATH_BYTES], const struct node_cli *cli)
     node_cli_path(out, cli, NODE_OPT_SIGNER_GUARD_DB, "guard.db");
 }
 
+bool node_home_has_guard(const struct node_cli *cli)
+{
+    char path[NODE_PATH_BYTES];
+    node_home_guard_path(path, cli);
+    return access(path, F_OK) == 0 || errno != ENOENT;
+}
+
 enum td_error node_home_guard_new(const char *path, const struct td_addr *validator,
                                   const struct td_hash *genesis, struct store_error *error)
 {
@@ -381,6 +445,32 @@ enum td_error node_home_guard_rebind(const char *path, const struct td_addr *val
     bft_guard_init(&empty);
     const size_t len = bft_guard_encode(record, sizeof record, &empty);
     return store_guard_rebind(path, &identity, td_bytes_of(record, len), dry, error);
+}
+
+const char *node_guard_advice(enum td_error e)
+{
+    if (e == TD_E_CORRUPT)
+        return "\nSee docs/operate/troubleshooting.md, \"Lost sign guard\"";
+    if (e == TD_E_RANGE)
+        return "\nKeep it, and bring back its key and genesis.json: see "
+               "docs/operate/troubleshooting.md, \"Lost validator key\"";
+    return e == TD_E_BUSY ? "\nThe node holds it while it runs" : "";
+}
+
+int node_home_guard_fail(const struct node_cli *cli, FILE *err, enum td_error e,
+                         const struct store_error *why)
+{
+    char path[NODE_PATH_BYTES];
+    node_home_guard_path(path, cli);
+    if (e != TD_E_NOTFOUND)
+        return node_cli_fail(cli, err, node_guard_exit(e), "%s: %s%s", path, why->text,
+                             node_guard_advice(e));
+    return node_cli_fail(cli, err, node_guard_exit(e),
+                         "no sign guard at %s\nWith an export made after the key's last signature: "
+                         "tandem guard import FILE --home %s\nElse `tandem guard new --home %s`; "
+                         "if the key has signed, first read docs/operate/troubleshooting.md, "
+                         "\"Lost sign guard\"",
+                         path, cli->home, cli->home);
 }
 
 int node_guard_exit(enum td_error e)

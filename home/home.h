@@ -21,6 +21,7 @@
 
 #define NODE_KEY_NAME_MAX 64u /* bytes; letters, digits, - _ . and no leading dot */
 #define NODE_KEYS_MAX 256u    /* files of one folder that are looked at */
+#define NODE_KEY_VALIDATOR "validator"
 
 struct node_password {
     char text[NODE_PASSWORD_BYTES_MAX];
@@ -63,12 +64,16 @@ void node_home_key_look(struct node_key_file *out, const char *path);
 /* Fill files[cap], sorted by name; returns how many there are, cap at most. */
 size_t node_home_keys(const struct node_cli *cli, struct node_key_file *files, size_t cap);
 
-/* The key that signs: `name` if not NULL, [signer] keystore, or the only one in HOME/keys. */
+/* The key that signs: `name` if not NULL, [signer] keystore, HOME/keys/validator.json, or the only
+ * one in HOME/keys beside that of [l1] keystore. */
 int node_home_signer(const struct node_cli *cli, FILE *err, const char *name,
                      struct node_key_file *out);
 
-/* The same for [l1] keystore, which must be set.  Both need the password only for a keystore that
- * names no address. */
+/* Whether there is a sign guard, which shows that the home has or had a validator key. */
+bool node_home_has_guard(const struct node_cli *cli);
+
+/* As node_home_signer for [l1] keystore, which must be set.  Both need the password only for a
+ * keystore that names no address. */
 int node_home_l1_key(const struct node_cli *cli, FILE *err, struct node_key_file *out);
 
 /* The key in the file at `path` ("-": standard input): 64 hex digits, or a keystore whose password
@@ -130,5 +135,11 @@ TD_MUST_CHECK enum td_error node_home_guard_rebind(const char *path,
                                                    const struct td_addr *validator,
                                                    const struct td_hash *genesis, bool dry,
                                                    struct store_error *error);
+/* What to do after store_guard_open answered `e`: a line that begins with "\n", or nothing. */
+const char *node_guard_advice(enum td_error e);
+/* Complain that the home's guard did not open, and say what to do; returns node_guard_exit(e).
+ * `why` may be NULL for TD_E_NOTFOUND. */
+int node_home_guard_fail(const struct node_cli *cli, FILE *err, enum td_error e,
+                         const struct store_error *why);
 /* The exit code for what store_guard_open answered. */
 int node_guard_exit(enum td_error e);

@@ -1,9 +1,7 @@
 /* Keys on their way into a home: opening other tools' files, and writing ours.  Declared in
  * home/home.h. */
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/core/assert.h"
@@ -84,12 +82,12 @@ static int write_key(const struct node_cli *cli, FILE *err, const char *path,
     if (node_keystore_encode(json, &len, secret, addr, td_bytes_of(password->text, password->len),
                              light ? NODE_SCRYPT_LOG_N_LIGHT : NODE_SCRYPT_LOG_N) != TD_OK)
         return node_cli_fail(cli, err, NODE_EXIT_IO,
-                             "no memory to encrypt the key (256 MiB); --light needs 4");
+                             "no memory to encrypt the key; free 256 MiB and try again");
     enum td_error e = node_keystore_write(path, json, len, &why);
     if (e == TD_E_EXISTS)
-        return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
-                             "%s is there already and stays as it is\nName another: tandem %s NAME",
-                             path, cli->spec->command);
+        return node_cli_fail(
+            cli, err, NODE_EXIT_CANT_CREATE,
+            "%s is there already and stays as it is\nGive the new key another name", path);
     return e == TD_OK ? NODE_EXIT_OK
                       : node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE, "%s: %s", path, why.text);
 }
@@ -97,13 +95,15 @@ static int write_key(const struct node_cli *cli, FILE *err, const char *path,
 /* Where the guard goes must be free before a key is made for it. */
 static int check_guard_free(const struct node_cli *cli, FILE *err, const char *path)
 {
-    struct stat st;
-    if (stat(path, &st) != 0 && errno == ENOENT)
+    struct node_key_file key;
+    if (!node_home_has_guard(cli))
         return NODE_EXIT_OK;
+    if (node_home_signer(cli, err, NULL, &key) != NODE_EXIT_OK) /* which says why not */
+        return NODE_EXIT_CANT_CREATE;
     return node_cli_fail(cli, err, NODE_EXIT_CANT_CREATE,
-                         "there is a sign guard at %s, of this home's validator key\n"
-                         "A home has one signing key; for a key that does not sign: --no-guard",
-                         path);
+                         "there is a sign guard at %s, and a home has one signing key\nFor a key "
+                         "that does not sign: tandem keys new NAME --no-guard --home %s",
+                         path, cli->home);
 }
 
 static int guard_genesis(const struct node_cli *cli, FILE *err, struct td_hash *genesis)

@@ -329,8 +329,8 @@ static int load_file(struct node_cli *cli, FILE *err)
         return NODE_EXIT_OK;
     if (text == NULL)
         return node_cli_fail(cli, err, errno == ENOENT ? NODE_EXIT_NO_INPUT : NODE_EXIT_IO,
-                             "%s: %s\n`tandem init` writes one; --config names another", cli->file,
-                             strerror(errno));
+                             "%s: %s\nName a file that this user can read: --config FILE",
+                             cli->file, strerror(errno));
     enum td_error e = node_config_file(&cli->config, &why, cli->file, td_bytes_of(text, len));
     free(text);
     return e == TD_OK ? NODE_EXIT_OK : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s", why.text);

@@ -136,8 +136,9 @@ static enum td_error read_genesis(sqlite3 *db, const char *path, struct td_hash 
     }
     sqlite3_finalize(q);
     if (err != TD_OK)
-        return store_fail(error, TD_E_CORRUPT, path,
-                          "its identity is damaged; restore a backup or sync anew");
+        return store_fail(
+            error, TD_E_CORRUPT, path,
+            "its identity is damaged; see docs/operate/troubleshooting.md, \"Damaged database\"");
     return TD_OK;
 }
 

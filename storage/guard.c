@@ -552,12 +552,16 @@ enum td_error store_guard_create(const char *path, const struct store_guard_iden
                                  const struct store_guard_item *items, size_t count,
                                  struct store_error *error)
 {
-    char draft[PATH_MAX];
+    char draft[PATH_MAX], log[PATH_MAX];
     error->text[0] = '\0';
-    if ((size_t)snprintf(draft, sizeof draft, "%s.new", path) >= sizeof draft)
+    if ((size_t)snprintf(draft, sizeof draft, "%s.new", path) >= sizeof draft ||
+        (size_t)snprintf(log, sizeof log, "%s-wal", path) >= sizeof log)
         return fail(error, TD_E_IO, "sign guard", "the path is too long");
     if (access(path, F_OK) == 0)
         return fail(error, TD_E_EXISTS, "sign guard", "there is one already");
+    if (access(log, F_OK) == 0) /* SQLite would lay its pages over the new file's */
+        return fail(error, TD_E_IO, "sign guard",
+                    "the log (-wal) of an earlier one is left; move it away first");
     if (unlink(draft) != 0 && errno != ENOENT) /* of a creation that did not end */
         return fail(error, TD_E_IO, "sign guard, create", strerror(errno));
     int fd = open(draft, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);

@@ -106,7 +106,7 @@ static enum td_error check_block(const struct node_chain *c, struct store_chain_
     if (executed != cursor->number)
         return fail(error, TD_E_CORRUPT,
                     "the state is of block %llu, but block %llu is the last executed.\n"
-                    "Restore a backup (tandem db restore).",
+                    "See docs/operate/troubleshooting.md, \"Damaged database\".",
                     (unsigned long long)cursor->number, (unsigned long long)executed);
     if (executed == 0)
         return td_hash_eq(&commitment, &c->genesis->state_commitment)
@@ -121,7 +121,7 @@ static enum td_error check_block(const struct node_chain *c, struct store_chain_
         !td_hash_eq(&record.core.result.state_commitment, &commitment))
         return fail(error, TD_E_CORRUPT,
                     "the stored state is not what block %llu left.\n"
-                    "Restore a backup (tandem db restore).",
+                    "See docs/operate/troubleshooting.md, \"Damaged database\".",
                     (unsigned long long)executed);
     return TD_OK;
 }
@@ -162,7 +162,7 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
     if (err == TD_E_CORRUPT)
         return fail(error, err,
                     "the stored state tree does not have the root of block %llu.\n"
-                    "Restore a backup (tandem db restore).",
+                    "See docs/operate/troubleshooting.md, \"Damaged database\".",
                     (unsigned long long)at.cursor.number);
     if (err != TD_OK)
         return error->text[0] != '\0'
@@ -178,7 +178,7 @@ static enum td_error open_state(struct node_chain *c, const struct node_chain_op
     if (node_recent_load(c->ledger.recent, &at.cursor, &at.batch, reader) != TD_OK)
         return fail(error, TD_E_CORRUPT,
                     "chain database: recent block hashes or the open chunk cannot be read.\n"
-                    "Restore a backup (tandem db restore).");
+                    "See docs/operate/troubleshooting.md, \"Damaged database\".");
     return TD_OK;
 }
 
@@ -241,7 +241,7 @@ static enum td_error open_pack(struct node_chain *c, const struct node_chain_opt
     return err == TD_OK ? TD_OK
                         : fail(error, err,
                                "chain database, the newest blocks' data for L1: %s.\n"
-                               "Restore a backup (tandem db restore).",
+                               "See docs/operate/troubleshooting.md, \"Damaged database\".",
                                td_error_text(err));
 }
 

@@ -37,9 +37,10 @@ static void check_genesis(struct doctor *d)
     const struct node_genesis_report *r = &d->checked->report;
     char hash[TD_HASH_TEXT_BYTES];
     if (r->err == TD_E_NOTFOUND) {
-        doctor_say(d, "genesis", DOCTOR_FAIL,
-                   "no genesis in %s. Get the chain's file, then: tandem init --genesis FILE",
-                   d->cli.home);
+        doctor_say(
+            d, "genesis", DOCTOR_FAIL,
+            "no genesis in %s. Get the chain's file, then: tandem init --genesis FILE --home %s",
+            d->cli.home, d->cli.home);
         return;
     }
     if (d->genesis != NULL) {
@@ -89,8 +90,8 @@ static void check_password(struct doctor *d)
     const char *file = doctor_option(d, NODE_OPT_SIGNER_PASSWORD_FILE);
     if (file[0] == '\0') {
         doctor_say(d, "password", d->running ? DOCTOR_WARN : DOCTOR_FAIL,
-                   "[signer] password_file names none: a node without a terminal cannot open its "
-                   "key");
+                   "a node without a terminal cannot open its key: set signer.password_file to a "
+                   "file (mode 0600) with the password");
         return;
     }
     int code = node_home_password(&d->cli, d->err, NULL, false, &password);
@@ -119,14 +120,10 @@ static void check_guard(struct doctor *d)
     if (e == TD_OK) {
         const struct td_bytes bytes = store_guard_get(store, 0);
         const bool good = bft_guard_decode(&record, bytes.ptr, bytes.len) == TD_OK;
-        doctor_say(d, "sign guard", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s", path,
-                   good ? "" : ": its record does not decode; do not sign");
+        doctor_say(d, "sign guard", good ? DOCTOR_PASS : DOCTOR_FAIL, "%s%s%s", path,
+                   good ? "" : ": its record does not decode",
+                   good ? "" : node_guard_advice(TD_E_CORRUPT));
         store_guard_close(store);
-    } else if (e == TD_E_NOTFOUND) {
-        doctor_say(d, "sign guard", DOCTOR_FAIL,
-                   "none at %s: tandem guard import FILE brings a key's history, tandem guard new "
-                   "is for a key that never signed",
-                   path);
     } else if (e == TD_E_BUSY) {
         doctor_say(d, "sign guard", d->running ? DOCTOR_PASS : DOCTOR_FAIL, "%s is held by %s",
                    path,
@@ -134,9 +131,10 @@ static void check_guard(struct doctor *d)
     } else if (e == TD_E_RANGE && node_home_guard_rebind(path, &d->key.addr, &identity.genesis,
                                                          true, &ignored) == TD_OK) {
         doctor_say(d, "sign guard", DOCTOR_FAIL,
-                   "%s is empty and was made before this genesis: tandem init binds it", path);
+                   "%s is empty and was made before this genesis: `tandem init --home %s` binds it",
+                   path, d->cli.home);
     } else {
-        doctor_say(d, "sign guard", DOCTOR_FAIL, "%s: %s", path, why.text);
+        (void)doctor_result(d, "sign guard", node_home_guard_fail(&d->cli, d->err, e, &why));
     }
 }
 
@@ -207,7 +205,10 @@ static void check_database(struct doctor *d, const char *path)
     else if (store_chain_identity(path, &genesis, &why) != TD_OK)
         doctor_say(d, "database", DOCTOR_FAIL, "%s", why.text);
     else if (d->genesis != NULL && !td_hash_eq(&genesis, &d->genesis->genesis_hash))
-        doctor_say(d, "database", DOCTOR_FAIL, "%s is of another chain than genesis.json", path);
+        doctor_say(d, "database", DOCTOR_FAIL,
+                   "%s is of another chain than genesis.json: bring back that chain's file, or use "
+                   "another home",
+                   path);
     else
         doctor_say(d, "database", DOCTOR_PASS, "%s", path);
 }

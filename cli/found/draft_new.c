@@ -254,7 +254,7 @@ static int found(struct founding *f)
     const struct node_draft *d = f->d;
     if (access(d->path, F_OK) == 0)
         return node_cli_fail(d->cli, d->err, NODE_EXIT_CANT_CREATE,
-                             "%s exists and stays as it is\nRemove it, or name another file: "
+                             "%s exists and stays as it is\nName another file: "
                              "--genesis FILE",
                              d->path);
     if (!apply_profile(f))

@@ -248,29 +248,29 @@ static void print_address(const struct node_init *n, const char *label, const ch
         print_value(n, label, key, text);
 }
 
+/* It ends with a command. */
 static const char *next_step(const struct node_init *n, const struct node_genesis *g)
 {
     const bool l1 = g != NULL && !td_addr_is_zero(&g->contract);
     const bool follower = strcmp(node_init_option(n, NODE_OPT_NODE_ROLE), "follower") == 0;
     const bool remote = node_init_option(n, NODE_OPT_SIGNER_REMOTE)[0] != '\0';
-    char guard[NODE_PATH_BYTES];
-    node_home_guard_path(guard, n->cli);
     if (g == NULL)
         return n->registration[0] != '\0'
                    ? "send the registration to the founder; then tandem init --genesis FINAL"
                : n->has_key ? "tandem init --validator --genesis FILE"
-                            : "tandem init --genesis FILE, with --validator for a validator";
+                            : "with --validator for a validator, tandem init --genesis FILE";
     if (follower)
         return "tandem start";
+    if (!remote && n->has_key != node_home_has_guard(n->cli))
+        return n->has_key ? "the key has no sign guard; see what to do with tandem doctor"
+                          : "the validator key does not open; see what to do with tandem doctor";
     if (!n->has_key && !remote)
-        return "tandem init --validator, or tandem init --node.role follower";
-    if (!remote && access(guard, F_OK) != 0)
-        return "tandem guard import FILE, or for a key that never signed tandem guard new";
+        return "set node.role = \"follower\", or for a new validator tandem init --validator";
     if (node_config_count(&n->cli->config, NODE_OPT_SIGNER_NODES) > 0)
         return "tandem signer";
     if (l1 && !remote && node_genesis_validator(g, &n->key.addr) == NULL)
-        return "this key is not in the genesis; to join, tandem start --settle and then tandem "
-               "validator join";
+        return "this key is not in the genesis, so it needs `tandem validator join` after tandem "
+               "start --settle";
     return l1 ? "fund the L1 account, then tandem start --settle" : "tandem start";
 }
 
@@ -300,7 +300,8 @@ static void print_summary(const struct node_init *n)
     else
         fprintf(n->out, "Peers dial this node as %s@%s.\n", id,
                 address[0] != '\0' ? address : "HOST:PORT");
-    fprintf(n->out, "Next: %s\n", next_step(n, g));
+    fprintf(n->out, "Next: %s%s%s\n", next_step(n, g), n->cli->home_given ? " --home " : "",
+            n->cli->home_given ? n->cli->home : "");
 }
 
 int node_init_make(struct node_init *n)

@@ -41,7 +41,7 @@ static int bind_guard(const struct node_init *n, bool dry)
     if (e == TD_E_EXISTS && n->store_genesis)
         return NODE_INIT_FAIL(n, NODE_EXIT_SAFETY_HALT,
                               "%s: %s\nA key that has signed stays with its chain. Use a new one: "
-                              "tandem init --validator --home DIR",
+                              "tandem init --validator --genesis FILE --home DIR",
                               path, why.text);
     if (e != TD_OK && n->other_chain)
         return NODE_INIT_FAIL(n, node_guard_exit(e), "%s: %s", path, why.text);
@@ -60,7 +60,7 @@ static int check_replaceable(const struct node_init *n, const char *path,
         return NODE_INIT_FAIL(
             n, NODE_EXIT_CANT_CREATE,
             "%s is of another chain, which has run here (%s), and stays as it is\n"
-            "Choose another folder: tandem init --home DIR",
+            "Choose another folder: tandem init --genesis FILE --home DIR",
             path, database);
     if (n->flags.replace || (loads && node_genesis_is_draft(&here->genesis)))
         return NODE_EXIT_OK;

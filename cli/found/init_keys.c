@@ -35,10 +35,11 @@ static enum node_option password_option(const struct node_init *n)
     return is_remote(n) ? NODE_OPT_L1_PASSWORD_FILE : NODE_OPT_SIGNER_PASSWORD_FILE;
 }
 
+/* Also one that is lost, whose guard is left: a new key must not take its place. */
 static bool has_any_key(const struct node_init *n)
 {
     struct node_key_file file;
-    return node_home_keys(n->cli, &file, 1) > 0 ||
+    return node_home_keys(n->cli, &file, 1) > 0 || node_home_has_guard(n->cli) ||
            node_init_option(n, NODE_OPT_SIGNER_KEYSTORE)[0] != '\0';
 }
 
@@ -193,7 +194,7 @@ static int make_validator_key(struct node_init *n)
 {
     static const struct td_hash UNBOUND;
     const struct node_genesis *g = node_init_final(n);
-    const struct node_key_request key = {.name = "validator",
+    const struct node_key_request key = {.name = NODE_KEY_VALIDATOR,
                                          .password = &n->password,
                                          .light = n->flags.light,
                                          .guard = true,

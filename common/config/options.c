@@ -177,7 +177,7 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
             "height from which this validator votes for protocol version 2; 0: never"),
 
     TEXT(SIGNER_KEYSTORE, "signer", "keystore", "",
-         "the validator's key file; empty: the only one in HOME/keys"),
+         "the validator's key file; empty: keys/validator.json, or the only one in HOME/keys"),
     TEXT(SIGNER_PASSWORD_FILE, "signer", "password_file", "",
          "file of mode 0600 whose first line opens that key; empty: `tandem start` asks at a "
          "terminal"),

@@ -81,7 +81,8 @@ int node_l1_secret(const struct node_cli *cli, FILE *err, const char *file, uint
     memset(secret, 0, 32);
     if (file == NULL && node_config_text(&cli->config, NODE_OPT_L1_KEYSTORE)[0] == '\0')
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG,
-                             "no account to pay for L1 is named: [l1] keystore = \"l1/key.json\"");
+                             "no account to pay for L1 is named\nSet l1.keystore to the keystore "
+                             "of a funded account");
     const bool own = node_config_text(&cli->config, NODE_OPT_L1_PASSWORD_FILE)[0] != '\0';
     node_cli_path(keystore, cli, NODE_OPT_L1_KEYSTORE, "");
     node_cli_path(password, cli, NODE_OPT_L1_PASSWORD_FILE, "");

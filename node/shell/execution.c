@@ -159,9 +159,10 @@ static struct shell_block *block_stored(struct node_shell *s, uint64_t height)
         return NULL;
     struct shell_block *b = err == TD_OK ? shell_block_add(s, &stored.hash, &stored.header) : NULL;
     if (b == NULL) {
-        shell_stop(s, err == TD_OK ? NODE_EXIT_INTERNAL : NODE_EXIT_CORRUPT, NODE_T_HEADER_GONE,
-                   "a final block cannot be read back",
-                   "`tandem db check`; restore a backup or let the node sync again");
+        shell_stop(
+            s, err == TD_OK ? NODE_EXIT_INTERNAL : NODE_EXIT_CORRUPT, NODE_T_HEADER_GONE,
+            "a final block cannot be read back",
+            "unless memory is short, see docs/operate/troubleshooting.md, \"Damaged database\"");
         return NULL;
     }
     b->final = true;

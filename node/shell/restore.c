@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "home/home.h"
 #include "node/shell/shell_internal.h"
 #ifdef TD_BYZ
 #include "node/shell/byz.h"
@@ -22,11 +23,18 @@ struct restoring {
     struct node_shell_error *error;
 };
 
+static bool no_memory(struct node_shell_error *error)
+{
+    snprintf(error->text, sizeof error->text, "no memory to start with");
+    error->exit_code = NODE_EXIT_INTERNAL;
+    return false;
+}
+
 static bool corrupt(struct restoring *r, const char *what)
 {
     snprintf(r->error->text, sizeof r->error->text,
-             "the database is damaged: %s cannot be read back\n%s\nrestore a backup (`tandem db "
-             "restore`) or remove the file and let the node sync again",
+             "the database is damaged: %s cannot be read back\n%.150s\nsee "
+             "docs/operate/troubleshooting.md, \"Damaged database\"",
              what, r->s->o.database_path);
     r->error->exit_code = NODE_EXIT_CORRUPT;
     return false;
@@ -35,11 +43,9 @@ static bool corrupt(struct restoring *r, const char *what)
 /* Nothing to try again with: a guard that does not say what was signed must not be used. */
 static bool guard_corrupt(struct restoring *r, const char *what)
 {
-    snprintf(
-        r->error->text, sizeof r->error->text,
-        "the sign guard is damaged: its %s cannot be read back\n%s\ndo not sign with this key: "
-        "see the operator's manual, \"safety halt\"",
-        what, r->s->o.guard_path);
+    snprintf(r->error->text, sizeof r->error->text,
+             "the sign guard is damaged: its %s cannot be read back\n%.150s%s", what,
+             r->s->o.guard_path, node_guard_advice(TD_E_CORRUPT));
     r->error->exit_code = NODE_EXIT_SAFETY_HALT;
     return false;
 }
@@ -70,7 +76,7 @@ static bool guard_certificate(struct restoring *r, uint32_t slot, const struct b
         return true;
     uint8_t *copy = td_arena_get(&r->arena, bytes.len, 8);
     if (copy == NULL)
-        return corrupt(r, "nothing (no memory)");
+        return no_memory(r->error);
     memcpy(copy, bytes.ptr, bytes.len);
     *out = decode(r, td_bytes_of(copy, bytes.len), BFT_MSG_CERTIFICATE);
     return *out != NULL || guard_corrupt(r, "certificate");
@@ -116,7 +122,7 @@ static bool restore_finals(struct restoring *r, uint64_t final)
     uint64_t from = final > base + BFT_FINAL_RING ? final - BFT_FINAL_RING + 1u : base + 1u;
     r->finals = TD_ARENA_NEW(&r->arena, struct bft_final_block, BFT_FINAL_RING);
     if (r->finals == NULL)
-        return corrupt(r, "nothing (no memory)");
+        return no_memory(r->error);
     for (uint64_t h = from; h <= final; h++) {
         struct td_arena_mark mark = td_arena_mark(&r->arena);
         struct node_block b;
@@ -132,7 +138,7 @@ static bool restore_finals(struct restoring *r, uint64_t final)
         if (!b.executed) {
             struct shell_block *sb = shell_block_add(r->s, &b.hash, &b.header);
             if (sb == NULL)
-                return corrupt(r, "nothing (no memory)");
+                return no_memory(r->error);
             sb->final = true;
             sb->state = b.state;
         }
@@ -151,7 +157,7 @@ static bool restore_produced(struct restoring *r, uint64_t final)
     uint64_t epoch = epoch_of(r);
     r->produced = TD_ARENA_NEW(&r->arena, uint32_t, BFT_SIGNERS_MAX);
     if (r->produced == NULL)
-        return corrupt(r, "nothing (no memory)");
+        return no_memory(r->error);
     for (uint64_t h = final; h > r->s->config.genesis.height; h--) {
         struct td_arena_mark mark = td_arena_mark(&r->arena);
         struct node_block b;
@@ -283,7 +289,7 @@ static bool init_core(struct restoring *r)
     size_t bytes = bft_footprint(&s->config);
     s->region = aligned_alloc(64, (bytes + 63u) / 64u * 64u);
     if (s->region == NULL)
-        return corrupt(r, "nothing (no memory)");
+        return no_memory(r->error);
     enum td_error err = bft_init(&s->replica, s->region, &s->config, &r->out);
     if (err == TD_E_UNSUPPORTED) {
         snprintf(r->error->text, sizeof r->error->text,
@@ -327,9 +333,7 @@ bool shell_restore(struct node_shell *s, struct node_shell_error *error)
     if (r == NULL || memory == NULL) {
         free(r);
         free(memory);
-        snprintf(error->text, sizeof error->text, "no memory to start with");
-        error->exit_code = NODE_EXIT_INTERNAL;
-        return false;
+        return no_memory(error);
     }
     r->s = s;
     r->error = error;

@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/host/secret.h"
 #include "chain/blocks/oldest.h"
+#include "home/home.h"
 #include "node/mempool/arrival.h"
 #include "node/shell/absence.h"
 #include "node/shell/early.h"
@@ -317,7 +318,8 @@ static bool open_stores(struct node_shell *s, struct node_shell_error *e)
         if (err == TD_OK && s->o.remote == NULL)
             err = store_guard_reserve(s->guard_file, &error);
         if (err != TD_OK) {
-            snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.200s", error.text);
+            snprintf(e->text, sizeof e->text, "the sign guard cannot be used: %.160s%s", error.text,
+                     node_guard_advice(err));
             return fail(e, err == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : exit_of(err), "");
         }
         if (!shell_era_guard(s, e))

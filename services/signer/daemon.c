@@ -106,14 +106,8 @@ static int open_guard(struct daemon *d)
     const enum td_error e = node_keeper_open(&d->keeper, &options, &error);
     if (e == TD_OK)
         return NODE_EXIT_OK;
-    if (e == TD_E_NOTFOUND)
-        return node_cli_fail(d->cli, d->err, NODE_EXIT_NO_INPUT,
-                             "no sign guard at %s\n`tandem guard import FILE` brings the key's "
-                             "history; `tandem guard new` is for a key without one",
-                             path);
-    return node_cli_fail(d->cli, d->err,
-                         e == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : node_guard_exit(e), "%s: %s",
-                         path, error.text);
+    const int code = node_home_guard_fail(d->cli, d->err, e, &error);
+    return e == TD_E_CORRUPT ? NODE_EXIT_SAFETY_HALT : code;
 }
 
 /* ---- the loop */

@@ -489,7 +489,7 @@ Test(archive_packs, a_missing_row_stops_the_start)
     bed_close(&bed);
     cr_assert_eq(unlink(block_path(3)), 0);
     cr_expect_eq(bed_reopen(&bed, CACHE_BYTES), TD_E_CORRUPT);
-    cr_expect_not_null(strstr(bed.error.text, "Restore a backup"));
+    cr_expect_not_null(strstr(bed.error.text, "Damaged database"));
 }
 
 /* The archive gets blocks 3 and 4, which end the batch, and the database stays at block 2. */

@@ -126,7 +126,7 @@ class Guard(Case):
         for command in (["init"], ["guard", "new"]):  # after the file was copied by hand
             shutil.copy(self.folder / ("genesis.json" if command == ["init"] else "other.json"),
                         self.folder / "v/genesis.json")
-            self.assertExit(1, "doctor", "--home", "v", says="tandem init binds it")
+            self.assertExit(1, "doctor", "--home", "v", says="`tandem init --home v` binds it")
             self.assertExit(0, *command, "--home", "v")
             self.assertExit(0, "doctor", "--home", "v")
         self.start("v", ops)
@@ -154,7 +154,7 @@ class Guard(Case):
     def test_a_missing_guard_is_not_made_again(self):
         self.found_alone()
         (self.folder / "v/guard.db").unlink()
-        self.assertExit(0, "init", "--home", "v", "--validator", "--genesis", "genesis.json", says="guard import")
+        self.assertExit(0, "init", "--home", "v", "--validator", "--genesis", "genesis.json", says="no sign guard")
         self.assertFalse((self.folder / "v/guard.db").exists())
 
 

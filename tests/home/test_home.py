@@ -85,7 +85,25 @@ class Home(unittest.TestCase):
         self.assertFalse((self.home / "keys/other.json").exists())
         self.expect(0, self.key("other", "--no-guard"))
         self.expect(73, self.key("other", "--no-guard"), "stays as it is")
-        self.expect(78, tandem("guard", "show", home=self.home), "none is named")
+        self.expect(0, tandem("guard", "show", home=self.home))
+        (self.home / "keys/validator.json").rename(self.home / "keys/signs.json")
+        self.expect(78, tandem("guard", "show", home=self.home), "--signer.keystore keys/signs.json")
+        self.expect(0, tandem("guard", "show", "--l1.keystore=keys/other.json", home=self.home))
+
+    def test_no_new_key_takes_the_place_of_a_lost_one(self):
+        self.init()
+        self.expect(0, self.key())
+        (self.home / "keys/validator.json").unlink()
+        for words in (["start"], ["init", "--validator"], ["guard", "new"], ["start", "--signer.keystore=none"]):
+            self.expect(66, tandem(*words, home=self.home), "put the key's backup there")
+        self.expect(73, self.key(), "put the key's backup there")
+        self.assertEqual([path.name for path in (self.home / "keys").iterdir()], ["transport.key"])
+
+    def test_no_guard_is_made_under_the_log_of_an_earlier_one(self):
+        self.init()
+        self.expect(0, self.key())
+        (self.home / "guard.db").rename(self.home / "guard.db-wal")
+        self.expect(73, tandem("guard", "new", home=self.home), "move it away")
 
     def test_no_genesis_no_guard(self):
         self.expect(0, tandem("init", home=self.home))
@@ -296,8 +314,8 @@ class Home(unittest.TestCase):
         self.init()
         rows = self.doctor(1)
         self.assertEqual([n for n, row in rows.items() if not row["good"]], ["validator key", "sign guard"])
-        self.assertEqual(rows["validator key"]["text"],
-                         f"no key in {self.home}/keys. Make one: tandem keys new --home {self.home}")
+        self.assertIn(f"no key in {self.home}/keys. For a new validator: tandem init --validator --home {self.home}",
+                      rows["validator key"]["text"])
         self.expect(0, self.key())
         self.doctor(0)
 
