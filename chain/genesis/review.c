@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "chain/genesis/genesis_internal.h"
+#include "chain/genesis/reserved.h"
 
 /* In milliseconds, March 1973 and the year 5138; in seconds and microseconds, the same. */
 #define SECONDS_BELOW UINT64_C(100000000000)
@@ -62,12 +63,31 @@ static void note_published(struct node_genesis_report *r, const char *key,
                           key, text);
 }
 
+/* Code that the founders put there may well spend it. */
+static void note_reserved(const struct node_genesis *g, struct node_genesis_report *r,
+                          const char *key, const struct td_addr *addr)
+{
+    char text[TD_ADDR_TEXT_BYTES];
+    const struct node_reserved *reserved = node_reserved_of(addr);
+    const struct node_genesis_account *a = reserved != NULL ? node_genesis_account(g, addr) : NULL;
+    if (reserved == NULL || (a != NULL && a->code.len > 0 && !node_predeploy_is(a)))
+        return;
+    td_addr_print(text, addr);
+    node_genesis_note(r, NODE_FINDING_WARNING, "%s: %s is %s, where nobody can spend ether", key,
+                      text, reserved->name);
+}
+
 static void review_accounts(const struct node_genesis *g, struct node_genesis_report *r)
 {
     const struct node_genesis_account *a = node_genesis_account(g, &(struct td_addr){{0}});
     if (a != NULL && !exec_u256_is_zero(&a->balance))
         node_genesis_note(r, g->development ? NODE_FINDING_WARNING : NODE_FINDING_UNSAFE,
                           "alloc: the zero address has a balance, which nobody can ever spend");
+    /* Ethereum's test networks give each precompile one wei. */
+    for (uint32_t i = 0; i < g->account_count; i++)
+        if (exec_u256_u64_or_max(&g->accounts[i].balance) > 1u)
+            note_reserved(g, r, "alloc", &g->accounts[i].addr);
+    note_reserved(g, r, "feeVault", &g->params.fee_vault);
     if (g->development)
         return;
     for (uint32_t i = 0; i < NODE_GENESIS_PUBLISHED; i++) {

@@ -45,6 +45,14 @@ bool bridge_asset_covers(struct l1_session *s, const struct bridge_asset *asset,
 void bridge_asset_put(json_t *object, const struct bridge_asset *asset,
                       const struct td_wei *amount);
 
+/* ---- recipient.c: these fail for value that nobody could move again */
+
+/* --to, if it is given, as the recipient on L1 or on an L2. */
+bool bridge_check_recipient(struct l1_session *s, bool on_l1);
+/* A call on L2. */
+bool bridge_check_call(struct l1_session *s, const struct td_addr *to, bool has_value,
+                       struct td_bytes data);
+
 /* ---- deposit.c */
 
 /* Say whether a chain is a rollup or a validium; `which` names it in that sentence.  It fails for

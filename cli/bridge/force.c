@@ -29,12 +29,13 @@ static bool check_transaction(struct l1_session *s, struct td_bytes raw)
         return session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
     const enum exec_tx_verdict verdict = exec_tx_decode(&tx, &arena, raw, s->chain_id);
     td_mem_arena_free(&arena);
-    return verdict == EXEC_TX_OK ||
-           session_fail(
-               s, NODE_EXIT_USAGE,
-               "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
-               "or a wallet's eth_signTransaction",
-               exec_tx_verdict_text(verdict));
+    if (verdict != EXEC_TX_OK)
+        return session_fail(
+            s, NODE_EXIT_USAGE,
+            "that is no signed transaction of this chain: %s\nMake one with `cast mktx` "
+            "or a wallet's eth_signTransaction",
+            exec_tx_verdict_text(verdict));
+    return tx.is_create || bridge_check_call(s, &tx.to, !exec_u256_is_zero(&tx.value), tx.data);
 }
 
 /* Release 0.1's contract has only `request`, and takes no fee for this kind. */
@@ -98,7 +99,8 @@ static bool force_call(struct l1_session *s)
     if (!session_need_contract(s) ||
         !session_address_option(s, "--to", bridge_options(s)->to, &call.to) ||
         (bridge_options(s)->data != NULL &&
-         !read_hex(s, "--data", bridge_options(s)->data, data, &call.data.len)))
+         !read_hex(s, "--data", bridge_options(s)->data, data, &call.data.len)) ||
+        !bridge_check_call(s, &call.to, !td_wei_is_zero(&call.value), call.data))
         return false;
     td_addr_print(to, &call.to);
     if (!session_begin(s, "force %s %s %s", to, session_ether_print(value, &call.value),

@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/host/escape.h"
+#include "chain/genesis/reserved.h"
 #include "cli/found/registration.h"
 #include "common/codes.h"
 #include "common/config/typed.h"
@@ -133,6 +134,15 @@ static struct td_wei supply_of(const struct node_genesis *g)
     return sum;
 }
 
+/* Those that the founders chose. */
+static uint32_t accounts_of(const struct node_genesis *g)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->account_count; i++)
+        count += node_predeploy_is(&g->accounts[i]) ? 0u : 1u;
+    return count;
+}
+
 static void describe_json(const struct node_genesis *g, FILE *out)
 {
     char hash[TD_HASH_TEXT_BYTES], contract[TD_ADDR_TEXT_BYTES], deployer[TD_ADDR_TEXT_BYTES];
@@ -148,7 +158,7 @@ static void describe_json(const struct node_genesis *g, FILE *out)
             "\",\"chainId\":%" PRIu64 ",\"l1ChainId\":%" PRIu64 ",\"contract\":\"%s\","
             "\"deployer\":\"%s\",\"validators\":%" PRIu32 ",\"accounts\":%" PRIu32
             ",\"supply\":\"%s\",\"draft\":%s,\"hash\":\"%s\"}\n",
-            g->chain_id, g->l1_chain_id, contract, deployer, g->validator_count, g->account_count,
+            g->chain_id, g->l1_chain_id, contract, deployer, g->validator_count, accounts_of(g),
             supply, node_genesis_is_draft(g) ? "true" : "false", hash);
 }
 
@@ -197,7 +207,8 @@ void node_genesis_describe(const struct node_genesis *g, FILE *out, bool json)
     fprintf(out, "fee vault  %s\n", text);
     const struct td_wei supply = supply_of(g);
     node_amount_print(text, &supply);
-    fprintf(out, "accounts   %" PRIu32 " with %s\n", g->account_count, text);
+    fprintf(out, "accounts   %" PRIu32 " with %s\n", accounts_of(g), text);
+    fprintf(out, "predeploys %" PRIu32 "\n", g->account_count - accounts_of(g));
     for (uint32_t i = 0; i < g->validator_count; i++)
         describe_validator(&g->validators[i], out);
     td_hash_print(text, &g->genesis_hash);

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "chain/genesis/reserved.h"
 
 uint32_t genesis_version = 1;
+bool genesis_predeploys;
 
 void genesis_key(struct td_secp *secp, struct td_secp_key *key, uint32_t i)
 {
@@ -16,7 +18,8 @@ void genesis_key(struct td_secp *secp, struct td_secp_key *key, uint32_t i)
 
 void genesis_of(struct node_genesis *g)
 {
-    static struct node_genesis_account accounts[GENESIS_ACCOUNTS];
+    static struct node_genesis_account accounts[GENESIS_ACCOUNTS + NODE_PREDEPLOYS_MAX];
+    static struct node_predeploys predeploys;
     static struct node_genesis_slot slots[2];
     static const uint8_t code[] = {0x60, 0x00, 0x54, 0x00};
     struct td_secp *secp = td_secp_new();
@@ -58,6 +61,8 @@ void genesis_of(struct node_genesis *g)
     accounts[4].slot_count = 2;
     g->accounts = accounts;
     g->account_count = GENESIS_ACCOUNTS;
+    if (genesis_predeploys)
+        node_predeploys_add(g, &predeploys);
     td_secp_free(secp);
 }
 

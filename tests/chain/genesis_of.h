@@ -8,6 +8,8 @@
 
 /* Protocol version of the chains made from now on: 1 until a test sets it. */
 extern uint32_t genesis_version;
+/* Whether they have the predeploys of a new chain: not until a test says so. */
+extern bool genesis_predeploys;
 
 /* Secret of validator or account i: i + 1 as a 256-bit number. */
 void genesis_key(struct td_secp *secp, struct td_secp_key *key, uint32_t i);

@@ -427,6 +427,16 @@ Test(genesis, doubtful_files_load_with_findings)
         {{{"1700000000000", "1700000000"}, {"{", "{"}}, "like seconds", NODE_FINDING_WARNING},
         {{{"1700000000000", "170000000000000"}, {"{", "{"}}, "microseconds", NODE_FINDING_WARNING},
         {{{"127.0.0.1", "0.0.0.0"}, {"{", "{"}}, "cannot be dialled", NODE_FINDING_WARNING},
+        {{{"0xfeee000000000000000000000000000000000000",
+           "0x4200000000000000000000000000000000000011"},
+          {"{", "{"}},
+         "feeVault: 0x4200000000000000000000000000000000000011 is a predeploy of the OP Stack",
+         NODE_FINDING_WARNING},
+        {{{"\"alloc\":{",
+           "\"alloc\":{\"0000000000000000000000000000000000000004\":{\"balance\":2},"},
+          {"{", "{"}},
+         "is a precompile, where nobody can spend",
+         NODE_FINDING_WARNING},
         {{{":31337", ":1"}, {"{", "{"}}, "mainnet", NODE_FINDING_WARNING},
     };
     for (size_t i = 0; i < sizeof CASES / sizeof CASES[0]; i++) {

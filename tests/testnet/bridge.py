@@ -11,7 +11,7 @@ import signal
 import sys
 import unittest
 
-from tests.lib.abi import ETHER, calldata, word
+from tests.lib.abi import ETHER, address_of, calldata, word
 from tests.lib.anvil import NO_FOUNDRY, compile_contract
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted, skip_unless
@@ -19,10 +19,11 @@ from tests.lib.network import Network
 from tests.lib.paths import CAST, FORGE, WALLETS
 from tests.lib.process import run
 from tests.lib.waiting import until
-from tests.lib.wallet import cast
+from tests.lib.wallet import Key, cast, unsigned
 
 TANDEM = sys.argv.pop()
 MOCKS = "tests/settlement/bridge/Mocks.sol"
+OP_WETH = "0x4200000000000000000000000000000000000006"
 
 
 def stranger(byte):
@@ -175,6 +176,14 @@ class Bridge(unittest.TestCase):
         fee = net.l1.read(net.chain, "requestFee(uint64)", told["gas"])[0]
         self.assertEqual(net.l2.balance(to), ETHER - fee)
 
+    def test_no_contract_on_l1_keeps_ether_that_it_cannot_pay_out(self):
+        net = self.net
+        # Plain ether, and the deposits of OP's standard bridge and Arbitrum's inbox.
+        calls = ["0x", calldata("depositETH(uint32,bytes)", 0, b""), calldata("depositEth()")]
+        takers = {name for name, to in net.contracts.items() for data in calls if "result" in net.l1.reply(
+            "eth_call", {"from": net.accounts[8].address, "to": to, "value": "0x1", "data": data}, "latest")}
+        self.assertEqual(takers, {"timelock", "l2Bridge"}, "the latter is an address of L2")
+
     def test_mistakes_are_explained_and_send_nothing(self):
         net, user = self.net, self.net.accounts[8]
         for code, reason, *words in [
@@ -186,7 +195,15 @@ class Bridge(unittest.TestCase):
             (1, "on L1, less than 20000ether", "bridge", "deposit", "20000ether"),
             (1, "less than 2000000.5 TEST", "bridge", "deposit", "2000000.50", "--token", net.token),
             (1, "does not answer balanceOf", "bridge", "deposit", "1", "--token", stranger(0xa6)),
-            (1, "would fail on L2", "bridge", "deposit", "1", "--to", "0x" + "8002".rjust(40, "0")),
+            (1, "is the system messenger", "bridge", "deposit", "1", "--to", address_of(0x8002)),
+            (1, "is the bridge on L1", "bridge", "deposit", "1", "--token", net.token, "--to", net.bridge),
+            (1, "is the token itself", "bridge", "withdraw", "1", "--token", net.token, "--to", net.token),
+            (1, "is the chain's contract", "bridge", "withdraw", "1", "--force", "--to", net.chain),
+            (1, "is the rewards contract", "bridge", "claim", "--to", net.contracts["rewards"]),
+            (1, "is a precompile", "bridge", "transfer", "1", "--chain", "7", "--to", address_of(1)),
+            (1, "is the OP Stack's WETH", "force", "--to", OP_WETH, "--value", "1", "--gas-limit", "50000"),
+            (1, "is a precompile", "force", Key(user.key).signed(unsigned(0, address_of(1), 1))),
+            (1, "would fail on L2", "force", "--to", address_of(0x8002), "--data", "0x01"),
             (1, "on L2, less than", "bridge", "withdraw", "20000ether"),
             (1, "its address on L1", "bridge", "withdraw", "1", "--token", stranger(0xa6)),
             (1, "does not know this transaction", "bridge", "claim", "0x" + "11" * 32),

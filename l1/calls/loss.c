@@ -1,0 +1,279 @@
+#include "l1/calls/loss.h"
+
+#include <string.h>
+
+#include "base/core/codec.h"
+#include "base/core/keccak.h"
+#include "chain/genesis/reserved.h"
+#include "executor/precompiles.h"
+#include "executor/system.h"
+
+#define WORD 32u
+#define PADDING (WORD - TD_ADDR_BYTES)
+#define CLONE_BYTES 45u /* ERC-1167 */
+
+static const char WITHDRAW[] =
+    "To withdraw, use `tandem bridge withdraw`, or send ether with withdraw(address) to "
+    "0x0000000000000000000000000000000000008001";
+static const char DEPOSIT[] = "To deposit, use `tandem bridge deposit`, which sends on L1";
+static const char OWNED[] = "Name a recipient that somebody controls";
+static const char NO_L1[] = "Withdraw only from a chain whose genesis has an l1.contract";
+
+static bool lost(struct node_loss *out, const struct td_addr *addr, const char *what,
+                 const char *advice)
+{
+    *out = (struct node_loss){*addr, what, advice};
+    return what != NULL;
+}
+
+/* ---- the chain's own addresses */
+
+static bool is(const struct td_addr *addr, const struct td_addr *known)
+{
+    return td_addr_eq(addr, known) && !td_addr_is_zero(known);
+}
+
+/* For a nonce whose RLP is one byte. */
+static struct td_addr created_by(const struct td_addr *creator, uint8_t nonce)
+{
+    uint8_t rlp[3u + TD_ADDR_BYTES] = {0xd6, 0x94, [2u + TD_ADDR_BYTES] = nonce};
+    struct td_hash hash;
+    struct td_addr out;
+    memcpy(rlp + 2, creator->b, TD_ADDR_BYTES);
+    td_keccak256(&hash, rlp, sizeof rlp);
+    memcpy(out.b, hash.b + PADDING, TD_ADDR_BYTES);
+    return out;
+}
+
+/* Inbox.sol: the address plus 0x1111000000000000000000000000000000001111. */
+static struct td_addr alias_of(struct td_addr addr)
+{
+    for (unsigned i = TD_ADDR_BYTES, sum = 0; i-- > 0; sum >>= 8) {
+        sum += addr.b[i] + (i < 2u || i >= TD_ADDR_BYTES - 2u ? 0x11u : 0u);
+        addr.b[i] = (uint8_t)sum;
+    }
+    return addr;
+}
+
+/* L2Bridge.sol says who creates what. */
+static const char *l2_contract(const struct node_loss_chain *chain, const struct td_addr *addr)
+{
+    const struct td_addr *proxy = &chain->l1.l2_bridge;
+    if (td_addr_is_zero(proxy))
+        return NULL;
+    const struct td_addr alias = alias_of(chain->l1.bridge), gateway = created_by(proxy, 2);
+    return td_addr_eq(addr, proxy)      ? "the L2 bridge"
+           : td_addr_eq(addr, &gateway) ? "the L2 bridge's gateway"
+           : td_addr_eq(addr, &alias)   ? "the alias of L1's bridge"
+                                        : NULL;
+}
+
+static const char *l1_contract(const struct node_loss_chain *chain, const struct td_addr *addr)
+{
+    const struct node_l1_contracts *c = &chain->l1;
+    return is(addr, &chain->contract)   ? "the chain's contract on L1"
+           : is(addr, &c->bridge)       ? "the bridge on L1"
+           : is(addr, &c->registry)     ? "the validator registry on L1"
+           : is(addr, &c->rewards)      ? "the rewards contract on L1"
+           : is(addr, &c->council)      ? "the council's contract on L1"
+           : is(addr, &c->message_hub)  ? "the message hub on L1"
+           : is(addr, &c->verifier_hub) ? "the verifier hub on L1"
+           : is(addr, &c->timelock)     ? "the timelock on L1"
+                                        : NULL;
+}
+
+/* ---- code on L2 */
+
+static struct exec_account account_of(const struct node_loss_chain *chain,
+                                      const struct td_addr *addr)
+{
+    struct exec_account account;
+    if (chain->state->account(chain->state->self, addr, &account) != TD_OK)
+        account = (struct exec_account){.code_bytes = UINT32_MAX};
+    return account;
+}
+
+static bool has_contract(const struct node_loss_chain *chain, const struct td_addr *addr)
+{
+    return account_of(chain, addr).code_bytes > NODE_PREDEPLOY_REVERT_BYTES;
+}
+
+/* Other tokens may have a use for their own balance, as a Uniswap pair has. */
+static bool is_bridged_token(const struct node_loss_chain *chain, const struct td_addr *addr)
+{
+    static const uint8_t HEAD[] = {0x36, 0x3d, 0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0x36, 0x3d, 0x73};
+    static const uint8_t TAIL[] = {0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90, 0x3d,
+                                   0x91, 0x60, 0x2b, 0x57, 0xfd, 0x5b, 0xf3};
+    uint8_t clone[CLONE_BYTES];
+    struct td_hash hash;
+    if (td_addr_is_zero(&chain->l1.l2_bridge))
+        return false;
+    const struct exec_account account = account_of(chain, addr);
+    if (account.code_bytes != CLONE_BYTES)
+        return false;
+    const struct td_addr template = created_by(&chain->l1.l2_bridge, 1);
+    memcpy(clone, HEAD, sizeof HEAD);
+    memcpy(clone + sizeof HEAD, template.b, TD_ADDR_BYTES);
+    memcpy(clone + sizeof HEAD + TD_ADDR_BYTES, TAIL, sizeof TAIL);
+    td_keccak256(&hash, clone, sizeof clone);
+    return td_hash_eq(&hash, &account.code_hash);
+}
+
+/* ---- recipients */
+
+/* Whatever code it has. */
+static bool is_ownerless(struct node_loss *out, const struct node_loss_chain *chain,
+                         const struct td_addr *addr)
+{
+    const struct node_reserved *r = node_reserved_of(addr);
+    if (r == NULL)
+        return lost(out, addr, l2_contract(chain, addr), WITHDRAW);
+    const bool bridges = r->kind != NODE_RESERVED_KEEPS && r->kind != NODE_RESERVED_TOOL;
+    return lost(out, addr, r->name, bridges ? WITHDRAW : OWNED);
+}
+
+/* The deployer's key can put a contract of its own at the same address on L2. */
+static bool is_on_wrong_layer(struct node_loss *out, const struct node_loss_chain *chain,
+                              const struct td_addr *addr)
+{
+    return lost(out, addr, l1_contract(chain, addr), DEPOSIT) && !has_contract(chain, addr);
+}
+
+bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to)
+{
+    return is_ownerless(out, chain, to) || is_on_wrong_layer(out, chain, to) ||
+           (is_bridged_token(chain, to) && lost(out, to, "a bridged token's contract", OWNED));
+}
+
+/* The timelock can pay out what it holds.  The other contracts refuse ether, so that its claim
+ * fails for ever, and they cannot move tokens.  Other rollups may have contracts on L1 at the
+ * addresses that they have on L2, but none that would know whose payment it is. */
+bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to)
+{
+    if (td_addr_is_zero(to))
+        return lost(out, to, "the zero address", OWNED);
+    const bool found =
+        is_ownerless(out, chain, to) ||
+        (!is(to, &chain->l1.timelock) && lost(out, to, l1_contract(chain, to), NULL));
+    out->advice = OWNED;
+    return found;
+}
+
+/* ---- calls */
+
+enum callee { ANY_TOKEN, EXIT, L2_BRIDGE };
+
+static const struct function {
+    uint32_t selector;
+    enum callee callee;
+    uint8_t recipient; /* the argument's index */
+    bool on_l1;
+} FUNCTIONS[] = {
+    {0xa9059cbb, ANY_TOKEN, 0, false}, /* transfer */
+    {0x23b872dd, ANY_TOKEN, 1, false}, /* transferFrom */
+    {0x42842e0e, ANY_TOKEN, 1, false}, /* ERC-721's safeTransferFrom */
+    {0xb88d4fde, ANY_TOKEN, 1, false}, /* the same with data */
+    {0xf242432a, ANY_TOKEN, 1, false}, /* ERC-1155's safeTransferFrom */
+    {0x2eb2c2d6, ANY_TOKEN, 1, false}, /* safeBatchTransferFrom */
+    {0x51cff8d9, EXIT, 0, true},       /* withdraw, of the system bridge and of BaseToken */
+    {0xc2b3e5ac, EXIT, 0, true},       /* initiateWithdrawal */
+    {0xe11013dd, EXIT, 0, true},       /* bridgeETHTo */
+    {0xa3a79548, EXIT, 1, true},       /* withdrawTo */
+    {0x25e16063, EXIT, 0, true},       /* withdrawEth */
+    {0x928c169a, EXIT, 0, true},       /* sendTxToL1 */
+    {0xd9caed12, L2_BRIDGE, 1, true},  /* withdraw */
+    {0x81f6b517, L2_BRIDGE, 2, false}, /* send; all chains have these addresses */
+};
+
+static bool loses_to_recipient(struct node_loss *out, const struct node_loss_chain *chain,
+                               enum callee callee, struct td_bytes data)
+{
+    struct td_reader r;
+    struct td_addr to;
+    td_reader_init(&r, data.ptr, data.len);
+    const uint32_t selector = td_get_u32(&r);
+    for (size_t i = 0; i < sizeof FUNCTIONS / sizeof FUNCTIONS[0]; i++) {
+        const struct function *f = &FUNCTIONS[i];
+        if (f->selector != selector || f->callee != callee)
+            continue;
+        (void)td_get_view(&r, f->recipient * WORD + PADDING);
+        td_get_addr(&r, &to);
+        return r.err == TD_OK &&
+               (f->on_l1 ? node_loss_on_l1(out, chain, &to) : node_loss_on_l2(out, chain, &to));
+    }
+    return false;
+}
+
+static bool loses_at_reserved(struct node_loss *out, const struct node_loss_chain *chain,
+                              const struct node_reserved *r, const struct td_addr *to,
+                              bool has_value, struct td_bytes data)
+{
+    const bool unsettled = has_value && td_addr_is_zero(&chain->contract);
+    const bool calls = has_value || data.len > 0;
+    (void)is_ownerless(out, chain, to);
+    switch (r->kind) {
+    case NODE_RESERVED_KEEPS:
+        return has_value;
+    case NODE_RESERVED_TOOL:
+        return has_value && !has_contract(chain, to);
+    case NODE_RESERVED_FOREIGN:
+        return calls && !has_contract(chain, to);
+    case NODE_RESERVED_EXIT:
+        if (unsettled)
+            return lost(out, to, "a way out to L1, and this chain has no L1", NO_L1);
+        if (!has_contract(chain, to))
+            return calls;
+        break;
+    case NODE_RESERVED_SYSTEM:
+        /* It would revert without a word. */
+        if (!td_addr_eq(to, &EXEC_BRIDGE_ADDRESS) || data.len == 0)
+            return has_value;
+        /* Developers try their contracts' withdrawals on a local network without an L1. */
+        if (unsettled && !chain->development)
+            return lost(out, to, "a way out to L1, and this chain has no L1", NO_L1);
+        break;
+    }
+    return has_value && loses_to_recipient(out, chain, EXIT, data);
+}
+
+bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
+                       const struct td_addr *to, bool has_value, struct td_bytes data)
+{
+    const struct node_reserved *r = node_reserved_of(to);
+    if (r != NULL && loses_at_reserved(out, chain, r, to, has_value, data))
+        return true;
+    /* The L2 bridge is created by the first deposit of a token; until then any call succeeds. */
+    if (r == NULL && has_value && node_loss_of_payment(out, chain, to))
+        return true;
+    return loses_to_recipient(out, chain, is(to, &chain->l1.l2_bridge) ? L2_BRIDGE : ANY_TOKEN,
+                              data);
+}
+
+/* Contracts burn there: Solidly's pools, for one, lock their first shares at address 1. */
+static bool is_precompile(const struct td_addr *addr)
+{
+    return exec_precompile_index(addr, 1) != 0;
+}
+
+bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
+                          const struct td_addr *to)
+{
+    return (!is_precompile(to) && is_ownerless(out, chain, to) && !has_contract(chain, to)) ||
+           is_on_wrong_layer(out, chain, to);
+}
+
+bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
+                      const struct exec_log *log)
+{
+    static const uint8_t TRANSFER[] = {0xdd, 0xf2, 0x52, 0xad, 0x1b, 0xe2, 0xc8, 0x9b};
+    struct td_addr to;
+    if (log->topic_count < 3u || memcmp(log->topic[0].b, TRANSFER, sizeof TRANSFER) != 0)
+        return false;
+    memcpy(to.b, log->topic[2].b + PADDING, TD_ADDR_BYTES);
+    const struct node_reserved *r = node_reserved_of(&to);
+    /* Tokens pass through Multicall3 within a transaction. */
+    return (r == NULL || (r->kind != NODE_RESERVED_KEEPS && r->kind != NODE_RESERVED_TOOL)) &&
+           node_loss_on_l2(out, chain, &to);
+}

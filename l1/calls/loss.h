@@ -1,0 +1,43 @@
+/* Recognizes value that is about to go where nobody can get it back (docs/use/other-rollups.md).
+ * JSON-RPC and the bridge's commands refuse it; blocks do not, so it is no rule of consensus.
+ *
+ * 1. Only addresses that are known to have no owner count: those of chain/genesis/reserved.h, and
+ *    the chain's own contracts.
+ * 2. Functions are pure but for the reader, take any input, and read at most three accounts.  An
+ *    account that cannot be read counts as one with code of its own. */
+#pragma once
+
+#include "executor/types.h"
+#include "l1/calls/l1.h"
+
+/* What is known of a chain.  Zero addresses are unknown. */
+struct node_loss_chain {
+    struct td_addr contract; /* on L1; zero: it has none, so a withdrawal cannot be claimed */
+    struct node_l1_contracts l1;
+    bool development;
+    const struct exec_reader *state; /* of L2; only `account` is called */
+};
+
+struct node_loss {
+    struct td_addr addr;
+    const char *what;   /* fits "ADDRESS is ..."; static, like `advice` */
+    const char *advice; /* a sentence without its stop */
+};
+
+/* Would ether or a token that is credited to `to` be lost?  *out is valid if so. */
+bool node_loss_on_l2(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to);
+bool node_loss_on_l1(struct node_loss *out, const struct node_loss_chain *chain,
+                     const struct td_addr *to);
+
+/* The same for a call on L2: for its ether, and for the recipient that a token transfer or a
+ * withdrawal names.  Also true for calldata that a missing bridge would take without effect. */
+bool node_loss_of_call(struct node_loss *out, const struct node_loss_chain *chain,
+                       const struct td_addr *to, bool has_value, struct td_bytes data);
+/* The same for ether that a contract has left at `to` in a run that succeeded.  A contract may burn
+ * at a precompile's address, and calls that succeed may leave ether in any contract. */
+bool node_loss_of_payment(struct node_loss *out, const struct node_loss_chain *chain,
+                          const struct td_addr *to);
+/* The same for a contract's ERC-20 or ERC-721 transfer, by its log. */
+bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain,
+                      const struct exec_log *log);
