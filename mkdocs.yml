@@ -22,7 +22,8 @@ plugins:
 nav:
   - Home: index.md
   - Start: [start/install.md, start/tutorial.md, start/local-network.md, start/local-l1.md, start/modes.md]
-  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md]
+  - Use: [use/bridge.md, use/fees.md, use/verify.md, use/escape.md, use/governance.md, use/chains.md, use/ordering.md,
+          use/other-rollups.md]
   - Operate:
       - operate/operations.md
       - Set up: [operate/hardware.md, operate/home.md, operate/keys.md, operate/signer.md, operate/peers.md,

@@ -7,6 +7,7 @@
 #include "base/core/assert.h"
 #include "base/host/clock.h"
 #include "base/host/secret.h"
+#include "chain/genesis/reserved.h"
 #include "cli/found/draft_internal.h"
 #include "common/config/typed.h"
 #include "common/exit_codes.h"
@@ -21,7 +22,8 @@ struct founding {
     struct node_genesis g;
     struct node_genesis_report mistakes, read_back;
     struct node_genesis scratch;
-    struct node_genesis_account funded[FUNDED];
+    struct node_genesis_account funded[FUNDED + NODE_PREDEPLOYS_MAX];
+    struct node_predeploys predeploys;
     struct l1_rpc *rpc; /* with --l1 */
     char key_path[NODE_PATH_BYTES];
 };
@@ -67,6 +69,7 @@ static bool apply_profile(struct founding *f)
         f->funded[i].addr = node_genesis_published(i);
         memcpy(f->funded[i].balance.w, balance.limb, sizeof balance.limb);
     }
+    node_predeploys_add(g, &f->predeploys);
     return true;
 }
 
@@ -122,7 +125,7 @@ static void apply_arguments(struct founding *f)
         node_genesis_refuse(&f->mistakes, TD_E_MALFORMED, "--deployer: \"%.60s\" %s", d->deployer,
                             why);
     if (!td_addr_is_zero(&f->g.factory)) {
-        f->g.account_count = 0; /* those of the development profile */
+        f->g.account_count = 0; /* the factory computes the first state */
         node_l1_factory_review(&f->g, &f->mistakes);
     }
     if (!td_addr_is_zero(&f->g.factory) && d->no_l1)

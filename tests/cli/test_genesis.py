@@ -15,6 +15,12 @@ from tests.lib.process import Process
 L1 = ["--l1-chain-id", "11155111", "--deployer", ALICE]
 
 
+def funded(genesis):
+    """The balances of all accounts but the predeploys."""
+    return {address: int(account["balance"], 16) for address, account in genesis["alloc"].items()
+            if account["code"] == "0x" or account["balance"] != "0x0"}
+
+
 class Draft(Case):
     def test_new_computes_the_contract_from_the_key_it_makes(self):
         sender = ["--sender-password-file", self.write("password", "open\n")]
@@ -23,7 +29,8 @@ class Draft(Case):
         self.assertEqual(re.findall(r"0x\w+", shown)[:2], [made["deployer"], made["contract"]])
         file = self.read("genesis.json")
         self.assertEqual((file["batch"]["blocksMax"], int(file["baseFee"], 16)), (99, 1_500_000_000))
-        self.assertEqual((file["development"], file["alloc"], file["version"]), (False, {}, 2))
+        self.assertEqual((file["development"], funded(file), file["version"]), (False, {}, 2))
+        self.assertGreater(len(file["alloc"]["0x4200000000000000000000000000000000000016"]["code"]), 100)
         self.assertExit(73, *NEW, *L1, says="exists")
         self.assertExit(77, "l1", "account", "--sender", "deployer.json", "--sender-password-file", self.write("bad",
                                                                                                                "x"))
@@ -52,8 +59,7 @@ class Draft(Case):
         self.assertExit(0, "genesis", "add-account", ALICE, "32ether", "--csv", "a.csv")
         self.assertExit(0, "genesis", "add-account", ALICE, "32ether")
         before = self.read("genesis.json")
-        self.assertEqual({a: int(v["balance"], 16) for a, v in before["alloc"].items()},
-                         {ALICE.lower(): 32 * 10**18, BOB.lower(): 15 * 10**17, "0x" + "11" * 20: 7})
+        self.assertEqual(funded(before), {ALICE.lower(): 32 * 10**18, BOB.lower(): 15 * 10**17, "0x" + "11" * 20: 7})
         self.write("b.csv", f"{MISTYPED},1\n0x{'22' * 20},1,000\n")
         self.assertExit(78, "genesis", "add-account", ZERO, "1.5", ALICE, "1ether", "--csv", "b.csv",
                         says=["zero address", "no unit", "already", "b.csv:1: ", "EIP-55", 'b.csv:2: "1,000"'])
@@ -67,6 +73,7 @@ class Draft(Case):
         self.assertExit(0, "genesis", "new", "--profile", "development", "profile=single", "--factory", ALICE,
                         "--deployer", ALICE)
         draft = self.read("genesis.json")
+        self.assertEqual(draft["alloc"], {})
         self.assertExit(78, "genesis", "add-account", ALICE, "1ether", says="tandem chain create --deposit")
         self.assertEqual(self.read("genesis.json"), draft)
         self.register("v")
