@@ -145,6 +145,8 @@ static const struct node_option_info OPTIONS[NODE_OPTIONS_COUNT] = {
            "which L1 blocks count; latest is for development only"),
     GWEI(L1_MAX_FEE, "l1", "max_fee_gwei", "200", WEI_PER_GWEI / 1000, 1000000 * WEI_PER_GWEI,
          "most paid per gas; new transactions wait above half of it"),
+    GWEI(L1_MIN_TIP, "l1", "min_tip_gwei", "0.1", 0, 1000000 * WEI_PER_GWEI,
+         "least priority fee per gas; more is paid when recent blocks took more"),
     DURATION(L1_RESUBMIT_AFTER, "l1", "resubmit_after", "36s", SECOND, HOUR,
              "until a transaction that no block takes is sent again, or its fee raised"),
     INTEGER(L1_MAX_LAG_BLOCKS, "l1", "max_lag_blocks", "10800", 0, 100000000,
