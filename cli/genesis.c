@@ -30,7 +30,8 @@ static const struct {
     {"add-account", "genesis add-account",
      "usage: tandem genesis add-account [ADDRESS AMOUNT]… [--csv FILE]\n\n"
      "Gives accounts a balance: 32ether, 1.5gwei, or a number of wei.\n\n"
-     "  --csv FILE        lines of ADDRESS,AMOUNT\n" FILE_HELP,
+     "  --csv FILE        lines of ADDRESS,AMOUNT, or a spreadsheet whose header names these two;\n"
+     "                    under \"amount (ETH)\", a bare number is ether\n" FILE_HELP,
      node_draft_add_accounts, 13, 2, 0, NODE_CLI_WORDS_MAX},
     {"add-validator", "genesis add-validator",
      "usage: tandem genesis add-validator REGISTRATION… [--stake AMOUNT]\n\n"

@@ -7,30 +7,27 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/csv.h"
 #include "base/host/file.h"
 #include "base/host/text.h"
 #include "common/exit_codes.h"
 
-#define FIELDS_MAX 64u
 #define FIELD_BYTES 64u /* longer ones are no names or numbers; other columns may have them */
 #define RTT_MS_MAX 1e7
 #define BANDWIDTH_BPS_MAX 1e18
 
 enum column { FROM, TO, RTT, BANDWIDTH, COLUMNS };
 static const char *const COLUMN_NAMES[COLUMNS] = {"from", "to", "rtt_ms", "bandwidth_bps"};
-static const char SEPARATORS[] = ",;\t|";
 
 struct row {
-    char field[FIELDS_MAX][FIELD_BYTES];
-    bool too_long[FIELDS_MAX];
+    char field[TD_CSV_FIELDS_MAX][FIELD_BYTES];
+    bool too_long[TD_CSV_FIELDS_MAX];
     size_t count; /* up to the last field that is not empty */
     uint32_t line;
 };
 
 struct reader {
-    struct td_bytes rest;
-    uint32_t line;
-    char separator;
+    struct td_csv csv;
     size_t column[COLUMNS];
     size_t width; /* fields of the header */
     FILE *err;
@@ -56,60 +53,18 @@ __attribute__((format(printf, 3, 4))) static bool report(const struct reader *r,
 
 /* ---- rows */
 
-static struct td_bytes unquoted(struct td_bytes field)
-{
-    field = td_text_trim(field);
-    if (field.len >= 2 && field.ptr[0] == '"' && field.ptr[field.len - 1u] == '"')
-        field = td_text_trim(td_bytes_of(field.ptr + 1, field.len - 2u));
-    return field;
-}
-
-/* The next field.  *last: it ends its row.  LF, CRLF and CR end a line. */
-static struct td_bytes next_field(struct reader *r, bool comment, bool *last)
-{
-    const uint8_t *start = r->rest.ptr, *end = start + r->rest.len, *at = start;
-    bool quoted = false, opened = false, first = true;
-    for (; at < end; at++) {
-        if (*at == '"' && !comment) {
-            if (first)
-                opened = td_text_trim(td_bytes_of(start, (size_t)(at - start))).len == 0;
-            first = false;
-            quoted = opened && !quoted;
-        }
-        if (!quoted && (*at == '\n' || *at == '\r' || (!comment && *at == (uint8_t)r->separator)))
-            break;
-        r->line += *at == '\n';
-    }
-    const struct td_bytes field = td_bytes_of(start, (size_t)(at - start));
-    *last = at == end || *at != (uint8_t)r->separator;
-    r->line += *last;
-    if (end - at >= 2 && at[0] == '\r' && at[1] == '\n')
-        at++;
-    at += at < end;
-    r->rest = td_bytes_of(at, (size_t)(end - at));
-    return unquoted(field);
-}
-
-/* The next row that is neither empty nor a comment; false at the end of the file. */
 static bool next_row(struct reader *r, struct row *row)
 {
-    for (row->count = 0; row->count == 0 && r->rest.len > 0;) {
-        const bool comment = r->rest.ptr[0] == '#';
-        bool last = false;
-        row->line = r->line;
-        for (size_t i = 0; !last; i++) {
-            const struct td_bytes field = next_field(r, comment, &last);
-            if (i >= FIELDS_MAX)
-                continue;
-            row->too_long[i] = field.len >= FIELD_BYTES || memchr(field.ptr, 0, field.len) != NULL;
-            (void)snprintf(row->field[i], FIELD_BYTES, "%.*s", (int)field.len,
-                           (const char *)field.ptr);
-            row->count = field.len > 0 ? i + 1u : row->count;
-        }
-        if (row->field[0][0] == '#')
-            row->count = 0;
+    struct td_csv_row found = {.count = 0};
+    const bool any = td_csv_next(&r->csv, &found);
+    row->count = found.count;
+    row->line = found.line;
+    for (size_t i = 0; i < found.count; i++) {
+        const struct td_bytes field = found.fields[i];
+        row->too_long[i] = field.len >= FIELD_BYTES || memchr(field.ptr, 0, field.len) != NULL;
+        (void)snprintf(row->field[i], FIELD_BYTES, "%.*s", (int)field.len, (const char *)field.ptr);
     }
-    return row->count > 0;
+    return any;
 }
 
 /* Letters only, in any case: "RTT (ms)" is rtt_ms. */
@@ -149,9 +104,9 @@ static void find_layout(struct reader *r, struct row *row)
 {
     char separator = ',';
     uint32_t first_data = UINT32_MAX;
-    for (const char *s = SEPARATORS; *s != '\0'; s++) {
+    for (const char *s = TD_CSV_SEPARATORS; *s != '\0'; s++) {
         struct reader trial = *r;
-        trial.separator = *s;
+        trial.csv.separator = *s;
         while (next_row(&trial, row) && !looks_like_data(row))
             if (is_header(trial.column, row)) {
                 trial.width = row->count;
@@ -163,45 +118,16 @@ static void find_layout(struct reader *r, struct row *row)
             separator = *s;
         }
     }
-    r->separator = separator;
+    r->csv.separator = separator;
 }
 
 /* ---- values */
-
-/* `text` as strtod wants it.  NULL, or why that cannot be done. */
-static const char *plain_number(char out[FIELD_BYTES], const char *text)
-{
-    const char *comma = strrchr(text, ','), *point = strrchr(text, '.');
-    const char *mark = comma == NULL || (point != NULL && point > comma) ? point : comma;
-    if (mark != NULL && strchr(text, *mark) != mark)
-        mark = NULL; /* a repeated mark groups thousands */
-    if (mark != NULL && mark == comma && text[0] != '0' && comma - text <= 3 &&
-        strlen(comma) == 4 && strspn(comma + 1, "0123456789") == 3)
-        return "is ambiguous: write a decimal point, or no thousands separator";
-    size_t len = 0;
-    for (const char *at = text; *at != '\0'; at++) {
-        size_t group = strchr(",.' _", *at) != NULL          ? 1
-                       : strncmp(at, "\xC2\xA0", 2) == 0     ? 2
-                       : strncmp(at, "\xE2\x80\xAF", 3) == 0 ? 3
-                                                             : 0;
-        if (at == mark)
-            out[len++] = '.';
-        else if (group > 0 && at > text && strspn(at + group, "0123456789") == 3)
-            at += group - 1u;
-        else if (strchr("0123456789eE+-", *at) != NULL)
-            out[len++] = *at;
-        else
-            return "is not a number";
-    }
-    out[len] = '\0';
-    return NULL;
-}
 
 static bool number(const struct reader *r, const struct row *row, enum column c, double least,
                    double most, double *out)
 {
     char plain[FIELD_BYTES], *end = plain;
-    const char *text = row->field[r->column[c]], *fault = plain_number(plain, text);
+    const char *text = row->field[r->column[c]], *fault = td_csv_number(plain, text);
     *out = fault == NULL ? strtod(plain, &end) : 0;
     if (fault == NULL && (end == plain || *end != '\0'))
         fault = "is not a number";
@@ -247,7 +173,7 @@ static bool add_row(struct sim_wan_table *t, const struct reader *r, const struc
     }
     if (row->count > r->width)
         return report(r, row->line, "%zu fields instead of %zu; quote numbers that contain \"%c\"",
-                      row->count, r->width, r->separator);
+                      row->count, r->width, r->csv.separator);
     if (!number(r, row, RTT, 0, RTT_MS_MAX, &rtt_ms) ||
         !number(r, row, BANDWIDTH, 1, BANDWIDTH_BPS_MAX, &bps) || !region(t, r, row, FROM, &from) ||
         !region(t, r, row, TO, &to))
@@ -266,7 +192,7 @@ static bool parse(struct sim_wan_table *t, struct reader *r)
 {
     struct row row = {.count = 0};
     size_t ignored[COLUMNS];
-    const char *encoding = td_text_begin(&r->rest);
+    const char *encoding = td_text_begin(&r->csv.rest);
     if (encoding != NULL)
         return report(r, 0, "%s", encoding);
     find_layout(r, &row);
@@ -286,7 +212,7 @@ static bool parse(struct sim_wan_table *t, struct reader *r)
 
 int sim_wan_table_load(struct sim_wan_table *out, FILE *err, const char *program, const char *path)
 {
-    struct reader r = {.line = 1,
+    struct reader r = {.csv.line = 1,
                        .column = {FROM, TO, RTT, BANDWIDTH},
                        .width = COLUMNS,
                        .err = err,
@@ -303,7 +229,7 @@ int sim_wan_table_load(struct sim_wan_table *out, FILE *err, const char *program
         report(&r, 0, "cannot open: %s", strerror(errno));
         return NODE_EXIT_NO_INPUT;
     }
-    r.rest = td_bytes_of(text, len);
+    r.csv.rest = td_bytes_of(text, len);
     const bool good = parse(out, &r);
     free(text);
     return good ? NODE_EXIT_OK : NODE_EXIT_CONFIG;

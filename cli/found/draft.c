@@ -9,6 +9,7 @@
 #include "base/core/assert.h"
 #include "base/host/file.h"
 #include "base/host/text.h"
+#include "chain/genesis/accounts_csv.h"
 #include "cli/found/draft_internal.h"
 #include "cli/found/registration.h"
 #include "common/exit_codes.h"
@@ -16,7 +17,6 @@
 #include "l1/deploy/factory.h"
 
 #define FLAGS (NODE_GENESIS_DRAFT | NODE_GENESIS_NO_STATE)
-#define FIELD_BYTES 128u /* of an address or an amount, with room for a wrong one */
 
 int node_draft_save(const struct node_draft *d, const struct node_genesis *g)
 {
@@ -84,6 +84,8 @@ struct adding {
     struct node_checked *c;
     struct node_genesis_account *accounts; /* the file's, then the new ones; owned */
     uint32_t count, cap;
+    uint32_t dust_count;  /* of bare numbers that may have been meant as ether */
+    char first_dust[160]; /* place and number */
 };
 
 static void add_account(struct adding *a, const char *where, const char *address,
@@ -100,6 +102,8 @@ static void add_account(struct adding *a, const char *where, const char *address
         node_genesis_refuse(report, TD_E_MALFORMED, "%s\"%.60s\" %s", where, amount, bad_amount);
     if (bad_address != NULL || bad_amount != NULL)
         return;
+    if (node_amount_is_bare_dust(&balance, amount) && a->dust_count++ == 0)
+        snprintf(a->first_dust, sizeof a->first_dust, "%s%.20s", where, amount);
     memcpy(account.balance.w, balance.limb, sizeof account.balance.w);
     const struct node_genesis_account *old = node_genesis_account(&a->c->genesis, &account.addr);
     if (old != NULL && !exec_u256_eq(&old->balance, &account.balance))
@@ -112,42 +116,18 @@ static void add_account(struct adding *a, const char *where, const char *address
         a->accounts[a->count++] = account;
 }
 
-/* Without white space and quotes around it. */
-static void copy_field(char out[FIELD_BYTES], const uint8_t *begin, const uint8_t *end)
-{
-    struct td_bytes text = td_text_trim(td_bytes_of(begin, (size_t)(end - begin)));
-    if (text.len >= 2u && text.ptr[0] == '"' && text.ptr[text.len - 1u] == '"')
-        text = td_text_trim(td_bytes_of(text.ptr + 1, text.len - 2u));
-    const bool fits = text.len < FIELD_BYTES && (text.len == 0 || !memchr(text.ptr, 0, text.len));
-    snprintf(out, FIELD_BYTES, "%.*s", fits ? (int)text.len : 3,
-             fits ? (const char *)text.ptr : "...");
-}
-
 static void add_csv(struct adding *a, const char *path, struct td_bytes text)
 {
-    const uint8_t *stop = text.ptr + text.len;
-    uint64_t number = 1, rows = 0;
-    for (const uint8_t *line = text.ptr; line < stop; number++) {
-        char where[128], address[FIELD_BYTES], amount[FIELD_BYTES];
-        const uint8_t *end = line, *comma = line;
-        while (end < stop && *end != '\n' && *end != '\r')
-            end++;
-        const uint8_t *next =
-            end + (stop - end >= 2 && end[0] == '\r' && end[1] == '\n' ? 2 : end < stop);
-        while (end > line && (end[-1] == ',' || end[-1] == ';' || end[-1] == '\t'))
-            end--; /* a spreadsheet's empty columns */
-        while (comma < end && *comma != ',' && *comma != ';' && *comma != '\t')
-            comma++;
-        copy_field(address, line, comma);
-        copy_field(amount, comma == end ? end : comma + 1, end);
-        line = next;
-        /* A header has no digit; a mistyped first row does, and is reported. */
-        const bool header = number == 1 && strpbrk(address, "0123456789") == NULL;
-        if (header || address[0] == '#' || (address[0] == '\0' && amount[0] == '\0'))
-            continue;
-        snprintf(where, sizeof where, "%.100s:%" PRIu64 ": ", path, number);
-        add_account(a, where, address, amount);
-        rows++;
+    struct node_accounts_csv csv;
+    struct node_accounts_row row;
+    uint64_t rows = 0;
+    for (node_accounts_csv_init(&csv, text); node_accounts_csv_next(&csv, &row); rows++) {
+        char where[128];
+        snprintf(where, sizeof where, "%.100s:%" PRIu32 ": ", path, row.line);
+        if (row.fault[0] != '\0')
+            node_genesis_refuse(&a->c->report, TD_E_MALFORMED, "%s%s", where, row.fault);
+        else
+            add_account(a, where, row.address, row.amount);
     }
     if (rows == 0)
         node_genesis_refuse(&a->c->report, TD_E_MALFORMED, "%.100s: no rows of ADDRESS,AMOUNT",
@@ -168,6 +148,12 @@ static int add_accounts(const struct node_draft *d, struct node_checked *c, stru
         add_account(&a, "", d->cli->words[i], d->cli->words[i + 1u]);
     if (d->csv != NULL)
         add_csv(&a, d->csv, csv);
+    if (a.dust_count > 0)
+        node_cli_warn(d->cli, d->err,
+                      "%s without a unit is wei, less than one gwei (%" PRIu32
+                      " such in all)\nFor ether, write the unit after each number, or head a CSV "
+                      "column \"amount (ETH)\"",
+                      a.first_dust, a.dust_count);
     g->accounts = a.accounts;
     g->account_count = a.count;
     const int code = save_unless_refused(d, c);
