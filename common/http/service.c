@@ -64,6 +64,7 @@ enum td_error node_http_serve(const struct node_http_service *service, char why[
     if (err == TD_OK) {
         TD_LOG(options.log, TD_LOG_INFO, service->name, "listening",
                TD_LOG_STR("host", options.host), TD_LOG_U64("port", node_http_port(http)));
+        service->listening();
         (void)event_base_dispatch(options.base);
         node_http_free(http);
     }

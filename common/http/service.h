@@ -6,6 +6,7 @@
 struct node_http_service {
     struct node_http_options http; /* without `base`; any Host is accepted */
     const char *name;              /* for the log */
+    void (*listening)(void);       /* called when the port is open */
     /* Called once the port is open, then again after as many milliseconds as it returns. */
     uint32_t (*tick)(void *ctx);
 };

@@ -12,6 +12,7 @@
 #include "common/codes.h"
 #include "common/http/service.h"
 #include "executor/run.h"
+#include "home/notify.h"
 
 #define KEY_LIFE_NS (UINT64_C(15) * 24 * 3600 * 1000000000)
 #define TICK_MS 60000u
@@ -271,6 +272,7 @@ static void on_request(void *ctx, struct node_http_request *q, enum node_http_ki
 
 static uint32_t on_tick(void *ctx)
 {
+    node_notify_alive();
     node_attester_renew_key(ctx);
     return TICK_MS;
 }
@@ -286,6 +288,10 @@ enum td_error node_attester_serve(struct node_attester *a, const char *host, uin
                                                        .ctx = a,
                                                        .request = on_request},
                                               .name = "attest",
+                                              .listening = node_notify_ready,
                                               .tick = on_tick};
-    return node_http_serve(&service, why);
+    const enum td_error err = node_http_serve(&service, why);
+    if (err == TD_OK)
+        node_notify_stopping();
+    return err;
 }

@@ -266,7 +266,10 @@ enum td_error node_da_serve(struct node_da_member *m, const char *host, uint16_t
                  .ctx = m,
                  .request = on_request},
         .name = "da",
+        .listening = node_notify_ready,
         .tick = on_tick};
-    node_notify_ready();
-    return node_http_serve(&service, why);
+    const enum td_error err = node_http_serve(&service, why);
+    if (err == TD_OK)
+        node_notify_stopping();
+    return err;
 }

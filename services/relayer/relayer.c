@@ -6,11 +6,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/host/list.h"
 #include "base/host/secret.h"
 #include "common/keys/keystore.h"
 #include "home/argument.h"
 #include "home/home.h"
 #include "home/log.h"
+#include "home/notify.h"
 #include "services/relayer/relayer_internal.h"
 
 #define TIMEOUT_MS 10000u
@@ -38,11 +40,8 @@ static void on_signal(int signal)
 
 static int read_tokens(struct relayer *r, const char *list)
 {
-    for (const char *next = list; next != NULL; r->token_count++) {
-        char word[2u * TD_ADDR_TEXT_BYTES];
-        const size_t len = strcspn(next, ",");
-        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
-                 next);
+    char word[2u * TD_ADDR_TEXT_BYTES];
+    for (; td_list_next(word, sizeof word, &list, TD_LIST_WORDS); r->token_count++) {
         if (r->token_count == RELAYER_TOKENS_MAX)
             return FAIL(r, NODE_EXIT_USAGE, "--tokens: at most %u", RELAYER_TOKENS_MAX);
         const int code =
@@ -51,9 +50,10 @@ static int read_tokens(struct relayer *r, const char *list)
                 : node_cli_address(r->cli, r->err, "--tokens", word, &r->tokens[r->token_count]);
         if (code != NODE_EXIT_OK)
             return code;
-        next = next[len] == ',' ? next + len + 1 : NULL;
     }
-    return NODE_EXIT_OK;
+    /* An empty filter would stand for all tokens. */
+    return list == NULL || r->token_count > 0 ? NODE_EXIT_OK
+                                              : FAIL(r, NODE_EXIT_USAGE, "--tokens: none is named");
 }
 
 static int connect_all(struct relayer *r, const char *l1)
@@ -258,7 +258,9 @@ static int run(struct relayer *r, bool once)
                                                .msg = "the relayer starts",
                                                .fields = account,
                                                .field_count = 1});
+    node_notify_ready();
     while (!stopping) {
+        node_notify_alive();
         const struct relayer_layer *troubled;
         const int code = run_round(r, &troubled);
         if (code != NODE_EXIT_OK)
@@ -270,6 +272,7 @@ static int run(struct relayer *r, bool once)
             break;
         pause_round(r);
     }
+    node_notify_stopping();
     return NODE_EXIT_OK;
 }
 

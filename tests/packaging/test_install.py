@@ -21,6 +21,7 @@ VERSION = LOCKED["node_modules/@foundry-rs/anvil"]["version"]
 EXPECTED = ["bin/tandem", "bin/tandem-byz", "lib/tandem/tandem-guest.elf", "lib/tandem/tandem-guest-soft.elf",
             "lib/systemd/system/tandem.service", "lib/systemd/system/tandem-settle.service",
             "lib/systemd/system/tandem-prover.service", "share/tandem/contracts/Chain.sol/Chain.json",
+            *(f"lib/systemd/system/tandem-{name}.service" for name in ("signer", "da", "relay", "attest")),
             "share/tandem/contracts/TransparentUpgradeableProxy.sol/TransparentUpgradeableProxy.json",
             "share/tandem/scenarios/kill_all.toml", "share/tandem/monitoring/alerts.yml",
             "share/bash-completion/completions/tandem", "share/fish/vendor_completions.d/tandem.fish",

@@ -23,7 +23,8 @@ from tests.packaging.prefix import dockerfile, install
 
 BUILD = pathlib.Path(sys.argv.pop()).resolve().parent
 HOME = "/var/lib/tandem"
-PASSWORDS = {"password": "of the validator\n", "l1-password": "of the account\n"}
+PASSWORDS = {"password": "of the validator\n", **dict.fromkeys(("l1-password", "da-password", "relay-password"),
+                                                               "of the account\n")}
 SILENCE_S = 2.5  # more than two turns of any loop that feeds a watchdog
 
 
@@ -90,7 +91,7 @@ class Services(unittest.TestCase):
             f'[l1]\nendpoints = ["http://{l1 or free_address()}"]\nkeystore = "keys/account.json"\n'
             f'[signer]\nkeystore = "keys/validator.json"\n{signer}')
 
-    def start(self, unit, **more):
+    def start(self, unit, *arguments, **more):
         settings = re.findall(r"^(\w+)=(.*)", (self.units / unit).read_text(), re.M)
         self.assertEqual(dict(settings)["Type"], "notify")
         self.assertIn("WatchdogSec", dict(settings))
@@ -98,7 +99,8 @@ class Services(unittest.TestCase):
         for name, source in (value.split(":") for key, value in settings if key == "LoadCredential"):
             if (self.store / source).exists():
                 shutil.copy(self.store / source, credentials / name)
-        command = [word.replace(HOME, str(self.home)) for word in shlex.split(dict(settings)["ExecStart"])]
+        words = shlex.split(dict(settings)["ExecStart"].replace("$ARGS", shlex.join(arguments)))
+        command = [word.replace(HOME, str(self.home)) for word in words]
         service = Service(self, command, CREDENTIALS_DIRECTORY=credentials, **more)
         self.assertEqual(service.next(DEADLINE_S), "READY=1", service.process.text())
         return service
@@ -126,6 +128,24 @@ class Services(unittest.TestCase):
         signer = self.start("tandem-signer.service")
         signer.expect("WATCHDOG=1")
         signer.stop()
+
+    def test_member_relayer_and_attester_do_too(self):
+        genesis = json.loads((self.home / "genesis.json").read_text())
+        genesis["l1"]["contract"] = "0x" + "c0" * 20
+        (self.home / "genesis.json").write_text(json.dumps(genesis))
+        shutil.copy(self.home / "keys/account.json", self.home / "relay.json")
+        shutil.copytree(self.home, f"{self.home}-attest")
+        member, attester = free_address(), free_address()
+        services = [self.start("tandem-da.service", "--da.listen", member),
+                    self.start("tandem-relay.service", f"http://{free_address()}", f"http://{free_address()}"),
+                    self.start("tandem-attest.service", "--software", "--tee.listen", attester)]
+        taken = Service(self, [self.program, "da", "serve", "--home", f"{self.home}-attest", "--da.listen", member,
+                               "--l1.password_file", self.store / "tandem.da-password"])
+        self.assertEqual(taken.process.wait(DEADLINE_S), 78, taken.process.text())
+        self.assertIsNone(taken.next(0.01), "ready means that it listens")
+        for service in services:
+            service.expect("WATCHDOG=1")
+            service.stop()
 
     def test_a_node_whose_loop_hangs_does_not_feed_the_watchdog(self):
         node, log = self.start("tandem.service"), self.home / "logs/t.log"
