@@ -33,7 +33,7 @@ static const char TRANSFER_USAGE[] =
     "Sends ether or tokens to another chain behind the same bridge; `tandem relay` delivers "
     "them.\n\n"
     "  --message TEXT   or hex behind 0x, for the recipient's contract; AMOUNT may then be 0\n"
-    "  --valid-for SECONDS  after that, it comes back if it is not delivered (30 days)\n"
+    "  --valid-for TIME  after that, it comes back if it is not delivered; bare: seconds (30d)\n"
     "  --destination-rpc URL  a node of that chain: wait until it is delivered\n"
     "  --token, --to, --sender, --l1, --rpc, --contract, --no-wait  as for `tandem bridge`";
 

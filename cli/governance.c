@@ -21,7 +21,7 @@ static const char COUNCIL[] =
     "  collect  add the signatures of other copies, or signatures in hex from a wallet\n"
     "  send     carry it out on L1\n\n"
     "  --out FILE       the new proposal\n"
-    "  --valid-for N    seconds until it expires (86400)\n" COMMON;
+    "  --valid-for TIME until it expires, such as 12h, or seconds (1d)\n" COMMON;
 
 static const char GOV[] =
     "usage: tandem gov list | tee | schedule OPERATION | execute ID | cancel ID\n\n"

@@ -14,6 +14,7 @@
 #include "cli/prover_bench.h"
 #include "cli/prover_internal.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 #include "home/image.h"
 #include "home/log.h"
 #include "prover/legacy/legacy.h"
@@ -37,7 +38,7 @@ static const char OPTIONS[] =
     "  --gas-rate N   bench: say what N gas a second need (1000000)\n"
     "  --out FILE     a new file for what is made\n"
     "  --name NAME    of a worker in the list of jobs (host and process)\n"
-    "  --lease SECONDS  without a sign of life after which a worker loses its job (60)\n"
+    "  --lease TIME   without a sign of life after which a worker loses its job (60s)\n"
     "  --onchain      the contract on L1 at --verifier ADDRESS verifies, too; --l1 URL is a node\n"
     "                 of L1, --sender FILE holds the key of the account that pays, or [l1] has "
     "them\n"
@@ -474,14 +475,16 @@ static void on_job(void *self, uint64_t id)
 }
 
 static bool flag_number(struct prover_command *c, uint32_t *out, const char *name, const char *text,
-                        uint32_t least, uint32_t most, const char *unit)
+                        uint32_t least, uint32_t most, bool seconds)
 {
     uint64_t number = 0;
-    bool good = text == NULL || node_cli_number(&number, text, least, most);
+    bool good =
+        text == NULL || (seconds ? node_cli_duration(&number, text, NODE_CLI_SECOND_NS, least, most)
+                                 : node_cli_number(&number, text, least, most));
     if (!good)
         node_cli_fail(&c->cli, c->err, NODE_EXIT_USAGE,
-                      "%s is %" PRIu32 " .. %" PRIu32 "%s, not \"%.20s\"", name, least, most, unit,
-                      text);
+                      "%s is %" PRIu32 " .. %" PRIu32 "%s, not \"%.20s\"", name, least, most,
+                      seconds ? " seconds" : "", text);
     *out = (uint32_t)number;
     return good;
 }
@@ -501,9 +504,9 @@ static int configure(struct prover_command *c)
                                       .has_device = c->device != NULL,
                                       .progress = {prover_progress, c},
                                       .job = on_job};
-    bool good = flag_number(c, &to->threads, "--threads", c->threads, 1, 256, "") &&
-                flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, " seconds") &&
-                flag_number(c, &to->device, "--device", c->device, 0, 255, "");
+    bool good = flag_number(c, &to->threads, "--threads", c->threads, 1, 256, false) &&
+                flag_number(c, &to->lease_s, "--lease", c->lease, 1, 86400, true) &&
+                flag_number(c, &to->device, "--device", c->device, 0, 255, false);
     return good ? prover_verifier(c, &c->verifier_address) : NODE_EXIT_USAGE;
 }
 
@@ -532,7 +535,7 @@ static const struct command COMMANDS[] = {
      "add the jobs for one proof for L1 of several runs, each of which begins where the one\n"
      "      before ended: `tandem exec block --each --witness` writes them"},
     {"add", add, 1, 1, "INPUT [--elf IMAGE]", "add a job: the proof that `run` makes"},
-    {"work", work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease SECONDS]",
+    {"work", work, 0, 0, "[--elf IMAGE] [--name NAME] [--lease TIME]",
      "be a worker for the jobs in HOME/data/jobs.db or at prover.queue, until told to stop"},
     {"list", list, 0, 0, "", "the jobs, who works on them, and how long it will take"},
     {"fleet", fleet, 1, 1, "status [--json] | serve [--ops.listen HOST:PORT]",

@@ -7,6 +7,7 @@
 #include "base/core/hex.h"
 #include "cli/ask.h"
 #include "cli/validator_internal.h"
+#include "common/config/typed.h"
 #include "common/exit_codes.h"
 
 struct info {
@@ -132,7 +133,12 @@ static void print(const struct info *n, FILE *out)
     json_object_foreach(n->result, key, value)
     {
         char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-        if (!json_is_null(value))
+        char amount[NODE_AMOUNT_TEXT_BYTES];
+        struct td_wei wei;
+        const bool stake = strncmp(key, "l1", 2) == 0 && strstr(key, "Stake") != NULL;
+        if (stake && node_amount_parse(&wei, json_string_value(value)) == NULL)
+            fprintf(out, "%-14s %s\n", key, node_amount_print(amount, &wei));
+        else if (!json_is_null(value))
             fprintf(out, "%-14s %s\n", key,
                     json_is_string(value) ? json_string_value(value)
                     : text == NULL        ? "?"

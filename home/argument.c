@@ -19,14 +19,21 @@ int node_cli_address(const struct node_cli *cli, FILE *err, const char *name, co
     return verdict(cli, err, name, text, node_address_parse(out, text == NULL ? "" : text));
 }
 
+void node_cli_warn_of_dust(const struct node_cli *cli, FILE *err, const char *name,
+                           const char *text, const struct td_wei *amount)
+{
+    if (node_amount_is_bare_dust(amount, text))
+        node_cli_warn(cli, err, "%s: %s without a unit is %s wei; for ether, write %sether", name,
+                      text, text, text);
+}
+
 int node_cli_amount(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                     struct td_wei *out)
 {
     const int code =
         verdict(cli, err, name, text, node_amount_parse(out, text == NULL ? "" : text));
-    if (code == NODE_EXIT_OK && node_amount_is_bare_dust(out, text))
-        node_cli_warn(cli, err, "%s: %s without a unit is %s wei; for ether, write %sether", name,
-                      text, text, text);
+    if (code == NODE_EXIT_OK)
+        node_cli_warn_of_dust(cli, err, name, text, out);
     return code;
 }
 

@@ -8,9 +8,14 @@
 
 int node_cli_address(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                      struct td_addr *out);
-/* Warns on `err` of a bare number that is dust. */
+/* Warns on `err` if `text`, which parsed to `amount`, is bare dust. */
+void node_cli_warn_of_dust(const struct node_cli *cli, FILE *err, const char *name,
+                           const char *text, const struct td_wei *amount);
+/* Gives that warning too. */
 int node_cli_amount(const struct node_cli *cli, FILE *err, const char *name, const char *text,
                     struct td_wei *out);
+
+#define NODE_CLI_SECOND_NS INT64_C(1000000000)
 
 /* A number least .. most of the flag's own unit, which is `unit_ns` or `unit_bytes` long: bare, or
  * with any unit of base/host/quantity.h.  A duration must be a whole number of them; a size is

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/host/list.h"
+#include "base/host/quantity.h"
 #include "common/exit_codes.h"
 #include "sim/run.h"
 #include "sim/sim.h"
@@ -72,18 +74,14 @@ static bool fault_mask(const char *list, uint64_t *mask)
         *mask = SIM_FAULT_ALL;
         return true;
     }
-    while (*list != '\0') {
-        size_t len = strcspn(list, ",");
+    char name[32];
+    while (td_list_next(name, sizeof name, &list, TD_LIST_WORDS)) {
         uint32_t f = 0;
-        while (f < SIM_FAULTS && (strlen(sim_fault_name((enum sim_fault)f)) != len ||
-                                  strncmp(sim_fault_name((enum sim_fault)f), list, len) != 0))
+        while (f < SIM_FAULTS && strcmp(sim_fault_name((enum sim_fault)f), name) != 0)
             f++;
         if (f == SIM_FAULTS)
             return false;
         *mask |= SIM_FAULT_BIT(f);
-        list += len;
-        if (*list == ',')
-            list++;
     }
     return *mask != 0;
 }
@@ -103,8 +101,11 @@ static bool take_value(struct sim_options *o, const char *name, const char *valu
     } else if (strcmp(name, "--faults") == 0) {
         *bad = !fault_mask(value, &o->cfg.faults);
     } else if (strcmp(name, "--block-interval") == 0) {
-        *bad = !number(value, 60000, 10, &v);
-        o->cfg.interval_ns = (int64_t)v * SIM_MS;
+        if (number(value, 60000, 10, &v))
+            o->cfg.interval_ns = (int64_t)v * SIM_MS;
+        else
+            *bad = value == NULL || !td_duration_parse(&o->cfg.interval_ns, value) ||
+                   o->cfg.interval_ns > 60 * SIM_SEC || o->cfg.interval_ns % SIM_MS != 0;
     } else if (strcmp(name, "--ready") == 0) {
         *bad = !number(value, SIM_NODES_MAX, 10, &v);
         o->cfg.ready = (uint32_t)v;

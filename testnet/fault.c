@@ -9,6 +9,8 @@
 
 #include "base/core/assert.h"
 #include "base/host/file.h"
+#include "base/host/list.h"
+#include "base/host/quantity.h"
 #include "common/json/json.h"
 #include "testnet/gateway_errors.h"
 
@@ -273,20 +275,15 @@ void testnet_fault_print(const struct testnet_fault *f, FILE *out)
 bool testnet_nodes_parse(uint64_t *out, const char *text, uint32_t count)
 {
     *out = 0;
-    for (const char *at = text;;) {
-        char *end;
-        if (at[0] != 'n' || at[1] < '0' || at[1] > '9')
-            return false;
-        unsigned long node = strtoul(at + 1, &end, 10);
-        if (node >= count || (*out >> node & 1u) != 0)
+    char name[16];
+    while (td_list_next(name, sizeof name, &text, TD_LIST_WORDS)) {
+        uint64_t node;
+        if (name[0] != 'n' || !node_cli_number(&node, name + 1, 0, UINT32_MAX) || node >= count ||
+            (*out >> node & 1u) != 0)
             return false;
         *out |= UINT64_C(1) << node;
-        if (*end == '\0')
-            return true;
-        if (*end != ',')
-            return false;
-        at = end + 1;
     }
+    return *out != 0;
 }
 
 /* Digits with at most three decimals, in thousandths. */
@@ -309,23 +306,12 @@ static const char *thousandths(uint64_t *out, const char *text)
 
 bool testnet_duration_parse(int64_t *out_ms, const char *text, bool negative, int64_t most_ms)
 {
-    static const struct {
-        const char *unit;
-        uint64_t ms;
-    } UNITS[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
-    bool minus = negative && text[0] == '-';
-    uint64_t v;
-    const char *unit = thousandths(&v, text + (negative && (text[0] == '-' || text[0] == '+')));
-    for (size_t i = 0; unit != NULL && i < 4; i++) {
-        if (strcmp(unit, UNITS[i].unit) != 0)
-            continue;
-        if (v / 1000u > (uint64_t)most_ms / UNITS[i].ms)
-            return false;
-        int64_t ms = (int64_t)(v * UNITS[i].ms / 1000u);
-        *out_ms = minus ? -ms : ms;
-        return ms <= most_ms;
-    }
-    return false;
+    const bool sign = negative && (text[0] == '-' || text[0] == '+');
+    int64_t ns;
+    if (!td_duration_parse(&ns, text + sign))
+        return false;
+    *out_ms = (text[0] == '-' ? -ns : ns) / 1000000;
+    return ns / 1000000 <= most_ms;
 }
 
 bool testnet_percent_parse(uint32_t *out_ppm, const char *text)

@@ -19,6 +19,7 @@
 #include "base/core/hex.h"
 #include "base/host/clock.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 #include "testnet/accounts.h"
 #include "testnet/commands.h"
 #include "testnet/rpc.h"
@@ -565,7 +566,8 @@ int testnet_load_run(FILE *out, FILE *err, int argc, char **argv)
     int code = node_cli_parse(&l->cli, &spec, out, err, argc, argv);
     if (code == NODE_EXIT_OK && !l->cli.help) {
         if (tps == NULL || !node_cli_number(&l->tps, tps, 1, TPS_MAX) ||
-            !node_cli_number(&l->seconds, seconds == NULL ? "10" : seconds, 1, SECONDS_MAX) ||
+            !node_cli_duration(&l->seconds, seconds == NULL ? "10" : seconds, NODE_CLI_SECOND_NS, 1,
+                               SECONDS_MAX) ||
             !node_cli_number(&l->account_count, accounts == NULL ? "10" : accounts, 1,
                              ACCOUNTS_MAX) ||
             l->tps * l->seconds > SENT_MAX)

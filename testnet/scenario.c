@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/list.h"
 #include "common/fault/fault.h"
 #include "testnet/abuse.h"
 
@@ -278,11 +279,12 @@ static void put_faults(struct parse *p, const struct node_toml_table *t, struct 
     f->waits = at != NULL;
     if (at == NULL)
         put_fault(p, t, f);
-    for (size_t len = 0; at != NULL && !p->failed; at = at[len] == ',' ? at + len + 1 : NULL) {
-        len = strcspn(at, ",");
+    char name[32] = "";
+    bool more = at != NULL; /* an empty list is refused as an empty name */
+    (void)td_list_next(name, sizeof name, &at, TD_LIST_WORDS);
+    for (; more && !p->failed; more = td_list_next(name, sizeof name, &at, TD_LIST_WORDS)) {
         for (f->on = 0; f->on < SCENARIO_EVENTS; f->on++)
-            if (strncmp(at, scenario_event_name(f->on), len) == 0 &&
-                scenario_event_name(f->on)[len] == '\0')
+            if (strcmp(name, scenario_event_name(f->on)) == 0)
                 break;
         if (f->on == SCENARIO_EVENTS || !p->s->l1)
             bad(p, t, "on",

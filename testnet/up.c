@@ -21,6 +21,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 #include "home/home.h"
 #include "home/ports.h"
 #include "l1/calls/calls.h"
@@ -88,7 +89,6 @@ static bool option(uint32_t *out, const char *text, uint32_t initial, uint64_t l
 
 static int wanted(struct up *u)
 {
-    uint32_t interval;
     struct testnet *t = &u->net;
     if (u->chain_profile != NULL && !node_profile_parse(&t->profile, u->chain_profile))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--profile: single or none");
@@ -105,13 +105,15 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--base-port: 1 to %u; nodes use it and ports 22000 above",
                              TESTNET_BASE_PORT_MAX);
+    uint64_t interval = single ? 0 : 1000;
     if (single && u->interval != NULL)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--profile single has no --block-interval");
-    if (!option(&interval, u->interval, single ? 0 : 1000, 0, INTERVAL_MS_MAX))
+    if (u->interval != NULL &&
+        !node_cli_duration(&interval, u->interval, NODE_CLI_SECOND_NS / 1000, 0, INTERVAL_MS_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--block-interval: 0 to %u milliseconds", INTERVAL_MS_MAX);
-    t->interval_ms = interval;
+    t->interval_ms = (uint32_t)interval;
     if (u->gas != NULL && !node_cli_number(&t->gas_limit, u->gas, GAS_LIMIT_MIN, GAS_LIMIT_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--gas-limit: %u to %u",
                              GAS_LIMIT_MIN, GAS_LIMIT_MAX);
@@ -124,7 +126,7 @@ static int wanted(struct up *u)
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE,
                              "--l1-profile: " TESTNET_PROFILE_NAMES);
     if (u->memory != NULL &&
-        !node_cli_number(&t->mem_limit, u->memory, MEMORY_GIB_MIN, MEMORY_GIB_MAX))
+        !node_cli_size(&t->mem_limit, u->memory, INT64_C(1) << 30, MEMORY_GIB_MIN, MEMORY_GIB_MAX))
         return node_cli_fail(&u->cli, u->err, NODE_EXIT_USAGE, "--prover-memory: %u to %u GiB",
                              MEMORY_GIB_MIN, MEMORY_GIB_MAX);
     t->mem_limit <<= 30;

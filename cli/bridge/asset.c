@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "cli/bridge/bridge_internal.h"
-#include "common/config/typed.h"
+#include "home/argument.h"
 
 #define DIGITS "0123456789"
 #define DECIMALS_DEFAULT 18u /* as TokenMetadata.sol */
@@ -102,6 +102,8 @@ bool bridge_asset_options(struct l1_session *s, struct bridge_asset *asset, stru
          !bridge_asset_read(s, asset)))
         return false;
     const char *why = bridge_amount_parse(amount, asset, bridge_options(s)->argument);
+    if (why == NULL && td_addr_is_zero(&asset->token))
+        node_cli_warn_of_dust(s->cli, s->err, "the amount", bridge_options(s)->argument, amount);
     if (why == NULL && td_wei_is_zero(amount))
         why = "is zero";
     return why == NULL || session_fail(s, NODE_EXIT_USAGE, "the amount \"%.80s\" %s",

@@ -5,6 +5,7 @@
 #include "base/host/mem.h"
 #include "cli/bridge/bridge_internal.h"
 #include "common/config/typed.h"
+#include "home/argument.h"
 
 #define NAME "request"
 
@@ -96,6 +97,8 @@ static bool force_call(struct l1_session *s)
     if (why != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--value \"%.80s\" %s", bridge_options(s)->value,
                             why);
+    if (bridge_options(s)->value != NULL)
+        node_cli_warn_of_dust(s->cli, s->err, "--value", bridge_options(s)->value, &call.value);
     if (!session_need_contract(s) ||
         !session_address_option(s, "--to", bridge_options(s)->to, &call.to) ||
         (bridge_options(s)->data != NULL &&

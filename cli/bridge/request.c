@@ -6,6 +6,7 @@
 #include "base/core/keccak.h"
 #include "cli/bridge/bridge_internal.h"
 #include "common/config/typed.h"
+#include "home/argument.h"
 
 #define MAX_FEE_DEFAULT "0.05ether"
 #define TRANSFER_GAS 21000u
@@ -18,11 +19,12 @@ bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t d
 {
     const char *text =
         bridge_options(s)->max_fee != NULL ? bridge_options(s)->max_fee : MAX_FEE_DEFAULT;
-    char shown[BRIDGE_AMOUNT_BYTES];
+    char shown[BRIDGE_AMOUNT_BYTES], limit[NODE_AMOUNT_TEXT_BYTES];
     struct td_wei fee, most;
     const char *why = node_amount_parse(&most, text);
     if (why != NULL)
         return session_fail(s, NODE_EXIT_USAGE, "--max-fee \"%.80s\" %s", text, why);
+    node_cli_warn_of_dust(s->cli, s->err, "--max-fee", text, &most);
     if (!session_call(s, s->l1, &s->chain,
                       abi_chain_entry_fee(kind, gas_limit, td_wei_of_u64(data_bytes), &fee)))
         return false;
@@ -30,7 +32,7 @@ bool bridge_fee(struct l1_session *s, uint8_t kind, uint64_t gas_limit, size_t d
         return session_fail(s, NODE_EXIT_CHECK_FAILED,
                             "the request costs %s now, more than --max-fee %s\nThe price falls as "
                             "the inbox drains: wait, or raise --max-fee",
-                            session_ether_print(shown, &fee), text);
+                            session_ether_print(shown, &fee), node_amount_print(limit, &most));
     /* Twice the price, and room for a surcharge that begins before the transaction is mined. */
     if (td_wei_mul_u64(out, &fee, 2, UINT64_C(1000000000) * (gas_limit + 16u * data_bytes)) !=
             TD_OK ||

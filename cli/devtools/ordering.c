@@ -18,6 +18,7 @@
 #include "base/host/secret.h"
 #include "cli/devtools/ordering_client.h"
 #include "common/exit_codes.h"
+#include "home/argument.h"
 #include "home/options.h"
 #include "home/ports.h"
 
@@ -41,8 +42,8 @@ static int wanted(struct bench *b, const char *nodes, const char *rate, const ch
     uint64_t n = 4, r = 50000, len = 128, s = 10;
     if ((nodes != NULL && !node_cli_number(&n, nodes, 1, BENCH_NODES_MAX)) ||
         (rate != NULL && !node_cli_number(&r, rate, 1, 10000000)) ||
-        (bytes != NULL && !node_cli_number(&len, bytes, 16, 65536)) ||
-        (seconds != NULL && !node_cli_number(&s, seconds, 1, 100)))
+        (bytes != NULL && !node_cli_size(&len, bytes, 1, 16, 65536)) ||
+        (seconds != NULL && !node_cli_duration(&s, seconds, NODE_CLI_SECOND_NS, 1, 100)))
         return node_cli_fail(&b->cli, b->err, NODE_EXIT_USAGE,
                              "-n 1 to %u, --rate 1 to 10000000, --bytes 16 to 65536, --seconds 1 "
                              "to 100",

@@ -7,6 +7,7 @@
 
 #include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
+#include "home/argument.h"
 
 #define VALID_FOR_DEFAULT_S 86400u
 #define VALID_FOR_MAX_S 2592000u /* 30 days */
@@ -216,8 +217,11 @@ bool gov_council_new(struct l1_session *s)
         return session_fail(s, NODE_EXIT_USAGE, "name the proposal's file: --out FILE");
     if (access(o->out, F_OK) == 0)
         return session_fail(s, NODE_EXIT_USAGE, "%s exists\nName a new file", o->out);
-    if (o->valid_for != NULL && !node_cli_number(&valid_for_s, o->valid_for, 1, VALID_FOR_MAX_S))
-        return session_fail(s, NODE_EXIT_USAGE, "--valid-for: 1 to %u seconds", VALID_FOR_MAX_S);
+    if (o->valid_for != NULL &&
+        !node_cli_duration(&valid_for_s, o->valid_for, NODE_CLI_SECOND_NS, 1, VALID_FOR_MAX_S))
+        return session_fail(s, NODE_EXIT_USAGE,
+                            "--valid-for: 1 to %u seconds, or a time such as 12h or 7d",
+                            VALID_FOR_MAX_S);
     if (!read_action(s, &p) || !read_council(s, &c))
         return false;
     p.l1_chain_id = c.l1_chain_id;

@@ -8,6 +8,7 @@
 #include "base/core/eip712.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "base/host/list.h"
 #include "common/config/typed.h"
 #include "common/keys/keystore.h"
 
@@ -28,14 +29,11 @@ const char *node_l1_committee_parse(struct node_l1_committee *out, const char *t
                                     char why[NODE_L1_COMMITTEE_WHY_BYTES])
 {
     *out = (struct node_l1_committee){.count = 0};
-    for (const char *next = text; next != NULL;) {
-        const size_t len = strcspn(next, ",");
-        char word[TD_ADDR_TEXT_BYTES + 8u];
+    char word[TD_ADDR_TEXT_BYTES + 8u];
+    while (td_list_next(word, sizeof word, &text, TD_LIST_WORDS)) {
         struct td_addr member;
         if (out->count == NODE_L1_COMMITTEE_MAX)
             return "a committee has at most 16 members";
-        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
-                 next);
         const char *wrong = node_address_parse(&member, word);
         if (wrong == NULL && td_addr_is_zero(&member))
             wrong = "is the zero address";
@@ -47,8 +45,9 @@ const char *node_l1_committee_parse(struct node_l1_committee *out, const char *t
             return why;
         }
         out->members[out->count++] = member;
-        next = next[len] == ',' ? next + len + 1 : NULL;
     }
+    if (out->count == 0)
+        return "no member is named";
     qsort(out->members, out->count, sizeof out->members[0], compare);
     return NULL;
 }

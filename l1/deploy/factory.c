@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "base/host/list.h"
 #include "common/exit_codes.h"
 #include "executor/statement.h"
 #include "home/argument.h"
@@ -93,17 +94,16 @@ int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *c
                               : node_cli_amount(cli, err, "--deposit", amount, &out->amount);
     if (code == NODE_EXIT_OK && (out->amount.limb[2] | out->amount.limb[3]) != 0)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--deposit: no account has so much ether");
-    for (const char *next = list; next != NULL && code == NODE_EXIT_OK; out->count++) {
-        char word[2u * TD_ADDR_TEXT_BYTES];
-        const size_t len = strcspn(next, ",");
-        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
-                 next);
+    char word[2u * TD_ADDR_TEXT_BYTES];
+    for (; code == NODE_EXIT_OK && td_list_next(word, sizeof word, &list, TD_LIST_WORDS);
+         out->count++) {
         if (out->count == NODE_L1_DEPOSITS_MAX)
             return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: at most %u addresses",
                                  NODE_L1_DEPOSITS_MAX);
         code = node_cli_address(cli, err, "--for", word, &out->accounts[out->count]);
-        next = next[len] == ',' ? next + len + 1 : NULL;
     }
+    if (code == NODE_EXIT_OK && amount != NULL && out->count == 0)
+        return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: no address is named");
     return code;
 }
 

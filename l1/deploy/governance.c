@@ -6,6 +6,7 @@
 #include "base/core/assert.h"
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
+#include "base/host/list.h"
 #include "common/exit_codes.h"
 #include "common/keys/keystore.h"
 #include "executor/rules.h"
@@ -137,12 +138,10 @@ static int read_members(struct node_l1_council *out, const struct node_cli *cli,
 {
     struct node_l1_council published;
     node_l1_dev_council(&published);
-    for (const char *next = text; next != NULL && out->count < NODE_L1_COUNCIL_MEMBERS;) {
-        char word[2u * TD_ADDR_TEXT_BYTES];
+    char word[2u * TD_ADDR_TEXT_BYTES];
+    while (out->count < NODE_L1_COUNCIL_MEMBERS &&
+           td_list_next(word, sizeof word, &text, TD_LIST_WORDS)) {
         struct td_addr *member = &out->members[out->count];
-        const size_t len = strcspn(next, ",");
-        snprintf(word, sizeof word, "%.*s", (int)(len < sizeof word ? len : sizeof word - 1u),
-                 next);
         const int code = node_cli_address(cli, err, "--council", word, member);
         if (code != NODE_EXIT_OK)
             return code;
@@ -153,8 +152,8 @@ static int read_members(struct node_l1_council *out, const struct node_cli *cli,
             (!g->development && is_member(&published, member)))
             return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--council: the key of %s is published",
                                  word);
-        next = next[len] == ',' ? next + len + 1 : NULL;
-        if (++out->count == NODE_L1_COUNCIL_MEMBERS && next == NULL)
+        if (++out->count == NODE_L1_COUNCIL_MEMBERS &&
+            !td_list_next(word, sizeof word, &text, TD_LIST_WORDS))
             return NODE_EXIT_OK;
     }
     return node_cli_fail(cli, err, NODE_EXIT_USAGE,

@@ -15,11 +15,13 @@ Test(fault, nodes_are_a_set)
     cr_expect_eq(set, 1);
     cr_expect(testnet_nodes_parse(&set, "n3,n1", 4));
     cr_expect_eq(set, 10);
+    cr_expect(testnet_nodes_parse(&set, "n0, n2,", 4));
+    cr_expect_eq(set, 5);
     cr_expect(testnet_nodes_parse(&set, "n63", 64));
     cr_expect_eq(set, UINT64_C(1) << 63);
-    static const char *const bad[] = {"",      "0",   "n",      "n4",    "n0,",
-                                      ",n0",   "n0 ", "n0,,n1", "n0,n0", "n-1",
-                                      "n0/n1", "nn0", "n1x",    "n 1",   "n18446744073709551616"};
+    static const char *const bad[] = {
+        "",      "0",   "n",     "n4",  ",",   ",n0", "n0,,n1",
+        "n0,n0", "n-1", "n0/n1", "nn0", "n1x", "n 1", "n18446744073709551616"};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         cr_expect_not(testnet_nodes_parse(&set, bad[i], 4), "%s", bad[i]);
 }
@@ -37,10 +39,12 @@ Test(fault, times_shares_and_rates)
     cr_expect_eq(ms, 60000);
     cr_expect(testnet_duration_parse(&ms, "-1h", true, 86400000));
     cr_expect_eq(ms, -3600000);
+    cr_expect(testnet_duration_parse(&ms, "1d", true, 86400000));
+    cr_expect_eq(ms, 86400000);
     cr_expect(testnet_duration_parse(&ms, "+30s", true, 86400000));
     cr_expect_eq(ms, 30000);
     static const char *const bad[] = {
-        "",    "5",     "s",   "-1s",  "61s",     "2m",  "1 s",
+        "",    "5",     "s",   "-1s",  "61s",     "2m",  "1d",
         "1ss", "1.s.s", "+1s", "0x1s", "60001ms", "1sm", "99999999999999999999s"};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         cr_expect_not(testnet_duration_parse(&ms, bad[i], false, 60000), "%s", bad[i]);

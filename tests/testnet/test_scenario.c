@@ -80,7 +80,7 @@ Test(scenario, mistakes_have_a_place)
         {L1_FAULT "kind = \"l1\"\nwhat = \"reorg\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"crash\"\n" EXPECT, 5, "what"},
         {L1_FAULT "kind = \"validator\"\nwhat = \"exit\"\n" EXPECT, 5, "what"},
-        {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\non = \"commit,\"\n" EXPECT, 6, "finalize"},
+        {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\non = \"commit,,prove\"\n" EXPECT, 6, "finalize"},
         {L1_FAULT "kind = \"l1\"\nwhat = \"lie\"\nuntil = \"proving\"\n" EXPECT, 6, "finalize"},
         {"[network]\nl1 = true\nl1_profile = \"moon\"\n" EXPECT, 3, "glamsterdam"},
         {"[network]\n[[fault]]\nkind = \"kill\"\nnodes = \"n0\"\nblocks = 3\n" EXPECT, 5,
