@@ -103,5 +103,7 @@ bool gov_put_tee_measurement(struct l1_session *s, struct td_writer *w);
 /* The timelock's time for an operation: 0 if it is unknown, NODE_L1_EXECUTED if it is done. */
 bool gov_operation_time(struct l1_session *s, const struct td_addr *timelock,
                         const struct td_hash *id, uint64_t *out);
+/* For people: the target, and in words what the call does. */
+bool gov_show_call(struct l1_session *s, const struct l1_call *call);
 /* Print calldata for another wallet, in place of sending it. */
 bool gov_print_call(struct l1_session *s, const struct l1_call *call);

@@ -8,59 +8,19 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/core/assert.h"
 #include "cli/governance/governance_internal.h"
 #include "common/json/json.h"
 #include "home/argument.h"
 #include "l1/calls/events.h"
+#include "l1/calls/operation.h"
 #include "l1/deploy/hub.h"
 
 #define WORD L1_ABI_WORD
 /* "0x" and four bytes. */
 #define ID_LETTERS_MIN 10u
-/* More arguments than this are shown by --json only. */
+/* Of calldata that is not understood, more words than this are shown by --json only. */
 #define SHOWN_WORDS_MAX 24u
-
-/* What the timelock of a deployment has a right to call. */
-static const struct l1_abi_entry *const FUNCTIONS[] = {
-    &ABI_BRIDGE_DECLARE,
-    &ABI_BRIDGE_UPGRADE_L2_BRIDGE,
-    &ABI_CHAIN_CLOSE_ERA,
-    &ABI_CHAIN_MIGRATE,
-    &ABI_CHAIN_RESUME,
-    &ABI_CHAIN_REVERT_TO,
-    &ABI_CHAIN_SET_COMMITTEE,
-    &ABI_COUNCIL_SET_MEMBERS,
-    &ABI_COUNCIL_SET_VERSION,
-    &ABI_FACTORY_RELEASE_HUB,
-    &ABI_FACTORY_UPGRADE_TO,
-    &ABI_MESSAGE_HUB_ENROLL,
-    &ABI_MESSAGE_HUB_RENOUNCE_OWNERSHIP,
-    &ABI_MESSAGE_HUB_TRANSFER_OWNERSHIP,
-    &ABI_PROXY_ADMIN_UPGRADE_AND_CALL,
-    &ABI_REGISTRY_ADMIT,
-    &ABI_REGISTRY_APPOINT,
-    &ABI_REGISTRY_CARRY_OVER,
-    &ABI_REGISTRY_EVICT,
-    &ABI_REGISTRY_SET_GATEKEEPER,
-    &ABI_TEE_ADMIT_MEASUREMENT,
-    &ABI_TEE_ADMIT_PLATFORM,
-    &ABI_TEE_REVOKE,
-    &ABI_TEE_SET_REQUIRED,
-    &ABI_TIMELOCK_GRANT_ROLE,
-    &ABI_TIMELOCK_RENOUNCE_ROLE,
-    &ABI_TIMELOCK_REVOKE_ROLE,
-    &ABI_TIMELOCK_UPDATE_DELAY,
-    &ABI_VERIFIER_HUB_ADD,
-    &ABI_VERIFIER_HUB_DISABLE,
-};
-
-static const char *function_of(struct td_bytes data)
-{
-    for (size_t i = 0; i < sizeof FUNCTIONS / sizeof FUNCTIONS[0]; i++)
-        if (l1_abi_is_call(FUNCTIONS[i], data))
-            return FUNCTIONS[i]->signature;
-    return NULL;
-}
 
 static const char *text_of(const json_t *object, const char *name)
 {
@@ -120,8 +80,8 @@ static enum td_error note_call(struct search *s, const struct l1_log *log)
     /* An operation that was cancelled and scheduled again repeats its events. */
     if (l1_abi_u64(e.index) != json_array_size(calls))
         return TD_OK;
-    json_t *call =
-        json_pack("{s:o,s:s?}", "data", node_json_hex(e.data), "function", function_of(e.data));
+    json_t *call = json_pack("{s:o,s:s?}", "data", node_json_hex(e.data), "function",
+                             node_l1_operation_signature(e.data));
     session_put_address(call, "target", &e.target);
     session_put_amount(call, "value", &e.value);
     session_put_hash(operation, "predecessor", &e.predecessor);
@@ -193,27 +153,74 @@ static bool find_pending(struct l1_session *s, json_t *pending, const struct td_
 
 /* ---- list */
 
-static void show_call(struct l1_session *s, const json_t *call)
+/* Any contract can have a function of a known name, so the reader must see which one is called. */
+static const char *target_name(struct l1_session *s, const struct td_addr *target)
 {
-    const char *function = text_of(call, "function"), *data = text_of(call, "data");
-    const size_t letters = strlen(data), selector = letters < 10u ? letters : 10u;
-    if (function[0] != '\0')
-        session_say(s, "  %s  %.*s", text_of(call, "target"), (int)strcspn(function, "("),
-                    function);
-    else
-        session_say(s, "  %s  unknown function %.10s", text_of(call, "target"), data);
-    if (strcmp(text_of(call, "value"), "0") != 0)
-        session_say(s, "    with %s wei", text_of(call, "value"));
-    for (size_t at = selector, shown = 0; at < letters; at += (size_t)2 * WORD, shown++) {
-        if (shown == SHOWN_WORDS_MAX) {
-            session_say(s, "    and %zu more bytes, which --json shows", (letters - at) / 2u);
-            break;
-        }
-        session_say(s, "    %.64s", data + at);
+    static const struct {
+        struct l1_view (*getter)(struct td_addr *out);
+        const char *name;
+    } KNOWN[] = {{abi_chain_council, " (the council)"},
+                 {abi_chain_registry, " (the registry)"},
+                 {abi_chain_verifier_hub, " (the verifier hub)"},
+                 {abi_chain_governor, " (the timelock)"},
+                 {abi_chain_bridge, " (the bridge)"}};
+    if (td_addr_eq(target, &s->chain))
+        return " (this chain)";
+    for (size_t i = 0; i < sizeof KNOWN / sizeof KNOWN[0]; i++) {
+        struct td_addr address;
+        bool answered; /* the contracts of release 0.1 lack some getters */
+        if (!session_try_call(s, s->l1, L1_LATEST, &s->chain, KNOWN[i].getter(&address), &answered))
+            return NULL;
+        if (answered && td_addr_eq(target, &address))
+            return KNOWN[i].name;
     }
+    return " (another contract: check it)";
 }
 
-static void show(struct l1_session *s, const json_t *operation, uint64_t now_s)
+bool gov_show_call(struct l1_session *s, const struct l1_call *call)
+{
+    char target[TD_ADDR_TEXT_BYTES], word[2u * WORD + 1u];
+    if (s->cli->json)
+        return true;
+    const char *name = target_name(s, &call->to);
+    if (name == NULL)
+        return false;
+    td_addr_print(target, &call->to);
+    fprintf(s->out, "  %s%s  ", target, name);
+    const bool whole = node_l1_operation_describe(s->out, &call->value, call->data);
+    fputc('\n', s->out);
+    for (size_t at = L1_ABI_SELECTOR; !whole && at < call->data.len; at += WORD) {
+        const size_t left = call->data.len - at;
+        if (at / WORD == SHOWN_WORDS_MAX) {
+            session_say(s, "    and %zu more bytes, which --json shows", left);
+            break;
+        }
+        TD_ASSERT(td_hex_encode(word, sizeof word, TD_HEX_BARE, call->data.ptr + at,
+                                left < WORD ? left : WORD) == TD_OK);
+        session_say(s, "    %s", word);
+    }
+    return true;
+}
+
+/* Of a call that this file wrote. */
+static bool show_call(struct l1_session *s, const json_t *listed)
+{
+    const char *value = text_of(listed, "value");
+    const size_t room = strlen(text_of(listed, "data")) / 2u + 1u;
+    uint8_t *data = malloc(room);
+    struct l1_call call = {.data.ptr = data};
+    const bool read =
+        data != NULL &&
+        session_get_fixed(call.to.b, TD_ADDR_BYTES, json_object_get(listed, "target")) &&
+        td_wei_parse(&call.value, value, strlen(value)) == TD_OK &&
+        session_get_bytes(data, room, &call.data.len, json_object_get(listed, "data"));
+    const bool good =
+        read ? gov_show_call(s, &call) : session_fail(s, NODE_EXIT_INTERNAL, "out of memory");
+    free(data);
+    return good;
+}
+
+static bool show(struct l1_session *s, const json_t *operation, uint64_t now_s)
 {
     char when[NODE_ERA_WHEN_BYTES];
     const uint64_t time = (uint64_t)json_integer_value(json_object_get(operation, "readyAt"));
@@ -221,7 +228,9 @@ static void show(struct l1_session *s, const json_t *operation, uint64_t now_s)
     session_say(s, "%s  %s %s", text_of(operation, "id"),
                 time <= now_s ? "ready since" : "ready at", node_era_when(when, time, now_s));
     for (size_t i = 0; i < json_array_size(calls); i++)
-        show_call(s, json_array_get(calls, i));
+        if (!show_call(s, json_array_get(calls, i)))
+            return false;
+    return true;
 }
 
 bool gov_list(struct l1_session *s)
@@ -231,15 +240,15 @@ bool gov_list(struct l1_session *s)
     struct node_l1_at at;
     uint64_t delay_s;
     json_t *pending = json_array();
-    const bool good = gov_call(s, &s->chain, abi_chain_governor(&timelock)) && gov_head(s, &at) &&
-                      gov_call(s, &timelock, abi_timelock_get_min_delay_u64(&delay_s)) &&
-                      find_pending(s, pending, &timelock, &at);
+    bool good = gov_call(s, &s->chain, abi_chain_governor(&timelock)) && gov_head(s, &at) &&
+                gov_call(s, &timelock, abi_timelock_get_min_delay_u64(&delay_s)) &&
+                find_pending(s, pending, &timelock, &at);
     if (good) {
         td_addr_print(address, &timelock);
         session_say(s, "timelock %s, delay %" PRIu64 " s, %zu pending", address, delay_s,
                     json_array_size(pending));
-        for (size_t i = 0; i < json_array_size(pending); i++)
-            show(s, json_array_get(pending, i), at.head.time);
+        for (size_t i = 0; good && i < json_array_size(pending); i++)
+            good = show(s, json_array_get(pending, i), at.head.time);
         session_put_text(s->result, "timelock", address);
         session_put_number(s->result, "delay", delay_s);
         (void)json_object_set(s->result, "operations", pending);
@@ -345,10 +354,9 @@ static bool put_call(struct l1_session *s, struct td_writer *w, uint8_t *room,
     const json_t *operation = NULL;
     if (gov_head(s, &at) && find_pending(s, pending, timelock, &at))
         operation = choose(s, pending);
-    bool good = operation != NULL;
+    bool good = operation != NULL && show(s, operation, at.head.time);
     if (good) {
         const uint64_t time = (uint64_t)json_integer_value(json_object_get(operation, "readyAt"));
-        show(s, operation, at.head.time);
         session_put_text(s->result, "id", text_of(operation, "id"));
         if (!execute) {
             abi_timelock_cancel(w, hash_of(operation, "id"));

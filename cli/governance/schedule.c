@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/host/list.h"
 #include "cli/governance/governance_internal.h"
 #include "home/argument.h"
 #include "l1/deploy/hub.h"
@@ -89,19 +90,17 @@ static bool put_members(struct l1_session *s, struct call *call)
     const char *next = s->cli->words[1];
     const uint32_t count = strcmp(next, "none") == 0 ? 0 : NODE_L1_COUNCIL_MEMBERS;
     for (uint32_t i = 0; i < count; i++) {
-        char word[2u * TD_ADDR_TEXT_BYTES];
-        const size_t len = strcspn(next, ",");
-        if ((next[len] == '\0') != (i + 1u == count) || len >= sizeof word)
+        char word[2u * TD_ADDR_TEXT_BYTES], extra[2];
+        if (!td_list_next(word, sizeof word, &next, TD_LIST_WORDS) ||
+            (i + 1u == count && td_list_next(extra, sizeof extra, &next, TD_LIST_WORDS)))
             return session_fail(s, NODE_EXIT_USAGE,
                                 "MEMBERS: %u addresses with commas between them, or \"none\"",
                                 NODE_L1_COUNCIL_MEMBERS);
-        snprintf(word, sizeof word, "%.*s", (int)len, next);
         if (!session_address_option(s, "MEMBERS", word, &members[i]))
             return false;
         for (uint32_t k = 0; k < i; k++)
             if (td_addr_eq(&members[k], &members[i]))
                 return session_fail(s, NODE_EXIT_USAGE, "MEMBERS: %s is named twice", word);
-        next += len + 1u;
     }
     abi_council_set_members(&call->w, members, count);
     return true;
@@ -270,7 +269,10 @@ bool gov_schedule(struct l1_session *s)
     bool started;
     if (!read_call(s, &call) || !gov_call(s, &s->chain, abi_chain_governor(&step.call.to)) ||
         !gov_call(s, &step.call.to, abi_timelock_get_min_delay_u64(&delay_s)) ||
-        !find_slot(s, &slot, &step.call.to, &call) || !gov_head(s, &at))
+        !find_slot(s, &slot, &step.call.to, &call) || !gov_head(s, &at) ||
+        !gov_show_call(s, &(struct l1_call){.to = call.target,
+                                            .value = call.value,
+                                            .data = td_bytes_of(call.data, call.w.len)}))
         return false;
     try_call(s, &at, &step.call.to, &call);
     td_writer_init(&w, s->calldata, sizeof s->calldata);

@@ -2,14 +2,34 @@
  * being encoded and decoded again.
  *
  *     input: which binding (2 bytes), then its words */
+#define _POSIX_C_SOURCE 200809L /* fmemopen */
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "l1/calls/operation.h"
 #include "settlement/bindings.h"
 
 #define BYTES_MAX 65536u
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
+
+/* As a timelock's call: one line of ASCII. */
+static void describe(const struct l1_abi_entry *entry, struct td_bytes words)
+{
+    static uint8_t call[BYTES_MAX];
+    static char line[BYTES_MAX];
+    if (entry->signature == NULL || words.len > sizeof call - L1_ABI_SELECTOR)
+        return;
+    memcpy(call, l1_abi_id(entry).b, L1_ABI_SELECTOR);
+    memcpy(call + L1_ABI_SELECTOR, words.ptr, words.len);
+    FILE *out = fmemopen(line, sizeof line - 1u, "w");
+    TD_ASSERT(out != NULL);
+    (void)node_l1_operation_describe(out, &(struct td_wei){{1}},
+                                     td_bytes_of(call, L1_ABI_SELECTOR + words.len));
+    (void)fclose(out);
+    for (const char *at = line; *at != '\0'; at++)
+        TD_ASSERT(*at >= ' ' && *at <= '~' && *at != '$');
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
@@ -27,6 +47,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     const struct td_bytes words = td_bytes_of(data + 2, len - 2);
     struct l1_log log = {.data = words};
     TD_ASSERT(type->size <= sizeof value);
+    describe(entry, words);
     for (uint32_t i = 0; i < type->count; i++)
         log.topic_count += type->fields[i].indexed;
     if (log.topic_count++ > 0) {
