@@ -8,6 +8,7 @@
 
 #include "base/host/file.h"
 #include "base/host/secret.h"
+#include "base/host/text.h"
 #include "common/exit_codes.h"
 
 static const struct credential {
@@ -40,8 +41,14 @@ static int set_from_content(struct node_cli *cli, FILE *err, const struct creden
     if (text == NULL)
         return node_cli_fail(cli, err, NODE_EXIT_CONFIG, "credential %s: %s", path,
                              strerror(errno));
-    text[strcspn(text, "\r\n")] = '\0';
-    int code = set(cli, err, c, path, text);
+    struct td_bytes line = td_bytes_of(text, len);
+    const char *encoding = td_text_begin(&line);
+    line = td_text_trim(td_bytes_of(line.ptr, strcspn((const char *)line.ptr, "\r\n")));
+    char *value = text + (line.ptr - (const uint8_t *)text);
+    value[line.len] = '\0';
+    const int code = encoding != NULL ? node_cli_fail(cli, err, NODE_EXIT_CONFIG,
+                                                      "credential %s: %s", path, encoding)
+                                      : set(cli, err, c, path, value);
     td_secret_wipe(text, len);
     free(text);
     return code;

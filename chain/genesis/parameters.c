@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/core/assert.h"
+#include "base/host/quantity.h"
 #include "chain/genesis/genesis_internal.h"
 #include "chain/genesis/reader.h"
 #include "common/config/suggest.h"
@@ -152,9 +153,22 @@ static const char *key_of(size_t index)
     return PARAMETERS[index].key;
 }
 
+/* On a command line, a key of milliseconds or bytes takes a unit too.  Returns `out` or `text`. */
+static const char *without_unit(char out[24], const char *key, const char *text)
+{
+    const bool time = strstr(key, "Ms") != NULL || strstr(key, ".ms") != NULL;
+    const bool size = strstr(key, "Bytes") != NULL || strstr(key, ".bytes") != NULL;
+    int64_t n;
+    if (time ? !td_duration_parse(&n, text) || n % 1000000 != 0 : !size || !td_size_parse(&n, text))
+        return text;
+    snprintf(out, 24, "%" PRId64, time ? n / 1000000 : n);
+    return out;
+}
+
 void node_genesis_set(struct node_genesis *g, struct node_genesis_report *report, const char *key,
                       const char *text)
 {
+    char number[24];
     const size_t i = find(key), near = node_suggest(key, key_of, COUNT);
     if (node_profile_set(g, report, key, text))
         return;
@@ -165,7 +179,7 @@ void node_genesis_set(struct node_genesis *g, struct node_genesis_report *report
     else if (PARAMETERS[i].version != 0 && PARAMETERS[i].version != g->version)
         refuse_version(report, &PARAMETERS[i]);
     else
-        (void)put(g, report, &PARAMETERS[i], text);
+        (void)put(g, report, &PARAMETERS[i], without_unit(number, key, text));
 }
 
 /* ---- from a file */

@@ -136,6 +136,20 @@ static void read_nonce(struct node_reader *r, const char *path, struct node_gene
     (void)node_judge_number(r->report, path, text, 0, INT64_MAX, &a->nonce);
 }
 
+static void read_balance(struct node_reader *r, const char *path, struct node_genesis_account *a)
+{
+    struct td_wei wei;
+    const char *text = r->scan.text;
+    if (!node_judge_amount(r->report, path, text, &a->balance))
+        return;
+    memcpy(wei.limb, a->balance.w, sizeof wei.limb);
+    /* One wei is how other clients' files keep an account from being empty. */
+    if (node_amount_is_bare_dust(&wei, text) && wei.limb[0] > 1u)
+        node_genesis_note(r->report, NODE_FINDING_WARNING,
+                          "%s: %.20s without a unit is wei; ether is written \"%.20sether\"", path,
+                          text, text);
+}
+
 static void read_fields(struct node_reader *r, const char *prefix, struct node_genesis_account *a)
 {
     enum { BALANCE, NONCE, CODE, STORAGE, FIELDS };
@@ -147,7 +161,7 @@ static void read_fields(struct node_reader *r, const char *prefix, struct node_g
         const enum node_token token = i < FIELDS ? node_scan_value(&r->scan) : NODE_TOKEN_NULL;
         const bool scalar = token == NODE_TOKEN_STRING || token == NODE_TOKEN_INTEGER;
         if (i == BALANCE && scalar) {
-            (void)node_judge_amount(r->report, path, r->scan.text, &a->balance);
+            read_balance(r, path, a);
         } else if (i == NONCE && scalar) {
             read_nonce(r, path, a);
         } else if (i == CODE && token == NODE_TOKEN_STRING) {

@@ -69,6 +69,14 @@ class Draft(Case):
         self.assertEqual(self.read("genesis.json"), before)
         self.assertEqual(sorted(os.listdir(self.folder)), ["a.csv", "b.csv", "genesis.json"])
 
+    def test_units_of_keys_and_of_balances(self):
+        self.assertExit(0, *NEW, *L1, "blockIntervalMs=2s", "batch.msMax=0.5m", "maxBlockBytes=1MiB", "deltaMs=300")
+        draft = self.read("genesis.json")
+        self.assertEqual([draft["blockIntervalMs"], draft["batch"]["msMax"], draft["maxBlockBytes"], draft["deltaMs"]],
+                         [2000, 30000, 1 << 20, 300])
+        self.write("genesis.json", json.dumps({**draft, "alloc": {ALICE: {"balance": 2500}}}))
+        self.assertExit(78, "genesis", "check", says="2500 without a unit is wei")
+
     def test_the_draft_of_a_factorys_chain(self):
         self.assertExit(0, "genesis", "new", "--profile", "development", "profile=single", "--factory", ALICE,
                         "--deployer", ALICE)

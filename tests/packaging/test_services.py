@@ -172,7 +172,7 @@ class Services(unittest.TestCase):
             self.assertIsNone(service.next(0.01))
 
     def test_credentials_override_the_file_and_yield_to_flags(self):
-        (self.dir / "queue").write_text("postgresql://prover:hush@db.example/jobs\n")
+        (self.dir / "queue").write_text("\ufeff postgresql://prover:hush@db.example/jobs \r\n")
         (self.dir / "password").touch()
         (self.home / "tandem.toml").write_text('[signer]\npassword_file = "mine"\n')
 
@@ -181,7 +181,7 @@ class Services(unittest.TestCase):
                        env={"CREDENTIALS_DIRECTORY": self.dir})
             self.assertNotIn("hush", done.stdout + done.stderr)
             return done.stdout + done.stderr
-        self.assertIn("db.example/jobs", shown())
+        self.assertIn('"postgresql://***@db.example/jobs"', shown())
         self.assertIn(f'password_file = "{self.dir}/password"', shown())
         self.assertIn('password_file = "flag"', shown("--signer.password_file=flag"))
 
