@@ -6,7 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/host/list.h"
 #include "base/host/text.h"
 
 #define FIELD_BYTES NODE_ACCOUNTS_FIELD_BYTES
@@ -46,10 +45,13 @@ static bool is_like_address(struct td_bytes text)
 
 static bool is_among(const char *word, const char *names)
 {
-    char name[16];
-    while (td_list_next(name, sizeof name, &names, TD_LIST_WORDS))
-        if (strcasecmp(name, word) == 0)
+    const size_t len = strlen(word);
+    while (*names != '\0') {
+        const size_t n = strcspn(names, " ");
+        if (n == len && strncasecmp(names, word, n) == 0)
             return true;
+        names += n + (names[n] == ' ');
+    }
     return false;
 }
 
