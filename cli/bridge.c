@@ -127,7 +127,7 @@ int node_bridge_cli_run(FILE *out, FILE *err, int argc, char **argv)
         if (strcmp(word, COMMANDS[c].name + strlen("bridge ")) == 0)
             return dispatch(c, out, err, argc - 1, argv + 1);
     if (word[0] != '\0')
-        fprintf(err, "tandem bridge: unknown subcommand \"%.32s\"\n", word);
+        fprintf(err, "tandem bridge: unknown subcommand \"%.*s\"\n", node_cli_name_len(word), word);
     fprintf(err, "%.*s\n", (int)strcspn(USAGE, "\n"), USAGE);
     return NODE_EXIT_USAGE;
 }

@@ -11,10 +11,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/core/limits.h"
 #include "cli/ask.h"
 #include "cli/doctor/doctor.h"
 #include "cli/tar.h"
 #include "common/exit_codes.h"
+#include "common/http/redact.h"
 #include "td_version.h"
 
 /* Of the log: a few hours of a quiet node. */
@@ -53,8 +55,48 @@ static void put_printed(struct bundle *b, const char *name,
     free(text);
 }
 
+/* The credentials of all outside services, for node_http_redact.  NULL without memory. */
+static char *secrets_of(const struct node_config *config)
+{
+    static const enum node_option OPTIONS[] = {NODE_OPT_L1_ENDPOINTS, NODE_OPT_DA_MEMBERS};
+    char *all = NULL;
+    size_t len;
+    FILE *out = open_memstream(&all, &len);
+    bool good = out != NULL;
+    for (size_t i = 0; i < sizeof OPTIONS / sizeof OPTIONS[0]; i++)
+        for (uint32_t k = 0; good && k < node_config_count(config, OPTIONS[i]); k++) {
+            char *secrets = node_http_secrets(node_config_item(config, OPTIONS[i], k)->text);
+            good = secrets != NULL && fprintf(out, "%s ", secrets) > 0;
+            free(secrets);
+        }
+    if (out != NULL && fclose(out) == 0 && good)
+        return all;
+    free(all);
+    return NULL;
+}
+
+/* Earlier releases wrote keys into the log.  `text` is NUL-terminated behind `len`. */
+static void put_log(struct bundle *b, const char *name, char *text, size_t len)
+{
+    char line[4u * TD_LOG_LINE_BYTES_MAX], *clean = NULL, *secrets = secrets_of(&b->cli.config);
+    size_t clean_len = 0;
+    FILE *out = secrets != NULL ? open_memstream(&clean, &clean_len) : NULL;
+    for (char *at = text, *end; out != NULL && at < text + len; at = end + 1) {
+        end = at + strcspn(at, "\n");
+        *end = '\0';
+        const bool hidden = node_http_redact(line, sizeof line, secrets, at);
+        fprintf(out, "%.*s\n", (int)sizeof line, hidden ? line : at);
+    }
+    if (out != NULL && fclose(out) == 0)
+        put(b, name, clean, clean_len);
+    else
+        b->good = false;
+    free(clean);
+    free(secrets);
+}
+
 /* The last `most` bytes of a file, from the beginning of a line; nothing where there is none. */
-static void put_end(struct bundle *b, const char *name, const char *path, size_t most)
+static void put_end(struct bundle *b, const char *name, const char *path, size_t most, bool is_log)
 {
     struct stat about;
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -70,7 +112,11 @@ static void put_end(struct bundle *b, const char *name, const char *path, size_t
     if (got > 0) {
         const char *end = len < size ? memchr(text, '\n', (size_t)got) : NULL;
         at = end == NULL ? 0 : (size_t)(end - text) + 1u;
-        put(b, name, text + at, (size_t)got - at);
+        text[got] = '\0';
+        if (is_log)
+            put_log(b, name, text + at, (size_t)got - at);
+        else
+            put(b, name, text + at, (size_t)got - at);
     }
     free(text);
 }
@@ -145,10 +191,10 @@ static bool put_all(struct bundle *b, FILE *err)
     put_printed(b, "doctor.json", print_doctor);
     put_printed(b, "files.txt", print_files);
     node_cli_home_path(path, &b->cli, "genesis.json");
-    put_end(b, "genesis.json", path, GENESIS_BYTES);
+    put_end(b, "genesis.json", path, GENESIS_BYTES, false);
     if (node_config_text(&b->cli.config, NODE_OPT_LOG_FILE)[0] != '\0') {
         node_cli_path(path, &b->cli, NODE_OPT_LOG_FILE, "logs/tandem.log");
-        put_end(b, "log.txt", path, LOG_BYTES);
+        put_end(b, "log.txt", path, LOG_BYTES, true);
     }
     bool runs = put_pages(b, err);
     b->good = b->good && node_tar_end(b->to);
@@ -204,7 +250,8 @@ int node_debug_run(FILE *out, FILE *err, int argc, char **argv)
     }
     if (strcmp(word, "bundle") != 0) {
         if (word[0] != '\0')
-            fprintf(err, "tandem debug: unknown subcommand \"%.32s\"\n", word);
+            fprintf(err, "tandem debug: unknown subcommand \"%.*s\"\n", node_cli_name_len(word),
+                    word);
         fputs(USAGE, err);
         return NODE_EXIT_USAGE;
     }

@@ -29,6 +29,7 @@
 #include "cli/validator.h"
 #include "common/config/suggest.h"
 #include "common/exit_codes.h"
+#include "home/options.h"
 #include "td_version.h"
 
 typedef int (*run_fn)(FILE *out, FILE *err, int argc, char **argv);
@@ -161,7 +162,7 @@ static int run_unknown(FILE *err, const char *word)
 {
     const char *near = node_command_suggest(word);
 
-    fprintf(err, "tandem: unknown command \"%.*s\"\n", (int)NODE_COMMAND_NAME_MAX, word);
+    fprintf(err, "tandem: unknown command \"%.*s\"\n", node_cli_name_len(word), word);
     if (near != NULL)
         fprintf(err, "Did you mean `tandem %s`?\n", near);
     fprintf(err, "`tandem help` lists the commands.\n");

@@ -93,7 +93,8 @@ int node_genesis_run(FILE *out, FILE *err, int argc, char **argv)
         if (strcmp(word, COMMANDS[i].name) == 0)
             return dispatch(i, out, err, argc - 1, argv + 1);
     if (word[0] != '\0' && !help)
-        fprintf(err, "tandem genesis: unknown subcommand \"%.32s\"\n", word);
+        fprintf(err, "tandem genesis: unknown subcommand \"%.*s\"\n", node_cli_name_len(word),
+                word);
     fputs("usage: tandem genesis new|add-account|add-validator|check [OPTION]…\n"
           "`tandem genesis new --help` and so on say more.\n",
           help ? out : err);

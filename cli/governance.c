@@ -106,7 +106,8 @@ int node_governance_cli_run(FILE *out, FILE *err, int argc, char **argv)
         return NODE_EXIT_OK;
     }
     if (word[0] != '\0')
-        fprintf(err, "tandem %s: unknown subcommand \"%.32s\"\n", argv[0], word);
+        fprintf(err, "tandem %s: unknown subcommand \"%.*s\"\n", argv[0], node_cli_name_len(word),
+                word);
     fprintf(err, "%.*s\n", (int)strcspn(usage, "\n"), usage);
     return NODE_EXIT_USAGE;
 }

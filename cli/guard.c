@@ -348,6 +348,7 @@ int node_guard_run(FILE *out, FILE *err, int argc, char **argv)
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
         if (strcmp(argv[1], kinds[i].name) == 0)
             return kinds[i].run(out, err, argc - 1, argv + 1);
-    fprintf(err, "tandem guard: unknown subcommand \"%.32s\"\n%s", argv[1], usage);
+    fprintf(err, "tandem guard: unknown subcommand \"%.*s\"\n%s", node_cli_name_len(argv[1]),
+            argv[1], usage);
     return NODE_EXIT_USAGE;
 }

@@ -132,7 +132,7 @@ int node_config_run(FILE *out, FILE *err, int argc, char **argv)
         return NODE_EXIT_OK;
     }
     if (word[0] != '\0')
-        fprintf(err, "tandem config: unknown subcommand \"%.32s\"\n", word);
+        fprintf(err, "tandem config: unknown subcommand \"%.*s\"\n", node_cli_name_len(word), word);
     fputs(usage, err);
     return NODE_EXIT_USAGE;
 }

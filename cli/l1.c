@@ -250,8 +250,8 @@ int node_l1_run(FILE *out, FILE *err, int argc, char **argv)
         free(c);
         return code;
     }
-    fprintf(err, "tandem l1: %s%.32s%s\n`tandem l1 --help` lists the commands.\n",
-            word[0] == '\0' ? "a subcommand is missing" : "unknown subcommand \"", word,
-            word[0] == '\0' ? "" : "\"");
+    fprintf(err, "tandem l1: %s%.*s%s\n`tandem l1 --help` lists the commands.\n",
+            word[0] == '\0' ? "a subcommand is missing" : "unknown subcommand \"",
+            node_cli_name_len(word), word, word[0] == '\0' ? "" : "\"");
     return NODE_EXIT_USAGE;
 }

@@ -252,7 +252,8 @@ int node_validator_run(FILE *out, FILE *err, int argc, char **argv)
         if (strcmp(word, COMMANDS[i].name) == 0)
             return dispatch(i, out, err, argc - 1, argv + 1);
     if (word[0] != '\0')
-        fprintf(err, "tandem validator: unknown subcommand \"%.32s\"\n", word);
+        fprintf(err, "tandem validator: unknown subcommand \"%.*s\"\n", node_cli_name_len(word),
+                word);
     fprintf(err, "%.*s\n", (int)strcspn(USAGE, "\n"), USAGE);
     return NODE_EXIT_USAGE;
 }

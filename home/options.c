@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "home/options.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -20,15 +21,74 @@ extern char **environ;
 
 /* How much of a mistyped word is repeated, in bytes. */
 #define WORD_SHOWN 64
+#define NAME_SHOWN 32
+#define URL_SHOWN 256u
+#define URL_CUT_MIN 16u /* no message repeats less of a value */
 /* Room for a report of many mistakes, or for several paths of the greatest length. */
 #define MESSAGE_BYTES (32u << 10)
 
+int node_cli_name_len(const char *word)
+{
+    const size_t len = strcspn(word, "=:");
+    return len < NAME_SHOWN ? (int)len : NAME_SHOWN;
+}
+
+/* If `at` begins with one of the command line's URLs, perhaps cut short, and shows more of it than
+ * `shown`, its redacted form, would: how many bytes.  Else 0. */
+static size_t url_len(const struct node_cli *cli, char shown[URL_SHOWN], const char *at)
+{
+    size_t longest = 0;
+    for (size_t i = 0; i < cli->url_count; i++) {
+        char redacted[URL_SHOWN];
+        size_t len = 0;
+        while (at[len] != '\0' && at[len] == cli->urls[i][len])
+            len++;
+        if (len <= longest || len < strcspn(cli->urls[i], ":") + 3u)
+            continue;
+        (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(cli->urls[i]));
+        const bool whole = cli->urls[i][len] == '\0';
+        /* Another URL that begins alike, as in a hint, goes on with other bytes. */
+        if (strncmp(at, redacted, len) != 0 && (whole || len >= URL_CUT_MIN)) {
+            longest = len;
+            strcpy(shown, redacted);
+        }
+    }
+    return longest;
+}
+
+/* The length of a secret key in hex that was given for its file's name; else 0. */
+static size_t key_len(const char *at)
+{
+    const size_t len = strspn(at, "0123456789abcdefABCDEF");
+    return len == 64 && at[len] == ':' && strstr(at, strerror(ENOENT)) != NULL ? len : 0;
+}
+
+/* Any word of the command line may end up in a message, also under the wrong flag. */
+static void hide_secrets(const struct node_cli *cli, char text[MESSAGE_BYTES])
+{
+    for (char *at = text; *at != '\0';) {
+        char shown[URL_SHOWN] = "***";
+        const size_t len = key_len(at) > 0 ? key_len(at) : url_len(cli, shown, at);
+        const size_t rest = strlen(len > 0 ? at + len : "") + 1u;
+        if (len == 0) {
+            at++;
+            continue;
+        }
+        if ((size_t)(at - text) + strlen(shown) + rest > MESSAGE_BYTES)
+            shown[3] = '\0'; /* shorter than what it replaces */
+        memmove(at + strlen(shown), at + len, rest);
+        memcpy(at, shown, strlen(shown));
+        at += strlen(shown);
+    }
+}
+
 /* Messages repeat file names and values, so each of their lines is escaped for the terminal. */
-__attribute__((format(printf, 2, 0))) static void print_message(FILE *err, const char *format,
-                                                                va_list args)
+__attribute__((format(printf, 3, 0))) static void
+print_message(const struct node_cli *cli, FILE *err, const char *format, va_list args)
 {
     char text[MESSAGE_BYTES];
     vsnprintf(text, sizeof text, format, args);
+    hide_secrets(cli, text);
     for (const char *line = text; line != NULL;) {
         const char *end = strchr(line, '\n');
         td_text_print(err, td_bytes_of(line, end == NULL ? strlen(line) : (size_t)(end - line)));
@@ -42,7 +102,7 @@ int node_cli_fail(const struct node_cli *cli, FILE *err, int code, const char *f
     va_list args;
     fprintf(err, "tandem %s: ", cli->spec->command);
     va_start(args, format);
-    print_message(err, format, args);
+    print_message(cli, err, format, args);
     va_end(args);
     return code;
 }
@@ -52,7 +112,7 @@ void node_cli_warn(const struct node_cli *cli, FILE *err, const char *format, ..
     va_list args;
     fprintf(err, "tandem %s: warning: ", cli->spec->command);
     va_start(args, format);
-    print_message(err, format, args);
+    print_message(cli, err, format, args);
     va_end(args);
 }
 
@@ -63,7 +123,7 @@ __attribute__((format(printf, 3, 4))) static int mistake(const struct node_cli *
     va_list args;
     fprintf(err, "tandem %s: ", cli->spec->command);
     va_start(args, format);
-    print_message(err, format, args);
+    print_message(cli, err, format, args);
     va_end(args);
     fprintf(err, "%.*s\n", (int)strcspn(cli->spec->usage, "\n"), cli->spec->usage);
     return NODE_EXIT_USAGE;
@@ -127,7 +187,7 @@ static int take_setting(struct node_cli *cli, FILE *err, struct cursor *c)
     char *name = cli->setting_names[cli->setting_count % NODE_CLI_SETTINGS_MAX];
     const char *value = NULL;
     if (len >= sizeof cli->setting_names[0])
-        return mistake(cli, err, "unknown option \"--%.*s\"", WORD_SHOWN, word);
+        return mistake(cli, err, "unknown option \"--%.*s\"", node_cli_name_len(word), word);
     if (word[len] == '=')
         value = word + len + 1;
     else if (c->at + 1 < c->argc)
@@ -159,7 +219,7 @@ static int unknown_flag(struct node_cli *cli, FILE *err, const char *word)
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word, "="), word);
     suggest_spec = cli->spec;
     size_t near = node_suggest(name, flag_name, count);
-    return mistake(cli, err, "unknown option \"%.*s\"%s%s%s", WORD_SHOWN, word,
+    return mistake(cli, err, "unknown option \"%.*s\"%s%s%s", node_cli_name_len(word), word,
                    near < count ? "; did you mean " : "", near < count ? flag_name(near) : "",
                    near < count ? "?" : "");
 }
@@ -253,6 +313,9 @@ static int take(struct node_cli *cli, FILE *err, struct cursor *c)
         return take_setting(cli, err, c);
     if (word[0] == '-' && word[1] != '\0')
         return unknown_flag(cli, err, word);
+    const char *digits = strncmp(word, "0x", 2) == 0 ? word + 2 : word;
+    if (cli->word_count == cli->spec->words_max && strspn(digits, "0123456789abcdefABCDEF") == 64)
+        return mistake(cli, err, "unexpected argument of 64 hex digits; keys are given as files");
     if (cli->word_count == cli->spec->words_max)
         return mistake(cli, err, "unexpected argument \"%.*s\"", WORD_SHOWN, word);
     cli->words[cli->word_count++] = word;
@@ -295,6 +358,13 @@ int node_cli_parse(struct node_cli *cli, const struct node_cli_spec *spec, FILE 
     cli->spec = spec;
     const char *quiet = getenv("NO_COLOR");
     cli->color = isatty(STDOUT_FILENO) == 1 && (quiet == NULL || quiet[0] == '\0');
+    for (int i = 1; i < argc && cli->url_count < NODE_CLI_URLS_MAX; i++) {
+        const char *url = strstr(argv[i], "://");
+        while (url != NULL && url > argv[i] && isalpha((unsigned char)url[-1]))
+            url--;
+        if (url != NULL)
+            cli->urls[cli->url_count++] = url;
+    }
     struct cursor c = {.argc = argc, .at = 1, .argv = argv};
     for (; c.at < argc; c.at++) {
         int code = take(cli, err, &c);

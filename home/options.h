@@ -24,6 +24,7 @@
 #define NODE_PATH_BYTES 4096u
 /* Every option given once and half of them again. */
 #define NODE_CLI_SETTINGS_MAX 64u
+#define NODE_CLI_URLS_MAX 64u   /* words with URLs; no command takes as many */
 #define NODE_CLI_WORDS_MAX 300u /* runs of a batch */
 
 /* A flag of one command.  Exactly one of `seen` and `value` is set. */
@@ -57,6 +58,8 @@ struct node_cli {
     } settings[NODE_CLI_SETTINGS_MAX];
     char setting_names[NODE_CLI_SETTINGS_MAX][64];
     size_t setting_count;
+    const char *urls[NODE_CLI_URLS_MAX]; /* in argv; complaints show them without credentials */
+    size_t url_count;
     bool loaded;
     struct node_config config; /* after load */
 };
@@ -89,3 +92,7 @@ __attribute__((format(printf, 3, 4))) void node_cli_warn(const struct node_cli *
 
 /* A whole number least .. most, in decimal and nothing else. */
 bool node_cli_number(uint64_t *out, const char *text, uint64_t least, uint64_t most);
+
+/* For "%.*s": how much of an unknown command or flag may be repeated.  Not a value behind "=", nor
+ * a URL, since either may have a key. */
+int node_cli_name_len(const char *word);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/exit_codes.h"
+#include "home/options.h"
 #include "testnet/commands.h"
 
 static const struct {
@@ -52,7 +53,7 @@ int testnet_main(int argc, char **argv)
         return NODE_EXIT_USAGE;
     }
     fprintf(stderr,
-            "tandem testnet: unknown command \"%.32s\"\n`tandem testnet --help` lists them\n",
-            word);
+            "tandem testnet: unknown command \"%.*s\"\n`tandem testnet --help` lists them\n",
+            node_cli_name_len(word), word);
     return NODE_EXIT_USAGE;
 }

@@ -1,6 +1,7 @@
 #define _POSIX_C_SOURCE 200809L
 #include "base/host/log.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
@@ -313,6 +314,11 @@ void td_timestamp_print(char out[TD_TIMESTAMP_TEXT_BYTES], uint64_t wall_ms)
 /* ---- URLs */
 
 #define DATABASE_BYTES_MAX 15u /* a longer name is taken for an access key */
+#define SCHEME_BYTES_MAX 10u   /* "postgresql" */
+/* Of a label in a host's name.  "polygonzkevm" and "l1geth2" are no keys. */
+#define KEY_RUN_BYTES 16u
+#define KEY_BYTES_MIN 8u
+#define KEY_CHANGES_MIN 4u
 
 struct text {
     char *out;
@@ -338,14 +344,53 @@ static size_t find(struct td_bytes v, size_t from, const char *set)
     return v.len;
 }
 
-/* Where the authority begins: behind the first "://", or 0. */
+/* Where the authority begins: behind a scheme and its "://", or 0. */
 static size_t authority_begin(struct td_bytes v)
 {
-    for (size_t i = 0; i + 2 < v.len; i++) {
-        if (memcmp(v.ptr + i, "://", 3) == 0)
-            return i + 3;
+    size_t i = 0;
+    while (i < v.len && i < SCHEME_BYTES_MAX && isalpha(v.ptr[i]))
+        i++;
+    return i + 3 <= v.len && memcmp(v.ptr + i, "://", 3) == 0 ? i + 3 : 0;
+}
+
+/* Some providers put the key into the host's name.  Keys are random: a long run of letters and
+ * digits, or frequent changes between digits, small letters and capitals. */
+static bool is_public_label(const uint8_t *label, size_t len)
+{
+    size_t run = 0, changes = 0;
+    for (size_t i = 0; i < len; i++) {
+        const uint8_t c = label[i];
+        if (!isalnum(c) && c != '-' && c != '_' && c != '[' && c != ']')
+            return false;
+        if (run > 0 && isalnum(c) &&
+            (!isdigit(c) != !isdigit(label[i - 1]) || (isupper(c) && islower(label[i - 1]))))
+            changes++;
+        run = isalnum(c) ? run + 1 : 0;
+        if (run >= KEY_RUN_BYTES)
+            return false;
     }
-    return 0;
+    return len < KEY_BYTES_MIN || changes < KEY_CHANGES_MIN;
+}
+
+/* "host:port", or for PostgreSQL several with commas.  What is no number behind a colon is a
+ * password whose "@host" is missing. */
+static void put_hosts(struct text *t, struct td_bytes url, size_t at, size_t end)
+{
+    bool port = false, v6 = false;
+    while (at < end) {
+        const size_t next = find(td_bytes_of(url.ptr, end), at, ".,:");
+        bool shown = is_public_label(url.ptr + at, next - at) && (!port || next - at <= 5);
+        for (size_t i = at; i < next; i++) {
+            shown = shown && (!port || isdigit(url.ptr[i]));
+            v6 = url.ptr[i] == '[' || (v6 && url.ptr[i] != ']');
+        }
+        text_put(t, shown ? (const char *)url.ptr + at : "***", shown ? next - at : 3);
+        if (next < end) {
+            text_put(t, url.ptr + next, 1);
+            port = !v6 && url.ptr[next] != ',' && (port || url.ptr[next] == ':');
+        }
+        at = next + 1;
+    }
 }
 
 static bool is_public(struct td_bytes url, const uint8_t *segment, size_t len)
@@ -385,7 +430,7 @@ size_t td_url_redact(char *out, size_t cap, struct td_bytes url)
         size_t path = find(td_bytes_of(url.ptr, query), host, "/");
         if (host > begin)
             text_put(&t, "@", 1);
-        text_put(&t, url.ptr + host, path - host);
+        put_hosts(&t, url, host, path);
         put_path(&t, url, path, query);
         if (query < url.len)
             text_put(&t, "?***", 4);

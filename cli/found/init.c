@@ -198,7 +198,8 @@ static int make_config(const struct node_init *n)
     }
     const bool exists = stat(file, &st) == 0;
     /* URLs of providers and databases hold access keys. */
-    const bool secret = n->chosen[NODE_OPT_L1_ENDPOINTS] || n->chosen[NODE_OPT_PROVER_QUEUE];
+    const bool secret = n->chosen[NODE_OPT_L1_ENDPOINTS] || n->chosen[NODE_OPT_PROVER_QUEUE] ||
+                        n->chosen[NODE_OPT_L1_BEACON] || n->chosen[NODE_OPT_DA_MEMBERS];
     const unsigned mode = (exists ? st.st_mode & 0777u : 0644u) & (secret ? 0640u : 0777u);
     const struct td_bytes text = td_bytes_of_text(n->config_text);
     char *target = exists ? realpath(file, NULL) : NULL; /* a link stays one */

@@ -74,12 +74,22 @@ static const char *suggestion(char out[NAME_BYTES + 24u], const char *name,
 
 /* ---- values */
 
+/* It was one URL up to release 0.2.  So a string still stands for its list, a comma that no URL
+ * follows belongs to the URL, and a list of up to one is printed as a string. */
+static bool was_single(const struct node_option_info *o)
+{
+    return o == node_option_info(NODE_OPT_L1_BEACON);
+}
+
 /* A value as a variable, a flag or the table of defaults says it. */
 static bool set_text(struct node_option_value *v, const struct node_option_info *o,
                      const char *text, char why[WHY_BYTES])
 {
     char item[NODE_OPTION_TEXT_MAX + 8u]; /* what is too long stays so */
-    if (!o->list)
+    const char *comma = strchr(text, ',');
+    const bool single = was_single(o) && text[0] != '[' && comma != NULL && comma[1] != '\0' &&
+                        strstr(comma, "://") == NULL;
+    if (!o->list || single)
         return node_option_add_text(v, o, text, why, WHY_BYTES);
     const bool spaced = o->kind == NODE_OPTION_TEXT || o->kind == NODE_OPTION_LABEL;
     while (td_list_next(item, sizeof item, &text, spaced ? TD_LIST_TEXTS : TD_LIST_WORDS)) {
@@ -135,6 +145,8 @@ static bool set_toml(struct node_option_value *v, const struct node_option_info 
     *at = t;
     if (!o->list)
         return add_toml(v, o, t, why);
+    if (t->type == NODE_TOML_STRING && was_single(o))
+        return set_text(v, o, t->text, why);
     if (t->type != NODE_TOML_ARRAY) {
         node_option_expected(why, WHY_BYTES, o);
         return false;
@@ -255,11 +267,22 @@ enum td_error node_config_file(struct node_config *c, struct node_config_error *
 
 /* ---- environment and flags */
 
-/* A URL whose scheme was forgotten has its key all the same. */
-static bool is_url(const struct node_option_info *o, const char *text)
+/* `text`, or its form without secrets in out[size].  A URL whose scheme was forgotten has its key
+ * all the same. */
+static const char *hide(char *out, size_t size, const struct node_option_info *o, const char *text)
 {
-    return strstr(text, "://") != NULL || o == node_option_info(NODE_OPT_L1_ENDPOINTS) ||
-           o == node_option_info(NODE_OPT_L1_BEACON) || o == node_option_info(NODE_OPT_DA_MEMBERS);
+    const char *digits = strncmp(text, "0x", 2) == 0 ? text + 2 : text;
+    const bool url = strstr(text, "://") != NULL || o == node_option_info(NODE_OPT_L1_ENDPOINTS) ||
+                     o == node_option_info(NODE_OPT_L1_BEACON) ||
+                     o == node_option_info(NODE_OPT_DA_MEMBERS) ||
+                     o == node_option_info(NODE_OPT_PROVER_QUEUE);
+    if (url) {
+        (void)td_url_redact(out, size, td_bytes_of_text(text));
+        return out;
+    }
+    /* By mistake: libpq's other form, or a secret key for its file's name. */
+    const bool key = o->kind == NODE_OPTION_TEXT && strspn(digits, "0123456789abcdefABCDEF") == 64;
+    return key || strstr(text, "password=") != NULL ? "***" : text;
 }
 
 static enum td_error apply_text(struct node_config *c, struct node_config_error *error,
@@ -270,10 +293,7 @@ static enum td_error apply_text(struct node_config *c, struct node_config_error 
     struct node_option_value v = {0};
     if (!set_text(&v, node_option_info((enum node_option)option), text, why)) {
         node_option_clear(&v);
-        if (is_url(node_option_info((enum node_option)option), text)) {
-            (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(text));
-            text = redacted;
-        }
+        text = hide(redacted, sizeof redacted, node_option_info((enum node_option)option), text);
         return fail(error, "%s: \"%s\": expected %s", name,
                     td_text_printable(shown, sizeof shown, text), why);
     }
@@ -413,12 +433,7 @@ static void print_piece(void *out, const char *bytes, size_t len)
 static void print_text(FILE *out, const struct node_option_info *o, const char *text)
 {
     char redacted[NODE_OPTION_TEXT_MAX + 16u];
-    if (is_url(o, text)) {
-        (void)td_url_redact(redacted, sizeof redacted, td_bytes_of_text(text));
-        text = redacted;
-    } else if (strstr(text, "password=") != NULL) { /* libpq's other form, given by mistake */
-        text = "***";
-    }
+    text = hide(redacted, sizeof redacted, o, text);
     fputc('"', out);
     td_json_escape(print_piece, out, td_bytes_of_text(text), TD_ESCAPE_SHORT);
     fputc('"', out);
@@ -461,12 +476,13 @@ static void print_option(FILE *out, const struct node_config *c, size_t option, 
 {
     const struct node_option_info *o = node_option_info((enum node_option)option);
     const struct node_option_value *v = &c->values[option];
-    fprintf(out, "%s = %s", o->key, o->list ? "[" : "");
+    const bool brackets = o->list && (v->count > 1 || !was_single(o));
+    fprintf(out, "%s = %s", o->key, brackets ? "[" : v->count == 0 ? "\"\"" : "");
     for (uint32_t k = 0; k < v->count; k++) {
         fputs(k == 0 ? "" : ", ", out);
         print_item(out, o, &v->items[k]);
     }
-    fputs(o->list ? "]" : "", out);
+    fputs(brackets ? "]" : "", out);
     if (origin)
         print_origin(out, c, option);
     fputc('\n', out);

@@ -6,12 +6,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The credentials of `url`, as written and percent-decoded, for node_http_redact.  The caller frees
- * them.  NULL without memory. */
+/* The credentials of `url` for node_http_redact: as written, percent-decoded, and user and password
+ * as the Authorization header has them.  The caller frees them.  NULL without memory. */
 char *node_http_secrets(const char *url);
 
 /* Copies `text` into out[cap] (cap >= 1) as printable ASCII, cut to fit, with "***" for each
- * credential in either case.  Any eight bytes of one are hidden wherever they stand, since services
- * shorten what they repeat; a shorter credential only as a whole word, so that the path "/eth"
- * spares "method".  `secrets` may be NULL.  True: something was hidden. */
+ * credential, in either case and also with the escapes of URLs, JSON and HTML.  Since services
+ * shorten what they repeat, any eight bytes of one are hidden, and four beside an ellipsis.  One of
+ * fewer than six bytes is hidden only as a whole word, so that the path "/eth" spares "method".
+ * `secrets` may be NULL.  True: something was hidden. */
 bool node_http_redact(char *out, size_t cap, const char *secrets, const char *text);

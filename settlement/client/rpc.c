@@ -272,8 +272,15 @@ static void redact_error(const struct endpoint *e, json_t *error)
     (void)l1_revert_data(error, &returned);
     json_object_foreach(copy, key, value)
     {
-        if (json_is_string(value) && (returned == NULL || strcmp(key, "data") != 0) &&
-            node_http_redact(redacted, sizeof redacted, e->http.secrets, json_string_value(value)))
+        const char *text = json_string_value(value);
+        const char *bytes = text != NULL && strncmp(text, "Reverted ", 9) == 0 ? text + 9 : text;
+        if (text == NULL ||
+            (returned != NULL && strcmp(key, "data") == 0 && strncmp(bytes, "0x", 2) == 0 &&
+             bytes[2u + strspn(bytes + 2, "0123456789abcdefABCDEF")] == '\0'))
+            continue;
+        /* What does not fit has not been searched. */
+        if (node_http_redact(redacted, sizeof redacted, e->http.secrets, text) ||
+            strlen(text) >= sizeof redacted)
             json_string_set(value, redacted);
     }
     json_object_set_new(error, L1_REDACTED, copy);

@@ -6,7 +6,7 @@ foreach unit : ['bridge_amount', 'commands', 'db', 'exec', 'exec_block', 'guard_
 endforeach
 
 # The binary as a shell sees it.  manual.py, which needs network namespaces, is `make found-job`.
-foreach unit : ['binary', 'doctor', 'genesis', 'init', 'operations']
+foreach unit : ['binary', 'doctor', 'genesis', 'init', 'operations', 'secrets']
   test('cli-' + unit, find_program('python3'), args: [files('test_' + unit + '.py'), tandem],
     suite: ['unit', 'cli'], timeout: 180, env: test_env)
 endforeach
