@@ -3,7 +3,7 @@
  *
  *     base reader ◀── overlay: state overrides ◀── exec_state ◀── exec_call ──▶ status, output,
  *     (never written)                                  ▲              │          gas, native, bytes
- *                                                fresh each time      ├── exec_estimate: the least
+ *                                                fresh each time      ├── exec_estimate: a low
  *                                                                     │   gas limit that succeeds
  *                                                                     └── exec_access_list: what to
  *                                                                         declare (EIP-2930)
@@ -34,7 +34,7 @@ struct exec_override_slot {
 };
 
 /* An account as the call is to see it; what is not named stays as it is.  A precompile or system
- * contract stays one whatever its account says: movePrecompileToAddress is not offered. */
+ * contract stays one whatever its account says; a tracer can redirect its messages. */
 struct exec_override {
     struct td_addr addr;
     bool has_balance, has_nonce, has_code;
@@ -83,6 +83,7 @@ struct exec_call_at {
     const struct exec_reader *reader;
     const struct exec_override *overrides;
     uint32_t override_count;
+    uint64_t gas_cap; /* the most that a run gets, whatever the block has; 0: the block's limit */
     struct td_arena *arena, *vm_arena; /* two */
     const struct exec_tracer *tracer;  /* or NULL; an estimate and an access list run many times */
     /* Or NULL.  Asked before each message of each run; true ends it with TD_E_CANCELLED.  Between
@@ -98,6 +99,8 @@ struct exec_call_result {
     struct exec_receipt receipt; /* status, output or revert data, gas, native units, bytes, logs */
     uint64_t native_gas;         /* gas that the native units are worth */
     uint64_t pubdata_gas;        /* and the bytes */
+    uint64_t gas_limit;          /* that it ran with */
+    bool capped;                 /* it would have had more but for gas_cap */
     enum exec_missing missing;   /* what it asked for and this EVM lacks */
     struct exec_state *state;    /* as the call left it */
 };
@@ -105,7 +108,8 @@ struct exec_call_result {
 /* Of `tx`: sender (zero: nobody in particular), to or is_create, gas_limit, fee_cap, tip_cap,
  * value, data, lists (authorities recovered); chain_id where has_chain_id.
  *
- * gas_limit 0: not given, and what exceeds it becomes, the block's.  Without a price (fee_cap 0)
+ * A gas_limit above gas_cap is lowered to it.  0 means not given: gas_cap, or what the sender can
+ * buy of it, but no less than the block has.  Without a price (fee_cap 0)
  * the sender must have `value` and nothing more, and BASEFEE is 0 so that contracts find GASPRICE
  * not below it; with one it must be enough for the base fee, and the sender must have gas_limit *
  * fee_cap + value, which is bought and given back as for a transaction.
@@ -117,12 +121,25 @@ struct exec_call_result {
 TD_MUST_CHECK enum td_error exec_call(const struct exec_call_at *at, const struct exec_tx *tx,
                                       struct exec_call_result *out);
 
-/* The same with the meters, caps and prices of a transaction: gas_used is what it would pay. */
+/* The same with the meters, caps and prices of a transaction, which bound its gas, too: gas_used is
+ * what it would pay. */
 TD_MUST_CHECK enum td_error exec_call_metered(const struct exec_call_at *at,
                                               const struct exec_tx *tx,
                                               struct exec_call_result *out);
 
-/* ---- the least gas limit */
+/* Did it fail with its gas gone?  A callee that runs out leaves each caller a 64th (EIP-150), with
+ * which they mostly revert: an eighth covers eight of them. */
+static inline bool exec_call_exhausted(const struct exec_call_result *r)
+{
+    const struct exec_receipt *x = &r->receipt;
+    return x->status == EXEC_OUT_OF_GAS ||
+           (x->status == EXEC_REVERT && x->gas_used >= r->gas_limit - r->gas_limit / 8u);
+}
+
+/* ---- an estimate */
+
+/* An estimate exceeds the least limit by less than this part of itself, as in go-ethereum. */
+#define EXEC_ESTIMATE_ERROR_PER_MILLE 15u
 
 enum exec_estimate_verdict {
     EXEC_ESTIMATE_OK,
@@ -133,8 +150,7 @@ enum exec_estimate_verdict {
 
 struct exec_estimate {
     enum exec_estimate_verdict verdict;
-    uint64_t gas; /* OK: succeeds with this limit; with one less it was seen to fail, or used more
-                   * than that.  0 otherwise */
+    uint64_t gas; /* OK: succeeds with this limit.  0 otherwise */
     uint64_t
         highest; /* tried first: tx->gas_limit, the most allowed, or what the balance can buy */
     uint32_t runs;
@@ -143,11 +159,11 @@ struct exec_estimate {
                                    * otherwise the run with `highest` */
 };
 
-/* Bisection between what the run with the highest limit used and that limit: 21,000 is tried first
- * for a transfer to an account without code, then used gas with refund and stipend by 64/63
- * (EIP-150), then halves, or doubles while the low end is small.  The error ratio is 0: exact.  At
- * most 66 runs, usually under 15.  For code that asks how much gas there is, more gas may fail
- * where less succeeds: then `gas` is one such border.  Errors as exec_call. */
+/* A transfer to an account without code is tried with 21,000.  Otherwise a run with the highest
+ * limit is followed by one with the gas that it used before its refund, which is exact where that
+ * is enough.  Then come that gas and the stipend by 64/63 (EIP-150), and bisection down to the
+ * error above: 2 to 7 runs in all, and more only for deep calls and for code that asks how much gas
+ * there is.  For such code more gas may fail where less succeeds.  Errors as exec_call. */
 TD_MUST_CHECK enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx *tx,
                                           struct exec_estimate *out);
 
@@ -166,6 +182,7 @@ struct exec_access_result {
  * without a list (sender, recipient and whom it delegates to, coinbase, precompiles, authorities,
  * contracts created by the call), unless for its slots; EIP-2935's ring where BLOCKHASH read it.
  * Repeated with the list found until it stays the same, since code may behave otherwise with it.
+ * A call that needs more gas than a transaction may have runs as exec_call does.
  * tx's own list is where it starts.  call.verdict not OK: no list. */
 TD_MUST_CHECK enum td_error exec_access_list(const struct exec_call_at *at,
                                              const struct exec_tx *tx,

@@ -96,16 +96,30 @@ static void find_delegate(struct known *k, struct exec_state *s)
         k->has_delegate = exec_code_delegation(&k->delegate, exec_state_code(s, &k->tx->to));
 }
 
+/* Would exec_call give it more gas, and might that help? */
+static bool outgrows_a_transaction(const struct exec_tx *tx, const struct exec_call_result *r)
+{
+    const bool asked = tx->gas_limit > r->gas_limit;
+    return !r->capped && (asked || tx->gas_limit == 0) &&
+           (exec_call_exhausted(r) || (asked && r->receipt.status == EXEC_OUT_OF_NATIVE));
+}
+
 enum td_error exec_access_list(const struct exec_call_at *at, const struct exec_tx *tx,
                                struct exec_access_result *out)
 {
     struct td_arena_mark mark = td_arena_mark(at->arena);
     struct exec_tx with = *tx;
     struct known k = {.at = at, .tx = tx};
+    bool metered = true;
     *out = (struct exec_access_result){.settled = false};
     for (uint32_t round = 0; round < EXEC_ACCESS_ROUNDS_MAX && !out->settled; round++) {
         td_arena_rewind(at->arena, mark);
-        enum td_error err = exec_call_metered(at, &with, &out->call);
+        enum td_error err = (metered ? exec_call_metered : exec_call)(at, &with, &out->call);
+        if (err == TD_OK && metered && outgrows_a_transaction(tx, &out->call)) {
+            metered = false;
+            td_arena_rewind(at->arena, mark);
+            err = exec_call(at, &with, &out->call);
+        }
         if (err != TD_OK || out->call.verdict != EXEC_TX_OK)
             return err;
         find_delegate(&k, out->call.state);

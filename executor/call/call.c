@@ -1,4 +1,4 @@
-#include "executor/call.h"
+#include "executor/call/call_internal.h"
 
 #include "base/core/keccak.h"
 #include "executor/system.h"
@@ -41,15 +41,29 @@ void exec_call_env_next(struct exec_block_env *out, const struct exec_chain *cha
 
 /* ---- the call */
 
-/* What a call says by leaving fields out. */
-static struct exec_tx complete(const struct exec_tx *tx, uint64_t gas_max)
+uint64_t exec_call_affordable(const struct exec_tx *tx, const struct exec_u256 *balance)
 {
-    struct exec_tx t = *tx;
-    if (t.gas_limit == 0 || t.gas_limit > gas_max)
-        t.gas_limit = gas_max;
-    t.encoded_bytes = exec_tx_longest_bytes(tx);
-    t.nonce = 0; /* whatever it is, it is right */
-    return t;
+    struct exec_u256 left, buys;
+    if (exec_u256_is_zero(&tx->fee_cap) || exec_u256_sub(&left, balance, &tx->value))
+        return UINT64_MAX;
+    exec_u256_div(&buys, &left, &tx->fee_cap);
+    return exec_u256_u64_or_max(&buys);
+}
+
+static void choose_gas(struct exec_call_result *out, const struct exec_call_at *at,
+                       const struct exec_tx *tx, bool metered)
+{
+    const uint64_t block = at->block->gas_limit;
+    uint64_t gas = tx->gas_limit == 0 ? UINT64_MAX : tx->gas_limit;
+    if (metered && gas > exec_env_gas_max(at->block)) {
+        gas = exec_env_gas_max(at->block);
+    } else if (tx->gas_limit == 0) { /* a higher cap must not price a sender out */
+        gas = exec_call_affordable(tx, &exec_state_get(out->state, &tx->sender)->balance);
+        gas = gas > block ? gas : block;
+    }
+    const uint64_t cap = at->gas_cap == 0 ? block : at->gas_cap;
+    out->capped = at->gas_cap != 0 && gas > cap;
+    out->gas_limit = gas < cap ? gas : cap;
 }
 
 static void price(struct exec_call_result *out, const struct exec_prices *p)
@@ -101,7 +115,11 @@ static enum td_error call(const struct exec_call_at *at, const struct exec_tx *t
     if (exec_u256_is_zero(&tx->fee_cap))
         env.base_fee = exec_u256_of(0);
 
-    struct exec_tx t = complete(tx, metered ? exec_env_gas_max(&env) : env.gas_limit);
+    choose_gas(out, at, tx, metered);
+    struct exec_tx t = *tx;
+    t.gas_limit = out->gas_limit;
+    t.encoded_bytes = exec_tx_longest_bytes(tx);
+    t.nonce = 0; /* whatever it is, it is right */
     struct exec_code_cache codes;
     struct exec_vm vm = {.state = out->state,
                          .block = &env,

@@ -1,5 +1,5 @@
 #include "base/core/assert.h"
-#include "executor/call.h"
+#include "executor/call/call_internal.h"
 
 #define GAS_TRANSFER 21000u /* of a transaction with no data: nothing costs less */
 #define GAS_STIPEND 2300u
@@ -49,18 +49,16 @@ static void try_limit(struct search *s, uint64_t gas)
     }
 }
 
-/* The highest limit worth trying: what was asked for, the block's, what the balance can buy. */
+/* The highest limit worth trying, gas_cap aside: what was asked for, what a transaction may have,
+ * what the balance can buy. */
 static uint64_t highest(const struct exec_call_at *at, const struct exec_tx *tx,
                         const struct exec_account *sender)
 {
+    const uint64_t buys = exec_call_affordable(tx, &sender->balance);
     uint64_t high = exec_env_gas_max(at->block);
-    struct exec_u256 left, buys;
     if (tx->gas_limit >= GAS_TRANSFER && tx->gas_limit < high)
         high = tx->gas_limit;
-    if (exec_u256_is_zero(&tx->fee_cap) || exec_u256_sub(&left, &sender->balance, &tx->value))
-        return high; /* too poor for the value: the run itself says so */
-    exec_u256_div(&buys, &left, &tx->fee_cap);
-    return exec_u256_is_u64(&buys) && buys.w[0] < high ? buys.w[0] : high;
+    return buys < high ? buys : high;
 }
 
 /* Did it run out of units at a cap, which more gas would not lift? */
@@ -113,19 +111,35 @@ static void judge(struct search *s, uint64_t high)
         out->cap = EXEC_CAP_GAS;
 }
 
-/* What the run would have used without the refund, the stipend a value transfer lends, and the part
- * that EIP-150 keeps back from one nested call. */
-static uint64_t likely(const struct exec_call_result *r)
+/* What the run used before the refund; more than that where the floor or proving set its price. */
+static uint64_t peak(const struct exec_call_result *r)
 {
     int64_t counter = exec_state_refund(r->state);
     uint64_t used = r->receipt.gas_used, refund = counter > 0 ? (uint64_t)counter : 0;
-    refund = refund < used / 4u ? refund : used / 4u; /* EIP-3529: a fifth of what was used */
-    return (used + refund + GAS_STIPEND) * 64u / 63u;
+    return used + (refund < used / 4u ? refund : used / 4u); /* EIP-3529: a fifth of the peak */
 }
 
-static void bisect(struct search *s)
+static uint64_t tolerance(uint64_t gas)
 {
-    while (s->err == TD_OK && s->low + 1u < s->high) {
+    return gas / 1000u * EXEC_ESTIMATE_ERROR_PER_MILLE;
+}
+
+static bool is_open(const struct search *s)
+{
+    return s->err == TD_OK && s->high - s->low > tolerance(s->high);
+}
+
+static void narrow(struct search *s, uint64_t guess)
+{
+    if (guess < s->high)
+        try_limit(s, guess);
+    /* Enough: confirm that much less is not.  Else add the stipend that a value transfer lends, and
+     * the part that EIP-150 keeps back from one nested call. */
+    const uint64_t next =
+        s->high == guess ? guess - tolerance(guess) : (guess + GAS_STIPEND) * 64u / 63u;
+    if (is_open(s) && next < s->high)
+        try_limit(s, next);
+    while (is_open(s)) {
         uint64_t middle = s->low + (s->high - s->low) / 2u;
         if (middle / 2u > s->low)
             middle = 2u * s->low; /* most transactions use little of what they may */
@@ -159,7 +173,9 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     s.err = read_accounts(at, tx, &sender, &to);
     if (s.err != TD_OK)
         return s.err;
-    uint64_t high = out->highest = highest(at, tx, &sender);
+    const uint64_t wanted = highest(at, tx, &sender);
+    const uint64_t high = at->gas_cap != 0 && at->gas_cap < wanted ? at->gas_cap : wanted;
+    out->highest = high;
 
     struct exec_call_result first;
     if (tx->data.len == 0 && !tx->is_create && to.code_bytes == 0 && high >= GAS_TRANSFER &&
@@ -175,6 +191,7 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     }
     if (!succeeds(&s, high, &first)) {
         out->call = first;
+        out->call.capped = high < wanted;
         if (s.err == TD_OK)
             judge(&s, high);
         return s.err;
@@ -183,11 +200,6 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
     s.high = high;
     TD_ASSERT(first.receipt.gas_used > 0); /* intrinsic gas */
     s.low = first.receipt.gas_used - 1u;
-    uint64_t guess = likely(&first);
-    if (at->block->upgrades > 0 && s.low + 1u < high) /* without calls and refunds it is that */
-        try_limit(&s, s.low + 1u);
-    if (guess < s.high && s.err == TD_OK)
-        try_limit(&s, guess);
-    bisect(&s);
+    narrow(&s, peak(&first));
     return s.err;
 }

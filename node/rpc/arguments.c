@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/core/hex.h"
+#include "executor/system.h"
 #include "node/rpc/recover.h"
 
 /* One object being read: getters leave *out alone where the member is missing or null. */
@@ -14,8 +15,7 @@ struct object {
 
 static const json_t *member(const struct object *o, const char *name)
 {
-    const json_t *v = json_object_get(o->v, name);
-    return json_is_null(v) ? NULL : v;
+    return node_rpc_member(o->v, name);
 }
 
 static struct node_rpc_place place(const struct object *o, const char *name)
@@ -61,12 +61,12 @@ static void *room(struct node_rpc_call *c, size_t count, size_t size)
 static void read_access(const struct object *o, const json_t *v, struct exec_access *out)
 {
     const struct node_rpc_place at = place(o, "accessList");
-    const json_t *keys = json_object_get(v, "storageKeys");
-    if (!json_is_object(v) || (keys != NULL && !json_is_null(keys) && !json_is_array(keys))) {
+    const json_t *keys = node_rpc_member(v, "storageKeys");
+    if (!json_is_object(v) || (keys != NULL && !json_is_array(keys))) {
         node_rpc_bad(o->c, at, "want objects with address and storageKeys");
         return;
     }
-    if (!node_rpc_read_addr(o->c, at, json_object_get(v, "address"), &out->addr))
+    if (!node_rpc_read_addr(o->c, at, node_rpc_member(v, "address"), &out->addr))
         return;
     size_t count = json_array_size(keys);
     struct exec_u256 *slots = room(o->c, count, sizeof *slots);
@@ -102,12 +102,12 @@ static void read_authorization(const struct object *o, const json_t *v,
         node_rpc_bad(o->c, at, "want objects with chainId, address, nonce, yParity, r and s");
         return;
     }
-    if (node_rpc_read_u256(o->c, at, json_object_get(v, "chainId"), &out->chain_id) &&
-        node_rpc_read_addr(o->c, at, json_object_get(v, "address"), &out->addr) &&
-        node_rpc_read_u64(o->c, at, json_object_get(v, "nonce"), &out->nonce) &&
-        node_rpc_read_u256(o->c, at, json_object_get(v, "yParity"), &out->y_parity) &&
-        node_rpc_read_u256(o->c, at, json_object_get(v, "r"), &out->r))
-        (void)node_rpc_read_u256(o->c, at, json_object_get(v, "s"), &out->s);
+    if (node_rpc_read_u256(o->c, at, node_rpc_member(v, "chainId"), &out->chain_id) &&
+        node_rpc_read_addr(o->c, at, node_rpc_member(v, "address"), &out->addr) &&
+        node_rpc_read_u64(o->c, at, node_rpc_member(v, "nonce"), &out->nonce) &&
+        node_rpc_read_u256(o->c, at, node_rpc_member(v, "yParity"), &out->y_parity) &&
+        node_rpc_read_u256(o->c, at, node_rpc_member(v, "r"), &out->r))
+        (void)node_rpc_read_u256(o->c, at, node_rpc_member(v, "s"), &out->s);
 }
 
 static void read_authorizations(const struct object *o, struct exec_tx *out)
@@ -156,32 +156,38 @@ static void read_data(const struct object *o, struct exec_tx *out)
     out->data = data;
 }
 
-/* Some clients send empty lists for what they do not use. */
-static bool has_items(const struct object *o, const char *name)
+/* The type follows from the other members, so it only has to be one that this chain has. */
+static void read_type(const struct object *o)
 {
-    const json_t *v = member(o, name);
-    return v != NULL && (!json_is_array(v) || json_array_size(v) > 0);
+    static const char *const BLOBS[] = {"blobVersionedHashes", "blobs", "commitments", "proofs"};
+    struct exec_u256 blob_fee_cap; /* any covers no blobs */
+    uint64_t type = 0;
+    (void)get_u256(o, "maxFeePerBlobGas", &blob_fee_cap);
+    (void)get_u64(o, "type", &type);
+    if (type > 2u && type != 4u && type != EXEC_TX_DEPOSIT)
+        node_rpc_fail(o->c, NODE_RPC_SERVER, "transaction type not supported: want 0, 1, 2 or 4");
+    for (size_t i = 0; i < sizeof BLOBS / sizeof BLOBS[0]; i++)
+        if (!node_rpc_is_blank(member(o, BLOBS[i])))
+            node_rpc_fail(o->c, NODE_RPC_SERVER,
+                          "transaction type not supported: this chain has no blobs (%s)", BLOBS[i]);
 }
 
+/* Members that go-ethereum does not know pass, as they do there: libraries hand over their own
+ * objects, and whole transactions with hash and signature. */
 bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct exec_tx *out)
 {
     const struct object o = {.c = c, .argument = i, .v = v};
-    uint64_t ignored; /* the type follows from the members */
     *out = (struct exec_tx){.type = 0};
     if (!json_is_object(o.v)) {
         node_rpc_bad(c, place(&o, NULL), "want a transaction object");
         return false;
     }
-    if (has_items(&o, "blobVersionedHashes") || has_items(&o, "blobs")) {
-        node_rpc_fail(c, NODE_RPC_SERVER, "transaction type not supported");
-        return false;
-    }
+    read_type(&o);
     (void)get_addr(&o, "from", &out->sender);
     out->is_create = !get_addr(&o, "to", &out->to);
     (void)get_u64(&o, "gas", &out->gas_limit);
     (void)get_u256(&o, "value", &out->value);
     (void)get_u64(&o, "nonce", &out->nonce);
-    (void)get_u64(&o, "type", &ignored);
     out->has_chain_id = get_u64(&o, "chainId", &out->chain_id);
     read_access_list(&o, out);
     read_fees(&o, out);
@@ -196,26 +202,6 @@ bool node_rpc_read_tx(struct node_rpc_call *c, size_t i, const json_t *v, struct
 }
 
 /* ---- state overrides */
-
-/* Members that are none of `names`, which are separated by blanks. */
-static void refuse_unknown(const struct object *o, const char *names)
-{
-    const char *key;
-    json_t *value;
-    /* jansson's iteration wants a mutable object and changes nothing. */
-    json_object_foreach((json_t *)(uintptr_t)o->v, key, value)
-    {
-        size_t len = strlen(key);
-        const char *at = len == 0 || strchr(key, ' ') != NULL ? NULL : strstr(names, key);
-        while (at != NULL && ((at != names && at[-1] != ' ') || (at[len] != ' ' && at[len] != 0)))
-            at = strstr(at + 1, key);
-        if (at == NULL) {
-            node_rpc_fail(o->c, NODE_RPC_PARAMS, "invalid argument %zu: unknown member %.64s",
-                          o->argument, key);
-            return;
-        }
-    }
-}
 
 static void read_override_slots(const struct object *o, const char *name, struct exec_override *out,
                                 uint32_t *budget)
@@ -256,13 +242,16 @@ static void read_override(const struct object *o, struct exec_override *out,
         node_rpc_bad(o->c, place(o, NULL), "want an object per account");
         return;
     }
-    refuse_unknown(o, "balance nonce code state stateDiff movePrecompileToAddress");
+    (void)node_rpc_known(o->c, place(o, NULL), o->v,
+                         "balance nonce code state stateDiff movePrecompileToAddress");
     move->given = get_addr(o, "movePrecompileToAddress", &move->to);
     out->has_balance = get_u256(o, "balance", &out->balance);
     out->has_nonce = get_u64(o, "nonce", &out->nonce);
     out->has_code = get_bytes(o, "code", &out->code);
     if (out->code.len > EXEC_OVERRIDE_CODE_BYTES_MAX)
         node_rpc_bad(o->c, place(o, "code"), "more than 1 MiB");
+    if (out->has_code && exec_system_is(&out->addr))
+        node_rpc_bad(o->c, place(o, "code"), "a system contract cannot be replaced");
     out->whole_state = member(o, "state") != NULL;
     if (out->whole_state && member(o, "stateDiff") != NULL)
         node_rpc_bad(o->c, place(o, "state"), "state and stateDiff exclude each other");
@@ -303,38 +292,42 @@ bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *ma
 
 /* ---- block overrides */
 
+/* Which of a member's two names is used; `old` is go-ethereum's earlier one. */
+static const char *spelling(const struct object *o, const char *name, const char *old)
+{
+    const json_t *v = member(o, name), *other = member(o, old);
+    if (v != NULL && other != NULL && !json_equal(v, other))
+        node_rpc_fail(o->c, NODE_RPC_PARAMS, "invalid argument %zu: %s and %s differ", o->argument,
+                      name, old);
+    return v != NULL ? name : old;
+}
+
 bool node_rpc_read_block_overrides(struct node_rpc_call *c, size_t i, const json_t *map,
-                                   struct exec_block_env *env, bool *renumbered)
+                                   struct exec_block_env *env, struct node_rpc_overridden *out)
 {
     const struct object o = {.c = c, .argument = i, .v = map};
-    uint64_t chain_gas = env->gas_limit;
-    struct exec_u256 ignored; /* difficulty: gone since the merge */
+    struct exec_u256 difficulty; /* no instruction reads it since the merge */
     struct td_hash randao;
-    *renumbered = false;
-    if (c->done || o.v == NULL)
-        return !c->done;
-    if (!json_is_object(o.v)) {
-        node_rpc_bad(c, place(&o, NULL), "want an object");
-        return false;
-    }
-    refuse_unknown(&o, "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
-                       "baseFeePerGas baseFee blobBaseFee withdrawals");
-    if (has_items(&o, "withdrawals"))
+    *out = (struct node_rpc_overridden){.number = false};
+    if (member(&o, "beaconRoot") != NULL)
+        node_rpc_bad(c, place(&o, "beaconRoot"), "this chain has none");
+    if (!node_rpc_is_blank(member(&o, "withdrawals")))
         node_rpc_bad(c, place(&o, "withdrawals"), "this chain has none; override balances instead");
-    *renumbered = get_u64(&o, "number", &env->number);
-    (void)get_u256(&o, "difficulty", &ignored);
+    if (!node_rpc_known(c, place(&o, NULL), map,
+                        "number difficulty time gasLimit feeRecipient coinbase prevRandao random "
+                        "baseFeePerGas baseFee blobBaseFee"))
+        return false;
+    out->number = get_u64(&o, "number", &env->number);
+    (void)get_u256(&o, "difficulty", &difficulty);
     (void)get_u64(&o, "time", &env->timestamp);
-    (void)get_u64(&o, "gasLimit", &env->gas_limit);
-    if (env->gas_limit > chain_gas || env->gas_limit == 0)
-        node_rpc_bad(c, place(&o, "gasLimit"), "want 1 up to the chain's block gas limit");
-    (void)get_addr(&o, "coinbase", &env->coinbase);
-    (void)get_addr(&o, "feeRecipient", &env->coinbase);
-    const char *name = member(&o, "prevRandao") != NULL ? "prevRandao" : "random";
+    if (get_u64(&o, "gasLimit", &env->gas_limit) && env->gas_limit == 0)
+        node_rpc_bad(c, place(&o, "gasLimit"), "want 1 or more");
+    (void)get_addr(&o, spelling(&o, "feeRecipient", "coinbase"), &env->coinbase);
+    const char *name = spelling(&o, "prevRandao", "random");
     if (member(&o, name) != NULL &&
         node_rpc_read_hash(c, place(&o, name), member(&o, name), &randao))
         exec_u256_from_be(&env->prev_randao, randao.b, TD_HASH_BYTES);
-    (void)get_u256(&o, "baseFee", &env->base_fee);
-    (void)get_u256(&o, "baseFeePerGas", &env->base_fee);
+    out->base_fee = get_u256(&o, spelling(&o, "baseFeePerGas", "baseFee"), &env->base_fee);
     (void)get_u256(&o, "blobBaseFee", &env->blob_base_fee);
     return !c->done;
 }

@@ -25,7 +25,12 @@ struct node_rpc_overrides {
 /* `map` is argument i or a member of it; NULL: none. */
 bool node_rpc_read_overrides(struct node_rpc_call *c, size_t i, const json_t *map,
                              struct node_rpc_overrides *out);
-/* Changes *env as the argument says.  *renumbered: block numbers and hashes are no longer the
- * chain's. */
+
+/* What block overrides have named. */
+struct node_rpc_overridden {
+    bool number; /* block numbers and hashes are no longer the chain's */
+    bool base_fee;
+};
+/* Changes *env as `map` says, which is as above. */
 bool node_rpc_read_block_overrides(struct node_rpc_call *c, size_t i, const json_t *map,
-                                   struct exec_block_env *env, bool *renumbered);
+                                   struct exec_block_env *env, struct node_rpc_overridden *out);

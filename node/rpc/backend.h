@@ -11,6 +11,8 @@
 #include "l1/calls/l1.h"
 #include "node/mempool/mempool.h"
 
+#define NODE_RPC_GAS_CAP_DEFAULT UINT64_C(50000000) /* as go-ethereum */
+
 /* Where a height stands with users: latest = final by quorum and executed here; safe and finalized
  * need L1 (0 until then: genesis). */
 struct node_rpc_heads {
@@ -49,6 +51,7 @@ struct node_rpc_backend {
     const struct td_secp *secp;
     struct td_clock clock;
     uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */
+    uint64_t gas_cap;         /* of a call or simulated transaction; 0: NODE_RPC_GAS_CAP_DEFAULT */
     struct node_rpc_heads (*heads)(void *self);
     /* [loop] */
     struct node_mempool *(*mempool)(void *self);

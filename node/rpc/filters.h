@@ -6,7 +6,7 @@
  *
  * 1. A filter keeps a place, not results: blocks are read when it is asked, and what does not fit
  *    one answer comes with the next.  Only pending transactions are kept, NODE_RPC_PENDING_MAX for
- *    all filters together; who asks too late misses the oldest.
+ *    all filters together; who asks too late misses the oldest, and is told so.
  * 2. Ids are 128 bits, all but 16 of them random: nobody finds another one's by trying.
  * 3. Pushes come in order of height; a subscription's answer goes out before its first push. */
 #pragma once

@@ -23,17 +23,11 @@ static struct node_rpc_place place(size_t i, const char *member)
     return (struct node_rpc_place){i, member};
 }
 
-static const json_t *member(const json_t *object, const char *name)
-{
-    const json_t *v = json_object_get(object, name);
-    return json_is_null(v) ? NULL : v;
-}
-
 /* Counts of what the argument lists, within bounds, into *k; false: answered. */
 static bool count_words(struct node_rpc_call *c, size_t i, const json_t *v,
                         struct node_rpc_criteria *k)
 {
-    const json_t *address = member(v, "address"), *topics = member(v, "topics");
+    const json_t *address = node_rpc_member(v, "address"), *topics = node_rpc_member(v, "topics");
     size_t count = json_is_array(address) ? json_array_size(address) : address != NULL;
     if (count > NODE_RPC_ADDRESSES_MAX)
         node_rpc_bad(c, place(i, "address"), "more than 1000 addresses");
@@ -62,7 +56,7 @@ static bool count_words(struct node_rpc_call *c, size_t i, const json_t *v,
 static void read_words(struct node_rpc_call *c, size_t i, const json_t *v,
                        struct node_rpc_criteria *k)
 {
-    const json_t *address = member(v, "address"), *topics = member(v, "topics");
+    const json_t *address = node_rpc_member(v, "address"), *topics = node_rpc_member(v, "topics");
     uint32_t n = 0;
     for (; n < k->addr_count && !c->done; n++) {
         const json_t *one = json_is_array(address) ? json_array_get(address, n) : address;
@@ -82,8 +76,8 @@ static void read_words(struct node_rpc_call *c, size_t i, const json_t *v,
 static void read_range(struct node_rpc_call *c, size_t i, const json_t *v,
                        struct node_rpc_criteria *k)
 {
-    const json_t *from = member(v, "fromBlock"), *to = member(v, "toBlock"),
-                 *hash = member(v, "blockHash");
+    const json_t *from = node_rpc_member(v, "fromBlock"), *to = node_rpc_member(v, "toBlock"),
+                 *hash = node_rpc_member(v, "blockHash");
     k->from = k->to = (struct node_rpc_block_ref){.latest = true};
     if (hash != NULL) {
         k->by_hash = node_rpc_read_hash(c, place(i, "blockHash"), hash, &k->hash);
@@ -102,12 +96,12 @@ static void read_range(struct node_rpc_call *c, size_t i, const json_t *v,
 
 struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_t i)
 {
-    static const json_t *const NONE = NULL;
     const json_t *v = node_rpc_param(c, i);
     struct node_rpc_criteria counts = {.refs = 1};
     if (v != NULL && !json_is_object(v))
         node_rpc_bad(c, place(i, NULL), "want an object of criteria");
-    if (c->done || !count_words(c, i, v != NULL ? v : NONE, &counts))
+    if (!node_rpc_known(c, place(i, NULL), v, "address topics fromBlock toBlock blockHash") ||
+        !count_words(c, i, v, &counts))
         return NULL;
     struct node_rpc_criteria *k = node_rpc_keep(c, node_rpc_criteria_bytes(&counts));
     if (k == NULL)
@@ -120,7 +114,7 @@ struct node_rpc_criteria *node_rpc_param_criteria(struct node_rpc_call *c, size_
 
 struct node_rpc_criteria *node_rpc_param_hashes(struct node_rpc_call *c, size_t i)
 {
-    const json_t *v = node_rpc_param(c, i), *list = member(v, "transactionHashes");
+    const json_t *v = node_rpc_param(c, i), *list = node_rpc_member(v, "transactionHashes");
     const struct node_rpc_criteria counts = {.refs = 1,
                                              .topic_count = 1,
                                              .alternatives = {(uint32_t)json_array_size(list)},
@@ -129,8 +123,9 @@ struct node_rpc_criteria *node_rpc_param_hashes(struct node_rpc_call *c, size_t 
     if ((v != NULL && !json_is_object(v)) || (list != NULL && !json_is_array(list)) ||
         json_array_size(list) > NODE_RPC_TX_HASHES_MAX) {
         node_rpc_bad(c, place(i, "transactionHashes"), "want an array of at most 200 hashes");
-        return NULL;
     }
+    if (!node_rpc_known(c, place(i, NULL), v, "transactionHashes"))
+        return NULL;
     struct node_rpc_criteria *k = node_rpc_keep(c, node_rpc_criteria_bytes(&counts));
     if (k == NULL)
         return NULL;

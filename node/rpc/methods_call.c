@@ -30,6 +30,11 @@ static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
         err = exec_estimate(&s->at, &s->tx, &run->estimate);
         break;
     case ACCESS_LIST:
+        if (s->precompiles.any) {
+            node_rpc_bad(c, (struct node_rpc_place){.argument = 2},
+                         "an access list cannot be made with a precompile replaced or moved");
+            return false;
+        }
         err = exec_access_list(&s->at, &s->tx, &run->access);
         run->call = run->access.call;
         break;
@@ -51,6 +56,7 @@ static void call(struct node_rpc_call *c)
     if (!run_call(c, &run, CALL) || !judge(c, run.call.verdict))
         return;
     if (!run.call.receipt.success) {
+        node_rpc_fail_capped(c, &run.call, run.stage.tx.gas_limit);
         node_rpc_fail_run(c, &run.call);
         return;
     }
@@ -68,6 +74,8 @@ static bool estimated(struct node_rpc_call *c, const struct run *run)
     const struct exec_estimate *e = &run->estimate;
     const char *cap =
         e->cap == EXEC_CAP_NONE ? "" : exec_cap_text(e->cap, exec_env_version(&run->stage.env));
+    if (e->cap == EXEC_CAP_NONE && e->call.capped)
+        cap = "exceeds this node's rpc.gas_cap";
     switch (e->verdict) {
     case EXEC_ESTIMATE_OK:
         return true;
@@ -124,8 +132,9 @@ static void create_access_list(struct node_rpc_call *c)
     node_text_close(&c->out, ']');
     if (!run.call.receipt.success) {
         node_rpc_run_text(text, &run.call);
-        node_text_key(&c->out, "error");
-        node_text_cstring(&c->out, text);
+        node_text_put_string(&c->out, "error", text);
+    } else if (!run.access.settled) {
+        node_text_put_string(&c->out, "error", "the list is incomplete: each run touches more");
     }
     node_text_key(&c->out, "gasUsed");
     node_text_quantity(&c->out, run.call.receipt.gas_used);
@@ -148,10 +157,19 @@ static void estimate_fee(struct node_rpc_call *c)
         return;
     const struct exec_call_result *r = &run.estimate.call;
     struct exec_u256 fee, gas = exec_u256_of(run.estimate.gas);
+    struct node_chain_point after;
     node_chain_lock(c->rpc->backend.chain);
-    struct exec_u256 base_fee = node_chain_cursor(c->rpc->backend.chain)->base_fee;
+    enum td_error err = node_chain_point_at(c->rpc->backend.chain, run.stage.state.number, &after);
     node_chain_unlock(c->rpc->backend.chain);
-    exec_u256_mul(&fee, &gas, &base_fee);
+    node_rpc_fail_error(c, err, "block");
+    if (c->done)
+        return;
+    const struct exec_u256 base_fee =
+        run.stage.overridden.base_fee ? run.stage.env.base_fee : after.cursor.base_fee;
+    if (exec_u256_mul_checked(&fee, &gas, &base_fee)) {
+        node_rpc_bad(c, (struct node_rpc_place){3, "baseFeePerGas"}, "the fee exceeds 256 bits");
+        return;
+    }
     node_text_open(&c->out, '{');
     put_quantity(&c->out, "gas", run.estimate.gas);
     put_quantity(&c->out, "gasUsed", r->receipt.gas_used);

@@ -1,4 +1,6 @@
 /* Traces: transactions and blocks run again, and calls, with somebody watching. */
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "node/rpc/call_trace.h"
@@ -6,6 +8,7 @@
 #include "node/rpc/prestate_trace.h"
 #include "node/rpc/recover.h"
 #include "node/rpc/replay.h"
+#include "node/rpc/revert.h"
 #include "node/rpc/stage.h"
 #include "node/rpc/step_trace.h"
 
@@ -13,31 +16,78 @@
 
 enum tracer { STEPS, CALLS, PRESTATE };
 
+/* `reexec` bounds the blocks that are run to get a state back, and none are. */
+#define OPTIONS                                                                                    \
+    "tracer tracerConfig timeout reexec limit enableMemory disableMemory enableReturnData "        \
+    "disableReturnData disableStack disableStorage"
+#define CALL_OPTIONS OPTIONS " stateOverrides blockOverrides txIndex"
+/* Of both tracers, since clients keep one configuration for all. */
+#define TRACER_OPTIONS                                                                             \
+    "onlyTopCall withLog diffMode disableCode disableStorage includeEmpty disableStack "           \
+    "disableMemory timeout"
+
 struct config {
     enum tracer tracer;
+    uint64_t timeout_ns; /* of each transaction */
     struct node_prestate_options prestate;
     bool only_top, with_log;
     struct node_step_options steps;
 };
 
-static bool flag(struct node_rpc_call *c, size_t i, const json_t *o, const char *name)
+/* Go's form: "300ms", "1.5s", "1m30s".  Negative: it is none. */
+static double duration_ns(const char *text)
 {
-    const json_t *v = json_object_get(o, name);
-    bool on = false;
-    if (v != NULL && !json_is_null(v))
-        (void)node_rpc_read_bool(c, (struct node_rpc_place){i, name}, v, &on);
-    return on;
+    static const struct {
+        const char *name;
+        double ns;
+    } UNITS[] = {{"ns", 1},  {"us", 1e3}, {"\xc2\xb5s", 1e3}, {"ms", 1e6},
+                 {"s", 1e9}, {"m", 6e10}, {"h", 36e11}};
+    const size_t count = sizeof UNITS / sizeof UNITS[0];
+    double sum = 0;
+    do {
+        char *end;
+        const double number = strtod(text, &end);
+        size_t u = 0;
+        while (u < count && strncmp(end, UNITS[u].name, strlen(UNITS[u].name)) != 0)
+            u++;
+        if (end == text || end != text + strspn(text, "0123456789.") || u == count)
+            return -1;
+        sum += number * UNITS[u].ns;
+        text = end + strlen(UNITS[u].name);
+    } while (*text != '\0');
+    return sum;
+}
+
+static void read_timeout(struct node_rpc_call *c, size_t i, const json_t *v, struct config *out)
+{
+    if (v == NULL)
+        return;
+    const double ns = json_is_string(v) ? duration_ns(json_string_value(v)) : -1;
+    if (ns < 0)
+        node_rpc_bad(c, (struct node_rpc_place){i, "timeout"}, "want a duration such as 10s");
+    else
+        out->timeout_ns = ns < (double)NODE_RPC_REQUEST_NS ? (uint64_t)ns : NODE_RPC_REQUEST_NS;
+}
+
+/* `disable` is go-ethereum's earlier name for the opposite. */
+static bool enabled(struct node_rpc_call *c, size_t i, const json_t *o, const char *enable,
+                    const char *disable)
+{
+    if (node_rpc_member(o, enable) == NULL && node_rpc_member(o, disable) != NULL)
+        return !node_rpc_flag(c, i, o, disable);
+    return node_rpc_flag(c, i, o, enable);
 }
 
 static void read_steps(struct node_rpc_call *c, size_t i, const json_t *o, struct config *out)
 {
-    const json_t *limit = json_object_get(o, "limit");
+    const json_t *limit = node_rpc_member(o, "limit");
     double steps = json_number_value(limit); /* numbers of a call are read as reals */
-    out->steps = (struct node_step_options){.memory = flag(c, i, o, "enableMemory"),
-                                            .no_stack = flag(c, i, o, "disableStack"),
-                                            .no_storage = flag(c, i, o, "disableStorage"),
-                                            .return_data = flag(c, i, o, "enableReturnData")};
-    if (limit == NULL || json_is_null(limit))
+    out->steps = (struct node_step_options){
+        .memory = enabled(c, i, o, "enableMemory", "disableMemory"),
+        .no_stack = node_rpc_flag(c, i, o, "disableStack"),
+        .no_storage = node_rpc_flag(c, i, o, "disableStorage"),
+        .return_data = enabled(c, i, o, "enableReturnData", "disableReturnData")};
+    if (limit == NULL)
         return;
     if (!json_is_number(limit) || !(steps >= 0 && steps <= 1e15))
         node_rpc_bad(c, (struct node_rpc_place){i, "limit"}, "want a number of instructions");
@@ -45,43 +95,53 @@ static void read_steps(struct node_rpc_call *c, size_t i, const json_t *o, struc
         out->steps.limit = (uint64_t)steps;
 }
 
-/* `timeout` and `reexec` are read by other nodes: here a run has the time of any call, and the
- * state is there or it is not. */
-static bool read_config(struct node_rpc_call *c, size_t i, struct config *out)
+static bool read_config(struct node_rpc_call *c, size_t i, const char *names, struct config *out)
 {
-    const json_t *o = node_rpc_param(c, i), *tracer, *own;
-    *out = (struct config){.tracer = STEPS};
-    if (c->done || o == NULL)
-        return !c->done;
-    if (!json_is_object(o)) {
-        node_rpc_bad(c, (struct node_rpc_place){.argument = i}, "want an object of options");
+    const json_t *o = node_rpc_param(c, i), *tracer = node_rpc_member(o, "tracer"),
+                 *own = node_rpc_member(o, "tracerConfig");
+    *out = (struct config){.tracer = STEPS, .timeout_ns = NODE_RPC_CALL_NS};
+    if (!node_rpc_known(c, (struct node_rpc_place){.argument = i}, o, names))
         return false;
-    }
-    tracer = json_object_get(o, "tracer");
-    own = json_object_get(o, "tracerConfig");
-    if (tracer == NULL || json_is_null(tracer)) {
-        read_steps(c, i, o, out);
-        return !c->done;
-    }
     const char *name = json_is_string(tracer) ? json_string_value(tracer) : "";
-    if (strcmp(name, "callTracer") == 0) {
+    if (tracer == NULL) {
+        read_steps(c, i, o, out);
+    } else if (strcmp(name, "callTracer") == 0) {
         out->tracer = CALLS;
-        out->only_top = flag(c, i, own, "onlyTopCall");
-        out->with_log = flag(c, i, own, "withLog");
+        out->only_top = node_rpc_flag(c, i, own, "onlyTopCall");
+        out->with_log = node_rpc_flag(c, i, own, "withLog");
     } else if (strcmp(name, "prestateTracer") == 0) {
         out->tracer = PRESTATE;
         out->prestate =
-            (struct node_prestate_options){.diff = flag(c, i, own, "diffMode"),
-                                           .no_code = flag(c, i, own, "disableCode"),
-                                           .no_storage = flag(c, i, own, "disableStorage"),
-                                           .with_empty = flag(c, i, own, "includeEmpty")};
+            (struct node_prestate_options){.diff = node_rpc_flag(c, i, own, "diffMode"),
+                                           .no_code = node_rpc_flag(c, i, own, "disableCode"),
+                                           .no_storage = node_rpc_flag(c, i, own, "disableStorage"),
+                                           .with_empty = node_rpc_flag(c, i, own, "includeEmpty")};
         if (out->prestate.diff && out->prestate.with_empty)
             node_rpc_fail(c, NODE_RPC_SERVER, "cannot use diffMode with includeEmpty");
     } else {
         node_rpc_bad(c, (struct node_rpc_place){i, "tracer"},
                      "want callTracer, prestateTracer, or none for every instruction");
     }
-    return !c->done;
+    read_timeout(c, i, node_rpc_member(own, "timeout"), out);
+    read_timeout(c, i, node_rpc_member(o, "timeout"), out);
+    return node_rpc_known(c, (struct node_rpc_place){i, "tracerConfig"}, own,
+                          tracer == NULL ? "timeout" : TRACER_OPTIONS);
+}
+
+/* ---- time */
+
+/* The state before `block`, with the time of any call unless the options ask for more. */
+static void state_before(struct node_rpc_state *out, struct node_rpc_call *c,
+                         const struct node_block *block, const struct config *config)
+{
+    node_rpc_state_init(out, &c->rpc->backend, &c->worker->state_arena, block->header.height - 1u);
+    if (config->timeout_ns > NODE_RPC_CALL_NS)
+        out->deadline_ns += config->timeout_ns - NODE_RPC_CALL_NS;
+}
+
+static uint64_t deadline_of(const struct node_rpc_state *s, const struct config *config)
+{
+    return td_clock_mono_ns(&s->clock) + config->timeout_ns;
 }
 
 /* ---- one run, watched: by one of the three, which writes into `out` */
@@ -152,6 +212,7 @@ struct block_watch {
     struct watch watch;
     const struct node_rpc_backend *backend;
     struct node_rpc_state before;
+    uint64_t deadline_ns;      /* of the whole block */
     struct exec_tx tx;         /* of `now` */
     struct td_arena_mark mark; /* before it */
     const struct node_block *block;
@@ -173,7 +234,8 @@ static void end_tx(struct block_watch *b)
                                           .success = r->success,
                                           .status = r->status,
                                           .created = r->created};
-    b->err = watch_end(&b->watch, &total);
+    b->err = node_rpc_state_late(&b->before) ? TD_E_CANCELLED : watch_end(&b->watch, &total);
+    b->before.deadline_ns = b->deadline_ns;
     td_arena_rewind(b->watch.arena, b->mark);
     if (b->only == NULL)
         node_text_close(b->watch.out, '}');
@@ -204,6 +266,9 @@ static const struct exec_tracer *next(void *self, uint32_t index, struct exec_st
         node_text_key(out, "result");
     }
     b->now = r;
+    const uint64_t deadline_ns = deadline_of(&b->before, &b->watch.config);
+    if (deadline_ns < b->deadline_ns)
+        b->before.deadline_ns = deadline_ns;
     return watch_begin(&b->watch, state, &b->tx, r->first_log);
 }
 
@@ -211,7 +276,6 @@ static void trace(struct node_rpc_call *c, const struct node_block *block,
                   const struct node_receipt *only, const struct config *config)
 {
     struct block_watch *b = TD_ARENA_NEW(&c->worker->arena, struct block_watch, 1);
-    const struct node_rpc_watcher watcher = {.self = b, .next = next};
     if (b == NULL) {
         node_rpc_fail_error(c, TD_E_NOSPACE, "trace");
         return;
@@ -221,7 +285,9 @@ static void trace(struct node_rpc_call *c, const struct node_block *block,
         .backend = &c->rpc->backend,
         .block = block,
         .only = only};
-    node_rpc_state_init(&b->before, b->backend, &c->worker->state_arena, block->header.height - 1u);
+    const struct node_rpc_watcher watcher = {.self = b, .before = &b->before, .next = next};
+    state_before(&b->before, c, block, config);
+    b->deadline_ns = b->before.deadline_ns;
     b->watch.before = node_rpc_state_reader(&b->before);
     b->watch.coinbase = b->backend->genesis->params.fee_vault;
     if (only == NULL)
@@ -230,6 +296,8 @@ static void trace(struct node_rpc_call *c, const struct node_block *block,
         return;
     if (only == NULL)
         node_text_close(&c->out, ']');
+    if (b->err == TD_E_CANCELLED)
+        node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
     node_rpc_fail_error(c, b->err, "trace");
     node_rpc_answer(c);
 }
@@ -241,7 +309,7 @@ static void trace_transaction(struct node_rpc_call *c)
     struct node_block block;
     const struct node_receipt *receipt;
     if (!node_rpc_params(c, 1, 2) || !node_rpc_param_hash(c, 0, &hash) ||
-        !read_config(c, 1, &config))
+        !read_config(c, 1, OPTIONS, &config))
         return;
     enum td_error err = node_rpc_find_tx(c, &hash, &block, &receipt);
     if (err == TD_E_NOTFOUND)
@@ -254,7 +322,7 @@ static void trace_block(struct node_rpc_call *c, const struct node_rpc_block_ref
 {
     struct config config;
     struct node_block block;
-    if (!read_config(c, 1, &config))
+    if (!read_config(c, 1, OPTIONS, &config))
         return;
     enum td_error err =
         ref->pending ? TD_E_NOTFOUND : node_rpc_load_ref(c, ref, true, true, &block);
@@ -286,7 +354,6 @@ static void run_call(struct node_rpc_call *c, struct node_rpc_stage *stage, stru
 {
     struct exec_call_result result = {.state = NULL};
     const struct exec_tx *tx = &stage->tx;
-    uint64_t most = stage->env.gas_limit;
     struct exec_overlay overlay;
     node_rpc_fail_stage(c, exec_overlay_init(&overlay, &stage->reader, stage->at.overrides,
                                              stage->at.override_count, w->arena));
@@ -294,32 +361,116 @@ static void run_call(struct node_rpc_call *c, struct node_rpc_stage *stage, stru
         return;
     w->before = exec_overlay_reader(&overlay);
     w->coinbase = stage->env.coinbase;
-    stage->at.tracer = watch_begin(w, &result.state, tx, 0);
-    node_rpc_fail_stage(c, exec_call(&stage->at, tx, &result));
-    if (!c->done && result.verdict != EXEC_TX_OK)
+    stage->state.deadline_ns = deadline_of(&stage->state, &w->config);
+    node_rpc_stage_watch(stage, watch_begin(w, &result.state, tx, 0));
+    const enum td_error err = exec_call(&stage->at, tx, &result);
+    if (node_rpc_state_late(&stage->state))
+        node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
+    node_rpc_fail_stage(c, err);
+    if (result.verdict != EXEC_TX_OK)
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", exec_tx_verdict_text(result.verdict));
+    node_rpc_fail_capped(c, &result, tx->gas_limit);
     if (c->done)
         return;
-    const struct node_call_total total = {
-        .tx = tx,
-        .gas = tx->gas_limit == 0 || tx->gas_limit > most ? most : tx->gas_limit,
-        .gas_used = result.receipt.gas_used,
-        .success = result.receipt.success,
-        .status = result.receipt.status,
-        .created = result.receipt.created};
+    const struct node_call_total total = {.tx = tx,
+                                          .gas = result.gas_limit,
+                                          .gas_used = result.receipt.gas_used,
+                                          .success = result.receipt.success,
+                                          .status = result.receipt.status,
+                                          .created = result.receipt.created};
     node_rpc_fail_error(c, watch_end(w, &total), "trace");
     node_rpc_answer(c);
+}
+
+/* ---- txIndex: a call that reads the state of a block while that runs again */
+
+struct midway {
+    struct node_rpc_call *c;
+    struct node_rpc_stage *stage;
+    struct watch *watch;
+    uint32_t payload_index; /* of the entry that the call precedes */
+    struct node_rpc_state before;
+    struct exec_state *state;
+};
+
+static enum td_error midway_account(void *self, const struct td_addr *addr,
+                                    struct exec_account *out)
+{
+    const struct midway *m = self;
+    *out = *exec_state_get(m->state, addr);
+    return exec_state_error(m->state);
+}
+
+static enum td_error midway_slot(void *self, const struct td_addr *addr,
+                                 const struct exec_u256 *slot, struct exec_u256 *out)
+{
+    const struct midway *m = self;
+    exec_state_peek(m->state, addr, slot, out);
+    return exec_state_error(m->state);
+}
+
+static enum td_error midway_code(void *self, const struct td_hash *hash, struct td_bytes *out)
+{
+    struct midway *m = self;
+    for (uint32_t i = 0; i < exec_state_code_count(m->state); i++) {
+        const struct exec_state_code *known = exec_state_code_at(m->state, i);
+        *out = known->bytes;
+        if (out->len > 0 && td_hash_eq(&known->hash, hash))
+            return TD_OK;
+    }
+    const struct exec_reader before = node_rpc_state_reader(&m->before);
+    return before.code(before.self, hash, out);
+}
+
+/* The call's reads count against the block's meters, but what follows the answer is not used. */
+static const struct exec_tracer *midway_next(void *self, uint32_t index,
+                                             struct exec_state *const *state)
+{
+    struct midway *m = self;
+    if (index < m->payload_index || m->c->done)
+        return NULL;
+    m->state = *state;
+    m->stage->reader = (struct exec_reader){
+        .self = m, .account = midway_account, .slot = midway_slot, .code = midway_code};
+    m->before.deadline_ns = deadline_of(&m->before, &m->watch->config);
+    run_call(m->c, m->stage, m->watch);
+    m->before.deadline_ns = 0; /* ends the block at its next read */
+    return NULL;
+}
+
+static void run_midway(struct node_rpc_call *c, struct node_rpc_stage *stage, struct watch *w,
+                       const json_t *v)
+{
+    const struct node_rpc_place at = {2, "txIndex"};
+    struct midway m = {.c = c, .stage = stage, .watch = w};
+    const struct node_rpc_watcher watcher = {.self = &m, .before = &m.before, .next = midway_next};
+    struct node_block block;
+    uint64_t index;
+    if (stage->pending || stage->state.number == 0)
+        node_rpc_bad(c, at, "the genesis block and the pending one have no transactions");
+    if (!node_rpc_read_u64(c, at, v, &index) ||
+        node_rpc_load(c, stage->state.number, true, true, &block) != TD_OK)
+        return;
+    if (index > 0 && index >= block.receipt_count) {
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "transaction index %" PRIu64 " out of range: the block has %u transactions",
+                      index, block.receipt_count);
+        return;
+    }
+    m.payload_index = block.receipt_count == 0 ? 0 : block.receipts[index].payload_index;
+    state_before(&m.before, c, &block, &w->config);
+    (void)node_rpc_replay(c, &block, &watcher);
 }
 
 static void trace_call(struct node_rpc_call *c)
 {
     struct node_rpc_stage stage;
     struct config config;
-    const json_t *o = node_rpc_param(c, 2);
-    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, &config) ||
+    const json_t *o = node_rpc_param(c, 2), *index = node_rpc_member(o, "txIndex");
+    if (!node_rpc_params(c, 1, 3) || !read_config(c, 2, CALL_OPTIONS, &config) ||
         !node_rpc_stage_init(&stage, c,
-                             (struct node_rpc_value){2, json_object_get(o, "stateOverrides")},
-                             (struct node_rpc_value){2, json_object_get(o, "blockOverrides")}))
+                             (struct node_rpc_value){2, node_rpc_member(o, "stateOverrides")},
+                             (struct node_rpc_value){2, node_rpc_member(o, "blockOverrides")}))
         return;
     struct watch *w = TD_ARENA_NEW(&c->worker->arena, struct watch, 1);
     if (w == NULL) {
@@ -327,7 +478,10 @@ static void trace_call(struct node_rpc_call *c)
         return;
     }
     *w = (struct watch){.out = &c->out, .arena = &c->worker->arena, .config = config};
-    run_call(c, &stage, w);
+    if (index == NULL)
+        run_call(c, &stage, w);
+    else
+        run_midway(c, &stage, w, index);
 }
 
 const struct node_rpc_method NODE_RPC_DEBUG[] = {

@@ -1,4 +1,5 @@
 /* eth_getLogs, filters and subscriptions. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/core/hex.h"
@@ -101,8 +102,20 @@ static struct node_rpc_criteria *criteria_of(struct reading *k)
 static void answer_pending(struct node_rpc_call *c, struct node_rpc_filter *f)
 {
     const struct node_rpc_filters *t = c->rpc->filters;
-    if (t->pending_count - f->next > NODE_RPC_PENDING_MAX)
-        f->next = t->pending_count - NODE_RPC_PENDING_MAX;
+    uint64_t first = t->json_first; /* of those kept */
+    if (f->kind == NODE_RPC_FILTER_PENDING)
+        first =
+            t->pending_count > NODE_RPC_PENDING_MAX ? t->pending_count - NODE_RPC_PENDING_MAX : 0;
+    if (f->next < first) {
+        /* Half of what is kept is given up, too, or the next arrival would fail the next poll. */
+        const uint64_t resume = first + (t->pending_count - first) / 2u;
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "the filter has missed %" PRIu64
+                      " transactions: poll more often, or subscribe",
+                      resume - f->next);
+        f->next = resume;
+        return;
+    }
     node_text_open(&c->out, '[');
     for (uint64_t n = f->next; n < t->pending_count; n++) {
         const struct node_rpc_pending_tx *p = &t->pending[n % NODE_RPC_PENDING_MAX];
@@ -152,6 +165,8 @@ static void filter_changes(struct node_rpc_call *c)
         f->criteria->from.number > k->from)
         k->from = f->criteria->from.number;
     k->next = k->from;
+    if (!k->blocks && f->criteria->by_hash) /* a block that exists already has no changes */
+        k->to = k->from - 1u;
     if (k->from > k->to)
         return;
     if (k->to - k->from >= NODE_RPC_LOG_BLOCKS_MAX)
@@ -253,6 +268,11 @@ static void subscribe(struct node_rpc_call *c)
         kind == NODE_RPC_SUB_LOGS ? node_rpc_param_criteria(c, 1) : NULL;
     if (k != NULL && (k->to.safe || k->to.finalized)) /* logs are pushed at once */
         node_rpc_fail(c, NODE_RPC_PARAMS, "invalid block range params");
+    else if (k != NULL && k->by_hash)
+        node_rpc_bad(c, (struct node_rpc_place){1, "blockHash"},
+                     "a subscription tells of new blocks; use eth_getLogs");
+    else if (kind == NODE_RPC_SUB_HEADS && !node_rpc_is_blank(node_rpc_param(c, 1)))
+        (void)node_rpc_params(c, 1, 1);
     else if (kind == NODE_RPC_SUB_RECEIPTS)
         (void)node_rpc_param_hashes(c, 1);
     else if (kind == NODE_RPC_SUB_PENDING)

@@ -1,17 +1,17 @@
 /* eth_simulateV1: calls in a chain of made-up blocks on top of a real one.  Arguments, results and
  * error codes are those of ethereum/execution-apis; limits and defaults are go-ethereum's. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/core/trie.h"
 #include "node/rpc/raw.h"
 #include "node/rpc/revert.h"
 #include "node/rpc/simulator.h"
-#include "node/rpc/stage.h"
 
 #define BLOCKS_MAX 256u
 #define BLOCK_CALLS_MAX 5000u
 #define CALLS_MAX 10000u
+/* Of all calls together, unless one alone may have more: about what 5 s are enough for. */
+#define TOTAL_GAS_MAX (UINT64_C(1) << 28)
 #define HALTED "vm execution error: " /* how the specification begins such a message */
 
 struct simulation {
@@ -22,7 +22,7 @@ struct simulation {
     struct exec_cursor cursor; /* after the newest block, real or simulated */
     struct td_addr coinbase;   /* this and the gas limit pass from block to block */
     uint64_t gas_limit;
-    uint64_t gas_budget; /* left for all calls to come */
+    uint64_t gas_used; /* by all calls so far */
 };
 
 /* One block's calls and what they came to: arrays of `count`. */
@@ -36,12 +36,6 @@ struct block {
     struct td_hash hash;
     uint64_t size;
 };
-
-static const json_t *member(const json_t *object, const char *name)
-{
-    const json_t *v = json_object_get(object, name);
-    return json_is_null(v) ? NULL : v;
-}
 
 static struct node_rpc_place place(const char *name)
 {
@@ -77,25 +71,17 @@ static enum node_rpc_code code_of(enum exec_tx_verdict v)
 static bool read_call(struct simulation *s, struct exec_tx *tx, const json_t *v, uint64_t gas_left)
 {
     struct node_rpc_call *c = s->c;
-    const uint64_t chain_gas = c->rpc->backend.genesis->params.gas_limit;
     if (!node_rpc_read_tx(c, 0, v, tx))
         return false;
-    if (member(v, "nonce") == NULL)
+    if (node_rpc_member(v, "nonce") == NULL)
         tx->nonce = exec_state_get(s->evm.state, &tx->sender)->nonce;
-    if (member(v, "gas") == NULL)
+    if (node_rpc_member(v, "gas") == NULL)
         tx->gas_limit = gas_left;
     if (tx->gas_limit > gas_left)
         node_rpc_fail(c, NODE_RPC_SIM_BLOCK_GAS,
                       "block gas limit reached: remaining: %" PRIu64 ", required: %" PRIu64,
                       gas_left, tx->gas_limit);
-    if (tx->gas_limit > chain_gas)
-        tx->gas_limit = chain_gas;
-    if (s->gas_budget < tx->gas_limit && s->gas_budget < exec_tx_intrinsic_gas(tx))
-        node_rpc_fail(c, NODE_RPC_SIM_LIMIT, "the calls use more than %" PRIu64 " gas in all",
-                      NODE_RPC_CALL_GAS_MAX);
-    if (tx->gas_limit > s->gas_budget)
-        tx->gas_limit = s->gas_budget;
-    if (tx->type < 2u && member(v, "gasPrice") == NULL)
+    if (tx->type < 2u && node_rpc_member(v, "gasPrice") == NULL)
         tx->type = 2;
     tx->has_chain_id = true;
     tx->chain_id = s->evm.env.chain_id;
@@ -122,10 +108,15 @@ static enum exec_tx_verdict validate(struct simulation *s, const struct exec_tx 
 static bool run_call(struct simulation *s, struct block *b, uint32_t i, const json_t *v)
 {
     struct td_arena *arena = &s->c->worker->arena;
+    const uint64_t cap = s->c->rpc->backend.gas_cap;
+    const uint64_t total = cap > TOTAL_GAS_MAX ? cap : TOTAL_GAS_MAX;
     struct exec_tx *tx = &b->txs[i];
     struct node_simulator_result *r = &b->results[i];
     if (!read_call(s, tx, v, s->evm.env.gas_limit - b->used.gas))
         return false;
+    const bool capped = tx->gas_limit > cap;
+    if (capped)
+        tx->gas_limit = cap;
     r->verdict = validate(s, tx);
     if (!went_well(s, r->verdict == EXEC_TX_OK ? node_simulator_call(&s->evm, r, tx)
                                                : exec_state_error(s->evm.state)))
@@ -135,7 +126,13 @@ static bool run_call(struct simulation *s, struct block *b, uint32_t i, const js
                       exec_tx_verdict_text(r->verdict), i, s->evm.env.number);
         return false;
     }
-    s->gas_budget -= r->run.receipt.gas_used;
+    r->run.capped = capped;
+    s->gas_used += r->run.receipt.gas_used;
+    if (s->gas_used > total) {
+        node_rpc_fail(s->c, NODE_RPC_SIM_LIMIT, "the calls use more than %" PRIu64 " gas in all",
+                      total);
+        return false;
+    }
     b->used.gas += r->run.receipt.gas_used;
     b->used.native += r->run.receipt.native_used;
     b->used.bytes += r->run.receipt.pubdata_bytes;
@@ -253,54 +250,17 @@ static void put_block(struct node_text *t, const struct block *b, bool full)
 
 /* ---- overrides */
 
-static bool is_overridden(const struct node_rpc_overrides *o, const struct td_addr *addr,
-                          uint32_t count)
-{
-    for (uint32_t i = 0; i < count; i++)
-        if (td_addr_eq(&o->list[i].addr, addr))
-            return true;
-    return false;
-}
-
-static void move_precompile(struct simulation *s, const struct node_rpc_overrides *o, uint32_t i)
-{
-    const uint32_t index = exec_precompile_index(&o->list[i].addr, s->evm.env.upgrades);
-    const struct td_addr *to = &o->moves[i].to;
-    if (index == 0)
-        node_rpc_fail(s->c, NODE_RPC_SERVER,
-                      "movePrecompileToAddress: the account is not a precompile");
-    else if (td_addr_eq(to, &o->list[i].addr))
-        node_rpc_fail(s->c, NODE_RPC_SIM_MOVE_SELF,
-                      "movePrecompileToAddress: a precompile is moved to itself");
-    else if (is_overridden(o, to, o->count))
-        node_rpc_fail(s->c, NODE_RPC_SERVER,
-                      "movePrecompileToAddress: the destination is already overridden");
-    for (uint32_t k = 0; k < NODE_SIMULATOR_PRECOMPILES; k++)
-        if (s->evm.precompiles[k].moved && td_addr_eq(to, &s->evm.precompiles[k].to))
-            node_rpc_fail(s->c, NODE_RPC_SIM_MOVE_TWICE,
-                          "movePrecompileToAddress: two are moved to one address");
-    if (!s->c->done)
-        s->evm.precompiles[index - 1u] =
-            (struct node_simulator_precompile){.replaced = true, .moved = true, .to = *to};
-}
-
 /* Any override makes a precompile's address an ordinary account, for this block. */
 static bool read_state_overrides(struct simulation *s, struct node_rpc_overrides *o,
                                  const json_t *v)
 {
-    memset(s->evm.precompiles, 0, sizeof s->evm.precompiles);
     if (!node_rpc_read_overrides(s->c, 0, v, o))
         return false;
-    for (uint32_t i = 0; i < o->count && !s->c->done; i++) {
-        const uint32_t index = exec_precompile_index(&o->list[i].addr, s->evm.env.upgrades);
-        if (is_overridden(o, &o->list[i].addr, i))
-            node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
-        else if (o->moves[i].given)
-            move_precompile(s, o, i);
-        else if (index != 0)
-            s->evm.precompiles[index - 1u].replaced = true;
-    }
-    return !s->c->done;
+    for (uint32_t i = 0; i < o->count; i++)
+        for (uint32_t k = 0; k < i; k++)
+            if (td_addr_eq(&o->list[i].addr, &o->list[k].addr))
+                node_rpc_bad(s->c, place("stateOverrides"), "an account twice");
+    return node_rpc_precompiles_init(&s->evm.precompiles, s->c, o, s->evm.env.upgrades, true);
 }
 
 /* The block after the cursor, changed by `overrides` (or NULL), into s->evm.env. */
@@ -309,16 +269,15 @@ static bool read_env(struct simulation *s, const json_t *overrides)
     const struct node_genesis *g = s->c->rpc->backend.genesis;
     const uint64_t previous_s = s->evm.env.timestamp;
     struct exec_block_env *env = &s->evm.env;
-    bool renumbered;
+    struct node_rpc_overridden overridden;
     exec_call_env_next(env, &g->params, &s->cursor, 0);
     env->timestamp =
         previous_s + (g->block_interval_ms < 1000u ? 1u : g->block_interval_ms / 1000u);
     env->coinbase = s->coinbase;
     if (!s->validation)
         env->base_fee = exec_u256_of(0);
-    /* As a bound for the override: any will do, since each call is capped. */
-    env->gas_limit = member(overrides, "gasLimit") != NULL ? UINT64_MAX : s->gas_limit;
-    if (!node_rpc_read_block_overrides(s->c, 0, overrides, env, &renumbered))
+    env->gas_limit = s->gas_limit;
+    if (!node_rpc_read_block_overrides(s->c, 0, overrides, env, &overridden))
         return false;
     if (env->timestamp <= previous_s)
         node_rpc_fail(s->c, NODE_RPC_SIM_BLOCK_TIME,
@@ -345,7 +304,7 @@ static void run_block(struct simulation *s, const json_t *v)
 {
     struct td_arena *arena = &s->c->worker->arena;
     const struct td_arena_mark mark = td_arena_mark(arena);
-    const json_t *calls = member(v, "calls");
+    const json_t *calls = node_rpc_member(v, "calls");
     struct node_rpc_overrides overrides;
     struct block b = {.count = (uint32_t)json_array_size(calls)};
     b.txs = TD_ARENA_NEW(arena, struct exec_tx, b.count);
@@ -356,8 +315,8 @@ static void run_block(struct simulation *s, const json_t *v)
         (void)went_well(s, TD_E_NOSPACE);
         return;
     }
-    bool good = read_env(s, member(v, "blockOverrides")) &&
-                read_state_overrides(s, &overrides, member(v, "stateOverrides")) &&
+    bool good = read_env(s, node_rpc_member(v, "blockOverrides")) &&
+                read_state_overrides(s, &overrides, node_rpc_member(v, "stateOverrides")) &&
                 went_well(s, node_simulator_block(&s->evm, &s->cursor.block_hash, &overrides));
     for (uint32_t i = 0; good && i < b.count; i++)
         good = run_call(s, &b, i, json_array_get(calls, i));
@@ -371,7 +330,7 @@ static void run_block(struct simulation *s, const json_t *v)
 /* A gap before the block's number is filled with empty blocks. */
 static void run_up_to(struct simulation *s, const json_t *v)
 {
-    const json_t *given = member(member(v, "blockOverrides"), "number");
+    const json_t *given = node_rpc_member(node_rpc_member(v, "blockOverrides"), "number");
     uint64_t number = s->cursor.number + 1u;
     if (given != NULL && !node_rpc_read_u64(s->c, place("number"), given, &number))
         return;
@@ -395,7 +354,7 @@ static bool check_blocks(struct node_rpc_call *c, const json_t *blocks)
     else if (json_array_size(blocks) > BLOCKS_MAX)
         node_rpc_fail(c, NODE_RPC_SIM_LIMIT, "too many blocks: at most %u", BLOCKS_MAX);
     for (size_t i = 0; i < json_array_size(blocks) && !c->done; i++) {
-        const json_t *block = json_array_get(blocks, i), *calls = member(block, "calls");
+        const json_t *block = json_array_get(blocks, i), *calls = node_rpc_member(block, "calls");
         total += json_array_size(calls);
         if (!json_is_object(block) || (calls != NULL && !json_is_array(calls)))
             node_rpc_bad(c, place("blockStateCalls"), "want objects, with calls in an array");
@@ -403,15 +362,10 @@ static bool check_blocks(struct node_rpc_call *c, const json_t *blocks)
             node_rpc_fail(c, NODE_RPC_SIM_LIMIT,
                           "too many calls: at most %u in a block and %u in all", BLOCK_CALLS_MAX,
                           CALLS_MAX);
+        (void)node_rpc_known(c, place("blockStateCalls"), block,
+                             "blockOverrides stateOverrides calls");
     }
     return !c->done;
-}
-
-static bool flag(struct node_rpc_call *c, const json_t *options, const char *name)
-{
-    bool on = false;
-    return member(options, name) != NULL &&
-           node_rpc_read_bool(c, place(name), member(options, name), &on) && on;
 }
 
 static bool begin(struct simulation *s)
@@ -433,19 +387,22 @@ static bool begin(struct simulation *s)
     s->evm.env.timestamp = s->cursor.ts_ms / 1000u;
     s->coinbase = b->genesis->params.fee_vault;
     s->gas_limit = b->genesis->params.gas_limit;
-    s->gas_budget = NODE_RPC_CALL_GAS_MAX;
     return !s->c->done;
 }
 
 static void simulate(struct node_rpc_call *c)
 {
-    const json_t *options = node_rpc_param(c, 0), *blocks = member(options, "blockStateCalls");
-    if (!node_rpc_params(c, 1, 2) || !check_blocks(c, blocks))
+    const json_t *options = node_rpc_param(c, 0),
+                 *blocks = node_rpc_member(options, "blockStateCalls");
+    if (!node_rpc_params(c, 1, 2) ||
+        !node_rpc_known(c, place(NULL), options,
+                        "blockStateCalls validation traceTransfers returnFullTransactions") ||
+        !check_blocks(c, blocks))
         return;
     struct simulation s = {.c = c,
-                           .validation = flag(c, options, "validation"),
-                           .full = flag(c, options, "returnFullTransactions")};
-    s.evm.trace_transfers = flag(c, options, "traceTransfers");
+                           .validation = node_rpc_flag(c, 0, options, "validation"),
+                           .full = node_rpc_flag(c, 0, options, "returnFullTransactions")};
+    s.evm.trace_transfers = node_rpc_flag(c, 0, options, "traceTransfers");
     s.evm.metered = s.validation;
     if (!begin(&s))
         return;

@@ -6,9 +6,7 @@
 #include "node/rpc/format.h"
 #include "node/rpc/params.h"
 
-/* Of one answer: as many as go-ethereum's pool has slots for, and bytes that still print below
- * NODE_RPC_ANSWER_BYTES_MAX. */
-#define SNAPSHOT_TXS_MAX 5120u
+/* Of one answer: bytes that can still print below NODE_RPC_ANSWER_BYTES_MAX. */
 #define SNAPSHOT_BYTES_MAX (6u << 20)
 
 static void status(struct node_rpc_call *c)
@@ -56,7 +54,7 @@ static bool count_one(void *ctx, const struct node_mempool_tx *tx)
         return true;
     s->cap++;
     s->bytes_cap += tx->raw.len;
-    return s->cap < SNAPSHOT_TXS_MAX && s->bytes_cap < SNAPSHOT_BYTES_MAX;
+    return s->bytes_cap <= SNAPSHOT_BYTES_MAX;
 }
 
 static bool copy_one(void *ctx, const struct node_mempool_tx *tx)
@@ -83,6 +81,12 @@ static void take(struct node_rpc_call *c)
     if (s.has_only)
         s.only = *(const struct td_addr *)c->keep;
     node_mempool_each(m, count_one, &s);
+    if (s.bytes_cap > SNAPSHOT_BYTES_MAX) {
+        node_rpc_fail(c, NODE_RPC_LIMIT,
+                      "the transactions exceed %u bytes: use txpool_status or txpool_contentFrom",
+                      SNAPSHOT_BYTES_MAX);
+        return;
+    }
     struct snapshot *k = node_rpc_keep_copy(c, sizeof s + s.cap * sizeof *s.entries + s.bytes_cap);
     if (k == NULL)
         return;

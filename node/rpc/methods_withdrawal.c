@@ -133,8 +133,8 @@ static bool knows_l2_bridge(struct node_rpc_call *c)
 /* A quantity in the object that is argument 0; *out stays where the member is left out. */
 static bool read_member(struct node_rpc_call *c, const char *name, bool required, uint64_t *out)
 {
-    const json_t *v = json_object_get(node_rpc_param(c, 0), name);
-    return (!required && (v == NULL || json_is_null(v))) ||
+    const json_t *v = node_rpc_member(node_rpc_param(c, 0), name);
+    return (!required && v == NULL) ||
            node_rpc_read_u64(c, (struct node_rpc_place){0, name}, v, out);
 }
 
@@ -144,9 +144,10 @@ static bool read_position(struct node_rpc_call *c, struct node_rpc_span *span, u
 {
     struct node_chain_point newest;
     uint64_t batch = 0;
-    if (!node_rpc_params(c, 1, 1) || !read_member(c, "batch", true, &batch) ||
-        !read_member(c, "index", true, index) || !node_rpc_keeps_batches(c) ||
-        !node_rpc_newest_point(c, &newest))
+    if (!node_rpc_params(c, 1, 1) ||
+        !node_rpc_known(c, (struct node_rpc_place){0, NULL}, node_rpc_param(c, 0), "batch index") ||
+        !read_member(c, "batch", true, &batch) || !read_member(c, "index", true, index) ||
+        !node_rpc_keeps_batches(c) || !node_rpc_newest_point(c, &newest))
         return false;
     const enum td_error err = node_rpc_span_get(c, span, &newest, batch);
     if (err == TD_E_NOTFOUND)
@@ -254,15 +255,14 @@ static void list_message(void *ctx, const struct node_rpc_message *m)
 
 static bool read_filter(struct node_rpc_call *c, struct listing *l)
 {
-    const json_t *filter = node_rpc_param(c, 0), *to = json_object_get(filter, "to");
-    if (!node_rpc_params(c, 0, 1) || !node_rpc_keeps_batches(c))
+    const json_t *filter = node_rpc_param(c, 0), *to = node_rpc_member(filter, "to");
+    if (!node_rpc_params(c, 0, 1) ||
+        !node_rpc_known(c, (struct node_rpc_place){0, NULL}, filter, "to batch index") ||
+        !node_rpc_keeps_batches(c))
         return false;
-    if (filter != NULL && !json_is_object(filter))
-        node_rpc_bad(c, (struct node_rpc_place){0, NULL}, "an object");
     l->batch = node_rpc_batches_finalized(c);
-    l->filters = to != NULL && !json_is_null(to);
-    return !c->done && read_member(c, "batch", false, &l->batch) &&
-           read_member(c, "index", false, &l->index) &&
+    l->filters = to != NULL;
+    return read_member(c, "batch", false, &l->batch) && read_member(c, "index", false, &l->index) &&
            (!l->filters || node_rpc_read_addr(c, (struct node_rpc_place){0, "to"}, to, &l->to));
 }
 

@@ -1,6 +1,8 @@
 #include "node/rpc/params.h"
 
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/core/hex.h"
 
@@ -24,6 +26,68 @@ void node_rpc_bad(struct node_rpc_call *c, struct node_rpc_place at, const char 
 {
     node_rpc_fail(c, NODE_RPC_PARAMS, "invalid argument %zu: %s%s%s", at.argument,
                   at.member == NULL ? "" : at.member, at.member == NULL ? "" : ": ", want);
+}
+
+/* ---- objects.  jansson's iteration wants a mutable one and changes nothing. */
+
+const json_t *node_rpc_member(const json_t *object, const char *name)
+{
+    const json_t *exact = json_object_get(object, name);
+    const char *key;
+    json_t *value;
+    if (exact != NULL && !json_is_null(exact))
+        return exact;
+    json_object_foreach((json_t *)(uintptr_t)object, key, value)
+    {
+        if (!json_is_null(value) && strcasecmp(key, name) == 0)
+            return value;
+    }
+    return NULL;
+}
+
+bool node_rpc_flag(struct node_rpc_call *c, size_t argument, const json_t *object, const char *name)
+{
+    const json_t *v = node_rpc_member(object, name);
+    bool on = false;
+    return v != NULL && node_rpc_read_bool(c, (struct node_rpc_place){argument, name}, v, &on) &&
+           on;
+}
+
+bool node_rpc_is_blank(const json_t *v)
+{
+    return v == NULL || json_is_null(v) || json_is_false(v) ||
+           (json_is_array(v) && json_array_size(v) == 0) ||
+           (json_is_object(v) && json_object_size(v) == 0);
+}
+
+static bool is_among(const char *names, const char *key)
+{
+    while (*names != '\0') {
+        const size_t len = strcspn(names, " ");
+        if (strncasecmp(names, key, len) == 0 && key[len] == '\0')
+            return true;
+        names += len + (names[len] == ' ');
+    }
+    return false;
+}
+
+bool node_rpc_known(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
+                    const char *names)
+{
+    const char *key;
+    json_t *value;
+    if (v != NULL && !json_is_object(v))
+        node_rpc_bad(c, at, "want an object");
+    json_object_foreach((json_t *)(uintptr_t)v, key, value)
+    {
+        char text[384];
+        if (node_rpc_is_blank(value) || is_among(names, key))
+            continue;
+        snprintf(text, sizeof text, "unknown member %.64s", key);
+        node_rpc_bad(c, at, text);
+        break;
+    }
+    return !c->done;
 }
 
 /* ---- values */
@@ -252,17 +316,13 @@ bool node_rpc_param_state_block(struct node_rpc_call *c, size_t i, struct node_r
         return read_hash_ref(c, place_of(i), v, out);
     if (!json_is_object(v))
         return node_rpc_read_block(c, place_of(i), v, out);
-    const json_t *hash = json_object_get(v, "blockHash"),
-                 *number = json_object_get(v, "blockNumber"),
-                 *canonical = json_object_get(v, "requireCanonical");
-    bool ignored; /* final blocks are all canonical */
-    if ((hash == NULL) == (number == NULL)) {
+    const json_t *hash = node_rpc_member(v, "blockHash"),
+                 *number = node_rpc_member(v, "blockNumber");
+    if ((hash == NULL) == (number == NULL))
         node_rpc_bad(c, place_of(i), "want one of blockHash and blockNumber");
+    (void)node_rpc_flag(c, i, v, "requireCanonical"); /* final blocks all are */
+    if (!node_rpc_known(c, place_of(i), v, "blockHash blockNumber requireCanonical"))
         return false;
-    }
-    if (canonical != NULL)
-        (void)node_rpc_read_bool(c, (struct node_rpc_place){i, "requireCanonical"}, canonical,
-                                 &ignored);
     if (hash != NULL)
         return read_hash_ref(c, (struct node_rpc_place){i, "blockHash"}, hash, out);
     return node_rpc_read_block(c, (struct node_rpc_place){i, "blockNumber"}, number, out);

@@ -21,6 +21,19 @@ struct node_rpc_place {
 };
 void node_rpc_bad(struct node_rpc_call *c, struct node_rpc_place at, const char *want);
 
+/* A member of `object`, in any letter case as go-ethereum reads them; NULL when it is left out or
+ * null, or `object` is none. */
+const json_t *node_rpc_member(const json_t *object, const char *name);
+/* The same as a boolean; false when left out. */
+bool node_rpc_flag(struct node_rpc_call *c, size_t argument, const json_t *object,
+                   const char *name);
+/* `v` (NULL: left out) must be an object with no members but `names`, which blanks separate. Others
+ * pass while they ask for nothing: null, false or empty.  False: answered. */
+bool node_rpc_known(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
+                    const char *names);
+/* Does it ask for nothing? */
+bool node_rpc_is_blank(const json_t *v);
+
 /* v must be there (NULL complains).  True: *out filled. */
 bool node_rpc_read_addr(struct node_rpc_call *c, struct node_rpc_place at, const json_t *v,
                         struct td_addr *out);

@@ -38,7 +38,6 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
     const struct node_rpc_backend *b = &c->rpc->backend;
     const struct exec_recoverer recoverer = node_chain_recoverer(b->chain);
     uint8_t header[BFT_HEADER_BYTES];
-    struct node_rpc_state state;
     struct td_writer w;
     struct td_arena arena;
     td_writer_init(&w, header, sizeof header);
@@ -58,8 +57,7 @@ static enum td_error run(struct replay *r, struct node_rpc_call *c, const struct
                                                                  : EXEC_BLOCK_ARENA_BYTES;
     if (td_mem_arena_new(&arena, room) != TD_OK)
         return TD_E_NOMEM;
-    node_rpc_state_init(&state, b, &c->worker->state_arena, block->header.height - 1u);
-    const struct exec_reader reader = node_rpc_state_reader(&state);
+    const struct exec_reader reader = node_rpc_state_reader(r->watcher->before);
     enum td_error err = exec_block(&b->genesis->params, &as, &reader, &ports, &arena,
                                    &point->cursor, &point->batch, &r->result);
     td_mem_arena_free(&arena);
@@ -84,6 +82,8 @@ bool node_rpc_replay(struct node_rpc_call *c, const struct node_block *block,
                       "block %" PRIu64 " cannot be run again: this node keeps %s, only what "
                       "stood after block %" PRIu64 " and newer ones",
                       height, node_rpc_keeps(c), oldest);
+    if (err != TD_OK && node_rpc_state_late(watcher->before))
+        node_rpc_fail(c, NODE_RPC_LIMIT, NODE_RPC_TRACE_LATE);
     node_rpc_fail_error(c, err, "block run again");
     if (!c->done && r.result.gas_used != block->gas_used)
         node_rpc_fail(c, NODE_RPC_INTERNAL, "block %" PRIu64 " run again differs from its receipts",

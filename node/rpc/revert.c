@@ -1,5 +1,6 @@
 #include "node/rpc/revert.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -49,6 +50,8 @@ static void error_text(char *out, size_t cap, struct td_bytes arguments)
     size_t take = len.w[0] < cap - 1u ? (size_t)len.w[0] : cap - 1u;
     memcpy(out, at + 32, take);
     out[take] = '\0';
+    if (take < len.w[0])
+        memcpy(out + take - 3u, "...", sizeof "...");
 }
 
 void node_rpc_revert_reason(char out[NODE_RPC_REASON_BYTES], struct td_bytes data)
@@ -78,11 +81,15 @@ const char *node_rpc_missing_text(enum exec_missing missing)
 
 void node_rpc_run_text(char out[NODE_RPC_RUN_TEXT_BYTES], const struct exec_call_result *run)
 {
-    char reason[NODE_RPC_REASON_BYTES] = "";
+    char reason[NODE_RPC_REASON_BYTES] = "", cap[80] = "";
+    if (run->capped && exec_call_exhausted(run))
+        snprintf(cap, sizeof cap,
+                 " (used %" PRIu64 " of the %" PRIu64 " gas that rpc.gas_cap allows)",
+                 run->receipt.gas_used, run->gas_limit);
     if (run->receipt.status == EXEC_REVERT)
         node_rpc_revert_reason(reason, run->receipt.output);
-    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s", exec_status_text(run->receipt.status),
-             reason[0] == '\0' ? "" : ": ", reason, node_rpc_missing_text(run->missing));
+    snprintf(out, NODE_RPC_RUN_TEXT_BYTES, "%s%s%s%s%s", exec_status_text(run->receipt.status),
+             reason[0] == '\0' ? "" : ": ", reason, cap, node_rpc_missing_text(run->missing));
 }
 
 void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *run)
@@ -93,4 +100,14 @@ void node_rpc_fail_run(struct node_rpc_call *c, const struct exec_call_result *r
         node_rpc_fail_data(c, NODE_RPC_REVERTED, text, run->receipt.output);
     else
         node_rpc_fail(c, NODE_RPC_SERVER, "%s", text);
+}
+
+void node_rpc_fail_capped(struct node_rpc_call *c, const struct exec_call_result *run,
+                          uint64_t asked)
+{
+    if (run->capped && asked != 0 && run->receipt.status == EXEC_OUT_OF_GAS)
+        node_rpc_fail(c, NODE_RPC_SERVER,
+                      "gas required exceeds allowance (%" PRIu64 "): the call asks for %" PRIu64
+                      ", more than this node's rpc.gas_cap",
+                      run->gas_limit, asked);
 }

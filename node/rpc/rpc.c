@@ -262,6 +262,8 @@ enum td_error node_rpc_new(struct node_rpc **out, const struct node_rpc_options 
         return TD_E_NOMEM;
     json_object_seed(0); /* before there are threads */
     r->backend = *options->backend;
+    if (r->backend.gas_cap == 0)
+        r->backend.gas_cap = NODE_RPC_GAS_CAP_DEFAULT;
     r->log = options->log;
     r->base = options->base;
     r->batch_max = options->batch_max == 0 ? NODE_RPC_BATCH_DEFAULT : options->batch_max;

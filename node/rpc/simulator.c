@@ -70,32 +70,6 @@ static struct node_log *merge_logs(struct td_arena *arena, const struct exec_log
     return out;
 }
 
-/* ---- precompiles that are replaced or moved
- *
- * The executor, whose code is proven, has no table of precompiles to change.  It picks what to run
- * by a message's code_addr after the tracer has seen the message, so the tracer redirects that. */
-
-/* Where the code of a replaced precompile's account is run from: an address nobody has a key of. */
-static struct td_addr stand_in_addr(uint32_t i)
-{
-    struct td_addr addr = exec_precompile_address(i + 1u);
-    memcpy(addr.b, "simulated precompile", TD_ADDR_BYTES - 2u);
-    return addr;
-}
-
-static void redirect(const struct node_simulator *s, struct td_addr *code_addr)
-{
-    for (uint32_t i = 0; i < NODE_SIMULATOR_PRECOMPILES; i++) {
-        if (s->precompiles[i].moved && td_addr_eq(code_addr, &s->precompiles[i].to)) {
-            *code_addr = exec_precompile_address(i + 1u);
-            return;
-        }
-    }
-    const uint32_t index = exec_precompile_index(code_addr, s->env.upgrades);
-    if (index != 0 && s->precompiles[index - 1u].replaced)
-        *code_addr = stand_in_addr(index - 1u);
-}
-
 /* ---- the tracer */
 
 static void step(void *self, const struct exec_trace_step *at)
@@ -119,8 +93,7 @@ static void enter(void *self, const struct exec_message *msg)
         s->run_env.base_fee = s->env.base_fee;
     if (creation || msg->kind == EXEC_CALL)
         add_transfer(s, &msg->sender, &msg->to, &msg->value);
-    if (!creation) /* the runner's own, mutable message */
-        redirect(s, (struct td_addr *)(uintptr_t)&msg->code_addr);
+    node_rpc_precompiles_redirect(&s->precompiles, msg);
 }
 
 static void leave(void *self, const struct exec_message *msg, const struct exec_outcome *out)
@@ -171,9 +144,10 @@ enum td_error node_simulator_block(struct node_simulator *s, const struct td_has
     exec_state_tx_begin(s->state);
     for (uint32_t i = 0; i < overrides->count; i++)
         apply_override(s->state, &overrides->list[i]);
-    for (uint32_t i = 0; i < NODE_SIMULATOR_PRECOMPILES; i++) {
-        const struct td_addr addr = exec_precompile_address(i + 1u), stand_in = stand_in_addr(i);
-        if (s->precompiles[i].replaced)
+    for (uint32_t i = 0; i < NODE_RPC_PRECOMPILES; i++) {
+        const struct td_addr addr = exec_precompile_address(i + 1u),
+                             stand_in = node_rpc_precompile_stand_in(i);
+        if (s->precompiles.at[i].replaced)
             exec_state_set_code(s->state, &stand_in, exec_state_code(s->state, &addr));
     }
     exec_state_tx_end(s->state);
@@ -225,7 +199,7 @@ enum td_error node_simulator_call(struct node_simulator *s, struct node_simulato
     s->newest = NULL;
     s->gas_left = 0;
     td_arena_reset(vm.arena);
-    *out = (struct node_simulator_result){.verdict = EXEC_TX_OK};
+    *out = (struct node_simulator_result){.run.gas_limit = tx->gas_limit};
     out->verdict = exec_tx_call(&vm, tx, s->metered, &out->run.receipt);
     out->run.missing = vm.missing;
     enum td_error err = out->run.receipt.err != TD_OK ? out->run.receipt.err : s->err;

@@ -6,20 +6,10 @@
  * in its arena. */
 #pragma once
 
-#include "executor/precompiles.h"
-#include "node/rpc/arguments.h"
+#include "node/rpc/precompiles.h"
 #include "node/rpc/state.h"
 
-/* The addresses 0x01 to 0x11, which the EVM treats as precompiles. */
-#define NODE_SIMULATOR_PRECOMPILES EXEC_PRECOMPILE_P256
 #define NODE_SIMULATOR_DEPTH 1026u /* frames open at once */
-
-/* What one block's state overrides do to a precompile. */
-struct node_simulator_precompile {
-    bool replaced; /* its address is an ordinary account */
-    bool moved;    /* it answers at `to` */
-    struct td_addr to;
-};
 
 struct node_simulator_transfer;
 
@@ -27,7 +17,7 @@ struct node_simulator {
     bool trace_transfers;
     bool metered; /* gas as a transaction pays it, proving and published bytes included */
     struct exec_block_env env;
-    struct node_simulator_precompile precompiles[NODE_SIMULATOR_PRECOMPILES]; /* by index - 1 */
+    struct node_rpc_precompiles precompiles;
     struct exec_state *state;
     /* The rest is the simulator's own. */
     struct node_rpc_worker *worker;
@@ -58,8 +48,8 @@ TD_MUST_CHECK enum td_error node_simulator_begin(struct node_simulator *s,
 TD_MUST_CHECK enum td_error node_simulator_block(struct node_simulator *s,
                                                  const struct td_hash *parent,
                                                  const struct node_rpc_overrides *overrides);
-/* Run tx without looking at its nonce or signature.  Its gas limit is at most the chain's.  With a
- * fee cap of 0 it pays nothing, whatever the base fee. */
+/* Run tx without looking at its nonce or signature.  Its gas limit is at most the node's cap.  With
+ * a fee cap of 0 it pays nothing, whatever the base fee. */
 TD_MUST_CHECK enum td_error node_simulator_call(struct node_simulator *s,
                                                 struct node_simulator_result *out,
                                                 const struct exec_tx *tx);

@@ -47,6 +47,58 @@ static enum td_error env_next(struct node_rpc_call *c, struct node_rpc_stage *s)
     return TD_OK;
 }
 
+/* ---- replaced precompiles */
+
+static void step(void *self, const struct exec_trace_step *at)
+{
+    const struct exec_tracer *w = ((const struct node_rpc_stage *)self)->watcher;
+    if (w != NULL && w->step != NULL)
+        w->step(w->self, at);
+}
+
+static void enter(void *self, const struct exec_message *msg)
+{
+    const struct node_rpc_stage *s = self;
+    if (s->watcher != NULL && s->watcher->enter != NULL)
+        s->watcher->enter(s->watcher->self, msg);
+    node_rpc_precompiles_redirect(&s->precompiles, msg);
+}
+
+static void leave(void *self, const struct exec_message *msg, const struct exec_outcome *out)
+{
+    const struct exec_tracer *w = ((const struct node_rpc_stage *)self)->watcher;
+    if (w != NULL && w->leave != NULL)
+        w->leave(w->self, msg, out);
+}
+
+void node_rpc_stage_watch(struct node_rpc_stage *s, const struct exec_tracer *watcher)
+{
+    s->watcher = watcher;
+    s->redirector = (struct exec_tracer){.self = s, .step = step, .enter = enter, .leave = leave};
+    s->at.tracer = s->precompiles.any ? &s->redirector : watcher;
+}
+
+static enum td_error add_stand_ins(struct node_rpc_stage *s, struct td_arena *arena)
+{
+    const struct node_rpc_overrides *o = &s->overrides;
+    struct exec_override *list = TD_ARENA_NEW(arena, struct exec_override, (size_t)2 * o->count);
+    if (list == NULL)
+        return TD_E_NOSPACE;
+    s->at.overrides = list;
+    for (uint32_t i = 0; i < o->count; i++) {
+        const uint32_t index = exec_precompile_index(&o->list[i].addr, s->env.upgrades);
+        list[i] = o->list[i];
+        if (index != 0 && o->list[i].has_code)
+            list[s->at.override_count++] =
+                (struct exec_override){.addr = node_rpc_precompile_stand_in(index - 1u),
+                                       .has_code = true,
+                                       .code = o->list[i].code};
+    }
+    return TD_OK;
+}
+
+/* ---- the stage */
+
 bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                          struct node_rpc_value state_overrides,
                          struct node_rpc_value block_overrides)
@@ -54,37 +106,37 @@ bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
     struct node_rpc_worker *w = c->worker;
     struct node_rpc_block_ref ref;
     uint64_t number;
-    bool renumbered;
     if (!node_rpc_read_tx(c, 0, node_rpc_param(c, 0), &out->tx) ||
         !node_rpc_param_state_block(c, 1, &ref) || !node_rpc_state_number(c, &ref, &number) ||
         !node_rpc_read_overrides(c, state_overrides.argument, state_overrides.v, &out->overrides))
         return false;
-    out->tx.nonce = 0; /* any nonce is right */
-    for (uint32_t i = 0; i < out->overrides.count; i++)
-        if (out->overrides.moves[i].given)
-            node_rpc_bad(
-                c, (struct node_rpc_place){state_overrides.argument, "movePrecompileToAddress"},
-                "only eth_simulateV1 has it");
+    out->pending = ref.pending;
     node_rpc_state_init(&out->state, &c->rpc->backend, &w->state_arena, number);
     enum td_error err = ref.pending ? env_next(c, out) : env_of(c, number, &out->env);
     node_rpc_fail_error(c, err, "block");
     if (!node_rpc_read_block_overrides(c, block_overrides.argument, block_overrides.v, &out->env,
-                                       &renumbered))
+                                       &out->overridden) ||
+        !node_rpc_precompiles_init(&out->precompiles, c, &out->overrides, out->env.upgrades, false))
         return false;
-    if (out->env.gas_limit > NODE_RPC_CALL_GAS_MAX &&
-        (out->tx.gas_limit == 0 || out->tx.gas_limit > NODE_RPC_CALL_GAS_MAX))
-        out->tx.gas_limit = NODE_RPC_CALL_GAS_MAX;
+    if (out->env.gas_limit > c->rpc->backend.genesis->params.gas_limit)
+        node_rpc_bad(c, (struct node_rpc_place){block_overrides.argument, "gasLimit"},
+                     "want 1 up to the chain's block gas limit");
     out->reader = node_rpc_state_reader(&out->state);
-    out->at = (struct exec_call_at){.block = &out->env,
-                                    .parent_hash = ref.pending && !renumbered ? &out->parent : NULL,
-                                    .reader = &out->reader,
-                                    .overrides = out->overrides.list,
-                                    .override_count = out->overrides.count,
-                                    .arena = &w->state_arena,
-                                    .vm_arena = &w->vm_arena,
-                                    .cancelled = node_rpc_state_late,
-                                    .cancelled_self = &out->state};
-    return true;
+    out->at = (struct exec_call_at){
+        .block = &out->env,
+        .parent_hash = ref.pending && !out->overridden.number ? &out->parent : NULL,
+        .reader = &out->reader,
+        .overrides = out->overrides.list,
+        .override_count = out->overrides.count,
+        .gas_cap = c->rpc->backend.gas_cap,
+        .arena = &w->state_arena,
+        .vm_arena = &w->vm_arena,
+        .cancelled = node_rpc_state_late,
+        .cancelled_self = &out->state};
+    node_rpc_stage_watch(out, NULL);
+    if (out->precompiles.any)
+        node_rpc_fail_error(c, add_stand_ins(out, &w->arena), "arguments");
+    return !c->done;
 }
 
 void node_rpc_fail_stage(struct node_rpc_call *c, enum td_error err)

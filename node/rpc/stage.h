@@ -2,18 +2,19 @@
  * the state that stood there. */
 #pragma once
 
-#include "node/rpc/arguments.h"
+#include "node/rpc/precompiles.h"
 #include "node/rpc/state.h"
-
-/* Time is not checked within a frame or a precompile, so where blocks have more gas than this, it
- * bounds a call: the slowest instructions take some seconds for it. */
-#define NODE_RPC_CALL_GAS_MAX (UINT64_C(1) << 28)
 
 struct node_rpc_stage {
     struct exec_tx tx;
+    bool pending; /* its block is the next one */
     struct exec_block_env env;
     struct exec_call_at at; /* borrows the rest, and the worker's state_arena and vm_arena */
     struct node_rpc_overrides overrides;
+    struct node_rpc_overridden overridden;
+    struct node_rpc_precompiles precompiles;
+    const struct exec_tracer *watcher; /* or NULL */
+    struct exec_tracer redirector;     /* at.tracer where precompiles are replaced */
     struct node_rpc_state state;
     struct exec_reader reader;
     struct td_hash parent;
@@ -29,5 +30,7 @@ struct node_rpc_value {
 bool node_rpc_stage_init(struct node_rpc_stage *out, struct node_rpc_call *c,
                          struct node_rpc_value state_overrides,
                          struct node_rpc_value block_overrides);
+/* Let `watcher`, which is borrowed, follow the runs. */
+void node_rpc_stage_watch(struct node_rpc_stage *s, const struct exec_tracer *watcher);
 /* Answer what exec_call and its like could not do; TD_OK does nothing. */
 void node_rpc_fail_stage(struct node_rpc_call *c, enum td_error err);

@@ -10,7 +10,7 @@
  * decoded form are below this together (STORE_CHAIN_BYTES_MAX for the receipts' row, as much
  * again for their views). */
 #define ARENA_BYTES (2u * STORE_CHAIN_BYTES_MAX + (64u << 20))
-/* The state of a run: a block's gas pays for 2,100 a slot, and 640 bytes each are 10 MiB for 30 M;
+/* The state of a run: a slot takes 2,100 gas and 640 bytes, which is 15 MiB for 50 M gas;
  * memory copied by creations is larger.  What does not fit ends a call, not the node. */
 #define STATE_BYTES (256u << 20)
 /* Kept by an idle worker, per arena. */
@@ -21,7 +21,7 @@
 enum td_error node_rpc_worker_init(struct node_rpc_worker *w, struct node_rpc *r)
 {
     *w = (struct node_rpc_worker){.rpc = r};
-    size_t vm = exec_evm_arena_bytes(r->backend.genesis->params.gas_limit);
+    size_t vm = exec_evm_arena_bytes(r->backend.gas_cap);
     w->parts = calloc(r->batch_max, sizeof *w->parts);
     enum td_error err = w->parts == NULL ? TD_E_NOMEM : td_mem_arena_new(&w->arena, ARENA_BYTES);
     if (err == TD_OK)

@@ -334,22 +334,36 @@ static void expect_cut_short(json_t *answers, const char *why)
     json_decref(answers);
 }
 
-Test(rpc_pool, a_batch_does_not_copy_the_pool_for_each_call)
+/* Adds 100 kB to the pool. */
+static struct td_hash add_large(uint32_t from, uint64_t nonce)
 {
     static const uint8_t DATA[100000];
-    static char criteria[50000], param[80];
-    struct exec_tx tx = plain(0);
+    struct exec_tx tx = plain(nonce);
     struct td_secp_key key;
     struct td_bytes raw;
     tx.data = td_bytes_of(DATA, sizeof DATA);
     tx.gas_limit = 2000000;
-    genesis_key(w.bed.wallet.secp, &key, 0);
+    genesis_key(w.bed.wallet.secp, &key, from);
     cr_assert_eq(node_ledger_sign(&w.bed.wallet, &tx, &key), TD_OK);
     cr_assert_eq(node_ledger_encode(&w.bed.wallet, &raw, &tx), TD_OK);
     td_keccak256(&tx.hash, raw.ptr, raw.len);
     cr_assert_eq(node_mempool_add(w.pool, &tx, raw, 0), NODE_MEMPOOL_OK);
+    return tx.hash;
+}
+
+Test(rpc_pool, a_pool_too_large_to_show_is_not_shown_in_part)
+{
+    for (uint32_t i = 0; i < 64; i++)
+        (void)add_large(i / 16u, i % 16u);
+    expect_part(rpc_call(&w, 0, "txpool_inspect", " "), "use txpool_status or txpool_contentFrom");
+}
+
+Test(rpc_pool, a_batch_does_not_copy_the_pool_for_each_call)
+{
+    static char criteria[50000], param[80];
+    const struct td_hash hash = add_large(0, 0);
     expect_cut_short(ask_batch(200, "txpool_inspect", ""), "copy more than");
-    snprintf(param, sizeof param, "\"%s\"", rpc_hex(tx.hash.b, TD_HASH_BYTES));
+    snprintf(param, sizeof param, "\"%s\"", rpc_hex(hash.b, TD_HASH_BYTES));
     expect_cut_short(ask_batch(200, "eth_getTransactionByHash", param), "copy more than");
 
     for (unsigned i = 0, len = 0; i < 1000; i++)

@@ -81,7 +81,7 @@ Test(rpc_run, failures)
            "{\"code\":-32000,\"message\":\"invalid opcode\"}");
     expect(run("eth_estimateGas", "\"data\":\"0x04\"", "", "null"),
            "{\"code\":-32000,\"message\":\"invalid opcode\"}");
-    expect(run("eth_call", "\"data\":\"0x06\"", "", "null"),
+    expect(run("eth_call", "\"data\":\"0x06\",\"gas\":\"0x100000\"", "", "null"),
            "{\"code\":-32000,\"message\":\"out of gas\"}");
     expect_part(run("eth_estimateGas", "\"data\":\"0x06\"", "", "null"), "(txNativeMax)");
     expect(rpc_call(&w, 0, "eth_call", "{\"from\":\"" AT "\",\"to\":\"" AT "\",\"value\":\"0x1\"}"),

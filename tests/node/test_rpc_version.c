@@ -115,7 +115,7 @@ Test(rpc_version, a_call_is_bounded_by_gas_and_an_estimate_names_the_cap)
     cr_expect_str_eq(run("eth_call", LOOP("0f4240")), "\"0x\"");
     expect_part(run("eth_estimateGas", LOOP("0f4240")),
                 "gas required exceeds allowance (16777216): exceeds the cap of 16777216 gas");
-    expect_part(run("eth_call", LOOP("1e8480")), "\"out of gas\"");
+    expect_part(run("eth_call", LOOP("1e8480")), "\"out of gas (");
     /* 3,000 hashes of 16 KiB: 9 M gas, 330 M units. */
     static const char HASHES[] = "610bb85b6140005f2050600190038060035700";
     cr_expect_str_eq(run("eth_call", HASHES), "\"0x\"");

@@ -1,6 +1,6 @@
-/* executor/call: eth_estimateGas.  Goal: the estimate is the least limit.  Method: a table of
- * contracts; a transaction with the estimate passes through exec_tx_apply, which shares no search
- * with it, and with one unit less it does not; then the ways an estimate fails. */
+/* executor/call: eth_estimateGas.  Goal: the estimate is near the least limit, in few runs. Method:
+ * a table of contracts; a transaction with the estimate passes through exec_tx_apply, which shares
+ * no search with it, and with 1.5 % less it does not; then the ways an estimate fails. */
 #include <criterion/criterion.h>
 
 #include "tests/executor/call/at.h"
@@ -48,14 +48,16 @@ static struct exec_estimate estimate(const struct exec_tx *tx)
     return e;
 }
 
-static void expect_least(const struct exec_tx *tx, const char *what)
+/* An estimate of up to three runs is exact. */
+static void expect_near(const struct exec_tx *tx, const char *what, uint32_t runs_max)
 {
     struct exec_estimate e = estimate(tx);
     cr_assert_eq(e.verdict, EXEC_ESTIMATE_OK, "%s: %s, %s", what,
                  exec_tx_verdict_text(e.call.verdict), exec_status_text(e.call.receipt.status));
     cr_expect(passes(tx, e.gas), "%s: %lu fails", what, (unsigned long)e.gas);
-    cr_expect(!passes(tx, e.gas - 1u), "%s: %lu is not the least", what, (unsigned long)e.gas);
-    cr_expect_leq(e.runs, 24, "%s: %u runs", what, e.runs);
+    cr_expect(!passes(tx, runs_max <= 3 ? e.gas - 1u : e.gas - e.gas * 15u / 1000u),
+              "%s: %lu is too high", what, (unsigned long)e.gas);
+    cr_expect_leq(e.runs, runs_max, "%s: %u runs", what, e.runs);
     cr_expect_leq(e.call.receipt.gas_used, e.gas);
     cr_expect_null(e.call.state);
 }
@@ -65,24 +67,26 @@ static void expect_least(const struct exec_tx *tx, const char *what)
 
 static const struct {
     const char *what, *code;
+    uint32_t runs_max;
     bool native_bound, pubdata_bound;
 } CASES[] = {
-    {"nothing", "STOP", false, false},
-    {"one slot", "1 0 SSTORE", false, false},
-    {"a loop", "500 next: 1 SWAP1 SUB DUP1 @next JUMPI", false, false},
-    {"refund", "0 7 SSTORE 0 8 SSTORE", false, false},
-    {"set and refund", "1 0 SSTORE 0 0 SSTORE 0 7 SSTORE", false, false},
+    {"nothing", "STOP", 2, false, false},
+    {"one slot", "1 0 SSTORE", 2, false, false},
+    {"a loop", "500 next: 1 SWAP1 SUB DUP1 @next JUMPI", 2, false, false},
+    {"refund", "0 7 SSTORE 0 8 SSTORE", 7, false, false},
+    {"set and refund", "1 0 SSTORE 0 0 SSTORE 0 7 SSTORE", 7, false, false},
     /* EIP-150: the inner call must get 50,000 of 63/64ths, asked for as everything. */
-    {"nested", "0 0 0 0 0 0x200 GAS CALL @ok JUMPI 0 0 REVERT ok:", false, false},
-    {"twice nested", "0 0 0 0 0 0x201 GAS CALL @ok JUMPI 0 0 REVERT ok:", false, false},
-    {"asks for a fixed part", "0 0 0 0 0 0x200 60000 CALL @ok JUMPI 0 0 REVERT ok:", false, false},
-    {"stipend", "0 0 0 0 1 0x300 0 CALL @ok JUMPI 0 0 REVERT ok:", false, false},
-    {"insists on gas left", "150000 GAS GT @ok JUMPI 0 0 REVERT ok:", false, false},
-    {"creates", "0 0 0 CREATE POP", false, false},
-    {"bound by native units", "600 next: " MULMODS MULMODS "1 SWAP1 SUB DUP1 @next JUMPI", true,
+    {"nested", "0 0 0 0 0 0x200 GAS CALL @ok JUMPI 0 0 REVERT ok:", 5, false, false},
+    {"twice nested", "0 0 0 0 0 0x201 GAS CALL @ok JUMPI 0 0 REVERT ok:", 5, false, false},
+    {"asks for a fixed part", "0 0 0 0 0 0x200 60000 CALL @ok JUMPI 0 0 REVERT ok:", 5, false,
      false},
-    {"bound by bytes", "1 NOT DUP1 100 SSTORE 101 SSTORE 1 NOT DUP1 102 SSTORE 103 SSTORE", false,
-     true},
+    {"stipend", "0 0 0 0 1 0x300 0 CALL @ok JUMPI 0 0 REVERT ok:", 6, false, false},
+    {"insists on gas left", "150000 GAS GT @ok JUMPI 0 0 REVERT ok:", 12, false, false},
+    {"creates", "0 0 0 CREATE POP", 2, false, false},
+    {"bound by native units", "600 next: " MULMODS MULMODS "1 SWAP1 SUB DUP1 @next JUMPI", 2, true,
+     false},
+    {"bound by bytes", "1 NOT DUP1 100 SSTORE 101 SSTORE 1 NOT DUP1 102 SSTORE 103 SSTORE", 2,
+     false, true},
 };
 
 static void put_cases(void)
@@ -103,10 +107,10 @@ static void each_case(void)
         w->account_count--;
         world_put(w, 0x100, 1, 1000, world_code(w, CASES[i].code));
         cr_assert_eq(a, &w->accounts[w->account_count - 1u]);
-        expect_least(&tx, CASES[i].what);
+        expect_near(&tx, CASES[i].what, CASES[i].runs_max);
         tx.fee_cap = exec_u256_of(1000);
         tx.tip_cap = exec_u256_of(1);
-        expect_least(&tx, CASES[i].what);
+        expect_near(&tx, CASES[i].what, CASES[i].runs_max);
         if (w->block.prices.native_per_gas == 0)
             continue;
         struct exec_call_result r = estimate(&tx).call;
@@ -117,12 +121,12 @@ static void each_case(void)
     }
 }
 
-Test(executor_estimate, is_the_least_limit_by_ethereums_gas)
+Test(executor_estimate, is_near_the_least_limit_by_ethereums_gas)
 {
     each_case();
 }
 
-Test(executor_estimate, is_the_least_limit_by_both_meters_and_bytes)
+Test(executor_estimate, is_near_the_least_limit_by_both_meters_and_bytes)
 {
     w->block.prices = TANDEM;
     w->block.prices.gas_per_pubdata_byte = 400;
@@ -138,8 +142,16 @@ Test(executor_estimate, a_transfer_costs_21000_and_one_run)
     cr_expect_eq(e.gas, 21000);
     cr_expect_eq(e.runs, 1);
     w->block.prices = TANDEM; /* and its bytes, where those have a price */
-    expect_least(&tx, "transfer");
+    expect_near(&tx, "transfer", 3);
     cr_expect_gt(estimate(&tx).gas, 21000);
+}
+
+Test(executor_estimate, a_refund_takes_one_more_run)
+{
+    world_put_code(w, 0x100, "0 7 SSTORE");
+    world_put_slot(w, 0x100, 7, 70);
+    const struct exec_tx tx = call_of(0x100);
+    expect_near(&tx, "refund", 3);
 }
 
 Test(executor_estimate, data_lists_and_creations)
@@ -149,16 +161,16 @@ Test(executor_estimate, data_lists_and_creations)
     for (size_t i = 0; i < sizeof data; i++)
         data[i] = (uint8_t)(i % 3u);
     tx.data = td_bytes_of(data, sizeof data);
-    expect_least(&tx, "the floor of EIP-7623");
+    expect_near(&tx, "the floor of EIP-7623", 2);
     const struct exec_u256 slot = exec_u256_of(7);
     const struct exec_access access = {world_addr(0x300), 1, &slot};
     tx.access = &access;
     tx.access_count = 1;
-    expect_least(&tx, "access list");
+    expect_near(&tx, "access list", 2);
     tx = call_of(0);
     tx.is_create = true;
     tx.data = world_code(w, "0xffff 0 MSTORE8 100 0 RETURN");
-    expect_least(&tx, "creation");
+    expect_near(&tx, "creation", 2);
 }
 
 Test(executor_estimate, why_it_fails)
