@@ -76,6 +76,8 @@ void exec_call_env_at(struct exec_block_env *out, const struct exec_chain *chain
 void exec_call_env_next(struct exec_block_env *out, const struct exec_chain *chain,
                         const struct exec_cursor *cursor, uint64_t ts_ms);
 
+struct exec_call_result;
+
 struct exec_call_at {
     const struct exec_block_env *block; /* the caller may have changed it: blockOverrides */
     const struct td_hash
@@ -90,6 +92,10 @@ struct exec_call_at {
      * two questions lie the instructions of one frame, or one precompile. */
     bool (*cancelled)(void *self);
     void *cancelled_self;
+    /* Or NULL.  An estimate shows it the run with the highest limit, state and views included, if
+     * that succeeds.  A plain transfer has no such run. */
+    void (*inspect)(void *self, const struct exec_call_at *at, const struct exec_call_result *run);
+    void *inspect_self;
 };
 
 /* ---- one call */

@@ -196,6 +196,8 @@ enum td_error exec_estimate(const struct exec_call_at *at, const struct exec_tx 
             judge(&s, high);
         return s.err;
     }
+    if (at->inspect != NULL)
+        at->inspect(at->inspect_self, at, &first);
     keep(out, high, &first);
     s.high = high;
     TD_ASSERT(first.receipt.gas_used > 0); /* intrinsic gas */

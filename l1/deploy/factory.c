@@ -7,6 +7,7 @@
 #include "base/core/hex.h"
 #include "base/core/keccak.h"
 #include "base/host/list.h"
+#include "chain/genesis/reserved.h"
 #include "common/exit_codes.h"
 #include "executor/statement.h"
 #include "home/argument.h"
@@ -101,6 +102,12 @@ int node_l1_deposits_read(struct node_l1_deposits *out, const struct node_cli *c
             return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: at most %u addresses",
                                  NODE_L1_DEPOSITS_MAX);
         code = node_cli_address(cli, err, "--for", word, &out->accounts[out->count]);
+        const struct node_reserved *r =
+            code == NODE_EXIT_OK ? node_reserved_of(&out->accounts[out->count]) : NULL;
+        if (r != NULL)
+            return node_cli_fail(cli, err, NODE_EXIT_USAGE,
+                                 "--for: %s is %s, where a deposit would be lost\nLeave it out",
+                                 word, r->name);
     }
     if (code == NODE_EXIT_OK && amount != NULL && out->count == 0)
         return node_cli_fail(cli, err, NODE_EXIT_USAGE, "--for: no address is named");

@@ -47,7 +47,7 @@ struct node_rpc_backend {
     struct node_chain *chain;
     const char *database;           /* path, for readers */
     const char *archive;            /* chain/batch/archive.h; NULL: none */
-    const struct node_shell_l1 *l1; /* [loop], but for op_deposit; NULL: none is read */
+    const struct node_shell_l1 *l1; /* [loop], but for op_deposit, contracts; or NULL */
     const struct td_secp *secp;
     struct td_clock clock;
     uint64_t sync_timeout_ms; /* of eth_sendRawTransactionSync, unless the call has one; 0: 20 s */

@@ -1,6 +1,7 @@
 /* Runs that are no transactions: eth_call, eth_estimateGas, eth_createAccessList, and what a
  * transaction would cost. */
 #include "node/rpc/format.h"
+#include "node/rpc/loss.h"
 #include "node/rpc/revert.h"
 #include "node/rpc/stage.h"
 
@@ -27,6 +28,8 @@ static bool run_call(struct node_rpc_call *c, struct run *run, enum kind kind)
         err = exec_call(&s->at, &s->tx, &run->call);
         break;
     case ESTIMATE:
+        if (!node_rpc_loss_check_estimate(c, &s->at, &s->tx))
+            return false;
         err = exec_estimate(&s->at, &s->tx, &run->estimate);
         break;
     case ACCESS_LIST:

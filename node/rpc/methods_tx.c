@@ -5,6 +5,7 @@
 
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
+#include "node/rpc/loss.h"
 #include "node/rpc/raw.h"
 #include "node/rpc/stamps.h"
 #include "node/rpc/wait.h"
@@ -85,7 +86,8 @@ static void recover(struct node_rpc_call *c)
     struct node_chain *chain = c->rpc->backend.chain;
     const struct exec_recoverer by = node_chain_recoverer(chain);
     struct exec_account account;
-    if (!judge(c, exec_tx_recover_by(c->signed_tx, &by)))
+    if (!judge(c, exec_tx_recover_by(c->signed_tx, &by)) ||
+        !node_rpc_loss_check_tx(c, c->signed_tx))
         return;
     node_chain_lock(chain);
     const enum td_error err = node_chain_account(chain, &c->signed_tx->sender, &account);

@@ -217,6 +217,8 @@ class Case(unittest.TestCase):
         taken = self.found("taken", f"chainId={self.chain_id}", ask_l1=False)
         self.assertIn("AlreadyEnrolled", self.tandem("chain", "create", *taken, code=78))
         self.assertIn("Nothing was sent", self.tandem("chain", "create", *chain, "--dry-run"))
+        self.assertIn("is a precompile", self.tandem("chain", "create", *chain, "--deposit", "3ether",
+                                                     "--for", f"0x{1:040x}", code=64))
         self.assertEqual(self.l1("eth_getTransactionCount", CREATOR, "latest"), "0x1")
         for _ in range(2):
             self.tandem("chain", "create", *chain, "--deposit", "3ether", "--for", f"{STRANGER},{DEPLOYER}")

@@ -1,0 +1,404 @@
+/* Other rollups' withdrawals, and value that nobody could get back: in blocks and over JSON-RPC. */
+#include <criterion/criterion.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/core/hex.h"
+#include "node/rpc/rpc_internal.h"
+#include "tests/node/rpc_fake.h"
+
+/* Addresses and words are hex without leading zeros. */
+#define PASSER "4200000000000000000000000000000000000016"
+#define STANDARD "4200000000000000000000000000000000000010"
+#define OP_ETHER "deaddeaddeaddeaddeaddeaddeaddeaddead0000"
+#define SENDER "7e5f4552091a69125d5dfcb7b8c2659029395bdf" /* account 0 */
+#define FRIEND "f100000000000000000000000000000000000001"
+#define TOKEN "ab00000000000000000000000000000000000001"
+#define CHAIN "c000000000000000000000000000000000000000"
+#define BRIDGE "b1000000000000000000000000000000000000ff"
+#define ALIAS "c211000000000000000000000000000000001210"
+#define TIMELOCK "7100000000000000000000000000000000000000"
+#define L2_BRIDGE "b200000000000000000000000000000000000000"
+/* By `cast compute-address`: what L2_BRIDGE creates with nonces 1 and 2; what SENDER does with 0.
+ */
+#define TEMPLATE "e51cd166864fa861831f53b2d9171807d9abb0a4"
+#define GATEWAY "f313acd56dc11e8b21d8e789493b0d9aa1744a85"
+#define CREATED "f2e246bb76df876cef8b38ae84130f4f55de395b"
+
+#define INITIATE "initiateWithdrawal(address,uint256,bytes)"
+#define WITHDRAW_TO "withdrawTo(address,address,uint256,uint32,bytes)"
+#define TRANSFER "transfer(address,uint256)"
+#define COUNT(table) (sizeof(table) / sizeof(table)[0])
+
+struct row {
+    const char *to;
+    uint64_t wei;
+    const char *function, *words[7];
+    const char *expected; /* a recipient, or part of a refusal; NULL: it is taken */
+};
+
+static struct rpc_world w;
+
+static void put_padded(uint8_t *out, size_t len, const char *hex)
+{
+    char text[65];
+    memset(text, '0', 2 * len);
+    memcpy(text + 2 * len - strlen(hex), hex, strlen(hex));
+    cr_assert_eq(td_hex_decode_fixed(out, len, TD_HEX_BARE, text, 2 * len), TD_OK);
+}
+
+static struct td_addr address(const char *hex)
+{
+    struct td_addr a;
+    put_padded(a.b, sizeof a.b, hex);
+    return a;
+}
+
+static void get_contracts(void *ctx, struct node_l1_contracts *out)
+{
+    (void)ctx;
+    *out = (struct node_l1_contracts){
+        .bridge = address(BRIDGE), .timelock = address(TIMELOCK), .l2_bridge = address(L2_BRIDGE)};
+}
+
+static void open_old(void)
+{
+    static const struct node_shell_l1 L1 = {.contracts = get_contracts};
+    genesis_version = 2;
+    rpc_world_open(&w, NULL);
+    w.rpc->backend.l1 = &L1;
+}
+
+static void open_new(void)
+{
+    genesis_predeploys = true;
+    open_old();
+}
+
+static void end(void)
+{
+    rpc_world_close(&w);
+    rpc_fake_forget();
+}
+
+TestSuite(old_chain, .init = open_old, .fini = end);
+TestSuite(new_chain, .init = open_new, .fini = end);
+
+/* Its data is valid until the next. */
+static struct exec_tx tx_of(const struct row *r)
+{
+    static uint8_t data[4 + 32 * COUNT(r->words)];
+    size_t len = 0;
+    if (r->function != NULL) {
+        struct td_hash hash;
+        td_keccak256(&hash, r->function, strlen(r->function));
+        memcpy(data, hash.b, len = 4);
+    }
+    for (size_t i = 0; i < COUNT(r->words) && r->words[i] != NULL; i++, len += 32)
+        put_padded(data + len, 32, r->words[i]);
+    return (struct exec_tx){.gas_limit = 200000,
+                            .to = address(r->to),
+                            .value = exec_u256_of(r->wei),
+                            .data = td_bytes_of(data, len)};
+}
+
+static const char *simulate(const char *method, const struct row *r, const char *overrides)
+{
+    const struct exec_tx tx = tx_of(r);
+    return rpc_call(&w, 0, method,
+                    "{\"from\":\"0x" SENDER
+                    "\",\"to\":\"%s\",\"value\":\"0x%llx\",\"data\":\"%s\"},"
+                    "\"latest\",{%s}",
+                    rpc_hex(tx.to.b, TD_ADDR_BYTES), (unsigned long long)r->wei,
+                    rpc_hex(tx.data.ptr, tx.data.len), overrides);
+}
+
+/* Into the next block, past the mempool. */
+static struct td_hash put(const struct row *r)
+{
+    struct exec_tx tx = tx_of(r);
+    tx.nonce = w.bed.nonces[0]++;
+    return bed_send(&w.bed, 0, &tx);
+}
+
+static const char *ask_about(const char *method, struct td_hash hash)
+{
+    return rpc_call(&w, 0, method, "\"%s\"", rpc_hex(hash.b, TD_HASH_BYTES));
+}
+
+#define EXPECT_IN(text, part)                                                                      \
+    do {                                                                                           \
+        const char *text_ = text;                                                                  \
+        cr_expect_not_null(strstr(text_, part), "%s lacks %s", text_, part);                       \
+    } while (0)
+
+/* What is taken also runs, and its hash is returned. */
+static struct td_hash expect_verdict(const struct row *r, const char *refusal)
+{
+    static const char *const SENDS[] = {"eth_sendRawTransaction", "eth_sendRawTransactionSync"};
+    const struct td_hash hash = put(r);
+    const struct td_bytes raw = w.bed.entries[w.bed.count - 1u];
+    if (refusal == NULL) {
+        const char *estimate = simulate("eth_estimateGas", r, "");
+        cr_expect_eq(estimate[0], '"', "%s: %s", r->to, estimate);
+        const char *sent = rpc_call(&w, 0, SENDS[0], "\"%s\"", rpc_hex(raw.ptr, raw.len));
+        cr_expect_eq(sent[0], '"', "%s: %s", r->to, sent);
+        rpc_world_block(&w);
+        return hash;
+    }
+    EXPECT_IN(simulate("eth_estimateGas", r, ""), refusal);
+    EXPECT_IN(simulate("tandem_estimateFee", r, ""), "execution reverted: would be lost: 0x");
+    for (size_t i = 0; i < COUNT(SENDS); i++) {
+        const char *sent =
+            rpc_call(&w, 0, SENDS[i], "\"%s\"%s", rpc_hex(raw.ptr, raw.len), i == 0 ? "" : ",1");
+        cr_assert_not_null(strstr(sent, refusal), "%s: %s", r->to, sent);
+    }
+    w.bed.count--;
+    w.bed.nonces[0]--;
+    return hash;
+}
+
+static void expect_verdicts(const struct row *rows, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        (void)expect_verdict(&rows[i], rows[i].expected);
+}
+
+static void create(const char *runtime)
+{
+    uint8_t init[80] = {0x60, (uint8_t)(strlen(runtime) / 2), 0x80, 0x60, 9, 0x5f, 0x39, 0x5f,
+                        0xf3};
+    cr_assert_eq(td_hex_decode_fixed(init + 9, init[1], TD_HEX_BARE, runtime, strlen(runtime)),
+                 TD_OK);
+    (void)bed_create(&w.bed, 0, td_bytes_of(init, 9u + init[1]));
+    rpc_world_block(&w);
+}
+
+/* Passes its value on to the address in the word behind the selector, and fails if that does. */
+#define FORWARDER                                                                                  \
+    "5f5f5f5f346004355af1601057"                                                                   \
+    "5f5ffd5b"
+
+/* ---- withdrawals */
+
+static const struct row WITHDRAWALS[] = {
+    {PASSER, 7, INITIATE, {FRIEND, "5208", "60", "0"}, FRIEND},
+    {PASSER, 7, NULL, {NULL}, SENDER},
+    {STANDARD, 7, NULL, {NULL}, SENDER},
+    {STANDARD, 7, "bridgeETH(uint32,bytes)", {"0", "40", "1", "0"}, SENDER},
+    {STANDARD, 7, "bridgeETHTo(address,uint32,bytes)", {FRIEND, "0", "60", "0"}, FRIEND},
+    {STANDARD,
+     7,
+     "withdraw(address,uint256,uint32,bytes)",
+     {OP_ETHER, "7", "0", "80", "0"},
+     SENDER},
+    {STANDARD, 7, WITHDRAW_TO, {OP_ETHER, FRIEND, "7", "0", "a0", "0"}, FRIEND},
+    {"64", 7, "withdrawEth(address)", {FRIEND}, FRIEND},
+    {"64", 7, "sendTxToL1(address,bytes)", {FRIEND, "40", "0"}, FRIEND},
+    {"800a", 7, "withdraw(address)", {FRIEND}, FRIEND},
+};
+
+/* Payable functions elsewhere, without a meaning here. */
+static const char *const FOREIGN[] = {
+    "4200000000000000000000000000000000000006", "4200000000000000000000000000000000000007",
+    "4200000000000000000000000000000000000024", "781e90f1c8Fc4611c9b7497C3B47F99Ef6969CbC",
+    "4C0926FF5252A435FD19e10ED15e5a249Ba19d79", "6EA73e05AdC79974B931123675ea8F78FfdacDF0",
+    "5300000000000000000000000000000000000004", "508Ca82Df566dCD1B0DE8296e70a96332cD644ec",
+    "353012dc4a9A6cF55c941bADC267f82004A8ceB9", "2a3DD3EB832aF982ec71669E178424b10Dca2EDe",
+    "1670000000000000000000000000000000000001", "1670000000000000000000000000000000000002"};
+
+Test(new_chain, other_rollups_withdrawals_are_withdrawals)
+{
+    for (size_t i = 0; i < COUNT(WITHDRAWALS); i++) {
+        char paid[128];
+        const struct td_addr to = address(WITHDRAWALS[i].to);
+        const struct td_hash hash = expect_verdict(&WITHDRAWALS[i], NULL);
+        (void)snprintf(paid, sizeof paid, "\"type\":\"ether\",\"to\":\"0x%s\",\"amount\":\"0x7\"",
+                       WITHDRAWALS[i].expected);
+        EXPECT_IN(ask_about("tandem_getWithdrawal", hash), paid);
+        cr_expect_str_eq(
+            rpc_call(&w, 0, "eth_getBalance", "\"%s\",\"latest\"", rpc_hex(to.b, sizeof to.b)),
+            "\"0x0\"");
+    }
+}
+
+Test(new_chain, what_cannot_withdraw_reverts)
+{
+    static const struct row ROWS[] = {
+        {PASSER, 7, INITIATE, {FRIEND, "5208", "60", "1", "0"}, "withdrawals cannot call L1"},
+        {"64", 7, "sendTxToL1(address,bytes)", {FRIEND, "40", "1", "0"}, "cannot call L1"},
+        {PASSER, 7, INITIATE, {"0", "5208", "60", "0"}, "the recipient on L1 is zero"},
+        {STANDARD, 7, WITHDRAW_TO, {OP_ETHER, FRIEND, "8", "0", "a0", "0"}, "is not the value"},
+        {STANDARD, 7, WITHDRAW_TO, {TOKEN, FRIEND, "7", "0", "a0", "0"}, "only ether"},
+        {STANDARD, 0, "bridgeERC20(address,address,uint256,uint32,bytes)", {TOKEN}, "only ether"},
+        {CREATED, 7, "pay(address)", {PASSER}, "reverted"},
+        {"64", 7, NULL, {NULL}, "reverted"},
+        {"800a", 7, NULL, {NULL}, "reverted"},
+    };
+    create(FORWARDER);
+    for (size_t i = 0; i < COUNT(ROWS); i++)
+        EXPECT_IN(simulate("eth_call", &ROWS[i], ""), ROWS[i].expected);
+    for (size_t i = 0; i < COUNT(FOREIGN); i++) {
+        const struct row row = {.to = FOREIGN[i], .wei = 7};
+        EXPECT_IN(simulate("eth_call", &row, ""), "reverted");
+        (void)expect_verdict(&row, "tandem bridge withdraw");
+    }
+}
+
+Test(new_chain, an_account_with_delegated_code_may_leave_out_the_recipient)
+{
+    const struct row row = {CREATED, 7, "pay(address)", {PASSER}, NULL};
+    cr_expect_str_eq(simulate("eth_call", &row,
+                              "\"0x" CREATED "\":{\"code\":\"0xef0100" FRIEND "\"},"
+                              "\"0x" FRIEND "\":{\"code\":\"0x" FORWARDER "\"}"),
+                     "\"0x\"");
+}
+
+/* Its sender may be an alias, which nobody owns on L1. */
+Test(new_chain, a_request_from_l1_must_name_the_recipient)
+{
+    uint8_t entry[EXEC_INBOX_HEADER_BYTES];
+    const struct td_addr sender = address(ALIAS), to = address(PASSER);
+    struct exec_inbox_op op;
+    struct node_executed e;
+    struct td_writer out;
+    struct td_hash hash;
+    td_writer_init(&out, entry, sizeof entry);
+    td_put_u8(&out, EXEC_TX_DEPOSIT);
+    td_put_u64(&out, 0);
+    td_put_u8(&out, EXEC_INBOX_REFUNDABLE);
+    td_put_addr(&out, &sender);
+    td_put_addr(&out, &to);
+    td_put_hash(&out, &(struct td_hash){{[31] = 7}});
+    td_put_u64(&out, 200000);
+    td_put_u64(&out, 1);
+    cr_assert_eq(exec_inbox_decode(&op, td_bytes_of(entry, sizeof entry)), TD_OK);
+    exec_inbox_hash(&hash, &op, w.bed.genesis->chain_id);
+    bed_entry(&w.bed, td_bytes_of(entry, sizeof entry));
+    bed_block(&w.bed, false);
+    w.bed.header.origin.deposit_count = w.bed.header.origin.number = 1;
+    bft_header_hash(&w.bed.hash, &w.bed.header);
+    cr_assert_eq(bed_execute(&w.bed, &e), TD_OK, "%s", node_chain_why(w.bed.chain));
+    bed_commit(&w.bed, &e);
+    w.heads.latest = e.height;
+    node_executed_free(&e);
+    EXPECT_IN(ask_about("tandem_getWithdrawal", hash), "\"type\":\"refund\"");
+}
+
+Test(new_chain, a_withdrawal_needs_somebody_on_l1)
+{
+    static const struct row ROWS[] = {
+        {"8001", 7, "withdraw(address)", {"0"}, "the zero address"},
+        {"8001", 7, "withdraw(address)", {CHAIN}, "the chain's contract on L1"},
+        {"8001", 7, "withdraw(address)", {TIMELOCK}, NULL},
+        {PASSER, 7, INITIATE, {PASSER, "5208", "60", "0"}, "message passer. Name a recipient"},
+        {STANDARD, 7, "bridgeETHTo(address,uint32,bytes)", {BRIDGE}, "the bridge on L1"},
+        {STANDARD, 7, WITHDRAW_TO, {OP_ETHER, BRIDGE}, "the bridge on L1"},
+        {"64", 7, "withdrawEth(address)", {BRIDGE}, "the bridge on L1"},
+        {"64", 7, "sendTxToL1(address,bytes)", {"4"}, "a precompile"},
+        {L2_BRIDGE, 0, "withdraw(address,address,uint256)", {TOKEN, BRIDGE}, "the bridge on L1"},
+    };
+    const struct row native = {"8001", 7, "withdraw(address)", {FRIEND}, NULL};
+    expect_verdicts(ROWS, COUNT(ROWS));
+    w.bed.genesis->contract = address("0");
+    (void)expect_verdict(&WITHDRAWALS[0], "this chain has no L1");
+    cr_expect_eq(simulate("eth_estimateGas", &native, "")[0], '"', "on a development chain");
+    w.bed.genesis->development = false;
+    (void)expect_verdict(&native, "this chain has no L1");
+}
+
+Test(old_chain, other_rollups_withdrawals_are_refused_but_valid_in_blocks)
+{
+    for (size_t i = 0; i < COUNT(WITHDRAWALS); i++)
+        (void)expect_verdict(&WITHDRAWALS[i], "use `tandem bridge withdraw`");
+    for (size_t i = 0; i < COUNT(FOREIGN); i++)
+        (void)expect_verdict(&(struct row){.to = FOREIGN[i], .function = "f()"}, "would be lost");
+    cr_expect_str_eq(simulate("eth_call", &WITHDRAWALS[0], ""), "\"0x\"");
+    cr_expect_eq(simulate("eth_estimateGas", &WITHDRAWALS[0],
+                          "\"0x" PASSER "\":{\"code\":\"0x5b5b5b00\"}")[0],
+                 '"', "with a contract there");
+    const struct td_hash hash = put(&WITHDRAWALS[0]);
+    rpc_world_block(&w);
+    EXPECT_IN(ask_about("eth_getTransactionReceipt", hash), "\"status\":\"0x1\"");
+}
+
+/* ---- plain transfers */
+
+Test(old_chain, ether_for_nobody_is_refused)
+{
+    static const struct row ROWS[] = {
+        {"1", 7, NULL, {NULL}, "a precompile"},
+        {"100", 7, NULL, {NULL}, "a precompile"},
+        {"4", 0, "f()", {NULL}, NULL},
+        {"8001", 7, NULL, {NULL}, "with withdraw(address)"},
+        {"8002", 7, NULL, {NULL}, "the system messenger"},
+        {"f90827f1c53a10cb7a02335b175320002935", 7, NULL, {"0"}, "block hashes"},
+        {"ca11bde05977b3631167028862be2a173976ca11", 7, NULL, {NULL}, "Multicall3"},
+        {"4200000000000000000000000000000000000011", 7, NULL, {NULL}, "a predeploy of the OP"},
+        {OP_ETHER, 7, NULL, {NULL}, "a system address of the OP"},
+        {PASSER, 0, NULL, {NULL}, NULL},
+        {CHAIN, 7, NULL, {NULL}, "use `tandem bridge deposit`"},
+        {BRIDGE, 7, NULL, {NULL}, "the bridge on L1"},
+        {TIMELOCK, 7, NULL, {NULL}, "the timelock on L1"},
+        {ALIAS, 7, NULL, {NULL}, "the alias"},
+        {L2_BRIDGE, 7, NULL, {NULL}, "the L2 bridge"},
+        {GATEWAY, 7, NULL, {NULL}, "gateway"},
+        {"0", 7, NULL, {NULL}, NULL},
+        {"dead", 7, NULL, {NULL}, NULL},
+        {"12", 7, NULL, {NULL}, NULL},
+        {FRIEND, 7, "memo()", {NULL}, NULL},
+    };
+    expect_verdicts(ROWS, COUNT(ROWS));
+}
+
+Test(new_chain, tokens_for_nobody_are_refused)
+{
+    static const struct row ROWS[] = {
+        {TOKEN, 0, TRANSFER, {PASSER, "7"}, "message passer"},
+        {TOKEN, 0, TRANSFER, {"8001", "7"}, "the system bridge"},
+        {TOKEN, 0, TRANSFER, {BRIDGE, "7"}, "the bridge on L1"},
+        {TOKEN, 0, TRANSFER, {CREATED, "7"}, "a bridged token"},
+        {TOKEN, 0, "transferFrom(address,address,uint256)", {SENDER, L2_BRIDGE}, "the L2 bridge"},
+        {TOKEN, 0, "safeTransferFrom(address,address,uint256)", {SENDER, "1"}, "a precompile"},
+        {TOKEN, 0, "safeTransferFrom(address,address,uint256,bytes)", {SENDER, "1"}, "precompile"},
+        {TOKEN, 0, "safeTransferFrom(address,address,uint256,uint256,bytes)", {"0", "1"}, "precom"},
+        {TOKEN,
+         0,
+         "safeBatchTransferFrom(address,address,uint256[],uint256[],bytes)",
+         {SENDER, GATEWAY},
+         "gateway"},
+        {L2_BRIDGE,
+         0,
+         "send(uint64,address,address,uint256,bytes,uint64)",
+         {"2", TOKEN, L2_BRIDGE},
+         "the L2 bridge"},
+        {TOKEN, 0, TRANSFER, {FRIEND, "7"}, NULL},
+        {TOKEN, 0, TRANSFER, {TOKEN, "7"}, NULL},
+        {TOKEN, 0, TRANSFER, {"0", "7"}, NULL},
+        {TOKEN, 0, TRANSFER, {NULL}, NULL},
+        {TOKEN, 0, "approve(address,uint256)", {L2_BRIDGE, "7"}, NULL},
+    };
+    create("363d3d373d3d3d363d73" TEMPLATE "5af43d82803e903d91602b57fd5bf3");
+    expect_verdicts(ROWS, COUNT(ROWS));
+}
+
+Test(old_chain, an_estimate_sees_what_contracts_pay)
+{
+    /* Logs Transfer(0, the word behind the selector). */
+    static const char EMITTER[] =
+        "\"0x" CREATED "\":{\"code\":\"0x6004355f7fddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a116"
+        "28f55a4df523b3ef5f5fa3\"}";
+    static const struct row ROWS[] = {
+        {CREATED, 7, "pay(address)", {PASSER}, "message passer"},
+        {CREATED, 7, "pay(address)", {L2_BRIDGE}, "the L2 bridge"},
+        {CREATED, 7, "pay(address)", {"1"}, NULL},
+        {CREATED, 7, "pay(address)", {FRIEND}, NULL},
+    };
+    create(FORWARDER);
+    for (size_t i = 0; i < 2 * COUNT(ROWS); i++) {
+        const struct row *r = &ROWS[i / 2];
+        const char *answer = simulate("eth_estimateGas", r, i % 2 == 0 ? "" : EMITTER);
+        cr_expect(r->expected == NULL ? answer[0] == '"' : strstr(answer, r->expected) != NULL,
+                  "%zu: %s", i, answer);
+    }
+}
