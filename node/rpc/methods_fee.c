@@ -1,19 +1,27 @@
 /* What gas costs, from blocks that are there.
  *
- *     tip of a block     the median of what its transactions paid above the base fee, by gas used
- *     suggestion         the 60th percentile of the tips of the newest 20 blocks, at least 1 wei
- *     gas price          the next block's base fee and that tip */
+ *     tip of a block     if it is full, the median of its transactions' tips by gas used; else 0
+ *     suggestion         the median of the newest five blocks' tips, at least 1 wei
+ *     gas price          the next block's base fee and that tip
+ *
+ * Wallets pay what they are told, and what they pay is read here again.  So only competition for
+ * space may raise an answer, and no answer exceeds TIP_MAX. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "executor/rules.h"
 #include "node/rpc/format.h"
 #include "node/rpc/load.h"
 
 #define HISTORY_BLOCKS_MAX 1024u
 #define PERCENTILES_MAX 100u
-#define TIP_BLOCKS 20u
-#define TIP_PERCENTILE 60u
+#define TIP_BLOCKS 5u
+#define GWEI UINT64_C(1000000000)
+#define TIP_MAX (500u * GWEI) /* as in go-ethereum */
+/* Foundry and others average the rewards of eth_feeHistory and skip empty blocks, so they would
+ * copy one overpayer for ever.  In a block with room, tips above this are left out. */
+#define TIP_UNCONTESTED_MAX (10u * GWEI)
 
 struct tip {
     struct exec_u256 wei;
@@ -26,11 +34,35 @@ static int by_wei(const void *a, const void *b)
     return exec_u256_cmp(&x->wei, &y->wei);
 }
 
-/* Tips of a block's transactions in increasing order, in the worker's arena; deposits pay none and
- * are left out. */
+static bool nearly(uint64_t used, uint64_t limit)
+{
+    return used >= limit - limit / 4u;
+}
+
+/* Whether a tip could decide who got into the block: three quarters of any limit are used. */
+static bool is_contested(const struct node_rpc_call *c, const struct node_block *block)
+{
+    const struct node_rpc_backend *b = &c->rpc->backend;
+    const struct node_genesis *g = b->genesis;
+    if (b->submit_stamped != NULL) /* in order of arrival a tip buys nothing */
+        return false;
+    node_chain_lock(b->chain);
+    const struct exec_cursor *cursor = node_chain_cursor(b->chain);
+    const uint64_t native = exec_cursor_version(cursor) == 1
+                                ? g->params.native_limit - g->params.prices.tx_native_max
+                                : exec_native_threshold(cursor);
+    node_chain_unlock(b->chain);
+    return nearly(block->gas_used, g->params.gas_limit) || nearly(block->native_used, native) ||
+           nearly(block->header.payload_bytes, g->payload_bytes_max) ||
+           nearly(block->header.tx_count, g->txs_max);
+}
+
+/* Tips of a block's transactions in increasing order and within the bounds above, in the worker's
+ * arena; deposits pay none and are left out. */
 static enum td_error read_tips(struct node_rpc_call *c, const struct node_block *block,
                                struct tip **out, uint32_t *count)
 {
+    const bool contested = is_contested(c, block);
     struct td_arena *arena = &c->worker->arena;
     struct tip *tips = TD_ARENA_NEW(arena, struct tip, block->receipt_count);
     *count = 0;
@@ -49,10 +81,11 @@ static enum td_error read_tips(struct node_rpc_call *c, const struct node_block 
         if (err != TD_OK)
             return err;
         node_rpc_gas_price(&price, &tx, &block->base_fee);
-        struct tip *t = &tips[(*count)++];
-        if (exec_u256_sub(&t->wei, &price, &block->base_fee))
-            t->wei = exec_u256_of(0);
-        t->gas = r->gas_used;
+        const uint64_t wei =
+            exec_u256_sub(&price, &price, &block->base_fee) ? 0 : exec_u256_u64_or_max(&price);
+        if (contested || wei <= TIP_UNCONTESTED_MAX)
+            tips[(*count)++] =
+                (struct tip){exec_u256_of(wei < TIP_MAX ? wei : TIP_MAX), r->gas_used};
     }
     qsort(tips, *count, sizeof *tips, by_wei);
     return TD_OK;
@@ -74,27 +107,30 @@ static struct exec_u256 percentile(const struct tip *tips, uint32_t count, doubl
 
 /* ---- suggestions */
 
+static struct exec_u256 tip_of_block(struct node_rpc_call *c, uint64_t height)
+{
+    const struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
+    struct node_block block;
+    struct tip *tips = NULL;
+    uint32_t count = 0;
+    if (node_rpc_load(c, height, false, false, &block) == TD_OK && is_contested(c, &block) &&
+        node_rpc_load(c, height, true, true, &block) == TD_OK)
+        node_rpc_fail_error(c, read_tips(c, &block, &tips, &count), "transactions");
+    const struct exec_u256 tip = percentile(tips, count, 50.0);
+    td_arena_rewind(&c->worker->arena, mark);
+    return tip;
+}
+
 static struct exec_u256 suggest_tip(struct node_rpc_call *c)
 {
-    uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
-    struct tip medians[TIP_BLOCKS];
-    if (c->rpc->backend.submit_stamped != NULL) /* in order of arrival a tip buys nothing */
+    const uint64_t latest = c->rpc->backend.heads(c->rpc->backend.self).latest;
+    struct tip blocks[TIP_BLOCKS] = {{.gas = 0}};
+    if (c->rpc->backend.submit_stamped != NULL)
         return exec_u256_of(0);
-    uint32_t found = 0;
-    for (uint32_t i = 0; i < TIP_BLOCKS && latest > i && !c->done; i++) {
-        struct td_arena_mark mark = td_arena_mark(&c->worker->arena);
-        struct node_block block;
-        struct tip *tips;
-        uint32_t count;
-        if (node_rpc_load(c, latest - i, true, true, &block) != TD_OK)
-            break;
-        node_rpc_fail_error(c, read_tips(c, &block, &tips, &count), "transactions");
-        if (!c->done && count > 0)
-            medians[found++] = (struct tip){.wei = percentile(tips, count, 50.0), .gas = 1};
-        td_arena_rewind(&c->worker->arena, mark);
-    }
-    qsort(medians, found, sizeof medians[0], by_wei);
-    struct exec_u256 tip = percentile(medians, found, TIP_PERCENTILE);
+    for (uint32_t i = 0; i < TIP_BLOCKS && latest > i && !c->done; i++)
+        blocks[i].wei = tip_of_block(c, latest - i);
+    qsort(blocks, TIP_BLOCKS, sizeof blocks[0], by_wei);
+    const struct exec_u256 tip = blocks[TIP_BLOCKS / 2u].wei;
     return exec_u256_is_zero(&tip) ? exec_u256_of(1) : tip;
 }
 

@@ -111,8 +111,10 @@ struct td_hash bed_send(struct bed *b, uint32_t from, struct exec_tx *tx)
     tx->type = 2;
     tx->chain_id = b->genesis->chain_id;
     tx->has_chain_id = true;
-    tx->fee_cap = exec_u256_of(3000000000);
-    tx->tip_cap = exec_u256_of(1);
+    if (exec_u256_is_zero(&tx->fee_cap)) {
+        tx->fee_cap = exec_u256_of(3000000000);
+        tx->tip_cap = exec_u256_of(1);
+    }
     genesis_key(b->wallet.secp, &key, from);
     must_ok(node_ledger_sign(&b->wallet, tx, &key));
     must_ok(node_ledger_encode(&b->wallet, &bytes, tx));

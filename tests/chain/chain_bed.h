@@ -49,7 +49,7 @@ struct td_hash bed_call(struct bed *b, uint32_t from, const struct td_addr *to,
                         struct td_bytes data);
 struct td_hash bed_transfer_at(struct bed *b, uint32_t from, const struct td_addr *to,
                                uint64_t nonce);
-/* Any of type 2: chain id, fees and signature are filled here. */
+/* Any of type 2: chain id and signature are filled here, and fees unless it has a cap. */
 struct td_hash bed_send(struct bed *b, uint32_t from, struct exec_tx *tx);
 void bed_entry(struct bed *b, struct td_bytes entry);
 

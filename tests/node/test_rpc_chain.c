@@ -309,6 +309,46 @@ Test(rpc_chain, fees)
            "{\"oldestBlock\":\"0x5\",\"baseFeePerGas\":[],\"gasUsedRatio\":[]}");
 }
 
+/* A block with one creation that uses up `gas`. */
+static void block_with_tip(uint64_t gas, uint64_t tip_gwei)
+{
+    static const uint8_t INVALID[] = {0xfe};
+    struct exec_tx tx = {.nonce = w.bed.nonces[2]++,
+                         .gas_limit = gas,
+                         .is_create = true,
+                         .data = td_bytes_of(INVALID, sizeof INVALID),
+                         .tip_cap = exec_u256_of(tip_gwei * 1000000000u),
+                         .fee_cap = exec_u256_of((tip_gwei + 100u) * 1000000000u)};
+    (void)bed_send(&w.bed, 2, &tx);
+    rpc_world_block(&w);
+}
+
+Test(rpc_chain, only_full_blocks_raise_the_suggested_tip_and_only_to_a_bound)
+{
+    static const char GWEI_2[] = "\"0x77359400\"", GWEI_40[] = "\"0x9502f9000\"",
+                      GWEI_500[] = "\"0x746a528800\"", WEI[] = "\"0x1\"", NONE[] = "\"0x0\"";
+    static const struct {
+        bool full;
+        uint64_t tip_gwei;
+        const char *reward, *suggestion;
+    } BLOCKS[] = {
+        {false, 20000, NONE, WEI},        {false, 20000, NONE, WEI},
+        {false, 20000, NONE, WEI},        {false, 2, GWEI_2, WEI},
+        {true, 20000, GWEI_500, WEI},     {true, 40, GWEI_40, WEI},
+        {true, 20000, GWEI_500, GWEI_40}, {true, 20000, GWEI_500, GWEI_500},
+        {false, 500, NONE, GWEI_500},     {false, 500, NONE, GWEI_40},
+        {false, 40, NONE, WEI},
+    };
+    char reward[64];
+    for (size_t i = 0; i < sizeof BLOCKS / sizeof BLOCKS[0]; i++) {
+        block_with_tip(BLOCKS[i].full ? w.bed.genesis->params.gas_limit : 100000,
+                       BLOCKS[i].tip_gwei);
+        expect("eth_maxPriorityFeePerGas", "", BLOCKS[i].suggestion);
+        snprintf(reward, sizeof reward, "\"reward\":[[%s]]", BLOCKS[i].reward);
+        expect_part(rpc_call(&w, 0, "eth_feeHistory", "1,\"latest\",[20]"), reward);
+    }
+}
+
 Test(rpc_chain, logs)
 {
     char all[2048];
