@@ -58,7 +58,7 @@ static int write_config(const struct testnet *t, const char *path, uint32_t memb
         return -1;
     testnet_l1_url(l1, t);
     (void)fprintf(draft.stream, "[l1]\nendpoints = [\"%s\"]\n", l1);
-    (void)fputs("\n[rpc]\nrate_per_ip = 0\n\n[da]\nmembers = [", draft.stream);
+    (void)fputs("\n[da]\nmembers = [", draft.stream);
     for (uint32_t i = 1; i < TESTNET_MEMBERS; i++)
         (void)fprintf(draft.stream, "%s\"http://127.0.0.1:%u\"", i > 1 ? ", " : "",
                       testnet_member_port(t, (member + i) % TESTNET_MEMBERS));

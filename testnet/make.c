@@ -244,6 +244,8 @@ static int make_guards(const struct testnet *t, const struct node_cli *cli, FILE
 
 /* ---- tandem.toml */
 
+/* Users' defaults, except where one machine runs everything: all clients and load generators share
+ * one address, and all nodes one disk. */
 static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65], uint32_t node)
 {
     char url[TESTNET_URL_BYTES];
@@ -263,7 +265,7 @@ static void print_config(FILE *f, const struct testnet *t, const char (*ids)[65]
                 (unsigned)testnet_p2p_port(t, i));
     }
     fprintf(f,
-            "]\n\n[mempool]\nper_account = 16384\n\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
+            "]\n\n[rpc]\nhttp = \"127.0.0.1:%u\"\n"
             "ws = \"127.0.0.1:%u\"\nnamespaces = [\"eth\", \"net\", \"web3\", \"tandem\", "
             "\"txpool\", \"debug\"]\nrate_per_ip = 0\n\n[ops]\nlisten = \"127.0.0.1:%u\"\n\n"
             "[storage]\nmin_free_bytes = %u\n\n[prover]\nmode = \"%s\"\n",

@@ -75,10 +75,11 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
     const struct exec_block *b = &l->block;
     const struct exec_result *r = &l->result;
     struct td_hash *hashes = malloc((b->payload_count + 1u) * sizeof *hashes);
-    struct td_addr *senders = malloc((r->tx_count + 1u) * sizeof *senders);
+    const uint32_t accounts = exec_state_account_count(r->state);
+    struct td_addr *changed = malloc((accounts + 1u) * sizeof *changed);
     out->hashes = hashes;
-    out->senders = senders;
-    if (hashes == NULL || senders == NULL)
+    out->senders = changed;
+    if (hashes == NULL || changed == NULL)
         return TD_E_NOMEM;
     for (uint32_t i = 0; i < b->payload_count; i++) {
         struct td_hash *hash = &hashes[out->hash_count];
@@ -90,8 +91,11 @@ static enum td_error fill_lists(const struct node_ledger *l, struct node_execute
         else
             *hash = r->txs[i].hash;
         out->hash_count++;
-        if (r->txs[i].verdict == EXEC_TX_OK)
-            senders[out->sender_count++] = r->txs[i].sender;
+    }
+    for (uint32_t i = 0; i < accounts; i++) {
+        const struct exec_state_account *a = exec_state_account_at(r->state, i);
+        if (node_ledger_account_changed(a))
+            changed[out->sender_count++] = a->addr;
     }
     return TD_OK;
 }

@@ -57,6 +57,20 @@ uint32_t node_mempool_account_position(const struct mempool_account *a, uint64_t
     return lo;
 }
 
+uint32_t node_mempool_account_gapped(const struct mempool_account *a)
+{
+    const uint32_t first = node_mempool_account_position(a, a->nonce);
+    uint32_t lo = first, hi = a->count;
+    while (lo < hi) {
+        const uint32_t mid = lo + (hi - lo) / 2u;
+        if (a->tx[a->start + mid]->nonce - a->nonce == mid - first)
+            lo = mid + 1u;
+        else
+            hi = mid;
+    }
+    return a->count - lo;
+}
+
 bool node_mempool_account_reserve(struct mempool_account *a)
 {
     if (a->start + a->count < a->cap)
@@ -153,6 +167,17 @@ static void judge(struct node_mempool *m, struct mempool_account *a, bool drop)
     }
 }
 
+void node_mempool_account_trim(struct node_mempool *m, struct mempool_account *a, uint32_t most)
+{
+    for (uint32_t gapped = node_mempool_account_gapped(a); gapped > most; gapped--) {
+        struct mempool_entry *last = a->tx[a->start + a->count - 1u];
+        if (last->holds > 0)
+            return;
+        node_mempool_drop(m, last);
+        m->stats.evicted++;
+    }
+}
+
 static void set_head(struct node_mempool *m, const struct mempool_account *a, uint32_t index)
 {
     const struct mempool_entry *e = a->tx[a->start + index];
@@ -178,7 +203,7 @@ static void refresh(struct node_mempool *m, struct mempool_account *a)
     struct exec_u256 sum = {{0}};
     bool run = true, headed = false, behind_newcomer = false;
     a->next = a->nonce;
-    a->overdrawn = false;
+    a->overdrawn = a->stalled = false;
     m->heads[a->slot].entry = NULL;
     for (uint32_t i = 0; i < a->count; i++) {
         struct mempool_entry *e = a->tx[a->start + i];
@@ -192,6 +217,7 @@ static void refresh(struct node_mempool *m, struct mempool_account *a)
                 a->next++;
                 sum = with;
                 a->overdrawn = over;
+                a->stalled = a->stalled || exec_u256_cmp(&e->fee_cap, &m->base_fee) < 0;
             }
         }
         behind_newcomer = behind_newcomer || e == m->arrival.newcomer;
@@ -211,6 +237,7 @@ void node_mempool_account_extend(struct node_mempool *m, struct mempool_account 
 {
     a->next++;
     a->overdrawn = exec_u256_add(&a->run_cost, &a->run_cost, &e->cost) || a->overdrawn;
+    a->stalled = a->stalled || exec_u256_cmp(&e->fee_cap, &m->base_fee) < 0;
     if (m->options.by_arrival)
         node_mempool_restamp(m, e, a->count == 1 ? NULL : a->tx[a->start + a->count - 2u], true);
     set_executable(m, e, true);
@@ -227,6 +254,8 @@ void node_mempool_flush(struct node_mempool *m, bool ask, bool drop)
         if (ask && a->count > 0) /* if it cannot be read, what was known stays */
             (void)m->options.account(m->options.accounts_self, &a->addr, &a->nonce, &a->balance);
         judge(m, a, drop); /* a is dirty and stays where it is in the list meanwhile */
+        /* A long run may have lost one of its transactions. */
+        node_mempool_account_trim(m, a, m->options.per_account + NODE_MEMPOOL_SLACK);
         m->dirty = a->next_dirty;
         a->dirty = false;
         if (a->count == 0)

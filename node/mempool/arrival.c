@@ -114,6 +114,7 @@ void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *b
     struct mempool_arrivals *r = &m->arrival;
     const struct exec_u256 before = r->base_fee;
     uint32_t count = 0;
+    m->base_fee = *base_fee;
     if (!m->options.by_arrival)
         return;
     if (now_ns > m->now_ns)

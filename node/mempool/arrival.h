@@ -31,10 +31,6 @@ enum node_mempool_verdict node_mempool_add_stamped(struct node_mempool *m, const
                                                    struct td_bytes raw, uint64_t stamp,
                                                    uint64_t now_ns);
 
-/* The base fee of the next block.  Looks at all entries only if it passes somebody's fee cap. */
-void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
-                               uint64_t now_ns);
-
 /* How many of a block's transactions, hashes[count] in its order, overtook one that had been
  * executable here for more than `margin_ns` when they came.  Those that are not executable here
  * came at `seen_ns`.  Call it once, after the parent is settled and before the block is executed.

@@ -106,7 +106,7 @@ void node_mempool_release(struct node_mempool *m, const struct td_hash *block)
 
 void node_mempool_settle(struct node_mempool *m, const struct td_hash *block,
                          const struct td_hash *hashes, uint32_t count,
-                         const struct td_addr *senders, uint32_t sender_count, uint64_t now_ns)
+                         const struct td_addr *changed, uint32_t changed_count, uint64_t now_ns)
 {
     if (now_ns > m->now_ns)
         m->now_ns = now_ns;
@@ -121,8 +121,8 @@ void node_mempool_settle(struct node_mempool *m, const struct td_hash *block,
             mark_add(m, &hashes[i], e->holds);
         node_mempool_drop(m, e);
     }
-    for (uint32_t i = 0; i < sender_count; i++) {
-        struct mempool_account *a = node_mempool_account_find(m, &senders[i]);
+    for (uint32_t i = 0; i < changed_count; i++) {
+        struct mempool_account *a = node_mempool_account_find(m, &changed[i]);
         if (a != NULL)
             node_mempool_dirty(m, a);
     }

@@ -20,17 +20,24 @@ struct listing {
     uint32_t count, cap;
 };
 
+/* None is listed before its predecessor, which may have come later as a replacement: a reader would
+ * meet a gap, behind which only a few may wait. */
 static bool list_add(void *ctx, const struct node_mempool_tx *tx)
 {
     struct listing *l = ctx;
-    l->txs[l->count++] = *tx;
+    struct node_mempool_tx *t = &l->txs[l->count++];
+    *t = *tx;
+    if (t > l->txs && td_addr_eq(&t[-1].sender, &t->sender) && t[-1].arrival > t->arrival)
+        t->arrival = t[-1].arrival;
     return l->count < l->cap;
 }
 
 static int by_arrival(const void *a, const void *b)
 {
     const struct node_mempool_tx *x = a, *y = b;
-    return (x->arrival > y->arrival) - (x->arrival < y->arrival);
+    if (x->arrival != y->arrival)
+        return x->arrival > y->arrival ? 1 : -1;
+    return (x->nonce > y->nonce) - (x->nonce < y->nonce);
 }
 
 static void put_hex(FILE *out, const uint8_t *bytes, size_t len, char end)

@@ -1,7 +1,8 @@
 /* The mempool in a file, for the time that the node is stopped.  The file is text:
  *
  *     tandem-mempool 1 COUNT
- *     HASH RAW                   COUNT lines in order of arrival; hex, HASH = keccak256(RAW)
+ *     HASH RAW                   COUNT lines in order of arrival, but a sender's in order of
+ * nonces; hex, HASH = keccak256(RAW)
  *
  * Each line checks itself, so damage costs only the lines that it touches.  The file holds what the
  * pool held, so it is smaller than twice the pool's max_bytes.  Nothing in it is trusted: the

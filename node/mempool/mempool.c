@@ -66,6 +66,7 @@ struct node_mempool *node_mempool_new(const struct node_mempool_options *options
     if (m == NULL)
         return NULL;
     m->options = *options;
+    m->base_fee = m->priced_at = options->base_fee_min;
     if (m->options.version == 0)
         m->options.version = 1;
     if (m->options.ttl_ns == 0)
@@ -135,9 +136,9 @@ static bool cost_of(const struct exec_tx *tx, struct exec_u256 *cost)
 struct adding {
     const struct exec_tx *tx;
     struct mempool_account *account; /* NULL: none of its transactions is here */
-    struct mempool_entry *replaced;
-    uint64_t stamp; /* reserved; 0: none */
-    uint64_t nonce; /* of the account */
+    struct mempool_entry *replaced;  /* has its nonce, or is the sender's last at its limit */
+    uint64_t stamp;                  /* reserved; 0: none */
+    uint64_t nonce;                  /* of the account */
     struct exec_u256 balance, cost;
     bool extends; /* right behind the run, and nothing beyond */
     bool executable;
@@ -181,6 +182,59 @@ static bool meet(struct node_mempool *m, struct adding *a)
     return true;
 }
 
+/* ---- a sender's limits: rule 8 */
+
+static uint32_t run_max(const struct node_mempool_options *o)
+{
+    const uint32_t share = o->max_txs - o->max_txs / 8u;
+    const uint32_t most = share < TD_TXS_PER_BLOCK_MAX ? share : TD_TXS_PER_BLOCK_MAX;
+    return most > o->per_account ? most : o->per_account;
+}
+
+/* For a newcomer that would be the account's transaction number `at`. */
+static bool at_limit(const struct node_mempool *m, const struct adding *a, uint32_t at)
+{
+    const struct node_mempool_options *o = &m->options;
+    const struct mempool_account *acc = a->account;
+    const uint32_t loose = o->per_account + NODE_MEMPOOL_SLACK;
+    const uint32_t most = m->slack ? loose : o->per_account;
+    if (acc->count >= most && o->has_code != NULL && o->has_code(o->accounts_self, &acc->addr))
+        return true;
+    if (acc->count >= loose && (acc->stalled || exec_u256_cmp(&a->tx->fee_cap, &m->base_fee) < 0))
+        return true;
+    if (a->executable)
+        return false;
+    const bool gapped = a->tx->nonce - a->nonce > at - node_mempool_account_position(acc, a->nonce);
+    return (gapped && node_mempool_account_gapped(acc) >= most) ||
+           acc->count - node_mempool_account_position(acc, acc->next) >= loose;
+}
+
+/* Among the sender's other transactions: finds the one that must leave for it, if any. */
+static enum node_mempool_verdict find_place(const struct node_mempool *m, struct adding *a)
+{
+    const struct mempool_account *acc = a->account;
+    const uint32_t at = node_mempool_account_position(acc, a->tx->nonce);
+    a->extends = a->executable && at == acc->count && a->tx->nonce == acc->next;
+    if (at < acc->count && acc->tx[acc->start + at]->nonce == a->tx->nonce) {
+        a->replaced = acc->tx[acc->start + at];
+        if (a->replaced->holds > 0)
+            return NODE_MEMPOOL_HELD;
+        return raised(&a->replaced->fee_cap, &a->tx->fee_cap) &&
+                       raised(&a->replaced->tip_cap, &a->tx->tip_cap)
+                   ? NODE_MEMPOOL_OK
+                   : NODE_MEMPOOL_REPLACE_UNDERPRICED;
+    }
+    if (!at_limit(m, a, at))
+        return NODE_MEMPOOL_OK;
+    if (at == acc->count)
+        return NODE_MEMPOOL_ACCOUNT_LIMIT;
+    struct mempool_entry *last = acc->tx[acc->start + acc->count - 1u];
+    a->replaced = last->holds == 0 ? last : NULL; /* a held one is about to leave anyway */
+    return NODE_MEMPOOL_OK;
+}
+
+/* ---- admission */
+
 static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
 {
     const struct exec_tx *tx = a->tx;
@@ -192,26 +246,15 @@ static enum node_mempool_verdict judge(struct node_mempool *m, struct adding *a)
         return NODE_MEMPOOL_UNREADABLE;
     if (tx->nonce < a->nonce)
         return NODE_MEMPOOL_NONCE_LOW;
-    if (tx->nonce - a->nonce > m->options.per_account || tx->nonce == UINT64_MAX)
+    const uint64_t next = a->account == NULL ? a->nonce : a->account->next;
+    if (tx->nonce == UINT64_MAX)
         return NODE_MEMPOOL_NONCE_FAR;
-    const struct mempool_account *acc = a->account;
-    const bool covers = node_mempool_covers(m, &tx->fee_cap);
-    a->executable = covers && tx->nonce <= (acc == NULL ? a->nonce : acc->next);
-    if (acc != NULL) {
-        uint32_t at = node_mempool_account_position(acc, tx->nonce);
-        a->extends = covers && at == acc->count && tx->nonce == acc->next;
-        if (at < acc->count && acc->tx[acc->start + at]->nonce == tx->nonce)
-            a->replaced = acc->tx[acc->start + at];
-        else if (acc->count >= m->options.per_account)
-            return NODE_MEMPOOL_ACCOUNT_LIMIT;
-    }
-    if (a->replaced != NULL) {
-        if (a->replaced->holds > 0)
-            return NODE_MEMPOOL_HELD;
-        if (!raised(&a->replaced->fee_cap, &tx->fee_cap) ||
-            !raised(&a->replaced->tip_cap, &tx->tip_cap))
-            return NODE_MEMPOOL_REPLACE_UNDERPRICED;
-    }
+    if (tx->nonce - a->nonce > run_max(&m->options))
+        return tx->nonce > next ? NODE_MEMPOOL_NONCE_FAR : NODE_MEMPOOL_ACCOUNT_LIMIT;
+    a->executable = tx->nonce <= next && node_mempool_covers(m, &tx->fee_cap);
+    const enum node_mempool_verdict v = a->account == NULL ? NODE_MEMPOOL_OK : find_place(m, a);
+    if (v != NODE_MEMPOOL_OK)
+        return v;
     return cost_of(tx, &a->cost) && affordable(a) ? NODE_MEMPOOL_OK : NODE_MEMPOOL_FUNDS;
 }
 
@@ -235,7 +278,7 @@ static struct mempool_entry *entry_new(struct node_mempool *m, const struct addi
                                 .heap_index = MEMPOOL_NOWHERE};
     if (raw.len > 0)
         memcpy(e->raw, raw.ptr, raw.len);
-    (void)node_mempool_tip(e, &m->options.base_fee_min, &e->pays);
+    node_mempool_price(m, e);
     return e;
 }
 
@@ -258,8 +301,11 @@ static enum node_mempool_verdict enter(struct node_mempool *m, struct adding *a,
     if (!node_mempool_make_room(m, &n))
         return m->options.by_arrival ? NODE_MEMPOOL_FULL : NODE_MEMPOOL_UNDERPRICED;
     if (a->replaced != NULL) {
+        if (a->replaced->nonce == e->nonce)
+            m->stats.replaced++;
+        else
+            m->stats.evicted++;
         node_mempool_drop(m, a->replaced);
-        m->stats.replaced++;
     }
     e->arrival = node_mempool_is_reserved(m, a->stamp) ? a->stamp : ++m->arrivals;
     m->arrival.newcomer = e;
@@ -379,6 +425,11 @@ void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdic
     m->stats.refused[v]++;
 }
 
+void node_mempool_allow_slack(struct node_mempool *m, bool allowed)
+{
+    m->slack = allowed;
+}
+
 void node_mempool_pause(struct node_mempool *m, bool paused)
 {
     m->paused = paused;
@@ -419,6 +470,12 @@ void node_mempool_expire(struct node_mempool *m, uint64_t now_ns)
     while (m->oldest != NULL && m->now_ns - m->oldest->since_ns > m->options.ttl_ns) {
         node_mempool_drop(m, m->oldest);
         m->stats.expired++;
+    }
+    for (uint32_t slot = 0; slot < m->account_count; slot++) {
+        struct mempool_account *a = m->accounts[slot];
+        if (a->count > m->options.per_account &&
+            m->now_ns - a->tx[a->start + a->count - 1u]->since_ns > NODE_MEMPOOL_SLACK_NS)
+            node_mempool_account_trim(m, a, m->options.per_account);
     }
     node_mempool_flush(m, false, false);
 }

@@ -4,11 +4,12 @@
  *                                                 └── executable ──┘     └ queued ┘
  *     take ─▶ payload for the next block            settle ◀─ block executed
  *
- * 1. Bounds: txs, bytes, per account (options).  When full, room is made for an executable one by
+ * 1. Bounds: txs and bytes (options).  When full, room is made for an executable one by
  *    the newest queued ones, then by the executable ones that pay less than it, least first, newest
  *    among equals; a queued one displaces only the newest queued ones that pay less, so that what
- *    cannot run never drives out what can.  What is "paid" here is the tip that is left at
- *    base_fee_min.  A refused one displaces nobody, and nobody displaces its own predecessor.
+ *    cannot run never drives out what can.  What is "paid" here is the gas price at the current
+ *    base fee, or the fee cap if that is lower.  A refused one displaces nobody, and nobody
+ * displaces its own predecessor.
  * 2. A nonce is replaced by a transaction whose fee cap and tip cap are both at least 10 % higher
  *    (rounded up), as go-ethereum's pool has it.
  * 3. take orders by effective tip at the given base fee, first come first served among equal tips,
@@ -19,7 +20,12 @@
  *    replaced, and `pending` nonces count it.  Ordering runs up to 3 heights ahead of execution.
  * 5. One thread.  Accounts are asked of the caller's port, never cached beyond settle.
  * 6. Wei sums that overflow count as too much; nothing here asserts about transactions.
- * 7. With options.by_arrival, the rules of arrival.h replace 1 and 3 where they differ. */
+ * 7. With options.by_arrival, the rules of arrival.h replace 1 and 3 where they differ.
+ * 8. A sender's consecutive nonces may take seven eighths of max_txs, up to a block's worth, since
+ *    they will be paid for.  Of those behind a gap it may have per_account; the same holds for all
+ *    of a sender with code (EIP-7702), whose balance any call can spend.  Those that may have
+ *    overtaken others, and runs that wait for the base fee, get NODE_MEMPOOL_SLACK more.  At a
+ *    sender's limit a lower nonce displaces its highest, so the limit never keeps a gap open. */
 #pragma once
 
 #include <stdbool.h>
@@ -31,6 +37,13 @@
  * its own, a pointer in it (doubled, as arrays grow by doubling) and what malloc adds to each of
  * the three.  mempool.c asserts it. */
 #define NODE_MEMPOOL_TX_BYTES 576u
+
+/* Two bundles of gossip, or one JSON-RPC batch: by so much a sender's transactions may overtake
+ * each other on different paths.  It is small because each change walks the sender's list, and
+ * what cannot run costs its sender nothing. */
+#define NODE_MEMPOOL_SLACK 1024u
+/* After this long the gap is no accident of delivery: peers have sent everything several times. */
+#define NODE_MEMPOOL_SLACK_NS UINT64_C(30000000000)
 
 struct node_mempool;
 
@@ -49,6 +62,8 @@ struct node_mempool_options {
     /* At the newest executed block.  False: it cannot be read, and the outputs are untouched. */
     bool (*account)(void *self, const struct td_addr *addr, uint64_t *nonce,
                     struct exec_u256 *balance);
+    /* Asked only about a sender that has per_account transactions here.  NULL: none has code. */
+    bool (*has_code)(void *self, const struct td_addr *addr);
 };
 
 enum node_mempool_verdict {
@@ -56,7 +71,7 @@ enum node_mempool_verdict {
     NODE_MEMPOOL_QUEUED, /* held back by a nonce gap */
     NODE_MEMPOOL_KNOWN,  /* "already known" */
     NODE_MEMPOOL_NONCE_LOW,
-    NODE_MEMPOOL_NONCE_FAR,   /* more than per_account ahead */
+    NODE_MEMPOOL_NONCE_FAR,   /* behind a gap, and beyond the longest run of rule 8 */
     NODE_MEMPOOL_UNDERPRICED, /* pool full, or below the base fee's minimum */
     NODE_MEMPOOL_REPLACE_UNDERPRICED,
     NODE_MEMPOOL_FUNDS, /* gas_limit * fee_cap + value of it and its predecessors > balance */
@@ -85,6 +100,15 @@ void node_mempool_free(struct node_mempool *m);
  * what ordering needs).  base_fee_min refuses what could never be taken. */
 enum node_mempool_verdict node_mempool_add(struct node_mempool *m, const struct exec_tx *tx,
                                            struct td_bytes raw, uint64_t now_ns);
+
+/* Whether transactions added from now on may have overtaken their predecessors (rule 8): they come
+ * from a peer, from a file, or beside other requests.  Initially false. */
+void node_mempool_allow_slack(struct node_mempool *m, bool allowed);
+
+/* The base fee of the next block.  Looks at all entries only if the pool orders by arrival and the
+ * fee passes somebody's fee cap. */
+void node_mempool_set_base_fee(struct node_mempool *m, const struct exec_u256 *base_fee,
+                               uint64_t now_ns);
 
 /* Counts one that the caller refused without offering it. */
 void node_mempool_count_refused(struct node_mempool *m, enum node_mempool_verdict v);
@@ -165,11 +189,12 @@ void node_mempool_hold(struct node_mempool *m, const struct td_hash *block,
                        const struct td_hash *hashes, uint32_t count);
 /* The block will not become final. */
 void node_mempool_release(struct node_mempool *m, const struct td_hash *block);
-/* The block was executed: its transactions leave, and those of the senders named are judged anew
- * (nonce too low: dropped; no longer affordable: dropped).  Also releases it. */
+/* The block was executed: its transactions leave, and those of the accounts that it `changed` are
+ * judged anew (nonce too low or no longer affordable: dropped; gap closed or paid for: executable).
+ * Also releases it. */
 void node_mempool_settle(struct node_mempool *m, const struct td_hash *block,
                          const struct td_hash *hashes, uint32_t count,
-                         const struct td_addr *senders, uint32_t sender_count, uint64_t now_ns);
+                         const struct td_addr *changed, uint32_t changed_count, uint64_t now_ns);
 
 struct node_mempool_stats {
     uint32_t txs, executable, queued, held, senders;
@@ -183,5 +208,5 @@ void node_mempool_stats(const struct node_mempool *m, struct node_mempool_stats 
  * returns false. */
 void node_mempool_each(const struct node_mempool *m,
                        bool (*each)(void *ctx, const struct node_mempool_tx *tx), void *ctx);
-/* Drop queued transactions past their time. */
+/* Drop queued transactions past their time, and those that have outstayed the slack. */
 void node_mempool_expire(struct node_mempool *m, uint64_t now_ns);

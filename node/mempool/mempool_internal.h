@@ -58,7 +58,7 @@ struct mempool_entry {
     uint64_t nonce, gas_limit, intrinsic_gas, arrival;
     struct exec_u256 fee_cap, tip_cap, value;
     /* The rest. */
-    struct exec_u256 cost, pays;
+    struct exec_u256 cost, pays; /* pays: a gas, at the pool's priced_at */
     struct mempool_account *account;
     uint64_t since_ns;   /* when it came, or became queued */
     uint64_t ready_ns;   /* by arrival: when it became executable */
@@ -77,6 +77,7 @@ struct mempool_account {
     uint64_t next;             /* end of the executable run */
     struct exec_u256 run_cost; /* summed over it */
     bool dirty, overdrawn;     /* overdrawn: run_cost has overflowed (held ones may) */
+    bool stalled;              /* a fee cap in the run was below the base fee when last seen */
     struct mempool_account *next_dirty;
 };
 
@@ -124,7 +125,8 @@ struct mempool_arrivals {
 
 struct node_mempool {
     struct node_mempool_options options;
-    bool paused;
+    bool paused, slack;
+    struct exec_u256 base_fee, priced_at; /* of the next block; when room was last made */
     struct mempool_index by_hash, by_addr, marks;
     struct mempool_account **accounts;
     struct mempool_head *heads;
@@ -150,9 +152,13 @@ struct mempool_account *node_mempool_account_new(struct node_mempool *m, const s
                                                  uint64_t nonce, const struct exec_u256 *balance);
 /* Index from start of the first nonce >= `nonce`. */
 uint32_t node_mempool_account_position(const struct mempool_account *a, uint64_t nonce);
+/* How many of its transactions come after the first missing nonce. */
+uint32_t node_mempool_account_gapped(const struct mempool_account *a);
 bool node_mempool_account_reserve(struct mempool_account *a);
 /* Make room first. */
 void node_mempool_account_insert(struct mempool_account *a, struct mempool_entry *e);
+/* Evict the highest nonces, up to a held one, until at most `most` are behind a gap. */
+void node_mempool_account_trim(struct node_mempool *m, struct mempool_account *a, uint32_t most);
 void node_mempool_dirty(struct node_mempool *m, struct mempool_account *a);
 /* Bring every dirty account in order; `ask`: about nonces and balances first; `drop`: what the
  * balance does not cover leaves. */
@@ -169,12 +175,14 @@ uint64_t node_mempool_saturate(const struct exec_u256 *v);
 /* min(tip cap, fee cap - base fee); false: the fee cap is below the base fee. */
 bool node_mempool_tip(const struct mempool_entry *e, const struct exec_u256 *base_fee,
                       struct exec_u256 *tip);
+/* Sets `pays`. */
+void node_mempool_price(const struct node_mempool *m, struct mempool_entry *e);
 /* Put the entry where it belongs by `executable` and `holds`. */
 void node_mempool_place(struct node_mempool *m, struct mempool_entry *e);
 void node_mempool_unplace(struct node_mempool *m, struct mempool_entry *e);
 
 struct mempool_newcomer {
-    const struct mempool_entry *entry; /* not in the pool yet: pays, nonce, raw_len */
+    struct mempool_entry *entry; /* not in the pool yet: pays, nonce, raw_len */
     const struct td_addr *sender;
     const struct mempool_entry *replaced; /* leaves anyway; NULL: none */
     bool executable;

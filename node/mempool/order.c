@@ -16,6 +16,13 @@ bool node_mempool_tip(const struct mempool_entry *e, const struct exec_u256 *bas
     return true;
 }
 
+void node_mempool_price(const struct node_mempool *m, struct mempool_entry *e)
+{
+    if (exec_u256_add(&e->pays, &m->priced_at, &e->tip_cap) ||
+        exec_u256_cmp(&e->fee_cap, &e->pays) < 0)
+        e->pays = e->fee_cap;
+}
+
 /* ---- the heap: least paying first, newest among equals */
 
 static bool leaves_before(const struct mempool_pay *a, const struct mempool_pay *b)
@@ -74,6 +81,25 @@ static void pay_remove(struct node_mempool *m, struct mempool_entry *e)
         pay_up(m, i, last);
     else
         pay_down(m, i, last);
+}
+
+/* Else a high tip would protect a transaction whose fee cap the base fee has left behind.  Only a
+ * full pool needs the order, so this runs at most once a block, and usually never. */
+static void reprice(struct node_mempool *m)
+{
+    if (m->options.by_arrival || exec_u256_eq(&m->priced_at, &m->base_fee))
+        return;
+    m->priced_at = m->base_fee;
+    m->pay_count = 0;
+    for (uint32_t slot = 0; slot < m->account_count; slot++) {
+        const struct mempool_account *a = m->accounts[slot];
+        for (uint32_t i = 0; i < a->count; i++) {
+            struct mempool_entry *e = a->tx[a->start + i];
+            node_mempool_price(m, e);
+            if (e->heap_index != MEMPOOL_NOWHERE)
+                pay_push(m, e);
+        }
+    }
 }
 
 /* ---- the list: as they became queued */
@@ -217,6 +243,8 @@ bool node_mempool_make_room(struct node_mempool *m, const struct mempool_newcome
         return true;
     if (m->options.by_arrival && !n->executable)
         return false;
+    reprice(m);
+    node_mempool_price(m, n->entry);
     struct mempool_entry *queued = choose_queued(m, n, &r);
     if (n->executable && !m->options.by_arrival)
         choose_executable(m, n, &r);

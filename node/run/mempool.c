@@ -108,9 +108,11 @@ void run_mempool_load(struct run *r)
         node_mempool_pause(node_shell_mempool(r->shell), true);
         return;
     }
+    node_mempool_allow_slack(node_shell_mempool(r->shell), true);
     restore_dropped(r);
     const bool read =
         journal_path(path, r) && node_mempool_journal_read(path, &damaged, restore, &x) == 0;
+    node_mempool_allow_slack(node_shell_mempool(r->shell), false);
     if (!read || damaged > 0) {
         const struct td_log_field fields[] = {
             TD_LOG_STR("file", path), TD_LOG_STR("error", read ? "damaged lines" : strerror(errno)),

@@ -205,15 +205,25 @@ static size_t frame_bytes_max(uint8_t kind)
 
 /* ---- making one */
 
+static bool read_account(struct node_shell *s, const struct td_addr *addr, struct exec_account *out)
+{
+    node_chain_lock(s->chain);
+    const enum td_error err = node_chain_account(s->chain, addr, out);
+    node_chain_unlock(s->chain);
+    return err == TD_OK;
+}
+
+static bool has_code(void *self, const struct td_addr *addr)
+{
+    struct exec_account a;
+    return read_account(self, addr, &a) && a.code_bytes > 0;
+}
+
 static bool account(void *self, const struct td_addr *addr, uint64_t *nonce,
                     struct exec_u256 *balance)
 {
-    struct node_shell *s = self;
     struct exec_account a;
-    node_chain_lock(s->chain);
-    const enum td_error err = node_chain_account(s->chain, addr, &a);
-    node_chain_unlock(s->chain);
-    if (err != TD_OK)
+    if (!read_account(self, addr, &a))
         return false;
     *nonce = a.nonce;
     *balance = a.balance;
@@ -406,6 +416,7 @@ static bool make_pool(struct node_shell *s, struct node_shell_error *e)
     m.block_native = m.version == 1 ? shell_block_native(&s->o.genesis->params) : 0;
     m.accounts_self = s;
     m.account = account;
+    m.has_code = has_code;
     s->mempool = node_mempool_new(&m);
     if (s->mempool != NULL)
         node_mempool_set_base_fee(s->mempool, &node_chain_cursor(s->chain)->base_fee, 0);

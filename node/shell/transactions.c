@@ -215,6 +215,7 @@ static void tx_done(struct node_job *job)
         p->tx_count -= t->count;
         p->tx_bytes -= t->len;
     }
+    node_mempool_allow_slack(s->mempool, true);
     for (uint32_t i = 0; i < t->count; i++) {
         const struct tx_item *item = &t->items[i];
         if (item->good && item->funds != NODE_MEMPOOL_OK)
@@ -225,6 +226,7 @@ static void tx_done(struct node_job *job)
         else if (item->hostile && there)
             p2p_penalize(s->net, t->peer, 10, "invalid transaction");
     }
+    node_mempool_allow_slack(s->mempool, false);
     node_mempool_admitted(s->mempool, t->stamp);
     tx_drop(job);
 }

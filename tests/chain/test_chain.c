@@ -262,13 +262,6 @@ Test(chain, stored_blocks_say_what_the_ledger_said)
         cr_expect_eq(e.tx_count, txs[i - 1]);
         cr_expect_eq(e.skipped, skipped[i - 1]);
         cr_expect_eq(e.hash_count, done[i - 1]);
-        cr_assert_eq(e.sender_count, txs[i - 1]);
-        if (i == 1) {
-            cr_expect(td_addr_eq(&e.senders[0], &bed.genesis->validators[0].member.addr) ||
-                      td_addr_eq(&e.senders[0], &bed.genesis->validators[1].member.addr) ||
-                      td_addr_eq(&e.senders[0], &bed.genesis->validators[2].member.addr));
-            cr_expect(!td_addr_eq(&e.senders[0], &e.senders[1]));
-        }
         if (i == 2)
             contract = created();
         cr_expect(exec_u256_eq(&e.base_fee_next, &node_chain_cursor(bed.chain)->base_fee));
@@ -482,6 +475,14 @@ Test(chain, a_page_that_cannot_be_read_stops_the_block)
 
 /* ---- keys */
 
+static bool changed(const struct node_executed *e, const struct td_addr *addr)
+{
+    for (uint32_t i = 0; i < e->sender_count; i++)
+        if (td_addr_eq(&e->senders[i], addr))
+            return true;
+    return false;
+}
+
 Test(chain, a_key_that_was_recovered_is_not_recovered_again)
 {
     struct exec_recoverer by;
@@ -499,9 +500,8 @@ Test(chain, a_key_that_was_recovered_is_not_recovered_again)
     execute(&e);
     cr_expect_eq(bed.chain->recovered.count, 2);
     cr_expect_eq(bed.chain->recovered.ask_count, 0, "both were known");
-    cr_assert_eq(e.sender_count, 2);
-    cr_expect(td_addr_eq(&e.senders[0], &txs[0].sender));
-    cr_expect(td_addr_eq(&e.senders[1], &txs[1].sender));
+    cr_expect(changed(&e, &txs[0].sender) && changed(&e, &txs[1].sender));
+    cr_expect(changed(&e, &TARGET), "the mempool hears of more than senders");
     node_executed_free(&e);
     bed_transfer(&bed, 2, &TARGET, 7);
     bed_block(&bed, false);

@@ -6,18 +6,24 @@ import { CHAIN_ID, KEYS, rpc, until } from "./common.mjs";
 
 const [url, light] = process.argv.slice(2);
 const account = privateKeyToAccount(KEYS[0]);
-const [TX_GAS, TRANSFER_GAS, TRIES, PATIENCE_MS] = [2 ** 24, 21_000, 3, 120_000];
+const [TX_GAS, TRANSFER_GAS, TRIES, PATIENCE_MS, BATCH_CALLS] = [2 ** 24, 21_000, 8, 120_000, 1000];
 const LIGHT_WORDS = 89_000; // 15.7 M gas of memory
 let nonce = Number(await rpc(url, "eth_getTransactionCount", [account.address, "pending"]));
 
 const sign = (tx) =>
   account.signTransaction({ chainId: CHAIN_ID, nonce: nonce++, maxFeePerGas: 10n ** 11n, maxPriorityFeePerGas: 1n, ...tx });
 
-// Last nonce first: none can run before all are there.
+// In batches right after a block, so that the next leader has them all.
 async function land(raws) {
-  const hashes = [];
-  for (const raw of [...raws].reverse()) hashes.push(await rpc(url, "eth_sendRawTransaction", [raw]));
-  return until("a receipt", () => rpc(url, "eth_getTransactionReceipt", [hashes[0]]), PATIENCE_MS);
+  const [head, answers] = [await rpc(url, "eth_blockNumber"), []];
+  await until("a block", async () => (await rpc(url, "eth_blockNumber")) !== head, PATIENCE_MS);
+  const calls = raws.map((raw, id) => ({ jsonrpc: "2.0", id, method: "eth_sendRawTransaction", params: [raw] }));
+  for (let at = 0; at < calls.length; at += BATCH_CALLS) {
+    const body = JSON.stringify(calls.slice(at, at + BATCH_CALLS));
+    answers.push(...(await (await fetch(url, { method: "POST", headers: { "content-type": "application/json" }, body })).json()));
+  }
+  for (const { error } of answers) if (error) throw new Error(error.message);
+  return until("a receipt", () => rpc(url, "eth_getTransactionReceipt", [answers.at(-1).result]), PATIENCE_MS);
 }
 
 // A contract whose call uses `gas`.  PUSH0 PUSH3 MSTORE pay for `words` of memory.  PUSH3 n, and n rounds of

@@ -32,7 +32,7 @@ class Node:
         self.address = f"{peer_host}:{port + 22000}"
         self.options = {"rpc.http": f"{host}:{port}", "rpc.ws": f"{host}:{port + 1}", "ops.listen": self.ops,
                         "p2p.listen": self.address, "rpc.namespaces": "eth,net,web3,tandem,debug",
-                        "rpc.rate_per_ip": 0, "mempool.per_account": 16384, "prover.mode": "off"}
+                        "rpc.rate_per_ip": 0, "prover.mode": "off"}
         self.processes, self.account = {}, None
 
     def command(self, *words):

@@ -26,12 +26,21 @@ class Key:
         self.key, self.nonce = int(key, 16) if isinstance(key, str) else key, 0
         self.address = "0x" + (digest or keccak(point_bytes(point_mul(self.key, G))).hex())[-40:]
 
-    def signed(self, fields, digest=None) -> str:
-        """A raw transaction of type 2 with these nine fields, which unsigned() makes."""
+    def signature(self, prefix, fields, digest=None):
+        """y parity, r and s."""
         r = NONCE_POINT[0] % N
-        s = NONCE_INVERSE * (int(digest or keccak(b"\x02" + rlp(fields)).hex(), 16) + r * self.key) % N
+        s = NONCE_INVERSE * (int(digest or keccak(bytes([prefix]) + rlp(fields)).hex(), 16) + r * self.key) % N
         high = s > N // 2
-        return "0x02" + rlp([*fields, (NONCE_POINT[1] & 1) ^ high, r, N - s if high else s]).hex()
+        return [(NONCE_POINT[1] & 1) ^ high, r, N - s if high else s]
+
+    def signed(self, fields, digest=None, kind=2) -> str:
+        """A raw transaction with the nine fields that unsigned() makes; of kind 4, authorizations are the tenth."""
+        return f"0x{kind:02x}" + rlp([*fields, *self.signature(kind, fields, digest)]).hex()
+
+    def authorization(self, delegate, nonce):
+        """EIP-7702, for any chain."""
+        fields = [0, bytes.fromhex(delegate[2:]), nonce]
+        return [*fields, *self.signature(5, fields)]
 
 
 def unsigned(nonce, to, value, gas=21000, data=b"", chain=CHAIN_ID, tip=1, cap=FEE_CAP):

@@ -13,6 +13,7 @@
 struct pool_chain { /* what the port answers */
     uint64_t nonce[POOL_SENDERS];
     struct exec_u256 balance[POOL_SENDERS];
+    bool has_code[POOL_SENDERS];
     uint64_t asked;
     bool unreadable;
 };
@@ -43,6 +44,12 @@ static inline bool pool_account(void *self, const struct td_addr *addr, uint64_t
     *nonce = s < POOL_SENDERS ? c->nonce[s] : 0;
     *balance = s < POOL_SENDERS ? c->balance[s] : exec_u256_of(0);
     return true;
+}
+
+static inline bool pool_has_code(void *self, const struct td_addr *addr)
+{
+    const struct pool_chain *c = self;
+    return pool_sender(addr) < POOL_SENDERS && c->has_code[pool_sender(addr)];
 }
 
 /* Every field of the hash differs when the number does. */

@@ -6,7 +6,7 @@
 
 /* Small, so that everything meets everything. */
 #define SENDERS 6u
-#define PER_ACCOUNT 5u
+#define PER_ACCOUNT 3u
 #define TXS_MAX 14u
 #define BYTES_MAX (TXS_MAX * (NODE_MEMPOOL_TX_BYTES + 60u))
 #define BLOCKS 5u
@@ -147,6 +147,23 @@ static void ask(struct model *m, uint32_t sender)
 
 /* ---- add */
 
+/* If `t` would be one too many behind its sender's gap: the highest there. */
+static struct item *last_at_limit(struct model *m, const struct item *t)
+{
+    uint64_t gap = m->nonce[t->sender];
+    struct item *last = NULL;
+    uint32_t behind = 0;
+    while (at(m, t->sender, gap) != NULL)
+        gap++;
+    for (struct item *o = m->items; o < m->items + m->count; o++) {
+        if (o->sender != t->sender || o->nonce < gap)
+            continue;
+        behind++;
+        last = last == NULL || o->nonce > last->nonce ? o : last;
+    }
+    return t->nonce > gap && behind >= PER_ACCOUNT ? last : NULL;
+}
+
 static enum node_mempool_verdict verdict_of(struct model *m, const struct item *t)
 {
     if (t->gas > 40000)
@@ -156,15 +173,10 @@ static enum node_mempool_verdict verdict_of(struct model *m, const struct item *
     ask(m, t->sender);
     judge(m, t->sender, false);
     sort_out(m);
-    uint32_t have = 0;
-    for (uint32_t i = 0; i < m->count; i++)
-        have += m->items[i].sender == t->sender ? 1u : 0u;
     if (t->nonce < m->nonce[t->sender])
         return NODE_MEMPOOL_NONCE_LOW;
-    if (t->nonce > m->nonce[t->sender] + PER_ACCOUNT)
-        return NODE_MEMPOOL_NONCE_FAR;
-    const struct item *old = at(m, t->sender, t->nonce);
-    if (old == NULL && have >= PER_ACCOUNT)
+    const struct item *old = at(m, t->sender, t->nonce), *last = last_at_limit(m, t);
+    if (old == NULL && last != NULL && last->nonce < t->nonce)
         return NODE_MEMPOOL_ACCOUNT_LIMIT;
     if (old != NULL && is_held(m, old->number))
         return NODE_MEMPOOL_HELD;
@@ -288,7 +300,9 @@ static void check_no_room(struct model *m, const struct item *t, const struct it
 
 static void enter(struct model *m, struct item t, enum node_mempool_verdict got)
 {
-    struct item *old = at(m, t.sender, t.nonce);
+    struct item *old = at(m, t.sender, t.nonce), *last = last_at_limit(m, &t);
+    if (old == NULL && last != NULL && !is_held(m, last->number))
+        old = last;
     uint64_t end = run_end(m, t.sender);
     bool runs = t.nonce <= end;
     if (got == NODE_MEMPOOL_UNDERPRICED) {

@@ -257,7 +257,7 @@ bool shell_bed_try(struct shell_bed *b, uint32_t i, struct node_shell_error *e)
         .guard_path = n->guard,
         .database_path = n->database,
         .create = true,
-        .mempool = {.max_txs = 10000, .per_account = 5000, .max_bytes = 64u << 20},
+        .mempool = {.max_txs = 10000, .per_account = 64, .max_bytes = 64u << 20},
         .cache_bytes = b->cache_bytes,
         .archive = b->node[i].archive,
         .l1 = n->l1,

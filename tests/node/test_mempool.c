@@ -1,9 +1,14 @@
 /* node/mempool: one case per promise of its header.  The pool sees no signatures, so transactions
  * are made of numbers; what a random history does is test_mempool_model's. */
+#define _POSIX_C_SOURCE 200809L /* mkstemp */
 #include <criterion/criterion.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/core/keccak.h"
 #include "base/core/limits.h"
+#include "node/mempool/journal.h"
 #include "tests/node/mempool_fixture.h"
 
 #define HOUR UINT64_C(3600000000000)
@@ -20,7 +25,8 @@ static struct node_mempool_options defaults(void)
                                          .block_gas = 30000000,
                                          .base_fee_min = {{7}},
                                          .accounts_self = &chain,
-                                         .account = pool_account};
+                                         .account = pool_account,
+                                         .has_code = pool_has_code};
 }
 
 static void open_pool(const struct node_mempool_options *o)
@@ -165,8 +171,8 @@ Test(mempool, nonces_too_low_and_too_far)
 {
     chain.nonce[1] = 5;
     cr_assert_eq(add(1, 4, 100, 10), NODE_MEMPOOL_NONCE_LOW);
-    cr_assert_eq(add(1, 13, 100, 10), NODE_MEMPOOL_QUEUED); /* 8 ahead */
-    cr_assert_eq(add(1, 14, 100, 10), NODE_MEMPOOL_NONCE_FAR);
+    cr_assert_eq(add(1, 93, 100, 10), NODE_MEMPOOL_QUEUED); /* 7/8 of the pool ahead */
+    cr_assert_eq(add(1, 94, 100, 10), NODE_MEMPOOL_NONCE_FAR);
     cr_assert_eq(add(1, UINT64_MAX, 100, 10), NODE_MEMPOOL_NONCE_FAR);
     chain.nonce[2] = UINT64_MAX;
     cr_assert_eq(add(2, UINT64_MAX, 100, 10), NODE_MEMPOOL_NONCE_FAR);
@@ -219,15 +225,6 @@ Test(mempool, sums_that_overflow_are_too_much)
         more.value = half;
         cr_assert_eq(give(&more, 1), NODE_MEMPOOL_FUNDS);
     }
-}
-
-Test(mempool, account_limit)
-{
-    for (uint64_t n = 1; n <= 8; n++)
-        cr_assert_eq(add(1, n, 100, 10), NODE_MEMPOOL_QUEUED);
-    cr_assert_eq(add(1, 0, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
-    cr_assert_eq(add(1, 3, 110, 11), NODE_MEMPOOL_QUEUED); /* one for one */
-    cr_assert_eq(add(2, 0, 100, 10), NODE_MEMPOOL_OK);
 }
 
 Test(mempool, texts_are_the_ones_wallets_know)
@@ -526,6 +523,131 @@ Test(mempool, larger_than_the_pool_is_refused)
     reopen(0, 1u << 20);
     cr_assert_eq(add(1, 0, 100, 10), NODE_MEMPOOL_UNDERPRICED);
     cr_assert_eq(stats().senders, 0);
+}
+
+Test(mempool, full_pool_drops_first_what_the_base_fee_has_left_behind)
+{
+    const struct exec_u256 base_fee = exec_u256_of(100);
+    reopen(2, 1u << 20);
+    add(1, 0, 200, 1);
+    add(2, 0, 99, 90);
+    node_mempool_set_base_fee(pool, &base_fee, 1);
+    cr_expect_eq(add(3, 0, 200, 1), NODE_MEMPOOL_OK);
+    cr_expect(has(1) && !has(2));
+    cr_expect_eq(add(4, 0, 99, 99), NODE_MEMPOOL_UNDERPRICED);
+}
+
+/* ---- a sender's limits */
+
+/* Nonces from `first` to `last`, which all get verdict `v`. */
+static void add_all(uint32_t sender, uint64_t first, uint64_t last, enum node_mempool_verdict v)
+{
+    for (uint64_t n = first; n <= last; n++)
+        cr_assert_eq(add(sender, n, 100, 10), v, "nonce %llu", (unsigned long long)n);
+}
+
+Test(mempool, at_the_limit_a_gap_can_be_filled_and_a_nonce_replaced)
+{
+    add_all(1, 1, 8, NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(1, 9, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
+    cr_expect_eq(add(1, 3, 110, 11), NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(1, 0, 100, 10), NODE_MEMPOOL_OK);
+    cr_expect_eq(stats().executable, 9);
+}
+
+Test(mempool, at_the_limit_a_lower_nonce_displaces_the_highest)
+{
+    add_all(1, 11, 18, NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(1, 5, 100, 10), NODE_MEMPOOL_QUEUED);
+    cr_expect(has(7) && !has(8));
+    cr_expect(stats().evicted == 1 && stats().replaced == 0);
+}
+
+Test(mempool, a_full_pool_takes_the_transaction_that_fills_a_gap)
+{
+    reopen(8, 1u << 20);
+    add_all(1, 1, 8, NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(1, 0, 7, 0), NODE_MEMPOOL_OK);
+    cr_expect_eq(next(1), 8);
+}
+
+Test(mempool, consecutive_nonces_may_take_most_of_the_pool)
+{
+    add_all(1, 0, 88, NODE_MEMPOOL_OK);
+    cr_expect_eq(add(1, 89, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
+    cr_expect_eq(add(1, 88, 110, 11), NODE_MEMPOOL_OK);
+    cr_expect_eq(add(2, 0, 100, 10), NODE_MEMPOOL_OK);
+}
+
+Test(mempool, a_sender_with_code_has_no_long_run)
+{
+    add_all(1, 0, 9, NODE_MEMPOOL_OK);
+    chain.has_code[1] = chain.has_code[2] = true;
+    cr_expect_eq(add(1, 10, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
+    add_all(2, 1, 8, NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(2, 0, 100, 10), NODE_MEMPOOL_OK);
+    cr_expect_eq(next(2), 8);
+}
+
+Test(mempool, transactions_may_overtake_their_predecessors_by_the_slack_for_a_while)
+{
+    reopen(2000, 1u << 24);
+    node_mempool_allow_slack(pool, true);
+    add_all(1, 1, 8 + NODE_MEMPOOL_SLACK, NODE_MEMPOOL_QUEUED);
+    cr_expect_eq(add(1, 9 + NODE_MEMPOOL_SLACK, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
+    add_all(2, 1, 20, NODE_MEMPOOL_QUEUED);
+    node_mempool_allow_slack(pool, false);
+    node_mempool_expire(pool, NODE_MEMPOOL_SLACK_NS);
+    cr_expect_eq(add(1, 0, 100, 10), NODE_MEMPOOL_OK);
+    cr_expect_eq(stats().queued, 20);
+    node_mempool_expire(pool, HOUR);
+    cr_expect_eq(stats().queued, 8);
+    cr_expect_eq(next(1), 9 + NODE_MEMPOOL_SLACK);
+}
+
+Test(mempool, a_run_that_cannot_pay_the_base_fee_is_bounded_until_it_can)
+{
+    const struct exec_u256 base_fee = exec_u256_of(50);
+    reopen(2000, 1u << 24);
+    node_mempool_set_base_fee(pool, &base_fee, 1);
+    add(1, 0, 49, 1);
+    add_all(1, 1, 7 + NODE_MEMPOOL_SLACK, NODE_MEMPOOL_OK);
+    cr_expect_eq(add(1, 8 + NODE_MEMPOOL_SLACK, 100, 10), NODE_MEMPOOL_ACCOUNT_LIMIT);
+    cr_expect_eq(add(1, 0, 100, 10), NODE_MEMPOOL_OK);
+    cr_expect_eq(add(1, 8 + NODE_MEMPOOL_SLACK, 100, 10), NODE_MEMPOOL_OK);
+}
+
+Test(mempool, a_long_run_that_gets_a_gap_is_cut)
+{
+    reopen(2000, 1u << 24);
+    add_all(1, 0, 1500, NODE_MEMPOOL_OK);
+    settle(9000, 1, 1); /* skipped for good: its nonce is free again */
+    cr_expect_eq(stats().txs, 8 + NODE_MEMPOOL_SLACK);
+    cr_expect(has(2));
+}
+
+static void add_saved(void *ctx, struct td_bytes raw)
+{
+    uint32_t *count = ctx;
+    cr_expect_eq(raw.ptr[0], (*count)++);
+}
+
+Test(mempool, the_journal_lists_a_replacement_before_its_successors)
+{
+    char path[] = "/tmp/tandem-journal-XXXXXX";
+    uint32_t count = 0;
+    uint64_t damaged;
+    for (uint8_t i = 0; i < 4; i++) {
+        const uint8_t raw[2] = {i % 3u, i};
+        struct exec_tx tx = pool_tx(0, 1, raw[0], 100u * (i + 1u), i + 1u);
+        td_keccak256(&tx.hash, raw, sizeof raw);
+        cr_assert_eq(node_mempool_add(pool, &tx, td_bytes_of(raw, sizeof raw), 1), NODE_MEMPOOL_OK);
+    }
+    cr_assert_eq(close(mkstemp(path)), 0);
+    cr_expect_eq(node_mempool_journal_write(pool, path), 0);
+    cr_expect_eq(node_mempool_journal_read(path, &damaged, add_saved, &count), 0);
+    cr_expect_eq(count, 3);
+    unlink(path);
 }
 
 /* ---- holds */

@@ -103,6 +103,25 @@ static const char *next_transfer(struct td_hash *hash)
     return text;
 }
 
+/* Of the two side by side, the first that is finished may have overtaken the other. */
+Test(rpc_moments, a_senders_limit_is_loose_while_another_request_sends)
+{
+    struct node_mempool_stats stats;
+    struct td_hash hash;
+    w.bed.nonces[1] = 1;
+    for (uint32_t i = 0; i < 16; i++)
+        expect_part(rpc_call(&w, 0, "eth_sendRawTransaction", "%s", next_transfer(&hash)), "0x");
+    expect_part(rpc_call(&w, 0, "eth_sendRawTransaction", "%s", next_transfer(&hash)),
+                "account limit exceeded");
+    struct node_http_request *both[2];
+    for (uint32_t i = 0; i < 2; i++)
+        both[i] = rpc_begin(&w, "eth_sendRawTransaction", "%s", next_transfer(&hash));
+    for (uint32_t i = 0; i < 2; i++)
+        (void)rpc_end(&w, both[i]);
+    node_mempool_stats(w.pool, &stats);
+    cr_expect_eq(stats.queued, 17);
+}
+
 /* ---- ranges */
 
 Test(rpc_moments, ranges_of_logs)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """JSON-RPC of a real node: host names, paths, batches, binary frames, the mempool over a restart, and nginx with the
 configuration of docs/operate/proxy.md. Usage: test_rpc_served.py TANDEM"""
+import itertools
 import json
 import os
 import re
@@ -123,6 +124,32 @@ class Served(unittest.TestCase):
         self.start(*validator)
         self.assertRegex((self.home / "logs/t.log").read_text(), "mempool restored +txs=0 dropped=3")
         self.assertEqual(self.rpc("eth_getTransactionReceipt", hashes[0])["status"], "0x1")
+
+    def test_the_mempool_follows_what_others_do_to_an_account(self):
+        self.start(*self.make_validator())
+        payer, user, nonces = Key(KEY), Key(0x7702), itertools.count()
+
+        def pay(to, value=0, data=b"", authorizations=None):
+            fields = unsigned(next(nonces), to, value, 300_000, data, cap=10**11)
+            raw = payer.signed([*fields, authorizations], kind=4) if authorizations else payer.signed(fields)
+            receipt = self.rpc("eth_sendRawTransactionSync", raw)
+            self.assertEqual(receipt["status"], "0x1")
+            return receipt
+
+        def queue(nonce):
+            return self.rpc("eth_sendRawTransaction", user.signed(unsigned(nonce, payer.address, 1, cap=10**11)))
+
+        # Creates an empty contract, and gives it the value in the call's first word.
+        delegate = pay(None, data=bytes.fromhex("655f5f5f35f0005f526006601af3"))["contractAddress"]
+        pay(user.address, 10**18)
+        first, second, unpaid = queue(1), queue(3), queue(9)
+        pay(payer.address, authorizations=[user.authorization(delegate, 0)])
+        self.rpc.receipt(first)
+        pay(user.address)  # its CREATE uses nonce 2
+        self.rpc.receipt(second)
+        self.assertEqual(self.known([unpaid]), [True])
+        pay(user.address, data=self.rpc.balance(user.address).to_bytes(32))
+        self.assertEqual(self.known([unpaid]), [False])
 
     def test_a_damaged_journal_costs_its_damaged_lines(self):
         node = self.start()

@@ -57,6 +57,17 @@ Test(shell_gossip, version_1_sends_the_frames_of_release_0_1, .fini = tear_down)
     cr_expect_geq(frames_for_transfers(1), TRANSFERS);
 }
 
+/* As when a follower's bundles take different paths. */
+Test(shell_gossip, a_peer_keeps_transactions_that_overtake_their_predecessor, .fini = tear_down)
+{
+    struct td_hash hash;
+    start_two(2);
+    cr_assert_eq(shell_bed_keep(&bed, 0, 2, 0), NODE_MEMPOOL_OK);
+    for (uint32_t nonce = 1; nonce <= TRANSFERS; nonce++)
+        cr_assert_eq(shell_bed_transfer(&bed, 0, 2, nonce, &hash), NODE_MEMPOOL_OK);
+    SHELL_BED_UNTIL(&bed, 20, pooled(1) == TRANSFERS);
+}
+
 static bool everybody_is_rich(void *self, const struct td_addr *addr, uint64_t *nonce,
                               struct exec_u256 *balance)
 {
