@@ -11,7 +11,7 @@
 
 static bool add(struct testnet_predeploys *p, const char *address, const json_t *code)
 {
-    if (p->count == TESTNET_PREDEPLOYS_MAX || !json_is_string(code))
+    if (p->count == TESTNET_TOOLS_MAX || !json_is_string(code))
         return false;
     struct node_genesis_account *a = &p->accounts[p->count];
     uint8_t *bytes = p->code[p->count++];
@@ -22,7 +22,7 @@ static bool add(struct testnet_predeploys *p, const char *address, const json_t 
                          json_string_value(code), json_string_length(code)) == TD_OK;
 }
 
-int testnet_predeploys_read(struct testnet_predeploys *out, const struct node_cli *cli, FILE *err)
+static int read_tools(struct testnet_predeploys *out, const struct node_cli *cli, FILE *err)
 {
     const char *remedy = node_is_installed() ? "install Tandem again" : "`make programs` makes it";
     char path[NODE_PATH_BYTES];
@@ -46,4 +46,11 @@ int testnet_predeploys_read(struct testnet_predeploys *out, const struct node_cl
     return good ? NODE_EXIT_OK
                 : node_cli_fail(cli, err, NODE_EXIT_CONFIG, "%s is damaged\ndelete it; then %s",
                                 path, remedy);
+}
+
+int testnet_predeploys_read(struct testnet_predeploys *out, const struct node_cli *cli, FILE *err)
+{
+    const int code = read_tools(out, cli, err);
+    out->count += node_predeploys_put(out->accounts + out->count, &out->standard);
+    return code;
 }

@@ -67,15 +67,16 @@ const struct node_reserved *node_reserved_of(const struct td_addr *addr)
     return NULL;
 }
 
-void node_predeploys_add(struct node_genesis *g, struct node_predeploys *storage)
+uint32_t node_predeploys_put(struct node_genesis_account out[NODE_PREDEPLOYS_MAX],
+                             struct node_predeploys *storage)
 {
-    const uint32_t first = g->account_count;
+    uint32_t count = 0;
     size_t used = 0;
     for (const struct node_reserved *r = TABLE; r < TABLE_END; r++) {
         if (r->code == NULL)
             continue;
-        TD_ASSERT(g->account_count - first < NODE_PREDEPLOYS_MAX);
-        struct node_genesis_account *a = &g->accounts[g->account_count++];
+        TD_ASSERT(count < NODE_PREDEPLOYS_MAX);
+        struct node_genesis_account *a = &out[count++];
         uint8_t *code = storage->code + used;
         *a = (struct node_genesis_account){.nonce = 1, .code.ptr = code}; /* EIP-161 */
         TD_ASSERT(td_hex_decode_fixed(a->addr.b, TD_ADDR_BYTES, TD_HEX_BARE, r->prefix,
@@ -84,6 +85,7 @@ void node_predeploys_add(struct node_genesis *g, struct node_predeploys *storage
                                 r->code, strlen(r->code)) == TD_OK);
         used += a->code.len;
     }
+    return count;
 }
 
 bool node_predeploy_is(const struct node_genesis_account *account)

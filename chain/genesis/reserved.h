@@ -33,9 +33,9 @@ struct node_predeploys {
     uint8_t code[NODE_PREDEPLOYS_CODE_BYTES];
 };
 
-/* Append the predeploys to g->accounts, which has room for NODE_PREDEPLOYS_MAX more.  Their code
- * lies in *storage. */
-void node_predeploys_add(struct node_genesis *g, struct node_predeploys *storage);
+/* Write the predeploys' accounts, whose code lies in *storage.  Returns their number. */
+uint32_t node_predeploys_put(struct node_genesis_account out[NODE_PREDEPLOYS_MAX],
+                             struct node_predeploys *storage);
 
 /* Whether an account of a genesis file stands in for another rollup's contract. */
 bool node_predeploy_is(const struct node_genesis_account *account);

@@ -69,7 +69,7 @@ static bool apply_profile(struct founding *f)
         f->funded[i].addr = node_genesis_published(i);
         memcpy(f->funded[i].balance.w, balance.limb, sizeof balance.limb);
     }
-    node_predeploys_add(g, &f->predeploys);
+    g->account_count += node_predeploys_put(g->accounts + g->account_count, &f->predeploys);
     return true;
 }
 

@@ -62,7 +62,7 @@ void genesis_of(struct node_genesis *g)
     g->accounts = accounts;
     g->account_count = GENESIS_ACCOUNTS;
     if (genesis_predeploys)
-        node_predeploys_add(g, &predeploys);
+        g->account_count += node_predeploys_put(accounts + GENESIS_ACCOUNTS, &predeploys);
     td_secp_free(secp);
 }
 

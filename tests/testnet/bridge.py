@@ -12,7 +12,7 @@ import sys
 import unittest
 
 from tests.lib.abi import ETHER, address_of, calldata, word
-from tests.lib.anvil import NO_FOUNDRY, compile_contract
+from tests.lib.anvil import NO_FOUNDRY, artifact, compile_contract
 from tests.lib.browser import Browser
 from tests.lib.counted import run_counted, skip_unless
 from tests.lib.network import Network
@@ -23,7 +23,7 @@ from tests.lib.wallet import Key, cast, unsigned
 
 TANDEM = sys.argv.pop()
 MOCKS = "tests/settlement/bridge/Mocks.sol"
-OP_WETH = "0x4200000000000000000000000000000000000006"
+OP = 0x42 << 152  # where the OP Stack has its predeploys
 
 
 def stranger(byte):
@@ -169,12 +169,22 @@ class Bridge(unittest.TestCase):
         self.assertEqual(net.l2.receipt(withdrawal.result()["l2Transaction"])["status"], "0x1")
         self.assertEqual(net.l2.receipt(payment)["status"], "0x1")
 
-    def test_viem_deposits_unchanged(self):
+    def test_viem_deposits_and_withdraws_unchanged(self):
         net, to = self.net, stranger(0xa5)
         told = run("node", "deposit_viem.mjs", net.l1, net.l2, net.chain, net.accounts[7].key, to, cwd=WALLETS).json()
         self.assertEqual((told["l1"], told["l2"]), ("success", "success"))
         fee = net.l1.read(net.chain, "requestFee(uint64)", told["gas"])[0]
         self.assertEqual(net.l2.balance(to), ETHER - fee)
+        self.finalize()
+        self.assertEqual(net.accounts[7].run("bridge", "claim", told["withdrawal"])["claims"][0]["status"], "claimed")
+        self.assertEqual(net.l1.balance(to), 2 * ETHER)
+
+    def test_the_predeploys_have_the_code_of_their_source(self):
+        compile_contract("chain/genesis/Exits.sol", "ArbSys")
+        for name, number in {"MessagePasser": OP + 0x16, "StandardBridge": OP + 0x10, "ArbSys": 0x64,
+                             "BaseToken": 0x800a}.items():
+            self.assertEqual(self.net.l2("eth_getCode", address_of(number), "latest"),
+                             artifact("Exits", name)["deployedBytecode"]["object"], name)
 
     def test_no_contract_on_l1_keeps_ether_that_it_cannot_pay_out(self):
         net = self.net
@@ -201,7 +211,7 @@ class Bridge(unittest.TestCase):
             (1, "is the chain's contract", "bridge", "withdraw", "1", "--force", "--to", net.chain),
             (1, "is the rewards contract", "bridge", "claim", "--to", net.contracts["rewards"]),
             (1, "is a precompile", "bridge", "transfer", "1", "--chain", "7", "--to", address_of(1)),
-            (1, "is the OP Stack's WETH", "force", "--to", OP_WETH, "--value", "1", "--gas-limit", "50000"),
+            (1, "is the OP Stack's WETH", "force", "--to", address_of(OP + 6), "--value", "1", "--gas-limit", "50000"),
             (1, "is a precompile", "force", Key(user.key).signed(unsigned(0, address_of(1), 1))),
             (1, "would fail on L2", "force", "--to", address_of(0x8002), "--data", "0x01"),
             (1, "on L2, less than", "bridge", "withdraw", "20000ether"),
