@@ -13,7 +13,8 @@
 #define SCROLL "530000000000000000000000000000000000"
 #define TAIKO "167000000000000000000000000000000000"
 
-/* The first match counts.  Those whose functions take ether have a predeploy. */
+/* The first match counts.  Those whose functions take ether have a predeploy.  Multicall3 is
+ * missing on purpose: scripts give it tokens, and have it pass them on. */
 static const struct node_reserved TABLE[] = {
     {OP "0016", "the OP Stack's message passer", NODE_RESERVED_EXIT, MESSAGE_PASSER_CODE},
     {OP "0010", "the OP Stack's standard bridge", NODE_RESERVED_EXIT, STANDARD_BRIDGE_CODE},
@@ -50,7 +51,6 @@ static const struct node_reserved TABLE[] = {
     {"0000f90827f1c53a10cb7a02335b175320002935", "the contract of block hashes",
      NODE_RESERVED_KEEPS, NULL},
     {"4e59b44847b379578588920ca78fbf26c0b4956c", "the CREATE2 deployer", NODE_RESERVED_TOOL, NULL},
-    {"ca11bde05977b3631167028862be2a173976ca11", "Multicall3", NODE_RESERVED_TOOL, NULL},
 };
 #define TABLE_END (TABLE + sizeof TABLE / sizeof TABLE[0])
 

@@ -272,8 +272,5 @@ bool node_loss_of_log(struct node_loss *out, const struct node_loss_chain *chain
     if (log->topic_count < 3u || memcmp(log->topic[0].b, TRANSFER, sizeof TRANSFER) != 0)
         return false;
     memcpy(to.b, log->topic[2].b + PADDING, TD_ADDR_BYTES);
-    const struct node_reserved *r = node_reserved_of(&to);
-    /* Tokens pass through Multicall3 within a transaction. */
-    return (r == NULL || (r->kind != NODE_RESERVED_KEEPS && r->kind != NODE_RESERVED_TOOL)) &&
-           node_loss_on_l2(out, chain, &to);
+    return !is_precompile(&to) && node_loss_on_l2(out, chain, &to);
 }

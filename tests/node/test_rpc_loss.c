@@ -43,7 +43,7 @@ static void put_padded(uint8_t *out, size_t len, const char *hex)
 {
     char text[65];
     memset(text, '0', 2 * len);
-    memcpy(text + 2 * len - strlen(hex), hex, strlen(hex));
+    memcpy(text + 2 * len - strlen(hex), hex, strlen(hex) + 1);
     cr_assert_eq(td_hex_decode_fixed(out, len, TD_HEX_BARE, text, 2 * len), TD_OK);
 }
 
@@ -333,7 +333,7 @@ Test(old_chain, ether_for_nobody_is_refused)
         {"8001", 7, NULL, {NULL}, "with withdraw(address)"},
         {"8002", 7, NULL, {NULL}, "the system messenger"},
         {"f90827f1c53a10cb7a02335b175320002935", 7, NULL, {"0"}, "block hashes"},
-        {"ca11bde05977b3631167028862be2a173976ca11", 7, NULL, {NULL}, "Multicall3"},
+        {"4e59b44847b379578588920ca78fbf26c0b4956c", 7, NULL, {NULL}, "CREATE2"},
         {"4200000000000000000000000000000000000011", 7, NULL, {NULL}, "a predeploy of the OP"},
         {OP_ETHER, 7, NULL, {NULL}, "a system address of the OP"},
         {PASSER, 0, NULL, {NULL}, NULL},
@@ -374,6 +374,7 @@ Test(new_chain, tokens_for_nobody_are_refused)
          "the L2 bridge"},
         {TOKEN, 0, TRANSFER, {FRIEND, "7"}, NULL},
         {TOKEN, 0, TRANSFER, {TOKEN, "7"}, NULL},
+        {TOKEN, 0, TRANSFER, {"ca11bde05977b3631167028862be2a173976ca11", "7"}, NULL},
         {TOKEN, 0, TRANSFER, {"0", "7"}, NULL},
         {TOKEN, 0, TRANSFER, {NULL}, NULL},
         {TOKEN, 0, "approve(address,uint256)", {L2_BRIDGE, "7"}, NULL},
