@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Wallet libraries (ethers, viem, web3.js, cast) against real nodes:  tools/e2e.sh BUILD
+# Wallet libraries (ethers, viem, web3.js, cast, forge) against real nodes:  tools/e2e.sh BUILD
 #
 # Installs what tests/e2e/package-lock.json names, starts a fresh network of four validators in a
 # temporary folder on ports that are free, runs the scripts, stops the network.  Closes with
@@ -9,7 +9,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 tandem=$(cd "$1" && pwd)/tandem
 
 status=0
-"$root/tools/npm.sh" e2e "$root/tests/e2e" || status=$?
+"$root/tools/npm.sh" e2e "$root/tests/e2e" && "$root/tools/npm.sh" e2e "$root" || status=$?
 [ "$status" -eq 77 ] && exit 0
 [ "$status" -ne 0 ] && exit "$status"
 folder=$(mktemp -d)

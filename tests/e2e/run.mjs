@@ -3,6 +3,7 @@ import { castPath, withCast } from "./with_cast.mjs";
 import { anvilPath } from "./anvil.mjs";
 import { withDifferences } from "./with_differences.mjs";
 import { withEthers } from "./with_ethers.mjs";
+import { forgePath, withForge } from "./with_forge.mjs";
 import { withMethods } from "./with_methods.mjs";
 import { withTraces } from "./with_traces.mjs";
 import { withViem } from "./with_viem.mjs";
@@ -38,6 +39,14 @@ if (anvilPath() === null) {
     passed += p;
     failed += f;
   }
+}
+if (forgePath() === null) {
+  console.log("skip forge: no program for this platform in its package");
+  skipped++;
+} else {
+  const [p, f] = await withForge(http);
+  passed += p;
+  failed += f;
 }
 console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
 process.exit(failed === 0 ? 0 : 1);

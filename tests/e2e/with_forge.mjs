@@ -1,0 +1,41 @@
+// forge script, which sends many transactions of one account without waiting for blocks.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { KEYS, rpc, steps } from "./common.mjs";
+
+const TRANSFERS = 500;
+const PAYEE = "0x00000000000000000000000000000000f0e9e001";
+
+/** @param {string} relative @returns {string} */
+const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+
+/** @returns {string | null} null without a program for this platform */
+export function forgePath() {
+  const machine = process.arch === "x64" ? "amd64" : process.arch;
+  const at = path(`../../node_modules/@foundry-rs/forge-${process.platform}-${machine}/bin/forge`);
+  return existsSync(at) ? at : null;
+}
+
+/** @param {string} http @returns {Promise<number[]>} steps passed and failed */
+export function withForge(http) {
+  return steps("forge", [
+    [`a script of ${TRANSFERS} transactions`, async () => {
+      const cwd = mkdtempSync(join(tmpdir(), "tandem-forge-"));
+      try {
+        copyFileSync(path("Payroll.sol"), join(cwd, "Payroll.sol"));
+        await promisify(execFile)(forgePath(), [
+          "script", "Payroll.sol:Payroll", "--sig", "run(address,uint256)", PAYEE, String(TRANSFERS), "--root", cwd,
+          "--use", path("../../tools/solc.mjs"), "--offline", "--rpc-url", http, "--private-key", KEYS[2], "--broadcast",
+        ], { cwd, timeout: 300000 });
+      } finally {
+        rmSync(cwd, { recursive: true });
+      }
+      assert.equal(Number(await rpc(http, "eth_getBalance", [PAYEE, "latest"])), TRANSFERS);
+    }],
+  ]);
+}
