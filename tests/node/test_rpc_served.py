@@ -18,7 +18,7 @@ from tests.lib.ports import SERVERS, free_port
 from tests.lib.process import Process, run
 from tests.lib.rpc import Client, exchange, request, websocket
 from tests.lib.waiting import DEADLINE_S
-from tests.lib.wallet import CHAIN_ID, Key, unsigned
+from tests.lib.wallet import CHAIN_ID, Key, sign_many, unsigned
 
 BINARY = sys.argv[-1]
 
@@ -150,6 +150,11 @@ class Served(unittest.TestCase):
         self.assertEqual(self.known([unpaid]), [True])
         pay(user.address, data=self.rpc.balance(user.address).to_bytes(32))
         self.assertEqual(self.known([unpaid]), [False])
+        pay(user.address, 10**18)
+        user.nonce = self.rpc.nonce(user.address)
+        raws = sign_many(self.rpc, [(user, payer.address, 1, 21000, b"")] * 65, cap=10**11)
+        replies = self.rpc.replies("eth_sendRawTransaction", [[raw] for raw in raws])
+        self.assertEqual([one["id"] for one in replies if "error" in one], [64], "a sender with code has no long run")
 
     def test_a_damaged_journal_costs_its_damaged_lines(self):
         node = self.start()
