@@ -2,6 +2,7 @@
  * proof, or a list.  And the same for those that it relays to other chains (Transfer.sol). */
 #include <string.h>
 
+#include "base/core/keccak.h"
 #include "node/rpc/batches.h"
 #include "node/rpc/messages.h"
 
@@ -81,6 +82,29 @@ static const char *stage_of(struct node_rpc_call *c, const struct node_rpc_span 
     return span->closed ? node_rpc_batch_stage(c, &span->batch) : "open";
 }
 
+/* L2Bridge.l2Token: an ERC-1167 clone, by CREATE2, of the first contract that the bridge created.
+ */
+static void put_l2_token(struct node_text *t, const struct td_addr *bridge, const uint8_t *l1_token)
+{
+    enum { ADDRESS = TD_HASH_BYTES - TD_ADDR_BYTES }; /* its offset in a word */
+    uint8_t create[] = {0xd6, 0x94, [22] = 1};
+    uint8_t clone[] = {0x3d, 0x60, 0x2d,        0x80, 0x60, 0x0a, 0x3d, 0x39, 0x81,
+                       0xf3, 0x36, 0x3d,        0x3d, 0x37, 0x3d, 0x3d, 0x3d, 0x36,
+                       0x3d, 0x73, [40] = 0x5a, 0xf4, 0x3d, 0x82, 0x80, 0x3e, 0x90,
+                       0x3d, 0x91, 0x60,        0x2b, 0x57, 0xfd, 0x5b, 0xf3};
+    uint8_t create2[1u + TD_ADDR_BYTES + 2u * TD_HASH_BYTES] = {0xff};
+    struct td_hash hash;
+    memcpy(create + 2, bridge->b, TD_ADDR_BYTES);
+    td_keccak256(&hash, create, sizeof create);
+    memcpy(clone + 20, hash.b + ADDRESS, TD_ADDR_BYTES);
+    td_keccak256(&hash, clone, sizeof clone);
+    memcpy(create2 + 1, bridge->b, TD_ADDR_BYTES);
+    memcpy(create2 + 1 + TD_ADDR_BYTES + ADDRESS, l1_token, TD_ADDR_BYTES);
+    memcpy(create2 + 1 + TD_ADDR_BYTES + TD_HASH_BYTES, hash.b, TD_HASH_BYTES);
+    td_keccak256(&hash, create2, sizeof create2);
+    node_text_put_hex(t, "l2Token", hash.b + ADDRESS, TD_ADDR_BYTES);
+}
+
 /* Members of an open object. */
 static void put_summary(struct node_text *t, const struct node_rpc_message *m, enum kind kind,
                         uint64_t batch, const char *stage)
@@ -93,8 +117,10 @@ static void put_summary(struct node_text *t, const struct node_rpc_message *m, e
         put_transfer(t, m->payload);
     if (kind == FAILURE)
         node_text_put_hex(t, "entryHash", m->payload.ptr + 1, TD_HASH_BYTES);
-    if (kind == TOKEN)
+    if (kind == TOKEN) { /* which only the L2 bridge sends */
         node_text_put_hex(t, "token", m->payload.ptr + 1, TD_ADDR_BYTES);
+        put_l2_token(t, &m->sender, m->payload.ptr + 1);
+    }
     if (kind == ETHER || kind == TOKEN) {
         node_text_put_hex(t, "to", recipient_of(m), TD_ADDR_BYTES);
         exec_u256_from_be(&amount, recipient_of(m) + TD_ADDR_BYTES, TD_WEI_BYTES);

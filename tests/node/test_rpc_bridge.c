@@ -343,6 +343,7 @@ Test(rpc_bridge, a_withdrawal_gets_its_proof_when_its_batch_ends)
     ask_of("tandem_getWithdrawal", &token);
     EXPECT("type", "token");
     EXPECT("token", HEX(TOKEN));
+    EXPECT("l2Token", "0xd14e929dd06f2c615600685033b22c9405b95f64"); /* by cast create2 */
     EXPECT("to", HEX(BOB));
     EXPECT("amount", "0x7");
     EXPECT("stage", "closed");
