@@ -32,12 +32,17 @@ foreach source : executor_src + bn254_src + executor_native_src
     executor_rest_src += source
   endif
 endforeach
+# gcc 14 sees overflows on paths of secp_scalar.c and diff_encode.c that cannot be taken.  Rewriting them would change
+# the guest image.
+executor_cc = meson.get_compiler('c')
+executor_quiet_args = executor_cc.get_id() == 'gcc' and executor_cc.version().version_compare('>=14') ? [
+  '-Wno-array-bounds', '-Wno-stringop-overflow'] : []
 # Without compute_args: with sanitizers, clang takes half a minute to optimize each interpreter.
 executor_scalar_lib = static_library('executor_scalar', executor_scalar_src,
   include_directories: root, dependencies: [base_core],
   c_args: executor_scalar_args + fuzz_quiet_args)
 executor_lib = static_library('executor', executor_rest_src, include_directories: root,
-  dependencies: [base_core], c_args: compute_args + fuzz_quiet_args,
+  dependencies: [base_core], c_args: compute_args + fuzz_quiet_args + executor_quiet_args,
   objects: executor_scalar_lib.extract_all_objects(recursive: false))
 executor = declare_dependency(link_with: executor_lib, dependencies: [base_core],
   include_directories: root)

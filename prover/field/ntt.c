@@ -112,6 +112,8 @@ void prv_ntt_forward_by(enum prv_path path, uint32_t *to, const uint32_t *from, 
         prv_ntt_forward_avx2(to, from, log, table);
         return;
     }
+#else
+    (void)path;
 #endif
     if (to != from)
         memcpy(to, from, sizeof *to << log);
@@ -130,6 +132,8 @@ void prv_ntt_inverse_by(enum prv_path path, uint32_t *to, const uint32_t *from, 
         prv_ntt_inverse_avx2(to, from, log, table);
         return;
     }
+#else
+    (void)path;
 #endif
     if (to != from)
         memcpy(to, from, sizeof *to << log);

@@ -17,14 +17,18 @@ const char *prv_round_text(enum prv_round_kind round)
 void prv_claims_of(struct prv_claims *out, const struct prv_machine *machine,
                    const struct prv_set *set)
 {
+    /* Not by fmax: gcc 12 for aarch64 crashes when it vectorizes that. */
+    uint32_t longest = 0;
     *out = (struct prv_claims){.rows = ldexp(1, set->log_rows_max)};
     for (uint32_t c = 0; c < machine->chip_count; c++) {
         const struct air_chip *chip = &machine->chips[c];
         out->constraints += chip->constraint_count;
         out->said += out->rows * chip->interaction_count;
         for (uint32_t i = 0; i < chip->interaction_count; i++)
-            out->tuple = fmax(out->tuple, chip->interactions[i].length);
+            if (chip->interactions[i].length > longest)
+                longest = chip->interactions[i].length;
     }
+    out->tuple = longest;
     if (machine->edge != NULL)
         out->said += machine->edge->interaction_count;
 }

@@ -6,7 +6,9 @@
 #define TD_KECCAK_WORDS
 #define td_keccak words_keccak
 #define td_keccak_f words_keccak_f
+#if defined(__x86_64__) /* elsewhere the name is a macro already */
 #define td_keccak_f_portable words_keccak_f_portable
+#endif
 #define TD_KECCAK_ROUND_CONSTANTS words_round_constants
 #define td_keccak_init words_keccak_init
 #define td_keccak_update words_keccak_update
